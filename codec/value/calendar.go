@@ -63,7 +63,22 @@ func dateOfDay(n int) (year, month, day int) {
 }
 
 // ToDays is TO_DAYS: days since year 0.
-func (t Time) ToDays() int { return dayNumber(t.Date()) }
+func (t Time) ToDays() int {
+	if month := uint64(t)>>(DayBits+5) - nearYear*13; month < uint64(len(nearMonths)) {
+		return int(nearMonths[month]) + t.Day()
+	}
+	return dayNumber(t.Date())
+}
+
+// nearMonths are the day numbers before the months, as a Time counts them, of the 256 years from nearYear on, which nearly all dates are in.
+var nearMonths = func() (days [256 * 13]int32) {
+	for i := range days {
+		days[i] = int32(dayNumber(nearYear+i/13, i%13, 0))
+	}
+	return days
+}()
+
+const nearYear = 1900
 
 // FromDays is FROM_DAYS: the date of a day number, the zero date outside 366 to 3652424.
 func FromDays(n int) Time {

@@ -70,6 +70,9 @@ func (d Duration) Decimal(fsp int) Decimal {
 
 // Round rounds half away from zero to fsp digits.
 func (d Duration) Round(fsp int) Duration {
+	if time.Duration(d)%time.Second == 0 { // without a division
+		return d
+	}
 	return Duration(time.Duration(d).Round(time.Duration(pow10Int64[9-min(max(fsp, 0), MaxFsp)])))
 }
 

@@ -13,10 +13,10 @@ import (
 // signs are read from the arguments.
 func arithFunctions() functions {
 	out := functions{
-		tipb.ScalarFuncSig_PlusReal:         {spec: "rr:r", row: realRow("+", func(a, b float64) float64 { return a + b })},
-		tipb.ScalarFuncSig_MinusReal:        {spec: "rr:r", row: realRow("-", func(a, b float64) float64 { return a - b })},
-		tipb.ScalarFuncSig_MultiplyReal:     {spec: "rr:r", row: realRow("*", func(a, b float64) float64 { return a * b })},
-		tipb.ScalarFuncSig_DivideReal:       {spec: "rr:r", row: divideReal},
+		tipb.ScalarFuncSig_PlusReal:         {spec: "rr:r", bind: bindReal('+', realRow("+", func(a, b float64) float64 { return a + b }))},
+		tipb.ScalarFuncSig_MinusReal:        {spec: "rr:r", bind: bindReal('-', realRow("-", func(a, b float64) float64 { return a - b }))},
+		tipb.ScalarFuncSig_MultiplyReal:     {spec: "rr:r", bind: bindReal('*', realRow("*", func(a, b float64) float64 { return a * b }))},
+		tipb.ScalarFuncSig_DivideReal:       {spec: "rr:r", bind: bindReal('/', divideReal)},
 		tipb.ScalarFuncSig_ModReal:          {spec: "rr:r", row: modReal},
 		tipb.ScalarFuncSig_PlusDecimal:      {spec: "dd:d", bind: bindPlusDecimal},
 		tipb.ScalarFuncSig_MinusDecimal:     {spec: "dd:d", bind: bindMinusDecimal},
@@ -231,37 +231,4 @@ func modInt(f *frame, i int) error {
 func (f *frame) divByZero(i int) error {
 	f.out.setNull(i)
 	return f.ctx.divByZero()
-}
-
-func realRow(op string, fn func(a, b float64) float64) rowFn {
-	return func(f *frame, i int) error {
-		a, b := f.a[0].real(i), f.a[1].real(i)
-		return f.putReal(i, fn(a, b), "(%g %s %g)", a, op, b)
-	}
-}
-
-// putReal stores a result that must be finite; format and args tell the expression for the error.
-func (f *frame) putReal(i int, x float64, format string, args ...any) error {
-	if math.IsInf(x, 0) || math.IsNaN(x) {
-		return outOfRange("DOUBLE", format, args...)
-	}
-	f.out.f64[i] = x
-	return nil
-}
-
-func divideReal(f *frame, i int) error {
-	a, b := f.a[0].real(i), f.a[1].real(i)
-	if b == 0 {
-		return f.divByZero(i)
-	}
-	return f.putReal(i, a/b, "(%g / %g)", a, b)
-}
-
-func modReal(f *frame, i int) error {
-	a, b := f.a[0].real(i), f.a[1].real(i)
-	if b == 0 {
-		return f.divByZero(i)
-	}
-	f.out.f64[i] = math.Mod(a, b)
-	return nil
 }

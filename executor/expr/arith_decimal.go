@@ -187,10 +187,10 @@ func (v *vec) word(i int) (int64, bool) {
 	}
 }
 
-// setWord makes row i of a result of decimals a coefficient of one word.
+// setWord makes row i of a result of decimals, or of signed integers, a coefficient of one word.
 func (v *vec) setWord(i int, x int64) {
 	switch v.kind {
-	case column.Decimal64:
+	case column.Decimal64, column.Int64:
 		v.i64[i] = x
 	case column.Decimal128:
 		v.d128[i] = decimal128.FromI64(x)
@@ -214,6 +214,9 @@ func bindDivideDecimal(f *frame) (kernel, error) {
 			if okX && okY && y != 0 {
 				if z, ok := q.of(x, y); ok {
 					f.out.setWord(i, z)
+					continue
+				}
+				if f.out.setWide(i, widen128(q.ofLong(x, y))) {
 					continue
 				}
 			}

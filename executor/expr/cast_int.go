@@ -27,7 +27,7 @@ func castFromNumbers() functions {
 		tipb.ScalarFuncSig_CastRealAsTime:     {spec: "r:t", row: castRealAsTime},
 		tipb.ScalarFuncSig_CastRealAsDuration: {spec: "r:u", row: castRealAsDuration},
 
-		tipb.ScalarFuncSig_CastDecimalAsInt:      {spec: "d:i", row: castDecimalAsInt},
+		tipb.ScalarFuncSig_CastDecimalAsInt:      {spec: "d:i", bind: bindRounding(toNearest, castDecimalAsInt)},
 		tipb.ScalarFuncSig_CastDecimalAsReal:     {spec: "d:r", row: castDecimalAsReal},
 		tipb.ScalarFuncSig_CastDecimalAsString:   {spec: "d:s", row: castDecimalAsString},
 		tipb.ScalarFuncSig_CastDecimalAsDecimal:  {spec: "d:d", bind: bindCastDecimal},
@@ -198,10 +198,13 @@ func beyondCast() *value.Error {
 // bindCastDecimal widens without looking at digits where the type has room for every value.
 func bindCastDecimal(f *frame) (kernel, error) {
 	from, to := f.args[0], f.expr.FieldType
-	slow := eachRow(func(f *frame, i int) error { return f.castDec(i, f.a[0].dec(i)) })
-	step := column.Scale(to) - column.Scale(from)
+	row := func(f *frame, i int) error { return f.castDec(i, f.a[0].dec(i)) }
+	slow, step := eachRow(row), column.Scale(to)-column.Scale(from)
+	if step < 0 {
+		return roundWords(f, toNearest, column.Scale(to), uint64(pow10(min(column.Precision(to), 18))-1), row), nil
+	}
 	ints := column.Precision(to) - column.Scale(to) - column.Precision(from) + column.Scale(from)
-	if ka := column.KindOf(from); ka == column.Decimal256 || step < 0 || step > 18 || ints < 0 || column.IsUnsigned(to) {
+	if ka := column.KindOf(from); ka == column.Decimal256 || step > 18 || ints < 0 || column.IsUnsigned(to) {
 		return slow, nil
 	}
 	if wide := widened(column.KindOf(to), pow10(step)); wide != nil {

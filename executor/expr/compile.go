@@ -106,13 +106,14 @@ func (s *callSite) node() (node, error) {
 	for _, a := range s.args {
 		n.frame.args = append(n.frame.args, a.typ())
 	}
+	var err error
 	if s.fn.row != nil {
 		n.run = eachRow(s.fn.row)
-		return n, nil
+	} else if n.run, err = s.fn.bind(&n.frame); err != nil {
+		return nil, err
 	}
-	var err error
-	n.run, err = s.fn.bind(&n.frame)
-	return n, err
+	n.run = n.remembering()
+	return n, nil
 }
 
 // foldedBytesMax is the longest constant worth keeping in place of the call that makes it.

@@ -51,6 +51,13 @@ const defaultWarningLimit = 64
 
 func (w *Warnings) limit() int { return cmp.Or(w.Limit, defaultWarningLimit) }
 
+func (w *Warnings) count() uint64 {
+	if w == nil {
+		return 0
+	}
+	return w.Count
+}
+
 // Merge adds the warnings of another part of the statement.
 func (w *Warnings) Merge(o *Warnings) {
 	if w == nil || o == nil {

@@ -93,16 +93,31 @@ func (q quotient) of(x, y int64) (_ int64, ok bool) {
 		return 0, false
 	}
 	z, rest := bits.Div64(hi, lo, den)
+	if z >= math.MaxInt64 {
+		return 0, false
+	}
 	if rest >= den-rest && !q.cut {
 		z++
-	}
-	if z > math.MaxInt64 {
-		return 0, false
 	}
 	if (x < 0) != (y < 0) {
 		return -int64(z), true
 	}
 	return int64(z), true
+}
+
+// ofLong is of for quotients of two words, which all fit.
+func (q quotient) ofLong(x, y int64) decimal128.Num {
+	den := absWord(y)
+	hi, lo := bits.Mul64(absWord(x), q.factor)
+	low, rest := bits.Div64(hi%den, lo, den)
+	z := decimal128.New(int64(hi/den), low)
+	if rest >= den-rest && !q.cut {
+		z = add128(z, decimal128.FromI64(1))
+	}
+	if (x < 0) != (y < 0) {
+		return sub128(decimal128.Num{}, z)
+	}
+	return z
 }
 
 func absWord(x int64) uint64 {

@@ -55,8 +55,8 @@ func logarithm(x float64) twofold {
 	s := sumOf(m, -1).div(sumOf(m, 1))
 	square := s.mul(s)
 	rest := 0.0
-	for n := 31.0; n >= 7; n -= 2 {
-		rest = rest*square.hi + 1/n
+	for _, factor := range [...]float64{1. / 31, 1. / 29, 1. / 27, 1. / 25, 1. / 23, 1. / 21, 1. / 19, 1. / 17, 1. / 15, 1. / 13, 1. / 11, 1. / 9, 1. / 7} {
+		rest = rest*square.hi + factor
 	}
 	series := square.mul(fifth.add(square.scale(rest)))
 	series = square.mul(third.add(series))
@@ -95,6 +95,9 @@ func exactLog(x float64) float64 {
 }
 
 func exactPow(x, y float64) float64 {
+	if y == 2 { // one rounding
+		return x * x
+	}
 	p := math.Pow(x, y)
 	if p == 0 || math.IsInf(p, 0) || math.IsNaN(p) || math.Abs(p) == 1 {
 		return p

@@ -25,7 +25,7 @@ func mathFunctions() functions {
 		tipb.ScalarFuncSig_Sin:       {spec: "r:r", row: finiteRow("sin", math.Sin)},
 		tipb.ScalarFuncSig_Cos:       {spec: "r:r", row: finiteRow("cos", math.Cos)},
 		tipb.ScalarFuncSig_Tan:       {spec: "r:r", row: finiteRow("tan", math.Tan)},
-		tipb.ScalarFuncSig_Cot:       {spec: "r:r", row: cotRow},
+		tipb.ScalarFuncSig_Cot:       {spec: "r:r", row: finiteRow("cot", func(x float64) float64 { return 1 / math.Tan(x) })},
 		tipb.ScalarFuncSig_Asin:      {spec: "r:r", row: domainRow(math.Asin, withinOne)},
 		tipb.ScalarFuncSig_Acos:      {spec: "r:r", row: domainRow(math.Acos, withinOne)},
 		tipb.ScalarFuncSig_Atan1Arg:  {spec: "r:r", row: finiteRow("atan", math.Atan)},
@@ -47,26 +47,26 @@ func mathFunctions() functions {
 		tipb.ScalarFuncSig_CeilReal:      {spec: "r:r", row: finiteRow("ceil", math.Ceil)},
 		tipb.ScalarFuncSig_CeilIntToInt:  {spec: "i:i", row: castIntAsInt},
 		tipb.ScalarFuncSig_CeilIntToDec:  {spec: "i:d", row: castIntAsDecimal},
-		tipb.ScalarFuncSig_CeilDecToDec:  {spec: "d:d", row: decimalMap(value.Decimal.Ceil)},
-		tipb.ScalarFuncSig_CeilDecToInt:  {spec: "d:i", row: func(f *frame, i int) error { return f.castDecToInt(i, f.a[0].dec(i).Ceil()) }},
+		tipb.ScalarFuncSig_CeilDecToDec:  {spec: "d:d", bind: bindRounding(toCeiling, decimalMap(value.Decimal.Ceil))},
+		tipb.ScalarFuncSig_CeilDecToInt:  {spec: "d:i", bind: bindRounding(toCeiling, func(f *frame, i int) error { return f.castDecToInt(i, f.a[0].dec(i).Ceil()) })},
 		tipb.ScalarFuncSig_FloorReal:     {spec: "r:r", row: finiteRow("floor", math.Floor)},
 		tipb.ScalarFuncSig_FloorIntToInt: {spec: "i:i", row: castIntAsInt},
 		tipb.ScalarFuncSig_FloorIntToDec: {spec: "i:d", row: castIntAsDecimal},
-		tipb.ScalarFuncSig_FloorDecToDec: {spec: "d:d", row: decimalMap(value.Decimal.Floor)},
-		tipb.ScalarFuncSig_FloorDecToInt: {spec: "d:i", row: func(f *frame, i int) error { return f.castDecToInt(i, f.a[0].dec(i).Floor()) }},
+		tipb.ScalarFuncSig_FloorDecToDec: {spec: "d:d", bind: bindRounding(toFloor, decimalMap(value.Decimal.Floor))},
+		tipb.ScalarFuncSig_FloorDecToInt: {spec: "d:i", bind: bindRounding(toFloor, func(f *frame, i int) error { return f.castDecToInt(i, f.a[0].dec(i).Floor()) })},
 
 		tipb.ScalarFuncSig_RoundReal: {spec: "r:r", row: finiteRow("round", math.RoundToEven)},
 		tipb.ScalarFuncSig_RoundInt:  {spec: "i:i", row: castIntAsInt},
-		tipb.ScalarFuncSig_RoundDec:  {spec: "d:d", row: decimalMap(func(d value.Decimal) value.Decimal { return d.Round(0) })},
+		tipb.ScalarFuncSig_RoundDec:  {spec: "d:d", bind: bindRounding(toNearest, decimalMap(func(d value.Decimal) value.Decimal { return d.Round(0) }))},
 		tipb.ScalarFuncSig_RoundWithFracReal: {spec: "ri:r", row: func(f *frame, i int) error {
 			return f.real(i, roundReal(f.a[0].real(i), f.digits(i), math.RoundToEven))
 		}},
 		tipb.ScalarFuncSig_RoundWithFracInt: {spec: "ii:i", row: roundIntRow(true)},
-		tipb.ScalarFuncSig_RoundWithFracDec: {spec: "di:d", row: roundDecRow(value.Decimal.Round)},
+		tipb.ScalarFuncSig_RoundWithFracDec: {spec: "di:d", bind: bindRounding(toNearest, roundDecRow(value.Decimal.Round))},
 		tipb.ScalarFuncSig_TruncateReal:     {spec: "ri:r", row: func(f *frame, i int) error { return f.real(i, roundReal(f.a[0].real(i), f.digits(i), math.Trunc)) }},
 		tipb.ScalarFuncSig_TruncateInt:      {spec: "ii:i", row: roundIntRow(false)},
 		tipb.ScalarFuncSig_TruncateUint:     {spec: "ii:i", row: roundIntRow(false)},
-		tipb.ScalarFuncSig_TruncateDecimal:  {spec: "di:d", row: roundDecRow(value.Decimal.Truncate)},
+		tipb.ScalarFuncSig_TruncateDecimal:  {spec: "di:d", bind: bindRounding(toZero, roundDecRow(value.Decimal.Truncate))},
 
 		tipb.ScalarFuncSig_BitAndSig:  {spec: "ii:i", total: true, row: bitRow(func(a, b uint64) uint64 { return a & b })},
 		tipb.ScalarFuncSig_BitOrSig:   {spec: "ii:i", total: true, row: bitRow(func(a, b uint64) uint64 { return a | b })},
@@ -97,7 +97,10 @@ func bitRow(op func(a, b uint64) uint64) rowFn {
 func finiteRow(name string, fn func(float64) float64) rowFn {
 	return func(f *frame, i int) error {
 		x := f.a[0].real(i)
-		return f.putReal(i, fn(x), "%s(%g)", name, x)
+		if !f.putReal(i, fn(x)) {
+			return outOfRange("DOUBLE", "%s(%g)", name, x)
+		}
+		return nil
 	}
 }
 
@@ -140,17 +143,15 @@ func logBaseRow(f *frame, i int) error {
 
 func powRow(f *frame, i int) error {
 	a, b := f.a[0].real(i), f.a[1].real(i)
-	return f.putReal(i, exactPow(a, b), "pow(%g,%g)", a, b)
+	if !f.putReal(i, exactPow(a, b)) {
+		return outOfRange("DOUBLE", "pow(%g,%g)", a, b)
+	}
+	return nil
 }
 
 func signRow(f *frame, i int) error {
 	x := f.a[0].real(i)
 	return f.setInt(i, int(b2i(x > 0)-b2i(x < 0)))
-}
-
-func cotRow(f *frame, i int) error {
-	x := f.a[0].real(i)
-	return f.putReal(i, 1/math.Tan(x), "cot(%g)", x)
 }
 
 func absIntRow(f *frame, i int) error {

@@ -1,0 +1,74 @@
+package expr
+
+import "math"
+
+// bindReal computes an operation on all rows at once, and again row by row if some result is not finite: row says what that means.
+func bindReal(symbol byte, row rowFn) func(*frame) (kernel, error) {
+	return func(*frame) (kernel, error) {
+		slow := eachRow(row)
+		return func(f *frame, rows rowset) error {
+			if realsAreFinite(symbol, f.a[0], f.a[1], f.out.f64, rows) {
+				return nil
+			}
+			return slow(f, rows)
+		}, nil
+	}
+}
+
+func realsAreFinite(symbol byte, a, b *vec, out []float64, rows rowset) bool {
+	finite := true
+	for k := range rows.len() {
+		i := rows.at(k)
+		x, y := a.real(i), b.real(i)
+		switch symbol {
+		case '+':
+			x += y
+		case '-':
+			x -= y
+		case '*':
+			x *= y
+		default:
+			x /= y
+		}
+		out[i], finite = x, finite && isFinite(x)
+	}
+	return finite
+}
+
+func isFinite(x float64) bool { return math.Abs(x) <= math.MaxFloat64 }
+
+func realRow(op string, fn func(a, b float64) float64) rowFn {
+	return func(f *frame, i int) error {
+		a, b := f.a[0].real(i), f.a[1].real(i)
+		if !f.putReal(i, fn(a, b)) {
+			return outOfRange("DOUBLE", "(%g %s %g)", a, op, b)
+		}
+		return nil
+	}
+}
+
+// putReal stores a result, and reports whether it is finite.
+func (f *frame) putReal(i int, x float64) bool {
+	f.out.f64[i] = x
+	return isFinite(x)
+}
+
+func divideReal(f *frame, i int) error {
+	a, b := f.a[0].real(i), f.a[1].real(i)
+	if b == 0 {
+		return f.divByZero(i)
+	}
+	if !f.putReal(i, a/b) {
+		return outOfRange("DOUBLE", "(%g / %g)", a, b)
+	}
+	return nil
+}
+
+func modReal(f *frame, i int) error {
+	a, b := f.a[0].real(i), f.a[1].real(i)
+	if b == 0 {
+		return f.divByZero(i)
+	}
+	f.out.f64[i] = math.Mod(a, b)
+	return nil
+}
