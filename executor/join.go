@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
@@ -29,6 +30,8 @@ import (
 //
 // "x IN (subquery)" is NULL, not false, where nothing is equal but something is unknown. Two ways lead there: a null-aware
 // join, whose one key is NULL on one side; and equality conditions from an IN that evaluate to NULL for a candidate.
+//
+// Where a key has many rows, or there is none, the conditions tell which of them are candidates, see shortcuts.
 //
 // A build side that does not fit in memory sends both sides to files, see joinSplit.
 type hashJoin struct {
@@ -185,7 +188,7 @@ func (j *hashJoin) compile(d *tipb.Join, env *Env) error {
 	j.probe = &probeSide{joinSide: p, dense: newCompactor(keyTypes)}
 	j.probe.readLate(j, keys, conds)
 	if j.build, err = newBuildSide(b, keyTypes, &j.account); err == nil {
-		j.build.workers = env.Workers
+		j.build.workers, j.build.shortcuts = env.Workers, sync.OnceValue(func() *shortcuts { return shortcutsOf(j) })
 	}
 	return err
 }
@@ -302,6 +305,9 @@ func (j *hashJoin) nextProbe(ctx context.Context) error {
 		j.probedState = slices.Grow(j.probedState[:0], b.Rows)[:b.Rows]
 		clear(j.probedState)
 	}
+	if j.probe.walk = walkAll; j.cond != nil && !j.kind.pairs && !j.buildKept() {
+		j.probe.walk, j.probe.long, j.probe.state = walkSample, false, j.probedState
+	}
 	return nil
 }
 
@@ -312,7 +318,7 @@ func (j *hashJoin) step() (Batch, error) {
 		if len(j.probe.pairs.probe) > 0 {
 			return j.usePairs()
 		}
-		if more {
+		if more || j.probe.startRest() {
 			return Batch{}, nil
 		}
 	} else {

@@ -21,6 +21,8 @@ type buildSide struct {
 	refused []bool // rows that the conditions refused; nil: none
 	account *account
 	shared  *Broadcast // nil: the table is this join's alone
+	// shortcuts are those that the join's conditions allow, or nil. They are looked for when first asked for.
+	shortcuts func() *shortcuts
 
 	keyTypes []*tipb.FieldType
 	workers  int        // that make the table
@@ -41,6 +43,8 @@ type joinTable struct {
 	inOrder bool    // order is 0, 1, 2 ...
 	nulls   []int32 // rows that would be in order but for a NULL key
 	sets    []*KeySet
+	// shortcut tells which rows of a key a row may be a pair with; nil: all.
+	shortcut *shortcutTable
 }
 
 // forAnother is the table for a join in another goroutine.
@@ -108,7 +112,12 @@ func (b *buildSide) finish(ctx context.Context) error {
 	if err := b.index(ctx, keys); err != nil {
 		return err
 	}
-	size := b.rows.bytes() + int64(4*(len(b.order)+len(b.starts)))
+	if b.hasLongLists() {
+		if err := b.shortcuts().index(ctx, &b.joinTable); err != nil {
+			return err
+		}
+	}
+	size := b.rows.bytes() + int64(4*(len(b.order)+len(b.starts))) + b.shortcut.bytes()
 	if b.grouper != nil {
 		size += b.grouper.Bytes()
 	}

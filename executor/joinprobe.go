@@ -31,11 +31,27 @@ type probeSide struct {
 	at     int     // the selected row whose candidates come next
 	within int     // how many of them are done
 	pairs  pairs
+	short  *shortcuts // that are ready for the batch; nil: there are none
+	walk   walk
+	long   bool       // the sample has left out candidates
+	state  []rowState // of the rows, for the walk after the sample
 	// unknown: the candidates are those that compare as unknown, of a null-aware join.
 	unknown bool
 	lists   [][]int32 // candidates of each selected row in that case
 	sel     []int32
 }
+
+// walk is which candidates the rows meet. Where one pair is enough for a row, it first meets one of many, and the others only if that was none.
+type walk uint8
+
+const (
+	walkAll walk = iota
+	walkSample
+	walkRest
+)
+
+// fewCandidates are met at once.
+const fewCandidates = 4
 
 // pairs are candidates or pairs: physical rows of the probe side's batch and rows of the build side.
 type pairs struct{ probe, build []int32 }
@@ -103,16 +119,21 @@ func (p *probeSide) start(b Batch, build *buildSide) error {
 	if p.filter != nil && p.keep {
 		p.refuse(passed)
 	}
-	if p.scan == nil {
-		return nil
+	if p.scan != nil {
+		looked := len(p.groups)
+		p.keepFound()
+		p.few.note(looked, len(p.groups))
+		if p.active = len(p.groups) > 0; !p.active {
+			return nil
+		}
+		if err := p.loadNeeded(); err != nil {
+			return err
+		}
 	}
-	looked := len(p.groups)
-	p.keepFound()
-	p.few.note(looked, len(p.groups))
-	if p.active = len(p.groups) > 0; !p.active {
-		return nil
+	if p.short = nil; build.shortcut != nil && build.shortcuts().start(p.batch) {
+		p.short = build.shortcuts()
 	}
-	return p.loadNeeded()
+	return nil
 }
 
 // loadNeeded decodes the columns that the join's output or its conditions need, at the rows that found something. Blanks stand for the others.
@@ -208,10 +229,30 @@ func (p *probeSide) candidates(i int, build *buildSide) []int32 {
 	switch {
 	case p.unknown:
 		return p.lists[i]
-	case p.groups[i] < 0:
+	case p.groups[i] < 0 || p.walk == walkRest && p.state[p.batch.Row(i)]&rowMatched != 0:
 		return nil
 	}
-	return build.matches(p.groups[i])
+	list := build.matches(p.groups[i])
+	if p.short != nil {
+		list = p.short.candidates(&build.joinTable, p.groups[i], p.batch.Row(i))
+	}
+	switch {
+	case p.walk == walkSample && len(list) > fewCandidates:
+		p.long = true
+		return list[len(list)/2:][:1] // the least likely to be at the edge of a range
+	case p.walk == walkRest && len(list) <= fewCandidates:
+		return nil
+	}
+	return list
+}
+
+// startRest begins the walk after a sample, and reports whether there is one.
+func (p *probeSide) startRest() bool {
+	if p.walk != walkSample || !p.long {
+		return false
+	}
+	p.walk, p.at, p.within = walkRest, 0, 0
+	return true
 }
 
 // fill makes the next candidates, at most max of them, and reports whether there are more.
@@ -222,7 +263,8 @@ func (p *probeSide) fill(build *buildSide, max int) (more bool) {
 		return p.at < len(p.groups)
 	}
 	for ; p.at < len(p.groups); p.at++ {
-		list := p.candidates(p.at, build)[p.within:]
+		list := p.candidates(p.at, build)
+		list = list[min(p.within, len(list)):]
 		room := max - len(p.pairs.probe)
 		take := min(len(list), room)
 		row := int32(p.batch.Row(p.at))

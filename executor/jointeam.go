@@ -2,10 +2,8 @@ package executor
 
 import (
 	"context"
-	"errors"
 	"io"
 	"slices"
-	"sync"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -13,47 +11,23 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 )
 
-// joinTeam probes a join's table in several goroutines: each has a join of its own over the same table, and takes one batch after another.
-// Results come in the order of the batches, as if one goroutine had made them.
+// joinTeam probes a join's table in several goroutines: each has a join of its own over the same table, and a job is a batch of the probe side.
 type joinTeam struct {
-	in     Operator
-	lasts  bool // batches of in may be kept
-	jobs   chan *teamJob
-	order  []*teamJob // that are under way
-	ended  bool       // there are no more batches
-	cancel context.CancelFunc
-	done   sync.WaitGroup
-	states [][]rowState // of the build side, one for each goroutine; nil: they do not matter
-	// the warnings of the goroutines, and where they go
-	warnings []*expr.Warnings
-	to       *expr.Warnings
+	*team
+	in      Operator
+	lasts   bool // batches of in may be kept
+	members []joinMember
+	to      *expr.Warnings // where those of the members go
 }
 
-// teamJob is a batch of the probe side and what comes of it.
-type teamJob struct {
-	batch Batch
-	out   chan Batch // closed at the end; err is set before
-	err   error
+// joinMember is the join of a goroutine, and what it gets its batches from.
+type joinMember struct {
+	*hashJoin
+	source *teamSource
 }
 
-const (
-	// teamAfter is how many rows are probed before others help.
-	teamAfter = 32 << 10
-	// teamAhead is how many batches each goroutine has waiting, and teamOutput how many results of one wait for the reader.
-	teamAhead  = 2
-	teamOutput = 2
-)
-
-// Lasting is an operator whose batches stay valid after the next one. Others' have to be copied for another goroutine.
-type Lasting interface{ Lasting() bool }
-
-func lasts(op Operator) bool {
-	if o, ok := op.(*observed); ok {
-		op = o.Operator
-	}
-	l, ok := op.(Lasting)
-	return ok && l.Lasting()
-}
+// joinOutputs is how many results of a batch wait for the reader.
+const joinOutputs = 2
 
 // wantsTeam tells joins with many rows to probe whose results depend on nothing but a row and the table.
 func (j *hashJoin) wantsTeam() bool {
@@ -63,129 +37,67 @@ func (j *hashJoin) wantsTeam() bool {
 	d := j.desc
 	volatile := slices.ContainsFunc(slices.Concat(d.LeftJoinKeys, d.RightJoinKeys, d.LeftConditions, d.RightConditions, d.OtherConditions, d.OtherEqConditionsFromIn),
 		expr.IsVolatile)
-	return !volatile && j.build.filter == nil && j.build.grouper != nil
+	return !volatile && j.build.filter == nil && (j.build.grouper != nil || j.build.shortcut != nil)
 }
 
 func newJoinTeam(ctx context.Context, j *hashJoin) (*joinTeam, error) {
-	workers := j.env.Workers
-	t := &joinTeam{in: j.probe.in, lasts: lasts(j.probe.in), jobs: make(chan *teamJob, workers*teamAhead), to: j.env.Expr.Warnings}
-	ctx, t.cancel = context.WithCancel(ctx)
-	for range workers {
-		w, src, err := j.newMember(ctx)
+	t := &joinTeam{in: j.probe.in, lasts: lasts(j.probe.in), to: j.env.Expr.Warnings}
+	for range j.env.Workers {
+		m, err := j.newMember(ctx)
 		if err != nil {
-			t.stop()
 			return nil, err
 		}
-		t.warnings = append(t.warnings, w.env.Expr.Warnings)
-		t.states = append(t.states, w.builtState)
-		t.done.Go(func() { t.work(ctx, w, src) })
+		t.members = append(t.members, m)
 	}
+	t.team = newTeam(ctx, len(t.members), joinOutputs, t.nextJob)
 	return t, nil
 }
 
-// newMember makes a join over the same table, and what it gets its batches from.
-func (j *hashJoin) newMember(ctx context.Context) (*hashJoin, *teamSource, error) {
-	env, x := *j.env, *j.env.Expr
-	warnings := &expr.Warnings{}
-	if x.Warnings != nil {
-		warnings.Limit = x.Warnings.Limit
-	}
-	x.Warnings = warnings
-	env.Expr, env.Workers, env.Spill, env.Stats = &x, 0, nil, nil
+// newMember makes a join over the same table.
+func (j *hashJoin) newMember(ctx context.Context) (joinMember, error) {
 	table := j.build.joinTable
 	shared := &Broadcast{fields: j.build.in.Fields(), table: &table}
-	src := &teamSource{fields: j.probe.in.Fields()}
-	inputs := []Operator{src, shared.Source()}
+	source := &teamSource{fields: j.probe.in.Fields()}
+	inputs := []Operator{source, shared.Source()}
 	if j.buildLeft {
 		slices.Reverse(inputs)
 	}
-	w, err := newHashJoin(j.desc, inputs, &env)
+	w, err := newHashJoin(j.desc, inputs, j.env.forMember())
 	if err != nil {
-		return nil, nil, err
+		return joinMember{}, err
 	}
 	w.member = true
 	w.build.elsewhere = j.build.elsewhere
 	w.output.need, w.output.lazy, w.output.apart = j.output.need, j.output.lazy, true
-	return w, src, w.prepare(ctx)
+	return joinMember{w, source}, w.prepare(ctx)
 }
 
-// work joins batches until there are no more.
-func (t *joinTeam) work(ctx context.Context, w *hashJoin, src *teamSource) {
-	for job := range t.jobs {
-		src.batch = &job.batch
-		job.err = Guarded(func() error { return t.join(ctx, w, job) })
-		close(job.out)
-	}
-}
-
-func (t *joinTeam) join(ctx context.Context, w *hashJoin, job *teamJob) error {
-	for {
-		b, err := w.Next(ctx)
-		if errors.Is(err, io.EOF) {
-			w.done = false // for the next batch
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		b.Sel = slices.Clone(b.Sel)
-		select {
-		case job.out <- b:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
-}
-
-// nextBatch gives the next results. Before it waits for them it sees to it that the goroutines have something to do.
-func (t *joinTeam) nextBatch(ctx context.Context) (Batch, error) {
-	for {
-		for !t.ended && len(t.order) < cap(t.jobs) {
-			if err := t.feed(ctx); err != nil {
-				return Batch{}, err
-			}
-		}
-		if len(t.order) == 0 {
-			return Batch{}, io.EOF
-		}
-		select {
-		case b, ok := <-t.order[0].out:
-			if ok {
-				return b, nil
-			}
-			if err := t.order[0].err; err != nil {
-				return Batch{}, err
-			}
-			t.order = t.order[1:]
-		case <-ctx.Done():
-			return Batch{}, context.Cause(ctx)
-		}
-	}
-}
-
-// feed hands on the next batch.
-func (t *joinTeam) feed(ctx context.Context) error {
+// nextJob is to join the next batch.
+func (t *joinTeam) nextJob(ctx context.Context) (teamJob, error) {
 	b, err := t.in.Next(ctx)
-	if errors.Is(err, io.EOF) {
-		t.ended = true
-		return nil
-	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if !t.lasts {
 		b = column.Compact(b)
 	}
-	job := &teamJob{batch: b, out: make(chan Batch, teamOutput)}
-	t.order = append(t.order, job)
-	t.jobs <- job
-	return nil
+	return func(ctx context.Context, member int, put func(Batch) error) error {
+		m := t.members[member]
+		m.source.batch = &b
+		defer func() { m.done = false }() // for the next batch
+		return putAll(ctx, m.hashJoin, withOwnSelection, put)
+	}, nil
+}
+
+func withOwnSelection(b Batch) Batch {
+	b.Sel = slices.Clone(b.Sel)
+	return b
 }
 
 // gatherStates adds what the goroutines know of the build side's rows to all, once there are no more batches.
 func (t *joinTeam) gatherStates(all []rowState) {
-	for _, part := range t.states {
-		for row, s := range part {
+	for _, m := range t.members {
+		for row, s := range m.builtState {
 			all[row] |= s
 		}
 	}
@@ -196,11 +108,9 @@ func (t *joinTeam) stop() {
 	if t == nil {
 		return
 	}
-	t.cancel()
-	close(t.jobs)
-	t.done.Wait()
-	for _, w := range t.warnings {
-		t.to.Merge(w)
+	t.team.stop()
+	for _, m := range t.members {
+		t.to.Merge(m.env.Expr.Warnings)
 	}
 }
 

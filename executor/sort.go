@@ -27,6 +27,7 @@ type sorted struct {
 	ready bool
 	runs  []*spill.Run
 	merge *merger // of the runs
+	team  *team   // that copies the rows in their order; nil: this goroutine does
 	// workers is how many goroutines may sort, beside those that help gives.
 	workers int
 	help    func() (done func())
@@ -63,6 +64,7 @@ func itemExprs(items []*tipb.ByItem) ([]*tipb.Expr, error) {
 func (s *sorted) Fields() []*tipb.FieldType { return s.in.Fields() }
 
 func (s *sorted) Close() error {
+	s.team.stop()
 	s.account.close()
 	err := s.in.Close()
 	if s.merge != nil {
@@ -88,8 +90,14 @@ func (s *sorted) take(ctx context.Context, b Batch, sel []int32) error {
 	return err
 }
 
-// size is the memory to hold the rows and to sort them: words and row numbers take some 48 bytes a row.
-func (s *sorted) size() int64 { return s.rows.bytes() + int64(48*s.rows.rows) + s.bar.bytes() }
+// size is the memory to hold the rows and to sort them: words and row numbers take some 48 bytes a row, and the keys of strings as much as those of one column.
+func (s *sorted) size() int64 {
+	texts := 0
+	for _, at := range s.rows.places {
+		texts = max(texts, len(s.rows.out[at].Data))
+	}
+	return s.rows.bytes() + int64(48*s.rows.rows+texts) + s.bar.bytes()
+}
 
 // sort makes the order of the collected rows.
 func (s *sorted) sort(ctx context.Context) error {
@@ -151,14 +159,43 @@ func (s *sorted) output(ctx context.Context) (Batch, error) {
 		b.Cols = b.Cols[:s.rows.inputs]
 		return b, nil
 	}
-	n := min(s.limit, len(s.order))
-	if s.next >= n {
+	if s.team == nil && s.workers > 1 && s.next >= teamAfter {
+		s.team = newTeam(ctx, min(s.workers, copiersMax), 1, s.nextJob)
+	}
+	if s.team != nil {
+		return s.team.nextBatch(ctx)
+	}
+	rows := s.nextOrdered()
+	if len(rows) == 0 {
 		return Batch{}, io.EOF
 	}
-	rows := s.order[s.next:min(s.next+column.BatchSize, n)]
-	s.next += len(rows)
-	return Batch{Cols: gatherAll(make([]arrow.Array, 0, s.rows.inputs), s.rows.columns(), rows), Rows: len(rows)}, nil
+	return batchOfRows(s.rows.columns(), rows), nil
 }
+
+// copiersMax is how many goroutines copy sorted rows, which lie anywhere in memory: more would wait for the reader.
+const copiersMax = 4
+
+func (s *sorted) nextOrdered() []int32 {
+	rows := s.order[s.next:min(s.next+column.BatchSize, s.limit, len(s.order))]
+	s.next += len(rows)
+	return rows
+}
+
+// nextJob is to copy the rows of a batch.
+func (s *sorted) nextJob(context.Context) (teamJob, error) {
+	cols, rows := s.rows.columns(), s.nextOrdered()
+	if len(rows) == 0 {
+		return nil, io.EOF
+	}
+	return func(_ context.Context, _ int, put func(Batch) error) error { return put(batchOfRows(cols, rows)) }, nil
+}
+
+func batchOfRows(cols []arrow.Array, rows []int32) Batch {
+	return Batch{Cols: gatherAll(make([]arrow.Array, 0, len(cols)), cols, rows), Rows: len(rows)}
+}
+
+// Lasting implements Lasting: rows from memory are copies.
+func (s *sorted) Lasting() bool { return s.ready && s.merge == nil }
 
 // sortOp is Sort.
 type sortOp struct{ *sorted }

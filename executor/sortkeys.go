@@ -43,7 +43,7 @@ func newSortSpecs(items []*tipb.ByItem, types []*tipb.FieldType) ([]sortSpec, er
 // Sorting works column by column on words. prefixes maps each value to a 64-bit word whose order never contradicts that
 // of the values, descending order and NULLs included: numbers of 64 bits as they are, of longer ones and strings the head.
 // Rows are sorted by the words of the first column; within a run of equal words, by the values themselves where a word
-// does not tell all; and within a run of equal values by the next column, the same way. So the hot loops move pairs of
+// does not tell all, see sortTexts; and within a run of equal values by the next column, the same way. So the hot loops move pairs of
 // word and row number, and look at values only where words tie. The first word stands for several columns where these fit, see packColumns.
 
 // sortRows sorts row numbers by the columns. Rows that are equal in all columns keep the order of their numbers, if rows
@@ -55,8 +55,10 @@ func sortRows(ctx context.Context, rows []int32, specs []sortSpec, cols []arrow.
 }
 
 func newSorter(ctx context.Context, specs []sortSpec, cols []arrow.Array) *sorter {
-	return &sorter{stop: interrupt{ctx: ctx}, specs: specs, cols: cols, words: make([][]uint64, len(specs)), exact: make([]bool, len(specs)),
+	s := &sorter{stop: interrupt{ctx: ctx}, specs: specs, cols: cols, words: make([][]uint64, len(specs)), exact: make([]bool, len(specs)),
 		compare: make([]func(i, j int) int, len(specs))}
+	s.byWords.stop = &s.stop
+	return s
 }
 
 // interrupt ends loops that have no way to return an error when their query is cancelled.
@@ -96,12 +98,8 @@ type sorter struct {
 	// compare has the comparer of each column that needed one.
 	compare []func(i, j int) int
 	items   []wordRow
-	spare   []wordRow
-}
-
-type wordRow struct {
-	word uint64
-	row  int32
+	byWords wordSorter
+	keys    textKeys
 }
 
 func (s *sorter) sort(rows []int32, level int) {
@@ -109,26 +107,20 @@ func (s *sorter) sort(rows []int32, level int) {
 		return
 	}
 	words := s.wordsOf(level)
-	items := s.items[:0]
-	for _, r := range rows {
-		items = append(items, wordRow{words[r], r})
+	items := slices.Grow(s.items[:0], len(rows))[:len(rows)]
+	for i, r := range rows {
+		items[i] = wordRow{words[r], r}
 	}
-	items, s.spare = sortWords(items, s.spare, s.stop.now)
 	s.items = items
-	var ties []column.Run // found before any is sorted, which uses items again
-	from := 0
+	s.byWords.sort(items)
 	for i, it := range items {
 		rows[i] = it.row
-		if it.word != items[from].word {
-			if i-from > 1 {
-				ties = append(ties, column.Run{Start: int32(from), End: int32(i)})
-			}
-			from = i
-		}
 	}
-	if len(rows)-from > 1 {
-		ties = append(ties, column.Run{Start: int32(from), End: int32(len(rows))})
+	if s.exact[level] && s.after(level) == len(s.specs) {
+		return
 	}
+	var ties []column.Run // found before any is sorted, which uses items again
+	eachTie(items, func(from, to int) { ties = append(ties, column.Run{Start: int32(from), End: int32(to)}) })
 	for _, run := range ties {
 		if s.stop.err != nil {
 			return
@@ -175,6 +167,10 @@ func (s *sorter) sortRun(rows []int32, level int) {
 		s.sort(rows, s.after(level))
 		return
 	}
+	if texts, ok := s.cols[level].(*array.Binary); ok && s.specs[level].coll != nil && len(rows) >= textsMin {
+		s.sortTexts(rows, level, texts)
+		return
+	}
 	compare := s.comparerOf(level)
 	slices.SortStableFunc(rows, func(a, b int32) int {
 		if s.stop.seldom() {
@@ -190,58 +186,6 @@ func (s *sorter) sortRun(rows []int32, level int) {
 		s.sort(rows[from:to], level+1)
 		from = to
 	}
-}
-
-const radixMin = 512
-
-// sortWords sorts items by word, stably, and returns them and memory for the next call. stop is asked from time to time.
-func sortWords(items, spare []wordRow, stop func() bool) (sorted, other []wordRow) {
-	if len(items) < radixMin {
-		slices.SortFunc(items, func(a, b wordRow) int {
-			if c := cmp.Compare(a.word, b.word); c != 0 {
-				return c
-			}
-			return cmp.Compare(a.row, b.row) // stable where rows ascend
-		})
-		return items, spare
-	}
-	return radixSort(items, spare, stop)
-}
-
-// radixSort sorts by the bytes of the words from the least significant, and skips bytes that are the same everywhere.
-func radixSort(items, spare []wordRow, stop func() bool) (sorted, other []wordRow) {
-	if cap(spare) < len(items) {
-		spare = make([]wordRow, len(items))
-	}
-	spare = spare[:len(items)]
-	var counts [8][256]int32
-	for _, it := range items {
-		for d := range counts {
-			counts[d][byte(it.word>>(8*d))]++
-		}
-	}
-	for d := range counts {
-		shift := 8 * d
-		if counts[d][byte(items[0].word>>shift)] == int32(len(items)) {
-			continue
-		}
-		if stop() {
-			return items, spare
-		}
-		var at [256]int32
-		sum := int32(0)
-		for b, n := range counts[d] {
-			at[b] = sum
-			sum += n
-		}
-		for _, it := range items {
-			b := byte(it.word >> shift)
-			spare[at[b]] = it
-			at[b]++
-		}
-		items, spare = spare, items
-	}
-	return items, spare
 }
 
 // prefixes returns the words of a column, and whether equal words mean equal values.

@@ -70,12 +70,7 @@ func (s *sorter) divide(rows, bounds []int32) ([][]int32, error) {
 	err := eachPiece(len(rows), size, func(from, to int) error {
 		own, n := s.fork(), make([]int, len(bounds)+1)
 		for i, r := range rows[from:to] {
-			at, _ := slices.BinarySearchFunc(bounds, r, func(bound, r int32) int {
-				if own.before(r, bound) {
-					return 1
-				}
-				return -1
-			})
+			at := own.partOf(r, bounds)
 			part[from+i] = uint8(at)
 			n[at]++
 		}
@@ -103,6 +98,20 @@ func (s *sorter) divide(rows, bounds []int32) ([][]int32, error) {
 		}
 		return nil
 	})
+}
+
+// partOf is how many of the bounds a row does not come before.
+func (s *sorter) partOf(row int32, bounds []int32) int {
+	words, from, to := s.words[0], 0, len(bounds)
+	for word := words[row]; from < to; {
+		mid := (from + to) / 2
+		if bound := words[bounds[mid]]; word < bound || word == bound && s.before(row, bounds[mid]) {
+			to = mid
+		} else {
+			from = mid + 1
+		}
+	}
+	return from
 }
 
 // eachPiece runs f over pieces of n rows at the same time.

@@ -79,8 +79,19 @@ func newWindow(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) 
 	if len(e.Window.PartitionBy) > 0 && isInAnyOrder(e.Window.Frame) {
 		return newWindowTotals(e.Window, inputs[0], env)
 	}
-	w := &window{in: inputs[0], account: newAccount(env)}
-	if err := w.compile(e.Window, env); err != nil {
+	w, err := newSortedWindow(e.Window, inputs[0], env)
+	switch {
+	case err != nil:
+		return nil, err
+	case w.wantsTeam(e.Window, env):
+		return newWindowTeam(w, e.Window, env), nil
+	}
+	return w, nil
+}
+
+func newSortedWindow(d *tipb.Window, in Operator, env *Env) (*window, error) {
+	w := &window{in: in, account: newAccount(env)}
+	if err := w.compile(d, env); err != nil {
 		return nil, err
 	}
 	w.log.types, w.log.dir = w.eval.types(), w.dir

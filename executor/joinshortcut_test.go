@@ -1,0 +1,87 @@
+package executor
+
+import (
+	"context"
+	"slices"
+	"testing"
+
+	"github.com/pingcap/tipb/go-tipb"
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+)
+
+// drawComparison compares columns of two tables of spillFields, whichever comes first.
+func drawComparison(t *rapid.T, firsts ...tipb.ScalarFuncSig) *tipb.Expr {
+	at := rapid.IntRange(0, 4).Draw(t, "column")
+	sig := rapid.SampledFrom(firsts).Draw(t, "comparison") + []tipb.ScalarFuncSig{0, 3, 2, 1, 0}[at]
+	args := exprs(col(at, spillFields[at]), col(5+at, spillFields[at]))
+	switch {
+	case at == 0:
+		args[1] = call(tipb.ScalarFuncSig_PlusInt, args[1], intConst(rapid.Int64Range(-3, 3).Draw(t, "distance")))
+	case at == 2 && rapid.Bool().Draw(t, "scales"):
+		args[0] = &tipb.Expr{Tp: tipb.ExprType_ScalarFunc, Sig: tipb.ScalarFuncSig_CastDecimalAsDecimal, Children: exprs(args[0]), FieldType: decimalType(18, 4)}
+	}
+	if rapid.Bool().Draw(t, "exchanged") {
+		slices.Reverse(args)
+	}
+	c := call(sig, args...)
+	if at == 1 {
+		c.FieldType = &tipb.FieldType{Tp: bigint.Tp, Flen: 1, Collate: folded.Collate}
+	}
+	return c
+}
+
+// A join with shortcuts gives the rows that it does where each row meets all others: it sees no comparison under IS TRUE.
+func TestShortcutsAgainstAllPairs(t *testing.T) {
+	orders := []tipb.ScalarFuncSig{tipb.ScalarFuncSig_LTInt, tipb.ScalarFuncSig_LEInt, tipb.ScalarFuncSig_GTInt, tipb.ScalarFuncSig_GEInt, tipb.ScalarFuncSig_NEInt}
+	rapid.Check(t, func(rt *rapid.T) {
+		keys := rapid.SampledFrom([]int{3, 40}).Draw(rt, "values")
+		left, right := randomTable(rapid.Uint64().Draw(rt, "left"), 120, keys), randomTable(rapid.Uint64().Draw(rt, "right"), 90, keys)
+		tp := rapid.SampledFrom([]tipb.JoinType{tipb.JoinType_TypeInnerJoin, tipb.JoinType_TypeLeftOuterJoin, FullOuterJoin, tipb.JoinType_TypeSemiJoin,
+			tipb.JoinType_TypeAntiSemiJoin, tipb.JoinType_TypeLeftOuterSemiJoin}).Draw(rt, "type")
+		root := joinOf(tp, nil, nil)
+		if keys == 3 {
+			root = joinOf(tp, exprs(col(1, folded)), exprs(col(1, folded)))
+		}
+		conds := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) *tipb.Expr { return drawComparison(t, orders...) }), 1, 3).Draw(rt, "ranges")
+		if rapid.Bool().Draw(rt, "alternatives") {
+			one := call(tipb.ScalarFuncSig_LogicalAnd, conds[0], drawComparison(rt, tipb.ScalarFuncSig_EQInt))
+			conds[0] = call(tipb.ScalarFuncSig_LogicalOr, one, drawComparison(rt, tipb.ScalarFuncSig_EQInt))
+		}
+		ask := func(build int64, conds []*tipb.Expr) []string {
+			root.Join.InnerIdx, root.Join.OtherConditions = build, conds
+			rows, err := rowsUnder(rt, testEnv(), root, left, right)
+			require.NoError(rt, err)
+			slices.Sort(rows)
+			return rows
+		}
+		var hidden []*tipb.Expr
+		for _, c := range conds {
+			hidden = append(hidden, call(tipb.ScalarFuncSig_IntIsTrue, c))
+		}
+		want := ask(0, hidden) // no sample either, as the left side is the build side
+		require.True(rt, slices.Equal(want, ask(0, conds)))
+		require.True(rt, slices.Equal(want, ask(1, conds)))
+	})
+}
+
+// Rows have few candidates beyond their partners.
+func TestShortcutsLeaveFew(t *testing.T) {
+	rows := randomTable(1, 1000, 1000)
+	mine, other := col(4, bigint), col(9, bigint)
+	for name, cond := range map[string]*tipb.Expr{
+		"within an interval": call(tipb.ScalarFuncSig_LogicalAnd, call(tipb.ScalarFuncSig_GEInt, mine, other), call(tipb.ScalarFuncSig_LTInt, mine, call(tipb.ScalarFuncSig_PlusInt, other, intConst(3)))),
+		"alternatives":       call(tipb.ScalarFuncSig_LogicalOr, call(tipb.ScalarFuncSig_EQInt, mine, other), call(tipb.ScalarFuncSig_EQInt, col(0, bigint), other)),
+	} {
+		d := joinOf(tipb.JoinType_TypeInnerJoin, nil, nil).Join
+		d.OtherConditions = exprs(cond)
+		j, err := newHashJoin(d, []Operator{NewValues(spillFields, rows[3]), NewValues(spillFields, rows...)}, testEnv())
+		require.NoError(t, err)
+		require.NoError(t, j.prepare(context.Background()))
+		require.NoError(t, j.nextProbe(context.Background()))
+		for i := range rows[3].Rows {
+			require.LessOrEqual(t, len(j.probe.candidates(i, j.build)), 4, name)
+		}
+		require.NoError(t, j.Close())
+	}
+}

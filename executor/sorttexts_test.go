@@ -1,0 +1,59 @@
+package executor
+
+import (
+	"cmp"
+	"context"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/pingcap/tipb/go-tipb"
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+
+	"github.com/scree-db/scree/codec/column"
+)
+
+// Strings that begin alike come in the order that comparing them gives, equal ones by the next column and then as they were.
+func TestSortTexts(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		ft := rapid.SampledFrom([]*tipb.FieldType{varchar, folded, {Tp: column.TypeVarchar, Collate: -63}, {Tp: column.TypeVarchar, Collate: -255}}).Draw(rt, "type")
+		rng, rows := rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 0)), rapid.IntRange(1, 600).Draw(rt, "rows")
+		texts, numbers := column.NewBuilder(ft, rows), column.NewBuilder(bigint, rows)
+		for range rows {
+			text := strings.Repeat("http://", rng.IntN(4))
+			for range rng.IntN(4) {
+				text += []string{"a", "A", "ä", "\x00", " ", "zzzzzz"}[rng.IntN(6)]
+			}
+			if numbers.AppendInt64(rng.Int64N(3)); rng.IntN(10) == 0 {
+				texts.AppendNull()
+			} else {
+				texts.AppendBytes([]byte(text))
+			}
+		}
+		specs, err := newSortSpecs([]*tipb.ByItem{{Desc: rapid.Bool().Draw(rt, "descending")}, {}}, types(ft, bigint))
+		require.NoError(rt, err)
+		cols, got, want := []arrow.Array{texts.Array(), numbers.Array()}, rowNumbers(rows), rowNumbers(rows)
+		require.NoError(rt, sortRows(context.Background(), got, specs, cols))
+		first, second := specs[0].comparer(cols[0]), specs[1].comparer(cols[1])
+		slices.SortStableFunc(want, func(i, j int32) int { return cmp.Or(first(int(i), int(j)), second(int(i), int(j))) })
+		require.Equal(rt, want, got)
+	})
+}
+
+// Words of any spread are sorted stably.
+func TestSortWords(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		rng, mask := rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 0)), rapid.Uint64().Draw(rt, "bits")
+		items := make([]wordRow, rapid.SampledFrom([]int{0, 20, 100, 5000}).Draw(rt, "rows"))
+		for i := range items {
+			items[i] = wordRow{rng.Uint64() >> rng.IntN(64) & mask, int32(i)}
+		}
+		want := slices.Clone(items)
+		slices.SortStableFunc(want, func(a, b wordRow) int { return cmp.Compare(a.word, b.word) })
+		(&wordSorter{stop: &interrupt{ctx: context.Background()}}).sort(items)
+		require.True(rt, slices.Equal(want, items))
+	})
+}

@@ -1,0 +1,44 @@
+package executor
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/pingcap/tipb/go-tipb"
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/codec/column"
+)
+
+// Goroutines that compute a window give the rows of one, in their order: with small partitions, with one that is too large for them, without memory for
+// them, and where the reader stops early.
+func TestWindowTeam(t *testing.T) {
+	const rows = 4 * teamAfter
+	in := benchBatches(spillFields, rows, func(i int, out []*column.Builder) {
+		partition := i % 5003
+		if i%3 == 0 {
+			partition = 3000
+		}
+		out[0].AppendInt64(int64(i * 7 % 100))
+		out[1].AppendBytes(fmt.Appendf(nil, "%c partition of a long name %04d", "pP"[i%2], partition))
+		out[2].AppendNull()
+		out[3].AppendNull()
+		out[4].AppendInt64(int64(i))
+	})
+	partition, order := []*tipb.ByItem{by(false, col(1, folded))}, []*tipb.ByItem{by(true, col(0, bigint))}
+	root := windowOf(sortOf(leaf(0), partition[0], order[0]), partition, order, nil,
+		fn(tipb.ExprType_Rank, bigint), fn(tipb.ExprType_Lag, folded, col(1, folded)), fn(tipb.ExprType_Max, bigint, col(4, bigint)))
+	with := func(root *tipb.Executor, workers int, limit int64) []string {
+		env := testEnv()
+		env.Workers, env.Memory = workers, NewMemory(limit)
+		got, err := rowsUnder(t, env, root, in)
+		require.NoError(t, err)
+		return got
+	}
+	want := with(root, 1, 0)
+	require.Len(t, want, rows)
+	require.True(t, slices.Equal(want, with(root, 3, 0)))
+	require.True(t, slices.Equal(want, with(root, 8, 100<<20)))
+	require.True(t, slices.Equal(want[:teamAfter+5000], with(limitOf(root, teamAfter+5000), 3, 0)))
+}
