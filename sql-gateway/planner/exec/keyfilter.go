@@ -6,8 +6,6 @@ import (
 	"maps"
 	"math"
 
-	"github.com/pingcap/tipb/go-tipb"
-
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
@@ -133,5 +131,5 @@ func keyList(f *physical.KeyFilter, batches []executor.Batch, cols []*scalar.Col
 	if len(seen) == 0 {
 		return scalar.IntConst(0)
 	}
-	return &scalar.Expr{Kind: scalar.KindFunc, Name: "in", Sig: tipb.ScalarFuncSig_InInt, Args: args, Type: scalar.BoolType()}
+	return &scalar.Expr{Kind: scalar.KindFunc, Name: "in", Sig: scalar.InSigs[scalar.EvalOf(f.Key.Type)], Args: args, Type: scalar.BoolType()}
 }

@@ -497,11 +497,7 @@ func (o *opener) root(p physical.Node) (executor.Operator, error) {
 	case *physical.GrandTotal:
 		return o.grandTotal(p)
 	case *physical.Single:
-		op, err := o.open(p.Child)
-		if err != nil {
-			return nil, err
-		}
-		return &singleOp{Operator: op}, nil
+		return o.single(p)
 	case *physical.Stepwise:
 		return o.stepwise(p)
 	case *physical.Recursive:

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -88,6 +90,37 @@ func (c *countOp) Next(ctx context.Context) (executor.Batch, error) {
 		_, err = c.count.Next(ctx)
 	}
 	return executor.Batch{}, err
+}
+
+func (o *opener) single(p *physical.Single) (executor.Operator, error) {
+	op, err := o.open(p.Child)
+	switch {
+	case err != nil:
+		return nil, err
+	case p.Count != nil:
+		return &singlesOp{Operator: op, count: slices.Index(p.Cols, p.Count)}, nil
+	}
+	return &singleOp{Operator: op}, nil
+}
+
+// singlesOp passes groups of one row each, as a column of them tells; one of more is error 1242.
+type singlesOp struct {
+	executor.Operator
+	count int
+}
+
+func (s *singlesOp) Next(ctx context.Context) (executor.Batch, error) {
+	b, err := s.Operator.Next(ctx)
+	if err != nil {
+		return b, err
+	}
+	counts := b.Cols[s.count].(*array.Int64)
+	for i := range b.Len() {
+		if counts.Value(b.Row(i)) > 1 {
+			return executor.Batch{}, sqlerr.New(mysql.ErrSubqueryNo1Row)
+		}
+	}
+	return b, nil
 }
 
 // singleOp passes the only row of its input; a second one is error 1242. No row becomes a row of NULLs.

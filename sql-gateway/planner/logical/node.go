@@ -181,7 +181,11 @@ type Values struct {
 }
 
 // Single passes one row (all NULL if there is none) and fails with error 1242 on a second.
-type Single struct{ Child Node }
+type Single struct {
+	Child Node
+	// Count, unless it is nil, tells how many rows each row stands for. All of them pass, and it is the error if one stands for more.
+	Count *scalar.Column
+}
 
 func (n *Scan) Columns() []*scalar.Column    { return n.Cols }
 func (n *Select) Columns() []*scalar.Column  { return n.Child.Columns() }
@@ -300,7 +304,7 @@ func AtMostOneRow(n Node) bool {
 	case *Shared:
 		return AtMostOneRow(n.Q.Node)
 	case *Single:
-		return true
+		return n.Count == nil
 	case *Select, *Project, *Stepwise, *Sort, *Window, *Lock:
 		return AtMostOneRow(n.Inputs()[0])
 	}

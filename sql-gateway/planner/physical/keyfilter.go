@@ -73,7 +73,11 @@ func (pl *Planner) filterKeys(j *Join, n *logical.Join) {
 	j.Gathered = gathered
 }
 
+// filterable tells keys that are equal if their words are: integers of one sign, and dates or times of one type.
 func filterable(key, target *tipb.FieldType) bool {
+	if scalar.EvalOf(key) == scalar.EvalTime {
+		return key.Tp == target.Tp
+	}
 	return scalar.EvalOf(key) == scalar.EvalInt && scalar.EvalOf(target) == scalar.EvalInt && scalar.IsUnsigned(key) == scalar.IsUnsigned(target)
 }
 

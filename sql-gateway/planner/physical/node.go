@@ -155,6 +155,7 @@ type (
 	Single struct {
 		Base
 		Child Node
+		Count *scalar.Column // see logical.Single
 	}
 	// Stepwise evaluates expressions with effects, see logical.Stepwise.
 	Stepwise struct {
@@ -309,7 +310,7 @@ func (pl *Planner) rootOnly(n logical.Node) (Node, error) {
 	case *logical.Stepwise:
 		return &Stepwise{pl.newBase("Projection", n.Out, kids[0].Basics().Rows), kids[0], n.Exprs}, nil
 	case *logical.Single:
-		return &Single{pl.newBase("MaxOneRow", kids[0].Basics().Cols, 1), kids[0]}, nil
+		return &Single{pl.newBase("MaxOneRow", kids[0].Basics().Cols, pl.Estimate(n).Rows), kids[0], n.Count}, nil
 	}
 	return nil, sqlerr.NotSupported("%T", n)
 }

@@ -51,6 +51,16 @@ func isNotNull(n logical.Node, c *scalar.Column) bool {
 	case *logical.Project:
 		i := slices.Index(n.Out, c)
 		return i >= 0 && n.Exprs[i].IsCol() && isNotNull(n.Child, n.Exprs[i].Col)
+	case *logical.Aggregate:
+		i := slices.Index(n.KeyCols, c)
+		return i >= 0 && n.Keys[i].IsCol() && isNotNull(n.Child, n.Keys[i].Col)
+	case *logical.Union:
+		i := slices.Index(n.Out, c)
+		return i >= 0 && !slices.ContainsFunc(n.Children, func(part logical.Node) bool { return !isNotNull(part, part.Columns()[i]) })
+	case *logical.Sort, *logical.Window:
+		return isNotNull(n.Inputs()[0], c)
+	case *logical.Single:
+		return n.Count != nil && isNotNull(n.Child, c)
 	case *logical.Join:
 		return n.Kind != logical.JoinFull && isNotNull(n.Left, c) || n.Kind == logical.JoinInner && isNotNull(n.Right, c)
 	}

@@ -1,6 +1,8 @@
 package rewrite
 
 import (
+	"slices"
+
 	"github.com/pingcap/tidb/pkg/parser/opcode"
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -9,8 +11,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// averageFirst is groupFirst for groupings with averages of exact numbers, which follow from sums and counts. Those add up.
-func (r *Rewriter) averageFirst(a *logical.Aggregate) logical.Node {
+// inTwoSteps applies a rule that groups twice, also to groupings with averages of exact numbers, which follow from sums and counts. Those add up.
+func (r *Rewriter) inTwoSteps(a *logical.Aggregate, rule func(*logical.Aggregate) logical.Node) logical.Node {
+	if !slices.ContainsFunc(a.Aggs, func(f *logical.AggFunc) bool { return f.Tp == tipb.ExprType_Avg }) {
+		return rule(a)
+	}
+	if len(a.Keys) == 0 || r.Estimate(a.Child).Rows < firstLeast {
+		return nil
+	}
 	sums, averages := &logical.Aggregate{Child: a.Child, Keys: a.Keys, KeyCols: a.KeyCols}, map[*scalar.Column]*scalar.Expr{}
 	for _, f := range a.Aggs {
 		if f.Tp != tipb.ExprType_Avg {
@@ -19,10 +27,7 @@ func (r *Rewriter) averageFirst(a *logical.Aggregate) logical.Node {
 			return nil
 		}
 	}
-	if len(averages) == 0 {
-		return nil
-	}
-	first := r.groupFirst(sums)
+	first := rule(sums)
 	if first == nil {
 		return nil
 	}
@@ -37,7 +42,7 @@ func (r *Rewriter) averageOf(to *logical.Aggregate, f *logical.AggFunc) *scalar.
 	if f.Distinct || scalar.EvalOf(x.Type) != scalar.EvalInt && scalar.EvalOf(x.Type) != scalar.EvalDecimal {
 		return nil
 	}
-	count := r.shared(to, tipb.ExprType_Count, "count", x, scalar.WithFlag(scalar.ConstIntType(21), column.FlagNotNull, 0))
+	count := r.shared(to, tipb.ExprType_Count, "count", x, countType())
 	sum := r.shared(to, tipb.ExprType_Sum, "sum", x, scalar.SumType(x.Type))
 	c := calculation{Rewriter: r}
 	e := c.do(opcode.Div, sum, c.call("nullif", count, scalar.IntConst(0)))

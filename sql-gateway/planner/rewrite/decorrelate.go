@@ -1,6 +1,8 @@
 package rewrite
 
 import (
+	"slices"
+
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -17,7 +19,7 @@ import (
 //	                      without a group gets what the aggregate of no rows is (COUNT 0, else NULL)
 //	scalar row            left join, if the equalities cover a unique key (else nothing says that there is one row only)
 //
-// What remains an Apply is run row by row.
+// What remains an Apply is run row by row, unless Push finds that it has so many that it is worth unnesting.
 func (r *Rewriter) Decorrelate(n logical.Node) (logical.Node, error) {
 	var err error
 	logical.MapInputs(n, func(c logical.Node) logical.Node {
@@ -34,7 +36,7 @@ func (r *Rewriter) Decorrelate(n logical.Node) (logical.Node, error) {
 		return n, nil
 	}
 	outer := scalar.SetOf(a.Left.Columns())
-	if a.Kind == logical.JoinLeft {
+	if _, total := totalOf(a.Right); a.Kind == logical.JoinLeft || a.Kind == logical.JoinInner && total != nil {
 		return r.unnestScalar(a, outer)
 	}
 	right := a.Right
@@ -221,23 +223,32 @@ func (r *Rewriter) unnestScalar(a *logical.Apply, outer scalar.ColumnSet) (logic
 		}
 		return &j, nil
 	}
-	top := a.Right
-	proj, _ := top.(*logical.Project)
-	if proj != nil {
-		top = proj.Child
+	proj, total := totalOf(a.Right)
+	if total == nil {
+		return r.unnestRow(a, outer)
 	}
-	if agg, ok := top.(*logical.Aggregate); ok && len(agg.Keys) == 0 {
-		return r.unnestAggregate(a, proj, agg, outer)
-	}
-	return r.unnestRow(a, outer)
-}
-
-func (r *Rewriter) unnestAggregate(a *logical.Apply, proj *logical.Project, agg *logical.Aggregate, outer scalar.ColumnSet) (logical.Node, error) {
-	grouped, conds, ok := r.pullAgg(agg, outer)
-	if !ok || hasBitAggregate(agg) {
+	grouped, conds, ok := r.pullAgg(total, outer)
+	if !ok || hasBitAggregate(total) {
 		return a, nil
 	}
-	g := grouped.(*logical.Aggregate)
+	return r.joinGroups(a.Left, proj, grouped.(*logical.Aggregate), conds)
+}
+
+// totalOf takes a query apart that is an aggregate without keys, and so has exactly one row. The projection above it may be nil; both are for other queries.
+func totalOf(n logical.Node) (*logical.Project, *logical.Aggregate) {
+	proj, _ := n.(*logical.Project)
+	if proj != nil {
+		n = proj.Child
+	}
+	if a, ok := n.(*logical.Aggregate); ok && len(a.Keys) == 0 {
+		return proj, a
+	}
+	return nil, nil
+}
+
+// joinGroups gives each left row the results of its group, or what a projection makes of them.
+func (r *Rewriter) joinGroups(left logical.Node, proj *logical.Project, g *logical.Aggregate, on []*scalar.Expr) (logical.Node, error) {
+	results := g.Aggs
 	// A group that is missing has the value of no rows, which only COUNT tells from NULL.
 	empty := map[*scalar.Column]*scalar.Expr{}
 	aggs := make([]*logical.AggFunc, len(g.Aggs))
@@ -256,13 +267,10 @@ func (r *Rewriter) unnestAggregate(a *logical.Apply, proj *logical.Project, agg 
 		empty[f.Out] = e
 	}
 	g.Aggs = aggs
-	j := &logical.Join{Kind: logical.JoinLeft, Left: a.Left, Right: g, On: append(a.On[:len(a.On):len(a.On)], conds...)}
-	out := &logical.Project{Child: j}
-	for _, c := range a.Left.Columns() {
-		out.Exprs, out.Out = append(out.Exprs, scalar.Ref(c)), append(out.Out, c)
-	}
+	j := &logical.Join{Kind: logical.JoinLeft, Left: left, Right: g, On: on}
+	out := &logical.Project{Child: j, Exprs: refsOf(left.Columns()), Out: slices.Clone(left.Columns())}
 	if proj == nil {
-		for _, f := range agg.Aggs {
+		for _, f := range results {
 			out.Exprs, out.Out = append(out.Exprs, scalar.Ref(f.Out).Substitute(empty)), append(out.Out, f.Out)
 		}
 		return out, nil

@@ -40,15 +40,17 @@ func (r *Rewriter) ComputeOnce(n logical.Node) logical.Node {
 // computeGroups is ComputeOnce for one grouping.
 func (r *Rewriter) computeGroups(a *logical.Aggregate) logical.Node {
 	if _, ok := a.Child.(*logical.Join); ok {
-		if p := r.groupFirst(a); p != nil {
-			return p
-		}
-		if p := r.averageFirst(a); p != nil {
+		if p := r.inTwoSteps(a, r.groupFirst); p != nil {
 			return p
 		}
 		rows := r.Estimate(a) // from the expressions as they are
 		r.computeOnce(a)
 		r.Known[a] = rows
+	}
+	if slices.ContainsFunc(a.Keys, makesText) {
+		if p := r.inTwoSteps(a, r.groupColumns); p != nil {
+			return p
+		}
 	}
 	return r.shareSums(a)
 }

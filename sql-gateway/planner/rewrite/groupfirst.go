@@ -126,7 +126,7 @@ func refsTo(n logical.Node, used scalar.ColumnSet) []*scalar.Column {
 func addsUp(f *logical.AggFunc) bool {
 	switch f.Tp {
 	case tipb.ExprType_Sum, tipb.ExprType_Count, tipb.ExprType_Min, tipb.ExprType_Max:
-		return !f.Distinct
+		return !f.Distinct && len(f.Args) == 1
 	}
 	return false
 }
@@ -264,48 +264,53 @@ func (l *lateJoin) firstGroups(r *Rewriter, a *logical.Aggregate) *firstGrouping
 	return first
 }
 
-// groupAgain is the second step. The counts of parts of a group are added up, and sums are decimals.
+// groupAgain is the second step.
 func (r *Rewriter) groupAgain(a *logical.Aggregate, first *firstGrouping, late *lateJoin) (logical.Node, error) {
 	joined := &logical.Join{Kind: logical.JoinInner, Left: first.Aggregate, Right: late.table, On: late.on}
-	again := &logical.Aggregate{Child: joined, Keys: first.keys, KeyCols: a.KeyCols}
-	p := &logical.Project{Child: again}
-	for i, f := range a.Aggs {
-		arg, err := late.sums[i].whole(first.parts[i])
-		if err != nil {
+	args := make([]*scalar.Expr, len(a.Aggs))
+	for i := range a.Aggs {
+		var err error
+		if args[i], err = late.sums[i].whole(first.parts[i]); err != nil {
 			return nil, err
 		}
-		g := &logical.AggFunc{Tp: f.Tp, Name: f.Name, Args: []*scalar.Expr{arg}, Out: f.Out}
-		if f.Tp == tipb.ExprType_Count {
-			g.Tp, g.Name, g.Out = tipb.ExprType_Sum, "sum", r.NewColumn(scalar.DecimalType(column.MaxPrecision, 0), "")
-			e, err := r.CastTo(scalar.Ref(g.Out), f.Out.Type)
-			if err != nil {
-				return nil, err
-			}
-			p.Exprs, p.Out = append(p.Exprs, e), append(p.Out, f.Out)
-		}
-		again.Aggs = append(again.Aggs, g)
 	}
 	if late.before { // so each group has its partner
 		r.Known[joined] = r.Joined(r.Estimate(first.Aggregate).Rows, r.Estimate(first.Aggregate), r.Estimate(late.table))
 	}
-	groups := *r.Estimate(a)
-	groups.Rows = min(groups.Rows, r.Estimate(again.Child).Rows)
-	r.Known[again] = &groups
-	if _, ok := first.Child.(*logical.Join); ok {
+	out, err := r.addUp(a, joined, first.keys, args)
+	if _, ok := first.Child.(*logical.Join); ok && err == nil {
 		if earlier := r.groupFirst(first.Aggregate); earlier != nil {
 			joined.Left = earlier
 		} else {
 			r.computeOnce(first.Aggregate)
 		}
 	}
-	if len(p.Out) == 0 {
+	return out, err
+}
+
+// addUp gives the columns of a grouping from rows that are parts of its groups: args are the results of its functions for a part. Counts are added up, and
+// sums are decimals.
+func (r *Rewriter) addUp(a *logical.Aggregate, parts logical.Node, keys, args []*scalar.Expr) (logical.Node, error) {
+	again := &logical.Aggregate{Child: parts, Keys: keys, KeyCols: a.KeyCols}
+	counts := map[*scalar.Column]*scalar.Expr{}
+	for i, f := range a.Aggs {
+		g := &logical.AggFunc{Tp: f.Tp, Name: f.Name, Args: []*scalar.Expr{args[i]}, Out: f.Out}
+		if f.Tp == tipb.ExprType_Count {
+			g.Tp, g.Name, g.Out = tipb.ExprType_Sum, "sum", r.NewColumn(scalar.DecimalType(column.MaxPrecision, 0), "")
+			var err error
+			if counts[f.Out], err = r.CastTo(scalar.Ref(g.Out), f.Out.Type); err != nil {
+				return nil, err
+			}
+		}
+		again.Aggs = append(again.Aggs, g)
+	}
+	groups := *r.Estimate(a)
+	groups.Rows = min(groups.Rows, r.Estimate(parts).Rows)
+	r.Known[again] = &groups
+	if len(counts) == 0 {
 		return again, nil
 	}
-	counts := scalar.SetOf(p.Out)
-	for _, c := range a.Columns() {
-		if !counts[c] {
-			p.Exprs, p.Out = append(p.Exprs, scalar.Ref(c)), append(p.Out, c)
-		}
-	}
+	p := computing(a.Columns(), counts)
+	p.Child = again
 	return p, nil
 }

@@ -68,6 +68,9 @@ func Prune(n logical.Node, needed scalar.ColumnSet) {
 		below.Add(n.Needed())
 		Prune(n.Child, below)
 	case *logical.Single:
+		if n.Count != nil {
+			needed = needed.With(scalar.Ref(n.Count))
+		}
 		Prune(n.Child, needed)
 	case *logical.Limit:
 		Prune(n.Child, needed)

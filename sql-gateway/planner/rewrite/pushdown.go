@@ -168,6 +168,9 @@ func (r *Rewriter) pushApply(n *logical.Apply, preds []*scalar.Expr) (logical.No
 	if n.Left, err = r.Push(n.Left, below); err != nil {
 		return nil, err
 	}
+	if joined := r.unnest(n); joined != nil {
+		return r.Push(joined, above)
+	}
 	n.Right, err = r.Push(n.Right, nil)
 	return logical.NewSelect(n, dedup(above)), err
 }

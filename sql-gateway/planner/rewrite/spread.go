@@ -2,6 +2,7 @@ package rewrite
 
 import (
 	"math"
+	"slices"
 
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -104,6 +105,7 @@ func copyOf(n logical.Node) logical.Node {
 	switch n := n.(type) {
 	case *logical.Scan:
 		c := *n
+		c.Conds = slices.Clip(c.Conds)
 		return &c
 	case *logical.Shared:
 		return n

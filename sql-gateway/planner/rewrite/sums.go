@@ -64,7 +64,7 @@ func computing(cols []*scalar.Column, made map[*scalar.Column]*scalar.Expr) *log
 // shiftedSum is the sum of s, from aggregates of what is shifted.
 func (r *Rewriter) shiftedSum(to *logical.Aggregate, s *shifted, ft *tipb.FieldType) (*scalar.Expr, error) {
 	sum := r.shared(to, tipb.ExprType_Sum, "sum", s.of, ft)
-	count := r.shared(to, tipb.ExprType_Count, "count", s.of, scalar.WithFlag(scalar.ConstIntType(21), column.FlagNotNull, 0))
+	count := r.shared(to, tipb.ExprType_Count, "count", s.of, countType())
 	asDecimal, err := r.As(s.constant, scalar.EvalDecimal)
 	if err != nil {
 		return nil, err

@@ -72,7 +72,7 @@ func (r *Rewriter) varianceOf(to *logical.Aggregate, tp tipb.ExprType, x *scalar
 	if err != nil {
 		return nil, err
 	}
-	n := r.shared(to, tipb.ExprType_Count, "count", x, scalar.WithFlag(scalar.ConstIntType(21), column.FlagNotNull, 0))
+	n := r.shared(to, tipb.ExprType_Count, "count", x, countType())
 	sum := r.shared(to, tipb.ExprType_Sum, "sum", x, scalar.SumType(x.Type))
 	squares := r.shared(to, tipb.ExprType_Sum, "sum", square, scalar.SumType(square.Type))
 	one := scalar.IntConst(0)
@@ -87,29 +87,4 @@ func (r *Rewriter) varianceOf(to *logical.Aggregate, tp tipb.ExprType, x *scalar
 		e = c.call("sqrt", e)
 	}
 	return e, c.err
-}
-
-// calculation makes an expression of several steps, up to the first error.
-type calculation struct {
-	*Rewriter
-	err error
-}
-
-func (c *calculation) try(make func() (*scalar.Expr, error)) (e *scalar.Expr) {
-	if c.err == nil {
-		e, c.err = make()
-	}
-	return e
-}
-
-func (c *calculation) do(op opcode.Op, x, y *scalar.Expr) *scalar.Expr {
-	return c.try(func() (*scalar.Expr, error) { return c.Arithmetic(op, x, y) })
-}
-
-func (c *calculation) real(e *scalar.Expr) *scalar.Expr {
-	return c.try(func() (*scalar.Expr, error) { return c.As(e, scalar.EvalReal) })
-}
-
-func (c *calculation) call(name string, args ...*scalar.Expr) *scalar.Expr {
-	return c.try(func() (*scalar.Expr, error) { return c.Function(name, args) })
 }

@@ -16,6 +16,7 @@ const (
 	BuildCost  = 2   // a row in a hash table
 	ProbeCost  = 0.5 // a row that looks for partners there
 	SendCost   = 0.5 // a row on its way between a store and the gateway
+	RunCost    = 500 // to run a subquery for one outer row, beside what it reads
 	// entryCost is an index entry that has all that is wanted.
 	entryCost = 1.1
 	// columnCost is a row that comes from a copy by columns, and is filtered there.

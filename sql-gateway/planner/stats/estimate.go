@@ -125,6 +125,10 @@ func (est *Estimator) estimateNode(n logical.Node) *Estimate {
 		return e
 	case *logical.Sort, *logical.Window, *logical.Stepwise, *logical.Lock:
 		return est.Estimate(n.Inputs()[0])
+	case *logical.Single:
+		if n.Count != nil {
+			return est.Estimate(n.Child)
+		}
 	case *logical.Union:
 		return est.estimateUnion(n)
 	case *logical.Values:
