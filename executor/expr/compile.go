@@ -16,6 +16,7 @@ type compiler struct {
 	input []*tipb.FieldType
 	ctx   *Context
 	nodes int
+	sole  int // the one column that the node compiled last depends on, or noColumn, or notOneOnly
 }
 
 func compileNode(e *tipb.Expr, input []*tipb.FieldType, ctx *Context) (node, error) {
@@ -28,6 +29,7 @@ func compileNode(e *tipb.Expr, input []*tipb.FieldType, ctx *Context) (node, err
 
 func (c *compiler) compile(e *tipb.Expr, depth int) (node, error) {
 	c.nodes++
+	c.sole = noColumn
 	switch {
 	case e == nil:
 		return nil, fmt.Errorf("expr: missing expression")
@@ -52,6 +54,7 @@ func (c *compiler) columnRef(e *tipb.Expr) (node, error) {
 	if offset < 0 || offset >= int64(len(c.input)) {
 		return nil, fmt.Errorf("expr: column %d of %d", offset, len(c.input))
 	}
+	c.sole = int(offset)
 	ft := c.input[offset]
 	return &columnNode{ft: ft, kind: column.KindOf(ft), offset: int(offset), out: vec{scale: scaleOf(ft)}}, nil
 }
@@ -79,11 +82,16 @@ func (c *compiler) call(e *tipb.Expr, depth int) (node, error) {
 		return nil, fmt.Errorf("expr: %s cannot give type %d", e.Sig, e.FieldType.Tp)
 	}
 	site := &callSite{compiler: c, fn: fn, expr: e, args: make([]node, len(e.Children))}
+	sole := noColumn
+	if fn.volatile {
+		sole = notOneOnly
+	}
 	for k, child := range e.Children {
 		arg, err := c.compile(child, depth+1)
 		if err != nil {
 			return nil, err
 		}
+		sole = together(sole, c.sole)
 		want, _ := fn.letter(k, len(e.Children))
 		if site.args[k], err = coerce(arg, want); err != nil {
 			return nil, fmt.Errorf("expr: argument %d of %s: %w", k+1, e.Sig, err)
@@ -93,7 +101,8 @@ func (c *compiler) call(e *tipb.Expr, depth int) (node, error) {
 	if err != nil {
 		return nil, err
 	}
-	return site.fold(n), nil
+	c.sole = sole
+	return site.byEntries(site.fold(n), sole), nil
 }
 
 func (s *callSite) node() (node, error) {

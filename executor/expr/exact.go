@@ -1,6 +1,9 @@
 package expr
 
-import "math"
+import (
+	"math"
+	"sync"
+)
 
 // MySQL's POW, EXP and LN come from a C library that errs by hardly more than half of the last digit, where package math may err by a whole one:
 // POW(9, 1.5) would be 27.000000000000004, and 28 once it is rounded up. So they are computed with twice the digits here.
@@ -63,18 +66,48 @@ func logarithm(x float64) twofold {
 	return ln2.mul(twofold{float64(exp), 0}).add(s.add(s.mul(series)).scale(2))
 }
 
-// exponential is e to the power of x, which is in the range of exponents.
-func exponential(x twofold) float64 {
+// smallExponential is e to the power of x, which is less than 1.
+func smallExponential(x twofold) twofold {
 	const halvings = 8
-	k := math.Round(x.hi / math.Ln2)
-	r := x.add(ln2.mul(twofold{-k, 0})).scale(1.0 / (1 << halvings))
+	r := x.scale(1.0 / (1 << halvings))
 	rest := r.hi * (1.0/24 + r.hi*(1.0/120+r.hi*(1.0/720+r.hi/5040)))
 	t := sixth.add(twofold{rest, 0}).mul(r).add(twofold{0.5, 0})
 	t = r.add(r.mul(r).mul(t)) // e^r - 1
 	for range halvings {
 		t = t.scale(2).add(t.mul(t))
 	}
-	return math.Ldexp(t.add(twofold{1, 0}).hi, int(k))
+	return t.add(twofold{1, 0})
+}
+
+// steps is how many values from 1 to 2 have their logarithms in a table, and how many powers of two between these. Close to one of them a few terms of a series
+// are enough.
+const steps = 128
+
+var (
+	stepLogs = sync.OnceValue(func() *[2 * steps]twofold {
+		var logs [2 * steps]twofold
+		for j := steps / 2; j < len(logs); j++ {
+			logs[j] = logarithm(float64(j) / steps)
+		}
+		return &logs
+	})
+	stepPowers = sync.OnceValue(func() *[steps]twofold {
+		var powers [steps]twofold
+		for j := range powers {
+			powers[j] = smallExponential(ln2.mul(twofold{float64(j) / steps, 0}))
+		}
+		return &powers
+	})
+)
+
+// exponential is e to the power of x, which is in the range of exponents.
+func exponential(x twofold) float64 {
+	k := math.RoundToEven(x.hi * (steps / math.Ln2))
+	r := x.add(ln2.mul(twofold{-k / steps, 0}))
+	rest := r.hi * r.hi * (1.0/2 + r.hi*(1.0/6+r.hi*(1.0/24+r.hi*(1.0/120+r.hi*(1.0/720)))))
+	power := stepPowers()[int(k)&(steps-1)]
+	whole := int(k) >> 7 // steps are 2^7
+	return power.add(power.mul(normal(r.hi, r.lo+rest))).hi * math.Float64frombits(uint64(whole+1023)<<52)
 }
 
 // maxExponent is where results are neither infinite nor short of digits.
@@ -91,7 +124,17 @@ func exactLog(x float64) float64 {
 	if !(x > 0) || math.IsInf(x, 1) {
 		return math.Log(x)
 	}
-	return logarithm(x).hi
+	m, exp := math.Frexp(x)
+	if m < 0.75 {
+		m, exp = 2*m, exp-1
+	}
+	j := int(m*steps + 0.5)
+	step := float64(j) / steps
+	r := twofold{m - step, 0}.div(twofold{step, 0})
+	q := r.hi
+	rest := q * q * q * (1.0/3 - q*(1.0/4-q*(1.0/5-q*(1.0/6-q*(1.0/7-q*(1.0/8-q*(1.0/9)))))))
+	near := r.add(r.mul(r).scale(-0.5)).add(twofold{rest, 0})
+	return ln2.mul(twofold{float64(exp), 0}).add(stepLogs()[j]).add(near).hi
 }
 
 func exactPow(x, y float64) float64 {

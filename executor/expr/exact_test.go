@@ -32,3 +32,13 @@ func TestWholePowersAreRoundedOnce(t *testing.T) {
 		require.Equal(t, want, exactPow(x, float64(n)))
 	})
 }
+
+// Tables of steps give what the long series do.
+func TestStepsAgainstSeries(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		x := rapid.OneOf(rapid.Float64Range(0.7, 1.6), rapid.Float64Range(1e-300, 1e300)).Draw(t, "x")
+		require.Equal(t, logarithm(x).hi, exactLog(x))
+		y := rapid.Float64Range(-0.7, 0.7).Draw(t, "y")
+		require.Equal(t, smallExponential(twofold{y, 0}).hi, exactExp(y))
+	})
+}

@@ -15,7 +15,7 @@ func likeFunctions() functions {
 	}
 }
 
-// likeNode is s LIKE pattern ESCAPE e. A constant pattern is compiled once; others as long as they change from row to row.
+// likeNode is s LIKE pattern ESCAPE e. A constant pattern is compiled once, and so are some that come again, as those of a joined table do.
 type likeNode struct {
 	callNode
 	chars    *chars
@@ -23,6 +23,7 @@ type likeNode struct {
 	last     []byte // the pattern of match
 	escape   int64
 	match    stringTest
+	known    map[string]stringTest // by pattern, with that escape
 	invert   bool
 	sel      selectFn // nil: no direct way
 }
@@ -61,9 +62,28 @@ func newLike(s *callSite, ignoreCase bool) (node, error) {
 }
 
 func (n *likeNode) compile(pattern []byte, escape int64) {
+	if escape != n.escape {
+		clear(n.known)
+	}
 	n.last, n.escape = append(n.last[:0], pattern...), escape
+	if n.match = n.known[string(pattern)]; n.match != nil {
+		return
+	}
 	n.match = compileLike(n.last, escape, n.chars)
+	if n.constant || len(n.known) == likeKnownMax || len(pattern) > likeKnownBytes {
+		return
+	}
+	if n.known == nil {
+		n.known = map[string]stringTest{}
+	}
+	n.known[string(pattern)] = n.match
 }
+
+// likeKnownMax is how many patterns are kept, and likeKnownBytes how long they may be.
+const (
+	likeKnownMax   = 1024
+	likeKnownBytes = 128
+)
 
 func (n *likeNode) test(f *frame, i int) bool {
 	if !n.constant {

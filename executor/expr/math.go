@@ -42,7 +42,7 @@ func mathFunctions() functions {
 		tipb.ScalarFuncSig_AbsInt:     {spec: "i:i", row: absIntRow},
 		tipb.ScalarFuncSig_AbsUInt:    {spec: "i:i", row: castIntAsInt},
 		tipb.ScalarFuncSig_AbsReal:    {spec: "r:r", row: finiteRow("abs", math.Abs)},
-		tipb.ScalarFuncSig_AbsDecimal: {spec: "d:d", row: decimalMap(value.Decimal.Abs)},
+		tipb.ScalarFuncSig_AbsDecimal: {spec: "d:d", row: absDecimalRow},
 
 		tipb.ScalarFuncSig_CeilReal:      {spec: "r:r", row: finiteRow("ceil", math.Ceil)},
 		tipb.ScalarFuncSig_CeilIntToInt:  {spec: "i:i", row: castIntAsInt},
@@ -165,6 +165,14 @@ func absIntRow(f *frame, i int) error {
 	}
 	f.out.i64[i] = -x
 	return nil
+}
+
+func absDecimalRow(f *frame, i int) error {
+	if x, ok := f.a[0].word(i); ok && x != math.MinInt64 && f.a[0].scale == f.out.scale {
+		f.out.setWord(i, max(x, -x))
+		return nil
+	}
+	return f.putDec(i, f.a[0].dec(i).Abs(), true)
 }
 
 func decimalMap(fn func(value.Decimal) value.Decimal) rowFn {

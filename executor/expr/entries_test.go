@@ -1,0 +1,53 @@
+package expr
+
+import (
+	"math/rand/v2"
+	"testing"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/pingcap/tipb/go-tipb"
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/columntest"
+	"github.com/scree-db/scree/codec/dag"
+)
+
+// Functions of the entries of a dictionary give the results and warnings that the same strings give in a plain column.
+func TestFunctionsOfEntries(t *testing.T) {
+	rng := rand.New(rand.NewPCG(3, 4))
+	text, number := ft(t, "varchar"), ft(t, "bigint")
+	cells, sel := make([]string, 500), []int32{}
+	for i := range cells {
+		if cells[i] = []string{"Air", "RAIL", "12", "", "NULL"}[rng.IntN(5)]; i%3 > 0 {
+			sel = append(sel, int32(i))
+		}
+	}
+	plain := buildColumn(t, text, cells)
+	coded := columntest.Encode(plain)
+	require.IsType(t, &column.Coded{}, coded)
+	lower := call(tipb.ScalarFuncSig_LowerUTF8, text, colRef(0))
+	for name, e := range map[string]*tipb.Expr{
+		"a text":        lower,
+		"a condition":   call(tipb.ScalarFuncSig_InString, number, lower, strConst("air", text), strConst("rail", text)),
+		"not NULL":      call(tipb.ScalarFuncSig_IfNullString, text, lower, strConst("none", text)),
+		"with warnings": call(tipb.ScalarFuncSig_CastStringAsReal, ft(t, "double"), colRef(0)),
+	} {
+		eval := func(a arrow.Array) (results []string, w Warnings, byEntries bool) {
+			x, err := Compile(e, []*tipb.FieldType{text}, &Context{Warnings: &w, Flags: dag.FlagTruncateAsWarning})
+			require.NoError(t, err)
+			got, err := x.Eval(column.Batch{Cols: []arrow.Array{a}, Rows: len(cells), Sel: sel})
+			require.NoError(t, err)
+			for _, r := range sel {
+				results = append(results, show(got, x.Type(), int(r)))
+			}
+			n := x.(*program).root.(*entriesNode)
+			return results, w, n.words != nil && !n.off
+		}
+		want, wanted, _ := eval(plain)
+		got, warned, byEntries := eval(coded)
+		require.Equal(t, want, got, name)
+		require.Equal(t, wanted, warned, name)
+		require.Equal(t, wanted.Count == 0, byEntries, name)
+	}
+}
