@@ -50,7 +50,7 @@ type hashJoin struct {
 	env    *Env
 	team   *joinTeam // that probes; nil: this goroutine does
 	member bool      // of a team: its leader puts out the rows of the build side
-	probed int       // rows, before there is one
+	probed int       // rows and candidates, before there is one
 
 	split *joinSplit // what is in files; nil: none can be
 	built bool
@@ -315,7 +315,7 @@ func (j *hashJoin) nextProbe(ctx context.Context) error {
 func (j *hashJoin) step() (Batch, error) {
 	if j.needsPairs() {
 		more := j.probe.fill(j.build, column.BatchSize)
-		if len(j.probe.pairs.probe) > 0 {
+		if j.probed += len(j.probe.pairs.probe); len(j.probe.pairs.probe) > 0 {
 			return j.usePairs()
 		}
 		if more || j.probe.startRest() {

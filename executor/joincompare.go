@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/expr"
 )
@@ -23,8 +24,9 @@ type sideWords struct {
 	of     expr.Expr
 	cols   []arrow.Array // of both sides
 	first  int           // of them, that is of this side
-	hasher *agg.Hasher   // of strings; nil: they are numbers
-	words  []uint64      // by row
+	hasher *agg.Hasher   // of strings that are to be equal; else nil
+	spec   sortSpec
+	words  []uint64 // by row
 	valid  []byte
 }
 
@@ -41,7 +43,8 @@ func (s *sideWords) eval(b Batch) bool {
 		return true
 	}
 	s.words = slices.Grow(s.words[:0], b.Rows)[:b.Rows]
-	return (&sortSpec{}).putWords(s.words, values)
+	s.spec.putWords(s.words, values)
+	return true
 }
 
 // comparisonOrders has the first signature of each comparison, that of integers, and how it orders its first argument to the second. Those of reals,
@@ -94,6 +97,27 @@ func operands(list []*tipb.Expr, sig tipb.ScalarFuncSig) (out []*tipb.Expr) {
 	return out
 }
 
+// inEqualities are the signatures of equalities by those of IN.
+var inEqualities = map[tipb.ScalarFuncSig]tipb.ScalarFuncSig{
+	tipb.ScalarFuncSig_InInt: tipb.ScalarFuncSig_EQInt, tipb.ScalarFuncSig_InReal: tipb.ScalarFuncSig_EQReal, tipb.ScalarFuncSig_InDecimal: tipb.ScalarFuncSig_EQDecimal,
+	tipb.ScalarFuncSig_InString: tipb.ScalarFuncSig_EQString, tipb.ScalarFuncSig_InTime: tipb.ScalarFuncSig_EQTime, tipb.ScalarFuncSig_InDuration: tipb.ScalarFuncSig_EQDuration,
+}
+
+// disjuncts are conditions of which one holds where c does: the operands of OR, and the equalities of IN.
+func disjuncts(c *tipb.Expr) (list []*tipb.Expr) {
+	for _, e := range operands([]*tipb.Expr{c}, tipb.ScalarFuncSig_LogicalOr) {
+		equal, isIn := inEqualities[e.Sig]
+		if !isIn || e.Tp != tipb.ExprType_ScalarFunc || len(e.Children) < 2 {
+			list = append(list, e)
+			continue
+		}
+		for _, item := range e.Children[1:] {
+			list = append(list, &tipb.Expr{Tp: e.Tp, Sig: equal, FieldType: e.FieldType, Children: []*tipb.Expr{e.Children[0], item}})
+		}
+	}
+	return list
+}
+
 func (s *joinSides) comparison(e *tipb.Expr, order int) *sideComparison {
 	args, firsts := slices.Clone(e.Children), []int{0, s.left}
 	if s.sidesOf(args[0]) == onRight {
@@ -136,7 +160,7 @@ func (s *joinSides) sidesOf(e *tipb.Expr) (sides int) {
 	return sides
 }
 
-// wordsOf compiles the arguments of a comparison. Numbers of different forms become the nearest floats, and strings their hashes, which have no order.
+// wordsOf compiles the arguments of a comparison. Numbers of different forms become the nearest floats, and strings their hashes, or their heads where the order matters.
 func (s *joinSides) wordsOf(e *tipb.Expr, args []*tipb.Expr, equal bool) (sides [2]sideWords, ok bool) {
 	compiled, err := compileAll(args, s.fields, &Env{Expr: s.quiet})
 	if err != nil {
@@ -148,11 +172,15 @@ func (s *joinSides) wordsOf(e *tipb.Expr, args []*tipb.Expr, equal bool) (sides 
 	case class != column.EvalOf(b):
 		return sides, false
 	case class == column.EvalString:
-		if !equal || kind != column.Bytes || column.KindOf(b) != kind || e.FieldType.Collate == 0 {
+		if kind != column.Bytes || column.KindOf(b) != kind || e.FieldType.Collate == 0 {
 			return sides, false
 		}
-		hasher, err := agg.NewHasher([]*tipb.FieldType{{Tp: column.TypeVarString, Collate: e.FieldType.Collate}})
-		sides[0].hasher, sides[1].hasher = hasher, hasher
+		if equal {
+			sides[0].hasher, err = agg.NewHasher([]*tipb.FieldType{{Tp: column.TypeVarString, Collate: e.FieldType.Collate}})
+		} else {
+			sides[0].spec.coll, err = value.CollatorByID(e.FieldType.Collate)
+		}
+		sides[1].hasher, sides[1].spec = sides[0].hasher, sides[0].spec
 		return sides, err == nil
 	case samePhysical(a, b) && kind != column.Decimal128 && kind != column.Decimal256:
 		return sides, kind != column.Bytes

@@ -62,9 +62,9 @@ func shortcutsOf(j *hashJoin) *shortcuts {
 	return nil
 }
 
-// alternatives are an equality of each operand of an OR; nil if one has none.
+// alternatives are an equality of each way in which a condition can hold; nil if one has none.
 func (s *joinSides) alternatives(c *tipb.Expr) (list []*sideComparison) {
-	for _, e := range operands([]*tipb.Expr{c}, tipb.ScalarFuncSig_LogicalOr) {
+	for _, e := range disjuncts(c) {
 		equal := s.comparisons([]*tipb.Expr{e}, true)
 		if len(equal) == 0 || len(list) == shortcutsMax {
 			return nil

@@ -48,6 +48,9 @@ func TestShortcutsAgainstAllPairs(t *testing.T) {
 			one := call(tipb.ScalarFuncSig_LogicalAnd, conds[0], drawComparison(rt, tipb.ScalarFuncSig_EQInt))
 			conds[0] = call(tipb.ScalarFuncSig_LogicalOr, one, drawComparison(rt, tipb.ScalarFuncSig_EQInt))
 		}
+		if rapid.IntRange(0, 4).Draw(rt, "in") == 0 {
+			conds[0] = call(tipb.ScalarFuncSig_InInt, col(0, bigint), col(5, bigint), col(9, bigint))
+		}
 		ask := func(build int64, conds []*tipb.Expr) []string {
 			root.Join.InnerIdx, root.Join.OtherConditions = build, conds
 			rows, err := rowsUnder(rt, testEnv(), root, left, right)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -11,8 +12,8 @@ import (
 )
 
 // topN keeps the first rows of an order. Rows are collected until there are twice as many as wanted; then they are sorted
-// and the first ones kept. A bar drops most rows of a long input by one comparison. Of those a scan below loads nothing but what
-// they are ordered by.
+// and the first ones kept. A bar drops most rows of a long input by one comparison. Of those a scan below loads, and a join below
+// copies, no strings but those that they are ordered by.
 type topN struct {
 	*sorted
 	scan  Scan // the input, if its columns wait until they are asked for
@@ -40,16 +41,22 @@ func newTopN(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
 		if len(s.specs) > 0 && s.rows.places[0] < s.rows.inputs {
 			TellTop(scan, s.rows.places[0], &TopRows{s.specs[0].desc, &t.bar})
 		}
+	} else {
+		takeEncoded(s.in)
 	}
 	return t, nil
 }
 
 // nextRows is the next batch of the input, with the columns that it is ordered by.
 func (t *topN) nextRows(ctx context.Context) (Batch, error) {
-	if t.scan == nil {
-		return t.in.Next(ctx)
+	var b Batch
+	var err error
+	if t.scan != nil {
+		b, err = t.scan.NextRows(ctx)
+	} else {
+		b, err = t.in.Next(ctx)
+		b.Cols = slices.Clone(b.Cols) // load replaces some
 	}
-	b, err := t.scan.NextRows(ctx)
 	for _, at := range t.rows.places {
 		if err == nil && at < t.rows.inputs {
 			err = t.load(b, at, b.Sel)
@@ -69,7 +76,11 @@ func (t *topN) loadRest(b Batch, sel []int32) error {
 }
 
 func (t *topN) load(b Batch, col int, sel []int32) error {
-	if t.scan == nil || b.Cols[col] != nil && !column.IsEncoded(b.Cols[col]) {
+	switch {
+	case b.Cols[col] != nil && !column.IsEncoded(b.Cols[col]):
+		return nil
+	case t.scan == nil:
+		b.Cols[col] = column.Plain(b.Cols[col], nil, sel)
 		return nil
 	}
 	return t.scan.Load(col, sel)

@@ -1,6 +1,10 @@
 package column
 
-import "github.com/apache/arrow/go/v17/arrow"
+import (
+	"slices"
+
+	"github.com/apache/arrow/go/v17/arrow"
+)
 
 // Picked is rows of another column, as often as they are listed and in that order: what a join makes of the strings of its sides. They are copied
 // only when somebody looks at them, who may need few.
@@ -58,7 +62,19 @@ func (p *Picked) pick(rows []int32) []int32 {
 }
 
 // Plain implements Encoded.
-func (p *Picked) Plain(*Buffer, []int32) arrow.Array { return Take(p.of, p.rows) }
+func (p *Picked) Plain(_ *Buffer, sel []int32) arrow.Array {
+	if sel == nil || fewPicked*len(sel) >= len(p.rows) {
+		return Take(p.of, p.rows)
+	}
+	rows := slices.Repeat([]int32{-1}, len(p.rows))
+	for _, r := range sel {
+		rows[r] = p.rows[r]
+	}
+	return Take(p.of, rows)
+}
+
+// fewPicked is how many times more rows there must be than are wanted for the others to be left NULL.
+const fewPicked = 16
 
 // count finds the NULLs, which not everybody asks for.
 func (p *Picked) count() *encoded {

@@ -3,6 +3,7 @@ package agg
 import (
 	"bytes"
 	"cmp"
+	"encoding/binary"
 	"slices"
 	"unicode/utf8"
 
@@ -33,16 +34,17 @@ type concat struct {
 // concatGroup is what a group has so far: its text, or, with an order, its rows apart.
 type concatGroup struct {
 	text []byte // nil: no rows yet
+	data []byte // of the rows
 	rows []concatRow
 }
 
-// concatRow is a row's text, a key whose byte order is the ORDER BY's, and how many rows came before.
+// concatRow is where a row has a key whose byte order is the ORDER BY's, and behind it its text. It has no pointers, as there may be millions.
 type concatRow struct {
-	text, key []byte
-	at        int
+	head           uint64 // of the key
+	key, text, end uint32
 }
 
-const concatRowBytes = 56
+const concatRowBytes = 24
 
 type sortItem struct {
 	ft   *tipb.FieldType
@@ -78,7 +80,7 @@ func newConcat(f *tipb.Expr, args []*tipb.FieldType, ctx *expr.Context) (Accumul
 }
 
 func (c *concat) Resize(groups int) { c.groups = grow(c.groups, groups) }
-func (c *concat) Bytes() int64      { return c.size + int64(48*cap(c.groups)) }
+func (c *concat) Bytes() int64      { return c.size + int64(72*cap(c.groups)) }
 
 func (c *concat) Update(groups []uint32, args []arrow.Array) error {
 	in := args[:len(c.in)]
@@ -108,21 +110,29 @@ func (c *concat) addRow(g *concatGroup, args []arrow.Array, row int) error {
 		c.size += int64(len(g.text) - before)
 		return c.checkLen(len(g.text))
 	}
-	r := concatRow{text: c.appendText(nil, args, row), at: len(g.rows)}
+	before := cap(g.data) + concatRowBytes*cap(g.rows)
+	r := concatRow{key: uint32(len(g.data))}
 	for k, item := range c.order {
-		from := len(r.key)
+		from := len(g.data)
 		var err error
-		if r.key, err = datum.AppendKey(r.key, datum.FromColumn(args[c.from+k], row, item.ft), item.ft); err != nil {
+		if g.data, err = datum.AppendKey(g.data, datum.FromColumn(args[c.from+k], row, item.ft), item.ft); err != nil {
 			return err
 		}
 		if item.desc { // no key is a prefix of another, so its complement sorts the other way round
-			for i := range r.key[from:] {
-				r.key[from+i] ^= 0xFF
+			for i := range g.data[from:] {
+				g.data[from+i] ^= 0xFF
 			}
 		}
 	}
-	g.rows = append(g.rows, r)
-	c.size += int64(len(r.text) + len(r.key) + concatRowBytes)
+	var head [8]byte
+	copy(head[:], g.data[r.key:])
+	r.head, r.text = binary.BigEndian.Uint64(head[:]), uint32(len(g.data))
+	if g.data = c.appendText(g.data, args, row); len(g.data) > column.MaxData {
+		return c.checkLen(len(g.data))
+	}
+	r.end = uint32(len(g.data))
+	g.rows = append(column.Grow(g.rows, 1), r)
+	c.size += int64(cap(g.data) + concatRowBytes*cap(g.rows) - before)
 	return nil
 }
 
@@ -196,7 +206,7 @@ func (c *concat) texts(from, to int) ([][]byte, error) {
 
 // join makes the text of a group of rows in their order.
 func (c *concat) join(g *concatGroup) error {
-	if err := c.sort(g.rows); err != nil {
+	if err := c.sort(g.rows, g.data); err != nil {
 		return err
 	}
 	g.text = make([]byte, 0, 16)
@@ -204,7 +214,7 @@ func (c *concat) join(g *concatGroup) error {
 		if i > 0 {
 			g.text = append(g.text, c.sep...)
 		}
-		g.text = append(g.text, r.text...)
+		g.text = append(g.text, g.data[r.text:r.end]...)
 		if err := c.checkLen(len(g.text)); err != nil {
 			return err
 		}
@@ -216,7 +226,7 @@ func (c *concat) join(g *concatGroup) error {
 const endEvery = 4096
 
 // sort sorts rows. Once the query has ended they are all the same, so that it comes to its end soon.
-func (c *concat) sort(rows []concatRow) (err error) {
+func (c *concat) sort(rows []concatRow, data []byte) (err error) {
 	calls := 0
 	slices.SortFunc(rows, func(a, b concatRow) int {
 		if calls++; calls%endEvery == 0 && err == nil {
@@ -225,7 +235,10 @@ func (c *concat) sort(rows []concatRow) (err error) {
 		if err != nil {
 			return 0
 		}
-		return cmp.Or(bytes.Compare(a.key, b.key), cmp.Compare(a.at, b.at))
+		if a.head != b.head {
+			return cmp.Compare(a.head, b.head)
+		}
+		return cmp.Or(bytes.Compare(data[a.key:a.text], data[b.key:b.text]), cmp.Compare(a.key, b.key))
 	})
 	return err
 }
