@@ -270,6 +270,24 @@ func TestColumnsAreAdded(t *testing.T) {
 	require.Equal(t, from, c.cop.Columns().RowsFromRows)
 }
 
+// Short ranges are read as rows, which is no reason to copy a table again that has not changed.
+func TestShortRangesBuildNothing(t *testing.T) {
+	const rows = 6000
+	c := newColumnTable(t, rows, 2000)
+	c.warm(scan(false))
+	var short []*copb.KeyRange
+	for from := int64(0); from < rows; from += 100 {
+		short = append(short, &copb.KeyRange{Start: key(from + 1), End: key(from + 100)})
+	}
+	before := c.cop.Columns()
+	for range 5 {
+		c.answer(c.cop, scan(false), c.ts, short...)
+		c.wait()
+	}
+	require.Greater(t, c.cop.Columns().RowsFromRows, before.RowsFromRows+4*rows)
+	require.Equal(t, before.Built, c.cop.Columns().Built)
+}
+
 // A lock is met in the midst of columns as it is met among rows, whoever asks; what it does not concern is read.
 func TestColumnsAndLocks(t *testing.T) {
 	const rows = 3 * column.BatchSize

@@ -54,7 +54,8 @@ type columnCounts struct {
 	rows, skipped int64
 	bytes         uint64
 	metNewer      bool // see mvcc.ScanStats
-	unplanned     int  // ranges without a segment that was worth the while
+	ranges        int
+	unplanned     int // ranges without a segment that was worth the while
 }
 
 // rangesMax bounds the ranges of a scan that looks for segments: where there are more, they are short.
@@ -130,7 +131,7 @@ func parentOf(root, e *tipb.Executor) *tipb.Executor {
 // plan divides the ranges into pieces, and leaves the reader those that are to be read as rows.
 func (s *columnScan) plan() error {
 	ranges := s.reader.ranges
-	s.planned, s.reader.ranges = true, nil
+	s.planned, s.reader.ranges, s.counts.ranges = true, nil, len(ranges)
 	for _, kr := range ranges {
 		p, ok, err := s.run.e.segments.store.Plan(s.run.view.snap, kr.Start, kr.End, s.keys, s.reader.opts.TS)
 		if err != nil {

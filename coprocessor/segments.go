@@ -83,6 +83,8 @@ const (
 	wantedMax = 1024
 	// pendingMax bounds the parts that wait for a segment.
 	pendingMax = 1024
+	// edgeRows is how many rows at the ends of a range are read as rows though nothing has changed.
+	edgeRows = 2 * columnar.MarkRows
 	// patienceMax bounds what many builds in vain come to: a table that changes no more is copied after so many times the usual
 	// number of scans.
 	patienceMax = 16
@@ -146,10 +148,15 @@ func (s *segments) note(scan *columnScan) {
 	}
 	p.start, p.end = partBounds(scan.run.view.snap.Region(), id.space)
 	p.context = buildContext(pb)
+	if p.rows == 0 { // of a segment that an earlier process has built
+		for _, segment := range s.store.Segments(p.start, p.end) {
+			p.rows += segment.Rows
+		}
+	}
 	if scan.counts.unplanned > 0 && !s.has(p, scan.keys) {
 		p.lacked += read
 	} else {
-		p.changed += read
+		p.changed += max(read-int64(scan.counts.ranges)*edgeRows, 0)
 	}
 	for _, key := range scan.keys {
 		if len(p.wanted) < wantedMax {
