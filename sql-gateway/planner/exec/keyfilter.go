@@ -30,16 +30,7 @@ func (o *opener) conditions(p *physical.Select) []*scalar.Expr {
 type filterJoinOp struct {
 	gatherer
 	p    *physical.Join
-	keys []*executor.Broadcast // to be closed
 	done bool
-}
-
-func (f *filterJoinOp) Close() error {
-	err := f.gatherer.Close()
-	for _, k := range f.keys {
-		k.Close()
-	}
-	return err
 }
 
 func (o *opener) filterJoin(p *physical.Join) (executor.Operator, error) {

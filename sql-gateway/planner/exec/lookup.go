@@ -238,9 +238,10 @@ type gatherer struct {
 	fields  []*tipb.FieldType
 	batches []executor.Batch // of the outer side
 	rows    int
-	held    int64 // bytes of gathered rows, charged to the query
-	padding int64 // bytes that a row has more where it goes, which count for gather's limit alone
-	yields  bool  // gather ends where memory is short
+	held    int64                 // bytes of gathered rows, charged to the query
+	padding int64                 // bytes that a row has more where it goes, which count for gather's limit alone
+	yields  bool                  // gather ends where memory is short
+	keys    []*executor.Broadcast // that filters have of the rows
 }
 
 func (g *gatherer) Fields() []*tipb.FieldType { return g.fields }
@@ -248,6 +249,12 @@ func (g *gatherer) Fields() []*tipb.FieldType { return g.fields }
 func (g *gatherer) Close() error {
 	g.o.env.Memory.Shrink(g.held)
 	g.held = 0
+	defer func() {
+		for _, k := range g.keys {
+			k.Close()
+		}
+		g.keys = nil
+	}()
 	if g.join != nil {
 		return g.join.Close() // closes the outer side, too
 	}
@@ -376,12 +383,27 @@ func (l *lookupJoinOp) start(ctx context.Context) error {
 		inner, err = l.lookedUp(ctx, sub)
 	}
 	if err == nil && inner == nil {
-		inner, err = sub.tree(l.p.Lookup.Whole)
+		inner, err = l.whole(ctx, sub, all)
 	}
 	if err != nil {
 		return err
 	}
 	return l.open(sub, l.p, l.p.Outer(), inner)
+}
+
+// whole reads all of the inner side, but for what filters by the outer keys drop. all tells that the outer rows have been gathered.
+func (l *lookupJoinOp) whole(ctx context.Context, sub *opener, all bool) (_ *tipb.Executor, err error) {
+	side := l.p.Lookup
+	if len(side.Filters) > 0 && !all {
+		l.yields = true
+		if all, err = l.gather(ctx, side.FilterRows, math.MaxInt64); err != nil {
+			return nil, err
+		}
+	}
+	if all {
+		l.keys = sub.addKeys(side.Filters, l.batches, l.p.Outer().Basics().Cols)
+	}
+	return sub.tree(side.Whole)
 }
 
 // lookedUp reads the inner rows by the keys of the outer ones. It is nil if an index has more entries for them than are worth looking up.

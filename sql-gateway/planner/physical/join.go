@@ -58,6 +58,9 @@ func (pl *Planner) hashJoin(n *logical.Join) (Node, error) {
 	}
 	j.Base = pl.newBase(name, joinColumns(j, n.Mark), pl.Estimate(n).Rows)
 	pl.checkHints(j, n)
+	if j.Lookup != nil {
+		pl.filterWhole(j)
+	}
 	if p := pl.exchange(j, n); p != nil {
 		return p, nil
 	}
@@ -86,7 +89,7 @@ func (pl *Planner) lookupSide(n logical.Node, inner Node, path *access.Path) *lo
 	if s.Hints.Lookup {
 		most = math.MaxInt32
 	}
-	return &lookupSide{inner, path, pl.Arrange(whole, inner.Basics().Cols), int(math.Min(most, math.MaxInt32))}
+	return &lookupSide{Inner: inner, Path: path, Whole: pl.Arrange(whole, inner.Basics().Cols), EntriesMax: int(math.Min(most, math.MaxInt32))}
 }
 
 const (

@@ -73,6 +73,31 @@ func (pl *Planner) filterKeys(j *Join, n *logical.Join) {
 	j.Gathered = gathered
 }
 
+// wholeFiltered is how many rows the inner side of an index join has at least for filters to be ready.
+const wholeFiltered = 64 << 10
+
+// filterWhole gives an index join key filters for the case that it has too many keys to look them up, and reads all of the inner side: those that it has may
+// still be few of all.
+func (pl *Planner) filterWhole(j *Join) {
+	side, keys, targets := j.Lookup, j.LeftKeys, j.RightKeys
+	if side.Inner == j.Left {
+		keys, targets = targets, keys
+	}
+	for i, key := range keys {
+		if !key.IsCol() || !targets[i].IsCol() || !filterable(key.Type, targets[i].Type) {
+			continue
+		}
+		most := math.Min(filterShare*pl.ValuesOf([]*scalar.Column{targets[i].Col}), MaxFilterRows)
+		for _, at := range filterPlaces(side.Whole, targets[i].Col) {
+			if at.reader.Scan.Rows >= wholeFiltered && most > side.Path.Limit {
+				f := &KeyFilter{join: j, Key: key, Column: at.column}
+				pl.addFilter(at.reader, f)
+				side.Filters, side.FilterRows = append(side.Filters, f), max(side.FilterRows, int(most))
+			}
+		}
+	}
+}
+
 // filterable tells keys that are equal if their words are: integers of one sign, and dates or times of one type.
 func filterable(key, target *tipb.FieldType) bool {
 	if scalar.EvalOf(key) == scalar.EvalTime {
@@ -180,6 +205,14 @@ func filterPlaces(p Node, c *scalar.Column) (places []filterPlace) {
 		if k := p.keyOf(c); k != nil {
 			return filterPlaces(p.Child, k)
 		}
+	case *Window:
+		if hasColumn(p.Node.Partition, c) {
+			return filterPlaces(p.Child, c)
+		}
+	case *Sort:
+		if !p.TopN && !p.Ranked || hasColumn(OrderExprs(p.By[:p.Keys]), c) {
+			return filterPlaces(p.Child, c)
+		}
 	case *Union:
 		i := slices.Index(p.Cols, c)
 		for _, part := range p.Parts {
@@ -191,6 +224,10 @@ func filterPlaces(p Node, c *scalar.Column) (places []filterPlace) {
 		return filterSides(p, c, func(left Node, c *scalar.Column) []filterPlace { return filterPlaces(left, c) })
 	}
 	return places
+}
+
+func hasColumn(list []*scalar.Expr, c *scalar.Column) bool {
+	return slices.ContainsFunc(list, func(e *scalar.Expr) bool { return e.IsCol() && e.Col == c })
 }
 
 // filterSides finds the places on both sides of a join: rows of its left side that are dropped need no partners on the right.

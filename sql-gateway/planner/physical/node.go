@@ -178,6 +178,9 @@ type lookupSide struct {
 	// leads to the rows.
 	Whole      Node
 	EntriesMax int
+	// Filters are in Whole, for at most FilterRows outer rows.
+	Filters    []*KeyFilter
+	FilterRows int
 }
 
 func (p *Scan) Inputs() []Node      { return nil }
@@ -502,6 +505,9 @@ func (pl *Planner) sorted(n *logical.Sort, count uint64, topN bool) (Node, error
 const maxPushedTopN = 1 << 16
 
 func (pl *Planner) pushTopN(p Node, n *logical.Sort, count uint64, rows float64) {
+	if u, ok := p.(*Union); ok && n.Keys == 0 {
+		pl.firstOfParts(u, n.By, count)
+	}
 	r, ok := p.(*Reader)
 	if !ok || count > maxPushedTopN || n.Keys > 0 && rows > partShare*r.Rows {
 		return

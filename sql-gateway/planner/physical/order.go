@@ -141,6 +141,26 @@ func (pl *Planner) firstOfLeft(n *logical.Sort, count uint64) *logical.Sort {
 	return &logical.Sort{Child: &below, By: n.By}
 }
 
+// firstOfParts has the stores give the first rows of each part of a union.
+func (pl *Planner) firstOfParts(u *Union, by []logical.OrderItem, count uint64) {
+	for _, part := range u.Parts {
+		cols := part.Basics().Cols
+		exprs := make([]*scalar.Expr, len(cols))
+		for i, c := range cols {
+			if exprs[i] = scalar.Ref(c); scalar.EvalOf(c.Type) == scalar.EvalString && c.Type.Collate != u.Cols[i].Type.Collate {
+				return
+			}
+		}
+		own := below(by, exprs, u.Cols)
+		for p, ok := part.(*Project); ok && !scalar.AnyVolatile(p.Exprs); p, ok = part.(*Project) {
+			part, own = p.Child, p.below(own)
+		}
+		if rows := part.Basics().Rows; rows > float64(count) {
+			pl.pushTopN(part, &logical.Sort{By: own}, count, float64(count))
+		}
+	}
+}
+
 // expectFirst corrects what a reader is expected to read if only so many of its rows are wanted.
 func (p *Reader) expectFirst(count float64) {
 	all := p.Child.Basics().Rows

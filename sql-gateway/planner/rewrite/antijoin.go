@@ -33,6 +33,20 @@ func asAnti(n *logical.Join, preds []*scalar.Expr) (_ *logical.Project, rest []*
 	return out, slices.Concat(preds[:at], preds[at+1:])
 }
 
+// failsForNulls computes a condition on nothing but some columns for the case that all of them are NULL: COALESCE(total, 0) > 100 does not hold then.
+func (r *Rewriter) failsForNulls(c *scalar.Expr, cols scalar.ColumnSet) bool {
+	if scalar.EvalOf(c.Type) != scalar.EvalInt || !isOver(c, cols) || !c.NeverFails() {
+		return false
+	}
+	e, err := r.Refold(c.Rewrite(func(x *scalar.Expr) *scalar.Expr {
+		if x.IsCol() {
+			return scalar.Const(datum.Datum{}, scalar.Nullable(x.Type))
+		}
+		return x
+	}))
+	return err == nil && e.IsConst() && !e.Is(func(d datum.Datum) bool { return !d.IsNull() && isTrue(d) })
+}
+
 // matchesNotNull reports whether a column of the right side is not NULL in any match of a join.
 func matchesNotNull(n *logical.Join, c *scalar.Column) bool {
 	only := scalar.ColumnSet{c: true}

@@ -298,7 +298,7 @@ func (r *Rewriter) pushStraight(n *logical.Join, preds []*scalar.Expr) (logical.
 func (r *Rewriter) simplifyJoin(n *logical.Join, preds []*scalar.Expr) {
 	refusesNull := func(side logical.Node) bool {
 		cols := scalar.SetOf(side.Columns())
-		return slices.ContainsFunc(preds, func(p *scalar.Expr) bool { return scalar.RejectsNull(p, cols) })
+		return slices.ContainsFunc(preds, func(p *scalar.Expr) bool { return scalar.RejectsNull(p, cols) || r.failsForNulls(p, cols) })
 	}
 	if n.Kind == logical.JoinFull {
 		switch {
