@@ -5,6 +5,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
@@ -141,6 +142,9 @@ func (o *opener) scan(p *physical.Scan) *tipb.Executor {
 	cols := make([]*tipb.ColumnInfo, len(p.Scan.Cols))
 	for i, off := range p.Scan.Offsets {
 		cols[i] = t.ColumnInfo(off)
+		if cols[i].Tp == column.TypeTimestamp {
+			cols[i].Tp = p.Scan.Cols[i].Type.Tp // a DATETIME, where it is wanted as it is stored
+		}
 	}
 	desc := p.Order != nil && p.Order.Desc
 	if ix := p.Path.Index; ix != nil {

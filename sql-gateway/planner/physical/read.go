@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -83,7 +84,7 @@ func (pl *Planner) lookupReader(s *logical.Scan, path *access.Path, rows float64
 			indexCols[col] = true
 		}
 	}
-	handle := pl.handleColumns(s)
+	handle := pl.storedHandle(s)
 	for _, c := range handle {
 		indexCols[c] = true
 	}
@@ -115,7 +116,7 @@ func (pl *Planner) lookupReader(s *logical.Scan, path *access.Path, rows float64
 // mergedReader looks up the rows that one index or another leads to, each once.
 func (pl *Planner) mergedReader(s *logical.Scan, paths []*access.Path) *Lookup {
 	total, _ := pl.TableRows(s.Table)
-	handle := pl.handleColumns(s)
+	handle := pl.storedHandle(s)
 	l := &Lookup{Handle: handle}
 	found := 0.0
 	for _, path := range paths {
@@ -179,6 +180,20 @@ func (pl *Planner) handleColumns(s *logical.Scan) []*scalar.Column {
 		out = append(out, col)
 	}
 	return out
+}
+
+// storedHandle are the columns that the key of a record is made of. A TIMESTAMP is read as a DATETIME, which leaves it in UTC: from the
+// session's zone there is no way back where an hour comes twice.
+func (pl *Planner) storedHandle(s *logical.Scan) []*scalar.Column {
+	handle := pl.handleColumns(s)
+	for i, c := range handle {
+		if c.Type.Tp == column.TypeTimestamp {
+			stored := *c.Type
+			stored.Tp = column.TypeDatetime
+			handle[i] = pl.NewColumn(&stored, c.Name)
+		}
+	}
+	return handle
 }
 
 // zeroOf is a constant of a type that is not NULL.
