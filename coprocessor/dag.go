@@ -51,7 +51,7 @@ func (e *Endpoint) runDAG(ctx context.Context, req *coprocessor.Request, given [
 		return nil, err
 	}
 	r := &dagRun{e: e, req: req, dag: dag, given: given, sink: sink, offsets: dag.OutputOffsets, begin: e.opts.Now()}
-	view, err := e.open(ctx, req, dag.GetStartTsFallback(), recordRanges(dag.Executors)...)
+	view, err := e.open(ctx, req, dag.GetStartTsFallback(), recordRanges(dag)...)
 	if err != nil {
 		return nil, err
 	}
@@ -115,9 +115,12 @@ func (r *dagRun) execute(ctx context.Context) (*coprocessor.Response, error) {
 
 // unchanged reports whether the client has the answer for this very version of the region.
 func (r *dagRun) unchanged() bool {
-	return r.req.IsCacheEnabled && r.req.CacheIfMatchVersion != 0 &&
+	return r.isCacheable() && r.req.CacheIfMatchVersion != 0 &&
 		r.req.CacheIfMatchVersion == r.view.snap.DataVersion()
 }
+
+// isCacheable reports whether the client keeps answers, and this one depends on nothing but the request's region.
+func (r *dagRun) isCacheable() bool { return r.req.IsCacheEnabled && !looksUpInStore(r.dag) }
 
 // isSmall reports whether the request reads so few keys that it need not queue.
 func (r *dagRun) isSmall() bool {
@@ -140,7 +143,7 @@ func (r *dagRun) checkLocks() error {
 	if r.sink == nil || len(ranges) == 0 {
 		return nil
 	}
-	for _, kr := range recordRanges(r.dag.Executors) {
+	for _, kr := range recordRanges(r.dag) {
 		if err := mvcc.CheckLocks(r.view.snap, kr.Start, kr.End, func([]byte) bool { return true }, r.view.opts); err != nil {
 			return err
 		}
@@ -313,7 +316,7 @@ func (r *dagRun) respond(out *output, finished bool) (*coprocessor.Response, err
 	if !finished {
 		resp.Range = r.main().scanned()
 	}
-	if r.req.IsCacheEnabled {
+	if r.isCacheable() {
 		resp.CanBeCached = !stats.MetNewer && out.response.Error == nil
 		resp.CacheLastVersion = r.view.snap.DataVersion()
 	}

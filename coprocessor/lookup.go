@@ -22,8 +22,8 @@ import (
 // lookUp is IndexLookUp, as TiKV has it: its first child reads an index, its second is the scan of the table, whose ranges
 // are the records that the index names. A batch of index rows is looked up at a time, in the order of record keys.
 //
-// Records of another region are not to be seen from here. Their index rows go into an intermediate output of the response,
-// the channel that the request has for this executor, and the client looks them up itself.
+// Records of another region, or with executor.FlagLookUpInStore of another store, are not to be seen from here. Their index rows go
+// into an intermediate output of the response, the channel that the request has for this executor, and the client looks them up itself.
 type lookUp struct {
 	run     *dagRun
 	index   executor.Operator
@@ -31,6 +31,16 @@ type lookUp struct {
 	found   *foundRows
 	handles []int // of the index rows' columns
 	channel *channel
+
+	batch     executor.Batch // of the index
+	entries   []entry        // of the batch that have not been looked up, in the order of keys
+	elsewhere []int32        // rows of the batch
+}
+
+// entry is a row of the index, and the key of its record.
+type entry struct {
+	key []byte
+	row int32
 }
 
 // channel collects the index rows whose records are elsewhere.
@@ -64,7 +74,7 @@ func newLookUp(e *tipb.Executor, run *dagRun) (executor.Operator, error) {
 	if err := l.compile(e, scan); err != nil {
 		return nil, errors.Join(err, index.Close())
 	}
-	l.table, err = executor.Build(kids[1], func(*tipb.Executor) (executor.Operator, error) { return l.found, l.found.open(nil) }, run.env)
+	l.table, err = executor.Build(kids[1], func(*tipb.Executor) (executor.Operator, error) { return l.found, l.found.open(run.view, nil) }, run.env)
 	if err != nil {
 		return nil, errors.Join(err, index.Close())
 	}
@@ -76,6 +86,9 @@ func (l *lookUp) compile(e *tipb.Executor, scan *tipb.TableScan) error {
 	for _, at := range e.IndexLookup.IndexHandleOffsets {
 		if int64(at) >= int64(len(fields)) {
 			return fmt.Errorf("handle offset %d, but the index gives %d columns", at, len(fields))
+		}
+		if isLocal(fields[at], l.run.env.Expr.Location) {
+			return errors.New("IndexLookUp by a TIMESTAMP that is not in UTC is not supported: ask for it as a DATETIME")
 		}
 		l.handles = append(l.handles, int(at))
 	}
@@ -116,44 +129,78 @@ func (l *lookUp) Next(ctx context.Context) (executor.Batch, error) {
 		if err != io.EOF {
 			return b, err
 		}
-		if err := l.found.closeReader(); err != nil {
+		if err := l.found.Close(); err != nil {
 			return executor.Batch{}, err
 		}
-		if b, err = l.index.Next(ctx); err != nil {
-			return executor.Batch{}, err
-		}
-		if err := l.lookUp(b); err != nil {
+		if err := l.nextRecords(ctx); err != nil {
 			return executor.Batch{}, err
 		}
 	}
 }
 
-// lookUp sends index rows on their ways.
-func (l *lookUp) lookUp(b executor.Batch) error {
-	region := l.run.view.snap.Region()
-	var keys [][]byte
-	var elsewhere []int32
-	for i := range b.Len() {
-		row := b.Row(i)
-		key, err := l.recordKey(b, row)
+// nextRecords opens the records of the next entries that lie in one region here. It returns io.EOF after the last.
+func (l *lookUp) nextRecords(ctx context.Context) error {
+	for {
+		if len(l.entries) == 0 {
+			if err := l.nextEntries(ctx); err != nil {
+				return err
+			}
+			continue
+		}
+		region := l.run.regionOf(l.entries[0].key)
+		n := 1
+		for n < len(l.entries) && holds(region, l.entries[n].key) {
+			n++
+		}
+		entries := l.entries[:n]
+		l.entries = l.entries[n:]
+		ranges := recordsOf(entries)
+		v, err := l.run.recordView(ctx, region, ranges)
 		if err != nil {
 			return err
 		}
-		if at := memcmp.AppendBytes(nil, key); bytes.Compare(at, region.StartKey) < 0 ||
-			len(region.EndKey) > 0 && bytes.Compare(at, region.EndKey) >= 0 {
-			elsewhere = append(elsewhere, int32(row))
-			continue
+		if v != nil {
+			return l.found.open(v, ranges)
 		}
-		keys = append(keys, key)
+		for _, e := range entries {
+			l.elsewhere = append(l.elsewhere, e.row)
+		}
 	}
-	if len(elsewhere) > 0 {
-		b.Sel = elsewhere
-		if err := l.channel.encode(b); err != nil {
+}
+
+// nextEntries sends what is left of a batch of the index to the channel, and reads another.
+func (l *lookUp) nextEntries(ctx context.Context) (err error) {
+	if len(l.elsewhere) > 0 {
+		slices.Sort(l.elsewhere)
+		l.batch.Sel, l.elsewhere = l.elsewhere, nil
+		if err := l.channel.encode(l.batch); err != nil {
 			return err
 		}
 	}
-	slices.SortFunc(keys, bytes.Compare)
-	return l.found.open(slices.CompactFunc(keys, bytes.Equal))
+	if l.batch, err = l.index.Next(ctx); err != nil {
+		return err
+	}
+	l.entries = make([]entry, l.batch.Len())
+	for i := range l.entries {
+		row := l.batch.Row(i)
+		l.entries[i].row = int32(row)
+		if l.entries[i].key, err = l.recordKey(l.batch, row); err != nil {
+			return err
+		}
+	}
+	slices.SortFunc(l.entries, func(a, b entry) int { return bytes.Compare(a.key, b.key) })
+	return nil
+}
+
+// recordsOf are the ranges of sorted entries, one for each record.
+func recordsOf(entries []entry) []*coprocessor.KeyRange {
+	ranges := make([]*coprocessor.KeyRange, 0, len(entries))
+	for i, e := range entries {
+		if i == 0 || !bytes.Equal(e.key, entries[i-1].key) {
+			ranges = append(ranges, &coprocessor.KeyRange{Start: e.key, End: append(slices.Clip(e.key), 0)})
+		}
+	}
+	return ranges
 }
 
 // recordKey is the key of the record that an index row names.
@@ -177,56 +224,4 @@ func (l *lookUp) recordKey(b executor.Batch, row int) ([]byte, error) {
 		}
 	}
 	return key, nil
-}
-
-// foundRows scans the records of keys; open gives it the next ones.
-type foundRows struct {
-	executor.Operator // over reader
-	run               *dagRun
-	scan              *tipb.Executor
-	reader            *rangeReader
-}
-
-func (f *foundRows) open(keys [][]byte) error {
-	if err := f.closeReader(); err != nil {
-		return err
-	}
-	ranges := make([]*coprocessor.KeyRange, len(keys))
-	for i, key := range keys {
-		ranges[i] = &coprocessor.KeyRange{Start: key, End: append(key[:len(key):len(key)], 0)}
-	}
-	f.reader = f.run.newReader(f.scan, ranges)
-	op, err := newScan(f.scan, f.reader, f.run.env.Expr)
-	if err == nil {
-		f.Operator = fairScan{op, f.run}
-	}
-	return err
-}
-
-func (f *foundRows) closeReader() error {
-	if f.reader == nil {
-		return nil
-	}
-	addStats(&f.run.looked.stats, f.reader.Stats())
-	f.run.looked.bytes += f.reader.bytes
-	err := f.reader.close()
-	f.reader = nil
-	return err
-}
-
-func (f *foundRows) Close() error { return f.closeReader() }
-
-// recordRanges are the records that the IndexLookUps of a plan may look up: locks in memory are checked for them too.
-func recordRanges(list []*tipb.Executor) []*coprocessor.KeyRange {
-	var ranges []*coprocessor.KeyRange
-	if !slices.ContainsFunc(list, func(e *tipb.Executor) bool { return e.GetTp() == tipb.ExecType_TypeIndexLookUp }) {
-		return nil
-	}
-	for _, e := range list {
-		if scan := e.GetTblScan(); scan != nil {
-			all := tablekey.RecordRange(scan.TableId)
-			ranges = append(ranges, &coprocessor.KeyRange{Start: all.Start, End: all.End})
-		}
-	}
-	return ranges
 }

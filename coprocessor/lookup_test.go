@@ -159,6 +159,28 @@ func TestIndexLookUpLocked(t *testing.T) {
 	require.NotNil(t, resp.Locked)
 }
 
+// Within a store, only the locks of records that are looked up concern a request, and its answer is not one to keep.
+func TestIndexLookUpInStore(t *testing.T) {
+	tb := newTable(t, 10)
+	tb.index(0, 10, false)
+	tb.prewrite(5, 6)
+	tb.ts += 3
+	dag := lookUpDAG(false)
+	dag.Flags = executor.FlagLookUpInStore
+	rows := 0
+	count := func(b executor.Batch) error { rows += b.Len(); return nil }
+	req := tb.indexRequest(dag, 0, 50)
+	req.IsCacheEnabled = true
+	resp, err := tb.cop.Stream(context.Background(), req, nil, count)
+	require.NoError(t, err)
+	require.Nil(t, resp.Locked)
+	require.Equal(t, 5, rows)
+	require.False(t, resp.CanBeCached)
+	resp, err = tb.cop.Stream(context.Background(), tb.indexRequest(dag, 0, 60), nil, count)
+	require.NoError(t, err)
+	require.NotNil(t, resp.Locked)
+}
+
 func TestIndexLookUpRefused(t *testing.T) {
 	tb := newTable(t, 1)
 	yes := true

@@ -59,7 +59,7 @@ func (r *dagRun) leaf(e *tipb.Executor) (executor.Operator, error) {
 			return nil, err
 		}
 	}
-	reader := r.newReader(e, ranges)
+	reader := r.view.newReader(e, ranges)
 	if r.scans == 1 {
 		reader.keysMax, reader.bytesMax = r.req.MaxKeysRead, r.req.PagingSizeBytes
 		reader.paged = r.req.PagingSize > 0 || r.req.MaxKeysRead > 0 || r.req.PagingSizeBytes > 0
@@ -90,15 +90,15 @@ func (r *dagRun) receiver(e *tipb.ExchangeReceiver) (executor.Operator, error) {
 }
 
 // newReader reads ranges for a scan.
-func (r *dagRun) newReader(scan *tipb.Executor, ranges []*coprocessor.KeyRange) *rangeReader {
-	o := r.view.opts
+func (v *view) newReader(scan *tipb.Executor, ranges []*coprocessor.KeyRange) *rangeReader {
+	o := v.opts
 	o.Desc = scan.GetTblScan().GetDesc() || scan.GetIdxScan().GetDesc()
 	// Record keys of integer handles have one length; other keys may be prefixes of each other.
 	keyLen := 0
 	if scan.TblScan != nil && len(scan.TblScan.PrimaryColumnIds) == 0 {
 		keyLen = intRecordKeyLen
 	}
-	return newRangeReader(r.view.snap, ranges, keyLen, o)
+	return newRangeReader(v.snap, ranges, keyLen, o)
 }
 
 // rangesWithin are the ranges that lie in what a scan reads. One that is only partly there is refused.

@@ -14,6 +14,10 @@ const maxExecutors = 100
 // TiKV does not have: joins, sorts, windows and expansions. Without it a store refuses these, as TiKV does.
 const FlagWholePlans uint64 = 1 << 32
 
+// FlagLookUpInStore has IndexLookUp find the records of all regions that its store serves, not only those of the request's region. A
+// record's lock may then be reported after other rows.
+const FlagLookUpInStore uint64 = 1 << 33
+
 // Build assembles the operator tree of root, whose children hang on the executors' Child and Children fields. leaf makes
 // the operator of a scan (or of any executor Build does not know a constructor for: exchange receivers and such). The
 // operator closes what leaf gave. What no operator can do is an *UnsupportedError or *expr.UnsupportedError.

@@ -31,6 +31,8 @@ type (
 	StoredColumns = exec.StoredColumns
 	Runtime       = exec.Runtime
 	ReadRequest   = exec.ReadRequest
+	// FindRequest is an index look-up for one store.
+	FindRequest = exec.FindRequest
 	// ExchangeRequest is a plan whose stores exchange rows.
 	ExchangeRequest = exec.ExchangeRequest
 	RunStats        = exec.RunStats

@@ -3,11 +3,13 @@ package session
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/distsql"
 	"github.com/scree-db/scree/sql-gateway/infoschema"
@@ -43,15 +45,10 @@ func (r reader) Read(ctx context.Context, req *planner.ReadRequest) (executor.Op
 	if err != nil {
 		return nil, err
 	}
-	for _, kr := range req.Ranges {
-		if txn.HasWrites(kr) {
-			return r.readHere(req, func(desc bool) pairs { return &chain{ctx: ctx, txn: txn.Txn, ranges: req.Ranges, desc: desc} })
-		}
+	if slices.ContainsFunc(req.Ranges, txn.HasWrites) {
+		return r.readHere(req, func(desc bool) pairs { return &chain{ctx: ctx, txn: txn.Txn, ranges: req.Ranges, desc: desc} })
 	}
-	dreq := r.request(txn.Txn, req)
-	if g := r.e.s.groups.running.Load(); g != nil {
-		dreq.Governor = g
-	}
+	dreq := r.governed(txn.Txn, req)
 	if req.Stats == nil {
 		return distsql.Select(ctx, r.e.s.srv.client, dreq)
 	}
@@ -61,6 +58,36 @@ func (r reader) Read(ctx context.Context, req *planner.ReadRequest) (executor.Op
 		return nil, err
 	}
 	return &measured{op, dreq.Stats, req.Stats}, nil
+}
+
+// Find implements exec.Finder.
+func (r reader) Find(ctx context.Context, req *planner.FindRequest) (*distsql.Found, error) {
+	if err := tables(r).checkAge(req.Table); err != nil {
+		return nil, err
+	}
+	txn, err := r.e.transaction(ctx)
+	if err != nil {
+		return nil, err
+	}
+	records := tablekey.RecordRange(req.Table.ID)
+	if txn.HasWrites(kvclient.KeyRange{Start: records.Start, End: records.End}) || slices.ContainsFunc(req.Ranges, txn.HasWrites) {
+		return nil, nil
+	}
+	dreq := r.governed(txn.Txn, &req.ReadRequest)
+	if req.Stats != nil {
+		dreq.Stats = new(distsql.Stats)
+		defer addStats(req.Stats, dreq.Stats)
+	}
+	return distsql.LookUp(ctx, r.e.s.srv.client, dreq, req.Entries)
+}
+
+// governed is a request within the limits of the session's resource group.
+func (r reader) governed(txn *kvclient.Txn, req *planner.ReadRequest) *distsql.Request {
+	dreq := r.request(txn, req)
+	if g := r.e.s.groups.running.Load(); g != nil {
+		dreq.Governor = g
+	}
+	return dreq
 }
 
 // fewRows is how many rows are read before the first is used.
@@ -142,12 +169,7 @@ func (m *measured) Close() error {
 // addStats adds what the stores did for one request.
 func addStats(to *planner.ReaderStats, from *distsql.Stats) {
 	to.Tasks += from.Tasks
-	for i, e := range from.Executors {
-		if i == len(to.Executors) {
-			to.Executors = append(to.Executors, executor.Summary{})
-		}
-		to.Executors[i].Add(e)
-	}
+	to.Add(from.Executors)
 	if n := from.Tasks; n > 0 {
 		to.Detail = fmt.Sprintf("max: %s, min: %s, avg: %s, tot_proc_keys: %d, tot_keys: %d", planner.FormatTime(from.TaskMax),
 			planner.FormatTime(from.TaskMin), planner.FormatTime(from.TaskTotal/time.Duration(n)), from.ProcessedKeys, from.TotalKeys)

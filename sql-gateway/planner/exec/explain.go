@@ -31,10 +31,22 @@ type ReaderStats struct {
 	Executors []executor.Summary // in DAG order
 	// joined is how many executors behind the first selection are joins with the keys of filters, which the plan does not show.
 	joined int
+	// inStore is how many records the store of an index has looked up by itself.
+	inStore uint64
 	// Detail goes behind "cop_task: {num: …": times, retries, keys.
 	Detail string
 	// Shares are what each store did, if the stores exchange rows.
 	Shares distsql.Shares
+}
+
+// Add counts what the executors of one more request did.
+func (r *ReaderStats) Add(executors []executor.Summary) {
+	for i, e := range executors {
+		if i == len(r.Executors) {
+			r.Executors = append(r.Executors, executor.Summary{})
+		}
+		r.Executors[i].Add(e)
+	}
 }
 
 // place is where Executors has the one at a place of the plan; -1 if it has not run.
@@ -338,6 +350,11 @@ func (x *explainer) execution(p physical.Node, where *site) string {
 			info += ", " + rs.Detail
 		}
 		info += "}"
+	}
+	if l, ok := p.(*physical.Lookup); ok {
+		if rs := x.stats.readers[l.Table]; rs != nil && rs.inStore > 0 {
+			info += fmt.Sprintf(", in_store:%d", rs.inStore)
+		}
 	}
 	return info
 }

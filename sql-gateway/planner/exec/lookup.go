@@ -49,11 +49,7 @@ type lookupOp struct {
 
 // lookup opens an index look-up; ranges nil means those of the index's path.
 func (o *opener) lookup(p *physical.Lookup, ranges []kvclient.KeyRange) (*lookupOp, error) {
-	index, err := o.entries(p, ranges)
-	if err != nil {
-		return nil, err
-	}
-	l := &lookupOp{o: o, p: p, index: index, fields: p.Types(), batch: lookupBatchMin}
+	l := &lookupOp{o: o, p: p, fields: p.Types(), batch: lookupBatchMin}
 	if p.Merged != nil {
 		l.seen = map[string]struct{}{}
 	}
@@ -63,6 +59,13 @@ func (o *opener) lookup(p *physical.Lookup, ranges []kvclient.KeyRange) (*lookup
 	offsets := scalar.OffsetsOf(p.Index.Cols)
 	for _, c := range p.Handle {
 		l.places = append(l.places, offsets[c])
+	}
+	err := l.inStore(ranges)
+	if err == nil && l.index == nil {
+		l.index, err = o.entries(p, ranges)
+	}
+	if err != nil {
+		return nil, err
 	}
 	return l, nil
 }
