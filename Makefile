@@ -100,6 +100,7 @@ bench: release tools ## benchmarks; docs/performance.md has figures of a named m
 	$(GO) run ./tests/bench -analytics -scale 1 -runs 5
 	$(GO) run ./tests/bench -analytics -scale 10
 	-$(MAKE) tpcds && $(GO) run ./tests/bench -analytics -set tpcds -scale 1 -runs 3
+	$(GO) run ./tests/bench -analytics -set reports -scale 1 -runs 3
 	$(GO) run ./tests/bench -analytics -set ssb -scale 1 -runs 3
 	$(GO) run ./tests/bench -analytics -set hits -scale 1 -runs 3
 	$(GO) run ./tests/bench -mixed -scale 1 -time 30s

@@ -30,7 +30,7 @@ type analyticsOptions struct {
 
 func (o *analyticsOptions) register(fs *flag.FlagSet) {
 	fs.BoolVar(&o.enabled, "analytics", false, "run the queries of -set on Scree and DuckDB in turn, and compare answers, times, CPU and memory")
-	fs.StringVar(&o.set, "set", "tpch", "for -analytics: tpch, tpcds, ssb (Star Schema Benchmark) or hits (a wide table of web hits)")
+	fs.StringVar(&o.set, "set", "tpch", "for -analytics: tpch, reports (other queries over its tables), tpcds, ssb (Star Schema Benchmark) or hits (a wide table of web hits)")
 	fs.StringVar(&o.queries, "queries", "", "for -analytics: a pattern of the names of queries to run; empty: all")
 	fs.StringVar(&o.tpcds, "tpcds", "bin/tpcds-kit", "for -set tpcds: its generators, from `make tpcds`")
 	fs.BoolVar(&o.mixed, "mixed", false, "run the queries of TPC-H while TPC-C runs, and compare the speed of both with that of each alone")

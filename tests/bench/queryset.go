@@ -24,11 +24,21 @@ type querySet struct {
 var querySetFiles embed.FS
 
 // querySets are those that -set names.
-var querySets = map[string]func(o *options) (*querySet, error){"tpch": newTPCH, "tpcds": newTPCDS, "ssb": newStars, "hits": newHits}
+var querySets = map[string]func(o *options) (*querySet, error){
+	"tpch": newTPCH, "reports": newReports, "tpcds": newTPCDS, "ssb": newStars, "hits": newHits,
+}
 
 func newTPCH(o *options) (*querySet, error) {
 	return &querySet{name: "tpch", schema: tpch.Schema(), queries: tpch.Queries(),
 		write: func(files rowFiles) error { return files.generate(o.scale) }}, nil
+}
+
+// newReports has other queries over the tables of TPC-H.
+func newReports(o *options) (s *querySet, err error) {
+	if s, err = newTPCH(o); err == nil {
+		s.queries, err = writtenQueries("reports")
+	}
+	return s, err
 }
 
 // newWritten is a suite whose tables and queries are files of this package.
@@ -39,14 +49,17 @@ func newWritten(name string, write func(files rowFiles) error) (*querySet, error
 		return nil, err
 	}
 	s.schema = statements(string(schema))
-	queries, err := querySetFiles.ReadFile("sets/" + name + "-queries.sql")
-	if err != nil {
-		return nil, err
+	s.queries, err = writtenQueries(name)
+	return s, err
+}
+
+// writtenQueries are those of a file of this package.
+func writtenQueries(name string) (queries []tpch.Query, err error) {
+	file, err := querySetFiles.ReadFile("sets/" + name + "-queries.sql")
+	for i, text := range statements(string(file)) {
+		queries = append(queries, tpch.Query{Name: fmt.Sprintf("q%02d", i+1), Text: text})
 	}
-	for i, text := range statements(string(queries)) {
-		s.queries = append(s.queries, tpch.Query{Name: fmt.Sprintf("q%02d", i+1), Text: text})
-	}
-	return s, nil
+	return queries, err
 }
 
 // comment matches a line that is one.
