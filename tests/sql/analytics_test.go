@@ -28,7 +28,7 @@ func TestPlansByStatistics(t *testing.T) {
 		"SELECT DATE_FORMAT(day, '%Y-%m'), UPPER(mode), COUNT(*), COUNT(price), AVG(price), MAX(n) FROM sale GROUP BY 1, 2 ORDER BY 1, 2": `cop\[scree\].*group by:sale.day, sale.mode`,
 		// The hope of few rows makes an index join, which has too many keys and reads what a filter leaves.
 		"SELECT COUNT(*), SUM(price) FROM item LEFT JOIN sale ON sale.item = item.id WHERE kind + 0 = 1 AND id + kind < 9000 AND id * 2 > kind AND id > (SELECT MIN(kind) FROM item)": `IndexHashJoin(?s:.*)Selection_\d+\t[\d.]+\t10000\tcop`,
-		"SELECT r, COUNT(*) FROM (SELECT day, RANK() OVER (PARTITION BY day ORDER BY mode) r FROM sale) s JOIN item ON day = since WHERE id IN (3, 4) GROUP BY r ORDER BY r":         `Sort_\d+\t[\d.]+\t1600\t`,
+		"SELECT r, COUNT(*) FROM (SELECT day, RANK() OVER (PARTITION BY day ORDER BY mode) r FROM sale) s JOIN item ON day = since WHERE id IN (3, 4) GROUP BY r ORDER BY r":          `Sort_\d+\t[\d.]+\t1600\t`,
 	}
 	want := map[string][][]string{}
 	for query := range plans {
