@@ -128,7 +128,7 @@ func (l *lookupOp) Next(ctx context.Context) (executor.Batch, error) {
 	for {
 		if l.rows != nil {
 			b, err := l.rows.Next(ctx)
-			if err != io.EOF {
+			if !errors.Is(err, io.EOF) {
 				return b, err
 			}
 			rows := l.rows
@@ -168,7 +168,7 @@ func (l *lookupOp) keys(ctx context.Context) ([][]byte, error) {
 				break
 			}
 			b, err := l.index.Next(ctx)
-			if err == io.EOF {
+			if errors.Is(err, io.EOF) {
 				l.done, l.pend, l.at = true, executor.Batch{}, 0
 				break
 			}
@@ -288,7 +288,7 @@ func (o *onceOp) Lasting() bool {
 func (g *gatherer) gather(ctx context.Context, limit int, bytes int64) (all bool, err error) {
 	for g.rows <= limit && g.size() <= bytes && !(g.yields && g.o.env.Memory.Tight(g.held)) {
 		b, err := g.outer.Next(ctx)
-		if err == io.EOF {
+		if errors.Is(err, io.EOF) {
 			return true, nil
 		}
 		if err != nil {
@@ -496,7 +496,6 @@ type keyMaker struct {
 	path  *access.Path
 	exprs []expr.Expr // nil for a constant
 	cols  []arrow.Array
-	buf   []byte
 }
 
 func (l *lookupJoinOp) newKeyMaker(path *access.Path) (*keyMaker, error) {

@@ -135,7 +135,7 @@ func (s *singleOp) Next(ctx context.Context) (executor.Batch, error) {
 	}
 	s.done = true
 	b, err := s.Operator.Next(ctx)
-	if err == io.EOF {
+	if errors.Is(err, io.EOF) {
 		return nullRow(s.Fields()), nil
 	}
 	if err != nil {
@@ -144,7 +144,7 @@ func (s *singleOp) Next(ctx context.Context) (executor.Batch, error) {
 	first := column.Compact(b)
 	if first.Rows == 1 {
 		_, err = s.Operator.Next(ctx)
-		if err == io.EOF {
+		if errors.Is(err, io.EOF) {
 			return first, nil
 		}
 		if err != nil {
