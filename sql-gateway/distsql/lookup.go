@@ -56,10 +56,14 @@ func LookUp(ctx context.Context, c *kvclient.Client, req *Request, entries []*ti
 		if err != nil || len(rest) > 0 {
 			return cmp.Or(err, errNotFew)
 		}
-		if err := s.finish(resp); err != nil {
+		var sel tipb.SelectResponse
+		if err := sel.Unmarshal(resp.Data); err != nil {
+			return fmt.Errorf("decode the store's response: %w", err)
+		}
+		if err := s.account(&sel, resp.ExecDetailsV2); err != nil {
 			return err
 		}
-		found.Elsewhere, err = intermediateRows(resp, entries)
+		found.Elsewhere, err = intermediateRows(&sel, entries)
 		return err
 	})
 	switch {
@@ -83,11 +87,7 @@ func atOnce(call kvclient.Call) kvclient.Call {
 }
 
 // intermediateRows decodes the intermediate outputs of a response.
-func intermediateRows(resp *coprocessor.Response, fields []*tipb.FieldType) ([]executor.Batch, error) {
-	var sel tipb.SelectResponse
-	if err := sel.Unmarshal(resp.Data); err != nil {
-		return nil, fmt.Errorf("decode the store's response: %w", err)
-	}
+func intermediateRows(sel *tipb.SelectResponse, fields []*tipb.FieldType) ([]executor.Batch, error) {
 	var batches []executor.Batch
 	for _, out := range sel.IntermediateOutputs {
 		decode := chunk.DecodeChunk

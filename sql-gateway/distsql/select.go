@@ -353,7 +353,12 @@ func (s *selector) finish(resp *coprocessor.Response) error {
 	if err := sel.Unmarshal(resp.Data); err != nil {
 		return fmt.Errorf("decode the store's response: %w", err)
 	}
-	s.req.Tally.add(resp.ExecDetailsV2)
+	return s.account(&sel, resp.ExecDetailsV2)
+}
+
+// account counts a task's work and passes on its warnings. It returns the error that the task's plan ended with.
+func (s *selector) account(sel *tipb.SelectResponse, details *kvrpcpb.ExecDetailsV2) error {
+	s.req.Tally.add(details)
 	if e := sel.Error; e != nil {
 		return &value.Error{Code: uint16(e.Code), Message: e.Msg}
 	}
@@ -361,7 +366,7 @@ func (s *selector) finish(resp *coprocessor.Response) error {
 	if s.req.Stats != nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.req.Stats.add(&sel, resp.ExecDetailsV2)
+		s.req.Stats.add(sel, details)
 	}
 	return nil
 }

@@ -100,6 +100,7 @@ func TestLookUpByTimestamp(t *testing.T) {
 	answers(t, conn, "SET time_zone = '+00:00'; INSERT INTO t VALUES ('2024-10-27 01:30', 1, 5, 1); SET time_zone = 'Europe/Berlin'", nil)
 	_, err = conn.ExecContext(context.Background(), "UPDATE t SET v = 0")
 	require.ErrorContains(t, err, "1235", "the rows look the same")
+	require.Equal(t, [][]string{{"0", "0"}}, answers(t, conn, "SET time_zone = '+00:00'; UPDATE t SET v = 0", []string{"SELECT v FROM t"}))
 }
 
 // Entries and records of several regions are of one moment, whatever is being committed.
