@@ -21,7 +21,7 @@ var floors = []struct {
 	floor    int
 	packages []string
 }{
-	{0, []string{"codec/*"}},
+	{0, []string{"codec/*", "executor/optimization"}},
 	{1, []string{"storage", "storage/engine/encryption", "executor/expr", "executor/agg", "executor/spill", "executor/priority"}},
 	{2, []string{"executor", "executor/dagjson", "storage/engine"}},
 	{3, []string{"storage/mvcc", "storage/storagetest", "raftstore/raftlog"}},

@@ -30,6 +30,8 @@ type Context struct {
 	Err func() error
 	// Session is what functions with effects act on; nil on a store.
 	Session Session
+	// DisabledRules are the optimizer rules of an optimization.Set. Its fast paths are part of Flags.
+	DisabledRules uint64
 }
 
 // Ended asks Err.

@@ -38,6 +38,7 @@ type setting struct {
 	stored        bool
 	markers       int
 	flags, mode   uint64
+	disabledRules uint64
 	location      *time.Location
 	divPrecision  int
 	packet, group uint64
@@ -46,7 +47,7 @@ type setting struct {
 func settingOf(ctx *Context) setting {
 	s := setting{db: ctx.DB, keepsLocks: ctx.KeepsLocks, locksReads: ctx.LocksReads, stored: ctx.Stored, markers: len(ctx.Params)}
 	if x := ctx.Expr; x != nil {
-		s.flags, s.mode, s.location = x.Flags, x.SQLMode, x.Location
+		s.flags, s.mode, s.disabledRules, s.location = x.Flags, x.SQLMode, x.DisabledRules, x.Location
 		s.divPrecision, s.packet, s.group = x.DivPrecisionIncrement, x.MaxAllowedPacket, x.GroupConcatMaxLen
 	}
 	return s

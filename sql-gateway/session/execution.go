@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/dml"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/schema"
@@ -85,6 +86,10 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 		Now:                   func() time.Time { return e.now },
 		Random:                rand.Uint64,
 		Err:                   ctx.Err,
+	}
+	if list := s.vars.At(sysvar.ScreeDisabledOptimizations).Text; list != "" {
+		disabled := optimization.ParseKnown(list)
+		e.expr.Flags, e.expr.DisabledRules = e.expr.Flags|disabled.Flags, disabled.Rules
 	}
 	e.env = executor.Env{Expr: &e.expr, Memory: s.memory(), Spill: s.srv.cfg.Spill, Workers: runtime.GOMAXPROCS(0)}
 	m.memory.Store(e.env.Memory)

@@ -21,6 +21,7 @@ const (
 	MaxExecutionTime
 	NetReadTimeout
 	NetWriteTimeout
+	ScreeDisabledOptimizations
 	SQLBigSelects
 	SQLRequirePrimaryKey
 	SQLSafeUpdates
@@ -57,6 +58,7 @@ var frequentNames = [frequentCount]string{
 	MaxExecutionTime:                 "max_execution_time",
 	NetReadTimeout:                   "net_read_timeout",
 	NetWriteTimeout:                  "net_write_timeout",
+	ScreeDisabledOptimizations:       "scree_disabled_optimizations",
 	SQLBigSelects:                    "sql_big_selects",
 	SQLRequirePrimaryKey:             "sql_require_primary_key",
 	SQLSafeUpdates:                   "sql_safe_updates",

@@ -1,6 +1,7 @@
 package sysvar
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
 	"github.com/scree-db/scree/sql-gateway/schema"
 )
@@ -60,6 +62,14 @@ func checkCollation(_, val string) (string, error) {
 		return "", err
 	}
 	return strings.ToLower(val), nil
+}
+
+func checkOptimizations(name, val string) (string, error) {
+	disabled, err := optimization.Parse(val)
+	if unknown := (*optimization.UnknownError)(nil); errors.As(err, &unknown) {
+		return "", WrongValue(name, unknown.Name)
+	}
+	return disabled.String(), err
 }
 
 func checkZone(_, val string) (string, error) {

@@ -144,6 +144,7 @@ var effective = []*Definition{
 	// Resources
 	number("tidb_broadcast_join_threshold_count", BroadcastRows, 0, 1<<31),
 	number("tidb_broadcast_join_threshold_size", BroadcastBytes, 0, BroadcastBytes),
+	text("scree_disabled_optimizations", "").means(checkOptimizations),
 	onOff("tidb_allow_mpp", "ON"),
 	onOff("tidb_enforce_mpp", "OFF"),
 	number("tidb_distsql_scan_concurrency", 0, 0, 256),

@@ -1,0 +1,25 @@
+package expr
+
+import "github.com/scree-db/scree/executor/optimization"
+
+// Enabled reports whether the statement may use an optimization. A nil Context enables all.
+func (c *Context) Enabled(id optimization.ID) bool {
+	return c == nil || !optimization.Set{Flags: c.Flags, Rules: c.DisabledRules}.Has(id)
+}
+
+// Apply is Enabled for a use site whose other preconditions already hold: it also counts the application.
+func (c *Context) Apply(id optimization.ID) bool {
+	if !c.Enabled(id) {
+		return false
+	}
+	id.Applied()
+	return true
+}
+
+// Threshold returns a size threshold: normal, or lowered if the statement has disabled optimization.SizeThresholds.
+func Threshold[T any](c *Context, normal, lowered T) T {
+	if c.Enabled(optimization.SizeThresholds) {
+		return normal
+	}
+	return lowered
+}

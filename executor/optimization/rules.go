@@ -1,0 +1,142 @@
+package optimization
+
+// Optimizer rules. docs/optimizations.md describes each.
+const (
+	// Subqueries and common table expressions.
+
+	Decorrelation = firstRule + iota
+	SubqueryUnnesting
+	SubqueryCache
+	JSONTableUnnesting
+	CTEPredicatePushdown
+	CTEColumnPruning
+
+	// Predicates and projections.
+
+	PredicatePushdown
+	PredicateBelowAggregation
+	PredicateBelowWindow
+	PredicateBelowUnion
+	DisjunctionFactoring
+	ImpliedPredicates
+	TransitivePredicates
+	ColumnPruning
+	ProjectionMerge
+	LateProjection
+	EarlyProjection
+
+	// Joins.
+
+	JoinReorder
+	OuterJoinSimplification
+	OuterToAntiJoin
+	SemiToInnerJoin
+	SemiJoinPushdown
+	SemiJoinDeduplication
+	SemiJoinToAggregation
+	SemiJoinReduction
+	JoinBelowUnion
+	HashJoin
+	IndexJoin
+	BatchedJoin
+	BroadcastJoin
+	ExchangeJoin
+	RuntimeFilter
+
+	// Aggregations and windows.
+
+	AggregationElimination
+	DistinctElimination
+	GroupKeyElimination
+	GroupKeyDeferral
+	GroupKeyEncoding
+	EagerAggregation
+	PreAggregation
+	DistinctAggregateSplit
+	DistinctAggregateToGrouping
+	SumFactoring
+	VarianceDecomposition
+	AggregationPushdown
+	AggregationBelowUnion
+	ExchangeAggregation
+	HavingPushdown
+	RollupPreAggregation
+	RollupCascade
+	HashWindow
+	WindowTopN
+
+	// Access paths, order and limits.
+
+	IndexAccess
+	IndexMerge
+	StoreLookup
+	PartitionPruning
+	SortElimination
+	MinMaxToTopN
+	LimitPushdown
+	TopNPushdown
+	TopNBelowJoin
+)
+
+var ruleNames = [...]string{
+	Decorrelation:               "decorrelation",
+	SubqueryUnnesting:           "subquery_unnesting",
+	SubqueryCache:               "subquery_cache",
+	JSONTableUnnesting:          "json_table_unnesting",
+	CTEPredicatePushdown:        "cte_predicate_pushdown",
+	CTEColumnPruning:            "cte_column_pruning",
+	PredicatePushdown:           "predicate_pushdown",
+	PredicateBelowAggregation:   "predicate_below_aggregation",
+	PredicateBelowWindow:        "predicate_below_window",
+	PredicateBelowUnion:         "predicate_below_union",
+	DisjunctionFactoring:        "disjunction_factoring",
+	ImpliedPredicates:           "implied_predicates",
+	TransitivePredicates:        "transitive_predicates",
+	ColumnPruning:               "column_pruning",
+	ProjectionMerge:             "projection_merge",
+	LateProjection:              "late_projection",
+	EarlyProjection:             "early_projection",
+	JoinReorder:                 "join_reorder",
+	OuterJoinSimplification:     "outer_join_simplification",
+	OuterToAntiJoin:             "outer_to_anti_join",
+	SemiToInnerJoin:             "semi_to_inner_join",
+	SemiJoinPushdown:            "semi_join_pushdown",
+	SemiJoinDeduplication:       "semi_join_deduplication",
+	SemiJoinToAggregation:       "semi_join_to_aggregation",
+	SemiJoinReduction:           "semi_join_reduction",
+	JoinBelowUnion:              "join_below_union",
+	HashJoin:                    "hash_join",
+	IndexJoin:                   "index_join",
+	BatchedJoin:                 "batched_join",
+	BroadcastJoin:               "broadcast_join",
+	ExchangeJoin:                "exchange_join",
+	RuntimeFilter:               "runtime_filter",
+	AggregationElimination:      "aggregation_elimination",
+	DistinctElimination:         "distinct_elimination",
+	GroupKeyElimination:         "group_key_elimination",
+	GroupKeyDeferral:            "group_key_deferral",
+	GroupKeyEncoding:            "group_key_encoding",
+	EagerAggregation:            "eager_aggregation",
+	PreAggregation:              "pre_aggregation",
+	DistinctAggregateSplit:      "distinct_aggregate_split",
+	DistinctAggregateToGrouping: "distinct_aggregate_to_grouping",
+	SumFactoring:                "sum_factoring",
+	VarianceDecomposition:       "variance_decomposition",
+	AggregationPushdown:         "aggregation_pushdown",
+	AggregationBelowUnion:       "aggregation_below_union",
+	ExchangeAggregation:         "exchange_aggregation",
+	HavingPushdown:              "having_pushdown",
+	RollupPreAggregation:        "rollup_pre_aggregation",
+	RollupCascade:               "rollup_cascade",
+	HashWindow:                  "hash_window",
+	WindowTopN:                  "window_top_n",
+	IndexAccess:                 "index_access",
+	IndexMerge:                  "index_merge",
+	StoreLookup:                 "store_lookup",
+	PartitionPruning:            "partition_pruning",
+	SortElimination:             "sort_elimination",
+	MinMaxToTopN:                "min_max_to_top_n",
+	LimitPushdown:               "limit_pushdown",
+	TopNPushdown:                "top_n_pushdown",
+	TopNBelowJoin:               "top_n_below_join",
+}
