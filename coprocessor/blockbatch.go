@@ -3,19 +3,22 @@ package coprocessor
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/storage/columnar"
 )
 
 // blockBatch makes batches of blocks, one after another. Columns are read when they are asked for, encoded or not, into memory that the next
 // block's take over.
 type blockBatch struct {
+	x       *expr.Context
+	usage   optimization.Usage
 	fields  []*tipb.FieldType
 	block   *columnar.Block // the last batch
 	cols    []arrow.Array
@@ -30,16 +33,20 @@ type blockBatch struct {
 	order      []int32
 }
 
-func newBlockBatch(fields []*tipb.FieldType, loc *time.Location) blockBatch {
-	b := blockBatch{fields: fields, cols: make([]arrow.Array, len(fields)), buffers: make([]column.Buffer, len(fields)), times: make([]*localTimes, len(fields))}
+func newBlockBatch(fields []*tipb.FieldType, x *expr.Context) blockBatch {
+	b := blockBatch{
+		x: x, fields: fields, cols: make([]arrow.Array, len(fields)),
+		buffers: make([]column.Buffer, len(fields)), times: make([]*localTimes, len(fields)),
+	}
 	for i, ft := range fields {
-		b.times[i] = newLocalTimes(ft, loc)
+		b.times[i] = newLocalTimes(ft, x.Location)
 	}
 	return b
 }
 
 // open makes a block, or the part that it stands for, the batch; its columns are yet to be loaded.
 func (b *blockBatch) open(block *columnar.Block) executor.Batch {
+	b.usage.Record(optimization.ColumnarReplica)
 	b.block = block
 	clear(b.cols)
 	var out executor.Batch
@@ -81,10 +88,13 @@ func (b *blockBatch) loadColumn(col int, sel []int32) error {
 
 // loadEncoded sets a column of the batch as it is stored, if its values do not depend on the session, and are in that order.
 func (b *blockBatch) loadEncoded(col int, sel []int32) error {
-	if b.times[col] != nil || b.descending || b.atEnds {
+	if b.times[col] != nil || b.descending || b.atEnds || !b.x.Enabled(optimization.EncodedExecution) {
 		return b.loadColumn(col, sel)
 	}
 	a, err := b.block.Column(col, &b.buffers[col])
+	if column.IsEncoded(a) {
+		b.usage.Record(optimization.EncodedExecution)
+	}
 	return b.set(col, a, err)
 }
 

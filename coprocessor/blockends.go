@@ -8,11 +8,15 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/agg"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/storage/columnar"
 )
 
 // readsEnds tells scans whose rows are asked for the least and greatest values of columns alone: the bounds that a block has of them do instead of its rows.
 func (r *dagRun) readsEnds(scan *tipb.Executor) bool {
+	if !r.env.Expr.Enabled(optimization.ZoneMapMinMax) {
+		return false
+	}
 	above := parentOf(r.root, scan)
 	if above.GetTp() != tipb.ExecType_TypeAggregation || len(above.Aggregation.GroupBy) > 0 {
 		return false
@@ -49,6 +53,7 @@ func (b *blockBatch) openEnds(block *columnar.Block) (out executor.Batch, ok boo
 		zoneInput{side: zoneMax}.append(zone, bounds)
 		b.cols[col] = bounds.Detach()
 	}
+	b.usage.Record(optimization.ZoneMapMinMax)
 	b.counts.skipped += int64(block.Rows())
 	return executor.Batch{Cols: b.cols, Rows: 2}, true
 }

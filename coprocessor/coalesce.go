@@ -7,6 +7,8 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // coalescer puts small batches together: where a selection or a join leaves few rows of each, it would take longer to hand them to a sink, and to
@@ -17,6 +19,9 @@ type coalescer struct {
 	rows    int
 	batches int // that are in cols
 	most    int // that make one
+
+	smallRows int // see coalesceRows
+	usage     optimization.Usage
 }
 
 const (
@@ -25,8 +30,12 @@ const (
 	coalesceBytes = 64 << 10             // of the strings of a column that one is of
 )
 
-func newCoalescer(fields []*tipb.FieldType) *coalescer {
-	c := &coalescer{most: 1}
+// newCoalescer returns nil, which accepts no batch, if the statement has disabled coalescing.
+func newCoalescer(fields []*tipb.FieldType, x *expr.Context) *coalescer {
+	if !x.Enabled(optimization.BatchCoalescing) {
+		return nil
+	}
+	c := &coalescer{most: 1, smallRows: expr.Threshold(x, coalesceRows, 8)}
 	for _, ft := range fields {
 		c.cols = append(c.cols, column.NewBuilder(ft, 0))
 	}
@@ -35,7 +44,7 @@ func newCoalescer(fields []*tipb.FieldType) *coalescer {
 
 // add takes a batch, unless it is large or has to go out at once.
 func (c *coalescer) add(b executor.Batch) (ok bool) {
-	if c == nil || !isSmall(b) {
+	if c == nil || !c.isSmall(b) {
 		return false
 	}
 	if c.most == 1 {
@@ -47,11 +56,12 @@ func (c *coalescer) add(b executor.Batch) (ok bool) {
 	}
 	c.rows += b.Len()
 	c.batches++
+	c.usage.Record(optimization.BatchCoalescing)
 	return true
 }
 
-func isSmall(b executor.Batch) bool {
-	if b.Len() > coalesceRows {
+func (c *coalescer) isSmall(b executor.Batch) bool {
+	if b.Len() > c.smallRows {
 		return false
 	}
 	for _, a := range b.Cols {

@@ -14,6 +14,8 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/mvcc"
 )
@@ -63,7 +65,7 @@ const rangesMax = 64
 
 // newColumnScan makes the leaf of e over what reader would read; nil where columns are of no use.
 func (r *dagRun) newColumnScan(e *tipb.Executor, reader *rangeReader) (executor.Scan, error) {
-	if r.e.segments == nil || !r.readsMany(e, reader) {
+	if r.e.segments == nil || !r.env.Expr.Enabled(optimization.ColumnarReplica) || !r.readsMany(e, reader) {
 		return nil, nil
 	}
 	space, ok := spaceOf(reader.ranges)
@@ -78,13 +80,14 @@ func (r *dagRun) newColumnScan(e *tipb.Executor, reader *rangeReader) (executor.
 	if err != nil {
 		return nil, err
 	}
-	s := &columnScan{ResumableScan: rows, run: r, reader: reader, scan: e, space: space, keys: keys, blockBatch: newBlockBatch(rows.Fields(), r.env.Expr.Location),
-		desc: reader.opts.Desc, origin: reader.ranges[0].Start}
+	s := &columnScan{ResumableScan: rows, run: r, reader: reader, scan: e, space: space, keys: keys,
+		blockBatch: newBlockBatch(rows.Fields(), r.env.Expr), desc: reader.opts.Desc, origin: reader.ranges[0].Start}
 	if s.desc {
 		s.origin, s.descending = reader.ranges[0].End, true
 	}
 	s.ends = r.readsEnds(e)
-	if above := parentOf(r.root, e); above != nil && above.Tp == tipb.ExecType_TypeSelection {
+	above := parentOf(r.root, e)
+	if above != nil && above.Tp == tipb.ExecType_TypeSelection && r.env.Expr.Enabled(optimization.ZoneMaps) {
 		s.zones = newZoneFilter(above.Selection.GetConditions(), rows.Fields(), r.env.Expr)
 	}
 	r.columns = append(r.columns, s)
@@ -110,10 +113,10 @@ const fewPairs = 512
 
 // readsFew tells plans that are done with the first rows of their scan, and scans of a few rows.
 func (r *dagRun) readsFew(scan *tipb.Executor, reader *rangeReader) bool {
-	if most, ok := reader.PairsMost(); ok && most <= fewPairs {
+	if most, ok := reader.PairsMost(); ok && most <= expr.Threshold(r.env.Expr, fewPairs, 4) {
 		return true
 	}
-	return rowLimit(r.root) < column.BatchSize && r.root.Limit.Child == scan
+	return rowLimit(r.root) < expr.Threshold[uint64](r.env.Expr, column.BatchSize, 4) && r.root.Limit.Child == scan
 }
 
 // parentOf is the executor that reads from e, nil for the root.
@@ -169,6 +172,9 @@ func (s *columnScan) addSpan(span columnar.Span) error {
 	kept, err := s.zones.keep(span.Blocks)
 	if err != nil {
 		return err
+	}
+	if len(kept) < len(span.Blocks) {
+		s.usage.Record(optimization.ZoneMaps)
 	}
 	for _, b := range span.Blocks {
 		s.counts.skipped += int64(b.Rows())

@@ -14,6 +14,7 @@ import (
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/storage/columnar"
 )
 
@@ -31,6 +32,7 @@ type crew struct {
 	mu      sync.Mutex
 	blocks  []*columnar.Block
 	helpers int // at work
+	usage   optimization.Usage
 	err     error
 	counts  columnCounts    // of helpers that are done
 	envs    []*executor.Env // theirs
@@ -42,6 +44,8 @@ const (
 	// helpBlocks is how many have to be left for a helper to be worth its start.
 	helpBlocks = 16
 )
+
+func (c *crew) helpThreshold() int { return expr.Threshold(c.run.env.Expr, helpBlocks, 2) }
 
 // mayShare tells plans that are right over any part of a region's rows: what a single scan gives in no particular order, perhaps joined with
 // rows that come with the request, and the partial aggregates or first rows of that.
@@ -83,7 +87,7 @@ func (r *dagRun) mayShare() bool {
 
 // newCrew prepares for help with a plan that may have it.
 func (r *dagRun) newCrew(ctx context.Context) {
-	if !r.mayShare() {
+	if !r.env.Expr.Enabled(optimization.ParallelScan) || !r.mayShare() {
 		return
 	}
 	r.crew = &crew{run: r}
@@ -115,7 +119,7 @@ func (s *columnScan) share() {
 			blocks = append(blocks, p.block)
 		}
 	}
-	if len(blocks) >= helpBlocks {
+	if len(blocks) >= c.helpThreshold() {
 		s.top.sort(blocks)
 		s.pieces = rows
 		c.mu.Lock()
@@ -143,10 +147,10 @@ func (c *crew) take(own bool) ([]*columnar.Block, error) {
 	if c.err != nil {
 		return nil, c.err
 	}
-	n := min(morselBlocks, len(c.blocks))
+	n := min(expr.Threshold(c.run.env.Expr, morselBlocks, 1), len(c.blocks))
 	taken := c.blocks[:n:n]
 	c.blocks = c.blocks[n:]
-	if own && len(c.blocks) >= helpBlocks {
+	if own && len(c.blocks) >= c.helpThreshold() {
 		c.hire()
 	}
 	return taken, nil
@@ -156,6 +160,7 @@ func (c *crew) take(own bool) ([]*columnar.Block, error) {
 func (c *crew) hire() {
 	if t := c.run.slot.spare(); t != nil {
 		c.helpers++
+		c.usage.Record(optimization.ParallelScan)
 		c.done.Go(func() { c.help(t) })
 	}
 }
@@ -188,7 +193,7 @@ func (c *crew) work(t *slot) (err error) {
 		env.Stats = executor.NewStats(r.e.opts.Now)
 	}
 	fields := r.columns[0].Fields()
-	scan := &morselScan{blockBatch: newBlockBatch(fields, x.Location), crew: c, slot: t}
+	scan := &morselScan{blockBatch: newBlockBatch(fields, &x), crew: c, slot: t}
 	scan.ends = r.columns[0].ends
 	leaf := func(*tipb.Executor) (executor.Operator, error) { return scan, nil }
 	op, err := executor.BuildOutput(r.root, r.offsets, executor.WithGiven(slices.Concat(r.given, r.received), leaf), &env)
@@ -197,7 +202,7 @@ func (c *crew) work(t *slot) (err error) {
 	}
 	defer func() { err = errors.Join(err, op.Close()) }()
 	out := *c.out
-	out.slot, out.small = t, newCoalescer(out.projectFields())
+	out.slot, out.small = t, newCoalescer(out.projectFields(), &x)
 	for {
 		b, err := op.Next(c.ctx)
 		if errors.Is(err, io.EOF) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/storage/columnar"
 )
 
@@ -15,7 +16,7 @@ var _ executor.Narrower = (*columnScan)(nil)
 // Narrow implements executor.Narrower: blocks that have none of the keys between their bounds are passed over, unless the selection above
 // the scan has conditions that could fail on their rows.
 func (s *columnScan) Narrow(col int, keys *executor.KeySet) {
-	if !s.mayPassOver(col) {
+	if !s.x.Enabled(optimization.ZoneMaps) || !s.mayPassOver(col) {
 		return
 	}
 	if s.zones == nil {

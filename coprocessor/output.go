@@ -34,7 +34,7 @@ func (r *dagRun) newOutput() *output {
 		o.scanned = r.scanned
 	}
 	if r.merges() && o.scanned == nil {
-		o.small = newCoalescer(o.projectFields())
+		o.small = newCoalescer(o.projectFields(), r.env.Expr)
 	}
 	if o.sink != nil && o.sink.begin != nil {
 		o.sink.begin(o.projectFields())

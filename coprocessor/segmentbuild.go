@@ -14,7 +14,6 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/mvcc"
@@ -30,6 +29,8 @@ type buildOrder struct {
 	addsTo uint64
 	// idle: nobody waits for the columns, see segmentidle.go.
 	idle bool
+	// small asks for small blocks, see segmentsmall.go.
+	small bool
 }
 
 // keyRange is the order's range, as a request has it.
@@ -166,6 +167,9 @@ func (e *Endpoint) copyRows(ctx context.Context, o buildOrder) (rows int64, err 
 	if o.idle {
 		b.build.KeepOthers()
 	}
+	if o.small {
+		b.build.UseSmallBlocks(smallBlockRows)
+	}
 	view, err := e.openToBuild(ctx, o, ts)
 	if err != nil {
 		return 0, err
@@ -250,14 +254,15 @@ func (b *segmentBuilder) run(ctx context.Context) error {
 
 // read fills a block; more is false at the end of the rows.
 func (b *segmentBuilder) read(ctx context.Context, k *segmentBlock) (more bool, err error) {
-	for k.rows < column.BatchSize {
+	blockRows := b.build.BlockRows()
+	for k.rows < blockRows {
 		if k.held() >= pairsBytesMax {
 			if err := k.decode(ctx); err != nil {
 				return false, err
 			}
 		}
 		pairs := k.room()
-		more, err := b.reader.NextBatch(pairs, column.BatchSize-k.rows)
+		more, err := b.reader.NextBatch(pairs, blockRows-k.rows)
 		if err != nil {
 			return false, err
 		}

@@ -11,6 +11,8 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/kvbatch"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/storage/columnar"
 )
 
@@ -57,11 +59,15 @@ const preparedRows = 32 << 10
 // and the query after this one finds them. Scans that may end early, or of some rows, have them built behind them, see note.
 func (s *segments) prepareScan(ctx context.Context, scan *columnScan) error {
 	r := scan.run
-	if len(scan.keys) == 0 || len(scan.keys) > wantedMax || r.req.GetContext().GetStaleRead() || rowLimit(r.root) < math.MaxUint64 {
+	if len(scan.keys) == 0 || len(scan.keys) > wantedMax || r.req.GetContext().GetStaleRead() {
 		return nil
 	}
-	start, end := partBounds(r.view.snap.Region(), scan.space)
-	if ranges := scan.reader.ranges; len(ranges) != 1 || bytes.Compare(ranges[0].Start, start) > 0 || bytes.Compare(ranges[0].End, end) < 0 {
+	if !scan.x.Enabled(optimization.SizeThresholds) {
+		if small, err := s.prepareSmall(ctx, scan); small || err != nil {
+			return err
+		}
+	}
+	if rowLimit(r.root) < math.MaxUint64 || !scan.coversPart() {
 		return nil
 	}
 	id := partID{r.view.snap.Region().Id, scan.space}
@@ -70,10 +76,18 @@ func (s *segments) prepareScan(ctx context.Context, scan *columnScan) error {
 	if !ok {
 		return nil
 	}
-	if ok, err := s.isWorthwhile(id, r.view, scan.reader.ranges, max(s.rowsMin, preparedRows)); !ok || err != nil {
+	rowsMin := expr.Threshold(scan.x, max(s.rowsMin, preparedRows), smallPartRows)
+	if ok, err := s.isWorthwhile(id, r.view, scan.reader.ranges, rowsMin); !ok || err != nil {
 		return err
 	}
 	return s.buildNow(ctx, id, order, r.view.horizon, s.runAll)
+}
+
+// coversPart reports whether the scan, which is not planned yet, reads all of its table or index in the region.
+func (s *columnScan) coversPart() bool {
+	start, end := partBounds(s.run.view.snap.Region(), s.space)
+	ranges := s.reader.ranges
+	return len(ranges) == 1 && bytes.Compare(ranges[0].Start, start) <= 0 && bytes.Compare(ranges[0].End, end) >= 0
 }
 
 // orderNow orders the columns that a part lacks, at a timestamp that lets the request read them. The part is pending then. It is false if there are none,

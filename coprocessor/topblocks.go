@@ -6,6 +6,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/storage/columnar"
 )
 
@@ -23,14 +24,14 @@ var (
 
 // Top implements executor.TopScan.
 func (s *columnScan) Top(col int, top *executor.TopRows) {
-	if s.mayPassOver(col) {
+	if s.x.Enabled(optimization.TopNBlockSkipping) && s.mayPassOver(col) {
 		s.top = topBlocks{col, top}
 	}
 }
 
 // Top implements executor.TopScan.
 func (s *morselScan) Top(col int, top *executor.TopRows) {
-	if s.crew.run.columns[0].mayPassOver(col) {
+	if s.x.Enabled(optimization.TopNBlockSkipping) && s.crew.run.columns[0].mayPassOver(col) {
 		s.top = topBlocks{col, top}
 	}
 }
@@ -61,6 +62,7 @@ func (b *blockBatch) skips(block *columnar.Block) bool {
 	if b.top.top == nil || b.top.top.Wants(b.top.first(block)) {
 		return false
 	}
+	b.usage.Record(optimization.TopNBlockSkipping)
 	from, to := block.Part()
 	b.counts.skipped += int64(to - from)
 	return true

@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/executor/spill"
 )
 
@@ -45,6 +46,7 @@ type aggregation struct {
 	overflows []*overflow
 	parts     *partitions // of the groups being read; nil: all fit so far
 	pending   []part      // to be merged
+	usage     optimization.Usage
 	account
 }
 
@@ -63,14 +65,15 @@ func newAggregation(e *tipb.Executor, inputs []Operator, env *Env) (Operator, er
 	if a.table, err = plan.newTable(); err != nil {
 		return nil, err
 	}
-	a.inRuns, eval.grouper = a.table.takesRuns(), a.table.grouper
+	a.inRuns, eval.grouper = a.table.takesRuns() && env.Expr.Enabled(optimization.RunAggregation), a.table.grouper
 	switch {
 	case plan.groupBy == 0 && len(a.table.divisible()) == 0:
 		a.dir = nil
 	case a.dir != nil && plan.groupBy > 0 && plan.mergeable():
 		a.state, err = plan.overState()
 	}
-	if env.Workers > 1 && plan.spreads() && env.Memory.Share(spillShare, trialBytes) >= trialLeast {
+	parallel := env.workersFor(optimization.ParallelAggregation) > 1
+	if parallel && plan.spreads() && env.Memory.Share(spillShare, trialBytes) >= trialLeast {
 		a.trial = &groupTrial{workers: env.Workers}
 	}
 	return a, err
@@ -114,7 +117,7 @@ func (a *aggregation) Next(ctx context.Context) (Batch, error) {
 		}
 	}
 	from := a.next
-	a.next = min(from+column.BatchSize, a.table.count)
+	a.next = min(from+batchRows(a.plan.env.Expr), a.table.count)
 	return a.table.output(from, a.next, false)
 }
 
@@ -153,6 +156,7 @@ func (a *aggregation) consume(ctx context.Context) error {
 		}
 		flushes := a.flushes(cols)
 		if a.flushed = a.lacksGain(b.Len(), flushes) || flushes; a.flushed {
+			a.usage.Record(optimization.PartialAggregationBypass)
 			return nil
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/expr"
 )
 
 // flushGroups is how many groups a table has before they are put out, where that is possible: their state stays in the processor's cache.
@@ -59,7 +60,11 @@ func (a *aggregation) flushes(cols []arrow.Array) bool {
 		a.order = nil
 		return false
 	}
-	return a.table.count >= flushGroups
+	return a.table.count >= a.flushThreshold()
+}
+
+func (a *aggregation) flushThreshold() int {
+	return expr.Threshold(a.plan.env.Expr, flushGroups, loweredBatchRows)
 }
 
 // goOn begins a new table after one was flushed.
@@ -72,6 +77,6 @@ func (a *aggregation) goOn(ctx context.Context) (err error) {
 	if a.table, err = a.plan.newTable(); err != nil {
 		return err
 	}
-	a.table.grouper.Reserve(flushGroups)
+	a.table.grouper.Reserve(a.flushThreshold())
 	return a.consume(ctx)
 }

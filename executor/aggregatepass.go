@@ -10,6 +10,8 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/agg"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // Grouping where almost every row is a group of its own makes nothing fewer, and whoever merges partial results groups all of them again. So an
@@ -44,7 +46,8 @@ func newGroupGain(p *groupPlan) *groupGain {
 
 // repeats tells plans whose result may have a group more than once.
 func (p *groupPlan) repeats() bool {
-	return p.env.Partial && p.env.Repeats && p.groupBy > 0 && p.mergeable()
+	return p.env.Partial && p.env.Repeats && p.groupBy > 0 && p.mergeable() &&
+		p.env.Expr.Enabled(optimization.PartialAggregationBypass)
 }
 
 // lacksGain tells, after rows have been added, whether the next ones are to pass. Then the table is put out, as it may be in any case.
@@ -53,7 +56,8 @@ func (a *aggregation) lacksGain(rows int, flushed bool) bool {
 	if g == nil || a.cuts != nil || a.parts != nil {
 		return false
 	}
-	if g.rows += rows; g.rows < gainRows && !flushed {
+	x := a.plan.env.Expr
+	if g.rows += rows; g.rows < expr.Threshold(x, gainRows, 2*loweredBatchRows) && !flushed {
 		return false
 	}
 	lacks := a.table.count >= groupsByChance(g.rows)
@@ -62,7 +66,7 @@ func (a *aggregation) lacksGain(rows int, flushed bool) bool {
 	}
 	switch {
 	case lacks:
-		g.left = passRows
+		g.left = expr.Threshold(x, passRows, 4*loweredBatchRows)
 	case !flushed:
 		a.gain = nil
 	}

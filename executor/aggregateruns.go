@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // evaluator makes the input of a groupPlan from batches.
@@ -40,7 +41,7 @@ func newEvaluator(in Operator, exprs *exprSet, p *groupPlan) *evaluator {
 			e.encoded[at], e.args[at] = e.encoded[at] && agg.TakesEncoded(fn.f), true
 		}
 	}
-	if scan, ok := in.(Scan); ok {
+	if scan, ok := p.env.lazyScan(in); ok {
 		e.scan = scan
 		for _, x := range exprs.list {
 			x.LoadFrom(scan)
@@ -171,6 +172,7 @@ func (a *aggregation) addRuns(ctx context.Context, b Batch) (ok bool, err error)
 	if ok, err = a.eval.group(t, b); !ok || err != nil {
 		return false, err
 	}
+	a.usage.Record(optimization.RunAggregation)
 	if err := a.eval.arguments(b); err != nil {
 		return false, err
 	}

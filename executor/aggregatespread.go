@@ -12,6 +12,8 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/agg"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // spreadGroups are the groups of an aggregation that has very many: their hash cuts them into parts, each with a table of its own, which
@@ -81,7 +83,7 @@ func (a *aggregation) try(ctx context.Context, cols []arrow.Array, rows int) err
 	own := column.Compact(Batch{Cols: cols, Rows: rows})
 	t.batches, t.rows, t.bytes = append(t.batches, own), t.rows+rows, t.bytes+column.Size(own)
 	few := t.bytes < a.memory.Share(spillShare, trialBytes)
-	if t.rows < trialRows && few {
+	if t.rows < expr.Threshold(a.plan.env.Expr, trialRows, 2*loweredBatchRows) && few {
 		return nil
 	}
 	return a.endTrial(ctx, few)
@@ -101,6 +103,7 @@ func (a *aggregation) endTrial(ctx context.Context, many bool) (err error) {
 			a.spread.stop()
 			a.spread = nil
 		} else {
+			optimization.ParallelAggregation.Applied()
 			add = func(b Batch) error { return a.addSpread(ctx, b.Cols, b.Rows) }
 		}
 	}
@@ -195,7 +198,7 @@ func (s *spreadGroups) add(plan *groupPlan, cols []arrow.Array, rows int) error 
 				return err
 			}
 		}
-		if p.stage.cols[0].Len() >= spreadRows {
+		if p.stage.cols[0].Len() >= expr.Threshold(plan.env.Expr, spreadRows, 4) {
 			s.hand(i)
 		}
 	}

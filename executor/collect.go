@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // collector keeps the selected rows of many batches as one, with the values of some expressions over them beside it.
@@ -95,7 +96,7 @@ const spreadRowsMin = 64 << 10
 
 // addAll keeps all rows of dense batches, which it knows beforehand: columns need not grow, and several are copied at a time. It reports false, and
 // has done nothing, where there are expressions to compute, or more strings than a column holds.
-func (c *collector) addAll(batches []Batch, workers int) (all bool, err error) {
+func (c *collector) addAll(batches []Batch, workers int, x *expr.Context) (all bool, err error) {
 	if c.rows > 0 || len(c.out) > c.inputs {
 		return false, nil
 	}
@@ -119,7 +120,7 @@ func (c *collector) addAll(batches []Batch, workers int) (all bool, err error) {
 			c.out[i].AppendRows(b.Cols[i], nil)
 		}
 	}
-	if rows < spreadRowsMin || workers < 2 {
+	if rows < expr.Threshold(x, spreadRowsMin, loweredBatchRows) || workers < 2 || !x.Apply(optimization.ParallelJoin) {
 		for i := range c.out {
 			fill(i)
 		}

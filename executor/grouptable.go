@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // groupPlan is what an aggregation does, from which its tables are made. Its input is dense columns: the group-by values
@@ -221,7 +222,7 @@ func (p *groupPlan) newTable() (*groupTable, error) {
 		t.setGroups(1)
 		return t, nil
 	}
-	if t.grouper, err = agg.NewGrouper(p.keys()); err == nil {
+	if t.grouper, err = agg.NewGrouperFor(p.keys(), p.env.Expr); err == nil {
 		t.grouper.NameStrings()
 	}
 	return t, err
@@ -237,7 +238,7 @@ func (p *groupPlan) newStates() (*groupTable, error) {
 			return nil, err
 		}
 		if d, ok := acc.(*agg.Distinct); ok {
-			d.Workers = p.env.Workers
+			d.Workers = p.env.workersFor(optimization.ParallelAggregation)
 		}
 		t.funcs = append(t.funcs, aggFunc{Accumulator: acc, funcPlan: fn, cols: make([]arrow.Array, len(fn.args))})
 	}

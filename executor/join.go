@@ -12,6 +12,8 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // hashJoin joins its children on equal keys. The build side (tipb.Join.inner_idx) is read whole and put into a hash table;
@@ -187,7 +189,7 @@ func (j *hashJoin) compile(d *tipb.Join, env *Env) error {
 	}
 	j.probe = &probeSide{joinSide: p, dense: newCompactor(keyTypes)}
 	j.probe.readLate(j, keys, conds)
-	if j.build, err = newBuildSide(b, keyTypes, &j.account); err == nil {
+	if j.build, err = newBuildSide(b, keyTypes, &j.account, env.Expr); err == nil {
 		j.build.workers, j.build.shortcuts = env.Workers, sync.OnceValue(func() *shortcuts { return shortcutsOf(j) })
 	}
 	return err
@@ -305,7 +307,7 @@ func (j *hashJoin) nextProbe(ctx context.Context) error {
 		j.probedState = slices.Grow(j.probedState[:0], b.Rows)[:b.Rows]
 		clear(j.probedState)
 	}
-	if j.probe.walk = walkAll; j.cond != nil && !j.kind.pairs && !j.buildKept() {
+	if j.probe.walk = walkAll; j.cond != nil && !j.kind.pairs && !j.buildKept() && j.env.Expr.Enabled(optimization.RangeJoin) {
 		j.probe.walk, j.probe.long, j.probe.state = walkSample, false, j.probedState
 	}
 	return nil
@@ -314,7 +316,7 @@ func (j *hashJoin) nextProbe(ctx context.Context) error {
 // step makes some output, or none, of the batch at hand: first of its pairs, then of what is known of its rows.
 func (j *hashJoin) step() (Batch, error) {
 	if j.needsPairs() {
-		more := j.probe.fill(j.build, column.BatchSize)
+		more := j.probe.fill(j.build, expr.Threshold(j.env.Expr, column.BatchSize, 4*loweredBatchRows))
 		if j.probed += len(j.probe.pairs.probe); len(j.probe.pairs.probe) > 0 {
 			return j.usePairs()
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor/agg"
+	"github.com/scree-db/scree/executor/expr"
 )
 
 // buildSide is the side of a join that is in memory: its rows, and a table from keys to rows.
@@ -17,6 +18,7 @@ import (
 type buildSide struct {
 	*joinSide
 	joinTable
+	x       *expr.Context
 	rows    *collector
 	refused []bool // rows that the conditions refused; nil: none
 	account *account
@@ -55,13 +57,13 @@ func (t joinTable) forAnother() joinTable {
 	return t
 }
 
-func newBuildSide(s *joinSide, keyTypes []*tipb.FieldType, to *account) (*buildSide, error) {
-	b := &buildSide{joinSide: s, account: to, keyTypes: keyTypes, rows: newCollector(s.in.Fields(), s.keys, s.refs)}
+func newBuildSide(s *joinSide, keyTypes []*tipb.FieldType, to *account, x *expr.Context) (*buildSide, error) {
+	b := &buildSide{joinSide: s, x: x, account: to, keyTypes: keyTypes, rows: newCollector(s.in.Fields(), s.keys, s.refs)}
 	if len(keyTypes) == 0 {
 		return b, nil
 	}
 	var err error
-	b.grouper, err = agg.NewGrouper(keyTypes)
+	b.grouper, err = agg.NewGrouperFor(keyTypes, x)
 	return b, err
 }
 
@@ -77,7 +79,7 @@ func (b *buildSide) load(ctx context.Context) (err error) {
 // make reads the side and makes the table.
 func (b *buildSide) make(ctx context.Context) error {
 	if given := broadcastOf(b.in); given != nil && b.filter == nil {
-		if all, err := b.rows.addAll(given.batches, b.workers); all || err != nil {
+		if all, err := b.rows.addAll(given.batches, b.workers, b.x); all || err != nil {
 			if err == nil {
 				err = b.finish(ctx)
 			}
@@ -112,7 +114,7 @@ func (b *buildSide) finish(ctx context.Context) error {
 	if err := b.index(ctx, keys); err != nil {
 		return err
 	}
-	if b.hasLongLists() {
+	if b.hasLongLists(expr.Threshold(b.x, shortcutRows, 2)) {
 		if err := b.shortcuts().index(ctx, &b.joinTable); err != nil {
 			return err
 		}
@@ -194,7 +196,7 @@ func (b *buildSide) index(ctx context.Context, keys []arrow.Array) error {
 		keys = gatherAll(nil, keys, rows)
 	}
 	for _, a := range keys {
-		b.sets = append(b.sets, newKeySet(a))
+		b.sets = append(b.sets, newKeySet(a, expr.Threshold(b.x, keysMax, loweredBatchRows)))
 	}
 	b.grouper.Workers = b.workers
 	ids, err := b.grouper.Index(keys, len(rows), ctx.Err)

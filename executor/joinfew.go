@@ -5,6 +5,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/agg"
+	"github.com/scree-db/scree/executor/expr"
 )
 
 // fewFound drops rows of a scan before their keys are decoded, where a join drops most of them: the key is one column of integers, and numbers as
@@ -65,7 +66,7 @@ func (f *fewFound) applies(build *buildSide) bool {
 	if f.members != nil {
 		return true
 	}
-	if f.key < 0 || f.looked < fewAfter || build.grouper == nil {
+	if f.key < 0 || f.looked < expr.Threshold(build.x, fewAfter, loweredBatchRows) || build.grouper == nil {
 		return false
 	}
 	if f.found < f.looked/fewShare {

@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // joinOutput makes the columns that a join puts out: copies of rows, in memory that the next batch uses again, and blanks, zeros
@@ -220,6 +221,9 @@ func (s *selection) giveEncoded() { takeEncoded(s.Operator) }
 
 // giveEncoded leaves strings where they are. Those of a join below stay there, too, if its rows neither go to files nor to other goroutines.
 func (j *hashJoin) giveEncoded() {
+	if !j.env.Expr.Enabled(optimization.LateMaterialization) {
+		return
+	}
 	j.output.lazy = true
 	if j.split == nil && j.env.Workers < 2 && j.probe.scan == nil {
 		takeEncoded(j.probe.in)

@@ -59,7 +59,7 @@ type pairs struct{ probe, build []int32 }
 // readLate has the columns of a scan wait for the keys to be looked up, if that may save something. keys and conds are
 // those of both sides.
 func (p *probeSide) readLate(j *hashJoin, keys, conds [2][]*tipb.Expr) {
-	scan, ok := p.in.(Scan)
+	scan, ok := j.env.lazyScan(p.in)
 	if !ok || !j.probeDropped() || len(p.keys) == 0 {
 		return
 	}

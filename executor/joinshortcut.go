@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // shortcuts spare a join most candidates that its conditions would refuse, where a key has many rows, or there is no key. The conditions still judge those
@@ -43,7 +44,7 @@ const (
 // shortcutsOf is nil if the conditions of a join allow none.
 func shortcutsOf(j *hashJoin) *shortcuts {
 	conds := j.desc.OtherConditions
-	if len(conds) == 0 || slices.ContainsFunc(conds, expr.IsVolatile) {
+	if len(conds) == 0 || slices.ContainsFunc(conds, expr.IsVolatile) || !j.env.Expr.Enabled(optimization.RangeJoin) {
 		return nil
 	}
 	quiet := *j.env.Expr
@@ -75,13 +76,13 @@ func (s *joinSides) alternatives(c *tipb.Expr) (list []*sideComparison) {
 }
 
 // hasLongLists reports whether the rows of a table share their keys with many others.
-func (t *joinTable) hasLongLists() bool {
+func (t *joinTable) hasLongLists(threshold int) bool {
 	pairs := 0.0
 	for g := 1; g < len(t.starts); g++ {
 		n := float64(t.starts[g] - t.starts[g-1])
 		pairs += n * n
 	}
-	return pairs > shortcutRows*float64(len(t.order))
+	return pairs > float64(threshold)*float64(len(t.order))
 }
 
 // index makes the table's shortcuts, if there are any.
@@ -91,6 +92,7 @@ func (s *shortcuts) index(ctx context.Context, t *joinTable) error {
 	}
 	sorter := &wordSorter{stop: &interrupt{ctx: ctx}}
 	t.shortcut = &shortcutTable{}
+	optimization.RangeJoin.Applied()
 	if s.alternatives {
 		s.indexAlternatives(t, sorter)
 	} else {

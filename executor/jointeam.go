@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // joinTeam probes a join's table in several goroutines: each has a join of its own over the same table, and a job is a batch of the probe side.
@@ -31,7 +32,7 @@ const joinOutputs = 2
 
 // wantsTeam tells joins with many rows to probe whose results depend on nothing but a row and the table.
 func (j *hashJoin) wantsTeam() bool {
-	if j.team != nil || j.env.Workers < 2 || j.probed < teamAfter || j.probe.scan != nil {
+	if j.team != nil || j.env.workersFor(optimization.ParallelJoin) < 2 || j.probed < teamThreshold(j.env.Expr) || j.probe.scan != nil {
 		return false
 	}
 	d := j.desc
@@ -49,6 +50,7 @@ func newJoinTeam(ctx context.Context, j *hashJoin) (*joinTeam, error) {
 		}
 		t.members = append(t.members, m)
 	}
+	optimization.ParallelJoin.Applied()
 	t.team = newTeam(ctx, len(t.members), joinOutputs, t.nextJob)
 	return t, nil
 }

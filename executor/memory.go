@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/spill"
 )
 
@@ -200,9 +201,17 @@ type account struct {
 	dir    *spill.Dir // nil: no spilling
 	held   int64
 	peak   int64
+	// spillIn counts the calls of resize down to one forced spill, if size thresholds are lowered. 0 forces none.
+	spillIn int
 }
 
-func newAccount(env *Env) account { return account{memory: env.Memory, dir: env.Spill} }
+// forcedSpillBatch is the batch after which an operator spills if size thresholds are lowered. Smaller inputs stay in memory,
+// so both paths are exercised. A single spill per operator keeps large inputs feasible.
+const forcedSpillBatch = 8
+
+func newAccount(env *Env) account {
+	return account{memory: env.Memory, dir: env.Spill, spillIn: expr.Threshold(env.Expr, 0, forcedSpillBatch)}
+}
 
 // set brings the charge to n bytes.
 func (a *account) set(n int64) error {
@@ -228,6 +237,11 @@ func (a *account) resize(n int64) (spill bool, err error) {
 			return false, err
 		}
 		return true, nil
+	}
+	if a.spillIn > 0 {
+		if a.spillIn--; a.spillIn == 0 {
+			return true, nil
+		}
 	}
 	return a.memory.Tight(n), nil
 }

@@ -65,21 +65,21 @@ const keysMax = 1 << 14
 func ordered(v int64) uint64 { return uint64(v) ^ 1<<63 }
 
 // newKeySet makes the set of a column without NULLs; nil of other types, and of no values.
-func newKeySet(a arrow.Array) *KeySet {
+func newKeySet(a arrow.Array, limit int) *KeySet {
 	switch a := a.(type) {
 	case *array.Int64:
-		return keySetOf(a.Int64Values(), ordered)
+		return keySetOf(a.Int64Values(), limit, ordered)
 	case *array.Uint64:
-		return keySetOf(a.Uint64Values(), func(v uint64) uint64 { return v })
+		return keySetOf(a.Uint64Values(), limit, func(v uint64) uint64 { return v })
 	}
 	return nil
 }
 
-func keySetOf[T int64 | uint64](list []T, word func(T) uint64) *KeySet {
+func keySetOf[T int64 | uint64](list []T, limit int, word func(T) uint64) *KeySet {
 	switch {
 	case len(list) == 0:
 		return nil
-	case len(list) > keysMax:
+	case len(list) > limit:
 		return &KeySet{[]uint64{word(slices.Min(list)), word(slices.Max(list))}, true}
 	}
 	words := make([]uint64, len(list))

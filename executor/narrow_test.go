@@ -22,7 +22,7 @@ func TestKeySet(t *testing.T) {
 		for many && b.Len() <= keysMax {
 			b.AppendInt64(keys[0])
 		}
-		set := newKeySet(b.Array())
+		set := newKeySet(b.Array(), keysMax)
 		low := rapid.Int64Range(-60, 60).Draw(t, "low")
 		high := rapid.Int64Range(low, 60).Draw(t, "high")
 		has := slices.ContainsFunc(keys, func(k int64) bool { return low <= k && k <= high })
@@ -32,6 +32,6 @@ func TestKeySet(t *testing.T) {
 			require.True(t, set.MeetsInt64(low, high))
 		}
 	})
-	require.Nil(t, newKeySet(column.NewBuilder(bigint, 0).Array()))
-	require.Nil(t, newKeySet(column.NewBuilder(varchar, 0).Array()))
+	require.Nil(t, newKeySet(column.NewBuilder(bigint, 0).Array(), keysMax))
+	require.Nil(t, newKeySet(column.NewBuilder(varchar, 0).Array(), keysMax))
 }

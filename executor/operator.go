@@ -17,6 +17,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/executor/spill"
 )
 
@@ -75,4 +76,24 @@ func typesOf(exprs []expr.Expr) []*tipb.FieldType {
 		types[i] = e.Type()
 	}
 	return types
+}
+
+// loweredBatchRows is the batch size with lowered size thresholds: a small input then has several batches.
+const loweredBatchRows = 16
+
+// batchRows returns the maximum number of rows in the batches that an operator produces.
+func batchRows(x *expr.Context) int { return expr.Threshold(x, column.BatchSize, loweredBatchRows) }
+
+// workersFor returns how many goroutines a parallel fast path may use: none if it is disabled.
+func (e *Env) workersFor(id optimization.ID) int {
+	if !e.Expr.Enabled(id) {
+		return 0
+	}
+	return e.Workers
+}
+
+// lazyScan returns op as a scan whose columns are decoded on demand, if it is one and late materialization is enabled.
+func (e *Env) lazyScan(op Operator) (Scan, bool) {
+	scan, ok := op.(Scan)
+	return scan, ok && e.Expr.Enabled(optimization.LateMaterialization)
 }

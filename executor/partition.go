@@ -15,6 +15,7 @@ import (
 // kept than the last partition's key.
 type partitionLimit struct {
 	Operator
+	x      *expr.Context
 	exprs  []expr.Expr
 	types  []*tipb.FieldType
 	limit  uint64
@@ -31,7 +32,7 @@ func newPartitionLimit(items []*tipb.ByItem, limit uint64, in Operator, env *Env
 	if err != nil {
 		return nil, err
 	}
-	p := &partitionLimit{Operator: in, limit: limit, cols: make([]arrow.Array, len(items))}
+	p := &partitionLimit{Operator: in, x: env.Expr, limit: limit, cols: make([]arrow.Array, len(items))}
 	if p.exprs, err = compileAll(keys, in.Fields(), env); err != nil {
 		return nil, err
 	}
@@ -64,7 +65,7 @@ func (p *partitionLimit) choose(b Batch) error {
 		return err
 	}
 	p.dense.compact(p.cols, b.Sel)
-	g, err := agg.NewGrouper(p.types)
+	g, err := agg.NewGrouperFor(p.types, p.x)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor/agg"
+	"github.com/scree-db/scree/executor/expr"
 )
 
 // partitionBar is a topBar for each partition of a sort, of which the rows up to some number or rank are wanted. It keeps the least words of each partition: a row
@@ -22,6 +23,7 @@ type partitionBar struct {
 	words    []uint64 // of a batch's rows
 	least    []uint64 // of each partition limit words, ascending
 	rows     []int32  // never nil
+	trial    int      // see partitionBarTrial
 	seen     int
 	kept     int // of those seen
 }
@@ -34,13 +36,14 @@ const (
 )
 
 // newPartitionBar is nil where no bar is possible.
-func newPartitionBar(keys []*tipb.FieldType, orders int, limit uint64, distinct bool) *partitionBar {
+func newPartitionBar(x *expr.Context, keys []*tipb.FieldType, orders int, limit uint64, distinct bool) *partitionBar {
 	if limit == 0 || limit > partitionBarMax || orders == 0 {
 		return nil
 	}
 	p := &partitionBar{limit: int(limit), distinct: distinct, keys: make([]arrow.Array, len(keys)), rows: []int32{}}
+	p.trial = expr.Threshold(x, partitionBarTrial, 8*loweredBatchRows)
 	if len(keys) > 0 {
-		groups, err := agg.NewGrouper(keys)
+		groups, err := agg.NewGrouperFor(keys, x)
 		if err != nil { // the sort has an order for values that a table cannot compare
 			return nil
 		}
@@ -67,7 +70,7 @@ func (p *partitionBar) pass(b Batch, keys []arrow.Array, spec *sortSpec, values 
 		}
 	}
 	p.seen, p.kept = p.seen+b.Len(), p.kept+len(p.rows)
-	return p.rows, p.seen < partitionBarTrial || 2*p.kept < p.seen
+	return p.rows, p.seen < p.trial || 2*p.kept < p.seen
 }
 
 // number finds the partitions of a batch's rows, and makes room for the words of new ones.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // selection keeps the rows for which all conditions are true.
@@ -26,7 +27,7 @@ func newSelection(e *tipb.Executor, inputs []Operator, env *Env) (Operator, erro
 	if err != nil {
 		return nil, err
 	}
-	if scan, ok := inputs[0].(Scan); ok {
+	if scan, ok := env.lazyScan(inputs[0]); ok {
 		return &scanSelection{Scan: scan, filter: filter}, nil
 	}
 	return &selection{Operator: inputs[0], filter: filter}, nil
@@ -52,6 +53,7 @@ func (s *selection) Next(ctx context.Context) (Batch, error) {
 type scanSelection struct {
 	Scan
 	filter *expr.Filter
+	usage  optimization.Usage
 }
 
 func (s *scanSelection) Next(ctx context.Context) (Batch, error) {
@@ -71,6 +73,9 @@ func (s *scanSelection) NextRows(ctx context.Context) (Batch, error) {
 		}
 		if b.Sel, err = s.filter.ApplyLoading(b, s.Scan); err != nil {
 			return Batch{}, err
+		}
+		if b.Sel != nil {
+			s.usage.Record(optimization.LateMaterialization)
 		}
 		if b.Len() > 0 {
 			return b, nil

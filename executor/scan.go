@@ -78,6 +78,7 @@ type scan struct {
 	out     []*column.Builder
 	cols    []arrow.Array
 	size    int
+	sizeMax int
 	drained bool
 }
 
@@ -86,7 +87,7 @@ var _ ResumableScan = (*scan)(nil)
 // NewTableScan decodes record key-value pairs to the columns of scan. Handles may be int or common; missing columns take
 // default values; TIMESTAMPs become session time. A descending scan is the iterator's business.
 func NewTableScan(ts *tipb.TableScan, kv KVIterator, ctx *expr.Context) (ResumableScan, error) {
-	s, cols, err := newScan(ts.Columns, kv)
+	s, cols, err := newScan(ts.Columns, kv, batchRows(ctx))
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +102,7 @@ func NewTableScan(ts *tipb.TableScan, kv KVIterator, ctx *expr.Context) (Resumab
 // NewIndexScan decodes index entries to the columns of scan: the index's columns, then the handle, then virtual ones. See
 // NewTableScan for the rest.
 func NewIndexScan(is *tipb.IndexScan, kv KVIterator, ctx *expr.Context) (ResumableScan, error) {
-	s, cols, err := newScan(is.Columns, kv)
+	s, cols, err := newScan(is.Columns, kv, batchRows(ctx))
 	if err != nil {
 		return nil, err
 	}
@@ -123,8 +124,8 @@ func NewIndexScan(is *tipb.IndexScan, kv KVIterator, ctx *expr.Context) (Resumab
 	return s, nil
 }
 
-func newScan(infos []*tipb.ColumnInfo, kv KVIterator) (*scan, []row.Column, error) {
-	s := &scan{kv: batched(kv), size: firstBatch(kv), table: make([]bool, len(infos))}
+func newScan(infos []*tipb.ColumnInfo, kv KVIterator, sizeMax int) (*scan, []row.Column, error) {
+	s := &scan{kv: batched(kv), size: min(firstBatch(kv), sizeMax), sizeMax: sizeMax, table: make([]bool, len(infos))}
 	cols := make([]row.Column, len(infos))
 	for i, c := range infos {
 		ft := ColumnType(c)
@@ -210,7 +211,7 @@ func (s *scan) NextRows(ctx context.Context) (Batch, error) {
 	if s.rows.Len() == 0 {
 		return Batch{}, io.EOF
 	}
-	s.size = min(2*s.size, column.BatchSize)
+	s.size = min(2*s.size, s.sizeMax)
 	clear(s.cols)
 	if err := s.start(s.rows); err != nil {
 		return Batch{}, err

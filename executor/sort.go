@@ -9,7 +9,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/executor/spill"
 )
 
@@ -17,6 +18,8 @@ import (
 // hand are ordered and go to a file; in the end the files are merged.
 type sorted struct {
 	in    Operator
+	x     *expr.Context
+	usage optimization.Usage
 	specs []sortSpec
 	rows  *collector
 	limit int           // how many of the first rows are wanted
@@ -48,7 +51,11 @@ func newSorted(items []*tipb.ByItem, in Operator, env *Env) (*sorted, error) {
 		return nil, err
 	}
 	rows := newCollector(in.Fields(), compiled, columnRefs(exprs, len(in.Fields())))
-	return &sorted{in: in, specs: specs, rows: rows, limit: math.MaxInt, workers: env.Workers, help: env.Help, account: newAccount(env)}, nil
+	s := &sorted{in: in, x: env.Expr, specs: specs, rows: rows, limit: math.MaxInt, account: newAccount(env)}
+	if env.Expr.Enabled(optimization.ParallelSort) {
+		s.workers, s.help = env.Workers, env.Help
+	}
+	return s, nil
 }
 
 func itemExprs(items []*tipb.ByItem) ([]*tipb.Expr, error) {
@@ -103,7 +110,7 @@ func (s *sorted) size() int64 {
 func (s *sorted) sort(ctx context.Context) error {
 	s.order = rowNumbers(s.rows.rows)
 	workers := max(s.workers, 1)
-	if len(s.order) < spreadSortMin {
+	if len(s.order) < expr.Threshold(s.x, spreadSortMin, 2*loweredBatchRows) {
 		workers = 1
 	} else if s.help != nil {
 		for done := s.help(); done != nil; done = s.help() {
@@ -112,9 +119,10 @@ func (s *sorted) sort(ctx context.Context) error {
 		}
 	}
 	if workers == 1 {
-		return sortRows(ctx, s.order, s.specs, s.rows.values())
+		return sortRows(ctx, s.x, s.order, s.specs, s.rows.values())
 	}
-	return spreadSort(ctx, s.order, s.specs, s.rows.values(), workers)
+	s.usage.Record(optimization.ParallelSort)
+	return spreadSort(ctx, s.x, s.order, s.specs, s.rows.values(), workers)
 }
 
 // finish orders what was collected, once there is no more.
@@ -151,7 +159,7 @@ func (s *sorted) output(ctx context.Context) (Batch, error) {
 		if err := ctx.Err(); err != nil {
 			return Batch{}, err
 		}
-		b, err := s.merge.nextBatch(min(column.BatchSize, s.limit-s.next))
+		b, err := s.merge.nextBatch(min(batchRows(s.x), s.limit-s.next))
 		if err != nil {
 			return Batch{}, err
 		}
@@ -159,7 +167,7 @@ func (s *sorted) output(ctx context.Context) (Batch, error) {
 		b.Cols = b.Cols[:s.rows.inputs]
 		return b, nil
 	}
-	if s.team == nil && s.workers > 1 && s.next >= teamAfter {
+	if s.team == nil && s.workers > 1 && s.next >= teamThreshold(s.x) {
 		s.team = newTeam(ctx, min(s.workers, copiersMax), 1, s.nextJob)
 	}
 	if s.team != nil {
@@ -176,7 +184,7 @@ func (s *sorted) output(ctx context.Context) (Batch, error) {
 const copiersMax = 4
 
 func (s *sorted) nextOrdered() []int32 {
-	rows := s.order[s.next:min(s.next+column.BatchSize, s.limit, len(s.order))]
+	rows := s.order[s.next:min(s.next+batchRows(s.x), s.limit, len(s.order))]
 	s.next += len(rows)
 	return rows
 }
@@ -221,11 +229,14 @@ func NewRanked(items []*tipb.ByItem, keys int, limit uint64, dense bool, in Oper
 
 // expectFirst has the sort leave out what it can of the rows beyond a limit in each partition.
 func (s *sorted) expectFirst(keys int, limit uint64, dense bool) {
+	if !s.x.Enabled(optimization.TopNThreshold) {
+		return
+	}
 	types := make([]*tipb.FieldType, keys)
 	for i := range types {
 		types[i] = s.specs[i].ft
 	}
-	s.keys, s.bar = keys, newPartitionBar(types, len(s.specs)-keys, limit, dense)
+	s.keys, s.bar = keys, newPartitionBar(s.x, types, len(s.specs)-keys, limit, dense)
 }
 
 func (s sortOp) Next(ctx context.Context) (Batch, error) {
@@ -261,6 +272,9 @@ func (s *sorted) wanted(b Batch) []int32 {
 		return b.Sel
 	}
 	rows, goOn := s.bar.pass(b, s.rows.evals[:s.keys], &s.specs[s.keys], s.rows.evals[s.keys])
+	if len(rows) < b.Len() {
+		s.usage.Record(optimization.TopNThreshold)
+	}
 	if !goOn {
 		s.bar = nil
 	}

@@ -16,6 +16,8 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // sortSpec is one item of an ORDER BY.
@@ -48,15 +50,15 @@ func newSortSpecs(items []*tipb.ByItem, types []*tipb.FieldType) ([]sortSpec, er
 
 // sortRows sorts row numbers by the columns. Rows that are equal in all columns keep the order of their numbers, if rows
 // was in that order. It ends early, with the context's error, when that is done.
-func sortRows(ctx context.Context, rows []int32, specs []sortSpec, cols []arrow.Array) error {
-	s := newSorter(ctx, specs, cols)
+func sortRows(ctx context.Context, x *expr.Context, rows []int32, specs []sortSpec, cols []arrow.Array) error {
+	s := newSorter(ctx, x, specs, cols)
 	s.sort(rows, 0)
 	return s.stop.err
 }
 
-func newSorter(ctx context.Context, specs []sortSpec, cols []arrow.Array) *sorter {
-	s := &sorter{stop: interrupt{ctx: ctx}, specs: specs, cols: cols, words: make([][]uint64, len(specs)), exact: make([]bool, len(specs)),
-		compare: make([]func(i, j int) int, len(specs))}
+func newSorter(ctx context.Context, x *expr.Context, specs []sortSpec, cols []arrow.Array) *sorter {
+	s := &sorter{stop: interrupt{ctx: ctx}, x: x, specs: specs, cols: cols, words: make([][]uint64, len(specs)),
+		exact: make([]bool, len(specs)), compare: make([]func(i, j int) int, len(specs))}
 	s.byWords.stop = &s.stop
 	return s
 }
@@ -89,6 +91,7 @@ func (i *interrupt) seldom() bool {
 
 type sorter struct {
 	stop  interrupt
+	x     *expr.Context
 	specs []sortSpec
 	cols  []arrow.Array
 	words [][]uint64 // of each column by row, made when first needed
@@ -132,8 +135,10 @@ func (s *sorter) sort(rows []int32, level int) {
 // wordsOf are the words of a column.
 func (s *sorter) wordsOf(level int) []uint64 {
 	if s.words[level] == nil {
-		if level == 0 && s.cols[0].Len() >= packMin {
-			s.words[0], s.packed = packColumns(s.specs, s.cols)
+		if level == 0 && s.cols[0].Len() >= expr.Threshold(s.x, packMin, loweredBatchRows) && s.x.Enabled(optimization.SortKeyPacking) {
+			if s.words[0], s.packed = packColumns(s.specs, s.cols); s.packed > 0 {
+				optimization.SortKeyPacking.Applied()
+			}
 		}
 		if s.exact[level] = level == 0 && s.packed > 0; !s.exact[level] {
 			s.words[level], s.exact[level] = s.specs[level].prefixes(s.cols[level])
@@ -167,7 +172,8 @@ func (s *sorter) sortRun(rows []int32, level int) {
 		s.sort(rows, s.after(level))
 		return
 	}
-	if texts, ok := s.cols[level].(*array.Binary); ok && s.specs[level].coll != nil && len(rows) >= textsMin {
+	texts, ok := s.cols[level].(*array.Binary)
+	if ok && s.specs[level].coll != nil && len(rows) >= textsMin && s.x.Enabled(optimization.SortKeyPacking) {
 		s.sortTexts(rows, level, texts)
 		return
 	}

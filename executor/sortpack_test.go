@@ -38,11 +38,11 @@ func TestSortPacked(t *testing.T) {
 			require.Equal(t, len(specs), n, seed)
 		}
 		got := rowNumbers(rows)
-		require.NoError(t, sortRows(context.Background(), got, specs, cols))
+		require.NoError(t, sortRows(context.Background(), nil, got, specs, cols))
 		require.Equal(t, want, got, seed)
 		for _, workers := range []int{1, 2, 5} {
 			got = rowNumbers(rows)
-			require.NoError(t, spreadSort(context.Background(), got, specs, cols, workers))
+			require.NoError(t, spreadSort(context.Background(), nil, got, specs, cols, workers))
 			require.Equal(t, want, got, "seed %d, %d workers", seed, workers)
 		}
 	}

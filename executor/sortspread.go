@@ -8,6 +8,8 @@ import (
 	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/scree-db/scree/executor/expr"
 )
 
 const (
@@ -20,11 +22,11 @@ const (
 
 // spreadSort is sortRows in several goroutines: rows are divided at some of them, which a sample gives, and each part is sorted by itself. Rows keep
 // their order when they are divided, so that the result does not depend on the number of parts.
-func spreadSort(ctx context.Context, rows []int32, specs []sortSpec, cols []arrow.Array, workers int) error {
+func spreadSort(ctx context.Context, x *expr.Context, rows []int32, specs []sortSpec, cols []arrow.Array, workers int) error {
 	if len(specs) == 0 {
 		return nil
 	}
-	first := newSorter(ctx, specs, cols)
+	first := newSorter(ctx, x, specs, cols)
 	if words := first.wordsOf(0); slices.IsSortedFunc(rows, func(i, j int32) int { return cmp.Compare(words[i], words[j]) }) {
 		first.sort(rows, 0)
 		return first.stop.err
@@ -43,7 +45,7 @@ func spreadSort(ctx context.Context, rows []int32, specs []sortSpec, cols []arro
 
 // fork is a sorter of the same rows for another goroutine.
 func (s *sorter) fork() *sorter {
-	other := newSorter(s.stop.ctx, s.specs, s.cols)
+	other := newSorter(s.stop.ctx, s.x, s.specs, s.cols)
 	other.words[0], other.exact[0], other.packed = s.words[0], s.exact[0], s.packed
 	return other
 }

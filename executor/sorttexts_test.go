@@ -36,7 +36,7 @@ func TestSortTexts(t *testing.T) {
 		specs, err := newSortSpecs([]*tipb.ByItem{{Desc: rapid.Bool().Draw(rt, "descending")}, {}}, types(ft, bigint))
 		require.NoError(rt, err)
 		cols, got, want := []arrow.Array{texts.Array(), numbers.Array()}, rowNumbers(rows), rowNumbers(rows)
-		require.NoError(rt, sortRows(context.Background(), got, specs, cols))
+		require.NoError(rt, sortRows(context.Background(), nil, got, specs, cols))
 		first, second := specs[0].comparer(cols[0]), specs[1].comparer(cols[1])
 		slices.SortStableFunc(want, func(i, j int32) int { return cmp.Or(first(int(i), int(j)), second(int(i), int(j))) })
 		require.Equal(rt, want, got)

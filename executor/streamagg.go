@@ -102,7 +102,7 @@ func (s *streamAggregation) fill(ctx context.Context) error {
 // add takes rows in. Of a full table, whose groups end here, those from the first new group on are kept for the next.
 func (s *streamAggregation) add(cols []arrow.Array, rows int) error {
 	t := s.table
-	if t.count < column.BatchSize {
+	if t.count < batchRows(s.plan.env.Expr) {
 		return t.add(cols, rows)
 	}
 	groups := t.number(cols, rows)

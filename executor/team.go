@@ -38,6 +38,9 @@ const (
 	teamAhead = 2
 )
 
+// teamThreshold returns teamAfter, or its lowered value.
+func teamThreshold(x *expr.Context) int { return expr.Threshold(x, teamAfter, loweredBatchRows) }
+
 func newTeam(ctx context.Context, members, outputs int, next func(context.Context) (teamJob, error)) *team {
 	t := &team{next: next, jobs: make(chan *givenJob, members*teamAhead), outputs: outputs}
 	ctx, t.cancel = context.WithCancel(ctx)

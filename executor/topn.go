@@ -9,6 +9,8 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // topN keeps the first rows of an order. Rows are collected until there are twice as many as wanted; then they are sorted
@@ -32,8 +34,8 @@ func newTopN(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
 		return nil, err
 	}
 	s.limit = int(min(e.TopN.GetLimit(), 1<<30))
-	t := &topN{sorted: s, cutAt: 2*s.limit + topNSlack, bar: newTopBar(s.limit)}
-	if scan, ok := s.in.(Scan); ok {
+	t := &topN{sorted: s, cutAt: 2*s.limit + expr.Threshold(env.Expr, topNSlack, 4), bar: newTopBar(s.limit)}
+	if scan, ok := env.lazyScan(s.in); ok {
 		t.scan = scan
 		for _, x := range s.rows.exprs {
 			x.LoadFrom(scan)
@@ -108,8 +110,10 @@ func (t *topN) consume(ctx context.Context) error {
 			return err
 		}
 		sel := b.Sel
-		if len(t.specs) > 0 {
-			sel = t.bar.pass(b, &t.specs[0], t.rows.evals[0])
+		if len(t.specs) > 0 && t.x.Enabled(optimization.TopNThreshold) {
+			if sel = t.bar.pass(b, &t.specs[0], t.rows.evals[0]); sel != nil && len(sel) < b.Len() {
+				t.usage.Record(optimization.TopNThreshold)
+			}
 		}
 		if sel != nil && len(sel) == 0 {
 			continue

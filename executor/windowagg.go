@@ -2,6 +2,7 @@ package executor
 
 import (
 	"context"
+	"math"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
@@ -9,6 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // frameAgg is an aggregate function over each row's frame. Frames of neighbours overlap, and an accumulator cannot take
@@ -40,6 +42,9 @@ type frameAgg struct {
 	total  runningTotal
 	groups []uint32
 	begins []bool
+
+	foldMin, leavesMax int64 // the constants of these names, unless the statement overrides them
+	usage              optimization.Usage
 }
 
 // foldedRows is the state of the rows [from, to) as one group.
@@ -79,7 +84,12 @@ func (w *window) newFrameAgg(f *tipb.Expr, env *Env) (windowFunc, error) {
 	if err != nil {
 		return nil, err
 	}
-	a.runs = a.running(leaves)
+	a.foldMin, a.leavesMax = math.MaxInt64, math.MaxInt64 // one tree covers all frames of a span
+	if env.Expr.Enabled(optimization.IncrementalWindow) {
+		a.runs = a.running(leaves)
+		a.foldMin = expr.Threshold[int64](env.Expr, foldMin, 4)
+		a.leavesMax = expr.Threshold[int64](env.Expr, leavesMax, 2*loweredBatchRows)
+	}
 	_, err = a.newMerged()
 	return a, err
 }
@@ -95,13 +105,14 @@ func (a *frameAgg) keepFrom(next int64) int64 {
 // eval aggregates the frames of a span.
 func (a *frameAgg) eval(ctx context.Context, s *span) (arrow.Array, error) {
 	if a.runs {
+		a.usage.Record(optimization.IncrementalWindow)
 		return a.run(ctx, s)
 	}
 	out, err := a.newMerged()
 	if err != nil {
 		return nil, err
 	}
-	if p := wholeSpan(s); p.from == p.lo && p.to == p.hi {
+	if p := a.wholeSpan(s); p.from == p.lo && p.to == p.hi {
 		return a.one(ctx, out, &p)
 	}
 	out.Resize(s.batch.Rows)
@@ -116,10 +127,10 @@ func (a *frameAgg) eval(ctx context.Context, s *span) (arrow.Array, error) {
 }
 
 // wholeSpan is a span as one part. Where its bounds of the fold are those of the rows, all frames are the same, and large.
-func wholeSpan(s *span) framePart {
+func (a *frameAgg) wholeSpan(s *span) framePart {
 	last := s.batch.Rows - 1
 	p := framePart{span: s, last: last, lo: s.from[0], from: s.from[last], to: s.to[0], hi: s.to[last]}
-	if p.to-p.from < foldMin {
+	if p.to-p.from < a.foldMin {
 		p.from = -1
 	}
 	return p
@@ -164,11 +175,11 @@ func filledFrames(s *span) (first, last int) {
 func (a *frameAgg) aggregate(ctx context.Context, out agg.Accumulator, s *span, first, last int) error {
 	p := framePart{span: s, first: first, last: last, lo: s.from[first], hi: s.to[last]}
 	p.from, p.to = s.from[last], s.to[first] // what all have in common
-	folds := p.to-p.from >= foldMin
+	folds := p.to-p.from >= a.foldMin
 	if !folds {
 		p.from, p.to = p.hi, p.hi
 	}
-	if p.leaves() > leavesMax && first < last { // the frames jump: halves have more in common
+	if p.leaves() > a.leavesMax && first < last { // the frames jump: halves have more in common
 		mid := (first + last) / 2
 		if err := a.aggregate(ctx, out, s, first, mid); err != nil {
 			return err
@@ -227,6 +238,7 @@ func (a *frameAgg) mergeFold(ctx context.Context, out agg.Accumulator, p *frameP
 
 // foldTo makes the fold of the rows [from, to), if it can from the one at hand.
 func (a *frameAgg) foldTo(ctx context.Context, from, to int64) (err error) {
+	a.usage.Record(optimization.IncrementalWindow)
 	f := &a.fold
 	if f.acc == nil || f.from != from || f.to > to {
 		if f.acc, err = a.newLeaves(); err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // windowTeam computes window functions in several goroutines: the input is cut into pieces of whole partitions, and each piece has a window of its own. The first
@@ -37,13 +38,14 @@ const (
 
 // wantsTeam tells windows whose partitions are columns of the input, and whose results depend on nothing but a partition's rows.
 func (w *window) wantsTeam(d *tipb.Window, env *Env) bool {
-	return env.Workers > 1 && len(w.edges.partition) > 0 && !slices.ContainsFunc(slices.Concat(w.eval.exprs.sources, d.FuncDesc), expr.IsVolatile) &&
+	return env.workersFor(optimization.ParallelWindow) > 1 && len(w.edges.partition) > 0 &&
+		!slices.ContainsFunc(slices.Concat(w.eval.exprs.sources, d.FuncDesc), expr.IsVolatile) &&
 		!slices.ContainsFunc(w.edges.partition, func(k windowKey) bool { return k.place >= w.eval.inputs })
 }
 
 // newWindowTeam has w do the first piece.
 func newWindowTeam(w *window, d *tipb.Window, env *Env) *windowTeam {
-	piece := &windowPiece{in: w.in, keys: w.edges.partition, wanted: teamAfter}
+	piece := &windowPiece{in: w.in, keys: w.edges.partition, wanted: teamThreshold(env.Expr)}
 	w.in = piece
 	return &windowTeam{desc: d, env: env, fields: w.fields, piece: piece, here: w}
 }
@@ -106,6 +108,7 @@ func (t *windowTeam) endHere(ctx context.Context) error {
 			env.Memory = nil
 			t.members = append(t.members, env)
 		}
+		optimization.ParallelWindow.Applied()
 		t.team = newTeam(ctx, members, 2*pieceRows/column.BatchSize, t.nextJob)
 		return nil
 	}
@@ -117,7 +120,7 @@ func (t *windowTeam) endHere(ctx context.Context) error {
 // nextJob is to compute the next piece. There is none for the team if the piece is too large: it keeps what has been read of it.
 func (t *windowTeam) nextJob(ctx context.Context) (teamJob, error) {
 	var batches []Batch
-	t.piece.begin(pieceRows)
+	t.piece.begin(expr.Threshold(t.env.Expr, pieceRows, loweredBatchRows))
 	for size := int64(0); size <= pieceBytes; {
 		b, err := t.piece.Next(ctx)
 		if errors.Is(err, io.EOF) && len(batches) > 0 {

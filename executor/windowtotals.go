@@ -64,7 +64,7 @@ func newWindowTotals(d *tipb.Window, in Operator, env *Env) (*windowTotals, erro
 		w.keys, types[i] = append(w.keys, place), ft
 	}
 	var err error
-	if w.partitions, err = agg.NewGrouper(types); err != nil {
+	if w.partitions, err = agg.NewGrouperFor(types, env.Expr); err != nil {
 		return nil, err
 	}
 	w.fields = append(w.fields, inputs...)

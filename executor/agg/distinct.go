@@ -21,6 +21,7 @@ type Distinct struct {
 	// Workers is how many goroutines look for combinations that have come, where these are many; 0 means one.
 	Workers int
 
+	x        *expr.Context
 	types    []*tipb.FieldType // of the group and of the arguments that count: without a separator
 	newInner func() (Accumulator, error)
 	divides  bool
@@ -33,7 +34,7 @@ type Distinct struct {
 }
 
 func newDistinct(f *tipb.Expr, args []*tipb.FieldType, ctx *expr.Context) (*Distinct, error) {
-	d := &Distinct{newInner: func() (Accumulator, error) { return newPlain(f, args, ctx) }, divides: isDivisible(f.Tp)}
+	d := &Distinct{x: ctx, newInner: func() (Accumulator, error) { return newPlain(f, args, ctx) }, divides: isDivisible(f.Tp)}
 	var err error
 	if d.Accumulator, err = d.newInner(); err != nil {
 		return nil, err
@@ -127,7 +128,7 @@ func eachKeys(g *Grouper, use func(keys []arrow.Array, rows int) error) error {
 
 func (d *Distinct) forget() (err error) {
 	d.parts = nil
-	d.seen, err = NewGrouper(d.types)
+	d.seen, err = NewGrouperFor(d.types, d.x)
 	return err
 }
 

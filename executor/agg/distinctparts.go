@@ -5,6 +5,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // distinctParts are the pairs of a Distinct that has very many, cut into parts by their hash. Rows are staged until there are enough for several
@@ -40,16 +42,17 @@ const (
 
 // spread goes over to parts when there are many pairs.
 func (d *Distinct) spread() (err error) {
-	if d.Workers <= 1 || !d.divides || d.seen.Len() < spreadPairs {
+	if d.Workers <= 1 || !d.divides || d.seen.Len() < expr.Threshold(d.x, spreadPairs, 16) {
 		return nil
 	}
+	optimization.ParallelAggregation.Applied()
 	p := &distinctParts{}
 	if p.hasher, err = NewHasher(d.types); err != nil {
 		return err
 	}
 	for i := range p.parts {
 		part := &p.parts[i]
-		if part.seen, err = NewGrouper(d.types); err != nil {
+		if part.seen, err = NewGrouperFor(d.types, d.x); err != nil {
 			return err
 		}
 		for _, ft := range d.types {
@@ -70,7 +73,7 @@ func (d *Distinct) spread() (err error) {
 // stage takes rows whose pairs are looked up later.
 func (d *Distinct) stage(pairs []arrow.Array, rows int) error {
 	d.parts.stage(pairs, rows)
-	if d.parts.staged < stageRows && d.parts.size < stageBytes {
+	if d.parts.staged < expr.Threshold(d.x, stageRows, 32) && d.parts.size < stageBytes {
 		return nil
 	}
 	return d.settle()

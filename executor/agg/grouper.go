@@ -7,6 +7,8 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // Grouper numbers the distinct combinations of key columns 0, 1, 2 ... in order of first appearance, and keeps the first
@@ -29,6 +31,8 @@ type Grouper struct {
 	// Workers is how many goroutines Index may use; 0 means one.
 	Workers int
 
+	x     *expr.Context
+	usage optimization.Usage
 	cols  []keyColumn
 	keys  []*column.Builder
 	count int
@@ -94,8 +98,11 @@ type keyColumn struct {
 const maxWords = 4
 
 // NewGrouper makes a grouper for keys of the given types, at least one.
-func NewGrouper(types []*tipb.FieldType) (*Grouper, error) {
-	g := &Grouper{null: -1}
+func NewGrouper(types []*tipb.FieldType) (*Grouper, error) { return NewGrouperFor(types, nil) }
+
+// NewGrouperFor is NewGrouper without the optimizations that a statement has disabled.
+func NewGrouperFor(types []*tipb.FieldType, x *expr.Context) (*Grouper, error) {
+	g := &Grouper{x: x, null: -1}
 	inWords := len(types) <= maxWords
 	inLanes := len(types) > 1 && len(types) <= namedMax
 	for _, ft := range types {
@@ -108,6 +115,8 @@ func NewGrouper(types []*tipb.FieldType) (*Grouper, error) {
 		g.keys = append(g.keys, column.NewBuilder(ft, 0))
 	}
 	switch {
+	case !x.Enabled(optimization.PackedKeys):
+		g.become(formBytes)
 	case inLanes:
 		g.become(formLanes)
 	case !inWords:
@@ -125,9 +134,9 @@ func (g *Grouper) become(f form) {
 	g.form, g.lanes, g.words = f, nil, nil
 	switch f {
 	case formWord:
-		g.table = newWordTable()
+		g.table = g.newWordTable()
 	case formLanes:
-		g.table, g.lanes = newWordTable(), lanesOf(len(g.cols))
+		g.table, g.lanes = g.newWordTable(), lanesOf(len(g.cols))
 	case formTuple:
 		g.table = newTupleTable(len(g.cols) + 1)
 	case formString:
@@ -145,10 +154,30 @@ func (g *Grouper) become(f form) {
 	}
 }
 
+// newWordTable returns an empty table, which hashes from the start if direct indexing is disabled.
+func (g *Grouper) newWordTable() *wordTable {
+	t := newWordTable()
+	if !g.x.Enabled(optimization.DirectIndexing) {
+		t.settle()
+		t.recent = nil
+	}
+	return t
+}
+
+// recordUsage counts the fast paths that the current key form and table use.
+func (g *Grouper) recordUsage() {
+	if g.form != formBytes {
+		g.usage.Record(optimization.PackedKeys)
+	}
+	if t, ok := g.table.(*wordTable); ok && t.slots == nil {
+		g.usage.Record(optimization.DirectIndexing)
+	}
+}
+
 // share begins an empty table of words in lanes, or of tuples if there are none.
 func (g *Grouper) share(lanes []lane) {
 	if g.lanes = lanes; lanes != nil {
-		g.table = newWordTable()
+		g.table = g.newWordTable()
 	} else {
 		g.table = newTupleTable(len(g.cols) + 1)
 	}
@@ -259,6 +288,7 @@ func (g *Grouper) Group(cols []arrow.Array, rows int, out []uint32) []uint32 {
 	g.fresh = g.fresh[:0]
 	out, g.fresh = g.table.insert(&keys, g.count, out[:0], g.fresh)
 	if len(g.fresh) > 0 {
+		g.recordUsage()
 		for c, k := range g.keys {
 			keep(k, cols[c], g.fresh)
 		}
@@ -361,5 +391,7 @@ func (g *Grouper) promote(cols []arrow.Array) {
 // Finder returns a grouper for another goroutine that will only be asked to Find: it shares the keys of g, to which none
 // may be added from now on. Several goroutines may call it at the same time.
 func (g *Grouper) Finder() *Grouper {
-	return &Grouper{cols: g.cols, keys: g.keys, count: g.count, form: g.form, lanes: g.lanes, index: g.keyed().finder(), null: g.null}
+	return &Grouper{
+		x: g.x, cols: g.cols, keys: g.keys, count: g.count, form: g.form, lanes: g.lanes, index: g.keyed().finder(), null: g.null,
+	}
 }

@@ -6,6 +6,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // Index is Group for an empty grouper that takes all of its keys at once and will then only be asked to Find: Keys has
@@ -24,11 +26,12 @@ func (g *Grouper) Index(cols []arrow.Array, rows int, stop func() error) ([]uint
 		}
 		g.words = nil // the keys are all that there will be
 		workers := max(g.Workers, 1)
-		if rows < spreadKeys {
+		if workers > 1 && (rows < expr.Threshold(g.x, spreadKeys, 32) || !g.x.Apply(optimization.ParallelJoin)) {
 			workers = 1
 		}
 		t := g.indexFor(cols[0])
 		g.index = t
+		g.usage.Record(optimization.PackedKeys)
 		ids, count, err := t.fill(keys.words, workers, stop)
 		g.count = count
 		return ids, err
@@ -72,18 +75,20 @@ type index interface {
 // indexFor makes an empty table for the keys, of which a is the first column: where they are a column of integers, one that suits how far apart
 // they lie.
 func (g *Grouper) indexFor(a arrow.Array) index {
-	if g.form != formWord {
+	if g.form != formWord || !g.x.Enabled(optimization.DirectIndexing) {
 		return &indexTable{}
 	}
 	lo, span, ok := spanOf(a)
 	keys := a.Len()
 	switch {
-	case ok && span < uint64(denseFactor*keys+denseMin):
+	case ok && span < uint64(denseFactor*keys+expr.Threshold(g.x, denseMin, 0)):
+		optimization.DirectIndexing.Applied()
 		return &denseTable{lo: lo, ids: make([]uint32, span+1), bits: &keyBits{lo: lo, span: span}}
 	case ok && span < uint64(rankFactor*keys):
+		optimization.DirectIndexing.Applied()
 		return newRankTable(lo, span)
 	case ok && span < uint64(max(bitsMax, bitsKey*keys)):
-		return &indexTable{bits: &keyBits{lo: lo, span: span}}
+		return &indexTable{bits: &keyBits{lo: lo, span: span, after: expr.Threshold(g.x, bitsAfter, 16)}}
 	}
 	return &indexTable{}
 }

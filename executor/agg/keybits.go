@@ -15,6 +15,7 @@ import (
 // makes it.
 type keyBits struct {
 	lo, span uint64
+	after    int // see bitsAfter
 	once     sync.Once
 	bits     []uint64
 }
@@ -150,12 +151,12 @@ func among[S uint8 | uint16 | uint32](m *Members, numbers []S, p *column.Packed,
 
 // usesBits decides whether find looks at the bits first.
 func (t *indexTable) usesBits() bool {
-	return t.bits != nil && t.looked >= bitsAfter && t.found < t.looked/bitsShare
+	return t.bits != nil && t.looked >= t.bits.after && t.found < t.looked/bitsShare
 }
 
 // note counts what find has found, until there is enough to decide.
 func (t *indexTable) note(out []int32) {
-	if t.bits == nil || t.looked >= bitsAfter {
+	if t.bits == nil || t.looked >= t.bits.after {
 		return
 	}
 	t.looked += len(out)

@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // names number the different strings of a key column: a key then has a word for each column, and what a join has picked for many rows is hashed
@@ -157,6 +158,9 @@ const namedMax = 8
 
 // NameStrings lets the grouper number the strings of its keys, and take columns of which Numbers says so. Nobody may ask it to Find then.
 func (g *Grouper) NameStrings() {
+	if !g.x.Enabled(optimization.PackedKeys) {
+		return
+	}
 	g.named = len(g.cols) <= namedMax && !slices.ContainsFunc(g.cols, func(c keyColumn) bool { return !c.fitsWord() && !c.isText() })
 	if g.named && g.form == formBytes && len(g.cols) > 1 {
 		g.become(formNames)

@@ -72,7 +72,7 @@ func (g *Grouper) newPicks(cols []arrow.Array) *picks {
 		types = append(types, g.cols[i].ft)
 	}
 	var err error
-	if p.inner, err = NewGrouper(types); err != nil {
+	if p.inner, err = NewGrouperFor(types, g.x); err != nil {
 		return nil
 	}
 	p.inner.NameStrings()

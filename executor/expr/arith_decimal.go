@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 func (v *vec) intText(i int) string {
@@ -49,7 +50,7 @@ func bindAdditive(f *frame, words denseInts, wide func(a, b decimal128.Num) deci
 	slow := eachRow(row)
 	kout := column.KindOf(f.expr.FieldType)
 	sa, sb, scale := scaleOf(f.args[0]), scaleOf(f.args[1]), scaleOf(f.expr.FieldType)
-	if scale != max(sa, sb) || scale-min(sa, sb) > 18 {
+	if scale != max(sa, sb) || scale-min(sa, sb) > 18 || !f.ctx.Enabled(optimization.NarrowDecimals) {
 		return slow
 	}
 	f.words = newWordOp(words, pow10(scale-sa), pow10(scale-sb))
@@ -105,7 +106,7 @@ func add128s(op func(a, b decimal128.Num) decimal128.Num, fa, fb int64) kernel {
 // bindTimesDecimal picks a loop where the result keeps all fraction digits of the product.
 func bindTimesDecimal(f *frame) (kernel, error) {
 	slow := eachRow(decimalRow("*", value.Decimal.Mul))
-	if scaleOf(f.args[0])+scaleOf(f.args[1]) != scaleOf(f.expr.FieldType) {
+	if scaleOf(f.args[0])+scaleOf(f.args[1]) != scaleOf(f.expr.FieldType) || !f.ctx.Enabled(optimization.NarrowDecimals) {
 		return slow, nil
 	}
 	f.words = newWordOp(denseTimes, 1, 1)
@@ -202,7 +203,7 @@ func (v *vec) setWord(i int, x int64) {
 // bindDivideDecimal divides words by words, and leaves to divideDecimal what is longer.
 func bindDivideDecimal(f *frame) (kernel, error) {
 	q, ok := newQuotient(scaleOf(f.args[0]), scaleOf(f.args[1]), scaleOf(f.expr.FieldType))
-	if !ok || f.expr.FieldType.Decimal < 0 {
+	if !ok || f.expr.FieldType.Decimal < 0 || !f.ctx.Enabled(optimization.NarrowDecimals) {
 		return eachRow(divideDecimal), nil
 	}
 	return func(f *frame, rows rowset) error {

@@ -2,6 +2,7 @@ package expr
 
 import (
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // blends tells CASE WHEN c THEN v [ELSE w] END of columns and constants of one word each. These cost nothing to read for all rows, and which rows the
@@ -46,6 +47,7 @@ func (n *choiceNode) blend(in *input) (done bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	n.usage.Record(optimization.BranchFreeEvaluation)
 	n.out.reset(column.KindOf(n.ft), in.n)
 	if other == nil {
 		n.out.clear(in.n)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // compiler turns one tree into nodes, counting them.
@@ -120,6 +121,9 @@ func (s *callSite) node() (node, error) {
 		n.run = eachRow(s.fn.row)
 	} else if n.run, err = s.fn.bind(&n.frame); err != nil {
 		return nil, err
+	}
+	if !s.ctx.Enabled(optimization.NarrowDecimals) {
+		n.words = nil
 	}
 	n.run = n.remembering()
 	return n, nil

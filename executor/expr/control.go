@@ -4,6 +4,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // controlFunctions choose one of their arguments row by row. Every argument is evaluated only on the rows that need it.
@@ -34,6 +35,7 @@ type choiceNode struct {
 	branches []branch
 	partial  bool // rows may be left that no branch takes
 	blending bool // see blend
+	usage    optimization.Usage
 	out      vec
 	choice   []int32 // for each row its branch, or -1
 	open     []int32
@@ -59,6 +61,9 @@ func buildCase(s *callSite) (node, error) {
 				return nil, err
 			}
 			c := newCondition(cond)
+			if !s.ctx.Enabled(optimization.SelectionKernels) {
+				c.dropKernels()
+			}
 			b.when, b.value = &c, s.args[k+1]
 		}
 		var err error
@@ -67,6 +72,7 @@ func buildCase(s *callSite) (node, error) {
 		}
 		n.branches = append(n.branches, b)
 	}
+	n.blending = s.ctx.Enabled(optimization.BranchFreeEvaluation) && n.blends()
 	return n.init(), nil
 }
 
@@ -82,7 +88,6 @@ func buildCoalesce(s *callSite) (node, error) {
 func (n *choiceNode) init() *choiceNode {
 	n.out.scale = scaleOf(n.ft)
 	n.partial = len(n.branches) == 0 || n.branches[len(n.branches)-1].when != nil
-	n.blending = n.blends()
 	return n
 }
 

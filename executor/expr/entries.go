@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // entriesNode is a function of one column of strings. Where the column comes as codes of a dictionary, it is computed for the entries, and rows get the
@@ -15,6 +16,7 @@ type entriesNode struct {
 	offset int
 	ctx    *Context
 	off    bool // an entry has failed or warned, which is for the rows that have it to do
+	usage  optimization.Usage
 	cols   []arrow.Array
 	words  *column.Builder
 	out    vec
@@ -42,7 +44,7 @@ func together(a, b int) int {
 
 // byEntries wraps a call that depends on a column alone. Conditions on the column itself have their own ways.
 func (s *callSite) byEntries(n node, offset int) node {
-	if offset < 0 || evalType(s.input[offset]) != etString || isEnum(s.input[offset]) {
+	if offset < 0 || evalType(s.input[offset]) != etString || isEnum(s.input[offset]) || !s.ctx.Enabled(optimization.DictionaryEvaluation) {
 		return n
 	}
 	wrapped := slices.ContainsFunc(s.args, func(a node) bool { _, ok := a.(*entriesNode); return ok })
@@ -60,8 +62,9 @@ func (e *entriesNode) eval(in *input) (*vec, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c, ok := encoded.(*column.Coded); ok && c.Len() >= in.n && entriesTimes*c.Entries() <= in.len() {
+	if c, ok := encoded.(*column.Coded); ok && c.Len() >= in.n && Threshold(e.ctx, entriesTimes, 1)*c.Entries() <= in.len() {
 		if results := e.results(c); results != nil {
+			e.usage.Record(optimization.DictionaryEvaluation)
 			e.spread(results, c, in.rowset)
 			return &e.out, nil
 		}

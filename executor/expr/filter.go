@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // Filter keeps rows for which every condition is true (NULL and 0 drop).
@@ -40,8 +41,18 @@ func NewFilter(conds []*tipb.Expr, input []*tipb.FieldType, ctx *Context) (*Filt
 		}
 		f.add(n)
 	}
-	f.conds = fuseRanges(f.conds)
+	kernels := ctx.Enabled(optimization.SelectionKernels)
+	if kernels {
+		f.conds = fuseRanges(f.conds)
+	}
 	slices.SortStableFunc(f.conds, func(a, b condition) int { return a.cost() - b.cost() })
+	if !kernels {
+		for i := range f.conds {
+			f.conds[i].dropKernels()
+		}
+	} else if len(f.conds) > 0 && f.conds[0].cost() < 2 {
+		optimization.SelectionKernels.Applied()
+	}
 	return f, nil
 }
 
@@ -71,6 +82,18 @@ func newCondition(n node) condition {
 		c.sel = s.selector()
 	}
 	return c
+}
+
+// dropKernels makes the condition compute a boolean column instead of selecting rows directly. AND and OR still narrow the
+// rows in the same order, so the same errors and warnings arise.
+func (c *condition) dropKernels() {
+	n, ok := c.node.(*logicNode)
+	if !ok {
+		c.sel = nil
+		return
+	}
+	n.conds[0].dropKernels()
+	n.conds[1].dropKernels()
 }
 
 // cost ranks conditions: those that select directly and cannot fail come first, cheap types before dear ones.

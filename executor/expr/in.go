@@ -8,6 +8,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 func inFunctions() functions {
@@ -64,7 +65,7 @@ func (n *inNode) bind(f *frame) error {
 		switch {
 		case ok && c.out.null(0):
 			n.null = true
-		case ok:
+		case ok && f.ctx.Enabled(optimization.InListHashing):
 			consts = append(consts, c)
 		default:
 			order, err := bindOrder(f, f.args[0], f.args[k+1])
@@ -77,6 +78,7 @@ func (n *inNode) bind(f *frame) error {
 	if len(consts) == 0 {
 		return nil
 	}
+	optimization.InListHashing.Applied()
 	var err error
 	n.member, err = bindMember(f, f.args[0], consts)
 	return err

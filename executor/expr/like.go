@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 func likeFunctions() functions {
@@ -24,6 +25,7 @@ type likeNode struct {
 	escape   int64
 	match    stringTest
 	known    map[string]stringTest // by pattern, with that escape
+	usage    optimization.Usage
 	invert   bool
 	sel      selectFn // nil: no direct way
 }
@@ -69,7 +71,13 @@ func (n *likeNode) compile(pattern []byte, escape int64) {
 	if n.match = n.known[string(pattern)]; n.match != nil {
 		return
 	}
-	n.match = compileLike(n.last, escape, n.chars)
+	if n.ctx.Enabled(optimization.PatternSpecialization) {
+		n.usage.Record(optimization.PatternSpecialization)
+		n.match = compileLike(n.last, escape, n.chars)
+	} else {
+		parts := parseLike(n.last, escape, n.chars)
+		n.match = func(s []byte) bool { return matchParts(s, parts, n.chars) }
+	}
 	if n.constant || len(n.known) == likeKnownMax || len(pattern) > likeKnownBytes {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 func logicFunctions() functions {
@@ -138,9 +139,9 @@ type logicNode struct {
 func buildLogic(op logicOp) func(s *callSite) (node, error) {
 	return func(s *callSite) (node, error) {
 		n := &logicNode{ft: s.expr.FieldType, op: op, left: s.args[0], right: s.args[1]}
-		n.both = isHarmless(n.right)
+		n.both = s.ctx.Enabled(optimization.BranchFreeEvaluation) && isHarmless(n.right)
 		n.conds = [2]condition{newCondition(n.left), newCondition(n.right)}
-		n.tuples = sync.OnceValue(func() *tuples { return newTuples(n) })
+		n.tuples = sync.OnceValue(func() *tuples { return newTuples(n, s.ctx) })
 		return n, nil
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // memo remembers what a function has given for values of its one argument that is no constant: a table of millions of rows has some thousand days, and fewer
@@ -44,6 +45,7 @@ func (c *callNode) remembering() kernel {
 	varies := func(n node) bool { _, isConst := n.(*constNode); return !isConst }
 	arg := slices.IndexFunc(c.nums, varies)
 	switch fn := c.fn; {
+	case !c.ctx.Enabled(optimization.Memoization):
 	case fn.volatile || fn.total || fn.nulls || fn.row == nil && etype(fn.spec[0]) != etTime:
 	case arg < 0 || slices.ContainsFunc(c.nums[arg+1:], varies):
 	case isWord(column.KindOf(c.args[arg])) && (isWord(c.kind) || c.kind == column.Bytes):
@@ -56,13 +58,14 @@ func memoSlotOf(key uint64) uint64 { return (key ^ key>>32) * 0x9e3779b97f4a7c15
 
 func (m *memo) eval(f *frame, rows rowset) error {
 	n, arg := rows.len(), f.a[m.arg]
-	if n < memoBatch || m.credit < 0 || arg.isConst() {
+	if n < Threshold(f.ctx, memoBatch, 4) || m.credit < 0 || arg.isConst() {
 		return m.run(f, rows)
 	}
-	if m.rows += n; m.rows <= column.BatchSize {
+	if m.rows += n; m.rows <= Threshold(f.ctx, column.BatchSize, 8) {
 		return m.run(f, rows)
 	}
 	if m.slots == nil {
+		optimization.Memoization.Applied()
 		m.slots = make([]memoSlot, memoSlots)
 		m.slots[memoSlotOf(0)].key = 1 // a free slot has a key that belongs to another
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // regexpFunctions has REGEXP, REGEXP_LIKE, _INSTR, _SUBSTR and _REPLACE.
@@ -248,6 +249,9 @@ func (r *regexpCall) pattern(f *frame, i int) (*pattern, error) {
 	p, err := compilePattern(string(text), flags)
 	if err != nil {
 		return nil, err
+	}
+	if !f.ctx.Enabled(optimization.PatternSpecialization) {
+		p.needed, p.atFront = nil, false
 	}
 	r.text, r.flags, r.last = append(r.text[:0], text...), append(r.flags[:0], match...), p
 	return p, nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // tuples is a disjunction whose branches all equate the same columns with constants, as (a, b) IN ((1, 2), (3, 4), ...) has them: a row is looked up
@@ -31,9 +32,9 @@ type tupleColumn struct {
 const fewTuples = 16
 
 // newTuples gives nil for other disjunctions, and short ones.
-func newTuples(or *logicNode) *tuples {
+func newTuples(or *logicNode, ctx *Context) *tuples {
 	branches := splitLogic(nil, or, logicOr)
-	if len(branches) <= fewTuples {
+	if len(branches) <= Threshold(ctx, fewTuples, 2) || !ctx.Enabled(optimization.InListHashing) {
 		return nil
 	}
 	t := &tuples{set: make(map[string]struct{}, len(branches))}
@@ -62,6 +63,7 @@ func newTuples(or *logicNode) *tuples {
 		}
 	}
 	t.vecs = make([]*vec, len(t.cols))
+	optimization.InListHashing.Applied()
 	return t
 }
 

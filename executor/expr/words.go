@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // By MySQL's rules a price times a discount times a tax is a number of up to 53 digits, for which there are 256 bits. In fact it has 12. So sums,
@@ -19,6 +20,7 @@ type wordOp struct {
 	picked  [3][]int64 // of few rows: the arguments, and the result
 	out     vec
 	misses  int
+	usage   optimization.Usage
 }
 
 // missesMax is after how many batches with a value that did not fit no more are tried.
@@ -133,6 +135,7 @@ func (c *callNode) evalWords(in *input) (v *vec, ok bool, err error) {
 		}
 		return nil, false, nil
 	}
+	o.usage.Record(optimization.NarrowDecimals)
 	o.out.scale = c.res.scale
 	o.out.valid = c.a[0].valid
 	if len(c.a) > 1 {

@@ -40,6 +40,7 @@ type Build struct {
 	unseen  int64 // of these, written since the free space of the disk was last looked at
 	ended   bool
 	spares  bool // see KeepOthers
+	small   int  // see UseSmallBlocks; 0: regular blocks
 }
 
 // Begin registers a build of the record keys in [start, end), plain and neither of them empty, at ts, before the builder opens the read that
@@ -91,6 +92,21 @@ func (s *Store) extended(b *Build) *segment {
 // KeepOthers has the build fail with ErrNoSpace where it would take the place of other segments.
 func (b *Build) KeepOthers() { b.spares = true }
 
+// UseSmallBlocks makes a few rows behave like many: a new segment gets blocks of so many rows, and strings get a dictionary
+// even if it saves no space. Such a build evicts no other segment and does not flush the row store.
+func (b *Build) UseSmallBlocks(rows int) { b.small, b.spares = rows, true }
+
+// BlockRows returns how many rows every block but the last should have. Added columns follow the blocks of their segment.
+func (b *Build) BlockRows() int {
+	switch {
+	case b.extends != nil && len(b.extends.rows.sizes) > 1:
+		return int(b.extends.rows.sizes[0])
+	case b.extends == nil && b.small > 0:
+		return b.small
+	}
+	return column.BatchSize
+}
+
 // EncodedBlock is the columns of some rows in the form that files have. Its memory is used again and again.
 type EncodedBlock struct {
 	encoder encoder
@@ -106,6 +122,7 @@ func (b *Build) Encode(to *EncodedBlock, cols []arrow.Array, rows int) error {
 		return err
 	}
 	to.data, to.places, to.rows = to.data[:0], to.places[:0], rows
+	to.encoder.preferDictionary = b.small > 0
 	for i, f := range b.columns {
 		block, place := to.encoder.encode(f.kind, cols[i])
 		to.data, to.places = append(to.data, block...), append(to.places, place)
@@ -264,6 +281,9 @@ func (b *Build) Finish() error {
 	}
 	b.s.log.Debug("columnar segment built", "start", fmt.Sprintf("%x", b.start), "ts", b.ts, "rows", b.rows.total,
 		"columns", len(b.columns), "bytes", b.bytes)
+	if b.small > 0 {
+		return nil
+	}
 	if err := b.s.opts.Flush(); err != nil {
 		b.s.log.Warn("cannot flush the row store after a columnar build", "err", err)
 	}

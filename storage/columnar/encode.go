@@ -17,6 +17,8 @@ type encoder struct {
 	block   []byte
 	entries map[string]byte // of a dictionary
 	codes   []byte
+	// preferDictionary encodes strings with a dictionary whenever some of them repeat.
+	preferDictionary bool
 }
 
 // encode returns the block of a, a column of kind k, valid until the next call, and what is to be known of it without
@@ -178,6 +180,9 @@ const codesShare = 8
 // encodeDictionary numbers the distinct strings of a. It gives up when there are too many, or one is too long.
 func (e *encoder) encodeDictionary(h *header, a *array.Binary, data int) bool {
 	worth := max((h.rows+data)/2, h.rows+h.rows/codesShare) - h.rows // bytes of entries
+	if e.preferDictionary {
+		worth = h.rows * 3 / 4 * (slotBytes + 1)
+	}
 	if e.entries == nil {
 		e.entries = make(map[string]byte, entriesMax)
 	}
