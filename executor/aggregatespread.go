@@ -91,7 +91,7 @@ func (a *aggregation) try(ctx context.Context, cols []arrow.Array, rows int) err
 
 // endTrial groups the rows that were kept: it spreads them if it may, and they are of many groups.
 func (a *aggregation) endTrial(ctx context.Context, many bool) (err error) {
-	t, add := a.trial, func(b Batch) error { return a.add(ctx, b.Cols, b.Rows, 0) }
+	t := a.trial
 	if a.trial = nil; t == nil {
 		return nil
 	}
@@ -104,11 +104,15 @@ func (a *aggregation) endTrial(ctx context.Context, many bool) (err error) {
 			a.spread = nil
 		} else {
 			optimization.ParallelAggregation.Applied()
-			add = func(b Batch) error { return a.addSpread(ctx, b.Cols, b.Rows) }
 		}
 	}
 	for _, b := range t.batches {
-		if err := add(b); err != nil {
+		if a.spread != nil { // a spill ends the parallel phase
+			err = a.addSpread(ctx, b.Cols, b.Rows)
+		} else {
+			err = a.add(ctx, b.Cols, b.Rows, 0)
+		}
+		if err != nil {
 			return err
 		}
 	}
