@@ -109,6 +109,9 @@ func (p *distinctParts) stage(pairs []arrow.Array, rows int) {
 		p.rows[at] = append(p.rows[at], int32(i))
 	}
 	for i, list := range p.rows {
+		if len(list) == 0 { // AppendRows takes nil for all rows
+			continue
+		}
 		for c, b := range p.parts[i].stage {
 			b.AppendRows(pairs[c], list)
 		}
