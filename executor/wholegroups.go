@@ -50,6 +50,9 @@ func newGroupSelection(d *tipb.Selection, in Operator, env *Env) (*groupSelectio
 	}
 	filter, err := expr.NewFilter(d.RpnConditions[0].Exprs, in.Fields(), env.Expr)
 	groups.cuts = &groupCuts{lost: env.Workers > 1 || !scansOn(groups.in)}
+	if returnsUnmatchedLater(groups.in) {
+		groups.order = nil // an early flush would split groups that groupCuts reports as whole
+	}
 	return &groupSelection{Operator: in, groups: groups, filter: filter}, err
 }
 
@@ -100,6 +103,22 @@ func scansOn(op Operator) bool {
 		return scansOn(op.in)
 	case *hashJoin:
 		return op.split == nil && !op.buildKept() && scansOn(op.probe.in)
+	}
+	return false
+}
+
+// returnsUnmatchedLater reports whether op, for which scansOn holds, has an outer join. Such a join returns the matched and the
+// unmatched rows of a key range in separate batches.
+func returnsUnmatchedLater(op Operator) bool {
+	switch op := op.(type) {
+	case *observed:
+		return returnsUnmatchedLater(op.Operator)
+	case *selection:
+		return returnsUnmatchedLater(op.Operator)
+	case *projection:
+		return returnsUnmatchedLater(op.in)
+	case *hashJoin:
+		return op.probeKept() || returnsUnmatchedLater(op.probe.in)
 	}
 	return false
 }
