@@ -26,11 +26,15 @@ type evaluator struct {
 	cols    []arrow.Array
 	compact *compactor
 	runs    agg.Runs
+	// computed holds the keys that group has evaluated for the current batch, or nil. A second evaluation would repeat their
+	// warnings and change the values of volatile functions.
+	computed []arrow.Array
 }
 
 func newEvaluator(in Operator, exprs *exprSet, p *groupPlan) *evaluator {
 	e := &evaluator{in: in, exprs: exprs.list, sources: exprs.sources, cols: make([]arrow.Array, len(exprs.list)), compact: newCompactor(p.types)}
 	e.encoded, e.args = make([]bool, len(exprs.list)), make([]bool, len(exprs.list))
+	e.computed = make([]arrow.Array, p.groupBy)
 	e.keys, e.firsts = make([]arrow.Array, p.groupBy), make([]bool, len(exprs.list))
 	for i, source := range exprs.sources { // a key that is computed is of its type, or groups would not be found again
 		e.encoded[i] = i >= p.groupBy || source.Tp == tipb.ExprType_ColumnRef
@@ -54,10 +58,19 @@ func newEvaluator(in Operator, exprs *exprSet, p *groupPlan) *evaluator {
 
 // next is the next batch of the input.
 func (e *evaluator) next(ctx context.Context) (Batch, error) {
+	clear(e.computed)
 	if e.scan != nil {
 		return e.scan.NextRows(ctx)
 	}
 	return e.in.Next(ctx)
+}
+
+// eval evaluates expression i on b, unless group has done so.
+func (e *evaluator) eval(i int, b Batch) (arrow.Array, error) {
+	if i < len(e.computed) && e.computed[i] != nil {
+		return e.computed[i], nil
+	}
+	return e.exprs[i].Eval(b)
 }
 
 // dense evaluates the expressions on b, whose selected rows alone are in the result; the columns are valid until the next call. short allows
@@ -71,7 +84,7 @@ func (e *evaluator) dense(b Batch, short bool) ([]arrow.Array, error) {
 		_, picked := e.cols[i].(*column.Picked)
 		taken := picked && e.firsts[i] || i < len(e.keys) && !e.args[i] && e.grouper.Numbers(e.cols[i])
 		if err == nil && (e.cols[i] == nil || column.IsEncoded(e.cols[i]) && !(taken && b.Sel == nil)) {
-			e.cols[i], err = x.Eval(b)
+			e.cols[i], err = e.eval(i, b)
 		}
 		if err != nil {
 			return nil, err
@@ -111,6 +124,7 @@ func (e *evaluator) group(t *groupTable, b Batch) (ok bool, err error) {
 			keys[i], err = e.exprs[i].EvalEncoded(b)
 		} else {
 			keys[i], err = e.exprs[i].Eval(b)
+			e.computed[i] = keys[i]
 		}
 		if err != nil {
 			return false, err
@@ -144,7 +158,7 @@ func (e *evaluator) arguments(b Batch) (err error) {
 		case e.encoded[i]:
 			e.cols[i], err = x.EvalEncoded(b)
 		default:
-			e.cols[i], err = x.Eval(b)
+			e.cols[i], err = e.eval(i, b)
 		}
 		if err != nil {
 			return err
