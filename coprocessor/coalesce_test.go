@@ -78,7 +78,8 @@ func TestCoalescerMakesFewBatches(t *testing.T) {
 	field := &tipb.FieldType{Tp: column.TypeLongLong}
 	calls := 0
 	sink := &batchSink{take: func(executor.Batch, *coprocessor.KeyRange) error { calls++; return nil }}
-	out := &output{fields: []*tipb.FieldType{field}, offsets: []uint32{0}, sink: sink, small: newCoalescer([]*tipb.FieldType{field}, nil)}
+	fields := []*tipb.FieldType{field}
+	out := &output{fields: fields, offsets: []uint32{0}, sink: sink, small: newCoalescer(fields, nil)}
 	b := column.NewBuilder(field, 1)
 	b.AppendInt64(1)
 	const batches = 1 + 2 + 4 + 8 + 10*coalesceMost

@@ -32,7 +32,8 @@ const joinOutputs = 2
 
 // wantsTeam tells joins with many rows to probe whose results depend on nothing but a row and the table.
 func (j *hashJoin) wantsTeam() bool {
-	if j.team != nil || j.env.workersFor(optimization.ParallelJoin) < 2 || j.probed < teamThreshold(j.env.Expr) || j.probe.scan != nil {
+	workers := j.env.workersFor(optimization.ParallelJoin)
+	if j.team != nil || workers < 2 || j.probed < teamThreshold(j.env.Expr) || j.probe.scan != nil {
 		return false
 	}
 	d := j.desc

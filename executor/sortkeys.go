@@ -135,7 +135,8 @@ func (s *sorter) sort(rows []int32, level int) {
 // wordsOf are the words of a column.
 func (s *sorter) wordsOf(level int) []uint64 {
 	if s.words[level] == nil {
-		if level == 0 && s.cols[0].Len() >= expr.Threshold(s.x, packMin, loweredBatchRows) && s.x.Enabled(optimization.SortKeyPacking) {
+		many := s.cols[0].Len() >= expr.Threshold(s.x, packMin, loweredBatchRows)
+		if level == 0 && many && s.x.Enabled(optimization.SortKeyPacking) {
 			if s.words[0], s.packed = packColumns(s.specs, s.cols); s.packed > 0 {
 				optimization.SortKeyPacking.Applied()
 			}

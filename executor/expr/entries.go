@@ -44,7 +44,10 @@ func together(a, b int) int {
 
 // byEntries wraps a call that depends on a column alone. Conditions on the column itself have their own ways.
 func (s *callSite) byEntries(n node, offset int) node {
-	if offset < 0 || evalType(s.input[offset]) != etString || isEnum(s.input[offset]) || !s.ctx.Enabled(optimization.DictionaryEvaluation) {
+	if offset < 0 || evalType(s.input[offset]) != etString || isEnum(s.input[offset]) {
+		return n
+	}
+	if !s.ctx.Enabled(optimization.DictionaryEvaluation) {
 		return n
 	}
 	wrapped := slices.ContainsFunc(s.args, func(a node) bool { _, ok := a.(*entriesNode); return ok })

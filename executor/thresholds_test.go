@@ -1,0 +1,97 @@
+package executor
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/pingcap/tipb/go-tipb"
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/spill"
+)
+
+// lowerThresholds makes small inputs take the paths of large ones in env.
+func lowerThresholds(env *Env) *Env {
+	env.Expr.Flags |= optimization.Set{}.With(optimization.SizeThresholds).Flags
+	return env
+}
+
+// integerRows returns batches of size rows with one BIGINT column.
+func integerRows(size, rows int, value func(i int) int) []Batch {
+	return batchesOf(size, types(bigint), rows, func(i int, out []*column.Builder) { out[0].AppendInt64(int64(value(i))) })
+}
+
+// integerResult runs a plan over tables of one BIGINT column, which are scanned in key order, and returns its sorted rows.
+func integerResult(t *testing.T, env *Env, root *tipb.Executor, tables ...[]Batch) []string {
+	op, err := Build(root, func(scan *tipb.Executor) (Operator, error) {
+		return keyScan{NewValues(types(bigint), slices.Clone(tables[scan.TblScan.TableId])...)}, nil
+	}, env)
+	require.NoError(t, err)
+	rows, err := drain(t, op)
+	require.NoError(t, err)
+	require.NoError(t, op.Close())
+	slices.Sort(rows)
+	return rows
+}
+
+// A parallel aggregation can spill while it still replays the batches that it sampled.
+func TestParallelAggregationSpillsDuringReplay(t *testing.T) {
+	root := aggOf(leaf(0), exprs(col(0, bigint)), fn(tipb.ExprType_Count, bigint, col(0, bigint)))
+	in := integerRows(2, 100, func(i int) int { return i % 40 })
+	fs := &spill.MemFS{}
+	env := lowerThresholds(spilling(fs, 1<<30))
+	env.Workers = 2
+	before := optimization.ParallelAggregation.Applications()
+	require.Equal(t, integerResult(t, testEnv(), root, in), integerResult(t, env, root, in))
+	require.Greater(t, optimization.ParallelAggregation.Applications(), before)
+	require.NotZero(t, fs.Written())
+	require.Zero(t, fs.Len())
+}
+
+// A partition of a parallel DISTINCT that no row of a batch hashes to stays empty.
+func TestParallelDistinctWithEmptyPartitions(t *testing.T) {
+	root := aggOf(leaf(0), nil, distinct(fn(tipb.ExprType_Count, bigint, col(0, bigint))))
+	for first := 0; first < 2000; first += 100 {
+		env := lowerThresholds(testEnv())
+		env.Workers = 2
+		in := integerRows(1, 80, func(i int) int { n := first + i%40; return n * n * n })
+		require.Equal(t, []string{"40"}, integerResult(t, env, root, in))
+	}
+}
+
+// An outer join returns the unmatched rows of a batch after the matched ones, so a group is not complete in between.
+func TestHavingOverOuterJoinSeesWholeGroups(t *testing.T) {
+	const groups = 40
+	key := call(tipb.ScalarFuncSig_IntDivideInt, col(0, bigint), intConst(2))
+	join := joinOf(tipb.JoinType_TypeLeftOuterJoin, exprs(col(0, bigint)), exprs(col(0, bigint)))
+	having := OfWholeGroups(exprs(call(tipb.ScalarFuncSig_EQInt, col(0, bigint), intConst(2))))
+	having.Child = aggOf(join, exprs(key), fn(tipb.ExprType_Count, bigint, col(0, bigint)))
+	env := lowerThresholds(testEnv())
+	env.Partial, env.Repeats = true, true
+	// Each group has two rows, of which the first has a match.
+	left := integerRows(2*groups, 2*groups, func(i int) int { return i })
+	right := integerRows(groups, groups, func(i int) int { return 2 * i })
+	total := 0
+	for _, row := range integerResult(t, env, &tipb.Executor{Tp: tipb.ExecType_TypeSelection, Selection: having}, left, right) {
+		count, _, _ := strings.Cut(row, ",")
+		n, err := strconv.Atoi(count)
+		require.NoError(t, err)
+		total += n
+	}
+	require.Equal(t, 2*groups, total)
+}
+
+// A volatile key is evaluated once per row, also in the batch where run aggregation finds too many groups and falls back.
+func TestRunAggregationEvaluatesKeysOnce(t *testing.T) {
+	const rows = 200
+	env, calls := testEnv(), uint64(0)
+	env.Expr.Random = func() uint64 { calls++; return calls * 0x9e3779b97f4a7c15 }
+	random := &tipb.Expr{Tp: tipb.ExprType_ScalarFunc, Sig: tipb.ScalarFuncSig_Rand, FieldType: double}
+	root := aggOf(leaf(0), exprs(random), fn(tipb.ExprType_Count, bigint, col(0, bigint)))
+	require.Equal(t, rows, len(integerResult(t, env, root, integerRows(rows, rows, func(i int) int { return i }))))
+	require.EqualValues(t, rows, calls)
+}
