@@ -40,6 +40,7 @@ func Rewrite(text string, mode mysql.SQLMode) (_ Text, changed bool, err error) 
 	r.introducers()
 	r.inside(map[string]func(i int){"json_value": r.jsonValue, "interval": r.interval, "nchar": r.nchar, "match": r.match})
 	r.inside(map[string]func(i int){"as": r.rowAlias, "check": r.checkOption, "at": r.atTimeZone, "(": r.columnList, "row": r.rowFormat})
+	r.inside(map[string]func(i int){"true": r.booleanItem, "false": r.booleanItem})
 	r.inside(standardForms(r))
 	for i := len(r.tokens) - 1; i >= 0; i-- { // inner ones first
 		var err error
@@ -79,13 +80,19 @@ func (r *rewriter) inside(forms map[string]func(i int)) {
 
 // Misread reports whether a text may have a form that the parser reads otherwise than MySQL. Such a text should be rewritten before it is
 // parsed. The forms are INTERVAL (expression) unit, which the parser takes for the function INTERVAL with an alias; several strings behind an
-// introducer, of which it takes the second for an alias; and backslashes in names, where double quotes are for names.
+// introducer, of which it takes the second for an alias; backslashes in names, where double quotes are for names; and TRUE or FALSE
+// in a BY list, which it takes for a position.
 func Misread(text string, mode mysql.SQLMode) bool {
 	s := syntax.New(text, mode)
 	var before syntax.Token
 	introduced := false // before is a string behind an introducer
+	afterBy := false
 	for t := s.Next(); t.Kind != syntax.End; t = s.Next() {
 		switch {
+		case t.Is("by"):
+			afterBy = true
+		case afterBy && (before.Is("by") || before.Is(",")) && (t.Is("true") || t.Is("false")):
+			return true
 		case t.Kind == syntax.String && introduced, t.Is("(") && before.Is("interval"), needsBackQuotes(t):
 			return true
 		}

@@ -136,6 +136,7 @@ func plan(b *bind.Bound, try Trial) (*Query, error) {
 		o.Outer = subqueries
 	}
 	q := &Query{Fields: b.Fields, Ctx: b.Exprs.Ctx, Params: len(b.Context.Params), ParamTypes: b.Context.ParamTypes, Locks: b.Locks}
+	q.Defers = b.Defers
 	restrictShared(b)
 	for _, s := range b.Scalars {
 		p, err := o.optimize(s.Node, s.Cols)
@@ -202,7 +203,7 @@ func (o *optimizer) optimize(query logical.Node, cols []*scalar.Column) (physica
 // placeShared puts shared queries with one reference in its place, and plans the others.
 func (o *optimizer) placeShared(n logical.Node) (logical.Node, error) {
 	if s, ok := n.(*logical.Shared); ok {
-		if s.Q.Uses == 1 {
+		if s.Q.Inlined() {
 			return o.placeShared(s.Q.Node)
 		}
 		return n, o.planShared(s.Q)

@@ -26,7 +26,18 @@ type builder struct {
 	// shared are the queries that may be referred to more than once, by syntax node or view.
 	shared  map[any]*sharedRel
 	sharing bool
-	locks   bool // rows are to be locked
+	// recursions counts the recursive query blocks around the current position.
+	recursions int
+	// laterals counts the LATERAL derived tables and JSON_TABLEs so far.
+	laterals int
+	// probe, if not nil, collects the scopes in which names resolve during a trial binding; see aggregateLevel.
+	probe map[*scope]bool
+	// position locates the expression being built; see conditional.go.
+	position position
+	// failures are the columns that carry deferred errors of correlated subqueries.
+	failures scalar.ColumnSet
+	changes  bool // the statement writes rows, so warnings may be errors
+	locks    bool // rows are to be locked
 	// named are columns that the outermost query puts out behind its own if its FROM clause has them, and source those that it has.
 	named  []*ast.ColumnName
 	source []logical.Field
@@ -67,6 +78,7 @@ type Bound struct {
 	Scalars []*logical.ScalarSubquery // in the order of evaluation
 	Hints   *logical.Hints
 	Locks   bool // there are logical.Locks
+	Defers  bool // some logical.Apply has a Failure column
 }
 
 func (b *builder) bound(r *rel) *Bound {
@@ -79,7 +91,27 @@ func (b *builder) bound(r *rel) *Bound {
 	for i := range r.fields {
 		r.fields[i].Type = r.cols[i].Type
 	}
-	return &Bound{Context: b.ctx, Exprs: b.Builder, Node: r.node, Cols: r.cols, Fields: r.fields, Scalars: b.scalars, Hints: b.hints, Locks: b.locks}
+	return &Bound{
+		Context: b.ctx, Exprs: b.Builder, Node: r.node, Cols: r.cols, Fields: r.fields, Scalars: b.scalars, Hints: b.hints,
+		Locks: b.locks, Defers: len(b.failures) > 0,
+	}
+}
+
+// checkpoint returns a function that discards the scalar subqueries and the uses of shared queries that are bound after the call.
+func (b *builder) checkpoint() (rollback func()) {
+	scalars := len(b.scalars)
+	uses := make(map[any]int, len(b.shared))
+	for key, q := range b.shared {
+		uses[key] = q.Uses
+	}
+	return func() {
+		b.scalars = b.scalars[:scalars]
+		for key, q := range b.shared {
+			if q.Uses = uses[key]; q.Uses == 0 {
+				delete(b.shared, key)
+			}
+		}
+	}
 }
 
 func newBuilder(ctx *Context) *builder {
@@ -95,14 +127,15 @@ func newBuilder(ctx *Context) *builder {
 	return b
 }
 
-// newProject computes exprs over child. A plain column of the child passes as it is; anything else, an outer reference
-// included, becomes a column of its own.
+// newProject computes exprs over child. The first reference to a column of the child passes it through. Any other expression,
+// including a repeated column and an outer reference, defines a new column: columns are identified by pointer, so each output
+// position needs its own.
 func (b *builder) newProject(child logical.Node, exprs []*scalar.Expr) *logical.Project {
 	have := scalar.SetOf(child.Columns())
 	p := &logical.Project{Child: child, Exprs: exprs, Out: make([]*scalar.Column, len(exprs))}
 	for i, e := range exprs {
 		if e.IsCol() && have[e.Col] {
-			p.Out[i] = e.Col
+			p.Out[i], have[e.Col] = e.Col, false
 		} else {
 			p.Out[i] = b.ColumnOf(e)
 		}
@@ -132,51 +165,6 @@ func (b *builder) query(node ast.ResultSetNode, parent *scope, ctes *cteScope) (
 
 // maxQueryBlocks bounds what views and CTEs may expand to.
 const maxQueryBlocks = 10_000
-
-func (b *builder) withClause(w *ast.WithClause, ctes *cteScope) (*cteScope, error) {
-	if w == nil {
-		return ctes, nil
-	}
-	for _, cte := range w.CTEs {
-		for s := ctes; s != nil; s = s.parent {
-			if s.name == cte.Name.L && sameWith(w, s.cte) {
-				return nil, sqlerr.New(mysql.ErrNonuniqTable, cte.Name.O)
-			}
-		}
-		ctes = &cteScope{name: cte.Name.L, cte: cte, parent: ctes, recursive: w.IsRecursive && mentions(cte.Query, cte.Name.L)}
-	}
-	return ctes, nil
-}
-
-func sameWith(w *ast.WithClause, cte *ast.CommonTableExpression) bool {
-	for _, c := range w.CTEs {
-		if c == cte {
-			return true
-		}
-	}
-	return false
-}
-
-// mentions reports whether a query names a table.
-func mentions(node ast.Node, table string) bool {
-	v := &tableFinder{name: table}
-	node.Accept(v)
-	return v.found
-}
-
-type tableFinder struct {
-	name  string
-	found bool
-}
-
-func (f *tableFinder) Enter(n ast.Node) (ast.Node, bool) {
-	if t, ok := n.(*ast.TableName); ok && t.Schema.L == "" && t.Name.L == f.name {
-		f.found = true
-	}
-	return n, f.found
-}
-
-func (f *tableFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 // limits reads LIMIT: constants or parameters.
 func (b *builder) limits(l *ast.Limit) (offset, count uint64, err error) {

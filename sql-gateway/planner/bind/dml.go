@@ -135,8 +135,9 @@ type dmlBuilder struct {
 }
 
 func newDML(b *builder, with *ast.WithClause, refs *ast.TableRefsClause, where ast.ExprNode) (*dmlBuilder, error) {
+	b.changes = true
 	d := &dmlBuilder{b: b, plan: &Change{}, first: map[*source]int{}}
-	ctes, err := d.b.withClause(with, nil)
+	ctes, err := withClause(with, nil, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -272,6 +273,7 @@ func (d *dmlBuilder) setItems(list []*ast.Assignment) ([]setItem, error) {
 		if def, ok := unparen(a.Expr).(*ast.DefaultExpr); ok && def.Name == nil {
 			continue
 		}
+		c.eager = readsAssigned(a.Expr, list[:i])
 		e, err := c.build(a.Expr)
 		if err != nil {
 			return nil, err
@@ -279,6 +281,16 @@ func (d *dmlBuilder) setItems(list []*ast.Assignment) ([]setItem, error) {
 		items[i].expr = c.b.ExactQuotient(e) // what is stored has all digits
 	}
 	return items, nil
+}
+
+// readsAssigned reports whether a value of SET names a column that one of the earlier items assigns. It must see the new value,
+// which the query does not know.
+func readsAssigned(value ast.ExprNode, earlier []*ast.Assignment) bool {
+	f := new(argumentFinder)
+	value.Accept(f)
+	return slices.ContainsFunc(f.names, func(cn *ast.ColumnName) bool {
+		return slices.ContainsFunc(earlier, func(a *ast.Assignment) bool { return a.Column.Name.L == cn.Name.L })
+	})
 }
 
 // outputFor puts out what the values of SET are computed from, or, where they use a scalar subquery, the values
@@ -318,7 +330,7 @@ func (d *dmlBuilder) usesScalar(e *scalar.Expr) bool {
 	used := scalar.ColumnSet{}
 	used.AddColumns(e)
 	for c := range used {
-		if d.isScalar(c) {
+		if d.isScalar(c) || d.b.failures[c] {
 			return true
 		}
 	}

@@ -40,13 +40,17 @@ type clause struct {
 	item         int // number of the select item, for errors
 	// query is the SELECT that the clause is one of; nil for other expressions.
 	query *selectBuilder
+	// eager is set if the expression is evaluated outside the plan, and so cannot raise deferred errors.
+	eager bool
 }
 
 func (c *clause) build(node ast.ExprNode) (*scalar.Expr, error) {
 	if c.b.depth++; c.b.depth > sqlerr.MaxDepth {
 		return nil, sqlerr.TooDeep()
 	}
-	defer func() { c.b.depth-- }()
+	outer := c.b.position
+	c.b.position = outer.enter(node)
+	defer func() { c.b.depth, c.b.position = c.b.depth-1, outer }()
 	switch n := node.(type) {
 	case *ast.ParenthesesExpr:
 		return c.build(n.Expr)
@@ -57,6 +61,9 @@ func (c *clause) build(node ast.ExprNode) (*scalar.Expr, error) {
 	case *ast.UnaryOperationExpr:
 		return c.unary(n)
 	case *ast.FuncCallExpr:
+		if n.FnName.L == ast.Nullif && n.Schema.L == "" && len(n.Args) == 2 && HasSubquery(n.Args[1]) {
+			return c.nullIf(n)
+		}
 		return c.funcCall(n)
 	case *ast.FuncCastExpr:
 		return c.funcCast(n)
@@ -116,7 +123,9 @@ func (c *clause) leaf(node ast.ExprNode) (*scalar.Expr, error) {
 // condition builds the conjuncts of a WHERE, ON or HAVING. Subqueries that are conjuncts of their own become joins.
 func (c *clause) condition(node ast.ExprNode) ([]*scalar.Expr, error) {
 	var conds []*scalar.Expr
-	for _, part := range splitAndAST(nil, node) {
+	defer func(outer position) { c.b.position = outer }(c.b.position)
+	for i, part := range splitAndAST(nil, node) {
+		c.b.position.skippable = c.b.position.skippable || i > 0
 		joined, err := c.conjunct(part)
 		if err != nil {
 			return nil, err
@@ -286,9 +295,10 @@ func unparen(n ast.ExprNode) ast.ExprNode {
 	}
 }
 
-// byItem is what an item of ORDER BY or GROUP BY says. A number means a column also in parentheses.
+// byItem is what an item of ORDER BY or GROUP BY says. A number means a column also in parentheses. TRUE and FALSE are constants.
 func byItem(it *ast.ByItem) ast.ExprNode {
-	if v, ok := unparen(it.Expr).(*test_driver.ValueExpr); ok && v.Kind() == test_driver.KindInt64 {
+	v, ok := unparen(it.Expr).(*test_driver.ValueExpr)
+	if ok && v.Kind() == test_driver.KindInt64 && !mysql.HasIsBooleanFlag(v.Type.GetFlag()) {
 		return &ast.PositionExpr{N: int(v.GetInt64())}
 	}
 	return it.Expr

@@ -53,6 +53,9 @@ func (b *builder) tableSource(ts *ast.TableSource, sc *scope) (logical.Node, []*
 	case *ast.Join:
 		return b.tableRef(s, sc)
 	case *ast.SelectStmt, *ast.SetOprStmt:
+		if ts.Lateral {
+			b.laterals++
+		}
 		if call := jsonTableCall(ts); call != nil {
 			return b.jsonTable(call, ts.AsName.O, sc)
 		}
@@ -222,37 +225,6 @@ func (b *builder) newScan(t *schema.Table, alias string) *logical.Scan {
 	return s
 }
 
-// cteRows builds the query of a common table expression, or refers to what was built.
-func (b *builder) cteRows(s *cteScope, sc *scope) (*rel, error) {
-	switch {
-	case s.working != nil:
-		return b.workingRows(s.working, sc)
-	case s.recursive:
-		return b.share(s.cte, s.name, func() (*rel, error) { return b.recursive(s) })
-	}
-	build := func() (*rel, error) { return b.query(s.cte.Query.Query, nil, s.parent) }
-	rows := func() (*rel, error) { return b.share(s.cte, s.name, build) }
-	if hasHint(s.cte.Query.Query, "merge") {
-		rows = build
-	}
-	r, err := rows()
-	if err != nil {
-		return nil, err
-	}
-	return r, renameColumns(r, ciNames(s.cte.ColNameList))
-}
-
-func (b *builder) cte(s *cteScope, tn *ast.TableName, alias string, sc *scope) (logical.Node, []*name, error) {
-	r, err := b.cteRows(s, sc)
-	if err != nil {
-		return nil, nil, err
-	}
-	if alias == "" {
-		alias = tn.Name.O
-	}
-	return b.derived(r, alias, sc)
-}
-
 // view plans the stored SELECT as a derived table; names in it that say no database mean the view's.
 func (b *builder) view(t *schema.Table, alias string, sc *scope) (logical.Node, []*name, error) {
 	stmt, err := dialect.ParseQuery(t.View.Select)
@@ -265,7 +237,7 @@ func (b *builder) view(t *schema.Table, alias string, sc *scope) (logical.Node, 
 	}
 	db, leave := b.db, b.ctx.inView()
 	b.db = t.DB
-	r, err := b.share(t, strings.ToLower(t.Name), func() (*rel, error) { return b.query(q, nil, nil) })
+	r, err := b.shareView(t, func() (*rel, error) { return b.query(q, nil, nil) })
 	b.db = db
 	leave()
 	if err != nil {
@@ -288,7 +260,7 @@ func (b *builder) join(j *ast.Join, sc *scope) (logical.Node, []*name, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	before := sc.before
+	before, laterals := sc.before, b.laterals
 	sc.before = slices.Concat(before, ln)
 	right, rn, err := b.tableRef(j.Right, sc)
 	sc.before = before
@@ -320,7 +292,7 @@ func (b *builder) join(j *ast.Join, sc *scope) (logical.Node, []*name, error) {
 		names = mergeNames(using, ln, rn, j.Tp == ast.RightJoin)
 	}
 	join := b.onCondition
-	if ts, ok := j.Right.(*ast.TableSource); ok && ts.Lateral && logical.IsCorrelated(right, left.Columns()) {
+	if b.laterals > laterals && logical.IsCorrelated(right, left.Columns()) {
 		join = b.lateralJoin
 	}
 	node, err := join(j, n, names, sc)
@@ -376,32 +348,6 @@ func (b *builder) onCondition(j *ast.Join, n *logical.Join, names []*name, sc *s
 		return logical.NewSelect(plan, conds), nil
 	}
 	return &logical.Apply{Join: logical.Join{Kind: n.Kind, Left: n.Left, Right: logical.NewSelect(plan, append(n.On, conds...))}}, nil
-}
-
-// lateralJoin joins a right side that refers to the left one, and is run for each of its rows.
-func (b *builder) lateralJoin(j *ast.Join, n *logical.Join, names []*name, sc *scope) (logical.Node, error) {
-	if n.Kind == logical.JoinFull {
-		return nil, sqlerr.NotSupported("FULL OUTER JOIN with a LATERAL derived table that refers to its left side")
-	}
-	if j.Tp == ast.RightJoin {
-		return nil, sqlerr.NotSupported("RIGHT JOIN with a LATERAL derived table that refers to its left side")
-	}
-	a := &logical.Apply{Join: logical.Join{Kind: n.Kind, Left: n.Left, Right: n.Right}}
-	var node logical.Node = a
-	plan, conds := &node, n.On
-	if n.Kind == logical.JoinLeft {
-		plan = &a.Right
-	}
-	if j.On != nil {
-		c := &clause{b: b, scope: &scope{names: names, parent: sc.parent, ctes: sc.ctes}, where: "on clause", plan: plan}
-		on, err := c.condition(j.On.Expr)
-		if err != nil {
-			return nil, err
-		}
-		conds = append(conds, on...)
-	}
-	*plan = logical.NewSelect(*plan, conds)
-	return node, nil
 }
 
 // usingPairs finds the columns that USING or NATURAL equate.

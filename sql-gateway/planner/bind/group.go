@@ -44,10 +44,12 @@ type grouping struct {
 
 // groupBy builds GROUP BY, if the query groups at all.
 func (q *selectBuilder) groupBy() error {
-	if q.s.GroupBy == nil && !q.aggregates() {
-		return nil
-	}
 	var err error
+	if q.s.GroupBy == nil {
+		if aggregates, err := q.aggregates(); err != nil || !aggregates {
+			return err
+		}
+	}
 	g := &grouping{b: q.b, agg: &logical.Aggregate{}, byKey: map[string]*scalar.Column{}, above: map[*scalar.Column]bool{}, funcs: map[string]*logical.AggFunc{},
 		named: map[string]*scalar.Expr{}}
 	var sets [][]int
@@ -103,7 +105,7 @@ func (g *grouping) readKeys(c *clause, by *ast.GroupByClause) (sets [][]int, err
 			keys = append(keys, []int{len(g.agg.Keys)})
 			g.addTotaledKey(e, c.aliases)
 		} else {
-			g.addKey(e)
+			g.addKey(e, c)
 		}
 		g.name(it, e)
 	}
@@ -111,7 +113,7 @@ func (g *grouping) readKeys(c *clause, by *ast.GroupByClause) (sets [][]int, err
 		return prefixes(keys), nil
 	}
 	if len(g.agg.Keys) == 0 { // GROUP BY a constant: one group, but none if there are no rows
-		g.addKey(scalar.IntConst(1))
+		g.appendKey(scalar.IntConst(1))
 	}
 	return nil, nil
 }
@@ -137,8 +139,9 @@ func (g *grouping) addTotaledKey(e *scalar.Expr, list *selectList) {
 	g.appendKey(e)
 }
 
-func (g *grouping) addKey(e *scalar.Expr) {
-	if g.byKey[e.Key()] == nil && (!e.IsConst() || len(g.agg.Keys) == 0) {
+// addKey adds a key unless it is a duplicate, or has one value in all input rows, as constants and outer references have.
+func (g *grouping) addKey(e *scalar.Expr, c *clause) {
+	if g.byKey[e.Key()] == nil && (e.IsVolatile() || e.Touches(scalar.SetOf((*c.plan).Columns()))) {
 		g.appendKey(e)
 	}
 }
@@ -155,37 +158,6 @@ func (g *grouping) appendKey(e *scalar.Expr) {
 	g.agg.Keys = append(g.agg.Keys, e)
 	g.agg.KeyCols = append(g.agg.KeyCols, col)
 }
-
-// aggregates reports whether the select list or HAVING has an aggregate function of this query.
-func (q *selectBuilder) aggregates() bool {
-	if q.b.grouped[q.s] {
-		return true
-	}
-	f := &aggregateFinder{}
-	for _, it := range q.list.items {
-		if it.node != nil {
-			it.node.Accept(f)
-		}
-	}
-	if q.s.Having != nil {
-		q.s.Having.Expr.Accept(f)
-	}
-	return f.found
-}
-
-type aggregateFinder struct{ found bool }
-
-func (f *aggregateFinder) Enter(n ast.Node) (ast.Node, bool) {
-	switch n.(type) {
-	case *ast.AggregateFuncExpr:
-		f.found = true
-	case *ast.SubqueryExpr:
-		return n, true
-	}
-	return n, f.found
-}
-
-func (f *aggregateFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 // finish translates an expression of a clause above the aggregation; elsewhere it is the identity.
 func (c *clause) finish(e *scalar.Expr) (*scalar.Expr, error) {
@@ -236,15 +208,20 @@ func (g *grouping) pass(col *scalar.Column, c *clause) error {
 	return nil
 }
 
-// useInside notes that a subquery above the aggregation refers to a column of the FROM clause.
-func (c *clause) useInside(col *scalar.Column) {
+// useInside returns the column by which a subquery of the clause refers to a column of the FROM clause. Above an aggregation, that
+// is the key's column, which is NULL where the key is rolled up.
+func (c *clause) useInside(col *scalar.Column) *scalar.Column {
 	g := c.group
 	if g == nil || !g.below[col] || g.above[col] {
-		return
+		return col
+	}
+	if key := g.byKey[scalar.Ref(col).Key()]; key != nil {
+		return key
 	}
 	if err := g.pass(col, c); err != nil && g.err == nil {
 		g.err = err
 	}
+	return col
 }
 
 var aggTypes = map[string]tipb.ExprType{
@@ -260,11 +237,22 @@ var aggTypes = map[string]tipb.ExprType{
 
 // aggregate builds an aggregate function; its arguments are below the aggregation.
 func (c *clause) aggregate(n *ast.AggregateFuncExpr) (*scalar.Expr, error) {
-	if outer, err := c.outerQuery(n); err != nil {
+	home, err := c.aggregationClause(n)
+	switch {
+	case err != nil:
 		return nil, err
-	} else if outer != nil {
-		return outer.aggregate(n)
+	case home == c:
+		return c.ownAggregate(n)
+	case c.b.probe != nil: // a trial binding must not change the enclosing queries
+		return c.build(n.Args[0])
+	case home.group == nil && home.where != "order clause":
+		return nil, groupNeeded{home.query.s}
 	}
+	return home.ownAggregate(n)
+}
+
+// ownAggregate builds an aggregate function of the clause's own query.
+func (c *clause) ownAggregate(n *ast.AggregateFuncExpr) (*scalar.Expr, error) {
 	if c.group == nil {
 		if c.where == "order clause" {
 			return nil, aggregateInOrder(c.item)

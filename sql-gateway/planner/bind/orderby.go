@@ -30,11 +30,16 @@ func (q *selectBuilder) orderBy() error {
 // checkOrder resolves the names of ORDER BY where there is nothing to order: an aggregate without GROUP BY has one row. So the items
 // may name any column, as those of queries whose select list was replaced by COUNT(*) do.
 func (q *selectBuilder) checkOrder() error {
-	node, scalars, windows := q.node, len(q.b.scalars), slices.Clone(q.window.nodes)
+	node, input, aggs := q.node, q.group.agg.Child, len(q.group.agg.Aggs)
+	rollback, windows := q.b.checkpoint(), slices.Clone(q.window.nodes)
 	q.group.oneRow = true
 	_, err := q.orderItems()
 	q.group.oneRow = false
-	q.node, q.b.scalars, q.window.nodes = node, q.b.scalars[:scalars], windows
+	rollback()
+	q.node, q.window.nodes, q.group.agg.Child = node, windows, input
+	if aggs > 0 {
+		q.group.agg.Aggs = q.group.agg.Aggs[:aggs]
+	}
 	return err
 }
 

@@ -2,50 +2,127 @@ package bind
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
-// An aggregate function whose columns are all of outer queries belongs to the innermost of these, if it stands where that one may
-// aggregate: (SELECT SUM(t.v) FROM u) sums up the rows of t, not those of u.
+// An aggregate function in a subquery may belong to an enclosing query: (SELECT SUM(t.v) FROM u) sums the rows of t. The rules are
+// MySQL's. The level of a function is the innermost query that supplies a column of its arguments. The function belongs to the
+// outermost query up to that level that encloses it in its select list, HAVING or ORDER BY. A function without columns belongs to
+// its own query, unless it stands in a clause that cannot aggregate.
 
-// outerQuery is the clause of the outer query that an aggregate function belongs to; nil if that is c's own.
-func (c *clause) outerQuery(n *ast.AggregateFuncExpr) (*clause, error) {
-	f := new(columnFinder)
+// aggregationClause returns the clause of the query that aggregates n: c, or that of an enclosing query.
+func (c *clause) aggregationClause(n *ast.AggregateFuncExpr) (*clause, error) {
+	if c.scope.parent == nil || n.F == ast.AggFuncFirstRow { // ANY_VALUE is not an aggregate function in SQL
+		return c, nil
+	}
+	level, err := c.aggregateLevel(n)
+	if err != nil || level == c.scope || level == nil && c.mayAggregate() {
+		return c, err
+	}
+	home := c
+	for s := c.scope.parent; s != nil; s = s.parent {
+		if s.owner != nil && s.owner.query != nil && s.owner.mayAggregate() {
+			home = s.owner
+		}
+		if s == level {
+			break
+		}
+	}
+	return home, nil
+}
+
+func (c *clause) mayAggregate() bool {
+	return c.where == "field list" || c.where == "having clause" || c.where == "order clause"
+}
+
+// aggregateLevel returns the innermost scope that supplies a column to the arguments of n, or nil if they have no columns.
+func (c *clause) aggregateLevel(n *ast.AggregateFuncExpr) (*scope, error) {
+	f := new(argumentFinder)
 	for _, a := range n.Args {
 		a.Accept(f)
 	}
-	if len(f.names) == 0 {
-		return nil, nil
+	if n.Order != nil {
+		n.Order.Accept(f)
 	}
-	var home *scope
-	for s := c.scope; s != nil && home == nil; s = s.parent {
-		for _, cn := range f.names {
-			found, err := s.find(cn, c.where)
-			if err != nil {
+	used := map[*scope]bool{}
+	for _, cn := range f.names {
+		used[c.scopeOf(cn)] = true
+	}
+	if !used[c.scope] {
+		for _, sub := range f.subqueries {
+			if err := c.probeScopes(sub, used); err != nil {
 				return nil, err
-			}
-			if found != nil {
-				home = s
 			}
 		}
 	}
-	if home == nil || home == c.scope || home.owner == nil || home.owner.query == nil {
-		return nil, nil
+	s := c.scope
+	for s != nil && !used[s] {
+		s = s.parent
 	}
-	outer := home.owner
-	switch outer.where {
-	case "field list", "having clause", "order clause":
-	default:
-		return nil, nil
-	}
-	if outer.group == nil {
-		return nil, groupNeeded{outer.query.s}
-	}
-	return outer, nil
+	return s, nil
 }
 
-// groupNeeded ends the building of a SELECT that turns out to aggregate because of what an inner query has.
+// scopeOf returns the scope in which a name resolves. Aliases, and names that the binding will reject, count as the clause's own.
+func (c *clause) scopeOf(cn *ast.ColumnName) *scope {
+	for s := c.scope; s != nil; s = s.parent {
+		if found, ambiguous := s.find(cn, c.where); found != nil || ambiguous != nil {
+			return s
+		}
+		isAlias := func(it *selectItem) bool { return it.alias == cn.Name.L && cn.Table.L == "" && !it.isColumn() }
+		if s == c.scope && c.aliases != nil && slices.ContainsFunc(c.aliases.items, isAlias) {
+			break
+		}
+	}
+	return c.scope
+}
+
+// probeScopes binds a subquery on trial, and adds the scopes in which its names resolve to used.
+func (c *clause) probeScopes(sub *ast.SubqueryExpr, used map[*scope]bool) error {
+	b := c.b
+	rollback, outer := b.checkpoint(), b.probe
+	b.probe = used
+	var plan logical.Node = &logical.Values{}
+	trial := &clause{b: b, scope: c.scope, where: c.where, plan: &plan, aliases: c.aliases}
+	_, err := trial.subquery(sub)
+	b.probe = outer
+	rollback()
+	return err
+}
+
+// aggregates reports whether a query without GROUP BY aggregates: some aggregate function belongs to it.
+func (q *selectBuilder) aggregates() (bool, error) {
+	if q.b.grouped[q.s] {
+		return true, nil
+	}
+	list, having := new(argumentFinder), new(argumentFinder)
+	for _, it := range q.list.items {
+		if it.node != nil {
+			it.node.Accept(list)
+		}
+	}
+	for i := range q.s.WindowSpecs {
+		q.s.WindowSpecs[i].Accept(list)
+	}
+	if q.s.Having != nil {
+		q.s.Having.Expr.Accept(having)
+	}
+	for i, n := range slices.Concat(list.aggregates, having.aggregates) {
+		c := q.clause("field list")
+		if i >= len(list.aggregates) {
+			c.aliases = q.list
+		}
+		if home, err := c.aggregationClause(n); err != nil || home == c {
+			return true, err
+		}
+	}
+	return false, nil
+}
+
+// groupNeeded ends the building of a SELECT that turns out to aggregate because of a function in one of its subqueries.
 type groupNeeded struct{ stmt *ast.SelectStmt }
 
 func (groupNeeded) Error() string {
@@ -54,7 +131,7 @@ func (groupNeeded) Error() string {
 
 // regrouped builds a SELECT, and once more if it turns out to aggregate.
 func (b *builder) regrouped(s *ast.SelectStmt, build func() (*rel, error)) (*rel, error) {
-	scalars := b.scalars[:len(b.scalars):len(b.scalars)]
+	rollback := b.checkpoint()
 	r, err := build()
 	var need groupNeeded
 	if !errors.As(err, &need) || need.stmt != s || b.grouped[s] {
@@ -63,16 +140,25 @@ func (b *builder) regrouped(s *ast.SelectStmt, build func() (*rel, error)) (*rel
 	if b.grouped == nil {
 		b.grouped = map[*ast.SelectStmt]bool{}
 	}
-	b.grouped[s], b.scalars = true, scalars
+	b.grouped[s] = true
+	rollback()
 	return build()
 }
 
-// columnFinder collects the names of columns in an expression, but for those in subqueries.
-type columnFinder struct{ names []*ast.ColumnName }
+// argumentFinder collects the columns, subqueries and aggregate functions of an expression. It does not enter the latter two.
+type argumentFinder struct {
+	names      []*ast.ColumnName
+	subqueries []*ast.SubqueryExpr
+	aggregates []*ast.AggregateFuncExpr
+}
 
-func (f *columnFinder) Enter(n ast.Node) (ast.Node, bool) {
+func (f *argumentFinder) Enter(n ast.Node) (ast.Node, bool) {
 	switch n := n.(type) {
 	case *ast.SubqueryExpr:
+		f.subqueries = append(f.subqueries, n)
+		return n, true
+	case *ast.AggregateFuncExpr:
+		f.aggregates = append(f.aggregates, n)
 		return n, true
 	case *ast.ColumnNameExpr:
 		f.names = append(f.names, n.Name)
@@ -80,4 +166,4 @@ func (f *columnFinder) Enter(n ast.Node) (ast.Node, bool) {
 	return n, false
 }
 
-func (f *columnFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }
+func (f *argumentFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }

@@ -41,9 +41,9 @@ func (b *builder) recursive(s *cteScope) (*rel, error) {
 	if set.OrderBy != nil {
 		return nil, sqlerr.NotSupported("ORDER BY over UNION in a recursive common table expression")
 	}
-	ctes, err := b.withClause(set.With, s.parent)
+	ctes, err := withClause(set.With, s.outer, s.parent)
 	if err == nil {
-		ctes, err = b.withClause(set.SelectList.With, ctes)
+		ctes, err = withClause(set.SelectList.With, s.outer, ctes)
 	}
 	if err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ func (b *builder) recursive(s *cteScope) (*rel, error) {
 		return nil, recursionError(errRecursionNoSeed,
 			"Recursive Common Table Expression '%s' should have one or more non-recursive query blocks followed by one or more recursive ones", name)
 	}
-	seed, err := b.setOperands(&ast.SetOprSelectList{Selects: blocks[:first]}, nil, ctes)
+	seed, err := b.setOperands(&ast.SetOprSelectList{Selects: blocks[:first]}, s.outer, ctes)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func (b *builder) recursive(s *cteScope) (*rel, error) {
 	if rec.Seed, err = b.castColumns(seed, rec.Out); err != nil {
 		return nil, err
 	}
-	inner := &cteScope{name: s.name, cte: s.cte, parent: ctes, working: &workingTable{of: rec, fields: out.fields}}
+	inner := &cteScope{name: s.name, cte: s.cte, parent: ctes, outer: s.outer, working: &workingTable{of: rec, fields: out.fields}}
 	if rec.Step, err = b.recursiveBlocks(rec, blocks[first:], inner); err != nil {
 		return nil, err
 	}
@@ -126,13 +126,12 @@ func (b *builder) castColumns(r *rel, to []*scalar.Column) (logical.Node, error)
 
 // recursiveBlocks builds the recursive query blocks: what one round makes of the rows of the last.
 func (b *builder) recursiveBlocks(rec *logical.Recursive, blocks []ast.Node, ctes *cteScope) (logical.Node, error) {
-	sharing := b.sharing
-	b.sharing = false // what reads the working table differs from round to round
-	defer func() { b.sharing = sharing }()
+	b.recursions++
+	defer func() { b.recursions-- }()
 	steps := &logical.Union{}
 	for _, n := range blocks {
 		ctes.working.uses = 0
-		r, op, err := b.setOperand(n, nil, ctes)
+		r, op, err := b.setOperand(n, ctes.outer, ctes)
 		if err != nil {
 			return nil, err
 		}
@@ -170,6 +169,8 @@ func checkRecursion(n logical.Node, rec *logical.Recursive) error {
 	case *logical.Aggregate, *logical.Window:
 		return recursionError(errRecursionAggregate,
 			"Recursive Common Table Expression '%s' can contain neither aggregation nor window functions in recursive query block", rec.Name)
+	case *logical.Apply:
+		return checkRecursion(&n.Join, rec)
 	case *logical.Join:
 		if n.Kind != logical.JoinInner && reads(n.Right, rec) {
 			return recursionError(errRecursionLeftJoin, "In recursive query block of Recursive Common Table Expression '%s', "+
@@ -193,8 +194,9 @@ func reads(n logical.Node, rec *logical.Recursive) bool {
 }
 
 // workingRows is a reference of a recursive common table expression to itself.
-func (b *builder) workingRows(w *workingTable, sc *scope) (*rel, error) {
-	if w.uses++; w.uses > 1 || sc.parent != nil {
+func (b *builder) workingRows(s *cteScope, sc *scope) (*rel, error) {
+	w := s.working
+	if w.uses++; w.uses > 1 || sc.parent != s.outer {
 		return nil, recursionError(errRecursionOnce, "In recursive query block of Recursive Common Table Expression '%s', "+
 			"the recursive table must be referenced only once, and not in any subquery", w.of.Name)
 	}

@@ -22,13 +22,17 @@ func (c *clause) column(cn *ast.ColumnName) (*scalar.Expr, error) {
 	var unselected *scalar.Expr
 	for s, own := c.scope, true; s != nil; s, own = s.parent, false {
 		n, twice := s.find(cn, c.where)
+		if n != nil && c.b.probe != nil {
+			c.b.probe[s] = true
+			return scalar.Ref(n.col), nil
+		}
 		switch {
 		case n != nil && own && having:
 			unselected = scalar.Ref(n.col)
 			continue
 		case n != nil:
 			if !own && s.owner != nil {
-				s.owner.useInside(n.col)
+				return scalar.Ref(s.owner.useInside(n.col)), nil
 			}
 			return scalar.Ref(n.col), nil
 		}

@@ -134,25 +134,6 @@ func (s *scope) addSource(src *source) error {
 	return nil
 }
 
-// cteScope holds the common table expressions in sight, innermost first.
-type cteScope struct {
-	name   string
-	cte    *ast.CommonTableExpression
-	parent *cteScope
-	// recursive: the query refers to itself. working is what the name means there.
-	recursive bool
-	working   *workingTable
-}
-
-func (s *cteScope) find(name string) *cteScope {
-	for ; s != nil; s = s.parent {
-		if s.name == name {
-			return s
-		}
-	}
-	return nil
-}
-
 // columnNames puts names as a statement has to write them, to find them in this scope.
 func (s *scope) columnNames(names []*name) []*ast.ColumnName {
 	tables := make(map[string]int)

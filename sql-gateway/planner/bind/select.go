@@ -55,7 +55,7 @@ func (l *selectList) at(i int, c *clause) (*scalar.Expr, error) {
 
 // selectStmt builds SELECT, TABLE and VALUES.
 func (b *builder) selectStmt(s *ast.SelectStmt, parent *scope, ctes *cteScope) (*rel, error) {
-	ctes, err := b.withClause(s.With, ctes)
+	ctes, err := withClause(s.With, parent, ctes)
 	if err != nil {
 		return nil, err
 	}
@@ -503,22 +503,23 @@ func (b *builder) valuesStmt(s *ast.SelectStmt, parent *scope, ctes *cteScope) (
 		r.fields = append(r.fields, logical.Field{Name: "column_" + strconv.Itoa(i), Type: ft})
 	}
 	r.cols = v.Out
-	return b.orderedBlock(r, s.OrderBy, s.Limit)
+	return b.orderedBlock(r, s.OrderBy, s.Limit, parent, ctes)
 }
 
 // orderedBlock puts ORDER BY and LIMIT over a block whose names are its columns: VALUES and set operations.
-func (b *builder) orderedBlock(r *rel, order *ast.OrderByClause, limit *ast.Limit) (*rel, error) {
+func (b *builder) orderedBlock(r *rel, order *ast.OrderByClause, limit *ast.Limit, parent *scope, ctes *cteScope) (*rel, error) {
 	if order != nil {
-		sc := &scope{}
+		sc := &scope{parent: parent, ctes: ctes}
 		list := &selectList{shown: len(r.cols)}
 		for i, f := range r.fields {
 			n := &name{col: r.cols[i], attr: strings.ToLower(f.Name), label: f.Name}
 			sc.names = append(sc.names, n)
 			list.items = append(list.items, &selectItem{name: n, alias: n.attr, label: n.label, expr: scalar.Ref(n.col)})
 		}
-		c := &clause{b: b, scope: sc, where: "order clause", aliases: list}
 		sort := &logical.Sort{Child: r.node}
-		for _, it := range order.Items {
+		c := &clause{b: b, scope: sc, where: "order clause", aliases: list, plan: &sort.Child}
+		for i, it := range order.Items {
+			c.item = i + 1
 			e, err := c.build(byItem(it))
 			if err != nil {
 				return nil, err
@@ -527,7 +528,12 @@ func (b *builder) orderedBlock(r *rel, order *ast.OrderByClause, limit *ast.Limi
 				sort.By = append(sort.By, logical.OrderItem{Expr: e, Desc: it.Desc})
 			}
 		}
-		if len(sort.By) > 0 {
+		switch {
+		case sort.Child != r.node: // subqueries have added columns
+			node, err := b.limit(sort, limit)
+			r.node = passColumns(node, withExact(r.cols))
+			return r, err
+		case len(sort.By) > 0:
 			r.node = sort
 		}
 	}

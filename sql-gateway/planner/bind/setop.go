@@ -13,7 +13,7 @@ import (
 
 // setOperation builds UNION, EXCEPT and INTERSECT. INTERSECT binds tighter; the rest goes from left to right.
 func (b *builder) setOperation(s *ast.SetOprStmt, parent *scope, ctes *cteScope) (*rel, error) {
-	ctes, err := b.withClause(s.With, ctes)
+	ctes, err := withClause(s.With, parent, ctes)
 	if err != nil {
 		return nil, err
 	}
@@ -25,7 +25,7 @@ func (b *builder) setOperation(s *ast.SetOprStmt, parent *scope, ctes *cteScope)
 	if err != nil {
 		return nil, err
 	}
-	if r, err = b.orderedBlock(r, s.OrderBy, s.Limit); err != nil || !outermost || s.Limit == nil {
+	if r, err = b.orderedBlock(r, s.OrderBy, s.Limit, parent, ctes); err != nil || !outermost || s.Limit == nil {
 		return r, err
 	}
 	if first, ok := s.SelectList.Selects[0].(*ast.SelectStmt); ok {
@@ -43,7 +43,10 @@ func parenthesized(s *ast.SetOprStmt) *ast.SelectStmt {
 		if !ok {
 			break
 		}
-		if len(list.Selects) != 1 || list.With != nil || list.OrderBy != nil || list.Limit != nil {
+		if len(list.Selects) != 1 || list.OrderBy != nil || list.Limit != nil {
+			return nil
+		}
+		if only, ok := list.Selects[0].(*ast.SelectStmt); list.With != nil && (!ok || only.With != list.With) {
 			return nil
 		}
 		n = list.Selects[0]
@@ -58,7 +61,7 @@ func parenthesized(s *ast.SetOprStmt) *ast.SelectStmt {
 }
 
 func (b *builder) setOperands(list *ast.SetOprSelectList, parent *scope, ctes *cteScope) (*rel, error) {
-	ctes, err := b.withClause(list.With, ctes)
+	ctes, err := withClause(list.With, parent, ctes)
 	if err != nil {
 		return nil, err
 	}
@@ -93,11 +96,15 @@ func (b *builder) setOperand(n ast.Node, parent *scope, ctes *cteScope) (*rel, a
 		if n.AfterSetOperator != nil {
 			op = *n.AfterSetOperator
 		}
+		ctes, err := withClause(n.With, parent, ctes)
+		if err != nil {
+			return nil, op, err
+		}
 		r, err := b.setOperands(n, parent, ctes)
 		if err != nil {
 			return nil, op, err
 		}
-		r, err = b.orderedBlock(r, n.OrderBy, n.Limit)
+		r, err = b.orderedBlock(r, n.OrderBy, n.Limit, parent, ctes)
 		return r, op, err
 	}
 	return nil, op, sqlerr.NotSupported("%T in a set operation", n)

@@ -1,10 +1,13 @@
 package bind
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+	"github.com/scree-db/scree/sql-gateway/schema"
 )
 
 // sharedRel is a shared query with what it is called by.
@@ -13,18 +16,58 @@ type sharedRel struct {
 	fields []logical.Field
 }
 
-// share builds what key stands for, or refers to what was built before.
-func (b *builder) share(key any, name string, build func() (*rel, error)) (*rel, error) {
-	q := b.shared[key]
-	if q == nil {
-		r, err := build()
-		if err != nil || !b.sharing || b.Acts || !worthSharing(r.node) {
-			return r, err
-		}
-		forgetExact(r.cols)
-		q = &sharedRel{&logical.SharedQuery{Name: name, Node: r.node, Cols: r.cols}, r.fields}
-		b.shared[key] = q
+// shareView builds the query of a view, or refers to the one built before.
+func (b *builder) shareView(t *schema.Table, build func() (*rel, error)) (*rel, error) {
+	if q := b.shared[t]; q != nil {
+		return b.reference(q), nil
 	}
+	r, volatile, err := b.buildChecked(build)
+	if err != nil || volatile || !b.worthSharing(r.node) { // MySQL evaluates each reference to a view separately
+		return r, err
+	}
+	return b.reference(b.share(t, strings.ToLower(t.Name), r)), nil
+}
+
+// shareCTE builds the query of a common table expression, or refers to the one built before. All references must see the same
+// rows, so a volatile query is always shared. Others are shared where that saves work.
+func (b *builder) shareCTE(s *cteScope, build func() (*rel, error)) (*rel, error) {
+	if q := cmp.Or(b.shared[s], b.shared[s.cte]); q != nil {
+		return b.reference(q), nil
+	}
+	r, volatile, err := b.buildChecked(build)
+	switch {
+	case err != nil:
+		return nil, err
+	case volatile && !logical.ReadsWorking(r.node):
+		q := b.share(s, s.name, r) // by scope: a WITH clause that is bound twice defines two tables
+		q.Volatile, q.Outer = true, scalar.SortedColumns(logical.FreeColumns(r.node))
+		return b.reference(q), nil
+	case volatile || hasHint(s.cte.Query.Query, "merge") || !b.worthSharing(r.node):
+		return r, nil
+	}
+	return b.reference(b.share(s.cte, s.name, r)), nil
+}
+
+// buildChecked calls build, and reports whether the query or one of its independent subqueries is volatile.
+func (b *builder) buildChecked(build func() (*rel, error)) (r *rel, volatile bool, err error) {
+	before := len(b.scalars)
+	if r, err = build(); err != nil {
+		return nil, false, err
+	}
+	inScalars := slices.ContainsFunc(b.scalars[before:], func(s *logical.ScalarSubquery) bool { return logical.IsVolatile(s.Node) })
+	return r, inScalars || logical.IsVolatile(r.node), nil
+}
+
+// share registers a query as shared under key.
+func (b *builder) share(key any, name string, r *rel) *sharedRel {
+	forgetExact(r.cols)
+	q := &sharedRel{&logical.SharedQuery{Name: name, Node: r.node, Cols: r.cols}, r.fields}
+	b.shared[key] = q
+	return q
+}
+
+// reference adds a use of a shared query.
+func (b *builder) reference(q *sharedRel) *rel {
 	q.Uses++
 	n := &logical.Shared{Q: q.SharedQuery, Out: q.Cols}
 	if q.Uses > 1 {
@@ -34,11 +77,13 @@ func (b *builder) share(key any, name string, build func() (*rel, error)) (*rel,
 			n.Out[i].Coercion = c.Coercion
 		}
 	}
-	return &rel{node: n, cols: n.Out, fields: slices.Clone(q.fields)}, nil
+	return &rel{node: n, cols: n.Out, fields: slices.Clone(q.fields)}
 }
 
 // worthSharing: what groups gives few rows for much work, and conditions from outside rarely go far into it.
-func worthSharing(n logical.Node) bool { return groups(n) && len(logical.FreeColumns(n)) == 0 }
+func (b *builder) worthSharing(n logical.Node) bool {
+	return b.sharing && b.recursions == 0 && !b.Acts && groups(n) && len(logical.FreeColumns(n)) == 0
+}
 
 func groups(n logical.Node) bool {
 	switch n.(type) {

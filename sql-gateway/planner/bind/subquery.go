@@ -21,9 +21,9 @@ func (c *clause) subquery(node ast.ExprNode) (*rel, error) {
 	if !ok {
 		return nil, sqlerr.NotSupported("%T as a subquery", node)
 	}
-	saved := c.scope.owner
-	c.scope.owner = c
-	defer func() { c.scope.owner = saved }()
+	owner, at := c.scope.owner, c.b.position
+	c.scope.owner, c.b.position = c, position{skippable: c.maySkip()}
+	defer func() { c.scope.owner, c.b.position = owner, at }()
 	r, err := c.b.query(sub.Query, c.scope, c.scope.ctes)
 	if err == nil && hasHint(sub.Query, "no_decorrelate") {
 		if c.b.keeps == nil {
@@ -49,7 +49,7 @@ func (b *builder) isIndependent(n logical.Node) bool {
 func (c *clause) scalar(r *rel) ([]*scalar.Expr, error) {
 	out := make([]*scalar.Expr, len(r.cols))
 	if c.b.isIndependent(r.node) {
-		s := &logical.ScalarSubquery{Node: r.node}
+		s := &logical.ScalarSubquery{Node: r.node, Deferred: c.maySkip()}
 		for i, col := range r.cols {
 			from := col
 			if col.Exact != nil {
@@ -80,7 +80,7 @@ func (c *clause) scalar(r *rel) ([]*scalar.Expr, error) {
 	for i, col := range r.cols {
 		out[i] = scalar.Ref(col)
 	}
-	return out, nil
+	return out, c.deferErrors(a, out)
 }
 
 func (c *clause) scalarSubquery(n *ast.SubqueryExpr) (*scalar.Expr, error) {
@@ -186,7 +186,7 @@ func (c *clause) existsJoin(n *ast.ExistsSubqueryExpr, not bool) (bool, error) {
 		c.attach(logical.Join{Kind: semiKind(not), Right: r.node})
 		return true, nil
 	}
-	e := c.b.existsConst(r)
+	e := c.existsConst(r)
 	if not {
 		if e, err = c.b.Not(e); err != nil {
 			return false, err
@@ -197,8 +197,9 @@ func (c *clause) existsJoin(n *ast.ExistsSubqueryExpr, not bool) (bool, error) {
 }
 
 // existsConst is the outcome of an independent EXISTS, known before the plan opens.
-func (b *builder) existsConst(r *rel) *scalar.Expr {
-	s := &logical.ScalarSubquery{Node: &logical.Limit{Child: r.node, Count: 1}, Exists: true}
+func (c *clause) existsConst(r *rel) *scalar.Expr {
+	b := c.b
+	s := &logical.ScalarSubquery{Node: &logical.Limit{Child: r.node, Count: 1}, Exists: true, Deferred: c.maySkip()}
 	s.Out = []*scalar.Column{b.NewColumn(scalar.WithFlag(scalar.BoolType(), column.FlagNotNull, 0), "ScalarQueryCol#"+strconv.Itoa(len(b.scalars)+1))}
 	b.scalars = append(b.scalars, s)
 	return scalar.Ref(s.Out[0])
@@ -212,7 +213,7 @@ func (c *clause) exists(n *ast.ExistsSubqueryExpr, not bool) (*scalar.Expr, erro
 	firstLocked(r.node)
 	var e *scalar.Expr
 	if c.b.isIndependent(r.node) {
-		e = c.b.existsConst(r)
+		e = c.existsConst(r)
 	} else if e, err = c.mark(logical.Join{Right: r.node}); err != nil {
 		return nil, err
 	}

@@ -70,7 +70,7 @@ func (d *dmlBuilder) viewOwner(n *name) (*source, int, error) {
 		}
 		tables := d.behind(s)
 		for _, t := range tables {
-			i := slices.Index(t.cols, n.col)
+			i := slices.Index(t.cols, baseColumn(s.view, n.col))
 			if i < 0 {
 				continue
 			}
@@ -84,6 +84,23 @@ func (d *dmlBuilder) viewOwner(n *name) (*source, int, error) {
 		}
 	}
 	return nil, 0, sqlerr.New(mysql.ErrNonUpdatableTable, n.tableLabel, "UPDATE")
+}
+
+// baseColumn follows a column through the projections that copy it, and returns the original.
+func baseColumn(n logical.Node, col *scalar.Column) *scalar.Column {
+	if p, ok := n.(*logical.Project); ok {
+		if i := slices.Index(p.Out, col); i >= 0 && p.Exprs[i].IsCol() {
+			col = p.Exprs[i].Col
+		}
+	}
+	inputs := n.Inputs()
+	if a, ok := n.(*logical.Apply); ok && a.Kind == logical.JoinLeft { // the result of a scalar subquery is computed
+		inputs = inputs[:1]
+	}
+	for _, in := range inputs {
+		col = baseColumn(in, col)
+	}
+	return col
 }
 
 // deleted is the table that a DELETE from s deletes from.

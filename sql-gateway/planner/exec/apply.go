@@ -2,6 +2,7 @@ package exec
 
 import (
 	"context"
+	"math"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -104,11 +105,8 @@ func (a *applyOp) row(out *rowSink, b executor.Batch, i int) error {
 }
 
 func (a *applyOp) pairs(out *rowSink, b executor.Batch, i int, rows [][]datum.Datum) error {
-	switch {
-	case a.p.Node.Single && len(rows) > 1:
-		return sqlerr.New(mysql.ErrSubqueryNo1Row)
-	case len(rows) == 0 && a.p.Kind() == logical.JoinLeft:
-		rows = [][]datum.Datum{make([]datum.Datum, len(a.p.Right.Basics().Cols))}
+	if len(rows) == 0 && a.p.Kind() == logical.JoinLeft {
+		rows = [][]datum.Datum{make([]datum.Datum, len(a.fields)-len(b.Cols))}
 	}
 	for _, r := range rows {
 		if err := out.appendColumns(0, b.Cols, i); err != nil {
@@ -135,16 +133,42 @@ func (a *applyOp) right(b executor.Batch, i int) ([][]datum.Datum, map[*scalar.C
 	if rows, ok := a.memo[key]; ok {
 		return rows, binds, nil
 	}
-	limit := int(^uint(0) >> 1)
-	if a.p.Kind() == logical.JoinSemi {
-		limit = 1
-	}
-	rows, err := a.o.with(binds).run(a.p.Right, limit)
+	rows, err := a.run(binds)
 	if err == nil && a.held+int64(len(rows)) < memoMax {
 		a.held += int64(len(rows)) + 1
 		a.memo[key] = rows
 	}
 	return rows, binds, err
+}
+
+// run runs the right side with the given outer values. If the apply defers errors, the rows end with the failure column.
+func (a *applyOp) run(binds map[*scalar.Column]*scalar.Expr) ([][]datum.Datum, error) {
+	n, limit := a.p.Node, math.MaxInt
+	switch {
+	case n.Kind == logical.JoinSemi:
+		limit = 1
+	case n.Single:
+		limit = 2
+	}
+	rows, err := a.o.with(binds).run(a.p.Right, limit)
+	if err == nil && n.Single && len(rows) > 1 {
+		err = sqlerr.New(mysql.ErrSubqueryNo1Row)
+	}
+	if n.Failure == nil {
+		return rows, err
+	}
+	if err == nil {
+		for i := range rows {
+			rows[i] = append(rows[i], datum.Datum{})
+		}
+		return rows, nil
+	}
+	failure, ok := a.o.deferred.add(err)
+	if !ok {
+		return nil, err
+	}
+	nulls := make([]datum.Datum, len(a.p.Right.Basics().Cols))
+	return [][]datum.Datum{append(nulls, datum.NewInt64(scalar.FailureCode(failure)))}, nil
 }
 
 // verdict is the outcome of EXISTS or IN.

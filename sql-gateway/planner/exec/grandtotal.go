@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 
-	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -37,7 +36,7 @@ func (o *opener) grandTotal(p *physical.GrandTotal) (executor.Operator, error) {
 	return &grandTotalOp{Operator: groups, total: func(ctx context.Context) (executor.Batch, error) { return o.totalOfNothing(ctx, p) }}, nil
 }
 
-// totalOfNothing is the row of the set without keys: these are NULL.
+// totalOfNothing returns one row for each set without keys. The key columns are NULL.
 func (o *opener) totalOfNothing(ctx context.Context, p *physical.GrandTotal) (executor.Batch, error) {
 	op, err := o.open(p.Total)
 	if err != nil {
@@ -47,17 +46,19 @@ func (o *opener) totalOfNothing(ctx context.Context, p *physical.GrandTotal) (ex
 	if err != nil {
 		return executor.Batch{}, errors.Join(err, op.Close())
 	}
-	total = column.Compact(total)
-	out := nullRow(p.Types())
+	out := newRowSink(p.Types())
 	at := scalar.OffsetsOf(p.Total.Cols)
-	for i, c := range p.Cols {
-		if k, ok := at[c]; ok {
-			out.Cols[i] = total.Cols[k]
-		} else if c == p.Level {
-			level := column.NewBuilder(c.Type, 1)
-			level.AppendInt64(int64(p.Place))
-			out.Cols[i] = level.Detach()
+	for _, place := range p.Places {
+		for i, c := range p.Cols {
+			switch k, isAggregate := at[c]; {
+			case isAggregate:
+				out.cols[i].AppendFrom(total.Cols[k], total.Row(0))
+			case c == p.Level:
+				out.cols[i].AppendInt64(int64(place))
+			default:
+				out.cols[i].AppendNull()
+			}
 		}
 	}
-	return out, op.Close()
+	return out.batch(), op.Close()
 }

@@ -44,6 +44,8 @@ type opener struct {
 	stats    *RunStats
 	leaves   map[*tipb.Executor]func() (executor.Operator, error)
 	size     *int // operators in the tree that is being made
+	deferred *deferredErrors
+	defers   bool // expressions may raise deferred errors
 	alone    bool // there is one reader in the plan
 	asRead   bool // rows leave the plan in the order in which that reader gives them
 }
@@ -66,7 +68,14 @@ func (q *Query) opener(ctx context.Context, rt Runtime, stats *RunStats) *opener
 		env.Stats = stats.root
 	}
 	q.found = nil
-	return &opener{query: q, ctx: ctx, rt: rt, env: &env, plan: q.Ctx, binds: map[*scalar.Column]*scalar.Expr{}, stats: stats, shared: map[*physical.SharedPlan]*sharedRows{}, alone: q.isAlone(), asRead: q.givesAsRead()}
+	o := &opener{
+		query: q, ctx: ctx, rt: rt, env: &env, plan: q.Ctx, binds: map[*scalar.Column]*scalar.Expr{}, stats: stats,
+		shared: map[*physical.SharedPlan]*sharedRows{}, alone: q.isAlone(), asRead: q.givesAsRead(), defers: q.Defers,
+	}
+	if q.Defers || len(q.Scalars) > 0 {
+		o.deferred = new(deferredErrors)
+	}
+	return o
 }
 
 func (q *Query) open(ctx context.Context, rt Runtime, stats *RunStats) (executor.Operator, error) {
@@ -85,14 +94,20 @@ func (o *opener) openRoot(q *Query) (executor.Operator, error) {
 	if err := o.scalars(q); err != nil {
 		return nil, err
 	}
-	return o.open(q.Root)
+	op, err := o.open(q.Root)
+	if err != nil || !o.defers {
+		return op, o.restore(err)
+	}
+	return &restoringOp{op, o.deferred}, nil
 }
 
 // scalars runs the scalar subqueries.
 func (o *opener) scalars(q *Query) error {
 	for _, s := range q.Scalars {
 		if err := o.scalar(s); err != nil {
-			return err
+			if err = o.deferScalar(s, err); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -39,6 +39,8 @@ type Query struct {
 	listed  bool
 	// Locks: it locks rows, and so has to run to its end before any of them is shown.
 	Locks bool
+	// Defers is set if correlated subqueries defer their errors; see logical.Apply.
+	Defers bool
 }
 
 // Plans are those of the query and of its subqueries.
@@ -182,5 +184,6 @@ func (q *Query) First(ctx context.Context, rt Runtime, limit int) ([][]datum.Dat
 	if err := o.scalars(q); err != nil {
 		return nil, err
 	}
-	return o.run(q.Root, limit)
+	rows, err := o.run(q.Root, limit)
+	return rows, o.restore(err)
 }

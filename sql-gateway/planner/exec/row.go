@@ -36,7 +36,7 @@ func (e *RowEvaluator) Eval(row []datum.Datum) (datum.Datum, error) {
 	}
 	rows, err := e.o.with(binds).run(e.q.Root, 1)
 	if err != nil {
-		return datum.Datum{}, err
+		return datum.Datum{}, e.o.restore(err)
 	}
 	return rows[0][0], nil
 }

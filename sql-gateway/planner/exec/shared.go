@@ -9,26 +9,34 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 // sharedRows are the rows of a shared query in one run of a plan.
 type sharedRows struct {
 	mu      sync.Mutex
 	loaded  bool
+	outer   string // the values of the query's outer references for which it was loaded
 	batches []executor.Batch
 	held    int64 // bytes charged to the query
 }
 
-// load runs the query, unless that was done.
-func (s *sharedRows) load(ctx context.Context, o *opener, q *physical.SharedPlan) error {
+// load returns the rows of the query. It runs the query unless it has run for the current values of its outer references.
+func (s *sharedRows) load(ctx context.Context, o *opener, q *physical.SharedPlan) ([]executor.Batch, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.loaded {
-		return nil
+	outer := ""
+	for _, c := range q.Outer {
+		outer += o.bind(scalar.Ref(c)).Key()
 	}
+	if s.loaded && s.outer == outer {
+		return s.batches, nil
+	}
+	s.release(o)
+	s.loaded, s.outer = false, outer
 	op, err := o.open(q.Plan)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	err = s.drain(ctx, o, op)
 	if cerr := op.Close(); err == nil {
@@ -37,7 +45,7 @@ func (s *sharedRows) load(ctx context.Context, o *opener, q *physical.SharedPlan
 	if s.loaded = err == nil; !s.loaded {
 		s.release(o)
 	}
-	return err
+	return s.batches, err
 }
 
 func (s *sharedRows) release(o *opener) {
@@ -70,7 +78,8 @@ type sharedOp struct {
 	o                 *opener
 	q                 *physical.SharedPlan
 	rows              *sharedRows
-	at                int
+	loaded            bool
+	unread            []executor.Batch
 }
 
 func (o *opener) sharedReader(p *physical.Shared) executor.Operator {
@@ -83,14 +92,19 @@ func (o *opener) sharedReader(p *physical.Shared) executor.Operator {
 }
 
 func (s *sharedOp) Next(ctx context.Context) (executor.Batch, error) {
-	if err := s.rows.load(ctx, s.o, s.q); err != nil {
-		return executor.Batch{}, err
+	if !s.loaded {
+		var err error
+		if s.unread, err = s.rows.load(ctx, s.o, s.q); err != nil {
+			return executor.Batch{}, err
+		}
+		s.loaded = true
 	}
-	if s.at == len(s.rows.batches) {
+	if len(s.unread) == 0 {
 		return executor.Batch{}, io.EOF
 	}
-	s.at++
-	return s.rows.batches[s.at-1], nil
+	b := s.unread[0]
+	s.unread = s.unread[1:]
+	return b, nil
 }
 
 // releaseOp gives the memory of shared rows back at the end of the run.

@@ -15,7 +15,7 @@ import (
 // Node is a node of the logical plan: what rows a query wants, before anything is said about how. The builder makes
 // the tree in the statement's shape; rules rewrite it: decorrelate, push (predicates and join order), prune.
 type Node interface {
-	// Columns are what the node gives, in order. A column may appear twice.
+	// Columns are what the node gives, in order.
 	Columns() []*scalar.Column
 	Inputs() []Node
 }
@@ -145,6 +145,19 @@ type Apply struct {
 	Single bool
 	// Keep: no join is to be made of it (NO_DECORRELATE).
 	Keep bool
+	// Failure, if not nil, defers the errors of a scalar subquery, which some rows do not evaluate. The column follows those of
+	// the right side. It has the failure code where the subquery failed for the row, and is NULL otherwise; see scalar.UnlessFailed.
+	Failure *scalar.Column
+	// Fallible is set with Failure if the subquery may have other errors than 1242. A join cannot attribute these to a row.
+	Fallible bool
+}
+
+// Columns implements Node.
+func (n *Apply) Columns() []*scalar.Column {
+	if n.Failure == nil {
+		return n.Join.Columns()
+	}
+	return append(n.Join.Columns(), n.Failure)
 }
 
 // Sort orders. With first > 0 only rows up to that number are wanted of those that agree in the first keys items. The number is ROW_NUMBER's, or RANK's or
@@ -256,6 +269,10 @@ func Expressions(n Node, f func(*scalar.Expr)) {
 		n.Expressions(f)
 	case *Expand:
 		each(n.Keys)
+	case *Shared:
+		for _, c := range n.Q.Outer {
+			f(scalar.Ref(c))
+		}
 	case *Values:
 		for _, r := range n.Rows {
 			each(r)
@@ -290,6 +307,16 @@ func IsCorrelated(n Node, outer []*scalar.Column) bool {
 		}
 	}
 	return false
+}
+
+// IsVolatile reports whether two evaluations of n may give different rows.
+func IsVolatile(n Node) bool {
+	if s, ok := n.(*Shared); ok {
+		return s.Q.Volatile
+	}
+	volatile := false
+	Expressions(n, func(e *scalar.Expr) { volatile = volatile || e.IsVolatile() })
+	return volatile || slices.ContainsFunc(n.Inputs(), IsVolatile)
 }
 
 // AtMostOneRow reports whether n surely gives at most one row.
@@ -424,9 +451,14 @@ type Expand struct {
 
 func (n *Expand) Inputs() []Node { return []Node{n.Child} }
 
-// Total is the place of the set without keys, whose one group is there even if there are no rows; -1: there is none.
-func (n *Expand) Total() int {
-	return slices.IndexFunc(n.Sets, func(set []int) bool { return len(set) == 0 })
+// Totals returns the positions of the sets without keys. Each of them has one group even if there are no rows.
+func (n *Expand) Totals() (places []int) {
+	for i, set := range n.Sets {
+		if len(set) == 0 {
+			places = append(places, i)
+		}
+	}
+	return places
 }
 
 func (n *Expand) Columns() []*scalar.Column {

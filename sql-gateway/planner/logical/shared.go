@@ -4,15 +4,22 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// SharedQuery is a common table expression or view that groups, and so is worth reading once where a statement refers to it
-// more than once: all references read the same gathered rows. With one reference it is as if it stood there itself.
+// SharedQuery is a common table expression or view whose references all read the same materialized rows: because it groups, which
+// is worth doing once, or because it is a volatile CTE. A query with one reference is usually inlined.
 type SharedQuery struct {
 	Name string
 	Node Node
 	Cols []*scalar.Column
 	Uses int
 	Rows float64 // that it probably gives, once it is planned
+	// Volatile is set if each evaluation may give other rows. Materialized forbids inlining a single reference.
+	Volatile, Materialized bool
+	// Outer are the outer references of the query. It is evaluated again when their values change.
+	Outer []*scalar.Column
 }
+
+// Inlined reports whether the query takes the place of its only reference.
+func (q *SharedQuery) Inlined() bool { return q.Uses == 1 && !q.Materialized }
 
 // Shared is a reference to a shared query; out are the query's columns by position.
 type Shared struct {
@@ -29,4 +36,6 @@ type ScalarSubquery struct {
 	Cols   []*scalar.Column // of node, one per result
 	Out    []*scalar.Column // by which expressions refer to the results
 	Exists bool             // Out[0] is 1 or 0
+	// Deferred is set if an error of the subquery is raised only when an expression evaluates the result.
+	Deferred bool
 }

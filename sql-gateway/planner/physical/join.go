@@ -241,6 +241,11 @@ func (pl *Planner) nullSafeKey(j *Join, l, r *scalar.Expr) error {
 		if keys[i][0], err = pl.IsNull(e); err != nil {
 			return err
 		}
+		if scalar.IsEnumSet(e.Type) { // the replacement of NULL is not a member of the type
+			if e, err = pl.Cast(e, scalar.StringType(scalar.DisplayLen(e.Type), e.Type)); err != nil {
+				return err
+			}
+		}
 		if keys[i][1], err = pl.IfNull(e, zeroOf(&scalar.Column{Type: e.Type})); err != nil {
 			return err
 		}
@@ -270,6 +275,9 @@ func (pl *Planner) apply(n *logical.Apply) (Node, error) {
 		cols = append(cols, p.Basics().Cols...)
 	case n.Kind == logical.JoinMark:
 		cols = append(cols, n.Mark)
+	}
+	if n.Failure != nil {
+		cols = append(cols, n.Failure)
 	}
 	a.Base = pl.newBase("Apply", cols, left.Basics().Rows)
 	return a, nil

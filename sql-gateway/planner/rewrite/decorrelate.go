@@ -32,6 +32,9 @@ func (r *Rewriter) Decorrelate(n logical.Node) (logical.Node, error) {
 	if !ok || err != nil || a.Keep {
 		return n, err
 	}
+	if a.Failure != nil {
+		return r.decorrelateDeferring(a)
+	}
 	if n := unnestJSON(a); n != a {
 		return n, nil
 	}
@@ -151,17 +154,10 @@ func (r *Rewriter) pullJoin(n *logical.Join, outer scalar.ColumnSet) (logical.No
 
 // pullAgg groups in addition by the inner sides of the pulled conditions, which must be equalities with outer sides.
 func (r *Rewriter) pullAgg(n *logical.Aggregate, outer scalar.ColumnSet) (logical.Node, []*scalar.Expr, bool) {
-	for _, f := range n.Aggs {
-		for _, e := range f.Args {
-			if e.Touches(outer) {
-				return nil, nil, false
-			}
-		}
-	}
-	for _, k := range n.Keys {
-		if k.Touches(outer) {
-			return nil, nil, false
-		}
+	correlated := false
+	logical.Expressions(n, func(e *scalar.Expr) { correlated = correlated || e.Touches(outer) })
+	if correlated {
+		return nil, nil, false
 	}
 	child, conds, ok := r.pull(n.Child, outer)
 	if !ok {

@@ -109,7 +109,7 @@ func (r *Rewriter) pushAggregate(n *logical.Aggregate, preds []*scalar.Expr) (lo
 	}
 	total := false
 	if x, ok := n.Child.(*logical.Expand); ok {
-		total = x.Total() >= 0 // conditions must see the total of no rows
+		total = len(x.Totals()) > 0 // conditions must see the total of no rows
 	}
 	var below, above []*scalar.Expr
 	for _, p := range normalize(preds) {
@@ -156,6 +156,9 @@ func (r *Rewriter) pushApply(n *logical.Apply, preds []*scalar.Expr) (logical.No
 	} else if n.Mark != nil {
 		right[n.Mark] = true
 	}
+	if n.Failure != nil {
+		right[n.Failure] = true
+	}
 	var below, above []*scalar.Expr
 	for _, p := range preds {
 		if p.Touches(right) || p.IsVolatile() {
@@ -167,6 +170,9 @@ func (r *Rewriter) pushApply(n *logical.Apply, preds []*scalar.Expr) (logical.No
 	var err error
 	if n.Left, err = r.Push(n.Left, below); err != nil {
 		return nil, err
+	}
+	if n.Fallible {
+		return r.pushFallible(n, above)
 	}
 	if joined := r.unnest(n); joined != nil {
 		return r.Push(joined, above)

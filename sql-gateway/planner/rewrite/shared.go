@@ -111,7 +111,7 @@ func (u *sharedUses) use(n *logical.Shared, conds []*scalar.Expr) {
 		u.wants[n.Q] = append(u.wants[n.Q], scalar.JoinAnd(wanted))
 	}
 	switch {
-	case n.Q.Uses == 1: // it is as if the query stood here
+	case n.Q.Inlined(): // it is as if the query stood here
 		u.visit(n.Q.Node, wanted)
 	case !met:
 		u.visit(n.Q.Node, nil)

@@ -45,7 +45,8 @@ type perValue struct {
 
 // unnest makes a join of an apply whose left side has its conditions; nil where that is not possible, or no gain.
 func (r *Rewriter) unnest(a *logical.Apply) logical.Node {
-	u := &unnesting{Rewriter: r, left: a.Left, outer: scalar.ColumnSet{}, exact: a.Single, first: a.Kind == logical.JoinSemi}
+	u := &unnesting{Rewriter: r, left: a.Left, outer: scalar.ColumnSet{}, first: a.Kind == logical.JoinSemi}
+	u.exact = a.Single && a.Failure == nil
 	free := logical.FreeColumns(a.Right)
 	for _, c := range a.Left.Columns() {
 		if free[c] && !u.outer[c] {
@@ -71,6 +72,9 @@ func (r *Rewriter) unnest(a *logical.Apply) logical.Node {
 
 // join joins the left side with the subquery's rows for all values; nil if there is no way to have those.
 func (u *unnesting) join(a *logical.Apply) logical.Node {
+	if a.Failure != nil {
+		return u.joinDeferring(a)
+	}
 	if proj, total := totalOf(a.Right); total != nil && a.Kind.RightColumns() {
 		return u.joinTotals(a.Left, u.refs, proj, total)
 	}

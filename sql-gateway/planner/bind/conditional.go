@@ -1,0 +1,119 @@
+package bind
+
+import (
+	"slices"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/opcode"
+
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+)
+
+// position describes whether the expression being built is evaluated conditionally. The errors of a scalar subquery in such a
+// position are deferred until its value is needed.
+type position struct {
+	// first is the only operand that the current expression always evaluates, or nil if it evaluates all of them.
+	first ast.ExprNode
+	// branch is set inside an operand that the clause skips for some rows.
+	branch bool
+	// skippable is set if the statement may never evaluate the expression: in a branch of this or of an enclosing query, and in a
+	// condition that follows another.
+	skippable bool
+}
+
+// enter returns the position of node, an operand of the current expression.
+func (p position) enter(node ast.ExprNode) position {
+	conditional := p.first != nil && node != p.first
+	return position{first: firstOperand(node), branch: p.branch || conditional, skippable: p.skippable || conditional}
+}
+
+// firstOperand returns the operand that a short-circuiting expression always evaluates, and nil for other expressions.
+func firstOperand(node ast.ExprNode) ast.ExprNode {
+	switch n := node.(type) {
+	case *ast.CaseExpr:
+		if n.Value != nil {
+			return n.Value
+		}
+		return n.WhenClauses[0].Expr
+	case *ast.FuncCallExpr:
+		switch n.FnName.L {
+		case ast.If, ast.Ifnull, ast.Coalesce, ast.Nullif:
+			if len(n.Args) > 0 {
+				return n.Args[0]
+			}
+		}
+	case *ast.BinaryOperationExpr:
+		if n.Op != opcode.LogicAnd && n.Op != opcode.LogicOr {
+			return nil
+		}
+		for { // chain builds all operands of a AND b AND c at one level
+			left, ok := unparen(n.L).(*ast.BinaryOperationExpr)
+			if !ok || left.Op != n.Op {
+				return n.L
+			}
+			n = left
+		}
+	}
+	return nil
+}
+
+// maySkip reports whether the statement may succeed without evaluating an independent subquery at the current position. The first
+// condition on the rows of a table counts as always evaluated: MySQL evaluates it while it chooses an index.
+func (c *clause) maySkip() bool {
+	return c.b.position.skippable || c.where != "where clause" && c.where != "on clause"
+}
+
+// deferErrors makes the results of a correlated scalar subquery raise its errors, if it stands in a branch and can fail.
+func (c *clause) deferErrors(a *logical.Apply, results []*scalar.Expr) error {
+	b := c.b
+	if !b.position.branch || c.eager {
+		return nil
+	}
+	if a.Fallible = mayFail(a.Right, b.changes); !a.Fallible && !a.Single {
+		return nil
+	}
+	a.Failure = b.NewColumn(scalar.IntType(), "")
+	if b.failures == nil {
+		b.failures = scalar.ColumnSet{}
+	}
+	b.failures[a.Failure] = true
+	for i, e := range results {
+		var err error
+		if results[i], err = b.UnlessFailed(a.Failure, e); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// mayFail reports whether running n may raise an error that depends on the data.
+func mayFail(n logical.Node, strict bool) bool {
+	fails := false
+	switch n := n.(type) {
+	case *logical.Apply:
+		fails = n.Single
+	case *logical.Recursive, *logical.JSONTable:
+		fails = true
+	}
+	logical.Expressions(n, func(e *scalar.Expr) { fails = fails || e.MayFail(strict) })
+	return fails || slices.ContainsFunc(n.Inputs(), func(in logical.Node) bool { return mayFail(in, strict) })
+}
+
+// nullIf builds NULLIF(a, subquery), which does not evaluate the subquery where a is NULL.
+func (c *clause) nullIf(n *ast.FuncCallExpr) (*scalar.Expr, error) {
+	args, err := c.buildAll(n.Args)
+	if err != nil {
+		return nil, err
+	}
+	first := args[0]
+	out, err := c.b.Function(ast.Nullif, args)
+	if err != nil || first.IsVolatile() || scalar.NotNull(first.Type) {
+		return out, err
+	}
+	null, err := c.b.IsNull(first)
+	if err != nil {
+		return nil, err
+	}
+	return c.b.CaseOf([]*scalar.Expr{null, scalar.NullConst(), out})
+}

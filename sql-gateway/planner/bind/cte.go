@@ -1,0 +1,120 @@
+package bind
+
+import (
+	"slices"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
+)
+
+// cteScope is the list of visible common table expressions, innermost first.
+type cteScope struct {
+	name   string
+	cte    *ast.CommonTableExpression
+	parent *cteScope
+	// outer is the scope around the query that has the WITH clause. Outer references of the CTE resolve there, wherever it is used.
+	outer *scope
+	// recursive is set if the query refers to itself. working is the meaning of the name inside its recursive blocks.
+	recursive bool
+	working   *workingTable
+}
+
+func (s *cteScope) find(name string) *cteScope {
+	for ; s != nil; s = s.parent {
+		if s.name == name {
+			return s
+		}
+	}
+	return nil
+}
+
+// withClause adds the common table expressions of w to ctes.
+func withClause(w *ast.WithClause, outer *scope, ctes *cteScope) (*cteScope, error) {
+	// The parser attaches the clause of a parenthesized SELECT to both the SELECT and the parentheses.
+	if w == nil || ctes != nil && ctes.cte == w.CTEs[len(w.CTEs)-1] {
+		return ctes, nil
+	}
+	for i, cte := range w.CTEs {
+		if slices.ContainsFunc(w.CTEs[:i], func(c *ast.CommonTableExpression) bool { return c.Name.L == cte.Name.L }) {
+			return nil, sqlerr.New(mysql.ErrNonuniqTable, cte.Name.O)
+		}
+		recursive := w.IsRecursive && mentions(cte.Query, cte.Name.L)
+		ctes = &cteScope{name: cte.Name.L, cte: cte, parent: ctes, outer: outer, recursive: recursive}
+	}
+	return ctes, nil
+}
+
+// cte binds a reference to a common table expression.
+func (b *builder) cte(s *cteScope, tn *ast.TableName, alias string, sc *scope) (logical.Node, []*name, error) {
+	r, err := b.cteRows(s, sc)
+	if err != nil {
+		return nil, nil, err
+	}
+	if alias == "" {
+		alias = tn.Name.O
+	}
+	return b.derived(r, alias, sc)
+}
+
+// cteRows builds the query of a common table expression, or refers to the shared one.
+func (b *builder) cteRows(s *cteScope, sc *scope) (*rel, error) {
+	if s.working != nil {
+		return b.workingRows(s, sc)
+	}
+	r, err := b.shareCTE(s, func() (*rel, error) {
+		if s.recursive {
+			return b.recursive(s)
+		}
+		return b.query(s.cte.Query.Query, s.outer, s.parent)
+	})
+	if err != nil {
+		return nil, err
+	}
+	if shared, ok := r.node.(*logical.Shared); ok && shared.Q.Volatile && (sc.parent != s.outer || b.recursions > 0) {
+		shared.Q.Materialized = true // this reference may run many times
+	}
+	return r, renameColumns(r, ciNames(s.cte.ColNameList))
+}
+
+// mentions reports whether a query refers to a table or CTE of that name that it does not define itself.
+func mentions(node ast.Node, table string) bool {
+	v := &tableFinder{name: table}
+	node.Accept(v)
+	return v.found
+}
+
+type tableFinder struct {
+	name  string
+	found bool
+}
+
+func (f *tableFinder) Enter(n ast.Node) (ast.Node, bool) {
+	var with *ast.WithClause
+	switch n := n.(type) {
+	case *ast.TableName:
+		f.found = f.found || n.Schema.L == "" && n.Name.L == f.name
+	case *ast.SelectStmt:
+		with = n.With
+	case *ast.SetOprStmt:
+		with = n.With
+	case *ast.SetOprSelectList:
+		with = n.With
+	}
+	return n, f.found || with != nil && f.shadowedBy(with)
+}
+
+// shadowedBy reports whether a WITH clause redefines the name. It searches the CTEs that still see the outer definition.
+func (f *tableFinder) shadowedBy(w *ast.WithClause) bool {
+	at := slices.IndexFunc(w.CTEs, func(c *ast.CommonTableExpression) bool { return c.Name.L == f.name })
+	for i, c := range w.CTEs[:at+1] {
+		if i < at || !w.IsRecursive {
+			c.Query.Accept(f)
+		}
+	}
+	return at >= 0
+}
+
+func (f *tableFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }

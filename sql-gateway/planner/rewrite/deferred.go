@@ -1,0 +1,97 @@
+package rewrite
+
+import (
+	"slices"
+
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+	"github.com/scree-db/scree/sql-gateway/planner/stats"
+)
+
+// An apply with a failure column defers the errors of its subquery row by row. A join can do that only for error 1242, by counting
+// the matches. So a subquery that may have other errors runs for each row, unless that exceeds fallibleBudget.
+
+// fallibleBudget is the cost, some ten seconds, from which a fallible subquery becomes a join and raises its errors at once.
+const fallibleBudget = 25e6
+
+// decorrelateDeferring is Decorrelate for an apply with a failure column. Its inputs are decorrelated already.
+func (r *Rewriter) decorrelateDeferring(a *logical.Apply) (logical.Node, error) {
+	outer := scalar.SetOf(a.Left.Columns())
+	if a.Fallible || a.Single && !correlatedWith(a.Right, outer) {
+		return a, nil
+	}
+	n, err := r.unnestScalar(a, outer)
+	if err != nil || n == logical.Node(a) {
+		return n, err
+	}
+	return withColumn(n, a.Failure, scalar.Const(datum.Datum{}, a.Failure.Type)), nil
+}
+
+// pushFallible is pushApply for a fallible subquery, after the conditions were pushed into the left side.
+func (r *Rewriter) pushFallible(a *logical.Apply, above []*scalar.Expr) (n logical.Node, err error) {
+	if a.Keep || r.Estimate(a.Left).Rows*(stats.RunCost+r.readCost(a.Right, nil)) <= fallibleBudget {
+		a.Right, err = r.Push(a.Right, nil)
+		return logical.NewSelect(a, dedup(above)), err
+	}
+	a.Fallible = false
+	if n, err = r.decorrelateDeferring(a); err != nil {
+		return nil, err
+	}
+	return r.Push(n, above)
+}
+
+// readCost estimates the cost of the scans in one run of a subquery. conds are the conditions above n.
+func (r *Rewriter) readCost(n logical.Node, conds []*scalar.Expr) (cost float64) {
+	switch n := n.(type) {
+	case *logical.Scan:
+		s, own := *n, scalar.SetOf(n.Cols)
+		s.Conds = slices.Concat(n.Conds, slices.DeleteFunc(normalize(conds), func(c *scalar.Expr) bool { return !c.Touches(own) }))
+		return r.ScanCost(&s)
+	case *logical.Select:
+		conds = slices.Concat(conds, n.Conds)
+	case *logical.Join:
+		conds = slices.Concat(conds, n.On)
+	}
+	for _, in := range n.Inputs() {
+		cost += r.readCost(in, conds)
+	}
+	return cost
+}
+
+// joinDeferring is join for an apply with a failure column.
+func (u *unnesting) joinDeferring(a *logical.Apply) logical.Node {
+	if !a.Single {
+		plain := *a
+		plain.Failure = nil
+		joined := u.join(&plain)
+		if joined == nil {
+			return nil
+		}
+		return withColumn(joined, a.Failure, scalar.Const(datum.Datum{}, a.Failure.Type))
+	}
+	right := u.restate(a.Right)
+	if right == nil {
+		return nil
+	}
+	counted := u.onlyRows(right, a.Right.Columns()).Node.(*logical.Single)
+	on := u.sameValues(u.refs, &perValue{counted.Child, right.cols})
+	counted.Count.Type = scalar.Nullable(counted.Count.Type)
+	many, err := u.Compare(scalar.CmpGT, scalar.Ref(counted.Count), scalar.IntConst(1))
+	if on == nil || err != nil {
+		return nil
+	}
+	code, err := u.CaseOf([]*scalar.Expr{many, scalar.IntConst(scalar.FailureCode(scalar.TooManyRows))})
+	if err != nil {
+		return nil
+	}
+	j := a.Join
+	j.Right, j.On = counted.Child, slices.Concat(a.On, on)
+	return withColumn(&j, a.Failure, code)
+}
+
+// withColumn adds a computed column to those of n.
+func withColumn(n logical.Node, col *scalar.Column, e *scalar.Expr) logical.Node {
+	cols := n.Columns()
+	return &logical.Project{Child: n, Exprs: append(refsOf(cols), e), Out: append(slices.Clip(cols), col)}
+}

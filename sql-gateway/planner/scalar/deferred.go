@@ -1,0 +1,103 @@
+package scalar
+
+import (
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+)
+
+// A subquery runs before the expression that uses its result, but its error counts only if the expression evaluates that result.
+// So a failed subquery yields a failure code, and the expression adds the code to the greatest BIGINT. The overflow is an error in
+// every SQL mode and on every store, and its message contains the code, by which the gateway restores the original error.
+
+// firstFailureCode is the code of a statement's first deferred error. It is an arbitrary number that queries are unlikely to use.
+const firstFailureCode int64 = 7_413_902_658_000_000_000
+
+// TooManyRows is the number of the deferred error 1242, which all statements share.
+const TooManyRows = 0
+
+// FailureCode returns the code of a statement's deferred error number n.
+func FailureCode(n int) int64 { return firstFailureCode + int64(n) }
+
+// FailureIn returns the number of the deferred error that the message of an overflow stands for.
+func FailureIn(message string) (n int, ok bool) {
+	first := strconv.FormatInt(firstFailureCode, 10)
+	at := strings.Index(message, strings.TrimRight(first, "0"))
+	if at < 0 || len(message) < at+len(first) {
+		return 0, false
+	}
+	code, err := strconv.ParseInt(message[at:at+len(first)], 10, 64)
+	return int(code - firstFailureCode), err == nil
+}
+
+// raise is NULL where code is NULL, and overflows for a failure code.
+func raise(code *Expr) *Expr {
+	args := []*Expr{IntConst(math.MaxInt64), code}
+	return &Expr{Kind: KindFunc, Type: IntType(), Sig: tipb.ScalarFuncSig_PlusInt, Name: "plus", Args: args, Coercion: 5}
+}
+
+// Failing returns an expression of type ft that raises deferred error number n when it is evaluated.
+func Failing(n int, ft *tipb.FieldType) *Expr {
+	args := []*Expr{raise(IntConst(FailureCode(n))), {Kind: KindConst, Type: Nullable(ft), Coercion: 6}}
+	return &Expr{Kind: KindFunc, Type: Nullable(ft), Sig: caseSigs[EvalOf(ft)], Name: "case", Args: args, Coercion: 2}
+}
+
+// UnlessFailed returns e, but raises the deferred error in the rows where the column failure has a code.
+func (b *Builder) UnlessFailed(failure *Column, e *Expr) (*Expr, error) {
+	return b.CaseOf([]*Expr{raise(Ref(failure)), NullConst(), e})
+}
+
+// MayFail reports whether the evaluation of e may raise an error for some row. It is more precise than NeverFails, which also
+// excludes warnings: it accepts arithmetic that cannot overflow for the operands' types, and conversions. strict is set if the
+// statement turns warnings into errors.
+func (e *Expr) MayFail(strict bool) bool {
+	fails := false
+	e.walk(func(x *Expr) bool {
+		fails = fails || x.Kind == KindFunc && !harmless[x.Name] && x.callMayFail(strict)
+		return !fails
+	})
+	return fails
+}
+
+// callMayFail is MayFail for the outermost call alone.
+func (e *Expr) callMayFail(strict bool) bool {
+	switch e.Name {
+	case "istrue", "isfalse", "concat", "concat_ws", "greatest", "least":
+		return false
+	case "cast":
+		from, to := EvalOf(e.Args[0].Type), EvalOf(e.Type)
+		widens := from == EvalInt && to == EvalDecimal || to == EvalReal && from <= EvalDecimal || from == to
+		return to == EvalJSON || strict && !widens
+	case "plus", "minus", "mul", "unaryminus", "abs":
+		if EvalOf(e.Type) == EvalInt {
+			return e.magnitude() >= math.MaxInt64 || e.Name == "minus" && IsUnsigned(e.Type)
+		}
+		return EvalOf(e.Type) != EvalDecimal || column.Precision(e.Type) >= column.MaxPrecision
+	case "div", "mod":
+		return strict || EvalOf(e.Type) == EvalReal
+	}
+	return true
+}
+
+// magnitude is an upper bound for the absolute value of an integer expression.
+func (e *Expr) magnitude() float64 {
+	switch {
+	case e.IsConst() && e.param == nil && !e.IsNull() && !IsUnsigned(e.Type):
+		return math.Abs(float64(e.val.Int64()))
+	case e.Name == "plus" || e.Name == "minus":
+		return e.Args[0].magnitude() + e.Args[1].magnitude()
+	case e.Name == "mul":
+		return e.Args[0].magnitude() * e.Args[1].magnitude()
+	case e.Name == "unaryminus" || e.Name == "abs":
+		return e.Args[0].magnitude()
+	case e.Type.Tp == column.TypeLongLong || e.Type.Tp == column.TypeBit || EvalOf(e.Type) != EvalInt:
+		return math.MaxUint64
+	case IsUnsigned(e.Type):
+		return math.MaxUint32
+	}
+	return -math.MinInt32
+}
