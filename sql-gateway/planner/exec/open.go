@@ -37,6 +37,7 @@ type opener struct {
 	keys    map[*physical.KeyFilter]*executor.Broadcast
 	shared  map[*physical.SharedPlan]*sharedRows
 	working workingRows
+	step    *stepBlock                         // the innermost recursive block that the plan is in
 	parts   map[*logical.Part][]executor.Batch // of the batched joins that the plan is in
 	query   *Query
 	// received are the build sides of pushed joins, once they are known.
@@ -245,6 +246,9 @@ func (o *opener) tree(p physical.Node) (*tipb.Executor, error) {
 	}
 	switch p := p.(type) {
 	case *physical.Join:
+		if o.step.isResident(p) {
+			return o.leaf(p, func() (executor.Operator, error) { return o.residentJoin(p) }), nil
+		}
 		if len(p.Filters) > 0 {
 			return o.leaf(p, func() (executor.Operator, error) { return o.filterJoin(p) }), nil
 		}
@@ -518,7 +522,7 @@ func (o *opener) root(p physical.Node) (executor.Operator, error) {
 	case *physical.Recursive:
 		return o.recursive(p)
 	case *physical.Working:
-		return executor.NewValues(p.Types(), o.working[p.Of].batches...), nil
+		return o.working[p.Of].workingTable(p), nil
 	case *physical.BatchedJoin:
 		return o.batchedJoin(p)
 	case *physical.Part:

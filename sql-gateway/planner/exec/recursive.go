@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"strconv"
 
+	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -18,8 +18,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
 )
 
-// workingRows are the rows of the round before, by the recursion that they belong to.
-type workingRows map[*logical.Recursive]*roundRows
+// workingRows has the input of the current round for each enclosing recursion.
+type workingRows map[*logical.Recursive]*stepBlock
 
 // roundRows are what one round has added.
 type roundRows struct {
@@ -27,15 +27,23 @@ type roundRows struct {
 	held    int64 // bytes charged to the query
 }
 
-// recursiveOp gives the rows of a recursive common table expression as its rounds find them.
+// recursiveOp returns the rows of a recursive common table expression as its rounds find them.
 type recursiveOp struct {
-	executor.Operator // the seed, then one step after another; nil between them
-	o                 *opener
-	p                 *physical.Recursive
-	last, added       *roundRows
-	seen              map[string]struct{} // of UNION DISTINCT
-	seenBytes         int64
-	rounds, most      uint64
+	o *opener
+	p *physical.Recursive
+	// seed is nil once it is exhausted. blocks are the recursive query blocks, of which the one at index at is running.
+	seed         executor.Operator
+	blocks       []*stepBlock
+	at           int
+	last, added  *roundRows
+	seen         map[string]struct{} // of UNION DISTINCT
+	seenBytes    int64
+	rounds, most uint64
+	// out collects the rows of small rounds, until it has want rows. That number doubles, so a LIMIT above wastes few rounds.
+	out  []*column.Builder
+	want int
+	// end is the error, or io.EOF, that follows the rows in out.
+	end error
 }
 
 // varRecursionDepth is the system variable that bounds the rounds, and defaultDepth its value where it is not set.
@@ -48,7 +56,7 @@ const (
 const errRecursionDepth = 3636
 
 func (o *opener) recursive(p *physical.Recursive) (executor.Operator, error) {
-	r := &recursiveOp{o: o, p: p, last: &roundRows{}, added: &roundRows{}, most: defaultDepth}
+	r := &recursiveOp{o: o, p: p, last: &roundRows{}, added: &roundRows{}, most: defaultDepth, want: 1}
 	if p.Node.Distinct {
 		r.seen = map[string]struct{}{}
 	}
@@ -59,42 +67,79 @@ func (o *opener) recursive(p *physical.Recursive) (executor.Operator, error) {
 		}
 		r.most = n
 	}
+	for _, ft := range p.Types() {
+		r.out = append(r.out, column.NewBuilder(ft, 0))
+	}
+	r.blocks = o.stepBlocks(p, r.last)
+	r.at = len(r.blocks)
 	var err error
-	r.Operator, err = o.open(p.Seed)
+	r.seed, err = o.open(p.Seed)
 	return r, err
 }
 
 func (r *recursiveOp) Fields() []*tipb.FieldType { return r.p.Types() }
 
 func (r *recursiveOp) Next(ctx context.Context) (executor.Batch, error) {
-	for {
-		if r.Operator == nil {
-			if err := r.step(); err != nil {
-				return executor.Batch{}, err
-			}
-		}
-		b, err := r.Operator.Next(ctx)
-		if errors.Is(err, io.EOF) {
-			op := r.Operator
-			r.Operator = nil
-			if err := op.Close(); err != nil {
-				return executor.Batch{}, err
-			}
-			continue
-		}
-		if err == nil {
-			b, err = r.add(b)
-		}
-		if err != nil || b.Rows > 0 {
-			return b, err
-		}
+	rows := 0
+	for _, c := range r.out {
+		c.Reset()
 	}
+	for size := int64(0); r.end == nil && rows < r.want && size < maxCollected; {
+		var b executor.Batch
+		if b, r.end = r.produce(ctx); r.end != nil {
+			break
+		}
+		if rows == 0 && b.Rows >= r.want {
+			r.want = min(2*r.want, column.BatchSize/2)
+			return b, nil
+		}
+		for i, c := range b.Cols {
+			r.out[i].AppendRows(c, nil)
+		}
+		rows, size = rows+b.Rows, size+column.Size(b)
+	}
+	if rows == 0 {
+		return executor.Batch{}, r.end
+	}
+	r.want = min(2*r.want, column.BatchSize/2)
+	b := executor.Batch{Rows: rows, Cols: make([]arrow.Array, len(r.out))}
+	for i, c := range r.out {
+		b.Cols[i] = c.Array()
+	}
+	return b, nil
 }
 
-// step begins the next round, or ends the table if the last one has added nothing.
-func (r *recursiveOp) step() error {
+// maxCollected bounds the bytes that are collected for one batch.
+const maxCollected = 1 << 20
+
+// produce returns the next new rows, as a dense batch.
+func (r *recursiveOp) produce(ctx context.Context) (b executor.Batch, err error) {
+	for b.Rows == 0 && err == nil {
+		switch {
+		case r.seed != nil:
+			if b, err = r.seed.Next(ctx); errors.Is(err, io.EOF) {
+				b, err, r.seed = executor.Batch{}, r.seed.Close(), nil
+			}
+		case r.at == len(r.blocks):
+			err = r.nextRound()
+		default:
+			if b, err = r.blocks[r.at].next(ctx, r.rounds); errors.Is(err, io.EOF) {
+				b, err = executor.Batch{}, nil
+				r.at++
+			}
+		}
+		if err == nil && b.Rows > 0 {
+			b, err = r.add(b)
+		}
+	}
+	return b, err
+}
+
+// nextRound begins the next round. It returns io.EOF if the last one has added nothing.
+func (r *recursiveOp) nextRound() error {
 	r.o.env.Memory.Shrink(r.last.held)
-	r.last, r.added = r.added, &roundRows{}
+	clear(r.last.batches)
+	*r.last, *r.added = *r.added, roundRows{batches: r.last.batches[:0]}
 	if len(r.last.batches) == 0 {
 		return io.EOF
 	}
@@ -102,15 +147,8 @@ func (r *recursiveOp) step() error {
 		return &sqlerr.Error{Code: errRecursionDepth, Message: fmt.Sprintf("Recursive query aborted after %d iterations. "+
 			"Try increasing @@%s to a larger value.", r.rounds, varRecursionDepth)}
 	}
-	sub := *r.o
-	sub.working = maps.Clone(r.o.working)
-	if sub.working == nil {
-		sub.working = workingRows{}
-	}
-	sub.working[r.p.Node] = r.last
-	var err error
-	r.Operator, err = sub.open(r.p.Step)
-	return err
+	r.at = 0
+	return nil
 }
 
 // add keeps the rows of a batch that are new for the next round.
@@ -168,8 +206,12 @@ func (r *recursiveOp) dropSeen(b *executor.Batch) error {
 func (r *recursiveOp) Close() error {
 	r.o.env.Memory.Shrink(r.last.held + r.added.held + r.seenBytes)
 	r.last, r.added, r.seenBytes = &roundRows{}, &roundRows{}, 0
-	if r.Operator == nil {
-		return nil
+	var errs []error
+	if r.seed != nil {
+		errs = append(errs, r.seed.Close())
 	}
-	return r.Operator.Close()
+	for _, block := range r.blocks {
+		errs = append(errs, block.close())
+	}
+	return errors.Join(errs...)
 }

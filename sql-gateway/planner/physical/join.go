@@ -64,8 +64,10 @@ func (pl *Planner) hashJoin(n *logical.Join) (Node, error) {
 	if p := pl.exchange(j, n); p != nil {
 		return p, nil
 	}
-	if p := pl.broadcast(j, n); p != nil {
-		return p, nil
+	if !logical.ReadsWorking(n) { // a recursion keeps its joins in the gateway, where they can outlast a round
+		if p := pl.broadcast(j, n); p != nil {
+			return p, nil
+		}
 	}
 	pl.filterKeys(j, n)
 	return j, nil

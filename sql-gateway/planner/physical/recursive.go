@@ -2,6 +2,7 @@ package physical
 
 import (
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/stats"
 )
 
 // Recursive runs a recursive common table expression.
@@ -37,4 +38,53 @@ func (p *Working) Explain() Explain {
 	e := p.line("Scan on the rows of the last round")
 	e.Access = "CTE:" + p.Of.Name
 	return e
+}
+
+// StreamingPath returns the operators from the working table of a recursion up to p, if each of them passes on the rows for one
+// batch of input before it reads the next. Otherwise it returns nil.
+func StreamingPath(p Node, of *logical.Recursive) map[Node]bool {
+	var inputs []Node
+	switch p := p.(type) {
+	case *Working:
+		if p.Of == of {
+			return map[Node]bool{p: true}
+		}
+	case *Select, *Project, *Stepwise, *JSONTable, *Apply:
+		inputs = p.Inputs()[:1]
+	case *Join:
+		switch p.Kind {
+		case logical.JoinInner:
+			inputs = p.Inputs()
+		case logical.JoinFull:
+		default:
+			inputs = p.Inputs()[:1]
+		}
+	}
+	for _, in := range inputs {
+		if path := StreamingPath(in, of); path != nil {
+			path[p] = true
+			return path
+		}
+	}
+	return nil
+}
+
+// rescans is the number of rounds that scan the invariant side of a join before it is hashed.
+const rescans = 4
+
+// ResidentFrom returns the round from which the joins of a streaming path keep hash tables of their invariant sides: when the
+// rounds so far have cost about as much as building them.
+func ResidentFrom(path map[Node]bool) (round uint64) {
+	for p := range path {
+		j, ok := p.(*Join)
+		if !ok {
+			continue
+		}
+		round = max(round, rescans)
+		if j.Lookup != nil {
+			build := Cost(j.Lookup.Whole) + stats.BuildCost*j.Lookup.Whole.Basics().Rows
+			round = max(round, uint64(build/stats.RunCost))
+		}
+	}
+	return round
 }

@@ -1,0 +1,156 @@
+package exec
+
+import (
+	"context"
+	"errors"
+	"io"
+	"maps"
+
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/planner/physical"
+)
+
+// stepBlock runs one recursive query block, once in each round.
+//
+// At first each round opens the block's operators, so joins read only the rows that match the working table. From the round that
+// physical.ResidentFrom names, the operators are resident: they stay open, their joins keep hash tables of the inputs that do not
+// change, and the working table streams through them. It ends a round with errRoundEnd instead of io.EOF, which leaves the
+// operators able to continue.
+type stepBlock struct {
+	o     *opener
+	plan  physical.Node
+	input *roundRows
+	// path has the operators between the working table and the root. It is nil if they cannot be resident.
+	path         map[physical.Node]bool
+	residentFrom uint64
+
+	op       executor.Operator // nil between the rounds, unless resident
+	resident bool
+	produced bool // the resident operators have returned rows, so their hash tables are complete
+	finished bool // the resident operators will return no rows for any input
+	read     int  // batches of input that the current round has consumed
+}
+
+// errRoundEnd reports that the working table has no more rows in this round.
+var errRoundEnd = errors.New("planner: end of a round of a recursive query")
+
+// stepBlocks prepares the recursive blocks of p, which read input.
+func (o *opener) stepBlocks(p *physical.Recursive, input *roundRows) []*stepBlock {
+	plans := []physical.Node{p.Step}
+	if u, ok := p.Step.(*physical.Union); ok {
+		plans = u.Parts
+	}
+	blocks := make([]*stepBlock, len(plans))
+	for i, plan := range plans {
+		sub := *o
+		s := &stepBlock{o: &sub, plan: plan, input: input, path: physical.StreamingPath(plan, p.Node)}
+		s.residentFrom = physical.ResidentFrom(s.path)
+		sub.working = workingRows{p.Node: s}
+		maps.Copy(sub.working, o.working)
+		sub.step, blocks[i] = s, s
+	}
+	return blocks
+}
+
+// next returns the block's next rows of a round, and io.EOF at the end of the round.
+func (s *stepBlock) next(ctx context.Context, round uint64) (b executor.Batch, err error) {
+	if s.finished {
+		return b, io.EOF
+	}
+	if s.op == nil {
+		s.resident = s.path != nil && round >= s.residentFrom
+		if s.op, err = s.o.open(s.plan); err != nil {
+			s.op = nil
+			return b, err
+		}
+	}
+	b, err = s.op.Next(ctx)
+	switch {
+	case err == nil:
+		s.produced = s.resident
+	case errors.Is(err, errRoundEnd):
+		s.read = 0
+		return b, io.EOF
+	case errors.Is(err, io.EOF):
+		s.finished = s.resident
+		if err := s.close(); err != nil {
+			return b, err
+		}
+	case s.resident && !s.produced && isOutOfMemory(err): // the hash tables do not fit: each round reads what it needs
+		if err := s.close(); err != nil {
+			return b, err
+		}
+		s.path, s.read = nil, 0
+		return s.next(ctx, round)
+	}
+	return b, err
+}
+
+func isOutOfMemory(err error) bool {
+	var e *value.Error
+	return errors.As(err, &e) && e.Code == value.CodeMemoryQuota
+}
+
+func (s *stepBlock) close() error {
+	op := s.op
+	if s.op = nil; op == nil {
+		return nil
+	}
+	return op.Close()
+}
+
+// workingTable opens the rows of the previous round.
+func (s *stepBlock) workingTable(p *physical.Working) executor.Operator {
+	if !s.resident {
+		return executor.NewValues(p.Types(), s.input.batches...)
+	}
+	return &workingStream{executor.NewValues(p.Types()), s}
+}
+
+// workingStream is the working table of resident operators.
+type workingStream struct {
+	executor.Operator // no rows: Fields and Close
+	block             *stepBlock
+}
+
+func (w *workingStream) Next(ctx context.Context) (executor.Batch, error) {
+	s := w.block
+	if s.read == len(s.input.batches) {
+		return executor.Batch{}, errRoundEnd
+	}
+	s.read++
+	return s.input.batches[s.read-1], ctx.Err()
+}
+
+// isResident reports whether p is one of the resident operators of the block. s may be nil.
+func (s *stepBlock) isResident(p physical.Node) bool { return s != nil && s.resident && s.path[p] }
+
+// residentShare is the inverse of the share of the query's memory that the hash table of one resident join may take.
+const residentShare = 4
+
+// residentJoin opens a join that builds its hash table from all rows of the invariant side, and probes with the working side.
+func (o *opener) residentJoin(p *physical.Join) (executor.Operator, error) {
+	sub := *o
+	sub.leaves = map[*tipb.Executor]func() (executor.Operator, error){}
+	side := func(n physical.Node) *tipb.Executor {
+		if p.Lookup != nil && p.Lookup.Inner == n {
+			n = p.Lookup.Whole
+		}
+		return sub.leaf(nil, func() (executor.Operator, error) { return o.open(n) })
+	}
+	e, err := sub.joinOf(p, side(p.Left), side(p.Right))
+	if err != nil {
+		return nil, err
+	}
+	if e.Join.InnerIdx = 0; o.step.path[p.Left] {
+		e.Join.InnerIdx = 1
+	}
+	sub.stats.noteInner(p)
+	env := *o.env
+	env.Workers, env.Help, env.Spill = 1, nil, nil // parallel probing and spilling read the probe side ahead
+	env.Memory = o.env.Memory.Query(o.env.Memory.Limit() / residentShare)
+	return executor.Build(e, func(e *tipb.Executor) (executor.Operator, error) { return sub.leaves[e]() }, &env)
+}
