@@ -89,9 +89,25 @@ func SelectText(node ast.Node, db string) (string, error) {
 	var b strings.Builder
 	r := format.NewRestoreCtx(format.DefaultRestoreFlags|format.RestoreStringEscapeBackslash|format.RestoreStringWithoutCharset, &b)
 	r.DefaultDB = db
+	node.Accept(repeatedWith{})
 	err := node.Restore(r)
 	return b.String(), err
 }
+
+// repeatedWith removes the second reference to the WITH clause of a parenthesized SELECT. The parser attaches the clause to the
+// SELECT and to its parentheses, so it would be printed twice.
+type repeatedWith struct{}
+
+func (repeatedWith) Enter(n ast.Node) (ast.Node, bool) {
+	if list, ok := n.(*ast.SetOprSelectList); ok && len(list.Selects) == 1 {
+		if only, ok := list.Selects[0].(*ast.SelectStmt); ok && only.With == list.With {
+			list.With = nil
+		}
+	}
+	return n, false
+}
+
+func (repeatedWith) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 // CreateViewText prints a view as SHOW CREATE VIEW does for a session whose database is db. Names in this database do not say it, so
 // that a dump makes the same view in a copy of the database.

@@ -40,7 +40,7 @@ func Rewrite(text string, mode mysql.SQLMode) (_ Text, changed bool, err error) 
 	r.introducers()
 	r.inside(map[string]func(i int){"json_value": r.jsonValue, "interval": r.interval, "nchar": r.nchar, "match": r.match})
 	r.inside(map[string]func(i int){"as": r.rowAlias, "check": r.checkOption, "at": r.atTimeZone, "(": r.columnList, "row": r.rowFormat})
-	r.inside(map[string]func(i int){"true": r.booleanItem, "false": r.booleanItem})
+	r.inside(map[string]func(i int){"true": r.booleanItem, "false": r.booleanItem, "with": r.nestedWith})
 	r.inside(standardForms(r))
 	for i := len(r.tokens) - 1; i >= 0; i-- { // inner ones first
 		var err error
@@ -80,15 +80,17 @@ func (r *rewriter) inside(forms map[string]func(i int)) {
 
 // Misread reports whether a text may have a form that the parser reads otherwise than MySQL. Such a text should be rewritten before it is
 // parsed. The forms are INTERVAL (expression) unit, which the parser takes for the function INTERVAL with an alias; several strings behind an
-// introducer, of which it takes the second for an alias; backslashes in names, where double quotes are for names; and TRUE or FALSE
-// in a BY list, which it takes for a position.
+// introducer, of which it takes the second for an alias; backslashes in names, where double quotes are for names; TRUE or FALSE
+// in a BY list, which it takes for a position; and WITH ... (WITH ...), of which it drops the inner clause.
 func Misread(text string, mode mysql.SQLMode) bool {
 	s := syntax.New(text, mode)
 	var before syntax.Token
-	introduced := false // before is a string behind an introducer
-	afterBy := false
+	introduced := false                 // before is a string behind an introducer
+	afterBy, afterQuery := false, false // afterQuery: the last tokens were ") ("
 	for t := s.Next(); t.Kind != syntax.End; t = s.Next() {
 		switch {
+		case t.Is("with") && afterQuery:
+			return true
 		case t.Is("by"):
 			afterBy = true
 		case afterBy && (before.Is("by") || before.Is(",")) && (t.Is("true") || t.Is("false")):
@@ -96,7 +98,7 @@ func Misread(text string, mode mysql.SQLMode) bool {
 		case t.Kind == syntax.String && introduced, t.Is("(") && before.Is("interval"), needsBackQuotes(t):
 			return true
 		}
-		introduced = isIntroducer(before, t)
+		introduced, afterQuery = isIntroducer(before, t), t.Is("(") && before.Is(")")
 		before = t
 	}
 	return false

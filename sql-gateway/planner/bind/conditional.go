@@ -64,10 +64,10 @@ func (c *clause) maySkip() bool {
 	return c.b.position.skippable || c.where != "where clause" && c.where != "on clause"
 }
 
-// deferErrors makes the results of a correlated scalar subquery raise its errors, if it stands in a branch and can fail.
+// deferErrors makes the results of a correlated subquery raise its errors, if it stands in a branch and can fail.
 func (c *clause) deferErrors(a *logical.Apply, results []*scalar.Expr) error {
 	b := c.b
-	if !b.position.branch || c.eager {
+	if !b.position.branch {
 		return nil
 	}
 	if a.Fallible = mayFail(a.Right, b.changes); !a.Fallible && !a.Single {

@@ -14,7 +14,9 @@ import (
 func (g *grouping) determined(col *scalar.Column) bool {
 	var all dependencies
 	all.gather(g.agg.Child)
-	return all.determine(scalar.SetOf(g.agg.KeyCols), col) // of a rollup not the tables' columns: these determine nothing
+	known := logical.FreeColumns(g.agg.Child) // outer references are constants
+	known.Add(g.agg.KeyCols)                  // of a rollup not the tables' columns: these determine nothing
+	return all.determine(known, col)
 }
 
 // dropDetermined groups by as few keys as tell the groups apart, a table's primary key often: what they determine becomes a FIRST aggregate, and is
@@ -26,6 +28,7 @@ func (g *grouping) dropDetermined() {
 	var all dependencies
 	if len(g.agg.Keys) > 1 {
 		all.gather(g.agg.Child)
+		all.list = slices.DeleteFunc(all.list, func(d dependency) bool { return d.loose })
 	}
 	for i := len(g.agg.Keys) - 1; i >= 0 && len(g.agg.Keys) > 1; i-- {
 		key, col := g.agg.Keys[i], g.agg.KeyCols[i]
@@ -60,6 +63,10 @@ func (d *dependencies) determine(known scalar.ColumnSet, col *scalar.Column) boo
 type dependency struct {
 	from []*scalar.Column
 	to   *scalar.Column
+	// nullSafe is set if the dependency also holds among rows that an outer join fills with NULLs.
+	nullSafe bool
+	// loose is set if the dependency satisfies ONLY_FULL_GROUP_BY but may not hold, so that no key may be dropped for it.
+	loose bool
 }
 
 func (d dependency) holds(known scalar.ColumnSet) bool {
@@ -76,12 +83,28 @@ type dependencies struct {
 	list []dependency
 	// refused are the columns whose NULLs do not pass the conditions above.
 	refused scalar.ColumnSet
+	// conds are the conditions above, which all rows that count satisfy.
+	conds []*scalar.Expr
 }
 
-func (d *dependencies) add(from []*scalar.Column, to ...*scalar.Column) {
-	for _, c := range to {
-		d.list = append(d.list, dependency{from, c})
+// add adds a dependency like dep for each column of to.
+func (d *dependencies) add(dep dependency, to ...*scalar.Column) {
+	for _, dep.to = range to {
+		d.list = append(d.list, dep)
 	}
+}
+
+// computed adds that the columns of e determine col, which equals e. A function may distinguish values that compare equal.
+func (d *dependencies) computed(e *scalar.Expr, col *scalar.Column) {
+	from := columnsOf(e)
+	copied := e.IsCol() && e.HasOwnCollation()
+	d.add(dependency{from: from, nullSafe: copied, loose: !copied && slices.ContainsFunc(from, hasVariants)}, col)
+}
+
+// hasVariants reports whether values of a column may be equal without being identical, as 'a' and 'A' or 0 and -0 are.
+func hasVariants(c *scalar.Column) bool {
+	class := scalar.EvalOf(c.Type)
+	return class == scalar.EvalString || class == scalar.EvalReal || class == scalar.EvalJSON
 }
 
 // refuse notes the columns that cannot be NULL where the conditions hold. As in MySQL it is those that a condition is about, and not those
@@ -90,6 +113,7 @@ func (d *dependencies) refuse(conds []*scalar.Expr) {
 	if d.refused == nil {
 		d.refused = scalar.ColumnSet{}
 	}
+	d.conds = append(d.conds, conds...)
 	for _, c := range conds {
 		for _, col := range subjects(c) {
 			if scalar.RejectsNull(c, scalar.SetOf([]*scalar.Column{col})) {
@@ -101,7 +125,7 @@ func (d *dependencies) refuse(conds []*scalar.Expr) {
 
 // subjects are the columns that a condition compares as they are.
 func subjects(c *scalar.Expr) (cols []*scalar.Column) {
-	for c.Name == "not" || c.Name == "istrue_with_null" || isNotBetween(c) {
+	for c.Name == "not" || c.Name == "istrue" || c.Name == "istrue_with_null" || isNotBetween(c) {
 		c = c.Args[0]
 	}
 	for _, e := range append([]*scalar.Expr{c}, c.Args...) {
@@ -130,28 +154,58 @@ func (d *dependencies) gather(n logical.Node) {
 		d.gather(n.Child)
 		d.equalities(n.Conds)
 	case *logical.Project:
-		d.gather(n.Child)
-		for i, e := range n.Exprs {
-			if !e.IsVolatile() {
-				d.add(columnsOf(e), n.Out[i])
-				if e.IsCol() {
-					d.add(n.Out[i:i+1], e.Col)
-				}
-			}
-		}
+		d.project(n)
 	case *logical.Join:
 		d.join(n)
 	case *logical.Apply:
-		d.gather(n.Left)
+		d.apply(n)
 	case *logical.Aggregate:
 		d.gather(n.Child)
 		for _, f := range n.Aggs {
-			d.add(n.KeyCols, f.Out)
+			d.add(dependency{from: n.KeyCols}, f.Out)
 		}
 	case *logical.Shared:
 		d.shared(n)
 	case *logical.Sort, *logical.Limit, *logical.Window:
 		d.gather(n.Inputs()[0])
+	}
+}
+
+func (d *dependencies) project(n *logical.Project) {
+	for i, e := range n.Exprs {
+		if e.IsCol() && d.refused[n.Out[i]] {
+			d.refused[e.Col] = true
+		}
+	}
+	d.gather(n.Child)
+	for i, e := range n.Exprs {
+		if !e.IsVolatile() {
+			d.computed(e, n.Out[i])
+			if e.IsCol() {
+				d.add(dependency{from: n.Out[i : i+1], nullSafe: true, loose: !e.HasOwnCollation()}, e.Col)
+			}
+		}
+	}
+}
+
+// apply: the dependencies of the right side hold among the rows for one value of its outer references. These determine the result
+// of a subquery.
+func (d *dependencies) apply(n *logical.Apply) {
+	d.gather(n.Left)
+	if !n.Kind.RightColumns() || logical.IsVolatile(n.Right) {
+		return
+	}
+	outer := scalar.SortedColumns(logical.FreeColumns(n.Right))
+	if n.Single || logical.AtMostOneRow(n.Right) {
+		d.add(dependency{from: outer, loose: true}, n.Right.Columns()...)
+	}
+	first := len(d.list)
+	d.gather(n.Right)
+	for i := range d.list[first:] {
+		dep := &d.list[first+i]
+		if dep.loose = true; !dep.nullSafe {
+			dep.from = slices.Concat(dep.from, outer)
+		}
 	}
 }
 
@@ -174,7 +228,8 @@ func (d *dependencies) shared(n *logical.Shared) {
 		for i, c := range dep.from {
 			from[i] = own(c)
 		}
-		d.add(from, own(dep.to))
+		dep.from = from
+		d.add(dep, own(dep.to))
 	}
 }
 
@@ -187,7 +242,7 @@ func (d *dependencies) keys(s *logical.Scan) {
 				return
 			}
 		}
-		d.add(from, s.Cols...)
+		d.add(dependency{from: from, nullSafe: true}, s.Cols...)
 	}
 	if handle := s.Table.HandleColumns(); len(handle) > 0 {
 		add(handle)
@@ -217,7 +272,7 @@ func (d *dependencies) equalities(conds []*scalar.Expr) {
 	for _, c := range conds {
 		for side, e := range equated(c) {
 			if e.IsCol() && e.HasOwnCollation() {
-				d.add(columnsOf(c.Args[1-side]), e.Col)
+				d.computed(c.Args[1-side], e.Col)
 			}
 		}
 	}
@@ -231,34 +286,51 @@ func equated(c *scalar.Expr) []*scalar.Expr {
 	return c.Args
 }
 
-// join: the right side of an outer join is determined by the left columns that decide whether there is a match.
+// join: the right side of an outer join is determined by the left columns that decide whether there is a match. An outer join is
+// an inner one if a condition above rejects its unmatched rows.
 func (d *dependencies) join(n *logical.Join) {
-	if n.Kind == logical.JoinInner || n.Kind == logical.JoinSemi {
+	kind, right := n.Kind, scalar.SetOf(n.Right.Columns())
+	if kind == logical.JoinLeft && slices.ContainsFunc(d.conds, func(c *scalar.Expr) bool { return scalar.RejectsNull(c, right) }) {
+		kind = logical.JoinInner
+	}
+	if kind == logical.JoinInner || kind == logical.JoinSemi {
 		d.refuse(n.On)
 	}
-	d.gather(n.Left)
-	switch n.Kind {
+	switch kind {
 	case logical.JoinInner:
+		d.gather(n.Left)
 		d.gather(n.Right)
 		d.equalities(n.On)
 	case logical.JoinFull:
-		d.gather(n.Right)
+		d.nullable(n.Left)
+		d.nullable(n.Right)
 	case logical.JoinLeft:
-		d.gather(n.Right)
-		right := scalar.SetOf(n.Right.Columns())
-		var from []*scalar.Column
-		for _, c := range n.On {
-			for _, col := range columnsOf(c) {
-				if !right[col] {
-					from = append(from, col)
-				}
-			}
-		}
-		for _, c := range n.On {
-			for side, e := range equated(c) {
-				if e.IsCol() && right[e.Col] && e.HasOwnCollation() && !c.Args[1-side].Touches(right) {
-					d.add(from, e.Col)
-				}
+		d.gather(n.Left)
+		d.refuse(n.On) // only now: the condition does not filter the left side
+		d.nullable(n.Right)
+		d.matches(n.On, right)
+	default:
+		d.gather(n.Left)
+	}
+}
+
+// nullable gathers the dependencies of a side that an outer join fills with NULLs.
+func (d *dependencies) nullable(n logical.Node) {
+	first := len(d.list)
+	d.gather(n)
+	for i := first; i < len(d.list); i++ {
+		d.list[i].loose = d.list[i].loose || !d.list[i].nullSafe
+	}
+}
+
+// matches adds that the left columns of an outer join's condition determine the right columns that it equates with them.
+func (d *dependencies) matches(on []*scalar.Expr, right scalar.ColumnSet) {
+	from := slices.DeleteFunc(scalar.SortedColumns(scalar.ColumnSet{}.With(on...)), func(c *scalar.Column) bool { return right[c] })
+	loose := scalar.AnyVolatile(on) || slices.ContainsFunc(from, hasVariants)
+	for _, c := range on {
+		for side, e := range equated(c) {
+			if e.IsCol() && right[e.Col] && e.HasOwnCollation() && !c.Args[1-side].Touches(right) {
+				d.add(dependency{from: from, loose: loose}, e.Col)
 			}
 		}
 	}

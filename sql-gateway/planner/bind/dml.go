@@ -273,7 +273,6 @@ func (d *dmlBuilder) setItems(list []*ast.Assignment) ([]setItem, error) {
 		if def, ok := unparen(a.Expr).(*ast.DefaultExpr); ok && def.Name == nil {
 			continue
 		}
-		c.eager = readsAssigned(a.Expr, list[:i])
 		e, err := c.build(a.Expr)
 		if err != nil {
 			return nil, err
@@ -283,35 +282,26 @@ func (d *dmlBuilder) setItems(list []*ast.Assignment) ([]setItem, error) {
 	return items, nil
 }
 
-// readsAssigned reports whether a value of SET names a column that one of the earlier items assigns. It must see the new value,
-// which the query does not know.
-func readsAssigned(value ast.ExprNode, earlier []*ast.Assignment) bool {
-	f := new(argumentFinder)
-	value.Accept(f)
-	return slices.ContainsFunc(f.names, func(cn *ast.ColumnName) bool {
-		return slices.ContainsFunc(earlier, func(a *ast.Assignment) bool { return a.Column.Name.L == cn.Name.L })
-	})
-}
-
-// outputFor puts out what the values of SET are computed from, or, where they use a scalar subquery, the values
-// themselves: its result is known to the query only.
+// outputFor puts out the inputs of the values of SET. The results of independent subqueries, and deferred errors, exist only in
+// the query, so it computes the parts of a value that use them. It cannot compute a part that reads a column that an earlier item
+// assigns.
 func (d *dmlBuilder) outputFor(items []setItem) {
-	have := scalar.SetOf(d.out)
+	have, assigned := scalar.SetOf(d.out), scalar.ColumnSet{}
+	originals := d.viewCopies(have)
 	for i, it := range items {
-		switch {
-		case it.expr == nil:
-		case d.usesScalar(it.expr):
-			items[i].expr = d.computed(it.expr)
-		default:
-			used := scalar.ColumnSet{}
-			used.AddColumns(it.expr)
-			for _, col := range scalar.SortedColumns(used) {
-				if !have[col] {
-					have[col] = true
-					d.out = append(d.out, col)
+		if it.expr != nil {
+			items[i].expr = it.expr.Substitute(originals).Rewrite(func(e *scalar.Expr) *scalar.Expr {
+				switch {
+				case d.usesScalar(e) && !e.Touches(assigned):
+					return d.computed(e)
+				case e.IsCol() && !have[e.Col]:
+					have[e.Col] = true
+					d.out = append(d.out, e.Col)
 				}
-			}
+				return e
+			})
 		}
+		assigned[d.out[d.plan.Tables[it.table].First+it.column]] = true
 	}
 }
 

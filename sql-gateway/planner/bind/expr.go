@@ -40,8 +40,6 @@ type clause struct {
 	item         int // number of the select item, for errors
 	// query is the SELECT that the clause is one of; nil for other expressions.
 	query *selectBuilder
-	// eager is set if the expression is evaluated outside the plan, and so cannot raise deferred errors.
-	eager bool
 }
 
 func (c *clause) build(node ast.ExprNode) (*scalar.Expr, error) {
@@ -297,7 +295,11 @@ func unparen(n ast.ExprNode) ast.ExprNode {
 
 // byItem is what an item of ORDER BY or GROUP BY says. A number means a column also in parentheses. TRUE and FALSE are constants.
 func byItem(it *ast.ByItem) ast.ExprNode {
-	v, ok := unparen(it.Expr).(*test_driver.ValueExpr)
+	e := unparen(it.Expr)
+	if plus, ok := e.(*ast.UnaryOperationExpr); ok && plus.Op == opcode.Plus {
+		e = unparen(plus.V)
+	}
+	v, ok := e.(*test_driver.ValueExpr)
 	if ok && v.Kind() == test_driver.KindInt64 && !mysql.HasIsBooleanFlag(v.Type.GetFlag()) {
 		return &ast.PositionExpr{N: int(v.GetInt64())}
 	}

@@ -256,17 +256,12 @@ func (b *builder) view(t *schema.Table, alias string, sc *scope) (logical.Node, 
 
 func (b *builder) join(j *ast.Join, sc *scope) (logical.Node, []*name, error) {
 	j, full := dialect.FullJoin(j)
-	left, ln, err := b.tableRef(j.Left, sc)
+	laterals := b.laterals
+	sides, err := b.joinOperands(j, full, sc)
 	if err != nil {
 		return nil, nil, err
 	}
-	before, laterals := sc.before, b.laterals
-	sc.before = slices.Concat(before, ln)
-	right, rn, err := b.tableRef(j.Right, sc)
-	sc.before = before
-	if err != nil {
-		return nil, nil, err
-	}
+	left, ln, right, rn := sides[0].node, sides[0].names, sides[1].node, sides[1].names
 	n := &logical.Join{Kind: logical.JoinInner, Left: left, Right: right, Straight: j.StraightJoin}
 	switch {
 	case full:
@@ -292,7 +287,7 @@ func (b *builder) join(j *ast.Join, sc *scope) (logical.Node, []*name, error) {
 		names = mergeNames(using, ln, rn, j.Tp == ast.RightJoin)
 	}
 	join := b.onCondition
-	if b.laterals > laterals && logical.IsCorrelated(right, left.Columns()) {
+	if b.laterals > laterals && logical.IsCorrelated(n.Right, n.Left.Columns()) {
 		join = b.lateralJoin
 	}
 	node, err := join(j, n, names, sc)

@@ -1,19 +1,54 @@
 package bind
 
 import (
+	"slices"
+
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
 )
 
+// operand is one side of a join.
+type operand struct {
+	node  logical.Node
+	names []*name
+}
+
+// joinOperands builds the left and the right operand of a join. The lateral tables of the right operand see the left one. In a
+// RIGHT JOIN it is the other way round.
+func (b *builder) joinOperands(j *ast.Join, full bool, sc *scope) (sides [2]operand, err error) {
+	refs, first := [2]ast.ResultSetNode{j.Left, j.Right}, 0
+	mirrored := j.Tp == ast.RightJoin && !full
+	if mirrored && hasLateral(j.Left) {
+		first = 1
+	}
+	if sides[first].node, sides[first].names, err = b.tableRef(refs[first], sc); err != nil {
+		return sides, err
+	}
+	defer func(before []*name) { sc.before = before }(sc.before)
+	if !mirrored || first == 1 {
+		sc.before = slices.Concat(sc.before, sides[first].names)
+	}
+	sides[1-first].node, sides[1-first].names, err = b.tableRef(refs[1-first], sc)
+	return sides, err
+}
+
+// hasLateral reports whether a table reference is, or joins, a LATERAL derived table or a JSON_TABLE.
+func hasLateral(ref ast.ResultSetNode) bool {
+	switch r := ref.(type) {
+	case *ast.Join:
+		return hasLateral(r.Left) || hasLateral(r.Right)
+	case *ast.TableSource:
+		return r.Lateral || hasLateral(r.Source)
+	}
+	return false
+}
+
 // lateralJoin joins a right side that refers to the left one, and is run for each of its rows.
 func (b *builder) lateralJoin(j *ast.Join, n *logical.Join, names []*name, sc *scope) (logical.Node, error) {
 	if n.Kind == logical.JoinFull {
 		return nil, sqlerr.NotSupported("FULL OUTER JOIN with a LATERAL derived table that refers to its left side")
-	}
-	if j.Tp == ast.RightJoin {
-		return nil, sqlerr.NotSupported("RIGHT JOIN with a LATERAL derived table that refers to its left side")
 	}
 	a := &logical.Apply{Join: logical.Join{Kind: n.Kind, Left: n.Left, Right: n.Right}}
 	var node logical.Node = a

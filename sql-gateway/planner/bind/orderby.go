@@ -31,12 +31,12 @@ func (q *selectBuilder) orderBy() error {
 // may name any column, as those of queries whose select list was replaced by COUNT(*) do.
 func (q *selectBuilder) checkOrder() error {
 	node, input, aggs := q.node, q.group.agg.Child, len(q.group.agg.Aggs)
-	rollback, windows := q.b.checkpoint(), slices.Clone(q.window.nodes)
+	rollback, windows, postponed := q.b.checkpoint(), slices.Clone(q.window.nodes), q.window.postponed
 	q.group.oneRow = true
 	_, err := q.orderItems()
 	q.group.oneRow = false
 	rollback()
-	q.node, q.window.nodes, q.group.agg.Child = node, windows, input
+	q.node, q.window.nodes, q.window.postponed, q.group.agg.Child = node, windows, postponed, input
 	if aggs > 0 {
 		q.group.agg.Aggs = q.group.agg.Aggs[:aggs]
 	}

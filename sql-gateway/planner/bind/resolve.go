@@ -39,6 +39,9 @@ func (c *clause) column(cn *ast.ColumnName) (*scalar.Expr, error) {
 		list, reader := c.aliases, c
 		if !own && s.owner != nil {
 			list, reader = s.owner.aliases, s.owner
+			if reader.where == "field list" && reader.query != nil { // a subquery sees the aliases of the items before it
+				list = reader.query.list
+			}
 		}
 		if list != nil && cn.Table.L == "" && (own && late || !own && s.owner != nil) {
 			if e, err := list.find(cn, reader); e != nil || err != nil {

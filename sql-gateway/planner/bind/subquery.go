@@ -72,14 +72,16 @@ func (c *clause) scalar(r *rel) ([]*scalar.Expr, error) {
 	if c.plan == nil {
 		return nil, sqlerr.NotSupported("correlated subquery in %s", c.where)
 	}
-	a := &logical.Apply{Join: logical.Join{Kind: logical.JoinLeft, Left: *c.plan, Right: r.node}, Single: !logical.AtMostOneRow(r.node), Keep: c.b.keeps[r.node]}
-	*c.plan = a
+	a := &logical.Apply{
+		Join: logical.Join{Kind: logical.JoinLeft, Right: r.node}, Single: !logical.AtMostOneRow(r.node), Keep: c.b.keeps[r.node],
+	}
 	for _, col := range withExact(r.cols) {
 		col.Type = scalar.Nullable(col.Type)
 	}
 	for i, col := range r.cols {
 		out[i] = scalar.Ref(col)
 	}
+	c.place(a, &a.Join)
 	return out, c.deferErrors(a, out)
 }
 
@@ -158,14 +160,27 @@ func (c *clause) conjunct(node ast.ExprNode) (joined bool, err error) {
 	return false, nil
 }
 
-// attach puts a join of the clause's plan with a subquery in the plan's place.
-func (c *clause) attach(j logical.Join) {
-	j.Left = *c.plan
-	if logical.IsCorrelated(j.Right, j.Left.Columns()) {
-		*c.plan = &logical.Apply{Join: j, Keep: c.b.keeps[j.Right]}
+// attach joins the clause's plan with a subquery. It returns the apply if the subquery is correlated, and nil otherwise.
+func (c *clause) attach(j logical.Join) *logical.Apply {
+	outer := (*c.plan).Columns()
+	if c.windows != nil {
+		outer = slices.Concat(outer, scalar.SortedColumns(c.windows.outs))
+	}
+	if !logical.IsCorrelated(j.Right, outer) {
+		c.place(&j, &j)
+		return nil
+	}
+	a := &logical.Apply{Join: j, Keep: c.b.keeps[j.Right]}
+	c.place(a, &a.Join)
+	return a
+}
+
+// place makes the clause's plan the left side of n, whose join is j. A join that uses window functions goes above the windows.
+func (c *clause) place(n logical.Node, j *logical.Join) {
+	if c.windows != nil && c.windows.postpone(n, j) {
 		return
 	}
-	*c.plan = &j
+	j.Left, *c.plan = *c.plan, n
 }
 
 func semiKind(not bool) logical.JoinKind {
@@ -229,8 +244,13 @@ func (c *clause) mark(j logical.Join) (*scalar.Expr, error) {
 		return nil, sqlerr.NotSupported("correlated subquery in %s", c.where)
 	}
 	j.Kind, j.Mark = logical.JoinMark, c.b.NewColumn(scalar.BoolType(), "")
-	c.attach(j)
-	return scalar.Ref(j.Mark), nil
+	out := []*scalar.Expr{scalar.Ref(j.Mark)}
+	if a := c.attach(j); a != nil {
+		if err := c.deferErrors(a, out); err != nil {
+			return nil, err
+		}
+	}
+	return out[0], nil
 }
 
 // inPairs builds the two sides of IN and the equalities between them.

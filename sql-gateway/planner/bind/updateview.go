@@ -103,6 +103,19 @@ func baseColumn(n logical.Node, col *scalar.Column) *scalar.Column {
 	return col
 }
 
+// viewCopies maps the columns of views that are copies of the given table columns to these.
+func (d *dmlBuilder) viewCopies(of scalar.ColumnSet) map[*scalar.Column]*scalar.Expr {
+	originals := map[*scalar.Column]*scalar.Expr{}
+	for s := range d.views {
+		for _, n := range s.names {
+			if base := baseColumn(s.view, n.col); base != n.col && of[base] {
+				originals[n.col] = scalar.Ref(base)
+			}
+		}
+	}
+	return originals
+}
+
 // deleted is the table that a DELETE from s deletes from.
 func (d *dmlBuilder) deleted(s *source) (*source, error) {
 	if s.scan != nil {

@@ -19,7 +19,10 @@ type windowing struct {
 	q     *selectBuilder
 	named map[string]*ast.WindowSpec
 	nodes []*logical.Window
-	outs  scalar.ColumnSet
+	// outs are the results of the window functions, and the columns of the postponed joins.
+	outs scalar.ColumnSet
+	// postponed put the joins with subqueries that use window functions over a plan.
+	postponed []func(left logical.Node) logical.Node
 }
 
 // windowSpec is a window's definition, the windows that it refers to included.
@@ -143,6 +146,9 @@ func (c *clause) windowArgs(nodes []ast.ExprNode) ([]*scalar.Expr, error) {
 		if err == nil {
 			args[i], err = c.finish(args[i])
 		}
+	}
+	if err == nil && c.query != nil {
+		err = c.query.window.checkUse(args)
 	}
 	return args, err
 }
@@ -312,7 +318,30 @@ func (w *windowing) place(node logical.Node) logical.Node {
 		n.Child = node
 		node = n
 	}
+	for _, join := range w.postponed {
+		node = join(node)
+	}
 	return node
+}
+
+// postpone keeps a join with a subquery for place, if it uses a window function. n is the node, and j its join.
+func (w *windowing) postpone(n logical.Node, j *logical.Join) bool {
+	if len(w.outs) == 0 {
+		return false
+	}
+	used := logical.FreeColumns(j.Right).With(slices.Concat(j.On, j.NullAware)...)
+	if !slices.ContainsFunc(scalar.SortedColumns(used), func(c *scalar.Column) bool { return w.outs[c] }) {
+		return false
+	}
+	if j.Mark != nil {
+		w.outs[j.Mark] = true
+	}
+	w.outs.Add(j.Right.Columns())
+	w.postponed = append(w.postponed, func(left logical.Node) logical.Node {
+		j.Left = left
+		return n
+	})
+	return true
 }
 
 // checkUse refuses conditions on window functions, which are computed later.

@@ -26,8 +26,17 @@ type applyOp struct {
 	fields []*tipb.FieldType
 	// refs are the places among the left columns that the right side refers to.
 	refs []int
-	memo map[string][][]datum.Datum
+	memo map[string]applyResult
 	held int64
+}
+
+// outerValues binds the outer references of the right side.
+type outerValues = map[*scalar.Column]*scalar.Expr
+
+// applyResult is the outcome of one run of the right side.
+type applyResult struct {
+	rows    [][]datum.Datum
+	failure datum.Datum // the code of a deferred error, or NULL
 }
 
 // memoMax bounds the remembered results, in rows.
@@ -38,7 +47,10 @@ func (o *opener) apply(p *physical.Apply) (executor.Operator, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &applyOp{o: o, p: p, left: left, fields: p.Types(), memo: map[string][][]datum.Datum{}}
+	a := &applyOp{o: o, p: p, left: left, fields: p.Types(), memo: map[string]applyResult{}}
+	if logical.IsVolatile(p.Node.Right) {
+		a.held = memoMax // equal outer values may have different results
+	}
 	free := logical.FreeColumns(p.Node.Right)
 	for _, e := range append(p.Node.On[:len(p.Node.On):len(p.Node.On)], p.Node.NullAware...) {
 		free.AddColumns(e)
@@ -74,10 +86,18 @@ func (a *applyOp) Next(ctx context.Context) (executor.Batch, error) {
 
 // row appends what one left row gives.
 func (a *applyOp) row(out *rowSink, b executor.Batch, i int) error {
-	rows, binds, err := a.right(b, i)
-	if err != nil {
+	res, binds, err := a.right(b, i)
+	if err == nil {
+		err = a.joinRow(out, b, i, res.rows, binds)
+	}
+	if err != nil || a.p.Node.Failure == nil {
 		return err
 	}
+	return out.appendDatums(len(a.fields)-1, []datum.Datum{res.failure}) // such an apply has one row for each left row
+}
+
+// joinRow appends the join of a left row with the rows of its run.
+func (a *applyOp) joinRow(out *rowSink, b executor.Batch, i int, rows [][]datum.Datum, binds outerValues) error {
 	left := func() error { return out.appendColumns(0, b.Cols, i) }
 	switch a.p.Kind() {
 	case logical.JoinSemi:
@@ -106,7 +126,7 @@ func (a *applyOp) row(out *rowSink, b executor.Batch, i int) error {
 
 func (a *applyOp) pairs(out *rowSink, b executor.Batch, i int, rows [][]datum.Datum) error {
 	if len(rows) == 0 && a.p.Kind() == logical.JoinLeft {
-		rows = [][]datum.Datum{make([]datum.Datum, len(a.fields)-len(b.Cols))}
+		rows = [][]datum.Datum{make([]datum.Datum, len(a.p.Right.Basics().Cols))}
 	}
 	for _, r := range rows {
 		if err := out.appendColumns(0, b.Cols, i); err != nil {
@@ -120,7 +140,7 @@ func (a *applyOp) pairs(out *rowSink, b executor.Batch, i int, rows [][]datum.Da
 }
 
 // right runs the right side for a left row.
-func (a *applyOp) right(b executor.Batch, i int) ([][]datum.Datum, map[*scalar.Column]*scalar.Expr, error) {
+func (a *applyOp) right(b executor.Batch, i int) (applyResult, outerValues, error) {
 	binds := make(map[*scalar.Column]*scalar.Expr, len(a.refs))
 	key := ""
 	cols := a.p.Left.Basics().Cols
@@ -130,22 +150,22 @@ func (a *applyOp) right(b executor.Batch, i int) ([][]datum.Datum, map[*scalar.C
 		binds[cols[at]] = e
 		key += e.Key()
 	}
-	if rows, ok := a.memo[key]; ok {
-		return rows, binds, nil
+	if res, ok := a.memo[key]; ok {
+		return res, binds, nil
 	}
-	rows, err := a.run(binds)
-	if err == nil && a.held+int64(len(rows)) < memoMax {
-		a.held += int64(len(rows)) + 1
-		a.memo[key] = rows
+	res, err := a.run(binds)
+	if err == nil && a.held+int64(len(res.rows)) < memoMax {
+		a.held += int64(len(res.rows)) + 1
+		a.memo[key] = res
 	}
-	return rows, binds, err
+	return res, binds, err
 }
 
-// run runs the right side with the given outer values. If the apply defers errors, the rows end with the failure column.
-func (a *applyOp) run(binds map[*scalar.Column]*scalar.Expr) ([][]datum.Datum, error) {
+// run runs the right side with the given outer values.
+func (a *applyOp) run(binds outerValues) (applyResult, error) {
 	n, limit := a.p.Node, math.MaxInt
 	switch {
-	case n.Kind == logical.JoinSemi:
+	case !n.Kind.RightColumns() && len(n.NullAware) == 0: // EXISTS
 		limit = 1
 	case n.Single:
 		limit = 2
@@ -154,21 +174,12 @@ func (a *applyOp) run(binds map[*scalar.Column]*scalar.Expr) ([][]datum.Datum, e
 	if err == nil && n.Single && len(rows) > 1 {
 		err = sqlerr.New(mysql.ErrSubqueryNo1Row)
 	}
-	if n.Failure == nil {
-		return rows, err
-	}
-	if err == nil {
-		for i := range rows {
-			rows[i] = append(rows[i], datum.Datum{})
+	if err != nil && n.Failure != nil {
+		if number, ok := a.o.deferred.add(err); ok {
+			return applyResult{failure: datum.NewInt64(scalar.FailureCode(number))}, nil
 		}
-		return rows, nil
 	}
-	failure, ok := a.o.deferred.add(err)
-	if !ok {
-		return nil, err
-	}
-	nulls := make([]datum.Datum, len(a.p.Right.Basics().Cols))
-	return [][]datum.Datum{append(nulls, datum.NewInt64(scalar.FailureCode(failure)))}, nil
+	return applyResult{rows: rows}, err
 }
 
 // verdict is the outcome of EXISTS or IN.

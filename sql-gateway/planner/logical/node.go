@@ -145,8 +145,8 @@ type Apply struct {
 	Single bool
 	// Keep: no join is to be made of it (NO_DECORRELATE).
 	Keep bool
-	// Failure, if not nil, defers the errors of a scalar subquery, which some rows do not evaluate. The column follows those of
-	// the right side. It has the failure code where the subquery failed for the row, and is NULL otherwise; see scalar.UnlessFailed.
+	// Failure, if not nil, defers the errors of a subquery that some rows do not evaluate. It is the last column of the apply.
+	// It has the failure code where the subquery failed for the row, and is NULL otherwise; see scalar.UnlessFailed.
 	Failure *scalar.Column
 	// Fallible is set with Failure if the subquery may have other errors than 1242. A join cannot attribute these to a row.
 	Fallible bool

@@ -207,7 +207,7 @@ func (pl *Planner) nullAwareKeys(j *Join, n *logical.Join, left, right scalar.Co
 		return nil
 	}
 	l, r, ok := stats.EquiPair(n.NullAware[0], left, right)
-	if !ok {
+	if !ok || scalar.EvalOf(l.Type) == scalar.EvalJSON { // equal documents may differ in their bytes
 		j.InEq = n.NullAware
 		return nil
 	}

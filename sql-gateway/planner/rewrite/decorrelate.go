@@ -35,6 +35,11 @@ func (r *Rewriter) Decorrelate(n logical.Node) (logical.Node, error) {
 	if a.Failure != nil {
 		return r.decorrelateDeferring(a)
 	}
+	return r.decorrelateApply(a)
+}
+
+// decorrelateApply returns a join in the place of a, or a itself.
+func (r *Rewriter) decorrelateApply(a *logical.Apply) (logical.Node, error) {
 	if n := unnestJSON(a); n != a {
 		return n, nil
 	}
@@ -48,7 +53,7 @@ func (r *Rewriter) Decorrelate(n logical.Node) (logical.Node, error) {
 	}
 	pulled, conds, ok := r.pull(right, outer)
 	if !ok {
-		return n, nil
+		return a, nil
 	}
 	j := a.Join
 	j.Right = pulled

@@ -12,8 +12,8 @@ import (
 // An apply with a failure column defers the errors of its subquery row by row. A join can do that only for error 1242, by counting
 // the matches. So a subquery that may have other errors runs for each row, unless that exceeds fallibleBudget.
 
-// fallibleBudget is the cost, some ten seconds, from which a fallible subquery becomes a join and raises its errors at once.
-const fallibleBudget = 25e6
+// fallibleBudget is the cost, about a second, from which a fallible subquery becomes a join and raises its errors at once.
+const fallibleBudget = 2.5e6
 
 // decorrelateDeferring is Decorrelate for an apply with a failure column. Its inputs are decorrelated already.
 func (r *Rewriter) decorrelateDeferring(a *logical.Apply) (logical.Node, error) {
@@ -21,7 +21,7 @@ func (r *Rewriter) decorrelateDeferring(a *logical.Apply) (logical.Node, error) 
 	if a.Fallible || a.Single && !correlatedWith(a.Right, outer) {
 		return a, nil
 	}
-	n, err := r.unnestScalar(a, outer)
+	n, err := r.decorrelateApply(a)
 	if err != nil || n == logical.Node(a) {
 		return n, err
 	}

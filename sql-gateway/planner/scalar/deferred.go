@@ -2,6 +2,7 @@ package scalar
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -42,6 +43,9 @@ func raise(code *Expr) *Expr {
 
 // Failing returns an expression of type ft that raises deferred error number n when it is evaluated.
 func Failing(n int, ft *tipb.FieldType) *Expr {
+	if IsEnumSet(ft) { // no function returns these types
+		ft = StringType(DisplayLen(ft), ft)
+	}
 	args := []*Expr{raise(IntConst(FailureCode(n))), {Kind: KindConst, Type: Nullable(ft), Coercion: 6}}
 	return &Expr{Kind: KindFunc, Type: Nullable(ft), Sig: caseSigs[EvalOf(ft)], Name: "case", Args: args, Coercion: 2}
 }
@@ -79,8 +83,11 @@ func (e *Expr) callMayFail(strict bool) bool {
 		return EvalOf(e.Type) != EvalDecimal || column.Precision(e.Type) >= column.MaxPrecision
 	case "div", "mod":
 		return strict || EvalOf(e.Type) == EvalReal
+	case "round", "truncate", "floor", "ceil", "ceiling", "sign", "sqrt", "replace", "lpad", "rpad", "substring_index":
+		return strict
 	}
-	return true
+	temporal := func(x *Expr) bool { return EvalOf(x.Type) == EvalTime || EvalOf(x.Type) == EvalDuration }
+	return strict || e.volatile || !slices.ContainsFunc(e.Args, temporal) // functions of invalid times warn
 }
 
 // magnitude is an upper bound for the absolute value of an integer expression.
