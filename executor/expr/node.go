@@ -332,6 +332,7 @@ func tooLarge() error {
 
 // program is the exported face of a node.
 type program struct {
+	row  column.RowView // results of one row
 	root node
 	in   input
 	load func(col int, encoded bool) error // see input
@@ -371,7 +372,7 @@ func (p *program) EvalEncoded(b column.Batch) (arrow.Array, error) {
 			return nil, err
 		}
 		if ok {
-			return v.array(b.Rows), nil
+			return v.array(b.Rows, &p.row), nil
 		}
 	}
 	return p.Eval(b)
@@ -392,7 +393,7 @@ func (p *program) Eval(b column.Batch) (arrow.Array, error) {
 		}
 		v = &p.flat
 	}
-	return v.array(b.Rows), nil
+	return v.array(b.Rows, &p.row), nil
 }
 
 // spread repeats a constant for n rows.

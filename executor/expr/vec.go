@@ -335,7 +335,7 @@ func copyCells[T any](dst, src []T, rows []int32, mask int) {
 }
 
 // array returns a finished result of n rows as an Arrow array that aliases it.
-func (v *vec) array(n int) arrow.Array {
+func (v *vec) array(n int, row *column.RowView) arrow.Array {
 	nulls := 0
 	if v.valid != nil {
 		nulls = n - popcount(v.valid, n)
@@ -349,9 +349,15 @@ func (v *vec) array(n int) arrow.Array {
 	case column.Decimal256:
 		data = arrow.Decimal256Traits.CastToBytes(v.d256[:n])
 	case column.Bytes:
+		if n == 1 && nulls == 0 {
+			return row.Array(v.kind, v.data, v.offs[:2])
+		}
 		return column.Binary(n, v.offs[:n+1], v.data, v.valid, nulls)
 	default:
 		data = arrow.Int64Traits.CastToBytes(v.i64[:n])
+	}
+	if n == 1 && nulls == 0 {
+		return row.Array(v.kind, data, nil)
 	}
 	return column.Primitive(v.kind, n, data, v.valid, nulls)
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -25,6 +26,38 @@ type workingRows map[*logical.Recursive]*stepBlock
 type roundRows struct {
 	batches []executor.Batch
 	held    int64 // bytes charged to the query
+	// row holds the round's first batch if that has one row. Its memory serves every other round.
+	row   []*column.Builder
+	views []column.RowView
+	cols  []arrow.Array
+}
+
+func newRoundRows(types []*tipb.FieldType) *roundRows {
+	r := &roundRows{views: make([]column.RowView, len(types)), cols: make([]arrow.Array, len(types))}
+	for _, ft := range types {
+		r.row = append(r.row, column.NewBuilder(ft, 1))
+	}
+	return r
+}
+
+// copyOf returns a dense copy of b that is valid until the rows are reset.
+func (r *roundRows) copyOf(b executor.Batch) executor.Batch {
+	if b.Len() > 1 || len(r.batches) > 0 {
+		return column.Compact(b)
+	}
+	for i, c := range r.row {
+		c.Reset()
+		c.AppendRows(b.Cols[i], b.Sel)
+		r.cols[i] = r.views[i].Of(c)
+	}
+	return executor.Batch{Cols: r.cols, Rows: 1}
+}
+
+// reset drops the rows, and releases their memory.
+func (r *roundRows) reset(memory *executor.Memory) {
+	memory.Shrink(r.held)
+	clear(r.batches)
+	r.batches, r.held = r.batches[:0], 0
 }
 
 // recursiveOp returns the rows of a recursive common table expression as its rounds find them.
@@ -38,6 +71,8 @@ type recursiveOp struct {
 	last, added  *roundRows
 	seen         map[string]struct{} // of UNION DISTINCT
 	seenBytes    int64
+	sel          []int32 // scratch memory of dropSeen
+	key          []byte
 	rounds, most uint64
 	// out collects the rows of small rounds, until it has want rows. That number doubles, so a LIMIT above wastes few rounds.
 	out  []*column.Builder
@@ -56,7 +91,7 @@ const (
 const errRecursionDepth = 3636
 
 func (o *opener) recursive(p *physical.Recursive) (executor.Operator, error) {
-	r := &recursiveOp{o: o, p: p, last: &roundRows{}, added: &roundRows{}, most: defaultDepth, want: 1}
+	r := &recursiveOp{o: o, p: p, last: newRoundRows(p.Types()), added: newRoundRows(p.Types()), most: defaultDepth, want: 1}
 	if p.Node.Distinct {
 		r.seen = map[string]struct{}{}
 	}
@@ -137,9 +172,8 @@ func (r *recursiveOp) produce(ctx context.Context) (b executor.Batch, err error)
 
 // nextRound begins the next round. It returns io.EOF if the last one has added nothing.
 func (r *recursiveOp) nextRound() error {
-	r.o.env.Memory.Shrink(r.last.held)
-	clear(r.last.batches)
-	*r.last, *r.added = *r.added, roundRows{batches: r.last.batches[:0]}
+	r.last.reset(r.o.env.Memory)
+	*r.last, *r.added = *r.added, *r.last // the blocks point to last
 	if len(r.last.batches) == 0 {
 		return io.EOF
 	}
@@ -161,7 +195,7 @@ func (r *recursiveOp) add(b executor.Batch) (executor.Batch, error) {
 	if b.Len() == 0 {
 		return executor.Batch{}, nil
 	}
-	own := column.Compact(b)
+	own := r.added.copyOf(b)
 	size := column.Size(own)
 	if err := r.o.env.Memory.Grow(size); err != nil {
 		return b, err
@@ -176,8 +210,7 @@ const seenOverhead = 48
 
 // dropSeen leaves the selected rows that are unlike all before them.
 func (r *recursiveOp) dropSeen(b *executor.Batch) error {
-	sel := make([]int32, 0, b.Len())
-	var key []byte
+	sel, key := slices.Grow(r.sel[:0], b.Len()), r.key
 	for i := range b.Len() {
 		row := b.Row(i)
 		key = key[:0]
@@ -199,13 +232,14 @@ func (r *recursiveOp) dropSeen(b *executor.Batch) error {
 		r.seen[string(key)] = struct{}{}
 		sel = append(sel, int32(row))
 	}
-	b.Sel = sel
+	b.Sel, r.sel, r.key = sel, sel, key
 	return nil
 }
 
 func (r *recursiveOp) Close() error {
-	r.o.env.Memory.Shrink(r.last.held + r.added.held + r.seenBytes)
-	r.last, r.added, r.seenBytes = &roundRows{}, &roundRows{}, 0
+	r.last.reset(r.o.env.Memory)
+	r.added.reset(r.o.env.Memory)
+	r.o.env.Memory.Shrink(r.seenBytes)
 	var errs []error
 	if r.seed != nil {
 		errs = append(errs, r.seed.Close())
