@@ -402,7 +402,7 @@ func (b *builder) aggType(f *logical.AggFunc) (*tipb.FieldType, error) {
 // memberName makes the name of a JSON object's member.
 func (b *builder) memberName(e *scalar.Expr) (*scalar.Expr, error) {
 	if scalar.IsEnumSet(e.Type) {
-		return b.Cast(e, scalar.StringType(scalar.DisplayLen(e.Type), e.Type))
+		return b.enumAsText(e)
 	}
 	return b.As(e, scalar.EvalString)
 }

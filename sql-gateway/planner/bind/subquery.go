@@ -49,6 +49,9 @@ func (b *builder) isIndependent(n logical.Node) bool {
 func (c *clause) scalar(r *rel) ([]*scalar.Expr, error) {
 	out := make([]*scalar.Expr, len(r.cols))
 	if c.b.isIndependent(r.node) {
+		if err := c.b.enumsAsText(r); err != nil {
+			return nil, err
+		}
 		s := &logical.ScalarSubquery{Node: r.node, Deferred: c.maySkip()}
 		for i, col := range r.cols {
 			from := col
@@ -79,10 +82,38 @@ func (c *clause) scalar(r *rel) ([]*scalar.Expr, error) {
 		col.Type = scalar.Nullable(col.Type)
 	}
 	for i, col := range r.cols {
-		out[i] = scalar.Ref(col)
+		var err error
+		if out[i], err = c.b.enumAsText(scalar.Ref(col)); err != nil {
+			return nil, err
+		}
 	}
 	c.place(a, &a.Join)
 	return out, c.deferErrors(a, out)
+}
+
+// enumsAsText converts the ENUM and SET columns of a scalar subquery: as in MySQL, its results are strings without a number.
+func (b *builder) enumsAsText(r *rel) error {
+	if !slices.ContainsFunc(r.cols, func(c *scalar.Column) bool { return scalar.IsEnumSet(c.Type) }) {
+		return nil
+	}
+	var exprs []*scalar.Expr
+	for _, c := range withExact(r.cols) {
+		e, err := b.enumAsText(scalar.Ref(c))
+		if err != nil {
+			return err
+		}
+		exprs = append(exprs, e)
+	}
+	p := b.newProject(r.node, exprs)
+	r.node, r.cols = p, p.Out[:len(r.cols)]
+	return nil
+}
+
+func (b *builder) enumAsText(e *scalar.Expr) (*scalar.Expr, error) {
+	if !scalar.IsEnumSet(e.Type) {
+		return e, nil
+	}
+	return b.Cast(e, scalar.StringType(scalar.DisplayLen(e.Type), e.Type))
 }
 
 func (c *clause) scalarSubquery(n *ast.SubqueryExpr) (*scalar.Expr, error) {

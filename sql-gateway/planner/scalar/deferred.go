@@ -41,11 +41,8 @@ func raise(code *Expr) *Expr {
 	return &Expr{Kind: KindFunc, Type: IntType(), Sig: tipb.ScalarFuncSig_PlusInt, Name: "plus", Args: args, Coercion: 5}
 }
 
-// Failing returns an expression of type ft that raises deferred error number n when it is evaluated.
+// Failing returns an expression of type ft that raises deferred error number n when it is evaluated. ft is no ENUM or SET.
 func Failing(n int, ft *tipb.FieldType) *Expr {
-	if IsEnumSet(ft) { // no function returns these types
-		ft = StringType(DisplayLen(ft), ft)
-	}
 	args := []*Expr{raise(IntConst(FailureCode(n))), {Kind: KindConst, Type: Nullable(ft), Coercion: 6}}
 	return &Expr{Kind: KindFunc, Type: Nullable(ft), Sig: caseSigs[EvalOf(ft)], Name: "case", Args: args, Coercion: 2}
 }
