@@ -384,7 +384,11 @@ func (g *Grouper) promote(cols []arrow.Array) {
 	for c, k := range g.keys {
 		kept[c] = k.Array()
 	}
-	keys, _ := g.encode(kept, g.count) // what fits a lane fits a word, and the others hold everything
+	keys, ok := g.encode(kept, g.count)
+	if !ok { // formNames starts with equal lanes, which can be too narrow for the existing keys
+		g.promote(kept)
+		return
+	}
 	g.table.insert(&keys, 0, nil, nil)
 }
 
