@@ -229,6 +229,7 @@ func (j *hashJoin) Next(ctx context.Context) (Batch, error) {
 					return b, err
 				}
 				j.team.gatherStates(j.builtState)
+				j.team.collectWarnings()
 				j.done = true
 				continue
 			}

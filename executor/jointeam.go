@@ -112,8 +112,12 @@ func (t *joinTeam) stop() {
 		return
 	}
 	t.team.stop()
+	t.collectWarnings()
+}
+
+func (t *joinTeam) collectWarnings() {
 	for _, m := range t.members {
-		t.to.Merge(m.env.Expr.Warnings)
+		collectWarnings(t.to, m.env)
 	}
 }
 

@@ -129,6 +129,13 @@ func (e *Env) forMember() *Env {
 	return &env
 }
 
+// collectWarnings moves the warnings of a worker, which must be idle, to those of the statement.
+func collectWarnings(to *expr.Warnings, worker *Env) {
+	from := worker.Expr.Warnings
+	to.Merge(from)
+	from.List, from.Count = nil, 0
+}
+
 // Lasting is an operator whose batches stay valid after the next one. Others' have to be copied for another goroutine.
 type Lasting interface{ Lasting() bool }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/executor/spill"
 )
@@ -94,4 +95,26 @@ func TestRunAggregationEvaluatesKeysOnce(t *testing.T) {
 	root := aggOf(leaf(0), exprs(random), fn(tipb.ExprType_Count, bigint, col(0, bigint)))
 	require.Equal(t, rows, len(integerResult(t, env, root, integerRows(rows, rows, func(i int) int { return i }))))
 	require.EqualValues(t, rows, calls)
+}
+
+// The warnings of parallel workers are counted when the last row has been returned, which is before Close, and only once.
+func TestWorkerWarningsArriveWithTheLastRow(t *testing.T) {
+	const rows = 200
+	byZero := call(tipb.ScalarFuncSig_IntDivideInt, col(0, bigint), intConst(0))
+	join := joinOf(tipb.JoinType_TypeLeftOuterJoin, exprs(byZero), exprs(col(0, bigint)))
+	window := windowOf(leaf(0), []*tipb.ByItem{by(false, col(0, bigint))}, nil, nil, fn(tipb.ExprType_Max, bigint, byZero))
+	for id, root := range map[optimization.ID]*tipb.Executor{optimization.ParallelJoin: join, optimization.ParallelWindow: window} {
+		env, before := lowerThresholds(testEnv()), id.Applications()
+		env.Workers, env.Expr.Warnings = 2, &expr.Warnings{}
+		op, err := Build(root, func(*tipb.Executor) (Operator, error) {
+			return NewValues(types(bigint), integerRows(16, rows, func(i int) int { return i })...), nil
+		}, env)
+		require.NoError(t, err)
+		_, err = drain(t, op)
+		require.NoError(t, err)
+		require.EqualValues(t, rows, env.Expr.Warnings.Count, id)
+		require.NoError(t, op.Close())
+		require.EqualValues(t, rows, env.Expr.Warnings.Count, id)
+		require.Greater(t, id.Applications(), before)
+	}
 }

@@ -61,14 +61,18 @@ func (t *windowTeam) memoryMax() int64 {
 
 func (t *windowTeam) Close() (err error) {
 	t.team.stop()
-	for _, m := range t.members {
-		t.env.Expr.Warnings.Merge(m.Expr.Warnings)
-	}
+	t.collectWarnings()
 	t.env.Memory.Shrink(t.held)
 	if t.here != nil {
 		err = t.here.Close()
 	}
 	return errors.Join(err, t.piece.in.Close())
+}
+
+func (t *windowTeam) collectWarnings() {
+	for _, m := range t.members {
+		collectWarnings(t.env.Expr.Warnings, m)
+	}
 }
 
 func (t *windowTeam) Next(ctx context.Context) (Batch, error) {
@@ -83,7 +87,10 @@ func (t *windowTeam) Next(ctx context.Context) (Batch, error) {
 		case t.team == nil:
 			return Batch{}, io.EOF
 		default:
-			if b, err = t.team.nextBatch(ctx); errors.Is(err, io.EOF) && len(t.piece.read) > 0 {
+			if b, err = t.team.nextBatch(ctx); !errors.Is(err, io.EOF) {
+				break
+			}
+			if t.collectWarnings(); len(t.piece.read) > 0 {
 				t.here, err = newSortedWindow(t.desc, t.piece, t.env)
 			}
 		}
