@@ -13,9 +13,11 @@ package planner
 
 import (
 	"slices"
+	"testing"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -105,7 +107,11 @@ func newOptimizer(b *bind.Bound) *optimizer {
 	if hasChoice(b) {
 		paths.CountWith(b.Context.Count)
 	}
-	return &optimizer{Rewriter: &rewrite.Rewriter{Builder: b.Exprs, Finder: paths, Hints: b.Hints, Records: b.Context.Records}, physical: physical.NewPlanner(b.Exprs, paths, b.Hints)}
+	r := &rewrite.Rewriter{Builder: b.Exprs, Finder: paths, Hints: b.Hints, Records: b.Context.Records}
+	if testing.Testing() || !r.Enabled(optimization.SizeThresholds) {
+		r.Validator = new(logical.Validator)
+	}
+	return &optimizer{Rewriter: r, physical: physical.NewPlanner(b.Exprs, paths, b.Hints)}
 }
 
 // hasChoice reports whether there are several ways to run a statement: it reads more than one table, or one that has indexes.
@@ -137,7 +143,7 @@ func plan(b *bind.Bound, try Trial) (*Query, error) {
 	}
 	q := &Query{Fields: b.Fields, Ctx: b.Exprs.Ctx, Params: len(b.Context.Params), ParamTypes: b.Context.ParamTypes, Locks: b.Locks}
 	q.Defers = b.Defers
-	restrictShared(b)
+	o.restrictShared(b)
 	for _, s := range b.Scalars {
 		p, err := o.optimize(s.Node, s.Cols)
 		if err != nil {
@@ -157,7 +163,7 @@ func plan(b *bind.Bound, try Trial) (*Query, error) {
 }
 
 // restrictShared has shared queries give no rows and columns that none of their uses wants.
-func restrictShared(b *bind.Bound) {
+func (o *optimizer) restrictShared(b *bind.Bound) {
 	roots := []logical.Node{b.Node}
 	for _, s := range b.Scalars {
 		roots = append(roots, s.Node)
@@ -167,8 +173,12 @@ func restrictShared(b *bind.Bound) {
 		for _, s := range b.Scalars {
 			wanted.Add(s.Cols)
 		}
-		rewrite.RestrictShared(roots)
-		rewrite.PruneShared(roots, wanted)
+		if o.Enabled(optimization.CTEPredicatePushdown) {
+			rewrite.RestrictShared(roots)
+		}
+		if o.Enabled(optimization.CTEColumnPruning) {
+			rewrite.PruneShared(roots, wanted)
+		}
 	}
 }
 
@@ -183,15 +193,9 @@ func (o *optimizer) optimize(query logical.Node, cols []*scalar.Column) (physica
 	if err != nil {
 		return nil, err
 	}
-	if n, err = o.Decorrelate(n); err != nil {
+	if n, err = o.Rewrite(n, cols); err != nil {
 		return nil, err
 	}
-	if n, err = o.Push(n, nil); err != nil {
-		return nil, err
-	}
-	rewrite.Prune(n, scalar.SetOf(cols)) // groupings find their best form by the keys that are wanted
-	n = o.Confine(o.Spread(o.LetRepeat(o.ComputeOnce(rewrite.HoistProjections(n)))))
-	rewrite.Prune(n, scalar.SetOf(cols))
 	o.Known[query] = o.Estimate(n) // for others that refer to it
 	p, err := o.physical.Plan(n)
 	if err != nil {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
-	"github.com/scree-db/scree/sql-gateway/planner/rewrite"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
@@ -62,9 +61,9 @@ func (w *world) apply(rule, sql string) (string, error) {
 		{"decorrelate", o.Decorrelate},
 		{"push", func(n logical.Node) (logical.Node, error) { return o.Push(n, nil) }},
 		{"prune", func(n logical.Node) (logical.Node, error) {
-			rewrite.Prune(n, scalar.SetOf(b.Cols))
-			n = o.Confine(o.Spread(o.LetRepeat(o.ComputeOnce(rewrite.HoistProjections(n)))))
-			rewrite.Prune(n, scalar.SetOf(b.Cols))
+			o.Prune(n, scalar.SetOf(b.Cols))
+			n = o.Confine(o.Spread(o.LetRepeat(o.ComputeOnce(o.HoistProjections(n)))))
+			o.Prune(n, scalar.SetOf(b.Cols))
 			return n, nil
 		}},
 	} {

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/planner/stats"
@@ -44,7 +45,7 @@ func (p *Path) isPinned(i int) bool {
 // FirstPath finds a way to read the rows of a scan in an order that costs less than best if only the first count of them are wanted: the rest of
 // the table is not read. It gives nil if there is none.
 func (f *Finder) FirstPath(s *logical.Scan, by []logical.OrderItem, count float64, best *Path) *Path {
-	if s.Table.Virtual || s.Table.Inverted {
+	if s.Table.Virtual || s.Table.Inverted || !f.ctx.Enabled(optimization.SortElimination) {
 		return nil
 	}
 	rows, _ := f.TableRows(s.Table)

@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -134,6 +135,9 @@ func (f *Finder) postingsPath(s *logical.Scan) *Path {
 // pathFor matches conditions with the columns of a key, from the first on.
 func (f *Finder) pathFor(s *logical.Scan, ix *schema.Index, conds []*scalar.Expr) *Path {
 	p := &Path{Table: s.Table, Index: ix, Share: 1, Pruning: f.pruning(s, conds)}
+	if !s.Table.Inverted && !f.ctx.Enabled(optimization.IndexAccess) {
+		conds = nil
+	}
 	own := scalar.SetOf(s.Cols)
 	conds = f.withRestated(s, conds)
 	have := map[int]bool{}
@@ -185,7 +189,7 @@ func (f *Finder) LookupPath(s *logical.Scan, conds []*scalar.Expr, outerRows flo
 	}
 	rows, _ := f.TableRows(s.Table)
 	full := f.ScanCost(s)
-	if full < smallTable && !s.Hints.Lookup {
+	if full < expr.Threshold(f.ctx, smallTable, 1.0) && !s.Hints.Lookup {
 		return nil
 	}
 	var best *Path

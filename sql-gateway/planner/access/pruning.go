@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -35,6 +36,9 @@ func (f *Finder) pruning(s *logical.Scan, conds []*scalar.Expr) *Pruning {
 		return nil
 	}
 	p := &Pruning{table: t, selected: s.Partitions, ctx: f.ctx}
+	if !f.ctx.Enabled(optimization.PartitionPruning) {
+		conds = nil
+	}
 	own := scalar.SetOf(s.Cols)
 	for _, off := range t.PartitionColumns() {
 		col := s.ColumnAt(off)
@@ -59,6 +63,9 @@ func (f *Finder) pruning(s *logical.Scan, conds []*scalar.Expr) *Pruning {
 				p.either = append(p.either, list)
 			}
 		}
+	}
+	if len(p.parts)+len(p.either) > 0 {
+		optimization.PartitionPruning.Applied()
 	}
 	return p
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -150,7 +151,7 @@ func (a *applyOp) right(b executor.Batch, i int) (applyResult, outerValues, erro
 		binds[cols[at]] = e
 		key += e.Key()
 	}
-	if res, ok := a.memo[key]; ok {
+	if res, ok := a.memo[key]; ok && a.o.env.Expr.Apply(optimization.SubqueryCache) {
 		return res, binds, nil
 	}
 	res, err := a.run(binds)

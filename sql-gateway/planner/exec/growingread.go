@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 )
 
@@ -29,7 +30,7 @@ const (
 )
 
 func (o *opener) readGrowing(p *physical.Reader) (executor.Operator, error) {
-	g := &growingRead{o: o, p: p, limit: max(growingLeast, uint64(2*p.Rows))}
+	g := &growingRead{o: o, p: p, limit: max(expr.Threshold[uint64](o.env.Expr, growingLeast, 1), uint64(2*p.Rows))}
 	return g, g.ask()
 }
 

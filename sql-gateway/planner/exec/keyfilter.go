@@ -8,6 +8,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -84,7 +85,7 @@ func (o *opener) addKeys(filters []*physical.KeyFilter, batches []executor.Batch
 	maps.Copy(lists, o.filters)
 	o.keys = maps.Clone(o.keys)
 	for _, f := range filters {
-		if e := keyList(f, batches, cols); e != nil {
+		if e := keyList(f, batches, cols, expr.Threshold(o.env.Expr, physical.MaxFilterKeys, 3)); e != nil {
 			lists[f] = e
 		} else if keys := o.keyRows(f, batches, cols); keys != nil {
 			if o.keys == nil {
@@ -99,7 +100,7 @@ func (o *opener) addKeys(filters []*physical.KeyFilter, batches []executor.Batch
 }
 
 // keyList is column IN (the keys of the gathered rows); nil if they are too many.
-func keyList(f *physical.KeyFilter, batches []executor.Batch, cols []*scalar.Column) *scalar.Expr {
+func keyList(f *physical.KeyFilter, batches []executor.Batch, cols []*scalar.Column, maxKeys int) *scalar.Expr {
 	place := scalar.OffsetsOf(cols)[f.Key.Col]
 	seen := map[uint64]struct{}{}
 	args := []*scalar.Expr{scalar.Ref(f.Column)}
@@ -112,7 +113,7 @@ func keyList(f *physical.KeyFilter, batches []executor.Batch, cols []*scalar.Col
 			if _, ok := seen[d.Uint64()]; ok {
 				continue
 			}
-			if len(seen) == physical.MaxFilterKeys {
+			if len(seen) == maxKeys {
 				return nil
 			}
 			seen[d.Uint64()] = struct{}{}

@@ -49,12 +49,12 @@ type lookupOp struct {
 
 // lookup opens an index look-up; ranges nil means those of the index's path.
 func (o *opener) lookup(p *physical.Lookup, ranges []kvclient.KeyRange) (*lookupOp, error) {
-	l := &lookupOp{o: o, p: p, fields: p.Types(), batch: lookupBatchMin}
+	l := &lookupOp{o: o, p: p, fields: p.Types(), batch: expr.Threshold(o.env.Expr, lookupBatchMin, 2)}
 	if p.Merged != nil {
 		l.seen = map[string]struct{}{}
 	}
 	if first := p.Index.Scan.Path.First; first > 0 {
-		l.batch = int(min(max(first, lookupBatchFirst), lookupBatchMin))
+		l.batch = int(min(max(first, lookupBatchFirst), float64(l.batch)))
 	}
 	offsets := scalar.OffsetsOf(p.Index.Cols)
 	for _, c := range p.Handle {

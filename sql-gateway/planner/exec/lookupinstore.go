@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/distsql"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -37,7 +38,7 @@ func suitsStore(p *physical.Lookup) bool {
 func (l *lookupOp) inStore(ranges []kvclient.KeyRange) error {
 	o, p := l.o, l.p
 	rt, ok := o.rt.(Finder)
-	if !ok || !suitsStore(p) {
+	if !ok || !suitsStore(p) || !o.env.Expr.Apply(optimization.StoreLookup) {
 		return nil
 	}
 	index, err := o.request(p.Index, p.Index.Child, p.Index.Cols, ranges)

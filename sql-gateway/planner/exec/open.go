@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -235,7 +236,7 @@ const treeMax = 45
 
 // tree describes p and what is below it.
 func (o *opener) tree(p physical.Node) (*tipb.Executor, error) {
-	if *o.size++; *o.size > treeMax {
+	if *o.size++; *o.size > expr.Threshold(o.env.Expr, treeMax, 4) {
 		return o.leaf(p, func() (executor.Operator, error) {
 			op, err := o.open(p)
 			if err == nil {

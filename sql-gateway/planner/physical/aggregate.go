@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/agg"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/planner/stats"
@@ -46,16 +47,18 @@ func (pl *Planner) groupedAtOnce(n *logical.Aggregate) (Node, error) {
 	}
 	if r := pushTarget(child); r != nil && pl.pushable(n.Keys) {
 		switch distinct, split := n.Shape(); {
-		case !distinct && split && pl.pushableAggs(n.Aggs) && pl.partsReduce(n, r, rows):
+		case !distinct && split && pl.pushableAggs(n.Aggs) && pl.partsReduce(n, r, rows) &&
+			pl.Apply(optimization.AggregationPushdown):
 			return pl.splitAgg(n, r, rows), nil
-		case distinct && n.SameDistinct() && pl.pushable(n.Aggs[0].Args):
+		case distinct && n.SameDistinct() && pl.pushable(n.Aggs[0].Args) && pl.Enabled(optimization.AggregationPushdown) &&
+			pl.Apply(optimization.DistinctAggregateToGrouping):
 			return pl.dedupAgg(n, r, rows), nil
 		}
 	}
 	if p := pl.unionAgg(n, child, rows); p != nil {
 		return p, nil
 	}
-	if distinct, _ := n.Shape(); distinct && n.SameDistinct() {
+	if distinct, _ := n.Shape(); distinct && n.SameDistinct() && pl.Apply(optimization.DistinctAggregateToGrouping) {
 		part := pl.distinctKeys(n)
 		groups, _ := pl.distinctRows(n, part)
 		return pl.dedupAtRoot(n, part, child, groups, rows), nil

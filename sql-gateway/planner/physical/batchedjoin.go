@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -56,7 +57,7 @@ const (
 // batchedJoin plans a join of which the first count rows in an order of one table are wanted, if that costs less than to join all; nil if not.
 func (pl *Planner) batchedJoin(n *logical.Sort, count uint64, all Node) (Node, error) {
 	rows := pl.Estimate(n.Child).Rows
-	if _, ok := n.Child.(*logical.Join); !ok || rows <= float64(count) {
+	if _, ok := n.Child.(*logical.Join); !ok || rows <= float64(count) || !pl.Enabled(optimization.BatchedJoin) {
 		return nil, nil
 	}
 	s := scanWith(n.Child, n.By)
@@ -69,7 +70,7 @@ func (pl *Planner) batchedJoin(n *logical.Sort, count uint64, all Node) (Node, e
 	if path == nil {
 		return nil, nil
 	}
-	part := &logical.Part{Alias: s.Alias, Out: s.Output(), Rows: math.Min(math.Max(need, batchedLeast), batchedMost)}
+	part := &logical.Part{Alias: s.Alias, Out: s.Output(), Rows: math.Min(math.Max(need, pl.MinRows(batchedLeast)), batchedMost)}
 	joined, err := pl.under(false, withPart(n.Child, s, part))
 	if err != nil {
 		return nil, err
@@ -78,9 +79,10 @@ func (pl *Planner) batchedJoin(n *logical.Sort, count uint64, all Node) (Node, e
 		return nil, nil
 	}
 	outer := pl.readerOn(s, path)
-	if !orderedRead(outer, n.By, true) {
+	if !pl.orderedRead(outer, n.By, true) {
 		return nil, nil
 	}
+	optimization.BatchedJoin.Applied()
 	cols := all.Basics().Cols
 	return &BatchedJoin{pl.newBase("BatchedJoin", cols, math.Min(float64(count), rows)), pl.Arrange(outer, part.Out), pl.Arrange(joined, cols), part, n.By}, nil
 }

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/planner/stats"
@@ -61,13 +62,15 @@ func (pl *Planner) broadcast(j *Join, n *logical.Join) Node {
 	}
 	reader := pushTarget(probe)
 	switch {
-	case reader == nil || reader.Order != nil || reader.Scan.Rows < broadcastScan:
+	case reader == nil || reader.Order != nil || reader.Scan.Rows < pl.MinRows(broadcastScan):
 		return nil
 	case !stats.BroadcastPays(probeRows, build, j.Rows, pl.reduced):
 		return nil
 	case j.Lookup != nil || j.Kind == logical.JoinFull || j.BuildLeft && j.Kind != logical.JoinInner || build > float64(pl.broadcasts.Rows):
 		return nil
 	case !pl.pushable(j.LeftKeys) || !pl.pushable(j.RightKeys) || !pl.pushable(j.Other) || !pl.pushable(j.InEq):
+		return nil
+	case !pl.Apply(optimization.BroadcastJoin):
 		return nil
 	}
 	j.broadcast = true

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -65,7 +66,7 @@ func (pl *Planner) exchange(j *Join, n *logical.Join) Node {
 		return nil
 	case !pl.pushable(j.LeftKeys) || !pl.pushable(j.RightKeys) || !pl.pushable(j.Other) || !pl.pushable(j.InEq):
 		return nil
-	case !pl.exchangePays(j, pl.Estimate(n.Left).Rows, pl.Estimate(n.Right).Rows):
+	case !pl.exchangePays(j, pl.Estimate(n.Left).Rows, pl.Estimate(n.Right).Rows) || !pl.Apply(optimization.ExchangeJoin):
 		return nil
 	}
 	outputs := joinColumns(j, n.Mark)
@@ -89,7 +90,8 @@ func (pl *Planner) exchangeGroups(n *logical.Aggregate, child Node, groups float
 	if _, known := n.Shape(); r == nil || !known || len(n.Keys) == 0 || !pl.pushable(n.Keys) || !pl.pushableAggs(n.Aggs) {
 		return nil // other functions depend on more than stores are told
 	}
-	if !pl.exchanges(r.Rows, func(stores int) bool { return stats.ExchangeGroupsPays(r.Rows, groups, stores) }) {
+	if !pl.exchanges(r.Rows, func(stores int) bool { return stats.ExchangeGroupsPays(r.Rows, groups, stores) }) ||
+		!pl.Apply(optimization.ExchangeAggregation) {
 		return nil
 	}
 	a := pl.wholeAgg(n, pl.newExchange(r, n.Keys), groups)
@@ -139,7 +141,7 @@ func (pl *Planner) exchangePays(j *Join, left, right float64) bool {
 // exchanges decides whether stores exchange inputs of which the smallest has so many rows.
 func (pl *Planner) exchanges(rows float64, pays func(stores int) bool) bool {
 	enforced := pl.isOn(varEnforceMPP)
-	if !enforced && rows < exchangeRows || !pl.isOn(varAllowMPP) {
+	if !enforced && rows < pl.MinRows(exchangeRows) || !pl.isOn(varAllowMPP) {
 		return false
 	}
 	text, _ := pl.Ctx.Vars.SysVar(sysvar.ExchangeStores, false)

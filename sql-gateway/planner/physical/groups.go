@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -39,7 +40,7 @@ func (pl *Planner) selectGroups(p Node, conds []*scalar.Expr) {
 			known = append(known, c.Substitute(same))
 		}
 	}
-	if len(known) == 0 {
+	if len(known) == 0 || !pl.Apply(optimization.HavingPushdown) {
 		return
 	}
 	rows := math.Min(part.Rows, part.Rows*pl.Selectivity(conds)+2*r.Scan.Rows/column.BatchSize)

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -51,6 +52,7 @@ func (pl *Planner) hashJoin(n *logical.Join) (Node, error) {
 	name := "HashJoin"
 	if j.Lookup != nil {
 		name = "IndexHashJoin"
+		optimization.IndexJoin.Applied()
 	}
 	j.BuildLeft = buildLeft
 	if j.Lookup != nil {
@@ -87,7 +89,7 @@ func hopedRows(e *stats.Estimate) float64 {
 func (pl *Planner) lookupSide(n logical.Node, inner Node, path *access.Path) *lookupSide {
 	s := plainScan(n)
 	whole := pl.readerOn(s, pl.ChoosePath(s, true))
-	most := math.Max(entriesTimes*pl.ScanCost(s)/stats.LookupCost, entriesLeast)
+	most := math.Max(entriesTimes*pl.ScanCost(s)/stats.LookupCost, pl.MinRows(entriesLeast))
 	if s.Hints.Lookup {
 		most = math.MaxInt32
 	}
@@ -156,7 +158,7 @@ func plainScan(n logical.Node) *logical.Scan {
 
 func (pl *Planner) lookupInto(n logical.Node, on []*scalar.Expr, outerRows float64) *access.Path {
 	s := plainScan(n)
-	if s == nil || NeverHolds(s.Conds) {
+	if s == nil || NeverHolds(s.Conds) || !pl.Enabled(optimization.IndexJoin) {
 		return nil
 	}
 	p := pl.LookupPath(s, on, outerRows)
@@ -182,7 +184,7 @@ func (pl *Planner) joinKeys(j *Join, n *logical.Join) error {
 		l, r, ok := stats.EquiPair(c, left, right)
 		info, _ := scalar.CmpOpOf(c.Sig)
 		switch {
-		case !ok || scalar.EvalOf(l.Type) == scalar.EvalJSON:
+		case !ok || scalar.EvalOf(l.Type) == scalar.EvalJSON || !pl.Apply(optimization.HashJoin):
 			j.Other = append(j.Other, c)
 		case info.Op == scalar.CmpNullEQ:
 			if err := pl.nullSafeKey(j, l, r); err != nil {
@@ -207,7 +209,8 @@ func (pl *Planner) nullAwareKeys(j *Join, n *logical.Join, left, right scalar.Co
 		return nil
 	}
 	l, r, ok := stats.EquiPair(n.NullAware[0], left, right)
-	if !ok || scalar.EvalOf(l.Type) == scalar.EvalJSON { // equal documents may differ in their bytes
+	// Equal JSON documents may differ in their bytes.
+	if !ok || scalar.EvalOf(l.Type) == scalar.EvalJSON || !pl.Apply(optimization.HashJoin) {
 		j.InEq = n.NullAware
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/planner/stats"
@@ -38,7 +39,7 @@ func (pl *Planner) filterKeys(j *Join, n *logical.Join) {
 		small = pl.Estimate(n.Left)
 	}
 	switch {
-	case j.Lookup != nil || j.NullAware || small.Rows > MaxFilterRows:
+	case j.Lookup != nil || j.NullAware || small.Rows > MaxFilterRows || !pl.Enabled(optimization.RuntimeFilter):
 		return
 	case j.Kind == logical.JoinInner || j.Kind == logical.JoinSemi:
 	case (j.Kind == logical.JoinLeft || j.Kind == logical.JoinAnti) && j.BuildLeft:
@@ -58,7 +59,7 @@ func (pl *Planner) filterKeys(j *Join, n *logical.Join) {
 			if pl.ValuesOf([]*scalar.Column{at.column}) > 0 {
 				share = math.Min(share, joined)
 			}
-			if share >= filterShare || share > filterJoined*at.reader.joinedShare(j) || at.reader.Scan.Rows < filterScan {
+			if share >= filterShare || share > filterJoined*at.reader.joinedShare(j) || at.reader.Scan.Rows < pl.MinRows(filterScan) {
 				continue
 			}
 			f := &KeyFilter{join: j, Key: key, Column: at.column}
@@ -89,7 +90,7 @@ func (pl *Planner) filterWhole(j *Join) {
 		}
 		most := math.Min(filterShare*pl.ValuesOf([]*scalar.Column{targets[i].Col}), MaxFilterRows)
 		for _, at := range filterPlaces(side.Whole, targets[i].Col) {
-			if at.reader.Scan.Rows >= wholeFiltered && most > side.Path.Limit {
+			if at.reader.Scan.Rows >= pl.MinRows(wholeFiltered) && most > side.Path.Limit && pl.Enabled(optimization.RuntimeFilter) {
 				f := &KeyFilter{join: j, Key: key, Column: at.column}
 				pl.addFilter(at.reader, f)
 				side.Filters, side.FilterRows = append(side.Filters, f), max(side.FilterRows, int(most))
@@ -297,6 +298,7 @@ func filterInside(r *Reader, p Node, c *scalar.Column) []filterPlace {
 
 // addFilter puts a filter next to the conditions on a reader's scan.
 func (pl *Planner) addFilter(r *Reader, f *KeyFilter) {
+	optimization.RuntimeFilter.Applied()
 	at := &r.Child
 	for {
 		switch p := (*at).(type) {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -42,7 +43,7 @@ func (pl *Planner) readEnds(n *logical.Aggregate) (ends []logical.Node, err erro
 		own.Args = []*scalar.Expr{by[0].Expr}
 		ends = append(ends, &logical.Aggregate{Child: &logical.Limit{Count: 1, Child: &logical.Sort{Child: one, By: by}}, Aggs: []*logical.AggFunc{&own}})
 	}
-	if cost >= all {
+	if cost >= all || !pl.Apply(optimization.MinMaxToTopN) {
 		return nil, nil
 	}
 	return ends, nil

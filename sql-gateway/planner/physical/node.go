@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -339,7 +340,8 @@ func (pl *Planner) newSelection(child Node, conds []*scalar.Expr, share float64)
 		return &Values{Base: pl.newBase("TableDual", child.Basics().Cols, 0)}
 	}
 	rows := math.Max(child.Basics().Rows*share, 1)
-	if r, ok := child.(*Reader); ok && (len(r.Joins()) > 0 && passesRows(r.Child) || passesGroups(r.Child)) && pl.pushable(conds) {
+	if r, ok := child.(*Reader); ok && (len(r.Joins()) > 0 && passesRows(r.Child) || passesGroups(r.Child)) && pl.pushable(conds) &&
+		pl.Apply(optimization.PredicatePushdown) {
 		r.Child, r.Rows = &Select{Base: pl.newBase("Selection", r.Child.Basics().Cols, rows), Child: r.Child, Conds: conds}, rows
 		return r
 	}
@@ -431,7 +433,7 @@ func (pl *Planner) limited(n *logical.Limit) (Node, error) {
 func (pl *Planner) pushLimit(p Node, count uint64) Node {
 	switch p := p.(type) {
 	case *Reader:
-		if _, isAgg := p.Child.(*Aggregate); !isAgg {
+		if _, isAgg := p.Child.(*Aggregate); !isAgg && pl.Apply(optimization.LimitPushdown) {
 			p.expectFirst(float64(count))
 			rows := math.Min(p.Child.Basics().Rows, float64(count))
 			p.Child = &Limit{pl.newBase("Limit", p.Child.Basics().Cols, rows), p.Child, 0, count, false}
@@ -455,7 +457,7 @@ func (pl *Planner) pushLimit(p Node, count uint64) Node {
 // rows have already, from the reader's key or a sort below, costs nothing.
 func (pl *Planner) sorted(n *logical.Sort, count uint64, topN bool) (Node, error) {
 	if topN && n.Keys == 0 {
-		if below, p := belowProjection(n); p != nil {
+		if below, p := belowProjection(n); p != nil && pl.Apply(optimization.LateProjection) {
 			child, err := pl.limited(&logical.Limit{Child: below, Count: count})
 			if err != nil {
 				return nil, err
@@ -469,7 +471,7 @@ func (pl *Planner) sorted(n *logical.Sort, count uint64, topN bool) (Node, error
 	if err != nil {
 		return nil, err
 	}
-	ordered := isOrdered(child, n.By) || orderedRead(child, n.By, topN)
+	ordered := isOrdered(child, n.By) && pl.Apply(optimization.SortElimination) || pl.orderedRead(child, n.By, topN)
 	if n.Ranked() && !topN {
 		return pl.ranked(n, child, ordered), nil
 	}
@@ -512,7 +514,8 @@ func (pl *Planner) pushTopN(p Node, n *logical.Sort, count uint64, rows float64)
 	if !ok || count > maxPushedTopN || n.Keys > 0 && rows > partShare*r.Rows {
 		return
 	}
-	if _, isAgg := r.Child.(*Aggregate); isAgg && !passesGroups(r.Child) || !pl.pushable(OrderExprs(n.By)) {
+	if _, isAgg := r.Child.(*Aggregate); isAgg && !passesGroups(r.Child) || !pl.pushable(OrderExprs(n.By)) ||
+		!pl.Apply(optimization.TopNPushdown) {
 		return
 	}
 	r.Child = &Sort{Base: pl.newBase("TopN", r.Child.Basics().Cols, rows), Child: r.Child, By: n.By, TopN: true, Count: count, Keys: n.Keys}

@@ -3,6 +3,7 @@ package physical
 import (
 	"math"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -35,7 +36,7 @@ func scanBelow(n logical.Node, by []logical.OrderItem) (*logical.Scan, []logical
 
 // orderedRead makes a reader keep the order of its keys if that is the order asked for. An index look-up does so only where the first rows are
 // wanted: it has to sort what it has read at a time.
-func orderedRead(p Node, by []logical.OrderItem, first bool) bool {
+func (pl *Planner) orderedRead(p Node, by []logical.OrderItem, first bool) bool {
 	r, l := inKeyOrder(p, by), (*Lookup)(nil)
 	if r == nil && first {
 		if l, by = lookupBelow(p, by); l != nil && l.Merged == nil && l.Index.Order == nil && l.Index.Scan.Path.Follows(l.Table.Scan.Scan, by) {
@@ -45,7 +46,7 @@ func orderedRead(p Node, by []logical.OrderItem, first bool) bool {
 	if r == nil || !r.Scan.Path.Pruning.One() {
 		return false
 	}
-	if may, _ := r.Scan.Scan.Hints.Orders(r.Scan.Path.Index); !may {
+	if may, _ := r.Scan.Scan.Hints.Orders(r.Scan.Path.Index); !may || !pl.Apply(optimization.SortElimination) {
 		return false
 	}
 	r.Order = &scanOrder{Desc: by[0].Desc}
@@ -136,6 +137,9 @@ func (pl *Planner) firstOfLeft(n *logical.Sort, count uint64) *logical.Sort {
 			return n
 		}
 	}
+	if !pl.Apply(optimization.TopNBelowJoin) {
+		return n
+	}
 	below := *j
 	below.Left = &logical.Limit{Count: count, Child: &logical.Sort{Child: j.Left, By: n.By}}
 	return &logical.Sort{Child: &below, By: n.By}
@@ -197,7 +201,7 @@ func (pl *Planner) inOrder(n, child logical.Node) (Node, error) {
 	}
 	pl.readFirst(s, l.Offset+l.Count)
 	p, err := pl.under(false, s.Child)
-	if err != nil || !orderedRead(p, s.By, true) {
+	if err != nil || !pl.orderedRead(p, s.By, true) {
 		return nil, err
 	}
 	return p, nil

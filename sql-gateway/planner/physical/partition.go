@@ -5,6 +5,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
@@ -17,7 +18,8 @@ func (pl *Planner) firstOfPartitions(p Node, n *logical.Sort, count uint64) bool
 		return false
 	}
 	r := inKeyOrder(p, n.By)
-	if r == nil || r.Scan.Path.Pruning == nil || r.Scan.Rows < requestRows*float64(len(r.Scan.Path.Pruning.Names())) {
+	if r == nil || r.Scan.Path.Pruning == nil || r.Scan.Rows < pl.MinRows(requestRows)*float64(len(r.Scan.Path.Pruning.Names())) ||
+		!pl.Apply(optimization.TopNPushdown) {
 		return false
 	}
 	r.Apart, r.Scan.Order = true, &scanOrder{Desc: n.By[0].Desc}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -26,7 +27,7 @@ func (pl *Planner) reader(s *logical.Scan) Node {
 		return pl.readerOn(s, path)
 	}
 	best := pl.ChoosePath(s, true)
-	if paths := pl.MergedPaths(s, best); paths != nil {
+	if paths := pl.MergedPaths(s, best); paths != nil && pl.Apply(optimization.IndexMerge) {
 		return pl.mergedReader(s, paths)
 	}
 	return pl.readerOn(s, best)
@@ -34,6 +35,9 @@ func (pl *Planner) reader(s *logical.Scan) Node {
 
 // readerOn reads a table along a path.
 func (pl *Planner) readerOn(s *logical.Scan, path *access.Path) Node {
+	if len(path.Parts) > 0 && !path.IsLookup() {
+		optimization.IndexAccess.Applied()
+	}
 	total, _ := pl.TableRows(s.Table)
 	rows := math.Max(path.Entries(total)*pl.Selectivity(pl.Others(s, path)), 1)
 	if e := pl.Estimate(s); e.Sampled && path.First == 0 && !path.IsLookup() {

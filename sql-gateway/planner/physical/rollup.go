@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -77,7 +78,8 @@ func (pl *Planner) newExpand(n *logical.Expand, child Node, keys []*scalar.Expr)
 // rollupAgg groups by all keys first, on the stores if they can, and rolls the few groups up at the root: their partial states are merged
 // once for each level. It gives nil where the aggregates cannot be taken apart, or there are hardly fewer groups than rows.
 func (pl *Planner) rollupAgg(n *logical.Aggregate, x *logical.Expand) (Node, error) {
-	if distinct, split := n.Shape(); distinct || !split || !pl.pushableAggs(n.Aggs) || !pl.pushable(x.Keys) {
+	if distinct, split := n.Shape(); distinct || !split || !pl.pushableAggs(n.Aggs) || !pl.pushable(x.Keys) ||
+		!pl.Enabled(optimization.RollupPreAggregation) {
 		return nil, nil
 	}
 	child, err := pl.under(true, x.Child)
@@ -92,9 +94,10 @@ func (pl *Planner) rollupAgg(n *logical.Aggregate, x *logical.Expand) (Node, err
 	if root == nil {
 		return nil, nil
 	}
+	optimization.RollupPreAggregation.Applied()
 	expand := pl.newExpand(x, root.Child, root.Keys)
 	expand.id, root.id = root.id, expand.id // numbered from below
-	if pl.levelsShrink(full, x.Sets) {
+	if pl.levelsShrink(full, x.Sets) && pl.Apply(optimization.RollupCascade) {
 		expand.Steps = stepsOf(root, x.Sets)
 	}
 	root.Child, root.Cols, root.Rows, root.Keys = expand, n.Columns(), pl.Estimate(n).Rows, n.Keys
@@ -171,7 +174,7 @@ func NullKey(k *scalar.Expr) *scalar.Expr {
 // groupedInParts is an aggregation that merges partial ones; nil if there would be about as many of them as rows.
 func (pl *Planner) groupedInParts(n *logical.Aggregate, child Node) *Aggregate {
 	rows := pl.Estimate(n).Rows
-	if r := pushTarget(child); r != nil {
+	if r := pushTarget(child); r != nil && pl.Apply(optimization.AggregationPushdown) {
 		return pl.splitAgg(n, r, rows)
 	}
 	if root := pl.unionAgg(n, child, rows); root != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -16,7 +17,7 @@ import (
 func (pl *Planner) unionAgg(n *logical.Aggregate, child Node, rows float64) *Aggregate {
 	u, _ := child.(*Union)
 	parts := pl.unionParts(n, u)
-	if parts == nil {
+	if parts == nil || !pl.Apply(optimization.AggregationBelowUnion) {
 		return nil
 	}
 	var root *Aggregate

@@ -3,6 +3,7 @@ package physical
 import (
 	"strings"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -44,7 +45,7 @@ func (pl *Planner) windowed(n *logical.Window) (Node, error) {
 		return child, err
 	}
 	unsorted := false
-	if sort, ok := child.(*Sort); ok && !sort.TopN && pl.needsNoOrder(n, sort.Rows) {
+	if sort, ok := child.(*Sort); ok && !sort.TopN && pl.needsNoOrder(n, sort.Rows) && pl.Apply(optimization.HashWindow) {
 		child, unsorted = sort.Child, true
 	}
 	cols := child.Basics().Cols

@@ -16,7 +16,7 @@ func (r *Rewriter) inTwoSteps(a *logical.Aggregate, rule func(*logical.Aggregate
 	if !slices.ContainsFunc(a.Aggs, func(f *logical.AggFunc) bool { return f.Tp == tipb.ExprType_Avg }) {
 		return rule(a)
 	}
-	if len(a.Keys) == 0 || r.Estimate(a.Child).Rows < firstLeast {
+	if len(a.Keys) == 0 || r.Estimate(a.Child).Rows < r.MinRows(firstLeast) {
 		return nil
 	}
 	sums, averages := &logical.Aggregate{Child: a.Child, Keys: a.Keys, KeyCols: a.KeyCols}, map[*scalar.Column]*scalar.Expr{}

@@ -1,6 +1,7 @@
 package rewrite
 
 import (
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/planner/stats"
@@ -26,9 +27,9 @@ func (r *Rewriter) Confine(n logical.Node) logical.Node {
 		}
 		if small, col := r.confining(j.Left, l.Col); small != nil {
 			eq, err := r.Compare(scalar.CmpEQ, key, scalar.Ref(col))
-			if err == nil {
+			if err == nil && r.Enabled(optimization.SemiJoinReduction) {
 				j.Right = &logical.Join{Kind: logical.JoinSemi, Left: j.Right, Right: small, On: []*scalar.Expr{eq}}
-				return j
+				return r.applied(optimization.SemiJoinReduction, j)
 			}
 		}
 	}
@@ -49,7 +50,7 @@ func (r *Rewriter) isGrouped(n logical.Node, c *scalar.Column) bool {
 	case *logical.Aggregate:
 		for i, k := range n.KeyCols {
 			if k == c && n.Keys[i].IsCol() {
-				return r.Estimate(n.Child).Rows >= confinedLeast
+				return r.Estimate(n.Child).Rows >= r.MinRows(confinedLeast)
 			}
 		}
 	}

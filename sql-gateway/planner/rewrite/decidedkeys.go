@@ -3,6 +3,7 @@ package rewrite
 import (
 	"slices"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/planner/stats"
@@ -10,7 +11,7 @@ import (
 
 // dropKeys takes the keys out of a grouping that nobody wants to see, and that others decide: those that come from a table of which a unique key is among the
 // others. GROUP BY item.id, item.name has a group for each item with or without the name.
-func dropKeys(n *logical.Aggregate, needed scalar.ColumnSet) {
+func (r *Rewriter) dropKeys(n *logical.Aggregate, needed scalar.ColumnSet) {
 	if len(n.Keys) < 2 || !slices.ContainsFunc(n.KeyCols, func(c *scalar.Column) bool { return !needed[c] }) {
 		return
 	}
@@ -33,7 +34,8 @@ func dropKeys(n *logical.Aggregate, needed scalar.ColumnSet) {
 		own := scalar.SetOf(s.Cols)
 		for i := len(n.Keys) - 1; i >= 0; i-- {
 			k := n.Keys[i]
-			if needed[n.KeyCols[i]] || k.HasEffect() || !isOver(k, own) || k.IsCol() && isUniquePart(s, k.Col) {
+			if needed[n.KeyCols[i]] || k.HasEffect() || !isOver(k, own) || k.IsCol() && isUniquePart(s, k.Col) ||
+				!r.Apply(optimization.GroupKeyElimination) {
 				continue
 			}
 			n.Keys, n.KeyCols = slices.Delete(slices.Clone(n.Keys), i, i+1), slices.Delete(slices.Clone(n.KeyCols), i, i+1)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/planner/stats"
@@ -32,17 +33,25 @@ func (r *Rewriter) Decorrelate(n logical.Node) (logical.Node, error) {
 	if !ok || err != nil || a.Keep {
 		return n, err
 	}
-	if a.Failure != nil {
-		return r.decorrelateDeferring(a)
+	if t := r.try(optimization.JSONTableUnnesting, func() logical.Node { return unnestJSON(a) }); t != nil {
+		return t, nil
 	}
-	return r.decorrelateApply(a)
-}
-
-// decorrelateApply returns a join in the place of a, or a itself.
-func (r *Rewriter) decorrelateApply(a *logical.Apply) (logical.Node, error) {
-	if n := unnestJSON(a); n != a {
+	if !r.Enabled(optimization.Decorrelation) {
 		return n, nil
 	}
+	decorrelate := r.decorrelateApply
+	if a.Failure != nil {
+		decorrelate = r.decorrelateDeferring
+	}
+	joined, err := decorrelate(a)
+	if err != nil || joined == n {
+		return n, err
+	}
+	return r.applied(optimization.Decorrelation, joined), nil
+}
+
+// decorrelateApply returns the join that replaces a, or a itself.
+func (r *Rewriter) decorrelateApply(a *logical.Apply) (logical.Node, error) {
 	outer := scalar.SetOf(a.Left.Columns())
 	if _, total := totalOf(a.Right); a.Kind == logical.JoinLeft || a.Kind == logical.JoinInner && total != nil {
 		return r.unnestScalar(a, outer)
@@ -79,7 +88,7 @@ func (r *Rewriter) pull(n logical.Node, outer scalar.ColumnSet) (_ logical.Node,
 	case *logical.Select:
 		child, conds, ok := r.pull(n.Child, outer)
 		var keep []*scalar.Expr
-		for _, c := range normalize(n.Conds) { // x = outer AND a OR x = outer AND b is x = outer AND (a OR b)
+		for _, c := range r.normalize(n.Conds) { // x = outer AND a OR x = outer AND b is x = outer AND (a OR b)
 			if c.Touches(outer) {
 				conds = append(conds, c)
 			} else {

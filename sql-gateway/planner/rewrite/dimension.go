@@ -3,6 +3,7 @@ package rewrite
 import (
 	"slices"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -18,10 +19,10 @@ func (r *Rewriter) ComputeOnce(n logical.Node) logical.Node {
 	if !ok {
 		return n
 	}
-	if p := r.ungroup(a); p != nil {
+	if p := r.try(optimization.AggregationElimination, func() logical.Node { return r.ungroup(a) }); p != nil {
 		return p
 	}
-	if p := r.countApart(a); p != nil {
+	if p := r.try(optimization.DistinctAggregateSplit, func() logical.Node { return r.countApart(a) }); p != nil {
 		return p
 	}
 	var above []*logical.Project
@@ -40,7 +41,7 @@ func (r *Rewriter) ComputeOnce(n logical.Node) logical.Node {
 // computeGroups is ComputeOnce for one grouping.
 func (r *Rewriter) computeGroups(a *logical.Aggregate) logical.Node {
 	if _, ok := a.Child.(*logical.Join); ok {
-		if p := r.inTwoSteps(a, r.groupFirst); p != nil {
+		if p := r.try(optimization.EagerAggregation, func() logical.Node { return r.inTwoSteps(a, r.groupFirst) }); p != nil {
 			return p
 		}
 		rows := r.Estimate(a) // from the expressions as they are
@@ -48,7 +49,7 @@ func (r *Rewriter) computeGroups(a *logical.Aggregate) logical.Node {
 		r.Known[a] = rows
 	}
 	if slices.ContainsFunc(a.Keys, makesText) {
-		if p := r.inTwoSteps(a, r.groupColumns); p != nil {
+		if p := r.try(optimization.PreAggregation, func() logical.Node { return r.inTwoSteps(a, r.groupColumns) }); p != nil {
 			return p
 		}
 	}
@@ -92,7 +93,7 @@ func (c *computedOnce) move(e *scalar.Expr) *scalar.Expr {
 		return scalar.Ref(col)
 	}
 	at := smallSide(&c.under.Child, used)
-	if at == nil || onceTimes*c.Estimate(*at).Rows > c.Estimate(c.under.Child).Rows {
+	if at == nil || onceTimes*c.Estimate(*at).Rows > c.Estimate(c.under.Child).Rows || !c.Apply(optimization.EarlyProjection) {
 		return e
 	}
 	p, ok := (*at).(*logical.Project)

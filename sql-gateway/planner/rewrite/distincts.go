@@ -12,7 +12,7 @@ const distinctMost = 8
 // countApart gives functions over different values of different columns, as in COUNT(DISTINCT a), COUNT(DISTINCT b), a grouping each: stores drop repeated values then,
 // where all rows had to be sent. It returns nil if there are keys, or fewer such columns.
 func (r *Rewriter) countApart(a *logical.Aggregate) logical.Node {
-	if len(a.Keys) > 0 || r.Estimate(a.Child).Rows < firstLeast {
+	if len(a.Keys) > 0 || r.Estimate(a.Child).Rows < r.MinRows(firstLeast) {
 		return nil
 	}
 	var parts []*logical.Aggregate

@@ -19,7 +19,7 @@ func (r *Rewriter) groupColumns(a *logical.Aggregate) logical.Node {
 		return nil
 	}
 	below, cols := r.Estimate(a.Child), scalar.SortedColumns(usedOf(a.Child, nil, a.Keys))
-	if below.Rows < firstLeast || len(cols) == 0 || slices.ContainsFunc(cols, func(c *scalar.Column) bool { return below.NdvOf(c) == 0 || !hasOneForm(c) }) {
+	if below.Rows < r.MinRows(firstLeast) || len(cols) == 0 || slices.ContainsFunc(cols, func(c *scalar.Column) bool { return below.NdvOf(c) == 0 || !hasOneForm(c) }) {
 		return nil
 	}
 	first := &logical.Aggregate{Child: a.Child, Keys: refsOf(cols), KeyCols: cols}
@@ -27,7 +27,7 @@ func (r *Rewriter) groupColumns(a *logical.Aggregate) logical.Node {
 	for i, f := range a.Aggs {
 		args[i] = r.shared(first, f.Tp, f.Name, f.Args[0], f.Out.Type)
 	}
-	if groups := r.Estimate(first).Rows; groups > firstCached || groups*columnsTimes > below.Rows {
+	if groups := r.Estimate(first).Rows; groups > firstCached || groups*r.MinRows(columnsTimes) > below.Rows {
 		return nil
 	}
 	out, err := r.addUp(a, first, a.Keys, args)

@@ -31,7 +31,7 @@ func (r *Rewriter) groupFirst(a *logical.Aggregate) logical.Node {
 		return nil
 	}
 	rows := r.Estimate(a.Child).Rows
-	if rows < firstLeast {
+	if rows < r.MinRows(firstLeast) {
 		return nil
 	}
 	for _, late := range r.joinedLate(a) {

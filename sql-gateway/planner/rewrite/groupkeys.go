@@ -1,13 +1,14 @@
 package rewrite
 
 import (
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 // computeKeys takes the keys out of a grouping that follow from its other ones, such as constants and y+1 beside y: they are computed for each group
 // instead of each row.
-func computeKeys(n *logical.Aggregate) logical.Node {
+func (r *Rewriter) computeKeys(n *logical.Aggregate) logical.Node {
 	kept := map[*scalar.Column]*scalar.Expr{} // the keys that are columns, as what stands above the grouping sees them
 	for i, k := range n.Keys {
 		if k.IsCol() && equalIsSame(k.Col) {
@@ -24,14 +25,14 @@ func computeKeys(n *logical.Aggregate) logical.Node {
 		}
 		p.Exprs, p.Out = append(p.Exprs, k.Substitute(kept)), append(p.Out, n.KeyCols[i])
 	}
-	if len(p.Out) == 0 {
+	if len(p.Out) == 0 || !r.Enabled(optimization.GroupKeyDeferral) {
 		return n
 	}
 	n.Keys, n.KeyCols = keys, cols
 	for _, c := range n.Columns() {
 		p.Exprs, p.Out = append(p.Exprs, scalar.Ref(c)), append(p.Out, c)
 	}
-	return p
+	return r.applied(optimization.GroupKeyDeferral, p)
 }
 
 // followsFrom tells expressions of certain columns alone.

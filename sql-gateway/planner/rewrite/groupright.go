@@ -13,22 +13,22 @@ const (
 )
 
 // groupRight groups the right side of INTERSECT and EXCEPT, of which each row counts once, if few are left then: stores group their rows, and the
-// others need not be sent.
+// others need not be sent. It returns nil where it does not apply.
 func (r *Rewriter) groupRight(n *logical.Join) logical.Node {
 	if n.Kind != logical.JoinSemi && n.Kind != logical.JoinAnti || len(n.On) == 0 || len(n.NullAware) > 0 {
-		return n.Right
+		return nil
 	}
 	right, seen := scalar.SetOf(n.Right.Columns()), scalar.ColumnSet{}
 	a := &logical.Aggregate{Child: n.Right}
 	for _, c := range n.On {
 		if info, ok := scalar.CmpOpOf(c.Sig); c.Kind != scalar.KindFunc || !ok || info.Op != scalar.CmpNullEQ {
-			return n.Right
+			return nil
 		}
 		for _, e := range c.Args {
 			switch {
 			case !e.Touches(right):
 			case !e.IsCol():
-				return n.Right
+				return nil
 			case !seen[e.Col]:
 				seen[e.Col] = true
 				a.Keys, a.KeyCols = append(a.Keys, scalar.Ref(e.Col)), append(a.KeyCols, e.Col)
@@ -36,8 +36,8 @@ func (r *Rewriter) groupRight(n *logical.Join) logical.Node {
 		}
 	}
 	rows := r.Estimate(n.Right).Rows
-	if len(a.Keys) == 0 || rows < groupedLeast || r.Estimate(overInput(a)).Rows > rows/groupedTimes {
-		return n.Right
+	if len(a.Keys) == 0 || rows < r.MinRows(groupedLeast) || r.Estimate(overInput(a)).Rows > rows/groupedTimes {
+		return nil
 	}
 	return a
 }

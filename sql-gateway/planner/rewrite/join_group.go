@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -77,7 +78,7 @@ func (g *joinGroup) assign(conds []*scalar.Expr) ([][]*scalar.Expr, error) {
 		default:
 			cond := groupCond{expr: c, mask: m}
 			for i, s := range g.cols {
-				if e := impliedBy(c, s, g.othersThan(i)); m&(1<<i) != 0 && e != nil {
+				if e := g.b.impliedBy(c, s, g.othersThan(i)); m&(1<<i) != 0 && e != nil {
 					local[i], cond.implied = append(local[i], e), append(cond.implied, e)
 				}
 			}
@@ -176,7 +177,7 @@ func (g *joinGroup) spread(singles []*scalar.Expr, local [][]*scalar.Expr) error
 				}
 			}
 			for _, s := range singles {
-				if !comparesConstants(s, c) {
+				if !comparesConstants(s, c) || !g.b.Apply(optimization.TransitivePredicates) {
 					continue
 				}
 				for k, d := range cl.cols {

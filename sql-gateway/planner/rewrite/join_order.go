@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
@@ -45,7 +46,7 @@ func (r *Rewriter) orderJoins(n *logical.Join, preds []*scalar.Expr) (logical.No
 	for _, l := range g.leaves {
 		g.cols = append(g.cols, scalar.SetOf(l.Columns()))
 	}
-	conds = dedup(normalize(conds))
+	conds = dedup(r.normalize(conds))
 	local, err := g.assign(conds)
 	if err != nil {
 		return nil, err
@@ -91,7 +92,7 @@ func (g *joinGroup) solve() logical.Node {
 	if led := g.lead(sets); led != nil {
 		return g.tree(g.greedy(led))
 	}
-	if len(sets) <= dpRelations {
+	if len(sets) <= expr.Threshold(g.b.Ctx.Expr, dpRelations, 2) {
 		return g.tree(g.dynamic(sets))
 	}
 	return g.tree(g.greedy(sets))

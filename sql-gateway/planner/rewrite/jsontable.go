@@ -6,17 +6,18 @@ import (
 )
 
 // unnestJSON has a JSON_TABLE read its documents from the rows that it is joined with, instead of being run for each of them.
+// It returns nil where it does not apply.
 func unnestJSON(a *logical.Apply) logical.Node {
 	t, ok := a.Right.(*logical.JSONTable)
 	if !ok || a.Kind != logical.JoinInner || len(a.On)+len(a.NullAware) > 0 {
-		return a
+		return nil
 	}
 	doc, ok := t.Child.(*logical.Project)
 	if !ok || len(doc.Child.Columns()) > 0 || doc.Exprs[0].IsVolatile() {
-		return a
+		return nil
 	}
 	if unit, ok := doc.Child.(*logical.Values); !ok || len(unit.Rows) != 1 {
-		return a
+		return nil
 	}
 	p := &logical.Project{Child: a.Left, Exprs: doc.Exprs[:1:1], Out: doc.Out[:1:1]}
 	seen := scalar.ColumnSet{}

@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -15,7 +16,7 @@ import (
 // what gives the texts above the grouping; nil if there are no such keys.
 func (r *Rewriter) numberLabels(a *logical.Aggregate) *logical.Project {
 	rows, keys, cols := r.Estimate(a), slices.Clone(a.Keys), slices.Clone(a.KeyCols)
-	if r.Estimate(a.Child).Rows < firstLeast {
+	if r.Estimate(a.Child).Rows < r.MinRows(firstLeast) {
 		return nil
 	}
 	texts := map[*scalar.Column]*scalar.Expr{}
@@ -33,7 +34,7 @@ func (r *Rewriter) numberLabels(a *logical.Aggregate) *logical.Project {
 			return nil
 		}
 	}
-	if len(texts) == 0 {
+	if len(texts) == 0 || !r.Apply(optimization.GroupKeyEncoding) {
 		return nil
 	}
 	p := computing(a.Columns(), texts)

@@ -4,18 +4,23 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 // Prune drops the columns of n and below that nobody above needs.
-func Prune(n logical.Node, needed scalar.ColumnSet) {
+func (r *Rewriter) Prune(n logical.Node, needed scalar.ColumnSet) {
+	if !r.Enabled(optimization.ColumnPruning) {
+		needed = needed.With()
+		needed.Add(n.Columns())
+	}
 	switch n := n.(type) {
 	case *logical.Scan:
 		pruneScan(n, needed)
 	case *logical.Select:
 		below := needed.With(n.Conds...)
-		Prune(n.Child, below)
+		r.Prune(n.Child, below)
 	case *logical.Project:
 		var exprs []*scalar.Expr
 		var out []*scalar.Column
@@ -29,55 +34,55 @@ func Prune(n logical.Node, needed scalar.ColumnSet) {
 			}
 		}
 		n.Exprs, n.Out = exprs, out
-		Prune(n.Child, below)
+		r.Prune(n.Child, below)
 	case *logical.Stepwise:
-		pruneStepwise(n, needed)
+		r.pruneStepwise(n, needed)
 	case *logical.Join:
 		n.Needed = needed
 		below := needed.With(append(n.On[:len(n.On):len(n.On)], n.NullAware...)...)
-		Prune(n.Left, below)
-		Prune(n.Right, below)
+		r.Prune(n.Left, below)
+		r.Prune(n.Right, below)
 	case *logical.Apply:
 		below := needed.With(append(n.On[:len(n.On):len(n.On)], n.NullAware...)...)
-		Prune(n.Right, below)
+		r.Prune(n.Right, below)
 		for c := range logical.FreeColumns(n.Right) {
 			below[c] = true
 		}
-		Prune(n.Left, below)
+		r.Prune(n.Left, below)
 	case *logical.Aggregate:
-		pruneAgg(n, needed)
+		r.pruneAgg(n, needed)
 	case *logical.Sort:
 		below := needed.With()
 		for _, o := range n.By {
 			below.AddColumns(o.Expr)
 		}
-		Prune(n.Child, below)
+		r.Prune(n.Child, below)
 	case *logical.Window:
-		pruneWindow(n, needed)
+		r.pruneWindow(n, needed)
 	case *logical.Expand:
-		Prune(n.Child, needed.With(n.Keys...))
+		r.Prune(n.Child, needed.With(n.Keys...))
 	case *logical.JSONTable:
-		Prune(n.Child, needed.With(scalar.Ref(n.Doc)))
+		r.Prune(n.Child, needed.With(scalar.Ref(n.Doc)))
 	case *logical.Union:
-		pruneUnion(n, needed)
+		r.pruneUnion(n, needed)
 	case *logical.Recursive:
-		Prune(n.Seed, scalar.SetOf(n.Seed.Columns()))
-		Prune(n.Step, scalar.SetOf(n.Step.Columns()))
+		r.Prune(n.Seed, scalar.SetOf(n.Seed.Columns()))
+		r.Prune(n.Step, scalar.SetOf(n.Step.Columns()))
 	case *logical.Lock:
 		below := needed.With()
 		below.Add(n.Needed())
-		Prune(n.Child, below)
+		r.Prune(n.Child, below)
 	case *logical.Single:
 		if n.Count != nil {
 			needed = needed.With(scalar.Ref(n.Count))
 		}
-		Prune(n.Child, needed)
+		r.Prune(n.Child, needed)
 	case *logical.Limit:
-		Prune(n.Child, needed)
+		r.Prune(n.Child, needed)
 	}
 }
 
-func pruneStepwise(n *logical.Stepwise, needed scalar.ColumnSet) {
+func (r *Rewriter) pruneStepwise(n *logical.Stepwise, needed scalar.ColumnSet) {
 	var exprs []*scalar.Expr
 	var out []*scalar.Column
 	below := scalar.ColumnSet{}
@@ -88,7 +93,7 @@ func pruneStepwise(n *logical.Stepwise, needed scalar.ColumnSet) {
 		}
 	}
 	n.Exprs, n.Out = exprs, out
-	Prune(n.Child, below)
+	r.Prune(n.Child, below)
 }
 
 // pruneScan gives at least one column: rows without columns cannot be counted in every format.
@@ -107,6 +112,9 @@ func pruneScan(n *logical.Scan, needed scalar.ColumnSet) {
 		if needed[c] {
 			out = append(out, c)
 		}
+	}
+	if len(cols) < len(n.Cols) {
+		optimization.ColumnPruning.Applied()
 	}
 	n.Cols, n.Offsets, n.Out = cols, offsets, out
 }
@@ -133,8 +141,8 @@ func columnToCount(n *logical.Scan, read scalar.ColumnSet) *scalar.Column {
 	return best
 }
 
-func pruneAgg(n *logical.Aggregate, needed scalar.ColumnSet) {
-	dropKeys(n, needed)
+func (r *Rewriter) pruneAgg(n *logical.Aggregate, needed scalar.ColumnSet) {
+	r.dropKeys(n, needed)
 	var aggs []*logical.AggFunc
 	below := scalar.ColumnSet{}
 	below.AddColumns(n.Keys...)
@@ -153,10 +161,10 @@ func pruneAgg(n *logical.Aggregate, needed scalar.ColumnSet) {
 		below.AddColumns(aggs[0].Args...)
 	}
 	n.Aggs = aggs
-	Prune(n.Child, below)
+	r.Prune(n.Child, below)
 }
 
-func pruneUnion(n *logical.Union, needed scalar.ColumnSet) {
+func (r *Rewriter) pruneUnion(n *logical.Union, needed scalar.ColumnSet) {
 	var keep []int
 	for i, c := range n.Out {
 		if needed[c] {
@@ -174,7 +182,7 @@ func pruneUnion(n *logical.Union, needed scalar.ColumnSet) {
 		if p, ok := c.(*logical.Project); ok && len(keep) == len(p.Out) { // as it was left here before
 			below := scalar.ColumnSet{}
 			below.AddColumns(p.Exprs...)
-			Prune(p.Child, below)
+			r.Prune(p.Child, below)
 			continue
 		}
 		cols := c.Columns()
@@ -182,7 +190,7 @@ func pruneUnion(n *logical.Union, needed scalar.ColumnSet) {
 		for _, i := range keep {
 			p.Exprs, p.Out = append(p.Exprs, scalar.Ref(cols[i])), append(p.Out, cols[i])
 		}
-		Prune(c, scalar.SetOf(p.Out))
+		r.Prune(c, scalar.SetOf(p.Out))
 		n.Children[ci] = p
 	}
 	n.Out = out
@@ -190,21 +198,21 @@ func pruneUnion(n *logical.Union, needed scalar.ColumnSet) {
 
 // HoistProjections moves projections out of the way: below an aggregation they are restated in its expressions, below
 // ORDER BY ... LIMIT they are computed for the rows that remain.
-func HoistProjections(n logical.Node) logical.Node {
-	logical.MapInputs(n, HoistProjections)
+func (r *Rewriter) HoistProjections(n logical.Node) logical.Node {
+	logical.MapInputs(n, r.HoistProjections)
 	switch n := n.(type) {
 	case *logical.Aggregate:
-		if p, ok := n.Child.(*logical.Project); ok && !scalar.AnyVolatile(p.Exprs) {
+		if p, ok := n.Child.(*logical.Project); ok && !scalar.AnyVolatile(p.Exprs) && r.Apply(optimization.ProjectionMerge) {
 			restateAgg(n, p)
 		}
-		return computeKeys(n)
+		return r.computeKeys(n)
 	case *logical.Limit:
 		s, ok := n.Child.(*logical.Sort)
 		if !ok {
 			return n
 		}
 		p, ok := s.Child.(*logical.Project)
-		if !ok || scalar.AnyVolatile(p.Exprs) {
+		if !ok || scalar.AnyVolatile(p.Exprs) || !r.Apply(optimization.LateProjection) {
 			return n
 		}
 		m := p.Mapping()
@@ -215,7 +223,7 @@ func HoistProjections(n logical.Node) logical.Node {
 		return &logical.Project{Exprs: p.Exprs, Out: p.Out,
 			Child: &logical.Limit{Offset: n.Offset, Count: n.Count, CountAll: n.CountAll, Child: &logical.Sort{Child: p.Child, By: by}}}
 	case *logical.Project:
-		if p, ok := n.Child.(*logical.Project); ok && !scalar.AnyVolatile(p.Exprs) {
+		if p, ok := n.Child.(*logical.Project); ok && !scalar.AnyVolatile(p.Exprs) && r.Apply(optimization.ProjectionMerge) {
 			m := p.Mapping()
 			for i, e := range n.Exprs {
 				n.Exprs[i] = e.Substitute(m)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/planner/stats"
@@ -12,9 +13,12 @@ import (
 // Push moves conditions as far down as they go and orders joins on the way: preds hold above n; the result is n with
 // preds applied in it or on top of it. Groups of inner joins are taken apart and put together anew (orderJoins).
 func (r *Rewriter) Push(n logical.Node, preds []*scalar.Expr) (logical.Node, error) {
+	if !keepsPredicatesInPlace(n) && len(preds) > 0 && !r.Apply(optimization.PredicatePushdown) {
+		return r.filterAbove(n, preds)
+	}
 	switch n := n.(type) {
 	case *logical.Scan:
-		n.Conds = append(n.Conds, dedup(normalize(preds))...)
+		n.Conds = append(n.Conds, dedup(r.normalize(preds))...)
 		return n, nil
 	case *logical.Select:
 		return r.Push(n.Child, append(preds[:len(preds):len(preds)], n.Conds...))
@@ -44,6 +48,21 @@ func (r *Rewriter) Push(n logical.Node, preds []*scalar.Expr) (logical.Node, err
 		}
 		return c
 	})
+	return logical.NewSelect(n, dedup(preds)), err
+}
+
+// keepsPredicatesInPlace reports whether n absorbs predicates without moving them past an operator.
+func keepsPredicatesInPlace(n logical.Node) bool {
+	switch n.(type) {
+	case *logical.Scan, *logical.Select:
+		return true
+	}
+	return false
+}
+
+// filterAbove evaluates preds above n, and pushes only the predicates that n contains.
+func (r *Rewriter) filterAbove(n logical.Node, preds []*scalar.Expr) (logical.Node, error) {
+	n, err := r.Push(n, nil)
 	return logical.NewSelect(n, dedup(preds)), err
 }
 
@@ -112,18 +131,21 @@ func (r *Rewriter) pushAggregate(n *logical.Aggregate, preds []*scalar.Expr) (lo
 		total = len(x.Totals()) > 0 // conditions must see the total of no rows
 	}
 	var below, above []*scalar.Expr
-	for _, p := range normalize(preds) {
+	for _, p := range r.normalize(preds) {
 		switch {
-		case total || len(n.Keys) == 0 || !p.Touches(keys):
+		case total || len(n.Keys) == 0 || !p.Touches(keys) || !r.Enabled(optimization.PredicateBelowAggregation):
 			above = append(above, p)
 		case !p.Touches(others):
 			below = append(below, p.Substitute(m))
 		default:
 			above = append(above, p)
-			if implied := impliedBy(p, keys, others); implied != nil {
+			if implied := r.impliedBy(p, keys, others); implied != nil {
 				below = append(below, implied.Substitute(m))
 			}
 		}
+	}
+	if len(below) > 0 {
+		optimization.PredicateBelowAggregation.Applied()
 	}
 	child, err := r.Push(n.Child, below)
 	n.Child = child
@@ -131,6 +153,9 @@ func (r *Rewriter) pushAggregate(n *logical.Aggregate, preds []*scalar.Expr) (lo
 }
 
 func (r *Rewriter) pushUnion(n *logical.Union, preds []*scalar.Expr) (logical.Node, error) {
+	if len(preds) > 0 && !r.Apply(optimization.PredicateBelowUnion) {
+		return r.filterAbove(n, preds)
+	}
 	for i, c := range n.Children {
 		m := map[*scalar.Column]*scalar.Expr{}
 		for k, col := range c.Columns() {
@@ -174,7 +199,7 @@ func (r *Rewriter) pushApply(n *logical.Apply, preds []*scalar.Expr) (logical.No
 	if n.Fallible {
 		return r.pushFallible(n, above)
 	}
-	if joined := r.unnest(n); joined != nil {
+	if joined := r.try(optimization.SubqueryUnnesting, func() logical.Node { return r.unnest(n) }); joined != nil {
 		return r.Push(joined, above)
 	}
 	n.Right, err = r.Push(n.Right, nil)
@@ -183,9 +208,12 @@ func (r *Rewriter) pushApply(n *logical.Apply, preds []*scalar.Expr) (logical.No
 
 // pushJoin treats one join; an inner one belongs to a group.
 func (r *Rewriter) pushJoin(n *logical.Join, preds []*scalar.Expr) (logical.Node, error) {
+	if !r.Enabled(optimization.PredicatePushdown) {
+		return r.pushFull(n, preds)
+	}
 	r.simplifyJoin(n, preds)
 	if n.Kind == logical.JoinInner {
-		if n.Straight {
+		if n.Straight || !r.Apply(optimization.JoinReorder) {
 			return r.pushStraight(n, preds)
 		}
 		return r.orderJoins(n, preds)
@@ -193,10 +221,10 @@ func (r *Rewriter) pushJoin(n *logical.Join, preds []*scalar.Expr) (logical.Node
 	if n.Kind == logical.JoinFull {
 		return r.pushFull(n, preds)
 	}
-	if anti, rest := asAnti(n, preds); anti != nil {
+	if anti, rest := asAnti(n, preds); anti != nil && r.Apply(optimization.OuterToAntiJoin) {
 		return r.pushProject(anti, rest)
 	}
-	if lower := r.lowerSemi(n); lower != nil {
+	if lower := r.try(optimization.SemiJoinPushdown, func() logical.Node { return r.lowerSemi(n) }); lower != nil {
 		return r.Push(lower, preds)
 	}
 	left, right := scalar.SetOf(n.Left.Columns()), scalar.SetOf(n.Right.Columns())
@@ -214,7 +242,7 @@ func (r *Rewriter) pushJoin(n *logical.Join, preds []*scalar.Expr) (logical.Node
 			toLeft = append(toLeft, p)
 		}
 	}
-	for _, c := range normalize(n.On) {
+	for _, c := range r.normalize(n.On) {
 		switch {
 		case !c.Touches(left) && !c.IsVolatile():
 			toRight = append(toRight, c)
@@ -225,7 +253,7 @@ func (r *Rewriter) pushJoin(n *logical.Join, preds []*scalar.Expr) (logical.Node
 		}
 	}
 	n.On = dedup(on)
-	toRight = append(toRight, matching(n.On, left, toLeft)...)
+	toRight = append(toRight, r.matching(n.On, left, toLeft)...)
 	var err error
 	if n.Left, err = r.Push(n.Left, toLeft); err != nil {
 		return nil, err
@@ -233,31 +261,33 @@ func (r *Rewriter) pushJoin(n *logical.Join, preds []*scalar.Expr) (logical.Node
 	if n.Right, err = r.Push(n.Right, toRight); err != nil {
 		return nil, err
 	}
-	if grouped := r.groupSides(n); grouped != nil {
+	if grouped := r.try(optimization.SemiJoinToAggregation, func() logical.Node { return r.groupSides(n) }); grouped != nil {
 		return logical.NewSelect(grouped, dedup(above)), nil
 	}
-	n.Right = r.groupRight(n)
+	if grouped := r.try(optimization.SemiJoinDeduplication, func() logical.Node { return r.groupRight(n) }); grouped != nil {
+		n.Right = grouped
+	}
 	return logical.NewSelect(n, dedup(above)), nil
 }
 
 // matching are the comparisons with constants that right rows must meet to find a left row: those on a left column hold for the right one that equals it.
-func matching(on []*scalar.Expr, left scalar.ColumnSet, toLeft []*scalar.Expr) (list []*scalar.Expr) {
+func (r *Rewriter) matching(on []*scalar.Expr, left scalar.ColumnSet, toLeft []*scalar.Expr) (list []*scalar.Expr) {
 	for _, c := range on {
 		info, ok := scalar.CmpOpOf(c.Sig)
 		if c.Kind != scalar.KindFunc || !ok || info.Op != scalar.CmpEQ || !c.Args[0].IsCol() || !c.Args[1].IsCol() ||
 			!c.Args[0].HasOwnCollation() || !c.Args[1].HasOwnCollation() {
 			continue
 		}
-		l, r := c.Args[0].Col, c.Args[1].Col
-		if !left[l] {
-			l, r = r, l
+		from, to := c.Args[0].Col, c.Args[1].Col
+		if !left[from] {
+			from, to = to, from
 		}
-		if !left[l] || left[r] || !sameDomain(l, r) {
+		if !left[from] || left[to] || !sameDomain(from, to) {
 			continue
 		}
-		for _, p := range normalize(toLeft) {
-			if comparesConstants(p, l) {
-				list = append(list, p.Substitute(map[*scalar.Column]*scalar.Expr{l: scalar.Ref(r)}))
+		for _, p := range r.normalize(toLeft) {
+			if comparesConstants(p, from) && r.Apply(optimization.TransitivePredicates) {
+				list = append(list, p.Substitute(map[*scalar.Column]*scalar.Expr{from: scalar.Ref(to)}))
 			}
 		}
 	}
@@ -273,14 +303,14 @@ func (r *Rewriter) pushFull(n *logical.Join, preds []*scalar.Expr) (logical.Node
 	if n.Right, err = r.Push(n.Right, nil); err != nil {
 		return nil, err
 	}
-	n.On = dedup(normalize(n.On))
+	n.On = dedup(r.normalize(n.On))
 	return logical.NewSelect(n, dedup(preds)), nil
 }
 
 func (r *Rewriter) pushStraight(n *logical.Join, preds []*scalar.Expr) (logical.Node, error) {
 	left, right := scalar.SetOf(n.Left.Columns()), scalar.SetOf(n.Right.Columns())
 	var toLeft, toRight, on []*scalar.Expr
-	for _, c := range normalize(append(n.On, preds...)) {
+	for _, c := range r.normalize(append(n.On, preds...)) {
 		switch {
 		case c.IsVolatile() || c.Touches(left) && c.Touches(right):
 			on = append(on, c)
@@ -304,7 +334,8 @@ func (r *Rewriter) pushStraight(n *logical.Join, preds []*scalar.Expr) (logical.
 func (r *Rewriter) simplifyJoin(n *logical.Join, preds []*scalar.Expr) {
 	refusesNull := func(side logical.Node) bool {
 		cols := scalar.SetOf(side.Columns())
-		return slices.ContainsFunc(preds, func(p *scalar.Expr) bool { return scalar.RejectsNull(p, cols) || r.failsForNulls(p, cols) })
+		rejects := func(p *scalar.Expr) bool { return scalar.RejectsNull(p, cols) || r.failsForNulls(p, cols) }
+		return slices.ContainsFunc(preds, rejects) && r.Apply(optimization.OuterJoinSimplification)
 	}
 	if n.Kind == logical.JoinFull {
 		switch {
@@ -320,7 +351,7 @@ func (r *Rewriter) simplifyJoin(n *logical.Join, preds []*scalar.Expr) {
 			n.Kind = logical.JoinInner
 		}
 	case logical.JoinSemi:
-		if len(n.On) > 0 && r.uniqueMatch(n) {
+		if len(n.On) > 0 && r.uniqueMatch(n) && r.Apply(optimization.SemiToInnerJoin) {
 			n.Kind = logical.JoinInner
 		}
 	}
@@ -364,27 +395,28 @@ func uniqueUnder(n logical.Node, eqs []*scalar.Expr) bool {
 
 // normalize splits conditions into conjuncts and takes out of each OR what all its branches have in common:
 // (a AND x) OR (a AND y) is a AND (x OR y).
-func normalize(conds []*scalar.Expr) []*scalar.Expr {
+func (r *Rewriter) normalize(conds []*scalar.Expr) []*scalar.Expr {
 	var out []*scalar.Expr
 	for _, c := range conds {
 		for _, e := range scalar.SplitAnd(nil, c) {
-			out = append(out, factorOr(e)...)
+			out = append(out, r.factorOr(e)...)
 		}
 	}
 	return out
 }
 
-func factorOr(e *scalar.Expr) []*scalar.Expr {
+func (r *Rewriter) factorOr(e *scalar.Expr) []*scalar.Expr {
 	branches := scalar.SplitOr(nil, e)
-	if len(branches) < 2 {
+	if len(branches) < 2 || !r.Enabled(optimization.DisjunctionFactoring) {
 		return []*scalar.Expr{e}
 	}
 	if in := asIn(branches); in != nil {
+		optimization.DisjunctionFactoring.Applied()
 		return []*scalar.Expr{in}
 	}
 	parts := make([][]*scalar.Expr, len(branches))
 	for i, br := range branches {
-		parts[i] = normalize([]*scalar.Expr{br})
+		parts[i] = r.normalize([]*scalar.Expr{br})
 	}
 	if parts = decided(parts); parts == nil {
 		return nil
@@ -393,6 +425,7 @@ func factorOr(e *scalar.Expr) []*scalar.Expr {
 	if len(shared) == 0 {
 		return []*scalar.Expr{joinBranches(parts)}
 	}
+	optimization.DisjunctionFactoring.Applied()
 	var common []*scalar.Expr
 	for _, p := range dedupAll(parts[0]) {
 		if shared[p.Identity()] {
@@ -493,15 +526,15 @@ func dedupAll(list []*scalar.Expr) []*scalar.Expr {
 
 // impliedBy is the condition on the columns of s alone that an OR implies: of each branch the conjuncts over s; nil if a
 // branch has none.
-func impliedBy(e *scalar.Expr, s, others scalar.ColumnSet) *scalar.Expr {
+func (r *Rewriter) impliedBy(e *scalar.Expr, s, others scalar.ColumnSet) *scalar.Expr {
 	branches := scalar.SplitOr(nil, e)
-	if len(branches) < 2 {
+	if len(branches) < 2 || !r.Enabled(optimization.ImpliedPredicates) {
 		return nil
 	}
 	parts := make([]*scalar.Expr, len(branches))
 	for i, br := range branches {
 		var own []*scalar.Expr
-		for _, p := range normalize([]*scalar.Expr{br}) {
+		for _, p := range r.normalize([]*scalar.Expr{br}) {
 			if p.Touches(s) && !p.Touches(others) && !p.IsVolatile() {
 				own = append(own, p)
 			}
@@ -511,5 +544,6 @@ func impliedBy(e *scalar.Expr, s, others scalar.ColumnSet) *scalar.Expr {
 		}
 		parts[i] = scalar.JoinAnd(own)
 	}
+	optimization.ImpliedPredicates.Applied()
 	return scalar.JoinOr(dedupAll(parts))
 }

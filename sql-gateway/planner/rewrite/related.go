@@ -31,7 +31,7 @@ func (g *joinGroup) relate() error {
 	}
 	for child, n := range g.leaves {
 		from := scanBelow(n)
-		if from == nil || from.Table.Virtual || g.est[child].Rows < relatedLeast {
+		if from == nil || from.Table.Virtual || g.est[child].Rows < g.b.MinRows(relatedLeast) {
 			continue
 		}
 		for parent, n := range g.leaves {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -24,7 +25,7 @@ func (r *Rewriter) letRepeat(n logical.Node, may bool) logical.Node {
 		may = may && !scalar.AnyVolatile(n.Exprs)
 	case *logical.Aggregate:
 		if may && len(n.Aggs) == 0 && len(n.Keys) > 0 && r.Estimate(n).Rows >= repeatShare*r.Estimate(n.Child).Rows {
-			if _, isExpand := n.Child.(*logical.Expand); !isExpand {
+			if _, isExpand := n.Child.(*logical.Expand); !isExpand && r.Apply(optimization.DistinctElimination) {
 				return &logical.Project{Child: r.letRepeat(n.Child, true), Exprs: n.Keys, Out: n.KeyCols}
 			}
 		}

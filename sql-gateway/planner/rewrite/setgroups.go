@@ -28,7 +28,7 @@ func (r *Rewriter) groupSides(n *logical.Join) logical.Node {
 		return nil
 	}
 	groups := r.Estimate(overInput(left))
-	if rows := r.Estimate(n.Right).Rows; rows < groupedLeast || r.Estimate(overInput(right)).Rows > groupedSides*groups.Rows {
+	if rows := r.Estimate(n.Right).Rows; rows < r.MinRows(groupedLeast) || r.Estimate(overInput(right)).Rows > groupedSides*groups.Rows {
 		return nil
 	}
 	united := &logical.Union{Children: []logical.Node{&logical.Project{Child: left.Child}, &logical.Project{Child: n.Right}}}

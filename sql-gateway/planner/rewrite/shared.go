@@ -1,6 +1,7 @@
 package rewrite
 
 import (
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -23,6 +24,7 @@ func RestrictShared(roots []logical.Node) {
 	}
 	for q, wants := range u.wants {
 		if q.Uses > 1 && len(wants) == q.Uses && !u.all[q] {
+			optimization.CTEPredicatePushdown.Applied()
 			q.Node = logical.NewSelect(q.Node, []*scalar.Expr{scalar.JoinOr(dedupAll(wants))})
 		}
 	}

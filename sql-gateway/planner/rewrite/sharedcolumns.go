@@ -3,6 +3,7 @@ package rewrite
 import (
 	"slices"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -33,6 +34,7 @@ func PruneShared(roots []logical.Node, wanted scalar.ColumnSet) {
 			keep = []int{0}
 		}
 		if len(keep) < len(q.Cols) {
+			optimization.CTEColumnPruning.Applied()
 			q.Cols = columnsAt(q.Cols, keep)
 			for _, use := range s.uses[q] {
 				use.Out = columnsAt(use.Out, keep)

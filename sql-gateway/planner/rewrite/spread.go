@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -20,7 +21,7 @@ const (
 func (r *Rewriter) Spread(n logical.Node) logical.Node {
 	logical.MapInputs(n, r.Spread)
 	j, ok := n.(*logical.Join)
-	if !ok || j.Straight || j.Kind == logical.JoinFull {
+	if !ok || j.Straight || j.Kind == logical.JoinFull || !r.Enabled(optimization.JoinBelowUnion) {
 		return n
 	}
 	if u, ok := j.Left.(*logical.Union); ok {
@@ -39,7 +40,7 @@ func (r *Rewriter) Spread(n logical.Node) logical.Node {
 // spreadJoin gives nil where the join is to stay above the union.
 func (r *Rewriter) spreadJoin(j *logical.Join, u *logical.Union, other logical.Node) logical.Node {
 	rows, each := r.Estimate(u).Rows, math.Max(r.scanned(other), r.Estimate(other).Rows)
-	if rows < spreadLeast || float64(len(u.Children))*each > rows/spreadTimes || scalar.AnyVolatile(j.On) {
+	if rows < r.MinRows(spreadLeast) || float64(len(u.Children))*each > rows/spreadTimes || scalar.AnyVolatile(j.On) {
 		return nil
 	}
 	joined := *j
@@ -59,7 +60,7 @@ func (r *Rewriter) spreadJoin(j *logical.Join, u *logical.Union, other logical.N
 		out.Children = append(out.Children, joinPart(&part, u, c, added))
 	}
 	r.Known[out] = r.Estimate(j)
-	return out
+	return r.applied(optimization.JoinBelowUnion, out)
 }
 
 // joinPart joins a part of a union. What the part computes is computed of the joined rows: stores join rows as they read them.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -40,12 +41,12 @@ func (r *Rewriter) shareSums(a *logical.Aggregate) logical.Node {
 		}
 		made[f.Out] = e
 	}
-	if len(made) == 0 {
+	if len(made) == 0 || !r.Enabled(optimization.SumFactoring) {
 		return a
 	}
 	p, rows := computing(a.Columns(), made), r.Estimate(a)
 	p.Child, a.Aggs, r.Known[a] = a, kept.Aggs, rows
-	return p
+	return r.applied(optimization.SumFactoring, p)
 }
 
 // computing gives columns that are expressions over a node, and others as the node has them.

@@ -53,14 +53,14 @@ func (r *Rewriter) unnest(a *logical.Apply) logical.Node {
 			u.refs, u.outer[c] = append(u.refs, c), true
 		}
 	}
-	if a.Keep || len(u.refs) == 0 || r.Estimate(a.Left).Rows < runsLeast || !u.takesEqualForSame(a.Right) {
+	if a.Keep || len(u.refs) == 0 || r.Estimate(a.Left).Rows < r.MinRows(runsLeast) || !u.takesEqualForSame(a.Right) {
 		return nil
 	}
 	all := u.domain()
 	if all == nil {
 		return nil
 	}
-	if u.runs = r.Estimate(all.Node).Rows; u.runs < runsLeast {
+	if u.runs = r.Estimate(all.Node).Rows; u.runs < r.MinRows(runsLeast) {
 		return nil
 	}
 	joined := u.join(a)
@@ -163,7 +163,7 @@ func (u *unnesting) takesEqualForSame(n logical.Node) bool {
 // withDomain joins rows that do not depend on outer ones with the domain, if one of the conditions that follow equates the two: else each row would meet each value.
 func (u *unnesting) withDomain(rows logical.Node, conds []*scalar.Expr) *perValue {
 	own := scalar.SetOf(rows.Columns())
-	conds = normalize(conds)
+	conds = u.normalize(conds)
 	equal := slices.DeleteFunc(slices.Clone(conds), func(c *scalar.Expr) bool {
 		_, _, ok := stats.EquiPair(c, own, u.outer)
 		return !ok

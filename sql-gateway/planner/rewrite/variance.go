@@ -5,6 +5,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -21,7 +22,7 @@ const (
 // not depend on the order of rows, and stores and parts of a join can add them up. Of few rows the function itself gives the last digits that MySQL's has. It returns what gives the
 // functions' columns above the grouping; nil if there are none.
 func (r *Rewriter) sumVariances(a *logical.Aggregate) *logical.Project {
-	if below := r.Estimate(a.Child).Rows; below < firstLeast || below < squaredTimes*r.Estimate(a).Rows {
+	if below := r.Estimate(a.Child).Rows; below < r.MinRows(firstLeast) || below < squaredTimes*r.Estimate(a).Rows {
 		return nil
 	}
 	made, kept := map[*scalar.Column]*scalar.Expr{}, logical.Aggregate{}
@@ -37,7 +38,7 @@ func (r *Rewriter) sumVariances(a *logical.Aggregate) *logical.Project {
 		}
 		made[f.Out] = e
 	}
-	if len(made) == 0 {
+	if len(made) == 0 || !r.Apply(optimization.VarianceDecomposition) {
 		return nil
 	}
 	p, rows := computing(a.Columns(), made), r.Estimate(a)

@@ -3,6 +3,7 @@ package rewrite
 import (
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -22,14 +23,15 @@ func (r *Rewriter) pushWindow(n *logical.Window, preds []*scalar.Expr) (logical.
 	}
 	var below, above []*scalar.Expr
 	for _, p := range preds {
-		if p.Touches(keys) && !p.Touches(others) && !p.IsVolatile() {
+		if p.Touches(keys) && !p.Touches(others) && !p.IsVolatile() && r.Apply(optimization.PredicateBelowWindow) {
 			below = append(below, p)
 		} else {
 			above = append(above, p)
 		}
 	}
-	if s, ok := n.Child.(*logical.Sort); ok {
+	if s, ok := n.Child.(*logical.Sort); ok && r.Enabled(optimization.WindowTopN) {
 		if s.First, s.Number = wanted(n, above); s.First > 0 {
+			optimization.WindowTopN.Applied()
 			s.Keys = len(n.Partition)
 		}
 	}
@@ -93,7 +95,7 @@ func rowBound(c *scalar.Expr, numbers scalar.ColumnSet) uint64 {
 	return max(k, 1)
 }
 
-func pruneWindow(n *logical.Window, needed scalar.ColumnSet) {
+func (r *Rewriter) pruneWindow(n *logical.Window, needed scalar.ColumnSet) {
 	below := needed.With()
 	var funcs []*logical.WindowFunc
 	for _, f := range n.Funcs {
@@ -104,5 +106,5 @@ func pruneWindow(n *logical.Window, needed scalar.ColumnSet) {
 	}
 	n.Funcs = funcs
 	n.Expressions(func(e *scalar.Expr) { below.AddColumns(e) })
-	Prune(n.Child, below)
+	r.Prune(n.Child, below)
 }
