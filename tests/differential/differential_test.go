@@ -1,0 +1,171 @@
+// Package differential checks that optimizations do not change results. It generates queries and DML from a seed and runs each
+// with all optimizations disabled, with all enabled, and with a random subset. Size thresholds are lowered, so that tables of a
+// few hundred rows take the code paths of large ones. A failure names the optimizations whose absence corrects the result.
+//
+//	make differential SEEDS=20 STATEMENTS=2000                   a long run
+//	make differential SEED=7 JUDGE='root@tcp(127.0.0.1:3306)/'   one seed, compared with MySQL as well
+package differential
+
+import (
+	"database/sql"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/tests/testcluster"
+)
+
+var (
+	firstSeed  = flag.Uint64("first", 1, "first seed")
+	seeds      = flag.Uint64("seeds", 1, "number of seeds; each has its own data")
+	statements = flag.Int("statements", 700, "statements per seed")
+	judgeDSN   = flag.String("judge", "", "DSN of a MySQL server with time zone tables, which must agree as well")
+	oursDSN    = flag.String("ours", "", "DSN of a running Scree; empty starts a cluster in the test")
+	onlyShape  = flag.String("shape", "", "generate only shapes whose name contains this")
+	maxFailed  = flag.Int("failures", 10, "stop a seed after this many differences")
+)
+
+var (
+	allDisabled = optimization.Set{}.With(optimization.All()...)
+	lowered     = optimization.Set{}.With(optimization.SizeThresholds)
+)
+
+func TestOptimizationsPreserveResults(t *testing.T) {
+	f := newFixture(t)
+	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { f.run(t, seed) })
+	}
+	t.Logf("%d statements in %d executions; %d returned rows", f.compared, f.executions, f.nonEmpty)
+	if *oursDSN != "" || *onlyShape != "" {
+		return // the counts are in another process, or incomplete
+	}
+	require.Greater(t, 2*f.nonEmpty, f.compared, "most generated statements should return rows")
+	var unused []string
+	for _, id := range optimization.All() {
+		if id.Applications() == 0 {
+			unused = append(unused, id.String())
+		}
+	}
+	require.Empty(t, unused, "these optimizations were never applied: add a shape that triggers them")
+}
+
+// fixture holds the connections of a run.
+type fixture struct {
+	// local shares a process with the stores. remote reaches them over gRPC, which lets them exchange rows.
+	local, remote *session
+	judge         *session // nil without -judge
+
+	compared, executions, nonEmpty int
+}
+
+func newFixture(t *testing.T) *fixture {
+	f := &fixture{}
+	if *oursDSN != "" {
+		db := open(t, *oursDSN)
+		f.local, f.remote = newSession(t, db), newSession(t, db)
+	} else {
+		c := testcluster.Start(t, testcluster.Options{Stores: 2})
+		f.local, f.remote = newSession(t, c.DB), newSession(t, c.Remote())
+	}
+	f.remote.mustExec(t, "SET tidb_enforce_mpp = ON")
+	if *judgeDSN != "" {
+		f.judge = newSession(t, open(t, *judgeDSN))
+		// With these, MySQL itself applies predicates to values that are only equal to those they were written for.
+		f.judge.mustExec(t, "SET optimizer_switch = 'derived_condition_pushdown=off,derived_merge=off,materialization=off'")
+	}
+	return f
+}
+
+func open(t *testing.T, dsn string) *sql.DB {
+	db, err := sql.Open("mysql", dsn)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, db.Close()) })
+	return db
+}
+
+// execEverywhere runs statements in Scree and in the judge.
+func (f *fixture) execEverywhere(t *testing.T, list ...string) {
+	f.local.mustExec(t, list...)
+	if f.judge != nil {
+		f.judge.mustExec(t, list...)
+	}
+}
+
+func (f *fixture) run(t *testing.T, seed uint64) {
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, 1))}
+	f.execEverywhere(t, "DROP DATABASE IF EXISTS differential", "CREATE DATABASE differential COLLATE utf8mb4_bin", "USE differential")
+	f.execEverywhere(t, g.schema()...)
+	f.local.mustExec(t, fmt.Sprintf("SPLIT TABLE t1 BETWEEN (0) AND (%d) REGIONS 2", tables[0].rows))
+	f.remote.mustExec(t, "USE differential")
+
+	subsets := rand.New(rand.NewPCG(seed, 2)) // its own stream: a new optimization must not change the statements
+	failed := 0
+	for i := 0; i < *statements && failed < *maxFailed; i++ {
+		if i%100 == 99 { // columnar replicas and statistics become stale
+			f.execEverywhere(t, g.committedChange())
+		}
+		if report := f.compare(t, g.statement(i, *onlyShape), subsets); report != "" {
+			t.Errorf("statement %d: %s", i, report)
+			failed++
+		}
+	}
+}
+
+// compare runs a statement under several settings and describes the first difference; "" if there is none.
+func (f *fixture) compare(t *testing.T, s statement, subsets *rand.Rand) string {
+	subset, other := lowered, f.local
+	for _, id := range optimization.All() {
+		if subsets.IntN(5) == 0 {
+			subset = subset.With(id)
+		}
+	}
+	if subsets.IntN(2) == 0 {
+		other = f.remote
+	}
+
+	f.compared++
+	want := f.execute(t, f.local, allDisabled, s)
+	if want.err != nil {
+		return fmt.Sprintf("shape %s fails without optimizations: %v\n%s", s.shape, want.err, s)
+	}
+	if len(want.rows) > 0 {
+		f.nonEmpty++
+	}
+	for _, c := range []struct {
+		on       *session
+		disabled optimization.Set
+	}{{f.local, lowered}, {f.local, optimization.Set{}}, {other, subset}} {
+		if diff := f.execute(t, c.on, c.disabled, s).diff(want); diff != "" {
+			return fmt.Sprintf("shape %s, corrected by disabling [%s]: %s\nSET scree_disabled_optimizations = '%s'; -- remote: %t\n%s",
+				s.shape, f.suspects(t, c.on, c.disabled, s, want), diff, c.disabled, c.on == f.remote, s)
+		}
+	}
+	if f.judge != nil {
+		if diff := want.diff(f.judge.run(t, s)); diff != "" {
+			return fmt.Sprintf("shape %s differs from the judge: %s\n%s", s.shape, diff, s)
+		}
+	}
+	return ""
+}
+
+func (f *fixture) execute(t *testing.T, on *session, disabled optimization.Set, s statement) result {
+	f.executions++
+	on.mustExec(t, "SET scree_disabled_optimizations = '"+disabled.String()+"'")
+	return on.run(t, s)
+}
+
+// suspects lists each optimization without which the statement returns the expected result.
+func (f *fixture) suspects(t *testing.T, on *session, disabled optimization.Set, s statement, want result) string {
+	var names []string
+	for _, id := range optimization.All() {
+		if !disabled.Has(id) && f.execute(t, on, disabled.With(id), s).diff(want) == "" {
+			names = append(names, id.String())
+		}
+	}
+	return strings.Join(names, " ")
+}

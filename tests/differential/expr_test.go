@@ -1,0 +1,194 @@
+package differential
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+)
+
+// generator produces statements whose results SQL defines, and that raise no error.
+type generator struct {
+	*rand.Rand
+	aliases int
+}
+
+func pick[T any](g *generator, list ...T) T { return list[g.IntN(len(list))] }
+
+func (g *generator) oneIn(n int) bool { return g.IntN(n) == 0 }
+
+func (g *generator) alias() string {
+	g.aliases++
+	return fmt.Sprint("a", g.aliases)
+}
+
+// value is a typed SQL expression.
+type value struct {
+	sql       string
+	kind      kind
+	collation string
+	// representative marks a string that stands for a group of equal strings. Only comparisons in its collation are deterministic.
+	representative bool
+}
+
+// grouped returns v as the key of a group.
+func (v value) grouped() value {
+	v.representative = v.kind == text
+	return v
+}
+
+// as returns a value of v's type with another expression.
+func (v value) as(format string, args ...any) value {
+	v.sql = fmt.Sprintf(format, args...)
+	return v
+}
+
+func exactValue(format string, args ...any) value { return value{kind: exact}.as(format, args...) }
+
+// common returns the type in which a and b are compared or united. ok is false if that is illegal or not deterministic.
+func common(a, b value) (v value, ok bool) {
+	switch {
+	case a.kind <= double && b.kind <= double:
+		return value{kind: max(a.kind, b.kind)}, true
+	case a.kind != b.kind:
+		return v, false
+	case a.collation == b.collation || a.collation == binary:
+		v = a
+	case b.collation == binary || b.collation == binPad:
+		v = b
+	case a.collation == binPad:
+		v = a
+	default:
+		return v, false
+	}
+	v.representative = a.representative || b.representative
+	return v, (!a.representative || a.collation == v.collation) && (!b.representative || b.collation == v.collation)
+}
+
+// scope lists the columns that an expression may use.
+type scope []value
+
+func (s scope) filter(keep func(value) bool) scope {
+	return slices.DeleteFunc(slices.Clone(s), func(v value) bool { return !keep(v) })
+}
+
+func (s scope) of(k kind) scope {
+	return s.filter(func(v value) bool { return v.kind == k && !v.representative })
+}
+
+// comparableWith returns a column of s that v can be compared with.
+func (g *generator) comparableWith(v value, s scope) (value, bool) {
+	s = s.filter(func(c value) bool { _, ok := common(v, c); return ok })
+	if len(s) == 0 {
+		return value{}, false
+	}
+	return pick(g, s...), true
+}
+
+func (g *generator) literal(k kind) string {
+	switch k {
+	case text:
+		return pick(g, textValues...)
+	case temporal:
+		return "TIMESTAMP " + pick(g, timeValues...)
+	}
+	return pick(g, pick(g, signedValues, numberValues)...)
+}
+
+// expr returns a column or a function of columns.
+func (g *generator) expr(s scope) value {
+	v := pick(g, s...)
+	if v.representative || !g.oneIn(3) {
+		return v
+	}
+	other := pick(g, s.of(v.kind)...)
+	if both, ok := common(v, other); ok && g.oneIn(3) {
+		if g.oneIn(2) {
+			return both.as("COALESCE(%s, %s)", v.sql, other.sql)
+		}
+		return both.as("CASE WHEN %s THEN %s ELSE %s END", g.comparison(s), v.sql, other.sql)
+	}
+	switch v.kind {
+	case text:
+		return pick(g, v.as("CONCAT(%s, 'b')", v.sql), v.as("RTRIM(%s)", v.sql), exactValue("LENGTH(%s)", v.sql),
+			value{kind: text, collation: binary}.as("CAST(%s AS BINARY)", v.sql))
+	case temporal:
+		return pick(g, v.as("DATE(%s)", v.sql), exactValue("HOUR(%s)", v.sql), exactValue("CHAR_LENGTH(%s)", v.sql),
+			v.as("(%s + INTERVAL 1 HOUR)", v.sql))
+	case exact:
+		return pick(g, v.as("(%s + 1)", v.sql), v.as("ABS(%s)", v.sql), v.as("(%s * 0.5)", v.sql))
+	}
+	return v.as("(%s + 0.5)", v.sql)
+}
+
+func (g *generator) operator() string { return pick(g, "=", "=", "<=>", "<>", "<", "<=", ">", ">=") }
+
+// comparison compares a column with a literal.
+func (g *generator) comparison(s scope) string {
+	v := pick(g, s...)
+	return v.sql + " " + g.operator() + " " + g.literal(v.kind)
+}
+
+// distinguishing returns a predicate that separates strings which are equal in most collations.
+func (g *generator) distinguishing(v value) string {
+	return fmt.Sprintf(pick(g, "BINARY %s = 'a'", "%s = BINARY 'b'", "CHAR_LENGTH(%s) = 2", "%s LIKE 'a'", "%s LIKE '%% '",
+		"ASCII(%s) = 65", "HEX(%s) IN ('61', '42')", "CONCAT(%s, 'b') = 'ab'"), v.sql)
+}
+
+func (g *generator) predicate(s scope, depth int) string {
+	if depth > 0 && g.oneIn(2) {
+		a, b := g.predicate(s, depth-1), g.predicate(s, depth-1)
+		switch g.IntN(5) {
+		case 0:
+			return "(" + a + " AND " + b + ")"
+		case 1:
+			return fmt.Sprintf("(%s AND %s OR %[1]s AND %[3]s)", a, b, g.comparison(s))
+		case 2:
+			return fmt.Sprintf("(%s AND %s OR %s AND %s)", a, b, g.comparison(s), g.comparison(s))
+		}
+		return "(" + a + " OR " + b + ")"
+	}
+	v := g.expr(s)
+	switch other, ok := g.comparableWith(v, s); g.IntN(8) {
+	case 0:
+		return v.sql + pick(g, " IS NULL", " IS NOT NULL")
+	case 1:
+		return fmt.Sprintf("%s %s (%s, %s)", v.sql, pick(g, "IN", "NOT IN"), g.literal(v.kind), g.literal(v.kind))
+	case 2:
+		if ok {
+			return v.sql + " " + g.operator() + " " + other.sql
+		}
+	case 3, 4:
+		if v.kind == text && !v.representative {
+			return g.distinguishing(v)
+		}
+	}
+	return g.comparison(scope{v})
+}
+
+// equality returns a join condition between two scopes, usually on columns of different types.
+func (g *generator) equality(left, right scope, operators ...string) string {
+	for range 10 {
+		l := g.expr(left)
+		if r, ok := g.comparableWith(l, right); ok {
+			return l.sql + " " + pick(g, operators...) + " " + r.sql
+		}
+	}
+	return "TRUE"
+}
+
+func (g *generator) aggregate(s scope) value {
+	v := g.expr(s)
+	switch n := g.IntN(8); {
+	case n == 0:
+		return exactValue("COUNT(*)")
+	case n == 1:
+		return exactValue("COUNT(DISTINCT %s)", v.sql)
+	case n <= 3:
+		return v.grouped().as("%s(%s)", pick(g, "MIN", "MAX"), v.sql)
+	case n == 4 || v.kind > double:
+		return exactValue("COUNT(%s)", v.sql)
+	case n == 5:
+		return v.as("SUM(CASE WHEN %s THEN %s ELSE 0 END)", g.comparison(s), v.sql)
+	}
+	return v.as("SUM(%s%s)", pick(g, "", "", "", "DISTINCT "), v.sql)
+}

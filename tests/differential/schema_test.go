@@ -1,0 +1,117 @@
+package differential
+
+import (
+	"fmt"
+	"strings"
+)
+
+// kind groups the types whose values the generator compares with each other.
+type kind int
+
+const (
+	exact kind = iota // integers and decimals
+	double
+	text
+	temporal
+)
+
+const (
+	binPad    = "utf8mb4_bin"
+	generalCI = "utf8mb4_general_ci"
+	accentCI  = "utf8mb4_0900_ai_ci" // NO PAD
+	binary    = "binary"
+)
+
+// The domains are small, so that joins match and groups have several rows. DOUBLEs are multiples of 1/4: their sums are exact.
+var (
+	signedValues   = []string{"-2", "-1", "0", "1", "2", "3"}
+	unsignedValues = []string{"0", "1", "2", "3", "7"}
+	numberValues   = []string{"-1", "0", "0.5", "1", "1.25", "2", "3"}
+	textValues     = []string{"'a'", "'A'", "'a '", "'ä'", "'b'", "'B'", "'b '", "'ab'", "''"}
+	dateValues     = []string{"'2024-01-15'", "'2024-03-31'", "'2024-07-01'", "'2024-10-27'"}
+	timeValues     = []string{
+		"'2024-01-15 00:00:00'", "'2024-01-15 01:00:00'", "'2024-03-31 01:30:00'", "'2024-03-31 03:30:00'",
+		"'2024-07-01 00:00:00'", "'2024-07-01 02:00:00'", "'2024-10-27 00:00:00'",
+	}
+)
+
+// columnDef is a nullable column that every table has.
+type columnDef struct {
+	name, sqlType string
+	kind          kind
+	collation     string
+	domain        []string
+}
+
+var columns = []columnDef{
+	{"i", "INT", exact, "", signedValues},
+	{"u", "INT UNSIGNED", exact, "", unsignedValues},
+	{"w", "INT UNSIGNED", exact, "", unsignedValues},
+	{"b", "BIGINT", exact, "", signedValues},
+	{"d2", "DECIMAL(8,2)", exact, "", numberValues},
+	{"d3", "DECIMAL(20,3)", exact, "", numberValues},
+	{"r", "DOUBLE", double, "", numberValues},
+	{"sb", "VARCHAR(8) COLLATE " + binPad, text, binPad, textValues},
+	{"sg", "VARCHAR(8) COLLATE " + generalCI, text, generalCI, textValues},
+	{"sa", "VARCHAR(8) COLLATE " + accentCI, text, accentCI, textValues},
+	{"ch", "CHAR(4) COLLATE " + binPad, text, binPad, textValues},
+	{"vb", "VARBINARY(8)", text, binary, textValues},
+	{"da", "DATE", temporal, "", dateValues},
+	{"dt", "DATETIME(3)", temporal, "", timeValues},
+	{"ts", "TIMESTAMP", temporal, "", timeValues},
+}
+
+// tableDef is a table with the primary key id, and with p3 and p4, which refer to the ids of t3 and t4.
+type tableDef struct {
+	name, keys, options string
+	rows                int
+}
+
+var tables = []tableDef{
+	{"t1", ", KEY (i), KEY (sg, u), KEY (sa), KEY (d2), KEY (ts), KEY (p3), KEY (sb)", "", 200},
+	{"t2", ", KEY (u), KEY (da)", " PARTITION BY HASH (id) PARTITIONS 3", 50},
+	{"t3", "", "", 12},
+	{"t4", "", "", 5},
+}
+
+// schema creates and fills the tables.
+func (g *generator) schema() (list []string) {
+	defs := "id INT PRIMARY KEY, p3 INT, p4 INT, j JSON"
+	for _, c := range columns {
+		defs += ", " + c.name + " " + c.sqlType + " NULL"
+	}
+	for _, t := range tables {
+		rows := make([]string, t.rows)
+		for id := range rows {
+			rows[id] = g.row(id)
+		}
+		list = append(list, "CREATE TABLE "+t.name+" ("+defs+t.keys+")"+t.options, "INSERT INTO "+t.name+" VALUES "+strings.Join(rows, ", "))
+	}
+	// Most rows of t4 refer to a row of t3 that refers back to them.
+	return append(list, "UPDATE t3 SET p4 = id WHERE id < 4", "UPDATE t4 SET p3 = id WHERE id < 4", "ANALYZE TABLE t1, t2, t3, t4")
+}
+
+// row generates a row. Some references are NULL, and some dangle.
+func (g *generator) row(id int) string {
+	values := []string{
+		fmt.Sprint(id), g.orNull(fmt.Sprint(g.IntN(tables[2].rows + 1))), g.orNull(fmt.Sprint(g.IntN(tables[3].rows + 1))),
+		g.orNull(pick(g, "'[]'", "'[1]'", "'[1, 2, 2]'", "'[3, null]'")),
+	}
+	for _, c := range columns {
+		values = append(values, g.orNull(pick(g, c.domain...)))
+	}
+	return "(" + strings.Join(values, ", ") + ")"
+}
+
+func (g *generator) orNull(literal string) string {
+	if g.oneIn(8) {
+		return "NULL"
+	}
+	return literal
+}
+
+// committedChange updates a few rows of a large table.
+func (g *generator) committedChange() string {
+	c := pick(g, columns...)
+	return fmt.Sprintf("UPDATE %s SET %s = %s WHERE id %% 37 = %d", pick(g, "t1", "t2"), c.name, g.orNull(pick(g, c.domain...)), g.IntN(37))
+}

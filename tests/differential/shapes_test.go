@@ -1,0 +1,329 @@
+package differential
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// A shape generates queries of the form that some optimizations look for, over random columns. Free-form queries rarely meet
+// the preconditions of these rules.
+var shapes = map[string]func(*generator) relation{
+	"null-safe exists":        (*generator).nullSafeExists,
+	"filtered window":         (*generator).filteredWindow,
+	"complete groups":         (*generator).completeGroups,
+	"nested distinct":         (*generator).nestedDistinct,
+	"dependent keys":          (*generator).dependentKeys,
+	"star aggregation":        (*generator).starAggregation,
+	"guarded aggregate":       (*generator).guardedAggregate,
+	"join with union":         (*generator).joinWithUnion,
+	"outer join with groups":  (*generator).outerJoinWithGroups,
+	"transitive predicate":    (*generator).transitivePredicate,
+	"semi join above join":    (*generator).semiJoinAboveJoin,
+	"anti join":               (*generator).antiJoin,
+	"correlated scalar":       (*generator).correlatedScalar,
+	"shared cte":              (*generator).sharedCTE,
+	"special aggregates":      (*generator).specialAggregates,
+	"groups in key order":     (*generator).groupsInKeyOrder,
+	"rollup":                  (*generator).rollup,
+	"index access":            (*generator).indexAccess,
+	"first rows":              (*generator).firstRows,
+	"json table":              (*generator).jsonTable,
+	"aggregation above union": (*generator).aggregationAboveUnion,
+}
+
+// statement generates the i-th statement: shapes take turns with free-form queries and DML.
+func (g *generator) statement(i int, only string) statement {
+	g.aliases = 0
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(shapes)), func(name string) bool { return !strings.Contains(name, only) })
+	switch {
+	case only == "dml" || only == "" && i%12 == 0:
+		return g.dml()
+	case len(names) == 0 || only == "" && i%3 == 0:
+		return statement{shape: "free-form", query: g.query(1 + g.IntN(2))}
+	}
+	name := names[(i-i/3)%len(names)]
+	s := statement{shape: name, query: shapes[name](g)}
+	if g.oneIn(12) { // the query has to see the transaction's own writes
+		s.change = g.committedChange()
+	}
+	return s
+}
+
+// dml changes a table, with a predicate or value that depends on another one, and reads it back.
+func (g *generator) dml() statement {
+	def := pick(g, tables[1:3]...)
+	t, other, all := g.table(def), g.table(pick(g, tables[0], tables[3])), g.table(def)
+	c := pick(g, columns...)
+	where := " WHERE " + g.equality(t.cols, other.cols, "=", "<=>")
+	exists := pick(g, "", "NOT ") + "EXISTS (SELECT 1 FROM " + other.sql + where + " AND " + g.predicate(other.cols, 0) + ")"
+	first := fmt.Sprintf("(SELECT %s FROM %s%s ORDER BY %s.id LIMIT 1)", other.col(c.name).sql, other.sql, pick(g, "", where), other.alias)
+	change := pick(g,
+		fmt.Sprintf("DELETE %s FROM %s WHERE %s", t.alias, t.sql, exists),
+		fmt.Sprintf("DELETE %s FROM %s, %s%s", t.alias, t.sql, other.sql, where),
+		fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s", t.sql, t.col(c.name).sql, first, pick(g, exists, g.predicate(t.cols, 1))),
+		fmt.Sprintf("INSERT INTO %s (id, %s) SELECT %s.id + 1000, %s FROM %s WHERE %s", t.name, c.name, t.alias, first, t.sql, exists))
+	return statement{shape: "dml", change: change, query: project(all.cols, all.source, "")}
+}
+
+// related picks two columns that can be compared, usually of different collations, scales or signedness.
+func (g *generator) related(l, r table) (a, b value) {
+	a = pick(g, l.cols.of(pick(g, text, text, exact, temporal))...)
+	b, _ = g.comparableWith(a, r.cols.of(a.kind))
+	return a, b
+}
+
+func (g *generator) nullSafeExists() relation {
+	outer, inner := g.table(pick(g, tables[1:3]...)), g.table(tables[0])
+	a, b := g.related(outer, inner)
+	s := outer.source
+	if _, ok := common(a.grouped(), b); ok && g.oneIn(2) {
+		s = g.derived(distinct([]value{a}, s, ""))
+		a = s.cols[0]
+	}
+	return project([]value{a}, s, fmt.Sprintf(" WHERE %s (SELECT 1 FROM %s WHERE %s <=> %s AND %s < %d)",
+		pick(g, "EXISTS", "NOT EXISTS"), inner.sql, a.sql, b.sql, inner.col("id").sql, pick(g, 8, 200)))
+}
+
+func (g *generator) filteredWindow() relation {
+	t := g.table(pick(g, tables[:2]...))
+	key := pick(g, t.cols.of(text)...)
+	f := exactValue("%s OVER (PARTITION BY %s%s)", pick(g, "ROW_NUMBER()", "RANK()", "COUNT(*)"), key.sql, " ORDER BY "+t.col("id").sql)
+	total := exactValue("SUM(%s) OVER (PARTITION BY %s)", t.col("i").sql, key.sql)
+	s := g.derived(project([]value{key, pick(g, f, f, total)}, t.source, ""))
+	return project(s.cols, s, " WHERE "+pick(g, g.distinguishing(s.cols[0]), g.comparison(s.cols[:1]), s.cols[1].sql+" <= 2"))
+}
+
+// completeGroups counts the groups that lost rows to a filter above the grouping. Whichever groups pass, there are none.
+func (g *generator) completeGroups() relation {
+	a, b := g.table(tables[0]), g.table(tables[0])
+	name := pick(g, "sb", "sg", "sa")
+	count := []value{exactValue("COUNT(*)")}
+	some := groupBy([]value{a.col(name)}, count, a.source, "")
+	some.sql += " HAVING " + pick(g, g.distinguishing(value{sql: "c0"}), "RAND() < 0.5 + (c0 = 'b') / 10")
+	l, r := g.derived(some), g.derived(groupBy([]value{b.col(name)}, count, b.source, ""))
+	return project(count, join(l, "JOIN", r, l.cols[0].sql+" = "+r.cols[0].sql), " WHERE "+l.cols[1].sql+" <> "+r.cols[1].sql)
+}
+
+func (g *generator) nestedDistinct() relation {
+	t := g.table(pick(g, tables[:2]...))
+	s := g.derived(distinct([]value{t.col("p3"), t.col("i"), pick(g, t.cols...)}, t.source, ""))
+	count := exactValue("COUNT(DISTINCT %s)", s.cols[2].sql)
+	if s.cols[2].kind == text { // one spelling remains of each group, so their number is defined
+		count = exactValue("COUNT(DISTINCT HEX(%s))", s.cols[2].sql)
+	}
+	return groupBy(s.cols[:2], []value{count}, s, "")
+}
+
+func (g *generator) dependentKeys() relation {
+	a, b := g.table(tables[2]), g.table(tables[3])
+	on := a.col("p4").sql + " = " + b.col("id").sql + pick(g, "", " AND "+b.col("p3").sql+" = "+a.col("id").sql)
+	keys := []value{a.col("p4"), b.col("p3"), pick(g, b.cols...), pick(g, a.col("id"), b.col("id"), a.col("i"))}
+	s := g.derived(distinct(keys[:2+g.IntN(3)], join(a.source, pick(g, "JOIN", "JOIN", "LEFT JOIN"), b.source, on), ""))
+	return project([]value{pick(g, exactValue("COUNT(*)"), pick(g, s.cols...))}, s, "")
+}
+
+// star joins the large table with a dimension table by its primary key.
+func (g *generator) star() (s source, fact, dimension table) {
+	which := 2 + g.IntN(2)
+	fact, dimension = g.table(tables[0]), g.table(tables[which])
+	s = join(fact.source, "JOIN", dimension.source, fact.col(fmt.Sprint("p", which+1)).sql+" = "+dimension.col("id").sql)
+	s.rows = fact.rows
+	return s, fact, dimension
+}
+
+func (g *generator) starAggregation() relation {
+	s, fact, dimension := g.star()
+	number := pick(g, fact.cols.of(exact)...)
+	sums := []value{
+		pick(g, exactValue("SUM(%s)", number.sql), exactValue("AVG(%s)", number.sql), g.aggregate(fact.cols)),
+		exactValue("SUM(CASE WHEN %s THEN %s END)", g.comparison(dimension.cols), number.sql),
+	}
+	return groupBy(g.exprs(dimension.cols, 1+g.IntN(2)), sums[:1+g.IntN(2)], s, pick(g, "", " WHERE "+g.predicate(s.cols, 1)))
+}
+
+// guardedAggregate sums an unsigned difference that is out of range except for the rows that a guard selects.
+func (g *generator) guardedAggregate() relation {
+	s, fact, dimension := g.star()
+	id, ref := dimension.col("id").sql, fact.col("p"+dimension.name[1:]).sql
+	difference := fmt.Sprintf("(CAST(%s AS UNSIGNED) - 2)", ref)
+	guard := id + " + 0 >= 2" // not a plain comparison, which would be copied to the other table
+	key := []value{pick(g, dimension.cols...)}
+	switch g.IntN(3) {
+	case 0:
+		return groupBy(key, []value{exactValue("SUM(CASE WHEN %s >= 2 THEN %s ELSE 0 END)", id, difference)}, s, "")
+	case 1:
+		return groupBy(key, []value{exactValue("SUM(%s)", difference)}, s, " WHERE "+guard)
+	}
+	sum := exactValue("(SELECT SUM(%s) FROM %s WHERE %s = %s)", difference, fact.sql, ref, id)
+	return project(append(key, sum), g.derivedAs(dimension, guard), "")
+}
+
+// derivedAs filters a table in a derived table that keeps its alias and column names.
+func (g *generator) derivedAs(t table, where string) source {
+	s := t.source
+	s.sql = "(SELECT * FROM " + t.sql + " WHERE " + where + ") " + t.alias
+	return s
+}
+
+func (g *generator) unionOfLargeTables() source {
+	l, r := g.table(tables[0]), g.table(pick(g, tables[:2]...))
+	a, b := g.related(l, r)
+	both, _ := common(a, b)
+	sql := project([]value{a, l.col("i")}, l.source, "").sql + " UNION ALL " + project([]value{b, r.col("i")}, r.source, "").sql
+	return g.derived(relation{sql: sql, cols: []value{both, {}}, rows: l.rows + r.rows})
+}
+
+func (g *generator) joinWithUnion() relation {
+	u, small := g.unionOfLargeTables(), g.table(tables[3])
+	s := join(u, pick(g, "JOIN", "JOIN", "LEFT JOIN"), small.source, g.equality(u.cols[:1], small.cols, "="))
+	return groupBy([]value{small.col("id")}, []value{exactValue("COUNT(*)")}, s, "")
+}
+
+func (g *generator) aggregationAboveUnion() relation {
+	u := g.unionOfLargeTables()
+	return g.grouping(u, g.exprs(u.cols, 1), pick(g, "", " WHERE "+g.predicate(u.cols, 0)))
+}
+
+func (g *generator) outerJoinWithGroups() relation {
+	l, small, large := g.table(tables[1]), g.table(tables[2]), g.table(tables[0])
+	name := pick(g, "sg", "sa", "sb", "i", "d2")
+	key, _ := g.comparableWith(l.col(name), large.cols.of(l.col(name).kind).filter(func(c value) bool {
+		_, ok := common(l.col(name), c.grouped())
+		return ok
+	}))
+	groups := g.derived(groupBy([]value{key}, []value{exactValue("COUNT(*)")}, large.source, ""))
+	on := fmt.Sprintf("%s = %s AND %s + 0 IN (%d, %d)", l.col(name).sql, small.col(name).sql, small.col("id").sql, g.IntN(12), g.IntN(12))
+	s := join(join(l.source, "JOIN", small.source, on), "LEFT JOIN", groups, groups.cols[0].sql+" = "+l.col(name).sql)
+	return project([]value{l.col("id"), groups.cols[1]}, s, "")
+}
+
+func (g *generator) transitivePredicate() relation {
+	l, r := g.table(tables[1]), g.table(tables[2])
+	c := pick(g, columns...)
+	a := l.col(c.name)
+	where := g.comparison(scope{a})
+	if c.kind == text && c.collation != binary {
+		other := pick(g, binPad, generalCI, accentCI)
+		where = pick(g, where, g.distinguishing(a), where+" COLLATE "+other, a.sql+" IN ('a' COLLATE "+other+", 'B')")
+	}
+	s := join(l.source, pick(g, "JOIN", "LEFT JOIN"), r.source, a.sql+" = "+r.col(c.name).sql)
+	return project([]value{l.col("id"), r.col("id")}, s, " WHERE "+where)
+}
+
+func (g *generator) semiJoinAboveJoin() relation {
+	s, fact, dimension := g.star()
+	inner := g.table(pick(g, tables[1:]...))
+	a, b := g.related(dimension, inner)
+	if g.oneIn(3) {
+		a, b = dimension.col("i"), inner.col("id")
+	}
+	where := fmt.Sprintf(" WHERE %s %s (SELECT %s FROM %s)", a.sql, pick(g, "IN", "IN", "NOT IN"), b.sql, inner.sql)
+	return project([]value{fact.col("id")}, s, where)
+}
+
+func (g *generator) antiJoin() relation {
+	l, r := g.table(tables[1]), g.table(pick(g, tables[2:]...))
+	a, b := g.related(l, r)
+	s := join(l.source, "LEFT JOIN", r.source, a.sql+pick(g, " = ", " <=> ")+b.sql)
+	return project([]value{l.col("id"), g.expr(r.cols)}, s, " WHERE "+pick(g, b, r.col("id"), pick(g, r.cols...)).sql+" IS NULL")
+}
+
+func (g *generator) correlatedScalar() relation {
+	outer, inner := g.table(pick(g, tables[1:3]...)), g.table(pick(g, tables[:3]...))
+	a, b := g.related(outer, inner)
+	where := " WHERE " + a.sql + " = " + b.sql + pick(g, "", " AND "+g.equality(outer.cols, inner.cols, "<", "<>", "="))
+	v := pick(g, inner.cols...)
+	first := v.as("(SELECT %s FROM %s%s ORDER BY %s.id DESC LIMIT 1)", v.sql, inner.sql, where, inner.alias)
+	v = g.aggregate(inner.cols)
+	return project([]value{outer.col("id"), pick(g, first, v.as("(SELECT %s FROM %s%s)", v.sql, inner.sql, where))}, outer.source, "")
+}
+
+func (g *generator) sharedCTE() relation {
+	t := g.table(tables[0])
+	cte := groupBy([]value{pick(g, t.cols...), t.col("p4")}, []value{g.aggregate(t.cols), g.aggregate(t.cols)}, t.source, "")
+	l, r := g.reference("cte", cte), g.reference("cte", cte)
+	where := " WHERE " + g.predicate(l.cols[:3], 0) + " AND " + g.predicate(r.cols[:3], 0)
+	q := project([]value{l.cols[0], r.cols[2]}, join(l, pick(g, "JOIN", "LEFT JOIN"), r, l.cols[1].sql+" = "+r.cols[1].sql), where)
+	q.sql = "WITH cte AS (" + cte.sql + ") " + q.sql
+	return q
+}
+
+func (g *generator) specialAggregates() relation {
+	t := g.table(tables[0])
+	number, v := pick(g, t.cols.of(exact)...).sql, pick(g, t.cols...)
+	label := value{kind: text, collation: binPad}
+	keys := pick(g, nil, []value{t.col("id")}, []value{t.col("i"), exactValue("%s + 1", t.col("i").sql)},
+		[]value{label.as("CASE WHEN %s THEN 'x' WHEN %s THEN 'y' END", g.comparison(t.cols), g.comparison(t.cols))},
+		[]value{label.as("DATE_FORMAT(%s, '%%m %%H')", pick(g, t.cols.of(temporal)...).sql)})
+	r := groupBy(keys, pick(g,
+		[]value{exactValue("SUM(%s + 1)", t.col("i").sql), exactValue("SUM(%s - 2)", t.col("i").sql)},
+		[]value{exactValue("COUNT(DISTINCT %s)", v.sql), exactValue("COUNT(DISTINCT %s)", number)},
+		[]value{exactValue("COUNT(*)"), exactValue("SUM(%s)", number)},
+		[]value{exactValue("MIN(%s)", t.col("i").sql), exactValue("MAX(%s)", t.col(pick(g, "id", "d2")).sql)},
+		[]value{exactValue("COUNT(*)"), value{kind: double}.as("%s(%s)", pick(g, "VAR_POP", "STDDEV_SAMP"), number)},
+	), t.source, "")
+	if len(keys) > 0 && g.oneIn(2) {
+		r.sql += fmt.Sprintf(" HAVING c%d > 0", len(keys))
+	}
+	return r
+}
+
+func (g *generator) groupsInKeyOrder() relation {
+	t := g.table(tables[0])
+	s := t.source
+	s.sql += " FORCE INDEX (p3)"
+	r := groupBy([]value{t.col("p3")}, []value{exactValue("%s(%s)", pick(g, "COUNT", "SUM", "MIN"), t.col("id").sql)}, s, "")
+	r.sql += fmt.Sprint(" HAVING c1 ", g.operator(), pick(g, 5, 14, 1400))
+	return r
+}
+
+func (g *generator) rollup() relation {
+	t := g.table(pick(g, tables[:2]...))
+	keys := []value{t.col(pick(g, "i", "sg")), t.col(pick(g, "d2", "sa", "ts")), t.col(pick(g, "p4", "sb"))}
+	r := groupBy(keys[:1+g.IntN(3)], []value{exactValue("COUNT(*)"), exactValue("SUM(%s)", t.col("d3").sql)}, t.source, "")
+	r.sql += " WITH ROLLUP"
+	s := g.derived(r)
+	return project(s.cols, s, pick(g, "", " WHERE "+g.predicate(s.cols, 0)))
+}
+
+func (g *generator) indexAccess() relation {
+	t := g.table(pick(g, tables[:2]...))
+	indexed := scope{t.col("id"), t.col("i"), t.col("sg"), t.col("sa"), t.col("sb"), t.col("d2"), t.col("ts"), t.col("u"), t.col("da")}
+	hints := []string{"", " FORCE INDEX (u)", " FORCE INDEX (da)"}
+	if t.name == "t1" {
+		hints = []string{"", " FORCE INDEX (i)", " FORCE INDEX (sg)", " FORCE INDEX (sa)", " FORCE INDEX (sb)", " FORCE INDEX (d2)"}
+	}
+	where := pick(g, g.predicate(indexed, 1), fmt.Sprintf("%s IN (%d, 7)", t.col("id").sql, g.IntN(60)))
+	if g.oneIn(3) {
+		t = g.table(tables[0])
+		r := project(t.cols, t.source, " WHERE "+t.col("i").sql+" = 1 OR "+g.comparison(scope{t.col("sa"), t.col("d2")}))
+		r.sql = "SELECT /*+ USE_INDEX_MERGE(" + t.alias + ") */" + strings.TrimPrefix(r.sql, "SELECT")
+		return r
+	}
+	return project(append(g.exprs(indexed, 2), pick(g, t.cols...)), t.source, pick(g, hints...)+" WHERE "+where)
+}
+
+func (g *generator) firstRows() relation {
+	t, other := g.table(pick(g, tables[:2]...)), g.table(tables[2])
+	s, id := t.source, t.col("id")
+	list := []value{id, g.expr(t.cols)}
+	if g.oneIn(2) {
+		s = join(s, pick(g, "JOIN", "LEFT JOIN"), other.source, t.col("p3").sql+" = "+other.col("id").sql)
+		list = append(list, g.expr(other.cols))
+	}
+	direction := pick(g, "", " DESC")
+	order := pick(g, "", t.col(pick(g, "i", "sa", "sb", "d2", "ts", "r")).sql+direction+", ") + id.sql + direction
+	r := project(list, s, pick(g, "", " WHERE "+g.predicate(t.cols, 0))+fmt.Sprintf(" ORDER BY %s LIMIT %d", order, 1+g.IntN(5)))
+	r.ordered = true
+	return r
+}
+
+func (g *generator) jsonTable() relation {
+	t := g.table(tables[1])
+	s := t.source
+	s.sql += ", JSON_TABLE(" + t.alias + ".j, '$[*]' COLUMNS (n INT PATH '$')) items"
+	s.cols = append(s.cols, exactValue("items.n"))
+	return project([]value{t.col("id"), exactValue("items.n")}, s, " WHERE "+g.predicate(s.cols, 1))
+}
