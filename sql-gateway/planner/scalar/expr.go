@@ -326,7 +326,7 @@ func constPB(d datum.Datum, ft *tipb.FieldType) *tipb.Expr {
 		p, s := decimalSize(d.Decimal())
 		e.Tp, e.Val = tipb.ExprType_MysqlDecimal, value.AppendDecimalBinary(nil, d.Decimal(), p, s)
 	case datum.Time:
-		e.Tp, e.Val = tipb.ExprType_MysqlTime, memcmp.AppendUint64(nil, uint64(d.Time()))
+		e.Tp, e.Val, e.FieldType = tipb.ExprType_MysqlTime, memcmp.AppendUint64(nil, uint64(d.Time())), wallClockType(ft)
 	case datum.Duration:
 		e.Tp, e.Val = tipb.ExprType_MysqlDuration, memcmp.AppendInt64(nil, int64(d.Duration()))
 	case datum.JSON:

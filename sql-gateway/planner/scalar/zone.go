@@ -1,6 +1,22 @@
 package scalar
 
-import "github.com/scree-db/scree/codec/column"
+import (
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+)
+
+// wallClockType is the type under which a time constant enters a DAG. Every time in the planner, a TIMESTAMP too, is wall-clock
+// time in the session's zone, whereas tipb defines a TIMESTAMP constant as UTC. So the planner never sends one: it sends a
+// DATETIME, which no executor converts. constPB is the only place that encodes constants.
+func wallClockType(ft *tipb.FieldType) *tipb.FieldType {
+	if ft.Tp != column.TypeTimestamp {
+		return ft
+	}
+	datetime := *ft
+	datetime.Tp = column.TypeDatetime
+	return &datetime
+}
 
 // DependsOnZone reports whether e's value depends on the time zone of the session.
 func (e *Expr) DependsOnZone() bool {
