@@ -8,6 +8,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/audit"
 	"github.com/scree-db/scree/sql-gateway/ddl"
 	"github.com/scree-db/scree/sql-gateway/schema"
@@ -123,7 +124,7 @@ func (s *Session) setMode(text string) {
 func zoneOf(name string) *time.Location {
 	loc, err := sysvar.ParseZone(name)
 	if err != nil {
-		return time.Local
+		return value.SystemZone()
 	}
 	return loc
 }

@@ -77,7 +77,7 @@ func checkZone(_, val string) (string, error) {
 	switch {
 	case err != nil:
 		return "", err
-	case loc == time.Local:
+	case isSystemZone(val):
 		return "SYSTEM", nil
 	case loc.String() != "":
 		return loc.String(), nil
@@ -85,10 +85,12 @@ func checkZone(_, val string) (string, error) {
 	return time.Unix(0, 0).In(loc).Format("-07:00"), nil
 }
 
+func isSystemZone(name string) bool { return name == "" || strings.EqualFold(name, "SYSTEM") }
+
 // ParseZone reads time_zone: SYSTEM, an offset, or a name of the time zone database in any case.
 func ParseZone(name string) (*time.Location, error) {
-	if strings.EqualFold(name, "SYSTEM") || name == "" {
-		return time.Local, nil
+	if isSystemZone(name) {
+		return value.SystemZone(), nil
 	}
 	if name[0] == '+' || name[0] == '-' {
 		return parseOffset(name)

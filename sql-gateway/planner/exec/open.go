@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -611,9 +610,6 @@ func (o *opener) dagRequest(list []*tipb.Executor, offsets []uint32) *tipb.DAGRe
 		if o.plan.Vars != nil {
 			_, offset := o.plan.Vars.Now().In(c.Location).Zone()
 			dag.TimeZoneOffset = int64(offset)
-		}
-		if c.Location == time.Local {
-			dag.TimeZoneName = ""
 		}
 	}
 	if c.DivPrecisionIncrement > 0 {
