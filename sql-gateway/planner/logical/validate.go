@@ -71,7 +71,7 @@ func (v *Validator) record(step string, err error) {
 }
 
 func (c *Contract) checkOutput(n Node) error {
-	have := scalar.SetOf(visibleColumns(n))
+	have := scalar.SetOf(VisibleColumns(n))
 	for i, col := range c.output {
 		if !have[col] {
 			return fmt.Errorf("output column %s is missing", col.Name)
@@ -83,8 +83,8 @@ func (c *Contract) checkOutput(n Node) error {
 	return nil
 }
 
-// visibleColumns is Columns without those that a pruned scan reads only for its own predicates.
-func visibleColumns(n Node) []*scalar.Column {
+// VisibleColumns is Columns without those that a pruned scan reads only for its own predicates.
+func VisibleColumns(n Node) []*scalar.Column {
 	if s, ok := n.(*Scan); ok {
 		return s.Output()
 	}
@@ -100,12 +100,12 @@ func validate(n Node, outer scalar.ColumnSet) error {
 		scope := outer
 		if a, ok := n.(*Apply); ok && i == 1 {
 			scope = outer.With()
-			scope.Add(visibleColumns(a.Left))
+			scope.Add(VisibleColumns(a.Left))
 		}
 		if err := validate(in, scope); err != nil {
 			return err
 		}
-		inputs.Add(visibleColumns(in))
+		inputs.Add(VisibleColumns(in))
 	}
 	err := checkDefinitions(n)
 	Expressions(n, func(e *scalar.Expr) {

@@ -359,7 +359,11 @@ func (pl *Planner) newProjection(child Node, exprs []*scalar.Expr, out []*scalar
 	if same {
 		return child
 	}
-	return &Project{pl.newBase("Projection", out, child.Basics().Rows), child, exprs}
+	conformed := make([]*scalar.Expr, len(exprs))
+	for i, e := range exprs {
+		conformed[i] = scalar.Conform(e, out[i].Type)
+	}
+	return &Project{pl.newBase("Projection", out, child.Basics().Rows), child, conformed}
 }
 
 // Arrange makes a node give exactly cols.

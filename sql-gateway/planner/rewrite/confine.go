@@ -22,7 +22,7 @@ func (r *Rewriter) Confine(n logical.Node) logical.Node {
 	left, right := scalar.SetOf(j.Left.Columns()), scalar.SetOf(j.Right.Columns())
 	for _, c := range j.On {
 		l, key, ok := stats.EquiPair(c, left, right)
-		if info, _ := scalar.CmpOpOf(c.Sig); !ok || info.Op != scalar.CmpEQ || !l.IsCol() || !key.IsCol() || !r.isGrouped(j.Right, key.Col) {
+		if _, _, transitive := scalar.EquatedColumns(c); !ok || !transitive || !r.isGrouped(j.Right, key.Col) {
 			continue
 		}
 		if small, col := r.confining(j.Left, l.Col); small != nil {
@@ -66,17 +66,16 @@ func (r *Rewriter) confining(n logical.Node, c *scalar.Column) (logical.Node, *s
 	}
 	if j.Kind == logical.JoinInner {
 		for _, on := range j.On {
-			info, _ := scalar.CmpOpOf(on.Sig)
-			if on.Kind != scalar.KindFunc || info.Op != scalar.CmpEQ || !on.Args[0].IsCol() || !on.Args[1].IsCol() {
+			a, other, ok := scalar.EquatedColumns(on)
+			if other == c {
+				a, other = other, a
+			}
+			if !ok || a != c {
 				continue
 			}
-			for i, e := range on.Args {
-				if other := on.Args[1-i]; e.Col == c && sameDomain(c, other.Col) {
-					for _, side := range []logical.Node{j.Left, j.Right} {
-						if s, ok := side.(*logical.Scan); ok && scalar.SetOf(s.Cols)[other.Col] && r.leavesFew(s) {
-							return copyOf(s), other.Col
-						}
-					}
+			for _, side := range []logical.Node{j.Left, j.Right} {
+				if s, ok := side.(*logical.Scan); ok && scalar.SetOf(s.Cols)[other] && r.leavesFew(s) {
+					return copyOf(s), other
 				}
 			}
 		}

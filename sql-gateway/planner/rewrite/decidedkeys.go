@@ -15,18 +15,27 @@ func (r *Rewriter) dropKeys(n *logical.Aggregate, needed scalar.ColumnSet) {
 	if len(n.Keys) < 2 || !slices.ContainsFunc(n.KeyCols, func(c *scalar.Column) bool { return !needed[c] }) {
 		return
 	}
-	var tables []*logical.Scan
-	same := scalar.ColumnSet{} // keys, and what equals them
+	var joined joinedTables
+	joined.collect(n.Child)
+	known := scalar.ColumnSet{}
 	for _, k := range n.Keys {
 		if k.IsCol() && k.HasOwnCollation() {
-			same[k.Col] = true
+			known[k.Col] = true
 		}
 	}
-	joinedTables(n.Child, same, &tables)
-	for _, s := range tables {
+	joined.addEqual(known)
+	// A key that determines a table's row must stay, or two keys that determine each other would both be dropped.
+	determinants := scalar.ColumnSet{}
+	for _, s := range joined.scans {
+		for _, c := range s.Cols {
+			determinants[c] = isUniquePart(s, c)
+		}
+	}
+	joined.addEqual(determinants)
+	for _, s := range joined.scans {
 		have := map[int]bool{}
 		for i, c := range s.Cols {
-			have[s.Offsets[i]] = have[s.Offsets[i]] || same[c]
+			have[s.Offsets[i]] = have[s.Offsets[i]] || known[c]
 		}
 		if !stats.CoversUnique(s.Table, have) {
 			continue
@@ -34,7 +43,7 @@ func (r *Rewriter) dropKeys(n *logical.Aggregate, needed scalar.ColumnSet) {
 		own := scalar.SetOf(s.Cols)
 		for i := len(n.Keys) - 1; i >= 0; i-- {
 			k := n.Keys[i]
-			if needed[n.KeyCols[i]] || k.HasEffect() || !isOver(k, own) || k.IsCol() && isUniquePart(s, k.Col) ||
+			if needed[n.KeyCols[i]] || k.HasEffect() || !isOver(k, own) || k.IsCol() && determinants[k.Col] ||
 				!r.Apply(optimization.GroupKeyElimination) {
 				continue
 			}
@@ -59,29 +68,41 @@ func isUniquePart(s *logical.Scan, c *scalar.Column) bool {
 	return false
 }
 
-// joinedTables finds the tables whose rows, or none of them, stand in each row of a join, and adds to a set what inner joins equate with its columns.
-func joinedTables(n logical.Node, same scalar.ColumnSet, tables *[]*logical.Scan) {
+// joinedTables lists the tables of which each joined row contains at most one row, and the columns that inner joins equate.
+type joinedTables struct {
+	scans []*logical.Scan
+	equal [][2]*scalar.Column
+}
+
+func (t *joinedTables) collect(n logical.Node) {
 	switch n := n.(type) {
 	case *logical.Scan:
-		*tables = append(*tables, n)
+		t.scans = append(t.scans, n)
 	case *logical.Select:
-		joinedTables(n.Child, same, tables)
+		t.collect(n.Child)
 	case *logical.Project:
-		joinedTables(n.Child, same, tables)
+		t.collect(n.Child)
 	case *logical.Join:
 		for _, c := range n.On {
-			info, _ := scalar.CmpOpOf(c.Sig)
-			if n.Kind != logical.JoinInner || c.Kind != scalar.KindFunc || info.Op != scalar.CmpEQ || !c.Args[0].IsCol() || !c.Args[1].IsCol() {
-				continue
-			}
-			a, b := c.Args[0].Col, c.Args[1].Col
-			if equalIsSame(a) && sameDomain(a, b) && (same[a] || same[b]) {
-				same[a], same[b] = true, true
+			if a, b, ok := scalar.EquatedColumns(c); ok && n.Kind == logical.JoinInner {
+				t.equal = append(t.equal, [2]*scalar.Column{a, b})
 			}
 		}
-		joinedTables(n.Left, same, tables)
+		t.collect(n.Left)
 		if n.Kind.RightColumns() {
-			joinedTables(n.Right, same, tables)
+			t.collect(n.Right)
+		}
+	}
+}
+
+// addEqual extends a set by all columns that equal one of its members.
+func (t *joinedTables) addEqual(set scalar.ColumnSet) {
+	for grown := true; grown; {
+		grown = false
+		for _, pair := range t.equal {
+			if set[pair[0]] != set[pair[1]] {
+				set[pair[0]], set[pair[1]], grown = true, true, true
+			}
 		}
 	}
 }

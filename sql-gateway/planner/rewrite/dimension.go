@@ -99,7 +99,7 @@ func (c *computedOnce) move(e *scalar.Expr) *scalar.Expr {
 	p, ok := (*at).(*logical.Project)
 	if !ok || !c.on[p] {
 		p = &logical.Project{Child: *at}
-		for _, col := range (*at).Columns() {
+		for _, col := range logical.VisibleColumns(*at) {
 			p.Exprs, p.Out = append(p.Exprs, scalar.Ref(col)), append(p.Out, col)
 		}
 		*at, c.on[p] = p, true

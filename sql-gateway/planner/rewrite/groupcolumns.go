@@ -3,8 +3,6 @@ package rewrite
 import (
 	"slices"
 
-	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -19,7 +17,8 @@ func (r *Rewriter) groupColumns(a *logical.Aggregate) logical.Node {
 		return nil
 	}
 	below, cols := r.Estimate(a.Child), scalar.SortedColumns(usedOf(a.Child, nil, a.Keys))
-	if below.Rows < r.MinRows(firstLeast) || len(cols) == 0 || slices.ContainsFunc(cols, func(c *scalar.Column) bool { return below.NdvOf(c) == 0 || !hasOneForm(c) }) {
+	unsuitable := func(c *scalar.Column) bool { return below.NdvOf(c) == 0 || !scalar.EqualIsIdentical(c.Type) }
+	if below.Rows < r.MinRows(firstLeast) || len(cols) == 0 || slices.ContainsFunc(cols, unsuitable) {
 		return nil
 	}
 	first := &logical.Aggregate{Child: a.Child, Keys: refsOf(cols), KeyCols: cols}
@@ -39,12 +38,4 @@ func (r *Rewriter) groupColumns(a *logical.Aggregate) logical.Node {
 
 func makesText(k *scalar.Expr) bool {
 	return k.Kind == scalar.KindFunc && scalar.EvalOf(k.Type) == scalar.EvalString
-}
-
-// hasOneForm tells columns whose equal values are the same bytes. A CHAR has no spaces at its end.
-func hasOneForm(c *scalar.Column) bool {
-	if c.Type.Tp == column.TypeString {
-		return !scalar.IsEnumSet(c.Type) && value.IsBytewise(c.Type.Collate) && c.Coercion == 0
-	}
-	return equalIsSame(c) || scalar.EvalOf(c.Type) == scalar.EvalDecimal
 }

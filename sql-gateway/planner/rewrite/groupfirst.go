@@ -180,8 +180,8 @@ func late(j *logical.Join, rest, table logical.Node, used scalar.ColumnSet) *lat
 		}
 	}
 	for _, c := range j.On {
-		l, key, ok := stats.EquiPair(c, have, own)
-		if info, _ := scalar.CmpOpOf(c.Sig); !ok || info.Op != scalar.CmpEQ || !l.IsCol() || !key.IsCol() || !equalIsSame(l.Col) || !sameDomain(l.Col, key.Col) {
+		l, _, ok := stats.EquiPair(c, have, own)
+		if _, _, transitive := scalar.EquatedColumns(c); !ok || !transitive || !scalar.EqualIsIdentical(l.Type) {
 			return nil
 		}
 		out.refs = append(out.refs, l.Col)

@@ -11,7 +11,7 @@ import (
 func (r *Rewriter) computeKeys(n *logical.Aggregate) logical.Node {
 	kept := map[*scalar.Column]*scalar.Expr{} // the keys that are columns, as what stands above the grouping sees them
 	for i, k := range n.Keys {
-		if k.IsCol() && equalIsSame(k.Col) {
+		if k.IsCol() && scalar.EqualIsIdentical(k.Col.Type) {
 			kept[k.Col] = scalar.Ref(n.KeyCols[i])
 		}
 	}
@@ -45,13 +45,4 @@ func followsFrom(e *scalar.Expr, cols map[*scalar.Column]*scalar.Expr) bool {
 		}
 	}
 	return true
-}
-
-// equalIsSame holds for types whose equal values are the same to every function: strings may differ in case, and the zeros of floats in their sign.
-func equalIsSame(c *scalar.Column) bool {
-	switch scalar.EvalOf(c.Type) {
-	case scalar.EvalInt, scalar.EvalTime, scalar.EvalDuration:
-		return true
-	}
-	return false
 }

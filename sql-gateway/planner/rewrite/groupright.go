@@ -21,7 +21,7 @@ func (r *Rewriter) groupRight(n *logical.Join) logical.Node {
 	right, seen := scalar.SetOf(n.Right.Columns()), scalar.ColumnSet{}
 	a := &logical.Aggregate{Child: n.Right}
 	for _, c := range n.On {
-		if info, ok := scalar.CmpOpOf(c.Sig); c.Kind != scalar.KindFunc || !ok || info.Op != scalar.CmpNullEQ {
+		if info, ok := scalar.CmpOpOf(c.Sig); c.Kind != scalar.KindFunc || !ok || info.Op != scalar.CmpNullEQ || !c.RespectsEquality(right) {
 			return nil
 		}
 		for _, e := range c.Args {

@@ -7,7 +7,6 @@ import (
 	"math/bits"
 	"slices"
 
-	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -102,12 +101,8 @@ func (g *joinGroup) othersThan(i int) scalar.ColumnSet {
 
 // equate enters a = b of plain columns of one type into the classes.
 func (g *joinGroup) equate(c *scalar.Expr) bool {
-	info, ok := scalar.CmpOpOf(c.Sig)
-	if c.Kind != scalar.KindFunc || !ok || info.Op != scalar.CmpEQ || !c.Args[0].IsCol() || !c.Args[1].IsCol() {
-		return false
-	}
-	x, y := c.Args[0].Col, c.Args[1].Col
-	if !sameDomain(x, y) || !c.Args[0].HasOwnCollation() || !c.Args[1].HasOwnCollation() {
+	x, y, ok := scalar.EquatedColumns(c)
+	if !ok {
 		return false
 	}
 	cx, cy := g.classOf(x), g.classOf(y)
@@ -125,23 +120,6 @@ func (g *joinGroup) equate(c *scalar.Expr) bool {
 	}
 	cx.conds[[2]*scalar.Column{x, y}] = c
 	return true
-}
-
-// sameDomain reports whether equality of x and y is transitive with others of their type.
-func sameDomain(x, y *scalar.Column) bool {
-	ex, ey := scalar.EvalOf(x.Type), scalar.EvalOf(y.Type)
-	if ex != ey || scalar.IsEnumSet(x.Type) || scalar.IsEnumSet(y.Type) {
-		return false
-	}
-	switch ex {
-	case scalar.EvalInt:
-		return scalar.IsUnsigned(x.Type) == scalar.IsUnsigned(y.Type)
-	case scalar.EvalString:
-		return x.Type.Collate == y.Type.Collate
-	case scalar.EvalDecimal:
-		return column.Scale(x.Type) == column.Scale(y.Type)
-	}
-	return ex == scalar.EvalTime
 }
 
 func (g *joinGroup) classOf(c *scalar.Column) *eqClass {
@@ -191,7 +169,7 @@ func (g *joinGroup) spread(singles []*scalar.Expr, local [][]*scalar.Expr) error
 	return nil
 }
 
-// comparesConstants reports whether e compares the column c with constants and does nothing else.
+// comparesConstants reports whether e compares the column c with constants, in c's own collation, and does nothing else.
 func comparesConstants(e *scalar.Expr, c *scalar.Column) bool {
 	_, ok := scalar.CmpOpOf(e.Sig)
 	if e.Kind != scalar.KindFunc || !ok && e.Name != "in" || !e.Args[0].IsCol() || e.Args[0].Col != c {
@@ -202,7 +180,7 @@ func comparesConstants(e *scalar.Expr, c *scalar.Column) bool {
 			return false
 		}
 	}
-	return true
+	return e.RespectsEquality(scalar.ColumnSet{c: true})
 }
 
 // domains estimates how many values the columns of each class draw from: that of the key among them, if there is one.

@@ -120,6 +120,8 @@ func (r *Rewriter) pushAggregate(n *logical.Aggregate, preds []*scalar.Expr) (lo
 		m[c] = n.Keys[i]
 		keys[c] = true
 	}
+	// A predicate may filter the input only if all rows of a group agree on it.
+	dropsWholeGroups := func(p *scalar.Expr) bool { return p.RespectsEquality(keys) && !p.Substitute(m).IsVolatile() }
 	others := scalar.ColumnSet{}
 	for _, f := range n.Aggs {
 		if !keys[f.Out] {
@@ -135,11 +137,11 @@ func (r *Rewriter) pushAggregate(n *logical.Aggregate, preds []*scalar.Expr) (lo
 		switch {
 		case total || len(n.Keys) == 0 || !p.Touches(keys) || !r.Enabled(optimization.PredicateBelowAggregation):
 			above = append(above, p)
-		case !p.Touches(others):
+		case !p.Touches(others) && dropsWholeGroups(p):
 			below = append(below, p.Substitute(m))
 		default:
 			above = append(above, p)
-			if implied := r.impliedBy(p, keys, others); implied != nil {
+			if implied := r.impliedBy(p, keys, others); implied != nil && dropsWholeGroups(implied) {
 				below = append(below, implied.Substitute(m))
 			}
 		}
@@ -273,16 +275,14 @@ func (r *Rewriter) pushJoin(n *logical.Join, preds []*scalar.Expr) (logical.Node
 // matching are the comparisons with constants that right rows must meet to find a left row: those on a left column hold for the right one that equals it.
 func (r *Rewriter) matching(on []*scalar.Expr, left scalar.ColumnSet, toLeft []*scalar.Expr) (list []*scalar.Expr) {
 	for _, c := range on {
-		info, ok := scalar.CmpOpOf(c.Sig)
-		if c.Kind != scalar.KindFunc || !ok || info.Op != scalar.CmpEQ || !c.Args[0].IsCol() || !c.Args[1].IsCol() ||
-			!c.Args[0].HasOwnCollation() || !c.Args[1].HasOwnCollation() {
+		from, to, ok := scalar.EquatedColumns(c)
+		if !ok {
 			continue
 		}
-		from, to := c.Args[0].Col, c.Args[1].Col
 		if !left[from] {
 			from, to = to, from
 		}
-		if !left[from] || left[to] || !sameDomain(from, to) {
+		if !left[from] || left[to] {
 			continue
 		}
 		for _, p := range r.normalize(toLeft) {

@@ -54,12 +54,20 @@ func partnersOf(left *logical.Aggregate, n *logical.Join) *logical.Aggregate {
 		if info, ok := scalar.CmpOpOf(c.Sig); c.Kind != scalar.KindFunc || !ok || info.Op != scalar.CmpNullEQ || !c.Args[0].IsCol() || !c.Args[1].IsCol() {
 			return nil
 		}
+		if !c.Args[0].HasOwnCollation() || !c.Args[1].HasOwnCollation() {
+			return nil
+		}
 		partners[c.Args[0].Col] = c.Args[1].Col
 	}
 	right, have := &logical.Aggregate{Child: n.Right}, scalar.SetOf(n.Right.Columns())
 	for _, c := range left.KeyCols {
 		partner := partners[c]
-		if !have[partner] || scalar.EvalOf(c.Type) == scalar.EvalJSON {
+		if !have[partner] || scalar.EvalOf(c.Type) == scalar.EvalJSON || !scalar.SameValueType(c.Type, partner.Type) ||
+			column.KindOf(c.Type) != column.KindOf(partner.Type) {
+			return nil
+		}
+		// A group with rows of both sides may show the value of either.
+		if n.Kind == logical.JoinSemi && !(scalar.EqualIsIdentical(c.Type) && scalar.EqualIsIdentical(partner.Type)) {
 			return nil
 		}
 		right.Keys, right.KeyCols = append(right.Keys, scalar.Ref(partner)), append(right.KeyCols, partner)

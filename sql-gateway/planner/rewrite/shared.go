@@ -88,7 +88,7 @@ func (u *sharedUses) onKeys(n *logical.Aggregate, conds []*scalar.Expr) (list []
 	}
 	keys := scalar.SetOf(n.KeyCols)
 	for _, c := range conds {
-		if isOver(c, keys) {
+		if isOver(c, keys) && c.RespectsEquality(keys) {
 			list = append(list, c.Substitute(m))
 		}
 	}

@@ -39,7 +39,7 @@ func groupsAreRows(a *logical.Aggregate) bool {
 	}
 	keys, have := scalar.ColumnSet{}, map[int]bool{}
 	for _, k := range a.Keys {
-		if k.IsCol() {
+		if k.IsCol() && k.HasOwnCollation() {
 			keys[k.Col] = true
 		}
 	}

@@ -53,6 +53,12 @@ func (r *Rewriter) unnest(a *logical.Apply) logical.Node {
 			u.refs, u.outer[c] = append(u.refs, c), true
 		}
 	}
+	noJoinKey := func(c *scalar.Column) bool {
+		return scalar.EvalOf(c.Type) == scalar.EvalJSON || scalar.IsEnumSet(c.Type)
+	}
+	if slices.ContainsFunc(u.refs, noJoinKey) {
+		return nil
+	}
 	if a.Keep || len(u.refs) == 0 || r.Estimate(a.Left).Rows < r.MinRows(runsLeast) || !u.takesEqualForSame(a.Right) {
 		return nil
 	}
@@ -138,25 +144,7 @@ func (u *unnesting) onlyRows(rows *perValue, cols []*scalar.Column) *perValue {
 // and be equal: nothing but comparisons in their own collation may look at them.
 func (u *unnesting) takesEqualForSame(n logical.Node) bool {
 	ok := true
-	var visit func(e *scalar.Expr, compared bool)
-	visit = func(e *scalar.Expr, compared bool) {
-		if e.IsCol() && u.outer[e.Col] {
-			switch class := scalar.EvalOf(e.Type); {
-			case class == scalar.EvalJSON || scalar.IsEnumSet(e.Type):
-				ok = false
-			case class != scalar.EvalDecimal && !equalIsSame(e.Col):
-				ok = ok && compared && e.HasOwnCollation()
-			}
-		}
-		_, compares := scalar.CmpOpOf(e.Sig)
-		for _, arg := range e.Args {
-			visit(arg, compares)
-		}
-	}
-	logical.Expressions(n, func(e *scalar.Expr) {
-		ok = ok && !e.IsVolatile()
-		visit(e, false)
-	})
+	logical.Expressions(n, func(e *scalar.Expr) { ok = ok && e.RespectsEquality(u.outer) })
 	return ok && !slices.ContainsFunc(n.Inputs(), func(in logical.Node) bool { return !u.takesEqualForSame(in) })
 }
 

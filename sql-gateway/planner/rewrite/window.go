@@ -13,7 +13,7 @@ import (
 func (r *Rewriter) pushWindow(n *logical.Window, preds []*scalar.Expr) (logical.Node, error) {
 	keys := scalar.ColumnSet{}
 	for _, e := range n.Partition {
-		if e.IsCol() {
+		if e.IsCol() && e.HasOwnCollation() {
 			keys[e.Col] = true
 		}
 	}
@@ -23,7 +23,7 @@ func (r *Rewriter) pushWindow(n *logical.Window, preds []*scalar.Expr) (logical.
 	}
 	var below, above []*scalar.Expr
 	for _, p := range preds {
-		if p.Touches(keys) && !p.Touches(others) && !p.IsVolatile() && r.Apply(optimization.PredicateBelowWindow) {
+		if p.Touches(keys) && !p.Touches(others) && p.RespectsEquality(keys) && r.Apply(optimization.PredicateBelowWindow) {
 			below = append(below, p)
 		} else {
 			above = append(above, p)

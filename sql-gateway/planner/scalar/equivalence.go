@@ -4,7 +4,133 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/value"
 )
+
+// Equal is not identical: 'a', 'A' and 'a ' may be equal, and so are 0e0 and -0e0. This file defines when the optimizer may
+// replace a value by an equal one, or a column by the expression that computes it. Rules must use these definitions:
+//
+//   - EqualIsIdentical: any function gives the same result for equal values of the type.
+//   - RespectsEquality: this expression gives the same result for equal values of these columns.
+//   - EquatedColumns: this predicate makes two columns interchangeable in expressions that respect equality.
+//   - Substitute and Conform: a replacement has the type and collation of the column that it replaces.
+
+// EqualIsIdentical reports whether no function can distinguish two equal values of a type.
+func EqualIsIdentical(ft *tipb.FieldType) bool {
+	switch EvalOf(ft) {
+	case EvalInt, EvalDecimal, EvalTime, EvalDuration:
+		return true
+	case EvalString:
+		if IsEnumSet(ft) {
+			return true
+		}
+		collator, err := value.CollatorByID(ft.Collate)
+		// A CHAR has no trailing spaces.
+		return err == nil && value.IsBytewise(ft.Collate) && (!collator.PadSpace() || ft.Tp == column.TypeString)
+	}
+	return false
+}
+
+// RespectsEquality reports whether e gives the same result whenever the columns in cols have equal values, each in its own
+// collation. Such an expression may be evaluated for one member of a group or partition in place of all of them.
+func (e *Expr) RespectsEquality(cols ColumnSet) bool {
+	ok := !e.IsVolatile()
+	e.Distinguished(func(c *Column) { ok = ok && !cols[c] })
+	return ok
+}
+
+// Distinguished calls visit for each column of which e may distinguish two equal values.
+func (e *Expr) Distinguished(visit func(*Column)) {
+	if e.IsCol() && !EqualIsIdentical(e.Col.Type) {
+		visit(e.Col)
+	}
+	compares := e.isComparison() || e.Name == "isnull"
+	for _, arg := range e.Args {
+		if !compares || !arg.IsCol() || !arg.HasOwnCollation() {
+			arg.Distinguished(visit)
+		}
+	}
+}
+
+// EquatedColumns returns the columns of a predicate a = b that compares them in their own, common domain. Only such
+// equalities are transitive.
+func EquatedColumns(e *Expr) (a, b *Column, ok bool) {
+	if info, compares := CmpOpOf(e.Sig); e.Kind != KindFunc || !compares || info.Op != CmpEQ {
+		return nil, nil, false
+	}
+	x, y := e.Args[0], e.Args[1]
+	if !x.IsCol() || !y.IsCol() || !x.HasOwnCollation() || !y.HasOwnCollation() || !SameDomain(x.Col.Type, y.Col.Type) {
+		return nil, nil, false
+	}
+	return x.Col, y.Col, true
+}
+
+// SameDomain reports whether two types have the same equality and the same representation of equal values, so that either can
+// replace the other in a comparison or hash key.
+func SameDomain(a, b *tipb.FieldType) bool {
+	class := EvalOf(a)
+	if class != EvalOf(b) || IsEnumSet(a) || IsEnumSet(b) {
+		return false
+	}
+	switch class {
+	case EvalInt:
+		return IsUnsigned(a) == IsUnsigned(b)
+	case EvalString:
+		return sameCollate(a, b)
+	case EvalDecimal:
+		return column.Scale(a) == column.Scale(b)
+	}
+	return class == EvalTime || class == EvalDuration
+}
+
+// Substitute replaces columns by expressions, each converted to the type and collation of the reference that it replaces.
+func (e *Expr) Substitute(m map[*Column]*Expr) *Expr {
+	if len(m) == 0 {
+		return e
+	}
+	return e.substitute(m, false)
+}
+
+// substitute is Substitute. compared means that e is an operand of a comparison.
+func (e *Expr) substitute(m map[*Column]*Expr, compared bool) *Expr {
+	if !e.IsCol() {
+		compares := e.isComparison()
+		return e.mapArgs(func(arg *Expr) *Expr { return arg.substitute(m, compares) })
+	}
+	switch by := m[e.Col]; {
+	case by == nil:
+		return e
+	case compared && (by.IsCol() || EvalOf(e.Type) != EvalString): // without a cast, an index on the column remains usable
+		return recollate(by, e.Type)
+	default:
+		return Conform(by, e.Type)
+	}
+}
+
+// Conform returns e as a value of type ft, which has the same representation but may differ in collation or display: the
+// column of a UNION over a DATE and a DATETIME, for example. Executors take such properties from the expression alone.
+func Conform(e *Expr, ft *tipb.FieldType) *Expr {
+	class, from := EvalOf(ft), e.Type
+	if e.IsCol() {
+		from = e.Col.Type
+	}
+	if SameValueType(from, ft) || class != EvalOf(from) || from.Tp == column.TypeNull || IsEnumSet(ft) {
+		return e
+	}
+	if IsEnumSet(from) { // it keeps its numbers; the function above it carries the collation
+		return recollate(e, ft)
+	}
+	to := *WithFlag(ft, from.Flag&column.FlagNotNull, ^from.Flag&column.FlagNotNull)
+	if class == EvalString {
+		to.Tp, to.Flen = column.TypeVarchar, column.UnspecifiedLength // neither truncated nor padded
+	}
+	if e.IsConst() {
+		retyped := *e
+		retyped.Type = &to
+		return &retyped
+	}
+	return &Expr{Kind: KindFunc, Sig: castSigs[class][class], Name: "cast", Args: []*Expr{e}, Type: &to, Coercion: e.Coercion}
+}
 
 // SameCollate reports whether two string types have the same collation.
 func SameCollate(a, b *tipb.FieldType) bool { return sameCollate(a, b) }

@@ -114,9 +114,14 @@ func (e *Expr) Rewrite(f func(*Expr) *Expr) *Expr {
 	if r := f(e); r != e {
 		return r
 	}
+	return e.mapArgs(func(a *Expr) *Expr { return a.Rewrite(f) })
+}
+
+// mapArgs applies f to the arguments. It returns e itself if f changes none.
+func (e *Expr) mapArgs(f func(*Expr) *Expr) *Expr {
 	var args []*Expr
 	for i, a := range e.Args {
-		r := a.Rewrite(f)
+		r := f(a)
 		if r != a && args == nil {
 			args = append([]*Expr(nil), e.Args...)
 		}
@@ -130,24 +135,6 @@ func (e *Expr) Rewrite(f func(*Expr) *Expr) *Expr {
 	c := *e
 	c.Args, c.Exact = args, nil
 	return &c
-}
-
-// Substitute replaces columns by expressions.
-func (e *Expr) Substitute(m map[*Column]*Expr) *Expr {
-	if len(m) == 0 {
-		return e
-	}
-	return e.Rewrite(func(x *Expr) *Expr {
-		if x.Kind == KindColumn {
-			if r, ok := m[x.Col]; ok {
-				if !x.HasOwnCollation() {
-					return recollate(r, x.Type)
-				}
-				return r
-			}
-		}
-		return x
-	})
 }
 
 // IsVolatile reports whether every evaluation may differ.
