@@ -254,7 +254,8 @@ func outerValue(col *scalar.Column, conds []*scalar.Expr, own scalar.ColumnSet) 
 		}
 		for side, e := range c.Args {
 			other := c.Args[1-side]
-			if e.IsCol() && e.Col == col && e.HasOwnCollation() && !other.Touches(own) && !other.IsConst() && keyCompatible(col.Type, other.Type) {
+			if e.IsCol() && e.Col == col && e.HasOwnCollation() && !other.Touches(own) && !other.IsConst() && !other.IsVolatile() &&
+				keyCompatible(col.Type, other.Type) {
 				return other
 			}
 		}

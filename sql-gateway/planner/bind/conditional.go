@@ -70,7 +70,7 @@ func (c *clause) deferErrors(a *logical.Apply, results []*scalar.Expr) error {
 	if !b.position.branch {
 		return nil
 	}
-	if a.Fallible = mayFail(a.Right, b.changes); !a.Fallible && !a.Single {
+	if a.Fallible = b.mayFail(a.Right); !a.Fallible && !a.Single {
 		return nil
 	}
 	a.Failure = b.NewColumn(scalar.IntType(), "")
@@ -88,7 +88,7 @@ func (c *clause) deferErrors(a *logical.Apply, results []*scalar.Expr) error {
 }
 
 // mayFail reports whether running n may raise an error that depends on the data.
-func mayFail(n logical.Node, strict bool) bool {
+func (b *builder) mayFail(n logical.Node) bool {
 	fails := false
 	switch n := n.(type) {
 	case *logical.Apply:
@@ -96,8 +96,8 @@ func mayFail(n logical.Node, strict bool) bool {
 	case *logical.Recursive, *logical.JSONTable:
 		fails = true
 	}
-	logical.Expressions(n, func(e *scalar.Expr) { fails = fails || e.MayFail(strict) })
-	return fails || slices.ContainsFunc(n.Inputs(), func(in logical.Node) bool { return mayFail(in, strict) })
+	logical.Expressions(n, func(e *scalar.Expr) { fails = fails || b.MayFail(e) })
+	return fails || slices.ContainsFunc(n.Inputs(), b.mayFail)
 }
 
 // nullIf builds NULLIF(a, subquery), which does not evaluate the subquery where a is NULL.

@@ -26,7 +26,7 @@ func (pl *Planner) readEnds(n *logical.Aggregate) (ends []logical.Node, err erro
 			return nil, nil
 		}
 		s, by := scanBelow(n.Child, []logical.OrderItem{{Expr: f.Args[0], Desc: f.Tp == tipb.ExprType_Max}})
-		if s == nil || !by[0].Expr.IsCol() || NeverHolds(s.Conds) {
+		if s == nil || !by[0].Expr.IsCol() || NeverHolds(s.Conds) || scalar.AnyVolatile(s.Conds) {
 			return nil, nil
 		}
 		all = pl.ChoosePath(s, true).Cost

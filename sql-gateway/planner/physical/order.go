@@ -180,8 +180,8 @@ func (p *Reader) expectFirst(count float64) {
 // Grows reports whether nobody knows how many of a reader's first rows are wanted: it reads some, and then more.
 func (p *Reader) Grows() bool {
 	switch p.Child.(type) {
-	case *Scan, *Select:
-		return p.Order != nil && p.Scan.Path.First > 0
+	case *Scan, *Select: // a repeated read must return the same first rows
+		return p.Order != nil && p.Scan.Path.First > 0 && !scalar.AnyVolatile(p.Scan.Scan.Conds)
 	}
 	return false
 }

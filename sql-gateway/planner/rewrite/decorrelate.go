@@ -36,7 +36,7 @@ func (r *Rewriter) Decorrelate(n logical.Node) (logical.Node, error) {
 	if t := r.try(optimization.JSONTableUnnesting, func() logical.Node { return unnestJSON(a) }); t != nil {
 		return t, nil
 	}
-	if !r.Enabled(optimization.Decorrelation) {
+	if !r.Enabled(optimization.Decorrelation) || logical.IsVolatile(a.Right) { // each outer row gets its own random values
 		return n, nil
 	}
 	decorrelate := r.decorrelateApply
@@ -168,9 +168,10 @@ func (r *Rewriter) pullJoin(n *logical.Join, outer scalar.ColumnSet) (logical.No
 
 // pullAgg groups in addition by the inner sides of the pulled conditions, which must be equalities with outer sides.
 func (r *Rewriter) pullAgg(n *logical.Aggregate, outer scalar.ColumnSet) (logical.Node, []*scalar.Expr, bool) {
-	correlated := false
-	logical.Expressions(n, func(e *scalar.Expr) { correlated = correlated || e.Touches(outer) })
-	if correlated {
+	// The aggregation then also computes groups that no outer row refers to, and must not fail for those.
+	movable := true
+	logical.Expressions(n, func(e *scalar.Expr) { movable = movable && !e.Touches(outer) && r.CanSpeculate(e) })
+	if !movable {
 		return nil, nil, false
 	}
 	child, conds, ok := r.pull(n.Child, outer)

@@ -46,7 +46,7 @@ func (r *Rewriter) readCost(n logical.Node, conds []*scalar.Expr) (cost float64)
 	switch n := n.(type) {
 	case *logical.Scan:
 		s, own := *n, scalar.SetOf(n.Cols)
-		s.Conds = slices.Concat(n.Conds, slices.DeleteFunc(normalize(conds), func(c *scalar.Expr) bool { return !c.Touches(own) }))
+		s.Conds = slices.Concat(n.Conds, slices.DeleteFunc(r.normalize(conds), func(c *scalar.Expr) bool { return !c.Touches(own) }))
 		return r.ScanCost(&s)
 	case *logical.Select:
 		conds = slices.Concat(conds, n.Conds)

@@ -197,7 +197,7 @@ func (l *lateJoin) takes(r *Rewriter, a *logical.Aggregate) bool {
 	own, keys := scalar.SetOf(l.table.Columns()), false
 	for _, f := range a.Aggs {
 		s := r.partsOf(f, own)
-		if s == nil {
+		if s == nil || !r.CanSpeculateAll(s.parts) { // the first step also sees rows that the join or a CASE would exclude
 			return false
 		}
 		if s.chosen {
@@ -206,7 +206,7 @@ func (l *lateJoin) takes(r *Rewriter, a *logical.Aggregate) bool {
 		l.sums = append(l.sums, s)
 	}
 	for _, k := range a.Keys {
-		if k.IsVolatile() || k.Touches(own) && !isOver(k, own) {
+		if k.IsVolatile() || k.Touches(own) && !isOver(k, own) || !k.Touches(own) && !r.CanSpeculate(k) {
 			return false
 		}
 		keys = keys || k.Touches(own)

@@ -45,7 +45,7 @@ func (g *joinGroup) flatten(n logical.Node, conds []*scalar.Expr) []*scalar.Expr
 			return g.flatten(n.Right, g.flatten(n.Left, conds))
 		}
 	case *logical.Select:
-		return g.flatten(n.Child, append(conds, n.Conds...))
+		return g.flatten(n.Child, g.b.mergeFilters(conds, n.Conds))
 	}
 	g.leaves = append(g.leaves, n)
 	return conds

@@ -21,7 +21,7 @@ func (r *Rewriter) Push(n logical.Node, preds []*scalar.Expr) (logical.Node, err
 		n.Conds = append(n.Conds, dedup(r.normalize(preds))...)
 		return n, nil
 	case *logical.Select:
-		return r.Push(n.Child, append(preds[:len(preds):len(preds)], n.Conds...))
+		return r.Push(n.Child, r.mergeFilters(preds, n.Conds))
 	case *logical.Project:
 		return r.pushProject(n, preds)
 	case *logical.Join:
@@ -58,6 +58,15 @@ func keepsPredicatesInPlace(n logical.Node) bool {
 		return true
 	}
 	return false
+}
+
+// mergeFilters combines the predicates of two stacked filters. Outer ones that can fail come last, because the inner ones may
+// guard them.
+func (r *Rewriter) mergeFilters(outer, inner []*scalar.Expr) []*scalar.Expr {
+	if r.CanSpeculateAll(outer) {
+		return slices.Concat(outer, inner)
+	}
+	return slices.Concat(inner, outer)
 }
 
 // filterAbove evaluates preds above n, and pushes only the predicates that n contains.
@@ -248,7 +257,7 @@ func (r *Rewriter) pushJoin(n *logical.Join, preds []*scalar.Expr) (logical.Node
 		switch {
 		case !c.Touches(left) && !c.IsVolatile():
 			toRight = append(toRight, c)
-		case !c.Touches(right) && n.Kind == logical.JoinSemi:
+		case !c.Touches(right) && n.Kind == logical.JoinSemi && !c.IsVolatile():
 			toLeft = append(toLeft, c)
 		default:
 			on = append(on, c)
@@ -422,6 +431,11 @@ func (r *Rewriter) factorOr(e *scalar.Expr) []*scalar.Expr {
 		return nil
 	}
 	shared := sharedParts(parts)
+	for _, p := range parts[0] { // a common conjunct moves in front of the others, which may guard it
+		if !r.CanSpeculate(p) && slices.ContainsFunc(parts, func(list []*scalar.Expr) bool { return list[0].Identity() != p.Identity() }) {
+			delete(shared, p.Identity())
+		}
+	}
 	if len(shared) == 0 {
 		return []*scalar.Expr{joinBranches(parts)}
 	}
@@ -535,7 +549,7 @@ func (r *Rewriter) impliedBy(e *scalar.Expr, s, others scalar.ColumnSet) *scalar
 	for i, br := range branches {
 		var own []*scalar.Expr
 		for _, p := range r.normalize([]*scalar.Expr{br}) {
-			if p.Touches(s) && !p.Touches(others) && !p.IsVolatile() {
+			if p.Touches(s) && !p.Touches(others) && r.CanSpeculate(p) { // the other conjuncts may guard it
 				own = append(own, p)
 			}
 		}

@@ -105,9 +105,11 @@ func (r *Rewriter) scanned(n logical.Node) (sum float64) {
 func copyOf(n logical.Node) logical.Node {
 	switch n := n.(type) {
 	case *logical.Scan:
-		c := *n
-		c.Conds = slices.Clip(c.Conds)
-		return &c
+		if !scalar.AnyVolatile(n.Conds) {
+			c := *n
+			c.Conds = slices.Clip(c.Conds)
+			return &c
+		}
 	case *logical.Shared:
 		return n
 	case *logical.Select:
@@ -120,7 +122,7 @@ func copyOf(n logical.Node) logical.Node {
 		}
 	case *logical.Join:
 		c := *n
-		if c.Left, c.Right = copyOf(n.Left), copyOf(n.Right); c.Left != nil && c.Right != nil && !scalar.AnyVolatile(n.On) {
+		if c.Left, c.Right = copyOf(n.Left), copyOf(n.Right); c.Left != nil && c.Right != nil && !scalar.AnyVolatile(slices.Concat(n.On, n.NullAware)) {
 			return &c
 		}
 	}

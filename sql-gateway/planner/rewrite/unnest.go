@@ -46,7 +46,7 @@ type perValue struct {
 // unnest makes a join of an apply whose left side has its conditions; nil where that is not possible, or no gain.
 func (r *Rewriter) unnest(a *logical.Apply) logical.Node {
 	u := &unnesting{Rewriter: r, left: a.Left, outer: scalar.ColumnSet{}, first: a.Kind == logical.JoinSemi}
-	u.exact = a.Single && a.Failure == nil
+	u.exact = a.Single && a.Failure == nil || logical.AnyExpression(a.Right, func(e *scalar.Expr) bool { return !r.CanSpeculate(e) })
 	free := logical.FreeColumns(a.Right)
 	for _, c := range a.Left.Columns() {
 		if free[c] && !u.outer[c] {

@@ -2,13 +2,10 @@ package scalar
 
 import (
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/pingcap/tipb/go-tipb"
-
-	"github.com/scree-db/scree/codec/column"
 )
 
 // A subquery runs before the expression that uses its result, but its error counts only if the expression evaluates that result.
@@ -50,58 +47,4 @@ func Failing(n int, ft *tipb.FieldType) *Expr {
 // UnlessFailed returns e, but raises the deferred error in the rows where the column failure has a code.
 func (b *Builder) UnlessFailed(failure *Column, e *Expr) (*Expr, error) {
 	return b.CaseOf([]*Expr{raise(Ref(failure)), NullConst(), e})
-}
-
-// MayFail reports whether the evaluation of e may raise an error for some row. It is more precise than NeverFails, which also
-// excludes warnings: it accepts arithmetic that cannot overflow for the operands' types, and conversions. strict is set if the
-// statement turns warnings into errors.
-func (e *Expr) MayFail(strict bool) bool {
-	fails := false
-	e.walk(func(x *Expr) bool {
-		fails = fails || x.Kind == KindFunc && !harmless[x.Name] && x.callMayFail(strict)
-		return !fails
-	})
-	return fails
-}
-
-// callMayFail is MayFail for the outermost call alone.
-func (e *Expr) callMayFail(strict bool) bool {
-	switch e.Name {
-	case "istrue", "isfalse", "concat", "concat_ws", "greatest", "least":
-		return false
-	case "cast":
-		from, to := EvalOf(e.Args[0].Type), EvalOf(e.Type)
-		widens := from == EvalInt && to == EvalDecimal || to == EvalReal && from <= EvalDecimal || from == to
-		return to == EvalJSON || strict && !widens
-	case "plus", "minus", "mul", "unaryminus", "abs":
-		if EvalOf(e.Type) == EvalInt {
-			return e.magnitude() >= math.MaxInt64 || e.Name == "minus" && IsUnsigned(e.Type)
-		}
-		return EvalOf(e.Type) != EvalDecimal || column.Precision(e.Type) >= column.MaxPrecision
-	case "div", "mod":
-		return strict || EvalOf(e.Type) == EvalReal
-	case "round", "truncate", "floor", "ceil", "ceiling", "sign", "sqrt", "replace", "lpad", "rpad", "substring_index":
-		return strict
-	}
-	temporal := func(x *Expr) bool { return EvalOf(x.Type) == EvalTime || EvalOf(x.Type) == EvalDuration }
-	return strict || e.volatile || !slices.ContainsFunc(e.Args, temporal) // functions of invalid times warn
-}
-
-// magnitude is an upper bound for the absolute value of an integer expression.
-func (e *Expr) magnitude() float64 {
-	switch {
-	case e.IsConst() && e.param == nil && !e.IsNull() && !IsUnsigned(e.Type):
-		return math.Abs(float64(e.val.Int64()))
-	case e.Name == "plus" || e.Name == "minus":
-		return e.Args[0].magnitude() + e.Args[1].magnitude()
-	case e.Name == "mul":
-		return e.Args[0].magnitude() * e.Args[1].magnitude()
-	case e.Name == "unaryminus" || e.Name == "abs":
-		return e.Args[0].magnitude()
-	case e.Type.Tp == column.TypeLongLong || e.Type.Tp == column.TypeBit || EvalOf(e.Type) != EvalInt:
-		return math.MaxUint64
-	case IsUnsigned(e.Type):
-		return math.MaxUint32
-	}
-	return -math.MinInt32
 }

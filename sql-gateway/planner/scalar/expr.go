@@ -1,6 +1,7 @@
 package scalar
 
 import (
+	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -189,6 +190,9 @@ func (e *Expr) appendKey(b *strings.Builder, byParameter bool) {
 		b.WriteString(strconv.Itoa(int(e.val.Kind())))
 		b.WriteString(strconv.Quote(ConstText(e)))
 	default:
+		if byParameter && e.volatile { // two calls of RAND() are different values
+			fmt.Fprintf(b, "%p", e)
+		}
 		b.WriteString(strconv.Itoa(int(e.Sig)))
 		b.WriteByte('/')
 		b.WriteString(strconv.Itoa(int(e.Type.Tp)))

@@ -86,7 +86,7 @@ func CoversGroup(n *logical.Aggregate, eqs []*scalar.Expr) bool {
 // EquiPair takes an equality between the two sides apart.
 func EquiPair(c *scalar.Expr, left, right scalar.ColumnSet) (l, r *scalar.Expr, ok bool) {
 	info, isCmp := scalar.CmpOpOf(c.Sig)
-	if c.Kind != scalar.KindFunc || !isCmp || info.Op != scalar.CmpEQ && info.Op != scalar.CmpNullEQ {
+	if c.Kind != scalar.KindFunc || !isCmp || info.Op != scalar.CmpEQ && info.Op != scalar.CmpNullEQ || c.IsVolatile() {
 		return nil, nil, false
 	}
 	a, b := c.Args[0], c.Args[1]
@@ -109,7 +109,7 @@ func EquatedOffsets(s *logical.Scan, conds []*scalar.Expr) map[int]bool {
 			continue
 		}
 		for side, e := range c.Args {
-			if !e.IsCol() || !own[e.Col] || !e.HasOwnCollation() || c.Args[1-side].Touches(own) {
+			if !e.IsCol() || !own[e.Col] || !e.HasOwnCollation() || c.Args[1-side].Touches(own) || c.IsVolatile() {
 				continue
 			}
 			for i, col := range s.Cols {

@@ -1,0 +1,14 @@
+package logical
+
+import (
+	"slices"
+
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+)
+
+// AnyExpression reports whether test holds for an expression of n or of a node below it.
+func AnyExpression(n Node, test func(*scalar.Expr) bool) bool {
+	found := false
+	Expressions(n, func(e *scalar.Expr) { found = found || test(e) })
+	return found || slices.ContainsFunc(n.Inputs(), func(in Node) bool { return AnyExpression(in, test) })
+}
