@@ -26,6 +26,7 @@ var shapes = map[string]func(*generator) relation{
 	"shared cte":              (*generator).sharedCTE,
 	"special aggregates":      (*generator).specialAggregates,
 	"groups in key order":     (*generator).groupsInKeyOrder,
+	"min and max":             (*generator).minAndMax,
 	"rollup":                  (*generator).rollup,
 	"index access":            (*generator).indexAccess,
 	"first rows":              (*generator).firstRows,
@@ -69,6 +70,10 @@ func (g *generator) dml() statement {
 
 // related picks two columns that can be compared, usually of different collations, scales or signedness.
 func (g *generator) related(l, r table) (a, b value) {
+	if g.oneIn(2) {
+		pair := pick(g, [2]string{"sb", "sg"}, [2]string{"sb", "sa"}, [2]string{"ch", "sg"}, [2]string{"d2", "d3"}, [2]string{"u", "i"})
+		return l.col(pair[0]), r.col(pair[1])
+	}
 	a = pick(g, l.cols.of(pick(g, text, text, exact, temporal))...)
 	b, _ = g.comparableWith(a, r.cols.of(a.kind))
 	return a, b
@@ -177,7 +182,11 @@ func (g *generator) unionOfLargeTables() source {
 
 func (g *generator) joinWithUnion() relation {
 	u, small := g.unionOfLargeTables(), g.table(tables[3])
-	s := join(u, pick(g, "JOIN", "JOIN", "LEFT JOIN"), small.source, g.equality(u.cols[:1], small.cols, "="))
+	keys := small.cols
+	if u.cols[0].kind == text { // the comparison's collation is that of the union, and not of each of its parts
+		keys = scope{small.col("sg"), small.col("sa")}
+	}
+	s := join(u, pick(g, "JOIN", "JOIN", "LEFT JOIN"), small.source, g.equality(u.cols[:1], keys, "="))
 	return groupBy([]value{small.col("id")}, []value{exactValue("COUNT(*)")}, s, "")
 }
 
@@ -202,11 +211,14 @@ func (g *generator) outerJoinWithGroups() relation {
 func (g *generator) transitivePredicate() relation {
 	l, r := g.table(tables[1]), g.table(tables[2])
 	c := pick(g, columns...)
+	if g.oneIn(2) {
+		c = pick(g, columns[7:10]...) // the VARCHARs
+	}
 	a := l.col(c.name)
 	where := g.comparison(scope{a})
 	if c.kind == text && c.collation != binary {
 		other := pick(g, binPad, generalCI, accentCI)
-		where = pick(g, where, g.distinguishing(a), where+" COLLATE "+other, a.sql+" IN ('a' COLLATE "+other+", 'B')")
+		where = pick(g, g.distinguishing(a), where+" COLLATE "+other, a.sql+" IN ('a' COLLATE "+other+", 'B')")
 	}
 	s := join(l.source, pick(g, "JOIN", "LEFT JOIN"), r.source, a.sql+" = "+r.col(c.name).sql)
 	return project([]value{l.col("id"), r.col("id")}, s, " WHERE "+where)
@@ -261,13 +273,19 @@ func (g *generator) specialAggregates() relation {
 		[]value{exactValue("SUM(%s + 1)", t.col("i").sql), exactValue("SUM(%s - 2)", t.col("i").sql)},
 		[]value{exactValue("COUNT(DISTINCT %s)", v.sql), exactValue("COUNT(DISTINCT %s)", number)},
 		[]value{exactValue("COUNT(*)"), exactValue("SUM(%s)", number)},
-		[]value{exactValue("MIN(%s)", t.col("i").sql), exactValue("MAX(%s)", t.col(pick(g, "id", "d2")).sql)},
 		[]value{exactValue("COUNT(*)"), value{kind: double}.as("%s(%s)", pick(g, "VAR_POP", "STDDEV_SAMP"), number)},
 	), t.source, "")
 	if len(keys) > 0 && g.oneIn(2) {
 		r.sql += fmt.Sprintf(" HAVING c%d > 0", len(keys))
 	}
 	return r
+}
+
+func (g *generator) minAndMax() relation {
+	t := g.table(tables[0])
+	least, greatest := t.col(pick(g, "i", "sg", "ts")), t.col(pick(g, "id", "d2", "sa"))
+	list := []value{least.grouped().as("MIN(%s)", least.sql), greatest.grouped().as("MAX(%s)", greatest.sql)}
+	return groupBy(nil, list[g.IntN(2):], t.source, pick(g, "", "", " WHERE "+g.predicate(t.cols, 0)))
 }
 
 func (g *generator) groupsInKeyOrder() relation {
@@ -306,11 +324,11 @@ func (g *generator) indexAccess() relation {
 }
 
 func (g *generator) firstRows() relation {
-	t, other := g.table(pick(g, tables[:2]...)), g.table(tables[2])
+	t, other := g.table(pick(g, tables[0], tables[0], tables[1])), g.table(tables[2])
 	s, id := t.source, t.col("id")
 	list := []value{id, g.expr(t.cols)}
-	if g.oneIn(2) {
-		s = join(s, pick(g, "JOIN", "LEFT JOIN"), other.source, t.col("p3").sql+" = "+other.col("id").sql)
+	if !g.oneIn(3) {
+		s = join(s, pick(g, "JOIN", "JOIN", "LEFT JOIN"), other.source, t.col("p3").sql+" = "+other.col("id").sql)
 		list = append(list, g.expr(other.cols))
 	}
 	direction := pick(g, "", " DESC")

@@ -75,7 +75,8 @@ func (pl *Planner) batchedJoin(n *logical.Sort, count uint64, all Node) (Node, e
 	if err != nil {
 		return nil, err
 	}
-	if path.Cost+math.Ceil(need*joinedRisk/part.Rows)*Cost(joined) >= Cost(all) {
+	// The fixed cost of each batch outweighs the gain on small tables.
+	if path.Cost+math.Ceil(need*joinedRisk/part.Rows)*Cost(joined) >= Cost(all) && pl.Enabled(optimization.SizeThresholds) {
 		return nil, nil
 	}
 	outer := pl.readerOn(s, path)
