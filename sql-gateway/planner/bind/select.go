@@ -356,6 +356,11 @@ func (q *selectBuilder) ordered(exprs []*scalar.Expr) (node logical.Node, cols [
 		}
 	}
 	p := q.b.newProject(q.window.place(q.node), slices.Concat(exprs, named))
+	for i, e := range exprs[:q.list.shown] {
+		if e.IsCol() && e.Col.Exact != nil && e.Exact == nil { // a grouping has dropped the exact digits
+			p.Out[i] = q.b.ColumnOf(e)
+		}
+	}
 	for i, at := range exactAt {
 		p.Out[i].Exact = p.Out[at]
 	}
