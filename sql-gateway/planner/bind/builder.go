@@ -36,7 +36,6 @@ type builder struct {
 	position position
 	// failures are the columns that carry deferred errors of correlated subqueries.
 	failures scalar.ColumnSet
-	changes  bool // the statement writes rows, so warnings may be errors
 	locks    bool // rows are to be locked
 	// named are columns that the outermost query puts out behind its own if its FROM clause has them, and source those that it has.
 	named  []*ast.ColumnName

@@ -135,7 +135,6 @@ type dmlBuilder struct {
 }
 
 func newDML(b *builder, with *ast.WithClause, refs *ast.TableRefsClause, where ast.ExprNode) (*dmlBuilder, error) {
-	b.changes = true
 	d := &dmlBuilder{b: b, plan: &Change{}, first: map[*source]int{}}
 	ctes, err := withClause(with, nil, nil)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 // has them: a row of a group or of a set operation has no row of a table to take them from.
 func InsertSource(ctx *Context, stmt *ast.InsertStmt) (_ *Bound, source []logical.Field, err error) {
 	rows, err := settle(ctx, stmt.Select, func(b *builder) (*Bound, error) {
-		b.sharing, b.changes, b.named = true, true, namedColumns(stmt.OnDuplicate)
+		b.sharing, b.named = true, namedColumns(stmt.OnDuplicate)
 		r, err := b.query(stmt.Select, nil, nil)
 		if err != nil {
 			return nil, err

@@ -69,7 +69,7 @@ func RowQuery(ctx *Context, node ast.ExprNode, columns []logical.Field, values m
 		var plan logical.Node = &logical.Values{Rows: [][]*scalar.Expr{{}}}
 		var c *clause
 		c, given = rowClause(b, columns, values)
-		c.plan, b.changes = &plan, true
+		c.plan = &plan
 		e, err := c.build(node)
 		if err != nil {
 			return nil, err
