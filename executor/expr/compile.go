@@ -17,7 +17,8 @@ type compiler struct {
 	input []*tipb.FieldType
 	ctx   *Context
 	nodes int
-	sole  int // the one column that the node compiled last depends on, or noColumn, or notOneOnly
+	scope *scopeNode // that encloses the current node; nil: none
+	sole  int        // the one column that the node compiled last depends on, or noColumn, or notOneOnly
 }
 
 func compileNode(e *tipb.Expr, input []*tipb.FieldType, ctx *Context) (node, error) {
@@ -39,7 +40,7 @@ func (c *compiler) compile(e *tipb.Expr, depth int) (node, error) {
 	case c.nodes > maxNodes:
 		return nil, fmt.Errorf("expr: expression has more than %d nodes", maxNodes)
 	case e.Tp == tipb.ExprType_ScalarFunc:
-		return c.call(e, depth)
+		return c.markedCall(e, depth)
 	case e.Tp == tipb.ExprType_ColumnRef:
 		return c.columnRef(e)
 	default:

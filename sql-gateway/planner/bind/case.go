@@ -13,13 +13,18 @@ import (
 )
 
 func (c *clause) caseWhen(n *ast.CaseExpr) (*scalar.Expr, error) {
-	var subject *scalar.Expr
-	var err error
-	if n.Value != nil {
-		if subject, err = c.build(n.Value); err != nil {
-			return nil, err
-		}
+	if n.Value == nil {
+		return c.caseBranches(n, nil)
 	}
+	subject, err := c.build(n.Value)
+	if err != nil {
+		return nil, err
+	}
+	return c.b.EvaluateOnce([]*scalar.Expr{subject}, func(once []*scalar.Expr) (*scalar.Expr, error) { return c.caseBranches(n, once[0]) })
+}
+
+// caseBranches builds a CASE whose WHEN clauses are compared with subject, or are conditions if it is nil.
+func (c *clause) caseBranches(n *ast.CaseExpr, subject *scalar.Expr) (*scalar.Expr, error) {
 	var args []*scalar.Expr
 	for _, w := range n.WhenClauses {
 		cond, err := c.build(w.Expr)

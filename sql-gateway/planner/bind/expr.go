@@ -330,7 +330,9 @@ func (c *clause) rowComparison(op scalar.CmpOp, ln, rn []ast.ExprNode) (*scalar.
 	if err != nil {
 		return nil, err
 	}
-	return c.b.CompareRows(op, l, r)
+	return c.b.EvaluateOnce(slices.Concat(l, r), func(once []*scalar.Expr) (*scalar.Expr, error) {
+		return c.b.CompareRows(op, once[:len(l)], once[len(l):])
+	})
 }
 
 func (c *clause) unary(n *ast.UnaryOperationExpr) (*scalar.Expr, error) {

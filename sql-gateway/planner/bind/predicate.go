@@ -23,7 +23,9 @@ func (c *clause) between(n *ast.BetweenExpr) (*scalar.Expr, error) {
 			return nil, err
 		}
 	}
-	return c.b.Between(operands[0], operands[1], operands[2], n.Not)
+	return c.b.EvaluateOnce(operands[:1], func(once []*scalar.Expr) (*scalar.Expr, error) {
+		return c.b.Between(once[0], operands[1], operands[2], n.Not)
+	})
 }
 
 func (c *clause) in(n *ast.PatternInExpr) (*scalar.Expr, error) {
@@ -41,7 +43,7 @@ func (c *clause) in(n *ast.PatternInExpr) (*scalar.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	out, err := c.b.InList(e, list)
+	out, err := c.b.EvaluateOnce([]*scalar.Expr{e}, func(once []*scalar.Expr) (*scalar.Expr, error) { return c.b.InList(once[0], list) })
 	if err != nil || !n.Not {
 		return out, err
 	}
@@ -49,21 +51,29 @@ func (c *clause) in(n *ast.PatternInExpr) (*scalar.Expr, error) {
 }
 
 func (c *clause) inRows(row *ast.RowExpr, n *ast.PatternInExpr) (*scalar.Expr, error) {
-	parts := make([]*scalar.Expr, len(n.List))
-	for i, item := range n.List {
-		r, ok := unparen(item).(*ast.RowExpr)
-		if !ok {
-			return nil, sqlerr.New(mysql.ErrOperandColumns, len(row.Values))
-		}
-		e, err := c.rowComparison(scalar.CmpEQ, row.Values, r.Values)
-		if err != nil {
-			return nil, err
-		}
-		parts[i] = e
+	left, err := c.buildAll(row.Values)
+	if err != nil {
+		return nil, err
 	}
-	out := scalar.JoinOr(parts)
-	if !n.Not {
-		return out, nil
+	out, err := c.b.EvaluateOnce(left, func(left []*scalar.Expr) (*scalar.Expr, error) {
+		parts := make([]*scalar.Expr, len(n.List))
+		for i, item := range n.List {
+			r, ok := unparen(item).(*ast.RowExpr)
+			if !ok || len(r.Values) != len(left) {
+				return nil, sqlerr.New(mysql.ErrOperandColumns, len(left))
+			}
+			right, err := c.buildAll(r.Values)
+			if err != nil {
+				return nil, err
+			}
+			if parts[i], err = c.b.CompareRows(scalar.CmpEQ, left, right); err != nil {
+				return nil, err
+			}
+		}
+		return scalar.JoinOr(parts), nil
+	})
+	if err != nil || !n.Not {
+		return out, err
 	}
 	return c.b.Not(out)
 }

@@ -48,7 +48,10 @@ func (b *builder) isIndependent(n logical.Node) bool {
 // scalar gives the single row of a subquery: constants, if it is independent, else columns of an apply under the clause's plan.
 func (c *clause) scalar(r *rel) ([]*scalar.Expr, error) {
 	out := make([]*scalar.Expr, len(r.cols))
-	if c.b.isIndependent(r.node) {
+	// Each row of a select list or SET clause gets its own random value. A predicate gets one for all rows: MySQL's result for
+	// id = (SELECT id FROM t ORDER BY RAND() LIMIT 1), any number of rows in quadratic time, is of no use.
+	perRow := c.plan != nil && c.where == "field list" && logical.IsRandom(r.node)
+	if c.b.isIndependent(r.node) && !perRow {
 		if err := c.b.enumsAsText(r); err != nil {
 			return nil, err
 		}

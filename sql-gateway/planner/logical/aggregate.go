@@ -17,6 +17,9 @@ func (f *AggFunc) Key() string {
 	}
 	for _, a := range f.Args {
 		k += "," + a.Key()
+		if a.IsVolatile() { // SUM(RAND()) differs from another SUM(RAND())
+			k += a.Identity()
+		}
 	}
 	for _, o := range f.OrderBy {
 		k += "/" + o.Expr.Key() + strconv.FormatBool(o.Desc)

@@ -36,7 +36,7 @@ func (r *Rewriter) Decorrelate(n logical.Node) (logical.Node, error) {
 	if t := r.try(optimization.JSONTableUnnesting, func() logical.Node { return unnestJSON(a) }); t != nil {
 		return t, nil
 	}
-	if !r.Enabled(optimization.Decorrelation) || logical.IsVolatile(a.Right) { // each outer row gets its own random values
+	if !r.Enabled(optimization.Decorrelation) || logical.IsRandom(a.Right) { // each outer row gets its own random values
 		return n, nil
 	}
 	decorrelate := r.decorrelateApply

@@ -50,7 +50,8 @@ type labels struct {
 
 // labelsOf is nil for other expressions.
 func labelsOf(e *scalar.Expr) *labels {
-	if e.Kind != scalar.KindFunc || e.Name != "case" && e.Name != "if" || scalar.EvalOf(e.Type) != scalar.EvalString || scalar.IsEnumSet(e.Type) {
+	if e.Kind != scalar.KindFunc || e.Name != "case" && e.Name != "if" || scalar.EvalOf(e.Type) != scalar.EvalString || scalar.IsEnumSet(e.Type) ||
+		e.IsVolatile() {
 		return nil
 	}
 	coll, err := value.CollatorByID(e.Type.Collate)

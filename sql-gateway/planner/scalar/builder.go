@@ -32,6 +32,8 @@ type Builder struct {
 	Acts bool
 	// Params are the parameters that constants stand for, each behind those that it is computed from.
 	Params []*Parameter
+	// sharedOperands counts the operands that EvaluateOnce has marked.
+	sharedOperands int
 }
 
 // NewBuilder makes one for a statement.

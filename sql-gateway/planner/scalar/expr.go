@@ -52,6 +52,8 @@ type Expr struct {
 	Args []*Expr
 	// volatile: every evaluation may differ (RAND, UUID, SLEEP); neither folded nor duplicated nor pushed.
 	volatile bool
+	// mark is the val of the call in tipb, see Builder.EvaluateOnce.
+	mark string
 	// Hex: a literal like 0x41, a string that is a number where one is wanted.
 	Hex bool
 	// Exact is the same with the digits that MySQL computes on with, where that is not the call with a longer type (see ExactQuotient).
@@ -276,6 +278,9 @@ func (e *Expr) Pb(offsets map[*Column]int) (*tipb.Expr, error) {
 		return constPB(e.val, e.Type), nil
 	}
 	out := &tipb.Expr{Tp: tipb.ExprType_ScalarFunc, Sig: e.Sig, FieldType: e.Type, Children: make([]*tipb.Expr, len(e.Args))}
+	if e.mark != "" {
+		out.Val = []byte(e.mark)
+	}
 	for i, a := range e.Args {
 		c, err := a.Pb(offsets)
 		if err != nil {
