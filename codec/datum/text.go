@@ -2,7 +2,6 @@ package datum
 
 import (
 	"bytes"
-	"math"
 	"strconv"
 
 	"github.com/pingcap/tipb/go-tipb"
@@ -91,23 +90,32 @@ func AppendBit(dst []byte, v uint64, ft *tipb.FieldType) []byte {
 	return dst
 }
 
-// AppendFloat formats a FLOAT or DOUBLE: with the type's fraction digits if it has some, else the shortest digits that
-// read back as the same number, in exponent form from 1e15 up and below 1e-15.
+// AppendFloat formats a FLOAT or DOUBLE as a result set shows it: with the type's fraction digits if it has some, else with the
+// shortest digits that read back as the same number.
 func AppendFloat(dst []byte, v float64, ft *tipb.FieldType) []byte {
+	return appendFloat(dst, v, ft, value.UnlimitedFloatWidth)
+}
+
+// doubleColumnLen is the Flen of a DOUBLE column. Computed numbers have a larger one.
+const doubleColumnLen = 22
+
+// AppendFloatString formats a FLOAT or DOUBLE that is converted to a string. MySQL limits the length of that text, so that small
+// numbers with many digits have an exponent.
+func AppendFloatString(dst []byte, v float64, ft *tipb.FieldType) []byte {
+	if ft.Flen > doubleColumnLen {
+		return appendFloat(dst, v, ft, value.ComputedFloatWidth)
+	}
+	return appendFloat(dst, v, ft, value.ColumnFloatWidth)
+}
+
+func appendFloat(dst []byte, v float64, ft *tipb.FieldType, width int) []byte {
+	if ft.Decimal >= 0 && ft.Decimal <= column.MaxScale {
+		return value.AppendFixedFloat(dst, v, int(ft.Decimal))
+	}
 	bits := 64
 	if ft.Tp == column.TypeFloat {
 		bits = 32
 	}
-	if ft.Decimal >= 0 && ft.Decimal <= column.MaxScale {
-		return strconv.AppendFloat(dst, v, 'f', int(ft.Decimal), 64)
-	}
-	if abs := math.Abs(v); abs == 0 || (abs < 1e15 && abs >= 1e-15) {
-		return strconv.AppendFloat(dst, v, 'f', -1, bits)
-	}
-	from := len(dst)
-	dst = strconv.AppendFloat(dst, v, 'e', -1, bits)
-	if i := bytes.IndexByte(dst[from:], '+'); i >= 0 { // MySQL writes 1e20
-		dst = append(dst[:from+i], dst[from+i+1:]...)
-	}
+	dst, _ = value.AppendFloat(dst, v, bits, width) // these widths hold every magnitude
 	return dst
 }

@@ -2,6 +2,7 @@ package value
 
 import (
 	"bytes"
+	"math"
 	"sort"
 	"strconv"
 )
@@ -26,6 +27,7 @@ type jsonLeg struct {
 	kind     legKind
 	key      []byte
 	from, to jsonIndex
+	isRange  bool // [n to m], also if both are equal
 }
 
 // jsonIndex counts from the first or, where last is set, back from the last cell.
@@ -51,6 +53,19 @@ func (x jsonIndex) isAfter(y jsonIndex) bool {
 
 // maxPathLegs bounds a path.
 const maxPathLegs = MaxJSONDepth
+
+// mayRepeat reports whether the path can reach a value twice: ** is followed by another **, or by a cell, which also matches a
+// value that is not an array.
+func (p *JSONPath) mayRepeat() bool {
+	descended := false
+	for _, leg := range p.legs {
+		if descended && (leg.kind == legEllipsis || leg.kind == legCell) {
+			return true
+		}
+		descended = descended || leg.kind == legEllipsis
+	}
+	return false
+}
 
 // HasWildcard reports whether the path can match several values.
 func (p *JSONPath) HasWildcard() bool { return p.wildcard }
@@ -79,7 +94,7 @@ func ParseJSONPath(s []byte) (*JSONPath, error) {
 }
 
 func (l *jsonLeg) isWildcard() bool {
-	return l.kind == legAllMembers || l.kind == legAllCells || l.kind == legEllipsis || l.from != l.to
+	return l.kind == legAllMembers || l.kind == legAllCells || l.kind == legEllipsis || l.isRange
 }
 
 type pathParser struct{ jsonParser }
@@ -136,6 +151,7 @@ func (p *pathParser) cellLeg() (l jsonLeg, ok bool) {
 		}
 		l.to = l.from
 		if p.space(); p.word("to ") {
+			l.isRange = true
 			p.space()
 			if l.to, ok = p.index(); !ok || l.from.isAfter(l.to) {
 				return l, false
@@ -159,10 +175,11 @@ func (p *pathParser) index() (x jsonIndex, ok bool) {
 		p.space()
 	}
 	n := digitRun(p.s[p.i:])
-	if n == 0 || n > 9 {
+	index, ok := digitsUpTo(p.s[p.i:p.i+n], math.MaxUint32)
+	if n == 0 || !ok {
 		return x, false
 	}
-	x.n = atoi(p.s[p.i : p.i+n])
+	x.n = int(min(index, math.MaxInt32))
 	p.i += n
 	return x, true
 }
@@ -178,7 +195,7 @@ func ExtractJSON(bin []byte, paths ...*JSONPath) (out []byte, ok bool, err error
 	wrap := len(paths) > 1
 	for _, p := range paths {
 		wrap = wrap || p.wildcard
-		if err := m.match(root, p.legs, 1); err != nil {
+		if err := m.matchPath(root, p); err != nil {
 			return nil, false, err
 		}
 	}
@@ -275,19 +292,21 @@ const maxPathMatches = 1 << 20
 type pathMatcher struct {
 	found  [][]byte
 	budget int
-	// places are the paths of what was found, without wildcards; nil: they are not wanted.
-	places [][]byte
-	at     []byte // the path of the value that is matched
+	// literal: cells match only in arrays, and places are collected.
+	literal bool
+	places  [][]byte        // the paths of found, without wildcards
+	at      []byte          // the path of the current value; nil if it is not needed
+	seen    map[string]bool // the paths of found; nil if no value can be found twice
 }
 
-// PlacesInJSON are the paths of the values that a path leads to, and those values.
+// PlacesInJSON returns the values at a path, and their canonical paths. Unlike in ExtractJSON, [0] matches only in an array.
 func PlacesInJSON(bin []byte, path *JSONPath) (places, found [][]byte, err error) {
 	root, err := openJSON(bin)
 	if err != nil {
 		return nil, nil, err
 	}
-	m := pathMatcher{budget: maxPathMatches, places: [][]byte{}, at: []byte{'$'}}
-	err = m.match(root, path.legs, 1)
+	m := pathMatcher{budget: maxPathMatches, literal: true}
+	err = m.matchPath(root, path)
 	return m.places, m.found, err
 }
 
@@ -305,6 +324,32 @@ func AppendJSONKey(dst, key []byte) []byte {
 	return append(dst, key...)
 }
 
+// matchPath adds the values at a path, each once.
+func (m *pathMatcher) matchPath(root jsonValue, p *JSONPath) error {
+	m.at, m.seen = nil, nil
+	if p.mayRepeat() {
+		m.seen = map[string]bool{}
+	}
+	if m.literal || m.seen != nil {
+		m.at = []byte{'$'}
+	}
+	return m.match(root, p.legs, 1)
+}
+
+func (m *pathMatcher) add(v jsonValue) error {
+	if m.seen != nil {
+		if m.seen[string(m.at)] {
+			return nil
+		}
+		m.seen[string(m.at)] = true
+	}
+	b, err := v.appendTo(nil)
+	if m.found = append(m.found, b); m.literal {
+		m.places = append(m.places, bytes.Clone(m.at))
+	}
+	return err
+}
+
 func (m *pathMatcher) match(v jsonValue, legs []jsonLeg, depth int) error {
 	if depth > 2*MaxJSONDepth {
 		return errJSONDepth
@@ -313,11 +358,7 @@ func (m *pathMatcher) match(v jsonValue, legs []jsonLeg, depth int) error {
 		return Errorf(CodeInvalidJSONPath, "Invalid JSON path expression. It visits too many values.")
 	}
 	if len(legs) == 0 {
-		b, err := v.appendTo(nil)
-		if m.found = append(m.found, b); m.places != nil {
-			m.places = append(m.places, bytes.Clone(m.at))
-		}
-		return err
+		return m.add(v)
 	}
 	leg, rest := &legs[0], legs[1:]
 	switch leg.kind {
@@ -353,7 +394,7 @@ func (m *pathMatcher) span(v jsonValue, from, to, n int, rest []jsonLeg, depth i
 	above := len(m.at)
 	for i := from; i < to; i++ {
 		e, err := v.at(i, n)
-		if err == nil && m.places != nil {
+		if err == nil && m.at != nil {
 			err = m.enter(v, i, above)
 		}
 		if err == nil {
@@ -416,6 +457,9 @@ func (m *pathMatcher) cells(v jsonValue, leg *jsonLeg, rest []jsonLeg, depth int
 		return nil
 	}
 	if v.typ != JSONArray {
+		if m.literal {
+			return nil
+		}
 		return m.match(v, rest, depth+1)
 	}
 	return m.span(v, from, to+1, n, rest, depth)

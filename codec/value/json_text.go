@@ -1,6 +1,7 @@
 package value
 
 import (
+	"bytes"
 	"encoding/base64"
 	"math"
 	"slices"
@@ -193,33 +194,11 @@ func appendJSONScalar(dst []byte, typ byte, n uint64) ([]byte, error) {
 
 // appendJSONDouble keeps a point or an exponent in the number, so that it reads back as a double.
 func appendJSONDouble(dst []byte, f float64) []byte {
-	if abs := math.Abs(f); abs != 0 && (abs < 1e-15 || abs >= 1e17) {
-		return appendExponent(dst, f)
-	}
-	dst = strconv.AppendFloat(dst, f, 'f', -1, 64)
-	if f == math.Trunc(f) {
+	start := len(dst)
+	if dst, _ = AppendFloat(dst, f, 64, UnlimitedFloatWidth); !bytes.ContainsAny(dst[start:], ".e") {
 		dst = append(dst, ".0"...)
 	}
 	return dst
-}
-
-// appendExponent writes 1.5e20, without Go's sign and padding of the exponent.
-func appendExponent(dst []byte, f float64) []byte {
-	var buf [32]byte
-	s := strconv.AppendFloat(buf[:0], f, 'e', -1, 64)
-	i := len(s) - 1
-	for s[i] != 'e' {
-		i--
-	}
-	dst = append(dst, s[:i+1]...)
-	exp := s[i+1:]
-	if exp[0] == '-' {
-		dst = append(dst, '-')
-	}
-	for exp = exp[1:]; len(exp) > 1 && exp[0] == '0'; {
-		exp = exp[1:]
-	}
-	return append(dst, exp...)
 }
 
 func (pr *jsonPrinter) appendContainer(dst []byte, v jsonValue, depth int) ([]byte, error) {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 
@@ -375,35 +374,11 @@ func appendDecimal128(dst []byte, v decimal128.Num, scale int) []byte {
 	return value.Decimal{Coef: decimal256.FromDecimal128(v), Scale: int32(scale)}.Append(dst)
 }
 
-// appendFloat formats as MySQL does: the shortest text that reads back, with an exponent from 1e15 up and below 1e-15,
-// or a fixed number of digits where the type has one.
+// appendFloat formats the shortest text that reads back, or a fixed number of digits if the type has one.
 func appendFloat(dst []byte, v float64, digits, bits int) []byte {
 	if digits >= 0 {
-		return strconv.AppendFloat(dst, v, 'f', digits, bits)
+		return value.AppendFixedFloat(dst, v, digits)
 	}
-	if abs := math.Abs(v); abs == 0 || abs >= 1e-15 && abs < 1e15 {
-		return strconv.AppendFloat(dst, v, 'f', -1, bits)
-	}
-	at := len(dst)
-	dst = strconv.AppendFloat(dst, v, 'e', -1, bits)
-	return trimExponent(dst, at)
-}
-
-// trimExponent turns the 1e+20 and 1e-09 of Go into the 1e20 and 1e-9 of MySQL.
-func trimExponent(dst []byte, at int) []byte {
-	for i := at; i < len(dst); i++ {
-		if dst[i] != 'e' {
-			continue
-		}
-		out, exp := dst[:i+1], dst[i+1:]
-		if exp[0] == '-' {
-			out = append(out, '-')
-		}
-		exp = exp[1:]
-		for len(exp) > 1 && exp[0] == '0' {
-			exp = exp[1:]
-		}
-		return append(out, exp...)
-	}
+	dst, _ = value.AppendFloat(dst, v, bits, value.UnlimitedFloatWidth)
 	return dst
 }
