@@ -70,6 +70,8 @@ const (
 	FlagIsBoolean    = 1 << 19
 	FlagEnumSetAsInt = 1 << 21
 	FlagPartialDate  = 1 << 25 // of a cast to a date: see expr's castTimeMode
+	FlagCastToYear   = 1 << 26 // of a cast of a string or decimal to an integer: it is CAST(... AS YEAR)
+	FlagDateOrTime   = 1 << 27 // of a cast of a string to a date or TIME: see expr's castsPart
 )
 
 // MySQL's bounds of DECIMAL.

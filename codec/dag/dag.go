@@ -24,6 +24,9 @@ const (
 	FlagOverflowAsWarning     = 1 << 6
 	FlagDivideByZeroAsWarning = 1 << 8
 	FlagInLoadData            = 1 << 10
+	// FlagMySQLErrors extends TiKV's protocol: functions raise the warnings and errors of MySQL where TiKV has none, or other ones.
+	// It never changes a result.
+	FlagMySQLErrors = 1 << 34
 )
 
 // The bits of tipb.DAGRequest.sql_mode that the evaluation of expressions depends on.

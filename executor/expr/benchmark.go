@@ -36,7 +36,10 @@ func (n *benchmarkNode) eval(in *input) (*vec, error) {
 		if counts.null(i) || counts.negInt(i) {
 			n.out.setNull(i)
 			if !counts.null(i) {
-				n.ctx.Warnings.Add(value.Errorf(1411, "Incorrect count value: '%s' for function benchmark", counts.intText(i)))
+				bad := value.Errorf(1411, "Incorrect count value: '%s' for function benchmark", counts.intText(i))
+				if err := n.ctx.rejected(bad); err != nil {
+					return nil, err
+				}
 			}
 			continue
 		}

@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 )
@@ -21,13 +22,13 @@ func castFromNumbers() functions {
 		tipb.ScalarFuncSig_CastIntAsDuration: {spec: "i:u", row: castIntAsDuration},
 
 		tipb.ScalarFuncSig_CastRealAsInt:      {spec: "r:i", row: castRealAsInt},
-		tipb.ScalarFuncSig_CastRealAsReal:     {spec: "r:r", total: true, row: castRealAsReal},
+		tipb.ScalarFuncSig_CastRealAsReal:     {spec: "r:r", row: castRealAsReal},
 		tipb.ScalarFuncSig_CastRealAsString:   {spec: "r:s", row: castRealAsString},
 		tipb.ScalarFuncSig_CastRealAsDecimal:  {spec: "r:d", row: castRealAsDecimal},
 		tipb.ScalarFuncSig_CastRealAsTime:     {spec: "r:t", row: castRealAsTime},
 		tipb.ScalarFuncSig_CastRealAsDuration: {spec: "r:u", row: castRealAsDuration},
 
-		tipb.ScalarFuncSig_CastDecimalAsInt:      {spec: "d:i", bind: bindRounding(toNearest, castDecimalAsInt)},
+		tipb.ScalarFuncSig_CastDecimalAsInt:      {spec: "d:i", bind: bindDecimalAsInt},
 		tipb.ScalarFuncSig_CastDecimalAsReal:     {spec: "d:r", row: castDecimalAsReal},
 		tipb.ScalarFuncSig_CastDecimalAsString:   {spec: "d:s", row: castDecimalAsString},
 		tipb.ScalarFuncSig_CastDecimalAsDecimal:  {spec: "d:d", bind: bindCastDecimal},
@@ -182,7 +183,11 @@ func (f *frame) castDec(i int, d value.Decimal) error {
 	}
 	d = d.Rescale(scale)
 	if !d.FitsIn(precision, scale) {
-		if err := f.ctx.overflowed(outOfRange("DECIMAL", "(%d, %d)", precision, scale), beyondCast()); err != nil {
+		failure := outOfRange("DECIMAL", "(%d, %d)", precision, scale)
+		if f.ctx.has(dag.FlagMySQLErrors) {
+			failure = beyondCast()
+		}
+		if err := f.ctx.overflowed(failure, beyondCast()); err != nil {
 			return err
 		}
 		d = value.MaxDecimal(precision, scale, d.Sign() < 0)
@@ -326,12 +331,20 @@ func (f *frame) castReal(i int, x float64) error {
 }
 
 func castRealAsReal(f *frame, i int) error {
-	f.setReal(i, f.a[0].real(i))
-	return nil
+	return f.narrowReal(i, f.a[0].real(i))
+}
+
+// narrowReal is setReal for a number that may be beyond the range of FLOAT. Such a number is clamped.
+func (f *frame) narrowReal(i int, x float64) error {
+	if f.setReal(i, x); !math.IsInf(f.out.f64[i], 0) {
+		return nil
+	}
+	f.setReal(i, math.Copysign(math.MaxFloat32, x))
+	return f.ctx.overflowed(outOfRange("DOUBLE", "cast(%g as float)", x), beyondCast())
 }
 
 func castRealAsString(f *frame, i int) error {
-	f.out.data = datum.AppendFloat(f.out.data, f.a[0].real(i), f.args[0])
+	f.out.data = datum.AppendFloatString(f.out.data, f.a[0].real(i), f.args[0])
 	return f.endCast(i)
 }
 
@@ -371,6 +384,13 @@ func castRealAsDuration(f *frame, i int) error {
 	return f.putDur(i, t, err)
 }
 
+func bindDecimalAsInt(f *frame) (kernel, error) {
+	if f.castsToYear() {
+		return eachRow(castDecimalAsYear), nil
+	}
+	return bindRounding(toNearest, castDecimalAsInt)(f)
+}
+
 func castDecimalAsInt(f *frame, i int) error { return f.castDecToInt(i, f.a[0].dec(i)) }
 
 func (f *frame) castDecToInt(i int, d value.Decimal) error {
@@ -390,8 +410,7 @@ func (f *frame) castDecToInt(i int, d value.Decimal) error {
 }
 
 func castDecimalAsReal(f *frame, i int) error {
-	f.setReal(i, f.a[0].decAsReal(i))
-	return nil
+	return f.narrowReal(i, f.a[0].decAsReal(i))
 }
 
 // decAsReal divides one exact number by another where both are floats exactly, which rounds once and so rightly.

@@ -2,11 +2,13 @@ package expr
 
 import (
 	"encoding/binary"
+	"errors"
 	"math"
 
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/value"
 )
 
@@ -56,7 +58,7 @@ func castStringAsJSON(f *frame, i int) error {
 	case f.expr.FieldType.Flag&column.FlagParseToJSON != 0:
 		doc, err := value.ParseJSON(s)
 		if err != nil {
-			return err
+			return f.ctx.invalidArgument(err)
 		}
 		return f.put(i, doc)
 	case isBinaryType(f.args[0]):
@@ -193,7 +195,7 @@ func castJSONAsTime(f *frame, i int) error {
 		return err
 	}
 	if !ok {
-		return f.nullTime(i, badDatetime(text))
+		return f.notTime(i, badDatetime(text))
 	}
 	return f.textAsTime(i, text)
 }
@@ -204,7 +206,7 @@ func castJSONAsDuration(f *frame, i int) error {
 		return err
 	}
 	if !ok {
-		return f.nullTime(i, truncatedWrong("time", text))
+		return f.notTime(i, truncatedWrong("time", text))
 	}
 	return f.textAsDur(i, text)
 }
@@ -215,10 +217,31 @@ func (f *frame) timeText(i int) (text []byte, ok bool, err error) {
 	if text, err = value.UnquoteJSON(nil, doc); err != nil {
 		return nil, false, err
 	}
+	return text, mayBeTime(doc), nil
+}
+
+// mayBeTime reports whether a document is a string, a date or a time.
+func mayBeTime(doc []byte) bool {
 	switch doc[0] {
 	case value.JSONString, value.JSONDate, value.JSONDatetime, value.JSONTimestamp, value.JSONDuration:
-		return text, true, nil
-	default:
-		return text, false, nil
+		return true
 	}
+	return false
+}
+
+// notTime makes row i NULL because its document is not a time. err is TiKV's warning.
+func (f *frame) notTime(i int, err *value.Error) error {
+	if f.ctx.has(dag.FlagMySQLErrors) {
+		err = value.Errorf(3156, "Invalid JSON value for CAST to DATE/TIME/DATETIME/TIMESTAMP")
+	}
+	return f.nullTime(i, err)
+}
+
+// invalidArgument turns the error of a text that is not JSON into MySQL's error for an argument of a function.
+func (c *Context) invalidArgument(err error) error {
+	var invalid *value.Error
+	if c.has(dag.FlagMySQLErrors) && errors.As(err, &invalid) && invalid.Code == value.CodeInvalidJSONText {
+		return &value.Error{Code: 3141, Message: invalid.Message}
+	}
+	return err
 }

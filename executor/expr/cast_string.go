@@ -70,8 +70,7 @@ func (f *frame) endCast(i int) error {
 	if isBinaryType(ft) && ft.Tp == column.TypeString {
 		if limit > f.ctx.packet() {
 			out.setNull(i)
-			f.ctx.Warnings.Add(packetTooLarge("cast_as_binary", f.ctx.packet()))
-			return nil
+			return f.ctx.rejected(packetTooLarge("cast_as_binary", f.ctx.packet()))
 		}
 		for n := len(s); n < limit; n++ {
 			out.data = append(out.data, 0)
@@ -154,7 +153,12 @@ func parseInt(s []byte) (p parsedInt) {
 	return p
 }
 
-func castStringAsInt(f *frame, i int) error { return f.textAsInt(i, f.a[0].str(i)) }
+func castStringAsInt(f *frame, i int) error {
+	if f.castsToYear() {
+		return castStringAsYear(f, i)
+	}
+	return f.textAsInt(i, f.a[0].str(i))
+}
 
 // textAsInt is CAST(s AS SIGNED or UNSIGNED): bits beyond one sign are read as the other's.
 func (f *frame) textAsInt(i int, s []byte) error {
@@ -202,7 +206,9 @@ func (f *frame) textAsReal(i int, s []byte) error {
 	if column.IsUnsigned(f.expr.FieldType) && x < 0 {
 		x = 0
 	}
-	f.setReal(i, x)
+	if err := f.narrowReal(i, x); err != nil {
+		return err
+	}
 	if (!whole || !ok) && len(bytes.TrimLeft(s, " \t\n\v\f\r")) > 0 {
 		return f.ctx.truncated(truncatedWrong("DOUBLE", s))
 	}
@@ -221,7 +227,16 @@ func (f *frame) textAsDec(i int, s []byte) error {
 	return f.castDec(i, d)
 }
 
-func castStringAsTime(f *frame, i int) error { return f.textAsTime(i, f.a[0].str(i)) }
+// castsPart reports whether the cast extracts its part from a text that is either a date with a time of day, or a TIME.
+func (f *frame) castsPart() bool { return f.expr.FieldType.Flag&column.FlagDateOrTime != 0 }
+
+func castStringAsTime(f *frame, i int) error {
+	s := f.a[0].str(i)
+	if f.castsPart() && !value.IsDatetimeText(s) {
+		return f.putTime(i, 0, nil)
+	}
+	return f.textAsTime(i, s)
+}
 
 func (f *frame) textAsTime(i int, s []byte) error {
 	ft := f.expr.FieldType
@@ -229,7 +244,17 @@ func (f *frame) textAsTime(i int, s []byte) error {
 	return f.putTime(i, t, err)
 }
 
-func castStringAsDuration(f *frame, i int) error { return f.textAsDur(i, f.a[0].str(i)) }
+func castStringAsDuration(f *frame, i int) error {
+	s := f.a[0].str(i)
+	if !f.castsPart() || !value.IsDatetimeText(s) {
+		return f.textAsDur(i, s)
+	}
+	t, err := value.ParseTime(s, column.TypeDatetime, value.MaxFsp, f.ctx.zone(), value.TimeMode{})
+	if err != nil && t.IsZero() {
+		return f.nullTime(i, badDatetime(s))
+	}
+	return f.putDur(i, t.Duration(), nil)
+}
 
 func (f *frame) textAsDur(i int, s []byte) error {
 	d, err := value.ParseDuration(s, fsp(f.expr.FieldType))

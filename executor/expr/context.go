@@ -169,6 +169,23 @@ func (c *Context) badTime(err *value.Error) error {
 	return nil
 }
 
+// rejected handles an argument for which a function has no result. TiKV only warns of it; MySQL fails a write in strict mode.
+func (c *Context) rejected(err *value.Error) error {
+	if c.has(dag.FlagMySQLErrors) {
+		return c.badTime(err)
+	}
+	c.Warnings.Add(err)
+	return nil
+}
+
+// rejectedByMySQL is rejected for an argument that TiKV accepts silently.
+func (c *Context) rejectedByMySQL(err *value.Error) error {
+	if !c.has(dag.FlagMySQLErrors) {
+		return nil
+	}
+	return c.badTime(err)
+}
+
 func badDatetime(text []byte) *value.Error {
 	return value.Errorf(value.CodeTruncatedWrong, "Incorrect datetime value: '%s'", text)
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/value"
 )
 
@@ -58,6 +59,9 @@ func sha2Row(f *frame, i int) error {
 		sum := sha512.Sum512(s)
 		return f.putHex(i, sum[:])
 	default:
+		if f.ctx.has(dag.FlagMySQLErrors) {
+			f.ctx.Warnings.Add(value.Errorf(1583, "Incorrect parameters in the call to native function 'sha2'"))
+		}
 		return f.setNull(i)
 	}
 }

@@ -111,10 +111,13 @@ func exponential(x twofold) float64 {
 }
 
 // maxExponent is where results are neither infinite nor short of digits.
-const maxExponent = 700
+const maxExponent = 709.7
+
+// minExponent is its counterpart below 0.
+const minExponent = -700
 
 func exactExp(x float64) float64 {
-	if !(math.Abs(x) < maxExponent) {
+	if !(x > minExponent && x < maxExponent) {
 		return math.Exp(x)
 	}
 	return exponential(twofold{x, 0})
@@ -124,6 +127,25 @@ func exactLog(x float64) float64 {
 	if !(x > 0) || math.IsInf(x, 1) {
 		return math.Log(x)
 	}
+	return quickLogarithm(x).hi
+}
+
+func exactLog2(x float64) float64 { return quickLogarithm(x).div(ln2).hi }
+
+// exactLog10 adds the logarithms of the binary exponent and the fraction in the order of the C library, which is exact for powers
+// of ten but not always correctly rounded. The conversions prevent fused operations.
+func exactLog10(x float64) float64 {
+	const log2High, log2Low = 3.01029995663611771306e-01, 3.69423907715893078616e-13 // their sum is log10(2)
+	m, exp := math.Frexp(x)
+	if exp > 0 {
+		m, exp = 2*m, exp-1
+	}
+	k := float64(exp)
+	return float64(float64(k*log2Low)+float64(math.Log10E*exactLog(m))) + float64(k*log2High)
+}
+
+// quickLogarithm is logarithm by a table, with enough digits for one rounding.
+func quickLogarithm(x float64) twofold {
 	m, exp := math.Frexp(x)
 	if m < 0.75 {
 		m, exp = 2*m, exp-1
@@ -134,7 +156,7 @@ func exactLog(x float64) float64 {
 	q := r.hi
 	rest := q * q * q * (1.0/3 - q*(1.0/4-q*(1.0/5-q*(1.0/6-q*(1.0/7-q*(1.0/8-q*(1.0/9)))))))
 	near := r.add(r.mul(r).scale(-0.5)).add(twofold{rest, 0})
-	return ln2.mul(twofold{float64(exp), 0}).add(stepLogs()[j]).add(near).hi
+	return ln2.mul(twofold{float64(exp), 0}).add(stepLogs()[j]).add(near)
 }
 
 func exactPow(x, y float64) float64 {
@@ -146,7 +168,7 @@ func exactPow(x, y float64) float64 {
 		return p
 	}
 	log := logarithm(math.Abs(x)).mul(twofold{y, 0})
-	if !(math.Abs(log.hi) < maxExponent) {
+	if !(log.hi > minExponent && log.hi < maxExponent) {
 		return p
 	}
 	return math.Copysign(exponential(log), p)

@@ -128,18 +128,30 @@ func (f *frame) docAt(k, i int) (doc []byte, ok bool, err error) {
 	if len(f.a) <= k {
 		return doc, true, nil
 	}
-	path, err := parsedArg(f, k, i, value.ParseJSONPath)
+	path, err := f.definitePath(k, i)
 	if err != nil {
 		return nil, false, err
-	}
-	if path.HasWildcard() {
-		return nil, false, value.Errorf(3149, "In this situation, path expressions may not contain the * and ** tokens or an array range.")
 	}
 	return value.ExtractJSON(doc, path)
 }
 
+// definitePath parses argument k as a path without wildcards.
+func (f *frame) definitePath(k, i int) (*value.JSONPath, error) {
+	path, err := parsedArg(f, k, i, value.ParseJSONPath)
+	if err == nil && path.HasWildcard() {
+		return nil, value.Errorf(3149, "In this situation, path expressions may not contain the * and ** tokens or an array range.")
+	}
+	return path, err
+}
+
 func jsonLengthRow(f *frame, i int) error {
-	doc, ok, err := f.docAt(1, i)
+	doc, ok, err := f.a[0].str(i), true, error(nil)
+	if len(f.a) > 1 {
+		var path *value.JSONPath
+		if path, err = parsedArg(f, 1, i, value.ParseJSONPath); err == nil {
+			doc, ok, err = value.ExtractJSON(doc, path)
+		}
+	}
 	if err != nil || !ok {
 		f.out.setNull(i)
 		return err
@@ -157,17 +169,28 @@ func jsonDepthRow(f *frame, i int) error {
 	return f.setInt(i, t.depth())
 }
 
-func jsonKeysRow(f *frame, i int) error {
-	doc, ok, err := f.docAt(1, i)
-	if err != nil || !ok {
-		f.out.setNull(i)
-		return err
+// objectAt returns the value whose keys JSON_KEYS lists, or nil. In its path, a cell matches only in an array.
+func (f *frame) objectAt(i int) (*jsonTree, error) {
+	if len(f.a) == 1 {
+		return f.treeAt(0, i)
 	}
-	t, err := readJSON(doc)
+	path, err := f.definitePath(1, i)
+	if err != nil {
+		return nil, err
+	}
+	_, found, err := value.PlacesInJSON(f.a[0].str(i), path)
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+	return readJSON(found[0])
+}
+
+func jsonKeysRow(f *frame, i int) error {
+	t, err := f.objectAt(i)
 	if err != nil {
 		return err
 	}
-	if !t.isObject() {
+	if t == nil || !t.isObject() {
 		return f.setNull(i)
 	}
 	keys := make([][]byte, len(t.keys))

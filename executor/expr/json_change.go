@@ -54,15 +54,10 @@ type jsonStep struct {
 
 // pathAt parses argument k as a path without wildcards.
 func (f *frame) pathAt(k, i int) ([]jsonStep, error) {
-	text := f.a[k].str(i)
-	p, err := value.ParseJSONPath(text)
-	if err != nil {
+	if _, err := f.definitePath(k, i); err != nil {
 		return nil, err
 	}
-	if p.HasWildcard() {
-		return nil, value.Errorf(3149, "In this situation, path expressions may not contain the * and ** tokens or an array range.")
-	}
-	return splitPath(text), nil
+	return splitPath(f.a[k].str(i)), nil
 }
 
 // splitPath takes a path apart that is known to be well formed and without wildcards.
@@ -193,6 +188,35 @@ func (t *jsonTree) at(path []jsonStep) *jsonTree {
 	return t
 }
 
+// exactlyAt is like at, but a cell matches only in an array.
+func (t *jsonTree) exactlyAt(path []jsonStep) *jsonTree {
+	for _, step := range path {
+		at := t.find(step)
+		if at < 0 {
+			return nil
+		}
+		t = t.elems[at]
+	}
+	return t
+}
+
+// removeAt removes the value at a path from its container. The root stays.
+func (t *jsonTree) removeAt(path []jsonStep) {
+	var parent *jsonTree
+	position := 0
+	for _, step := range path {
+		switch at := t.find(step); {
+		case at >= 0:
+			parent, position, t = t, at, t.elems[at]
+		case !step.isCell || t.isArray() || step.in(1) != 0:
+			return
+		}
+	}
+	if parent != nil {
+		parent.remove(position)
+	}
+}
+
 // treeAt is argument k as a tree; SQL's NULL is JSON's.
 func (f *frame) treeAt(k, i int) (*jsonTree, error) {
 	if f.a[k].null(i) {
@@ -288,12 +312,7 @@ func removeRow(f *frame, i int) error {
 		if len(path) == 0 {
 			return value.Errorf(3153, "The path expression '$' is not allowed in this context.")
 		}
-		last := path[len(path)-1]
-		if parent := t.at(path[:len(path)-1]); parent != nil {
-			if at := parent.find(last); at >= 0 {
-				parent.remove(at)
-			}
-		}
+		t.removeAt(path)
 	}
 	return f.putTree(i, t)
 }

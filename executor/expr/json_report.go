@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"strconv"
+	"unicode/utf8"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -62,7 +63,7 @@ func arrayInsertRow(f *frame, i int) error {
 		}
 	}
 	return eachPath(f, i, func(t *jsonTree, path []jsonStep, v *jsonTree) *jsonTree {
-		parent := t.at(path[:len(path)-1])
+		parent := t.exactlyAt(path[:len(path)-1])
 		if parent == nil || !parent.isArray() {
 			return t
 		}
@@ -143,6 +144,9 @@ func bindJSONSearch(f *frame) (kernel, error) {
 		}
 		escape := int64('\\')
 		if len(f.a) > 3 && !f.a[3].null(i) && len(f.a[3].str(i)) > 0 {
+			if utf8.RuneCount(f.a[3].str(i)) > 1 {
+				return value.Errorf(value.CodeWrongArguments, "Incorrect arguments to ESCAPE")
+			}
 			escape = int64(f.a[3].str(i)[0])
 		}
 		s := &jsonSearch{match: compileLike(f.a[2].str(i), escape, c), all: all}
@@ -157,7 +161,7 @@ func bindJSONSearch(f *frame) (kernel, error) {
 			s.seen = map[string]bool{}
 		}
 		for k := 4; k < len(f.a); k++ {
-			if err := s.under(f, t, k, i); err != nil {
+			if err := s.under(f, k, i); err != nil {
 				return err
 			}
 		}
@@ -166,20 +170,14 @@ func bindJSONSearch(f *frame) (kernel, error) {
 }
 
 // under searches what lies at the path of argument k.
-func (s *jsonSearch) under(f *frame, t *jsonTree, k, i int) error {
-	text := f.a[k].str(i)
-	path, err := value.ParseJSONPath(text)
+func (s *jsonSearch) under(f *frame, k, i int) error {
+	path, err := parsedArg(f, k, i, value.ParseJSONPath)
 	if err != nil {
 		return err
 	}
-	if !path.HasWildcard() {
-		if t = t.at(splitPath(text)); t != nil {
-			s.walk(t, text)
-		}
-		return nil
-	}
 	places, found, err := value.PlacesInJSON(f.a[0].str(i), path)
 	for j := 0; j < len(places) && err == nil; j++ {
+		var t *jsonTree
 		if t, err = readJSON(found[j]); err == nil {
 			s.walk(t, places[j])
 		}

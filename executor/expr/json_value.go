@@ -1,7 +1,11 @@
 package expr
 
 import (
+	"bytes"
+	"math"
 	"slices"
+	"strings"
+	"unicode/utf8"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
@@ -44,88 +48,133 @@ func jsonOverlapsRow(f *frame, i int) error {
 
 // The bits of JSON_VALUE's last argument.
 const (
-	JSONValueFailEmpty = 1 // ERROR ON EMPTY
-	JSONValueFailError = 2 // ERROR ON ERROR
+	JSONValueFailEmpty = 1  // ERROR ON EMPTY
+	JSONValueFailError = 2  // ERROR ON ERROR
+	JSONValueYear      = 4  // the integer must be a YEAR
+	jsonValueScaleAt   = 8  // 8 bits for the scale of a decimal
+	jsonValueLengthAt  = 16 // the rest for its precision, or for the length of a string, plus 1; 0 is no limit
 )
 
-// jsonValueRow finds the scalar at a path, as text that converts to the wanted type without loss. What to give where there is none, and
-// where it is no such value, are arguments, too.
+// JSONValueLimit returns the bits of JSON_VALUE's last argument for a type's length or precision, and its scale.
+func JSONValueLimit(length, scale int) int64 {
+	return int64(length+1)<<jsonValueLengthAt | int64(scale)<<jsonValueScaleAt
+}
+
+// jsonValueRow finds the value at a path, as text that converts to the wanted type. Its arguments include the results for a missing
+// value and for one that does not convert.
 func jsonValueRow(f *frame, i int) error {
 	if f.a[0].null(i) || f.a[1].null(i) {
 		return f.setNull(i)
 	}
+	options := f.a[5].int(i)
 	instead := func(k int, bit int64, err *value.Error) error {
 		switch {
-		case f.a[5].int(i)&bit != 0:
+		case options&bit != 0:
 			return err
 		case f.a[k].null(i):
 			return f.setNull(i)
 		}
 		return f.put(i, f.a[k].str(i))
 	}
-	path, err := value.ParseJSONPath(f.a[1].str(i))
-	if err != nil {
-		return err
-	}
-	doc, ok, err := value.ExtractJSON(f.a[0].str(i), path)
+	doc, matches, err := f.firstMatch(i)
 	switch {
 	case err != nil:
 		return err
-	case !ok:
+	case matches == 0:
 		return instead(3, JSONValueFailEmpty, value.Errorf(3966, "No value was found by 'json_value' on the specified path."))
-	case path.HasWildcard():
+	case matches > 1:
 		return instead(4, JSONValueFailError, value.Errorf(3967, "More than one value was found by 'json_value' on the specified path."))
-	}
-	want := string(f.a[2].str(i))
-	if doc[0] == value.JSONLiteral && doc[1] == 0 && want != "json" {
+	case doc[0] == value.JSONLiteral && doc[1] == 0:
 		return f.setNull(i)
 	}
-	text, ok, err := scalarText(f, doc, want)
+	want := string(f.a[2].str(i))
+	text, ok, err := f.convertibleText(doc, want, options)
 	if err != nil {
 		return err
 	}
 	if !ok {
-		return instead(4, JSONValueFailError, value.Errorf(3156, "Invalid JSON value for CAST to %s from column json_value at row %d", want, i+1))
+		return instead(4, JSONValueFailError, outOfRange(strings.ToUpper(want), "json_value"))
 	}
 	return f.put(i, text)
 }
 
-// scalarText is a value's text, if that is one of the type wanted: a class of column.EvalType by its name.
-func scalarText(f *frame, doc []byte, want string) (text []byte, ok bool, err error) {
+// firstMatch returns the first value at the path in argument 1, and the number of values there.
+func (f *frame) firstMatch(i int) (doc []byte, matches int, err error) {
+	path, err := parsedArg(f, 1, i, value.ParseJSONPath)
+	if err != nil {
+		return nil, 0, err
+	}
+	doc, ok, err := value.ExtractJSON(f.a[0].str(i), path)
+	if err != nil || !ok {
+		return nil, 0, err
+	}
+	if !path.HasWildcard() {
+		return doc, 1, nil
+	}
+	all, err := readJSON(doc)
+	if err != nil {
+		return nil, 0, err
+	}
+	doc, err = all.elems[0].encode()
+	return doc, len(all.elems), err
+}
+
+// convertibleText returns the text of a value, and whether it converts to the wanted class of types within the limits in options.
+func (f *frame) convertibleText(doc []byte, want string, options int64) (text []byte, ok bool, err error) {
 	if want == "json" {
 		text, err = value.AppendJSONText(nil, doc)
 		return text, true, err
 	}
-	if doc[0] == value.JSONObject || doc[0] == value.JSONArray {
-		return nil, false, nil
-	}
 	if text, err = value.UnquoteJSON(nil, doc); err != nil {
 		return nil, false, err
 	}
-	if doc[0] == value.JSONLiteral && want != "char" {
-		text = []byte{'0' + byte(b2i(string(text) == "true"))}
-	}
+	length, scale := int(options>>jsonValueLengthAt)-1, int(uint8(options>>jsonValueScaleAt))
 	switch want {
-	case "signed", "unsigned":
-		d, whole, err := value.ParseDecimal(text)
-		if err != nil || !whole || len(text) == 0 || d.Truncate(0).Cmp(d) != 0 {
-			return nil, false, nil
-		}
-		if want == "signed" {
-			_, ok = d.Int64()
-		} else {
-			_, ok = d.Uint64()
-		}
-		return text, ok, nil
-	case "decimal", "double":
-		_, whole, err := value.ParseDecimal(text)
-		return text, err == nil && whole && len(text) > 0, nil
+	case "char":
+		return text, length < 0 || utf8.RuneCount(text) <= length, nil
 	case "datetime":
 		_, err := value.ParseTime(text, column.TypeDatetime, value.MaxFsp, f.ctx.zone(), f.ctx.timeMode())
-		return text, err == nil, nil
+		return text, err == nil && mayBeTime(doc), nil
 	case "time":
 		_, err := value.ParseDuration(text, value.MaxFsp)
-		return text, err == nil, nil
+		return text, err == nil && mayBeTime(doc) && (doc[0] != value.JSONString || bytes.ContainsRune(text, ':')), nil
 	}
-	return text, true, nil
+	if doc[0] == value.JSONLiteral {
+		text = []byte{'0' + byte(b2i(string(text) == "true"))}
+	}
+	if want == "double" {
+		_, whole, inRange := value.ParseFloat(text)
+		return text, whole && inRange, nil
+	}
+	d, whole, bad := value.ParseDecimal(text)
+	if bad != nil || !whole {
+		return nil, false, nil
+	}
+	if want == "decimal" {
+		return text, length < 0 || d.Rescale(scale).FitsIn(length, scale), nil
+	}
+	text, ok = integerText(doc, d, want == "unsigned", options&JSONValueYear != 0)
+	return text, ok, nil
+}
+
+// integerText rounds d, the number in doc. A string must hold an integer; a DOUBLE is rounded half to even.
+func integerText(doc []byte, d value.Decimal, unsigned, year bool) (text []byte, ok bool) {
+	if doc[0] == value.JSONString && d.Scale > 0 {
+		return nil, false
+	}
+	if _, isDecimal := value.DecimalOfJSON(doc); doc[0] == value.JSONDouble && !isDecimal {
+		var err error
+		if d, err = value.DecimalFromFloat64(math.RoundToEven(d.Float64())); err != nil {
+			return nil, false
+		}
+	}
+	d = d.Rescale(0)
+	n, ok := d.Int64()
+	switch {
+	case year:
+		ok = ok && (n == 0 || n >= minYear && n <= maxYear)
+	case unsigned:
+		_, ok = d.Uint64()
+	}
+	return d.Append(nil), ok
 }

@@ -17,19 +17,19 @@ func mathFunctions() functions {
 		tipb.ScalarFuncSig_Sqrt:      {spec: "r:r", row: domainRow(math.Sqrt, func(x float64) bool { return x >= 0 })},
 		tipb.ScalarFuncSig_Exp:       {spec: "r:r", row: finiteRow("exp", exactExp)},
 		tipb.ScalarFuncSig_Log1Arg:   {spec: "r:r", row: logRow(exactLog)},
-		tipb.ScalarFuncSig_Log2:      {spec: "r:r", row: logRow(math.Log2)},
-		tipb.ScalarFuncSig_Log10:     {spec: "r:r", row: logRow(math.Log10)},
+		tipb.ScalarFuncSig_Log2:      {spec: "r:r", row: logRow(exactLog2)},
+		tipb.ScalarFuncSig_Log10:     {spec: "r:r", row: logRow(exactLog10)},
 		tipb.ScalarFuncSig_Log2Args:  {spec: "rr:r", row: logBaseRow},
 		tipb.ScalarFuncSig_Pow:       {spec: "rr:r", row: powRow},
 		tipb.ScalarFuncSig_Sign:      {spec: "r:i", row: signRow},
-		tipb.ScalarFuncSig_Sin:       {spec: "r:r", row: finiteRow("sin", math.Sin)},
-		tipb.ScalarFuncSig_Cos:       {spec: "r:r", row: finiteRow("cos", math.Cos)},
-		tipb.ScalarFuncSig_Tan:       {spec: "r:r", row: finiteRow("tan", math.Tan)},
-		tipb.ScalarFuncSig_Cot:       {spec: "r:r", row: finiteRow("cot", func(x float64) float64 { return 1 / math.Tan(x) })},
-		tipb.ScalarFuncSig_Asin:      {spec: "r:r", row: domainRow(math.Asin, withinOne)},
-		tipb.ScalarFuncSig_Acos:      {spec: "r:r", row: domainRow(math.Acos, withinOne)},
-		tipb.ScalarFuncSig_Atan1Arg:  {spec: "r:r", row: finiteRow("atan", math.Atan)},
-		tipb.ScalarFuncSig_Atan2Args: {spec: "rr:r", row: func(f *frame, i int) error { return f.real(i, math.Atan2(f.a[0].real(i), f.a[1].real(i))) }},
+		tipb.ScalarFuncSig_Sin:       {spec: "r:r", row: finiteRow("sin", exactSin)},
+		tipb.ScalarFuncSig_Cos:       {spec: "r:r", row: finiteRow("cos", exactCos)},
+		tipb.ScalarFuncSig_Tan:       {spec: "r:r", row: finiteRow("tan", exactTan)},
+		tipb.ScalarFuncSig_Cot:       {spec: "r:r", row: finiteRow("cot", func(x float64) float64 { return 1 / exactTan(x) })},
+		tipb.ScalarFuncSig_Asin:      {spec: "r:r", row: domainRow(exactAsin, withinOne)},
+		tipb.ScalarFuncSig_Acos:      {spec: "r:r", row: domainRow(exactAcos, withinOne)},
+		tipb.ScalarFuncSig_Atan1Arg:  {spec: "r:r", row: finiteRow("atan", exactAtan)},
+		tipb.ScalarFuncSig_Atan2Args: {spec: "rr:r", row: atan2Row},
 		tipb.ScalarFuncSig_Degrees:   {spec: "r:r", row: finiteRow("degrees", func(x float64) float64 { return x * (180 / math.Pi) })},
 		tipb.ScalarFuncSig_Radians:   {spec: "r:r", row: finiteRow("radians", func(x float64) float64 { return x * (math.Pi / 180) })},
 		tipb.ScalarFuncSig_PI:        {spec: ":r", row: func(f *frame, i int) error { return f.real(i, math.Pi) }},
@@ -119,8 +119,8 @@ func withinOne(x float64) bool { return x >= -1 && x <= 1 }
 
 // badLog makes row i NULL because of a logarithm of what has none.
 func (f *frame) badLog(i int) error {
-	f.ctx.Warnings.Add(value.Errorf(3020, "Invalid argument for logarithm"))
-	return f.setNull(i)
+	f.out.setNull(i)
+	return f.ctx.rejected(value.Errorf(3020, "Invalid argument for logarithm"))
 }
 
 func logRow(fn func(float64) float64) rowFn {
@@ -148,6 +148,8 @@ func powRow(f *frame, i int) error {
 	}
 	return nil
 }
+
+func atan2Row(f *frame, i int) error { return f.real(i, exactAtan2(f.a[0].real(i), f.a[1].real(i))) }
 
 func signRow(f *frame, i int) error {
 	x := f.a[0].real(i)
@@ -251,7 +253,12 @@ func convRow(f *frame, i int) error {
 	if !base(from) || !base(to) || len(f.a[0].str(i)) == 0 {
 		return f.setNull(i)
 	}
-	n := convRead(trimSpaces(f.a[0].str(i)), int(max(from, -from)), from < 0)
+	n, valid := convRead(trimSpaces(f.a[0].str(i)), int(max(from, -from)), from < 0)
+	if !valid {
+		if err := f.ctx.rejectedByMySQL(truncatedWrong("DECIMAL", f.a[0].str(i))); err != nil {
+			return err
+		}
+	}
 	out := f.out.data
 	if to < 0 && int64(n) < 0 {
 		out, n = append(out, '-'), -n
@@ -263,8 +270,9 @@ func convRow(f *frame, i int) error {
 }
 
 // convRead reads the digits of a base at the front of s. A minus sign gives the two's complement; beyond 64 bits it is the
-// bound, of a signed word if signed, else of an unsigned one, for which a negative number is 0.
-func convRead(s []byte, base int, signed bool) uint64 {
+// bound, of a signed word if signed, else of an unsigned one, for which a negative number is 0. valid is false without digits and
+// beyond the bound.
+func convRead(s []byte, base int, signed bool) (_ uint64, valid bool) {
 	neg := false
 	if len(s) > 0 && (s[0] == '-' || s[0] == '+') {
 		neg = s[0] == '-'
@@ -278,7 +286,7 @@ func convRead(s []byte, base int, signed bool) uint64 {
 		k++
 	}
 	if k == 0 {
-		return 0
+		return 0, false
 	}
 	n, err := strconv.ParseUint(string(s[:k]), base, 64)
 	if err != nil {
@@ -287,13 +295,14 @@ func convRead(s []byte, base int, signed bool) uint64 {
 			n = 0
 		}
 	}
-	if signed {
-		n = min(n, math.MaxInt64+uint64(b2i(neg)))
+	valid = err == nil
+	if bound := math.MaxInt64 + uint64(b2i(neg)); signed && n > bound {
+		n, valid = bound, false
 	}
 	if neg {
 		n = -n
 	}
-	return n
+	return n, valid
 }
 
 // seededRandom is MySQL's generator of numbers from 0 to 1.

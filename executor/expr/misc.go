@@ -48,13 +48,13 @@ func testRow(test func(s []byte) bool) rowFn {
 func inetAtonRow(f *frame, i int) error {
 	parts := bytes.Split(f.a[0].str(i), []byte{'.'})
 	if len(parts) > 4 {
-		return f.setNull(i)
+		return f.wrongValue(i, "string", f.a[0].str(i), "inet_aton")
 	}
 	n := uint64(0)
 	for k, p := range parts {
 		b, err := strconv.ParseUint(string(p), 10, 8)
 		if err != nil || p[0] == '+' {
-			return f.setNull(i)
+			return f.wrongValue(i, "string", f.a[0].str(i), "inet_aton")
 		}
 		if k == len(parts)-1 {
 			n <<= 8 * (4 - len(parts))
@@ -68,7 +68,7 @@ func inetAtonRow(f *frame, i int) error {
 func inetNtoaRow(f *frame, i int) error {
 	n := f.a[0].uint(i)
 	if n > 1<<32-1 {
-		return f.setNull(i)
+		return f.wrongValue(i, "integer", []byte(f.a[0].intText(i)), "inet_ntoa")
 	}
 	var b [4]byte
 	binary.BigEndian.PutUint32(b[:], uint32(n))
@@ -86,7 +86,7 @@ func parseAddr(s []byte) (netip.Addr, bool) {
 func inet6AtonRow(f *frame, i int) error {
 	a, ok := parseAddr(f.a[0].str(i))
 	if !ok {
-		return f.setNull(i)
+		return f.wrongValue(i, "string", f.a[0].str(i), "inet6_aton")
 	}
 	return f.put(i, a.AsSlice())
 }
@@ -94,7 +94,7 @@ func inet6AtonRow(f *frame, i int) error {
 func inet6NtoaRow(f *frame, i int) error {
 	a, ok := netip.AddrFromSlice(f.a[0].str(i))
 	if !ok {
-		return f.setNull(i)
+		return f.wrongValue(i, "string", f.a[0].str(i), "inet6_ntoa")
 	}
 	f.out.data = a.AppendTo(f.out.data)
 	f.out.end(i)

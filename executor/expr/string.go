@@ -6,6 +6,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/value"
 )
 
 // stringFunctions measure, cut and build strings. Of each pair of signatures the one with UTF8 in its name counts
@@ -81,8 +83,14 @@ func (f *frame) setNull(i int) error {
 
 // tooLong makes row i NULL because the result would be longer than max_allowed_packet.
 func (f *frame) tooLong(i int, name string) error {
-	f.ctx.Warnings.Add(packetTooLarge(name, f.ctx.packet()))
-	return f.setNull(i)
+	f.out.setNull(i)
+	return f.ctx.rejected(packetTooLarge(name, f.ctx.packet()))
+}
+
+// wrongValue makes row i NULL because a function has no result for an argument. kind names the type of the argument.
+func (f *frame) wrongValue(i int, kind string, arg []byte, function string) error {
+	f.out.setNull(i)
+	return f.ctx.rejectedByMySQL(value.Errorf(1411, "Incorrect %s value: '%.128s' for function %s", kind, arg, function))
 }
 
 // count clamps the integer at row i of argument k to a length: below 0 is 0.

@@ -46,7 +46,7 @@ func unhexRow(f *frame, i int) error {
 	}
 	out, err := hex.AppendDecode(f.out.data, s)
 	if err != nil {
-		return f.setNull(i)
+		return f.wrongValue(i, "string", f.a[0].str(i), "unhex")
 	}
 	f.out.data = out
 	f.out.end(i)

@@ -42,7 +42,7 @@ func buildFormat(s *callSite) (node, error) {
 	case etReal:
 		fn.row = func(f *frame, i int) error {
 			digits := min(f.count(1, i), formatScaleMax)
-			f.group(i, strconv.AppendFloat(nil, f.a[0].real(i), 'f', digits, 64))
+			f.group(i, value.AppendFixedFloat(nil, f.a[0].real(i), digits))
 			return nil
 		}
 	default:
@@ -119,8 +119,8 @@ func exportSetRow(f *frame, i int) error {
 }
 
 func octStringRow(f *frame, i int) error {
-	s := trimSpaces(f.a[0].str(i))
-	f.out.data = strconv.AppendUint(f.out.data, convRead(s, 10, false), 8)
+	n, _ := convRead(trimSpaces(f.a[0].str(i)), 10, false) // TiKV does not warn of an invalid number
+	f.out.data = strconv.AppendUint(f.out.data, n, 8)
 	f.out.end(i)
 	return nil
 }
@@ -151,11 +151,11 @@ func timestamp2Row(f *frame, i int) error {
 	if err != nil {
 		return f.nullTime(i, badDatetime(text))
 	}
-	d, bad := f.durationArg(1, i)
-	if bad != nil {
-		return f.nullTime(i, bad)
+	d, ok, err := f.durationArg(1, i)
+	if !ok {
+		return err
 	}
-	t, ok := t.AddDuration(d)
+	t, ok = t.AddDuration(d)
 	if !ok {
 		return f.nullTime(i, dateOverflow())
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/value"
 )
 
@@ -75,16 +76,32 @@ func (d *dateAdd) span(f *frame, i int) (iv value.Interval, unit value.Unit, ok 
 			iv, ok = value.ParseInterval([]byte(v.intText(i)), unit)
 		}
 	case etReal:
-		iv, ok = value.ParseInterval(v.realText(i), unit)
+		if unit == value.UnitSecond || unitIsComposite(unit) {
+			iv, ok = value.ParseInterval(v.realText(i), unit)
+		} else if n, clamped := realToInt(v.real(i), false); !clamped {
+			iv, ok = value.IntervalOf(n, unit)
+		}
 	case etDecimal:
 		iv, ok = value.ParseInterval(v.dec(i).Append(nil), unit)
 	default:
 		iv, ok = textInterval(v.str(i), unit)
+		if !isIntervalAmount(v.str(i), unit) {
+			err = f.ctx.rejectedByMySQL(truncatedWrong("INTEGER", v.str(i)))
+		}
 	}
 	if d.sub {
 		iv = iv.Neg()
 	}
-	return iv, unit, ok, nil
+	return iv, unit, ok, err
+}
+
+// isIntervalAmount reports whether all of a text counts as an amount of the unit.
+func isIntervalAmount(s []byte, unit value.Unit) bool {
+	if unit == value.UnitSecond {
+		_, whole, _ := value.ParseFloat(s)
+		return whole
+	}
+	return unitIsComposite(unit) || parseInt(s).whole
 }
 
 // textInterval reads an interval given as text. Of units without parts or fractions it is the integer at the front.
@@ -268,7 +285,11 @@ func (d *dateAdd) onToday(f *frame, i int) error {
 func timeAddFunctions() functions {
 	out := functions{
 		tipb.ScalarFuncSig_DurationDurationTimeDiff: {spec: "uu:u", row: func(f *frame, i int) error {
-			return f.putDur(i, f.a[0].dur(i)-f.a[1].dur(i), nil)
+			d := f.a[0].dur(i) - f.a[1].dur(i)
+			if f.ctx.has(dag.FlagMySQLErrors) {
+				return f.putClampedDur(i, d)
+			}
+			return f.putDur(i, d, nil)
 		}},
 		tipb.ScalarFuncSig_TimeTimeTimeDiff:       {spec: "tt:u", row: timeDiffRow},
 		tipb.ScalarFuncSig_StringStringTimeDiff:   {spec: "ss:u", row: stringDiffRow},
@@ -296,30 +317,39 @@ func timeAddFunctions() functions {
 	return out
 }
 
-// durationArg is argument k as a duration; of a datetime in text it is the time of day.
-func (f *frame) durationArg(k, i int) (value.Duration, *value.Error) {
+// durationArg returns argument k as a duration; of a datetime in text it is the time of day. If ok is false, row i is NULL.
+func (f *frame) durationArg(k, i int) (_ value.Duration, ok bool, err error) {
+	return f.readDuration(k, i, true)
+}
+
+// readDuration is durationArg. Unless strict is set, it accepts the valid prefix of a text silently, as TIMEDIFF does.
+func (f *frame) readDuration(k, i int, strict bool) (_ value.Duration, ok bool, err error) {
 	if evalType(f.args[k]) == etDuration {
-		return f.a[k].dur(i), nil
+		return f.a[k].dur(i), true, nil
 	}
 	text := f.a[k].str(i)
-	d, err := value.ParseDuration(text, value.MaxFsp)
-	if err != nil && !value.IsPartial(err) {
-		return 0, truncatedWrong("time", text)
+	d, bad := value.ParseDuration(text, value.MaxFsp)
+	switch {
+	case bad == nil, value.IsPartial(bad) && !strict:
+	case value.IsPartial(bad):
+		err = f.ctx.rejectedByMySQL(truncatedWrong("time", text))
+	default:
+		return 0, false, f.nullTime(i, truncatedWrong("time", text))
 	}
-	return d, nil
+	return d, err == nil, err
 }
 
 func addTimeRow(sign value.Duration) rowFn {
 	return func(f *frame, i int) error {
-		d, bad := f.durationArg(1, i)
-		if bad != nil {
-			return f.nullTime(i, bad)
+		d, ok, err := f.durationArg(1, i)
+		if !ok {
+			return err
 		}
 		t := f.a[0].time(i)
 		if t.HasZeroInDate() {
 			return f.notADay(i, t, f.args[0])
 		}
-		t, ok := t.AddDuration(sign * d)
+		t, ok = t.AddDuration(sign * d)
 		if !ok {
 			return f.nullTime(i, dateOverflow())
 		}
@@ -329,9 +359,9 @@ func addTimeRow(sign value.Duration) rowFn {
 
 func addDurationRow(sign value.Duration) rowFn {
 	return func(f *frame, i int) error {
-		d, bad := f.durationArg(1, i)
-		if bad != nil {
-			return f.nullTime(i, bad)
+		d, ok, err := f.durationArg(1, i)
+		if !ok {
+			return err
 		}
 		return f.putClampedDur(i, f.a[0].dur(i)+sign*d)
 	}
@@ -340,16 +370,21 @@ func addDurationRow(sign value.Duration) rowFn {
 // addDurationTextRow gives the sum as text: what a DATE taken as a time of day adds up to.
 func addDurationTextRow(sign value.Duration) rowFn {
 	return func(f *frame, i int) error {
-		d, bad := f.durationArg(1, i)
-		if bad != nil {
-			return f.nullTime(i, bad)
+		d, ok, err := f.durationArg(1, i)
+		if !ok {
+			return err
 		}
 		return f.putDurText(i, f.a[0].dur(i)+sign*d)
 	}
 }
 
 func (f *frame) putDurText(i int, d value.Duration) error {
-	d, _ = d.Clamp()
+	if clamped, ok := d.Clamp(); !ok {
+		if err := f.ctx.rejectedByMySQL(truncatedWrong("time", d.Append(nil, 0))); err != nil {
+			return err
+		}
+		d = clamped
+	}
 	f.out.data = d.Append(f.out.data, textFsp(int(d/1000%1e6)))
 	f.out.end(i)
 	return nil
@@ -370,9 +405,9 @@ func (f *frame) putClampedDur(i int, d value.Duration) error {
 func addTextRow(sign value.Duration) rowFn {
 	return func(f *frame, i int) error {
 		text := f.a[0].str(i)
-		d, bad := f.durationArg(1, i)
-		if bad != nil {
-			return f.nullTime(i, bad)
+		d, ok, err := f.durationArg(1, i)
+		if !ok {
+			return err
 		}
 		if value.IsDatetimeText(text) {
 			t, err := value.ParseTime(text, column.TypeDatetime, value.MaxFsp, f.ctx.zone(), f.ctx.timeMode())
@@ -387,9 +422,9 @@ func addTextRow(sign value.Duration) rowFn {
 			f.out.end(i)
 			return nil
 		}
-		base, err := value.ParseDuration(text, value.MaxFsp)
-		if err != nil && !value.IsPartial(err) {
-			return f.nullTime(i, truncatedWrong("time", text))
+		base, ok, err := f.durationArg(0, i)
+		if !ok {
+			return err
 		}
 		return f.putDurText(i, base+sign*d)
 	}
@@ -419,13 +454,13 @@ func stringDiffRow(f *frame, i int) error {
 		return f.setNull(i)
 	}
 	if !texts[0] {
-		a, bad := f.durationArg(0, i)
-		b, bad2 := f.durationArg(1, i)
-		if bad != nil || bad2 != nil {
-			if bad == nil {
-				bad = bad2
-			}
-			return f.nullTime(i, bad)
+		a, ok, err := f.readDuration(0, i, false)
+		if !ok {
+			return err
+		}
+		b, ok, err := f.readDuration(1, i, false)
+		if !ok {
+			return err
 		}
 		return f.putClampedDur(i, a-b)
 	}

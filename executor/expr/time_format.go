@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/value"
 )
 
@@ -67,7 +68,9 @@ func dateFormatRow(f *frame, i int) error {
 		return f.setNull(i)
 	}
 	out, ok := appendDateFormat(f.out.data, t, format)
-	if !ok {
+	if !ok && f.ctx.has(dag.FlagMySQLErrors) {
+		return f.setNull(i)
+	} else if !ok {
 		return f.notADay(i, t, f.args[0])
 	}
 	f.out.data = out

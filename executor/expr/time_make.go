@@ -124,10 +124,21 @@ func strToTimeRow(f *frame, i int) error {
 	s := f.a[0].str(i)
 	p, ok := parseByFormat(s, f.a[1].str(i))
 	t := p.time()
-	if !ok || !f.ctx.timeMode().Check(t) {
+	if mode := f.ctx.timeMode(); !ok || !mode.Check(t) || mode.NoZeroDate && (t.Year() == 0 || t.HasZeroInDate()) {
 		return f.nullTime(i, value.Errorf(1411, "Incorrect datetime value: '%s' for function str_to_date", s))
 	}
+	if err := f.checkRest(p, "datetime", s); err != nil {
+		return err
+	}
 	return f.putTime(i, t, nil)
+}
+
+// checkRest reports text that STR_TO_DATE has not read.
+func (f *frame) checkRest(p formatted, kind string, s []byte) error {
+	if !p.hasRest {
+		return nil
+	}
+	return f.ctx.rejectedByMySQL(truncatedWrong(kind, s))
 }
 
 func strToDurRow(f *frame, i int) error {
@@ -135,6 +146,9 @@ func strToDurRow(f *frame, i int) error {
 	p, ok := parseByFormat(s, f.a[1].str(i))
 	if !ok {
 		return f.nullTime(i, value.Errorf(1411, "Incorrect time value: '%s' for function str_to_date", s))
+	}
+	if err := f.checkRest(p, "time", s); err != nil {
+		return err
 	}
 	return f.putDur(i, p.time().Duration(), nil)
 }

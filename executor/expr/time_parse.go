@@ -16,6 +16,7 @@ type formatted struct {
 	yearDay                      int
 	weekDay                      int // 1 Monday to 7 Sunday, 0 none
 	week                         weekField
+	hasRest                      bool // text follows the last field
 }
 
 // weekField is a week by number, with the year of %X or %x, which is that of the week.
@@ -49,6 +50,7 @@ func parseByFormat(s, format []byte) (p formatted, ok bool) {
 			}
 		}
 	}
+	p.hasRest = len(trimLeftSpaces(s)) > 0
 	return p, p.settle()
 }
 
@@ -154,7 +156,9 @@ func (p *formatted) halfDay(s []byte) (rest []byte, ok bool) {
 // sequence reads several fields with literal characters between them.
 func (p *formatted) sequence(s []byte, specs string) (_ []byte, ok bool) {
 	for k := 0; k < len(specs); k++ {
-		s = trimLeftSpaces(s)
+		if s = trimLeftSpaces(s); len(s) == 0 {
+			break
+		}
 		switch c := specs[k]; c {
 		case ' ':
 		case ':':
@@ -180,6 +184,9 @@ func skipClass(s []byte, class byte) []byte {
 }
 
 func readNumber(s []byte, digits, low, high int, to *int) (rest []byte, ok bool) {
+	if len(s) > 0 && s[0] == '+' && digits > 1 { // the sign takes the place of a digit
+		s, digits = s[1:], digits-1
+	}
 	n, k := 0, 0
 	for ; k < len(s) && k < digits && isDigit(s[k]); k++ {
 		n = n*10 + int(s[k]-'0')

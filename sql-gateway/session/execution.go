@@ -78,7 +78,8 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 	e := &execution{statement: st, s: s, ctx: ctx, w: w, m: m, attempt: attempt, now: s.clock()}
 	e.warnings.Limit = maxWarnings
 	e.expr = expr.Context{
-		Flags: exprFlags(st.node, s.parser.mode), SQLMode: exprMode(s.parser.mode), Location: s.location,
+		Flags:   exprFlags(st.node, s.parser.mode) | dag.FlagMySQLErrors,
+		SQLMode: exprMode(s.parser.mode), Location: s.location,
 		DivPrecisionIncrement: int(s.vars.At(sysvar.DivPrecisionIncrement).Int),
 		MaxAllowedPacket:      uint64(s.vars.At(sysvar.MaxAllowedPacket).Int),
 		GroupConcatMaxLen:     uint64(s.vars.At(sysvar.GroupConcatMaxLen).Int),
