@@ -214,6 +214,9 @@ func (f Form) likeKeys(pre []byte, c *scalar.Expr) (lo, hi []byte, exact bool) {
 		return nil, nil, false
 	}
 	if next := tablekey.PrefixNext([]byte(prefix)); next != nil {
+		if next[len(next)-1] == ' ' { // keys drop trailing spaces, which would put the end before the start
+			next = append(next, 0)
+		}
 		if hi, fit = f.AppendDatum(pre[:len(pre):len(pre)], datum.NewBytes(next)); fit != Fits {
 			hi = nil
 		}
