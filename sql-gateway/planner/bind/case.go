@@ -34,7 +34,7 @@ func (c *clause) caseBranches(n *ast.CaseExpr, subject *scalar.Expr) (*scalar.Ex
 		if subject != nil {
 			cond, err = c.caseMatch(subject, cond)
 		} else {
-			cond, err = c.b.Truth(cond)
+			cond, err = c.b.NumericTruth(cond)
 		}
 		if err != nil {
 			return nil, err

@@ -44,7 +44,9 @@ func (c *clause) extract(n *ast.FuncCallExpr) (*scalar.Expr, error) {
 		if !scalar.IsDatetimeText(arg) {
 			sig, class = tipb.ScalarFuncSig_ExtractDuration, scalar.EvalDuration
 		}
-	case et == scalar.EvalDuration, et != scalar.EvalTime && !scalar.UnitStartsWithDay(unit.Unit):
+	case et <= scalar.EvalString && arg.Type.Tp != column.TypeYear:
+		return c.b.ExtractFromText(unit.Unit, arg)
+	case et == scalar.EvalDuration, et == scalar.EvalJSON && !scalar.UnitStartsWithDay(unit.Unit):
 		sig, class = tipb.ScalarFuncSig_ExtractDuration, scalar.EvalDuration
 	}
 	if name, ok := scalar.UnitFunctions[unit.Unit]; ok && class == scalar.EvalTime {

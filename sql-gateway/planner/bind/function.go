@@ -172,6 +172,9 @@ func (c *clause) funcCast(n *ast.FuncCastExpr) (*scalar.Expr, error) {
 		if ft.Flen < 0 {
 			ft.Flen, ft.Decimal = scalar.DefaultPrec, 0
 		}
+		if ft.Decimal > ft.Flen && ft.Flen > 0 {
+			return nil, sqlerr.New(mysql.ErrMBiggerThanD, "")
+		}
 		if ft.Decimal > column.MaxScale || ft.Flen > column.MaxPrecision {
 			return nil, &sqlerr.Error{Code: mysql.ErrTooBigPrecision, Message: "Too-big precision specified for 'CAST'. Maximum is 65."}
 		}
@@ -186,6 +189,12 @@ func (c *clause) funcCast(n *ast.FuncCastExpr) (*scalar.Expr, error) {
 			ft.Flag &^= column.FlagParseToJSON
 		}
 	case scalar.EvalInt:
+		if ft.Tp == column.TypeYear {
+			return c.castToYear(e, ft)
+		}
+		if scalar.IsUnsigned(ft) && scalar.EvalOf(e.Type) == scalar.EvalDecimal {
+			return c.b.CastDecimalToUnsigned(e)
+		}
 		ft.Tp = column.TypeLongLong
 		ft.Flen = scalar.IntLen
 	case scalar.EvalString:
@@ -208,4 +217,11 @@ func (c *clause) funcCast(n *ast.FuncCastExpr) (*scalar.Expr, error) {
 		return nil, err
 	}
 	return scalar.WithCoercion(e, 2), nil
+}
+
+func (c *clause) castToYear(e *scalar.Expr, ft *tipb.FieldType) (*scalar.Expr, error) {
+	if e.IsNull() { // keeps the type, which JSON_VALUE reads from a NULL
+		return c.b.CastTo(e, ft)
+	}
+	return c.b.CastToYear(e)
 }

@@ -139,7 +139,7 @@ func (c *clause) isTruth(n *ast.IsTruthExpr) (*scalar.Expr, error) {
 		return nil, err
 	}
 	if et := scalar.EvalOf(e.Type); et > scalar.EvalDecimal && !scalar.IsEnumSet(e.Type) {
-		if e, err = c.b.As(e, scalar.EvalReal); err != nil {
+		if e, err = c.b.Truth(e); err != nil {
 			return nil, err
 		}
 	}

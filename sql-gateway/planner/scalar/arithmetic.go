@@ -174,12 +174,16 @@ func (b *Builder) divide(l, r *Expr) (*Expr, error) {
 	if et == EvalInt {
 		et = EvalDecimal
 	}
+	shown := realSumType(l.Type, r.Type)
 	l, r, err := b.bothAs(l, r, et)
 	if err != nil {
 		return nil, err
 	}
 	if et == EvalReal {
-		return b.Call(tipb.ScalarFuncSig_DivideReal, "div", RealType(), l, r)
+		if hasFixedDigits(shown) {
+			shown = shownReal(int(shown.Decimal) + b.DivIncrement())
+		}
+		return b.Call(tipb.ScalarFuncSig_DivideReal, "div", shown, l, r)
 	}
 	pa, sa := DecimalShape(l.Type)
 	_, sb := DecimalShape(r.Type)
@@ -208,14 +212,14 @@ func (b *Builder) intDivide(l, r *Expr) (*Expr, error) {
 }
 
 func (b *Builder) modulo(l, r *Expr) (*Expr, error) {
-	et := arithClass(l, r)
+	et, shown := arithClass(l, r), realSumType(l.Type, r.Type)
 	l, r, err := b.bothAs(l, r, et)
 	if err != nil {
 		return nil, err
 	}
 	switch et {
 	case EvalReal:
-		return b.Call(tipb.ScalarFuncSig_ModReal, "mod", RealType(), l, r)
+		return b.Call(tipb.ScalarFuncSig_ModReal, "mod", shown, l, r)
 	case EvalDecimal:
 		pa, sa := DecimalShape(l.Type)
 		pb, sb := DecimalShape(r.Type)
@@ -297,7 +301,7 @@ func (b *Builder) Negate(v *Expr) (*Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return b.Call(tipb.ScalarFuncSig_UnaryMinusReal, "unaryminus", inheritNotNull(RealType(), v), v)
+	return b.Call(tipb.ScalarFuncSig_UnaryMinusReal, "unaryminus", inheritNotNull(shownReal(int(v.Type.Decimal)), v), v)
 }
 
 // negatedConst keeps negative literals exact: -9223372036854775808 is an integer though 9223372036854775808
@@ -333,7 +337,7 @@ const SumDigits = 22
 // SumType is the type of the sum of numbers.
 func SumType(ft *tipb.FieldType) *tipb.FieldType {
 	if EvalOf(ft) == EvalReal {
-		return RealType()
+		return shownReal(int(ft.Decimal))
 	}
 	p, s := DecimalShape(ft)
 	return DecimalType(p+SumDigits, s)

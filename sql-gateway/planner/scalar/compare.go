@@ -103,9 +103,10 @@ func temporalClass(l, r *Expr) EvalType {
 }
 
 // isTimeNumber reports whether e is a number that spells a date and time: 20240131 or 20240131235959.5.
+// A YEAR stands for its first day.
 func isTimeNumber(e *Expr) bool {
-	if !e.IsConst() {
-		return false
+	if !e.IsConst() || e.Type.Tp == column.TypeYear {
+		return e.Type.Tp == column.TypeYear
 	}
 	return e.Is(func(d datum.Datum) bool {
 		var err error
@@ -233,6 +234,10 @@ func yearConst(e *Expr) *Expr {
 		if n = e.Value().Int64(); n == 0 { // the year 0000, while the text '0' is 2000
 			return e
 		}
+	case e.ValueKind() == datum.Float64:
+		if n = int64(e.Value().Float64()); n == 0 || float64(n) != e.Value().Float64() {
+			return e
+		}
 	case wholeText(e):
 		d, _, _ := value.ParseDecimal(e.Value().Bytes())
 		n, _ = d.Int64()
@@ -335,7 +340,7 @@ func (b *Builder) parseLoosely(e *Expr) *Expr {
 	switch {
 	case e.val.Kind() == datum.Bytes && !e.Hex:
 		t, err = value.ParseTime(e.val.Bytes(), byte(column.TypeDatetime), b.FspFor(e), b.Ctx.Expr.Location, loose)
-	case e.val.Kind() == datum.Int64:
+	case e.val.Kind() == datum.Int64 && e.Type.Tp != column.TypeYear:
 		t, err = value.TimeFromNumber(e.val.Int64(), loose)
 	default:
 		return nil
@@ -350,19 +355,19 @@ func (b *Builder) parseLoosely(e *Expr) *Expr {
 // warning, and does not take it for NULL.
 func (b *Builder) zeroUnless(time, text *Expr) (*Expr, error) {
 	zero := Const(datum.NewTime(0), time.Type)
-	et := EvalOf(time.Type)
-	if et == EvalDuration {
+	if EvalOf(time.Type) == EvalDuration {
 		zero = Const(datum.NewDuration(0), time.Type)
 	}
-	null, err := b.IsNull(text)
+	return b.timeOr(time, text, zero)
+}
+
+// timeOr is time, the conversion of a text, or fallback if the text is neither NULL nor a time.
+func (b *Builder) timeOr(time, text, fallback *Expr) (*Expr, error) {
+	other, err := b.nullIfNull(text, fallback)
 	if err != nil {
 		return nil, err
 	}
-	other, err := b.Call(ifSigs[et], "if", Nullable(time.Type), null, Const(datum.Datum{}, Nullable(time.Type)), zero)
-	if err != nil {
-		return nil, err
-	}
-	return b.Call(ifNullSigs[et], "ifnull", Nullable(time.Type), time, other)
+	return b.Call(ifNullSigs[EvalOf(time.Type)], "ifnull", Nullable(time.Type), time, other)
 }
 
 func isMidnight(t value.Time) bool { return uint64(t)&(1<<41-1) == 0 }

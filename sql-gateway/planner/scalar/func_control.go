@@ -1,6 +1,8 @@
 package scalar
 
 import (
+	"slices"
+
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -27,7 +29,7 @@ func controlFunctions() map[string]fnDef {
 	return map[string]fnDef{
 		"if": {"xxx", func(b *Builder, name string, a []*Expr) (*Expr, error) {
 			var err error
-			if a[0], err = b.Truth(a[0]); err != nil {
+			if a[0], err = b.NumericTruth(a[0]); err != nil {
 				return nil, err
 			}
 			ft, err := b.unifyResults(a, []int{1, 2})
@@ -87,11 +89,66 @@ func (b *Builder) IfNull(e, other *Expr) (*Expr, error) {
 // extreme is GREATEST or LEAST, which compare.
 func extreme(sigs sigFamily) makeFn {
 	return func(b *Builder, name string, a []*Expr) (*Expr, error) {
+		for i := range a {
+			if EvalOf(a[i].Type) == EvalJSON {
+				var err error
+				if a[i], err = b.As(a[i], EvalString); err != nil {
+					return nil, err
+				}
+			}
+		}
 		if _, err := b.mergeCollation(name, a...); err != nil {
 			return nil, err
 		}
+		if dates := datesAmongOthers(a); dates != nil {
+			return b.extremeTime(name, sigs[EvalTime], dates, a)
+		}
 		return b.family(name, sigs, a)
 	}
+}
+
+// datesAmongOthers returns the merged type of the dates in a list that also has strings or numbers; nil for other lists.
+func datesAmongOthers(list []*Expr) (dates *tipb.FieldType) {
+	others := false
+	for _, e := range list {
+		switch {
+		case EvalOf(e.Type) != EvalTime:
+			others = others || !isTemporal(e.Type) && e.Type.Tp != column.TypeNull
+		case dates == nil:
+			dates = e.Type
+		default:
+			dates = MergeTypes(dates, e.Type)
+		}
+	}
+	if !others {
+		return nil
+	}
+	return dates
+}
+
+// extremeTime compares all arguments as times, and returns the result as a string in the format of the dates among them.
+// An argument that is not a time is ignored.
+func (b *Builder) extremeTime(name string, sig tipb.ScalarFuncSig, dates *tipb.FieldType, a []*Expr) (*Expr, error) {
+	fsp, date := 0, a[slices.IndexFunc(a, func(e *Expr) bool { return EvalOf(e.Type) == EvalTime })]
+	for i, e := range a {
+		fsp = max(fsp, b.FspFor(e))
+		t, err := b.As(e, EvalTime)
+		if err == nil && !isTemporal(e.Type) && !e.IsNull() {
+			t, err = b.timeOr(t, e, date)
+		}
+		if err != nil {
+			return nil, err
+		}
+		a[i] = t
+	}
+	best, err := b.Call(sig, name, TimeType(column.TypeDatetime, fsp), a...)
+	if err == nil && dates.Tp == column.TypeDate {
+		best, err = b.Cast(best, dateOnly())
+	}
+	if err != nil {
+		return nil, err
+	}
+	return b.As(best, EvalString)
 }
 
 // family makes a call whose arguments and result are all of one type.

@@ -2,6 +2,7 @@ package scalar
 
 import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/opcode"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -13,12 +14,12 @@ import (
 // one that its digits spell.
 func (b *Builder) intervalAmount(e *Expr) (*Expr, error) {
 	switch et := EvalOf(e.Type); {
-	case IsEnumSet(e.Type):
+	case IsEnumSet(e.Type), e.Hex:
 		return b.As(e, EvalInt)
 	case isTemporal(e.Type):
 		return b.As(e, EvalDecimal)
 	case et == EvalJSON:
-		return b.As(e, EvalString)
+		return jsonUnquote(b, "json_unquote", []*Expr{e})
 	}
 	return e, nil
 }
@@ -28,13 +29,16 @@ func (b *Builder) DateArith(date, amount *Expr, unit ast.TimeUnitType, add bool)
 	if date.IsNull() || amount.IsNull() {
 		return NullConst(), nil
 	}
-	if EvalOf(date.Type) == EvalJSON {
-		var err error
-		if date, err = b.As(date, EvalString); err != nil {
-			return nil, err
-		}
+	var err error
+	switch {
+	case EvalOf(date.Type) == EvalJSON:
+		date, err = jsonUnquote(b, "json_unquote", []*Expr{date})
+	case date.Type.Tp == column.TypeYear:
+		date, err = b.As(date, EvalTime)
 	}
-	amount, err := b.intervalAmount(amount)
+	if err == nil {
+		amount, err = b.intervalAmount(amount)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +71,7 @@ func (b *Builder) unitFsp(amount *Expr, unit ast.TimeUnitType) int {
 	case unitHasMicros(unit):
 		return MaxFsp
 	case unit == ast.TimeUnitSecond:
-		return b.FspFor(amount)
+		return FspOf(amount.Type)
 	}
 	return 0
 }
@@ -121,11 +125,47 @@ var UnitFunctions = map[ast.TimeUnitType]string{
 	ast.TimeUnitYear: "year", ast.TimeUnitQuarter: "quarter", ast.TimeUnitMonth: "month", ast.TimeUnitDay: "dayofmonth", ast.TimeUnitWeek: "week",
 }
 
+// dayFactors are the place values of the day in the units that start with it.
+var dayFactors = map[ast.TimeUnitType]int64{
+	ast.TimeUnitDayHour: 1e2, ast.TimeUnitDayMinute: 1e4, ast.TimeUnitDaySecond: 1e6, ast.TimeUnitDayMicrosecond: 1e12,
+}
+
 // UnitStartsWithDay reports whether a unit has days and parts of them.
-func UnitStartsWithDay(u ast.TimeUnitType) bool {
-	switch u {
-	case ast.TimeUnitDayMicrosecond, ast.TimeUnitDaySecond, ast.TimeUnitDayMinute, ast.TimeUnitDayHour:
-		return true
+func UnitStartsWithDay(u ast.TimeUnitType) bool { return dayFactors[u] != 0 }
+
+// ExtractFromText is EXTRACT of a unit with hours or less from a string or number. Each value is read as a date with a time of day
+// if it looks like one, else as a TIME.
+func (b *Builder) ExtractFromText(unit ast.TimeUnitType, e *Expr) (*Expr, error) {
+	text, err := b.As(e, EvalString)
+	if err != nil {
+		return nil, err
 	}
-	return false
+	return b.EvaluateOnce([]*Expr{text}, func(operands []*Expr) (*Expr, error) {
+		parts, err := b.extractParts(unit, operands[0])
+		if err != nil || !parts.IsVolatile() {
+			return parts, err
+		}
+		return b.CaseOf([]*Expr{IntConst(1), parts}) // EvaluateOnce takes any other call for a condition
+	})
+}
+
+func (b *Builder) extractParts(unit ast.TimeUnitType, text *Expr) (*Expr, error) {
+	clock, err := b.Cast(text, WithFlag(DurationType(MaxFsp), column.FlagDateOrTime, 0))
+	if err == nil {
+		clock, err = b.Call(tipb.ScalarFuncSig_ExtractDuration, "extract", IntType(), b.TextConst(unit.String()), clock)
+	}
+	if err != nil || !UnitStartsWithDay(unit) {
+		return clock, err
+	}
+	day, err := b.Cast(text, WithFlag(TimeType(column.TypeDatetime, MaxFsp), column.FlagDateOrTime|column.FlagPartialDate, 0))
+	if err == nil {
+		day, err = b.Function("dayofmonth", []*Expr{day})
+	}
+	if err == nil {
+		day, err = b.addOrMultiply(opcode.Mul, day, IntConst(dayFactors[unit]))
+	}
+	if err != nil {
+		return nil, err
+	}
+	return b.addOrMultiply(opcode.Plus, day, clock)
 }

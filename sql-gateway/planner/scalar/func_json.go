@@ -5,6 +5,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
 )
@@ -27,7 +28,7 @@ func jsonFunctions() map[string]fnDef {
 		"json_overlaps":                 fixed("jj", expr.SigJSONOverlaps, IntType),
 		"json_schema_valid":             fixed("jj", expr.SigJSONSchemaValid, IntType),
 		"json_schema_validation_report": fixed("jj", expr.SigJSONSchemaReport, JSONType),
-		"json_value":                    {"js?xxxxx", jsonPathValue},
+		"json_value":                    {"xs?xxxxx", jsonPathValue},
 		"json_keys":                     byCount("j?s", 1, typed(JSONType), tipb.ScalarFuncSig_JsonKeysSig, tipb.ScalarFuncSig_JsonKeys2ArgsSig),
 		"json_quote":                    textual("s", tipb.ScalarFuncSig_JsonQuoteSig, lenEscaped(6)),
 		"json_array_insert":             {"jsx*", jsonModify(tipb.ScalarFuncSig_JsonArrayInsertSig)},
@@ -120,6 +121,32 @@ var jsonValueTypes = [...]string{
 	EvalInt: "signed", EvalReal: "double", EvalDecimal: "decimal", EvalString: "char", EvalTime: "datetime", EvalDuration: "time", EvalJSON: "json",
 }
 
+// jsonValueLimit returns the bits of JSON_VALUE's last argument that restrict values to those of a type.
+func jsonValueLimit(ft *tipb.FieldType) int64 {
+	switch et := EvalOf(ft); {
+	case ft.Tp == column.TypeYear:
+		return expr.JSONValueYear
+	case et == EvalDecimal:
+		return expr.JSONValueLimit(DecimalShape(ft))
+	case et == EvalString && ft.Flen >= 0:
+		return expr.JSONValueLimit(int(ft.Flen), 0)
+	}
+	return 0
+}
+
+// jsonValueDocument converts the first argument of JSON_VALUE. With NULL ON ERROR, a text that is not JSON is NULL.
+func (b *Builder) jsonValueDocument(e *Expr, nullOnError bool) (*Expr, error) {
+	doc, err := b.As(e, EvalJSON)
+	if err != nil || !nullOnError || EvalOf(e.Type) != EvalString {
+		return doc, err
+	}
+	valid, err := b.Call(tipb.ScalarFuncSig_JsonValidStringSig, "json_valid", IntType(), e)
+	if err != nil {
+		return nil, err
+	}
+	return b.Call(tipb.ScalarFuncSig_IfJson, "if", JSONType(), valid, doc, Const(datum.Datum{}, JSONType()))
+}
+
 // jsonPathValue is JSON_VALUE(document, path). The clauses behind it, which the parser does not know, have become arguments by
 // then: a NULL of the type wanted, and for ON EMPTY and ON ERROR each what to do (a word) and the value of DEFAULT.
 func jsonPathValue(b *Builder, name string, a []*Expr) (*Expr, error) {
@@ -146,9 +173,12 @@ func jsonPathValue(b *Builder, name string, a []*Expr) (*Expr, error) {
 	if IsUnsigned(ft) && EvalOf(ft) == EvalInt {
 		want = "unsigned"
 	}
-	args := []*Expr{a[0], a[1], b.TextConst(want), instead[0], instead[1], IntConst(fail)}
+	doc, err := b.jsonValueDocument(a[0], fail&expr.JSONValueFailError == 0 && instead[1].IsNull())
+	if err != nil {
+		return nil, err
+	}
+	args := []*Expr{doc, a[1], b.TextConst(want), instead[0], instead[1], IntConst(fail | jsonValueLimit(ft))}
 	for k := 3; k < 5; k++ {
-		var err error
 		if args[k], err = b.As(args[k], EvalString); err != nil {
 			return nil, err
 		}

@@ -47,9 +47,12 @@ func mathFunctions() map[string]fnDef {
 	return m
 }
 
-// conv is CONV(digits, from, to); of a BIT or a hexadecimal literal the digits are those of its number.
+// conv is CONV(digits, from, to); of a BIT or a hexadecimal literal the number is converted, whatever from is.
 func conv(b *Builder, name string, a []*Expr) (*Expr, error) {
 	digits := a[0]
+	if (digits.Hex || digits.Type.Tp == column.TypeBit) && !a[1].IsNull() {
+		a[1] = IntConst(10)
+	}
 	switch {
 	case digits.Hex:
 		digits = HexNumber(digits)
@@ -80,7 +83,7 @@ func abs(b *Builder, name string, a []*Expr) (*Expr, error) {
 	}
 	switch {
 	case et == EvalReal:
-		return b.Call(tipb.ScalarFuncSig_AbsReal, name, RealType(), e)
+		return b.Call(tipb.ScalarFuncSig_AbsReal, name, shownReal(int(e.Type.Decimal)), e)
 	case et == EvalDecimal:
 		return b.Call(tipb.ScalarFuncSig_AbsDecimal, name, DecimalType(DecimalShape(e.Type)), e)
 	case IsUnsigned(e.Type):
@@ -109,7 +112,7 @@ func round(b *Builder, name string, a []*Expr) (*Expr, error) {
 	case EvalReal:
 		return b.Call(tipb.ScalarFuncSig_RoundWithFracReal, name, RealType(), e, a[1])
 	case EvalDecimal:
-		return b.Call(tipb.ScalarFuncSig_RoundWithFracDec, name, roundedShape(e.Type, a[1], 1), e, a[1])
+		return b.Call(tipb.ScalarFuncSig_RoundWithFracDec, name, b.roundedShape(e, a[1], 1), e, a[1])
 	}
 	return b.Call(tipb.ScalarFuncSig_RoundWithFracInt, name, sameInt(e.Type), e, a[1])
 }
@@ -123,7 +126,7 @@ func truncate(b *Builder, name string, a []*Expr) (*Expr, error) {
 	case et == EvalReal:
 		return b.Call(tipb.ScalarFuncSig_TruncateReal, name, RealType(), e, a[1])
 	case et == EvalDecimal:
-		return b.Call(tipb.ScalarFuncSig_TruncateDecimal, name, roundedShape(e.Type, a[1], 0), e, a[1])
+		return b.Call(tipb.ScalarFuncSig_TruncateDecimal, name, b.roundedShape(e, a[1], 0), e, a[1])
 	case IsUnsigned(e.Type):
 		return b.Call(tipb.ScalarFuncSig_TruncateUint, name, UintType(), e, a[1])
 	}
@@ -137,19 +140,22 @@ func sameInt(ft *tipb.FieldType) *tipb.FieldType {
 	return IntType()
 }
 
-// shownReal is a DOUBLE that is written with a fixed number of fraction digits.
+// shownReal is a DOUBLE that is written with a fixed number of fraction digits, if that is a valid scale.
 func shownReal(digits int) *tipb.FieldType {
 	ft := RealType()
-	ft.Decimal = int32(digits)
+	if digits >= 0 && digits <= column.MaxScale {
+		ft.Decimal = int32(digits)
+	}
 	return ft
 }
 
-func roundedShape(ft *tipb.FieldType, digits *Expr, carry int) *tipb.FieldType {
-	p, s := DecimalShape(ft)
+// roundedShape is the type of the decimal e rounded to digits. Rounding adds no fraction digits to those that e is computed with.
+func (b *Builder) roundedShape(e, digits *Expr, carry int) *tipb.FieldType {
+	p, s := DecimalShape(e.Type)
 	if !digits.IsConst() || digits.IsNull() {
 		return DecimalType(p+carry, s)
 	}
-	to := int(min(max(digits.Value().Int64(), 0), column.MaxScale))
+	to := int(min(max(digits.Value().Int64(), 0), int64(column.Scale(b.ExactQuotient(e).Type))))
 	if to >= s {
 		carry = 0
 	}

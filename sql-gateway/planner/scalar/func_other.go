@@ -13,9 +13,10 @@ func otherFunctions() map[string]fnDef {
 	return map[string]fnDef{
 		"inet_aton": fixed("s", tipb.ScalarFuncSig_InetAton, UintType), "inet_ntoa": textual("i", tipb.ScalarFuncSig_InetNtoa, lenFixed(15)),
 		"inet6_aton": fixed("s", tipb.ScalarFuncSig_Inet6Aton, binaryOf(16)), "inet6_ntoa": {"s", inet6Text},
-		"is_ipv4": fixed("s", tipb.ScalarFuncSig_IsIPv4, IntType), "is_ipv6": fixed("s", tipb.ScalarFuncSig_IsIPv6, IntType),
-		"is_ipv4_compat": fixed("s", tipb.ScalarFuncSig_IsIPv4Compat, IntType), "is_ipv4_mapped": fixed("s", tipb.ScalarFuncSig_IsIPv4Mapped, IntType),
-		"is_uuid": fixed("s", tipb.ScalarFuncSig_IsUUID, IntType), "uuid_version": fixed("s", tipb.ScalarFuncSig_UUIDVersion, IntType),
+		"is_ipv4": addressTest(tipb.ScalarFuncSig_IsIPv4), "is_ipv6": addressTest(tipb.ScalarFuncSig_IsIPv6),
+		"is_ipv4_compat": addressTest(tipb.ScalarFuncSig_IsIPv4Compat),
+		"is_ipv4_mapped": addressTest(tipb.ScalarFuncSig_IsIPv4Mapped),
+		"is_uuid":        fixed("s", tipb.ScalarFuncSig_IsUUID, IntType), "uuid_version": fixed("s", tipb.ScalarFuncSig_UUIDVersion, IntType),
 		"uuid_timestamp": fixed("s", tipb.ScalarFuncSig_UUIDTimestamp, func() *tipb.FieldType { return DecimalType(18, 6) }),
 		"random_bytes": {"i", func(b *Builder, name string, a []*Expr) (*Expr, error) {
 			return b.volatileCall(tipb.ScalarFuncSig_RandomBytes, name, BinaryType(1024), a...)
@@ -56,10 +57,34 @@ func coercibility(e *Expr) int64 {
 	return int64(e.Coercion)
 }
 
+// addressTest is IS_IPV4 and its relatives. Their signatures return 0 for NULL, and MySQL returns NULL.
+func addressTest(sig tipb.ScalarFuncSig) fnDef {
+	return fnDef{"s", func(b *Builder, name string, a []*Expr) (*Expr, error) {
+		test, err := b.Call(sig, name, IntType(), a...)
+		if err != nil {
+			return nil, err
+		}
+		return b.nullIfNull(a[0], test)
+	}}
+}
+
+// nullIfNull is IF(e IS NULL, NULL, result).
+func (b *Builder) nullIfNull(e, result *Expr) (*Expr, error) {
+	null, err := b.IsNull(e)
+	if err != nil {
+		return nil, err
+	}
+	ft := Nullable(result.Type)
+	return b.Call(ifSigs[EvalOf(ft)], "if", ft, null, Const(datum.Datum{}, ft), result)
+}
+
 // inet6Text is INET6_NTOA: an address is bytes, and text is none.
 func inet6Text(b *Builder, name string, a []*Expr) (*Expr, error) {
 	if !IsBinaryString(a[0].Type) && !a[0].Hex {
-		return NullConst(), nil
+		var err error
+		if a[0], err = b.nullIfNull(a[0], b.TextConst("")); err != nil { // an invalid address, for the warning
+			return nil, err
+		}
 	}
 	return b.Call(tipb.ScalarFuncSig_Inet6Ntoa, name, StringType(39, b.ConnType), a[0])
 }

@@ -57,7 +57,7 @@ func stringFunctions() map[string]fnDef {
 		"sha2":               plainText("si", tipb.ScalarFuncSig_SHA2, lenFixed(128)),
 		"regexp_like":        {"ss?s", regexpLike},
 		"regexp_substr":      textual("ss?iis", tipb.ScalarFuncSig_RegexpSubstrSig, lenOfFirst),
-		"regexp_instr":       fixed("ss?iiis", tipb.ScalarFuncSig_RegexpInStrSig, IntType),
+		"regexp_instr":       {"ss?iiis", regexpInstr},
 		"regexp_replace":     textual("sss?iis", tipb.ScalarFuncSig_RegexpReplaceSig, lenUnknown),
 	}
 }
@@ -91,8 +91,24 @@ func searched(sig tipb.ScalarFuncSig) makeFn {
 	}
 }
 
+// positionType is searchType for a search of needle in haystack. If both are equally coercible, the haystack's collation applies.
+func (b *Builder) positionType(name string, needle, haystack *Expr) (*tipb.FieldType, error) {
+	if needle.Coercion == haystack.Coercion && !IsBinaryString(needle.Type) {
+		return b.searchType(name, haystack)
+	}
+	return b.searchType(name, needle, haystack)
+}
+
+func regexpInstr(b *Builder, name string, a []*Expr) (*Expr, error) {
+	ft, err := b.searchType(name, a[:2]...)
+	if err != nil {
+		return nil, err
+	}
+	return b.Call(tipb.ScalarFuncSig_RegexpInStrSig, name, ft, a...)
+}
+
 func instr(b *Builder, name string, a []*Expr) (*Expr, error) {
-	ft, err := b.searchType(name, a...)
+	ft, err := b.positionType(name, a[1], a[0])
 	if err != nil {
 		return nil, err
 	}
@@ -103,7 +119,7 @@ func instr(b *Builder, name string, a []*Expr) (*Expr, error) {
 }
 
 func locate(b *Builder, name string, a []*Expr) (*Expr, error) {
-	ft, err := b.searchType(name, a[:2]...)
+	ft, err := b.positionType(name, a[0], a[1])
 	if err != nil {
 		return nil, err
 	}
@@ -127,9 +143,6 @@ func regexpLike(b *Builder, _ string, a []*Expr) (*Expr, error) {
 // amount is a function that writes a number in a unit that suits it.
 func amount(sig tipb.ScalarFuncSig) makeFn {
 	return func(b *Builder, name string, a []*Expr) (*Expr, error) {
-		if !IsNumeric(a[0].Type) {
-			return nil, sqlerr.New(mysql.ErrDataOutOfRange, "Input", name)
-		}
 		x, err := b.As(a[0], EvalReal)
 		if err != nil {
 			return nil, err
@@ -185,6 +198,9 @@ func format(b *Builder, name string, a []*Expr) (*Expr, error) {
 // inBase writes an integer by sig; of other values, as CONV does, the digits at the front of their text.
 func inBase(base int64, sig tipb.ScalarFuncSig) makeFn {
 	return func(b *Builder, name string, a []*Expr) (*Expr, error) {
+		if a[0].Hex {
+			a[0] = HexNumber(a[0])
+		}
 		if EvalOf(a[0].Type) == EvalInt {
 			return b.Call(sig, name, StringType(64, b.ConnType), a[0])
 		}
@@ -212,7 +228,7 @@ func (b *Builder) byNumber(name string, e *Expr, num, str tipb.ScalarFuncSig, fl
 	return b.Call(str, name, StringType(flen, b.ConnType), s)
 }
 
-// field is FIELD(x, list): strings are compared as such, numbers as such, and all others as DOUBLE.
+// field is FIELD(x, list): numbers are compared as numbers, other values as strings, and a mixture as DOUBLE.
 func field(b *Builder, name string, a []*Expr) (*Expr, error) {
 	et, sig := EvalReal, tipb.ScalarFuncSig_FieldReal
 	ints, exact, strs := true, true, true
@@ -223,7 +239,7 @@ func field(b *Builder, name string, a []*Expr) (*Expr, error) {
 		class := EvalOf(e.Type)
 		ints = ints && class == EvalInt
 		exact = exact && (class == EvalInt || class == EvalDecimal)
-		strs = strs && class == EvalString
+		strs = strs && !IsNumeric(e.Type)
 	}
 	ft := IntType()
 	var err error

@@ -50,7 +50,7 @@ func timeFunctions() map[string]fnDef {
 		"tidb_parse_tso": {"i", parseTSO}, "tidb_parse_tso_logical": {"i", func(b *Builder, _ string, a []*Expr) (*Expr, error) {
 			return b.bitwise(tipb.ScalarFuncSig_BitAndSig, "bitand", a[0], IntConst(1<<tsoLogicalBits-1))
 		}},
-		"from_unixtime": {"x?s", fromUnixTime}, "unix_timestamp": {"t", unixTimestamp},
+		"from_unixtime": {"x?s", fromUnixTime}, "unix_timestamp": {"x", unixTimestamp},
 		"str_to_date": {"ss", strToDate}, "timediff": {"xx", timeDiff}, "addtime": {"xx", addTime}, "subtime": {"xx", addTime},
 	}
 	for name, sig := range map[string]tipb.ScalarFuncSig{
@@ -128,7 +128,19 @@ func parseTSO(b *Builder, _ string, a []*Expr) (*Expr, error) {
 	return b.Call(tipb.ScalarFuncSig_FromUnixTime1Arg, "from_unixtime", TimeType(column.TypeDatetime, MaxFsp), seconds)
 }
 
+// unixTimestamp is 0 for a value that is not a date.
 func unixTimestamp(b *Builder, name string, a []*Expr) (*Expr, error) {
+	t, err := b.As(a[0], EvalTime)
+	if err == nil && a[0].IsConst() && !t.IsConst() && EvalOf(a[0].Type) == EvalString { // an invalid date has all digits
+		t, err = b.Cast(a[0], TimeType(column.TypeDatetime, MaxFsp))
+	}
+	if err == nil && !isTemporal(a[0].Type) && !t.IsConst() {
+		t, err = b.zeroUnless(t, a[0])
+	}
+	if err != nil {
+		return nil, err
+	}
+	a[0] = t
 	if fsp := FspOf(a[0].Type); fsp > 0 {
 		return b.Call(tipb.ScalarFuncSig_UnixTimestampDec, name, DecimalType(12+fsp, fsp), a...)
 	}
@@ -183,16 +195,11 @@ var timeDiffSigs = map[[2]EvalType]tipb.ScalarFuncSig{
 	{EvalDuration, EvalTime}:     tipb.ScalarFuncSig_NullTimeDiff,
 }
 
-// timeDiff subtracts times of one kind; the difference of a DATETIME and a TIME is NULL. What is no time is read as text, whose fractions
-// have all digits.
+// timeDiff subtracts times of one kind; the difference of a DATETIME and a TIME is NULL. Other values are read as text.
 func timeDiff(b *Builder, name string, a []*Expr) (*Expr, error) {
 	fsp := 0
 	for i, e := range a {
-		if n := b.FspFor(e); n > 0 && !isTemporal(e.Type) && !IsNumeric(e.Type) {
-			fsp = MaxFsp
-		} else {
-			fsp = max(fsp, n)
-		}
+		fsp = max(fsp, b.FspFor(e))
 		if isTemporal(e.Type) {
 			continue
 		}
@@ -202,15 +209,15 @@ func timeDiff(b *Builder, name string, a []*Expr) (*Expr, error) {
 		}
 	}
 	classes := [2]EvalType{EvalOf(a[0].Type), EvalOf(a[1].Type)}
-	for i := range a { // beside a DATETIME text is one, too
-		if classes[i] != EvalString || classes[1-i] != EvalTime {
+	for i := range a { // a text may be of either kind, so a DATETIME beside it becomes text too
+		if classes[i] != EvalTime || classes[1-i] != EvalString {
 			continue
 		}
 		var err error
-		if a[i], err = b.As(a[i], EvalTime); err != nil {
+		if a[i], err = b.As(a[i], EvalString); err != nil {
 			return nil, err
 		}
-		classes[i] = EvalTime
+		classes[i] = EvalString
 	}
 	return b.Call(timeDiffSigs[classes], name, DurationType(fsp), a...)
 }

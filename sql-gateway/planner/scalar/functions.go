@@ -2,6 +2,7 @@ package scalar
 
 import (
 	"maps"
+	"slices"
 
 	"github.com/pingcap/tipb/go-tipb"
 )
@@ -24,6 +25,9 @@ func init() {
 		functions[alias] = functions[name]
 	}
 }
+
+// FunctionNames returns the names in the function table, sorted.
+func FunctionNames() []string { return slices.Sorted(maps.Keys(functions)) }
 
 // fixed is a function with one signature and a result type that does not depend on its arguments.
 func fixed(args string, sig tipb.ScalarFuncSig, ft func() *tipb.FieldType) fnDef {

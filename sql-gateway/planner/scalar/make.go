@@ -1,6 +1,7 @@
 package scalar
 
 import (
+	"bytes"
 	"errors"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -173,10 +174,33 @@ func (b *Builder) Cast(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 	if IsEnumSet(e.Type) && to <= EvalDecimal {
 		from = EvalInt // the number, not the name
 	}
+	if e.Type.Tp == column.TypeYear && to == EvalTime {
+		return b.newYear(e, ft)
+	}
 	if from == EvalDuration && to == EvalTime {
 		return b.today(e, ft)
 	}
 	return b.Call(castSigs[from][to], "cast", ft, e)
+}
+
+// CastDecimalToUnsigned is CAST(e AS UNSIGNED). The signature makes 0 of a negative decimal, and MySQL its two's complement.
+func (b *Builder) CastDecimalToUnsigned(e *Expr) (*Expr, error) {
+	positive, err := b.Cast(e, UintType())
+	if err != nil || e.volatile || AnyVolatile(e.Args) { // a volatile expression must be evaluated once
+		return positive, err
+	}
+	negative, err := b.Cast(e, IntType())
+	if err == nil {
+		negative, err = b.Cast(negative, UintType())
+	}
+	if err != nil {
+		return nil, err
+	}
+	isNegative, err := b.Compare(CmpLT, e, IntConst(0))
+	if err != nil {
+		return nil, err
+	}
+	return b.Call(tipb.ScalarFuncSig_IfInt, "if", UintType(), isNegative, negative, positive)
 }
 
 // today makes a date and time of a TIME: the statement's day and that time. What runs on stores has no clock.
@@ -248,9 +272,12 @@ func HexNumber(e *Expr) *Expr {
 
 // stringToDecimal gives a constant the exact type of its digits, not the widest one.
 func (b *Builder) stringToDecimal(e *Expr) (*Expr, error) {
-	d, _, err := value.ParseDecimal(e.Value().Bytes())
+	d, whole, err := value.ParseDecimal(e.Value().Bytes())
 	if err != nil {
 		return nil, &sqlerr.Error{Code: mysql.ErrDataOutOfRange, Message: err.Error()}
+	}
+	if !whole { // the cast raises the warning
+		return b.Cast(e, DecimalConst(d).Type)
 	}
 	return DecimalConst(d), nil
 }
@@ -292,19 +319,32 @@ func (b *Builder) naturalType(e *Expr, to EvalType) *tipb.FieldType {
 // FspFor is the fraction that a conversion of e to a temporal type keeps.
 func (b *Builder) FspFor(e *Expr) int {
 	if e.IsConst() && e.val.Kind() == datum.Bytes {
-		s := e.Value().Bytes()
-		for i := len(s) - 1; i >= 0; i-- {
-			if s[i] == '.' {
-				return min(len(s)-1-i, MaxFsp)
-			}
-		}
-		return 0
+		return textFsp(e.Value().Bytes())
 	}
 	return FspOf(e.Type)
 }
 
+// textFsp is the number of fraction digits in the text of a time. Points that separate the parts of a date do not count.
+func textFsp(s []byte) int {
+	point := bytes.LastIndexByte(s, '.')
+	if point < 0 || bytes.LastIndexByte(s, ':') > point || bytes.Count(s, []byte(".")) == 2 && !bytes.ContainsRune(s, ':') {
+		return 0
+	}
+	fraction := s[point+1:]
+	return min(len(fraction)-len(bytes.TrimLeft(fraction, "0123456789")), MaxFsp)
+}
+
 // Truth makes a condition of e: an integer that is 0, 1 or NULL enough for AND, OR and WHERE.
+// A JSON value is true unless it equals 0.
 func (b *Builder) Truth(e *Expr) (*Expr, error) {
+	if EvalOf(e.Type) == EvalJSON {
+		return b.Compare(CmpNE, e, IntConst(0))
+	}
+	return b.NumericTruth(e)
+}
+
+// NumericTruth is Truth for the conditions of IF and CASE, which convert a JSON value to a number.
+func (b *Builder) NumericTruth(e *Expr) (*Expr, error) {
 	switch EvalOf(e.Type) {
 	case EvalInt:
 		return e, nil
@@ -334,6 +374,8 @@ func (b *Builder) Not(e *Expr) (*Expr, error) {
 		}
 	}
 	switch EvalOf(e.Type) {
+	case EvalJSON:
+		return b.Compare(CmpEQ, e, IntConst(0))
 	case EvalInt:
 		return b.Call(tipb.ScalarFuncSig_UnaryNotInt, "not", BoolType(), e)
 	case EvalDecimal:

@@ -254,6 +254,12 @@ func DisplayLen(ft *tipb.FieldType) int {
 		}
 		return IntLen
 	case EvalReal:
+		if hasFixedDigits(ft) { // sign and point
+			return max(int(ft.Flen), realLen+int(ft.Decimal)) + 2
+		}
+		if ft.Flen < realLen {
+			return value.ColumnFloatWidth
+		}
 		return realLen
 	case EvalDecimal: // sign and point, and a zero where all digits are fraction
 		if p := column.Precision(ft); column.Scale(ft) < p {

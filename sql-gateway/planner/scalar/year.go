@@ -1,0 +1,48 @@
+package scalar
+
+import (
+	"github.com/pingcap/tidb/pkg/parser/opcode"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+)
+
+// CastToYear is CAST(e AS YEAR). As in MySQL, the result prints and compares as a plain integer.
+func (b *Builder) CastToYear(e *Expr) (_ *Expr, err error) {
+	sig := tipb.ScalarFuncSig_CastStringAsInt
+	if EvalOf(e.Type) != EvalString || IsEnumSet(e.Type) {
+		sig = tipb.ScalarFuncSig_CastDecimalAsInt
+		if isTemporal(e.Type) {
+			e, err = b.Function("year", []*Expr{e})
+		} else {
+			e, err = b.As(e, EvalInt)
+		}
+		if err == nil {
+			e, err = b.Cast(e, DecimalType(IntLen, 0))
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	year, err := b.Call(sig, "cast", WithFlag(IntType(), column.FlagCastToYear, 0), e)
+	if err != nil {
+		return nil, err
+	}
+	// The flag must not reach types that are derived from the result.
+	return b.Call(tipb.ScalarFuncSig_CastIntAsInt, "cast", ConstIntType(len("2155")), year)
+}
+
+// newYear converts a YEAR to its first of January, and the year 0000 to the zero date.
+func (b *Builder) newYear(year *Expr, ft *tipb.FieldType) (*Expr, error) {
+	date, err := b.addOrMultiply(opcode.Mul, year, IntConst(1_00_00))
+	if err == nil {
+		date, err = b.addOrMultiply(opcode.Plus, date, IntConst(1_01))
+	}
+	if err == nil {
+		date, err = b.Function("if", []*Expr{year, date, year})
+	}
+	if err != nil {
+		return nil, err
+	}
+	return b.Call(tipb.ScalarFuncSig_CastIntAsTime, "cast", Nullable(ft), date)
+}
