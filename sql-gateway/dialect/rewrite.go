@@ -38,10 +38,11 @@ func Rewrite(text string, mode mysql.SQLMode) (_ Text, changed bool, err error) 
 	r := &rewriter{text: text, mode: mode, tokens: syntax.Parts(text, mode)}
 	r.names()
 	r.introducers()
-	r.inside(map[string]func(i int){"json_value": r.jsonValue, "interval": r.interval, "nchar": r.nchar, "match": r.match})
+	r.inside(map[string]func(i int){"json_value": r.jsonValue, "interval": r.interval, "match": r.match})
 	r.inside(map[string]func(i int){"as": r.rowAlias, "check": r.checkOption, "at": r.atTimeZone, "(": r.columnList, "row": r.rowFormat})
 	r.inside(map[string]func(i int){"true": r.booleanItem, "false": r.booleanItem, "with": r.nestedWith})
 	r.inside(standardForms(r))
+	r.inside(map[string]func(i int){"cast": r.castTarget, "convert": r.castTarget})
 	for i := len(r.tokens) - 1; i >= 0; i-- { // inner ones first
 		var err error
 		switch r.tokens[i].Word {
@@ -218,13 +219,18 @@ var intervalUnits = []string{
 	"hour_microsecond", "hour_second", "hour_minute", "day_microsecond", "day_second", "day_minute", "day_hour", "year_month",
 }
 
-// interval gives INTERVAL (expression) unit, which looks like the function INTERVAL, a name in front of the parenthesis.
+// interval rewrites INTERVAL (expression) ... unit, which looks like the function INTERVAL. The parenthesis becomes the argument of
+// a function that returns it.
 func (r *rewriter) interval(i int) {
 	if r.at(i+1) != "(" {
 		return
 	}
 	end := r.closing(i + 1)
-	if end < 0 || !slices.Contains(intervalUnits, r.at(end+1)) {
+	if end < 0 {
+		return
+	}
+	if isQuery := slices.Contains([]string{"select", "with", "values", "table"}, r.at(i+2)); isQuery {
+		r.replace(r.tokens[i+1].From, r.tokens[end].To(), "scree_value("+r.span(i+1, end+1)+")")
 		return
 	}
 	for _, t := range r.tokens[i+2 : end] {
@@ -232,14 +238,26 @@ func (r *rewriter) interval(i int) {
 			return
 		}
 	}
-	r.replace(r.tokens[i+1].From, r.tokens[i+1].From, "scree_value")
+	if r.unitFollows(end + 1) {
+		r.replace(r.tokens[i+1].From, r.tokens[i+1].From, "scree_value")
+	}
 }
 
-// nchar makes CHAR of the NCHAR in CAST(... AS NCHAR(n)).
-func (r *rewriter) nchar(i int) {
-	if r.at(i-1) == "as" {
-		r.replace(r.tokens[i].From, r.tokens[i].To(), "CHAR")
+// unitFollows reports whether the expression that continues at token i ends with the unit of an interval.
+func (r *rewriter) unitFollows(i int) bool {
+	for k := i; k < len(r.tokens) && r.tokens[k].Depth >= r.tokens[i].Depth; k++ {
+		if r.tokens[k].Depth > r.tokens[i].Depth {
+			continue
+		}
+		word := r.at(k)
+		if word == "," || word == "interval" {
+			return false
+		}
+		if slices.Contains(intervalUnits, strings.TrimPrefix(word, "sql_tsi_")) {
+			return true
+		}
 	}
+	return false
 }
 
 // jsonValue makes arguments of the clauses of JSON_VALUE: a NULL of the type that is returned, and for ON EMPTY and ON ERROR each a word
