@@ -77,7 +77,7 @@ func (as *assignments) apply(now []datum.Datum, place int, columns columnReader)
 		}
 		d, ft, err := a.compute(as.tg.env, place, columns)
 		if err == nil {
-			now[a.column], err = as.conv.convert(as.tg.fields[a.column], d, ft)
+			now[a.column], err = as.conv.assign(as.tg.fields[a.column], d, ft)
 		}
 		if err != nil {
 			return err

@@ -258,7 +258,11 @@ func (c *converter) integer(f *field, d datum.Datum, src *tipb.FieldType) (datum
 		v, fits := f.fitUint(d.Uint64())
 		return c.settle(f, v, fits, nil)
 	case datum.Float64:
-		d = datum.NewFloat64(math.RoundToEven(d.Float64()))
+		d = roundedFloat(d.Float64())
+	case datum.Time: // rounded as a time, so that 59.6 seconds carry to the minute
+		d = datum.NewTime(d.Time().Round(0))
+	case datum.Duration:
+		d = datum.NewDuration(d.Duration().Round(0))
 	case datum.Bytes:
 		if n, ok := parseInt(d.Bytes()); ok {
 			v, fits := f.fitInt(n)
@@ -326,6 +330,9 @@ func (f *field) fitDecimal(dec value.Decimal) (_ datum.Datum, fits bool) {
 
 func (c *converter) decimal(f *field, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
 	dec, flaw := c.number(f, d, src, "decimal")
+	if flaw != nil && c.strict && d.Kind() == datum.Bytes {
+		flaw = incorrectValue(value.CodeWrongValueForField, "decimal", d.Bytes(), f, c.row)
+	}
 	if err := c.report(flaw); err != nil {
 		return datum.Datum{}, err
 	}
@@ -376,10 +383,13 @@ func (c *converter) floatValue(f *field, d datum.Datum, src *tipb.FieldType) (fl
 	case datum.Float64:
 		return d.Float64(), nil
 	case datum.Bytes, datum.JSON:
-		v, whole, ok := value.ParseFloat(c.text(d, src))
+		text := c.text(d, src)
+		v, whole, ok := value.ParseFloat(text)
 		switch {
 		case !ok:
 			return v, columnError(value.CodeDataOutOfRangeCol, f, c.row)
+		case !whole && c.strict:
+			return v, incorrectValue(value.CodeWrongValueForField, "double", text, f, c.row)
 		case !whole:
 			return v, columnError(value.CodeDataTruncatedCol, f, c.row)
 		}

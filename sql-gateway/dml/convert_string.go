@@ -45,7 +45,7 @@ func isBitNumber(f *field, d datum.Datum, src *tipb.FieldType) bool {
 	if src == nil || src.Tp != column.TypeBit || d.Kind() != datum.Uint64 {
 		return false
 	}
-	return f.ft.Tp == column.TypeString || f.ft.Tp == column.TypeVarchar || f.ft.Tp == column.TypeVarString
+	return hasCharLength(f.ft)
 }
 
 // padded fills a BINARY(n) with zero bytes.
@@ -134,7 +134,7 @@ func (c *converter) enumSet(f *field, d datum.Datum, src *tipb.FieldType) (datum
 		n, ok = value.ParseSet(f.ft.Elems, c.text(d, src), f.coll)
 	default:
 		n, ok = value.ParseEnum(f.ft.Elems, c.text(d, src), f.coll)
-		ok = ok || named && len(c.text(d, src)) == 0
+		ok = ok || named && src.Tp == column.TypeEnum && len(c.text(d, src)) == 0
 	}
 	if ok {
 		return datum.NewUint64(n), nil
@@ -183,11 +183,13 @@ func (c *converter) bit(f *field, d datum.Datum, src *tipb.FieldType) (datum.Dat
 	switch d.Kind() {
 	case datum.Int64, datum.Uint64:
 		v = d.Uint64()
-	case datum.Float64, datum.Decimal:
-		dec, flaw := c.number(f, d, src, "bit")
-		if d.Kind() == datum.Float64 {
-			dec = dec.Truncate(0)
+	case datum.Float64:
+		v = math.MaxInt64
+		if x := d.Float64(); x < math.MaxInt64 {
+			v = uint64(int64(max(x, math.MinInt64)))
 		}
+	case datum.Decimal:
+		dec, flaw := c.number(f, d, src, "bit")
 		if v, ok = dec.Uint64(); !ok || flaw != nil || dec.Sign() < 0 {
 			return datum.NewUint64(min(v, most)), c.bad(columnError(value.CodeDataOutOfRangeCol, f, c.row))
 		}

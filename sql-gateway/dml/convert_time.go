@@ -113,7 +113,9 @@ func (c *converter) duration(f *field, d datum.Datum, src *tipb.FieldType) (datu
 		dec, _ := c.number(f, d, src, "time") // a float beyond decimals is beyond the greatest time, too
 		v, err = value.DurationFromDecimal(dec, fsp)
 	default:
-		v, err = value.ParseDuration(c.text(d, src), fsp)
+		if text := c.text(d, src); len(value.TrimSpaces(text)) > 0 { // the empty string is 00:00:00
+			v, err = value.ParseDuration(text, fsp)
+		}
 	}
 	if err != nil {
 		return datum.NewDuration(v), c.bad(incorrectValue(value.CodeTruncatedWrong, "time", c.text(d, src), f, c.row))

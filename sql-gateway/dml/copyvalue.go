@@ -38,16 +38,11 @@ func (c *rowCopier) value(j int, r storedRow) (datum.Datum, error) {
 		}
 		d = datum.NewTime(t)
 	}
-	switch {
-	case was.ft.Tp == column.TypeDuration && f.ft.Tp == column.TypeYear:
-		d = datum.NewDecimal(d.Duration().Decimal(0))
-	case isReadAsText(was, f):
-		d = datum.NewBytes(d.AppendText(nil, was.ft))
+	d, src, err := c.source(was, f, d)
+	if err != nil {
+		return d, err
 	}
-	if f.ft.Tp == column.TypeDuration && d.Kind() == datum.Bytes && len(d.Bytes()) == 0 {
-		return datum.NewDuration(0), nil
-	}
-	fit, err := c.conv.convert(f, d, was.ft)
+	fit, err := c.conv.convert(f, d, src)
 	if err != nil {
 		return fit, c.rename(err, was, f, d)
 	}
@@ -68,19 +63,67 @@ func (c *rowCopier) null(f *field) (datum.Datum, error) {
 	}
 }
 
-// isReadAsText reports whether ALTER TABLE takes values of a column as text where INSERT takes them as numbers.
-func isReadAsText(was, f *field) bool {
-	switch f.ft.Tp {
-	case column.TypeEnum, column.TypeSet:
-		return was.isNumber() && was.ft.Tp != column.TypeEnum && was.ft.Tp != column.TypeSet
-	case column.TypeDate, column.TypeDatetime, column.TypeTimestamp, column.TypeDuration:
-		switch was.ft.Tp {
-		case column.TypeDate, column.TypeDatetime, column.TypeTimestamp, column.TypeDuration:
-			return false
-		}
-		return was.isNumber()
+// source returns a value of column was in the form in which ALTER TABLE passes it to column f, with the type of that form.
+func (c *rowCopier) source(was, f *field, d datum.Datum) (_ datum.Datum, _ *fieldType, err error) {
+	from := column.EvalOf(was.ft)
+	isNumber := from <= column.EvalDecimal && !isEnumSet(was.ft)
+	switch {
+	case f.ft.Tp == column.TypeBit:
+		d, err = c.integerOf(was, f, d)
+		return d, nil, err
+	case was.ft.Tp == column.TypeBit && (isTemporal(f.ft) || isEnumSet(f.ft)):
+		return d, nil, nil
+	case was.ft.Tp == column.TypeBit:
+	case column.EvalOf(f.ft) == column.EvalInt && (isNumber && from != column.EvalInt || from == column.EvalDuration):
+		return rounded(d), nil, nil
+	case isNumber && (isEnumSet(f.ft) || f.ft.Tp == column.TypeJSON), (isNumber || isEnumSet(was.ft)) && isTemporal(f.ft):
+		return datum.NewBytes(d.AppendText(nil, was.ft)), nil, nil
+	case from == column.EvalReal && column.EvalOf(f.ft) == column.EvalString:
+		return datum.NewBytes(datum.AppendFloatString(nil, d.Float64(), was.ft)), nil, nil
 	}
-	return false
+	return d, was.ft, nil
+}
+
+// rounded rounds a number or a TIME to a whole number. Other values stay as they are.
+func rounded(d datum.Datum) datum.Datum {
+	switch d.Kind() {
+	case datum.Float64:
+		return roundedFloat(d.Float64())
+	case datum.Decimal:
+		return datum.NewDecimal(d.Decimal().Rescale(0))
+	case datum.Duration:
+		return datum.NewInt64(d.Duration().Round(0).Number())
+	}
+	return d
+}
+
+// integerOf returns the integer that a value stands for. Strings are read as digits, where INSERT takes their bytes.
+func (c *rowCopier) integerOf(was, f *field, d datum.Datum) (datum.Datum, error) {
+	switch d.Kind() {
+	case datum.Time:
+		return datum.NewInt64(d.Time().Round(0).Number(byte(was.ft.Tp))), nil
+	case datum.JSON:
+		scalar, err := c.conv.scalarOf(f, d)
+		if err != nil || scalar.Kind() != datum.Bytes {
+			return scalar, err
+		}
+		if x, whole, _ := value.ParseFloat(scalar.Bytes()); whole && d.Bytes()[0] == value.JSONDouble {
+			return roundedFloat(x), nil
+		}
+		d = scalar
+	case datum.Bytes:
+	default:
+		return rounded(d), nil
+	}
+	dec, whole, bad := value.ParseDecimal(d.Bytes())
+	n := datum.NewDecimal(dec.Truncate(0))
+	if signed, ok := n.Decimal().Int64(); ok {
+		n = datum.NewInt64(signed)
+	}
+	if bad != nil || !whole || dec.Scale > 0 {
+		return n, c.conv.bad(value.Errorf(value.CodeTruncatedWrong, "Truncated incorrect INTEGER value: '%.128s'", d.Bytes()))
+	}
+	return n, nil
 }
 
 // rename gives an error the code that ALTER TABLE has where INSERT has another one.
@@ -89,12 +132,12 @@ func (c *rowCopier) rename(err error, was, f *field, d datum.Datum) error {
 	if !errors.As(err, &e) {
 		return err
 	}
-	isFloat := f.ft.Tp == column.TypeFloat || f.ft.Tp == column.TypeDouble
 	switch {
-	case e.Code == value.CodeDataTooLong && was.ft.Tp == column.TypeVarchar && f.ft.Tp == column.TypeVarchar && was.ft.Charset == f.ft.Charset:
+	case e.Code == value.CodeDataTooLong && hasCharLength(was.ft) && was.ft.Tp == f.ft.Tp && was.ft.Charset == f.ft.Charset:
 		return columnError(value.CodeDataTruncatedCol, f, c.conv.row)
-	case e.Code == value.CodeDataTruncatedCol && isFloat && d.Kind() == datum.Bytes:
-		return incorrectValue(value.CodeWrongValueForField, "double", d.Bytes(), f, c.conv.row)
+	case e.Code == value.CodeWrongValueForField && f.ft.Tp == column.TypeDecimal &&
+		d.Kind() == datum.Bytes && startsNumber(d.Bytes()):
+		return value.Errorf(value.CodeTruncatedWrong, "Truncated incorrect DECIMAL value: '%.128s'", d.Bytes())
 	}
 	return err
 }

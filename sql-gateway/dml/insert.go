@@ -243,9 +243,23 @@ func (in *inserter) settle(ctx context.Context) error {
 	return in.env.Settle(ctx)
 }
 
+// replacesInPlace reports whether MySQL runs REPLACE as an update of the conflicting row, and so counts no deletion if the rows are
+// identical. It does so if the table has one unique key and no trigger or foreign key can observe the deletion.
+func (tg *target) replacesInPlace() bool {
+	unique := 0
+	for _, index := range tg.table.Indexes {
+		if index.Unique {
+			unique++
+		}
+	}
+	return unique == 1 && len(tg.table.ReferencedBy) == 0 &&
+		!tg.triggers.fires(schema.Before, schema.OnDelete) && !tg.triggers.fires(schema.After, schema.OnDelete)
+}
+
 // writeRow writes row i of the chunk, or does what is to happen where its key is taken.
 func (in *inserter) writeRow(ctx context.Context, known *lookup, i int) error {
 	e, r, deleted := &in.encoded[i], in.rows[i], uint64(0)
+	unchanged := false // REPLACE found an identical row
 	for {
 		c, err := known.find(e, nil)
 		if err != nil {
@@ -273,10 +287,11 @@ func (in *inserter) writeRow(ctx context.Context, known *lookup, i int) error {
 			}
 			return in.update.apply(ctx, known, c, r, source)
 		}
-		_, old, err := known.row(c)
+		was, old, err := known.row(c)
 		if err != nil {
 			return err
 		}
+		unchanged = in.tg.replacesInPlace() && in.tg.sameRow(was, r)
 		if err := in.tg.removeTriggered(ctx, &old); err != nil {
 			return err
 		}
@@ -287,10 +302,14 @@ func (in *inserter) writeRow(ctx context.Context, known *lookup, i int) error {
 	if err != nil || !done {
 		return err
 	}
+	added := 1 - int64(deleted)
+	if unchanged {
+		deleted = 0
+	}
 	in.copies += min(deleted, 1)
 	in.gone += deleted
 	known.write(e)
-	in.count(1+deleted, 1-int64(deleted))
+	in.count(1+deleted, added)
 	in.wrote(r, in.numbered[i])
 	return in.tg.triggers.run(ctx, schema.After, schema.OnInsert, nil, r)
 }

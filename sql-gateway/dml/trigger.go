@@ -154,6 +154,9 @@ func (tr *triggers) beforeUpdate(ctx context.Context, was, now []datum.Datum, co
 		return touched, nil
 	}
 	if tr.tg.rules != nil {
+		if err := tr.tg.readVirtual(now); err != nil {
+			return nil, err
+		}
 		if err := tr.tg.rules.complete([][]datum.Datum{now}, conv, touched); err != nil {
 			return nil, err
 		}

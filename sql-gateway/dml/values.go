@@ -158,6 +158,6 @@ func (m *rowMaker) assign(r []datum.Datum, col int, d datum.Datum, src *fieldTyp
 		r[col] = d
 		return nil
 	}
-	r[col], err = m.conv.convert(f, d, src)
+	r[col], err = m.conv.assign(f, d, src)
 	return err
 }

@@ -17,6 +17,6 @@ func ConvertVariable(plan *planner.Context, strict bool, name string, to *tipb.F
 	}
 	c := newConverter(env, strict)
 	c.nulls = true
-	d, err := c.convert(f, v, from)
+	d, err := c.assign(f, v, from)
 	return d.Clone(), err
 }

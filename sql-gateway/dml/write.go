@@ -165,10 +165,11 @@ func (tg *target) replaceEntry(ctx context.Context, index int, old, now *encoded
 	return tg.env.Txn.Set(is.key, is.val)
 }
 
-// sameRow compares two rows value by value; text by bytes, so that a change of case is a change.
+// sameRow compares two rows value by value; text by bytes, so that a change of case is a change. Virtual columns are
+// skipped: they follow from the others, and are computed only when they are needed.
 func (tg *target) sameRow(a, b []datum.Datum) bool {
 	for i, f := range tg.fields {
-		if !sameDatum(f, a[i], b[i]) {
+		if !f.IsVirtual() && !sameDatum(f, a[i], b[i]) {
 			return false
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/big"
 	"strconv"
+	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -174,6 +175,11 @@ func isDate(tp int32) bool {
 func (l literal) textFor(ft *tipb.FieldType) string {
 	if l.kind == literalBits && isNumber(ft.Tp) || l.kind == literalString && ft.Tp == column.TypeBit {
 		return new(big.Int).SetBytes([]byte(l.text)).String()
+	}
+	if ft.Tp == column.TypeYear && l.kind == literalString && len(l.text) != len("0000") {
+		if x, err := strconv.ParseFloat(strings.TrimSpace(l.text), 64); err == nil && x == 0 {
+			return "2000" // as when the string is stored
+		}
 	}
 	return l.text
 }
