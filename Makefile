@@ -115,7 +115,7 @@ tpcds: ## fetch and build the generators of TPC-DS, which `make bench` runs (nee
 kernels: ## operators in memory beside the machine's bandwidth and DuckDB (needs a C compiler)
 	cd tools/kernels && CGO_ENABLED=1 $(GO) run .
 
-judge: ## functions and whole queries against MariaDB 10.11: make judge JUDGE='root@tcp(127.0.0.1:3306)/'
+judge: ## functions and whole queries against MySQL 9.7: make judge JUDGE='root@tcp(127.0.0.1:3306)/'
 	$(GO) test ./tests/judge -count 1 -v -run 'TestJudge|TestModes|TestCollations|TestAggregates|TestQueries|TestPrograms' -judge '$(JUDGE)'
 	$(GO) test ./tests/sql -count 1 -timeout 1h -run TestKeys -tables 100 -judge '$(JUDGE)'
 

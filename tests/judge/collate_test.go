@@ -12,10 +12,10 @@ import (
 	"github.com/scree-db/scree/sql-gateway/tpch"
 )
 
-// collations are those that both have, each with the letters of its words. (utf8mb4_0900_ai_ci is not among MariaDB's: codec/value
-// holds it against Unicode's table.)
+// collations are the compared collations, each with the letters of its words.
 var collations = map[string]string{
 	"utf8mb4_bin": wideLetters, "utf8mb4_general_ci": wideLetters, "utf8mb4_unicode_ci": wideLetters,
+	"utf8mb4_0900_ai_ci": wideLetters, "utf8mb4_0900_bin": wideLetters,
 	"utf8mb3_bin": "aAbBéÉß中文 ", "utf8mb3_general_ci": "aAbBéÉßÀ中文 ", "utf8mb3_unicode_ci": "aAbBéÉßÀ中文 ",
 	"latin1_bin": "aAbBéÉßñÑ !", "ascii_bin": "aAbBcC !_", "gbk_bin": "aAbB中文国亞啊Ａａα ", "gbk_chinese_ci": "aAbB中文国亞啊Ａａα ",
 }

@@ -76,7 +76,6 @@ func judgeCollations(ctx context.Context, t *testing.T, judge *server) map[int32
 		return rows.Err()
 	}
 	require.NoError(t, list("SELECT ID, COLLATION_NAME FROM information_schema.COLLATIONS"))
-	_ = list("SELECT ID, FULL_COLLATION_NAME FROM information_schema.COLLATION_CHARACTER_SET_APPLICABILITY") // MariaDB's
 	return out
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"regexp"
+	"strconv"
 	"strings"
 )
 
@@ -83,8 +84,9 @@ const cornerRows = 48
 // corners is the table's cells, by column and row.
 type corners [][]string
 
-// newCorners puts the values of each column in an order drawn from r, so that those of different columns meet.
-func newCorners(r *rand.Rand) corners {
+// newCorners puts the values of each column in a fixed random order, so that those of different columns meet.
+func newCorners() corners {
+	r := rand.New(rand.NewPCG(7, 7))
 	cells := make(corners, len(columns))
 	for i, c := range columns {
 		cells[i] = shuffled(r, c.values)
@@ -134,7 +136,21 @@ func (c corners) literalOf(e string, row int) string {
 	})
 }
 
-var columnName = regexp.MustCompile(`c_[a-z0-9]+`)
+// literalOfID is literalOf for the first column of a result. It returns e if that is not the number of a row.
+func (c corners) literalOfID(e, id string) string {
+	row, err := strconv.Atoi(id)
+	if err != nil || row < 0 || row >= cornerRows {
+		return e
+	}
+	return c.literalOf(e, row)
+}
+
+// constantQuery evaluates e with the values of a row as constants.
+func (c corners) constantQuery(e string, row int) string {
+	return fmt.Sprintf("SELECT %d, %s", row, c.literalOf(e, row))
+}
+
+var columnName = regexp.MustCompile(`\bc_[a-z0-9]+`)
 
 // literal writes a value of a class so that it stays of that class.
 func literal(class, v string) string {
@@ -147,7 +163,14 @@ func literal(class, v string) string {
 			return map[string]string{"D": "DATE", "t": "TIMESTAMP", "h": "TIME"}[class] + v
 		}
 	case "j":
-		return "JSON_EXTRACT(" + v + ", '$')"
+		return "CAST(" + v + " AS JSON)"
+	case "r":
+		if !strings.Contains(v, "e") {
+			v += "e0"
+		}
+	}
+	if strings.HasPrefix(v, "-") { // "--" would start a comment
+		return "(" + v + ")"
 	}
 	return v
 }

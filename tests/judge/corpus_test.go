@@ -21,7 +21,7 @@ func family(result, texts string) []template {
 
 var templates = concat(
 	arithmeticTemplates(), comparisonTemplates(), controlTemplates(), castTemplates(), stringTemplates(), mathTemplates(), timeTemplates(),
-	jsonTemplates(), otherTemplates())
+	jsonTemplates(), jsonPathTemplates(), otherTemplates(), rareTemplates())
 
 func concat(lists ...[]template) []template {
 	var out []template
@@ -76,7 +76,10 @@ func stringTemplates() []template {
 	out := family("s", `CONCAT({s}, {s}); CONCAT({A}, {A}); CONCAT({s}, {A}, {N}); CONCAT_WS({s}, {s}, {A}); CONCAT_WS(',', {A}, {A}, {A}); LOWER({s}); UPPER({s}); LCASE({S}); UCASE({S}); REVERSE({s}); REVERSE({A});
 		LEFT({s}, {n}); RIGHT({s}, {n}); LEFT({A}, {n}); RIGHT({S}, {i}); LPAD({s}, {n}, {s}); RPAD({s}, {n}, {s}); LPAD({A}, 10, '*'); LTRIM({s}); RTRIM({s}); TRIM({s}); TRIM(LEADING 'a' FROM {s}); TRIM(TRAILING {s} FROM {s}); TRIM(BOTH 'ab' FROM {s}); TRIM({A});
 		REPEAT({s}, {n}); REPLACE({s}, {s}, {s}); REPLACE({s}, 'a', 'xyz'); SPACE({n}); QUOTE({s}); QUOTE({A}); SUBSTRING_INDEX({s}, {s}, {n}); SUBSTRING_INDEX('www.mysql.com', '.', {n}); SUBSTRING_INDEX({s}, 'a', {i}); SUBSTRING({s}, {n}); SUBSTRING({s}, {n}, {n}); SUBSTRING({s} FROM {n} FOR {n}); MID({A}, {n}, {n}); SUBSTR({x}, {n}, {n}); SUBSTRING({s}, {i}, {i});
-		INSERT({s}, {n}, {n}, {s}); INSERT({A}, {n}, {n}, {s}); MAKE_SET({i}, {s}, {s}, {s}); MAKE_SET({n}, 'a', {A}, 'c'); HEX({A}); HEX({s}); HEX({i}); HEX({x}); OCT({A}); OCT({i}); BIN({A}); BIN({i}); TO_BASE64({s}); TO_BASE64({x}); FORMAT({N}, {n}); FORMAT({d}, {n}); FORMAT({A}, 2); MD5({s}); MD5({A}); SHA1({s}); SHA({A}); SHA2({s}, 256); SHA2({s}, {n}); SHA2({s}, 512);
+		INSERT({s}, {n}, {n}, {s}); INSERT({A}, {n}, {n}, {s}); MAKE_SET({i}, {s}, {s}, {s}); MAKE_SET({n}, 'a', {A}, 'c');
+		HEX({A}); HEX({s}); HEX({i}); HEX({x}); OCT({A}); OCT({i}); BIN({A}); BIN({i});
+		TO_BASE64({s}); TO_BASE64({x}); FORMAT({N}, {n}); FORMAT({d}, {n}); FORMAT({A}, 2);
+		SHA2({s}, 256); SHA2({s}, {n}); SHA2({s}, 512);
 		REGEXP_SUBSTR({s}, '[a-c]+'); REGEXP_REPLACE({s}, 'b', 'X'); REGEXP_REPLACE({s}, '([a-z])', '<\\1>'); EXPORT_SET({n}, 'Y', 'N', ',', 5); CONV({i}, 10, {n}); CONV({s}, 16, 10); CONV({A}, {n}, {n}); CONV({s}, {n}, 36); CONV('zz', 36, {n}); CONV({i}, 10, -16); LOWER({x}); UPPER({x}); CHAR({i}); CHAR({n}, {i}); CHAR(65, {n} USING utf8mb4); SOUNDEX({s}); SOUNDEX({A}); FORMAT({N}, {n}, 'de_DE'); FORMAT({d}, 2, 'en_IN'); FORMAT({i}, 1, 'fr_FR'); FORMAT({d}, 2, 'ru_RU'); HEX(AES_ENCRYPT({s}, {s})); HEX(AES_ENCRYPT({A}, 'key'));
 		{s} COLLATE utf8mb4_general_ci`)
 	out = append(out, family("x", `UNHEX({s}); UNHEX(HEX({s})); UNHEX({A}); FROM_BASE64({s}); FROM_BASE64(TO_BASE64({s})); UNCOMPRESS(COMPRESS({s})); INET6_ATON({s}); CONCAT({x}, {s}); AES_DECRYPT(AES_ENCRYPT({s}, {s}), {s}); AES_DECRYPT({x}, {s}); LEFT({x}, {n}); REVERSE({x}); LPAD({x}, 5, {x}); FROM_BASE64('YWJj')`)...)
@@ -111,6 +114,25 @@ func otherTemplates() []template {
 	return append(out, family("s", `INET_NTOA({i}); INET_NTOA({u}); INET6_NTOA({x}); INET6_NTOA(INET6_ATON('fe80::1')); CHARSET({A}); COLLATION({s}); NAME_CONST('x', 5); IS_UUID({s})`)...)
 }
 
+func jsonPathTemplates() []template {
+	return family("j", `JSON_EXTRACT({j}, '$**[0]'); JSON_EXTRACT({j}, '$**.c'); JSON_EXTRACT({j}, '$[last]');
+		JSON_EXTRACT({j}, '$[0 to 1]'); JSON_EXTRACT({j}, {s}); JSON_REMOVE({j}, '$.a[0]'); JSON_MERGE({j}, {j}); CAST({A} AS JSON);
+		JSON_SEARCH({j}, 'all', {s}, NULL, '$**[0]'); JSON_VALUE({j}, '$' RETURNING SIGNED); JSON_VALUE({j}, '$' RETURNING DOUBLE);
+		JSON_VALUE({j}, '$' RETURNING DECIMAL(5,1)); JSON_VALUE({j}, '$' RETURNING DATE); JSON_VALUE({j}, '$' RETURNING CHAR(3));
+		{A} MEMBER OF({j}); JSON_SCHEMA_VALID('{"type": "array"}', {j});
+		JSON_EXTRACT(JSON_SCHEMA_VALIDATION_REPORT('{"type": "array"}', {j}), '$.valid')`)
+}
+
+// rareTemplates has synonyms and the functions that fit no other family.
+func rareTemplates() []template {
+	out := family("i", `CAST({A} AS YEAR); CEILING({N}); CHARACTER_LENGTH({s}); REGEXP_LIKE({s}, 'a', 'i'); BENCHMARK(1, {A});
+		GTID_SUBSET('3e11fa47-71ca-11e1-9e33-c80aa9429562:2', '3e11fa47-71ca-11e1-9e33-c80aa9429562:1-3')`)
+	return append(out, family("s", `POWER({N}, 2); ANY_VALUE({A}); FORMAT_BYTES({N}); FORMAT_PICO_TIME({N}); HEX(WEIGHT_STRING({s}));
+		HEX(UUID_TO_BIN({s})); BIN_TO_UUID(UNHEX(LEFT(SHA2({s}, 256), 32)), {n}); EXTRACTVALUE(CONCAT('<a>', {n}, '</a>'), '/a');
+		UPDATEXML('<a><b/></a>', '/a/b', {s});
+		GTID_SUBTRACT('3e11fa47-71ca-11e1-9e33-c80aa9429562:1-3', '3e11fa47-71ca-11e1-9e33-c80aa9429562:2')`)...)
+}
+
 // generator draws expressions over the corner table's columns.
 type generator struct {
 	r       *rand.Rand
@@ -132,24 +154,19 @@ func newGenerator(r *rand.Rand) *generator {
 // expression fills in a template. Some arguments are of another class than the template says, some are calls, some
 // literals.
 func (g *generator) expression(t template, depth int) string {
-	var b strings.Builder
-	rest := t.text
-	for {
-		open := strings.IndexByte(rest, '{')
-		if open < 0 {
-			return b.String() + rest
-		}
-		shut := open + strings.IndexByte(rest[open:], '}')
-		b.WriteString(rest[:open])
-		b.WriteString(g.argument(rest[open+1:shut], depth))
-		rest = rest[shut+1:]
+	return placeholder.ReplaceAllStringFunc(t.text, func(p string) string { return g.argument(p[1:2], depth) })
+}
+
+// classOf draws a class from a group of classes. A single class stands for itself.
+func (g *generator) classOf(class string) string {
+	if group, ok := classGroups[class]; ok {
+		return string(group[g.r.IntN(len(group))])
 	}
+	return class
 }
 
 func (g *generator) argument(class string, depth int) string {
-	if group, ok := classGroups[class]; ok {
-		class = string(group[g.r.IntN(len(group))])
-	}
+	class = g.classOf(class)
 	if g.r.IntN(12) == 0 && class != "j" {
 		class = string(classGroups["A"][g.r.IntN(len(classGroups["A"]))])
 	}

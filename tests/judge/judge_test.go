@@ -1,12 +1,10 @@
-// Package judge holds Scree's functions against MariaDB's: expressions over every function and operator, generated over
-// columns and literals of corner values, are evaluated by a store (pushed), by the gateway alone (root) and by the
-// judge. Every difference must be one that a rule explains (rules_test.go); pushed and root must agree always.
-//
-// The judge is a server of MariaDB 10.11 on loopback:
+// Package judge has differential tests with MySQL 9.7 as the oracle. Expressions over every function and operator are evaluated
+// with every type of argument, as constants and as columns of corner values, by a store, by the gateway and by the oracle. Store
+// and gateway must always agree. A difference from the oracle must be a known one (known_test.go), listed in docs/limitations.md.
 //
 //	make judge JUDGE='root@tcp(127.0.0.1:3306)/'
 //
-// Without one, TestRecorded compares with the answers that it gave to a small sample; with one, -record has it answer anew.
+// Without a server, the TestRecorded tests compare with a sample of its answers in testdata. -record writes that sample again.
 package judge
 
 import (
@@ -16,6 +14,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -26,12 +25,12 @@ import (
 )
 
 var (
-	judgeDSN = flag.String("judge", "", "DSN of the server that judges")
+	judgeDSN = flag.String("judge", "", "DSN of the oracle, a MySQL 9.7 server")
 	oursDSN  = flag.String("ours", "", "DSN of a running Scree; empty starts a cluster in the test")
-	rounds   = flag.Int("rounds", 24, "how many expressions are drawn from each template")
-	seed     = flag.Uint64("seed", 1, "of what is drawn")
-	only     = flag.String("only", "", "take templates that contain this")
-	report   = flag.String("report", "", "file for all differences, explained or not")
+	rounds   = flag.Int("rounds", 4, "random expressions for each template, in addition to the type matrix")
+	seed     = flag.Uint64("seed", 1, "seed of the generators")
+	only     = flag.String("only", "", "regular expression that selects templates")
+	report   = flag.String("report", "", "file to which all differences are appended, known or not")
 )
 
 // setting is a state of the session in which expressions are evaluated.
@@ -41,20 +40,15 @@ const strictMode = "ONLY_FULL_GROUP_BY,STRICT_TRANS_TABLES,NO_ZERO_IN_DATE,NO_ZE
 
 // settings take turns, a round of templates each.
 var settings = []setting{
-	{"STRICT_TRANS_TABLES,ERROR_FOR_DIVISION_BY_ZERO", "+00:00", ""},
-	{"", "+05:30", ""},
 	{strictMode, "+00:00", ""},
+	{"", "+05:30", ""},
+	{"STRICT_TRANS_TABLES,ERROR_FOR_DIVISION_BY_ZERO", "+00:00", ""},
 	{"STRICT_TRANS_TABLES", "-03:00", "SET div_precision_increment = 9"},
 }
 
-// statements bring a session to the setting. MariaDB truncates fractions of seconds unless a mode of its own says that it
-// should round, as MySQL does.
-func (s setting) statements(mariadb bool) []string {
-	mode := s.mode
-	if mariadb {
-		mode += ",TIME_ROUND_FRACTIONAL"
-	}
-	out := []string{"SET sql_mode = '" + mode + "'", "SET time_zone = '" + s.zone + "'", "SET div_precision_increment = 4"}
+// statements bring a session to the setting.
+func (s setting) statements() []string {
+	out := []string{"SET sql_mode = '" + s.mode + "'", "SET time_zone = '" + s.zone + "'", "SET div_precision_increment = 4"}
 	if s.more != "" {
 		out = append(out, s.more)
 	}
@@ -85,53 +79,52 @@ func openOurs(t *testing.T) *server {
 	return open(t, "ours", testcluster.Start(t, testcluster.Options{}).DSN(""))
 }
 
-func TestJudge(t *testing.T) {
+// openOracle connects to MySQL, or skips the test if there is no server.
+func openOracle(t *testing.T) *server {
 	if *judgeDSN == "" {
+		require.False(t, *record, "-record needs -judge")
 		t.Skip("needs -judge")
 	}
-	ctx := context.Background()
-	c := &court{t: t, ours: openOurs(t), judge: open(t, "judge", *judgeDSN), explained: map[string]int{}}
-	if *report != "" {
-		file, err := os.Create(*report)
-		require.NoError(t, err)
-		defer file.Close()
-		c.report = file
-	}
-	table := newCorners(rand.New(rand.NewPCG(7, 7)))
-	setup(ctx, t, c.ours, table.statements())
-	setup(ctx, t, c.judge, table.statements())
-	c.stored(ctx)
-	r := rand.New(rand.NewPCG(*seed, 1))
-	g := newGenerator(r)
-	for round := range *rounds {
-		s := settings[round%len(settings)]
-		require.NoError(t, c.ours.exec(ctx, s.statements(false)...))
-		require.NoError(t, c.judge.exec(ctx, s.statements(true)...))
-		for _, tm := range templates {
-			if strings.Contains(tm.text, *only) {
-				e := g.expression(tm, round%2)
-				c.columns(ctx, e)
-				c.literals(ctx, table.literalOf(e, r.IntN(cornerRows)))
-			}
-		}
-	}
-	c.sum()
+	return open(t, "oracle", *judgeDSN)
 }
 
-// modes are the ways to have an expression evaluated for all rows: by the judge; by our store, in an aggregation of
-// groups of one row; and by our gateway.
+// TestJudge compares the type matrix of all templates in MySQL's default mode, then random nested expressions in all settings.
+func TestJudge(t *testing.T) {
+	ctx := context.Background()
+	c := newComparison(ctx, t, openOracle(t))
+	r := rand.New(rand.NewPCG(*seed, 1))
+	g := newGenerator(r)
+	list := slices.DeleteFunc(slices.Clone(templates), func(tm template) bool { return !re(*only).MatchString(tm.text) })
+	compare := func(e string) {
+		c.columns(ctx, e)
+		c.constants(ctx, e, r.IntN(cornerRows))
+	}
+	c.exec(ctx, settings[0].statements()...)
+	for _, e := range g.typeMatrix(list) {
+		compare(e)
+	}
+	for round := range *rounds {
+		c.exec(ctx, settings[round%len(settings)].statements()...)
+		for _, tm := range list {
+			compare(g.expression(tm, round%2))
+		}
+	}
+	c.logTotals()
+}
+
+// Queries that evaluate an expression for all rows: plain in the gateway or the oracle, pushed in a store, as an aggregation with
+// groups of one row.
 const (
 	plain  = "SELECT id, %s FROM corner"
-	pushed = "SELECT id + 0, ANY_VALUE(%s) FROM corner GROUP BY id + 0" // by id alone there are no groups to make
-	root   = plain
+	pushed = "SELECT id + 0, ANY_VALUE(%s) FROM corner GROUP BY id + 0" // the planner removes a grouping by id itself
 )
 
 // TestModes shows that what the two modes compare is what they say.
 func TestModes(t *testing.T) {
 	ctx := context.Background()
 	ours := openOurs(t)
-	setup(ctx, t, ours, newCorners(rand.New(rand.NewPCG(7, 7))).statements())
-	for query, want := range map[string]string{pushed: "cop[scree]", root: "root"} {
+	setup(ctx, t, ours, newCorners().statements())
+	for query, want := range map[string]string{pushed: "cop[scree]", plain: "root"} {
 		rows, err := ours.conn.QueryContext(ctx, "EXPLAIN "+fmt.Sprintf(query, "HEX(c_bi)"))
 		require.NoError(t, err)
 		task := ""

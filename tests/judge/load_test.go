@@ -21,6 +21,9 @@ import (
 // loadsFile has files, how LOAD DATA was to read them, and what the judge made of them.
 const loadsFile = "testdata/loads.jsonl"
 
+// recordedLoads is the number of files that -record draws.
+const recordedLoads = 192
+
 const loadTable = "CREATE TABLE loaded (id INT AUTO_INCREMENT PRIMARY KEY, a VARCHAR(99), b VARCHAR(99), c VARCHAR(99), d VARCHAR(99), e VARCHAR(99), f VARCHAR(99))"
 
 // loadCase is a line of the file. Texts are in Go's quotes.
@@ -104,7 +107,7 @@ func recordLoads(ctx context.Context, t *testing.T) {
 	out := json.NewEncoder(file)
 	out.SetEscapeHTML(false)
 	r := rand.New(rand.NewPCG(*seed, 3))
-	for range 8 * *rounds {
+	for range recordedLoads {
 		f := drawLoadFormat(r)
 		text := f.file(r)
 		c, err := judge.load(ctx, f.clauses(), text)

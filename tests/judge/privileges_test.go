@@ -215,8 +215,8 @@ func TestPrivileges(t *testing.T) {
 		dsn = testcluster.Start(t, testcluster.Options{}).DSN("")
 	}
 	compareVerdicts(t, readVerdicts(t), tryPrivileges(t, dsn, grantsSeed), privilegeDifferences)
-	if *judgeDSN != "" && !*record { // other grants, and perhaps another judge
-		compareVerdicts(t, tryPrivileges(t, *judgeDSN, *seed), tryPrivileges(t, dsn, *seed), mariaDifferences)
+	if *judgeDSN != "" && !*record { // other grants
+		compareVerdicts(t, tryPrivileges(t, *judgeDSN, *seed), tryPrivileges(t, dsn, *seed), privilegeDifferences)
 	}
 }
 
@@ -254,15 +254,6 @@ var privilegeDifferences = map[string]string{
 	"ALTER USER priv_nobody IDENTIFIED BY 'x'": "nor does UPDATE",
 	"RENAME USER priv_nobody TO priv_v":        "nor does UPDATE",
 }
-
-// mariaDifferences are MariaDB's as well.
-var mariaDifferences = func() map[string]string {
-	all := maps.Clone(privilegeDifferences)
-	all["SHOW GRANTS FOR priv_v"] = "MySQL names the table, MariaDB the database"
-	all["SHOW TABLES FROM priv_d"] = "MariaDB lets in whoever has any global privilege"
-	all["SHOW TABLE STATUS FROM priv_d"] = all["SHOW TABLES FROM priv_d"]
-	return all
-}()
 
 // differences says for which grants two servers disagree.
 func differences(want, got privilegeVerdict) (out []string) {

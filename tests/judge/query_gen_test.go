@@ -16,9 +16,8 @@ func sqlText(s string) string { return "'" + s + "'" }
 
 // queryGenerator writes statements whose answers do not depend on the order of rows, nor on what a server may choose.
 //
-// It avoids where MariaDB 10.11 is wrong: a <=> b between columns that are compared by = as well (rows of NULLs join), and
-// x NOT IN (subquery) where the subquery gives NULLs, which it overlooks at times, as it does with expressions over derived
-// tables in outer joins; several windows in one query.
+// It does not generate a <=> b between columns that are also compared by =, NOT IN with a subquery that returns NULLs, expressions
+// over derived tables in outer joins, or several windows in one query.
 type queryGenerator struct {
 	r       *rand.Rand
 	schema  schema

@@ -66,8 +66,11 @@ func newQueryGenerator(seed uint64, n int) *queryGenerator {
 
 // judgeTimeout is the judge's error for queries that take it longer than judgeLimit: it joins by nested loops.
 const (
-	judgeTimeout = 1969
-	judgeLimit   = "SET max_statement_time = 2"
+	judgeTimeout = 3024
+	judgeLimit   = "SET max_execution_time = 2000, " + plainOptimizer
+	// MySQL 9.7 returns extra rows when it materializes a semijoin in the ON clause of an outer join, and can lose the
+	// ORDER BY above a merged derived table.
+	plainOptimizer = "optimizer_switch = 'semijoin=off,derived_merge=off'"
 )
 
 // setup makes the tables on both servers.
@@ -131,11 +134,13 @@ func linesOf(ctx context.Context, s *server, query string) (lines []string, err 
 		return nil, err
 	}
 	defer rows.Close()
-	names, err := rows.Columns()
+	types, err := rows.ColumnTypes()
 	if err != nil {
 		return nil, err
 	}
-	cells, into := make([]sql.NullString, len(names)), make([]any, len(names))
+	// A known difference: MySQL shows the scale of the branch that was taken, and Scree the largest of all branches.
+	mixedScales := strings.Contains(query, "CASE ") || strings.Contains(query, "COALESCE(")
+	cells, into := make([]sql.NullString, len(types)), make([]any, len(types))
 	for i := range cells {
 		into[i] = &cells[i]
 	}
@@ -144,7 +149,10 @@ func linesOf(ctx context.Context, s *server, query string) (lines []string, err 
 			return nil, err
 		}
 		var line strings.Builder
-		for _, c := range cells {
+		for i, c := range cells {
+			if mixedScales && types[i].DatabaseTypeName() == "DECIMAL" && strings.Contains(c.String, ".") {
+				c.String = strings.TrimSuffix(strings.TrimRight(c.String, "0"), ".")
+			}
 			line.WriteString(cell{!c.Valid, c.String}.String() + " ")
 		}
 		lines = append(lines, line.String())

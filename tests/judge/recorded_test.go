@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-var record = flag.Bool("record", false, "have the judge answer the sample of TestRecorded anew")
+var record = flag.Bool("record", false, "record the samples in testdata from the oracle")
 
 const (
 	recordedFile = "testdata/answers.jsonl"
@@ -23,9 +23,10 @@ const (
 	recordedRows = " WHERE id IN (0, 17, 33)"
 )
 
-// recorded is a line of the file: what the judge says to an expression, texts in Go's quotes, NULL as null.
+// recorded is a line of the file: the oracle's answer to an expression, texts in Go's quotes, NULL as null.
 type recorded struct {
 	Expr     string             `json:"expr"`
+	Row      *int               `json:"row,omitempty"` // the row whose values replace the columns; nil for columns
 	Err      uint16             `json:"err,omitempty"`
 	Rows     map[string]*string `json:"rows,omitempty"`
 	Warnings []int              `json:"warnings,omitempty"`
@@ -63,31 +64,33 @@ func recordOf(e string, a answer) recorded {
 	return r
 }
 
-// TestRecorded compares one expression of each template with what the judge said to it once.
+// TestRecorded compares one expression of each template, over columns and over constants, with the oracle's recorded answers.
 func TestRecorded(t *testing.T) {
 	ctx := context.Background()
-	table := newCorners(rand.New(rand.NewPCG(7, 7)))
 	if *record {
-		recordSample(ctx, t, table)
+		recordSample(ctx, t)
 	}
 	file, err := os.Open(recordedFile)
 	require.NoError(t, err)
 	defer file.Close()
-	c := &court{t: t, ours: openOurs(t), explained: map[string]int{}}
-	setup(ctx, t, c.ours, table.statements())
-	require.NoError(t, c.ours.exec(ctx, settings[0].statements(false)...))
+	c := newComparison(ctx, t, nil)
+	c.exec(ctx, settings[0].statements()...)
 	lines := bufio.NewScanner(file)
 	for lines.Scan() {
 		var r recorded
 		require.NoError(t, json.Unmarshal(lines.Bytes(), &r))
-		for mode, query := range map[string]string{"pushed": pushed, "root": root} {
-			ours := c.ask(ctx, c.ours, fmt.Sprintf(sample(query), r.Expr))
-			c.compare(mode, r.Expr, ours, r.answer(t), explain)
+		if r.Row != nil {
+			ours := c.ask(ctx, c.ours, c.table.constantQuery(r.Expr, *r.Row))
+			c.compare("constants", r.Expr, ours, r.answer(t), knownDifferences, *r.Row)
+			continue
 		}
-		c.evaluations += 2 * len(r.Rows)
+		for mode, query := range map[string]string{"pushed": pushed, "root": plain} {
+			c.compare(mode, r.Expr, c.ask(ctx, c.ours, fmt.Sprintf(sample(query), r.Expr)), r.answer(t), knownDifferences)
+		}
 	}
 	require.NoError(t, lines.Err())
-	c.sum()
+	require.GreaterOrEqual(t, c.expressions, 2*len(templates))
+	c.logTotals()
 }
 
 // sample is a query of all rows cut down to those that are recorded.
@@ -96,21 +99,34 @@ func sample(query string) string {
 	return strings.Replace(query, table, table+recordedRows, 1)
 }
 
-func recordSample(ctx context.Context, t *testing.T, table corners) {
-	require.NotEmpty(t, *judgeDSN, "needs -judge")
-	judge := open(t, "judge", *judgeDSN)
-	setup(ctx, t, judge, table.statements())
-	require.NoError(t, judge.exec(ctx, settings[0].statements(true)...))
+// recordedMax bounds the length of a recorded value.
+const recordedMax = 1000
+
+func recordSample(ctx context.Context, t *testing.T) {
+	oracle, table := openOracle(t), newCorners()
+	setup(ctx, t, oracle, table.statements())
+	require.NoError(t, oracle.exec(ctx, settings[0].statements()...))
 	g := newGenerator(rand.New(rand.NewPCG(42, 1)))
 	file, err := os.Create(recordedFile)
 	require.NoError(t, err)
 	out := json.NewEncoder(file)
 	out.SetEscapeHTML(false)
-	for _, tm := range templates {
-		e := g.expression(tm, 0)
-		a, err := judge.ask(ctx, fmt.Sprintf(sample(plain), e))
+	write := func(e, query string, row *int) {
+		a, err := oracle.ask(ctx, query)
 		require.NoError(t, err)
-		require.NoError(t, out.Encode(recordOf(e, a)))
+		for _, c := range a.rows {
+			if len(c.text) > recordedMax {
+				return
+			}
+		}
+		r := recordOf(e, a)
+		r.Row = row
+		require.NoError(t, out.Encode(r))
+	}
+	for _, tm := range templates {
+		e, row := g.expression(tm, 0), g.r.IntN(cornerRows)
+		write(e, fmt.Sprintf(sample(plain), e), nil)
+		write(e, table.constantQuery(e, row), &row)
 	}
 	require.NoError(t, file.Close())
 }

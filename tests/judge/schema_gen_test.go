@@ -77,7 +77,7 @@ var columnKinds = map[byte][]columnKind{
 	},
 	't': {
 		{ddl: "DATE", value: days("'2024-0M-D'")}, {ddl: "DATETIME", value: days("'2024-0M-D H:00:00'")}, {ddl: "DATETIME(3)", value: days("'2024-0M-D H:00:00.250'")},
-		{ddl: "TIMESTAMP NULL", value: days("'2024-0M-D H:00:00'")},
+		{ddl: "TIMESTAMP", value: days("'2024-0M-D H:00:00'")},
 	},
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -15,6 +16,8 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 )
+
+var writeShare = flag.Int("writes", 12, "percentage of all pairs of type and value that -record writes")
 
 // writesFile has what the judge stored of a value in a column of a type.
 const writesFile = "testdata/writes.jsonl"
@@ -50,20 +53,14 @@ var writtenValues = []string{
 	`DATE'2020-01-02'`, `TIMESTAMP'2020-01-02 10:11:12'`, `TIME'10:11:12'`, `CAST('a' AS BINARY)`, `'1' + 0`,
 }
 
-// writeRules are the differences that there should be.
-var writeRules = []struct {
+// writeDifferences are the known differences of stored values. docs/limitations.md lists them under their names.
+var writeDifferences = []struct {
+	name          string
 	types, values *regexp.Regexp
-	why           string
 }{
-	{re(`FLOAT|DOUBLE`), re(`^'|CAST`), "text that is no number: 1265 in MySQL, 1366 in MariaDB"},
-	{re(`UNSIGNED`), re(`^'-\d*e?\d{3,}`), "text far below zero: 0 in MySQL, in MariaDB the greatest value"},
-	{re(`TIME`), re(`^'(\+1|- 1|\.|2020-01-02 2.*)'|^2020\d{4}$|^9223`), "MySQL's TIME has no plus and no space behind the minus, and is beyond its bound where MariaDB finds a date"},
-	{re(`TIME\(2\)`), re(``), "the greatest TIME is 838:59:59 in MySQL, and .99 more in MariaDB"},
-	{re(`BIT\(64\)|YEAR`), re(`^(DATE|TIME)`), "a date is its year to a YEAR in MySQL and its text to a BIT"},
-	{re(`SET`), re(`^'127'`), "text of a number beyond the elements: none of them in MySQL, all in MariaDB"},
-	{re(`SET`), re(`^'-|^99999`), "numbers below zero: no element in MySQL, all in MariaDB"},
-	{re(`INT|YEAR`), re(`^'\d+\.\d+\.`), "a second point: MariaDB takes the digits behind the first for more of the integer"},
-	{re(`.`), re(`^0x`), "hexadecimal literals are numbers to MySQL where a number is wanted"},
+	{"malformed values in INSERT", re(`INT|YEAR`), re(`^'1e'$`)},
+	{"malformed values in INSERT", re(`DATE|TIMESTAMP`), re(`^('1.005'|'01.02.2020'|101112.5)$`)},
+	{"malformed values in INSERT", re(`^TIME($|\()`), re(`^'(-|-?1e.+|4294967296|2020-01-02T10:11:12)'$`)},
 }
 
 // write stores a value in the table of a type, and tells what is there then.
@@ -114,7 +111,7 @@ func TestWrites(t *testing.T) {
 		want = append(want, w)
 	}
 	require.NoError(t, lines.Err())
-	got := writeAll(ctx, t, ours, false, want)
+	got := writeAll(ctx, t, ours, want)
 	for i, w := range want {
 		if got[i] != w && !explainWrite(w) {
 			t.Errorf("%s into %s: %s strictly and %s leniently, not %s and %s", w.Value, w.Type, got[i].Strict, got[i].Lax, w.Strict, w.Lax)
@@ -123,7 +120,7 @@ func TestWrites(t *testing.T) {
 }
 
 func explainWrite(w written) bool {
-	for _, r := range writeRules {
+	for _, r := range writeDifferences {
 		if r.types.MatchString(w.Type) && r.values.MatchString(w.Value) {
 			return true
 		}
@@ -132,14 +129,14 @@ func explainWrite(w written) bool {
 }
 
 // writeAll has a server store the values of a list, in one mode after the other.
-func writeAll(ctx context.Context, t *testing.T, s *server, mariadb bool, list []written) []written {
+func writeAll(ctx context.Context, t *testing.T, s *server, list []written) []written {
 	tables := map[string]int{}
 	for i, name := range writtenTypes {
 		tables[name] = i
 	}
 	out := append([]written{}, list...)
 	for _, mode := range []string{strictMode, ""} {
-		require.NoError(t, s.exec(ctx, setting{mode, "+00:00", ""}.statements(mariadb)...))
+		require.NoError(t, s.exec(ctx, setting{mode, "+00:00", ""}.statements()...))
 		for i, w := range list {
 			got, err := s.write(ctx, tables[w.Type], w.Value)
 			require.NoError(t, err)
@@ -162,7 +159,7 @@ func recordWrites(ctx context.Context, t *testing.T) {
 	var list []written
 	for _, name := range writtenTypes {
 		for _, v := range writtenValues {
-			if r.IntN(200) < *rounds {
+			if r.IntN(100) < *writeShare {
 				list = append(list, written{Type: name, Value: v})
 			}
 		}
@@ -171,7 +168,7 @@ func recordWrites(ctx context.Context, t *testing.T) {
 	require.NoError(t, err)
 	out := json.NewEncoder(file)
 	out.SetEscapeHTML(false)
-	for _, w := range writeAll(ctx, t, judge, true, list) {
+	for _, w := range writeAll(ctx, t, judge, list) {
 		require.NoError(t, out.Encode(w))
 	}
 	require.NoError(t, file.Close())
