@@ -40,7 +40,23 @@ type Plan struct {
 // Optimize plans a statement that reads rows: a SELECT, set operation, VALUES or TABLE statement, an UPDATE, DELETE or INSERT ... SELECT.
 func Optimize(ctx *Context, stmt ast.Node) (*Plan, error) { return optimize(ctx, stmt, nil) }
 
+// optimize plans a statement, and its fallback if it needs one.
 func optimize(ctx *Context, stmt ast.Node, try Trial) (*Plan, error) {
+	p, err := planStatement(ctx, stmt, try)
+	if err != nil || !p.Optimistic {
+		return p, err
+	}
+	rowByRow := *ctx
+	rowByRow.RowByRow = true
+	fallback, err := planStatement(&rowByRow, stmt, try)
+	if err != nil {
+		return nil, err
+	}
+	p.Fallback = fallback.Query
+	return p, nil
+}
+
+func planStatement(ctx *Context, stmt ast.Node, try Trial) (*Plan, error) {
 	switch stmt := stmt.(type) {
 	case *ast.SelectStmt:
 		return planQuery(ctx, stmt, try)
@@ -158,6 +174,7 @@ func plan(b *bind.Bound, try Trial) (*Query, error) {
 		return nil, err
 	}
 	q.Shared, q.Root, q.Parameters = o.shared, p, b.Exprs.Params
+	q.Optimistic = o.JoinedFallible
 	q.Values() // before others share the plan
 	return q, nil
 }

@@ -228,6 +228,10 @@ func (r *Reusable) isVirtual() bool {
 func (p *Plan) runWith(ctx *scalar.Context) {
 	q := *p.Query
 	q.Ctx = ctx
+	if q.Fallback != nil {
+		fallback := *q.Fallback
+		fallback.Ctx, q.Fallback = ctx, &fallback
+	}
 	p.Query = &q
 }
 

@@ -114,7 +114,9 @@ total	7
 2000	3
 \N	1
 ERROR 3122
-ERROR 1111
+0
+0
+0
 ERROR 1055
 
 # Without ORDER BY each total follows its groups.
@@ -134,3 +136,27 @@ SELECT city, item, COUNT(*) FROM r GROUP BY city, item WITH ROLLUP LIMIT 3;
 \N	c	1
 \N	\N	1
 oslo	\N	1
+
+# Each empty grouping set has a total, also of no rows.
+ours
+CREATE TABLE nothing (a INT);
+SELECT a, COUNT(*), SUM(a), GROUPING(a) FROM nothing GROUP BY GROUPING SETS ((), (), (a));
+SELECT COUNT(*) FROM nothing GROUP BY GROUPING SETS ((a), (), ROLLUP (a), CUBE (a)) HAVING COUNT(*) = 0;
+INSERT INTO nothing VALUES (1), (1);
+SELECT a, COUNT(*) FROM nothing GROUP BY GROUPING SETS ((), (), (a)) ORDER BY a;
+SELECT x, y, GROUPING(x, y), COUNT(*) FROM (SELECT a AS x, a AS y FROM nothing) t GROUP BY CUBE (x, y) ORDER BY 3;
+----
+OK, 0 rows affected
+\N	0	\N	1
+\N	0	\N	1
+0
+0
+0
+OK, 2 rows affected
+\N	2
+\N	2
+1	2
+1	1	0	2
+1	\N	1	2
+\N	1	2	2
+\N	\N	3	2

@@ -73,6 +73,8 @@ func (c *clause) deferErrors(a *logical.Apply, results []*scalar.Expr) error {
 	if a.Fallible = b.mayFail(a.Right); !a.Fallible && !a.Single {
 		return nil
 	}
+	// A statement with side effects cannot start again with a fallback plan.
+	a.Keep = a.Keep || a.Fallible && (b.ctx.RowByRow || b.Acts)
 	a.Failure = b.NewColumn(scalar.IntType(), "")
 	if b.failures == nil {
 		b.failures = scalar.ColumnSet{}

@@ -31,6 +31,8 @@ type Context struct {
 	AsOf bool
 	// Stored: the rows of the query are stored and not shown. Quotients and averages keep all digits that were computed.
 	Stored bool
+	// RowByRow keeps subqueries that defer errors other than 1242 from becoming joins.
+	RowByRow bool
 	// Expr evaluates constants while planning; its flags and modes go into the DAGs.
 	Expr *expr.Context
 	// Records, if not nil, reads columns of records by their keys. The planner looks at some before it orders a large join.

@@ -88,7 +88,7 @@ func (b *builder) without(x *logical.Expand, i int) (*scalar.Expr, error) {
 
 // grouping is GROUPING(key, ...): a bit for each key, the first argument's highest, set where the key is rolled up.
 func (c *clause) grouping(args []ast.ExprNode) (*scalar.Expr, error) {
-	if c.group == nil || c.group.expand == nil {
+	if c.group == nil || c.query == nil || c.query.s.GroupBy == nil {
 		return nil, sqlerr.New(mysql.ErrInvalidGroupFuncUse)
 	}
 	if len(args) == 0 || len(args) > 63 {
@@ -120,11 +120,14 @@ func (c *clause) rolledUp(node ast.ExprNode, arg int) (*scalar.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	x := c.group.expand
-	for i, k := range x.Keys {
-		if scalar.SameExpr(e, k) || e.IsCol() && e.Col == x.KeyCols[i] {
-			return c.b.without(x, i)
+	if x := c.group.expand; x != nil {
+		for i, k := range x.Keys {
+			if scalar.SameExpr(e, k) || e.IsCol() && e.Col == x.KeyCols[i] {
+				return c.b.without(x, i)
+			}
 		}
+	} else if c.group.byKey[e.Key()] != nil {
+		return scalar.WithNotNull(scalar.IntConst(0)), nil
 	}
 	return nil, &sqlerr.Error{Code: errGroupingArgument, Message: "Argument #" + strconv.Itoa(arg) + " of GROUPING function is not in GROUP BY"}
 }

@@ -59,7 +59,18 @@ func (q *Query) Open(ctx context.Context, rt Runtime) (executor.Operator, error)
 		stats = &RunStats{root: root, execs: map[physical.Node][]*tipb.Executor{}, inner: map[physical.Node][]*tipb.Executor{}, readers: map[*physical.Reader]*ReaderStats{}}
 		q.measured = stats
 	}
-	return q.open(ctx, rt, stats)
+	op, err := q.open(ctx, rt, stats)
+	if q.Fallback == nil {
+		return op, err
+	}
+	if _, ok := evaluationCode(err); ok { // small reads run at once
+		q.found = nil
+		return q.Fallback.Open(ctx, rt)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &fallbackOp{Operator: op, query: q, rt: rt}, nil
 }
 
 func (q *Query) opener(ctx context.Context, rt Runtime, stats *RunStats) *opener {

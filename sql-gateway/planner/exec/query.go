@@ -41,6 +41,10 @@ type Query struct {
 	Locks bool
 	// Defers is set if correlated subqueries defer their errors; see logical.Apply.
 	Defers bool
+	// Optimistic is set if the plan may raise the error of a subquery whose result no row needs. Fallback is the slower plan that
+	// does not; see fallbackOp.
+	Optimistic bool
+	Fallback   *Query
 }
 
 // Plans are those of the query and of its subqueries.
@@ -60,6 +64,9 @@ func (q *Query) For(b *scalar.Builder, markers []datum.Datum, types []*tipb.Fiel
 	out := *q
 	out.Ctx, out.measured, out.found, out.records, out.listed = b.Ctx, nil, nil, nil, false
 	out.values, ok = b.BindParameters(q.Parameters, markers, types)
+	if ok && q.Fallback != nil {
+		out.Fallback, ok = q.Fallback.For(b, markers, types)
+	}
 	return &out, ok
 }
 
@@ -140,6 +147,9 @@ func (q *Query) Values() []datum.Datum {
 // FoundRows is the number of rows that the last run had without its LIMIT, if the statement says SQL_CALC_FOUND_ROWS. It is complete
 // when the run has given its last row.
 func (q *Query) FoundRows() (n uint64, counted bool) {
+	if q.found == nil && q.Fallback != nil {
+		return q.Fallback.FoundRows()
+	}
 	if q.found == nil {
 		return 0, false
 	}

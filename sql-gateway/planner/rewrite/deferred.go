@@ -10,10 +10,11 @@ import (
 )
 
 // An apply with a failure column defers the errors of its subquery row by row. A join can do that only for error 1242, by counting
-// the matches. So a subquery that may have other errors runs for each row, unless that exceeds fallibleBudget.
+// the matches. So a subquery that may have other errors runs for each row, unless that exceeds fallibleBudget. Then it becomes a
+// join, and the statement gets a fallback plan for the case that the join fails.
 
-// fallibleBudget is the cost, about a second, from which a fallible subquery becomes a join and raises its errors at once.
-const fallibleBudget = 2.5e6
+// fallibleBudget is the cost of a few hundred runs of a subquery.
+const fallibleBudget = 2e5
 
 // decorrelateDeferring is Decorrelate for an apply with a failure column. Its inputs are decorrelated already.
 func (r *Rewriter) decorrelateDeferring(a *logical.Apply) (logical.Node, error) {
@@ -34,7 +35,7 @@ func (r *Rewriter) pushFallible(a *logical.Apply, above []*scalar.Expr) (n logic
 		a.Right, err = r.Push(a.Right, nil)
 		return logical.NewSelect(a, dedup(above)), err
 	}
-	a.Fallible = false
+	a.Fallible, r.JoinedFallible = false, true
 	if n, err = r.decorrelateDeferring(a); err != nil {
 		return nil, err
 	}
