@@ -63,7 +63,7 @@ OK, 2 rows affected
 0	0	1
 5
 OK, 0 rows affected
-OK, 0 rows affected
+\	1
 OK, 0 rows affected
 OK, 0 rows affected
 OK, 0 rows affected

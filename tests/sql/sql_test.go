@@ -104,7 +104,7 @@ func statements(text string) []string {
 func answer(out *strings.Builder, conn *sql.Conn, stmt string) {
 	ctx := context.Background()
 	switch strings.ToUpper(strings.Fields(stmt)[0]) {
-	case "SELECT", "SHOW", "WITH", "(SELECT", "VALUES", "TABLE", "DESC", "DESCRIBE", "EXPLAIN":
+	case "SELECT", "SHOW", "WITH", "(SELECT", "(WITH", "VALUES", "TABLE", "DESC", "DESCRIBE", "EXPLAIN", "EXECUTE":
 		rows, err := tpch.Rows(ctx, conn, stmt)
 		for _, r := range rows {
 			fmt.Fprintln(out, r)

@@ -1,0 +1,429 @@
+# ENUM, SET, BIT, JSON and YEAR as the keys of joins, subqueries and set operations. The answers are MySQL 9.7's.
+
+sql
+CREATE TABLE a (id INT PRIMARY KEY, e ENUM('x','y',''), f ENUM('y','x','z') COLLATE utf8mb4_general_ci, s SET('x','y'), b
+  BIT(4), c BIT(12), j JSON, v VARCHAR(9), y YEAR, n INT);
+CREATE TABLE b LIKE a;
+INSERT INTO a VALUES
+  (1,'x','x','x',1,1,'1','x',2001,1),(2,NULL,NULL,NULL,NULL,NULL,NULL,NULL,NULL,NULL),(3,'','z','',0,0,'null','',0,0),(4,'y','y','x,y',2,2,'"x"','y',2002,2);
+INSERT INTO b VALUES
+  (1,'y','x','y',2,1,'1.0','x,y',2002,2),(2,NULL,NULL,NULL,NULL,NULL,NULL,NULL,NULL,NULL),(3,'','y','',0,0,'null','',0,0),(4,'x','y','x',1,3,'[1]','x',2001,3);
+SELECT a.id, b.id FROM a JOIN b ON a.e <=> b.e ORDER BY 1, 2;
+SELECT a.id, b.id FROM a LEFT JOIN b ON a.e = b.e ORDER BY 1, 2;
+SELECT id, EXISTS (SELECT 1 FROM b WHERE b.e <=> a.e AND b.id > 1), e IN (SELECT e FROM b), (SELECT COUNT(*) FROM b WHERE b.e =
+  a.e) FROM a ORDER BY 1;
+SELECT id FROM a WHERE e NOT IN (SELECT e FROM b WHERE id > 2) ORDER BY 1;
+SELECT COUNT(*), COUNT(k) FROM (SELECT e AS k FROM a UNION SELECT e FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT e AS k FROM a INTERSECT SELECT e FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT e AS k FROM a EXCEPT ALL SELECT e FROM b) x;
+SELECT a.id, b.id FROM a JOIN b ON a.f <=> b.f ORDER BY 1, 2;
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 4 rows affected
+OK, 4 rows affected
+1	4
+2	2
+3	3
+4	1
+1	4
+2	\N
+3	3
+4	1
+1	1	1	1
+2	1	\N	0
+3	1	1	1
+4	0	1	1
+4
+4	3
+4	3
+0	0
+1	1
+2	2
+4	3
+4	4
+
+sql
+SELECT a.id, b.id FROM a LEFT JOIN b ON a.f = b.f ORDER BY 1, 2;
+SELECT id, EXISTS (SELECT 1 FROM b WHERE b.f <=> a.f AND b.id > 1), f IN (SELECT f FROM b), (SELECT COUNT(*) FROM b WHERE b.f =
+  a.f) FROM a ORDER BY 1;
+SELECT id FROM a WHERE f NOT IN (SELECT f FROM b WHERE id > 2) ORDER BY 1;
+SELECT COUNT(*), COUNT(k) FROM (SELECT f AS k FROM a UNION SELECT f FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT f AS k FROM a INTERSECT SELECT f FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT f AS k FROM a EXCEPT ALL SELECT f FROM b) x;
+SELECT a.id, b.id FROM a JOIN b ON a.e <=> b.f ORDER BY 1, 2;
+SELECT a.id, b.id FROM a LEFT JOIN b ON a.e = b.f ORDER BY 1, 2;
+SELECT id, EXISTS (SELECT 1 FROM b WHERE b.f <=> a.e AND b.id > 1), e IN (SELECT f FROM b), (SELECT COUNT(*) FROM b WHERE b.f =
+  a.e) FROM a ORDER BY 1;
+SELECT id FROM a WHERE e NOT IN (SELECT f FROM b WHERE id > 2) ORDER BY 1;
+SELECT COUNT(*), COUNT(k) FROM (SELECT e AS k FROM a UNION SELECT f FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT e AS k FROM a INTERSECT SELECT f FROM b) x;
+----
+1	1
+2	\N
+3	\N
+4	3
+4	4
+1	0	1	1
+2	1	\N	0
+3	0	\N	0
+4	1	1	2
+1
+3
+4	3
+3	2
+1	1
+1	1
+2	2
+4	3
+4	4
+1	1
+2	\N
+3	\N
+4	3
+4	4
+1	0	1	1
+2	1	\N	0
+3	0	\N	0
+4	1	1	2
+1
+3
+4	3
+3	2
+
+sql
+SELECT COUNT(*), COUNT(k) FROM (SELECT e AS k FROM a EXCEPT ALL SELECT f FROM b) x;
+SELECT a.id, b.id FROM a JOIN b ON a.s <=> b.s ORDER BY 1, 2;
+SELECT a.id, b.id FROM a LEFT JOIN b ON a.s = b.s ORDER BY 1, 2;
+SELECT id, EXISTS (SELECT 1 FROM b WHERE b.s <=> a.s AND b.id > 1), s IN (SELECT s FROM b), (SELECT COUNT(*) FROM b WHERE b.s =
+  a.s) FROM a ORDER BY 1;
+SELECT id FROM a WHERE s NOT IN (SELECT s FROM b WHERE id > 2) ORDER BY 1;
+SELECT COUNT(*), COUNT(k) FROM (SELECT s AS k FROM a UNION SELECT s FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT s AS k FROM a INTERSECT SELECT s FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT s AS k FROM a EXCEPT ALL SELECT s FROM b) x;
+SELECT a.id, b.id FROM a JOIN b ON a.e <=> b.s ORDER BY 1, 2;
+SELECT a.id, b.id FROM a LEFT JOIN b ON a.e = b.s ORDER BY 1, 2;
+SELECT id, EXISTS (SELECT 1 FROM b WHERE b.s <=> a.e AND b.id > 1), e IN (SELECT s FROM b), (SELECT COUNT(*) FROM b WHERE b.s =
+  a.e) FROM a ORDER BY 1;
+SELECT id FROM a WHERE e NOT IN (SELECT s FROM b WHERE id > 2) ORDER BY 1;
+----
+1	1
+1	4
+2	2
+3	3
+1	4
+2	\N
+3	3
+4	\N
+1	1	1	1
+2	1	\N	0
+3	1	1	1
+4	0	\N	0
+4
+5	4
+3	2
+1	1
+1	4
+2	2
+3	3
+4	1
+1	4
+2	\N
+3	3
+4	1
+1	1	1	1
+2	1	\N	0
+3	1	1	1
+4	0	1	1
+4
+
+sql
+SELECT COUNT(*), COUNT(k) FROM (SELECT e AS k FROM a UNION SELECT s FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT e AS k FROM a INTERSECT SELECT s FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT e AS k FROM a EXCEPT ALL SELECT s FROM b) x;
+SELECT a.id, b.id FROM a JOIN b ON a.e <=> b.v ORDER BY 1, 2;
+SELECT a.id, b.id FROM a LEFT JOIN b ON a.e = b.v ORDER BY 1, 2;
+SELECT id, EXISTS (SELECT 1 FROM b WHERE b.v <=> a.e AND b.id > 1), e IN (SELECT v FROM b), (SELECT COUNT(*) FROM b WHERE b.v =
+  a.e) FROM a ORDER BY 1;
+SELECT id FROM a WHERE e NOT IN (SELECT v FROM b WHERE id > 2) ORDER BY 1;
+SELECT COUNT(*), COUNT(k) FROM (SELECT e AS k FROM a UNION SELECT v FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT e AS k FROM a INTERSECT SELECT v FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT e AS k FROM a EXCEPT ALL SELECT v FROM b) x;
+SELECT a.id, b.id FROM a JOIN b ON a.v <=> b.s ORDER BY 1, 2;
+SELECT a.id, b.id FROM a LEFT JOIN b ON a.v = b.s ORDER BY 1, 2;
+----
+4	3
+4	3
+0	0
+1	4
+2	2
+3	3
+1	4
+2	\N
+3	3
+4	\N
+1	1	1	1
+2	1	\N	0
+3	1	1	1
+4	0	\N	0
+4
+5	4
+3	2
+1	1
+1	4
+2	2
+3	3
+4	1
+1	4
+2	\N
+3	3
+4	1
+
+sql
+SELECT id, EXISTS (SELECT 1 FROM b WHERE b.s <=> a.v AND b.id > 1), v IN (SELECT s FROM b), (SELECT COUNT(*) FROM b WHERE b.s =
+  a.v) FROM a ORDER BY 1;
+SELECT id FROM a WHERE v NOT IN (SELECT s FROM b WHERE id > 2) ORDER BY 1;
+SELECT COUNT(*), COUNT(k) FROM (SELECT v AS k FROM a UNION SELECT s FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT v AS k FROM a INTERSECT SELECT s FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT v AS k FROM a EXCEPT ALL SELECT s FROM b) x;
+SELECT a.id, b.id FROM a JOIN b ON a.e <=> b.n ORDER BY 1, 2;
+SELECT a.id, b.id FROM a LEFT JOIN b ON a.e = b.n ORDER BY 1, 2;
+SELECT id, EXISTS (SELECT 1 FROM b WHERE b.n <=> a.e AND b.id > 1), e IN (SELECT n FROM b), (SELECT COUNT(*) FROM b WHERE b.n =
+  a.e) FROM a ORDER BY 1;
+SELECT id FROM a WHERE e NOT IN (SELECT n FROM b WHERE id > 2) ORDER BY 1;
+SELECT COUNT(*), COUNT(k) FROM (SELECT e AS k FROM a UNION SELECT n FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT e AS k FROM a INTERSECT SELECT n FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT e AS k FROM a EXCEPT ALL SELECT n FROM b) x;
+----
+1	1	1	1
+2	1	\N	0
+3	1	1	1
+4	0	1	1
+4
+4	3
+4	3
+0	0
+2	2
+3	4
+4	1
+1	\N
+2	\N
+3	4
+4	1
+1	0	\N	0
+2	1	\N	0
+3	1	1	1
+4	0	1	1
+1
+4
+7	6
+1	0
+3	3
+
+sql
+SELECT a.id, b.id FROM a JOIN b ON a.s <=> b.n ORDER BY 1, 2;
+SELECT a.id, b.id FROM a LEFT JOIN b ON a.s = b.n ORDER BY 1, 2;
+SELECT id, EXISTS (SELECT 1 FROM b WHERE b.n <=> a.s AND b.id > 1), s IN (SELECT n FROM b), (SELECT COUNT(*) FROM b WHERE b.n =
+  a.s) FROM a ORDER BY 1;
+SELECT id FROM a WHERE s NOT IN (SELECT n FROM b WHERE id > 2) ORDER BY 1;
+SELECT COUNT(*), COUNT(k) FROM (SELECT s AS k FROM a UNION SELECT n FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT s AS k FROM a INTERSECT SELECT n FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT s AS k FROM a EXCEPT ALL SELECT n FROM b) x;
+SELECT a.id, b.id FROM a JOIN b ON a.b <=> b.b ORDER BY 1, 2;
+SELECT a.id, b.id FROM a LEFT JOIN b ON a.b = b.b ORDER BY 1, 2;
+SELECT id, EXISTS (SELECT 1 FROM b WHERE b.b <=> a.b AND b.id > 1), b IN (SELECT b FROM b), (SELECT COUNT(*) FROM b WHERE b.b =
+  a.b) FROM a ORDER BY 1;
+SELECT COUNT(*), COUNT(k) FROM (SELECT b AS k FROM a UNION SELECT b FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT b AS k FROM a INTERSECT SELECT b FROM b) x;
+----
+2	2
+3	3
+4	4
+1	\N
+2	\N
+3	3
+4	4
+1	0	\N	0
+2	1	\N	0
+3	1	1	1
+4	1	1	1
+1
+7	6
+1	0
+3	3
+1	4
+2	2
+3	3
+4	1
+1	4
+2	\N
+3	3
+4	1
+1	1	1	1
+2	1	\N	0
+3	1	1	1
+4	0	1	1
+4	3
+4	3
+
+sql
+SELECT COUNT(*), COUNT(k) FROM (SELECT b AS k FROM a EXCEPT ALL SELECT b FROM b) x;
+SELECT a.id, b.id FROM a JOIN b ON a.b <=> b.c ORDER BY 1, 2;
+SELECT a.id, b.id FROM a LEFT JOIN b ON a.b = b.c ORDER BY 1, 2;
+SELECT id FROM a WHERE b NOT IN (SELECT c FROM b WHERE id > 2) ORDER BY 1;
+SELECT COUNT(*), COUNT(k) FROM (SELECT b AS k FROM a UNION SELECT c FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT b AS k FROM a INTERSECT SELECT c FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT b AS k FROM a EXCEPT ALL SELECT c FROM b) x;
+SELECT a.id, b.id FROM a JOIN b ON a.b <=> b.n ORDER BY 1, 2;
+SELECT a.id, b.id FROM a LEFT JOIN b ON a.b = b.n ORDER BY 1, 2;
+SELECT id, EXISTS (SELECT 1 FROM b WHERE b.n <=> a.b AND b.id > 1), b IN (SELECT n FROM b), (SELECT COUNT(*) FROM b WHERE b.n =
+  a.b) FROM a ORDER BY 1;
+SELECT id FROM a WHERE b NOT IN (SELECT n FROM b WHERE id > 2) ORDER BY 1;
+SELECT COUNT(*), COUNT(k) FROM (SELECT b AS k FROM a UNION SELECT n FROM b) x;
+----
+0	0
+1	1
+2	2
+3	3
+1	1
+2	\N
+3	3
+4	\N
+1
+4
+5	4
+3	2
+1	1
+2	2
+3	3
+4	1
+1	\N
+2	\N
+3	3
+4	1
+1	0	\N	0
+2	1	\N	0
+3	1	1	1
+4	0	1	1
+1
+4
+5	4
+
+sql
+SELECT COUNT(*), COUNT(k) FROM (SELECT b AS k FROM a INTERSECT SELECT n FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT b AS k FROM a EXCEPT ALL SELECT n FROM b) x;
+SELECT a.id, b.id FROM a JOIN b ON a.j <=> b.j ORDER BY 1, 2;
+SELECT a.id, b.id FROM a LEFT JOIN b ON a.j = b.j ORDER BY 1, 2;
+SELECT id, EXISTS (SELECT 1 FROM b WHERE b.j <=> a.j AND b.id > 1), j IN (SELECT j FROM b), (SELECT COUNT(*) FROM b WHERE b.j =
+  a.j) FROM a ORDER BY 1;
+SELECT id FROM a WHERE j NOT IN (SELECT j FROM b WHERE id > 2) ORDER BY 1;
+SELECT COUNT(*), COUNT(k) FROM (SELECT j AS k FROM a INTERSECT SELECT j FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT j AS k FROM a EXCEPT ALL SELECT j FROM b) x;
+SELECT a.id, b.id FROM a JOIN b ON a.j <=> b.v ORDER BY 1, 2;
+SELECT a.id, b.id FROM a LEFT JOIN b ON a.j = b.v ORDER BY 1, 2;
+SELECT COUNT(*), COUNT(k) FROM (SELECT j AS k FROM a UNION SELECT v FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT j AS k FROM a INTERSECT SELECT v FROM b) x;
+----
+3	2
+1	1
+1	1
+2	2
+3	3
+1	1
+2	\N
+3	3
+4	\N
+1	0	1	1
+2	1	\N	0
+3	1	1	1
+4	0	\N	0
+1
+4
+3	2
+1	1
+2	2
+4	4
+1	\N
+2	\N
+3	\N
+4	4
+7	6
+1	0
+
+sql
+SELECT COUNT(*), COUNT(k) FROM (SELECT j AS k FROM a EXCEPT ALL SELECT v FROM b) x;
+SELECT a.id, b.id FROM a JOIN b ON a.j <=> b.n ORDER BY 1, 2;
+SELECT a.id, b.id FROM a LEFT JOIN b ON a.j = b.n ORDER BY 1, 2;
+SELECT id, EXISTS (SELECT 1 FROM b WHERE b.n <=> a.j AND b.id > 1), j IN (SELECT n FROM b), (SELECT COUNT(*) FROM b WHERE b.n =
+  a.j) FROM a ORDER BY 1;
+SELECT id FROM a WHERE j NOT IN (SELECT n FROM b WHERE id > 2) ORDER BY 1;
+SELECT COUNT(*), COUNT(k) FROM (SELECT j AS k FROM a UNION SELECT n FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT j AS k FROM a INTERSECT SELECT n FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT j AS k FROM a EXCEPT ALL SELECT n FROM b) x;
+SELECT a.id, b.id FROM a JOIN b ON a.y <=> b.y ORDER BY 1, 2;
+SELECT a.id, b.id FROM a LEFT JOIN b ON a.y = b.y ORDER BY 1, 2;
+SELECT id, EXISTS (SELECT 1 FROM b WHERE b.y <=> a.y AND b.id > 1), y IN (SELECT y FROM b), (SELECT COUNT(*) FROM b WHERE b.y =
+  a.y) FROM a ORDER BY 1;
+SELECT id FROM a WHERE y NOT IN (SELECT y FROM b WHERE id > 2) ORDER BY 1;
+----
+3	3
+2	2
+1	\N
+2	\N
+3	\N
+4	\N
+1	0	\N	0
+2	1	\N	0
+3	0	\N	0
+4	0	\N	0
+1
+3
+4
+7	6
+1	0
+3	3
+1	4
+2	2
+3	3
+4	1
+1	4
+2	\N
+3	3
+4	1
+1	1	1	1
+2	1	\N	0
+3	1	1	1
+4	0	1	1
+4
+
+sql
+SELECT COUNT(*), COUNT(k) FROM (SELECT y AS k FROM a UNION SELECT y FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT y AS k FROM a INTERSECT SELECT y FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT y AS k FROM a EXCEPT ALL SELECT y FROM b) x;
+SELECT a.id, b.id FROM a JOIN b ON a.y <=> b.n ORDER BY 1, 2;
+SELECT a.id, b.id FROM a LEFT JOIN b ON a.y = b.n ORDER BY 1, 2;
+SELECT id, EXISTS (SELECT 1 FROM b WHERE b.n <=> a.y AND b.id > 1), y IN (SELECT n FROM b), (SELECT COUNT(*) FROM b WHERE b.n =
+  a.y) FROM a ORDER BY 1;
+SELECT id FROM a WHERE y NOT IN (SELECT n FROM b WHERE id > 2) ORDER BY 1;
+SELECT COUNT(*), COUNT(k) FROM (SELECT y AS k FROM a UNION SELECT n FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT y AS k FROM a INTERSECT SELECT n FROM b) x;
+SELECT COUNT(*), COUNT(k) FROM (SELECT y AS k FROM a EXCEPT ALL SELECT n FROM b) x;
+----
+4	3
+4	3
+0	0
+2	2
+3	3
+1	\N
+2	\N
+3	3
+4	\N
+1	0	\N	0
+2	1	\N	0
+3	1	1	1
+4	0	\N	0
+1
+4
+6	5
+2	1
+2	2

@@ -1,0 +1,427 @@
+# Columns and aggregate functions of enclosing queries, in every clause of a subquery. The answers are MySQL 9.7's.
+
+sql
+CREATE TABLE t (id INT PRIMARY KEY, g INT, v INT, s VARCHAR(20));
+CREATE TABLE u (id INT PRIMARY KEY, t INT, w INT, big BIGINT);
+CREATE TABLE e (id INT PRIMARY KEY, x INT);
+INSERT INTO t VALUES (1,1,10,'a'),(2,1,20,'b'),(3,2,NULL,'b'),(4,NULL,5,NULL);
+INSERT INTO u VALUES (11,1,7,9223372036854775807),(12,1,8,1),(21,2,9,2),(41,4,NULL,3);
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 4 rows affected
+OK, 4 rows affected
+
+# Aggregate functions of enclosing queries.
+sql
+SELECT g, (SELECT SUM(t.v) FROM u WHERE u.id = t.g * 11) FROM t GROUP BY g ORDER BY g;
+SELECT (SELECT SUM(t.v) FROM e) FROM t;
+SELECT (SELECT SUM(t.v)) FROM t;
+SELECT (SELECT SUM(t.v) FROM u) FROM t;
+SELECT (SELECT SUM(t.v) + COUNT(*) FROM u) FROM t;
+SELECT (SELECT SUM(t.v + u.w) FROM u) FROM t ORDER BY 1;
+SELECT (SELECT SUM(u.w + MAX(t.v)) FROM u) FROM t;
+SELECT (SELECT SUM(MAX(t.v)) FROM u) FROM t;
+SELECT g, (SELECT u.id + MAX(t.v) FROM u WHERE u.w = 9) FROM t GROUP BY g ORDER BY g;
+SELECT g, (SELECT COUNT(*) FROM u WHERE u.w < MAX(t.v)) FROM t GROUP BY g ORDER BY g;
+SELECT g, (SELECT COUNT(*) FROM u WHERE u.t = COUNT(*)) FROM t GROUP BY g ORDER BY g;
+SELECT g, (SELECT COUNT(*) FROM u JOIN u o ON o.id = u.id AND u.t = COUNT(t.id)) FROM t GROUP BY g ORDER BY g;
+----
+\N	\N
+1	30
+2	\N
+\N
+35
+ERROR 1242
+39
+\N
+39
+54
+84
+84
+80
+\N	26
+1	41
+2	\N
+\N	0
+1	3
+2	0
+\N	2
+1	1
+2	2
+\N	2
+1	1
+2	2
+
+sql
+SELECT g, (SELECT id FROM u WHERE id = 11 HAVING SUM(t.v) > 5) FROM t GROUP BY g ORDER BY g;
+SELECT g, (SELECT id FROM u ORDER BY ABS(id - SUM(t.v)), id LIMIT 1) FROM t GROUP BY g ORDER BY g;
+SELECT g, (SELECT (SELECT MAX(t.v) FROM u WHERE u.id = o.id) FROM u o WHERE o.id = t.g * 11) FROM t GROUP BY g ORDER BY g;
+SELECT id, (SELECT (SELECT MAX(t.v + o.w)) FROM u o) FROM t ORDER BY id;
+SELECT g, (SELECT m FROM (SELECT MAX(t.v) AS m) x) FROM t GROUP BY g ORDER BY g;
+SELECT g, (SELECT MAX(t.v) FROM e UNION ALL SELECT MIN(t.v)) FROM t GROUP BY g ORDER BY g;
+SELECT g, (WITH c AS (SELECT MAX(t.v) AS m) SELECT m FROM c) FROM t GROUP BY g ORDER BY g;
+SELECT g, EXISTS (SELECT SUM(t.v) FROM u WHERE u.id = t.g * 11), 30 IN (SELECT SUM(t.v) FROM u) FROM t GROUP BY g ORDER BY g;
+SELECT g, (SELECT GROUP_CONCAT(t.s ORDER BY t.id DESC) FROM u WHERE u.id = 11) FROM t GROUP BY g ORDER BY g;
+SELECT id, (SELECT GROUP_CONCAT(t.s ORDER BY u.id) FROM u) FROM t ORDER BY id;
+SELECT g, (SELECT COUNT(DISTINCT t.s) FROM u LIMIT 1), (SELECT AVG(t.v) * 3 FROM u LIMIT 1) FROM t GROUP BY g ORDER BY g;
+SELECT g FROM t GROUP BY g HAVING EXISTS (SELECT 1 FROM u WHERE u.t = COUNT(t.id) AND u.w = 9);
+----
+\N	\N
+1	11
+2	\N
+\N	11
+1	21
+2	11
+\N	\N
+1	20
+2	\N
+1	19
+2	29
+3	\N
+4	14
+\N	5
+1	20
+2	\N
+\N	5
+1	10
+2	\N
+\N	5
+1	20
+2	\N
+\N	0	0
+1	1	1
+2	0	\N
+\N	\N
+1	b,a
+2	b
+1	a,a,a,a
+2	b,b,b,b
+3	b,b,b,b
+4	\N
+\N	0	15.0000
+1	2	45.0000
+2	1	\N
+1
+
+sql
+SELECT g FROM t GROUP BY g HAVING (SELECT SUM(t.v) FROM u WHERE u.id = t.g * 11) IS NULL ORDER BY g;
+SELECT g FROM t GROUP BY g HAVING g IN (SELECT u.t FROM u GROUP BY u.t HAVING SUM(u.w) < SUM(t.v));
+SELECT g FROM t GROUP BY g ORDER BY (SELECT SUM(t.v) FROM u WHERE u.id = 11) DESC;
+SELECT id FROM t ORDER BY (SELECT SUM(t.v) FROM u WHERE u.id = 11), id;
+SELECT id FROM t WHERE (SELECT SUM(t.v) FROM u) > 30 ORDER BY id;
+SELECT id FROM t WHERE EXISTS (SELECT 1 FROM u WHERE SUM(t.v) > 30);
+SELECT id, (SELECT SUM(t.v)) FROM t;
+SELECT (SELECT SUM((SELECT t.v)) FROM u WHERE u.id = 11) FROM t;
+SELECT (SELECT SUM(t.v + (SELECT u.w)) FROM u) FROM t ORDER BY 1;
+SELECT (SELECT SUM(t.v + (SELECT MAX(w) FROM u)) FROM u WHERE u.id = 11) FROM t;
+SELECT (SELECT SUM(t.v) OVER () FROM u LIMIT 1) FROM t ORDER BY 1;
+SELECT g, (SELECT SUM(SUM(t.v)) OVER () FROM u LIMIT 1) FROM t GROUP BY g ORDER BY g;
+----
+\N
+2
+1
+1
+\N
+2
+ERROR 3029
+1
+2
+ERROR 1111
+ERROR 1140
+35
+\N
+39
+54
+84
+62
+\N
+20
+40
+80
+\N	20
+1	120
+2	\N
+
+sql
+SELECT (SELECT ANY_VALUE(t.v) + COUNT(*) FROM u) FROM t ORDER BY 1;
+SELECT (SELECT MAX(t.v)), (SELECT MIN(t.v) FROM u WHERE u.id = 11) FROM t WHERE id > 9;
+SELECT id, x.m FROM t, LATERAL (SELECT SUM(t.v) AS m FROM u) x ORDER BY id;
+WITH c AS (SELECT g, SUM(v) AS v FROM t GROUP BY g) SELECT (SELECT MAX(c.v) FROM u LIMIT 1) FROM c;
+SELECT id AS k, (SELECT k + 1) FROM t ORDER BY id;
+SELECT RANK() OVER w FROM t WINDOW w AS (ORDER BY SUM(v));
+SELECT COUNT(*) FROM t ORDER BY SUM((SELECT MAX(w) FROM u) + (SELECT w FROM u WHERE u.id = t.id));
+UPDATE t SET v = (SELECT SUM(t.id) FROM u) WHERE id = 3;
+----
+\N
+9
+14
+24
+\N	\N
+1	40
+2	80
+3	\N
+4	20
+30
+1	2
+2	3
+3	4
+4	5
+1
+4
+OK, 1 rows affected
+
+# Rolled-up keys in subqueries.
+sql
+SELECT g, (SELECT COUNT(*) FROM u WHERE u.t = t.g), (SELECT t.g) FROM t GROUP BY g WITH ROLLUP ORDER BY 1;
+SELECT g, s, (SELECT CONCAT(IFNULL(t.g, '-'), IFNULL(t.s, '-'))) FROM t WHERE id < 4 GROUP BY g, s WITH ROLLUP ORDER BY 1, 2;
+SELECT g, COUNT(*) FROM t GROUP BY g WITH ROLLUP HAVING NOT EXISTS (SELECT 1 FROM u WHERE u.t = t.g) ORDER BY 2;
+SELECT g, (SELECT SUM(t.g) FROM u LIMIT 1) FROM t GROUP BY g WITH ROLLUP ORDER BY 1, 2;
+SELECT g, (SELECT GROUPING(t.g)) FROM t GROUP BY g WITH ROLLUP ORDER BY 1, 2;
+SELECT g, g IN (SELECT t FROM u), g > ALL (SELECT t FROM u WHERE t < 2) FROM t GROUP BY g WITH ROLLUP ORDER BY 1;
+----
+\N	0	\N
+\N	0	\N
+1	2	1
+2	1	2
+\N	\N	--
+1	\N	1-
+1	a	1a
+1	b	1b
+2	\N	2-
+2	b	2b
+\N	1
+\N	4
+\N	\N
+\N	4
+1	2
+2	2
+ERROR 1111
+\N	\N	\N
+\N	\N	\N
+1	1	0
+2	1	1
+
+# Outer columns in GROUP BY, ORDER BY and windows.
+sql
+SELECT id, (SELECT COUNT(*) FROM u GROUP BY t.id), (SELECT COUNT(*) FROM e GROUP BY t.id) FROM t ORDER BY id;
+SELECT id, (SELECT t.v + MAX(w) FROM u WHERE u.t = t.id GROUP BY t.v, u.t) FROM t ORDER BY id;
+SELECT id, (SELECT t.s FROM u GROUP BY t.s), (SELECT t.id + 1 AS k FROM u GROUP BY k), (SELECT t.g FROM u GROUP BY 1) FROM t
+  ORDER BY id;
+SELECT id, (SELECT COUNT(*) FROM u GROUP BY u.t = t.id ORDER BY u.t = t.id DESC LIMIT 1) FROM t ORDER BY id;
+SELECT id, (SELECT COUNT(*) FROM u GROUP BY t.id HAVING t.id > 2) FROM t ORDER BY id;
+SELECT id, (SELECT DISTINCT t.id FROM u), (SELECT COUNT(DISTINCT t.id, u.t) FROM u) FROM t ORDER BY id;
+SELECT id FROM t WHERE EXISTS (SELECT 1 FROM u WHERE u.t = t.id GROUP BY t.id HAVING COUNT(*) > 1);
+SELECT id FROM t WHERE id IN (SELECT t.g FROM u GROUP BY t.g) ORDER BY id;
+SELECT id, n FROM t, LATERAL (SELECT COUNT(*) AS n FROM u WHERE u.t = t.id GROUP BY t.id WITH ROLLUP) x ORDER BY 1, 2;
+SELECT id, k, n FROM t, LATERAL (SELECT u.t AS k, COUNT(*) AS n FROM u WHERE u.t = t.id GROUP BY u.t WITH ROLLUP) x ORDER BY 1,
+  2;
+SELECT id, k, n FROM t, LATERAL (SELECT t.id AS k, COUNT(*) AS n FROM u GROUP BY t.id WITH ROLLUP) x WHERE id < 3 ORDER BY 1, 2;
+SELECT (SELECT MAX(id) FROM u) AS k, COUNT(*) FROM t GROUP BY k;
+----
+1	4	\N
+2	4	\N
+3	4	\N
+4	4	\N
+1	18
+2	29
+3	\N
+4	\N
+1	a	2	1
+2	b	3	1
+3	b	4	2
+4	\N	5	\N
+1	2
+2	1
+3	4
+4	1
+1	\N
+2	\N
+3	4
+4	4
+1	1	3
+2	2	3
+3	3	3
+4	4	3
+1
+1
+1	2
+1	2
+2	1
+2	1
+3	0
+4	1
+4	1
+1	\N	2
+1	1	2
+2	\N	1
+2	2	1
+3	\N	0
+4	\N	1
+4	4	1
+1	\N	4
+1	1	4
+2	\N	4
+2	2	4
+41	4
+
+sql
+SELECT COUNT(*) FROM t GROUP BY (SELECT MAX(id) FROM u), g ORDER BY 1;
+SELECT id, (SELECT u.id FROM u ORDER BY t.id, ABS(u.t - t.id), u.id LIMIT 1) FROM t ORDER BY id;
+SELECT id, (SELECT DISTINCT u.t FROM u ORDER BY t.id, u.t DESC LIMIT 1) FROM t ORDER BY id;
+SELECT id, (SELECT GROUP_CONCAT(u.id ORDER BY t.id, u.id * (t.id - 2), u.id) FROM u) FROM t ORDER BY id;
+SELECT id, (SELECT GROUP_CONCAT(DISTINCT u.w ORDER BY u.w * (t.v - 15)) FROM u WHERE u.t = t.g) FROM t WHERE id < 3 ORDER BY id;
+SELECT id, (SELECT LAG(w, 1, t.v) OVER (ORDER BY u.id) FROM u ORDER BY u.id LIMIT 1) FROM t ORDER BY id;
+SELECT id FROM t UNION SELECT 9 ORDER BY (SELECT COUNT(*) FROM u WHERE u.t = 1), id DESC;
+SELECT id AS k FROM t UNION SELECT 9 ORDER BY (SELECT COUNT(*) FROM u WHERE u.t = k), k LIMIT 3;
+SELECT id, ROW_NUMBER() OVER (ORDER BY id DESC) IN (SELECT t FROM u) FROM t ORDER BY id;
+SELECT id, (SELECT MAX(column_0) FROM (VALUES ROW(t.id), ROW(t.v)) x) FROM t ORDER BY id;
+----
+1
+1
+2
+1	11
+2	21
+3	21
+4	41
+1	4
+2	4
+3	4
+4	4
+1	41,21,12,11
+2	11,12,21,41
+3	11,12,21,41
+4	11,12,21,41
+1	8,7
+2	7,8
+1	10
+2	20
+3	12
+4	5
+9
+4
+3
+2
+1
+3
+9
+2
+1	1
+2	0
+3	1
+4	1
+1	10
+2	20
+3	12
+4	5
+
+# Outer columns in common table expressions.
+sql
+SELECT id, (WITH c AS (SELECT w FROM u WHERE u.t = t.id) SELECT COUNT(*) FROM c a, c b) FROM t ORDER BY id;
+SELECT id, (WITH c AS (SELECT SUM(w) AS k FROM u WHERE u.t = t.id), d AS (SELECT k + t.id AS k FROM c) SELECT c.k + d.k FROM c,
+  d) FROM t ORDER BY id;
+SELECT id, (WITH c AS (SELECT t.id AS k) SELECT (SELECT k FROM c) FROM u t WHERE t.id = 11) FROM t ORDER BY id;
+SELECT id, (WITH c AS (SELECT t.id AS k) SELECT COUNT(*) FROM u WHERE u.t IN (SELECT k FROM c)) FROM t ORDER BY id;
+SELECT id, (WITH c AS (SELECT t.id AS k) SELECT k FROM c WHERE k < 3 UNION SELECT k FROM c WHERE k > 3) FROM t ORDER BY id;
+SELECT id FROM t WHERE EXISTS (WITH c AS (SELECT * FROM u WHERE u.t = t.id) SELECT 1 FROM c WHERE w > 7) ORDER BY id;
+SELECT id FROM t WHERE g NOT IN (WITH c AS (SELECT t FROM u WHERE u.t = t.id) SELECT t FROM c) ORDER BY id;
+SELECT g, (WITH c AS (SELECT w FROM u WHERE u.t = t.g) SELECT SUM(w) FROM c) FROM t GROUP BY g ORDER BY g;
+SELECT g, (WITH c AS (SELECT w FROM u WHERE u.t = t.id) SELECT SUM(w) FROM c) FROM t GROUP BY g;
+SELECT (WITH c AS (SELECT u.id AS k) SELECT (SELECT k FROM c) FROM u LIMIT 1) FROM t;
+SELECT id, (WITH RECURSIVE r(n) AS (SELECT t.id UNION ALL SELECT n + t.g FROM r WHERE n < 5) SELECT SUM(a.n * b.n) FROM r a JOIN
+  r b USING (n)) FROM t ORDER BY id;
+SELECT id FROM t WHERE 4 IN (WITH RECURSIVE r(n) AS (SELECT t.id UNION SELECT n * 2 FROM r WHERE n < 4) SELECT n FROM r) ORDER
+  BY id;
+----
+1	4
+2	1
+3	0
+4	1
+1	31
+2	20
+3	\N
+4	\N
+1	1
+2	2
+3	3
+4	4
+1	2
+2	1
+3	0
+4	1
+1	1
+2	2
+3	\N
+4	4
+1
+2
+2
+3
+\N	\N
+1	15
+2	9
+ERROR 1055
+ERROR 1054
+1	55
+2	54
+3	34
+4	16
+1
+2
+4
+
+sql
+SELECT id, n FROM t LEFT JOIN LATERAL (WITH RECURSIVE r(n) AS (SELECT 2 UNION ALL SELECT n + 1 FROM r WHERE n < t.id) SELECT n
+  FROM r) x ON n > 2 ORDER BY 1, 2;
+SELECT id, (WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r JOIN u ON u.t = r.n AND u.t <= t.id) SELECT COUNT(*)
+  FROM r) FROM t ORDER BY id;
+WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + (WITH RECURSIVE q(m) AS (SELECT 1 UNION ALL SELECT m + 1 FROM q WHERE m <
+  r.n) SELECT MAX(m) FROM q) FROM r WHERE n < 9) SELECT * FROM r ORDER BY n;
+SELECT (WITH RECURSIVE r(n) AS (SELECT t.id UNION ALL SELECT n + 1 FROM r WHERE n < (SELECT MIN(n) FROM r)) SELECT MAX(n) FROM
+  r) FROM t;
+UPDATE t SET v = (WITH c AS (SELECT w FROM u WHERE u.t = t.id) SELECT SUM(w) FROM c);
+DELETE FROM t WHERE 3 = (WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r WHERE n < t.id) SELECT COUNT(*) FROM r);
+CREATE VIEW counted AS SELECT id, (WITH c AS (SELECT w FROM u WHERE u.t = t.id) SELECT COUNT(*) FROM c GROUP BY t.id) AS n FROM
+  t;
+SELECT * FROM t JOIN counted USING (id) ORDER BY id;
+SELECT id, RANK() OVER (ORDER BY id) NOT IN (SELECT u.t FROM u WHERE u.t <= t.id), SUM(id) OVER () > ALL (SELECT w FROM u WHERE
+  w > 0) FROM t ORDER BY id;
+SELECT g, GROUPING(g) FROM t GROUP BY g ORDER BY g;
+CREATE TABLE members (e ENUM('a','b'), z SET('a','b'));
+INSERT INTO members VALUES ('b', 'a,b');
+----
+1	\N
+2	\N
+3	3
+4	3
+4	4
+1	3
+2	5
+3	5
+4	5
+1
+2
+4
+8
+16
+ERROR 3577
+OK, 4 rows affected
+OK, 1 rows affected
+OK, 0 rows affected
+1	1	15	a	2
+2	1	9	b	1
+4	\N	\N	\N	1
+1	0	0
+2	0	0
+4	1	0
+\N	0
+1	0
+OK, 0 rows affected
+OK, 1 rows affected
+
+sql
+SELECT (SELECT e FROM members), (SELECT z FROM members) + 0, (SELECT e FROM members WHERE e = o.e) = 2, e = (SELECT e FROM
+  members), e >= ALL (SELECT e FROM members) FROM members o;
+----
+b	0	0	1	1

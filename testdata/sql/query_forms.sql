@@ -1,0 +1,336 @@
+# Lateral tables in nested joins, WITH inside parentheses, and constants in BY lists. The answers are MySQL 9.7's.
+
+sql
+CREATE TABLE t (id INT PRIMARY KEY, g INT, v INT, s VARCHAR(20));
+CREATE TABLE u (id INT PRIMARY KEY, t INT, w INT, big BIGINT);
+CREATE TABLE e (id INT PRIMARY KEY, x INT);
+INSERT INTO t VALUES (1,1,10,'a'),(2,1,20,'b'),(3,2,NULL,'b'),(4,NULL,5,NULL);
+INSERT INTO u VALUES (11,1,7,9223372036854775807),(12,1,8,1),(21,2,9,2),(41,4,NULL,3);
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 4 rows affected
+OK, 4 rows affected
+
+# LATERAL and JSON_TABLE in nested joins.
+sql
+SELECT t.id, u.id, k FROM t, u JOIN LATERAL (SELECT t.id + u.id AS k) x ON k > 43 ORDER BY 1, 2;
+SELECT t.id, u.id, k FROM t, u LEFT JOIN LATERAL (SELECT t.id AS k) x ON k = u.t WHERE t.id < 3 ORDER BY 1, 2;
+SELECT t.id, u.id, k FROM t, u CROSS JOIN LATERAL (SELECT COUNT(*) AS k FROM u o WHERE o.t = t.id AND o.id > u.id) x WHERE k > 0
+  ORDER BY 1, 2;
+SELECT t.id, u.id, k FROM t, u LEFT JOIN LATERAL (SELECT COUNT(*) AS k FROM u o WHERE o.t = t.id) x ON k = u.t WHERE t.id < 3
+  ORDER BY 1, 2;
+SELECT t.id, u.id FROM t, LATERAL (SELECT t.id AS k) x JOIN u ON u.t = k ORDER BY 1, 2;
+SELECT t.id, u.id FROM t, LATERAL (SELECT t.id AS k) x LEFT JOIN u ON u.t = k ORDER BY 1, 2;
+SELECT t.id, u.id, k FROM t, LATERAL (SELECT t.id AS k) x RIGHT JOIN u ON u.t = k WHERE t.id < 3 ORDER BY 1, 2;
+SELECT t.id, u.id, k FROM t, u RIGHT JOIN LATERAL (SELECT t.id AS k) x ON u.t = k ORDER BY 1, 2;
+SELECT t.id, u.id FROM t LEFT JOIN (u JOIN LATERAL (SELECT t.id AS k) x ON k = u.t) ON u.w > 7 ORDER BY 1, 2;
+SELECT t.id, u.id FROM t JOIN (u, LATERAL (SELECT t.id + u.t AS k) x) ON k = 3 ORDER BY 1, 2;
+SELECT t.id, u.id, m FROM t, u JOIN LATERAL (SELECT t.id + u.t AS k) x ON k = 3 JOIN LATERAL (SELECT k * t.v AS m) y ORDER BY 1,
+  2;
+SELECT COUNT(*), SUM(k) FROM t, t o, u JOIN u p USING (id) JOIN LATERAL (SELECT t.id * o.id * p.t AS k) x ON k IN (SELECT id
+  FROM t);
+----
+3	41	44
+4	41	45
+1	11	1
+1	12	1
+1	21	\N
+1	41	\N
+2	11	\N
+2	12	\N
+2	21	2
+2	41	\N
+1	11	1
+2	11	1
+2	12	1
+4	11	1
+4	12	1
+4	21	1
+1	11	\N
+1	12	\N
+1	21	2
+1	41	\N
+2	11	1
+2	12	1
+2	21	\N
+2	41	\N
+1	11
+1	12
+2	21
+4	41
+1	11
+1	12
+2	21
+3	\N
+4	41
+1	11	1
+1	12	1
+1	21	\N
+1	41	\N
+2	11	\N
+2	12	\N
+2	21	2
+2	41	\N
+1	11	1
+1	12	1
+2	21	2
+3	\N	3
+4	41	4
+1	12
+2	21
+3	\N
+4	\N
+1	21
+2	11
+2	12
+1	21	30
+2	11	60
+2	12	60
+20	60
+
+sql
+SELECT t.id, k FROM t, u JOIN JSON_TABLE(JSON_ARRAY(t.id, u.t), '$[*]' COLUMNS (k INT PATH '$')) j ON k > 3 WHERE u.id = 11
+  ORDER BY 1;
+SELECT t.id, k FROM t, u LEFT JOIN JSON_TABLE(JSON_ARRAY(t.id), '$[*]' COLUMNS (k INT PATH '$')) j ON k = u.t WHERE u.id = 21
+  ORDER BY 1;
+SELECT t.id, u.id FROM t, JSON_TABLE(JSON_ARRAY(t.id, 4), '$[*]' COLUMNS (k INT PATH '$')) j JOIN u ON u.t = k WHERE t.id < 3
+  ORDER BY 1, 2;
+SELECT id, (SELECT SUM(k) FROM u, u o JOIN LATERAL (SELECT t.id + u.t AS k) x ON k = o.t) FROM t ORDER BY id;
+SELECT t.id, m FROM t, LATERAL (SELECT m FROM u, LATERAL (SELECT t.id * u.t AS m) y WHERE m = 4) x ORDER BY 1;
+SELECT t.id FROM t, u JOIN LATERAL (SELECT 1 AS k) x ON k = t.id;
+SELECT t.id FROM t RIGHT JOIN LATERAL (SELECT t.id AS k) x ON TRUE;
+SELECT t.id, k FROM LATERAL (SELECT t.id AS k) x RIGHT JOIN t ON k > 2 ORDER BY 1;
+SELECT t.id, k FROM JSON_TABLE(JSON_ARRAY(t.id), '$[*]' COLUMNS (k INT PATH '$')) j RIGHT JOIN t ON k > 2 ORDER BY 1;
+UPDATE t, u JOIN LATERAL (SELECT t.id + u.w AS k) x ON u.id = 21 SET t.v = k;
+CREATE VIEW sums AS SELECT t.id, k FROM t, u JOIN LATERAL (SELECT t.v + u.w AS k) x ON u.id = 11;
+SELECT * FROM sums ORDER BY id;
+----
+4	4
+1	\N
+2	2
+3	\N
+4	\N
+1	11
+1	12
+1	41
+2	21
+2	41
+1	4
+2	4
+3	8
+4	\N
+1	4
+2	4
+4	4
+4	4
+ERROR 1054
+ERROR 1054
+1	\N
+2	\N
+3	3
+4	4
+1	\N
+2	\N
+3	3
+4	4
+OK, 3 rows affected
+OK, 0 rows affected
+1	17
+2	18
+3	19
+4	20
+
+# WITH inside parentheses.
+sql
+(WITH c AS (SELECT 1 AS k) SELECT k FROM c);
+(WITH c AS (SELECT id FROM t) SELECT id FROM c) ORDER BY id DESC LIMIT 2;
+(WITH c AS (SELECT id, v FROM t) SELECT id FROM c) ORDER BY v DESC;
+SELECT * FROM (((WITH c AS (SELECT id FROM t) SELECT id FROM c ORDER BY id LIMIT 3)) LIMIT 1) x;
+(WITH c AS (SELECT 1 AS k) SELECT k FROM c) UNION (WITH c AS (SELECT 2 AS k) SELECT k FROM c) UNION (WITH c AS (SELECT 3 AS k)
+  SELECT k FROM c) ORDER BY k;
+SELECT 1 UNION (WITH c AS (SELECT 2 AS k) SELECT k FROM c UNION SELECT k + 1 FROM c ORDER BY k DESC LIMIT 1) ORDER BY 1;
+SELECT id FROM t EXCEPT (WITH c AS (SELECT t FROM u) SELECT t FROM c);
+SELECT id FROM t INTERSECT (WITH RECURSIVE c(n) AS (SELECT 3 UNION ALL SELECT n + 1 FROM c WHERE n < 9) SELECT n FROM c) ORDER
+  BY 1;
+WITH c AS (SELECT 1 AS k) (SELECT k FROM c);
+WITH c AS (SELECT 1 AS k) (WITH c AS (SELECT 2 AS k) SELECT k FROM c);
+SELECT 0 UNION (WITH c AS (SELECT 1), c AS (SELECT 2) SELECT * FROM c);
+SELECT * FROM ((WITH c AS (SELECT 1 AS k) SELECT k FROM c)) x;
+----
+1
+4
+3
+4
+3
+2
+1
+1
+1
+2
+3
+1
+3
+3
+3
+4
+1
+2
+ERROR 1066
+1
+
+sql
+SELECT * FROM ((WITH c AS (SELECT 1 AS k) SELECT k FROM c) UNION (WITH d AS (SELECT 2) SELECT * FROM d)) x ORDER BY 1;
+SELECT id FROM t WHERE id IN (SELECT 1 UNION (WITH c AS (SELECT t.g + 1 AS k) SELECT k FROM c)) ORDER BY 1;
+SELECT ((WITH c AS (SELECT 5) SELECT * FROM c) LIMIT 1);
+WITH o AS (SELECT 1 AS k UNION (WITH c AS (SELECT 2) SELECT * FROM c)) SELECT SUM(a.k) FROM o a, o b;
+WITH RECURSIVE r(n) AS ((WITH c AS (SELECT 1) SELECT * FROM c) UNION ALL (WITH d AS (SELECT 2 AS k) SELECT n + k FROM r, d WHERE
+  n < 5)) SELECT * FROM r ORDER BY 1;
+WITH RECURSIVE r AS (WITH r AS (SELECT 1 AS k) SELECT k FROM r) SELECT * FROM r;
+WITH RECURSIVE r(n) AS ((SELECT 1 UNION ALL SELECT n + 1 FROM r WHERE n < 3)) SELECT * FROM r ORDER BY 1;
+INSERT INTO e SELECT 1, 1 UNION (WITH c AS (SELECT 2 AS k) SELECT k, k FROM c);
+INSERT INTO e (WITH c AS (SELECT 3 AS k) SELECT k, k FROM c);
+CREATE TABLE made AS SELECT 1 AS k UNION (WITH c AS (SELECT 2) SELECT * FROM c);
+CREATE VIEW united AS SELECT 1 AS k UNION (WITH c AS (SELECT 2 AS k) SELECT k FROM c);
+CREATE VIEW wrapped AS (WITH c AS (SELECT id FROM t) SELECT * FROM c) ORDER BY id LIMIT 2;
+----
+1
+2
+1
+2
+3
+5
+6
+1
+3
+5
+1
+1
+2
+3
+OK, 2 rows affected
+OK, 1 rows affected
+OK, 2 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+
+sql
+CREATE VIEW nested AS SELECT 0 AS k UNION (WITH c AS (SELECT 2 AS k) SELECT k FROM c UNION SELECT k + 1 FROM c);
+SELECT * FROM united ORDER BY 1;
+SELECT * FROM wrapped ORDER BY 1;
+SELECT * FROM nested ORDER BY 1;
+----
+OK, 0 rows affected
+1
+2
+1
+2
+0
+2
+3
+
+# Constants in ORDER BY and GROUP BY.
+sql
+SELECT id FROM t ORDER BY TRUE DESC, FALSE, id;
+SELECT id FROM t ORDER BY g, true, (FALSE), id DESC;
+SELECT id FROM t ORDER BY NULL, 'a', 1.5, -1, 1e0, 0x01, NOT TRUE, 1 + 0, id DESC;
+SELECT id FROM t ORDER BY (1) DESC;
+SELECT id FROM t ORDER BY +1 DESC, id;
+SELECT id FROM t ORDER BY TRUE AND id > 2, IF(id > 1, TRUE, FALSE), id DESC;
+SELECT COUNT(*) FROM t GROUP BY TRUE;
+SELECT COUNT(*) FROM e WHERE id > 9 GROUP BY FALSE;
+SELECT g, COUNT(*) FROM t GROUP BY FALSE, g, TRUE ORDER BY 1;
+SELECT id FROM t GROUP BY TRUE;
+SELECT TRUE, 'a', COUNT(*) FROM t GROUP BY 1, 2;
+SELECT COUNT(*) FROM t GROUP BY TRUE WITH ROLLUP;
+----
+1
+2
+3
+4
+4
+2
+1
+3
+4
+3
+2
+1
+4
+3
+2
+1
+4
+3
+2
+1
+1
+2
+4
+3
+4
+no rows
+\N	1
+1	2
+2	1
+ERROR 1055
+1	a	4
+4
+4
+
+sql
+SELECT id, RANK() OVER (ORDER BY TRUE), COUNT(*) OVER (PARTITION BY FALSE ORDER BY TRUE, id) FROM t ORDER BY id;
+SELECT id, RANK() OVER w FROM t WINDOW w AS (PARTITION BY TRUE, g ORDER BY NULL, 'a') ORDER BY id;
+SELECT RANK() OVER (ORDER BY 1) FROM t;
+SELECT GROUP_CONCAT(id ORDER BY TRUE, id DESC), GROUP_CONCAT(id ORDER BY FALSE, 1) FROM t;
+SELECT id FROM t UNION SELECT 9 ORDER BY TRUE, FALSE, id DESC;
+SELECT DISTINCT g FROM t ORDER BY TRUE, g DESC;
+SELECT (SELECT id FROM t ORDER BY TRUE, id DESC LIMIT 1), TRUE, FALSE;
+SELECT id FROM t WHERE id > 1 ORDER BY TRUE, id DESC LIMIT 1;
+CREATE VIEW last AS SELECT id FROM t ORDER BY TRUE, id DESC LIMIT 1;
+SELECT * FROM last;
+PREPARE p FROM 'SELECT id FROM t WHERE id > ? ORDER BY FALSE, TRUE, id DESC LIMIT 1';
+SET @a = 1;
+----
+1	1	1
+2	1	2
+3	1	3
+4	1	4
+1	1
+2	1
+3	1
+4	1
+ERROR 3592
+4,3,2,1	1,2,3,4
+9
+4
+3
+2
+1
+2
+1
+\N
+4	1	0
+4
+OK, 0 rows affected
+4
+OK, 0 rows affected
+OK, 0 rows affected
+
+sql
+EXECUTE p USING @a;
+CREATE FUNCTION highest() RETURNS INT READS SQL DATA RETURN (SELECT id FROM t ORDER BY TRUE, id DESC LIMIT 1);
+SELECT highest();
+UPDATE t SET v = 0 ORDER BY TRUE, id DESC LIMIT 1;
+DELETE FROM t ORDER BY FALSE, id LIMIT 1;
+SELECT * FROM t ORDER BY id;
+----
+4
+OK, 0 rows affected
+4
+OK, 1 rows affected
+OK, 1 rows affected
+2	1	11	b
+3	2	12	b
+4	\N	0	\N
