@@ -140,7 +140,21 @@ INSERT INTO e WITH c AS (SELECT id FROM n ORDER BY RAND() LIMIT 20) SELECT a.id,
 WITH c AS (SELECT id FROM e ORDER BY RAND() LIMIT 5) UPDATE e JOIN c a USING (id) JOIN c b USING (id) SET x = 1;
 WITH c AS (SELECT id FROM n ORDER BY RAND() LIMIT 7) DELETE FROM n WHERE id IN (SELECT id FROM c) AND id + 0 IN (SELECT id FROM
   c);
+SELECT (SELECT SUM(x) FROM e), (SELECT COUNT(*) FROM n);
 ----
 OK, 20 rows affected
-OK, 5 rows affected
-OK, 7 rows affected
+no rows
+no rows
+5	193
+
+# A derived table in a subquery is evaluated once, too.
+sql
+SELECT COUNT(*) FROM n WHERE EXISTS (SELECT 1 FROM (SELECT id FROM n ORDER BY RAND() LIMIT 20) x WHERE x.id = n.id LIMIT 1, 1)
+  OR EXISTS (SELECT 1 FROM (SELECT id FROM n ORDER BY RAND() LIMIT 20) x WHERE x.id = n.id);
+SELECT SUM((SELECT x.id FROM (SELECT id FROM n ORDER BY RAND() LIMIT 20) x WHERE x.id = n.id) > 0) FROM n;
+WITH RECURSIVE r(i, k) AS (SELECT 0, 0e0 UNION ALL SELECT i + 1, x.k FROM r, (SELECT RAND() AS k) x WHERE i < 9) SELECT
+  COUNT(DISTINCT k) FROM r WHERE i > 0;
+----
+20
+20
+1

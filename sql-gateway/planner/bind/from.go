@@ -73,7 +73,7 @@ func (b *builder) tableSource(ts *ast.TableSource, sc *scope) (logical.Node, []*
 		if err := renameColumns(r, ciNames(ts.ColumnNames)); err != nil {
 			return nil, nil, err
 		}
-		return b.derived(r, ts.AsName.O, sc)
+		return b.derived(b.materializeVolatile(r, ts.AsName.L, sc), ts.AsName.O, sc)
 	}
 	return nil, nil, sqlerr.NotSupported("%T in FROM", ts.Source)
 }
@@ -245,6 +245,9 @@ func (b *builder) view(t *schema.Table, alias string, sc *scope) (logical.Node, 
 	}
 	if err := renameColumns(r, t.View.Columns); err != nil {
 		return nil, nil, err
+	}
+	if r.stored {
+		r = b.materializeVolatile(r, strings.ToLower(t.Name), sc)
 	}
 	node, names, err := b.derived(r, alias, sc)
 	if err == nil {

@@ -48,6 +48,18 @@ func (b *builder) shareCTE(s *cteScope, build func() (*rel, error)) (*rel, error
 	return b.reference(b.share(s.cte, s.name, r)), nil
 }
 
+// materializeVolatile makes a volatile derived table run once if it has no outer references, but stands in a subquery or a
+// recursive block, which may run many times.
+func (b *builder) materializeVolatile(r *rel, name string, sc *scope) *rel {
+	repeats := sc.parent != nil || b.recursions > 0
+	if !repeats || !logical.IsVolatile(r.node) || !b.isIndependent(r.node) || logical.ReadsWorking(r.node) {
+		return r
+	}
+	q := b.share(r, name, r)
+	q.Volatile, q.Materialized = true, true
+	return b.reference(q)
+}
+
 // buildChecked calls build, and reports whether the query or one of its independent subqueries is volatile.
 func (b *builder) buildChecked(build func() (*rel, error)) (r *rel, volatile bool, err error) {
 	before := len(b.scalars)

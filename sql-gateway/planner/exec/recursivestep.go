@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 )
 
@@ -47,7 +48,8 @@ func (o *opener) stepBlocks(p *physical.Recursive, input *roundRows) []*stepBloc
 	for i, plan := range plans {
 		sub := *o
 		s := &stepBlock{o: &sub, plan: plan, input: input, path: physical.StreamingPath(plan, p.Node)}
-		s.residentFrom = physical.ResidentFrom(s.path)
+		// With lowered thresholds, a recursion of a few rounds runs in both ways.
+		s.residentFrom = uint64(expr.Threshold(o.env.Expr, int(physical.ResidentFrom(s.path)), 2))
 		sub.working = workingRows{p.Node: s}
 		maps.Copy(sub.working, o.working)
 		sub.step, blocks[i] = s, s
