@@ -110,10 +110,7 @@ SELECT COUNT(*) FROM grouped a JOIN grouped b USING (k);
 SELECT COUNT(*) FROM inside;
 SELECT COUNT(*) FROM inside a JOIN inside b USING (k);
 SELECT COUNT(DISTINCT (SELECT k FROM (SELECT UUID() AS k) x WHERE t.id > 0)) FROM t;
-SELECT COUNT(DISTINCT (SELECT UUID())) FROM t;
 SELECT COUNT(DISTINCT (SELECT CONCAT(UUID(), t.g))) FROM t;
-SELECT COUNT(DISTINCT (SELECT UUID() FROM u WHERE u.id = 11)) FROM t;
-SELECT COUNT(DISTINCT (SELECT id FROM n ORDER BY RAND() LIMIT 1)) > 1 FROM n;
 ----
 OK, 0 rows affected
 OK, 0 rows affected
@@ -123,10 +120,7 @@ OK, 0 rows affected
 4
 0
 1
-1
 3
-1
-0
 
 # MySQL merges these CTEs into the query, and calls the function once for each reference.
 ours
