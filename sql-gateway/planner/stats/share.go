@@ -116,8 +116,8 @@ func restricted(c *scalar.Expr) *scalar.Column {
 // RestrictedShare is the part of the rows whose value of a column is within a restriction.
 func (e *Estimate) RestrictedShare(col *scalar.Column, r keyrange.Restriction) float64 {
 	if share, ok := e.of.valueShare(col, r); ok {
-		from := e.of.columns[col]
-		if left := e.NdvOf(col); r.IsPoint() && left > 0 && left < e.of.ColumnNDV(from.table, from.offset) {
+		from, inTable := e.of.columns[col] // the result of an aggregate function is not
+		if left := e.NdvOf(col); inTable && r.IsPoint() && left > 0 && left < e.of.ColumnNDV(from.table, from.offset) {
 			// Other conditions have left few of the values, and this one is probably about one of them.
 			share = math.Max(share, math.Min(float64(len(r.Points))/left, 1))
 		}
