@@ -97,7 +97,7 @@ func (fn *funcPlan) addArgs(exprs *exprSet) error {
 			fn.types = append(fn.types, arg.FieldType)
 			continue
 		}
-		at, err := exprs.add(arg, true)
+		at, err := exprs.add(arg, !expr.IsVolatile(arg))
 		if err != nil {
 			return err
 		}

@@ -49,7 +49,7 @@ SELECT SUM(RAND()) = SUM(RAND()) FROM t;
 ----
 1
 1
-1
+0
 
 # HAVING is evaluated once for each group, and sees the key of the group.
 sql

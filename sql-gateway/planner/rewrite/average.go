@@ -39,7 +39,7 @@ func (r *Rewriter) inTwoSteps(a *logical.Aggregate, rule func(*logical.Aggregate
 // averageOf is an average from aggregates of the same numbers; nil if it would have other digits.
 func (r *Rewriter) averageOf(to *logical.Aggregate, f *logical.AggFunc) *scalar.Expr {
 	x := f.Args[0]
-	if f.Distinct || scalar.EvalOf(x.Type) != scalar.EvalInt && scalar.EvalOf(x.Type) != scalar.EvalDecimal {
+	if f.Distinct || x.IsVolatile() || scalar.EvalOf(x.Type) != scalar.EvalInt && scalar.EvalOf(x.Type) != scalar.EvalDecimal {
 		return nil
 	}
 	count := r.shared(to, tipb.ExprType_Count, "count", x, countType())
