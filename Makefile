@@ -12,6 +12,7 @@ IMAGE    ?= scree
 SEEDS    ?= 1000
 CHECKS   ?= 1000
 FIRST    ?= 1
+STATEMENTS ?= 700
 STORES   ?= 1000
 REGIONS  ?= 1000000
 TPCDS_KIT ?= https://github.com/gregrahn/tpcds-kit
@@ -23,7 +24,7 @@ SIMARGS   = -args -first $(FIRST) -seeds $(SEEDS) $(if $(SEED),-seed $(SEED))
 export CGO_ENABLED ?= 0
 
 .DEFAULT_GOAL := help
-.PHONY: help build release package image run dev fmt lint test releases sim sim-txn scale-pd explore race check bench judge fuzz audit clean tools clients browser drivers replication applications ycsb juicefs kernels duckdb tpcds
+.PHONY: help build release package image run dev fmt lint test releases sim sim-txn differential scale-pd explore race check bench judge fuzz audit clean tools clients browser drivers replication applications ycsb juicefs kernels duckdb tpcds
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -74,6 +75,10 @@ sim: ## stores in a seeded simulation: make sim SEEDS=1000 FIRST=1; make sim SEE
 
 sim-txn: ## whole clusters with transactions in a seeded simulation, with the same variables
 	$(SIM) ./tests/sim $(SIMARGS)
+
+differential: ## generated statements with and without optimizations: make differential SEEDS=20 STATEMENTS=2000, or SEED=7; JUDGE adds MySQL
+	$(GO) test -count 1 -timeout 24h -v ./tests/differential -args -first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS)) \
+		-statements $(STATEMENTS) -judge '$(JUDGE)'
 
 scale-pd: ## the placement driver alone with STORES and REGIONS: the costs of heartbeats and patrols, and its memory
 	$(GO) test -count 1 -timeout 1h -v -run TestScale ./server/pd -args -stores $(STORES) -regions $(REGIONS)

@@ -11,6 +11,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -36,6 +37,7 @@ var (
 )
 
 func TestOptimizationsPreserveResults(t *testing.T) {
+	runtime.GOMAXPROCS(max(runtime.GOMAXPROCS(0), 2)) // for the parallel fast paths
 	f := newFixture(t)
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { f.run(t, seed) })
