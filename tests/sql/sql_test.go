@@ -19,6 +19,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/datadriven"
 	"github.com/go-sql-driver/mysql"
@@ -142,5 +143,10 @@ func describe(err error) string {
 
 func TestMain(m *testing.M) {
 	flag.Parse()
+	zone, err := time.LoadLocation(systemZone)
+	if err != nil {
+		panic(err)
+	}
+	time.Local = zone
 	os.Exit(m.Run())
 }
