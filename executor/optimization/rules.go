@@ -10,6 +10,7 @@ const (
 	JSONTableUnnesting
 	CTEPredicatePushdown
 	CTEColumnPruning
+	RecursiveStepReuse
 
 	// Predicates and projections.
 
@@ -85,6 +86,7 @@ var ruleNames = [...]string{
 	JSONTableUnnesting:          "json_table_unnesting",
 	CTEPredicatePushdown:        "cte_predicate_pushdown",
 	CTEColumnPruning:            "cte_column_pruning",
+	RecursiveStepReuse:          "recursive_step_reuse",
 	PredicatePushdown:           "predicate_pushdown",
 	PredicateBelowAggregation:   "predicate_below_aggregation",
 	PredicateBelowWindow:        "predicate_below_window",

@@ -27,6 +27,7 @@ var shapes = map[string]func(*generator) relation{
 	"special aggregates":      (*generator).specialAggregates,
 	"groups in key order":     (*generator).groupsInKeyOrder,
 	"min and max":             (*generator).minAndMax,
+	"recursive cte":           (*generator).recursiveCTE,
 	"rollup":                  (*generator).rollup,
 	"index access":            (*generator).indexAccess,
 	"first rows":              (*generator).firstRows,
@@ -259,6 +260,21 @@ func (g *generator) sharedCTE() relation {
 	where := " WHERE " + g.predicate(l.cols[:3], 0) + " AND " + g.predicate(r.cols[:3], 0)
 	q := project([]value{l.cols[0], r.cols[2]}, join(l, pick(g, "JOIN", "LEFT JOIN"), r, l.cols[1].sql+" = "+r.cols[1].sql), where)
 	q.sql = "WITH cte AS (" + cte.sql + ") " + q.sql
+	return q
+}
+
+// recursiveCTE follows the references of t3 to itself, which have cycles, for a bounded number of iterations.
+func (g *generator) recursiveCTE() relation {
+	seed, step := g.table(tables[2]), g.table(tables[2])
+	name := pick(g, columns...).name
+	cte := project([]value{seed.col("p3"), exactValue("0"), seed.col(name)}, seed.source, " WHERE "+g.predicate(seed.cols, 1))
+	previous := g.reference("cte", cte)
+	joined := join(previous, pick(g, "JOIN", "JOIN", "LEFT JOIN"), step.source, previous.cols[0].sql+" = "+step.col("id").sql)
+	where := " WHERE " + previous.cols[1].sql + " < 6" + pick(g, "", " AND "+g.predicate(joined.cols, 1))
+	next := project([]value{step.col("p3"), exactValue("%s + 1", previous.cols[1].sql), step.col(name)}, joined, where)
+	all := g.reference("cte", cte)
+	q := project(all.cols, all, "")
+	q.sql = "WITH RECURSIVE cte AS (" + cte.sql + " UNION ALL " + next.sql + ") " + q.sql
 	return q
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 )
 
@@ -63,7 +64,7 @@ func (s *stepBlock) next(ctx context.Context, round uint64) (b executor.Batch, e
 		return b, io.EOF
 	}
 	if s.op == nil {
-		s.resident = s.path != nil && round >= s.residentFrom
+		s.resident = s.path != nil && round >= s.residentFrom && s.o.env.Expr.Apply(optimization.RecursiveStepReuse)
 		if s.op, err = s.o.open(s.plan); err != nil {
 			s.op = nil
 			return b, err
