@@ -22,6 +22,8 @@ SIM       = $(GO) test -count 1 -timeout 24h -run TestSeeds $(if $(SEED),-v)
 SIMARGS   = -args -first $(FIRST) -seeds $(SEEDS) $(if $(SEED),-seed $(SEED))
 
 export CGO_ENABLED ?= 0
+# With the same flag everywhere, builds, linters and tests share their compiled packages.
+export GOFLAGS += -trimpath
 
 .DEFAULT_GOAL := help
 .PHONY: help build release package image run dev fmt lint test releases sim sim-txn differential scale-pd explore race check bench judge fuzz audit clean tools clients browser drivers replication applications ycsb juicefs kernels duckdb tpcds
