@@ -150,7 +150,7 @@ var knownDifferences = []knownDifference{
 	{"character set and weight of other types", valueWhere(expr(`COERCIBILITY|CHARSET|COLLATION\(|WEIGHT_STRING|JSON_VALID`),
 		not(expr(`^\w+\((HEX|WEIGHT_STRING\()?c_(s1|s2|gc|uc|tx)\)+$`)))},
 	{"NULL, negative and fractional options", anyOf(
-		valueWhere(args(`NULL|\(-\d|'-\d|e-\d`), expr(`WEEK\(|BIN_TO_UUID`)), valueWhere(args(`NULL`), expr(`IS_IPV`)))},
+		valueWhere(args(`NULL|\(-\d|'-\d|e-\d|\.\d+e`), expr(`WEEK\(|BIN_TO_UUID`)), valueWhere(args(`NULL`), expr(`IS_IPV`)))},
 	{"empty padding", valueWhere(expr(`PAD\(`), results(`^$`, ``))},
 	{"bytes that are not text", valueWhere(expr(`SOUNDEX|EXTRACTVALUE|CHAR\(`), args(`0x|\\0|USING`))},
 	{"collations that pad", valueWhere(anyOf(expr(comparing), expr(`STRCMP`)), args(`\\[0t]|'\^`))},
@@ -164,7 +164,7 @@ var knownDifferences = []knownDifference{
 		allOf(expr(`ADDTIME|SUBTIME|TIMESTAMP\(`), anyOf(results(`838:59:59`, ``), results(``, `^NULL$`))),
 		allOf(expr(`DAY_`), args(`TIME'`))))},
 	{"incomplete dates", valueWhere(expr(timeFunction), anyOf(
-		results(`0000-00-00`, ``), args(`'0000-00-00|-00[-']|-02-30|2021-02-29|(YEAR|DATE)\(0\)`),
+		results(`0000-00-00`, ``), args(`'0000-00-00|-00[-']|-02-30|2021-02-29|(YEAR|DATE)\(0\)|FROM 0\)`),
 		allOf(args(oddNumber+`|0x|b'`), anyOf(results(`^NULL$`, ``), results(``, `^NULL$`)))))},
 	{"dates where a TIME is expected", valueWhere(expr(`TIME|HOUR|MINUTE|SECOND`), anyOf(
 		args(`'\d+[-/.]\d+[-/.]\d+('|T)|\+05:00'|\b\d{8}\b|\b\d{14}\b`), args(`INTERVAL (DATE|TIME)`), expr(`c_yr`)))},
@@ -179,7 +179,9 @@ var aggregateDifferences = []knownDifference{
 	{"last digit of floating-point functions", valueWhere(expr(`c_db`), within(1e-15))},
 	{"integer arguments beyond BIGINT", valueWhere(expr(`BIT_\w+\(c_(fl|sn|d6)`))},
 	{"BIT and hexadecimal literals as strings", valueWhere(expr(`(MIN|MAX)\(.*c_b(8|64)`))},
-	{"collations that pad", valueWhere(expr(`MIN\(.*c_sn|ORDER BY c_sn`))},
+	{"collations that pad", anyOf(valueWhere(expr(`MIN\(.*c_sn|ORDER BY c_sn`)),
+		valueWhere(expr(`ORDER BY c_(s1|s2|gc|uc|tx)`), samePieces))},
+	{"DISTINCT among equal strings", valueWhere(expr(`GROUP_CONCAT\(DISTINCT c_(s1|s2|gc|uc|tx)`))},
 	{"variances beyond DOUBLE", allOf(oracleFails(1690), expr(`(STD|VAR).*c_(db|sn)`))},
 	{"NULL in GROUP_CONCAT(... ORDER BY)", valueWhere(expr(`GROUP_CONCAT\(id ORDER BY`), samePieces)},
 	{"JSON and BIT in GROUP_CONCAT", anyOf(allOf(oursFails(1235), expr(`ORDER BY c_js`)),
@@ -188,7 +190,9 @@ var aggregateDifferences = []knownDifference{
 
 // samePieces matches lists with the same elements in any order.
 func samePieces(d difference) bool {
-	sorted := func(c cell) []string { return slices.Sorted(strings.SplitSeq(c.text, ",")) }
+	sorted := func(c cell) []string {
+		return slices.Sorted(strings.FieldsFuncSeq(c.text, func(r rune) bool { return r == ',' || r == '|' }))
+	}
 	return slices.Equal(sorted(d.ours), sorted(d.oracle))
 }
 

@@ -13,7 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-var programs = flag.Int("programs", 300, "how many stored procedures TestPrograms draws")
+// Larger numbers need a disposable server: MySQL 9.7.4 crashes on procedure 182 of the default seed.
+var programs = flag.Int("programs", 150, "how many stored procedures TestPrograms draws")
 
 // TestPrograms compares stored procedures with the judge's: random blocks, loops, conditions, handlers, signals and cursors over three variables, a
 // text and a table. All results of a call count, then the variables that come back, and the table.
