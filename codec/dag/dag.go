@@ -26,7 +26,8 @@ const (
 	FlagInLoadData            = 1 << 10
 	// FlagMySQLErrors extends TiKV's protocol: functions raise the warnings and errors of MySQL where TiKV has none, or other ones.
 	// It never changes a result.
-	FlagMySQLErrors = 1 << 34
+	FlagMySQLErrors = 1 << 31
+	// Bits 32 and 33 belong to package executor, and bits 34 to 63 to executor/optimization.
 )
 
 // The bits of tipb.DAGRequest.sql_mode that the evaluation of expressions depends on.
