@@ -113,6 +113,9 @@ func (g *generator) leaf(depth, rows int) source {
 			return g.derived(r)
 		}
 	}
+	if g.oneIn(25) {
+		return g.derived(relation{sql: "SELECT 1 AS c0", cols: []value{{}}, rows: 1})
+	}
 	return g.tableOfAtMost(rows).source
 }
 

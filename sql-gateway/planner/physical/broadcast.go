@@ -56,13 +56,15 @@ const broadcastScan = 4096
 // where rows of the build side are put out for what they did not meet.
 func (pl *Planner) broadcast(j *Join, n *logical.Join) Node {
 	l, r := pl.Estimate(n.Left).Rows, pl.Estimate(n.Right).Rows
-	probe, probeRows, build := j.Left, l, r
+	probe, built, probeRows, build := j.Left, j.Right, l, r
 	if j.BuildLeft {
-		probe, probeRows, build = j.Right, r, l
+		probe, built, probeRows, build = j.Right, j.Left, r, l
 	}
 	reader := pushTarget(probe)
 	switch {
 	case reader == nil || reader.Order != nil || reader.Scan.Rows < pl.MinRows(broadcastScan):
+		return nil
+	case len(built.Basics().Cols) == 0: // rows without columns have no wire format
 		return nil
 	case !stats.BroadcastPays(probeRows, build, j.Rows, pl.reduced):
 		return nil
