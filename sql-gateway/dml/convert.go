@@ -374,6 +374,9 @@ func (c *converter) float(f *field, d datum.Datum, src *tipb.FieldType) (datum.D
 		fit = float64(float32(fit))
 		v = float64(float32(v))
 	}
+	if fit == 0 && f.unsignedZero {
+		fit = 0
+	}
 	return c.settle(f, datum.NewFloat64(fit), fit == v, nil)
 }
 

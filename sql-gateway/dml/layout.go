@@ -34,8 +34,10 @@ type field struct {
 	notNull bool
 	inRow   bool // stored in the row's value and not in its key alone
 	toUTC   bool // a TIMESTAMP of a session elsewhere
-	lo, hi  int64
-	uhi     uint64 // greatest value of an unsigned integer
+	// unsignedZero stores -0 as 0. The two have different keys, so a unique index would accept both.
+	unsignedZero bool
+	lo, hi       int64
+	uhi          uint64 // greatest value of an unsigned integer
 }
 
 // index is an index that has entries of its own.
@@ -75,6 +77,12 @@ func newLayout(t *schema.Table, utc bool) (*layout, error) {
 	}
 	l.markKeyColumns(t)
 	for _, ix := range t.Indexes {
+		for _, part := range ix.Columns {
+			// The entries of a virtual column are deleted by recomputing its value, which must not change.
+			if f := l.fields[part.Offset]; (ix.Unique || ix.Primary) && !f.IsVirtual() {
+				f.unsignedZero = true
+			}
+		}
 		if !ix.Clustered && !(ix.Primary && t.IntHandle >= 0) {
 			l.indexes = append(l.indexes, l.newIndex(t, ix))
 		}

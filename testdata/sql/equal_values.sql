@@ -78,3 +78,36 @@ ours
 SELECT id FROM (SELECT id, stock - taken rest FROM move WHERE stock >= taken) m WHERE rest > 0;
 ----
 1
+
+# -0 equals 0, also in keys.
+sql
+CREATE TABLE z (id INT PRIMARY KEY, x DOUBLE, y INT, KEY (x, y));
+INSERT INTO z VALUES (1, ROUND(-0.2e0), 1), (2, -1 * 0e0, 2), (3, 0, 1), (4, -1, 1), (5, 1, 1);
+SELECT id FROM z FORCE INDEX (x) WHERE x = 0 ORDER BY id;
+SELECT id FROM z FORCE INDEX (x) WHERE x IN (-0e0, 1) AND y = 1 ORDER BY id;
+SELECT id FROM z FORCE INDEX (x) WHERE x >= 0 ORDER BY id;
+SELECT id FROM z FORCE INDEX (x) WHERE x > -0e0 ORDER BY id;
+DELETE FROM z WHERE x < 0;
+CREATE TABLE zu (x DOUBLE PRIMARY KEY);
+INSERT INTO zu VALUES (-1 * 0e0);
+INSERT INTO zu VALUES (0);
+SELECT COUNT(*) FROM zu WHERE x = 0;
+----
+OK, 0 rows affected
+OK, 5 rows affected
+1
+2
+3
+1
+3
+5
+1
+2
+3
+5
+5
+OK, 1 rows affected
+OK, 0 rows affected
+OK, 1 rows affected
+ERROR 1062
+1

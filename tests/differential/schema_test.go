@@ -50,7 +50,7 @@ var columns = []columnDef{
 	{"b", "BIGINT", exact, "", signedValues},
 	{"d2", "DECIMAL(8,2)", exact, "", numberValues},
 	{"d3", "DECIMAL(20,3)", exact, "", numberValues},
-	{"r", "DOUBLE", double, "", numberValues},
+	{"r", "DOUBLE", double, "", append([]string{"-0e0"}, numberValues...)},
 	{"sb", "VARCHAR(8) COLLATE " + binPad, text, binPad, textValues},
 	{"sg", "VARCHAR(8) COLLATE " + generalCI, text, generalCI, textValues},
 	{"sa", "VARCHAR(8) COLLATE " + accentCI, text, accentCI, textValues},
@@ -68,7 +68,7 @@ type tableDef struct {
 }
 
 var tables = []tableDef{
-	{"t1", ", KEY (i), KEY (sg, u), KEY (sa), KEY (d2), KEY (ts), KEY (p3), KEY (sb)", "", 200},
+	{"t1", ", KEY (i), KEY (sg, u), KEY (sa), KEY (d2), KEY (ts), KEY (p3), KEY (sb), KEY (r)", "", 200},
 	{"t2", ", KEY (u), KEY (da)", " PARTITION BY HASH (id) PARTITIONS 3", 50},
 	{"t3", "", "", 12},
 	{"t4", "", "", 5},
@@ -88,7 +88,8 @@ func (g *generator) schema() (list []string) {
 		list = append(list, "CREATE TABLE "+t.name+" ("+defs+t.keys+")"+t.options, "INSERT INTO "+t.name+" VALUES "+strings.Join(rows, ", "))
 	}
 	// Most rows of t4 refer to a row of t3 that refers back to them.
-	return append(list, "UPDATE t3 SET p4 = id WHERE id < 4", "UPDATE t4 SET p3 = id WHERE id < 4", "ANALYZE TABLE t1, t2, t3, t4")
+	return append(list, "UPDATE t3 SET p4 = id WHERE id < 4", "UPDATE t4 SET p3 = id WHERE id < 4",
+		"ANALYZE TABLE t1, t2, t3, t4")
 }
 
 // row generates a row. Some references are NULL, and some dangle.

@@ -324,10 +324,12 @@ func (g *generator) rollup() relation {
 
 func (g *generator) indexAccess() relation {
 	t := g.table(pick(g, tables[:2]...))
-	indexed := scope{t.col("id"), t.col("i"), t.col("sg"), t.col("sa"), t.col("sb"), t.col("d2"), t.col("ts"), t.col("u"), t.col("da")}
+	indexed := scope{t.col("id"), t.col("i"), t.col("sg"), t.col("sa"), t.col("sb"), t.col("d2"), t.col("ts"), t.col("u"), t.col("da"),
+		t.col("r")}
 	hints := []string{"", " FORCE INDEX (u)", " FORCE INDEX (da)"}
 	if t.name == "t1" {
-		hints = []string{"", " FORCE INDEX (i)", " FORCE INDEX (sg)", " FORCE INDEX (sa)", " FORCE INDEX (sb)", " FORCE INDEX (d2)"}
+		hints = []string{"", " FORCE INDEX (i)", " FORCE INDEX (sg)", " FORCE INDEX (sa)", " FORCE INDEX (sb)", " FORCE INDEX (d2)",
+			" FORCE INDEX (r)"}
 	}
 	where := pick(g, g.predicate(indexed, 1), fmt.Sprintf("%s IN (%d, 7)", t.col("id").sql, g.IntN(60)))
 	if g.oneIn(3) {

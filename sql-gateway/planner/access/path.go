@@ -65,6 +65,9 @@ type Part struct {
 	Outer *scalar.Expr // of an index join: the value comes from the other side
 }
 
+// mayHaveTwoKeys reports whether one value of the column can have two keys, see keyrange.Form.LeastEqual.
+func (p Part) mayHaveTwoKeys() bool { return scalar.EvalOf(p.Col.Type) == scalar.EvalReal }
+
 // keyColumn is a column of a record or index key.
 type keyColumn struct {
 	Offset int
@@ -227,7 +230,7 @@ func (f *Finder) joinPath(s *logical.Scan, ix *schema.Index, conds []*scalar.Exp
 		part := Part{Col: col, offset: kc.Offset, Outer: outerValue(col, conds, own)}
 		if part.Outer == nil {
 			m, ok := restrict(col, kc.Offset, s.Conds, own)
-			if !ok || !m.IsPoint() || len(m.Points) != 1 || m.Points[0] == nil {
+			if !ok || !m.IsPoint() || len(m.Points) != 1 || m.Points[0] == nil || m.mayHaveTwoKeys() {
 				break
 			}
 			part = m
@@ -328,7 +331,7 @@ func (p *Path) IsRecord() bool {
 		return false
 	}
 	for _, part := range p.Parts {
-		if !part.IsPoint() || len(part.Points) != 1 {
+		if !part.IsPoint() || len(part.Points) != 1 || part.mayHaveTwoKeys() {
 			return false
 		}
 	}

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
@@ -56,19 +57,28 @@ func (s *Step) extend(prefixes [][]byte, form func(Part) keyrange.Form) (keys []
 	keys = make([][]byte, 0, len(prefixes)*len(s.Points))
 	for _, key := range prefixes {
 		for _, values := range s.Points {
-			next, fit := key, keyrange.Fits
-			for i := 0; i < len(values) && fit == keyrange.Fits; i++ {
-				next, fit = forms[i].AppendPoint(next, values[i])
-			}
-			switch fit {
-			case keyrange.Fits:
-				keys = append(keys, next)
-			case keyrange.Unknown:
+			if keys, ok = appendKeys(keys, key, forms, values); !ok {
 				return nil, false
 			}
 		}
 	}
 	return keys, true
+}
+
+// appendKeys appends the keys that begin with prefix and continue with values. ok is false if a value has no key form.
+func appendKeys(keys [][]byte, prefix []byte, forms []keyrange.Form, values []*scalar.Expr) (_ [][]byte, ok bool) {
+	for i, v := range values {
+		var fit keyrange.Fit
+		if prefix, fit = forms[i].AppendPoint(prefix, v); fit != keyrange.Fits {
+			return keys, fit == keyrange.Never
+		}
+		if least := forms[i].LeastEqual(prefix); v != nil && !bytes.Equal(least, prefix) {
+			if keys, ok = appendKeys(keys, least, forms[i+1:], values[i+1:]); !ok {
+				return nil, false
+			}
+		}
+	}
+	return append(keys, prefix), true
 }
 
 // combine finds the parts that one comparison of rows restricts, and notes which of their values belong together.

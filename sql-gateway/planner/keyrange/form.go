@@ -4,6 +4,7 @@ package keyrange
 import (
 	"bytes"
 	"math"
+	"slices"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -74,6 +75,17 @@ func (f Form) AppendDatum(pre []byte, d datum.Datum) ([]byte, Fit) {
 	return key, Fits
 }
 
+// LeastEqual returns the least key that equals one that AppendDatum has just returned. It differs only for a floating-point
+// zero: -0 has a key of its own, directly before that of 0.
+func (f Form) LeastEqual(key []byte) []byte {
+	if scalar.EvalOf(f.Type) != scalar.EvalReal || !bytes.HasSuffix(key, zeroKey) {
+		return key
+	}
+	return memcmp.AppendFloat64(slices.Clip(key[:len(key)-len(zeroKey)+1]), math.Copysign(0, -1))
+}
+
+var zeroKey = memcmp.AppendFloat64([]byte{datum.FlagFloat}, 0)
+
 // keyDatum brings a value to the kind that a column's keys have.
 func keyDatum(d datum.Datum, ft *tipb.FieldType) (datum.Datum, Fit) {
 	switch scalar.EvalOf(ft) {
@@ -92,6 +104,9 @@ func keyDatum(d datum.Datum, ft *tipb.FieldType) (datum.Datum, Fit) {
 	case scalar.EvalReal:
 		if d.Kind() != datum.Float64 || !scalar.IsFiniteFloat(d.Float64()) {
 			return d, Unknown
+		}
+		if d.Float64() == 0 {
+			return datum.NewFloat64(0), Fits // see LeastEqual
 		}
 	case scalar.EvalTime:
 		if d.Kind() != datum.Time {
@@ -186,13 +201,13 @@ func (f Form) BoundKeys(pre []byte, c *scalar.Expr) (lo, hi []byte, exact bool) 
 	}
 	switch op {
 	case scalar.CmpLT:
-		return nil, key, true
+		return nil, f.LeastEqual(key), true
 	case scalar.CmpLE:
 		return nil, tablekey.PrefixNext(key), true
 	case scalar.CmpGT:
 		return tablekey.PrefixNext(key), nil, true
 	}
-	return key, nil, true
+	return f.LeastEqual(key), nil, true
 }
 
 // clampInt brings a bound into the column's domain, or finds that it always or never holds.
