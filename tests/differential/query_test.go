@@ -88,14 +88,6 @@ func join(l source, kind string, r source, on string) source {
 	return source{l.sql + " " + kind + " " + r.sql + " ON " + on, slices.Concat(l.cols, r.cols), max(l.rows*r.rows/4, l.rows, r.rows)}
 }
 
-func sqlOf(list []value) string {
-	texts := make([]string, len(list))
-	for i, v := range list {
-		texts[i] = v.sql
-	}
-	return strings.Join(texts, ", ")
-}
-
 func (g *generator) exprs(s scope, n int) (list []value) {
 	for range n {
 		list = append(list, g.expr(s))
