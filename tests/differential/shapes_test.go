@@ -10,29 +10,30 @@ import (
 // A shape generates queries of the form that some optimizations look for, over random columns. Free-form queries rarely meet
 // the preconditions of these rules.
 var shapes = map[string]func(*generator) relation{
-	"null-safe exists":        (*generator).nullSafeExists,
-	"filtered window":         (*generator).filteredWindow,
-	"complete groups":         (*generator).completeGroups,
-	"nested distinct":         (*generator).nestedDistinct,
-	"dependent keys":          (*generator).dependentKeys,
-	"star aggregation":        (*generator).starAggregation,
-	"guarded aggregate":       (*generator).guardedAggregate,
-	"join with union":         (*generator).joinWithUnion,
-	"outer join with groups":  (*generator).outerJoinWithGroups,
-	"transitive predicate":    (*generator).transitivePredicate,
-	"semi join above join":    (*generator).semiJoinAboveJoin,
-	"anti join":               (*generator).antiJoin,
-	"correlated scalar":       (*generator).correlatedScalar,
-	"shared cte":              (*generator).sharedCTE,
-	"special aggregates":      (*generator).specialAggregates,
-	"groups in key order":     (*generator).groupsInKeyOrder,
-	"min and max":             (*generator).minAndMax,
-	"recursive cte":           (*generator).recursiveCTE,
-	"rollup":                  (*generator).rollup,
-	"index access":            (*generator).indexAccess,
-	"first rows":              (*generator).firstRows,
-	"json table":              (*generator).jsonTable,
-	"aggregation above union": (*generator).aggregationAboveUnion,
+	"null-safe exists":           (*generator).nullSafeExists,
+	"filtered window":            (*generator).filteredWindow,
+	"complete groups":            (*generator).completeGroups,
+	"nested distinct":            (*generator).nestedDistinct,
+	"dependent keys":             (*generator).dependentKeys,
+	"star aggregation":           (*generator).starAggregation,
+	"guarded aggregate":          (*generator).guardedAggregate,
+	"join with union":            (*generator).joinWithUnion,
+	"outer join with groups":     (*generator).outerJoinWithGroups,
+	"transitive predicate":       (*generator).transitivePredicate,
+	"semi join above join":       (*generator).semiJoinAboveJoin,
+	"anti join":                  (*generator).antiJoin,
+	"correlated scalar":          (*generator).correlatedScalar,
+	"shared cte":                 (*generator).sharedCTE,
+	"special aggregates":         (*generator).specialAggregates,
+	"groups in key order":        (*generator).groupsInKeyOrder,
+	"min and max":                (*generator).minAndMax,
+	"recursive cte":              (*generator).recursiveCTE,
+	"null-safe exists on groups": (*generator).nullSafeExistsOnGroups,
+	"rollup":                     (*generator).rollup,
+	"index access":               (*generator).indexAccess,
+	"first rows":                 (*generator).firstRows,
+	"json table":                 (*generator).jsonTable,
+	"aggregation above union":    (*generator).aggregationAboveUnion,
 }
 
 // statement generates the i-th statement: shapes take turns with free-form queries and DML.
@@ -90,6 +91,15 @@ func (g *generator) nullSafeExists() relation {
 	}
 	return project([]value{a}, s, fmt.Sprintf(" WHERE %s (SELECT 1 FROM %s WHERE %s <=> %s AND %s < %d)",
 		pick(g, "EXISTS", "NOT EXISTS"), inner.sql, a.sql, b.sql, inner.col("id").sql, pick(g, 8, 200)))
+}
+
+// nullSafeExistsOnGroups has the form of INTERSECT and EXCEPT, but with numbers of two scales or signs.
+func (g *generator) nullSafeExistsOnGroups() relation {
+	outer, inner := g.table(tables[1]), g.table(tables[0])
+	pair := pick(g, [2]string{"d2", "d3"}, [2]string{"d3", "d2"}, [2]string{"u", "i"}, [2]string{"i", "b"})
+	s := g.derived(distinct([]value{outer.col(pair[0])}, outer.source, ""))
+	return project(s.cols, s, fmt.Sprintf(" WHERE %s (SELECT 1 FROM %s WHERE %s <=> %s)",
+		pick(g, "EXISTS", "NOT EXISTS"), inner.sql, s.cols[0].sql, inner.col(pair[1]).sql))
 }
 
 func (g *generator) filteredWindow() relation {
