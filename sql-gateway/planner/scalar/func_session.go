@@ -138,8 +138,7 @@ func clockTime(tp int32, fsp int, t time.Time) *Expr {
 	y, m, d := t.Date()
 	switch tp {
 	case column.TypeDuration:
-		since := t.Sub(time.Date(y, m, d, 0, 0, 0, 0, t.Location()))
-		return Const(datum.NewDuration(value.Duration(since)), DurationType(fsp))
+		return Const(datum.NewDuration(value.FromGoTime(t, fsp).Duration()), DurationType(fsp))
 	case column.TypeDate:
 		return Const(datum.NewTime(value.MakeTime(y, int(m), d, 0, 0, 0, 0)), TimeType(tp, 0))
 	default:
