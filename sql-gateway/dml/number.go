@@ -51,6 +51,18 @@ func (tg *target) numberRows(ctx context.Context, rows [][]datum.Datum) (first u
 	return first, nil
 }
 
+// advanceAutoInc makes later AUTO_INCREMENT values greater than the one that an update has assigned to a row.
+func (tg *target) advanceAutoInc(ctx context.Context, was, now []datum.Datum) error {
+	if tg.autoInc < 0 {
+		return nil
+	}
+	f, d := tg.fields[tg.autoInc], now[tg.autoInc]
+	if f.AutoRandom != nil || d.IsNull() || sameDatum(f, was[tg.autoInc], d) || positive(f, d) == 0 {
+		return nil
+	}
+	return tg.env.IDs.BumpAutoInc(ctx, tg.table, positive(f, d))
+}
+
 // wantsNumber holds for NULL, and for 0 unless NO_AUTO_VALUE_ON_ZERO is set.
 func (tg *target) wantsNumber(r []datum.Datum) bool {
 	d := r[tg.autoInc]

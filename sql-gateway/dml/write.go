@@ -136,6 +136,9 @@ func (tg *target) replace(ctx context.Context, old, now *encoded, cause *schema.
 			return err
 		}
 	}
+	if err := tg.advanceAutoInc(ctx, old.row, now.row); err != nil {
+		return err
+	}
 	if err := tg.logChange(old.record.key); err != nil || bytes.Equal(old.record.key, now.record.key) {
 		return err
 	}
