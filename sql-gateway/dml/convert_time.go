@@ -23,6 +23,9 @@ func (c *converter) time(f *field, d datum.Datum, src *tipb.FieldType) (datum.Da
 		if flaw != nil {
 			t, err = 0, flaw
 		}
+		if err == nil {
+			return datum.NewLocalTime(t, c.isSecondPass(f, d, src, t)), nil
+		}
 	}
 	if err == nil {
 		return datum.NewTime(t), nil
@@ -32,6 +35,14 @@ func (c *converter) time(f *field, d datum.Datum, src *tipb.FieldType) (datum.Da
 		kind = "date"
 	}
 	return datum.NewTime(t), c.bad(incorrectValue(value.CodeTruncatedWrong, kind, c.text(d, src), f, c.row))
+}
+
+// isSecondPass reports whether d, whose wall clock is t, names the later of two moments with that wall clock.
+func (c *converter) isSecondPass(f *field, d datum.Datum, src *tipb.FieldType, t value.Time) bool {
+	if d.Kind() != datum.Bytes {
+		return d.ComesAgain() && t.ComesTwice(c.loc)
+	}
+	return value.IsSecondPass(c.text(d, src), max(int(f.ft.Decimal), 0), c.loc)
 }
 
 func (c *converter) timeValue(f *field, d datum.Datum, src *tipb.FieldType) (value.Time, error) {
