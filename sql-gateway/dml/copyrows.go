@@ -17,6 +17,7 @@ import (
 // Rows pass with their TIMESTAMPs in UTC, as not all times of a zone are the only ones with their text.
 type rowCopier struct {
 	old, new *target
+	local    *target      // new in the statement's time zone: it computes defaults, generated columns and constraints
 	reader   *batchReader // of old
 	// indexes are those that get entries; with rewrites, so do the rows.
 	rewrites bool
@@ -59,8 +60,7 @@ func newRowCopier(env *Env, old *schema.Table, job *catalog.Job) (*rowCopier, er
 	if !c.rewrites {
 		c.new.indexes = slices.DeleteFunc(c.new.indexes, func(ix *index) bool { return !slices.Contains(job.Build, ix.ID) })
 	}
-	local, err := newTarget(env, job.Table) // its defaults are those of the session
-	if err != nil {
+	if c.local, err = newTarget(env, job.Table); err != nil {
 		return nil, err
 	}
 	for i, f := range c.new.fields {
@@ -74,9 +74,9 @@ func newRowCopier(env *Env, old *schema.Table, job *catalog.Job) (*rowCopier, er
 		case f.ft.Flag&column.FlagAutoIncr != 0:
 			col.numbered = true
 		case f.DefaultGenerated != "":
-			c.new.rules.ruleFor(i).everywhere = true
+			c.local.rules.ruleFor(i).everywhere = true
 		case f.Generated == nil:
-			if col.value, err = c.initial(local, local.fields[i]); err != nil {
+			if col.value, err = c.initial(c.local.fields[i]); err != nil {
 				return nil, err
 			}
 		}
@@ -86,6 +86,7 @@ func newRowCopier(env *Env, old *schema.Table, job *catalog.Job) (*rowCopier, er
 		from := c.columns[i].from
 		c.columns[i].unused = from >= 0 && !c.needs(from)
 	}
+	c.keepStoredValues()
 	c.reader, err = newBatchReader(c.old, c.needs)
 	return c, err
 }
@@ -99,9 +100,9 @@ func sameType(o, f *field) bool {
 }
 
 // initial is the value that a new column has in rows that are there.
-func (c *rowCopier) initial(tg *target, f *field) (datum.Datum, error) {
+func (c *rowCopier) initial(f *field) (datum.Datum, error) {
 	if f.DefaultExpr != "" || f.HasDefault {
-		d, err := tg.defaultValue(c.conv, f)
+		d, err := c.local.defaultValue(c.conv, f)
 		if err != nil {
 			return d, err
 		}
@@ -117,7 +118,7 @@ func (c *rowCopier) toUTC(f *field, d datum.Datum) (datum.Datum, error) {
 	if f.ft.Tp != column.TypeTimestamp || d.IsNull() {
 		return d, nil
 	}
-	t, err := d.Time().In(c.zone, utcZone)
+	t, err := d.Time().UTC(c.zone, d.ComesAgain())
 	return datum.NewTime(t), err
 }
 
@@ -158,10 +159,7 @@ func (c *rowCopier) convert(rows []storedRow) ([][]datum.Datum, error) {
 			}
 		}
 	}
-	if err := c.new.recompute(out...); err != nil {
-		return nil, err
-	}
-	return out, c.new.check(out)
+	return out, c.compute(out)
 }
 
 // entries encodes rows: for each the keys that it has in the new form.

@@ -36,6 +36,7 @@ type rule struct {
 	*planner.RowExpr      // nil: a default that no row has needed yet
 	column           int  // that it computes
 	utc              bool // it reads TIMESTAMPs in UTC
+	zoned            bool // of a virtual column whose value in the session's zone may differ from that in UTC
 	ctx              *expr.Context
 	compiled         expr.Expr
 	build            []*column.Builder
@@ -53,8 +54,10 @@ func newRules(tg *target) (*rules, error) {
 		if f.Generated == nil && f.DefaultGenerated == "" {
 			continue
 		}
-		ru.computed = append(ru.computed, &rule{RowExpr: exprs.Generated[i], column: i, ctx: ctx})
+		r := &rule{RowExpr: exprs.Generated[i], column: i, ctx: ctx}
+		ru.computed = append(ru.computed, r)
 		if f.IsVirtual() {
+			r.zoned = tg.env.location() != time.UTC && (r.Typed.DependsOnZone() || ru.readsZoned(r))
 			ru.virtual = append(ru.virtual, &rule{RowExpr: exprs.Generated[i], column: i, ctx: same, utc: true})
 			ru.indexed = ru.indexed || tg.table.IsKeyPart(i)
 		}
@@ -67,6 +70,11 @@ func newRules(tg *target) (*rules, error) {
 		}
 	}
 	return ru, nil
+}
+
+// readsZoned reports whether r reads a virtual column that depends on the time zone.
+func (ru *rules) readsZoned(r *rule) bool {
+	return slices.ContainsFunc(ru.computed, func(o *rule) bool { return o.zoned && slices.Contains(r.Reads, o.column) })
 }
 
 // everySession has an expression give the same value in every session.
@@ -161,13 +169,14 @@ func (ru *rules) complete(rows [][]datum.Datum, conv *converter, touched []bool)
 	changed := slices.Clone(touched)
 	for _, r := range ru.computed {
 		generated := ru.tg.fields[r.column].Generated != nil
-		if touched == nil && !generated && !r.everywhere || touched != nil && !(generated && ru.readsChanged(r, changed)) {
+		needed := touched == nil && (generated || r.everywhere) || touched != nil && generated && ru.readsChanged(r, changed)
+		if !needed && !r.zoned { // rows that were read have virtual columns as computed in UTC
 			continue
 		}
 		if err := ru.fill(r, rows, conv); err != nil {
 			return err
 		}
-		if touched != nil {
+		if touched != nil && needed {
 			changed[r.column] = true
 		}
 	}
@@ -353,13 +362,4 @@ func (m *rowMaker) startWithDefaults() error {
 		}
 	}
 	return nil
-}
-
-// check fails with error 3819 if a row breaks a constraint.
-func (tg *target) check(rows [][]datum.Datum) error {
-	if tg.rules == nil {
-		return nil
-	}
-	_, err := tg.rules.broken(rows)
-	return err
 }
