@@ -484,6 +484,9 @@ func (b *tableBuilder) finish() error {
 	if err := b.checkExprs(); err != nil {
 		return err
 	}
+	if err := b.checkUniqueZones(); err != nil {
+		return err
+	}
 	auto := 0
 	for _, c := range b.Table.Columns {
 		if c.Type.Flag&column.FlagAutoIncr == 0 {

@@ -1,0 +1,115 @@
+package schema
+
+import (
+	"slices"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/codec/column"
+)
+
+// checkUniqueZones refuses a new unique index whose duplicates depend on the time zone. Indexes have virtual columns as computed in
+// UTC, so REPLACE would delete rows that are no duplicates for the session. Existing indexes stay.
+func (b *tableBuilder) checkUniqueZones() error {
+	for _, ix := range b.Table.Keys() {
+		depends, err := b.Table.uniquenessDependsOnZone(ix)
+		if err != nil {
+			return err
+		}
+		if !depends {
+			continue
+		}
+		if b.old != nil {
+			keys := b.old.Keys()
+			if i := slices.IndexFunc(keys, func(o *Index) bool { return o.ID == ix.ID || o.Name == ix.Name }); i >= 0 {
+				existed, err := b.old.uniquenessDependsOnZone(keys[i])
+				if err != nil {
+					return err
+				}
+				if existed {
+					continue
+				}
+			}
+		}
+		return NotSupported("a UNIQUE index on a virtual column or expression that depends on the time zone; use a STORED column")
+	}
+	return nil
+}
+
+func (t *Table) uniquenessDependsOnZone(ix *Index) (bool, error) {
+	if !ix.Unique {
+		return false, nil
+	}
+	f := zoneFinder{table: t, seen: make(map[zoneUse]bool)}
+	for _, part := range ix.Columns {
+		f.column(t.Columns[part.Offset], true)
+	}
+	return f.found, f.err
+}
+
+// zoneFinder searches expressions for a wall clock of the session's zone from which something is computed. A value that is only passed
+// on whole, or tested for NULL, is harmless: equal moments have equal wall clocks in every zone.
+type zoneFinder struct {
+	table *Table
+	seen  map[zoneUse]bool
+	root  ast.Node // whose operands Enter visits
+	found bool
+	err   error
+}
+
+type zoneUse struct {
+	col   *Column
+	whole bool
+}
+
+func (f *zoneFinder) column(c *Column, whole bool) {
+	if c == nil || f.seen[zoneUse{c, whole}] {
+		return
+	}
+	f.seen[zoneUse{c, whole}] = true
+	if !c.IsVirtual() {
+		f.found = f.found || !whole && c.Type.Tp == column.TypeTimestamp
+		return
+	}
+	node, err := ParseExpr(c.Generated.Expr)
+	if err != nil {
+		f.err = err
+		return
+	}
+	f.expr(node, whole && c.Type.Tp != column.TypeDate && c.Type.Tp != column.TypeDuration)
+}
+
+func (f *zoneFinder) expr(node ast.Node, whole bool) {
+	switch n := node.(type) {
+	case *ast.ColumnNameExpr:
+		f.column(f.table.Column(n.Name.Name.L), whole)
+	case *ast.ParenthesesExpr:
+		f.expr(n.Expr, whole)
+	case *ast.IsNullExpr:
+		f.expr(n.Expr, true)
+	case *ast.FuncCallExpr:
+		name := n.FnName.L
+		f.found = f.found || name == ast.FromUnixTime && (!whole || len(n.Args) > 1)
+		for i, arg := range n.Args {
+			passed := name == ast.Coalesce || name == ast.Ifnull || name == ast.If && i > 0
+			f.expr(arg, whole && passed || name == ast.IsNull || name == ast.UnixTimestamp)
+		}
+	default:
+		outer := f.root
+		f.root = node
+		node.Accept(f)
+		f.root = outer
+	}
+}
+
+// Enter implements ast.Visitor.
+func (f *zoneFinder) Enter(n ast.Node) (ast.Node, bool) {
+	if n == f.root {
+		return n, false
+	}
+	f.expr(n, false)
+	return n, true
+}
+
+// Leave implements ast.Visitor.
+func (f *zoneFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }
