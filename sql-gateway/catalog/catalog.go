@@ -370,8 +370,10 @@ func (c *Catalog) afterFailedCommit(ctx context.Context, err error) error {
 }
 
 // logTable has replicas create a table that comes with its rows.
-func (e *edit) logTable(t *schema.Table) {
-	e.logged = &changes.SchemaChange{Statement: &changes.Statement{DB: t.DB, Text: schema.CreateTableText(t, 0)}, Filled: t.ID}
+func (e *edit) logTable(t *schema.Table) error {
+	text, err := schema.CreateTableTextIn(t, 0, time.UTC)
+	e.logged = &changes.SchemaChange{Statement: &changes.Statement{DB: t.DB, Text: text, TimeZone: "+00:00"}, Filled: t.ID}
+	return err
 }
 
 func (e *edit) newID() (int64, error) {

@@ -55,7 +55,9 @@ func (c *Catalog) PublishTable(ctx context.Context, t *schema.Table) error {
 			return err
 		}
 		t.Created = c.opts.Now().Unix()
-		e.logTable(t)
+		if err := e.logTable(t); err != nil {
+			return err
+		}
 		return e.putTable(t)
 	})
 	if err == nil {

@@ -128,7 +128,9 @@ func (c *Catalog) PublishRestored(ctx context.Context, r *RestoredTable) (warnin
 		if err := e.admit(t); err != nil {
 			return err
 		}
-		e.logTable(t)
+		if err := e.logTable(t); err != nil {
+			return err
+		}
 		e.logged.Statement.NoForeignKeyWork = true
 		return nil
 	})

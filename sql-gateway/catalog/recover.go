@@ -91,7 +91,9 @@ func (c *Catalog) Recover(ctx context.Context, db string, name *ast.TableName, n
 		if err := e.admit(t); err != nil {
 			return err
 		}
-		e.logTable(t)
+		if err := e.logTable(t); err != nil {
+			return err
+		}
 		return e.txn.Delete(metaKey(droppedPrefix, t.ID))
 	})
 	return warnings, err

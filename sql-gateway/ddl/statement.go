@@ -80,6 +80,10 @@ func (s *Statement) Run(ctx context.Context) (wire.OK, error) {
 	if err := s.computePartitionValues(); err != nil {
 		return wire.OK{}, err
 	}
+	ctx = schema.Session{
+		Lenient: !s.Mode.HasStrictMode(), ZeroDates: !s.Mode.HasStrictMode() || !s.Mode.HasNoZeroDateMode(),
+		Collation: s.Vars.Text("collation_connection"), Zone: s.Now.Location(),
+	}.In(ctx)
 	switch stmt := s.Node.(type) {
 	case *ast.CreateTableStmt:
 		switch {

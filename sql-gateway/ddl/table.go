@@ -21,9 +21,6 @@ func (s *Statement) change(ctx context.Context) (wire.OK, error) {
 	if !s.Vars.At(sysvar.ForeignKeyChecks).On {
 		ctx = schema.WithoutForeignKeyChecks(ctx)
 	}
-	ctx = schema.Session{
-		Lenient: !s.Mode.HasStrictMode(), ZeroDates: !s.Mode.HasStrictMode() || !s.Mode.HasNoZeroDateMode(), Collation: s.Vars.Text("collation_connection"),
-	}.In(ctx)
 	s.nameCollations()
 	ok, warnings, err := s.changeSchema(ctx)
 	s.warn(warnings)

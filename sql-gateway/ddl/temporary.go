@@ -100,7 +100,11 @@ func (s *Statement) createLikeTemporary(ctx context.Context, stmt *ast.CreateTab
 	if err != nil {
 		return wire.OK{}, err
 	}
-	node, err := s.ProgramOptions(&schema.Origin{Charset: mysql.DefaultCharset, Collate: mysql.DefaultCollationName}).Parse(schema.CreateTableText(like, 0))
+	text, err := schema.CreateTableTextIn(like, 0, s.Now.Location())
+	if err != nil {
+		return wire.OK{}, err
+	}
+	node, err := s.ProgramOptions(&schema.Origin{Charset: mysql.DefaultCharset, Collate: mysql.DefaultCollationName}).Parse(text)
 	if err != nil {
 		return wire.OK{}, err
 	}

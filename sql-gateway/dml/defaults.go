@@ -16,6 +16,8 @@ func (tg *target) defaultValue(c *converter, f *field) (datum.Datum, error) {
 		return datum.Datum{}, nil
 	case f.HasDefault && f.DefaultExpr != "":
 		return tg.now(f), nil
+	case f.DefaultUTC != "":
+		return f.LocalDefault(tg.env.location())
 	case f.HasDefault:
 		return tg.textDefault(f)
 	case !f.notNull:

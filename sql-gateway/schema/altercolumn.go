@@ -3,8 +3,10 @@ package schema
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/charset"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/column"
@@ -55,7 +57,11 @@ func fillOrigDefault(col *Column) error {
 	if col.Type.Flag&column.FlagAutoIncr != 0 || col.DefaultExpr != "" || col.DefaultGenerated != "" || col.Generated != nil {
 		return nil // the rows are written anew, or nobody reads it from them
 	}
-	d, err := col.Initial()
+	utc, err := col.InZone(time.UTC)
+	if err != nil {
+		return err
+	}
+	d, err := utc.Initial()
 	if err != nil || d.IsNull() {
 		return err
 	}
@@ -93,6 +99,9 @@ func zeroValue(tp int32, col *Column) (datum.Datum, error) {
 		return ParseText(col.Type, "null")
 	}
 	if column.KindOf(col.Type) == column.Bytes {
+		if tp == column.TypeString && col.Type.Charset == charset.CharsetBin {
+			return datum.NewBytes(make([]byte, max(col.Type.Flen, 0))), nil
+		}
 		return datum.NewString(""), nil
 	}
 	return ParseText(col.Type, "0")

@@ -1,10 +1,12 @@
 package schema
 
 import (
+	"cmp"
 	"fmt"
 	"math/big"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -49,6 +51,9 @@ func (b *tableBuilder) setDefault(col *Column, expr ast.ExprNode) error {
 	if set := charset.Find(col.Type.Charset); err != nil || set != nil && !set.Has([]byte(text)) {
 		return NewError(mysql.ErrInvalidDefault, col.Name)
 	}
+	if col.Type.Tp == column.TypeTimestamp || col.Type.Tp == column.TypeDatetime {
+		return col.setTimeDefault(text, cmp.Or(b.session.Zone, time.UTC))
+	}
 	if col.Type.Tp == column.TypeBit {
 		col.Default = strconv.FormatUint(d.Uint64(), 10)
 	} else {
@@ -73,6 +78,7 @@ func setDefaultCall(col *Column, fn *ast.FuncCallExpr) error {
 // dropDefault leaves a column without a DEFAULT clause.
 func (c *Column) dropDefault() {
 	c.HasDefault, c.DefaultNull, c.Default, c.DefaultExpr, c.DefaultGenerated = false, false, "", "", ""
+	c.DefaultUTC = ""
 }
 
 func nowText(fsp int) string {

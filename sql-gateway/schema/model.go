@@ -110,6 +110,9 @@ type Column struct {
 	Default     string `json:"default"` // see MarshalJSON
 	DefaultExpr string `json:"default_expr"`
 	OnUpdateNow bool   `json:"on_update_now"`
+	// DefaultUTC is the moment of a constant TIMESTAMP default; Default has it in the zone of the session that defined it. Earlier
+	// releases ignore the field and do not keep it. Without it, Default is read in the zone of the session that uses it.
+	DefaultUTC string `json:"default_utc,omitempty"`
 	// DefaultGenerated is the expression of DEFAULT (expr), as ExprText prints it.
 	DefaultGenerated string `json:"default_generated,omitempty"`
 	// AutoRandom is nil for columns that are not AUTO_RANDOM.

@@ -39,6 +39,7 @@ func (m Model) Build(ctx context.Context, d *Database, stmt *ast.CreateTableStmt
 		if c := t.Column(from.Name); definitionOf(stmt.Cols, from.Name) == nil {
 			c.Comment, c.OnUpdateNow = from.Comment, from.OnUpdateNow
 			c.HasDefault, c.DefaultNull, c.Default, c.DefaultExpr = from.HasDefault, from.DefaultNull, from.Default, from.DefaultExpr
+			c.DefaultUTC = from.DefaultUTC
 			if from.DefaultGenerated != "" { // it may read columns that are not here
 				c.dropDefault()
 			}

@@ -1,6 +1,9 @@
 package schema
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // Session is what definitions depend on of the session that gives them.
 type Session struct {
@@ -10,6 +13,8 @@ type Session struct {
 	ZeroDates bool
 	// Collation is that of text which expressions make of numbers and dates; "" is the default one.
 	Collation string
+	// Zone is the time zone of TIMESTAMP defaults; nil is UTC.
+	Zone *time.Location
 }
 
 type sessionKey struct{}

@@ -48,7 +48,7 @@ func (s *Session) Columns(ctx context.Context, table, pattern string) ([]wire.Co
 		if !wanted(c.Name) {
 			continue
 		}
-		def, err := protocolDefault(c)
+		def, err := protocolDefault(c, s.location)
 		if err != nil {
 			return nil, err
 		}
@@ -87,7 +87,11 @@ func (s *Session) columnsLike(ctx context.Context, t *schema.Table, pattern stri
 }
 
 // protocolDefault is a column's default as COM_FIELD_LIST sends it: what a row gets that does not name the column, nil for NULL.
-func protocolDefault(c *schema.Column) ([]byte, error) {
+func protocolDefault(c *schema.Column, zone *time.Location) ([]byte, error) {
+	c, err := c.InZone(zone)
+	if err != nil {
+		return nil, err
+	}
 	d, err := c.Initial()
 	if err != nil || d.IsNull() {
 		return nil, err

@@ -181,7 +181,11 @@ func createTable(ctx context.Context, q *request, t *Result) error {
 	if err != nil {
 		return err
 	}
-	t.Add(tbl.Name, schema.CreateTableText(tbl, next))
+	text, err := schema.CreateTableTextIn(tbl, next, q.Location())
+	if err != nil {
+		return err
+	}
+	t.Add(tbl.Name, text)
 	return nil
 }
 

@@ -49,7 +49,10 @@ func rowClause(b *builder, columns []logical.Field, values map[string]int) (*cla
 	cols := make([]*scalar.Column, len(columns))
 	for i, f := range columns {
 		cols[i] = b.NewColumn(f.Type, strings.ToLower(f.Name))
-		sc.names = append(sc.names, &name{col: cols[i], db: strings.ToLower(f.DB), table: strings.ToLower(f.Table), attr: strings.ToLower(f.Name), label: f.Name})
+		sc.names = append(sc.names, &name{
+			col: cols[i], db: strings.ToLower(f.DB), table: strings.ToLower(f.Table), attr: strings.ToLower(f.Name), label: f.Name,
+			origDB: f.DB, origTable: f.OrigTable, origName: f.OrigName,
+		})
 	}
 	c := &clause{b: b, scope: sc, where: "field list"}
 	if values != nil {

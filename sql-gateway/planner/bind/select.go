@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
+	"github.com/scree-db/scree/sql-gateway/schema"
 )
 
 // selectItem is one item of a select list, stars expanded.
@@ -560,13 +561,22 @@ func (c *clause) defaultOf(n *ast.DefaultExpr) (*scalar.Expr, error) {
 		if nm == nil {
 			continue
 		}
+		if len(s.sources) == 0 && nm.origTable != "" { // a column of the row that a statement writes, see rowClause
+			t, err := c.b.ctx.Schema.Table(nm.origDB, nm.origTable)
+			if err != nil {
+				return nil, err
+			}
+			if tc := t.Column(nm.origName); tc != nil {
+				return c.columnDefault(tc)
+			}
+		}
 		for _, src := range s.sources {
 			if src.scan == nil {
 				continue
 			}
 			for i, col := range src.cols {
 				if off := src.offsets[i]; col == nm.col && off >= 0 {
-					return c.columnDefault(src, off)
+					return c.columnDefault(src.table.Columns[off])
 				}
 			}
 		}
@@ -574,8 +584,11 @@ func (c *clause) defaultOf(n *ast.DefaultExpr) (*scalar.Expr, error) {
 	return nil, sqlerr.New(mysql.ErrBadField, columnText(n.Name), c.where)
 }
 
-func (c *clause) columnDefault(src *source, off int) (*scalar.Expr, error) {
-	tc := src.table.Columns[off]
+func (c *clause) columnDefault(tc *schema.Column) (*scalar.Expr, error) {
+	tc, err := tc.InZone(c.b.ctx.Expr.Location)
+	if err != nil {
+		return nil, err
+	}
 	switch {
 	case tc.DefaultGenerated != "" || tc.Generated != nil:
 		return nil, &sqlerr.Error{Code: codeDefaultOf, Message: "DEFAULT function cannot be used with default value expressions"}
