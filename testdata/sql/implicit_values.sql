@@ -1,0 +1,57 @@
+# A new BINARY column is padded in existing rows.
+
+sql
+CREATE TABLE b (id INT);
+INSERT INTO b VALUES (1);
+ALTER TABLE b ADD x BINARY(2) NOT NULL, ADD y VARBINARY(2) NOT NULL, ADD z BINARY(3) DEFAULT 'a';
+SELECT HEX(x), HEX(y), HEX(z) FROM b WHERE x = x'0000';
+----
+OK, 0 rows affected
+OK, 1 rows affected
+OK, 0 rows affected
+0000		610000
+
+# Updates of an AUTO_INCREMENT column advance the counter.
+
+sql
+CREATE TABLE a (id INT AUTO_INCREMENT PRIMARY KEY, u INT);
+INSERT INTO a (u) VALUES (1), (2);
+UPDATE a SET id = 3 WHERE u = 2;
+INSERT INTO a (u) VALUES (3);
+INSERT INTO a VALUES (1, 0) ON DUPLICATE KEY UPDATE id = 100;
+UPDATE a SET id = -5 WHERE u = 2;
+INSERT INTO a (u) VALUES (4);
+SELECT * FROM a ORDER BY id;
+----
+OK, 0 rows affected
+OK, 2 rows affected
+OK, 1 rows affected
+OK, 1 rows affected
+OK, 2 rows affected
+OK, 1 rows affected
+OK, 1 rows affected
+-5	2
+4	3
+100	1
+101	4
+
+# DEFAULT(column) in the expressions of an INSERT.
+
+sql
+CREATE TABLE e (id INT PRIMARY KEY, a INT DEFAULT 5, b INT DEFAULT 7, n INT NOT NULL);
+INSERT INTO e VALUES (1, 1, 1, 1), (2, 1, 1, 1), (3, DEFAULT(a) + 1, 1, 1);
+INSERT INTO e (id, n) VALUES (1, 1) ON DUPLICATE KEY UPDATE a = DEFAULT(a), b = DEFAULT(e.a) + DEFAULT(b);
+INSERT INTO e (id, n) SELECT 2, 1 ON DUPLICATE KEY UPDATE a = DEFAULT(b);
+INSERT INTO e (id, n) VALUES (1, 1) ON DUPLICATE KEY UPDATE a = DEFAULT(n);
+INSERT INTO e (id, n) VALUES (1, 1) ON DUPLICATE KEY UPDATE a = DEFAULT(unknown);
+SELECT * FROM e ORDER BY id;
+----
+OK, 0 rows affected
+OK, 3 rows affected
+OK, 2 rows affected
+OK, 2 rows affected
+ERROR 1364
+ERROR 1054
+1	5	12	1
+2	7	1	1
+3	6	1	1
