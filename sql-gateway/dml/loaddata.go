@@ -11,6 +11,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -309,7 +310,7 @@ func (l *loader) checkReturn(fields []loadField) {
 }
 
 // missing fills the columns for which a record has no fields.
-func (l *loader) missing(r []datum.Datum, rest []loadColumn) (err error) {
+func (l *loader) missing(r []datum.Datum, rest []loadColumn) error {
 	conv := l.maker.conv
 	for _, to := range rest {
 		if to.column < 0 {
@@ -319,9 +320,22 @@ func (l *loader) missing(r []datum.Datum, rest []loadColumn) (err error) {
 		if err := conv.bad(errorf(mysql.ErrWarnTooFewRecords, conv.row)); err != nil {
 			return err
 		}
-		if err := l.tg.setDefault(r, to.column, conv); err != nil {
-			return err
-		}
+		r[to.column] = l.tg.missingValue(l.tg.fields[to.column])
 	}
 	return nil
+}
+
+// missingValue is the value of a column for which a record has no field. As in MySQL it is not the DEFAULT, but the zero of the
+// type, or NULL in a nullable column without a constant default.
+func (tg *target) missingValue(f *field) datum.Datum {
+	constant := f.HasDefault && !f.DefaultNull && f.DefaultExpr == "" && f.DefaultGenerated == ""
+	switch {
+	case f.ft.Flag&column.FlagAutoIncr != 0 || !f.notNull && !constant:
+		return datum.Datum{}
+	case f.ft.Tp == column.TypeTimestamp && f.notNull:
+		return tg.now(f)
+	case f.ft.Tp == column.TypeEnum:
+		return datum.NewUint64(0)
+	}
+	return implicitDefault(f)
 }
