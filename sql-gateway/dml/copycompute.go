@@ -6,7 +6,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 )
 
-// keepStoredValues removes the rules of stored generated columns whose expression and inputs the job does not change. Their values may
+// keepStoredValues removes the rules of stored generated columns whose expression and inputs do not change. Their values may
 // depend on the session that wrote the row, and new index entries have to match them.
 func (c *rowCopier) keepStoredValues() {
 	ru := c.local.rules
@@ -36,7 +36,7 @@ func (c *rowCopier) keepStoredValues() {
 	ru.computed = needed
 }
 
-// compute fills in computed columns and checks constraints, in the statement's time zone. Rows have TIMESTAMPs in UTC before and after.
+// compute fills in computed columns and checks constraints in the statement's zone. TIMESTAMPs are in UTC before and after.
 func (c *rowCopier) compute(rows [][]datum.Datum) error {
 	ru := c.local.rules
 	if ru == nil {

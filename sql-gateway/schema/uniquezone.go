@@ -47,7 +47,7 @@ func (t *Table) uniquenessDependsOnZone(ix *Index) (bool, error) {
 	return f.found, f.err
 }
 
-// zoneFinder searches expressions for a wall clock of the session's zone from which something is computed. A value that is only passed
+// zoneFinder searches expressions for computations with a wall clock of the session's zone. A value that is only passed
 // on whole, or tested for NULL, is harmless: equal moments have equal wall clocks in every zone.
 type zoneFinder struct {
 	table *Table
