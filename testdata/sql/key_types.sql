@@ -1,7 +1,7 @@
 # ENUM, SET, BIT, JSON and YEAR as the keys of joins, subqueries and set operations. The answers are MySQL 9.7's.
 
 sql
-CREATE TABLE a (id INT PRIMARY KEY, e ENUM('x','y',''), f ENUM('y','x','z') COLLATE utf8mb4_general_ci, s SET('x','y'), b
+CREATE TABLE a (id INT PRIMARY KEY, e ENUM('x','y','') COLLATE utf8mb4_bin, f ENUM('y','x','z') COLLATE utf8mb4_general_ci, s SET('x','y'), b
   BIT(4), c BIT(12), j JSON, v VARCHAR(9), y YEAR, n INT);
 CREATE TABLE b LIKE a;
 INSERT INTO a VALUES
