@@ -60,7 +60,8 @@ func BuildTable(ctx context.Context, db *Database, stmt *ast.CreateTableStmt, ty
 			return nil, nil, err
 		}
 	}
-	return b.Table, b.Warnings, b.finish()
+	finished := b.finish() // may add warnings
+	return b.Table, b.Warnings, finished
 }
 
 func refuseTable(stmt *ast.CreateTableStmt) error {

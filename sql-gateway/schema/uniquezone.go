@@ -4,12 +4,13 @@ import (
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/column"
 )
 
-// checkUniqueZones refuses a new unique index whose duplicates depend on the time zone. Indexes have virtual columns as computed in
-// UTC, so REPLACE would delete rows that are no duplicates for the session. Existing indexes stay.
+// checkUniqueZones warns of a new unique index whose duplicates depend on the time zone. Indexes have virtual columns as computed
+// in UTC, so REPLACE may delete rows that are no duplicates for the session.
 func (b *tableBuilder) checkUniqueZones() error {
 	for _, ix := range b.Table.Keys() {
 		depends, err := b.Table.uniquenessDependsOnZone(ix)
@@ -31,7 +32,8 @@ func (b *tableBuilder) checkUniqueZones() error {
 				}
 			}
 		}
-		return NotSupported("a UNIQUE index on a virtual column or expression that depends on the time zone; use a STORED column")
+		b.Warnings = append(b.Warnings, Warnf(mysql.ErrNotSupportedYet,
+			"UNIQUE index '%s' finds duplicates in UTC, not in the session's time zone; index a STORED column instead", ix.Name))
 	}
 	return nil
 }

@@ -182,21 +182,35 @@ OK, 0 rows affected
 OK, 3 rows affected
 ERROR 1062
 
-# Others are refused.
+# Others get a warning.
 
 ours
-CREATE TABLE bad (ts TIMESTAMP NULL, d DATE AS (DATE(ts)), UNIQUE (d));
-CREATE TABLE bad (ts TIMESTAMP NULL, d DATE AS (ts), UNIQUE (d));
-CREATE TABLE bad (ts TIMESTAMP NULL, d DATETIME AS (ts), h INT AS (1 + HOUR(d)) UNIQUE);
-CREATE TABLE bad (n INT, UNIQUE ((DATE(FROM_UNIXTIME(n)))));
-ALTER TABLE u ADD UNIQUE ((CAST(deleted AS DATE)));
+CREATE TABLE utc1 (ts TIMESTAMP NULL, d DATE AS (DATE(ts)), UNIQUE (d));
+SHOW COUNT(*) WARNINGS;
+CREATE TABLE utc2 (ts TIMESTAMP NULL, d DATE AS (ts), UNIQUE (d));
+SHOW COUNT(*) WARNINGS;
+CREATE TABLE utc3 (ts TIMESTAMP NULL, d DATETIME AS (ts), h INT AS (1 + HOUR(d)) UNIQUE);
+SHOW COUNT(*) WARNINGS;
+CREATE TABLE utc4 (n INT, UNIQUE ((DATE(FROM_UNIXTIME(n)))));
+SHOW COUNT(*) WARNINGS;
 CREATE TABLE later (ts DATETIME, UNIQUE ((DATE(ts))));
+SHOW COUNT(*) WARNINGS;
 ALTER TABLE later MODIFY ts TIMESTAMP NULL;
+SHOW COUNT(*) WARNINGS;
+ALTER TABLE later ADD UNIQUE ((HOUR(ts)));
+SHOW COUNT(*) WARNINGS;
 ----
-ERROR 1235
-ERROR 1235
-ERROR 1235
-ERROR 1235
-ERROR 1235
 OK, 0 rows affected
-ERROR 1235
+1
+OK, 0 rows affected
+1
+OK, 0 rows affected
+1
+OK, 0 rows affected
+1
+OK, 0 rows affected
+0
+OK, 0 rows affected
+1
+OK, 0 rows affected
+1
