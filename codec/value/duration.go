@@ -119,8 +119,11 @@ func (d Duration) At(t Time) (Time, bool) {
 // ParseDuration reads a TIME string ('-838:59:59.000000', '1 02:03:04', '112233'), rounded to fsp digits; of a full
 // DATETIME string it takes the time of day. The error is CodeTruncatedWrong: partial with the bound where the value is beyond it and with the
 // value of the valid prefix where garbage follows, else with 0: there is no time at all.
-func ParseDuration(s []byte, fsp int) (Duration, error) {
-	d, whole, ok, isDatetime := parseClockOfDatetime(s, fsp)
+func ParseDuration(s []byte, fsp int) (Duration, error) { return ParseDurationIn(s, fsp, nil) }
+
+// ParseDurationIn is ParseDuration that converts a date and time with an offset to the zone loc. With nil, the offset is ignored.
+func ParseDurationIn(s []byte, fsp int, loc *time.Location) (Duration, error) {
+	d, whole, ok, isDatetime := parseClockOfDatetime(s, fsp, loc)
 	if !isDatetime {
 		d, whole, ok = parseDuration(s, fsp)
 	}
@@ -142,7 +145,7 @@ func incorrectDuration(s []byte) *Error {
 
 // parseClockOfDatetime reads the time of day where s is a DATETIME: twelve digits or more, or a date with a clock apart from
 // it. MySQL does not look for one in less than twelve characters: '2020-01-02' is twenty minutes and twenty seconds.
-func parseClockOfDatetime(s []byte, fsp int) (d Duration, whole, ok, isDatetime bool) {
+func parseClockOfDatetime(s []byte, fsp int, loc *time.Location) (d Duration, whole, ok, isDatetime bool) {
 	var tf timeFields
 	s = trimSpaces(s)
 	if len(s) < 12 {
@@ -151,7 +154,7 @@ func parseClockOfDatetime(s []byte, fsp int) (d Duration, whole, ok, isDatetime 
 	if _, scanned := tf.scan(s, 0); !scanned || tf.delimited && !tf.clockApart {
 		return 0, false, false, false
 	}
-	t, roundUp, whole, ok := readTime(s, nil)
+	t, roundUp, whole, ok := readTime(s, loc)
 	d = t.Duration() // rounds up to 24:00:00: the date has no say in it
 	if roundUp {
 		d += Duration(time.Microsecond)

@@ -257,6 +257,6 @@ func castStringAsDuration(f *frame, i int) error {
 }
 
 func (f *frame) textAsDur(i int, s []byte) error {
-	d, err := value.ParseDuration(s, fsp(f.expr.FieldType))
+	d, err := value.ParseDurationIn(s, fsp(f.expr.FieldType), f.ctx.zone())
 	return f.putDur(i, d, err)
 }

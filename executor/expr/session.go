@@ -25,7 +25,7 @@ func sessionFunctions() functions {
 		tipb.ScalarFuncSig_SetVar: {spec: "sx:x", build: buildSetVar, volatile: true},
 		tipb.ScalarFuncSig_Lock:   {spec: "sx*:i", row: sessionCallRow, nulls: true, volatile: true},
 		// no other expression has this signature: it stands for stored functions
-		tipb.ScalarFuncSig_GetParamString: {spec: "sx*:s", row: storedCallRow, nulls: true, volatile: true},
+		tipb.ScalarFuncSig_GetParamString: {spec: "sx*:x", row: storedCallRow, nulls: true, volatile: true},
 	}
 }
 

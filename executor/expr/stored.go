@@ -12,7 +12,8 @@ type StoredFuncs interface {
 	CallStored(name string, args []datum.Datum, types []*tipb.FieldType) (datum.Datum, *tipb.FieldType, error)
 }
 
-// storedCallRow calls a stored function, whose name is the first argument, and gives the text of its result.
+// storedCallRow calls a stored function, whose name is the first argument, and gives the text of its result, or the number
+// of an ENUM or SET.
 func storedCallRow(f *frame, i int) error {
 	s, err := f.ctx.session(f.expr)
 	if err != nil {
@@ -32,6 +33,8 @@ func storedCallRow(f *frame, i int) error {
 		return err
 	case out.IsNull():
 		return f.setNull(i)
+	case isEnum(f.expr.FieldType):
+		return f.setInt(i, int(out.Uint64()))
 	}
 	f.out.data = out.AppendText(f.out.data, ft)
 	f.out.end(i)

@@ -20,7 +20,7 @@ func (c *Catalog) CreateView(ctx context.Context, db string, stmt *ast.CreateVie
 	if err != nil {
 		return err
 	}
-	def.CheckOption = check
+	def.CheckOption, def.Collate = check, schema.ConnectionCollation(ctx)
 	if check != "" && !def.IsUpdatable() {
 		return schema.NewError(mysql.ErrViewNonupdCheck, schema.DatabaseOf(stmt.ViewName, db), stmt.ViewName.Name.O)
 	}

@@ -82,7 +82,7 @@ func (s *Statement) Run(ctx context.Context) (wire.OK, error) {
 	}
 	ctx = schema.Session{
 		Lenient: !s.Mode.HasStrictMode(), ZeroDates: !s.Mode.HasStrictMode() || !s.Mode.HasNoZeroDateMode(),
-		Collation: s.Vars.Text("collation_connection"), Zone: s.Now.Location(),
+		Collation: s.Vars.Text("collation_connection"), Zone: s.Now.Location(), ExprCollation: s.exprCollation,
 	}.In(ctx)
 	switch stmt := s.Node.(type) {
 	case *ast.CreateTableStmt:

@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/sql-gateway/catalog"
+	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
 	"github.com/scree-db/scree/sql-gateway/schema"
 	"github.com/scree-db/scree/sql-gateway/sysvar"
@@ -139,4 +140,11 @@ func constraintOf(stmt *ast.CreateIndexStmt) (*ast.Constraint, error) {
 		return nil, schema.NotSupported("this kind of index")
 	}
 	return con, nil
+}
+
+// exprCollation returns the collation to record for an expression of a table. As in MySQL, its literals have the default
+// collation of utf8mb4 and not the connection's: SHOW CREATE TABLE prints them as _utf8mb4'...', and a dump has to keep their
+// meaning.
+func (s *Statement) exprCollation(t *schema.Table, text string) (string, error) {
+	return planner.ExprCollation(t, text, s.Vars.Text(schema.UTF8MB4Collation))
 }

@@ -61,6 +61,11 @@ func ExprType(t *schema.Table, text, collation string) (*tipb.FieldType, error) 
 	return bind.ExprType(t, text, collation)
 }
 
+// ExprCollation returns the collation to record for an expression of a table, see bind.ExprCollation.
+func ExprCollation(t *schema.Table, text, collation string) (string, error) {
+	return bind.ExprCollation(t, text, collation)
+}
+
 // ViewTarget is the table behind a view that a statement changes, see bind.FindViewTarget.
 type ViewTarget = bind.ViewTarget
 

@@ -12,6 +12,8 @@ type Generated struct {
 	Stored bool `json:"stored"`
 	// InRow: rows have the value. That of others is computed where a row is read; only indexes have it.
 	InRow bool `json:"in_row"`
+	// Collation is that of the literals in Expr. It is empty for utf8mb4_bin, and where the value does not depend on it.
+	Collation string `json:"collation,omitempty"`
 }
 
 // Check is a CHECK constraint.
@@ -20,6 +22,8 @@ type Check struct {
 	Expr string `json:"expr"` // as ExprText prints it
 	// Idle: NOT ENFORCED was given.
 	Idle bool `json:"idle,omitempty"`
+	// Collation is that of the literals in Expr, see Generated.Collation.
+	Collation string `json:"collation,omitempty"`
 }
 
 // IsVirtual reports whether rows do not have the column's value.

@@ -485,6 +485,9 @@ func (b *tableBuilder) finish() error {
 	if err := b.checkExprs(); err != nil {
 		return err
 	}
+	if err := b.recordCollations(); err != nil {
+		return err
+	}
 	if err := b.checkUniqueZones(); err != nil {
 		return err
 	}

@@ -115,6 +115,8 @@ type Column struct {
 	DefaultUTC string `json:"default_utc,omitempty"`
 	// DefaultGenerated is the expression of DEFAULT (expr), as ExprText prints it.
 	DefaultGenerated string `json:"default_generated,omitempty"`
+	// DefaultCollation is that of the literals in DefaultGenerated, see Generated.Collation.
+	DefaultCollation string `json:"default_collation,omitempty"`
 	// AutoRandom is nil for columns that are not AUTO_RANDOM.
 	AutoRandom *AutoRandom `json:"auto_random,omitempty"`
 	Generated  *Generated  `json:"generated,omitempty"`

@@ -40,6 +40,7 @@ var properties = []property{
 	{name: "binary log", has: func(*Table) bool { return false }, plain: true}, // gateways that know it note statements there
 	{name: PolicyProperty, has: func(t *Table) bool { return len(t.PolicyNames()) > 0 || t.ID == PoliciesGuardID }},
 	{name: "invisible columns", has: func(t *Table) bool { return t.someColumn(func(c *Column) bool { return c.Invisible }) }},
+	{name: "collations of expressions", has: (*Table).hasExprCollation},
 }
 
 // registeredKnow is how many of the properties all gateways know that register in the cluster, and do not say which ones they do.

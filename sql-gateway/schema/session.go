@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"context"
 	"time"
 )
@@ -15,6 +16,8 @@ type Session struct {
 	Collation string
 	// Zone is the time zone of TIMESTAMP defaults; nil is UTC.
 	Zone *time.Location
+	// ExprCollation returns the collation to record for a new expression of a table, see Generated.Collation. nil records none.
+	ExprCollation func(t *Table, text string) (string, error)
 }
 
 type sessionKey struct{}
@@ -27,4 +30,9 @@ func (s Session) In(ctx context.Context) context.Context {
 func sessionOf(ctx context.Context) Session {
 	s, _ := ctx.Value(sessionKey{}).(Session)
 	return s
+}
+
+// ConnectionCollation returns collation_connection of the session that runs DDL under ctx.
+func ConnectionCollation(ctx context.Context) string {
+	return cmp.Or(sessionOf(ctx).Collation, DefaultCollate)
 }

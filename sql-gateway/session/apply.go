@@ -28,7 +28,7 @@ func (t setTarget) Eval(node ast.ExprNode) (datum.Datum, *tipb.FieldType, error)
 
 // SetUser implements sysvar.Target.
 func (t setTarget) SetUser(name string, val datum.Datum, ft *tipb.FieldType) {
-	t.e.s.userVars[name] = userVar{val, ft}
+	t.e.s.userVars[name] = newUserVar(val, ft)
 }
 
 // Get implements sysvar.Target.

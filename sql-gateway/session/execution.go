@@ -139,6 +139,7 @@ func (e *execution) planContext() *planner.Context {
 		c.InView = e.inView
 	}
 	c.Params, c.ParamTypes = e.parameters()
+	c.ParamsAreVariables = e.inProgram
 	return c
 }
 

@@ -53,7 +53,7 @@ func (f functions) UserVar(name string) (datum.Datum, *tipb.FieldType) {
 // SetUserVar implements expr.Session.
 func (f functions) SetUserVar(name string, val datum.Datum, ft *tipb.FieldType) {
 	f.e.keepVars()
-	f.e.s.userVars[name] = userVar{val, ft}
+	f.e.s.userVars[name] = newUserVar(val, ft)
 }
 
 // keepVars keeps the user variables as they are, for another attempt to begin with them.

@@ -80,7 +80,8 @@ func (s *Session) programOptions(o *schema.Origin) program.Options {
 	}
 }
 
-// runAs runs a stored program of a database with the sql_mode of its creation and, if definer is set, the privileges of its definer.
+// runAs runs a stored program of a database with the sql_mode and the connection collation of its creation and, if definer is
+// set, the privileges of its definer.
 func (s *Session) runAs(o *schema.Origin, db string, definer bool, run func() error) error {
 	who, database, mode := s.actor, s.db, s.vars.Text("sql_mode")
 	defer func() {
@@ -99,6 +100,10 @@ func (s *Session) runAs(o *schema.Origin, db string, definer bool, run func() er
 	if mode != o.SQLMode {
 		s.vars.Set("sql_mode", o.SQLMode)
 		s.setMode(o.SQLMode)
+	}
+	if caller := s.vars.At(sysvar.CollationConnection).Text; o.Collate != "" && o.Collate != caller {
+		s.vars.SetLinked("collation_connection", o.Collate)
+		defer s.vars.SetLinked("collation_connection", caller)
 	}
 	return run()
 }

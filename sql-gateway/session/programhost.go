@@ -50,23 +50,15 @@ func (h *programHost) with(q *program.SQL, args []program.Value) *statement {
 		q.Kept = p
 	}
 	st := p.with(programParams(args))
-	st.prepared = false
+	st.prepared, st.inProgram = false, true
 	return st
 }
 
 func programParams(args []program.Value) []wire.Param {
 	params := make([]wire.Param, len(args))
 	for i, v := range args {
-		switch {
-		case v.Type == nil:
-			v.Type = &tipb.FieldType{Tp: column.TypeNull}
-		case v.Type.Tp == column.TypeEnum || v.Type.Tp == column.TypeSet: // parameters have no such types
-			text := *v.Type
-			text.Tp, text.Elems = column.TypeVarchar, nil
-			if !v.IsNull() {
-				v.Datum = datum.NewBytes(v.AppendText(nil, v.Type))
-			}
-			v.Type = &text
+		if v.Type == nil {
+			v.Type = untypedNull
 		}
 		params[i] = wire.Param{Value: v.Datum, Type: v.Type}
 	}
@@ -198,7 +190,7 @@ func (h *programHost) Evaluate(ctx context.Context, q *program.SQL, args []progr
 		s.warnings = nil
 		return h.pure(q, args)
 	}
-	st := &statement{node: doStmt(q.Expr), text: q.Text, params: programParams(args)}
+	st := &statement{node: doStmt(q.Expr), text: q.Text, params: programParams(args), inProgram: true}
 	s.warnings = nil
 	if planner.HasSubquery(q.Expr) {
 		if err := s.checkPrivileges(st); err != nil {
@@ -244,7 +236,7 @@ func (h *programHost) SetUserVar(name string, v program.Value) {
 		functions{h.outer}.SetUserVar(name, v.Datum, v.Type)
 		return
 	}
-	h.s.userVars[name] = userVar{v.Datum, v.Type}
+	h.s.userVars[name] = newUserVar(v.Datum, v.Type)
 }
 
 // Diagnose implements program.Host. Handlers do not see what ends the whole statement, or the connection.

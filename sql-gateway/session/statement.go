@@ -21,6 +21,8 @@ type statement struct {
 	effect effect
 	// params are the values of the ? markers.
 	params []wire.Param
+	// inProgram: the params are variables of a stored program.
+	inProgram bool
 	// remarks are the parser's warnings, about hints that it does not know.
 	remarks []error
 	// parsing is the time that the parser took.

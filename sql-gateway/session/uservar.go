@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 )
 
@@ -14,6 +15,30 @@ import (
 type userVar struct {
 	val datum.Datum
 	ft  *tipb.FieldType
+}
+
+// Types of values that a user variable holds as text. MySQL has latin1_swedish_ci for times, which ignores case, too.
+var (
+	jsonTextType = &tipb.FieldType{Tp: column.TypeLongBlob, Flen: column.UnspecifiedLength, Charset: "utf8mb4", Collate: -46}
+	timeTextType = &tipb.FieldType{Tp: column.TypeVarString, Flen: column.UnspecifiedLength, Charset: "utf8mb4", Collate: -45}
+)
+
+// newUserVar converts a value for a user variable, which holds numbers and strings only: JSON, times, ENUM and SET become text.
+func newUserVar(val datum.Datum, ft *tipb.FieldType) userVar {
+	var text *tipb.FieldType
+	switch {
+	case val.IsNull() || ft == nil:
+		return userVar{val, ft}
+	case val.Kind() == datum.JSON:
+		text = jsonTextType
+	case val.Kind() == datum.Time || val.Kind() == datum.Duration:
+		text = timeTextType
+	case ft.Tp == column.TypeEnum || ft.Tp == column.TypeSet:
+		text = &tipb.FieldType{Tp: column.TypeVarString, Flen: ft.Flen, Charset: ft.Charset, Collate: ft.Collate}
+	default:
+		return userVar{val, ft}
+	}
+	return userVar{datum.NewBytes(val.AppendText(nil, ft)), text}
 }
 
 // varFromColumn takes a row of a result out of the memory of whoever computed it.

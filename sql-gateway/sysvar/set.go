@@ -134,6 +134,8 @@ func (s *setting) check(d *Definition, val string) (string, error) {
 		return "", err
 	case clipped:
 		s.to.Warn(mysql.ErrTruncatedWrongValue, fmt.Sprintf("Truncated incorrect %s value: '%s'", d.Name, val))
+	case d.Name == "sql_mode" && strings.Contains(out, "PAD_CHAR_TO_FULL_LENGTH"):
+		s.to.Warn(schema.CodeNoEffect, "sql_mode PAD_CHAR_TO_FULL_LENGTH has no effect in Scree: use RPAD() to pad CHAR values")
 	case d.noEffect && d.remark == "" && !strings.EqualFold(out, d.Default):
 		text := fmt.Sprintf("setting %s has no effect in Scree", d.Name)
 		if d.instead != "" {

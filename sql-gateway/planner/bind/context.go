@@ -23,6 +23,8 @@ type Context struct {
 	Params []datum.Datum // values of ? markers
 	// ParamTypes are the types of Params.
 	ParamTypes []*tipb.FieldType
+	// ParamsAreVariables: the markers stand for variables of a stored program, or for NEW and OLD of a trigger.
+	ParamsAreVariables bool
 	// KeepsLocks: locks of rows matter, because the statement changes others, or is one of several in a transaction.
 	KeepsLocks bool
 	// LocksReads: blocks without a locking clause have one that says FOR SHARE, as the transaction is SERIALIZABLE.

@@ -209,7 +209,11 @@ func (b *builder) param(p *test_driver.ParamMarkerExpr) (*scalar.Expr, error) {
 	if p.Order < len(b.ctx.ParamTypes) {
 		ft = b.ctx.ParamTypes[p.Order]
 	}
-	return b.Marker(p.Order, d, ft), nil
+	e := b.Marker(p.Order, d, ft)
+	if b.ctx.ParamsAreVariables {
+		e = scalar.AsVariable(e)
+	}
+	return e, nil
 }
 
 func (c *clause) binary(n *ast.BinaryOperationExpr) (*scalar.Expr, error) {

@@ -227,7 +227,7 @@ func (b *builder) newScan(t *schema.Table, alias string) *logical.Scan {
 
 // view plans the stored SELECT as a derived table; names in it that say no database mean the view's.
 func (b *builder) view(t *schema.Table, alias string, sc *scope) (logical.Node, []*name, error) {
-	stmt, err := dialect.ParseQuery(t.View.Select)
+	stmt, err := parseView(t.View)
 	if err != nil {
 		return nil, nil, sqlerr.New(mysql.ErrViewInvalid, t.DB, t.Name)
 	}
@@ -237,7 +237,9 @@ func (b *builder) view(t *schema.Table, alias string, sc *scope) (logical.Node, 
 	}
 	db, leave := b.db, b.ctx.inView()
 	b.db = t.DB
+	restore := b.UseCollation(t.View.Collate)
 	r, err := b.shareView(t, func() (*rel, error) { return b.query(q, nil, nil) })
+	restore()
 	b.db = db
 	leave()
 	if err != nil {

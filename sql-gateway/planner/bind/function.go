@@ -139,6 +139,9 @@ func (c *clause) trim(n *ast.FuncCallExpr) (*scalar.Expr, error) {
 			return nil, err
 		}
 	}
+	if err := c.b.OneCharset(list); err != nil {
+		return nil, err
+	}
 	ft := scalar.StringType(scalar.DisplayLen(list[0].Type), list[0].Type)
 	switch len(n.Args) {
 	case 1:

@@ -8,7 +8,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tidb/pkg/parser/opcode"
 
-	"github.com/scree-db/scree/sql-gateway/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
 	"github.com/scree-db/scree/sql-gateway/schema"
 )
@@ -63,7 +62,7 @@ func (j *joinedView) read(t *schema.Table) *joinSource {
 		}
 		return out
 	}
-	stmt, err := dialect.ParseQuery(t.View.Select)
+	stmt, err := parseView(t.View)
 	if err != nil {
 		return nil
 	}

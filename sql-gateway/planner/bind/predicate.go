@@ -87,10 +87,10 @@ func (c *clause) like(n *ast.PatternLikeOrIlikeExpr) (*scalar.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	if e, err = c.b.As(e, scalar.EvalString); err != nil {
+	if e, err = c.b.AsText(e); err != nil {
 		return nil, err
 	}
-	if p, err = c.b.As(p, scalar.EvalString); err != nil {
+	if p, err = c.b.AsText(p); err != nil {
 		return nil, err
 	}
 	if e, p, err = c.b.SameCollation(e, p, "like"); err != nil {

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -54,7 +55,7 @@ func typeRowExprs(t *schema.Table) (*RowExprs, error) {
 		if col.Generated == nil {
 			continue
 		}
-		e, err := c.definition(col.Generated.Expr, "generated column function")
+		e, err := c.definition(col.Generated.Expr, col.Generated.Collation, "generated column function")
 		if err != nil {
 			return nil, err
 		}
@@ -63,7 +64,7 @@ func typeRowExprs(t *schema.Table) (*RowExprs, error) {
 		}
 	}
 	for _, check := range t.Checks {
-		e, err := c.definition(check.Expr, "check constraint "+check.Name+" expression")
+		e, err := c.definition(check.Expr, check.Collation, "check constraint "+check.Name+" expression")
 		if err == nil {
 			e, err = b.Truth(e)
 		}
@@ -96,8 +97,9 @@ func tableFields(t *schema.Table) []logical.Field {
 	return fields
 }
 
-// definition types the text of an expression in a table's definition.
-func (c *clause) definition(text, where string) (*scalar.Expr, error) {
+// definition types the text of an expression in a table's definition. Its literals have the given collation; "" is utf8mb4_bin.
+func (c *clause) definition(text, collation, where string) (*scalar.Expr, error) {
+	defer c.b.UseCollation(cmp.Or(collation, schema.DefaultCollate))()
 	node, err := schema.ParseExpr(text)
 	if err != nil {
 		return nil, err
@@ -132,7 +134,7 @@ func DefaultExpr(ctx *Context, t *schema.Table, col *schema.Column) (*RowExpr, e
 	r := new(RowExprs)
 	var c *clause
 	c, r.Cols = rowClause(b, tableFields(t), nil)
-	e, err := c.definition(col.DefaultGenerated, "default value expression")
+	e, err := c.definition(col.DefaultGenerated, col.DefaultCollation, "default value expression")
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +145,7 @@ func DefaultExpr(ctx *Context, t *schema.Table, col *schema.Column) (*RowExpr, e
 func ExprType(t *schema.Table, text, collation string) (*tipb.FieldType, error) {
 	b := newBuilder(definitionContext(&definitionVars{collation: collation}))
 	c, _ := rowClause(b, tableFields(t), nil)
-	e, err := c.definition(text, "expression")
+	e, err := c.definition(text, collation, "expression")
 	if err != nil {
 		return nil, err
 	}
@@ -152,6 +154,24 @@ func ExprType(t *schema.Table, text, collation string) (*tipb.FieldType, error) 
 		ft = scalar.StringType(int(ft.Flen), b.ConnType) // CAST names the character set alone in the definition
 	}
 	return ft, nil
+}
+
+// ExprCollation returns collation if an expression of a table has another meaning with literals of that collation than with
+// those of utf8mb4_bin, and otherwise "".
+func ExprCollation(t *schema.Table, text, collation string) (string, error) {
+	if collation == schema.DefaultCollate {
+		return "", nil
+	}
+	c, _ := rowClause(newBuilder(definitionContext(new(definitionVars))), tableFields(t), nil)
+	binary, err := c.definition(text, "", "expression")
+	if err != nil {
+		return "", err
+	}
+	collated, err := c.definition(text, collation, "expression")
+	if err != nil || scalar.SameComparisons(binary, collated) {
+		return "", err
+	}
+	return collation, nil
 }
 
 func isUTF8(ft *tipb.FieldType) bool { return strings.HasPrefix(ft.Charset, "utf8") }

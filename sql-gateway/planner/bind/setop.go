@@ -203,10 +203,10 @@ func (b *builder) union(rels []*rel, ops []ast.SetOprType) (*rel, error) {
 			return nil, err
 		}
 		col := b.NewColumn(ft, "")
-		col.Coercion = list[0].Coercion
+		col.Coercion, col.Yields = list[0].Coercion, true
 		for k, e := range list {
 			casts[k] = append(casts[k], e)
-			col.Coercion = min(col.Coercion, e.Coercion)
+			col.Coercion, col.Yields = min(col.Coercion, e.Coercion), col.Yields && (e.Yields || e.Coercion > 2)
 		}
 		out.cols = append(out.cols, col)
 		out.fields[i] = logical.Field{Name: f.Name, Type: ft}

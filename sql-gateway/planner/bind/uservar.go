@@ -74,7 +74,9 @@ func (b *builder) varClass(ft *tipb.FieldType) *tipb.FieldType {
 	switch {
 	case ft.Tp == column.TypeNull:
 		return scalar.IntType()
-	case !scalar.IsNumeric(ft) || scalar.IsEnumSet(ft):
+	case scalar.EvalOf(ft) == scalar.EvalString:
+		return scalar.StringType(-1, ft)
+	case !scalar.IsNumeric(ft):
 		return scalar.StringType(-1, b.ConnType)
 	case scalar.EvalOf(ft) == scalar.EvalReal:
 		return scalar.RealType()

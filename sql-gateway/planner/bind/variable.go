@@ -28,7 +28,8 @@ func (c *clause) userVariable(n *ast.VariableExpr) (*scalar.Expr, error) {
 	case c.b.vars.isAssigned(name):
 		return c.b.ReadVar(name, c.b.varType(name))
 	}
-	return c.b.FromSession(func(b *scalar.Builder, vars scalar.Vars) *scalar.Expr { return b.ConstOf(vars.UserVar(name)) }), nil
+	e := c.b.FromSession(func(b *scalar.Builder, vars scalar.Vars) *scalar.Expr { return b.ConstOf(vars.UserVar(name)) })
+	return scalar.AsVariable(e), nil
 }
 
 func (c *clause) variable(n *ast.VariableExpr) (*scalar.Expr, error) {

@@ -36,7 +36,7 @@ func FindViewTarget(ctx *Context, view *schema.Table, kind string) (*ViewTarget,
 	if kind == "INSERT" {
 		refused = notInsertable(view)
 	}
-	stmt, err := dialect.ParseQuery(view.View.Select)
+	stmt, err := parseView(view.View)
 	if err != nil {
 		return nil, refused
 	}

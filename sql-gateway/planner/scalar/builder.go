@@ -45,11 +45,23 @@ func NewBuilder(ctx *Context) *Builder {
 		return b
 	}
 	if name, ok := ctx.Vars.SysVar("collation_connection", false); ok {
-		if id, ok := CollationID(strings.ToLower(name)); ok {
-			b.ConnType.Collate, b.ConnType.Charset = id, value.CharsetOf(id)
-		}
+		b.setCollation(name)
 	}
 	return b
+}
+
+func (b *Builder) setCollation(name string) {
+	if id, ok := CollationID(strings.ToLower(name)); ok {
+		b.ConnType.Collate, b.ConnType.Charset = id, value.CharsetOf(id)
+	}
+}
+
+// UseCollation replaces the connection's collation by that of a stored definition, until restore is called.
+func (b *Builder) UseCollation(name string) (restore func()) {
+	outer, inner := b.ConnType, *b.ConnType
+	b.ConnType = &inner
+	b.setCollation(name)
+	return func() { b.ConnType = outer }
 }
 
 // NewColumn makes a column; without a name it gets a number.
@@ -65,7 +77,7 @@ func (b *Builder) NewColumn(ft *tipb.FieldType, name string) *Column {
 func (b *Builder) ColumnOf(e *Expr) *Column {
 	e.sizes()
 	c := b.NewColumn(e.Type, "")
-	c.Coercion = e.Coercion
+	c.Coercion, c.Yields = e.Coercion, e.Yields
 	return c
 }
 

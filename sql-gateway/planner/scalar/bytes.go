@@ -2,6 +2,7 @@ package scalar
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -75,4 +76,68 @@ func decode(raw []byte, name string) (text []byte, ok bool) {
 		return raw, utf8.Valid(raw)
 	}
 	return set.AppendDecoded(nil, raw)
+}
+
+// isTranscoded reports whether strings of a type are held in UTF-8 although their character set has other bytes.
+func isTranscoded(ft *tipb.FieldType) bool {
+	set := charset.Find(ft.Charset)
+	return EvalOf(ft) == EvalString && set != nil && !set.Native()
+}
+
+// inCharset converts an operand for an operation on strings of type ft. Beside a binary string that decides, a text counts by the
+// bytes of its character set. Beside a text that decides, a binary string is read in that text's character set.
+func (b *Builder) inCharset(e *Expr, ft *tipb.FieldType) (*Expr, error) {
+	switch {
+	case EvalOf(e.Type) != EvalString || EvalOf(ft) != EvalString:
+		return e, nil
+	case IsBinaryString(ft):
+		return b.Bytes(e)
+	case IsEnumSet(e.Type) && e.IsConst(): // key ranges are made of the name, not of the number
+		return b.Cast(e, StringType(DisplayLen(e.Type), e.Type))
+	case isTranscoded(ft):
+		return b.FromBytes(e, ft)
+	}
+	return e, nil
+}
+
+// combinesStrings are the functions whose string arguments are converted to one character set.
+var combinesStrings = map[string]bool{
+	"concat": true, "concat_ws": true, "replace": true, "substring_index": true, "lpad": true, "rpad": true, "insert_func": true,
+	"locate": true, "instr": true, "position": true, "strcmp": true, "find_in_set": true, "field": true, "elt": true,
+	"make_set": true, "export_set": true,
+}
+
+// OneCharset converts the strings among args, in place, where binary strings meet text of another character set than UTF-8.
+func (b *Builder) OneCharset(args []*Expr) (err error) {
+	if !slices.ContainsFunc(args, func(e *Expr) bool { return EvalOf(e.Type) == EvalString && IsBinaryString(e.Type) }) {
+		return nil
+	}
+	ft := b.TextType(-1, args...)
+	for i, e := range args {
+		if args[i], err = b.inCharset(e, ft); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ord is ORD(s): the bytes of the first character, in the string's character set, as a number.
+func ord(b *Builder, name string, a []*Expr) (*Expr, error) {
+	if !isTranscoded(a[0].Type) {
+		return b.Call(tipb.ScalarFuncSig_Ord, name, IntType(), a...)
+	}
+	e, err := b.Function("left", []*Expr{a[0], IntConst(1)})
+	if err == nil {
+		e, err = b.Function("hex", []*Expr{e})
+	}
+	if err == nil {
+		e, err = b.Function("concat", []*Expr{b.TextConst("0"), e}) // the empty string gives 0
+	}
+	if err == nil {
+		e, err = b.Function("conv", []*Expr{e, IntConst(16), IntConst(10)})
+	}
+	if err != nil {
+		return nil, err
+	}
+	return b.As(e, EvalInt)
 }

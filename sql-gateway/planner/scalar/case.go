@@ -66,6 +66,14 @@ func (b *Builder) Unify(args []*Expr, places []int) (*tipb.FieldType, error) {
 	var strs []*Expr
 	for _, i := range places {
 		ft = MergeTypes(ft, args[i].Type)
+	}
+	for _, i := range places {
+		if EvalOf(ft) == EvalString && EvalOf(args[i].Type) == EvalJSON {
+			var err error
+			if args[i], err = b.AsText(args[i]); err != nil {
+				return nil, err
+			}
+		}
 		strs = append(strs, args[i])
 	}
 	if IsEnumSet(ft) {
@@ -82,6 +90,9 @@ func (b *Builder) Unify(args []*Expr, places []int) (*tipb.FieldType, error) {
 	}
 	for _, i := range places {
 		var err error
+		if args[i], err = b.inCharset(args[i], ft); err != nil {
+			return nil, err
+		}
 		if args[i], err = b.CastTo(args[i], ft); err != nil {
 			return nil, err
 		}

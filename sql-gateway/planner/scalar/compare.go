@@ -442,9 +442,9 @@ func roundedOp(op CmpOp, above bool) (CmpOp, bool) {
 // SameCollation settles by coercibility which collation two strings are compared in and gives it to both.
 func (b *Builder) SameCollation(l, r *Expr, op string) (*Expr, *Expr, error) {
 	ft, err := b.mergeCollation(op, l, r)
-	if err == nil && IsBinaryString(ft) {
-		if l, err = b.Bytes(l); err == nil {
-			r, err = b.Bytes(r)
+	if err == nil {
+		if l, err = b.inCharset(l, ft); err == nil {
+			r, err = b.inCharset(r, ft)
 		}
 	}
 	if err != nil {
@@ -461,6 +461,9 @@ func (b *Builder) OneCollation(op string, operands ...*Expr) ([]*Expr, error) {
 	}
 	out := make([]*Expr, len(operands))
 	for i, e := range operands {
+		if e, err = b.inCharset(e, ft); err != nil {
+			return nil, err
+		}
 		out[i] = WithCoercion(recollate(e, ft), 0)
 	}
 	return out, nil
@@ -488,7 +491,9 @@ func (b *Builder) mergeCollation(op string, list ...*Expr) (*tipb.FieldType, err
 			}
 		case IsBinCollation(e.Type):
 			best = e
-		case IsBinCollation(best.Type) || e.Coercion >= 3:
+		case IsBinCollation(best.Type) || e.Coercion >= 3 || e.Yields:
+		case best.Yields:
+			best = e
 		default:
 			return nil, errMixedCollations(op, "IMPLICIT", best, e, len(list))
 		}

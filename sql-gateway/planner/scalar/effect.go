@@ -42,12 +42,15 @@ func AnyEffect(list []*Expr) bool {
 // ReadVar reads a user variable while the statement assigns it; ft is the type that its values have.
 func (b *Builder) ReadVar(name string, ft *tipb.FieldType) (*Expr, error) {
 	b.Acts = true
-	text, err := b.volatileCall(tipb.ScalarFuncSig_GetVar, "getvar", Nullable(StringType(-1, b.ConnType)), b.TextConst(name))
+	like := b.ConnType
+	if EvalOf(ft) == EvalString {
+		like = ft
+	}
+	text, err := b.volatileCall(tipb.ScalarFuncSig_GetVar, "getvar", Nullable(StringType(-1, like)), b.TextConst(name))
 	if err != nil {
 		return nil, err
 	}
-	text.Coercion = 3
-	return b.CastTo(text, Nullable(ft))
+	return b.CastTo(AsVariable(text), Nullable(ft))
 }
 
 // AssignVar is @name := e. Variables have no times, sets and documents: these become texts.
@@ -55,11 +58,15 @@ func (b *Builder) AssignVar(name string, e *Expr) (*Expr, error) {
 	b.Acts = true
 	if !IsNumeric(e.Type) || IsEnumSet(e.Type) {
 		var err error
-		if e, err = b.As(e, EvalString); err != nil {
+		if e, err = b.AsText(e); err != nil {
 			return nil, err
 		}
 	}
-	return b.volatileCall(tipb.ScalarFuncSig_SetVar, "setvar", e.Type, b.TextConst(name), e)
+	call, err := b.volatileCall(tipb.ScalarFuncSig_SetVar, "setvar", e.Type, b.TextConst(name), e)
+	if err != nil {
+		return nil, err
+	}
+	return AsVariable(call), nil
 }
 
 // SessionCall runs a function that acts on the session or the server for each row.

@@ -27,6 +27,8 @@ type Column struct {
 	Exact *Column
 	// Coercion is the coercibility of a text's collation where it is weaker than that of a table's column: of a subquery's literal. 0: it is not.
 	Coercion uint8
+	// Yields is Expr.Yields of the expression that the column carries.
+	Yields bool
 }
 
 type exprKind uint8
@@ -62,11 +64,13 @@ type Expr struct {
 	param *Parameter
 	// Coercion is MySQL's coercibility of a string's collation: 0 explicit, 2 column, 4 literal, 5 number, 6 NULL.
 	Coercion uint8
+	// Yields: in a conflict of collations that MySQL refuses, the other operand's collation applies. See AsVariable.
+	Yields bool
 }
 
 // Ref refers to a column.
 func Ref(c *Column) *Expr {
-	e := &Expr{Kind: KindColumn, Type: c.Type, Col: c, Coercion: max(c.Coercion, 2)}
+	e := &Expr{Kind: KindColumn, Type: c.Type, Col: c, Coercion: max(c.Coercion, 2), Yields: c.Yields}
 	if c.Exact != nil {
 		e.Exact = Ref(c.Exact)
 	}

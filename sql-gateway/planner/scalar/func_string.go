@@ -12,7 +12,7 @@ import (
 
 func stringFunctions() map[string]fnDef {
 	return map[string]fnDef{
-		"ascii": fixed("s", tipb.ScalarFuncSig_ASCII, IntType), "ord": fixed("s", tipb.ScalarFuncSig_Ord, IntType),
+		"ascii": fixed("s", tipb.ScalarFuncSig_ASCII, IntType), "ord": {"s", ord},
 		"bit_length": fixed("s", tipb.ScalarFuncSig_BitLength, IntType), "length": fixed("s", tipb.ScalarFuncSig_Length, IntType),
 		"char_length": {"s", func(b *Builder, name string, a []*Expr) (*Expr, error) {
 			return b.Call(pickBinary(a[0], tipb.ScalarFuncSig_CharLengthUTF8, tipb.ScalarFuncSig_CharLength), name, IntType(), a...)

@@ -85,6 +85,12 @@ func (b *Builder) Function(name string, args []*Expr) (*Expr, error) {
 				return nil, err
 			}
 		}
+		if l == 's' && !strings.HasPrefix(name, "json_") {
+			var err error
+			if args[i], err = b.AsText(args[i]); err != nil {
+				return nil, err
+			}
+		}
 		if et, ok := letterClass[l]; ok {
 			var err error
 			if args[i], err = b.As(args[i], et); err != nil {
@@ -96,6 +102,11 @@ func (b *Builder) Function(name string, args []*Expr) (*Expr, error) {
 			if args[i], err = b.Bytes(args[i]); err != nil {
 				return nil, err
 			}
+		}
+	}
+	if combinesStrings[name] {
+		if err := b.OneCharset(args); err != nil {
+			return nil, err
 		}
 	}
 	return d.make(b, name, args)

@@ -27,8 +27,12 @@ func (b *Builder) Call(sig tipb.ScalarFuncSig, name string, ft *tipb.FieldType, 
 		if ft.Flag&column.FlagIsBoolean == 0 {
 			a.sizes()
 		}
-		if EvalOf(ft) == EvalString && EvalOf(a.Type) == EvalString && a.Coercion < e.Coercion {
-			e.Coercion = a.Coercion
+		switch {
+		case EvalOf(ft) != EvalString || EvalOf(a.Type) != EvalString:
+		case a.Coercion < e.Coercion:
+			e.Coercion, e.Yields = a.Coercion, a.Yields
+		case a.Coercion == e.Coercion:
+			e.Yields = e.Yields && a.Yields
 		}
 	}
 	out, err := b.Fold(e)
@@ -100,7 +104,7 @@ func (b *Builder) Fold(e *Expr) (*Expr, error) {
 	}
 	out := Const(datum.FromColumn(arr, 0, e.Type).Clone(), e.Type)
 	if !out.val.IsNull() {
-		out.Coercion = e.Coercion
+		out.Coercion, out.Yields = e.Coercion, e.Yields
 	}
 	return out, nil
 }
@@ -446,7 +450,7 @@ func (b *Builder) ConstOf(d datum.Datum, ft *tipb.FieldType) *Expr {
 	case datum.Int64:
 		return IntConst(d.Int64())
 	case datum.Uint64:
-		if ft != nil && (EvalOf(ft) == EvalInt && IsUnsigned(ft)) {
+		if ft != nil && (EvalOf(ft) == EvalInt && IsUnsigned(ft) || IsEnumSet(ft)) {
 			return Const(d, ft)
 		}
 		return Const(d, UintType())

@@ -23,6 +23,7 @@ func (b *Builder) EvaluateOnce(operands []*Expr, build func(operands []*Expr) (*
 		shared := *e
 		if e.mark != "" { // a call has one mark only
 			shared = Expr{Kind: KindFunc, Type: e.Type, Sig: coalesceSigs[EvalOf(e.Type)], Name: "coalesce", Args: []*Expr{e}, Coercion: e.Coercion}
+			shared.Yields = e.Yields
 		}
 		b.sharedOperands++
 		shared.mark = expr.SharedMark + strconv.Itoa(b.sharedOperands)

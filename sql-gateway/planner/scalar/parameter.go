@@ -1,6 +1,8 @@
 package scalar
 
 import (
+	"slices"
+
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/datum"
@@ -229,7 +231,8 @@ func (p *Parameter) answersAlike(d datum.Datum) bool {
 func (p *Parameter) sameType(ft *tipb.FieldType) bool {
 	was := p.first.Type
 	return ft == was || ft.Tp == was.Tp && ft.Flag == was.Flag && ft.Collate == was.Collate && ft.Charset == was.Charset &&
-		ft.Decimal == was.Decimal && (ft.Flen == was.Flen || !p.sized && EvalOf(ft) != EvalDecimal)
+		ft.Decimal == was.Decimal && slices.Equal(ft.Elems, was.Elems) &&
+		(ft.Flen == was.Flen || !p.sized && EvalOf(ft) != EvalDecimal)
 }
 
 func sameDatum(a, b *Expr) bool {

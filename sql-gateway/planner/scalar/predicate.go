@@ -46,11 +46,12 @@ func (b *Builder) InList(e *Expr, list []*Expr) (*Expr, error) {
 			return nil, err
 		}
 		ft.Collate, ft.Charset = like.Collate, like.Charset
-		e = recollate(e, like)
-		for i, x := range list {
-			args[i+1] = recollate(x, like)
+		for i, x := range append([]*Expr{e}, list...) {
+			if x, err = b.inCharset(x, like); err != nil {
+				return nil, err
+			}
+			args[i] = recollate(x, like)
 		}
-		args[0] = e
 		return b.Call(InSigs[et], "in", ft, args...)
 	}
 	for i, x := range list {

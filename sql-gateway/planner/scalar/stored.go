@@ -9,14 +9,9 @@ import (
 // StoredCall calls a stored function for each row, in the gateway. What expressions get of it is a text, which has the type returns again then.
 func (b *Builder) StoredCall(name string, returns *tipb.FieldType, args []*Expr) (*Expr, error) {
 	b.Acts = true
-	ft, text := Nullable(StringType(-1, b.ConnType)), true
-	switch {
-	case IsEnumSet(returns):
-		ft = Nullable(StringType(-1, returns))
-	case EvalOf(returns) == EvalString:
+	ft, text := Nullable(StringType(-1, b.ConnType)), EvalOf(returns) == EvalString
+	if text {
 		ft = Nullable(returns)
-	default:
-		text = false
 	}
 	e, err := b.volatileCall(tipb.ScalarFuncSig_GetParamString, "stored function", ft, append([]*Expr{b.TextConst(name)}, args...)...)
 	if err != nil || text {

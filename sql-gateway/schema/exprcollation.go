@@ -1,0 +1,69 @@
+package schema
+
+import "slices"
+
+// hasExprCollation reports whether an expression of the table has a recorded collation. A release that does not read it would
+// compute other values and index entries.
+func (t *Table) hasExprCollation() bool {
+	return slices.ContainsFunc(t.Checks, func(c *Check) bool { return c.Collation != "" }) ||
+		t.someColumn(func(c *Column) bool {
+			return c.DefaultCollation != "" || c.Generated != nil && c.Generated.Collation != ""
+		})
+}
+
+// recordCollations records the collation of the literals in each new expression of the draft. An expression whose text is unchanged
+// keeps its collation, because rows and index entries were computed with it.
+func (b *tableBuilder) recordCollations() error {
+	old := b.old
+	if old == nil {
+		old = new(Table)
+	}
+	for _, col := range b.Table.Columns {
+		was := new(Column)
+		if i := slices.IndexFunc(old.Columns, func(c *Column) bool { return c.ID == col.ID }); i >= 0 {
+			was = old.Columns[i]
+		}
+		if err := b.recordColumnCollations(col, was); err != nil {
+			return err
+		}
+	}
+	for _, check := range b.Table.Checks {
+		unchanged := func(c *Check) bool { return c.Expr == check.Expr && c.Collation == "" }
+		if check.Collation != "" || slices.ContainsFunc(old.Checks, unchanged) {
+			continue
+		}
+		var err error
+		if check.Collation, err = b.exprCollation(check.Expr); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (b *tableBuilder) recordColumnCollations(col, was *Column) (err error) {
+	if col.DefaultGenerated == was.DefaultGenerated {
+		col.DefaultCollation = was.DefaultCollation
+	} else if col.DefaultCollation, err = b.exprCollation(col.DefaultGenerated); err != nil {
+		return err
+	}
+	if col.Generated == nil {
+		return nil
+	}
+	g := *col.Generated
+	if was.Generated != nil && was.Generated.Expr == g.Expr {
+		g.Collation = was.Generated.Collation
+	} else if g.Collation, err = b.exprCollation(g.Expr); err != nil {
+		return err
+	}
+	if g != *col.Generated {
+		col.Generated = &g
+	}
+	return nil
+}
+
+func (b *tableBuilder) exprCollation(text string) (string, error) {
+	if text == "" || b.session.ExprCollation == nil {
+		return "", nil
+	}
+	return b.session.ExprCollation(b.Table, text)
+}
