@@ -76,6 +76,9 @@ func (as *assignments) apply(now []datum.Datum, place int, columns columnReader)
 			continue
 		}
 		d, ft, err := a.compute(as.tg.env, place, columns)
+		if was := now[a.column]; err == nil && d.Kind() == datum.Time && was.Kind() == datum.Time && d.Time() == was.Time() {
+			d = was // expressions see only the wall clock: ts = ts must not move a TIMESTAMP in the repeated hour
+		}
 		if err == nil {
 			now[a.column], err = as.conv.assign(as.tg.fields[a.column], d, ft)
 		}
