@@ -73,3 +73,17 @@ OK, 500 rows affected
 1
 100
 100
+
+# The left operand of a comparison with a subquery is evaluated once for each row.
+ours
+SELECT SUM(FLOOR(RAND() * 2) IN (SELECT id FROM t WHERE id < 2)) FROM t;
+SELECT COUNT(*) FROM t WHERE FLOOR(RAND() * 2) IN (SELECT id FROM t WHERE id < 2);
+SELECT COUNT(*) FROM t o WHERE FLOOR(RAND() * 2) NOT IN (SELECT id FROM t WHERE id < 2 AND id <= o.id + 1);
+SELECT SUM(IF(RAND() < 0.5, 0, 2) <> ANY (SELECT id FROM t WHERE id IN (0, 2))) FROM t;
+SELECT g FROM t GROUP BY g HAVING FLOOR(RAND() * 2) + COUNT(*) NOT IN (SELECT id FROM t WHERE id IN (50, 51));
+----
+500
+500
+0
+500
+no rows

@@ -272,7 +272,7 @@ func (d *dmlBuilder) setItems(list []*ast.Assignment) ([]setItem, error) {
 		if def, ok := unparen(a.Expr).(*ast.DefaultExpr); ok && def.Name == nil {
 			continue
 		}
-		e, err := c.build(a.Expr)
+		e, err := d.buildAfter(c, a.Expr, list[:i], items[:i])
 		if err != nil {
 			return nil, err
 		}
@@ -329,12 +329,7 @@ func (d *dmlBuilder) usesScalar(e *scalar.Expr) bool {
 // computed lets the query compute a value: the results of scalar subqueries are known there only.
 func (d *dmlBuilder) computed(e *scalar.Expr) *scalar.Expr {
 	col := d.b.NewColumn(e.Type, "")
-	p := &logical.Project{Child: d.node}
-	for _, c := range d.node.Columns() {
-		p.Exprs, p.Out = append(p.Exprs, scalar.Ref(c)), append(p.Out, c)
-	}
-	p.Exprs, p.Out = append(p.Exprs, e), append(p.Out, col)
-	d.node = p
+	d.node = logical.WithColumn(d.node, col, e)
 	d.out = append(d.out, col)
 	return scalar.Ref(col)
 }

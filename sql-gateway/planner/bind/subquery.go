@@ -309,11 +309,21 @@ func (c *clause) inPairs(left, sel ast.ExprNode) (*rel, []*scalar.Expr, error) {
 		if l[i], err = c.finish(l[i]); err != nil {
 			return nil, nil, err
 		}
-		if pairs[i], err = c.b.Compare(scalar.CmpEQ, l[i], scalar.Ref(r.cols[i])); err != nil {
+		if pairs[i], err = c.b.Compare(scalar.CmpEQ, c.oncePerRow(l[i]), scalar.Ref(r.cols[i])); err != nil {
 			return nil, nil, err
 		}
 	}
 	return r, pairs, nil
+}
+
+// oncePerRow computes a random operand below the join with a subquery, which would evaluate it for each pair of rows.
+func (c *clause) oncePerRow(e *scalar.Expr) *scalar.Expr {
+	if c.plan == nil || !e.IsVolatile() || e.HasEffect() || c.windows != nil && e.Touches(c.windows.outs) {
+		return e
+	}
+	col := c.b.ColumnOf(e)
+	*c.plan = logical.WithColumn(*c.plan, col, e)
+	return scalar.Ref(col)
 }
 
 func (c *clause) inJoin(left, sel ast.ExprNode, not bool) error {
@@ -371,6 +381,11 @@ func (c *clause) compareSubquery(n *ast.CompareSubqueryExpr) (*scalar.Expr, erro
 	if len(r.cols) != 1 {
 		return nil, sqlerr.New(mysql.ErrOperandColumns, 1)
 	}
+	return c.b.EvaluateOnce([]*scalar.Expr{left}, func(once []*scalar.Expr) (*scalar.Expr, error) { return c.compareQuantified(n, once[0], r) })
+}
+
+// compareQuantified compares left with the extreme values of the subquery r.
+func (c *clause) compareQuantified(n *ast.CompareSubqueryExpr, left *scalar.Expr, r *rel) (*scalar.Expr, error) {
 	if n.Op == opcode.EQ || n.Op == opcode.NE {
 		return c.equalsAll(left, r, n.Op == opcode.NE)
 	}

@@ -349,6 +349,16 @@ func NewSelect(child Node, conds []*scalar.Expr) Node {
 	return &Select{Child: child, Conds: conds}
 }
 
+// WithColumn adds a computed column to those of n.
+func WithColumn(n Node, col *scalar.Column, e *scalar.Expr) Node {
+	p := &Project{Child: n, Out: append(slices.Clip(n.Columns()), col)}
+	for _, c := range n.Columns() {
+		p.Exprs = append(p.Exprs, scalar.Ref(c))
+	}
+	p.Exprs = append(p.Exprs, e)
+	return p
+}
+
 // MapInputs replaces the children of a node in place.
 func MapInputs(n Node, f func(Node) Node) {
 	switch n := n.(type) {

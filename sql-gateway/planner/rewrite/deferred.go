@@ -26,7 +26,7 @@ func (r *Rewriter) decorrelateDeferring(a *logical.Apply) (logical.Node, error) 
 	if err != nil || n == logical.Node(a) {
 		return n, err
 	}
-	return withColumn(n, a.Failure, scalar.Const(datum.Datum{}, a.Failure.Type)), nil
+	return logical.WithColumn(n, a.Failure, scalar.Const(datum.Datum{}, a.Failure.Type)), nil
 }
 
 // pushFallible is pushApply for a fallible subquery, after the conditions were pushed into the left side.
@@ -69,7 +69,7 @@ func (u *unnesting) joinDeferring(a *logical.Apply) logical.Node {
 		if joined == nil {
 			return nil
 		}
-		return withColumn(joined, a.Failure, scalar.Const(datum.Datum{}, a.Failure.Type))
+		return logical.WithColumn(joined, a.Failure, scalar.Const(datum.Datum{}, a.Failure.Type))
 	}
 	right := u.restate(a.Right)
 	if right == nil {
@@ -88,11 +88,5 @@ func (u *unnesting) joinDeferring(a *logical.Apply) logical.Node {
 	}
 	j := a.Join
 	j.Right, j.On = counted.Child, slices.Concat(a.On, on)
-	return withColumn(&j, a.Failure, code)
-}
-
-// withColumn adds a computed column to those of n.
-func withColumn(n logical.Node, col *scalar.Column, e *scalar.Expr) logical.Node {
-	cols := n.Columns()
-	return &logical.Project{Child: n, Exprs: append(refsOf(cols), e), Out: append(slices.Clip(cols), col)}
+	return logical.WithColumn(&j, a.Failure, code)
 }

@@ -360,7 +360,7 @@ func (r *Rewriter) simplifyJoin(n *logical.Join, preds []*scalar.Expr) {
 			n.Kind = logical.JoinInner
 		}
 	case logical.JoinSemi:
-		if len(n.On) > 0 && r.uniqueMatch(n) && r.Apply(optimization.SemiToInnerJoin) {
+		if len(n.On) > 0 && !scalar.AnyVolatile(n.On) && r.uniqueMatch(n) && r.Apply(optimization.SemiToInnerJoin) {
 			n.Kind = logical.JoinInner
 		}
 	}

@@ -86,7 +86,7 @@ func CoversGroup(n *logical.Aggregate, eqs []*scalar.Expr) bool {
 // EquiPair takes an equality between the two sides apart.
 func EquiPair(c *scalar.Expr, left, right scalar.ColumnSet) (l, r *scalar.Expr, ok bool) {
 	info, isCmp := scalar.CmpOpOf(c.Sig)
-	if c.Kind != scalar.KindFunc || !isCmp || info.Op != scalar.CmpEQ && info.Op != scalar.CmpNullEQ || c.IsVolatile() {
+	if c.Kind != scalar.KindFunc || !isCmp || info.Op != scalar.CmpEQ && info.Op != scalar.CmpNullEQ {
 		return nil, nil, false
 	}
 	a, b := c.Args[0], c.Args[1]

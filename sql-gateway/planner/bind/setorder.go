@@ -1,0 +1,115 @@
+package bind
+
+import (
+	"slices"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
+)
+
+// Each item of a single-table UPDATE sees the values that the items before it assign. The updater provides that for the columns
+// of an expression, but subqueries run earlier, in the query that finds the rows. So that query computes the new values as well.
+
+// newValue is the value that an earlier item of SET assigns to a column.
+type newValue struct {
+	name     *name
+	old, col *scalar.Column
+	item     *setItem
+	// raw is the value before its conversion to the column's type. It is nil if the query cannot compute the value.
+	raw *scalar.Column
+}
+
+// buildAfter builds the value of an item that follows the assignments earlier, which were built as items.
+func (d *dmlBuilder) buildAfter(c *clause, node ast.ExprNode, earlier []*ast.Assignment, items []setItem) (*scalar.Expr, error) {
+	if len(earlier) == 0 || len(d.scope.sources) != 1 || !HasSubquery(node) {
+		return c.build(node)
+	}
+	before := d.node
+	values, err := d.projectNewValues(earlier, items)
+	if err != nil {
+		return nil, err
+	}
+	projected := d.node
+	for _, v := range values {
+		v.name.col = v.col
+	}
+	e, err := c.build(node)
+	current := map[*scalar.Column]*scalar.Expr{}
+	for _, v := range values {
+		v.name.col, current[v.col] = v.old, scalar.Ref(v.old)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if d.node == projected { // the subqueries are independent
+		d.node = before
+		return e.Substitute(current), nil
+	}
+	return e.Substitute(current), d.keepUsedValues(values, projected)
+}
+
+// projectNewValues adds a column for the value of each item to the query.
+func (d *dmlBuilder) projectNewValues(earlier []*ast.Assignment, items []setItem) ([]newValue, error) {
+	values, current := make([]newValue, len(items)), map[*scalar.Column]*scalar.Expr{}
+	for i, a := range earlier {
+		n, err := d.scope.find(a.Column, "field list")
+		if err != nil {
+			return nil, err
+		}
+		ft := scalar.Nullable(n.col.Type)
+		v := newValue{name: n, old: n.col, col: d.b.NewColumn(ft, n.col.Name), item: &items[i]}
+		converted := scalar.Const(datum.Datum{}, ft)
+		if e := v.item.expr; e != nil && !e.HasEffect() && castEqualsAssignment(e.Type, ft) {
+			v.raw = d.b.ColumnOf(e)
+			d.node = logical.WithColumn(d.node, v.raw, e.Substitute(current))
+			if converted, err = d.b.CastTo(scalar.Ref(v.raw), ft); err != nil {
+				return nil, err
+			}
+		}
+		d.node = logical.WithColumn(d.node, v.col, converted)
+		values[i], current[v.old] = v, scalar.Ref(v.col)
+	}
+	return values, nil
+}
+
+// castEqualsAssignment reports whether CAST converts a value as storing it in a column does.
+func castEqualsAssignment(from, to *tipb.FieldType) bool {
+	special := scalar.IsEnumSet(to) || to.Tp == column.TypeBit || to.Tp == column.TypeYear
+	return !special || scalar.SameValueType(from, to)
+}
+
+// keepUsedValues checks the new values that the subqueries above the node projected use, directly or through other values.
+func (d *dmlBuilder) keepUsedValues(values []newValue, projected logical.Node) error {
+	used := scalar.ColumnSet{}
+	var visit func(n logical.Node)
+	visit = func(n logical.Node) {
+		if n != projected {
+			logical.Expressions(n, func(e *scalar.Expr) { used.AddColumns(e) })
+			for _, in := range n.Inputs() {
+				visit(in)
+			}
+		}
+	}
+	visit(d.node)
+	inputs := scalar.ColumnSet{} // of the later values that are used
+	for _, v := range slices.Backward(values) {
+		switch {
+		case !used[v.col] && !inputs[v.old]:
+			continue
+		case v.raw == nil:
+			return sqlerr.NotSupported("a subquery in SET that reads %s after this kind of assignment to it", v.old.Name)
+		}
+		delete(inputs, v.old)
+		inputs.AddColumns(v.item.expr)
+		if v.item.expr.IsVolatile() { // the row gets the value that the subquery has seen
+			v.item.expr = scalar.Ref(v.raw)
+		}
+	}
+	return nil
+}
