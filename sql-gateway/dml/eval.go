@@ -114,6 +114,11 @@ func columnsOf(rows ...[]datum.Datum) columnReader {
 	}
 }
 
+// callsStoredFunction reports whether each row has to be written before e is evaluated for the next. e may be nil.
+func (e *rowExpr) callsStoredFunction() bool {
+	return e != nil && e.plain != nil && e.plain.CallsStoredFunction()
+}
+
 // eval computes the value for one row. It aliases nothing that changes.
 func (e *rowExpr) eval(columns columnReader) (datum.Datum, error) {
 	if e.query == nil {

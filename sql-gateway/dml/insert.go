@@ -71,7 +71,7 @@ func (in *inserter) next() []datum.Datum {
 
 // full reports that the chunk has to be written before the next row.
 func (in *inserter) full() bool {
-	return len(in.rows) == chunkRows || in.tg.triggers != nil && len(in.rows) > 0
+	return len(in.rows) == chunkRows || (in.tg.triggers != nil || in.maker.rowByRow) && len(in.rows) > 0
 }
 
 // write numbers, encodes and writes the chunk and empties it.

@@ -135,7 +135,8 @@ type change struct {
 func (u *updater) change(ctx context.Context, rows []foundRow, from rowBatch) error {
 	u.from = from
 	u.set.computeAhead(from)
-	byRow := u.tg.triggers.fires(schema.Before, schema.OnUpdate) || u.tg.triggers.fires(schema.After, schema.OnUpdate)
+	byRow := u.tg.triggers.fires(schema.Before, schema.OnUpdate) || u.tg.triggers.fires(schema.After, schema.OnUpdate) ||
+		slices.ContainsFunc(u.set.list, func(a assignment) bool { return a.expr.callsStoredFunction() })
 	changes := make([]change, 0, len(rows))
 	for _, r := range rows {
 		now, err := u.assigned(r)

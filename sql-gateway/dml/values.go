@@ -20,6 +20,8 @@ type rowMaker struct {
 	defaults []datum.Datum // of the others
 	isNamed  []bool
 	eval     *evaluator // made when an expression needs it
+	// rowByRow is set once a value has called a stored function.
+	rowByRow bool
 }
 
 // newRowMaker checks the column list; names nil stands for all columns.
@@ -144,6 +146,7 @@ func (m *rowMaker) setExpr(r []datum.Datum, col int, e ast.ExprNode) error {
 	if err != nil {
 		return err
 	}
+	m.rowByRow = m.rowByRow || compiled.callsStoredFunction()
 	d, err := m.eval.eval(compiled, r)
 	if err != nil {
 		return err

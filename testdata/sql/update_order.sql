@@ -65,3 +65,24 @@ OK, 2 rows affected
 OK, 0 rows affected
 1	2024-10-27 01:30:00	1
 2	2024-10-27 01:30:00	1
+
+# A stored function sees the rows that the statement has written so far.
+sql
+CREATE TABLE t (id INT PRIMARY KEY, v INT);
+CREATE FUNCTION next_id() RETURNS INT READS SQL DATA RETURN (SELECT COALESCE(MAX(id), 0) + 1 FROM t);
+CREATE FUNCTION total() RETURNS INT READS SQL DATA RETURN (SELECT SUM(v) FROM t);
+REPLACE INTO t VALUES (next_id(), 0), (next_id(), 0);
+INSERT INTO t VALUES (next_id(), 0), (next_id(), 0);
+UPDATE t SET v = total() + 1;
+SELECT * FROM t ORDER BY id;
+----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 2 rows affected
+OK, 2 rows affected
+OK, 4 rows affected
+1	1
+2	2
+3	4
+4	8

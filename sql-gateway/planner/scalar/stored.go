@@ -22,3 +22,16 @@ func (b *Builder) StoredCall(name string, returns *tipb.FieldType, args []*Expr)
 	}
 	return b.CastTo(e, Nullable(returns))
 }
+
+// CallsStoredFunction reports whether the expression calls a stored function, which may read the rows that the statement has
+// written so far.
+func (r *Run) CallsStoredFunction() bool {
+	found := false
+	if r.program.single.Load() { // as all programs with effects are
+		r.program.expr.walk(func(x *Expr) bool {
+			found = found || x.Kind == KindFunc && x.Sig == tipb.ScalarFuncSig_GetParamString
+			return !found
+		})
+	}
+	return found
+}
