@@ -42,12 +42,12 @@ func TestObjectsOfEarlierRelease(t *testing.T) {
 	unpack(t, "testdata/format-5.tar.zst", dir)
 	p := start(t, dir, flags...)
 	db := p.open(t)
-	requireObjects(t, db, "after the upgrade")
+	requireObjectsWith(t, db, "utf8mb4_bin", "after the upgrade")
 	watcher := startRole(t, "gateway", t.TempDir(), "--pd", p.pd, "--port-offset", freeOffset(t))
 	awaitSweep(t, db, watcher.open(t))
 	require.Equal(t, 0, watcher.stop(t))
 	require.Equal(t, 0, p.stop(t))
-	requireObjects(t, start(t, dir, flags...).open(t), "after the sweep and a restart")
+	requireObjectsWith(t, start(t, dir, flags...).open(t), "utf8mb4_bin", "after the sweep and a restart")
 }
 
 // makeObjects runs objects.sql, a statement a line.
@@ -60,9 +60,15 @@ func makeObjects(t *testing.T, db *sql.DB) {
 
 func requireObjects(t *testing.T, db *sql.DB, when string) {
 	t.Helper()
+	requireObjectsWith(t, db, "utf8mb4_general_ci", when)
+}
+
+// requireObjectsWith takes the collation of the views: that of the connection that created them, or utf8mb4_bin if a release did not record it.
+func requireObjectsWith(t *testing.T, db *sql.DB, viewCollation, when string) {
+	t.Helper()
 	want, err := os.ReadFile("testdata/objects.expected")
 	require.NoError(t, err)
-	require.Equal(t, string(want), answers(t, db, "testdata/objects.queries"), when)
+	require.Equal(t, strings.ReplaceAll(string(want), "{view collation}", viewCollation), answers(t, db, "testdata/objects.queries"), when)
 }
 
 // awaitSweep waits until a gateway has looked for what is abandoned. It does so each time after it has saved the row counts that it knows:

@@ -23,8 +23,8 @@ func TestFirstRows(t *testing.T) {
 			PARTITION BY HASH (id) PARTITIONS 3`,
 		"CREATE TABLE u (id INT PRIMARY KEY, t INT, x INT, KEY (t))")
 	random := rand.New(rand.NewPCG(1, 1))
-	row := func(i int) string {
-		return fmt.Sprintf("(%d, NULLIF(%d, 3), %d, '%c%d', '2024-01-01' + INTERVAL %d HOUR, NULLIF('n%d', 'n5'))",
+	row := func(i int) string { // no clock change of systemZone skips a quarter to the hour
+		return fmt.Sprintf("(%d, NULLIF(%d, 3), %d, '%c%d', '2024-01-01 00:45' + INTERVAL %d HOUR, NULLIF('n%d', 'n5'))",
 			i, random.IntN(500), random.IntN(5), "aAbBcC"[random.IntN(6)], random.IntN(50), random.IntN(9000), random.IntN(20))
 	}
 	insertMany(c, "t", 3000, row)
