@@ -472,7 +472,13 @@ func (in *inserter) fromPlan(ctx context.Context, stmt *ast.InsertStmt, plan *pl
 			r := in.next()
 			in.maker.conv.row++
 			for j, col := range in.maker.columns {
-				if err := in.maker.assign(r, col, b.datum(i, j), types[j]); err != nil {
+				d, ft := b.datum(i, j), types[j]
+				if plan.Fields[j].Hex && !d.IsNull() && in.tg.fields[col].takesNumbers() {
+					if n, fits := bigEndian(d.Bytes()); fits {
+						d, ft = datum.NewUint64(n), nil
+					}
+				}
+				if err := in.maker.assign(r, col, d, ft); err != nil {
 					return err
 				}
 			}

@@ -19,6 +19,8 @@ func literal(f *field, node ast.ExprNode) (d datum.Datum, ok bool) {
 			return d, false
 		}
 		return literalValue(f, n)
+	case *ast.ParenthesesExpr:
+		return literal(f, n.Expr)
 	case *ast.UnaryOperationExpr:
 		if n.Op != opcode.Minus {
 			return d, false
@@ -54,6 +56,14 @@ func literalValue(f *field, v *driver.ValueExpr) (d datum.Datum, ok bool) {
 		return datum.NewBytes(raw), true
 	}
 	return d, false
+}
+
+// assignedExpr replaces a hexadecimal or bit literal that is assigned to a numeric column with its number.
+func assignedExpr(f *field, node ast.ExprNode) ast.ExprNode {
+	if d, ok := literal(f, node); ok && d.Kind() == datum.Uint64 {
+		return ast.NewValueExpr(d.Uint64(), "", "")
+	}
+	return node
 }
 
 // takesNumbers reports whether a column holds numbers in a wide sense, BIT and YEAR among them.

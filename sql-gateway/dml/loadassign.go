@@ -78,7 +78,7 @@ func (a *loadAssigner) compile(m *rowMaker, clause []*ast.Assignment, columns []
 		} else {
 			node, _ := item.Expr.Accept(a)
 			var err error
-			if next.value, err = a.eval.compile(node.(ast.ExprNode)); err != nil {
+			if next.value, err = a.eval.compile(assignedExpr(m.tg.fields[next.column], node.(ast.ExprNode))); err != nil {
 				return err
 			}
 			ft := next.value.ft

@@ -40,7 +40,7 @@ func newDupUpdater(ctx context.Context, in *inserter, list []*ast.Assignment, so
 		}
 		to := assignment{column: col, isDefault: true}
 		if d, ok := a.Expr.(*ast.DefaultExpr); !ok || d.Name != nil {
-			e, err := u.eval.compile(a.Expr)
+			e, err := u.eval.compile(assignedExpr(in.tg.fields[col], a.Expr))
 			if err != nil {
 				return nil, err
 			}

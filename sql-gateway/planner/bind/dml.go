@@ -125,13 +125,15 @@ type Change struct {
 // dmlBuilder plans the row source of UPDATE and DELETE: FROM, WHERE, ORDER BY, LIMIT, and all columns of the tables that
 // are changed.
 type dmlBuilder struct {
-	b     *builder
-	scope *scope
-	node  logical.Node
-	out   []*scalar.Column
-	plan  *Change
-	first map[*source]int
-	views map[*source][]*source // see behind
+	// lenient: a value that does not fit its column is adjusted, not refused.
+	lenient bool
+	b       *builder
+	scope   *scope
+	node    logical.Node
+	out     []*scalar.Column
+	plan    *Change
+	first   map[*source]int
+	views   map[*source][]*source // see behind
 }
 
 func newDML(b *builder, with *ast.WithClause, refs *ast.TableRefsClause, where ast.ExprNode) (*dmlBuilder, error) {
@@ -238,6 +240,7 @@ func (b *builder) update(stmt *ast.UpdateStmt) (*Change, error) {
 		return nil, err
 	}
 	b.hint(stmt.TableHints, d.scope)
+	d.lenient = stmt.IgnoreErr || !b.Strict()
 	items, err := d.setItems(stmt.List)
 	if err != nil {
 		return nil, err
@@ -276,6 +279,9 @@ func (d *dmlBuilder) setItems(list []*ast.Assignment) ([]setItem, error) {
 		if err != nil {
 			return nil, err
 		}
+		if to := d.out[d.plan.Tables[items[i].table].First+off]; e.Hex && scalar.IsNumeric(to.Type) {
+			e = scalar.HexNumber(e)
+		}
 		items[i].expr = c.b.ExactQuotient(e) // what is stored has all digits
 	}
 	return items, nil
@@ -289,7 +295,7 @@ func (d *dmlBuilder) outputFor(items []setItem) {
 	originals := d.viewCopies(have)
 	for i, it := range items {
 		if it.expr != nil {
-			items[i].expr = it.expr.Substitute(originals).Rewrite(func(e *scalar.Expr) *scalar.Expr {
+			items[i].expr = it.expr.Substitute(originals).Substitute(d.viewValues(have, assigned)).Rewrite(func(e *scalar.Expr) *scalar.Expr {
 				switch {
 				case d.usesScalar(e) && !e.Touches(assigned):
 					return d.computed(e)

@@ -340,7 +340,7 @@ func (g *grouping) enter(f *logical.AggFunc, key string, ft *tipb.FieldType) *sc
 	}
 	f.Out = g.b.NewColumn(ft, "")
 	if f.Tp == tipb.ExprType_Min || f.Tp == tipb.ExprType_Max || f.Tp == tipb.ExprType_First {
-		f.Out.Coercion, f.Out.Yields = f.Args[0].Coercion, f.Args[0].Yields
+		f.Out.InheritCoercion(f.Args[0])
 	}
 	g.funcs[key] = f
 	g.agg.Aggs = append(g.agg.Aggs, f)

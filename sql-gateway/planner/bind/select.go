@@ -448,7 +448,7 @@ func (q *selectBuilder) distinct(exprs []*scalar.Expr) (node logical.Node, cols 
 }
 
 func (it *selectItem) field(e *scalar.Expr) logical.Field {
-	f := logical.Field{Name: it.label, Type: e.Type}
+	f := logical.Field{Name: it.label, Type: e.Type, Hex: e.Hex}
 	if n := it.name; n != nil {
 		f.OrigName, f.Table, f.OrigTable, f.DB = n.origName, n.tableLabel, n.origTable, n.origDB
 	}

@@ -1,7 +1,9 @@
 package bind
 
 import (
+	"bytes"
 	"slices"
+	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tipb/go-tipb"
@@ -30,6 +32,9 @@ func (d *dmlBuilder) buildAfter(c *clause, node ast.ExprNode, earlier []*ast.Ass
 	if len(earlier) == 0 || len(d.scope.sources) != 1 || !HasSubquery(node) {
 		return c.build(node)
 	}
+	if err := d.refuseDerivedViewColumns(node, earlier); err != nil {
+		return nil, err
+	}
 	before := d.node
 	values, err := d.projectNewValues(earlier, items)
 	if err != nil {
@@ -54,6 +59,30 @@ func (d *dmlBuilder) buildAfter(c *clause, node ast.ExprNode, earlier []*ast.Ass
 	return e.Substitute(current), d.keepUsedValues(values, projected)
 }
 
+// refuseDerivedViewColumns refuses a value that names a column of a view which is computed from, or is another name of, a column
+// that an earlier item assigns. A subquery would read its old value.
+func (d *dmlBuilder) refuseDerivedViewColumns(node ast.ExprNode, earlier []*ast.Assignment) error {
+	view := d.scope.sources[0].view
+	if view == nil {
+		return nil
+	}
+	read := namedColumns([]*ast.Assignment{{Expr: node}})
+	for _, a := range earlier {
+		assigned, err := d.scope.find(a.Column, "field list")
+		if err != nil {
+			return err
+		}
+		base := scalar.ColumnSet{baseColumn(view, assigned.col): true}
+		for _, n := range d.scope.sources[0].names {
+			named := slices.ContainsFunc(read, func(cn *ast.ColumnName) bool { return strings.EqualFold(cn.Name.O, n.label) })
+			if named && n != assigned && baseExpr(view, scalar.Ref(n.col)).Touches(base) {
+				return sqlerr.NotSupported("a subquery in SET that reads the view column %s after an assignment to %s", n.label, assigned.label)
+			}
+		}
+	}
+	return nil
+}
+
 // projectNewValues adds a column for the value of each item to the query.
 func (d *dmlBuilder) projectNewValues(earlier []*ast.Assignment, items []setItem) ([]newValue, error) {
 	values, current := make([]newValue, len(items)), map[*scalar.Column]*scalar.Expr{}
@@ -65,7 +94,7 @@ func (d *dmlBuilder) projectNewValues(earlier []*ast.Assignment, items []setItem
 		ft := scalar.Nullable(n.col.Type)
 		v := newValue{name: n, old: n.col, col: d.b.NewColumn(ft, n.col.Name), item: &items[i]}
 		converted := scalar.Const(datum.Datum{}, ft)
-		if e := v.item.expr; e != nil && !e.HasEffect() && castEqualsAssignment(e.Type, ft) {
+		if e := v.item.expr; e != nil && !e.HasEffect() && !d.lenient && castEqualsAssignment(e, ft) {
 			v.raw = d.b.ColumnOf(e)
 			d.node = logical.WithColumn(d.node, v.raw, e.Substitute(current))
 			if converted, err = d.b.CastTo(scalar.Ref(v.raw), ft); err != nil {
@@ -79,10 +108,25 @@ func (d *dmlBuilder) projectNewValues(earlier []*ast.Assignment, items []setItem
 }
 
 // castEqualsAssignment reports whether CAST converts a value as storing it in a column does.
-func castEqualsAssignment(from, to *tipb.FieldType) bool {
-	special := scalar.IsEnumSet(to) || to.Tp == column.TypeBit || to.Tp == column.TypeYear
-	return !special || scalar.SameValueType(from, to)
+func castEqualsAssignment(e *scalar.Expr, to *tipb.FieldType) bool {
+	switch from := e.Type; {
+	case e.IsNull():
+		return true
+	case scalar.IsEnumSet(to), to.Tp == column.TypeBit, to.Tp == column.TypeYear, to.Tp == column.TypeJSON:
+		return scalar.SameValueType(from, to)
+	case scalar.IsEnumSet(from):
+		return scalar.EvalOf(to) == scalar.EvalString
+	case to.Tp == column.TypeString: // CHAR drops trailing spaces
+		return from.Tp == to.Tp || scalar.EvalOf(from) != scalar.EvalString ||
+			e.IsConst() && !bytes.HasSuffix(e.Value().Bytes(), []byte(" "))
+	case scalar.EvalOf(to) == scalar.EvalReal: // FLOAT(M,D) rounds
+		return to.Decimal < 0 || to.Decimal > maxFloatScale
+	}
+	return true
 }
+
+// maxFloatScale is the largest D of FLOAT(M,D).
+const maxFloatScale = 30
 
 // keepUsedValues checks the new values that the subqueries above the node projected use, directly or through other values.
 func (d *dmlBuilder) keepUsedValues(values []newValue, projected logical.Node) error {

@@ -86,7 +86,7 @@ func (b *builder) reference(q *sharedRel) *rel {
 		n.Out = make([]*scalar.Column, len(q.Cols))
 		for i, c := range q.Cols {
 			n.Out[i] = b.NewColumn(c.Type, c.Name)
-			n.Out[i].Coercion, n.Out[i].Yields = c.Coercion, c.Yields
+			n.Out[i].InheritCoercion(scalar.Ref(c))
 		}
 	}
 	return &rel{node: n, cols: n.Out, fields: slices.Clone(q.fields)}

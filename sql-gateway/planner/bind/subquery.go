@@ -62,7 +62,7 @@ func (c *clause) scalar(r *rel) ([]*scalar.Expr, error) {
 				from = col.Exact
 			}
 			value := c.b.NewColumn(scalar.Nullable(from.Type), "ScalarQueryCol#"+strconv.Itoa(len(c.b.scalars)+1))
-			value.Coercion, value.Yields = from.Coercion, from.Yields
+			value.InheritCoercion(scalar.Ref(from))
 			s.Cols, s.Out = append(s.Cols, from), append(s.Out, value)
 			out[i] = scalar.Ref(value)
 			if from != col {

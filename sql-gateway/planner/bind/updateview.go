@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -114,6 +115,33 @@ func (d *dmlBuilder) viewCopies(of scalar.ColumnSet) map[*scalar.Column]*scalar.
 		}
 	}
 	return originals
+}
+
+// baseExpr expands the columns that the projections of a view compute.
+func baseExpr(n logical.Node, e *scalar.Expr) *scalar.Expr {
+	if p, ok := n.(*logical.Project); ok {
+		e = e.Substitute(p.Mapping())
+	}
+	for _, in := range n.Inputs() {
+		e = baseExpr(in, e)
+	}
+	return e
+}
+
+// viewValues maps the columns of views that are computed from assigned columns to their expressions over the available ones.
+func (d *dmlBuilder) viewValues(available, assigned scalar.ColumnSet) map[*scalar.Column]*scalar.Expr {
+	values := map[*scalar.Column]*scalar.Expr{}
+	for s := range d.views {
+		for _, n := range s.names {
+			e, inputs := baseExpr(s.view, scalar.Ref(n.col)), scalar.ColumnSet{}
+			inputs.AddColumns(e)
+			maps.DeleteFunc(inputs, func(c *scalar.Column, _ bool) bool { return available[c] })
+			if len(inputs) == 0 && e.Touches(assigned) {
+				values[n.col] = e
+			}
+		}
+	}
+	return values
 }
 
 // deleted is the table that a DELETE from s deletes from.

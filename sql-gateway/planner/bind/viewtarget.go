@@ -1,6 +1,8 @@
 package bind
 
 import (
+	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -122,10 +124,25 @@ func (t *ViewTarget) Restate(e ast.ExprNode) ast.ExprNode {
 
 type restater struct{ t *ViewTarget }
 
-// Enter implements ast.Visitor. Subqueries have names of their own.
+// Enter implements ast.Visitor. Subqueries have names of their own, and Leave renames the column of VALUES().
 func (r *restater) Enter(n ast.Node) (ast.Node, bool) {
-	_, query := n.(*ast.SubqueryExpr)
-	return n, query
+	switch n.(type) {
+	case *ast.SubqueryExpr, *ast.ValuesExpr, ast.ValueExpr:
+		return n, true
+	}
+	return shallowCopy(n), false
+}
+
+// shallowCopy copies a node and its lists of children. Accept replaces children in place, and a prepared statement keeps its tree.
+func shallowCopy(n ast.Node) ast.Node {
+	out := reflect.New(reflect.TypeOf(n).Elem())
+	out.Elem().Set(reflect.ValueOf(n).Elem())
+	for i := range out.Elem().NumField() {
+		if f := out.Elem().Field(i); f.Kind() == reflect.Slice && f.CanSet() && f.Len() > 0 {
+			f.Set(reflect.AppendSlice(reflect.Zero(f.Type()), f))
+		}
+	}
+	return out.Interface().(ast.Node)
 }
 
 // Leave implements ast.Visitor.
@@ -183,8 +200,20 @@ func (t *ViewTarget) Insert(stmt *ast.InsertStmt) (*ast.InsertStmt, error) {
 		}
 		seen[plain.Name.L] = true
 	}
+	for _, row := range stmt.Lists {
+		for _, e := range row {
+			if err := t.refuseRenamed(e, "the values of an INSERT"); err != nil {
+				return nil, err
+			}
+		}
+	}
 	out.OnDuplicate = nil
 	for _, a := range stmt.OnDuplicate {
+		if HasSubquery(a.Expr) {
+			if err := t.refuseRenamed(a.Expr, "ON DUPLICATE KEY UPDATE with a subquery"); err != nil {
+				return nil, err
+			}
+		}
 		plain := t.column(a.Column.Name.L)
 		if plain == nil {
 			return nil, sqlerr.New(mysql.ErrNonupdateableColumn, a.Column.Name.O)
@@ -192,6 +221,18 @@ func (t *ViewTarget) Insert(stmt *ast.InsertStmt) (*ast.InsertStmt, error) {
 		out.OnDuplicate = append(out.OnDuplicate, &ast.Assignment{Column: plain, Expr: t.Restate(a.Expr)})
 	}
 	return &out, nil
+}
+
+// refuseRenamed refuses an expression, bound against the table, in which a name of the view would mean another column.
+func (t *ViewTarget) refuseRenamed(e ast.ExprNode, place string) error {
+	for _, cn := range namedColumns([]*ast.Assignment{{Expr: e}}) {
+		plain := t.column(cn.Name.L)
+		inTable := slices.ContainsFunc(t.Table.Columns, func(c *schema.Column) bool { return strings.EqualFold(c.Name, cn.Name.O) })
+		if cn.Table.L == "" && inTable && plain != nil && plain.Name.L != cn.Name.L {
+			return sqlerr.NotSupported("the renamed view column %s in %s", cn.Name.O, place)
+		}
+	}
+	return nil
 }
 
 // Load is a LOAD DATA into the view as one into the table.

@@ -136,6 +136,10 @@ func (c *clause) windowCall(n *ast.WindowFuncExpr) (*logical.WindowFunc, error) 
 		return nil, err
 	}
 	f.Out = c.b.NewColumn(ft, "")
+	switch f.Name {
+	case "min", "max", "first_value", "last_value", "nth_value", "lead", "lag":
+		f.Out.InheritCoercion(f.Args[0])
+	}
 	return f, nil
 }
 

@@ -436,6 +436,8 @@ func (n *Scan) Output() []*scalar.Column {
 type Field struct {
 	Name, OrigName, Table, OrigTable, DB string
 	Type                                 *tipb.FieldType
+	// Hex: the value is a hexadecimal or bit literal, which a numeric column stores as a number.
+	Hex bool
 }
 
 // Mapping has what the columns that are computed stand for.

@@ -21,7 +21,7 @@ func (u *unnesting) domainColumns() []*scalar.Column {
 	cols := make([]*scalar.Column, len(u.refs))
 	for i, c := range u.refs {
 		cols[i] = u.NewColumn(c.Type, c.Name)
-		cols[i].Coercion = c.Coercion
+		cols[i].InheritCoercion(scalar.Ref(c))
 	}
 	return cols
 }

@@ -77,7 +77,7 @@ func (b *Builder) NewColumn(ft *tipb.FieldType, name string) *Column {
 func (b *Builder) ColumnOf(e *Expr) *Column {
 	e.sizes()
 	c := b.NewColumn(e.Type, "")
-	c.Coercion, c.Yields = e.Coercion, e.Yields
+	c.InheritCoercion(e)
 	return c
 }
 

@@ -27,8 +27,16 @@ type Column struct {
 	Exact *Column
 	// Coercion is the coercibility of a text's collation where it is weaker than that of a table's column: of a subquery's literal. 0: it is not.
 	Coercion uint8
+	// Explicit: the collation comes from a COLLATE clause, which is coercibility 0.
+	Explicit bool
 	// Yields is Expr.Yields of the expression that the column carries.
 	Yields bool
+}
+
+// InheritCoercion gives c the coercibility of e.
+func (c *Column) InheritCoercion(e *Expr) {
+	c.Coercion, c.Yields = e.Coercion, e.Yields
+	c.Explicit = e.Coercion == 0 && EvalOf(e.Type) == EvalString
 }
 
 type exprKind uint8
@@ -71,6 +79,9 @@ type Expr struct {
 // Ref refers to a column.
 func Ref(c *Column) *Expr {
 	e := &Expr{Kind: KindColumn, Type: c.Type, Col: c, Coercion: max(c.Coercion, 2), Yields: c.Yields}
+	if c.Explicit {
+		e.Coercion = 0
+	}
 	if c.Exact != nil {
 		e.Exact = Ref(c.Exact)
 	}

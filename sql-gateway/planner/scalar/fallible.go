@@ -24,13 +24,18 @@ func (b *Builder) CanSpeculateAll(list []*Expr) bool {
 // MayFail reports whether the evaluation of e may raise an error for some row. Unlike NeverFails, it disregards warnings unless
 // the statement turns them into errors.
 func (b *Builder) MayFail(e *Expr) bool {
-	strict := b.Ctx.Expr != nil && b.Ctx.Expr.Flags&dag.FlagTruncateAsWarning == 0
+	strict := b.Strict()
 	fails := false
 	e.walk(func(x *Expr) bool {
 		fails = fails || x.callMayFail(strict)
 		return !fails
 	})
 	return fails
+}
+
+// Strict reports whether the statement fails on a value that would otherwise be truncated with a warning.
+func (b *Builder) Strict() bool {
+	return b.Ctx.Expr != nil && b.Ctx.Expr.Flags&dag.FlagTruncateAsWarning == 0
 }
 
 // callMayFail is MayFail for the outermost call alone. With strict, a warning counts as a failure.
