@@ -20,7 +20,9 @@ func literal(f *field, node ast.ExprNode) (d datum.Datum, ok bool) {
 		}
 		return literalValue(f, n)
 	case *ast.ParenthesesExpr:
-		return literal(f, n.Expr)
+		if v, isValue := n.Expr.(*driver.ValueExpr); isValue { // the binder limits deeper nesting
+			return literal(f, v)
+		}
 	case *ast.UnaryOperationExpr:
 		if n.Op != opcode.Minus {
 			return d, false
