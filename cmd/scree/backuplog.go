@@ -14,8 +14,8 @@ import (
 
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/executor/spill"
-	"github.com/scree-db/scree/sql-gateway/backup"
-	"github.com/scree-db/scree/sql-gateway/coordination"
+	"github.com/scree-db/scree/sql-gateway/cluster/backup"
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 )
 
 // newBackupLog makes `scree backup log`.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/server/node"
-	"github.com/scree-db/scree/sql-gateway/insight"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/storage/engine/encryption"
 )
 

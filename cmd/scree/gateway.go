@@ -17,8 +17,8 @@ import (
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/server/status"
-	"github.com/scree-db/scree/sql-gateway/console"
-	"github.com/scree-db/scree/sql-gateway/flightsql"
+	"github.com/scree-db/scree/sql-gateway/protocol/console"
+	"github.com/scree-db/scree/sql-gateway/protocol/flightsql"
 	"github.com/scree-db/scree/sql-gateway/session"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/server/authz"
 	"github.com/scree-db/scree/server/certificate"
 	"github.com/scree-db/scree/server/status"
-	"github.com/scree-db/scree/sql-gateway/console"
+	"github.com/scree-db/scree/sql-gateway/protocol/console"
 )
 
 // The ports of the gateway's HTTP pages. Tools look for TiDB's status port, but browsers refuse to open it: it is on the Fetch

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/scree-db/scree/server/certificate"
-	"github.com/scree-db/scree/sql-gateway/insight"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
 // upkeepEvery is how often a process looks at what ends with time.

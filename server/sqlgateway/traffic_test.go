@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/tablekey"
-	"github.com/scree-db/scree/sql-gateway/insight"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
 // silentStore answers nothing.

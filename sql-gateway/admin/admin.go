@@ -15,7 +15,7 @@ import (
 	pdhttp "github.com/tikv/pd/client/http"
 
 	"github.com/scree-db/scree/codec/memcmp"
-	"github.com/scree-db/scree/sql-gateway/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
-	"github.com/scree-db/scree/sql-gateway/sysvar"
 )
 
 // A plan that stores would run with an exchange gives the same rows where the gateway has to run it.
@@ -70,6 +70,6 @@ func TestExchangedGroups(t *testing.T) {
 // Few groups are merged in the gateway.
 func TestExchangeGroupsPays(t *testing.T) {
 	for groups, want := range map[float64]bool{10: false, 1e4: false, 5e6: true, 1e7: true} {
-		require.Equal(t, want, stats.ExchangeGroupsPays(1e7, groups, 3), "%g groups", groups)
+		require.Equal(t, want, cost.ExchangeGroupsPays(1e7, groups, 3), "%g groups", groups)
 	}
 }

@@ -4,9 +4,9 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
-	"github.com/scree-db/scree/sql-gateway/schema"
 )
 
 // RowQuery and RowEvaluator compute expressions with subqueries over given rows.

@@ -3,8 +3,8 @@ package planner
 import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
-	"github.com/scree-db/scree/sql-gateway/schema"
 )
 
 // PartitionFunction types the function that decides about the partition of a row, see bind.PartitionFunction.

@@ -20,12 +20,12 @@ import (
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/rewrite"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // Plan is a planned statement: the query that gives its rows, and what is to happen to them.
@@ -119,7 +119,7 @@ type optimizer struct {
 }
 
 func newOptimizer(b *bind.Bound) *optimizer {
-	paths := access.NewFinder(stats.NewEstimator(b.Context.Schema), b.Context.Expr)
+	paths := access.NewFinder(cost.NewEstimator(b.Context.Schema), b.Context.Expr)
 	if hasChoice(b) {
 		paths.CountWith(b.Context.Count)
 	}

@@ -4,10 +4,10 @@ import (
 	"math"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
 )
 
 // scanSize is how many rows a plan expects the conditions of a scan to leave. They may leave many more, or fewer, for other parameters, which
@@ -61,7 +61,7 @@ func isFew(s *physical.Scan) bool {
 	if most, ok := s.Path.RowsMost(); ok && most <= sizeLeast {
 		return true
 	}
-	return stats.CoversUnique(s.Scan.Table, stats.EquatedOffsets(s.Scan, s.Scan.Conds))
+	return cost.CoversUnique(s.Scan.Table, cost.EquatedOffsets(s.Scan, s.Scan.Conds))
 }
 
 // handleBounds finds the constants of a range of integer handles.
@@ -104,7 +104,7 @@ func estimateScan(ctx *Context, s *logical.Scan, values []datum.Datum) float64 {
 	for i, c := range s.Conds {
 		bound.Conds[i] = c.Bind(values)
 	}
-	est := stats.NewEstimator(ctx.Schema)
+	est := cost.NewEstimator(ctx.Schema)
 	est.UseContext(ctx.Expr)
 	est.Brief = true
 	return est.Estimate(&bound).Rows

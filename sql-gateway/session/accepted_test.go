@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/sql-gateway/sysvar"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
 // Whatever parses either works or says so. These tests compare what the parser's syntax tree can hold, and which variables there are, with

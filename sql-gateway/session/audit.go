@@ -7,8 +7,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/audit"
-	"github.com/scree-db/scree/sql-gateway/wire"
+	"github.com/scree-db/scree/sql-gateway/observe/audit"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
 // auditLogin writes down the outcome of a login. Left out are those of the console that looks on every few seconds, and of other gateways.

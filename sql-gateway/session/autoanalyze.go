@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/scree-db/scree/sql-gateway/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 const (

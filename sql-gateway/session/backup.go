@@ -8,12 +8,12 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/tso"
-	"github.com/scree-db/scree/sql-gateway/backup"
-	"github.com/scree-db/scree/sql-gateway/coordination"
+	"github.com/scree-db/scree/sql-gateway/cluster/backup"
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
+	"github.com/scree-db/scree/sql-gateway/exec/show"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/objectstore"
-	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
-	"github.com/scree-db/scree/sql-gateway/schema"
-	"github.com/scree-db/scree/sql-gateway/show"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // backUpOrRestore runs BACKUP and RESTORE. as has the names that the tables or databases of a RESTORE get.

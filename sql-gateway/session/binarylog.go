@@ -9,11 +9,11 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/account"
-	"github.com/scree-db/scree/sql-gateway/binlog"
-	"github.com/scree-db/scree/sql-gateway/changes"
-	"github.com/scree-db/scree/sql-gateway/privilege"
-	"github.com/scree-db/scree/sql-gateway/wire"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/replication/binlog"
+	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
 // RegisterReplica implements wire.Session.

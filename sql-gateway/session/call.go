@@ -9,11 +9,11 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/sql-gateway/account"
-	"github.com/scree-db/scree/sql-gateway/privilege"
-	"github.com/scree-db/scree/sql-gateway/program"
-	"github.com/scree-db/scree/sql-gateway/schema"
-	"github.com/scree-db/scree/sql-gateway/wire"
+	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
 // call is CALL of a client. User variables take what the procedure gives back.

@@ -6,8 +6,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/dialect"
-	"github.com/scree-db/scree/sql-gateway/program"
+	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
 // command is a statement about the session or the server, which is answered with an OK.

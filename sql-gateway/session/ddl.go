@@ -8,13 +8,13 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/sql-gateway/account"
-	"github.com/scree-db/scree/sql-gateway/changes"
-	"github.com/scree-db/scree/sql-gateway/ddl"
+	"github.com/scree-db/scree/sql-gateway/exec/ddl"
+	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
-	"github.com/scree-db/scree/sql-gateway/program"
-	"github.com/scree-db/scree/sql-gateway/schema"
-	"github.com/scree-db/scree/sql-gateway/wire"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
 // schemaChange is the execution of a statement that changes the schema: what package ddl asks of the session.

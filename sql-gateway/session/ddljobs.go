@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/scree-db/scree/sql-gateway/catalog"
-	"github.com/scree-db/scree/sql-gateway/dml"
-	"github.com/scree-db/scree/sql-gateway/schema"
+	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 // copier gives rows their new form for a DDL job, in a session of the server's own. The session's transaction keeps the versions that

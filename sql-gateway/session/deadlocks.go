@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/scree-db/scree/sql-gateway/infoschema"
-	"github.com/scree-db/scree/sql-gateway/insight"
+	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

@@ -7,10 +7,10 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/sql-gateway/dml"
-	"github.com/scree-db/scree/sql-gateway/insight"
+	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner"
-	"github.com/scree-db/scree/sql-gateway/wire"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
 // description is what a client learns by preparing a query or a data change. Sessions that prepare the same text share it: connection pools

@@ -3,7 +3,7 @@ package session
 import (
 	"crypto/tls"
 
-	"github.com/scree-db/scree/sql-gateway/account"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 )
 
 // encryption is that of the client's connection, as the status variables Ssl_cipher and Ssl_version have it; both are empty without.

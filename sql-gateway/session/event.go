@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/sql-gateway/program"
-	"github.com/scree-db/scree/sql-gateway/schema"
+	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 // eventTick is how often the server looks for events that are due: their times are whole seconds.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/sql-gateway/distsql"
+	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/storage/kvclient"
 )

@@ -10,8 +10,8 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
-	"github.com/scree-db/scree/sql-gateway/sysvar"
 )
 
 // functions are what expressions ask of the session: its variables, the clock, and functions about the session itself.

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/scree-db/scree/sql-gateway/gcworker"
+	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
 )
 
 // runGC moves the cluster's safe points until ctx ends.

@@ -8,8 +8,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tidb/pkg/parser/terror"
 
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner/hint"
-	"github.com/scree-db/scree/sql-gateway/sysvar"
 )
 
 // assumed is a session with variables that a statement's hints have set for its time.

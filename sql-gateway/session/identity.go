@@ -6,7 +6,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
-	"github.com/scree-db/scree/sql-gateway/account"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 )
 
 // identity is who a session works for, and with which privileges.

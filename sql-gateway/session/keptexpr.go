@@ -9,9 +9,9 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
-	"github.com/scree-db/scree/sql-gateway/program"
-	"github.com/scree-db/scree/sql-gateway/sysvar"
 )
 
 // keptExpr is an expression of a program that depends on its variables alone. It is compiled when it is needed first: the conditions of loops are

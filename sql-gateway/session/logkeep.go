@@ -3,7 +3,7 @@ package session
 import (
 	"time"
 
-	"github.com/scree-db/scree/sql-gateway/changes"
+	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
 // LogSettings say how much is kept of the binary log: binlog_expire_logs_seconds, max_binlog_size, and MariaDB's max_binlog_total_size.

@@ -11,9 +11,9 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/binlog"
-	"github.com/scree-db/scree/sql-gateway/changes"
-	"github.com/scree-db/scree/sql-gateway/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/replication/binlog"
+	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
 // Variables and statements that are about the binary log itself.

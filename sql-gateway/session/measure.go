@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/sql-gateway/distsql"
-	"github.com/scree-db/scree/sql-gateway/insight"
+	"github.com/scree-db/scree/sql-gateway/kv/distsql"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner"
-	"github.com/scree-db/scree/sql-gateway/sysvar"
 )
 
 // measurement is what is counted of a statement under way, for package insight.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/scree-db/scree/sql-gateway/coordination"
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 )
 
 // A connection id has 32 bits, which is what the protocol's greeting has room for: the gateway's number, then the connection's own.

@@ -3,8 +3,8 @@ package session
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/scree-db/scree/sql-gateway/insight"
-	"github.com/scree-db/scree/sql-gateway/sysvar"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
 var (

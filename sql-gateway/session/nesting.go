@@ -3,7 +3,7 @@ package session
 import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/syntax"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // maxLiveTokens bounds what the parser has on its stack, and how deep the tree is that it makes, both before anything can

@@ -7,7 +7,7 @@ import (
 	"reflect"
 
 	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/sql-gateway/wire"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
 // ownStatement is a statement that the server runs for itself: no client gets its result.

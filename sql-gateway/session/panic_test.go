@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/sql-gateway/wire"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
 // TestPanicFailsStatement: a bug that panics undoes its statement, and the session goes on with its transaction.

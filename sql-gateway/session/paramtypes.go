@@ -7,7 +7,7 @@ import (
 	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/sql-gateway/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 // ParamTypes implements wire.Statement. Drivers of other protocols convert values to these types; the statement itself takes any.

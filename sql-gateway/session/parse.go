@@ -15,13 +15,13 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/terror"
 	_ "github.com/pingcap/tidb/pkg/parser/test_driver" // literals and parameter markers of the parser
 
-	"github.com/scree-db/scree/sql-gateway/dialect"
-	"github.com/scree-db/scree/sql-gateway/dml"
+	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/planner/hint"
-	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
-	"github.com/scree-db/scree/sql-gateway/program"
-	"github.com/scree-db/scree/sql-gateway/syntax"
-	"github.com/scree-db/scree/sql-gateway/sysvar"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // parse turns a text into a statement, nil if there is nothing in it but comments.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/wire"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
 // Gateways log in to each other with a signature in place of a password: of who they are, whom they call, and when. Their records at the placement

@@ -14,9 +14,9 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/coordination"
-	"github.com/scree-db/scree/sql-gateway/infoschema"
-	"github.com/scree-db/scree/sql-gateway/schema"
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
+	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 // Gateways are MySQL clients of each other, as a user of their own: KILL of another gateway's connection is passed on to it, and

@@ -8,8 +8,8 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/sql-gateway/program"
-	"github.com/scree-db/scree/sql-gateway/wire"
+	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
 // Query implements wire.Session: it executes the statements of a text, one after the other. Each is parsed when those before it have run.

@@ -30,7 +30,7 @@ func TestOnePipeline(t *testing.T) {
 func callersOf(t *testing.T, name string) (callers []string) {
 	files, err := filepath.Glob("*.go")
 	require.NoError(t, err)
-	below, err := filepath.Glob("../dml/*.go")
+	below, err := filepath.Glob("../exec/dml/*.go")
 	require.NoError(t, err)
 	for _, path := range slices.Concat(files, below) {
 		if strings.HasSuffix(path, "_test.go") {

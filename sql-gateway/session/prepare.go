@@ -16,12 +16,12 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/sql-gateway/dialect"
-	"github.com/scree-db/scree/sql-gateway/insight"
-	"github.com/scree-db/scree/sql-gateway/maintenance"
+	"github.com/scree-db/scree/sql-gateway/exec/maintenance"
+	"github.com/scree-db/scree/sql-gateway/exec/show"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner"
-	"github.com/scree-db/scree/sql-gateway/show"
-	"github.com/scree-db/scree/sql-gateway/wire"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
 // prepared is a prepared statement, of the protocol or of PREPARE.

@@ -4,9 +4,9 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/account"
-	"github.com/scree-db/scree/sql-gateway/privilege"
-	"github.com/scree-db/scree/sql-gateway/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 // allowed is what a prepared statement was last allowed for. As long as all of it is the same, it need not be checked again.

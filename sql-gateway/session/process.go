@@ -8,8 +8,8 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/binlog"
-	"github.com/scree-db/scree/sql-gateway/infoschema"
+	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
+	"github.com/scree-db/scree/sql-gateway/replication/binlog"
 )
 
 // process is what other connections see of a session, and how they interrupt it. Any goroutine may use it.

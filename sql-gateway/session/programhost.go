@@ -12,10 +12,10 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/sql-gateway/dml"
+	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/exec/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
-	"github.com/scree-db/scree/sql-gateway/program"
-	"github.com/scree-db/scree/sql-gateway/wire"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
 // programHost runs the statements of stored programs in the session.

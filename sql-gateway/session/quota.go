@@ -6,7 +6,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/account"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 )
 
 // quotas counts what accounts with limits by the hour do at this gateway: MAX_CONNECTIONS_PER_HOUR, MAX_QUERIES_PER_HOUR, MAX_UPDATES_PER_HOUR.

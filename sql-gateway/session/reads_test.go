@@ -20,7 +20,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/sql-gateway/sysvar"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
 const (
@@ -101,7 +101,7 @@ func (r *codeReads) check(t *testing.T, fset *token.FileSet, imports types.Impor
 			r.fields[v] = true
 		}
 	}
-	if path == gatewayPath+"sysvar" {
+	if path == gatewayPath+"meta/sysvar" {
 		return
 	}
 	for _, tv := range info.Types {
@@ -109,7 +109,7 @@ func (r *codeReads) check(t *testing.T, fset *token.FileSet, imports types.Impor
 		case tv.Value == nil:
 		case tv.Value.Kind() == constant.String:
 			r.texts[constant.StringVal(tv.Value)] = true
-		case tv.Type.String() == gatewayPath+"sysvar.Frequent":
+		case tv.Type.String() == gatewayPath+"meta/sysvar.Frequent":
 			n, _ := constant.Int64Val(tv.Value)
 			r.texts[sysvar.Frequent(n).String()] = true
 		}

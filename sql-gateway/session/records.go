@@ -10,9 +10,9 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/kv/record"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
-	"github.com/scree-db/scree/sql-gateway/record"
-	"github.com/scree-db/scree/sql-gateway/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

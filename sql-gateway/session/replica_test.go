@@ -14,8 +14,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/sql-gateway/replica"
-	"github.com/scree-db/scree/sql-gateway/replica/replicatest"
+	"github.com/scree-db/scree/sql-gateway/replication/replica"
+	"github.com/scree-db/scree/sql-gateway/replication/replica/replicatest"
 )
 
 // replicaStatus is a column of SHOW REPLICA STATUS.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/sql-gateway/replica"
+	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
 // A statement names databases in its text as the filter does, and nothing else is touched that is called the same.

@@ -14,10 +14,10 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/types"
 
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/sql-gateway/catalog"
-	"github.com/scree-db/scree/sql-gateway/program"
-	"github.com/scree-db/scree/sql-gateway/replica"
-	"github.com/scree-db/scree/sql-gateway/sysvar"
+	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
 // Execute implements replica.Session.

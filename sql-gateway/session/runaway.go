@@ -11,9 +11,9 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
-	"github.com/scree-db/scree/sql-gateway/insight"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner"
-	"github.com/scree-db/scree/sql-gateway/schema"
 )
 
 // watcher finds the watch that a statement meets, and makes one for others like it if it is a runaway query itself.

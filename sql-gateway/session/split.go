@@ -10,9 +10,9 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/tablekey"
-	"github.com/scree-db/scree/sql-gateway/placement"
-	"github.com/scree-db/scree/sql-gateway/show"
-	"github.com/scree-db/scree/sql-gateway/sysvar"
+	"github.com/scree-db/scree/sql-gateway/exec/show"
+	"github.com/scree-db/scree/sql-gateway/meta/placement"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
 // splitRegionsMax bounds the regions that one SPLIT TABLE makes.

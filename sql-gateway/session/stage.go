@@ -3,10 +3,10 @@ package session
 import (
 	"context"
 
-	"github.com/scree-db/scree/sql-gateway/catalog"
-	"github.com/scree-db/scree/sql-gateway/dml"
-	"github.com/scree-db/scree/sql-gateway/schema"
-	"github.com/scree-db/scree/sql-gateway/sysvar"
+	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
 // stage is where LOAD DATA gathers the rows of an empty table.

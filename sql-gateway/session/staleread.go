@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/sql-gateway/sysvar"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
 // staleRead is a query that may read the past. transaction.Snapshot has the ways to say so.

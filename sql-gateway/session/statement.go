@@ -6,11 +6,11 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
-	"github.com/scree-db/scree/sql-gateway/dialect"
-	"github.com/scree-db/scree/sql-gateway/dml"
-	"github.com/scree-db/scree/sql-gateway/insight"
-	"github.com/scree-db/scree/sql-gateway/program"
-	"github.com/scree-db/scree/sql-gateway/wire"
+	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/observe/insight"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
 // statement is what a client wants to be executed. It comes of a text, of COM_STMT_EXECUTE or of EXECUTE, alike.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
-	"github.com/scree-db/scree/sql-gateway/dml"
-	"github.com/scree-db/scree/sql-gateway/schema"
+	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 // temporaryTable finds a temporary table of the session, which hides others of its name. It is nil if there is none.

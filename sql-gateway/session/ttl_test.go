@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/sql-gateway/ttlworker"
+	"github.com/scree-db/scree/sql-gateway/cluster/ttlworker"
 )
 
 // expirer deletes expired rows by a clock of its own, while the server's worker stands still.

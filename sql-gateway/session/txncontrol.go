@@ -5,9 +5,9 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
 
-	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
-	"github.com/scree-db/scree/sql-gateway/syntax"
-	"github.com/scree-db/scree/sql-gateway/transaction"
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // txnControl are the statements that begin and end transactions, and say how the next ones run.

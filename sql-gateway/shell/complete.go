@@ -12,7 +12,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/reeflective/readline"
 
-	"github.com/scree-db/scree/sql-gateway/syntax"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // keywords are the words of the grammar, in upper case.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/reeflective/readline"
 
-	"github.com/scree-db/scree/sql-gateway/syntax"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // newEditor makes the line editor. A statement of several lines is edited as a whole.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/syntax"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // sqlMode is that of the session: it decides where strings end.

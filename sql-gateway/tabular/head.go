@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/scree-db/scree/sql-gateway/syntax"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // errEnough ends reading when nothing more is wanted.

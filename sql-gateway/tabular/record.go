@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/scree-db/scree/sql-gateway/syntax"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // form is how the text of a file is cut into records and cells.

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/server/garbage"
-	"github.com/scree-db/scree/sql-gateway/gcworker"
+	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
 	"github.com/scree-db/scree/tests/testcluster"
 )
 

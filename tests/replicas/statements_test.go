@@ -12,9 +12,9 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tso"
-	"github.com/scree-db/scree/sql-gateway/binlog"
-	"github.com/scree-db/scree/sql-gateway/changes"
-	"github.com/scree-db/scree/sql-gateway/changes/changestest"
+	"github.com/scree-db/scree/sql-gateway/replication/binlog"
+	"github.com/scree-db/scree/sql-gateway/replication/changes"
+	"github.com/scree-db/scree/sql-gateway/replication/changes/changestest"
 	"github.com/scree-db/scree/tests/testcluster"
 )
 

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
-	"github.com/scree-db/scree/sql-gateway/schema"
 )
 
 // Follows reports whether the keys of a path to the rows of s are in an order, or in its reverse, within each partition.
@@ -92,7 +92,7 @@ func (f *Finder) first(s *logical.Scan, p *Path, rows, count float64) {
 	if most := math.Min(count*risk, all); p.Index == nil {
 		p.Cost = f.ScanRows(s.Table, most)
 	} else {
-		p.Cost = stats.IndexCost(most, p.Covering)
+		p.Cost = cost.IndexCost(most, p.Covering)
 	}
 }
 

@@ -3,9 +3,9 @@ package access
 import (
 	"math"
 
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
 )
 
 // branchesMax bounds the indexes that are read for a disjunction.
@@ -40,7 +40,7 @@ func (f *Finder) MergedPaths(s *logical.Scan, best *Path) []*Path {
 	return found
 }
 
-func (f *Finder) branchPaths(s *logical.Scan, branches, rest []*scalar.Expr, rows float64) (paths []*Path, cost float64) {
+func (f *Finder) branchPaths(s *logical.Scan, branches, rest []*scalar.Expr, rows float64) (paths []*Path, total float64) {
 	for _, branch := range branches {
 		conds := append(scalar.SplitAnd(nil, branch), rest...)
 		var best *Path
@@ -49,7 +49,7 @@ func (f *Finder) branchPaths(s *logical.Scan, branches, rest []*scalar.Expr, row
 				continue
 			}
 			p := f.pathFor(s, ix, conds)
-			p.Cost = stats.IndexCost(rows*p.Share, false)
+			p.Cost = cost.IndexCost(rows*p.Share, false)
 			if len(p.Parts) > 0 && (best == nil || p.Cost < best.Cost) {
 				best = p
 			}
@@ -57,7 +57,7 @@ func (f *Finder) branchPaths(s *logical.Scan, branches, rest []*scalar.Expr, row
 		if best == nil {
 			return nil, 0
 		}
-		paths, cost = append(paths, best), cost+best.Cost
+		paths, total = append(paths, best), total+best.Cost
 	}
-	return paths, cost
+	return paths, total
 }

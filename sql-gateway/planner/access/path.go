@@ -11,16 +11,16 @@ import (
 
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
-	"github.com/scree-db/scree/sql-gateway/schema"
 )
 
 // Finder finds the ways to read tables.
 type Finder struct {
-	*stats.Estimator
+	*cost.Estimator
 	ctx       *expr.Context
 	inUTC     bool // the statement's times are in UTC, as keys have them
 	scanCosts map[*logical.Scan]float64
@@ -30,7 +30,7 @@ type Finder struct {
 }
 
 // NewFinder makes one for a statement; ctx tells in which zone its times are.
-func NewFinder(e *stats.Estimator, ctx *expr.Context) *Finder {
+func NewFinder(e *cost.Estimator, ctx *expr.Context) *Finder {
 	e.UseContext(ctx)
 	f := &Finder{Estimator: e, ctx: ctx, restated: map[*scalar.Expr][]*scalar.Expr{}, inUTC: ctx == nil || ctx.Location == nil || ctx.Location == time.UTC, scanCosts: map[*logical.Scan]float64{}}
 	e.Restate = f.restate
@@ -119,7 +119,7 @@ func (f *Finder) ChoosePath(s *logical.Scan, pruned bool) *Path {
 		if len(p.Parts) == 0 && !(p.Covering && s.Hints.Forces(ix)) && !s.Hints.Forces(ix) {
 			continue
 		}
-		p.Cost = stats.IndexCost(rows*p.Share, p.Covering)
+		p.Cost = cost.IndexCost(rows*p.Share, p.Covering)
 		if p.Cost < bar || s.Hints.Forces(ix) {
 			best, bar = p, p.Cost
 		}
@@ -160,7 +160,7 @@ func (f *Finder) pathFor(s *logical.Scan, ix *schema.Index, conds []*scalar.Expr
 		have[kc.Offset] = len(part.Points) == 1 && part.Points[0] != nil
 	}
 	p.combine(s)
-	if stats.CoversUnique(s.Table, have) {
+	if cost.CoversUnique(s.Table, have) {
 		rows, _ := f.TableRows(s.Table)
 		p.unique, p.Share = true, 1/math.Max(rows, 1)
 	} else {
@@ -204,7 +204,7 @@ func (f *Finder) LookupPath(s *logical.Scan, conds []*scalar.Expr, outerRows flo
 		if p == nil {
 			continue
 		}
-		p.Limit = math.Min(full/stats.LookupsCost(1, math.Max(1, rows*p.Share), p.LookupFactor()), LookupRowsMax)
+		p.Limit = math.Min(full/cost.LookupsCost(1, math.Max(1, rows*p.Share), p.LookupFactor()), LookupRowsMax)
 		if s.Hints.Lookup {
 			p.Limit = LookupRowsMax
 		}
@@ -243,7 +243,7 @@ func (f *Finder) joinPath(s *logical.Scan, ix *schema.Index, conds []*scalar.Exp
 	if !fromOuter {
 		return nil
 	}
-	p.unique = stats.CoversUnique(s.Table, have)
+	p.unique = cost.CoversUnique(s.Table, have)
 	p.Share = f.lookupShare(p)
 	return p
 }

@@ -3,8 +3,8 @@ package access
 import (
 	"math"
 
+	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
-	"github.com/scree-db/scree/sql-gateway/statistics"
 )
 
 // rangeShare is the part of the rows in the ranges of a path.

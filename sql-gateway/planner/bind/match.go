@@ -8,10 +8,10 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tidb/pkg/parser/opcode"
 
-	"github.com/scree-db/scree/sql-gateway/fulltext"
+	"github.com/scree-db/scree/sql-gateway/exec/fulltext"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
-	"github.com/scree-db/scree/sql-gateway/schema"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // matchAgainst is MATCH ... AGAINST as a value: how well a row matches, 0 if it does not.

@@ -6,9 +6,9 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
-	"github.com/scree-db/scree/sql-gateway/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
-	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // orderBy builds ORDER BY, or the order by relevance that a full-text search has without it.

@@ -11,10 +11,10 @@ import (
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
-	"github.com/scree-db/scree/sql-gateway/schema"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // RowExprs are the expressions of a table's definition that depend on nothing but the row, typed over columns of their own: one for

@@ -6,11 +6,11 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
-	"github.com/scree-db/scree/sql-gateway/schema"
 	"github.com/scree-db/scree/sql-gateway/spelling"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // RowIDName is TiDB's name for the number that identifies the rows of a table whose primary key does not.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/schema"
 )
 
 // sharedRel is a shared query with what it is called by.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // UPDATE and DELETE change the tables behind a view where its rows are theirs: the view's plan has nothing but filters, joins and

@@ -6,8 +6,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/test_driver"
 
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/sql-gateway/dialect"
-	"github.com/scree-db/scree/sql-gateway/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
 // parseView parses the query of a view. Its literals carry the view's collation, and so keep it in a statement that writes through

@@ -11,7 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // windowing collects the windows of a SELECT while its list and its ORDER BY are built.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // Frame checks and builds a frame. The key of a RANGE with offsets, and what it is compared with, get one type: the

@@ -9,11 +9,11 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/schema"
 )
 
 // ExplainMySQL is EXPLAIN FORMAT=JSON in MySQL's first layout, which its tools draw plans from. Operators that MySQL does not have stand for

@@ -16,7 +16,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
-	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // workingRows has the input of the current round for each enclosing recursion.

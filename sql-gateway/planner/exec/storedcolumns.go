@@ -2,10 +2,10 @@ package exec
 
 import (
 	"github.com/scree-db/scree/codec/row"
+	"github.com/scree-db/scree/sql-gateway/kv/record"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/record"
-	"github.com/scree-db/scree/sql-gateway/schema"
 )
 
 // StoredColumns is a result of columns as the records of a table have them.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/syntax"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // ours has the hints of MySQL that the parser does not know, and what TiDB calls them. Where MySQL would run a block nested loop it has

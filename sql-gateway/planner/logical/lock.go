@@ -3,8 +3,8 @@ package logical
 import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/schema"
 )
 
 // Lock locks the rows of tables that its child's rows come of, as FOR UPDATE and FOR SHARE ask for. Conditions do not move past it: it

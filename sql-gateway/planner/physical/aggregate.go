@@ -10,9 +10,9 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
 )
 
 var decimalZero = value.Decimal{}
@@ -193,7 +193,7 @@ func (pl *Planner) distinctRows(n *logical.Aggregate, part *Aggregate) (rows flo
 	below := pl.Estimate(n.Child)
 	for _, k := range part.Keys {
 		if !k.IsCol() || below.NdvOf(k.Col) == 0 {
-			return math.Max(below.Rows*stats.GroupReduction, 1), false
+			return math.Max(below.Rows*cost.GroupReduction, 1), false
 		}
 	}
 	return pl.Estimate(&logical.Aggregate{Child: n.Child, Keys: part.Keys, KeyCols: part.Cols}).Rows, true

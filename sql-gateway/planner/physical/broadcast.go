@@ -5,10 +5,10 @@ import (
 	"strings"
 
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
-	"github.com/scree-db/scree/sql-gateway/sysvar"
 )
 
 // BroadcastLimits bound the build sides of joins that run on the stores: what a plan expects of them, and what a run lets
@@ -66,7 +66,7 @@ func (pl *Planner) broadcast(j *Join, n *logical.Join) Node {
 		return nil
 	case len(built.Basics().Cols) == 0: // rows without columns have no wire format
 		return nil
-	case !stats.BroadcastPays(probeRows, build, j.Rows, pl.reduced):
+	case !cost.BroadcastPays(probeRows, build, j.Rows, pl.reduced):
 		return nil
 	case j.Lookup != nil || j.Kind == logical.JoinFull || j.BuildLeft && j.Kind != logical.JoinInner || build > float64(pl.broadcasts.Rows):
 		return nil

@@ -1,7 +1,7 @@
 package physical
 
 import (
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 )
 
 // Cost is what the operators of a plan up to p probably cost together, in the rows of package stats.
@@ -16,9 +16,9 @@ func Cost(p Node) float64 {
 		if p.Path.Cost > 0 {
 			return p.Path.Cost
 		}
-		return rows * stats.LookupCost // the rows of index entries
+		return rows * cost.LookupCost // the rows of index entries
 	case *Reader:
-		return sum + stats.SendCost*rows
+		return sum + cost.SendCost*rows
 	case *Exchange:
 		return Cost(p.Reader)
 	case *Join:
@@ -26,11 +26,11 @@ func Cost(p Node) float64 {
 		if p.BuildLeft {
 			build, probe = probe, build
 		}
-		return sum + stats.BuildCost*build.Basics().Rows + stats.ProbeCost*probe.Basics().Rows
+		return sum + cost.BuildCost*build.Basics().Rows + cost.ProbeCost*probe.Basics().Rows
 	case *Apply:
 		return Cost(p.Left) + p.Left.Basics().Rows*Cost(p.Right)
 	case *Aggregate, *Sort, *Window:
-		return sum + stats.BuildCost*p.Inputs()[0].Basics().Rows
+		return sum + cost.BuildCost*p.Inputs()[0].Basics().Rows
 	}
 	return sum
 }

@@ -6,11 +6,11 @@ import (
 	"strings"
 
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
-	"github.com/scree-db/scree/sql-gateway/sysvar"
 )
 
 // Exchange sends the rows of a reader to a task on each store, by a hash of the keys. It is an input of a reader's pushed plan, which the tasks run: a leaf
@@ -90,7 +90,7 @@ func (pl *Planner) exchangeGroups(n *logical.Aggregate, child Node, groups float
 	if _, known := n.Shape(); r == nil || !known || len(n.Keys) == 0 || !pl.pushable(n.Keys) || !pl.pushableAggs(n.Aggs) {
 		return nil // other functions depend on more than stores are told
 	}
-	if !pl.exchanges(r.Rows, func(stores int) bool { return stats.ExchangeGroupsPays(r.Rows, groups, stores) }) ||
+	if !pl.exchanges(r.Rows, func(stores int) bool { return cost.ExchangeGroupsPays(r.Rows, groups, stores) }) ||
 		!pl.Apply(optimization.ExchangeAggregation) {
 		return nil
 	}
@@ -135,7 +135,7 @@ func (pl *Planner) exchangePays(j *Join, left, right float64) bool {
 	if j.BuildLeft {
 		probe, build = build, probe
 	}
-	return pl.exchanges(math.Min(left, right), func(stores int) bool { return stats.ExchangePays(probe, build, j.Rows, stores, pl.reduced) })
+	return pl.exchanges(math.Min(left, right), func(stores int) bool { return cost.ExchangePays(probe, build, j.Rows, stores, pl.reduced) })
 }
 
 // exchanges decides whether stores exchange inputs of which the smallest has so many rows.

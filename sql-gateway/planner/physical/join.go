@@ -6,9 +6,9 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
 )
 
 // hashJoin plans a join: a hash join, whose inner side is read by key where the outer side is small.
@@ -79,7 +79,7 @@ func (pl *Planner) hashJoin(n *logical.Join) (Node, error) {
 const openMost = 64 << 10
 
 // hopedRows is how many rows an index join can hope for on its outer side: it looks at them before it decides.
-func hopedRows(e *stats.Estimate) float64 {
+func hopedRows(e *cost.Estimate) float64 {
 	if e.Open && e.Rows <= openMost {
 		return 1
 	}
@@ -89,7 +89,7 @@ func hopedRows(e *stats.Estimate) float64 {
 func (pl *Planner) lookupSide(n logical.Node, inner Node, path *access.Path) *lookupSide {
 	s := plainScan(n)
 	whole := pl.readerOn(s, pl.ChoosePath(s, true))
-	most := math.Max(entriesTimes*pl.ScanCost(s)/stats.LookupCost, pl.MinRows(entriesLeast))
+	most := math.Max(entriesTimes*pl.ScanCost(s)/cost.LookupCost, pl.MinRows(entriesLeast))
 	if s.Hints.Lookup {
 		most = math.MaxInt32
 	}
@@ -118,7 +118,7 @@ func joinColumns(j *Join, mark *scalar.Column) []*scalar.Column {
 // can run the join: they read all of the inner side then, which nobody has to be sent.
 func (pl *Planner) worthLooking(path *access.Path, n *logical.Join, inner, outer float64) *access.Path {
 	if path != nil && n.Kind == logical.JoinInner && !wantsLookup(n.Left) && !wantsLookup(n.Right) && outer > path.Limit && outer <= float64(pl.broadcasts.Rows) &&
-		stats.BroadcastPays(inner, outer, pl.Estimate(n).Rows, pl.reduced) {
+		cost.BroadcastPays(inner, outer, pl.Estimate(n).Rows, pl.reduced) {
 		return nil
 	}
 	return path
@@ -132,7 +132,7 @@ func (pl *Planner) joinSide(n logical.Node, lookup *access.Path, outerRows float
 	}
 	fetched := *lookup
 	rows, _ := pl.TableRows(lookup.Table)
-	fetched.Cost = stats.LookupsCost(outerRows, rows*lookup.Share, lookup.LookupFactor())
+	fetched.Cost = cost.LookupsCost(outerRows, rows*lookup.Share, lookup.LookupFactor())
 	fetched.Share = math.Min(1, fetched.Share*outerRows)
 	return pl.readerOn(plainScan(n), &fetched), nil
 }
@@ -168,12 +168,12 @@ func (pl *Planner) lookupInto(n logical.Node, on []*scalar.Expr, outerRows float
 	p.Covering = p.Index != nil && p.Covers(s)
 	// Who reads all of it has each of its rows look for partners, too. In columns without a condition that takes no longer than to read them.
 	rows, _ := pl.TableRows(s.Table)
-	all, probing := pl.ScanCost(s), stats.ProbeCost*pl.Estimate(s).Rows
+	all, probing := pl.ScanCost(s), cost.ProbeCost*pl.Estimate(s).Rows
 	if len(s.Conds) == 0 {
 		probing = math.Min(probing, all)
 	}
 	all += probing
-	p.Limit = math.Max(p.Limit, math.Min(all/stats.LookupsCost(1, math.Max(1, rows*p.Share), p.LookupFactor()), access.LookupRowsMax))
+	p.Limit = math.Max(p.Limit, math.Min(all/cost.LookupsCost(1, math.Max(1, rows*p.Share), p.LookupFactor()), access.LookupRowsMax))
 	return p
 }
 
@@ -181,7 +181,7 @@ func (pl *Planner) lookupInto(n logical.Node, on []*scalar.Expr, outerRows float
 func (pl *Planner) joinKeys(j *Join, n *logical.Join) error {
 	left, right := scalar.SetOf(n.Left.Columns()), scalar.SetOf(n.Right.Columns())
 	for _, c := range n.On {
-		l, r, ok := stats.EquiPair(c, left, right)
+		l, r, ok := cost.EquiPair(c, left, right)
 		info, _ := scalar.CmpOpOf(c.Sig)
 		switch {
 		case !ok || scalar.EvalOf(l.Type) == scalar.EvalJSON || !pl.Apply(optimization.HashJoin):
@@ -208,7 +208,7 @@ func (pl *Planner) nullAwareKeys(j *Join, n *logical.Join, left, right scalar.Co
 		j.InEq = n.NullAware
 		return nil
 	}
-	l, r, ok := stats.EquiPair(n.NullAware[0], left, right)
+	l, r, ok := cost.EquiPair(n.NullAware[0], left, right)
 	// Equal JSON documents may differ in their bytes.
 	if !ok || scalar.EvalOf(l.Type) == scalar.EvalJSON || !pl.Apply(optimization.HashJoin) {
 		j.InEq = n.NullAware

@@ -1,8 +1,8 @@
 package physical
 
 import (
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
 )
 
 // JSONTable joins each row of its child with those of a document in it.
@@ -22,5 +22,5 @@ func (p *JSONTable) Children() []Plan { return plans(p.Child) }
 func (p *JSONTable) Explain() Explain { return p.line("rows of JSON in " + p.Node.Doc.Name) }
 
 func (pl *Planner) jsonTable(n *logical.JSONTable, child Node) Node {
-	return &JSONTable{pl.newBase("JSONTable", n.Columns(), child.Basics().Rows*stats.JSONTableRows), child, n}
+	return &JSONTable{pl.newBase("JSONTable", n.Columns(), child.Basics().Rows*cost.JSONTableRows), child, n}
 }

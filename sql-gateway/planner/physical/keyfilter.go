@@ -7,9 +7,9 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
 )
 
 // KeyFilter keeps rows away from a join that cannot find a partner there: once the smaller side is read, its keys go into a reader
@@ -129,7 +129,7 @@ func (p *Reader) joinedShare(before *Join) float64 {
 }
 
 // passing is the part of a reader's rows that a filter lets pass: as many as the small side has of the column's values.
-func (pl *Planner) passing(r *Reader, col, key *scalar.Column, small *stats.Estimate) float64 {
+func (pl *Planner) passing(r *Reader, col, key *scalar.Column, small *cost.Estimate) float64 {
 	s := r.Scan.Scan
 	keys := small.Rows
 	if n := small.NdvOf(key); n > 0 {

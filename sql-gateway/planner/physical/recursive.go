@@ -1,8 +1,8 @@
 package physical
 
 import (
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
 )
 
 // Recursive runs a recursive common table expression.
@@ -82,8 +82,8 @@ func ResidentFrom(path map[Node]bool) (round uint64) {
 		}
 		round = max(round, rescans)
 		if j.Lookup != nil {
-			build := Cost(j.Lookup.Whole) + stats.BuildCost*j.Lookup.Whole.Basics().Rows
-			round = max(round, uint64(build/stats.RunCost))
+			build := Cost(j.Lookup.Whole) + cost.BuildCost*j.Lookup.Whole.Basics().Rows
+			round = max(round, uint64(build/cost.RunCost))
 		}
 	}
 	return round

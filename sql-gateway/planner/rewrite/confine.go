@@ -2,9 +2,9 @@ package rewrite
 
 import (
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
 )
 
 // confinedLeast is how many rows a grouping must read for it to be worth confining.
@@ -21,7 +21,7 @@ func (r *Rewriter) Confine(n logical.Node) logical.Node {
 	}
 	left, right := scalar.SetOf(j.Left.Columns()), scalar.SetOf(j.Right.Columns())
 	for _, c := range j.On {
-		l, key, ok := stats.EquiPair(c, left, right)
+		l, key, ok := cost.EquiPair(c, left, right)
 		if _, _, transitive := scalar.EquatedColumns(c); !ok || !transitive || !r.isGrouped(j.Right, key.Col) {
 			continue
 		}

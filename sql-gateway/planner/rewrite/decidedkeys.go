@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
 )
 
 // dropKeys takes the keys out of a grouping that nobody wants to see, and that others decide: those that come from a table of which a unique key is among the
@@ -37,7 +37,7 @@ func (r *Rewriter) dropKeys(n *logical.Aggregate, needed scalar.ColumnSet) {
 		for i, c := range s.Cols {
 			have[s.Offsets[i]] = have[s.Offsets[i]] || known[c]
 		}
-		if !stats.CoversUnique(s.Table, have) {
+		if !cost.CoversUnique(s.Table, have) {
 			continue
 		}
 		own := scalar.SetOf(s.Cols)

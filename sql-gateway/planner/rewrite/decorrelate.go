@@ -6,9 +6,9 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
 )
 
 // Decorrelate turns applies into joins where it can, innermost first. A correlated subquery mostly refers to the outer
@@ -340,7 +340,7 @@ func uniqueOn(n logical.Node, conds []*scalar.Expr) bool {
 			continue
 		case *logical.Scan:
 			conds = append(conds[:len(conds):len(conds)], x.Conds...)
-			return stats.CoversUnique(x.Table, stats.EquatedOffsets(x, conds))
+			return cost.CoversUnique(x.Table, cost.EquatedOffsets(x, conds))
 		}
 		return false
 	}

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
 )
 
 // An apply with a failure column defers the errors of its subquery row by row. A join can do that only for error 1242, by counting
@@ -31,7 +31,7 @@ func (r *Rewriter) decorrelateDeferring(a *logical.Apply) (logical.Node, error) 
 
 // pushFallible is pushApply for a fallible subquery, after the conditions were pushed into the left side.
 func (r *Rewriter) pushFallible(a *logical.Apply, above []*scalar.Expr) (n logical.Node, err error) {
-	if a.Keep || r.Estimate(a.Left).Rows*(stats.RunCost+r.readCost(a.Right, nil)) <= fallibleBudget {
+	if a.Keep || r.Estimate(a.Left).Rows*(cost.RunCost+r.readCost(a.Right, nil)) <= fallibleBudget {
 		a.Right, err = r.Push(a.Right, nil)
 		return logical.NewSelect(a, dedup(above)), err
 	}

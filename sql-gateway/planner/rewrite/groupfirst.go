@@ -6,9 +6,9 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
 )
 
 const (
@@ -180,7 +180,7 @@ func late(j *logical.Join, rest, table logical.Node, used scalar.ColumnSet) *lat
 		}
 	}
 	for _, c := range j.On {
-		l, _, ok := stats.EquiPair(c, have, own)
+		l, _, ok := cost.EquiPair(c, have, own)
 		if _, _, transitive := scalar.EquatedColumns(c); !ok || !transitive || !scalar.EqualIsIdentical(l.Type) {
 			return nil
 		}

@@ -7,10 +7,10 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // joinGroup is a set of relations that are joined by inner joins alone: any order gives the same rows.
@@ -23,8 +23,8 @@ type joinGroup struct {
 	unique   map[[2]uint64]uniqueKey // see uniqueLeaf
 	leaves   []logical.Node
 	cols     []scalar.ColumnSet // of leaves
-	est      []*stats.Estimate
-	all      *stats.Estimate // of all leaves together, before the conditions between them
+	est      []*cost.Estimate
+	all      *cost.Estimate // of all leaves together, before the conditions between them
 	conds    []groupCond
 	classes  []*eqClass
 	floating []*scalar.Expr // conditions without columns of the group, or volatile ones: they stay on top
@@ -186,9 +186,9 @@ func (g *joinGroup) cheapest(l, r *joinSet) *joinSet {
 	conds := g.conditions(l.mask, r.mask)
 	s := &joinSet{mask: l.mask | r.mask}
 	s.rows = math.Max(l.rows*r.rows*g.share(l, r, conds)*g.relatedShare(l.mask, r.mask), 1)
-	s.cost = l.cost + r.cost + stats.HashJoinCost(l.rows, r.rows, s.rows)
+	s.cost = l.cost + r.cost + cost.HashJoinCost(l.rows, r.rows, s.rows)
 	if len(conds) == 0 {
-		s.cost += stats.ProductCost(s.rows)
+		s.cost += cost.ProductCost(s.rows)
 	}
 	for _, side := range [2][2]*joinSet{{l, r}, {r, l}} {
 		inner, outer := side[0], side[1]
@@ -197,7 +197,7 @@ func (g *joinGroup) cheapest(l, r *joinSet) *joinSet {
 			continue
 		}
 		if path := g.b.LookupPath(scan, conds, outer.rows); path != nil && outer.rows <= path.Limit {
-			s.cost = math.Min(s.cost, outer.cost+stats.LookupJoinCost(outer.rows, s.rows, path.LookupFactor()))
+			s.cost = math.Min(s.cost, outer.cost+cost.LookupJoinCost(outer.rows, s.rows, path.LookupFactor()))
 		}
 	}
 	s.left, s.right, s.conds = l, r, conds
@@ -244,11 +244,11 @@ func (g *joinGroup) share(l, r *joinSet, conds []*scalar.Expr) float64 {
 		}
 		d, known := g.domainOf(c.Args[0].Col)
 		if len(used) > 0 && !known {
-			share *= stats.EqSelectivity
+			share *= cost.EqSelectivity
 			continue
 		}
 		if d == 0 {
-			d = stats.UnknownNDV(math.Max(l.rows, r.rows))
+			d = cost.UnknownNDV(math.Max(l.rows, r.rows))
 		}
 		share /= math.Sqrt(d) // keys are rarely independent of each other
 		most = math.Max(most, d)

@@ -5,9 +5,9 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
 )
 
 // Push moves conditions as far down as they go and orders joins on the way: preds hold above n; the result is n with
@@ -377,7 +377,7 @@ func (r *Rewriter) uniqueMatch(n *logical.Join) bool {
 	var eqs []*scalar.Expr
 	for _, c := range n.On {
 		if info, ok := scalar.CmpOpOf(c.Sig); ok && c.Kind == scalar.KindFunc && info.Op == scalar.CmpEQ {
-			if _, _, ok := stats.EquiPair(c, left, right); ok {
+			if _, _, ok := cost.EquiPair(c, left, right); ok {
 				eqs = append(eqs, c)
 			}
 		}
@@ -389,13 +389,13 @@ func (r *Rewriter) uniqueMatch(n *logical.Join) bool {
 func uniqueUnder(n logical.Node, eqs []*scalar.Expr) bool {
 	switch n := n.(type) {
 	case *logical.Scan:
-		return stats.CoversUnique(n.Table, stats.EquatedOffsets(n, eqs))
+		return cost.CoversUnique(n.Table, cost.EquatedOffsets(n, eqs))
 	case *logical.Select:
 		return uniqueUnder(n.Child, eqs)
 	case *logical.Project:
 		return uniqueUnder(n.Child, eqs)
 	case *logical.Aggregate:
-		return stats.CoversGroup(n, eqs)
+		return cost.CoversGroup(n, eqs)
 	case *logical.Join:
 		return n.Kind == logical.JoinInner && uniqueUnder(n.Left, eqs) && uniqueUnder(n.Right, eqs)
 	}

@@ -7,10 +7,10 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
-	"github.com/scree-db/scree/sql-gateway/schema"
 )
 
 // Conditions on both sides of a join may have to do with each other: what is shipped after a date was hardly ordered long before it. And a few records may
@@ -136,7 +136,7 @@ func (r *Rewriter) related(ref reference) (times float64, err error) {
 	if len(ref.refs) == 1 {
 		expected = ref.wanted / r.ReferredRecords(ref.refs[0], all, ref.wanted)
 	}
-	return stats.Within(expected, hits, asked) / expected, nil
+	return cost.Within(expected, hits, asked) / expected, nil
 }
 
 // sampleReferences reads some of the records that rows refer to, and counts the rows that were asked for theirs, and those whose record is wanted.

@@ -5,9 +5,9 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
 )
 
 // ungroup computes a grouping for each row where every row is a group of its own, as the keys cover a unique one of the table. It returns nil elsewhere,
@@ -48,7 +48,7 @@ func groupsAreRows(a *logical.Aggregate) bool {
 			have[s.Offsets[i]] = true
 		}
 	}
-	return stats.CoversUnique(s.Table, have)
+	return cost.CoversUnique(s.Table, have)
 }
 
 // ofOneRow is what a function gives for a single row; nil: that is not known.

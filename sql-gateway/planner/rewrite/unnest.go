@@ -6,9 +6,9 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/planner/stats"
 )
 
 // runsLeast is how often a subquery must run for a join to be thought of.
@@ -153,7 +153,7 @@ func (u *unnesting) withDomain(rows logical.Node, conds []*scalar.Expr) *perValu
 	own := scalar.SetOf(rows.Columns())
 	conds = u.normalize(conds)
 	equal := slices.DeleteFunc(slices.Clone(conds), func(c *scalar.Expr) bool {
-		_, _, ok := stats.EquiPair(c, own, u.outer)
+		_, _, ok := cost.EquiPair(c, own, u.outer)
 		return !ok
 	})
 	if len(equal) == 0 {
@@ -166,7 +166,7 @@ func (u *unnesting) withDomain(rows logical.Node, conds []*scalar.Expr) *perValu
 
 // addCosts notes what it costs either way to find those of some rows that equal the values.
 func (u *unnesting) addCosts(rows logical.Node, equal, conds []*scalar.Expr) {
-	u.apart += u.runs * stats.RunCost
+	u.apart += u.runs * cost.RunCost
 	table := scanOf(rows, equal[0])
 	if table == nil {
 		return
@@ -184,7 +184,7 @@ func (u *unnesting) addCosts(rows logical.Node, equal, conds []*scalar.Expr) {
 		u.apart += u.runs * each
 	}
 	partners := meeting(equal)
-	u.joined += math.Min(whole, u.runs*u.ScanCost(partners)) + stats.ProbeCost*u.runs*u.Estimate(partners).Rows
+	u.joined += math.Min(whole, u.runs*u.ScanCost(partners)) + cost.ProbeCost*u.runs*u.Estimate(partners).Rows
 }
 
 // scanOf finds the table below filters and joins that a condition is about.

@@ -13,8 +13,8 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
-	"github.com/scree-db/scree/sql-gateway/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // seesBytes are the functions whose result depends on the bytes of a text.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
-	"github.com/scree-db/scree/sql-gateway/planner/sqlerr"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 func otherFunctions() map[string]fnDef {

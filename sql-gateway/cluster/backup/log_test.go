@@ -1,0 +1,229 @@
+package backup_test
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	_ "github.com/go-sql-driver/mysql"
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/server/node"
+	"github.com/scree-db/scree/server/zaplog"
+	"github.com/scree-db/scree/sql-gateway/cluster/backup"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/objectstore"
+	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/sql-gateway/tabular"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+func TestMain(m *testing.M) {
+	zaplog.ReplaceGlobals(slog.New(slog.DiscardHandler))
+	os.Exit(m.Run())
+}
+
+// rig is a cluster with a gateway, and a place for its log.
+type rig struct {
+	*testing.T
+	cluster *node.Cluster
+	client  *kvclient.Client
+	db      *sql.DB
+	addr    string
+	place   objectstore.Store
+}
+
+// serverFiles is the directory of secure-file-priv.
+type serverFiles string
+
+func (f serverFiles) Dir() string { return string(f) }
+
+func (f serverFiles) Find(string) ([]tabular.File, error) { return nil, fs.ErrNotExist }
+
+func newRig(t *testing.T) *rig {
+	ctx := context.Background()
+	cluster, err := node.StartCluster(ctx, node.ClusterOptions{Dir: t.TempDir(), Stores: 1})
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, cluster.Close()) })
+	require.NoError(t, cluster.WaitReady(ctx))
+	r := &rig{T: t, cluster: cluster}
+	r.client = kvclient.New(cluster.Placement(), cluster.Dialer(), kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
+	t.Cleanup(func() { require.NoError(t, r.client.Close()) })
+	etcd, err := cluster.PD().Etcd()
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, etcd.Close()) })
+	dir := t.TempDir()
+	server, err := session.NewServer(session.Config{
+		Addr: "127.0.0.1:0", Client: r.client, Version: "test", SafePoints: cluster.PD(), Placement: cluster.PD(), Etcd: etcd, GatewayID: "test", Files: serverFiles(dir), Spill: cluster.Spill(),
+	})
+	require.NoError(t, err)
+	served := make(chan error, 1)
+	go func() { served <- server.Serve(ctx) }()
+	t.Cleanup(func() { require.NoError(t, errors.Join(server.Close(), <-served)) })
+	r.addr = server.Addr().String()
+	r.db = r.as("root")
+	r.place, err = objectstore.Open(filepath.Join(dir, "place"))
+	require.NoError(t, err)
+	return r
+}
+
+// as connects as a user.
+func (r *rig) as(user string) *sql.DB {
+	db, err := sql.Open("mysql", fmt.Sprintf("%s@tcp(%s)/test", user, r.addr))
+	require.NoError(r, err)
+	r.Cleanup(func() { require.NoError(r, db.Close()) })
+	return db
+}
+
+func (r *rig) exec(statements ...string) {
+	r.Helper()
+	for _, s := range statements {
+		_, err := r.db.Exec(s)
+		require.NoError(r, err, s)
+	}
+}
+
+// write adds what has been committed to the log.
+func (r *rig) write() {
+	r.Helper()
+	require.NoError(r, backup.WriteLog(context.Background(), r.client, backup.LogOptions{
+		To: r.place, SafePoints: r.cluster.PD(), ClusterID: 7, Every: time.Second, Hold: time.Minute, Once: true, Logger: slog.New(slog.DiscardHandler),
+		Variables: func(context.Context) (map[string]string, error) { return nil, nil },
+	}))
+}
+
+// restored gives the pairs that a restore would write, and their timestamp.
+func (r *rig) restored() (pairs map[string]string, ts uint64) {
+	r.Helper()
+	require.NoError(r, backup.Newest(context.Background(), r.place, func(it kvclient.Iterator, at uint64) { pairs, ts = r.all(it), at }))
+	return pairs, ts
+}
+
+// check compares each pair that a restore would write with the cluster as it was then.
+func (r *rig) check() {
+	r.Helper()
+	ctx := context.Background()
+	got, ts := r.restored()
+	want := make(map[string]string)
+	for _, keys := range catalog.BackupRanges() {
+		maps.Copy(want, r.all(r.client.Snapshot(ts).Scan(ctx, keys, false)))
+	}
+	visible, err := catalog.VisibleAt(ctx, catalog.FromClient(r.client), ts)
+	require.NoError(r, err)
+	hidden := func(k, _ string) bool { return k[0] == 't' && !visible.Has([]byte(k)) }
+	maps.DeleteFunc(got, hidden)
+	maps.DeleteFunc(want, hidden)
+	require.Len(r, got, len(want))
+	for k, v := range want {
+		require.Equal(r, v, got[k], "%q", k)
+	}
+}
+
+func (r *rig) all(it kvclient.Iterator) map[string]string {
+	defer it.Close()
+	all := make(map[string]string)
+	for {
+		key, val, ok, err := it.Next()
+		require.NoError(r, err)
+		if !ok {
+			return all
+		}
+		all[string(key)] = string(val)
+	}
+}
+
+// Rows and index entries are in the log that changes of tables have written out of sight, with timestamps before those of the last segment. What a failed change has
+// left under the same id is not.
+func TestLogHasWhatAppears(t *testing.T) {
+	r := newRig(t)
+	r.exec("CREATE TABLE t (id INT PRIMARY KEY, v INT, w INT)", // more rows than are copied at once
+		"INSERT INTO t WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 20) SELECT a.i * 1000 + b.i * 50 + c.i, 1, a.i FROM n a, n b, n c WHERE c.i <= 20",
+		"INSERT INTO t SELECT id + 100000, id, w FROM t", "CREATE TABLE big SELECT * FROM t")
+	r.write()
+	r.check()
+	_, err := r.db.Exec("ALTER TABLE t ADD UNIQUE (v)")
+	require.ErrorContains(t, err, "Duplicate entry")
+	r.write()
+	r.exec("UPDATE t SET v = id", "ALTER TABLE t ADD UNIQUE (v)", "DELETE FROM t WHERE id < 2000")
+	r.write()
+	r.check()
+	r.exec("ALTER TABLE t MODIFY w BIGINT", "CREATE TABLE copy SELECT * FROM t", "UPDATE copy SET v = 7 WHERE id < 5000", "TRUNCATE TABLE big", "INSERT INTO big SELECT * FROM t LIMIT 5")
+	r.write()
+	r.check()
+}
+
+// Accounts, what they may do, and what FLASHBACK CLUSTER puts back are in the log like rows.
+func TestLogHasAccountsAndFlashbacks(t *testing.T) {
+	r := newRig(t)
+	r.exec("CREATE TABLE t (id INT PRIMARY KEY)", "INSERT INTO t VALUES (1), (2)", "CREATE USER joe IDENTIFIED BY 'old'")
+	r.write()
+	r.exec("CREATE USER ann", "GRANT SELECT ON test.t TO ann", "ALTER USER joe IDENTIFIED BY 'new'", "CREATE ROLE reader", "GRANT reader TO joe")
+	r.write()
+	r.check()
+	past, err := r.client.TS(context.Background())
+	require.NoError(t, err)
+	r.exec("DROP USER ann", "DELETE FROM t", "CREATE TABLE later (id INT PRIMARY KEY)", "ALTER TABLE t ADD v INT DEFAULT 7", "INSERT INTO t VALUES (3, 3)")
+	r.write()
+	r.exec(fmt.Sprintf("FLASHBACK CLUSTER TO TSO %d", past), "INSERT INTO t VALUES (4)")
+	r.write()
+	r.check()
+	require.Equal(t, "7", r.row("SELECT SUM(id) FROM t"))
+}
+
+// FULLTEXT and multi-valued indexes have entries of their own, which CHECK TABLE does not miss.
+func TestLogHasInvertedIndexes(t *testing.T) {
+	r := newRig(t)
+	r.exec("CREATE TABLE t (id INT PRIMARY KEY, text TEXT, tags JSON, FULLTEXT (text), INDEX ((CAST(tags AS CHAR(9) ARRAY))))")
+	r.write()
+	r.exec(`INSERT INTO t VALUES (1, 'red apples', '["a", "b"]'), (2, 'green pears', '["c"]')`, "ALTER TABLE t ADD v INT, ADD FULLTEXT again (text)")
+	r.write()
+	id := int64(0)
+	require.NoError(t, r.db.QueryRow("SELECT tidb_table_id FROM information_schema.tables WHERE table_name = 't' AND table_schema = 'test'").Scan(&id))
+	entries := make(map[int64]int)
+	pairs, _ := r.restored()
+	for key := range pairs {
+		if k, err := tablekey.Decode([]byte(key)); err == nil && k.TableID == id {
+			entries[k.IndexID]++
+		}
+	}
+	require.Equal(t, map[int64]int{0: 2, 2: 4, 3: 3, 4: 4}, entries, "rows, words, tags and words again")
+}
+
+// A log that nobody wrote until garbage collection had passed its end goes on from a new full backup.
+func TestLogBeginsAnew(t *testing.T) {
+	r := newRig(t)
+	ctx := context.Background()
+	r.exec("CREATE TABLE t (id INT PRIMARY KEY)")
+	r.write()
+	c, err := backup.Inspect(ctx, r.place)
+	require.NoError(t, err)
+	require.Len(t, c.Full, 1)
+	require.NoError(t, r.cluster.PD().DeleteGCBarrier(ctx, backup.BarrierID(r.place)))
+	r.exec("INSERT INTO t VALUES (1)")
+	now, err := r.client.TS(ctx)
+	require.NoError(t, err)
+	_, _, err = r.cluster.PD().AdvanceTxnSafePoint(ctx, now)
+	require.NoError(t, err)
+	require.NoError(t, r.cluster.PD().AdvanceGCSafePoint(ctx, now))
+	require.Eventually(t, func() bool {
+		_, err := r.client.Snapshot(now-1).Get(ctx, []byte("k"))
+		return backup.IsGone(err)
+	}, time.Minute, 10*time.Millisecond)
+	r.write()
+	c, err = backup.Inspect(ctx, r.place)
+	require.NoError(t, err)
+	require.Len(t, c.Full, 2)
+	r.check()
+	r.exec("INSERT INTO t VALUES (2)")
+	r.write()
+	r.check()
+}

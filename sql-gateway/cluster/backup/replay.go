@@ -1,0 +1,275 @@
+package backup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/objectstore"
+	"github.com/scree-db/scree/sql-gateway/pairsort"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// history iterates over the versions of a log up to a timestamp, in key order and the newest first.
+type history struct {
+	at        uint64
+	variables map[string]string // at the end of the last segment
+
+	mu     sync.Mutex
+	sorter *pairsort.Sorter
+	last   uint64                  // the end of the newest segment
+	wiped  map[catalog.Data]uint64 // versions below the timestamp are void
+
+	it   *pairsort.Iterator
+	next version // the first one of the next key
+	more bool
+}
+
+// version is a value of a key.
+type version struct {
+	key, val []byte
+	deleted  bool
+}
+
+// variablesOf returns the global variables of the state.
+func (s *Source) variablesOf(h *history) map[string]string {
+	if h.last == 0 {
+		return s.Variables
+	}
+	return h.variables
+}
+
+// segmentsMax is how many segments are read at the same time.
+const segmentsMax = 8
+
+// readHistory reads the log of a source. What does not fit in memory goes to temporary files.
+func (s *Source) readHistory(ctx context.Context, dir *spill.Dir) (*history, error) {
+	h := &history{at: s.At, wiped: make(map[catalog.Data]uint64), sorter: pairsort.New(nil, dir)}
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(segmentsMax)
+	for _, seg := range s.log {
+		if seg.name != "" {
+			g.Go(func() error { return h.read(ctx, s, seg) })
+		}
+	}
+	err := g.Wait()
+	if err == nil {
+		h.it, err = h.sorter.Sorted()
+	}
+	if err == nil {
+		err = h.advance()
+	}
+	if err != nil {
+		return nil, errors.Join(err, h.close())
+	}
+	return h, nil
+}
+
+func (h *history) read(ctx context.Context, s *Source, seg segment) error {
+	var composite, val []byte
+	head, err := s.readSegment(ctx, seg, func(key []byte, ts uint64, value []byte) error {
+		if ts > h.at {
+			return nil
+		}
+		if d, all, ok := catalog.DataOf(key); ok && all && value == nil {
+			h.wipe(d, ts)
+			return nil
+		}
+		composite = memcmp.AppendUint64Desc(memcmp.AppendBytes(composite[:0], key), ts)
+		val = append(val[:0], 0)
+		if value != nil {
+			val[0] = 1
+		}
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		return h.sorter.Add(composite, append(val, value...), false)
+	})
+	if err != nil {
+		return err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if head.To > h.last {
+		h.last, h.variables = head.To, head.Variables
+	}
+	return nil
+}
+
+// readSegment is the function of the same name for an object of the place.
+func (s *Source) readSegment(ctx context.Context, seg segment, take func(key []byte, ts uint64, val []byte) error) (segmentHead, error) {
+	in, err := s.place.Get(ctx, seg.name)
+	if err != nil {
+		return segmentHead{}, err
+	}
+	head, err := readSegment(in, seg.span, take)
+	if err == nil && head.ClusterID != s.ClusterID {
+		err = errors.New("it is of another cluster")
+	}
+	if err = errors.Join(err, in.Close()); err != nil {
+		err = fmt.Errorf("%s: %w", seg.name, err)
+	}
+	return head, err
+}
+
+func (h *history) wipe(d catalog.Data, ts uint64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.wiped[d] = max(h.wiped[d], ts)
+}
+
+// has reports whether a version of a key is left.
+func (h *history) has(key []byte, ts uint64) bool {
+	d, _, ok := catalog.DataOf(key)
+	return !ok || ts >= h.wiped[d]
+}
+
+func (h *history) advance() error {
+	for {
+		composite, val, ok, err := h.it.Next()
+		if h.more = ok; err != nil || !ok {
+			return err
+		}
+		key, rest, err := memcmp.DecodeBytes(composite, h.next.key[:0])
+		if err != nil {
+			return err
+		}
+		ts, _, err := memcmp.DecodeUint64Desc(rest)
+		if err != nil {
+			return err
+		}
+		h.next.key = key
+		if h.has(key, ts) {
+			h.next.deleted, h.next.val = val[0] == 0, append(h.next.val[:0], val[1:]...)
+			return nil
+		}
+	}
+}
+
+// take moves the newest version of the next key to v. If that is a deletion, before is the value before it, nil if the log has none.
+func (h *history) take(v *version) (before []byte, err error) {
+	v.key, v.val, v.deleted = append(v.key[:0], h.next.key...), append(v.val[:0], h.next.val...), h.next.deleted
+	for {
+		if err := h.advance(); err != nil || !h.more || !bytes.Equal(h.next.key, v.key) {
+			return before, err
+		}
+		if v.deleted && before == nil && !h.next.deleted {
+			before = bytes.Clone(h.next.val)
+		}
+	}
+}
+
+func (h *history) close() (err error) {
+	if h.it != nil {
+		err = h.it.Close()
+	}
+	return errors.Join(err, h.sorter.Close())
+}
+
+// replay is a full backup with the changes of a log.
+type replay struct {
+	full kvclient.Iterator
+	log  *history
+
+	key, val []byte // the next pair of the full backup
+	more     bool
+	begun    bool
+	now      version
+}
+
+var _ kvclient.Iterator = (*replay)(nil)
+
+// Next implements kvclient.Iterator.
+func (r *replay) Next() (key, val []byte, ok bool, err error) {
+	for {
+		if !r.begun {
+			if r.key, r.val, r.more, err = r.full.Next(); err != nil {
+				return nil, nil, false, err
+			}
+			r.begun = true
+		}
+		if !r.more && !r.log.more {
+			return nil, nil, false, nil
+		}
+		order := 1
+		if r.more {
+			order = -1
+			if r.log.more {
+				order = bytes.Compare(r.key, r.log.next.key)
+			}
+		}
+		if order < 0 {
+			r.begun = false
+			return r.key, r.val, true, nil
+		}
+		before, err := r.log.take(&r.now)
+		if err != nil {
+			return nil, nil, false, err
+		}
+		if order == 0 {
+			if r.begun = false; before == nil {
+				before = r.val
+			}
+		}
+		if !r.now.deleted {
+			return r.now.key, r.now.val, true, nil
+		}
+		if before == nil {
+			continue
+		}
+		if purge, err := catalog.IsPurge(r.now.key, before); err != nil || purge {
+			return r.now.key, before, err == nil, err
+		}
+	}
+}
+
+// Close implements kvclient.Iterator.
+func (r *replay) Close() { r.full.Close() }
+
+// keptPairs are the pairs of a full backup without those of tables and indexes that DDL was filling. The log has these if they were published.
+type keptPairs struct {
+	kvclient.Iterator
+	ctx  context.Context
+	ts   uint64 // of the full backup
+	log  *history
+	meta []kvclient.Pair
+	kept *catalog.Visible
+}
+
+// Next implements kvclient.Iterator.
+func (p *keptPairs) Next() (key, val []byte, ok bool, err error) {
+	for {
+		if key, val, ok, err = p.Iterator.Next(); err != nil || !ok {
+			return nil, nil, false, err
+		}
+		if key[0] == 'm' {
+			p.meta = append(p.meta, kvclient.Pair{Key: bytes.Clone(key), Value: bytes.Clone(val)})
+		}
+		if key[0] != 't' {
+			return key, val, true, nil
+		}
+		if p.kept == nil {
+			if p.kept, err = catalog.KeptBy(p.ctx, p.meta); err != nil {
+				return nil, nil, false, err
+			}
+		}
+		if p.kept.Has(key) && p.log.has(key, p.ts) {
+			return key, val, true, nil
+		}
+	}
+}
+
+// pairs gives the pairs of the state. skip is that of the files; nil: all are read.
+func (s *Source) pairs(ctx context.Context, log *history, skip func(from, to []byte) bool) kvclient.Iterator {
+	full := &files{ctx: ctx, from: objectstore.Below(s.place, s.Dir), rest: s.Files, skip: skip}
+	if len(s.log) == 0 {
+		return full
+	}
+	return &replay{full: &keptPairs{Iterator: full, ctx: ctx, ts: s.TS, log: log}, log: log}
+}

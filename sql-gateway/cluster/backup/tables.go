@@ -1,0 +1,344 @@
+package backup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/objectstore"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// Renamed is a table of a backup, or a database if it names no table, and what that is called after the restore.
+type Renamed struct{ From, To schema.TableName }
+
+// TablesOptions say what to restore into a cluster that has others.
+type TablesOptions struct {
+	From    objectstore.Store
+	Catalog *catalog.Catalog
+	// Names are the tables and databases; nil: all databases but mysql.
+	Names []Renamed
+	// At and Spill are those of RestoreOptions.
+	At    uint64
+	Spill *spill.Dir
+	Warn  func(schema.Warning)
+}
+
+// RestoredTables is what RestoreTables has written.
+type RestoredTables struct {
+	Restored
+	// BackupTS is the timestamp of the state, and ClusterTS that from which on it is here.
+	BackupTS, ClusterTS uint64
+}
+
+// tablesRestore is a RestoreTables at work.
+type tablesRestore struct {
+	*TablesOptions
+	c       *kvclient.Client
+	backup  *catalog.Backup
+	visible *catalog.Visible
+	chosen  []chosenTable
+	names   map[schema.TableName]schema.TableName // of tables, by those in the backup in lower case
+	tables  []*catalog.RestoredTable              // to be published
+	ids     map[int64]int64                       // physical ones, by those in the backup
+	rows    map[int64]int64                       // counts, by new physical ids
+
+	added additions
+
+	done RestoredTables
+	now  int64               // physical id in the backup of what is being written
+	in   *kvclient.Ingestion // for that; nil: none
+	key  []byte              // memory for one
+}
+
+type chosenTable struct {
+	*schema.Table
+	as schema.TableName
+}
+
+// RestoreTables writes tables of a backup into a cluster that is in use, where they must not exist yet. Each of them appears with all its rows.
+func RestoreTables(ctx context.Context, c *kvclient.Client, o TablesOptions) (*RestoredTables, error) {
+	if ok, err := c.CanIngest(ctx); !ok || err != nil {
+		return nil, errors.Join(errors.New("some stores are missing, or of an older release"), err)
+	}
+	contents, err := Inspect(ctx, o.From)
+	if err != nil {
+		return nil, err
+	}
+	s, err := contents.Source(o.At)
+	if err != nil {
+		return nil, err
+	}
+	log, err := s.readHistory(ctx, o.Spill)
+	if err != nil {
+		return nil, err
+	}
+	r := &tablesRestore{
+		TablesOptions: &o, c: c, added: additions{catalog: o.Catalog}, ids: make(map[int64]int64), rows: make(map[int64]int64), names: make(map[schema.TableName]schema.TableName),
+	}
+	r.done.Time, r.done.BackupTS = s.Time(), s.At
+	pairs := s.pairs(ctx, log, r.skips)
+	err = r.write(ctx, pairs)
+	pairs.Close()
+	if err = errors.Join(err, log.close()); err == nil {
+		err = r.publish(ctx)
+	}
+	for _, t := range r.tables {
+		r.Catalog.AbandonRestored(ctx, t)
+	}
+	if err != nil {
+		return nil, errors.Join(err, r.added.undo(ctx))
+	}
+	return &r.done, nil
+}
+
+// write reads the schema, which comes first, and then the rows of the chosen tables.
+func (r *tablesRestore) write(ctx context.Context, pairs kvclient.Iterator) error {
+	var meta []kvclient.Pair
+	key, val, ok, err := pairs.Next()
+	for ; err == nil && ok && key[0] <= 'm'; key, val, ok, err = pairs.Next() {
+		if !isOther(key) {
+			meta = append(meta, kvclient.Pair{Key: bytes.Clone(key), Value: bytes.Clone(val)})
+		}
+	}
+	if err != nil {
+		return err
+	}
+	if r.backup, err = catalog.ReadBackup(ctx, meta); err != nil {
+		return err
+	}
+	if err := r.prepare(ctx); err != nil {
+		return err
+	}
+	for err == nil && ok {
+		if err = r.add(ctx, key, val); err == nil {
+			key, val, ok, err = pairs.Next()
+		}
+	}
+	return r.end(err)
+}
+
+// prepare chooses the tables, and makes room for them.
+func (r *tablesRestore) prepare(ctx context.Context) error {
+	r.visible = r.backup.Visible()
+	names := r.Names
+	if names == nil {
+		for _, db := range r.backup.Databases() {
+			if !strings.EqualFold(db.Name, "mysql") {
+				names = append(names, Renamed{schema.TableName{DB: db.Name}, schema.TableName{DB: db.Name}})
+			}
+		}
+	}
+	r.Names = names
+	for _, n := range names {
+		if err := r.choose(n); err != nil {
+			return err
+		}
+	}
+	r.chosen = parentsFirst(r.chosen)
+	for _, n := range names {
+		db, err := r.backup.RealDatabase(n.From.DB)
+		if err != nil {
+			return err
+		}
+		made, err := r.Catalog.RestoreDatabase(ctx, r.backup, db, n.To.DB)
+		if err != nil {
+			return err
+		}
+		if made {
+			r.added.add("DATABASE", schema.TableName{DB: n.To.DB}, 0)
+		}
+	}
+	ts, err := r.c.TS(ctx)
+	if err != nil {
+		return err
+	}
+	r.done.ClusterTS = ts
+	for _, t := range r.chosen {
+		if t.View != nil {
+			continue
+		}
+		made, err := r.Catalog.PrepareRestored(ctx, r.backup, t.Table, t.as, r.nameOf)
+		if err != nil {
+			return err
+		}
+		r.tables = append(r.tables, made)
+		for _, id := range t.PhysicalIDs() {
+			r.ids[id] = made.IDs[id]
+		}
+	}
+	return nil
+}
+
+// choose adds a table, or all of a database. None of them may exist.
+func (r *tablesRestore) choose(n Renamed) error {
+	tables := r.backup.Tables(n.From.DB)
+	if _, err := r.backup.RealDatabase(n.From.DB); err != nil {
+		return err
+	}
+	if n.From.Name != "" {
+		t, err := r.backup.Table(n.From.DB, n.From.Name)
+		if err != nil {
+			return err
+		}
+		tables = []*schema.Table{t}
+	}
+	for _, t := range tables {
+		as := schema.TableName{DB: n.To.DB, Name: t.Name}
+		if n.From.Name != "" {
+			as.Name = n.To.Name
+		}
+		if _, err := r.Catalog.Current().Table(as.DB, as.Name); err == nil {
+			return schema.NewError(mysql.ErrTableExists, as.DB+"."+as.Name)
+		}
+		if _, twice := r.names[lower(t.TableName())]; twice {
+			return schema.NewError(mysql.ErrNonuniqTable, t.Name)
+		}
+		r.names[lower(t.TableName())] = as
+		r.chosen = append(r.chosen, chosenTable{t, as})
+	}
+	return nil
+}
+
+// parentsFirst puts tables behind those that their foreign keys refer to: replicas check the keys as they get the rows.
+func parentsFirst(tables []chosenTable) []chosenTable {
+	left := make(map[schema.TableName]chosenTable, len(tables))
+	for _, t := range tables {
+		left[lower(t.TableName())] = t
+	}
+	ordered := make([]chosenTable, 0, len(tables))
+	var add func(name schema.TableName)
+	add = func(name schema.TableName) {
+		t, ok := left[name]
+		if !ok {
+			return
+		}
+		delete(left, name)
+		for _, f := range t.ForeignKeys {
+			add(lower(f.Parent()))
+		}
+		ordered = append(ordered, t)
+	}
+	for _, t := range tables {
+		add(lower(t.TableName()))
+	}
+	return ordered
+}
+
+func lower(n schema.TableName) schema.TableName {
+	return schema.TableName{DB: strings.ToLower(n.DB), Name: strings.ToLower(n.Name)}
+}
+
+// nameOf is the name that a table of the backup has here.
+func (r *tablesRestore) nameOf(n schema.TableName) schema.TableName {
+	if now, ok := r.names[lower(n)]; ok {
+		return now
+	}
+	return n
+}
+
+// skips has files left out that have no rows of the chosen tables.
+func (r *tablesRestore) skips(from, to []byte) bool {
+	if r.backup == nil { // the schema has not come to its end
+		return false
+	}
+	for id := range r.ids {
+		keys := tablekey.TableRange(id)
+		if bytes.Compare(from, keys.End) < 0 && (to == nil || bytes.Compare(keys.Start, to) < 0) {
+			return false
+		}
+	}
+	return true
+}
+
+// add writes a row or index entry of a chosen table under its new id.
+func (r *tablesRestore) add(ctx context.Context, key, val []byte) error {
+	d, _, ok := catalog.DataOf(key)
+	id, chosen := r.ids[d[0]]
+	if !ok || !chosen || !r.visible.Has(key) {
+		return nil
+	}
+	if r.in == nil || d[0] != r.now {
+		if err := r.end(nil); err != nil {
+			return err
+		}
+		r.in, r.now = r.c.NewIngestion(ctx, r.done.ClusterTS), d[0]
+	}
+	if d[1] == 0 {
+		r.rows[id]++
+	}
+	r.done.Pairs, r.done.Bytes = r.done.Pairs+1, r.done.Bytes+int64(len(key)+len(val))
+	r.key = append(tablekey.AppendTablePrefix(r.key[:0], id), key[tablekey.TablePrefixLen:]...)
+	return r.in.Add(r.key, val)
+}
+
+// end waits for what has been added. err is that of the caller.
+func (r *tablesRestore) end(err error) error {
+	if r.in == nil {
+		return err
+	}
+	in := r.in
+	r.in = nil
+	return in.End(err)
+}
+
+// publish adds the tables to the schema, and then what refers to them.
+func (r *tablesRestore) publish(ctx context.Context) error {
+	for len(r.tables) > 0 {
+		t := r.tables[0]
+		warnings, err := r.Catalog.PublishRestored(ctx, t)
+		if errors.As(err, new(*kvclient.UndeterminedError)) {
+			r.tables = r.tables[1:] // it may be there; if not, its rows go with this gateway's other reservations
+		}
+		if err != nil {
+			return err
+		}
+		r.tables = r.tables[1:]
+		r.added.add("TABLE", t.As(), t.ID)
+		for _, w := range warnings {
+			r.Warn(w)
+		}
+		r.count(t)
+	}
+	for _, t := range r.chosen {
+		if t.View == nil {
+			continue
+		}
+		if err := r.Catalog.RestoreView(ctx, t.Table, t.as); err != nil {
+			return fmt.Errorf("restore view %s.%s: %w", t.as.DB, t.as.Name, err)
+		}
+		r.added.add("VIEW", t.as, 0)
+	}
+	for _, n := range r.Names {
+		if n.From.Name != "" {
+			continue
+		}
+		for _, p := range r.backup.Routines(n.From.DB) {
+			if err := r.Catalog.RestoreRoutine(ctx, p, n.To.DB); err != nil {
+				return err
+			}
+			r.added.add(p.Kind, schema.TableName{DB: n.To.DB, Name: p.Name}, 0)
+		}
+	}
+	return nil
+}
+
+// count has the planner know how many rows a table has.
+func (r *tablesRestore) count(t *catalog.RestoredTable) {
+	delta := make(map[int64]int64)
+	for _, id := range t.PhysicalIDs() {
+		delta[id] = r.rows[id]
+		if id != t.ID {
+			delta[t.ID] += r.rows[id]
+		}
+	}
+	r.Catalog.AddRows(delta)
+}

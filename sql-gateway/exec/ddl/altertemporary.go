@@ -1,0 +1,75 @@
+package ddl
+
+import (
+	"context"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+)
+
+// alterTemporary is ALTER TABLE of a temporary table: an INSERT ... SELECT from its old form to its new one.
+func (s *Statement) alterTemporary(ctx context.Context, stmt *ast.AlterTableStmt) (wire.OK, error) {
+	if err := s.Txn.Commit(ctx); err != nil {
+		return wire.OK{}, err
+	}
+	a, err := s.Temporary.catalog().AlterTemporary(ctx, s.DB, stmt)
+	if err != nil {
+		return wire.OK{}, err
+	}
+	s.warn(a.Warnings)
+	ok, err := s.copyRows(a)
+	if err != nil {
+		s.Txn.Rollback()
+	}
+	s.cleanUp(ctx, "cannot remove the rows of a temporary table's other form", func(ctx context.Context) error { return a.Finish(ctx, err == nil) })
+	return ok, err
+}
+
+// alteredName is the name by which copyRows reads the old form of the table.
+const alteredName = "#altered"
+
+func (s *Statement) copyRows(a *catalog.TemporaryAlteration) (wire.OK, error) {
+	from := *a.Old
+	from.Name = alteredName
+	old := &ast.TableName{Schema: ast.NewCIStr(from.DB), Name: ast.NewCIStr(from.Name)}
+	insert := &ast.InsertStmt{Table: insertInto(&ast.TableName{Schema: ast.NewCIStr(a.New.DB), Name: ast.NewCIStr(a.New.Name)})}
+	fields := &ast.FieldList{}
+	for _, c := range a.New.Columns {
+		value, err := s.copied(a, c)
+		if err != nil {
+			return wire.OK{}, err
+		}
+		if value != nil {
+			insert.Columns = append(insert.Columns, &ast.ColumnName{Name: ast.NewCIStr(c.Name)})
+			fields.Fields = append(fields.Fields, &ast.SelectField{Expr: value})
+		}
+	}
+	insert.Select = &ast.SelectStmt{
+		Kind: ast.SelectStmtKindSelect, SelectStmtOpts: &ast.SelectStmtOpts{}, Fields: fields,
+		From: &ast.TableRefsClause{TableRefs: &ast.Join{Left: &ast.TableSource{Source: old}}},
+	}
+	return s.Insert(Insert{InsertStmt: insert, Unlisted: &from, KeepZero: true})
+}
+
+// copied is the value of a column of the new form: that of the old one, or for a new column its default. It is nil where the INSERT finds
+// a value itself.
+func (s *Statement) copied(a *catalog.TemporaryAlteration, c *schema.Column) (ast.ExprNode, error) {
+	if c.Generated != nil {
+		return nil, nil
+	}
+	if old := a.Column(c); old != nil {
+		return &ast.ColumnNameExpr{Name: &ast.ColumnName{Name: ast.NewCIStr(old.Name)}}, nil
+	}
+	if c.IsAutoIncrement() || c.HasDefault || c.DefaultExpr != "" {
+		return nil, nil
+	}
+	v, err := c.Initial()
+	if err != nil || v.IsNull() {
+		return nil, err
+	}
+	return ast.NewValueExpr(string(v.AppendText(nil, c.Type)), mysql.DefaultCharset, mysql.DefaultCollationName), nil
+}

@@ -1,0 +1,178 @@
+package ddl
+
+import (
+	"context"
+	"errors"
+	"strconv"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// createSelect is CREATE TABLE ... SELECT: others see the table when it has its rows.
+func (s *Statement) createSelect(ctx context.Context, stmt *ast.CreateTableStmt) (wire.OK, error) {
+	if stmt.TemporaryKeyword != ast.TemporaryNone {
+		return wire.OK{}, schema.NotSupported("global temporary tables")
+	}
+	if err := s.Txn.Commit(ctx); err != nil {
+		return wire.OK{}, err
+	}
+	c, db := s.Catalog, s.dbOf(stmt.Table)
+	if _, err := c.Current().Table(db, stmt.Table.Name.O); err == nil {
+		return wire.OK{}, s.exists(stmt)
+	}
+	columns, err := s.selected(stmt.Select)
+	if err != nil {
+		return wire.OK{}, err
+	}
+	t, warnings, err := c.PrepareTable(ctx, db, stmt, schema.Model{Selected: columns})
+	if err != nil {
+		return wire.OK{}, err
+	}
+	s.warn(warnings)
+	ok, err := s.fill(stmt, columns, t)
+	if err == nil {
+		err = s.Txn.Commit(ctx)
+	}
+	if err == nil {
+		if err = c.PublishTable(ctx, t); err == nil || errors.As(err, new(*kvclient.UndeterminedError)) {
+			return ok, err // the table may be there, so its rows stay; if it is not, they go with this gateway's other reservations
+		}
+	}
+	s.Txn.Rollback()
+	c.AbandonTable(ctx, t)
+	if e := new(mysql.SQLError); errors.As(err, &e) && e.Code == mysql.ErrTableExists { // another session was faster
+		err = s.exists(stmt)
+	}
+	return wire.OK{}, err
+}
+
+// exists is the error of a table that is there, or a note with IF NOT EXISTS.
+func (s *Statement) exists(stmt *ast.CreateTableStmt) error {
+	err := schema.NewError(mysql.ErrTableExists, stmt.Table.Name.O)
+	if !stmt.IfNotExists {
+		return err
+	}
+	s.Warn(schema.NoteOf(err))
+	return nil
+}
+
+// selected are the columns that a table gets of a query's.
+func (s *Statement) selected(query ast.ResultSetNode) ([]*schema.Column, error) {
+	p, err := s.Plan(query, nil)
+	if err != nil {
+		return nil, err
+	}
+	out := make([]*schema.Column, len(p.Fields))
+	seen := make(map[string]bool, len(out))
+	for i, f := range p.Fields {
+		name := strings.ToLower(f.Name)
+		if seen[name] {
+			return nil, schema.NewError(mysql.ErrDupFieldName, f.Name)
+		}
+		seen[name] = true
+		if out[i], err = s.columnFor(f); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+// columnFor is the column that holds a field of a query. One that shows a table's column is like it, but for its keys.
+func (s *Statement) columnFor(f planner.Field) (*schema.Column, error) {
+	col := &schema.Column{Name: f.Name, Type: storedType(f.Type)}
+	if f.OrigTable != "" && f.OrigName != "" {
+		t, err := s.Table(f.DB, f.OrigTable)
+		if err != nil {
+			return nil, err
+		}
+		if from := t.Column(f.OrigName); from != nil && !t.Virtual && t.View == nil {
+			like := *from
+			like.Name, like.Type = f.Name, col.Type
+			if from.Type.Flag&column.FlagAutoIncr == 0 {
+				return &like, nil
+			}
+		}
+	}
+	if col.Type.Flag&column.FlagNotNull != 0 {
+		col.Default, col.HasDefault = zeroText(col.Type)
+	}
+	return col, nil
+}
+
+// zeroText is the default that MySQL gives to the columns of expressions that are never NULL.
+func zeroText(ft *tipb.FieldType) (text string, ok bool) {
+	switch ft.Tp {
+	case column.TypeTiny, column.TypeShort, column.TypeInt24, column.TypeLong, column.TypeLongLong, column.TypeDouble, column.TypeFloat:
+		return "0", true
+	case column.TypeDecimal:
+		return strconv.FormatFloat(0, 'f', int(ft.Decimal), 64), true
+	case column.TypeVarchar:
+		return "", true
+	}
+	return "", false
+}
+
+// Lengths of text, in characters, from which on it is no VARCHAR.
+const (
+	varcharMax   = 65535 / 4
+	textMax      = 1 << 16 / 4
+	mediumMax    = 1 << 24 / 4
+	intDigitsMax = 10 // of an INT, with its sign
+)
+
+// storedType is the type of the column that holds values of an expression.
+func storedType(from *tipb.FieldType) *tipb.FieldType {
+	ft := *from
+	ft.Flag &= column.FlagNotNull | column.FlagUnsigned | uint32(mysql.ZerofillFlag) | column.FlagBinary
+	switch ft.Tp {
+	case column.TypeNull:
+		ft.Tp, ft.Flen, ft.Charset, ft.Collate = column.TypeVarchar, 0, "binary", -mysql.BinaryDefaultCollationID
+	case column.TypeLongLong:
+		if ft.Flen > 0 && ft.Flen < intDigitsMax {
+			ft.Tp = column.TypeLong
+		}
+		ft.Flen = -1
+	case column.TypeVarchar, column.TypeVarString:
+		switch {
+		case ft.Flen >= 0 && ft.Flen <= varcharMax:
+			ft.Tp = column.TypeVarchar
+		case ft.Flen >= 0 && ft.Flen < textMax:
+			ft.Tp = column.TypeBlob
+		case ft.Flen >= 0 && ft.Flen < mediumMax:
+			ft.Tp = column.TypeMedBlob
+		default:
+			ft.Tp = column.TypeLongBlob
+		}
+		if ft.Tp != column.TypeVarchar {
+			ft.Flen = -1
+		}
+	}
+	return &ft
+}
+
+// fill inserts the rows of the statement's SELECT into its new table. made is that table if it is in no schema yet.
+func (s *Statement) fill(stmt *ast.CreateTableStmt, columns []*schema.Column, made *schema.Table) (wire.OK, error) {
+	insert := &ast.InsertStmt{
+		Table:     insertInto(stmt.Table),
+		Select:    stmt.Select,
+		IsReplace: stmt.OnDuplicate == ast.OnDuplicateKeyHandlingReplace,
+		IgnoreErr: stmt.OnDuplicate == ast.OnDuplicateKeyHandlingIgnore,
+	}
+	for _, c := range columns {
+		insert.Columns = append(insert.Columns, &ast.ColumnName{Name: ast.NewCIStr(c.Name)})
+	}
+	return s.Insert(Insert{InsertStmt: insert, Unlisted: made})
+}
+
+func insertInto(name *ast.TableName) *ast.TableRefsClause {
+	return &ast.TableRefsClause{TableRefs: &ast.Join{Left: &ast.TableSource{Source: name}}}
+}

@@ -1,0 +1,52 @@
+package ddl
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+)
+
+// withCharset has a database without a character set of its own take collation_server.
+func (s *Statement) withCharset(stmt *ast.CreateDatabaseStmt) *ast.CreateDatabaseStmt {
+	for _, o := range stmt.Options {
+		if o.Tp == ast.DatabaseOptionCharset || o.Tp == ast.DatabaseOptionCollate {
+			return stmt
+		}
+	}
+	c := *stmt
+	c.Options = append(slices.Clip(stmt.Options), &ast.DatabaseOption{Tp: ast.DatabaseOptionCollate, Value: s.Vars.Text("collation_server")})
+	return &c
+}
+
+func (s *Statement) dropDatabase(ctx context.Context, stmt *ast.DropDatabaseStmt) (wire.OK, []schema.Warning, error) {
+	n, warnings, err := s.Catalog.DropDatabase(ctx, stmt)
+	if err == nil && strings.EqualFold(s.DB, stmt.Name.O) {
+		s.SetDB("")
+	}
+	return wire.OK{Affected: uint64(n)}, warnings, err
+}
+
+// flashback is FLASHBACK CLUSTER TO. What is read of the past is kept from garbage collection by a transaction at that time.
+func (s *Statement) flashback(ctx context.Context, stmt *ast.FlashBackToTimestampStmt) error {
+	if len(stmt.Tables) > 0 || stmt.DBName.O != "" {
+		return schema.NotSupported("FLASHBACK of single databases and tables")
+	}
+	ts := stmt.FlashbackTSO
+	if stmt.FlashbackTS != nil {
+		var err error
+		if ts, err = s.Timestamp(stmt.FlashbackTS); err != nil {
+			return err
+		}
+	}
+	then, err := s.Txn.OpenAt(ctx, ts)
+	if err != nil {
+		return err
+	}
+	defer s.Txn.Rollback()
+	return s.Catalog.Flashback(ctx, ts, then.Snapshot.Schema)
+}

@@ -1,0 +1,162 @@
+package ddl
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	parsertypes "github.com/pingcap/tidb/pkg/parser/types"
+
+	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// createEvent is CREATE EVENT.
+func (s *Statement) createEvent(ctx context.Context, h *program.Header) error {
+	db := cmp.Or(h.Name.DB, s.DB)
+	if db == "" {
+		return schema.NewError(mysql.ErrNoDB)
+	}
+	c := s.Catalog
+	if c.Current().Routine(schema.EventKind, db, h.Name.Name) != nil && !h.OrReplace {
+		if !h.IfNotExists {
+			return schema.NewError(mysql.ErrEventAlreadyExists, h.Name.Name)
+		}
+		s.Warn(schema.NoteOf(schema.NewError(mysql.ErrEventAlreadyExists, h.Name.Name)))
+		return nil
+	}
+	origin, err := s.origin(h, db)
+	if err != nil {
+		return err
+	}
+	if _, err := program.Compile(h, s.ProgramOptions(&origin)); err != nil {
+		return err
+	}
+	r := &schema.Routine{Name: h.Name.Name, Kind: schema.EventKind, Body: h.Body, Traits: h.Traits, Origin: origin, Modified: origin.Created}
+	r.Schedule = &schema.Schedule{TimeZone: s.Vars.Text("time_zone"), Status: cmp.Or(h.Status, "ENABLED"), Preserve: h.Preserve == "PRESERVE"}
+	if err := s.schedule(r.Schedule, &h.EventClauses); err != nil {
+		return err
+	}
+	if at := r.Schedule.At; at != 0 && at < s.Now.UnixMicro() && !r.Schedule.Preserve {
+		s.Warn(schema.NoteOf(schema.NewError(mysql.ErrEventCannotCreateInThePast)))
+		return nil
+	}
+	return c.CreateRoutine(ctx, db, r, h.OrReplace)
+}
+
+// schedule computes the times of an event.
+func (s *Statement) schedule(to *schema.Schedule, e *program.EventClauses) (err error) {
+	if e.At != "" {
+		*to = schema.Schedule{TimeZone: to.TimeZone, Status: to.Status, Preserve: to.Preserve}
+		to.At, err = s.eventTime(e.At, "AT")
+		return err
+	}
+	if e.Every == "" {
+		return nil
+	}
+	to.At, to.Unit, to.Starts, to.Ends = 0, e.Unit, s.Now.Truncate(time.Second).UnixMicro(), 0
+	expr, err := s.parseExpr(e.Every)
+	if err != nil {
+		return err
+	}
+	every, ft, err := s.Eval(expr)
+	if err != nil {
+		return err
+	}
+	if !every.IsNull() {
+		to.Every = string(every.AppendText(nil, ft))
+	}
+	if e.Quoted() {
+		to.Every = schema.QuoteText(to.Every)
+	}
+	if _, ok := to.Interval(); !ok || every.IsNull() {
+		return schema.NewError(mysql.ErrEventIntervalNotPositiveOrTooBig)
+	}
+	if e.Starts != "" {
+		if to.Starts, err = s.eventTime(e.Starts, "STARTS"); err != nil {
+			return err
+		}
+	}
+	if e.Ends != "" {
+		if to.Ends, err = s.eventTime(e.Ends, "ENDS"); err == nil && to.Ends < to.Starts {
+			err = schema.NewError(mysql.ErrEventEndsBeforeStarts)
+		}
+	}
+	return err
+}
+
+// parseExpr parses an expression, as the session reads texts now.
+func (s *Statement) parseExpr(text string) (ast.ExprNode, error) {
+	node, err := s.ProgramOptions(s.reading()).Parse("DO " + text)
+	if err != nil {
+		return nil, err
+	}
+	do, ok := node.(*ast.DoStmt)
+	if !ok || len(do.Exprs) != 1 {
+		return nil, schema.NewError(mysql.ErrParse, "You have an error in your SQL syntax", text, 1)
+	}
+	return do.Exprs[0], nil
+}
+
+// eventTime computes a time of a schedule, in unix microseconds.
+func (s *Statement) eventTime(text, clause string) (int64, error) {
+	expr, err := s.parseExpr(text)
+	if err != nil {
+		return 0, err
+	}
+	at, _, err := s.Eval(&ast.FuncCastExpr{Expr: expr, Tp: parsertypes.NewFieldType(mysql.TypeDatetime), FunctionType: ast.CastFunction})
+	if err != nil {
+		return 0, err
+	}
+	if !at.IsNull() {
+		if t, ok := at.Time().GoTime(s.Now.Location()); ok {
+			return t.UnixMicro(), nil
+		}
+	}
+	return 0, schema.NewError(mysql.ErrWrongValue, clause, text)
+}
+
+// alterEvent is ALTER EVENT.
+func (s *Statement) alterEvent(ctx context.Context, h *program.Header) error {
+	db := cmp.Or(h.Name.DB, s.DB)
+	old := s.Catalog.Current().Routine(schema.EventKind, db, h.Name.Name)
+	if old == nil {
+		return schema.NewError(mysql.ErrEventDoesNotExist, h.Name.Name)
+	}
+	schedule := *old.Schedule
+	if h.Status != "" {
+		schedule.Status = h.Status
+	}
+	if h.Preserve != "" {
+		schedule.Preserve = h.Preserve == "PRESERVE"
+	}
+	if h.At+h.Every != "" {
+		schedule.TimeZone = s.Vars.Text("time_zone")
+	}
+	if err := s.schedule(&schedule, &h.EventClauses); err != nil {
+		return err
+	}
+	origin, err := s.origin(h, db)
+	if err != nil {
+		return err
+	}
+	if h.Body != "" {
+		if _, err := program.Compile(h, s.ProgramOptions(&origin)); err != nil {
+			return err
+		}
+	}
+	return s.Catalog.AlterRoutine(ctx, old, func(r *schema.Routine) {
+		created := r.Created
+		r.Schedule, r.Origin, r.Modified = &schedule, origin, origin.Created
+		r.Created = created
+		r.Name = cmp.Or(h.RenameTo.Name, r.Name)
+		if h.Body != "" {
+			r.Body = h.Body
+		}
+		if h.HasComment {
+			r.Comment = h.Comment
+		}
+	})
+}

@@ -1,0 +1,86 @@
+package ddl
+
+import (
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
+
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// computePartitionValues puts constants in the place of expressions in the definitions of partitions, such as TO_DAYS('2026-01-01').
+func (s *Statement) computePartitionValues() error {
+	switch stmt := s.Node.(type) {
+	case *ast.CreateTableStmt:
+		if stmt.Partition == nil {
+			return nil
+		}
+		if stmt.TemporaryKeyword != ast.TemporaryNone {
+			return schema.NewError(mysql.ErrPartitionNoTemporary)
+		}
+		return s.computeValues(stmt.Partition.Definitions)
+	case *ast.AlterTableStmt:
+		for _, spec := range stmt.Specs {
+			if err := s.computeValues(spec.PartDefinitions); err != nil {
+				return err
+			}
+			if spec.Partition != nil {
+				if s.isTemporary(stmt.Table) {
+					return schema.NewError(mysql.ErrPartitionNoTemporary)
+				}
+				if err := s.computeValues(spec.Partition.Definitions); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+func (s *Statement) computeValues(defs []*ast.PartitionDefinition) error {
+	for _, def := range defs {
+		var tuples [][]ast.ExprNode
+		switch clause := def.Clause.(type) {
+		case *ast.PartitionDefinitionClauseLessThan:
+			tuples = [][]ast.ExprNode{clause.Exprs}
+		case *ast.PartitionDefinitionClauseIn:
+			tuples = clause.Values
+		}
+		for _, tuple := range tuples {
+			for i, x := range tuple {
+				var err error
+				if tuple[i], err = s.constant(x); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// constant computes an expression that is no literal.
+func (s *Statement) constant(x ast.ExprNode) (ast.ExprNode, error) {
+	switch x := x.(type) {
+	case *driver.ValueExpr, *ast.MaxValueExpr, *ast.DefaultExpr:
+		return x, nil
+	case *ast.ParenthesesExpr:
+		return s.constant(x.Expr)
+	case *ast.ColumnNameExpr:
+		return nil, schema.NewError(mysql.ErrBadField, x.Name.Name.O, "partition function")
+	}
+	v, ft, err := s.Eval(x)
+	if err != nil {
+		return nil, err
+	}
+	switch v.Kind() {
+	case datum.Null:
+		return ast.NewValueExpr(nil, "", ""), nil
+	case datum.Int64:
+		return ast.NewValueExpr(v.Int64(), "", ""), nil
+	case datum.Uint64:
+		return ast.NewValueExpr(v.Uint64(), "", ""), nil
+	default:
+		return ast.NewValueExpr(string(v.AppendText(nil, ft)), "", ""), nil
+	}
+}

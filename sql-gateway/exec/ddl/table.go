@@ -1,0 +1,150 @@
+package ddl
+
+import (
+	"context"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
+
+// change commits the open transaction, then has the catalog change the schema.
+func (s *Statement) change(ctx context.Context) (wire.OK, error) {
+	if err := s.Txn.Commit(ctx); err != nil {
+		return wire.OK{}, err
+	}
+	ctx = s.waitingForLocks(ctx)
+	if !s.Vars.At(sysvar.ForeignKeyChecks).On {
+		ctx = schema.WithoutForeignKeyChecks(ctx)
+	}
+	s.nameCollations()
+	ok, warnings, err := s.changeSchema(ctx)
+	s.warn(warnings)
+	return ok, err
+}
+
+func (s *Statement) changeSchema(ctx context.Context) (ok wire.OK, warnings []schema.Warning, err error) {
+	switch stmt := s.Node.(type) {
+	case *ast.CreateDatabaseStmt:
+		warnings, err = s.Catalog.CreateDatabase(ctx, s.withCharset(stmt))
+		return wire.OK{Affected: 1}, warnings, err
+	case *ast.AlterDatabaseStmt:
+		name := stmt.Name.O
+		if name == "" {
+			name = s.DB
+		}
+		return wire.OK{Affected: 1}, nil, s.Catalog.AlterDatabase(ctx, name, stmt)
+	case *ast.DropDatabaseStmt:
+		return s.dropDatabase(ctx, stmt)
+	case *ast.CreatePlacementPolicyStmt, *ast.AlterPlacementPolicyStmt, *ast.DropPlacementPolicyStmt:
+		warnings, err = s.changePolicy(ctx)
+		return wire.OK{}, warnings, err
+	case *ast.CreateResourceGroupStmt:
+		warnings, err = s.Catalog.CreateResourceGroup(ctx, stmt)
+		return wire.OK{}, warnings, err
+	case *ast.AlterResourceGroupStmt:
+		warnings, err = s.Catalog.AlterResourceGroup(ctx, stmt)
+		return wire.OK{}, warnings, err
+	case *ast.DropResourceGroupStmt:
+		warnings, err = s.Catalog.DropResourceGroup(ctx, stmt)
+		return wire.OK{}, warnings, err
+	case *ast.FlashBackToTimestampStmt:
+		return wire.OK{}, nil, s.flashback(ctx, stmt)
+	default:
+		warnings, err = s.changeTable(ctx)
+		return wire.OK{}, warnings, err
+	}
+}
+
+// changeTable runs DDL on tables and views.
+func (s *Statement) changeTable(ctx context.Context) ([]schema.Warning, error) {
+	c, db := s.Catalog, s.DB
+	switch stmt := s.Node.(type) {
+	case *ast.CreateTableStmt:
+		return c.CreateTable(ctx, db, stmt)
+	case *ast.DropTableStmt:
+		return c.DropTables(ctx, db, stmt)
+	case *ast.TruncateTableStmt:
+		return c.Truncate(ctx, db, stmt.Table)
+	case *ast.RecoverTableStmt:
+		if stmt.Table == nil || stmt.JobNum != 0 {
+			return nil, schema.NotSupported("RECOVER TABLE by the number of a job")
+		}
+		return c.Recover(ctx, db, stmt.Table, "")
+	case *ast.FlashBackTableStmt:
+		return c.Recover(ctx, db, stmt.Table, stmt.NewName)
+	case *ast.RenameTableStmt:
+		return nil, c.RenameTables(ctx, db, stmt.TableToTables)
+	case *ast.CreateViewStmt:
+		return nil, s.createView(ctx, stmt)
+	}
+	alter, err := alteration(s.Node)
+	if alter == nil && err == nil {
+		err = sqlerr.StatementNotSupported(s.Text)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return c.AlterTable(ctx, db, alter, s.jobSettings())
+}
+
+// jobSettings are those that an ALTER TABLE converts values by.
+func (s *Statement) jobSettings() catalog.Settings {
+	return catalog.Settings{SQLMode: s.Vars.Text("sql_mode"), TimeZone: s.Vars.Text("time_zone"), Now: s.Now.UnixMicro()}
+}
+
+// alteration gives a statement that changes a table, CREATE INDEX and DROP INDEX among them, as ALTER TABLE; nil for others.
+func alteration(node ast.StmtNode) (*ast.AlterTableStmt, error) {
+	var (
+		table *ast.TableName
+		spec  *ast.AlterTableSpec
+	)
+	switch stmt := node.(type) {
+	case *ast.AlterTableStmt:
+		return stmt, nil
+	case *ast.CreateIndexStmt:
+		con, err := constraintOf(stmt)
+		if err != nil {
+			return nil, err
+		}
+		table, spec = stmt.Table, &ast.AlterTableSpec{Tp: ast.AlterTableAddConstraint, Constraint: con}
+	case *ast.DropIndexStmt:
+		if stmt.IsHypo {
+			return nil, schema.NotSupported("hypothetical indexes")
+		}
+		table, spec = stmt.Table, &ast.AlterTableSpec{Tp: ast.AlterTableDropIndex, Name: stmt.IndexName, IfExists: stmt.IfExists}
+	default:
+		return nil, nil
+	}
+	return &ast.AlterTableStmt{Table: table, Specs: []*ast.AlterTableSpec{spec}}, nil
+}
+
+// constraintOf is the index that CREATE INDEX adds.
+func constraintOf(stmt *ast.CreateIndexStmt) (*ast.Constraint, error) {
+	con := &ast.Constraint{
+		Name: stmt.IndexName, Keys: stmt.IndexPartSpecifications, Option: stmt.IndexOption, IfNotExists: stmt.IfNotExists,
+	}
+	switch stmt.KeyType {
+	case ast.IndexKeyTypeNone:
+		con.Tp = ast.ConstraintIndex
+	case ast.IndexKeyTypeFulltext:
+		con.Tp = ast.ConstraintFulltext
+	case ast.IndexKeyTypeUnique:
+		con.Tp = ast.ConstraintUniq
+	default:
+		return nil, schema.NotSupported("this kind of index")
+	}
+	return con, nil
+}
+
+// exprCollation returns the collation to record for an expression of a table. As in MySQL, its literals have the default
+// collation of utf8mb4 and not the connection's: SHOW CREATE TABLE prints them as _utf8mb4'...', and a dump has to keep their
+// meaning.
+func (s *Statement) exprCollation(t *schema.Table, text string) (string, error) {
+	return planner.ExprCollation(t, text, s.Vars.Text(schema.UTF8MB4Collation))
+}

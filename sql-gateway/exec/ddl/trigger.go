@@ -1,0 +1,48 @@
+package ddl
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// createTrigger is CREATE TRIGGER.
+func (s *Statement) createTrigger(ctx context.Context, h *program.Header) error {
+	db := cmp.Or(h.Table.DB, h.Name.DB, s.DB)
+	if h.Name.DB != "" && !strings.EqualFold(h.Name.DB, db) {
+		return schema.NewError(mysql.ErrTrgInWrongSchema)
+	}
+	if own, err := s.Temporary.Find(db, h.Table.Name); own != nil || err != nil {
+		return schema.NewError(mysql.ErrTrgOnViewOrTempTable, h.Table.Name)
+	}
+	now := s.Catalog.Current()
+	t, err := now.Table(db, h.Table.Name)
+	if err != nil {
+		return err
+	}
+	if t.View != nil {
+		return schema.NewError(mysql.ErrWrongObject, t.DB, t.Name, "BASE TABLE")
+	}
+	if of, other := now.Trigger(db, h.Name.Name); of == t && h.IfNotExists {
+		note := schema.Warnf(codeTriggerExists, "Trigger '%s' already exists on the table '%s'.'%s'.", other.Name, t.DB, t.Name)
+		note.Note = true
+		s.Warn(note)
+		return nil
+	}
+	tr := &schema.Trigger{Name: h.Name.Name, Timing: h.Timing, Event: h.On, Body: h.Body}
+	if tr.Origin, err = s.origin(h, db); err != nil {
+		return err
+	}
+	if _, err := program.CompileTrigger(t, tr, s.ProgramOptions(&tr.Origin)); err != nil {
+		return err
+	}
+	return s.Catalog.CreateTrigger(ctx, db, t.Name, tr, schema.TriggerOrder{Precedes: h.Order == "PRECEDES", Other: h.Other})
+}
+
+// codeTriggerExists is MySQL's note of IF NOT EXISTS for a trigger that the table has.
+const codeTriggerExists = 4099

@@ -1,0 +1,114 @@
+package ddl
+
+import (
+	"context"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+)
+
+// createView plans the view's SELECT, to check it and to learn its columns. Stars in it are replaced by the columns of now: the view
+// does not change with its tables.
+func (s *Statement) createView(ctx context.Context, stmt *ast.CreateViewStmt) error {
+	node, ok := stmt.Select.(ast.ResultSetNode)
+	if !ok {
+		return schema.NotSupported("this kind of view")
+	}
+	stars := make(starColumns)
+	cols, err := s.viewColumns(node, func(star *ast.WildCardField, columns []*ast.ColumnName) { stars[star] = columns })
+	s.Txn.Rollback() // planning has locked the tables against DDL
+	if err != nil {
+		return err
+	}
+	if len(stmt.Cols) > 0 && len(stmt.Cols) != len(cols) {
+		return schema.NewError(mysql.ErrViewWrongList)
+	}
+	for i, name := range stmt.Cols {
+		cols[i].Name = name.O
+	}
+	node.Accept(stars)
+	text, err := catalog.SelectText(node, s.DB)
+	if err != nil {
+		return err
+	}
+	return s.Catalog.CreateView(ctx, s.DB, stmt, cols, dialect.ShowQuery(text), s.User.Plain(), dialect.CheckOption(s.Text, s.Mode))
+}
+
+// viewColumns are the columns of a view over a query: described as those of a table that is made from it.
+func (s *Statement) viewColumns(query ast.ResultSetNode, star func(*ast.WildCardField, []*ast.ColumnName)) ([]*schema.Column, error) {
+	p, err := s.Plan(query, star)
+	if err != nil {
+		return nil, err
+	}
+	cols := make([]*schema.Column, len(p.Fields))
+	for i, f := range p.Fields {
+		like, err := s.columnFor(f)
+		if err != nil {
+			return nil, err
+		}
+		cols[i] = &schema.Column{ID: int64(i) + 1, Name: f.Name, Offset: i, Type: like.Type, Comment: like.Comment, OnUpdateNow: like.OnUpdateNow,
+			HasDefault: like.HasDefault, DefaultNull: like.DefaultNull, Default: like.Default, DefaultExpr: like.DefaultExpr}
+	}
+	return cols, nil
+}
+
+// starColumns are the columns that stars stand for. Visiting a query replaces its stars, and gives expressions the names that they have
+// by their text as it was written.
+type starColumns map[*ast.WildCardField][]*ast.ColumnName
+
+// Enter implements ast.Visitor.
+func (s starColumns) Enter(n ast.Node) (ast.Node, bool) {
+	list, ok := n.(*ast.FieldList)
+	if !ok {
+		return n, false
+	}
+	var fields []*ast.SelectField
+	for _, f := range list.Fields {
+		if f.WildCard == nil {
+			nameField(f)
+			fields = append(fields, f)
+		}
+		for _, name := range s[f.WildCard] {
+			fields = append(fields, &ast.SelectField{Expr: &ast.ColumnNameExpr{Name: name}})
+		}
+	}
+	list.Fields = fields
+	return n, false
+}
+
+// Leave implements ast.Visitor.
+func (s starColumns) Leave(n ast.Node) (ast.Node, bool) { return n, true }
+
+// nameField gives an alias to an expression without one. Columns and texts have the same name however they are written.
+func nameField(f *ast.SelectField) {
+	expr := f.Expr
+	for p, ok := expr.(*ast.ParenthesesExpr); ok; p, ok = expr.(*ast.ParenthesesExpr) {
+		expr = p.Expr
+	}
+	v, constant := expr.(ast.ValueExpr)
+	if _, column := expr.(*ast.ColumnNameExpr); column || constant && v.GetType().EvalType().IsStringKind() {
+		return
+	}
+	if f.AsName.O == "" {
+		f.AsName = ast.NewCIStr(strings.TrimSpace(f.Text()))
+	}
+}
+
+// alterView is ALTER VIEW: it replaces a view that has to be there.
+func (s *Statement) alterView(ctx context.Context, stmt *dialect.AlterViewStmt) (wire.OK, error) {
+	name := stmt.ViewName
+	old, err := s.Catalog.Current().Table(s.dbOf(name), name.Name.O)
+	if err != nil {
+		return wire.OK{}, err
+	}
+	if old.View == nil {
+		return wire.OK{}, schema.NewError(mysql.ErrWrongObject, old.DB, old.Name, "VIEW")
+	}
+	return s.with(stmt.CreateViewStmt).Run(ctx)
+}

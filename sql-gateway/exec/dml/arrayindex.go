@@ -1,0 +1,160 @@
+package dml
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// Errors of MySQL for values that a multi-valued index cannot have.
+const (
+	codeElementTruncated  = 3751
+	codeElementOutOfRange = 3752
+	codeInvalidElement    = 3903
+	codeElementTooLong    = 3907
+	codeNestedElement     = 3908
+)
+
+// arrayIndex is a multi-valued index compiled for writing. It has an entry for each element of a row's array.
+type arrayIndex struct {
+	*schema.Index
+	array   int     // the column with the array
+	element *field  // what its elements are converted to
+	entries *target // the index as a table of its own, whose rows are the entries
+	columns []int   // of the row, for each column of entries
+}
+
+func newArrayIndex(env *Env, t *schema.Table, ix *schema.Index) (*arrayIndex, error) {
+	elements := t.ElementsOf(ix)
+	entries, err := newTarget(env, elements)
+	if err != nil {
+		return nil, err
+	}
+	a := &arrayIndex{Index: ix, array: t.ArrayOf(ix), entries: entries}
+	for _, c := range elements.Columns {
+		a.columns = append(a.columns, slices.IndexFunc(t.Columns, func(o *schema.Column) bool { return o.ID == c.ID }))
+	}
+	a.element, err = newField(&schema.Column{Name: ix.Name, Type: t.Columns[a.array].Elements}, true)
+	return a, err
+}
+
+// appendElements encodes the entries that a row has in all multi-valued indexes, and sorts the whole list.
+func (tg *target) appendElements(list []entry, r []datum.Datum, handle []byte) ([]entry, error) {
+	for _, ix := range tg.arrays {
+		elements, err := ix.elements(tg.env, r[ix.array])
+		if err != nil {
+			return nil, err
+		}
+		row := make([]datum.Datum, len(ix.columns))
+		for i, from := range ix.columns {
+			row[i] = r[from]
+		}
+		at := slices.Index(ix.columns, ix.array)
+		for _, d := range elements {
+			row[at] = d
+			e, err := ix.entries.indexEntry(ix.entries.indexes[0], row, handle)
+			if err != nil {
+				return nil, err
+			}
+			list = append(list, e)
+		}
+	}
+	slices.SortFunc(list, func(a, b entry) int { return bytes.Compare(a.key, b.key) })
+	return slices.CompactFunc(list, func(a, b entry) bool { return bytes.Equal(a.key, b.key) }), nil
+}
+
+// elements converts those of a JSON array. Any other scalar is one element; NULL and an empty array have none.
+func (ix *arrayIndex) elements(env *Env, array datum.Datum) ([]datum.Datum, error) {
+	if array.IsNull() {
+		return nil, nil
+	}
+	doc := array.Bytes()
+	list := []value.JSONMember{{Value: doc}}
+	switch doc[0] {
+	case value.JSONObject:
+		return nil, schema.NotSupported("CAST-ing JSON OBJECT type to array")
+	case value.JSONArray:
+		var err error
+		if list, err = value.JSONMembers(doc); err != nil {
+			return nil, err
+		}
+	}
+	conv := newConverter(env, true) // whatever the mode: an index has all elements, or there is no row
+	out := make([]datum.Datum, len(list))
+	for i, m := range list {
+		if m.Value[0] == value.JSONObject || m.Value[0] == value.JSONArray {
+			return nil, value.Errorf(codeNestedElement, "Cannot store an array or an object in a scalar key part of the index '%s'.", ix.Name)
+		}
+		d, err := ix.convert(conv, m.Value)
+		if err != nil {
+			return nil, ix.elementError(err)
+		}
+		out[i] = ix.entries.mem.own(d)
+	}
+	return out, nil
+}
+
+func (ix *arrayIndex) convert(conv *converter, element []byte) (datum.Datum, error) {
+	d := datum.NewJSON(element)
+	if kind, err := value.JSONTypeName(element); err != nil || kind == "NULL" {
+		return d, value.Errorf(codeInvalidElement, "null")
+	}
+	if ix.element.coll != nil {
+		text, err := value.UnquoteJSON(nil, element)
+		if err != nil {
+			return d, err
+		}
+		d = datum.NewBytes(text)
+	}
+	return conv.convert(ix.element, d, nil)
+}
+
+// elementError says of an index what is wrong with a value for a column.
+func (ix *arrayIndex) elementError(err error) error {
+	var bad *value.Error
+	if !errors.As(err, &bad) {
+		return err
+	}
+	switch bad.Code {
+	case value.CodeDataOutOfRangeCol:
+		return value.Errorf(codeElementOutOfRange, "Value is out of range for functional index '%s' at row 1", ix.Name)
+	case value.CodeDataTooLong:
+		return value.Errorf(codeElementTooLong, "Data too long for functional index '%s'.", ix.Name)
+	}
+	switch ix.element.ft.Tp {
+	case column.TypeDate, column.TypeDatetime, column.TypeDuration:
+		return value.Errorf(codeElementTruncated, "Data truncated for functional index '%s' at row 1", ix.Name)
+	}
+	return value.Errorf(codeInvalidElement, "Invalid JSON value for CAST for functional index '%s'.", ix.Name)
+}
+
+// indexAt is the index that a conflict is about: a position in target.indexes or, behind those, in target.arrays.
+func (tg *target) indexAt(at int) *schema.Index {
+	switch {
+	case at == clustered:
+		return tg.primary
+	case at < len(tg.indexes):
+		return tg.indexes[at].Index
+	}
+	return tg.arrays[at-len(tg.indexes)].Index
+}
+
+// arrayAt is the position, as indexAt takes it, of the multi-valued index with a key.
+func (tg *target) arrayAt(key []byte) int {
+	return len(tg.indexes) + slices.IndexFunc(tg.arrays, func(ix *arrayIndex) bool {
+		return bytes.HasPrefix(key, tablekey.IndexPrefix(tg.table.ID, ix.ID))
+	})
+}
+
+// movesElement reports whether a changed row has an entry in a unique multi-valued index that it had not before.
+func movesElement(old, now []entry) bool {
+	return slices.ContainsFunc(now, func(x entry) bool {
+		return x.distinct && !slices.ContainsFunc(old, func(o entry) bool { return bytes.Equal(o.key, x.key) })
+	})
+}

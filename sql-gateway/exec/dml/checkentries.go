@@ -1,0 +1,106 @@
+package dml
+
+import (
+	"context"
+	"hash/crc64"
+	"time"
+
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// EntryCount is how many entries an inverted index has, and how many the rows want it to have.
+type EntryCount struct {
+	Index       string
+	Found, Want uint64
+}
+
+// tally is the number of entries, and the sum of their checksums, which does not depend on their order.
+type tally struct{ count, sum uint64 }
+
+var crcTable = crc64.MakeTable(crc64.ECMA)
+
+func (t *tally) add(key, val []byte) {
+	t.count++
+	t.sum += crc64.Update(crc64.Checksum(key, crcTable), crcTable, val)
+}
+
+// CheckInverted compares the FULLTEXT and the multi-valued indexes of a table with its rows. It returns those that do not match.
+func CheckInverted(ctx context.Context, env *Env, t *schema.Table) (wrong []EntryCount, err error) {
+	names := make(map[int64]string)
+	for _, ix := range t.Fulltext {
+		names[ix.ID] = ix.Name
+	}
+	for _, ix := range t.Arrays {
+		names[ix.ID] = ix.Name
+	}
+	if len(names) == 0 {
+		return nil, nil
+	}
+	want, err := wantedEntries(ctx, env.in(time.UTC), t)
+	if err != nil {
+		return nil, err
+	}
+	for id, name := range names {
+		var found tally
+		err := eachPair(ctx, env.Txn, tablekey.IndexRange(t.ID, id), func(key, val []byte) error {
+			found.add(key, val)
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+		if found != want[id] {
+			wrong = append(wrong, EntryCount{name, found.count, want[id].count})
+		}
+	}
+	return wrong, nil
+}
+
+// wantedEntries are those that the rows of a table have, by index.
+func wantedEntries(ctx context.Context, env *Env, t *schema.Table) (map[int64]tally, error) {
+	tg, err := newTarget(env, t)
+	if err != nil {
+		return nil, err
+	}
+	want := make(map[int64]tally)
+	return want, eachPair(ctx, env.Txn, tablekey.RecordRange(t.ID), func(key, val []byte) error {
+		handle, err := tablekey.RecordHandle(key)
+		if err != nil {
+			return err
+		}
+		r, err := tg.read(handle, val)
+		if err != nil {
+			return err
+		}
+		entries, err := tg.appendInverted(r, handle)
+		if err != nil {
+			return err
+		}
+		for _, x := range entries {
+			k, err := tablekey.Decode(x.key)
+			if err != nil {
+				return err
+			}
+			sum := want[k.IndexID]
+			sum.add(x.key, x.val)
+			want[k.IndexID] = sum
+		}
+		return nil
+	})
+}
+
+func eachPair(ctx context.Context, txn *kvclient.Txn, r tablekey.Range, do func(key, val []byte) error) error {
+	pairs := txn.Scan(ctx, kvclient.KeyRange(r), false)
+	defer pairs.Close()
+	for {
+		key, val, ok, err := pairs.Next()
+		if err != nil || !ok {
+			return err
+		}
+		if err := do(key, val); err != nil {
+			return err
+		}
+	}
+}

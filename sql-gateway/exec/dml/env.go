@@ -1,0 +1,181 @@
+// Package dml turns changed rows into record and index keys in a transaction's buffer: INSERT, REPLACE, UPDATE, DELETE,
+// LOAD DATA, and what ALTER TABLE makes of rows (Copier).
+//
+// A statement compiles its table to a target, which knows how each column converts values, how rows are encoded and which
+// entries the indexes have. Rows then pass through in chunks: values are converted to the columns' types, row ids
+// and AUTO_INCREMENT values are handed out for the chunk, conflicts are looked up with one batch of reads, and keys go to
+// Env.Txn. Nothing is sent to a store before the transaction commits, so a statement that fails is undone by rolling the
+// buffer back to the savepoint that the session took. But in a bulk write (kvclient.Client.BeginBulk) rows are sent as the
+// statement goes on, and so are those that it reads not kept: it is one with its transaction, and fails with it.
+//
+// Where foreign keys connect a table with others, each row also has its parents looked for, and its children changed: see foreignKeys.
+package dml
+
+import (
+	"context"
+	"time"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/codec/dag"
+	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// Env is what a data-changing statement runs in.
+type Env struct {
+	Plan    *planner.Context
+	Runtime planner.Runtime
+	Txn     *kvclient.Txn
+	IDs     IDs
+	// Strict: STRICT_TRANS_TABLES or STRICT_ALL_TABLES is set; a bad value is an error and not a warning.
+	Strict bool
+	// CheckNow makes a plain INSERT look for duplicates at once, as a transaction of several statements wants it.
+	// Otherwise the stores find them at COMMIT, in the same round trip; DuplicateError then tells the client.
+	CheckNow bool
+	// Found, when not nil, is told the record keys of rows that the statement met and did not write: UPDATE of a row to what it
+	// is, INSERT IGNORE over one. A pessimistic transaction locks them like others.
+	Found func(key []byte)
+	// Progress, when not nil, is called with the rows done so far.
+	Progress func(rows uint64)
+	// Flush, when not nil, commits what is buffered and starts a new transaction (LOAD DATA in batches); it updates Txn.
+	Flush func(ctx context.Context) error
+	// Settle, when not nil, says that Flush returns while the commit is under way. The new transaction does not see what
+	// it writes, and has to keep away from its keys, until Settle has waited for it and put a newer transaction in Txn; what
+	// Txn had buffered must have been flushed before. The next Flush or Settle returns the error of the commit.
+	Settle func(ctx context.Context) error
+	// Staging, when not nil, lets LOAD DATA fill an empty table out of sight.
+	Staging *Staging
+	// Guard keeps others from changing keys until the transaction ends, and tells which of them exist: those of parents that rows are about to refer to. It waits for
+	// transactions that change them. nil: nobody does, or COMMIT finds out.
+	Guard func(ctx context.Context, keys [][]byte) (exist map[string]bool, err error)
+	// ForeignKeyChecks is foreign_key_checks: writes obey foreign keys.
+	ForeignKeyChecks bool
+	// Triggers runs the triggers of tables that have some; nil: there are none to run.
+	Triggers Triggers
+	// Kept has the expressions of earlier executions of the statement; nil: there are none, or it is not prepared.
+	Kept *KeptExprs
+	// SharesLocks: SKIP LOCKED locks rows so that others may lock them, too.
+	SharesLocks bool
+	cascade     *cascade // of the statement; nil: it has not met any foreign key
+	// ignores: the statement says IGNORE, or works as if it did.
+	ignores bool
+	// batchRows are after how many rows LOAD DATA flushes; 0: flushRows.
+	batchRows uint64
+}
+
+// IDs allocates row numbers; the catalog implements it with cached ranges that are persistent before use.
+type IDs interface {
+	// NextAutoInc returns the first of n consecutive AUTO_INCREMENT values.
+	NextAutoInc(ctx context.Context, t *schema.Table, n uint64) (uint64, error)
+	// BumpAutoInc makes later values greater than v (an explicit value was inserted).
+	BumpAutoInc(ctx context.Context, t *schema.Table, v uint64) error
+	// NextRowID returns the first of n hidden row ids.
+	NextRowID(ctx context.Context, t *schema.Table, n uint64) (int64, error)
+}
+
+// Result is what the client is told.
+type Result struct {
+	Affected uint64
+	// Matched rows were found by an UPDATE, or by INSERT ... ON DUPLICATE KEY UPDATE; Changed ones got other values.
+	Matched, Changed uint64
+	// LastInsertID is the first AUTO_INCREMENT value that was generated, LastNumber the value in the last row that was written; 0 for none.
+	LastInsertID, LastNumber uint64
+	Info                     string // "Records: 3  Duplicates: 0  Warnings: 0"
+	// RowDelta is the change of the row count by table id, for statistics.
+	RowDelta map[int64]int64
+}
+
+func newResult() *Result { return &Result{RowDelta: map[int64]int64{}} }
+
+func (env *Env) location() *time.Location {
+	if loc := env.Plan.Expr.Location; loc != nil {
+		return loc
+	}
+	return time.UTC
+}
+
+func (env *Env) mode(bit mysql.SQLMode) bool { return env.Plan.Expr.SQLMode&uint64(bit) != 0 }
+
+func (env *Env) timeMode() value.TimeMode {
+	return value.TimeMode{
+		NoZeroInDate:      env.mode(dag.ModeNoZeroInDate),
+		NoZeroDate:        env.mode(dag.ModeNoZeroDate),
+		AllowInvalidDates: env.mode(dag.ModeAllowInvalidDates),
+	}
+}
+
+// relax makes what expressions lose on conversion a warning, for statements with IGNORE.
+func (env *Env) relax() {
+	plan, e := *env.Plan, *env.Plan.Expr
+	e.Flags |= dag.FlagTruncateAsWarning | dag.FlagOverflowAsWarning | dag.FlagDivideByZeroAsWarning
+	plan.Expr = &e
+	env.Plan, env.ignores = &plan, true
+}
+
+// in is env with another time zone.
+func (env *Env) in(zone *time.Location) *Env {
+	out, plan, e := *env, *env.Plan, *env.Plan.Expr
+	e.Location = zone
+	plan.Expr, out.Plan = &e, &plan
+	return &out
+}
+
+// found tells Found.
+func (env *Env) found(key []byte) {
+	if env.Found != nil {
+		env.Found(key)
+	}
+}
+
+// warnings is the number of warnings so far.
+func (env *Env) warnings() uint64 {
+	if w := env.Plan.Expr.Warnings; w != nil {
+		return w.Count
+	}
+	return 0
+}
+
+// withoutComplaint tries something, and calls undo if that fails or warns. Nobody learns of it.
+func (env *Env) withoutComplaint(try func() error, undo func()) {
+	w := env.Plan.Expr.Warnings
+	if w == nil {
+		w = new(expr.Warnings)
+	}
+	list, count := w.List, w.Count
+	if err := try(); err != nil || w.Count != count {
+		undo()
+	}
+	w.List, w.Count = list[:len(list):len(list)], count
+}
+
+// table finds a base table by name.
+func (env *Env) table(db, name string) (*schema.Table, error) {
+	t, err := env.find(db, name)
+	if err == nil && (t.View != nil || t.Virtual) {
+		return nil, errorf(mysql.ErrNonUpdatableTable, name, "INSERT")
+	}
+	return t, err
+}
+
+// find finds a table or view by name.
+func (env *Env) find(db, name string) (*schema.Table, error) {
+	if db == "" {
+		db = env.Plan.DB
+	}
+	if db == "" {
+		return nil, errorf(mysql.ErrNoDB)
+	}
+	return env.Plan.Schema.Table(db, name)
+}
+
+// flushNow is Flush, done when it returns.
+func (env *Env) flushNow(ctx context.Context) error {
+	if err := env.Flush(ctx); err != nil || env.Settle == nil {
+		return err
+	}
+	return env.Settle(ctx)
+}

@@ -1,0 +1,87 @@
+package dml
+
+import (
+	"context"
+	"strings"
+
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// CheckForeignKeys looks for the parents of all rows of t by keys, which it is about to get. The caller keeps others from t and the parents.
+func CheckForeignKeys(ctx context.Context, env *Env, t *schema.Table, keys []*schema.ForeignKey, parents []*schema.Table) error {
+	checked := *t
+	checked.ForeignKeys, checked.ReferencedBy = keys, nil
+	plan := *env.Plan
+	plan.Schema = heldTables{plan.Schema, parents}
+	env.Plan, env.ForeignKeyChecks, env.Guard = &plan, true, nil
+	tg, err := newTarget(env, &checked)
+	if err != nil {
+		return err
+	}
+	rng := tablekey.RecordRange(t.ID)
+	it := env.Txn.Snapshot().Scan(ctx, kvclient.KeyRange{Start: rng.Start, End: rng.End}, false)
+	defer it.Close()
+	rows := make([][]datum.Datum, 0, chunkRows)
+	for {
+		key, val, ok, err := it.Next()
+		if err != nil {
+			return err
+		}
+		if ok {
+			r, err := tg.readRecord(key, val)
+			if err != nil {
+				return err
+			}
+			rows = append(rows, r)
+		}
+		if len(rows) == chunkRows || !ok {
+			if err := tg.checkRows(ctx, rows); err != nil || !ok {
+				return err
+			}
+			rows = rows[:0]
+		}
+	}
+}
+
+// heldTables are tables that the schema would wait for, because the caller has them.
+type heldTables struct {
+	planner.Schema
+	tables []*schema.Table
+}
+
+// Table implements planner.Schema.
+func (h heldTables) Table(db, name string) (*schema.Table, error) {
+	for _, t := range h.tables {
+		if strings.EqualFold(t.DB, db) && strings.EqualFold(t.Name, name) {
+			return t, nil
+		}
+	}
+	return h.Schema.Table(db, name)
+}
+
+func (tg *target) readRecord(key, val []byte) ([]datum.Datum, error) {
+	handle, err := tablekey.RecordHandle(key)
+	if err != nil {
+		return nil, err
+	}
+	return tg.read(handle, val)
+}
+
+// checkRows looks for the parents of rows that are there.
+func (tg *target) checkRows(ctx context.Context, rows [][]datum.Datum) error {
+	if err := tg.readAhead(ctx, nil, rows); err != nil {
+		return err
+	}
+	for _, r := range rows {
+		for i := clustered; i < len(tg.indexes); i++ {
+			if err := tg.keys.checkParents(ctx, i, r, nil); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,496 @@
+package dml
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
+)
+
+// onDuplicate is what happens to a row whose key is taken.
+type onDuplicate uint8
+
+const (
+	dupError onDuplicate = iota
+	dupIgnore
+	dupReplace
+	dupUpdate
+)
+
+// chunkRows is the number of rows that are numbered, looked up and written together.
+const chunkRows = 1024
+
+// inserter writes rows of a statement chunk by chunk.
+type inserter struct {
+	env      *Env
+	tg       *target
+	maker    *rowMaker
+	dup      onDuplicate
+	update   *dupUpdater // for dupUpdate
+	alias    *rowAlias   // by which update reads the new row; nil: VALUES() does
+	res      *Result
+	rows     [][]datum.Datum // of the chunk
+	source   [][]datum.Datum // for update: what it reads of the rows of a SELECT, for each of rows
+	slab     []datum.Datum
+	numbered []bool      // which of rows got their AUTO_INCREMENT value here
+	encoded  []encoded   // of writeChecked, and of what may move to a stage
+	ahead    []encoded   // the keys of rows, if they were made before
+	staged   *stagedLoad // nil: rows go to the transaction
+	together bool        // rows have met others of the statement: it goes on without commits under way
+	seen     uint64      // rows so far
+	copies   uint64      // rows that met a duplicate
+	gone     uint64      // rows that REPLACE deleted
+}
+
+// newInserter expects about rows rows, 0 if that is not known.
+func newInserter(env *Env, tg *target, maker *rowMaker, dup onDuplicate, rows int) *inserter {
+	if rows == 0 || rows > chunkRows {
+		rows = chunkRows
+	}
+	slab := make([]datum.Datum, 0, rows*len(tg.fields))
+	in := &inserter{env: env, tg: tg, maker: maker, dup: dup, res: newResult(), slab: slab}
+	tg.countIn(in.res)
+	return in
+}
+
+// next starts a row of the chunk, with defaults in it.
+func (in *inserter) next() []datum.Datum {
+	from := len(in.slab)
+	in.slab = in.maker.start(in.slab)
+	r := in.slab[from:len(in.slab):len(in.slab)]
+	in.rows = append(in.rows, r)
+	return r
+}
+
+// full reports that the chunk has to be written before the next row.
+func (in *inserter) full() bool {
+	return len(in.rows) == chunkRows || (in.tg.triggers != nil || in.maker.rowByRow) && len(in.rows) > 0
+}
+
+// write numbers, encodes and writes the chunk and empties it.
+func (in *inserter) write(ctx context.Context) error {
+	if len(in.rows) == 0 {
+		return nil
+	}
+	given := uint64(len(in.rows))
+	touched, err := in.beforeInsert(ctx)
+	if err == nil {
+		err = in.complete(touched)
+	}
+	if err == nil && len(in.rows) > 0 {
+		err = in.writeRows(ctx)
+	}
+	in.seen += given
+	in.rows, in.slab, in.source = in.rows[:0], in.slab[:0], in.source[:0]
+	if in.env.Progress != nil {
+		in.env.Progress(in.seen)
+	}
+	if err != nil {
+		return err
+	}
+	return in.env.Txn.Relieve(ctx)
+}
+
+func (in *inserter) writeRows(ctx context.Context) error {
+	in.numbered = in.numbered[:0]
+	for _, r := range in.rows {
+		in.numbered = append(in.numbered, in.tg.autoInc >= 0 && in.tg.wantsNumber(r))
+	}
+	if _, err := in.tg.numberRows(ctx, in.rows); err != nil {
+		return err
+	}
+	if err := in.dropMisplaced(); err != nil {
+		return err
+	}
+	rowID := int64(0)
+	if len(in.ahead) == 0 {
+		var err error
+		if rowID, err = in.tg.rowIDs(ctx, len(in.rows)); err != nil {
+			return err
+		}
+	}
+	if in.staged != nil {
+		return in.stageRows(rowID)
+	}
+	if err := in.tg.readAhead(ctx, nil, in.rows); err != nil {
+		return err
+	}
+	if in.dup == dupError && !in.env.CheckNow && in.tg.triggers == nil {
+		return in.writePlain(ctx, rowID)
+	}
+	return in.writeChecked(ctx, rowID)
+}
+
+// writePlain leaves the search for duplicates to the stores. But where a foreign key refuses a row, a duplicate before it is what the client
+// has to be told of.
+func (in *inserter) writePlain(ctx context.Context, rowID int64) error {
+	start := in.env.Txn.Savepoint()
+	in.encoded = in.encoded[:0]
+	for i, r := range in.rows {
+		e, err := in.encode(i, rowID)
+		if err != nil {
+			return err
+		}
+		if in.env.Staging != nil { // the first rows of a load move there
+			in.encoded = append(in.encoded, e)
+		}
+		if err := in.tg.insert(ctx, &e); forbidden(err) != nil {
+			in.env.Txn.RollbackTo(start)
+			return in.writeChecked(ctx, rowID)
+		} else if err != nil {
+			return err
+		}
+		in.wrote(r, in.numbered[i])
+	}
+	in.count(uint64(len(in.rows)), int64(len(in.rows)))
+	return nil
+}
+
+// encode makes the keys of row i, unless they are there.
+func (in *inserter) encode(i int, rowID int64) (encoded, error) {
+	if len(in.ahead) > 0 {
+		return in.ahead[i], nil
+	}
+	return in.tg.encode(in.rows[i], rowID+int64(i))
+}
+
+// wrote notes what the client learns of the number in a row that was written; generated says that it was made here.
+func (in *inserter) wrote(r []datum.Datum, generated bool) {
+	if in.tg.autoInc < 0 {
+		return
+	}
+	id := numberIn(r[in.tg.autoInc])
+	in.res.LastNumber = id
+	if generated && in.res.LastInsertID == 0 {
+		in.res.LastInsertID = id
+	}
+}
+
+// numberIn is the value of an AUTO_INCREMENT column in the 64 bits that clients are told.
+func numberIn(d datum.Datum) uint64 {
+	switch d.Kind() {
+	case datum.Float64:
+		return uint64(int64(d.Float64()))
+	case datum.Int64:
+		return uint64(d.Int64())
+	default:
+		return d.Uint64()
+	}
+}
+
+func (in *inserter) count(affected uint64, delta int64) {
+	in.res.Affected += affected
+	in.res.RowDelta[in.tg.table.ID] += delta
+}
+
+// writeChecked looks up all keys of the chunk first.
+func (in *inserter) writeChecked(ctx context.Context, rowID int64) error {
+	rows := slices.Grow(in.encoded[:0], len(in.rows))[:len(in.rows)]
+	in.encoded = rows
+	for i := range in.rows {
+		var err error
+		if rows[i], err = in.encode(i, rowID); err != nil {
+			return err
+		}
+	}
+	known, err := newLookup(ctx, in.tg, rows)
+	if err == errUnsettled {
+		if err = in.settle(ctx); err == nil {
+			known, err = newLookup(ctx, in.tg, rows)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	for i := range rows {
+		if err := in.writeRow(ctx, known, i); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// flush commits what is buffered, in the background where that can be done and helps.
+func (in *inserter) flush(ctx context.Context) error {
+	in.tg.unsettled = in.env.Settle != nil
+	if err := in.env.Flush(ctx); err != nil {
+		return err
+	}
+	if in.together || in.tg.keys != nil { // rows may refer to those before
+		return in.settle(ctx)
+	}
+	return nil
+}
+
+// settle makes all rows written so far visible to the transaction.
+func (in *inserter) settle(ctx context.Context) error {
+	if !in.tg.unsettled {
+		return nil
+	}
+	if in.env.Txn.Len() > 0 {
+		if err := in.env.Flush(ctx); err != nil {
+			return err
+		}
+	}
+	in.tg.unsettled, in.together = false, true
+	return in.env.Settle(ctx)
+}
+
+// replacesInPlace reports whether MySQL runs REPLACE as an update of the conflicting row, and so counts no deletion if the rows are
+// identical. It does so if the table has one unique key and no trigger or foreign key can observe the deletion.
+func (tg *target) replacesInPlace() bool {
+	unique := 0
+	for _, index := range tg.table.Indexes {
+		if index.Unique {
+			unique++
+		}
+	}
+	return unique == 1 && len(tg.table.ReferencedBy) == 0 &&
+		!tg.triggers.fires(schema.Before, schema.OnDelete) && !tg.triggers.fires(schema.After, schema.OnDelete)
+}
+
+// writeRow writes row i of the chunk, or does what is to happen where its key is taken.
+func (in *inserter) writeRow(ctx context.Context, known *lookup, i int) error {
+	e, r, deleted := &in.encoded[i], in.rows[i], uint64(0)
+	unchanged := false // REPLACE found an identical row
+	for {
+		c, err := known.find(e, nil)
+		if err != nil {
+			return err
+		}
+		if c == nil {
+			break
+		}
+		if refused, err := in.tg.refusedBefore(ctx, nil, e, c.index); refused != nil || err != nil {
+			return in.tg.warn(refused, err)
+		}
+		switch in.dup {
+		case dupError:
+			return in.tg.duplicate(c.index, r)
+		case dupIgnore:
+			in.copies++
+			in.env.found(c.key)
+			in.env.Plan.Expr.Warnings.Add(in.tg.duplicate(c.index, r))
+			return nil
+		case dupUpdate:
+			in.copies++
+			var source []datum.Datum
+			if len(in.source) > 0 {
+				source = in.source[i]
+			}
+			return in.update.apply(ctx, known, c, r, source)
+		}
+		was, old, err := known.row(c)
+		if err != nil {
+			return err
+		}
+		unchanged = in.tg.replacesInPlace() && in.tg.sameRow(was, r)
+		if err := in.tg.removeTriggered(ctx, &old); err != nil {
+			return err
+		}
+		known.forget(&old)
+		deleted++
+	}
+	done, err := in.tg.attempt(func() error { return in.tg.put(ctx, e) })
+	if err != nil || !done {
+		return err
+	}
+	added := 1 - int64(deleted)
+	if unchanged {
+		deleted = 0
+	}
+	in.copies += min(deleted, 1)
+	in.gone += deleted
+	known.write(e)
+	in.count(1+deleted, added)
+	in.wrote(r, in.numbered[i])
+	return in.tg.triggers.run(ctx, schema.After, schema.OnInsert, nil, r)
+}
+
+// Insert runs INSERT and REPLACE in all their forms. plan gives the rows of INSERT ... SELECT.
+func Insert(ctx context.Context, env *Env, stmt *ast.InsertStmt, plan *planner.Plan) (*Result, error) {
+	return insert(ctx, env, stmt, plan, nil)
+}
+
+// InsertBulk runs an INSERT or REPLACE whose rows were not parsed.
+func InsertBulk(ctx context.Context, env *Env, stmt *BulkInsert) (*Result, error) {
+	return insert(ctx, env, stmt.InsertStmt, nil, &stmt.Values)
+}
+
+// insert takes the rows from plan or values, where one of them is not nil.
+func insert(ctx context.Context, env *Env, stmt *ast.InsertStmt, plan *planner.Plan, values *ValueList) (*Result, error) {
+	env.cascade = nil // that of an earlier attempt
+	if stmt.IgnoreErr {
+		env.relax()
+	}
+	tg, own, err := insertTarget(env, stmt)
+	if err != nil {
+		return nil, err
+	}
+	if own != stmt { // a view's, with expressions that were made for this execution
+		stmt, env.Kept = own, nil
+	}
+	columns, err := tg.namedColumns(stmt.Columns)
+	if err != nil {
+		return nil, err
+	}
+	rows := len(stmt.Lists)
+	if values != nil {
+		rows = values.rows
+	}
+	conv := newConverter(env, env.Strict && !stmt.IgnoreErr)
+	conv.single = rows == 1 && plan == nil && !stmt.IgnoreErr
+	maker, err := newRowMaker(ctx, tg, tg.inserted(conv), columns)
+	if err != nil {
+		return nil, err
+	}
+	in := newInserter(env, tg, maker, handlingOf(stmt), rows)
+	defer in.end()
+	if in.alias, err = rowAliasOf(tg, stmt, columns); err != nil {
+		return nil, err
+	}
+	if in.dup == dupUpdate && stmt.Select == nil {
+		if in.update, err = newDupUpdater(ctx, in, stmt.OnDuplicate, nil); err != nil {
+			return nil, err
+		}
+	}
+	switch {
+	case plan != nil:
+		err = in.fromPlan(ctx, stmt, plan)
+	case values != nil:
+		err = in.fromText(ctx, *values)
+	default:
+		err = in.fromValues(ctx, stmt.Lists)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if plan != nil || rows > 1 {
+		in.res.Info = fmt.Sprintf("Records: %d  Duplicates: %d  Warnings: %d", in.seen, in.copies, env.warnings())
+	}
+	return in.res, nil
+}
+
+// end lets later executions have what this one has compiled.
+func (in *inserter) end() {
+	in.maker.eval.end()
+	if in.update != nil {
+		in.update.eval.end()
+	}
+}
+
+func handlingOf(stmt *ast.InsertStmt) onDuplicate {
+	switch {
+	case stmt.IsReplace:
+		return dupReplace
+	case len(stmt.OnDuplicate) > 0:
+		return dupUpdate
+	case stmt.IgnoreErr:
+		return dupIgnore
+	}
+	return dupError
+}
+
+// insertTarget finds the table that gets the rows. The statement that it returns names that table's columns, and not those of a view.
+func insertTarget(env *Env, stmt *ast.InsertStmt) (*target, *ast.InsertStmt, error) {
+	if stmt.Table == nil || stmt.Table.TableRefs == nil {
+		return nil, nil, errorf(mysql.ErrNonUpdatableTable, "", "INSERT")
+	}
+	src, ok := stmt.Table.TableRefs.Left.(*ast.TableSource)
+	if !ok {
+		return nil, nil, errorf(mysql.ErrNonUpdatableTable, "", "INSERT")
+	}
+	name, ok := src.Source.(*ast.TableName)
+	if !ok {
+		return nil, nil, errorf(mysql.ErrNonUpdatableTable, src.AsName.O, "INSERT")
+	}
+	t, err := env.find(name.Schema.O, name.Name.O)
+	switch {
+	case err != nil:
+		return nil, nil, err
+	case t.View != nil && len(stmt.PartitionNames) > 0:
+		return nil, nil, errorf(mysql.ErrPartitionClauseOnNonpartitioned)
+	case t.View != nil:
+		return insertThrough(env, t, stmt)
+	case t.Virtual:
+		return nil, nil, errorf(mysql.ErrNonUpdatableTable, name.Name.O, "INSERT")
+	}
+	if err := env.mayWrite(t); err != nil {
+		return nil, nil, err
+	}
+	tg, err := newTarget(env, t)
+	if err != nil {
+		return nil, nil, err
+	}
+	return tg, stmt, tg.choose(stmt.PartitionNames)
+}
+
+func (in *inserter) fromValues(ctx context.Context, lists [][]ast.ExprNode) error {
+	for i, exprs := range lists {
+		if err := in.maker.list(in.next(), exprs, i+1); err != nil {
+			return err
+		}
+		if in.full() {
+			if err := in.write(ctx); err != nil {
+				return err
+			}
+		}
+	}
+	return in.write(ctx)
+}
+
+// fromPlan inserts the rows of a query, which may read the table.
+func (in *inserter) fromPlan(ctx context.Context, stmt *ast.InsertStmt, plan *planner.Plan) (err error) {
+	width := len(plan.Fields)
+	if width != len(in.maker.columns) {
+		return errorf(mysql.ErrWrongValueCountOnRow, 1)
+	}
+	if in.dup == dupUpdate {
+		if in.update, err = newDupUpdater(ctx, in, stmt.OnDuplicate, plan.Source); err != nil {
+			return err
+		}
+	}
+	src, err := openPlan(ctx, in.env, plan.Query)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, src.close()) }()
+	if err := in.tg.refuseGenerated(in.maker.columns...); err != nil {
+		return err
+	}
+	types := src.types
+	in.maker.conv.row = 0
+	return src.each(ctx, func(b rowBatch) error {
+		for i := range b.rows {
+			r := in.next()
+			in.maker.conv.row++
+			for j, col := range in.maker.columns {
+				d, ft := b.datum(i, j), types[j]
+				if plan.Fields[j].Hex && !d.IsNull() && in.tg.fields[col].takesNumbers() {
+					if n, fits := bigEndian(d.Bytes()); fits {
+						d, ft = datum.NewUint64(n), nil
+					}
+				}
+				if err := in.maker.assign(r, col, d, ft); err != nil {
+					return err
+				}
+			}
+			if len(plan.Source) > 0 {
+				in.source = append(in.source, b.datums(i, width))
+			}
+			if in.full() {
+				if err := in.write(ctx); err != nil {
+					return err
+				}
+			}
+		}
+		return in.write(ctx)
+	})
+}

@@ -1,0 +1,163 @@
+package dml
+
+import (
+	"math"
+	"sync"
+	"time"
+
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// layout is how the rows of a table are written, as far as no statement changes that. It is made once for a definition, and shared.
+type layout struct {
+	fields  []*field
+	handles []int // columns of the handle; none: a hidden row id
+	indexes []*index
+	primary *schema.Index // nil: there is none
+	autoInc int           // column, or -1
+	prefix  []byte        // of record keys
+	// changeLog is what a DDL job on the table wants to have noted, see logChange.
+	changeLog []byte
+	readers   sync.Pool // of *rowReader, for any time zone
+}
+
+// field is a column with what conversion and encoding ask for row by row.
+type field struct {
+	*schema.Column
+	ft      *tipb.FieldType
+	coll    value.Collator // of text; nil for others
+	notNull bool
+	inRow   bool // stored in the row's value and not in its key alone
+	toUTC   bool // a TIMESTAMP of a session elsewhere
+	// unsignedZero stores -0 as 0. The two have different keys, so a unique index would accept both.
+	unsignedZero bool
+	lo, hi       int64
+	uhi          uint64 // greatest value of an unsigned integer
+}
+
+// index is an index that has entries of its own.
+type index struct {
+	*schema.Index
+	prefix   []byte
+	restored bool // some value may not be read back from its sort key
+}
+
+// layoutOf gives the layout for a session's time zone.
+func layoutOf(t *schema.Table, zone *time.Location) (*layout, error) {
+	utc := zone == time.UTC || zone.String() == "UTC"
+	made := t.Layout(utc, func() any {
+		l, err := newLayout(t, utc)
+		if err != nil {
+			return err
+		}
+		return l
+	})
+	if err, failed := made.(error); failed {
+		return nil, err
+	}
+	return made.(*layout), nil
+}
+
+func newLayout(t *schema.Table, utc bool) (*layout, error) {
+	l := &layout{primary: primaryOf(t), handles: t.HandleColumns(), autoInc: -1, prefix: tablekey.RecordPrefix(t.ID), changeLog: t.ChangeLogPrefix()}
+	for i, c := range t.Columns {
+		f, err := newField(c, utc)
+		if err != nil {
+			return nil, err
+		}
+		l.fields = append(l.fields, f)
+		if c.Type.Flag&column.FlagAutoIncr != 0 {
+			l.autoInc = i
+		}
+	}
+	l.markKeyColumns(t)
+	for _, ix := range t.Indexes {
+		for _, part := range ix.Columns {
+			// The entries of a virtual column are deleted by recomputing its value, which must not change.
+			if f := l.fields[part.Offset]; (ix.Unique || ix.Primary) && !f.IsVirtual() {
+				f.unsignedZero = true
+			}
+		}
+		if !ix.Clustered && !(ix.Primary && t.IntHandle >= 0) {
+			l.indexes = append(l.indexes, l.newIndex(t, ix))
+		}
+	}
+	return l, nil
+}
+
+func newField(c *schema.Column, utc bool) (*field, error) {
+	f := &field{Column: c, ft: c.Type, notNull: c.Type.Flag&column.FlagNotNull != 0, inRow: !c.IsVirtual()}
+	f.toUTC = c.Type.Tp == column.TypeTimestamp && !utc
+	if column.KindOf(c.Type) == column.Bytes && c.Type.Tp != column.TypeJSON || c.Type.Tp == column.TypeEnum || c.Type.Tp == column.TypeSet {
+		coll, err := value.CollatorByID(c.Type.Collate)
+		if err != nil {
+			return nil, err
+		}
+		f.coll = coll
+	}
+	bits := 64
+	switch c.Type.Tp {
+	case column.TypeTiny:
+		bits = 8
+	case column.TypeShort:
+		bits = 16
+	case column.TypeInt24:
+		bits = 24
+	case column.TypeLong:
+		bits = 32
+	}
+	f.lo, f.hi, f.uhi = -1<<(bits-1), 1<<(bits-1)-1, math.MaxUint64>>(64-bits)
+	return f, nil
+}
+
+// isBinary reports whether a string column holds bytes and not text.
+func (f *field) isBinary() bool {
+	return f.ft.Charset == "binary" || f.ft.Collate == -63 || f.ft.Collate == 63
+}
+
+// keyIsValue reports whether the value can be read back from its form in a key.
+func (f *field) keyIsValue() bool { return f.coll == nil || f.isNumber() || f.coll.KeyIsIdentity() }
+
+func (f *field) isNumber() bool { return column.KindOf(f.ft) != column.Bytes }
+
+// markKeyColumns leaves the columns that the key gives back out of the row's value.
+func (l *layout) markKeyColumns(t *schema.Table) {
+	if t.IntHandle >= 0 {
+		l.fields[t.IntHandle].inRow = false
+		return
+	}
+	if !t.CommonHandle {
+		return
+	}
+	for _, part := range l.primary.Columns {
+		f := l.fields[part.Offset]
+		f.inRow = part.Length >= 0 && f.coll != nil || !f.keyIsValue()
+	}
+}
+
+func primaryOf(t *schema.Table) *schema.Index {
+	for _, ix := range t.Indexes {
+		if ix.Primary {
+			return ix
+		}
+	}
+	return nil
+}
+
+func (l *layout) newIndex(t *schema.Table, ix *schema.Index) *index {
+	out := &index{Index: ix, prefix: tablekey.IndexPrefix(t.ID, ix.ID)}
+	for _, part := range ix.Columns {
+		out.restored = out.restored || part.Length < 0 && !l.fields[part.Offset].keyIsValue()
+	}
+	if t.CommonHandle {
+		for _, c := range l.handles {
+			out.restored = out.restored || !l.fields[c].keyIsValue()
+		}
+	}
+	return out
+}

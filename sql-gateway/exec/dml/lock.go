@@ -1,0 +1,194 @@
+package dml
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
+)
+
+// LockRows gives rows once the rows of tables that they come of are locked, as l wants it: take locks their records. Under SKIP LOCKED
+// it gives those that no other transaction holds. All are there before the first is given; they are charged to the statement's memory.
+func LockRows(env *Env, l *planner.RowLock, rows executor.Operator, take func(ctx context.Context, keys [][]byte) error) (executor.Operator, error) {
+	out := &lockedRows{Operator: rows, env: env, lock: l, take: take}
+	for _, t := range l.Tables {
+		reader, err := newKeyReader(env, t)
+		if err != nil {
+			return nil, errors.Join(err, rows.Close())
+		}
+		out.tables = append(out.tables, reader)
+	}
+	return out, nil
+}
+
+// lockedRows locks the rows of its input when the first is asked for.
+type lockedRows struct {
+	executor.Operator
+	env    *Env
+	lock   *planner.RowLock
+	take   func(ctx context.Context, keys [][]byte) error
+	tables []*keyReader
+	found  *source // nil: nothing has been read
+}
+
+func (l *lockedRows) Next(ctx context.Context) (executor.Batch, error) {
+	if l.found == nil {
+		l.found = &source{types: l.Fields(), memory: l.env.Runtime.Env().Memory}
+		if err := l.find(ctx); err != nil {
+			return executor.Batch{}, err
+		}
+	}
+	b, ok := l.found.pop()
+	if !ok {
+		return executor.Batch{}, io.EOF
+	}
+	return b, nil
+}
+
+func (l *lockedRows) Close() error {
+	if l.found != nil {
+		l.found.release()
+	}
+	return l.Operator.Close()
+}
+
+func (l *lockedRows) find(ctx context.Context) error {
+	if planner.SkipsLocked(l.lock.Clause) {
+		f := &freeRows{env: l.env, tables: l.tables, src: l.found, offset: l.lock.Offset, count: l.lock.Count}
+		return f.read(ctx, l.Operator)
+	}
+	if err := l.found.fill(ctx, l.Operator); err != nil {
+		return err
+	}
+	keys, err := l.keys()
+	if err != nil {
+		return err
+	}
+	return l.take(ctx, keys)
+}
+
+// keys are the record keys of all rows, some perhaps twice.
+func (l *lockedRows) keys() (keys [][]byte, err error) {
+	for _, t := range l.tables {
+		for _, b := range l.found.batches {
+			rb := rowBatch{b, l.found.types, b.Rows}
+			for i := range b.Rows {
+				key, err := t.key(rb, i)
+				if err != nil {
+					return nil, err
+				}
+				if key != nil {
+					keys = append(keys, key)
+				}
+			}
+		}
+	}
+	return keys, nil
+}
+
+// ReadRows runs a query to its end. Its rows are charged to the statement's memory until they are read or the operator is closed.
+func ReadRows(ctx context.Context, env *Env, q *planner.Query) (executor.Operator, error) {
+	src, err := readAll(ctx, env, q)
+	if err != nil {
+		return nil, err
+	}
+	return &readRows{src}, nil
+}
+
+type readRows struct{ src *source }
+
+var _ executor.Operator = (*readRows)(nil)
+
+func (r *readRows) Fields() []*tipb.FieldType { return r.src.types }
+
+func (r *readRows) Next(context.Context) (executor.Batch, error) {
+	b, ok := r.src.pop()
+	if !ok {
+		return executor.Batch{}, io.EOF
+	}
+	return b, nil
+}
+
+func (r *readRows) Close() error {
+	r.src.release()
+	return nil
+}
+
+// pop takes the first batch out.
+func (s *source) pop() (b column.Batch, ok bool) {
+	if len(s.batches) == 0 {
+		return b, false
+	}
+	b, s.batches = s.batches[0], s.batches[1:]
+	size := batchBytes(b)
+	s.memory.Shrink(size)
+	s.held -= size
+	return b, true
+}
+
+// keyReader makes the record keys of one table's rows.
+type keyReader struct {
+	*target
+	at  []int // see planner.LockedTable
+	row []datum.Datum
+}
+
+func newKeyReader(env *Env, t planner.LockedTable) (*keyReader, error) {
+	tg, err := newTarget(env, t.Table)
+	if err != nil {
+		return nil, err
+	}
+	return &keyReader{tg, t.Handle, make([]datum.Datum, len(tg.fields))}, nil
+}
+
+// key is that of row i, or nil where an outer join has found no row of the table.
+func (k *keyReader) key(b rowBatch, i int) ([]byte, error) {
+	if b.Cols[k.at[0]].IsNull(i) {
+		return nil, nil
+	}
+	var rowID int64
+	for n, c := range k.handles {
+		k.row[c] = b.datum(i, k.at[n])
+	}
+	if len(k.handles) == 0 {
+		rowID = b.datum(i, k.at[0]).Int64()
+	}
+	handle, err := k.encodeHandle(k.row, rowID)
+	if err != nil {
+		return nil, err
+	}
+	if k.partitions != nil {
+		id := b.datum(i, k.at[len(k.at)-1]).Int64()
+		return append(tablekey.RecordPrefix(id), handle...), nil
+	}
+	return k.recordKey(handle), nil
+}
+
+// NeedsLock returns a test for the keys that a pessimistic transaction locks when it writes them: those of records, and those
+// of unique indexes. The entries of other indexes are guarded by their row's.
+func NeedsLock(byID func(id int64) *schema.Table) func(key []byte) bool {
+	var (
+		table *schema.Table // of the index entry before
+		id    int64
+	)
+	return func(key []byte) bool {
+		k, err := tablekey.Decode(key)
+		if err != nil || !k.Index {
+			return true
+		}
+		if table == nil || id != k.TableID {
+			table, id = byID(k.TableID), k.TableID
+		}
+		isIt := func(ix *schema.Index) bool { return ix.ID == k.IndexID && ix.Unique }
+		return table != nil && (slices.ContainsFunc(table.Indexes, isIt) || slices.ContainsFunc(table.Arrays, isIt))
+	}
+}

@@ -1,0 +1,123 @@
+package dml
+
+import (
+	"context"
+	"slices"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
+)
+
+// dupUpdater runs ON DUPLICATE KEY UPDATE.
+type dupUpdater struct {
+	in   *inserter
+	eval *evaluator
+	set  assignments
+}
+
+// newDupUpdater compiles the clause. source are columns beside those of the table: of the rows that a SELECT has read.
+func newDupUpdater(ctx context.Context, in *inserter, list []*ast.Assignment, source []planner.Field) (*dupUpdater, error) {
+	u := &dupUpdater{in: in, eval: newEvaluator(ctx, in.tg, true)}
+	u.set = assignments{tg: in.tg, conv: in.maker.conv, touched: make([]bool, len(in.tg.fields))}
+	u.eval.alias = in.alias
+	for _, f := range source {
+		u.eval.add(f)
+	}
+	for _, a := range list {
+		col := in.tg.columnByName(a.Column.Name.O)
+		if col < 0 {
+			return nil, errorf(mysql.ErrBadField, a.Column.Name.O, "field list")
+		}
+		if f := in.tg.fields[col]; f.Generated != nil {
+			if err := in.tg.onlyDefault(f, a.Expr); err != nil {
+				return nil, err
+			}
+			continue
+		}
+		to := assignment{column: col, isDefault: true}
+		if d, ok := a.Expr.(*ast.DefaultExpr); !ok || d.Name != nil {
+			e, err := u.eval.compile(assignedExpr(in.tg.fields[col], a.Expr))
+			if err != nil {
+				return nil, err
+			}
+			to.isDefault, to.expr = false, e
+		}
+		u.set.add(to, 0)
+	}
+	return u, nil
+}
+
+// apply changes the row in the way of r, for which a SELECT has read source.
+func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, source []datum.Datum) error {
+	tg := u.in.tg
+	was, old, err := known.row(c)
+	if err != nil {
+		return err
+	}
+	now := slices.Clone(was)
+	if err := u.set.apply(now, 0, columnsOf(now, r, source)); err != nil {
+		return err
+	}
+	u.in.res.Matched++
+	if !tg.sameRow(was, now) {
+		tg.touch(now, u.set.touched)
+	}
+	touched, err := tg.triggers.beforeUpdate(ctx, was, now, u.in.maker.conv, u.set.touched)
+	if err != nil {
+		return err
+	}
+	if tg.sameRow(was, now) {
+		tg.env.found(old.record.key)
+		return tg.triggers.run(ctx, schema.After, schema.OnUpdate, was, now)
+	}
+	if holds, err := tg.completeRow(now, u.in.maker.conv, touched); !holds || err != nil {
+		return err
+	}
+	e, err := tg.encode(now, rowIDOf(tg, old.handle))
+	if err != nil {
+		return err
+	}
+	hit, err := findMoved(ctx, known, &old, &e)
+	if err != nil {
+		return err
+	}
+	if hit != nil {
+		return tg.refuse(ctx, &old, &e, hit)
+	}
+	done, err := tg.attempt(func() error { return tg.replace(ctx, &old, &e, nil) })
+	if err != nil || !done {
+		return err
+	}
+	known.forget(&old)
+	known.write(&e)
+	u.in.count(2, 0)
+	u.in.res.Changed++
+	u.in.wrote(now, false)
+	return tg.triggers.run(ctx, schema.After, schema.OnUpdate, was, now)
+}
+
+// rowIDOf is the hidden or integer id in a handle.
+func rowIDOf(tg *target, handle []byte) int64 {
+	if tg.table.CommonHandle {
+		return 0
+	}
+	return intHandle(handle)
+}
+
+// findMoved returns the row that has a key which a changed row wants.
+func findMoved(ctx context.Context, known *lookup, old, now *encoded) (*conflict, error) {
+	more, err := newLookup(ctx, known.tg, []encoded{*now})
+	if err != nil {
+		return nil, err
+	}
+	for k, v := range more.state {
+		if _, ok := known.state[k]; !ok {
+			known.state[k] = v
+		}
+	}
+	return known.find(now, old.record.key)
+}

@@ -1,0 +1,44 @@
+package dml
+
+import (
+	"context"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// CheckPartition fails with error 1737 if a row of another table, which has the same columns, does not belong to a partition of t.
+func CheckPartition(ctx context.Context, env *Env, t *schema.Table, partition int, rows *schema.Table) error {
+	tg, err := newTarget(env, t)
+	if err != nil {
+		return err
+	}
+	from, err := newTarget(env, rows)
+	if err != nil {
+		return err
+	}
+	it := env.Txn.Snapshot().Scan(ctx, kvclient.KeyRange(tablekey.RecordRange(rows.ID)), false)
+	defer it.Close()
+	for {
+		key, val, ok, err := it.Next()
+		if err != nil || !ok {
+			return err
+		}
+		handle, err := tablekey.RecordHandle(key)
+		if err != nil {
+			return err
+		}
+		r, err := from.read(handle, val)
+		if err != nil {
+			return err
+		}
+		if at, err := tg.partitions.locate(r); err != nil && misplaced(err) == nil {
+			return err
+		} else if err != nil || at != partition {
+			return errorf(mysql.ErrRowDoesNotMatchPartition)
+		}
+	}
+}

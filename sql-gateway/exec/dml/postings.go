@@ -1,0 +1,98 @@
+package dml
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/exec/fulltext"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// inverted is a FULLTEXT index compiled for writing. It has an entry for each word of a row.
+type inverted struct {
+	*schema.FulltextIndex
+	tokens   *fulltext.Tokenizer
+	postings *target // the index as a table of its own, whose rows are the postings
+}
+
+func newInverted(env *Env, t *schema.Table, ix *schema.FulltextIndex) (*inverted, error) {
+	tokens, err := fulltext.NewTokenizer(ix.Collate(t), ix.Parser)
+	if err != nil {
+		return nil, err
+	}
+	postings, err := newTarget(env, t.Postings(ix))
+	return &inverted{ix, tokens, postings}, err
+}
+
+// appendInverted encodes the entries that a row has in its FULLTEXT and multi-valued indexes, in the order of their keys.
+func (tg *target) appendInverted(r []datum.Datum, handle []byte) ([]entry, error) {
+	list, err := tg.appendPostings(nil, r, handle)
+	if err != nil || len(tg.arrays) == 0 {
+		return list, err
+	}
+	return tg.appendElements(list, r, handle)
+}
+
+// appendPostings encodes the entries that a row has in all FULLTEXT indexes, in the order of their keys within each.
+func (tg *target) appendPostings(list []entry, r []datum.Datum, handle []byte) ([]entry, error) {
+	for _, ix := range tg.inverted {
+		counts := make(map[string]int)
+		for _, col := range ix.Columns {
+			if !r[col].IsNull() {
+				ix.tokens.Words(counts, r[col].Bytes())
+			}
+		}
+		posting := make([]datum.Datum, 0, len(tg.handles)+2)
+		for _, col := range tg.handles {
+			posting = append(posting, r[col])
+		}
+		posting = append(posting, datum.Datum{}, datum.Datum{})
+		for _, word := range slices.Sorted(maps.Keys(counts)) {
+			posting[len(tg.handles)] = datum.NewString(word)
+			posting[len(tg.handles)+1] = datum.NewInt64(int64(counts[word]))
+			e, err := ix.postings.indexEntry(ix.postings.indexes[0], posting, handle)
+			if err != nil {
+				return nil, err
+			}
+			list = append(list, e)
+		}
+	}
+	return list, nil
+}
+
+// replacePostings removes the postings that a changed row no longer has, and writes the new ones.
+func (tg *target) replacePostings(old, now []entry) error {
+	before := make(map[string][]byte, len(old))
+	for _, x := range old {
+		before[string(x.key)] = x.val
+	}
+	for _, x := range now {
+		val, had := before[string(x.key)]
+		delete(before, string(x.key))
+		if had && bytes.Equal(val, x.val) { // a unique entry has the row's handle in its value
+			continue
+		}
+		if err := tg.env.Txn.Set(x.key, x.val); err != nil {
+			return err
+		}
+	}
+	for _, x := range old {
+		if _, gone := before[string(x.key)]; gone {
+			if err := tg.env.Txn.Delete(x.key); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (tg *target) deletePostings(list []entry) error {
+	for _, x := range list {
+		if err := tg.env.Txn.Delete(x.key); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,143 @@
+package dml
+
+import (
+	"strings"
+
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/row"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// target is a table compiled for writing, in one statement. A row is the datums of all columns in the table's order, TIMESTAMPs in the
+// session's time zone; a handle is what follows the record prefix in the row's key. One goroutine.
+type target struct {
+	*layout
+	env        *Env
+	table      *schema.Table
+	indexes    []*index   // the layout's, or with partitions, ones for the partition that keys are made for
+	numbers    *numbering // of autoInc, once it is needed
+	mem        arena      // of what is written
+	texts      arena      // of what is read
+	enc        row.Encoder
+	scratch    row.Encoder // for restored data
+	prefix     []byte      // of record keys there
+	partitions *partitions // nil: all keys have the table's id
+	reader     *rowReader
+	keys       *foreignKeys // nil: there are none to obey
+	rules      *rules       // nil: rows are written as they are given
+	// alone: the transaction had no writes when the statement began.
+	alone bool
+	// unsettled: commits of rows of this statement may be under way, and Txn does not see them; see Env.Settle.
+	unsettled bool
+	// inverted are the FULLTEXT indexes.
+	inverted []*inverted
+	// arrays are the multi-valued indexes.
+	arrays []*arrayIndex
+	// written has the greatest key that the statement may have written among records and, behind it, in each index.
+	written [][]byte
+	// triggers is nil if there are none to run.
+	triggers *triggers
+}
+
+func newTarget(env *Env, t *schema.Table) (*target, error) {
+	l, err := layoutOf(t, env.location())
+	if err != nil {
+		return nil, err
+	}
+	tg := &target{layout: l, env: env, table: t, indexes: l.indexes, prefix: l.prefix, alone: env.Txn.Len() == 0}
+	for _, ix := range t.Fulltext {
+		inv, err := newInverted(env, t, ix)
+		if err != nil {
+			return nil, err
+		}
+		tg.inverted = append(tg.inverted, inv)
+	}
+	for _, ix := range t.Arrays {
+		a, err := newArrayIndex(env, t, ix)
+		if err != nil {
+			return nil, err
+		}
+		tg.arrays = append(tg.arrays, a)
+	}
+	if tg.partitions, err = newPartitions(tg); err != nil {
+		return nil, err
+	}
+	tg.written = make([][]byte, 1+len(tg.indexes))
+	if t.Computes() {
+		if tg.rules, err = newRules(tg); err != nil {
+			return nil, err
+		}
+	}
+	tg.useForeignKeys()
+	tg.useTriggers()
+	return tg, nil
+}
+
+// columnByName is the offset of a column, in any case; -1 if there is none.
+func (tg *target) columnByName(name string) int {
+	for i, f := range tg.fields {
+		if strings.EqualFold(f.Name, name) && !f.Hidden {
+			return i
+		}
+	}
+	return -1
+}
+
+// stored is the form of a column's value in rows and keys: a TIMESTAMP in UTC.
+func (tg *target) stored(f *field, d datum.Datum) (datum.Datum, error) {
+	if !f.toUTC || d.IsNull() {
+		return d, nil
+	}
+	utc, err := d.Time().UTC(tg.env.location(), d.ComesAgain())
+	return datum.NewTime(utc), err
+}
+
+// arena hands out memory for keys and values that a transaction keeps: many small ones in one allocation. Blocks grow, so that
+// the statement of one row does not pay for those of thousands.
+type arena struct {
+	block []byte
+	used  int // bytes handed out since reset
+}
+
+const (
+	arenaFirst = 1 << 10
+	arenaMost  = 256 << 10
+	arenaSpare = 4 // the part, 1/4, that a block has beyond what was used before
+)
+
+// take returns an empty slice to append to, with some room. Its result goes to keep before the next take.
+func (a *arena) take() []byte {
+	if room := cap(a.block) - len(a.block); room < cap(a.block)/16 || room == 0 {
+		a.block = make([]byte, 0, min(max(4*cap(a.block), arenaFirst), arenaMost))
+	}
+	return a.block[len(a.block):len(a.block)]
+}
+
+// keep ends a slice that began as take's result; one that grew beyond the block has memory of its own.
+func (a *arena) keep(b []byte) []byte {
+	if n := len(a.block); len(b) <= cap(a.block)-n && len(b) > 0 && &b[0] == &a.block[:n+1][n] {
+		a.block = a.block[:n+len(b)]
+		a.used += len(b)
+	}
+	return b[:len(b):len(b)]
+}
+
+// reset hands out the same memory again, in one block with room for as much as there was. Nobody may use what was taken.
+func (a *arena) reset() {
+	if a.used > cap(a.block) {
+		a.block = make([]byte, 0, a.used+a.used/arenaSpare)
+	}
+	a.block, a.used = a.block[:0], 0
+}
+
+// own gives a value memory of the arena.
+func (a *arena) own(d datum.Datum) datum.Datum {
+	switch d.Kind() {
+	case datum.Bytes:
+		return datum.NewBytes(a.keep(append(a.take(), d.Bytes()...)))
+	case datum.JSON:
+		return datum.NewJSON(a.keep(append(a.take(), d.Bytes()...)))
+	default:
+		return d
+	}
+}

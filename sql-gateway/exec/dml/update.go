@@ -1,0 +1,321 @@
+package dml
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
+)
+
+// updater changes the rows of one table.
+type updater struct {
+	tableRows
+	set assignments
+	res *Result
+	// changing is the row that assignments are made to, now as it is by then, and from are the plan's rows of the chunk.
+	changing foundRow
+	now      []datum.Datum
+	from     rowBatch
+	columns  columnReader // of changing
+}
+
+// Update runs UPDATE on the rows of its plan.
+func Update(ctx context.Context, env *Env, stmt *ast.UpdateStmt, plan *planner.Plan) (*Result, error) {
+	if stmt.IgnoreErr {
+		env.relax()
+	}
+	env.cascade = nil // that of an earlier attempt
+	if err := checkTwice(plan.Tables); err != nil {
+		return nil, err
+	}
+	res := newResult()
+	before := env.warnings()
+	tables, rows := make([]updater, len(plan.Tables)), make([]*tableRows, len(plan.Tables))
+	defer func() {
+		for i := range tables {
+			tables[i].done()
+		}
+	}()
+	for i := range tables {
+		if err := tables[i].begin(env, &plan.Tables[i], res, stmt.IgnoreErr, Joins(stmt)); err != nil {
+			return nil, err
+		}
+		rows[i] = &tables[i].tableRows
+	}
+	err := eachChunk(ctx, env, plan, rows, func(table int, rows []foundRow, from rowBatch) error { return tables[table].change(ctx, rows, from) })
+	if err != nil {
+		return nil, err
+	}
+	return res.updated(env.warnings() - before), nil
+}
+
+// updated completes the result of an UPDATE.
+func (r *Result) updated(warnings uint64) *Result {
+	r.Affected = r.Changed
+	r.Info = fmt.Sprintf("Rows matched: %d  Changed: %d  Warnings: %d", r.Matched, r.Changed, warnings)
+	return r
+}
+
+// Joins reports whether the rows that a change is about may come several times, each of which is to be changed once: those of
+// an UPDATE or DELETE with several tables.
+func Joins(stmt ast.StmtNode) bool {
+	switch stmt := stmt.(type) {
+	case *ast.UpdateStmt:
+		_, single := stmt.TableRefs.TableRefs.Left.(*ast.TableSource)
+		return !single || stmt.TableRefs.TableRefs.Right != nil
+	case *ast.DeleteStmt:
+		return stmt.IsMultiTable
+	default:
+		return false
+	}
+}
+
+// checkTwice refuses to change a table under two names: the second change of a row would be made to what it was before the first.
+func checkTwice(tables []planner.DMLTable) error {
+	seen := map[int64]bool{}
+	for _, t := range tables {
+		if seen[t.Table.ID] {
+			return notSupported("UPDATE of a table under two names")
+		}
+		seen[t.Table.ID] = true
+	}
+	return nil
+}
+
+// begin readies the updater for a statement.
+func (u *updater) begin(env *Env, t *planner.DMLTable, res *Result, ignore, several bool) (err error) {
+	if u.tableRows, err = newTableRows(env, t, res, several); err != nil {
+		return err
+	}
+	tg := u.tg
+	u.res, u.columns = res, u.column
+	u.set = assignments{
+		tg: tg, conv: newConverter(env, env.Strict && !ignore), touched: make([]bool, len(tg.fields)), list: make([]assignment, 0, len(t.Assign)),
+	}
+	u.set.conv.row, u.set.conv.nulls = 0, tg.triggers.fires(schema.Before, schema.OnUpdate)
+	if err := tg.changedThrough(t.View); err != nil {
+		return err
+	}
+	for i := range t.Assign {
+		if f := tg.fields[t.Assign[i].Column]; f.Generated != nil {
+			if !t.Assign[i].Default {
+				return errorf(mysql.ErrBadGeneratedColumn, f.Name, tg.table.Name)
+			}
+			continue
+		}
+		a, err := plannedAssignment(env, &t.Assign[i])
+		if err != nil {
+			return err
+		}
+		u.set.add(a, t.First)
+	}
+	return nil
+}
+
+// done lets later statements have what this one does not need any more.
+func (u *updater) done() {
+	u.tableRows.done()
+	u.set.end()
+}
+
+// change is a row before and after.
+type change struct {
+	was, now []datum.Datum
+	rowID    int64
+	old, new encoded
+}
+
+// change makes the changes of a chunk of rows.
+func (u *updater) change(ctx context.Context, rows []foundRow, from rowBatch) error {
+	u.from = from
+	u.set.computeAhead(from)
+	byRow := u.tg.triggers.fires(schema.Before, schema.OnUpdate) || u.tg.triggers.fires(schema.After, schema.OnUpdate) ||
+		slices.ContainsFunc(u.set.list, func(a assignment) bool { return a.expr.callsStoredFunction() })
+	changes := make([]change, 0, len(rows))
+	for _, r := range rows {
+		now, err := u.assigned(r)
+		if err != nil {
+			return err
+		}
+		u.res.Matched++
+		c := change{was: r.row, now: now, rowID: r.rowID}
+		if byRow {
+			if err := u.updateRow(ctx, c); err != nil {
+				return err
+			}
+			continue
+		}
+		if u.tg.sameRow(c.was, c.now) {
+			if err := u.found(c.was, c.rowID); err != nil {
+				return err
+			}
+			continue
+		}
+		u.tg.touch(c.now, u.set.touched)
+		changes = append(changes, c)
+	}
+	return u.writeAll(ctx, changes, u.set.touched)
+}
+
+// assigned gives a row as the statement changes it.
+func (u *updater) assigned(r foundRow) ([]datum.Datum, error) {
+	u.changing, u.now = r, slices.Clone(r.row)
+	u.set.conv.row++
+	return u.now, u.set.apply(u.now, r.place, u.columns)
+}
+
+// column is what an expression reads: a column of the row, its hidden id behind these, or one of another table.
+func (u *updater) column(place int) datum.Datum {
+	switch own := place - u.first; {
+	case own >= 0 && own < len(u.now):
+		return u.now[own]
+	case own == len(u.now) && len(u.tg.handles) == 0:
+		return datum.NewInt64(u.changing.rowID)
+	default:
+		return u.from.datum(u.changing.place, place)
+	}
+}
+
+// writeAll completes and writes changed rows. touched are the columns that have other values.
+func (u *updater) writeAll(ctx context.Context, changes []change, touched []bool) (err error) {
+	if changes, err = u.tg.completeChanges(changes, u.set.conv, touched); err != nil {
+		return err
+	}
+	if changes, err = u.tg.staying(changes); err != nil {
+		return err
+	}
+	for i := range changes {
+		c := &changes[i]
+		if c.old, err = u.tg.encode(c.was, c.rowID); err == nil {
+			c.new, err = u.tg.encode(c.now, c.rowID)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return u.write(ctx, changes)
+}
+
+// found reports a row that stays as it is.
+func (u *updater) found(r []datum.Datum, rowID int64) error {
+	if u.tg.env.Found == nil {
+		return nil
+	}
+	handle, err := u.tg.handleOf(r, rowID)
+	if err == nil {
+		u.tg.env.found(u.tg.recordKey(handle))
+	}
+	return err
+}
+
+// touch sets the ON UPDATE CURRENT_TIMESTAMP columns that a statement does not name.
+func (tg *target) touch(r []datum.Datum, named []bool) {
+	for i, f := range tg.fields {
+		if f.OnUpdateNow && !named[i] {
+			r[i] = tg.now(f)
+		}
+	}
+}
+
+func (u *updater) write(ctx context.Context, changes []change) error {
+	known, err := u.lookup(ctx, changes)
+	if err != nil {
+		return err
+	}
+	if u.tg.keys != nil {
+		was, now := make([][]datum.Datum, len(changes)), make([][]datum.Datum, len(changes))
+		for i := range changes {
+			was[i], now[i] = changes[i].was, changes[i].now
+		}
+		if err := u.tg.readAhead(ctx, was, now); err != nil {
+			return err
+		}
+	}
+	for i := range changes {
+		c := &changes[i]
+		if there, err := u.current(ctx, c); err != nil {
+			return err
+		} else if !there {
+			continue
+		}
+		if known != nil {
+			hit, err := known.find(&c.new, c.old.record.key)
+			if err != nil {
+				return err
+			}
+			if hit != nil {
+				if err := u.tg.refuse(ctx, &c.old, &c.new, hit); err != nil {
+					return err
+				}
+				continue
+			}
+		}
+		done, err := u.tg.attempt(func() error { return u.tg.replace(ctx, &c.old, &c.new, nil) })
+		if err != nil {
+			return err
+		}
+		if !done {
+			continue
+		}
+		if known != nil {
+			known.forget(&c.old)
+			known.write(&c.new)
+		}
+		u.res.Changed++
+	}
+	return nil
+}
+
+// current brings up to date what a change begins with, if that has changed as a consequence of another change. It returns false for a row that
+// is not there any more.
+func (u *updater) current(ctx context.Context, c *change) (there bool, err error) {
+	old, err := u.tg.current(ctx, &c.old)
+	if err != nil || old == nil || old == &c.old {
+		return old != nil, err
+	}
+	c.old, c.was = *old, old.row
+	now := slices.Clone(old.row)
+	for col, named := range u.set.touched {
+		if named {
+			now[col] = c.now[col]
+		}
+	}
+	if err := u.tg.recompute(now); err != nil {
+		return false, err
+	}
+	c.now = now
+	c.new, err = u.tg.encode(now, c.rowID)
+	return true, err
+}
+
+// lookup reads the keys that rows move to; nil if no distinct key changes.
+func (u *updater) lookup(ctx context.Context, changes []change) (*lookup, error) {
+	var moved []encoded
+	for i := range changes {
+		if movesKey(&changes[i]) {
+			moved = append(moved, changes[i].new)
+		}
+	}
+	if len(moved) == 0 {
+		return nil, nil
+	}
+	return newLookup(ctx, u.tg, moved)
+}
+
+func movesKey(c *change) bool {
+	if string(c.old.record.key) != string(c.new.record.key) {
+		return true
+	}
+	for i, x := range c.new.indexes {
+		if x.distinct && string(x.key) != string(c.old.indexes[i].key) {
+			return true
+		}
+	}
+	return movesElement(c.old.postings, c.new.postings)
+}

@@ -1,0 +1,24 @@
+package dml
+
+import (
+	"time"
+
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
+)
+
+// VirtualColumns returns what computes the virtual columns of stored rows, for who reads these without a session. One goroutine.
+func VirtualColumns(t *schema.Table) (func(rows ...[]datum.Datum) error, error) {
+	env := (&Env{Plan: &planner.Context{Expr: new(expr.Context)}}).in(time.UTC)
+	l, err := layoutOf(t, time.UTC)
+	if err != nil {
+		return nil, err
+	}
+	tg := &target{layout: l, env: env, table: t}
+	if tg.rules, err = newRules(tg); err != nil {
+		return nil, err
+	}
+	return tg.readVirtual, nil
+}

@@ -1,0 +1,196 @@
+package dml
+
+import (
+	"bytes"
+	"context"
+	"errors"
+
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// encoded is a row ready to be written: its record, and an entry for each of the target's indexes.
+type encoded struct {
+	row     []datum.Datum
+	handle  []byte
+	record  entry
+	indexes []entry
+	// postings are the entries in FULLTEXT and multi-valued indexes.
+	postings []entry
+}
+
+// clustered stands for a row's record where other numbers are positions in encoded.indexes.
+const clustered = -1
+
+// posting stands for an entry in encoded.postings.
+const posting = -2
+
+// entryAt is the row's record, or its entry of an index.
+func (e *encoded) entryAt(index int) entry {
+	if index == clustered {
+		return e.record
+	}
+	return e.indexes[index]
+}
+
+// encode makes all keys and values of a row.
+func (tg *target) encode(r []datum.Datum, rowID int64) (e encoded, err error) {
+	e.row = r
+	if e.handle, err = tg.handleOf(r, rowID); err != nil {
+		return e, err
+	}
+	e.record.key = tg.recordKey(e.handle)
+	e.record.distinct = len(tg.handles) > 0 // hidden row ids are new by themselves
+	if e.record.val, err = tg.record(r); err != nil {
+		return e, err
+	}
+	if tg.inverted != nil || tg.arrays != nil {
+		if e.postings, err = tg.appendInverted(r, e.handle); err != nil {
+			return e, err
+		}
+	}
+	if len(tg.indexes) == 0 {
+		return e, nil
+	}
+	e.indexes = make([]entry, len(tg.indexes))
+	for i, ix := range tg.indexes {
+		if e.indexes[i], err = tg.indexEntry(ix, r, e.handle); err != nil {
+			return e, err
+		}
+	}
+	return e, nil
+}
+
+// insert writes a new row. The store is asked to check, at COMMIT, that distinct keys are free; one that this
+// transaction wrote itself is found here.
+func (tg *target) insert(ctx context.Context, e *encoded) error {
+	return tg.write(ctx, e, func(x entry, index int) error { return tg.insertEntry(x, index, e.row) })
+}
+
+// put writes a new row whose distinct keys are known to be free.
+func (tg *target) put(ctx context.Context, e *encoded) error {
+	return tg.write(ctx, e, func(x entry, _ int) error { return tg.env.Txn.Set(x.key, x.val) })
+}
+
+// write writes a new row, each of its entries with set.
+func (tg *target) write(ctx context.Context, e *encoded, set func(x entry, index int) error) error {
+	for _, x := range e.postings {
+		if err := set(x, posting); err != nil {
+			return err
+		}
+	}
+	for i := clustered; i < len(e.indexes); i++ {
+		if err := tg.keys.checkNew(ctx, i, e, nil); err != nil {
+			return err
+		}
+		if err := set(e.entryAt(i), i); err != nil || tg.keys.endsAt(i) {
+			return err
+		}
+	}
+	tg.partitions.count(e.record.key, 1)
+	return tg.logChange(e.record.key)
+}
+
+func (tg *target) insertEntry(x entry, index int, r []datum.Datum) error {
+	if !x.distinct {
+		return tg.env.Txn.Set(x.key, x.val)
+	}
+	err := tg.env.Txn.Insert(x.key, x.val)
+	if exists := (*kvclient.KeyExistsError)(nil); errors.As(err, &exists) {
+		if index == posting {
+			index = tg.arrayAt(x.key)
+		}
+		return tg.duplicate(index, r)
+	}
+	return err
+}
+
+// remove deletes a row and its entries.
+func (tg *target) remove(ctx context.Context, e *encoded) error {
+	if err := tg.deletePostings(e.postings); err != nil {
+		return err
+	}
+	defer tg.keys.enter(true)()
+	for i := clustered; i < len(e.indexes); i++ {
+		if err := tg.env.Txn.Delete(e.entryAt(i).key); err != nil {
+			return err
+		}
+		if err := tg.keys.removed(ctx, i, e, nil); err != nil {
+			return err
+		}
+	}
+	tg.partitions.count(e.record.key, -1)
+	return tg.logChange(e.record.key)
+}
+
+// replace changes a row: keys that stay are overwritten where the value differs, others deleted and written anew. cause is the foreign key
+// whose parent has changed, if that is why.
+func (tg *target) replace(ctx context.Context, old, now *encoded, cause *schema.ForeignKey) error {
+	if err := tg.replacePostings(old.postings, now.postings); err != nil {
+		return err
+	}
+	defer tg.keys.enter(false)()
+	for i := clustered; i < len(now.indexes); i++ {
+		if err := tg.replaceEntry(ctx, i, old, now, cause); err != nil || tg.keys.endsAt(i) {
+			return err
+		}
+	}
+	if err := tg.advanceAutoInc(ctx, old.row, now.row); err != nil {
+		return err
+	}
+	if err := tg.logChange(old.record.key); err != nil || bytes.Equal(old.record.key, now.record.key) {
+		return err
+	}
+	tg.partitions.count(old.record.key, -1)
+	tg.partitions.count(now.record.key, 1)
+	return tg.logChange(now.record.key)
+}
+
+func (tg *target) replaceEntry(ctx context.Context, index int, old, now *encoded, cause *schema.ForeignKey) error {
+	was, is := old.entryAt(index), now.entryAt(index)
+	moved := !bytes.Equal(was.key, is.key)
+	if moved {
+		if err := tg.env.Txn.Delete(was.key); err != nil {
+			return err
+		}
+	}
+	if err := tg.keys.removed(ctx, index, old, now); err != nil { // texts may differ where their keys do not
+		return err
+	}
+	if moved {
+		if err := tg.keys.checkNew(ctx, index, now, cause); err != nil {
+			return err
+		}
+	} else if bytes.Equal(was.val, is.val) {
+		return nil
+	}
+	return tg.env.Txn.Set(is.key, is.val)
+}
+
+// sameRow compares two rows value by value; text by bytes, so that a change of case is a change. Virtual columns are
+// skipped: they follow from the others, and are computed only when they are needed.
+func (tg *target) sameRow(a, b []datum.Datum) bool {
+	for i, f := range tg.fields {
+		if !f.IsVirtual() && !sameDatum(f, a[i], b[i]) {
+			return false
+		}
+	}
+	return true
+}
+
+func sameDatum(f *field, a, b datum.Datum) bool {
+	if a.IsNull() || b.IsNull() {
+		return a.IsNull() && b.IsNull()
+	}
+	switch a.Kind() {
+	case datum.Bytes, datum.JSON:
+		return bytes.Equal(a.Bytes(), b.Bytes())
+	case datum.Decimal:
+		return a.Decimal().Cmp(b.Decimal()) == 0
+	case datum.Float64:
+		return a.Float64() == b.Float64()
+	default:
+		return a.Uint64() == b.Uint64() && a.ComesAgain() == b.ComesAgain()
+	}
+}

@@ -1,0 +1,220 @@
+package program
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
+
+// conditionValue reads SQLSTATE [VALUE] 'state' or an error code.
+func (p *parser) conditionValue() Condition {
+	if p.accept("sqlstate") {
+		p.accept("value")
+		c := Condition{State: p.stringValue()}
+		if p.err != nil {
+			return c
+		}
+		if len(c.State) != 5 || c.State[:2] == "00" || strings.ContainsFunc(c.State, func(r rune) bool { return !isDigit(byte(r)) && (r < 'A' || r > 'Z') }) {
+			p.fail(sqlerr.New(mysql.ErrSpBadSQLstate, c.State))
+		}
+		return c
+	}
+	code, err := strconv.ParseUint(p.part(0).Text, 10, 16)
+	if err != nil || code == 0 {
+		p.unexpected()
+	}
+	p.next()
+	return Condition{Code: uint16(code)}
+}
+
+// SignalNames are what SET in SIGNAL can say of a condition, in the order of MySQL's manual.
+var SignalNames = []string{
+	"CLASS_ORIGIN", "SUBCLASS_ORIGIN", "MESSAGE_TEXT", "MYSQL_ERRNO", "CONSTRAINT_CATALOG", "CONSTRAINT_SCHEMA", "CONSTRAINT_NAME",
+	"CATALOG_NAME", "SCHEMA_NAME", "TABLE_NAME", "COLUMN_NAME", "CURSOR_NAME",
+}
+
+func (p *parser) signal() Statement {
+	s := &Signal{Again: p.is("resignal")}
+	p.next()
+	if !p.is("set") && !p.is(";") && !p.atEnd() {
+		c := Condition{}
+		if p.is("sqlstate") {
+			c = p.conditionValue()
+		} else if c = p.namedCondition(); c.State == "" && p.scope != nil && p.err == nil {
+			p.fail(sqlerr.New(mysql.ErrSignalBadConditionType))
+		}
+		s.Condition = &c
+	} else if !s.Again {
+		p.unexpected()
+	}
+	if !p.accept("set") {
+		return s
+	}
+	for {
+		item := SignalItem{Name: strings.ToUpper(p.identifier())}
+		if !slices.Contains(SignalNames, item.Name) {
+			p.unexpected()
+			return nil
+		}
+		if slices.ContainsFunc(s.Items, func(other SignalItem) bool { return other.Name == item.Name }) {
+			p.fail(sqlerr.New(mysql.ErrDupSignalSet, item.Name))
+		}
+		p.expect("=")
+		item.Value = p.expression(",")
+		s.Items = append(s.Items, item)
+		if !p.accept(",") {
+			return s
+		}
+	}
+}
+
+// diagnosticNames are what GET DIAGNOSTICS can ask of a statement, and of a condition beside SignalNames.
+var (
+	statementNames = []string{"NUMBER", "ROW_COUNT"}
+	conditionNames = []string{"RETURNED_SQLSTATE"}
+)
+
+func (p *parser) diagnostics() Statement {
+	p.expect("get")
+	d := &Diagnostics{Stacked: p.accept("stacked")}
+	if !d.Stacked {
+		p.accept("current")
+	}
+	p.expect("diagnostics")
+	names := statementNames
+	if p.accept("condition") {
+		start := p.at
+		p.next()
+		names = slices.Concat(SignalNames, conditionNames)
+		p.at = start
+		d.Number = p.conditionNumber()
+	}
+	for p.err == nil {
+		start := p.at
+		to, ok := p.tryPlace()
+		if p.err == nil && !ok && p.scope != nil {
+			p.at = start
+			p.fail(sqlerr.New(mysql.ErrSpUndeclaredVar, p.identifier()))
+		}
+		p.expect("=")
+		name := strings.ToUpper(p.identifier())
+		if p.err == nil && !slices.Contains(names, name) {
+			p.unexpected()
+		}
+		d.Items = append(d.Items, DiagnosticsItem{to, name})
+		if !p.accept(",") {
+			break
+		}
+	}
+	return d
+}
+
+// conditionNumber reads a literal or a variable.
+func (p *parser) conditionNumber() *SQL {
+	start := p.at
+	if _, ok := p.userVariable(); !ok {
+		p.next()
+	}
+	end := p.at
+	if p.scope == nil || p.err != nil {
+		return nil
+	}
+	node, err := p.Parse("DO " + p.between(start, end))
+	do, ok := node.(*ast.DoStmt)
+	if err != nil || !ok {
+		p.at = start
+		p.unexpected()
+		return nil
+	}
+	s := &SQL{Text: p.between(start, end)}
+	p.bind(s, do, nil)
+	s.Expr = do.Exprs[0]
+	return s
+}
+
+func (p *parser) cursorStatement() Statement {
+	verb := p.part(0).Word
+	p.next()
+	if verb == "fetch" {
+		if p.accept("next") {
+			p.expect("from")
+		}
+		p.accept("from")
+	}
+	name := p.identifier()
+	var c *Cursor
+	if p.scope != nil && p.err == nil {
+		c = p.findCursor(name)
+	}
+	switch verb {
+	case "open":
+		return &Open{c}
+	case "close":
+		return &Close{c}
+	}
+	p.expect("into")
+	return &Fetch{c, p.places()}
+}
+
+// set reads SET. Assignments of variables are statements of the program's own; the rest is the SQL engine's.
+func (p *parser) set() Statement {
+	p.expect("set")
+	var list Sequence
+	for p.err == nil {
+		list = append(list, p.assignment())
+		if !p.accept(",") {
+			break
+		}
+	}
+	if len(list) == 1 {
+		return list[0]
+	}
+	return list
+}
+
+// otherSets are the first words of SET statements that are about other things than variables, and take the whole statement.
+var otherSets = []string{"names", "character", "charset", "transaction", "password", "role", "default", "resource"}
+
+func (p *parser) assignment() Statement {
+	start := p.at
+	if p.scope == nil {
+		p.skipTo(",")
+		return nil
+	}
+	if to, ok := p.tryPlace(); ok && p.err == nil && (p.is("=") || p.is(":=")) {
+		if err := p.assignable(to); err != nil {
+			p.fail(err)
+			return nil
+		}
+		p.next()
+		return &Assign{to, p.expression(",")}
+	}
+	if p.err != nil {
+		return nil
+	}
+	p.at = start
+	whole := slices.Contains(otherSets, p.part(0).Word) && p.part(1).Word != "="
+	if name, ok := p.part(0).Identifier(); ok && !whole && p.part(1).Word == "=" && !p.IsSystem(name) {
+		p.fail(sqlerr.New(mysql.ErrUnknownSystemVariable, name))
+		return nil
+	}
+	if whole || p.is("session") && p.part(1).Word == "transaction" || p.is("global") && p.part(1).Word == "transaction" {
+		p.skipTo()
+	} else {
+		p.skipTo(",")
+	}
+	s := &SQL{Text: "SET " + p.between(start, p.at)}
+	node, err := p.Parse(s.Text)
+	if err != nil {
+		p.fail(err)
+		return nil
+	}
+	p.bind(s, node, nil)
+	s.Node = node
+	return s
+}

@@ -1,0 +1,182 @@
+package program
+
+import (
+	"context"
+	"errors"
+	"strconv"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
+
+// sql runs a statement of the SQL engine. The row of a query with INTO goes to its places.
+func (r *run) sql(ctx context.Context, s *SQL) (err error) {
+	if s.Into == nil {
+		return r.host.Run(ctx, s, r.values(s))
+	}
+	rows, err := r.host.Query(ctx, s, r.values(s))
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, rows.Close()) }()
+	row, err := rows.Next()
+	switch {
+	case err != nil:
+		return err
+	case row == nil:
+		r.warn(mysql.ErrSpFetchNoData)
+		return nil
+	case len(row) != len(s.Into):
+		return sqlerr.New(mysql.ErrWrongNumberOfColumnsInSelect)
+	}
+	for i, to := range s.Into {
+		if err := r.assign(ctx, to, row[i]); err != nil {
+			return err
+		}
+	}
+	if more, err := rows.Next(); err != nil || more == nil {
+		return err
+	}
+	return sqlerr.New(mysql.ErrTooManyRows)
+}
+
+func (r *run) warn(code uint16) {
+	d := Diagnostic{Level: "Warning", Code: code, State: mysql.MySQLState[code], Message: mysql.MySQLErrName[code].Raw}
+	r.host.SetDiagnostics(append(r.host.Diagnostics(), d))
+}
+
+func (r *run) open(ctx context.Context, c *Cursor) (err error) {
+	if r.cursors[c.slot] != nil {
+		return sqlerr.New(mysql.ErrSpCursorAlreadyOpen)
+	}
+	r.cursors[c.slot], err = r.host.Query(ctx, c.Query, r.values(c.Query))
+	return err
+}
+
+func (r *run) fetch(ctx context.Context, f *Fetch) error {
+	rows := r.cursors[f.slot]
+	if rows == nil {
+		return sqlerr.New(mysql.ErrSpCursorNotOpen)
+	}
+	row, err := rows.Next()
+	switch {
+	case err != nil:
+		return err
+	case row == nil:
+		return sqlerr.New(mysql.ErrSpFetchNoData)
+	case len(row) != len(f.Into):
+		return sqlerr.New(mysql.ErrSpWrongNoOfFetchArgs)
+	}
+	for i, to := range f.Into {
+		if err := r.assign(ctx, to, row[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *run) call(ctx context.Context, c *Call) error {
+	args := make([]Value, len(c.Args))
+	for i, x := range c.Args {
+		var err error
+		if c.Out[i] != nil {
+			args[i] = r.read(*c.Out[i])
+		} else if args[i], err = r.evaluate(ctx, x); err != nil {
+			return err
+		}
+	}
+	out, err := r.host.Call(ctx, c, args)
+	if err != nil {
+		return err
+	}
+	for i, to := range c.Out {
+		if to != nil && out[i] != nil {
+			if err := r.assign(ctx, *to, *out[i]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// diagnostics is GET DIAGNOSTICS. It leaves what it asks about as it is.
+func (r *run) diagnostics(ctx context.Context, g *Diagnostics) error {
+	list := r.host.Diagnostics()
+	if g.Stacked {
+		if r.handled == nil {
+			return &Raised{Diagnostic{Level: "Error", Code: codeNoStacked, State: "0Z002", Message: "GET STACKED DIAGNOSTICS when handler not active"}}
+		}
+		list = []Diagnostic{*r.handled}
+	}
+	if g.Number == nil {
+		for _, item := range g.Items {
+			n := int64(len(list))
+			if item.Name == "ROW_COUNT" {
+				n = r.host.RowCount()
+			}
+			if err := r.assign(ctx, item.To, Value{datum.NewInt64(n), intType}); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	v, err := r.evaluate(ctx, g.Number)
+	if err != nil {
+		return err
+	}
+	n, err := strconv.Atoi(v.text())
+	if err != nil || n < 1 || n > len(list) {
+		return sqlerr.New(codeInvalidCondition)
+	}
+	for _, item := range g.Items {
+		if err := r.assign(ctx, item.To, list[n-1].item(item.Name)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// MySQL's codes for conditions that GET DIAGNOSTICS does not find.
+const (
+	codeInvalidCondition = 1758
+	codeNoStacked        = 1887
+)
+
+// item is what GET DIAGNOSTICS says of a condition.
+func (d *Diagnostic) item(name string) Value {
+	switch name {
+	case "RETURNED_SQLSTATE":
+		return textValue(d.State)
+	case "MYSQL_ERRNO":
+		return Value{datum.NewInt64(int64(d.Code)), intType}
+	case "MESSAGE_TEXT":
+		return textValue(d.Message)
+	case "CLASS_ORIGIN", "SUBCLASS_ORIGIN":
+		if d.Items[name] == "" {
+			return textValue("ISO 9075")
+		}
+	}
+	return textValue(d.Items[name])
+}
+
+var intType = newType(column.TypeLongLong, "binary", mysql.BinaryDefaultCollationID)
+
+func textValue(s string) Value {
+	return Value{datum.NewString(s), newType(column.TypeVarchar, mysql.DefaultCharset, mysql.DefaultCollationID)}
+}
+
+// text is the value as a text.
+func (v Value) text() string {
+	if v.Type == nil {
+		return string(v.AppendText(nil, newType(column.TypeVarchar, mysql.DefaultCharset, mysql.DefaultCollationID)))
+	}
+	return string(v.AppendText(nil, v.Type))
+}
+
+func newType(tp int32, charset string, collation int32) *tipb.FieldType {
+	return &tipb.FieldType{Tp: tp, Charset: charset, Collate: -collation, Flen: -1, Decimal: column.UnspecifiedLength}
+}

@@ -1,0 +1,137 @@
+package show
+
+import (
+	"context"
+	"time"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
+
+// Statements about stored programs.
+
+// triggers shows those of a database. LIKE is about their tables.
+func triggers(ctx context.Context, q *request, t *Result) error {
+	db, err := q.database()
+	if err != nil {
+		return err
+	}
+	rows, err := q.infoschema(ctx, "TRIGGERS", infoschema.Names{"TABLE_SCHEMA": {db.Name}})
+	for _, r := range rows {
+		if r[1] == db.Name {
+			t.Add(r[2], r[3], r[6], r[9], r[11], r[16], r[17], r[18], r[19], r[20], r[21])
+		}
+	}
+	t.like = 2
+	return err
+}
+
+var createTriggerColumns = []string{"Trigger", "sql_mode", "SQL Original Statement", "character_set_client", "collation_connection", "Database Collation", "@Created"}
+
+func createTrigger(_ context.Context, q *request, t *Result) error {
+	db := q.stmt.Table.Schema.O
+	if db == "" {
+		var err error
+		if db, err = q.dbName(); err != nil {
+			return err
+		}
+	}
+	table, tr := q.Schema().Trigger(db, q.stmt.Table.Name.O)
+	if tr == nil {
+		return sqlerr.New(mysql.ErrTrgDoesNotExist)
+	}
+	t.Add(tr.Name, tr.SQLMode, schema.CreateTriggerText(table, tr), tr.Charset, tr.Collate, tr.DBCollate, time.UnixMicro(tr.Created))
+	return nil
+}
+
+// routineStatus is SHOW PROCEDURE STATUS and SHOW FUNCTION STATUS.
+func routineStatus(kind string) func(context.Context, *request, *Result) error {
+	return func(ctx context.Context, q *request, t *Result) error {
+		rows, err := q.infoschema(ctx, "ROUTINES", nil)
+		for _, r := range rows {
+			if r[4] == kind {
+				t.Add(r[2], r[3], r[4], r[27], r[24], r[23], r[22], r[26], r[28], r[29], r[30])
+			}
+		}
+		t.like = 1
+		return err
+	}
+}
+
+var (
+	createProcedureColumns = []string{"Procedure", "sql_mode", "Create Procedure", "character_set_client", "collation_connection", "Database Collation"}
+	createFunctionColumns  = []string{"Function", "sql_mode", "Create Function", "character_set_client", "collation_connection", "Database Collation"}
+)
+
+// createRoutine is SHOW CREATE PROCEDURE and SHOW CREATE FUNCTION.
+func createRoutine(kind string) func(context.Context, *request, *Result) error {
+	return func(ctx context.Context, q *request, t *Result) error {
+		asked := q.stmt.Table
+		if q.stmt.Procedure != nil {
+			asked = q.stmt.Procedure
+		}
+		name, db := asked.Name.O, asked.Schema.O
+		if db == "" {
+			var err error
+			if db, err = q.dbName(); err != nil {
+				return err
+			}
+		}
+		rows, err := q.infoschema(ctx, "ROUTINES", infoschema.Names{"ROUTINE_SCHEMA": {db}})
+		if err != nil {
+			return err
+		}
+		for _, row := range rows { // those that the account may see
+			r := q.Schema().Routine(kind, db, name)
+			if r == nil || row[2] != r.DB || row[3] != r.Name || row[4] != kind {
+				continue
+			}
+			text := any(schema.CreateRoutineText(r))
+			if row[15] == nil {
+				text = nil
+			}
+			t.Add(r.Name, r.SQLMode, text, r.Charset, r.Collate, r.DBCollate)
+			return nil
+		}
+		return sqlerr.New(mysql.ErrSpDoesNotExist, kind, name)
+	}
+}
+
+func events(ctx context.Context, q *request, t *Result) error {
+	db, err := q.database()
+	if err != nil {
+		return err
+	}
+	rows, err := q.infoschema(ctx, "EVENTS", infoschema.Names{"EVENT_SCHEMA": {db.Name}})
+	for _, r := range rows {
+		t.Add(r[1], r[2], r[3], r[4], r[7], r[8], r[9], r[10], r[12], r[13], r[14], r[20], r[21], r[22], r[23])
+	}
+	t.like = 1
+	return err
+}
+
+var createEventColumns = []string{"Event", "sql_mode", "time_zone", "Create Event", "character_set_client", "collation_connection", "Database Collation"}
+
+func createEvent(_ context.Context, q *request, t *Result) error {
+	db := q.stmt.Table.Schema.O
+	if db == "" {
+		var err error
+		if db, err = q.dbName(); err != nil {
+			return err
+		}
+	}
+	r := q.Schema().Routine(schema.EventKind, db, q.stmt.Table.Name.O)
+	if r == nil {
+		return sqlerr.New(mysql.ErrEventDoesNotExist, q.stmt.Table.Name.O)
+	}
+	zone, err := sysvar.ParseZone(r.Schedule.TimeZone)
+	if err != nil {
+		return err
+	}
+	t.Add(r.Name, r.SQLMode, r.Schedule.TimeZone, schema.CreateEventText(r, zone), r.Charset, r.Collate, r.DBCollate)
+	return nil
+}

@@ -1,0 +1,105 @@
+package show
+
+import (
+	"fmt"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
+	"github.com/scree-db/scree/sql-gateway/planner"
+)
+
+// Result is a result that is made in memory.
+type Result struct {
+	Fields []planner.Field
+	rows   []infoschema.Row
+	like   int // the column that LIKE is about
+	// conds choose among the rows.
+	conds   []ast.ExprNode
+	context *planner.Context // of conds
+}
+
+// NewResult makes a result of the named columns: text, or with "#" before the name a number, with "~" one with a fraction, with "@" a time.
+func NewResult(names ...string) *Result {
+	t := &Result{Fields: make([]planner.Field, len(names))}
+	for i, name := range names {
+		ft := textType()
+		switch name[0] {
+		case '#':
+			name, ft = name[1:], numberType(column.TypeLongLong, 21)
+		case '~':
+			name, ft = name[1:], numberType(column.TypeDouble, 22)
+		case '@':
+			name, ft = name[1:], numberType(column.TypeDatetime, 19)
+		}
+		t.Fields[i] = planner.Field{Name: name, OrigName: name, Type: ft}
+	}
+	return t
+}
+
+// caselessCollation lets WHERE and LIKE of SHOW ignore case: utf8mb4_general_ci.
+const caselessCollation = -45
+
+func textType() *tipb.FieldType {
+	return &tipb.FieldType{Tp: column.TypeVarchar, Flen: 512, Decimal: column.UnspecifiedLength, Charset: "utf8mb4", Collate: caselessCollation}
+}
+
+func numberType(tp, flen int32) *tipb.FieldType {
+	return &tipb.FieldType{Tp: tp, Flen: flen, Flag: column.FlagBinary, Charset: "binary", Collate: -63}
+}
+
+// Add appends a row; values are as in infoschema.Row.
+func (t *Result) Add(vals ...any) { t.rows = append(t.rows, vals) }
+
+// filter keeps the rows that the statement's LIKE pattern and its WHERE choose.
+func (t *Result) filter(ctx *planner.Context, stmt *ast.ShowStmt) {
+	t.context = ctx
+	if p := stmt.Pattern; p != nil {
+		like := *p
+		like.Expr = &ast.ColumnNameExpr{Name: &ast.ColumnName{Name: ast.NewCIStr(t.Fields[t.like].Name)}}
+		t.conds = append(t.conds, &like)
+	}
+	if stmt.Where != nil {
+		t.conds = append(t.conds, stmt.Where)
+	}
+}
+
+// Operator returns the rows.
+func (t *Result) Operator() (executor.Operator, error) {
+	types := make([]*tipb.FieldType, len(t.Fields))
+	for i := range t.Fields {
+		types[i] = t.Fields[i].Type
+	}
+	for _, row := range t.rows {
+		if len(row) != len(types) {
+			return nil, fmt.Errorf("a row of %s has %d of %d columns", t.Fields[0].Name, len(row), len(types))
+		}
+	}
+	b, err := infoschema.Batch(types, t.rows)
+	if err != nil {
+		return nil, err
+	}
+	for _, cond := range t.conds {
+		if b, err = t.apply(cond, types, b); err != nil {
+			return nil, err
+		}
+	}
+	return executor.NewValues(types, b), nil
+}
+
+func (t *Result) apply(cond ast.ExprNode, types []*tipb.FieldType, b column.Batch) (column.Batch, error) {
+	e, err := planner.BuildScalar(t.context, cond, t.Fields, nil)
+	if err != nil {
+		return b, err
+	}
+	f, err := expr.NewFilter([]*tipb.Expr{e}, types, t.context.Expr)
+	if err != nil || b.Len() == 0 {
+		return b, err
+	}
+	b.Sel, err = f.Apply(b)
+	return b, err
+}

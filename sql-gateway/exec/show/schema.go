@@ -1,0 +1,221 @@
+package show
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
+
+// Statements about databases and tables.
+
+// withPattern is a column's name with the LIKE pattern behind it, as MySQL has it.
+func (q *request) withPattern(name string) (string, error) {
+	if q.stmt.Pattern == nil {
+		return name, nil
+	}
+	pattern, null, err := q.text(q.stmt.Pattern.Pattern)
+	if err != nil || null {
+		return name, err
+	}
+	return fmt.Sprintf("%s (%s)", name, pattern), nil
+}
+
+// text computes an expression without columns to text.
+func (q *request) text(node ast.ExprNode) (text string, null bool, err error) {
+	c := q.PlanContext()
+	e, err := planner.BuildScalar(c, node, nil, nil)
+	if err != nil {
+		return "", true, err
+	}
+	arr, err := expr.EvalConst(e, c.Expr)
+	if err != nil || arr.IsNull(0) {
+		return "", true, err
+	}
+	d := datum.FromColumn(arr, 0, e.FieldType)
+	return string(d.AppendText(nil, e.FieldType)), false, nil
+}
+
+func databasesHeader(q *request) ([]string, error) {
+	name, err := q.withPattern("Database")
+	return []string{name}, err
+}
+
+func databases(_ context.Context, q *request, t *Result) error {
+	for _, db := range q.Schema().Databases() {
+		if infoschema.IsListed(q, db) {
+			t.Add(db.Name)
+		}
+	}
+	return nil
+}
+
+func tablesHeader(q *request) ([]string, error) {
+	db, err := q.database()
+	if err != nil {
+		return nil, err
+	}
+	name, err := q.withPattern("Tables_in_" + db.Name)
+	if q.stmt.Full {
+		return []string{name, "Table_type"}, err
+	}
+	return []string{name}, err
+}
+
+func tables(_ context.Context, q *request, t *Result) error {
+	db, err := q.database()
+	if err != nil {
+		return err
+	}
+	for _, tbl := range q.Schema().Tables(db.Name) {
+		row := []any{tbl.Name, infoschema.TableType(tbl)}
+		t.Add(row[:len(t.Fields)]...)
+	}
+	return nil
+}
+
+var tableStatusColumns = []string{"Name", "Engine", "#Version", "Row_format", "#Rows", "#Avg_row_length", "#Data_length", "#Max_data_length",
+	"#Index_length", "#Data_free", "#Auto_increment", "@Create_time", "@Update_time", "@Check_time", "Collation", "#Checksum", "Create_options",
+	"Comment"}
+
+func tableStatus(ctx context.Context, q *request, t *Result) error {
+	db, err := q.database()
+	if err != nil {
+		return err
+	}
+	rows, err := q.infoschema(ctx, "TABLES", infoschema.Names{"TABLE_SCHEMA": {db.Name}})
+	const name, engine, comment = 2, 4, 20
+	for _, row := range rows {
+		t.Add(append([]any{row[name]}, row[engine:comment+1]...)...)
+	}
+	return err
+}
+
+// columnsHeader is that of SHOW [FULL] COLUMNS and DESCRIBE.
+func columnsHeader(q *request) ([]string, error) {
+	if q.stmt.Full {
+		return []string{"Field", "Type", "Collation", "Null", "Key", "Default", "Extra", "Privileges", "Comment"}, nil
+	}
+	return []string{"Field", "Type", "Null", "Key", "Default", "Extra"}, nil
+}
+
+func columns(_ context.Context, q *request, t *Result) error {
+	tbl, err := q.table()
+	if err != nil {
+		return err
+	}
+	for _, c := range tbl.Named() {
+		privileges, ok := infoschema.PrivilegesOn(q.Access(), tbl, c)
+		if !ok || q.stmt.Column != nil && !strings.EqualFold(q.stmt.Column.Name.L, c.Name) {
+			continue
+		}
+		typ, null := schema.TypeString(c.Type), infoschema.YesNo(c.Type.Flag&column.FlagNotNull == 0)
+		key, def, extra := infoschema.KeyOf(c), infoschema.DefaultOf(c), infoschema.ExtraOf(c)
+		if q.stmt.Full {
+			t.Add(c.Name, typ, orNull(schema.CollationName(c.Type)), null, key, def, extra, privileges, c.Comment)
+		} else {
+			t.Add(c.Name, typ, null, key, def, extra)
+		}
+	}
+	return nil
+}
+
+var indexColumns = []string{"Table", "#Non_unique", "Key_name", "#Seq_in_index", "Column_name", "Collation", "#Cardinality", "#Sub_part",
+	"Packed", "Null", "Index_type", "Comment", "Index_comment", "Visible", "Expression", "Clustered"}
+
+func indexes(_ context.Context, q *request, t *Result) error {
+	tbl, err := q.table()
+	if err != nil {
+		return err
+	}
+	for _, ix := range tbl.Keys() {
+		for i, p := range ix.Columns {
+			c := tbl.Columns[p.Offset]
+			name, expression := infoschema.KeyPartOf(c)
+			t.Add(tbl.Name, infoschema.NonUnique(ix), ix.Name, int64(i+1), name, infoschema.Order(ix, i+1), infoschema.Cardinality(q, tbl, ix, i+1),
+				infoschema.SubPart(tbl, ix, i+1), nil, infoschema.Nullable(c), "BTREE", "", ix.Comment, infoschema.YesNo(!ix.Invisible), expression, infoschema.YesNo(ix.Clustered))
+		}
+	}
+	for _, ix := range tbl.Fulltext {
+		for i, off := range ix.Columns {
+			c := tbl.Columns[off]
+			t.Add(tbl.Name, int64(1), ix.Name, int64(i+1), c.Name, nil, int64(0), nil, nil, infoschema.Nullable(c), "FULLTEXT", "", ix.Comment, "YES", nil, "NO")
+		}
+	}
+	return nil
+}
+
+var createViewColumns = []string{"View", "Create View", "character_set_client", "collation_connection"}
+
+func createTableHeader(q *request) ([]string, error) {
+	tbl, err := q.table()
+	if err != nil {
+		return nil, err
+	}
+	if tbl.View != nil {
+		return createViewColumns, nil
+	}
+	return []string{"Table", "Create Table"}, nil
+}
+
+func createTable(ctx context.Context, q *request, t *Result) error {
+	tbl, err := q.table()
+	if err != nil {
+		return err
+	}
+	if tbl.View != nil {
+		return createView(ctx, q, t)
+	}
+	next, err := q.NextAutoInc(ctx, tbl)
+	if err != nil {
+		return err
+	}
+	text, err := schema.CreateTableTextIn(tbl, next, q.Location())
+	if err != nil {
+		return err
+	}
+	t.Add(tbl.Name, text)
+	return nil
+}
+
+func createView(_ context.Context, q *request, t *Result) error {
+	v, err := q.table()
+	if err != nil {
+		return err
+	}
+	if v.View == nil {
+		return sqlerr.New(mysql.ErrWrongObject, v.DB, v.Name, "VIEW")
+	}
+	t.Add(v.Name, catalog.CreateViewText(v, q.DB()), v.View.Charset, v.View.Collate)
+	return nil
+}
+
+func createDatabase(_ context.Context, q *request, t *Result) error {
+	db, err := q.database()
+	if err != nil {
+		return err
+	}
+	t.Add(db.Name, schema.CreateDatabaseText(db, q.stmt.IfNotExists))
+	return nil
+}
+
+// Columns of things that do not exist here: triggers, events, stored procedures and functions.
+var (
+	triggerColumns = []string{"Trigger", "Event", "Table", "Statement", "Timing", "@Created", "sql_mode", "Definer", "character_set_client",
+		"collation_connection", "Database Collation"}
+	eventColumns = []string{"Db", "Name", "Definer", "Time zone", "Type", "@Execute At", "Interval Value", "Interval Field", "@Starts", "@Ends",
+		"Status", "#Originator", "character_set_client", "collation_connection", "Database Collation"}
+	routineColumns = []string{"Db", "Name", "Type", "Definer", "@Modified", "@Created", "Security_type", "Comment", "character_set_client",
+		"collation_connection", "Database Collation"}
+)

@@ -1,0 +1,183 @@
+package show
+
+import (
+	"context"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
+
+// Statements about the server and the session.
+
+func variables(_ context.Context, q *request, t *Result) error {
+	for _, v := range q.Variables(q.stmt.GlobalScope) {
+		t.Add(v[0], v[1])
+	}
+	return nil
+}
+
+func status(_ context.Context, q *request, t *Result) error {
+	for _, v := range q.Status(q.stmt.GlobalScope) {
+		t.Add(v[0], v[1])
+	}
+	return nil
+}
+
+// warningsHeader is that of SHOW WARNINGS and SHOW ERRORS, and of their COUNT(*).
+func warningsHeader(q *request) ([]string, error) {
+	switch {
+	case !q.stmt.CountWarningsOrErrors:
+		return []string{"Level", "#Code", "Message"}, nil
+	case q.stmt.Tp == ast.ShowErrors:
+		return []string{"#@@session.error_count"}, nil
+	default:
+		return []string{"#@@session.warning_count"}, nil
+	}
+}
+
+func warnings(_ context.Context, q *request, t *Result) error {
+	list := slices.Clone(q.Warnings())
+	if q.stmt.Tp == ast.ShowErrors {
+		list = slices.DeleteFunc(list, func(w Warning) bool { return w.Level != "Error" })
+	}
+	if q.stmt.CountWarningsOrErrors {
+		t.Add(int64(len(list)))
+		return nil
+	}
+	for _, w := range limited(list, q.stmt.ShowProfileLimit) {
+		t.Add(w.Level, int64(w.Code), w.Message)
+	}
+	return nil
+}
+
+// limited are the elements that LIMIT leaves.
+func limited[T any](list []T, limit *ast.Limit) []T {
+	offset, count := limitNumbers(limit)
+	list = list[min(offset, uint64(len(list))):]
+	return list[:min(count, uint64(len(list)))]
+}
+
+// limitNumbers are the offset and the count of LIMIT, which are constants. Without one, the count is without bound.
+func limitNumbers(limit *ast.Limit) (offset, count uint64) {
+	if limit == nil {
+		return 0, math.MaxUint64
+	}
+	at := func(n ast.ExprNode) (rows uint64) {
+		if v, ok := n.(ast.ValueExpr); ok {
+			rows, _ = v.GetValue().(uint64)
+		}
+		return rows
+	}
+	return at(limit.Offset), at(limit.Count)
+}
+
+func charsets(_ context.Context, q *request, t *Result) error {
+	for _, r := range infoschema.CharacterSets(q.Source) {
+		t.Add(r[0], r[2], r[1], r[3])
+	}
+	return nil
+}
+
+var collationColumns = []string{"Collation", "Charset", "#Id", "Default", "Compiled", "#Sortlen", "Pad_attribute"}
+
+// shownInfo is how much of a statement the process list shows without FULL, in bytes.
+const shownInfo = 100
+
+func processList(_ context.Context, q *request, t *Result) error {
+	for _, p := range q.Processes() {
+		info := p.Info
+		if !q.stmt.Full && len(info) > shownInfo {
+			info = strings.ToValidUTF8(info[:shownInfo], "")
+		}
+		t.Add(p.ID, p.User, p.Host, orNull(p.DB), p.Command, int64(time.Since(p.Since)/time.Second), p.State, orNull(info))
+	}
+	return nil
+}
+
+func orNull(s string) any {
+	if s == "" {
+		return nil
+	}
+	return s
+}
+
+// account is the one whose privileges are asked for.
+func (q *request) account() (account.Name, error) {
+	u := q.stmt.User
+	if u == nil || u.CurrentUser {
+		return q.Access().Account.Name, nil
+	}
+	name := account.NewName(u.Username, u.Hostname)
+	if q.AllAccounts().Get(name) == nil {
+		if q.stmt.Tp == ast.ShowCreateUser {
+			return name, sqlerr.New(mysql.ErrCannotUser, "SHOW CREATE USER", name)
+		}
+		return name, sqlerr.New(mysql.ErrNonexistingGrant, name.User, name.Host)
+	}
+	return name, nil
+}
+
+func grantsHeader(q *request) ([]string, error) {
+	name, err := q.account()
+	return []string{"Grants for " + name.Plain()}, err
+}
+
+// grants shows the reader's own privileges with those of his active roles, and others' with those of the roles that USING names.
+func grants(_ context.Context, q *request, t *Result) error {
+	name, err := q.account()
+	if err != nil {
+		return err
+	}
+	set := q.AllAccounts()
+	var using []account.Name
+	if u := q.stmt.User; u == nil || u.CurrentUser {
+		using = q.Access().Roles
+	}
+	if len(q.stmt.Roles) > 0 {
+		if using, err = set.Using(name, q.stmt.Roles); err != nil {
+			return err
+		}
+	}
+	for _, line := range set.ShowGrants(name, using) {
+		t.Add(line)
+	}
+	return nil
+}
+
+func createUserHeader(q *request) ([]string, error) {
+	name, err := q.account()
+	return []string{"CREATE USER for " + name.Plain()}, err
+}
+
+// createUser shows the hash of the password to those who can read it in mysql.user, too.
+func createUser(_ context.Context, q *request, t *Result) error {
+	name, err := q.account()
+	if err != nil {
+		return err
+	}
+	if a := q.AllAccounts().Get(name); a != nil {
+		t.Add(a.ShowCreate(q.Access().Database(infoschema.SystemName)&account.Select != 0))
+	}
+	return nil
+}
+
+func plugins(_ context.Context, _ *request, t *Result) error {
+	t.Add(mysql.AuthNativePassword, "ACTIVE", "AUTHENTICATION", nil, "Apache-2.0")
+	t.Add(mysql.AuthCachingSha2Password, "ACTIVE", "AUTHENTICATION", nil, "Apache-2.0")
+	return nil
+}
+
+func privileges(_ context.Context, _ *request, t *Result) error {
+	for _, p := range account.Describe() {
+		t.Add(p[0], p[1], p[2])
+	}
+	return nil
+}

@@ -1,0 +1,71 @@
+package transaction
+
+import (
+	"context"
+	"errors"
+
+	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// batches commits what a long statement writes in one transaction after the other, each in the background while rows for
+// the next are made. The statement is a transaction by itself. Its tables are kept until it ends.
+type batches struct {
+	state *State
+	mode  Mode
+	env   *dml.Env
+	kv    *kvclient.Txn // being committed, or nil
+	done  chan error    // of capacity 1: gets the outcome
+}
+
+// CommitInBatches has env commit in batches.
+func (s *State) CommitInBatches(env *dml.Env, mode Mode) {
+	b := &batches{state: s, mode: mode, env: env}
+	env.Flush, env.Settle = b.flush, b.settle
+}
+
+// flush begins to commit what is buffered. One commit at a time is under way; an error of the one before is returned here.
+func (b *batches) flush(ctx context.Context) error {
+	if err := b.await(ctx); err != nil {
+		return err
+	}
+	writes := b.env.Txn.Len()
+	if writes > 0 {
+		b.kv, b.done = b.env.Txn, make(chan error, 1)
+		go func(kv *kvclient.Txn, done chan<- error) { done <- kv.Commit(ctx) }(b.kv, b.done)
+	}
+	if err := b.renew(ctx); err != nil {
+		return errors.Join(b.await(ctx), err)
+	}
+	b.env.Txn.Reserve(writes + writes/8) // the next batch is much like this one
+	return nil
+}
+
+// settle waits for the commit and starts a transaction that sees it, in place of one without writes.
+func (b *batches) settle(ctx context.Context) error {
+	if err := b.await(ctx); err != nil {
+		return err
+	}
+	return b.renew(ctx)
+}
+
+// await waits for the commit, also when ctx has ended: then it ends soon, and nothing is left behind.
+func (b *batches) await(ctx context.Context) error {
+	kv := b.kv
+	if kv == nil {
+		return nil
+	}
+	b.kv = nil
+	if err := <-b.done; err != nil {
+		return b.state.gateway.NameDuplicate(ctx, kv, err)
+	}
+	return nil
+}
+
+func (b *batches) renew(ctx context.Context) error {
+	txn, err := b.state.Renew(ctx, b.mode)
+	if err == nil {
+		b.env.Txn = txn.Txn
+	}
+	return err
+}

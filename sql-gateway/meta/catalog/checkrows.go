@@ -1,0 +1,26 @@
+package catalog
+
+import (
+	"context"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// checkRows checks the rows that are there when a table gets foreign keys.
+func (c *Catalog) checkRows(ctx context.Context, t *schema.Table, keys []*schema.ForeignKey) error {
+	if len(keys) == 0 || !schema.ChecksForeignKeys(ctx) {
+		return nil
+	}
+	parents := []*schema.Table{t}
+	for _, f := range keys {
+		if f.RefersTo(t) {
+			continue
+		}
+		parent, err := c.Current().Table(f.RefDB, f.RefTable)
+		if err != nil {
+			return err
+		}
+		parents = append(parents, parent)
+	}
+	return c.opts.CheckRows(ctx, t, keys, parents)
+}

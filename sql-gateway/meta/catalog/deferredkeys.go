@@ -1,0 +1,75 @@
+package catalog
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// hasSpec reports whether an ALTER TABLE has a clause of a kind.
+func hasSpec(stmt *ast.AlterTableStmt, kind ast.AlterTableType) bool {
+	return slices.ContainsFunc(stmt.Specs, func(s *ast.AlterTableSpec) bool { return s.Tp == kind })
+}
+
+// enablesKeys reports whether the statement has indexes to build.
+func enablesKeys(t *schema.Table, stmt *ast.AlterTableStmt) bool {
+	return len(t.Deferred) > 0 && hasSpec(stmt, ast.AlterTableEnableKeys)
+}
+
+// disableKeys defers indexes, if the statement says so. That is for empty tables that the connection has locked: nobody else misses them, and
+// when the lock goes they come back, whatever has become of the connection. Other tables keep their indexes.
+func (c *Catalog) disableKeys(ctx context.Context, db string, t *schema.Table, stmt *ast.AlterTableStmt) error {
+	by, _ := ctx.Value(lockWaitKey{}).(lockWait)
+	defers := func(t *schema.Table) bool {
+		lock := t.LockOf(by.conn)
+		return lock != nil && lock.Write && t.DeferKeys() != nil
+	}
+	if !hasSpec(stmt, ast.AlterTableDisableKeys) || !defers(t) {
+		return nil
+	}
+	t, held, err := c.lockTable(ctx, db, stmt)
+	if err != nil {
+		return err
+	}
+	defer held.release(ctx)
+	if some, err := c.hasRows(ctx, t); err != nil || some || !defers(t) {
+		return err
+	}
+	return c.change(ctx, held, func(e *edit) error { return e.putTable(e.next.ByID(t.ID).DeferKeys()) })
+}
+
+// followKeys builds the deferred indexes of tables whose lock has gone before ENABLE KEYS came.
+func (c *Catalog) followKeys(ctx context.Context, background *sync.WaitGroup) {
+	var left []*schema.Table
+	c.Current().SomeTable(func(t *schema.Table) bool {
+		if len(t.Deferred) > 0 && len(t.Locks) == 0 && t.JobID == 0 {
+			left = append(left, t)
+		}
+		return false
+	})
+	if len(left) == 0 || !c.enabling.CompareAndSwap(false, true) {
+		return
+	}
+	background.Go(func() {
+		defer c.enabling.Store(false)
+		for _, t := range left {
+			if err := c.enableKeys(ctx, t); err != nil && ctx.Err() == nil {
+				c.log.Warn("cannot build the indexes that DISABLE KEYS has put off; retrying", "table", t.Name, "err", err)
+			}
+		}
+	})
+}
+
+func (c *Catalog) enableKeys(ctx context.Context, t *schema.Table) error {
+	stmt := &ast.AlterTableStmt{
+		Table: &ast.TableName{Schema: ast.NewCIStr(t.DB), Name: ast.NewCIStr(t.Name)},
+		Specs: []*ast.AlterTableSpec{{Tp: ast.AlterTableEnableKeys}},
+	}
+	stmt.SetText(nil, "ALTER TABLE "+schema.Quote(t.DB)+"."+schema.Quote(t.Name)+" ENABLE KEYS")
+	_, err := c.AlterTable(ctx, t.DB, stmt, Settings{TimeZone: "UTC", Now: c.opts.Now().UnixMicro()})
+	return err
+}

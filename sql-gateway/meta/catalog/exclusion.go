@@ -1,0 +1,403 @@
+package catalog
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+type lockWaitKey struct{}
+
+// lockWait is what WithLockWait says.
+type lockWait struct {
+	conn uint64
+	max  time.Duration
+}
+
+// WithLockWait says which connection's DDL runs under ctx, and bounds how long it waits for the transactions that use a table, and
+// nothing else that it does.
+func WithLockWait(ctx context.Context, conn uint64, wait time.Duration) context.Context {
+	return context.WithValue(ctx, lockWaitKey{}, lockWait{conn, wait})
+}
+
+// exclusive are tables that a change has for itself in the whole cluster.
+type exclusive struct {
+	c       *Catalog
+	request *lockRequest
+	record  exclusion // written for each table; the zero value without other gateways
+}
+
+// exclude takes tables from all transactions of the cluster. It waits as long as ctx and WithLockWait allow; then the error
+// is 1205, with the connections that were in the way. The caller must release them.
+func (c *Catalog) exclude(ctx context.Context, ids ...int64) (*exclusive, error) {
+	wait, ok := ctx.Value(lockWaitKey{}).(lockWait)
+	if ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, wait.max)
+		defer cancel()
+	}
+	x := &exclusive{c: c, request: c.locks.request(wait.conn, ids...)}
+	if err := x.acquire(ctx); err != nil {
+		if ctx.Err() != nil {
+			err = waitError(ctx) // whatever was under way
+		}
+		if isLockTimeout(err) {
+			err = blockedBy(err, "the table is used by", x.blockers(ctx)...)
+		}
+		x.release(ctx)
+		return nil, err
+	}
+	return x, nil
+}
+
+// A change keeps others from its tables for closedMin at most before it has them, then for twice that time, and so on up to
+// closedMax: as long as transactions take that others begin all the time.
+const (
+	closedMin = time.Second
+	closedMax = time.Minute
+)
+
+// errStillUsed ends a round of acquire.
+var errStillUsed = errors.New("table is still in use by open transactions")
+
+// acquire waits in rounds. Each begins with a wait for the transactions that have the tables, during which others may use them, too.
+// Then the tables are closed to newcomers, so that the rest of the transactions comes to an end, for a time that is bounded: a
+// transaction may have been left open since, or one waits for another change in another gateway, which no gateway can see.
+func (x *exclusive) acquire(ctx context.Context) error {
+	if err := x.request.awaitOld(ctx); err != nil {
+		return err
+	}
+	for closed := closedMin; ; closed = min(2*closed, closedMax) {
+		err := x.take(ctx, closed)
+		if !errors.Is(err, errStillUsed) {
+			return err
+		}
+		if err := x.awaitOld(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// take closes the tables, for a bounded time unless it gets them. This gateway's transactions are the last: until then those may go
+// on that another change waits for, possibly the one that has a table now.
+func (x *exclusive) take(ctx context.Context, closed time.Duration) error {
+	others := x.c.members != nil && len(x.request.ids) > 0
+	if others {
+		if err := x.announce(ctx, false); err != nil {
+			return err
+		}
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, closed, errStillUsed)
+	defer cancel()
+	var err error
+	if others {
+		err = x.waitForDrain(ctx)
+	}
+	if err == nil {
+		err = x.request.take(ctx)
+	}
+	if err != nil && ctx.Err() != nil {
+		err = waitError(ctx) // whatever was under way
+	}
+	return err
+}
+
+// awaitOld opens the tables, and waits for the transactions in all gateways that have one of them.
+func (x *exclusive) awaitOld(ctx context.Context) error {
+	x.request.open()
+	if x.record != (exclusion{}) {
+		x.withdraw(ctx)
+		if err := x.announce(ctx, true); err != nil {
+			return err
+		}
+		if err := x.waitForDrain(ctx); err != nil {
+			return err
+		}
+		x.withdraw(ctx)
+	}
+	return x.request.awaitOld(ctx)
+}
+
+// blockersTimeout bounds the look at what other gateways say when a wait is over.
+const blockersTimeout = 2 * time.Second
+
+// blockers are the connections that the change waits for.
+func (x *exclusive) blockers(ctx context.Context) []uint64 {
+	conns := x.request.blockers()
+	if x.c.members != nil {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), blockersTimeout)
+		defer cancel()
+		remote, err := x.remoteBlockers(ctx)
+		if err != nil {
+			x.c.log.Debug("cannot list blocking connections of other gateways", "err", err)
+		}
+		conns = append(conns, remote...)
+	}
+	return sortedConns(conns)
+}
+
+// remoteBlockers are those of other gateways: of their transactions, and of their changes of the tables.
+func (x *exclusive) remoteBlockers(ctx context.Context) (conns []uint64, err error) {
+	txn, err := x.c.store.Begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer txn.Rollback()
+	members, err := membersOf(ctx, txn)
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range x.request.ids {
+		other, err := exclusionOf(ctx, txn, id)
+		if err != nil {
+			return nil, err
+		}
+		if other.Owner != x.c.members.id && other.Conn != 0 {
+			conns = append(conns, other.Conn)
+		}
+		for _, m := range members {
+			conns = append(conns, m.Blockers[id]...)
+		}
+	}
+	return conns, nil
+}
+
+// release gives the tables back, if that has not been done.
+func (x *exclusive) release(ctx context.Context) {
+	if x == nil {
+		return
+	}
+	if x.record != (exclusion{}) {
+		x.withdraw(ctx)
+	}
+	x.request.release()
+}
+
+// errBusy says that another gateway changes a table.
+var errBusy = errors.New("another gateway is changing the table")
+
+// announce writes the exclusions of all tables at once, when no other gateway has one of them.
+func (x *exclusive) announce(ctx context.Context, waiting bool) error {
+	for {
+		err := x.tryAnnounce(ctx, waiting)
+		if err == nil {
+			return nil
+		}
+		x.withdraw(ctx) // where it is not known whether they were written
+		if !errors.Is(err, errBusy) && !isRace(err) {
+			return err
+		}
+		if err := pause(ctx, membersPoll); err != nil {
+			return err
+		}
+	}
+}
+
+func (x *exclusive) tryAnnounce(ctx context.Context, waiting bool) error {
+	c := x.c
+	ts, err := c.store.TS(ctx)
+	if err != nil {
+		return err
+	}
+	x.record = exclusion{Owner: c.members.id, TS: ts, Waiting: waiting, Conn: x.request.conn}
+	c.members.own.add(ts)
+	return c.inTxn(ctx, func(txn Txn) error {
+		for _, id := range x.request.ids {
+			key := metaKey(exclusionPrefix, id)
+			if old, err := txn.Get(ctx, key); err != nil || old != nil {
+				return errors.Join(err, errBusy)
+			}
+			if err := setJSON(txn, key, x.record); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// withdraw removes the exclusions. What cannot be removed now is swept later.
+func (x *exclusive) withdraw(ctx context.Context) {
+	ctx, cancel := afterwards(ctx)
+	defer cancel()
+	c := x.c
+	c.members.own.remove(x.record.TS)
+	if err := c.removeExclusions(ctx, x.record, x.request.ids); err != nil {
+		c.log.Warn("cannot release tables after DDL; retrying", "tables", x.request.ids, "err", err)
+	}
+	x.record = exclusion{}
+}
+
+// removeExclusions removes x from those of its tables that still have it.
+func (c *Catalog) removeExclusions(ctx context.Context, x exclusion, ids []int64) error {
+	err := c.inTxn(ctx, func(txn Txn) error {
+		for _, id := range ids {
+			now, err := exclusionOf(ctx, txn, id)
+			if err != nil {
+				return err
+			}
+			if now != x {
+				continue
+			}
+			if err := txn.Delete(metaKey(exclusionPrefix, id)); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	var conflict *kvclient.WriteConflictError
+	if errors.As(err, &conflict) {
+		return nil // another gateway removes them
+	}
+	return err
+}
+
+// guard makes a change fail that has lost the exclusions of its tables because its gateway was believed dead. It writes them
+// again, so that the change conflicts with their removal.
+func (x *exclusive) guard(e *edit) error {
+	if x == nil || x.record == (exclusion{}) {
+		return nil
+	}
+	for _, id := range x.request.ids {
+		now, err := exclusionOf(e.ctx, e.txn, id)
+		if err != nil {
+			return err
+		}
+		if now != x.record {
+			return errSchemaChanged
+		}
+		if err := e.setJSON(metaKey(exclusionPrefix, id), now); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// waitForDrain waits until no transaction of another gateway uses the tables; of a record that is Waiting, none that did when it was
+// written.
+func (x *exclusive) waitForDrain(ctx context.Context) error {
+	return x.c.waitForMembers(ctx, func(m member) bool {
+		return !slices.ContainsFunc(x.request.ids, func(id int64) bool { return m.Drained[id] != x.record.TS })
+	})
+}
+
+// waitForVersion waits until every other member plans with version.
+func (c *Catalog) waitForVersion(ctx context.Context, version int64) error {
+	if c.members == nil {
+		return nil
+	}
+	return c.waitForMembers(ctx, func(m member) bool { return m.Version >= version })
+}
+
+// waitForMembers waits until done holds for the record of every other member whose lease has not run out. Gateways that have lost it for good
+// are not waited for.
+func (c *Catalog) waitForMembers(ctx context.Context, done func(member) bool) error {
+	lost := lapses{c.log, make(map[string]lapse)}
+	for {
+		all, err := c.allMembers(ctx, func(id string, m member) bool { return done(m) || lost.isLost(id, m) })
+		if err != nil || all {
+			return err
+		}
+		if err := pause(ctx, membersPoll); err != nil {
+			return err
+		}
+	}
+}
+
+func (c *Catalog) allMembers(ctx context.Context, done func(id string, m member) bool) (all bool, err error) {
+	now, err := c.store.TS(ctx)
+	if err != nil {
+		return false, err
+	}
+	txn, err := c.store.Begin(ctx)
+	if err != nil {
+		return false, err
+	}
+	defer txn.Rollback()
+	members, err := membersOf(ctx, txn)
+	if err != nil {
+		return false, err
+	}
+	all = true
+	for id, m := range members {
+		if id != c.members.id && m.Expires > now && !done(id, m) {
+			all = false
+		}
+	}
+	return all, nil
+}
+
+// afterwardsMax bounds how long a statement that has failed, or was interrupted, tidies up. The rest is done in the background.
+const afterwardsMax = 5 * time.Second
+
+// afterwards is the context of what is left to do after a statement, also if ctx has ended.
+func afterwards(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.WithoutCancel(ctx), afterwardsMax)
+}
+
+// pause waits; the error is ctx's, as 1205 when its time is over.
+func pause(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return waitError(ctx)
+	}
+}
+
+// waitError is why a wait for others' transactions has ended.
+func waitError(ctx context.Context) error {
+	if context.Cause(ctx) == context.DeadlineExceeded {
+		return schema.NewError(mysql.ErrLockWaitTimeout)
+	}
+	return context.Cause(ctx)
+}
+
+func isLockTimeout(err error) bool {
+	var e *mysql.SQLError
+	return errors.As(err, &e) && e.Code == mysql.ErrLockWaitTimeout
+}
+
+func memberKey(id string) []byte { return []byte(memberPrefix + id) }
+
+// membersOf reads the records of all gateways by their ids.
+func membersOf(ctx context.Context, txn Txn) (map[string]member, error) {
+	members := make(map[string]member)
+	err := scanRecords(ctx, txn, memberPrefix, func(key []byte, m *member) error {
+		members[strings.TrimPrefix(string(key), memberPrefix)] = *m
+		return nil
+	})
+	return members, err
+}
+
+// exclusions reads the changes under way, with the tables of each.
+func exclusions(ctx context.Context, txn Txn) (map[exclusion][]int64, error) {
+	changes := make(map[exclusion][]int64)
+	err := scanRecords(ctx, txn, exclusionPrefix, func(key []byte, x *exclusion) error {
+		id, _, err := memcmp.DecodeInt64(key[len(exclusionPrefix):])
+		if err != nil {
+			return fmt.Errorf("meta key %q: %w", key, err)
+		}
+		changes[*x] = append(changes[*x], id)
+		return nil
+	})
+	return changes, err
+}
+
+// exclusionOf reads the exclusion of a table; the zero value if there is none.
+func exclusionOf(ctx context.Context, txn Txn, id int64) (x exclusion, err error) {
+	b, err := txn.Get(ctx, metaKey(exclusionPrefix, id))
+	if err == nil && b != nil {
+		err = json.Unmarshal(b, &x)
+	}
+	return x, err
+}

@@ -1,0 +1,150 @@
+package catalog
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/replication/changes"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// flashbackRanges are the keys that a flashback puts back: rows, and the kinds of records that follow them.
+func flashbackRanges() []kvclient.KeyRange {
+	ranges := []kvclient.KeyRange{{Start: []byte("t"), End: []byte("u")}}
+	for _, k := range kinds {
+		if k.past {
+			ranges = append(ranges, k.keys())
+		}
+	}
+	slices.SortFunc(ranges, func(a, b kvclient.KeyRange) int { return bytes.Compare(a.Start, b.Start) })
+	return ranges
+}
+
+// Flashback puts all tables of the cluster, rows and definitions, back to ts, when the schema was then. All tables are taken
+// from all transactions for that; those that cannot end in time are waited for as by other DDL.
+//
+// What a DROP INDEX deletes is gone, and so are partitions, and tables whose rows have been removed: such a past is refused.
+func (c *Catalog) Flashback(ctx context.Context, ts uint64, then *schema.Snapshot) error {
+	held, err := c.excludeAll(ctx)
+	if err != nil {
+		return err
+	}
+	defer held.release(ctx)
+	if err := c.lost(ctx, then); err != nil {
+		return err
+	}
+	if err := PutBack(ctx, c.store, ts); err != nil {
+		return fmt.Errorf("flashback to %d: %w", ts, err)
+	}
+	if err := errors.Join(c.reload(ctx), c.loadStats(ctx)); err != nil {
+		return fmt.Errorf("flashback finished, but the schema cannot be read: %w", err)
+	}
+	if err := c.waitForVersion(ctx, c.Current().Version); err != nil {
+		c.log.Warn("flashback finished, but not all gateways have confirmed the new schema", "err", err)
+	}
+	return nil
+}
+
+// excludeAll takes all tables, as they are when it returns.
+func (c *Catalog) excludeAll(ctx context.Context) (*exclusive, error) {
+	for {
+		ids := c.Current().TableIDs()
+		held, err := c.excludeIdle(ctx, ids...)
+		if err != nil {
+			return nil, err
+		}
+		if err = c.reload(ctx); err == nil && slices.Equal(ids, c.Current().TableIDs()) {
+			return held, nil
+		}
+		held.release(ctx)
+		if err != nil {
+			return nil, err
+		}
+	}
+}
+
+// lost is the error of a flashback to a time whose data is not all there.
+func (c *Catalog) lost(ctx context.Context, then *schema.Snapshot) error {
+	what, err := lostSince(then, func(id int64) (*schema.Table, error) { return c.withRows(ctx, id) })
+	if err == nil && what != "" {
+		err = &mysql.SQLError{
+			Code: mysql.ErrUnknown, State: mysql.DefaultMySQLState,
+			Message: "FLASHBACK is not possible: " + what + " since that time, and its data is not kept",
+		}
+	}
+	return err
+}
+
+// lostSince says which table or index of a past schema is not there now, as its data may be gone; empty: all are. find gives the tables that
+// have their rows, nil for others.
+func lostSince(then *schema.Snapshot, find func(id int64) (*schema.Table, error)) (string, error) {
+	for _, id := range then.TableIDs() {
+		old := then.ByID(id)
+		if old.View != nil {
+			continue
+		}
+		t, err := find(id)
+		switch {
+		case err != nil:
+			return "", err
+		case t == nil:
+			return fmt.Sprintf("table %s.%s has been dropped or truncated", old.DB, old.Name), nil
+		case !t.HasPartitionsOf(old):
+			return fmt.Sprintf("a partition of table %s.%s has been dropped, truncated or reorganized", old.DB, old.Name), nil
+		}
+		for _, ix := range old.Indexes {
+			if !slices.ContainsFunc(t.Indexes, func(i *schema.Index) bool { return i.ID == ix.ID }) {
+				return fmt.Sprintf("index %s of table %s.%s has been dropped", ix.Name, old.DB, old.Name), nil
+			}
+		}
+	}
+	return "", nil
+}
+
+// PutBack puts the tables of a cluster back to ts, for who knows that no transactions are in the way. Gateways learn of it by
+// a new version of the schema. It is written while the tables are closed and after the timestamp of the flashback was
+// taken: a change of the schema that has begun before conflicts with it, and what begins later sees what is put back.
+func PutBack(ctx context.Context, store Store, ts uint64) error {
+	return store.Flashback(ctx, kvclient.Flashback{Ranges: flashbackRanges(), Version: ts, Prepared: func(ctx context.Context) error {
+		for {
+			if err := raiseVersion(ctx, store, ts); !isRace(err) {
+				return err
+			}
+		}
+	}})
+}
+
+// raiseVersion tells gateways, and the binary log if the schema has changed since ts.
+func raiseVersion(ctx context.Context, store Store, ts uint64) error {
+	past := store.BeginAt(ts)
+	defer past.Rollback()
+	then, err := getInt(ctx, past, versionKey)
+	if err != nil {
+		return err
+	}
+	txn, err := store.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	defer txn.Rollback()
+	version, err := getInt(ctx, txn, versionKey)
+	if err != nil {
+		return err
+	}
+	if version != then {
+		if err := changes.Note(ctx, txn, &changes.SchemaChange{Restart: true}); err != nil {
+			return err
+		}
+	}
+	if err := txn.Set(versionKey, strconv.AppendInt(nil, version+1, 10)); err != nil {
+		return err
+	}
+	return txn.Commit(ctx)
+}

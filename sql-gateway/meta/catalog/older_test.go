@@ -1,0 +1,116 @@
+package catalog
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// olderGateway keeps the record of a gateway that tells as much of itself as the first release does, until the test ends. It leaves all tables
+// to changes at once. Unless it follows the schema, it stays with an old one, and never gets to use its leases.
+func olderGateway(t *testing.T, f *fixture, id string, follows bool) {
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan struct{})
+	t.Cleanup(func() { cancel(); <-done })
+	renew := func() error {
+		return f.inTxn(ctx, func(txn Txn) error {
+			now, err := f.store.TS(ctx)
+			if err != nil {
+				return err
+			}
+			rec := member{Expires: tso.Add(now, leaseTime)}
+			if follows {
+				if rec.Version, err = getInt(ctx, txn, versionKey); err != nil {
+					return err
+				}
+				changes, err := exclusions(ctx, txn)
+				if err != nil {
+					return err
+				}
+				rec.Drained = make(map[int64]uint64)
+				for x, ids := range changes {
+					for _, id := range ids {
+						rec.Drained[id] = x.TS
+					}
+				}
+			}
+			return setJSON(txn, memberKey(id), rec)
+		})
+	}
+	require.NoError(t, renew())
+	go func() {
+		defer close(done)
+		tick := time.NewTicker(time.Millisecond)
+		defer tick.Stop()
+		for ctx.Err() == nil {
+			_ = renew() // another round makes up for a conflict
+			<-tick.C
+		}
+	}()
+}
+
+// While a gateway of the first release runs, nobody writes what it cannot read: neither what it would fail at, nor what it would misread.
+// ALTER TABLE works without the records of its job. Gateways of the release after it know all but what came later.
+func TestOlderGateway(t *testing.T) {
+	f := newGateways(t, 1)[0]
+	keepsLease(t, f)
+	olderGateway(t, f, "old", true)
+	_, err := f.exec("create table plain (a int primary key, b varchar(10))")
+	require.NoError(t, err)
+	refused := []string{
+		"create table p (a int) partition by hash (a) partitions 2", "create table c (a int, check (a > 0))", "create table g (a int, b int as (a))",
+		"alter table plain add constraint foreign key (a) references plain (a)", "create table l (a varchar(10) character set latin2)",
+	}
+	for _, text := range refused {
+		_, err := f.exec(text)
+		requireSQLError(t, err, mysql.ErrNotSupportedYet)
+		require.ErrorContains(t, err, "gateway old", text)
+	}
+	_, err = f.exec("alter table t add index (a)")
+	require.NoError(t, err)
+	requireReadable(t, f)
+
+	f.opts.Registered = func(context.Context, string) (bool, error) { return true, nil }
+	for _, text := range refused {
+		_, err := f.exec(text)
+		require.NoError(t, err, text)
+	}
+}
+
+// requireReadable checks that the first release can decode all tables.
+func requireReadable(t *testing.T, f *fixture) {
+	require.NoError(t, f.inTxn(t.Context(), func(txn Txn) error {
+		return scanRecords(t.Context(), txn, tablePrefix, func(_ []byte, v *json.RawMessage) error {
+			return json.Unmarshal(*v, new(struct {
+				ID int64 `json:"id"`
+			}))
+		})
+	}))
+}
+
+// A gateway that can no longer follow the schema does not keep others from changing it.
+func TestLostGateway(t *testing.T) {
+	f := newGateways(t, 1)[0]
+	keepsLease(t, f)
+	olderGateway(t, f, "lost", false)
+	for _, text := range []string{"create table a (a int)", "alter table t add index (a)", "drop table a"} {
+		_, err := f.exec(text)
+		require.NoError(t, err)
+	}
+	require.Len(t, f.table(t).Indexes, 1)
+}
+
+// What gateways know is only ever added to.
+func TestProperties(t *testing.T) {
+	require.Len(t, schema.RegisteredProperties(), 18)
+	names := schema.Properties()
+	require.Len(t, slices.Compact(slices.Sorted(slices.Values(names))), len(names))
+}

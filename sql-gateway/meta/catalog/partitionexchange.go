@@ -1,0 +1,96 @@
+package catalog
+
+import (
+	"context"
+	"errors"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// exchangePartition gives the rows of a partition to a table, and those of the table to the partition: they change their ids.
+func (c *Catalog) exchangePartition(ctx context.Context, db string, name *ast.TableName, spec *ast.AlterTableSpec) ([]schema.Warning, error) {
+	find := func(s *schema.Snapshot) ([]*schema.Table, error) {
+		t, err := s.BaseTable(schema.DatabaseOf(name, db), name.Name.O)
+		if err != nil {
+			return nil, err
+		}
+		other, err := s.BaseTable(schema.DatabaseOf(spec.NewTable, db), spec.NewTable.Name.O)
+		if err != nil {
+			return nil, err
+		}
+		return []*schema.Table{t, other}, schema.CheckExchange(t, other, spec.PartitionNames[0].O)
+	}
+	var before *schema.Table
+	err := c.changeAlone(ctx, find, func(e *edit, tables []*schema.Table) error {
+		t, other := tables[0].Clone(), tables[1].Clone()
+		at := t.Partitioning.Find(spec.PartitionNames[0].O)
+		if spec.WithValidation {
+			if err := c.opts.CheckPartition(ctx, tables[0], at, tables[1]); err != nil {
+				return err
+			}
+		}
+		before = tables[1]
+		if err := fitRows(e, t, other, at); err != nil {
+			return err
+		}
+		return c.exchange(ctx, e, t, other, at)
+	})
+	if err == nil {
+		c.ids.drop(before.ID)
+		c.dropStats(before.ID)
+	}
+	return nil, err
+}
+
+// fitRows has the other table read rows as the partitioned one does, and give its rows hidden ids that go on after those that it gets. Rows
+// of its own would have to be written anew for either.
+func fitRows(e *edit, t, other *schema.Table, at int) error {
+	numbered, alike := t.HandleColumns() == nil, schema.SameIDs(t, other)
+	if !numbered && alike {
+		return nil
+	}
+	rows := e.txn.Scan(e.ctx, kvclient.KeyRange(tablekey.RecordRange(other.ID)), false)
+	defer rows.Close()
+	_, _, some, err := rows.Next()
+	switch {
+	case err != nil:
+		return err
+	case some && numbered:
+		return schema.NotSupported("EXCHANGE PARTITION with a table that has rows, but no clustered primary key")
+	case some:
+		return schema.NotSupported("EXCHANGE PARTITION with a table that has rows and was altered otherwise: CREATE TABLE ... LIKE and REMOVE PARTITIONING make one that fits")
+	}
+	other.TakeIDs(t)
+	next, err := e.txn.Get(e.ctx, metaKey(rowIDPrefix, t.ID))
+	if err != nil || next == nil {
+		return err
+	}
+	return e.txn.Set(metaKey(rowIDPrefix, t.Partitioning.Partitions[at].ID), next)
+}
+
+func (c *Catalog) exchange(ctx context.Context, e *edit, t, other *schema.Table, at int) error {
+	was := other.ID
+	partition := *t.Partitioning.Partitions[at]
+	next := uint64(1)
+	for _, x := range []*schema.Table{t, other} {
+		n, err := c.PeekAutoInc(ctx, x)
+		if err != nil {
+			return err
+		}
+		next = max(next, n)
+	}
+	if err := errors.Join(e.dropTable(other), e.txn.Delete(metaKey(autoIncPrefix, t.ID)), c.closeToOlder(ctx, t)); err != nil {
+		return err
+	}
+	other.ID, other.SchemaTS, partition.ID = partition.ID, t.SchemaTS, was
+	t.Partitioning.Partitions[at] = &partition
+	for _, x := range []*schema.Table{t, other} {
+		x.AutoIncStart = next
+		x.AutoIncEra++
+	}
+	return errors.Join(e.putTable(t), e.putTable(other))
+}

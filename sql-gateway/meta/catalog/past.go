@@ -1,0 +1,106 @@
+package catalog
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// At is the schema as it was at a timestamp of the past: the records of the schema keep their versions as all others do, and
+// what garbage collection may have taken is refused (*kvclient.GCTooEarlyError). Rows and index entries of what has been
+// dropped since are another matter, see Kept.
+func (c *Catalog) At(ctx context.Context, ts uint64) (*schema.Snapshot, error) {
+	txn := c.store.BeginAt(ts)
+	defer txn.Rollback()
+	version, err := getInt(ctx, txn, versionKey)
+	if err != nil {
+		return nil, fmt.Errorf("schema version at %d: %w", ts, err)
+	}
+	if now := c.Current(); version == now.Version {
+		return now, nil
+	}
+	if s := c.past.get(version); s != nil {
+		return s, nil
+	}
+	s, err := readFrom(ctx, txn, c.opts.Virtual)
+	if err != nil {
+		return nil, fmt.Errorf("schema at %d: %w", ts, err)
+	}
+	c.past.put(s)
+	return s, nil
+}
+
+// Kept is a table of a past schema as it can be read today: without the indexes that were dropped since, whose entries are
+// gone. Once the rows of a dropped table are gone, too, it is not there (error 1146). The caller keeps changes of the table away (Locks).
+func (c *Catalog) Kept(ctx context.Context, t *schema.Table) (*schema.Table, error) {
+	now, err := c.withRows(ctx, t.ID)
+	if err != nil {
+		return nil, err
+	}
+	if now == nil || !now.HasPartitionsOf(t) {
+		return nil, &mysql.SQLError{
+			Code: mysql.ErrNoSuchTable, State: mysql.MySQLState[mysql.ErrNoSuchTable],
+			Message: fmt.Sprintf("Table '%s.%s' has been dropped or truncated since the time that is read; its rows of then are not kept", t.DB, t.Name),
+		}
+	}
+	if now == t {
+		return t, nil
+	}
+	return t.WithIndexesOf(now), nil
+}
+
+// withRows finds a table that has its rows: one of the schema, or a dropped one. nil: there is none.
+func (c *Catalog) withRows(ctx context.Context, id int64) (*schema.Table, error) {
+	if t := c.Current().ByID(id); t != nil {
+		return t, nil
+	}
+	txn, err := c.store.Begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer txn.Rollback()
+	d, err := dropped(ctx, txn, id)
+	if d == nil || err != nil {
+		return nil, err
+	}
+	return d.Table.Table, nil
+}
+
+// pastSchemasMax bounds how many schemas of the past are remembered.
+const pastSchemasMax = 8
+
+// pastSchemas are schemas that were read before, by version.
+type pastSchemas struct {
+	mu        sync.Mutex
+	byVersion map[int64]*schema.Snapshot
+}
+
+func (p *pastSchemas) get(version int64) *schema.Snapshot {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.byVersion[version]
+}
+
+func (p *pastSchemas) put(s *schema.Snapshot) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.byVersion) >= pastSchemasMax || p.byVersion == nil {
+		p.byVersion = make(map[int64]*schema.Snapshot)
+	}
+	p.byVersion[s.Version] = s
+}
+
+// ReadAt returns the schema of a cluster as it was at a timestamp, without being part of the cluster.
+func ReadAt(ctx context.Context, store Store, ts uint64) (*schema.Snapshot, error) {
+	txn := store.BeginAt(ts)
+	defer txn.Rollback()
+	s, err := readFrom(ctx, txn, nil)
+	if err != nil {
+		return nil, fmt.Errorf("schema at %d: %w", ts, err)
+	}
+	return s, nil
+}

@@ -1,0 +1,46 @@
+package catalog
+
+import (
+	"context"
+	"encoding/json"
+	"math"
+	"testing"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// Placement policies are known to all gateways, and as long as there are some, releases without them cannot open the cluster.
+func TestPolicies(t *testing.T) {
+	ctx := context.Background()
+	all := newGateways(t, 2)
+	keepsLease(t, all[1])
+	guard := func() []byte {
+		record, err := all[0].store.BeginAt(math.MaxUint64).Get(ctx, metaKey(tablePrefix, schema.PoliciesGuardID))
+		require.NoError(t, err)
+		return record
+	}
+	_, err := all[0].CreatePolicy(ctx, &schema.Policy{Name: "far", Followers: 4}, false, false)
+	require.NoError(t, err)
+	require.Equal(t, uint64(4), all[1].Current().Policy("FAR").Followers)
+	require.Error(t, json.Unmarshal(guard(), new(schema.Table)))
+	all[0].reopen(t)
+	require.NotNil(t, all[0].Current().Policy("far"))
+	_, err = all[0].DropPolicy(ctx, "far", false)
+	require.NoError(t, err)
+	require.Nil(t, all[1].Current().Policy("far"))
+	require.Nil(t, guard())
+}
+
+// Nobody makes a policy while a gateway runs that does not know them.
+func TestPolicyBesideOlderGateway(t *testing.T) {
+	f := newGateways(t, 1)[0]
+	keepsLease(t, f)
+	olderGateway(t, f, "old", true)
+	_, err := f.CreatePolicy(t.Context(), &schema.Policy{Name: "far"}, false, false)
+	requireSQLError(t, err, mysql.ErrNotSupportedYet)
+	require.ErrorContains(t, err, "gateway old")
+	require.Empty(t, f.Current().Policies())
+}

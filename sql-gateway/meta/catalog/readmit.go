@@ -1,0 +1,307 @@
+package catalog
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/pingcap/tidb/pkg/parser"
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/replication/changes"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// Tables of a backup come into a schema that has others. ReadBackup reads the schema of the backup, PrepareRestored reserves ids for the rows of a
+// table, and PublishRestored adds the table when they are there. AbandonRestored removes them otherwise.
+
+// Backup is the schema of a backup.
+type Backup struct {
+	*schema.Snapshot
+	meta records
+}
+
+// ReadBackup reads the schema of a backup by its meta records, which are in key order.
+func ReadBackup(ctx context.Context, meta []kvclient.Pair) (*Backup, error) {
+	s, err := readFrom(ctx, records(meta), nil)
+	return &Backup{s, meta}, err
+}
+
+// Visible are the rows and index entries of the backup's tables.
+func (b *Backup) Visible() *Visible { return visibleIn(b.Snapshot) }
+
+// RestoredTable is a table of a backup that is not in the schema yet.
+type RestoredTable struct {
+	*schema.Table
+	// IDs are the new physical ids by those in the backup.
+	IDs      map[int64]int64
+	name     string // that it will have
+	reserved int64  // number of ids
+	counters []kvclient.Pair
+}
+
+// As is the name that the table will have.
+func (r *RestoredTable) As() schema.TableName { return schema.TableName{DB: r.DB, Name: r.name} }
+
+// PrepareRestored reserves ids for a table of a backup, which will have a name of its own. parent gives the names that parents of foreign keys have now.
+func (c *Catalog) PrepareRestored(ctx context.Context, from *Backup, old *schema.Table, as schema.TableName, parent func(schema.TableName) schema.TableName) (*RestoredTable, error) {
+	for _, name := range old.PolicyNames() {
+		if err := c.restorePolicy(ctx, from, name); err != nil {
+			return nil, err
+		}
+	}
+	t := old.Clone()
+	t.DB, t.ReferencedBy, t.Locks = as.DB, nil, nil
+	t.SchemaTS, t.JobID, t.ChangeLog = 0, 0, 0
+	for i, f := range t.ForeignKeys {
+		key := *f
+		now := parent(f.Parent())
+		key.RefDB, key.RefTable = now.DB, now.Name
+		t.ForeignKeys[i] = &key
+	}
+	r := &RestoredTable{Table: t, IDs: make(map[int64]int64), name: as.Name, reserved: 1}
+	if t.Partitioning != nil {
+		r.reserved += int64(len(t.Partitioning.Partitions))
+	}
+	var err error
+	t.ID, err = c.reserveIDs(ctx, r.reserved, func(txn Txn) (int64, error) {
+		e, last := &edit{ctx: ctx, txn: txn}, int64(0)
+		for range r.reserved {
+			if last, err = e.newID(); err != nil {
+				return 0, err
+			}
+		}
+		return last - r.reserved + 1, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	r.IDs[old.ID] = t.ID
+	if t.Partitioning != nil {
+		for i, p := range t.Partitioning.Partitions {
+			fresh := *p
+			fresh.ID = t.ID + 1 + int64(i)
+			r.IDs[p.ID], t.Partitioning.Partitions[i] = fresh.ID, &fresh
+		}
+	}
+	for _, prefix := range []string{autoIncPrefix, rowIDPrefix} {
+		val, err := from.meta.Get(ctx, metaKey(prefix, old.ID))
+		if err != nil {
+			return nil, err
+		}
+		if val != nil {
+			r.counters = append(r.counters, kvclient.Pair{Key: metaKey(prefix, t.ID), Value: val})
+		}
+	}
+	c.split(ctx, t)
+	return r, nil
+}
+
+// PublishRestored adds a table to the schema whose rows are there. Parents of its foreign keys may be missing, as with foreign_key_checks = 0.
+func (c *Catalog) PublishRestored(ctx context.Context, r *RestoredTable) (warnings []schema.Warning, err error) {
+	related := func(s *schema.Snapshot) ([]*schema.Table, error) {
+		return s.WithRelated([]*schema.Table{r.Table})[1:], nil
+	}
+	err = c.changeAlone(schema.WithoutForeignKeyChecks(ctx), related, func(e *edit, _ []*schema.Table) error {
+		d, err := e.next.RealDatabase(r.DB)
+		if err != nil {
+			return err
+		}
+		key := metaKey(reservationPrefix, r.ID)
+		if held, err := e.txn.Get(ctx, key); err != nil || held == nil {
+			return orChanged(err)
+		}
+		if err := e.txn.Delete(key); err != nil {
+			return err
+		}
+		for _, p := range r.counters {
+			if err := e.txn.Set(p.Key, p.Value); err != nil {
+				return err
+			}
+		}
+		t := r.Table.Clone()
+		t.DBID, t.DB = d.ID, d.Name
+		warnings = append(e.next.ComeBack(t, r.name), keepExpired(t)...)
+		if err := e.admit(t); err != nil {
+			return err
+		}
+		if err := e.logTable(t); err != nil {
+			return err
+		}
+		e.logged.Statement.NoForeignKeyWork = true
+		return nil
+	})
+	if err == nil {
+		c.reserved.remove(r.ID)
+	}
+	return warnings, err
+}
+
+// AbandonRestored removes the rows of a table that was not published, also if ctx has ended. If that fails they are removed later.
+func (c *Catalog) AbandonRestored(ctx context.Context, r *RestoredTable) {
+	ctx, cancel := afterwards(ctx)
+	defer cancel()
+	if err := c.removeReserved(ctx, reservationPrefix, r.ID, r.reserved); err != nil {
+		c.reserved.remove(r.ID) // left to sweepReserved
+		c.log.Warn("cannot remove the rows of a table that was not restored; retrying", "table", r.DB+"."+r.name, "id", r.ID, "err", err)
+	}
+}
+
+// restorePolicy adds a placement policy of a backup, unless there is one of its name.
+func (c *Catalog) restorePolicy(ctx context.Context, from *Backup, name string) error {
+	p := from.Policy(name)
+	if p == nil || c.Current().Policy(name) != nil {
+		return nil
+	}
+	_, err := c.CreatePolicy(ctx, p, false, true)
+	return err
+}
+
+// RestoreDatabase adds a database of a backup, unless there is one of its new name.
+func (c *Catalog) RestoreDatabase(ctx context.Context, from *Backup, old *schema.Database, name string) (made bool, err error) {
+	if _, err := c.Current().RealDatabase(name); err == nil {
+		return false, nil
+	}
+	if err := c.restorePolicy(ctx, from, old.Placement); err != nil {
+		return false, err
+	}
+	err = c.change(ctx, nil, func(e *edit) (err error) {
+		if _, err := e.next.Database(name); err == nil {
+			return schema.NewError(mysql.ErrDBCreateExists, name)
+		}
+		db := *old
+		db.Name = name
+		if db.ID, err = e.newID(); err != nil {
+			return err
+		}
+		e.log(name, schema.CreateDatabaseText(&db, false))
+		return e.putDatabase(&db)
+	})
+	return err == nil, err
+}
+
+// log has replicas execute a statement.
+func (e *edit) log(db, text string) {
+	e.logged = &changes.SchemaChange{Statement: &changes.Statement{DB: db, Text: text, TimeZone: "+00:00"}}
+}
+
+// RestoreView adds a view of a backup. What it selects from its own database comes from the new one.
+func (c *Catalog) RestoreView(ctx context.Context, old *schema.Table, as schema.TableName) error {
+	def := *old.View
+	if !strings.EqualFold(old.DB, as.DB) {
+		var err error
+		if def.Select, err = inDatabase(def.Select, old.DB, as.DB); err != nil {
+			return err
+		}
+	}
+	return c.change(ctx, nil, func(e *edit) error {
+		d, err := e.next.RealDatabase(as.DB)
+		if err != nil {
+			return err
+		}
+		v := old.Clone()
+		v.DBID, v.DB, v.Name, v.View = d.ID, d.Name, as.Name, &def
+		if v.ID, err = e.newID(); err != nil {
+			return err
+		}
+		e.log(d.Name, CreateViewText(v, ""))
+		return e.admit(v)
+	})
+}
+
+// inDatabase puts a database in the place of another one in a stored SELECT.
+func inDatabase(text, old, now string) (string, error) {
+	stmt, err := parser.New().ParseOneStmt(text, "", "")
+	if err != nil {
+		return "", err
+	}
+	names := &qualified{db: old, others: make(map[string]bool)}
+	stmt.Accept(names)
+	for _, t := range names.tables {
+		t.Schema = ast.NewCIStr(now)
+	}
+	for _, c := range names.columns {
+		c.Schema = ast.NewCIStr(now)
+	}
+	return SelectText(stmt, "")
+}
+
+// RestoreRoutine adds a procedure, function or event of a backup to a database.
+func (c *Catalog) RestoreRoutine(ctx context.Context, old *schema.Routine, db string) error {
+	return c.change(ctx, nil, func(e *edit) error {
+		d, err := e.next.RealDatabase(db)
+		if err != nil {
+			return err
+		}
+		if e.next.Routine(old.Kind, db, old.Name) != nil {
+			return schema.NewError(mysql.ErrSpAlreadyExists, old.Kind, old.Name)
+		}
+		r := *old
+		r.DBID, r.DB = d.ID, d.Name
+		if r.ID, err = e.newID(); err != nil {
+			return err
+		}
+		text := schema.CreateRoutineText(&r)
+		if r.Schedule != nil {
+			text = schema.CreateEventText(&r, time.UTC)
+		}
+		e.log(d.Name, text)
+		e.logged.Statement.SQLMode = r.SQLMode
+		e.next.PutRoutine(&r)
+		return e.setJSON(metaKey(routinePrefix, r.ID), &r)
+	})
+}
+
+// PartRanges are the keys that a backup of some tables has, as of a timestamp: those of BackupRanges that are theirs, without accounts. A name without
+// a table is that of a whole database.
+func PartRanges(ctx context.Context, store Store, ts uint64, names []schema.TableName) ([]kvclient.KeyRange, error) {
+	s, err := ReadAt(ctx, store, ts)
+	if err != nil {
+		return nil, err
+	}
+	p := partRanges{keysOf(policyPrefix)}
+	p.add(versionKey, globalIDKey, collateKey, metaKey(tablePrefix, schema.PoliciesGuardID))
+	for _, name := range names {
+		db, err := s.RealDatabase(name.DB)
+		if err != nil {
+			return nil, err
+		}
+		p.add(metaKey(databasePrefix, db.ID))
+		if name.Name != "" {
+			t, err := s.Table(name.DB, name.Name)
+			if err != nil {
+				return nil, err
+			}
+			p.addTable(t)
+			continue
+		}
+		for _, t := range s.Tables(db.Name) {
+			p.addTable(t)
+		}
+		for _, r := range s.Routines(db.Name) {
+			p.add(metaKey(routinePrefix, r.ID))
+		}
+	}
+	slices.SortFunc(p, func(a, b kvclient.KeyRange) int { return strings.Compare(string(a.Start), string(b.Start)) })
+	return slices.CompactFunc(p, func(a, b kvclient.KeyRange) bool { return string(a.Start) == string(b.Start) }), nil
+}
+
+type partRanges []kvclient.KeyRange
+
+func (p *partRanges) add(keys ...[]byte) {
+	for _, key := range keys {
+		*p = append(*p, kvclient.KeyRange{Start: key, End: append(slices.Clone(key), 0)})
+	}
+}
+
+func (p *partRanges) addTable(t *schema.Table) {
+	for _, prefix := range []string{tablePrefix, autoIncPrefix, rowIDPrefix, statsPrefix, valuesPrefix} {
+		p.add(metaKey(prefix, t.ID))
+	}
+	if t.View == nil {
+		*p = append(*p, tableRanges(t.PhysicalIDs())...)
+	}
+}

@@ -1,0 +1,143 @@
+package catalog
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/pingcap/tidb/pkg/parser"
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// createTemporary makes a temporary table in a session of its own, and returns the session's catalog.
+func createTemporary(t *testing.T, c *Catalog, text string) *Catalog {
+	t.Helper()
+	stmt, err := parser.New().ParseOneStmt(text, "", "")
+	require.NoError(t, err)
+	db, err := c.Current().Database("test")
+	require.NoError(t, err)
+	own := c.NewTemporary(func() bool { return false })
+	_, err = own.CreateTemporary(context.Background(), db, stmt.(*ast.CreateTableStmt), schema.Model{})
+	require.NoError(t, err)
+	return own
+}
+
+// The rows of temporary tables are removed when their session ends; if its gateway dies by another one, or by itself after a restart.
+func TestTemporaryTablesLeaveNothing(t *testing.T) {
+	ctx := context.Background()
+	store := newMemStore()
+	open := func(id string) *Catalog {
+		c, err := Open(ctx, store, Options{ID: id, Now: time.Now})
+		require.NoError(t, err)
+		return c
+	}
+	a, b := open("a"), open("b")
+	version := b.Current().Version
+
+	own := createTemporary(t, a, "create table x (id int primary key)")
+	x, err := a.Temporary(own, "test", "X")
+	require.NoError(t, err)
+	require.True(t, schema.IsTemporary(x.ID))
+	require.Equal(t, x, a.ByID(x.ID))
+	first, err := a.NextAutoInc(ctx, x, 1)
+	require.NoError(t, err)
+	require.EqualValues(t, 1, first)
+	require.NoError(t, own.DropAll(ctx))
+	require.Equal(t, tablekey.TableRange(x.ID).Start, store.deleted[len(store.deleted)-1].Start)
+	require.Nil(t, a.ByID(x.ID))
+
+	left := createTemporary(t, a, "create table y (id int primary key)")
+	y, err := a.Temporary(left, "test", "y")
+	require.NoError(t, err)
+	require.NoError(t, b.renewLease(ctx))
+	require.Equal(t, version, b.Current().Version, "nobody else learns of temporary tables")
+	count := len(store.deleted)
+	require.NoError(t, a.sweepReserved(ctx))
+	require.NoError(t, b.sweepReserved(ctx))
+	require.Len(t, store.deleted, count, "the gateway lives")
+
+	covered := func() bool {
+		for _, r := range store.deleted[count:] {
+			if key := tablekey.RecordPrefix(y.ID); string(r.Start) <= string(key) && string(key) < string(r.End) {
+				return true
+			}
+		}
+		return false
+	}
+	restarted := open("a")
+	require.NoError(t, restarted.sweepReserved(ctx))
+	require.True(t, covered(), "the same gateway after a restart")
+
+	createTemporary(t, restarted, "create table z (id int primary key)")
+	count = len(store.deleted)
+	store.pass(leaseTime + reservationGrace)
+	require.NoError(t, b.sweepReserved(ctx))
+	require.Len(t, store.deleted, count+1, "another gateway")
+	require.NoError(t, b.sweepReserved(ctx))
+	require.Len(t, store.deleted, count+1)
+}
+
+// A gateway that others believed dead gives up its temporary tables.
+func TestTemporaryTablesAreLostWithTheLease(t *testing.T) {
+	ctx := context.Background()
+	store := newMemStore()
+	c, err := Open(ctx, store, Options{ID: "a", Now: time.Now})
+	require.NoError(t, err)
+	own := createTemporary(t, c, "create table x (id int primary key)")
+	store.pass(leaseTime + reservationGrace)
+	require.NoError(t, c.renewLease(ctx))
+	_, err = c.Temporary(own, "test", "x")
+	require.ErrorIs(t, err, errSchemaChanged)
+}
+
+// Releases up to commit bcf81b7 keep reservations among the routines. Those of gateways that are gone are removed with their rows; those in
+// use stay, and so do routines. As these releases take routines for reservations, there is a record that they cannot read as one.
+func TestReservationsOfEarlierReleases(t *testing.T) {
+	ctx := context.Background()
+	store := newMemStore()
+	c, err := Open(ctx, store, Options{ID: "a", Now: time.Now})
+	require.NoError(t, err)
+	require.NoError(t, c.CreateRoutine(ctx, "test", &schema.Routine{Name: "p", Kind: schema.ProcedureKind, Body: "SELECT 1"}, false))
+	_, err = Open(ctx, store, Options{ID: "old", Now: time.Now})
+	require.NoError(t, err)
+	const used, abandoned = schema.TemporaryFirst, 5000
+	require.NoError(t, c.inTxn(ctx, func(txn Txn) error {
+		return errors.Join(setJSON(txn, metaKey(routinePrefix, used), reservation{"old", temporaryBlock}),
+			setJSON(txn, metaKey(routinePrefix, abandoned), reservation{"gone", 1}))
+	}))
+	left := func() (ids []int64) {
+		txn, err := store.Begin(ctx)
+		require.NoError(t, err)
+		require.NoError(t, scanRecords(ctx, txn, routinePrefix, func(key []byte, _ *any) error {
+			id, _, err := memcmp.DecodeInt64(key[len(routinePrefix):])
+			ids = append(ids, id)
+			return err
+		}))
+		return ids
+	}
+	procedure := c.Current().Routine(schema.ProcedureKind, "test", "p").ID
+	require.Equal(t, []int64{procedure, abandoned, used}, left())
+	require.NoError(t, c.sweepReserved(ctx))
+	require.Equal(t, []int64{procedure, used}, left())
+	require.Len(t, store.deleted, 1)
+	require.Equal(t, tablekey.TableRange(abandoned).Start, store.deleted[0].Start)
+	store.pass(leaseTime + reservationGrace)
+	require.NoError(t, c.sweepReserved(ctx))
+	require.Equal(t, []int64{procedure}, left())
+
+	txn, err := store.Begin(ctx)
+	require.NoError(t, err)
+	guard, err := txn.Get(ctx, sweepGuardKey)
+	require.NoError(t, err)
+	require.Error(t, json.Unmarshal(guard, new(reservation)))
+	require.NoError(t, json.Unmarshal(guard, new(schema.Routine)))
+	require.Less(t, routinePrefix, string(sweepGuardKey), "where earlier releases look")
+	require.Greater(t, routinePrefix+"\xff", string(sweepGuardKey))
+}

@@ -1,0 +1,88 @@
+package catalog
+
+import (
+	"context"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// dropRoutines forgets routines, those of a database that is dropped for example.
+func (e *edit) dropRoutines(list ...*schema.Routine) error {
+	for _, r := range list {
+		e.next.DropRoutine(r)
+		for _, prefix := range []string{routinePrefix, runPrefix} {
+			if err := e.txn.Delete(metaKey(prefix, r.ID)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// readRoutines reads those of databases that there are.
+func readRoutines(ctx context.Context, txn Txn, s *schema.Snapshot, databases map[int64]string) error {
+	var all []*schema.Routine
+	err := scanJSON(ctx, txn, routinePrefix, func(r *schema.Routine) {
+		if name, ok := databases[r.DBID]; ok {
+			r.DB = name
+			all = append(all, r)
+		}
+	})
+	s.SetRoutines(all)
+	return err
+}
+
+// CreateRoutine adds a routine to a database, or replaces one.
+func (c *Catalog) CreateRoutine(ctx context.Context, db string, r *schema.Routine, replace bool) error {
+	return c.change(ctx, nil, func(e *edit) error {
+		d, err := e.next.RealDatabase(db)
+		if err != nil {
+			return err
+		}
+		made := *r
+		made.DBID, made.DB = d.ID, d.Name
+		if old := e.next.Routine(r.Kind, db, r.Name); old != nil {
+			if !replace {
+				return schema.NewError(mysql.ErrSpAlreadyExists, r.Kind, r.Name)
+			}
+			made.ID = old.ID
+		} else if made.ID, err = e.newID(); err != nil {
+			return err
+		}
+		e.next.PutRoutine(&made)
+		return e.setJSON(metaKey(routinePrefix, made.ID), &made)
+	})
+}
+
+// DropRoutine removes a routine. The error of an unknown one is 1305.
+func (c *Catalog) DropRoutine(ctx context.Context, kind, db, name string) error {
+	return c.change(ctx, nil, func(e *edit) error {
+		r := e.next.Routine(kind, db, name)
+		if r == nil {
+			return schema.NewError(mysql.ErrSpDoesNotExist, kind, db+"."+name)
+		}
+		return e.dropRoutines(r)
+	})
+}
+
+// AlterRoutine replaces the definition of a routine or event, which may get another name.
+func (c *Catalog) AlterRoutine(ctx context.Context, old *schema.Routine, change func(*schema.Routine)) error {
+	return c.change(ctx, nil, func(e *edit) error {
+		now := e.next.Routine(old.Kind, old.DB, old.Name)
+		if now == nil {
+			return schema.NewError(mysql.ErrSpDoesNotExist, old.Kind, old.DB+"."+old.Name)
+		}
+		made := *now
+		change(&made)
+		if made.Name != now.Name {
+			if other := e.next.Routine(made.Kind, made.DB, made.Name); other != nil && other.ID != made.ID {
+				return schema.NewError(mysql.ErrEventAlreadyExists, made.Name)
+			}
+		}
+		e.next.DropRoutine(now) // its record stays, and so does that of its last run
+		e.next.PutRoutine(&made)
+		return e.setJSON(metaKey(routinePrefix, made.ID), &made)
+	})
+}

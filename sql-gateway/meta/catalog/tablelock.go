@@ -1,0 +1,161 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// WantedLock is a table that LOCK TABLES names.
+type WantedLock struct {
+	DB, Name string
+	Write    bool
+}
+
+// LockTables locks tables for a connection until UnlockTables. It waits for the transactions that use them, and for the locks of others.
+func (c *Catalog) LockTables(ctx context.Context, conn uint64, wanted []WantedLock) error {
+	writes := make(map[int64]bool)
+	find := func(s *schema.Snapshot) ([]*schema.Table, error) {
+		clear(writes)
+		var tables []*schema.Table
+		for _, w := range wanted {
+			t, err := s.Table(w.DB, w.Name)
+			if err != nil {
+				return nil, err
+			}
+			if _, again := writes[t.ID]; !again {
+				tables = append(tables, t)
+			}
+			writes[t.ID] = writes[t.ID] || w.Write
+		}
+		slices.SortFunc(tables, func(a, b *schema.Table) int { return cmp.Compare(a.ID, b.ID) })
+		return tables, nil
+	}
+	if _, err := find(c.Current()); err != nil {
+		return err
+	}
+	gateway := c.opts.ID
+	return c.changeAlone(withTableLocks(ctx, writes), find, func(e *edit, tables []*schema.Table) error {
+		for _, t := range tables {
+			if t.LockedFor(conn, writes[t.ID]) != nil {
+				return errSchemaChanged // somebody was faster: wait again
+			}
+			locked := t.Clone()
+			locked.Locks = append(slices.Clip(t.Locks), schema.TableLock{Conn: conn, Gateway: gateway, Write: writes[t.ID]})
+			if err := e.putTable(locked); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// UnlockTables gives up the locks that over chooses. It waits for no transaction: those under way may go on.
+func (c *Catalog) UnlockTables(ctx context.Context, over func(schema.TableLock) bool) error {
+	held := func(t *schema.Table) bool { return slices.ContainsFunc(t.Locks, over) }
+	if !c.Current().SomeTable(held) {
+		return nil
+	}
+	return c.change(ctx, nil, func(e *edit) error {
+		var tables []*schema.Table
+		e.next.SomeTable(func(t *schema.Table) bool {
+			if held(t) {
+				tables = append(tables, t)
+			}
+			return false
+		})
+		for _, t := range tables {
+			free := t.Clone()
+			if free.Locks = slices.DeleteFunc(slices.Clone(t.Locks), over); len(free.Locks) == 0 {
+				free.Locks = nil
+			}
+			if err := e.putTable(free); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// AwaitTableLock waits until no lock of another connection keeps conn from reading a table, or from writing it. The locks of gateways that
+// are gone do not count.
+func (c *Catalog) AwaitTableLock(ctx context.Context, id int64, conn uint64, writes bool) error {
+	for polls := 0; ; polls++ {
+		t := c.Current().ByID(id)
+		if t == nil {
+			return nil
+		}
+		l := t.LockedFor(conn, writes)
+		if l == nil {
+			return nil
+		}
+		if polls%gonePolls == 0 {
+			gone, err := c.isGone(ctx, l.Gateway)
+			if err == nil && gone {
+				err = c.UnlockTables(ctx, func(o schema.TableLock) bool { return o.Gateway == l.Gateway })
+			}
+			if err != nil {
+				return err
+			}
+			if gone {
+				continue
+			}
+		}
+		if err := pause(ctx, jobPoll); err != nil {
+			return blockedBy(err, "the table is locked by", l.Conn)
+		}
+	}
+}
+
+// gonePolls is after how many looks at a lock its gateway is looked after.
+const gonePolls = 50
+
+// isGone reports whether a gateway has lost its lease, and with it the locks of its connections.
+func (c *Catalog) isGone(ctx context.Context, gateway string) (bool, error) {
+	if c.members == nil || gateway == c.members.id {
+		return false, nil
+	}
+	now, err := c.store.TS(ctx)
+	if err != nil {
+		return false, err
+	}
+	var gone bool
+	err = c.inTxn(ctx, func(txn Txn) error {
+		members, err := membersOf(ctx, txn)
+		gone = members[gateway].Expires <= now
+		return err
+	})
+	return gone, err
+}
+
+type tableLocksKey struct{}
+
+// withTableLocks says that a change takes locks of tables: it waits for those of others that would be in the way of these alone.
+func withTableLocks(ctx context.Context, writes map[int64]bool) context.Context {
+	return context.WithValue(ctx, tableLocksKey{}, writes)
+}
+
+// awaitTableLocks has a change wait for the locks that other connections have of its tables.
+func (c *Catalog) awaitTableLocks(ctx context.Context, ids []int64) error {
+	wait, _ := ctx.Value(lockWaitKey{}).(lockWait)
+	wanted, locks := ctx.Value(tableLocksKey{}).(map[int64]bool)
+	for _, id := range ids {
+		if err := c.AwaitTableLock(ctx, id, wait.conn, !locks || wanted[id]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// lockedAgain reports whether a table has got a lock of another connection since awaitTableLocks.
+func (c *Catalog) lockedAgain(ctx context.Context, ids []int64) bool {
+	wait, _ := ctx.Value(lockWaitKey{}).(lockWait)
+	wanted, locks := ctx.Value(tableLocksKey{}).(map[int64]bool)
+	s := c.Current()
+	return slices.ContainsFunc(ids, func(id int64) bool {
+		t := s.ByID(id)
+		return t != nil && t.LockedFor(wait.conn, !locks || wanted[id]) != nil
+	})
+}

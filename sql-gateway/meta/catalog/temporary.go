@@ -1,0 +1,316 @@
+package catalog
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// Temporary tables belong to one session. Their rows are in the stores like those of others, under table ids of their own, but their
+// definitions are in a catalog in the session's memory, which runs the same DDL. Nobody else learns of them, and no schema version changes.
+//
+// Each gateway takes their ids from blocks that it has reserved, see reservation.go: so what it leaves behind when it dies is removed.
+
+// temporaryBlock is how many ids a gateway takes at once.
+const temporaryBlock = 1 << 20
+
+// temporaries are the temporary tables of a gateway's sessions.
+type temporaries struct {
+	mu        sync.Mutex
+	next, end int64
+	owners    map[int64]*Catalog // by table id
+}
+
+// NewTemporary makes the catalog of a session's temporary tables. Rows of dropped ones are removed at once, or by Collect while inUse says
+// that a transaction may still write some.
+func (c *Catalog) NewTemporary(inUse func() bool) *Catalog {
+	opts := c.opts
+	opts.ID, opts.Virtual = "", nil
+	t := newCatalog(nil, opts)
+	t.store = &temporaryStore{Store: c.store, parent: c, own: t, inUse: inUse, data: make(map[string][]byte)}
+	t.locks = newLocks(func() int64 { return 0 })
+	t.current.Store(schema.NewSnapshot())
+	return t
+}
+
+// of is the catalog that a table's counters and statistics are in.
+func (c *Catalog) of(id int64) *Catalog {
+	if !schema.IsTemporary(id) {
+		return c
+	}
+	c.temporary.mu.Lock()
+	defer c.temporary.mu.Unlock()
+	if owner := c.temporary.owners[id]; owner != nil {
+		return owner
+	}
+	return c
+}
+
+// holds reports whether a temporary table has not been given up because this gateway was believed dead.
+func (t *temporaries) holds(id int64) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.owners[id] != nil
+}
+
+// lose gives all temporary tables up.
+func (t *temporaries) lose() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.next, t.end, t.owners = 0, 0, nil
+}
+
+// Temporary finds a temporary table of the session whose catalog own is, nil if there is none.
+func (c *Catalog) Temporary(own *Catalog, db, name string) (*schema.Table, error) {
+	if own == nil {
+		return nil, nil
+	}
+	t, err := own.Current().Table(db, name)
+	if err != nil {
+		return nil, nil // there may be another table of this name
+	}
+	if !c.temporary.holds(t.ID) {
+		return nil, errSchemaChanged
+	}
+	return t, nil
+}
+
+// CreateTemporary runs CREATE TEMPORARY TABLE in the catalog that NewTemporary has made.
+func (c *Catalog) CreateTemporary(ctx context.Context, d *schema.Database, stmt *ast.CreateTableStmt, model schema.Model) ([]schema.Warning, error) {
+	exists := schema.NewError(mysql.ErrTableExists, stmt.Table.Name.O)
+	unplaced := *d // the rows stay in the gateway
+	unplaced.Placement = ""
+	d = &unplaced
+	var warnings []schema.Warning
+	err := c.change(ctx, nil, func(e *edit) error {
+		if _, err := e.next.Database(d.Name); err != nil {
+			if err := e.putDatabase(d); err != nil {
+				return err
+			}
+		}
+		if _, err := e.next.Table(d.Name, stmt.Table.Name.O); err == nil {
+			return exists
+		}
+		t, remarks, err := c.buildTable(ctx, d, stmt, model)
+		if err != nil {
+			return err
+		}
+		if err := refuseForeignKeys(t); err != nil {
+			return err
+		}
+		if model.Like != nil {
+			t.KeepPolicies(func(string) bool { return false })
+		}
+		warnings = remarks
+		if t.ID, err = e.newID(); err != nil {
+			return err
+		}
+		t.Created = c.opts.Now().Unix()
+		return e.putTable(t)
+	})
+	if err != nil {
+		return tolerate(err, stmt.IfNotExists, exists)
+	}
+	return warnings, nil
+}
+
+// refuseForeignKeys gives MySQL's error of temporary tables with foreign keys, and TiDB's of those whose rows expire.
+func refuseForeignKeys(t *schema.Table) error {
+	if len(t.ForeignKeys) > 0 {
+		return schema.NewError(mysql.ErrCannotAddForeign)
+	}
+	if t.TTL != nil {
+		return schema.TTLError(schema.CodeTemporaryTTL, "Set TTL for temporary table is not allowed")
+	}
+	return nil
+}
+
+// Collect removes the rows of tables that were dropped while a transaction was open. It is called when none is.
+func (c *Catalog) Collect(ctx context.Context) error {
+	return c.store.(*temporaryStore).collect(ctx)
+}
+
+// DropAll drops all tables of a session that ends.
+func (c *Catalog) DropAll(ctx context.Context) error {
+	s := c.store.(*temporaryStore)
+	for _, id := range c.Current().TableIDs() {
+		s.dropped = append(s.dropped, kvclient.KeyRange(tablekey.TableRange(id)))
+	}
+	c.current.Store(schema.NewSnapshot())
+	return s.collect(ctx)
+}
+
+// newTemporaryID gives owner an id for a table.
+func (c *Catalog) newTemporaryID(ctx context.Context, owner *Catalog) (int64, error) {
+	t := &c.temporary
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.next == t.end {
+		first, err := c.reserveIDs(ctx, temporaryBlock, func(txn Txn) (int64, error) {
+			last, err := getInt(ctx, txn, lastBlockKey)
+			if err != nil {
+				return 0, err
+			}
+			first := max(last+temporaryBlock, schema.TemporaryFirst)
+			return first, txn.Set(lastBlockKey, strconv.AppendInt(nil, first, 10))
+		})
+		if err != nil {
+			return 0, err
+		}
+		t.next, t.end = first, first+temporaryBlock
+	}
+	if t.owners == nil {
+		t.owners = make(map[int64]*Catalog)
+	}
+	id := t.next
+	t.next++
+	t.owners[id] = owner
+	return id, nil
+}
+
+// temporaryStore keeps the records of a session's temporary tables in memory. Rows are in the Store of the gateway's catalog.
+type temporaryStore struct {
+	Store
+	parent, own *Catalog
+	inUse       func() bool
+	dropped     []kvclient.KeyRange
+
+	mu   sync.Mutex
+	data map[string][]byte
+}
+
+// Begin implements Store.
+func (s *temporaryStore) Begin(context.Context) (Txn, error) {
+	return &temporaryTxn{s: s, writes: make(map[string][]byte)}, nil
+}
+
+// Split implements Store: temporary tables get no regions of their own.
+func (s *temporaryStore) Split(context.Context, [][]byte) error { return nil }
+
+// DeleteRange implements Store.
+func (s *temporaryStore) DeleteRange(ctx context.Context, r kvclient.KeyRange) error {
+	s.dropped = append(s.dropped, r)
+	if s.inUse() {
+		return nil
+	}
+	return s.collect(ctx)
+}
+
+func (s *temporaryStore) collect(ctx context.Context) error {
+	for len(s.dropped) > 0 {
+		r := s.dropped[0]
+		if err := s.Store.DeleteRange(ctx, r); err != nil {
+			return err
+		}
+		s.dropped = s.dropped[1:]
+		if id, _, err := memcmp.DecodeInt64(r.Start[1:]); err == nil && s.own.Current().ByID(id) == nil {
+			s.parent.temporary.forget(id)
+		}
+	}
+	return nil
+}
+
+func (t *temporaries) forget(id int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.owners, id)
+}
+
+// temporaryTxn is a transaction on a temporaryStore. No two are open that write the same.
+type temporaryTxn struct {
+	s      *temporaryStore
+	writes map[string][]byte // nil: deleted
+}
+
+// Get implements Txn. The greatest id given out is one less than the one that the gateway gives now.
+func (t *temporaryTxn) Get(ctx context.Context, key []byte) ([]byte, error) {
+	if bytes.Equal(key, globalIDKey) {
+		id, err := t.s.parent.newTemporaryID(ctx, t.s.own)
+		return strconv.AppendInt(nil, id-1, 10), err
+	}
+	if v, ok := t.writes[string(key)]; ok {
+		return v, nil
+	}
+	t.s.mu.Lock()
+	defer t.s.mu.Unlock()
+	return t.s.data[string(key)], nil
+}
+
+// Scan implements Txn. It sees what is committed.
+func (t *temporaryTxn) Scan(_ context.Context, r kvclient.KeyRange, reverse bool) kvclient.Iterator {
+	t.s.mu.Lock()
+	defer t.s.mu.Unlock()
+	it := &temporaryIterator{data: maps.Clone(t.s.data)}
+	for key := range it.data {
+		if key >= string(r.Start) && (len(r.End) == 0 || key < string(r.End)) {
+			it.keys = append(it.keys, key)
+		}
+	}
+	slices.SortFunc(it.keys, strings.Compare)
+	if reverse {
+		slices.Reverse(it.keys)
+	}
+	return it
+}
+
+// Set implements Txn.
+func (t *temporaryTxn) Set(key, val []byte) error {
+	t.writes[string(key)] = val
+	return nil
+}
+
+// Delete implements Txn.
+func (t *temporaryTxn) Delete(key []byte) error {
+	t.writes[string(key)] = nil
+	return nil
+}
+
+// SetFence implements Txn: nobody else changes these tables.
+func (t *temporaryTxn) SetFence(kvclient.Fence) {}
+
+// Commit implements Txn.
+func (t *temporaryTxn) Commit(context.Context) error {
+	t.s.mu.Lock()
+	defer t.s.mu.Unlock()
+	for key, val := range t.writes {
+		if val == nil {
+			delete(t.s.data, key)
+		} else {
+			t.s.data[key] = val
+		}
+	}
+	return nil
+}
+
+// Rollback implements Txn.
+func (t *temporaryTxn) Rollback() { t.writes = nil }
+
+type temporaryIterator struct {
+	data map[string][]byte
+	keys []string
+}
+
+// Next implements kvclient.Iterator.
+func (it *temporaryIterator) Next() (key, val []byte, ok bool, err error) {
+	if len(it.keys) == 0 {
+		return nil, nil, false, nil
+	}
+	name := it.keys[0]
+	it.keys = it.keys[1:]
+	return []byte(name), it.data[name], true, nil
+}
+
+// Close implements kvclient.Iterator.
+func (it *temporaryIterator) Close() {}

@@ -1,0 +1,190 @@
+package catalog
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser"
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/format"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// CreateView stores a view. columns are those of its SELECT, which the caller has planned; text is the SELECT as SelectText prints
+// it, and user who runs the statement.
+func (c *Catalog) CreateView(ctx context.Context, db string, stmt *ast.CreateViewStmt, columns []*schema.Column, text, user, check string) error {
+	def, err := viewOf(stmt, columns, text, user)
+	if err != nil {
+		return err
+	}
+	def.CheckOption, def.Collate = check, schema.ConnectionCollation(ctx)
+	if check != "" && !def.IsUpdatable() {
+		return schema.NewError(mysql.ErrViewNonupdCheck, schema.DatabaseOf(stmt.ViewName, db), stmt.ViewName.Name.O)
+	}
+	dbName, name := schema.DatabaseOf(stmt.ViewName, db), stmt.ViewName.Name.O
+	find := func(s *schema.Snapshot) ([]*schema.Table, error) {
+		if _, err := s.RealDatabase(dbName); err != nil {
+			return nil, err
+		}
+		old, err := s.Table(dbName, name)
+		switch {
+		case err != nil:
+			return nil, nil
+		case !stmt.OrReplace:
+			return nil, schema.NewError(mysql.ErrTableExists, name)
+		case old.View == nil:
+			return nil, schema.NewError(mysql.ErrWrongObject, old.DB, old.Name, "VIEW")
+		}
+		return []*schema.Table{old}, nil
+	}
+	return c.changeAlone(ctx, find, func(e *edit, replaced []*schema.Table) error {
+		d, err := e.next.Database(dbName)
+		if err != nil {
+			return err
+		}
+		v := &schema.Table{DBID: d.ID, DB: d.Name, Name: name, IntHandle: -1, Columns: columns,
+			Charset: schema.DefaultCharset, Collate: schema.DefaultCollate, Created: c.opts.Now().Unix(), View: def}
+		for _, old := range replaced {
+			if err := e.dropTable(old); err != nil {
+				return err
+			}
+		}
+		if v.ID, err = e.newID(); err != nil {
+			return err
+		}
+		return e.putTable(v)
+	})
+}
+
+// viewOf is the definition in a CREATE VIEW. It names all columns: names that come from the text of an expression may be others when
+// the text is read again.
+func viewOf(stmt *ast.CreateViewStmt, columns []*schema.Column, text, user string) (*schema.View, error) {
+	v := &schema.View{Select: text, Charset: schema.DefaultCharset, Collate: schema.DefaultCollate, Definer: user}
+	if d := stmt.Definer; d != nil && !d.CurrentUser {
+		v.Definer = d.Username + "@" + d.Hostname
+	}
+	if stmt.Algorithm != ast.AlgorithmUndefined {
+		v.Algorithm = stmt.Algorithm.String()
+	}
+	if stmt.Security == ast.SecurityInvoker {
+		v.Security = stmt.Security.String()
+	}
+	seen := make(map[string]bool)
+	for _, c := range columns {
+		name := strings.ToLower(c.Name)
+		if seen[name] {
+			return nil, schema.NewError(mysql.ErrDupFieldName, c.Name)
+		}
+		seen[name] = true
+		v.Columns = append(v.Columns, c.Name)
+	}
+	return v, nil
+}
+
+// SelectText prints a query. Tables without a database get db, if it is not empty; names of common table expressions do not.
+func SelectText(node ast.Node, db string) (string, error) {
+	var b strings.Builder
+	r := format.NewRestoreCtx(format.DefaultRestoreFlags|format.RestoreStringEscapeBackslash|format.RestoreStringWithoutCharset, &b)
+	r.DefaultDB = db
+	node.Accept(repeatedWith{})
+	err := node.Restore(r)
+	return b.String(), err
+}
+
+// repeatedWith removes the second reference to the WITH clause of a parenthesized SELECT. The parser attaches the clause to the
+// SELECT and to its parentheses, so it would be printed twice.
+type repeatedWith struct{}
+
+func (repeatedWith) Enter(n ast.Node) (ast.Node, bool) {
+	if list, ok := n.(*ast.SetOprSelectList); ok && len(list.Selects) == 1 {
+		if only, ok := list.Selects[0].(*ast.SelectStmt); ok && only.With == list.With {
+			list.With = nil
+		}
+	}
+	return n, false
+}
+
+func (repeatedWith) Leave(n ast.Node) (ast.Node, bool) { return n, true }
+
+// CreateViewText prints a view as SHOW CREATE VIEW does for a session whose database is db. Names in this database do not say it, so
+// that a dump makes the same view in a copy of the database.
+func CreateViewText(v *schema.Table, db string) string {
+	name, text := schema.Quote(v.DB)+"."+schema.Quote(v.Name), v.View.Select
+	if strings.EqualFold(v.DB, db) {
+		name, text = schema.Quote(v.Name), withoutDatabase(text, v.DB)
+	}
+	at := strings.LastIndexByte(v.View.Definer, '@')
+	cols := make([]string, len(v.Columns))
+	for i, c := range v.Columns {
+		cols[i] = schema.Quote(c.Name)
+	}
+	out := fmt.Sprintf("CREATE ALGORITHM=%s DEFINER=%s@%s SQL SECURITY %s VIEW %s (%s) AS %s", v.View.AlgorithmName(),
+		schema.Quote(v.View.Definer[:max(at, 0)]), schema.Quote(v.View.Definer[at+1:]), v.View.SecurityType(), name, strings.Join(cols, ", "), text)
+	if v.View.CheckOption != "" {
+		out += " WITH " + v.View.CheckOption + " CHECK OPTION"
+	}
+	return out
+}
+
+// withoutDatabase leaves db out of a stored SELECT, or returns it as it is where other names would then hide the tables of db.
+func withoutDatabase(text, db string) string {
+	stmt, err := parser.New().ParseOneStmt(text, "", "")
+	if err != nil {
+		return text
+	}
+	names := &qualified{db: db, others: make(map[string]bool)}
+	stmt.Accept(names)
+	for _, c := range names.columns {
+		if names.others[c.Table.L] {
+			return text
+		}
+		c.Schema = ast.CIStr{}
+	}
+	full, err := SelectText(stmt, "")
+	if err != nil {
+		return text
+	}
+	for _, t := range names.tables {
+		t.Schema = ast.CIStr{}
+	}
+	short, err := SelectText(stmt, "")
+	if again, againErr := SelectText(stmt, db); err != nil || againErr != nil || again != full {
+		return text
+	}
+	return short
+}
+
+// qualified collects the names in a query that say db, and the names of all other tables, aliases included.
+type qualified struct {
+	db      string
+	tables  []*ast.TableName
+	columns []*ast.ColumnName
+	others  map[string]bool
+}
+
+// Enter implements ast.Visitor.
+func (q *qualified) Enter(n ast.Node) (ast.Node, bool) {
+	switch n := n.(type) {
+	case *ast.TableSource:
+		if n.AsName.L != "" {
+			q.others[n.AsName.L] = true
+		}
+	case *ast.TableName:
+		if strings.EqualFold(n.Schema.O, q.db) {
+			q.tables = append(q.tables, n)
+		} else {
+			q.others[n.Name.L] = true
+		}
+	case *ast.ColumnName:
+		if strings.EqualFold(n.Schema.O, q.db) {
+			q.columns = append(q.columns, n)
+		}
+	}
+	return n, false
+}
+
+// Leave implements ast.Visitor.
+func (q *qualified) Leave(n ast.Node) (ast.Node, bool) { return n, true }

@@ -1,0 +1,62 @@
+package infoschema
+
+import (
+	"time"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// partitions has a row for each partition, and one without a partition's name for other tables.
+func partitions(src *scope) []Row {
+	var rows []Row
+	src.eachTable(false, func(t *schema.Table) {
+		if t.View != nil {
+			return
+		}
+		if t.Partitioning == nil {
+			rows = append(rows, partitionRow(src, t, t.ID, nil, nil, nil, nil, nil, nil))
+			return
+		}
+		for i, p := range t.Partitioning.Partitions {
+			var expression, description any
+			if text := t.PartitionExpression(); text != "" {
+				expression = text
+			}
+			if len(p.Values) > 0 {
+				description = t.PartitionDescription(i)
+			}
+			rows = append(rows, partitionRow(src, t, p.ID, p.Name, uint64(i+1), t.Partitioning.MethodText(), expression, description, p.Comment))
+		}
+	})
+	return rows
+}
+
+func partitionRow(src *scope, t *schema.Table, id int64, name, position, method, expression, description, comment any) Row {
+	var count, width uint64
+	if st, ok := src.Stats(id); ok {
+		count = uint64(max(st.Rows, 0))
+	}
+	for _, c := range t.Columns {
+		width += AverageWidth(c.Type)
+	}
+	var partition, policy any
+	if name != nil {
+		partition = id
+	}
+	if text := t.PolicyOf(id); text != "" {
+		policy = text
+	}
+	if comment == nil {
+		comment = ""
+	}
+	return Row{catalogName, t.DB, t.Name, name, nil, position, nil, method, nil, expression, nil, description, count, width, count * width, uint64(0),
+		count * 16 * uint64(len(t.Indexes)), uint64(0), time.Unix(t.Created, 0).UTC(), nil, nil, nil, comment, nil, nil, partition, policy}
+}
+
+// createOptions are those of SHOW TABLE STATUS.
+func createOptions(t *schema.Table) string {
+	if t.Partitioning != nil {
+		return "partitioned"
+	}
+	return ""
+}

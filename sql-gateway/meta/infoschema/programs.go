@@ -1,0 +1,141 @@
+package infoschema
+
+import (
+	"strings"
+	"time"
+
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// triggers are those of tables on which the account has the privilege to have some.
+func triggers(src *scope) []Row {
+	var rows []Row
+	src.eachTable(false, func(t *schema.Table) {
+		if len(t.Triggers) == 0 {
+			return
+		}
+		if p, _ := src.Access().Table(strings.ToLower(t.DB), strings.ToLower(t.Name)); p&account.Trigger == 0 {
+			return
+		}
+		order := make(map[string]int64)
+		for _, tr := range t.Triggers {
+			kind := tr.Timing + tr.Event
+			order[kind]++
+			rows = append(rows, Row{
+				catalogName, t.DB, tr.Name, tr.Event, catalogName, t.DB, t.Name, order[kind], nil, tr.Body, "ROW", tr.Timing, nil, nil, "OLD", "NEW",
+				time.UnixMicro(tr.Created), tr.SQLMode, tr.Definer, tr.Charset, tr.Collate, tr.DBCollate,
+			})
+		}
+	})
+	return rows
+}
+
+// eachRoutine calls f for the routines of the databases that are asked for, if the account may do something with them. shown says whether it may see
+// the body.
+func (s *scope) eachRoutine(f func(r *schema.Routine, shown bool)) {
+	access := s.Access()
+	for _, db := range s.Schema().Databases() {
+		if !s.names.allow([]string{"ROUTINE_SCHEMA", "SPECIFIC_SCHEMA"}, db.Name) {
+			continue
+		}
+		for _, r := range s.Schema().Routines(db.Name) {
+			if r.Schedule != nil {
+				continue
+			}
+			definer := access.Account != nil && r.Definer == (account.Name{User: access.Account.User, Host: access.Account.Host}).Plain()
+			if definer || access.Routine(r.Kind, r.DB, r.Name)&(account.Execute|account.AlterRoutine|account.CreateRoutine|account.Select) != 0 {
+				f(r, definer || access.Has(account.Select))
+			}
+		}
+	}
+}
+
+func routines(src *scope) []Row {
+	var rows []Row
+	src.eachRoutine(func(r *schema.Routine, shown bool) {
+		of := typeRow(r.Returns)
+		body := textOrNull(r.Body)
+		if !shown {
+			body = nil
+		}
+		if r.Returns == nil {
+			of = Row{"", nil, nil, nil, nil, nil, nil, nil, nil}
+		}
+		row := Row{r.Name, catalogName, r.DB, r.Name, r.Kind}
+		row = append(row, of...)
+		rows = append(rows, append(row, "SQL", body, nil, "SQL", "SQL", YesNo(r.Deterministic), r.Access, nil, r.Security,
+			time.UnixMicro(r.Created), time.UnixMicro(r.Modified), r.SQLMode, r.Comment, r.Definer, r.Charset, r.Collate, r.DBCollate))
+	})
+	return rows
+}
+
+// parameters are those of routines; the result of a function comes first, without a name.
+func parameters(src *scope) []Row {
+	var rows []Row
+	src.eachRoutine(func(r *schema.Routine, _ bool) {
+		add := func(at int, mode, name any, ft *tipb.FieldType) {
+			row := append(Row{catalogName, r.DB, r.Name, int64(at), mode, name}, typeRow(ft)...)
+			rows = append(rows, append(row, r.Kind))
+		}
+		if r.Returns != nil {
+			add(0, nil, nil, r.Returns)
+		}
+		for i, p := range r.Params {
+			add(i+1, p.Mode, p.Name, p.Type)
+		}
+	})
+	return rows
+}
+
+// typeRow describes a type: DATA_TYPE to DTD_IDENTIFIER of ROUTINES and PARAMETERS.
+func typeRow(ft *tipb.FieldType) Row {
+	if ft == nil {
+		return nil
+	}
+	chars, octets := textLengths(ft)
+	precision, scale := numericPrecision(ft)
+	var fsp, cs, collation any
+	switch ft.Tp {
+	case column.TypeDatetime, column.TypeTimestamp, column.TypeDuration:
+		fsp = int64(max(ft.Decimal, 0))
+	}
+	if schema.HasCollation(ft) {
+		cs, collation = ft.Charset, schema.CollationName(ft)
+	}
+	return Row{schema.TypeName(ft), chars, octets, precision, scale, fsp, cs, collation, schema.TypeString(ft)}
+}
+
+// events are those of databases in which the account may have some.
+func events(src *scope) []Row {
+	var rows []Row
+	for _, r := range src.Schema().Events() {
+		if !src.names.allow([]string{"EVENT_SCHEMA"}, r.DB) || src.Access().Database(strings.ToLower(r.DB))&account.Event == 0 {
+			continue
+		}
+		s, kind := r.Schedule, "RECURRING"
+		if s.At != 0 {
+			kind = "ONE TIME"
+		}
+		completion := "NOT PRESERVE"
+		if s.Preserve {
+			completion = "PRESERVE"
+		}
+		rows = append(rows, Row{
+			catalogName, r.DB, r.Name, r.Definer, s.TimeZone, "SQL", r.Body, kind, timeOrNull(s.At), textOrNull(s.Every), textOrNull(s.Unit), r.SQLMode,
+			timeOrNull(s.Starts), timeOrNull(s.Ends), s.Status, completion, time.UnixMicro(r.Created), time.UnixMicro(r.Modified), nil, r.Comment, int64(0),
+			r.Charset, r.Collate, r.DBCollate,
+		})
+	}
+	return rows
+}
+
+func timeOrNull(micros int64) any {
+	if micros == 0 {
+		return nil
+	}
+	return time.UnixMicro(micros)
+}

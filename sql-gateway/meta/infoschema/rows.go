@@ -1,0 +1,547 @@
+package infoschema
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/pingcap/kvproto/pkg/deadlock"
+	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+	"github.com/pingcap/tidb/pkg/parser"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/charset"
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// Source is what the tables tell about.
+type Source interface {
+	Schema() *schema.Snapshot
+	Stats(table int64) (catalog.TableStats, bool)
+	// AutoIncs tells the next AUTO_INCREMENT value of tables that have such a column.
+	AutoIncs(ctx context.Context) (next func(*schema.Table) uint64, err error)
+	Activity
+	// LockWaits are the lock requests that wait.
+	LockWaits(ctx context.Context) ([]*deadlock.WaitForEntry, error)
+	// Locks are those on keys of tables.
+	Locks(ctx context.Context) ([]*kvrpcpb.LockInfo, error)
+	// Cluster is nil where nobody knows of stores and regions: their tables are empty then.
+	Cluster() Cluster
+	// Variables lists the system variables, by name.
+	Variables(global bool) [][2]string
+	// Status lists the status variables, of the server or of the session alone, by name.
+	Status(global bool) [][2]string
+}
+
+// Row is one row: nil, string, int64, uint64, float64 or time.Time by the column's type.
+type Row []any
+
+// catalogName is the name that all things have in *_CATALOG columns.
+const catalogName = "def"
+
+// Rows makes the rows of a table of this package, but perhaps for those that names leaves out.
+func Rows(ctx context.Context, t *schema.Table, src Source, names Names) ([]Row, error) {
+	switch t.DB {
+	case SystemName:
+		if ttlProducers[t.Name] != nil {
+			return ttlRows(ctx, t, src)
+		}
+		return systemRows(t, src), nil
+	case PerformanceName:
+		if producer := rowLockProducers[t.Name]; producer != nil {
+			return producer(ctx, src)
+		}
+		return performanceProducers[t.Name](src), nil
+	}
+	if privilegeTables[t.Name] != nil {
+		return privilegeRows(t.Name, src), nil
+	}
+	if t.Name == "TABLES" {
+		return tables(ctx, &scope{src, names})
+	}
+	if producer := schemaProducers[t.Name]; producer != nil {
+		return producer(&scope{src, names}), nil
+	}
+	if producer := producers[t.Name]; producer != nil {
+		return producer(src), nil
+	}
+	if producer := clusterProducers[t.Name]; producer != nil {
+		c := src.Cluster()
+		if c == nil {
+			return nil, nil
+		}
+		return producer(ctx, src, c)
+	}
+	if t.Name == "DATA_LOCK_WAITS" {
+		return dataLockWaits(ctx, src)
+	}
+	name, everywhere := strings.CutPrefix(t.Name, clusterPrefix)
+	producer := activityProducers[name]
+	if producer == nil {
+		return nil, nil
+	}
+	rows, err := producer(src)
+	if everywhere {
+		rows = withInstance(src, rows)
+	}
+	return rows, err
+}
+
+// schemaProducers make the rows of tables about databases and tables.
+var schemaProducers = map[string]func(*scope) []Row{
+	"SCHEMATA":                schemata,
+	"COLUMNS":                 columns,
+	"STATISTICS":              statistics,
+	"KEY_COLUMN_USAGE":        keyColumnUsage,
+	"TABLE_CONSTRAINTS":       tableConstraints,
+	"VIEWS":                   views,
+	"TRIGGERS":                triggers,
+	"EVENTS":                  events,
+	"ROUTINES":                routines,
+	"PARAMETERS":              parameters,
+	"PARTITIONS":              partitions,
+	"REFERENTIAL_CONSTRAINTS": referentialConstraints,
+	"CHECK_CONSTRAINTS":       checkConstraints,
+}
+
+// producers make the rows of tables about the server.
+var producers = map[string]func(Source) []Row{
+	"ENGINES":                               engines,
+	"PLACEMENT_POLICIES":                    placementPolicies,
+	"RESOURCE_GROUPS":                       resourceGroups,
+	"RUNAWAY_WATCHES":                       runawayWatches,
+	"PLUGINS":                               plugins,
+	"CHARACTER_SETS":                        CharacterSets,
+	"COLLATIONS":                            collations,
+	"COLLATION_CHARACTER_SET_APPLICABILITY": applicability,
+	"KEYWORDS":                              keywords,
+	"SESSION_VARIABLES":                     performanceProducers["session_variables"],
+	"GLOBAL_VARIABLES":                      performanceProducers["global_variables"],
+	"SESSION_STATUS":                        performanceProducers["session_status"],
+	"GLOBAL_STATUS":                         performanceProducers["global_status"],
+}
+
+// Batch puts rows into columns of the given types.
+func Batch(types []*tipb.FieldType, rows []Row) (column.Batch, error) {
+	b := column.Batch{Cols: make([]arrow.Array, len(types)), Rows: len(rows)}
+	for i, ft := range types {
+		builder := column.NewBuilder(ft, len(rows))
+		for _, row := range rows {
+			if err := appendValue(builder, row[i]); err != nil {
+				return b, fmt.Errorf("column %d: %w", i+1, err)
+			}
+		}
+		b.Cols[i] = builder.Array()
+	}
+	return b, nil
+}
+
+func appendValue(b *column.Builder, v any) error {
+	switch v := v.(type) {
+	case nil:
+		b.AppendNull()
+	case string:
+		text := []byte(v)
+		if b.Type.Tp == column.TypeJSON {
+			binary, err := value.ParseJSON(text)
+			if err != nil {
+				return err
+			}
+			text = binary
+		}
+		b.AppendBytes(text)
+	case int64:
+		if b.Kind == column.Uint64 {
+			b.AppendUint64(uint64(v))
+		} else {
+			b.AppendInt64(v)
+		}
+	case uint64:
+		if b.Kind == column.Int64 {
+			b.AppendInt64(int64(v))
+		} else {
+			b.AppendUint64(v)
+		}
+	case time.Time:
+		b.AppendUint64(uint64(value.FromGoTime(v, max(int(b.Type.Decimal), 0))))
+	case float64:
+		b.AppendFloat64(v)
+	default:
+		return fmt.Errorf("no column form for %T", v)
+	}
+	return nil
+}
+
+func schemata(src *scope) []Row {
+	var rows []Row
+	for _, db := range src.databases() {
+		if !IsListed(src, db) {
+			continue
+		}
+		rows = append(rows, Row{catalogName, db.Name, db.Charset, db.Collate, nil, "NO"})
+	}
+	return rows
+}
+
+// TableType is a table's type as clients know it.
+func TableType(t *schema.Table) string {
+	switch {
+	case t.Virtual:
+		return "SYSTEM VIEW"
+	case t.View != nil:
+		return "VIEW"
+	default:
+		return "BASE TABLE"
+	}
+}
+
+func tables(ctx context.Context, src *scope) ([]Row, error) {
+	autoInc, err := src.AutoIncs(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var rows []Row
+	src.eachTable(true, func(t *schema.Table) {
+		if t.View != nil {
+			rows = append(rows, Row{catalogName, t.DB, t.Name, "VIEW", nil, nil, nil, nil, nil, nil, nil, nil, nil, nil,
+				time.Unix(t.Created, 0).UTC(), nil, nil, nil, nil, nil, "VIEW", t.ID})
+			return
+		}
+		rows = append(rows, tableRow(src, t, autoInc))
+	})
+	return rows, nil
+}
+
+func tableRow(src Source, t *schema.Table, autoInc func(*schema.Table) uint64) Row {
+	var engine, created any
+	if !t.Virtual {
+		engine, created = "InnoDB", time.Unix(t.Created, 0).UTC()
+	}
+	var count, width uint64
+	if st, ok := src.Stats(t.ID); ok {
+		count = uint64(st.Rows)
+	}
+	for _, c := range t.Columns {
+		width += AverageWidth(c.Type)
+	}
+	var auto any
+	if t.AutoColumn() != nil {
+		auto = autoInc(t)
+	}
+	return Row{catalogName, t.DB, t.Name, TableType(t), engine, uint64(10), "Compact", count, width, count * width,
+		uint64(0), count * 16 * uint64(len(t.Indexes)), uint64(0), auto, created, nil, nil, t.Collate, nil, createOptions(t), t.Comment, t.ID}
+}
+
+// AverageWidth guesses the bytes of a value from its type alone.
+func AverageWidth(ft *tipb.FieldType) uint64 {
+	if column.KindOf(ft) != column.Bytes {
+		return 8
+	}
+	return uint64(min(max(ft.Flen/2, 8), 64))
+}
+
+func columns(src *scope) []Row {
+	var rows []Row
+	src.eachTable(true, func(t *schema.Table) {
+		for _, c := range t.Named() {
+			if p, ok := PrivilegesOn(src.Access(), t, c); ok {
+				rows = append(rows, columnRow(t, c, p))
+			}
+		}
+	})
+	return rows
+}
+
+func columnRow(t *schema.Table, c *schema.Column, privileges string) Row {
+	chars, octets := textLengths(c.Type)
+	precision, scale := numericPrecision(c.Type)
+	var fsp, cs, collation any
+	switch c.Type.Tp {
+	case column.TypeDatetime, column.TypeTimestamp, column.TypeDuration:
+		fsp = int64(max(c.Type.Decimal, 0))
+	}
+	if schema.HasCollation(c.Type) {
+		cs, collation = c.Type.Charset, schema.CollationName(c.Type)
+	}
+	return Row{catalogName, t.DB, t.Name, c.Name, int64(c.Offset + 1), DefaultOf(c), YesNo(c.Type.Flag&column.FlagNotNull == 0),
+		schema.TypeName(c.Type), chars, octets, precision, scale, fsp, cs, collation, schema.TypeString(c.Type),
+		KeyOf(c), ExtraOf(c), privileges, c.Comment, GenerationOf(c), nil}
+}
+
+// YesNo spells a truth value.
+func YesNo(yes bool) string {
+	if yes {
+		return "YES"
+	}
+	return "NO"
+}
+
+// DefaultOf is a column's default as DESCRIBE shows it: nil or text.
+func DefaultOf(c *schema.Column) any {
+	switch {
+	case c.DefaultGenerated != "":
+		return exprText(c.DefaultGenerated)
+	case c.DefaultExpr != "":
+		return c.DefaultExpr
+	case c.HasDefault && !c.DefaultNull:
+		return c.DefaultText()
+	default:
+		return nil
+	}
+}
+
+// KeyOf is PRI, UNI, MUL or nothing.
+func KeyOf(c *schema.Column) string {
+	switch flag := c.Type.Flag; {
+	case flag&column.FlagPrimaryKey != 0:
+		return "PRI"
+	case flag&column.FlagUniqueKey != 0:
+		return "UNI"
+	case flag&multipleKeyFlag != 0:
+		return "MUL"
+	default:
+		return ""
+	}
+}
+
+const multipleKeyFlag = 1 << 3
+
+// ExtraOf is what DESCRIBE shows as Extra.
+func ExtraOf(c *schema.Column) string {
+	var parts []string
+	if c.Type.Flag&column.FlagAutoIncr != 0 {
+		parts = append(parts, "auto_increment")
+	}
+	if c.DefaultExpr != "" || c.DefaultGenerated != "" || c.Generated != nil {
+		parts = append(parts, extraOfComputed(c))
+	}
+	if c.OnUpdateNow {
+		on := "on update CURRENT_TIMESTAMP"
+		if c.Type.Decimal > 0 {
+			on += fmt.Sprintf("(%d)", c.Type.Decimal)
+		}
+		parts = append(parts, on)
+	}
+	if c.Invisible {
+		parts = append(parts, "INVISIBLE")
+	}
+	return strings.Join(parts, " ")
+}
+
+func textLengths(ft *tipb.FieldType) (chars, octets any) {
+	if ft.Tp == column.TypeJSON || column.KindOf(ft) != column.Bytes && ft.Tp != column.TypeEnum && ft.Tp != column.TypeSet {
+		return nil, nil
+	}
+	if ft.Tp == column.TypeLongBlob {
+		return int64(math.MaxUint32), int64(math.MaxUint32)
+	}
+	n, width := int64(ft.Flen), int64(1)
+	blob := ft.Tp >= column.TypeTinyBlob && ft.Tp <= column.TypeBlob
+	if set := charset.Find(ft.Charset); set != nil && !blob {
+		width = int64(set.MaxLen)
+	}
+	return n, n * width
+}
+
+func numericPrecision(ft *tipb.FieldType) (precision, scale any) {
+	unsigned := column.IsUnsigned(ft)
+	switch ft.Tp {
+	case column.TypeTiny:
+		return int64(3), int64(0)
+	case column.TypeShort:
+		return int64(5), int64(0)
+	case column.TypeInt24:
+		return int64(7), int64(0)
+	case column.TypeLong:
+		return int64(10), int64(0)
+	case column.TypeLongLong:
+		if unsigned {
+			return int64(20), int64(0)
+		}
+		return int64(19), int64(0)
+	case column.TypeBit:
+		return int64(ft.Flen), nil
+	case column.TypeDecimal:
+		return int64(ft.Flen), int64(ft.Decimal)
+	case column.TypeFloat, column.TypeDouble:
+		if ft.Decimal >= 0 {
+			return int64(ft.Flen), int64(ft.Decimal)
+		}
+		return int64(ft.Flen), nil
+	default:
+		return nil, nil
+	}
+}
+
+// eachKeyPart calls f for every column of every index, with its place from 1.
+func eachKeyPart(src *scope, f func(t *schema.Table, ix *schema.Index, seq int, c *schema.Column)) {
+	src.eachTable(false, func(t *schema.Table) {
+		for _, ix := range t.Keys() {
+			for i, p := range ix.Columns {
+				f(t, ix, i+1, t.Columns[p.Offset])
+			}
+		}
+	})
+}
+
+func statistics(src *scope) []Row {
+	var rows []Row
+	eachKeyPart(src, func(t *schema.Table, ix *schema.Index, seq int, c *schema.Column) {
+		name, expression := KeyPartOf(c)
+		rows = append(rows, Row{catalogName, t.DB, t.Name, NonUnique(ix), t.DB, ix.Name, int64(seq), name, Order(ix, seq),
+			Cardinality(src, t, ix, seq), SubPart(t, ix, seq), nil, Nullable(c), "BTREE", "", ix.Comment, YesNo(!ix.Invisible), expression})
+	})
+	src.eachTable(false, func(t *schema.Table) {
+		for _, ix := range t.Fulltext {
+			for i, off := range ix.Columns {
+				c := t.Columns[off]
+				rows = append(rows, Row{catalogName, t.DB, t.Name, int64(1), t.DB, ix.Name, int64(i + 1), c.Name, nil,
+					int64(0), nil, nil, Nullable(c), "FULLTEXT", "", ix.Comment, "YES", nil})
+			}
+		}
+	})
+	return rows
+}
+
+// NonUnique is 0 or 1.
+func NonUnique(ix *schema.Index) int64 {
+	if ix.Unique {
+		return 0
+	}
+	return 1
+}
+
+// SubPart is the prefix length of part seq (from 1), or nil.
+func SubPart(t *schema.Table, ix *schema.Index, seq int) any {
+	if n := t.PrefixLength(ix.Columns[seq-1]); n >= 0 {
+		return int64(n)
+	}
+	return nil
+}
+
+// Order is A for a part that was declared as ascending, D for others.
+func Order(ix *schema.Index, seq int) string {
+	if ix.Columns[seq-1].Desc {
+		return "D"
+	}
+	return "A"
+}
+
+// Nullable is "YES" or nothing.
+func Nullable(c *schema.Column) string {
+	if c.Type.Flag&column.FlagNotNull == 0 {
+		return "YES"
+	}
+	return ""
+}
+
+// Cardinality estimates the distinct values of the first seq columns of an index.
+func Cardinality(src Source, t *schema.Table, ix *schema.Index, seq int) int64 {
+	st, ok := src.Stats(t.ID)
+	if !ok {
+		return 0
+	}
+	if ix.Unique && seq == len(ix.Columns) {
+		return st.Rows
+	}
+	n := 1.0
+	if k := st.Values.Key(ix.ID); k != nil && seq <= len(k.Prefixes) {
+		n = k.Prefixes[seq-1]
+	} else if c := st.Values.Column(t.Columns[ix.Columns[0].Offset].ID); c != nil {
+		n = c.Distinct
+	}
+	return int64(min(max(n, 1), float64(st.Rows)))
+}
+
+func keyColumnUsage(src *scope) []Row {
+	var rows []Row
+	eachKeyPart(src, func(t *schema.Table, ix *schema.Index, seq int, c *schema.Column) {
+		if ix.Unique && !c.Hidden {
+			rows = append(rows, Row{catalogName, t.DB, ix.Name, catalogName, t.DB, t.Name, c.Name, int64(seq), nil, nil, nil, nil})
+		}
+	})
+	src.eachTable(false, func(t *schema.Table) { rows = append(rows, foreignKeyUsage(t)...) })
+	return rows
+}
+
+func tableConstraints(src *scope) []Row {
+	var rows []Row
+	src.eachTable(false, func(t *schema.Table) {
+		for _, ix := range t.Keys() {
+			switch {
+			case ix.Primary:
+				rows = append(rows, Row{catalogName, t.DB, ix.Name, t.DB, t.Name, "PRIMARY KEY", "YES"})
+			case ix.Unique:
+				rows = append(rows, Row{catalogName, t.DB, ix.Name, t.DB, t.Name, "UNIQUE", "YES"})
+			}
+		}
+		for _, f := range t.ForeignKeys {
+			rows = append(rows, Row{catalogName, t.DB, f.Name, t.DB, t.Name, "FOREIGN KEY", "YES"})
+		}
+		for _, c := range t.Checks {
+			rows = append(rows, Row{catalogName, t.DB, c.Name, t.DB, t.Name, "CHECK", YesNo(!c.Idle)})
+		}
+	})
+	return rows
+}
+
+func views(src *scope) []Row {
+	var rows []Row
+	src.eachTable(false, func(t *schema.Table) {
+		if v := t.View; v != nil {
+			query := v.Select
+			if p, _ := src.Access().Table(strings.ToLower(t.DB), strings.ToLower(t.Name)); p&account.ShowView == 0 {
+				query = ""
+			}
+			rows = append(rows, Row{catalogName, t.DB, t.Name, query, cmp.Or(v.CheckOption, "NONE"), YesNo(v.IsUpdatable()), v.Definer, v.SecurityType(), v.Charset, v.Collate})
+		}
+	})
+	return rows
+}
+
+func engines(Source) []Row {
+	return []Row{{"InnoDB", "DEFAULT", "Rows in raft-replicated regions, transactions, savepoints", "YES", "NO", "YES"}}
+}
+
+func plugins(Source) []Row {
+	var rows []Row
+	for _, name := range []string{"mysql_native_password", "caching_sha2_password"} {
+		rows = append(rows, Row{name, "1.0", "ACTIVE", "AUTHENTICATION", "2.0", nil, nil, "Scree", name, "Apache-2.0", "FORCE"})
+	}
+	return rows
+}
+
+func textOrNull(s string) any {
+	if s == "" {
+		return nil
+	}
+	return s
+}
+
+func keywords(Source) []Row {
+	var rows []Row
+	for _, k := range parser.Keywords {
+		reserved := int64(0)
+		if k.Reserved {
+			reserved = 1
+		}
+		rows = append(rows, Row{k.Word, reserved})
+	}
+	return rows
+}
+
+func variables(list [][2]string) []Row {
+	rows := make([]Row, len(list))
+	for i, v := range list {
+		rows[i] = Row{v[0], v[1]}
+	}
+	return rows
+}

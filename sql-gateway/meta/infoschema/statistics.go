@@ -1,0 +1,137 @@
+package infoschema
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	values "github.com/scree-db/scree/sql-gateway/meta/statistics"
+)
+
+// The columns of SHOW STATS_…: numbers have "#" before their name, and times "@".
+var (
+	StatsMetaColumns = []string{"Db_name", "Table_name", "Partition_name", "@Update_time", "#Modify_count", "#Row_count"}
+
+	StatsHistogramsColumns = []string{
+		"Db_name", "Table_name", "Partition_name", "Column_name", "#Is_index", "@Update_time", "#Distinct_count", "#Null_count", "Avg_col_size",
+	}
+	StatsTopNColumns = []string{"Db_name", "Table_name", "Partition_name", "Column_name", "#Is_index", "Value", "#Count"}
+
+	StatsBucketsColumns = []string{
+		"Db_name", "Table_name", "Partition_name", "Column_name", "#Is_index", "#Bucket_id", "#Count", "#Repeats", "Lower_Bound", "Upper_Bound", "#Ndv",
+	}
+)
+
+// StatsMeta tells of each table how many rows it has, and how many have changed since ANALYZE.
+func StatsMeta(src Source) (rows []Row) {
+	eachAnalyzed(src, func(t *schema.Table, st catalog.TableStats) {
+		rows = append(rows, Row{t.DB, t.Name, "", time.Unix(st.Analyzed, 0), st.Changed, st.Rows})
+	})
+	return rows
+}
+
+// StatsHistograms tells of each column and index how many values it has.
+func StatsHistograms(src Source) (rows []Row) {
+	eachSubject(src, func(s *subject) {
+		size := strconv.FormatFloat(s.bytes, 'f', 2, 64)
+		rows = append(rows, append(s.row(), time.Unix(s.stats.Analyzed, 0), int64(s.distinct), int64(s.nulls), size))
+	})
+	return rows
+}
+
+// StatsTopN lists the most frequent values.
+func StatsTopN(src Source) (rows []Row) {
+	eachSubject(src, func(s *subject) {
+		for _, b := range s.Buckets {
+			if b.Single {
+				rows = append(rows, append(s.row(), values.Text(b.Upper, s.types), int64(b.Rows)))
+			}
+		}
+	})
+	return rows
+}
+
+// StatsBuckets lists the ranges of the other values. Count is of a range and those before it, as in TiDB.
+func StatsBuckets(src Source) (rows []Row) {
+	eachSubject(src, func(s *subject) {
+		lower, sum, id := s.Min, 0.0, int64(0)
+		for _, b := range s.Buckets {
+			if !b.Single {
+				sum += b.Rows
+				rows = append(rows, append(s.row(), id, int64(sum), int64(b.Rows/max(b.Distinct, 1)),
+					values.Text(lower, s.types), values.Text(b.Upper, s.types), int64(b.Distinct)))
+				id++
+			}
+			lower = b.Upper
+		}
+	})
+	return rows
+}
+
+// subject is a column or an index that ANALYZE has looked at.
+type subject struct {
+	*values.Histogram
+	stats                  catalog.TableStats
+	table                  *schema.Table
+	name                   string
+	isIndex                int64
+	types                  []*tipb.FieldType
+	distinct, nulls, bytes float64
+}
+
+func (s *subject) row() Row { return Row{s.table.DB, s.table.Name, "", s.name, s.isIndex} }
+
+func eachAnalyzed(src Source, do func(*schema.Table, catalog.TableStats)) {
+	for _, db := range src.Schema().Databases() {
+		for _, t := range src.Schema().Tables(db.Name) {
+			if st, ok := src.Stats(t.ID); ok && !t.Virtual {
+				do(t, st)
+			}
+		}
+	}
+}
+
+// eachSubject calls do with the columns of each table, and with its indexes.
+func eachSubject(src Source, do func(*subject)) {
+	eachAnalyzed(src, func(t *schema.Table, st catalog.TableStats) {
+		for _, c := range t.Columns {
+			if v := st.Values.Column(c.ID); v != nil {
+				do(&subject{
+					Histogram: &v.Histogram, stats: st, table: t, name: strings.ToLower(c.Name), types: []*tipb.FieldType{c.Type},
+					distinct: v.Distinct, nulls: v.Nulls, bytes: v.Bytes,
+				})
+			}
+		}
+		for _, ix := range t.Indexes {
+			if s := indexSubject(t, st, ix); s != nil {
+				do(s)
+			}
+		}
+	})
+}
+
+// indexSubject has what is known of an index: of one with a single column, what is known of the column.
+func indexSubject(t *schema.Table, st catalog.TableStats, ix *schema.Index) *subject {
+	s := &subject{stats: st, table: t, name: ix.Name, isIndex: 1}
+	for _, c := range ix.Columns {
+		col := t.Columns[c.Offset]
+		s.types = append(s.types, col.Type)
+		if v := st.Values.Column(col.ID); v != nil {
+			s.bytes += v.Bytes
+		}
+	}
+	if k := st.Values.Key(ix.ID); k != nil {
+		s.Histogram, s.distinct = &k.Histogram, k.Prefixes[len(k.Prefixes)-1]
+		s.types = s.types[:len(k.Prefixes)]
+		return s
+	}
+	if v := st.Values.Column(t.Columns[ix.Columns[0].Offset].ID); v != nil && len(ix.Columns) == 1 {
+		s.Histogram, s.distinct, s.nulls = &v.Histogram, v.Distinct, v.Nulls
+		return s
+	}
+	return nil
+}

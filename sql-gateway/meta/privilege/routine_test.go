@@ -1,0 +1,20 @@
+package privilege
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// Definers keep the privileges that older releases gave them on their routines.
+func TestRoutineOfOlderRelease(t *testing.T) {
+	maker := account.Name{User: "maker", Host: "%"}
+	access := &account.Access{Account: &account.Account{Name: maker}}
+	r := &schema.Routine{DB: "d", Kind: "PROCEDURE", Name: "p", Origin: schema.Origin{Definer: maker.Plain()}}
+	require.True(t, OnRoutine(access, r, account.Execute))
+	r.Granted = true
+	require.False(t, OnRoutine(access, r, account.Execute))
+}

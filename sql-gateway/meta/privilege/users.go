@@ -1,0 +1,144 @@
+package privilege
+
+import (
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/auth"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+)
+
+// isOther reports whether a statement names another account than that of the session.
+func (c *Checker) isOther(u *auth.UserIdentity) bool {
+	return u != nil && !u.CurrentUser && account.NewName(u.Username, u.Hostname) != c.client.Account()
+}
+
+// users has the rules of statements about accounts. known is false for others.
+func (c *Checker) users(node ast.StmtNode) (known bool, err error) {
+	switch n := node.(type) {
+	case *ast.CreateUserStmt:
+		if n.IsCreateRole {
+			return true, c.global(account.CreateUser|account.CreateRole, "CREATE USER, CREATE ROLE")
+		}
+	case *ast.DropUserStmt:
+		if n.IsDropRole {
+			return true, c.global(account.CreateUser|account.DropRole, "CREATE USER, DROP ROLE")
+		}
+	case *ast.AlterUserStmt:
+		if ChangesPassword(c.client.Account(), n) {
+			return true, nil
+		}
+	case *ast.RenameUserStmt:
+	case *ast.SetPwdStmt:
+		if c.isOther(n.User) {
+			return true, c.database("mysql", account.Update)
+		}
+		return true, nil
+	case *ast.SetDefaultRoleStmt:
+		for _, u := range n.UserList {
+			if c.isOther(u) {
+				return true, c.global(account.CreateUser, "CREATE USER")
+			}
+		}
+		return true, nil
+	case *ast.GrantRoleStmt:
+		return true, c.giveRoles(n.Roles)
+	case *dialect.AdminGrantStmt:
+		return true, c.giveRoles(n.Roles)
+	case *ast.RevokeRoleStmt:
+		return true, c.giveRoles(n.Roles)
+	case *ast.GrantStmt:
+		return true, c.grant(n.Privs, n.ObjectType, n.Level, n.WithGrant)
+	case *ast.RevokeStmt:
+		if revokesEverything(n) {
+			return true, c.global(account.CreateUser, "CREATE USER")
+		}
+		return true, c.grant(n.Privs, n.ObjectType, n.Level, false)
+	default:
+		return false, nil
+	}
+	return true, c.global(account.CreateUser, "CREATE USER")
+}
+
+func revokesEverything(n *ast.RevokeStmt) bool {
+	return len(n.Privs) == 2 && n.Privs[0].Priv == mysql.AllPriv && n.Privs[1].Priv == mysql.GrantPriv && n.Level.Level == ast.GrantLevelGlobal
+}
+
+// giveRoles: a role is given and taken by whoever has it WITH ADMIN OPTION, or may do so with all.
+func (c *Checker) giveRoles(roles []*auth.RoleIdentity) error {
+	for _, r := range roles {
+		if !c.access.Administers(account.NewName(r.Username, r.Hostname)) {
+			return c.global(account.Super, "WITH ADMIN, ROLE_ADMIN, SUPER", account.RoleAdmin)
+		}
+	}
+	return nil
+}
+
+// grant: privileges are given and taken by whoever has them WITH GRANT OPTION.
+func (c *Checker) grant(privs []*ast.PrivElem, object ast.ObjectTypeType, level *ast.GrantLevel, option bool) error {
+	about := &account.Context{DB: c.db}
+	g, err := about.ReadGrant(privs, object, level)
+	if err != nil {
+		return err
+	}
+	if option {
+		g.Privileges |= account.GrantOption
+	}
+	missing, dynamic := c.access.Withholds(g)
+	switch {
+	case dynamic != "":
+		return Lacks("GRANT OPTION")
+	case missing == 0:
+		return nil
+	case g.Table != "":
+		return c.tableDenied(commandOf(missing), g.Table)
+	case g.DB != "":
+		return c.dbDenied(g.DB)
+	default:
+		return c.denied()
+	}
+}
+
+// ChangesPassword reports whether a statement does nothing but to change the password of the session's account, which everybody may.
+func ChangesPassword(self account.Name, node ast.StmtNode) bool {
+	own := func(u *auth.UserIdentity) bool {
+		return u == nil || u.CurrentUser || account.NewName(u.Username, u.Hostname) == self
+	}
+	switch n := node.(type) {
+	case *ast.SetPwdStmt:
+		return own(n.User)
+	case *ast.AlterUserStmt:
+		plain := len(n.AuthTokenOrTLSOptions)+len(n.ResourceOptions)+len(n.PasswordOrLockOptions) == 0 && n.CommentOrAttributeOption == nil
+		if n.CurrentAuth != nil {
+			return plain && n.CurrentAuth.ByAuthString
+		}
+		return plain && len(n.Specs) == 1 && own(n.Specs[0].User) && n.Specs[0].AuthOpt != nil && n.Specs[0].AuthOpt.ByAuthString
+	default:
+		return false
+	}
+}
+
+// restrictedVariables are a session's that say what is replicated of it.
+var restrictedVariables = map[string]bool{"sql_log_bin": true, "gtid_next": true}
+
+// set: global variables are for administrators, and so are some of the session's.
+func (c *Checker) set(n *ast.SetStmt) error {
+	for _, v := range n.Variables {
+		name := strings.ToLower(v.Name)
+		switch {
+		case v.IsSystem && (v.IsGlobal || v.IsInstance):
+			if err := c.global(account.Super, "SUPER or SYSTEM_VARIABLES_ADMIN", account.SystemVariablesAdmin); err != nil {
+				return err
+			}
+		case v.IsSystem && restrictedVariables[name]:
+			err := c.global(account.Super, "SUPER, SYSTEM_VARIABLES_ADMIN or SESSION_VARIABLES_ADMIN", account.SystemVariablesAdmin, account.SessionVariablesAdmin)
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return c.rows(n)
+}

@@ -1,0 +1,188 @@
+package sysvar
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/codec/charset"
+	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
+
+// ParseSQLMode reads sql_mode as text or as the number that old clients set.
+func ParseSQLMode(val string) (string, mysql.SQLMode, error) {
+	if n, err := strconv.ParseUint(val, 10, 64); err == nil {
+		val = modeText(mysql.SQLMode(n))
+	}
+	val = mysql.FormatSQLModeStr(val)
+	mode, err := mysql.GetSQLMode(val)
+	if err != nil {
+		return "", 0, WrongValue("sql_mode", val)
+	}
+	return val, mode, nil
+}
+
+func modeText(mode mysql.SQLMode) string {
+	var names []string
+	for name, bit := range mysql.Str2SQLMode {
+		if bit != 0 && mode&bit == bit && bit&(bit-1) == 0 {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return strings.Join(names, ",")
+}
+
+func checkSQLMode(_, val string) (string, error) {
+	text, _, err := ParseSQLMode(val)
+	return text, err
+}
+
+func checkCharset(name, val string) (string, error) {
+	set := charset.Find(val)
+	switch {
+	case set == nil:
+		return "", sqlerr.New(mysql.ErrUnknownCharacterSet, val)
+	case name == "character_set_client" && !set.ForClients():
+		return "", WrongValue(name, set.Name)
+	}
+	return set.Name, nil
+}
+
+func checkCollation(_, val string) (string, error) {
+	if _, err := schema.CollationID(val); err != nil {
+		return "", err
+	}
+	return strings.ToLower(val), nil
+}
+
+func checkOptimizations(name, val string) (string, error) {
+	disabled, err := optimization.Parse(val)
+	if unknown := (*optimization.UnknownError)(nil); errors.As(err, &unknown) {
+		return "", WrongValue(name, unknown.Name)
+	}
+	return disabled.String(), err
+}
+
+func checkZone(_, val string) (string, error) {
+	loc, err := ParseZone(val)
+	switch {
+	case err != nil:
+		return "", err
+	case isSystemZone(val):
+		return "SYSTEM", nil
+	case loc.String() != "":
+		return loc.String(), nil
+	}
+	return time.Unix(0, 0).In(loc).Format("-07:00"), nil
+}
+
+func isSystemZone(name string) bool { return name == "" || strings.EqualFold(name, "SYSTEM") }
+
+// ParseZone reads time_zone: SYSTEM, an offset, or a name of the time zone database in any case.
+func ParseZone(name string) (*time.Location, error) {
+	if isSystemZone(name) {
+		return value.SystemZone(), nil
+	}
+	if name[0] == '+' || name[0] == '-' {
+		return parseOffset(name)
+	}
+	loc, err := value.LoadZone(name)
+	if err != nil {
+		return nil, errorf(mysql.ErrUnknownTimeZone, "Unknown or incorrect time zone: '%s'", name)
+	}
+	return loc, nil
+}
+
+// Bounds of an offset in minutes: -13:59 to +14:00.
+const (
+	minOffset = -13*60 - 59
+	maxOffset = 14 * 60
+)
+
+func parseOffset(name string) (*time.Location, error) {
+	hours, minutes, ok := strings.Cut(name[1:], ":")
+	h, herr := strconv.Atoi(hours)
+	m, merr := strconv.Atoi(minutes)
+	total := h*60 + m
+	if name[0] == '-' {
+		total = -total
+	}
+	if !ok || herr != nil || merr != nil || h < 0 || m < 0 || m > 59 || total < minOffset || total > maxOffset {
+		return nil, errorf(mysql.ErrUnknownTimeZone, "Unknown or incorrect time zone: '%s'", name)
+	}
+	return time.FixedZone("", total*60), nil // without a name, plans carry the offset
+}
+
+// refuse makes a check that refuses some values, because users would rely on what they promise.
+func refuse(vals ...string) func(name, val string) (string, error) {
+	return func(name, got string) (string, error) {
+		if slices.Contains(vals, got) {
+			return "", sqlerr.NotSupported("%s = %s", name, got)
+		}
+		return got, nil
+	}
+}
+
+// checkRatio refuses 0: no change at all is no part of a table.
+func checkRatio(name, val string) (string, error) {
+	v, err := strconv.ParseFloat(val, 64)
+	if err != nil || v == 0 {
+		return "", WrongValue(name, val)
+	}
+	return strconv.FormatFloat(v, 'f', -1, 64), nil
+}
+
+// ParseSeconds reads a time in seconds, as long_query_time has it.
+func ParseSeconds(val string) (time.Duration, error) {
+	v, err := strconv.ParseFloat(val, 64)
+	if err != nil || !(v >= 0) || v > YearSeconds {
+		return 0, fmt.Errorf("%q is not a time in seconds", val)
+	}
+	return time.Duration(v * float64(time.Second)), nil
+}
+
+// FormatSeconds is the reverse of ParseSeconds.
+func FormatSeconds(d time.Duration) string { return fmt.Sprintf("%.6f", d.Seconds()) }
+
+// timesOfDay are the forms of a time of day: with a zone, or in that of the server.
+var timesOfDay = []string{"15:04 -0700", "15:04"}
+
+func checkTimeOfDay(name, val string) (string, error) {
+	for _, form := range timesOfDay {
+		if t, err := time.ParseInLocation(form, val, time.Local); err == nil {
+			return t.Format(timesOfDay[0]), nil
+		}
+	}
+	return "", WrongValue(name, val)
+}
+
+// InWindow reports whether the time of day is within those of two variables, the minute of the second one included. The window may go past
+// midnight.
+func (v Values) InWindow(now time.Time, from, to string) bool {
+	now = now.UTC()
+	at := time.Duration(now.Hour())*time.Hour + time.Duration(now.Minute())*time.Minute
+	start, end := timeOfDay(v.Text(from)), timeOfDay(v.Text(to))
+	if start <= end {
+		return start <= at && at <= end
+	}
+	return at >= start || at <= end
+}
+
+// timeOfDay is a checked time of day as the time since midnight UTC.
+func timeOfDay(val string) time.Duration {
+	t, err := time.Parse(timesOfDay[0], val)
+	if err != nil {
+		return 0
+	}
+	t = t.UTC()
+	return time.Duration(t.Hour())*time.Hour + time.Duration(t.Minute())*time.Minute
+}

@@ -1,0 +1,34 @@
+package dialect
+
+import (
+	"slices"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+)
+
+// AdminGrantStmt is GRANT of roles WITH ADMIN OPTION.
+type AdminGrantStmt struct{ *ast.GrantRoleStmt }
+
+// grantAdmin reads GRANT role TO user WITH ADMIN OPTION.
+func grantAdmin(s *source, parse Parser) (ast.StmtNode, error) {
+	end := len(s.tokens) - 3
+	if end < 1 || !slices.EqualFunc(s.tokens[end:], []string{"with", "admin", "option"}, func(t syntax.Part, w string) bool { return t.Word == w }) {
+		return nil, nil
+	}
+	node, err := parse.one(s.text[:s.tokens[end].From])
+	if grant, ok := node.(*ast.GrantRoleStmt); ok {
+		return &AdminGrantStmt{grant}, err
+	}
+	return nil, err
+}
+
+// alterDefaultRole reads ALTER USER user DEFAULT ROLE role, which is SET DEFAULT ROLE.
+func alterDefaultRole(s *source, parse Parser) (ast.StmtNode, error) {
+	i := slices.IndexFunc(s.tokens, func(t syntax.Part) bool { return t.Word == "default" })
+	if i < 3 || i+2 >= len(s.tokens) || s.tokens[i+1].Word != "role" {
+		return nil, nil
+	}
+	return parse.one("SET DEFAULT ROLE " + s.text[s.tokens[i+2].From:] + " TO " + s.text[s.tokens[2].From:s.tokens[i].From])
+}

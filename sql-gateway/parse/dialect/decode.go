@@ -1,0 +1,89 @@
+package dialect
+
+import (
+	"unicode/utf8"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/codec/charset"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+)
+
+// Decode gives a text that came in another character set as UTF-8. A string behind an introducer, such as _binary'...', keeps its bytes, and so
+// does one that is no text in that set: it may be meant for a column of bytes.
+func Decode(text string, from *charset.Charset, mode mysql.SQLMode) string {
+	if from.Native() || isASCII(text) {
+		return text
+	}
+	out := make([]byte, 0, len(text)+len(text)/2)
+	decode := func(part string) (ok bool) {
+		out, ok = from.AppendDecoded(out, []byte(part))
+		return ok
+	}
+	end, introduced := 0, false
+	s := syntax.New(letters(text, from), mode)
+	for {
+		t := s.Next()
+		decode(text[end:t.From])
+		end = t.To()
+		part := text[t.From:end]
+		if t.Kind == syntax.End {
+			return string(out)
+		}
+		if t.Kind != syntax.String {
+			introduced = t.Kind == syntax.Word && part[0] == '_' && charset.Find(part[1:]) != nil
+			decode(part)
+			continue
+		}
+		before := len(out)
+		switch {
+		case introduced:
+			out = appendRaw(out, part, from, mode)
+		case !decode(part):
+			out = appendRaw(append(out[:before], "_binary"...), part, from, mode)
+		}
+		introduced = false
+	}
+}
+
+// letters has a letter in the place of each byte of a character that is not ASCII, as the second one may look like a quote or a backslash.
+func letters(text string, in *charset.Charset) string {
+	out := []byte(text)
+	for i := 0; i < len(out); {
+		if out[i] < utf8.RuneSelf {
+			i++
+			continue
+		}
+		for end := i + in.Next([]byte(text[i:min(i+4, len(text))])); i < end; i++ {
+			out[i] = utf8.RuneSelf
+		}
+	}
+	return string(out)
+}
+
+func isASCII(s string) bool {
+	for i := range len(s) {
+		if s[i] >= utf8.RuneSelf {
+			return false
+		}
+	}
+	return true
+}
+
+// appendRaw copies a string with its bytes. A backslash that is a part of a character is written twice, for the parser takes it for one of
+// its own.
+func appendRaw(dst []byte, s string, in *charset.Charset, mode mysql.SQLMode) []byte {
+	for i := 0; i < len(s); {
+		n := 1
+		if s[i] >= utf8.RuneSelf {
+			n = in.Next([]byte(s[i:min(i+4, len(s))]))
+		}
+		for k := i; k < i+n; k++ {
+			if dst = append(dst, s[k]); k > i && s[k] == '\\' && !mode.HasNoBackslashEscapesMode() {
+				dst = append(dst, '\\')
+			}
+		}
+		i += n
+	}
+	return dst
+}

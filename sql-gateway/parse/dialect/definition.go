@@ -1,0 +1,71 @@
+package dialect
+
+import "github.com/scree-db/scree/sql-gateway/meta/schema"
+
+// definesTable reports whether the text is a CREATE TABLE or ALTER TABLE.
+func (r *rewriter) definesTable() bool {
+	return (r.at(0) == "create" || r.at(0) == "alter") && (r.at(1) == "table" || r.at(2) == "table")
+}
+
+// defaultExpr puts the expression of DEFAULT (expr), or a function that MariaDB has there without parentheses, into a call: the parser
+// reads no other expressions there.
+func (r *rewriter) defaultExpr(i int) {
+	at := i + 1
+	if r.at(at) != "(" && r.at(at+1) != "(" {
+		return
+	}
+	if end := r.operand(at); end > 0 {
+		r.replace(r.tokens[at].From, r.tokens[end-1].To(), "("+schema.DefaultFunction+"("+r.span(at, end)+"))")
+	}
+}
+
+// visibility gives what the parser knows for VISIBLE and INVISIBLE at a column. At an index it reads them itself.
+func (r *rewriter) visibility(i int) {
+	first := r.clause(i)
+	if first < 0 || first == i {
+		return // the name of a column
+	}
+	visible := r.at(i) == "visible"
+	switch {
+	case r.at(first) == "alter" && r.at(first+1) != "index" && r.at(i-1) == "set":
+		function := schema.InvisibleFunction
+		if visible {
+			function = schema.VisibleFunction
+		}
+		r.replace(r.tokens[i].From, r.tokens[i].To(), "DEFAULT ("+function+"())")
+	case r.definesKey(first) || r.at(first) == "alter":
+	case visible:
+		r.replace(r.tokens[i].From, r.tokens[i].To(), " ")
+	default:
+		r.replace(r.tokens[i].From, r.tokens[i].To(), "SECONDARY_ENGINE_ATTRIBUTE '"+schema.InvisibleMark+"'")
+	}
+}
+
+// clause is where the definition or the clause of ALTER TABLE begins that has the token i; -1 if it is not known.
+func (r *rewriter) clause(i int) int {
+	depth := r.tokens[i].Depth
+	for k := i - 1; k >= 0; k-- {
+		switch t := r.tokens[k]; {
+		case t.Depth == depth && t.Word == ",", t.Depth < depth && t.Word == "(":
+			return k + 1
+		case t.Depth == depth && t.Word == "table" && depth == 0: // ALTER TABLE name
+			for k += 2; r.at(k) == "."; {
+				k += 2
+			}
+			return k
+		}
+	}
+	return -1
+}
+
+// definesKey reports whether a key or constraint is defined at token i, and not a column.
+func (r *rewriter) definesKey(i int) bool {
+	if r.at(i) == "add" {
+		i++
+	}
+	switch r.at(i) {
+	case "index", "key", "unique", "fulltext", "spatial", "primary", "constraint", "foreign", "check":
+		return true
+	}
+	return false
+}

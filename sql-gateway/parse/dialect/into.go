@@ -1,0 +1,60 @@
+package dialect
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
+
+// SelectInto is a query whose one row goes to user variables.
+type SelectInto struct {
+	ast.StmtNode
+	// Vars are the variables' names in lower case, without @.
+	Vars []string
+}
+
+// ErrServerFile is the error of statements that write files on the server: no client may.
+var ErrServerFile = sqlerr.New(mysql.ErrOptionPreventsStatement, "--secure-file-priv")
+
+// into takes INTO @a, @b out of a query. It stands in front of FROM, in front of the locking clause, or at the end.
+func (r *rewriter) into(i int) error {
+	if r.tokens[i].Depth > 0 || !slices.Contains([]string{"select", "with", "values", "table", "(", "explain", "describe", "desc"}, r.at(0)) {
+		return nil
+	}
+	if next := r.at(i + 1); next == "outfile" || next == "dumpfile" {
+		return ErrServerFile
+	}
+	var vars []string
+	end := i
+	for end == i || r.at(end) == "," {
+		end++
+		if name, ok := r.identifier(end); ok {
+			return sqlerr.New(mysql.ErrSpUndeclaredVar, name)
+		}
+		if r.kind(end) != syntax.Variable {
+			return nil
+		}
+		name, ok := r.tokens[end].UserVariable()
+		if !ok {
+			return nil
+		}
+		vars = append(vars, strings.ToLower(name))
+		end++
+	}
+	if next := r.at(end); r.kind(end) != syntax.End && next != ";" && next != "from" && next != "for" && next != "lock" {
+		return nil
+	}
+	r.replace(r.tokens[i].From, r.tokens[end-1].To(), "")
+	r.meant = append(r.meant, func(stmt ast.StmtNode) ast.StmtNode {
+		if _, explain := stmt.(*ast.ExplainStmt); explain {
+			return stmt
+		}
+		return &SelectInto{stmt, vars}
+	})
+	return nil
+}

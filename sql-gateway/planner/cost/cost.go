@@ -1,0 +1,88 @@
+package cost
+
+import (
+	"math"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// This file is the cost model. Planning asks it for the costs of ways to read a table and of joins; physical.Cost adds up those of a plan, as
+// EXPLAIN shows them.
+//
+// Costs are counted in rows that a scan reads from rows and hands on within a store, some 0.4 µs. Sizes of rows do not matter, nor does
+// where a client is.
+const (
+	LookupCost = 12  // finding one key
+	BuildCost  = 2   // a row in a hash table
+	ProbeCost  = 0.5 // a row that looks for partners there
+	SendCost   = 0.5 // a row on its way between a store and the gateway
+	RunCost    = 500 // to run a subquery for one outer row, beside what it reads
+	// entryCost is an index entry that has all that is wanted.
+	entryCost = 1.1
+	// columnCost is a row that comes from a copy by columns, and is filtered there.
+	columnCost = 0.02
+	// costStores is the number of stores that a large table is taken to be on: they work at the same time, and each wants the
+	// build side of a join.
+	costStores = 3
+)
+
+const (
+	// columnRows is how many rows a scan reads at least for stores to keep a copy by columns.
+	columnRows = 16 << 10
+	// columnBlock is how many rows of such a copy a change makes useless.
+	columnBlock = 4096
+)
+
+// ScanRows is the cost of reading so many rows of a table along its record keys. Stores copy tables by columns that are scanned; of
+// what has changed since, the rows are read. How much that is, follows from the changes since ANALYZE: it is too much rather than
+// too little, as copies are made anew.
+func (est *Estimator) ScanRows(t *schema.Table, rows float64) float64 {
+	st := est.statsOf(t)
+	if rows < columnRows || est.valuesOf(t) == nil {
+		return rows
+	}
+	changed := 1 - math.Exp(-columnBlock*float64(st.Changed)/float64(st.Rows))
+	return rows * (changed + (1-changed)*columnCost)
+}
+
+// IndexCost is the cost of reading so many entries of an index, and the rows behind them unless it covers what is wanted.
+func IndexCost(entries float64, covers bool) float64 {
+	if covers {
+		return entries * entryCost
+	}
+	return entries*LookupCost + 1
+}
+
+// LookupsCost is the cost of finding keys one after another, each with so many rows. factor is what one costs more that leads to a second
+// read.
+func LookupsCost(keys, rows, factor float64) float64 { return keys * (LookupCost + rows) * factor }
+
+const (
+	// productCost is what each row costs more that comes of a join without conditions: such rows only exist to be found by the keys of several tables at
+	// once. That takes longer than to find a row of each, unless there are so few that the processor has them at hand.
+	productCost   = 8
+	productCached = 16 << 10
+)
+
+// ProductCost is what so many rows of a join without conditions cost more than others.
+func ProductCost(rows float64) float64 { return productCost * rows * math.Max(rows/productCached, 1) }
+
+// HashJoinCost is what a join of hashes costs beside its sides, as join orders are compared.
+func HashJoinCost(probe, build, joined float64) float64 { return probe + BuildCost*build + joined }
+
+// LookupJoinCost is what a join costs beside its outer side that reads the other one by the keys of its rows.
+func LookupJoinCost(outer, joined, factor float64) float64 {
+	return LookupsCost(outer, 0, factor) + BuildCost*outer + 2*joined
+}
+
+// BroadcastPays compares a join of hashes on the stores with the same join in the gateway. There, all rows of the probe side
+// come over the network. On the stores the probe side stays, and is shared among them; the build side goes to each, and what comes is
+// the joined rows, of which there may be more, unless they are grouped or cut off there (reduced).
+func BroadcastPays(probe, build, joined float64, reduced bool) bool {
+	atRoot := (SendCost + ProbeCost) * probe
+	onStores := ProbeCost*probe/costStores + costStores*SendCost*build
+	if !reduced {
+		onStores += SendCost * joined
+	}
+	return onStores < atRoot
+}

@@ -1,0 +1,219 @@
+package cost
+
+import (
+	"math"
+	"slices"
+
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+)
+
+// times is the estimate of a part of the rows.
+func (e *Estimate) times(share float64) *Estimate {
+	return &Estimate{Rows: math.Max(e.Rows*share, 1), Ndv: e.Ndv, of: e.of, Open: e.Open}
+}
+
+// filter is the estimate after conditions.
+func (e *Estimate) filter(conds []*scalar.Expr) *Estimate { return e.times(e.Selectivity(conds)) }
+
+// Selectivity is the share of rows for which all conditions hold. Those that restrict one column count together.
+func (e *Estimate) Selectivity(conds []*scalar.Expr) float64 {
+	share := 1.0
+	done := map[*scalar.Expr]bool{}
+	groups := restrictions{conds: conds}
+	for _, c := range conds {
+		if done[c] {
+			continue
+		}
+		if col, list := groups.first(c); list != nil {
+			if r, ok := keyrange.Restrict(col, list, nil); ok {
+				for _, c := range r.From {
+					done[c] = true
+				}
+				share *= e.RestrictedShare(col, r)
+				if done[c] || r.Part == c {
+					continue
+				}
+			}
+		}
+		share *= e.Share(c)
+	}
+	return share
+}
+
+// Selectivity is the share of rows for which conditions on known columns hold, whatever the rows are.
+func (est *Estimator) Selectivity(conds []*scalar.Expr) float64 {
+	return (&Estimate{Rows: math.Inf(1), of: est}).Selectivity(est.likely(conds))
+}
+
+// ShareOf is the part of its input's rows that a selection leaves.
+func (est *Estimator) ShareOf(n *logical.Select) float64 {
+	return est.Estimate(n.Child).Selectivity(est.likely(n.Conds))
+}
+
+// restrictions gives conditions by the column that they restrict.
+type restrictions struct {
+	conds []*scalar.Expr
+	given []*scalar.Column
+	of    map[*scalar.Column][]*scalar.Expr // of long lists
+}
+
+// manyConditions is the length of a list that is sorted by columns before it is looked through for each of them.
+const manyConditions = 16
+
+// first gives the conditions on the column that c restricts, if it is the first of them to be asked for; else nil.
+func (r *restrictions) first(c *scalar.Expr) (col *scalar.Column, list []*scalar.Expr) {
+	if col = restricted(c); col == nil {
+		return nil, nil
+	}
+	if len(r.conds) > manyConditions {
+		if r.of == nil {
+			r.of = map[*scalar.Column][]*scalar.Expr{}
+			for _, c := range r.conds {
+				if col := restricted(c); col != nil {
+					r.of[col] = append(r.of[col], c)
+				}
+			}
+		}
+		list, r.of[col] = r.of[col], nil
+		return col, list
+	}
+	if slices.Contains(r.given, col) {
+		return col, nil
+	}
+	r.given = append(r.given, col)
+	for _, c := range r.conds {
+		if restricted(c) == col {
+			list = append(list, c)
+		}
+	}
+	return col, list
+}
+
+// restricted is the column that a condition compares with values from elsewhere; nil if there is none.
+func restricted(c *scalar.Expr) *scalar.Column {
+	if col := keyrange.NotNull(c); col != nil {
+		return col
+	}
+	if c.Kind != scalar.KindFunc || len(c.Args) == 0 || !c.Args[0].IsCol() {
+		return nil
+	}
+	for _, a := range c.Args[1:] {
+		if a.IsConst() {
+			continue
+		}
+		columns := scalar.ColumnSet{}
+		if columns.AddColumns(a); len(columns) > 0 {
+			return nil
+		}
+	}
+	return c.Args[0].Col
+}
+
+// RestrictedShare is the part of the rows whose value of a column is within a restriction.
+func (e *Estimate) RestrictedShare(col *scalar.Column, r keyrange.Restriction) float64 {
+	if share, ok := e.of.valueShare(col, r); ok {
+		from, inTable := e.of.columns[col] // the result of an aggregate function is not
+		if left := e.NdvOf(col); inTable && r.IsPoint() && left > 0 && left < e.of.ColumnNDV(from.table, from.offset) {
+			// Other conditions have left few of the values, and this one is probably about one of them.
+			share = math.Max(share, math.Min(float64(len(r.Points))/left, 1))
+		}
+		return share
+	}
+	if r.IsPoint() {
+		if r.Points[0] == nil {
+			return nullSelect
+		}
+		return math.Min(float64(len(r.Points))*e.eqShare(scalar.Ref(col), r.Points[0]), 0.9)
+	}
+	share, bounds := 1.0, 0
+	for _, c := range r.Bounds {
+		switch {
+		case c.Sig == tipb.ScalarFuncSig_LikeSig:
+			share *= likeSelect
+		case keyrange.NotNull(c) == nil:
+			bounds++
+		case len(r.Bounds) == 1:
+			share = 1 - nullSelect
+		}
+	}
+	switch bounds {
+	case 0:
+		return share
+	case 1:
+		return share * rangeSelect
+	}
+	return share * betweenSelect
+}
+
+// Share is the part of the rows for which a condition holds.
+func (e *Estimate) Share(c *scalar.Expr) float64 {
+	switch {
+	case c.IsConst():
+		if c.IsNull() || c.Peek().Int64() == 0 {
+			return 0
+		}
+		return 1
+	case c.Kind != scalar.KindFunc:
+		return otherSelect
+	case c.Sig == tipb.ScalarFuncSig_LogicalOr:
+		l, r := e.Share(c.Args[0]), e.Share(c.Args[1])
+		return l + r - l*r
+	case c.Sig == tipb.ScalarFuncSig_LogicalAnd:
+		return e.Selectivity(scalar.SplitAnd(nil, c))
+	}
+	if col := restricted(c); col != nil {
+		if r, ok := keyrange.Restrict(col, []*scalar.Expr{c}, nil); ok {
+			return e.RestrictedShare(col, r)
+		}
+	}
+	if share, ok := e.of.sampleShare(c); ok {
+		return share
+	}
+	return e.guess(c)
+}
+
+// guess is Share by the kind of a condition alone.
+func (e *Estimate) guess(c *scalar.Expr) float64 {
+	if info, ok := scalar.CmpOpOf(c.Sig); ok {
+		switch info.Op {
+		case scalar.CmpEQ, scalar.CmpNullEQ:
+			return e.eqShare(c.Args[0], c.Args[1])
+		case scalar.CmpNE:
+			return 1 - e.eqShare(c.Args[0], c.Args[1])
+		}
+		return rangeSelect
+	}
+	switch {
+	case c.Sig == tipb.ScalarFuncSig_UnaryNotInt:
+		return math.Max(1-e.Share(c.Args[0]), 0.1)
+	case c.Sig == tipb.ScalarFuncSig_LikeSig:
+		return likeSelect
+	case c.Name == "in":
+		return math.Min(float64(len(c.Args)-1)*e.eqShare(c.Args[0], c.Args[1]), 0.9)
+	case c.Name == "isnull":
+		return nullSelect
+	}
+	return otherSelect
+}
+
+func (e *Estimate) eqShare(l, r *scalar.Expr) float64 {
+	best := 0.0
+	for _, x := range []*scalar.Expr{l, r} {
+		if !x.IsCol() {
+			continue
+		}
+		if n := e.NdvOf(x.Col); n > 0 {
+			best = math.Max(best, n)
+		} else if from, ok := e.of.tableColumn(x); ok {
+			best = math.Max(best, e.of.ColumnNDV(from.table, from.offset))
+		}
+	}
+	if best > 0 {
+		return 1 / best
+	}
+	return EqSelectivity
+}

@@ -1,0 +1,171 @@
+package binlog
+
+import (
+	"encoding/binary"
+	"strings"
+	"time"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+	"github.com/scree-db/scree/sql-gateway/replication/changes"
+)
+
+// What a QUERY event says of its session. Readers skip the rest after one that they do not know, and so their order is that of their numbers.
+const (
+	queryFlags            = 0
+	querySQLMode          = 1
+	queryCharset          = 4 // character_set_client, collation_connection, collation_server
+	queryTimeZone         = 5
+	queryCatalog          = 6
+	queryInvoker          = 11
+	queryExplicitDefaults = 16
+	queryXID              = 17
+	queryUTF8MB4Collation = 18
+)
+
+const noForeignKeyChecks = 1 << 26 // in queryFlags
+
+// defaultSQLMode has the modes of MySQL's default.
+const defaultSQLMode = 0x45a00020
+
+// Collations by their numbers.
+const (
+	utf8mb4Bin     = 46
+	utf8mb4Default = 255 // utf8mb4_0900_ai_ci
+)
+
+// sqlModes are the bits of sql_mode.
+var sqlModes = map[string]uint64{
+	"REAL_AS_FLOAT": 1, "PIPES_AS_CONCAT": 1 << 1, "ANSI_QUOTES": 1 << 2, "IGNORE_SPACE": 1 << 3, "ONLY_FULL_GROUP_BY": 1 << 5,
+	"NO_UNSIGNED_SUBTRACTION": 1 << 6, "NO_DIR_IN_CREATE": 1 << 7, "ANSI": 1 << 18, "NO_AUTO_VALUE_ON_ZERO": 1 << 19, "NO_BACKSLASH_ESCAPES": 1 << 20,
+	"STRICT_TRANS_TABLES": 1 << 21, "STRICT_ALL_TABLES": 1 << 22, "NO_ZERO_IN_DATE": 1 << 23, "NO_ZERO_DATE": 1 << 24, "ALLOW_INVALID_DATES": 1 << 25,
+	"ERROR_FOR_DIVISION_BY_ZERO": 1 << 26, "TRADITIONAL": 1 << 27, "HIGH_NOT_PRECEDENCE": 1 << 29, "NO_ENGINE_SUBSTITUTION": 1 << 30,
+	"PAD_CHAR_TO_FULL_LENGTH": 1 << 31, "TIME_TRUNCATE_FRACTIONAL": 1 << 32,
+}
+
+// appendQuery appends the body of a QUERY event:
+//
+//	thread u32 | seconds it took u32 | length of the database u8 | error u16 | length of the status u16 | status | database, 0 | text
+func appendQuery(dst []byte, db string, status []byte, text string) []byte {
+	dst = append(dst, make([]byte, 8)...)
+	dst = append(dst, byte(len(db)), 0, 0)
+	dst = binary.LittleEndian.AppendUint16(dst, uint16(len(status)))
+	dst = append(append(dst, status...), db...)
+	return append(append(dst, 0), text...)
+}
+
+// beginStatus is what BEGIN says: row events depend on nothing of it.
+var beginStatus = appendStatus(nil, 0, defaultSQLMode, [3]uint16{utf8mb4Bin, utf8mb4Bin, utf8mb4Bin}, "")
+
+func appendStatus(dst []byte, flags uint32, mode uint64, charset [3]uint16, zone string) []byte {
+	dst = binary.LittleEndian.AppendUint32(append(dst, queryFlags), flags)
+	dst = binary.LittleEndian.AppendUint64(append(dst, querySQLMode), mode)
+	dst = append(append(dst, queryCatalog, 3), "std"...)
+	dst = append(dst, queryCharset)
+	for _, id := range charset {
+		dst = binary.LittleEndian.AppendUint16(dst, id)
+	}
+	if zone != "" {
+		dst = append(append(dst, queryTimeZone, byte(len(zone))), zone...)
+	}
+	return dst
+}
+
+// statementStatus is what the statement depends on. Its text is UTF-8, whatever the client sent.
+func statementStatus(t *changes.Transaction, mariaDB bool) ([]byte, error) {
+	s := t.Statement
+	zone, err := zoneOffset(s.TimeZone, tso.Time(t.CommitTS))
+	if err != nil {
+		return nil, err
+	}
+	flags := uint32(0)
+	if s.NoForeignKeyWork {
+		flags = noForeignKeyChecks
+	}
+	connection, server := collationID(s.Collation, utf8mb4Bin), collationID(s.ServerCollation, utf8mb4Bin)
+	if mariaDB {
+		connection, server = forMariaDB(connection), forMariaDB(server)
+	}
+	status := appendStatus(nil, flags, modeBits(s.SQLMode), [3]uint16{utf8mb4Bin, connection, server}, zone)
+	if s.User != "" || s.Host != "" {
+		status = append(append(status, queryInvoker, byte(len(s.User))), s.User...)
+		status = append(append(status, byte(len(s.Host))), s.Host...)
+	}
+	status = append(status, queryExplicitDefaults, 1)
+	status = binary.LittleEndian.AppendUint64(append(status, queryXID), t.Seq)
+	return binary.LittleEndian.AppendUint16(append(status, queryUTF8MB4Collation), collationID(s.UTF8MB4Collation, utf8mb4Default)), nil
+}
+
+// modeBits is sql_mode as replicas take it. Modes that MySQL has given up mean nothing here either.
+func modeBits(mode string) (bits uint64) {
+	if names, _, err := sysvar.ParseSQLMode(mode); err == nil { // it may be a number
+		mode = names
+	}
+	for name := range strings.SplitSeq(mode, ",") {
+		bits |= sqlModes[strings.ToUpper(name)]
+	}
+	return bits
+}
+
+func collationID(name string, otherwise uint16) uint16 {
+	if name == "" {
+		return otherwise
+	}
+	c, err := value.CollationByName(name)
+	if err != nil {
+		return otherwise
+	}
+	return uint16(max(c.ID, -c.ID))
+}
+
+// zoneOffset is a time zone as an offset, which replicas without tables of time zones know, too.
+func zoneOffset(name string, at time.Time) (string, error) {
+	if name == "" {
+		return "", nil
+	}
+	loc, err := sysvar.ParseZone(name)
+	if err != nil {
+		return "", err
+	}
+	return at.In(loc).Format("-07:00"), nil
+}
+
+// makesDatabase reports whether a statement creates or drops its database, which then cannot be selected before.
+func makesDatabase(s *changes.Statement) bool {
+	tokens := syntax.Parts(s.Text, 0)
+	return len(tokens) > 1 && (tokens[0].Word == "create" || tokens[0].Word == "drop") && (tokens[1].Word == "database" || tokens[1].Word == "schema")
+}
+
+// withDefiner names the definer of a view or program whose statement does not: replicas refuse triggers without one.
+func withDefiner(s *changes.Statement) string {
+	if s.User == "" && s.Host == "" {
+		return s.Text
+	}
+	mode, err := mysql.GetSQLMode(s.SQLMode)
+	if err != nil {
+		mode = 0
+	}
+	tokens := syntax.Parts(s.Text, mode)
+	if len(tokens) == 0 || tokens[0].Word != "create" {
+		return s.Text
+	}
+	for i, t := range tokens[1:] {
+		switch t.Word {
+		case "or", "replace", "algorithm", "=", "undefined", "merge", "temptable":
+		case "sql", "view", "trigger", "procedure", "function", "event":
+			if t.Word == "sql" && (i+2 >= len(tokens) || tokens[i+2].Word != "security") {
+				return s.Text
+			}
+			return s.Text[:t.From] + "DEFINER=" + quoted(s.User) + "@" + quoted(s.Host) + " " + s.Text[t.From:]
+		default:
+			return s.Text
+		}
+	}
+	return s.Text
+}
+
+func quoted(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }

@@ -1,0 +1,115 @@
+package changes
+
+import (
+	"time"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/row"
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// Compute fills the virtual columns of rows of a table.
+type Compute func(rows ...[]datum.Datum) error
+
+// decoder makes rows of what the stores have. One goroutine.
+type decoder struct {
+	// virtual gives the Compute of a table with virtual columns.
+	virtual func(t *schema.Table) (Compute, error)
+	tables  map[*schema.Table]*tableDecoder
+}
+
+type tableDecoder struct {
+	dec           *row.Decoder
+	compute       Compute // nil: nothing is virtual
+	before, after []datum.Datum
+	held          [2][]*column.Builder
+}
+
+func newDecoder(virtual func(*schema.Table) (Compute, error)) *decoder {
+	return &decoder{virtual: virtual, tables: make(map[*schema.Table]*tableDecoder)}
+}
+
+// tablesMax bounds the tables whose decoders are kept.
+const tablesMax = 256
+
+func (d *decoder) of(t *schema.Table) (*tableDecoder, error) {
+	if td := d.tables[t]; td != nil {
+		return td, nil
+	}
+	td := new(tableDecoder)
+	var columns []row.Column
+	isVirtual := false
+	for i, c := range t.Columns {
+		skip := c.IsVirtual()
+		isVirtual = isVirtual || skip
+		columns = append(columns, row.Column{ID: c.ID, Type: c.Type, Default: c.OrigDefault, PKHandle: i == t.IntHandle, Skip: skip})
+	}
+	for k := range td.held {
+		for _, c := range t.Columns {
+			td.held[k] = append(td.held[k], column.NewBuilder(c.Type, 1))
+		}
+	}
+	var err error
+	if td.dec, err = row.NewDecoder(columns, t.PrimaryIDs(), time.UTC); err != nil {
+		return nil, err
+	}
+	if isVirtual {
+		if td.compute, err = d.virtual(t); err != nil {
+			return nil, err
+		}
+	}
+	td.before, td.after = make([]datum.Datum, len(columns)), make([]datum.Datum, len(columns))
+	if len(d.tables) >= tablesMax {
+		clear(d.tables)
+	}
+	d.tables[t] = td
+	return td, nil
+}
+
+// decode makes out of a row, which is good until the next one.
+func (d *decoder) decode(r *rawRow, out *Row) error {
+	td, err := d.of(r.table)
+	if err != nil {
+		return err
+	}
+	handle, err := tablekey.RecordHandle(r.key)
+	if err != nil {
+		return err
+	}
+	*out = Row{Table: r.table}
+	if r.before != nil {
+		if err := td.values(handle, r.before, td.held[0], td.before); err != nil {
+			return err
+		}
+		out.Before = td.before
+	}
+	if r.after != nil {
+		if err := td.values(handle, r.after, td.held[1], td.after); err != nil {
+			return err
+		}
+		out.After = td.after
+	}
+	return nil
+}
+
+func (td *tableDecoder) values(handle, val []byte, to []*column.Builder, out []datum.Datum) error {
+	for _, b := range to {
+		b.Reset()
+	}
+	if err := td.dec.Decode(handle, val, to); err != nil {
+		return err
+	}
+	for i, b := range to {
+		if b.Len() == 0 { // virtual
+			out[i] = datum.Datum{}
+			continue
+		}
+		out[i] = datum.FromBuilder(b, 0)
+	}
+	if td.compute == nil {
+		return nil
+	}
+	return td.compute(out)
+}

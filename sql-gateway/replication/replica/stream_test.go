@@ -1,0 +1,89 @@
+package replica_test
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/sql-gateway/replication/replica"
+	"github.com/scree-db/scree/sql-gateway/replication/replica/replicatest"
+)
+
+// The events of both servers' logs become the same transactions.
+func TestStream(t *testing.T) {
+	want := []string{
+		"DROP DATABASE", "CREATE DATABASE", "CREATE TABLE", "+2", "~1", "CREATE TABLE", "+3 +1 -1", "ALTER TABLE", "+1", "CREATE TABLE +2", "CREATE TABLE", "DROP TABLE", "-1",
+	}
+	for name, log := range map[string]replicatest.Log{"mysql": replicatest.MySQL, "mariadb": replicatest.MariaDB} {
+		t.Run(name, func(t *testing.T) {
+			s := replicatest.Start(t, log)
+			port, err := strconv.ParseUint(s.Port, 10, 16)
+			require.NoError(t, err)
+			ch := &replica.Channel{Host: "127.0.0.1", Port: uint16(port), User: "repl", Password: "secret", ServerID: 5, Heartbeat: 30}
+			stream, err := replica.DialSource(slog.New(slog.DiscardHandler), 1<<20)(t.Context(), ch, replica.Position{File: replicatest.File, Pos: 4})
+			require.NoError(t, err)
+			defer stream.Close()
+			var got []string
+			for range want {
+				tx, err := stream.Next(context.Background())
+				require.NoError(t, err)
+				got = append(got, summary(tx))
+			}
+			require.Equal(t, want, got)
+			require.Equal(t, s.End(), fmt.Sprint(stream.Read().Pos))
+		})
+	}
+}
+
+// A large transaction comes in parts, and goes on behind those that are applied.
+func TestStreamInParts(t *testing.T) {
+	s := replicatest.Start(t, replicatest.MySQL)
+	port, err := strconv.ParseUint(s.Port, 10, 16)
+	require.NoError(t, err)
+	ch := &replica.Channel{Host: "127.0.0.1", Port: uint16(port), User: "repl", Password: "secret", ServerID: 5, Heartbeat: 30}
+	from := replica.Position{File: replicatest.File, Pos: s.Transaction("Nüsse")}
+	for _, applied := range []int{0, 1, 4, 5} {
+		from.Rows = applied
+		stream, err := replica.DialSource(slog.New(slog.DiscardHandler), 1)(t.Context(), ch, from)
+		require.NoError(t, err)
+		var got []string
+		for part := true; part; {
+			tx, err := stream.Next(t.Context())
+			require.NoError(t, err)
+			if part = tx.Part; part {
+				got = append(got, fmt.Sprintf("%s to %d", summary(tx), tx.End.Rows))
+			} else {
+				require.Empty(t, tx.Changes)
+				require.NotEmpty(t, tx.ID)
+			}
+		}
+		next, err := stream.Next(t.Context())
+		require.NoError(t, err)
+		require.NotNil(t, next.Statement)
+		stream.Close()
+		require.Equal(t, map[int][]string{0: {"+3 to 3", "+1 to 4", "-1 to 5"}, 1: {"+2 to 3", "+1 to 4", "-1 to 5"}, 4: {"-1 to 5"}, 5: nil}[applied], got)
+	}
+}
+
+func summary(t *replica.Transaction) (out string) {
+	if t.Statement != nil {
+		out = strings.ToUpper(strings.Join(strings.Fields(t.Statement.Text)[:2], " "))
+	}
+	for i := 0; i < len(t.Changes); {
+		n := i
+		for n < len(t.Changes) && t.Changes[n].Kind == t.Changes[i].Kind && t.Changes[n].Table == t.Changes[i].Table {
+			n++
+		}
+		if out != "" {
+			out += " "
+		}
+		out += fmt.Sprintf("%c%d", "+~-"[t.Changes[i].Kind], n-i)
+		i = n
+	}
+	return out
+}
