@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
-	"github.com/scree-db/scree/sql-gateway/objectstore"
 )
 
 // newBackupVerify makes `scree backup verify`.

@@ -11,9 +11,9 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/spf13/cobra"
 
-	"github.com/scree-db/scree/sql-gateway/admin"
-	"github.com/scree-db/scree/sql-gateway/bench"
-	"github.com/scree-db/scree/sql-gateway/tpch"
+	"github.com/scree-db/scree/internal/cli/bench"
+	"github.com/scree-db/scree/internal/cli/ctl"
+	"github.com/scree-db/scree/internal/cli/tpch"
 )
 
 // benchFlags are what all of `scree bench` has in common.
@@ -60,7 +60,7 @@ func (f *benchFlags) tpch() *cobra.Command {
 			if work.Scale, err = tpch.ParseScale(scale); err != nil {
 				return err
 			}
-			return f.with(cmd, func(db *sql.DB) (*admin.Table, error) { return f.runTPCH(cmd, db, work) })
+			return f.with(cmd, func(db *sql.DB) (*ctl.Table, error) { return f.runTPCH(cmd, db, work) })
 		},
 	}
 	cmd.Flags().StringVarP(&scale, "scale", "s", scale, "TPC-H scale factor")
@@ -69,7 +69,7 @@ func (f *benchFlags) tpch() *cobra.Command {
 	return cmd
 }
 
-func (f *benchFlags) runTPCH(cmd *cobra.Command, db *sql.DB, work bench.TPCH) (*admin.Table, error) {
+func (f *benchFlags) runTPCH(cmd *cobra.Command, db *sql.DB, work bench.TPCH) (*ctl.Table, error) {
 	ctx := cmd.Context()
 	server, err := f.to.config(ctx)
 	if err != nil {
@@ -78,7 +78,7 @@ func (f *benchFlags) runTPCH(cmd *cobra.Command, db *sql.DB, work bench.TPCH) (*
 	if err := (&loadSpec{work.Scale}).load(ctx, server, os.Stderr); err != nil {
 		return nil, err
 	}
-	t := &admin.Table{Columns: []string{"query", "rows", "first ms", "best ms", "answer"}}
+	t := &ctl.Table{Columns: []string{"query", "rows", "first ms", "best ms", "answer"}}
 	var first, best time.Duration
 	err = work.Run(ctx, db, func(r bench.QueryResult) {
 		answer := "not checked"
@@ -136,13 +136,13 @@ func (f *benchFlags) repeat(cmd *cobra.Command, work bench.Workload, l bench.Loa
 	l.Progress = func(elapsed time.Duration, done int64) {
 		fmt.Fprintf(progress, "%3.0f s  %d operations/s\n", elapsed.Seconds(), done)
 	}
-	return f.with(cmd, func(db *sql.DB) (*admin.Table, error) {
+	return f.with(cmd, func(db *sql.DB) (*ctl.Table, error) {
 		r, err := bench.Run(cmd.Context(), db, work, l)
 		if err != nil {
 			return nil, err
 		}
 		at := func(micros int64) float64 { return millis(time.Duration(micros) * time.Microsecond) }
-		return &admin.Table{
+		return &ctl.Table{
 			Columns: []string{"clients", "operations", "conflicts", "operations/s", "mean ms", "p50 ms", "p95 ms", "p99 ms", "max ms"},
 			Rows: [][]any{{l.Clients, r.Operations, r.Conflicts, math.Round(r.Rate()), at(int64(r.Latency.Mean())), at(r.Latency.ValueAtQuantile(50)),
 				at(r.Latency.ValueAtQuantile(95)), at(r.Latency.ValueAtQuantile(99)), at(r.Latency.Max())}},
@@ -151,7 +151,7 @@ func (f *benchFlags) repeat(cmd *cobra.Command, work bench.Workload, l bench.Loa
 }
 
 // with opens the gateway for what do measures, and prints that.
-func (f *benchFlags) with(cmd *cobra.Command, do func(db *sql.DB) (*admin.Table, error)) (err error) {
+func (f *benchFlags) with(cmd *cobra.Command, do func(db *sql.DB) (*ctl.Table, error)) (err error) {
 	print, err := tablePrinter(f.format)
 	if err != nil {
 		return err

@@ -14,9 +14,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/scree-db/scree/sql-gateway/bench"
-	"github.com/scree-db/scree/sql-gateway/mysqlimport"
-	"github.com/scree-db/scree/sql-gateway/tpch"
+	"github.com/scree-db/scree/internal/cli/bench"
+	"github.com/scree-db/scree/internal/cli/mysqlimport"
+	"github.com/scree-db/scree/internal/cli/tpch"
 )
 
 // benchReport is `scree bench --report`.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/scree-db/scree/sql-gateway/admin"
+	"github.com/scree-db/scree/internal/cli/ctl"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -23,7 +23,7 @@ type ctlFlags struct {
 }
 
 // ctlAction is what one sub-command asks.
-type ctlAction func(ctx context.Context, a *admin.Admin, args []string) (*admin.Table, error)
+type ctlAction func(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, error)
 
 // keyForms explains the argument KEY.
 const keyForms = "KEY is one of:\n" +
@@ -47,35 +47,35 @@ func newCtl() *cobra.Command {
 	flags.StringVar(&f.format, "format", "table", "output format: table or json")
 	cmd.AddCommand(
 		f.command("stores", "List the stores with their state and the number of regions that they hold and lead", cobra.NoArgs,
-			func(ctx context.Context, a *admin.Admin, _ []string) (*admin.Table, error) { return a.Stores(ctx) }),
+			func(ctx context.Context, a *ctl.Admin, _ []string) (*ctl.Table, error) { return a.Stores(ctx) }),
 		f.removeStore(),
 		f.recover(),
 		f.command("label-store ID LABEL=VALUE...", "Set labels of a store, which tell where it is; LABEL= removes one", cobra.MinimumNArgs(2), labelStore),
-		f.ranged("regions [KEY]", "List the regions, or those of some keys", func(ctx context.Context, a *admin.Admin, r kvclient.KeyRange) (*admin.Table, error) {
+		f.ranged("regions [KEY]", "List the regions, or those of some keys", func(ctx context.Context, a *ctl.Admin, r kvclient.KeyRange) (*ctl.Table, error) {
 			return a.Regions(ctx, r)
 		}),
 		f.command("hot-regions", "List the regions with the most reads and writes, with numbers per second", cobra.NoArgs,
-			func(ctx context.Context, a *admin.Admin, _ []string) (*admin.Table, error) { return a.HotRegions(ctx) }),
+			func(ctx context.Context, a *ctl.Admin, _ []string) (*ctl.Table, error) { return a.HotRegions(ctx) }),
 		f.command("mvcc KEY", "Show the lock, the versions and the rollback records of a key", cobra.ExactArgs(1), f.mvcc),
-		f.timed(f.ranged("scan [KEY]", "List keys and their values", func(ctx context.Context, a *admin.Admin, r kvclient.KeyRange) (*admin.Table, error) {
+		f.timed(f.ranged("scan [KEY]", "List keys and their values", func(ctx context.Context, a *ctl.Admin, r kvclient.KeyRange) (*ctl.Table, error) {
 			return a.Scan(ctx, r, f.ts, f.limit)
 		}), "timestamp to read at; 0 is the present"),
-		f.timed(f.ranged("locks [KEY]", "List the locks of transactions", func(ctx context.Context, a *admin.Admin, r kvclient.KeyRange) (*admin.Table, error) {
+		f.timed(f.ranged("locks [KEY]", "List the locks of transactions", func(ctx context.Context, a *ctl.Admin, r kvclient.KeyRange) (*ctl.Table, error) {
 			return a.Locks(ctx, r, f.ts, f.limit)
 		}), "only locks of transactions that started at or before this timestamp; 0 is all"),
 		f.command("split KEY", "Split a region at a key", cobra.ExactArgs(1), f.split),
-		f.ranged("compact [KEY]", "Compact the data of every store and drop deleted keys", func(ctx context.Context, a *admin.Admin, r kvclient.KeyRange) (*admin.Table, error) {
+		f.ranged("compact [KEY]", "Compact the data of every store and drop deleted keys", func(ctx context.Context, a *ctl.Admin, r kvclient.KeyRange) (*ctl.Table, error) {
 			return a.Compact(ctx, r)
 		}),
 		f.command("flashback TIMESTAMP", "Restore all tables to a timestamp, to finish an interrupted FLASHBACK CLUSTER", cobra.ExactArgs(1), flashback),
 		f.command("members", "List the placement drivers", cobra.NoArgs,
-			func(ctx context.Context, a *admin.Admin, _ []string) (*admin.Table, error) { return a.Members(ctx) }),
+			func(ctx context.Context, a *ctl.Admin, _ []string) (*ctl.Table, error) { return a.Members(ctx) }),
 		f.command("remove-member ADDRESS", "Remove a placement driver for good, whether it runs or not", cobra.ExactArgs(1),
-			func(ctx context.Context, a *admin.Admin, args []string) (*admin.Table, error) {
+			func(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, error) {
 				return a.RemoveMember(ctx, args[0])
 			}),
 		f.command("gc", "Show the garbage collection safe points and what holds them back", cobra.NoArgs,
-			func(ctx context.Context, a *admin.Admin, _ []string) (*admin.Table, error) { return a.GC(ctx) }),
+			func(ctx context.Context, a *ctl.Admin, _ []string) (*ctl.Table, error) { return a.GC(ctx) }),
 	)
 	return cmd
 }
@@ -91,8 +91,8 @@ func (f *ctlFlags) command(use, short string, args cobra.PositionalArgs, do ctlA
 }
 
 // ranged is a command over a range of keys: by its argument, or by bounds.
-func (f *ctlFlags) ranged(use, short string, do func(context.Context, *admin.Admin, kvclient.KeyRange) (*admin.Table, error)) *cobra.Command {
-	cmd := f.command(use, short, cobra.MaximumNArgs(1), func(ctx context.Context, a *admin.Admin, args []string) (*admin.Table, error) {
+func (f *ctlFlags) ranged(use, short string, do func(context.Context, *ctl.Admin, kvclient.KeyRange) (*ctl.Table, error)) *cobra.Command {
+	cmd := f.command(use, short, cobra.MaximumNArgs(1), func(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, error) {
 		r, err := f.keys(ctx, a, args)
 		if err != nil {
 			return nil, err
@@ -111,7 +111,7 @@ func (f *ctlFlags) timed(cmd *cobra.Command, usage string) *cobra.Command {
 	return cmd
 }
 
-func (f *ctlFlags) keys(ctx context.Context, a *admin.Admin, args []string) (r kvclient.KeyRange, err error) {
+func (f *ctlFlags) keys(ctx context.Context, a *ctl.Admin, args []string) (r kvclient.KeyRange, err error) {
 	if len(args) == 1 {
 		if f.start != "" || f.end != "" {
 			return r, errors.New("give either KEY or --start and --end")
@@ -125,7 +125,7 @@ func (f *ctlFlags) keys(ctx context.Context, a *admin.Admin, args []string) (r k
 	return r, err
 }
 
-func (f *ctlFlags) mvcc(ctx context.Context, a *admin.Admin, args []string) (*admin.Table, error) {
+func (f *ctlFlags) mvcc(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, error) {
 	key, _, err := a.ParseRange(ctx, args[0])
 	if err != nil {
 		return nil, err
@@ -133,7 +133,7 @@ func (f *ctlFlags) mvcc(ctx context.Context, a *admin.Admin, args []string) (*ad
 	return a.MVCC(ctx, key)
 }
 
-func (f *ctlFlags) split(ctx context.Context, a *admin.Admin, args []string) (*admin.Table, error) {
+func (f *ctlFlags) split(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, error) {
 	key, err := a.ParseKey(ctx, args[0])
 	if err != nil {
 		return nil, err
@@ -141,7 +141,7 @@ func (f *ctlFlags) split(ctx context.Context, a *admin.Admin, args []string) (*a
 	return a.Split(ctx, key)
 }
 
-func flashback(ctx context.Context, a *admin.Admin, args []string) (*admin.Table, error) {
+func flashback(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, error) {
 	ts, err := strconv.ParseUint(args[0], 10, 64)
 	if err != nil {
 		return nil, fmt.Errorf("timestamp %q: want a number, such as 470655682010939394", args[0])
@@ -159,7 +159,7 @@ func (f *ctlFlags) run(ctx context.Context, out io.Writer, args []string, do ctl
 		f.limit = math.MaxInt
 	}
 	return f.cluster.use(ctx, func(ctx context.Context, c connection) error {
-		table, err := do(ctx, admin.New(c.kv, c.pd, c.dialer), args)
+		table, err := do(ctx, ctl.New(c.kv, c.pd, c.dialer), args)
 		if err != nil {
 			return err
 		}

@@ -12,8 +12,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/spf13/cobra"
 
+	"github.com/scree-db/scree/internal/cli/ctl"
 	"github.com/scree-db/scree/server/certificate"
-	"github.com/scree-db/scree/sql-gateway/admin"
 	"github.com/scree-db/scree/storage/engine/encryption"
 )
 
@@ -76,8 +76,8 @@ func newEncryptStatus() *cobra.Command {
 }
 
 // encryptionTable has a row for each directory with files, and for those of the root.
-func encryptionTable(root string) (*admin.Table, error) {
-	t := &admin.Table{Columns: []string{"directory", "encrypted_files", "encrypted_bytes", "plain_files", "plain_bytes"}}
+func encryptionTable(root string) (*ctl.Table, error) {
+	t := &ctl.Table{Columns: []string{"directory", "encrypted_files", "encrypted_bytes", "plain_files", "plain_bytes"}}
 	err := filepath.WalkDir(root, func(path string, d os.DirEntry, err error) error {
 		if err != nil || !d.IsDir() {
 			return err

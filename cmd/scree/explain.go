@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/scree-db/scree/sql-gateway/spelling"
+	"github.com/scree-db/scree/internal/spelling"
 )
 
 // explain adds to an error what to do about it, if that is known.

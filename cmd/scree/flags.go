@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/scree-db/scree/sql-gateway/admin"
+	"github.com/scree-db/scree/internal/cli/ctl"
 )
 
 // processFlags are those of every command that runs a part of a cluster. file is for the configuration's path.
@@ -90,12 +90,12 @@ func configure(cmd *cobra.Command, file string) (c config, err error) {
 }
 
 // tablePrinter returns the function that prints a table in a format.
-func tablePrinter(format string) (func(*admin.Table, io.Writer) error, error) {
+func tablePrinter(format string) (func(*ctl.Table, io.Writer) error, error) {
 	switch format {
 	case "table":
-		return (*admin.Table).WriteText, nil
+		return (*ctl.Table).WriteText, nil
 	case "json":
-		return (*admin.Table).WriteJSON, nil
+		return (*ctl.Table).WriteJSON, nil
 	}
 	return nil, fmt.Errorf("unknown format %q: want table or json", format)
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/scree-db/scree/sql-gateway/fileimport"
-	"github.com/scree-db/scree/sql-gateway/shell"
-	"github.com/scree-db/scree/sql-gateway/tabular"
+	"github.com/scree-db/scree/internal/cli/shell"
+	"github.com/scree-db/scree/internal/files/fileimport"
+	"github.com/scree-db/scree/internal/files/tabular"
 )
 
 // importFlags are those of `scree import`.

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/scree-db/scree/sql-gateway/objectstore"
-	"github.com/scree-db/scree/sql-gateway/shell"
+	"github.com/scree-db/scree/internal/cli/shell"
+	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
 // isDump tells files of SQL statements by their names.

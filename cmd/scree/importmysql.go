@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/scree-db/scree/sql-gateway/mysqlimport"
+	"github.com/scree-db/scree/internal/cli/mysqlimport"
 )
 
 // moveFlags are those of `scree import` that are for running servers.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/sql-gateway/objectstore"
-	"github.com/scree-db/scree/sql-gateway/objectstore/objectstoretest"
+	"github.com/scree-db/scree/internal/files/objectstore"
+	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
 )
 
 // A pipe can be read once, and a table is read more than once.

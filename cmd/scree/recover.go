@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/scree-db/scree/internal/cli/ctl"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/pd"
-	"github.com/scree-db/scree/sql-gateway/admin"
 )
 
 // recover is the command for when a majority is lost for good.
@@ -33,7 +33,7 @@ func (f *ctlFlags) recover() *cobra.Command {
 func (f *ctlFlags) recoverStores() *cobra.Command {
 	var cmd *cobra.Command
 	cmd = f.command("stores ID...", "Go on without stores that are lost for good, and had most replicas of some regions", cobra.MinimumNArgs(1),
-		func(ctx context.Context, a *admin.Admin, args []string) (*admin.Table, error) {
+		func(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, error) {
 			ids := make([]uint64, len(args))
 			for i, text := range args {
 				var err error
@@ -41,7 +41,7 @@ func (f *ctlFlags) recoverStores() *cobra.Command {
 					return nil, fmt.Errorf("store %q: want an id, as scree ctl stores lists them", text)
 				}
 			}
-			return a.RecoverStores(ctx, ids, func(r admin.Recovery) { tellRecovery(cmd.ErrOrStderr(), r) })
+			return a.RecoverStores(ctx, ids, func(r ctl.Recovery) { tellRecovery(cmd.ErrOrStderr(), r) })
 		})
 	cmd.Long = "Gives up stores that are lost for good. Where they had most replicas of a region, the others go on with what they have. The last changes\n" +
 		"before the loss may be missing: the command says up to which time nothing is. The stores must never come back with their data."
@@ -49,7 +49,7 @@ func (f *ctlFlags) recoverStores() *cobra.Command {
 	return cmd
 }
 
-func tellRecovery(out io.Writer, r admin.Recovery) {
+func tellRecovery(out io.Writer, r ctl.Recovery) {
 	switch {
 	case len(r.Missing) > 0:
 		fmt.Fprintf(out, "waiting for stores %v, which may have some of the regions: start them, or give them up as well\n", r.Missing)
@@ -58,7 +58,7 @@ func tellRecovery(out io.Writer, r admin.Recovery) {
 	case r.Complete == 0:
 		fmt.Fprintf(out, "%d regions have lost the majority of their replicas. The last changes before the loss may be missing\n", r.Regions)
 	default:
-		at := admin.FormatTS(r.Complete)
+		at := ctl.FormatTS(r.Complete)
 		fmt.Fprintf(out, "%d regions have lost the majority of their replicas. Nothing from before %s UTC is missing in those that are kept.\n"+
 			"For a day, this has all tables as they were then: scree backup DIRECTORY --at '%s'\n", r.Regions, at, at)
 	}
@@ -92,8 +92,8 @@ func (f *ctlFlags) recoverPD() *cobra.Command {
 	}
 }
 
-func printRecovery(print func(*admin.Table, io.Writer) error, out io.Writer, r pd.Recovery) error {
-	t := &admin.Table{Columns: []string{"removed", "records_until"}}
+func printRecovery(print func(*ctl.Table, io.Writer) error, out io.Writer, r pd.Recovery) error {
+	t := &ctl.Table{Columns: []string{"removed", "records_until"}}
 	t.Rows = append(t.Rows, []any{strings.Join(r.Lost, ","), r.Known.UTC().Format(time.DateTime)})
 	return print(t, out)
 }

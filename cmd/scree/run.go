@@ -21,6 +21,8 @@ import (
 
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/cli/shell"
+	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/server/certificate"
 	"github.com/scree-db/scree/server/garbage"
@@ -28,8 +30,6 @@ import (
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/pd"
 	"github.com/scree-db/scree/server/zaplog"
-	"github.com/scree-db/scree/sql-gateway/objectstore"
-	"github.com/scree-db/scree/sql-gateway/shell"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/kvclient"
 )

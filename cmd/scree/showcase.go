@@ -11,7 +11,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/shell"
+	"github.com/scree-db/scree/internal/cli/shell"
 )
 
 // showcase is a query on the loaded data, most of which runs in the coprocessor.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/scree-db/scree/sql-gateway/shell"
+	"github.com/scree-db/scree/internal/cli/shell"
 )
 
 // newSQLCommand makes `scree sql`.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/scree-db/scree/sql-gateway/admin"
+	"github.com/scree-db/scree/internal/cli/ctl"
 )
 
 // removeStore is the command that takes a store out of the cluster.
@@ -18,7 +18,7 @@ func (f *ctlFlags) removeStore() *cobra.Command {
 	var cancel bool
 	var cmd *cobra.Command
 	cmd = f.command("remove-store ID", "Remove a store for good, whether it runs or not", cobra.ExactArgs(1),
-		func(ctx context.Context, a *admin.Admin, args []string) (*admin.Table, error) {
+		func(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, error) {
 			id, err := parseStore(args[0])
 			if err != nil {
 				return nil, err
@@ -35,7 +35,7 @@ func (f *ctlFlags) removeStore() *cobra.Command {
 }
 
 // labelStore is the command that changes the labels of a store.
-func labelStore(ctx context.Context, a *admin.Admin, args []string) (*admin.Table, error) {
+func labelStore(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, error) {
 	id, err := parseStore(args[0])
 	if err != nil {
 		return nil, err
@@ -59,8 +59,8 @@ func parseStore(text string) (uint64, error) {
 	return id, nil
 }
 
-func waitRemoved(ctx context.Context, a *admin.Admin, id uint64, progress io.Writer) (*admin.Table, error) {
-	t, err := a.RemoveStore(ctx, id, func(r admin.Removal) {
+func waitRemoved(ctx context.Context, a *ctl.Admin, id uint64, progress io.Writer) (*ctl.Table, error) {
+	t, err := a.RemoveStore(ctx, id, func(r ctl.Removal) {
 		hint := ""
 		if r.Stuck > 0 {
 			hint = fmt.Sprintf("; %d have no leader, as most of their replicas are down: start those stores", r.Stuck)

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/scree-db/scree/sql-gateway/tabular"
+	"github.com/scree-db/scree/internal/files/tabular"
 )
 
 // Files are what statements may read on this machine: the files below one directory. Links that lead out of it lead nowhere.

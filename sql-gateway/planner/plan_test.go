@@ -6,8 +6,8 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"github.com/scree-db/scree/internal/cli/tpch"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
-	"github.com/scree-db/scree/sql-gateway/tpch"
 )
 
 func explainText(q *exec.Query) string {

@@ -8,11 +8,11 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/objectstore"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 

@@ -8,8 +8,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/executor/spill"
-	"github.com/scree-db/scree/sql-gateway/objectstore"
-	"github.com/scree-db/scree/sql-gateway/tabular"
+	"github.com/scree-db/scree/internal/files/objectstore"
+	"github.com/scree-db/scree/internal/files/tabular"
 )
 
 // findFiles finds the files that a path or URL names. done is called when they have been read.

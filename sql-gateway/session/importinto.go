@@ -12,9 +12,9 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/internal/files/tabular"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/tabular"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

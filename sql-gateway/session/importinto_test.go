@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/executor/spill"
-	"github.com/scree-db/scree/sql-gateway/objectstore"
-	"github.com/scree-db/scree/sql-gateway/objectstore/objectstoretest"
-	"github.com/scree-db/scree/sql-gateway/tabular"
+	"github.com/scree-db/scree/internal/files/objectstore"
+	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
+	"github.com/scree-db/scree/internal/files/tabular"
 )
 
 // testFiles are the server's files, by their paths; lists of them have spaces between.

@@ -16,7 +16,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/scree-db/scree/sql-gateway/tpch"
+	"github.com/scree-db/scree/internal/cli/tpch"
 )
 
 // screeAnalyst is a playground, asked over one connection.

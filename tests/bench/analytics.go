@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/scree-db/scree/sql-gateway/tpch"
+	"github.com/scree-db/scree/internal/cli/tpch"
 )
 
 // analyticsOptions are the flags that -analytics and -mixed take beside those of the servers.

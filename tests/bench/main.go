@@ -17,7 +17,7 @@ import (
 
 	_ "github.com/go-sql-driver/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/tpch"
+	"github.com/scree-db/scree/internal/cli/tpch"
 )
 
 // options are the flags.

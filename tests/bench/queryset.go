@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/scree-db/scree/sql-gateway/tpch"
+	"github.com/scree-db/scree/internal/cli/tpch"
 )
 
 // querySet is what -analytics runs: tables, their rows, and queries over them in words that both databases know.

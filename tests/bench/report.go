@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/scree-db/scree/sql-gateway/tpch"
+	"github.com/scree-db/scree/internal/cli/tpch"
 )
 
 // report prints one row a measurement and one column a server.

@@ -19,7 +19,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/sql-gateway/mysqlimport"
+	"github.com/scree-db/scree/internal/cli/mysqlimport"
 	"github.com/scree-db/scree/tests/mariadbtest"
 	"github.com/scree-db/scree/tests/testcluster"
 )

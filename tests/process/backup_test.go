@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/sql-gateway/objectstore/objectstoretest"
+	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
 )
 
 // TestBackup backs a cluster up, to a directory and to S3, while money moves between accounts, and restores it elsewhere: no transfer is there by half, and

@@ -15,7 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/sql-gateway/objectstore/objectstoretest"
+	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
 )
 
 // moment is a time of a cluster, with what its tables had then.

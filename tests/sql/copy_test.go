@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/sql-gateway/tpch"
+	"github.com/scree-db/scree/internal/cli/tpch"
 )
 
 // copyTables is how many random tables TestCopies makes.

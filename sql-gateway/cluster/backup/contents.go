@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/codec/tso"
-	"github.com/scree-db/scree/sql-gateway/objectstore"
+	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
 // Contents is what a place has: full backups, in it or in directories of it, and a log.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/tso"
-	"github.com/scree-db/scree/sql-gateway/objectstore"
+	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
 // at is the timestamp of a second.

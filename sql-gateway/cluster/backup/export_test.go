@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/scree-db/scree/sql-gateway/objectstore"
+	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

@@ -16,8 +16,8 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
-	"github.com/scree-db/scree/sql-gateway/objectstore"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

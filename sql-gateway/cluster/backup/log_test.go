@@ -17,13 +17,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/internal/files/objectstore"
+	"github.com/scree-db/scree/internal/files/tabular"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/zaplog"
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
-	"github.com/scree-db/scree/sql-gateway/objectstore"
 	"github.com/scree-db/scree/sql-gateway/session"
-	"github.com/scree-db/scree/sql-gateway/tabular"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

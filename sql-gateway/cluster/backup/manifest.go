@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/codec/tso"
-	"github.com/scree-db/scree/sql-gateway/objectstore"
+	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
 // Format is the number of the layout of backups that this release writes; it reads all up to it.

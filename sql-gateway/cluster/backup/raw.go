@@ -13,7 +13,7 @@ import (
 	"github.com/zeebo/xxh3"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/scree-db/scree/sql-gateway/objectstore"
+	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

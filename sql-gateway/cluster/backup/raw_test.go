@@ -10,10 +10,10 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/pd"
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
-	"github.com/scree-db/scree/sql-gateway/objectstore"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

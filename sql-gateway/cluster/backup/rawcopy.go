@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/tso"
-	"github.com/scree-db/scree/sql-gateway/objectstore"
+	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

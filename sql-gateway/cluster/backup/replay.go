@@ -11,9 +11,9 @@ import (
 
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/internal/files/objectstore"
+	"github.com/scree-db/scree/internal/files/pairsort"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
-	"github.com/scree-db/scree/sql-gateway/objectstore"
-	"github.com/scree-db/scree/sql-gateway/pairsort"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

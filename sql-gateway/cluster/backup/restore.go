@@ -11,9 +11,9 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
-	"github.com/scree-db/scree/sql-gateway/objectstore"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

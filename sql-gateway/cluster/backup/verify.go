@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/scree-db/scree/sql-gateway/objectstore"
+	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
 // Verify reads everything that a place has, and returns all that is wrong with it: damaged or missing files, and backups that were not finished.

@@ -16,9 +16,9 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/objectstore"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

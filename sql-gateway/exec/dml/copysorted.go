@@ -9,8 +9,8 @@ import (
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/internal/files/pairsort"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
-	"github.com/scree-db/scree/sql-gateway/pairsort"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

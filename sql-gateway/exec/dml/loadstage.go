@@ -7,8 +7,8 @@ import (
 	"errors"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/internal/files/pairsort"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/pairsort"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

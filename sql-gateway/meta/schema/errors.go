@@ -7,7 +7,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/spelling"
+	"github.com/scree-db/scree/internal/spelling"
 )
 
 // NewError makes MySQL's error of a code with its own text. All errors that a user caused are *mysql.SQLError.

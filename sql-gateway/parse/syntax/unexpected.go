@@ -7,7 +7,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/spelling"
+	"github.com/scree-db/scree/internal/spelling"
 )
 
 // verbs begin statements.

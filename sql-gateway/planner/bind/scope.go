@@ -6,10 +6,10 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/internal/spelling"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/spelling"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 

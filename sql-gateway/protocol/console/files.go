@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/sql-gateway/fileimport"
-	"github.com/scree-db/scree/sql-gateway/tabular"
+	"github.com/scree-db/scree/internal/files/fileimport"
+	"github.com/scree-db/scree/internal/files/tabular"
 )
 
 // A file becomes a table in three requests: it is sent, looked at as often as its reader changes how, and loaded.

@@ -10,8 +10,8 @@ import (
 	"github.com/pingcap/kvproto/pkg/cdcpb"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/internal/files/pairsort"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/pairsort"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

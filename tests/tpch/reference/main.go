@@ -15,7 +15,7 @@ import (
 
 	_ "github.com/go-sql-driver/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/tpch"
+	"github.com/scree-db/scree/internal/cli/tpch"
 )
 
 func main() {

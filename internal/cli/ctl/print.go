@@ -1,4 +1,4 @@
-package admin
+package ctl
 
 import (
 	"encoding/json"

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/sql-gateway/objectstore/objectstoretest"
+	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
 )
 
 func put(t *testing.T, s Store, name string, object []byte) {

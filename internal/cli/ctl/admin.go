@@ -1,8 +1,8 @@
-// Package admin looks into a cluster for those who run it: its stores and regions, and what is stored under a key, with all
+// Package ctl looks into a cluster for those who run it: its stores and regions, and what is stored under a key, with all
 // versions and locks. It is what `scree ctl` prints. Keys are named by their bytes or by a table's name; see ParseKey.
 //
 // Each call returns a Table, which has columns for people and, in JSON, the same under the columns' names.
-package admin
+package ctl
 
 import (
 	"context"

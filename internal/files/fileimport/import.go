@@ -14,7 +14,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/tabular"
+	"github.com/scree-db/scree/internal/files/tabular"
 )
 
 // Mode says what becomes of a table that is there already.
