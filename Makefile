@@ -56,12 +56,12 @@ dev: fmt lint test ## what to run before a commit
 fmt: ## format the code
 	@gofmt -l -w $$(git ls-files '*.go')
 
-lint: bin/golangci-lint ## formatting, vet, linters for new code, import floors
+lint: bin/golangci-lint ## formatting, vet, linters for new code, import layers
 	@out=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$out" ]; then echo "gofmt would change:"; echo "$$out"; exit 1; fi
 	$(GO) vet $(PKGS)
 	@if git rev-parse -q --verify $(LINTED_SINCE)^{commit} >/dev/null; then ./bin/golangci-lint run --new-from-rev $(LINTED_SINCE); \
 	else echo "golangci-lint: skipped, as the history is not here that tells new code from old"; fi
-	$(GO) test -run 'Floors|Reserved' ./tests
+	$(GO) test ./tests
 
 bin/golangci-lint: tools/lint/go.mod
 	cd tools/lint && $(GO) build -o ../../bin/golangci-lint github.com/golangci/golangci-lint/v2/cmd/golangci-lint

@@ -13,7 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/internal/files/objectstore"
-	"github.com/scree-db/scree/server/pdclient"
+	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/storage/kvclient"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/scree-db/scree/server/certificate"
+	"github.com/scree-db/scree/internal/net/certificate"
 )
 
 func newCert() *cobra.Command {

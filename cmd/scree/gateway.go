@@ -13,7 +13,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/scree-db/scree/executor/spill"
-	"github.com/scree-db/scree/server/certificate"
+	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/server/status"

@@ -14,7 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/scree-db/scree/server/zaplog"
+	"github.com/scree-db/scree/internal/net/zaplog"
 )
 
 // stopLimit bounds a stop, beside the time that clients have for their transactions: a disk that is full or hangs would hold it up for as long

@@ -9,8 +9,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/authz"
-	"github.com/scree-db/scree/server/certificate"
 	"github.com/scree-db/scree/server/status"
 	"github.com/scree-db/scree/sql-gateway/protocol/console"
 )

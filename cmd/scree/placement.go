@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/scree-db/scree/server/certificate"
+	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/node"
-	"github.com/scree-db/scree/server/pdclient"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/authz"
-	"github.com/scree-db/scree/server/certificate"
 	"github.com/scree-db/scree/sql-gateway/session"
 )
 

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/scree-db/scree/server/channel"
+	"github.com/scree-db/scree/internal/net/channel"
 )
 
 // cluster is three stores, one of which leads the first region.

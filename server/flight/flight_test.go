@@ -33,7 +33,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/server/channel"
+	"github.com/scree-db/scree/internal/net/channel"
 	scree "github.com/scree-db/scree/server/flight"
 	"github.com/scree-db/scree/storage/storagetest"
 	"github.com/scree-db/scree/storage/txn"

@@ -9,8 +9,8 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
+	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/raftstore"
-	"github.com/scree-db/scree/server/pdclient"
 )
 
 // bootstrap makes the first region of a new cluster: durable here first, then known to the placement driver. A crash in

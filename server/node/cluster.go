@@ -15,10 +15,10 @@ import (
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/internal/net/channel"
+	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/authz"
-	"github.com/scree-db/scree/server/channel"
 	"github.com/scree-db/scree/server/pd"
-	"github.com/scree-db/scree/server/pdclient"
 	"github.com/scree-db/scree/storage/engine"
 	"github.com/scree-db/scree/storage/kvclient"
 )

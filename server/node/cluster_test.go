@@ -21,10 +21,10 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/net/pdclient"
+	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/server/node"
-	"github.com/scree-db/scree/server/pdclient"
-	"github.com/scree-db/scree/server/zaplog"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/storage/kvclient"
 )

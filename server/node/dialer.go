@@ -6,8 +6,8 @@ import (
 	"github.com/pingcap/kvproto/pkg/debugpb"
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/server/certificate"
-	"github.com/scree-db/scree/server/channel"
+	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/server/flight"
 	"github.com/scree-db/scree/server/kvservice"
 	"github.com/scree-db/scree/storage/kvclient"

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/scree-db/scree/server/certificate"
+	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/pd"
 	"github.com/scree-db/scree/storage/engine"
 )

@@ -16,7 +16,7 @@ import (
 
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/codec/tablekey"
-	"github.com/scree-db/scree/server/channel"
+	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/server/node"
 )
 

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/scree-db/scree/server/pdclient"
+	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/transport"
 )
 

@@ -13,9 +13,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/scree-db/scree/coprocessor"
+	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/server/authz"
-	"github.com/scree-db/scree/server/certificate"
 	"github.com/scree-db/scree/server/garbage"
 	"github.com/scree-db/scree/server/hotspot"
 	"github.com/scree-db/scree/server/pd"

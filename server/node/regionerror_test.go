@@ -20,8 +20,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/raftstore"
-	"github.com/scree-db/scree/server/channel"
 	"github.com/scree-db/scree/server/node"
 )
 

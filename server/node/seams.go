@@ -8,9 +8,9 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
+	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/server/deadlock"
-	"github.com/scree-db/scree/server/pdclient"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/txn"

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/server/certificate"
+	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/storage/kvclient"
 )

@@ -17,7 +17,7 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 	"google.golang.org/grpc"
 
-	"github.com/scree-db/scree/server/zaplog"
+	"github.com/scree-db/scree/internal/net/zaplog"
 )
 
 // startEtcd starts this member of etcd: of a cluster of its own, of the one that it is asked to join, or of the one that its

@@ -16,8 +16,8 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"google.golang.org/grpc"
 
-	"github.com/scree-db/scree/server/channel"
-	"github.com/scree-db/scree/server/zaplog"
+	"github.com/scree-db/scree/internal/net/channel"
+	"github.com/scree-db/scree/internal/net/zaplog"
 )
 
 // A member joins as a learner, which is sent everything and has no vote: the others never wait for one that has not started yet. It

@@ -22,7 +22,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/scree-db/scree/server/zaplog"
+	"github.com/scree-db/scree/internal/net/zaplog"
 )
 
 // A member whose majority is lost for good cannot read or write. Recover makes it the only one of its cluster, while its process is

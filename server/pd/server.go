@@ -18,8 +18,8 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3client"
 	"google.golang.org/grpc"
 
+	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/authz"
-	"github.com/scree-db/scree/server/certificate"
 	"github.com/scree-db/scree/storage/engine/encryption"
 )
 

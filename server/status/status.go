@@ -19,8 +19,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/authz"
-	"github.com/scree-db/scree/server/certificate"
 )
 
 // Options say what to serve.

@@ -12,8 +12,8 @@ import (
 	"github.com/pingcap/kvproto/pkg/tikvpb"
 	"google.golang.org/grpc"
 
+	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/raftstore"
-	"github.com/scree-db/scree/server/channel"
 )
 
 // lane is the way to one store: a bounded queue, and a goroutine that empties it into a BatchRaft stream. After an error

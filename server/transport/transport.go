@@ -18,8 +18,8 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/raftstore"
-	"github.com/scree-db/scree/server/certificate"
 )
 
 // Resolver finds the address of a store.

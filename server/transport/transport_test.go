@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
 
-	"github.com/scree-db/scree/server/channel"
+	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/server/transport"
 	"github.com/scree-db/scree/tests/ports"
 )

@@ -18,7 +18,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/auth"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/server/certificate"
+	"github.com/scree-db/scree/internal/net/certificate"
 )
 
 // login opens one connection of a user; params begin with a question mark.

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/scree-db/scree/server/certificate"
+	"github.com/scree-db/scree/internal/net/certificate"
 )
 
 // Options tune a Client; the zero value is right for most.

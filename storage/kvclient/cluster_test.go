@@ -8,8 +8,8 @@ import (
 	"os"
 	"testing"
 
+	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/server/node"
-	"github.com/scree-db/scree/server/zaplog"
 	"github.com/scree-db/scree/sql-gateway/session"
 	"github.com/scree-db/scree/storage/kvclient"
 )

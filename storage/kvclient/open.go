@@ -6,10 +6,10 @@ import (
 	"log/slog"
 	"strings"
 
-	"github.com/scree-db/scree/server/certificate"
-	"github.com/scree-db/scree/server/channel"
-	"github.com/scree-db/scree/server/pdclient"
-	"github.com/scree-db/scree/server/zaplog"
+	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/net/channel"
+	"github.com/scree-db/scree/internal/net/pdclient"
+	"github.com/scree-db/scree/internal/net/zaplog"
 )
 
 // Open connects to the cluster whose placement driver answers at pd, host:port. Addresses of further members may follow, separated

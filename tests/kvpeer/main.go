@@ -20,8 +20,8 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
+	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/node"
-	"github.com/scree-db/scree/server/pdclient"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

@@ -32,8 +32,8 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"github.com/scree-db/scree/server/certificate"
-	"github.com/scree-db/scree/server/channel"
+	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/net/channel"
 )
 
 const rules = `

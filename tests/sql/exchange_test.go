@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/server/certificate"
+	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/tests/testcluster"
 )
 

@@ -18,11 +18,11 @@ import (
 
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/raftstore"
-	"github.com/scree-db/scree/server/certificate"
 	"github.com/scree-db/scree/server/garbage"
 	"github.com/scree-db/scree/server/node"
-	"github.com/scree-db/scree/server/zaplog"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/sql-gateway/session"
 	"github.com/scree-db/scree/storage/kvclient"

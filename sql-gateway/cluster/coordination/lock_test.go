@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/scree-db/scree/internal/net/pdclient"
+	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/server/pd"
-	"github.com/scree-db/scree/server/pdclient"
-	"github.com/scree-db/scree/server/zaplog"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 )
 

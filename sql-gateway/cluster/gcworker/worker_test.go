@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/server/node"
-	"github.com/scree-db/scree/server/zaplog"
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
 	"github.com/scree-db/scree/storage/kvclient"
 )

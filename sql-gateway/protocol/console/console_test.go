@@ -19,8 +19,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/server/node"
-	"github.com/scree-db/scree/server/zaplog"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/protocol/console"
 	"github.com/scree-db/scree/sql-gateway/session"

@@ -26,9 +26,9 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"github.com/scree-db/scree/server/certificate"
+	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/server/node"
-	"github.com/scree-db/scree/server/zaplog"
 	scree "github.com/scree-db/scree/sql-gateway/protocol/flightsql"
 	"github.com/scree-db/scree/sql-gateway/session"
 	"github.com/scree-db/scree/storage/kvclient"

@@ -19,8 +19,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/server/node"
-	"github.com/scree-db/scree/server/zaplog"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"

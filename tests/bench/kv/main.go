@@ -20,7 +20,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/scree-db/scree/server/zaplog"
+	"github.com/scree-db/scree/internal/net/zaplog"
 )
 
 // options are the flags.

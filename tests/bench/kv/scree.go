@@ -17,8 +17,8 @@ import (
 	"github.com/pingcap/kvproto/pkg/tikvpb"
 	"google.golang.org/grpc"
 
-	"github.com/scree-db/scree/server/channel"
-	"github.com/scree-db/scree/server/pdclient"
+	"github.com/scree-db/scree/internal/net/channel"
+	"github.com/scree-db/scree/internal/net/pdclient"
 )
 
 // connections a client of TiKV opens to a store; each has one stream of batches.

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc/mem"
 
-	"github.com/scree-db/scree/server/channel"
+	"github.com/scree-db/scree/internal/net/channel"
 )
 
 // A decoded message does not share memory with gRPC's buffers.

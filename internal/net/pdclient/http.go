@@ -14,7 +14,7 @@ import (
 
 	pdhttp "github.com/tikv/pd/client/http"
 
-	"github.com/scree-db/scree/server/certificate"
+	"github.com/scree-db/scree/internal/net/certificate"
 )
 
 // StoreInfos lists all stores but the buried, with what the placement driver knows of them, by id.

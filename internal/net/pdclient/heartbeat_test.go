@@ -10,7 +10,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/server/pdclient"
+	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/tests/ports"
 )
 

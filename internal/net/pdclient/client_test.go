@@ -11,9 +11,9 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/internal/net/pdclient"
+	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/server/pd"
-	"github.com/scree-db/scree/server/pdclient"
-	"github.com/scree-db/scree/server/zaplog"
 	"github.com/scree-db/scree/tests/ports"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/scree-db/scree/server/channel"
-	"github.com/scree-db/scree/server/zaplog"
+	"github.com/scree-db/scree/internal/net/channel"
+	"github.com/scree-db/scree/internal/net/zaplog"
 )
 
 // Etcd connects to the etcd of the placement driver, and keeps connected to it while members come and go. The caller closes the client.

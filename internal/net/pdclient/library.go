@@ -10,7 +10,7 @@ import (
 	"github.com/tikv/pd/client/pkg/caller"
 	"google.golang.org/grpc"
 
-	"github.com/scree-db/scree/server/channel"
+	"github.com/scree-db/scree/internal/net/channel"
 )
 
 // library is a client of tikv/pd. It reads the certificates of authorities once, so that there is a new one when these have changed.

@@ -24,8 +24,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/codec/tso"
-	"github.com/scree-db/scree/server/certificate"
-	"github.com/scree-db/scree/server/channel"
+	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/net/channel"
 )
 
 // Options tune a Client; the zero value is right for a client of a remote placement driver.

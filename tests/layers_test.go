@@ -1,0 +1,167 @@
+// Package tests checks rules that apply to the whole source tree. Its subpackages test processes and clusters.
+package tests
+
+import (
+	"errors"
+	"go/build"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+const module = "github.com/scree-db/scree/"
+
+// layers lists the packages from the bottom up. A package imports only from lower layers. "dir/*" stands for the packages below
+// dir; "sql-gateway/" is abbreviated to "@".
+var layers = []string{
+	"internal/spelling internal/yield internal/logfile internal/clock internal/sqlquote",
+	"codec/* executor/optimization internal/ratelimit",
+	"internal/net/certificate internal/net/zaplog internal/files/objectstore",
+	"internal/net/channel internal/files/objectstore/objectstoretest server/certificate",
+	"internal/net/pdclient",
+
+	"storage storage/engine/encryption executor/expr executor/spill executor/priority",
+	"executor/agg storage/engine",
+	"executor executor/dagjson storage/mvcc storage/storagetest raftstore/raftlog",
+	"storage/txn storage/raw storage/columnar raftstore storage/kvclient",
+	"coprocessor raftstore/raftsim server/hotspot internal/files/pairsort",
+	"server/authz server/pd/cluster",
+	"server/pd/schedule",
+	"server/kvservice server/flight server/transport server/deadlock server/garbage server/importer server/pd",
+	"server/resolvedts server/status",
+	"server/node",
+
+	"@sqlerr @parse/syntax @kvclient @meta/account @meta/statistics @exec/fulltext @protocol/wire @cluster/coordination",
+	"@parse/syntax/syntaxtest @meta/schema @observe/audit @observe/insight internal/files/tabular",
+	"@parse/dialect @meta/sysvar @meta/placement @meta/autoid @replication/changes internal/files/fileimport",
+	"@meta/catalog @kv/distsql @kv/record @kv/userlock @exec/program @exec/convert @planner/hint @planner/scalar",
+	"@cluster/gcworker @cluster/ttlworker @cluster/resourcegroup @cluster/backup",
+	"@replication/binlog @replication/replica @replication/changes/changestest @meta/infoschema",
+	"@planner/keyrange @planner/logical @replication/replica/replicatest",
+	"@planner/cost",
+	"@planner/access @planner/bind",
+	"@planner/physical @planner/rewrite",
+	"@planner/exec",
+	"@planner",
+	"@exec/dml @exec/show",
+	"@exec/load @exec/backfill",
+	"@exec/maintenance @meta/privilege @kv/transaction @protocol/console @protocol/flightsql",
+	"@exec/ddl @replication/apply",
+	"@session",
+
+	"internal/cli/tpch internal/cli/shell internal/cli/mysqlimport internal/cli/ctl",
+	"internal/cli/bench server/sqlgateway",
+	"server/embedded server/process",
+	"cmd/scree",
+}
+
+// forbidden lists imports that the order of the layers would allow. The exceptions are prefixes of imports that remain allowed.
+var forbidden = []struct {
+	from, to   string
+	exceptions []string
+}{
+	{from: "executor", to: "storage"},
+	{from: "storage", to: "executor", exceptions: []string{"executor/priority"}},
+	{from: "sql-gateway", to: "storage", exceptions: []string{"storage/kvclient"}},
+	{from: "sql-gateway", to: "raftstore"},
+	{from: "sql-gateway", to: "coprocessor"},
+	{from: "sql-gateway", to: "server"},
+	{from: "internal", to: "server"},
+}
+
+// reservedLibraries maps a library to the parts of the project that may import it.
+var reservedLibraries = map[string]string{
+	"github.com/cockroachdb/pebble/v2":   "storage/engine",
+	"go.etcd.io/raft/v3":                 "raftstore",
+	"github.com/pingcap/tidb/pkg/parser": "sql-gateway internal/cli/shell",
+	"go.etcd.io/etcd/server/v3":          "server/pd",
+	"github.com/pingcap/go-tpc":          "internal/cli/tpch",
+	"github.com/minio/minio-go/v7":       "internal/files/objectstore",
+}
+
+// sharedFileSystem is the part of Pebble that any package may import: the file system interface.
+const sharedFileSystem = "github.com/cockroachdb/pebble/v2/vfs"
+
+// mayUseRegexp lists the gateway's packages that match names and numbers with regular expressions.
+var mayUseRegexp = []string{"sql-gateway/exec/fulltext", "sql-gateway/planner/scalar", "sql-gateway/meta/schema"}
+
+func TestImportLayers(t *testing.T) {
+	for pkg, imports := range productionImports(t) {
+		require.NotEqual(t, -1, layerOf(pkg), "%s is in no layer", pkg)
+		for _, path := range imports {
+			to, ours := strings.CutPrefix(path, module)
+			if !ours || within(pkg, "codec") && within(to, "codec") {
+				continue
+			}
+			require.Less(t, layerOf(to), layerOf(pkg), "%s must not import %s", pkg, to)
+			for _, rule := range forbidden {
+				if within(pkg, rule.from) && within(to, rule.to) {
+					require.Contains(t, rule.exceptions, to, "%s must not import %s", pkg, to)
+				}
+			}
+		}
+	}
+}
+
+func TestReservedLibraries(t *testing.T) {
+	for pkg, imports := range productionImports(t) {
+		for _, path := range imports {
+			for library, owners := range reservedLibraries {
+				if within(path, library) && path != sharedFileSystem {
+					allowed := slices.ContainsFunc(strings.Fields(owners), func(owner string) bool { return within(pkg, owner) })
+					require.True(t, allowed, "%s imports %s, which only %s may", pkg, path, owners)
+				}
+			}
+		}
+	}
+}
+
+// TestSQLIsNotParsedWithRegexp keeps a single scanner that knows where strings and comments end.
+func TestSQLIsNotParsedWithRegexp(t *testing.T) {
+	for pkg, imports := range productionImports(t) {
+		if (within(pkg, "sql-gateway") || within(pkg, "internal/cli") || within(pkg, "internal/files")) &&
+			slices.Contains(imports, "regexp") {
+			require.Contains(t, mayUseRegexp, pkg, "SQL is scanned by sql-gateway/parse/syntax")
+		}
+	}
+}
+
+// productionImports maps each package outside tests/ and tools/ to the imports of its non-test files.
+func productionImports(t *testing.T) map[string][]string {
+	imports := map[string][]string{}
+	err := filepath.WalkDir("..", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.IsDir() || path == ".." {
+			return err
+		}
+		pkg := strings.TrimPrefix(filepath.ToSlash(path), "../")
+		if strings.HasPrefix(entry.Name(), ".") || entry.Name() == "testdata" || slices.Contains([]string{"tests", "tools", "bin"}, pkg) {
+			return fs.SkipDir
+		}
+		p, err := build.ImportDir(path, 0)
+		if _, empty := errors.AsType[*build.NoGoError](err); empty {
+			return nil
+		}
+		imports[pkg] = p.Imports
+		return err
+	})
+	require.NoError(t, err)
+	require.Greater(t, len(imports), 20, "the walk must find the packages")
+	return imports
+}
+
+// layerOf returns the index of the package's layer, or -1.
+func layerOf(pkg string) int {
+	return slices.IndexFunc(layers, func(layer string) bool {
+		return slices.ContainsFunc(strings.Fields(strings.ReplaceAll(layer, "@", "sql-gateway/")), func(pattern string) bool {
+			dir, wildcard := strings.CutSuffix(pattern, "*")
+			return pattern == pkg || wildcard && strings.HasPrefix(pkg, dir)
+		})
+	})
+}
+
+// within reports whether path is dir or below it.
+func within(path, dir string) bool { return path == dir || strings.HasPrefix(path, dir+"/") }
