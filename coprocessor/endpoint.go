@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"math/rand/v2"
 	"runtime"
 	"runtime/debug"
 	"sync/atomic"
@@ -14,13 +16,10 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/tipb/go-tipb"
 
-	"log/slog"
-	"math/rand/v2"
-
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/executor/priority"
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/mvcc"
@@ -85,7 +84,7 @@ func NewEndpoint(store storage.Store, c *txn.Concurrency, o Options) *Endpoint {
 		o.Now = time.Now
 	}
 	if o.Sleep == nil {
-		o.Sleep = priority.Sleep
+		o.Sleep = clock.Sleep
 	}
 	if o.Random == nil {
 		o.Random = rand.Uint64

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/scree-db/scree/executor/priority"
+	"github.com/scree-db/scree/internal/yield"
 	"github.com/scree-db/scree/storage"
 )
 
@@ -72,18 +73,18 @@ func (t *slot) spare() *slot {
 	if s.waiting.Load() > 0 || t.pacer.Outranked(now) || !s.sem.TryAcquire(1) {
 		return nil
 	}
-	return &slot{s: s, held: true, taken: now, breather: breathers.Get().(*breather), pacer: t.pacer.Another(now)}
+	return &slot{s: s, held: true, taken: now, yielded: now, pacer: t.pacer.Another(now)}
 }
 
 // slot is one request's share: nil for requests that are too small to queue.
 type slot struct {
 	s *slots
 	// free is how many batches the request still reads without a slot.
-	free     int
-	held     bool
-	taken    time.Time
-	breather *breather // while held
-	pacer    priority.Pacer
+	free    int
+	held    bool
+	taken   time.Time
+	yielded time.Time // when the request last let network goroutines run
+	pacer   priority.Pacer
 }
 
 // freeBatches is how many batches a request may read before it needs a slot. Scans begin with small ones: a request of some hundred rows is over
@@ -99,8 +100,8 @@ func (t *slot) take(ctx context.Context) error {
 		return err
 	}
 	t.held, t.taken = true, t.s.now()
+	t.yielded = t.taken
 	t.pacer.Resume(t.taken)
-	t.breather = breathers.Get().(*breather)
 	return nil
 }
 
@@ -110,7 +111,6 @@ func (t *slot) give() {
 		t.s.held(t.s.now().Sub(t.taken))
 		t.s.sem.Release(1)
 		t.held = false
-		breathers.Put(t.breather)
 	}
 }
 
@@ -134,8 +134,15 @@ func (t *slot) yield(ctx context.Context) error {
 	}
 	if t.s.waiting.Load() == 0 {
 		t.taken = now // nobody has waited for this one so far
-		return t.breather.pause(now)
+		if now.Sub(t.yielded) >= yieldInterval {
+			t.yielded = now
+			yield.Now()
+		}
+		return nil
 	}
 	t.give()
 	return t.take(ctx)
 }
+
+// yieldInterval is how long a request computes before it lets goroutines run that wait for the network.
+const yieldInterval = 500 * time.Microsecond

@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/internal/cli/shell"
 	"github.com/scree-db/scree/internal/files/objectstore"
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // isDump tells files of SQL statements by their names.
@@ -49,7 +50,7 @@ func (f *importFlags) runDumps(cmd *cobra.Command, paths []string) (err error) {
 	}
 	o := shell.Options{Server: server, Batch: true, Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr()}
 	first := o
-	first.Execute = "CREATE DATABASE IF NOT EXISTS `" + strings.ReplaceAll(f.database, "`", "``") + "`"
+	first.Execute = "CREATE DATABASE IF NOT EXISTS " + sqlquote.Identifier(f.database)
 	if err := shell.Run(cmd.Context(), first); err != nil {
 		return explainLogin(err)
 	}

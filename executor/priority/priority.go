@@ -55,18 +55,6 @@ func NewScheduler(now func() time.Time, sleep func(ctx context.Context, d time.D
 	return &Scheduler{now: now, sleep: sleep}
 }
 
-// Sleep waits for d, or for the end of ctx. It is what a Scheduler outside of tests sleeps with.
-func Sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}
-
 // Note records that a request of priority p is active.
 func (s *Scheduler) Note(p Priority, now time.Time) {
 	seen, ns := &s.seen[p.level()], now.UnixNano()

@@ -24,6 +24,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/engine"
@@ -76,18 +77,7 @@ func (o *Options) fill() {
 		o.Now = time.Now
 	}
 	if o.Sleep == nil {
-		o.Sleep = sleep
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-t.C:
-		return nil
+		o.Sleep = clock.Sleep
 	}
 }
 

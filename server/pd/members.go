@@ -16,6 +16,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"google.golang.org/grpc"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/internal/net/zaplog"
 )
@@ -104,7 +105,7 @@ func (s *Server) join(ctx context.Context) (string, error) {
 		case !errors.Is(err, rpctypes.ErrTooManyLearners) && !errors.Is(err, rpctypes.ErrUnhealthy):
 			return "", err
 		}
-		if late := pause(ctx, joinRetry); late != nil {
+		if late := clock.Sleep(ctx, joinRetry); late != nil {
 			return "", errors.Join(late, err)
 		}
 	}
@@ -160,18 +161,9 @@ func (s *Server) settle(ctx context.Context) error {
 		if !errors.Is(err, rpctypes.ErrMemberLearnerNotReady) {
 			return fmt.Errorf("become a voting member: %w", err)
 		}
-		if err := pause(ctx, memberRetry); err != nil {
+		if err := clock.Sleep(ctx, memberRetry); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }

@@ -18,6 +18,7 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3client"
 	"google.golang.org/grpc"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/authz"
 	"github.com/scree-db/scree/storage/engine/encryption"
@@ -181,7 +182,7 @@ func (s *Server) run(ctx context.Context, lead *reign) error {
 		}
 		if err != nil {
 			s.o.Logger.Warn("cannot take part in the election of a placement driver", "err", err)
-			err = pause(ctx, memberRetry)
+			err = clock.Sleep(ctx, memberRetry)
 		}
 		if err != nil {
 			return nil

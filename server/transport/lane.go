@@ -12,6 +12,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/tikvpb"
 	"google.golang.org/grpc"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/raftstore"
 )
@@ -90,7 +91,7 @@ func (l *lane) run() {
 		for _, msg := range l.take() {
 			l.t.lost(msg)
 		}
-		l.t.sleep(backoff)
+		_ = clock.Sleep(l.t.ctx, backoff) // the loop checks for a closed transport
 		backoff = min(2*backoff, backoffMax)
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"strconv"
 	"sync"
-	"time"
 
 	"github.com/pingcap/kvproto/pkg/eraftpb"
 	"github.com/pingcap/kvproto/pkg/raft_serverpb"
@@ -271,14 +270,4 @@ func (t *Transport) Snapshot(stream tikvpb.Tikv_SnapshotServer) error {
 		return status.Error(codes.Aborted, err.Error())
 	}
 	return stream.SendAndClose(&raft_serverpb.Done{})
-}
-
-// sleep waits for d, or until the transport is closed.
-func (t *Transport) sleep(d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-t.ctx.Done():
-	case <-timer.C:
-	}
 }

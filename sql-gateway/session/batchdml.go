@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -118,9 +119,9 @@ func (e batchDML) column(stmt *ast.NonTransactionalDMLStmt) (name string, ft *ti
 	case len(handles) > 0:
 		col = def.Columns[handles[0]]
 	default:
-		return schema.Quote(alias) + "." + planner.RowIDName, &tipb.FieldType{Tp: column.TypeLongLong, Flag: column.FlagNotNull}, nil
+		return sqlquote.Identifier(alias) + "." + planner.RowIDName, &tipb.FieldType{Tp: column.TypeLongLong, Flag: column.FlagNotNull}, nil
 	}
-	return schema.Quote(alias) + "." + schema.Quote(col.Name), col.Type, nil
+	return sqlquote.Identifier(alias) + "." + sqlquote.Identifier(col.Name), col.Type, nil
 }
 
 // end is the value up to which there are as many rows as a batch has; nil: there are fewer.

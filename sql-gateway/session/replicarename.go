@@ -5,6 +5,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
@@ -52,7 +53,7 @@ func (n *databaseNames) in(text string, mode mysql.SQLMode) string {
 		}
 		if now, ok := n.changed[at]; ok {
 			b.WriteString(text[from:p.From])
-			b.WriteString(schema.Quote(now))
+			b.WriteString(sqlquote.Identifier(now))
 			from = p.To()
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
@@ -250,7 +251,7 @@ func (st *rowsStatement) text(c *replica.Change, rows int) (string, error) {
 			}
 		}
 	}
-	name := schema.Quote(st.table.DB) + "." + schema.Quote(st.table.Name)
+	name := sqlquote.Identifier(st.table.DB) + "." + sqlquote.Identifier(st.table.Name)
 	switch c.Kind {
 	case replica.Insert:
 		row := ", (" + strings.TrimSuffix(strings.Repeat("?, ", len(st.after)), ", ") + ")"
@@ -265,7 +266,7 @@ func (st *rowsStatement) text(c *replica.Change, rows int) (string, error) {
 func (st *rowsStatement) names(columns []int, suffix, between string) string {
 	list := make([]string, len(columns))
 	for i, c := range columns {
-		list[i] = schema.Quote(st.logged[c].Name) + suffix
+		list[i] = sqlquote.Identifier(st.logged[c].Name) + suffix
 	}
 	return strings.Join(list, between)
 }
@@ -280,7 +281,7 @@ func (st *rowsStatement) where(row *replica.Row) string {
 		if col.Generated != nil || !row.Has(i) {
 			continue
 		}
-		name := schema.Quote(col.Name)
+		name := sqlquote.Identifier(col.Name)
 		st.before = append(st.before, i)
 		switch {
 		case col.Type.Tp == column.TypeJSON:

@@ -20,8 +20,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/executor/priority"
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
 	"github.com/scree-db/scree/sql-gateway/cluster/resourcegroup"
@@ -183,7 +183,7 @@ func NewServer(cfg Config) (*Server, error) {
 		return nil, err // they were those of connections to a process that has died
 	}
 	s.placement.Driver = cfg.Placement
-	s.governor = resourcegroup.New(resourcegroup.Options{Now: time.Now, Sleep: priority.Sleep, Logger: s.log})
+	s.governor = resourcegroup.New(resourcegroup.Options{Now: time.Now, Sleep: clock.Sleep, Logger: s.log})
 	s.txns = &transaction.Gateway{Client: cfg.Client, Catalog: s.catalog, SafePoints: cfg.SafePoints, Insight: s.insight, ReadOnly: s.readOnly}
 	if s.listener == nil {
 		if err := s.checkExposure(cfg.Addr); err != nil {

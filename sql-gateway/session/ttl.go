@@ -6,13 +6,14 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/internal/ratelimit"
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/cluster/ttlworker"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -28,7 +29,7 @@ func (s *Server) runTTL(ctx context.Context) { ttlworker.New(s.ttlOptions(time.N
 
 func (s *Server) ttlOptions(now func() time.Time) ttlworker.Options {
 	var locks *coordination.Locks
-	var pace pacer
+	var deletes ratelimit.Bucket // shared by all jobs of the gateway
 	return ttlworker.Options{
 		ID: s.cfg.GatewayID, Client: s.client, Now: now, Logger: s.log, Tables: s.expiringTables, Settings: s.ttlSettings,
 		Leads: func(ctx context.Context) (bool, error) {
@@ -51,7 +52,11 @@ func (s *Server) ttlOptions(now func() time.Time) ttlworker.Options {
 			}
 			return s.deleteExpired(ctx, table, job, func(rows uint64) error {
 				job.Deleted(rows)
-				return pace.wait(ctx, rows, s.globals.Values().Int("tidb_ttl_delete_rate_limit"))
+				rate := s.globals.Values().Int("tidb_ttl_delete_rate_limit")
+				if rate <= 0 || rows == 0 {
+					return ctx.Err()
+				}
+				return deletes.Wait(ctx, ratelimit.Limit{Rate: float64(rate)}, float64(rows))
 			})
 		},
 	}
@@ -101,7 +106,7 @@ func (s *Server) deleteExpired(ctx context.Context, t *schema.Table, job ttlwork
 	if t.Partitioning != nil {
 		from = from[:0]
 		for _, p := range t.Partitioning.Partitions {
-			from = append(from, " PARTITION ("+schema.Quote(p.Name)+")")
+			from = append(from, " PARTITION ("+sqlquote.Identifier(p.Name)+")")
 		}
 	}
 	for _, partition := range from {
@@ -126,13 +131,13 @@ type expiry struct {
 
 func newExpiry(ses *Session, t *schema.Table, partition, expire string) *expiry {
 	x := &expiry{
-		ses: ses, table: schema.Quote(t.DB) + "." + schema.Quote(t.Name) + partition, batch: uint64(ses.vars.Int("tidb_ttl_delete_batch_size")),
-		expired: schema.Quote(t.TTLColumn().Name) + " < " + expire,
+		ses: ses, table: sqlquote.Identifier(t.DB) + "." + sqlquote.Identifier(t.Name) + partition, batch: uint64(ses.vars.Int("tidb_ttl_delete_batch_size")),
+		expired: sqlquote.Identifier(t.TTLColumn().Name) + " < " + expire,
 		key:     planner.RowIDName, keyType: &tipb.FieldType{Tp: column.TypeLongLong},
 	}
 	if handles := t.HandleColumns(); len(handles) > 0 {
 		first := t.Columns[handles[0]]
-		x.key, x.keyType, x.several = schema.Quote(first.Name), first.Type, len(handles) > 1
+		x.key, x.keyType, x.several = sqlquote.Identifier(first.Name), first.Type, len(handles) > 1
 	}
 	return x
 }
@@ -176,33 +181,6 @@ func (x *expiry) statement(ctx context.Context, verb, end string, from, to *wire
 		return nil, 0, err
 	}
 	return st.run(ctx, params...)
-}
-
-// pacer spreads the work of all jobs of a gateway over time.
-type pacer struct {
-	mu   sync.Mutex
-	free time.Time
-}
-
-// wait returns when so many rows may have been deleted at a rate for each second; 0 is none.
-func (p *pacer) wait(ctx context.Context, rows uint64, rate int64) error {
-	if rate <= 0 || rows == 0 {
-		return ctx.Err()
-	}
-	p.mu.Lock()
-	if now := time.Now(); p.free.Before(now) {
-		p.free = now
-	}
-	p.free = p.free.Add(time.Duration(float64(rows) / float64(rate) * float64(time.Second)))
-	pause := time.NewTimer(time.Until(p.free))
-	p.mu.Unlock()
-	defer pause.Stop()
-	select {
-	case <-pause.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }
 
 // TTLStates implements infoschema.Activity.

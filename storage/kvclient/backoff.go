@@ -101,15 +101,3 @@ func (e *budgetError) Error() string {
 }
 
 func (e *budgetError) Unwrap() error { return e.cause }
-
-// timerSleep is the Options.Sleep of production.
-func timerSleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}

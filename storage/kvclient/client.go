@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/certificate"
 )
 
@@ -45,7 +46,7 @@ func (o *Options) fill() {
 	setDefault(&o.ReadBudget, 20*time.Second)
 	setDefault(&o.WriteBudget, 40*time.Second)
 	if o.Sleep == nil {
-		o.Sleep = timerSleep
+		o.Sleep = clock.Sleep
 	}
 	if o.Now == nil {
 		o.Now = time.Now

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/internal/cli/tpch"
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // copyTables is how many random tables TestCopies makes.
@@ -55,7 +56,7 @@ func (c *copier) rows(query string) []string {
 func (c *copier) created(db, kind, name string) string {
 	c.Helper()
 	c.exec("USE " + db)
-	rows, err := c.conn.QueryContext(context.Background(), "SHOW CREATE "+kind+" "+quoted(name))
+	rows, err := c.conn.QueryContext(context.Background(), "SHOW CREATE "+kind+" "+sqlquote.Identifier(name))
 	require.NoError(c, err)
 	defer rows.Close()
 	columns, err := rows.Columns()
@@ -85,13 +86,13 @@ func (c *copier) table(tbl *tableSample) {
 	c.compareSchema(tbl.name)
 	c.insertDefaults("copy", tbl)
 	c.view(tbl)
-	c.exec("DROP TABLE script." + quoted(tbl.name) + ", copy." + quoted(tbl.name))
+	c.exec("DROP TABLE script." + sqlquote.Identifier(tbl.name) + ", copy." + sqlquote.Identifier(tbl.name))
 }
 
 func (c *copier) insertDefaults(db string, tbl *tableSample) {
 	c.Helper()
-	c.exec(fmt.Sprintf("INSERT INTO %s.%s () VALUES ()", db, quoted(tbl.name)))
-	require.Equal(c, []string{tbl.defaults()}, c.rows(fmt.Sprintf("SELECT %s FROM %s.%s", tbl.shown(), db, quoted(tbl.name))), tbl.create())
+	c.exec(fmt.Sprintf("INSERT INTO %s.%s () VALUES ()", db, sqlquote.Identifier(tbl.name)))
+	require.Equal(c, []string{tbl.defaults()}, c.rows(fmt.Sprintf("SELECT %s FROM %s.%s", tbl.shown(), db, sqlquote.Identifier(tbl.name))), tbl.create())
 }
 
 func (c *copier) compareSchema(name string) {
@@ -111,12 +112,12 @@ func (c *copier) view(tbl *tableSample) {
 	text := "a'b\\c\n%_"
 	c.exec("USE script")
 	c.exec(fmt.Sprintf("CREATE VIEW `v``1` AS WITH x AS (SELECT *, 1 + 2 FROM %s) SELECT x.*, %s AS `te``xt`, (SELECT COUNT(*) FROM script.%s) AS n FROM x",
-		quoted(tbl.name), literal(text), quoted(tbl.name)))
+		sqlquote.Identifier(tbl.name), literal(text), sqlquote.Identifier(tbl.name)))
 	create := c.created("script", "VIEW", "v`1")
 	c.exec("USE copy")
 	c.exec(create)
 	require.Equal(c, create, c.created("copy", "VIEW", "v`1"))
-	c.exec("DELETE FROM copy." + quoted(tbl.name))
+	c.exec("DELETE FROM copy." + sqlquote.Identifier(tbl.name))
 	require.Equal(c, []string{"1\t1"}, c.rows("SELECT n, `te``xt` = "+literal(text)+" FROM script.`v``1`"))
 	require.Equal(c, []string{"0"}, c.rows("SELECT COUNT(*) FROM copy.`v``1`"))
 	c.exec("DROP VIEW script.`v``1`, copy.`v``1`")
@@ -138,9 +139,9 @@ type columnSample struct {
 func (s *tableSample) create() string {
 	lines := make([]string, 0, len(s.columns)+len(s.indexes))
 	for _, c := range s.columns {
-		lines = append(lines, fmt.Sprintf("%s %s COMMENT %s", quoted(c.name), c.def, literal(c.comment)))
+		lines = append(lines, fmt.Sprintf("%s %s COMMENT %s", sqlquote.Identifier(c.name), c.def, literal(c.comment)))
 	}
-	return fmt.Sprintf("CREATE TABLE %s (%s) %s COMMENT=%s", quoted(s.name), strings.Join(append(lines, s.indexes...), ", "), s.options, literal(s.comment))
+	return fmt.Sprintf("CREATE TABLE %s (%s) %s COMMENT=%s", sqlquote.Identifier(s.name), strings.Join(append(lines, s.indexes...), ", "), s.options, literal(s.comment))
 }
 
 func (s *tableSample) shown() string {
@@ -159,8 +160,6 @@ func (s *tableSample) defaults() string {
 	return strings.Join(parts, "\t")
 }
 
-func quoted(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
-
 func literal(s string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `\'`, "\x00", `\0`).Replace(s) + "'"
 }
@@ -174,10 +173,10 @@ func randomTable(prefix string, rng *rand.Rand) *tableSample {
 	for i := range 1 + rng.IntN(6) {
 		c := randomColumn(rng)
 		c.name, c.comment = fmt.Sprintf("%d%s", i, randomText(rng, 4)), randomText(rng, 8)
-		c.shown = strings.ReplaceAll(c.shown, "?", quoted(c.name))
+		c.shown = strings.ReplaceAll(c.shown, "?", sqlquote.Identifier(c.name))
 		if rng.IntN(4) == 0 {
 			s.indexes = append(s.indexes, fmt.Sprintf("%s %s (%s) COMMENT %s", pick(rng, "KEY", "UNIQUE KEY"),
-				quoted(fmt.Sprintf("%d%s", i, randomText(rng, 4))), quoted(c.name), literal(randomText(rng, 5))))
+				sqlquote.Identifier(fmt.Sprintf("%d%s", i, randomText(rng, 4))), sqlquote.Identifier(c.name), literal(randomText(rng, 5))))
 		}
 		s.columns = append(s.columns, c)
 	}

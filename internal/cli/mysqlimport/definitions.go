@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // definitions copies everything but rows.
@@ -20,7 +22,7 @@ func (d *definitions) tables(ctx context.Context) error {
 	var failed []error
 	made := 0
 	for _, db := range d.result.Databases {
-		def, err := oneRow(ctx, d.from, "SHOW CREATE DATABASE "+quoteName(db))
+		def, err := oneRow(ctx, d.from, "SHOW CREATE DATABASE "+sqlquote.Identifier(db))
 		if err != nil {
 			return err
 		}
@@ -32,7 +34,7 @@ func (d *definitions) tables(ctx context.Context) error {
 	for _, t := range d.copier.tables {
 		def, err := oneRow(ctx, d.from, "SHOW CREATE TABLE "+t.quoted())
 		if err == nil {
-			err = exec(ctx, d.to, "USE "+quoteName(t.db), def["Create Table"])
+			err = exec(ctx, d.to, "USE "+sqlquote.Identifier(t.db), def["Create Table"])
 		}
 		if err != nil {
 			failed = append(failed, fmt.Errorf("table %s.%s: %w", t.db, t.name, err))
@@ -44,7 +46,7 @@ func (d *definitions) tables(ctx context.Context) error {
 		return nil
 	}
 	for _, db := range d.result.Databases {
-		failed = append(failed, exec(ctx, d.to, "DROP DATABASE "+quoteName(db)))
+		failed = append(failed, exec(ctx, d.to, "DROP DATABASE "+sqlquote.Identifier(db)))
 	}
 	return errors.Join(failed...)
 }
@@ -72,7 +74,7 @@ func (d *definitions) programs(ctx context.Context) error {
 	for progress := true; progress && len(list) > 0; {
 		before := len(list)
 		list = slices.DeleteFunc(list, func(p *program) bool {
-			p.err = exec(ctx, d.to, append(slices.Clone(p.settings), "USE "+quoteName(p.db), p.text)...)
+			p.err = exec(ctx, d.to, append(slices.Clone(p.settings), "USE "+sqlquote.Identifier(p.db), p.text)...)
 			return p.err == nil
 		})
 		progress = len(list) < before
@@ -101,7 +103,7 @@ func (d *definitions) find(ctx context.Context, db string, k programKind) ([]*pr
 	}
 	var out []*program
 	for _, name := range names {
-		def, err := oneRow(ctx, d.from, "SHOW CREATE "+k.name+" "+quoteName(db)+"."+quoteName(name))
+		def, err := oneRow(ctx, d.from, "SHOW CREATE "+k.name+" "+sqlquote.Identifier(db)+"."+sqlquote.Identifier(name))
 		if err != nil {
 			return nil, err
 		}

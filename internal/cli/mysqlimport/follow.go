@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // ChannelOf is the name of the channel that follows the source of some databases.
@@ -43,7 +45,7 @@ func (c *copier) follow(ctx context.Context, to *sql.Conn, at Position) error {
 	}
 	var replicated []string
 	for _, db := range c.result.Databases {
-		replicated = append(replicated, quoteName(db))
+		replicated = append(replicated, sqlquote.Identifier(db))
 	}
 	channel := " FOR CHANNEL " + quoteText(c.result.Channel)
 	return exec(ctx, to, "CHANGE REPLICATION SOURCE TO "+strings.Join(options, ", ")+channel,

@@ -257,8 +257,6 @@ func isCode(err error, codes ...uint16) bool {
 	return errors.As(err, &e) && slices.Contains(codes, e.Number)
 }
 
-func quoteName(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
-
 func quoteText(text string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, "'", "''", "\n", `\n`, "\x00", `\0`).Replace(text) + "'"
 }

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // switchLimit bounds the time for which the source is read-only before the cluster has everything.
@@ -92,7 +94,7 @@ func finish(ctx context.Context, from *sql.Conn, to *sql.DB, channel string, dat
 			return err
 		}
 		for _, name := range events {
-			if err := exec(ctx, conn, "ALTER EVENT "+quoteName(db)+"."+quoteName(name)+" ENABLE"); err != nil {
+			if err := exec(ctx, conn, "ALTER EVENT "+sqlquote.Identifier(db)+"."+sqlquote.Identifier(name)+" ENABLE"); err != nil {
 				return err
 			}
 		}

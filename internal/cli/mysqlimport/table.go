@@ -5,6 +5,8 @@ import (
 	"database/sql"
 	"fmt"
 	"strings"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // table is one of the source's, with what is known of its columns.
@@ -19,7 +21,7 @@ type column struct {
 	generated  bool
 }
 
-func (t *table) quoted() string { return quoteName(t.db) + "." + quoteName(t.name) }
+func (t *table) quoted() string { return sqlquote.Identifier(t.db) + "." + sqlquote.Identifier(t.name) }
 
 // stored are the columns that have values of their own.
 func (t *table) stored() (out []column) {
@@ -82,7 +84,7 @@ func readColumns(ctx context.Context, q querier, db string, list []*table) error
 
 // read is the expression that gives a column's value as a text that says all of it.
 func (c column) read() string {
-	name := quoteName(c.name)
+	name := sqlquote.Identifier(c.name)
 	switch {
 	case c.isBytes():
 		return "HEX(" + name + ")"
@@ -125,7 +127,7 @@ func (t *table) query() string {
 func (t *table) load(reader string) string {
 	var into, set []string
 	for i, c := range t.stored() {
-		name := quoteName(c.name)
+		name := sqlquote.Identifier(c.name)
 		switch {
 		case c.isBytes():
 			v := fmt.Sprintf("@v%d", i)

@@ -7,6 +7,8 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // command is one of the shell's own, as MySQL's client has them: by name where a statement would begin, or as a backslash with a letter
@@ -106,7 +108,7 @@ func (s *shell) use(ctx context.Context, name string) error {
 		return fmt.Errorf("use needs the name of a database")
 	}
 	if name[0] != '`' {
-		name = quoteName(name)
+		name = sqlquote.Identifier(name)
 	}
 	if _, err := s.conn.ExecContext(ctx, "USE "+name); err != nil {
 		return pretty(err)
@@ -120,8 +122,6 @@ func (s *shell) use(ctx context.Context, name string) error {
 	_, err := fmt.Fprintln(s.out, "Database changed")
 	return err
 }
-
-func quoteName(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
 
 func (s *shell) print(_ context.Context, text string) error {
 	_, err := fmt.Fprintln(s.out, text)

@@ -12,6 +12,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/reeflective/readline"
 
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
@@ -255,7 +256,7 @@ func written(name string) string {
 	if plain {
 		return name
 	}
-	return quoteName(name)
+	return sqlquote.Identifier(name)
 }
 
 // queryNames runs a query beside the session.

@@ -15,6 +15,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/scree-db/scree/internal/files/tabular"
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // Mode says what becomes of a table that is there already.
@@ -85,21 +86,19 @@ func TableName(file string) string {
 // nameMax is MySQL's longest name of a table, in characters.
 const nameMax = 64
 
-func quoteName(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
-
 func quoteText(text string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, "'", "''", "\n", `\n`, "\x00", `\0`).Replace(text) + "'"
 }
 
 func createTable(name string, t *tabular.Table) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "CREATE TABLE %s (", quoteName(name))
+	fmt.Fprintf(&b, "CREATE TABLE %s (", sqlquote.Identifier(name))
 	keyed := false
 	for i, c := range t.Columns {
 		if i > 0 {
 			b.WriteByte(',')
 		}
-		fmt.Fprintf(&b, "\n  %s %s", quoteName(c.Name), c.Type)
+		fmt.Fprintf(&b, "\n  %s %s", sqlquote.Identifier(c.Name), c.Type)
 		if c.Key && !keyed {
 			keyed = true
 			b.WriteString(" PRIMARY KEY")
@@ -114,7 +113,7 @@ func createTable(name string, t *tabular.Table) string {
 
 // FirstRows is a query for the beginning of the table.
 func (r *Result) FirstRows() string {
-	return "SELECT * FROM " + quoteName(r.Name) + " LIMIT 5"
+	return "SELECT * FROM " + sqlquote.Identifier(r.Name) + " LIMIT 5"
 }
 
 // Import carries a plan out. If it fails, the database is as it was.
@@ -151,7 +150,7 @@ func (l *loader) exec(ctx context.Context, statements ...string) error {
 }
 
 func (l *loader) run(ctx context.Context) error {
-	database := quoteName(l.Database)
+	database := sqlquote.Identifier(l.Database)
 	// Times with a zone were brought to UTC.
 	if err := l.exec(ctx, "CREATE DATABASE IF NOT EXISTS "+database, "USE "+database, "SET time_zone = '+00:00'"); err != nil {
 		return err
@@ -192,7 +191,7 @@ func (l *loader) drop(ctx context.Context, table string) (err error) {
 	}
 	db := sql.OpenDB(connector)
 	defer func() { err = errors.Join(err, db.Close()) }()
-	_, err = db.ExecContext(ctx, "DROP TABLE IF EXISTS "+quoteName(l.Database)+"."+quoteName(table))
+	_, err = db.ExecContext(ctx, "DROP TABLE IF EXISTS "+sqlquote.Identifier(l.Database)+"."+sqlquote.Identifier(table))
 	return err
 }
 
@@ -211,7 +210,7 @@ func (l *loader) fill(ctx context.Context, table string) error {
 		w.CloseWithError(err) // nil is the end of the file
 		written <- err
 	}()
-	err := l.exec(ctx, "LOAD DATA LOCAL INFILE 'Reader::"+name+"' INTO TABLE "+quoteName(table)+" CHARACTER SET utf8mb4")
+	err := l.exec(ctx, "LOAD DATA LOCAL INFILE 'Reader::"+name+"' INTO TABLE "+sqlquote.Identifier(table)+" CHARACTER SET utf8mb4")
 	rows.CloseWithError(errors.Join(err, io.ErrClosedPipe)) // the writer may still be at work if the server has refused the rows
 	if werr := <-written; werr != nil && !errors.Is(werr, io.ErrClosedPipe) {
 		return werr
@@ -240,22 +239,22 @@ func (l *loader) checkWarnings(ctx context.Context) error {
 func (l *loader) appendFrom(ctx context.Context, from string) error {
 	columns := make([]string, len(l.plan.Columns))
 	for i, c := range l.plan.Columns {
-		columns[i] = quoteName(c.Name)
+		columns[i] = sqlquote.Identifier(c.Name)
 	}
 	list := strings.Join(columns, ", ")
-	return l.exec(ctx, "INSERT INTO "+quoteName(l.plan.Name)+" ("+list+") SELECT "+list+" FROM "+quoteName(from))
+	return l.exec(ctx, "INSERT INTO "+sqlquote.Identifier(l.plan.Name)+" ("+list+") SELECT "+list+" FROM "+sqlquote.Identifier(from))
 }
 
 // replaceBy puts another table in the place of the one that may be there.
 func (l *loader) replaceBy(ctx context.Context, by string) error {
 	old := by + "_old"
-	err := l.exec(ctx, "RENAME TABLE "+quoteName(l.plan.Name)+" TO "+quoteName(old)+", "+quoteName(by)+" TO "+quoteName(l.plan.Name))
+	err := l.exec(ctx, "RENAME TABLE "+sqlquote.Identifier(l.plan.Name)+" TO "+sqlquote.Identifier(old)+", "+sqlquote.Identifier(by)+" TO "+sqlquote.Identifier(l.plan.Name))
 	if isCode(err, codeNoSuchTable) {
-		return l.exec(ctx, "RENAME TABLE "+quoteName(by)+" TO "+quoteName(l.plan.Name))
+		return l.exec(ctx, "RENAME TABLE "+sqlquote.Identifier(by)+" TO "+sqlquote.Identifier(l.plan.Name))
 	} else if err != nil {
 		return err
 	}
-	return l.exec(ctx, "DROP TABLE "+quoteName(old))
+	return l.exec(ctx, "DROP TABLE "+sqlquote.Identifier(old))
 }
 
 func isCode(err error, code uint16) bool {

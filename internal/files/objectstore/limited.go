@@ -4,13 +4,14 @@ import (
 	"context"
 	"io"
 
-	"golang.org/x/time/rate"
+	"github.com/scree-db/scree/internal/ratelimit"
 )
 
 // Limited is a Store that reads and writes at most so many bytes a second, all objects together.
 func Limited(s Store, bytesPerSecond int64) Store {
 	burst := int(min(bytesPerSecond, limitedPiece))
-	return &limited{s, pace{burst, rate.NewLimiter(rate.Limit(bytesPerSecond), burst).WaitN}}
+	limit, tokens := ratelimit.Limit{Rate: float64(bytesPerSecond), Burst: float64(burst)}, new(ratelimit.Bucket)
+	return &limited{s, pace{burst, func(ctx context.Context, n int) error { return tokens.Wait(ctx, limit, float64(n)) }}}
 }
 
 // Paced returns a store that calls pause before it writes, and after it has read, some bytes of its objects.

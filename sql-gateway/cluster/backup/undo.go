@@ -9,6 +9,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
@@ -49,9 +50,9 @@ func (a *additions) undo(ctx context.Context) error {
 
 func (a *additions) remove(ctx context.Context, x *addition) error {
 	now := a.catalog.Current()
-	text := "DROP " + x.kind + " " + schema.Quote(x.DB)
+	text := "DROP " + x.kind + " " + sqlquote.Identifier(x.DB)
 	if x.Name != "" {
-		text += "." + schema.Quote(x.Name)
+		text += "." + sqlquote.Identifier(x.Name)
 	}
 	ctx = changes.WithChange(ctx, &changes.SchemaChange{Statement: &changes.Statement{DB: x.DB, Text: text, NoForeignKeyWork: true}})
 	switch x.kind {

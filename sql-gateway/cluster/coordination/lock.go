@@ -13,6 +13,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/scree-db/scree/internal/clock"
 )
 
 // ErrDeadlock means that a lock's holder waits, directly or through others, for a lock of the connection that asks.
@@ -198,7 +200,7 @@ func (m *Member) commit(ctx context.Context, e *entry, queue string, put clientv
 			m.leaseExpired()
 			return nil, ErrLeaseLost
 		}
-		if !transient(err) || !pause(ctx, retryEvery) {
+		if !transient(err) || clock.Sleep(ctx, retryEvery) != nil {
 			return nil, err
 		}
 	}
@@ -209,7 +211,7 @@ func (m *Member) wait(ctx context.Context, e *entry, queue string) error {
 	for {
 		resp, err := m.etcd.Get(ctx, queue, clientv3.WithPrefix(), inOrder)
 		if err != nil {
-			if !transient(err) || !pause(ctx, retryEvery) {
+			if !transient(err) || clock.Sleep(ctx, retryEvery) != nil {
 				return err
 			}
 			continue
@@ -253,7 +255,7 @@ func (m *Member) remove(entries ...*entry) {
 			continue
 		}
 		m.wg.Go(func() {
-			for pause(m.ctx, retryEvery) && !m.tryRemove(part) {
+			for clock.Sleep(m.ctx, retryEvery) == nil && !m.tryRemove(part) {
 			}
 		})
 	}

@@ -13,6 +13,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/scree-db/scree/internal/clock"
 )
 
 const (
@@ -153,7 +155,7 @@ func (m *Member) rejoin() {
 			break
 		}
 		m.log.Info("cannot get a gateway lease; retrying", "err", err)
-		if !pause(m.ctx, retryEvery) {
+		if clock.Sleep(m.ctx, retryEvery) != nil {
 			return
 		}
 	}
@@ -177,16 +179,4 @@ func transient(err error) bool {
 		return e.Code() == codes.Unavailable
 	}
 	return status.Code(err) == codes.Unavailable
-}
-
-// pause waits for d, and returns false if ctx ends before.
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

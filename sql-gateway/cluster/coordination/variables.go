@@ -7,6 +7,8 @@ import (
 	"sync"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/scree-db/scree/internal/clock"
 )
 
 // Variable is the stored value of a global variable.
@@ -95,7 +97,7 @@ func (m *Member) watchVariables(revision int64) {
 				m.rereadVariables()
 			}
 		}
-		if !pause(m.ctx, retryEvery) {
+		if clock.Sleep(m.ctx, retryEvery) != nil {
 			return
 		}
 		revision = m.rereadVariables()
@@ -108,7 +110,7 @@ func (m *Member) rereadVariables() (revision int64) {
 		ctx, cancel := context.WithTimeout(m.ctx, renewEvery)
 		revision, err := m.readVariables(ctx)
 		cancel()
-		if err == nil || !pause(m.ctx, retryEvery) {
+		if err == nil || clock.Sleep(m.ctx, retryEvery) != nil {
 			return revision
 		}
 		m.log.Info("cannot read global variables; retrying", "err", err)

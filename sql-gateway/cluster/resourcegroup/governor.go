@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/executor/priority"
+	"github.com/scree-db/scree/internal/ratelimit"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -47,8 +48,7 @@ func (g *Governor) SetGateways(n int) { g.gateways.Store(int64(max(n, 1))) }
 
 // bucket has the request units that a group may still use. It fills with time, up to those of a second.
 type bucket struct {
-	units   float64 // negative: so many too many have been used
-	filled  time.Time
+	units   ratelimit.Bucket
 	running int // statements
 }
 
@@ -84,36 +84,27 @@ func (g *Governor) delay(group *schema.ResourceGroup) time.Duration {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	b := g.bucket(group.Name)
-	rate := g.fill(b, group)
-	if b.units >= 0 || group.Burstable && g.running == b.running {
+	d := b.units.Consume(g.opts.Now(), g.limit(group), 0)
+	if group.Burstable && g.running == b.running {
 		return 0
 	}
-	return time.Duration(-b.units / rate * float64(time.Second))
+	return d
 }
 
-// fill adds the units of the time that has passed, and returns those of a second.
-func (g *Governor) fill(b *bucket, group *schema.ResourceGroup) (rate float64) {
-	rate = float64(group.RUPerSec) / float64(g.gateways.Load())
-	now := g.opts.Now()
-	if b.filled.IsZero() {
-		b.units = rate
-	} else {
-		b.units = min(rate, b.units+rate*now.Sub(b.filled).Seconds())
-	}
-	b.filled = now
-	return rate
+// limit returns this gateway's share of the group's rate limit.
+func (g *Governor) limit(group *schema.ResourceGroup) ratelimit.Limit {
+	rate := float64(group.RUPerSec) / float64(g.gateways.Load())
+	return ratelimit.Limit{Rate: rate, Burst: rate, MaxWait: debtMax}
 }
 
-// charge takes units that have been used.
+// charge deducts request units that the group has used.
 func (g *Governor) charge(group *schema.ResourceGroup, units float64) {
 	if group.RUPerSec == 0 || units <= 0 {
 		return
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	b := g.bucket(group.Name)
-	rate := g.fill(b, group)
-	b.units = max(b.units-units, -rate*debtMax.Seconds())
+	g.bucket(group.Name).units.Consume(g.opts.Now(), g.limit(group), units)
 }
 
 // await waits until the group may use request units.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -186,5 +187,5 @@ func (k *foreignKeys) findParent(ctx context.Context, ref *reference, r []datum.
 
 // definition is a foreign key as errors show it.
 func definition(child *schema.Table, f *schema.ForeignKey) string {
-	return schema.Quote(child.DB) + "." + schema.Quote(child.Name) + ", " + child.Definition(f)
+	return sqlquote.Identifier(child.DB) + "." + sqlquote.Identifier(child.Name) + ", " + child.Definition(f)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -171,7 +172,7 @@ func check(ctx context.Context, s Session, t *schema.Table) ([]message, error) {
 		if err != nil {
 			return nil, err
 		}
-		entries, err := digest(ctx, s, t, cols, "FORCE INDEX ("+schema.Quote(ix.Name)+")")
+		entries, err := digest(ctx, s, t, cols, "FORCE INDEX ("+sqlquote.Identifier(ix.Name)+")")
 		if err != nil {
 			return nil, err
 		}
@@ -219,7 +220,9 @@ func digest(ctx context.Context, s Session, t *schema.Table, cols []*schema.Colu
 	return contents{row[0], row[1]}, nil
 }
 
-func nameOf(t *schema.Table) string { return schema.Quote(t.DB) + "." + schema.Quote(t.Name) }
+func nameOf(t *schema.Table) string {
+	return sqlquote.Identifier(t.DB) + "." + sqlquote.Identifier(t.Name)
+}
 
 // checksums is CHECKSUM TABLE: equal tables have equal sums, wherever their rows are stored and in whatever order. The sums are not those of
 // MySQL, which depend on its row format. QUICK asks for a sum that is kept with the table: none is.

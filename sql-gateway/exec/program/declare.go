@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -80,7 +81,7 @@ func (p *parser) fieldType(name string, until ...string) *tipb.FieldType {
 
 // FieldType reads the type of a variable, parameter or result.
 func FieldType(o Options, name, text string) (*tipb.FieldType, error) {
-	stmt, err := o.Parse("CREATE TABLE t (" + schema.Quote(name) + " " + text + ")")
+	stmt, err := o.Parse("CREATE TABLE t (" + sqlquote.Identifier(name) + " " + text + ")")
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -36,7 +37,7 @@ func placements(ctx context.Context, q *request, t *Result) error {
 
 func addDatabasePlacement(_ context.Context, q *request, db *schema.Database, t *Result) error {
 	if p := q.Schema().Policy(db.Placement); p != nil {
-		t.Add("DATABASE "+schema.Quote(db.Name), p.Settings(), "SCHEDULED") // it says what new tables get
+		t.Add("DATABASE "+sqlquote.Identifier(db.Name), p.Settings(), "SCHEDULED") // it says what new tables get
 	}
 	return nil
 }
@@ -70,11 +71,11 @@ func addTablePlacement(ctx context.Context, q *request, tbl *schema.Table, t *Re
 }
 
 func addPartitionPlacement(ctx context.Context, q *request, tbl *schema.Table, part *schema.Partition, t *Result) error {
-	return addPlacement(ctx, q, tableTarget(tbl)+" PARTITION "+schema.Quote(part.Name), tbl.PolicyOf(part.ID), []int64{part.ID}, t)
+	return addPlacement(ctx, q, tableTarget(tbl)+" PARTITION "+sqlquote.Identifier(part.Name), tbl.PolicyOf(part.ID), []int64{part.ID}, t)
 }
 
 func tableTarget(t *schema.Table) string {
-	return "TABLE " + schema.Quote(t.DB) + "." + schema.Quote(t.Name)
+	return "TABLE " + sqlquote.Identifier(t.DB) + "." + sqlquote.Identifier(t.Name)
 }
 
 // addPlacement tells how far the regions of some physical ids are that have a policy.

@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"net/netip"
 	"strings"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // Name is what an account is known by: a user's name, and the hosts that the account is for. Host is a pattern with % and _, an address, or a
@@ -32,9 +34,7 @@ func (n Name) String() string { return "'" + n.User + "'@'" + n.Host + "'" }
 func (n Name) Plain() string { return n.User + "@" + n.Host }
 
 // SQL is the form of SHOW GRANTS.
-func (n Name) SQL() string { return quoteName(n.User) + "@" + quoteName(n.Host) }
-
-func quoteName(s string) string { return "`" + strings.ReplaceAll(s, "`", "``") + "`" }
+func (n Name) SQL() string { return sqlquote.Identifier(n.User) + "@" + sqlquote.Identifier(n.Host) }
 
 func quoteText(s string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, "'", `\'`, "\n", `\n`, "\r", `\r`, "\x00", `\0`).Replace(s) + "'"

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // ShowGrants are the statements that give an account its privileges, and those of roles that it uses.
@@ -27,13 +29,13 @@ func (s *Set) ShowGrants(name Name, using []Name) []string {
 	}
 	out := showGlobal(&all, to, option)
 	for _, d := range all.Databases {
-		out = append(out, "GRANT "+d.Privileges.show(onDatabase)+" ON "+quoteName(d.Pattern)+".*"+to+option(d.Privileges))
+		out = append(out, "GRANT "+d.Privileges.show(onDatabase)+" ON "+sqlquote.Identifier(d.Pattern)+".*"+to+option(d.Privileges))
 	}
 	for _, t := range all.Tables {
-		out = append(out, "GRANT "+t.show()+" ON "+quoteName(t.DB)+"."+quoteName(t.Table)+to+option(t.Privileges))
+		out = append(out, "GRANT "+t.show()+" ON "+sqlquote.Identifier(t.DB)+"."+sqlquote.Identifier(t.Table)+to+option(t.Privileges))
 	}
 	for _, r := range all.Routines {
-		out = append(out, "GRANT "+r.Privileges.show(0)+" ON "+r.Kind+" "+quoteName(r.DB)+"."+quoteName(strings.ToLower(r.Name))+to+option(r.Privileges))
+		out = append(out, "GRANT "+r.Privileges.show(0)+" ON "+r.Kind+" "+sqlquote.Identifier(r.DB)+"."+sqlquote.Identifier(strings.ToLower(r.Name))+to+option(r.Privileges))
 	}
 	for _, admin := range []bool{false, true} {
 		var roles []string
@@ -97,7 +99,7 @@ func (t *TableGrant) show() string {
 		var columns []string
 		for _, c := range t.Columns {
 			if c.Privileges&s.bit != 0 {
-				columns = append(columns, quoteName(c.Name))
+				columns = append(columns, sqlquote.Identifier(c.Name))
 			}
 		}
 		if len(columns) > 0 {
@@ -183,7 +185,7 @@ func (a *Account) ShowCreate(secrets bool) string {
 		b.WriteString(" ATTRIBUTE " + quoteText(a.Attribute))
 	}
 	if a.ResourceGroup != "" {
-		b.WriteString(" RESOURCE GROUP `" + strings.ReplaceAll(a.ResourceGroup, "`", "``") + "`")
+		b.WriteString(" RESOURCE GROUP " + sqlquote.Identifier(a.ResourceGroup))
 	}
 	return b.String()
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -69,7 +70,7 @@ func (c *Catalog) enableKeys(ctx context.Context, t *schema.Table) error {
 		Table: &ast.TableName{Schema: ast.NewCIStr(t.DB), Name: ast.NewCIStr(t.Name)},
 		Specs: []*ast.AlterTableSpec{{Tp: ast.AlterTableEnableKeys}},
 	}
-	stmt.SetText(nil, "ALTER TABLE "+schema.Quote(t.DB)+"."+schema.Quote(t.Name)+" ENABLE KEYS")
+	stmt.SetText(nil, "ALTER TABLE "+sqlquote.Identifier(t.DB)+"."+sqlquote.Identifier(t.Name)+" ENABLE KEYS")
 	_, err := c.AlterTable(ctx, t.DB, stmt, Settings{TimeZone: "UTC", Now: c.opts.Now().UnixMicro()})
 	return err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -346,12 +347,10 @@ func afterwards(ctx context.Context) (context.Context, context.CancelFunc) {
 
 // pause waits; the error is ctx's, as 1205 when its time is over.
 func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
+	if clock.Sleep(ctx, d) != nil {
 		return waitError(ctx)
 	}
+	return nil
 }
 
 // waitError is why a wait for others' transactions has ended.

@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/format"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -112,17 +113,17 @@ func (repeatedWith) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 // CreateViewText prints a view as SHOW CREATE VIEW does for a session whose database is db. Names in this database do not say it, so
 // that a dump makes the same view in a copy of the database.
 func CreateViewText(v *schema.Table, db string) string {
-	name, text := schema.Quote(v.DB)+"."+schema.Quote(v.Name), v.View.Select
+	name, text := sqlquote.Identifier(v.DB)+"."+sqlquote.Identifier(v.Name), v.View.Select
 	if strings.EqualFold(v.DB, db) {
-		name, text = schema.Quote(v.Name), withoutDatabase(text, v.DB)
+		name, text = sqlquote.Identifier(v.Name), withoutDatabase(text, v.DB)
 	}
 	at := strings.LastIndexByte(v.View.Definer, '@')
 	cols := make([]string, len(v.Columns))
 	for i, c := range v.Columns {
-		cols[i] = schema.Quote(c.Name)
+		cols[i] = sqlquote.Identifier(c.Name)
 	}
 	out := fmt.Sprintf("CREATE ALGORITHM=%s DEFINER=%s@%s SQL SECURITY %s VIEW %s (%s) AS %s", v.View.AlgorithmName(),
-		schema.Quote(v.View.Definer[:max(at, 0)]), schema.Quote(v.View.Definer[at+1:]), v.View.SecurityType(), name, strings.Join(cols, ", "), text)
+		sqlquote.Identifier(v.View.Definer[:max(at, 0)]), sqlquote.Identifier(v.View.Definer[at+1:]), v.View.SecurityType(), name, strings.Join(cols, ", "), text)
 	if v.View.CheckOption != "" {
 		out += " WITH " + v.View.CheckOption + " CHECK OPTION"
 	}

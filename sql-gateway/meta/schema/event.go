@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // EventKind is that of an event, which is a Routine with a Schedule.
@@ -86,7 +87,7 @@ func (s *Snapshot) Events() (list []*Routine) {
 // CreateEventText prints an event as SHOW CREATE EVENT does. zone is that of its schedule.
 func CreateEventText(r *Routine, zone *time.Location) string {
 	s, text := r.Schedule, func(micros int64) string { return "'" + time.UnixMicro(micros).In(zone).Format(time.DateTime) + "'" }
-	out := "CREATE " + r.definerText() + " EVENT " + Quote(r.Name) + " ON SCHEDULE "
+	out := "CREATE " + r.definerText() + " EVENT " + sqlquote.Identifier(r.Name) + " ON SCHEDULE "
 	if s.At != 0 {
 		out += "AT " + text(s.At)
 	} else {

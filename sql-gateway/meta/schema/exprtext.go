@@ -12,6 +12,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/opcode"
 	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
 	"github.com/pingcap/tidb/pkg/parser/types"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // ExprText prints an expression as MySQL stores those of table definitions: columns in backticks without their table, operators in
@@ -53,7 +55,7 @@ func (p *exprPrinter) expr(node ast.ExprNode) {
 	case *ast.ParenthesesExpr:
 		p.expr(n.Expr)
 	case *ast.ColumnNameExpr:
-		p.text(Quote(n.Name.Name.O))
+		p.text(sqlquote.Identifier(n.Name.Name.O))
 	case *ast.BinaryOperationExpr:
 		p.binary(n)
 	case *ast.UnaryOperationExpr:
@@ -412,14 +414,14 @@ func (c *Column) Reference() string {
 	if c.Hidden {
 		return "(" + c.Generated.Expr + ")"
 	}
-	return Quote(c.Name)
+	return sqlquote.Identifier(c.Name)
 }
 
 // checksText prints the CHECK constraints by name.
 func checksText(t *Table) string {
 	var b strings.Builder
 	for _, c := range slices.SortedFunc(slices.Values(t.Checks), func(a, b *Check) int { return strings.Compare(a.Name, b.Name) }) {
-		fmt.Fprintf(&b, ",\n  CONSTRAINT %s CHECK (%s)", Quote(c.Name), c.Expr)
+		fmt.Fprintf(&b, ",\n  CONSTRAINT %s CHECK (%s)", sqlquote.Identifier(c.Name), c.Expr)
 		if c.Idle {
 			b.WriteString(" /*!80016 NOT ENFORCED */")
 		}

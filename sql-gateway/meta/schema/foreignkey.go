@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // ForeignKey is a constraint of the table that has it, the child: its columns are NULL or those of a row of the parent. Immutable.
@@ -123,17 +125,17 @@ func (t *Table) Definition(f *ForeignKey) string {
 func (t *Table) definition(f *ForeignKey, withDB bool) string {
 	columns := make([]string, len(f.Columns))
 	for i, offset := range t.ChildColumns(f) {
-		columns[i] = Quote(t.Columns[offset].Name)
+		columns[i] = sqlquote.Identifier(t.Columns[offset].Name)
 	}
 	refs := make([]string, len(f.RefColumns))
 	for i, name := range f.RefColumns {
-		refs[i] = Quote(name)
+		refs[i] = sqlquote.Identifier(name)
 	}
-	parent := Quote(f.RefTable)
+	parent := sqlquote.Identifier(f.RefTable)
 	if withDB {
-		parent = Quote(f.RefDB) + "." + parent
+		parent = sqlquote.Identifier(f.RefDB) + "." + parent
 	}
-	text := fmt.Sprintf("CONSTRAINT %s FOREIGN KEY (%s) REFERENCES %s (%s)", Quote(f.Name), strings.Join(columns, ", "), parent, strings.Join(refs, ", "))
+	text := fmt.Sprintf("CONSTRAINT %s FOREIGN KEY (%s) REFERENCES %s (%s)", sqlquote.Identifier(f.Name), strings.Join(columns, ", "), parent, strings.Join(refs, ", "))
 	if f.OnDelete != NoAction {
 		text += " ON DELETE " + string(f.OnDelete)
 	}

@@ -8,6 +8,8 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // A statement that writes a table looks up the others that foreign keys connect with it by what the table's definition says of them. So a
@@ -67,7 +69,7 @@ func CheckTruncate(ctx context.Context, t *Table) error {
 	for _, r := range t.ReferencedBy {
 		if r.Child != t.TableName() && ChecksForeignKeys(ctx) {
 			return NewError(mysql.ErrTruncateIllegalForeignKey,
-				fmt.Sprintf("%s.%s, CONSTRAINT %s", Quote(r.Child.DB), Quote(r.Child.Name), Quote(r.Key.Name)))
+				fmt.Sprintf("%s.%s, CONSTRAINT %s", sqlquote.Identifier(r.Child.DB), sqlquote.Identifier(r.Child.Name), sqlquote.Identifier(r.Key.Name)))
 		}
 	}
 	return nil

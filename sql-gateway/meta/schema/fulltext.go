@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // FulltextIndex is an inverted index over text columns. It has an entry for each word of each row: see Postings. Its id is one of the
@@ -164,14 +165,14 @@ func (a *Alteration) dropFromFulltext(offset int) error {
 func fulltextText(t *Table, ix *FulltextIndex) string {
 	names := make([]string, len(ix.Columns))
 	for i, off := range ix.Columns {
-		names[i] = Quote(t.Columns[off].Name)
+		names[i] = sqlquote.Identifier(t.Columns[off].Name)
 	}
-	text := "FULLTEXT KEY " + Quote(ix.Name) + " (" + strings.Join(names, ",") + ")"
+	text := "FULLTEXT KEY " + sqlquote.Identifier(ix.Name) + " (" + strings.Join(names, ",") + ")"
 	if ix.Comment != "" {
 		text += " COMMENT " + QuoteText(ix.Comment)
 	}
 	if ix.Parser != "" {
-		text += " /*!50100 WITH PARSER " + Quote(ix.Parser) + " */ "
+		text += " /*!50100 WITH PARSER " + sqlquote.Identifier(ix.Parser) + " */ "
 	}
 	return text
 }

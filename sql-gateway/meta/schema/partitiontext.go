@@ -7,6 +7,8 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // partitioningText is the end of what SHOW CREATE TABLE prints for a partitioned table, in the comment that MySQL 8 puts it in.
@@ -42,7 +44,7 @@ func (t *Table) PartitionExpression() string {
 	if f := t.Partitioning.Function; f != "" {
 		return f
 	}
-	return t.partitionColumnNames(Quote)
+	return t.partitionColumnNames(sqlquote.Identifier)
 }
 
 // partitionColumnNames lists the columns that the statement named: none for KEY ().
@@ -130,5 +132,5 @@ func bareName(name string) string {
 	if plain {
 		return name
 	}
-	return Quote(name)
+	return sqlquote.Identifier(name)
 }

@@ -8,6 +8,8 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // Policy is a placement policy: how many replicas the tables have that name it, where, and where they are led. Package placement reads the
@@ -140,7 +142,7 @@ func (p *Policy) Settings() string {
 
 // CreatePolicyText prints a policy as SHOW CREATE PLACEMENT POLICY does.
 func CreatePolicyText(p *Policy) string {
-	return "CREATE PLACEMENT POLICY " + Quote(p.Name) + " " + p.Settings()
+	return "CREATE PLACEMENT POLICY " + sqlquote.Identifier(p.Name) + " " + p.Settings()
 }
 
 // policyText is the part of SHOW CREATE TABLE and SHOW CREATE DATABASE, as TiDB writes it.
@@ -148,7 +150,7 @@ func policyText(name string) string {
 	if name == "" {
 		return ""
 	}
-	return " /*T![placement] PLACEMENT POLICY=" + Quote(name) + " */"
+	return " /*T![placement] PLACEMENT POLICY=" + sqlquote.Identifier(name) + " */"
 }
 
 // PolicyOption is the name that an option PLACEMENT POLICY gives: DEFAULT is none.

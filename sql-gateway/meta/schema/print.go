@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // CreateTableText prints a table as SHOW CREATE TABLE does. nextID, when not 0, is the AUTO_INCREMENT value to show.
@@ -19,7 +20,7 @@ func CreateTableText(t *Table, nextID uint64) string {
 	if IsTemporary(t.ID) {
 		b.WriteString("TEMPORARY ")
 	}
-	fmt.Fprintf(&b, "TABLE %s (\n", Quote(t.Name))
+	fmt.Fprintf(&b, "TABLE %s (\n", sqlquote.Identifier(t.Name))
 	for i, c := range t.Named() {
 		if i > 0 {
 			b.WriteString(",\n")
@@ -47,9 +48,6 @@ func CreateTableText(t *Table, nextID uint64) string {
 	return b.String() + policyText(t.Placement) + t.ttlText() + t.partitioningText()
 }
 
-// Quote puts an identifier in backticks.
-func Quote(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
-
 // QuoteText makes a string literal.
 func QuoteText(s string) string { return "'" + textEscapes.Replace(s) + "'" }
 
@@ -58,7 +56,7 @@ var textEscapes = strings.NewReplacer(`\`, `\\`, `'`, `''`, "\x00", `\0`, "\n", 
 
 func columnText(t *Table, c *Column) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s %s", Quote(c.Name), TypeString(c.Type))
+	fmt.Fprintf(&b, "%s %s", sqlquote.Identifier(c.Name), TypeString(c.Type))
 	if HasCollation(c.Type) {
 		if name := CollationName(c.Type); name != t.Collate {
 			if c.Type.Charset != t.Charset {
@@ -173,9 +171,9 @@ func indexText(t *Table, ix *Index) string {
 	case ix.Primary:
 		text = "PRIMARY KEY " + cols + " /*T![clustered_index] NONCLUSTERED */"
 	case ix.Unique:
-		text = "UNIQUE KEY " + Quote(ix.Name) + " " + cols
+		text = "UNIQUE KEY " + sqlquote.Identifier(ix.Name) + " " + cols
 	default:
-		text = "KEY " + Quote(ix.Name) + " " + cols
+		text = "KEY " + sqlquote.Identifier(ix.Name) + " " + cols
 	}
 	if ix.Comment != "" {
 		text += " COMMENT " + QuoteText(ix.Comment)
@@ -192,7 +190,7 @@ func CreateDatabaseText(db *Database, ifNotExists bool) string {
 	if ifNotExists {
 		mark = "/*!32312 IF NOT EXISTS*/ "
 	}
-	text := fmt.Sprintf("CREATE DATABASE %s%s /*!40100 DEFAULT CHARACTER SET %s ", mark, Quote(db.Name), db.Charset)
+	text := fmt.Sprintf("CREATE DATABASE %s%s /*!40100 DEFAULT CHARACTER SET %s ", mark, sqlquote.Identifier(db.Name), db.Charset)
 	if db.Collate != mysql.DefaultCollationName {
 		text += fmt.Sprintf("COLLATE %s ", db.Collate)
 	}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // ResourceGroup says what the statements of its sessions may use, as in TiDB. Immutable once published.
@@ -237,7 +239,7 @@ func (l *QueryLimit) Text(sep, quote string) string {
 	}
 	action := "ACTION=" + l.Action
 	if l.Action == ActionSwitchGroup {
-		action += "(" + Quote(l.SwitchGroup) + ")"
+		action += "(" + sqlquote.Identifier(l.SwitchGroup) + ")"
 	}
 	parts = append(parts, action)
 	switch {
@@ -252,7 +254,7 @@ func (l *QueryLimit) Text(sep, quote string) string {
 
 // CreateResourceGroupText prints a group as SHOW CREATE RESOURCE GROUP does.
 func CreateResourceGroupText(g *ResourceGroup) string {
-	text := "CREATE RESOURCE GROUP " + Quote(g.Name) + " RU_PER_SEC=" + g.Rate() + ", PRIORITY=" + g.PriorityName()
+	text := "CREATE RESOURCE GROUP " + sqlquote.Identifier(g.Name) + " RU_PER_SEC=" + g.Rate() + ", PRIORITY=" + g.PriorityName()
 	if g.Burstable {
 		text += ", BURSTABLE"
 	}

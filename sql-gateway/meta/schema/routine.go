@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // Kinds of routines beside EventKind, as errors name them.
@@ -91,7 +92,7 @@ func (s *Snapshot) PutRoutine(r *Routine) {
 // CreateRoutineText prints a routine as SHOW CREATE PROCEDURE and SHOW CREATE FUNCTION do.
 func CreateRoutineText(r *Routine) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "CREATE %s %s %s(%s)", r.definerText(), r.Kind, Quote(r.Name), r.ParamText)
+	fmt.Fprintf(&b, "CREATE %s %s %s(%s)", r.definerText(), r.Kind, sqlquote.Identifier(r.Name), r.ParamText)
 	if r.Returns != nil {
 		b.WriteString(" RETURNS " + TypeString(r.Returns))
 		if HasCollation(r.Returns) {

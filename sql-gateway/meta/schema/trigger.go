@@ -3,6 +3,8 @@ package schema
 import (
 	"slices"
 	"strings"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // Trigger runs for each row that a statement changes in its table.
@@ -67,11 +69,11 @@ const CodeNoOtherTrigger = 3011
 
 // CreateTriggerText prints a trigger as SHOW CREATE TRIGGER does.
 func CreateTriggerText(t *Table, tr *Trigger) string {
-	return "CREATE " + tr.definerText() + " TRIGGER " + Quote(tr.Name) + " " + tr.Timing + " " + tr.Event + " ON " + Quote(t.Name) + " FOR EACH ROW " + tr.Body
+	return "CREATE " + tr.definerText() + " TRIGGER " + sqlquote.Identifier(tr.Name) + " " + tr.Timing + " " + tr.Event + " ON " + sqlquote.Identifier(t.Name) + " FOR EACH ROW " + tr.Body
 }
 
 // definerText is the definer as CREATE takes it.
 func (o *Origin) definerText() string {
 	at := max(strings.LastIndexByte(o.Definer, '@'), 0)
-	return "DEFINER=" + Quote(o.Definer[:at]) + "@" + Quote(o.Definer[at+1:])
+	return "DEFINER=" + sqlquote.Identifier(o.Definer[:at]) + "@" + sqlquote.Identifier(o.Definer[at+1:])
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // TTL is the time to live of a table's rows: they expire an interval after the time in a column. Package ttl deletes them.
@@ -61,7 +62,7 @@ func (t *Table) ttlText() string {
 		enable = "ON"
 	}
 	return fmt.Sprintf(" /*T![ttl] TTL=%s + INTERVAL %s %s */ /*T![ttl] TTL_ENABLE='%s' */ /*T![ttl] TTL_JOB_INTERVAL='%s' */",
-		Quote(c.Name), t.TTL.Interval, t.TTL.Unit, enable, t.TTL.JobInterval)
+		sqlquote.Identifier(c.Name), t.TTL.Interval, t.TTL.Unit, enable, t.TTL.JobInterval)
 }
 
 // Errors of TiDB.

@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // Plain gives a text in which nothing depends on the server's version, as the SQL parser would decide it otherwise than MySQL: spaces take the place
@@ -72,7 +74,7 @@ func Portable(text string, mode mysql.SQLMode) string {
 		case t.Kind == String && strings.IndexByte(t.Text, '\\') >= 0:
 			other = Quote(t.Value(mode), 0)
 		case t.Kind == Name && t.Text[0] == '"':
-			other = "`" + strings.ReplaceAll(unquoted(t.Text), "`", "``") + "`"
+			other = sqlquote.Identifier(unquoted(t.Text))
 		}
 		if other != "" {
 			out.WriteString(text[end:t.From] + other)

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
@@ -446,7 +446,7 @@ func sqlText(e *scalar.Expr) string {
 	case e.IsCol():
 		names := strings.SplitN(e.Col.Name, ".", 2)
 		for i, n := range names {
-			names[i] = schema.Quote(n)
+			names[i] = sqlquote.Identifier(n)
 		}
 		return strings.Join(names, ".")
 	case e.Kind != scalar.KindFunc:

@@ -10,6 +10,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
 	"github.com/apache/arrow/go/v17/arrow/flight/flightsql/schema_ref"
 	"github.com/apache/arrow/go/v17/arrow/memory"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // catalogName is the one catalog, as information_schema has it. Databases are its schemas.
@@ -141,7 +143,7 @@ func (s *Service) DoGetTables(ctx context.Context, q flightsql.GetTables) (*arro
 			b.Field(i).(*array.StringBuilder).Append(value)
 		}
 		if q.GetIncludeSchema() {
-			d, err := c.describe(ctx, "", "SELECT * FROM "+quote(row[1])+"."+quote(row[2]))
+			d, err := c.describe(ctx, "", "SELECT * FROM "+sqlquote.Identifier(row[1])+"."+sqlquote.Identifier(row[2]))
 			if err != nil {
 				return nil, nil, err
 			}
@@ -153,8 +155,6 @@ func (s *Service) DoGetTables(ctx context.Context, q flightsql.GetTables) (*arro
 	close(out)
 	return schema, out, nil
 }
-
-func quote(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
 
 // GetFlightInfoTableTypes implements flightsql.Server.
 func (s *Service) GetFlightInfoTableTypes(_ context.Context, d *flight.FlightDescriptor) (*flight.FlightInfo, error) {

@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/apache/arrow/go/v17/arrow/flight"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // Options of a session that drivers set by name.
@@ -20,7 +22,7 @@ func (s *Service) SetSessionOptions(ctx context.Context, req *flight.SetSessionO
 		switch {
 		case name == catalogOption && text == catalogName:
 		case name == schemaOption && text != "":
-			if _, err := c.do(ctx, "", statement("USE "+quote(text))); err != nil {
+			if _, err := c.do(ctx, "", statement("USE "+sqlquote.Identifier(text))); err != nil {
 				return nil, err
 			}
 			c.use(text)

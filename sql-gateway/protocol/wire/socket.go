@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/scree-db/scree/internal/yield"
 )
 
 // Timeouts bound the waiting for a client.
@@ -133,7 +135,7 @@ type waiter interface{ waited() bool }
 // receive reads from the network. What leave does to the deadline ends no read but for a new command.
 func (s *socket) receive(p []byte, idle bool, now time.Time) (int, error) {
 	if idle && s.free != nil && s.turn.over(now, s.free()) {
-		passTurn()
+		yield.Now()
 	}
 	for {
 		if when := s.leaving.Load(); idle && (when == leaveNow || when == leaveFree && s.free != nil && s.free()) {

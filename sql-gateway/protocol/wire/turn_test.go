@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"sync"
 	"testing"
 	"time"
 
@@ -32,17 +31,4 @@ func TestTurnBeginsAfterLongCommand(t *testing.T) {
 		require.False(t, served.over(now, true))
 		now = now.Add(turnTime)
 	}
-}
-
-// Several connections pass their turns on at a time.
-func TestPassTurn(t *testing.T) {
-	var all sync.WaitGroup
-	for range 8 {
-		all.Go(func() {
-			for range 100 {
-				passTurn()
-			}
-		})
-	}
-	all.Wait()
 }

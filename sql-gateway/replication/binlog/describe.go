@@ -5,8 +5,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"strings"
 
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
@@ -104,5 +104,5 @@ func describeQuery(body []byte) string {
 	if db == 0 {
 		return text
 	}
-	return "use `" + strings.ReplaceAll(string(body[at:at+db]), "`", "``") + "`; " + text
+	return "use " + sqlquote.Identifier(string(body[at:at+db])) + "; " + text
 }

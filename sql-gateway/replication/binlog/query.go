@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
@@ -160,12 +161,10 @@ func withDefiner(s *changes.Statement) string {
 			if t.Word == "sql" && (i+2 >= len(tokens) || tokens[i+2].Word != "security") {
 				return s.Text
 			}
-			return s.Text[:t.From] + "DEFINER=" + quoted(s.User) + "@" + quoted(s.Host) + " " + s.Text[t.From:]
+			return s.Text[:t.From] + "DEFINER=" + sqlquote.Identifier(s.User) + "@" + sqlquote.Identifier(s.Host) + " " + s.Text[t.From:]
 		default:
 			return s.Text
 		}
 	}
 	return s.Text
 }
-
-func quoted(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }

@@ -9,6 +9,7 @@ import (
 	binlog "github.com/go-mysql-org/go-mysql/mysql"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -64,7 +65,7 @@ func (r *run) loop(ctx context.Context) {
 		if !errors.As(err, &lost) {
 			if r.m.o.Passing(ctx, err) {
 				log.Warn("replication starts over", "err", err)
-				pause(ctx, restartPause)
+				_ = clock.Sleep(ctx, restartPause) // the loop checks ctx
 				continue
 			}
 			r.state.SQLError, r.state.Failed = r.m.failure(ctx, err), true
@@ -78,7 +79,7 @@ func (r *run) loop(ctx context.Context) {
 			break
 		}
 		r.report(ctx)
-		pause(ctx, time.Duration(r.ch.ConnectRetry)*time.Second)
+		_ = clock.Sleep(ctx, time.Duration(r.ch.ConnectRetry)*time.Second) // the loop checks ctx
 	}
 	r.state.Connected, r.state.Applying = false, false
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastWords)
@@ -302,14 +303,5 @@ func (r *run) report(ctx context.Context) {
 	})
 	if err != nil && ctx.Err() == nil && !errors.Is(err, ErrNoChannel) {
 		r.m.o.Logger.Warn("cannot store the state of a replication channel", "channel", r.ch.Name, "err", err)
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
 	}
 }
