@@ -12,6 +12,9 @@ import (
 	"github.com/BurntSushi/toml"
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/server/process"
+	"github.com/scree-db/scree/sql-gateway/session"
 )
 
 // pages are the texts for users, by path.
@@ -139,4 +142,27 @@ func anyHasFlag(cmd *cobra.Command, name string) bool {
 		}
 	}
 	return hasFlag(cmd, name)
+}
+
+// inForce is the template with all keys in force.
+func inForce(template []byte) string {
+	var out []byte
+	for line := range bytes.Lines(template) {
+		if len(line) > 1 && line[0] == '#' && line[1] != ' ' {
+			line = line[1:]
+		}
+		out = append(out, line...)
+	}
+	return string(out)
+}
+
+// The template says the truth: with every line in force it is the default configuration.
+func TestConfigTemplate(t *testing.T) {
+	text, err := os.ReadFile("../../etc/scree.toml")
+	require.NoError(t, err)
+	c, err := process.LoadConfig(writeConfig(t, inForce(text)), process.Config{})
+	require.NoError(t, err)
+	want := process.DefaultConfig()
+	want.Security.InsecureListen = session.ListenRefuse // for new installations
+	require.Equal(t, want, c)
 }

@@ -1,19 +1,17 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/spf13/cobra"
 
 	"github.com/scree-db/scree/internal/cli/ctl"
 	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/server/process"
 	"github.com/scree-db/scree/storage/engine/encryption"
 )
 
@@ -103,44 +101,19 @@ func newEncryptCat() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&config, "config", "", "configuration file with the master key")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		c := defaultConfig()
+		c := process.DefaultConfig()
 		if config != "" {
 			var err error
-			if c, err = loadConfig(config, c); err != nil {
+			if c, err = process.LoadConfig(config, c); err != nil {
 				return err
 			}
 		}
 		for _, path := range args {
-			if err := decryptFile(cmd.Context(), &c.Security.Encryption, path, cmd.OutOrStdout()); err != nil {
+			if err := process.DecryptFile(cmd.Context(), &c, path, cmd.OutOrStdout()); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
 	return cmd
-}
-
-// decryptFile finds the data keys in a directory above the file.
-func decryptFile(ctx context.Context, c *encryptionConfig, path string, out io.Writer) error {
-	path, err := filepath.Abs(strings.TrimSuffix(path, encryption.Suffix))
-	if err != nil {
-		return err
-	}
-	dir := filepath.Dir(path)
-	for _, err := os.Stat(filepath.Join(dir, encryption.DictionaryName)); err != nil; _, err = os.Stat(filepath.Join(dir, encryption.DictionaryName)) {
-		if dir == filepath.Dir(dir) {
-			return fmt.Errorf("%s is in no data directory with %s", path, encryption.DictionaryName)
-		}
-		dir = filepath.Dir(dir)
-	}
-	keys, err := c.open(ctx, dir)
-	if err != nil {
-		return err
-	}
-	f, err := keys.Files().Open(path)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(out, f)
-	return errors.Join(err, f.Close())
 }

@@ -4,14 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
-	"reflect"
-	"strconv"
-	"strings"
 	"syscall"
-	"time"
 
-	"github.com/BurntSushi/toml"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -55,51 +49,4 @@ func explainFlag(cmd *cobra.Command, err error) error {
 		return fmt.Errorf("%w; did you mean --%s?", err, name)
 	}
 	return fmt.Errorf("%w; `%s --help` lists the flags", err, cmd.CommandPath())
-}
-
-// explainTOML names the line of a configuration that cannot be read, and the quotes that a text lacks.
-func explainTOML(err error, text string) error {
-	var wrong toml.ParseError
-	if !errors.As(err, &wrong) {
-		return err
-	}
-	lines := strings.Split(text, "\n")
-	if wrong.Position.Line < 1 || wrong.Position.Line > len(lines) {
-		return err
-	}
-	line := strings.TrimSpace(lines[wrong.Position.Line-1])
-	key, value, _ := strings.Cut(line, "=")
-	if value = strings.TrimSpace(value); value != "" && !strings.ContainsAny(value, `"'[]{}#`) {
-		return fmt.Errorf("line %d: %s: a text needs quotes: %s = %s", wrong.Position.Line, line, strings.TrimSpace(key), strconv.Quote(value))
-	}
-	return fmt.Errorf("line %d: %s: %w", wrong.Position.Line, line, err)
-}
-
-// explainKey finds the key that was meant by one that the configuration does not have.
-func explainKey(k toml.Key) string {
-	return k.String() + spelling.DidYouMean(k.String(), configKeys(reflect.TypeFor[config](), ""))
-}
-
-// configKeys are the keys of a part of the configuration, with the names of the tables that they are in.
-func configKeys(t reflect.Type, table string) (keys []string) {
-	for i := range t.NumField() {
-		f := t.Field(i)
-		name, _, _ := strings.Cut(f.Tag.Get("toml"), ",")
-		if name == "" || name == "-" {
-			continue
-		}
-		keys = append(keys, table+name)
-		if f.Type.Kind() == reflect.Struct {
-			keys = append(keys, configKeys(f.Type, table+name+".")...)
-		}
-	}
-	return keys
-}
-
-// waitingAfter is how long a process waits for others before it says so.
-const waitingAfter = 2 * time.Second
-
-// sayWaiting tells the terminal what a process waits for, unless it has it soon.
-func sayWaiting(format string, args ...any) (stop func() bool) {
-	return time.AfterFunc(waitingAfter, func() { fmt.Fprintf(os.Stderr, "scree: waiting for "+format+"\n", args...) }).Stop
 }

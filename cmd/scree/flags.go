@@ -10,11 +10,12 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/scree-db/scree/internal/cli/ctl"
+	"github.com/scree-db/scree/server/process"
 )
 
 // processFlags are those of every command that runs a part of a cluster. file is for the configuration's path.
 func processFlags(flags *pflag.FlagSet, file *string, dataDir string) {
-	d := defaultConfig()
+	d := process.DefaultConfig()
 	flags.StringVar(file, "config", "", "configuration file; etc/scree.toml is a template with every key")
 	flags.String("data-dir", dataDir, "data directory")
 	flags.String("host", d.Host, "address to listen on")
@@ -26,16 +27,16 @@ func processFlags(flags *pflag.FlagSet, file *string, dataDir string) {
 // loginFlags are those of commands that run a gateway.
 func loginFlags(flags *pflag.FlagSet) {
 	flags.Bool("skip-grant-tables", false, "let everybody on this machine in without a password, and nobody else: for a lost password")
-	flags.Duration("graceful-wait-before-shutdown", time.Duration(defaultConfig().GracefulWait), "how long clients may go on with their transactions when the process is told to stop")
+	flags.Duration("graceful-wait-before-shutdown", time.Duration(process.DefaultConfig().GracefulWait), "how long clients may go on with their transactions when the process is told to stop")
 	flags.Bool("log-bin", false, "write a binary log of the cluster's changes, and serve it to MySQL's replicas")
 	flags.String("socket", "", "Unix socket for MySQL clients, such as /run/mysqld/mysqld.sock, where they look for localhost (default: none)")
 	flags.String("secure-file-priv", "", "directory of this machine whose files IMPORT INTO and LOAD DATA may read, and BACKUP and RESTORE use (default: none)")
-	flags.String("insecure-listen", defaultConfig().Security.InsecureListen, "if users without a password can connect from other machines: refuse, warn or allow")
+	flags.String("insecure-listen", process.DefaultConfig().Security.InsecureListen, "if users without a password can connect from other machines: refuse, warn or allow")
 }
 
 // storeFlags are those of commands that run stores.
 func storeFlags(flags *pflag.FlagSet) {
-	d := defaultConfig()
+	d := process.DefaultConfig()
 	flags.StringToString("labels", nil, "where the store is, as region=eu,zone=a,rack=1,host=h1: replicas are kept apart by it")
 	flags.Int("api-version", d.Storage.APIVersion, "API version for TiKV clients: 1 or 2")
 	flags.Bool("columnar", d.Columnar.Enabled, "build columnar replicas of tables for large scans")
@@ -44,16 +45,16 @@ func storeFlags(flags *pflag.FlagSet) {
 
 // collationFlags are of commands that run a gateway.
 func collationFlags(flags *pflag.FlagSet) {
-	flags.String("default-collations", defaultConfig().DefaultCollations, "default collations of a new cluster: binary, or mysql for those of MySQL")
+	flags.String("default-collations", process.DefaultConfig().DefaultCollations, "default collations of a new cluster: binary, or mysql for those of MySQL")
 }
 
 // configure is the file's configuration, if there is one, with flags over it.
-func configure(cmd *cobra.Command, file string) (c config, err error) {
+func configure(cmd *cobra.Command, file string) (c process.Config, err error) {
 	flags := cmd.Flags()
-	c = defaultConfig()
+	c = process.DefaultConfig()
 	c.DataDir = flags.Lookup("data-dir").DefValue
 	if file != "" {
-		if c, err = loadConfig(file, c); err != nil {
+		if c, err = process.LoadConfig(file, c); err != nil {
 			return c, err
 		}
 	}
@@ -77,7 +78,7 @@ func configure(cmd *cobra.Command, file string) (c config, err error) {
 		"default-collations": func() (err error) { c.DefaultCollations, err = flags.GetString("default-collations"); return err },
 		"graceful-wait-before-shutdown": func() error {
 			wait, err := flags.GetDuration("graceful-wait-before-shutdown")
-			c.GracefulWait = duration(wait)
+			c.GracefulWait = process.Duration(wait)
 			return err
 		},
 		"log-level": func() (err error) { c.Log.Level, err = flags.GetString("log-level"); return err },
@@ -86,7 +87,7 @@ func configure(cmd *cobra.Command, file string) (c config, err error) {
 			err = errors.Join(err, set())
 		}
 	}
-	return c, errors.Join(err, c.check())
+	return c, errors.Join(err, c.Check())
 }
 
 // tablePrinter returns the function that prints a table in a format.

@@ -16,6 +16,8 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/spf13/pflag"
 	"golang.org/x/term"
+
+	"github.com/scree-db/scree/server/process"
 )
 
 // login is the gateway that a command connects to, and the user that it logs in as.
@@ -33,7 +35,7 @@ const userUsage = "user name; the password is taken from the environment variabl
 
 func (l *login) add(f *pflag.FlagSet) {
 	f.StringVar(&l.host, "host", "127.0.0.1", "gateway address")
-	f.IntVarP(&l.port, "port", "P", mysqlPort, "gateway port")
+	f.IntVarP(&l.port, "port", "P", process.MySQLPort, "gateway port")
 	f.StringVarP(&l.user, "user", "u", "root", userUsage)
 	f.StringVarP(&l.password, "password", "p", "", "password, which other users of this machine can see in the process list")
 	f.StringVar(&l.ca, "ssl-ca", "", "certificate authority (PEM) that must have signed the gateway's certificate")

@@ -8,29 +8,22 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
-	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/scree-db/scree/internal/net/zaplog"
+	"github.com/scree-db/scree/server/process"
 )
 
-// stopLimit bounds a stop, beside the time that clients have for their transactions: a disk that is full or hangs would hold it up for as long
-// as it does.
-const stopLimit = 30 * time.Second
-
-// clientsWait is that time, a time.Duration: run sets it.
-var clientsWait atomic.Int64
-
 func main() {
-	ignoreProxies()
+	process.IgnoreProxies()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	go func() {
 		<-ctx.Done()
 		stop() // a second signal ends the process at once
-		limit := stopLimit + time.Duration(clientsWait.Load())
+		limit := process.ShutdownTimeout()
 		time.Sleep(limit)
 		fmt.Fprintf(os.Stderr, "scree: shutdown did not finish within %v; exiting. Acknowledged writes are in the raft log\n", limit)
 		os.Exit(1)

@@ -2,12 +2,14 @@ package main
 
 import (
 	"github.com/spf13/cobra"
+
+	"github.com/scree-db/scree/server/process"
 )
 
 func newPlayground() *cobra.Command {
 	var file, load, at string
-	var do first
-	d := defaultConfig()
+	var do playgroundActions
+	d := process.DefaultConfig()
 	cmd := &cobra.Command{
 		Use:   "playground",
 		Short: "Run a whole cluster in one process",
@@ -38,7 +40,7 @@ func newPlayground() *cobra.Command {
 		if do.load, err = parseLoad(load); err != nil {
 			return err
 		}
-		return run(cmd.Context(), c, parts{pd: true, stores: true, gateway: true}, do, cmd.OutOrStdout())
+		return process.Run(cmd.Context(), c, do.options(cmd.OutOrStdout()))
 	}
 	return cmd
 }

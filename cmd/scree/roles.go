@@ -1,18 +1,16 @@
 package main
 
 import (
-	"errors"
-	"fmt"
-	"net"
-
 	"github.com/spf13/cobra"
+
+	"github.com/scree-db/scree/server/process"
 )
 
 // The roles of a cluster of several processes. Each has a directory of its own, which is its identity: a store that is
 // started again on its directory is the same store, wherever it listens now.
 
 func newPD() *cobra.Command {
-	cmd := newRole(parts{pd: true}, &cobra.Command{
+	cmd := newRole(process.Roles{PD: true}, &cobra.Command{
 		Use:   "pd",
 		Short: "Run a placement driver of a cluster",
 		Long: "Runs a placement driver (PD), the first process of a cluster. Stores and gateways register with it and get\n" +
@@ -25,7 +23,7 @@ func newPD() *cobra.Command {
 }
 
 func newStore() *cobra.Command {
-	cmd := newRole(parts{stores: true}, &cobra.Command{
+	cmd := newRole(process.Roles{Stores: true}, &cobra.Command{
 		Use:   "store",
 		Short: "Run a store",
 		Long: "Runs one store of the cluster whose placement driver is at --pd. It waits until the placement driver responds.\n" +
@@ -38,7 +36,7 @@ func newStore() *cobra.Command {
 }
 
 func newGateway() *cobra.Command {
-	cmd := newRole(parts{gateway: true}, &cobra.Command{
+	cmd := newRole(process.Roles{Gateway: true}, &cobra.Command{
 		Use:   "gateway",
 		Short: "Run a SQL gateway",
 		Long: "Serves the MySQL protocol for the cluster whose placement driver is at --pd, once the cluster has a store.\n" +
@@ -52,31 +50,22 @@ func newGateway() *cobra.Command {
 }
 
 // newRole completes the command that runs parts of a cluster.
-func newRole(p parts, cmd *cobra.Command) *cobra.Command {
+func newRole(p process.Roles, cmd *cobra.Command) *cobra.Command {
 	var file string
 	cmd.Args = cobra.NoArgs
 	processFlags(cmd.Flags(), &file, "./scree-"+cmd.Use)
-	if !p.pd {
-		cmd.Flags().StringSlice("pd", defaultConfig().PD.Endpoints, "placement driver addresses, comma-separated")
+	if !p.PD {
+		cmd.Flags().StringSlice("pd", process.DefaultConfig().PD.Endpoints, "placement driver addresses, comma-separated")
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c, err := configure(cmd, file)
 		if err != nil {
 			return err
 		}
-		if !p.gateway && c.AdvertiseHost == "" && c.listensEverywhere() {
-			return fmt.Errorf("host %s is not reachable by other processes; set advertise-host", c.Host)
+		if err := c.CheckRoles(p); err != nil {
+			return err
 		}
-		if !p.pd && len(c.PD.Endpoints) == 0 {
-			return errors.New("pd.endpoints is empty; set it to the placement driver's address")
-		}
-		return run(cmd.Context(), c, p, first{}, cmd.OutOrStdout())
+		return process.Run(cmd.Context(), c, process.Options{Roles: p, Build: buildInfo(), Out: cmd.OutOrStdout()})
 	}
 	return cmd
-}
-
-// listensEverywhere reports whether host is a wildcard address.
-func (c *config) listensEverywhere() bool {
-	ip := net.ParseIP(c.Host)
-	return ip != nil && ip.IsUnspecified()
 }

@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/mod/module"
+
+	"github.com/scree-db/scree/server/process"
 )
 
 // nextVersion is the release that is being worked on. It names builds of commits that no tag precedes.
@@ -29,6 +31,9 @@ func newVersion() *cobra.Command {
 		},
 	}
 }
+
+// buildInfo identifies this binary to a server process.
+func buildInfo() process.Build { return process.Build{Version: buildVersion(), Revision: revision()} }
 
 // buildVersion is the semantic version of this binary, without a leading v.
 func buildVersion() string { return versionOf(version, moduleVersion(), revision()) }

@@ -1,7 +1,6 @@
-package main
+package process
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -9,8 +8,6 @@ import (
 	"os"
 	"strconv"
 	"time"
-
-	"github.com/go-sql-driver/mysql"
 
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/internal/net/certificate"
@@ -25,6 +22,7 @@ import (
 // gateway is the SQL front of a cluster in this process.
 type gateway struct {
 	*sqlgateway.Gateway
+	build   Build
 	console *console.Console
 	pages   []*status.Server   // the status port first, then the console's
 	flight  *flightsql.Service // nil: it is switched off
@@ -32,12 +30,12 @@ type gateway struct {
 
 // Default ports of the gateway's clients.
 const (
-	mysqlPort     = 4000
+	MySQLPort     = 4000
 	flightSQLPort = 8815
 )
 
 // startGateway serves MySQL and HTTP for a cluster.
-func startGateway(cluster *node.Cluster, c config, secure *certificate.Mutual, log *slog.Logger) (*gateway, error) {
+func startGateway(cluster *node.Cluster, c Config, build Build, secure *certificate.Mutual, log *slog.Logger) (*gateway, error) {
 	encryption, err := c.Security.tls(log)
 	if err != nil {
 		return nil, err
@@ -55,8 +53,8 @@ func startGateway(cluster *node.Cluster, c config, secure *certificate.Mutual, l
 		return nil, errors.Join(err, audited.Close())
 	}
 	served, err := sqlgateway.Start(cluster, session.Config{
-		Addr: c.addr(mysqlPort), AdvertiseAddr: c.advertised(mysqlPort), Version: "v" + buildVersion(), Logger: log, GatewayID: c.gatewayID(),
-		StatusAddr: c.advertised(gatewayStatusPort), Revision: revision(),
+		Addr: c.addr(MySQLPort), AdvertiseAddr: c.advertised(MySQLPort), Version: "v" + build.Version, Logger: log, GatewayID: c.gatewayID(),
+		StatusAddr: c.advertised(gatewayStatusPort), Revision: build.Revision,
 		MySQLCollations: c.DefaultCollations == mysqlCollations, TLS: encryption, SkipGrantTables: c.Security.SkipGrantTable, InsecureListen: c.Security.InsecureListen,
 		SlowLog: c.Log.slowLog(c.DataDir), SlowAfter: time.Duration(c.Log.SlowThreshold), Audit: audited,
 		GracefulWait: time.Duration(c.GracefulWait), LogBin: c.LogBin, Files: files, Socket: socket,
@@ -67,7 +65,7 @@ func startGateway(cluster *node.Cluster, c config, secure *certificate.Mutual, l
 		}
 		return nil, errors.Join(err, audited.Close())
 	}
-	g := &gateway{Gateway: served}
+	g := &gateway{Gateway: served, build: build}
 	if err := g.startDoors(c, cluster.Spill(), secure, log); err != nil {
 		return nil, errors.Join(err, g.Close())
 	}
@@ -75,7 +73,7 @@ func startGateway(cluster *node.Cluster, c config, secure *certificate.Mutual, l
 }
 
 // openFiles opens what statements may read on this machine.
-func (c *config) openFiles() (session.ServerFiles, error) {
+func (c *Config) openFiles() (session.ServerFiles, error) {
 	if c.SecureFilePriv == "" {
 		return nil, nil
 	}
@@ -87,7 +85,7 @@ func (c *config) openFiles() (session.ServerFiles, error) {
 }
 
 // startDoors serves what clients reach the gateway by beside MySQL's protocol.
-func (g *gateway) startDoors(c config, temp *spill.Dir, secure *certificate.Mutual, log *slog.Logger) (err error) {
+func (g *gateway) startDoors(c Config, temp *spill.Dir, secure *certificate.Mutual, log *slog.Logger) (err error) {
 	if c.FlightSQL {
 		if g.flight, err = flightsql.Start(c.addr(flightSQLPort), g.SQL, log); err != nil {
 			return err
@@ -96,19 +94,13 @@ func (g *gateway) startDoors(c config, temp *spill.Dir, secure *certificate.Mutu
 	return g.startPages(c, temp, secure, log)
 }
 
-// login is how a client within this process connects to the gateway.
-func (g *gateway) login(ctx context.Context, user string) (*mysql.Config, error) {
-	addr := g.SQL.Addr().(*net.TCPAddr)
-	return (&login{host: addr.IP.String(), port: addr.Port, user: user}).config(ctx)
-}
-
 // addr is where one of the gateway's ports listens.
-func (c *config) addr(port int) string {
+func (c *Config) addr(port int) string {
 	return net.JoinHostPort(c.Host, strconv.Itoa(port+c.PortOffset))
 }
 
 // advertised is where other gateways, and those who look at the list of them, reach one of the gateway's ports.
-func (c *config) advertised(port int) string {
+func (c *Config) advertised(port int) string {
 	host := c.AdvertiseHost
 	switch {
 	case host != "":
@@ -121,7 +113,7 @@ func (c *config) advertised(port int) string {
 }
 
 // sourceHost is the address from which this machine talks to the placement driver. Nothing is sent to find it.
-func (c *config) sourceHost() string {
+func (c *Config) sourceHost() string {
 	const loopback = "127.0.0.1"
 	if len(c.PD.Endpoints) == 0 {
 		return loopback // the placement driver is in this process
@@ -147,10 +139,10 @@ func (g *gateway) closeFlight() error {
 }
 
 // gatewayID tells gateways apart, and a gateway that is started again from none: it takes up what it has left.
-func (c *config) gatewayID() string {
+func (c *Config) gatewayID() string {
 	host, err := os.Hostname()
 	if err != nil {
 		host = "unknown" // the address tells gateways of one machine apart
 	}
-	return host + "/" + c.addr(mysqlPort)
+	return host + "/" + c.addr(MySQLPort)
 }

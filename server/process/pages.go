@@ -1,4 +1,4 @@
-package main
+package process
 
 import (
 	"errors"
@@ -23,7 +23,7 @@ const (
 )
 
 // startPages serves the console, the status and the metrics of a gateway. files is where the console keeps files until they are tables.
-func (g *gateway) startPages(c config, files *spill.Dir, secure *certificate.Mutual, log *slog.Logger) (err error) {
+func (g *gateway) startPages(c Config, files *spill.Dir, secure *certificate.Mutual, log *slog.Logger) (err error) {
 	g.console, err = console.New(console.Options{Server: g.SQL, Hosts: c.names(), Files: files, Traffic: g.Traffic, Logger: log})
 	if err != nil {
 		return err
@@ -37,7 +37,7 @@ func (g *gateway) startPages(c config, files *spill.Dir, secure *certificate.Mut
 			Addr: c.addr(port), TLS: secure, Guard: guard, Logger: log, Metrics: []prometheus.Collector{g.SQL, g.Client}, Registry: true,
 			Handlers: map[string]http.Handler{"/": g.console}, Stopping: g.SQL.Stopping,
 			Status: func() any {
-				return map[string]string{"version": g.SQL.Version(), "git_hash": revision(), "address": g.SQL.Addr().String()}
+				return map[string]string{"version": g.SQL.Version(), "git_hash": g.build.Revision, "address": g.SQL.Addr().String()}
 			},
 		})
 		if err != nil {
@@ -60,7 +60,7 @@ func (g *gateway) closePages() error {
 }
 
 // names are what this machine may be called by those who open the console.
-func (c *config) names() []string {
+func (c *Config) names() []string {
 	names := []string{c.Host, c.AdvertiseHost}
 	if host, err := os.Hostname(); err == nil {
 		names = append(names, host)

@@ -1,4 +1,5 @@
-package main
+// Package logfile writes the log of a process asynchronously, so that a full or stalled disk does not block callers.
+package logfile
 
 import (
 	"bytes"
@@ -11,9 +12,9 @@ import (
 	"time"
 )
 
-// logFile writes lines in the background, so that logging does not block on a full or hanging disk. Lines beyond a bound are
+// Writer writes lines in the background, so that logging does not block on a full or hanging disk. Lines beyond a bound are
 // dropped and counted.
-type logFile struct {
+type Writer struct {
 	f     io.WriteCloser
 	lines chan logLine
 	lost  atomic.Int64
@@ -33,14 +34,15 @@ const (
 	logPatience = 3 * time.Second
 )
 
-func newLogFile(f io.WriteCloser) *logFile {
-	l := &logFile{f: f, lines: make(chan logLine, logLinesMax), stop: make(chan struct{}), done: make(chan error, 1)}
+// NewWriter starts the goroutine that writes to f. Close stops it and closes f.
+func NewWriter(f io.WriteCloser) *Writer {
+	l := &Writer{f: f, lines: make(chan logLine, logLinesMax), stop: make(chan struct{}), done: make(chan error, 1)}
 	go func() { l.done <- l.run() }()
 	return l
 }
 
 // Write implements io.Writer for one line at a time. It never fails, as there is nowhere to report a failure.
-func (l *logFile) Write(line []byte) (int, error) {
+func (l *Writer) Write(line []byte) (int, error) {
 	select {
 	case l.lines <- logLine{text: bytes.Clone(line)}:
 	default:
@@ -50,7 +52,7 @@ func (l *logFile) Write(line []byte) (int, error) {
 }
 
 // run writes until stop is closed and no line is left.
-func (l *logFile) run() error {
+func (l *Writer) run() error {
 	for {
 		select {
 		case line := <-l.lines:
@@ -64,7 +66,7 @@ func (l *logFile) run() error {
 	}
 }
 
-func (l *logFile) write(line logLine) {
+func (l *Writer) write(line logLine) {
 	if line.written != nil {
 		close(line.written)
 		return
@@ -80,7 +82,7 @@ func (l *logFile) write(line logLine) {
 }
 
 // flush waits for what has been logged so far, if that does not take long.
-func (l *logFile) flush() {
+func (l *Writer) flush() {
 	late := time.After(logPatience)
 	written := make(chan struct{})
 	select {
@@ -95,7 +97,7 @@ func (l *logFile) flush() {
 }
 
 // Close writes what is left, if that does not take long.
-func (l *logFile) Close() error {
+func (l *Writer) Close() error {
 	close(l.stop)
 	select {
 	case err := <-l.done:
@@ -105,10 +107,15 @@ func (l *logFile) Close() error {
 	}
 }
 
-// logHandler writes records to a logFile.
+// Handler returns a handler that writes records of at least the given level to l, in text format.
+func (l *Writer) Handler(level slog.Level) slog.Handler {
+	return logHandler{slog.NewTextHandler(l, &slog.HandlerOptions{Level: level}), l}
+}
+
+// logHandler writes records to a Writer.
 type logHandler struct {
 	slog.Handler
-	file *logFile
+	file *Writer
 }
 
 // WithAttrs implements slog.Handler.

@@ -1,7 +1,8 @@
-package main
+package process
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"os"
 	"os/signal"
@@ -54,12 +55,20 @@ func tellSystemd(state string, log *slog.Logger) {
 // startEnvironment is the environment that the process was started with. Commands that it runs get it.
 var startEnvironment = os.Environ()
 
-// ignoreProxies has all connections go straight to where they are meant for: those of a cluster are no business of the proxies that the
+// IgnoreProxies has all connections go straight to where they are meant for: those of a cluster are no business of the proxies that the
 // environment names for the web.
-func ignoreProxies() {
+func IgnoreProxies() {
 	for _, name := range []string{"NO_PROXY", "no_proxy"} {
 		if err := os.Setenv(name, "*"); err != nil {
 			slog.Warn("cannot switch proxies off", "err", err)
 		}
 	}
+}
+
+// waitingAfter is how long a process waits for others before it says so.
+const waitingAfter = 2 * time.Second
+
+// sayWaiting tells the terminal what a process waits for, unless it has it soon.
+func sayWaiting(format string, args ...any) (stop func() bool) {
+	return time.AfterFunc(waitingAfter, func() { fmt.Fprintf(os.Stderr, "scree: waiting for "+format+"\n", args...) }).Stop
 }

@@ -1,6 +1,6 @@
 //go:build !linux || !(amd64 || arm64)
 
-package main
+package process
 
 // hugePages are not asked for on this platform.
 type hugePages struct{}

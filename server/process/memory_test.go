@@ -1,4 +1,4 @@
-package main
+package process
 
 import (
 	"testing"
@@ -8,7 +8,7 @@ import (
 
 // What the parts of a process hold at most leaves room for what no part accounts for, with every limit.
 func TestMemoryShares(t *testing.T) {
-	var c config
+	var c Config
 	for _, limit := range []int64{64 << 20, 358 << 20, 1 << 30, 4 << 30, 16 << 30, 1 << 40} {
 		m := c.shares(limit)
 		require.Positive(t, m.queries)

@@ -1,4 +1,4 @@
-package main
+package process
 
 import (
 	"context"
@@ -16,13 +16,11 @@ import (
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
-	"github.com/go-sql-driver/mysql"
 	"google.golang.org/grpc/grpclog"
 
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/internal/cli/shell"
-	"github.com/scree-db/scree/internal/files/objectstore"
+	"github.com/scree-db/scree/internal/logfile"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/raftstore"
@@ -31,32 +29,20 @@ import (
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/pd"
 	"github.com/scree-db/scree/storage/columnar"
-	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // startTimeout bounds the start of a process: beyond it something is wrong, not slow.
 const startTimeout = 60 * time.Second
 
-// parts are what of a cluster a process runs.
-type parts struct{ pd, stores, gateway bool }
-
-// first is what a playground does once it serves.
-type first struct {
-	restore string    // place of a backup; empty: there is none
-	at      uint64    // timestamp of the state to restore; 0: the newest
-	load    *loadSpec // nil: nothing is loaded
-	shell   bool      // the terminal becomes a SQL shell, whose end is the playground's
-	user    string    // for whom both are done
-}
-
-// run starts the parts, prints how to use them, and goes on until ctx is done or the shell ends.
-func run(ctx context.Context, c config, p parts, do first, out io.Writer) (err error) {
+// Run starts the roles, prints how to use them, and serves until ctx is done or Options.Foreground returns. It changes
+// process-wide state, such as the default logger and the GC settings, so a process calls it once.
+func Run(ctx context.Context, c Config, o Options) (err error) {
 	begin := time.Now()
 	signal.Ignore(syscall.SIGPIPE) // who read the output may be gone before this process is to stop
 	if err := checkFIPS(); err != nil {
 		return err
 	}
-	if (do.load != nil || do.shell || do.restore != "") && !c.Storage.sql() {
+	if (o.Restore != nil || o.Prepare != nil || o.Foreground != nil) && !c.Storage.sql() {
 		return errors.New("--restore, --load and --sql need SQL, which api-version 1 with enable-ttl does not serve")
 	}
 	dir, err := openDataDir(ctx, &c)
@@ -64,7 +50,7 @@ func run(ctx context.Context, c config, p parts, do first, out io.Writer) (err e
 		return err
 	}
 	defer func() { err = errors.Join(err, dir.lock.Unlock()) }()
-	log, closeLog, err := openLog(c, dir)
+	log, closeLog, err := openLog(c, dir, o.Build)
 	if err != nil {
 		return err
 	}
@@ -73,7 +59,7 @@ func run(ctx context.Context, c config, p parts, do first, out io.Writer) (err e
 	pacer := paceGC(limit)
 	starting, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	options := c.cluster(p, limit, log)
+	options := c.cluster(o.Roles, o.Build, limit, log)
 	options.Lock, options.Keys, options.MasterKey = dir.lock, dir.keys, c.Security.Encryption.MasterKey.load
 	if options.TLS, err = c.Security.mutual(log); err != nil {
 		return err
@@ -87,47 +73,36 @@ func run(ctx context.Context, c config, p parts, do first, out io.Writer) (err e
 	defer func() { err = errors.Join(err, cluster.Close()) }()
 	pacer.whenCrowded(cluster.MakeRoom)
 	var front *gateway
-	if p.gateway && c.Storage.sql() {
+	if o.Roles.Gateway && c.Storage.sql() {
 		if err := waitServing(starting, cluster); err != nil {
 			return err
 		}
-		if do.restore != "" {
-			if err := restoreInto(ctx, cluster, do, out); err != nil {
+		if o.Restore != nil {
+			if err := o.Restore(ctx, cluster); err != nil {
 				return err
 			}
 		}
-		clientsWait.Store(int64(c.GracefulWait))
-		if front, err = startGateway(cluster, c, options.TLS, log); err != nil {
+		gracefulWait.Store(int64(c.GracefulWait))
+		if front, err = startGateway(cluster, c, o.Build, options.TLS, log); err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, front.Close()) }()
 	}
 	ready := time.Since(begin)
-	var server *mysql.Config // for do
-	if do.load != nil || do.shell {
-		if server, err = front.login(ctx, do.user); err != nil {
+	if o.Prepare != nil {
+		if err := o.Prepare(ctx, front.SQL.Addr().(*net.TCPAddr)); err != nil {
 			return err
 		}
 	}
-	if do.load != nil {
-		if err := do.load.loadInChild(ctx, server); err != nil {
-			return fmt.Errorf("load %s: %w", do.load, err)
-		}
-		if err := show(ctx, server, out); err != nil {
-			return err
-		}
-	}
-	if err := greet(out, cluster, front, options.TLS, ready); err != nil {
+	if err := greet(o.Out, cluster, front, options.TLS, ready); err != nil {
 		log.Warn("nobody reads what this process prints", "err", err)
 	}
 	tellSystemd(daemon.SdNotifyReady, log)
 	if front != nil && front.SQL.Exposure() != "" {
 		fmt.Fprintln(os.Stderr, "scree: WARNING:", front.SQL.Exposure())
 	}
-	if do.shell {
-		err = explainLogin(shell.Run(ctx, shell.Options{
-			Server: server, In: os.Stdin, Out: os.Stdout, Err: os.Stderr, HistoryFile: shell.DefaultHistoryFile(),
-		}))
+	if o.Foreground != nil {
+		err = o.Foreground(ctx)
 	} else {
 		select {
 		case <-ctx.Done():
@@ -138,7 +113,7 @@ func run(ctx context.Context, c config, p parts, do first, out io.Writer) (err e
 	log.Info("stopping")
 	tellSystemd(daemon.SdNotifyStopping, log)
 	if err == nil {
-		fmt.Fprintln(out, "stopping ...")
+		fmt.Fprintln(o.Out, "stopping ...")
 	}
 	return err
 }
@@ -158,17 +133,6 @@ func waitServing(ctx context.Context, cluster *node.Cluster) error {
 		return fmt.Errorf("cluster did not become ready: %w", err)
 	}
 	return nil
-}
-
-// restoreInto restores a backup before the cluster's gateway starts.
-func restoreInto(ctx context.Context, cluster *node.Cluster, do first, out io.Writer) (err error) {
-	from, err := objectstore.Open(do.restore)
-	if err != nil {
-		return err
-	}
-	client := kvclient.New(cluster.Placement(), cluster.Dialer(), kvclient.Options{})
-	defer func() { err = errors.Join(err, client.Close()) }()
-	return restore(ctx, cluster.PD(), client, from, do.at, out)
 }
 
 // greet prints how to use what runs; front is nil if that has no SQL.
@@ -215,10 +179,10 @@ func dialled(addr string) string {
 }
 
 // cluster is what the configuration says of the parts of a cluster; limit is the process's memory.
-func (c *config) cluster(p parts, limit int64, log *slog.Logger) node.ClusterOptions {
+func (c *Config) cluster(p Roles, build Build, limit int64, log *slog.Logger) node.ClusterOptions {
 	memory := c.shares(limit)
 	o := node.ClusterOptions{
-		Dir: c.DataDir, Stores: c.Stores, NoStores: !p.stores, Host: c.Host, AdvertiseHost: c.AdvertiseHost, Ports: node.DefaultPorts(c.PortOffset),
+		Dir: c.DataDir, Stores: c.Stores, NoStores: !p.Stores, Host: c.Host, AdvertiseHost: c.AdvertiseHost, Ports: node.DefaultPorts(c.PortOffset),
 		PD: c.PD.driver(c.Raft.RegionMaxSize), JoinPD: c.PD.Join,
 		CacheBytes: memory.blocks, MemTableBytes: memory.memTables,
 		API: node.APIOptions{Version: c.Storage.api(), SweepEvery: time.Duration(c.Storage.TTLCheckPollInterval)},
@@ -235,10 +199,10 @@ func (c *config) cluster(p parts, limit int64, log *slog.Logger) node.ClusterOpt
 		Columns:   columnar.Options{CacheMax: memory.columns, DiskMax: int64(c.Columnar.Disk)},
 		NoColumns: !c.Columnar.Enabled,
 		Labels:    c.Server.Labels,
-		Release:   buildVersion(), Logger: log,
+		Release:   build.Version, Logger: log,
 	}
 	switch {
-	case !p.pd:
+	case !p.PD:
 		o.PDAddrs, o.Stores = c.PD.Endpoints, 1
 	case c.listensEverywhere() && c.AdvertiseHost == "": // all that dials is in this process
 		o.AdvertiseHost = "127.0.0.1"
@@ -248,7 +212,7 @@ func (c *config) cluster(p parts, limit int64, log *slog.Logger) node.ClusterOpt
 
 // openLog sends all logging of the process, libraries included, to the log file. The terminal stays clean, but for what
 // the Go runtime says when the process dies.
-func openLog(c config, dir *dataDir) (*slog.Logger, func() error, error) {
+func openLog(c Config, dir *dataDir, build Build) (*slog.Logger, func() error, error) {
 	level, err := c.Log.level()
 	if err != nil {
 		return nil, nil, err
@@ -257,11 +221,11 @@ func openLog(c config, dir *dataDir) (*slog.Logger, func() error, error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("log file: %w", err)
 	}
-	file := newLogFile(f)
-	log := slog.New(logHandler{slog.NewTextHandler(file, &slog.HandlerOptions{Level: level}), file})
+	file := logfile.NewWriter(f)
+	log := slog.New(file.Handler(level))
 	slog.SetDefault(log)
 	zaplog.ReplaceGlobals(log)
 	grpclog.SetLoggerV2(grpclog.NewLoggerV2(io.Discard, io.Discard, file))
-	log.Info("starting scree", "version", buildVersion(), "commit", revision(), "pid", strconv.Itoa(os.Getpid()))
+	log.Info("starting scree", "version", build.Version, "commit", build.Revision, "pid", strconv.Itoa(os.Getpid()))
 	return log, file.Close, nil
 }

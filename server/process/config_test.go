@@ -1,16 +1,12 @@
-package main
+package process
 
 import (
-	"bytes"
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/stretchr/testify/require"
-
-	"github.com/scree-db/scree/sql-gateway/session"
 )
 
 func writeConfig(t *testing.T, text string) string {
@@ -20,37 +16,13 @@ func writeConfig(t *testing.T, text string) string {
 	return path
 }
 
-// configureWith runs the playground command's configuration with flags.
-func configureWith(t *testing.T, file string, flags ...string) (config, error) {
-	t.Helper()
-	cmd := newPlayground()
-	require.NoError(t, cmd.ParseFlags(flags))
-	return configure(cmd, file)
-}
-
-// Defaults, file and flags, the later over the earlier.
-func TestConfigOrder(t *testing.T) {
-	c, err := configureWith(t, "")
-	require.NoError(t, err)
-	require.Equal(t, defaultConfig(), c)
-
-	file := writeConfig(t, `
-stores = 3
-port-offset = 100
-[raft]
-region-split-size = "1GiB"
-region-max-size = 2147483648
-[pd]
-max-store-down-time = "1h"
-`)
-	c, err = configureWith(t, file, "--port-offset", "200", "--log-level", "debug")
-	require.NoError(t, err)
-	require.Equal(t, 3, c.Stores)
-	require.Equal(t, 200, c.PortOffset)
-	require.Equal(t, "debug", c.Log.Level)
-	require.EqualValues(t, 1<<30, c.Raft.RegionSplitSize)
-	require.EqualValues(t, 2<<30, c.Raft.RegionMaxSize)
-	require.Equal(t, time.Hour, time.Duration(c.PD.MaxStoreDownTime))
+// loadChecked reads a file over the defaults and validates the result.
+func loadChecked(file string) (Config, error) {
+	c, err := LoadConfig(file, DefaultConfig())
+	if err != nil {
+		return c, err
+	}
+	return c, c.Check()
 }
 
 // A file that names one size of regions alone gets another that goes with it.
@@ -61,7 +33,7 @@ func TestConfigRegionSizes(t *testing.T) {
 		`region-max-size = "200MiB"`:  {200 << 20, 200 << 20, 3000},
 		`region-max-size = "1GiB"`:    {256 << 20, 1 << 30, 3000},
 	} {
-		c, err := configureWith(t, writeConfig(t, "[raft]\n"+text))
+		c, err := loadChecked(writeConfig(t, "[raft]\n"+text))
 		require.NoError(t, err, text)
 		require.Equal(t, want, c.Raft, text)
 	}
@@ -95,34 +67,11 @@ func TestConfigRefusals(t *testing.T) {
 		"[storage]\nblock-cache = \"12 parsecs\"":    "is not a size",
 		"[coprocessor]\nmemory-limit = \"12 KiB\"":   "coprocessor.memory-limit",
 	} {
-		_, err := configureWith(t, writeConfig(t, text))
+		_, err := loadChecked(writeConfig(t, text))
 		require.ErrorContains(t, err, names, text)
 	}
-	_, err := configureWith(t, filepath.Join(t.TempDir(), "none.toml"))
+	_, err := loadChecked(filepath.Join(t.TempDir(), "none.toml"))
 	require.ErrorIs(t, err, os.ErrNotExist)
-}
-
-// inForce is the template with all keys in force.
-func inForce(template []byte) string {
-	var out []byte
-	for line := range bytes.Lines(template) {
-		if len(line) > 1 && line[0] == '#' && line[1] != ' ' {
-			line = line[1:]
-		}
-		out = append(out, line...)
-	}
-	return string(out)
-}
-
-// The template says the truth: with every line in force it is the default configuration.
-func TestConfigTemplate(t *testing.T) {
-	text, err := os.ReadFile("../../etc/scree.toml")
-	require.NoError(t, err)
-	c, err := loadConfig(writeConfig(t, inForce(text)), config{})
-	require.NoError(t, err)
-	want := defaultConfig()
-	want.Security.InsecureListen = session.ListenRefuse // for new installations
-	require.Equal(t, want, c)
 }
 
 func TestAPIVersion(t *testing.T) {
@@ -131,21 +80,8 @@ func TestAPIVersion(t *testing.T) {
 		"enable-ttl = true": kvrpcpb.APIVersion_V1TTL,
 		"api-version = 2":   kvrpcpb.APIVersion_V2,
 	} {
-		c, err := configureWith(t, writeConfig(t, "[storage]\n"+text))
+		c, err := loadChecked(writeConfig(t, "[storage]\n"+text))
 		require.NoError(t, err)
 		require.Equal(t, want, c.Storage.api(), text)
-	}
-}
-
-func TestParseLoad(t *testing.T) {
-	spec, err := parseLoad("tpch:0.01")
-	require.NoError(t, err)
-	require.InDelta(t, 0.01, float64(spec.scale), 1e-9)
-	spec, err = parseLoad("")
-	require.NoError(t, err)
-	require.Nil(t, spec)
-	for _, bad := range []string{"tpch", "tpch:", "tpch:-1", "tpch:x", "tpcc:1"} {
-		_, err := parseLoad(bad)
-		require.ErrorContains(t, err, bad)
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package process
 
 import (
 	"bytes"
@@ -9,12 +9,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime/debug"
 	"strings"
 	"time"
 
-	"github.com/scree-db/scree/server/node"
-	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/storage/engine/encryption"
 )
 
@@ -23,7 +20,7 @@ type encryptionConfig struct {
 	// Method is for new files: plaintext, or AES-GCM with keys of a length.
 	Method string `toml:"data-encryption-method"`
 	// RotationPeriod is the age at which a data key is replaced for new files.
-	RotationPeriod duration `toml:"data-key-rotation-period"`
+	RotationPeriod Duration `toml:"data-key-rotation-period"`
 	// MasterKey encrypts the data keys. PreviousMasterKey is tried, too, at the start.
 	MasterKey         masterKeyConfig `toml:"master-key"`
 	PreviousMasterKey masterKeyConfig `toml:"previous-master-key"`
@@ -61,7 +58,7 @@ func (c *encryptionConfig) check() error {
 	if err := encryption.Method(c.Method).Check(); err != nil {
 		errs = append(errs, fmt.Errorf(section+"data-encryption-method: %w", err))
 	}
-	within(&errs, section+"data-key-rotation-period", c.RotationPeriod, duration(time.Minute), 3650*day)
+	within(&errs, section+"data-key-rotation-period", c.RotationPeriod, Duration(time.Minute), 3650*day)
 	errs = append(errs, c.MasterKey.check(section+"master-key"), c.PreviousMasterKey.check(section+"previous-master-key"))
 	if c.Method != string(encryption.MethodPlaintext) && c.MasterKey.Type == noMasterKey {
 		errs = append(errs, fmt.Errorf(section+"data-encryption-method = %q needs "+section+"master-key", c.Method))
@@ -138,99 +135,27 @@ func (c *encryptionConfig) open(ctx context.Context, dataDir string) (*encryptio
 	})
 }
 
-// logFiles has the process's logs encrypted like everything else.
-type logFiles struct{ files *encryption.FS }
-
-func (l logFiles) Append(path string) (io.WriteCloser, int64, error) { return l.files.Append(path) }
-
-func (l logFiles) Open(path string) (io.ReadCloser, int64, error) {
-	f, err := l.files.Open(path)
+// DecryptFile finds the data keys in a directory above the file.
+func DecryptFile(ctx context.Context, c *Config, path string, out io.Writer) error {
+	path, err := filepath.Abs(strings.TrimSuffix(path, encryption.Suffix))
 	if err != nil {
-		return nil, 0, err
+		return err
 	}
-	info, err := f.Stat()
-	if err != nil {
-		return nil, 0, errors.Join(err, f.Close())
-	}
-	return f, info.Size(), nil
-}
-
-func (l logFiles) Rename(from, to string) error { return l.files.Rename(from, to) }
-
-// dataDir is the data directory of a process: locked, and with its keys ready.
-type dataDir struct {
-	path string
-	lock *node.DirLock
-	keys *encryption.Keyring // nil: it is not encrypted
-}
-
-// openDataDir takes the directory. If the master key is missing or wrong, nothing is written.
-func openDataDir(ctx context.Context, c *config) (*dataDir, error) {
-	if info, err := os.Stat(c.DataDir); err == nil && !info.IsDir() {
-		return nil, fmt.Errorf("data directory %s is a file; --data-dir names another place", c.DataDir)
-	}
-	keys, err := c.Security.Encryption.open(ctx, c.DataDir)
-	if err != nil {
-		return nil, err
-	}
-	lock, err := node.LockDir(c.DataDir)
-	if err != nil {
-		return nil, err
-	}
-	if err := keys.Begin(); err != nil {
-		return nil, errors.Join(err, lock.Unlock())
-	}
-	if keys != nil {
-		c.Log.files = logFiles{keys.Files()}
-	}
-	return &dataDir{path: c.DataDir, lock: lock, keys: keys}, nil
-}
-
-// openLog opens the process's log. What the Go runtime says when the process dies goes there, too, or to a plain file beside it: the
-// runtime writes that itself, and cannot encrypt it.
-func (d *dataDir) openLog(maxBytes int64) (io.WriteCloser, error) {
-	file := insight.LogFile{Path: filepath.Join(d.path, "scree.log"), MaxBytes: maxBytes, Files: crashFiles{}}
-	if d.keys != nil {
-		crash, err := openCrashOutput(filepath.Join(d.path, "scree-crash.log"))
-		if err == nil {
-			err = crash.Close() // the runtime has a descriptor of its own
+	dir := filepath.Dir(path)
+	for _, err := os.Stat(filepath.Join(dir, encryption.DictionaryName)); err != nil; _, err = os.Stat(filepath.Join(dir, encryption.DictionaryName)) {
+		if dir == filepath.Dir(dir) {
+			return fmt.Errorf("%s is in no data directory with %s", path, encryption.DictionaryName)
 		}
-		if err != nil {
-			return nil, err
-		}
-		file.Files = logFiles{d.keys.Files()}
+		dir = filepath.Dir(dir)
 	}
-	return insight.OpenLog(file)
-}
-
-// crashFiles have the Go runtime write to the file that was opened last.
-type crashFiles struct{}
-
-func (crashFiles) Append(path string) (io.WriteCloser, int64, error) {
-	f, err := openCrashOutput(path)
+	keys, err := c.Security.Encryption.open(ctx, dir)
 	if err != nil {
-		return nil, 0, err
+		return err
 	}
-	info, err := f.Stat()
+	f, err := keys.Files().Open(path)
 	if err != nil {
-		return nil, 0, errors.Join(err, f.Close())
+		return err
 	}
-	return f, info.Size(), nil
-}
-
-func (crashFiles) Open(path string) (io.ReadCloser, int64, error) {
-	return nil, 0, fmt.Errorf("%s is only written", path)
-}
-
-func (crashFiles) Rename(from, to string) error { return os.Rename(from, to) }
-
-func openCrashOutput(path string) (*os.File, error) {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
-	if err != nil {
-		return nil, err
-	}
-	if err := debug.SetCrashOutput(f, debug.CrashOptions{}); err != nil {
-		return nil, errors.Join(err, f.Close())
-	}
-	return f, nil
+	_, err = io.Copy(out, f)
+	return errors.Join(err, f.Close())
 }

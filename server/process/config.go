@@ -1,4 +1,4 @@
-package main
+package process
 
 import (
 	"errors"
@@ -22,8 +22,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/session"
 )
 
-// config is what a configuration file may say. etc/scree.toml has every key with its default and meaning.
-type config struct {
+// Config is what a configuration file may say. etc/scree.toml has every key with its default and meaning.
+type Config struct {
 	DataDir string `toml:"data-dir"`
 	Host    string `toml:"host"`
 	// AdvertiseHost is what other processes dial; empty: Host.
@@ -37,7 +37,7 @@ type config struct {
 	// QueryMemoryLimit is what all statements and pushed queries hold together; 0 derives it from the memory limit.
 	QueryMemoryLimit size `toml:"query-memory-limit"`
 	// GracefulWait is how long a gateway that stops lets clients end their transactions.
-	GracefulWait duration `toml:"graceful-wait-before-shutdown"`
+	GracefulWait Duration `toml:"graceful-wait-before-shutdown"`
 	// LogBin has a gateway write and serve the cluster's binary log.
 	LogBin bool `toml:"log-bin"`
 	// Socket is the path of a Unix socket for MySQL clients; empty: there is none.
@@ -68,7 +68,7 @@ type logConfig struct {
 	// SlowQueryFile is the slow log's path, in the data directory unless it is absolute; empty: there is none.
 	SlowQueryFile string `toml:"slow-query-file"`
 	// SlowThreshold is the time from which on a statement is slow.
-	SlowThreshold duration `toml:"slow-threshold"`
+	SlowThreshold Duration `toml:"slow-threshold"`
 	// SlowQueryFileSize is the size at which the file is renamed and a new one begun.
 	SlowQueryFileSize size `toml:"slow-query-file-size"`
 
@@ -96,11 +96,11 @@ type pdConfig struct {
 	// Join are members that a new placement driver joins; none: it begins a cluster.
 	Join             []string `toml:"join"`
 	MaxReplicas      int      `toml:"max-replicas"`
-	MaxStoreDownTime duration `toml:"max-store-down-time"`
+	MaxStoreDownTime Duration `toml:"max-store-down-time"`
 	LocationLabels   []string `toml:"location-labels"`
 	// These three say when small regions are merged, as in TiKV's placement driver.
 	MaxMergeRegionSize size     `toml:"max-merge-region-size"`
-	SplitMergeInterval duration `toml:"split-merge-interval"`
+	SplitMergeInterval Duration `toml:"split-merge-interval"`
 	MergeScheduleLimit int      `toml:"merge-schedule-limit"`
 	// Keyspaces are made at the start where they are missing; they are never removed.
 	Keyspaces []string `toml:"keyspaces"`
@@ -113,7 +113,7 @@ type storageConfig struct {
 	// APIVersion and EnableTTL are TiKV's: 1, 1 with TTL for raw keys alone, or 2, which has it anyway.
 	APIVersion           int      `toml:"api-version"`
 	EnableTTL            bool     `toml:"enable-ttl"`
-	TTLCheckPollInterval duration `toml:"ttl-check-poll-interval"`
+	TTLCheckPollInterval Duration `toml:"ttl-check-poll-interval"`
 	// GCCPUPercent is the part of one processor that a store collects old versions with.
 	GCCPUPercent int `toml:"gc-cpu-percent"`
 }
@@ -154,20 +154,20 @@ type columnarConfig struct {
 	MinRows int `toml:"min-rows"`
 }
 
-// defaultConfig is what holds where neither file nor flags say otherwise. Zeros are derived at start.
-func defaultConfig() config {
-	return config{
+// DefaultConfig is what holds where neither file nor flags say otherwise. Zeros are derived at start.
+func DefaultConfig() Config {
+	return Config{
 		DataDir: "./scree-data", Host: "127.0.0.1", Stores: 1, DefaultCollations: "binary", GracefulWait: seconds(15), FlightSQL: true,
 		Log: logConfig{
-			Level: "info", SlowQueryFile: "scree-slow.log", SlowThreshold: duration(insight.DefaultSlowAfter), SlowQueryFileSize: 64 << 20,
+			Level: "info", SlowQueryFile: "scree-slow.log", SlowThreshold: Duration(insight.DefaultSlowAfter), SlowQueryFileSize: 64 << 20,
 			AuditFile: "scree-audit.log", AuditFileSize: 64 << 20, FileSize: 256 << 20,
 		},
 		Server:   serverConfig{Labels: map[string]string{}},
 		Security: securityConfig{CertAllowedCN: []string{}, Clients: []authz.Client{}, Encryption: defaultEncryption(), InsecureListen: session.ListenWarn},
-		Storage:  storageConfig{ReserveSpace: 1 << 30, APIVersion: 1, TTLCheckPollInterval: duration(time.Hour), GCCPUPercent: 25},
+		Storage:  storageConfig{ReserveSpace: 1 << 30, APIVersion: 1, TTLCheckPollInterval: Duration(time.Hour), GCCPUPercent: 25},
 		PD: pdConfig{
-			Endpoints: []string{"127.0.0.1:2379"}, Join: []string{}, MaxReplicas: 3, MaxStoreDownTime: duration(30 * time.Minute), Keyspaces: []string{},
-			MaxMergeRegionSize: 54 << 20, SplitMergeInterval: duration(time.Hour), MergeScheduleLimit: 8,
+			Endpoints: []string{"127.0.0.1:2379"}, Join: []string{}, MaxReplicas: 3, MaxStoreDownTime: Duration(30 * time.Minute), Keyspaces: []string{},
+			MaxMergeRegionSize: 54 << 20, SplitMergeInterval: Duration(time.Hour), MergeScheduleLimit: 8,
 			LocationLabels: pd.DefaultLocationLabels(),
 		},
 		Raft:        raftConfig{RegionSplitSize: 256 << 20, RegionMaxSize: 384 << 20, SplitQPSThreshold: hotspot.DefaultCostMax},
@@ -176,8 +176,8 @@ func defaultConfig() config {
 	}
 }
 
-// loadConfig reads a file over defaults. Keys that it does not know are refused by name.
-func loadConfig(path string, c config) (config, error) {
+// LoadConfig reads a file over defaults. Keys that it does not know are refused by name.
+func LoadConfig(path string, c Config) (Config, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return c, fmt.Errorf("configuration: %w", err)
@@ -204,14 +204,14 @@ const mysqlCollations = "mysql"
 const portOffsetMax = 40000
 
 // within adds an error to errs if a key's value is out of range.
-func within[T int | size | duration](errs *[]error, key string, v, low, high T) {
+func within[T int | size | Duration](errs *[]error, key string, v, low, high T) {
 	if v < low || v > high {
 		*errs = append(*errs, fmt.Errorf("%s = %v is out of range [%v, %v]", key, v, low, high))
 	}
 }
 
-// check refuses values out of range; the error names each key.
-func (c *config) check() error {
+// Check refuses values out of range; the error names each key.
+func (c *Config) Check() error {
 	var errs []error
 	within(&errs, "port-offset", c.PortOffset, 0, portOffsetMax)
 	within(&errs, "stores", c.Stores, 1, 16)
@@ -222,7 +222,7 @@ func (c *config) check() error {
 	within(&errs, "pd.split-merge-interval", c.PD.SplitMergeInterval, seconds(1), 365*day)
 	within(&errs, "pd.merge-schedule-limit", c.PD.MergeScheduleLimit, 0, 1024)
 	within(&errs, "storage.api-version", c.Storage.APIVersion, 1, 2)
-	within(&errs, "storage.ttl-check-poll-interval", c.Storage.TTLCheckPollInterval, duration(10*time.Millisecond), 365*day)
+	within(&errs, "storage.ttl-check-poll-interval", c.Storage.TTLCheckPollInterval, Duration(10*time.Millisecond), 365*day)
 	within(&errs, "storage.gc-cpu-percent", c.Storage.GCCPUPercent, 1, 100)
 	for _, name := range c.PD.Keyspaces {
 		if err := pd.CheckKeyspaceName(name); err != nil {
@@ -237,7 +237,7 @@ func (c *config) check() error {
 	within(&errs, "coprocessor.concurrency", c.Coprocessor.Concurrency, 0, 1024)
 	within(&errs, "coprocessor.memory-limit", c.Coprocessor.MemoryLimit, 1<<20, 1<<62)
 	within(&errs, "columnar.min-rows", c.Columnar.MinRows, 1, math.MaxInt32)
-	within(&errs, "log.slow-threshold", c.Log.SlowThreshold, duration(time.Millisecond), day)
+	within(&errs, "log.slow-threshold", c.Log.SlowThreshold, Duration(time.Millisecond), day)
 	within(&errs, "log.slow-query-file-size", c.Log.SlowQueryFileSize, 64<<10, 1<<40)
 	within(&errs, "log.file-size", c.Log.FileSize, 64<<10, 1<<40)
 	within(&errs, "log.audit-file-size", c.Log.AuditFileSize, 64<<10, 1<<40)
@@ -261,7 +261,7 @@ func (c *config) check() error {
 	return errors.Join(errs...)
 }
 
-func (c *config) checkLabels() error {
+func (c *Config) checkLabels() error {
 	var errs []error
 	for key, value := range c.Server.Labels {
 		if err := pd.CheckLabel(key, value); err != nil {
@@ -346,21 +346,27 @@ func (s size) String() string {
 	return strconv.FormatInt(int64(s), 10)
 }
 
-// duration is a time.Duration written as "30m".
-type duration time.Duration
+// Duration is a time.Duration written as "30m".
+type Duration time.Duration
 
-const day = duration(24 * time.Hour)
+const day = Duration(24 * time.Hour)
 
-func seconds(n int) duration { return duration(time.Duration(n) * time.Second) }
+func seconds(n int) Duration { return Duration(time.Duration(n) * time.Second) }
 
-func (d duration) String() string { return time.Duration(d).String() }
+func (d Duration) String() string { return time.Duration(d).String() }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
-func (d *duration) UnmarshalText(text []byte) error {
+func (d *Duration) UnmarshalText(text []byte) error {
 	v, err := time.ParseDuration(string(text))
 	if err != nil {
 		return fmt.Errorf("%q is not a duration, such as 30s, 10m or 2h", text)
 	}
-	*d = duration(v)
+	*d = Duration(v)
 	return nil
+}
+
+// listensEverywhere reports whether host is a wildcard address.
+func (c *Config) listensEverywhere() bool {
+	ip := net.ParseIP(c.Host)
+	return ip != nil && ip.IsUnspecified()
 }

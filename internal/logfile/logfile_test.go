@@ -1,4 +1,4 @@
-package main
+package logfile
 
 import (
 	"bufio"
@@ -16,7 +16,7 @@ func TestLogFileThatHangs(t *testing.T) {
 	r, w, err := os.Pipe()
 	require.NoError(t, err)
 	defer r.Close()
-	l := newLogFile(w)
+	l := NewWriter(w)
 	const lines = 100_000 // more than the pipe and the queue hold
 	for i := range lines {
 		_, err := fmt.Fprintln(l, "line", i)

@@ -1,4 +1,4 @@
-package main
+package process
 
 import (
 	"cmp"
@@ -65,7 +65,7 @@ const ownBytes = 160 << 20
 const manyQueries = 80 << 20
 
 // shares divides limit, as far as the configuration does not.
-func (c *config) shares(limit int64) memoryShares {
+func (c *Config) shares(limit int64) memoryShares {
 	percent := int64(25)
 	if limit >= largeLimit {
 		percent = 40
