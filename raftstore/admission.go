@@ -1,12 +1,11 @@
 package raftstore
 
 import (
+	"log/slog"
 	"sync/atomic"
 	"time"
 
-	"github.com/pingcap/kvproto/pkg/disk_usage"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
-	"github.com/pingcap/kvproto/pkg/metapb"
 
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/engine"
@@ -26,12 +25,13 @@ import (
 // space back. Those of high priority, as in TiKV, are let in whenever there is space: they are few and small, like the leases of gateways,
 // and would be late where bulk writes take each place in the queue as it gets free.
 type admission struct {
+	cfg *Config
+	log *slog.Logger
+
 	pending  atomic.Int64 // bytes of writes under way
 	admitted atomic.Uint64
 	strained atomic.Bool
 	overload atomic.Pointer[string] // why writes are refused; nil: they are not
-	health
-	repairs repairs
 }
 
 const (
@@ -53,42 +53,13 @@ const (
 	busyFor = 100 * time.Millisecond
 )
 
-// checkSpace refuses a write of new data that this store, or a majority of the region's, has no space for.
-func (s *Store) checkSpace(p *peer, mods []storage.Modify, opt kvrpcpb.DiskFullOpt) error {
-	// The options are named after the usage that they allow, and have the same numbers.
-	a := &s.admission
-	here := a.usage.Load() <= int32(opt)
-	if here && a.fullStores.Load() == 0 || deletes(mods) {
-		return nil
-	}
-	voters, full := 0, []uint64(nil)
-	for _, m := range p.region.Load().GetPeers() {
-		if m.Role != metapb.PeerRole_Voter {
-			continue
-		}
-		voters++
-		if int32(s.usageOf(m.StoreId)) > int32(opt) {
-			full = append(full, m.StoreId)
-		}
-	}
-	switch {
-	case len(full) > (voters-1)/2:
-		return errDiskFull(full...)
-	case here:
-		return nil
-	case s.fullFor() < movingFor:
-		return errServerIsBusy("the disk is full, and another store is about to lead the region")
-	}
-	return errDiskFull(s.cfg.StoreID)
-}
-
 // enter admits a write of so many bytes. It counts among those under way until what enter returned is taken off pending.
-func (s *Store) enter(size int, mods []storage.Modify, priority kvrpcpb.CommandPri) (charged int64, err error) {
-	a, urgent := &s.admission, priority == kvrpcpb.CommandPri_High
+func (a *admission) enter(size int, mods []storage.Modify, priority kvrpcpb.CommandPri) (charged int64, err error) {
+	urgent := priority == kvrpcpb.CommandPri_High
 	if reason := a.overload.Load(); reason != nil && !urgent && !deletes(mods) {
 		return 0, errServerIsBusy(*reason)
 	}
-	limit := s.cfg.PendingBytesMax
+	limit := a.cfg.PendingBytesMax
 	if a.strained.Load() {
 		limit /= strainedShare
 	}
@@ -117,19 +88,19 @@ func (s *Store) watch() {
 	seen, ample := uint64(0), true
 	for n := 0; ; n++ {
 		if n%spaceEvery == 0 {
-			s.updateScore()
-			s.checkDamage()
+			s.health.updateScore()
+			s.repairs.checkDamage()
 		}
 		if !ample || n%spaceEvery == 0 {
-			ample = s.checkDisk()
+			ample = s.health.checkDisk()
 		}
-		a := &s.admission
+		a := s.admission
 		if admitted := a.admitted.Load(); admitted != seen || a.pending.Load() > 0 || a.strained.Load() || a.overload.Load() != nil {
 			seen = admitted
-			s.judge(s.data.Pressure(), s.raftLog.Pressure())
+			s.admission.judge(s.data.Pressure(), s.raftLog.Pressure())
 		}
 		select {
-		case <-s.stopping:
+		case <-s.sup.stopping:
 			return
 		case <-ticks:
 		}
@@ -137,7 +108,7 @@ func (s *Store) watch() {
 }
 
 // judge sets the flags by the pressure on the two engines.
-func (s *Store) judge(data, log engine.Pressure) {
+func (a *admission) judge(data, log engine.Pressure) {
 	var reason *string
 	for _, p := range []engine.Pressure{data, log} {
 		switch {
@@ -147,60 +118,13 @@ func (s *Store) judge(data, log engine.Pressure) {
 			reason = &tooMuchDebt
 		}
 	}
-	if was := s.admission.overload.Swap(reason); reason != nil && was == nil {
-		s.log.Warn("refusing writes", "reason", *reason)
+	if was := a.overload.Swap(reason); reason != nil && was == nil {
+		a.log.Warn("refusing writes", "reason", *reason)
 	}
-	s.admission.strained.Store(max(data.MemTables, log.MemTables) >= memTablesStrained)
+	a.strained.Store(max(data.MemTables, log.MemTables) >= memTablesStrained)
 }
 
 var (
 	tooDeep     = "too many files in level 0 of the storage engine"
 	tooMuchDebt = "too much pending compaction in the storage engine"
 )
-
-// checkDisk finds out how full the disk is, and reports whether it has ample space.
-func (s *Store) checkDisk() (ample bool) {
-	space, known, err := s.data.Space()
-	if err != nil {
-		s.log.Warn("cannot determine free disk space", "err", err)
-	}
-	if !known {
-		return true
-	}
-	reserve := space.Reserve(s.cfg.DiskReserveBytes)
-	usage := s.usageFor(space.Free, reserve)
-	if before := s.diskUsage(); usage != before {
-		s.setUsage(usage)
-		s.log.Warn("disk usage changed", "usage", usage, "free_bytes", space.Free)
-	}
-	if usage != disk_usage.DiskUsage_Normal {
-		s.freeSpace()
-	}
-	return space.Free >= spaceAmple*reserve
-}
-
-// usageFor classifies the disk. What is in memory will need space. A disk that was full needs a little more than the reserve,
-// so that leaders do not come and go.
-func (s *Store) usageFor(free, reserve uint64) disk_usage.DiskUsage {
-	full := reserve + s.data.UnflushedBytes() + s.raftLog.UnflushedBytes()
-	if s.diskUsage() != disk_usage.DiskUsage_Normal {
-		full += reserve / 8
-	}
-	switch {
-	case free < reserve/4:
-		return disk_usage.DiskUsage_AlreadyFull
-	case free < full:
-		return disk_usage.DiskUsage_AlmostFull
-	}
-	return disk_usage.DiskUsage_Normal
-}
-
-// freeSpace has deletions take effect: the space of what they delete comes back once they are flushed.
-func (s *Store) freeSpace() {
-	if s.data.RangeDeletions() == 0 {
-		return
-	}
-	if err := s.data.AsyncFlush(); err != nil {
-		s.log.Warn("cannot flush to free disk space", "err", err)
-	}
-}

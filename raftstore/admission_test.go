@@ -29,36 +29,38 @@ var (
 
 // Writes are refused while reads suffer from what was written; those that end transactions are not.
 func TestOverload(t *testing.T) {
-	s := &Store{cfg: Config{StoreID: 1}.withDefaults(), log: slog.New(slog.DiscardHandler)}
+	cfg := Config{StoreID: 1}.withDefaults()
+	a := &admission{cfg: &cfg, log: slog.New(slog.DiscardHandler)}
 	calm := engine.Pressure{Sublevels: sublevelsMax - 1, DebtBytes: debtBytesMax - 1, MemTables: 0.5}
-	s.judge(calm, calm)
-	_, err := s.enter(100, putMods, kvrpcpb.CommandPri_Normal)
+	a.judge(calm, calm)
+	_, err := a.enter(100, putMods, kvrpcpb.CommandPri_Normal)
 	require.NoError(t, err)
 	for _, p := range []engine.Pressure{{Sublevels: sublevelsMax}, {DebtBytes: debtBytesMax}} {
-		s.judge(p, calm)
-		_, err = s.enter(100, putMods, kvrpcpb.CommandPri_Normal)
+		a.judge(p, calm)
+		_, err = a.enter(100, putMods, kvrpcpb.CommandPri_Normal)
 		busy := RefusalOf(err).GetServerIsBusy()
 		require.NotEmpty(t, busy.GetReason())
 		require.NotZero(t, busy.BackoffMs)
-		_, err = s.enter(100, deleteMods, kvrpcpb.CommandPri_Normal)
+		_, err = a.enter(100, deleteMods, kvrpcpb.CommandPri_Normal)
 		require.NoError(t, err)
-		_, err = s.enter(100, putMods, kvrpcpb.CommandPri_High)
+		_, err = a.enter(100, putMods, kvrpcpb.CommandPri_High)
 		require.NoError(t, err, "a lease")
-		s.judge(calm, p)
-		_, err = s.enter(100, putMods, kvrpcpb.CommandPri_Normal)
+		a.judge(calm, p)
+		_, err = a.enter(100, putMods, kvrpcpb.CommandPri_Normal)
 		require.Error(t, err, "the log counts too")
-		s.judge(calm, calm)
-		_, err = s.enter(100, putMods, kvrpcpb.CommandPri_Normal)
+		a.judge(calm, calm)
+		_, err = a.enter(100, putMods, kvrpcpb.CommandPri_Normal)
 		require.NoError(t, err)
 	}
 }
 
 // The queue of writes is bounded, and shorter while memtables are nearly full; one write may be larger than it.
 func TestQueueIsBounded(t *testing.T) {
-	s := &Store{cfg: Config{StoreID: 1, PendingBytesMax: 8 << 20}.withDefaults(), log: slog.New(slog.DiscardHandler)}
+	cfg := Config{StoreID: 1, PendingBytesMax: 8 << 20}.withDefaults()
+	a := &admission{cfg: &cfg, log: slog.New(slog.DiscardHandler)}
 	fill := func() (entered []int64) {
 		for {
-			charged, err := s.enter(100<<10, putMods, kvrpcpb.CommandPri_Normal)
+			charged, err := a.enter(100<<10, putMods, kvrpcpb.CommandPri_Normal)
 			if err != nil {
 				require.NotNil(t, RefusalOf(err).GetServerIsBusy())
 				return entered
@@ -68,23 +70,23 @@ func TestQueueIsBounded(t *testing.T) {
 	}
 	drain := func(entered []int64) {
 		for _, n := range entered {
-			s.admission.pending.Add(-n)
+			a.pending.Add(-n)
 		}
 	}
 	all := fill()
 	require.InDelta(t, 80, len(all), 2)
-	_, err := s.enter(1, deleteMods, kvrpcpb.CommandPri_Normal)
+	_, err := a.enter(1, deleteMods, kvrpcpb.CommandPri_Normal)
 	require.NoError(t, err, "there is room for a little")
-	_, err = s.enter(100<<10, deleteMods, kvrpcpb.CommandPri_Normal)
+	_, err = a.enter(100<<10, deleteMods, kvrpcpb.CommandPri_Normal)
 	require.Error(t, err)
-	urgent, err := s.enter(100<<10, putMods, kvrpcpb.CommandPri_High)
+	urgent, err := a.enter(100<<10, putMods, kvrpcpb.CommandPri_High)
 	require.NoError(t, err)
 	drain(append(all, urgent))
-	s.judge(engine.Pressure{MemTables: 0.8}, engine.Pressure{})
+	a.judge(engine.Pressure{MemTables: 0.8}, engine.Pressure{})
 	few := fill()
 	require.InDelta(t, 10, len(few), 2)
 	drain(few)
-	s.admission.pending.Store(0)
-	_, err = s.enter(50<<20, putMods, kvrpcpb.CommandPri_Normal)
+	a.pending.Store(0)
+	_, err = a.enter(50<<20, putMods, kvrpcpb.CommandPri_Normal)
 	require.NoError(t, err)
 }

@@ -127,7 +127,7 @@ func (a *applier) refuses(kind commandKind) error {
 // rejected is the answer to a command for another epoch. The descriptors told are those published; they are good for
 // routing even while a newer batch is under way.
 func (l *applyLoop) rejected(a *applier, version uint64) error {
-	return l.store.epochNotMatch(a.current, version)
+	return l.store.regions.epochNotMatch(a.current, version)
 }
 
 // applyWrite puts the changes into the batch. Their bytes go from the entry straight into it.

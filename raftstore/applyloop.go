@@ -29,7 +29,7 @@ type applyLoop struct {
 	erased  []storage.Modify // deletions in CFWrite in the batch
 	scratch []byte
 	shown   bool // the writes of this turn, to the observer
-	fencing bool // Store.endings is held until the batch is committed
+	fencing bool // merger.endings is held until the batch is committed
 }
 
 // applyTask is work for one region, in the order of its log.
@@ -112,13 +112,13 @@ func (l *applyLoop) run() {
 	defer func() { l.abandon(tasks) }()
 	for {
 		select {
-		case <-l.store.stopping:
+		case <-l.store.sup.stopping:
 			return
 		case <-l.box.wake:
 		}
 		tasks = l.box.take(tasks)
 		if err := l.turn(tasks); err != nil {
-			l.store.fail(err)
+			l.store.sup.fail(err)
 			return
 		}
 	}
@@ -127,7 +127,7 @@ func (l *applyLoop) run() {
 // abandon tells who waits for a proposal that the store has stopped: of the last turn, which may have failed, and those that
 // still wait.
 func (l *applyLoop) abandon(tasks []applyTask) {
-	err := l.store.stoppedError()
+	err := l.store.sup.stoppedError()
 	for _, p := range l.store.regions.all() {
 		if p.apply == l {
 			tasks = append(tasks, p.applier.backlog...)
@@ -221,7 +221,7 @@ func reshapes(e raftpb.Entry) bool {
 // handOver puts the task into the apply loop's mailbox.
 func (t applyTask) handOver() {
 	if !t.p.apply.box.put(t) {
-		abandonAll(t.proposals, t.p.store.stoppedError())
+		abandonAll(t.proposals, t.p.store.sup.stoppedError())
 	}
 }
 
@@ -247,7 +247,7 @@ func (l *applyLoop) commit() error {
 		l.batch.Put(cfLocal, appliedKey(p.regionID), l.scratch)
 	}
 	begin := l.store.clock.Now()
-	if err := l.store.erasing(l.erased, func() error { return l.batch.Commit(false) }); err != nil {
+	if err := l.store.disk.erasing(l.erased, func() error { return l.batch.Commit(false) }); err != nil {
 		return err
 	}
 	l.store.metrics.apply.Observe(l.store.clock.Now().Sub(begin).Seconds())
@@ -256,19 +256,6 @@ func (l *applyLoop) commit() error {
 	l.resetBatch()
 	l.publish()
 	return nil
-}
-
-// erasing removes records of CFWrite: it tells the observer before and after.
-func (s *Store) erasing(removals []storage.Modify, remove func() error) error {
-	if len(removals) == 0 {
-		return remove()
-	}
-	erased := s.observer.OnErase(removals)
-	err := remove()
-	if err == nil && erased != nil {
-		erased()
-	}
-	return err
 }
 
 // allRecords are removals of what regions have in CFWrite.
@@ -303,7 +290,7 @@ func (l *applyLoop) publish() {
 		if p.report.merge {
 			p.merge.Store(p.prepared)
 			p.barrier.Store(p.barred)
-			l.store.wakeTarget(p.regionID)
+			l.store.merger.wakeTarget(p.regionID)
 		}
 	}
 	for _, m := range l.merges {

@@ -40,18 +40,18 @@ func encodeBarrierWrite(region *metapb.Region, op storage.Op) []byte {
 
 // retainLog sets the barrier of a merge's target, unless it has one, and waits until all peers have the log up to it. Under holdBarrier
 // it stays as long as this store leads in the same term.
-func (s *Store) retainLog(ctx context.Context, t *peer, term uint64) error {
+func (mg *merger) retainLog(ctx context.Context, t *peer, term uint64) error {
 	if t.role.Load().alone {
 		return nil
 	}
 	if t.barrier.Load() == 0 {
 		region := t.region.Load()
 		payload := encodeBarrierWrite(region, storage.OpPut)
-		if err := s.propose(ctx, t, &proposal{payload: payload, kind: kindWrite, version: region.RegionEpoch.Version, wanted: term}); err != nil {
+		if err := mg.router.propose(ctx, t, &proposal{payload: payload, kind: kindWrite, version: region.RegionEpoch.Version, wanted: term}); err != nil {
 			return err
 		}
 	}
-	return s.awaitReplication(ctx, t, t.barrier.Load())
+	return mg.awaitReplication(ctx, t, t.barrier.Load())
 }
 
 // holdBarrier keeps this store from removing the barrier of a merge's target until release is called. It fails if that is under way, or if
@@ -77,7 +77,7 @@ func (l *applyLoop) setBarrier(a *applier, index uint64) {
 }
 
 // releaseBarriers drops the notes that are of no use any more.
-func (s *Store) releaseBarriers(peers []*peer) {
+func (mg *merger) releaseBarriers(peers []*peer) {
 	for _, p := range peers {
 		if p.barrier.Load() == 0 || p.merge.Load() != nil || !p.role.Load().ready || !p.merging.CompareAndSwap(false, true) {
 			continue
@@ -86,23 +86,23 @@ func (s *Store) releaseBarriers(peers []*peer) {
 			p.merging.Store(false)
 			continue
 		}
-		s.goRun(func() {
+		mg.sup.goRun(func() {
 			defer p.merging.Store(false)
-			if err := s.releaseBarrier(s.ctx, p); err != nil && s.ctx.Err() == nil {
-				s.log.Debug("raft log retained for a merge", "region", p.regionID, "err", err)
+			if err := mg.releaseBarrier(mg.sup.ctx, p); err != nil && mg.sup.ctx.Err() == nil {
+				mg.log.Debug("raft log retained for a merge", "region", p.regionID, "err", err)
 			}
 		})
 	}
 }
 
-func (s *Store) releaseBarrier(ctx context.Context, p *peer) error {
+func (mg *merger) releaseBarrier(ctx context.Context, p *peer) error {
 	term := p.role.Load().term
-	if err := s.awaitReplication(ctx, p, 0); err != nil {
+	if err := mg.awaitReplication(ctx, p, 0); err != nil {
 		return err
 	}
 	region := p.region.Load()
 	payload := encodeBarrierWrite(region, storage.OpDelete)
-	return s.propose(ctx, p, &proposal{payload: payload, kind: kindWrite, version: region.RegionEpoch.Version, wanted: term})
+	return mg.router.propose(ctx, p, &proposal{payload: payload, kind: kindWrite, version: region.RegionEpoch.Version, wanted: term})
 }
 
 // replication is somebody who waits until all peers of a region have its log up to an index.
@@ -116,23 +116,23 @@ var errNotReplicated = errors.New("some peers lack a part of the log")
 
 // awaitReplication waits until all peers of a region led here have its log up to index; 0 stands for its end. It gives up after
 // a few elections' time.
-func (s *Store) awaitReplication(ctx context.Context, p *peer, index uint64) error {
+func (mg *merger) awaitReplication(ctx context.Context, p *peer, index uint64) error {
 	r := &replication{index: index, done: make(chan error, 1)}
 	p.loop.post(func(l *writeLoop) {
 		if r.index == 0 {
 			r.index = p.logEnd.Load()
 		}
-		r.until = l.now.Add(2 * s.electionTime())
+		r.until = l.now.Add(2 * mg.cfg.electionTime())
 		p.replications = append(p.replications, r)
 		p.checkReplications()
 	})
-	s.letWait(ctx, r.done)
+	mg.sup.letWait(ctx, r.done)
 	select {
 	case err := <-r.done:
 		return err
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-s.stopping:
+	case <-mg.sup.stopping:
 		return ErrStopped
 	}
 }

@@ -7,8 +7,6 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/raft_serverpb"
-
-	"github.com/scree-db/scree/raftstore/raftlog"
 )
 
 // The end of a source. Its peers are removed where the target's peers apply the merge. A peer whose store was without a peer of the
@@ -35,12 +33,12 @@ func (m *mergedAway) take() []*peer {
 }
 
 // buryMerged removes the logs of merged regions whose end is durable in the data. With flush it sees to it that the others' will be.
-func (s *Store) buryMerged(flush bool) {
+func (mg *merger) buryMerged(flush bool) {
 	byLoop, early := map[*writeLoop][]*peer{}, []*peer(nil)
-	for _, p := range s.mergedAway.take() {
-		raw, err := s.data.GetDurable(cfLocal, regionStateKey(p.regionID))
+	for _, p := range mg.mergedAway.take() {
+		raw, err := mg.data.GetDurable(cfLocal, regionStateKey(p.regionID))
 		if err != nil {
-			s.log.Warn("cannot determine whether a merge is durable", "region", p.regionID, "err", err)
+			mg.log.Warn("cannot determine whether a merge is durable", "region", p.regionID, "err", err)
 		}
 		if err == nil && isMergedAway(raw) {
 			byLoop[p.loop] = append(byLoop[p.loop], p)
@@ -48,15 +46,15 @@ func (s *Store) buryMerged(flush bool) {
 			early = append(early, p)
 		}
 	}
-	s.mergedAway.add(early...)
-	for _, l := range s.writeLoops {
+	mg.mergedAway.add(early...)
+	for _, l := range mg.router.writeLoops {
 		if peers := byLoop[l]; peers != nil {
 			l.post(func(l *writeLoop) { l.buryAll(peers) })
 		}
 	}
 	if flush && len(early) > 0 {
-		if err := s.data.AsyncFlush(); err != nil {
-			s.log.Warn("cannot flush to finish merges", "err", err)
+		if err := mg.data.AsyncFlush(); err != nil {
+			mg.log.Warn("cannot flush to finish merges", "err", err)
 		}
 	}
 }
@@ -73,62 +71,15 @@ func (l *writeLoop) buryAll(peers []*peer) {
 	ids := make([]uint64, len(peers))
 	for i, p := range peers {
 		ids[i] = p.regionID
-		if err := s.buryLog(l.batch, p.log, p.region.Load(), p.merge.Load(), p.born.Load()); err != nil {
-			s.fail(err)
+		if err := s.disk.buryLog(l.batch, p.log, p.region.Load(), p.merge.Load(), p.born.Load()); err != nil {
+			s.sup.fail(err)
 			return
 		}
 		delete(l.peers, p.regionID)
 	}
-	if err := errors.Join(l.commit(), s.forgetMerged(ids...)); err != nil {
-		s.fail(err)
+	if err := errors.Join(l.commit(), s.disk.forgetMerged(ids...)); err != nil {
+		s.sup.fail(err)
 	}
-}
-
-// buryLog replaces the log of a merged region by a tombstone.
-func (s *Store) buryLog(b *raftlog.Batch, log *raftlog.Storage, region *metapb.Region, m *raft_serverpb.MergeState, born uint64) error {
-	raw, err := mark{
-		state: markMerged, peerID: peerOnStore(region, s.cfg.StoreID).GetId(), confVer: region.RegionEpoch.ConfVer, born: born, region: m.GetTarget(),
-	}.encode()
-	log.Destroy(b)
-	b.SetMark(region.Id, raw)
-	return err
-}
-
-// finishMergedAway buries a merged region that the data still tells of after a start.
-func (s *Store) finishMergedAway(st *regionState, log *raftlog.Storage) error {
-	b := s.raftLog.NewBatch()
-	err := s.buryLog(b, log, st.Region, st.MergeState, st.TabletIndex)
-	if err == nil {
-		err = b.Commit()
-	}
-	if err = errors.Join(err, b.Close()); err != nil {
-		return err
-	}
-	return s.forgetMerged(st.Region.Id)
-}
-
-// forgetMerged removes the local state of merged regions. A crash brings it back, to be removed again.
-func (s *Store) forgetMerged(ids ...uint64) error {
-	b := s.data.NewBatch()
-	for _, id := range ids {
-		b.Delete(cfLocal, regionStateKey(id))
-		b.Delete(cfLocal, appliedKey(id))
-		b.Delete(cfLocal, barrierKey(id))
-	}
-	return errors.Join(b.Commit(false), b.Close())
-}
-
-// burialOf is the mark of the peer that region has on this store, nil if it was not removed from here.
-func (s *Store) burialOf(region *metapb.Region) (*mark, error) {
-	raw, err := s.raftLog.Mark(region.Id)
-	if err != nil || raw == nil {
-		return nil, err
-	}
-	m, err := decodeMark(raw)
-	if err != nil || !m.buries(peerOnStore(region, s.cfg.StoreID).GetId()) {
-		return nil, err
-	}
-	return &m, nil
 }
 
 // tellMerged tells a peer that its region has been merged into another.
@@ -147,7 +98,7 @@ func (l *writeLoop) onMerged(p *peer, target *metapb.Region) {
 			if at := t.region.Load().RegionEpoch; isBehind(at, target.RegionEpoch) || sameEpoch(at, target.RegionEpoch) {
 				return
 			}
-		} else if m, err := l.store.burialOf(target); err != nil || m == nil {
+		} else if m, err := l.store.disk.burialOf(target); err != nil || m == nil {
 			return // a split will make it
 		}
 	}

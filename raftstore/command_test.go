@@ -9,7 +9,6 @@ import (
 
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/engine"
-	_ "github.com/scree-db/scree/tests/seeded"
 )
 
 func drawModify(t *rapid.T) storage.Modify {

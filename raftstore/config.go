@@ -86,6 +86,11 @@ func (c Config) validate() error {
 	return nil
 }
 
+// electionTime is the minimum election timeout.
+func (c Config) electionTime() time.Duration {
+	return c.TickInterval * time.Duration(c.ElectionTicks)
+}
+
 // leaseDuration is how long after a quorum has answered a leader no other can be elected. A follower that heard of its
 // leader votes for nobody until ElectionTicks ticks have passed. Ticks are not caught up after a stall, but two may
 // come close together at each of the two hand-overs between ticker and write loop; the rest is for clocks that differ.

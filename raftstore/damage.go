@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"log/slog"
 	"slices"
 	"sync"
 
@@ -24,7 +25,12 @@ var errDamaged = errServerIsBusy("data files are damaged; another replica is abo
 
 // repairs are the clearings of removed replicas that wait for damaged tables to be dropped.
 type repairs struct {
-	mu      sync.Mutex
+	log     *slog.Logger
+	data    *engine.Engine
+	sup     *supervisor
+	regions *registry
+
+	mu      sync.Mutex // guards waiting; acquired before the lock of regions
 	waiting []repair
 }
 
@@ -39,66 +45,64 @@ func uses(region *metapb.Region, t engine.DamagedTable) bool {
 }
 
 // clearLater has the data of a removed replica cleared by a worker, once no damaged table has a part of it.
-func (s *Store) clearLater(p *peer, region *metapb.Region, clear func()) {
+func (r *repairs) clearLater(p *peer, region *metapb.Region, clear func()) {
 	if !p.damaged.Load() {
-		s.do(clear)
+		r.sup.do(clear)
 		return
 	}
-	r := &s.admission.repairs
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.waiting = append(r.waiting, repair{region, clear})
 }
 
 // checkDamage marks replicas with data in damaged tables, and drops tables that no other replica has data in.
-func (s *Store) checkDamage() {
-	tables := s.data.DamagedTables()
+func (r *repairs) checkDamage() {
+	tables := r.data.DamagedTables()
 	for _, t := range tables {
-		for _, p := range s.regions.all() {
+		for _, p := range r.regions.all() {
 			if region := p.region.Load(); region != nil && !p.damaged.Load() && uses(region, t) {
 				p.damaged.Store(true)
 				p.loop.post(func(l *writeLoop) { l.touch(p) })
-				s.log.Error("replica is damaged", "region", p.regionID, "peer", p.id)
+				r.log.Error("replica is damaged", "region", p.regionID, "peer", p.id)
 			}
 		}
 	}
-	r := &s.admission.repairs
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	tables = slices.DeleteFunc(tables, s.dropTable)
+	tables = slices.DeleteFunc(tables, r.dropTable)
 	r.waiting = slices.DeleteFunc(r.waiting, func(w repair) bool {
 		if slices.ContainsFunc(tables, func(t engine.DamagedTable) bool { return uses(w.region, t) }) {
 			return false
 		}
-		s.do(w.clear)
+		r.sup.do(w.clear)
 		return true
 	})
 }
 
 // dropTable drops a damaged table, unless replicas have data in it that are not removed. Its caller holds the lock of repairs.
-func (s *Store) dropTable(t engine.DamagedTable) (dropped bool) {
-	s.regions.mu.Lock() // no range is taken meanwhile
-	defer s.regions.mu.Unlock()
-	for _, region := range s.regions.held {
+func (r *repairs) dropTable(t engine.DamagedTable) (dropped bool) {
+	r.regions.mu.Lock() // no range is taken meanwhile
+	defer r.regions.mu.Unlock()
+	for _, region := range r.regions.held {
 		removed := func(w repair) bool { return w.region.Id == region.Id }
-		if uses(region, t) && !slices.ContainsFunc(s.admission.repairs.waiting, removed) {
+		if uses(region, t) && !slices.ContainsFunc(r.waiting, removed) {
 			return false
 		}
 	}
-	if err := s.data.DropDamaged(t); err != nil {
-		s.log.Error("cannot drop a damaged data file", "err", err)
+	if err := r.data.DropDamaged(t); err != nil {
+		r.log.Error("cannot drop a damaged data file", "err", err)
 		return false
 	}
-	s.log.Info("dropped a damaged data file")
+	r.log.Info("dropped a damaged data file")
 	return true
 }
 
 // damagedRegions lists the regions whose replicas are damaged, and have others.
-func (s *Store) damagedRegions() (ids []uint64) {
-	if len(s.data.DamagedTables()) == 0 {
+func (r *repairs) damagedRegions() (ids []uint64) {
+	if len(r.data.DamagedTables()) == 0 {
 		return nil
 	}
-	for _, p := range s.regions.all() {
+	for _, p := range r.regions.all() {
 		if p.damaged.Load() && len(p.region.Load().GetPeers()) > 1 {
 			ids = append(ids, p.regionID)
 		}

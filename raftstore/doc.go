@@ -21,6 +21,8 @@
 // Each region belongs to one write loop and one apply loop, so peers need no mutex, and one sync serves every region that
 // had work. See writeLoop and applyLoop.
 //
+// Store delegates to parts with their own state, such as router, reader, writer, splitter and merger; its fields list them.
+//
 // # What holds
 //
 //   - A write is acknowledged when its entry is synced on a majority and applied here.

@@ -3,7 +3,6 @@ package raftstore
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/raft_serverpb"
@@ -31,17 +30,17 @@ const (
 // It returns when the new leaders are known here, so that errors can name them, or when ctx is done, with the number of regions
 // that lack one.
 func (s *Store) EvacuateLeaders(ctx context.Context) (left int) {
-	s.admission.leaving.Store(true)
+	s.health.leaving.Store(true)
 	ticks, stop := s.clock.NewTicker(s.cfg.TickInterval / 4)
 	defer stop()
 	for {
-		if left = s.notHandedOver(); left == 0 {
+		if left = s.regions.notHandedOver(); left == 0 {
 			return 0
 		}
 		select {
 		case <-ctx.Done():
 			return left
-		case <-s.stopping:
+		case <-s.sup.stopping:
 			return left
 		case <-ticks:
 		}
@@ -49,8 +48,8 @@ func (s *Store) EvacuateLeaders(ctx context.Context) (left int) {
 }
 
 // notHandedOver counts the regions with other voters that no other store is known to lead.
-func (s *Store) notHandedOver() (n int) {
-	for _, p := range s.regions.all() {
+func (r *registry) notHandedOver() (n int) {
+	for _, p := range r.all() {
 		if r := p.role.Load(); p.initialized() && !r.always && (r.isLeader || r.leader == nil) {
 			n++
 		}
@@ -59,17 +58,17 @@ func (s *Store) notHandedOver() (n int) {
 }
 
 // unfit reports whether other stores should lead.
-func (s *Store) unfit() bool {
-	return s.admission.leaving.Load() || s.admission.isStuck() || s.admission.usage.Load() > 0
+func (h *health) unfit() bool {
+	return h.leaving.Load() || h.isStuck() || h.usage.Load() > 0
 }
 
 // unfit reports whether other replicas should lead.
-func (p *peer) unfit() bool { return p.damaged.Load() || p.store.unfit() }
+func (p *peer) unfit() bool { return p.damaged.Load() || p.store.health.unfit() }
 
 // tickUnfit is called with each tick of a peer whose store is unfit to lead.
 func (p *peer) tickUnfit() {
 	if !p.isLeader {
-		if p.store.admission.isStuck() {
+		if p.store.health.isStuck() {
 			p.releaseWaiting()
 		}
 		return
@@ -94,7 +93,7 @@ func (p *peer) successor() (best uint64) {
 	p.rn.WithProgress(func(id uint64, _ progressType, pr tracker.Progress) {
 		m := peerByID(region, id)
 		if id == p.id || m == nil || m.Role != metapb.PeerRole_Voter || pr.State != tracker.StateReplicate || pr.Match < own ||
-			p.loop.now.Sub(p.lastHeard[id]) > p.store.electionTime() || !(p.damaged.Load() || p.store.leadsBetter(m.StoreId)) {
+			p.loop.now.Sub(p.lastHeard[id]) > p.store.cfg.electionTime() || !(p.damaged.Load() || p.store.health.leadsBetter(m.StoreId)) {
 			return
 		}
 		// Of equals the region's number chooses, so that one store does not get all.
@@ -106,12 +105,8 @@ func (p *peer) successor() (best uint64) {
 }
 
 // leadsBetter reports whether another store should lead instead of this one, as far as its disk is concerned.
-func (s *Store) leadsBetter(store uint64) bool {
-	return s.admission.leaving.Load() || s.admission.isStuck() || s.hasMoreSpace(store)
-}
-
-func (s *Store) electionTime() time.Duration {
-	return s.cfg.TickInterval * time.Duration(s.cfg.ElectionTicks)
+func (h *health) leadsBetter(store uint64) bool {
+	return h.leaving.Load() || h.isStuck() || h.hasMoreSpace(store)
 }
 
 // releaseWaiting answers those that wait for what is to be applied here, but will not be as long as the disk hangs.

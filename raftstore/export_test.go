@@ -15,4 +15,4 @@ func IsLazy(s storage.Snapshot) bool {
 }
 
 // KnowsFull tells whether a store has heard that another's disk is full.
-func KnowsFull(s *Store, store uint64) bool { return s.usageOf(store) != 0 }
+func KnowsFull(s *Store, store uint64) bool { return s.health.usageOf(store) != 0 }

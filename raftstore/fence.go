@@ -29,14 +29,14 @@ func isPlain(cf storage.CF) bool {
 var txnFamilies = []storage.CF{storage.CFWrite, storage.CFLock, storage.CFDefault}
 
 // fence adds the fences to keys that cut raw pairs of region. The result ascends.
-func (s *Store) fence(region *metapb.Region, cf storage.CF, keys [][]byte) (fenced [][]byte, err error) {
+func (sp *splitter) fence(region *metapb.Region, cf storage.CF, keys [][]byte) (fenced [][]byte, err error) {
 	f := fencer{region: region}
 	defer func() { err = errors.Join(err, f.close()) }()
-	if f.raw, err = s.regionIterator(region, cf); err != nil {
+	if f.raw, err = sp.regionIterator(region, cf); err != nil {
 		return nil, err
 	}
 	for _, family := range txnFamilies {
-		it, err := s.regionIterator(region, family)
+		it, err := sp.regionIterator(region, family)
 		if err != nil {
 			return nil, err
 		}
@@ -53,8 +53,8 @@ func (s *Store) fence(region *metapb.Region, cf storage.CF, keys [][]byte) (fenc
 	return slices.DeleteFunc(fenced, func(k []byte) bool { return len(k) == 0 }), nil
 }
 
-func (s *Store) regionIterator(region *metapb.Region, cf storage.CF) (storage.Iterator, error) {
-	return s.data.NewIterator(storage.IterOptions{CF: cf, Lower: region.StartKey, Upper: region.EndKey, NoFillCache: true})
+func (sp *splitter) regionIterator(region *metapb.Region, cf storage.CF) (storage.Iterator, error) {
+	return sp.data.NewIterator(storage.IterOptions{CF: cf, Lower: region.StartKey, Upper: region.EndKey, NoFillCache: true})
 }
 
 // fencer looks at what is around a cut.

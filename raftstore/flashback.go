@@ -15,26 +15,26 @@ import (
 // bounds and its peers. What was proposed before and comes behind the command in the log is refused when it is applied.
 
 // PrepareFlashback implements storage.Store. A region that is in the state already goes on with the new startTS.
-func (s *Store) PrepareFlashback(ctx context.Context, at storage.Region, startTS uint64) error {
-	return s.changeFlashback(ctx, at, kindPrepareFlashback, binary.AppendUvarint(nil, startTS))
+func (wr *writer) PrepareFlashback(ctx context.Context, at storage.Region, startTS uint64) error {
+	return wr.changeFlashback(ctx, at, kindPrepareFlashback, binary.AppendUvarint(nil, startTS))
 }
 
 // FinishFlashback implements storage.Store. A region that is not in the state stays as it is.
-func (s *Store) FinishFlashback(ctx context.Context, at storage.Region) error {
-	return s.changeFlashback(ctx, at, kindFinishFlashback, nil)
+func (wr *writer) FinishFlashback(ctx context.Context, at storage.Region) error {
+	return wr.changeFlashback(ctx, at, kindFinishFlashback, nil)
 }
 
-func (s *Store) changeFlashback(ctx context.Context, at storage.Region, kind commandKind, body []byte) error {
-	p, region, err := s.leaderFor(at)
+func (wr *writer) changeFlashback(ctx context.Context, at storage.Region, kind commandKind, body []byte) error {
+	p, region, err := wr.router.leaderFor(at)
 	if err != nil {
 		return err
 	}
 	epoch := region.RegionEpoch
 	if at.Epoch != nil && at.Epoch.ConfVer != epoch.ConfVer {
-		return s.epochNotMatch(region, at.Epoch.Version)
+		return wr.router.regions.epochNotMatch(region, at.Epoch.Version)
 	}
 	payload := appendHeader(nil, header{kind: kind, version: epoch.Version, confVer: epoch.ConfVer})
-	return s.propose(ctx, p, &proposal{payload: append(payload, body...), kind: kind, version: epoch.Version, wanted: at.Term})
+	return wr.router.propose(ctx, p, &proposal{payload: append(payload, body...), kind: kind, version: epoch.Version, wanted: at.Term})
 }
 
 // applyFlashback changes the state.

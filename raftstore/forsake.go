@@ -20,7 +20,7 @@ import (
 
 // Orphans lists the regions here that have no leader, as most of their voters are on lost stores.
 func (s *Store) Orphans(lost []uint64) (orphans []*metapb.Region) {
-	for _, p := range s.sortedPeers() {
+	for _, p := range s.regions.sortedPeers() {
 		if region := p.region.Load(); p.role.Load().leader == nil && LacksMajority(region, lost) {
 			orphans = append(orphans, region)
 		}
@@ -111,15 +111,15 @@ func (s *Store) Create(region *metapb.Region) error {
 	if s.regions.overlaps(region.StartKey, region.EndKey, 0) || !s.regions.reserve(region) {
 		return fmt.Errorf("raftstore: create: the range of region %d is taken", region.Id)
 	}
-	log, err := s.createDurably(region)
+	log, err := s.disk.createDurably(region)
 	if err != nil {
 		s.regions.release(region.Id, nil)
 		return fmt.Errorf("raftstore: create: %w", err)
 	}
 	state := regionState{RegionLocalState: raft_serverpb.RegionLocalState{Region: region}, at: applied{initialIndex, initialTerm}}
-	s.loopOf(region.Id).post(func(l *writeLoop) {
+	s.router.loopOf(region.Id).post(func(l *writeLoop) {
 		if err := s.load(state, log); err != nil {
-			s.fail(err)
+			s.sup.fail(err)
 			return
 		}
 		l.wakeUp(l.peers[region.Id])

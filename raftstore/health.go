@@ -1,23 +1,38 @@
 package raftstore
 
 import (
+	"log/slog"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/disk_usage"
+	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+	"github.com/pingcap/kvproto/pkg/metapb"
 	"go.etcd.io/raft/v3/tracker"
+
+	"github.com/scree-db/scree/raftstore/raftlog"
+	"github.com/scree-db/scree/storage"
+	"github.com/scree-db/scree/storage/engine"
 )
 
 // health is what makes a store unfit to lead, see evacuate.go: it is about to stop, or its disk is full or hangs.
 //
-//	full    free space is below the reserve (admission.go). Every raft message tells it, so that leaders know whose disk has
+//	full    free space is below the reserve (checkDisk). Every raft message tells it, so that leaders know whose disk has
 //	        space
 //	stuck   a sync of the raft log has not ended for stuckAfter, while other replicas have synced what this one has not. If
 //	        none has, the load may be to blame, or a disk that all share, and it takes stuckSurely
 //	slow    a score from 1 to 100, as TiKV's, which the placement driver goes by
+//
+// It is safe for concurrent use without a lock. Only Store.watch, or the Stepper, measures the local disk.
 type health struct {
+	cfg     *Config
+	clock   Clock
+	log     *slog.Logger
+	data    *engine.Engine
+	raftLog *raftlog.Log
+
 	leaving atomic.Bool // EvacuateLeaders was called
 
 	usage     atomic.Int32 // disk_usage.DiskUsage
@@ -62,49 +77,48 @@ func (h Health) Busy() bool { return h.DiskFull || h.SlowScore == SlowScoreMax }
 
 // Health tells how the disk is.
 func (s *Store) Health() Health {
-	a := &s.admission
-	return Health{SlowScore: max(a.score.Load(), 1), DiskFull: a.usage.Load() != int32(disk_usage.DiskUsage_Normal), Leaving: a.leaving.Load(), Damaged: s.damagedRegions()}
+	h := s.health
+	return Health{SlowScore: max(h.score.Load(), 1), DiskFull: h.usage.Load() != int32(disk_usage.DiskUsage_Normal), Leaving: h.leaving.Load(), Damaged: s.repairs.damagedRegions()}
 }
 
 // setUsage notes how full the disk is.
-func (s *Store) setUsage(u disk_usage.DiskUsage) {
-	if before := s.admission.usage.Swap(int32(u)); before == int32(disk_usage.DiskUsage_Normal) {
-		s.admission.fullSince.Store(s.clock.Now().UnixNano())
+func (h *health) setUsage(u disk_usage.DiskUsage) {
+	if before := h.usage.Swap(int32(u)); before == int32(disk_usage.DiskUsage_Normal) {
+		h.fullSince.Store(h.clock.Now().UnixNano())
 	}
 }
 
-func (s *Store) diskUsage() disk_usage.DiskUsage {
-	return disk_usage.DiskUsage(s.admission.usage.Load())
+func (h *health) diskUsage() disk_usage.DiskUsage {
+	return disk_usage.DiskUsage(h.usage.Load())
 }
 
 // noteUsage notes how full another store's disk is.
-func (s *Store) noteUsage(store uint64, u disk_usage.DiskUsage) {
-	a := &s.admission
+func (h *health) noteUsage(store uint64, u disk_usage.DiskUsage) {
 	if u != disk_usage.DiskUsage_Normal {
-		if _, known := a.others.Swap(store, u); !known {
-			a.fullStores.Add(1)
+		if _, known := h.others.Swap(store, u); !known {
+			h.fullStores.Add(1)
 		}
-	} else if a.fullStores.Load() > 0 {
-		if _, known := a.others.LoadAndDelete(store); known {
-			a.fullStores.Add(-1)
+	} else if h.fullStores.Load() > 0 {
+		if _, known := h.others.LoadAndDelete(store); known {
+			h.fullStores.Add(-1)
 		}
 	}
 }
 
 // usageOf is how full the disk of a store is, as far as it is known.
-func (s *Store) usageOf(store uint64) disk_usage.DiskUsage {
-	if store == s.cfg.StoreID {
-		return s.diskUsage()
+func (h *health) usageOf(store uint64) disk_usage.DiskUsage {
+	if store == h.cfg.StoreID {
+		return h.diskUsage()
 	}
-	if u, known := s.admission.others.Load(store); known {
+	if u, known := h.others.Load(store); known {
 		return u.(disk_usage.DiskUsage)
 	}
 	return disk_usage.DiskUsage_Normal
 }
 
 // hasMoreSpace reports whether another store's disk is less full than this one's.
-func (s *Store) hasMoreSpace(store uint64) bool {
-	return s.usageOf(store) < s.diskUsage()
+func (h *health) hasMoreSpace(store uint64) bool {
+	return h.usageOf(store) < h.diskUsage()
 }
 
 // checkSyncs finds out, with each tick, whether the disk hangs.
@@ -118,7 +132,7 @@ func (l *writeLoop) checkSyncs() {
 		return
 	}
 	l.stuck = stuck
-	h := &l.store.admission.health
+	h := l.store.health
 	if stuck {
 		h.stuckLoops.Add(1)
 		h.score.Store(SlowScoreMax)
@@ -158,16 +172,15 @@ func (p *peer) matches() (own, others uint64) {
 }
 
 // noteSync counts a sync of the log that has ended.
-func (s *Store) noteSync(took time.Duration) {
-	s.admission.syncs.Add(1)
+func (h *health) noteSync(took time.Duration) {
+	h.syncs.Add(1)
 	if took >= slowSync {
-		s.admission.slowSyncs.Add(1)
+		h.slowSyncs.Add(1)
 	}
 }
 
 // updateScore is called once a second. The score doubles where a tenth of the syncs is slow, and recovers slowly.
-func (s *Store) updateScore() {
-	h := &s.admission.health
+func (h *health) updateScore() {
 	syncs, slow := h.syncs.Swap(0), h.slowSyncs.Swap(0)
 	score := max(h.score.Load(), 1)
 	switch {
@@ -182,9 +195,84 @@ func (s *Store) updateScore() {
 }
 
 // fullFor is how long the disk has been full.
-func (s *Store) fullFor() time.Duration {
-	if s.admission.usage.Load() == int32(disk_usage.DiskUsage_Normal) {
+func (h *health) fullFor() time.Duration {
+	if h.usage.Load() == int32(disk_usage.DiskUsage_Normal) {
 		return 0
 	}
-	return time.Duration(s.clock.Now().UnixNano() - s.admission.fullSince.Load())
+	return time.Duration(h.clock.Now().UnixNano() - h.fullSince.Load())
+}
+
+// checkSpace refuses a write of new data that this store, or a majority of the region's, has no space for.
+func (h *health) checkSpace(p *peer, mods []storage.Modify, opt kvrpcpb.DiskFullOpt) error {
+	// The options are named after the usage that they allow, and have the same numbers.
+	here := h.usage.Load() <= int32(opt)
+	if here && h.fullStores.Load() == 0 || deletes(mods) {
+		return nil
+	}
+	voters, full := 0, []uint64(nil)
+	for _, m := range p.region.Load().GetPeers() {
+		if m.Role != metapb.PeerRole_Voter {
+			continue
+		}
+		voters++
+		if int32(h.usageOf(m.StoreId)) > int32(opt) {
+			full = append(full, m.StoreId)
+		}
+	}
+	switch {
+	case len(full) > (voters-1)/2:
+		return errDiskFull(full...)
+	case here:
+		return nil
+	case h.fullFor() < movingFor:
+		return errServerIsBusy("the disk is full, and another store is about to lead the region")
+	}
+	return errDiskFull(h.cfg.StoreID)
+}
+
+// checkDisk finds out how full the disk is, and reports whether it has ample space.
+func (h *health) checkDisk() (ample bool) {
+	space, known, err := h.data.Space()
+	if err != nil {
+		h.log.Warn("cannot determine free disk space", "err", err)
+	}
+	if !known {
+		return true
+	}
+	reserve := space.Reserve(h.cfg.DiskReserveBytes)
+	usage := h.usageFor(space.Free, reserve)
+	if before := h.diskUsage(); usage != before {
+		h.setUsage(usage)
+		h.log.Warn("disk usage changed", "usage", usage, "free_bytes", space.Free)
+	}
+	if usage != disk_usage.DiskUsage_Normal {
+		h.freeSpace()
+	}
+	return space.Free >= spaceAmple*reserve
+}
+
+// usageFor classifies the disk. What is in memory will need space. A disk that was full needs a little more than the reserve,
+// so that leaders do not come and go.
+func (h *health) usageFor(free, reserve uint64) disk_usage.DiskUsage {
+	full := reserve + h.data.UnflushedBytes() + h.raftLog.UnflushedBytes()
+	if h.diskUsage() != disk_usage.DiskUsage_Normal {
+		full += reserve / 8
+	}
+	switch {
+	case free < reserve/4:
+		return disk_usage.DiskUsage_AlreadyFull
+	case free < full:
+		return disk_usage.DiskUsage_AlmostFull
+	}
+	return disk_usage.DiskUsage_Normal
+}
+
+// freeSpace has deletions take effect: the space of what they delete comes back once they are flushed.
+func (h *health) freeSpace() {
+	if h.data.RangeDeletions() == 0 {
+		return
+	}
+	if err := h.data.AsyncFlush(); err != nil {
+		h.log.Warn("cannot flush to free disk space", "err", err)
+	}
 }

@@ -100,7 +100,7 @@ func (p *peer) sendExtra(to *metapb.Peer, t raft_serverpb.ExtraMessageType) {
 		return
 	}
 	p.store.transport.Send(&raft_serverpb.RaftMessage{
-		RegionId: p.regionID, FromPeer: p.self(), ToPeer: to, RegionEpoch: p.region.Load().GetRegionEpoch(), DiskUsage: p.store.diskUsage(),
+		RegionId: p.regionID, FromPeer: p.self(), ToPeer: to, RegionEpoch: p.region.Load().GetRegionEpoch(), DiskUsage: p.store.health.diskUsage(),
 		ExtraMsg: &raft_serverpb.ExtraMessage{Type: t, Index: p.logEnd.Load()},
 	})
 }
@@ -186,9 +186,9 @@ func (l *writeLoop) tickCompanions() {
 		c := l.companions[id]
 		switch {
 		case c == nil:
-		case l.store.unfit():
+		case l.store.health.unfit():
 			l.wakeWith(c)
-		case l.now.Sub(c.heard) > l.store.electionTime():
+		case l.now.Sub(c.heard) > l.store.cfg.electionTime():
 			for _, p := range l.wakeWith(c) {
 				p.makeUpTicks()
 			}
@@ -224,7 +224,7 @@ func (p *peer) makeUpTicks() {
 
 func (l *writeLoop) sendBeacon(c *companion) {
 	l.store.transport.Send(&raft_serverpb.RaftMessage{
-		FromPeer: &metapb.Peer{StoreId: l.store.cfg.StoreID}, ToPeer: &metapb.Peer{StoreId: c.store}, DiskUsage: l.store.diskUsage(),
+		FromPeer: &metapb.Peer{StoreId: l.store.cfg.StoreID}, ToPeer: &metapb.Peer{StoreId: c.store}, DiskUsage: l.store.health.diskUsage(),
 		ExtraMsg: &raft_serverpb.ExtraMessage{Type: raft_serverpb.ExtraMessageType_MsgHibernateRequest, Index: uint64(c.led)},
 	})
 }

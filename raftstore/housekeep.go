@@ -1,10 +1,15 @@
 package raftstore
 
 import (
+	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/raft/v3/tracker"
+
+	"github.com/scree-db/scree/raftstore/raftlog"
+	"github.com/scree-db/scree/storage/engine"
 )
 
 const (
@@ -31,7 +36,7 @@ func (s *Store) housekeep() {
 	h := newHousekeeper(s)
 	for {
 		select {
-		case <-s.stopping:
+		case <-s.sup.stopping:
 			return
 		case <-s.data.Flushed():
 			h.flushed()
@@ -43,7 +48,17 @@ func (s *Store) housekeep() {
 
 // housekeeper is what the goroutine remembers.
 type housekeeper struct {
-	s                *Store
+	cfg      *Config
+	clock    Clock
+	log      *slog.Logger
+	data     *engine.Engine
+	raftLog  *raftlog.Log
+	sup      *supervisor
+	splitter *splitter
+	merger   *merger
+
+	surveying atomic.Bool // a survey job is queued or running; the worker clears it
+
 	peers            func() []*peer
 	beaten, surveyed time.Time
 	run              int
@@ -52,43 +67,46 @@ type housekeeper struct {
 
 func newHousekeeper(s *Store) *housekeeper {
 	now := s.clock.Now()
-	h := &housekeeper{s: s, peers: s.regions.all, beaten: now, surveyed: now}
+	h := &housekeeper{
+		cfg: &s.cfg, clock: s.clock, log: s.log, data: s.data, raftLog: s.raftLog, sup: s.sup, splitter: s.splitter, merger: s.merger,
+		peers: s.regions.all, beaten: now, surveyed: now,
+	}
 	if s.rand != nil { // stores that start together shall not report together
 		h.beaten = now.Add(-time.Duration(s.rand.Int64N(int64(s.cfg.PlacementInterval))))
 	}
-	s.survey()
+	h.survey()
 	return h
 }
 
 // flushed cuts what can be cut after a flush, before it gets to the log's tables.
-func (h *housekeeper) flushed() { h.s.cutLogs(h.peers(), cutEntries) }
+func (h *housekeeper) flushed() { h.cutLogs(h.peers(), cutEntries) }
 
 // turn is what is done once an interval.
 func (h *housekeeper) turn() {
-	s, peers := h.s, h.peers()
-	s.cutLogs(peers, s.worthCutting(h.run))
+	peers := h.peers()
+	h.cutLogs(peers, h.worthCutting(h.run))
 	h.run++
 	if h.run >= replayRuns || replayed(peers) {
-		s.data.StartCompactions()
-		s.raftLog.StartCompactions()
+		h.data.StartCompactions()
+		h.raftLog.StartCompactions()
 	}
-	h.flushedAt = s.flushForLog(h.flushedAt)
-	s.buryMerged(h.run%mergeFlushRuns == 0)
-	s.resumeMerges(peers)
-	s.releaseBarriers(peers)
-	for _, m := range s.mergeWaits.all() {
-		s.hurrySource(m)
+	h.flushedAt = h.flushForLog(h.flushedAt)
+	h.merger.buryMerged(h.run%mergeFlushRuns == 0)
+	h.merger.resumeMerges(peers)
+	h.merger.releaseBarriers(peers)
+	for _, m := range h.merger.mergeWaits.all() {
+		h.merger.hurrySource(m)
 	}
-	s.checkSizes(peers)
-	now := s.clock.Now()
+	h.splitter.checkSizes(peers)
+	now := h.clock.Now()
 	if now.Sub(h.surveyed) >= surveyInterval {
 		h.surveyed = now
-		s.survey()
+		h.survey()
 	}
-	if now.Sub(h.beaten) >= s.cfg.PlacementInterval {
+	if now.Sub(h.beaten) >= h.cfg.PlacementInterval {
 		h.beaten = now
 		reportAll(peers)
-		s.lookAtShrunk(peers)
+		h.splitter.lookAtShrunk(peers)
 	}
 }
 
@@ -99,16 +117,16 @@ func replayed(peers []*peer) bool {
 
 // cutLogs has the logs cut below what of the data would survive a crash now, and the data flushed if they are too long.
 // Logs with fewer than least entries stay, unless those are large.
-func (s *Store) cutLogs(peers []*peer, least uint64) {
+func (h *housekeeper) cutLogs(peers []*peer, least uint64) {
 	for _, p := range peers {
 		start := p.logStart.Load()
 		worthIt := p.logEnd.Load() >= start+least || p.logBytes.Load() >= cutBytes
 		if !worthIt || p.applied.Load() <= start {
 			continue
 		}
-		raw, err := s.data.GetDurable(cfLocal, appliedKey(p.regionID))
+		raw, err := h.data.GetDurable(cfLocal, appliedKey(p.regionID))
 		if err != nil {
-			s.log.Warn("cannot determine the durable applied index", "region", p.regionID, "err", err)
+			h.log.Warn("cannot determine the durable applied index", "region", p.regionID, "err", err)
 			return
 		}
 		if raw == nil {
@@ -116,7 +134,7 @@ func (s *Store) cutLogs(peers []*peer, least uint64) {
 		}
 		at, err := decodeApplied(raw)
 		if err != nil {
-			s.fail(err)
+			h.sup.fail(err)
 			return
 		}
 		if at.index > p.logStart.Load() {
@@ -126,8 +144,8 @@ func (s *Store) cutLogs(peers []*peer, least uint64) {
 }
 
 // worthCutting is how many entries are worth it in this run.
-func (s *Store) worthCutting(run int) uint64 {
-	if s.raftLog.Bytes() > s.cfg.LogBytesMax/2 || run%idleCutRuns == 0 {
+func (h *housekeeper) worthCutting(run int) uint64 {
+	if h.raftLog.Bytes() > h.cfg.LogBytesMax/2 || run%idleCutRuns == 0 {
 		return 1
 	}
 	return cutEntries
@@ -135,16 +153,16 @@ func (s *Store) worthCutting(run int) uint64 {
 
 // flushForLog has the data flushed when the logs have grown beyond their bound, and again after each further quarter of
 // it: what stays although it is flushed is kept for peers that are behind. It returns the size at the last flush.
-func (s *Store) flushForLog(last int64) int64 {
-	bytes := s.raftLog.Bytes()
+func (h *housekeeper) flushForLog(last int64) int64 {
+	bytes := h.raftLog.Bytes()
 	switch {
-	case bytes <= s.cfg.LogBytesMax:
+	case bytes <= h.cfg.LogBytesMax:
 		return 0
-	case last > 0 && bytes < last+s.cfg.LogBytesMax/4:
+	case last > 0 && bytes < last+h.cfg.LogBytesMax/4:
 		return min(last, bytes)
 	}
-	if err := s.data.AsyncFlush(); err != nil {
-		s.log.Warn("cannot flush to truncate the raft log", "err", err)
+	if err := h.data.AsyncFlush(); err != nil {
+		h.log.Warn("cannot flush to truncate the raft log", "err", err)
 	}
 	return bytes
 }
@@ -162,7 +180,7 @@ func (l *writeLoop) compact(p *peer, durable uint64) {
 		index = p.spare(index)
 	}
 	if err := p.log.Compact(l.batch, min(index, p.appliedIndex)); err != nil {
-		l.store.fail(err)
+		l.store.sup.fail(err)
 		return
 	}
 	p.publishLog()
@@ -181,40 +199,8 @@ func (p *peer) spare(index uint64) uint64 {
 	return index
 }
 
-// checkSizes looks at the regions that have grown since they were looked at.
-func (s *Store) checkSizes(peers []*peer) {
-	for _, p := range peers {
-		if p.written.Load() >= s.cfg.SplitBytes/8 && p.role.Load().isLeader && p.sizing.CompareAndSwap(false, true) {
-			p.written.Store(0)
-			s.do(func() {
-				defer p.sizing.Store(false)
-				s.checkSize(p)
-			})
-		}
-	}
-}
-
-// shrinkLooks is how many placement intervals the engine gets to free a deleted range.
-const shrinkLooks = 3
-
-// lookAtShrunk has the sizes of regions looked at in which a range was deleted.
-func (s *Store) lookAtShrunk(peers []*peer) {
-	found := false
-	for _, p := range peers {
-		if n := p.shrunk.Load(); n > 0 && p.shrunk.CompareAndSwap(n, n-1) {
-			found = true
-			p.written.Store(s.cfg.MaxBytes)
-		}
-	}
-	if found { // what is in memory only is not freed
-		if err := s.data.AsyncFlush(); err != nil {
-			s.log.Warn("cannot flush deleted ranges", "err", err)
-		}
-	}
-}
-
 // ReportRegions has the regions led here reported to the placement driver, which may know nothing of them.
-func (s *Store) ReportRegions() { reportAll(s.regions.all()) }
+func (rt *router) ReportRegions() { reportAll(rt.regions.all()) }
 
 func reportAll(peers []*peer) {
 	for _, p := range peers {
@@ -225,14 +211,14 @@ func reportAll(peers []*peer) {
 }
 
 // survey has the engine read again which keys of storage.CFLock there are, if it does not know.
-func (s *Store) survey() {
-	if !s.surveying.CompareAndSwap(false, true) {
+func (h *housekeeper) survey() {
+	if !h.surveying.CompareAndSwap(false, true) {
 		return
 	}
-	s.do(func() {
-		defer s.surveying.Store(false)
-		if err := s.data.Survey(); err != nil {
-			s.log.Warn("cannot read the keys of the lock family", "err", err)
+	h.sup.do(func() {
+		defer h.surveying.Store(false)
+		if err := h.data.Survey(); err != nil {
+			h.log.Warn("cannot read the keys of the lock family", "err", err)
 		}
 	})
 }

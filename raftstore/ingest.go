@@ -6,6 +6,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"log/slog"
+	"sync/atomic"
 
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/engine"
@@ -20,6 +22,17 @@ import (
 // Ingested tables are durable at once, the applied index is not. After a crash the log is applied again from an earlier entry,
 // on data that may have the tables already. That ends with the same data, as the tables are ingested again at their place in the
 // log; until then the region serves nothing.
+
+// ingester builds SSTables from large writes, and flushes the data engine periodically while SSTables are being ingested. It is
+// safe for concurrent use.
+type ingester struct {
+	cfg     *Config
+	log     *slog.Logger
+	data    *engine.Engine
+	ingests func() bool // see Deps.Ingests
+
+	ingested atomic.Int64 // bytes of ingest entries applied since flushIngested last flushed
+}
 
 // Tables are what Store.Ingest replicates.
 type Tables struct {
@@ -44,7 +57,9 @@ func (t *Tables) Bytes() (n int) {
 }
 
 // NewTableWriter returns a writer of what Ingest takes.
-func (s *Store) NewTableWriter() *TableWriter { return &TableWriter{tables: s.data.NewTableWriter()} }
+func (ig *ingester) NewTableWriter() *TableWriter {
+	return &TableWriter{tables: ig.data.NewTableWriter()}
+}
 
 // TableWriter makes Tables of pairs. Keys of a family come in strictly ascending order. One goroutine; call Finish or Abort.
 type TableWriter struct {
@@ -75,8 +90,8 @@ func (w *TableWriter) Abort() { w.tables.Abort() }
 // Ingest replicates tables as one atomic change and returns once it is applied here. It is for keys that nobody else reads or
 // writes meanwhile. All peers of the region must know the command: since the wire version that package node names. Errors are
 // those of Write.
-func (s *Store) Ingest(ctx context.Context, at storage.Region, t *Tables, o storage.WriteOptions) error {
-	p, region, err := s.leaderFor(at)
+func (wr *writer) Ingest(ctx context.Context, at storage.Region, t *Tables, o storage.WriteOptions) error {
+	p, region, err := wr.router.leaderFor(at)
 	if err != nil {
 		return err
 	}
@@ -90,18 +105,18 @@ func (s *Store) Ingest(ctx context.Context, at storage.Region, t *Tables, o stor
 	}
 	version := region.RegionEpoch.Version
 	payload := encodeIngest(t, nil, version)
-	if len(payload) > s.cfg.EntryBytesMax {
+	if len(payload) > wr.cfg.EntryBytesMax {
 		return errEntryTooLarge(at.ID, len(payload))
 	}
-	if err := s.checkSpace(p, nil, o.DiskFullOpt); err != nil {
+	if err := wr.health.checkSpace(p, nil, o.DiskFullOpt); err != nil {
 		return err
 	}
-	charged, err := s.enter(len(payload), nil, o.Priority)
+	charged, err := wr.admission.enter(len(payload), nil, o.Priority)
 	if err != nil {
 		return err
 	}
-	return s.propose(ctx, p, &proposal{
-		payload: payload, kind: kindIngest, version: version, wanted: at.Term, charged: &s.admission, size: charged,
+	return wr.router.propose(ctx, p, &proposal{
+		payload: payload, kind: kindIngest, version: version, wanted: at.Term, charged: wr.admission, size: charged,
 	})
 }
 
@@ -111,11 +126,11 @@ func (s *Store) Ingest(ctx context.Context, at storage.Region, t *Tables, o stor
 //
 // Readers may meet the table before the rest of the write. Transactions that write so keep reads at their timestamp off until all
 // is applied (txn.Concurrency), and others see none of it.
-func (s *Store) tablesOf(mods []storage.Modify, size int) (*Tables, []storage.Modify) {
-	if size < s.cfg.TableBytesMin || !s.ingests() {
+func (ig *ingester) tablesOf(mods []storage.Modify, size int) (*Tables, []storage.Modify) {
+	if size < ig.cfg.TableBytesMin || !ig.ingests() {
 		return nil, mods
 	}
-	behind, ok := s.behindData(mods)
+	behind, ok := ig.behindData(mods)
 	if !ok {
 		return nil, mods
 	}
@@ -127,23 +142,23 @@ func (s *Store) tablesOf(mods []storage.Modify, size int) (*Tables, []storage.Mo
 			bytes += len(m.Key) + len(m.Value)
 		}
 	}
-	if bytes < s.cfg.TableBytesMin {
+	if bytes < ig.cfg.TableBytesMin {
 		return nil, mods
 	}
-	w := s.NewTableWriter()
+	w := ig.NewTableWriter()
 	var rest []storage.Modify
 	for i := range mods {
 		if !taken[i] {
 			rest = append(rest, mods[i])
 		} else if err := w.Put(mods[i].CF, mods[i].Key, mods[i].Value); err != nil {
 			w.Abort()
-			s.log.Warn("cannot make a table of a write", "err", err)
+			ig.log.Warn("cannot make a table of a write", "err", err)
 			return nil, mods
 		}
 	}
 	t, err := w.Finish()
 	if err != nil {
-		s.log.Warn("cannot make a table of a write", "err", err)
+		ig.log.Warn("cannot make a table of a write", "err", err)
 		return nil, mods
 	}
 	return t, rest
@@ -151,7 +166,7 @@ func (s *Store) tablesOf(mods []storage.Modify, size int) (*Tables, []storage.Mo
 
 // behindData finds the last key that the data has between the keys of a write, "" for none, in each family with versions that the
 // write puts keys to. It is not ok if the write does not ascend, or removes something there.
-func (s *Store) behindData(mods []storage.Modify) (last map[storage.CF]*string, ok bool) {
+func (ig *ingester) behindData(mods []storage.Modify) (last map[storage.CF]*string, ok bool) {
 	spans := map[storage.CF]*[2][]byte{storage.CFWrite: {}, storage.CFDefault: {}}
 	for i := range mods {
 		m := &mods[i]
@@ -172,7 +187,7 @@ func (s *Store) behindData(mods []storage.Modify) (last map[storage.CF]*string, 
 		if span[0] == nil {
 			continue
 		}
-		key, err := s.data.Last(cf, span[0], span[1])
+		key, err := ig.data.Last(cf, span[0], span[1])
 		if err != nil {
 			return nil, false // who reads it will learn of the error
 		}
@@ -217,9 +232,9 @@ func decodeIngest(body []byte) (in ingestBody, err error) {
 }
 
 // eachPut calls fn for the pairs in tables.
-func (s *Store) eachPut(tables []engine.Table, fn func(storage.Modify) error) error {
+func (ig *ingester) eachPut(tables []engine.Table, fn func(storage.Modify) error) error {
 	for _, t := range tables {
-		err := s.data.EachPair(t, func(cf storage.CF, key, value []byte) error {
+		err := ig.data.EachPair(t, func(cf storage.CF, key, value []byte) error {
 			return fn(storage.Modify{Op: storage.OpPut, CF: cf, Key: key, Value: value})
 		})
 		if err != nil {
@@ -259,13 +274,13 @@ func (l *applyLoop) startIngest(a *applier, rest applyTask) error {
 	a.paused = true
 	a.backlog = append(a.backlog, rest)
 	p, index, size := a.p, e.Index, len(e.Data)
-	l.store.goRun(func() { // not a job for the workers: the region waits for it
+	l.store.sup.goRun(func() { // not a job for the workers: the region waits for it
 		if err := l.store.data.IngestTables(in.tables); err != nil {
-			l.store.fail(fmt.Errorf("region %d, entry %d: %w", p.regionID, index, err))
+			l.store.sup.fail(fmt.Errorf("region %d, entry %d: %w", p.regionID, index, err))
 			return
 		}
 		p.apply.box.put(applyTask{p: p, ingested: index})
-		l.store.flushIngested(size)
+		l.store.ingester.flushIngested(size)
 	})
 	return nil
 }
@@ -275,13 +290,13 @@ func (l *applyLoop) startIngest(a *applier, rest applyTask) error {
 const ingestedFlushBytes = 32 << 20
 
 // flushIngested has the data flushed now and then: without other writes the applied indexes would stay in memory, and the log with them.
-func (s *Store) flushIngested(bytes int) {
-	if s.ingested.Add(int64(bytes)) < ingestedFlushBytes {
+func (ig *ingester) flushIngested(bytes int) {
+	if ig.ingested.Add(int64(bytes)) < ingestedFlushBytes {
 		return
 	}
-	s.ingested.Store(0)
-	if err := s.data.AsyncFlush(); err != nil {
-		s.log.Warn("cannot flush to truncate the raft log", "err", err)
+	ig.ingested.Store(0)
+	if err := ig.data.AsyncFlush(); err != nil {
+		ig.log.Warn("cannot flush to truncate the raft log", "err", err)
 	}
 }
 

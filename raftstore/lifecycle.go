@@ -1,8 +1,6 @@
 package raftstore
 
 import (
-	"encoding/binary"
-	"errors"
 	"fmt"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
@@ -26,10 +24,12 @@ import (
 
 // recover brings data and log together after a stop or a crash, and loads the peers.
 func (s *Store) recover() error {
-	if err := s.finishMarks(); err != nil {
+	receipt, err := s.disk.finishMarks()
+	if err != nil {
 		return err
 	}
-	regions, err := s.loadStates()
+	s.snapshotter.receipts.Store(receipt)
+	regions, err := s.disk.loadStates()
 	if err != nil {
 		return err
 	}
@@ -56,59 +56,6 @@ type regionState struct {
 	barrier uint64
 }
 
-// loadStates reads the states of all regions.
-func (s *Store) loadStates() (states []regionState, err error) {
-	at := map[uint64]applied{}
-	err = s.eachLocal('a', func(key, value []byte) error {
-		a, err := decodeApplied(value)
-		at[binary.BigEndian.Uint64(key[1:])] = a
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	barriers := map[uint64]uint64{}
-	err = s.eachLocal('b', func(key, value []byte) error {
-		if len(value) != 8 {
-			return fmt.Errorf("local record %x of %d bytes", key, len(value))
-		}
-		barriers[binary.BigEndian.Uint64(key[1:])] = binary.BigEndian.Uint64(value)
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	err = s.eachLocal('r', func(_, value []byte) error {
-		st, err := decodeLocalState(value)
-		if err != nil {
-			return err
-		}
-		a, ok := at[st.Region.Id]
-		if !ok {
-			return fmt.Errorf("region %d has no applied state", st.Region.Id)
-		}
-		states = append(states, regionState{RegionLocalState: st, at: a, barrier: barriers[st.Region.Id]})
-		return nil
-	})
-	return states, err
-}
-
-// eachLocal calls fn for the local records of a kind.
-func (s *Store) eachLocal(kind byte, fn func(key, value []byte) error) error {
-	it, err := s.data.NewIterator(storage.IterOptions{CF: cfLocal, Lower: []byte{kind}, Upper: []byte{kind + 1}})
-	if err != nil {
-		return err
-	}
-	for ok := it.First(); ok && err == nil; ok = it.Next() {
-		if len(it.Key()) != 9 {
-			err = fmt.Errorf("local record %x", it.Key())
-			break
-		}
-		err = fn(it.Key(), it.Value())
-	}
-	return errors.Join(err, it.Error(), it.Close())
-}
-
 // Unapplied calls fn for the changes in the logs that are not in the data yet, whether they are committed or not. Slices are
 // valid during the call. It is for a store that is open and not started.
 func (s *Store) Unapplied(fn func(m storage.Modify) error) error {
@@ -124,7 +71,7 @@ func (s *Store) Unapplied(fn func(m storage.Modify) error) error {
 		if h.kind == kindIngest {
 			in, err := decodeIngest(changes)
 			if err == nil {
-				err = s.eachPut(in.tables, fn)
+				err = s.ingester.eachPut(in.tables, fn)
 			}
 			if err != nil {
 				return fmt.Errorf("region %d, entry %d: %w", region, e.Index, err)
@@ -145,44 +92,15 @@ func (s *Store) Unapplied(fn func(m storage.Modify) error) error {
 	})
 }
 
-// finishMarks does what was begun before the crash: replaces data by received snapshots and clears that of removed
-// peers.
-func (s *Store) finishMarks() error {
-	marks := map[uint64]mark{}
-	err := s.raftLog.Marks(func(region uint64, raw []byte) error {
-		m, err := decodeMark(raw)
-		marks[region] = m
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	for id, m := range marks {
-		switch {
-		case m.state == markApplying:
-			if err := s.finishApplying(id, m); err != nil {
-				return err
-			}
-		case m.state == markTombstone && m.region != nil:
-			if err := s.clearData(id, m); err != nil {
-				return err
-			}
-		}
-	}
-	greatest, err := s.raftLog.DropChunks(nil)
-	s.receipts.Store(greatest)
-	return err
-}
-
 // load makes the peer of a region whose data is here.
 func (s *Store) load(state regionState, log *raftlog.Storage) error {
 	region, at := state.Region, state.at
 	me := peerOnStore(region, s.cfg.StoreID)
 	if state.State == raft_serverpb.PeerState_Tombstone {
-		return s.finishMergedAway(&state, log)
+		return s.disk.finishMergedAway(&state, log)
 	}
 	if me == nil {
-		return s.finishRemoval(&state, log)
+		return s.disk.finishRemoval(&state, log)
 	}
 	p := s.newPeer(region.Id, me.Id)
 	p.at, p.current, p.prepared, p.barred = at, region, state.MergeState, state.barrier
@@ -191,7 +109,7 @@ func (s *Store) load(state regionState, log *raftlog.Storage) error {
 	p.born.Store(state.TabletIndex)
 	p.applier.p.applied.Store(at.index)
 	s.regions.publish(shaped{p: p, region: region, isNew: true})
-	if err := s.beginLog(log, at); err != nil {
+	if err := s.disk.beginLog(log, at); err != nil {
 		return err
 	}
 	if err := p.initCore(log); err != nil {
@@ -199,38 +117,6 @@ func (s *Store) load(state regionState, log *raftlog.Storage) error {
 	}
 	p.loop.peers[region.Id] = p
 	return nil
-}
-
-// beginLog makes the log of a region that a split has created, if the crash came between the flush of the data and the first
-// sync of the log.
-func (s *Store) beginLog(log *raftlog.Storage, at applied) error {
-	if last, _ := log.LastIndex(); last > 0 || at != (applied{initialIndex, initialTerm}) {
-		return nil
-	}
-	b := s.raftLog.NewBatch()
-	log.Reset(b, initialIndex, initialTerm)
-	return errors.Join(b.Commit(), b.Close())
-}
-
-// finishRemoval buries a peer whose removal was applied before the crash. Its vote and its log go, so the tombstone must say
-// who it was: a message on its way to it would bring it back, to vote again.
-func (s *Store) finishRemoval(st *regionState, log *raftlog.Storage) error {
-	region := st.Region
-	m := mark{state: markTombstone, confVer: region.RegionEpoch.ConfVer, region: region}
-	for _, p := range st.RemovedRecords {
-		m.peerID = max(m.peerID, p.Id)
-	}
-	raw, err := m.encode()
-	if err != nil {
-		return err
-	}
-	b := s.raftLog.NewBatch()
-	log.Destroy(b)
-	b.SetMark(region.Id, raw)
-	if err := errors.Join(b.Commit(), b.Close()); err != nil {
-		return err
-	}
-	return s.clearData(region.Id, m)
 }
 
 // wakeUp starts a peer that was loaded.
@@ -263,7 +149,7 @@ func (l *writeLoop) adopt(c *createdPeer) {
 		err = p.initCore(log)
 	}
 	if err != nil {
-		l.store.fail(err)
+		l.store.sup.fail(err)
 		return
 	}
 	p.splitIndex = initialIndex
@@ -426,13 +312,13 @@ func (p *peer) tickLost() {
 	}
 	p.lost++
 	if n := p.lost / unit; p.lost%unit == 0 && (n&(n-1) == 0 || n%16 == 0) {
-		p.store.goRun(func() { p.askPlacement(region) })
+		p.store.sup.goRun(func() { p.askPlacement(region) })
 	}
 }
 
 // askPlacement destroys the peer if the placement driver knows a later membership without it. region is what the peer knows.
 func (p *peer) askPlacement(region *metapb.Region) {
-	now, err := p.store.placement.RegionByID(p.store.ctx, p.regionID)
+	now, err := p.store.placement.RegionByID(p.store.sup.ctx, p.regionID)
 	if err != nil {
 		p.store.log.Debug("cannot ask for a region", "region", p.regionID, "err", err)
 		return
@@ -451,7 +337,7 @@ func (l *writeLoop) createFor(msg *raft_serverpb.RaftMessage) *peer {
 	}
 	if stale, err := l.isTombstone(msg); stale || err != nil {
 		if err != nil {
-			l.store.fail(err)
+			l.store.sup.fail(err)
 		}
 		return nil
 	}
@@ -468,7 +354,7 @@ func (l *writeLoop) createFor(msg *raft_serverpb.RaftMessage) *peer {
 		err = p.initCore(log)
 	}
 	if err != nil {
-		l.store.fail(err)
+		l.store.sup.fail(err)
 		return nil
 	}
 	l.peers[p.regionID] = p
@@ -557,7 +443,7 @@ func (l *writeLoop) bury(p *peer, m mark) {
 		err = l.commit()
 	}
 	if err != nil {
-		l.store.fail(err)
+		l.store.sup.fail(err)
 		return
 	}
 	delete(l.peers, p.regionID)
@@ -565,9 +451,9 @@ func (l *writeLoop) bury(p *peer, m mark) {
 		l.store.regions.remove(p)
 		return
 	}
-	l.store.clearLater(p, m.region, func() {
-		if err := l.store.clearData(p.regionID, m); err != nil {
-			l.store.fail(err)
+	l.store.repairs.clearLater(p, m.region, func() {
+		if err := l.store.disk.clearData(p.regionID, m); err != nil {
+			l.store.sup.fail(err)
 			return
 		}
 		l.store.regions.remove(p)
@@ -581,38 +467,19 @@ func (l *applyLoop) startDestroy(a *applier, d *destruction) error {
 	}
 	a.gone = true
 	if d.isMerged {
-		l.store.mergedAway.add(a.p)
+		l.store.merger.mergedAway.add(a.p)
 		return nil
 	}
 	p, m := a.p, d.mark
 	m.region = a.current
-	l.store.do(func() {
+	l.store.sup.do(func() {
 		if err := l.store.data.Flush(); err != nil {
-			l.store.fail(err)
+			l.store.sup.fail(err)
 			return
 		}
 		p.loop.post(func(w *writeLoop) { w.bury(p, m) })
 	})
 	return nil
-}
-
-// clearData removes a region's data and descriptor, durably, and then the region from its tombstone.
-func (s *Store) clearData(id uint64, m mark) error {
-	clear := append(dataRanges(m.region), localRanges(id)...)
-	err := s.erasing(allRecords(m.region), func() error {
-		return s.data.Ingest(func(func(storage.CF, []byte, []byte) error) error { return nil }, clear)
-	})
-	if err != nil {
-		return fmt.Errorf("clear region %d: %w", id, err)
-	}
-	m.region = nil
-	raw, err := m.encode()
-	if err != nil {
-		return err
-	}
-	b := s.raftLog.NewBatch()
-	b.SetMark(id, raw)
-	return errors.Join(b.Commit(), b.Close())
 }
 
 // dataFamilies are the families of regions' data, in the order of their bytes.

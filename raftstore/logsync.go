@@ -145,12 +145,12 @@ func (l *writeLoop) deliverAll(waiting []delivery) {
 func (l *writeLoop) startLog() {
 	for {
 		select {
-		case <-l.store.stopping:
+		case <-l.store.sup.stopping:
 			return
 		case <-l.starts.wake:
 		}
 		if err := l.startAll(); err != nil {
-			l.store.fail(err)
+			l.store.sup.fail(err)
 			return
 		}
 	}
@@ -176,19 +176,19 @@ func (l *writeLoop) syncLog() {
 	var writes []*logWrite
 	for {
 		select {
-		case <-l.store.stopping:
+		case <-l.store.sup.stopping:
 			return
 		case <-l.syncs.wake:
 		}
 		writes = l.syncs.take(writes)
 		for _, w := range writes {
 			if err := w.batch.Wait(); err != nil {
-				l.store.fail(err)
+				l.store.sup.fail(err)
 				return
 			}
 			took := l.store.clock.Now().Sub(w.begun)
 			l.store.metrics.sync.Observe(took.Seconds())
-			l.store.noteSync(took)
+			l.store.health.noteSync(took)
 			l.box.hasten(event{synced: w})
 		}
 	}
@@ -212,7 +212,7 @@ func (l *writeLoop) closeWrites() error {
 // A loop without goroutines, see Stepper, has the log syncer's work done by steps: the batch is committed there, so that what
 // happens between its start and its sync may be lost with it.
 
-func (l *writeLoop) stepped() bool { return l.store.tasks != nil }
+func (l *writeLoop) stepped() bool { return l.store.sup.tasks != nil }
 
 // awaitsSync tells that syncNext has something to do.
 func (l *writeLoop) awaitsSync() bool {

@@ -16,8 +16,8 @@ import (
 
 // Operator carries out an order of the placement driver, asynchronously and as far as it fits: the driver sees the
 // result in the next region heartbeat and repeats what is still to do. Orders for another epoch or peer are ignored.
-func (s *Store) Operator(resp *pdpb.RegionHeartbeatResponse) {
-	p := s.regions.get(resp.GetRegionId())
+func (rt *router) Operator(resp *pdpb.RegionHeartbeatResponse) {
+	p := rt.regions.get(resp.GetRegionId())
 	if p == nil {
 		return
 	}
@@ -88,7 +88,7 @@ func (p *peer) keepsUp(id uint64) (ok bool) {
 
 func (p *peer) prepareTransfer() {
 	t, region := p.preparing, p.region.Load()
-	p.store.goRun(func() {
+	p.store.sup.goRun(func() {
 		p.store.observer.BeforeTransfer(region, t.term)
 		p.loop.post(func(l *writeLoop) {
 			if p.preparing == t {
@@ -133,14 +133,14 @@ func (p *peer) offer(to uint64) {
 func (p *peer) tickOffer() {
 	if t := p.preparing; t != nil && t.waits {
 		p.tickWaiting(t)
-	} else if t != nil && p.store.admission.isStuck() {
+	} else if t != nil && p.store.health.isStuck() {
 		if t.ticks++; t.ticks >= handOverTicks {
 			p.finishPreparing()
 		}
 	}
 	if p.offered && p.raftState().LeadTransferee == raft.None {
 		p.offered = false
-		p.store.notifyLeader(p.descriptor(), p.term)
+		p.store.leaders.notifyLeader(p.descriptor(), p.term)
 	}
 }
 
@@ -263,17 +263,17 @@ func (p *peer) promoteLearners() {
 // splitOnOrder splits at the keys given, or in the middle.
 func (p *peer) splitOnOrder(region *metapb.Region, order *pdpb.SplitRegion) {
 	s, r := p.store, p.role.Load()
-	s.do(func() {
+	s.sup.do(func() {
 		var err error
 		if order.Policy == pdpb.CheckPolicy_USEKEY {
-			_, err = s.SplitRegion(s.ctx, storage.Region{ID: region.Id, Epoch: region.RegionEpoch}, order.Keys)
+			_, err = s.splitter.SplitRegion(s.sup.ctx, storage.Region{ID: region.Id, Epoch: region.RegionEpoch}, order.Keys)
 		} else {
 			var largest storage.CF
-			if _, largest, err = s.regionBytes(region); err == nil {
-				err = s.splitEvenly(p, region, r, largest, 2)
+			if _, largest, err = s.splitter.regionBytes(region); err == nil {
+				err = s.splitter.splitEvenly(p, region, r, largest, 2)
 			}
 		}
-		if err != nil && s.ctx.Err() == nil {
+		if err != nil && s.sup.ctx.Err() == nil {
 			s.log.Warn("cannot split region as ordered", "region", region.Id, "err", err)
 		}
 	})

@@ -5,11 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"sync"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/raft_serverpb"
 
 	"github.com/scree-db/scree/storage"
+	"github.com/scree-db/scree/storage/engine"
 )
 
 // Two neighbours become one region by commands in both logs, named as in TiKV. The source loses its keys to the target. Both have
@@ -33,22 +36,39 @@ import (
 //     barrier.go.
 //   - The source's log stays until the batch is durable, and then gives way to a tombstone: see burial.go.
 //
-// If the driver fails, the source's next leader goes on (Store.resumeMerges): to commit again does no harm.
+// If the driver fails, the source's next leader goes on (merger.resumeMerges): to commit again does no harm.
+
+// merger drives region merges and holds the state that the source and the target of a merge share across apply loops. It is
+// safe for concurrent use; peer.merging allows one driver per region at a time.
+type merger struct {
+	cfg      *Config
+	log      *slog.Logger
+	data     *engine.Engine
+	observer Observer
+	sup      *supervisor
+	router   *router
+	leaders  *leaderNotifier
+	disk     *regionStorage
+
+	mergeWaits mergeWaits
+	mergedAway mergedAway
+	endings    sync.Mutex // guards peer.ended, see applyFence
+}
 
 // errNotMergeable is in the chain of errors about regions that cannot be merged as they are.
 var errNotMergeable = errors.New("the regions cannot be merged")
 
 // MergeRegion merges a region led here into target, a neighbour that is led here too. Their peers must be voters on the same
 // stores. Reads and writes of the region that come meanwhile are refused with ProposalInMergingMode.
-func (s *Store) MergeRegion(ctx context.Context, at storage.Region, target *metapb.Region) error {
-	p, source, err := s.leaderFor(at)
+func (mg *merger) MergeRegion(ctx context.Context, at storage.Region, target *metapb.Region) error {
+	p, source, err := mg.router.leaderFor(at)
 	if err != nil {
 		return err
 	}
 	if err := checkMerge(source, target); err != nil {
 		return err
 	}
-	t := s.regions.get(target.Id)
+	t := mg.router.regions.get(target.Id)
 	if t == nil || !t.initialized() || !sameEpoch(t.region.Load().RegionEpoch, target.RegionEpoch) || !t.role.Load().ready || !p.role.Load().ready {
 		return fmt.Errorf("%w: region %d has changed, or is not led by this store", errNotMergeable, target.Id)
 	}
@@ -61,25 +81,25 @@ func (s *Store) MergeRegion(ctx context.Context, at storage.Region, target *meta
 		return fmt.Errorf("%w: region %d is busy with another merge", errNotMergeable, target.Id)
 	}
 	defer release()
-	if err := errors.Join(s.awaitReplication(ctx, p, 0), s.retainLog(ctx, t, t.role.Load().term)); err != nil {
+	if err := errors.Join(mg.awaitReplication(ctx, p, 0), mg.retainLog(ctx, t, t.role.Load().term)); err != nil {
 		return err
 	}
-	if err := s.prepareMerge(ctx, p, source, t, target); err != nil {
+	if err := mg.prepareMerge(ctx, p, source, t, target); err != nil {
 		return err
 	}
-	return s.finishMerge(ctx, p)
+	return mg.finishMerge(ctx, p)
 }
 
-func (s *Store) prepareMerge(ctx context.Context, p *peer, source *metapb.Region, t *peer, target *metapb.Region) error {
+func (mg *merger) prepareMerge(ctx context.Context, p *peer, source *metapb.Region, t *peer, target *metapb.Region) error {
 	term, epoch := p.role.Load().term, source.RegionEpoch
-	s.observer.OnLeader(source, term) // it may not have been told yet, and what it does then is to hold for the target, too
-	s.observer.BeforeTransfer(source, term)
+	mg.observer.OnLeader(source, term) // it may not have been told yet, and what it does then is to hold for the target, too
+	mg.observer.BeforeTransfer(source, term)
 	payload, err := encodePrepareMerge(target, t.applied.Load(), epoch.Version, epoch.ConfVer)
 	if err == nil {
-		err = s.propose(ctx, p, &proposal{payload: payload, kind: kindPrepareMerge, version: epoch.Version, wanted: term})
+		err = mg.router.propose(ctx, p, &proposal{payload: payload, kind: kindPrepareMerge, version: epoch.Version, wanted: term})
 	}
 	if err != nil {
-		s.notifyLeader(source, term)
+		mg.leaders.notifyLeader(source, term)
 	}
 	return err
 }
@@ -129,30 +149,30 @@ func joined(source, target *metapb.Region) *metapb.Region {
 
 // finishMerge commits the merge that a region led here is prepared for, or takes it back. An error says that neither was done, or
 // why the latter was.
-func (s *Store) finishMerge(ctx context.Context, p *peer) error {
+func (mg *merger) finishMerge(ctx context.Context, p *peer) error {
 	var reason error
 	for {
 		m := p.merge.Load()
-		if m == nil || s.regions.get(p.regionID) != p {
+		if m == nil || mg.router.regions.get(p.regionID) != p {
 			return reason
 		}
-		t, state, err := s.targetOf(p, m)
+		t, state, err := mg.targetOf(p, m)
 		if err != nil {
 			return err
 		}
 		switch state {
 		case targetMoved:
-			return errors.Join(reason, s.rollbackMerge(ctx, p, m))
+			return errors.Join(reason, mg.rollbackMerge(ctx, p, m))
 		case targetUnclear:
-			s.passOn(p, t)
+			mg.passOn(p, t)
 			return fmt.Errorf("%w: region %d is not led here", storage.ErrUndetermined, m.Target.Id)
 		}
-		err = s.commitMerge(ctx, p, t, m)
+		err = mg.commitMerge(ctx, p, t, m)
 		if err == nil || errors.Is(err, storage.ErrUndetermined) || ctx.Err() != nil || !p.role.Load().isLeader {
 			return err
 		}
 		reason = fmt.Errorf("merge region %d into %d: %w", p.regionID, m.Target.Id, err)
-		if err := s.fenceMerge(ctx, t, m); err != nil && sameEpoch(t.region.Load().RegionEpoch, m.Target.RegionEpoch) {
+		if err := mg.fenceMerge(ctx, t, m); err != nil && sameEpoch(t.region.Load().RegionEpoch, m.Target.RegionEpoch) {
 			return errors.Join(reason, err)
 		}
 	}
@@ -168,11 +188,11 @@ const (
 )
 
 // targetOf finds the target of the merge that p is prepared for. An error says that its log is not applied as far yet.
-func (s *Store) targetOf(p *peer, m *raft_serverpb.MergeState) (*peer, targetState, error) {
+func (mg *merger) targetOf(p *peer, m *raft_serverpb.MergeState) (*peer, targetState, error) {
 	later := fmt.Errorf("%w: region %d is not ready", storage.ErrUndetermined, m.Target.Id)
-	t := s.regions.get(m.Target.Id)
+	t := mg.router.regions.get(m.Target.Id)
 	if t == nil || !t.initialized() {
-		mark, err := s.burialOf(m.Target)
+		mark, err := mg.disk.burialOf(m.Target)
 		switch {
 		case err != nil || mark == nil:
 			return nil, 0, errors.Join(later, err)
@@ -203,7 +223,7 @@ func isBehind(at, wanted *metapb.RegionEpoch) bool {
 }
 
 // passOn offers leadership of p to the store that leads the target, or to any other.
-func (s *Store) passOn(p, target *peer) {
+func (mg *merger) passOn(p, target *peer) {
 	p.loop.post(func(l *writeLoop) {
 		region := p.region.Load()
 		if p.stopped || len(region.Peers) < 2 {
@@ -226,14 +246,14 @@ func (s *Store) passOn(p, target *peer) {
 
 // commitMerge proposes CommitMerge once all peers of the source and of the target have the logs that it needs. An error that is not
 // undetermined says that it has had no effect.
-func (s *Store) commitMerge(ctx context.Context, p, t *peer, m *raft_serverpb.MergeState) error {
+func (mg *merger) commitMerge(ctx context.Context, p, t *peer, m *raft_serverpb.MergeState) error {
 	release, ok := t.holdBarrier()
 	if !ok {
 		return fmt.Errorf("%w: region %d is busy with another merge", storage.ErrUndetermined, m.Target.Id)
 	}
 	defer release()
 	term := t.role.Load().term
-	if err := errors.Join(s.awaitReplication(ctx, p, m.Commit), s.retainLog(ctx, t, term)); err != nil {
+	if err := errors.Join(mg.awaitReplication(ctx, p, m.Commit), mg.retainLog(ctx, t, term)); err != nil {
 		return err
 	}
 	epoch := m.Target.RegionEpoch
@@ -241,48 +261,48 @@ func (s *Store) commitMerge(ctx context.Context, p, t *peer, m *raft_serverpb.Me
 	if err != nil {
 		return err
 	}
-	return s.propose(ctx, t, &proposal{payload: payload, kind: kindCommitMerge, version: epoch.Version, wanted: term})
+	return mg.router.propose(ctx, t, &proposal{payload: payload, kind: kindCommitMerge, version: epoch.Version, wanted: term})
 }
 
 // fenceMerge changes the epoch of the target, so that no CommitMerge is valid any more.
-func (s *Store) fenceMerge(ctx context.Context, t *peer, m *raft_serverpb.MergeState) error {
+func (mg *merger) fenceMerge(ctx context.Context, t *peer, m *raft_serverpb.MergeState) error {
 	epoch := m.Target.RegionEpoch
 	payload := appendHeader(nil, header{kind: kindFenceMerge, version: epoch.Version, confVer: epoch.ConfVer})
-	return s.propose(ctx, t, &proposal{payload: payload, kind: kindFenceMerge, version: epoch.Version})
+	return mg.router.propose(ctx, t, &proposal{payload: payload, kind: kindFenceMerge, version: epoch.Version})
 }
 
-func (s *Store) rollbackMerge(ctx context.Context, p *peer, m *raft_serverpb.MergeState) error {
-	if s.regions.get(p.regionID) != p { // merged just now
+func (mg *merger) rollbackMerge(ctx context.Context, p *peer, m *raft_serverpb.MergeState) error {
+	if mg.router.regions.get(p.regionID) != p { // merged just now
 		return nil
 	}
 	region := p.region.Load()
 	payload := encodeRollbackMerge(m.Commit, region.RegionEpoch.Version, region.RegionEpoch.ConfVer)
-	err := s.propose(ctx, p, &proposal{payload: payload, kind: kindRollbackMerge, version: region.RegionEpoch.Version})
-	s.notifyLeader(region, p.role.Load().term)
+	err := mg.router.propose(ctx, p, &proposal{payload: payload, kind: kindRollbackMerge, version: region.RegionEpoch.Version})
+	mg.leaders.notifyLeader(region, p.role.Load().term)
 	return err
 }
 
 // mergeOnOrder merges the region into a neighbour.
 func (p *peer) mergeOnOrder(region, target *metapb.Region) {
 	s := p.store
-	s.goRun(func() {
-		err := s.MergeRegion(s.ctx, storage.Region{ID: region.Id, Epoch: region.RegionEpoch}, target)
-		if err != nil && s.ctx.Err() == nil {
+	s.sup.goRun(func() {
+		err := s.merger.MergeRegion(s.sup.ctx, storage.Region{ID: region.Id, Epoch: region.RegionEpoch}, target)
+		if err != nil && s.sup.ctx.Err() == nil {
 			s.log.Info("cannot merge region", "region", region.Id, "err", err)
 		}
 	})
 }
 
 // resumeMerges goes on with merges that were interrupted.
-func (s *Store) resumeMerges(peers []*peer) {
+func (mg *merger) resumeMerges(peers []*peer) {
 	for _, p := range peers {
 		if p.merge.Load() == nil || !p.role.Load().ready || !p.merging.CompareAndSwap(false, true) {
 			continue
 		}
-		s.goRun(func() {
+		mg.sup.goRun(func() {
 			defer p.merging.Store(false)
-			if err := s.finishMerge(s.ctx, p); err != nil && s.ctx.Err() == nil {
-				s.log.Info("merge interrupted", "region", p.regionID, "err", err)
+			if err := mg.finishMerge(mg.sup.ctx, p); err != nil && mg.sup.ctx.Err() == nil {
+				mg.log.Info("merge interrupted", "region", p.regionID, "err", err)
 			}
 		})
 	}

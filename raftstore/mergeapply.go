@@ -48,7 +48,7 @@ func (l *applyLoop) setMerge(a *applier, m *raft_serverpb.MergeState) error {
 // that one's log and perhaps in another loop: then nothing may take the place of its tombstone.
 func (l *applyLoop) applyFence(a *applier) error {
 	if a.prepared != nil {
-		l.store.endings.Lock()
+		l.store.merger.endings.Lock()
 		l.fencing = true
 		if a.p.ended {
 			return nil
@@ -67,14 +67,14 @@ func (l *applyLoop) applyFence(a *applier) error {
 func (l *applyLoop) endFence() {
 	if l.fencing {
 		l.fencing = false
-		l.store.endings.Unlock()
+		l.store.merger.endings.Unlock()
 	}
 }
 
 // end notes that a region's tombstone is about to be written.
-func (s *Store) end(source *peer) {
-	s.endings.Lock()
-	defer s.endings.Unlock()
+func (mg *merger) end(source *peer) {
+	mg.endings.Lock()
+	defer mg.endings.Unlock()
 	source.ended = true
 }
 
@@ -103,7 +103,7 @@ func (l *applyLoop) applyCommitMerge(a *applier, index uint64, body []byte) erro
 	if err != nil {
 		return err
 	}
-	l.store.end(p)
+	l.store.merger.end(p)
 	l.batch.Put(cfLocal, regionStateKey(source.Id), raw)
 	if len(a.current.Peers) > 1 && a.barred == 0 {
 		l.setBarrier(a, index)
@@ -171,18 +171,18 @@ func (l *applyLoop) awaitSource(a *applier, rest applyTask) error {
 	a.paused, a.awaits = true, true
 	a.backlog = append(a.backlog, rest)
 	m := mergeWait{target: a.p, source: source.Id, prepared: prepared}
-	l.store.mergeWaits.put(m)
-	l.store.hurrySource(m)
+	l.store.merger.mergeWaits.put(m)
+	l.store.merger.hurrySource(m)
 	return nil
 }
 
 // hurrySource has the source of a merge come to PrepareMerge, as far as it is here.
-func (s *Store) hurrySource(m mergeWait) {
-	p := s.regions.get(m.source)
+func (mg *merger) hurrySource(m mergeWait) {
+	p := mg.router.regions.get(m.source)
 	switch {
 	case p == nil: // a split will make it
 	case p.merge.Load().GetCommit() == m.prepared:
-		s.wakeTarget(m.source)
+		mg.wakeTarget(m.source)
 	default:
 		p.loop.post(func(l *writeLoop) { l.commitTo(p, m.prepared) })
 	}
@@ -208,8 +208,8 @@ func (l *writeLoop) commitTo(p *peer, index uint64) {
 }
 
 // wakeTarget has the target go on that waits for a source.
-func (s *Store) wakeTarget(source uint64) {
-	if m, ok := s.mergeWaits.take(source); ok {
+func (mg *merger) wakeTarget(source uint64) {
+	if m, ok := mg.mergeWaits.take(source); ok {
 		m.target.apply.box.put(applyTask{p: m.target, merge: true})
 	}
 }

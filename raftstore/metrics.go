@@ -79,7 +79,7 @@ func (s *Store) Collect(ch chan<- prometheus.Metric) {
 	gauge(m.peers, float64(max(st.RegionCount-awake, 0)), "hibernated")
 	gauge(m.pending, float64(st.PendingBytes))
 	gauge(m.refusing, oneIf(s.admission.overload.Load() != nil), "busy")
-	gauge(m.refusing, oneIf(s.admission.usage.Load() > 0), "disk_full")
+	gauge(m.refusing, oneIf(s.health.usage.Load() > 0), "disk_full")
 	gauge(m.logBytes, float64(st.LogBytes))
 }
 

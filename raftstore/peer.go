@@ -12,6 +12,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/scree-db/scree/raftstore/raftlog"
+	"github.com/scree-db/scree/storage"
 )
 
 // peer is one replica of a region on this store. Its parts have one owner each, so there is no mutex:
@@ -67,7 +68,7 @@ type peer struct {
 	damaged atomic.Bool
 	// hibernates: it has no ticks, see hibernate.go. Write loop.
 	hibernates atomic.Bool
-	// ended: the region's keys are another's, or about to be. Under Store.endings.
+	// ended: the region's keys are another's, or about to be. Under merger.endings.
 	ended bool
 	// size and keys are the last estimate. Size check.
 	size, keys atomic.Uint64
@@ -310,4 +311,16 @@ func (l raftLogger) Panicf(f string, v ...any) {
 // isVote tells whether m asks for a vote that the receiver's contact with its leader should prevent.
 func isVote(m *raftpb.Message) bool {
 	return (m.Type == raftpb.MsgVote || m.Type == raftpb.MsgPreVote) && string(m.Context) != "CampaignTransfer"
+}
+
+func (p *peer) checkLeader(r *role, at storage.Region, stale bool) error {
+	switch {
+	case !r.isLeader && stale:
+		return errDataIsNotReady(p.regionID, p.id, p.safeTS())
+	case !r.isLeader:
+		return errNotLeader(p.regionID, r.leader)
+	case at.Term != 0 && at.Term != r.term:
+		return errStaleCommand()
+	}
+	return nil
 }

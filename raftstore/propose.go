@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"go.etcd.io/raft/v3"
@@ -12,6 +11,17 @@ import (
 
 	"github.com/scree-db/scree/storage"
 )
+
+// writer validates and admits writes, ingestions and flashback commands, and turns them into proposals. It is safe for
+// concurrent use: a submitted proposal belongs to the peer's write loop.
+type writer struct {
+	cfg       *Config
+	sup       *supervisor
+	router    *router
+	admission *admission
+	health    *health
+	ingester  *ingester
+}
 
 // proposal is a command on its way through the log.
 type proposal struct {
@@ -70,28 +80,28 @@ const (
 )
 
 // Write implements storage.Store.
-func (s *Store) Write(ctx context.Context, at storage.Region, mods []storage.Modify, o storage.WriteOptions) error {
-	outcome, err := s.Submit(at, mods, o)
+func (wr *writer) Write(ctx context.Context, at storage.Region, mods []storage.Modify, o storage.WriteOptions) error {
+	outcome, err := wr.Submit(at, mods, o)
 	if err != nil {
 		return err
 	}
-	return s.await(ctx, outcome)
+	return wr.router.await(ctx, outcome)
 }
 
 // Submit implements storage.Store.
-func (s *Store) Submit(at storage.Region, mods []storage.Modify, o storage.WriteOptions) (outcome <-chan error, err error) {
-	p, pr, err := s.newWrite(at, mods, o)
+func (wr *writer) Submit(at storage.Region, mods []storage.Modify, o storage.WriteOptions) (outcome <-chan error, err error) {
+	p, pr, err := wr.newWrite(at, mods, o)
 	if err != nil {
 		return nil, err
 	}
 	pr.done = make(chan error, 1)
-	s.submit(p, pr)
+	wr.router.submit(p, pr)
 	return pr.done, nil
 }
 
 // newWrite makes the proposal of a write that may enter, which is charged for from then on.
-func (s *Store) newWrite(at storage.Region, mods []storage.Modify, o storage.WriteOptions) (*peer, *proposal, error) {
-	p, region, err := s.leaderFor(at)
+func (wr *writer) newWrite(at storage.Region, mods []storage.Modify, o storage.WriteOptions) (*peer, *proposal, error) {
+	p, region, err := wr.router.leaderFor(at)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -102,13 +112,13 @@ func (s *Store) newWrite(at storage.Region, mods []storage.Modify, o storage.Wri
 		return nil, nil, err
 	}
 	size := writeBytes(mods)
-	if size > s.cfg.EntryBytesMax {
+	if size > wr.cfg.EntryBytesMax {
 		return nil, nil, errEntryTooLarge(at.ID, size)
 	}
-	if err := s.checkSpace(p, mods, o.DiskFullOpt); err != nil {
+	if err := wr.health.checkSpace(p, mods, o.DiskFullOpt); err != nil {
 		return nil, nil, err
 	}
-	charged, err := s.enter(size, mods, o.Priority)
+	charged, err := wr.admission.enter(size, mods, o.Priority)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -116,7 +126,7 @@ func (s *Store) newWrite(at storage.Region, mods []storage.Modify, o storage.Wri
 	var payload []byte
 	if o.Flashback {
 		kind = kindFlashbackWrite
-	} else if t, rest := s.tablesOf(mods, size); t != nil {
+	} else if t, rest := wr.ingester.tablesOf(mods, size); t != nil {
 		kind, payload = kindIngest, encodeIngest(t, rest, version)
 		t.Recycle()
 	}
@@ -124,37 +134,8 @@ func (s *Store) newWrite(at storage.Region, mods []storage.Modify, o storage.Wri
 		payload = encodeWrite(kind, mods, version, size)
 	}
 	return p, &proposal{
-		payload: payload, kind: kind, version: version, wanted: at.Term, charged: &s.admission, size: charged, order: o.Order, after: o.After,
+		payload: payload, kind: kind, version: version, wanted: at.Term, charged: wr.admission, size: charged, order: o.Order, after: o.After,
 	}, nil
-}
-
-// submit sends a command through the log. Its outcome is told in any case, also when the store stops.
-func (s *Store) submit(p *peer, pr *proposal) {
-	if !p.loop.box.put(event{p: p, proposal: pr}) {
-		pr.finish(s.stoppedError())
-	}
-}
-
-// propose sends a command through the log and waits for its outcome.
-func (s *Store) propose(ctx context.Context, p *peer, pr *proposal) error {
-	pr.done = make(chan error, 1)
-	s.submit(p, pr)
-	return s.await(ctx, pr.done)
-}
-
-func (s *Store) await(ctx context.Context, outcome <-chan error) error {
-	s.letWait(ctx, outcome)
-	select {
-	case err := <-outcome:
-		return err
-	case <-ctx.Done():
-		return fmt.Errorf("%w: %w", storage.ErrUndetermined, ctx.Err())
-	}
-}
-
-// stoppedError is the error of a write that was under way when the store stopped.
-func (s *Store) stoppedError() error {
-	return errors.Join(fmt.Errorf("%w: %w", storage.ErrUndetermined, ErrStopped), s.failure())
 }
 
 // checkKeys returns KeyNotInRegion unless all changes lie in region.
@@ -309,22 +290,7 @@ func (p *peer) dropped(err error) error {
 
 // epochNotMatch is the error for a caller that knows version: with the regions that a split made of what it knew.
 func (p *peer) epochNotMatch(version uint64) error {
-	return p.store.epochNotMatch(p.region.Load(), version)
-}
-
-// siblingsMax bounds the regions told in an error.
-const siblingsMax = 16
-
-func (s *Store) epochNotMatch(region *metapb.Region, version uint64) error {
-	n := 0
-	if v := region.RegionEpoch.Version; v > version {
-		n = int(min(v-version, siblingsMax))
-	}
-	regions := s.regions.siblings(region, n)
-	if isReadable(region) { // and so is its client, perhaps, a transactional one
-		regions = slices.DeleteFunc(regions, func(r *metapb.Region) bool { return !isReadable(r) })
-	}
-	return errEpochNotMatch(region.Id, regions)
+	return p.store.regions.epochNotMatch(p.region.Load(), version)
 }
 
 // claim takes the proposals that entries settle off the list: those in them, which the apply loop will finish, and

@@ -10,7 +10,18 @@ import (
 	"go.etcd.io/raft/v3"
 
 	"github.com/scree-db/scree/storage"
+	"github.com/scree-db/scree/storage/engine"
 )
+
+// reader serves lease reads, read-index reads and stale reads. It is safe for concurrent use: the state of a pending read
+// belongs to the peer's write loop.
+type reader struct {
+	cfg    *Config
+	clock  Clock
+	data   *engine.Engine
+	sup    *supervisor
+	router *router
+}
 
 // read is a caller that waits until it may look at the data.
 type read struct {
@@ -37,46 +48,46 @@ type readRound struct {
 //
 // What is acknowledged here is applied here. But other replicas may have shown their readers what is committed and not
 // applied here yet, so a leader with other peers waits for that.
-func (s *Store) Snapshot(ctx context.Context, at storage.Region, o storage.ReadOptions) (storage.Snapshot, error) {
-	p, err := s.peerFor(at)
+func (rr *reader) Snapshot(ctx context.Context, at storage.Region, o storage.ReadOptions) (storage.Snapshot, error) {
+	p, err := rr.router.peerFor(at)
 	if err != nil {
 		return nil, err
 	}
 	r := p.role.Load()
 	if o.StaleReadTS > 0 && o.StaleReadTS <= p.safeTS() {
-		return s.checkView(p, s.viewNow(p, r.term), at, o)
+		return rr.checkView(p, rr.viewNow(p, r.term), at, o)
 	}
 	replica := o.ReplicaRead && !r.isLeader
 	if !replica {
-		if err := s.checkLeader(p, r, at, o.StaleReadTS > 0); err != nil {
+		if err := p.checkLeader(r, at, o.StaleReadTS > 0); err != nil {
 			return nil, err
 		}
-		if r.ready && s.holds(p, r) {
+		if r.ready && rr.holds(p, r) {
 			if o.Lazy {
-				return s.viewLater(ctx, p, r.term, at, o)
+				return rr.viewLater(ctx, p, r.term, at, o)
 			}
-			if err := s.awaitCommitted(ctx, p, r); err != nil {
+			if err := rr.awaitCommitted(ctx, p, r); err != nil {
 				return nil, err
 			}
-			view := s.viewNow(p, r.term)
-			if s.holds(p, r) {
-				return s.checkView(p, view, at, o)
+			view := rr.viewNow(p, r.term)
+			if rr.holds(p, r) {
+				return rr.checkView(p, view, at, o)
 			}
 			if err := view.Close(); err != nil {
 				return nil, err
 			}
 		}
 	}
-	if err := s.awaitRead(ctx, p, newRead(o, replica)); err != nil {
+	if err := rr.awaitRead(ctx, p, newRead(o, replica)); err != nil {
 		return nil, err
 	}
 	// The term is that of before: by now there may be a newer one, whose writes are not all in the view, and a write that
 	// was checked on it must not pass for one of the newer term.
-	return s.checkView(p, s.viewNow(p, r.term), at, o)
+	return rr.checkView(p, rr.viewNow(p, r.term), at, o)
 }
 
 // holds tells whether r still stands and nobody else can be leader.
-func (s *Store) holds(p *peer, r *role) bool {
+func (rr *reader) holds(p *peer, r *role) bool {
 	current := p.role.Load()
 	if current.term != r.term || !current.isLeader {
 		return false
@@ -84,20 +95,20 @@ func (s *Store) holds(p *peer, r *role) bool {
 	if current.always {
 		return true
 	}
-	left := current.lease.Sub(s.clock.Now())
-	if left > 0 && left < s.cfg.leaseDuration()/2 && p.renewing.CompareAndSwap(false, true) {
+	left := current.lease.Sub(rr.clock.Now())
+	if left > 0 && left < rr.cfg.leaseDuration()/2 && p.renewing.CompareAndSwap(false, true) {
 		p.loop.box.put(event{p: p, read: &read{done: make(chan error, 1)}})
 	}
 	return left > 0
 }
 
 // awaitCommitted waits until all that other peers may have applied is applied here.
-func (s *Store) awaitCommitted(ctx context.Context, p *peer, r *role) error {
+func (rr *reader) awaitCommitted(ctx context.Context, p *peer, r *role) error {
 	index := p.committed.Load()
 	if r.alone || p.applied.Load() >= index {
 		return nil
 	}
-	return s.awaitRead(ctx, p, &read{index: index, done: make(chan error, 1)})
+	return rr.awaitRead(ctx, p, &read{index: index, done: make(chan error, 1)})
 }
 
 // newRead is a read that waits until all writes acknowledged before it are applied here.
@@ -109,15 +120,15 @@ func newRead(o storage.ReadOptions, replica bool) *read {
 	return rd
 }
 
-func (s *Store) awaitRead(ctx context.Context, p *peer, rd *read) error {
+func (rr *reader) awaitRead(ctx context.Context, p *peer, rd *read) error {
 	p.loop.box.put(event{p: p, read: rd})
-	s.letWait(ctx, rd.done)
+	rr.sup.letWait(ctx, rd.done)
 	select {
 	case err := <-rd.done:
 		return err
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-s.stopping:
+	case <-rr.sup.stopping:
 		return ErrStopped
 	}
 }

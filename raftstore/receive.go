@@ -30,29 +30,29 @@ var errBadSnapshot = errors.New("malformed snapshot")
 
 // ReceiveSnapshot takes a snapshot from another store: msg, then chunks from next until io.EOF. It returns once all is
 // stored; whether raft then has a use for it is seen in the region's progress. It blocks as next does.
-func (s *Store) ReceiveSnapshot(msg *raft_serverpb.RaftMessage, next func() ([]byte, error)) error {
-	if !s.started.Load() {
+func (sn *snapshotter) ReceiveSnapshot(msg *raft_serverpb.RaftMessage, next func() ([]byte, error)) error {
+	if !sn.sup.started.Load() {
 		return ErrStopped
 	}
-	in, err := s.checkSnapshot(msg)
+	in, err := sn.checkSnapshot(msg)
 	if err != nil {
 		return err
 	}
-	in.receipt = s.receipts.Add(1)
-	if err := s.storeChunks(in, next); err != nil {
-		b := s.raftLog.NewBatch()
+	in.receipt = sn.receipts.Add(1)
+	if err := sn.storeChunks(in, next); err != nil {
+		b := sn.raftLog.NewBatch()
 		b.DropChunks(in.receipt)
 		return errors.Join(err, b.Commit(), b.Close())
 	}
-	s.loopOf(msg.RegionId).post(func(l *writeLoop) { l.onSnapshot(msg, in) })
+	sn.router.loopOf(msg.RegionId).post(func(l *writeLoop) { l.onSnapshot(msg, in) })
 	return nil
 }
 
-func (s *Store) checkSnapshot(msg *raft_serverpb.RaftMessage) (*receivedSnapshot, error) {
+func (sn *snapshotter) checkSnapshot(msg *raft_serverpb.RaftMessage) (*receivedSnapshot, error) {
 	snap := msg.GetMessage().GetSnapshot()
 	switch {
-	case msg.GetToPeer().GetStoreId() != s.cfg.StoreID:
-		return nil, errStoreNotMatch(msg.GetToPeer().GetStoreId(), s.cfg.StoreID)
+	case msg.GetToPeer().GetStoreId() != sn.cfg.StoreID:
+		return nil, errStoreNotMatch(msg.GetToPeer().GetStoreId(), sn.cfg.StoreID)
 	case raftpb.MessageType(msg.GetMessage().GetMsgType()) != raftpb.MsgSnap || snap.GetMetadata() == nil || msg.FromPeer == nil:
 		return nil, fmt.Errorf("%w: message without snapshot", errBadSnapshot)
 	}
@@ -61,17 +61,17 @@ func (s *Store) checkSnapshot(msg *raft_serverpb.RaftMessage) (*receivedSnapshot
 		return nil, fmt.Errorf("%w: %w", errBadSnapshot, err)
 	}
 	region := head.Region
-	if region == nil || region.Id != msg.RegionId || region.RegionEpoch == nil || peerOnStore(region, s.cfg.StoreID) == nil {
+	if region == nil || region.Id != msg.RegionId || region.RegionEpoch == nil || peerOnStore(region, sn.cfg.StoreID) == nil {
 		return nil, fmt.Errorf("%w: of region %v", errBadSnapshot, region)
 	}
-	if s.regions.overlaps(region.StartKey, region.EndKey, region.Id) {
+	if sn.router.regions.overlaps(region.StartKey, region.EndKey, region.Id) {
 		return nil, fmt.Errorf("the range of region %d is still part of another one here", region.Id)
 	}
 	return &receivedSnapshot{at: applied{snap.Metadata.Index, snap.Metadata.Term}, region: region}, nil
 }
 
 // storeChunks checks the chunks, so that nothing later can fail by them, and stores them.
-func (s *Store) storeChunks(in *receivedSnapshot, next func() ([]byte, error)) error {
+func (sn *snapshotter) storeChunks(in *receivedSnapshot, next func() ([]byte, error)) error {
 	var order recordOrder
 	for n := uint64(0); ; n++ {
 		chunk, err := next()
@@ -90,7 +90,7 @@ func (s *Store) storeChunks(in *receivedSnapshot, next func() ([]byte, error)) e
 		if err != nil {
 			return err
 		}
-		if err := s.raftLog.PutChunk(in.receipt, n, chunk); err != nil {
+		if err := sn.raftLog.PutChunk(in.receipt, n, chunk); err != nil {
 			return err
 		}
 	}
@@ -214,9 +214,9 @@ func (l *applyLoop) startSnapshot(a *applier, in *receivedSnapshot) error {
 	}
 	a.paused = true
 	p, old := a.p, a.current
-	l.store.do(func() {
-		if err := l.store.replaceData(in.region, old, in.receipt, in.at); err != nil {
-			l.store.fail(err)
+	l.store.sup.do(func() {
+		if err := l.store.disk.replaceData(in.region, old, in.receipt, in.at); err != nil {
+			l.store.sup.fail(err)
 			return
 		}
 		p.loop.post(func(w *writeLoop) { w.finishSnapshot(p, in) })
@@ -229,7 +229,7 @@ func (l *writeLoop) finishSnapshot(p *peer, in *receivedSnapshot) {
 	l.batch.DropChunks(in.receipt)
 	l.batch.SetMark(p.regionID, nil)
 	if err := l.commit(); err != nil {
-		l.store.fail(err)
+		l.store.sup.fail(err)
 		return
 	}
 	p.apply.box.put(applyTask{p: p, resume: in})
@@ -246,7 +246,7 @@ func (l *applyLoop) resume(a *applier, in *receivedSnapshot) error {
 	if a.prepared != nil { // the merge was taken back: see describe
 		a.prepared = nil
 		a.p.merge.Store(nil)
-		l.store.wakeTarget(a.p.regionID)
+		l.store.merger.wakeTarget(a.p.regionID)
 	}
 	p := a.p
 	l.store.regions.publish(shaped{p: p, region: in.region})
@@ -266,79 +266,6 @@ func (l *applyLoop) unpause(a *applier) error {
 		}
 	}
 	return nil
-}
-
-// finishApplying is the end of a snapshot's way after a crash.
-func (s *Store) finishApplying(id uint64, m mark) error {
-	old, err := loadState(s.data, id)
-	if err != nil {
-		return err
-	}
-	if err := s.replaceData(m.region, old.Region, m.receipt, m.at); err != nil {
-		return err
-	}
-	b := s.raftLog.NewBatch()
-	b.SetMark(id, nil)
-	b.DropChunks(m.receipt)
-	return errors.Join(b.Commit(), b.Close())
-}
-
-// replaceData puts the received chunks in place of what the region has now, old if not nil, with its descriptor and
-// applied index: durably and all or nothing.
-func (s *Store) replaceData(region, old *metapb.Region, receipt uint64, at applied) error {
-	s.writes.ObserveReplaced()
-	defer s.writes.ObserveReplaced() // also for who begins to look meanwhile
-	clear, gone := append(dataRanges(region), localRanges(region.Id)...), allRecords(region)
-	if old != nil {
-		clear, gone = append(clear, dataRanges(old)...), allRecords(region, old)
-	}
-	// What gave the range free, such as a split of a neighbour, must not be lost in a crash that leaves the new data there: the neighbour
-	// would write to it once more. Ingest itself makes only the ranges durable.
-	if err := s.data.Flush(); err != nil {
-		return fmt.Errorf("replace the data of region %d: %w", region.Id, err)
-	}
-	err := s.erasing(gone, func() error {
-		return s.data.Ingest(func(put func(cf storage.CF, key, value []byte) error) error {
-			return s.putSnapshot(put, region, receipt, at)
-		}, clear)
-	})
-	if err != nil {
-		return fmt.Errorf("replace the data of region %d: %w", region.Id, err)
-	}
-	return nil
-}
-
-type putFunc = func(cf storage.CF, key, value []byte) error
-
-// putSnapshot puts the records, and the local state at its place in the order of families.
-func (s *Store) putSnapshot(put putFunc, region *metapb.Region, receipt uint64, at applied) error {
-	chunks, err := s.raftLog.Chunks(receipt)
-	if err != nil {
-		return err
-	}
-	local := false
-	for err == nil {
-		var chunk []byte
-		if chunk, err = chunks.Next(); err != nil {
-			break
-		}
-		err = eachRecord(chunk, func(cf storage.CF, key, value []byte) error {
-			if cf > cfLocal && !local {
-				local = true
-				if err := putLocal(put, region, at); err != nil {
-					return err
-				}
-			}
-			return put(cf, key, value)
-		})
-	}
-	if errors.Is(err, io.EOF) {
-		err = nil
-	}
-	if err == nil && !local {
-		err = putLocal(put, region, at)
-	}
-	return errors.Join(err, chunks.Close())
 }
 
 func putLocal(put putFunc, region *metapb.Region, at applied) error {

@@ -2,10 +2,13 @@ package raftstore
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"sync"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
+
+	"github.com/scree-db/scree/storage"
 )
 
 // registry finds the peers of a store by region and by range. Ranges of different regions never overlap: that of a
@@ -208,4 +211,33 @@ func (r *registry) dropRange(id uint64) {
 // contains tells whether an encoded key is in region.
 func contains(region *metapb.Region, key []byte) bool {
 	return bytes.Compare(key, region.StartKey) >= 0 && (len(region.EndKey) == 0 || bytes.Compare(key, region.EndKey) < 0)
+}
+
+func (r *registry) sortedPeers() []*peer {
+	peers := r.all()
+	slices.SortFunc(peers, func(a, b *peer) int { return cmp.Compare(a.regionID, b.regionID) })
+	return peers
+}
+
+// checkEpoch compares the version: keys are where the caller believes. Who else has a replica does not matter to it.
+func (r *registry) checkEpoch(region *metapb.Region, at storage.Region) error {
+	if at.Epoch != nil && at.Epoch.Version != region.RegionEpoch.Version {
+		return r.epochNotMatch(region, at.Epoch.Version)
+	}
+	return nil
+}
+
+// siblingsMax bounds the regions told in an error.
+const siblingsMax = 16
+
+func (r *registry) epochNotMatch(region *metapb.Region, version uint64) error {
+	n := 0
+	if v := region.RegionEpoch.Version; v > version {
+		n = int(min(v-version, siblingsMax))
+	}
+	regions := r.siblings(region, n)
+	if isReadable(region) { // and so is its client, perhaps, a transactional one
+		regions = slices.DeleteFunc(regions, func(r *metapb.Region) bool { return !isReadable(r) })
+	}
+	return errEpochNotMatch(region.Id, regions)
 }

@@ -60,8 +60,8 @@ func (p *peer) safeTS() uint64 { return p.safe.read(p.applied.Load()) }
 // AdvanceSafeTS tells a region that all that is committed in it at or below ts is in its log up to index, and that
 // nothing more will be committed there. Who says so must have been its leader after ts was handed out. Whether this peer
 // believes in another leader or epoch by now does not matter: what is committed stays.
-func (s *Store) AdvanceSafeTS(region, index, ts uint64) {
-	if p := s.regions.get(region); p != nil && p.initialized() {
+func (rt *router) AdvanceSafeTS(region, index, ts uint64) {
+	if p := rt.regions.get(region); p != nil && p.initialized() {
 		p.safe.advance(index, ts, p.applied.Load())
 	}
 }
@@ -69,9 +69,9 @@ func (s *Store) AdvanceSafeTS(region, index, ts uint64) {
 // LeastSafeTS is the timestamp at which all regions here that overlap [start, end), encoded keys, serve stale reads;
 // MaxUint64 if there are none that were told of any. An empty end is no bound. Regions that hibernate do not count: a read that wants more
 // of them goes on to the leader, and wakes them.
-func (s *Store) LeastSafeTS(start, end []byte) uint64 {
+func (rt *router) LeastSafeTS(start, end []byte) uint64 {
 	least := uint64(math.MaxUint64)
-	for _, p := range s.regions.all() {
+	for _, p := range rt.regions.all() {
 		if ts := p.safeTS(); ts > 0 && ts < least && !p.hibernates.Load() && overlap(p.region.Load(), start, end) {
 			least = ts
 		}
@@ -85,8 +85,8 @@ func overlap(r *metapb.Region, start, end []byte) bool {
 }
 
 // Follows tells whether this store's peer of a region takes a peer for its leader, in this term and at this epoch.
-func (s *Store) Follows(region, leader, term uint64, epoch *metapb.RegionEpoch) bool {
-	p := s.regions.get(region)
+func (rt *router) Follows(region, leader, term uint64, epoch *metapb.RegionEpoch) bool {
+	p := rt.regions.get(region)
 	if p == nil {
 		return false
 	}

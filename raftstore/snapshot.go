@@ -4,12 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/raft_serverpb"
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
+	"github.com/scree-db/scree/raftstore/raftlog"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/engine"
 )
@@ -18,6 +20,22 @@ import (
 // about 1 MiB. A chunk is records, ascending by family and key over all chunks:
 //
 //	1 family, uvarint length of key, key, uvarint length of value, value
+
+const (
+	snapshotsOut = 3 // limit on concurrent outgoing snapshots
+	chunkBytes   = 1 << 20
+)
+
+// snapshotter receives raft snapshots and limits the number being sent. It is safe for concurrent use.
+type snapshotter struct {
+	cfg     *Config
+	raftLog *raftlog.Log // holds received chunks until they are installed
+	sup     *supervisor
+	router  *router
+
+	receipts atomic.Uint64 // last receipt number given to a received snapshot
+	sending  chan struct{} // semaphore with one slot for each outgoing snapshot
+}
 
 // outboundSnapshot is a view of the store that raft wants sent.
 type outboundSnapshot struct {
@@ -95,7 +113,7 @@ func (p *peer) sendSnapshot(m *raftpb.Message, msg *raft_serverpb.RaftMessage) {
 		return
 	}
 	select {
-	case s.sending <- struct{}{}:
+	case s.snapshotter.sending <- struct{}{}:
 	default:
 		if err := o.view.Close(); err != nil {
 			s.log.Warn("closing a snapshot", "err", err)
@@ -104,7 +122,7 @@ func (p *peer) sendSnapshot(m *raftpb.Message, msg *raft_serverpb.RaftMessage) {
 		return
 	}
 	s.transport.SendSnapshot(msg, &snapshotSource{view: o.view, region: o.region}, func(err error) {
-		<-s.sending
+		<-s.snapshotter.sending
 		if err != nil {
 			s.log.Warn("cannot send a snapshot", "region", p.regionID, "to", to, "err", err)
 		}

@@ -4,13 +4,28 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"log/slog"
 	"slices"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
 	"github.com/scree-db/scree/storage"
+	"github.com/scree-db/scree/storage/engine"
 )
+
+// splitter estimates region sizes, chooses split keys and proposes splits. It is safe for concurrent use; peer.sizing allows
+// one size check per region at a time.
+type splitter struct {
+	cfg       *Config
+	log       *slog.Logger
+	data      *engine.Engine
+	placement Placement
+	observer  Observer
+	sup       *supervisor
+	router    *router
+	leaders   *leaderNotifier
+}
 
 // askSplitMax is how many ids the placement driver gives at once.
 const askSplitMax = 10
@@ -19,13 +34,13 @@ const askSplitMax = 10
 // keeps its id and the rightmost part, where a table grows; new regions take the parts to the left. They have their
 // peers on the same stores, hold elections at once, and answer a little later. The regions are returned in key order, as of
 // the split. Reads and writes go on meanwhile; those that meet the split get EpochNotMatch.
-func (s *Store) SplitRegion(ctx context.Context, at storage.Region, encodedKeys [][]byte) ([]*metapb.Region, error) {
-	p, region, err := s.leaderFor(at)
+func (sp *splitter) SplitRegion(ctx context.Context, at storage.Region, encodedKeys [][]byte) ([]*metapb.Region, error) {
+	p, region, err := sp.router.leaderFor(at)
 	if err != nil {
 		return nil, err
 	}
 	if at.Epoch != nil && at.Epoch.ConfVer != region.RegionEpoch.ConfVer { // what changes a region minds who its peers are
-		return nil, s.epochNotMatch(region, at.Epoch.Version)
+		return nil, sp.router.regions.epochNotMatch(region, at.Epoch.Version)
 	}
 	if err := checkFlashback(region, false, 0); err != nil {
 		return nil, err
@@ -37,7 +52,7 @@ func (s *Store) SplitRegion(ctx context.Context, at storage.Region, encodedKeys 
 	if len(keys) == 0 {
 		return []*metapb.Region{region}, nil
 	}
-	parts, err := s.askParts(ctx, region, keys)
+	parts, err := sp.askParts(ctx, region, keys)
 	if err != nil {
 		return nil, err
 	}
@@ -45,19 +60,19 @@ func (s *Store) SplitRegion(ctx context.Context, at storage.Region, encodedKeys 
 		payload: encodeSplit(parts, region.RegionEpoch.Version, region.RegionEpoch.ConfVer),
 		kind:    kindSplit, version: region.RegionEpoch.Version, wanted: at.Term,
 	}
-	if err := s.proposeSplit(ctx, p, region, pr); err != nil {
+	if err := sp.proposeSplit(ctx, p, region, pr); err != nil {
 		return nil, err
 	}
-	s.placement.ReportSplit(ctx, pr.result)
+	sp.placement.ReportSplit(ctx, pr.result)
 	return pr.result, nil
 }
 
 // proposeSplit tells the observer before, as the new regions may get their first leaders elsewhere, and after.
-func (s *Store) proposeSplit(ctx context.Context, p *peer, region *metapb.Region, pr *proposal) error {
+func (sp *splitter) proposeSplit(ctx context.Context, p *peer, region *metapb.Region, pr *proposal) error {
 	term := p.role.Load().term
-	s.observer.BeforeTransfer(region, term)
-	defer func() { s.notifyLeader(p.region.Load(), term) }()
-	return s.propose(ctx, p, pr)
+	sp.observer.BeforeTransfer(region, term)
+	defer func() { sp.leaders.notifyLeader(p.region.Load(), term) }()
+	return sp.router.propose(ctx, p, pr)
 }
 
 // splitKeysIn sorts the keys and leaves out what would not split region. One between the versions of a user key is moved in
@@ -87,11 +102,11 @@ func splitKeysIn(region *metapb.Region, keys [][]byte) ([][]byte, error) {
 }
 
 // askParts gets ids for the new regions.
-func (s *Store) askParts(ctx context.Context, region *metapb.Region, keys [][]byte) ([]splitPart, error) {
+func (sp *splitter) askParts(ctx context.Context, region *metapb.Region, keys [][]byte) ([]splitPart, error) {
 	var ids []*pdpb.SplitID
 	for len(ids) < len(keys) {
 		n := min(len(keys)-len(ids), askSplitMax)
-		more, err := s.placement.AskBatchSplit(ctx, region, n)
+		more, err := sp.placement.AskBatchSplit(ctx, region, n)
 		if err != nil {
 			return nil, fmt.Errorf("raftstore: split region %d: %w", region.Id, err)
 		}

@@ -14,30 +14,30 @@ import (
 
 // evenKeys chooses up to parts-1 keys that cut what cf holds of region into like parts. They are boundaries between user
 // keys, in their encoded form. Raw keys of API V1 have none and are bounds themselves, with fences around them, see fence.
-func (s *Store) evenKeys(region *metapb.Region, cf storage.CF, parts int) ([][]byte, error) {
+func (sp *splitter) evenKeys(region *metapb.Region, cf storage.CF, parts int) ([][]byte, error) {
 	if parts < 2 {
 		return nil, nil
 	}
-	total, err := s.data.ApproximateBytes(cf, region.StartKey, region.EndKey)
+	total, err := sp.data.ApproximateBytes(cf, region.StartKey, region.EndKey)
 	if err != nil {
 		return nil, err
 	}
-	it, err := s.data.NewIterator(storage.IterOptions{CF: cf, Lower: region.StartKey, Upper: region.EndKey, NoFillCache: true})
+	it, err := sp.data.NewIterator(storage.IterOptions{CF: cf, Lower: region.StartKey, Upper: region.EndKey, NoFillCache: true})
 	if err != nil {
 		return nil, err
 	}
 	var keys [][]byte
 	last := region.StartKey
-	for i := 1; i < parts && err == nil && s.ctx.Err() == nil; i++ {
+	for i := 1; i < parts && err == nil && sp.sup.ctx.Err() == nil; i++ {
 		var k []byte
-		if k, err = s.keyAt(it, region, cf, last, total/uint64(parts)*uint64(i), total/uint64(parts)/16); k != nil {
+		if k, err = sp.keyAt(it, region, cf, last, total/uint64(parts)*uint64(i), total/uint64(parts)/16); k != nil {
 			keys, last = append(keys, k), k
 		}
 	}
-	if err = errors.Join(err, it.Error(), it.Close(), s.ctx.Err()); err != nil || !isPlain(cf) {
+	if err = errors.Join(err, it.Error(), it.Close(), sp.sup.ctx.Err()); err != nil || !isPlain(cf) {
 		return keys, err
 	}
-	return s.fence(region, cf, keys)
+	return sp.fence(region, cf, keys)
 }
 
 // keyAtSteps bounds the search of keyAt: more than enough to tell 2^32 keys apart.
@@ -48,7 +48,7 @@ const keyAtSteps = 64
 //
 // Between two keys that are known it looks at those around their midpoint, taking keys for numbers, and asks the engine for
 // the size before them: so it reads some tens of blocks, where counting would read all of the region.
-func (s *Store) keyAt(it storage.Iterator, region *metapb.Region, cf storage.CF, after []byte, want, tolerance uint64) (best []byte, err error) {
+func (sp *splitter) keyAt(it storage.Iterator, region *metapb.Region, cf storage.CF, after []byte, want, tolerance uint64) (best []byte, err error) {
 	low, off := after, uint64(math.MaxUint64)
 	if !it.Last() {
 		return nil, nil
@@ -67,7 +67,7 @@ func (s *Store) keyAt(it storage.Iterator, region *metapb.Region, cf storage.CF,
 			low = mid // versions of after itself
 			continue
 		}
-		n, err := s.data.ApproximateBytes(cf, region.StartKey, k)
+		n, err := sp.data.ApproximateBytes(cf, region.StartKey, k)
 		if err != nil {
 			return nil, err
 		}

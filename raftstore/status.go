@@ -34,8 +34,8 @@ type StoreStats struct {
 }
 
 // Regions lists the store's regions in key order, those without data first.
-func (s *Store) Regions() []RegionStatus {
-	peers := s.regions.all()
+func (rt *router) Regions() []RegionStatus {
+	peers := rt.regions.all()
 	out := make([]RegionStatus, len(peers))
 	for i, p := range peers {
 		out[i] = p.status()
@@ -47,8 +47,8 @@ func (s *Store) Regions() []RegionStatus {
 }
 
 // SharedRegions lists the regions led here that other stores have peers of, in no order, without those that hibernate.
-func (s *Store) SharedRegions() (out []RegionStatus) {
-	for _, p := range s.regions.all() {
+func (rt *router) SharedRegions() (out []RegionStatus) {
+	for _, p := range rt.regions.all() {
 		if r := p.role.Load(); r.isLeader && !r.alone && !p.hibernates.Load() {
 			out = append(out, p.status())
 		}
@@ -57,8 +57,8 @@ func (s *Store) SharedRegions() (out []RegionStatus) {
 }
 
 // Region returns a region of the store; false if it is not here.
-func (s *Store) Region(id uint64) (RegionStatus, bool) {
-	p := s.regions.get(id)
+func (rt *router) Region(id uint64) (RegionStatus, bool) {
+	p := rt.regions.get(id)
 	if p == nil {
 		return RegionStatus{}, false
 	}
@@ -66,17 +66,17 @@ func (s *Store) Region(id uint64) (RegionStatus, bool) {
 }
 
 // RegionAt returns the region of the store that contains an encoded key; false if it is not here.
-func (s *Store) RegionAt(key []byte) (RegionStatus, bool) {
-	region := s.regions.at(key)
+func (rt *router) RegionAt(key []byte) (RegionStatus, bool) {
+	region := rt.regions.at(key)
 	if region == nil {
 		return RegionStatus{}, false
 	}
-	return s.Region(region.Id)
+	return rt.Region(region.Id)
 }
 
 // Stats sums the store up.
 func (s *Store) Stats() StoreStats {
-	st := StoreStats{LogBytes: s.raftLog.Bytes(), PendingBytes: s.admission.pending.Load(), SnapshotsSent: len(s.sending)}
+	st := StoreStats{LogBytes: s.raftLog.Bytes(), PendingBytes: s.admission.pending.Load(), SnapshotsSent: len(s.snapshotter.sending)}
 	for _, p := range s.regions.all() {
 		st.RegionCount++
 		if p.role.Load().isLeader {

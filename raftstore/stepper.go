@@ -3,7 +3,6 @@ package raftstore
 import (
 	"cmp"
 	"context"
-	"slices"
 )
 
 // Tasks runs what a store would give to goroutines of its own, and lets callers wait. A simulation implements it to have
@@ -47,11 +46,11 @@ const (
 
 // StartStepped starts the store, which must have been opened with Deps.Tasks, without goroutines.
 func (s *Store) StartStepped() (*Stepper, error) {
-	if err := s.begin(); err != nil {
+	if err := s.sup.begin(); err != nil {
 		return nil, err
 	}
 	st := &Stepper{s: s, house: newHousekeeper(s)}
-	st.house.peers = s.sortedPeers
+	st.house.peers = s.regions.sortedPeers
 	s.wakeAll()
 	return st, nil
 }
@@ -71,7 +70,7 @@ func (st *Stepper) Due(dst []Step) []Step {
 			dst = append(dst, Step{ApplyStep, i})
 		}
 	}
-	if len(st.s.leaders.wake) > 0 {
+	if len(st.s.leaders.box.wake) > 0 {
 		dst = append(dst, Step{Kind: LeaderStep})
 	}
 	return dst
@@ -86,18 +85,18 @@ func (st *Stepper) Do(step Step) error {
 		<-l.box.wake
 		return l.turn(s.clock.Now(), l.box.take(nil))
 	case SyncStep:
-		return cmp.Or(s.writeLoops[step.Loop].syncNext(), s.failure())
+		return cmp.Or(s.writeLoops[step.Loop].syncNext(), s.sup.failure())
 	case ApplyStep:
 		l := s.applyLoops[step.Loop]
 		<-l.box.wake
-		return cmp.Or(l.turn(l.box.take(nil)), s.failure())
+		return cmp.Or(l.turn(l.box.take(nil)), s.sup.failure())
 	case LeaderStep:
-		<-s.leaders.wake
-		for _, n := range latestNotices(s.leaders.take(nil)) {
-			s.goRun(func() { s.observer.OnLeader(n.region, n.term) })
+		<-s.leaders.box.wake
+		for _, n := range latestNotices(s.leaders.box.take(nil)) {
+			s.sup.goRun(func() { s.observer.OnLeader(n.region, n.term) })
 		}
 	}
-	return s.failure()
+	return s.sup.failure()
 }
 
 // Tick is a tick of raft's clock: one each Config.TickInterval.
@@ -105,9 +104,9 @@ func (st *Stepper) Tick() { st.s.tick() }
 
 // CheckDisk finds out how full and how slow the disk is, and what is damaged on it: every second or so.
 func (st *Stepper) CheckDisk() {
-	st.s.updateScore()
-	st.s.checkDamage()
-	st.s.checkDisk()
+	st.s.health.updateScore()
+	st.s.repairs.checkDamage()
+	st.s.health.checkDisk()
 }
 
 // Housekeep cuts logs and looks at sizes: once each Config.HousekeepInterval, and after flushes of the data.
@@ -122,7 +121,7 @@ func (st *Stepper) Housekeep() {
 
 // Stop ends the store like Store.Stop. Who waits for something gets an error, when it runs.
 func (st *Stepper) Stop() error {
-	st.s.halt()
+	st.s.sup.halt()
 	for _, l := range st.s.writeLoops {
 		l.abandon()
 	}
@@ -130,25 +129,4 @@ func (st *Stepper) Stop() error {
 		l.abandon(nil)
 	}
 	return st.s.Stop()
-}
-
-// latestNotices is the last of what has gathered for each region, in the order of regions.
-func latestNotices(notices []leaderNotice) []leaderNotice {
-	latest := map[uint64]leaderNotice{}
-	for _, n := range notices {
-		latest[n.region.Id] = n
-	}
-	list := make([]leaderNotice, 0, len(latest))
-	for _, n := range latest {
-		list = append(list, n)
-	}
-	slices.SortFunc(list, func(a, b leaderNotice) int { return cmp.Compare(a.region.Id, b.region.Id) })
-	return list
-}
-
-// letWait has Tasks pass the time until outcome is there, or the store stops.
-func (s *Store) letWait(ctx context.Context, outcome <-chan error) {
-	if s.tasks != nil {
-		s.tasks.Await(ctx, func() bool { return len(outcome) > 0 || s.ctx.Err() != nil })
-	}
 }

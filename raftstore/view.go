@@ -11,15 +11,15 @@ import (
 )
 
 // viewNow takes a view. Its index is read before, so that it never names a write that is not in the view.
-func (s *Store) viewNow(p *peer, term uint64) *regionView {
+func (rr *reader) viewNow(p *peer, term uint64) *regionView {
 	index := p.applied.Load()
-	return &regionView{Snapshot: s.data.NewSnapshot(), term: term, index: index}
+	return &regionView{Snapshot: rr.data.NewSnapshot(), term: term, index: index}
 }
 
 // checkView gives the view its region, or closes it if that is not what the caller asked for.
-func (s *Store) checkView(p *peer, view *regionView, at storage.Region, o storage.ReadOptions) (storage.Snapshot, error) {
+func (rr *reader) checkView(p *peer, view *regionView, at storage.Region, o storage.ReadOptions) (storage.Snapshot, error) {
 	var err error
-	if view.region, err = s.regionFor(p, at, o); err == nil {
+	if view.region, err = rr.regionFor(p, at, o); err == nil {
 		if len(view.region.Peers) > 1 {
 			view.Damaged = errDamaged
 		}
@@ -33,15 +33,15 @@ func (s *Store) checkView(p *peer, view *regionView, at storage.Region, o storag
 
 // regionFor is the descriptor of what the caller asked for. It is read after the view was taken: what the view holds beyond the
 // descriptor's time belongs to the keys it had then, too.
-func (s *Store) regionFor(p *peer, at storage.Region, o storage.ReadOptions) (*metapb.Region, error) {
+func (rr *reader) regionFor(p *peer, at storage.Region, o storage.ReadOptions) (*metapb.Region, error) {
 	region := p.region.Load()
-	if err := s.checkEpoch(region, at); err != nil {
+	if err := rr.router.regions.checkEpoch(region, at); err != nil {
 		return nil, err
 	}
 	if err := checkFlashback(region, o.Flashback, o.ReadTS); err != nil {
 		return nil, err
 	}
-	if s.regions.get(p.regionID) != p {
+	if rr.router.regions.get(p.regionID) != p {
 		return nil, errRegionNotFound(p.regionID)
 	}
 	if p.merge.Load() != nil { // another region may have written its keys already: elsewhere, or before a crash
@@ -94,7 +94,7 @@ func (v *regionView) NewIterator(o storage.IterOptions) (storage.Iterator, error
 // The view is taken with the first look. That asks for the same leadership and bounds, and fails as Snapshot would. It belongs
 // to one goroutine.
 type lazyView struct {
-	s      *Store
+	reader *reader
 	ctx    context.Context // of the command
 	at     storage.Region
 	opts   storage.ReadOptions
@@ -106,10 +106,10 @@ type lazyView struct {
 var _ storage.Snapshot = (*lazyView)(nil)
 
 // viewLater returns a view to be taken when it is looked at.
-func (s *Store) viewLater(ctx context.Context, p *peer, term uint64, at storage.Region, o storage.ReadOptions) (storage.Snapshot, error) {
-	v := &lazyView{s: s, ctx: ctx, at: at, opts: o, index: p.applied.Load()}
+func (rr *reader) viewLater(ctx context.Context, p *peer, term uint64, at storage.Region, o storage.ReadOptions) (storage.Snapshot, error) {
+	v := &lazyView{reader: rr, ctx: ctx, at: at, opts: o, index: p.applied.Load()}
 	var err error
-	if v.region, err = s.regionFor(p, at, o); err != nil {
+	if v.region, err = rr.regionFor(p, at, o); err != nil {
 		return nil, err
 	}
 	v.at.Term, v.at.Epoch, v.opts.Lazy = term, v.region.RegionEpoch, false
@@ -127,7 +127,7 @@ func (v *lazyView) DataVersion() uint64 { return v.index }
 
 func (v *lazyView) look() (err error) {
 	if v.taken == nil {
-		v.taken, err = v.s.Snapshot(v.ctx, v.at, v.opts)
+		v.taken, err = v.reader.Snapshot(v.ctx, v.at, v.opts)
 	}
 	return err
 }
@@ -141,7 +141,7 @@ func (v *lazyView) Get(cf storage.CF, key []byte) ([]byte, error) {
 }
 
 // Absent implements storage.Snapshot.
-func (v *lazyView) Absent(cf storage.CF, key []byte) bool { return v.s.data.Absent(cf, key) }
+func (v *lazyView) Absent(cf storage.CF, key []byte) bool { return v.reader.data.Absent(cf, key) }
 
 // NewIterator implements storage.Snapshot.
 func (v *lazyView) NewIterator(o storage.IterOptions) (storage.Iterator, error) {

@@ -32,13 +32,13 @@ type wholePart struct {
 var _ storage.WholeStore = (*Store)(nil)
 
 // Locate implements storage.WholeStore.
-func (s *Store) Locate(key []byte) *metapb.Region { return s.regions.at(key) }
+func (rt *router) Locate(key []byte) *metapb.Region { return rt.regions.at(key) }
 
 // SubmitWhole implements storage.WholeStore.
-func (s *Store) SubmitWhole(writes []storage.RegionWrite) (outcome <-chan error, err error) {
+func (wr *writer) SubmitWhole(writes []storage.RegionWrite) (outcome <-chan error, err error) {
 	w := &whole{done: make(chan error, 1), left: len(writes)}
 	for i := range writes {
-		p, pr, err := s.newWrite(writes[i].At, writes[i].Mods, writes[i].WriteOptions)
+		p, pr, err := wr.newWrite(writes[i].At, writes[i].Mods, writes[i].WriteOptions)
 		if err == nil {
 			pr.whole = w
 			w.parts = append(w.parts, wholePart{p, pr})
@@ -54,7 +54,7 @@ func (s *Store) SubmitWhole(writes []storage.RegionWrite) (outcome <-chan error,
 		}
 	}
 	if !w.parts[0].p.loop.box.put(event{whole: w}) {
-		w.refuse(s.stoppedError())
+		w.refuse(wr.sup.stoppedError())
 	}
 	return w.done, nil
 }

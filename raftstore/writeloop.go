@@ -97,13 +97,13 @@ func (l *writeLoop) run() {
 	var spare []event
 	for {
 		select {
-		case <-l.store.stopping:
+		case <-l.store.sup.stopping:
 			return
 		case <-l.box.wake:
 		}
 		events := l.box.take(spare)
 		if err := l.turn(l.store.clock.Now(), events); err != nil {
-			l.store.fail(err)
+			l.store.sup.fail(err)
 			return
 		}
 		spare = events
@@ -112,7 +112,7 @@ func (l *writeLoop) run() {
 
 // abandon tells who waits for a proposal that the store has stopped.
 func (l *writeLoop) abandon() {
-	err := l.store.stoppedError()
+	err := l.store.sup.stoppedError()
 	for _, e := range l.box.close() {
 		if e.proposal != nil {
 			e.proposal.finish(err)
@@ -136,7 +136,7 @@ func (l *writeLoop) abandon() {
 
 // receive takes a message from another store, dropping it when the mailbox is full.
 func (l *writeLoop) receive(msg *raft_serverpb.RaftMessage) {
-	l.store.noteUsage(msg.FromPeer.StoreId, msg.DiskUsage)
+	l.store.health.noteUsage(msg.FromPeer.StoreId, msg.DiskUsage)
 	if l.refusesOffer(msg) {
 		return
 	}
@@ -173,7 +173,7 @@ func (l *writeLoop) turn(now time.Time, events []event) error {
 		}
 	}
 	l.box.await(l.enough())
-	return l.store.failure()
+	return l.store.sup.failure()
 }
 
 func (l *writeLoop) dispatch(e *event) {
@@ -375,7 +375,7 @@ func (p *peer) onBecomeLeader() {
 	p.changing, p.offered = 0, false
 	p.reshaped = max(p.reshaped, p.logEnd.Load())
 	p.written.Store(p.store.cfg.MaxBytes) // have the size looked at
-	p.store.notifyLeader(p.descriptor(), p.term)
+	p.store.leaders.notifyLeader(p.descriptor(), p.term)
 	p.heartbeat()
 }
 
@@ -412,7 +412,7 @@ func (p *peer) send(m *raftpb.Message) {
 		return // raft will learn of it if to has left the group
 	}
 	msg := &raft_serverpb.RaftMessage{
-		RegionId: p.regionID, FromPeer: p.self(), ToPeer: to, Message: toWire(m), DiskUsage: p.store.diskUsage(),
+		RegionId: p.regionID, FromPeer: p.self(), ToPeer: to, Message: toWire(m), DiskUsage: p.store.health.diskUsage(),
 	}
 	if r := p.region.Load(); r != nil {
 		msg.RegionEpoch = r.RegionEpoch

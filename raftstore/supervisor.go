@@ -1,0 +1,136 @@
+package raftstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+
+	"github.com/scree-db/scree/storage"
+)
+
+const (
+	workers = 2    // goroutines that run background jobs
+	jobsMax = 4096 // capacity of the job queue
+)
+
+// supervisor runs the goroutines and background jobs of a store, stops them, and records the first fatal error. It is safe for
+// concurrent use. A store starts once and stops once; stopping is closed only after ctx is cancelled.
+type supervisor struct {
+	storeID uint64
+	log     *slog.Logger
+	tasks   Tasks // replaces goroutines in simulations; otherwise nil
+
+	jobs     chan func() // snapshot installation, data removal, size checks
+	stopping chan struct{}
+	ctx      context.Context
+	cancel   context.CancelFunc
+	started  atomic.Bool
+	stopOnce sync.Once
+	wg       sync.WaitGroup
+
+	failMu sync.Mutex // guards failed
+	failed error
+}
+
+func newSupervisor(storeID uint64, tasks Tasks, log *slog.Logger) *supervisor {
+	sv := &supervisor{storeID: storeID, log: log, tasks: tasks, jobs: make(chan func(), jobsMax), stopping: make(chan struct{})}
+	sv.ctx, sv.cancel = context.WithCancel(context.Background())
+	return sv
+}
+
+// begin marks the store as started. It fails on the second call.
+func (sv *supervisor) begin() error {
+	if sv.started.Swap(true) {
+		return errors.New("raftstore: started twice")
+	}
+	return nil
+}
+
+// goRun runs f in a goroutine that Store.Stop waits for, or as a task in a simulation.
+func (sv *supervisor) goRun(f func()) {
+	if sv.tasks != nil {
+		sv.tasks.Go(f)
+		return
+	}
+	sv.wg.Add(1)
+	go func() {
+		defer sv.wg.Done()
+		f()
+	}()
+}
+
+// work is the loop of a worker goroutine.
+func (sv *supervisor) work() {
+	for {
+		select {
+		case <-sv.stopping:
+			return
+		case job := <-sv.jobs:
+			job()
+		}
+	}
+}
+
+// do queues a job for the workers without blocking. If the queue is full, a new goroutine waits for space in it.
+func (sv *supervisor) do(job func()) {
+	if sv.tasks != nil {
+		sv.tasks.Go(job)
+		return
+	}
+	select {
+	case sv.jobs <- job:
+		return
+	default:
+	}
+	sv.goRun(func() {
+		select {
+		case sv.jobs <- job:
+		case <-sv.stopping:
+		}
+	})
+}
+
+// letWait yields to the simulator until outcome is ready or the store stops. Outside a simulation it returns immediately.
+func (sv *supervisor) letWait(ctx context.Context, outcome <-chan error) {
+	if sv.tasks != nil {
+		sv.tasks.Await(ctx, func() bool { return len(outcome) > 0 || sv.ctx.Err() != nil })
+	}
+}
+
+// halt signals all goroutines to exit. It does not wait for them.
+func (sv *supervisor) halt() {
+	sv.stopOnce.Do(func() {
+		sv.log.Info("stopping raft store")
+		sv.cancel()
+		close(sv.stopping)
+	})
+}
+
+// fail stops the store after an error that leaves its state in memory inconsistent with the disk.
+func (sv *supervisor) fail(err error) {
+	sv.failMu.Lock()
+	if sv.failed == nil {
+		sv.failed = fmt.Errorf("raftstore: store %d failed: %w", sv.storeID, err)
+	}
+	sv.failMu.Unlock()
+	sv.log.Error("raft store failed", "err", err)
+	sv.stopOnce.Do(func() {
+		sv.cancel()
+		close(sv.stopping)
+	})
+}
+
+// failure returns the first fatal error, or nil.
+func (sv *supervisor) failure() error {
+	sv.failMu.Lock()
+	defer sv.failMu.Unlock()
+	return sv.failed
+}
+
+// stoppedError returns the error for a write that was in flight when the store stopped.
+func (sv *supervisor) stoppedError() error {
+	return errors.Join(fmt.Errorf("%w: %w", storage.ErrUndetermined, ErrStopped), sv.failure())
+}
