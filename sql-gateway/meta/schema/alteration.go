@@ -8,8 +8,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 )
 
-// Alteration is an ALTER TABLE under way: a draft of the table, the indexes that need entries before the draft may be
-// published, and those whose entries are garbage afterwards.
+// Alteration is an ALTER TABLE in progress. It holds a draft of the table: a mutable clone that is not yet published. Added lists
+// the indexes to backfill before the draft may be published. Removed lists the indexes whose entries are garbage afterwards.
 type Alteration struct {
 	tableBuilder
 	Added   []*Index
@@ -22,21 +22,21 @@ type Alteration struct {
 func Alter(ctx context.Context, old *Table, specs []*ast.AlterTableSpec, typeOf TypeExpr) (*Alteration, error) {
 	a := &Alteration{tableBuilder: tableBuilder{Table: old.Clone(), old: old, typeOf: typeOf, session: sessionOf(ctx)}}
 	a.restoreKeys()
-	for _, spec := range inOrder(specs) {
+	for _, spec := range inExecutionOrder(specs) {
 		if err := a.apply(spec); err != nil {
 			return nil, err
 		}
 	}
-	if err := a.keepPartitionColumns(old); err != nil {
+	if err := a.checkPartitionColumnChanges(old); err != nil {
 		return nil, err
 	}
 	return a, a.finish()
 }
 
-// inOrder are the clauses in the order in which they have effect: what is dropped is what was there before, and its name is free for
-// something new; keys have the columns that the table gets.
-func inOrder(specs []*ast.AlterTableSpec) []*ast.AlterTableSpec {
-	place := func(s *ast.AlterTableSpec) int {
+// inExecutionOrder sorts the clauses into the order in which they take effect. Drops come first, so that they refer to existing
+// objects and free their names for reuse. New constraints come last, so that they see the table's final columns.
+func inExecutionOrder(specs []*ast.AlterTableSpec) []*ast.AlterTableSpec {
+	rank := func(s *ast.AlterTableSpec) int {
 		switch s.Tp {
 		case ast.AlterTableDropForeignKey, ast.AlterTableDropPrimaryKey, ast.AlterTableDropIndex:
 			return 0
@@ -48,14 +48,15 @@ func inOrder(specs []*ast.AlterTableSpec) []*ast.AlterTableSpec {
 			return 2
 		}
 	}
-	return slices.SortedStableFunc(slices.Values(specs), func(x, y *ast.AlterTableSpec) int { return place(x) - place(y) })
+	return slices.SortedStableFunc(slices.Values(specs), func(x, y *ast.AlterTableSpec) int { return rank(x) - rank(y) })
 }
 
+// Renames reports whether the statement changes the table's name or database. db is the session's current database.
 func (a *Alteration) Renames(old *Table, db string) bool {
 	return a.Rename != nil && (a.Rename.Name.O != old.Name || !strings.EqualFold(DatabaseOf(a.Rename, db), old.DB))
 }
 
-// apply edits the draft by one clause.
+// apply applies one clause to the draft.
 func (a *Alteration) apply(spec *ast.AlterTableSpec) error {
 	if ok, err := a.alterPartitions(spec); ok {
 		return err
@@ -86,7 +87,7 @@ func (a *Alteration) apply(spec *ast.AlterTableSpec) error {
 	}
 }
 
-// IsIdle reports whether a clause changes nothing here.
+// IsIdle reports whether Alter ignores the clause: LOCK, ALGORITHM, ENABLE KEYS or DISABLE KEYS.
 func IsIdle(spec *ast.AlterTableSpec) bool {
 	switch spec.Tp {
 	case ast.AlterTableLock, ast.AlterTableAlgorithm, ast.AlterTableEnableKeys, ast.AlterTableDisableKeys:
@@ -95,6 +96,7 @@ func IsIdle(spec *ast.AlterTableSpec) bool {
 	return false
 }
 
+// applyIndex applies the clauses on indexes and constraints, and any others that apply does not handle.
 func (a *Alteration) applyIndex(spec *ast.AlterTableSpec) error {
 	if IsIdle(spec) {
 		return nil
@@ -109,7 +111,7 @@ func (a *Alteration) applyIndex(spec *ast.AlterTableSpec) error {
 	case ast.AlterTableRenameIndex:
 		return a.renameIndex(spec.FromKey.O, spec.ToKey.O)
 	case ast.AlterTableIndexInvisible:
-		return a.showIndex(spec.IndexName.O, spec.Visibility != ast.IndexVisibilityInvisible)
+		return a.setIndexVisible(spec.IndexName.O, spec.Visibility != ast.IndexVisibilityInvisible)
 	case ast.AlterTableDropCheck:
 		return a.dropConstraint(spec.Constraint.Name)
 	case ast.AlterTableAlterCheck:
@@ -117,9 +119,11 @@ func (a *Alteration) applyIndex(spec *ast.AlterTableSpec) error {
 	case ast.AlterTableDropForeignKey:
 		return a.dropForeignKey(spec.Name)
 	case ast.AlterTableForce, ast.AlterTableWithValidation, ast.AlterTableWithoutValidation:
-		return nil // nothing here depends on them
+		return nil // accepted, with no effect
 	case ast.AlterTableOrderByColumns:
-		a.Warnings = append(a.Warnings, Warning{Note: true, Code: CodeNoEffect, Message: "ORDER BY has no effect: rows are stored in the order of their keys"})
+		a.Warnings = append(a.Warnings, Warning{
+			Note: true, Code: CodeNoEffect, Message: "ORDER BY has no effect: rows are stored in the order of their keys",
+		})
 		return nil
 	default:
 		return NotSupported("this clause of ALTER TABLE")
@@ -133,5 +137,5 @@ func (a *Alteration) tableOptions(opts []*ast.TableOption) error {
 	if err := a.options(opts); err != nil || !convert {
 		return err
 	}
-	return a.convertText()
+	return a.convertCharset()
 }

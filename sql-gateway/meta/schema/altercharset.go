@@ -6,9 +6,9 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// convertText gives all columns of text the character set and collation of the table: CONVERT TO CHARACTER SET. A TEXT that may become too
-// long for its type gets the next one, as in MySQL.
-func (a *Alteration) convertText() error {
+// convertCharset implements CONVERT TO CHARACTER SET: it sets the table's character set and collation on every character column. As
+// in MySQL, a TEXT column is promoted to the next larger type if its characters may need more bytes.
+func (a *Alteration) convertCharset() error {
 	id, err := CollationID(a.Table.Collate)
 	if err != nil {
 		return err
@@ -39,7 +39,7 @@ func (a *Alteration) convertText() error {
 	return nil
 }
 
-// widenText makes a TEXT the next longer one.
+// widenText promotes a TEXT column to the next larger TEXT type.
 func widenText(col *Column) {
 	switch col.Type.Tp {
 	case column.TypeTinyBlob:

@@ -38,9 +38,10 @@ func (a *Alteration) addColumns(spec *ast.AlterTableSpec) error {
 	return nil
 }
 
-func (a *Alteration) position(p *ast.ColumnPosition, none int) (int, error) {
+// position returns the column offset that FIRST or AFTER specifies, or fallback if there is no such clause.
+func (a *Alteration) position(p *ast.ColumnPosition, fallback int) (int, error) {
 	if p == nil || p.Tp == ast.ColumnPositionNone {
-		return none, nil
+		return fallback, nil
 	}
 	if p.Tp == ast.ColumnPositionFirst {
 		return 0, nil
@@ -52,10 +53,10 @@ func (a *Alteration) position(p *ast.ColumnPosition, none int) (int, error) {
 	return after.Offset + 1, nil
 }
 
-// fillOrigDefault computes what rows that are there already read in a new column.
+// fillOrigDefault sets OrigDefault, the value that existing rows read for a new column.
 func fillOrigDefault(col *Column) error {
 	if col.Type.Flag&column.FlagAutoIncr != 0 || col.DefaultExpr != "" || col.DefaultGenerated != "" || col.Generated != nil {
-		return nil // the rows are written anew, or nobody reads it from them
+		return nil // the rows are rewritten, or the column is virtual
 	}
 	utc, err := col.InZone(time.UTC)
 	if err != nil {
@@ -69,7 +70,8 @@ func fillOrigDefault(col *Column) error {
 	return err
 }
 
-// Initial is the value that a row gets without naming the column, NULL where that is computed or missing.
+// Initial returns the column's value in a row that does not specify it: the constant default, or the implicit default of a NOT NULL
+// column. It returns NULL if the value is computed or there is none.
 func (c *Column) Initial() (datum.Datum, error) {
 	notNull := c.Type.Flag&column.FlagNotNull != 0
 	switch {
@@ -84,7 +86,7 @@ func (c *Column) Initial() (datum.Datum, error) {
 	}
 }
 
-// zeroValue is MySQL's implicit default of a NOT NULL column.
+// zeroValue returns MySQL's implicit default for a NOT NULL column.
 func zeroValue(tp int32, col *Column) (datum.Datum, error) {
 	switch tp {
 	case column.TypeDate, column.TypeDatetime, column.TypeTimestamp:
@@ -121,7 +123,7 @@ func (a *Alteration) dropColumn(spec *ast.AlterTableSpec) error {
 	if len(a.Table.Columns) == 1 {
 		return NewError(mysql.ErrCantRemoveAllFields)
 	}
-	if err := errors.Join(a.keepsTTLColumn(col), a.dropChecksOf(name)); err != nil {
+	if err := errors.Join(a.checkNotTTLColumn(col), a.dropChecksOf(name)); err != nil {
 		return err
 	}
 	at := col.Offset
@@ -133,7 +135,7 @@ func (a *Alteration) dropColumn(spec *ast.AlterTableSpec) error {
 			return err
 		}
 	}
-	if err := errors.Join(a.dropFromFulltext(at), a.keepArrays(at, true)); err != nil {
+	if err := errors.Join(a.dropFromFulltext(at), a.adjustArrays(at, true)); err != nil {
 		return err
 	}
 	a.Table.Columns = slices.Delete(a.Table.Columns, at, at+1)
@@ -146,7 +148,7 @@ func (a *Alteration) dropColumn(spec *ast.AlterTableSpec) error {
 	return nil
 }
 
-// renumber follows a change of column positions through the table.
+// renumber updates all column offsets in the table after the columns were reordered. to maps an old offset to the new one.
 func (a *Alteration) renumber(to func(int) int) {
 	for i, c := range a.Table.Columns {
 		c.Offset = i
@@ -166,7 +168,7 @@ func (a *Alteration) renumber(to func(int) int) {
 	}
 }
 
-// modify is MODIFY and CHANGE COLUMN, where rows and index entries stay as they are.
+// modify applies MODIFY COLUMN or CHANGE COLUMN to the draft. Rewrites decides later whether the rows must be rewritten.
 func (a *Alteration) modify(old string, spec *ast.AlterTableSpec) error {
 	def := spec.NewColumns[0]
 	col := a.Table.Column(old)
@@ -202,7 +204,7 @@ func (a *Alteration) modify(old string, spec *ast.AlterTableSpec) error {
 	return nil
 }
 
-// move puts a column where FIRST or AFTER says. Rows know columns by their ids, so only the order of names changes.
+// move repositions a column as FIRST or AFTER specifies. Stored rows identify columns by ID, so only the definition changes.
 func (a *Alteration) move(col *Column, p *ast.ColumnPosition) error {
 	to, err := a.position(p, col.Offset)
 	if err != nil || to == col.Offset {
@@ -236,15 +238,16 @@ func (a *Alteration) renameColumn(from, to string) error {
 	return nil
 }
 
-// Invisible columns are unknown to the parser. InvisibleMark is the engine attribute that says in a definition that the column is one, and
-// these functions stand for VISIBLE and INVISIBLE in ALTER COLUMN ... SET.
+// The parser does not support invisible columns, so package dialect rewrites the syntax. In a column definition, INVISIBLE becomes
+// SECONDARY_ENGINE_ATTRIBUTE with the value InvisibleMark. In ALTER COLUMN ... SET, INVISIBLE and VISIBLE become calls of
+// InvisibleFunction and VisibleFunction.
 const (
 	InvisibleMark     = "scree_invisible"
 	InvisibleFunction = "scree_invisible"
 	VisibleFunction   = "scree_visible"
 )
 
-// alterInPlace is ALTER COLUMN ... SET DEFAULT, DROP DEFAULT, SET VISIBLE and SET INVISIBLE.
+// alterInPlace implements ALTER COLUMN ... SET DEFAULT, DROP DEFAULT, SET VISIBLE and SET INVISIBLE.
 func (a *Alteration) alterInPlace(def *ast.ColumnDef) error {
 	col := a.Table.Column(def.Name.Name.L)
 	if col == nil {

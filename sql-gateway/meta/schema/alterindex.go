@@ -24,7 +24,7 @@ func (a *Alteration) addKey(c *ast.Constraint) error {
 	return a.dropImplicit(ix)
 }
 
-// dropImplicit drops the indexes that foreign keys had made, and that another one now stands for.
+// dropImplicit drops the indexes that were created implicitly for foreign keys and that the index by makes redundant.
 func (a *Alteration) dropImplicit(by *Index) error {
 	for _, ix := range slices.Clone(a.Table.Indexes) {
 		if ix == by || !ix.Implicit || len(ix.Columns) > len(by.Columns) {
@@ -84,8 +84,8 @@ func (a *Alteration) renameIndex(from, to string) error {
 	return CheckNameOr(to, mysql.ErrWrongNameForIndex)
 }
 
-// showIndex lets queries use an index, or hides it from them.
-func (a *Alteration) showIndex(name string, visible bool) error {
+// setIndexVisible implements ALTER INDEX ... VISIBLE and INVISIBLE.
+func (a *Alteration) setIndexVisible(name string, visible bool) error {
 	ix := a.Table.Key(name)
 	switch {
 	case ix == nil:

@@ -6,7 +6,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 )
 
-// addPrimary is ADD PRIMARY KEY. It is the first of the indexes, as in CREATE TABLE.
+// addPrimary implements ADD PRIMARY KEY. The primary key becomes the first index, as in CREATE TABLE.
 func (a *Alteration) addPrimary(c *ast.Constraint) error {
 	if err := a.addPrimaryKey(c); err != nil {
 		return err
@@ -18,7 +18,7 @@ func (a *Alteration) addPrimary(c *ast.Constraint) error {
 	return nil
 }
 
-// dropFromIndex takes a column that is being dropped out of an index. What is left of the index is a new one; without columns there is none.
+// dropFromIndex removes a dropped column from an index. The index is rebuilt on its remaining columns, or dropped if none remain.
 func (a *Alteration) dropFromIndex(ix *Index, offset int) error {
 	if len(ix.Columns) == 1 {
 		return a.dropIndex(ix.Name, false)
@@ -28,7 +28,7 @@ func (a *Alteration) dropFromIndex(ix *Index, offset int) error {
 	return nil
 }
 
-// rebuildIndex has the entries of an index written anew, for other columns.
+// rebuildIndex replaces ix by an index with the given key parts and a new ID, which must be backfilled.
 func (a *Alteration) rebuildIndex(ix *Index, parts []IndexColumn) {
 	fresh := *ix
 	fresh.Columns = parts
@@ -46,7 +46,8 @@ func (a *Alteration) rebuildIndex(ix *Index, parts []IndexColumn) {
 	a.Added, a.Removed = append(a.Added, &fresh), append(a.Removed, ix)
 }
 
-// adjustKeys checks the indexes of a column that has got another type, and the lengths of its prefixes in them.
+// adjustKeys revalidates the indexes on a column whose type has changed. It rebuilds those whose key part changes, for example
+// because a prefix length no longer applies.
 func (a *Alteration) adjustKeys(col *Column) error {
 	for _, ix := range slices.Clone(a.Table.Indexes) {
 		i := slices.IndexFunc(ix.Columns, func(p IndexColumn) bool { return p.Offset == col.Offset })
@@ -65,10 +66,10 @@ func (a *Alteration) adjustKeys(col *Column) error {
 			parts := slices.Clone(ix.Columns)
 			parts[i] = part
 			a.rebuildIndex(ix, parts)
-		} else if ix.Clustered { // an integer is another kind of handle than a text
+		} else if ix.Clustered { // the new type may change an integer handle into a common handle, or back
 			a.Table.IntHandle, a.Table.CommonHandle, ix.Clustered = -1, false, false
 			a.chooseHandle(ix, nil)
 		}
 	}
-	return a.keepArrays(col.Offset, false)
+	return a.adjustArrays(col.Offset, false)
 }

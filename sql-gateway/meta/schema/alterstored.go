@@ -10,13 +10,18 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// Has reports whether a column is in the index.
+// Has reports whether the index includes the column at offset.
 func (ix *Index) Has(offset int) bool {
 	return slices.ContainsFunc(ix.Columns, func(p IndexColumn) bool { return p.Offset == offset })
 }
 
-// Rewrites reports whether the rows of a table have to be written anew: because a column has another form, or there is none that
-// the rows could be read with, or because they have another handle.
+// Rewrites reports whether the alteration must rewrite the table's rows. It must if:
+//
+//   - the handle changes;
+//   - a multi-valued or FULLTEXT index is added;
+//   - a new column has no constant value for existing rows, and is not virtual;
+//   - a column's encoding, value range or generation expression changes incompatibly;
+//   - the collation of an indexed string column changes.
 func (a *Alteration) Rewrites(old *Table) (bool, error) {
 	if !slices.Equal(a.Table.handleIDs(), old.handleIDs()) {
 		return true, nil
@@ -34,20 +39,22 @@ func (a *Alteration) Rewrites(old *Table) (bool, error) {
 	for _, col := range a.Table.Columns {
 		i := slices.IndexFunc(old.Columns, func(c *Column) bool { return c.ID == col.ID })
 		if i < 0 {
-			if col.Type.Flag&column.FlagAutoIncr != 0 || col.DefaultExpr != "" || col.DefaultGenerated != "" || col.Generated != nil && col.Generated.InRow {
+			if col.Type.Flag&column.FlagAutoIncr != 0 || col.DefaultExpr != "" || col.DefaultGenerated != "" ||
+				col.Generated != nil && col.Generated.InRow {
 				return true, nil
 			}
 			continue
 		}
 		was := old.Columns[i]
-		if !sameStored(was, col) || !sameComputed(was, col) || was.Type.Collate != col.Type.Collate && old.inKey(i) && isText(col.Type) {
+		if !sameEncoding(was, col) || !sameGeneration(was, col) ||
+			was.Type.Collate != col.Type.Collate && old.isIndexed(i) && isText(col.Type) {
 			return true, nil
 		}
 	}
 	return false, nil
 }
 
-// handleIDs are the ids of the columns that make the handle, behind a number that tells the kinds of handles apart.
+// handleIDs returns the kind of handle (1 for a common handle, otherwise 0) followed by the IDs of the handle columns.
 func (t *Table) handleIDs() []int64 {
 	ids := []int64{0}
 	if t.CommonHandle {
@@ -59,23 +66,23 @@ func (t *Table) handleIDs() []int64 {
 	return ids
 }
 
-func (t *Table) inKey(offset int) bool {
+func (t *Table) isIndexed(offset int) bool {
 	return t.IsKeyPart(offset) ||
 		slices.ContainsFunc(t.Fulltext, func(ix *FulltextIndex) bool { return slices.Contains(ix.Columns, offset) })
 }
 
-// sameStored reports whether all values of old are values of fresh in the same bytes.
-func sameStored(old, fresh *Column) bool {
+// sameEncoding reports whether every value of old is a valid value of fresh with the same stored bytes.
+func sameEncoding(old, fresh *Column) bool {
 	o, f := old.Type, fresh.Type
 	switch {
 	case f.Flag&column.FlagNotNull != 0 && o.Flag&column.FlagNotNull == 0:
 		return false
-	case (o.Flag^f.Flag)&column.FlagUnsigned != 0 || o.Decimal != f.Decimal && !wholeNumber(o.Tp):
+	case (o.Flag^f.Flag)&column.FlagUnsigned != 0 || o.Decimal != f.Decimal && !isIntegerType(o.Tp):
 		return false
-	case wholeNumber(o.Tp) && wholeNumber(f.Tp):
+	case isIntegerType(o.Tp) && isIntegerType(f.Tp):
 		return intBytes(f.Tp) >= intBytes(o.Tp)
 	case isText(o) && isText(f):
-		return sameText(o, f)
+		return sameTextEncoding(o, f)
 	case o.Tp != f.Tp:
 		return false
 	case o.Tp == column.TypeEnum || o.Tp == column.TypeSet:
@@ -87,19 +94,21 @@ func sameStored(old, fresh *Column) bool {
 	}
 }
 
-// sameText is sameStored for strings. All character sets are stored as UTF-8, of which utf8mb4 alone has everything.
-func sameText(o, f *tipb.FieldType) bool {
+// sameTextEncoding is sameEncoding for string types. All character sets are stored as UTF-8, and only utf8mb4 is a superset of the
+// others.
+func sameTextEncoding(o, f *tipb.FieldType) bool {
 	if o.Charset != f.Charset && (o.Charset == charset.CharsetBin || f.Charset != mysql.DefaultCharset) {
 		return false
 	}
 	fixed := func(ft *tipb.FieldType) bool { return ft.Tp == column.TypeString }
-	if fixed(o) || fixed(f) { // without spaces at their ends, or with zero bytes there
+	if fixed(o) || fixed(f) { // CHAR strips trailing spaces, and BINARY pads with zero bytes
 		return o.Tp == f.Tp && (f.Flen == o.Flen || f.Flen > o.Flen && f.Charset != charset.CharsetBin)
 	}
 	return lengthIn(f, o) >= o.Flen
 }
 
-// lengthIn is the greatest length of ft in the unit of another type: bytes or characters.
+// lengthIn returns the maximum length of ft in the length unit of the type unit: bytes for BLOB and TEXT types, otherwise
+// characters.
 func lengthIn(ft, unit *tipb.FieldType) int32 {
 	if isBlob(ft) == isBlob(unit) || ft.Charset == charset.CharsetBin {
 		return ft.Flen
@@ -107,12 +116,12 @@ func lengthIn(ft, unit *tipb.FieldType) int32 {
 	if isBlob(ft) {
 		return ft.Flen / int32(charBytes(unit))
 	}
-	return ft.Flen // a character has a byte at least
+	return ft.Flen // a character has at least one byte
 }
 
 func isBlob(ft *tipb.FieldType) bool { return ft.Tp >= column.TypeTinyBlob && ft.Tp <= column.TypeBlob }
 
-func wholeNumber(tp int32) bool { return mysql.IsIntegerType(byte(tp)) }
+func isIntegerType(tp int32) bool { return mysql.IsIntegerType(byte(tp)) }
 
 func intBytes(tp int32) int {
 	switch tp {

@@ -13,10 +13,10 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// Keys are all indexes but those of FULLTEXT: the ones with an entry for each row, then the multi-valued ones.
+// Keys returns all indexes except FULLTEXT indexes: first the ordinary ones, then the multi-valued ones.
 func (t *Table) Keys() []*Index { return slices.Concat(t.Indexes, t.Arrays) }
 
-// Key finds an index of Keys by name.
+// Key returns the index in Keys with the given name, or nil.
 func (t *Table) Key(name string) *Index {
 	for _, ix := range t.Keys() {
 		if strings.EqualFold(ix.Name, name) {
@@ -26,7 +26,7 @@ func (t *Table) Key(name string) *Index {
 	return nil
 }
 
-// KeyName is the name of an index of Keys by its id, or the number where there is none.
+// KeyName returns the name of the index in Keys with the given ID, or the ID as text if there is none.
 func (t *Table) KeyName(id int64) string {
 	for _, ix := range t.Keys() {
 		if ix.ID == id {
@@ -36,12 +36,12 @@ func (t *Table) KeyName(id int64) string {
 	return strconv.FormatInt(id, 10)
 }
 
-// IsKeyPart reports whether an index of Keys has the column at an offset.
+// IsKeyPart reports whether an index in Keys includes the column at offset.
 func (t *Table) IsKeyPart(offset int) bool {
 	return slices.ContainsFunc(t.Keys(), func(ix *Index) bool { return ix.Has(offset) })
 }
 
-// ArrayOf is the offset of the column whose elements a multi-valued index has; -1 for other indexes.
+// ArrayOf returns the offset of the array column of a multi-valued index, or -1 for other indexes.
 func (t *Table) ArrayOf(ix *Index) int {
 	for _, p := range ix.Columns {
 		if t.Columns[p.Offset].Elements != nil {
@@ -51,8 +51,8 @@ func (t *Table) ArrayOf(ix *Index) int {
 	return -1
 }
 
-// ElementsOf is a multi-valued index as a table that queries can read: for each element of a row's array a row with the handle's columns,
-// then those of the index. It has no records, only this one index, which comes last.
+// ElementsOf returns a pseudo-table through which queries read a multi-valued index. It has one row per array element, with the
+// handle columns followed by the index columns. It has no row records; its data is in its last index, which corresponds to ix.
 func (t *Table) ElementsOf(ix *Index) *Table {
 	e := &Table{
 		ID: t.ID, DBID: t.DBID, DB: t.DB, Name: ix.Name, Charset: t.Charset, Collate: t.Collate,
@@ -85,8 +85,8 @@ func (t *Table) ElementsOf(ix *Index) *Table {
 	return e
 }
 
-// keyType is the type of a column's values in keys: a multi-valued index has the elements of arrays. Their texts are compared by bytes, so
-// that they can be read back.
+// keyType returns the type of the column's values in index keys. For the array column of a multi-valued index, that is the element
+// type. String elements use the binary collation, so that they can be decoded from the key.
 func (c *Column) keyType() *tipb.FieldType {
 	switch {
 	case c.Elements == nil:
@@ -94,11 +94,13 @@ func (c *Column) keyType() *tipb.FieldType {
 	case !isText(c.Elements):
 		return c.Elements
 	}
-	return &tipb.FieldType{Tp: column.TypeVarchar, Flag: column.FlagBinary, Flen: c.Elements.Flen * int32(charBytes(c.Elements)), Decimal: -1,
-		Charset: binaryCharset, Collate: -mysql.BinaryDefaultCollationID}
+	return &tipb.FieldType{
+		Tp: column.TypeVarchar, Flag: column.FlagBinary, Flen: c.Elements.Flen * int32(charBytes(c.Elements)), Decimal: -1,
+		Charset: binaryCharset, Collate: -mysql.BinaryDefaultCollationID,
+	}
 }
 
-// arrayCast is the cast in the key part of a multi-valued index; nil for other expressions.
+// arrayCast returns node if it is CAST(... AS ... ARRAY), the key part of a multi-valued index. Otherwise it returns nil.
 func arrayCast(node ast.ExprNode) *ast.FuncCastExpr {
 	if cast, ok := node.(*ast.FuncCastExpr); ok && cast.Tp.IsArray() {
 		return cast
@@ -106,10 +108,10 @@ func arrayCast(node ast.ExprNode) *ast.FuncCastExpr {
 	return nil
 }
 
-// maxElementChars is how long the texts in a multi-valued index may be.
+// maxElementChars is the maximum length of a string element in a multi-valued index.
 const maxElementChars = 512
 
-// elementType is what a multi-valued index makes of the elements of an array.
+// elementType returns the type to which a multi-valued index casts array elements.
 func elementType(cast *ast.FuncCastExpr) (*tipb.FieldType, error) {
 	tp := cast.Tp.ArrayType()
 	ft := &tipb.FieldType{Tp: int32(tp.GetType()), Flag: column.FlagBinary, Flen: int32(tp.GetFlen()), Decimal: int32(tp.GetDecimal()),
@@ -142,12 +144,13 @@ func elementType(cast *ast.FuncCastExpr) (*tipb.FieldType, error) {
 	return ft, nil
 }
 
-// errArrayCast is the error for CAST(... AS ... ARRAY) elsewhere, in MySQL's words.
+// errArrayCast returns MySQL's error for CAST(... AS ... ARRAY) outside an index definition.
 func errArrayCast() error {
-	return NotSupported("Use of CAST( .. AS .. ARRAY) outside of functional index in CREATE(non-SELECT)/ALTER TABLE or in general expressions")
+	return NotSupported("Use of CAST( .. AS .. ARRAY) outside of functional index " +
+		"in CREATE(non-SELECT)/ALTER TABLE or in general expressions")
 }
 
-// addArray files an index with the elements of an array among the multi-valued ones, and reports whether it is one.
+// addArray reports whether ix is a multi-valued index, and if so adds it to Table.Arrays.
 func (b *tableBuilder) addArray(ix *Index) (bool, error) {
 	arrays := 0
 	for _, p := range ix.Columns {
@@ -164,7 +167,7 @@ func (b *tableBuilder) addArray(ix *Index) (bool, error) {
 	return arrays == 1, nil
 }
 
-// dropArray drops the multi-valued index of a name, and reports whether there is one.
+// dropArray drops the multi-valued index with the given name and reports whether it existed.
 func (a *Alteration) dropArray(name string) bool {
 	i := slices.IndexFunc(a.Table.Arrays, func(ix *Index) bool { return strings.EqualFold(ix.Name, name) })
 	if i < 0 {
@@ -175,8 +178,9 @@ func (a *Alteration) dropArray(name string) bool {
 	return true
 }
 
-// keepArrays has the multi-valued indexes with a column that gets another type or goes built anew, where their keys change.
-func (a *Alteration) keepArrays(offset int, goes bool) error {
+// adjustArrays updates the multi-valued indexes on the column at offset, which is being dropped or changes type. An index whose key
+// parts change gets a new ID, so that it is rebuilt.
+func (a *Alteration) adjustArrays(offset int, dropped bool) error {
 	for i, ix := range a.Table.Arrays {
 		if !ix.Has(offset) {
 			continue
@@ -184,7 +188,7 @@ func (a *Alteration) keepArrays(offset int, goes bool) error {
 		fresh := *ix
 		fresh.Columns = nil
 		for _, p := range ix.Columns {
-			if goes && p.Offset == offset {
+			if dropped && p.Offset == offset {
 				continue
 			}
 			part, _, err := keyPart(a.Table.Columns[p.Offset], p.Length)

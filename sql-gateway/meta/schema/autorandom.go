@@ -10,10 +10,10 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// AutoRandom is how the values of an AUTO_RANDOM column are made: a number like that of an AUTO_INCREMENT column, and above it random bits,
-// so that rows that are inserted one after the other go to different regions. The column has the flag of AUTO_INCREMENT, too.
+// AutoRandom describes the bit layout of an AUTO_RANDOM column: random shard bits above an auto-increment number. The shard bits
+// spread consecutively inserted rows over different regions. The column also has the AUTO_INCREMENT flag.
 type AutoRandom struct {
-	// Shard is the number of random bits, and Range that of all bits; the first one is the sign.
+	// Shard is the number of random bits. Range is the total number of bits, including the sign bit of a signed column.
 	Shard int `json:"shard"`
 	Range int `json:"range"`
 }
@@ -24,16 +24,18 @@ const (
 	autoRandomMax   = 15
 	rangeMin        = 32
 	rangeMax        = 64
-	// codeAutoRandom is TiDB's error of all that is wrong with AUTO_RANDOM.
+	// codeAutoRandom is TiDB's code for all AUTO_RANDOM errors.
 	codeAutoRandom = 8216
 )
 
-// ErrAutoRandom says what is wrong with an AUTO_RANDOM column, or with a value for it.
+// ErrAutoRandom returns the error for an invalid AUTO_RANDOM column or value.
 func ErrAutoRandom(format string, args ...any) error {
-	return &mysql.SQLError{Code: codeAutoRandom, State: mysql.DefaultMySQLState, Message: "Invalid auto random: " + fmt.Sprintf(format, args...)}
+	return &mysql.SQLError{
+		Code: codeAutoRandom, State: mysql.DefaultMySQLState, Message: "Invalid auto random: " + fmt.Sprintf(format, args...),
+	}
 }
 
-// NumberBits is how many bits the number below the random ones has.
+// NumberBits returns the width of the auto-increment number below the shard bits.
 func (a *AutoRandom) NumberBits(unsigned bool) int {
 	if unsigned {
 		return a.Range - a.Shard
@@ -41,7 +43,7 @@ func (a *AutoRandom) NumberBits(unsigned bool) int {
 	return a.Range - a.Shard - 1
 }
 
-// autoRandom takes the option of a column.
+// autoRandom applies the AUTO_RANDOM option to col.
 func (b *tableBuilder) autoRandom(col *Column, o ast.AutoRandomOption) error {
 	a := &AutoRandom{Shard: autoRandomShard, Range: rangeMax}
 	if o.ShardBits != types.UnspecifiedLength {
@@ -63,7 +65,8 @@ func (b *tableBuilder) autoRandom(col *Column, o ast.AutoRandomOption) error {
 	return nil
 }
 
-// finishAutoRandom checks the column with the table's keys, and that ALTER TABLE leaves it as it is: rows have got their numbers.
+// finishAutoRandom checks that an AUTO_RANDOM column is the first column of a clustered primary key. It also rejects an ALTER TABLE
+// that adds, removes or changes AUTO_RANDOM, because existing values use the old bit layout.
 func (b *tableBuilder) finishAutoRandom() error {
 	for _, c := range b.Table.Columns {
 		if c.AutoRandom != nil && (b.Table.IntHandle != c.Offset && !(b.Table.CommonHandle && b.Table.HandleColumns()[0] == c.Offset)) {
@@ -85,7 +88,7 @@ func (b *tableBuilder) finishAutoRandom() error {
 	return nil
 }
 
-// text is the option as SHOW CREATE TABLE has it.
+// text formats the option for SHOW CREATE TABLE.
 func (a *AutoRandom) text() string {
 	if a.Range != rangeMax {
 		return fmt.Sprintf(" /*T![auto_rand] AUTO_RANDOM(%d, %d) */", a.Shard, a.Range)
@@ -93,7 +96,7 @@ func (a *AutoRandom) text() string {
 	return fmt.Sprintf(" /*T![auto_rand] AUTO_RANDOM(%d) */", a.Shard)
 }
 
-// nextNumberText is the option with the table's next number.
+// nextNumberText formats the table's next auto-increment number as the AUTO_INCREMENT or AUTO_RANDOM_BASE option.
 func (t *Table) nextNumberText(next uint64) string {
 	for _, c := range t.Columns {
 		if c.AutoRandom != nil {

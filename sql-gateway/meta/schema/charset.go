@@ -10,7 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// The parser refuses names of character sets and collations that it does not know: it gets to know those of package value.
+// init registers Scree's character sets and collations with the parser, which rejects unknown names.
 func init() {
 	for _, set := range charset.All() {
 		co, err := value.DefaultCollation(set.Name)
@@ -33,7 +33,7 @@ func init() {
 	}
 }
 
-// CollationID finds a collation by name, as the negative id that field types carry.
+// CollationID returns the ID of the named collation, negated as in field types.
 func CollationID(name string) (int32, error) {
 	co, err := value.CollationByName(name)
 	if err != nil {
@@ -42,7 +42,8 @@ func CollationID(name string) (int32, error) {
 	return co.FieldTypeID(), nil
 }
 
-// ResolveCharset completes a character set and a collation, either of which may be empty, from each other and the defaults.
+// ResolveCharset returns a matching character set and collation. If only one of cs and collate is empty, it is derived from the
+// other. If both are empty, the defaults apply.
 func ResolveCharset(cs, collate, defCharset, defCollate string) (string, string, error) {
 	switch {
 	case cs == "" && collate == "":
@@ -64,14 +65,15 @@ func ResolveCharset(cs, collate, defCharset, defCollate string) (string, string,
 	return co.Charset, co.Name, nil
 }
 
-// Variables that say which collation a character set gets where none is named. The second one is the cluster's, from its beginning.
+// UTF8MB4Collation and defaultCollations name the system variables that select the default collation of a character set.
+// defaultCollations is fixed when the cluster is created; its value LikeMySQL selects MySQL's defaults.
 const (
 	UTF8MB4Collation  = "default_collation_for_utf8mb4"
 	defaultCollations = "scree_default_collations"
 	LikeMySQL         = "mysql"
 )
 
-// MySQLCollations are the variables of a cluster that gives the character sets MySQL's collations.
+// MySQLCollations returns the system variable values for a cluster that uses MySQL's default collations.
 func MySQLCollations() map[string]string {
 	const collation = "utf8mb4_0900_ai_ci"
 	return map[string]string{
@@ -80,7 +82,7 @@ func MySQLCollations() map[string]string {
 	}
 }
 
-// DefaultCollation is the collation of a character set where none is named. get reads variables.
+// DefaultCollation returns the default collation of a character set. get reads system variables.
 func DefaultCollation(charset string, get func(string) string) (*value.Collation, error) {
 	find := value.DefaultCollation
 	if get(defaultCollations) == LikeMySQL {

@@ -6,11 +6,12 @@ import (
 	"strings"
 )
 
-// CheckNames refuses CHECK constraints whose names another table of the database has, as MySQL does. old is the table as it was, nil for a new
-// one: names that it had in this database stay, as earlier releases took any.
+// CheckNames rejects a CHECK constraint of t whose name another table in the database uses, as MySQL does. old is the previous
+// definition, or nil for a new table. Names that old already had in this database are accepted, because earlier releases allowed
+// duplicates.
 func (s *Snapshot) CheckNames(old, t *Table) error {
 	fresh := slices.DeleteFunc(slices.Clone(t.Checks), func(c *Check) bool {
-		return madeByMariaDB.MatchString(c.Name) || old != nil && strings.EqualFold(old.DB, t.DB) && old.checkAt(c.Name) >= 0
+		return mariaDBCheckName.MatchString(c.Name) || old != nil && strings.EqualFold(old.DB, t.DB) && old.checkIndex(c.Name) >= 0
 	})
 	if len(fresh) == 0 {
 		return nil
@@ -20,7 +21,7 @@ func (s *Snapshot) CheckNames(old, t *Table) error {
 			continue
 		}
 		for _, c := range fresh {
-			if other.checkAt(c.Name) >= 0 {
+			if other.checkIndex(c.Name) >= 0 {
 				return errDuplicateCheck(c.Name)
 			}
 		}
@@ -28,8 +29,8 @@ func (s *Snapshot) CheckNames(old, t *Table) error {
 	return nil
 }
 
-// madeByMariaDB are the names that MariaDB gives to constraints without one. They repeat from table to table, also in its dumps.
-var madeByMariaDB = regexp.MustCompile(`(?i)^constraint_\d+$`)
+// mariaDBCheckName matches the names that MariaDB generates for unnamed constraints. They repeat across tables, also in its dumps.
+var mariaDBCheckName = regexp.MustCompile(`(?i)^constraint_\d+$`)
 
 func errDuplicateCheck(name string) error {
 	return errText(codeCheckDuplicate, "Duplicate check constraint name '%s'.", name)

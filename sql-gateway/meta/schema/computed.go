@@ -5,14 +5,15 @@ import (
 	"sync"
 )
 
-// Generated says how a generated column gets its value.
+// Generated is the definition of a generated column.
 type Generated struct {
 	Expr string `json:"expr"` // as ExprText prints it
-	// Stored: STORED was given, and not VIRTUAL.
+	// Stored is true if the column was declared STORED, and false for VIRTUAL.
 	Stored bool `json:"stored"`
-	// InRow: rows have the value. That of others is computed where a row is read; only indexes have it.
+	// InRow is true if the value is stored in the row, as it also is for some VIRTUAL columns. Otherwise the value is computed on
+	// read, and only indexes store it.
 	InRow bool `json:"in_row"`
-	// Collation is that of the literals in Expr. It is empty for utf8mb4_bin, and where the value does not depend on it.
+	// Collation is the collation of the literals in Expr. It is empty for utf8mb4_bin, and if the value does not depend on it.
 	Collation string `json:"collation,omitempty"`
 }
 
@@ -20,27 +21,26 @@ type Generated struct {
 type Check struct {
 	Name string `json:"name"`
 	Expr string `json:"expr"` // as ExprText prints it
-	// Idle: NOT ENFORCED was given.
+	// Idle is true if the constraint is NOT ENFORCED.
 	Idle bool `json:"idle,omitempty"`
-	// Collation is that of the literals in Expr, see Generated.Collation.
+	// Collation is the collation of the literals in Expr; see Generated.Collation.
 	Collation string `json:"collation,omitempty"`
 }
 
-// IsVirtual reports whether rows do not have the column's value.
+// IsVirtual reports whether the column is generated and its value is not stored in the row.
 func (c *Column) IsVirtual() bool { return c.Generated != nil && !c.Generated.InRow }
 
-// Computes reports whether something is computed or checked for each row that is written: generated columns, expressions as
-// defaults, CHECK constraints.
+// Computes reports whether writing a row evaluates expressions: generated columns, expression defaults or CHECK constraints.
 func (t *Table) Computes() bool {
-	return len(t.Checks) > 0 || t.someColumn(func(c *Column) bool { return c.Generated != nil || c.DefaultGenerated != "" })
+	return len(t.Checks) > 0 || t.anyColumn(func(c *Column) bool { return c.Generated != nil || c.DefaultGenerated != "" })
 }
 
-func (t *Table) someColumn(is func(*Column) bool) bool { return slices.ContainsFunc(t.Columns, is) }
+func (t *Table) anyColumn(is func(*Column) bool) bool { return slices.ContainsFunc(t.Columns, is) }
 
-// HasVirtual reports whether the table has columns whose values are not in its rows.
-func (t *Table) HasVirtual() bool { return t.someColumn((*Column).IsVirtual) }
+// HasVirtual reports whether the table has a generated column that is not stored in the row.
+func (t *Table) HasVirtual() bool { return t.anyColumn((*Column).IsVirtual) }
 
-// Named are the columns that statements can name. Those of expressions in indexes stand behind them.
+// Named returns the columns that statements can reference. It omits the hidden columns of expression indexes, which come last.
 func (t *Table) Named() []*Column {
 	n := len(t.Columns)
 	for n > 0 && t.Columns[n-1].Hidden {
@@ -49,7 +49,7 @@ func (t *Table) Named() []*Column {
 	return t.Columns[:n]
 }
 
-// Listed are the offsets of the columns that * stands for, and that a row has which is written without a list of columns.
+// Listed returns the offsets of the visible columns: those that SELECT * returns and that an INSERT without a column list fills.
 func (t *Table) Listed() []int {
 	named := t.Named()
 	offsets := make([]int, 0, len(named))
@@ -61,22 +61,25 @@ func (t *Table) Listed() []int {
 	return offsets
 }
 
-// memo keeps what layers above make of a table's definition. Copies of the definition that differ in foreign keys alone share it.
+// memo caches values that higher layers derive from a table definition. Copies of a definition that differ only in foreign keys
+// share one memo. It is safe for concurrent use by all sessions, because the definition is immutable.
 type memo struct {
-	made    cell
-	layouts [2]cell // see Layout
+	derived lazyValue
+	layouts [2]lazyValue // for UTC and for other time zones; see Layout
 }
 
-// cell has a value that is computed when it is first asked for.
-type cell struct {
+// lazyValue is a value that is computed on first use. once guards the only write to value.
+type lazyValue struct {
 	once  sync.Once
 	value any
 }
 
-// Memo returns what compute made of the table when it was first called. A draft, which may still change, has no memory.
+// Memo returns the cached result of compute, which runs on the first call only. A draft may still change and has no cache, so
+// compute runs on every call.
 func (t *Table) Memo(compute func() any) any { return t.memo.get(compute) }
 
-// Layout is Memo for how the rows of the table are written: by sessions whose times are in UTC, and by all others.
+// Layout is like Memo, but caches the layout used to write the table's rows. Sessions in UTC share one entry, and all other
+// sessions share a second.
 func (t *Table) Layout(utc bool, compute func() any) any {
 	switch {
 	case t.memo == nil:
@@ -92,10 +95,10 @@ func (m *memo) get(compute func() any) any {
 	if m == nil {
 		return compute()
 	}
-	return m.made.get(compute)
+	return m.derived.get(compute)
 }
 
-func (c *cell) get(compute func() any) any {
+func (c *lazyValue) get(compute func() any) any {
 	c.once.Do(func() { c.value = compute() })
 	return c.value
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestPlainTablesPayNothing: writes ask for each statement whether their table computes something.
-func TestPlainTablesPayNothing(t *testing.T) {
+// Every write statement calls Computes, so it must not allocate.
+func TestComputesDoesNotAllocate(t *testing.T) {
 	plain := &Table{Columns: []*Column{{Name: "a"}, {Name: "b"}}}
 	require.False(t, plain.Computes())
 	require.Zero(t, testing.AllocsPerRun(100, func() { plain.Computes() }))

@@ -24,7 +24,7 @@ import (
 func (b *tableBuilder) setDefault(col *Column, expr ast.ExprNode) error {
 	col.dropDefault()
 	col.HasDefault = true
-	expr = inDefaultMark(expr)
+	expr = unwrapDefault(expr)
 	if fn, ok := expr.(*ast.FuncCallExpr); ok {
 		return setDefaultCall(col, fn)
 	}

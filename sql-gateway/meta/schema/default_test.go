@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// As MySQL 9.7 describes them, but for a NUL in the middle: there it ends the value.
+// The expected texts are those of MySQL 9.7, except that MySQL truncates a value at an embedded NUL.
 func TestDefaultText(t *testing.T) {
 	for _, c := range []struct {
 		tp            int32

@@ -2,13 +2,14 @@ package schema
 
 import "slices"
 
-// Dumps say ALTER TABLE ... DISABLE KEYS before the rows of a table, and ENABLE KEYS behind them. In between the table does without the
-// indexes that only make queries faster. They are made of all rows at once, in the order of their entries, which takes a fraction of the
-// time. Any other ALTER TABLE brings them back, too.
+// Dumps run ALTER TABLE ... DISABLE KEYS before a table's rows and ENABLE KEYS after them. In between, the indexes that only speed
+// up queries are deferred: they are not maintained. ENABLE KEYS builds them from all rows at once in key order, which is much
+// faster. Any other ALTER TABLE also restores them.
 
-// DeferKeys returns the table without those indexes, nil if it has none.
+// DeferKeys returns a copy of the table with its deferrable indexes moved to Deferred, or nil if there are none. Unique indexes and
+// indexes that start with the AUTO_INCREMENT column cannot be deferred.
 func (t *Table) DeferKeys() *Table {
-	if len(t.ForeignKeys)+len(t.ReferencedBy) > 0 { // they look for rows by indexes
+	if len(t.ForeignKeys)+len(t.ReferencedBy) > 0 { // foreign key checks look up rows by index
 		return nil
 	}
 	auto, out := t.AutoColumn(), t.Clone()
@@ -26,7 +27,7 @@ func (t *Table) DeferKeys() *Table {
 	return out
 }
 
-// withDeferred are all indexes in the order in which they were made.
+// withDeferred returns the active and the deferred indexes in creation order.
 func (t *Table) withDeferred() []*Index {
 	all := slices.Clone(t.Indexes)
 	for _, ix := range t.Deferred {
@@ -39,7 +40,7 @@ func (t *Table) withDeferred() []*Index {
 	return all
 }
 
-// restoreKeys gives the draft the deferred indexes, which need entries now.
+// restoreKeys moves the deferred indexes back into the draft and marks them for backfill.
 func (a *Alteration) restoreKeys() {
 	t := a.Table
 	t.Indexes, a.Added, t.Deferred = t.withDeferred(), append(a.Added, t.Deferred...), nil

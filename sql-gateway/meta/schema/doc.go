@@ -1,11 +1,13 @@
-// Package schema describes databases, tables, views and stored programs, and makes such descriptions of CREATE and ALTER statements.
+// Package schema defines the metadata of databases, tables, views and stored programs, and builds it from CREATE and ALTER
+// statements.
 //
-// A Snapshot is the schema at one time. It does not change once it is published, so statements read it without locks; a change edits a clone.
-// The package has neither a cluster nor a clock: package catalog stores schemas, and changes them together with the rows.
+// A Snapshot is one version of the schema. It is immutable once published, so statements read it without locks. A schema change
+// edits a clone, called a draft. The package has no access to the cluster or a clock: package catalog stores schemas and changes
+// the rows to match.
 //
-//	create.go            a Table of a CREATE TABLE, by a tableBuilder that also serves ALTER TABLE
-//	alteration.go        the draft of an ALTER TABLE, and what is to be done with the rows
-//	names.go             what the names in statements mean
+//	create.go            tableBuilder, which builds a Table for CREATE TABLE and edits one for ALTER TABLE
+//	alteration.go        Alteration: the draft of an ALTER TABLE, and the data changes that it requires
+//	names.go             resolution of database and table names; RENAME TABLE and CREATE TABLE ... LIKE
 //	print.go             SHOW CREATE
-//	record.go            the stored form, which older releases refuse if they do not know all properties of a table
+//	record.go            the stored format, which older releases reject if a table uses features that they lack
 package schema

@@ -11,8 +11,8 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// CheckElements looks for equal elements in the ENUM and SET columns that a table gets: an error, or outside of strict mode a warning. A value
-// is then the first of them. old is the table before, nil for a new one.
+// CheckElements checks the new and changed ENUM and SET columns of t for duplicate elements. A duplicate is an error in strict mode
+// and a note otherwise; a value then maps to the first equal element. old is the previous definition, or nil for a new table.
 func CheckElements(ctx context.Context, old, t *Table) (warnings []Warning, err error) {
 	for _, c := range t.Columns {
 		if c.Type.Tp != column.TypeEnum && c.Type.Tp != column.TypeSet || old != nil && old.hasElements(c) {
@@ -32,7 +32,7 @@ func CheckElements(ctx context.Context, old, t *Table) (warnings []Warning, err 
 	return warnings, nil
 }
 
-// hasElements reports whether the table had a column with its present elements.
+// hasElements reports whether t has column c with the same elements and collation.
 func (t *Table) hasElements(c *Column) bool {
 	return slices.ContainsFunc(t.Columns, func(o *Column) bool {
 		return o.ID == c.ID && o.Type.Collate == c.Type.Collate && slices.Equal(o.Type.Elems, c.Type.Elems)

@@ -9,25 +9,25 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// EventKind is that of an event, which is a Routine with a Schedule.
+// EventKind is the Routine.Kind of an event. An event is a Routine with a Schedule.
 const EventKind = "EVENT"
 
-// Schedule says when an event runs. Times are unix microseconds, 0 for none.
+// Schedule defines when an event runs. Times are Unix microseconds; 0 means unset.
 type Schedule struct {
-	At int64 `json:"at,omitempty"` // of an event that runs once
-	// Every and Unit are the interval of others, as INTERVAL takes it.
+	At int64 `json:"at,omitempty"` // the time of a one-time event
+	// Every and Unit are the interval of a recurring event, in the syntax of INTERVAL.
 	Every  string `json:"every,omitempty"`
 	Unit   string `json:"unit,omitempty"`
 	Starts int64  `json:"starts,omitempty"`
 	Ends   int64  `json:"ends,omitempty"`
-	// TimeZone is that in which the times were given, and in which months are counted.
+	// TimeZone is the zone in which the times were specified and in which months are added.
 	TimeZone string `json:"time_zone"`
-	// Preserve keeps the event when it will not run any more.
+	// Preserve keeps the event after its last run (ON COMPLETION PRESERVE).
 	Preserve bool   `json:"preserve,omitempty"`
 	Status   string `json:"status"` // ENABLED, DISABLED or SLAVESIDE_DISABLED
 }
 
-// Interval is the time from one run to the next; ok is false for an event that runs once, or an interval that is not positive.
+// Interval returns the time between runs. ok is false for a one-time event and for an interval that is not positive.
 func (s *Schedule) Interval() (iv value.Interval, ok bool) {
 	unit, ok := value.ParseUnit(s.Unit)
 	if !ok {
@@ -37,7 +37,7 @@ func (s *Schedule) Interval() (iv value.Interval, ok bool) {
 	return iv, ok && iv.Months >= 0 && iv.Days >= 0 && iv.Micros >= 0 && iv != (value.Interval{})
 }
 
-// Next is the first time after another one at which the event is to run; ok is false if there is none.
+// Next returns the event's first run time that is later than after. ok is false if there is none.
 func (s *Schedule) Next(after time.Time, zone *time.Location) (_ time.Time, ok bool) {
 	if s.At != 0 {
 		at := time.UnixMicro(s.At)
@@ -50,13 +50,13 @@ func (s *Schedule) Next(after time.Time, zone *time.Location) (_ time.Time, ok b
 	start := time.UnixMicro(s.Starts).In(zone)
 	next := start
 	if !next.After(after) {
-		next = passed(iv, start, after, zone)
+		next = nextOccurrence(iv, start, after, zone)
 	}
 	return next, s.Ends == 0 || next.UnixMicro() <= s.Ends
 }
 
-// passed is the first of the times start, start + iv, start + 2 iv ... after another one.
-func passed(iv value.Interval, start, after time.Time, zone *time.Location) time.Time {
+// nextOccurrence returns the first time in the series start, start + iv, start + 2*iv, ... that is later than after.
+func nextOccurrence(iv value.Interval, start, after time.Time, zone *time.Location) time.Time {
 	const day = 24 * time.Hour
 	step := time.Duration(iv.Micros)*time.Microsecond + time.Duration(iv.Days)*day
 	if iv.Months == 0 {
@@ -84,7 +84,7 @@ func (s *Snapshot) Events() (list []*Routine) {
 	return list
 }
 
-// CreateEventText prints an event as SHOW CREATE EVENT does. zone is that of its schedule.
+// CreateEventText formats an event for SHOW CREATE EVENT. zone is the time zone of its schedule.
 func CreateEventText(r *Routine, zone *time.Location) string {
 	s, text := r.Schedule, func(micros int64) string { return "'" + time.UnixMicro(micros).In(zone).Format(time.DateTime) + "'" }
 	out := "CREATE " + r.definerText() + " EVENT " + sqlquote.Identifier(r.Name) + " ON SCHEDULE "

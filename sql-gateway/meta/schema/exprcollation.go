@@ -2,11 +2,11 @@ package schema
 
 import "slices"
 
-// hasExprCollation reports whether an expression of the table has a recorded collation. A release that does not read it would
-// compute other values and index entries.
+// hasExprCollation reports whether an expression of the table has a recorded collation. A release that ignores it would compute
+// different values and index entries.
 func (t *Table) hasExprCollation() bool {
 	return slices.ContainsFunc(t.Checks, func(c *Check) bool { return c.Collation != "" }) ||
-		t.someColumn(func(c *Column) bool {
+		t.anyColumn(func(c *Column) bool {
 			return c.DefaultCollation != "" || c.Generated != nil && c.Generated.Collation != ""
 		})
 }

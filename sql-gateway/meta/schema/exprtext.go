@@ -16,8 +16,9 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// ExprText prints an expression as MySQL stores those of table definitions: columns in backticks without their table, operators in
-// parentheses, strings with their character set. Whatever the settings of a session are, it reads the same again.
+// ExprText formats an expression as MySQL stores it in a table definition: columns are quoted and unqualified, operators are
+// parenthesized, and strings have a character set introducer. The text parses to the same expression regardless of session
+// settings.
 func ExprText(node ast.ExprNode) (string, error) {
 	p := new(exprPrinter)
 	p.expr(node)
@@ -100,9 +101,10 @@ func not(is bool) string {
 	return ""
 }
 
-// restore prints what has no form of its own here as the parser does.
+// restore prints a node with the parser's formatter. It is the fallback for nodes that need no MySQL-specific form.
 func (p *exprPrinter) restore(n ast.Node) {
-	flags := format.RestoreStringSingleQuotes | format.RestoreStringEscapeBackslash | format.RestoreKeyWordLowercase | format.RestoreNameBackQuotes
+	flags := format.RestoreStringSingleQuotes | format.RestoreStringEscapeBackslash |
+		format.RestoreKeyWordLowercase | format.RestoreNameBackQuotes
 	if err := n.Restore(format.NewRestoreCtx(flags, p)); err != nil && p.err == nil {
 		p.err = fmt.Errorf("print %T: %w", n, err)
 	}
@@ -121,20 +123,20 @@ func (p *exprPrinter) binary(n *ast.BinaryOperationExpr) {
 	}
 	p.text("(")
 	if n.Op == opcode.LogicAnd || n.Op == opcode.LogicOr {
-		p.list(chain(nil, n, n.Op), " "+op+" ")
+		p.list(flattenOperands(nil, n, n.Op), " "+op+" ")
 	} else {
 		p.text(n.L, " "+op+" ", n.R)
 	}
 	p.text(")")
 }
 
-// chain lists the operands of a AND b AND ....
-func chain(dst []ast.ExprNode, node ast.ExprNode, op opcode.Op) []ast.ExprNode {
+// flattenOperands appends to dst the operands of a chain of op, such as a AND b AND c.
+func flattenOperands(dst []ast.ExprNode, node ast.ExprNode, op opcode.Op) []ast.ExprNode {
 	if in, ok := node.(*ast.ParenthesesExpr); ok {
-		return chain(dst, in.Expr, op)
+		return flattenOperands(dst, in.Expr, op)
 	}
 	if n, ok := node.(*ast.BinaryOperationExpr); ok && n.Op == op {
-		return chain(chain(dst, n.L, op), n.R, op)
+		return flattenOperands(flattenOperands(dst, n.L, op), n.R, op)
 	}
 	return append(dst, node)
 }
@@ -188,7 +190,7 @@ func (p *exprPrinter) literal(v *driver.ValueExpr) {
 		p.text("NULL")
 	case driver.KindString:
 		if cs := v.Type.GetCharset(); cs == "utf8" {
-			p.text("_utf8mb4") // which has all of its characters, and the others that the text may have here
+			p.text("_utf8mb4") // a superset of utf8; Scree also allows its extra characters in utf8 literals
 		} else if cs != "" {
 			p.text("_", cs)
 		}
@@ -200,7 +202,7 @@ func (p *exprPrinter) literal(v *driver.ValueExpr) {
 	}
 }
 
-// quoteExprText makes a string literal as MySQL has it in expressions.
+// quoteExprText quotes a string literal as MySQL does in stored expressions.
 func quoteExprText(s string) string { return "'" + exprEscapes.Replace(s) + "'" }
 
 var exprEscapes = strings.NewReplacer(`\`, `\\`, `'`, `\'`, "\x00", `\0`, "\n", `\n`, "\r", `\r`, "\x1a", `\Z`)
@@ -224,7 +226,7 @@ func (p *exprPrinter) cast(n *ast.FuncCastExpr) {
 	p.text(")")
 }
 
-// functionNames are MySQL's own names of functions that have several.
+// functionNames maps function aliases to the canonical names that MySQL prints.
 var functionNames = map[string]string{
 	"current_date": "curdate", "current_time": "curtime", "current_timestamp": "now", "localtime": "now", "localtimestamp": "now",
 	"substring": "substr", "mid": "substr", "lcase": "lower", "ucase": "upper", "character_length": "char_length",
@@ -280,7 +282,7 @@ func (p *exprPrinter) call(n *ast.FuncCallExpr) {
 	}
 }
 
-// interval prints a date and an interval with an operator between them.
+// interval prints DATE_ADD, DATE_SUB and their aliases in operator form: (date + interval n unit).
 func (p *exprPrinter) interval(n *ast.FuncCallExpr, name string) {
 	op := " + interval "
 	if name == ast.DateSub || name == ast.SubDate {
@@ -302,11 +304,11 @@ func literalText(n ast.ExprNode) string {
 	return ""
 }
 
-// ParseExpr reads an expression as ExprText prints it.
+// ParseExpr parses an expression that ExprText printed.
 func ParseExpr(text string) (ast.ExprNode, error) {
 	stmt, err := parser.New().ParseOneStmt("SELECT "+text, "", "")
 	if err != nil {
-		return nil, fmt.Errorf("expression %s of a table's definition: %w", text, err)
+		return nil, fmt.Errorf("parse expression %s in table definition: %w", text, err)
 	}
 	if q, ok := stmt.(*ast.SelectStmt); ok && q.From == nil && len(q.Fields.Fields) == 1 && q.Fields.Fields[0].Expr != nil {
 		return q.Fields.Fields[0].Expr, nil
@@ -314,23 +316,23 @@ func ParseExpr(text string) (ast.ExprNode, error) {
 	return nil, fmt.Errorf("%s is not an expression", text)
 }
 
-// exprPlace is a kind of expression in a table's definition, each of which has errors of its own.
-type exprPlace int
+// exprContext is where an expression appears in a table definition. Each context has its own error codes and messages.
+type exprContext int
 
 const (
-	inGenerated exprPlace = iota
+	inGenerated exprContext = iota
 	inDefault
 	inCheck
 	inIndex
 )
 
-// exprUse is what an expression in a table's definition refers to.
+// exprUse is an ast.Visitor that collects the columns and disallowed constructs in an expression of a table definition.
 type exprUse struct {
 	columns []*ast.ColumnName
-	// disallowed is the first part that a definition cannot have: a function by its name, or one of those below.
+	// disallowed is the first construct that the context does not allow: a function name, useSubquery, useVariable or useArray.
 	disallowed string
-	where      exprPlace
-	inside     bool // what comes next is a part of the expression
+	where      exprContext
+	inside     bool // the root has been visited, so further nodes are subexpressions
 }
 
 const (
@@ -339,7 +341,7 @@ const (
 	useArray    = "array"
 )
 
-func usesOf(node ast.ExprNode, where exprPlace) *exprUse {
+func usesOf(node ast.ExprNode, where exprContext) *exprUse {
 	u := &exprUse{where: where}
 	node.Accept(u)
 	return u
@@ -366,7 +368,7 @@ func (u *exprUse) Enter(node ast.Node) (ast.Node, bool) {
 			found = useArray
 		}
 	case *ast.FuncCallExpr:
-		if name := functionName(n); sessionFunctions[name] || u.where != inDefault && changingFunctions[name] {
+		if name := functionName(n); sessionFunctions[name] || u.where != inDefault && nondeterministicFunctions[name] {
 			found = name
 		}
 	}
@@ -380,13 +382,14 @@ func (u *exprUse) Enter(node ast.Node) (ast.Node, bool) {
 // Leave implements ast.Visitor.
 func (u *exprUse) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
-// sessionFunctions are about a session or a server, which no definition can be; changingFunctions give another value each time, which
-// a DEFAULT may.
+// sessionFunctions depend on session or server state, and no table definition may use them. nondeterministicFunctions may return a
+// different value on each call, and only a DEFAULT may use them.
 var (
 	sessionFunctions = setOf("version", "found_rows", "row_count", "last_insert_id", "sleep", "benchmark", "get_lock", "release_lock",
 		"release_all_locks", "is_free_lock", "is_used_lock", "load_file", "name_const", "master_pos_wait", "source_pos_wait")
-	changingFunctions = setOf("now", "curdate", "curtime", "sysdate", "utc_date", "utc_time", "utc_timestamp", "unix_timestamp", "rand", "uuid",
-		"uuid_short", "random_bytes", "user", "current_user", "current_role", "current_resource_group", "database", "connection_id", "statement_digest", "statement_digest_text")
+	nondeterministicFunctions = setOf("now", "curdate", "curtime", "sysdate", "utc_date", "utc_time", "utc_timestamp",
+		"unix_timestamp", "rand", "uuid", "uuid_short", "random_bytes", "user", "current_user", "current_role",
+		"current_resource_group", "database", "connection_id", "statement_digest", "statement_digest_text")
 )
 
 func setOf(names ...string) map[string]bool {
@@ -397,7 +400,7 @@ func setOf(names ...string) map[string]bool {
 	return set
 }
 
-// generatedText is what makes a column a generated one, as SHOW CREATE TABLE prints it.
+// generatedText returns the GENERATED ALWAYS AS clause for SHOW CREATE TABLE, or "" for an ordinary column.
 func generatedText(c *Column) string {
 	switch {
 	case c.Generated == nil:
@@ -409,7 +412,8 @@ func generatedText(c *Column) string {
 	}
 }
 
-// Reference is how a statement names the column: one in an index that stands for an expression, by that.
+// Reference returns the SQL text that refers to the column: its quoted name, or the expression for the hidden column of an
+// expression index.
 func (c *Column) Reference() string {
 	if c.Hidden {
 		return "(" + c.Generated.Expr + ")"
@@ -417,7 +421,7 @@ func (c *Column) Reference() string {
 	return sqlquote.Identifier(c.Name)
 }
 
-// checksText prints the CHECK constraints by name.
+// checksText formats the CHECK constraints, sorted by name.
 func checksText(t *Table) string {
 	var b strings.Builder
 	for _, c := range slices.SortedFunc(slices.Values(t.Checks), func(a, b *Check) int { return strings.Compare(a.Name, b.Name) }) {

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestExprText compares expressions with what MySQL's SHOW CREATE TABLE makes of them. All of them read the same again.
+// TestExprText compares ExprText with MySQL's SHOW CREATE TABLE output, and checks that each text round-trips.
 func TestExprText(t *testing.T) {
 	for from, want := range map[string]string{
 		"1+2":                               "(1 + 2)",
@@ -60,9 +60,12 @@ func TestExprText(t *testing.T) {
 	}
 }
 
-// FuzzExprText prints any expression that parses: what it prints parses again, and prints the same.
+// FuzzExprText checks that the text of any allowed expression parses and prints identically again.
 func FuzzExprText(f *testing.F) {
-	for _, seed := range []string{"a+1", "'x\\'' like b escape '!'", "cast(j->>'$.a' as char(3))", "interval(1,2)", "-(-1)", "not a", "1e3", "0b1", "trim(both from a)"} {
+	for _, seed := range []string{
+		"a+1", "'x\\'' like b escape '!'", "cast(j->>'$.a' as char(3))", "interval(1,2)", "-(-1)", "not a", "1e3", "0b1",
+		"trim(both from a)",
+	} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

@@ -8,12 +8,14 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// ForeignKey is a constraint of the table that has it, the child: its columns are NULL or those of a row of the parent. Immutable.
+// ForeignKey is a foreign key constraint, stored in the child table. In each child row, the key either contains a NULL or matches a
+// row of the parent table. A ForeignKey is immutable.
 type ForeignKey struct {
 	Name string `json:"name"` // unique among the foreign keys of the database
 	// Columns are the ids of the child's columns.
 	Columns []int64 `json:"columns"`
-	// The parent is known by name. It need not exist, if the key was defined without foreign_key_checks.
+	// RefDB, RefTable and RefColumns identify the parent by name. It may not exist if the key was defined with foreign_key_checks
+	// off.
 	RefDB      string   `json:"ref_db"`
 	RefTable   string   `json:"ref_table"`
 	RefColumns []string `json:"ref_columns"`
@@ -22,10 +24,10 @@ type ForeignKey struct {
 	OnUpdate ReferentialAction `json:"on_update"`
 }
 
-// ReferentialAction is what becomes of the children of a parent that is deleted or gets another key.
+// ReferentialAction defines what happens to child rows when their parent row is deleted or its key is updated.
 type ReferentialAction string
 
-// The actions are stored and shown by these names. NoAction and Restrict mean the same: the parent has to stay as it is.
+// The values are stored and displayed. NoAction and Restrict are equivalent: both reject the change to the parent row.
 const (
 	NoAction ReferentialAction = "NO ACTION"
 	Restrict ReferentialAction = "RESTRICT"
@@ -33,10 +35,10 @@ const (
 	SetNull  ReferentialAction = "SET NULL"
 )
 
-// TableName names a table of a database.
+// TableName is a table name qualified by its database.
 type TableName struct{ DB, Name string }
 
-// Referrer is a foreign key from the side of its parent.
+// Referrer is a foreign key as seen from its parent table.
 type Referrer struct {
 	Child TableName
 	Key   *ForeignKey
@@ -44,16 +46,16 @@ type Referrer struct {
 
 func (n TableName) key() string { return strings.ToLower(n.DB + "\x00" + n.Name) }
 
-// TableName is the name of the table.
+// TableName returns the table's qualified name.
 func (t *Table) TableName() TableName { return TableName{t.DB, t.Name} }
 
-// Parent is the table that the key refers to.
+// Parent returns the name of the referenced table.
 func (f *ForeignKey) Parent() TableName { return TableName{f.RefDB, f.RefTable} }
 
 // RefersTo reports whether the key's parent is t.
 func (f *ForeignKey) RefersTo(t *Table) bool { return f.Parent().key() == t.TableName().key() }
 
-// InForeignKey reports whether writes to the table have to look at other rows: it has foreign keys, or others refer to it.
+// InForeignKey reports whether the table is the child or parent of a foreign key, so that writes must check other rows.
 func (t *Table) InForeignKey() bool { return len(t.ForeignKeys)+len(t.ReferencedBy) > 0 }
 
 // ForeignKey finds a foreign key by name.
@@ -66,7 +68,7 @@ func (t *Table) ForeignKey(name string) *ForeignKey {
 	return nil
 }
 
-// ChildColumns are the offsets of a foreign key's columns in its own table.
+// ChildColumns returns the offsets of f's columns in t, the child table.
 func (t *Table) ChildColumns(f *ForeignKey) []int {
 	offsets := make([]int, len(f.Columns))
 	for i, id := range f.Columns {
@@ -75,7 +77,7 @@ func (t *Table) ChildColumns(f *ForeignKey) []int {
 	return offsets
 }
 
-// ParentColumns are the offsets of the columns of t, the parent, that a key refers to; nil if one is missing.
+// ParentColumns returns the offsets of the columns that f references in t, the parent table. It returns nil if one is missing.
 func (t *Table) ParentColumns(f *ForeignKey) []int {
 	offsets := make([]int, len(f.RefColumns))
 	for i, name := range f.RefColumns {
@@ -88,7 +90,8 @@ func (t *Table) ParentColumns(f *ForeignKey) []int {
 	return offsets
 }
 
-// KeyIndex finds an index that begins with columns in their order, preferably one in which they are unique; nil if there is none.
+// KeyIndex returns an index whose leading columns are exactly columns, in order, or nil if there is none. It prefers a unique index
+// on only those columns.
 func (t *Table) KeyIndex(columns []int) *Index {
 	var found *Index
 	for _, ix := range t.Indexes {
@@ -117,7 +120,7 @@ func (ix *Index) beginsWith(columns []int) bool {
 	return true
 }
 
-// Definition is the constraint as SHOW CREATE TABLE has it. The parent's database is named where it is not the child's.
+// Definition formats the constraint for SHOW CREATE TABLE. The parent is qualified only if it is in another database.
 func (t *Table) Definition(f *ForeignKey) string {
 	return t.definition(f, !strings.EqualFold(f.RefDB, t.DB))
 }
@@ -135,7 +138,8 @@ func (t *Table) definition(f *ForeignKey, withDB bool) string {
 	if withDB {
 		parent = sqlquote.Identifier(f.RefDB) + "." + parent
 	}
-	text := fmt.Sprintf("CONSTRAINT %s FOREIGN KEY (%s) REFERENCES %s (%s)", sqlquote.Identifier(f.Name), strings.Join(columns, ", "), parent, strings.Join(refs, ", "))
+	text := fmt.Sprintf("CONSTRAINT %s FOREIGN KEY (%s) REFERENCES %s (%s)",
+		sqlquote.Identifier(f.Name), strings.Join(columns, ", "), parent, strings.Join(refs, ", "))
 	if f.OnDelete != NoAction {
 		text += " ON DELETE " + string(f.OnDelete)
 	}
@@ -145,7 +149,7 @@ func (t *Table) definition(f *ForeignKey, withDB bool) string {
 	return text
 }
 
-// foreignKeysByName are the table's foreign keys in the order in which they are shown.
+// foreignKeysByName returns the table's foreign keys in display order.
 func (t *Table) foreignKeysByName() []*ForeignKey {
 	return slices.SortedFunc(slices.Values(t.ForeignKeys), func(a, b *ForeignKey) int { return strings.Compare(a.Name, b.Name) })
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// AlterScope are the tables that ALTER TABLE needs to itself: also those that foreign keys connect with t, if it may change what they say.
+// AlterScope returns the tables that an ALTER TABLE of t must lock exclusively. Besides t, these are the tables related to it by
+// foreign keys, if a clause may change those keys.
 func (s *Snapshot) AlterScope(t *Table, specs []*ast.AlterTableSpec) []*Table {
 	scope := []*Table{t}
 	for _, spec := range specs {
@@ -19,14 +20,15 @@ func (s *Snapshot) AlterScope(t *Table, specs []*ast.AlterTableSpec) []*Table {
 			scope = append(scope, s.NewParents(t.DB, []*ast.Constraint{spec.Constraint})...)
 		case ast.AlterTableAddColumns:
 			scope = append(scope, s.NewParents(t.DB, spec.NewConstraints)...)
-		case ast.AlterTableDropForeignKey, ast.AlterTableDropCheck, ast.AlterTableRenameTable, ast.AlterTableRenameColumn, ast.AlterTableChangeColumn:
+		case ast.AlterTableDropForeignKey, ast.AlterTableDropCheck, ast.AlterTableRenameTable,
+			ast.AlterTableRenameColumn, ast.AlterTableChangeColumn:
 			scope = append(scope, s.WithRelated([]*Table{t})...)
 		}
 	}
 	return scope
 }
 
-// dropForeignKey leaves the key's index, as MySQL does.
+// dropForeignKey drops a foreign key but keeps its index, as MySQL does.
 func (a *Alteration) dropForeignKey(name string) error {
 	f := a.Table.ForeignKey(name)
 	if f == nil {
@@ -36,19 +38,22 @@ func (a *Alteration) dropForeignKey(name string) error {
 	return nil
 }
 
-// NewForeignKeys are those that the table has got.
+// NewForeignKeys returns the foreign keys that the alteration adds.
 func (a *Alteration) NewForeignKeys(old *Table) []*ForeignKey {
-	return slices.DeleteFunc(slices.Clone(a.Table.ForeignKeys), func(f *ForeignKey) bool { return slices.Contains(old.ForeignKeys, f) })
+	return slices.DeleteFunc(slices.Clone(a.Table.ForeignKeys), func(f *ForeignKey) bool {
+		return slices.Contains(old.ForeignKeys, f)
+	})
 }
 
-// FinishForeignKeys checks that the altered table still has what foreign keys need, on its side and on that of its children.
+// FinishForeignKeys checks that the altered table still has the columns and indexes that its own foreign keys and those of its
+// children need. It also updates self-referencing keys for renamed columns.
 func (a *Alteration) FinishForeignKeys(ctx context.Context, s *Snapshot, old *Table) error {
 	if len(a.Table.ForeignKeys)+len(old.ReferencedBy) == 0 {
 		return nil
 	}
 	checked := ChecksForeignKeys(ctx)
 	for _, f := range a.Table.ForeignKeys {
-		if err := a.keepsChild(old, f); err != nil {
+		if err := a.checkChildSide(old, f); err != nil {
 			return err
 		}
 	}
@@ -61,12 +66,12 @@ func (a *Alteration) FinishForeignKeys(ctx context.Context, s *Snapshot, old *Ta
 			}
 		}
 		if child.ForeignKey(r.Key.Name) != nil {
-			if err := a.keepsParent(old, child, r.Key, checked); err != nil {
+			if err := a.checkParentSide(old, child, r.Key, checked); err != nil {
 				return err
 			}
 		}
 	}
-	a.Table.followColumns(old, a.Table)
+	a.Table.renameRefColumns(old, a.Table)
 	fresh := a.NewForeignKeys(old)
 	if err := s.checkKeyNames(a.Table, fresh); err != nil {
 		return err
@@ -80,8 +85,8 @@ func (a *Alteration) FinishForeignKeys(ctx context.Context, s *Snapshot, old *Ta
 	return nil
 }
 
-// keepsChild checks the columns and the index of one of the table's own keys.
-func (a *Alteration) keepsChild(old *Table, f *ForeignKey) error {
+// checkChildSide checks that the draft still has valid columns and an index for its foreign key f.
+func (a *Alteration) checkChildSide(old *Table, f *ForeignKey) error {
 	for i, offset := range a.Table.ChildColumns(f) {
 		if offset < 0 {
 			was := slices.IndexFunc(old.Columns, func(c *Column) bool { return c.ID == f.Columns[i] })
@@ -97,8 +102,8 @@ func (a *Alteration) keepsChild(old *Table, f *ForeignKey) error {
 	return nil
 }
 
-// keepsParent checks the columns and the index that a child's key refers to.
-func (a *Alteration) keepsParent(old, child *Table, f *ForeignKey, collations bool) error {
+// checkParentSide checks that the draft still has the columns and the index that the child's foreign key f references.
+func (a *Alteration) checkParentSide(old, child *Table, f *ForeignKey, collations bool) error {
 	was, columns := old.ParentColumns(f), child.ChildColumns(f)
 	now := make([]int, len(was))
 	for i, offset := range was {
@@ -117,8 +122,9 @@ func (a *Alteration) keepsParent(old, child *Table, f *ForeignKey, collations bo
 	return nil
 }
 
-// followColumns has the foreign keys of t that refer to a parent use the names that its columns have now.
-func (t *Table) followColumns(old, now *Table) (changed bool) {
+// renameRefColumns updates the referenced column names in t's foreign keys to a parent that was altered from old to now. It reports
+// whether a key changed.
+func (t *Table) renameRefColumns(old, now *Table) (changed bool) {
 	for i, f := range t.ForeignKeys {
 		if !f.RefersTo(old) {
 			continue
@@ -138,10 +144,10 @@ func (t *Table) followColumns(old, now *Table) (changed bool) {
 	return changed
 }
 
-// FollowAltered has the children of an altered table use the new names of its columns.
+// FollowAltered propagates the column renames of an altered table to the foreign keys of its children.
 func (s *Snapshot) FollowAltered(old, now *Table) {
 	for _, id := range slices.Clone(s.referrers[old.TableName().key()]) {
-		if child := s.byID[id].Clone(); id != now.ID && child.followColumns(old, now) {
+		if child := s.byID[id].Clone(); id != now.ID && child.renameRefColumns(old, now) {
 			s.PutTable(child)
 			s.touch(id)
 		}

@@ -12,10 +12,10 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// A statement that writes a table looks up the others that foreign keys connect with it by what the table's definition says of them. So a
-// change of a foreign key, or of the name of a table in one, has the tables at both ends to itself.
+// A statement that writes a table finds the related tables through the foreign keys in that table's definition. DDL that changes a
+// foreign key, or renames a table in one, must therefore lock both the child and the parent exclusively.
 
-// NewParents are the tables that foreign keys in the definition of a table of db refer to, as far as they exist.
+// NewParents returns the existing tables that the foreign keys in constraints reference. db is the child table's database.
 func (s *Snapshot) NewParents(db string, constraints []*ast.Constraint) (parents []*Table) {
 	for _, c := range constraints {
 		if c.Tp != ast.ConstraintForeignKey {
@@ -28,7 +28,7 @@ func (s *Snapshot) NewParents(db string, constraints []*ast.Constraint) (parents
 	return parents
 }
 
-// WithRelated adds the parents and children of tables.
+// WithRelated returns tables together with their foreign key parents and children.
 func (s *Snapshot) WithRelated(tables []*Table) []*Table {
 	out := slices.Clone(tables)
 	add := func(name TableName) {
@@ -48,7 +48,8 @@ func (s *Snapshot) WithRelated(tables []*Table) []*Table {
 	return out
 }
 
-// CheckUnreferenced refuses to drop a table that one which stays refers to.
+// CheckUnreferenced returns an error if one of the tables to drop is referenced by a table that is not dropped with it. The check
+// is skipped if foreign_key_checks is off.
 func CheckUnreferenced(ctx context.Context, tables []*Table) error {
 	if !ChecksForeignKeys(ctx) {
 		return nil
@@ -64,23 +65,24 @@ func CheckUnreferenced(ctx context.Context, tables []*Table) error {
 	return nil
 }
 
-// CheckTruncate refuses to truncate a table that others refer to.
+// CheckTruncate returns an error if another table references t and foreign_key_checks is on.
 func CheckTruncate(ctx context.Context, t *Table) error {
 	for _, r := range t.ReferencedBy {
 		if r.Child != t.TableName() && ChecksForeignKeys(ctx) {
 			return NewError(mysql.ErrTruncateIllegalForeignKey,
-				fmt.Sprintf("%s.%s, CONSTRAINT %s", sqlquote.Identifier(r.Child.DB), sqlquote.Identifier(r.Child.Name), sqlquote.Identifier(r.Key.Name)))
+				fmt.Sprintf("%s.%s, CONSTRAINT %s",
+					sqlquote.Identifier(r.Child.DB), sqlquote.Identifier(r.Child.Name), sqlquote.Identifier(r.Key.Name)))
 		}
 	}
 	return nil
 }
 
-// renameGeneratedKeys has the names that were made for foreign keys follow that of the table.
+// renameGeneratedKeys updates the generated foreign key names after the table was renamed from old.
 func (t *Table) renameGeneratedKeys(old string) {
 	for i, f := range t.ForeignKeys {
 		if n, ok := f.generatedNumber(old); ok {
 			renamed := *f
-			renamed.Name = t.Name + generatedKeyMark + strconv.Itoa(n)
+			renamed.Name = t.Name + generatedKeyInfix + strconv.Itoa(n)
 			t.ForeignKeys[i] = &renamed
 		}
 	}

@@ -15,7 +15,7 @@ import (
 
 type uncheckedKeysKey struct{}
 
-// WithoutForeignKeyChecks says that the DDL that runs under ctx does so with foreign_key_checks off: parents may be missing.
+// WithoutForeignKeyChecks returns a context for DDL that runs with foreign_key_checks off, where parent tables may be missing.
 func WithoutForeignKeyChecks(ctx context.Context) context.Context {
 	return context.WithValue(ctx, uncheckedKeysKey{}, true)
 }
@@ -23,12 +23,13 @@ func WithoutForeignKeyChecks(ctx context.Context) context.Context {
 // ChecksForeignKeys reports whether foreign_key_checks is on for the statement of ctx.
 func ChecksForeignKeys(ctx context.Context) bool { return ctx.Value(uncheckedKeysKey{}) == nil }
 
-// addForeignKey defines a foreign key as far as the table itself tells. Its index is to be there already, or else is made and returned. The
-// parent is looked at by Snapshot.checkForeignKey.
+// addForeignKey adds a foreign key and validates the child side. If no index supports the key, it creates one and returns it.
+// Snapshot.CheckForeignKey validates the parent side.
 func (b *tableBuilder) addForeignKey(c *ast.Constraint) (*Index, error) {
 	f := &ForeignKey{Name: c.Name, RefDB: DatabaseOf(c.Refer.Table, b.Table.DB), RefTable: c.Refer.Table.Name.O}
 	if c.Refer.Match == ast.MatchFull || c.Refer.Match == ast.MatchPartial {
-		b.Warnings = append(b.Warnings, Warnf(mysql.ErrNotSupportedYet, "MATCH is ignored, as by MySQL: a key with a NULL refers to nothing"))
+		b.Warnings = append(b.Warnings, Warnf(mysql.ErrNotSupportedYet,
+			"MATCH is ignored, as in MySQL: a key that contains NULL references no row"))
 	}
 	var err error
 	if f.OnDelete, f.OnUpdate, err = referentialActions(c.Refer); err != nil {
@@ -65,13 +66,13 @@ func (b *tableBuilder) addForeignKey(c *ast.Constraint) (*Index, error) {
 	b.Table.ForeignKeys = append(b.Table.ForeignKeys, f)
 	if ix := b.Table.KeyIndex(offsets); ix != nil {
 		if ix.Implicit && len(ix.Columns) == len(offsets) && c.Name != "" && !b.Table.hasIndexNamed(c.Name) {
-			ix.Name = c.Name // MySQL makes another one and drops this
+			ix.Name = c.Name // MySQL replaces the index with a new one of this name
 		}
 		return nil, nil
 	}
 	name := c.Name
 	if b.Table.Index(name) != nil {
-		name = "" // that of the column
+		name = "" // addIndex names it after its first column
 	}
 	ix, err := b.addIndex(name, c.Keys, nil, false)
 	if err == nil {
@@ -80,7 +81,7 @@ func (b *tableBuilder) addForeignKey(c *ast.Constraint) (*Index, error) {
 	return ix, err
 }
 
-// nameOrNone names a foreign key in an error of its definition.
+// nameOrNone returns the name of a foreign key for an error message, or MySQL's placeholder if it has none.
 func nameOrNone(name string) string {
 	if name == "" {
 		return "foreign key without name"
@@ -109,17 +110,17 @@ func referentialAction(o ast.ReferOptionType) (ReferentialAction, error) {
 		return Cascade, nil
 	case ast.ReferOptionSetNull:
 		return SetNull, nil
-	case ast.ReferOptionSetDefault: // as InnoDB
+	case ast.ReferOptionSetDefault: // InnoDB rejects it too
 		return "", NewError(mysql.ErrCannotAddForeign)
 	default:
 		return NoAction, nil
 	}
 }
 
-// generatedKeyMark stands between the table's name and a number in the names of foreign keys that have got none.
-const generatedKeyMark = "_ibfk_"
+// generatedKeyInfix separates the table name from the number in the generated name of an unnamed foreign key.
+const generatedKeyInfix = "_ibfk_"
 
-// freeForeignKeyName makes the name that MySQL gives: one above the greatest number so far.
+// freeForeignKeyName generates a name as MySQL does, with a number one above the highest in use.
 func (b *tableBuilder) freeForeignKeyName() string {
 	last := 0
 	for _, f := range b.Table.ForeignKeys {
@@ -127,12 +128,12 @@ func (b *tableBuilder) freeForeignKeyName() string {
 			last = max(last, n)
 		}
 	}
-	return b.Table.Name + generatedKeyMark + strconv.Itoa(last+1)
+	return b.Table.Name + generatedKeyInfix + strconv.Itoa(last+1)
 }
 
-// generatedNumber is the number in a name that was made for a table.
+// generatedNumber returns the number in f's name, if the name has the form generated for table.
 func (f *ForeignKey) generatedNumber(table string) (int, bool) {
-	prefix := table + generatedKeyMark
+	prefix := table + generatedKeyInfix
 	if len(f.Name) <= len(prefix) || !strings.EqualFold(f.Name[:len(prefix)], prefix) {
 		return 0, false
 	}
@@ -140,7 +141,8 @@ func (f *ForeignKey) generatedNumber(table string) (int, bool) {
 	return n, err == nil
 }
 
-// CheckForeignKeys checks the foreign keys that a new table has, and those that have waited for it. Without checked, parents may be missing.
+// CheckForeignKeys validates the foreign keys of a new table, and existing keys that reference its name. If checked is false,
+// parent tables may be missing.
 func (s *Snapshot) CheckForeignKeys(t *Table, checked bool) error {
 	if err := s.checkKeyNames(t, t.ForeignKeys); err != nil {
 		return err
@@ -153,7 +155,7 @@ func (s *Snapshot) CheckForeignKeys(t *Table, checked bool) error {
 	return s.checkChildren(t, true)
 }
 
-// checkKeyNames checks that no other table of the database has foreign keys with the names of keys.
+// checkKeyNames checks that no other table in the database has a foreign key with the same name as one of keys.
 func (s *Snapshot) checkKeyNames(t *Table, keys []*ForeignKey) error {
 	if len(keys) == 0 {
 		return nil
@@ -168,7 +170,8 @@ func (s *Snapshot) checkKeyNames(t *Table, keys []*ForeignKey) error {
 	return nil
 }
 
-// CheckForeignKey checks the parent of a key of t, which is needed or may be missing.
+// CheckForeignKey validates the parent of t's foreign key f. A missing parent is an error only if needed is true. If collations is
+// true, string columns must have equal collations.
 func (s *Snapshot) CheckForeignKey(t *Table, f *ForeignKey, needed, collations bool) error {
 	if f.RefersTo(t) {
 		return checkParent(t, t, f, collations)
@@ -184,7 +187,7 @@ func (s *Snapshot) CheckForeignKey(t *Table, f *ForeignKey, needed, collations b
 	}
 }
 
-// checkChildren checks that t, which comes to be or has changed, is still one that the keys which refer to it can have.
+// checkChildren checks that t, a new or changed table, is a valid parent for the foreign keys that reference it.
 func (s *Snapshot) checkChildren(t *Table, collations bool) error {
 	for _, id := range s.referrers[t.TableName().key()] {
 		child := s.byID[id]
@@ -203,7 +206,7 @@ func (s *Snapshot) checkChildren(t *Table, collations bool) error {
 	return nil
 }
 
-// checkParent checks that a parent has the columns that a key needs, and an index to find rows by them.
+// checkParent checks that parent may be referenced, has columns compatible with f, and has an index on them.
 func checkParent(child, parent *Table, f *ForeignKey, collations bool) error {
 	if parent.Partitioning != nil {
 		return errPartitionedForeignKey()
@@ -226,7 +229,8 @@ func checkParent(child, parent *Table, f *ForeignKey, collations bool) error {
 	return nil
 }
 
-// comparableKeys reports whether columns can be those of a child and its parent. Without collations, texts may have different ones.
+// comparableKeys reports whether a and b are compatible as the types of a child and a parent column. If collations is false,
+// strings may differ in collation, provided that both or neither are binary.
 func comparableKeys(a, b *tipb.FieldType, collations bool) bool {
 	if isText(a) && isText(b) {
 		return !collations && (a.Charset == "binary") == (b.Charset == "binary") || a.Collate == b.Collate
@@ -250,7 +254,8 @@ func isText(ft *tipb.FieldType) bool {
 // errMissingParentColumn is MySQL's ER_FK_NO_COLUMN_PARENT.
 func errMissingParentColumn(col, key, table string) error {
 	return &mysql.SQLError{Code: 3734, State: "HY000", Message: fmt.Sprintf(
-		"Failed to add the foreign key constraint. Missing column '%s' for constraint '%s' in the referenced table '%s'", col, key, table)}
+		"Failed to add the foreign key constraint. Missing column '%s' for constraint '%s' in the referenced table '%s'",
+		col, key, table)}
 }
 
 // errIncompatibleColumns is MySQL's ER_FK_INCOMPATIBLE_COLUMNS.

@@ -7,10 +7,11 @@ import (
 	"strings"
 )
 
-// referrers are the ids of the tables that have foreign keys to a parent, by the parent's TableName.key. A parent need not exist.
+// referrers maps a parent's TableName.key to the IDs of the tables that reference it. The parent need not exist.
 type referrers map[string][]int64
 
-// link makes Table.ReferencedBy of all parents agree with the foreign keys of a table that was old and is now t; nil: it does not exist.
+// link updates Table.ReferencedBy in all affected parents when table old is replaced by t. old is nil for a new table, and t is nil
+// for a dropped one.
 func (s *Snapshot) link(old, t *Table) {
 	if old != nil {
 		for _, f := range old.ForeignKeys {
@@ -21,12 +22,12 @@ func (s *Snapshot) link(old, t *Table) {
 		for _, f := range t.ForeignKeys {
 			s.setReferrer(f.Parent(), t.ID, true)
 		}
-		s.refresh(t.TableName())
+		s.refreshReferencedBy(t.TableName())
 	}
 	for _, x := range []*Table{old, t} {
 		if x != nil {
 			for _, f := range x.ForeignKeys {
-				s.refresh(f.Parent())
+				s.refreshReferencedBy(f.Parent())
 			}
 		}
 	}
@@ -44,8 +45,8 @@ func (s *Snapshot) setReferrer(parent TableName, child int64, refers bool) {
 	s.referrers[parent.key()] = ids
 }
 
-// refresh gives a table another ReferencedBy if it has changed. As tables are immutable, that makes it another table.
-func (s *Snapshot) refresh(name TableName) {
+// refreshReferencedBy recomputes a table's ReferencedBy. Tables are immutable, so a change replaces the table with a copy.
+func (s *Snapshot) refreshReferencedBy(name TableName) {
 	t, err := s.Table(name.DB, name.Name)
 	if err != nil || t.Virtual {
 		return
@@ -71,15 +72,15 @@ func (s *Snapshot) refresh(name TableName) {
 	s.touch(t.ID)
 }
 
-// touch notes a table whose record has to be written because of a change of another table.
+// touch records that a table must be stored again because another table changed.
 func (s *Snapshot) touch(id int64) {
 	if !slices.Contains(s.touched, id) {
 		s.touched = append(s.touched, id)
 	}
 }
 
-// followParent has the foreign keys to a table that gets another name refer to that.
-func (s *Snapshot) followParent(old, now TableName) {
+// renameParent updates the foreign keys that reference a table renamed from old to now.
+func (s *Snapshot) renameParent(old, now TableName) {
 	for _, id := range s.referrers[old.key()] {
 		child := s.byID[id].Clone()
 		for i, f := range child.ForeignKeys {

@@ -13,8 +13,8 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// FulltextIndex is an inverted index over text columns. It has an entry for each word of each row: see Postings. Its id is one of the
-// table's index ids.
+// FulltextIndex is an inverted index on text columns. It has one entry per distinct word of each row; see Postings. Its ID is
+// allocated from the table's index IDs.
 type FulltextIndex struct {
 	ID      int64  `json:"id"`
 	Name    string `json:"name"`
@@ -23,7 +23,7 @@ type FulltextIndex struct {
 	Comment string `json:"comment,omitempty"`
 }
 
-// FulltextOn finds the index over exactly these columns, in any order.
+// FulltextOn returns the FULLTEXT index on exactly these columns, in any order, or nil.
 func (t *Table) FulltextOn(offsets []int) *FulltextIndex {
 	want := slices.Sorted(slices.Values(offsets))
 	for _, ix := range t.Fulltext {
@@ -34,7 +34,7 @@ func (t *Table) FulltextOn(offsets []int) *FulltextIndex {
 	return nil
 }
 
-// Collate is the collation id of the index's words: all its columns have the same.
+// Collate returns the collation ID of the indexed words. All columns of the index have the same collation.
 func (ix *FulltextIndex) Collate(t *Table) int32 { return t.Columns[ix.Columns[0]].Type.Collate }
 
 // Names of the columns of Postings.
@@ -43,8 +43,9 @@ const (
 	PostingCount = "count"
 )
 
-// Postings is the index as a table that queries can read: for each word of a row its sort key, the number of times that it occurs in the
-// row, and the row's handle. The table has no records, only this one index.
+// Postings returns a pseudo-table through which queries read a FULLTEXT index. Each of its rows has the handle of an indexed row,
+// the sort key of a word, and the word's frequency in that row. It has no row records; its data is in its last index, which
+// corresponds to ix.
 func (t *Table) Postings(ix *FulltextIndex) *Table {
 	p := &Table{
 		ID: t.ID, DBID: t.DBID, DB: t.DB, Name: ix.Name, Charset: t.Charset, Collate: t.Collate,
@@ -67,10 +68,16 @@ func (t *Table) Postings(ix *FulltextIndex) *Table {
 	}
 	word := len(p.Columns)
 	add(PostingWord, t.MaxColumnID+1, &tipb.FieldType{
-		Tp: column.TypeVarchar, Flag: column.FlagNotNull | uint32(mysql.BinaryFlag), Flen: 4 * maxNameLength, Decimal: -1, Charset: "binary", Collate: -63,
+		Tp: column.TypeVarchar, Flag: column.FlagNotNull | uint32(mysql.BinaryFlag), Flen: 4 * maxNameLength, Decimal: -1,
+		Charset: "binary", Collate: -63,
 	})
-	add(PostingCount, t.MaxColumnID+2, &tipb.FieldType{Tp: column.TypeLongLong, Flag: column.FlagNotNull, Flen: 20, Charset: "binary", Collate: -63})
-	p.Indexes = append(p.Indexes, &Index{ID: ix.ID, Name: ix.Name, Columns: []IndexColumn{{Offset: word, Length: wholeColumn}, {Offset: word + 1, Length: wholeColumn}}})
+	add(PostingCount, t.MaxColumnID+2, &tipb.FieldType{
+		Tp: column.TypeLongLong, Flag: column.FlagNotNull, Flen: 20, Charset: "binary", Collate: -63,
+	})
+	p.Indexes = append(p.Indexes, &Index{
+		ID: ix.ID, Name: ix.Name,
+		Columns: []IndexColumn{{Offset: word, Length: wholeColumn}, {Offset: word + 1, Length: wholeColumn}},
+	})
 	return p
 }
 
@@ -113,7 +120,7 @@ func (b *tableBuilder) addFulltext(c *ast.Constraint) error {
 	return nil
 }
 
-// checkFulltext refuses FULLTEXT indexes over what is no text, or over texts whose words do not compare with each other.
+// checkFulltext rejects FULLTEXT indexes on columns that are not character strings or that differ in collation.
 func (t *Table) checkFulltext() error {
 	for _, ix := range t.Fulltext {
 		for _, off := range ix.Columns {
@@ -125,7 +132,7 @@ func (t *Table) checkFulltext() error {
 	return nil
 }
 
-// hasIndexNamed reports whether an index of either kind has a name.
+// hasIndexNamed reports whether any index, including a FULLTEXT index, has the given name.
 func (t *Table) hasIndexNamed(name string) bool {
 	return t.Key(name) != nil || t.fulltextNamed(name) != nil
 }
@@ -138,7 +145,7 @@ func (t *Table) fulltextNamed(name string) *FulltextIndex {
 	return t.Fulltext[i]
 }
 
-// dropFulltext drops the FULLTEXT index of a name, and reports whether there is one.
+// dropFulltext drops the FULLTEXT index with the given name and reports whether it existed.
 func (a *Alteration) dropFulltext(name string) bool {
 	ix := a.Table.fulltextNamed(name)
 	if ix != nil {
@@ -148,7 +155,7 @@ func (a *Alteration) dropFulltext(name string) bool {
 	return ix != nil
 }
 
-// dropFromFulltext drops the FULLTEXT indexes over a column that goes.
+// dropFromFulltext drops the FULLTEXT indexes on a dropped column. It fails if one of them also has other columns.
 func (a *Alteration) dropFromFulltext(offset int) error {
 	for _, ix := range slices.Clone(a.Table.Fulltext) {
 		switch {

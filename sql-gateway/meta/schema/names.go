@@ -9,7 +9,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 )
 
-// RealDatabase finds a database that can be changed: not one of virtual tables.
+// RealDatabase returns a database that DDL may modify. It rejects the system databases of virtual tables.
 func (s *Snapshot) RealDatabase(name string) (*Database, error) {
 	db, err := s.Database(name)
 	if err != nil {
@@ -21,7 +21,7 @@ func (s *Snapshot) RealDatabase(name string) (*Database, error) {
 	return db, nil
 }
 
-// ToDrop resolves the names of a DROP; with IF EXISTS there are notes of those that do not exist.
+// ToDrop resolves the names in DROP TABLE or DROP VIEW. With IF EXISTS, it returns a note for each missing table.
 func (s *Snapshot) ToDrop(db string, stmt *ast.DropTableStmt) (tables []*Table, notes []Warning, err error) {
 	var missing []string
 	var wrong error
@@ -49,7 +49,7 @@ func (s *Snapshot) ToDrop(db string, stmt *ast.DropTableStmt) (tables []*Table, 
 	return tables, notes, wrong
 }
 
-// BaseTable finds a table that has rows of its own.
+// BaseTable returns the named table. It rejects views and virtual tables.
 func (s *Snapshot) BaseTable(db, name string) (*Table, error) {
 	t, err := s.Table(db, name)
 	if err != nil {
@@ -61,7 +61,7 @@ func (s *Snapshot) BaseTable(db, name string) (*Table, error) {
 	return t, nil
 }
 
-// RenameAll returns the tables that have new names, as they were before.
+// RenameAll applies the renames of a RENAME TABLE to the draft s, and returns the previous definitions of the renamed tables.
 func (s *Snapshot) RenameAll(db string, pairs []*ast.TableToTable) ([]*Table, error) {
 	var tables []*Table
 	for _, p := range pairs {
@@ -77,7 +77,7 @@ func (s *Snapshot) RenameAll(db string, pairs []*ast.TableToTable) ([]*Table, er
 	return tables, nil
 }
 
-// Rename returns the table as it was.
+// Rename renames a table in the draft s and returns its previous definition.
 func (s *Snapshot) Rename(fromDB, from, toDB, to string) (*Table, error) {
 	t, err := s.Table(fromDB, from)
 	if err != nil {
@@ -105,15 +105,16 @@ func (s *Snapshot) Rename(fromDB, from, toDB, to string) (*Table, error) {
 	fresh.renameChecks(t.Name)
 	s.DropTable(t)
 	s.PutTable(fresh)
-	s.followParent(t.TableName(), fresh.TableName())
+	s.renameParent(t.TableName(), fresh.TableName())
 	if err := s.checkKeyNames(fresh, fresh.ForeignKeys); err != nil {
 		return t, err
 	}
 	return t, s.CheckNames(t, fresh)
 }
 
-// ComeBack prepares a table for its return to a schema where others may have its names by now: it gets name, its constraints get names that are
-// free, and triggers whose names are taken stay away, which the warnings say.
+// ComeBack prepares a recovered or restored table for insertion into s under the given name. Other tables may have taken its
+// constraint and trigger names in the meantime. Conflicting constraints are renamed, and conflicting triggers are removed with a
+// warning.
 func (s *Snapshot) ComeBack(t *Table, name string) (warnings []Warning) {
 	old := t.TableName()
 	t.Name = name
@@ -125,7 +126,7 @@ func (s *Snapshot) ComeBack(t *Table, name string) (warnings []Warning) {
 			back.RefTable = name
 		}
 		for n := len(t.ForeignKeys); s.checkKeyNames(t, []*ForeignKey{&back}) != nil; n++ {
-			back.Name = t.Name + generatedKeyMark + strconv.Itoa(n)
+			back.Name = t.Name + generatedKeyInfix + strconv.Itoa(n)
 		}
 		t.ForeignKeys[i] = &back
 	}
@@ -139,14 +140,17 @@ func (s *Snapshot) ComeBack(t *Table, name string) (warnings []Warning) {
 	t.Triggers = slices.DeleteFunc(t.Triggers, func(tr *Trigger) bool {
 		other, _ := s.Trigger(t.DB, tr.Name)
 		if other != nil {
-			warnings = append(warnings, Warning{Code: mysql.ErrTrgAlreadyExists, Message: "Trigger '" + tr.Name + "' was left out: table '" + other.Name + "' has one of this name"})
+			warnings = append(warnings, Warning{
+				Code:    mysql.ErrTrgAlreadyExists,
+				Message: "Trigger '" + tr.Name + "' was skipped: table '" + other.Name + "' has a trigger with the same name",
+			})
 		}
 		return other != nil
 	})
 	return warnings
 }
 
-// DatabaseOf is the database that a table's name means.
+// DatabaseOf returns the database of a table name, or current if the name is unqualified.
 func DatabaseOf(name *ast.TableName, current string) string {
 	if name.Schema.O != "" {
 		return name.Schema.O
@@ -154,7 +158,7 @@ func DatabaseOf(name *ast.TableName, current string) string {
 	return current
 }
 
-// LikeTable makes the table of CREATE TABLE ... LIKE, without an id.
+// LikeTable builds the table for CREATE TABLE ... LIKE. The caller assigns its ID.
 func LikeTable(s *Snapshot, d *Database, current string, stmt *ast.CreateTableStmt) (*Table, error) {
 	old, err := s.Table(DatabaseOf(stmt.ReferTable, current), stmt.ReferTable.Name.O)
 	if err != nil {
@@ -171,7 +175,7 @@ func LikeTable(s *Snapshot, d *Database, current string, stmt *ast.CreateTableSt
 	return t, checkName(t.Name)
 }
 
-// copyOf is the table that CREATE TABLE ... LIKE makes of another one.
+// copyOf is LikeTable for a source table that is already resolved.
 func copyOf(like *Table, d *Database, stmt *ast.CreateTableStmt) (*Table, error) {
 	s := NewSnapshot()
 	s.PutDatabase(&Database{ID: like.DBID, Name: like.DB})

@@ -7,10 +7,10 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 )
 
-// PartitionMethod is a way to divide the rows of a table, in the words of SHOW CREATE TABLE.
+// PartitionMethod is a partitioning type, spelled as in SHOW CREATE TABLE.
 type PartitionMethod string
 
-// The methods.
+// Partitioning types.
 const (
 	PartitionByRange        PartitionMethod = "RANGE"
 	PartitionByRangeColumns PartitionMethod = "RANGE COLUMNS"
@@ -20,38 +20,40 @@ const (
 	PartitionByKey          PartitionMethod = "KEY"
 )
 
-// Partitioning divides the rows of a table among partitions. Each of them keeps its rows and index entries under a table id of its own, a
-// physical one, and the table's id stands for the definition, the counters and the statistics. Immutable once published.
+// Partitioning describes how a table's rows are divided among partitions. Each partition stores its rows and index entries under
+// its own physical table ID. The table's logical ID identifies the definition, the counters and the statistics. A Partitioning is
+// immutable once published.
 type Partitioning struct {
 	Method PartitionMethod `json:"method"`
-	// Columns are the ids of the columns that the partition of a row depends on.
+	// Columns are the IDs of the partitioning columns.
 	Columns []int64 `json:"columns"`
-	// Function is an expression over Columns whose value decides, as ExprText prints it; empty: the columns themselves do.
+	// Function is the partitioning expression over Columns, as ExprText prints it. If it is empty, the column values are used
+	// directly.
 	Function string `json:"function,omitempty"`
-	// Implicit: KEY () was given. Columns are those of the primary key.
+	// Implicit is true for KEY (). Columns then come from the primary key or a unique key; see resolveImplicitKey.
 	Implicit bool `json:"implicit,omitempty"`
-	// Counted: the statement gave the number of partitions, and not their names.
+	// Counted is true if the statement gave a number of partitions instead of their definitions.
 	Counted bool `json:"counted,omitempty"`
-	// Linear: HASH and KEY go by the low bits of their number, not by a remainder.
+	// Linear is true for LINEAR HASH and LINEAR KEY, which use the low bits of the hash instead of a remainder.
 	Linear     bool         `json:"linear,omitempty"`
 	Partitions []*Partition `json:"partitions"`
 
-	// compiled and typed keep what this package and the planner make of it; a draft has neither.
+	// compiled caches the partitionKeys, and typed caches the planner's result (see Memo). Both are nil in a draft.
 	compiled, typed *memo
 }
 
-// Partition is a part of a table's rows.
+// Partition is the definition of one partition.
 type Partition struct {
 	ID      int64  `json:"id"` // the physical table id
 	Name    string `json:"name"`
 	Comment string `json:"comment,omitempty"`
-	// Placement names the placement policy of the rows; empty: that of the table.
+	// Placement names the partition's placement policy. If it is empty, the table's policy applies.
 	Placement string `json:"placement,omitempty"`
-	// Values are the bound of a RANGE partition, below which its rows are, or the values of a LIST partition.
+	// Values holds the exclusive upper bound of a RANGE partition, or the values of a LIST partition.
 	Values []PartitionValues `json:"values,omitempty"`
 }
 
-// PartitionValues have a value for each partitioning column, or that of the function.
+// PartitionValues is a tuple with one value per partitioning column, or the single value of the partitioning function.
 type PartitionValues []PartitionValue
 
 // PartitionValue is a constant in the definition of a partition.
@@ -61,17 +63,17 @@ type PartitionValue struct {
 	Max  bool   `json:"max,omitempty"` // MAXVALUE
 }
 
-// IsRange reports whether the partitions are in the order of their rows.
+// IsRange reports whether the method is RANGE or RANGE COLUMNS.
 func (p *Partitioning) IsRange() bool {
 	return p.Method == PartitionByRange || p.Method == PartitionByRangeColumns
 }
 
-// IsList reports whether partitions list the values of their rows.
+// IsList reports whether the method is LIST or LIST COLUMNS.
 func (p *Partitioning) IsList() bool {
 	return p.Method == PartitionByList || p.Method == PartitionByListColumns
 }
 
-// MethodText is the method as information_schema and SHOW CREATE TABLE name it.
+// MethodText returns the method's name for information_schema and SHOW CREATE TABLE.
 func (p *Partitioning) MethodText() string {
 	if p.Linear {
 		return "LINEAR " + string(p.Method)
@@ -79,7 +81,7 @@ func (p *Partitioning) MethodText() string {
 	return string(p.Method)
 }
 
-// Find is the place of a partition by its name, -1 if there is none.
+// Find returns the index in Partitions of the named partition, or -1.
 func (p *Partitioning) Find(name string) int {
 	return slices.IndexFunc(p.Partitions, func(x *Partition) bool { return strings.EqualFold(x.Name, name) })
 }
@@ -94,10 +96,11 @@ func (p *Partitioning) Clone() *Partitioning {
 	return &out
 }
 
-// Memo returns what compute made of the partitioning when it was first called, see Table.Memo.
+// Memo returns the cached result of compute; see Table.Memo.
 func (p *Partitioning) Memo(compute func() any) any { return p.typed.get(compute) }
 
-// setPartitions keeps step with a table that is put in the place of old; either may be nil.
+// setPartitions updates byPartition when table old is replaced by t, and creates the caches of t's partitioning. Either table may
+// be nil.
 func (s *Snapshot) setPartitions(old, t *Table) {
 	if old != nil && old.Partitioning != nil {
 		for _, p := range old.Partitioning.Partitions {
@@ -118,7 +121,7 @@ func (s *Snapshot) setPartitions(old, t *Table) {
 	}
 }
 
-// PhysicalIDs are the table ids that the keys of the table have.
+// PhysicalIDs returns the table IDs in the table's keys: one per partition, or the table's own ID if it is not partitioned.
 func (t *Table) PhysicalIDs() []int64 {
 	if t.Partitioning == nil {
 		return []int64{t.ID}
@@ -130,7 +133,8 @@ func (t *Table) PhysicalIDs() []int64 {
 	return ids
 }
 
-// HasPartitionsOf reports whether the rows that the table had in an older form are still there.
+// HasPartitionsOf reports whether t still has all physical IDs of old, an earlier definition of the table. It is always true if
+// neither is partitioned.
 func (t *Table) HasPartitionsOf(old *Table) bool {
 	if t.Partitioning == nil && old.Partitioning == nil {
 		return true
@@ -139,7 +143,7 @@ func (t *Table) HasPartitionsOf(old *Table) bool {
 	return !slices.ContainsFunc(old.PhysicalIDs(), func(id int64) bool { return !slices.Contains(ids, id) })
 }
 
-// PartitionColumns are the offsets of the columns that the partition of a row depends on.
+// PartitionColumns returns the offsets of the partitioning columns.
 func (t *Table) PartitionColumns() []int {
 	if t.Partitioning == nil {
 		return nil
@@ -151,7 +155,8 @@ func (t *Table) PartitionColumns() []int {
 	return out
 }
 
-// partitionTypes are the types of what decides about the partition: the columns, or nil for the whole number that a function gives.
+// partitionTypes returns the types of the partitioning columns. With a partitioning function, it returns a single nil, which
+// represents the function's integer result.
 func (t *Table) partitionTypes() []*tipb.FieldType {
 	if t.Partitioning.Function != "" {
 		return []*tipb.FieldType{nil}

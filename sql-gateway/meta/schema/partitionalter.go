@@ -7,24 +7,25 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 )
 
-// partitionChanges are what an ALTER TABLE does to partitions, beside the new definition.
+// partitionChanges describes the data changes that the partition clauses of an ALTER TABLE require.
 type partitionChanges struct {
-	// Moves: any row may be in another partition than before.
+	// Moves is true if any row may now belong to a different partition.
 	Moves bool
-	// Reorganized are the physical ids of partitions whose rows go to new ones. The others stay as they are.
+	// Reorganized lists the physical IDs of the partitions whose rows move to new partitions. Other partitions are unaffected.
 	Reorganized []int64
-	// Emptied are the physical ids whose rows are deleted.
+	// Emptied lists the physical IDs of the partitions whose rows are deleted.
 	Emptied []int64
 }
 
-// alterPartitions applies a clause about partitions; ok is false for others.
+// alterPartitions applies a partition clause. ok is false for other clauses.
 func (a *Alteration) alterPartitions(spec *ast.AlterTableSpec) (ok bool, err error) {
 	switch spec.Tp {
 	case ast.AlterTablePartition:
 		a.Moves = true
 		return true, a.partitionBy(spec.Partition)
 	case ast.AlterTableRemovePartitioning, ast.AlterTableAddPartitions, ast.AlterTableDropPartition, ast.AlterTableTruncatePartition,
-		ast.AlterTableCoalescePartitions, ast.AlterTableReorganizePartition, ast.AlterTableRebuildPartition, ast.AlterTablePartitionOptions:
+		ast.AlterTableCoalescePartitions, ast.AlterTableReorganizePartition, ast.AlterTableRebuildPartition,
+		ast.AlterTablePartitionOptions:
 	default:
 		return false, nil
 	}
@@ -47,17 +48,17 @@ func (a *Alteration) alterPartitions(spec *ast.AlterTableSpec) (ok bool, err err
 	case ast.AlterTableRebuildPartition:
 		err = a.rebuildPartitions(spec)
 	case ast.AlterTablePartitionOptions:
-		err = a.placePartitions(spec)
+		err = a.setPartitionPolicy(spec)
 	}
 	return true, err
 }
 
-// hashes reports whether the number of partitions decides where rows are.
-func (p *Partitioning) hashes() bool { return !p.IsRange() && !p.IsList() }
+// isHashed reports whether the method is HASH or KEY, where a row's partition depends on the number of partitions.
+func (p *Partitioning) isHashed() bool { return !p.IsRange() && !p.IsList() }
 
 func (a *Alteration) addPartitions(spec *ast.AlterTableSpec) error {
 	p := a.Table.Partitioning
-	if p.hashes() {
+	if p.isHashed() {
 		a.Moves = true
 		if len(spec.PartDefinitions) == 0 {
 			if spec.Num < 1 {
@@ -90,7 +91,7 @@ func (a *Alteration) addPartitions(spec *ast.AlterTableSpec) error {
 	return err
 }
 
-// freeName is the name of the next partition that is added without one.
+// freeName generates an unused name for a new partition.
 func (p *Partitioning) freeName() string {
 	for i := len(p.Partitions); ; i++ {
 		if name := countedPartitions(i, i+1)[0].Name; p.Find(name) < 0 {
@@ -99,8 +100,9 @@ func (p *Partitioning) freeName() string {
 	}
 }
 
-// named are the places of partitions, in the order of the table.
-func (p *Partitioning) named(names []ast.CIStr, missing func(name string) error) (places []int, err error) {
+// indexesOf returns the sorted, distinct indexes of the named partitions. It calls missing for each unknown name, and stops if that
+// returns an error.
+func (p *Partitioning) indexesOf(names []ast.CIStr, missing func(name string) error) (indexes []int, err error) {
 	for _, name := range names {
 		at := p.Find(name.O)
 		if at < 0 {
@@ -109,20 +111,20 @@ func (p *Partitioning) named(names []ast.CIStr, missing func(name string) error)
 			}
 			continue
 		}
-		if !slices.Contains(places, at) {
-			places = append(places, at)
+		if !slices.Contains(indexes, at) {
+			indexes = append(indexes, at)
 		}
 	}
-	slices.Sort(places)
-	return places, nil
+	slices.Sort(indexes)
+	return indexes, nil
 }
 
 func (a *Alteration) dropPartitions(spec *ast.AlterTableSpec) error {
 	p := a.Table.Partitioning
-	if p.hashes() {
+	if p.isHashed() {
 		return NewError(mysql.ErrOnlyOnRangeListPartition, "DROP")
 	}
-	places, err := p.named(spec.PartitionNames, func(string) error {
+	indexes, err := p.indexesOf(spec.PartitionNames, func(string) error {
 		missing := NewError(mysql.ErrDropPartitionNonExistent, "DROP")
 		if spec.IfExists {
 			a.Warnings = append(a.Warnings, NoteOf(missing))
@@ -133,10 +135,10 @@ func (a *Alteration) dropPartitions(spec *ast.AlterTableSpec) error {
 	if err != nil {
 		return err
 	}
-	if len(places) == len(p.Partitions) {
+	if len(indexes) == len(p.Partitions) {
 		return NewError(mysql.ErrDropLastPartition)
 	}
-	for _, at := range slices.Backward(places) {
+	for _, at := range slices.Backward(indexes) {
 		a.Emptied = append(a.Emptied, p.Partitions[at].ID)
 		p.Partitions = slices.Delete(p.Partitions, at, at+1)
 	}
@@ -145,12 +147,14 @@ func (a *Alteration) dropPartitions(spec *ast.AlterTableSpec) error {
 
 func (a *Alteration) truncatePartitions(spec *ast.AlterTableSpec) error {
 	p := a.Table.Partitioning
-	places, err := p.named(spec.PartitionNames, func(name string) error { return NewError(mysql.ErrUnknownPartition, name, a.Table.Name) })
+	indexes, err := p.indexesOf(spec.PartitionNames, func(name string) error {
+		return NewError(mysql.ErrUnknownPartition, name, a.Table.Name)
+	})
 	if err != nil {
 		return err
 	}
 	for at, x := range p.Partitions {
-		if spec.OnAllPartitions || slices.Contains(places, at) {
+		if spec.OnAllPartitions || slices.Contains(indexes, at) {
 			fresh := *x
 			fresh.ID = 0
 			a.Emptied, p.Partitions[at] = append(a.Emptied, x.ID), &fresh
@@ -162,7 +166,7 @@ func (a *Alteration) truncatePartitions(spec *ast.AlterTableSpec) error {
 func (a *Alteration) coalescePartitions(n int) error {
 	p := a.Table.Partitioning
 	switch {
-	case !p.hashes():
+	case !p.isHashed():
 		return NewError(mysql.ErrCoalesceOnlyOnHashPartition)
 	case n < 1:
 		return NewError(mysql.ErrCoalescePartitionNoPartition)
@@ -176,36 +180,38 @@ func (a *Alteration) coalescePartitions(n int) error {
 func (a *Alteration) reorganizePartitions(spec *ast.AlterTableSpec) error {
 	p := a.Table.Partitioning
 	if spec.OnAllPartitions {
-		if !p.hashes() {
+		if !p.isHashed() {
 			return NewError(mysql.ErrReorgNoParam)
 		}
-		a.Moves, p.Partitions = len(p.Partitions) > 1, p.Partitions[:1] // as many as a table has that does not say how many
+		a.Moves, p.Partitions = len(p.Partitions) > 1, p.Partitions[:1] // one partition is the default without a PARTITIONS clause
 		return nil
 	}
-	places, err := p.named(spec.PartitionNames, func(string) error { return NewError(mysql.ErrDropPartitionNonExistent, "REORGANIZE") })
+	indexes, err := p.indexesOf(spec.PartitionNames, func(string) error {
+		return NewError(mysql.ErrDropPartitionNonExistent, "REORGANIZE")
+	})
 	if err != nil {
 		return err
 	}
-	if len(places) == 0 {
+	if len(indexes) == 0 {
 		return NewError(mysql.ErrPartitionsMustBeDefined, "REORGANIZE")
 	}
-	first, last := places[0], places[len(places)-1]
-	if !p.IsList() && last-first+1 != len(places) {
+	first, last := indexes[0], indexes[len(indexes)-1]
+	if !p.IsList() && last-first+1 != len(indexes) {
 		return NewError(mysql.ErrConsecutiveReorgPartitions)
 	}
 	fresh, err := a.definePartitions(spec.PartDefinitions)
 	if err != nil {
 		return err
 	}
-	if p.hashes() {
-		return p.redefine(places, fresh)
+	if p.isHashed() {
+		return p.redefine(indexes, fresh)
 	}
 	if p.IsRange() && last < len(p.Partitions)-1 || p.IsRange() && p.Partitions[last].Values[0][0].Max {
 		if !a.Table.sameBound(p.Partitions[last], fresh[len(fresh)-1]) {
 			return NewError(mysql.ErrReorgOutsideRange)
 		}
 	}
-	for _, at := range slices.Backward(places) {
+	for _, at := range slices.Backward(indexes) {
 		a.Reorganized = append(a.Reorganized, p.Partitions[at].ID)
 		p.Partitions = slices.Delete(p.Partitions, at, at+1)
 	}
@@ -213,27 +219,29 @@ func (a *Alteration) reorganizePartitions(spec *ast.AlterTableSpec) error {
 	return nil
 }
 
-// redefine gives partitions other names and comments. Their rows stay, since they depend on the number of partitions alone.
-func (p *Partitioning) redefine(places []int, fresh []*Partition) error {
-	if len(places) != len(fresh) {
+// redefine replaces the names and options of HASH or KEY partitions. No rows move, because the number of partitions is unchanged.
+func (p *Partitioning) redefine(indexes []int, fresh []*Partition) error {
+	if len(indexes) != len(fresh) {
 		return NewError(mysql.ErrReorgHashOnlyOnSameNo)
 	}
-	for i, at := range places {
+	for i, at := range indexes {
 		fresh[i].ID, p.Partitions[at] = p.Partitions[at].ID, fresh[i]
 	}
 	p.Counted = false
 	return nil
 }
 
-// rebuildPartitions has the rows and index entries of partitions written anew.
+// rebuildPartitions implements REBUILD PARTITION: the rows and index entries are rewritten under new physical IDs.
 func (a *Alteration) rebuildPartitions(spec *ast.AlterTableSpec) error {
 	p := a.Table.Partitioning
-	places, err := p.named(spec.PartitionNames, func(string) error { return NewError(mysql.ErrDropPartitionNonExistent, "REBUILD") })
+	indexes, err := p.indexesOf(spec.PartitionNames, func(string) error {
+		return NewError(mysql.ErrDropPartitionNonExistent, "REBUILD")
+	})
 	if err != nil {
 		return err
 	}
 	for at, x := range p.Partitions {
-		if spec.OnAllPartitions || slices.Contains(places, at) {
+		if spec.OnAllPartitions || slices.Contains(indexes, at) {
 			fresh := *x
 			fresh.ID = 0
 			a.Reorganized, p.Partitions[at] = append(a.Reorganized, x.ID), &fresh
@@ -242,21 +250,23 @@ func (a *Alteration) rebuildPartitions(spec *ast.AlterTableSpec) error {
 	return nil
 }
 
-// placePartitions gives partitions a placement policy: the parser knows no other option there.
-func (a *Alteration) placePartitions(spec *ast.AlterTableSpec) error {
+// setPartitionPolicy sets the placement policy of partitions. The parser accepts no other option in this clause.
+func (a *Alteration) setPartitionPolicy(spec *ast.AlterTableSpec) error {
 	p := a.Table.Partitioning
-	places, err := p.named(spec.PartitionNames, func(name string) error { return NewError(mysql.ErrUnknownPartition, name, a.Table.Name) })
+	indexes, err := p.indexesOf(spec.PartitionNames, func(name string) error {
+		return NewError(mysql.ErrUnknownPartition, name, a.Table.Name)
+	})
 	if err != nil {
 		return err
 	}
-	for _, at := range places {
+	for _, at := range indexes {
 		placed := *p.Partitions[at]
 		for _, o := range spec.Options {
 			placed.Placement = PolicyOption(o.StrValue)
 		}
 		p.Partitions[at] = &placed
 	}
-	p.Counted = false // their definitions are to be shown
+	p.Counted = false // SHOW CREATE TABLE must now list each partition
 	return nil
 }
 
@@ -269,11 +279,15 @@ func (t *Table) sameBound(a, b *Partition) bool {
 
 // errPartitionDependency is ER_DEPENDENT_BY_PARTITION_FUNC.
 func errPartitionDependency(name string) error {
-	return &mysql.SQLError{Code: 3855, State: mysql.DefaultMySQLState, Message: "Column '" + name + "' has a partitioning function dependency and cannot be dropped or renamed."}
+	return &mysql.SQLError{
+		Code: 3855, State: mysql.DefaultMySQLState,
+		Message: "Column '" + name + "' has a partitioning function dependency and cannot be dropped or renamed.",
+	}
 }
 
-// keepPartitionColumns refuses to drop or rename a column that partitions depend on, and finds out whether rows move because it has changed.
-func (a *Alteration) keepPartitionColumns(old *Table) error {
+// checkPartitionColumnChanges rejects dropping or renaming a partitioning column, except with KEY (). It sets Moves if such a
+// column changes its collation, or if a column of KEY () is dropped.
+func (a *Alteration) checkPartitionColumnChanges(old *Table) error {
 	was, is := old.Partitioning, a.Table.Partitioning
 	if was == nil || is == nil || a.Moves {
 		return nil
@@ -292,12 +306,13 @@ func (a *Alteration) keepPartitionColumns(old *Table) error {
 	return nil
 }
 
-// MovesKey reports whether the columns of KEY () are others than before.
+// MovesKey reports whether the set of partitioning columns has changed, as it does when KEY () follows a new primary key.
 func (a *Alteration) MovesKey(old *Table) bool {
-	return old.Partitioning != nil && a.Table.Partitioning != nil && !slices.Equal(old.Partitioning.Columns, a.Table.Partitioning.Columns)
+	return old.Partitioning != nil && a.Table.Partitioning != nil &&
+		!slices.Equal(old.Partitioning.Columns, a.Table.Partitioning.Columns)
 }
 
-// CheckExchange refuses EXCHANGE PARTITION for tables that differ.
+// CheckExchange returns an error unless the named partition of t can be exchanged with table other.
 func CheckExchange(t, other *Table, partition string) error {
 	switch {
 	case t.Partitioning == nil:
@@ -316,18 +331,21 @@ func CheckExchange(t, other *Table, partition string) error {
 
 func sameColumns(t, other *Table) bool {
 	return slices.EqualFunc(t.Columns, other.Columns, func(a, b *Column) bool {
-		return a.Name == b.Name && a.Type.Tp == b.Type.Tp && a.Type.Flag == b.Type.Flag && a.Type.Flen == b.Type.Flen && a.Type.Decimal == b.Type.Decimal &&
+		return a.Name == b.Name && a.Type.Tp == b.Type.Tp && a.Type.Flag == b.Type.Flag &&
+			a.Type.Flen == b.Type.Flen && a.Type.Decimal == b.Type.Decimal &&
 			a.Type.Collate == b.Type.Collate && slices.Equal(a.Type.Elems, b.Type.Elems) && (a.Generated == nil) == (b.Generated == nil)
 	})
 }
 
 func sameIndexes(t, other *Table) bool {
 	return slices.EqualFunc(t.Indexes, other.Indexes, func(a, b *Index) bool {
-		return a.Name == b.Name && a.Unique == b.Unique && a.Primary == b.Primary && a.Clustered == b.Clustered && slices.Equal(a.Columns, b.Columns)
+		return a.Name == b.Name && a.Unique == b.Unique && a.Primary == b.Primary && a.Clustered == b.Clustered &&
+			slices.Equal(a.Columns, b.Columns)
 	})
 }
 
-// TakeIDs has rows and index entries of t, a draft, be read as those of another table, whose columns and indexes are the same.
+// TakeIDs copies the column IDs, original defaults and index IDs of from into the draft t, so that t can read from's stored data.
+// Both tables must have the same columns and indexes.
 func (t *Table) TakeIDs(from *Table) {
 	for i, c := range from.Columns {
 		t.Columns[i].ID, t.Columns[i].OrigDefault = c.ID, c.OrigDefault
@@ -338,8 +356,11 @@ func (t *Table) TakeIDs(from *Table) {
 	t.MaxColumnID, t.MaxIndexID = max(t.MaxColumnID, from.MaxColumnID), max(t.MaxIndexID, from.MaxIndexID)
 }
 
-// SameIDs reports whether rows and index entries of both tables are read in the same way.
+// SameIDs reports whether two tables have the same column IDs, original defaults and index IDs, so that each can read the other's
+// stored data.
 func SameIDs(t, other *Table) bool {
-	return slices.EqualFunc(t.Columns, other.Columns, func(a, b *Column) bool { return a.ID == b.ID && string(a.OrigDefault) == string(b.OrigDefault) }) &&
+	return slices.EqualFunc(t.Columns, other.Columns, func(a, b *Column) bool {
+		return a.ID == b.ID && string(a.OrigDefault) == string(b.OrigDefault)
+	}) &&
 		slices.EqualFunc(t.Indexes, other.Indexes, func(a, b *Index) bool { return a.ID == b.ID })
 }

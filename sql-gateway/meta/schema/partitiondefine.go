@@ -16,9 +16,9 @@ const (
 	maxPartitionColumns = 16
 )
 
-// partitionBy divides a table as a PARTITION BY clause says. The partitions have no ids yet.
+// partitionBy applies a PARTITION BY clause. The partitions get their IDs later.
 func (b *tableBuilder) partitionBy(opts *ast.PartitionOptions) error {
-	if err := refusePartitioning(opts); err != nil {
+	if err := checkPartitioningSupported(opts); err != nil {
 		return err
 	}
 	p := &Partitioning{}
@@ -36,7 +36,7 @@ func (b *tableBuilder) partitionBy(opts *ast.PartitionOptions) error {
 	return err
 }
 
-func refusePartitioning(opts *ast.PartitionOptions) error {
+func checkPartitioningSupported(opts *ast.PartitionOptions) error {
 	switch {
 	case opts.Sub != nil:
 		return NotSupported("subpartitions")
@@ -52,6 +52,7 @@ func refusePartitioning(opts *ast.PartitionOptions) error {
 	return nil
 }
 
+// countedPartitions returns partitions with the generated names p<from> to p<to-1>.
 func countedPartitions(from, to int) (out []*Partition) {
 	for i := from; i < to; i++ {
 		out = append(out, &Partition{Name: fmt.Sprintf("p%d", i)})
@@ -59,7 +60,7 @@ func countedPartitions(from, to int) (out []*Partition) {
 	return out
 }
 
-// partitionMethod sets the method and the columns, or the function, that decide.
+// partitionMethod sets the partitioning method and its columns or function.
 func (b *tableBuilder) partitionMethod(m *ast.PartitionMethod) error {
 	p := b.Table.Partitioning
 	p.Method, p.Linear = PartitionMethod(m.Tp.String()), m.Linear
@@ -77,7 +78,7 @@ func (b *tableBuilder) partitionMethod(m *ast.PartitionMethod) error {
 	}
 	if len(m.ColumnNames) == 0 {
 		p.Implicit = true
-		return nil // the primary key may still change: see settlePartitionKey
+		return nil // the primary key may still change; see resolveImplicitKey
 	}
 	for _, name := range m.ColumnNames {
 		col := b.Table.Column(name.Name.L)
@@ -92,8 +93,9 @@ func (b *tableBuilder) partitionMethod(m *ast.PartitionMethod) error {
 	return nil
 }
 
-// settlePartitionKey finds the columns of KEY (): those of the primary key, or else of the first unique one without NULL.
-func (t *Table) settlePartitionKey() error {
+// resolveImplicitKey sets the columns of KEY (): those of the primary key, or else of the first unique index whose columns are all
+// NOT NULL.
+func (t *Table) resolveImplicitKey() error {
 	p := t.Partitioning
 	if !p.Implicit {
 		return nil
@@ -102,7 +104,9 @@ func (t *Table) settlePartitionKey() error {
 	best := slices.IndexFunc(t.Indexes, func(ix *Index) bool { return ix.Primary })
 	if best < 0 {
 		best = slices.IndexFunc(t.Indexes, func(ix *Index) bool {
-			return ix.Unique && !slices.ContainsFunc(ix.Columns, func(c IndexColumn) bool { return t.Columns[c.Offset].Type.Flag&column.FlagNotNull == 0 })
+			return ix.Unique && !slices.ContainsFunc(ix.Columns, func(c IndexColumn) bool {
+				return t.Columns[c.Offset].Type.Flag&column.FlagNotNull == 0
+			})
 		})
 	}
 	if best < 0 {
@@ -114,7 +118,7 @@ func (t *Table) settlePartitionKey() error {
 	return nil
 }
 
-// definePartitions reads the definitions of partitions.
+// definePartitions builds partitions from their definitions.
 func (b *tableBuilder) definePartitions(defs []*ast.PartitionDefinition) ([]*Partition, error) {
 	out := make([]*Partition, len(defs))
 	for i, def := range defs {
@@ -208,7 +212,7 @@ func (b *tableBuilder) partitionTuple(name string, exprs []ast.ExprNode) (Partit
 			continue
 		}
 		if byFunction {
-			if lit.kind != literalNumber || !isWholeText(lit.text) {
+			if lit.kind != literalNumber || !isIntegerText(lit.text) {
 				return nil, NewError(mysql.ErrValuesIsNotIntType, name)
 			}
 			out[i].Text = lit.text
@@ -216,27 +220,27 @@ func (b *tableBuilder) partitionTuple(name string, exprs []ast.ExprNode) (Partit
 		}
 		ft := types[i]
 		text := lit.textFor(ft)
-		if (lit.kind == literalNumber) != isNumber(ft.Tp) && lit.kind != literalBits || isNumber(ft.Tp) && !isWholeText(text) {
+		if (lit.kind == literalNumber) != isNumber(ft.Tp) && lit.kind != literalBits || isNumber(ft.Tp) && !isIntegerText(text) {
 			return nil, NewError(mysql.ErrWrongTypeColumnValue)
 		}
 		if _, err := ParseText(ft, text); err != nil {
 			return nil, NewError(mysql.ErrWrongTypeColumnValue)
 		}
 		if !utf8.ValidString(text) {
-			return nil, NotSupported("bytes that are no UTF-8 in the definition of a partition")
+			return nil, NotSupported("invalid UTF-8 in a partition definition")
 		}
 		out[i].Text = text
 	}
 	return out, nil
 }
 
-// isWholeText reports whether a number has digits alone.
-func isWholeText(s string) bool {
+// isIntegerText reports whether s is a signed or unsigned 64-bit integer.
+func isIntegerText(s string) bool {
 	_, err := parseWholeNumber(s)
 	return err == nil
 }
 
-// checkPartitioning checks what concerns the whole table, as it is to be published.
+// checkPartitioning validates the partitioning against the table's final definition.
 func (t *Table) checkPartitioning() error {
 	if t.Partitioning == nil {
 		return nil
@@ -250,7 +254,7 @@ func (t *Table) checkPartitioning() error {
 	if len(t.Arrays) > 0 {
 		return NotSupported("multi-valued indexes of partitioned tables")
 	}
-	if err := t.settlePartitionKey(); err != nil {
+	if err := t.resolveImplicitKey(); err != nil {
 		return err
 	}
 	for _, off := range t.PartitionColumns() {
@@ -264,9 +268,12 @@ func (t *Table) checkPartitioning() error {
 	return t.checkPartitions()
 }
 
-// errPartitionedForeignKey is ER_FOREIGN_KEY_ON_PARTITIONED in the words of MySQL 8.
+// errPartitionedForeignKey returns ER_FOREIGN_KEY_ON_PARTITIONED with MySQL 8's message.
 func errPartitionedForeignKey() error {
-	return &mysql.SQLError{Code: mysql.ErrForeignKeyOnPartitioned, State: mysql.DefaultMySQLState, Message: "Foreign keys are not yet supported in conjunction with partitioning"}
+	return &mysql.SQLError{
+		Code: mysql.ErrForeignKeyOnPartitioned, State: mysql.DefaultMySQLState,
+		Message: "Foreign keys are not yet supported in conjunction with partitioning",
+	}
 }
 
 func (t *Table) checkPartitionColumn(c *Column) error {
@@ -284,10 +291,10 @@ func (t *Table) checkPartitionColumn(c *Column) error {
 		switch c.Type.Tp {
 		case column.TypeDate, column.TypeDatetime, column.TypeDuration, column.TypeVarchar, column.TypeString, column.TypeVarString:
 		default:
-			allowed = wholeNumber(c.Type.Tp)
+			allowed = isIntegerType(c.Type.Tp)
 		}
 	default:
-		allowed = wholeNumber(c.Type.Tp) || c.Type.Tp == column.TypeYear || c.Type.Tp == column.TypeBit
+		allowed = isIntegerType(c.Type.Tp) || c.Type.Tp == column.TypeYear || c.Type.Tp == column.TypeBit
 	}
 	if !allowed {
 		return NewError(mysql.ErrFieldTypeNotAllowedAsPartitionField, c.Name)
@@ -295,7 +302,8 @@ func (t *Table) checkPartitionColumn(c *Column) error {
 	return nil
 }
 
-// checkPartitionKeys refuses unique keys that do not say which partition a row is in: each partition knows its own rows alone.
+// checkPartitionKeys rejects unique indexes that lack a partitioning column. Indexes are local, so uniqueness can be enforced only
+// within a partition.
 func (t *Table) checkPartitionKeys() error {
 	for _, ix := range t.Indexes {
 		if !ix.Unique {
@@ -310,13 +318,14 @@ func (t *Table) checkPartitionKeys() error {
 				kind = "PRIMARY KEY"
 			}
 			return &mysql.SQLError{Code: mysql.ErrUniqueKeyNeedAllFieldsInPf, State: mysql.DefaultMySQLState,
-				Message: fmt.Sprintf("A %s must include all columns in the table's partitioning function (prefixed columns are not considered).", kind)}
+				Message: fmt.Sprintf("A %s must include all columns in the table's partitioning function "+
+					"(prefixed columns are not considered).", kind)}
 		}
 	}
 	return nil
 }
 
-// checkPartitions checks the names and values of partitions against each other.
+// checkPartitions checks that partition names are unique, RANGE bounds increase, and LIST values are distinct.
 func (t *Table) checkPartitions() error {
 	p := t.Partitioning
 	if len(p.Partitions) > maxPartitions {
@@ -350,7 +359,7 @@ func (t *Table) checkPartitions() error {
 	return nil
 }
 
-// checkPartitionDomain refuses numbers that the function, or the column in its place, never gives.
+// checkPartitionDomain rejects RANGE and LIST values outside the signed or unsigned range of the partitioning function or column.
 func (t *Table) checkPartitionDomain() error {
 	p := t.Partitioning
 	if p.Method != PartitionByRange && p.Method != PartitionByList {

@@ -13,7 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 )
 
-// partitionFunction sets the expression of RANGE, LIST or HASH. A column alone needs no function.
+// partitionFunction sets the partitioning expression of RANGE, LIST or HASH. For a bare column, Function stays empty.
 func (b *tableBuilder) partitionFunction(node ast.ExprNode) error {
 	p := b.Table.Partitioning
 	for {
@@ -35,14 +35,15 @@ func (b *tableBuilder) partitionFunction(node ast.ExprNode) error {
 	if _, ok := node.(*ast.ColumnNameExpr); ok {
 		return nil
 	}
-	if kind != wholeValue {
+	if kind != integerValue {
 		return NewError(mysql.ErrPartitionFuncNotAllowed, "PARTITION")
 	}
 	p.Function, err = ExprText(node)
 	return err
 }
 
-// partitionFunctionType types the function again, for the columns as they are now.
+// partitionFunctionType type-checks the partitioning function against the current columns, and reports whether its result is
+// unsigned.
 func (t *Table) partitionFunctionType() (unsigned bool, err error) {
 	stmt, err := parser.New().ParseOneStmt("SELECT "+t.Partitioning.Function, "", "")
 	if err != nil {
@@ -50,18 +51,18 @@ func (t *Table) partitionFunctionType() (unsigned bool, err error) {
 	}
 	f := partitionExpr{t: t}
 	kind, err := f.kind(stmt.(*ast.SelectStmt).Fields.Fields[0].Expr)
-	if err == nil && kind != wholeValue {
+	if err == nil && kind != integerValue {
 		err = NewError(mysql.ErrPartitionFuncNotAllowed, "PARTITION")
 	}
 	return f.unsigned, err
 }
 
-// valueKind is a class of types, as far as partitioning functions tell them apart.
+// valueKind classifies types as finely as the checks of partitioning functions need.
 type valueKind int
 
 const (
 	otherValue valueKind = iota
-	wholeValue
+	integerValue
 	decimalValue
 	dateValue
 	timeValue
@@ -69,11 +70,12 @@ const (
 	timestampValue
 )
 
-// partitionExpr checks that an expression is one of those that MySQL allows: its value depends on the row alone, and not on settings.
+// partitionExpr checks that MySQL allows an expression as a partitioning function: its value must depend only on the row, not on
+// settings. It collects the IDs of the referenced columns.
 type partitionExpr struct {
 	t        *Table
 	columns  []int64
-	unsigned bool // a number in it is
+	unsigned bool // the expression references an unsigned integer column
 }
 
 func (f *partitionExpr) kind(node ast.ExprNode) (valueKind, error) {
@@ -85,7 +87,7 @@ func (f *partitionExpr) kind(node ast.ExprNode) (valueKind, error) {
 	case *driver.ValueExpr:
 		switch n.Kind() {
 		case driver.KindInt64, driver.KindUint64:
-			return wholeValue, nil
+			return integerValue, nil
 		case driver.KindMysqlDecimal:
 			return decimalValue, nil
 		}
@@ -100,7 +102,7 @@ func (f *partitionExpr) kind(node ast.ExprNode) (valueKind, error) {
 			return f.number(n.L, n.R)
 		case opcode.IntDiv:
 			_, err := f.number(n.L, n.R)
-			return wholeValue, err
+			return integerValue, err
 		}
 	case *ast.FuncCallExpr:
 		return f.call(n)
@@ -134,24 +136,24 @@ func (f *partitionExpr) column(name string) (valueKind, error) {
 	case column.TypeTimestamp:
 		return timestampValue, nil
 	case column.TypeYear, column.TypeBit:
-		return wholeValue, nil
+		return integerValue, nil
 	}
-	if !wholeNumber(c.Type.Tp) {
+	if !isIntegerType(c.Type.Tp) {
 		return otherValue, nil
 	}
 	f.unsigned = f.unsigned || column.IsUnsigned(c.Type)
-	return wholeValue, nil
+	return integerValue, nil
 }
 
-// number is the kind of what arithmetic makes of its operands.
+// number returns the result kind of an arithmetic operation on operands.
 func (f *partitionExpr) number(operands ...ast.ExprNode) (valueKind, error) {
-	out := wholeValue
+	out := integerValue
 	for _, n := range operands {
 		kind, err := f.kind(n)
 		switch {
 		case err != nil:
 			return otherValue, err
-		case kind != wholeValue && kind != decimalValue:
+		case kind != integerValue && kind != decimalValue:
 			return otherValue, NewError(mysql.ErrPartitionFuncNotAllowed, "PARTITION")
 		case kind == decimalValue:
 			out = decimalValue
@@ -160,9 +162,10 @@ func (f *partitionExpr) number(operands ...ast.ExprNode) (valueKind, error) {
 	return out, nil
 }
 
-// partitionFunctions are the allowed functions of times, with the kinds that their arguments may have.
+// partitionFunctions maps the allowed date and time functions to their allowed argument kinds.
 var partitionFunctions = map[string][]valueKind{
-	"day": onDates, "dayofmonth": onDates, "dayofweek": onDates, "dayofyear": onDates, "month": onDates, "quarter": onDates, "to_days": onDates,
+	"day": onDates, "dayofmonth": onDates, "dayofweek": onDates, "dayofyear": onDates, "month": onDates,
+	"quarter": onDates, "to_days": onDates,
 	"to_seconds": onDates, "weekday": onDates, "year": onDates, "yearweek": onDates, "datediff": onDates,
 	"hour": onTimes, "minute": onTimes, "second": onTimes, "microsecond": onTimes, "time_to_sec": onTimes,
 	"unix_timestamp": {timestampValue},
@@ -180,7 +183,7 @@ func (f *partitionExpr) call(n *ast.FuncCallExpr) (valueKind, error) {
 		return f.number(args...)
 	case "floor", "ceil", "ceiling":
 		_, err := f.number(args...)
-		return wholeValue, err
+		return integerValue, err
 	case "extract":
 		unit, ok := args[0].(*ast.TimeUnitExpr)
 		if !ok {
@@ -206,10 +209,10 @@ func (f *partitionExpr) call(n *ast.FuncCallExpr) (valueKind, error) {
 			return otherValue, NewError(mysql.ErrWrongExprInPartitionFunc)
 		}
 	}
-	return wholeValue, nil
+	return integerValue, nil
 }
 
-// extractFrom are the kinds that have a unit.
+// extractFrom returns the argument kinds that EXTRACT allows for unit.
 func extractFrom(unit ast.TimeUnitType) []valueKind {
 	switch unit {
 	case ast.TimeUnitYear, ast.TimeUnitYearMonth, ast.TimeUnitQuarter, ast.TimeUnitMonth, ast.TimeUnitDay:
@@ -223,7 +226,7 @@ func extractFrom(unit ast.TimeUnitType) []valueKind {
 	}
 }
 
-// parseWholeNumber reads a whole number as the least type that has it.
+// parseWholeNumber parses s as an int64, or as a uint64 if it is too large.
 func parseWholeNumber(s string) (datum.Datum, error) {
 	if v, err := strconv.ParseInt(s, 10, 64); err == nil {
 		return datum.NewInt64(v), nil

@@ -14,24 +14,25 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 )
 
-// The partition of a row follows from its partition key: the partitioning columns as they stand in index keys, or the value of the
-// function. Bounds and listed values are kept in the same form, so that bytes decide, by the collations of the columns.
+// A row's partition key determines its partition. The key is the index-key encoding of the partitioning columns, or the encoded
+// result of the partitioning function. RANGE bounds and LIST values use the same encoding, so comparing bytes respects the columns'
+// collations.
 
-// partitionKeys is a partitioning compiled for look-ups.
+// partitionKeys is a Partitioning compiled for lookups by partition key.
 type partitionKeys struct {
 	types  []*tipb.FieldType
-	bounds [][]byte // of RANGE partitions, ascending: the keys below are theirs
+	bounds [][]byte // exclusive upper bounds of the RANGE partitions, ascending
 	listed []listedKey
 	err    error
 }
 
-// listedKey is a value of a LIST partition.
+// listedKey maps one value of a LIST partition to the partition's index.
 type listedKey struct {
-	key   []byte
-	place int
+	key       []byte
+	partition int
 }
 
-// partitionKeys compiles the partitioning, once for each version of the table.
+// partitionKeys returns the compiled partitioning, which is cached per version of the table.
 func (t *Table) partitionKeys() *partitionKeys {
 	return t.Partitioning.compiled.get(func() any { return t.compilePartitions() }).(*partitionKeys)
 }
@@ -59,7 +60,8 @@ func (t *Table) compilePartitions() *partitionKeys {
 // noBound is greater than all partition keys.
 var noBound = []byte{0xFF}
 
-// definedKey is the key of constants in a definition. Below a bound with MAXVALUE are all keys that begin with the values before it.
+// definedKey encodes the constants of a partition definition as a partition key. With MAXVALUE, the result is greater than every
+// key that starts with the preceding values.
 func (k *partitionKeys) definedKey(values PartitionValues) (key []byte, err error) {
 	for i, v := range values {
 		var d datum.Datum
@@ -89,11 +91,11 @@ func (k *partitionKeys) append(key []byte, d datum.Datum, i int) ([]byte, error)
 	if k.types[i] != nil {
 		return datum.AppendKey(key, d, k.types[i])
 	}
-	return appendWhole(key, d), nil
+	return appendInteger(key, d), nil
 }
 
-// appendWhole appends a whole number so that signed and unsigned ones are ordered by value, NULL before all.
-func appendWhole(key []byte, d datum.Datum) []byte {
+// appendInteger appends an order-preserving encoding of a signed or unsigned integer. NULL sorts first.
+func appendInteger(key []byte, d datum.Datum) []byte {
 	const null, negative, positive = 0, 1, 2
 	if d.Kind() == datum.Decimal {
 		n, _ := d.Decimal().Int64()
@@ -110,14 +112,14 @@ func appendWhole(key []byte, d datum.Datum) []byte {
 	return binary.BigEndian.AppendUint64(key, d.Uint64())
 }
 
-// PartitionNumber is the partition key of a whole number that a function gives.
-func PartitionNumber(n int64) []byte { return appendWhole(nil, datum.NewInt64(n)) }
+// PartitionNumber returns the partition key for the result n of a partitioning function.
+func PartitionNumber(n int64) []byte { return appendInteger(nil, datum.NewInt64(n)) }
 
-// NumberOf is the number in such a key.
+// NumberOf is the inverse of PartitionNumber.
 func NumberOf(key []byte) int64 { return int64(binary.BigEndian.Uint64(key[1:])) }
 
-// PartitionKey appends the partition key of a row to dst. values are those of the partitioning columns, TIMESTAMPs in UTC, or the whole
-// number that the function gives.
+// PartitionKey appends a row's partition key to dst. values holds the partitioning columns, with TIMESTAMPs in UTC, or the integer
+// result of the partitioning function.
 func (t *Table) PartitionKey(dst []byte, values []datum.Datum) (_ []byte, err error) {
 	k := t.partitionKeys()
 	for i, d := range values {
@@ -128,7 +130,7 @@ func (t *Table) PartitionKey(dst []byte, values []datum.Datum) (_ []byte, err er
 	return dst, k.err
 }
 
-// Locate is the place of the partition that has the rows with a partition key, -1 if there is none.
+// Locate returns the index of the partition for a partition key, or -1 if there is none.
 func (t *Table) Locate(key []byte) int {
 	k, p := t.partitionKeys(), t.Partitioning
 	switch {
@@ -143,29 +145,30 @@ func (t *Table) Locate(key []byte) int {
 		if !ok {
 			return -1
 		}
-		return k.listed[i].place
+		return k.listed[i].partition
 	case p.Method == PartitionByHash && p.Linear:
-		return linearPlace(uint64(k.number(key)), len(p.Partitions))
+		return linearPartition(uint64(k.number(key)), len(p.Partitions))
 	case p.Method == PartitionByHash:
-		return int(distance(k.number(key)) % uint64(len(p.Partitions)))
+		return int(absUint64(k.number(key)) % uint64(len(p.Partitions)))
 	case p.Linear:
-		return linearPlace(uint64(crc32.ChecksumIEEE(key)), len(p.Partitions))
+		return linearPartition(uint64(crc32.ChecksumIEEE(key)), len(p.Partitions))
 	default:
 		return int(crc32.ChecksumIEEE(key) % uint32(len(p.Partitions)))
 	}
 }
 
-// linearPlace goes by as many low bits as it takes to number the partitions, and by one less where that leads beyond them.
-func linearPlace(hash uint64, partitions int) int {
+// linearPartition implements LINEAR HASH and LINEAR KEY. It masks hash to the number of bits needed to number the partitions, and
+// uses one bit fewer if the result is out of range.
+func linearPartition(hash uint64, partitions int) int {
 	width := bits.Len(uint(partitions - 1))
-	place := int(hash & (1<<width - 1))
-	if place >= partitions {
-		place = int(hash & (1<<(width-1) - 1))
+	index := int(hash & (1<<width - 1))
+	if index >= partitions {
+		index = int(hash & (1<<(width-1) - 1))
 	}
-	return place
+	return index
 }
 
-// number is that in the key of HASH, 0 for NULL. As in MySQL, unsigned numbers beyond the signed ones are negative.
+// number decodes the integer in a HASH partition key; NULL is 0. As in MySQL, unsigned values above MaxInt64 wrap to negative.
 func (k *partitionKeys) number(key []byte) (n int64) {
 	if k.types[0] == nil {
 		if len(key) > 1 {
@@ -177,15 +180,15 @@ func (k *partitionKeys) number(key []byte) (n int64) {
 	return n
 }
 
-// distance is that from zero.
-func distance(n int64) uint64 {
+// absUint64 returns the absolute value of n.
+func absUint64(n int64) uint64 {
 	if n < 0 {
 		return -uint64(n)
 	}
 	return uint64(n)
 }
 
-// LocateRange marks the partitions that have rows with keys from start to before end; a nil end is no bound.
+// LocateRange sets marked[i] for each partition i that may hold keys in [start, end). A nil end is unbounded.
 func (t *Table) LocateRange(start, end []byte, marked []bool) {
 	k, p := t.partitionKeys(), t.Partitioning
 	switch {
@@ -198,7 +201,7 @@ func (t *Table) LocateRange(start, end []byte, marked []bool) {
 	case p.IsList():
 		for _, l := range k.listed {
 			if bytes.Compare(l.key, start) >= 0 && (end == nil || bytes.Compare(l.key, end) < 0) {
-				marked[l.place] = true
+				marked[l.partition] = true
 			}
 		}
 	default:

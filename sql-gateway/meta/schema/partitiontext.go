@@ -11,7 +11,7 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// partitioningText is the end of what SHOW CREATE TABLE prints for a partitioned table, in the comment that MySQL 8 puts it in.
+// partitioningText returns the PARTITION BY clause for SHOW CREATE TABLE, inside a version comment as in MySQL 8.
 func (t *Table) partitioningText() string {
 	p := t.Partitioning
 	if p == nil {
@@ -21,9 +21,9 @@ func (t *Table) partitioningText() string {
 	switch p.Method {
 	case PartitionByRangeColumns, PartitionByListColumns:
 		method, _, _ := strings.Cut(string(p.Method), " ")
-		fmt.Fprintf(&b, "\n/*!50500 PARTITION BY %s  COLUMNS(%s)", method, t.partitionColumnNames(bareName))
+		fmt.Fprintf(&b, "\n/*!50500 PARTITION BY %s  COLUMNS(%s)", method, t.partitionColumnNames(quoteIfNeeded))
 	case PartitionByKey:
-		fmt.Fprintf(&b, "\n/*!50100 PARTITION BY %s (%s)", p.MethodText(), t.partitionColumnNames(bareName))
+		fmt.Fprintf(&b, "\n/*!50100 PARTITION BY %s (%s)", p.MethodText(), t.partitionColumnNames(quoteIfNeeded))
 	default:
 		fmt.Fprintf(&b, "\n/*!50100 PARTITION BY %s (%s)", p.MethodText(), t.PartitionExpression())
 	}
@@ -39,7 +39,7 @@ func (t *Table) partitioningText() string {
 	return b.String() + " */"
 }
 
-// PartitionExpression is what decides about the partition of a row, as information_schema.PARTITIONS has it: columns or the function.
+// PartitionExpression returns the partitioning function or columns, as information_schema.PARTITIONS shows them.
 func (t *Table) PartitionExpression() string {
 	if f := t.Partitioning.Function; f != "" {
 		return f
@@ -47,7 +47,7 @@ func (t *Table) PartitionExpression() string {
 	return t.partitionColumnNames(sqlquote.Identifier)
 }
 
-// partitionColumnNames lists the columns that the statement named: none for KEY ().
+// partitionColumnNames returns the comma-separated partitioning columns, or "" for KEY ().
 func (t *Table) partitionColumnNames(quote func(string) string) string {
 	if t.Partitioning.Implicit {
 		return ""
@@ -61,7 +61,7 @@ func (t *Table) partitionColumnNames(quote func(string) string) string {
 
 func (t *Table) partitionText(i int) string {
 	p := t.Partitioning.Partitions[i]
-	text := "PARTITION " + bareName(p.Name)
+	text := "PARTITION " + quoteIfNeeded(p.Name)
 	switch values := t.PartitionDescription(i); {
 	case t.Partitioning.Method == PartitionByRange && p.Values[0][0].Max:
 		text += " VALUES LESS THAN MAXVALUE"
@@ -79,7 +79,7 @@ func (t *Table) partitionText(i int) string {
 	return text + " ENGINE = InnoDB"
 }
 
-// PartitionDescription are the values of a partition in the words of its definition, empty for HASH and KEY.
+// PartitionDescription returns the bound or the value list of partition i as SQL text. It is empty for HASH and KEY.
 func (t *Table) PartitionDescription(i int) string {
 	types := t.partitionTypes()
 	var list []string
@@ -93,7 +93,7 @@ func (t *Table) PartitionDescription(i int) string {
 			text = "(" + text + ")"
 		}
 		if t.Partitioning.Method == PartitionByList && values[0].Null {
-			list = append([]string{text}, list...) // as MySQL has it
+			list = append([]string{text}, list...) // MySQL lists NULL first
 			continue
 		}
 		list = append(list, text)
@@ -114,7 +114,7 @@ func (v PartitionValue) text(ft *tipb.FieldType) string {
 	}
 }
 
-// reservedWords are those that names can only be in backticks.
+// reservedWords reports for each keyword whether it must be quoted when used as an identifier.
 var reservedWords = sync.OnceValue(func() map[string]bool {
 	out := make(map[string]bool)
 	for _, k := range parser.Keywords {
@@ -123,8 +123,8 @@ var reservedWords = sync.OnceValue(func() map[string]bool {
 	return out
 })
 
-// bareName quotes an identifier only where that is needed, as MySQL does inside of PARTITION BY.
-func bareName(name string) string {
+// quoteIfNeeded quotes an identifier only if necessary, as MySQL does in PARTITION BY.
+func quoteIfNeeded(name string) string {
 	plain := strings.Trim(name, "0123456789") != "" && !reservedWords()[strings.ToUpper(name)]
 	for _, r := range name {
 		plain = plain && (r == '_' || r == '$' || r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r > 127)

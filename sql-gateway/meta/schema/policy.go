@@ -12,8 +12,8 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// Policy is a placement policy: how many replicas the tables have that name it, where, and where they are led. Package placement reads the
-// texts. Immutable once published.
+// Policy is a placement policy. It sets the number and location of a table's replicas and the location of their leaders. Package
+// placement parses the option texts. A Policy is immutable once published.
 type Policy struct {
 	ID                  int64  `json:"id"`
 	Name                string `json:"name"`
@@ -23,16 +23,16 @@ type Policy struct {
 	Constraints         string `json:"constraints,omitempty"`
 	LeaderConstraints   string `json:"leader_constraints,omitempty"`
 	FollowerConstraints string `json:"follower_constraints,omitempty"`
-	Followers           uint64 `json:"followers,omitempty"` // 0: as many as others have
+	Followers           uint64 `json:"followers,omitempty"` // 0 means the cluster's default
 	LearnerConstraints  string `json:"learner_constraints,omitempty"`
 	Learners            uint64 `json:"learners,omitempty"`
 	SurvivalPreferences string `json:"survival_preferences,omitempty"`
 }
 
-// PolicyProperty is what gateways have to know that read policies.
+// PolicyProperty is the name of the table property that a gateway must support to read placement policies.
 const PolicyProperty = "placement policies"
 
-// Errors of TiDB.
+// TiDB's error codes.
 const (
 	codePolicyOptions = 8237
 	codePolicyExists  = 8238
@@ -64,7 +64,7 @@ func tidbError(code uint16, format string, args ...any) error {
 	return &mysql.SQLError{Code: code, State: mysql.DefaultMySQLState, Message: fmt.Sprintf(format, args...)}
 }
 
-// NewPolicy makes the policy that options describe.
+// NewPolicy builds a policy from the options of CREATE or ALTER PLACEMENT POLICY.
 func NewPolicy(name string, options []*ast.PlacementOption) (*Policy, error) {
 	if err := checkName(name); err != nil {
 		return nil, err
@@ -106,7 +106,7 @@ func NewPolicy(name string, options []*ast.PlacementOption) (*Policy, error) {
 			return nil, NotSupported("this option of a placement policy")
 		}
 	}
-	if voters > 0 { // the leader and its followers
+	if voters > 0 { // VOTERS counts the leader and its followers
 		if p.Followers > 0 && p.Followers != voters-1 {
 			return nil, InvalidPolicy("VOTERS and FOLLOWERS contradict each other")
 		}
@@ -115,7 +115,7 @@ func NewPolicy(name string, options []*ast.PlacementOption) (*Policy, error) {
 	return p, nil
 }
 
-// Settings are the options of a policy as SHOW PLACEMENT has them.
+// Settings formats the policy's options for SHOW PLACEMENT.
 func (p *Policy) Settings() string {
 	var out []string
 	text := func(name, value string) {
@@ -145,7 +145,7 @@ func CreatePolicyText(p *Policy) string {
 	return "CREATE PLACEMENT POLICY " + sqlquote.Identifier(p.Name) + " " + p.Settings()
 }
 
-// policyText is the part of SHOW CREATE TABLE and SHOW CREATE DATABASE, as TiDB writes it.
+// policyText returns the PLACEMENT POLICY option for SHOW CREATE TABLE and SHOW CREATE DATABASE, in TiDB's format.
 func policyText(name string) string {
 	if name == "" {
 		return ""
@@ -153,7 +153,7 @@ func policyText(name string) string {
 	return " /*T![placement] PLACEMENT POLICY=" + sqlquote.Identifier(name) + " */"
 }
 
-// PolicyOption is the name that an option PLACEMENT POLICY gives: DEFAULT is none.
+// PolicyOption returns the policy name in the value of a PLACEMENT POLICY option, or "" for DEFAULT.
 func PolicyOption(value string) string {
 	if strings.EqualFold(value, "default") {
 		return ""
@@ -161,7 +161,7 @@ func PolicyOption(value string) string {
 	return value
 }
 
-// PolicyNames are the placement policies that a table and its partitions name.
+// PolicyNames returns the names of the placement policies of the table and its partitions.
 func (t *Table) PolicyNames() (names []string) {
 	if t.Placement != "" {
 		names = append(names, t.Placement)
@@ -176,7 +176,7 @@ func (t *Table) PolicyNames() (names []string) {
 	return names
 }
 
-// PolicyOf names the placement policy of the rows with one of the table's physical ids; empty: they have none.
+// PolicyOf returns the name of the placement policy that applies to one of the table's physical IDs, or "" if there is none.
 func (t *Table) PolicyOf(physical int64) string {
 	if t.Partitioning != nil {
 		for _, p := range t.Partitioning.Partitions {
@@ -188,7 +188,7 @@ func (t *Table) PolicyOf(physical int64) string {
 	return t.Placement
 }
 
-// KeepPolicies has the table and its partitions forget the placement policies that keep does not want.
+// KeepPolicies removes from the table and its partitions the placement policies for which keep returns false.
 func (t *Table) KeepPolicies(keep func(name string) bool) {
 	if !keep(t.Placement) {
 		t.Placement = ""
@@ -205,10 +205,10 @@ func (t *Table) KeepPolicies(keep func(name string) bool) {
 	}
 }
 
-// Policy finds a placement policy, nil if there is none.
+// Policy returns the named placement policy, or nil.
 func (s *Snapshot) Policy(name string) *Policy { return s.policies[strings.ToLower(name)] }
 
-// Policies lists the placement policies by name.
+// Policies returns all placement policies, sorted by name.
 func (s *Snapshot) Policies() []*Policy {
 	return slices.SortedFunc(maps.Values(s.policies), func(a, b *Policy) int { return strings.Compare(a.Name, b.Name) })
 }
@@ -223,7 +223,7 @@ func (s *Snapshot) PutPolicy(p *Policy) {
 	s.policies = all
 }
 
-// DropPolicy forgets a placement policy. One that a database or table names is still in use: see PolicyInUse.
+// DropPolicy removes a placement policy. It returns PolicyInUse if a database, table or partition uses the policy.
 func (s *Snapshot) DropPolicy(p *Policy) error {
 	for _, db := range s.Databases() {
 		if strings.EqualFold(db.Placement, p.Name) {
@@ -239,7 +239,7 @@ func (s *Snapshot) DropPolicy(p *Policy) error {
 	return nil
 }
 
-// CheckPolicy refuses the names of placement policies that there are not; "" is none.
+// CheckPolicy returns an error if a named placement policy does not exist. It ignores empty names.
 func (s *Snapshot) CheckPolicy(names ...string) error {
 	for _, name := range names {
 		if name != "" && s.Policy(name) == nil {

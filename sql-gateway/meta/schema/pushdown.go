@@ -7,22 +7,26 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 )
 
-// rowIDColumn is the column id of the hidden row id in requests.
+// rowIDColumn is the column ID of the hidden row ID in coprocessor requests.
 const rowIDColumn = -1
 
-// PhysicalID stands, among offsets of columns, for the physical table id in a row's key: it tells the partition.
+// PhysicalID is a pseudo column offset. It selects the physical table ID in a row's key, which identifies the partition.
 const PhysicalID = -2
 
-// physicalIDColumn is its column id in requests, as TiDB has it.
+// physicalIDColumn is the column ID of PhysicalID in coprocessor requests, as in TiDB.
 const physicalIDColumn = -3
 
-// ColumnInfo describes a column to the stores; off is -1 for the hidden row id, or PhysicalID.
+// ColumnInfo describes a column for coprocessor requests. off is a column offset, -1 for the hidden row ID, or PhysicalID.
 func (t *Table) ColumnInfo(off int) *tipb.ColumnInfo {
 	if off == PhysicalID {
-		return &tipb.ColumnInfo{ColumnId: physicalIDColumn, Tp: column.TypeLongLong, ColumnLen: 20, Flag: column.FlagNotNull, Collation: -63}
+		return &tipb.ColumnInfo{
+			ColumnId: physicalIDColumn, Tp: column.TypeLongLong, ColumnLen: 20, Flag: column.FlagNotNull, Collation: -63,
+		}
 	}
 	if off < 0 {
-		return &tipb.ColumnInfo{ColumnId: rowIDColumn, Tp: column.TypeLongLong, ColumnLen: 20, Flag: column.FlagNotNull, Collation: -63, PkHandle: true}
+		return &tipb.ColumnInfo{
+			ColumnId: rowIDColumn, Tp: column.TypeLongLong, ColumnLen: 20, Flag: column.FlagNotNull, Collation: -63, PkHandle: true,
+		}
 	}
 	c := t.Columns[off]
 	return &tipb.ColumnInfo{
@@ -31,7 +35,8 @@ func (t *Table) ColumnInfo(off int) *tipb.ColumnInfo {
 	}
 }
 
-// PrimaryIDs are the ids of the columns of a clustered key that is no integer: what a scan has to decode from the key.
+// PrimaryIDs returns the column IDs of a common handle, which a scan must decode from the row key. It returns nil for an integer
+// handle.
 func (t *Table) PrimaryIDs() []int64 {
 	if !t.CommonHandle {
 		return nil
@@ -43,17 +48,18 @@ func (t *Table) PrimaryIDs() []int64 {
 	return ids
 }
 
-// AnalyzeSubject is what ANALYZE looks at: all columns of the rows but those of long values, and the indexes of several columns. inputs are
-// the columns that others are computed of, whose values are wanted even if they are long: those stand behind the others.
+// AnalyzeSubject returns what ANALYZE collects statistics on: all stored columns except long ones (see IsLong), and the
+// multi-column indexes. inputs are the offsets of the columns that generated columns are computed from. Long columns among them are
+// read too, and come after the others.
 func (t *Table) AnalyzeSubject(inputs []int) *statistics.Subject {
 	s := &statistics.Subject{Primary: t.PrimaryIDs()}
-	place := make(map[int]int64, len(t.Columns))
+	position := make(map[int]int64, len(t.Columns))
 	add := func(off int) {
 		s.Columns, s.Types = append(s.Columns, t.ColumnInfo(off)), append(s.Types, t.Columns[off].Type)
 	}
 	for off, c := range t.Columns {
 		if !IsLong(c.Type) && !c.IsVirtual() {
-			place[off] = int64(len(s.Columns))
+			position[off] = int64(len(s.Columns))
 			add(off)
 		}
 	}
@@ -65,7 +71,7 @@ func (t *Table) AnalyzeSubject(inputs []int) *statistics.Subject {
 	for _, ix := range t.Indexes {
 		k := statistics.KeySubject{ID: ix.ID}
 		for _, c := range ix.Columns {
-			at, ok := place[c.Offset]
+			at, ok := position[c.Offset]
 			if !ok || c.Length >= 0 {
 				break
 			}
@@ -78,8 +84,8 @@ func (t *Table) AnalyzeSubject(inputs []int) *statistics.Subject {
 	return s
 }
 
-// IsLong tells the types whose values ANALYZE does not look at: nobody compares them, and a sample of them takes much memory. TEXT is none of
-// them, as many tables have titles and addresses in it.
+// IsLong reports whether ANALYZE skips columns of this type. Such values are rarely compared, and sampling them needs much memory.
+// TEXT is not skipped, because many tables use it for titles and addresses.
 func IsLong(ft *tipb.FieldType) bool {
 	switch ft.Tp {
 	case column.TypeJSON, column.TypeMedBlob, column.TypeLongBlob:
@@ -90,5 +96,5 @@ func IsLong(ft *tipb.FieldType) bool {
 	return false
 }
 
-// binaryCollation is MySQL's id of the collation of byte strings; types have it negated in the new framework of collations.
+// binaryCollation is MySQL's ID of the binary collation. Field types negate it under TiDB's new collation framework.
 const binaryCollation = 63

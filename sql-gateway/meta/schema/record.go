@@ -8,52 +8,61 @@ import (
 	"unicode/utf8"
 )
 
-// property is something that a table may have, and that a release has to know to read and write its rows rightly. A release that does
-// not know it would lose the property with its next change of the table, or write rows that break it.
+// property is a table feature that a release must support to read and write the table correctly. A release without it would drop
+// the feature in its next change of the table, or write rows that violate it.
 type property struct {
-	name string // as an error of a later release's table names it; stored, so it never changes
+	name string // stored and shown in errors, so it must never change
 	has  func(*Table) bool
-	// plain: tables with it are stored as others are. Gateways of the first release misread them.
-	plain bool
+	// unguarded is true if the property does not cause the guarded format of TableRecord. Gateways of the first release misread
+	// such tables.
+	unguarded bool
 }
 
-// properties are those that came after the first release, in their order. None may be removed.
+// properties lists the features added after the first release, oldest first. Entries must never be removed.
 var properties = []property{
 	{name: "DDL jobs", has: func(t *Table) bool { return t.JobID != 0 }},
 	{name: "CHECK OPTION of views", has: func(t *Table) bool { return t.View != nil && t.View.CheckOption != "" }},
 	{name: "foreign keys", has: (*Table).InForeignKey},
 	{name: "partitions", has: func(t *Table) bool { return t.Partitioning != nil }},
 	{name: "FULLTEXT indexes", has: func(t *Table) bool { return len(t.Fulltext) > 0 }},
-	{name: "generated columns", has: func(t *Table) bool { return t.someColumn(func(c *Column) bool { return c.Generated != nil }) }},
-	{name: "expressions as defaults", has: func(t *Table) bool { return t.someColumn(func(c *Column) bool { return c.DefaultGenerated != "" }) }},
+	{name: "generated columns", has: func(t *Table) bool { return t.anyColumn(func(c *Column) bool { return c.Generated != nil }) }},
+	{name: "expressions as defaults", has: func(t *Table) bool {
+		return t.anyColumn(func(c *Column) bool { return c.DefaultGenerated != "" })
+	}},
 	{name: "CHECK constraints", has: func(t *Table) bool { return len(t.Checks) > 0 }},
 	{name: "LINEAR partitions", has: func(t *Table) bool { return t.Partitioning != nil && t.Partitioning.Linear }},
 	{name: "triggers", has: func(t *Table) bool { return len(t.Triggers) > 0 }},
-	{name: "AUTO_RANDOM", has: func(t *Table) bool { return t.someColumn(func(c *Column) bool { return c.AutoRandom != nil }) }},
+	{name: "AUTO_RANDOM", has: func(t *Table) bool { return t.anyColumn(func(c *Column) bool { return c.AutoRandom != nil }) }},
 	{name: "TTL", has: func(t *Table) bool { return t.TTL != nil }},
 	{name: "LOCK TABLES", has: func(t *Table) bool { return len(t.Locks) > 0 }},
 	{name: "DISABLE KEYS", has: func(t *Table) bool { return len(t.Deferred) > 0 }},
 	{name: "multi-valued indexes", has: func(t *Table) bool { return len(t.Arrays) > 0 }},
 	{name: "users", has: func(t *Table) bool { return t.ID == UsersGuardID }},
-	{name: "later character sets and collations", has: func(t *Table) bool { return t.someColumn(hasLaterCollation) }, plain: true},
-	{name: "binary defaults", has: func(t *Table) bool { return t.someColumn(func(c *Column) bool { return !utf8.ValidString(c.Default) }) }, plain: true},
-	{name: "binary log", has: func(*Table) bool { return false }, plain: true}, // gateways that know it note statements there
+	{name: "later character sets and collations", unguarded: true, has: func(t *Table) bool {
+		return t.anyColumn(hasLaterCollation)
+	}},
+	{name: "binary defaults", unguarded: true, has: func(t *Table) bool {
+		return t.anyColumn(func(c *Column) bool { return !utf8.ValidString(c.Default) })
+	}},
+	{name: "binary log", has: func(*Table) bool { return false }, unguarded: true}, // gateways with it log their DDL statements
 	{name: PolicyProperty, has: func(t *Table) bool { return len(t.PolicyNames()) > 0 || t.ID == PoliciesGuardID }},
-	{name: "invisible columns", has: func(t *Table) bool { return t.someColumn(func(c *Column) bool { return c.Invisible }) }},
+	{name: "invisible columns", has: func(t *Table) bool { return t.anyColumn(func(c *Column) bool { return c.Invisible }) }},
 	{name: "collations of expressions", has: (*Table).hasExprCollation},
 }
 
-// registeredKnow is how many of the properties all gateways know that register in the cluster, and do not say which ones they do.
-const registeredKnow = 18
+// registeredPropertyCount is the number of properties supported by gateways that register in the cluster but do not advertise their
+// properties.
+const registeredPropertyCount = 18
 
-// firstCollations are those that the first release has, by id.
+// firstCollations lists the IDs of the collations that the first release supports.
 var firstCollations = []int32{11, 28, 33, 45, 46, 47, 63, 65, 83, 87, 192, 224, 255, 309}
 
 func hasLaterCollation(c *Column) bool {
 	return !slices.Contains(firstCollations, max(c.Type.Collate, -c.Type.Collate))
 }
 
-// Properties names what this release knows of tables, and the first one does not. Gateways tell it each other.
+// Properties returns the names of the table features that this release supports beyond the first release. Gateways advertise them
+// to each other.
 func Properties() []string {
 	names := make([]string, len(properties))
 	for i, p := range properties {
@@ -62,10 +71,10 @@ func Properties() []string {
 	return names
 }
 
-// RegisteredProperties are those of gateways that register in the cluster, and tell none.
-func RegisteredProperties() []string { return Properties()[:registeredKnow] }
+// RegisteredProperties returns the properties assumed for a gateway that registers in the cluster but advertises none.
+func RegisteredProperties() []string { return Properties()[:registeredPropertyCount] }
 
-// Needs names what a gateway has to know to read and write the rows of a table rightly.
+// Needs returns the properties that a gateway must support to read and write the table correctly.
 func (t *Table) Needs() (needs []string) {
 	for _, p := range properties {
 		if p.has(t) {
@@ -75,22 +84,23 @@ func (t *Table) Needs() (needs []string) {
 	return needs
 }
 
-// GuardedNeeds are the needs without which a gateway fails to read the table's record.
+// GuardedNeeds returns the subset of Needs without which a gateway fails to decode the table's record.
 func (t *Table) GuardedNeeds() (needs []string) {
 	for _, p := range properties {
-		if !p.plain && p.has(t) {
+		if !p.unguarded && p.has(t) {
 			needs = append(needs, p.name)
 		}
 	}
 	return needs
 }
 
-// TableRecord is a table as it is stored: the JSON of Table, which the first release reads. A table with properties is stored in a guarded
-// form instead. Releases that do not know that form fail to decode it; this one refuses a table with properties that it does not know.
+// TableRecord is the stored form of a table. Normally it is the JSON of Table, which the first release can read. A table with
+// GuardedNeeds is stored as a guardedTable instead. Releases that predate that format fail to decode it, and later ones reject a
+// table that needs a property they do not support.
 type TableRecord struct{ *Table }
 
 type guardedTable struct {
-	// ID is a text here, and a number in Table: so the first release cannot take the one for the other.
+	// ID is a string here but a number in Table, so the first release fails to decode this format as a Table.
 	ID    string   `json:"id"`
 	Needs []string `json:"needs"`
 	Table *Table   `json:"table"`
@@ -124,14 +134,15 @@ func (r *TableRecord) UnmarshalJSON(b []byte) error {
 		return slices.ContainsFunc(properties, func(p property) bool { return p.name == name })
 	})
 	if len(unknown) > 0 {
-		return fmt.Errorf("table %s needs a later release, which knows: %s", r.Name, strings.Join(unknown, ", "))
+		return fmt.Errorf("table %s requires a later release that supports: %s", r.Name, strings.Join(unknown, ", "))
 	}
 	return nil
 }
 
-// UsersGuardID is that of a record among the tables, in no database. Releases without users fail to read it: they would let everybody in as root.
+// UsersGuardID is the ID of a guard record, a table record that belongs to no database. Releases without user accounts fail to
+// decode it. Otherwise they would accept every client as root.
 const UsersGuardID = 1
 
-// PoliciesGuardID is that of another one, as long as there are placement policies: releases without them would drop the policy of a database with
-// its next change.
+// PoliciesGuardID is the ID of a guard record that exists while there are placement policies. Releases without policies fail to
+// decode it. Otherwise they would drop a database's policy in their next change of the database.
 const PoliciesGuardID = 2

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The first release reads tables that have nothing it does not know.
+// A table without later features is stored in the format that the first release reads.
 func TestPlainTableRecord(t *testing.T) {
 	table := &Table{ID: 107, Name: "t", IntHandle: -1}
 	plain, err := json.Marshal(table)
@@ -33,7 +33,7 @@ func TestTableRecordOfLaterRelease(t *testing.T) {
 	}
 	err = json.Unmarshal(record, new(TableRecord))
 	if err == nil || !strings.Contains(err.Error(), "orders") || !strings.Contains(err.Error(), "telepathy") {
-		t.Errorf("a table with an unknown property: %v, want an error with both names", err)
+		t.Errorf("decoding a table with an unknown property: got %v, want an error that names the table and the property", err)
 	}
 	if err := json.Unmarshal(record, new(Table)); err == nil {
 		t.Error("the first release would misread the table")

@@ -13,26 +13,26 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// ResourceGroup says what the statements of its sessions may use, as in TiDB. Immutable once published.
+// ResourceGroup limits the resources that the statements of its sessions may use, as in TiDB. It is immutable once published.
 type ResourceGroup struct {
 	ID   int64  `json:"id"`
 	Name string `json:"name"`
-	// RUPerSec bounds the request units of a second in the whole cluster; 0 is no bound.
+	// RUPerSec is the cluster-wide limit in request units per second; 0 means unlimited.
 	RUPerSec uint64 `json:"ru_per_sec,omitempty"`
 	// Priority is one of ast.LowPriorityValue, MediumPriorityValue and HighPriorityValue.
 	Priority uint64 `json:"priority"`
-	// Burstable: RUPerSec is no bound while nobody else needs the processors.
+	// Burstable lets the group exceed RUPerSec while no other group runs statements on the gateway.
 	Burstable bool `json:"burstable,omitempty"`
-	// QueryLimit bounds each statement; nil: nothing does.
+	// QueryLimit limits each statement; nil means no limit.
 	QueryLimit *QueryLimit `json:"query_limit,omitempty"`
-	// Background are the kinds of tasks that make room for all statements: some of backgroundTasks. Only the default group has any.
+	// Background lists the task types, from backgroundTasks, that yield to all statements. Only the default group can set it.
 	Background []string `json:"background,omitempty"`
 }
 
-// The kinds of background tasks.
+// Background task types.
 const (
-	TaskDDL   = "ddl"   // rows that are read and written for ALTER TABLE and CREATE INDEX
-	TaskStats = "stats" // statistics that are collected unasked
+	TaskDDL   = "ddl"   // backfills of ALTER TABLE and CREATE INDEX
+	TaskStats = "stats" // automatic statistics collection
 
 	TaskBackup = "br"        // BACKUP and RESTORE
 	TaskImport = "lightning" // IMPORT INTO
@@ -40,16 +40,17 @@ const (
 
 var backgroundTasks = []string{TaskDDL, TaskStats, TaskBackup, TaskImport}
 
-// QueryLimit says from when on a statement is a runaway query, and what is done about it. A bound of 0 is none.
+// QueryLimit defines the thresholds at which a statement is a runaway query, and the action to take. A threshold of 0 is disabled.
 type QueryLimit struct {
 	ExecElapsed   time.Duration `json:"exec_elapsed,omitempty"`
 	ProcessedKeys int64         `json:"processed_keys,omitempty"`
 	RU            int64         `json:"ru,omitempty"`
 	Action        string        `json:"action"`                 // as in SQL
-	SwitchGroup   string        `json:"switch_group,omitempty"` // of SWITCH_GROUP
-	// Watch is what a RunawayWatch of a runaway query knows others by; empty: there will be none.
+	SwitchGroup   string        `json:"switch_group,omitempty"` // the target of SWITCH_GROUP
+	// Watch is the match type (EXACT, SIMILAR or PLAN) of the RunawayWatch created for a runaway query. If it is empty, no watch is
+	// created.
 	Watch string `json:"watch,omitempty"`
-	// WatchTime is how long that holds; 0: until somebody removes it.
+	// WatchTime is how long the watch lasts; 0 means until it is removed.
 	WatchTime time.Duration `json:"watch_time,omitempty"`
 }
 
@@ -61,13 +62,13 @@ const (
 	ActionSwitchGroup = "SWITCH_GROUP"
 )
 
-// DefaultResourceGroup is the name of the group of sessions that have no other. It always exists.
+// DefaultResourceGroup names the group of sessions that are not assigned to another one. It always exists.
 const DefaultResourceGroup = "default"
 
-// resourceGroupNameMax is the length of a name in bytes.
+// resourceGroupNameMax is the maximum length of a name in bytes.
 const resourceGroupNameMax = 32
 
-// Errors of TiDB.
+// TiDB's error codes.
 const (
 	codeResourceGroupExists  = 8248
 	codeResourceGroupMissing = 8249
@@ -83,15 +84,16 @@ func NoSuchResourceGroup(name string) error {
 	return tidbError(codeResourceGroupMissing, "Unknown resource group '%s'", name)
 }
 
-// NewResourceGroup makes a group without limits.
+// NewResourceGroup returns a group without limits.
 func NewResourceGroup(name string) (*ResourceGroup, error) {
 	if name == "" || strings.HasSuffix(name, " ") || len(name) > resourceGroupNameMax {
-		return nil, tidbError(mysql.ErrUnknown, "the name of a resource group has 1 to %d bytes and does not end with a space", resourceGroupNameMax)
+		return nil, tidbError(mysql.ErrUnknown,
+			"a resource group name must be 1 to %d bytes long and must not end with a space", resourceGroupNameMax)
 	}
 	return &ResourceGroup{Name: name, Priority: ast.MediumPriorityValue, Burstable: strings.EqualFold(name, DefaultResourceGroup)}, nil
 }
 
-// With gives the group with other options; those that are not named stay.
+// With returns a copy of the group with the options applied. Other settings are unchanged.
 func (g *ResourceGroup) With(options []*ast.ResourceGroupOption) (*ResourceGroup, error) {
 	out := *g
 	for _, o := range options {
@@ -183,7 +185,7 @@ func (l *QueryLimit) setWatch(o *ast.ResourceGroupRunawayWatchOption) (err error
 	return nil
 }
 
-// readBackground reads BACKGROUND = (TASK_TYPES = 'ddl,stats').
+// readBackground parses BACKGROUND = (TASK_TYPES = 'ddl,stats').
 func readBackground(options []*ast.ResourceGroupBackgroundOption) (tasks []string, err error) {
 	for _, o := range options {
 		if o.Type != ast.BackgroundOptionTaskNames {
@@ -203,7 +205,7 @@ func readBackground(options []*ast.ResourceGroupBackgroundOption) (tasks []strin
 	return tasks, nil
 }
 
-// BackgroundText prints the background tasks with their texts in quotes of the given kind; empty for none.
+// BackgroundText formats the TASK_TYPES option with the given quote character, or returns "" if there are no background tasks.
 func (g *ResourceGroup) BackgroundText(quote string) string {
 	if len(g.Background) == 0 {
 		return ""
@@ -211,7 +213,7 @@ func (g *ResourceGroup) BackgroundText(quote string) string {
 	return "TASK_TYPES=" + quote + strings.Join(g.Background, ",") + quote
 }
 
-// Rate is RU_PER_SEC as TiDB shows it.
+// Rate formats RU_PER_SEC as TiDB does.
 func (g *ResourceGroup) Rate() string {
 	if g.RUPerSec == 0 {
 		return "UNLIMITED"
@@ -219,10 +221,10 @@ func (g *ResourceGroup) Rate() string {
 	return fmt.Sprint(g.RUPerSec)
 }
 
-// PriorityName is PRIORITY as SQL has it.
+// PriorityName returns the SQL keyword for the group's priority.
 func (g *ResourceGroup) PriorityName() string { return ast.PriorityValueToName(g.Priority) }
 
-// Text prints the limit with the options separated by sep and texts in quotes of the given kind.
+// Text formats the limit's options, separated by sep and with strings enclosed in quote.
 func (l *QueryLimit) Text(sep, quote string) string {
 	if l == nil {
 		return ""
@@ -267,10 +269,10 @@ func CreateResourceGroupText(g *ResourceGroup) string {
 	return text
 }
 
-// HasResourceGroups reports whether somebody has made or altered a resource group.
+// HasResourceGroups reports whether any resource group is stored: one was created, or the default group was altered.
 func (s *Snapshot) HasResourceGroups() bool { return len(s.resourceGroups) > 0 }
 
-// ResourceGroup finds a resource group, nil if there is none.
+// ResourceGroup returns the named resource group, or nil.
 func (s *Snapshot) ResourceGroup(name string) *ResourceGroup {
 	if g := s.resourceGroups[strings.ToLower(name)]; g != nil {
 		return g
@@ -281,10 +283,10 @@ func (s *Snapshot) ResourceGroup(name string) *ResourceGroup {
 	return nil
 }
 
-// defaultResourceGroup is that of a cluster in which nobody has altered it.
+// defaultResourceGroup is the definition of the default group until it is altered.
 var defaultResourceGroup = &ResourceGroup{Name: DefaultResourceGroup, Priority: ast.MediumPriorityValue, Burstable: true}
 
-// ResourceGroups lists the resource groups by name.
+// ResourceGroups returns all resource groups, sorted by name.
 func (s *Snapshot) ResourceGroups() []*ResourceGroup {
 	all := slices.Collect(maps.Values(s.resourceGroups))
 	if s.resourceGroups[DefaultResourceGroup] == nil {

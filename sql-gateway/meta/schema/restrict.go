@@ -1,9 +1,10 @@
 package schema
 
-// Restrict gives a schema without the databases and tables that the functions leave out.
+// Restrict returns a snapshot with only the databases and tables for which withDB and withTable return true.
 func (s *Snapshot) Restrict(withDB func(name string) bool, withTable func(*Table) bool) *Snapshot {
 	out := NewSnapshot()
-	out.Version, out.routines, out.policies, out.resourceGroups, out.watches = s.Version, s.routines, s.policies, s.resourceGroups, s.watches
+	out.Version, out.routines, out.policies = s.Version, s.routines, s.policies
+	out.resourceGroups, out.watches = s.resourceGroups, s.watches
 	for key, db := range s.dbs {
 		if !withDB(db.Name) {
 			continue

@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// Kinds of routines beside EventKind, as errors name them.
+// Values of Routine.Kind, besides EventKind. Error messages use the same words.
 const (
 	ProcedureKind = "PROCEDURE"
 	FunctionKind  = "FUNCTION"
@@ -25,23 +25,24 @@ type Routine struct {
 	DB   string `json:"-"`
 	Name string `json:"name"`
 	Kind string `json:"kind"`
-	// ParamText and Body are as they were written.
+	// ParamText and Body are the original source text.
 	ParamText string         `json:"param_text"`
 	Params    []RoutineParam `json:"params,omitempty"`
-	// Returns is the type of a function's result, ReturnText as it was written.
+	// Returns is a function's result type, and ReturnText is its original source text.
 	Returns    *tipb.FieldType `json:"returns,omitempty"`
 	ReturnText string          `json:"return_text,omitempty"`
 	Body       string          `json:"body"`
 	Traits
 	Origin
 	Modified int64 `json:"modified"` // unix microseconds
-	// Granted is true if privileges on it are granted. Routines of older releases are also their definers'.
+	// Granted is true if only grants control access to the routine. It is false for routines created by older releases, whose
+	// definers have all privileges on them implicitly.
 	Granted bool `json:"granted,omitempty"`
-	// Schedule is that of an event; nil for others.
+	// Schedule is nil unless the routine is an event.
 	Schedule *Schedule `json:"schedule,omitempty"`
 }
 
-// RoutineParam is a parameter.
+// RoutineParam is a parameter of a procedure or function.
 type RoutineParam struct {
 	Mode string          `json:"mode"` // IN, OUT or INOUT
 	Name string          `json:"name"`
@@ -56,19 +57,19 @@ type Traits struct {
 	Comment       string `json:"comment,omitempty"`
 }
 
-// routineKey finds a routine: its database and name are in lower case.
+// routineKey is the map key of a routine. db and name are in lower case.
 type routineKey struct{ db, kind, name string }
 
 func (r *Routine) key() routineKey {
 	return routineKey{strings.ToLower(r.DB), r.Kind, strings.ToLower(r.Name)}
 }
 
-// Routine finds a procedure or function; nil if there is none.
+// Routine returns the routine with the given kind and name, or nil.
 func (s *Snapshot) Routine(kind, db, name string) *Routine {
 	return s.routines[routineKey{strings.ToLower(db), kind, strings.ToLower(name)}]
 }
 
-// Routines lists the routines of a database by name.
+// Routines returns the routines of a database, sorted by name.
 func (s *Snapshot) Routines(db string) (list []*Routine) {
 	for _, r := range s.routines {
 		if strings.EqualFold(r.DB, db) {
@@ -81,6 +82,7 @@ func (s *Snapshot) Routines(db string) (list []*Routine) {
 	return list
 }
 
+// PutRoutine adds or replaces a routine.
 func (s *Snapshot) PutRoutine(r *Routine) {
 	s.routines = maps.Clone(s.routines)
 	if s.routines == nil {
@@ -118,13 +120,13 @@ func CreateRoutineText(r *Routine) string {
 	return b.String() + "\n" + r.Body
 }
 
-// DropRoutine forgets a routine.
+// DropRoutine removes a routine.
 func (s *Snapshot) DropRoutine(r *Routine) {
 	s.routines = maps.Clone(s.routines)
 	delete(s.routines, r.key())
 }
 
-// SetRoutines gives a new schema its routines.
+// SetRoutines replaces all routines of a snapshot that is not yet published.
 func (s *Snapshot) SetRoutines(list []*Routine) {
 	s.routines = make(map[routineKey]*Routine, len(list))
 	for _, r := range list {

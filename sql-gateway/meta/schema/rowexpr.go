@@ -13,25 +13,37 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// TypeExpr gives the type of an expression over the columns of a table, to whose definition it is to belong. Catalogs are given one: they
-// know no functions.
+// TypeExpr infers the type of an expression in the definition of table t. The catalog receives it as a callback, because neither it
+// nor this package knows the SQL functions.
 type TypeExpr func(t *Table, text, collation string) (*tipb.FieldType, error)
 
-// exprErrors are MySQL's codes and texts by place. The parser has only some of them.
+// exprErrors holds MySQL's error codes and messages for one exprContext. The parser defines only some of them.
 type exprErrors struct {
 	function, named, variable uint16
-	whose                     string // of errors that name the expression
-	clause                    string // of error 1054
+	format                    string // message format for a disallowed function; takes the object's name
+	clause                    string // clause name in error 1054 (unknown column)
 }
 
-var placeErrors = [...]exprErrors{
-	inGenerated: {mysql.ErrGeneratedColumnFunctionIsNotAllowed, 3763, 3772, "Expression of generated column '%s' contains a disallowed function", "generated column function"},
-	inDefault:   {3769, 3770, 3772, "Default value expression of column '%s' contains a disallowed function", "default value expression"},
-	inCheck:     {3815, 3814, 3816, "An expression of a check constraint '%s' contains disallowed function", ""},
-	inIndex:     {mysql.ErrFunctionalIndexFunctionIsNotAllowed, mysql.ErrFunctionalIndexFunctionIsNotAllowed, 3772, "Expression of functional index '%s' contains a disallowed function", "functional index"},
+var contextErrors = [...]exprErrors{
+	inGenerated: {
+		mysql.ErrGeneratedColumnFunctionIsNotAllowed, 3763, 3772,
+		"Expression of generated column '%s' contains a disallowed function", "generated column function",
+	},
+	inDefault: {
+		3769, 3770, 3772,
+		"Default value expression of column '%s' contains a disallowed function", "default value expression",
+	},
+	inCheck: {
+		3815, 3814, 3816,
+		"An expression of a check constraint '%s' contains disallowed function", "",
+	},
+	inIndex: {
+		mysql.ErrFunctionalIndexFunctionIsNotAllowed, mysql.ErrFunctionalIndexFunctionIsNotAllowed, 3772,
+		"Expression of functional index '%s' contains a disallowed function", "functional index",
+	},
 }
 
-// Codes of MySQL for CHECK constraints and expressions as defaults.
+// MySQL's error codes, name parts and limits for expressions in table definitions.
 const (
 	codeDependentByDefault  = 3766
 	codeDefaultNonPrior     = 3767
@@ -57,9 +69,10 @@ func errText(code uint16, format string, args ...any) error {
 	return &mysql.SQLError{Code: code, State: generalError, Message: fmt.Sprintf(format, args...)}
 }
 
-// definition prints an expression for the definition after a look at its functions. name is that of the column, constraint or index.
-func definition(node ast.ExprNode, where exprPlace, name string) (string, error) {
-	e := placeErrors[where]
+// definitionText rejects an expression with constructs that are not allowed in its context, and otherwise returns its text for the
+// table definition. name is the column, constraint or index, for error messages.
+func definitionText(node ast.ExprNode, where exprContext, name string) (string, error) {
+	e := contextErrors[where]
 	switch bad := usesOf(node, where).disallowed; {
 	case bad == useVariable && where == inCheck:
 		return "", errText(e.variable, "An expression of a check constraint '%s' cannot refer to a user or system variable.", name)
@@ -68,9 +81,9 @@ func definition(node ast.ExprNode, where exprPlace, name string) (string, error)
 	case bad == useArray:
 		return "", errArrayCast()
 	case bad == useSubquery || bad != "" && where == inIndex:
-		return "", errText(e.function, e.whose+".", name)
+		return "", errText(e.function, e.format+".", name)
 	case bad != "":
-		return "", errText(e.named, e.whose+": %s.", name, bad)
+		return "", errText(e.named, e.format+": %s.", name, bad)
 	}
 	text, err := ExprText(node)
 	if err == nil && len(text) > maxDefinitionExprLength {
@@ -79,15 +92,15 @@ func definition(node ast.ExprNode, where exprPlace, name string) (string, error)
 	return text, err
 }
 
-// setGenerated makes a column a generated one.
+// setGenerated applies a GENERATED ALWAYS AS option to col.
 func setGenerated(col *Column, o *ast.ColumnOption) error {
-	text, err := definition(o.Expr, inGenerated, col.Name)
+	text, err := definitionText(o.Expr, inGenerated, col.Name)
 	col.Generated = &Generated{Expr: text, Stored: o.Stored, InRow: o.Stored || !castsAsStored(col.Type)}
 	return err
 }
 
-// castsAsStored reports whether CAST gives the value that a column of the type would store. It does not pad BINARY, count the elements of an
-// ENUM or complete a YEAR: virtual columns of such types are kept in the rows.
+// castsAsStored reports whether CAST yields the value that a column of this type would store. CAST does not pad BINARY, map ENUM
+// elements to ordinals or expand a two-digit YEAR. Virtual columns of such types are therefore stored in the row.
 func castsAsStored(ft *tipb.FieldType) bool {
 	switch ft.Tp {
 	case column.TypeString, column.TypeEnum, column.TypeSet, column.TypeBit, column.TypeYear, column.TypeFloat, column.TypeTimestamp:
@@ -96,13 +109,13 @@ func castsAsStored(ft *tipb.FieldType) bool {
 	return true
 }
 
-// setDefaultExpr reads DEFAULT (expr).
+// setDefaultExpr applies DEFAULT (expr) to col.
 func setDefaultExpr(col *Column, node ast.ExprNode) (err error) {
-	col.DefaultGenerated, err = definition(node, inDefault, col.Name)
+	col.DefaultGenerated, err = definitionText(node, inDefault, col.Name)
 	return err
 }
 
-// checkGenerated refuses options that a generated column cannot have.
+// checkGenerated rejects options that a generated column cannot have.
 func checkGenerated(col *Column) error {
 	switch {
 	case col.Generated == nil:
@@ -115,7 +128,7 @@ func checkGenerated(col *Column) error {
 	return nil
 }
 
-// columnChecks are the CHECK constraints behind columns.
+// columnChecks converts column-level CHECK options into table constraints.
 func columnChecks(defs []*ast.ColumnDef) (out []*ast.Constraint) {
 	for _, def := range defs {
 		for _, o := range def.Options {
@@ -137,14 +150,15 @@ func (b *tableBuilder) addCheck(c *ast.Constraint) error {
 	if err := checkNameLength(name); err != nil {
 		return err
 	}
-	if b.Table.checkAt(name) >= 0 {
+	if b.Table.checkIndex(name) >= 0 {
 		return errDuplicateCheck(name)
 	}
-	text, err := definition(c.Expr, inCheck, name)
+	text, err := definitionText(c.Expr, inCheck, name)
 	if err != nil {
 		return err
 	}
-	if c.InColumn && slices.ContainsFunc(usesOf(c.Expr, inCheck).columns, func(n *ast.ColumnName) bool { return n.Name.L != c.InColumnName }) {
+	if c.InColumn &&
+		slices.ContainsFunc(usesOf(c.Expr, inCheck).columns, func(n *ast.ColumnName) bool { return n.Name.L != c.InColumnName }) {
 		return errText(codeCheckOtherColumn, "Column check constraint '%s' references other column.", name)
 	}
 	if !isCondition(c.Expr) {
@@ -154,16 +168,17 @@ func (b *tableBuilder) addCheck(c *ast.Constraint) error {
 	return nil
 }
 
-// freeCheckName is the name of a constraint that was given none: the table's with the next number.
+// freeCheckName generates the name <table>_chk_<n> for an unnamed constraint, with the lowest unused n.
 func (b *tableBuilder) freeCheckName() string {
 	for i := 1; ; i++ {
-		if name := fmt.Sprint(b.Table.Name, checkNameInfix, i); b.Table.checkAt(name) < 0 {
+		if name := fmt.Sprint(b.Table.Name, checkNameInfix, i); b.Table.checkIndex(name) < 0 {
 			return name
 		}
 	}
 }
 
-// isCondition reports whether an expression is true or false, as CHECK wants it. Calls are left to whoever knows functions.
+// isCondition reports whether an expression is boolean, as CHECK requires. It accepts all function calls, because this package does
+// not know their result types.
 func isCondition(node ast.ExprNode) bool {
 	switch n := node.(type) {
 	case *ast.ParenthesesExpr:
@@ -182,7 +197,7 @@ func isCondition(node ast.ExprNode) bool {
 
 var arithmetic = setOf("plus", "minus", "mul", "div", "mod", "intdiv", "bitand", "bitor", "bitxor", "leftshift", "rightshift")
 
-// keyColumn is the column of a key part.
+// keyColumn returns the column of a key part. For an expression, it adds a hidden column.
 func (b *tableBuilder) keyColumn(k *ast.IndexPartSpecification, index string, part int) (*Column, error) {
 	if k.Expr != nil {
 		k.Length = wholeColumn
@@ -198,7 +213,7 @@ func (b *tableBuilder) keyColumn(k *ast.IndexPartSpecification, index string, pa
 	return col, nil
 }
 
-// exprKey makes the hidden column that an index has for an expression.
+// exprKey adds and returns the hidden generated column for a key part of an expression index.
 func (b *tableBuilder) exprKey(node ast.ExprNode, index string, part int) (*Column, error) {
 	if b.typeOf == nil {
 		return nil, NotSupported("expression indexes")
@@ -216,7 +231,7 @@ func (b *tableBuilder) exprKey(node ast.ExprNode, index string, part int) (*Colu
 	if _, ok := node.(*ast.ColumnNameExpr); ok {
 		return nil, NewError(mysql.ErrFunctionalIndexOnField)
 	}
-	text, err := definition(node, inIndex, index)
+	text, err := definitionText(node, inIndex, index)
 	if err != nil {
 		return nil, err
 	}
@@ -230,7 +245,7 @@ func (b *tableBuilder) exprKey(node ast.ExprNode, index string, part int) (*Colu
 	if cast := arrayCast(node); cast != nil {
 		col.Elements, err = elementType(cast)
 	} else {
-		err = storable(col)
+		err = toColumnType(col)
 	}
 	if err != nil {
 		return nil, err
@@ -241,8 +256,8 @@ func (b *tableBuilder) exprKey(node ast.ExprNode, index string, part int) (*Colu
 	return col, nil
 }
 
-// storable makes the type of an expression one that a column can have.
-func storable(col *Column) error {
+// toColumnType converts col.Type from an expression's result type into a column type. It rejects types that cannot be indexed.
+func toColumnType(col *Column) error {
 	ft := *col.Type
 	ft.Flag &= column.FlagUnsigned | column.FlagBinary
 	switch ft.Tp {
@@ -251,14 +266,15 @@ func storable(col *Column) error {
 	case column.TypeVarString, column.TypeString:
 		ft.Tp = column.TypeVarchar
 	}
-	if ft.Tp >= column.TypeTinyBlob && ft.Tp <= column.TypeBlob || ft.Tp == column.TypeVarchar && (ft.Flen < 0 || ft.Flen > maxVarcharBytes/4) {
+	if ft.Tp >= column.TypeTinyBlob && ft.Tp <= column.TypeBlob ||
+		ft.Tp == column.TypeVarchar && (ft.Flen < 0 || ft.Flen > maxVarcharBytes/4) {
 		return NewError(mysql.ErrFunctionalIndexOnLob)
 	}
 	col.Type = &ft
 	return nil
 }
 
-// dropHidden removes the hidden columns that no index has any more.
+// dropHidden removes the hidden columns that no index uses any longer.
 func (b *tableBuilder) dropHidden() {
 	for i := len(b.Table.Columns) - 1; i >= 0 && b.Table.Columns[i].Hidden; i-- {
 		if b.Table.IsKeyPart(i) {
@@ -278,7 +294,7 @@ func (b *tableBuilder) dropHidden() {
 	}
 }
 
-// checkForeignKeys refuses foreign keys that would have to change a generated column, or that no row has.
+// checkForeignKeys rejects foreign keys on VIRTUAL columns, and referential actions that would modify a generated column.
 func (b *tableBuilder) checkForeignKeys() error {
 	for _, f := range b.Table.ForeignKeys {
 		for _, col := range b.Table.Columns {
@@ -296,7 +312,8 @@ func (b *tableBuilder) checkForeignKeys() error {
 	return nil
 }
 
-// checkExprs looks through the expressions of the whole draft: each column that they name has to be there and to be computed before.
+// checkExprs validates all expressions in the draft. Each referenced column must exist, and must be computed before the column that
+// references it.
 func (b *tableBuilder) checkExprs() error {
 	if err := b.checkForeignKeys(); err != nil {
 		return err
@@ -322,14 +339,14 @@ func (b *tableBuilder) checkExprs() error {
 		}
 		if ft != nil && col.IsVirtual() && isTime(col.Type) && !isTime(ft) {
 			kept := *col.Generated
-			kept.InRow = true // CAST makes NULL of a text that is no date, and a column may store a zero date
+			kept.InRow = true // CAST returns NULL for an invalid date, whereas the column may store a zero date
 			col.Generated = &kept
 		}
 	}
 	return nil
 }
 
-func (b *tableBuilder) checkExpr(text string, where exprPlace, col *Column, name string) (*tipb.FieldType, error) {
+func (b *tableBuilder) checkExpr(text string, where exprContext, col *Column, name string) (*tipb.FieldType, error) {
 	node, err := ParseExpr(text)
 	if err != nil {
 		return nil, err
@@ -348,15 +365,16 @@ func isTime(ft *tipb.FieldType) bool {
 	return false
 }
 
-// checkColumns checks what an expression refers to. col is the column that it computes, nil for a constraint.
-func (b *tableBuilder) checkColumns(u *exprUse, where exprPlace, col *Column, name string) error {
+// checkColumns validates the column references of an expression. col is the column that the expression computes, or nil for a
+// constraint.
+func (b *tableBuilder) checkColumns(u *exprUse, where exprContext, col *Column, name string) error {
 	for _, ref := range u.columns {
 		to := b.Table.Column(ref.Name.L)
 		switch {
 		case to == nil || to.Hidden:
-			return b.missing(ref.Name.O, where, name)
+			return b.errMissingColumn(ref.Name.O, where, name)
 		case to.Type.Flag&column.FlagAutoIncr != 0:
-			return refersAutoInc(where, name)
+			return errAutoIncReference(where, name)
 		case where == inCheck || where == inIndex || to.Generated == nil && to.DefaultGenerated == "" || to.Offset < col.Offset:
 			continue
 		case where == inGenerated:
@@ -365,13 +383,14 @@ func (b *tableBuilder) checkColumns(u *exprUse, where exprPlace, col *Column, na
 			}
 			return NewError(mysql.ErrGeneratedColumnNonPrior)
 		default:
-			return errText(codeDefaultNonPrior, "Default value expression of column '%s' cannot refer to a column defined after it if that column is a generated column or has an expression as default value.", name)
+			return errText(codeDefaultNonPrior, "Default value expression of column '%s' cannot refer to a column "+
+				"defined after it if that column is a generated column or has an expression as default value.", name)
 		}
 	}
 	return nil
 }
 
-func refersAutoInc(where exprPlace, name string) error {
+func errAutoIncReference(where exprContext, name string) error {
 	switch where {
 	case inGenerated:
 		return NewError(mysql.ErrGeneratedColumnRefAutoInc, name)
@@ -384,12 +403,12 @@ func refersAutoInc(where exprPlace, name string) error {
 	}
 }
 
-// missing is the error for a column that is not there: never was, or would be no more after an ALTER TABLE.
-func (b *tableBuilder) missing(column string, where exprPlace, name string) error {
+// errMissingColumn returns the error for a reference to a column that never existed, or that the ALTER TABLE drops or renames.
+func (b *tableBuilder) errMissingColumn(column string, where exprContext, name string) error {
 	if b.old == nil || b.old.Column(column) == nil {
 		switch {
 		case where != inCheck:
-			return NewError(mysql.ErrBadField, column, placeErrors[where].clause)
+			return NewError(mysql.ErrBadField, column, contextErrors[where].clause)
 		case b.old != nil:
 			return NewError(mysql.ErrBadField, column, fmt.Sprintf("check constraint %s expression", name))
 		}
@@ -399,15 +418,18 @@ func (b *tableBuilder) missing(column string, where exprPlace, name string) erro
 	case inGenerated:
 		return NewError(mysql.ErrDependentByGeneratedColumn, column)
 	case inDefault:
-		return errText(codeDependentByDefault, "Column '%s' of table '%s' has a default value expression dependency and cannot be dropped or renamed.", column, b.Table.Name)
+		return errText(codeDependentByDefault,
+			"Column '%s' of table '%s' has a default value expression dependency and cannot be dropped or renamed.",
+			column, b.Table.Name)
 	case inCheck:
-		return errText(codeDependentByCheck, "Check constraint '%s' uses column '%s', hence column cannot be dropped or renamed.", name, column)
+		return errText(codeDependentByCheck,
+			"Check constraint '%s' uses column '%s', hence column cannot be dropped or renamed.", name, column)
 	default:
 		return NewError(mysql.ErrDependentByFunctionalIndex, column)
 	}
 }
 
-// dropChecksOf removes the constraints that are about a dropped column alone.
+// dropChecksOf removes the CHECK constraints that reference only the dropped column.
 func (b *tableBuilder) dropChecksOf(name string) error {
 	var err error
 	b.Table.Checks = slices.DeleteFunc(b.Table.Checks, func(c *Check) bool {
@@ -417,18 +439,20 @@ func (b *tableBuilder) dropChecksOf(name string) error {
 			return false
 		}
 		columns := usesOf(node, inCheck).columns
-		return len(columns) > 0 && !slices.ContainsFunc(columns, func(n *ast.ColumnName) bool { return !strings.EqualFold(n.Name.O, name) })
+		return len(columns) > 0 &&
+			!slices.ContainsFunc(columns, func(n *ast.ColumnName) bool { return !strings.EqualFold(n.Name.O, name) })
 	})
 	return err
 }
 
-func (t *Table) checkAt(name string) int {
+// checkIndex returns the index in Checks of the named constraint, or -1.
+func (t *Table) checkIndex(name string) int {
 	return slices.IndexFunc(t.Checks, func(c *Check) bool { return strings.EqualFold(c.Name, name) })
 }
 
-// dropConstraint is ALTER TABLE ... DROP CONSTRAINT, and DROP CHECK, which the parser takes for the same.
+// dropConstraint implements ALTER TABLE ... DROP CONSTRAINT and DROP CHECK, which the parser does not distinguish.
 func (a *Alteration) dropConstraint(name string) error {
-	if i := a.Table.checkAt(name); i >= 0 {
+	if i := a.Table.checkIndex(name); i >= 0 {
 		a.Table.Checks = slices.Delete(a.Table.Checks, i, i+1)
 		return nil
 	}
@@ -441,9 +465,9 @@ func (a *Alteration) dropConstraint(name string) error {
 	return errText(codeConstraintNotFound, "Constraint '%s' does not exist.", name)
 }
 
-// enforceCheck is ALTER TABLE ... ALTER CHECK name [NOT] ENFORCED.
+// enforceCheck implements ALTER TABLE ... ALTER CHECK name [NOT] ENFORCED.
 func (a *Alteration) enforceCheck(name string, enforced bool) error {
-	i := a.Table.checkAt(name)
+	i := a.Table.checkIndex(name)
 	if i < 0 {
 		return errText(codeCheckNotFound, "Check constraint '%s' is not found in the table.", name)
 	}
@@ -455,24 +479,26 @@ func (a *Alteration) enforceCheck(name string, enforced bool) error {
 	return nil
 }
 
-// NewChecks reports whether an ALTER TABLE adds or enforces constraints that the rows have not been held to.
+// NewChecks reports whether the ALTER TABLE adds or starts to enforce CHECK constraints, so that existing rows must be validated.
 func (a *Alteration) NewChecks() bool {
 	return slices.ContainsFunc(a.Table.Checks, func(c *Check) bool { return !c.Idle && !slices.Contains(a.old.Checks, c) })
 }
 
-// inDefaultMark is the expression in a call of DefaultFunction, or the call itself.
-func inDefaultMark(node ast.ExprNode) ast.ExprNode {
+// unwrapDefault returns the argument of a call of DefaultFunction, or node itself if it is not such a call.
+func unwrapDefault(node ast.ExprNode) ast.ExprNode {
 	if fn, ok := node.(*ast.FuncCallExpr); ok && fn.FnName.L == DefaultFunction && len(fn.Args) == 1 {
 		return fn.Args[0]
 	}
 	return node
 }
 
-// DefaultFunction is a name for what stands in DEFAULT (expr): there the parser reads calls, and no other expressions.
+// DefaultFunction is a pseudo-function in which package dialect wraps the expression of DEFAULT (expr). The parser accepts only
+// function calls there.
 const DefaultFunction = "scree_default"
 
-// sameComputed reports whether rows and index entries that have old's values have those of fresh, too.
-func sameComputed(old, fresh *Column) bool {
+// sameGeneration reports whether two columns are generated and stored in the same way, so that existing rows and index entries
+// remain valid.
+func sameGeneration(old, fresh *Column) bool {
 	o, f := old.Generated, fresh.Generated
 	if o == nil || f == nil {
 		return o == f
@@ -480,7 +506,7 @@ func sameComputed(old, fresh *Column) bool {
 	return o.Expr == f.Expr && o.InRow == f.InRow
 }
 
-// renameChecks gives the constraints that were named after the table names after its new one.
+// renameChecks updates the generated CHECK constraint names after the table was renamed from old.
 func (t *Table) renameChecks(old string) {
 	for i, c := range t.Checks {
 		if number, ok := strings.CutPrefix(c.Name, old+checkNameInfix); ok {
@@ -491,7 +517,7 @@ func (t *Table) renameChecks(old string) {
 	}
 }
 
-// numberChecks names the constraints of a copy after it, in the order of their names.
+// numberChecks renames the CHECK constraints of a copied table to <table>_chk_<n>, numbered in the order of their old names.
 func (t *Table) numberChecks() {
 	slices.SortFunc(t.Checks, func(a, b *Check) int { return strings.Compare(a.Name, b.Name) })
 	for i, c := range t.Checks {

@@ -7,46 +7,48 @@ import (
 	"time"
 )
 
-// RunawayWatch has later statements of a resource group treated as runaway queries from their beginning. Immutable.
+// RunawayWatch makes matching statements of a resource group count as runaway queries as soon as they start. It is immutable.
 type RunawayWatch struct {
 	ID int64 `json:"id"`
 	WatchList
-	// Text is that of the statements, or their digest, as the list says.
+	// Text is the statement text or the digest to match, depending on WatchList.By.
 	Text string `json:"text"`
-	// Action is what happens to them, and SwitchGroup is of SWITCH_GROUP: as in QueryLimit.
+	// Action and SwitchGroup apply to matching statements, as in QueryLimit.
 	Action      string `json:"action"`
 	SwitchGroup string `json:"switch_group,omitempty"`
-	// Begin and End are when it holds, in Unix seconds. An End of 0 is none.
+	// Begin and End bound the watch's lifetime, in Unix seconds. An End of 0 means that it never expires.
 	Begin int64 `json:"begin"`
 	End   int64 `json:"end,omitempty"`
-	// Source is the gateway that has met a runaway query, and Rule the bound that it exceeded; both are empty if somebody has asked for the watch.
+	// Source is the gateway that detected the runaway query, and Rule is the threshold that the query exceeded. Both are empty for
+	// a watch that a user added.
 	Source string `json:"source,omitempty"`
 	Rule   string `json:"rule,omitempty"`
 }
 
-// WatchList are the watches of a resource group that know statements by the same: one of the constants below.
+// WatchList identifies the watches of one resource group that have the same match type. By is WatchExact, WatchSimilar or
+// WatchPlan.
 type WatchList struct {
 	Group string `json:"group"`
 	By    string `json:"by"`
 }
 
-// What watches know statements by, as in SQL.
+// Match types of watches, spelled as in SQL.
 const (
-	WatchExact   = "EXACT"   // the text
-	WatchSimilar = "SIMILAR" // the digest
-	WatchPlan    = "PLAN"    // the digest of the plan
+	WatchExact   = "EXACT"   // the statement text
+	WatchSimilar = "SIMILAR" // the statement digest
+	WatchPlan    = "PLAN"    // the plan digest
 )
 
-// Ended reports whether the watch does not hold any more.
+// Ended reports whether the watch has expired.
 func (w *RunawayWatch) Ended(now time.Time) bool { return w.End != 0 && w.End <= now.Unix() }
 
-// HasRunawayWatches reports whether there are any, ended ones among them.
+// HasRunawayWatches reports whether there are any watches, including expired ones.
 func (s *Snapshot) HasRunawayWatches() bool { return len(s.watches) > 0 }
 
-// WatchesOn gives the watches of a list by their texts.
+// WatchesOn returns the watches in a list, keyed by Text.
 func (s *Snapshot) WatchesOn(l WatchList) map[string]*RunawayWatch { return s.watches[l] }
 
-// RunawayWatches lists all watches by id.
+// RunawayWatches returns all watches, sorted by ID.
 func (s *Snapshot) RunawayWatches() (all []*RunawayWatch) {
 	for _, list := range s.watches {
 		all = slices.AppendSeq(all, maps.Values(list))
@@ -55,7 +57,7 @@ func (s *Snapshot) RunawayWatches() (all []*RunawayWatch) {
 	return all
 }
 
-// SetRunawayWatches puts others in the place of all watches. No two of them have the same list and text.
+// SetRunawayWatches replaces all watches. No two of them may have the same list and text.
 func (s *Snapshot) SetRunawayWatches(all []*RunawayWatch) {
 	s.watches = nil
 	if len(all) > 0 {

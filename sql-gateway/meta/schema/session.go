@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// Session is what definitions depend on of the session that gives them.
+// Session holds the session settings that affect table definitions.
 type Session struct {
-	// Lenient: it is not in strict mode, as dumps are not. Some errors are warnings there.
+	// Lenient is true outside strict SQL mode, as when a dump is loaded. Some errors then become warnings.
 	Lenient bool
-	// ZeroDates: sql_mode lets DEFAULT 0 be a date.
+	// ZeroDates is true if sql_mode allows DEFAULT 0 for a date column.
 	ZeroDates bool
-	// Collation is that of text which expressions make of numbers and dates; "" is the default one.
+	// Collation is the collation of strings that expressions convert from numbers and dates; "" means the default.
 	Collation string
 	// Zone is the time zone of TIMESTAMP defaults; nil is UTC.
 	Zone *time.Location
@@ -22,7 +22,7 @@ type Session struct {
 
 type sessionKey struct{}
 
-// In has the DDL that runs under ctx be that of the session.
+// In returns a context that carries the settings to DDL.
 func (s Session) In(ctx context.Context) context.Context {
 	return context.WithValue(ctx, sessionKey{}, s)
 }
@@ -32,7 +32,7 @@ func sessionOf(ctx context.Context) Session {
 	return s
 }
 
-// ConnectionCollation returns collation_connection of the session that runs DDL under ctx.
+// ConnectionCollation returns the collation_connection of the Session in ctx.
 func ConnectionCollation(ctx context.Context) string {
 	return cmp.Or(sessionOf(ctx).Collation, DefaultCollate)
 }

@@ -6,11 +6,11 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 )
 
-// CodeNoEffect is the warning for settings that are accepted and change nothing: TiDB's ErrSettingNoopVariable.
+// CodeNoEffect is the warning code for settings that are accepted but have no effect: TiDB's ErrSettingNoopVariable.
 const CodeNoEffect = 8144
 
-// refusedOptions are options of tables that promise something which users would rely on.
-var refusedOptions = map[ast.TableOptionType]string{
+// unsupportedOptions are rejected rather than ignored, because users would rely on their behaviour.
+var unsupportedOptions = map[ast.TableOptionType]string{
 	ast.TableOptionAffinity:                 "AFFINITY",
 	ast.TableOptionConnection:               "CONNECTION",
 	ast.TableOptionPassword:                 "PASSWORD",
@@ -22,8 +22,8 @@ var refusedOptions = map[ast.TableOptionType]string{
 	ast.TableOptionSecondaryEngineAttribute: "SECONDARY_ENGINE_ATTRIBUTE",
 }
 
-// idleOptions are those that change nothing here, and that somebody may have counted on.
-var idleOptions = map[ast.TableOptionType]string{
+// ignoredOptions have no effect in Scree. They raise a warning, because users may expect one.
+var ignoredOptions = map[ast.TableOptionType]string{
 	ast.TableOptionAutoIdCache:     "AUTO_ID_CACHE",
 	ast.TableOptionCompression:     "COMPRESSION",
 	ast.TableOptionDataDirectory:   "DATA DIRECTORY",
@@ -39,8 +39,8 @@ var idleOptions = map[ast.TableOptionType]string{
 	ast.TableOptionTablespace:      "TABLESPACE",
 }
 
-// otherOption deals with an option that the table does not keep. What is in neither list says how an engine of MySQL's stores rows, such as
-// ENGINE, ROW_FORMAT or KEY_BLOCK_SIZE: there is one way here.
+// otherOption handles the table options that options does not. Options in neither map, such as ENGINE, ROW_FORMAT and
+// KEY_BLOCK_SIZE, configure MySQL's storage engines. They are silently ignored, because Scree has a single storage format.
 func (b *tableBuilder) otherOption(o *ast.TableOption) error {
 	if ok, err := b.ttlOption(o); ok {
 		return err
@@ -49,13 +49,13 @@ func (b *tableBuilder) otherOption(o *ast.TableOption) error {
 		b.Table.Placement = PolicyOption(o.StrValue)
 		return nil
 	}
-	if name, refused := refusedOptions[o.Tp]; refused {
+	if name, unsupported := unsupportedOptions[o.Tp]; unsupported {
 		return NotSupported("%s", name)
 	}
 	if o.Tp == ast.TableOptionEncryption && o.StrValue != "N" && o.StrValue != "n" {
 		return NotSupported("ENCRYPTION")
 	}
-	if name, idle := idleOptions[o.Tp]; idle {
+	if name, ignored := ignoredOptions[o.Tp]; ignored {
 		b.Warnings = append(b.Warnings, Warning{Code: CodeNoEffect, Message: fmt.Sprintf("table option %s has no effect in Scree", name)})
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// setTimeDefault sets the constant default of a DATETIME or TIMESTAMP column from a text that a session in zone has given.
+// setTimeDefault sets the constant default of a DATETIME or TIMESTAMP column. text is interpreted in zone.
 func (c *Column) setTimeDefault(text string, zone *time.Location) error {
 	fsp := int(c.Type.Decimal)
 	local, err := value.ParseTime([]byte(text), byte(c.Type.Tp), fsp, zone, value.TimeMode{})
@@ -34,7 +34,7 @@ func (c *Column) timeText(t value.Time) string {
 	return string(datum.NewTime(t).AppendText(nil, c.Type))
 }
 
-// LocalDefault returns DefaultUTC, which must not be empty, as a wall clock of zone.
+// LocalDefault returns DefaultUTC, which must not be empty, as local time in zone.
 func (c *Column) LocalDefault(zone *time.Location) (datum.Datum, error) {
 	utc, err := ParseText(c.Type, c.DefaultUTC)
 	if err != nil {

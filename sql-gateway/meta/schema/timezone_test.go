@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A TIMESTAMP default of an earlier release has no moment: it has the same text in every zone.
+// A TIMESTAMP default stored by an earlier release has no UTC value, so it shows the same text in every time zone.
 func TestTimestampDefaultOfStoredColumn(t *testing.T) {
 	for record, want := range map[string]string{
 		`{"type":{"tp":7},"has_default":true,"default":"2021-08-01 12:00:00"}`:                                     "2021-08-01 12:00:00",

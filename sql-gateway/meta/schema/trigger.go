@@ -10,26 +10,26 @@ import (
 // Trigger runs for each row that a statement changes in its table.
 type Trigger struct {
 	Name string `json:"name"`
-	// Timing is BEFORE or AFTER, Event INSERT, UPDATE or DELETE.
+	// Timing is BEFORE or AFTER. Event is INSERT, UPDATE or DELETE.
 	Timing string `json:"timing"`
 	Event  string `json:"event"`
-	// Body is the statement that it runs, as it was written.
+	// Body is the original source text of the trigger's statement.
 	Body string `json:"body"`
 	Origin
 }
 
-// Origin is who has created a stored program, when, and what the meaning of its text depends on.
+// Origin records the definer and creation time of a stored program, and the settings under which its text is interpreted.
 type Origin struct {
 	Definer string `json:"definer"` // user@host
 	SQLMode string `json:"sql_mode"`
-	// Charset and Collate are character_set_client and collation_connection, DBCollate the collation of the database.
+	// Charset and Collate are character_set_client and collation_connection. DBCollate is the database's collation.
 	Charset   string `json:"charset"`
 	Collate   string `json:"collate"`
 	DBCollate string `json:"db_collate"`
 	Created   int64  `json:"created"` // unix microseconds
 }
 
-// Triggers of a row change, as Table.Fires asks for them.
+// Values of Trigger.Timing and Trigger.Event.
 const (
 	Before = "BEFORE"
 	After  = "AFTER"
@@ -39,12 +39,12 @@ const (
 	OnDelete = "DELETE"
 )
 
-// Fires reports whether the table has triggers of a kind.
+// Fires reports whether the table has a trigger with the given timing and event.
 func (t *Table) Fires(timing, event string) bool {
 	return slices.ContainsFunc(t.Triggers, func(tr *Trigger) bool { return tr.Timing == timing && tr.Event == event })
 }
 
-// Trigger finds a trigger of a database with its table; nil if there is none.
+// Trigger returns the named trigger in a database together with its table, or nils if there is none.
 func (s *Snapshot) Trigger(db, name string) (*Table, *Trigger) {
 	for _, t := range s.Tables(db) {
 		if i := t.TriggerIndex(name); i >= 0 {
@@ -54,11 +54,13 @@ func (s *Snapshot) Trigger(db, name string) (*Table, *Trigger) {
 	return nil, nil
 }
 
+// TriggerIndex returns the index in Triggers of the named trigger, or -1.
 func (t *Table) TriggerIndex(name string) int {
 	return slices.IndexFunc(t.Triggers, func(tr *Trigger) bool { return strings.EqualFold(tr.Name, name) })
 }
 
-// TriggerOrder is the place of a new trigger: behind or in front of another one of its kind. The zero value is the last place.
+// TriggerOrder is the FOLLOWS or PRECEDES clause, which positions a new trigger relative to another with the same timing and event.
+// The zero value puts it last.
 type TriggerOrder struct {
 	Precedes bool
 	Other    string
@@ -69,10 +71,11 @@ const CodeNoOtherTrigger = 3011
 
 // CreateTriggerText prints a trigger as SHOW CREATE TRIGGER does.
 func CreateTriggerText(t *Table, tr *Trigger) string {
-	return "CREATE " + tr.definerText() + " TRIGGER " + sqlquote.Identifier(tr.Name) + " " + tr.Timing + " " + tr.Event + " ON " + sqlquote.Identifier(t.Name) + " FOR EACH ROW " + tr.Body
+	return "CREATE " + tr.definerText() + " TRIGGER " + sqlquote.Identifier(tr.Name) + " " + tr.Timing + " " + tr.Event +
+		" ON " + sqlquote.Identifier(t.Name) + " FOR EACH ROW " + tr.Body
 }
 
-// definerText is the definer as CREATE takes it.
+// definerText returns the DEFINER clause of a CREATE statement.
 func (o *Origin) definerText() string {
 	at := max(strings.LastIndexByte(o.Definer, '@'), 0)
 	return "DEFINER=" + sqlquote.Identifier(o.Definer[:at]) + "@" + sqlquote.Identifier(o.Definer[at+1:])

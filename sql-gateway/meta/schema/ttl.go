@@ -14,22 +14,23 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// TTL is the time to live of a table's rows: they expire an interval after the time in a column. Package ttl deletes them.
+// TTL is a table's time-to-live setting: a row expires a fixed interval after the time in one of its columns. Package ttl deletes
+// expired rows.
 type TTL struct {
-	// Column is the id of the column.
+	// Column is the ID of the time column.
 	Column int64 `json:"column"`
-	// Interval and Unit are those of INTERVAL in SQL.
+	// Interval and Unit are the operands of INTERVAL, as SQL text.
 	Interval string `json:"interval"`
 	Unit     string `json:"unit"`
 	Enable   bool   `json:"enable"`
-	// JobInterval is the time from the start of one job to the next, as TTL_JOB_INTERVAL was given.
+	// JobInterval is the text of TTL_JOB_INTERVAL: the time between the starts of consecutive jobs.
 	JobInterval string `json:"job_interval"`
 }
 
-// defaultTTLJobInterval is TiDB's.
+// defaultTTLJobInterval is the same as TiDB's default.
 const defaultTTLJobInterval = "1h"
 
-// Every is JobInterval as a duration.
+// Every returns JobInterval as a duration.
 func (t *TTL) Every() time.Duration {
 	d, err := duration.ParseDuration(t.JobInterval) // the parser has checked it
 	if err != nil {
@@ -38,7 +39,7 @@ func (t *TTL) Every() time.Duration {
 	return d
 }
 
-// TTLColumn is the column that the rows' time to live counts from; nil: they do not expire.
+// TTLColumn returns the time column of the table's TTL, or nil if the table has no TTL.
 func (t *Table) TTLColumn() *Column {
 	if t.TTL == nil {
 		return nil
@@ -51,7 +52,7 @@ func (t *Table) TTLColumn() *Column {
 	return nil
 }
 
-// ttlText is the part of SHOW CREATE TABLE, as TiDB writes it.
+// ttlText returns the TTL options for SHOW CREATE TABLE, in TiDB's format.
 func (t *Table) ttlText() string {
 	c := t.TTLColumn()
 	if c == nil {
@@ -65,7 +66,7 @@ func (t *Table) ttlText() string {
 		sqlquote.Identifier(c.Name), t.TTL.Interval, t.TTL.Unit, enable, t.TTL.JobInterval)
 }
 
-// Errors of TiDB.
+// TiDB's error codes and messages.
 const (
 	codeTTLColumnType  = 8148
 	codeTTLColumnDrop  = 8149
@@ -76,12 +77,12 @@ const (
 	messageReferredTTL = "Set TTL for a table referenced by foreign key is not allowed"
 )
 
-// TTLError makes one of TiDB's errors about TTL.
+// TTLError returns one of TiDB's TTL errors.
 func TTLError(code uint16, text string, args ...any) error {
 	return &mysql.SQLError{Code: code, State: mysql.DefaultMySQLState, Message: fmt.Sprintf(text, args...)}
 }
 
-// ttlOptions are those of one statement. The column is looked up when the table has all of its columns.
+// ttlOptions collects the TTL options of one statement. finishTTL resolves the column once the table's columns are final.
 type ttlOptions struct {
 	ttl         *TTL
 	column      string
@@ -89,12 +90,13 @@ type ttlOptions struct {
 	jobInterval *string
 }
 
-// ttlOption takes an option about the time to live; ok is false for others.
+// ttlOption records a TTL option. ok is false for other options.
 func (b *tableBuilder) ttlOption(o *ast.TableOption) (ok bool, err error) {
 	switch o.Tp {
 	case ast.TableOptionTTL:
 		var text strings.Builder
-		if err := o.Value.Restore(format.NewRestoreCtx(format.RestoreStringSingleQuotes|format.RestoreStringEscapeBackslash|format.RestoreStringWithoutCharset, &text)); err != nil {
+		flags := format.RestoreStringSingleQuotes | format.RestoreStringEscapeBackslash | format.RestoreStringWithoutCharset
+		if err := o.Value.Restore(format.NewRestoreCtx(flags, &text)); err != nil {
 			return true, err
 		}
 		b.ttl.ttl = &TTL{Interval: text.String(), Unit: o.TimeUnitValue.Unit.String(), Enable: true, JobInterval: defaultTTLJobInterval}
@@ -109,7 +111,7 @@ func (b *tableBuilder) ttlOption(o *ast.TableOption) (ok bool, err error) {
 	return true, nil
 }
 
-// finishTTL gives the table the time to live that the statement's options describe, and checks it with the columns.
+// finishTTL applies the statement's TTL options to the table and validates the time column.
 func (b *tableBuilder) finishTTL() error {
 	o := b.ttl
 	if o.ttl != nil {
@@ -148,8 +150,8 @@ func (b *tableBuilder) finishTTL() error {
 	return nil
 }
 
-// keepsTTLColumn refuses to drop the column that the time to live counts from.
-func (a *Alteration) keepsTTLColumn(col *Column) error {
+// checkNotTTLColumn rejects dropping col if it is the time column of the TTL.
+func (a *Alteration) checkNotTTLColumn(col *Column) error {
 	if a.Table.TTLColumn() == col {
 		return TTLError(codeTTLColumnDrop, "Cannot drop column '%s': needed by TTL config", col.Name)
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// checkUniqueZones warns of a new unique index whose duplicates depend on the time zone. Indexes have virtual columns as computed
-// in UTC, so REPLACE may delete rows that are no duplicates for the session.
+// checkUniqueZones warns about a new unique index in which duplicates depend on the time zone. Indexes store virtual columns as
+// computed in UTC, so REPLACE may delete rows that are not duplicates in the session's zone.
 func (b *tableBuilder) checkUniqueZones() error {
 	for _, ix := range b.Table.Keys() {
 		depends, err := b.Table.uniquenessDependsOnZone(ix)
@@ -49,16 +49,17 @@ func (t *Table) uniquenessDependsOnZone(ix *Index) (bool, error) {
 	return f.found, f.err
 }
 
-// zoneFinder searches expressions for computations with a wall clock of the session's zone. A value that is only passed
-// on whole, or tested for NULL, is harmless: equal moments have equal wall clocks in every zone.
+// zoneFinder searches expressions for computations on local time in the session's zone. A value that is only passed through
+// unchanged, or tested for NULL, is harmless: equal instants have equal local times in every zone.
 type zoneFinder struct {
 	table *Table
 	seen  map[zoneUse]bool
-	root  ast.Node // whose operands Enter visits
+	root  ast.Node // the node whose operands Enter visits
 	found bool
 	err   error
 }
 
+// zoneUse is a reference to a column. whole is true if the value is passed through unchanged.
 type zoneUse struct {
 	col   *Column
 	whole bool

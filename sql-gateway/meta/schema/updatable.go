@@ -5,22 +5,23 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 )
 
-// IsUpdatable reports whether a query shows rows of its tables one by one, so that a view of it can be written to.
+// IsUpdatable reports whether each result row of the query maps to one row of each of its tables, so that a view on it is
+// updatable.
 func IsUpdatable(query *ast.SelectStmt) bool {
 	if query.Kind != ast.SelectStmtKindSelect || query.From == nil || query.Distinct || query.GroupBy != nil || query.Having != nil ||
 		query.Limit != nil || query.With != nil || len(query.WindowSpecs) > 0 {
 		return false
 	}
-	v := &aggregates{}
+	v := &aggregateFinder{}
 	query.Fields.Accept(v)
 	return !v.found
 }
 
-// aggregates finds aggregate and window functions outside of subqueries.
-type aggregates struct{ found bool }
+// aggregateFinder finds aggregate and window functions outside subqueries.
+type aggregateFinder struct{ found bool }
 
 // Enter implements ast.Visitor.
-func (v *aggregates) Enter(n ast.Node) (ast.Node, bool) {
+func (v *aggregateFinder) Enter(n ast.Node) (ast.Node, bool) {
 	switch n.(type) {
 	case *ast.AggregateFuncExpr, *ast.WindowFuncExpr:
 		v.found = true
@@ -31,9 +32,9 @@ func (v *aggregates) Enter(n ast.Node) (ast.Node, bool) {
 }
 
 // Leave implements ast.Visitor.
-func (v *aggregates) Leave(n ast.Node) (ast.Node, bool) { return n, true }
+func (v *aggregateFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
-// IsUpdatable reports whether MySQL lets the view be written to: not if it has an outer join.
+// IsUpdatable reports whether MySQL considers the view updatable: its query must be updatable and have no outer join.
 func (v *View) IsUpdatable() bool {
 	stmt, err := parser.New().ParseOneStmt(v.Select, "", "")
 	if err != nil {

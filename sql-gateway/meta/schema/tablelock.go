@@ -6,16 +6,17 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 )
 
-// TableLock is what LOCK TABLES gives a connection. It is part of the table's definition: so all gateways know of it before the statement
-// returns, and no transaction is left then that began on the table without knowing.
+// TableLock is a lock that a connection holds through LOCK TABLES. It is part of the table definition, so acquiring it is a schema
+// change. When the statement returns, all gateways see the lock, and no transaction that uses the table with an older definition
+// remains.
 type TableLock struct {
 	Conn    uint64 `json:"conn"`
 	Gateway string `json:"gateway"`
-	// Write keeps others from the table; without, they may read it.
+	// Write is true for a WRITE lock, which blocks all access by other connections. A READ lock lets them read.
 	Write bool `json:"write,omitempty"`
 }
 
-// LockOf is the lock that a connection has of the table; nil: it has none.
+// LockOf returns the lock that conn holds on the table, or nil.
 func (t *Table) LockOf(conn uint64) *TableLock {
 	for i, l := range t.Locks {
 		if l.Conn == conn {
@@ -25,7 +26,8 @@ func (t *Table) LockOf(conn uint64) *TableLock {
 	return nil
 }
 
-// LockedFor is a lock that keeps a connection from reading the table, or from writing it.
+// LockedFor returns another connection's lock that blocks conn from reading the table, or from writing it if writes is true. It
+// returns nil if there is none.
 func (t *Table) LockedFor(conn uint64, writes bool) *TableLock {
 	for i, l := range t.Locks {
 		if l.Conn != conn && (l.Write || writes) {
@@ -35,7 +37,7 @@ func (t *Table) LockedFor(conn uint64, writes bool) *TableLock {
 	return nil
 }
 
-// SomeTable reports whether f holds for a table that is stored.
+// SomeTable reports whether f is true for any table that is not virtual.
 func (s *Snapshot) SomeTable(f func(*Table) bool) bool {
 	for _, t := range s.byID {
 		if !t.Virtual && f(t) {
@@ -45,8 +47,8 @@ func (s *Snapshot) SomeTable(f func(*Table) bool) bool {
 	return false
 }
 
-// CheckLocked gives MySQL's error where a connection that has locked tables uses another one, or writes one that it has locked to read. Foreign
-// keys reach beyond the tables that were named.
+// CheckLocked checks an access to t by a connection that holds table locks. It returns MySQL's error if the connection has not
+// locked t, or writes t under a READ lock. Temporary tables and tables related to a locked table by a foreign key need no lock.
 func (s *Snapshot) CheckLocked(t *Table, conn uint64, writes bool) error {
 	if l := t.LockOf(conn); l != nil {
 		if writes && !l.Write {

@@ -11,15 +11,16 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// Model is what a CREATE TABLE takes from elsewhere. The zero value is nothing.
+// Model is the source from which CREATE TABLE ... LIKE or CREATE TABLE ... SELECT copies its definition. The zero value means no
+// source.
 type Model struct {
-	// Like is the table of LIKE.
+	// Like is the source table of LIKE.
 	Like *Table
-	// Selected are the columns of the SELECT.
+	// Selected holds the result columns of the SELECT.
 	Selected []*Column
 }
 
-// Build makes the table that stmt describes, without an id.
+// Build builds the table that stmt describes. The caller assigns its ID.
 func (m Model) Build(ctx context.Context, d *Database, stmt *ast.CreateTableStmt, typeOf TypeExpr) (*Table, []Warning, error) {
 	switch {
 	case m.Like != nil:
@@ -36,11 +37,11 @@ func (m Model) Build(ctx context.Context, d *Database, stmt *ast.CreateTableStmt
 		return nil, nil, err
 	}
 	for _, from := range m.Selected {
-		if c := t.Column(from.Name); definitionOf(stmt.Cols, from.Name) == nil {
+		if c := t.Column(from.Name); findColumnDef(stmt.Cols, from.Name) == nil {
 			c.Comment, c.OnUpdateNow = from.Comment, from.OnUpdateNow
 			c.HasDefault, c.DefaultNull, c.Default, c.DefaultExpr = from.HasDefault, from.DefaultNull, from.Default, from.DefaultExpr
 			c.DefaultUTC = from.DefaultUTC
-			if from.DefaultGenerated != "" { // it may read columns that are not here
+			if from.DefaultGenerated != "" { // the expression may reference columns that the new table lacks
 				c.dropDefault()
 			}
 			c.Type.Flag |= from.Type.Flag & uint32(mysql.OnUpdateNowFlag)
@@ -49,7 +50,8 @@ func (m Model) Build(ctx context.Context, d *Database, stmt *ast.CreateTableStmt
 	return t, warnings, nil
 }
 
-// definitions are those of the statement that the SELECT has no column for, and then one for each column of the SELECT.
+// definitions returns the new table's column definitions: first those in own that the SELECT lacks, then one per SELECT column. A
+// definition in own overrides the SELECT column of the same name.
 func (m Model) definitions(own []*ast.ColumnDef) []*ast.ColumnDef {
 	var out []*ast.ColumnDef
 	selected := make(map[string]bool)
@@ -62,17 +64,17 @@ func (m Model) definitions(own []*ast.ColumnDef) []*ast.ColumnDef {
 		}
 	}
 	for _, c := range m.Selected {
-		def := definitionOf(own, c.Name)
+		def := findColumnDef(own, c.Name)
 		if def == nil {
-			def = define(c)
+			def = columnDefOf(c)
 		}
 		out = append(out, def)
 	}
 	return out
 }
 
-// define writes a column's name and type as a statement does.
-func define(c *Column) *ast.ColumnDef {
+// columnDefOf returns a column definition with c's name, type and nullability.
+func columnDefOf(c *Column) *ast.ColumnDef {
 	ft := types.NewFieldType(byte(c.Type.Tp))
 	ft.SetFlen(int(c.Type.Flen))
 	ft.SetDecimal(int(c.Type.Decimal))
@@ -91,7 +93,7 @@ func define(c *Column) *ast.ColumnDef {
 	return def
 }
 
-func definitionOf(list []*ast.ColumnDef, name string) *ast.ColumnDef {
+func findColumnDef(list []*ast.ColumnDef, name string) *ast.ColumnDef {
 	for _, def := range list {
 		if strings.EqualFold(def.Name.Name.O, name) {
 			return def
