@@ -5,50 +5,52 @@ import (
 	"strings"
 )
 
-// Access answers what a connection may do: the privileges of its account and of its active roles, and of the roles of those. Immutable.
+// Access holds a connection's effective privileges: those of its account, its active roles, and the roles granted to those roles.
+// It is immutable.
 type Access struct {
-	// Account is the connection's; nil if it was dropped, which leaves no privileges.
+	// Account is the connection's account. It is nil if the account was dropped; the connection then has no privileges.
 	Account *Account
-	// Roles are the active ones.
+	// Roles are the active roles.
 	Roles []Name
-	// Version is that of the Set that this was made of.
+	// Version is the version of the Set from which the privileges were computed.
 	Version int64
 
 	global    Privileges
 	dynamic   map[string]bool
-	databases [][]DatabaseGrant // of each account and role, the most specific first
+	databases [][]DatabaseGrant // one list per account or role, most specific pattern first
 	tables    map[tableName]*tableAccess
 	routines  map[routineName]Privileges
 }
 
-// tableName is in lower case.
+// tableName is a qualified table name in lower case.
 type tableName struct{ db, table string }
 
-// tableAccess are the privileges on a table alone, and on its columns, by lower-case name.
+// tableAccess holds the table-level and column-level privileges on one table. columns is keyed by lower-case name, and anyColumn is
+// the union of its values.
 type tableAccess struct {
 	own, anyColumn Privileges
 	columns        map[string]Privileges
 }
 
-// Access puts together the privileges of an account and of active roles.
+// Access computes the effective privileges of an account with the given active roles.
 func (s *Set) Access(name Name, active []Name) *Access {
 	a := &Access{Account: s.byName[name], Roles: active, Version: s.Version}
 	if a.Account == nil {
 		return a
 	}
-	for _, from := range s.reach(name, active) {
+	for _, from := range s.roleClosure(name, active) {
 		a.add(&from.Grants)
 	}
 	return a
 }
 
-// Same reports whether two are privileges of the same account with the same roles.
+// Same reports whether a and b were computed for the same account, version and active roles.
 func (a *Access) Same(b *Access) bool {
 	return a == b || a.Account != nil && a.Account == b.Account && a.Version == b.Version && slices.Equal(a.Roles, b.Roles)
 }
 
-// reach lists an account, roles, and the roles that those have.
-func (s *Set) reach(name Name, roles []Name) []*Account {
+// roleClosure returns the named account, the given roles, and all roles granted to those roles transitively.
+func (s *Set) roleClosure(name Name, roles []Name) []*Account {
 	seen := make(map[Name]bool, 1+len(roles))
 	queue := append([]Name{name}, roles...)
 	var out []*Account
@@ -60,7 +62,7 @@ func (s *Set) reach(name Name, roles []Name) []*Account {
 		seen[a.Name] = true
 		out = append(out, a)
 		if i == 0 {
-			continue // its own roles count where they are active
+			continue // the account's own roles count only if they are active
 		}
 		for _, r := range a.Roles {
 			queue = append(queue, r.Name)
@@ -105,15 +107,17 @@ func (a *Access) addTable(g *TableGrant) {
 	}
 }
 
-// Global are the privileges on everything.
+// Global returns the global static privileges.
 func (a *Access) Global() Privileges { return a.global }
 
-// Has reports whether there is a static privilege, or one of the dynamic ones. SUPER stands for all that take its place.
+// Has reports whether the connection has any of the global privileges in need, or any of the named dynamic privileges. Callers pass
+// SUPER in need where it substitutes for a dynamic privilege.
 func (a *Access) Has(need Privileges, names ...string) bool {
 	return a.global&need != 0 || slices.ContainsFunc(names, func(name string) bool { _, ok := a.dynamic[name]; return ok })
 }
 
-// Database are the privileges on a database: those on everything included, those on single tables not.
+// Database returns the privileges on a database. They include global privileges but not table-level ones. Of each account's or
+// role's matching patterns, only the most specific applies.
 func (a *Access) Database(db string) Privileges {
 	p := a.global
 	for _, list := range a.databases {
@@ -127,8 +131,8 @@ func (a *Access) Database(db string) Privileges {
 	return p
 }
 
-// Table are the privileges on a table, those on all of its database included; columns are those on single columns of it, any of them. Names are
-// in lower case.
+// Table returns the privileges on a table, including database-level and global ones. columns is the union of the column-level
+// privileges. Names must be in lower case.
 func (a *Access) Table(db, table string) (p, columns Privileges) {
 	p = a.Database(db)
 	if t := a.tables[tableName{db, table}]; t != nil {
@@ -137,7 +141,7 @@ func (a *Access) Table(db, table string) (p, columns Privileges) {
 	return p, 0
 }
 
-// Column are the privileges on a column, those on its table included. Names are in lower case.
+// Column returns the privileges on a column, including those on its table. Names must be in lower case.
 func (a *Access) Column(db, table, column string) Privileges {
 	p, _ := a.Table(db, table)
 	if t := a.tables[tableName{db, table}]; t != nil {
@@ -146,7 +150,8 @@ func (a *Access) Column(db, table, column string) Privileges {
 	return p
 }
 
-// OnlyTable are the privileges that were granted on a table itself, or on columns of it. Names are in lower case.
+// OnlyTable returns the table-level privileges and the union of the column-level privileges, without database-level or global ones.
+// Names must be in lower case.
 func (a *Access) OnlyTable(db, table string) (own, columns Privileges) {
 	if t := a.tables[tableName{db, table}]; t != nil {
 		return t.own, t.anyColumn
@@ -154,10 +159,10 @@ func (a *Access) OnlyTable(db, table string) (own, columns Privileges) {
 	return 0, 0
 }
 
-// Sees reports whether a database is to be listed.
+// Sees reports whether SHOW DATABASES lists the database.
 func (a *Access) Sees(db string) bool { return a.global&ShowDatabases != 0 || a.Uses(db) }
 
-// Uses reports whether there is a privilege on a database or on something in it.
+// Uses reports whether the connection has any privilege on the database or on an object in it.
 func (a *Access) Uses(db string) bool {
 	if a.Database(db)&onDatabase != 0 {
 		return true
@@ -170,7 +175,7 @@ func (a *Access) Uses(db string) bool {
 	return a.usesRoutine(db)
 }
 
-// Everything are all privileges, for work that nobody is asked about.
+// Everything returns an Access with all privileges, for internal work that is not subject to privilege checks.
 func Everything(name Name, version int64) *Access {
 	root := Root("")
 	root.Name = name

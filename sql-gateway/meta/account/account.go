@@ -9,69 +9,70 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 )
 
-// Account is a user or a role. It does not change once it is in a Set.
+// Account is a user or a role. It is immutable once it is in a Set.
 type Account struct {
 	Name
-	// Plugin checks the password, and Hash is what it checks it with, as mysql.user has them; an empty Hash is no password.
+	// Plugin is the authentication plugin and Hash the password hash, as in mysql.user. An empty Hash means no password.
 	Plugin string `json:"plugin"`
 	Hash   string `json:"hash,omitempty"`
 	Locked bool   `json:"locked,omitempty"`
-	// Expired: the password has to be changed before anything else.
+	// Expired is true if the user must change the password before running other statements.
 	Expired bool `json:"expired,omitempty"`
 	// Changed is when the password was set, in Unix seconds.
 	Changed int64 `json:"changed,omitempty"`
-	// Lifetime is that of a password in days, 0 for ever; nil: default_password_lifetime.
+	// Lifetime is the password lifetime in days. 0 means unlimited, and nil means default_password_lifetime.
 	Lifetime *int64 `json:"lifetime,omitempty"`
-	// History and ReuseDays forbid passwords that were in use before: the last ones, and those of the last days; nil: password_history and
-	// password_reuse_interval.
+	// History forbids reusing that many most recent passwords, and ReuseDays forbids those used within that many days. If nil, they
+	// default to password_history and password_reuse_interval.
 	History   *int64        `json:"history,omitempty"`
 	ReuseDays *int64        `json:"reuse_days,omitempty"`
 	Old       []OldPassword `json:"old,omitempty"`
-	// MaxFailures consecutive failed logins lock the account for LockDays, or for good if those are negative. Either at 0 is no limit.
+	// MaxFailures consecutive failed logins lock the account for LockDays days, or permanently if LockDays is negative. If either
+	// is 0, the account is never locked this way.
 	MaxFailures int64 `json:"max_failures,omitempty"`
 	LockDays    int64 `json:"lock_days,omitempty"`
 
 	Require Requirement `json:"require,omitzero"`
-	// MaxConnections bounds the connections to a gateway at one time; 0 is no bound.
+	// MaxConnections limits the concurrent connections per gateway; 0 means unlimited.
 	MaxConnections int64 `json:"max_connections,omitempty"`
-	// Hourly bounds what is done at a gateway in an hour.
+	// Hourly limits the account's activity per gateway and hour.
 	Hourly HourlyLimits `json:"hourly,omitzero"`
-	// ResourceGroup is that of new sessions; empty: the default one.
+	// ResourceGroup is the resource group of new sessions; empty means the default group.
 	ResourceGroup string `json:"resource_group,omitempty"`
-	// Attribute is a JSON object, of COMMENT or ATTRIBUTE.
+	// Attribute is the JSON object set by COMMENT or ATTRIBUTE.
 	Attribute string `json:"attribute,omitempty"`
 
 	Grants
-	// DefaultRoles are active after a login.
+	// DefaultRoles are activated at login.
 	DefaultRoles []Name `json:"default_roles,omitempty"`
 }
 
-// HourlyLimits are numbers by the hour; 0 is no bound.
+// HourlyLimits are maximum counts per hour; 0 means unlimited.
 type HourlyLimits struct {
 	Connections int64 `json:"connections,omitempty"`
 	Queries     int64 `json:"queries,omitempty"`
 	Updates     int64 `json:"updates,omitempty"`
 }
 
-// OldPassword is one that was in use until a time, in Unix seconds.
+// OldPassword is an entry in the password history. Until is when the password was replaced, in Unix seconds.
 type OldPassword struct {
 	Hash  string `json:"hash"`
 	Until int64  `json:"until"`
 }
 
-// Requirement is what REQUIRE asks of a connection.
+// Requirement is the REQUIRE clause: the TLS conditions that a connection must meet.
 type Requirement struct {
 	TLS     bool   `json:"tls,omitempty"`
-	X509    bool   `json:"x509,omitempty"` // a certificate that the server's CA has signed
+	X509    bool   `json:"x509,omitempty"` // a client certificate signed by the server's CA
 	Cipher  string `json:"cipher,omitempty"`
 	Issuer  string `json:"issuer,omitempty"`
 	Subject string `json:"subject,omitempty"`
 }
 
-// Grants are what an account was given.
+// Grants are the privileges and roles granted to an account.
 type Grants struct {
 	Global Privileges `json:"global,omitempty"`
-	// Dynamic has the dynamic privileges, true for those with GRANT OPTION.
+	// Dynamic holds the dynamic privileges. The value is true for those held with GRANT OPTION.
 	Dynamic   map[string]bool `json:"dynamic,omitempty"`
 	Databases []DatabaseGrant `json:"databases,omitempty"`
 	Tables    []TableGrant    `json:"tables,omitempty"`
@@ -79,13 +80,13 @@ type Grants struct {
 	Roles     []RoleGrant     `json:"roles,omitempty"`
 }
 
-// DatabaseGrant has privileges on the databases of a pattern.
+// DatabaseGrant holds privileges on the databases that match a pattern.
 type DatabaseGrant struct {
 	Pattern    string     `json:"pattern"`
 	Privileges Privileges `json:"privileges"`
 }
 
-// TableGrant has privileges on a table, and on some of its columns.
+// TableGrant holds privileges on a table and on individual columns of it.
 type TableGrant struct {
 	DB         string        `json:"db"`
 	Table      string        `json:"table"`
@@ -95,13 +96,13 @@ type TableGrant struct {
 	Changed    int64         `json:"changed,omitempty"`
 }
 
-// ColumnGrant has privileges on a column.
+// ColumnGrant holds privileges on a column.
 type ColumnGrant struct {
 	Name       string     `json:"name"`
 	Privileges Privileges `json:"privileges"`
 }
 
-// RoleGrant is a role that an account may take. Admin: it may give it to others.
+// RoleGrant is a role that an account may activate. Admin is WITH ADMIN OPTION: the account may grant the role to others.
 type RoleGrant struct {
 	Name
 	Admin bool `json:"admin,omitempty"`
@@ -119,7 +120,7 @@ func (a *Account) clone() *Account {
 	return &out
 }
 
-// PasswordExpired reports whether the password has to be changed. lifetime is default_password_lifetime, in days.
+// PasswordExpired reports whether the password must be changed. lifetime is default_password_lifetime, in days.
 func (a *Account) PasswordExpired(now time.Time, lifetime int64) bool {
 	if a.Lifetime != nil {
 		lifetime = *a.Lifetime
@@ -155,7 +156,7 @@ func (g *Grants) database(pattern string) *DatabaseGrant {
 	return nil
 }
 
-// Root is the user that a new cluster has: it may do everything.
+// Root returns the initial user of a new cluster, which has all privileges.
 func Root(password string) *Account {
 	a := &Account{Name: Name{"root", AnyHost}, Plugin: mysql.AuthCachingSha2Password}
 	if password != "" {

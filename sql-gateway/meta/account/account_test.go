@@ -28,7 +28,7 @@ func newFixture(t *testing.T) *fixture {
 	}}
 }
 
-// try runs a statement. What is stored is read back from its stored form.
+// try runs a statement. On success it round-trips all accounts through their stored JSON form.
 func (f *fixture) try(text string) ([]Warning, error) {
 	f.t.Helper()
 	node, err := parser.New().ParseOneStmt(text, "", "")
@@ -93,10 +93,11 @@ func (f *fixture) fails(text string, code uint16, message string) {
 	require.Same(f.t, before, f.set)
 }
 
-// TestMatchOrder: of the accounts that are for a client the most specific host counts, and the user's name after it.
+// Among the accounts that match a client, the most specific host wins. For equal hosts, a named user wins over the anonymous one.
 func TestMatchOrder(t *testing.T) {
 	f := newFixture(t)
-	f.run("create user u, u@'10.1.%', u@'10.1.2.3', u@'10.2.0.0/16', u@'10.3.0.0/255.255.0.0', ''@'10.9.9.9', ''@'%', v@localhost, w@'::1'")
+	f.run("create user u, u@'10.1.%', u@'10.1.2.3', u@'10.2.0.0/16', u@'10.3.0.0/255.255.0.0', " +
+		"''@'10.9.9.9', ''@'%', v@localhost, w@'::1'")
 	for _, c := range []struct{ user, client, want string }{
 		{"u", "10.1.2.3", "'u'@'10.1.2.3'"},
 		{"u", "10.1.2.4", "'u'@'10.1.%'"},
@@ -116,10 +117,10 @@ func TestMatchOrder(t *testing.T) {
 	}
 	f.run("drop user ''@'%', ''@'10.9.9.9'")
 	require.Nil(t, f.set.Match("v", "10.0.0.1"))
-	require.Nil(t, f.set.Match("nobody", "127.0.0.1"))
+	require.Nil(t, f.set.Match("unknown", "127.0.0.1"))
 }
 
-// TestPatterns compares matchPattern with the slowest way to say the same.
+// TestPatterns compares matchPattern with a recursive reference implementation.
 func TestPatterns(t *testing.T) {
 	var slow func(p, s string) bool
 	slow = func(p, s string) bool {
@@ -160,7 +161,7 @@ func TestPatterns(t *testing.T) {
 	require.True(t, matchPattern("DB\\_%", "db_x", true))
 }
 
-// TestErrors are MySQL's, and a statement that fails changes nothing.
+// Errors match MySQL's, and a failed statement changes nothing.
 func TestErrors(t *testing.T) {
 	f := newFixture(t)
 	f.run("create user v", "create role r", "grant select on d.t to v")
@@ -186,7 +187,7 @@ func TestErrors(t *testing.T) {
 	f.fails("create user x identified with nix by 'x'", 1524, "Plugin 'nix' is not loaded")
 	f.fails("create user x identified with 'caching_sha2_password' as 'abc'", 1827, "The password hash")
 	f.fails("create user "+strings.Repeat("a", 33), 1470, "is too long for user name")
-	f.fails("create user 'scree-gateway'", 1396, "the cluster's own")
+	f.fails("create user 'scree-gateway'", 1396, "reserved for internal use")
 	w, err := f.try("create user if not exists v")
 	require.NoError(t, err)
 	require.Equal(t, []Warning{{true, 3163, "Authorization ID 'v'@'%' already exists."}}, w)
@@ -195,7 +196,7 @@ func TestErrors(t *testing.T) {
 	require.Equal(t, []Warning{{true, 3162, "Authorization ID 'w'@'%' does not exist."}}, w)
 }
 
-// TestAdminOption: a role that somebody has WITH ADMIN OPTION gives the option neither to other roles nor to other accounts of one GRANT.
+// An existing ADMIN OPTION is kept, and does not spread to other roles or accounts in the same GRANT.
 func TestAdminOption(t *testing.T) {
 	f := newFixture(t)
 	f.run("create user v", "create user w", "create role r", "create role s")
@@ -212,7 +213,7 @@ func TestAdminOption(t *testing.T) {
 	require.Equal(t, []RoleGrant{{r, false}, {s, false}}, d.get(NewName("w", "")).Roles)
 }
 
-// TestSystemUser: who may change accounts may not change those with SYSTEM_USER without having it, root first of all.
+// Modifying an account that has SYSTEM_USER, such as root, requires SYSTEM_USER in addition to CREATE USER.
 func TestSystemUser(t *testing.T) {
 	f := newFixture(t)
 	f.run("create user admin", "grant create user on *.* to admin", "create user v", "create role r", "grant r to root")
@@ -243,11 +244,12 @@ func TestSystemUser(t *testing.T) {
 	}
 }
 
-// TestShowGrants: the statements that are shown give the same privileges to another account.
+// Running the output of SHOW GRANTS for another account grants it the same privileges.
 func TestShowGrants(t *testing.T) {
 	f := newFixture(t)
 	f.run("create user u, v", "create role r, q",
-		"grant select, insert on *.* to u", "grant role_admin, system_user on *.* to u", "grant connection_admin on *.* to u with grant option",
+		"grant select, insert on *.* to u", "grant role_admin, system_user on *.* to u",
+		"grant connection_admin on *.* to u with grant option",
 		"grant all on `a_b`.* to u with grant option", "grant update on `x\\_y%`.* to u",
 		"grant select(b), select(a), update(a), delete on d.t to u", "grant r, q to u")
 	want := []string{
@@ -272,7 +274,7 @@ func TestShowGrants(t *testing.T) {
 	require.Equal(t, []string{"GRANT USAGE ON *.* TO `u`@`%`"}, f.set.ShowGrants(Name{"u", "%"}, nil))
 }
 
-// TestRoles: roles count where they are active, with the roles that they have themselves.
+// A role's privileges, including those of its own roles, apply only while the role is active.
 func TestRoles(t *testing.T) {
 	f := newFixture(t)
 	u := Name{"u", "%"}
@@ -282,8 +284,9 @@ func TestRoles(t *testing.T) {
 	require.Zero(t, may())
 	require.Equal(t, Select, may(Name{"reader", "%"}))
 	require.Equal(t, Select|Insert, may(Name{"pair", "%"}))
-	require.Zero(t, may(Name{"writer", "%"}), "it was not granted to u itself")
-	require.Equal(t, []string{"GRANT USAGE ON *.* TO `u`@`%`", "GRANT SELECT, INSERT ON `d`.* TO `u`@`%`", "GRANT `pair`@`%`,`reader`@`%` TO `u`@`%`"},
+	require.Zero(t, may(Name{"writer", "%"}), "writer was not granted to u directly")
+	require.Equal(t,
+		[]string{"GRANT USAGE ON *.* TO `u`@`%`", "GRANT SELECT, INSERT ON `d`.* TO `u`@`%`", "GRANT `pair`@`%`,`reader`@`%` TO `u`@`%`"},
 		f.set.ShowGrants(u, []Name{{"pair", "%"}}))
 
 	f.fails("grant pair to reader", 4027, "would create a loop")
@@ -295,11 +298,11 @@ func TestRoles(t *testing.T) {
 	require.Equal(t, []Name{{"lector", "%"}}, f.set.Get(u).DefaultRoles)
 	active, err := f.set.ActiveRoles(u, []Name{{"writer", "%"}}, &ast.SetRoleStmt{SetRoleOpt: ast.SetRoleAll})
 	require.NoError(t, err)
-	require.Equal(t, []Name{{"lector", "%"}, {"writer", "%"}}, active, "mandatory roles are everybody's")
+	require.Equal(t, []Name{{"lector", "%"}, {"writer", "%"}}, active, "mandatory roles apply to every account")
 	require.Equal(t, []Name{{"a", "%"}, {"b", "x"}}, ParseRoles(" `a`, 'b'@'x' ,"))
 }
 
-// TestDatabasePatterns: of several patterns the most specific one counts alone, as in MySQL.
+// If several database patterns match, only the most specific one applies, as in MySQL.
 func TestDatabasePatterns(t *testing.T) {
 	f := newFixture(t)
 	f.run("create user u", "grant select on `d%`.* to u", "grant insert on `d\\_x`.* to u", "grant update(a) on d_x.t to u")
@@ -314,13 +317,14 @@ func TestDatabasePatterns(t *testing.T) {
 	require.False(t, a.Sees("e"))
 }
 
-// TestPasswords: rules, reuse, expiry and the options of an account.
+// TestPasswords covers password validation, reuse, expiry and account options.
 func TestPasswords(t *testing.T) {
 	f := newFixture(t)
 	u := Name{"u", "%"}
 	f.run("create user u identified by 'one' require subject '/CN=u' password history 2 password reuse interval 3 day " +
 		"failed_login_attempts 4 password_lock_time unbounded password expire interval 10 day account lock comment 'it''s'")
-	require.Equal(t, "CREATE USER `u`@`%` IDENTIFIED WITH 'mysql_native_password' AS '"+auth.EncodePassword("one")+"' REQUIRE SUBJECT '/CN=u' "+
+	require.Equal(t, "CREATE USER `u`@`%` IDENTIFIED WITH 'mysql_native_password' AS '"+auth.EncodePassword("one")+
+		"' REQUIRE SUBJECT '/CN=u' "+
 		"PASSWORD EXPIRE INTERVAL 10 DAY ACCOUNT LOCK PASSWORD HISTORY 2 PASSWORD REUSE INTERVAL 3 DAY PASSWORD REQUIRE CURRENT DEFAULT "+
 		`FAILED_LOGIN_ATTEMPTS 4 PASSWORD_LOCK_TIME UNBOUNDED ATTRIBUTE '{"comment":"it\'s"}'`, f.set.Get(u).ShowCreate(true))
 	require.NotContains(t, f.set.Get(u).ShowCreate(false), auth.EncodePassword("one"))
@@ -335,7 +339,9 @@ func TestPasswords(t *testing.T) {
 	f.fails("alter user u identified by 'two'", 3638, "password history policy")
 	f.run("alter user u identified by 'one'")
 
-	f.ctx.Rules = PasswordRules{Enabled: true, CheckUserName: true, Policy: "MEDIUM", Length: 6, MixedCase: 1, Numbers: 1, SpecialChar: 1}
+	f.ctx.Rules = PasswordRules{
+		Enabled: true, CheckUserName: true, Policy: "MEDIUM", Length: 6, MixedCase: 1, Numbers: 1, SpecialChar: 1,
+	}
 	for password, reason := range map[string]string{
 		"Ab1!": "Length", "abcde1!": "Uppercase", "ABCDE1!": "Lowercase", "Abcdef!": "Digit", "Abcdef1": "Non-alphanumeric",
 	} {
@@ -344,8 +350,8 @@ func TestPasswords(t *testing.T) {
 	f.run("create user w identified by 'Abcde1!'")
 }
 
-// TestAccessIsFree: a statement of somebody who may read everything, or a database, costs no memory to allow.
-func TestAccessIsFree(t *testing.T) {
+// Checking a table privilege that was granted on the database does not allocate.
+func TestAccessCheckDoesNotAllocate(t *testing.T) {
 	f := newFixture(t)
 	f.run("create user u", "grant select on `d%`.* to u", "grant insert on e.t to u")
 	a := f.set.Access(Name{"u", "%"}, nil)

@@ -1,6 +1,6 @@
 package account
 
-// Describe lists the privileges for SHOW PRIVILEGES: name, what they are for, and what they allow.
+// Describe returns the rows of SHOW PRIVILEGES: privilege, context and comment.
 func Describe() [][3]string {
 	out := [][3]string{
 		{"Alter", "Tables", "To alter the table"},

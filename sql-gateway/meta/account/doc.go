@@ -1,8 +1,8 @@
-// Package account has the users and roles of a cluster, and decides who may do what.
+// Package account models the users and roles of a cluster and their privileges.
 //
-// A Set holds all accounts as they are at one moment. It never changes: statements read it without locks. CREATE USER, GRANT and the like edit
-// a Draft of it, whose changed accounts the catalog stores as one change. For a connection the privileges of its account and of its
-// active roles are put together once, as an Access, which answers by bit sets and maps.
+// A Set is an immutable snapshot of all accounts, so statements read it without locks. CREATE USER, GRANT and similar statements
+// edit a Draft of it, and the catalog stores the changed accounts atomically. An Access holds the effective privileges of one
+// connection, merged from its account and active roles into bit sets and maps.
 //
-// Nothing here knows of connections or of the cluster; package session applies it.
+// The package does not depend on connections or the cluster. Packages session and privilege enforce the privileges.
 package account

@@ -10,12 +10,12 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 )
 
-// Context is what a statement about accounts depends on beside them.
+// Context holds the session and server state that account statements depend on.
 type Context struct {
 	Now time.Time
-	// User runs the statement.
+	// User is the account that runs the statement.
 	User Name
-	// Plugin is that of accounts that name none.
+	// Plugin is the default authentication plugin.
 	Plugin string
 	Rules  PasswordRules
 	// History and ReuseDays are password_history and password_reuse_interval.
@@ -24,34 +24,35 @@ type Context struct {
 	Mandatory []Name
 	// DB is the current database.
 	DB string
-	// Columns lists the columns of a table or view; ok is false if there is none.
+	// Columns returns the columns of a table or view. ok is false if it does not exist.
 	Columns func(db, table string) (names []string, ok bool)
-	// HasRoutine reports whether there is a PROCEDURE or FUNCTION.
+	// HasRoutine reports whether a routine exists. kind is PROCEDURE or FUNCTION.
 	HasRoutine func(kind, db, name string) bool
-	// CheckResourceGroup refuses the name of a resource group that there is not.
+	// CheckResourceGroup returns an error if the named resource group does not exist.
 	CheckResourceGroup func(name string) error
 }
 
-// Draft is a change of a Set under way. Its methods are the statements; one that fails leaves a draft that must not be stored.
+// Draft is an uncommitted change to a Set. Its methods execute account statements. If one fails, the draft must be discarded.
 type Draft struct {
 	*Context
-	// Warnings are what the statement tells.
+	// Warnings are the warnings and notes that the statement raised.
 	Warnings []Warning
 
 	set     *Set
-	changed map[Name]*Account // nil for accounts that are dropped
+	changed map[Name]*Account // the value is nil for a dropped account
 }
 
-// Edit begins a change.
+// Edit returns a new draft based on s.
 func (s *Set) Edit(c *Context) *Draft {
 	return &Draft{Context: c, set: s, changed: make(map[Name]*Account)}
 }
 
-// Changed has the accounts that are to be stored, and nil for those to be deleted.
+// Changed returns the accounts to store. A nil value marks an account to delete.
 func (d *Draft) Changed() map[Name]*Account { return d.changed }
 
-// CheckSystemUsers refuses changes of accounts with the privilege SYSTEM_USER to somebody without it: CREATE USER alone would be enough to
-// become root. Roles that are dropped or renamed are not a change of those who have them.
+// CheckSystemUsers rejects changes to other accounts that have SYSTEM_USER, unless by has it too. Otherwise the CREATE USER
+// privilege would suffice to take over root. Changes to an account's role lists are exempt, because dropping or renaming a role
+// causes them.
 func (d *Draft) CheckSystemUsers(by *Access) error {
 	if by.Has(0, SystemUser) {
 		return nil
@@ -75,7 +76,7 @@ func (d *Draft) CheckSystemUsers(by *Access) error {
 	return nil
 }
 
-// Set gives all accounts with the changes.
+// Set returns a new Set with the changes applied.
 func (d *Draft) Set(version int64) *Set {
 	var list []*Account
 	for name, a := range d.set.byName {
@@ -91,11 +92,12 @@ func (d *Draft) Set(version int64) *Set {
 	return NewSet(version, list)
 }
 
-func (d *Draft) note(code uint16, format string, name Name) {
+// addNote adds a note about an account to the warnings.
+func (d *Draft) addNote(code uint16, format string, name Name) {
 	d.Warnings = append(d.Warnings, Warning{true, code, fmt.Sprintf(format, name)})
 }
 
-// get finds an account as it is after the changes so far, or nil.
+// get returns an account with the changes so far applied, or nil if it does not exist.
 func (d *Draft) get(name Name) *Account {
 	if a, ok := d.changed[name]; ok {
 		return a
@@ -103,7 +105,7 @@ func (d *Draft) get(name Name) *Account {
 	return d.set.byName[name]
 }
 
-// edit gives an account to change, or nil.
+// edit returns a mutable copy of an account and records it as changed. It returns nil if the account does not exist.
 func (d *Draft) edit(name Name) *Account {
 	a := d.get(name)
 	if a == nil {
@@ -116,7 +118,7 @@ func (d *Draft) edit(name Name) *Account {
 	return a
 }
 
-// names lists all accounts after the changes so far.
+// names returns the sorted names of all accounts, with the changes so far applied.
 func (d *Draft) names() []Name {
 	var out []Name
 	for name := range d.set.byName {
@@ -133,7 +135,7 @@ func (d *Draft) names() []Name {
 	return out
 }
 
-// name is the account that a statement names.
+// name resolves an account name in a statement, including CURRENT_USER.
 func (c *Context) name(u *auth.UserIdentity) Name {
 	if u.CurrentUser {
 		return c.User

@@ -7,7 +7,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 )
 
-// Codes of MySQL that parser/mysql does not name.
+// MySQL error codes that package parser/mysql does not define.
 const (
 	codeRoleNotGranted = 3530
 	codeMandatoryRole  = 3628
@@ -21,7 +21,7 @@ const (
 	codeInvalidJSON    = 3140
 )
 
-// Warning is what a statement tells beside its outcome.
+// Warning is a warning or note that a statement raises.
 type Warning struct {
 	Note    bool
 	Code    uint16
@@ -36,7 +36,7 @@ func errorf(code uint16, format string, args ...any) error {
 	return &mysql.SQLError{Code: code, State: state, Message: fmt.Sprintf(format, args...)}
 }
 
-// errCannot is MySQL's error of a statement that fails for some accounts, and so for all.
+// errCannot returns MySQL's ER_CANNOT_USER. names are the accounts that caused the whole statement to fail.
 func errCannot(operation string, names []Name) error {
 	texts := make([]string, len(names))
 	for i, n := range names {

@@ -8,21 +8,22 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 )
 
-// Grant is what GRANT gives or REVOKE takes: privileges on something.
+// Grant is the subject of a GRANT or REVOKE: a set of privileges and the object to which they apply.
 type Grant struct {
 	Privileges Privileges
-	// Columns are the privileges on single columns, by name.
+	// Columns holds the column-level privileges, by column name.
 	Columns map[string]Privileges
 	Dynamic []string
-	// DB is a database's pattern, and Table a table; both are empty for all databases, and Table is for all tables of a database.
+	// DB is a database name or pattern, and Table a table name. Both are empty at the global level, and Table is empty at the
+	// database level.
 	DB, Table string
-	// Routine is PROCEDURE or FUNCTION where Table is the name of one.
+	// Routine is PROCEDURE or FUNCTION if Table names a routine.
 	Routine string
-	// all: ALL PRIVILEGES.
+	// all is true for ALL PRIVILEGES.
 	all bool
 }
 
-// ReadGrant reads the privileges of GRANT and REVOKE, and refuses those that cannot be had on such a thing.
+// ReadGrant builds a Grant from the clauses of GRANT or REVOKE. It rejects privileges that are invalid at the given level.
 func (c *Context) ReadGrant(privs []*ast.PrivElem, object ast.ObjectTypeType, level *ast.GrantLevel) (*Grant, error) {
 	g := &Grant{Routine: routineKinds[object]}
 	limit := onServer
@@ -98,7 +99,7 @@ func (g *Grant) readDynamic(name string) error {
 	return nil
 }
 
-// Grant is GRANT of privileges.
+// Grant executes GRANT for privileges.
 func (d *Draft) Grant(stmt *ast.GrantStmt) error {
 	g, err := d.ReadGrant(stmt.Privs, stmt.ObjectType, stmt.Level)
 	if err != nil {
@@ -111,7 +112,7 @@ func (d *Draft) Grant(stmt *ast.GrantStmt) error {
 		g.Privileges |= GrantOption
 	}
 	if len(stmt.AuthTokenOrTLSOptions) > 0 {
-		return errNotSupported("REQUIRE in GRANT: ALTER USER sets it")
+		return errNotSupported("REQUIRE in GRANT: use ALTER USER")
 	}
 	for _, spec := range stmt.Users {
 		a := d.edit(d.name(spec.User))
@@ -119,14 +120,15 @@ func (d *Draft) Grant(stmt *ast.GrantStmt) error {
 			return mysql.NewErr(mysql.ErrCantCreateUserWithGrant)
 		}
 		if spec.AuthOpt != nil {
-			return errNotSupported("IDENTIFIED in GRANT: ALTER USER sets it")
+			return errNotSupported("IDENTIFIED in GRANT: use ALTER USER")
 		}
-		d.give(a, g)
+		d.addGrant(a, g)
 	}
 	return nil
 }
 
-// checkTable refuses privileges on a routine or table that does not exist, unless they are for creating it, and on columns that do not.
+// checkTable rejects a grant on a routine, table or column that does not exist. A table may be missing if the grant includes CREATE
+// and names no columns.
 func (d *Draft) checkTable(g *Grant) error {
 	if g.Routine != "" && !d.HasRoutine(g.Routine, g.DB, g.Table) {
 		return mysql.NewErr(mysql.ErrSpDoesNotExist, g.Routine, g.Table)
@@ -146,10 +148,11 @@ func (d *Draft) checkTable(g *Grant) error {
 	return nil
 }
 
-func (d *Draft) give(a *Account, g *Grant) {
+// addGrant adds the privileges in g to a.
+func (d *Draft) addGrant(a *Account, g *Grant) {
 	switch {
 	case g.Routine != "":
-		d.giveRoutine(a, g)
+		d.addRoutineGrant(a, g)
 	case g.Table != "":
 		t := a.table(g.DB, g.Table)
 		if t == nil {
@@ -158,7 +161,7 @@ func (d *Draft) give(a *Account, g *Grant) {
 		}
 		t.Privileges |= g.Privileges
 		t.Grantor, t.Changed = d.User.Plain(), d.Now.Unix()
-		t.give(g.Columns)
+		t.addColumns(g.Columns)
 	case g.DB != "":
 		db := a.database(g.DB)
 		if db == nil {
@@ -175,10 +178,10 @@ func (d *Draft) give(a *Account, g *Grant) {
 			a.Dynamic[name] = a.Dynamic[name] || g.Privileges&GrantOption != 0
 		}
 	}
-	a.tidy()
+	a.normalize()
 }
 
-func (t *TableGrant) give(columns map[string]Privileges) {
+func (t *TableGrant) addColumns(columns map[string]Privileges) {
 	for name, p := range columns {
 		i := slices.IndexFunc(t.Columns, func(c ColumnGrant) bool { return strings.EqualFold(c.Name, name) })
 		if i < 0 {
@@ -189,7 +192,7 @@ func (t *TableGrant) give(columns map[string]Privileges) {
 	}
 }
 
-// Revoke is REVOKE of privileges.
+// Revoke executes REVOKE for privileges.
 func (d *Draft) Revoke(stmt *ast.RevokeStmt) error {
 	g, err := d.ReadGrant(stmt.Privs, stmt.ObjectType, stmt.Level)
 	if err != nil {
@@ -205,26 +208,27 @@ func (d *Draft) Revoke(stmt *ast.RevokeStmt) error {
 		case everything:
 			a.Grants = Grants{Roles: a.Roles}
 		default:
-			if err := a.take(g); err != nil {
+			if err := a.revoke(g); err != nil {
 				return err
 			}
 		}
-		a.tidy()
+		a.normalize()
 	}
 	return nil
 }
 
-func (a *Account) take(g *Grant) error {
+// revoke removes the privileges in g from a. Below the global level, it fails if there is no matching grant.
+func (a *Account) revoke(g *Grant) error {
 	switch {
 	case g.Routine != "":
-		return a.takeRoutine(g)
+		return a.revokeRoutine(g)
 	case g.Table != "":
 		t := a.table(g.DB, g.Table)
 		if t == nil || !t.hasAny(g) {
 			return mysql.NewErr(mysql.ErrNonexistingTableGrant, a.User, a.Host, g.Table)
 		}
 		t.Privileges &^= g.Privileges
-		for i := range t.Columns { // a privilege on the table is taken from its columns, too
+		for i := range t.Columns { // revoking a table privilege also revokes it from the columns
 			t.Columns[i].Privileges &^= g.Privileges
 			for name, p := range g.Columns {
 				if strings.EqualFold(name, t.Columns[i].Name) {
@@ -252,7 +256,7 @@ func (a *Account) take(g *Grant) error {
 	return nil
 }
 
-// hasAny reports whether there is something of g to take.
+// hasAny reports whether t includes any privilege in g.
 func (t *TableGrant) hasAny(g *Grant) bool {
 	has := t.Privileges&g.Privileges != 0
 	for _, c := range t.Columns {
@@ -264,8 +268,8 @@ func (t *TableGrant) hasAny(g *Grant) bool {
 	return has
 }
 
-// tidy removes what gives nothing any more, and orders the rest.
-func (g *Grants) tidy() {
+// normalize removes empty grants and sorts the rest.
+func (g *Grants) normalize() {
 	g.Databases = slices.DeleteFunc(g.Databases, func(d DatabaseGrant) bool { return d.Privileges == 0 })
 	for i := range g.Tables {
 		t := &g.Tables[i]
@@ -274,11 +278,12 @@ func (g *Grants) tidy() {
 	}
 	g.Tables = slices.DeleteFunc(g.Tables, func(t TableGrant) bool { return t.Privileges == 0 && len(t.Columns) == 0 })
 	slices.SortFunc(g.Databases, func(a, b DatabaseGrant) int { return strings.Compare(a.Pattern, b.Pattern) })
-	g.tidyRoutines()
+	g.normalizeRoutines()
 	slices.SortFunc(g.Tables, func(a, b TableGrant) int { return strings.Compare(a.DB+"\x00"+a.Table, b.DB+"\x00"+b.Table) })
 }
 
-// Withholds tells what somebody with these privileges lacks to give g away: privileges, with GRANT OPTION, or a dynamic one.
+// Withholds returns the privileges that the connection lacks to grant or revoke g. It must hold each privilege together with GRANT
+// OPTION. If it lacks a dynamic privilege or that privilege's GRANT OPTION, name is that privilege.
 func (a *Access) Withholds(g *Grant) (missing Privileges, name string) {
 	for _, name := range g.Dynamic {
 		if !a.dynamic[name] {
@@ -301,13 +306,14 @@ func (a *Access) Withholds(g *Grant) (missing Privileges, name string) {
 	return missing | need&^have, ""
 }
 
-// Administers reports whether a role was given WITH ADMIN OPTION.
+// Administers reports whether the account was granted the role WITH ADMIN OPTION.
 func (a *Access) Administers(role Name) bool {
 	_, admin := a.Account.hasRole(role)
 	return admin
 }
 
-// pattern are the privileges on the databases of a pattern: those that were granted with the same one.
+// pattern returns the privileges on all databases that match a pattern. If the pattern has wildcards, only global grants and grants
+// on the identical pattern count.
 func (a *Access) pattern(pattern string) Privileges {
 	if specificity(pattern) == literal {
 		return a.Database(strings.ReplaceAll(pattern, `\`, ""))

@@ -9,31 +9,31 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// Name is what an account is known by: a user's name, and the hosts that the account is for. Host is a pattern with % and _, an address, or a
-// network such as 10.1.0.0/16 or 10.1.0.0/255.255.0.0. A role has a name of the same form.
+// Name identifies an account by user name and by the hosts from which it may connect. Host is a pattern with % and _, an address,
+// or a network such as 10.1.0.0/16 or 10.1.0.0/255.255.0.0. Role names have the same form.
 type Name struct {
 	User string `json:"user"`
 	Host string `json:"host"`
 }
 
-// AnyHost is the pattern of all hosts.
+// AnyHost is the pattern that matches all hosts.
 const AnyHost = "%"
 
 // localhost matches every client on the server's own machine.
 const localhost = "localhost"
 
-// NewName gives the name of an account as MySQL keeps it: an empty host is any, and hosts have no upper case.
+// NewName returns an account name normalized as in MySQL: the host is in lower case, and an empty host becomes AnyHost.
 func NewName(user, host string) Name {
 	return Name{user, strings.ToLower(cmp.Or(host, AnyHost))}
 }
 
-// String is the form of error messages: 'user'@'host'.
+// String formats the name for error messages: 'user'@'host'.
 func (n Name) String() string { return "'" + n.User + "'@'" + n.Host + "'" }
 
-// Plain is the form of CURRENT_USER().
+// Plain formats the name as CURRENT_USER() does: user@host.
 func (n Name) Plain() string { return n.User + "@" + n.Host }
 
-// SQL is the form of SHOW GRANTS.
+// SQL formats the name with quoted identifiers, as SHOW GRANTS does.
 func (n Name) SQL() string { return sqlquote.Identifier(n.User) + "@" + sqlquote.Identifier(n.Host) }
 
 func quoteText(s string) string {
@@ -44,7 +44,7 @@ func compareNames(a, b Name) int {
 	return cmp.Or(strings.Compare(a.User, b.User), strings.Compare(a.Host, b.Host))
 }
 
-// isHostName reports whether a host is the name of a machine, which only a look-up in DNS could match.
+// isHostName reports whether host is a machine name, which only a DNS lookup could match.
 func isHostName(host string) bool {
 	if host == localhost || strings.ContainsAny(host, "%_:/") {
 		return false
@@ -53,7 +53,7 @@ func isHostName(host string) bool {
 	return err != nil && host != ""
 }
 
-// matchHost reports whether a client's address is among the hosts of a pattern.
+// matchHost reports whether a client's address matches a host pattern.
 func matchHost(pattern, client string) bool {
 	if pattern == AnyHost || pattern == client {
 		return true
@@ -76,7 +76,7 @@ func matchHost(pattern, client string) bool {
 	return matchPattern(pattern, addr.String(), false)
 }
 
-// parseNetwork reads ADDRESS/BITS and ADDRESS/MASK.
+// parseNetwork parses ADDRESS/BITS and ADDRESS/MASK.
 func parseNetwork(pattern string) (netip.Prefix, bool) {
 	base, mask, ok := strings.Cut(pattern, "/")
 	if !ok {
@@ -99,9 +99,10 @@ func parseNetwork(pattern string) (netip.Prefix, bool) {
 	return p, p.IsValid()
 }
 
-// matchPattern is LIKE: % for any characters, _ for one, and \ before those that are meant as they are. fold: without regard to case.
+// matchPattern matches s as LIKE does: % matches any sequence, _ matches one character, and \ escapes the next character. If fold
+// is true, ASCII case is ignored.
 func matchPattern(pattern, s string, fold bool) bool {
-	star, back := -1, 0 // the last %, and where what it stands for ends
+	star, back := -1, 0 // position of the last % in pattern, and the end of its match in s
 	p, i := 0, 0
 	for i < len(s) {
 		switch {
@@ -142,7 +143,7 @@ func lower(c byte) byte {
 	return c
 }
 
-// runeLen is the length of a character by its first byte.
+// runeLen returns the length of a UTF-8 sequence from its first byte.
 func runeLen(first byte) int {
 	switch {
 	case first >= 0xf0:
@@ -155,8 +156,8 @@ func runeLen(first byte) int {
 	return 1
 }
 
-// specificity orders patterns as MySQL does: those without a wildcard first, then by how much stands before the first one. The empty pattern
-// comes last.
+// specificity ranks patterns as MySQL does; higher is more specific. Patterns without a wildcard rank highest, and the others rank
+// by the length of their literal prefix. The empty pattern ranks lowest.
 func specificity(pattern string) int {
 	if pattern == "" {
 		return -1
@@ -175,7 +176,7 @@ func specificity(pattern string) int {
 // literal is the specificity of patterns without a wildcard.
 const literal = 1 << 16
 
-// IsRemote reports whether the account is for clients on other machines, too.
+// IsRemote reports whether the account may match clients on other machines.
 func (n Name) IsRemote() bool {
 	addr, err := netip.ParseAddr(n.Host)
 	return n.Host != localhost && (err != nil || !addr.IsLoopback())

@@ -9,7 +9,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 )
 
-// HashPassword gives what a plugin stores for a password; empty for an empty one.
+// HashPassword returns the hash that a plugin stores for a password, or "" for an empty password.
 func HashPassword(plugin, password string) string {
 	switch {
 	case password == "":
@@ -21,7 +21,7 @@ func HashPassword(plugin, password string) string {
 	}
 }
 
-// matches reports whether a hash is one of password.
+// matches reports whether hash is a hash of password.
 func matches(hash, password string) bool {
 	if strings.HasPrefix(hash, "*") {
 		return auth.EncodePassword(password) == hash
@@ -30,7 +30,7 @@ func matches(hash, password string) bool {
 	return err == nil && ok
 }
 
-// checkHash refuses what cannot be a hash of the plugin.
+// checkHash rejects a hash that does not have the plugin's format.
 func checkHash(plugin, hash string) error {
 	ok := hash == ""
 	switch plugin {
@@ -53,18 +53,18 @@ func checkPlugin(plugin string) error {
 	return nil
 }
 
-// PasswordRules are the variables validate_password.*.
+// PasswordRules holds the validate_password.* variables.
 type PasswordRules struct {
 	Enabled       bool
 	CheckUserName bool
-	// Policy is LOW, MEDIUM or STRONG. LOW looks at the length alone.
+	// Policy is LOW, MEDIUM or STRONG. LOW does not check character classes or the dictionary.
 	Policy                          string
 	Length                          int64
 	MixedCase, Numbers, SpecialChar int64
-	Dictionary                      []string // words that STRONG refuses
+	Dictionary                      []string // words that STRONG forbids
 }
 
-// Strength is what VALIDATE_PASSWORD_STRENGTH says of a password: how many policies it would pass, from 0 to 100.
+// Strength implements VALIDATE_PASSWORD_STRENGTH. It returns 0 to 100, depending on the strictest policy that the password passes.
 func (r *PasswordRules) Strength(user, password string) int64 {
 	if !r.Enabled || len([]rune(password)) < 4 {
 		return 0
@@ -80,19 +80,19 @@ func (r *PasswordRules) Strength(user, password string) int64 {
 	return strength
 }
 
-// Check refuses a password that breaks a rule.
+// Check returns an error if a password violates the rules.
 func (r *PasswordRules) Check(user, password string) error {
 	if !r.Enabled {
 		return nil
 	}
-	refuse := func(reason string) error {
+	reject := func(reason string) error {
 		return errorf(mysql.ErrNotValidPassword, "Your password does not satisfy the current policy requirements (%s)", reason)
 	}
 	if r.CheckUserName && user != "" && (strings.EqualFold(password, user) || strings.EqualFold(password, reversed(user))) {
-		return refuse("Password Cannot Be the Same With User Name")
+		return reject("Password Cannot Be the Same With User Name")
 	}
 	if int64(len([]rune(password))) < r.Length {
-		return refuse(fmt.Sprintf("Require Password Length: %d", r.Length))
+		return reject(fmt.Sprintf("Require Password Length: %d", r.Length))
 	}
 	if r.Policy == "LOW" || r.Policy == "0" {
 		return nil
@@ -112,18 +112,18 @@ func (r *PasswordRules) Check(user, password string) error {
 	}
 	switch {
 	case lower < r.MixedCase:
-		return refuse(fmt.Sprintf("Require Password Lowercase Count: %d", r.MixedCase))
+		return reject(fmt.Sprintf("Require Password Lowercase Count: %d", r.MixedCase))
 	case upper < r.MixedCase:
-		return refuse(fmt.Sprintf("Require Password Uppercase Count: %d", r.MixedCase))
+		return reject(fmt.Sprintf("Require Password Uppercase Count: %d", r.MixedCase))
 	case digits < r.Numbers:
-		return refuse(fmt.Sprintf("Require Password Digit Count: %d", r.Numbers))
+		return reject(fmt.Sprintf("Require Password Digit Count: %d", r.Numbers))
 	case special < r.SpecialChar:
-		return refuse(fmt.Sprintf("Require Password Non-alphanumeric Count: %d", r.SpecialChar))
+		return reject(fmt.Sprintf("Require Password Non-alphanumeric Count: %d", r.SpecialChar))
 	}
 	if r.Policy == "STRONG" || r.Policy == "2" {
 		for _, word := range r.Dictionary {
 			if word = strings.TrimSpace(word); len(word) >= 4 && strings.Contains(strings.ToLower(password), strings.ToLower(word)) {
-				return refuse("Password contains word in the dictionary")
+				return reject("Password contains word in the dictionary")
 			}
 		}
 	}
@@ -138,8 +138,8 @@ func reversed(s string) string {
 	return string(r)
 }
 
-// reuse are the bounds on using a password again: how many it remembers, and for how many days.
-func (a *Account) reuse(c *Context) (history, days int64) {
+// reuseLimits returns the account's effective password history length and reuse interval in days.
+func (a *Account) reuseLimits(c *Context) (history, days int64) {
 	history, days = c.History, c.ReuseDays
 	if a.History != nil {
 		history = *a.History
@@ -150,34 +150,35 @@ func (a *Account) reuse(c *Context) (history, days int64) {
 	return history, days
 }
 
-// setPassword changes the password, unless it is one that the account had lately.
+// setPassword changes the password, unless it violates the password rules or the reuse limits.
 func (a *Account) setPassword(c *Context, password string) error {
 	if err := c.Rules.Check(a.User, password); err != nil {
 		return err
 	}
-	history, days := a.reuse(c)
+	history, days := a.reuseLimits(c)
 	since := c.Now.AddDate(0, 0, -int(days)).Unix()
 	recent := a.Old
 	if a.Hash != "" {
 		recent = append([]OldPassword{{a.Hash, c.Now.Unix()}}, recent...)
 	}
-	for i, old := range recent { // the latest first
+	for i, old := range recent { // most recent first
 		if password != "" && (int64(i) < history || days > 0 && old.Until >= since) && matches(old.Hash, password) {
-			return errorf(codePasswordReused, "Cannot use these credentials for '%s@%s' because they contradict the password history policy", a.User, a.Host)
+			return errorf(codePasswordReused,
+				"Cannot use these credentials for '%s@%s' because they contradict the password history policy", a.User, a.Host)
 		}
 	}
 	a.setHash(c, HashPassword(a.Plugin, password))
 	return nil
 }
 
-// setHash changes the password, and remembers the one before where that matters.
+// setHash changes the password hash. If a reuse limit applies, it adds the previous hash to the history.
 func (a *Account) setHash(c *Context, hash string) {
-	if history, days := a.reuse(c); a.Hash != "" && (history > 0 || days > 0) {
+	if history, days := a.reuseLimits(c); a.Hash != "" && (history > 0 || days > 0) {
 		a.Old = append([]OldPassword{{a.Hash, c.Now.Unix()}}, a.Old...)
 		a.Old = a.Old[:min(len(a.Old), oldPasswordsMax)]
 	}
 	a.Hash, a.Changed, a.Expired = hash, c.Now.Unix(), false
 }
 
-// oldPasswordsMax bounds how many an account remembers.
+// oldPasswordsMax is the maximum length of an account's password history.
 const oldPasswordsMax = 100

@@ -45,23 +45,23 @@ const (
 	CreateTablespace  = Privileges(mysql.CreateTablespacePriv)
 	CreateRole        = Privileges(mysql.CreateRolePriv)
 	DropRole          = Privileges(mysql.DropRolePriv)
-	// GrantOption lets its owner give away what else is in the same set.
+	// GrantOption lets its holder grant the other privileges in the same set.
 	GrantOption = Privileges(mysql.GrantPriv)
 )
 
-// Privileges that can be granted on something, without GrantOption.
+// The privileges that can be granted at each level, excluding GrantOption.
 const (
 	onColumn   = Select | Insert | Update | References
 	onTable    = onColumn | Delete | Create | Drop | Index | Alter | CreateView | ShowView | Trigger
 	onDatabase = onTable | CreateTemporary | LockTables | Execute | CreateRoutine | AlterRoutine | Event
-	onServer   = onDatabase | Reload | Shutdown | Process | File | ShowDatabases | Super | ReplicationSlave | ReplicationClient | CreateUser | CreateTablespace |
-		CreateRole | DropRole
+	onServer   = onDatabase | Reload | Shutdown | Process | File | ShowDatabases | Super | ReplicationSlave |
+		ReplicationClient | CreateUser | CreateTablespace | CreateRole | DropRole
 )
 
 type staticPrivilege struct {
 	bit    Privileges
 	name   string
-	column string // of mysql.user
+	column string // the column in mysql.user
 }
 
 // static lists the privileges in the order of SHOW GRANTS.
@@ -99,7 +99,7 @@ var static = []staticPrivilege{
 	{GrantOption, "GRANT OPTION", "Grant_priv"},
 }
 
-// OnTable are all privileges that can be had on a table.
+// OnTable is the set of all privileges that can be granted on a table.
 const OnTable = onTable
 
 // Names lists the privileges of a set in the order of SHOW GRANTS.
@@ -113,7 +113,7 @@ func (p Privileges) Names() []string {
 	return names
 }
 
-// String is what an error says that a user lacks: the first privilege alone, as MySQL does.
+// String returns the name of the first privilege only, as MySQL's access errors do.
 func (p Privileges) String() string {
 	if names := p.Names(); len(names) > 0 {
 		return names[0]
@@ -121,15 +121,16 @@ func (p Privileges) String() string {
 	return "USAGE"
 }
 
-// HasColumn reports whether the set has the privilege of a column of mysql.user.
+// HasColumn reports whether the set contains the privilege that a mysql.user column, such as Select_priv, represents.
 func (p Privileges) HasColumn(column string) bool {
 	return slices.ContainsFunc(static, func(s staticPrivilege) bool { return s.column == column && p&s.bit != 0 })
 }
 
-// MarshalJSON implements json.Marshaler: by name, as other releases may number them otherwise.
+// MarshalJSON implements json.Marshaler. It stores names, because other releases may number the privileges differently.
 func (p Privileges) MarshalJSON() ([]byte, error) { return json.Marshal(p.Names()) }
 
-// UnmarshalJSON implements json.Unmarshaler. It refuses a name that it does not know: to leave it out would lose it with the next change.
+// UnmarshalJSON implements json.Unmarshaler. It rejects an unknown name, because the next change of the account would otherwise
+// lose that privilege.
 func (p *Privileges) UnmarshalJSON(b []byte) error {
 	var names []string
 	if err := json.Unmarshal(b, &names); err != nil {
@@ -146,7 +147,7 @@ func (p *Privileges) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// Dynamic privileges that something here depends on.
+// Dynamic privileges that Scree's checks refer to.
 const (
 	ConnectionAdmin       = "CONNECTION_ADMIN"
 	RoleAdmin             = "ROLE_ADMIN"
@@ -158,11 +159,12 @@ const (
 
 // dynamic lists MySQL's dynamic privileges, and those that TiDB adds.
 var dynamic = strings.Fields(`
-	APPLICATION_PASSWORD_ADMIN AUDIT_ADMIN BACKUP_ADMIN BINLOG_ADMIN BINLOG_ENCRYPTION_ADMIN CLONE_ADMIN CONNECTION_ADMIN DASHBOARD_CLIENT
-	ENCRYPTION_KEY_ADMIN FLUSH_OPTIMIZER_COSTS FLUSH_STATUS FLUSH_TABLES FLUSH_USER_RESOURCES GROUP_REPLICATION_ADMIN INNODB_REDO_LOG_ARCHIVE
-	INNODB_REDO_LOG_ENABLE PASSWORDLESS_USER_ADMIN PERSIST_RO_VARIABLES_ADMIN PLACEMENT_ADMIN REPLICATION_APPLIER REPLICATION_SLAVE_ADMIN
-	RESOURCE_GROUP_ADMIN RESOURCE_GROUP_USER RESTORE_ADMIN ROLE_ADMIN SERVICE_CONNECTION_ADMIN SESSION_VARIABLES_ADMIN SET_USER_ID SHOW_ROUTINE
+	APPLICATION_PASSWORD_ADMIN AUDIT_ADMIN BACKUP_ADMIN BINLOG_ADMIN BINLOG_ENCRYPTION_ADMIN CLONE_ADMIN CONNECTION_ADMIN
+	DASHBOARD_CLIENT ENCRYPTION_KEY_ADMIN FLUSH_OPTIMIZER_COSTS FLUSH_STATUS FLUSH_TABLES FLUSH_USER_RESOURCES
+	GROUP_REPLICATION_ADMIN INNODB_REDO_LOG_ARCHIVE INNODB_REDO_LOG_ENABLE PASSWORDLESS_USER_ADMIN PERSIST_RO_VARIABLES_ADMIN
+	PLACEMENT_ADMIN REPLICATION_APPLIER REPLICATION_SLAVE_ADMIN RESOURCE_GROUP_ADMIN RESOURCE_GROUP_USER RESTORE_ADMIN
+	ROLE_ADMIN SERVICE_CONNECTION_ADMIN SESSION_VARIABLES_ADMIN SET_USER_ID SHOW_ROUTINE
 	SYSTEM_USER SYSTEM_VARIABLES_ADMIN TABLE_ENCRYPTION_ADMIN XA_RECOVER_ADMIN`)
 
-// DynamicNames lists the dynamic privileges that there are.
+// DynamicNames returns the names of all dynamic privileges.
 func DynamicNames() []string { return slices.Clone(dynamic) }

@@ -2,13 +2,14 @@ package account
 
 import "crypto/tls"
 
-// Failures are the consecutive failed logins of an account.
+// Failures records the consecutive failed logins of an account.
 type Failures struct {
 	Count int64 `json:"count"`
 	Last  int64 `json:"last"` // Unix seconds
 }
 
-// Met reports whether a connection is as REQUIRE asks. state is nil without encryption. A certificate counts only if it was verified.
+// Met reports whether a connection satisfies the requirement. state is nil for an unencrypted connection. A client certificate
+// counts only if it was verified.
 func (r Requirement) Met(state *tls.ConnectionState) bool {
 	switch {
 	case !r.TLS:
@@ -23,5 +24,6 @@ func (r Requirement) Met(state *tls.ConnectionState) bool {
 		return false
 	}
 	cert := state.PeerCertificates[0]
-	return (r.Subject == "" || r.Subject == distinguishedName(cert.RawSubject)) && (r.Issuer == "" || r.Issuer == distinguishedName(cert.RawIssuer))
+	return (r.Subject == "" || r.Subject == distinguishedName(cert.RawSubject)) &&
+		(r.Issuer == "" || r.Issuer == distinguishedName(cert.RawIssuer))
 }

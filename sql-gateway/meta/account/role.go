@@ -8,7 +8,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/auth"
 )
 
-// eachAccount calls f with every account that a statement about roles names.
+// eachAccount calls f with a mutable copy of each account in users. It fails if one does not exist.
 func (d *Draft) eachAccount(users []*auth.UserIdentity, f func(*Account) error) error {
 	for _, u := range users {
 		name := d.name(u)
@@ -27,7 +27,7 @@ func errUnknownID(name Name) error {
 	return errorf(codeUnknownRole, "Unknown authorization ID %s", name.SQL())
 }
 
-// GrantRoles is GRANT of roles. admin: WITH ADMIN OPTION. Who has a role with that option keeps it.
+// GrantRoles executes GRANT for roles. admin is WITH ADMIN OPTION. An account that already has the option on a role keeps it.
 func (d *Draft) GrantRoles(stmt *ast.GrantRoleStmt, admin bool) error {
 	return d.eachAccount(stmt.Users, func(a *Account) error {
 		for _, r := range stmt.Roles {
@@ -35,8 +35,10 @@ func (d *Draft) GrantRoles(stmt *ast.GrantRoleStmt, admin bool) error {
 			switch {
 			case d.get(role) == nil:
 				return errUnknownID(role)
-			case role == a.Name || d.leadsTo(role, a.Name):
-				return errorf(codeRoleCycle, "User account %s is directly or indirectly granted to the role %s. The GRANT would create a loop", role.SQL(), a.Name.SQL())
+			case role == a.Name || d.inherits(role, a.Name):
+				return errorf(codeRoleCycle,
+					"User account %s is directly or indirectly granted to the role %s. The GRANT would create a loop",
+					role.SQL(), a.Name.SQL())
 			}
 			_, had := a.hasRole(role)
 			a.Roles = slices.DeleteFunc(a.Roles, func(g RoleGrant) bool { return g.Name == role })
@@ -47,8 +49,8 @@ func (d *Draft) GrantRoles(stmt *ast.GrantRoleStmt, admin bool) error {
 	})
 }
 
-// leadsTo reports whether a role was given another one, perhaps by way of others.
-func (d *Draft) leadsTo(from, to Name) bool {
+// inherits reports whether role to is granted to from, directly or through other roles.
+func (d *Draft) inherits(from, to Name) bool {
 	seen, queue := map[Name]bool{from: true}, []Name{from}
 	for i := 0; i < len(queue); i++ {
 		a := d.get(queue[i])
@@ -68,7 +70,7 @@ func (d *Draft) leadsTo(from, to Name) bool {
 	return false
 }
 
-// RevokeRoles is REVOKE of roles.
+// RevokeRoles executes REVOKE for roles.
 func (d *Draft) RevokeRoles(stmt *ast.RevokeRoleStmt) error {
 	return d.eachAccount(stmt.Users, func(a *Account) error {
 		for _, r := range stmt.Roles {
@@ -90,7 +92,7 @@ func errMandatoryRole(role Name) error {
 		"The restriction can be lifted by excluding the role identifier from the global variable mandatory_roles.", role.SQL())
 }
 
-// SetDefaultRoles is SET DEFAULT ROLE.
+// SetDefaultRoles executes SET DEFAULT ROLE.
 func (d *Draft) SetDefaultRoles(stmt *ast.SetDefaultRoleStmt) error {
 	for _, u := range stmt.UserList {
 		name := d.name(u)
@@ -105,7 +107,7 @@ func (d *Draft) SetDefaultRoles(stmt *ast.SetDefaultRoleStmt) error {
 		case ast.SetRoleAll:
 			a.DefaultRoles = granted
 		default:
-			roles, err := choose(name, granted, stmt.RoleList)
+			roles, err := resolveRoles(name, granted, stmt.RoleList)
 			if err != nil {
 				return err
 			}
@@ -115,8 +117,8 @@ func (d *Draft) SetDefaultRoles(stmt *ast.SetDefaultRoleStmt) error {
 	return nil
 }
 
-// choose gives the roles of a list, all of which have to be granted.
-func choose(user Name, granted []Name, list []*auth.RoleIdentity) ([]Name, error) {
+// resolveRoles returns the sorted, distinct names in list. It fails if one of them is not in granted.
+func resolveRoles(user Name, granted []Name, list []*auth.RoleIdentity) ([]Name, error) {
 	roles := make([]Name, len(list))
 	for i, r := range list {
 		if roles[i] = roleName(r); !slices.Contains(granted, roles[i]) {
@@ -127,7 +129,7 @@ func choose(user Name, granted []Name, list []*auth.RoleIdentity) ([]Name, error
 	return slices.Compact(roles), nil
 }
 
-// grantedRoles are those that an account may take, mandatory ones included.
+// grantedRoles returns the roles that the account may activate, including the mandatory ones.
 func (a *Account) grantedRoles(mandatory []Name) []Name {
 	roles := make([]Name, 0, len(a.Roles)+len(mandatory))
 	for _, r := range a.Roles {
@@ -142,7 +144,7 @@ func (a *Account) grantedRoles(mandatory []Name) []Name {
 	return slices.Compact(roles)
 }
 
-// ActiveRoles are those of a connection after SET ROLE. They are checked against what is granted now.
+// ActiveRoles returns the roles that a SET ROLE activates. They are checked against the account's current grants.
 func (s *Set) ActiveRoles(name Name, mandatory []Name, stmt *ast.SetRoleStmt) ([]Name, error) {
 	a := s.byName[name]
 	if a == nil {
@@ -161,16 +163,16 @@ func (s *Set) ActiveRoles(name Name, mandatory []Name, stmt *ast.SetRoleStmt) ([
 			return slices.ContainsFunc(stmt.RoleList, func(x *auth.RoleIdentity) bool { return roleName(x) == r })
 		}), nil
 	default:
-		return choose(name, granted, stmt.RoleList)
+		return resolveRoles(name, granted, stmt.RoleList)
 	}
 }
 
-// Using reads the roles of SHOW GRANTS ... USING, which have to be granted.
+// Using resolves the roles in SHOW GRANTS ... USING, which must be granted to the account.
 func (s *Set) Using(name Name, roles []*auth.RoleIdentity) ([]Name, error) {
-	return choose(name, s.byName[name].grantedRoles(nil), roles)
+	return resolveRoles(name, s.byName[name].grantedRoles(nil), roles)
 }
 
-// Granted are those of roles that the account still may take.
+// Granted returns the subset of roles that still exist and that the account may still activate.
 func (s *Set) Granted(name Name, mandatory, roles []Name) []Name {
 	a := s.byName[name]
 	if a == nil || len(roles) == 0 {
@@ -180,7 +182,7 @@ func (s *Set) Granted(name Name, mandatory, roles []Name) []Name {
 	return slices.DeleteFunc(slices.Clone(roles), func(r Name) bool { return !slices.Contains(granted, r) || s.byName[r] == nil })
 }
 
-// ParseRoles reads the list of mandatory_roles: names with or without hosts and quotes.
+// ParseRoles parses the value of mandatory_roles: comma-separated names with optional hosts and quotes.
 func ParseRoles(text string) []Name {
 	var roles []Name
 	for _, part := range strings.Split(text, ",") {

@@ -9,10 +9,10 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 )
 
-// OnRoutine are the privileges that can be granted on a routine, without GrantOption.
+// OnRoutine is the set of privileges that can be granted on a routine, excluding GrantOption.
 const OnRoutine = Execute | AlterRoutine
 
-// RoutineGrant has privileges on a procedure or function.
+// RoutineGrant holds privileges on a procedure or function.
 type RoutineGrant struct {
 	Kind       string     `json:"kind"` // PROCEDURE or FUNCTION
 	DB         string     `json:"db"`
@@ -22,7 +22,7 @@ type RoutineGrant struct {
 	Changed    int64      `json:"changed,omitempty"`
 }
 
-// routineKinds are the words of GRANT for what is no table.
+// routineKinds maps the object types of GRANT to routine kinds. Tables have no entry.
 var routineKinds = map[ast.ObjectTypeType]string{ast.ObjectTypeProcedure: "PROCEDURE", ast.ObjectTypeFunction: "FUNCTION"}
 
 func (r *RoutineGrant) is(kind, db, name string) bool {
@@ -38,7 +38,7 @@ func (g *Grants) routine(kind, db, name string) *RoutineGrant {
 	return nil
 }
 
-func (d *Draft) giveRoutine(a *Account, g *Grant) {
+func (d *Draft) addRoutineGrant(a *Account, g *Grant) {
 	r := a.routine(g.Routine, g.DB, g.Table)
 	if r == nil {
 		a.Routines = append(a.Routines, RoutineGrant{Kind: g.Routine, DB: g.DB, Name: g.Table})
@@ -48,7 +48,7 @@ func (d *Draft) giveRoutine(a *Account, g *Grant) {
 	r.Grantor, r.Changed = d.User.Plain(), d.Now.Unix()
 }
 
-func (a *Account) takeRoutine(g *Grant) error {
+func (a *Account) revokeRoutine(g *Grant) error {
 	r := a.routine(g.Routine, g.DB, g.Table)
 	if r == nil || r.Privileges&g.Privileges == 0 {
 		return mysql.NewErr(mysql.ErrNonexistingProcGrant, a.User, a.Host, g.Table)
@@ -57,24 +57,24 @@ func (a *Account) takeRoutine(g *Grant) error {
 	return nil
 }
 
-// tidyRoutines removes what gives nothing any more, and orders the rest: procedures first.
-func (g *Grants) tidyRoutines() {
+// normalizeRoutines removes empty routine grants and sorts the rest, procedures first.
+func (g *Grants) normalizeRoutines() {
 	g.Routines = slices.DeleteFunc(g.Routines, func(r RoutineGrant) bool { return r.Privileges == 0 })
 	slices.SortFunc(g.Routines, func(a, b RoutineGrant) int {
 		return cmp.Or(strings.Compare(b.Kind, a.Kind), strings.Compare(a.DB, b.DB), strings.Compare(a.Name, b.Name))
 	})
 }
 
-// OwnRoutine gives the statement's user the privileges on a routine that it has created.
+// OwnRoutine grants the statement's user all privileges on a routine that the user has created.
 func (d *Draft) OwnRoutine(kind, db, name string) error {
 	if a := d.edit(d.User); a != nil {
-		d.giveRoutine(a, &Grant{Routine: kind, DB: db, Table: name, Privileges: OnRoutine})
-		a.tidy()
+		d.addRoutineGrant(a, &Grant{Routine: kind, DB: db, Table: name, Privileges: OnRoutine})
+		a.normalize()
 	}
 	return nil
 }
 
-// ForgetRoutine takes all privileges on a routine that is dropped.
+// ForgetRoutine revokes all privileges on a dropped routine from all accounts.
 func (d *Draft) ForgetRoutine(kind, db, name string) error {
 	for _, user := range d.names() {
 		if d.get(user).routine(kind, db, name) == nil {
@@ -86,12 +86,12 @@ func (d *Draft) ForgetRoutine(kind, db, name string) error {
 	return nil
 }
 
-// GrantedOn reports whether an account has privileges on a routine itself.
+// GrantedOn reports whether any account has routine-level privileges on the routine.
 func (s *Set) GrantedOn(kind, db, name string) bool {
 	return slices.ContainsFunc(s.List(), func(a *Account) bool { return a.routine(kind, db, name) != nil })
 }
 
-// routineName is in lower case, but for the kind.
+// routineName identifies a routine. db and name are in lower case.
 type routineName struct{ kind, db, name string }
 
 func (a *Access) addRoutines(g *Grants) {
@@ -103,13 +103,13 @@ func (a *Access) addRoutines(g *Grants) {
 	}
 }
 
-// Routine are the privileges on a procedure or function, those on its database included.
+// Routine returns the privileges on a procedure or function, including those on its database.
 func (a *Access) Routine(kind, db, name string) Privileges {
 	db = strings.ToLower(db)
 	return a.Database(db) | a.routines[routineName{kind, db, strings.ToLower(name)}]
 }
 
-// usesRoutine reports whether there is a privilege on a routine of a database.
+// usesRoutine reports whether the connection has a routine-level privilege in the database.
 func (a *Access) usesRoutine(db string) bool {
 	for name := range a.routines {
 		if strings.EqualFold(name.db, db) {

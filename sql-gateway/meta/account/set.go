@@ -5,16 +5,16 @@ import (
 	"slices"
 )
 
-// Set has all accounts as they are at one moment. Immutable.
+// Set is an immutable snapshot of all accounts.
 type Set struct {
-	// Version grows with every change.
+	// Version increases with every change.
 	Version int64
 	byName  map[Name]*Account
-	// byUser has the accounts of a user's name, the most specific host first.
+	// byUser maps a user name to its accounts, most specific host first.
 	byUser map[string][]*Account
 }
 
-// NewSet makes a set.
+// NewSet returns a set of the given accounts.
 func NewSet(version int64, accounts []*Account) *Set {
 	s := &Set{Version: version, byName: make(map[Name]*Account, len(accounts)), byUser: make(map[string][]*Account)}
 	for _, a := range accounts {
@@ -28,13 +28,14 @@ func NewSet(version int64, accounts []*Account) *Set {
 }
 
 func moreSpecific(a, b *Account) int {
-	return cmp.Or(cmp.Compare(specificity(b.Host), specificity(a.Host)), cmp.Compare(len(b.Host), len(a.Host)), cmp.Compare(a.Host, b.Host))
+	return cmp.Or(cmp.Compare(specificity(b.Host), specificity(a.Host)), cmp.Compare(len(b.Host), len(a.Host)),
+		cmp.Compare(a.Host, b.Host))
 }
 
-// Get finds an account by its name, or nil.
+// Get returns the named account, or nil.
 func (s *Set) Get(name Name) *Account { return s.byName[name] }
 
-// List lists the accounts by name.
+// List returns all accounts, sorted by name.
 func (s *Set) List() []*Account {
 	out := make([]*Account, 0, len(s.byName))
 	for _, a := range s.byName {
@@ -44,8 +45,8 @@ func (s *Set) List() []*Account {
 	return out
 }
 
-// Match finds the account of a client: of those whose hosts include its address the most specific one. The account of the empty user is for
-// all names, and comes after one with the name and the same hosts.
+// Match returns the account that a client logs in to: the one with the most specific host that matches its address, or nil. The
+// anonymous user matches every user name, but loses to a named account whose host is equally specific.
 func (s *Set) Match(user, client string) *Account {
 	named, anonymous := s.match(user, client), (*Account)(nil)
 	if user != "" {
@@ -57,8 +58,8 @@ func (s *Set) Match(user, client string) *Account {
 	return named
 }
 
-// Definer finds the account whose privileges a definition has: that of the name or, if there is none, the one that its user would log in to. Dumps of
-// MySQL say root@localhost where the account is root@%.
+// Definer returns the account for a DEFINER clause: the one with that exact name, or else the one that the user would log in to
+// from that host. The fallback is needed because MySQL dumps specify root@localhost where the account is root@%.
 func (s *Set) Definer(name Name) *Account {
 	if a := s.byName[name]; a != nil {
 		return a

@@ -10,7 +10,7 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// ShowGrants are the statements that give an account its privileges, and those of roles that it uses.
+// ShowGrants returns the rows of SHOW GRANTS: GRANT statements for the account's privileges and for those of the roles in using.
 func (s *Set) ShowGrants(name Name, using []Name) []string {
 	a := s.byName[name]
 	if a == nil {
@@ -35,7 +35,8 @@ func (s *Set) ShowGrants(name Name, using []Name) []string {
 		out = append(out, "GRANT "+t.show()+" ON "+sqlquote.Identifier(t.DB)+"."+sqlquote.Identifier(t.Table)+to+option(t.Privileges))
 	}
 	for _, r := range all.Routines {
-		out = append(out, "GRANT "+r.Privileges.show(0)+" ON "+r.Kind+" "+sqlquote.Identifier(r.DB)+"."+sqlquote.Identifier(strings.ToLower(r.Name))+to+option(r.Privileges))
+		out = append(out, "GRANT "+r.Privileges.show(0)+" ON "+r.Kind+" "+
+			sqlquote.Identifier(r.DB)+"."+sqlquote.Identifier(strings.ToLower(r.Name))+to+option(r.Privileges))
 	}
 	for _, admin := range []bool{false, true} {
 		var roles []string
@@ -55,7 +56,8 @@ func (s *Set) ShowGrants(name Name, using []Name) []string {
 	return out
 }
 
-// showGlobal has one line for static privileges and two for dynamic ones, with and without GRANT OPTION. ALL PRIVILEGES are all of them.
+// showGlobal formats the global grants: one line for static privileges, and up to two for dynamic ones, with and without GRANT
+// OPTION. If all of them are granted, it returns a single ALL PRIVILEGES line.
 func showGlobal(g *Grants, to string, option func(Privileges) string) []string {
 	byOption := map[bool][]string{}
 	for _, name := range slices.Sorted(maps.Keys(g.Dynamic)) {
@@ -74,7 +76,7 @@ func showGlobal(g *Grants, to string, option func(Privileges) string) []string {
 	return out
 }
 
-// show lists privileges; all is what ALL PRIVILEGES stands for, if it is to be used.
+// show formats a privilege list, or ALL PRIVILEGES if p equals all. Pass 0 to always list the names.
 func (p Privileges) show(all Privileges) string {
 	p &^= GrantOption
 	switch {
@@ -86,7 +88,7 @@ func (p Privileges) show(all Privileges) string {
 	return strings.Join(p.Names(), ", ")
 }
 
-// show lists the privileges on a table and its columns.
+// show formats the privileges on a table and its columns.
 func (t *TableGrant) show() string {
 	if len(t.Columns) == 0 {
 		return t.Privileges.show(onTable)
@@ -109,33 +111,34 @@ func (t *TableGrant) show() string {
 	return strings.Join(parts, ", ")
 }
 
-// merged puts together what an account and roles, with the roles of those, were given.
+// merged returns the union of the privileges of an account, the roles in using, and the roles granted to those.
 func (s *Set) merged(name Name, using []Name) Grants {
 	d := s.Edit(&Context{})
 	sum := &Account{Name: name}
-	for _, from := range s.reach(name, using) {
-		d.give(sum, &Grant{Privileges: from.Global})
+	for _, from := range s.roleClosure(name, using) {
+		d.addGrant(sum, &Grant{Privileges: from.Global})
 		for name, option := range from.Dynamic {
 			sum.Dynamic[name] = sum.Dynamic[name] || option
 		}
 		for _, g := range from.Databases {
-			d.give(sum, &Grant{DB: g.Pattern, Privileges: g.Privileges})
+			d.addGrant(sum, &Grant{DB: g.Pattern, Privileges: g.Privileges})
 		}
 		for _, t := range from.Tables {
 			columns := make(map[string]Privileges, len(t.Columns))
 			for _, c := range t.Columns {
 				columns[c.Name] = c.Privileges
 			}
-			d.give(sum, &Grant{DB: t.DB, Table: t.Table, Privileges: t.Privileges, Columns: columns})
+			d.addGrant(sum, &Grant{DB: t.DB, Table: t.Table, Privileges: t.Privileges, Columns: columns})
 		}
 		for _, r := range from.Routines {
-			d.give(sum, &Grant{Routine: r.Kind, DB: r.DB, Table: r.Name, Privileges: r.Privileges})
+			d.addGrant(sum, &Grant{Routine: r.Kind, DB: r.DB, Table: r.Name, Privileges: r.Privileges})
 		}
 	}
 	return sum.Grants
 }
 
-// ShowCreate is the statement that makes the account, without its privileges. The hash is left out unless secrets are wanted.
+// ShowCreate returns the CREATE USER statement for the account, without its privileges. The password hash is masked unless secrets
+// is true.
 func (a *Account) ShowCreate(secrets bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "CREATE USER %s IDENTIFIED WITH %s", a.SQL(), quoteText(a.Plugin))
@@ -151,7 +154,8 @@ func (a *Account) ShowCreate(secrets bool) string {
 		name  string
 		limit int64
 	}{
-		{"MAX_QUERIES_PER_HOUR", a.Hourly.Queries}, {"MAX_UPDATES_PER_HOUR", a.Hourly.Updates}, {"MAX_CONNECTIONS_PER_HOUR", a.Hourly.Connections},
+		{"MAX_QUERIES_PER_HOUR", a.Hourly.Queries}, {"MAX_UPDATES_PER_HOUR", a.Hourly.Updates},
+		{"MAX_CONNECTIONS_PER_HOUR", a.Hourly.Connections},
 		{"MAX_USER_CONNECTIONS", a.MaxConnections},
 	} {
 		if l.limit > 0 {
@@ -197,7 +201,7 @@ func orDefault(n *int64, format string) string {
 	return fmt.Sprintf(format, *n)
 }
 
-// String is what follows REQUIRE.
+// String formats the operand of REQUIRE.
 func (r Requirement) String() string {
 	var parts []string
 	for _, p := range [][2]string{{"SUBJECT", r.Subject}, {"ISSUER", r.Issuer}, {"CIPHER", r.Cipher}} {

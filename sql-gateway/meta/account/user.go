@@ -12,7 +12,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 )
 
-// CreateUsers is CREATE USER and CREATE ROLE: for all of the accounts or for none.
+// CreateUsers executes CREATE USER and CREATE ROLE. It creates either all of the accounts or none.
 func (d *Draft) CreateUsers(stmt *ast.CreateUserStmt) error {
 	operation := "CREATE USER"
 	if stmt.IsCreateRole {
@@ -26,7 +26,7 @@ func (d *Draft) CreateUsers(stmt *ast.CreateUserStmt) error {
 		}
 		if d.get(name) != nil {
 			if stmt.IfNotExists {
-				d.note(codeUserExists, "Authorization ID %s already exists.", name)
+				d.addNote(codeUserExists, "Authorization ID %s already exists.", name)
 				continue
 			}
 			failed = append(failed, name)
@@ -34,7 +34,8 @@ func (d *Draft) CreateUsers(stmt *ast.CreateUserStmt) error {
 		}
 		if isHostName(name.Host) && !stmt.IsCreateRole {
 			d.Warnings = append(d.Warnings, Warning{Code: mysql.ErrUnknown,
-				Message: "Host names are not resolved: " + name.String() + " matches no client. Use an address, a network or a pattern of addresses"})
+				Message: "Host names are not resolved: " + name.String() +
+					" matches no client. Use an address, a network or a pattern of addresses"})
 		}
 		a := &Account{Name: name, Plugin: d.Plugin, Changed: d.Now.Unix()}
 		if stmt.IsCreateRole {
@@ -43,7 +44,8 @@ func (d *Draft) CreateUsers(stmt *ast.CreateUserStmt) error {
 		if err := d.identify(a, spec.AuthOpt); err != nil {
 			return err
 		}
-		if err := a.setOptions(stmt.AuthTokenOrTLSOptions, stmt.ResourceOptions, stmt.PasswordOrLockOptions, stmt.CommentOrAttributeOption); err != nil {
+		if err := a.setOptions(stmt.AuthTokenOrTLSOptions, stmt.ResourceOptions, stmt.PasswordOrLockOptions,
+			stmt.CommentOrAttributeOption); err != nil {
 			return err
 		}
 		if err := d.setResourceGroup(a, stmt.ResourceGroupNameOption); err != nil {
@@ -57,13 +59,13 @@ func (d *Draft) CreateUsers(stmt *ast.CreateUserStmt) error {
 	return nil
 }
 
-// Limits of names in characters, as MySQL has them.
+// MySQL's limits on name length, in characters.
 const (
 	userNameMax = 32
 	hostNameMax = 255
 )
 
-// internalPrefix begins the names of users that gateways have for each other.
+// internalPrefix is reserved for the user names with which gateways connect to each other.
 const internalPrefix = "scree-"
 
 func checkName(n Name) error {
@@ -75,12 +77,13 @@ func checkName(n Name) error {
 	case !utf8.ValidString(n.User) || !utf8.ValidString(n.Host) || strings.ContainsRune(n.User+n.Host, 0):
 		return errCannot("CREATE USER", []Name{n})
 	case strings.HasPrefix(n.User, internalPrefix):
-		return errorf(mysql.ErrCannotUser, "Operation CREATE USER failed for %s: names that begin with %q are the cluster's own", n, internalPrefix)
+		return errorf(mysql.ErrCannotUser,
+			"Operation CREATE USER failed for %s: names that begin with %q are reserved for internal use", n, internalPrefix)
 	}
 	return nil
 }
 
-// identify is IDENTIFIED.
+// identify applies an IDENTIFIED clause.
 func (d *Draft) identify(a *Account, o *ast.AuthOption) error {
 	if o == nil {
 		return nil
@@ -91,7 +94,7 @@ func (d *Draft) identify(a *Account, o *ast.AuthOption) error {
 			return err
 		}
 		if plugin != a.Plugin && !o.ByAuthString && !o.ByHashString {
-			a.setHash(d.Context, "") // the old one is of another form
+			a.setHash(d.Context, "") // the old hash has the other plugin's format
 		}
 		a.Plugin = plugin
 	}
@@ -107,7 +110,8 @@ func (d *Draft) identify(a *Account, o *ast.AuthOption) error {
 	return nil
 }
 
-func (a *Account) setOptions(require []*ast.AuthTokenOrTLSOption, resources []*ast.ResourceOption, passwords []*ast.PasswordOrLockOption,
+func (a *Account) setOptions(
+	require []*ast.AuthTokenOrTLSOption, resources []*ast.ResourceOption, passwords []*ast.PasswordOrLockOption,
 	comment *ast.CommentOrAttributeOption,
 ) error {
 	if err := a.Require.set(require); err != nil {
@@ -124,7 +128,7 @@ func (a *Account) setOptions(require []*ast.AuthTokenOrTLSOption, resources []*a
 		case ast.MaxConnectionsPerHour:
 			a.Hourly.Connections = o.Count
 		default:
-			return errNotSupported("this limit of an account")
+			return errNotSupported("this account resource limit")
 		}
 	}
 	for _, o := range passwords {
@@ -154,7 +158,7 @@ func (a *Account) setPasswordOption(o *ast.PasswordOrLockOption) error {
 		a.ReuseDays = &count
 	case ast.PasswordReuseDefault:
 		a.ReuseDays = nil
-	case ast.PasswordRequireCurrentDefault: // the default is not to
+	case ast.PasswordRequireCurrentDefault: // by default, the current password is not required
 	case ast.Lock:
 		a.Locked = true
 	case ast.Unlock:
@@ -166,12 +170,12 @@ func (a *Account) setPasswordOption(o *ast.PasswordOrLockOption) error {
 	case ast.PasswordLockTimeUnbounded:
 		a.LockDays = -1
 	default:
-		return errNotSupported("this option of a password")
+		return errNotSupported("this password option")
 	}
 	return nil
 }
 
-// set is REQUIRE; without any options all stays as it is.
+// set applies a REQUIRE clause. Without options, r is unchanged.
 func (r *Requirement) set(options []*ast.AuthTokenOrTLSOption) error {
 	if len(options) > 0 {
 		*r = Requirement{}
@@ -196,7 +200,7 @@ func (r *Requirement) set(options []*ast.AuthTokenOrTLSOption) error {
 	return nil
 }
 
-// setResourceGroup is RESOURCE GROUP. The default group is the one of accounts that have none.
+// setResourceGroup applies a RESOURCE GROUP clause. The default group is stored as "".
 func (d *Draft) setResourceGroup(a *Account, o *ast.ResourceGroupNameOption) error {
 	switch {
 	case o == nil:
@@ -209,7 +213,7 @@ func (d *Draft) setResourceGroup(a *Account, o *ast.ResourceGroupNameOption) err
 	return d.CheckResourceGroup(o.Value)
 }
 
-// setAttribute is COMMENT and ATTRIBUTE. The latter is merged into what there is: a null removes a key.
+// setAttribute applies COMMENT or ATTRIBUTE. The keys are merged into the existing object, and a JSON null removes a key.
 func (a *Account) setAttribute(o *ast.CommentOrAttributeOption) error {
 	if o == nil {
 		return nil
@@ -223,7 +227,7 @@ func (a *Account) setAttribute(o *ast.CommentOrAttributeOption) error {
 	if o.Type == ast.UserCommentType {
 		add["comment"] = o.Value
 	} else if err := json.Unmarshal([]byte(o.Value), &add); err != nil {
-		return errorf(codeInvalidJSON, "Invalid JSON text: the attribute of a user is a JSON object")
+		return errorf(codeInvalidJSON, "Invalid JSON text: a user attribute must be a JSON object")
 	}
 	maps.Copy(all, add)
 	maps.DeleteFunc(all, func(_ string, v any) bool { return v == nil })
@@ -235,7 +239,7 @@ func (a *Account) setAttribute(o *ast.CommentOrAttributeOption) error {
 	return err
 }
 
-// AlterUsers is ALTER USER.
+// AlterUsers executes ALTER USER.
 func (d *Draft) AlterUsers(stmt *ast.AlterUserStmt) error {
 	specs := stmt.Specs
 	if stmt.CurrentAuth != nil { // ALTER USER USER() IDENTIFIED BY ...
@@ -247,7 +251,7 @@ func (d *Draft) AlterUsers(stmt *ast.AlterUserStmt) error {
 		a := d.edit(name)
 		if a == nil {
 			if stmt.IfExists {
-				d.note(codeUserMissing, "Authorization ID %s does not exist.", name)
+				d.addNote(codeUserMissing, "Authorization ID %s does not exist.", name)
 				continue
 			}
 			failed = append(failed, name)
@@ -256,7 +260,8 @@ func (d *Draft) AlterUsers(stmt *ast.AlterUserStmt) error {
 		if err := d.identify(a, spec.AuthOpt); err != nil {
 			return err
 		}
-		if err := a.setOptions(stmt.AuthTokenOrTLSOptions, stmt.ResourceOptions, stmt.PasswordOrLockOptions, stmt.CommentOrAttributeOption); err != nil {
+		if err := a.setOptions(stmt.AuthTokenOrTLSOptions, stmt.ResourceOptions, stmt.PasswordOrLockOptions,
+			stmt.CommentOrAttributeOption); err != nil {
 			return err
 		}
 		if err := d.setResourceGroup(a, stmt.ResourceGroupNameOption); err != nil {
@@ -269,7 +274,7 @@ func (d *Draft) AlterUsers(stmt *ast.AlterUserStmt) error {
 	return nil
 }
 
-// SetPassword is SET PASSWORD.
+// SetPassword executes SET PASSWORD.
 func (d *Draft) SetPassword(stmt *ast.SetPwdStmt) error {
 	name := d.User
 	if stmt.User != nil {
@@ -282,7 +287,7 @@ func (d *Draft) SetPassword(stmt *ast.SetPwdStmt) error {
 	return a.setPassword(d.Context, stmt.Password)
 }
 
-// DropUsers is DROP USER and DROP ROLE. Who was given a dropped role has it no more.
+// DropUsers executes DROP USER and DROP ROLE. A dropped role is revoked from all accounts.
 func (d *Draft) DropUsers(stmt *ast.DropUserStmt) error {
 	operation := "DROP USER"
 	if stmt.IsDropRole {
@@ -296,9 +301,9 @@ func (d *Draft) DropUsers(stmt *ast.DropUserStmt) error {
 			return errMandatoryRole(name)
 		case d.get(name) != nil:
 			d.changed[name] = nil
-			d.forgetRole(name, nil)
+			d.replaceRole(name, nil)
 		case stmt.IfExists:
-			d.note(codeUserMissing, "Authorization ID %s does not exist.", name)
+			d.addNote(codeUserMissing, "Authorization ID %s does not exist.", name)
 		default:
 			failed = append(failed, name)
 		}
@@ -309,8 +314,8 @@ func (d *Draft) DropUsers(stmt *ast.DropUserStmt) error {
 	return nil
 }
 
-// forgetRole takes a role from all that have it, or gives it a new name there.
-func (d *Draft) forgetRole(role Name, renamed *Name) {
+// replaceRole renames a role in all accounts to which it is granted, or revokes it if renamed is nil.
+func (d *Draft) replaceRole(role Name, renamed *Name) {
 	for _, name := range d.names() {
 		has, admin := d.get(name).hasRole(role)
 		if !has {
@@ -333,7 +338,7 @@ func (a *Account) removeRole(role Name) {
 	a.DefaultRoles = slices.DeleteFunc(a.DefaultRoles, func(r Name) bool { return r == role })
 }
 
-// RenameUsers is RENAME USER.
+// RenameUsers executes RENAME USER.
 func (d *Draft) RenameUsers(stmt *ast.RenameUserStmt) error {
 	var failed []Name
 	for _, pair := range stmt.UserToUsers {
@@ -349,7 +354,7 @@ func (d *Draft) RenameUsers(stmt *ast.RenameUserStmt) error {
 		a := old.clone()
 		a.Name = to
 		d.changed[from], d.changed[to] = nil, a
-		d.forgetRole(from, &to)
+		d.replaceRole(from, &to)
 	}
 	if len(failed) > 0 {
 		return errCannot("RENAME USER", failed)

@@ -9,11 +9,11 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 )
 
-// unknownToMySQL are dynamic privileges that stop a replica of MySQL 9.
+// unknownToMySQL lists the dynamic privileges that would stop replication on a MySQL 9 replica.
 var unknownToMySQL = []string{"DASHBOARD_CLIENT", "PLACEMENT_ADMIN", "RESTORE_ADMIN", "SET_USER_ID"}
 
-// Logged gives a statement that the draft has run the form in which replicas get it: with hashes in the place of passwords, as MySQL logs it, and without
-// what MySQL does not know. nil: nothing is left.
+// Logged returns the binary log form of a statement that the draft has executed. As in MySQL, passwords are replaced by their
+// hashes. Options and privileges that MySQL does not support are removed. It returns nil if nothing remains to log.
 func (d *Draft) Logged(stmt ast.StmtNode) ast.StmtNode {
 	switch n := stmt.(type) {
 	case *ast.CreateUserStmt:
@@ -52,7 +52,7 @@ func (d *Draft) Logged(stmt ast.StmtNode) ast.StmtNode {
 		case 0:
 			return nil
 		case len(n.Privs):
-			return n // REVOKE ALL PRIVILEGES, GRANT OPTION has a form of its own
+			return n // REVOKE ALL PRIVILEGES, GRANT OPTION has its own syntax, so keep the original
 		}
 		return &c
 	}
@@ -63,7 +63,8 @@ func identity(n Name) *auth.UserIdentity {
 	return &auth.UserIdentity{Username: n.User, Hostname: n.Host}
 }
 
-// hashed names the accounts with their plugins and hashes: all of them, or those whose passwords are set.
+// hashed returns specs with each account's plugin and password hash. Unless all is true, it adds them only to specs that set
+// authentication.
 func (d *Draft) hashed(specs []*ast.UserSpec, all bool) []*ast.UserSpec {
 	out := make([]*ast.UserSpec, len(specs))
 	for i, spec := range specs {
@@ -79,6 +80,7 @@ func (d *Draft) hashed(specs []*ast.UserSpec, all bool) []*ast.UserSpec {
 
 func knownToMySQL(privs []*ast.PrivElem) []*ast.PrivElem {
 	return slices.DeleteFunc(slices.Clone(privs), func(p *ast.PrivElem) bool {
-		return p.Priv == mysql.ExtendedPriv && slices.ContainsFunc(unknownToMySQL, func(name string) bool { return strings.EqualFold(name, p.Name) })
+		return p.Priv == mysql.ExtendedPriv &&
+			slices.ContainsFunc(unknownToMySQL, func(name string) bool { return strings.EqualFold(name, p.Name) })
 	})
 }
