@@ -1,7 +1,7 @@
-// Package privilege says what each statement asks of its user, and refuses what the user's account may not do.
+// Package privilege determines the privileges that each statement requires, and rejects statements whose user lacks them.
 //
-// A Checker has the rules: rules.go those of most statements, users.go those of statements about accounts and variables. tableuse.go finds which
-// tables and columns a statement uses, and what for.
+// Checker implements the rules. rules.go covers most statements, users.go covers accounts and variables, and programs.go covers
+// stored programs. tableuse.go finds the tables and columns that a statement uses and the privileges needed on each.
 package privilege
 
 import (
@@ -16,35 +16,35 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Client is whose statements are checked: a session.
+// Client is the session whose statements are checked.
 type Client interface {
-	// Account is the one that the client has logged in to.
+	// Account returns the account that the client has logged in to.
 	Account() account.Name
-	// Host is where it comes from.
+	// Host returns the client's address.
 	Host() string
-	// Accounts are those of the cluster: views are read with the privileges of their definers.
+	// Accounts returns all accounts of the cluster. Views are checked with the privileges of their definers.
 	Accounts() *account.Set
-	// HasTemporary reports whether a table is the session's own.
+	// HasTemporary reports whether the session has a temporary table with this name.
 	HasTemporary(db, name string) bool
-	// ViewQuery gives the syntax tree of a view's query, nil if it does not parse.
+	// ViewQuery parses a view's query. It returns nil if the query does not parse.
 	ViewQuery(text string) ast.StmtNode
 }
 
-// Checker compares what statements do with what an account may do.
+// Checker checks statements against the privileges of an account.
 type Checker struct {
-	client Client
-	access *account.Access
-	schema *schema.Snapshot
-	db     string // the current database, in lower case
-	views  int    // how many views are around what is checked
+	client    Client
+	access    *account.Access
+	schema    *schema.Snapshot
+	db        string // the current database, in lower case
+	viewDepth int    // nesting depth of the view being checked; 0 for the statement itself
 }
 
-// NewChecker makes a checker for statements that are to run in a database, empty if there is none.
+// NewChecker returns a checker. db is the session's current database, or "" if there is none.
 func NewChecker(client Client, access *account.Access, schema *schema.Snapshot, db string) *Checker {
 	return &Checker{client: client, access: access, schema: schema, db: strings.ToLower(db)}
 }
 
-// Errors, as MySQL has them.
+// MySQL's access errors.
 
 func (c *Checker) tableDenied(command, table string) error {
 	return mysql.NewErr(mysql.ErrTableaccessDenied, command, c.access.Account.User, c.client.Host(), table)
@@ -62,71 +62,73 @@ func (c *Checker) denied() error {
 	return mysql.NewErr(mysql.ErrAccessDenied, c.access.Account.User, c.access.Account.Host, "YES")
 }
 
-// Lacks is the error of somebody without one of some privileges.
+// Lacks returns the error for a user who has none of the privileges named in the text.
 func Lacks(privileges string) error { return mysql.NewErr(mysql.ErrSpecificAccessDenied, privileges) }
 
-// commandOf names missing privileges.
+// commandOf formats missing privileges for an error message.
 func commandOf(p account.Privileges) string {
 	return strings.Replace(strings.Join(p.Names(), ", "), "GRANT OPTION", "GRANT", 1)
 }
 
-// global refuses somebody without a static or one of the dynamic privileges.
-func (c *Checker) global(need account.Privileges, text string, names ...string) error {
+// requireGlobal returns an error unless the account has one of the global privileges in need or one of the named dynamic
+// privileges. text names them in the error.
+func (c *Checker) requireGlobal(need account.Privileges, text string, names ...string) error {
 	if c.access.Has(need, names...) {
 		return nil
 	}
 	return Lacks(text)
 }
 
-// rows checks a statement that reads or changes rows, and the queries in any other. What is granted on whole tables and databases suffices for
-// most; only if it does not, columns are looked at.
-func (c *Checker) rows(node ast.Node) error {
+// checkTableUses checks a query or DML statement, or the subqueries in any other node. As a fast path, a query passes without
+// resolving its columns if table-level and higher privileges cover all of its tables.
+func (c *Checker) checkTableUses(node ast.Node) error {
 	_, query := node.(*ast.SelectStmt)
 	if !query {
 		_, query = node.(*ast.SetOprStmt)
 	}
 	if query {
 		uses := c.find(node, false)
-		if !slices.ContainsFunc(uses, func(u *tableUse) bool { return !c.whole(u) }) {
-			return c.viewsOf(uses)
+		if !slices.ContainsFunc(uses, func(u *tableUse) bool { return !c.tableLevelSuffices(u) }) {
+			return c.checkViews(uses)
 		}
 	}
 	uses := c.find(node, true)
-	for _, check := range []func(*tableUse) error{c.use, c.columnsOf} {
+	for _, check := range []func(*tableUse) error{c.checkTableUse, c.checkColumnUses} {
 		for _, u := range uses {
 			if err := check(u); err != nil {
 				return err
 			}
 		}
 	}
-	return c.viewsOf(uses)
+	return c.checkViews(uses)
 }
 
-func (c *Checker) find(node ast.Node, exact bool) []*tableUse {
-	f := &useFinder{schema: c.schema, db: c.db, exact: exact}
+// find returns the tables that node uses. If resolveColumns is true, it also finds the columns used of each.
+func (c *Checker) find(node ast.Node, resolveColumns bool) []*tableUse {
+	f := &useFinder{schema: c.schema, db: c.db, resolveColumns: resolveColumns}
 	return f.find(node)
 }
 
-// isTemporary reports whether a table is the session's own. Views see others of that name.
+// isTemporary reports whether a name refers to one of the session's temporary tables. Inside a view it never does.
 func (c *Checker) isTemporary(db, name string) bool {
-	if c.views > 0 {
+	if c.viewDepth > 0 {
 		return false
 	}
 	return c.client.HasTemporary(db, name)
 }
 
-// whole reports whether the account may do with all of a table what it does with some of it.
-func (c *Checker) whole(u *tableUse) bool {
+// tableLevelSuffices reports whether table-level and higher privileges allow u, so that no further check is needed.
+func (c *Checker) tableLevelSuffices(u *tableUse) bool {
 	own, _ := c.access.Table(u.db, u.name)
 	return u.need&^own == 0 && !u.locks && u.db != infoschema.Name
 }
 
-// use checks the use of one table.
-func (c *Checker) use(u *tableUse) error {
+// checkTableUse checks the privileges on one table, except those on individually named columns.
+func (c *Checker) checkTableUse(u *tableUse) error {
 	if u.db == "" || c.isTemporary(u.db, u.name) {
-		return nil // fails for that, or is the session's own
+		return nil // without a database the statement fails later; temporary tables need no privileges
 	}
-	if c.isOpen(u) {
+	if c.isSystemRead(u) {
 		return nil
 	}
 	own, columns := c.access.Table(u.db, u.name)
@@ -145,9 +147,9 @@ func (c *Checker) use(u *tableUse) error {
 	return nil
 }
 
-// columnsOf checks the columns that are used of a table.
-func (c *Checker) columnsOf(u *tableUse) error {
-	if u.db == "" || c.isOpen(u) || c.isTemporary(u.db, u.name) {
+// checkColumnUses checks the privileges on the columns of one table that the statement names.
+func (c *Checker) checkColumnUses(u *tableUse) error {
+	if u.db == "" || c.isSystemRead(u) || c.isTemporary(u.db, u.name) {
 		return nil
 	}
 	own, _ := c.access.Table(u.db, u.name)
@@ -159,11 +161,13 @@ func (c *Checker) columnsOf(u *tableUse) error {
 	return nil
 }
 
-// isOpen reports whether everybody may read the table: its rows are those that the reader may see.
-func (c *Checker) isOpen(u *tableUse) bool {
+// isSystemRead reports whether u only reads a table in a system database. That needs no privilege, because such tables show only
+// the rows that the reader may see.
+func (c *Checker) isSystemRead(u *tableUse) bool {
 	return IsSystemDB(u.db) && u.need == account.Select
 }
 
+// allColumns reports whether the account has the privileges u.all on every visible column of the table.
 func (c *Checker) allColumns(u *tableUse) bool {
 	if u.table == nil {
 		return false
@@ -176,13 +180,14 @@ func (c *Checker) allColumns(u *tableUse) bool {
 	return true
 }
 
-// viewsDeep bounds how deep views are checked in each other. The planner refuses deeper ones.
-const viewsDeep = 64
+// maxViewDepth limits the nesting depth to which views are checked. The planner rejects deeper nesting.
+const maxViewDepth = 64
 
-// viewsOf checks the queries of views: by the rights of their definers, or of the reader, as they say. It hides the reason from the reader.
-func (c *Checker) viewsOf(uses []*tableUse) error {
+// checkViews checks the query of each view with the privileges of its definer or its invoker, as SQL SECURITY specifies. A failure
+// is reported as an invalid view, which hides the cause from the user.
+func (c *Checker) checkViews(uses []*tableUse) error {
 	for _, u := range uses {
-		if u.table == nil || u.table.View == nil || c.views > viewsDeep {
+		if u.table == nil || u.table.View == nil || c.viewDepth > maxViewDepth {
 			continue
 		}
 		v := u.table.View
@@ -198,17 +203,17 @@ func (c *Checker) viewsOf(uses []*tableUse) error {
 		}
 		node := c.client.ViewQuery(v.Select)
 		if node == nil {
-			continue // an error of the planner's
+			continue // the planner reports the error
 		}
-		inner := &Checker{client: c.client, access: access, schema: c.schema, db: strings.ToLower(u.table.DB), views: c.views + 1}
-		if inner.rows(node) != nil || !inner.mayChange(node, u.need&(account.Insert|account.Update|account.Delete)) {
+		inner := &Checker{client: c.client, access: access, schema: c.schema, db: strings.ToLower(u.table.DB), viewDepth: c.viewDepth + 1}
+		if inner.checkTableUses(node) != nil || !inner.mayChange(node, u.need&(account.Insert|account.Update|account.Delete)) {
 			return mysql.NewErr(mysql.ErrViewInvalid, u.table.DB, u.table.Name)
 		}
 	}
 	return nil
 }
 
-// mayChange reports whether a change of a view's rows may go through to the tables of its query.
+// mayChange reports whether the account has the write privileges need on every table in a view's query.
 func (c *Checker) mayChange(query ast.Node, need account.Privileges) bool {
 	return need == 0 || !slices.ContainsFunc(c.find(query, false), func(u *tableUse) bool {
 		own, _ := c.access.Table(u.db, u.name)
@@ -216,7 +221,7 @@ func (c *Checker) mayChange(query ast.Node, need account.Privileges) bool {
 	})
 }
 
-// definerOf is the account that a view was made by.
+// definerOf returns the name of a view's definer.
 func definerOf(v *schema.View) account.Name {
 	i := strings.LastIndexByte(v.Definer, '@')
 	if i < 0 {
@@ -225,8 +230,8 @@ func definerOf(v *schema.View) account.Name {
 	return account.NewName(v.Definer[:i], v.Definer[i+1:])
 }
 
-// table checks privileges on a table that a statement names, for which those on single columns do not count.
-func (c *Checker) table(name *ast.TableName, need account.Privileges) error {
+// requireTable checks for privileges on a table. Column-level privileges do not count.
+func (c *Checker) requireTable(name *ast.TableName, need account.Privileges) error {
 	db := name.Schema.L
 	if db == "" {
 		db = c.db
@@ -244,17 +249,17 @@ func (c *Checker) table(name *ast.TableName, need account.Privileges) error {
 	return nil
 }
 
-func (c *Checker) tables(names []*ast.TableName, need account.Privileges) error {
+func (c *Checker) requireTables(names []*ast.TableName, need account.Privileges) error {
 	for _, name := range names {
-		if err := c.table(name, need); err != nil {
+		if err := c.requireTable(name, need); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// database checks privileges on a database.
-func (c *Checker) database(db string, need account.Privileges) error {
+// requireDatabase checks for privileges on a database; "" means the current one.
+func (c *Checker) requireDatabase(db string, need account.Privileges) error {
 	if db == "" {
 		db = c.db
 	}
@@ -264,7 +269,8 @@ func (c *Checker) database(db string, need account.Privileges) error {
 	return c.dbDenied(db)
 }
 
-// Visible refuses a database that the account has no privileges on, nor on anything in it.
+// Visible returns an error if the account has no privilege on the database or on any object in it. System databases are always
+// visible.
 func (c *Checker) Visible(db string) error {
 	if db == "" || c.access.Uses(db) || IsSystemDB(db) {
 		return nil
@@ -272,7 +278,9 @@ func (c *Checker) Visible(db string) error {
 	return c.dbDenied(db)
 }
 
-// IsSystemDB reports whether everybody may use a database: what it shows depends on who asks.
+// IsSystemDB reports whether db is a system database. Every account may read those, and their contents depend on the reader's
+// privileges.
 func IsSystemDB(db string) bool {
-	return strings.EqualFold(db, infoschema.Name) || strings.EqualFold(db, infoschema.PerformanceName) || strings.EqualFold(db, infoschema.SysName)
+	return strings.EqualFold(db, infoschema.Name) || strings.EqualFold(db, infoschema.PerformanceName) ||
+		strings.EqualFold(db, infoschema.SysName)
 }

@@ -5,7 +5,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// OnRoutine reports whether an account has a privilege on a routine, or on all of its database.
+// OnRoutine reports whether an account has one of the privileges in need on a routine or on its database. The definer of a routine
+// created by an older release has them implicitly; see schema.Routine.Granted.
 func OnRoutine(access *account.Access, r *schema.Routine, need account.Privileges) bool {
 	if access.Routine(r.Kind, r.DB, r.Name)&need != 0 {
 		return true

@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Definers keep the privileges that older releases gave them on their routines.
+// Definers keep their implicit privileges on routines created by older releases.
 func TestRoutineOfOlderRelease(t *testing.T) {
 	maker := account.Name{User: "maker", Host: "%"}
 	access := &account.Access{Account: &account.Account{Name: maker}}

@@ -12,25 +12,25 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
-// What each statement asks of its user. One that has no rule is for SUPER alone.
+// This file has the privilege rules for most statements. A statement without a rule requires SUPER.
 
-// Check refuses a statement that the account may not execute.
+// Check returns an error if the account may not execute the statement.
 func (c *Checker) Check(node ast.StmtNode) error {
 	switch n := node.(type) {
 	case *ast.SelectStmt:
 		if n.SelectIntoOpt != nil {
-			return c.global(account.File, "FILE")
+			return c.requireGlobal(account.File, "FILE")
 		}
-		return c.rows(n)
+		return c.checkTableUses(n)
 	case *ast.SetOprStmt, *ast.InsertStmt, *ast.UpdateStmt, *ast.DeleteStmt, *ast.DoStmt, *ast.CallStmt:
-		return c.rows(n)
+		return c.checkTableUses(n)
 	case *dml.BulkInsert:
-		return c.rows(n.InsertStmt)
+		return c.checkTableUses(n.InsertStmt)
 	case *ast.LoadDataStmt:
 		if n.FileLocRef != ast.FileLocClient && !c.access.Has(account.File) {
 			return c.denied()
 		}
-		return c.rows(n)
+		return c.checkTableUses(n)
 	case *ast.ExplainStmt:
 		return c.explain(n.Stmt)
 	case *ast.TraceStmt:
@@ -43,31 +43,32 @@ func (c *Checker) Check(node ast.StmtNode) error {
 		return c.set(n)
 	case *ast.LockTablesStmt:
 		for _, l := range n.TableLocks {
-			if err := c.database(l.Table.Schema.L, account.LockTables); err != nil {
+			if err := c.requireDatabase(l.Table.Schema.L, account.LockTables); err != nil {
 				return err
 			}
-			if err := c.table(l.Table, account.Select); err != nil {
+			if err := c.requireTable(l.Table, account.Select); err != nil {
 				return err
 			}
 		}
 		return nil
-	case *ast.BeginStmt, *ast.CommitStmt, *ast.RollbackStmt, *ast.SavepointStmt, *ast.ReleaseSavepointStmt, *ast.SetRoleStmt, *ast.PrepareStmt,
+	case *ast.BeginStmt, *ast.CommitStmt, *ast.RollbackStmt, *ast.SavepointStmt, *ast.ReleaseSavepointStmt,
+		*ast.SetRoleStmt, *ast.PrepareStmt,
 		*ast.ExecuteStmt, *ast.DeallocateStmt, *ast.UnlockTablesStmt, *ast.HelpStmt, *ast.ExplainForStmt, *ast.SetSessionStatesStmt,
 		*ast.SetResourceGroupStmt: // see Session.setResourceGroup
-		return nil // controls the session alone; KILL and EXPLAIN FOR look at whose connection it is
+		return nil // these affect only the session; KILL and EXPLAIN FOR check the connection's owner when they run
 	case *ast.KillStmt:
 		if n.Expr != nil {
-			return c.rows(n.Expr)
+			return c.checkTableUses(n.Expr)
 		}
 		return nil
 	}
-	if known, err := c.define(node); known {
+	if known, err := c.checkDDL(node); known {
 		return err
 	}
-	return c.administer(node)
+	return c.checkAdmin(node)
 }
 
-// explain needs what the statement does, and to see the views in it.
+// explain requires the privileges of the explained statement, and SHOW VIEW on its views.
 func (c *Checker) explain(node ast.StmtNode) error {
 	if show, ok := node.(*ast.ShowStmt); ok {
 		return c.show(show)
@@ -86,15 +87,15 @@ func (c *Checker) explain(node ast.StmtNode) error {
 // codeViewNotShown is ER_VIEW_NO_EXPLAIN.
 const codeViewNotShown = 1345
 
-// define has the rules of statements that change the schema. known is false for others.
-func (c *Checker) define(node ast.StmtNode) (known bool, err error) {
+// checkDDL checks statements that change the schema. known is false for other statements.
+func (c *Checker) checkDDL(node ast.StmtNode) (known bool, err error) {
 	switch n := node.(type) {
 	case *ast.CreateDatabaseStmt:
-		return true, c.database(n.Name.O, account.Create)
+		return true, c.requireDatabase(n.Name.O, account.Create)
 	case *ast.AlterDatabaseStmt:
-		return true, c.database(n.Name.O, account.Alter)
+		return true, c.requireDatabase(n.Name.O, account.Alter)
 	case *ast.DropDatabaseStmt:
-		return true, c.database(n.Name.O, account.Drop)
+		return true, c.requireDatabase(n.Name.O, account.Drop)
 	case *ast.CreateTableStmt:
 		return true, c.createTable(n)
 	case *ast.AlterTableStmt:
@@ -107,13 +108,13 @@ func (c *Checker) define(node ast.StmtNode) (known bool, err error) {
 		}
 		return true, nil
 	case *ast.TruncateTableStmt:
-		return true, c.table(n.Table, account.Drop)
+		return true, c.requireTable(n.Table, account.Drop)
 	case *ast.DropTableStmt:
-		return true, c.tables(n.Tables, account.Drop)
+		return true, c.requireTables(n.Tables, account.Drop)
 	case *ast.CreateIndexStmt:
-		return true, c.table(n.Table, account.Index)
+		return true, c.requireTable(n.Table, account.Index)
 	case *ast.DropIndexStmt:
-		return true, c.table(n.Table, account.Index)
+		return true, c.requireTable(n.Table, account.Index)
 	case *ast.CreateViewStmt:
 		return true, c.createView(n)
 	case *dialect.AlterViewStmt:
@@ -137,29 +138,29 @@ func (c *Checker) createTable(n *ast.CreateTableStmt) error {
 		need |= account.Insert
 	}
 	if n.TemporaryKeyword != ast.TemporaryNone {
-		if err := c.database(n.Table.Schema.L, account.CreateTemporary); err != nil {
+		if err := c.requireDatabase(n.Table.Schema.L, account.CreateTemporary); err != nil {
 			return err
 		}
-	} else if err := c.table(n.Table, need); err != nil {
+	} else if err := c.requireTable(n.Table, need); err != nil {
 		return err
 	}
 	if n.ReferTable != nil {
-		return c.table(n.ReferTable, account.Select)
+		return c.requireTable(n.ReferTable, account.Select)
 	}
 	if err := c.references(n.Constraints); err != nil {
 		return err
 	}
 	if n.Select != nil {
-		return c.rows(n.Select)
+		return c.checkTableUses(n.Select)
 	}
 	return nil
 }
 
-// references: a foreign key tells which rows another table has.
+// references requires REFERENCES on the parent of each foreign key, because a foreign key reveals which rows the parent has.
 func (c *Checker) references(list []*ast.Constraint) error {
 	for _, con := range list {
 		if con.Refer != nil && con.Refer.Table != nil {
-			if err := c.table(con.Refer.Table, account.References); err != nil {
+			if err := c.requireTable(con.Refer.Table, account.References); err != nil {
 				return err
 			}
 		}
@@ -176,12 +177,12 @@ func (c *Checker) alterTable(n *ast.AlterTableStmt) error {
 		}
 		switch spec.Tp {
 		case ast.AlterTableDropPartition, ast.AlterTableTruncatePartition:
-			if err := c.table(n.Table, account.Drop); err != nil {
+			if err := c.requireTable(n.Table, account.Drop); err != nil {
 				return err
 			}
 		case ast.AlterTableExchangePartition:
 			for _, name := range []*ast.TableName{n.Table, spec.NewTable} {
-				if err := c.table(name, account.Alter|account.Insert|account.Create|account.Drop); err != nil {
+				if err := c.requireTable(name, account.Alter|account.Insert|account.Create|account.Drop); err != nil {
 					return err
 				}
 			}
@@ -192,14 +193,14 @@ func (c *Checker) alterTable(n *ast.AlterTableStmt) error {
 			}
 		}
 	}
-	return c.table(n.Table, account.Alter)
+	return c.requireTable(n.Table, account.Alter)
 }
 
 func (c *Checker) rename(from, to *ast.TableName) error {
-	if err := c.table(from, account.Alter|account.Drop); err != nil {
+	if err := c.requireTable(from, account.Alter|account.Drop); err != nil {
 		return err
 	}
-	return c.table(to, account.Create|account.Insert)
+	return c.requireTable(to, account.Create|account.Insert)
 }
 
 func (c *Checker) createView(n *ast.CreateViewStmt) error {
@@ -207,41 +208,41 @@ func (c *Checker) createView(n *ast.CreateViewStmt) error {
 	if n.OrReplace {
 		need |= account.Drop
 	}
-	if err := c.table(n.ViewName, need); err != nil {
+	if err := c.requireTable(n.ViewName, need); err != nil {
 		return err
 	}
 	if d := n.Definer; d != nil && !d.CurrentUser && account.NewName(d.Username, d.Hostname) != c.client.Account() {
-		if err := c.global(account.Super, "SUPER or SET_USER_ID", account.SetUserID); err != nil {
+		if err := c.requireGlobal(account.Super, "SUPER or SET_USER_ID", account.SetUserID); err != nil {
 			return err
 		}
 	}
-	return c.rows(n.Select)
+	return c.checkTableUses(n.Select)
 }
 
 func (c *Checker) restore() error {
-	return c.global(account.Super, "SUPER or RESTORE_ADMIN", "RESTORE_ADMIN")
+	return c.requireGlobal(account.Super, "SUPER or RESTORE_ADMIN", "RESTORE_ADMIN")
 }
 
-// administer has the rules of all other statements.
-func (c *Checker) administer(node ast.StmtNode) error {
+// checkAdmin checks administrative statements and all others without a rule of their own.
+func (c *Checker) checkAdmin(node ast.StmtNode) error {
 	switch n := node.(type) {
 	case *ast.FlushStmt:
 		switch n.Tp {
 		case ast.FlushTables:
-			return c.global(account.Reload, "RELOAD or FLUSH_TABLES", "FLUSH_TABLES")
+			return c.requireGlobal(account.Reload, "RELOAD or FLUSH_TABLES", "FLUSH_TABLES")
 		case ast.FlushStatus:
-			return c.global(account.Reload, "RELOAD or FLUSH_STATUS", "FLUSH_STATUS")
+			return c.requireGlobal(account.Reload, "RELOAD or FLUSH_STATUS", "FLUSH_STATUS")
 		}
-		return c.global(account.Reload, "RELOAD")
+		return c.requireGlobal(account.Reload, "RELOAD")
 	case *dialect.PurgeLogsStmt:
-		return c.global(account.Super, "SUPER or BINLOG_ADMIN", "BINLOG_ADMIN")
+		return c.requireGlobal(account.Super, "SUPER or BINLOG_ADMIN", "BINLOG_ADMIN")
 	case *ast.AnalyzeTableStmt:
-		return c.tables(n.TableNames, account.Select|account.Insert)
+		return c.requireTables(n.TableNames, account.Select|account.Insert)
 	case *ast.OptimizeTableStmt:
-		return c.tables(n.Tables, account.Select|account.Insert)
+		return c.requireTables(n.Tables, account.Select|account.Insert)
 	case *dialect.TableStmt:
 		if n.Op == "repair" || n.Op == "optimize" {
-			return c.tables(n.Tables, account.Select|account.Insert)
+			return c.requireTables(n.Tables, account.Select|account.Insert)
 		}
 		for _, name := range n.Tables {
 			if err := c.AnyOn(name, c.db, "SELECT", true); err != nil {
@@ -250,34 +251,35 @@ func (c *Checker) administer(node ast.StmtNode) error {
 		}
 		return nil
 	case *ast.SplitRegionStmt:
-		return c.table(n.Table, account.Alter)
-	case *ast.CreateResourceGroupStmt, *ast.AlterResourceGroupStmt, *ast.DropResourceGroupStmt, *ast.AddQueryWatchStmt, *ast.DropQueryWatchStmt:
-		return c.global(account.Super, "SUPER or RESOURCE_GROUP_ADMIN", "RESOURCE_GROUP_ADMIN")
+		return c.requireTable(n.Table, account.Alter)
+	case *ast.CreateResourceGroupStmt, *ast.AlterResourceGroupStmt, *ast.DropResourceGroupStmt,
+		*ast.AddQueryWatchStmt, *ast.DropQueryWatchStmt:
+		return c.requireGlobal(account.Super, "SUPER or RESOURCE_GROUP_ADMIN", "RESOURCE_GROUP_ADMIN")
 	case *ast.ShutdownStmt, *ast.RestartStmt:
-		return c.global(account.Shutdown, "SHUTDOWN")
+		return c.requireGlobal(account.Shutdown, "SHUTDOWN")
 	case *ast.BRIEStmt:
 		if n.Kind == ast.BRIEKindRestore {
 			return c.restore()
 		}
-		return c.global(account.Super, "SUPER or BACKUP_ADMIN", "BACKUP_ADMIN")
+		return c.requireGlobal(account.Super, "SUPER or BACKUP_ADMIN", "BACKUP_ADMIN")
 	case *dialect.RestoreStmt:
 		return c.restore()
 	case *dialect.ReplicationStmt:
 		if n.Op == dialect.ResetReplica {
-			return c.global(account.Reload, "RELOAD")
+			return c.requireGlobal(account.Reload, "RELOAD")
 		}
-		return c.global(account.Super, "SUPER or REPLICATION_SLAVE_ADMIN", "REPLICATION_SLAVE_ADMIN")
+		return c.requireGlobal(account.Super, "SUPER or REPLICATION_SLAVE_ADMIN", "REPLICATION_SLAVE_ADMIN")
 	}
-	if known, err := c.users(node); known {
+	if known, err := c.checkAccountStmt(node); known {
 		return err
 	}
-	return c.global(account.Super, "SUPER")
+	return c.requireGlobal(account.Super, "SUPER")
 }
 
-// show has the rules of SHOW. Lists show what the account may see, and need nothing.
+// show checks SHOW statements. Listings that are filtered by the account's privileges need no check here.
 func (c *Checker) show(n *ast.ShowStmt) error {
 	if n.Where != nil {
-		if err := c.rows(n.Where); err != nil {
+		if err := c.checkTableUses(n.Where); err != nil {
 			return err
 		}
 	}
@@ -293,27 +295,27 @@ func (c *Checker) show(n *ast.ShowStmt) error {
 	case ast.ShowColumns, ast.ShowIndex:
 		return c.AnyOn(n.Table, db, "SELECT", true)
 	case ast.ShowMasterStatus, ast.ShowBinlogStatus, ast.ShowReplicaStatus, dialect.ShowSlaveStatus, dialect.ShowBinaryLogs:
-		return c.global(account.Super|account.ReplicationClient, "SUPER, REPLICATION CLIENT")
+		return c.requireGlobal(account.Super|account.ReplicationClient, "SUPER, REPLICATION CLIENT")
 	case dialect.ShowReplicas, dialect.ShowLogEvents:
-		return c.global(account.ReplicationSlave, "REPLICATION SLAVE")
+		return c.requireGlobal(account.ReplicationSlave, "REPLICATION SLAVE")
 	case dialect.ShowEngineStatus:
-		return c.global(account.Process, "PROCESS")
+		return c.requireGlobal(account.Process, "PROCESS")
 	case ast.ShowRegions:
 		return c.AnyOn(n.Table, db, "SELECT", false)
 	case ast.ShowGrants:
-		if c.isOther(n.User) && c.database("mysql", account.Select) != nil {
+		if c.isOther(n.User) && c.requireDatabase("mysql", account.Select) != nil {
 			return c.tableDenied("SELECT", "user")
 		}
 	case ast.ShowCreateUser:
 		if c.isOther(n.User) {
-			return c.database("mysql", account.Select)
+			return c.requireDatabase("mysql", account.Select)
 		}
 	}
 	return nil
 }
 
-// AnyOn refuses a table that the account has no privileges on. Of those on all of the database only SELECT counts; those on columns do if columns
-// is set.
+// AnyOn returns an error unless the account has some privilege on the table. Among database-level and global privileges, only
+// SELECT counts. Column-level privileges count if columns is true.
 func (c *Checker) AnyOn(name *ast.TableName, db, command string, columns bool) error {
 	if name.Schema.L != "" {
 		db = name.Schema.L
@@ -322,7 +324,8 @@ func (c *Checker) AnyOn(name *ast.TableName, db, command string, columns bool) e
 	if columns {
 		own |= onColumns
 	}
-	if db == "" || IsSystemDB(db) || c.isTemporary(db, name.Name.L) || own&account.OnTable != 0 || c.access.Database(db)&account.Select != 0 {
+	if db == "" || IsSystemDB(db) || c.isTemporary(db, name.Name.L) ||
+		own&account.OnTable != 0 || c.access.Database(db)&account.Select != 0 {
 		return nil
 	}
 	return c.tableDenied(command, name.Name.O)
@@ -334,9 +337,10 @@ func (c *Checker) showCreate(name *ast.TableName) error {
 		db = c.db
 	}
 	if t, err := c.schema.Table(db, name.Name.L); err == nil && t.View != nil {
-		return c.table(name, account.Select|account.ShowView)
+		return c.requireTable(name, account.Select|account.ShowView)
 	}
-	if own, _ := c.access.Table(db, name.Name.L); db == "" || IsSystemDB(db) || own&account.OnTable != 0 || c.isTemporary(db, name.Name.L) {
+	own, _ := c.access.Table(db, name.Name.L)
+	if db == "" || IsSystemDB(db) || own&account.OnTable != 0 || c.isTemporary(db, name.Name.L) {
 		return nil
 	}
 	return c.tableDenied("SHOW", name.Name.O)

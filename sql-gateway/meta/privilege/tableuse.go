@@ -9,20 +9,20 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// tableUse is a table or view that a statement names, and what that takes. Names are in lower case.
+// tableUse is a reference to a table or view in a statement, with the privileges that it requires. Names are in lower case.
 type tableUse struct {
 	db, name, alias string
 	table           *schema.Table // nil if it does not exist
 	source          *ast.TableSource
-	// need has to be had on the table, or on one of its columns.
+	// need is required on the table or on at least one of its columns.
 	need account.Privileges
-	// all has to be had on all columns.
+	// all is required on every visible column.
 	all account.Privileges
-	// columns are those that the statement names, in its order.
+	// columns are the columns that the statement names, in order of appearance.
 	columns []columnUse
-	// locks: its rows are locked for writing.
+	// locks is true if the statement locks rows with FOR UPDATE.
 	locks bool
-	// changed: an UPDATE assigns columns of it.
+	// changed is true if an UPDATE assigns to a column of the table.
 	changed bool
 }
 
@@ -31,36 +31,37 @@ type columnUse struct {
 	need account.Privileges
 }
 
-// add notes what the statement does with a column. An unknown one is left to the planner.
+// add records that the statement needs a privilege on a column. The planner reports unknown columns.
 func (u *tableUse) add(column string, need account.Privileges) {
 	if use := (columnUse{column, need}); !slices.Contains(u.columns, use) {
 		u.columns = append(u.columns, use)
 	}
 }
 
-// useFinder finds the tables of a statement. It knows which names are common table expressions and, if exact, which columns are whose.
+// useFinder collects the tables that a statement uses. It distinguishes common table expressions (CTEs) from tables. If
+// resolveColumns is true, it also resolves each column reference to its table.
 type useFinder struct {
-	schema *schema.Snapshot
-	db     string // in lower case, where names without a database look
-	exact  bool
-	uses   []*tableUse
-	scopes []*useScope
-	// ctes are the common table expressions in sight; marks are how many there were before each query that is open.
+	schema         *schema.Snapshot
+	db             string // the current database, in lower case
+	resolveColumns bool
+	uses           []*tableUse
+	scopes         []*useScope
+	// ctes lists the CTE names in scope. marks holds len(ctes) at the start of each enclosing query.
 	ctes  []string
 	marks []int
 }
 
-// useScope is the FROM clause of a query.
+// useScope is the name scope of one FROM clause.
 type useScope struct {
 	tables []*tableUse
-	// aliased are the items of ORDER BY that mean one of the select list by its alias.
+	// aliased lists the ORDER BY items that refer to a select list alias.
 	aliased []*ast.ByItem
 }
 
 var _ ast.Visitor = (*useFinder)(nil)
 
-// open begins a query: its common table expressions come first.
-func (f *useFinder) open(with *ast.WithClause) {
+// openQuery enters a query, visits its CTEs and brings their names into scope.
+func (f *useFinder) openQuery(with *ast.WithClause) {
 	f.marks = append(f.marks, len(f.ctes))
 	if with == nil {
 		return
@@ -70,7 +71,7 @@ func (f *useFinder) open(with *ast.WithClause) {
 			f.ctes = append(f.ctes, cte.Name.L)
 		}
 		cte.Query.Accept(f)
-		if !with.IsRecursive { // in its own query the name is still that of a table
+		if !with.IsRecursive { // inside a non-recursive CTE, its name still refers to a table
 			f.ctes = append(f.ctes, cte.Name.L)
 		}
 	}
@@ -81,7 +82,7 @@ func (f *useFinder) closeQuery() {
 	f.ctes, f.marks = f.ctes[:f.marks[last]], f.marks[:last]
 }
 
-// from begins a FROM clause. Its tables are needed for need.
+// from opens the scope of a FROM clause and records that its tables require need.
 func (f *useFinder) from(refs *ast.TableRefsClause, need account.Privileges) *useScope {
 	sc := &useScope{}
 	f.scopes = append(f.scopes, sc)
@@ -104,7 +105,7 @@ func (f *useFinder) tables(ref ast.ResultSetNode, need account.Privileges, sc *u
 			f.tables(s, need, sc)
 		case *ast.TableName:
 			if s.Schema.L != "" || !slices.Contains(f.ctes, s.Name.L) {
-				use := f.use(s, need)
+				use := f.addTable(s, need)
 				use.source, use.alias = r, s.Name.L
 				if r.AsName.L != "" {
 					use.alias = r.AsName.L
@@ -115,8 +116,8 @@ func (f *useFinder) tables(ref ast.ResultSetNode, need account.Privileges, sc *u
 	}
 }
 
-// use notes a table.
-func (f *useFinder) use(name *ast.TableName, need account.Privileges) *tableUse {
+// addTable records a table reference that requires need.
+func (f *useFinder) addTable(name *ast.TableName, need account.Privileges) *tableUse {
 	u := &tableUse{db: name.Schema.L, name: name.Name.L, need: need}
 	if u.db == "" {
 		u.db = f.db
@@ -132,15 +133,15 @@ func (f *useFinder) use(name *ast.TableName, need account.Privileges) *tableUse 
 func (f *useFinder) Enter(n ast.Node) (ast.Node, bool) {
 	switch n := n.(type) {
 	case *ast.SelectStmt:
-		f.open(n.With)
-		f.selected(n, f.from(n.From, account.Select))
+		f.openQuery(n.With)
+		f.visitSelect(n, f.from(n.From, account.Select))
 	case *ast.SetOprStmt:
-		f.open(n.With)
+		f.openQuery(n.With)
 	case *ast.SetOprSelectList:
-		f.open(n.With)
+		f.openQuery(n.With)
 	case *ast.TableSource:
 		if name, ok := n.Source.(*ast.TableName); ok {
-			f.mustKnow(n, name)
+			f.ensureRecorded(n, name)
 			return n, true
 		}
 	case *ast.ByItem:
@@ -151,7 +152,7 @@ func (f *useFinder) Enter(n ast.Node) (ast.Node, bool) {
 		f.read(n.Name)
 		return n, true
 	case *ast.WithClause, *ast.TableName, *ast.ValuesExpr, *ast.TableOptimizerHint:
-		return n, true // was seen to, or reads nothing
+		return n, true // already visited, or reads no table
 	}
 	return n, false
 }
@@ -168,20 +169,20 @@ func (f *useFinder) Leave(n ast.Node) (ast.Node, bool) {
 	return n, true
 }
 
-// mustKnow has no table of a FROM clause go unnoticed.
-func (f *useFinder) mustKnow(source *ast.TableSource, name *ast.TableName) {
+// ensureRecorded records a table source as read if it has no tableUse yet, so that no table escapes the check.
+func (f *useFinder) ensureRecorded(source *ast.TableSource, name *ast.TableName) {
 	known := slices.ContainsFunc(f.uses, func(u *tableUse) bool { return u.source == source })
 	if !known && (name.Schema.L != "" || !slices.Contains(f.ctes, name.Name.L)) {
-		f.use(name, account.Select).source = source
+		f.addTable(name, account.Select).source = source
 	}
 }
 
-// selected notes what a select list and a locking clause take.
-func (f *useFinder) selected(n *ast.SelectStmt, sc *useScope) {
+// visitSelect records the privileges that wildcards and a locking clause require, and finds the aliases in ORDER BY.
+func (f *useFinder) visitSelect(n *ast.SelectStmt, sc *useScope) {
 	for _, u := range sc.tables {
 		u.locks = n.LockInfo != nil && slices.Contains(exclusiveLocks, n.LockInfo.LockType)
 	}
-	if !f.exact {
+	if !f.resolveColumns {
 		return
 	}
 	if n.Fields == nil || n.Kind == ast.SelectStmtKindTable {
@@ -198,15 +199,19 @@ func (f *useFinder) selected(n *ast.SelectStmt, sc *useScope) {
 	}
 	for _, item := range n.OrderBy.Items {
 		c, ok := item.Expr.(*ast.ColumnNameExpr)
-		if ok && c.Name.Table.L == "" && slices.ContainsFunc(n.Fields.Fields, func(f *ast.SelectField) bool { return f.AsName.L == c.Name.Name.L }) {
+		if ok && c.Name.Table.L == "" &&
+			slices.ContainsFunc(n.Fields.Fields, func(f *ast.SelectField) bool { return f.AsName.L == c.Name.Name.L }) {
 			sc.aliased = append(sc.aliased, item)
 		}
 	}
 }
 
 // exclusiveLocks are the clauses that lock rows for writing.
-var exclusiveLocks = []ast.SelectLockType{ast.SelectLockForUpdate, ast.SelectLockForUpdateNoWait, ast.SelectLockForUpdateSkipLocked, ast.SelectLockForUpdateWaitN}
+var exclusiveLocks = []ast.SelectLockType{
+	ast.SelectLockForUpdate, ast.SelectLockForUpdateNoWait, ast.SelectLockForUpdateSkipLocked, ast.SelectLockForUpdateWaitN,
+}
 
+// star requires SELECT on all columns of the tables that a wildcard covers.
 func (sc *useScope) star(w *ast.WildCardField) {
 	for _, u := range sc.tables {
 		if (w.Table.L == "" || w.Table.L == u.alias) && (w.Schema.L == "" || w.Schema.L == u.db) {
@@ -215,16 +220,16 @@ func (sc *useScope) star(w *ast.WildCardField) {
 	}
 }
 
-// read notes that a column is read.
+// read records that a column is read.
 func (f *useFinder) read(name *ast.ColumnName) {
 	if u := f.owner(name); u != nil {
 		u.add(name.Name.L, account.Select)
 	}
 }
 
-// owner finds the table that a column is of: the innermost that has one of the name.
+// owner returns the innermost table in scope that has the column. It returns nil if there is none or resolveColumns is false.
 func (f *useFinder) owner(name *ast.ColumnName) *tableUse {
-	if !f.exact {
+	if !f.resolveColumns {
 		return nil
 	}
 	for _, sc := range slices.Backward(f.scopes) {
@@ -240,9 +245,9 @@ func (f *useFinder) owner(name *ast.ColumnName) *tableUse {
 	return nil
 }
 
-// update finds the tables of an UPDATE: those that it changes, and those that it reads.
+// update records the tables that an UPDATE changes or reads.
 func (f *useFinder) update(n *ast.UpdateStmt) {
-	f.open(n.With)
+	f.openQuery(n.With)
 	sc := f.from(n.TableRefs, 0)
 	for _, a := range n.List {
 		if u := f.owner(a.Column); u != nil {
@@ -251,15 +256,15 @@ func (f *useFinder) update(n *ast.UpdateStmt) {
 		}
 	}
 	if len(sc.tables) == 1 {
-		sc.tables[0].need |= account.Update // a column may be unknown
+		sc.tables[0].need |= account.Update // also if no assigned column could be resolved
 	}
 	sc.readOthers()
 	n.Accept(f)
 }
 
-// delete does so for a DELETE.
+// delete records the tables that a DELETE changes or reads.
 func (f *useFinder) delete(n *ast.DeleteStmt) {
-	f.open(n.With)
+	f.openQuery(n.With)
 	sc := f.from(n.TableRefs, 0)
 	if !n.IsMultiTable {
 		sc.tables[0].need = account.Delete
@@ -276,7 +281,7 @@ func (f *useFinder) delete(n *ast.DeleteStmt) {
 	n.Accept(f)
 }
 
-// readOthers: the tables of a change that are not changed are read.
+// readOthers requires SELECT on the tables of an UPDATE or DELETE that it does not change.
 func (sc *useScope) readOthers() {
 	for _, u := range sc.tables {
 		if u.need == 0 && !u.changed {
@@ -285,13 +290,13 @@ func (sc *useScope) readOthers() {
 	}
 }
 
-// insert does so for INSERT and REPLACE.
+// insert records the tables that an INSERT or REPLACE changes or reads.
 func (f *useFinder) insert(n *ast.InsertStmt) {
-	if n.Select != nil { // sees nothing of the table that is written to
+	if n.Select != nil { // the target table is not in the query's scope
 		n.Select.Accept(f)
 	}
-	if source, ok := n.Select.(*ast.SelectStmt); ok && len(n.OnDuplicate) > 0 { // which reads columns of the query's tables, too
-		f.open(source.With)
+	if source, ok := n.Select.(*ast.SelectStmt); ok && len(n.OnDuplicate) > 0 { // ON DUPLICATE KEY UPDATE may read the query's tables
+		f.openQuery(source.With)
 		f.from(source.From, account.Select)
 	}
 	sc := f.from(n.Table, account.Insert)
@@ -315,7 +320,7 @@ func (f *useFinder) insert(n *ast.InsertStmt) {
 	}
 }
 
-// write notes the columns that rows are written with; none is all.
+// write requires need on the columns of an insert's column list. An empty list means all columns.
 func (u *tableUse) write(columns []*ast.ColumnName, need account.Privileges) {
 	if len(columns) == 0 {
 		u.all |= need
@@ -325,7 +330,7 @@ func (u *tableUse) write(columns []*ast.ColumnName, need account.Privileges) {
 	}
 }
 
-// find finds the tables of a statement that reads or changes rows, or of any other with queries in it.
+// find returns the tables of a query or DML statement, or of the subqueries in any other node.
 func (f *useFinder) find(node ast.Node) []*tableUse {
 	switch n := node.(type) {
 	case *ast.InsertStmt:
@@ -335,7 +340,7 @@ func (f *useFinder) find(node ast.Node) []*tableUse {
 	case *ast.DeleteStmt:
 		f.delete(n)
 	case *ast.LoadDataStmt:
-		u := f.use(n.Table, account.Insert)
+		u := f.addTable(n.Table, account.Insert)
 		if n.OnDuplicate == ast.OnDuplicateKeyHandlingReplace {
 			u.need |= account.Delete
 		}

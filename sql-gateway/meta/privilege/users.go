@@ -11,21 +11,21 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
-// isOther reports whether a statement names another account than that of the session.
+// isOther reports whether u names an account other than the session's.
 func (c *Checker) isOther(u *auth.UserIdentity) bool {
 	return u != nil && !u.CurrentUser && account.NewName(u.Username, u.Hostname) != c.client.Account()
 }
 
-// users has the rules of statements about accounts. known is false for others.
-func (c *Checker) users(node ast.StmtNode) (known bool, err error) {
+// checkAccountStmt checks account management statements. known is false for other statements.
+func (c *Checker) checkAccountStmt(node ast.StmtNode) (known bool, err error) {
 	switch n := node.(type) {
 	case *ast.CreateUserStmt:
 		if n.IsCreateRole {
-			return true, c.global(account.CreateUser|account.CreateRole, "CREATE USER, CREATE ROLE")
+			return true, c.requireGlobal(account.CreateUser|account.CreateRole, "CREATE USER, CREATE ROLE")
 		}
 	case *ast.DropUserStmt:
 		if n.IsDropRole {
-			return true, c.global(account.CreateUser|account.DropRole, "CREATE USER, DROP ROLE")
+			return true, c.requireGlobal(account.CreateUser|account.DropRole, "CREATE USER, DROP ROLE")
 		}
 	case *ast.AlterUserStmt:
 		if ChangesPassword(c.client.Account(), n) {
@@ -34,53 +34,54 @@ func (c *Checker) users(node ast.StmtNode) (known bool, err error) {
 	case *ast.RenameUserStmt:
 	case *ast.SetPwdStmt:
 		if c.isOther(n.User) {
-			return true, c.database("mysql", account.Update)
+			return true, c.requireDatabase("mysql", account.Update)
 		}
 		return true, nil
 	case *ast.SetDefaultRoleStmt:
 		for _, u := range n.UserList {
 			if c.isOther(u) {
-				return true, c.global(account.CreateUser, "CREATE USER")
+				return true, c.requireGlobal(account.CreateUser, "CREATE USER")
 			}
 		}
 		return true, nil
 	case *ast.GrantRoleStmt:
-		return true, c.giveRoles(n.Roles)
+		return true, c.grantRoles(n.Roles)
 	case *dialect.AdminGrantStmt:
-		return true, c.giveRoles(n.Roles)
+		return true, c.grantRoles(n.Roles)
 	case *ast.RevokeRoleStmt:
-		return true, c.giveRoles(n.Roles)
+		return true, c.grantRoles(n.Roles)
 	case *ast.GrantStmt:
 		return true, c.grant(n.Privs, n.ObjectType, n.Level, n.WithGrant)
 	case *ast.RevokeStmt:
 		if revokesEverything(n) {
-			return true, c.global(account.CreateUser, "CREATE USER")
+			return true, c.requireGlobal(account.CreateUser, "CREATE USER")
 		}
 		return true, c.grant(n.Privs, n.ObjectType, n.Level, false)
 	default:
 		return false, nil
 	}
-	return true, c.global(account.CreateUser, "CREATE USER")
+	return true, c.requireGlobal(account.CreateUser, "CREATE USER")
 }
 
 func revokesEverything(n *ast.RevokeStmt) bool {
-	return len(n.Privs) == 2 && n.Privs[0].Priv == mysql.AllPriv && n.Privs[1].Priv == mysql.GrantPriv && n.Level.Level == ast.GrantLevelGlobal
+	return len(n.Privs) == 2 && n.Privs[0].Priv == mysql.AllPriv && n.Privs[1].Priv == mysql.GrantPriv &&
+		n.Level.Level == ast.GrantLevelGlobal
 }
 
-// giveRoles: a role is given and taken by whoever has it WITH ADMIN OPTION, or may do so with all.
-func (c *Checker) giveRoles(roles []*auth.RoleIdentity) error {
+// grantRoles checks granting or revoking roles. It requires ADMIN OPTION on each role, or ROLE_ADMIN or SUPER.
+func (c *Checker) grantRoles(roles []*auth.RoleIdentity) error {
 	for _, r := range roles {
 		if !c.access.Administers(account.NewName(r.Username, r.Hostname)) {
-			return c.global(account.Super, "WITH ADMIN, ROLE_ADMIN, SUPER", account.RoleAdmin)
+			return c.requireGlobal(account.Super, "WITH ADMIN, ROLE_ADMIN, SUPER", account.RoleAdmin)
 		}
 	}
 	return nil
 }
 
-// grant: privileges are given and taken by whoever has them WITH GRANT OPTION.
+// grant checks granting or revoking privileges. The account must hold them WITH GRANT OPTION.
 func (c *Checker) grant(privs []*ast.PrivElem, object ast.ObjectTypeType, level *ast.GrantLevel, option bool) error {
-	about := &account.Context{DB: c.db}
-	g, err := about.ReadGrant(privs, object, level)
+	accountCtx := &account.Context{DB: c.db}
+	g, err := accountCtx.ReadGrant(privs, object, level)
 	if err != nil {
 		return err
 	}
@@ -102,7 +103,7 @@ func (c *Checker) grant(privs []*ast.PrivElem, object ast.ObjectTypeType, level 
 	}
 }
 
-// ChangesPassword reports whether a statement does nothing but to change the password of the session's account, which everybody may.
+// ChangesPassword reports whether a statement only changes the password of the account self, which needs no privilege.
 func ChangesPassword(self account.Name, node ast.StmtNode) bool {
 	own := func(u *auth.UserIdentity) bool {
 		return u == nil || u.CurrentUser || account.NewName(u.Username, u.Hostname) == self
@@ -111,7 +112,8 @@ func ChangesPassword(self account.Name, node ast.StmtNode) bool {
 	case *ast.SetPwdStmt:
 		return own(n.User)
 	case *ast.AlterUserStmt:
-		plain := len(n.AuthTokenOrTLSOptions)+len(n.ResourceOptions)+len(n.PasswordOrLockOptions) == 0 && n.CommentOrAttributeOption == nil
+		plain := len(n.AuthTokenOrTLSOptions)+len(n.ResourceOptions)+len(n.PasswordOrLockOptions) == 0 &&
+			n.CommentOrAttributeOption == nil
 		if n.CurrentAuth != nil {
 			return plain && n.CurrentAuth.ByAuthString
 		}
@@ -121,24 +123,25 @@ func ChangesPassword(self account.Name, node ast.StmtNode) bool {
 	}
 }
 
-// restrictedVariables are a session's that say what is replicated of it.
+// restrictedVariables are the session variables that control replication. Setting them requires a privilege.
 var restrictedVariables = map[string]bool{"sql_log_bin": true, "gtid_next": true}
 
-// set: global variables are for administrators, and so are some of the session's.
+// set checks SET. Global, instance and restricted session variables require administrative privileges.
 func (c *Checker) set(n *ast.SetStmt) error {
 	for _, v := range n.Variables {
 		name := strings.ToLower(v.Name)
 		switch {
 		case v.IsSystem && (v.IsGlobal || v.IsInstance):
-			if err := c.global(account.Super, "SUPER or SYSTEM_VARIABLES_ADMIN", account.SystemVariablesAdmin); err != nil {
+			if err := c.requireGlobal(account.Super, "SUPER or SYSTEM_VARIABLES_ADMIN", account.SystemVariablesAdmin); err != nil {
 				return err
 			}
 		case v.IsSystem && restrictedVariables[name]:
-			err := c.global(account.Super, "SUPER, SYSTEM_VARIABLES_ADMIN or SESSION_VARIABLES_ADMIN", account.SystemVariablesAdmin, account.SessionVariablesAdmin)
+			err := c.requireGlobal(account.Super, "SUPER, SYSTEM_VARIABLES_ADMIN or SESSION_VARIABLES_ADMIN",
+				account.SystemVariablesAdmin, account.SessionVariablesAdmin)
 			if err != nil {
 				return err
 			}
 		}
 	}
-	return c.rows(n)
+	return c.checkTableUses(n)
 }
