@@ -12,22 +12,23 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// Check brings a value into the variable's form, or refuses it. Numbers out of range come to the nearest bound: clipped.
+// Check validates a value and returns it in canonical form. A number out of range is clamped to the nearest bound, and clipped is
+// then true.
 func (d *Definition) Check(val string) (out string, clipped bool, err error) {
-	if out, clipped, err = d.checkForm(val); err != nil || d.meaning == nil {
+	if out, clipped, err = d.checkType(val); err != nil || d.validate == nil {
 		return out, clipped, err
 	}
-	final, err := d.meaning(d.Name, out)
+	final, err := d.validate(d.Name, out)
 	if err != nil {
 		return out, clipped, err
 	}
 	return final, clipped, nil
 }
 
-func (d *Definition) checkForm(val string) (out string, clipped bool, err error) {
+func (d *Definition) checkType(val string) (out string, clipped bool, err error) {
 	switch d.kind {
-	case kindSwitch:
-		out, err = d.checkSwitch(val)
+	case kindBool:
+		out, err = d.checkBool(val)
 		return out, false, err
 	case kindInt:
 		return d.checkInt(val)
@@ -47,14 +48,14 @@ func (d *Definition) checkForm(val string) (out string, clipped bool, err error)
 	}
 }
 
-func (d *Definition) checkSwitch(val string) (string, error) {
+func (d *Definition) checkBool(val string) (string, error) {
 	switch strings.ToUpper(val) {
 	case "ON", "1", "TRUE", "YES":
 		return "ON", nil
 	case "OFF", "0", "FALSE", "NO":
 		return "OFF", nil
 	}
-	if d.noEffect { // the form is a guess
+	if d.noEffect { // the type was only inferred from the default
 		return val, nil
 	}
 	return "", WrongValue(d.Name, val)
@@ -81,7 +82,7 @@ func (d *Definition) checkInt(val string) (string, bool, error) {
 	return strconv.FormatInt(in, 10), in != n, nil
 }
 
-// checkDecimal knows no bounds of variables without effect.
+// checkDecimal clamps a number to [0, max]. No-op variables have no known bounds and accept any value.
 func (d *Definition) checkDecimal(val string) (string, bool, error) {
 	if d.noEffect {
 		return val, false, nil
@@ -97,7 +98,7 @@ func (d *Definition) checkDecimal(val string) (string, bool, error) {
 	return strconv.FormatFloat(in, 'f', 6, 64), in != v, nil
 }
 
-// zero is how the variable shows 0.
+// zero returns the variable's text for 0.
 func (d *Definition) zero() string {
 	if d.Default == "0" {
 		return "0"
@@ -119,12 +120,12 @@ func (d *Definition) checkDuration(val string) (string, bool, error) {
 	return in.String(), in != t, nil
 }
 
-// WrongValue is error 1231.
+// WrongValue returns error 1231, ER_WRONG_VALUE_FOR_VAR.
 func WrongValue(name string, val any) error {
 	return sqlerr.New(mysql.ErrWrongValueForVar, name, fmt.Sprint(val))
 }
 
-// errorf makes an error with a text of its own.
+// errorf returns an SQL error with a custom message.
 func errorf(code uint16, format string, args ...any) error {
 	return &sqlerr.Error{Code: code, Message: fmt.Sprintf(format, args...)}
 }

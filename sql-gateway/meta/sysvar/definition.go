@@ -10,10 +10,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// Scope says where a variable can be set.
+// Scope defines where a variable can be set.
 type Scope uint8
 
-// The scopes.
 const (
 	Both     Scope = iota // globally and for a session
 	Global                // globally only
@@ -25,7 +24,7 @@ type kind uint8
 
 const (
 	kindText kind = iota
-	kindSwitch
+	kindBool
 	kindInt
 	kindDecimal
 	kindOneOf
@@ -41,29 +40,29 @@ type Definition struct {
 	kind     kind
 	min, max int64
 	oneOf    []string
-	// meaning refuses values of the right form that cannot be had, and brings the others into their final form.
-	meaning func(name, val string) (string, error)
-	// unless names a switch that makes a warning of the error of meaning.
-	unless string
+	// validate, if set, runs after the type check. It rejects unsupported values and returns the others in canonical form.
+	validate func(name, val string) (string, error)
+	// warnOnlyIf names a boolean variable. While that is ON, an error from validate becomes a warning.
+	warnOnlyIf string
 	// alias is another name of the same variable.
 	alias string
-	// gc: the value is a setting of the garbage collection, and stored with those.
+	// gc is true for a garbage collection setting, which is stored with the other GC settings.
 	gc bool
-	// noEffect: nothing depends on the value.
+	// noEffect is true for a no-op variable: Scree accepts it but ignores its value.
 	noEffect bool
-	// remark says why any value of a variable without effect is right; empty: it is not, and a new value comes with a warning.
+	// remark explains why ignoring a no-op variable is harmless. If it is empty, setting a non-default value raises a warning.
 	remark string
-	// instead is what the warning says beside, of what Scree does or offers.
-	instead string
+	// hint is appended to that warning. It describes what Scree does or offers instead.
+	hint string
 }
 
-// Lookup finds a definition by the variable's name in lower case.
+// Lookup returns the definition of a variable. name must be in lower case.
 func Lookup(name string) (*Definition, bool) {
 	d, ok := definitions[name]
 	return d, ok
 }
 
-// Names lists all variables, in no order.
+// Names returns the names of all variables, in no particular order.
 func Names() []string {
 	names := make([]string, 0, len(definitions))
 	for name := range definitions {
@@ -72,15 +71,16 @@ func Names() []string {
 	return names
 }
 
-// NoEffect reports whether nothing depends on the variable.
+// NoEffect reports whether the variable is a no-op.
 func (d *Definition) NoEffect() bool { return d.noEffect }
 
-// IsText reports whether SELECT @@name gives text, whatever the value looks like. Others are numbers, and switches 0 or 1.
+// IsText reports whether SELECT @@name returns a string, even if the value looks numeric. Other variables return numbers; booleans
+// return 0 or 1.
 func (d *Definition) IsText() bool {
 	return d.kind == kindText || d.kind == kindOneOf || d.kind == kindDuration
 }
 
-// CheckScope refuses to set the variable for a session, or globally, if it cannot be set so.
+// CheckScope returns an error if the variable cannot be set globally (if global is true) or for a session (otherwise).
 func (d *Definition) CheckScope(global bool) error {
 	switch {
 	case d.Scope == ReadOnly:
@@ -93,7 +93,7 @@ func (d *Definition) CheckScope(global bool) error {
 	return nil
 }
 
-// definitions are the variables by name.
+// definitions maps each variable's name to its definition.
 var definitions = func() map[string]*Definition {
 	all := make(map[string]*Definition)
 	add := func(d *Definition) {
@@ -110,7 +110,7 @@ var definitions = func() map[string]*Definition {
 	return all
 }()
 
-// Variables without effect, which programs look up or set.
+// The lists of no-op variables, which exist because client programs read or set them.
 var (
 	//go:embed mysql.cnf
 	mysqlVariables string
@@ -120,8 +120,11 @@ var (
 
 var sections = map[string]Scope{"[read only]": ReadOnly, "[global]": Global, "[both]": Both, "[session]": Session}
 
-// parseList reads a list of variables without effect. The form of their values follows from the default; a quoted one is text. Behind # is a
-// remark, behind ! what the warning says beside.
+// parseList parses a list of no-op variables. Each line has the form
+//
+//	name = default [! hint] [# remark]
+//
+// A section header sets the scope. The type is inferred from the default, and a quoted default is a string.
 func parseList(text string) (list []*Definition) {
 	scope := ReadOnly
 	for line := range strings.Lines(text) {
@@ -134,13 +137,13 @@ func parseList(text string) (list []*Definition) {
 			continue
 		}
 		line, remark, _ := strings.Cut(line, " # ")
-		line, instead, _ := strings.Cut(line, " ! ")
+		line, hint, _ := strings.Cut(line, " ! ")
 		name, def, ok := strings.Cut(line, "=")
 		if !ok {
-			panic(fmt.Sprintf("sysvar: no variable: %q", line))
+			panic(fmt.Sprintf("sysvar: invalid variable definition: %q", line))
 		}
 		d := &Definition{Name: strings.TrimSpace(name), Default: strings.TrimSpace(def), Scope: scope, noEffect: true,
-			remark: strings.TrimSpace(remark), instead: strings.TrimSpace(instead)}
+			remark: strings.TrimSpace(remark), hint: strings.TrimSpace(hint)}
 		d.kind = kindOf(d.Default)
 		d.Default = strings.Trim(d.Default, "'")
 		list = append(list, d)
@@ -151,7 +154,7 @@ func parseList(text string) (list []*Definition) {
 func kindOf(def string) kind {
 	switch {
 	case def == "ON" || def == "OFF":
-		return kindSwitch
+		return kindBool
 	case isNumber(def):
 		return kindDecimal
 	default:

@@ -1,6 +1,6 @@
-// Package sysvar has the system variables: what there are, which values they take, and who has which value.
+// Package sysvar defines the system variables and holds their global and session values.
 //
-// The table of definitions (Lookup) says of each variable where it can be set, to what, and what setting it does. Globals
-// holds the values that sessions begin with. They are stored in the cluster, so that all gateways have the same. Values are
-// those of one session. What a new value changes in a running session is up to package session.
+// A Definition (see Lookup) gives a variable's scope, default and valid values. Globals holds the values with which sessions start.
+// They are stored in the cluster, so all gateways share them. Values holds the values of one session. Package session applies the
+// effects of a new value to a running session.
 package sysvar

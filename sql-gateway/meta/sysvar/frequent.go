@@ -2,8 +2,8 @@ package sysvar
 
 import "time"
 
-// Frequent names a variable that every statement reads, or nearly so, several of them many times. Sessions keep their values by number and
-// parsed: to look all of them up by their names would take a good part of the time of a short statement.
+// Frequent identifies a variable that nearly every statement reads, often several times. Sessions cache the parsed values in an
+// array, because looking them up by name would take a significant share of a short statement's time.
 type Frequent int
 
 // The frequent variables.
@@ -80,7 +80,7 @@ var frequentNames = [frequentCount]string{
 	WaitTimeout:                      "wait_timeout",
 }
 
-// String is the variable's name.
+// String returns the variable's name.
 func (f Frequent) String() string { return frequentNames[f] }
 
 var frequentByName = func() map[string]Frequent {
@@ -91,14 +91,14 @@ var frequentByName = func() map[string]Frequent {
 	return byName
 }()
 
-// Value is the value of a variable.
+// Value is the parsed value of a variable.
 type Value struct {
 	Text string
-	Int  int64 // of a number, without its fraction
-	On   bool  // of a switch
+	Int  int64 // the integer part of a number
+	On   bool  // the value of a boolean
 }
 
 func valueOf(text string) Value { return Value{Text: text, Int: toInt(text), On: text == "ON"} }
 
-// Seconds is a number of seconds.
+// Seconds interprets the value as a duration in seconds.
 func (v *Value) Seconds() time.Duration { return time.Duration(v.Int) * time.Second }

@@ -9,36 +9,40 @@ import (
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 )
 
-// Options of Globals.
+// Options configures Globals.
 type Options struct {
-	// Fixed are values of this gateway's own, which hold where none is stored.
+	// Fixed overrides defaults on this gateway. Values stored in the cluster take precedence.
 	Fixed map[string]string
-	// Store keeps values for all gateways.
+	// Store persists values for all gateways.
 	Store Store
-	// SetGC stores a setting of the garbage collection. Show tells of its value.
+	// SetGC stores a garbage collection setting. The owner reports the resulting value through Show.
 	SetGC func(ctx context.Context, name, val string) error
-	// Check refuses values that this gateway cannot have; nil: there are none.
+	// Check, if not nil, rejects values that this gateway does not support.
 	Check func(name, val string) error
-	// Changed is called with each new value, in the order of the changes.
+	// Changed, if not nil, is called for each new value, in the order of the changes. It runs under the mutex of Globals.
 	Changed func(name, val string)
 }
 
-// Store keeps global variables for all gateways; coordination.Member does.
+// Store persists global variables for all gateways. coordination.Member implements it.
 type Store interface {
 	SetVariables(ctx context.Context, values map[string]string) error
 	ResetVariables(ctx context.Context, names ...string) error
 }
 
-// Globals are the values that new sessions begin with. SET GLOBAL stores them in the cluster, and all gateways follow.
+// Globals holds the global variable values, with which new sessions start. SET GLOBAL stores a value in the cluster, and every
+// gateway applies it through Follow.
+//
+// All sessions of a gateway share one Globals. Readers load vals without locking. Writers hold mu and replace the whole map, so a
+// published map never changes.
 type Globals struct {
 	opts   Options
-	base   map[string]string                 // what holds where nothing is stored
-	vals   atomic.Pointer[map[string]string] // a change replaces the map, which is never written to
-	mu     sync.Mutex                        // held by changes
-	stored map[string]coordination.Variable  // those in force
+	base   map[string]string                 // defaults and Options.Fixed; immutable
+	vals   atomic.Pointer[map[string]string] // the current values; copy-on-write
+	mu     sync.Mutex                        // serializes changes and guards stored
+	stored map[string]coordination.Variable  // the stored values that were last applied
 }
 
-// NewGlobals starts with the defaults.
+// NewGlobals returns Globals with the default values and Options.Fixed.
 func NewGlobals(opts Options) *Globals {
 	base := make(map[string]string, len(definitions))
 	for name, d := range definitions {
@@ -58,16 +62,16 @@ func (g *Globals) Get(name string) (val string, ok bool) {
 
 func (g *Globals) text(name string) string { return (*g.vals.Load())[name] }
 
-// On reports whether a switch is on.
+// On reports whether a boolean variable is ON.
 func (g *Globals) On(name string) bool { return (*g.vals.Load())[name] == "ON" }
 
-// Int returns a value that was checked to be a number.
+// Int returns the value of a numeric variable.
 func (g *Globals) Int(name string) int64 { return toInt(g.text(name)) }
 
-// All returns all values, by name. They are shared: do not write to them.
+// All returns all values by name. The map is shared and must not be modified.
 func (g *Globals) All() map[string]string { return *g.vals.Load() }
 
-// set stores a checked value, and what is linked with it, for all gateways or for this one alone.
+// set sets a validated value and its linked variables, either for all gateways or for this one only.
 func (g *Globals) set(ctx context.Context, d *Definition, val string, to target) error {
 	if d.gc {
 		return g.opts.SetGC(ctx, d.Name, val)
@@ -86,7 +90,7 @@ func (g *Globals) set(ctx context.Context, d *Definition, val string, to target)
 	return nil
 }
 
-// reset removes a stored value: SET GLOBAL name = DEFAULT.
+// reset removes the stored value of a variable and its linked variables: SET GLOBAL name = DEFAULT.
 func (g *Globals) reset(ctx context.Context, name string) error {
 	names := []string{name}
 	for other := range linked(name, "", g.text) {
@@ -95,21 +99,22 @@ func (g *Globals) reset(ctx context.Context, name string) error {
 	return g.opts.Store.ResetVariables(ctx, names...)
 }
 
-// Show gives variables checked values in this gateway, until it ends or others are stored.
+// Show sets validated values on this gateway only. They last until the gateway stops or a new value is stored.
 func (g *Globals) Show(vals map[string]string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.change(vals)
 }
 
-// Follow puts stored variables in force.
+// Follow applies the variables stored in the cluster. stored is the complete set: a variable that is no longer in it reverts to its
+// default.
 func (g *Globals) Follow(stored map[string]coordination.Variable) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	changed := make(map[string]string)
 	now := make(map[string]coordination.Variable, len(stored))
 	for name, v := range stored {
-		val, ok := usable(name, v.Value)
+		val, ok := validateStored(name, v.Value)
 		if !ok {
 			continue
 		}
@@ -127,7 +132,7 @@ func (g *Globals) Follow(stored map[string]coordination.Variable) {
 	g.change(changed)
 }
 
-// change replaces the values that differ. The caller holds mu.
+// change publishes the values that differ from the current ones, and calls Options.Changed for them. The caller must hold mu.
 func (g *Globals) change(to map[string]string) {
 	old := g.All()
 	var vals map[string]string
@@ -151,8 +156,9 @@ func (g *Globals) change(to map[string]string) {
 	}
 }
 
-// usable checks a stored value: a gateway of another release may have stored it.
-func usable(name, val string) (string, bool) {
+// validateStored checks a stored value and returns it in canonical form. A gateway of another release may have stored a variable or
+// value that this release does not support.
+func validateStored(name, val string) (string, bool) {
 	d, known := Lookup(name)
 	if !known || d.CheckScope(true) != nil {
 		return "", false

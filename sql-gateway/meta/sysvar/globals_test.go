@@ -15,7 +15,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax/syntaxtest"
 )
 
-// What another release may have stored does no harm.
+// Unknown variables and invalid values stored by another release are ignored.
 func TestFollowUnknownGlobals(t *testing.T) {
 	changed := make(map[string]string)
 	g := NewGlobals(Options{Fixed: map[string]string{"wait_timeout": "5"}, Changed: func(name, val string) { changed[name] = val }})
@@ -31,29 +31,32 @@ func TestFollowUnknownGlobals(t *testing.T) {
 		g.Follow(vals)
 		return changed
 	}
-	require.Equal(t, map[string]string{"wait_timeout": "66"}, follow(stored("wait_timeout", "66", "of_the_future", "1", "version", "9", "sql_mode", "NEW_MODE")))
+	require.Equal(t, map[string]string{"wait_timeout": "66"},
+		follow(stored("wait_timeout", "66", "of_the_future", "1", "version", "9", "sql_mode", "NEW_MODE")))
 	require.Empty(t, follow(stored("wait_timeout", "66")))
 	require.Equal(t, map[string]string{"wait_timeout": "5"}, follow(nil))
 }
 
-// The scope of an assignment without a keyword is that of the last keyword: MariaDB has the same.
+// An assignment without a scope keyword inherits the last keyword's scope, as it does in MariaDB.
 func TestSetScopes(t *testing.T) {
 	p := parser.New()
 	for text, want := range map[string][]target{
-		"set a = 1, b = 2":                                                         {forSession, forSession},
-		"set global a = 1, b = 2, @@c = 3, d = 4":                                  {forGlobal, forGlobal, forSession, forGlobal},
-		"/* x, y */ SET GLOBAL a = ',', @u = (1, 2) = (1, 2), b = ON":              {forGlobal, forSession, forGlobal},
-		"set global a = 1, session b = 2, c = concat('(', 3), global d = 4, e = 5": {forGlobal, forSession, forSession, forGlobal, forGlobal},
-		"set a = 1, @@global.b = 2, c = 3":                                         {forSession, forGlobal, forSession},
-		"set instance a = 1, b = 2, names utf8":                                    {forInstance, forInstance, forSession},
-		"set global transaction isolation level read committed, read only":         {forGlobal, forGlobal},
-		"set session transaction read only":                                        {forSession},
-		"set global a = 1, /* , */ b = 2, -- ,\n c = 3":                            {forGlobal, forGlobal, forGlobal},
-		"set /* x */ transaction read only":                                        {forNext},
-		"set @@transaction_isolation = 'SERIALIZABLE', transaction_read_only = 1":  {forNext, forSession},
-		"set global /* session */ `a` = 1, `b` = f(1, 2)":                          {forGlobal, forGlobal},
-		"/*!40100 SET  TRANSACTION ISOLATION LEVEL read committed, read only */":   {forNext, forNext},
-		"/*!40100 set global a = 1, b = 2 */":                                      {forGlobal, forGlobal},
+		"set a = 1, b = 2":                                            {forSession, forSession},
+		"set global a = 1, b = 2, @@c = 3, d = 4":                     {forGlobal, forGlobal, forSession, forGlobal},
+		"/* x, y */ SET GLOBAL a = ',', @u = (1, 2) = (1, 2), b = ON": {forGlobal, forSession, forGlobal},
+		"set global a = 1, session b = 2, c = concat('(', 3), global d = 4, e = 5": {
+			forGlobal, forSession, forSession, forGlobal, forGlobal,
+		},
+		"set a = 1, @@global.b = 2, c = 3":                                        {forSession, forGlobal, forSession},
+		"set instance a = 1, b = 2, names utf8":                                   {forInstance, forInstance, forSession},
+		"set global transaction isolation level read committed, read only":        {forGlobal, forGlobal},
+		"set session transaction read only":                                       {forSession},
+		"set global a = 1, /* , */ b = 2, -- ,\n c = 3":                           {forGlobal, forGlobal, forGlobal},
+		"set /* x */ transaction read only":                                       {forNext},
+		"set @@transaction_isolation = 'SERIALIZABLE', transaction_read_only = 1": {forNext, forSession},
+		"set global /* session */ `a` = 1, `b` = f(1, 2)":                         {forGlobal, forGlobal},
+		"/*!40100 SET  TRANSACTION ISOLATION LEVEL read committed, read only */":  {forNext, forNext},
+		"/*!40100 set global a = 1, b = 2 */":                                     {forGlobal, forGlobal},
 	} {
 		stmt, err := p.ParseOneStmt(text, "", "")
 		require.NoError(t, err, text)
@@ -61,12 +64,13 @@ func TestSetScopes(t *testing.T) {
 	}
 }
 
-// Comments, quotes and modes change no scope.
-func TestScopesStay(t *testing.T) {
+// Comments, quoting and SQL modes do not affect the scope of an assignment.
+func TestScopesIgnoreCommentsAndQuoting(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		mode := rapid.SampledFrom([]mysql.SQLMode{0, mysql.ModeNoBackslashEscapes, mysql.ModeANSIQuotes}).Draw(t, "mode")
 		text := rapid.SampledFrom([]string{
-			"set global a = 1, b = ',', session c = (1), `d` = 4", "set a = '\\\\', global b = 'it''s', c = 3, @d = 1, @@e = 4", "set transaction read only",
+			"set global a = 1, b = ',', session c = (1), `d` = 4", "set a = '\\\\', global b = 'it''s', c = 3, @d = 1, @@e = 4",
+			"set transaction read only",
 			"set @@transaction_isolation = 'SERIALIZABLE', a = 1", "set session transaction isolation level read committed, read only",
 		}).Draw(t, "text")
 		targets := func(text string, mode mysql.SQLMode) []target {
@@ -86,7 +90,8 @@ func TestPersistAsGlobal(t *testing.T) {
 		"SET PERSIST a = 1": "SET GLOBAL a = 1",
 		" set  persist a = ', persist b',persist b = \"x\"": " set  GLOBAL a = ', persist b',GLOBAL b = \"x\"",
 		"SELECT persist a": "SELECT persist a",
-		"set /* x */ persist a = 1, /* , persist */ persist /* y */ b = 2, c = (1, persist)": "set /* x */ GLOBAL a = 1, /* , persist */ GLOBAL /* y */ b = 2, c = (1, persist)",
+		"set /* x */ persist a = 1, /* , persist */ persist /* y */ b = 2, c = (1, persist)": "set /* x */ GLOBAL a = 1, " +
+			"/* , persist */ GLOBAL /* y */ b = 2, c = (1, persist)",
 		"reset persist wait_timeout":              "SET GLOBAL wait_timeout = DEFAULT",
 		"RESET PERSIST IF EXISTS `wait_timeout`;": "SET GLOBAL wait_timeout = DEFAULT",
 		"reset persist if exists of_the_future":   "DO 0",

@@ -9,8 +9,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// linked are the other variables that a checked value sets: other names of the same variable, and what follows from it and from those that
-// get reads.
+// linked returns the other variables that change when name is set to the validated value val: its alias, and variables derived from
+// it. get reads current values.
 func linked(name, val string, get func(string) string) map[string]string {
 	out := make(map[string]string)
 	if d, ok := definitions[name]; ok && d.alias != "" {
@@ -31,15 +31,15 @@ func linked(name, val string, get func(string) string) map[string]string {
 			out["sql_big_selects"] = "ON"
 		}
 	case "long_query_time":
-		d, _ := ParseSeconds(val) // was checked
+		d, _ := ParseSeconds(val) // already validated
 		out["tidb_slow_log_threshold"] = strconv.FormatInt(d.Milliseconds(), 10)
 	case "tidb_slow_log_threshold":
-		ms, _ := strconv.ParseInt(val, 10, 64) // was checked
+		ms, _ := strconv.ParseInt(val, 10, 64) // already validated
 		out["long_query_time"] = FormatSeconds(time.Duration(ms) * time.Millisecond)
 	case "character_set_connection", "character_set_server", "character_set_database":
 		co, err := schema.DefaultCollation(val, get)
 		if err != nil {
-			co = &value.Collation{} // the variable is reset, and so are these
+			co = &value.Collation{} // val is empty for a reset, which uses only the linked names
 		}
 		out[strings.Replace(name, "character_set", "collation", 1)] = co.Name
 	case "collation_connection", "collation_server", "collation_database":

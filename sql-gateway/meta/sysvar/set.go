@@ -17,18 +17,18 @@ import (
 
 // Target is the session that executes SET.
 type Target interface {
-	// Eval computes the value of an assignment.
+	// Eval evaluates the right-hand side of an assignment.
 	Eval(ast.ExprNode) (datum.Datum, *tipb.FieldType, error)
-	// SetUser gives a user variable its value.
+	// SetUser sets a user variable.
 	SetUser(name string, val datum.Datum, ft *tipb.FieldType)
-	// Apply gives a system variable a checked value in the session, with all that follows from it.
+	// Apply sets a session variable to a validated value and applies its side effects.
 	Apply(name, val string) error
-	// SetNext is SET TRANSACTION: it gives the next transaction a characteristic. name is that of the variable which holds for all
-	// transactions, val a checked value.
+	// SetNext implements SET TRANSACTION: it sets a characteristic for the next transaction only. name is the corresponding session
+	// variable, and val is a validated value.
 	SetNext(name, val string) error
-	// SetNextTime is SET TRANSACTION READ ONLY AS OF TIMESTAMP.
+	// SetNextTime implements SET TRANSACTION READ ONLY AS OF TIMESTAMP.
 	SetNextTime(ast.ExprNode) error
-	// Get reads a variable of the session.
+	// Get returns the value of a session variable.
 	Get(name string) string
 	// Warn adds a warning.
 	Warn(code uint16, message string)
@@ -36,7 +36,7 @@ type Target interface {
 
 // Set executes SET. All values are computed and checked before the first one takes effect, as in MySQL.
 func (g *Globals) Set(ctx context.Context, stmt *ast.SetStmt, text string, mode mysql.SQLMode, to Target) error {
-	s := setting{globals: g, to: to}
+	s := setExecution{globals: g, to: to}
 	for i, target := range targetsOf(stmt, text, mode) {
 		if err := s.assign(ctx, stmt.Variables[i], target); err != nil {
 			return err
@@ -50,22 +50,22 @@ func (g *Globals) Set(ctx context.Context, stmt *ast.SetStmt, text string, mode 
 	return nil
 }
 
-// setting is a SET statement under way.
-type setting struct {
+// setExecution is a SET statement in progress. effects holds the validated assignments, which run after all have been checked.
+type setExecution struct {
 	globals *Globals
 	to      Target
 	effects []func() error
 }
 
-func (s *setting) then(effect func() error) { s.effects = append(s.effects, effect) }
+func (s *setExecution) queue(effect func() error) { s.effects = append(s.effects, effect) }
 
-func (s *setting) assign(ctx context.Context, a *ast.VariableAssignment, to target) error {
+func (s *setExecution) assign(ctx context.Context, a *ast.VariableAssignment, to target) error {
 	switch {
 	case a.Name == ast.SetNames || a.Name == ast.SetCharset:
 		return s.names(a)
 	case !a.IsSystem:
 		val, ft, err := s.to.Eval(a.Value)
-		s.then(func() error { s.to.SetUser(strings.ToLower(a.Name), val, ft); return nil })
+		s.queue(func() error { s.to.SetUser(strings.ToLower(a.Name), val, ft); return nil })
 		return err
 	}
 	name := strings.ToLower(a.Name)
@@ -74,7 +74,7 @@ func (s *setting) assign(ctx context.Context, a *ast.VariableAssignment, to targ
 	}
 	switch name {
 	case "tx_read_ts":
-		s.then(func() error { return s.to.SetNextTime(a.Value) })
+		s.queue(func() error { return s.to.SetNextTime(a.Value) })
 		return nil
 	case "tx_isolation_one_shot":
 		name, to = "transaction_isolation", forNext
@@ -89,10 +89,10 @@ func (s *setting) assign(ctx context.Context, a *ast.VariableAssignment, to targ
 	return s.system(ctx, d, a.Value, to)
 }
 
-// system checks a value, and has it take effect later.
-func (s *setting) system(ctx context.Context, d *Definition, node ast.ExprNode, to target) error {
+// system validates the value for a system variable and queues the assignment.
+func (s *setExecution) system(ctx context.Context, d *Definition, node ast.ExprNode, to target) error {
 	if _, isDefault := node.(*ast.DefaultExpr); isDefault && to == forGlobal && !d.gc {
-		s.then(func() error { return s.globals.reset(ctx, d.Name) })
+		s.queue(func() error { return s.globals.reset(ctx, d.Name) })
 		return nil
 	}
 	val, null, err := s.value(d, node, to)
@@ -103,14 +103,14 @@ func (s *setting) system(ctx context.Context, d *Definition, node ast.ExprNode, 
 		if d.Name != "character_set_results" || to != forSession {
 			return WrongValue(d.Name, "NULL")
 		}
-		s.then(func() error { return s.to.Apply(d.Name, "") }) // results are not converted
+		s.queue(func() error { return s.to.Apply(d.Name, "") }) // NULL disables the conversion of results
 		return nil
 	}
 	out, err := s.check(d, val)
 	if err != nil {
 		return err
 	}
-	s.then(func() error {
+	s.queue(func() error {
 		switch to {
 		case forNext:
 			return s.to.SetNext(d.Name, out)
@@ -123,13 +123,13 @@ func (s *setting) system(ctx context.Context, d *Definition, node ast.ExprNode, 
 	return nil
 }
 
-// check is Definition.Check with its warnings.
-func (s *setting) check(d *Definition, val string) (string, error) {
+// check calls Definition.Check and raises the warnings for clamped values and no-op variables.
+func (s *setExecution) check(d *Definition, val string) (string, error) {
 	out, clipped, err := d.Check(val)
-	var refused *sqlerr.Error
+	var sqlErr *sqlerr.Error
 	switch {
-	case err != nil && d.unless != "" && out != "" && s.to.Get(d.unless) == "ON" && errors.As(err, &refused):
-		s.to.Warn(refused.Code, refused.Message)
+	case err != nil && d.warnOnlyIf != "" && out != "" && s.to.Get(d.warnOnlyIf) == "ON" && errors.As(err, &sqlErr):
+		s.to.Warn(sqlErr.Code, sqlErr.Message)
 	case err != nil:
 		return "", err
 	case clipped:
@@ -138,16 +138,16 @@ func (s *setting) check(d *Definition, val string) (string, error) {
 		s.to.Warn(schema.CodeNoEffect, "sql_mode PAD_CHAR_TO_FULL_LENGTH has no effect in Scree: use RPAD() to pad CHAR values")
 	case d.noEffect && d.remark == "" && !strings.EqualFold(out, d.Default):
 		text := fmt.Sprintf("setting %s has no effect in Scree", d.Name)
-		if d.instead != "" {
-			text += ": " + d.instead
+		if d.hint != "" {
+			text += ": " + d.hint
 		}
 		s.to.Warn(schema.CodeNoEffect, text)
 	}
 	return out, nil
 }
 
-// value is that of an assignment: DEFAULT, a bare word such as ON or utf8mb4, or an expression.
-func (s *setting) value(d *Definition, node ast.ExprNode, to target) (val string, null bool, err error) {
+// value evaluates the right-hand side of an assignment: DEFAULT, a bare word such as ON or utf8mb4, or an expression.
+func (s *setExecution) value(d *Definition, node ast.ExprNode, to target) (val string, null bool, err error) {
 	switch n := node.(type) {
 	case *ast.DefaultExpr:
 		if to == forGlobal || to == forInstance {
@@ -165,8 +165,8 @@ func (s *setting) value(d *Definition, node ast.ExprNode, to target) (val string
 	return string(v.AppendText(nil, ft)), false, nil
 }
 
-// names is SET NAMES and SET CHARACTER SET.
-func (s *setting) names(a *ast.VariableAssignment) error {
+// names handles SET NAMES and SET CHARACTER SET.
+func (s *setExecution) names(a *ast.VariableAssignment) error {
 	cs, collate := mysql.DefaultCharset, ""
 	if _, isDefault := a.Value.(*ast.DefaultExpr); !isDefault {
 		val, ft, err := s.to.Eval(a.Value)
@@ -194,7 +194,7 @@ func (s *setting) names(a *ast.VariableAssignment) error {
 	for _, pair := range [][2]string{
 		{"character_set_client", cs}, {"character_set_results", cs}, {"character_set_connection", cs}, {"collation_connection", collate},
 	} {
-		s.then(func() error { return s.to.Apply(pair[0], pair[1]) })
+		s.queue(func() error { return s.to.Apply(pair[0], pair[1]) })
 	}
 	return nil
 }

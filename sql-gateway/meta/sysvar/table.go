@@ -88,13 +88,13 @@ var effective = []*Definition{
 	onOff("autocommit", "ON"),
 	oneOf("completion_type", "NO_CHAIN", "NO_CHAIN", "CHAIN", "RELEASE"),
 	onOff("foreign_key_checks", "ON"),
-	onOff("tidb_enable_foreign_key", "ON").only(Global).means(refuse("OFF")),
+	onOff("tidb_enable_foreign_key", "ON").only(Global).means(unsupportedValues("OFF")),
 	number("innodb_lock_wait_timeout", 50, 1, 3600),
 	number("lock_wait_timeout", YearSeconds, 1, YearSeconds),
 	onOff("read_only", "OFF").only(Global),
 	onOff("super_read_only", "OFF").only(Global).also("tidb_super_read_only"),
 	onOff("tidb_super_read_only", "OFF").only(Global).also("super_read_only"),
-	onOff("offline_mode", "OFF").only(Global).means(refuse("ON")),
+	onOff("offline_mode", "OFF").only(Global).means(unsupportedValues("ON")),
 	oneOf("tidb_dml_type", "standard", "standard", "bulk").only(Session),
 	onOff("tidb_enable_shared_lock_promotion", "OFF"),
 	number("tidb_idle_transaction_timeout", 0, 0, YearSeconds),
@@ -127,7 +127,7 @@ var effective = []*Definition{
 	number("max_error_count", 1024, 0, 1024), // no more are kept
 	number("max_execution_time", 0, 0, 1<<31-1),
 	number("max_join_size", maxInt63, 1, maxInt63),
-	onOff("sql_auto_is_null", "OFF").means(refuse("ON")).but("tidb_enable_noop_functions"),
+	onOff("sql_auto_is_null", "OFF").means(unsupportedValues("ON")).but("tidb_enable_noop_functions"),
 	onOff("sql_big_selects", "ON"),
 	text("sql_mode", defaultSQLMode).means(checkSQLMode),
 	onOff("sql_notes", "ON"),
@@ -227,7 +227,7 @@ func encryptionModes() (modes []string) {
 
 func text(name, def string) *Definition { return &Definition{Name: name, Default: def} }
 func onOff(name, def string) *Definition {
-	return &Definition{Name: name, Default: def, kind: kindSwitch}
+	return &Definition{Name: name, Default: def, kind: kindBool}
 }
 
 func number(name string, def, low, high int64) *Definition {
@@ -258,11 +258,11 @@ func (d *Definition) only(s Scope) *Definition { d.Scope = s; return d }
 func (d *Definition) also(alias string) *Definition { d.alias = alias; return d }
 
 func (d *Definition) means(check func(name, val string) (string, error)) *Definition {
-	d.meaning = check
+	d.validate = check
 	return d
 }
 
 // but names a switch that makes a warning of the check's error.
-func (d *Definition) but(unless string) *Definition { d.unless = unless; return d }
+func (d *Definition) but(unless string) *Definition { d.warnOnlyIf = unless; return d }
 
 func (d *Definition) ofGC() *Definition { d.gc = true; return d.only(Global) }

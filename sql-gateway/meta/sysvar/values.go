@@ -7,32 +7,32 @@ import (
 	"time"
 )
 
-// Values are a session's: those that the server had when the session began, and in their place what the session has set
-// since. They belong to the session's goroutine.
+// Values holds a session's variables: the global values at the start of the session, overridden by those that the session has set.
+// Only the session's goroutine may use it.
 type Values struct {
-	begun    map[string]string // shared with other sessions
-	own      map[string]string
-	frequent *[frequentCount]Value // the same values of these
+	initial   map[string]string // the globals at session start; shared and read-only
+	overrides map[string]string
+	frequent  *[frequentCount]Value // parsed values of the Frequent variables, kept in sync by Set
 }
 
-// Values returns those of a new session.
+// Values returns the variables for a new session.
 func (g *Globals) Values() Values {
-	v := Values{begun: g.All(), own: make(map[string]string), frequent: new([frequentCount]Value)}
+	v := Values{initial: g.All(), overrides: make(map[string]string), frequent: new([frequentCount]Value)}
 	for f, name := range frequentNames {
-		v.frequent[f] = valueOf(v.begun[name])
+		v.frequent[f] = valueOf(v.initial[name])
 	}
 	return v
 }
 
-// At returns a frequent variable. It is good until that is set.
+// At returns the value of a frequent variable. The result is valid until the variable is set.
 func (v Values) At(f Frequent) *Value { return &v.frequent[f] }
 
 // Get returns a value; ok is false if the variable is unknown and was never set.
 func (v Values) Get(name string) (val string, ok bool) {
-	if val, ok := v.own[name]; ok {
+	if val, ok := v.overrides[name]; ok {
 		return val, true
 	}
-	val, ok = v.begun[name]
+	val, ok = v.initial[name]
 	return val, ok
 }
 
@@ -42,7 +42,7 @@ func (v Values) Text(name string) string {
 	return val
 }
 
-// Int returns a value that was checked to be a number, without its fraction.
+// Int returns the integer part of a numeric variable.
 func (v Values) Int(name string) int64 { return toInt(v.Text(name)) }
 
 func toInt(text string) int64 {
@@ -54,7 +54,7 @@ func toInt(text string) int64 {
 	return n
 }
 
-// Decimal returns a value that was checked to be a number.
+// Decimal returns the value of a numeric variable.
 func (v Values) Decimal(name string) float64 {
 	f, err := strconv.ParseFloat(v.Text(name), 64)
 	if err != nil {
@@ -63,27 +63,27 @@ func (v Values) Decimal(name string) float64 {
 	return f
 }
 
-// On reports whether a switch is on.
+// On reports whether a boolean variable is ON.
 func (v Values) On(name string) bool { return v.Text(name) == "ON" }
 
-// Seconds returns a number of seconds.
+// Seconds interprets a variable as a duration in seconds.
 func (v Values) Seconds(name string) time.Duration { return time.Duration(v.Int(name)) * time.Second }
 
-// Clone is a copy that can be changed alone.
+// Clone returns an independent copy.
 func (v Values) Clone() Values {
 	frequent := *v.frequent
-	return Values{begun: v.begun, own: maps.Clone(v.own), frequent: &frequent}
+	return Values{initial: v.initial, overrides: maps.Clone(v.overrides), frequent: &frequent}
 }
 
-// Set gives a variable a checked value.
+// Set sets a variable to a validated value.
 func (v Values) Set(name, val string) {
-	v.own[name] = val
+	v.overrides[name] = val
 	if f, ok := frequentByName[name]; ok {
 		v.frequent[f] = valueOf(val)
 	}
 }
 
-// SetLinked is Set for the variable and those that follow from it.
+// SetLinked is like Set, but also sets the linked variables that are not global-only.
 func (v Values) SetLinked(name, val string) {
 	v.Set(name, val)
 	for other, val := range linked(name, val, v.Text) {
@@ -95,7 +95,7 @@ func (v Values) SetLinked(name, val string) {
 
 // All returns a copy of all values, by name.
 func (v Values) All() map[string]string {
-	all := maps.Clone(v.begun)
-	maps.Copy(all, v.own)
+	all := maps.Clone(v.initial)
+	maps.Copy(all, v.overrides)
 	return all
 }

@@ -28,7 +28,7 @@ func TestInWindow(t *testing.T) {
 	}
 }
 
-// TestValues reads variables that are kept with their numbers, and others, before and after they are set.
+// TestValues reads frequent and ordinary variables before and after they are set.
 func TestValues(t *testing.T) {
 	for _, name := range frequentNames {
 		require.Contains(t, definitions, name)

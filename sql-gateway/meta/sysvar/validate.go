@@ -17,7 +17,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// ParseSQLMode reads sql_mode as text or as the number that old clients set.
+// ParseSQLMode parses sql_mode, given as text or as the bit mask that old clients set.
 func ParseSQLMode(val string) (string, mysql.SQLMode, error) {
 	if n, err := strconv.ParseUint(val, 10, 64); err == nil {
 		val = modeText(mysql.SQLMode(n))
@@ -87,7 +87,7 @@ func checkZone(_, val string) (string, error) {
 
 func isSystemZone(name string) bool { return name == "" || strings.EqualFold(name, "SYSTEM") }
 
-// ParseZone reads time_zone: SYSTEM, an offset, or a name of the time zone database in any case.
+// ParseZone parses time_zone: SYSTEM, a UTC offset, or a case-insensitive name from the time zone database.
 func ParseZone(name string) (*time.Location, error) {
 	if isSystemZone(name) {
 		return value.SystemZone(), nil
@@ -102,7 +102,7 @@ func ParseZone(name string) (*time.Location, error) {
 	return loc, nil
 }
 
-// Bounds of an offset in minutes: -13:59 to +14:00.
+// Bounds of a UTC offset in minutes: -13:59 to +14:00.
 const (
 	minOffset = -13*60 - 59
 	maxOffset = 14 * 60
@@ -119,11 +119,12 @@ func parseOffset(name string) (*time.Location, error) {
 	if !ok || herr != nil || merr != nil || h < 0 || m < 0 || m > 59 || total < minOffset || total > maxOffset {
 		return nil, errorf(mysql.ErrUnknownTimeZone, "Unknown or incorrect time zone: '%s'", name)
 	}
-	return time.FixedZone("", total*60), nil // without a name, plans carry the offset
+	return time.FixedZone("", total*60), nil // for an unnamed zone, plans carry the offset
 }
 
-// refuse makes a check that refuses some values, because users would rely on what they promise.
-func refuse(vals ...string) func(name, val string) (string, error) {
+// unsupportedValues returns a validator that rejects vals. Users would rely on the behaviour of those values, so they cannot be
+// ignored.
+func unsupportedValues(vals ...string) func(name, val string) (string, error) {
 	return func(name, got string) (string, error) {
 		if slices.Contains(vals, got) {
 			return "", sqlerr.NotSupported("%s = %s", name, got)
@@ -132,7 +133,7 @@ func refuse(vals ...string) func(name, val string) (string, error) {
 	}
 }
 
-// checkRatio refuses 0: no change at all is no part of a table.
+// checkRatio validates a fraction of modified rows, which must not be 0.
 func checkRatio(name, val string) (string, error) {
 	v, err := strconv.ParseFloat(val, 64)
 	if err != nil || v == 0 {
@@ -141,7 +142,7 @@ func checkRatio(name, val string) (string, error) {
 	return strconv.FormatFloat(v, 'f', -1, 64), nil
 }
 
-// ParseSeconds reads a time in seconds, as long_query_time has it.
+// ParseSeconds parses a duration in fractional seconds, as used by long_query_time.
 func ParseSeconds(val string) (time.Duration, error) {
 	v, err := strconv.ParseFloat(val, 64)
 	if err != nil || !(v >= 0) || v > YearSeconds {
@@ -150,23 +151,23 @@ func ParseSeconds(val string) (time.Duration, error) {
 	return time.Duration(v * float64(time.Second)), nil
 }
 
-// FormatSeconds is the reverse of ParseSeconds.
+// FormatSeconds is the inverse of ParseSeconds.
 func FormatSeconds(d time.Duration) string { return fmt.Sprintf("%.6f", d.Seconds()) }
 
-// timesOfDay are the forms of a time of day: with a zone, or in that of the server.
-var timesOfDay = []string{"15:04 -0700", "15:04"}
+// timeOfDayLayouts are the accepted formats of a time of day. Without an offset, the server's time zone applies.
+var timeOfDayLayouts = []string{"15:04 -0700", "15:04"}
 
 func checkTimeOfDay(name, val string) (string, error) {
-	for _, form := range timesOfDay {
+	for _, form := range timeOfDayLayouts {
 		if t, err := time.ParseInLocation(form, val, time.Local); err == nil {
-			return t.Format(timesOfDay[0]), nil
+			return t.Format(timeOfDayLayouts[0]), nil
 		}
 	}
 	return "", WrongValue(name, val)
 }
 
-// InWindow reports whether the time of day is within those of two variables, the minute of the second one included. The window may go past
-// midnight.
+// InWindow reports whether the time of day of now lies in the window between the variables named from and to. The last minute is
+// included, and the window may span midnight.
 func (v Values) InWindow(now time.Time, from, to string) bool {
 	now = now.UTC()
 	at := time.Duration(now.Hour())*time.Hour + time.Duration(now.Minute())*time.Minute
@@ -177,9 +178,9 @@ func (v Values) InWindow(now time.Time, from, to string) bool {
 	return at >= start || at <= end
 }
 
-// timeOfDay is a checked time of day as the time since midnight UTC.
+// timeOfDay converts a validated time of day to the time since midnight UTC.
 func timeOfDay(val string) time.Duration {
-	t, err := time.Parse(timesOfDay[0], val)
+	t, err := time.Parse(timeOfDayLayouts[0], val)
 	if err != nil {
 		return 0
 	}
