@@ -1,8 +1,6 @@
 package schedule
 
-import (
-	"github.com/scree-db/scree/server/pd/cluster"
-)
+import "github.com/scree-db/scree/server/pd/cluster"
 
 // mayMove reports whether nothing is wrong with the region: only then it is moved without need.
 func (p plan) mayMove(r *cluster.Region) bool {
@@ -44,7 +42,7 @@ func (p plan) takes(id uint64, s *cluster.Store, r *cluster.Region) bool {
 }
 
 // balanceReplica moves a replica to another store where that makes the cluster more even. It looks at the emptiest stores first.
-func (p plan) balanceReplica(r *cluster.Region) *operator {
+func (p plan) balanceReplica(r *cluster.Region, keepLeader bool) *operator {
 	if len(p.Stores) <= len(r.Meta.Peers) || !p.mayMove(r) {
 		return nil
 	}
@@ -63,7 +61,7 @@ func (p plan) balanceReplica(r *cluster.Region) *operator {
 		if fill >= fullest || isBusy && fill >= all.mean { // then it would have to give to others what it gets
 			return nil
 		}
-		from := p.chooseGiver(all, spec, r, id)
+		from := p.chooseGiver(all, spec, r, id, keepLeader)
 		switch {
 		case from == 0:
 			continue
@@ -77,9 +75,12 @@ func (p plan) balanceReplica(r *cluster.Region) *operator {
 }
 
 // chooseGiver is the store that gains the most by giving its replica to another one, 0 if none does. Of equals it is one that does not lead.
-func (p plan) chooseGiver(all *survey, spec *cluster.Spec, r *cluster.Region, to uint64) (from uint64) {
+func (p plan) chooseGiver(all *survey, spec *cluster.Spec, r *cluster.Region, to uint64, keepLeader bool) (from uint64) {
 	most, taker := 0.0, p.heap(all, to)
 	for _, m := range r.Meta.Peers {
+		if keepLeader && m.StoreId == r.Leader.StoreId {
+			continue
+		}
 		gain := all.gain(r.Weight(), p.heap(all, m.StoreId), taker)
 		isBetter := gain > most || gain == most && from != 0 && from == r.Leader.StoreId
 		if gain > 0 && isBetter && p.suits(all, spec, r, m.StoreId, to) {

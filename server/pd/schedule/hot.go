@@ -13,7 +13,7 @@ import (
 //
 // Loads rise and fall, and are known some seconds late. So that regions do not go back and forth, a difference between stores has to be
 // large for both the region and the stores, what is on its way counts as arrived, and a region that has moved rests. Balance by number and
-// size, which knows nothing of loads, leaves busy regions where they are.
+// size, which knows nothing of loads, leaves the leaders of busy regions where they are.
 
 const (
 	// hotInterval is the time between reports of loads, and so between looks at them.

@@ -130,3 +130,26 @@ func TestOneHotRegionStays(t *testing.T) {
 		require.Zero(m, c.moves)
 	})
 }
+
+// Stores that join while every region is hot get their share of the replicas, not only of the leaders.
+func TestReplicasOfHotRegionsAreBalanced(t *testing.T) {
+	eachSeed(t, func(m *model) {
+		for id := range uint64(3) {
+			m.join(id+1, 100*gibibyte)
+		}
+		m.fill(10, func() uint64 { return mebibyte })
+		c := newTraffic(m)
+		for id := range m.truth {
+			c.rates[id] = 1000
+		}
+		c.run(2 * time.Minute)
+		m.join(4, 100*gibibyte)
+		m.join(5, 100*gibibyte)
+		c.run(5 * time.Minute)
+		for id := range m.stores {
+			require.InDelta(m, 6, m.regions.Held(id).Count, 1, "replicas on store %d", id)
+		}
+		c.requireEvenLoad(0.6)
+		m.requireWhole()
+	})
+}

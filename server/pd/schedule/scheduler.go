@@ -158,10 +158,9 @@ func (p plan) check(r *cluster.Region) *operator {
 			return op
 		}
 	}
-	if p.isHeavy(busy) {
-		return nil
-	}
-	if op := p.balanceReplica(r); op != nil {
+	// Load is balanced by leaders, so the leader of a hot region stays. Its followers still count towards the size of their stores.
+	hot := p.isHeavy(busy)
+	if op := p.balanceReplica(r, hot); op != nil || hot {
 		return op
 	}
 	return p.balanceLearner(r)
