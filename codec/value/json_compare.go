@@ -123,12 +123,18 @@ func compareNumbers(xt byte, u uint64, yt byte, v uint64) int {
 
 func compareFloatInt(f float64, typ byte, n uint64) int {
 	if typ == JSONInt64 {
-		if c := cmp.Compare(f, float64(int64(n))); c != 0 || f >= 1<<63 {
+		if f >= 1<<63 {
+			return 1
+		}
+		if c := cmp.Compare(f, float64(int64(n))); c != 0 {
 			return c
 		}
 		return cmp.Compare(int64(f), int64(n))
 	}
-	if c := cmp.Compare(f, float64(n)); c != 0 || f >= 1<<64 {
+	if f >= 1<<64 {
+		return 1
+	}
+	if c := cmp.Compare(f, float64(n)); c != 0 {
 		return c
 	}
 	return cmp.Compare(uint64(f), n)

@@ -91,9 +91,18 @@ type batchKeys struct {
 type keyColumn struct {
 	ft      *tipb.FieldType
 	kind    column.Kind
-	coll    value.Collator // nil: bytes as they are
-	trimmed bool           // bytes without trailing spaces
+	coll    keyEncoder // nil: bytes as they are
+	trimmed bool       // bytes without trailing spaces
 }
+
+// keyEncoder maps equal values to identical keys.
+type keyEncoder interface {
+	AppendKey(dst, s []byte) []byte
+}
+
+type jsonKeyEncoder struct{}
+
+func (jsonKeyEncoder) AppendKey(dst, s []byte) []byte { return value.AppendJSONGroupKey(dst, s) }
 
 const maxWords = 4
 
@@ -185,7 +194,11 @@ func (g *Grouper) share(lanes []lane) {
 
 func newKeyColumn(ft *tipb.FieldType) (keyColumn, error) {
 	c := keyColumn{ft: ft, kind: column.KindOf(ft)}
-	if c.kind != column.Bytes || ft.Tp == column.TypeJSON {
+	if ft.Tp == column.TypeJSON {
+		c.coll = jsonKeyEncoder{}
+		return c, nil
+	}
+	if c.kind != column.Bytes {
 		return c, nil
 	}
 	coll, err := value.CollatorByID(ft.Collate)

@@ -30,6 +30,21 @@ func NewHasher(types []*tipb.FieldType) (*Hasher, error) {
 	return h, nil
 }
 
+// NewExchangeHasher is NewHasher for rows that stores send to each other. Stores of all releases must agree on the hashes, so JSON
+// values are hashed as bytes. The planner therefore does not partition by JSON keys.
+func NewExchangeHasher(types []*tipb.FieldType) (*Hasher, error) {
+	h, err := NewHasher(types)
+	if err != nil {
+		return nil, err
+	}
+	for i, ft := range types {
+		if ft.Tp == column.TypeJSON {
+			h.cols[i].coll = nil
+		}
+	}
+	return h, nil
+}
+
 const (
 	hashSeed = 0x5851f42d4c957f2d
 	nullWord = 0x14057b7ef767814f

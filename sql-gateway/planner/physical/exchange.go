@@ -2,6 +2,7 @@ package physical
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -89,6 +90,9 @@ func (pl *Planner) exchangeGroups(n *logical.Aggregate, child Node, groups float
 	r := exchangeable(child)
 	if _, known := n.Shape(); r == nil || !known || len(n.Keys) == 0 || !pl.pushable(n.Keys) || !pl.pushableAggs(n.Aggs) {
 		return nil // other functions depend on more than stores are told
+	}
+	if slices.ContainsFunc(n.Keys, func(k *scalar.Expr) bool { return scalar.EvalOf(k.Type) == scalar.EvalJSON }) {
+		return nil // see agg.NewExchangeHasher
 	}
 	if !pl.exchanges(r.Rows, func(stores int) bool { return cost.ExchangeGroupsPays(r.Rows, groups, stores) }) ||
 		!pl.Apply(optimization.ExchangeAggregation) {

@@ -296,7 +296,11 @@ func (b *Builder) AsComparedWith(e, other *Expr) (*Expr, error) {
 
 // namesBeside makes text of an ENUM or SET beside a value that other numbers stand for.
 func (b *Builder) namesBeside(e, other *Expr) (*Expr, error) {
-	if !IsEnumSet(e.Type) || other.IsConst() || e.Type.Tp == other.Type.Tp && slices.Equal(e.Type.Elems, other.Type.Elems) {
+	if !IsEnumSet(e.Type) {
+		return e, nil
+	}
+	sameNumbers := other.IsConst() || e.Type.Tp == other.Type.Tp && slices.Equal(e.Type.Elems, other.Type.Elems)
+	if sameNumbers && !mayMatchSeveralNumbers(e.Type, other) {
 		return e, nil
 	}
 	return b.Cast(e, StringType(DisplayLen(e.Type), e.Type))

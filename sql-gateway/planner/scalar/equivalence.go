@@ -4,6 +4,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 )
 
@@ -175,4 +176,29 @@ func (e *Expr) isComparison() bool {
 func (e *Expr) ComparesStrings() bool {
 	info, ok := CmpOpOf(e.Sig)
 	return e.Kind == KindFunc && (ok && info.Eval == EvalString || e.Sig == tipb.ScalarFuncSig_InString)
+}
+
+// mayMatchSeveralNumbers reports whether different values of an ENUM or SET type may all equal other. Values are grouped, hashed and
+// indexed by number but compared by name, and names can repeat: the error value of an ENUM and the empty SET are both named by the
+// empty string. Such a column is compared through a cast, so that no rule treats it as a key.
+func mayMatchSeveralNumbers(ft *tipb.FieldType, other *Expr) bool {
+	collator, err := value.CollatorByID(ft.Collate)
+	if err != nil {
+		return true
+	}
+	key := func(name []byte) string { return string(collator.AppendKey(nil, name)) }
+	names := make(map[string]bool, len(ft.Elems))
+	for _, name := range ft.Elems {
+		names[key([]byte(name))] = true
+	}
+	switch empty := key(nil); {
+	case len(names) < len(ft.Elems):
+		return true
+	case !names[empty]:
+		return false
+	case ft.Tp == column.TypeSet || !other.IsConst() || other.ValueKind() != datum.Bytes:
+		return true
+	default:
+		return other.Is(func(d datum.Datum) bool { return key(d.Bytes()) == empty })
+	}
 }

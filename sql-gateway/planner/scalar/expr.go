@@ -205,7 +205,7 @@ func (e *Expr) appendKey(b *strings.Builder, byParameter bool) {
 		b.WriteString(strconv.Itoa(int(e.Type.Tp)))
 		b.WriteByte(':')
 		b.WriteString(strconv.Itoa(int(e.val.Kind())))
-		b.WriteString(strconv.Quote(ConstText(e)))
+		b.WriteString(strconv.Quote(exactValue(e)))
 	default:
 		if byParameter && e.volatile { // two calls of RAND() are different values
 			fmt.Fprintf(b, "%p", e)
@@ -226,6 +226,20 @@ func (e *Expr) appendKey(b *strings.Builder, byParameter bool) {
 		}
 		b.WriteByte(')')
 	}
+}
+
+// exactValue encodes a constant without loss. Its display text is ambiguous: a FLOAT prints six digits, a JSON date prints like a
+// JSON string, and two ENUM values can have the same name.
+func exactValue(e *Expr) string {
+	switch d := e.Value(); {
+	case d.Kind() == datum.Float64:
+		return strconv.FormatFloat(d.Float64(), 'x', -1, 64)
+	case d.Kind() == datum.Uint64 && IsEnumSet(e.Type):
+		return strconv.FormatUint(d.Uint64(), 10) + ":" + ConstText(e)
+	case !d.IsNull() && EvalOf(e.Type) == EvalJSON:
+		return string(d.Bytes())
+	}
+	return ConstText(e)
 }
 
 // SameExpr reports whether two expressions are the same function of the same columns.
