@@ -34,14 +34,14 @@ type aggregation struct {
 	// inRuns: the functions take rows group by group, see agg.Runs.
 	inRuns bool
 	ready  bool
-	cuts   *groupCuts // nil: nobody asks which groups are whole
+	cuts   *boundaryGroups // nil: nobody asks which groups are whole
 
-	order     *keyOrder   // nil: groups may come again at any time
-	gain      *groupGain  // nil: all rows are grouped
-	flushed   bool        // the table was put out before the input's end
-	trial     *groupTrial // whether the groups are many enough to spread them; nil: that is decided
-	spread    *spreadGroups
-	output    *spreadOutput // of the groups that were spread; nil: there are none
+	order     *keyOrder    // nil: groups may come again at any time
+	gain      *aggBypass   // nil: all rows are grouped
+	flushed   bool         // the table was put out before the input's end
+	trial     *groupSample // whether the groups are many enough to spread them; nil: that is decided
+	spread    *partitionedAgg
+	output    *partitionedOutput // of the groups that were spread; nil: there are none
 	frozen    *frozenGroups
 	overflows []*overflow
 	parts     *partitions // of the groups being read; nil: all fit so far
@@ -61,11 +61,11 @@ func newAggregation(e *tipb.Executor, inputs []Operator, env *Env) (Operator, er
 	if err != nil {
 		return nil, err
 	}
-	a := &aggregation{in: inputs[0], eval: eval, plan: plan, order: newKeyOrder(plan), gain: newGroupGain(plan), account: newAccount(env)}
+	a := &aggregation{in: inputs[0], eval: eval, plan: plan, order: newKeyOrder(plan), gain: newAggBypass(plan), account: newAccount(env)}
 	if a.table, err = plan.newTable(); err != nil {
 		return nil, err
 	}
-	a.inRuns, eval.grouper = a.table.takesRuns() && env.Expr.Enabled(optimization.RunAggregation), a.table.grouper
+	a.inRuns, eval.grouper = a.table.supportsRuns() && env.Expr.Enabled(optimization.RunAggregation), a.table.grouper
 	switch {
 	case plan.groupBy == 0 && len(a.table.divisible()) == 0:
 		a.dir = nil
@@ -73,8 +73,8 @@ func newAggregation(e *tipb.Executor, inputs []Operator, env *Env) (Operator, er
 		a.state, err = plan.overState()
 	}
 	parallel := env.workersFor(optimization.ParallelAggregation) > 1
-	if parallel && plan.spreads() && env.Memory.Share(spillShare, trialBytes) >= trialLeast {
-		a.trial = &groupTrial{workers: env.Workers}
+	if parallel && plan.partitionable() && env.Memory.Share(spillShare, aggSampleBytes) >= aggSampleBytesMin {
+		a.trial = &groupSample{workers: env.Workers}
 	}
 	return a, err
 }
@@ -104,7 +104,7 @@ func (a *aggregation) Next(ctx context.Context) (Batch, error) {
 	}
 	for a.next >= a.table.count {
 		if a.flushed {
-			if err := a.goOn(ctx); err != nil {
+			if err := a.resumeAfterFlush(ctx); err != nil {
 				return Batch{}, err
 			}
 			continue
@@ -125,7 +125,7 @@ func (a *aggregation) consume(ctx context.Context) error {
 	for {
 		b, err := a.eval.next(ctx)
 		if err == io.EOF {
-			return errors.Join(a.endTrial(ctx, false), a.finishSpread(), a.finish(ctx, 0))
+			return errors.Join(a.endSample(ctx, false), a.finishPartitioned(), a.finish(ctx, 0))
 		}
 		if err != nil {
 			return err
@@ -136,7 +136,7 @@ func (a *aggregation) consume(ctx context.Context) error {
 			}
 			continue
 		}
-		if a.trial != nil && a.trial.rows == 0 && a.eval.picksKeys(b) {
+		if a.trial != nil && a.trial.rows == 0 && a.eval.hasPickedKeys(b) {
 			a.trial = nil // one goroutine numbers rows of tables faster than several do strings
 		}
 		cols, err := a.eval.dense(b, a.trial == nil && a.spread == nil && a.frozen == nil)
@@ -145,17 +145,17 @@ func (a *aggregation) consume(ctx context.Context) error {
 		}
 		switch {
 		case a.spread != nil:
-			err = a.addSpread(ctx, cols, b.Len())
+			err = a.addPartitioned(ctx, cols, b.Len())
 		case a.trial != nil:
-			err = a.try(ctx, cols, b.Len())
+			err = a.addSample(ctx, cols, b.Len())
 		default:
 			err = a.add(ctx, cols, b.Len(), 0)
 		}
 		if err != nil {
 			return err
 		}
-		flushes := a.flushes(cols)
-		if a.flushed = a.lacksGain(b.Len(), flushes) || flushes; a.flushed {
+		flushes := a.shouldFlush(cols)
+		if a.flushed = a.shouldBypass(b.Len(), flushes) || flushes; a.flushed {
 			a.usage.Record(optimization.PartialAggregationBypass)
 			return nil
 		}
@@ -174,7 +174,7 @@ func (a *aggregation) add(ctx context.Context, cols []arrow.Array, rows, depth i
 		return err
 	}
 	if a.cuts != nil {
-		a.cuts.note(a.table.groups[:rows], cols[a.plan.keysAt], a.table.count)
+		a.cuts.mark(a.table.groups[:rows], cols[a.plan.keysAt], a.table.count)
 	}
 	if tight, err := a.resize(a.bytes()); !tight {
 		return err
@@ -192,7 +192,7 @@ func (a *aggregation) bytes() int64 {
 
 // relieve takes memory from the table, whose rows were split depth times, or keeps it from growing, as far as there is a way.
 func (a *aggregation) relieve(ctx context.Context, depth int) error {
-	a.cuts.lose()
+	a.cuts.invalidate()
 	switch {
 	case a.state != nil && depth < maxSplits:
 		return a.split(ctx, depth)

@@ -11,17 +11,22 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 )
 
-// flushGroups is how many groups a table has before they are put out, where that is possible: their state stays in the processor's cache.
+// flushGroups is the number of groups at which an early flush emits the table. The state of that many groups fits in the CPU cache.
 const flushGroups = 8 << 10
 
-// keyOrder watches the first group-by column of an aggregation whose result is partial. As long as its values ascend, as a primary key's do in
-// a scan, groups that have come will hardly come again: the table is put out and begins anew whenever it has flushGroups. A group that
-// does come again is in the result twice, which partial results may have.
+// keyOrder implements early flushing of a partial hash aggregation over ordered input (part of
+// optimization.PartialAggregationBypass).
+//
+//	FinalAgg(PartialAgg[GROUP BY k, ...](scan ordered by k))
+//
+// Precondition: the result may contain a group more than once, and the first group-by column is an integer. While that column
+// ascends, as a primary key does in a scan, earlier groups rarely recur. The aggregation then emits its table and starts an empty
+// one whenever it holds flushGroups groups. A group that does recur is emitted twice, and the final aggregation merges the two.
 type keyOrder struct{ last uint64 }
 
-// newKeyOrder is nil where there is nothing to watch.
+// newKeyOrder returns nil if the plan does not allow early flushing.
 func newKeyOrder(p *groupPlan) *keyOrder {
-	if !p.repeats() {
+	if !p.allowsDuplicateGroups() {
 		return nil
 	}
 	switch column.KindOf(p.keys()[0]) {
@@ -31,7 +36,7 @@ func newKeyOrder(p *groupPlan) *keyOrder {
 	return nil
 }
 
-// ascends takes the next values.
+// ascends reports whether a, the next values of the column, has no NULLs and continues the ascending order.
 func (o *keyOrder) ascends(a arrow.Array) bool {
 	if a.NullN() > 0 || a.Len() == 0 {
 		return a.Len() == 0
@@ -41,7 +46,7 @@ func (o *keyOrder) ascends(a arrow.Array) bool {
 	switch a := a.(type) {
 	case *array.Int64:
 		vals := a.Int64Values()
-		first, last, sorted = ordered(vals[0]), ordered(vals[len(vals)-1]), slices.IsSorted(vals)
+		first, last, sorted = orderedUint64(vals[0]), orderedUint64(vals[len(vals)-1]), slices.IsSorted(vals)
 	case *array.Uint64:
 		vals := a.Uint64Values()
 		first, last, sorted = vals[0], vals[len(vals)-1], slices.IsSorted(vals)
@@ -51,8 +56,9 @@ func (o *keyOrder) ascends(a arrow.Array) bool {
 	return sorted
 }
 
-// flushes tells, after rows have been added, whether to put the table out.
-func (a *aggregation) flushes(cols []arrow.Array) bool {
+// shouldFlush reports whether to emit the table now that cols have been added. A spill or an out-of-order key disables early
+// flushing.
+func (a *aggregation) shouldFlush(cols []arrow.Array) bool {
 	if a.order == nil {
 		return false
 	}
@@ -67,11 +73,11 @@ func (a *aggregation) flushThreshold() int {
 	return expr.Threshold(a.plan.env.Expr, flushGroups, loweredBatchRows)
 }
 
-// goOn begins a new table after one was flushed.
-func (a *aggregation) goOn(ctx context.Context) (err error) {
+// resumeAfterFlush fills the next table after a flush, either by aggregating more input or by bypassing one batch.
+func (a *aggregation) resumeAfterFlush(ctx context.Context) (err error) {
 	a.flushed, a.next = false, 0
 	if a.gain != nil && a.gain.left > 0 {
-		return a.pass(ctx)
+		return a.bypassBatch(ctx)
 	}
 	a.cuts.reset()
 	if a.table, err = a.plan.newTable(); err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// Partial groups of keys that ascend are put out as they come, and of others at the end; together they are the same.
-func TestFlushGroups(t *testing.T) {
+// Partial groups are flushed early if the keys ascend, and at the end otherwise. The merged counts are the same in both cases.
+func TestEarlyFlushPreservesGroupCounts(t *testing.T) {
 	fields := types(bigint, bigint)
 	const rows, perGroup = 5 * flushGroups, 3
 	for name, key := range map[string]func(i int) int{

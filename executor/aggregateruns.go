@@ -12,16 +12,16 @@ import (
 	"github.com/scree-db/scree/executor/optimization"
 )
 
-// evaluator makes the input of a groupPlan from batches.
+// evaluator reads the input of an aggregation and evaluates the group-by expressions and arguments of its groupPlan.
 type evaluator struct {
 	in      Operator
-	scan    Scan        // in, if its columns wait until an expression looks at them
+	scan    Scan        // in, if it decodes columns on demand; else nil
 	exprs   []expr.Expr // group-by expressions, then arguments
 	sources []*tipb.Expr
-	encoded []bool       // which of them may give encoded columns, or short decimals, see expr.Expr.EvalEncoded
-	args    []bool       // which of them functions have
-	firsts  []bool       // of these, those of FIRST alone, which looks at few rows
-	grouper *agg.Grouper // one that is like that of the rows
+	encoded []bool       // per expression: may yield encoded columns or 64-bit decimals, see expr.Expr.EvalEncoded
+	args    []bool       // per expression: is an argument of an aggregate function
+	firsts  []bool       // per expression: is an argument of FIRST only, which reads few rows
+	grouper *agg.Grouper // of the first table; only asked which encodings it accepts
 	keys    []arrow.Array
 	cols    []arrow.Array
 	compact *compactor
@@ -32,11 +32,14 @@ type evaluator struct {
 }
 
 func newEvaluator(in Operator, exprs *exprSet, p *groupPlan) *evaluator {
-	e := &evaluator{in: in, exprs: exprs.list, sources: exprs.sources, cols: make([]arrow.Array, len(exprs.list)), compact: newCompactor(p.types)}
+	e := &evaluator{
+		in: in, exprs: exprs.list, sources: exprs.sources,
+		cols: make([]arrow.Array, len(exprs.list)), compact: newCompactor(p.types),
+	}
 	e.encoded, e.args = make([]bool, len(exprs.list)), make([]bool, len(exprs.list))
 	e.computed = make([]arrow.Array, p.groupBy)
 	e.keys, e.firsts = make([]arrow.Array, p.groupBy), make([]bool, len(exprs.list))
-	for i, source := range exprs.sources { // a key that is computed is of its type, or groups would not be found again
+	for i, source := range exprs.sources { // a computed key must have its declared type, or equal keys would not match
 		e.encoded[i] = i >= p.groupBy || source.Tp == tipb.ExprType_ColumnRef
 	}
 	for _, fn := range p.funcs {
@@ -56,7 +59,7 @@ func newEvaluator(in Operator, exprs *exprSet, p *groupPlan) *evaluator {
 	return e
 }
 
-// next is the next batch of the input.
+// next returns the next input batch.
 func (e *evaluator) next(ctx context.Context) (Batch, error) {
 	clear(e.computed)
 	if e.scan != nil {
@@ -73,17 +76,18 @@ func (e *evaluator) eval(i int, b Batch) (arrow.Array, error) {
 	return e.exprs[i].Eval(b)
 }
 
-// dense evaluates the expressions on b, whose selected rows alone are in the result; the columns are valid until the next call. short allows
-// decimals in one word where the functions take them, and strings that are not copied yet for FIRST and as keys.
-func (e *evaluator) dense(b Batch, short bool) ([]arrow.Array, error) {
+// dense evaluates the expressions on b and returns columns that hold only the selected rows. They are valid until the next call.
+// allowEncoded permits 64-bit decimals for the functions that accept them, and unmaterialized strings as keys and as arguments of
+// FIRST.
+func (e *evaluator) dense(b Batch, allowEncoded bool) ([]arrow.Array, error) {
 	for i, x := range e.exprs {
 		var err error
-		if e.cols[i] = nil; short && (e.encoded[i] || e.firsts[i] && b.Sel == nil && e.sources[i].Tp == tipb.ExprType_ColumnRef) {
+		if e.cols[i] = nil; allowEncoded && (e.encoded[i] || e.firsts[i] && b.Sel == nil && e.sources[i].Tp == tipb.ExprType_ColumnRef) {
 			e.cols[i], err = x.EvalEncoded(b)
 		}
 		_, picked := e.cols[i].(*column.Picked)
-		taken := picked && e.firsts[i] || i < len(e.keys) && !e.args[i] && e.grouper.Numbers(e.cols[i])
-		if err == nil && (e.cols[i] == nil || column.IsEncoded(e.cols[i]) && !(taken && b.Sel == nil)) {
+		accepted := picked && e.firsts[i] || i < len(e.keys) && !e.args[i] && e.grouper.Numbers(e.cols[i])
+		if err == nil && (e.cols[i] == nil || column.IsEncoded(e.cols[i]) && !(accepted && b.Sel == nil)) {
 			e.cols[i], err = e.eval(i, b)
 		}
 		if err != nil {
@@ -94,8 +98,9 @@ func (e *evaluator) dense(b Batch, short bool) ([]arrow.Array, error) {
 	return e.cols, nil
 }
 
-// picksKeys reports whether all strings among the keys of b are rows of tables that a join has looked up.
-func (e *evaluator) picksKeys(b Batch) (some bool) {
+// hasPickedKeys reports whether b has string keys and all of them are references into a stable column (column.Picked), such as the
+// build side of a join.
+func (e *evaluator) hasPickedKeys(b Batch) (some bool) {
 	for i := range e.keys {
 		if column.KindOf(e.exprs[i].Type()) != column.Bytes {
 			continue
@@ -112,7 +117,7 @@ func (e *evaluator) picksKeys(b Batch) (some bool) {
 	return some
 }
 
-// group puts the selected rows into runs by their groups, whose number it adjusts; ok is false if they are too many.
+// group arranges the selected rows in runs, one per group, and adds new groups to t. ok is false if there are too many groups.
 func (e *evaluator) group(t *groupTable, b Batch) (ok bool, err error) {
 	if t.grouper == nil {
 		e.runs.SetOne(b.Sel, b.Rows)
@@ -150,7 +155,7 @@ func (e *evaluator) group(t *groupTable, b Batch) (ok bool, err error) {
 	return true, nil
 }
 
-// arguments evaluates those of the functions for all rows of b.
+// arguments evaluates the arguments of the aggregate functions on b, without compacting the selected rows.
 func (e *evaluator) arguments(b Batch) (err error) {
 	for i, x := range e.exprs {
 		switch {
@@ -167,8 +172,8 @@ func (e *evaluator) arguments(b Batch) (err error) {
 	return nil
 }
 
-// takesRuns tells tables all of whose functions take the rows of a group at once.
-func (t *groupTable) takesRuns() bool {
+// supportsRuns reports whether every function of t can aggregate a whole run at once.
+func (t *groupTable) supportsRuns() bool {
 	for i := range t.funcs {
 		if _, ok := t.funcs[i].Accumulator.(agg.RunAccumulator); !ok || t.funcs[i].merge {
 			return false
@@ -177,10 +182,17 @@ func (t *groupTable) takesRuns() bool {
 	return t.plan.keysAt == 0
 }
 
-// addRuns takes a batch group by group. It reports false, and has taken nothing, where groups are many, or somebody else wants to see the rows.
+// addRuns implements run aggregation (optimization.RunAggregation), a fast path for low-cardinality GROUP BY.
+//
+//	batch -> row lists by group (runs) -> one UpdateRun per function and run
+//
+// Precondition: there are at most agg.FewGroups groups, all functions support runs, and no other path needs the individual rows
+// (HAVING pushdown, sampling, partitioned aggregation, spilling of new groups). Otherwise addRuns reports false and has aggregated
+// nothing.
 func (a *aggregation) addRuns(ctx context.Context, b Batch) (ok bool, err error) {
 	t := a.table
-	if !a.inRuns || a.cuts != nil || a.trial != nil || a.spread != nil || a.frozen != nil || t.count > agg.FewGroups || b.Rows > column.BatchSize {
+	if !a.inRuns || a.cuts != nil || a.trial != nil || a.spread != nil || a.frozen != nil ||
+		t.count > agg.FewGroups || b.Rows > column.BatchSize {
 		return false, nil
 	}
 	if ok, err = a.eval.group(t, b); !ok || err != nil {

@@ -9,25 +9,32 @@ import (
 	"github.com/scree-db/scree/executor/agg"
 )
 
-// HashPartitioner splits rows by a hash of their keys, for an exchange between the tasks of a query. Rows whose keys a join or a grouping
-// takes for equal get the same partition from every partitioner with the same key types. NULL keys are equal here.
+// HashPartitioner is the sending half of a hash exchange (shuffle) between the tasks of a query.
+//
+//	input -> ExchangeSender[hash(keys) % n] -> n tasks, each with a Join or Aggregation
+//
+// Keys that a join or a grouping considers equal go to the same partition, provided that all partitioners use the same key types.
+// NULL keys are equal to each other. It is not safe for concurrent use.
 type HashPartitioner struct {
-	keys   probeSide // only its keys are used
+	keys   probeSide // used only to evaluate the keys
 	hasher *agg.Hasher
 	hashes []uint64
-	rows   [][]int32           // of the batch at hand, for each partition
-	stages [][]*column.Builder // rows that wait for a full batch, for each partition
+	rows   [][]int32           // per partition: its rows in the current batch
+	stages [][]*column.Builder // per partition: rows buffered until a batch is full
 	emit   func(partition int, b Batch) error
 }
 
-// stageBytes is the size at which a partition's rows are emitted, if column.BatchSize rows have not come before.
+// stageBytes is the size at which a partition's buffer is emitted even if it has fewer than column.BatchSize rows.
 const stageBytes = 1 << 20
 
-// NewHashPartitioner makes one for rows of the given types. The sender has the keys and the types in which they are hashed, see ExchangeTypes. Full
-// batches go to emit, which owns them.
-func NewHashPartitioner(s *tipb.ExchangeSender, input []*tipb.FieldType, partitions int, env *Env, emit func(partition int, b Batch) error) (*HashPartitioner, error) {
+// NewHashPartitioner returns a partitioner for rows of the input types. s holds the keys and the types in which they are hashed,
+// see ExchangeTypes. Full batches are passed to emit, which takes ownership of them.
+func NewHashPartitioner(
+	s *tipb.ExchangeSender, input []*tipb.FieldType, partitions int, env *Env, emit func(partition int, b Batch) error,
+) (*HashPartitioner, error) {
 	if len(s.PartitionKeys) == 0 || len(s.PartitionKeys) != len(s.Types) || len(input) == 0 || partitions < 1 {
-		return nil, fmt.Errorf("executor: a hash exchange of %d columns by %d keys of %d types to %d tasks", len(input), len(s.PartitionKeys), len(s.Types), partitions)
+		return nil, fmt.Errorf("executor: invalid hash exchange: %d columns, %d keys, %d key types, %d tasks",
+			len(input), len(s.PartitionKeys), len(s.Types), partitions)
 	}
 	side := &joinSide{in: NewValues(input)}
 	if err := side.compile(s.PartitionKeys, nil, env); err != nil {
@@ -57,7 +64,7 @@ func NewHashPartitioner(s *tipb.ExchangeSender, input []*tipb.FieldType, partiti
 	return p, nil
 }
 
-// Add takes the selected rows of a batch.
+// Add partitions the selected rows of b.
 func (p *HashPartitioner) Add(b Batch) error {
 	if err := p.keys.evalKeys(b); err != nil {
 		return err
@@ -67,7 +74,7 @@ func (p *HashPartitioner) Add(b Batch) error {
 		p.rows[i] = p.rows[i][:0]
 	}
 	for i, h := range p.hashes {
-		at := h % uint64(len(p.rows)) // a join that spills partitions its rows by the upper bits
+		at := h % uint64(len(p.rows)) // use the low bits: a spilling join partitions by the high bits
 		p.rows[at] = append(p.rows[at], int32(b.Row(i)))
 	}
 	for i, rows := range p.rows {
@@ -95,7 +102,7 @@ func stagedBytes(stage []*column.Builder) (n int) {
 	return n
 }
 
-// Flush emits the rows that still wait.
+// Flush emits the buffered rows of all partitions.
 func (p *HashPartitioner) Flush() error {
 	for i := range p.stages {
 		if err := p.flush(i); err != nil {
@@ -117,13 +124,13 @@ func (p *HashPartitioner) flush(i int) error {
 	return p.emit(i, b)
 }
 
-// KeyTypes are the types in which a grouping compares its keys.
+// KeyTypes returns the types in which a grouping compares its keys.
 func KeyTypes(keys []*tipb.Expr, input []*tipb.FieldType, env *Env) ([]*tipb.FieldType, error) {
 	compiled, err := compileAll(keys, input, env)
 	return typesOf(compiled), err
 }
 
-// ExchangeTypes are the types in which both sides of a join hash their keys, so that keys that the join takes for equal meet.
+// ExchangeTypes returns the types in which both sides of a join must hash their keys so that equal keys reach the same task.
 func ExchangeTypes(j *tipb.Join, left, right []*tipb.FieldType, env *Env) ([]*tipb.FieldType, error) {
 	l, r := &joinSide{in: NewValues(left)}, &joinSide{in: NewValues(right)}
 	if err := l.compile(j.LeftJoinKeys, nil, env); err != nil {

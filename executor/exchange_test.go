@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// partitionsOf tells where the rows of a table go by its first column.
+// partitionsOf partitions a table by its first column and returns the partition of each row.
 func partitionsOf(t *testing.T, in table, hashed *tipb.FieldType, n int) map[string]int {
 	t.Helper()
 	out := map[string]int{}
@@ -38,11 +38,14 @@ func partitionsOf(t *testing.T, in table, hashed *tipb.FieldType, n int) map[str
 	return out
 }
 
-// Keys that a join takes for equal are in the same partition, whatever their types and collations.
-func TestExchangedKeysMeet(t *testing.T) {
+// Keys that a join considers equal reach the same partition, whatever their types and collations.
+func TestEqualKeysReachSamePartition(t *testing.T) {
 	general := &tipb.FieldType{Tp: column.TypeVarchar, Flen: 9, Collate: -45}
 	for _, c := range []struct{ left, right table }{
-		{tbl(types(bigint), "1", "2", "3", "4", "5", "NULL"), tbl(types(decimalType(9, 2)), "1.00", "2.00", "3.00", "4.00", "5.00", "NULL")},
+		{
+			tbl(types(bigint), "1", "2", "3", "4", "5", "NULL"),
+			tbl(types(decimalType(9, 2)), "1.00", "2.00", "3.00", "4.00", "5.00", "NULL"),
+		},
 		{tbl(types(general), "a", "b", "cd", "e", "f", "NULL"), tbl(types(general), "A", "B ", "CD", "é", "F", "NULL")},
 	} {
 		j := &tipb.Join{LeftJoinKeys: exprs(col(0, c.left.fields[0])), RightJoinKeys: exprs(col(0, c.right.fields[0]))}

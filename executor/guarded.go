@@ -15,7 +15,7 @@ func (e *PanicError) Error() string {
 	return fmt.Sprintf("internal error: %v; see the server's log", e.Value)
 }
 
-// Guarded runs f and turns a panic into a *PanicError. In a goroutine of its own a bug would end the process, where it should end the query.
+// Guarded runs f and converts a panic into a *PanicError. Worker goroutines use it so that a bug fails the query, not the process.
 func Guarded(f func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {

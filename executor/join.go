@@ -33,7 +33,7 @@ import (
 // "x IN (subquery)" is NULL, not false, where nothing is equal but something is unknown. Two ways lead there: a null-aware
 // join, whose one key is NULL on one side; and equality conditions from an IN that evaluate to NULL for a candidate.
 //
-// Where a key has many rows, or there is none, the conditions tell which of them are candidates, see shortcuts.
+// Where a key has many rows, or there is none, the conditions tell which of them are candidates, see rangeJoin.
 //
 // A build side that does not fit in memory sends both sides to files, see joinSplit.
 type hashJoin struct {
@@ -50,9 +50,9 @@ type hashJoin struct {
 
 	desc   *tipb.Join
 	env    *Env
-	team   *joinTeam // that probes; nil: this goroutine does
-	member bool      // of a team: its leader puts out the rows of the build side
-	probed int       // rows and candidates, before there is one
+	team   *parallelProbe // that probes; nil: this goroutine does
+	member bool           // of a team: its leader puts out the rows of the build side
+	probed int            // rows and candidates, before there is one
 
 	split *joinSplit // what is in files; nil: none can be
 	built bool
@@ -190,7 +190,7 @@ func (j *hashJoin) compile(d *tipb.Join, env *Env) error {
 	j.probe = &probeSide{joinSide: p, dense: newCompactor(keyTypes)}
 	j.probe.readLate(j, keys, conds)
 	if j.build, err = newBuildSide(b, keyTypes, &j.account, env.Expr); err == nil {
-		j.build.workers, j.build.shortcuts = env.Workers, sync.OnceValue(func() *shortcuts { return shortcutsOf(j) })
+		j.build.workers, j.build.shortcuts = env.Workers, sync.OnceValue(func() *rangeJoin { return newRangeJoin(j) })
 	}
 	return err
 }
@@ -217,9 +217,9 @@ func (j *hashJoin) Next(ctx context.Context) (Batch, error) {
 			return Batch{}, err
 		}
 		if !j.probe.active {
-			if j.wantsTeam() {
+			if j.shouldParallelize() {
 				var err error
-				if j.team, err = newJoinTeam(ctx, j); err != nil {
+				if j.team, err = newParallelProbe(ctx, j); err != nil {
 					return Batch{}, err
 				}
 			}
@@ -263,7 +263,7 @@ func (j *hashJoin) prepare(ctx context.Context) error {
 	}
 	// Nothing can come of an empty build side where only matches are put out.
 	j.done = len(j.build.order) == 0 && !j.kind.mark && !j.kind.anti && !j.probeKept()
-	j.narrowProbe()
+	j.pushRuntimeFilters()
 	return nil
 }
 

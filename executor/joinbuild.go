@@ -24,7 +24,7 @@ type buildSide struct {
 	account *account
 	shared  *Broadcast // nil: the table is this join's alone
 	// shortcuts are those that the join's conditions allow, or nil. They are looked for when first asked for.
-	shortcuts func() *shortcuts
+	shortcuts func() *rangeJoin
 
 	keyTypes []*tipb.FieldType
 	workers  int        // that make the table
@@ -46,7 +46,7 @@ type joinTable struct {
 	nulls   []int32 // rows that would be in order but for a NULL key
 	sets    []*KeySet
 	// shortcut tells which rows of a key a row may be a pair with; nil: all.
-	shortcut *shortcutTable
+	shortcut *rangeIndex
 }
 
 // forAnother is the table for a join in another goroutine.
@@ -114,7 +114,7 @@ func (b *buildSide) finish(ctx context.Context) error {
 	if err := b.index(ctx, keys); err != nil {
 		return err
 	}
-	if b.hasLongLists(expr.Threshold(b.x, shortcutRows, 2)) {
+	if b.hasLongLists(expr.Threshold(b.x, rangeJoinCandidatesMin, 2)) {
 		if err := b.shortcuts().index(ctx, &b.joinTable); err != nil {
 			return err
 		}
@@ -196,7 +196,7 @@ func (b *buildSide) index(ctx context.Context, keys []arrow.Array) error {
 		keys = gatherAll(nil, keys, rows)
 	}
 	for _, a := range keys {
-		b.sets = append(b.sets, newKeySet(a, expr.Threshold(b.x, keysMax, loweredBatchRows)))
+		b.sets = append(b.sets, newKeySet(a, expr.Threshold(b.x, keySetMax, loweredBatchRows)))
 	}
 	b.grouper.Workers = b.workers
 	ids, err := b.grouper.Index(keys, len(rows), ctx.Err)

@@ -12,45 +12,49 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 )
 
-// sideComparison is a condition of a join that compares something of the build side with something of the probe side. Both are brought to words that meet the
-// comparison, or are equal, whenever the values meet it.
+// sideComparison is a join condition that compares an expression over the build side with one over the probe side. Both values are
+// mapped to 64-bit normalized keys. If the values satisfy the comparison, their keys satisfy it too or are equal. Comparing keys
+// therefore yields false positives, but no false negatives.
 type sideComparison struct {
-	order        int // the build side's value is less (-1), equal (0) or greater (1)
-	build, probe sideWords
+	order        int // the build value must be less than (-1), equal to (0) or greater than (1) the probe value
+	build, probe normalizedKeys
 }
 
-// sideWords makes the words of an expression over one side of a join.
-type sideWords struct {
-	of     expr.Expr
-	cols   []arrow.Array // of both sides
-	first  int           // of them, that is of this side
-	hasher *agg.Hasher   // of strings that are to be equal; else nil
+// normalizedKeys computes the normalized keys of an expression over one side of a join.
+type normalizedKeys struct {
+	expr   expr.Expr
+	cols   []arrow.Array // the columns of both sides; only this side's are set
+	first  int           // index in cols of this side's first column
+	hasher *agg.Hasher   // for string equality; else nil
 	spec   sortSpec
-	words  []uint64 // by row
+	keys   []uint64 // by row
 	valid  []byte
 }
 
-// eval makes the words of a batch of the side, and reports whether it could. An error is for the condition itself to tell, if it comes to that row.
-func (s *sideWords) eval(b Batch) bool {
+// eval computes the keys of a batch of this side and reports whether it succeeded. It discards an evaluation error: the join
+// condition reports it if it is ever evaluated on that row.
+func (s *normalizedKeys) eval(b Batch) bool {
 	copy(s.cols[s.first:], b.Cols)
 	b.Cols = s.cols
-	values, err := s.of.Eval(b)
+	values, err := s.expr.Eval(b)
 	if err != nil {
 		return false
 	}
 	if s.valid = column.NullBits(values); s.hasher != nil {
-		s.words = s.hasher.Hash([]arrow.Array{values}, b.Rows, s.words)
+		s.keys = s.hasher.Hash([]arrow.Array{values}, b.Rows, s.keys)
 		return true
 	}
-	s.words = slices.Grow(s.words[:0], b.Rows)[:b.Rows]
-	s.spec.putWords(s.words, values)
+	s.keys = slices.Grow(s.keys[:0], b.Rows)[:b.Rows]
+	s.spec.putWords(s.keys, values)
 	return true
 }
 
-// comparisonOrders has the first signature of each comparison, that of integers, and how it orders its first argument to the second. Those of reals,
-// decimals, strings, times and durations follow.
+// comparisonOrders maps the integer signature of each comparison to the order that it requires of its first argument relative to
+// the second. In tipb the signatures for reals, decimals, strings, times and durations follow the integer one.
 var comparisonOrders = map[tipb.ScalarFuncSig]int{
-	tipb.ScalarFuncSig_LTInt: -1, tipb.ScalarFuncSig_LEInt: -1, tipb.ScalarFuncSig_EQInt: 0, tipb.ScalarFuncSig_GEInt: 1, tipb.ScalarFuncSig_GTInt: 1,
+	tipb.ScalarFuncSig_LTInt: -1, tipb.ScalarFuncSig_LEInt: -1,
+	tipb.ScalarFuncSig_EQInt: 0,
+	tipb.ScalarFuncSig_GEInt: 1, tipb.ScalarFuncSig_GTInt: 1,
 }
 
 func comparisonOrder(e *tipb.Expr) (order int, ok bool) {
@@ -65,15 +69,15 @@ func comparisonOrder(e *tipb.Expr) (order int, ok bool) {
 	return 0, false
 }
 
-// joinSides finds the comparisons among conditions over the columns of both sides, left ones first.
+// joinSides extracts sideComparisons from join conditions. The conditions see the left side's columns followed by the right side's.
 type joinSides struct {
 	fields    []*tipb.FieldType
-	left      int // how many of them
+	left      int // number of left columns
 	buildLeft bool
-	quiet     *expr.Context // whose warnings nobody sees
+	quiet     *expr.Context // discards warnings
 }
 
-// comparisons are those of the conditions, or of their operands if they are ANDs, that are equalities, or that are not.
+// comparisons returns the comparisons among the conjuncts of conds: the equalities if equal is set, else the inequalities.
 func (s *joinSides) comparisons(conds []*tipb.Expr, equal bool) (list []*sideComparison) {
 	for _, e := range operands(conds, tipb.ScalarFuncSig_LogicalAnd) {
 		if order, ok := comparisonOrder(e); ok && (order == 0) == equal {
@@ -85,7 +89,7 @@ func (s *joinSides) comparisons(conds []*tipb.Expr, equal bool) (list []*sideCom
 	return list
 }
 
-// operands takes expressions apart that are calls of AND, or of OR.
+// operands flattens nested calls of sig, which is AND or OR, into their operands.
 func operands(list []*tipb.Expr, sig tipb.ScalarFuncSig) (out []*tipb.Expr) {
 	for _, e := range list {
 		if e.Tp == tipb.ExprType_ScalarFunc && e.Sig == sig {
@@ -97,13 +101,17 @@ func operands(list []*tipb.Expr, sig tipb.ScalarFuncSig) (out []*tipb.Expr) {
 	return out
 }
 
-// inEqualities are the signatures of equalities by those of IN.
+// inEqualities maps each signature of IN to the equality of the same type.
 var inEqualities = map[tipb.ScalarFuncSig]tipb.ScalarFuncSig{
-	tipb.ScalarFuncSig_InInt: tipb.ScalarFuncSig_EQInt, tipb.ScalarFuncSig_InReal: tipb.ScalarFuncSig_EQReal, tipb.ScalarFuncSig_InDecimal: tipb.ScalarFuncSig_EQDecimal,
-	tipb.ScalarFuncSig_InString: tipb.ScalarFuncSig_EQString, tipb.ScalarFuncSig_InTime: tipb.ScalarFuncSig_EQTime, tipb.ScalarFuncSig_InDuration: tipb.ScalarFuncSig_EQDuration,
+	tipb.ScalarFuncSig_InInt:      tipb.ScalarFuncSig_EQInt,
+	tipb.ScalarFuncSig_InReal:     tipb.ScalarFuncSig_EQReal,
+	tipb.ScalarFuncSig_InDecimal:  tipb.ScalarFuncSig_EQDecimal,
+	tipb.ScalarFuncSig_InString:   tipb.ScalarFuncSig_EQString,
+	tipb.ScalarFuncSig_InTime:     tipb.ScalarFuncSig_EQTime,
+	tipb.ScalarFuncSig_InDuration: tipb.ScalarFuncSig_EQDuration,
 }
 
-// disjuncts are conditions of which one holds where c does: the operands of OR, and the equalities of IN.
+// disjuncts splits c into the operands of OR and expands IN into equalities. If c holds, at least one of them holds.
 func disjuncts(c *tipb.Expr) (list []*tipb.Expr) {
 	for _, e := range operands([]*tipb.Expr{c}, tipb.ScalarFuncSig_LogicalOr) {
 		equal, isIn := inEqualities[e.Sig]
@@ -118,6 +126,7 @@ func disjuncts(c *tipb.Expr) (list []*tipb.Expr) {
 	return list
 }
 
+// comparison converts e to a sideComparison. It returns nil unless each argument reads a different side and both can be normalized.
 func (s *joinSides) comparison(e *tipb.Expr, order int) *sideComparison {
 	args, firsts := slices.Clone(e.Children), []int{0, s.left}
 	if s.sidesOf(args[0]) == onRight {
@@ -132,7 +141,7 @@ func (s *joinSides) comparison(e *tipb.Expr, order int) *sideComparison {
 		slices.Reverse(firsts)
 		order = -order
 	}
-	sides, ok := s.wordsOf(e, args, order == 0)
+	sides, ok := s.compileKeys(e, args, order == 0)
 	if !ok {
 		return nil
 	}
@@ -147,7 +156,7 @@ const (
 	onRight
 )
 
-// sidesOf tells of which sides an expression has columns.
+// sidesOf returns the sides whose columns e reads, as a mask of onLeft and onRight.
 func (s *joinSides) sidesOf(e *tipb.Expr) (sides int) {
 	if at := columnRefs([]*tipb.Expr{e}, len(s.fields))[0]; at >= s.left {
 		return onRight
@@ -160,14 +169,15 @@ func (s *joinSides) sidesOf(e *tipb.Expr) (sides int) {
 	return sides
 }
 
-// wordsOf compiles the arguments of a comparison. Numbers of different forms become the nearest floats, and strings their hashes, or their heads where the order matters.
-func (s *joinSides) wordsOf(e *tipb.Expr, args []*tipb.Expr, equal bool) (sides [2]sideWords, ok bool) {
+// compileKeys compiles the arguments of the comparison e into normalized keys. Integers and decimals without a common 64-bit
+// representation become the nearest floats. Strings become hashes for an equality, and sort-key prefixes for an inequality.
+func (s *joinSides) compileKeys(e *tipb.Expr, args []*tipb.Expr, equal bool) (sides [2]normalizedKeys, ok bool) {
 	compiled, err := compileAll(args, s.fields, &Env{Expr: s.quiet})
 	if err != nil {
 		return sides, false
 	}
 	a, b := compiled[0].Type(), compiled[1].Type()
-	sides[0].of, sides[1].of = compiled[0], compiled[1]
+	sides[0].expr, sides[1].expr = compiled[0], compiled[1]
 	switch kind, class := column.KindOf(a), column.EvalOf(a); {
 	case class != column.EvalOf(b):
 		return sides, false
@@ -185,9 +195,9 @@ func (s *joinSides) wordsOf(e *tipb.Expr, args []*tipb.Expr, equal bool) (sides 
 	case samePhysical(a, b) && kind != column.Decimal128 && kind != column.Decimal256:
 		return sides, kind != column.Bytes
 	case class == column.EvalInt:
-		return s.wordsOf(e, asReals(args, tipb.ScalarFuncSig_CastIntAsReal), equal)
+		return s.compileKeys(e, asReals(args, tipb.ScalarFuncSig_CastIntAsReal), equal)
 	case class == column.EvalDecimal:
-		return s.wordsOf(e, asReals(args, tipb.ScalarFuncSig_CastDecimalAsReal), equal)
+		return s.compileKeys(e, asReals(args, tipb.ScalarFuncSig_CastDecimalAsReal), equal)
 	}
 	return sides, false
 }
@@ -195,7 +205,10 @@ func (s *joinSides) wordsOf(e *tipb.Expr, args []*tipb.Expr, equal bool) (sides 
 func asReals(args []*tipb.Expr, cast tipb.ScalarFuncSig) []*tipb.Expr {
 	out := make([]*tipb.Expr, len(args))
 	for i, arg := range args {
-		out[i] = &tipb.Expr{Tp: tipb.ExprType_ScalarFunc, Sig: cast, Children: []*tipb.Expr{arg}, FieldType: &tipb.FieldType{Tp: column.TypeDouble, Flen: -1, Decimal: -1}}
+		out[i] = &tipb.Expr{
+			Tp: tipb.ExprType_ScalarFunc, Sig: cast, Children: []*tipb.Expr{arg},
+			FieldType: &tipb.FieldType{Tp: column.TypeDouble, Flen: -1, Decimal: -1},
+		}
 	}
 	return out
 }

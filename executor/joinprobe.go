@@ -16,7 +16,7 @@ type probeSide struct {
 	*joinSide
 	scan  Scan  // nil: all columns come at once
 	early []int // the columns that keys and conditions read
-	few   fewFound
+	few   probePrefilter
 	cols  []arrow.Array
 	// What is done with the columns, of which that of the probe side numbered 0 is the one numbered first.
 	output *joinOutput
@@ -31,7 +31,7 @@ type probeSide struct {
 	at     int     // the selected row whose candidates come next
 	within int     // how many of them are done
 	pairs  pairs
-	short  *shortcuts // that are ready for the batch; nil: there are none
+	short  *rangeJoin // that are ready for the batch; nil: there are none
 	walk   walk
 	long   bool       // the sample has left out candidates
 	state  []rowState // of the rows, for the walk after the sample
@@ -70,7 +70,7 @@ func (p *probeSide) readLate(j *hashJoin, keys, conds [2][]*tipb.Expr) {
 	}
 	need := neededColumns{some: true}.with(keys[at], conds[at])
 	p.scan = scan
-	p.few.readyFor(p.joinSide, !j.needsPairs())
+	p.few.init(p.joinSide, !j.needsPairs())
 	for i := range p.in.Fields() {
 		if need.needs(i) {
 			p.early = append(p.early, i)
@@ -87,7 +87,7 @@ func (p *probeSide) next(ctx context.Context, build *buildSide) (Batch, error) {
 	if err != nil {
 		return Batch{}, err
 	}
-	if p.few.told {
+	if p.few.skipLookup {
 		return b, nil
 	}
 	for _, i := range p.early {
@@ -122,7 +122,7 @@ func (p *probeSide) start(b Batch, build *buildSide) error {
 	if p.scan != nil {
 		looked := len(p.groups)
 		p.keepFound()
-		p.few.note(looked, len(p.groups))
+		p.few.recordMatches(looked, len(p.groups))
 		if p.active = len(p.groups) > 0; !p.active {
 			return nil
 		}
@@ -172,7 +172,7 @@ func (p *probeSide) keepFound() {
 
 func (p *probeSide) lookUp(build *buildSide) error {
 	b := p.batch
-	if p.few.told {
+	if p.few.skipLookup {
 		p.groups = append(p.groups[:0], make([]int32, b.Len())...)
 		return nil
 	}

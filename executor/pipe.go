@@ -20,7 +20,7 @@ type selection struct {
 }
 
 func newSelection(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
-	if s, err := newGroupSelection(e.Selection, inputs[0], env); s != nil || err != nil {
+	if s, err := newHavingFilter(e.Selection, inputs[0], env); s != nil || err != nil {
 		return s, err
 	}
 	filter, err := expr.NewFilter(e.Selection.Conditions, inputs[0].Fields(), env.Expr)

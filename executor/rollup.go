@@ -8,22 +8,26 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 )
 
-// rollup is expand over partial aggregates where each level has some of the keys of the level before: the rows of a level are grouped by the keys of
-// the next one first, so that each level costs what is left of the rows, not all of them.
+// rollup computes GROUP BY ... WITH ROLLUP as a cascade: each level is aggregated from the previous one, so it costs only as much
+// as that level has groups. It replaces expand, which copies every input row to every level.
+//
+//	Agg(Expand[(a, b), (a), ()](x))  =>  Agg(x, then y = Agg[a](x), then Agg[](y))
+//
+// Precondition: the input rows are partial aggregates, and the keys of each level are a subset of those of the previous level.
 type rollup struct {
 	*expand
-	steps []*rollupStep // from each level to the next
-	level int           // whose rows are put out
+	steps []*rollupStep // steps[i] computes level i+1 from level i
+	level int           // the level being emitted
 }
 
-// rollupStep groups the rows of a level, which it gets one batch after another.
+// rollupStep aggregates the rows of one level, which are pushed into it batch by batch.
 type rollupStep struct {
 	groups Operator
-	rows   fedRows
+	rows   pushInput
 }
 
-// NewRollup makes the operator. d has the levels, and steps, one fewer, group the rows of each for the next: they merge partial aggregates into such
-// in the same columns.
+// NewRollup returns a cascading rollup operator. d describes the levels. steps has one aggregation fewer than there are levels:
+// each merges the partial aggregates of one level into those of the next, and must keep the column layout of in.
 func NewRollup(d *tipb.Expand2, steps []*tipb.Aggregation, in Operator, env *Env) (Operator, error) {
 	op, err := newExpand(&tipb.Executor{Expand2: d}, []Operator{in}, env)
 	if err != nil {
@@ -31,18 +35,18 @@ func NewRollup(d *tipb.Expand2, steps []*tipb.Aggregation, in Operator, env *Env
 	}
 	r := &rollup{expand: op.(*expand)}
 	if len(steps) != len(r.levels)-1 {
-		return nil, &UnsupportedError{What: "Rollup with other steps than levels"}
+		return nil, &UnsupportedError{What: "Rollup without exactly one step between adjacent levels"}
 	}
 	inner := *env
 	inner.Stats = nil
 	for _, d := range steps {
-		s := &rollupStep{rows: fedRows{fields: in.Fields()}}
+		s := &rollupStep{rows: pushInput{fields: in.Fields()}}
 		if s.groups, err = newAggregation(&tipb.Executor{Aggregation: d}, []Operator{&s.rows}, &inner); err != nil {
 			return nil, errors.Join(err, r.closeSteps())
 		}
 		r.steps = append(r.steps, s)
 		if !sameForms(s.groups.Fields(), in.Fields()) {
-			return nil, errors.Join(&UnsupportedError{What: "Rollup of other columns than it gives"}, r.closeSteps())
+			return nil, errors.Join(&UnsupportedError{What: "Rollup step that changes the column types"}, r.closeSteps())
 		}
 	}
 	return r, nil
@@ -83,7 +87,7 @@ func (r *rollup) Next(ctx context.Context) (Batch, error) {
 	}
 }
 
-// source has the rows of the level at hand.
+// source returns the operator that produces the current level.
 func (r *rollup) source() Operator {
 	if r.level == 0 {
 		return r.in
@@ -101,32 +105,32 @@ func (r *rollup) closeSteps() error {
 	return errors.Join(errs...)
 }
 
-// feed has the groups take a batch.
+// feed pushes b into the aggregation, which must consume it without producing output.
 func (s *rollupStep) feed(ctx context.Context, b Batch) error {
 	s.rows.batch = &b
-	if _, err := s.groups.Next(ctx); !errors.Is(err, errNotYet) {
+	if _, err := s.groups.Next(ctx); !errors.Is(err, errInputPending) {
 		if err == nil {
-			err = errors.New("executor: groups came before the last of their rows")
+			err = errors.New("executor: rollup step produced output before the end of its input")
 		}
 		return err
 	}
 	return nil
 }
 
-// fedRows is an input that is given its batches one by one.
-type fedRows struct {
+// pushInput is an input whose batches are supplied one at a time. Between them it returns errInputPending.
+type pushInput struct {
 	fields []*tipb.FieldType
 	batch  *Batch
 	ended  bool
 }
 
-// errNotYet says that there is no batch now, though others may come.
-var errNotYet = errors.New("executor: the next rows are not there yet")
+// errInputPending means that no batch is available now, but more may follow.
+var errInputPending = errors.New("executor: input is pending")
 
-func (f *fedRows) Fields() []*tipb.FieldType { return f.fields }
-func (f *fedRows) Close() error              { return nil }
+func (f *pushInput) Fields() []*tipb.FieldType { return f.fields }
+func (f *pushInput) Close() error              { return nil }
 
-func (f *fedRows) Next(context.Context) (Batch, error) {
+func (f *pushInput) Next(context.Context) (Batch, error) {
 	switch b := f.batch; {
 	case b != nil:
 		f.batch = nil
@@ -134,5 +138,5 @@ func (f *fedRows) Next(context.Context) (Batch, error) {
 	case f.ended:
 		return Batch{}, io.EOF
 	}
-	return Batch{}, errNotYet
+	return Batch{}, errInputPending
 }

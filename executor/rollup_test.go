@@ -10,8 +10,8 @@ import (
 	"github.com/scree-db/scree/executor/spill"
 )
 
-// Levels that are made one from the other have the groups of levels that are all made from the rows.
-func TestRollup(t *testing.T) {
+// A cascading rollup returns the same groups as expanding every row to every level.
+func TestRollupMatchesExpand(t *testing.T) {
 	total := decimalType(41, 0)
 	state := types(bigint, total, bigint, bigint, folded) // a count, a sum, and three keys
 	in := randomTable(5, 30_000, 60)
@@ -21,9 +21,10 @@ func TestRollup(t *testing.T) {
 		f.AggFuncMode = &partial
 		return f
 	}
-	// The rows are groups already, as those that stores give.
+	// The input rows are partial aggregates, like those that stores return.
 	first := &tipb.Executor{Tp: tipb.ExecType_TypeProjection, Projection: &tipb.Projection{Child: leaf(0), Exprs: exprs(
-		col(4, bigint), call(tipb.ScalarFuncSig_CastIntAsDecimal, col(4, bigint)), col(0, bigint), call(tipb.ScalarFuncSig_IntDivideInt, col(4, bigint), intConst(300)), col(1, folded))}}
+		col(4, bigint), call(tipb.ScalarFuncSig_CastIntAsDecimal, col(4, bigint)),
+		col(0, bigint), call(tipb.ScalarFuncSig_IntDivideInt, col(4, bigint), intConst(300)), col(1, folded))}}
 	first.Projection.Exprs[1].FieldType = total
 	levels := &tipb.Expand2{}
 	var steps []*tipb.Aggregation
@@ -33,16 +34,21 @@ func TestRollup(t *testing.T) {
 			keys[i] = nullOf(keys[i].FieldType)
 		}
 		if kept < 3 {
-			steps = append(steps, &tipb.Aggregation{GroupBy: keys, AggFunc: exprs(merge(tipb.ExprType_Count, bigint, 0), merge(tipb.ExprType_Sum, total, 1))})
+			steps = append(steps, &tipb.Aggregation{
+				GroupBy: keys, AggFunc: exprs(merge(tipb.ExprType_Count, bigint, 0), merge(tipb.ExprType_Sum, total, 1)),
+			})
 		}
 		level := slices.Concat(exprs(col(0, bigint), col(1, total)), keys, exprs(intConst(int64(kept))))
 		levels.ProjExprs = append(levels.ProjExprs, &tipb.ExprSlice{Exprs: level})
 	}
-	groups := aggOf(leaf(0), exprs(col(2, bigint), col(3, bigint), col(4, folded), col(5, bigint)), merge(tipb.ExprType_Count, bigint, 0), merge(tipb.ExprType_Sum, total, 1))
+	groups := aggOf(leaf(0), exprs(col(2, bigint), col(3, bigint), col(4, folded), col(5, bigint)),
+		merge(tipb.ExprType_Count, bigint, 0), merge(tipb.ExprType_Sum, total, 1))
 	fs := &spill.MemFS{}
 	rows := func(env *Env, rollup func(in Operator) (Operator, error)) []string {
 		op, err := Build(groups, func(*tipb.Executor) (Operator, error) {
-			rows, err := Build(first, func(*tipb.Executor) (Operator, error) { return NewValues(spillFields, slices.Clone(in)...), nil }, env)
+			rows, err := Build(first, func(*tipb.Executor) (Operator, error) {
+				return NewValues(spillFields, slices.Clone(in)...), nil
+			}, env)
 			require.NoError(t, err)
 			require.True(t, sameForms(state, rows.Fields()))
 			return rollup(rows)
@@ -64,6 +70,6 @@ func TestRollup(t *testing.T) {
 		got := rows(env, func(in Operator) (Operator, error) { return NewRollup(levels, steps, in, env) })
 		require.Equal(t, want, got)
 	}
-	require.NotZero(t, fs.Written(), "nothing went to files")
-	require.Zero(t, fs.Len(), "files are left")
+	require.NotZero(t, fs.Written(), "nothing was spilled")
+	require.Zero(t, fs.Len(), "spill files were not removed")
 }

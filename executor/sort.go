@@ -22,15 +22,15 @@ type sorted struct {
 	usage optimization.Usage
 	specs []sortSpec
 	rows  *collector
-	limit int           // how many of the first rows are wanted
-	keys  int           // of specs: those of the partition that bar is about
-	bar   *partitionBar // nil: all rows are wanted
-	order []int32       // nil: not sorted yet
-	next  int           // of order, or of the merged rows
+	limit int                 // how many of the first rows are wanted
+	keys  int                 // of specs: those of the partition that bar is about
+	bar   *partitionThreshold // nil: all rows are wanted
+	order []int32             // nil: not sorted yet
+	next  int                 // of order, or of the merged rows
 	ready bool
 	runs  []*spill.Run
-	merge *merger // of the runs
-	team  *team   // that copies the rows in their order; nil: this goroutine does
+	merge *merger     // of the runs
+	team  *workerPool // that copies the rows in their order; nil: this goroutine does
 	// workers is how many goroutines may sort, beside those that help gives.
 	workers int
 	help    func() (done func())
@@ -110,7 +110,7 @@ func (s *sorted) size() int64 {
 func (s *sorted) sort(ctx context.Context) error {
 	s.order = rowNumbers(s.rows.rows)
 	workers := max(s.workers, 1)
-	if len(s.order) < expr.Threshold(s.x, spreadSortMin, 2*loweredBatchRows) {
+	if len(s.order) < expr.Threshold(s.x, parallelSortMin, 2*loweredBatchRows) {
 		workers = 1
 	} else if s.help != nil {
 		for done := s.help(); done != nil; done = s.help() {
@@ -122,7 +122,7 @@ func (s *sorted) sort(ctx context.Context) error {
 		return sortRows(ctx, s.x, s.order, s.specs, s.rows.values())
 	}
 	s.usage.Record(optimization.ParallelSort)
-	return spreadSort(ctx, s.x, s.order, s.specs, s.rows.values(), workers)
+	return parallelSort(ctx, s.x, s.order, s.specs, s.rows.values(), workers)
 }
 
 // finish orders what was collected, once there is no more.
@@ -167,8 +167,8 @@ func (s *sorted) output(ctx context.Context) (Batch, error) {
 		b.Cols = b.Cols[:s.rows.inputs]
 		return b, nil
 	}
-	if s.team == nil && s.workers > 1 && s.next >= teamThreshold(s.x) {
-		s.team = newTeam(ctx, min(s.workers, copiersMax), 1, s.nextJob)
+	if s.team == nil && s.workers > 1 && s.next >= parallelThreshold(s.x) {
+		s.team = newWorkerPool(ctx, min(s.workers, copiersMax), 1, s.nextJob)
 	}
 	if s.team != nil {
 		return s.team.nextBatch(ctx)
@@ -190,7 +190,7 @@ func (s *sorted) nextOrdered() []int32 {
 }
 
 // nextJob is to copy the rows of a batch.
-func (s *sorted) nextJob(context.Context) (teamJob, error) {
+func (s *sorted) nextJob(context.Context) (poolJob, error) {
 	cols, rows := s.rows.columns(), s.nextOrdered()
 	if len(rows) == 0 {
 		return nil, io.EOF
@@ -236,7 +236,7 @@ func (s *sorted) expectFirst(keys int, limit uint64, dense bool) {
 	for i := range types {
 		types[i] = s.specs[i].ft
 	}
-	s.keys, s.bar = keys, newPartitionBar(s.x, types, len(s.specs)-keys, limit, dense)
+	s.keys, s.bar = keys, newPartitionThreshold(s.x, types, len(s.specs)-keys, limit, dense)
 }
 
 func (s sortOp) Next(ctx context.Context) (Batch, error) {
@@ -271,7 +271,7 @@ func (s *sorted) wanted(b Batch) []int32 {
 	if s.bar == nil {
 		return b.Sel
 	}
-	rows, goOn := s.bar.pass(b, s.rows.evals[:s.keys], &s.specs[s.keys], s.rows.evals[s.keys])
+	rows, goOn := s.bar.filter(b, s.rows.evals[:s.keys], &s.specs[s.keys], s.rows.evals[s.keys])
 	if len(rows) < b.Len() {
 		s.usage.Record(optimization.TopNThreshold)
 	}

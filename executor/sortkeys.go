@@ -45,7 +45,7 @@ func newSortSpecs(items []*tipb.ByItem, types []*tipb.FieldType) ([]sortSpec, er
 // Sorting works column by column on words. prefixes maps each value to a 64-bit word whose order never contradicts that
 // of the values, descending order and NULLs included: numbers of 64 bits as they are, of longer ones and strings the head.
 // Rows are sorted by the words of the first column; within a run of equal words, by the values themselves where a word
-// does not tell all, see sortTexts; and within a run of equal values by the next column, the same way. So the hot loops move pairs of
+// does not tell all, see sortStrings; and within a run of equal values by the next column, the same way. So the hot loops move pairs of
 // word and row number, and look at values only where words tie. The first word stands for several columns where these fit, see packColumns.
 
 // sortRows sorts row numbers by the columns. Rows that are equal in all columns keep the order of their numbers, if rows
@@ -100,9 +100,9 @@ type sorter struct {
 	packed int
 	// compare has the comparer of each column that needed one.
 	compare []func(i, j int) int
-	items   []wordRow
-	byWords wordSorter
-	keys    textKeys
+	items   []keyedRow
+	byWords radixSorter
+	keys    collationKeys
 }
 
 func (s *sorter) sort(rows []int32, level int) {
@@ -112,7 +112,7 @@ func (s *sorter) sort(rows []int32, level int) {
 	words := s.wordsOf(level)
 	items := slices.Grow(s.items[:0], len(rows))[:len(rows)]
 	for i, r := range rows {
-		items[i] = wordRow{words[r], r}
+		items[i] = keyedRow{words[r], r}
 	}
 	s.items = items
 	s.byWords.sort(items)
@@ -174,8 +174,8 @@ func (s *sorter) sortRun(rows []int32, level int) {
 		return
 	}
 	texts, ok := s.cols[level].(*array.Binary)
-	if ok && s.specs[level].coll != nil && len(rows) >= textsMin && s.x.Enabled(optimization.SortKeyPacking) {
-		s.sortTexts(rows, level, texts)
+	if ok && s.specs[level].coll != nil && len(rows) >= stringSortMin && s.x.Enabled(optimization.SortKeyPacking) {
+		s.sortStrings(rows, level, texts)
 		return
 	}
 	compare := s.comparerOf(level)

@@ -11,37 +11,44 @@ import (
 )
 
 const (
-	// packMin is how many rows are worth looking for columns that fit in one word.
+	// packMin is the minimum number of rows for which sort-key packing is tried.
 	packMin = 1024
-	// rankedMax is how many different strings a column may have to be ranked: finding out that there are more takes little time.
+	// rankedMax is the maximum number of distinct strings in a packed column. It is small, so detecting that there are more is
+	// cheap.
 	rankedMax = 1024
 )
 
-// ranks are numbers of width bits that have the order of a column's values, NULLs and direction included.
+// ranks holds one code of width bits per row. The codes have the sort order of the column, including NULLs and direction.
 type ranks struct {
-	words []uint64
+	codes []uint64
 	width int
 }
 
-// packColumns puts the first columns of an order into one word a row, as many as fit. Numbers are counted from the least one, and strings of which there
-// are few by their place among them: what a window partitions and orders by often fits whole, and is sorted at once.
-func packColumns(specs []sortSpec, cols []arrow.Array) (words []uint64, columns int) {
-	room := 64
+// packColumns implements sort-key packing (optimization.SortKeyPacking). It concatenates the leading sort columns into one 64-bit
+// normalized key per row, and returns how many columns fit.
+//
+//	Sort[a, b, c]  =>  Sort[code(a) << width(b) | code(b), c]
+//
+// Precondition: each packed column has 64-bit values in a narrow enough range, or few distinct strings. A number is coded as its
+// offset from the minimum, and a string as its rank. The PARTITION BY and ORDER BY columns of a window often fit entirely, and then
+// need only one sort.
+func packColumns(specs []sortSpec, cols []arrow.Array) (keys []uint64, columns int) {
+	freeBits := 64
 	for k := range specs {
 		r, ok := specs[k].ranks(cols[k])
-		if !ok || r.width > room {
+		if !ok || r.width > freeBits {
 			break
 		}
-		room -= r.width
-		if columns++; words == nil {
-			words = r.words
+		freeBits -= r.width
+		if columns++; keys == nil {
+			keys = r.codes
 			continue
 		}
-		for i, w := range r.words {
-			words[i] = words[i]<<(r.width&63) | w
+		for i, w := range r.codes {
+			keys[i] = keys[i]<<(r.width&63) | w
 		}
 	}
-	return words, columns
+	return keys, columns
 }
 
 func (s *sortSpec) ranks(a arrow.Array) (r ranks, ok bool) {
@@ -55,62 +62,62 @@ func (s *sortSpec) ranks(a arrow.Array) (r ranks, ok bool) {
 	}
 	if ok && s.desc {
 		top := uint64(1)<<r.width - 1
-		for i, w := range r.words {
-			r.words[i] = top - w
+		for i, w := range r.codes {
+			r.codes[i] = top - w
 		}
 	}
 	return r, ok && r.width < 64
 }
 
-// addNull makes room for NULL below all values.
+// addNull reserves code 0 for NULL and shifts the other codes up by one. It reports whether they still have fewer than 64 bits.
 func (r *ranks) addNull(valid []byte) (ok bool) {
 	greatest := uint64(0)
-	for i := range r.words {
+	for i := range r.codes {
 		if column.IsValid(valid, i) {
-			r.words[i]++
-			greatest = max(greatest, r.words[i])
+			r.codes[i]++
+			greatest = max(greatest, r.codes[i])
 		} else {
-			r.words[i] = 0
+			r.codes[i] = 0
 		}
 	}
 	r.width = bits.Len64(greatest)
 	return r.width < 64
 }
 
-// rankNumbers counts from the least number, in steps of the greatest power of two that all differences are multiples of: times have many low
-// bits that are always zero.
+// rankNumbers codes each number as its offset from the minimum, divided by the largest power of two that divides all offsets. The
+// division shortens times, whose low bits are often always zero.
 func (s *sortSpec) rankNumbers(a arrow.Array) (r ranks, ok bool) {
-	r.words = make([]uint64, a.Len())
-	if !s.putWords(r.words, a) {
+	r.codes = make([]uint64, a.Len())
+	if !s.putWords(r.codes, a) {
 		return r, false
 	}
 	least, greatest, all, some, valid := ^uint64(0), uint64(0), ^uint64(0), uint64(0), column.NullBits(a)
-	for i, w := range r.words {
+	for i, w := range r.codes {
 		if column.IsValid(valid, i) {
 			least, greatest = min(least, w), max(greatest, w)
 			all, some = all&w, some|w
 		}
 	}
-	if least >= greatest { // one value, or none
-		clear(r.words)
+	if least >= greatest { // at most one distinct value
+		clear(r.codes)
 		return r, true
 	}
-	step := bits.TrailingZeros64(all ^ some) // the first bit that is not the same in all
-	for i, w := range r.words {
-		r.words[i] = (w - least) >> (step & 63)
+	step := bits.TrailingZeros64(all ^ some) // the lowest bit in which the values differ
+	for i, w := range r.codes {
+		r.codes[i] = (w - least) >> (step & 63)
 	}
 	r.width = bits.Len64((greatest - least) >> (step & 63))
 	return r, r.width < 64
 }
 
-// rankStrings numbers the strings of a column by its collation, if they are few.
+// rankStrings codes each string as its rank under the collation. ok is false for JSON and for more than rankedMax distinct strings.
 func (s *sortSpec) rankStrings(a *array.Binary) (r ranks, ok bool) {
 	if s.coll == nil {
 		return r, false
 	}
 	numbers, list := map[string]uint64{}, []string(nil)
-	r.words = make([]uint64, a.Len())
-	for i := range r.words {
+	r.codes = make([]uint64, a.Len())
+	for i := range r.codes {
 		v := a.Value(i)
 		n, known := numbers[string(v)]
 		if !known {
@@ -120,7 +127,7 @@ func (s *sortSpec) rankStrings(a *array.Binary) (r ranks, ok bool) {
 			list = append(list, string(v))
 			numbers[list[n]] = n
 		}
-		r.words[i] = n
+		r.codes[i] = n
 	}
 	order := slices.Clone(list)
 	slices.SortFunc(order, func(x, y string) int { return s.coll.Compare([]byte(x), []byte(y)) })
@@ -131,8 +138,8 @@ func (s *sortSpec) rankStrings(a *array.Binary) (r ranks, ok bool) {
 		}
 		ranked[numbers[v]] = rank
 	}
-	for i, n := range r.words {
-		r.words[i] = ranked[n]
+	for i, n := range r.codes {
+		r.codes[i] = ranked[n]
 	}
 	r.width = bits.Len64(rank)
 	return r, true

@@ -14,8 +14,8 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// Columns that fit in one word are sorted as if they were compared one after another, in one goroutine and in several.
-func TestSortPacked(t *testing.T) {
+// Sorting packed keys gives the order of comparing the columns one by one, both serially and in parallel.
+func TestPackedSortMatchesComparisonSort(t *testing.T) {
 	for seed := range uint64(40) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		rows := packMin + rng.IntN(packMin)
@@ -42,13 +42,13 @@ func TestSortPacked(t *testing.T) {
 		require.Equal(t, want, got, seed)
 		for _, workers := range []int{1, 2, 5} {
 			got = rowNumbers(rows)
-			require.NoError(t, spreadSort(context.Background(), nil, got, specs, cols, workers))
+			require.NoError(t, parallelSort(context.Background(), nil, got, specs, cols, workers))
 			require.Equal(t, want, got, "seed %d, %d workers", seed, workers)
 		}
 	}
 }
 
-// randomSortColumn is a column of some values in some order. Four of those that fit are in a word.
+// randomSortColumn returns a random column and sort direction. If fits is set, four such columns fit in one 64-bit key.
 func randomSortColumn(t *testing.T, rng *rand.Rand, rows int) (_ arrow.Array, _ sortSpec, fits bool) {
 	ft := []*tipb.FieldType{bigint, ubigint, folded, bigint, varchar}[rng.IntN(5)]
 	b, values, nulls := column.NewBuilder(ft, rows), 1+rng.IntN(100), rng.IntN(2) == 0

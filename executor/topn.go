@@ -13,14 +13,18 @@ import (
 	"github.com/scree-db/scree/executor/optimization"
 )
 
-// topN keeps the first rows of an order. Rows are collected until there are twice as many as wanted; then they are sorted
-// and the first ones kept. A bar drops most rows of a long input by one comparison. Of those a scan below loads, and a join below
-// copies, no strings but those that they are ordered by.
+// topN is the top-N operator, for ORDER BY with LIMIT and without PARTITION BY.
+//
+//	Limit[N](Sort(x))  =>  TopN[N](x)
+//
+// It collects rows until it has about 2N, sorts them, and keeps the first N. A topNThreshold drops most rows of a long input with
+// one comparison. Other columns than the sort columns are materialized late: a scan below decodes them, and a join below copies
+// their strings, only for the rows that pass.
 type topN struct {
 	*sorted
-	scan  Scan // the input, if its columns wait until they are asked for
-	cutAt int  // number of collected rows that makes a cut
-	bar   topBar
+	scan      Scan // the input, if it decodes columns on demand; else nil
+	pruneAt   int  // number of collected rows that triggers prune
+	threshold topNThreshold
 }
 
 const topNSlack = 1024
@@ -34,14 +38,14 @@ func newTopN(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
 		return nil, err
 	}
 	s.limit = int(min(e.TopN.GetLimit(), 1<<30))
-	t := &topN{sorted: s, cutAt: 2*s.limit + expr.Threshold(env.Expr, topNSlack, 4), bar: newTopBar(s.limit)}
+	t := &topN{sorted: s, pruneAt: 2*s.limit + expr.Threshold(env.Expr, topNSlack, 4), threshold: newTopNThreshold(s.limit)}
 	if scan, ok := env.lazyScan(s.in); ok {
 		t.scan = scan
 		for _, x := range s.rows.exprs {
 			x.LoadFrom(scan)
 		}
 		if len(s.specs) > 0 && s.rows.places[0] < s.rows.inputs {
-			TellTop(scan, s.rows.places[0], &TopRows{s.specs[0].desc, &t.bar})
+			TellTop(scan, s.rows.places[0], &TopRows{s.specs[0].desc, &t.threshold})
 		}
 	} else {
 		takeEncoded(s.in)
@@ -49,7 +53,7 @@ func newTopN(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
 	return t, nil
 }
 
-// nextRows is the next batch of the input, with the columns that it is ordered by.
+// nextRows returns the next input batch with its sort columns loaded.
 func (t *topN) nextRows(ctx context.Context) (Batch, error) {
 	var b Batch
 	var err error
@@ -57,7 +61,7 @@ func (t *topN) nextRows(ctx context.Context) (Batch, error) {
 		b, err = t.scan.NextRows(ctx)
 	} else {
 		b, err = t.in.Next(ctx)
-		b.Cols = slices.Clone(b.Cols) // load replaces some
+		b.Cols = slices.Clone(b.Cols) // load replaces elements
 	}
 	for _, at := range t.rows.places {
 		if err == nil && at < t.rows.inputs {
@@ -67,7 +71,7 @@ func (t *topN) nextRows(ctx context.Context) (Batch, error) {
 	return b, err
 }
 
-// loadRest brings the other columns of the rows that are kept.
+// loadRest loads the remaining columns for the rows in sel.
 func (t *topN) loadRest(b Batch, sel []int32) error {
 	for i := range b.Cols {
 		if err := t.load(b, i, sel); err != nil {
@@ -111,7 +115,7 @@ func (t *topN) consume(ctx context.Context) error {
 		}
 		sel := b.Sel
 		if len(t.specs) > 0 && t.x.Enabled(optimization.TopNThreshold) {
-			if sel = t.bar.pass(b, &t.specs[0], t.rows.evals[0]); sel != nil && len(sel) < b.Len() {
+			if sel = t.threshold.filter(b, &t.specs[0], t.rows.evals[0]); sel != nil && len(sel) < b.Len() {
 				t.usage.Record(optimization.TopNThreshold)
 			}
 		}
@@ -124,7 +128,7 @@ func (t *topN) consume(ctx context.Context) error {
 		if err := t.take(ctx, b, sel); err != nil {
 			return err
 		}
-		if t.rows.rows >= t.cutAt {
+		if t.rows.rows >= t.pruneAt {
 			if err := t.prune(ctx); err != nil {
 				return err
 			}
@@ -133,7 +137,7 @@ func (t *topN) consume(ctx context.Context) error {
 	return t.finish(ctx)
 }
 
-// prune keeps the first rows and lowers the bar to the last of them.
+// prune keeps the first N rows and lowers the threshold to the prefix of the last one.
 func (t *topN) prune(ctx context.Context) error {
 	if err := t.sort(ctx); err != nil {
 		return err
@@ -141,8 +145,8 @@ func (t *topN) prune(ctx context.Context) error {
 	t.rows.keep(t.order[:t.limit])
 	t.order = nil
 	if len(t.specs) > 0 {
-		words, _ := t.specs[0].prefixes(t.rows.values()[0])
-		t.bar.lower(words[t.limit-1])
+		prefixes, _ := t.specs[0].prefixes(t.rows.values()[0])
+		t.threshold.lower(prefixes[t.limit-1])
 	}
 	return t.account.set(t.rows.bytes())
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// The first rows are those of a sort, ties included, whatever order the rows arrive in.
-func TestTopNAgainstSort(t *testing.T) {
+// TopN returns the first rows of a stable sort, whatever the input order.
+func TestTopNMatchesSort(t *testing.T) {
 	const rows = 3 * column.BatchSize
 	rng := rand.New(rand.NewPCG(3, 4))
 	fields := types(bigint, bigint)
@@ -42,21 +42,22 @@ func TestTopNAgainstSort(t *testing.T) {
 		for _, desc := range []bool{false, true} {
 			want := answer(sortOf(leaf(0), by(desc, col(0, bigint))))
 			for _, n := range []int{1, 5, 1000, column.BatchSize, rows - 1, 2 * rows} {
-				require.Equal(t, want[:min(n, rows)], answer(topNOf(leaf(0), uint64(n), by(desc, col(0, bigint)))), "%s %v %d", name, desc, n)
+				require.Equal(t, want[:min(n, rows)], answer(topNOf(leaf(0), uint64(n), by(desc, col(0, bigint)))),
+					"%s %v %d", name, desc, n)
 			}
 		}
 	}
 }
 
-func TestNthWord(t *testing.T) {
+func TestNthSmallestMatchesSort(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 6))
 	for range 200 {
-		words := make([]uint64, 1+rng.IntN(300))
-		for i := range words {
-			words[i] = rng.Uint64() >> rng.IntN(64) << rng.IntN(8)
+		keys := make([]uint64, 1+rng.IntN(300))
+		for i := range keys {
+			keys[i] = rng.Uint64() >> rng.IntN(64) << rng.IntN(8)
 		}
-		words[0] = []uint64{0, math.MaxUint64, 1 << 63}[rng.IntN(3)]
-		n := rng.IntN(len(words))
-		require.Equal(t, slices.Sorted(slices.Values(words))[n], nthWord(slices.Clone(words), n))
+		keys[0] = []uint64{0, math.MaxUint64, 1 << 63}[rng.IntN(3)]
+		n := rng.IntN(len(keys))
+		require.Equal(t, slices.Sorted(slices.Values(keys))[n], nthSmallest(slices.Clone(keys), n))
 	}
 }

@@ -77,14 +77,14 @@ func newWindow(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) 
 		return nil, &UnsupportedError{What: "Window without a description"}
 	}
 	if len(e.Window.PartitionBy) > 0 && isInAnyOrder(e.Window.Frame) {
-		return newWindowTotals(e.Window, inputs[0], env)
+		return newHashWindow(e.Window, inputs[0], env)
 	}
 	w, err := newSortedWindow(e.Window, inputs[0], env)
 	switch {
 	case err != nil:
 		return nil, err
-	case w.wantsTeam(e.Window, env):
-		return newWindowTeam(w, e.Window, env), nil
+	case w.canParallelize(e.Window, env):
+		return newParallelWindow(w, e.Window, env), nil
 	}
 	return w, nil
 }

@@ -21,7 +21,7 @@ func TestNamesRoundTrip(t *testing.T) {
 	}
 }
 
-func TestParse(t *testing.T) {
+func TestParseNormalizesAndRejectsUnknownNames(t *testing.T) {
 	s, err := Parse(" Join_Reorder,, eager_aggregation ")
 	require.NoError(t, err)
 	require.Equal(t, "eager_aggregation,join_reorder", s.String())

@@ -1,5 +1,5 @@
-// Package priority shares the processors between requests of different priority: those that compute for long pause while more urgent ones are
-// active.
+// Package priority shares CPU time between requests of different priority. Long-running requests pause cooperatively while requests
+// of a higher priority are active.
 package priority
 
 import (
@@ -8,17 +8,17 @@ import (
 	"time"
 )
 
-// Priority is how urgent a request is, in the numbers of TiKV's ResourceControlContext.override_priority. 0 means Medium.
+// Priority is the priority of a request, with the values of TiKV's ResourceControlContext.override_priority. 0 means Medium.
 type Priority uint64
 
-// The priorities of resource groups. Others are treated as the next lower one.
+// The priorities of resource groups. Any other nonzero value is rounded down to one of them.
 const (
 	Low    Priority = 1
 	Medium Priority = 8
 	High   Priority = 16
 )
 
-// level numbers the priorities from 0.
+// level maps Low, Medium and High to 0, 1 and 2.
 func (p Priority) level() int {
 	switch {
 	case p >= High:
@@ -31,26 +31,28 @@ func (p Priority) level() int {
 }
 
 const (
-	// activeFor is how long a priority counts as active after a request: the next one of a busy client comes sooner.
+	// activeFor is how long a priority stays active after a request. A busy client sends its next request within that time.
 	activeFor = 10 * time.Millisecond
-	// outrankedShare is which part of the time a request computes while others outrank it: one in outrankedShare.
+	// An outranked request runs for 1/outrankedShare of the time.
 	outrankedShare = 10
-	// computeMin is how long a request computes at least before it pauses.
+	// computeMin is the minimum run time between two pauses.
 	computeMin = 500 * time.Microsecond
-	// computeMax bounds what a request pays for: between two pauses it computes for less, and waits for a processor in the rest of the time.
+	// computeMax caps the run time that a pause is computed from. Requests check for a pause more often than that, so any excess
+	// was spent waiting for a CPU.
 	computeMax = 5 * time.Millisecond
-	// pauseStep is how often a pause checks whether it is still needed.
+	// pauseStep is the interval at which a pause checks whether it is still needed.
 	pauseStep = time.Millisecond
 )
 
-// Scheduler knows which priorities are active in a process. Safe for concurrent use.
+// Scheduler tracks which priorities are active in a process. All requests share it. It is safe for concurrent use: its only mutable
+// state is one atomic timestamp per level, which may lag by pauseStep.
 type Scheduler struct {
 	now   func() time.Time
 	sleep func(ctx context.Context, d time.Duration) error
-	seen  [3]atomic.Int64 // by level: when the last request was active, in Unix nanoseconds
+	seen  [3]atomic.Int64 // per level: when a request was last active, in Unix nanoseconds
 }
 
-// NewScheduler makes a Scheduler with a clock.
+// NewScheduler returns a Scheduler that uses the given clock.
 func NewScheduler(now func() time.Time, sleep func(ctx context.Context, d time.Duration) error) *Scheduler {
 	return &Scheduler{now: now, sleep: sleep}
 }
@@ -58,7 +60,7 @@ func NewScheduler(now func() time.Time, sleep func(ctx context.Context, d time.D
 // Note records that a request of priority p is active.
 func (s *Scheduler) Note(p Priority, now time.Time) {
 	seen, ns := &s.seen[p.level()], now.UnixNano()
-	if ns-seen.Load() > int64(pauseStep) { // seldom: all processors read it
+	if ns-seen.Load() > int64(pauseStep) { // write rarely: all CPUs read this cache line
 		seen.Store(ns)
 	}
 }
@@ -73,26 +75,26 @@ func (s *Scheduler) Outranked(p Priority, now time.Time) bool {
 	return false
 }
 
-// Pacer tells one goroutine when to pause.
+// Pacer decides when one goroutine of a request must pause. It belongs to that goroutine and is not safe for concurrent use.
 type Pacer struct {
 	s     *Scheduler
 	p     Priority
-	since time.Time // it has computed since, but for pauses
+	since time.Time // start of the run time that the next pause is computed from
 }
 
-// Pacer makes a Pacer for a request of priority p that begins to compute now.
+// Pacer returns a Pacer for a request of priority p that starts running at now.
 func (s *Scheduler) Pacer(p Priority, now time.Time) Pacer { return Pacer{s: s, p: p, since: now} }
 
-// Another makes a Pacer for another goroutine of the same request.
+// Another returns a Pacer for another goroutine of the same request.
 func (p *Pacer) Another(now time.Time) Pacer { return p.s.Pacer(p.p, now) }
 
-// Outranked reports whether more urgent requests are active.
+// Outranked reports whether requests of a higher priority are active.
 func (p *Pacer) Outranked(now time.Time) bool { return p.s.Outranked(p.p, now) }
 
-// Resume says that the request goes on after it has waited for something else.
+// Resume records that the request runs again after waiting for something else. The wait does not count as run time.
 func (p *Pacer) Resume(now time.Time) { p.since = now }
 
-// Due returns for how long the request has to pause by now; 0: not at all.
+// Due marks the request as active and returns how long it must pause now, or 0.
 func (p *Pacer) Due(now time.Time) time.Duration {
 	p.s.Note(p.p, now)
 	switch computed := now.Sub(p.since); {

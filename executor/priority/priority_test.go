@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// clock advances when somebody sleeps.
+// clock is a fake clock that sleep advances.
 type clock struct {
 	at    time.Time
 	slept time.Duration
@@ -25,7 +25,7 @@ func (c *clock) sleep(ctx context.Context, d time.Duration) error {
 	return ctx.Err()
 }
 
-// compute has a request of priority p compute for d, and pause when it has to. It returns for how long it paused.
+// compute simulates a request that runs for d and then pauses if it must. It returns the length of the pause.
 func compute(t *testing.T, c *clock, p *Pacer, d time.Duration) time.Duration {
 	t.Helper()
 	c.at, c.slept = c.at.Add(d), 0
@@ -39,19 +39,21 @@ func TestOutrankedRequestsPause(t *testing.T) {
 	c := &clock{at: time.Unix(1000, 0)}
 	s := NewScheduler(c.now, c.sleep)
 	report := s.Pacer(Low, c.at)
-	require.Zero(t, compute(t, c, &report, time.Second), "nobody else is there")
+	require.Zero(t, compute(t, c, &report, time.Second), "no other request is active")
 
 	c.wake = func() { s.Note(0, c.at) }
 	c.wake()
-	require.Zero(t, compute(t, c, &report, computeMin/2), "a pause would cost more than it gives")
-	require.Equal(t, 9*2*time.Millisecond, compute(t, c, &report, 2*time.Millisecond-computeMin/2), "one part in ten")
+	require.Zero(t, compute(t, c, &report, computeMin/2), "no pause before computeMin")
+	require.Equal(t, 9*2*time.Millisecond, compute(t, c, &report, 2*time.Millisecond-computeMin/2),
+		"an outranked request runs a tenth of the time")
 
-	require.Equal(t, 9*computeMax, compute(t, c, &report, computeMax+time.Millisecond), "the rest was spent waiting for a processor")
+	require.Equal(t, 9*computeMax, compute(t, c, &report, computeMax+time.Millisecond),
+		"time beyond computeMax counts as waiting for a CPU")
 
-	shop := s.Pacer(High, c.at)
-	require.Zero(t, compute(t, c, &shop, time.Second), "nothing outranks it")
+	urgent := s.Pacer(High, c.at)
+	require.Zero(t, compute(t, c, &urgent, time.Second), "nothing outranks it")
 	medium := s.Pacer(Medium, c.at)
-	require.NotZero(t, compute(t, c, &medium, 5*time.Millisecond), "the shop was here just now")
+	require.NotZero(t, compute(t, c, &medium, 5*time.Millisecond), "a high-priority request was just active")
 }
 
 func TestPauseEndsWhenUrgentRequestsAreGone(t *testing.T) {

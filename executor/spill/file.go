@@ -5,14 +5,14 @@ import (
 	"io"
 )
 
-// File is a temporary file of bytes, for what has to be read several times.
+// File is a temporary file of raw bytes, for data that must be read several times.
 type File struct {
 	dir  *Dir
 	name string
 	size int64
 }
 
-// Keep writes all of r to a file.
+// Keep copies all of r to a new File.
 func (d *Dir) Keep(r io.Reader) (*File, error) {
 	f := &File{dir: d, name: d.nextName()}
 	out, err := d.fs.Create(f.name)
@@ -29,7 +29,7 @@ func (d *Dir) Keep(r io.Reader) (*File, error) {
 	return f, nil
 }
 
-// fileWriter counts what a file takes.
+// fileWriter charges the bytes written to a File against its directory's limit.
 type fileWriter struct {
 	f   *File
 	out io.Writer
@@ -48,10 +48,11 @@ func (w *fileWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Size is the number of bytes.
+// Size returns the file's size in bytes.
 func (f *File) Size() int64 { return f.size }
 
-// Open reads the file from its beginning. The reader is an io.ReaderAt and io.Seeker, too, if those of the file system are io.ReaderAts.
+// Open returns a reader at the start of the file. If the file system's readers implement io.ReaderAt, it also implements
+// io.ReaderAt and io.Seeker.
 func (f *File) Open() (io.ReadCloser, error) {
 	r, err := f.dir.fs.Open(f.name)
 	if err != nil {
@@ -67,7 +68,7 @@ func (f *File) Open() (io.ReadCloser, error) {
 	}{io.NewSectionReader(at, 0, f.size), r}, nil
 }
 
-// Remove deletes the file. Readers of it must be closed.
+// Remove deletes the file. Its readers must have been closed.
 func (f *File) Remove() error {
 	f.dir.used.Add(-f.size)
 	if err := f.dir.fs.Remove(f.name); err != nil {

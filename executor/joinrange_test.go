@@ -10,7 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// drawComparison compares columns of two tables of spillFields, whichever comes first.
+// drawComparison draws a comparison between the same column of two tables of spillFields, with the arguments in either order.
+// firsts lists the comparisons to choose from, by their integer signatures.
 func drawComparison(t *rapid.T, firsts ...tipb.ScalarFuncSig) *tipb.Expr {
 	at := rapid.IntRange(0, 4).Draw(t, "column")
 	sig := rapid.SampledFrom(firsts).Draw(t, "comparison") + []tipb.ScalarFuncSig{0, 3, 2, 1, 0}[at]
@@ -19,7 +20,10 @@ func drawComparison(t *rapid.T, firsts ...tipb.ScalarFuncSig) *tipb.Expr {
 	case at == 0:
 		args[1] = call(tipb.ScalarFuncSig_PlusInt, args[1], intConst(rapid.Int64Range(-3, 3).Draw(t, "distance")))
 	case at == 2 && rapid.Bool().Draw(t, "scales"):
-		args[0] = &tipb.Expr{Tp: tipb.ExprType_ScalarFunc, Sig: tipb.ScalarFuncSig_CastDecimalAsDecimal, Children: exprs(args[0]), FieldType: decimalType(18, 4)}
+		args[0] = &tipb.Expr{
+			Tp: tipb.ExprType_ScalarFunc, Sig: tipb.ScalarFuncSig_CastDecimalAsDecimal,
+			Children: exprs(args[0]), FieldType: decimalType(18, 4),
+		}
 	}
 	if rapid.Bool().Draw(t, "exchanged") {
 		slices.Reverse(args)
@@ -31,19 +35,24 @@ func drawComparison(t *rapid.T, firsts ...tipb.ScalarFuncSig) *tipb.Expr {
 	return c
 }
 
-// A join with shortcuts gives the rows that it does where each row meets all others: it sees no comparison under IS TRUE.
-func TestShortcutsAgainstAllPairs(t *testing.T) {
-	orders := []tipb.ScalarFuncSig{tipb.ScalarFuncSig_LTInt, tipb.ScalarFuncSig_LEInt, tipb.ScalarFuncSig_GTInt, tipb.ScalarFuncSig_GEInt, tipb.ScalarFuncSig_NEInt}
+// A range join returns the same rows as a join that tests all pairs. Wrapping the conditions in IS TRUE forces the latter.
+func TestRangeJoinMatchesNestedLoop(t *testing.T) {
+	orders := []tipb.ScalarFuncSig{
+		tipb.ScalarFuncSig_LTInt, tipb.ScalarFuncSig_LEInt, tipb.ScalarFuncSig_GTInt, tipb.ScalarFuncSig_GEInt,
+		tipb.ScalarFuncSig_NEInt,
+	}
 	rapid.Check(t, func(rt *rapid.T) {
 		keys := rapid.SampledFrom([]int{3, 40}).Draw(rt, "values")
 		left, right := randomTable(rapid.Uint64().Draw(rt, "left"), 120, keys), randomTable(rapid.Uint64().Draw(rt, "right"), 90, keys)
-		tp := rapid.SampledFrom([]tipb.JoinType{tipb.JoinType_TypeInnerJoin, tipb.JoinType_TypeLeftOuterJoin, FullOuterJoin, tipb.JoinType_TypeSemiJoin,
+		tp := rapid.SampledFrom([]tipb.JoinType{
+			tipb.JoinType_TypeInnerJoin, tipb.JoinType_TypeLeftOuterJoin, FullOuterJoin, tipb.JoinType_TypeSemiJoin,
 			tipb.JoinType_TypeAntiSemiJoin, tipb.JoinType_TypeLeftOuterSemiJoin}).Draw(rt, "type")
 		root := joinOf(tp, nil, nil)
 		if keys == 3 {
 			root = joinOf(tp, exprs(col(1, folded)), exprs(col(1, folded)))
 		}
-		conds := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) *tipb.Expr { return drawComparison(t, orders...) }), 1, 3).Draw(rt, "ranges")
+		conds := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) *tipb.Expr { return drawComparison(t, orders...) }),
+			1, 3).Draw(rt, "ranges")
 		if rapid.Bool().Draw(rt, "alternatives") {
 			one := call(tipb.ScalarFuncSig_LogicalAnd, conds[0], drawComparison(rt, tipb.ScalarFuncSig_EQInt))
 			conds[0] = call(tipb.ScalarFuncSig_LogicalOr, one, drawComparison(rt, tipb.ScalarFuncSig_EQInt))
@@ -51,7 +60,7 @@ func TestShortcutsAgainstAllPairs(t *testing.T) {
 		if rapid.IntRange(0, 4).Draw(rt, "in") == 0 {
 			conds[0] = call(tipb.ScalarFuncSig_InInt, col(0, bigint), col(5, bigint), col(9, bigint))
 		}
-		ask := func(build int64, conds []*tipb.Expr) []string {
+		run := func(build int64, conds []*tipb.Expr) []string {
 			root.Join.InnerIdx, root.Join.OtherConditions = build, conds
 			rows, err := rowsUnder(rt, testEnv(), root, left, right)
 			require.NoError(rt, err)
@@ -62,19 +71,22 @@ func TestShortcutsAgainstAllPairs(t *testing.T) {
 		for _, c := range conds {
 			hidden = append(hidden, call(tipb.ScalarFuncSig_IntIsTrue, c))
 		}
-		want := ask(0, hidden) // no sample either, as the left side is the build side
-		require.True(rt, slices.Equal(want, ask(0, conds)))
-		require.True(rt, slices.Equal(want, ask(1, conds)))
+		want := run(0, hidden) // building on the left also disables the semi join's single-candidate probe
+		require.True(rt, slices.Equal(want, run(0, conds)))
+		require.True(rt, slices.Equal(want, run(1, conds)))
 	})
 }
 
-// Rows have few candidates beyond their partners.
-func TestShortcutsLeaveFew(t *testing.T) {
+// A probe row has few candidates besides its matches.
+func TestRangeJoinLeavesFewCandidates(t *testing.T) {
 	rows := randomTable(1, 1000, 1000)
 	mine, other := col(4, bigint), col(9, bigint)
 	for name, cond := range map[string]*tipb.Expr{
-		"within an interval": call(tipb.ScalarFuncSig_LogicalAnd, call(tipb.ScalarFuncSig_GEInt, mine, other), call(tipb.ScalarFuncSig_LTInt, mine, call(tipb.ScalarFuncSig_PlusInt, other, intConst(3)))),
-		"alternatives":       call(tipb.ScalarFuncSig_LogicalOr, call(tipb.ScalarFuncSig_EQInt, mine, other), call(tipb.ScalarFuncSig_EQInt, col(0, bigint), other)),
+		"within an interval": call(tipb.ScalarFuncSig_LogicalAnd,
+			call(tipb.ScalarFuncSig_GEInt, mine, other),
+			call(tipb.ScalarFuncSig_LTInt, mine, call(tipb.ScalarFuncSig_PlusInt, other, intConst(3)))),
+		"disjunction": call(tipb.ScalarFuncSig_LogicalOr,
+			call(tipb.ScalarFuncSig_EQInt, mine, other), call(tipb.ScalarFuncSig_EQInt, col(0, bigint), other)),
 	} {
 		d := joinOf(tipb.JoinType_TypeInnerJoin, nil, nil).Join
 		d.OtherConditions = exprs(cond)

@@ -16,10 +16,12 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// Strings that begin alike come in the order that comparing them gives, equal ones by the next column and then as they were.
-func TestSortTexts(t *testing.T) {
+// Strings with common prefixes sort in collation order. Ties are broken by the next column, and then by input order.
+func TestStringSortMatchesComparisonSort(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		ft := rapid.SampledFrom([]*tipb.FieldType{varchar, folded, {Tp: column.TypeVarchar, Collate: -63}, {Tp: column.TypeVarchar, Collate: -255}}).Draw(rt, "type")
+		ft := rapid.SampledFrom([]*tipb.FieldType{
+			varchar, folded, {Tp: column.TypeVarchar, Collate: -63}, {Tp: column.TypeVarchar, Collate: -255},
+		}).Draw(rt, "type")
 		rng, rows := rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 0)), rapid.IntRange(1, 600).Draw(rt, "rows")
 		texts, numbers := column.NewBuilder(ft, rows), column.NewBuilder(bigint, rows)
 		for range rows {
@@ -43,17 +45,17 @@ func TestSortTexts(t *testing.T) {
 	})
 }
 
-// Words of any spread are sorted stably.
-func TestSortWords(t *testing.T) {
+// The radix sort is stable for any distribution of keys.
+func TestRadixSortIsStable(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		rng, mask := rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 0)), rapid.Uint64().Draw(rt, "bits")
-		items := make([]wordRow, rapid.SampledFrom([]int{0, 20, 100, 5000}).Draw(rt, "rows"))
+		items := make([]keyedRow, rapid.SampledFrom([]int{0, 20, 100, 5000}).Draw(rt, "rows"))
 		for i := range items {
-			items[i] = wordRow{rng.Uint64() >> rng.IntN(64) & mask, int32(i)}
+			items[i] = keyedRow{rng.Uint64() >> rng.IntN(64) & mask, int32(i)}
 		}
 		want := slices.Clone(items)
-		slices.SortStableFunc(want, func(a, b wordRow) int { return cmp.Compare(a.word, b.word) })
-		(&wordSorter{stop: &interrupt{ctx: context.Background()}}).sort(items)
+		slices.SortStableFunc(want, func(a, b keyedRow) int { return cmp.Compare(a.key, b.key) })
+		(&radixSorter{stop: &interrupt{ctx: context.Background()}}).sort(items)
 		require.True(rt, slices.Equal(want, items))
 	})
 }

@@ -13,16 +13,16 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// Rows that grouping makes no fewer pass as partial results. Merged, these are what all rows give when they are grouped at once, whatever the keys
-// do later on.
-func TestPassGroups(t *testing.T) {
+// Rows that grouping does not reduce bypass the table as partial results. Merging them gives the result of a single-phase
+// aggregation, even if the key distribution changes later.
+func TestBypassMatchesSinglePhaseAggregation(t *testing.T) {
 	fields, sum := types(bigint, varchar, bigint), decimalType(41, 0)
-	const rows, late = 2*gainRows + passRows, 100
+	const rows, late = 2*bypassSampleRows + bypassRows, 100
 	for name, key := range map[string]func(i int) int{
-		"each its own":         func(i int) int { return i * 7919 % rows },
-		"each its own, sorted": func(i int) int { return i },
-		"then few": func(i int) int {
-			if i < gainRows {
+		"unique":         func(i int) int { return i * 7919 % rows },
+		"unique, sorted": func(i int) int { return i },
+		"unique, then few groups": func(i int) int {
+			if i < bypassSampleRows {
 				return i * 7919 % rows
 			}
 			return i % late
@@ -57,13 +57,14 @@ func TestPassGroups(t *testing.T) {
 			parts, groups = append(parts, column.Compact(b)), groups+b.Len()
 		}
 		require.NoError(t, part.Close())
-		if name == "then few" {
-			require.Less(t, groups, gainRows+passRows+column.BatchSize+late+1, "rows are grouped again")
+		if name == "unique, then few groups" {
+			require.Less(t, groups, bypassSampleRows+bypassRows+column.BatchSize+late+1, "aggregation must resume after the bypass")
 		}
 		final := func(tp tipb.ExprType, ft *tipb.FieldType, at int) *tipb.Expr {
 			return mode(fn(tp, ft, col(at, ft)), tipb.AggFunctionMode_FinalMode)
 		}
-		merged := build(aggOf(leaf(0), exprs(col(4, bigint), col(5, varchar)), final(tipb.ExprType_Count, bigint, 0), final(tipb.ExprType_Count, bigint, 1),
+		merged := build(aggOf(leaf(0), exprs(col(4, bigint), col(5, varchar)),
+			final(tipb.ExprType_Count, bigint, 0), final(tipb.ExprType_Count, bigint, 1),
 			final(tipb.ExprType_Sum, sum, 2), final(tipb.ExprType_Max, bigint, 3)), part.Fields(), parts, testEnv())
 		got, err := drain(t, merged)
 		require.NoError(t, err)

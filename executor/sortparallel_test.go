@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Several goroutines sort as one does, rows that are equal included.
-func TestSpreadSort(t *testing.T) {
-	in := randomTable(11, spreadSortMin+1000, 300)
+// A parallel sort returns the order of a serial one, including that of equal rows.
+func TestParallelSortMatchesSerial(t *testing.T) {
+	in := randomTable(11, parallelSortMin+1000, 300)
 	root := &tipb.Executor{Tp: tipb.ExecType_TypeSort, Sort: &tipb.Sort{Child: leaf(0), ByItems: []*tipb.ByItem{
 		{Expr: col(1, folded), Desc: true}, {Expr: col(0, bigint)}, {Expr: col(3, double)},
 	}}}

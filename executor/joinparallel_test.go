@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Goroutines that probe a join's table give the rows of one, in their order, whatever the kind of the join.
-func TestJoinTeam(t *testing.T) {
-	probe, build := randomTable(7, teamAfter+5000, 5000), randomTable(8, 3000, 5000)
+// A parallel probe returns the rows of a serial one in the same order, for every join type.
+func TestParallelProbeMatchesSerial(t *testing.T) {
+	probe, build := randomTable(7, parallelMinRows+5000, 5000), randomTable(8, 3000, 5000)
 	greater := exprs(call(tipb.ScalarFuncSig_GTInt, col(4, bigint), col(9, bigint)))
 	for _, c := range []struct {
 		tp        tipb.JoinType
@@ -49,12 +49,13 @@ func TestJoinTeam(t *testing.T) {
 	}
 }
 
-// Rows that come to an end early leave nothing behind.
-func TestJoinTeamStops(t *testing.T) {
-	probe, build := randomTable(7, teamAfter+5000, 5000), randomTable(8, 3000, 5000)
+// A parallel probe shuts down cleanly when a LIMIT ends the query early.
+func TestParallelProbeStopsEarly(t *testing.T) {
+	probe, build := randomTable(7, parallelMinRows+5000, 5000), randomTable(8, 3000, 5000)
 	env := testEnv()
 	env.Workers = 3
-	rows, err := rowsUnder(t, env, limitOf(joinOf(tipb.JoinType_TypeLeftOuterJoin, exprs(col(0, bigint)), exprs(col(0, bigint))), teamAfter+1000), probe, build)
+	join := joinOf(tipb.JoinType_TypeLeftOuterJoin, exprs(col(0, bigint)), exprs(col(0, bigint)))
+	rows, err := rowsUnder(t, env, limitOf(join, parallelMinRows+1000), probe, build)
 	require.NoError(t, err)
-	require.Len(t, rows, teamAfter+1000)
+	require.Len(t, rows, parallelMinRows+1000)
 }

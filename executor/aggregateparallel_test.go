@@ -12,10 +12,10 @@ import (
 	"github.com/scree-db/scree/executor/spill"
 )
 
-// Many groups are spread over goroutines. What comes out is what one goroutine makes, in an order that does not depend on how many
-// there are, and also where memory runs out in between.
-func TestSpreadGroups(t *testing.T) {
-	in := randomTable(3, trialRows+5000, trialRows)
+// A partitioned aggregation returns the rows of a serial one, even if it spills midway. Their order does not depend on the number
+// of workers.
+func TestPartitionedAggregationMatchesSerial(t *testing.T) {
+	in := randomTable(3, aggSampleRows+5000, aggSampleRows)
 	root := aggOf(leaf(0), exprs(col(0, bigint), col(1, folded)),
 		fn(tipb.ExprType_Count, bigint, col(4, bigint)), fn(tipb.ExprType_Sum, decimalType(40, 0), col(4, bigint)),
 		fn(tipb.ExprType_Min, bigint, col(4, bigint)), fn(tipb.ExprType_Avg, decimalType(34, 4), col(4, bigint)))
@@ -26,8 +26,8 @@ func TestSpreadGroups(t *testing.T) {
 		return rows
 	}
 	one, two, many := with(1, testEnv()), with(2, testEnv()), with(20, testEnv())
-	require.True(t, slices.Equal(two, many), "the order does not depend on the number of goroutines")
-	require.False(t, slices.Equal(one, two), "groups are spread")
+	require.True(t, slices.Equal(two, many), "the order must not depend on the number of workers")
+	require.False(t, slices.Equal(one, two), "the aggregation was not partitioned")
 	slices.Sort(one)
 	slices.Sort(two)
 	require.True(t, slices.Equal(one, two))
@@ -38,12 +38,12 @@ func TestSpreadGroups(t *testing.T) {
 	require.True(t, slices.Equal(one, tight))
 }
 
-// An error in a goroutine is the aggregation's.
-func TestSpreadGroupsFail(t *testing.T) {
+// An error in a worker fails the aggregation.
+func TestPartitionedAggregationReportsWorkerError(t *testing.T) {
 	fields := types(bigint, decimalType(65, 0))
 	most := parseCell(t, fields[1], strings.Repeat("9", 65))
-	in := batchesOf(column.BatchSize, fields, 2*trialRows, func(i int, out []*column.Builder) {
-		out[0].AppendInt64(int64(i % trialRows))
+	in := batchesOf(column.BatchSize, fields, 2*aggSampleRows, func(i int, out []*column.Builder) {
+		out[0].AppendInt64(int64(i % aggSampleRows))
 		require.NoError(t, most.AppendTo(out[1]))
 	})
 	env := testEnv()

@@ -13,8 +13,8 @@ import (
 	"github.com/scree-db/scree/executor/agg"
 )
 
-// InAnyOrder is the frame of a Window whose functions aggregate whole partitions, and whose input need not be sorted. Rows come out in the
-// order of the input. No statement can ask for frames of groups, so that it means nothing else.
+// InAnyOrder returns the frame that marks a Window as a hash window: its functions aggregate whole partitions, and its input need
+// not be sorted. The output keeps the input order. The marker is an unbounded GROUPS frame, which no SQL statement can request.
 func InAnyOrder() *tipb.WindowFrame {
 	return &tipb.WindowFrame{
 		Type:  tipb.WindowFrameType_Groups,
@@ -28,40 +28,48 @@ func isInAnyOrder(f *tipb.WindowFrame) bool {
 		f.Start.GetType() == tipb.WindowBoundType_Preceding && f.End.GetType() == tipb.WindowBoundType_Following
 }
 
-// windowTotals computes such functions: each partition is a group of an aggregation, and rows wait in a log, with the number of their
-// partition, until all have been seen.
-type windowTotals struct {
+// hashWindow computes whole-partition window aggregates by hashing instead of sorting.
+//
+//	Window[SUM(v) OVER (PARTITION BY k)](Sort[k](x))  =>  hashWindow(x)
+//
+// Precondition: the window has a PARTITION BY and the frame InAnyOrder. Each partition is a group of a hash aggregation. The rows
+// are buffered with their partition numbers in a log, which can spill. When the input ends, they are replayed with the results
+// appended.
+type hashWindow struct {
 	in         Operator
 	fields     []*tipb.FieldType
 	eval       *windowColumns
-	keys       []int // places of the partition's
+	keys       []int // indexes of the partition columns
 	partitions *agg.Grouper
-	numbers    []uint32 // of a batch's rows
+	numbers    []uint32 // partition number of each row of the batch
 	totals     []windowTotal
-	log        rowLog // of the input's columns and the partition's number
+	log        rowLog // the input columns, then the partition number
 	rows       *cursor
 	next       int64
 	ready      bool
 	account
 }
 
-// windowTotal is one function.
+// windowTotal is the state of one window aggregate.
 type windowTotal struct {
-	args []int // places
+	args []int // indexes of the argument columns
 	acc  agg.Accumulator
-	out  arrow.Array // of each partition, once all rows have been seen
+	out  arrow.Array // the result per partition, set when the input ends
 }
 
-func newWindowTotals(d *tipb.Window, in Operator, env *Env) (*windowTotals, error) {
+func newHashWindow(d *tipb.Window, in Operator, env *Env) (*hashWindow, error) {
 	inputs := in.Fields()
-	w := &windowTotals{in: in, account: newAccount(env), eval: &windowColumns{inputs: len(inputs), in: inputs, exprs: exprSet{input: inputs, env: env}}}
+	w := &hashWindow{
+		in: in, account: newAccount(env),
+		eval: &windowColumns{inputs: len(inputs), in: inputs, exprs: exprSet{input: inputs, env: env}},
+	}
 	types := make([]*tipb.FieldType, len(d.PartitionBy))
 	for i, item := range d.PartitionBy {
-		place, ft, err := w.eval.add(item.GetExpr())
+		index, ft, err := w.eval.add(item.GetExpr())
 		if err != nil {
 			return nil, err
 		}
-		w.keys, types[i] = append(w.keys, place), ft
+		w.keys, types[i] = append(w.keys, index), ft
 	}
 	var err error
 	if w.partitions, err = agg.NewGrouperFor(types, env.Expr); err != nil {
@@ -82,31 +90,31 @@ func newWindowTotals(d *tipb.Window, in Operator, env *Env) (*windowTotals, erro
 	return w, nil
 }
 
-func (w *windowTotals) add(f *tipb.Expr, env *Env) (err error) {
+func (w *hashWindow) add(f *tipb.Expr, env *Env) (err error) {
 	plain := *f
 	plain.AggFuncMode = nil
 	var t windowTotal
 	types := make([]*tipb.FieldType, len(f.Children))
 	for i, arg := range f.Children {
-		place, ft, err := w.eval.add(arg)
+		index, ft, err := w.eval.add(arg)
 		if err != nil {
 			return err
 		}
-		t.args, types[i] = append(t.args, place), ft
+		t.args, types[i] = append(t.args, index), ft
 	}
 	t.acc, err = agg.New(&plain, types, env.Expr)
 	w.totals, w.fields = append(w.totals, t), append(w.fields, f.FieldType)
 	return err
 }
 
-func (w *windowTotals) Fields() []*tipb.FieldType { return w.fields }
+func (w *hashWindow) Fields() []*tipb.FieldType { return w.fields }
 
-func (w *windowTotals) Close() error {
+func (w *hashWindow) Close() error {
 	w.account.close()
 	return errors.Join(w.in.Close(), w.log.close())
 }
 
-func (w *windowTotals) Next(ctx context.Context) (Batch, error) {
+func (w *hashWindow) Next(ctx context.Context) (Batch, error) {
 	if !w.ready {
 		if err := w.consume(ctx); err != nil {
 			return Batch{}, err
@@ -133,8 +141,8 @@ func (w *windowTotals) Next(ctx context.Context) (Batch, error) {
 	return out, w.log.forget(w.next)
 }
 
-// consume reads all rows and makes the totals.
-func (w *windowTotals) consume(ctx context.Context) error {
+// consume reads all input and finalizes the aggregates.
+func (w *hashWindow) consume(ctx context.Context) error {
 	for {
 		b, err := w.in.Next(ctx)
 		if errors.Is(err, io.EOF) {
@@ -143,7 +151,7 @@ func (w *windowTotals) consume(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := w.take(b); err != nil {
+		if err := w.addBatch(b); err != nil {
 			return err
 		}
 	}
@@ -158,8 +166,8 @@ func (w *windowTotals) consume(ctx context.Context) error {
 	return nil
 }
 
-// take adds a batch to the totals and to the log.
-func (w *windowTotals) take(b Batch) error {
+// addBatch aggregates b and appends it to the log, which spills if memory runs low.
+func (w *hashWindow) addBatch(b Batch) error {
 	b, err := w.eval.dense(b)
 	if err != nil || b.Rows == 0 {
 		return err
@@ -189,13 +197,13 @@ func (w *windowTotals) take(b Batch) error {
 	return w.set(size)
 }
 
-// pickColumns are the columns at some places.
-func pickColumns(cols []arrow.Array, places []int) []arrow.Array {
-	out := make([]arrow.Array, len(places))
-	for i, p := range places {
+// pickColumns returns the columns at the given indexes.
+func pickColumns(cols []arrow.Array, indexes []int) []arrow.Array {
+	out := make([]arrow.Array, len(indexes))
+	for i, p := range indexes {
 		out[i] = cols[p]
 	}
 	return out
 }
 
-var _ Operator = (*windowTotals)(nil)
+var _ Operator = (*hashWindow)(nil)

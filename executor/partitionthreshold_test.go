@@ -11,9 +11,9 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// A sort that may leave out rows beyond a rank leaves out many, and none that is wanted.
-func TestRankedAgainstWindow(t *testing.T) {
-	const rows = 3 * partitionBarTrial
+// A sort with a rank limit drops many rows, but none within the limit.
+func TestRankLimitedSortMatchesFullSort(t *testing.T) {
+	const rows = 3 * partitionThresholdSample
 	rng := rand.New(rand.NewPCG(7, 8))
 	fields := types(bigint, bigint, bigint)
 	partition, order := by(false, col(0, bigint)), by(true, col(1, bigint))
@@ -33,7 +33,7 @@ func TestRankedAgainstWindow(t *testing.T) {
 		})
 		input := func() Operator { return NewValues(fields, slices.Clone(in)...) }
 		for _, tp := range []tipb.ExprType{tipb.ExprType_Rank, tipb.ExprType_DenseRank} {
-			for _, limit := range []uint64{1, 20, partitionBarMax + 1} {
+			for _, limit := range []uint64{1, 20, partitionThresholdLimitMax + 1} {
 				answer := func(child *tipb.Executor, leaf Operator) []string {
 					ranks := windowOf(child, []*tipb.ByItem{partition}, []*tipb.ByItem{order}, nil, fn(tp, bigint))
 					root := selectionOf(ranks, call(tipb.ScalarFuncSig_LEInt, col(3, bigint), intConst(int64(limit))))
@@ -46,7 +46,8 @@ func TestRankedAgainstWindow(t *testing.T) {
 				}
 				sorted, err := NewRanked([]*tipb.ByItem{partition, order}, 1, limit, tp == tipb.ExprType_DenseRank, input(), testEnv())
 				require.NoError(t, err)
-				require.Equal(t, answer(sortOf(leaf(0), partition, order), input()), answer(leaf(0), sorted), "%s %v %d", name, tp, limit)
+				require.Equal(t, answer(sortOf(leaf(0), partition, order), input()), answer(leaf(0), sorted),
+					"%s %v %d", name, tp, limit)
 				if limit == 20 && name == "any" {
 					require.Less(t, sorted.(sortOp).rows.rows, rows/100)
 				}

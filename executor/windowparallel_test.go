@@ -11,10 +11,10 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// Goroutines that compute a window give the rows of one, in their order: with small partitions, with one that is too large for them, without memory for
-// them, and where the reader stops early.
-func TestWindowTeam(t *testing.T) {
-	const rows = 4 * teamAfter
+// A parallel window returns the rows of a serial one in the same order. The cases cover small partitions, a partition too large for
+// a worker, too little memory for the workers, and a reader that stops early.
+func TestParallelWindowMatchesSerial(t *testing.T) {
+	const rows = 4 * parallelMinRows
 	in := benchBatches(spillFields, rows, func(i int, out []*column.Builder) {
 		partition := i % 5003
 		if i%3 == 0 {
@@ -40,5 +40,5 @@ func TestWindowTeam(t *testing.T) {
 	require.Len(t, want, rows)
 	require.True(t, slices.Equal(want, with(root, 3, 0)))
 	require.True(t, slices.Equal(want, with(root, 8, 100<<20)))
-	require.True(t, slices.Equal(want[:teamAfter+5000], with(limitOf(root, teamAfter+5000), 3, 0)))
+	require.True(t, slices.Equal(want[:parallelMinRows+5000], with(limitOf(root, parallelMinRows+5000), 3, 0)))
 }

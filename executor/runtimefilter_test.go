@@ -10,8 +10,8 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// A set knows of every interval with a key, and, of few keys, of every one without.
-func TestKeySet(t *testing.T) {
+// A KeySet never misses an interval that contains a key. A small set also rejects every interval that contains none.
+func TestKeySetOverlapsIntervals(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		keys := rapid.SliceOfN(rapid.Int64Range(-50, 50), 1, 20).Draw(t, "keys")
 		many := rapid.Bool().Draw(t, "many")
@@ -19,10 +19,10 @@ func TestKeySet(t *testing.T) {
 		for _, k := range keys {
 			b.AppendInt64(k)
 		}
-		for many && b.Len() <= keysMax {
+		for many && b.Len() <= keySetMax {
 			b.AppendInt64(keys[0])
 		}
-		set := newKeySet(b.Array(), keysMax)
+		set := newKeySet(b.Array(), keySetMax)
 		low := rapid.Int64Range(-60, 60).Draw(t, "low")
 		high := rapid.Int64Range(low, 60).Draw(t, "high")
 		has := slices.ContainsFunc(keys, func(k int64) bool { return low <= k && k <= high })
@@ -32,6 +32,6 @@ func TestKeySet(t *testing.T) {
 			require.True(t, set.MeetsInt64(low, high))
 		}
 	})
-	require.Nil(t, newKeySet(column.NewBuilder(bigint, 0).Array(), keysMax))
-	require.Nil(t, newKeySet(column.NewBuilder(varchar, 0).Array(), keysMax))
+	require.Nil(t, newKeySet(column.NewBuilder(bigint, 0).Array(), keySetMax))
+	require.Nil(t, newKeySet(column.NewBuilder(varchar, 0).Array(), keySetMax))
 }

@@ -13,16 +13,16 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// keyScan makes a scan of an operator: one whose batches follow its keys.
+// keyScan presents an operator as a Scan, whose batches cover contiguous key ranges.
 type keyScan struct{ Operator }
 
 func (s keyScan) NextRows(ctx context.Context) (Batch, error) { return s.Next(ctx) }
 func (s keyScan) Load(int, []int32) error                     { return nil }
 func (s keyScan) LoadEncoded(int, []int32) error              { return nil }
 
-// Several stores have parts of a table in the order of its keys. What a condition over groups lets pass of their partial counts has all of the groups that
-// it holds for, with the right counts, and few others.
-func TestWholeGroups(t *testing.T) {
+// Several stores hold key ranges of one table. A pushed-down HAVING returns every qualifying group with its full count, and few
+// other groups.
+func TestHavingPushdownKeepsQualifyingGroups(t *testing.T) {
 	fields := types(bigint)
 	const least = 4
 	rapid.Check(t, func(rt *rapid.T) {
@@ -44,7 +44,8 @@ func TestWholeGroups(t *testing.T) {
 			at := rapid.IntRange(0, len(stores)-1).Draw(rt, "store")
 			stores[at], from = append(stores[at], b...), to
 		}
-		above := &tipb.Executor{Tp: tipb.ExecType_TypeSelection, Selection: OfWholeGroups(exprs(call(tipb.ScalarFuncSig_GEInt, col(0, bigint), intConst(least))))}
+		having := OfWholeGroups(exprs(call(tipb.ScalarFuncSig_GEInt, col(0, bigint), intConst(least))))
+		above := &tipb.Executor{Tp: tipb.ExecType_TypeSelection, Selection: having}
 		above.Selection.Child = aggOf(leaf(0), exprs(col(0, bigint)), fn(tipb.ExprType_Count, bigint, col(0, bigint)))
 		got, passed := map[int]int{}, 0
 		for _, batches := range stores {

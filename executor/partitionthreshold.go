@@ -1,0 +1,121 @@
+package executor
+
+import (
+	"math"
+	"slices"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/executor/agg"
+	"github.com/scree-db/scree/executor/expr"
+)
+
+// partitionThreshold is a topNThreshold per partition (optimization.TopNThreshold). It serves a sort whose consumer needs only the
+// rows up to some row number or rank in each partition.
+//
+//	Selection[rank <= N](Window(Sort(x)))  =>  Selection[rank <= N](Window(Sort(rows of x within the threshold)))
+//
+// Precondition: N is between 1 and partitionThresholdLimitMax, and there is an ORDER BY column. It keeps the N smallest sort-key
+// prefixes of each partition. A row whose prefix exceeds all of them has at least N rows before it, and is dropped.
+type partitionThreshold struct {
+	limit      int
+	distinct   bool // equal prefixes count once, for DENSE_RANK
+	groups     *agg.Grouper
+	dense      *compactor
+	keys       []arrow.Array
+	numbers    []uint32 // partition number of each selected row of the batch
+	prefixes   []uint64 // sort-key prefix of each row of the batch
+	least      []uint64 // the limit smallest prefixes of each partition, ascending
+	rows       []int32  // result of filter; never nil, which would select all rows
+	sampleRows int      // see partitionThresholdSample
+	seen       int
+	kept       int // rows among seen that passed
+}
+
+const (
+	// partitionThresholdLimitMax is the largest supported limit: inserting a prefix moves up to limit others.
+	partitionThresholdLimitMax = 1 << 10
+	// partitionThresholdSample is the number of rows after which the threshold is abandoned unless it drops more than half of them.
+	partitionThresholdSample = 1 << 16
+)
+
+// newPartitionThreshold returns nil if the precondition does not hold or the partition keys cannot be hashed.
+func newPartitionThreshold(x *expr.Context, keys []*tipb.FieldType, orders int, limit uint64, distinct bool) *partitionThreshold {
+	if limit == 0 || limit > partitionThresholdLimitMax || orders == 0 {
+		return nil
+	}
+	p := &partitionThreshold{limit: int(limit), distinct: distinct, keys: make([]arrow.Array, len(keys)), rows: []int32{}}
+	p.sampleRows = expr.Threshold(x, partitionThresholdSample, 8*loweredBatchRows)
+	if len(keys) > 0 {
+		groups, err := agg.NewGrouperFor(keys, x)
+		if err != nil { // some sortable types cannot be keys of a hash table
+			return nil
+		}
+		p.groups, p.dense = groups, newCompactor(keys)
+	}
+	return p
+}
+
+// filter selects the rows of b that may be within the limit. keys are the partition columns, and values is the first ORDER BY
+// column. It reports false once the threshold drops too few rows to be worthwhile.
+func (p *partitionThreshold) filter(b Batch, keys []arrow.Array, spec *sortSpec, values arrow.Array) ([]int32, bool) {
+	p.assignPartitions(b, keys)
+	p.prefixes = slices.Grow(p.prefixes[:0], values.Len())[:values.Len()]
+	clear(p.prefixes)
+	spec.putPrefixes(p.prefixes, values)
+	p.rows = p.rows[:0]
+	for i := range b.Len() {
+		r := b.Row(i)
+		at := 0
+		if p.groups != nil {
+			at = int(p.numbers[i]) * p.limit
+		}
+		if p.admits(p.least[at:at+p.limit], p.prefixes[r]) {
+			p.rows = append(p.rows, int32(r))
+		}
+	}
+	p.seen, p.kept = p.seen+b.Len(), p.kept+len(p.rows)
+	return p.rows, p.seen < p.sampleRows || 2*p.kept < p.seen
+}
+
+// assignPartitions numbers the partitions of the rows of b, and extends least for new partitions.
+func (p *partitionThreshold) assignPartitions(b Batch, keys []arrow.Array) {
+	partitions := 1
+	if p.groups != nil {
+		copy(p.keys, keys)
+		p.dense.compact(p.keys, b.Sel)
+		p.numbers = p.groups.Group(p.keys, b.Len(), p.numbers)
+		partitions = p.groups.Len()
+	}
+	from := len(p.least)
+	p.least = slices.Grow(p.least, partitions*p.limit-from)[:partitions*p.limit]
+	for i := from; i < len(p.least); i++ {
+		p.least[i] = math.MaxUint64
+	}
+}
+
+// admits reports whether a row with the prefix may be within the limit, and inserts the prefix into least if it belongs there.
+func (p *partitionThreshold) admits(least []uint64, prefix uint64) bool {
+	last := len(least) - 1
+	if prefix >= least[last] {
+		return prefix == least[last]
+	}
+	at, found := slices.BinarySearch(least, prefix)
+	if !found || !p.distinct {
+		copy(least[at+1:], least[at:last])
+		least[at] = prefix
+	}
+	return true
+}
+
+func (p *partitionThreshold) bytes() int64 {
+	if p == nil {
+		return 0
+	}
+	n := int64(8 * cap(p.least))
+	if p.groups != nil {
+		n += p.groups.Bytes()
+	}
+	return n
+}

@@ -1,0 +1,110 @@
+package executor
+
+import (
+	"slices"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+)
+
+// Narrower is an operator that accepts a runtime filter (sideways information passing). A hash join passes the keys of its build
+// side down its probe side, where a scan skips the blocks that contain none of them.
+//
+//	HashJoin(Selection(scan), build)  =>  HashJoin(Selection(scan[col in keys of build]), build)
+//
+// Precondition: the join discards unmatched probe rows, and the key is a column that needs no conversion and fits a KeySet.
+type Narrower interface {
+	// Narrow declares that only rows whose column col is in keys are needed. It is called before the first batch. The operator may
+	// still return other rows.
+	Narrow(col int, keys *KeySet)
+}
+
+// Narrow passes a runtime filter to op if op is a Narrower.
+func Narrow(op Operator, col int, keys *KeySet) {
+	if n, ok := op.(Narrower); ok {
+		n.Narrow(col, keys)
+	}
+}
+
+func (s *selection) Narrow(col int, keys *KeySet)     { Narrow(s.Operator, col, keys) }
+func (s *scanSelection) Narrow(col int, keys *KeySet) { Narrow(s.Scan, col, keys) }
+func (o *observed) Narrow(col int, keys *KeySet)      { Narrow(o.Operator, col, keys) }
+
+// Narrow implements Narrower. It forwards a filter on a probe-side column to the probe input, unless the join emits build rows
+// depending on whether they matched.
+func (j *hashJoin) Narrow(col int, keys *KeySet) {
+	left := len(j.left.Fields())
+	switch {
+	case j.buildKept():
+	case !j.buildLeft && col < left:
+		Narrow(j.left, col, keys)
+	case j.buildLeft && col >= left:
+		Narrow(j.right, col-left, keys)
+	}
+}
+
+// pushRuntimeFilters passes the build side's keys to the probe input if the join discards unmatched probe rows.
+func (j *hashJoin) pushRuntimeFilters() {
+	if !j.probeDropped() {
+		return
+	}
+	for i, keys := range j.build.sets {
+		if at := j.probe.refs[i]; at >= 0 && keys != nil && j.probe.convert[i] == nil {
+			Narrow(j.probe.in, at, keys)
+		}
+	}
+}
+
+// KeySet summarizes one key column of a join's build side: integers, decimals of up to 18 digits, or times. It holds all values if
+// there are few, and otherwise the minimum and the maximum.
+type KeySet struct {
+	values  []uint64 // ascending; signed values are mapped by orderedUint64
+	isRange bool     // values holds only the minimum and the maximum
+}
+
+// keySetMax is the maximum number of values in a KeySet. It is tested against blocks of thousands of rows, and a larger set would
+// exclude few of them.
+const keySetMax = 1 << 14
+
+// orderedUint64 maps a signed integer to an unsigned one, preserving order.
+func orderedUint64(v int64) uint64 { return uint64(v) ^ 1<<63 }
+
+// newKeySet returns the set of a column without NULLs. It returns nil if the column is empty or has an unsupported type.
+func newKeySet(a arrow.Array, limit int) *KeySet {
+	switch a := a.(type) {
+	case *array.Int64:
+		return keySetOf(a.Int64Values(), limit, orderedUint64)
+	case *array.Uint64:
+		return keySetOf(a.Uint64Values(), limit, func(v uint64) uint64 { return v })
+	}
+	return nil
+}
+
+func keySetOf[T int64 | uint64](list []T, limit int, normalize func(T) uint64) *KeySet {
+	switch {
+	case len(list) == 0:
+		return nil
+	case len(list) > limit:
+		return &KeySet{[]uint64{normalize(slices.Min(list)), normalize(slices.Max(list))}, true}
+	}
+	keys := make([]uint64, len(list))
+	for i, v := range list {
+		keys[i] = normalize(v)
+	}
+	slices.Sort(keys)
+	return &KeySet{values: slices.Compact(keys)}
+}
+
+// MeetsInt64 reports whether a set of signed keys may contain a key in [low, high].
+func (k *KeySet) MeetsInt64(low, high int64) bool {
+	return k.MeetsUint64(orderedUint64(low), orderedUint64(high))
+}
+
+// MeetsUint64 is MeetsInt64 for unsigned numbers.
+func (k *KeySet) MeetsUint64(low, high uint64) bool {
+	if k.isRange {
+		return low <= k.values[1] && k.values[0] <= high
+	}
+	at, _ := slices.BinarySearch(k.values, low)
+	return at < len(k.values) && k.values[at] <= high
+}

@@ -1,0 +1,129 @@
+package executor
+
+import (
+	"math"
+	"math/bits"
+	"slices"
+
+	"github.com/apache/arrow/go/v17/arrow"
+)
+
+// topNThreshold is an upper bound on the N-th smallest sort-key prefix (see sortSpec.prefixes) seen so far. A row with a greater
+// prefix cannot be among the first N, and is dropped before it is copied (optimization.TopNThreshold).
+//
+//	TopN(x)  =>  TopN(Filter[prefix <= threshold](x))
+//
+// Precondition: there is an ORDER BY column. Each batch may lower the threshold before any of its rows are collected. Few rows are
+// therefore collected even if every batch sorts before all earlier ones, as in a query for the latest rows of a table that was
+// written in time order.
+type topNThreshold struct {
+	limit    int
+	prefix   uint64
+	prefixes []uint64 // of the current batch
+	least    []uint64 // scratch space for nthSmallest
+	rows     []int32  // result of filter; never nil, which would select all rows
+}
+
+func newTopNThreshold(limit int) topNThreshold {
+	return topNThreshold{limit: limit, prefix: math.MaxUint64, rows: []int32{}}
+}
+
+func (t *topNThreshold) lower(prefix uint64) { t.prefix = min(t.prefix, prefix) }
+
+// filter selects the rows of b that may be among the first N. values is the first ORDER BY column.
+func (t *topNThreshold) filter(b Batch, spec *sortSpec, values arrow.Array) []int32 {
+	if t.prefix == math.MaxUint64 && b.Len() <= t.limit {
+		return b.Sel
+	}
+	t.prefixes = slices.Grow(t.prefixes[:0], values.Len())[:values.Len()]
+	clear(t.prefixes)
+	spec.putPrefixes(t.prefixes, values)
+	t.rows = t.rows[:0]
+	for i := range b.Len() {
+		if r := b.Row(i); t.prefixes[r] <= t.prefix {
+			t.rows = append(t.rows, int32(r))
+		}
+	}
+	if len(t.rows) <= t.limit {
+		return t.rows
+	}
+	t.least = t.least[:0]
+	for _, r := range t.rows {
+		t.least = append(t.least, t.prefixes[r])
+	}
+	t.lower(nthSmallest(t.least, t.limit-1))
+	t.rows = slices.DeleteFunc(t.rows, func(r int32) bool { return t.prefixes[r] > t.prefix })
+	return t.rows
+}
+
+// nthSmallest returns the key at index n in ascending order, and overwrites keys. It is a radix select: it buckets the keys by the
+// highest bits in which they differ, and continues with the bucket that contains the result. That takes at most eight rounds for
+// any input.
+func nthSmallest(keys []uint64, n int) uint64 {
+	const digit = 8
+	for {
+		least, greatest := slices.Min(keys), slices.Max(keys)
+		if least == greatest {
+			return least
+		}
+		shift := max(bits.Len64(least^greatest)-digit, 0)
+		var counts [1 << digit]int
+		for _, w := range keys {
+			counts[byte(w>>shift)]++
+		}
+		at := 0
+		for ; n >= counts[at]; at++ {
+			n -= counts[at]
+		}
+		kept := keys[:0]
+		for _, w := range keys {
+			if byte(w>>shift) == byte(at) {
+				kept = append(kept, w)
+			}
+		}
+		keys = kept
+	}
+}
+
+// TopRows exposes the threshold of a TopN to the scan below it, for top-N block skipping. It refers to the first ORDER BY column.
+// The TopN keeps lowering the threshold, so only the goroutine of its operator tree may use it.
+type TopRows struct {
+	desc      bool
+	threshold *topNThreshold
+}
+
+// TopScan is a scan that reads blocks and knows the minimum and maximum of each.
+type TopScan interface {
+	// Top is called before the first batch. The scan may then skip the blocks that top rejects, and return the others in any order.
+	Top(col int, top *TopRows)
+}
+
+// TellTop passes top to op if op is a TopScan.
+func TellTop(op Operator, col int, top *TopRows) {
+	if s, ok := op.(TopScan); ok {
+		s.Top(col, top)
+	}
+}
+
+func (s *scanSelection) Top(col int, top *TopRows) { TellTop(s.Scan, col, top) }
+func (o *observed) Top(col int, top *TopRows)      { TellTop(o.Operator, col, top) }
+
+// FirstInt64 returns the smallest sort-key prefix that a block can contain if its values are in [low, high]. nulls means that it
+// also contains NULLs.
+func (t *TopRows) FirstInt64(low, high int64, nulls bool) uint64 {
+	return t.FirstUint64(signedWord(low), signedWord(high), nulls)
+}
+
+// FirstUint64 is FirstInt64 for unsigned numbers.
+func (t *TopRows) FirstUint64(low, high uint64, nulls bool) uint64 {
+	switch {
+	case t.desc:
+		return ^high
+	case nulls:
+		return 0
+	}
+	return low
+}
+
+// Wants reports whether a block whose smallest possible prefix is first may contain one of the first N rows.
+func (t *TopRows) Wants(first uint64) bool { return first <= t.threshold.prefix }
