@@ -50,9 +50,9 @@ func (e *Endpoint) sample(ctx context.Context, req *coprocessor.Request, in *tip
 	if err != nil {
 		return nil, err
 	}
-	chosen := pieces{ranges: req.Ranges}
+	chosen := rangeSample{ranges: req.Ranges}
 	if in.ColReq.SampleSize > 0 {
-		if chosen, err = choosePieces(view.snap, req.Ranges, in.ColReq.GetSampleRate()); err != nil {
+		if chosen, err = sampleRanges(view.snap, req.Ranges, in.ColReq.GetSampleRate()); err != nil {
 			return nil, errors.Join(err, view.snap.Close())
 		}
 	}
@@ -71,7 +71,7 @@ func (e *Endpoint) sample(ctx context.Context, req *coprocessor.Request, in *tip
 			return nil, err
 		}
 	}
-	return s.collector(chosen.times()), nil
+	return s.collector(chosen.scaleFactor()), nil
 }
 
 // analyzedRows is the plan that reads the rows: the same scan as a query's, which may have them from a copy by columns.

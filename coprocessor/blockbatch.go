@@ -14,21 +14,21 @@ import (
 	"github.com/scree-db/scree/storage/columnar"
 )
 
-// blockBatch makes batches of blocks, one after another. Columns are read when they are asked for, encoded or not, into memory that the next
-// block's take over.
+// blockBatch presents columnar blocks as batches, one at a time. It loads columns on demand (late materialization), encoded or
+// decoded, into buffers that the next block reuses.
 type blockBatch struct {
 	x       *expr.Context
 	usage   optimization.Usage
 	fields  []*tipb.FieldType
-	block   *columnar.Block // the last batch
+	block   *columnar.Block // the block of the current batch
 	cols    []arrow.Array
 	buffers []column.Buffer
 	times   []*localTimes
 	counts  columnCounts
 	top     topBlocks
-	// ends: bounds do instead of rows, see readsEnds. atEnds: the last batch has bounds.
-	ends, atEnds bool
-	// descending: the rows of a block come from the last to the first, which order lists.
+	// minMaxOnly means that zone maps may replace the rows, see needsOnlyMinMax. isMinMax means that they do in the current batch.
+	minMaxOnly, isMinMax bool
+	// descending means that the rows of a block are returned in reverse. order lists them.
 	descending bool
 	order      []int32
 }
@@ -44,13 +44,13 @@ func newBlockBatch(fields []*tipb.FieldType, x *expr.Context) blockBatch {
 	return b
 }
 
-// open makes a block, or the part that it stands for, the batch; its columns are yet to be loaded.
+// open makes a block, or the part of it that the scan covers, the current batch. Its columns are loaded later.
 func (b *blockBatch) open(block *columnar.Block) executor.Batch {
 	b.usage.Record(optimization.ColumnarReplica)
 	b.block = block
 	clear(b.cols)
 	var out executor.Batch
-	if out, b.atEnds = b.openEnds(block); b.atEnds {
+	if out, b.isMinMax = b.openMinMax(block); b.isMinMax {
 		return out
 	}
 	out = executor.Batch{Cols: b.cols, Rows: block.Rows()}
@@ -68,13 +68,13 @@ func (b *blockBatch) open(block *columnar.Block) executor.Batch {
 	return out
 }
 
-// loadColumn sets a column of the batch, at the rows of sel, or at all if that is nil.
+// loadColumn decodes a column of the current batch for the rows in sel, or for all rows if sel is nil.
 func (b *blockBatch) loadColumn(col int, sel []int32) error {
-	if b.atEnds {
+	if b.isMinMax {
 		return nil
 	}
 	if b.times[col] != nil || b.descending {
-		sel = nil // others may be no times, or are elsewhere
+		sel = nil // conversion reads all rows, and reversal moves them
 	}
 	a, err := b.block.Column(col, &b.buffers[col])
 	if err == nil {
@@ -86,9 +86,9 @@ func (b *blockBatch) loadColumn(col int, sel []int32) error {
 	return b.set(col, a, err)
 }
 
-// loadEncoded sets a column of the batch as it is stored, if its values do not depend on the session, and are in that order.
+// loadEncoded loads a column in its stored encoding. It decodes the column instead if that needs time zone conversion or reversal.
 func (b *blockBatch) loadEncoded(col int, sel []int32) error {
-	if b.times[col] != nil || b.descending || b.atEnds || !b.x.Enabled(optimization.EncodedExecution) {
+	if b.times[col] != nil || b.descending || b.isMinMax || !b.x.Enabled(optimization.EncodedExecution) {
 		return b.loadColumn(col, sel)
 	}
 	a, err := b.block.Column(col, &b.buffers[col])
@@ -107,7 +107,7 @@ func (b *blockBatch) set(col int, a arrow.Array, err error) error {
 	return nil
 }
 
-// nextLoaded is the next batch of a scan with all of its columns.
+// nextLoaded returns the next batch of s with all columns loaded.
 func nextLoaded(ctx context.Context, s executor.Scan) (executor.Batch, error) {
 	b, err := s.NextRows(ctx)
 	if err != nil {

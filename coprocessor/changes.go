@@ -13,32 +13,34 @@ import (
 )
 
 const (
-	// changesBytes is the size of a page of changes.
+	// changesBytes is the target size of a page of changes.
 	changesBytes = 2 << 20
-	// changesSlice is how many changes are read before others get their turn.
-	changesSlice = 256
+	// changesYieldEvery is the number of changes read between two yields of the slot.
+	changesYieldEvery = 256
 )
 
-// changes answers what was committed in a region above the request's checkpoint_ts, up to the timestamp of the read, in the messages of TiKV's
-// change data capture. It is a read like others: it waits for commits under way, and meets the locks of transactions that may commit below its
-// timestamp. So it misses nothing, whatever has become of the region since the last one.
+// changes serves an incremental scan for change data capture. It returns the writes committed in a region in the interval
+// (checkpoint_ts, read timestamp], in TiKV's CDC messages. Like any snapshot read, it waits for commits in progress and reports the
+// locks of transactions that may commit at or below its timestamp. It therefore misses no write, whatever has happened to the
+// region since the last request.
 //
-// With the API TiDB, which is the default of the request, index entries are left out.
+// With the TiDB API, the request's default, index entries are omitted.
 //
-// The resolved timestamp of the answer says up to when that is all. Where it is missing, the page is full: the next one begins behind the last key.
+// The response is complete up to its resolved timestamp. A response without one is a full page, and the next request starts after
+// its last key.
 func (e *Endpoint) changes(ctx context.Context, req *coprocessor.Request) (*coprocessor.Response, error) {
 	if err := checkMessage(req.Data, changesType); err != nil {
 		return nil, err
 	}
 	in := new(cdcpb.ChangeDataRequest)
 	if err := in.Unmarshal(req.Data); err != nil {
-		return nil, fmt.Errorf("decode request for changes: %w", err)
+		return nil, fmt.Errorf("decode change data request: %w", err)
 	}
 	if len(req.Ranges) != 1 {
-		return nil, fmt.Errorf("a request for changes has one range, not %d", len(req.Ranges))
+		return nil, fmt.Errorf("change data request must have one range, got %d", len(req.Ranges))
 	}
 	if in.CheckpointTs >= req.StartTs {
-		return nil, fmt.Errorf("changes above %d do not begin below %d", in.CheckpointTs, req.StartTs)
+		return nil, fmt.Errorf("checkpoint timestamp %d must be less than read timestamp %d", in.CheckpointTs, req.StartTs)
 	}
 	if err := e.locks.CheckSafePoint(in.CheckpointTs); err != nil {
 		return nil, err
@@ -58,11 +60,16 @@ func (e *Endpoint) changes(ctx context.Context, req *coprocessor.Request) (*copr
 	return &coprocessor.Response{Data: data}, nil
 }
 
-func (e *Endpoint) readChanges(ctx context.Context, req *coprocessor.Request, v *view, in *cdcpb.ChangeDataRequest) (*cdcpb.ChangeDataEvent, error) {
+func (e *Endpoint) readChanges(
+	ctx context.Context, req *coprocessor.Request, v *view, in *cdcpb.ChangeDataRequest,
+) (*cdcpb.ChangeDataEvent, error) {
 	region, r, from := v.snap.Region().GetId(), req.Ranges[0], in.CheckpointTs
 	all := &cdcpb.ResolvedTs{Regions: []uint64{region}, Ts: req.StartTs}
-	now := quietRange{version: v.snap.DataVersion(), epoch: v.snap.Region().GetRegionEpoch().GetVersion(), start: string(r.Start), end: string(r.End), of: in.KvApi}
-	if e.quiet.has(region, now, from) {
+	current := unchangedRange{
+		version: v.snap.DataVersion(), epoch: v.snap.Region().GetRegionEpoch().GetVersion(),
+		start: string(r.Start), end: string(r.End), api: in.KvApi,
+	}
+	if e.quiet.has(region, current, from) {
 		return &cdcpb.ChangeDataEvent{ResolvedTs: all}, nil
 	}
 	unlocked, err := mvcc.CheckResolved(v.snap, r.Start, r.End, v.opts)
@@ -74,7 +81,7 @@ func (e *Endpoint) readChanges(ctx context.Context, req *coprocessor.Request, v 
 		return nil, err
 	}
 	if in.KvApi == cdcpb.ChangeDataRequest_TiDB {
-		scan.Skip = skipEntries
+		scan.Skip = skipIndexEntries
 	}
 	rows, done, err := e.pageOfChanges(ctx, req, scan)
 	if err := errors.Join(err, scan.Close()); err != nil {
@@ -82,30 +89,34 @@ func (e *Endpoint) readChanges(ctx context.Context, req *coprocessor.Request, v 
 	}
 	out := new(cdcpb.ChangeDataEvent)
 	if len(rows) > 0 {
-		out.Events = append(out.Events, &cdcpb.Event{RegionId: region, Event: &cdcpb.Event_Entries_{Entries: &cdcpb.Event_Entries{Entries: rows}}})
+		out.Events = append(out.Events, &cdcpb.Event{
+			RegionId: region, Event: &cdcpb.Event_Entries_{Entries: &cdcpb.Event_Entries{Entries: rows}},
+		})
 	}
 	if !done {
 		return out, nil
 	}
 	if unlocked {
-		now.newest = max(scan.Newest(), from)
-		e.quiet.put(region, now)
+		current.newest = max(scan.Newest(), from)
+		e.quiet.put(region, current)
 	}
 	out.ResolvedTs = all
 	return out, nil
 }
 
-// pageOfChanges reads until the page is full, and then to the end of the key.
-func (e *Endpoint) pageOfChanges(ctx context.Context, req *coprocessor.Request, scan *mvcc.ChangeScanner) (rows []*cdcpb.Event_Row, done bool, err error) {
-	turn, err := e.slots.queue(req.GetContext())
+// pageOfChanges reads changes until the page is full and the current key has no more versions. done means that the scan has ended.
+func (e *Endpoint) pageOfChanges(
+	ctx context.Context, req *coprocessor.Request, scan *mvcc.ChangeScanner,
+) (rows []*cdcpb.Event_Row, done bool, err error) {
+	reqSlot, err := e.slots.queue(req.GetContext())
 	if err != nil {
 		return nil, false, err
 	}
-	turn.free = freeBatches
-	if err := turn.take(ctx); err != nil {
+	reqSlot.free = freeBatches
+	if err := reqSlot.take(ctx); err != nil {
 		return nil, false, err
 	}
-	defer turn.give()
+	defer reqSlot.give()
 	for n, size := 1, 0; ; n++ {
 		c, ok, err := scan.Next()
 		if err != nil || !ok {
@@ -122,18 +133,19 @@ func (e *Endpoint) pageOfChanges(ctx context.Context, req *coprocessor.Request, 
 			row.OpType = cdcpb.Event_Row_DELETE
 		}
 		rows = append(rows, row)
-		size += len(c.Key) + len(c.Value) + len(c.Old) + changeFixed
-		if n%changesSlice == 0 {
-			if err := errors.Join(ctx.Err(), turn.yield(ctx)); err != nil {
+		size += len(c.Key) + len(c.Value) + len(c.Old) + changeOverhead
+		if n%changesYieldEvery == 0 {
+			if err := errors.Join(ctx.Err(), reqSlot.yield(ctx)); err != nil {
 				return nil, false, err
 			}
 		}
 	}
 }
 
-// skipEntries leaves the index entries of tables out, which lie before the rows: ChangeScanner.Skip. The bytes of encoded keys are in groups of eight with one behind each.
-func skipEntries(encoded []byte) (next []byte, skip bool) {
-	const kind = 11 // of a table's key: 't', eight bytes of its id, '_' and 'r' or 'i'
+// skipIndexEntries is a ChangeScanner.Skip function that jumps from a table's index entries to its records, which follow them. The
+// key is in memcomparable encoding, which has a marker byte after every eight bytes.
+func skipIndexEntries(encoded []byte) (next []byte, skip bool) {
+	const kind = 11 // offset of 'r' or 'i': after 't', the 8-byte table ID, a marker byte and '_'
 	if len(encoded) <= kind || encoded[0] != 't' || encoded[kind] != 'i' {
 		return nil, false
 	}
@@ -142,39 +154,42 @@ func skipEntries(encoded []byte) (next []byte, skip bool) {
 	return next, true
 }
 
-// changeFixed is what a change takes beside key and values.
-const changeFixed = 64
+// changeOverhead is the estimated size of a change without its key and values.
+const changeOverhead = 64
 
-// quietRegions remember regions without locks whose changes were read to their end: as long as nothing is written there, nothing is new. So
-// whoever follows thousands of regions reads those alone that are written to.
-type quietRegions struct {
+// unchangedRegions caches the regions whose changes were read to the end without finding a lock. Until such a region is written, it
+// has no new changes and needs no scan. A client that polls thousands of regions therefore scans only those that were written.
+//
+// The Endpoint owns it, and mu guards ranges. An entry applies only while the data version, epoch, range and API are the same.
+// Dropping an entry is always safe.
+type unchangedRegions struct {
 	mu     sync.Mutex
-	ranges map[uint64]quietRange
+	ranges map[uint64]unchangedRange
 }
 
-type quietRange struct {
+type unchangedRange struct {
 	version, epoch uint64
 	start, end     string
-	of             cdcpb.ChangeDataRequest_KvAPI
-	newest         uint64 // nothing was committed above
+	api            cdcpb.ChangeDataRequest_KvAPI
+	newest         uint64 // no commit in the range has a greater timestamp
 }
 
-func (q *quietRegions) has(region uint64, now quietRange, from uint64) bool {
+func (q *unchangedRegions) has(region uint64, current unchangedRange, from uint64) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	r, ok := q.ranges[region]
-	now.newest = r.newest
-	return ok && r == now && from >= r.newest
+	current.newest = r.newest
+	return ok && r == current && from >= r.newest
 }
 
-// quietMax bounds the regions that are remembered.
-const quietMax = 1 << 17
+// unchangedRegionsMax bounds the cache, which is cleared when it is full.
+const unchangedRegionsMax = 1 << 17
 
-func (q *quietRegions) put(region uint64, r quietRange) {
+func (q *unchangedRegions) put(region uint64, r unchangedRange) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.ranges == nil || len(q.ranges) >= quietMax {
-		q.ranges = make(map[uint64]quietRange)
+	if q.ranges == nil || len(q.ranges) >= unchangedRegionsMax {
+		q.ranges = make(map[uint64]unchangedRange)
 	}
 	q.ranges[region] = r
 }

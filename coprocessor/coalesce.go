@@ -11,23 +11,27 @@ import (
 	"github.com/scree-db/scree/executor/optimization"
 )
 
-// coalescer puts small batches together: where a selection or a join leaves few rows of each, it would take longer to hand them to a sink, and to
-// work on them there, than to copy them. The first batches go out as they are, as somebody may wait for the first rows alone; then twice as many
-// make one each time.
+// coalescer implements batch coalescing (optimization.BatchCoalescing). If a selection or a join leaves few rows per batch, copying
+// them into one batch is cheaper than sending and processing many small ones.
+//
+//	scan -> Selection or Join -> coalescer -> sink
+//
+// Precondition: the batch is small, see isSmall. The first small batch is sent unchanged, because the client may need only the
+// first rows. After that, the number of batches combined into one doubles each time, up to coalesceBatchesMax.
 type coalescer struct {
 	cols    []*column.Builder
 	rows    int
-	batches int // that are in cols
-	most    int // that make one
+	batches int // input batches buffered in cols
+	target  int // input batches per output batch
 
 	smallRows int // see coalesceRows
 	usage     optimization.Usage
 }
 
 const (
-	coalesceMost  = 16
-	coalesceRows  = column.BatchSize / 4 // of a small batch
-	coalesceBytes = 64 << 10             // of the strings of a column that one is of
+	coalesceBatchesMax = 16
+	coalesceRows       = column.BatchSize / 4 // maximum rows of a small batch
+	coalesceBytes      = 64 << 10             // maximum string bytes in one column of a small batch
 )
 
 // newCoalescer returns nil, which accepts no batch, if the statement has disabled coalescing.
@@ -35,20 +39,20 @@ func newCoalescer(fields []*tipb.FieldType, x *expr.Context) *coalescer {
 	if !x.Enabled(optimization.BatchCoalescing) {
 		return nil
 	}
-	c := &coalescer{most: 1, smallRows: expr.Threshold(x, coalesceRows, 8)}
+	c := &coalescer{target: 1, smallRows: expr.Threshold(x, coalesceRows, 8)}
 	for _, ft := range fields {
 		c.cols = append(c.cols, column.NewBuilder(ft, 0))
 	}
 	return c
 }
 
-// add takes a batch, unless it is large or has to go out at once.
+// add buffers b and reports true, unless b is large or must be sent immediately.
 func (c *coalescer) add(b executor.Batch) (ok bool) {
 	if c == nil || !c.isSmall(b) {
 		return false
 	}
-	if c.most == 1 {
-		c.most = 2
+	if c.target == 1 {
+		c.target = 2
 		return false
 	}
 	for i, a := range b.Cols {
@@ -72,13 +76,13 @@ func (c *coalescer) isSmall(b executor.Batch) bool {
 	return true
 }
 
-// isFull tells when it is time for take.
+// isFull reports whether the caller should flush.
 func (c *coalescer) isFull() bool {
-	return c.batches >= c.most || c.rows > column.BatchSize-coalesceRows
+	return c.batches >= c.target || c.rows > column.BatchSize-coalesceRows
 }
 
-// take gives what has come together, which is valid until the next add. It may have no rows.
-func (c *coalescer) take() executor.Batch {
+// flush returns the buffered rows, possibly none. The batch is valid until the next add.
+func (c *coalescer) flush() executor.Batch {
 	if c == nil || c.batches == 0 {
 		return executor.Batch{}
 	}
@@ -87,6 +91,6 @@ func (c *coalescer) take() executor.Batch {
 		out.Cols[i] = b.Array()
 		b.Reset()
 	}
-	c.rows, c.batches, c.most = 0, 0, min(2*c.most, coalesceMost)
+	c.rows, c.batches, c.target = 0, 0, min(2*c.target, coalesceBatchesMax)
 	return out
 }

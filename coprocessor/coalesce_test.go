@@ -15,12 +15,12 @@ import (
 	"github.com/scree-db/scree/executor"
 )
 
-// A sink gets all selected rows in their order, however small or large the batches are that they come in, and the first of them at once.
-func TestCoalescedBatches(t *testing.T) {
+// The sink receives all selected rows in order, whatever the batch sizes, and receives the first batch immediately.
+func TestCoalescingPreservesRowsAndOrder(t *testing.T) {
 	fields := []*tipb.FieldType{{Tp: column.TypeLongLong}, {Tp: column.TypeVarchar}}
 	rapid.Check(t, func(t *rapid.T) {
 		var want, got []string
-		note := func(list *[]string, b executor.Batch) {
+		appendRows := func(list *[]string, b executor.Batch) {
 			for i := range b.Len() {
 				*list = append(*list, b.Cols[0].ValueStr(b.Row(i))+" "+b.Cols[1].ValueStr(b.Row(i)))
 			}
@@ -29,14 +29,14 @@ func TestCoalescedBatches(t *testing.T) {
 		sink := &batchSink{take: func(b executor.Batch, _ *coprocessor.KeyRange) error {
 			calls++
 			require.LessOrEqual(t, b.Len(), column.BatchSize)
-			note(&got, b)
+			appendRows(&got, b)
 			return nil
 		}}
 		out := &output{fields: fields, offsets: []uint32{0, 1}, sink: sink, small: newCoalescer(fields, nil)}
 		batches := rapid.IntRange(1, 60).Draw(t, "batches")
 		for i := range batches {
 			b := drawBatch(t, fields, i)
-			note(&want, b)
+			appendRows(&want, b)
 			require.NoError(t, out.add(context.Background(), b))
 			if i == 0 {
 				require.Equal(t, want, got)
@@ -48,7 +48,7 @@ func TestCoalescedBatches(t *testing.T) {
 	})
 }
 
-// drawBatch makes a batch of few rows, or many, or with a long string, all of which tell that they are of the i-th.
+// drawBatch draws a small or large batch, sometimes with a long string. Its values identify it as batch number i.
 func drawBatch(t *rapid.T, fields []*tipb.FieldType, i int) executor.Batch {
 	numbers, texts := column.NewBuilder(fields[0], 0), column.NewBuilder(fields[1], 0)
 	rows := rapid.SampledFrom([]int{1, 5, 700, column.BatchSize}).Draw(t, "rows")
@@ -73,7 +73,7 @@ func drawBatch(t *rapid.T, fields []*tipb.FieldType, i int) executor.Batch {
 	return b
 }
 
-// Many small batches come as few.
+// Many small batches are combined into few.
 func TestCoalescerMakesFewBatches(t *testing.T) {
 	field := &tipb.FieldType{Tp: column.TypeLongLong}
 	calls := 0
@@ -82,7 +82,7 @@ func TestCoalescerMakesFewBatches(t *testing.T) {
 	out := &output{fields: fields, offsets: []uint32{0}, sink: sink, small: newCoalescer(fields, nil)}
 	b := column.NewBuilder(field, 1)
 	b.AppendInt64(1)
-	const batches = 1 + 2 + 4 + 8 + 10*coalesceMost
+	const batches = 1 + 2 + 4 + 8 + 10*coalesceBatchesMax
 	for range batches {
 		require.NoError(t, out.add(context.Background(), executor.Batch{Rows: 1, Cols: []arrow.Array{b.Array()}}))
 	}

@@ -85,7 +85,7 @@ func (r *dagRun) newColumnScan(e *tipb.Executor, reader *rangeReader) (executor.
 	if s.desc {
 		s.origin, s.descending = reader.ranges[0].End, true
 	}
-	s.ends = r.readsEnds(e)
+	s.minMaxOnly = r.needsOnlyMinMax(e)
 	above := parentOf(r.root, e)
 	if above != nil && above.Tp == tipb.ExecType_TypeSelection && r.env.Expr.Enabled(optimization.ZoneMaps) {
 		s.zones = newZoneFilter(above.Selection.GetConditions(), rows.Fields(), r.env.Expr)
@@ -160,7 +160,7 @@ func (s *columnScan) plan() error {
 		}
 	}
 	s.reader.counts = make([]int64, len(s.reader.ranges))
-	s.share()
+	s.shareBlocks()
 	return nil
 }
 

@@ -37,7 +37,7 @@ type dagRun struct {
 	sink     *batchSink // nil: rows go into the response
 	op       executor.Operator
 	slot     *slot
-	crew     *crew // nil: all is done in one goroutine
+	crew     *parallelScan // nil: all is done in one goroutine
 	offsets  []uint32
 	begin    time.Time
 	// rows that were output, of them the page counts.
@@ -96,7 +96,7 @@ func (r *dagRun) execute(ctx context.Context) (*coprocessor.Response, error) {
 			return nil, err
 		}
 	}
-	r.newCrew(ctx)
+	r.initParallelScan(ctx)
 	out := r.newOutput()
 	if r.crew != nil {
 		r.crew.out = out

@@ -63,7 +63,7 @@ type Endpoint struct {
 	opts     Options
 	slots    *slots
 	segments *segments // nil where there are no columns
-	quiet    quietRegions
+	quiet    unchangedRegions
 	metrics
 
 	running atomic.Int64

@@ -16,7 +16,8 @@ import (
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
-// SplitSender returns the plan below an ExchangeSender at the root of d; nil if there is another root.
+// SplitSender splits d into the ExchangeSender at its root and the plan below it. Both are nil if the root is not an
+// ExchangeSender.
 func SplitSender(d *tipb.DAGRequest) (sender *tipb.ExchangeSender, below *tipb.DAGRequest) {
 	n := len(d.Executors)
 	if n < 2 || d.Executors[n-1].GetTp() != tipb.ExecType_TypeExchangeSender || d.Executors[n-1].ExchangeSender == nil {
@@ -27,9 +28,16 @@ func SplitSender(d *tipb.DAGRequest) (sender *tipb.ExchangeSender, below *tipb.D
 	return d.Executors[n-1].ExchangeSender, &rest
 }
 
-// StreamPartitioned runs a plan over a region like Stream, and gives its rows to emit, which owns them, by the hash of a sender's keys. It is called by one
-// goroutine at a time. sent tells whether it was called: then the request must not be repeated.
-func (e *Endpoint) StreamPartitioned(ctx context.Context, req *coprocessor.Request, sender *tipb.ExchangeSender, below *tipb.DAGRequest, given []*executor.Broadcast, emit func(partition int, b executor.Batch) error) (resp *coprocessor.Response, sent bool, err error) {
+// StreamPartitioned runs the sending side of a hash exchange (shuffle) over one region.
+//
+//	scan -> ... -> ExchangeSender[hash(keys)] -> emit(partition, batch)
+//
+// It runs below like Stream, and partitions the rows by the keys of sender. emit is called by one goroutine at a time and takes
+// ownership of its batch. sent reports whether emit was called; if so, the request must not be retried.
+func (e *Endpoint) StreamPartitioned(
+	ctx context.Context, req *coprocessor.Request, sender *tipb.ExchangeSender, below *tipb.DAGRequest,
+	broadcasts []*executor.Broadcast, emit func(partition int, b executor.Batch) error,
+) (resp *coprocessor.Response, sent bool, err error) {
 	location, err := timeZone(below.TimeZoneName, below.TimeZoneOffset)
 	if err != nil {
 		return nil, false, err
@@ -38,7 +46,8 @@ func (e *Endpoint) StreamPartitioned(ctx context.Context, req *coprocessor.Reque
 		Flags: below.Flags, SQLMode: below.GetSqlMode(), Location: location, DivPrecisionIncrement: divPrecisionIncrement(below),
 		MaxAllowedPacket: below.GetMaxAllowedPacket(), Warnings: &expr.Warnings{}, Random: e.opts.Random, Now: e.opts.Now, Err: ctx.Err,
 	}}
-	rows, err := executor.NewHashPartitioner(sender, sender.AllFieldTypes, len(sender.EncodedTaskMeta), env, func(i int, b executor.Batch) error {
+	partitions := len(sender.EncodedTaskMeta)
+	rows, err := executor.NewHashPartitioner(sender, sender.AllFieldTypes, partitions, env, func(i int, b executor.Batch) error {
 		sent = true
 		return emit(i, b)
 	})
@@ -50,9 +59,9 @@ func (e *Endpoint) StreamPartitioned(ctx context.Context, req *coprocessor.Reque
 		return nil, false, fmt.Errorf("encode DAG: %w", err)
 	}
 	var mu sync.Mutex
-	resp, err = e.Stream(ctx, &own, given, func(b executor.Batch) error {
+	resp, err = e.Stream(ctx, &own, broadcasts, func(b executor.Batch) error {
 		if len(b.Cols) != len(sender.AllFieldTypes) {
-			return fmt.Errorf("an exchange of %d columns gets %d", len(sender.AllFieldTypes), len(b.Cols))
+			return fmt.Errorf("exchange expects %d columns, got %d", len(sender.AllFieldTypes), len(b.Cols))
 		}
 		mu.Lock()
 		defer mu.Unlock()
@@ -64,9 +73,15 @@ func (e *Endpoint) StreamPartitioned(ctx context.Context, req *coprocessor.Reque
 	return resp, sent, err
 }
 
-// RunTask runs a part of a plan that reads no region: its receivers get their rows from receive, by their numbers. Batches go to sink, which may
-// use them until it returns. The response is like Stream's.
-func (e *Endpoint) RunTask(ctx context.Context, req *coprocessor.Request, receive func(i int) (executor.Operator, error), sink func(executor.Batch) error) (*coprocessor.Response, error) {
+// RunTask runs the receiving side of an exchange: a plan fragment that reads no region.
+//
+//	ExchangeReceivers -> Join, Aggregation, ... -> sink
+//
+// All leaves must be ExchangeReceivers. receive(i) returns the input of the i-th one. A batch passed to sink is valid until sink
+// returns. The response is like that of Stream.
+func (e *Endpoint) RunTask(
+	ctx context.Context, req *coprocessor.Request, receive func(i int) (executor.Operator, error), sink func(executor.Batch) error,
+) (*coprocessor.Response, error) {
 	return e.answer(ctx, req, func(ctx context.Context) (resp *coprocessor.Response, err error) {
 		t, err := e.newTask(ctx, req, sink)
 		if err != nil {
@@ -96,7 +111,8 @@ func (e *Endpoint) newTask(ctx context.Context, req *coprocessor.Request, sink f
 	if err := t.newEnv(ctx); err != nil {
 		return nil, err
 	}
-	t.env.Partial, t.env.Repeats = false, false // a task may have all rows of a group: the modes of aggregations say what they give
+	// A task may see all rows of a group, so the mode of each aggregate function decides whether its result is partial.
+	t.env.Partial, t.env.Repeats = false, false
 	if t.root, err = executor.Tree(d.Executors); err != nil {
 		return nil, err
 	}
@@ -111,11 +127,11 @@ func (t *exchangeTask) open(receive func(i int) (executor.Operator, error)) (err
 	receivers := 0
 	t.op, err = executor.BuildOutput(t.root, t.offsets, func(e *tipb.Executor) (executor.Operator, error) {
 		if e.GetTp() != tipb.ExecType_TypeExchangeReceiver {
-			return nil, fmt.Errorf("executor %s in a plan without regions", e.GetTp())
+			return nil, fmt.Errorf("leaf of an exchange task must be an exchange receiver, got %s", e.GetTp())
 		}
 		in, err := receive(receivers)
 		receivers++
-		return waitingInput{in, t.slot}, err
+		return slotReleasingInput{in, t.slot}, err
 	}, t.env)
 	if err != nil {
 		return err
@@ -166,13 +182,13 @@ func (t *exchangeTask) drain(ctx context.Context, out *output) error {
 	}
 }
 
-// waitingInput gives the task's slot away while it waits for rows, which other requests have to read.
-type waitingInput struct {
+// slotReleasingInput releases the task's slot while it waits for rows, because the requests that produce them need slots too.
+type slotReleasingInput struct {
 	executor.Operator
 	slot *slot
 }
 
-func (w waitingInput) Next(ctx context.Context) (executor.Batch, error) {
+func (w slotReleasingInput) Next(ctx context.Context) (executor.Batch, error) {
 	w.slot.give()
 	b, err := w.Operator.Next(ctx)
 	if err != nil && !errors.Is(err, io.EOF) {

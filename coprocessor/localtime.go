@@ -11,31 +11,31 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// localTimes brings a column of TIMESTAMPs, which segments have in UTC, to the session's zone. It remembers the minutes that it has seen last:
-// neighbouring rows are often of the same time, and a zone's rules take longer to look up than all else.
+// localTimes converts a TIMESTAMP column from UTC, in which segments store it, to the session's time zone. It caches the conversion
+// of recent minutes, because adjacent rows often have similar times and the lookup of zone rules dominates the cost.
 type localTimes struct {
-	loc  *time.Location
-	seen [256]struct{ utc, local value.Time }
-	out  []uint64
+	loc   *time.Location
+	cache [256]struct{ utc, local value.Time }
+	out   []uint64
 }
 
-// isLocal tells whether a column's values depend on the session's zone.
-func isLocal(ft *tipb.FieldType, loc *time.Location) bool {
+// dependsOnTimeZone reports whether the values of a column must be converted from UTC to loc.
+func dependsOnTimeZone(ft *tipb.FieldType, loc *time.Location) bool {
 	return ft.Tp == column.TypeTimestamp && loc != nil && loc != time.UTC
 }
 
-// newLocalTimes is what a column needs; nil if its values are as in the segment.
+// newLocalTimes returns the converter for a column, or nil if the column needs no conversion.
 func newLocalTimes(ft *tipb.FieldType, loc *time.Location) *localTimes {
-	if !isLocal(ft, loc) {
+	if !dependsOnTimeZone(ft, loc) {
 		return nil
 	}
 	return &localTimes{loc: loc}
 }
 
-// withinMinute are the bits of a time below its minute.
+// withinMinute masks the bits of a value.Time below the minute.
 const withinMinute = 1<<30 - 1
 
-// convert returns the column in the session's zone, valid until the next call.
+// convert returns the column in the session's time zone. The result is valid until the next call.
 func (l *localTimes) convert(a arrow.Array) (arrow.Array, error) {
 	if l == nil {
 		return a, nil
@@ -48,7 +48,7 @@ func (l *localTimes) convert(a arrow.Array) (arrow.Array, error) {
 			l.out = append(l.out, v)
 			continue
 		}
-		local, err := l.of(t)
+		local, err := l.convertTime(t)
 		if err != nil {
 			return nil, err
 		}
@@ -57,12 +57,12 @@ func (l *localTimes) convert(a arrow.Array) (arrow.Array, error) {
 	return column.Primitive(column.Uint64, a.Len(), arrow.Uint64Traits.CastToBytes(l.out), valid, a.NullN()), nil
 }
 
-func (l *localTimes) of(t value.Time) (value.Time, error) {
+func (l *localTimes) convertTime(t value.Time) (value.Time, error) {
 	minute := t &^ withinMinute
-	s := &l.seen[uint64(minute)>>30*0x9e3779b97f4a7c15>>56]
+	s := &l.cache[uint64(minute)>>30*0x9e3779b97f4a7c15>>56]
 	if s.utc != minute || minute == 0 {
 		local, err := minute.In(time.UTC, l.loc)
-		if err != nil || local&withinMinute != 0 { // an offset with seconds, as some zones had
+		if err != nil || local&withinMinute != 0 { // some historical offsets are not whole minutes
 			return t.In(time.UTC, l.loc)
 		}
 		s.utc, s.local = minute, local

@@ -14,9 +14,9 @@ import (
 	"github.com/scree-db/scree/storage/columnar"
 )
 
-// Columns of TIMESTAMPs are brought to a zone as single values are, and a block's bounds hold them afterwards: also where clocks go back, and
-// where offsets have seconds.
-func TestLocalTimes(t *testing.T) {
+// Converting a TIMESTAMP column equals converting each value, and the converted zone map still bounds the values. This includes
+// times when clocks go back and offsets that are not whole minutes.
+func TestTimestampColumnConvertsLikeSingleValues(t *testing.T) {
 	ft := &tipb.FieldType{Tp: column.TypeTimestamp, Decimal: 6}
 	for _, name := range []string{"Europe/Berlin", "Asia/Kathmandu", "America/St_Johns", "Africa/Monrovia", "Antarctica/Troll"} {
 		loc, err := value.LoadZone(name)
@@ -28,7 +28,8 @@ func TestLocalTimes(t *testing.T) {
 			from := rapid.Int64Range(0, 2_000_000_000).Draw(t, "from")
 			least, most := value.Time(1<<63), value.Time(0)
 			for range rapid.IntRange(1, 20).Draw(t, "rows") {
-				utc := value.FromUnixMicro((from+rapid.Int64Range(0, 20_000).Draw(t, "second"))*1_000_000+rapid.Int64Range(0, 999_999).Draw(t, "micro"), time.UTC)
+				second := from + rapid.Int64Range(0, 20_000).Draw(t, "second")
+				utc := value.FromUnixMicro(second*1_000_000+rapid.Int64Range(0, 999_999).Draw(t, "micro"), time.UTC)
 				local, err := utc.In(time.UTC, loc)
 				require.NoError(t, err)
 				b.AppendUint64(uint64(utc))

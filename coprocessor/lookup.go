@@ -28,7 +28,7 @@ type lookUp struct {
 	run     *dagRun
 	index   executor.Operator
 	table   executor.Operator // the records found, through found
-	found   *foundRows
+	found   *recordScan
 	handles []int // of the index rows' columns
 	channel *channel
 
@@ -70,7 +70,7 @@ func newLookUp(e *tipb.Executor, run *dagRun) (executor.Operator, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &lookUp{run: run, index: index, found: &foundRows{run: run, scan: kids[1]}}
+	l := &lookUp{run: run, index: index, found: &recordScan{run: run, scan: kids[1]}}
 	if err := l.compile(e, scan); err != nil {
 		return nil, errors.Join(err, index.Close())
 	}
@@ -87,7 +87,7 @@ func (l *lookUp) compile(e *tipb.Executor, scan *tipb.TableScan) error {
 		if int64(at) >= int64(len(fields)) {
 			return fmt.Errorf("handle offset %d, but the index gives %d columns", at, len(fields))
 		}
-		if isLocal(fields[at], l.run.env.Expr.Location) {
+		if dependsOnTimeZone(fields[at], l.run.env.Expr.Location) {
 			return errors.New("IndexLookUp by a TIMESTAMP that is not in UTC is not supported: ask for it as a DATETIME")
 		}
 		l.handles = append(l.handles, int(at))
@@ -149,7 +149,7 @@ func (l *lookUp) nextRecords(ctx context.Context) error {
 		}
 		region := l.run.regionOf(l.entries[0].key)
 		n := 1
-		for n < len(l.entries) && holds(region, l.entries[n].key) {
+		for n < len(l.entries) && regionContains(region, l.entries[n].key) {
 			n++
 		}
 		entries := l.entries[:n]

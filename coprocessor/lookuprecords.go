@@ -17,16 +17,16 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// locator is a store that tells which of its regions has an encoded key, nil if none.
+// locator is a store that can find its region for an encoded key. Locate returns nil if the store has none.
 type locator interface {
 	Locate(key []byte) *metapb.Region
 }
 
-// looksUpInStore reports whether IndexLookUp goes beyond the request's region.
+// looksUpInStore reports whether IndexLookUp may read records in other regions of this store.
 func looksUpInStore(dag *tipb.DAGRequest) bool { return dag.Flags&executor.FlagLookUpInStore != 0 }
 
-// holds reports whether a region, which may be nil, has a key.
-func holds(region *metapb.Region, key []byte) bool {
+// regionContains reports whether region, which may be nil, contains the unencoded key.
+func regionContains(region *metapb.Region, key []byte) bool {
 	if region == nil {
 		return false
 	}
@@ -34,9 +34,9 @@ func holds(region *metapb.Region, key []byte) bool {
 	return bytes.Compare(at, region.StartKey) >= 0 && (len(region.EndKey) == 0 || bytes.Compare(at, region.EndKey) < 0)
 }
 
-// regionOf is the region in which the request may look up a record, nil if there is none.
+// regionOf returns the region in which the request may look up the record key, or nil if there is none.
 func (r *dagRun) regionOf(key []byte) *metapb.Region {
-	if own := r.view.snap.Region(); holds(own, key) {
+	if own := r.view.snap.Region(); regionContains(own, key) {
 		return own
 	}
 	if store, ok := r.e.store.(locator); ok && looksUpInStore(r.dag) {
@@ -45,10 +45,10 @@ func (r *dagRun) regionOf(key []byte) *metapb.Region {
 	return nil
 }
 
-// recordView is the view in which records of a region are read, nil if the store does not serve the region at the moment.
+// recordView returns the view for reading records of a region, or nil if the store does not currently serve that region.
 //
-// The request's own view has been checked against the locks in memory of the whole table. Within a store each look-up has a view of its own
-// instead, so that writers of other rows do not concern it.
+// A lookup limited to the request's region uses the request's view, which was checked against the in-memory locks of the whole
+// table. A store-wide lookup opens its own view instead, so that locks on other rows do not block it.
 func (r *dagRun) recordView(ctx context.Context, region *metapb.Region, records []*coprocessor.KeyRange) (*view, error) {
 	switch {
 	case region == nil:
@@ -61,7 +61,7 @@ func (r *dagRun) recordView(ctx context.Context, region *metapb.Region, records 
 		rc = *r.req.Context
 	}
 	rc.RegionId, rc.RegionEpoch, rc.Peer, rc.Term = region.Id, region.RegionEpoch, nil, 0
-	r.slot.give() // a view may have to wait for a commit, or for the region's leader
+	r.slot.give() // opening a view may wait for a commit or for the region's leader
 	v, err := r.e.open(ctx, &coprocessor.Request{Context: &rc, Ranges: records}, r.view.opts.TS)
 	if refused := new(*storage.RegionError); errors.As(err, refused) {
 		return nil, r.slot.take(ctx)
@@ -75,17 +75,19 @@ func (r *dagRun) recordView(ctx context.Context, region *metapb.Region, records 
 	return v, nil
 }
 
-// foundRows scans the records that an index has led to; open gives it the next ones.
-type foundRows struct {
-	executor.Operator // over reader
+// recordScan is the table side of an IndexLookUp: it scans the records that the index entries point to.
+//
+//	index scan -> record keys, sorted and split by region -> recordScan
+type recordScan struct {
+	executor.Operator // reads from reader
 	run               *dagRun
 	scan              *tipb.Executor
 	view              *view
 	reader            *rangeReader
 }
 
-// open starts on records in a view, which is closed with them unless it is the request's.
-func (f *foundRows) open(v *view, records []*coprocessor.KeyRange) error {
+// open starts a scan of records in v. Close also closes v, unless it is the request's view.
+func (f *recordScan) open(v *view, records []*coprocessor.KeyRange) error {
 	f.view, f.reader = v, v.newReader(f.scan, records)
 	op, err := newScan(f.scan, f.reader, f.run.env.Expr)
 	if err == nil {
@@ -94,8 +96,8 @@ func (f *foundRows) open(v *view, records []*coprocessor.KeyRange) error {
 	return err
 }
 
-// Close ends the reading of the records that are open.
-func (f *foundRows) Close() error {
+// Close ends the scan that open started, and adds its statistics to the request's.
+func (f *recordScan) Close() error {
 	if f.reader == nil {
 		return nil
 	}
@@ -109,7 +111,8 @@ func (f *foundRows) Close() error {
 	return err
 }
 
-// recordRanges are the records that the IndexLookUps of a plan may read in the request's own view: locks are checked for them too.
+// recordRanges returns the record ranges that the IndexLookUps of a plan may read in the request's own view. They must be checked
+// for locks along with the request's ranges.
 func recordRanges(dag *tipb.DAGRequest) []*coprocessor.KeyRange {
 	isLookUp := func(e *tipb.Executor) bool { return e.GetTp() == tipb.ExecType_TypeIndexLookUp }
 	if looksUpInStore(dag) || !slices.ContainsFunc(dag.Executors, isLookUp) {

@@ -89,7 +89,7 @@ func (o *output) add(ctx context.Context, b executor.Batch) error {
 
 // flush hands over the small batches that wait for others.
 func (o *output) flush(ctx context.Context) error {
-	if b := o.small.take(); b.Rows > 0 {
+	if b := o.small.flush(); b.Rows > 0 {
 		return o.hand(ctx, b)
 	}
 	return nil

@@ -17,18 +17,21 @@ import (
 	"github.com/scree-db/scree/storage/columnar"
 )
 
-// segmentBlock is a block of a segment on its way from rows to columns. It is the iterator of its own scan, over the rows that it holds. One goroutine
-// at a time.
+// segmentBlock is a block of a columnar segment while it is converted from rows to columns. It buffers key-value pairs, and is the
+// iterator of the scan that decodes them.
+//
+// One goroutine owns it at a time: the builder while it reads rows, then the goroutine that removes it from segmentBuilder.todo,
+// and the builder again once decoded is closed.
 type segmentBlock struct {
-	pairs   []*kvbatch.Pairs // read and not decoded yet
-	next    int              // of pairs
-	row     int              // the next in it
-	spare   []*kvbatch.Pairs // empty ones
+	pairs   []*kvbatch.Pairs // read but not yet decoded
+	next    int              // index of the current batch in pairs
+	row     int              // index of the next row in that batch
+	spare   []*kvbatch.Pairs // empty batches for reuse
 	scan    executor.ResumableScan
-	at      []int // of the scan's columns
+	at      []int // for each column, its index in the scan's output
 	columns []*column.Builder
 	rows    int
-	marks   [][]byte // the keys at the block's marks
+	marks   [][]byte // the key of every columnar.MarkRows-th row
 	encoded columnar.EncodedBlock
 
 	decoded chan struct{} // closed once all rows are encoded, or err is set
@@ -36,13 +39,14 @@ type segmentBlock struct {
 }
 
 const (
-	// pairsBytesMax is how much a block holds of rows before it decodes them: those with long values in other columns may be large.
+	// pairsBytesMax is the size at which buffered rows are decoded early. Rows may be large because of columns that are not being
+	// built.
 	pairsBytesMax = 4 << 20
-	// blockBytesMax bounds the memory of a block that is built. Rows so large are slow to read for other reasons than their form.
+	// blockBytesMax bounds the memory of a block under construction. Rows that large would gain little from a columnar format.
 	blockBytesMax = 64 << 20
 )
 
-var errTooLarge = fmt.Errorf("%d rows together are larger than %d bytes", column.BatchSize, blockBytesMax)
+var errTooLarge = fmt.Errorf("a block of %d rows exceeds %d bytes", column.BatchSize, blockBytesMax)
 
 var (
 	_ executor.BatchIterator   = (*segmentBlock)(nil)
@@ -63,8 +67,8 @@ func (b *segmentBuilder) newBlock() (k *segmentBlock, err error) {
 	return k, err
 }
 
-// room is an empty batch to read into.
-func (k *segmentBlock) room() *kvbatch.Pairs {
+// emptyBatch returns a batch to read rows into.
+func (k *segmentBlock) emptyBatch() *kvbatch.Pairs {
 	last := len(k.spare) - 1
 	if last < 0 {
 		return new(kvbatch.Pairs)
@@ -74,7 +78,7 @@ func (k *segmentBlock) room() *kvbatch.Pairs {
 	return pairs
 }
 
-// add takes a batch of rows, and remembers the keys at marks.
+// add buffers a batch of rows and records the keys at the marks.
 func (k *segmentBlock) add(pairs *kvbatch.Pairs) {
 	if pairs.Len() == 0 {
 		k.spare = append(k.spare, pairs)
@@ -89,15 +93,15 @@ func (k *segmentBlock) add(pairs *kvbatch.Pairs) {
 	k.pairs = append(k.pairs, pairs)
 }
 
-// held is the size of the rows that are not decoded yet.
-func (k *segmentBlock) held() (n int) {
+// pendingBytes returns the size of the rows that are not decoded yet.
+func (k *segmentBlock) pendingBytes() (n int) {
 	for _, pairs := range k.pairs {
 		n += pairs.Bytes()
 	}
 	return n
 }
 
-// decode appends the rows that the block holds to its columns.
+// decode appends the buffered rows to the block's columns.
 func (k *segmentBlock) decode(ctx context.Context) error {
 	k.scan.Resume()
 	for {
@@ -133,7 +137,7 @@ func (k *segmentBlock) Next() (key, val []byte, ok bool, err error) {
 	return key, val, true, nil
 }
 
-// NextBatch implements executor.BatchIterator. The batch gets the memory of the rows, and they its.
+// NextBatch implements executor.BatchIterator. It swaps buffers with b instead of copying the rows.
 func (k *segmentBlock) NextBatch(b *kvbatch.Pairs, _ int) (more bool, err error) {
 	if k.next == len(k.pairs) {
 		return false, nil
@@ -156,7 +160,7 @@ func (k *segmentBlock) arrays() []arrow.Array {
 	return cols
 }
 
-// reset makes the block one without rows.
+// reset empties the block for reuse.
 func (k *segmentBlock) reset() {
 	for _, col := range k.columns {
 		col.Reset()

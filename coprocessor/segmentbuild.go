@@ -256,12 +256,12 @@ func (b *segmentBuilder) run(ctx context.Context) error {
 func (b *segmentBuilder) read(ctx context.Context, k *segmentBlock) (more bool, err error) {
 	blockRows := b.build.BlockRows()
 	for k.rows < blockRows {
-		if k.held() >= pairsBytesMax {
+		if k.pendingBytes() >= pairsBytesMax {
 			if err := k.decode(ctx); err != nil {
 				return false, err
 			}
 		}
-		pairs := k.room()
+		pairs := k.emptyBatch()
 		more, err := b.reader.NextBatch(pairs, blockRows-k.rows)
 		if err != nil {
 			return false, err

@@ -11,21 +11,23 @@ import (
 	"github.com/scree-db/scree/storage/columnar"
 )
 
-// A query builds the columns that it reads, and no others. The rest of what is known of a table, mostly from its analysis, is built while the store is
-// idle: the first query over any column then finds it. Such a build has the lowest priority, takes no other segment's space, and ends when a query
-// needs a column of the same part that is not there yet.
+// A query builds only the columns that it reads. The other known columns of a table, mostly learned from ANALYZE, are built while
+// the store is idle, so that the first query on any column finds it. An idle build has the lowest priority and evicts no other
+// segment. It is preempted when a query needs a missing column of the same part (the range of a table or index within one region).
 
-// idleBuild is a build that queries may end.
+// idleBuild is the handle of a build that queries may preempt. The goroutine that runs the build publishes it in part.idle under
+// segments.mu, and closes ended after it has recorded the outcome. Any goroutine may call cancel.
 type idleBuild struct {
 	cancel context.CancelCauseFunc
 	ended  chan struct{}
 }
 
-// errPreempted ends an idle build for the sake of a query.
-var errPreempted = errors.New("a query needs other columns first")
+// errPreempted is the cause with which a query cancels an idle build.
+var errPreempted = errors.New("columnar build preempted by a query")
 
-// learn notes that the columns of a key space are in use. An analysis has all that there are, and replaces what was known.
-func (s *segments) learn(space keySpace, keys []columnar.ColumnKey, all bool) {
+// recordColumns records that columns of a key space are in use. all means that keys is the complete list, as from ANALYZE, and
+// replaces the known columns. The caller holds s.mu.
+func (s *segments) recordColumns(space keySpace, keys []columnar.ColumnKey, all bool) {
 	if len(s.known) >= partsMax {
 		clear(s.known)
 	}
@@ -38,12 +40,12 @@ func (s *segments) learn(space keySpace, keys []columnar.ColumnKey, all bool) {
 	}
 }
 
-// buildIdle builds what parts lack whenever the store is idle, until ctx is done.
+// buildIdle builds missing columns whenever the store is idle, until ctx is done.
 func (s *segments) buildIdle(ctx context.Context) {
 	for s.e.opts.Sleep(ctx, s.e.opts.ColumnsIdle) == nil {
 		for s.isIdle() {
 			id, order, ok := s.orderIdle()
-			if !ok || s.run(ctx, id, order) != nil {
+			if !ok || s.runPreemptible(ctx, id, order) != nil {
 				break
 			}
 		}
@@ -54,7 +56,8 @@ func (s *segments) isIdle() bool {
 	return s.e.Running() == 0 && !s.e.slots.priorities.Outranked(priority.Low, s.e.opts.Now())
 }
 
-// orderIdle orders the missing columns of the part that is read most. ok is false if nothing is missing.
+// orderIdle returns the build order for the missing columns of the most-read part, and marks the part as pending. ok is false if no
+// part lacks columns.
 func (s *segments) orderIdle() (most partID, o buildOrder, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -79,8 +82,8 @@ func (s *segments) orderIdle() (most partID, o buildOrder, ok bool) {
 	return most, o, true
 }
 
-// run carries out an order that queries may end.
-func (s *segments) run(ctx context.Context, id partID, o buildOrder) error {
+// runPreemptible executes a build order that queries may preempt.
+func (s *segments) runPreemptible(ctx context.Context, id partID, o buildOrder) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	b := &idleBuild{cancel: cancel, ended: make(chan struct{})}
@@ -96,7 +99,7 @@ func (s *segments) run(ctx context.Context, id partID, o buildOrder) error {
 	return err
 }
 
-// preempt ends the idle build of a part if a query needs columns that are not there, and waits until it has ended.
+// preempt cancels the preemptible build of a part if the columns in keys are missing, and waits for the build to end.
 func (s *segments) preempt(ctx context.Context, id partID, keys []columnar.ColumnKey) {
 	s.mu.Lock()
 	p := s.parts[id]

@@ -13,7 +13,7 @@ import (
 	"github.com/scree-db/scree/storage/storagetest"
 )
 
-// analyzeLocked has an analysis meet a lock on the last row, so that it cannot build columns. unlock commits the row.
+// analyzeLocked runs an ANALYZE that hits a lock on the last row, and therefore cannot build columns. unlock commits that row.
 func (c *columnTable) analyzeLocked(rows int64) (unlock func()) {
 	c.Helper()
 	keys := c.prewrite(rows-1, rows)
@@ -31,7 +31,7 @@ func (c *columnTable) analyzeLocked(rows int64) (unlock func()) {
 	}
 }
 
-// What an analysis could not build is built when the store is idle, and the first query over any column reads it.
+// Columns that ANALYZE could not build are built when the store is idle, and the first query reads them.
 func TestIdleStoreBuildsColumns(t *testing.T) {
 	const rows, now = 6000, 1000
 	c := newColumnTable(t, rows, 5000, func(o *coprocessor.Options) {
@@ -44,8 +44,8 @@ func TestIdleStoreBuildsColumns(t *testing.T) {
 	require.Equal(t, before, c.cop.Columns().RowsFromRows)
 }
 
-// A query does not wait for an idle build, nor read rows beside it: it has its own columns built.
-func TestQueryEndsIdleBuild(t *testing.T) {
+// A query neither waits for an idle build nor falls back to a row scan. It preempts the build and builds its own columns.
+func TestQueryPreemptsIdleBuild(t *testing.T) {
 	const rows = 33_000
 	begun := make(chan struct{}, 1)
 	c := newColumnTable(t, rows, 5000, func(o *coprocessor.Options) {

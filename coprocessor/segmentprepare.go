@@ -16,15 +16,15 @@ import (
 	"github.com/scree-db/scree/storage/columnar"
 )
 
-// prepareAnalysis builds the columns that a part of a table lacks before the part is analyzed, if it has many rows. A table is analyzed after it was
-// loaded, with all of its columns: then the first queries find them, and the analysis itself takes less time.
+// prepareAnalysis builds the missing columns of a large part before it is analyzed. A table is analyzed with all its columns after
+// it has been loaded, so the first queries then find a columnar replica. The analysis itself also runs faster.
 func (s *segments) prepareAnalysis(ctx context.Context, req *coprocessor.Request) error {
 	if s == nil || len(req.Ranges) == 0 || req.GetContext().GetStaleRead() || checkMessage(req.Data, analyzeType) != nil {
 		return nil
 	}
 	in := new(tipb.AnalyzeReq)
 	if err := in.Unmarshal(req.Data); err != nil || in.ColReq == nil {
-		return nil // the analysis says what is wrong
+		return nil // the analysis reports the error
 	}
 	space, ok := spaceOf(req.Ranges)
 	if !ok {
@@ -40,7 +40,7 @@ func (s *segments) prepareAnalysis(ctx context.Context, req *coprocessor.Request
 	}
 	id := partID{view.snap.Region().Id, space}
 	s.mu.Lock()
-	s.learn(space, keys, true)
+	s.recordColumns(space, keys, true)
 	s.mu.Unlock()
 	order, ok := s.orderNow(id, view, req, keys)
 	if ok {
@@ -49,14 +49,16 @@ func (s *segments) prepareAnalysis(ctx context.Context, req *coprocessor.Request
 	if err = errors.Join(err, view.snap.Close()); !ok || err != nil {
 		return err
 	}
-	return s.buildNow(ctx, id, order, view.horizon, s.run)
+	return s.buildNow(ctx, id, order, view.horizon, s.runPreemptible)
 }
 
-// preparedRows is how many rows of a part a query reads, at least, for columns to be made before it goes on. Fewer are read about as fast.
+// preparedRows is the minimum size of a part whose columns are built before a scan. Smaller parts are about as fast to read as
+// rows.
 const preparedRows = 32 << 10
 
-// prepareScan builds the columns that a scan of all of a part's rows lacks, before the scan begins: to copy them takes little longer than to read the rows,
-// and the query after this one finds them. Scans that may end early, or of some rows, have them built behind them, see note.
+// prepareScan builds the missing columns before a full scan of a part starts. Building takes little longer than a row scan, and
+// later queries benefit. For partial scans and scans that may end early, columns are built in the background afterwards, see
+// segments.note.
 func (s *segments) prepareScan(ctx context.Context, scan *columnScan) error {
 	r := scan.run
 	if len(scan.keys) == 0 || len(scan.keys) > wantedMax || r.req.GetContext().GetStaleRead() {
@@ -90,8 +92,10 @@ func (s *columnScan) coversPart() bool {
 	return len(ranges) == 1 && bytes.Compare(ranges[0].Start, start) <= 0 && bytes.Compare(ranges[0].End, end) >= 0
 }
 
-// orderNow orders the columns that a part lacks, at a timestamp that lets the request read them. The part is pending then. It is false if there are none,
-// if another build is under way, or if the part changes so much that its segment is better built anew, or not at all.
+// orderNow returns the build order for the missing columns of a part, and marks the part as pending. The order has the timestamp of
+// the existing segment, or else that of the request, so that the request can read the result. ok is false if no column is missing,
+// if another build is pending, if the existing segments cannot be extended, or if the part changes so much that its segment should
+// be rebuilt or not built at all.
 func (s *segments) orderNow(id partID, v *view, req *coprocessor.Request, keys []columnar.ColumnKey) (o buildOrder, ok bool) {
 	start, end := partBounds(v.snap.Region(), id.space)
 	o = buildOrder{context: buildContext(req.GetContext()), space: id.space, start: start, end: end}
@@ -103,7 +107,7 @@ func (s *segments) orderNow(id partID, v *view, req *coprocessor.Request, keys [
 	if p == nil {
 		p = s.add(id)
 	}
-	s.learn(id.space, keys, false)
+	s.recordColumns(id.space, keys, false)
 	present := s.store.Segments(start, end)
 	if len(present) > 0 {
 		only := present[0]
@@ -119,7 +123,7 @@ func (s *segments) orderNow(id partID, v *view, req *coprocessor.Request, keys [
 	return o, true
 }
 
-// isWorthwhile tells whether ranges have as many rows as an order that was made needs; else it is withdrawn.
+// isWorthwhile reports whether ranges contain at least the given number of rows. If not, it withdraws the part's pending order.
 func (s *segments) isWorthwhile(id partID, v *view, ranges []*coprocessor.KeyRange, rows int64) (bool, error) {
 	many, err := v.hasRows(ranges, rows)
 	if err != nil || !many {
@@ -128,26 +132,29 @@ func (s *segments) isWorthwhile(id partID, v *view, ranges []*coprocessor.KeyRan
 	return many, err
 }
 
-// buildNow carries out an order. Where that fails, the rows are read as ever. A timestamp above the horizon may be one that has not been handed out yet:
-// then the request cannot read the segment, but those after it can.
-func (s *segments) buildNow(ctx context.Context, id partID, order buildOrder, horizon uint64, run func(context.Context, partID, buildOrder) error) error {
+// buildNow executes an order synchronously. A failed build is not an error, because the request falls back to a row scan. A
+// timestamp above horizon may not have been allocated yet. In that case the segment is built at a new timestamp: this request may
+// be unable to read it, but later ones can.
+func (s *segments) buildNow(
+	ctx context.Context, id partID, order buildOrder, horizon uint64, run func(context.Context, partID, buildOrder) error,
+) error {
 	if order.addsTo > horizon {
 		if now, err := s.e.opts.TS(ctx); err != nil || order.addsTo > now {
 			order.addsTo = 0
 		}
 	}
-	_ = run(ctx, id, order) // which is noted and logged
+	_ = run(ctx, id, order) // run records and logs its error
 	return ctx.Err()
 }
 
-// withdraw ends an order that is not worth a build.
+// withdraw cancels the pending order of a part before its build has started.
 func (s *segments) withdraw(id partID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.parts[id].pending = false
 }
 
-// hasRows tells whether ranges have n rows.
+// hasRows reports whether ranges contain at least n rows.
 func (v *view) hasRows(ranges []*coprocessor.KeyRange, n int64) (_ bool, err error) {
 	reader := newRangeReader(v.snap, ranges, 0, v.opts)
 	defer func() { err = errors.Join(err, reader.close()) }()

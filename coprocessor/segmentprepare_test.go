@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/storage/columnar"
 )
 
-// An analysis of many rows builds their columns first and reads these, and so does the query that comes next.
+// ANALYZE of a large table builds its columns first and reads them. The next query reads them too.
 func TestAnalyzeBuildsColumns(t *testing.T) {
 	const rows = 10_000
 	c := newColumnTable(t, rows, 5000)
@@ -19,7 +19,7 @@ func TestAnalyzeBuildsColumns(t *testing.T) {
 	st := c.cop.Columns()
 	require.Equal(t, 1, st.Segments)
 	require.EqualValues(t, 2*rows, st.RowsFromColumns+st.RowsFromRows)
-	require.Less(t, st.RowsFromRows, uint64(2*columnar.MarkRows), "those around the end of the analyzed range")
+	require.Less(t, st.RowsFromRows, uint64(2*columnar.MarkRows), "only the ends of the range are read as rows")
 }
 
 func TestAnalyzeOfFewRowsBuildsNone(t *testing.T) {
@@ -31,7 +31,7 @@ func TestAnalyzeOfFewRowsBuildsNone(t *testing.T) {
 	require.Zero(t, c.cop.Columns().Segments)
 }
 
-// A query that has to read all rows of a large table makes columns of them first, and finds those that others have made. Each gives what it gives of rows.
+// A full scan of a large table builds its columns first, and the next scan reuses them. Both return the result of a row scan.
 func TestScanBuildsColumns(t *testing.T) {
 	const rows = 33_000
 	c := newColumnTable(t, rows, 5000)
@@ -41,8 +41,9 @@ func TestScanBuildsColumns(t *testing.T) {
 		require.EqualValues(t, 1, st.Built)
 		require.Zero(t, st.RowsFromRows)
 	}
-	limited := scan(false, where(tipb.ScalarFuncSig_GEInt, 100), &tipb.Executor{Tp: tipb.ExecType_TypeLimit, Limit: &tipb.Limit{Limit: 3}})
+	limited := scan(false, where(tipb.ScalarFuncSig_GEInt, 100),
+		&tipb.Executor{Tp: tipb.ExecType_TypeLimit, Limit: &tipb.Limit{Limit: 3}})
 	few := newColumnTable(t, rows, 5000)
 	few.answer(few.cop, limited, few.ts)
-	require.Zero(t, few.cop.Columns().Built, "a query that ends early does not read all rows for that")
+	require.Zero(t, few.cop.Columns().Built, "a scan with a LIMIT must not build columns first")
 }

@@ -10,11 +10,15 @@ import (
 	"github.com/scree-db/scree/storage/columnar"
 )
 
-// topBlocks are the blocks that a TopN above a scan has a use for. Once it has as many rows as it wants, whole blocks are beyond the last of these. The zero
-// value wants all.
+// topBlocks implements top-N block skipping (optimization.TopNBlockSkipping). Once a TopN has N rows, the scan below it skips each
+// block whose zone map lies entirely beyond the TopN's threshold.
+//
+//	TopN[ORDER BY c](scan)  =>  TopN[ORDER BY c](scan of the blocks whose [min, max] of c reaches the threshold)
+//
+// Precondition: the first ORDER BY item is a column of the scan for which canSkipBlocks holds. The zero value skips nothing.
 type topBlocks struct {
 	col int
-	top *executor.TopRows // nil: nobody has told
+	top *executor.TopRows // nil if no TopN has registered
 }
 
 var (
@@ -24,20 +28,20 @@ var (
 
 // Top implements executor.TopScan.
 func (s *columnScan) Top(col int, top *executor.TopRows) {
-	if s.x.Enabled(optimization.TopNBlockSkipping) && s.mayPassOver(col) {
+	if s.x.Enabled(optimization.TopNBlockSkipping) && s.canSkipBlocks(col) {
 		s.top = topBlocks{col, top}
 	}
 }
 
 // Top implements executor.TopScan.
 func (s *morselScan) Top(col int, top *executor.TopRows) {
-	if s.x.Enabled(optimization.TopNBlockSkipping) && s.crew.run.columns[0].mayPassOver(col) {
+	if s.x.Enabled(optimization.TopNBlockSkipping) && s.parallel.run.columns[0].canSkipBlocks(col) {
 		s.top = topBlocks{col, top}
 	}
 }
 
-// first is the best place that a row of a block can have in the order.
-func (t topBlocks) first(b *columnar.Block) uint64 {
+// minPrefix returns the smallest sort-key prefix that a row of b can have.
+func (t topBlocks) minPrefix(b *columnar.Block) uint64 {
 	zone := b.Zone(t.col)
 	switch {
 	case !zone.Bounded:
@@ -50,16 +54,16 @@ func (t topBlocks) first(b *columnar.Block) uint64 {
 	return 0
 }
 
-// sort puts the blocks first that may have the first rows.
+// sort orders blocks by minPrefix, so that the threshold drops early.
 func (t topBlocks) sort(blocks []*columnar.Block) {
 	if t.top != nil {
-		slices.SortStableFunc(blocks, func(a, b *columnar.Block) int { return cmp.Compare(t.first(a), t.first(b)) })
+		slices.SortStableFunc(blocks, func(a, b *columnar.Block) int { return cmp.Compare(t.minPrefix(a), t.minPrefix(b)) })
 	}
 }
 
-// skips tells whether the batch may do without a block, and counts it then.
+// skips reports whether block lies beyond the threshold, and if so counts its rows as skipped.
 func (b *blockBatch) skips(block *columnar.Block) bool {
-	if b.top.top == nil || b.top.top.Wants(b.top.first(block)) {
+	if b.top.top == nil || b.top.top.Wants(b.top.minPrefix(block)) {
 		return false
 	}
 	b.usage.Record(optimization.TopNBlockSkipping)

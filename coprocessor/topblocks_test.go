@@ -10,8 +10,8 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// A TopN reads the blocks of columns that may have its rows, and those between them that have changed; it gives what it gives of rows.
-func TestColumnsOfFirstRows(t *testing.T) {
+// A TopN reads only the blocks that may contain its rows, and the changed rows between blocks. It returns the result of a row scan.
+func TestTopNSkipsBlocks(t *testing.T) {
 	const rows = 40 * column.BatchSize
 	c := newColumnTable(t, rows, 5000)
 	c.warm(scan(false))
@@ -20,7 +20,8 @@ func TestColumnsOfFirstRows(t *testing.T) {
 		dag := scan(false)
 		dag.Executors[0].TblScan.KeepOrder = &keepOrder
 		if len(conditions) > 0 {
-			dag.Executors = append(dag.Executors, &tipb.Executor{Tp: tipb.ExecType_TypeSelection, Selection: &tipb.Selection{Conditions: conditions}})
+			selection := &tipb.Selection{Conditions: conditions}
+			dag.Executors = append(dag.Executors, &tipb.Executor{Tp: tipb.ExecType_TypeSelection, Selection: selection})
 		}
 		top := &tipb.TopN{Limit: 10, OrderBy: []*tipb.ByItem{{Expr: columnRef(1), Desc: desc}}}
 		dag.Executors = append(dag.Executors, &tipb.Executor{Tp: tipb.ExecType_TypeTopN, TopN: top})
@@ -34,13 +35,14 @@ func TestColumnsOfFirstRows(t *testing.T) {
 		}
 		return c.cop.Columns().RowsSkipped - before
 	}
-	const most = 30 * column.BatchSize // each goroutine reads a block before it knows
+	const most = 30 * column.BatchSize // each worker reads a block before it has a threshold
 	require.Greater(t, first(false, true), uint64(most))
 	require.Greater(t, first(false, false), uint64(most))
 	require.Greater(t, first(true, false), uint64(most))
-	require.Zero(t, first(true, true), "the last blocks have the first rows")
+	require.Zero(t, first(true, true), "in key order, the top rows of a descending sort come last")
 	plain := function(tipb.ScalarFuncSig_LTInt, intType, columnRef(1), intConst(10*rows))
 	require.Greater(t, first(true, false, plain), uint64(most))
-	mayFail := function(tipb.ScalarFuncSig_LTInt, intType, function(tipb.ScalarFuncSig_PlusInt, intType, columnRef(1), intConst(1)), intConst(10*rows))
+	mayFail := function(tipb.ScalarFuncSig_LTInt, intType,
+		function(tipb.ScalarFuncSig_PlusInt, intType, columnRef(1), intConst(1)), intConst(10*rows))
 	require.Zero(t, first(true, false, mayFail))
 }

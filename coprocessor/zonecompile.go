@@ -231,7 +231,7 @@ var nullsType = &tipb.FieldType{Tp: column.TypeLongLong, Flen: 20}
 
 // bound is a reference to an input.
 func (c *zoneCompiler) bound(in zoneInput, ft *tipb.FieldType) *tipb.Expr {
-	if isLocal(ft, c.loc) {
+	if dependsOnTimeZone(ft, c.loc) {
 		in.loc = c.loc
 	}
 	at := len(c.z.inputs)

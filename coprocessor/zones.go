@@ -89,7 +89,7 @@ func (z *zoneFilter) keep(blocks []*columnar.Block) ([]*columnar.Block, error) {
 		return blocks, nil
 	}
 	for _, j := range z.joined {
-		blocks = slices.DeleteFunc(slices.Clone(blocks), func(b *columnar.Block) bool { return !j.meets(b) })
+		blocks = slices.DeleteFunc(slices.Clone(blocks), func(b *columnar.Block) bool { return !j.mayMatch(b) })
 	}
 	if z.filter == nil {
 		return blocks, nil

@@ -16,7 +16,7 @@ import (
 	"github.com/scree-db/scree/executor"
 )
 
-// grouped counts and adds up arg of a table's rows, for each text or for all.
+// grouped returns a plan that computes COUNT(arg) and SUM(arg), grouped by the text column if byText is set.
 func grouped(byText bool, arg *tipb.Expr, above ...*tipb.Executor) *tipb.DAGRequest {
 	a := &tipb.Aggregation{AggFunc: []*tipb.Expr{
 		{Tp: tipb.ExprType_Count, FieldType: intType, Children: []*tipb.Expr{arg}},
@@ -32,7 +32,7 @@ func grouped(byText bool, arg *tipb.Expr, above ...*tipb.Executor) *tipb.DAGRequ
 	return dag
 }
 
-// totals puts together what an endpoint gives for a group.
+// totals runs dag and merges the partial counts and sums of each group.
 func (c *columnTable) totals(cop *coprocessor.Endpoint, dag *tipb.DAGRequest) map[string][2]int64 {
 	c.Helper()
 	out := map[string][2]int64{}
@@ -40,7 +40,7 @@ func (c *columnTable) totals(cop *coprocessor.Endpoint, dag *tipb.DAGRequest) ma
 		cells := strings.SplitN(line, " ", 3)
 		count, err := strconv.ParseInt(cells[0], 10, 64)
 		require.NoError(c, err)
-		if count == 0 { // what a goroutine puts out that found no rows
+		if count == 0 { // the result of a worker that read no rows
 			continue
 		}
 		sum, err := strconv.ParseInt(cells[1], 10, 64)
@@ -51,8 +51,8 @@ func (c *columnTable) totals(cop *coprocessor.Endpoint, dag *tipb.DAGRequest) ma
 	return out
 }
 
-// Several goroutines aggregate one region's columns, and the rows between them; their parts together are the answer.
-func TestCrew(t *testing.T) {
+// Several workers aggregate the blocks of one region and the changed rows between them. Their merged results equal a row scan's.
+func TestParallelScanAggregates(t *testing.T) {
 	const rows = 40*column.BatchSize + 100
 	c := newColumnTable(t, rows, 5000)
 	c.warm(scan(false))
@@ -69,8 +69,9 @@ func TestCrew(t *testing.T) {
 	}
 }
 
-// Where the order does not matter, several goroutines give a region's rows, or the first ones of each; where it does, they come in order.
-func TestCrewRows(t *testing.T) {
+// A parallel scan returns all rows, or each worker's top N, if order does not matter. A scan that keeps order returns them in
+// order.
+func TestParallelScanReturnsRows(t *testing.T) {
 	const rows = 40*column.BatchSize + 100
 	c := newColumnTable(t, rows, 5000)
 	c.warm(scan(false))
@@ -91,8 +92,8 @@ func TestCrewRows(t *testing.T) {
 	}
 }
 
-// An error in one of them is the request's.
-func TestCrewFails(t *testing.T) {
+// An error in a worker fails the request.
+func TestParallelScanReportsWorkerError(t *testing.T) {
 	const rows = 40 * column.BatchSize
 	c := newColumnTable(t, rows, 5000)
 	c.warm(scan(false))

@@ -18,11 +18,19 @@ import (
 	"github.com/scree-db/scree/storage/columnar"
 )
 
-// crew runs one request on several processors. Its blocks of columns wait in a queue. The request's own goroutine takes from it, and
-// whenever a slot is free that no other request waits for, so does a helper: a goroutine with operators of its own, made of the same
-// plan, whose rows or partial aggregates go out beside the others, as if they were another region's. A helper that others wait for puts out what
-// it has and ends; what is left in the queue is the others' then.
-type crew struct {
+// parallelScan implements morsel-driven parallelism within one request (optimization.ParallelScan).
+//
+//	queue of blocks -> columnScan -> plan -> sink    (the request's goroutine)
+//	                -> morselScan -> plan -> sink    (each worker)
+//
+// See dagRun.canParallelize for the precondition. The request's goroutine reads blocks from the queue, and starts a worker whenever
+// a slot is free and no request is waiting for it. A worker runs its own operator tree for the same plan. It emits rows or partial
+// aggregates as if they came from another region. When requests are waiting for a slot, a worker emits its results and exits, and
+// leaves the queue to the remaining goroutines.
+//
+// The dagRun owns the struct. mu guards the fields below it, which finish reads after all workers have exited. Each block goes to
+// exactly one goroutine. The first error of a worker cancels the others.
+type parallelScan struct {
 	run    *dagRun
 	out    *output
 	ctx    context.Context
@@ -31,25 +39,28 @@ type crew struct {
 
 	mu      sync.Mutex
 	blocks  []*columnar.Block
-	helpers int // at work
+	workers int // currently running
 	usage   optimization.Usage
 	err     error
-	counts  columnCounts    // of helpers that are done
-	envs    []*executor.Env // theirs
+	counts  columnCounts    // summed over finished workers
+	envs    []*executor.Env // of finished workers
 }
 
 const (
-	// morselBlocks is how many blocks are taken at a time: neighbours, as their rows are often of the same groups.
+	// morselBlocks is the number of blocks in a morsel. They are adjacent, because adjacent rows often belong to the same groups.
 	morselBlocks = 8
-	// helpBlocks is how many have to be left for a helper to be worth its start.
-	helpBlocks = 16
+	// workerBlocksMin is the minimum number of queued blocks that justifies starting a worker.
+	workerBlocksMin = 16
 )
 
-func (c *crew) helpThreshold() int { return expr.Threshold(c.run.env.Expr, helpBlocks, 2) }
+func (c *parallelScan) workerThreshold() int {
+	return expr.Threshold(c.run.env.Expr, workerBlocksMin, 2)
+}
 
-// mayShare tells plans that are right over any part of a region's rows: what a single scan gives in no particular order, perhaps joined with
-// rows that come with the request, and the partial aggregates or first rows of that.
-func (r *dagRun) mayShare() bool {
+// canParallelize reports whether the plan is correct when it runs separately on arbitrary subsets of the region's rows. The client
+// must merge results. The plan must have a single table scan, optionally below selections, projections and joins with a broadcast
+// build side. Unless an aggregation or a TopN is at the root, the scan must not keep order.
+func (r *dagRun) canParallelize() bool {
 	if !r.merges() || r.slot == nil || r.scans != 1 || len(r.columns) == 0 || len(r.dag.IntermediateOutputChannels) > 0 {
 		return false
 	}
@@ -59,7 +70,7 @@ func (r *dagRun) mayShare() bool {
 		e, ordered = e.Aggregation.Child, false
 	case e.Tp == tipb.ExecType_TypeTopN && len(e.TopN.PartitionBy) == 0:
 		e = e.TopN.Child
-	case r.tracks(): // what has been read so far would not be one range
+	case r.tracks(): // the rows scanned so far would not form one key range
 		return false
 	}
 	for {
@@ -72,7 +83,7 @@ func (r *dagRun) mayShare() bool {
 		case tipb.ExecType_TypeProjection:
 			e = e.Projection.Child
 		case tipb.ExecType_TypeJoin:
-			// Of the side that is hashed, rows are put out once at most.
+			// Every worker joins with the whole build side, so the join must not emit build rows on their own.
 			j := e.Join
 			keepsRight := j.JoinType == tipb.JoinType_TypeRightOuterJoin
 			if j.InnerIdx != 1 || keepsRight || len(j.Children) != 2 {
@@ -85,27 +96,28 @@ func (r *dagRun) mayShare() bool {
 	}
 }
 
-// newCrew prepares for help with a plan that may have it.
-func (r *dagRun) newCrew(ctx context.Context) {
-	if !r.env.Expr.Enabled(optimization.ParallelScan) || !r.mayShare() {
+// initParallelScan prepares a parallel scan if the plan allows one. It serializes calls of a sink that is not safe for concurrent
+// use.
+func (r *dagRun) initParallelScan(ctx context.Context) {
+	if !r.env.Expr.Enabled(optimization.ParallelScan) || !r.canParallelize() {
 		return
 	}
-	r.crew = &crew{run: r}
+	r.crew = &parallelScan{run: r}
 	r.crew.ctx, r.crew.cancel = context.WithCancel(ctx)
 	if r.sink.shared {
 		return
 	}
-	one, sink, take := new(sync.Mutex), *r.sink, r.sink.take
+	mu, sink, send := new(sync.Mutex), *r.sink, r.sink.take
 	sink.take = func(b executor.Batch, scanned *coprocessor.KeyRange) error {
-		one.Lock()
-		defer one.Unlock()
-		return take(b, scanned)
+		mu.Lock()
+		defer mu.Unlock()
+		return send(b, scanned)
 	}
 	r.sink = &sink
 }
 
-// share leaves the blocks that a scan is to read to the crew, if there is one and they are many.
-func (s *columnScan) share() {
+// shareBlocks moves the scan's blocks to the queue of the parallel scan, if there is one and the blocks are numerous enough.
+func (s *columnScan) shareBlocks() {
 	c := s.run.crew
 	if c == nil {
 		return
@@ -119,7 +131,7 @@ func (s *columnScan) share() {
 			blocks = append(blocks, p.block)
 		}
 	}
-	if len(blocks) >= c.helpThreshold() {
+	if len(blocks) >= c.workerThreshold() {
 		s.top.sort(blocks)
 		s.pieces = rows
 		c.mu.Lock()
@@ -128,17 +140,18 @@ func (s *columnScan) share() {
 	}
 }
 
-// refill takes some of them back; there may be none.
+// refill moves the next morsel, if any, from the queue to the scan.
 func (s *columnScan) refill() error {
-	blocks, err := s.run.crew.take(true)
+	blocks, err := s.run.crew.nextMorsel(true)
 	for _, b := range blocks {
 		s.pieces = append(s.pieces, piece{block: b})
 	}
 	return err
 }
 
-// take returns the next blocks; none are left if there are none. The request's own goroutine also looks for help.
-func (c *crew) take(own bool) ([]*columnar.Block, error) {
+// nextMorsel removes the next blocks from the queue and returns them. An empty result means that the queue is empty. With
+// mayStartWorker, which only the request's goroutine sets, it also tries to start a worker.
+func (c *parallelScan) nextMorsel(mayStartWorker bool) ([]*columnar.Block, error) {
 	if c == nil {
 		return nil, nil
 	}
@@ -148,53 +161,53 @@ func (c *crew) take(own bool) ([]*columnar.Block, error) {
 		return nil, c.err
 	}
 	n := min(expr.Threshold(c.run.env.Expr, morselBlocks, 1), len(c.blocks))
-	taken := c.blocks[:n:n]
+	morsel := c.blocks[:n:n]
 	c.blocks = c.blocks[n:]
-	if own && len(c.blocks) >= c.helpThreshold() {
-		c.hire()
+	if mayStartWorker && len(c.blocks) >= c.workerThreshold() {
+		c.startWorker()
 	}
-	return taken, nil
+	return morsel, nil
 }
 
-// hire starts a helper if there is a slot for it.
-func (c *crew) hire() {
+// startWorker starts a worker if a slot is free. The caller holds mu.
+func (c *parallelScan) startWorker() {
 	if t := c.run.slot.spare(); t != nil {
-		c.helpers++
+		c.workers++
 		c.usage.Record(optimization.ParallelScan)
-		c.done.Go(func() { c.help(t) })
+		c.done.Go(func() { c.runWorker(t) })
 	}
 }
 
-func (c *crew) help(t *slot) {
-	err := c.work(t)
+func (c *parallelScan) runWorker(t *slot) {
+	err := c.runPlan(t)
 	t.give()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.helpers--; err != nil && c.err == nil {
+	if c.workers--; err != nil && c.err == nil {
 		c.err = err
 		c.cancel()
 	}
 }
 
-// work runs the plan over blocks of the queue.
-func (c *crew) work(t *slot) (err error) {
+// runPlan builds a worker's operator tree and runs it over blocks from the queue.
+func (c *parallelScan) runPlan(t *slot) (err error) {
 	r := c.run
 	defer func() {
-		if p := recover(); p != nil { // as for a request
+		if p := recover(); p != nil { // fail the request, not the process
 			r.e.opts.Logger.Error("coprocessor request panicked", "panic", p, "stack", string(debug.Stack()))
 			err = fmt.Errorf("internal error: %v", p)
 		}
 	}()
 	env, x := *r.env, *r.env.Expr
-	env.Help = nil // the slot that it asks is the request's own
+	env.Help = nil // Help uses the request's own slot, which a worker must not touch
 	x.Warnings = &expr.Warnings{Limit: x.Warnings.Limit}
 	env.Expr = &x
 	if env.Stats != nil {
 		env.Stats = executor.NewStats(r.e.opts.Now)
 	}
 	fields := r.columns[0].Fields()
-	scan := &morselScan{blockBatch: newBlockBatch(fields, &x), crew: c, slot: t}
-	scan.ends = r.columns[0].ends
+	scan := &morselScan{blockBatch: newBlockBatch(fields, &x), parallel: c, slot: t}
+	scan.minMaxOnly = r.columns[0].minMaxOnly
 	leaf := func(*tipb.Executor) (executor.Operator, error) { return scan, nil }
 	op, err := executor.BuildOutput(r.root, r.offsets, executor.WithGiven(slices.Concat(r.given, r.received), leaf), &env)
 	if err != nil {
@@ -206,7 +219,7 @@ func (c *crew) work(t *slot) (err error) {
 	for {
 		b, err := op.Next(c.ctx)
 		if errors.Is(err, io.EOF) {
-			c.note(&env, scan.counts)
+			c.recordWorker(&env, scan.counts)
 			return out.flush(c.ctx)
 		}
 		if err != nil {
@@ -218,8 +231,8 @@ func (c *crew) work(t *slot) (err error) {
 	}
 }
 
-// note adds up what a helper has done.
-func (c *crew) note(env *executor.Env, counts columnCounts) {
+// recordWorker adds the statistics and warnings of a finished worker.
+func (c *parallelScan) recordWorker(env *executor.Env, counts columnCounts) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.counts.rows += counts.rows
@@ -228,8 +241,9 @@ func (c *crew) note(env *executor.Env, counts columnCounts) {
 	c.envs = append(c.envs, env)
 }
 
-// finish waits for the helpers after the request's own operators have ended. Nobody waits for one that waits for a slot.
-func (c *crew) finish() error {
+// finish waits for the workers after the request's own operators have ended, and merges their statistics and warnings. It releases
+// the request's slot first, because a worker may be waiting for one.
+func (c *parallelScan) finish() error {
 	if c == nil {
 		return nil
 	}
@@ -246,20 +260,20 @@ func (c *crew) finish() error {
 	return c.err
 }
 
-// stop ends the helpers.
-func (c *crew) stop() {
+// stop cancels the workers and waits for them.
+func (c *parallelScan) stop() {
 	if c != nil {
 		c.cancel()
 		c.done.Wait()
 	}
 }
 
-// morselScan is the scan of a helper.
+// morselScan is the scan of a worker. It reads morsels from the queue, and ends early if requests are waiting for a slot.
 type morselScan struct {
 	blockBatch
-	crew   *crew
-	slot   *slot
-	blocks []*columnar.Block // taken
+	parallel *parallelScan
+	slot     *slot
+	blocks   []*columnar.Block // the rest of the current morsel
 }
 
 var _ executor.Scan = (*morselScan)(nil)
@@ -278,7 +292,7 @@ func (s *morselScan) NextRows(ctx context.Context) (executor.Batch, error) {
 				return executor.Batch{}, io.EOF
 			}
 			var err error
-			if s.blocks, err = s.crew.take(false); err != nil {
+			if s.blocks, err = s.parallel.nextMorsel(false); err != nil {
 				return executor.Batch{}, err
 			}
 			if len(s.blocks) == 0 {

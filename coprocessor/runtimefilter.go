@@ -13,10 +13,13 @@ import (
 
 var _ executor.Narrower = (*columnScan)(nil)
 
-// Narrow implements executor.Narrower: blocks that have none of the keys between their bounds are passed over, unless the selection above
-// the scan has conditions that could fail on their rows.
+// Narrow implements executor.Narrower. It applies a join's runtime filter to zone maps (optimization.ZoneMaps).
+//
+//	HashJoin(scan, build)  =>  HashJoin(scan of the blocks whose [min, max] may contain a build key, build)
+//
+// See canSkipBlocks for the precondition.
 func (s *columnScan) Narrow(col int, keys *executor.KeySet) {
-	if !s.x.Enabled(optimization.ZoneMaps) || !s.mayPassOver(col) {
+	if !s.x.Enabled(optimization.ZoneMaps) || !s.canSkipBlocks(col) {
 		return
 	}
 	if s.zones == nil {
@@ -25,10 +28,10 @@ func (s *columnScan) Narrow(col int, keys *executor.KeySet) {
 	s.zones.joined = append(s.zones.joined, joinedColumn{col, keys})
 }
 
-// mayPassOver tells whether blocks may be left out for their bounds of a column: not if the selection above has conditions that could fail on
-// their rows.
-func (s *columnScan) mayPassOver(col int) bool {
-	if isLocal(s.Fields()[col], s.run.env.Expr.Location) {
+// canSkipBlocks reports whether blocks may be skipped by their zone map for col. The column must not need time zone conversion. A
+// selection above the scan must have no condition that can fail, because skipping rows would hide its error.
+func (s *columnScan) canSkipBlocks(col int) bool {
+	if dependsOnTimeZone(s.Fields()[col], s.run.env.Expr.Location) {
 		return false
 	}
 	above := parentOf(s.run.root, s.scan)
@@ -36,8 +39,8 @@ func (s *columnScan) mayPassOver(col int) bool {
 		!slices.ContainsFunc(conjuncts(above.Selection.GetConditions(), zoneDepthMax), func(e *tipb.Expr) bool { return !isPlain(e) })
 }
 
-// meets tells whether a block may have rows with one of the keys. A NULL is none.
-func (j joinedColumn) meets(b *columnar.Block) bool {
+// mayMatch reports whether b may contain one of the join keys. NULL matches no key.
+func (j joinedColumn) mayMatch(b *columnar.Block) bool {
 	zone := b.Zone(j.col)
 	switch {
 	case zone.Nulls == zone.Rows:

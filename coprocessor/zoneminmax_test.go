@@ -7,11 +7,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The least and greatest values come from the bounds of blocks where these have not changed, and are those of the rows.
-func TestEndsOfBlocks(t *testing.T) {
+// MIN and MAX come from the zone maps of unchanged blocks, and equal the result of a row scan.
+func TestMinMaxFromZoneMaps(t *testing.T) {
 	const rows = 20_000
 	c := newColumnTable(t, rows, 5000)
-	ends := func() *tipb.DAGRequest {
+	minMax := func() *tipb.DAGRequest {
 		dag := scan(false, &tipb.Executor{Tp: tipb.ExecType_TypeAggregation, Aggregation: &tipb.Aggregation{AggFunc: []*tipb.Expr{
 			{Tp: tipb.ExprType_Min, FieldType: intType, Children: []*tipb.Expr{columnRef(1)}},
 			{Tp: tipb.ExprType_Max, FieldType: intType, Children: []*tipb.Expr{columnRef(1)}},
@@ -20,11 +20,11 @@ func TestEndsOfBlocks(t *testing.T) {
 		dag.OutputOffsets = []uint32{0, 1}
 		return dag
 	}
-	c.warm(ends())
+	c.warm(minMax())
 	before := c.cop.Columns()
-	require.Equal(t, "0 199990 \n", c.answer(c.cop, ends(), c.ts))
+	require.Equal(t, "0 199990 \n", c.answer(c.cop, minMax(), c.ts))
 	require.EqualValues(t, rows, c.cop.Columns().RowsSkipped-before.RowsSkipped)
 
 	c.insert(30_000, 30_001)
-	require.Equal(t, c.answer(c.rows, ends(), c.ts), c.answer(c.cop, ends(), c.ts))
+	require.Equal(t, c.answer(c.rows, minMax(), c.ts), c.answer(c.cop, minMax(), c.ts))
 }

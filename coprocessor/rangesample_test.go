@@ -13,7 +13,7 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// keySizes is a snapshot of keys with as many bytes each, of which only the amount is known.
+// keySizes is a fake snapshot that only estimates sizes. Each key has bytesOfKey bytes.
 type keySizes struct {
 	storage.Snapshot
 	keys []string // encoded, ascending
@@ -27,8 +27,8 @@ func (k keySizes) ApproximateBytes(_ storage.CF, start, end []byte) (uint64, err
 	return uint64(max(to-from, 0)) * bytesOfKey, nil
 }
 
-// Pieces have the share of the data that was asked for and come from everywhere, however the keys are spread: evenly, in a few clusters, or far apart.
-func TestPieces(t *testing.T) {
+// A sample has about the requested fraction of the data and covers the whole range, for dense, clustered and random keys.
+func TestRangeSampleIsEvenlySpread(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	const rows = 200_000
 	for name, handle := range map[string]func(i int) int64{
@@ -44,7 +44,7 @@ func TestPieces(t *testing.T) {
 			slices.Sort(snap.keys)
 			all := tablekey.RecordRange(5)
 			const part = 0.1
-			p, err := choosePieces(snap, []*coprocessor.KeyRange{{Start: all.Start, End: all.End}}, part)
+			p, err := sampleRanges(snap, []*coprocessor.KeyRange{{Start: all.Start, End: all.End}}, part)
 			require.NoError(t, err)
 			require.EqualValues(t, rows*bytesOfKey, p.all)
 			require.InEpsilon(t, part*float64(p.all), p.read, 0.5)
@@ -56,7 +56,7 @@ func TestPieces(t *testing.T) {
 				read += uint64(to-from) * bytesOfKey
 				tenths[from*10/rows] = true
 			}
-			require.Equal(t, read, p.read, "they do not overlap, and are as large as they were taken to be")
+			require.Equal(t, read, p.read, "sampled ranges must have the reported size")
 			require.Len(t, tenths, 10)
 			halves := p.halves()
 			require.Len(t, halves, 2)
@@ -65,14 +65,14 @@ func TestPieces(t *testing.T) {
 	}
 }
 
-// What is small is read as a whole.
-func TestPiecesOfLittle(t *testing.T) {
+// A small range is read completely.
+func TestSmallRangeIsNotSampled(t *testing.T) {
 	snap := keySizes{keys: []string{string(memcmp.AppendBytes(nil, memcmp.AppendInt64(tablekey.RecordPrefix(5), 1)))}}
 	all := tablekey.RecordRange(5)
 	ranges := []*coprocessor.KeyRange{{Start: all.Start, End: all.End}}
-	p, err := choosePieces(snap, ranges, 0.01)
+	p, err := sampleRanges(snap, ranges, 0.01)
 	require.NoError(t, err)
 	require.Equal(t, ranges, p.ranges)
 	require.Len(t, p.halves(), 1)
-	require.EqualValues(t, 1, p.times())
+	require.EqualValues(t, 1, p.scaleFactor())
 }

@@ -12,8 +12,12 @@ import (
 	"github.com/scree-db/scree/storage/columnar"
 )
 
-// readsEnds tells scans whose rows are asked for the least and greatest values of columns alone: the bounds that a block has of them do instead of its rows.
-func (r *dagRun) readsEnds(scan *tipb.Executor) bool {
+// needsOnlyMinMax reports whether the aggregation above scan can be answered from zone maps (optimization.ZoneMapMinMax).
+//
+//	Agg[MIN(a), MAX(b)](scan)  =>  Agg[MIN(a), MAX(b)](the minimum and the maximum of each block)
+//
+// Precondition: the aggregation is directly above the scan, has no GROUP BY, and has only MIN and MAX of plain columns.
+func (r *dagRun) needsOnlyMinMax(scan *tipb.Executor) bool {
 	if !r.env.Expr.Enabled(optimization.ZoneMapMinMax) {
 		return false
 	}
@@ -22,24 +26,26 @@ func (r *dagRun) readsEnds(scan *tipb.Executor) bool {
 		return false
 	}
 	return !slices.ContainsFunc(above.Aggregation.AggFunc, func(f *tipb.Expr) bool {
-		return f.Tp != tipb.ExprType_Min && f.Tp != tipb.ExprType_Max || agg.Merges(f) || len(f.Children) != 1 || f.Children[0].Tp != tipb.ExprType_ColumnRef
+		return f.Tp != tipb.ExprType_Min && f.Tp != tipb.ExprType_Max || agg.Merges(f) ||
+			len(f.Children) != 1 || f.Children[0].Tp != tipb.ExprType_ColumnRef
 	})
 }
 
-// hasExactBounds tells columns whose order is that of the numbers that zones have.
+// hasExactBounds reports whether a column of type ft sorts like the integers that its zone maps store.
 func hasExactBounds(ft *tipb.FieldType) bool {
 	switch ft.Tp {
-	case column.TypeTiny, column.TypeShort, column.TypeInt24, column.TypeLong, column.TypeLongLong, column.TypeDecimal, column.TypeDate, column.TypeDatetime:
+	case column.TypeTiny, column.TypeShort, column.TypeInt24, column.TypeLong, column.TypeLongLong,
+		column.TypeDecimal, column.TypeDate, column.TypeDatetime:
 		kind := column.KindOf(ft)
 		return kind == column.Int64 || kind == column.Uint64 || kind == column.Decimal64
 	}
 	return false
 }
 
-// openEnds makes a batch of two rows, with the least value of each column and the greatest. It is false where the block stands for some of its rows only,
-// or a column's bounds are not known.
-func (b *blockBatch) openEnds(block *columnar.Block) (out executor.Batch, ok bool) {
-	if from, to := block.Part(); !b.ends || to-from < block.Rows() {
+// openMinMax returns a batch of two rows: the minimum and the maximum of each column. ok is false if the fast path does not apply,
+// if the scan covers only part of the block, or if a column has no exact bounds.
+func (b *blockBatch) openMinMax(block *columnar.Block) (out executor.Batch, ok bool) {
+	if from, to := block.Part(); !b.minMaxOnly || to-from < block.Rows() {
 		return out, false
 	}
 	for col, ft := range b.fields {
