@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// fixture is a directory with an authority and a server's certificate.
+// fixture is a directory with a certificate authority (CA) and a server certificate signed by it.
 type fixture struct {
 	dir   string
 	files Files
@@ -39,7 +39,7 @@ func newFixture(t *testing.T) *fixture {
 	return f
 }
 
-// connect makes one connection over a pipe and returns what the client sees of it.
+// connect runs a TLS handshake over a pipe and returns the client's connection state.
 func connect(server, client *tls.Config) (tls.ConnectionState, error) {
 	a, b := net.Pipe()
 	defer a.Close()
@@ -61,8 +61,8 @@ func connect(server, client *tls.Config) (tls.ConnectionState, error) {
 	return c.ConnectionState(), err
 }
 
-// TestVersions: TLS 1.3 and 1.2 with authenticated encryption are spoken, nothing else.
-func TestVersions(t *testing.T) {
+// Servers accept TLS 1.3, and TLS 1.2 with AEAD cipher suites. Other versions and suites fail, as does a wrong host name.
+func TestAcceptsOnlyModernTLS(t *testing.T) {
 	f := newFixture(t)
 	s, err := Open(f.files, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
@@ -73,24 +73,27 @@ func TestVersions(t *testing.T) {
 	}
 	state, err := connect(s.Config(), &tls.Config{RootCAs: f.roots, ServerName: "127.0.0.1", MaxVersion: tls.VersionTLS12})
 	require.NoError(t, err)
-	require.Contains(t, suites, state.CipherSuite)
+	require.Contains(t, aeadSuites, state.CipherSuite)
 	for _, cfg := range []*tls.Config{
 		{RootCAs: f.roots, ServerName: "other.example.com"},
 		{RootCAs: f.roots, ServerName: "127.0.0.1", MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11},
-		{RootCAs: f.roots, ServerName: "127.0.0.1", MaxVersion: tls.VersionTLS12, CipherSuites: []uint16{tls.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA}},
+		{
+			RootCAs: f.roots, ServerName: "127.0.0.1", MaxVersion: tls.VersionTLS12,
+			CipherSuites: []uint16{tls.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA},
+		},
 	} {
 		_, err := connect(s.Config(), cfg)
 		require.Error(t, err)
 	}
 }
 
-// TestReload: new connections get the certificate that is in the files, or the last whole one.
-func TestReload(t *testing.T) {
+// New connections use the certificate that is in the files, or the last valid one if the files cannot be loaded.
+func TestReloadsChangedFiles(t *testing.T) {
 	f := newFixture(t)
 	s, err := Open(f.files, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	now := time.Now()
-	s.now = func() time.Time { now = now.Add(lookEvery); return now }
+	s.now = func() time.Time { now = now.Add(checkInterval); return now }
 	serial := func() string {
 		state, err := connect(s.Config(), &tls.Config{RootCAs: f.roots, ServerName: "127.0.0.1"})
 		require.NoError(t, err)
@@ -100,7 +103,7 @@ func TestReload(t *testing.T) {
 	require.Equal(t, first, serial())
 	cert, key, err := f.ca.Make(f.dir, "next", []string{"127.0.0.1"}, time.Hour, now)
 	require.NoError(t, err)
-	require.NoError(t, os.Rename(cert, f.files.Cert)) // its key is still the old one
+	require.NoError(t, os.Rename(cert, f.files.Cert)) // the key file does not match yet
 	require.Equal(t, first, serial())
 	require.NoError(t, os.Rename(key, f.files.Key))
 	second := serial()
@@ -109,8 +112,8 @@ func TestReload(t *testing.T) {
 	require.Equal(t, second, serial())
 }
 
-// TestRefusals: files are not replaced, and what cannot serve is refused at the start.
-func TestRefusals(t *testing.T) {
+// Make does not overwrite files and creates keys with mode 0600. Open and OpenAuthority reject missing or invalid files.
+func TestRejectsExistingAndInvalidFiles(t *testing.T) {
 	f := newFixture(t)
 	_, _, err := f.ca.Make(f.dir, "server", nil, time.Hour, time.Now())
 	require.ErrorIs(t, err, os.ErrExist)
@@ -126,5 +129,5 @@ func TestRefusals(t *testing.T) {
 	}
 	require.NoError(t, os.Remove(filepath.Join(f.dir, authorityKey)))
 	_, _, err = OpenAuthority(f.dir, time.Hour, time.Now())
-	require.ErrorContains(t, err, "cannot sign without its key")
+	require.ErrorContains(t, err, "cannot read the private key of CA certificate")
 }

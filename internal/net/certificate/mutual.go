@@ -12,17 +12,17 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 )
 
-// Mutual is what the processes of a cluster prove themselves to each other with: both sides of a connection have a certificate of one
-// authority. A nil *Mutual speaks plain text.
+// Mutual is the mutual TLS configuration of connections between the processes of a cluster: both sides present a certificate signed
+// by the cluster's CA. A nil *Mutual means plaintext. It is safe for concurrent use.
 type Mutual struct{ source *Source }
 
-// OpenMutual reads the files, which have to be there all three. Without any it returns nil.
+// OpenMutual loads the CA certificate, the certificate and the key, all of which are required. It returns nil if none is set.
 func OpenMutual(files Files, log *slog.Logger) (*Mutual, error) {
 	if files == (Files{}) {
 		return nil, nil
 	}
 	if files.CA == "" || files.Cert == "" || files.Key == "" {
-		return nil, errors.New("TLS between processes needs a certificate, its key, and the certificate of their authority")
+		return nil, errors.New("TLS between processes requires a certificate, its key and the CA certificate")
 	}
 	s, err := Open(files, log)
 	if err != nil {
@@ -31,7 +31,7 @@ func OpenMutual(files Files, log *slog.Logger) (*Mutual, error) {
 	return &Mutual{s}, nil
 }
 
-// Files are those that the certificates come from.
+// Files returns the paths that the certificates are loaded from.
 func (m *Mutual) Files() Files {
 	if m == nil {
 		return Files{}
@@ -39,7 +39,7 @@ func (m *Mutual) Files() Files {
 	return m.source.files
 }
 
-// Name is the common name of this process's certificate.
+// Name returns the common name of this process's certificate.
 func (m *Mutual) Name() string {
 	if m == nil {
 		return ""
@@ -47,14 +47,14 @@ func (m *Mutual) Name() string {
 	return m.source.latest().Certificates[0].Leaf.Subject.CommonName
 }
 
-// Check looks at the files, and warns in the log if a certificate ends soon.
+// Check reloads the files if they have changed, and logs a warning if a certificate expires soon.
 func (m *Mutual) Check() {
 	if m != nil {
 		m.source.latest()
 	}
 }
 
-// Authorities are those that others are checked with; nil: there are none.
+// Authorities returns the CA certificates that peers are verified against, or nil for plaintext.
 func (m *Mutual) Authorities() *x509.CertPool {
 	if m == nil {
 		return nil
@@ -62,7 +62,7 @@ func (m *Mutual) Authorities() *x509.CertPool {
 	return m.source.latest().ClientCAs
 }
 
-// Scheme is http or https.
+// Scheme returns "https", or "http" for plaintext.
 func (m *Mutual) Scheme() string {
 	if m == nil {
 		return "http"
@@ -70,7 +70,7 @@ func (m *Mutual) Scheme() string {
 	return "https"
 }
 
-// Server is for HTTP servers; nil for plain text.
+// Server returns the configuration of HTTP servers, or nil for plaintext.
 func (m *Mutual) Server() *tls.Config {
 	if m == nil {
 		return nil
@@ -86,40 +86,43 @@ func (m *Mutual) Server() *tls.Config {
 	}
 }
 
-// Client is for a connection that is made now.
+// Client returns the configuration of one new client connection, or nil for plaintext. It does not follow later reloads.
 func (m *Mutual) Client() *tls.Config {
 	if m == nil {
 		return nil
 	}
 	cfg := m.source.latest()
-	return &tls.Config{MinVersion: tls.VersionTLS12, CipherSuites: suites, Certificates: cfg.Certificates, RootCAs: cfg.ClientCAs}
+	return &tls.Config{MinVersion: tls.VersionTLS12, CipherSuites: aeadSuites, Certificates: cfg.Certificates, RootCAs: cfg.ClientCAs}
 }
 
-// DialTLS connects HTTP clients.
+// DialTLS opens a TLS connection for an HTTP client.
 func (m *Mutual) DialTLS(ctx context.Context, network, addr string) (net.Conn, error) {
 	return (&tls.Dialer{Config: m.Client()}).DialContext(ctx, network, addr)
 }
 
-// Credentials are for both sides of gRPC.
+// Credentials returns the transport credentials of gRPC clients and servers.
 func (m *Mutual) Credentials() credentials.TransportCredentials {
 	if m == nil {
 		return insecure.NewCredentials()
 	}
-	return &reloading{credentials.NewTLS(m.Server()), m}
+	return &reloadingCredentials{credentials.NewTLS(m.Server()), m}
 }
 
-// reloading has each new connection of a client take the certificates that there are by then. Those of a server do by themselves.
-type reloading struct {
+// reloadingCredentials uses the current certificates for each client handshake. Server handshakes get them through
+// tls.Config.GetConfigForClient.
+type reloadingCredentials struct {
 	credentials.TransportCredentials
 	mutual *Mutual
 }
 
 // ClientHandshake implements credentials.TransportCredentials.
-func (r *reloading) ClientHandshake(ctx context.Context, authority string, conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
+func (r *reloadingCredentials) ClientHandshake(
+	ctx context.Context, authority string, conn net.Conn,
+) (net.Conn, credentials.AuthInfo, error) {
 	return credentials.NewTLS(r.mutual.Client()).ClientHandshake(ctx, authority, conn)
 }
 
 // Clone implements credentials.TransportCredentials.
-func (r *reloading) Clone() credentials.TransportCredentials {
-	return &reloading{r.TransportCredentials.Clone(), r.mutual}
+func (r *reloadingCredentials) Clone() credentials.TransportCredentials {
+	return &reloadingCredentials{r.TransportCredentials.Clone(), r.mutual}
 }

@@ -8,20 +8,21 @@ import (
 	"syscall"
 )
 
-// CreateSecret makes a file that only its owner can read. Where root makes it for a service, in a directory of the service's user or group, that may
-// read it, too.
+// CreateSecret creates a new file that only its owner can read. If root creates it in a directory that belongs to a service's user
+// or group, that user or group can read it too.
 func CreateSecret(path string) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil || os.Geteuid() != 0 {
 		return f, err
 	}
 	if err := shareWithOwner(f, filepath.Dir(path)); err != nil {
-		return nil, errors.Join(fmt.Errorf("let the owner of the directory read %s: %w", path, err), f.Close(), os.Remove(path))
+		return nil, errors.Join(fmt.Errorf("grant the directory owner read access to %s: %w", path, err), f.Close(), os.Remove(path))
 	}
 	return f, nil
 }
 
-// shareWithOwner gives a file of root to the user of a directory, or lets its group read it if the directory is root's as well.
+// shareWithOwner transfers f, which root owns, to the owner of dir. If root also owns dir, it makes f readable by the group of dir
+// instead, unless that group is root.
 func shareWithOwner(f *os.File, dir string) error {
 	info, err := os.Stat(dir)
 	if err != nil {

@@ -1,4 +1,5 @@
-// Package certificate reads the certificates of servers, again when their files change, and makes those of a first cluster.
+// Package certificate loads TLS certificates and reloads them when their files change. It also creates a certificate authority (CA)
+// and certificates for a new cluster.
 package certificate
 
 import (
@@ -13,68 +14,69 @@ import (
 	"time"
 )
 
-// Files are the paths of a server's certificate and key, and of the certificates that clients' are checked with. Without CA clients are not asked
-// for certificates.
+// Files holds the paths of a server's certificate and key, and of the CA certificates that client certificates are verified
+// against. If CA is empty, the server does not request client certificates.
 type Files struct{ CA, Cert, Key string }
 
-// Source gives connections the certificate that is in the files at the time.
+// Source provides each new connection with the certificate that is currently in the files. It is safe for concurrent use: mu guards
+// the fields below it. A reload replaces current and never modifies it, so callers use it without the lock.
 type Source struct {
 	files Files
 	log   *slog.Logger
 	now   func() time.Time
 
-	mu      sync.Mutex
-	looked  time.Time // at the files
-	stamps  [3]stamp
-	current *tls.Config
-	ends    time.Time // when the first of the certificates does
-	warned  time.Time // of that
+	mu          sync.Mutex
+	lastCheck   time.Time // when the files were last checked
+	stamps      [3]fileStamp
+	current     *tls.Config
+	expiry      time.Time // when the certificate or the last CA certificate expires, whichever is earlier
+	lastWarning time.Time // when the last expiry warning was logged
 }
 
-// stamp tells a file from one that was put in its place.
-type stamp struct {
+// fileStamp detects that a file has been modified or replaced.
+type fileStamp struct {
 	modified time.Time
 	size     int64
 }
 
-// lookEvery bounds how often the files are looked at.
-const lookEvery = time.Second
+// checkInterval is the minimum time between two checks of the files.
+const checkInterval = time.Second
 
-// Open reads the files.
+// Open loads the files.
 func Open(files Files, log *slog.Logger) (*Source, error) {
 	s := &Source{files: files, log: log, now: time.Now}
 	stamps, err := s.stat()
 	if err != nil {
 		return nil, err
 	}
-	s.stamps, s.looked = stamps, s.now()
-	if s.current, s.ends, err = files.read(); err != nil {
+	s.stamps, s.lastCheck = stamps, s.now()
+	if s.current, s.expiry, err = files.load(); err != nil {
 		return nil, err
 	}
-	s.warn(s.looked)
+	s.warnOfExpiry(s.lastCheck)
 	return s, nil
 }
 
 const (
-	// warnBefore is how long before the end of a certificate the log says so, and warnEvery how often.
-	warnBefore = 30 * 24 * time.Hour
-	warnEvery  = 24 * time.Hour
+	// The expiry warning starts warnBefore the expiry and is repeated every warnInterval.
+	warnBefore   = 30 * 24 * time.Hour
+	warnInterval = 24 * time.Hour
 )
 
-// warn says that a certificate ends soon, or has ended.
-func (s *Source) warn(now time.Time) {
-	if s.ends.Sub(now) > warnBefore || now.Sub(s.warned) < warnEvery {
+// warnOfExpiry logs a warning if a certificate expires soon or has expired.
+func (s *Source) warnOfExpiry(now time.Time) {
+	if s.expiry.Sub(now) > warnBefore || now.Sub(s.lastWarning) < warnInterval {
 		return
 	}
-	s.warned = now
-	message := "a certificate ends soon: replace the files, they are read again"
-	if !now.Before(s.ends) {
-		message = "a certificate has ended, others refuse connections with it: replace the files, they are read again"
+	s.lastWarning = now
+	message := "certificate expires soon; replace the files, they are reloaded automatically"
+	if !now.Before(s.expiry) {
+		message = "certificate has expired and peers reject it; replace the files, they are reloaded automatically"
 	}
-	s.log.Warn(message, "cert", s.files.Cert, "ca", s.files.CA, "ends", s.ends)
+	s.log.Warn(message, "cert", s.files.Cert, "ca", s.files.CA, "ends", s.expiry)
 }
 
-// Config is for servers. Only TLS 1.3, and 1.2 with authenticated encryption, are spoken.
+// Config returns a server configuration. It accepts only TLS 1.3, and TLS 1.2 with AEAD cipher suites.
 func (s *Source) Config() *tls.Config {
 	return &tls.Config{
 		MinVersion:         tls.VersionTLS12,
@@ -82,35 +84,36 @@ func (s *Source) Config() *tls.Config {
 	}
 }
 
-// latest reads the files again if they have changed. While they are not whole, which they need not be for a moment, what was read before stays.
+// latest returns the current configuration, after reloading the files if they have changed. If they cannot be loaded, as can happen
+// while they are being replaced, the previous configuration stays in use.
 func (s *Source) latest() *tls.Config {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.now()
-	if now.Sub(s.looked) < lookEvery {
+	if now.Sub(s.lastCheck) < checkInterval {
 		return s.current
 	}
-	s.looked = now
-	defer s.warn(now)
+	s.lastCheck = now
+	defer s.warnOfExpiry(now)
 	stamps, err := s.stat()
 	if err == nil && stamps == s.stamps {
 		return s.current
 	}
 	var next *tls.Config
-	var ends time.Time
+	var expiry time.Time
 	if err == nil {
-		next, ends, err = s.files.read()
+		next, expiry, err = s.files.load()
 	}
 	if err != nil {
-		s.log.Warn("certificates cannot be read; the old ones stay in use", "err", err)
+		s.log.Warn("cannot reload certificates; keeping the previous ones", "err", err)
 		return s.current
 	}
-	s.log.Info("certificates were read again", "cert", s.files.Cert)
-	s.stamps, s.current, s.ends, s.warned = stamps, next, ends, time.Time{}
+	s.log.Info("certificates reloaded", "cert", s.files.Cert)
+	s.stamps, s.current, s.expiry, s.lastWarning = stamps, next, expiry, time.Time{}
 	return next
 }
 
-func (s *Source) stat() (stamps [3]stamp, err error) {
+func (s *Source) stat() (stamps [3]fileStamp, err error) {
 	for i, path := range []string{s.files.CA, s.files.Cert, s.files.Key} {
 		if path == "" {
 			continue
@@ -119,49 +122,51 @@ func (s *Source) stat() (stamps [3]stamp, err error) {
 		if err != nil {
 			return stamps, err
 		}
-		stamps[i] = stamp{info.ModTime(), info.Size()}
+		stamps[i] = fileStamp{info.ModTime(), info.Size()}
 	}
 	return stamps, nil
 }
 
-// suites are those of TLS 1.2 with authenticated encryption. The ones of 1.3 all have it.
-var suites = []uint16{
-	tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,
-	tls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384, tls.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256, tls.TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
+// aeadSuites lists the TLS 1.2 cipher suites with authenticated encryption (AEAD). All TLS 1.3 suites have it.
+var aeadSuites = []uint16{
+	tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,
+	tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384, tls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
+	tls.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256, tls.TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
 }
 
-// read returns what connections need, and when the first of the certificates ends.
-func (f Files) read() (cfg *tls.Config, ends time.Time, err error) {
+// load returns the server configuration and the time at which it expires.
+func (f Files) load() (cfg *tls.Config, expiry time.Time, err error) {
 	if f.Cert == "" || f.Key == "" {
-		return nil, ends, errors.New("a certificate needs its key, and a key its certificate")
+		return nil, expiry, errors.New("a certificate and its key must be set together")
 	}
 	pair, err := tls.LoadX509KeyPair(f.Cert, f.Key)
 	if err != nil {
-		return nil, ends, fmt.Errorf("certificate %s with key %s: %w", f.Cert, f.Key, err)
+		return nil, expiry, fmt.Errorf("certificate %s with key %s: %w", f.Cert, f.Key, err)
 	}
-	cfg, ends = &tls.Config{MinVersion: tls.VersionTLS12, CipherSuites: suites, Certificates: []tls.Certificate{pair}}, pair.Leaf.NotAfter
+	cfg = &tls.Config{MinVersion: tls.VersionTLS12, CipherSuites: aeadSuites, Certificates: []tls.Certificate{pair}}
+	expiry = pair.Leaf.NotAfter
 	if f.CA == "" {
-		return cfg, ends, nil
+		return cfg, expiry, nil
 	}
 	authorities, err := readAuthorities(f.CA)
 	if err != nil {
-		return nil, ends, err
+		return nil, expiry, err
 	}
 	cfg.ClientCAs, cfg.ClientAuth = x509.NewCertPool(), tls.VerifyClientCertIfGiven
-	last := time.Time{} // one of several authorities will do
+	last := time.Time{} // one valid CA certificate is enough
 	for _, ca := range authorities {
 		cfg.ClientCAs.AddCert(ca)
 		if ca.NotAfter.After(last) {
 			last = ca.NotAfter
 		}
 	}
-	if last.Before(ends) {
-		ends = last
+	if last.Before(expiry) {
+		expiry = last
 	}
-	return cfg, ends, nil
+	return cfg, expiry, nil
 }
 
-// readAuthorities reads the certificates of a file.
+// readAuthorities parses all certificates in a PEM file.
 func readAuthorities(path string) (list []*x509.Certificate, err error) {
 	text, err := os.ReadFile(path)
 	if err != nil {

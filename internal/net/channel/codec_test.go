@@ -11,7 +11,7 @@ import (
 )
 
 // A decoded message does not share memory with gRPC's buffers.
-func TestCodecOwnsItsBytes(t *testing.T) {
+func TestCodecCopiesBuffers(t *testing.T) {
 	c := channel.Codec()
 	require.Equal(t, "proto", c.Name())
 	raw, err := (&coprocessor.Response{Data: []byte("payload")}).Marshal()

@@ -1,5 +1,5 @@
-// Package channel has the gRPC channels between the processes of a cluster, and those of its clients: codec, options of
-// servers, Dial, and the detection of peers that have fallen silent.
+// Package channel provides the gRPC channels between the processes of a cluster and from its clients: the codec, server options,
+// Dial, and the detection of unresponsive peers.
 //
 //	conn, err := channel.Dial(addr)
 //	server := grpc.NewServer(channel.ServerOptions()...)

@@ -9,16 +9,17 @@ import (
 	"github.com/scree-db/scree/internal/net/certificate"
 )
 
-// Pool has one connection for each address. The zero value is empty. Safe for concurrent use.
+// Pool holds one connection per address. The zero value is an empty pool. It is safe for concurrent use: mu guards conns. The pool
+// owns the connections, so callers must not close them.
 type Pool struct {
-	// TLS has the certificates of connections; nil: plain text. It does not change once there are any.
+	// TLS provides the certificates; nil means plaintext. It must not change after the first call of Conn.
 	TLS *certificate.Mutual
 
 	mu    sync.Mutex
 	conns map[string]*grpc.ClientConn
 }
 
-// Conn returns the connection to the store at addr. It connects with the first call on it.
+// Conn returns the connection to the store at addr. The connection is established lazily, by its first RPC.
 func (p *Pool) Conn(addr string) (*grpc.ClientConn, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -36,7 +37,7 @@ func (p *Pool) Conn(addr string) (*grpc.ClientConn, error) {
 	return conn, nil
 }
 
-// Close closes the connections.
+// Close closes all connections.
 func (p *Pool) Close() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

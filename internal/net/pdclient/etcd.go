@@ -52,7 +52,7 @@ func (c *Client) followMembers(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			c.renew(ctx)
+			c.reconnectOnCAChange(ctx)
 			c.lib().GetServiceDiscovery().ScheduleCheckMemberChanged()
 		}
 	}

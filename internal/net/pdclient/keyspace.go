@@ -6,9 +6,9 @@ import (
 	"github.com/pingcap/kvproto/pkg/keyspacepb"
 )
 
-// Keyspace finds the id of a keyspace by its name.
+// Keyspace returns the ID of the keyspace with the given name.
 func (c *Client) Keyspace(ctx context.Context, name string) (uint32, error) {
-	client, err := c.keyspaces()
+	client, err := c.keyspaceClient()
 	if err != nil {
 		return 0, err
 	}
@@ -19,9 +19,9 @@ func (c *Client) Keyspace(ctx context.Context, name string) (uint32, error) {
 	return resp.Keyspace.GetId(), nil
 }
 
-// Keyspaces lists the ids of all keyspaces by their names.
+// Keyspaces returns the IDs of all keyspaces, by name.
 func (c *Client) Keyspaces(ctx context.Context) (map[string]uint32, error) {
-	client, err := c.keyspaces()
+	client, err := c.keyspaceClient()
 	if err != nil {
 		return nil, err
 	}
@@ -36,8 +36,8 @@ func (c *Client) Keyspaces(ctx context.Context) (map[string]uint32, error) {
 	return ids, nil
 }
 
-// keyspaces connects to the leader.
-func (c *Client) keyspaces() (keyspacepb.KeyspaceClient, error) {
+// keyspaceClient returns a client of the keyspace service on the PD leader.
+func (c *Client) keyspaceClient() (keyspacepb.KeyspaceClient, error) {
 	if _, err := c.leader(); err != nil {
 		return nil, err
 	}

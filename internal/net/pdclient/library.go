@@ -13,35 +13,36 @@ import (
 	"github.com/scree-db/scree/internal/net/channel"
 )
 
-// library is a client of tikv/pd. It reads the certificates of authorities once, so that there is a new one when these have changed.
+// library wraps a client of the tikv/pd library. That client loads the CA certificates only once, so it is replaced when they
+// change; see reconnectOnCAChange. A library is immutable once open has returned it.
 type library struct {
 	pd.Client
-	end         context.CancelFunc // of its context
+	cancel      context.CancelFunc // cancels the client's context
 	authorities *x509.CertPool
 }
 
 func (c *Client) lib() pd.Client { return c.library.Load().Client }
 
-// open finds the cluster behind addrs.
+// open connects to the cluster whose placement drivers are at addrs.
 func (c *Client) open(ctx context.Context, addrs []string) (*library, error) {
 	l := &library{authorities: c.tls.Authorities()}
-	// The library keeps the context for as long as it lives. ctx ends it until it has found the cluster.
-	running, end := context.WithCancel(context.WithoutCancel(ctx))
-	l.end = end
-	found := context.AfterFunc(ctx, end)
-	// The library appends to the options on several goroutines.
+	// The library uses its context for its whole lifetime. ctx can cancel that context only until the connection is established.
+	clientCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	l.cancel = cancel
+	detach := context.AfterFunc(ctx, cancel)
+	// The library appends to the options from several goroutines, so the slice must have no spare capacity.
 	codec := grpc.WithDefaultCallOptions(grpc.ForceCodecV2(channel.Codec()))
 	dial := slices.Clip(append(channel.LivenessOptions(), codec))
 	files := pd.SecurityOption{CAPath: c.tls.Files().CA, CertPath: c.tls.Files().Cert, KeyPath: c.tls.Files().Key}
 	var err error
-	l.Client, err = pd.NewClientWithContext(running, caller.Component("scree"), addrs, files,
+	l.Client, err = pd.NewClientWithContext(clientCtx, caller.Component("scree"), addrs, files,
 		opt.WithGRPCDialOptions(dial...), opt.WithEnableRouterClient(false), opt.WithInitMetricsOption(false))
-	if err == nil && !found() {
+	if err == nil && !detach() {
 		l.Close()
 		err = context.Cause(ctx)
 	}
 	if err != nil {
-		end()
+		cancel()
 		return nil, err
 	}
 	return l, nil
@@ -49,28 +50,28 @@ func (c *Client) open(ctx context.Context, addrs []string) (*library, error) {
 
 func (l *library) close() {
 	l.Close()
-	l.end()
+	l.cancel()
 }
 
-// renew puts a new library in place of one that knows other authorities than the files have now. What the old one is asked meanwhile fails, and is
-// asked again.
-func (c *Client) renew(ctx context.Context) {
+// reconnectOnCAChange replaces the library client if the CA certificates in the files differ from those that it was opened with.
+// Requests in flight on the old client fail and are retried.
+func (c *Client) reconnectOnCAChange(ctx context.Context) {
 	old := c.library.Load()
 	if now := c.tls.Authorities(); now == nil || now.Equal(old.authorities) {
 		return
 	}
 	next, err := c.open(ctx, c.urls())
 	if err != nil {
-		c.log.Warn("cannot connect to the placement driver with the new certificate authority; trying again", "err", err)
+		c.log.Warn("cannot connect to the placement driver with the new certificate authority; retrying", "err", err)
 		return
 	}
 	c.library.Store(next)
 	c.watchMembers()
 	old.close()
-	c.log.Info("the placement driver is asked with the new certificate authority")
+	c.log.Info("reconnected to the placement driver with the new certificate authority")
 }
 
-// watchMembers has the clients of etcd follow the members that the library knows.
+// watchMembers keeps the endpoints of the etcd clients in sync with the PD members that the library discovers.
 func (c *Client) watchMembers() {
 	c.lib().GetServiceDiscovery().AddMembersChangedCallback(func() { c.etcds.setEndpoints(c.urls()) })
 }

@@ -13,30 +13,30 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )
 
-// Members lists the placement drivers, and which of them leads: nil if none does now.
+// Members returns all placement drivers and their leader, which is nil if there is currently none.
 func (c *Client) Members(ctx context.Context) (all []*pdpb.Member, leader *pdpb.Member, err error) {
 	resp, err := c.lib().GetAllMembers(ctx)
 	if err != nil {
 		return nil, nil, fmt.Errorf("list the placement drivers: %w", err)
 	}
-	if !c.knows(resp.Members) {
+	if !c.knowsAll(resp.Members) {
 		if err := c.lib().GetServiceDiscovery().CheckMemberChanged(); err != nil {
-			return nil, nil, fmt.Errorf("follow the placement drivers: %w", err)
+			return nil, nil, fmt.Errorf("refresh the list of placement drivers: %w", err)
 		}
 	}
 	return resp.Members, resp.Leader, nil
 }
 
-// knows reports whether the client would find all members if one of them failed now.
-func (c *Client) knows(members []*pdpb.Member) bool {
+// knowsAll reports whether the client has the URLs of all members, and so can fail over to any of them.
+func (c *Client) knowsAll(members []*pdpb.Member) bool {
 	known := c.urls()
 	return !slices.ContainsFunc(members, func(m *pdpb.Member) bool {
 		return slices.ContainsFunc(m.ClientUrls, func(url string) bool { return !slices.Contains(known, url) })
 	})
 }
 
-// RemoveMember takes a placement driver out of the cluster for good, whether it runs or not. addr is where clients or other
-// placement drivers reach it.
+// RemoveMember permanently removes a placement driver from the cluster, whether or not it is running. addr is its client address or
+// its peer address.
 func (c *Client) RemoveMember(ctx context.Context, addr string) error {
 	list, err := c.etcdMembers(ctx)
 	if err != nil {
@@ -57,11 +57,11 @@ func (c *Client) RemoveMember(ctx context.Context, addr string) error {
 	}
 	switch {
 	case removed == nil:
-		return fmt.Errorf("no placement driver is at %s; there are %s", addr, strings.Join(known, ", "))
+		return fmt.Errorf("no placement driver at %s; the members are %s", addr, strings.Join(known, ", "))
 	case len(others) == 0:
-		return fmt.Errorf("the placement driver at %s is the only one", addr)
+		return fmt.Errorf("cannot remove the placement driver at %s: it is the only voting member", addr)
 	}
-	// One that is removed ends, perhaps before it has answered.
+	// Send the request to the other members: a removed member shuts down, possibly before it responds.
 	etcd, err := c.etcdOf(others)
 	if err != nil {
 		return err
@@ -70,7 +70,8 @@ func (c *Client) RemoveMember(ctx context.Context, addr string) error {
 	_, err = etcd.MemberRemove(ctx, removed.ID)
 	switch {
 	case errors.Is(err, rpctypes.ErrUnhealthy):
-		return fmt.Errorf("remove the placement driver at %s: the others have not been connected for long enough; try again in some seconds", addr)
+		return fmt.Errorf("remove the placement driver at %s: the other members have not been connected for long enough; "+
+			"retry in a few seconds", addr)
 	case err != nil:
 		return fmt.Errorf("remove the placement driver at %s: %w", addr, err)
 	}
@@ -90,7 +91,7 @@ func (c *Client) etcdMembers(ctx context.Context) ([]*etcdserverpb.Member, error
 	return list.Members, nil
 }
 
-// hosts are the hosts and ports of URLs.
+// hosts returns the host:port of each URL.
 func hosts(urls []string) []string {
 	out := make([]string, len(urls))
 	for i, text := range urls {

@@ -10,21 +10,22 @@ import (
 	pdhttp "github.com/tikv/pd/client/http"
 )
 
-// placementRules is PD's path for all groups.
+// placementRules is PD's HTTP path for all placement rule groups.
 const placementRules = "/pd/api/v1/config/placement-rule"
 
-// SetPlacement replaces all placement rules by those of a version of the schema. Older ones than there are have no effect.
+// SetPlacement replaces all placement rules with those of the given schema version. PD ignores a version that is older than the one
+// it has.
 func (c *Client) SetPlacement(ctx context.Context, version int64, groups []*pdhttp.GroupBundle) error {
-	return c.change(ctx, http.MethodPost, placementRules, url.Values{"version": {strconv.FormatInt(version, 10)}}, groups)
+	return c.update(ctx, http.MethodPost, placementRules, url.Values{"version": {strconv.FormatInt(version, 10)}}, groups)
 }
 
-// Placement lists the placement rules. Placement drivers of older releases fail.
+// Placement returns the placement rules. It fails with placement drivers of older releases.
 func (c *Client) Placement(ctx context.Context) (groups []*pdhttp.GroupBundle, err error) {
 	return groups, c.getJSON(ctx, placementRules, nil, &groups)
 }
 
-// ReplicatedState tells whether the regions of a range of encoded keys are where placement rules want them: REPLICATED, INPROGRESS, or PENDING
-// where there are no stores for it.
+// ReplicatedState returns whether the regions in a range of encoded keys satisfy their placement rules: REPLICATED, INPROGRESS, or
+// PENDING if there are no suitable stores.
 func (c *Client) ReplicatedState(ctx context.Context, start, end []byte) (state string, err error) {
 	query := url.Values{"startKey": {hex.EncodeToString(start)}, "endKey": {hex.EncodeToString(end)}}
 	return state, c.getJSON(ctx, "/pd/api/v1/regions/replicated", query, &state)

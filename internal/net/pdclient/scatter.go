@@ -6,8 +6,8 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 )
 
-// Scatter has regions spread over the stores, those of a group evenly among themselves. It returns at once, with the regions that stay
-// where they are, as something is wrong with them.
+// Scatter asks PD to distribute regions over the stores. Regions of the same group are balanced among themselves. Scatter does not
+// wait for the moves. It returns the regions that PD cannot scatter.
 func (c *Client) Scatter(ctx context.Context, regions []uint64, group string) (failed []uint64, err error) {
 	rpc, err := c.leader()
 	if err != nil {
@@ -17,7 +17,7 @@ func (c *Client) Scatter(ctx context.Context, regions []uint64, group string) (f
 	return resp.GetFailedRegionsId(), c.check(resp, err)
 }
 
-// IsScattering reports whether a region is on its way to where Scatter wants it.
+// IsScattering reports whether a scatter operator is still running for a region.
 func (c *Client) IsScattering(ctx context.Context, region uint64) (bool, error) {
 	rpc, err := c.leader()
 	if err != nil {

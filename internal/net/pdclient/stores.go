@@ -15,22 +15,22 @@ import (
 	pdhttp "github.com/tikv/pd/client/http"
 )
 
-// RemoveStore has a store leave the cluster: its replicas move to other stores. It returns at once.
+// RemoveStore starts to decommission a store: its replicas move to other stores. It does not wait for the moves.
 func (c *Client) RemoveStore(ctx context.Context, id uint64) error {
-	return c.change(ctx, http.MethodDelete, pdhttp.StoreByID(id), nil, nil)
+	return c.update(ctx, http.MethodDelete, pdhttp.StoreByID(id), nil, nil)
 }
 
-// LabelStore changes labels of a store; those with an empty value are removed.
+// LabelStore sets labels of a store. A label with an empty value is removed.
 func (c *Client) LabelStore(ctx context.Context, id uint64, labels map[string]string) error {
-	return c.change(ctx, http.MethodPost, pdhttp.StoreByID(id)+"/label", nil, labels)
+	return c.update(ctx, http.MethodPost, pdhttp.StoreByID(id)+"/label", nil, labels)
 }
 
-// KeepStore takes RemoveStore back.
+// KeepStore cancels the decommissioning that RemoveStore started.
 func (c *Client) KeepStore(ctx context.Context, id uint64) error {
-	return c.change(ctx, http.MethodPost, pdhttp.StoreByID(id)+"/state", url.Values{"state": {"Up"}}, nil)
+	return c.update(ctx, http.MethodPost, pdhttp.StoreByID(id)+"/state", url.Values{"state": {"Up"}}, nil)
 }
 
-// LeaderlessRegions counts the regions with a replica on a store that no store leads.
+// LeaderlessRegions counts the regions that have a replica on the given store and no leader.
 func (c *Client) LeaderlessRegions(ctx context.Context, store uint64) (n int, err error) {
 	var doc pdhttp.RegionsInfo
 	if err := c.getJSON(ctx, pdhttp.RegionsByStoreID(store), nil, &doc); err != nil {
@@ -44,40 +44,42 @@ func (c *Client) LeaderlessRegions(ctx context.Context, store uint64) (n int, er
 	return n, nil
 }
 
-const giveUpPath = "/pd/api/v1/admin/unsafe/remove-failed-stores"
+const unsafeRecoveryPath = "/pd/api/v1/admin/unsafe/remove-failed-stores"
 
-// GiveUpStores takes dead stores out of the cluster, and has the others go on where a majority was on them. It returns the regions concerned, with
-// the replicas that are left.
+// GiveUpStores starts unsafe recovery: it removes failed stores from the cluster and forces the regions that lost their quorum to
+// continue with the surviving replicas. It returns these regions with their surviving replicas.
 func (c *Client) GiveUpStores(ctx context.Context, ids []uint64) ([]pdhttp.RegionInfo, error) {
 	body, err := json.Marshal(map[string][]uint64{"stores": ids})
 	if err != nil {
 		return nil, err
 	}
-	resp, err := c.request(ctx, http.MethodPost, giveUpPath, nil, bytes.NewReader(body))
+	resp, err := c.request(ctx, http.MethodPost, unsafeRecoveryPath, nil, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
 	defer resp.Body.Close()
-	if err := refusal(resp, giveUpPath); err != nil {
+	if err := responseError(resp, unsafeRecoveryPath); err != nil {
 		return nil, err
 	}
 	var doc pdhttp.RegionsInfo
-	err = decodeAnswer(resp, giveUpPath, &doc)
+	err = decodeAnswer(resp, unsafeRecoveryPath, &doc)
 	return doc.Regions, err
 }
 
-// RescueStatus tells whether the regions of GiveUpStores are back, and which stores are missing that may have some of them.
+// RescueStatus reports whether the unsafe recovery started by GiveUpStores has finished. missing lists the unavailable stores that
+// may hold replicas of the affected regions.
 func (c *Client) RescueStatus(ctx context.Context) (done bool, missing []uint64, err error) {
 	var doc struct {
 		Done    bool     `json:"done"`
 		Missing []uint64 `json:"missing_stores"`
 	}
-	err = c.getJSON(ctx, giveUpPath+"/show", nil, &doc)
+	err = c.getJSON(ctx, unsafeRecoveryPath+"/show", nil, &doc)
 	return doc.Done, doc.Missing, err
 }
 
-// change asks the leader over HTTP to change something, with a document unless that is nil. The error is what it says against it.
-func (c *Client) change(ctx context.Context, method, path string, query url.Values, doc any) error {
+// update sends an HTTP request that changes state to the PD leader. doc is the JSON body, or nil for none. If PD rejects the
+// request, the error is PD's message.
+func (c *Client) update(ctx context.Context, method, path string, query url.Values, doc any) error {
 	var body io.Reader
 	if doc != nil {
 		text, err := json.Marshal(doc)
@@ -91,11 +93,12 @@ func (c *Client) change(ctx context.Context, method, path string, query url.Valu
 		return err
 	}
 	defer resp.Body.Close()
-	return refusal(resp, path)
+	return responseError(resp, path)
 }
 
-// refusal is what the placement driver says against a change; nil if it is done.
-func refusal(resp *http.Response, path string) error {
+// responseError returns nil for status 200. Otherwise it returns PD's message, or the HTTP status for a server error or an empty
+// body.
+func responseError(resp *http.Response, path string) error {
 	if resp.StatusCode == http.StatusOK {
 		return nil
 	}
@@ -106,10 +109,10 @@ func refusal(resp *http.Response, path string) error {
 	return errors.New(strings.TrimSpace(string(text)))
 }
 
-// IsDuplicatedAddress reports whether another store has the address of one that registers.
+// IsDuplicatedAddress reports whether err means that a store could not register because another store has its address.
 func IsDuplicatedAddress(err error) bool { return hasType(err, pdpb.ErrorType_DUPLICATED_ENTRY) }
 
-// IsRemovedStore reports whether a store has been removed from the cluster.
+// IsRemovedStore reports whether err means that the store has been removed from the cluster (it is a tombstone).
 func IsRemovedStore(err error) bool { return hasType(err, pdpb.ErrorType_STORE_TOMBSTONE) }
 
 func hasType(err error, t pdpb.ErrorType) bool {

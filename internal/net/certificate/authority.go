@@ -17,19 +17,19 @@ import (
 	"time"
 )
 
-// Authority signs certificates.
+// Authority is a certificate authority (CA) that signs certificates.
 type Authority struct {
 	cert *x509.Certificate
 	key  crypto.Signer
 }
 
-// Names of the authority's files in its directory.
+// File names of the CA certificate and key in the CA's directory.
 const (
 	authorityCert = "ca.pem"
 	authorityKey  = "ca-key.pem"
 )
 
-// OpenAuthority reads the authority of a directory, or makes one that is good for validity.
+// OpenAuthority loads the CA in dir. If dir has no CA certificate, it creates a CA that expires after validity, and made is true.
 func OpenAuthority(dir string, validity time.Duration, now time.Time) (a *Authority, made bool, err error) {
 	certPath, keyPath := filepath.Join(dir, authorityCert), filepath.Join(dir, authorityKey)
 	certText, err := os.ReadFile(certPath)
@@ -42,12 +42,12 @@ func OpenAuthority(dir string, validity time.Duration, now time.Time) (a *Author
 	}
 	keyText, err := os.ReadFile(keyPath)
 	if err != nil {
-		return nil, false, fmt.Errorf("the authority of %s cannot sign without its key: %w", certPath, err)
+		return nil, false, fmt.Errorf("cannot read the private key of CA certificate %s: %w", certPath, err)
 	}
 	certBlock, _ := pem.Decode(certText)
 	keyBlock, _ := pem.Decode(keyText)
 	if certBlock == nil || keyBlock == nil {
-		return nil, false, fmt.Errorf("%s and %s have to be in PEM form", certPath, keyPath)
+		return nil, false, fmt.Errorf("%s and %s must be PEM files", certPath, keyPath)
 	}
 	a = &Authority{}
 	if a.cert, err = x509.ParseCertificate(certBlock.Bytes); err != nil {
@@ -59,7 +59,7 @@ func OpenAuthority(dir string, validity time.Duration, now time.Time) (a *Author
 	}
 	var ok bool
 	if a.key, ok = key.(crypto.Signer); !ok {
-		return nil, false, fmt.Errorf("%s: a key of type %T cannot sign", keyPath, key)
+		return nil, false, fmt.Errorf("%s: key type %T does not support signing", keyPath, key)
 	}
 	return a, false, nil
 }
@@ -72,8 +72,8 @@ func makeAuthority(dir string, validity time.Duration, now time.Time) (*Authorit
 	return &Authority{cert, key}, err
 }
 
-// Make writes NAME.pem and NAME-key.pem, a certificate of the common name for servers at hosts, and for clients. The key is readable by its owner
-// alone. Existing files are not replaced.
+// Make issues a certificate with the common name name and writes it to NAME.pem, and its key to NAME-key.pem. The certificate is
+// valid for servers at hosts and for clients. The key file is created by CreateSecret. Existing files are not overwritten.
 func (a *Authority) Make(dir, name string, hosts []string, validity time.Duration, now time.Time) (cert, key string, err error) {
 	t := template(name, validity, now)
 	t.KeyUsage = x509.KeyUsageDigitalSignature
@@ -93,12 +93,12 @@ func (a *Authority) Make(dir, name string, hosts []string, validity time.Duratio
 func template(name string, validity time.Duration, now time.Time) *x509.Certificate {
 	return &x509.Certificate{
 		Subject:   pkix.Name{CommonName: name},
-		NotBefore: now.Add(-time.Hour), // clocks differ
+		NotBefore: now.Add(-time.Hour), // allows for clock skew
 		NotAfter:  now.Add(validity),
 	}
 }
 
-// sign makes a key and its certificate, signed by the authority, or by itself as long as that has no key, and writes both.
+// sign generates a key and a certificate for it, and writes both. If the CA has no key yet, the certificate is self-signed.
 func (a *Authority) sign(t *x509.Certificate, certPath, keyPath string) (*x509.Certificate, crypto.Signer, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -108,7 +108,7 @@ func (a *Authority) sign(t *x509.Certificate, certPath, keyPath string) (*x509.C
 		return nil, nil, err
 	}
 	signer, create := a.key, CreateSecret
-	if signer == nil { // the authority's key is no business of a service
+	if signer == nil { // the CA's own key, which the service user must not read
 		signer, create = key, createPrivate
 	}
 	der, err := x509.CreateCertificate(rand.Reader, t, a.cert, key.Public(), signer)
