@@ -38,14 +38,14 @@ func (s *Store) eraseAll(e *erasure) (listed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.erasing[e] = struct{}{}
-	if len(s.segments)+len(s.builds)+len(s.list.relied) == 0 {
+	if len(s.segments)+len(s.builds)+len(s.list.dependencies) == 0 {
 		return false
 	}
 	var r removed
 	for i := range e.removals {
 		r.set(&e.removals[i])
 		s.erase(&r)
-		listed = s.list.relies(&r) || listed
+		listed = s.list.invalidate(&r) || listed
 	}
 	return listed
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // A column of a segment is a file of its own: its blocks, one behind the other. Where each begins is known in memory, and
-// in the list of keep.go. A block is, little-endian:
+// in the list of segmentlist.go. A block is, little-endian:
 //
 //	 0  u32  CRC-32C of all bytes behind
 //	 4  u8   kind of the column, see column.Kind

@@ -19,40 +19,46 @@ import (
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
-// A store leaves its segments to the next one, however it ends: a list of them is on disk, which Open reads. Save writes it after segments have come or
-// gone, and Close in any case. What has been committed since, a plan finds as ever. What has been removed it could not. So Erasing removes the list, for good,
-// before the removal of anything that its segments rely on becomes visible, and the next Save writes one without them. That list may be older than what the
-// store has: segments that went for other reasons lack their files, and files that it does not name are removed. Without a list, or with one that is not as
-// it was written, all files go. Earlier releases remove the list when they open the store, and leave one only if they are closed in order.
+// Segments survive restarts and crashes through the segment list, a manifest file that Open reads. Save writes the list after
+// segments have been added or dropped, and Close always writes it.
 //
-// The list is CRC-32C of the rest, listFormat, and a gob of keptStore.
+// A restored segment may be old. A plan finds the versions committed since then in the usual way, but it cannot find records that
+// have been physically removed. So before the removal of a record that a listed segment depends on becomes visible, Erasing durably
+// deletes the list. The next Save writes a list without those segments.
+//
+// The list may lag behind the store. Open drops listed segments whose files are missing, and deletes files that are not listed. If
+// the list is missing or corrupt, Open deletes all files. Earlier releases delete the list when they open the store, and write one
+// only on a clean shutdown.
+//
+// The file consists of a CRC-32C of the rest, listFormat, and a keptStore in gob encoding.
 const (
-	listName = "segments" + fileSuffix
-	listNext = "segments-next" + fileSuffix // while it is written
-	// listFormat changes with the form of the list and of blocks, and whenever equal column keys no longer mean equal values.
-	listFormat = 3
-	listHead   = 8 // bytes before the gob
+	listName     = "segments" + fileSuffix
+	listTempName = "segments-next" + fileSuffix // temporary name while the list is written
+	// listFormat changes with the format of the list or of blocks, and whenever equal column keys no longer imply equal values.
+	listFormat     = 3
+	listHeaderSize = 8 // bytes before the gob
 )
 
-// listed is what is known of the list on disk. All but writing is guarded by Store.mu.
-type listed struct {
-	writing sync.Mutex // held while the file is written or removed, and taken before Store.mu
-	relied  []reliance // of the segments in the file, and in the one being written
-	void    bool       // the file being written is not to take effect
-	changes uint64     // of the store's segments, counted
-	written uint64     // of these, those that the file has
-	seen    uint64     // of these, those that Save saw last
+// listState tracks the segment list on disk. Store.mu guards all fields except writing.
+type listState struct {
+	writing      sync.Mutex   // held while the file is written or deleted; acquired before Store.mu
+	dependencies []dependency // of the segments in the file and in the one being written
+	stale        bool         // the file being written is stale and must not take effect
+	changes      uint64       // counts changes to the store's segments
+	written      uint64       // value of changes that the file reflects
+	seen         uint64       // value of changes at the last call of Save
 }
 
-// reliance is that of a segment on the records of its range that are newer than it.
-type reliance struct {
+// dependency is the range and timestamp of a segment. The segment is valid only while no record in that range that is newer than ts
+// has been removed.
+type dependency struct {
 	start, end []byte // encoded
 	ts         uint64
 }
 
-// keptStore is what the list has.
+// keptStore is the content of the segment list. The names of the kept* types and of their fields are written to the file.
 type keptStore struct {
-	Files    uint64 // names given
+	Files    uint64 // number of file names allocated
 	Segments []keptSegment
 }
 
@@ -71,13 +77,13 @@ type keptColumn struct {
 	Blocks []keptBlock
 }
 
-// keptRows are the marks of a block, and how many rows it has.
+// keptRows holds the sampled keys (marks) of a block and its row count.
 type keptRows struct {
 	Keys [][]byte
 	Rows int32
 }
 
-// keptBlock is a blockPlace.
+// keptBlock is the stored form of a blockPlace.
 type keptBlock struct {
 	Offset        int64
 	Length, Nulls int32
@@ -85,51 +91,52 @@ type keptBlock struct {
 	Min, Max      []byte
 }
 
-// Save writes the list if the segments are not those that it has, once they have been the same for two calls. It is to be called now and then.
+// Save writes the segment list if it is out of date and the segments have not changed since the previous call. Call it
+// periodically.
 func (s *Store) Save() {
 	s.list.writing.Lock()
 	defer s.list.writing.Unlock()
 	s.mu.Lock()
-	settled := s.list.seen == s.list.changes
+	stable := s.list.seen == s.list.changes
 	s.list.seen = s.list.changes
-	if s.closed || !settled || s.list.written == s.list.changes {
+	if s.closed || !stable || s.list.written == s.list.changes {
 		s.mu.Unlock()
 		return
 	}
-	list, changes := s.kept(), s.list.changes
+	list, changes := s.captureList(), s.list.changes
 	s.mu.Unlock()
 	if err := s.writeList(list, changes); err != nil {
 		s.log.Warn("cannot keep columnar segments", "err", err)
 	}
 }
 
-// kept describes the segments, on which the list relies from now on.
-func (s *Store) kept() keptStore {
+// captureList returns the list of the current segments and registers their dependencies. The caller holds s.mu.
+func (s *Store) captureList() keptStore {
 	list := keptStore{Files: s.files}
-	s.list.void = false
+	s.list.stale = false
 	for _, g := range s.segments {
-		list.Segments = append(list.Segments, g.kept(s.opts.FS))
-		s.list.relied = append(s.list.relied, reliance{g.start, g.end, g.ts})
+		list.Segments = append(list.Segments, g.listEntry(s.opts.FS))
+		s.list.dependencies = append(s.list.dependencies, dependency{g.start, g.end, g.ts})
 	}
 	return list
 }
 
-// writeList replaces the list, unless something that the new one relies on has been removed meanwhile.
+// writeList atomically replaces the list file, unless a record that the new list depends on has been removed in the meantime.
 func (s *Store) writeList(list keptStore, changes uint64) error {
-	body := bytes.NewBuffer(make([]byte, listHead))
+	body := bytes.NewBuffer(make([]byte, listHeaderSize))
 	if err := gob.NewEncoder(body).Encode(list); err != nil {
 		return err
 	}
 	text := body.Bytes()
 	binary.LittleEndian.PutUint32(text[4:], listFormat)
 	binary.LittleEndian.PutUint32(text, crc32.Checksum(text[4:], castagnoli))
-	next := s.opts.FS.PathJoin(s.opts.Dir, listNext)
+	next := s.opts.FS.PathJoin(s.opts.Dir, listTempName)
 	f, err := s.opts.FS.Create(next, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return err
 	}
 	_, err = f.Write(text)
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil || s.listIsVoid() {
+	if err = errors.Join(err, f.Sync(), f.Close()); err != nil || s.listIsStale() {
 		return errors.Join(err, s.opts.FS.Remove(next))
 	}
 	if err := errors.Join(s.opts.FS.Rename(next, s.listPath()), s.syncDir()); err != nil {
@@ -137,25 +144,27 @@ func (s *Store) writeList(list keptStore, changes uint64) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.list.void {
-		s.list.relied = slices.Clone(s.list.relied[len(s.list.relied)-len(list.Segments):])
+	if !s.list.stale {
+		s.list.dependencies = slices.Clone(s.list.dependencies[len(s.list.dependencies)-len(list.Segments):])
 	}
 	s.list.written = changes
 	return nil
 }
 
-// listIsVoid tells whether the list that was written is wrong by now. Where Erasing makes it so a moment later, it removes the list from its place.
-func (s *Store) listIsVoid() bool {
+// listIsStale reports whether the list being written has been invalidated. If Erasing invalidates it after this check, Erasing
+// waits for the write and then deletes the file.
+func (s *Store) listIsStale() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.list.void
+	return s.list.stale
 }
 
-// relies tells whether the list is not right without what r removes. It is void then, and has to be removed.
-func (l *listed) relies(r *removed) bool {
-	for _, g := range l.relied {
+// invalidate reports whether a listed segment depends on a record that r removes. If so, it marks the list as stale, and the caller
+// must delete the file.
+func (l *listState) invalidate(r *removed) bool {
+	for _, g := range l.dependencies {
 		if g.ts < r.ts && overlaps(g.start, g.end, r.start, r.end) {
-			l.relied, l.void = nil, true
+			l.dependencies, l.stale = nil, true
 			l.changes++
 			return true
 		}
@@ -163,7 +172,7 @@ func (l *listed) relies(r *removed) bool {
 	return false
 }
 
-// removeList removes the list for good.
+// removeList durably deletes the list file.
 func (s *Store) removeList() error {
 	err := s.opts.FS.Remove(s.listPath())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -182,7 +191,7 @@ func (s *Store) syncDir() error {
 	return errors.Join(dir.Sync(), dir.Close())
 }
 
-func (g *segment) kept(files vfs.FS) keptSegment {
+func (g *segment) listEntry(files vfs.FS) keptSegment {
 	out := keptSegment{From: g.from, To: g.to, BuiltAt: g.builtAt, TS: g.ts}
 	for i, rows := range g.rows.sizes {
 		until := g.rows.len()
@@ -200,26 +209,26 @@ func (g *segment) kept(files vfs.FS) keptSegment {
 		for _, b := range f.blocks {
 			z := &b.zone
 			c.Blocks = append(c.Blocks, keptBlock{Offset: b.offset, Length: b.length, Nulls: z.nulls, Bounded: z.bounded, Open: z.open,
-				Min: z.min.kept(), Max: z.max.kept()})
+				Min: z.min.encode(), Max: z.max.encode()})
 		}
 		out.Columns = append(out.Columns, c)
 	}
 	return out
 }
 
-// kept is the bound's bytes behind its length.
-func (b *zoneBound) kept() []byte { return append([]byte{b.length}, b.bytes[:]...) }
+// encode returns the bound's length followed by its bytes.
+func (b *zoneBound) encode() []byte { return append([]byte{b.length}, b.bytes[:]...) }
 
-func (b *zoneBound) restore(kept []byte) bool {
-	if len(kept) != 1+zoneBytes || kept[0] > zoneBytes {
+func (b *zoneBound) decode(encoded []byte) bool {
+	if len(encoded) != 1+zoneBytes || encoded[0] > zoneBytes {
 		return false
 	}
-	b.length = kept[0]
-	copy(b.bytes[:], kept[1:])
+	b.length = encoded[0]
+	copy(b.bytes[:], encoded[1:])
 	return true
 }
 
-// restore takes over the segments of the store before, and removes all files of others.
+// restore loads the segments in the list and deletes all other segment files.
 func (s *Store) restore() error {
 	list, err := s.readList()
 	if err != nil {
@@ -228,14 +237,14 @@ func (s *Store) restore() error {
 	s.files = list.Files
 	ours := map[string]bool{listName: true}
 	for i := range list.Segments {
-		g, err := s.restored(&list.Segments[i])
+		g, err := s.openSegment(&list.Segments[i])
 		if err != nil {
-			s.log.Info("columnar segment of an earlier process dropped", "err", err)
+			s.log.Info("cannot restore a columnar segment; dropped it", "err", err)
 			s.list.changes++
 			continue
 		}
 		s.insert(g)
-		s.list.relied = append(s.list.relied, reliance{g.start, g.end, g.ts})
+		s.list.dependencies = append(s.list.dependencies, dependency{g.start, g.end, g.ts})
 		s.disk += g.bytes
 		for _, f := range g.columns {
 			ours[s.opts.FS.PathBase(f.name)] = true
@@ -250,7 +259,8 @@ func (s *Store) restore() error {
 	return err
 }
 
-// readList reads the list. An empty one stands for one that is not there, not right, or not wanted: it is removed.
+// readList reads the segment list. It returns an empty list if the file is missing. If the file is corrupt or Options.Discard is
+// set, it deletes the file and returns an empty list.
 func (s *Store) readList() (list keptStore, err error) {
 	f, err := s.opts.FS.Open(s.listPath())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -267,24 +277,25 @@ func (s *Store) readList() (list keptStore, err error) {
 		return list, nil
 	}
 	if err != nil {
-		s.log.Warn("columnar segments of an earlier process dropped", "err", err)
+		s.log.Warn("cannot read the list of columnar segments; dropped all segments", "err", err)
 	}
 	return keptStore{}, s.removeList()
 }
 
 func parseList(text []byte) (list keptStore, err error) {
 	switch {
-	case len(text) < listHead || crc32.Checksum(text[4:], castagnoli) != binary.LittleEndian.Uint32(text):
+	case len(text) < listHeaderSize || crc32.Checksum(text[4:], castagnoli) != binary.LittleEndian.Uint32(text):
 		return list, fmt.Errorf("%w: list of segments", ErrDamaged)
 	case binary.LittleEndian.Uint32(text[4:]) != listFormat:
 		return list, fmt.Errorf("segments have format %d, not %d", binary.LittleEndian.Uint32(text[4:]), listFormat)
 	}
-	err = gob.NewDecoder(bytes.NewReader(text[listHead:])).Decode(&list)
+	err = gob.NewDecoder(bytes.NewReader(text[listHeaderSize:])).Decode(&list)
 	return list, err
 }
 
-// restored opens a segment. Its blocks have checksums of their own, which are looked at when they are read.
-func (s *Store) restored(k *keptSegment) (*segment, error) {
+// openSegment opens the files of a listed segment. It does not verify the blocks: each has a checksum that is checked when the
+// block is read.
+func (s *Store) openSegment(k *keptSegment) (*segment, error) {
 	g := &segment{
 		from: k.From, to: k.To, start: mvcc.EncodeKey(k.From), end: mvcc.EncodeKey(k.To), builtAt: k.BuiltAt, ts: k.TS,
 		columns: map[ColumnKey]*columnFile{}, refs: 1,
@@ -293,7 +304,7 @@ func (s *Store) restored(k *keptSegment) (*segment, error) {
 		g.rows.add(int(b.Rows), b.Keys...)
 	}
 	for i := range k.Columns {
-		f, err := s.restoredColumn(&k.Columns[i], len(k.Blocks))
+		f, err := s.openListedColumn(&k.Columns[i], len(k.Blocks))
 		if err != nil {
 			for _, opened := range g.columns {
 				err = errors.Join(err, opened.file.Close())
@@ -306,11 +317,11 @@ func (s *Store) restored(k *keptSegment) (*segment, error) {
 	return g, nil
 }
 
-func (s *Store) restoredColumn(k *keptColumn, blocks int) (*columnFile, error) {
+func (s *Store) openListedColumn(k *keptColumn, blocks int) (*columnFile, error) {
 	f := &columnFile{kind: k.Kind, name: s.opts.FS.PathJoin(s.opts.Dir, k.Name), bytes: k.Bytes, slots: make([]slot, blocks)}
 	for _, b := range k.Blocks {
 		at := blockPlace{offset: b.Offset, length: b.Length, zone: zone{nulls: b.Nulls, bounded: b.Bounded, open: b.Open}}
-		if !at.zone.min.restore(b.Min) || !at.zone.max.restore(b.Max) {
+		if !at.zone.min.decode(b.Min) || !at.zone.max.decode(b.Max) {
 			return nil, fmt.Errorf("%w: bounds of %s", ErrDamaged, f.name)
 		}
 		f.blocks = append(f.blocks, at)
@@ -320,7 +331,7 @@ func (s *Store) restoredColumn(k *keptColumn, blocks int) (*columnFile, error) {
 		return nil, err
 	}
 	info, err := f.file.Stat()
-	if err == nil && (info.Size() < k.Bytes || len(f.blocks) != blocks) { // an encrypted file is larger
+	if err == nil && (info.Size() < k.Bytes || len(f.blocks) != blocks) { // an encrypted file is larger than its content
 		err = fmt.Errorf("%w: %s has %d bytes, not %d", ErrDamaged, f.name, info.Size(), k.Bytes)
 	}
 	if err != nil {

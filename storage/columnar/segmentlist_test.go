@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
-// reopen closes the columns and opens them again.
+// reopen closes the columnar store and opens it again.
 func (w *world) reopen(t testing.TB, o columnar.Options) {
 	t.Helper()
 	require.NoError(t, w.columns.Close())
@@ -21,8 +21,8 @@ func (w *world) reopen(t testing.TB, o columnar.Options) {
 	require.NoError(t, err)
 }
 
-// Segments outlive their store if that is closed in order, and are as good as before: changes since are found.
-func TestKeep(t *testing.T) {
+// Segments survive a clean restart and serve the same plans as before.
+func TestSegmentsSurviveRestart(t *testing.T) {
 	o := columnar.Options{FS: vfs.NewMem(), Dir: "columns"}
 	w := newTable(t, o)
 	require.NoError(t, w.segment(t, 0, worldKeys, columnKeys...))
@@ -40,12 +40,13 @@ func TestKeep(t *testing.T) {
 	require.Equal(t, rows, readBlock(t, p.Spans[0].Blocks[0]))
 	p.Close()
 	w.clock++
-	require.NoError(t, w.segment(t, 0, worldKeys, columnKeys...), "a new one gets a name of its own")
+	require.NoError(t, w.segment(t, 0, worldKeys, columnKeys...), "a new segment gets an unused file name")
 	require.Equal(t, shape, w.shape(t, columnKeys...))
 }
 
-// Segments outlive a crash, unless what they rely on has been removed. A segment that replaced another is not mistaken for that.
-func TestKeepAfterCrash(t *testing.T) {
+// Segments survive a crash, unless a record that they depend on has been removed. That also holds for a listed segment that has
+// already been replaced in memory by a newer one.
+func TestSegmentsSurviveCrash(t *testing.T) {
 	memory := vfs.NewCrashableMem()
 	require.NoError(t, makeDurable(memory, "columns"))
 	o := columnar.Options{FS: memory, Dir: "columns"}
@@ -56,7 +57,7 @@ func TestKeepAfterCrash(t *testing.T) {
 		w.columns, err = columnar.Open(o)
 		require.NoError(t, err)
 	}
-	save := func() { w.columns.Save(); w.columns.Save() } // once they have settled
+	save := func() { w.columns.Save(); w.columns.Save() } // Save writes only if nothing has changed since its last call
 	require.NoError(t, w.segment(t, 0, worldKeys, "value"))
 	first := w.clock
 	save()
@@ -69,14 +70,15 @@ func TestKeepAfterCrash(t *testing.T) {
 
 	w.clock += 5
 	require.NoError(t, w.segment(t, 0, worldKeys, columnKeys...))
-	w.columns.Erasing([]storage.Modify{{Op: storage.OpDelete, CF: storage.CFWrite, Key: mvcc.VersionKey(mvcc.EncodeKey(key(3)), first+1)}})()
-	require.Equal(t, "BBBBBBB", w.shape(t, columnKeys...), "the new segment does not rely on the record")
+	removed := mvcc.VersionKey(mvcc.EncodeKey(key(3)), first+1)
+	w.columns.Erasing([]storage.Modify{{Op: storage.OpDelete, CF: storage.CFWrite, Key: removed}})()
+	require.Equal(t, "BBBBBBB", w.shape(t, columnKeys...), "the new segment does not depend on the record")
 	crash()
-	require.Equal(t, "rows", w.shape(t, columnKeys...), "the one before did")
+	require.Equal(t, "rows", w.shape(t, columnKeys...), "the listed segment depended on the record")
 }
 
-// Nothing is left by a store whose list is damaged, or lacks a file, or that is not to leave anything.
-func TestKeepNothing(t *testing.T) {
+// Open drops the segment and deletes its files if the list is corrupt, a file is missing, or Discard is set.
+func TestOpenDropsUnusableSegments(t *testing.T) {
 	memory := vfs.NewMem()
 	o := columnar.Options{FS: memory, Dir: "columns"}
 	damage := map[string]func(w *world){

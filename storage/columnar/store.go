@@ -55,7 +55,7 @@ type Store struct {
 	files    uint64 // counts names
 	closed   bool
 	stats    Stats
-	list     listed
+	list     listState
 
 	removing sync.WaitGroup // of files
 	plans    atomic.Uint64
@@ -95,7 +95,7 @@ func Open(o Options) (*Store, error) {
 	return s, nil
 }
 
-// Close leaves the segments to the next store, see keep.go; files that plans still read are closed with the last of these.
+// Close leaves the segments to the next store, see segmentlist.go; files that plans still read are closed with the last of these.
 func (s *Store) Close() error {
 	s.leave()
 	s.mu.Lock()
@@ -120,7 +120,7 @@ func (s *Store) leave() {
 		return
 	}
 	s.closed = true
-	list, changes := s.kept(), s.list.changes
+	list, changes := s.captureList(), s.list.changes
 	for _, g := range s.segments {
 		for _, c := range g.columns {
 			c.kept = true

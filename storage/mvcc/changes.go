@@ -10,16 +10,17 @@ import (
 type Change struct {
 	Key               []byte // user key
 	StartTS, CommitTS uint64
-	Value             []byte // nil: deleted
-	Old               []byte // the value before; nil: there was none
+	Value             []byte // nil for a delete
+	Old               []byte // previous value; nil if there was none
 }
 
-// ChangeScanner gives what was committed to a range in (from, to], by keys, and for a key the newest change first. Whoever asks has to know that
-// nothing more will be committed there at or below to.
+// ChangeScanner returns the changes committed to a key range with timestamps in (from, to], in key order and newest first for each
+// key. The caller must ensure that nothing more can commit in the range at or below to.
 //
-// Tables of the engine without versions above from are not read: a scan costs what has changed, and the memtable.
+// The scan skips the SSTables that have no version above from, so its cost is that of the changes plus the memtable.
 type ChangeScanner struct {
-	// Skip, if not nil, tells for an encoded user key that its changes are not wanted, and where the next that are may be. It may keep what it returns.
+	// Skip, if not nil, reports whether to skip the changes of an encoded user key, and returns the key to seek to in that case. It
+	// keeps ownership of next.
 	Skip func(encoded []byte) (next []byte, skip bool)
 
 	from, to uint64
@@ -27,11 +28,12 @@ type ChangeScanner struct {
 	older    *Reader
 	values   longValues
 	started  bool
-	target   []byte // where to go on; nil: with the next record
+	target   []byte // key to seek to; nil to continue with the next record
 	newest   uint64
 }
 
-// NewChangeScanner returns a scanner of the user keys in [start, end), an empty end being the region's. The snapshot must outlive it.
+// NewChangeScanner returns a scanner of the user keys in [start, end). An empty end means the end of the region. The snapshot must
+// outlive the scanner.
 func NewChangeScanner(snap storage.Snapshot, start, end []byte, from, to uint64) (*ChangeScanner, error) {
 	o := storage.IterOptions{CF: storage.CFWrite, MinTS: from + 1, NoFillCache: true}
 	if len(start) > 0 {
@@ -47,7 +49,7 @@ func NewChangeScanner(snap storage.Snapshot, start, end []byte, from, to uint64)
 	return &ChangeScanner{from: from, to: to, it: it, older: NewReader(snap), values: longValues{snap: snap}}, nil
 }
 
-// Next returns the next change, whose slices are the caller's; ok is false at the end.
+// Next returns the next change. The caller owns its slices. ok is false at the end of the range.
 func (s *ChangeScanner) Next() (c Change, ok bool, err error) {
 	for s.advance() {
 		encoded, ts, err := SplitVersion(s.it.Key())
@@ -108,7 +110,7 @@ func (s *ChangeScanner) change(encoded []byte, ts uint64, w *Write) (c Change, e
 	return c, err
 }
 
-// value copies the value of a put. It is not nil.
+// value returns a copy of the value of a put. The copy is never nil.
 func (s *ChangeScanner) value(encoded []byte, w *Write) ([]byte, error) {
 	if w.ShortValue != nil {
 		return append([]byte{}, w.ShortValue...), nil
@@ -120,7 +122,8 @@ func (s *ChangeScanner) value(encoded []byte, w *Write) ([]byte, error) {
 	return append([]byte{}, v...), nil
 }
 
-// Newest is the greatest commit timestamp that the scanner has met, also above to. At the end of the range nothing is newer but what was skipped.
+// Newest returns the highest commit timestamp that the scanner has seen, including those above to. After a complete scan, only
+// skipped keys can have newer changes.
 func (s *ChangeScanner) Newest() uint64 { return s.newest }
 
 // Close releases the scanner.
@@ -128,8 +131,9 @@ func (s *ChangeScanner) Close() error {
 	return errors.Join(s.it.Close(), s.older.Close(), s.values.close())
 }
 
-// CheckResolved returns the *LockedError of the first lock in a range, as of CheckLocks, whose transaction may commit at or below the timestamp of o, or has done so
-// and is to be finished first. none reports that there is no lock at all.
+// CheckResolved returns a *LockedError for the first lock in [start, end) whose transaction may commit at or below the timestamp of
+// o, or has committed there and must be resolved first. The bounds are as for CheckLocks. none reports that the range has no locks
+// at all.
 func CheckResolved(snap storage.Snapshot, start, end []byte, o ReadOptions) (none bool, err error) {
 	var lower, upper []byte
 	if len(start) > 0 {

@@ -2,8 +2,8 @@ package mvcc
 
 import "github.com/scree-db/scree/storage"
 
-// Importer puts values as transactions leave them that have committed, one key a call, for data that is sorted and takes no part in
-// any transaction: the records say that theirs began and committed at TS.
+// Importer writes the MVCC records of sorted data that is loaded outside of any transaction. The records are those that a
+// transaction with start and commit timestamp TS would leave.
 type Importer struct {
 	TS  uint64
 	Put func(cf storage.CF, key, value []byte) error
@@ -11,7 +11,7 @@ type Importer struct {
 	encoded, key, record []byte
 }
 
-// Add puts a value. User keys come in strictly ascending order.
+// Add writes the records of one key. User keys must be added in strictly ascending order.
 func (i *Importer) Add(userKey, value []byte) error {
 	i.encoded = AppendKey(i.encoded[:0], userKey)
 	i.key = AppendVersion(i.key[:0], i.encoded, i.TS)

@@ -8,14 +8,15 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 )
 
-// A key can be locked by several transactions at once, if all of them want no more than that nobody changes it. Their locks are the Holders of one Lock
-// of type LockShared, which has nothing else. It belongs to no transaction: its StartTS is 0.
+// Shared locks. Several transactions can lock a key at once if they only need to prevent changes to it. Their locks are the Holders
+// of one Lock of type LockShared, whose other fields are unset. That Lock belongs to no transaction: its StartTS is 0.
 //
-// It is stored as the lock of the first holder. Where other locks have the start timestamps of transactions that were rolled back, it has the locks of
-// the other holders, as words of eight bytes. Releases before shared locks carry these words along without a look, as they do not belong to an async
-// commit: to them the first holder has the key alone. So no order of upgrades, and no way back, leaves a lock that some store cannot read.
+// A shared lock is stored as the lock record of its first holder. The other holders are packed into that record's RollbackTS list
+// as 64-bit integers. Releases without shared locks preserve the list and do not interpret it, because the lock is not an
+// async-commit lock; they see an exclusive lock of the first holder. So every store can read every lock, in any order of upgrades
+// and after a downgrade.
 
-// Holder returns the lock that a transaction has among those of a shared lock, nil if it has none.
+// Holder returns the lock of the given transaction among the holders of a shared lock, or nil if it is not a holder.
 func (l *Lock) Holder(startTS uint64) *Lock {
 	if i, found := l.holder(startTS); found {
 		return &l.Holders[i]
@@ -27,7 +28,8 @@ func (l *Lock) holder(startTS uint64) (i int, found bool) {
 	return slices.BinarySearchFunc(l.Holders, startTS, func(h Lock, ts uint64) int { return cmp.Compare(h.StartTS, ts) })
 }
 
-// Join returns the shared lock with h in it, in place of the lock that h's transaction has had there. l is left as it is, and may be nil.
+// Join returns a copy of the shared lock l with h added, replacing any earlier lock of h's transaction. l may be nil and is not
+// modified.
 func (l *Lock) Join(h Lock) *Lock {
 	joined := &Lock{Type: LockShared}
 	if l != nil {
@@ -42,7 +44,8 @@ func (l *Lock) Join(h Lock) *Lock {
 	return joined
 }
 
-// Only returns the shared lock with those holders that keep accepts, nil if there are none. A lock of one transaction is returned as it is, if keep accepts it.
+// Only returns a shared lock with the holders that keep accepts, or nil if there are none. For an exclusive lock it returns l if
+// keep accepts it, and nil otherwise.
 func (l *Lock) Only(keep func(*Lock) bool) *Lock {
 	if l.Type != LockShared {
 		if keep(l) {
@@ -62,12 +65,12 @@ func (l *Lock) Only(keep func(*Lock) bool) *Lock {
 	return &Lock{Type: LockShared, Holders: kept}
 }
 
-// Without returns what is left of a lock without that of a transaction, nil if that is nothing.
+// Without returns l without the lock of the given transaction, or nil if no holder remains.
 func (l *Lock) Without(startTS uint64) *Lock {
 	return l.Only(func(h *Lock) bool { return h.StartTS != startTS })
 }
 
-// Transactions lists the start timestamps of those that hold the lock.
+// Transactions returns the start timestamps of the lock's holders.
 func (l *Lock) Transactions() []uint64 {
 	if l.Type != LockShared {
 		return []uint64{l.StartTS}
@@ -79,7 +82,7 @@ func (l *Lock) Transactions() []uint64 {
 	return list
 }
 
-// Prewritten reports whether a transaction that holds the lock may commit by it.
+// Prewritten reports whether any holder has prewritten the key, that is, holds a lock that is not pessimistic.
 func (l *Lock) Prewritten() bool {
 	if l.Type != LockShared {
 		return l.Type != LockPessimistic
@@ -87,7 +90,7 @@ func (l *Lock) Prewritten() bool {
 	return slices.ContainsFunc(l.Holders, func(h Lock) bool { return h.Type != LockPessimistic })
 }
 
-// Clone returns a copy that shares nothing with the record or the request that l was made of.
+// Clone returns a copy of l whose primary keys do not alias the record or request that l was built from.
 func (l *Lock) Clone() *Lock {
 	c := *l
 	c.Primary = clone(l.Primary)
@@ -98,8 +101,8 @@ func (l *Lock) Clone() *Lock {
 	return &c
 }
 
-// sharedInfo describes a shared lock. The holders are in a list, as in TiKV. Clients that know no shared locks look at the rest, which describes the first holder:
-// they resolve its lock or wait for it, and come to the next one.
+// sharedInfo returns the LockInfo of a shared lock. As in TiKV, SharedLockInfos lists the holders. The other fields describe the
+// first holder, for clients without shared locks: they resolve that lock or wait for it, and then see the next holder.
 func (l *Lock) sharedInfo(userKey []byte) *kvrpcpb.LockInfo {
 	info := l.Holders[0].Info(userKey)
 	for i := range l.Holders {
@@ -108,7 +111,7 @@ func (l *Lock) sharedInfo(userKey []byte) *kvrpcpb.LockInfo {
 	return info
 }
 
-const wordSize = 8
+const uint64Size = 8
 
 // appendShared appends the record of a shared lock.
 func (l *Lock) appendShared(dst []byte) []byte {
@@ -118,31 +121,31 @@ func (l *Lock) appendShared(dst []byte) []byte {
 	}
 	first := l.Holders[0]
 	first.RollbackTS = []uint64{uint64(len(others))}
-	for len(others)%wordSize != 0 {
+	for len(others)%uint64Size != 0 {
 		others = append(others, 0)
 	}
-	for ; len(others) > 0; others = others[wordSize:] {
+	for ; len(others) > 0; others = others[uint64Size:] {
 		first.RollbackTS = append(first.RollbackTS, binary.BigEndian.Uint64(others))
 	}
 	return first.Append(dst)
 }
 
-// isShared reports whether the record of l is that of a shared lock.
+// isShared reports whether l, as parsed from a record, encodes a shared lock.
 func (l *Lock) isShared() bool {
 	return len(l.RollbackTS) > 0 && !l.AsyncCommit && (l.Type == LockPessimistic || l.Type == LockLock)
 }
 
-// parseShared makes a shared lock of its first holder.
+// parseShared decodes a shared lock from the lock of its first holder.
 func (p *parts) parseShared(first Lock) Lock {
 	size, words := first.RollbackTS[0], first.RollbackTS[1:]
-	others := make([]byte, 0, wordSize*len(words))
+	others := make([]byte, 0, uint64Size*len(words))
 	for _, w := range words {
 		others = binary.BigEndian.AppendUint64(others, w)
 	}
 	first.RollbackTS, first.Shared = nil, true
 	l := Lock{Type: LockShared, Holders: []Lock{first}}
 	if size > uint64(len(others)) {
-		p.fail("shared lock ends early")
+		p.fail("truncated shared lock")
 		return l
 	}
 	rest := parts{b: others[:size]}
@@ -160,7 +163,7 @@ func (p *parts) parseShared(first Lock) Lock {
 	return l
 }
 
-// parseHolder reads the record of one holder, which has no holders itself.
+// parseHolder parses the record of one holder, which cannot have holders of its own.
 func parseHolder(record []byte) (Lock, error) {
 	p := parts{b: record}
 	l := p.lock()

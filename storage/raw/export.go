@@ -11,12 +11,12 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// exportBytes is the size at which the answer to an export ends.
+// exportBytes is the size at which an export response is ended.
 const exportBytes = 4 << 20
 
-var errOneRange = &refusal{errors.New(rawvalue.ExportName + " needs one range")}
+var errOneRange = &refusal{errors.New(rawvalue.ExportName + " requires exactly one range")}
 
-// Coprocessor serves RawCoprocessor, with which TiKV calls plugins. Scree has the export alone.
+// Coprocessor serves the RawCoprocessor RPC, which TiKV uses to call plugins. Scree implements only the export plugin.
 func (s *Service) Coprocessor(ctx context.Context, req *kvrpcpb.RawCoprocessorRequest) (*kvrpcpb.RawCoprocessorResponse, error) {
 	resp := &kvrpcpb.RawCoprocessorResponse{}
 	if req.CoprName != rawvalue.ExportName {
@@ -31,8 +31,8 @@ func (s *Service) Coprocessor(ctx context.Context, req *kvrpcpb.RawCoprocessorRe
 	return resp, err
 }
 
-// export is a scan for backups. Its values are in the form of package rawvalue, which says when they expire. The request's data is the name of a column family.
-// The answer has the first pairs of the range; without any, there are none left.
+// export scans a range for a backup. The request's data names the column family. The values are in the format of package rawvalue,
+// which includes the expiry time. The result is a prefix of the range; an empty result means that no pairs are left.
 func (s *Service) export(ctx context.Context, req *kvrpcpb.RawCoprocessorRequest) ([]*kvrpcpb.KvPair, error) {
 	cf, err := s.admit(req.Context, string(req.Data))
 	if err != nil {
@@ -48,7 +48,8 @@ func (s *Service) export(ctx context.Context, req *kvrpcpb.RawCoprocessorRequest
 	var pairs []*kvrpcpb.KvPair
 	size, now := 0, s.now()
 	o := storage.IterOptions{CF: cf, Lower: s.bound(start), Upper: s.bound(end), NoFillCache: true}
-	err = s.walkStored(ctx, regionOf(req.Context), readOptionsOf(req.Context), o, false, func(stored, storedVal []byte) (more bool, err error) {
+	region, readOpts := regionOf(req.Context), readOptionsOf(req.Context)
+	err = s.walkStored(ctx, region, readOpts, o, false, func(stored, storedVal []byte) (more bool, err error) {
 		val, ttl, live, err := s.userValue(storedVal, now)
 		if err != nil || !live {
 			return err == nil, err

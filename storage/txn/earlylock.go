@@ -13,27 +13,28 @@ import (
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
-// Early lock release. A transaction that commits in one phase holds its pessimistic locks until its write is applied: for the time of a
-// sync, in which all that want the same rows wait. Requests that allow it (storage.WithEarlyLocks) get such a lock when the write has
-// been submitted, with the value that is being written.
+// Early lock release. A transaction that commits in one phase holds its pessimistic locks until its write is applied, so all
+// transactions that want the same rows wait for a log sync. A request that opts in (storage.WithEarlyLocks) is granted such a lock
+// as soon as the write has been submitted, together with the value being written.
 //
-// The latch of the key stays with that write: other commands wait until it is applied or has failed. The prewrite of the new holder alone joins it
-// (see latches), so that both writes can share a sync. It needs nothing of the key but the lock, and the store applies its write only
-// if the one before is applied (storage.WriteOptions.After). Where commands wait for the latch, the lock is not passed on early: they would
-// wait for as long as the row is in demand.
+// The first write keeps the key's latch, and other commands wait until the write is applied or has failed. Only the new holder's
+// prewrite shares the latch (see latches), so that both writes can share one sync. That prewrite reads nothing of the key except
+// the lock, and the store applies its write only if the first write is applied (storage.WriteOptions.After). A lock is not released
+// early while commands wait for the latch, because they would starve for as long as the row is hot.
 //
-// If the write fails, the lock goes back to the transaction that was to end, whose client may try again; the new holder's prewrite misses
-// the lock with the for_update_ts that it was told, or is refused with the first write, and its transaction fails. Others read the key
-// as ever: the in-memory lock of the write holds them up (see Concurrency).
+// If the first write fails, the lock returns to the first transaction, whose client may retry. The new holder's transaction fails:
+// its prewrite either does not find a lock with the for_update_ts that it was granted, or is rejected together with the first
+// write. Readers are not affected: the write's in-memory lock blocks them as usual (see Concurrency).
 
-// takesEarly reports whether the request can be granted a lock by another command.
-func (r *lockRequest) takesEarly(ctx context.Context) bool {
-	return storage.EarlyLocks(ctx) && r.forces() && r.req.ReturnValues && len(r.keys) == 1 && !r.keys[0].mustNotExist && !r.keys[0].shared
+// allowsEarlyGrant reports whether the request can be granted its lock by the holder's commit.
+func (r *lockRequest) allowsEarlyGrant(ctx context.Context) bool {
+	return storage.EarlyLocks(ctx) && r.forces() && r.req.ReturnValues &&
+		len(r.keys) == 1 && !r.keys[0].mustNotExist && !r.keys[0].shared
 }
 
-// queue enters a request among those that wait for its lock, without the latch of the key, which may be held for as long as the row is in
-// demand. False says that nothing is known to hold the lock.
-func (m *Manager) queue(ctx context.Context, r *lockRequest) (queued bool, err error) {
+// enqueueWithoutLatch adds a request to the wait queue of its lock without acquiring the key's latch, which may stay held for as
+// long as the row is hot. It returns false if no holder is known to wait for; the caller then takes the normal path.
+func (m *Manager) enqueueWithoutLatch(ctx context.Context, r *lockRequest) (queued bool, err error) {
 	if !r.early || r.req.WaitTimeout < 0 || !m.memory.hasLock(r.req.Context.GetRegionId(), r.keys[0].encoded) {
 		return false, nil
 	}
@@ -54,7 +55,8 @@ func (m *Manager) queue(ctx context.Context, r *lockRequest) (queued bool, err e
 	r.wait = newLockWait(at.region, r.req.StartVersion, user, holder, r.req.Context.GetResourceGroupTag())
 	r.wait.request, r.wait.alone, r.wait.first = r, r.req, r.req.IsFirstLock
 	m.waits.add(r.wait, losses)
-	// Who removes the lock wakes afterwards. If it is there still, the wake-up is to come.
+	// A command wakes the waiters after it has removed the lock. So if the lock is still there, the wake-up cannot have been
+	// missed.
 	now, _ := m.memory.get(at, encoded)
 	switch {
 	case now == nil:
@@ -65,7 +67,8 @@ func (m *Manager) queue(ctx context.Context, r *lockRequest) (queued bool, err e
 	return true, nil
 }
 
-// grant notes that the request has its lock, and returns it. value is that of a version committed at commitTS, nil if the key was deleted.
+// grant records that the request has acquired its lock, and returns the lock. value is the version committed at commitTS, or nil
+// for a delete.
 func (r *lockRequest) grant(value []byte, commitTS uint64) *mvcc.Lock {
 	k := &r.keys[0]
 	k.value, k.exists, k.conflictTS = value, value != nil, commitTS
@@ -73,25 +76,25 @@ func (r *lockRequest) grant(value []byte, commitTS uint64) *mvcc.Lock {
 	return k.lock
 }
 
-// releaseEarly passes the locks of a transaction on whose write, by c, is submitted.
+// releaseEarly grants the transaction's locks to the next waiters. The transaction's write has been submitted by c.
 func (p *prewrite) releaseEarly(c *command) {
 	if c.m.waits.waiting.Load() == 0 {
 		return
 	}
 	for i := range p.keys {
 		k := &p.keys[i]
-		if k.own == nil || k.own.Shared || k.Op == kvrpcpb.Op_Lock { // the latter has a value that is not at hand
+		if k.own == nil || k.own.Shared || k.Op == kvrpcpb.Op_Lock { // Op_Lock does not carry the key's value
 			continue
 		}
 		at := slices.IndexFunc(c.changes, func(ch memoryChange) bool { return bytes.Equal(ch.key, k.encoded) })
-		if at < 0 { // the lock is stored
+		if at < 0 { // the lock is in the engine, not in memory
 			continue
 		}
 		hash := xxh3.Hash(k.Key)
 		if c.m.latches.awaited(hash) {
 			continue
 		}
-		next := c.m.waits.takeEarly(k.Key)
+		next := c.m.waits.dequeueForEarlyGrant(k.Key)
 		if next == nil {
 			continue
 		}
@@ -108,15 +111,15 @@ func (p *prewrite) releaseEarly(c *command) {
 	}
 }
 
-// releasedLock is a lock that was passed on, as it was, and the latch of its key.
+// releasedLock is a lock as it was before its early release, with the latch hash of its key.
 type releasedLock struct {
 	memoryChange
 	hash uint64
 }
 
-// takeBack undoes releaseEarly after the write has failed. If it may still be applied, nobody has the locks. One that the transaction had got
-// early itself, from a write that has failed, is that write's to take back.
-func (c *command) takeBack(err error) {
+// undoEarlyRelease restores the released locks after the write has failed. If the outcome of the write is unknown, it removes them
+// instead. It skips a lock that this transaction was itself granted early by a write that has failed: that write restores it.
+func (c *command) undoEarlyRelease(err error) {
 	var changes []memoryChange
 	for _, r := range c.released {
 		if slices.ContainsFunc(c.claim.joined, func(j inheritance) bool { return j.hash == r.hash && j.order.Failed() }) {
@@ -130,7 +133,7 @@ func (c *command) takeBack(err error) {
 	c.m.memory.apply(c.leads, changes)
 }
 
-// stillHeld are the keys whose locks were not released early.
+// stillHeld returns the keys whose locks were not released early.
 func (p *prewrite) stillHeld() [][]byte {
 	if len(p.released) == 0 {
 		return p.userKeys
@@ -140,9 +143,9 @@ func (p *prewrite) stillHeld() [][]byte {
 	})
 }
 
-// takeEarly takes out the request that is the next to have the lock of a key, if it can be granted early. The caller does that, and closes
-// woken.
-func (l *lockWaits) takeEarly(key []byte) *lockWait {
+// dequeueForEarlyGrant removes and returns the first waiter for a key if it can be granted the lock early, and otherwise returns
+// nil. The caller must grant the lock and close woken.
+func (l *lockWaits) dequeueForEarlyGrant(key []byte) *lockWait {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	queue := l.byKey[string(key)]

@@ -13,10 +13,10 @@ import (
 	"github.com/scree-db/scree/storage/storagetest"
 )
 
-// earlyLockTest has transaction 10, which holds the lock of a, and 20, which waits for it.
+// earlyLockTest is a fixture in which transaction 10 holds the lock on key a and transaction 20 waits for it.
 type earlyLockTest struct {
 	waitTest
-	outcomes chan error // of writes
+	outcomes chan error // each write blocks until it receives its outcome
 	second   chan *kvrpcpb.PessimisticLockResponse
 }
 
@@ -38,10 +38,12 @@ func runEarlyLockTest(t *testing.T, test func(w earlyLockTest)) {
 	})
 }
 
-// commit begins to commit a transaction that sets a, in one phase. lockTS is the for_update_ts of its lock, 0 for any.
+// commit starts the one-phase commit of a transaction that sets key a. lockTS is the expected for_update_ts of its lock, or 0 for
+// any.
 func (w earlyLockTest) commit(start, lockTS uint64, value string) <-chan any {
 	req := &kvrpcpb.PrewriteRequest{
-		Context: storagetest.Context(), StartVersion: start, ForUpdateTs: max(start, lockTS), PrimaryLock: []byte("a"), LockTtl: 3000, TryOnePc: true,
+		Context: storagetest.Context(), StartVersion: start, ForUpdateTs: max(start, lockTS),
+		PrimaryLock: []byte("a"), LockTtl: 3000, TryOnePc: true,
 		Mutations:          []*kvrpcpb.Mutation{{Op: kvrpcpb.Op_Put, Key: []byte("a"), Value: []byte(value)}},
 		PessimisticActions: []kvrpcpb.PrewriteRequest_PessimisticAction{kvrpcpb.PrewriteRequest_DO_PESSIMISTIC_CHECK},
 	}
@@ -63,21 +65,21 @@ func (w earlyLockTest) commit(start, lockTS uint64, value string) <-chan any {
 	return done
 }
 
-// granted is the commit timestamp of the version that 20 got with its lock.
+// granted checks that transaction 20 has been granted the lock, and returns the commit timestamp of the version that it received.
 func (w earlyLockTest) granted() uint64 {
-	require.Len(w, w.second, 1, "the lock is free while the write is under way")
+	require.Len(w, w.second, 1, "the lock is granted while the write is in flight")
 	got := (<-w.second).Results[0]
 	require.Equal(w, "v", string(got.Value))
 	require.NotZero(w, got.LockedWithConflictTs)
 	return got.LockedWithConflictTs
 }
 
-func TestEarlyLock(t *testing.T) {
+func TestEarlyLockIsGrantedBeforeApply(t *testing.T) {
 	runEarlyLockTest(t, func(w earlyLockTest) {
 		third := w.start(30, 60_000, "a")
 		first := w.commit(10, 0, "v")
 		lockTS := w.granted()
-		second := w.commit(20, lockTS, "w") // its write is under way together with the first
+		second := w.commit(20, lockTS, "w") // both writes are now in flight
 		require.Len(w, w.m.conc.table, 2)
 		w.outcomes <- nil
 		require.Equal(w, any(lockTS), <-first)
@@ -86,12 +88,12 @@ func TestEarlyLock(t *testing.T) {
 		require.Empty(w, third, "the lock has a new holder")
 		w.outcomes <- nil
 		require.Greater(w, <-second, any(lockTS))
-		require.NotNil(w, (<-third).GetConflict(), "a request that does not allow for it waits for the write")
+		require.NotNil(w, (<-third).GetConflict(), "a request without early locks waits for the write")
 	})
 }
 
-// A write that is refused leaves the lock with its transaction, and who has seen its value cannot commit.
-func TestEarlyLockOfFailedWrite(t *testing.T) {
+// A rejected write returns the lock to its transaction, and the transaction that saw its value cannot commit.
+func TestEarlyLockIsRestoredAfterRejectedWrite(t *testing.T) {
 	runEarlyLockTest(t, func(w earlyLockTest) {
 		first := w.commit(10, 0, "v")
 		lockTS := w.granted()
@@ -105,8 +107,8 @@ func TestEarlyLockOfFailedWrite(t *testing.T) {
 	})
 }
 
-// Of two writes under way the second is refused with the first, and both leave the lock with the first transaction.
-func TestEarlyLockOfRefusedWrites(t *testing.T) {
+// If two writes are in flight and the first is rejected, the second is rejected too, and the lock returns to the first transaction.
+func TestEarlyLockRejectsDependentWrite(t *testing.T) {
 	runEarlyLockTest(t, func(w earlyLockTest) {
 		first := w.commit(10, 0, "v")
 		lockTS := w.granted()
@@ -126,8 +128,9 @@ func TestEarlyLockOfRefusedWrites(t *testing.T) {
 	})
 }
 
-// Where the write's outcome is open the lock is gone, and not taken for one that only got lost with its leader.
-func TestEarlyLockOfOpenWrite(t *testing.T) {
+// If the outcome of the write is unknown, the lock is removed. The new holder's prewrite fails, and does not treat the lock as one
+// that was lost in a leader change.
+func TestEarlyLockIsRemovedAfterUndeterminedWrite(t *testing.T) {
 	runEarlyLockTest(t, func(w earlyLockTest) {
 		first := w.commit(10, 0, "v")
 		lockTS := w.granted()

@@ -18,7 +18,7 @@ func (m *Manager) lockOrWait(ctx context.Context, r *lockRequest) error {
 	var woken *lockWait // whose wake-up is ours to pass on
 	for {
 		r.blocked, r.wait = nil, nil
-		queued, err := m.queue(ctx, r)
+		queued, err := m.enqueueWithoutLatch(ctx, r)
 		if err == nil && !queued {
 			r.blocked, r.wait = nil, nil
 			err = m.tryLock(ctx, r)

@@ -241,7 +241,7 @@ func (c *command) setOrder() {
 // applied ends a command whose write has the outcome err.
 func (c *command) applied(err error) error {
 	if err != nil && len(c.released) > 0 {
-		c.takeBack(err)
+		c.undoEarlyRelease(err)
 	}
 	switch {
 	case err == nil && !c.m.memory.apply(c.leads, c.changes):

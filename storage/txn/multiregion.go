@@ -11,25 +11,25 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// wholeCommit is a transaction over several regions that commits in one phase. That takes a store that can write to them as one
-// (storage.WholeStore), as the only store of a cluster can. The client asks for it by a prewrite for one phase with keys beyond its region. Where it
-// cannot be done, the answer is that of any store, KeyNotInRegion.
+// multiRegionCommit is the one-phase commit of a transaction that spans several regions. It requires a store that can write to
+// these regions atomically (storage.WholeStore), which the only store of a cluster can. The client requests it with a one-phase
+// prewrite that has keys outside its region. If the commit is not possible, the response is the usual KeyNotInRegion.
 //
-// It is a command for each region, with the latches and the in-memory locks in common: the first command has them.
-type wholeCommit struct {
+// It runs one command per region. The first command holds the latches and the in-memory locks for all of them.
+type multiRegionCommit struct {
 	m     *Manager
 	p     *prewrite
-	parts []wholePart
+	parts []regionPart
 }
 
-// wholePart is the command of one region, and its keys.
-type wholePart struct {
+// regionPart is the command and the keys of one region.
+type regionPart struct {
 	c        *command
 	keys     []prewriteKey
 	userKeys [][]byte
 }
 
-// spansRegions reports whether a prewrite for one phase has keys of several regions.
+// spansRegions reports whether p is a one-phase prewrite with keys in several regions.
 func (m *Manager) spansRegions(p *prewrite) bool {
 	if m.regions == nil || !p.req.TryOnePc || len(p.keys) == 1 {
 		return false
@@ -38,10 +38,11 @@ func (m *Manager) spansRegions(p *prewrite) bool {
 	return region != nil && !within(p.keys[len(p.keys)-1].encoded, region.GetStartKey(), region.GetEndKey())
 }
 
-// commitWhole commits a transaction whose keys are in several regions. storage.ErrApart says that this cannot be done in one phase.
-func (m *Manager) commitWhole(ctx context.Context, p *prewrite) error {
-	w := &wholeCommit{m: m, p: p}
-	if !w.cut() {
+// commitMultiRegion commits a transaction whose keys are in several regions. It returns storage.ErrApart if that is not possible in
+// one phase.
+func (m *Manager) commitMultiRegion(ctx context.Context, p *prewrite) error {
+	w := &multiRegionCommit{m: m, p: p}
+	if !w.splitByRegion() {
 		return storage.ErrApart
 	}
 	first, claim := w.parts[0].c, latchClaim{heir: p.heir()}
@@ -51,7 +52,7 @@ func (m *Manager) commitWhole(ctx context.Context, p *prewrite) error {
 		return err
 	}
 	m.metrics.latchWait.Observe(waited.Seconds())
-	w.inherit(claim.joined)
+	w.assignJoinedLatches(claim.joined)
 	writes, err := w.build(ctx)
 	if err != nil || len(writes) == 0 {
 		first.end()
@@ -60,8 +61,8 @@ func (m *Manager) commitWhole(ctx context.Context, p *prewrite) error {
 	return w.apply(ctx, writes)
 }
 
-// cut makes a part for each region that has some of the keys. False says that not all are here.
-func (w *wholeCommit) cut() bool {
+// splitByRegion creates a part for each region that contains keys. It returns false if a key's region is not on this store.
+func (w *multiRegionCommit) splitByRegion() bool {
 	for at, keys := 0, w.p.keys; at < len(keys); {
 		region := w.m.regions.Locate(keys[at].encoded)
 		if region == nil {
@@ -71,17 +72,19 @@ func (w *wholeCommit) cut() bool {
 		for end < len(keys) && within(keys[end].encoded, region.GetStartKey(), region.GetEndKey()) {
 			end++
 		}
-		c := &command{m: w.m, at: storage.Region{ID: region.GetId(), Epoch: region.GetRegionEpoch()}, opts: writeOptionsOf(w.p.req.Context)}
-		w.parts = append(w.parts, wholePart{c, keys[at:end], w.p.userKeys[at:end]})
+		target := storage.Region{ID: region.GetId(), Epoch: region.GetRegionEpoch()}
+		c := &command{m: w.m, at: target, opts: writeOptionsOf(w.p.req.Context)}
+		w.parts = append(w.parts, regionPart{c, keys[at:end], w.p.userKeys[at:end]})
 		at = end
 	}
 	return true
 }
 
-// inherit has the part of each key know of the latch that was joined there.
-func (w *wholeCommit) inherit(joined []inheritance) {
+// assignJoinedLatches passes each latch that is shared with an earlier write (see early lock release) to the part that contains its
+// key.
+func (w *multiRegionCommit) assignJoinedLatches(joined []inheritance) {
 	for _, j := range joined {
-		at := slices.IndexFunc(w.parts, func(part wholePart) bool {
+		at := slices.IndexFunc(w.parts, func(part regionPart) bool {
 			return slices.ContainsFunc(part.userKeys, func(key []byte) bool { return xxh3.Hash(key) == j.hash })
 		})
 		claim := &w.parts[at].c.claim
@@ -89,8 +92,8 @@ func (w *wholeCommit) inherit(joined []inheritance) {
 	}
 }
 
-// build checks the keys and collects the writes: none if the prewrite has its answer.
-func (w *wholeCommit) build(ctx context.Context) (writes []storage.RegionWrite, err error) {
+// build checks the keys and returns the writes. It returns no writes if the checks already determine the prewrite's response.
+func (w *multiRegionCommit) build(ctx context.Context) (writes []storage.RegionWrite, err error) {
 	p, first, opened := w.p, w.parts[0].c, 0
 	defer func() {
 		for _, part := range w.parts[:opened] {
@@ -122,8 +125,8 @@ func (w *wholeCommit) build(ctx context.Context) (writes []storage.RegionWrite, 
 	return writes, nil
 }
 
-// apply writes, as command.apply does.
-func (w *wholeCommit) apply(ctx context.Context, writes []storage.RegionWrite) error {
+// apply submits the writes and waits for the outcome, like command.apply.
+func (w *multiRegionCommit) apply(ctx context.Context, writes []storage.RegionWrite) error {
 	outcome, err := w.m.regions.SubmitWhole(writes)
 	if err != nil {
 		return w.applied(err)
@@ -137,13 +140,13 @@ func (w *wholeCommit) apply(ctx context.Context, writes []storage.RegionWrite) e
 	case err := <-outcome:
 		return w.applied(err)
 	case <-ctx.Done():
-		go func() { _ = w.applied(<-outcome) }() // nobody is left to tell
+		go func() { _ = w.applied(<-outcome) }() // the caller has gone, but the commands must still finish
 		return fmt.Errorf("%w: %w", storage.ErrUndetermined, ctx.Err())
 	}
 }
 
-// applied ends all commands, the one with the latches last.
-func (w *wholeCommit) applied(err error) error {
+// applied finishes all commands. The first command finishes last because it holds the latches.
+func (w *multiRegionCommit) applied(err error) error {
 	result := err
 	for _, part := range slices.Backward(w.parts) {
 		result = cmp.Or(result, part.c.applied(err))

@@ -21,7 +21,7 @@ func (n *naive) Flush(req *kvrpcpb.FlushRequest) *kvrpcpb.FlushResponse {
 
 // checkFlushed judges a key that the transaction has flushed.
 func (p *naivePrewrite) checkFlushed(k *naiveKey, mu *kvrpcpb.Mutation) *kvrpcpb.KeyError {
-	own := k.own(p.req.StartVersion)
+	own := k.lockOf(p.req.StartVersion)
 	if own.Generation >= p.generation || mu.Op == kvrpcpb.Op_Lock && own.Type != mvcc.LockLock {
 		p.held[string(mu.Key)] = true
 		return nil

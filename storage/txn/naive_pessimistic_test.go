@@ -52,15 +52,15 @@ func (n *naive) PessimisticLock(req *kvrpcpb.PessimisticLockRequest) *kvrpcpb.Pe
 func (n *naive) pessimisticLock(req *kvrpcpb.PessimisticLockRequest, mu *kvrpcpb.Mutation, force bool) (value []byte, exists bool, conflictTS uint64, e *kvrpcpb.KeyError) {
 	k := n.at(mu.Key)
 	share := mu.Op == kvrpcpb.Op_SharedPessimisticLock
-	held := k.own(req.StartVersion)
+	held := k.lockOf(req.StartVersion)
 	upgrade := held != nil && k.lock == nil && !share
 	retry := func(at uint64, v naiveVersion) *kvrpcpb.KeyError {
 		return conflict(req.StartVersion, mu.Key, req.PrimaryLock, at, v, kvrpcpb.WriteConflict_PessimisticRetry)
 	}
 	var behind *kvrpcpb.KeyError // a version that the transaction has not seen
 	switch {
-	case k.inTheWay(req.StartVersion, share) != nil:
-		return nil, false, 0, locked(mu.Key, k.inTheWay(req.StartVersion, share))
+	case k.conflictingLock(req.StartVersion, share) != nil:
+		return nil, false, 0, locked(mu.Key, k.conflictingLock(req.StartVersion, share))
 	case held != nil && held.Type != mvcc.LockPessimistic:
 		return nil, false, 0, abort()
 	case held != nil && !upgrade && force && held.ForUpdateTS > req.ForUpdateTs:
@@ -106,7 +106,7 @@ func (n *naive) takePessimistic(key []byte, req *kvrpcpb.PessimisticLockRequest,
 		Type: mvcc.LockPessimistic, Primary: req.PrimaryLock, StartTS: req.StartVersion, TTL: req.LockTtl,
 		ForUpdateTS: max(req.ForUpdateTs, conflictTS), MinCommitTS: req.MinCommitTs, LockedWithConflict: conflictTS > 0,
 	}
-	if held := k.own(req.StartVersion); held != nil {
+	if held := k.lockOf(req.StartVersion); held != nil {
 		upgrade := k.lock == nil && !share
 		if held.ForUpdateTS >= l.ForUpdateTS && held.TTL >= l.TTL && !upgrade {
 			return
@@ -117,14 +117,14 @@ func (n *naive) takePessimistic(key []byte, req *kvrpcpb.PessimisticLockRequest,
 		l.TTL, l.ForUpdateTS = max(l.TTL, held.TTL), max(l.ForUpdateTS, held.ForUpdateTS)
 		l.MinCommitTS, l.LockedWithConflict = max(l.MinCommitTS, held.MinCommitTS), l.LockedWithConflict || held.LockedWithConflict
 	}
-	k.set(l, share && k.lock == nil)
+	k.setLock(l, share && k.lock == nil)
 }
 
 func (n *naive) PessimisticRollback(req *kvrpcpb.PessimisticRollbackRequest) *kvrpcpb.PessimisticRollbackResponse {
 	for key, k := range n.keys {
 		asked := len(req.Keys) == 0 || slices.ContainsFunc(req.Keys, func(k []byte) bool { return string(k) == key })
-		if l := k.own(req.StartVersion); asked && l != nil && l.Type == mvcc.LockPessimistic && l.ForUpdateTS <= req.ForUpdateTs {
-			k.drop(req.StartVersion)
+		if l := k.lockOf(req.StartVersion); asked && l != nil && l.Type == mvcc.LockPessimistic && l.ForUpdateTS <= req.ForUpdateTs {
+			k.removeLock(req.StartVersion)
 		}
 	}
 	return &kvrpcpb.PessimisticRollbackResponse{}

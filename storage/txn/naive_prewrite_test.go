@@ -93,9 +93,9 @@ func (p *naivePrewrite) check(i int) *kvrpcpb.KeyError {
 		}
 		return e
 	}
-	l := k.own(p.req.StartVersion)
+	l := k.lockOf(p.req.StartVersion)
 	share := mu.Op == kvrpcpb.Op_SharedLock
-	if other := k.inTheWay(p.req.StartVersion, share); other != nil {
+	if other := k.conflictingLock(p.req.StartVersion, share); other != nil {
 		l = other
 	}
 	switch _, shared := k.shared[p.req.StartVersion]; {
@@ -234,11 +234,11 @@ func (p *naivePrewrite) write() *kvrpcpb.PrewriteResponse {
 			if kind == mvcc.WritePut {
 				v.value = append([]byte{}, mu.Value...)
 			}
-			k.drop(req.StartVersion)
+			k.removeLock(req.StartVersion)
 			k.versions[ts] = v
 			continue
 		}
-		k.set(p.newLock(mu, k.own(req.StartVersion), async, ts), mu.Op == kvrpcpb.Op_SharedLock && k.lock == nil)
+		k.setLock(p.newLock(mu, k.lockOf(req.StartVersion), async, ts), mu.Op == kvrpcpb.Op_SharedLock && k.lock == nil)
 	}
 	switch {
 	case onePC:

@@ -9,18 +9,18 @@ import (
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
-// A key is locked by one transaction (naiveKey.lock), or by those that share it (naiveKey.shared), which only want that nobody changes it.
+// Shared locks in the reference model. A key has either an exclusive lock (naiveKey.lock) or shared locks (naiveKey.shared).
 
-// own is the lock of a transaction, nil if it has none.
-func (k *naiveKey) own(start uint64) *mvcc.Lock {
+// lockOf returns the lock of a transaction, or nil if it has none.
+func (k *naiveKey) lockOf(start uint64) *mvcc.Lock {
 	if l := k.lock; l != nil && l.StartTS == start {
 		return l
 	}
 	return k.shared[start]
 }
 
-// others is what a request finds of the locks that others than start have, nil for nothing.
-func (k *naiveKey) others(start uint64) *mvcc.Lock {
+// otherLocks returns the lock that transactions other than start hold, or nil if there is none.
+func (k *naiveKey) otherLocks(start uint64) *mvcc.Lock {
 	if l := k.lock; l != nil && l.StartTS != start {
 		return l
 	}
@@ -36,17 +36,17 @@ func (k *naiveKey) others(start uint64) *mvcc.Lock {
 	return list
 }
 
-// inTheWay is what keeps a transaction from locking a key, to share it or not.
-func (k *naiveKey) inTheWay(start uint64, share bool) *mvcc.Lock {
+// conflictingLock returns the lock that prevents a transaction from acquiring a shared or exclusive lock, or nil.
+func (k *naiveKey) conflictingLock(start uint64, share bool) *mvcc.Lock {
 	if share && k.lock == nil {
 		return nil
 	}
-	return k.others(start)
+	return k.otherLocks(start)
 }
 
-// set gives a transaction its lock in place of the one that it has.
-func (k *naiveKey) set(l *mvcc.Lock, share bool) {
-	k.drop(l.StartTS)
+// setLock replaces the lock of l's transaction with l.
+func (k *naiveKey) setLock(l *mvcc.Lock, share bool) {
+	k.removeLock(l.StartTS)
 	if !share {
 		k.lock = l
 		return
@@ -57,14 +57,14 @@ func (k *naiveKey) set(l *mvcc.Lock, share bool) {
 	k.shared[l.StartTS] = l
 }
 
-func (k *naiveKey) drop(start uint64) {
+func (k *naiveKey) removeLock(start uint64) {
 	delete(k.shared, start)
 	if l := k.lock; l != nil && l.StartTS == start {
 		k.lock = nil
 	}
 }
 
-// holders lists the transactions that have a lock on the key.
+// holders returns the transactions that hold a lock on the key.
 func (k *naiveKey) holders() []uint64 {
 	if k.lock != nil {
 		return []uint64{k.lock.StartTS}
@@ -72,9 +72,9 @@ func (k *naiveKey) holders() []uint64 {
 	return slices.Sorted(maps.Keys(k.shared))
 }
 
-// infos describes the locks that are wanted, nil for none.
-func (k *naiveKey) infos(key []byte, want func(*mvcc.Lock) bool) *kvrpcpb.LockInfo {
-	all := k.others(0)
+// lockInfo describes the locks that want accepts. It returns nil if there are none.
+func (k *naiveKey) lockInfo(key []byte, want func(*mvcc.Lock) bool) *kvrpcpb.LockInfo {
+	all := k.otherLocks(0)
 	if all == nil || all.Type != mvcc.LockShared {
 		if all != nil && want(all) {
 			return all.Info(key)

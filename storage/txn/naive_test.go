@@ -60,7 +60,7 @@ func (n *naive) atomically(f func() *kvrpcpb.KeyError) *kvrpcpb.KeyError {
 		}
 		for _, l := range k.shared {
 			own := *l
-			c.set(&own, true)
+			c.setLock(&own, true)
 		}
 		for ts, v := range k.versions {
 			c.versions[ts] = v
@@ -122,7 +122,7 @@ func conflict(start uint64, key, primary []byte, at uint64, v naiveVersion, why 
 
 func (n *naive) commitKey(key []byte, start, commit uint64) *kvrpcpb.KeyError {
 	k := n.at(key)
-	if l := k.own(start); l != nil {
+	if l := k.lockOf(start); l != nil {
 		if commit < l.MinCommitTS {
 			return &kvrpcpb.KeyError{CommitTsExpired: &kvrpcpb.CommitTsExpired{
 				StartTs: start, AttemptedCommitTs: commit, Key: key, MinCommitTs: l.MinCommitTS,
@@ -133,7 +133,7 @@ func (n *naive) commitKey(key []byte, start, commit uint64) *kvrpcpb.KeyError {
 				kind: kind, start: start, value: l.ShortValue, overlapped: slices.Contains(l.RollbackTS, commit),
 			}
 		}
-		k.drop(start)
+		k.removeLock(start)
 		return nil
 	}
 	if committed, _ := k.fate(start); committed == 0 {
@@ -164,9 +164,9 @@ func (n *naive) Commit(req *kvrpcpb.CommitRequest) *kvrpcpb.CommitResponse {
 func (n *naive) rollbackKey(key []byte, start uint64, protected bool) (commit uint64) {
 	k := n.at(key)
 	holder := k.lock
-	if own := k.own(start); own != nil {
+	if own := k.lockOf(start); own != nil {
 		protected = protected || bytes.Equal(own.Primary, key) || own.Generation > 0
-		k.drop(start)
+		k.removeLock(start)
 		holder = nil
 	}
 	if commit, rolledBack := k.fate(start); commit > 0 || rolledBack {
@@ -205,14 +205,14 @@ func (n *naive) BatchRollback(req *kvrpcpb.BatchRollbackRequest) *kvrpcpb.BatchR
 }
 
 func (n *naive) Cleanup(req *kvrpcpb.CleanupRequest) *kvrpcpb.CleanupResponse {
-	if l := n.at(req.Key).own(req.StartVersion); l != nil && req.CurrentTs > 0 && !expired(l, req.CurrentTs) {
+	if l := n.at(req.Key).lockOf(req.StartVersion); l != nil && req.CurrentTs > 0 && !expired(l, req.CurrentTs) {
 		return &kvrpcpb.CleanupResponse{Error: locked(req.Key, l)}
 	}
 	return &kvrpcpb.CleanupResponse{CommitVersion: n.rollbackKey(req.Key, req.StartVersion, true)}
 }
 
 func (n *naive) TxnHeartBeat(req *kvrpcpb.TxnHeartBeatRequest) *kvrpcpb.TxnHeartBeatResponse {
-	l := n.at(req.PrimaryLock).own(req.StartVersion)
+	l := n.at(req.PrimaryLock).lockOf(req.StartVersion)
 	if l == nil {
 		return &kvrpcpb.TxnHeartBeatResponse{Error: txnNotFound(req.StartVersion, req.PrimaryLock)}
 	}
@@ -229,7 +229,7 @@ func (n *naive) CheckTxnStatus(req *kvrpcpb.CheckTxnStatusRequest) *kvrpcpb.Chec
 	n.read(req.CallerStartTs)
 	n.read(req.CurrentTs)
 	k := n.at(req.PrimaryKey)
-	l := k.own(req.LockTs)
+	l := k.lockOf(req.LockTs)
 	switch commit, rolledBack := k.fate(req.LockTs); {
 	case l == nil:
 		return n.missing(req, k, k.lock)
@@ -241,16 +241,16 @@ func (n *naive) CheckTxnStatus(req *kvrpcpb.CheckTxnStatusRequest) *kvrpcpb.Chec
 		}
 		resp := n.missing(req, k, nil)
 		if resp.Error == nil {
-			k.drop(req.LockTs)
+			k.removeLock(req.LockTs)
 		}
 		return resp
 	case l.Type == mvcc.LockPessimistic && l.LockedWithConflict && (commit > 0 || rolledBack):
-		k.drop(req.LockTs)
+		k.removeLock(req.LockTs)
 		return &kvrpcpb.CheckTxnStatusResponse{CommitVersion: commit}
 	case l.AsyncCommit && !req.ForceSyncCommit:
 		return alive(req, l, kvrpcpb.Action_NoAction)
 	case expired(l, req.CurrentTs) && l.Type == mvcc.LockPessimistic && req.ResolvingPessimisticLock:
-		k.drop(req.LockTs)
+		k.removeLock(req.LockTs)
 		return &kvrpcpb.CheckTxnStatusResponse{Action: kvrpcpb.Action_TTLExpirePessimisticRollback}
 	case expired(l, req.CurrentTs):
 		n.rollbackKey(req.PrimaryKey, req.LockTs, true)
@@ -290,7 +290,7 @@ func (n *naive) CheckSecondaryLocks(req *kvrpcpb.CheckSecondaryLocksRequest) *kv
 	n.read(req.StartVersion)
 	resp := &kvrpcpb.CheckSecondaryLocksResponse{}
 	for _, key := range sortedKeys(req.Keys) {
-		if l := n.at(key).own(req.StartVersion); l != nil && l.Type != mvcc.LockPessimistic {
+		if l := n.at(key).lockOf(req.StartVersion); l != nil && l.Type != mvcc.LockPessimistic {
 			resp.Locks = append(resp.Locks, l.Info(key))
 			continue
 		}
@@ -341,7 +341,7 @@ func (n *naive) ResolveLock(req *kvrpcpb.ResolveLockRequest) *kvrpcpb.ResolveLoc
 
 func (n *naive) lockedKeys(want func(*mvcc.Lock) bool) (keys [][]byte) {
 	for key, k := range n.keys {
-		if k.infos(nil, want) != nil {
+		if k.lockInfo(nil, want) != nil {
 			keys = append(keys, []byte(key))
 		}
 	}
@@ -354,7 +354,7 @@ func (n *naive) ScanLock(req *kvrpcpb.ScanLockRequest) *kvrpcpb.ScanLockResponse
 	want := func(l *mvcc.Lock) bool { return l.StartTS <= req.MaxVersion }
 	for _, key := range n.lockedKeys(want) {
 		if inRange(key, req.StartKey, req.EndKey) && (req.Limit == 0 || len(resp.Locks) < int(req.Limit)) {
-			resp.Locks = append(resp.Locks, n.at(key).infos(key, want))
+			resp.Locks = append(resp.Locks, n.at(key).lockInfo(key, want))
 		}
 	}
 	return resp
@@ -372,7 +372,7 @@ func (n *naive) dump(key []byte) string {
 		out += fmt.Sprintf("lock %v rollbacks=%d value=%s\n", l.Info(key), l.RollbackTS, short(l.ShortValue))
 	}
 	if len(k.shared) > 0 {
-		out += fmt.Sprintf("lock %v rollbacks=[] value=-\n", k.others(0).Info(key))
+		out += fmt.Sprintf("lock %v rollbacks=[] value=-\n", k.otherLocks(0).Info(key))
 	}
 	for _, at := range k.order() {
 		v := k.versions[at]

@@ -43,7 +43,7 @@ func (m *Manager) PessimisticLock(ctx context.Context, req *kvrpcpb.PessimisticL
 	err := r.init()
 	if err == nil {
 		m.conc.UpdateMaxTS(req.ForUpdateTs)
-		r.early = r.takesEarly(ctx)
+		r.early = r.allowsEarlyGrant(ctx)
 		err = m.lockOrWait(ctx, r)
 	}
 	failed, err := keyError(err)

@@ -94,7 +94,7 @@ func (m *Manager) prewrite(ctx context.Context, req *kvrpcpb.PrewriteRequest, ge
 		m.conc.UpdateMaxTS(req.StartVersion)
 	}
 	if err == nil && m.spansRegions(p) {
-		if err = m.commitWhole(ctx, p); errors.Is(err, storage.ErrApart) {
+		if err = m.commitMultiRegion(ctx, p); errors.Is(err, storage.ErrApart) {
 			p, err = newPrewrite(req, generation) // for its region alone, which will say what the client is to do
 		} else {
 			return p.answer(m, err)

@@ -12,8 +12,8 @@ import (
 	"github.com/scree-db/scree/storage/storagetest"
 )
 
-// share is lock for others to share.
-func (w waitTest) share(start uint64, wait int64, keys ...string) *kvrpcpb.KeyError {
+// lockShared is like lock, but requests shared locks.
+func (w waitTest) lockShared(start uint64, wait int64, keys ...string) *kvrpcpb.KeyError {
 	req := w.request(start, wait, keys...)
 	for _, mu := range req.Mutations {
 		mu.Op = kvrpcpb.Op_SharedPessimisticLock
@@ -26,9 +26,9 @@ func (w waitTest) share(start uint64, wait int64, keys ...string) *kvrpcpb.KeyEr
 	return nil
 }
 
-// startSharing is share in the background, waiting by the time it returns.
-func (w waitTest) startSharing(start uint64, wait int64, key string) <-chan *kvrpcpb.KeyError {
-	return w.background(func() *kvrpcpb.KeyError { return w.share(start, wait, key) })
+// startShared runs lockShared in the background. The request is waiting when startShared returns.
+func (w waitTest) startShared(start uint64, wait int64, key string) <-chan *kvrpcpb.KeyError {
+	return w.background(func() *kvrpcpb.KeyError { return w.lockShared(start, wait, key) })
 }
 
 func holders(info *kvrpcpb.LockInfo) (list []uint64) {
@@ -38,14 +38,14 @@ func holders(info *kvrpcpb.LockInfo) (list []uint64) {
 	return list
 }
 
-func TestSharedLock(t *testing.T) {
+func TestSharedLockBlocksExclusiveLock(t *testing.T) {
 	runWaitTest(t, func(w waitTest) {
-		require.Nil(w, w.share(10, -1, "a"))
-		require.Nil(w, w.share(20, -1, "a"))
-		require.Nil(w, w.share(20, -1, "a"), "again")
+		require.Nil(w, w.lockShared(10, -1, "a"))
+		require.Nil(w, w.lockShared(20, -1, "a"))
+		require.Nil(w, w.lockShared(20, -1, "a"), "locking twice succeeds")
 		refused := w.lock(30, -1, "a").GetLocked()
 		require.Equal(w, []uint64{10, 20}, holders(refused))
-		require.Equal(w, uint64(10), refused.LockVersion, "for clients that know no shared locks")
+		require.Equal(w, uint64(10), refused.LockVersion, "clients without shared locks see the first holder")
 		require.Equal(w, kvrpcpb.Op_PessimisticLock, refused.LockType)
 
 		waiting := w.start(30, 60_000, "a")
@@ -54,7 +54,7 @@ func TestSharedLock(t *testing.T) {
 		require.Equal(w, []uint64{20}, holders(w.lock(15, -1, "a").GetLocked()))
 		w.unlock(20, "a")
 		require.Nil(w, <-waiting)
-		require.Equal(w, uint64(30), w.share(40, -1, "a").GetLocked().GetLockVersion())
+		require.Equal(w, uint64(30), w.lockShared(40, -1, "a").GetLocked().GetLockVersion())
 		w.unlock(30, "a")
 		require.Empty(w, w.m.waits.byKey)
 		require.Empty(w, w.m.waits.trying)
@@ -64,44 +64,46 @@ func TestSharedLock(t *testing.T) {
 	})
 }
 
-// Those that wait to share a lock get it together.
-func TestSharersAreWokenTogether(t *testing.T) {
+// Consecutive waiters for a shared lock are granted it together.
+func TestSharedWaitersAreWokenTogether(t *testing.T) {
 	runWaitTest(t, func(w waitTest) {
 		require.Nil(w, w.lock(10, -1, "a"))
-		x, y, alone, z := w.startSharing(20, 60_000, "a"), w.startSharing(30, 60_000, "a"), w.start(40, 60_000, "a"), w.startSharing(50, 60_000, "a")
+		x, y := w.startShared(20, 60_000, "a"), w.startShared(30, 60_000, "a")
+		exclusive, z := w.start(40, 60_000, "a"), w.startShared(50, 60_000, "a")
 		w.unlock(10, "a")
 		require.Nil(w, <-x)
 		require.Nil(w, <-y)
-		require.Empty(w, alone)
+		require.Empty(w, exclusive)
 		require.Empty(w, z)
 		w.unlock(20, "a")
 		w.unlock(30, "a")
-		require.Nil(w, <-alone)
+		require.Nil(w, <-exclusive)
 		require.Empty(w, z)
 		w.unlock(40, "a")
 		require.Nil(w, <-z)
 	})
 }
 
-// Sharers that come one after the other do not keep a transaction waiting that wants the lock for itself. If it gives up, they go on.
-func TestSharersQueueBehindOlderTransaction(t *testing.T) {
+// Shared requests queue behind an older exclusive waiter, so that they cannot starve it. They proceed when it times out.
+func TestSharedRequestsQueueBehindOlderWaiter(t *testing.T) {
 	runWaitTest(t, func(w waitTest) {
-		require.Nil(w, w.share(10, -1, "a"))
-		alone := w.start(20, 500, "a")
-		require.Equal(w, uint64(20), w.share(30, -1, "a").GetLocked().GetLockVersion())
+		require.Nil(w, w.lockShared(10, -1, "a"))
+		exclusive := w.start(20, 500, "a")
+		require.Equal(w, uint64(20), w.lockShared(30, -1, "a").GetLocked().GetLockVersion())
 		before := time.Now()
-		require.Nil(w, w.share(30, 60_000, "a"))
+		require.Nil(w, w.lockShared(30, 60_000, "a"))
 		require.Equal(w, 500*time.Millisecond, time.Since(before))
-		require.Equal(w, []uint64{10}, holders((<-alone).GetLocked()))
-		require.Nil(w, w.share(15, -1, "a"))
+		require.Equal(w, []uint64{10}, holders((<-exclusive).GetLocked()))
+		require.Nil(w, w.lockShared(15, -1, "a"))
 		require.Zero(w, w.m.waits.waiting.Load())
 	})
 }
 
-// A client that waits for longer than a store lets it comes back again and again. It does not lose its place to sharers meanwhile.
-func TestPlaceIsKept(t *testing.T) {
+// A client that waits for longer than the store's wait limit retries its request. It keeps its queue position ahead of shared
+// requests across the retries.
+func TestRetryKeepsQueuePosition(t *testing.T) {
 	runWaitTest(t, func(w waitTest) {
-		require.Nil(w, w.share(10, -1, "a"))
+		require.Nil(w, w.lockShared(10, -1, "a"))
 		order := make(chan uint64, 2)
 		until := func(txn uint64, lock func(uint64, int64, ...string) *kvrpcpb.KeyError) {
 			for lock(txn, 60_000, "a") != nil {
@@ -111,7 +113,7 @@ func TestPlaceIsKept(t *testing.T) {
 		}
 		go until(20, w.lock)
 		synctest.Wait()
-		go until(30, w.share)
+		go until(30, w.lockShared)
 		time.Sleep(5500 * time.Millisecond)
 		w.unlock(10, "a")
 		require.Equal(w, uint64(20), <-order)
@@ -123,49 +125,49 @@ func TestPlaceIsKept(t *testing.T) {
 	})
 }
 
-// A transaction that is the only one to share a lock has it for itself at once. Two that want that wait for each other.
+// The only holder of a shared lock upgrades it to an exclusive lock immediately. Two holders that both upgrade deadlock.
 func TestSharedLockIsUpgraded(t *testing.T) {
 	runWaitTest(t, func(w waitTest) {
-		require.Nil(w, w.share(10, -1, "a"))
+		require.Nil(w, w.lockShared(10, -1, "a"))
 		require.Nil(w, w.lock(10, -1, "a"))
-		require.Equal(w, uint64(10), w.share(20, -1, "a").GetLocked().GetLockVersion())
+		require.Equal(w, uint64(10), w.lockShared(20, -1, "a").GetLocked().GetLockVersion())
 		w.unlock(10, "a")
 
-		require.Nil(w, w.share(10, -1, "a"))
-		require.Nil(w, w.share(20, -1, "a"))
-		stranger, first := w.start(5, 60_000, "a"), w.start(10, 60_000, "a")
-		circle := w.lock(20, 60_000, "a").GetDeadlock()
-		require.NotNil(w, circle)
-		require.Equal(w, uint64(10), circle.LockTs)
+		require.Nil(w, w.lockShared(10, -1, "a"))
+		require.Nil(w, w.lockShared(20, -1, "a"))
+		nonHolder, first := w.start(5, 60_000, "a"), w.start(10, 60_000, "a")
+		deadlock := w.lock(20, 60_000, "a").GetDeadlock()
+		require.NotNil(w, deadlock)
+		require.Equal(w, uint64(10), deadlock.LockTs)
 		w.unlock(20, "a")
-		require.Nil(w, <-first, "though another one has waited for longer")
-		require.Empty(w, stranger)
+		require.Nil(w, <-first, "the upgrade goes ahead of an earlier waiter")
+		require.Empty(w, nonHolder)
 		w.unlock(10, "a")
-		require.Nil(w, <-stranger)
+		require.Nil(w, <-nonHolder)
 		require.Empty(w, w.m.opts.Detector.(loneDetector).graph.waits)
 	})
 }
 
-// A circle may lead through any of those that share a lock.
-func TestDeadlockOfSharers(t *testing.T) {
+// A deadlock cycle can pass through any holder of a shared lock.
+func TestDeadlockThroughSharedLock(t *testing.T) {
 	runWaitTest(t, func(w waitTest) {
 		for _, holder := range []uint64{10, 20, 30} {
-			require.Nil(w, w.share(holder, -1, "a"))
+			require.Nil(w, w.lockShared(holder, -1, "a"))
 		}
 		require.Nil(w, w.lock(40, -1, "b"))
-		alone := w.start(40, 60_000, "a")
+		exclusive := w.start(40, 60_000, "a")
 		require.Len(w, w.m.LockWaits(), 3)
 		require.NotNil(w, w.lock(20, 60_000, "b").GetDeadlock())
 		for _, holder := range []uint64{10, 20, 30} {
-			require.Empty(w, alone)
+			require.Empty(w, exclusive)
 			w.unlock(holder, "a")
 		}
-		require.Nil(w, <-alone)
+		require.Nil(w, <-exclusive)
 	})
 }
 
-// An upgrade meets what was committed between the version that the transaction has read and its shared lock.
-func TestUpgradeMeetsConflict(t *testing.T) {
+// An upgrade conflicts with a version committed between the transaction's read and its shared lock.
+func TestUpgradeDetectsWriteConflict(t *testing.T) {
 	runWaitTest(t, func(w waitTest) {
 		w.prewrite(10, "a")
 		w.commit(10, 25, "a")
@@ -178,11 +180,11 @@ func TestUpgradeMeetsConflict(t *testing.T) {
 	})
 }
 
-// Shared locks survive what others do: a leader that gives its role away, and a split.
-func TestSharedLocksAreHandedOver(t *testing.T) {
+// Shared locks survive a split and a leader transfer.
+func TestSharedLocksSurviveSplitAndLeaderTransfer(t *testing.T) {
 	s, w := newLedStore(t)
 	for _, holder := range []uint64{10, 20, 30} {
-		require.Nil(t, w.share(holder, -1, "a", "x"))
+		require.Nil(t, w.lockShared(holder, -1, "a", "x"))
 	}
 	_, right := s.halve(w, "m", firstTerm)
 	require.Equal(t, []uint64{10, 20, 30}, holders(right.lock(40, -1, "x").GetLocked()))
@@ -191,7 +193,7 @@ func TestSharedLocksAreHandedOver(t *testing.T) {
 	next := waitTest{t, newManagerOn(s)}
 	s.term++
 	require.Equal(t, []uint64{10, 20, 30}, holders(next.lock(40, -1, "a").GetLocked()))
-	require.Nil(t, next.share(40, -1, "a"))
+	require.Nil(t, next.lockShared(40, -1, "a"))
 	for _, holder := range []uint64{20, 40, 10} {
 		_, err := next.m.PessimisticRollback(context.Background(), &kvrpcpb.PessimisticRollbackRequest{
 			Context: storagetest.Context(), StartVersion: holder, ForUpdateTs: holder,
