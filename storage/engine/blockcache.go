@@ -9,95 +9,101 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// blockCache is the cache of an engine. Pebble puts all blocks into it that are read, so a scan of a large table would fill it with blocks that
-// nobody asks for again. While such scans are under way (storage.IterOptions.NoFillCache) the cache grows only by what others read: the blocks of
-// scans take the place of one another, as the cache prefers blocks that were used more than once.
+// blockCache is an engine's block cache, made scan-resistant. Pebble caches every block that it reads, so a scan of a large table
+// would fill the cache with blocks that are never read again. While such scans run (storage.IterOptions.NoFillCache), spare
+// capacity is reserved so that the cache grows only by what other reads load. The blocks of scans then evict one another, because
+// Pebble prefers blocks that were used more than once.
 //
-// The cache also leaves memory to others who need it; see Engine.YieldCache.
+// The cache also yields memory to other consumers in the process; see Engine.YieldCache.
+//
+// The Engine owns it, and all iterators share it. mu guards the non-atomic fields below it. scanReservation is nil while no scan
+// runs.
 type blockCache struct {
 	*pebble.Cache
-	// ask is for the bytes that memtables have or are about to have, which Pebble takes off the size of the cache. It may wait for a disk, so that nobody
-	// calls it who holds mu.
-	ask       func() int64
-	memTables atomic.Int64 // as of the last answer
+	// measureMemTables returns the bytes that memtables use or are about to use, which Pebble subtracts from the cache's size. It
+	// may block on the disk, so it must not be called with mu held.
+	measureMemTables func() int64
+	memTables        atomic.Int64 // last result of measureMemTables
 
-	mu      sync.Mutex
-	scans   int
-	release func()       // ends what scans keep from the cache; nil: nothing
-	others  int64        // bytes that the cache has without the blocks of scans, as of the last scan's begin
-	left    int64        // bytes in the cache when the last scan ended
-	missed  atomic.Int64 // bytes that others have read from files, as far as they are not in others yet
-	yielded int64        // bytes left to others
-	regain  func()       // ends that; nil: there are none
+	mu               sync.Mutex
+	scans            int
+	scanReservation  func()       // releases the capacity withheld from scans; nil if there is none
+	nonScanBytes     int64        // estimated cache size without the blocks of scans
+	sizeAfterScan    int64        // cache size when the last scan ended
+	missed           atomic.Int64 // bytes loaded by other reads and not yet added to nonScanBytes
+	yielded          int64        // bytes yielded to other consumers
+	yieldReservation func()       // releases the yielded capacity; nil if there is none
 }
 
-// newBlockCache makes a cache beside memtables, whose bytes are asked for once the database is open.
+// newBlockCache returns a cache of the given size. It calls memTables only after the database is open.
 func newBlockCache(bytes int64, memTables func() int64) *blockCache {
-	return &blockCache{Cache: pebble.NewCache(bytes), ask: memTables}
+	return &blockCache{Cache: pebble.NewCache(bytes), measureMemTables: memTables}
 }
 
-func (c *blockCache) lookAtMemTables() { c.memTables.Store(c.ask()) }
+func (c *blockCache) refreshMemTables() { c.memTables.Store(c.measureMemTables()) }
 
-// memTableRoom is what memtables have or are about to have. The first ones are small, and each is twice as large as the one before.
-func (e *Engine) memTableRoom() int64 {
+// memTableReserve returns the bytes that memtables use or are about to use. Memtables start small, and each is twice as large as
+// the previous one.
+func (e *Engine) memTableReserve() int64 {
 	const (
-		usual = 2 // the one that is written to, and the one before or after it
-		next  = 4 // times what there is, while they grow
+		usual = 2 // memtables: the active one, and its predecessor or successor
+		next  = 4 // multiple of the current size, while memtables are still growing
 	)
 	m := e.db.Metrics().MemTable
 	return min(next*int64(m.Size+m.ZombieSize), usual*int64(e.options.MemTableSize))
 }
 
 const (
-	// scanPart is the part of the cache, 1/16, that is there for scans in any case.
-	scanPart = 16
-	// yieldStep is by which part of the cache others have to need more or less for it to change: that locks the cache.
-	yieldStep = 64
+	// Scans can always use 1/scanShare of the cache.
+	scanShare = 16
+	// Reservations are changed in steps of at least 1/resizeStep of the cache, because a change locks the cache.
+	resizeStep = 64
 )
 
-// beginScan has scans share the part of the cache that others leave, until endScan.
+// beginScan registers a scan. Until the matching endScan, scans cannot grow the cache.
 func (c *blockCache) beginScan() {
-	c.lookAtMemTables()
+	c.refreshMemTables()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.scans++; c.scans > 1 {
 		return
 	}
 	now := c.Size()
-	c.missed.Store(0) // now has it
-	c.others = max(min(c.others+now-c.left, now), 0)
+	c.missed.Store(0) // already included in now
+	c.nonScanBytes = max(min(c.nonScanBytes+now-c.sizeAfterScan, now), 0)
 	c.limitScans()
 }
 
-// limitScans reserves what scans must not use. They may grow the cache by what memtables do not need: one scan after the other would fill it, if each
-// began with what those before have left. Callers hold c.mu.
+// limitScans reserves the capacity that scans must not use, which leaves the cache nonScanBytes or the minimum share of scans,
+// whichever is larger. The limit is not the current size, which includes blocks of earlier scans: consecutive scans would then fill
+// the cache. The caller holds c.mu.
 func (c *blockCache) limitScans() {
-	if c.release != nil {
-		c.release()
-		c.release = nil
+	if c.scanReservation != nil {
+		c.scanReservation()
+		c.scanReservation = nil
 	}
 	size := c.MaxSize()
-	if spare := size - c.memTables.Load() - c.yielded - max(c.others, size/scanPart); spare > 0 {
-		c.release = c.Reserve(int(spare))
+	if spare := size - c.memTables.Load() - c.yielded - max(c.nonScanBytes, size/scanShare); spare > 0 {
+		c.scanReservation = c.Reserve(int(spare))
 	}
 }
 
-// miss records that an iterator which is no scan has read from a file: the cache makes room for the block.
-func (c *blockCache) miss() {
-	if c.missed.Add(blockBytes) < c.MaxSize()/yieldStep {
+// recordMiss records that an iterator other than a scan has read from a file, so that the cache makes room for the block.
+func (c *blockCache) recordMiss() {
+	if c.missed.Add(blockBytes) < c.MaxSize()/resizeStep {
 		return
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if n := c.missed.Swap(0); c.scans > 0 {
-		c.others = min(c.others+n, c.MaxSize())
+		c.nonScanBytes = min(c.nonScanBytes+n, c.MaxSize())
 		c.limitScans()
 	}
 }
 
-// adjust has scans that are under way make room for memtables that came since.
-func (c *blockCache) adjust() {
-	c.lookAtMemTables()
+// updateScanLimit recomputes the limit of running scans for the current size of the memtables.
+func (c *blockCache) updateScanLimit() {
+	c.refreshMemTables()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.limitScans()
@@ -109,37 +115,38 @@ func (c *blockCache) endScan() {
 	if c.scans--; c.scans > 0 {
 		return
 	}
-	c.others += c.missed.Swap(0)
-	c.left = c.Size()
-	if c.release != nil {
-		c.release()
-		c.release = nil
+	c.nonScanBytes += c.missed.Swap(0)
+	c.sizeAfterScan = c.Size()
+	if c.scanReservation != nil {
+		c.scanReservation()
+		c.scanReservation = nil
 	}
 }
 
-// yield leaves n bytes of the cache to others, or as much as scans can do without.
+// yield shrinks the cache by n bytes, but never below the minimum share of scans. It ignores small changes of n.
 func (c *blockCache) yield(n int64) {
-	c.lookAtMemTables()
+	c.refreshMemTables()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	size := c.MaxSize()
-	n = max(min(n, size-c.memTables.Load()-size/scanPart), 0)
-	if diff := n - c.yielded; diff < size/yieldStep && -diff < size/yieldStep && (n > 0 || diff == 0) {
+	n = max(min(n, size-c.memTables.Load()-size/scanShare), 0)
+	if diff := n - c.yielded; diff < size/resizeStep && -diff < size/resizeStep && (n > 0 || diff == 0) {
 		return
 	}
-	if c.regain != nil {
-		c.regain()
-		c.regain = nil
+	if c.yieldReservation != nil {
+		c.yieldReservation()
+		c.yieldReservation = nil
 	}
 	if c.yielded = n; n > 0 {
-		c.regain = c.Reserve(int(n))
+		c.yieldReservation = c.Reserve(int(n))
 	}
 }
 
-// YieldCache has the cache of blocks do without n bytes of its size, which others use now. It keeps a small part.
+// YieldCache shrinks the block cache to n bytes less than its configured size, for memory that other components currently use. The
+// cache always keeps a small part.
 func (e *Engine) YieldCache(n int64) { e.cache.yield(n) }
 
-// iterator makes an iterator over r. If it is to leave the cache alone, it counts as a scan as soon as it has read much from files.
+// iterator returns an iterator over r. With NoFillCache, the iterator counts as a scan once it has read scanBytes from files.
 func (c *blockCache) iterator(r pebble.Reader, o storage.IterOptions, damaged error) (storage.Iterator, error) {
 	it, err := newIterator(r, c, o, damaged)
 	if err != nil {
@@ -149,21 +156,21 @@ func (c *blockCache) iterator(r pebble.Reader, o storage.IterOptions, damaged er
 }
 
 const (
-	// scanBytes is how much an iterator reads from files, compressed, before it counts as a scan. Statements that read some rows over and over
-	// want them in the cache.
+	// scanBytes is the number of compressed bytes that an iterator reads from files before it counts as a scan. Shorter reads fill
+	// the cache, because statements may repeat them.
 	scanBytes = 256 << 10
-	// checkSteps is after how many steps that is looked at.
+	// checkSteps is the number of iterator steps between checks against scanBytes.
 	checkSteps = 64
-	// limitSteps is after how many steps of a scan its part of the cache is looked at again.
+	// limitSteps is the number of steps of a scan between updates of its cache limit.
 	limitSteps = 1 << 16
 )
 
-// check finds out whether the iterator is a scan.
-func (i *iterator) check() {
+// checkScan registers the iterator as a scan once it has read enough, and from then on updates the cache limit.
+func (i *iterator) checkScan() {
 	switch {
 	case i.scans:
 		i.untilCheck = limitSteps
-		i.cache.adjust()
+		i.cache.updateScanLimit()
 	case loadedBytes(i.it) < scanBytes:
 		i.untilCheck = checkSteps
 	default:
@@ -176,17 +183,17 @@ func (i *iterator) beginScan() {
 	i.cache.beginScan()
 }
 
-// leave tells the cache what the iterator was.
-func (i *iterator) leave() {
+// reportToCache ends the iterator's scan, or records its cache miss. It is called when the iterator closes.
+func (i *iterator) reportToCache() {
 	switch {
 	case i.scans:
 		i.cache.endScan()
 	case loadedBytes(i.it) > 0:
-		i.cache.miss()
+		i.cache.recordMiss()
 	}
 }
 
-// loadedBytes is how much an iterator has read from files.
+// loadedBytes returns the number of bytes that an iterator has read from files.
 func loadedBytes(it *pebble.Iterator) uint64 {
 	s := it.Stats().InternalStats
 	return s.BlockBytes - s.BlockBytesInCache

@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	cachedBytes  = 16 << 20 // of which memtables may take 4 MiB
+	cachedBytes  = 16 << 20 // memtables may use 4 MiB of it
 	cachedValues = 2000
 )
 
-// cachedEngine has values of 10,000 bytes, which do not fit into the cache together, in tables that no compaction will touch: one would take
-// blocks out of the cache.
+// cachedEngine returns an engine with more 10,000-byte values than fit into its cache. They are fully compacted, because a later
+// compaction would evict blocks.
 func cachedEngine(t *testing.T) *Engine {
 	e := open(t, vfs.NewMem(), Options{CacheBytes: cachedBytes, MemTableBytes: 1 << 20})
 	t.Cleanup(func() { require.NoError(t, e.Close()) })
@@ -37,8 +37,8 @@ func cachedEngine(t *testing.T) *Engine {
 
 func cachedKey(i int) []byte { return fmt.Appendf(nil, "%05d", i) }
 
-// A scan that says so leaves most of the cache to others, who can use all of it before and after.
-func TestScansLeaveCacheAlone(t *testing.T) {
+// A NoFillCache scan uses at most half of the cache. Other reads can fill the cache, and a later scan does not shrink it.
+func TestScansDoNotFillCache(t *testing.T) {
 	e := cachedEngine(t)
 	read := func(noFill bool) int64 {
 		require.Len(t, dump(t, e, storage.IterOptions{CF: storage.CFDefault, NoFillCache: noFill}), cachedValues)
@@ -49,11 +49,11 @@ func TestScansLeaveCacheAlone(t *testing.T) {
 	}
 	filled := read(false)
 	require.Greater(t, filled, int64(cachedBytes/2))
-	require.Greater(t, read(true), int64(cachedBytes/2), "what others have read stays")
+	require.Greater(t, read(true), int64(cachedBytes/2), "a scan does not shrink the cache")
 }
 
-// A pass over all keys leaves the cache to others, too, though none of its parts reads much.
-func TestPassLeavesCacheAlone(t *testing.T) {
+// Iterators with the Once option do not fill the cache, even if each of them reads little.
+func TestOnceIteratorsDoNotFillCache(t *testing.T) {
 	e := cachedEngine(t)
 	for i := range cachedValues {
 		key := cachedKey(i)
@@ -62,8 +62,8 @@ func TestPassLeavesCacheAlone(t *testing.T) {
 	require.LessOrEqual(t, e.Metrics().CacheBytes, int64(cachedBytes/2))
 }
 
-// While a scan is under way, the cache has room for what others read.
-func TestCacheGrowsBesideScan(t *testing.T) {
+// Other reads can grow the cache while a scan is open.
+func TestCacheGrowsDuringScan(t *testing.T) {
 	e := cachedEngine(t)
 	scan, err := e.NewIterator(storage.IterOptions{CF: storage.CFDefault, NoFillCache: true})
 	require.NoError(t, err)
@@ -76,14 +76,14 @@ func TestCacheGrowsBesideScan(t *testing.T) {
 	require.Greater(t, e.Metrics().CacheBytes, int64(cachedBytes/2))
 }
 
-// Iterators that read little are no scans, whatever they say: the next ones may want the same.
+// Short reads fill the cache even with NoFillCache, because they may be repeated.
 func TestShortScansFillCache(t *testing.T) {
 	e := cachedEngine(t)
 	readShort(t, e, true)
 	require.Greater(t, e.Metrics().CacheBytes, int64(cachedBytes/2))
 }
 
-// readShort reads all values, each by an iterator of its own.
+// readShort reads all values, each with its own iterator.
 func readShort(t *testing.T, e *Engine, noFill bool) {
 	for i := range cachedValues {
 		key := cachedKey(i)
@@ -91,17 +91,17 @@ func readShort(t *testing.T, e *Engine, noFill bool) {
 	}
 }
 
-// What others need goes from the cache at once, and comes back when they are done.
-func TestCacheYields(t *testing.T) {
+// Yielded memory leaves the cache immediately, and returns when it is no longer needed.
+func TestCacheYieldsMemory(t *testing.T) {
 	c := newBlockCache(64<<20, func() int64 { return 2 << 20 })
 	defer c.Unref()
-	free := func() int64 { // what the cache would have if scans took all that they can
+	free := func() int64 { // the capacity that is withheld from scans
 		c.beginScan()
 		defer c.endScan()
-		if c.release == nil {
+		if c.scanReservation == nil {
 			return 0
 		}
-		return c.MaxSize() - c.ask() - c.yielded - c.MaxSize()/scanPart
+		return c.MaxSize() - c.measureMemTables() - c.yielded - c.MaxSize()/scanShare
 	}
 	whole := free()
 	c.yield(20 << 20)
@@ -110,5 +110,5 @@ func TestCacheYields(t *testing.T) {
 	require.Zero(t, free())
 	c.yield(0)
 	require.Equal(t, whole, free())
-	require.Nil(t, c.regain)
+	require.Nil(t, c.yieldReservation)
 }

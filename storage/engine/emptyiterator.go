@@ -2,7 +2,7 @@ package engine
 
 import "github.com/scree-db/scree/storage"
 
-// emptyIterator iterates a family that is known to have no keys.
+// emptyIterator iterates over a column family that is known to be empty.
 type emptyIterator struct{}
 
 var _ storage.Iterator = emptyIterator{}

@@ -16,12 +16,15 @@ import (
 	"github.com/scree-db/scree/storage/engine/encryption"
 )
 
-// BenchmarkEncryption measures what encryption costs, as the time with it divided by the time without, each the best of several
-// alternating rounds: for loading rows, and for point reads and scans that find nothing in the block cache. One round is all of it:
+// BenchmarkEncryption reports the cost of encryption as the ratio of the times with and without it, each the best of several
+// alternating rounds. It measures loading rows, synced writes, and point reads and scans that miss the block cache. One iteration
+// is enough:
 //
 //	go test ./storage/engine -run '^$' -bench Encryption -benchtime 1x
 func BenchmarkEncryption(b *testing.B) {
-	keys, err := encryption.Open(encryption.Options{Dir: b.TempDir(), Method: "aes256-gcm", Rotation: time.Hour, Master: encryption.NewMasterKey()})
+	keys, err := encryption.Open(encryption.Options{
+		Dir: b.TempDir(), Method: "aes256-gcm", Rotation: time.Hour, Master: encryption.NewMasterKey(),
+	})
 	require.NoError(b, err)
 	require.NoError(b, keys.Begin())
 	files := []vfs.FS{vfs.Default, keys.FS(vfs.Default)}

@@ -16,7 +16,7 @@ import (
 	"github.com/scree-db/scree/storage/engine/encryption"
 )
 
-// openEncrypted opens an engine on a disk whose keys are there, too.
+// openEncrypted opens an encrypted engine whose key dictionary is on the same file system.
 func openEncrypted(t *testing.T, disk vfs.FS, master *encryption.MasterKey) *engine.Engine {
 	t.Helper()
 	keys, err := encryption.Open(encryption.Options{FS: disk, Method: "aes128-gcm", Rotation: time.Hour, Master: master})
@@ -27,8 +27,8 @@ func openEncrypted(t *testing.T, disk vfs.FS, master *encryption.MasterKey) *eng
 	return e
 }
 
-// Power cuts at random moments keep all synced batches, and any part of the data that was not synced.
-func TestEncryptedPowerCuts(t *testing.T) {
+// All synced batches survive a power failure, whichever part of the unsynced data is lost.
+func TestEncryptedEngineSurvivesPowerFailures(t *testing.T) {
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		disk, master := vfs.NewCrashableMem(), encryption.NewMasterKey()
@@ -58,8 +58,9 @@ func TestEncryptedPowerCuts(t *testing.T) {
 	}
 }
 
-// A flipped bit in an encrypted table is damage like any other: the read fails, and the engine knows the table.
-func TestEncryptedDamage(t *testing.T) {
+// A flipped bit in an encrypted table is handled like other corruption: the read fails, and the engine reports the table as
+// damaged.
+func TestEncryptedEngineDetectsCorruption(t *testing.T) {
 	disk, master := vfs.NewMem(), encryption.NewMasterKey()
 	e := openEncrypted(t, disk, master)
 	b := e.NewBatch()

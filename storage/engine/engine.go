@@ -54,7 +54,7 @@ func Open(dir string, o Options) (*Engine, error) {
 	o.CacheBytes -= forVersions
 	e.presence.views, e.versions = &e.views, newVersionCache(forVersions, &e.views)
 	e.options = o.pebbleOptions()
-	e.cache = newBlockCache(o.CacheBytes, e.memTableRoom)
+	e.cache = newBlockCache(o.CacheBytes, e.memTableReserve)
 	defer e.cache.Unref() // the database has a reference of its own
 	e.options.Cache = e.cache.Cache
 	e.options.EventListener = e.events()

@@ -7,31 +7,32 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// pointIterator iterates the versions of single keys in storage.CFWrite. It opens an iterator of the database only for what is not cached.
+// pointIterator iterates over the versions of individual keys in storage.CFWrite. It serves seeks from the version cache, and opens
+// a Pebble iterator only on a miss.
 type pointIterator struct {
-	s    Snapshot // holds a reference of its own
-	opts storage.IterOptions
-	at   *versionEntry // the position; nil: it has that
-	it   *iterator     // nil: not open
-	err  error         // of opening
-	key  []byte        // scratch of SeekGE
-	room [64]byte      // for key
+	s      Snapshot // holds its own reference to the view
+	opts   storage.IterOptions
+	cached *versionEntry // the position after a cache hit; nil if the field it has the position
+	it     *iterator     // nil until opened
+	err    error         // error of opening it
+	key    []byte        // scratch buffer of SeekGE
+	keyBuf [64]byte      // initial storage of key
 }
 
 var _ storage.Iterator = (*pointIterator)(nil)
 
 func (s *Snapshot) newPointIterator(o storage.IterOptions) *pointIterator {
 	s.view.refs.Add(1)
-	o.NoFillCache = true // of many keys the versions stay in memory, without the blocks that they are in
+	o.NoFillCache = true // over many keys, cache only the versions and not their blocks
 	i := &pointIterator{s: *s, opts: o}
-	i.key = i.room[:0]
+	i.key = i.keyBuf[:0]
 	return i
 }
 
-// open opens the iterator of the database and gives it the position of this one.
+// open opens the Pebble iterator if necessary, and moves it to the current position.
 func (i *pointIterator) open() bool {
-	at := i.at
-	i.at = nil
+	at := i.cached
+	i.cached = nil
 	if i.it == nil && i.err == nil {
 		i.it, i.err = newIterator(i.s.view.snap, i.s.e.cache, i.opts, i.s.Damaged)
 	}
@@ -42,14 +43,14 @@ func (i *pointIterator) open() bool {
 }
 
 func (i *pointIterator) SeekGE(key []byte) bool {
-	i.key, i.at = familyKey(i.key[:0], storage.CFWrite, key), nil
+	i.key, i.cached = familyKey(i.key[:0], storage.CFWrite, key), nil
 	prefix := split(i.key)
 	if e := i.s.e.versions.find(i.s.view.number, i.key[:prefix]); e != nil && i.covers(key[:prefix-1]) {
 		if bytes.Compare(e.key, i.key) >= 0 {
-			i.at = e
+			i.cached = e
 			return true
 		}
-		return i.open() && i.it.SeekGE(key) // an older version
+		return i.open() && i.it.SeekGE(key) // the seek is for an older version than the cached one
 	}
 	if !i.open() {
 		return false
@@ -61,29 +62,29 @@ func (i *pointIterator) SeekGE(key []byte) bool {
 		return false
 	}
 	if newest := i.it.Value(); i.it.err == nil {
-		i.s.e.versions.keep(i.s.view.number, prefix, i.it.it.Key(), newest)
+		i.s.e.versions.insert(i.s.view.number, prefix, i.it.it.Key(), newest)
 	}
 	return bytes.Compare(i.it.Key(), key) >= 0 || i.it.SeekGE(key)
 }
 
-// covers reports whether all versions of a key are within the bounds.
+// covers reports whether all versions of a key are within the iterator's bounds.
 func (i *pointIterator) covers(key []byte) bool {
 	upper := i.opts.Upper
 	return bytes.Compare(i.opts.Lower, key) <= 0 && (len(upper) == 0 || bytes.Compare(key, upper) < 0 && !bytes.HasPrefix(upper, key))
 }
 
-func (i *pointIterator) Valid() bool { return i.at != nil || i.it != nil && i.it.Valid() }
+func (i *pointIterator) Valid() bool { return i.cached != nil || i.it != nil && i.it.Valid() }
 
 func (i *pointIterator) Key() []byte {
-	if i.at != nil {
-		return i.at.key[1:]
+	if i.cached != nil {
+		return i.cached.key[1:]
 	}
 	return i.it.Key()
 }
 
 func (i *pointIterator) Value() []byte {
-	if i.at != nil {
-		return i.at.value
+	if i.cached != nil {
+		return i.cached.value
 	}
 	return i.it.Value()
 }
@@ -102,7 +103,7 @@ func (i *pointIterator) NextEntry() (key, value []byte, ok bool) {
 }
 
 func (i *pointIterator) SetBounds(lower, upper []byte) {
-	i.opts.Lower, i.opts.Upper, i.at = bytes.Clone(lower), bytes.Clone(upper), nil
+	i.opts.Lower, i.opts.Upper, i.cached = bytes.Clone(lower), bytes.Clone(upper), nil
 	if i.it != nil {
 		i.it.SetBounds(lower, upper)
 	}

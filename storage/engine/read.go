@@ -69,7 +69,7 @@ var _ storage.Iterator = (*iterator)(nil)
 // step comes before each movement of the iterator.
 func (i *iterator) step() {
 	if i.untilCheck--; i.untilCheck == 0 {
-		i.check()
+		i.checkScan()
 	}
 }
 
@@ -127,6 +127,6 @@ func (i *iterator) NextEntry() (key, value []byte, ok bool) {
 func (i *iterator) Error() error { return readError(errors.Join(i.err, i.it.Error()), i.damaged) }
 
 func (i *iterator) Close() error {
-	i.leave()
+	i.reportToCache()
 	return i.it.Close()
 }

@@ -15,21 +15,21 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// Table is a finished table in memory. Any engine of the same release can ingest it.
+// Table is a complete SSTable in memory. Any engine of the same release can ingest it.
 type Table []byte
 
-// tableFiles has *memoryFile: growing them anew for each table would cost half as much again as filling them.
+// tableFiles pools *memoryFile buffers. Growing a new buffer for each table would add half to the cost of filling it.
 var tableFiles = sync.Pool{New: func() any { return new(memoryFile) }}
 
-// Recycle gives the memory of tables back, which must not be used any more.
+// Recycle returns the memory of tables to a pool. The caller must not use them afterwards.
 func Recycle(tables []Table) {
 	for _, t := range tables {
 		tableFiles.Put(&memoryFile{*bytes.NewBuffer(t[:0])})
 	}
 }
 
-// TableWriter makes tables of sorted pairs, one for each family: a table with several would overlap with all others. A
-// TableWriter belongs to one goroutine. Call Finish or Abort.
+// TableWriter builds tables from sorted pairs. It builds one per column family, because a table with several families would overlap
+// all other tables. It is not safe for concurrent use. Call Finish or Abort when done.
 type TableWriter struct {
 	e     *Engine
 	byCF  []familyTable
@@ -43,11 +43,11 @@ type familyTable struct {
 	file *memoryFile
 }
 
-// NewTableWriter returns a writer of tables for Engine.IngestTables, here or in another store.
+// NewTableWriter returns a writer of tables for Engine.IngestTables, on this store or another.
 func (e *Engine) NewTableWriter() *TableWriter { return &TableWriter{e: e} }
 
-// Put adds a pair. Keys of a family come in strictly ascending order. The slices may be reused. Locks are refused: the engine
-// keeps account of them (see presence), and tables pass that by.
+// Put adds a pair. The keys of each column family must be in strictly ascending order. The caller may reuse the slices. Put rejects
+// storage.CFLock, because ingestion would bypass the lock-key cache (see presence).
 func (t *TableWriter) Put(cf storage.CF, key, value []byte) error {
 	if cf == storage.CFLock {
 		return errors.New("write table: locks cannot be ingested")
@@ -72,7 +72,7 @@ func (t *TableWriter) family(cf storage.CF) *sstable.Writer {
 	return t.byCF[len(t.byCF)-1].w
 }
 
-// Bytes is the size of the pairs so far.
+// Bytes returns the total size of the pairs added so far.
 func (t *TableWriter) Bytes() int64 { return t.bytes }
 
 // Finish returns the tables.
@@ -88,17 +88,17 @@ func (t *TableWriter) Finish() (tables []Table, err error) {
 	return tables, nil
 }
 
-// Abort gives up. It does nothing after Finish.
+// Abort discards the tables. It does nothing after Finish.
 func (t *TableWriter) Abort() {
 	for _, f := range t.byCF {
-		_ = f.w.Close() // of a table that nobody wants
+		_ = f.w.Close() // the table is discarded
 	}
 	t.byCF = nil
 }
 
-// IngestTables adds what tables hold, atomically and durably, without passing the memtable: later than all that was committed
-// before. Durable at once also holds without a write-ahead log, where a crash may take away what was committed before; but not
-// beside damaged tables, where they are committed like a batch.
+// IngestTables adds the contents of tables atomically, bypassing the memtable. They are newer than all earlier commits. They are
+// durable on return even without a write-ahead log, in which case a crash may still lose earlier commits. The exception is an
+// ingestion that overlaps a damaged table: it is committed as an ordinary unsynced batch.
 func (e *Engine) IngestTables(tables []Table) error {
 	var names []string
 	var spans []span
@@ -113,8 +113,8 @@ func (e *Engine) IngestTables(tables []Table) error {
 			return errors.Join(fmt.Errorf("write table to ingest: %w", err), e.removeFiles(names))
 		}
 	}
-	err := e.versions.bypassed(spans, func() error { return e.db.Ingest(context.Background(), names) })
-	if IsDamaged(err) { // another table, which the database looks into to find the place of the new ones
+	err := e.versions.withInvalidation(spans, func() error { return e.db.Ingest(context.Background(), names) })
+	if IsDamaged(err) { // an existing table, which Pebble reads to choose the level of the new ones
 		return errors.Join(e.putTables(tables), e.removeFiles(names))
 	}
 	if err != nil {
@@ -123,7 +123,7 @@ func (e *Engine) IngestTables(tables []Table) error {
 	return e.views.committed()
 }
 
-// putTables adds what tables hold by way of the memtable.
+// putTables writes the contents of tables through the memtable.
 func (e *Engine) putTables(tables []Table) error {
 	b := e.NewBatch()
 	for _, t := range tables {
@@ -135,7 +135,7 @@ func (e *Engine) putTables(tables []Table) error {
 	return errors.Join(b.Commit(false), b.Close())
 }
 
-// EachPair calls fn for the pairs in a table, in their order. Slices are valid during the call.
+// EachPair calls fn for each pair of a table, in key order. The slices are valid only during the call.
 func (e *Engine) EachPair(t Table, fn func(cf storage.CF, key, value []byte) error) error {
 	return e.readTable(t, func(it sstable.Iterator) (err error) {
 		for kv := it.First(); kv != nil && err == nil; kv = it.Next() {
@@ -148,7 +148,7 @@ func (e *Engine) EachPair(t Table, fn func(cf storage.CF, key, value []byte) err
 	})
 }
 
-// spanOf is from the first key of a table to the last one.
+// spanOf returns the span from the first to the last key of a table.
 func (e *Engine) spanOf(t Table) (s span, err error) {
 	err = e.readTable(t, func(it sstable.Iterator) error {
 		if kv := it.First(); kv != nil {
@@ -164,7 +164,7 @@ func (e *Engine) spanOf(t Table) (s span, err error) {
 
 func (e *Engine) readTable(t Table, read func(sstable.Iterator) error) error {
 	o := e.options.Clone()
-	o.EnsureDefaults() // for the form of keys
+	o.EnsureDefaults() // for the key format
 	r, err := sstable.NewMemReader(t, o.MakeReaderOptions())
 	if err != nil {
 		return fmt.Errorf("read table: %w", err)
@@ -176,10 +176,10 @@ func (e *Engine) readTable(t Table, read func(sstable.Iterator) error) error {
 	return errors.Join(read(it), it.Error(), it.Close(), r.Close())
 }
 
-// writeBytes is how much is given to a file at once: copies, as files may change what is written to them.
+// writeBytes is the size of each write to a file. Each is a copy, because vfs.File.Write may modify its argument.
 const writeBytes = 256 << 10
 
-// writeFile writes a synced file. It leaves content as it is.
+// writeFile writes and syncs a file. It does not modify content.
 func (e *Engine) writeFile(name string, content []byte) error {
 	f, err := e.fs.Create(name, vfs.WriteCategoryUnspecified)
 	if err != nil {
@@ -201,7 +201,7 @@ func (e *Engine) removeFiles(names []string) (err error) {
 	return err
 }
 
-// Last returns the last key that a family has from one key up to another, both included; nil if there is none.
+// Last returns the last key of a column family in [from, to], or nil if there is none.
 func (e *Engine) Last(cf storage.CF, from, to []byte) (key []byte, err error) {
 	it, err := e.NewIterator(storage.IterOptions{CF: cf, Lower: from, Upper: append(to[:len(to):len(to)], 0), NoFillCache: true})
 	if err != nil {
@@ -213,7 +213,7 @@ func (e *Engine) Last(cf storage.CF, from, to []byte) (key []byte, err error) {
 	return key, errors.Join(it.Error(), it.Close())
 }
 
-// memoryFile is a table being written.
+// memoryFile is the buffer of a table that is being written.
 type memoryFile struct{ bytes.Buffer }
 
 var _ objstorage.Writable = (*memoryFile)(nil)

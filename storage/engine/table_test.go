@@ -18,7 +18,7 @@ func openTables(t *testing.T, fs vfs.FS) *Engine {
 	return e
 }
 
-// makeTables has pairs of two families.
+// makeTables builds tables for two column families.
 func makeTables(t *testing.T, e *Engine, value string) []Table {
 	w := e.NewTableWriter()
 	for i := range 100 {
@@ -44,7 +44,7 @@ func requireTables(t *testing.T, e *Engine, value string) {
 	}
 }
 
-// Ingested tables are newer than what was committed before, older than what is committed later, and there after a crash.
+// Ingested tables are newer than earlier commits and older than later ones, and survive a crash.
 func TestIngestTables(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	e := openTables(t, fs)
@@ -58,7 +58,7 @@ func TestIngestTables(t *testing.T) {
 	tables := makeTables(t, e, "x")
 	before := string(tables[0])
 	require.NoError(t, e.IngestTables(tables))
-	require.Equal(t, before, string(tables[0]), "the caller's memory stays as it is")
+	require.Equal(t, before, string(tables[0]), "ingestion does not modify the caller's table")
 	requireTables(t, e, "x")
 	put("newer")
 	got, err := e.Get(storage.CFWrite, tableKey(7))
@@ -71,15 +71,15 @@ func TestIngestTables(t *testing.T) {
 	require.NoError(t, e.Close())
 }
 
-// What Put takes instead of an ingestion is the same.
-func TestPutTables(t *testing.T) {
+// The fallback through the memtable writes the same data as an ingestion.
+func TestPutTablesMatchesIngestion(t *testing.T) {
 	e := openTables(t, vfs.NewMem())
 	require.NoError(t, e.putTables(makeTables(t, e, "x")))
 	requireTables(t, e, "x")
 	require.NoError(t, e.Close())
 }
 
-func TestTablesHaveNoLocks(t *testing.T) {
+func TestTableWriterRejectsLocks(t *testing.T) {
 	e := openTables(t, vfs.NewMem())
 	w := e.NewTableWriter()
 	require.Error(t, w.Put(storage.CFLock, []byte("k"), nil))

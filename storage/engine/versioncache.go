@@ -11,29 +11,35 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// versionCache has versions of rows that were read by their key. To read one again costs a look into memory, where the engine would search
-// each memtable and a table of each level. An entry is a pair of a versioned family: in storage.CFWrite the newest version of a key, in
-// storage.CFDefault some long value of it.
+// versionCache is a direct-mapped row cache for point reads. A hit costs one memory lookup, whereas Pebble searches each memtable
+// and a table of each level. An entry is a pair of a versioned column family: the newest version of a key in storage.CFWrite, or
+// one of its long values in storage.CFDefault.
 //
-// An entry holds for the view from which it was read, and for later ones until a batch changes a key of its slot. Batches empty their slots
-// before they are committed. Until views have the change, and for those that do not, the slots stay empty; views are numbered for that. A batch
-// that puts a newer version of an entry's key renews the entry for the views to come: rows that are updated were read before, and mostly are again.
+// An entry is valid for the view that it was read from, and for later views until a batch changes a key of its slot. A batch
+// empties its slots before it commits. A slot stays empty during the commit, and only views that include the change can refill it;
+// view numbers identify these. A batch that puts a newer version of a cached key refreshes the entry for later views, because
+// updated rows are usually read again.
 //
-// What changes the database without a batch has to be wrapped in bypassed; see bypasses.
+// Changes that are not made by a batch must be wrapped in withInvalidation; see rangeInvalidations.
+//
+// The Engine owns the cache, which is safe for concurrent use. Entries are immutable and are read without a lock. A slot's
+// versionGuard serializes changes to it.
 type versionCache struct {
 	views *views
-	// slots are a power of two, in pages that are made when one of their slots is first needed: a process that reads few rows by their keys has few.
+	// The number of slots is a power of two. Their pages are allocated on first use, so a process with few point reads has few
+	// pages.
 	slots []atomic.Pointer[versionPage]
 	shift int
 
-	bytes    atomic.Int64
-	bytesMax int64
-	evicted  atomic.Uint64 // slots looked at to make room
+	bytes     atomic.Int64
+	bytesMax  int64
+	evictHand atomic.Uint64 // clock hand: the number of slots visited for eviction
 
-	bypasses bypasses
+	invalidations rangeInvalidations
 }
 
-// versionPage has what points to entries first: the garbage collector looks at no more of it, and a large cache has hundreds of thousands of slots.
+// versionPage is a page of slots. The pointers come first, so that Go's garbage collector does not scan the rest: a large cache has
+// hundreds of thousands of slots.
 type versionPage struct {
 	entries [versionPageSlots]atomic.Pointer[versionEntry]
 	guards  [versionPageSlots]versionGuard
@@ -44,29 +50,29 @@ type versionSlot struct {
 	*versionGuard
 }
 
-// versionGuard is for who changes the entry of a slot.
+// versionGuard is the writer state of a slot. mu guards the other fields and stores to the slot's entry.
 type versionGuard struct {
-	mu       sync.Mutex
-	changed  uint64 // the newest view that may lack the last change
-	changing int32  // keys of this slot in batches that are being committed
-	several  bool   // there were more than one since there was none
+	mu         sync.Mutex
+	changed    uint64 // newest view that may lack the last change
+	changing   int32  // number of this slot's keys in batches that are being committed
+	overlapped bool   // changes have overlapped since changing was last 0
 }
 
-// versionEntry is never changed.
+// versionEntry is a cached pair. It is immutable.
 type versionEntry struct {
-	view   uint64 // the number of the one that it was read from
-	prefix int    // the length of what all versions of the key begin with
-	key    []byte // with the family
+	view   uint64 // number of the first view that the entry is valid for
+	prefix int    // length of the prefix that all versions of the key share
+	key    []byte // including the column family byte
 	value  []byte
 }
 
 const (
-	// versionCacheShare is the part of the cache's memory that versions may take.
+	// The version cache may use 1/versionCacheShare of the cache memory.
 	versionCacheShare = 8
-	// versionBytes is the expected size of an entry, and versionBytesMax the greatest.
+	// versionBytes is the expected size of an entry, and versionBytesMax the maximum.
 	versionBytes     = 256
 	versionBytesMax  = 8 << 10
-	versionFixed     = 128 // of an entry beside key and value
+	versionOverhead  = 128 // bytes per entry besides key and value
 	versionPageSlots = 256 // a power of two
 )
 
@@ -76,20 +82,20 @@ func newVersionCache(bytesMax int64, vs *views) *versionCache {
 	return &versionCache{views: vs, slots: make([]atomic.Pointer[versionPage], pages), shift: 64 - n, bytesMax: bytesMax}
 }
 
-// len is the number of slots.
+// len returns the number of slots.
 func (c *versionCache) len() int { return 1 << (64 - c.shift) }
 
-// at is a slot.
+// at returns a slot, and allocates its page if necessary.
 func (c *versionCache) at(slot uint32) versionSlot {
-	place := &c.slots[slot/versionPageSlots]
-	if place.Load() == nil {
-		place.CompareAndSwap(nil, new(versionPage))
+	pagePtr := &c.slots[slot/versionPageSlots]
+	if pagePtr.Load() == nil {
+		pagePtr.CompareAndSwap(nil, new(versionPage))
 	}
-	page, i := place.Load(), slot%versionPageSlots
+	page, i := pagePtr.Load(), slot%versionPageSlots
 	return versionSlot{&page.entries[i], &page.guards[i]}
 }
 
-// entry is what a slot has, nil for nothing.
+// entry returns the entry in a slot, or nil.
 func (c *versionCache) entry(slot uint32) *versionEntry {
 	page := c.slots[slot/versionPageSlots].Load()
 	if page == nil {
@@ -100,20 +106,20 @@ func (c *versionCache) entry(slot uint32) *versionEntry {
 
 func (c *versionCache) slot(prefix []byte) uint32 { return uint32(xxh3.Hash(prefix) >> c.shift) }
 
-// find returns the entry for the versions that begin with prefix, nil if there is none that holds for a view.
+// find returns the entry of the key with the given prefix, or nil if none is valid for view.
 func (c *versionCache) find(view uint64, prefix []byte) *versionEntry {
 	e := c.entry(c.slot(prefix))
 	if e == nil || e.view > view || !bytes.Equal(e.key[:e.prefix], prefix) {
 		return nil
 	}
-	if c.bypasses.hide(e) {
+	if c.invalidations.hides(e) {
 		return nil
 	}
 	return e
 }
 
-// keep takes in a copy of what a view has, unless that may be out of date.
-func (c *versionCache) keep(view uint64, prefix int, key, value []byte) {
+// insert caches a copy of a pair that was read from view, unless the pair is too large or may be stale.
+func (c *versionCache) insert(view uint64, prefix int, key, value []byte) {
 	if len(key)+len(value) > versionBytesMax {
 		return
 	}
@@ -127,7 +133,7 @@ func (c *versionCache) keep(view uint64, prefix int, key, value []byte) {
 	c.evict(s)
 }
 
-// newVersionEntry copies a pair.
+// newVersionEntry returns an entry with a copy of the pair.
 func newVersionEntry(view uint64, prefix int, key, value []byte) *versionEntry {
 	data := append(append(make([]byte, 0, len(key)+len(value)), key...), value...)
 	return &versionEntry{view: view, prefix: prefix, key: data[:len(key):len(key)], value: data[len(key):]}
@@ -137,21 +143,22 @@ func (e *versionEntry) size() int64 {
 	if e == nil {
 		return 0
 	}
-	return int64(len(e.key)+len(e.value)) + versionFixed
+	return int64(len(e.key)+len(e.value)) + versionOverhead
 }
 
-// replace wants the slot's mutex held.
+// replace sets the entry of a slot. The caller holds the slot's mutex.
 func (c *versionCache) replace(s versionSlot, e *versionEntry) {
 	c.bytes.Add(e.size() - s.entry.Swap(e).size())
 }
 
-// evict makes room if there is too much, in the order of slots. It leaves out the slot that the caller holds, and those in use.
+// evict removes entries in slot order while the cache is over its limit. It skips the slot that the caller holds, and other locked
+// slots.
 func (c *versionCache) evict(held versionSlot) {
 	for range c.len() {
 		if c.bytes.Load() <= c.bytesMax {
 			return
 		}
-		slot := uint32(c.evicted.Add(1) % uint64(c.len()))
+		slot := uint32(c.evictHand.Add(1) % uint64(c.len()))
 		if c.entry(slot) == nil {
 			continue
 		}
@@ -162,28 +169,29 @@ func (c *versionCache) evict(held versionSlot) {
 	}
 }
 
-// versionChanges are the slots of the keys that a batch changes.
+// versionChanges lists the slots of the keys that a batch changes.
 type versionChanges struct {
-	slots    []uint32
-	renewals []versionRenewal // by at
-	all      bool             // there are too many
-	spans    []span           // keys that were not collected
-	under    []*bypass
+	slots         []uint32
+	refreshes     []versionRefresh // ordered by at
+	all           bool             // too many keys: invalidate the whole cache
+	spans         []span           // changed ranges whose keys were not collected
+	invalidations []*rangeInvalidation
 }
 
-// versionRenewal is a newer version of the key of an entry.
-type versionRenewal struct {
-	at         int           // in slots
-	old        *versionEntry // nil: the slot had something else when the batch emptied it
-	key, value []byte        // of the batch; the key with the family
+// versionRefresh is a newer version of a cached key.
+type versionRefresh struct {
+	at         int           // index in versionChanges.slots
+	old        *versionEntry // nil if the slot held another entry when the batch emptied it
+	key, value []byte        // owned by the batch; key includes the column family byte
 }
 
 func (v *versionChanges) reset() {
-	clear(v.renewals)
-	v.slots, v.renewals, v.all, v.spans = v.slots[:0], v.renewals[:0], false, v.spans[:0]
+	clear(v.refreshes)
+	v.slots, v.refreshes, v.all, v.spans = v.slots[:0], v.refreshes[:0], false, v.spans[:0]
 }
 
-// collect notes a change for begin: of a key, with its family, to a value, nil if the key is deleted. Both stay as they are until end.
+// collect records a change for begin. key includes the column family byte, and value is nil for a delete. Neither may be modified
+// before end.
 func (c *versionCache) collect(v *versionChanges, key, value []byte) {
 	if !versioned(storage.CF(key[0])) || v.all {
 		return
@@ -196,29 +204,29 @@ func (c *versionCache) collect(v *versionChanges, key, value []byte) {
 	slot := c.slot(prefix)
 	if e := c.entry(slot); e != nil && value != nil && len(key)+len(value) <= versionBytesMax &&
 		bytes.Equal(e.key[:e.prefix], prefix) && bytes.Compare(key, e.key) < 0 {
-		v.renewals = append(v.renewals, versionRenewal{len(v.slots), e, key, value})
+		v.refreshes = append(v.refreshes, versionRefresh{len(v.slots), e, key, value})
 	}
 	v.slots = append(v.slots, slot)
 }
 
-// begin empties the slots of a batch that is about to be committed. end has to follow, whatever becomes of it.
+// begin empties the slots of a batch that is about to commit. The caller must call end, even if the commit fails.
 func (c *versionCache) begin(v *versionChanges) {
 	if v.all {
-		v.slots, v.renewals, v.spans = v.slots[:0], v.renewals[:0], []span{everything}
+		v.slots, v.refreshes, v.spans = v.slots[:0], v.refreshes[:0], []span{allKeys}
 	}
-	v.under = c.bypasses.begin(v.spans)
-	renewals := v.renewals
+	v.invalidations = c.invalidations.begin(v.spans)
+	refreshes := v.refreshes
 	for i, slot := range v.slots {
 		s := c.at(slot)
 		s.mu.Lock()
-		s.several = s.changing > 0
+		s.overlapped = s.changing > 0
 		s.changing++
 		old := s.entry.Load()
-		if len(renewals) > 0 && renewals[0].at == i {
-			if renewals[0].old != old {
-				renewals[0].old = nil
+		if len(refreshes) > 0 && refreshes[0].at == i {
+			if refreshes[0].old != old {
+				refreshes[0].old = nil
 			}
-			renewals = renewals[1:]
+			refreshes = refreshes[1:]
 		}
 		if old != nil {
 			c.replace(s, nil)
@@ -227,46 +235,46 @@ func (c *versionCache) begin(v *versionChanges) {
 	}
 }
 
-// end lets later views fill the slots again, and renews entries if the change was made.
-func (c *versionCache) end(v *versionChanges, made bool) {
+// end allows later views to fill the slots again. If the change was committed, it also refreshes entries.
+func (c *versionCache) end(v *versionChanges, committed bool) {
 	newest := c.views.made.Load()
-	c.bypasses.end(v.under, newest+1) // entries may have been renewed for that one
-	v.under = nil
-	renewals := v.renewals
+	c.invalidations.end(v.invalidations, newest+1) // entries may have been refreshed for that view
+	v.invalidations = nil
+	refreshes := v.refreshes
 	for i, slot := range v.slots {
 		s := c.at(slot)
 		s.mu.Lock()
 		s.changing--
 		s.changed = max(s.changed, newest)
-		if len(renewals) > 0 && renewals[0].at == i {
-			if made && !s.several {
-				c.renew(s, &renewals[0], newest+1)
+		if len(refreshes) > 0 && refreshes[0].at == i {
+			if committed && !s.overlapped {
+				c.refresh(s, &refreshes[0], newest+1)
 			}
-			renewals = renewals[1:]
+			refreshes = refreshes[1:]
 		}
 		s.mu.Unlock()
 	}
 }
 
-// renew puts the newer version in place of an entry that was valid until its slot was emptied, for views from the given one on. It wants the slot's
-// mutex held.
-func (c *versionCache) renew(s versionSlot, r *versionRenewal, view uint64) {
-	if r.old == nil || c.bypasses.hide(r.old) {
+// refresh caches the newer version for view and later views, if the old entry was valid until its slot was emptied. The caller
+// holds the slot's mutex.
+func (c *versionCache) refresh(s versionSlot, r *versionRefresh, view uint64) {
+	if r.old == nil || c.invalidations.hides(r.old) {
 		return
 	}
 	c.replace(s, newVersionEntry(view, r.old.prefix, r.key, r.value))
 	c.evict(s)
 }
 
-// bypassed makes a change of keys in spans that nobody has collected.
-func (c *versionCache) bypassed(spans []span, change func() error) error {
+// withInvalidation runs change, which modifies keys in spans without a batch, and invalidates these spans.
+func (c *versionCache) withInvalidation(spans []span, change func() error) error {
 	v := versionChanges{spans: spans}
 	c.begin(&v)
 	defer c.end(&v, true)
 	return change()
 }
 
-// longValue is Get in storage.CFDefault.
+// longValue is Get for storage.CFDefault, through the version cache.
 func (s *Snapshot) longValue(key []byte) ([]byte, error) {
 	var buf [128]byte
 	full := familyKey(buf[:0], storage.CFDefault, key)
@@ -276,7 +284,7 @@ func (s *Snapshot) longValue(key []byte) ([]byte, error) {
 	}
 	val, err := get(s.view.snap, storage.CFDefault, key, s.Damaged)
 	if val != nil {
-		c.keep(s.view.number, prefix, full, val)
+		c.insert(s.view.number, prefix, full, val)
 	}
 	return val, err
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// versionsFrom lists what it has of a user key from a version down.
+// versionsFrom returns the versions of a user key that the iterator finds at or below version.
 func versionsFrom(t require.TestingT, it storage.Iterator, user string, version uint64) (out []string) {
 	seek := versionKey(user, version)
 	for ok := it.SeekGE(seek); ok && string(it.Key()[:len(it.Key())-8]) == string(seek[:len(seek)-8]); ok = it.Next() {
@@ -25,12 +25,13 @@ func versionsFrom(t require.TestingT, it storage.Iterator, user string, version 
 	return out
 }
 
-// Point reads of a snapshot find what scans of it find, whatever was read before and has been written since, also in older snapshots.
-func TestVersionCache(t *testing.T) {
+// Point reads and scans of a snapshot agree, whatever was read or written before, also in older snapshots.
+func TestVersionCacheAgreesWithScans(t *testing.T) {
 	users := []string{"a", "b", "longer than a group", "c"}
 	hits := 0
 	rapid.Check(t, func(t *rapid.T) {
-		e, err := Open("data", Options{FS: vfs.NewMem(), CacheBytes: int64(rapid.SampledFrom([]int{versionCacheShare * 300, 1 << 20}).Draw(t, "cache"))})
+		cacheBytes := rapid.SampledFrom([]int{versionCacheShare * 300, 1 << 20}).Draw(t, "cache")
+		e, err := Open("data", Options{FS: vfs.NewMem(), CacheBytes: int64(cacheBytes)})
 		require.NoError(t, err)
 		user := func() string { return rapid.SampledFrom(users).Draw(t, "user") }
 		version := func() uint64 { return rapid.Uint64Range(0, 7).Draw(t, "version") }
@@ -72,7 +73,7 @@ func TestVersionCache(t *testing.T) {
 			for range rapid.IntRange(1, 5).Draw(t, "reads") {
 				user, version := user(), version()
 				key := versionKey(user, version)
-				if points.SeekGE(key) && points.(*pointIterator).at != nil {
+				if points.SeekGE(key) && points.(*pointIterator).cached != nil {
 					hits++
 				}
 				require.Equal(t, versionsFrom(t, scan, user, version), versionsFrom(t, points, user, version))
@@ -105,8 +106,8 @@ func TestVersionCache(t *testing.T) {
 	require.NotZero(t, hits)
 }
 
-// An ingested table hides the versions between its first key and its last, and leaves all others in the cache.
-func TestIngestionLeavesOtherVersions(t *testing.T) {
+// An ingested table invalidates the cached versions between its first and last key, and no others.
+func TestIngestionInvalidatesOnlyItsSpan(t *testing.T) {
 	e := openMem(t)
 	user := func(i int) string { return fmt.Sprintf("%04d", i) }
 	commit(t, e, func(b *Batch) {
@@ -119,11 +120,11 @@ func TestIngestionLeavesOtherVersions(t *testing.T) {
 		it, err := s.NewIterator(storage.IterOptions{CF: storage.CFWrite, Prefix: true})
 		require.NoError(t, err)
 		require.True(t, it.SeekGE(versionKey(user(i), 9)))
-		hit := it.(*pointIterator).at != nil
+		hit := it.(*pointIterator).cached != nil
 		require.NoError(t, errors.Join(it.Close(), s.Close()))
 		return hit
 	}
-	for i := range 3 * bypassesMost { // more than are kept apart
+	for i := range 3 * maxInvalidations { // enough that invalidations are merged
 		first := 300 + 10*i
 		for _, near := range []int{5, first, first + 4, 995} {
 			cached(near)
@@ -143,8 +144,8 @@ func TestIngestionLeavesOtherVersions(t *testing.T) {
 	}
 }
 
-// A row that was read and is updated is read from memory again, in its new version, until something else than a batch may have changed it.
-func TestVersionCacheRenewal(t *testing.T) {
+// When a batch updates a cached row, the cache serves the new version. An ingestion or a put of an older version invalidates it.
+func TestVersionCacheRefreshesUpdatedRows(t *testing.T) {
 	e := openMem(t)
 	put := func(version uint64, value string) {
 		commit(t, e, func(b *Batch) { b.Put(storage.CFWrite, versionKey("a", version), []byte(value)) })
@@ -187,7 +188,7 @@ func TestVersionCacheRenewal(t *testing.T) {
 	newest("four", false)
 }
 
-// Readers beside writers find the newest version that was committed before they began, or a newer one.
+// With concurrent writers, a reader finds the newest version that was committed before it began, or a newer one.
 func TestVersionCacheConcurrent(t *testing.T) {
 	e := openMem(t)
 	const users, rounds = 4, 200
@@ -227,7 +228,7 @@ func TestVersionCacheConcurrent(t *testing.T) {
 	group.Wait()
 }
 
-// What the read of a row costs that was read before.
+// BenchmarkVersionGet measures repeated point reads of rows.
 func BenchmarkVersionGet(b *testing.B) {
 	e, err := Open(b.TempDir(), Options{})
 	require.NoError(b, err)
@@ -249,7 +250,7 @@ func BenchmarkVersionGet(b *testing.B) {
 	}
 }
 
-// What it costs to read a row and to write a newer version of it.
+// BenchmarkVersionUpdate measures a point read of a row followed by a write of a newer version.
 func BenchmarkVersionUpdate(b *testing.B) {
 	e, err := Open(b.TempDir(), Options{DisableWAL: true})
 	require.NoError(b, err)

@@ -6,8 +6,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Append opens a log at its end, or makes one, and returns its size on disk. A log of the other kind, plain or encrypted, is
-// rewritten first. One process writes to a log at a time; others may truncate it, as tools that rotate logs do.
+// Append opens or creates a log for appending, and returns its size on disk. If the log is plaintext and should be encrypted, or
+// the reverse, it is rewritten first. Only one process may write to a log at a time. Others may truncate it, as log rotation tools
+// do.
 func (f *FS) Append(name string) (file vfs.File, size int64, err error) {
 	stale, err := f.Stale(name)
 	if err == nil && stale {
@@ -25,7 +26,7 @@ func (f *FS) Append(name string) (file vfs.File, size int64, err error) {
 		return nil, 0, err
 	}
 	w := &appender{File: opened}
-	if size, err = w.end(); err == nil && encrypt {
+	if size, err = w.size(); err == nil && encrypt {
 		w.log, err = f.keys.resume(opened, path, size)
 	}
 	if err != nil {
@@ -34,7 +35,7 @@ func (f *FS) Append(name string) (file vfs.File, size int64, err error) {
 	return w, size, nil
 }
 
-// resume continues a log, whose end may be torn.
+// resume returns a writer that continues an encrypted log, whose tail may be torn.
 func (k *Keyring) resume(f vfs.File, path string, size int64) (*logWriter, error) {
 	c, l, err := k.readHeader(f, path, size)
 	if err != nil {
@@ -49,13 +50,13 @@ func (k *Keyring) resume(f vfs.File, path string, size int64) (*logWriter, error
 	return &logWriter{File: f, cipher: c}, nil
 }
 
-// appender writes to the end of a file.
+// appender writes at the current end of a file.
 type appender struct {
 	vfs.File
-	log *logWriter // nil: the file is plain
+	log *logWriter // nil if the file is plaintext
 }
 
-func (a *appender) end() (int64, error) {
+func (a *appender) size() (int64, error) {
 	info, err := a.File.Stat()
 	if err != nil {
 		return 0, err
@@ -65,7 +66,7 @@ func (a *appender) end() (int64, error) {
 
 // Write implements io.Writer.
 func (a *appender) Write(p []byte) (int, error) {
-	end, err := a.end()
+	end, err := a.size()
 	switch {
 	case err != nil:
 		return 0, err

@@ -8,18 +8,19 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Blocks are as large as a page. Larger ones are not much faster, and a read decrypts more than it needs at both ends.
+// A block is the size of a page. Larger blocks are not much faster, and a read decrypts more unneeded bytes at both ends.
 const (
 	blockSize    = 4096
 	blockPayload = blockSize - sealOverhead
-	// chunkBlocks bounds what is read or written at once.
+	// chunkBlocks is the maximum number of blocks in one read or write.
 	chunkBlocks = 64
 )
 
-// blockStart is where the ciphertext of the block with the plain offset begins.
+// blockStart returns the file offset of the block that contains the given plaintext offset.
 func blockStart(offset int64) int64 { return headerSize + offset/blockPayload*blockSize }
 
-// plainSize is the size of the contents of a file in blocks, by the size of the ciphertext. Of a log it is an estimate.
+// plainSize returns the plaintext size of a file of the given size on disk. It is exact for the block layout and an estimate for
+// logs.
 func plainSize(size int64) int64 {
 	if size <= headerSize {
 		return 0
@@ -28,23 +29,23 @@ func plainSize(size int64) int64 {
 	return size/blockSize*blockPayload + max(size%blockSize-sealOverhead, 0)
 }
 
-// blockWriter writes a file in blocks. Its file is written at offsets only.
+// blockWriter writes a file in the block layout. It writes to the underlying file only with WriteAt.
 type blockWriter struct {
 	vfs.File
 	cipher  *fileCipher
-	started bool   // the header is written
-	at      int64  // of the ciphertext of the block in tail
-	tail    []byte // plain, less than a block
-	dirty   bool   // the file does not have tail yet
+	started bool   // the header has been written
+	at      int64  // file offset of the block in tail
+	tail    []byte // plaintext of the last, partial block
+	dirty   bool   // tail has not been written to the file yet
 	out     []byte
-	place   place
+	aad     associatedData
 }
 
 func newBlockWriter(f vfs.File, c *fileCipher) *blockWriter {
 	return &blockWriter{File: f, cipher: c, at: headerSize, tail: make([]byte, 0, blockPayload)}
 }
 
-// Write implements vfs.File. Whole blocks are written at once, the rest with the next Write, Sync or Close.
+// Write implements vfs.File. Full blocks are written immediately, and the rest by the next Write, Sync or Close.
 func (w *blockWriter) Write(p []byte) (n int, err error) {
 	for len(w.tail)+len(p)-n >= blockPayload {
 		taken, err := w.writeBlocks(p[n:])
@@ -60,32 +61,32 @@ func (w *blockWriter) Write(p []byte) (n int, err error) {
 	return len(p), nil
 }
 
-// writeBlocks writes whole blocks of tail and p, and returns how much of p they took.
-func (w *blockWriter) writeBlocks(p []byte) (taken int, err error) {
+// writeBlocks writes full blocks from tail and p, and returns the number of bytes that it consumed from p.
+func (w *blockWriter) writeBlocks(p []byte) (consumed int, err error) {
 	out, at := w.out[:0], w.at
 	for range chunkBlocks {
-		plain := p[taken:]
+		plain := p[consumed:]
 		if at == w.at && len(w.tail) > 0 {
-			taken = blockPayload - len(w.tail)
-			plain = append(w.tail, p[:taken]...)
+			consumed = blockPayload - len(w.tail)
+			plain = append(w.tail, p[:consumed]...)
 		} else if len(plain) < blockPayload {
 			break
 		} else {
-			taken += blockPayload
+			consumed += blockPayload
 		}
-		out = w.cipher.aead.Seal(out, nil, plain[:blockPayload], w.place.set(at, 0))
+		out = w.cipher.aead.Seal(out, nil, plain[:blockPayload], w.aad.set(at, 0))
 		at += blockSize
 	}
 	w.out = out
-	if err := w.put(out, w.at); err != nil {
+	if err := w.writeCiphertext(out, w.at); err != nil {
 		return 0, err
 	}
 	w.at, w.tail, w.dirty = at, w.tail[:0], false
-	return taken, nil
+	return consumed, nil
 }
 
-// put writes ciphertext, and before the first the header.
-func (w *blockWriter) put(out []byte, at int64) error {
+// writeCiphertext writes out at a file offset. The first call also writes the header.
+func (w *blockWriter) writeCiphertext(out []byte, at int64) error {
 	if !w.started {
 		if _, err := w.File.WriteAt(w.cipher.header[:], 0); err != nil {
 			return err
@@ -100,8 +101,8 @@ func (w *blockWriter) flush() error {
 	if !w.dirty {
 		return nil
 	}
-	w.out = w.cipher.aead.Seal(w.out[:0], nil, w.tail, w.place.set(w.at, 0))
-	if err := w.put(w.out, w.at); err != nil {
+	w.out = w.cipher.aead.Seal(w.out[:0], nil, w.tail, w.aad.set(w.at, 0))
+	if err := w.writeCiphertext(w.out, w.at); err != nil {
 		return err
 	}
 	w.dirty = false
@@ -124,7 +125,7 @@ func (w *blockWriter) SyncData() error {
 	return w.File.SyncData()
 }
 
-// SyncTo implements vfs.File. The tail is never part of it.
+// SyncTo implements vfs.File. It never syncs the partial last block.
 func (w *blockWriter) SyncTo(length int64) (fullSync bool, err error) {
 	_, err = w.File.SyncTo(min(blockStart(length), w.at))
 	return false, err
@@ -157,19 +158,19 @@ func (w *blockWriter) ReadAt([]byte, int64) (int, error) { return 0, errWriteOnl
 // WriteAt implements vfs.File.
 func (w *blockWriter) WriteAt([]byte, int64) (int, error) { return 0, errInPlace }
 
-// blockReader reads a file in blocks. ReadAt may be called concurrently, Read not.
+// blockReader reads a file in the block layout. ReadAt is safe for concurrent use; Read is not.
 type blockReader struct {
 	readOnly
 	cipher *fileCipher
 	name   string
-	size   int64 // of the contents
-	at     int64 // of Read
+	size   int64 // plaintext size
+	at     int64 // plaintext offset of the next Read
 	ahead  []byte
 }
 
-// readBuffer is the memory for one call of ReadAt.
+// readBuffer is the scratch memory of one ReadAt call.
 type readBuffer struct {
-	place place
+	aad   associatedData
 	raw   []byte
 	plain [blockPayload]byte
 }
@@ -211,27 +212,27 @@ func (r *blockReader) readChunk(buf *readBuffer, p []byte, offset int64) (n int,
 		block := raw[:min(len(raw), blockSize)]
 		raw = raw[len(block):]
 		skip := (offset + int64(n)) % blockPayload
-		place := buf.place.set(from, 0)
+		aad := buf.aad.set(from, 0)
 		if plain := len(block) - sealOverhead; skip == 0 && plain > 0 && plain <= len(p)-n {
-			if _, err := r.cipher.aead.Open(p[n:n:n+plain], nil, block, place); err != nil {
+			if _, err := r.cipher.aead.Open(p[n:n:n+plain], nil, block, aad); err != nil {
 				return n, &DamagedError{File: r.name, Offset: from}
 			}
 			n += plain
 			continue
 		}
-		plain, err := r.cipher.aead.Open(buf.plain[:0], nil, block, place)
+		plain, err := r.cipher.aead.Open(buf.plain[:0], nil, block, aad)
 		if err != nil || int64(len(plain)) <= skip {
 			return n, &DamagedError{File: r.name, Offset: from}
 		}
 		n += copy(p[n:], plain[skip:])
 	}
 	if n == 0 {
-		return 0, &DamagedError{File: r.name, Offset: from} // the file has become shorter
+		return 0, &DamagedError{File: r.name, Offset: from} // the file has been truncated
 	}
 	return n, nil
 }
 
-// readAheadBytes is how much Read decrypts at once for small reads.
+// readAheadBytes is the number of bytes that Read decrypts at once to serve small reads.
 const readAheadBytes = 8 * blockPayload
 
 // Read implements vfs.File.

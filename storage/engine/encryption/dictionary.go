@@ -11,20 +11,21 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// DictionaryName is the file of the data keys in a data directory, named as TiKV's.
+// DictionaryName is the name of the key dictionary, the file in a data directory that holds the data keys. TiKV uses the same name.
 const DictionaryName = "key.dict"
 
-// dictionary is the file as it is on disk.
+// dictionary is the on-disk form of the key dictionary.
 type dictionary struct {
 	Format int `json:"format"`
-	// MasterKey is the id of the key that Keys is encrypted with.
+	// MasterKey is the ID of the master key that Keys is encrypted with.
 	MasterKey string `json:"master_key"`
 	Keys      []byte `json:"keys"`
 }
 
 const dictionaryFormat = 1
 
-// keyRecord is a data key in the dictionary, oldest first. New files use the last one, if Plain does not say that they are plain.
+// keyRecord is a data key in the dictionary. The records are ordered oldest first. New files use the last one, unless the method is
+// MethodPlaintext.
 type keyRecord struct {
 	ID      string    `json:"id"`
 	Method  Method    `json:"method"`
@@ -32,9 +33,9 @@ type keyRecord struct {
 	Created time.Time `json:"created"`
 }
 
-var dictionaryPlace = []byte("scree key dictionary")
+var dictionaryAAD = []byte("scree key dictionary")
 
-// seal encrypts the data keys.
+// seal returns the contents of a dictionary file with the encrypted data keys.
 func (k *MasterKey) seal(keys []*dataKey) ([]byte, error) {
 	records := make([]keyRecord, len(keys))
 	for i, key := range keys {
@@ -48,7 +49,8 @@ func (k *MasterKey) seal(keys []*dataKey) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := json.Marshal(dictionary{Format: dictionaryFormat, MasterKey: k.ID(), Keys: aead.Seal(nil, nil, plain, dictionaryPlace)})
+	sealed := aead.Seal(nil, nil, plain, dictionaryAAD)
+	text, err := json.Marshal(dictionary{Format: dictionaryFormat, MasterKey: k.ID(), Keys: sealed})
 	return append(text, '\n'), err
 }
 
@@ -71,7 +73,7 @@ func (k *MasterKey) open(d dictionary) ([]*dataKey, error) {
 	if err != nil {
 		return nil, err
 	}
-	plain, err := aead.Open(nil, nil, d.Keys, dictionaryPlace)
+	plain, err := aead.Open(nil, nil, d.Keys, dictionaryAAD)
 	if err != nil {
 		return nil, errDictionary
 	}
@@ -82,7 +84,7 @@ func (k *MasterKey) open(d dictionary) ([]*dataKey, error) {
 	keys := make([]*dataKey, len(records))
 	for i, r := range records {
 		id, err := hex.DecodeString(r.ID)
-		if err != nil || len(id) != 8 || len(r.Secret) != methods[r.Method] || len(r.Secret) == 0 {
+		if err != nil || len(id) != 8 || len(r.Secret) != keySizes[r.Method] || len(r.Secret) == 0 {
 			return nil, errDictionary
 		}
 		keys[i] = &dataKey{method: r.Method, secret: r.Secret, created: r.Created}
@@ -93,7 +95,7 @@ func (k *MasterKey) open(d dictionary) ([]*dataKey, error) {
 	return keys, nil
 }
 
-// writeFile replaces a file so that after a crash it is the old or the new one.
+// writeFile replaces a file atomically and durably.
 func writeFile(fs vfs.FS, name string, text []byte) error {
 	tmp := name + ".tmp"
 	f, err := fs.Create(tmp, vfs.WriteCategoryUnspecified)
@@ -118,10 +120,10 @@ func syncDir(fs vfs.FS, dir string) error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-// readFile returns nil if there is no file.
+// readFile returns the contents of a file, or nil if it does not exist.
 func readFile(fs vfs.FS, name string) ([]byte, error) {
 	f, err := fs.Open(name)
-	if missing(err) {
+	if isNotExist(err) {
 		return nil, nil
 	}
 	if err != nil {

@@ -1,33 +1,34 @@
-// Package encryption encrypts the files of a data directory. A Keyring has the keys; Keyring.FS wraps a file system, so that what
-// is written through it is encrypted and authenticated with AES-GCM, and what is read is decrypted. Pebble, columnar replicas and
-// spilled rows are written that way.
+// Package encryption implements encryption at rest for the files of a data directory. A Keyring holds the keys. Keyring.FS wraps a
+// file system so that writes are encrypted and authenticated with AES-GCM, and reads are decrypted. Pebble, columnar replicas and
+// spill files use it.
 //
 // # Names
 //
-// The ciphertext of a file is in one with ".enc" behind its name; the wrapping file system hides the suffix. So plain files of the
-// time before encryption stay readable, a directory shows how far it is encrypted, and releases that know no encryption do not
-// mistake ciphertext for data. If a crash leaves both, the encrypted one counts.
+// An encrypted file has the suffix ".enc" on disk, which the wrapping file system hides. As a result, plaintext files from before
+// encryption was enabled stay readable, a directory listing shows which files are encrypted, and releases without encryption do not
+// mistake ciphertext for data. If a crash leaves both forms of a file, the encrypted one takes precedence.
 //
 // # Keys
 //
-// Each file has a key of its own, derived from a data key and from random bytes in its header. A nonce is random, and belongs to
-// one piece of one file. Nothing has to be remembered for that across a crash. The data keys are in the dictionary, a file that is
-// encrypted with the master key, which stays outside. A data key is durable before a file uses it.
+// Each file has its own key, derived from a data key and a random salt in its header. Each block or frame has its own random nonce,
+// so no nonce state has to survive a crash. The data keys are stored in the key dictionary, a file that is encrypted with the
+// master key. The master key is kept outside the directory. A data key is durable before any file uses it.
 //
-//	header | magic, layout, id of the data key, salt, check
+//	header | magic, layout, data key ID, salt, check
 //
 // # Layouts
 //
-// Files that are read at random offsets are in blocks of a fixed size, each authenticated with its position. Such a file counts
-// only when it is complete and synced; a sync in the middle writes a short block, which is written anew when it grows.
+// Files that are read at random offsets consist of fixed-size blocks, each authenticated together with its offset. Such a file is
+// valid only once it is complete and synced. An earlier sync writes a short block, which is rewritten when it grows.
 //
 //	header | block | block | ... | short block
 //
-// Logs are appended to and synced all the time, and what was synced must survive a crash at any moment. So each write makes a
-// frame, which is never touched again. Logs are read from their beginning.
+// Logs are appended to and synced continually, and synced data must survive a crash at any moment. So each write appends a frame,
+// which is never rewritten. Logs are read sequentially from the start.
 //
 //	header | frame | frame | ...
 //
-// After a crash the end of a log may be torn: that is its end. Frames say whether all before them was synced, which tells damage
-// from a torn end: if a frame cannot be read and a later one says that it was synced, reading fails.
+// A crash may leave a torn tail, which readers treat as the end of the log. Each frame records whether all data before it had been
+// synced. This distinguishes corruption from a torn tail: if a frame is unreadable and a later frame shows that it had been synced,
+// the read fails.
 package encryption

@@ -7,15 +7,15 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// What encrypted files do not offer, as nothing in Scree needs it.
+// Errors of the operations that encrypted files do not support. Scree needs none of them.
 var (
 	errWriteOnly  = errors.New("encrypted file is being written and cannot be read")
-	errReadOnly   = errors.New("encrypted file is open for reading")
+	errReadOnly   = errors.New("encrypted file is open read-only")
 	errInPlace    = errors.New("encrypted files cannot be changed in place")
-	errSequential = errors.New("encrypted logs can be read from the beginning only")
+	errSequential = errors.New("encrypted logs can only be read sequentially")
 )
 
-// fileInfo is that of a file with the size of its contents.
+// fileInfo reports the plaintext size of a file.
 type fileInfo struct {
 	vfs.FileInfo
 	size int64
@@ -24,7 +24,7 @@ type fileInfo struct {
 // Size implements os.FileInfo.
 func (i fileInfo) Size() int64 { return i.size }
 
-// readOnly is a file that is open for reading.
+// readOnly wraps a file and rejects writes.
 type readOnly struct{ vfs.File }
 
 // Write implements vfs.File.
@@ -33,7 +33,7 @@ func (readOnly) Write([]byte) (int, error) { return 0, errReadOnly }
 // WriteAt implements vfs.File.
 func (readOnly) WriteAt([]byte, int64) (int, error) { return 0, errReadOnly }
 
-// emptyFile is a file without contents, which has no header either.
+// emptyFile is an encrypted file that has no contents and no valid header.
 type emptyFile struct{ readOnly }
 
 // Read implements vfs.File.
@@ -51,7 +51,7 @@ func (f emptyFile) Stat() (vfs.FileInfo, error) {
 	return fileInfo{info, 0}, nil
 }
 
-// create begins a file with the current data key.
+// create returns a writer for a new file, with a key derived from the current data key.
 func (k *Keyring) create(f vfs.File, l layout) (vfs.File, error) {
 	c, err := newFileCipher(k.currentKey(), l)
 	if err != nil {
@@ -63,7 +63,7 @@ func (k *Keyring) create(f vfs.File, l layout) (vfs.File, error) {
 	return newBlockWriter(f, c), nil
 }
 
-// open reads the header of an encrypted file.
+// open returns a reader for an encrypted file. It closes f on error.
 func (k *Keyring) open(f vfs.File, name string) (vfs.File, error) {
 	opened, err := k.openFile(f, name)
 	if err != nil {
@@ -89,7 +89,8 @@ func (k *Keyring) openFile(f vfs.File, name string) (vfs.File, error) {
 	return &blockReader{readOnly: readOnly{f}, cipher: c, name: name, size: plainSize(info.Size())}, nil
 }
 
-// readHeader returns the cipher of a file; nil if it has no contents. A crash may tear a header only before something follows it.
+// readHeader returns the cipher and layout of a file. The cipher is nil if the file has no contents. A crash can tear a header only
+// while nothing follows it, so an invalid header before more data is corruption.
 func (k *Keyring) readHeader(f vfs.File, name string, size int64) (*fileCipher, layout, error) {
 	if size < headerSize {
 		return nil, 0, nil

@@ -13,7 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// layout says how a file is divided.
+// layout is the structure of an encrypted file: blocks or log frames.
 type layout byte
 
 const (
@@ -21,7 +21,8 @@ const (
 	layoutLog    layout = 2
 )
 
-// A header is magic, layout, key id, salt and check. The check is derived from the key and all that is before it.
+// A header consists of magic, layout, data key ID, salt and check value. The check value is derived from the data key and the
+// preceding fields.
 const (
 	magic      = "scree\x00E"
 	saltSize   = 32
@@ -30,31 +31,31 @@ const (
 	checkAt    = saltAt + saltSize
 	headerSize = checkAt + checkSize
 
-	// sealOverhead is what a nonce and a tag take.
+	// sealOverhead is the size of a nonce plus an authentication tag.
 	sealOverhead = 12 + 16
 )
 
-// DamagedError says that a file's ciphertext is not what was written, or was written with another key.
+// DamagedError means that a file's ciphertext is corrupt or was written with another key.
 type DamagedError struct {
 	File   string
-	Offset int64 // in the ciphertext
+	Offset int64 // offset in the file on disk
 }
 
 func (e *DamagedError) Error() string {
 	return fmt.Sprintf("encrypted file %s is damaged at offset %d", e.File, e.Offset)
 }
 
-// Unwrap makes the storage engine treat the error as it treats those of its own checksums.
+// Unwrap returns pebble.ErrCorruption, so that the storage engine handles the error like its own checksum failures.
 func (e *DamagedError) Unwrap() error { return pebble.ErrCorruption }
 
-// fileCipher seals the pieces of one file.
+// fileCipher encrypts and decrypts the blocks or frames of one file.
 type fileCipher struct {
 	header [headerSize]byte
 	aead   cipher.AEAD
-	mark   [4]byte // begins each frame of a log
+	mark   [4]byte // marker at the start of each log frame
 }
 
-// newFileCipher makes the cipher of a new file.
+// newFileCipher returns the cipher of a new file.
 func newFileCipher(k *dataKey, l layout) (*fileCipher, error) {
 	c := &fileCipher{}
 	copy(c.header[:], magic)
@@ -66,24 +67,25 @@ func newFileCipher(k *dataKey, l layout) (*fileCipher, error) {
 	return c, err
 }
 
-// headerKey is the key that a header names; false if it is not a header.
+// headerKey returns the ID of the data key in a header, and false if the magic is wrong.
 func headerKey(header []byte) (keyID, bool) {
 	return keyID(binary.BigEndian.Uint64(header[8:])), bytes.HasPrefix(header, []byte(magic))
 }
 
-// openFileCipher makes the cipher of a file that exists; false if its header is damaged.
+// openFileCipher returns the cipher of an existing file. ok is false if the header is corrupt.
 func openFileCipher(k *dataKey, header []byte) (c *fileCipher, l layout, ok bool, err error) {
 	c = &fileCipher{header: [headerSize]byte(header)}
 	check, err := c.derive(k)
 	return c, layout(header[len(magic)]), bytes.Equal(check, header[checkAt:headerSize]), err
 }
 
-// derive makes the file's own key. The rest of the header goes into it, so that none of it can change.
+// derive derives the file's key, frame marker and check value with HKDF. All header fields before the check value are inputs, so a
+// change to any of them is detected.
 func (c *fileCipher) derive(k *dataKey) (check []byte, err error) {
 	size := len(k.secret)
 	derived, err := hkdf.Key(sha256.New, k.secret, c.header[saltAt:checkAt], string(c.header[:saltAt]), size+checkSize+len(c.mark))
 	if err != nil {
-		return nil, fmt.Errorf("derive the key of a file: %w", err)
+		return nil, fmt.Errorf("derive file key: %w", err)
 	}
 	if c.aead, err = newAEAD(derived[:size]); err != nil {
 		return nil, err
@@ -92,7 +94,7 @@ func (c *fileCipher) derive(k *dataKey) (check []byte, err error) {
 	return derived[size : size+checkSize], nil
 }
 
-// newAEAD is AES-GCM that chooses its nonces at random, the only one that FIPS 140 allows here.
+// newAEAD returns AES-GCM with random nonces, the only variant that FIPS 140 allows here.
 func newAEAD(key []byte) (cipher.AEAD, error) {
 	block, err := aes.NewCipher(key)
 	if err != nil {
@@ -105,11 +107,12 @@ func newAEAD(key []byte) (cipher.AEAD, error) {
 	return aead, nil
 }
 
-// place is where in the file a piece is, and a word that belongs to it. It is authenticated with the piece.
-type place [12]byte
+// associatedData is the additional authenticated data (AAD) of a block or frame: its file offset and, for a frame, its length and
+// flags.
+type associatedData [12]byte
 
-func (p *place) set(offset int64, word uint32) []byte {
+func (p *associatedData) set(offset int64, lengthAndFlags uint32) []byte {
 	binary.BigEndian.PutUint64(p[:], uint64(offset))
-	binary.BigEndian.PutUint32(p[8:], word)
+	binary.BigEndian.PutUint32(p[8:], lengthAndFlags)
 	return p[:]
 }

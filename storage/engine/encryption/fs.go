@@ -10,20 +10,21 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Suffix is what the names of encrypted files end with on disk.
+// Suffix is appended to the names of encrypted files on disk.
 const Suffix = ".enc"
 
-// FS is a file system whose new files are encrypted, if the keyring says so. It reads encrypted files and plain ones.
+// FS is a file system that encrypts new files, unless the keyring's method is MethodPlaintext. It reads both encrypted and
+// plaintext files. It is safe for concurrent use.
 type FS struct {
 	vfs.FS
 	keys *Keyring
-	// moving is held while a name comes to stand for another file, or for none.
-	moving sync.Mutex
+	// renameMu serializes Rename, Remove and the last step of Rewrite, so that Rewrite cannot bring back a removed file.
+	renameMu sync.Mutex
 }
 
 var _ vfs.FS = (*FS)(nil)
 
-// FS wraps a file system; nil stands for the operating system's. A nil keyring returns it as it is.
+// FS wraps base, or the operating system's file system if base is nil. A nil Keyring returns base unchanged.
 func (k *Keyring) FS(base vfs.FS) vfs.FS {
 	if k == nil {
 		return base
@@ -34,13 +35,14 @@ func (k *Keyring) FS(base vfs.FS) vfs.FS {
 	return &FS{FS: base, keys: k}
 }
 
-// Files is the operating system's file system, for a keyring that is not nil.
+// Files wraps the operating system's file system. k must not be nil.
 func (k *Keyring) Files() *FS { return &FS{FS: vfs.Default, keys: k} }
 
 // Unwrap implements vfs.FS.
 func (f *FS) Unwrap() vfs.FS { return f.FS }
 
-// layoutOf goes by the names that Pebble gives the files that it syncs while it appends to them.
+// layoutOf chooses the log layout for Pebble's write-ahead logs and manifests, which it syncs while it appends to them. It
+// recognizes them by name.
 func (f *FS) layoutOf(name string) layout {
 	base := f.PathBase(name)
 	if strings.HasSuffix(base, ".log") || strings.HasPrefix(base, "MANIFEST-") {
@@ -49,10 +51,10 @@ func (f *FS) layoutOf(name string) layout {
 	return layoutBlocks
 }
 
-func missing(err error) bool { return errors.Is(err, fs.ErrNotExist) }
+func isNotExist(err error) bool { return errors.Is(err, fs.ErrNotExist) }
 
 func ignoreMissing(err error) error {
-	if missing(err) {
+	if isNotExist(err) {
 		return nil
 	}
 	return err
@@ -83,7 +85,7 @@ func (f *FS) create(name string, l layout, c vfs.DiskWriteCategory) (vfs.File, e
 // Open implements vfs.FS.
 func (f *FS) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
 	file, err := f.FS.Open(name+Suffix, opts...)
-	if missing(err) {
+	if isNotExist(err) {
 		return f.FS.Open(name, opts...)
 	}
 	if err != nil {
@@ -92,20 +94,21 @@ func (f *FS) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
 	return f.keys.open(file, name+Suffix)
 }
 
-// OpenReadWrite implements vfs.FS. Encrypted files cannot be changed in place: it makes new ones, and opens plain ones.
+// OpenReadWrite implements vfs.FS. It creates a new file or opens an existing plaintext file. It fails for an existing encrypted
+// file, which cannot be modified in place.
 func (f *FS) OpenReadWrite(name string, c vfs.DiskWriteCategory, opts ...vfs.OpenOption) (vfs.File, error) {
 	if _, err := f.FS.Stat(name + Suffix); err == nil {
 		return nil, &fs.PathError{Op: "open", Path: name + Suffix, Err: errInPlace}
-	} else if !missing(err) {
+	} else if !isNotExist(err) {
 		return nil, err
 	}
-	if _, err := f.FS.Stat(name); missing(err) {
+	if _, err := f.FS.Stat(name); isNotExist(err) {
 		return f.Create(name, c)
 	}
 	return f.FS.OpenReadWrite(name, c, opts...)
 }
 
-// ReuseForWrite implements vfs.FS. Nothing is reused: a new file has a new key.
+// ReuseForWrite implements vfs.FS. It never reuses the file, because each new file needs a new key.
 func (f *FS) ReuseForWrite(from, to string, c vfs.DiskWriteCategory) (vfs.File, error) {
 	if err := f.Remove(from); err != nil {
 		return nil, err
@@ -113,12 +116,13 @@ func (f *FS) ReuseForWrite(from, to string, c vfs.DiskWriteCategory) (vfs.File, 
 	return f.Create(to, c)
 }
 
-// Remove implements vfs.FS. The encrypted file goes last, as a plain one beside it is older.
+// Remove implements vfs.FS. It removes the encrypted file last, so that a crash cannot expose an older plaintext file of the same
+// name.
 func (f *FS) Remove(name string) error {
-	f.moving.Lock()
-	defer f.moving.Unlock()
+	f.renameMu.Lock()
+	defer f.renameMu.Unlock()
 	plain := f.FS.Remove(name)
-	if err := f.FS.Remove(name + Suffix); !missing(err) {
+	if err := f.FS.Remove(name + Suffix); !isNotExist(err) {
 		return errors.Join(ignoreMissing(plain), err)
 	}
 	return plain
@@ -131,27 +135,27 @@ func (f *FS) RemoveAll(name string) error {
 
 // Rename implements vfs.FS.
 func (f *FS) Rename(from, to string) error {
-	f.moving.Lock()
-	defer f.moving.Unlock()
+	f.renameMu.Lock()
+	defer f.renameMu.Unlock()
 	return f.rename(from, to)
 }
 
 func (f *FS) rename(from, to string) error {
 	err := f.FS.Rename(from+Suffix, to+Suffix)
 	if err == nil {
-		return f.replaced(to)
+		return f.removeReplaced(to)
 	}
-	if !missing(err) {
+	if !isNotExist(err) {
 		return err
 	}
 	if err := f.FS.Rename(from, to); err != nil {
 		return err
 	}
-	return f.replaced(to + Suffix)
+	return f.removeReplaced(to + Suffix)
 }
 
-// replaced removes a file of the other kind that a rename has replaced, once a crash cannot undo the rename.
-func (f *FS) replaced(path string) error {
+// removeReplaced removes the other form (plaintext or encrypted) of a rename's target. It first makes the rename durable.
+func (f *FS) removeReplaced(path string) error {
 	if _, err := f.FS.Stat(path); err != nil {
 		return ignoreMissing(err)
 	}
@@ -161,10 +165,10 @@ func (f *FS) replaced(path string) error {
 	return f.FS.Remove(path)
 }
 
-// Link implements vfs.FS. Both names have the same ciphertext, and so the same key.
+// Link implements vfs.FS. Both names share the ciphertext, and therefore the key.
 func (f *FS) Link(from, to string) error {
 	err := f.FS.Link(from+Suffix, to+Suffix)
-	if missing(err) {
+	if isNotExist(err) {
 		return f.FS.Link(from, to)
 	}
 	return err
@@ -183,7 +187,7 @@ func (f *FS) List(dir string) ([]string, error) {
 // Stat implements vfs.FS. The size of an encrypted log is an estimate.
 func (f *FS) Stat(name string) (vfs.FileInfo, error) {
 	info, err := f.FS.Stat(name + Suffix)
-	if missing(err) {
+	if isNotExist(err) {
 		return f.FS.Stat(name)
 	}
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	_ "github.com/scree-db/scree/tests/seeded"
 )
 
-// newKeyring makes a keyring in the root of a file system.
+// newKeyring creates a keyring in the root of a file system.
 func newKeyring(t require.TestingT, fs vfs.FS, o Options) *Keyring {
 	if o.Master == nil {
 		o.Master = NewMasterKey()
@@ -60,8 +60,8 @@ func randomBytes(rng *rand.Rand, n int) []byte {
 	return b
 }
 
-// Whatever the sizes of writes, with syncs between them, all comes back: in one read, in small ones, and at random offsets. None of
-// it is on the disk.
+// Writes of any size, with or without syncs, can be read back in one read, in small reads and at random offsets. No plaintext
+// reaches the disk.
 func TestRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		disk := vfs.NewMem()
@@ -72,7 +72,8 @@ func TestRoundTrip(t *testing.T) {
 		require.NoError(t, err)
 		var want []byte
 		for range rapid.IntRange(0, 12).Draw(t, "writes") {
-			size := rapid.SampledFrom([]int{0, 1, 100, blockPayload - 1, blockPayload, blockPayload + 1, framePayload + 5, 70 * blockPayload}).Draw(t, "size")
+			sizes := []int{0, 1, 100, blockPayload - 1, blockPayload, blockPayload + 1, framePayload + 5, 70 * blockPayload}
+			size := rapid.SampledFrom(sizes).Draw(t, "size")
 			p := randomBytes(rng, size)
 			want = append(want, p...)
 			_, err := f.Write(p)
@@ -95,7 +96,7 @@ func TestRoundTrip(t *testing.T) {
 	})
 }
 
-// checkReads reads in small pieces, and at offsets where that is possible.
+// checkReads verifies small sequential reads and, for the block layout, reads at random offsets.
 func checkReads(t *rapid.T, fs vfs.FS, name string, want []byte) {
 	f, err := fs.Open(name)
 	require.NoError(t, err)
@@ -128,7 +129,7 @@ func checkReads(t *rapid.T, fs vfs.FS, name string, want []byte) {
 	}
 }
 
-// flip changes a bit of a file in memory.
+// flip flips one bit of a file.
 func flip(t *testing.T, disk vfs.FS, name string, at int64, bit int) {
 	f, err := disk.OpenReadWrite(name, vfs.WriteCategoryUnspecified)
 	require.NoError(t, err)
@@ -140,15 +141,15 @@ func flip(t *testing.T, disk vfs.FS, name string, at int64, bit int) {
 	require.NoError(t, errors.Join(err, f.Close()))
 }
 
-// A flipped bit anywhere is an error that names the file, and counts as damage for the storage engine.
-func TestFlippedBits(t *testing.T) {
+// A flipped bit at any offset causes an error that names the file and that Pebble treats as corruption.
+func TestFlippedBitsAreDetected(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	for _, name := range []string{"000001.sst", "000002.log"} {
 		disk := vfs.NewMem()
 		fs := newKeyring(t, disk, Options{}).FS(disk)
 		f, err := fs.Create(name, vfs.WriteCategoryUnspecified)
 		require.NoError(t, err)
-		last := 0 // what is written behind the last sync of a log may be lost without an error
+		last := 0 // corruption in a log's last frame looks like a torn tail, and is not an error
 		for range 5 {
 			info, err := disk.Stat(name + Suffix)
 			require.NoError(t, err)
@@ -177,8 +178,8 @@ func TestFlippedBits(t *testing.T) {
 	}
 }
 
-// After a power cut a log has all that was synced, and of the rest a beginning. It can be resumed.
-func TestLogAfterPowerCut(t *testing.T) {
+// After a power failure a log contains all synced data and a prefix of the rest.
+func TestLogSurvivesPowerFailure(t *testing.T) {
 	for seed := range uint64(300) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		disk := vfs.NewCrashableMem()
@@ -211,8 +212,8 @@ func TestLogAfterPowerCut(t *testing.T) {
 	}
 }
 
-// Renames, links and removals work as those of a plain file system, whichever of the two kinds of files are there.
-func TestNamespace(t *testing.T) {
+// Renames, links and removals behave as on a plain file system, with any mix of plaintext and encrypted files.
+func TestNamespaceMatchesPlainFS(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		disk, model := vfs.NewMem(), vfs.NewMem()
 		master := NewMasterKey()
@@ -220,7 +221,7 @@ func TestNamespace(t *testing.T) {
 		fs := newKeyring(t, disk, Options{Master: master}).FS(disk)
 		same := func(a, b error) {
 			require.Equal(t, a == nil, b == nil, "%v, %v", a, b)
-			require.Equal(t, missing(a), missing(b), "%v, %v", a, b)
+			require.Equal(t, isNotExist(a), isNotExist(b), "%v, %v", a, b)
 		}
 		for i := range 30 {
 			from, to := names.Draw(t, "from"), names.Draw(t, "to")
@@ -235,7 +236,7 @@ func TestNamespace(t *testing.T) {
 					same(model.Rename(from, to), fs.Rename(from, to))
 				}
 			case 3:
-				if _, err := model.Stat(to); missing(err) {
+				if _, err := model.Stat(to); isNotExist(err) {
 					same(model.Link(from, to), fs.Link(from, to))
 				}
 			default:

@@ -12,18 +12,18 @@ import (
 	"time"
 )
 
-// Method says how new files are encrypted, in the words of the configuration.
+// Method is the encryption method of new files, as spelled in the configuration.
 type Method string
 
-// MethodPlaintext leaves new files plain.
+// MethodPlaintext leaves new files unencrypted.
 const MethodPlaintext Method = "plaintext"
 
-// methods are the others, with the sizes of their keys.
-var methods = map[Method]int{"aes128-gcm": 16, "aes192-gcm": 24, "aes256-gcm": 32}
+// keySizes maps the other methods to their key sizes in bytes.
+var keySizes = map[Method]int{"aes128-gcm": 16, "aes192-gcm": 24, "aes256-gcm": 32}
 
-// Check refuses unknown methods.
+// Check returns an error if the method is unknown.
 func (m Method) Check() error {
-	if _, ok := methods[m]; ok || m == MethodPlaintext {
+	if _, ok := keySizes[m]; ok || m == MethodPlaintext {
 		return nil
 	}
 	return fmt.Errorf("unknown method %q: want plaintext, aes128-gcm, aes192-gcm or aes256-gcm", string(m))
@@ -34,7 +34,7 @@ type keyID uint64
 
 func (id keyID) String() string { return fmt.Sprintf("%016x", uint64(id)) }
 
-// dataKey encrypts files, by way of keys derived from it.
+// dataKey is a key from which the keys of files are derived.
 type dataKey struct {
 	id      keyID
 	method  Method
@@ -45,7 +45,7 @@ type dataKey struct {
 func newDataKey(m Method, now time.Time) *dataKey {
 	var id [8]byte
 	rand.Read(id[:])
-	k := &dataKey{method: m, secret: make([]byte, methods[m]), created: now.UTC().Truncate(time.Second)}
+	k := &dataKey{method: m, secret: make([]byte, keySizes[m]), created: now.UTC().Truncate(time.Second)}
 	for _, b := range id {
 		k.id = k.id<<8 | keyID(b)
 	}
@@ -53,34 +53,34 @@ func newDataKey(m Method, now time.Time) *dataKey {
 	return k
 }
 
-// masterKeySize is that of a master key: 256 bits.
+// masterKeySize is the size of a master key in bytes (256 bits).
 const masterKeySize = 32
 
 // MasterKey encrypts the dictionary of data keys.
 type MasterKey struct{ secret []byte }
 
-// NewMasterKey makes a key of random bytes.
+// NewMasterKey generates a random key.
 func NewMasterKey() *MasterKey {
 	k := &MasterKey{make([]byte, masterKeySize)}
 	rand.Read(k.secret)
 	return k
 }
 
-var errMasterKey = errors.New("a master key has 64 hexadecimal digits on one line")
+var errMasterKey = errors.New("master key must be 64 hexadecimal digits on one line")
 
-// ParseMasterKey reads a key as TiKV does: 256 bits in hexadecimal, and a line end.
+// ParseMasterKey parses a key in TiKV's format: 256 bits in hexadecimal, followed by a newline.
 func ParseMasterKey(text []byte) (*MasterKey, error) {
 	secret, err := hex.DecodeString(string(bytes.TrimSpace(text)))
-	if err != nil || len(secret) != masterKeySize { // the error would show the key
+	if err != nil || len(secret) != masterKeySize { // err is not returned because it would reveal part of the key
 		return nil, errMasterKey
 	}
 	return &MasterKey{secret}, nil
 }
 
-// Text is what ParseMasterKey reads.
+// Text returns the key in the format of ParseMasterKey.
 func (k *MasterKey) Text() string { return hex.EncodeToString(k.secret) + "\n" }
 
-// ID tells keys apart without giving them away.
+// ID returns a fingerprint that identifies the key without revealing it.
 func (k *MasterKey) ID() string {
 	id, err := hkdf.Key(sha256.New, k.secret, nil, "scree master key id", 8)
 	if err != nil {
@@ -89,7 +89,7 @@ func (k *MasterKey) ID() string {
 	return hex.EncodeToString(id)
 }
 
-// equal tells whether both are the same key; nil is none.
+// equal reports whether two keys are the same. Either may be nil.
 func (k *MasterKey) equal(other *MasterKey) bool {
 	if k == nil || other == nil {
 		return k == other

@@ -9,36 +9,37 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Options say how a data directory is encrypted.
+// Options configures the encryption of a data directory.
 type Options struct {
-	FS  vfs.FS // nil: the operating system's
+	FS  vfs.FS // nil means the operating system's file system
 	Dir string
-	// Method is for new files.
+	// Method is the encryption method of new files.
 	Method Method
-	// Rotation is the age at which a data key is replaced for new files.
+	// Rotation is the age at which new files switch to a new data key.
 	Rotation time.Duration
-	// Master is the key of the dictionary of data keys. Previous, if not nil, is the one before it.
+	// Master encrypts the key dictionary. Previous, if not nil, is the master key that it replaces.
 	Master, Previous *MasterKey
-	Now              func() time.Time // nil: time.Now
+	Now              func() time.Time // nil means time.Now
 }
 
-// Keyring has the data keys of a data directory. Safe for concurrent use.
+// Keyring holds the data keys of a data directory. It is safe for concurrent use once Begin has returned: mu guards the fields
+// below it. Keys are only added, and a key is in the dictionary on disk before it becomes current.
 type Keyring struct {
 	o Options
 
 	mu     sync.RWMutex
-	master *MasterKey // the dictionary on disk is encrypted with it
-	keys   []*dataKey // as in the dictionary
-	// current is for new files; nil: they are plain.
+	master *MasterKey // the key that the dictionary on disk is encrypted with
+	keys   []*dataKey // in dictionary order
+	// current is the data key of new files, or nil if they are plaintext.
 	current *dataKey
-	stored  bool // the dictionary exists
+	stored  bool // the dictionary file exists
 }
 
-// ErrMasterKey says that the master key is missing, or is not that of the directory.
+// ErrMasterKey means that the master key is missing or is not the directory's.
 var ErrMasterKey = errors.New("wrong master key")
 
-// Open reads the keys of a directory. It writes nothing: Begin does. The keyring is nil if the directory is not encrypted and is not
-// to be.
+// Open reads the keys of a directory. It writes nothing; Begin does. It returns a nil Keyring if the directory has no key
+// dictionary and the method is MethodPlaintext.
 func Open(o Options) (*Keyring, error) {
 	if o.FS == nil {
 		o.FS = vfs.Default
@@ -57,9 +58,9 @@ func Open(o Options) (*Keyring, error) {
 	case text == nil && o.Method == MethodPlaintext:
 		return nil, nil
 	case text == nil && o.Master == nil:
-		return nil, fmt.Errorf("%w: method %s needs one", ErrMasterKey, o.Method)
+		return nil, fmt.Errorf("%w: method %s requires a master key", ErrMasterKey, o.Method)
 	case text == nil:
-		return k, k.refuseOrphans()
+		return k, k.checkNoEncryptedFiles()
 	}
 	if err := k.load(text); err != nil {
 		return nil, fmt.Errorf("data directory %s is encrypted: %w", o.Dir, err)
@@ -69,7 +70,7 @@ func Open(o Options) (*Keyring, error) {
 
 func (k *Keyring) path() string { return k.o.FS.PathJoin(k.o.Dir, DictionaryName) }
 
-// load decrypts the dictionary with the master key, or with the one before it.
+// load decrypts the dictionary with the current or the previous master key.
 func (k *Keyring) load(text []byte) error {
 	d, err := readDictionary(text)
 	if err != nil {
@@ -85,13 +86,14 @@ func (k *Keyring) load(text []byte) error {
 		}
 	}
 	if k.o.Master == nil {
-		return fmt.Errorf("%w: none is configured, and the directory needs the one with the id %s", ErrMasterKey, d.MasterKey)
+		return fmt.Errorf("%w: none is configured, but the directory requires key id %s", ErrMasterKey, d.MasterKey)
 	}
-	return fmt.Errorf("%w: the configured one has the id %s, and the directory needs the one with the id %s", ErrMasterKey, k.o.Master.ID(), d.MasterKey)
+	return fmt.Errorf("%w: the configured key has id %s, but the directory requires key id %s",
+		ErrMasterKey, k.o.Master.ID(), d.MasterKey)
 }
 
-// refuseOrphans refuses a directory with encrypted files whose keys are gone: new keys would not open them.
-func (k *Keyring) refuseOrphans() error {
+// checkNoEncryptedFiles rejects a directory that has encrypted files but no dictionary: new keys could not decrypt them.
+func (k *Keyring) checkNoEncryptedFiles() error {
 	u, err := Survey(k.o.FS, k.o.Dir)
 	if err != nil {
 		return err
@@ -102,8 +104,8 @@ func (k *Keyring) refuseOrphans() error {
 	return nil
 }
 
-// Begin makes the keys ready for new files. The caller holds the directory's lock. An old data key is not replaced, as a start has to
-// succeed on a full disk.
+// Begin prepares the keys for new files. The caller must hold the directory's lock. Begin does not rotate an old data key, because
+// startup must succeed on a full disk.
 func (k *Keyring) Begin() error {
 	if k == nil {
 		return nil
@@ -112,7 +114,7 @@ func (k *Keyring) Begin() error {
 	if err != nil {
 		return fmt.Errorf("data keys: %w", err)
 	}
-	if text != nil { // who had the lock until now may have changed them since Open
+	if text != nil { // the previous holder of the lock may have changed the keys since Open
 		if err := k.load(text); err != nil {
 			return err
 		}
@@ -120,8 +122,8 @@ func (k *Keyring) Begin() error {
 	return k.renew(k.o.Master, false)
 }
 
-// Renew replaces the data key if it is too old, and encrypts the dictionary with the master key if it has changed. Files continue to
-// be read and written meanwhile. nil leaves the master key as it is.
+// Renew rotates the data key if it is too old, and re-encrypts the dictionary if the master key has changed. Files can be read and
+// written meanwhile. A nil master keeps the current master key.
 func (k *Keyring) Renew(master *MasterKey) error { return k.renew(master, true) }
 
 func (k *Keyring) renew(master *MasterKey, rotate bool) error {
@@ -150,8 +152,8 @@ func (k *Keyring) renew(master *MasterKey, rotate bool) error {
 	return nil
 }
 
-// needsKey tells whether new files need a new key: with rotate also if the last one is old. A clock that went back does not keep a key
-// alive.
+// needsKey reports whether new files need a new data key: there is none, the method has changed, or rotate is set and the last key
+// is too old. A key from the future by more than the rotation period also counts as old, in case the clock was set back.
 func (k *Keyring) needsKey(now time.Time, rotate bool) bool {
 	if len(k.keys) == 0 {
 		return true
@@ -167,7 +169,7 @@ func (k *Keyring) currentKey() *dataKey {
 	return k.current
 }
 
-// key finds the data key of a file.
+// key returns the data key with the given ID. file is for the error message.
 func (k *Keyring) key(id keyID, file string) (*dataKey, error) {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
@@ -182,8 +184,8 @@ func (k *Keyring) key(id keyID, file string) (*dataKey, error) {
 // Status describes the keys.
 type Status struct {
 	Method    Method `json:"method"`
-	MasterKey string `json:"master_key"` // id
-	DataKey   string `json:"data_key"`   // id of the one for new files; empty: they are plain
+	MasterKey string `json:"master_key"` // key ID
+	DataKey   string `json:"data_key"`   // ID of the key of new files; empty if they are plaintext
 	DataKeys  int    `json:"data_keys"`
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A directory opens with its master key alone. The refusal says which one it needs, and changes nothing.
-func TestWrongMasterKey(t *testing.T) {
+// A directory opens only with its master key. The error names the required key, and no file is modified.
+func TestOpenRejectsWrongMasterKey(t *testing.T) {
 	disk := vfs.NewMem()
 	master := NewMasterKey()
 	write(t, newKeyring(t, disk, Options{Master: master}).FS(disk), "f", []byte("secret"))
@@ -33,8 +33,8 @@ func TestWrongMasterKey(t *testing.T) {
 	require.ErrorContains(t, err, "key.dict is missing: 1 files")
 }
 
-// Data keys are replaced when they are old, and the master key at any time. All files stay readable, also those that are open.
-func TestRotation(t *testing.T) {
+// Data keys are rotated by age, and the master key at any time. All files stay usable, including open ones.
+func TestRotationKeepsFilesReadable(t *testing.T) {
 	disk := vfs.NewMem()
 	now := time.Unix(1e9, 0)
 	first, second := NewMasterKey(), NewMasterKey()
@@ -68,8 +68,8 @@ func TestRotation(t *testing.T) {
 	}
 }
 
-// Two processes may open the keys at the same time; the one that gets the lock second knows what the first has done.
-func TestBeginReadsAgain(t *testing.T) {
+// Two processes may open the keys concurrently. The one that gets the lock second sees the keys that the first has written.
+func TestBeginReloadsDictionary(t *testing.T) {
 	disk, master := vfs.NewMem(), NewMasterKey()
 	late, err := Open(Options{FS: disk, Method: "aes128-gcm", Rotation: time.Hour, Master: master})
 	require.NoError(t, err)
@@ -80,8 +80,8 @@ func TestBeginReadsAgain(t *testing.T) {
 	require.Equal(t, "secret", string(got))
 }
 
-// A power cut at any sync leaves a dictionary that opens all files that were synced.
-func TestKeysSurvivePowerCuts(t *testing.T) {
+// After a power failure, the dictionary can decrypt all synced files.
+func TestKeysSurvivePowerFailures(t *testing.T) {
 	master := NewMasterKey()
 	disk := vfs.NewCrashableMem()
 	now := time.Unix(1e9, 0)

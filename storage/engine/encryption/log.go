@@ -9,30 +9,31 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// A frame is mark, word, and a sealed piece of the log. The word has the length of the plain piece and flags.
+// A frame consists of the file's 4-byte marker, a 32-bit field with the plaintext length and the flags, and the encrypted payload.
 const (
 	frameHeader  = 8
 	framePayload = 32 << 10
 	lengthMask   = 1<<24 - 1
 
-	// flagSynced: all before the frame was synced when it was written.
+	// flagSynced means that all data before the frame had been synced when the frame was written.
 	flagSynced = 1 << 24
-	// flagResumed: the frame is the first one of a process that has opened the log again. What is before it may be torn.
+	// flagResumed marks the first frame after the log was reopened. The data before it may be torn.
 	flagResumed = 1 << 25
 )
 
-// logWriter appends to a log.
+// logWriter appends frames to a log.
 type logWriter struct {
 	vfs.File
 	cipher *fileCipher
-	at     int64  // of the next frame; 0: there is no header yet
-	flags  uint32 // of the next frame
+	at     int64  // file offset of the next frame; 0 until the header is written
+	flags  uint32 // flags of the next frame
 	out    []byte
-	place  place
+	aad    associatedData
 }
 
-// begin writes the header. It is durable before anything follows: a log without one has no contents.
-func (w *logWriter) begin() error {
+// writeHeader writes and syncs the header. It must be durable before any frame is written, because a log without a header counts as
+// empty.
+func (w *logWriter) writeHeader() error {
 	if _, err := w.File.WriteAt(w.cipher.header[:], 0); err != nil {
 		return err
 	}
@@ -43,13 +44,13 @@ func (w *logWriter) begin() error {
 	return nil
 }
 
-// Write implements vfs.File. All of p is with the operating system when it returns.
+// Write implements vfs.File. It does not buffer: all of p has been passed to the operating system when it returns.
 func (w *logWriter) Write(p []byte) (int, error) {
 	if len(p) == 0 {
 		return 0, nil
 	}
 	if w.at == 0 {
-		if err := w.begin(); err != nil {
+		if err := w.writeHeader(); err != nil {
 			return 0, err
 		}
 	}
@@ -57,11 +58,11 @@ func (w *logWriter) Write(p []byte) (int, error) {
 	for rest := p; len(rest) > 0; {
 		piece := rest[:min(len(rest), framePayload)]
 		rest = rest[len(piece):]
-		word := uint32(len(piece)) | flags
+		lengthAndFlags := uint32(len(piece)) | flags
 		flags = 0
 		out = append(out, w.cipher.mark[:]...)
-		out = binary.BigEndian.AppendUint32(out, word)
-		out = w.cipher.aead.Seal(out, nil, piece, w.place.set(at, word))
+		out = binary.BigEndian.AppendUint32(out, lengthAndFlags)
+		out = w.cipher.aead.Seal(out, nil, piece, w.aad.set(at, lengthAndFlags))
 		at = w.at + int64(len(out))
 	}
 	w.out = out
@@ -73,23 +74,24 @@ func (w *logWriter) Write(p []byte) (int, error) {
 }
 
 // Sync implements vfs.File.
-func (w *logWriter) Sync() error { return w.synced(w.File.Sync()) }
+func (w *logWriter) Sync() error { return w.markSynced(w.File.Sync()) }
 
 // SyncData implements vfs.File.
-func (w *logWriter) SyncData() error { return w.synced(w.File.SyncData()) }
+func (w *logWriter) SyncData() error { return w.markSynced(w.File.SyncData()) }
 
-func (w *logWriter) synced(err error) error {
+func (w *logWriter) markSynced(err error) error {
 	if err == nil {
 		w.flags |= flagSynced
 	}
 	return err
 }
 
-// SyncTo implements vfs.File. The ciphertext is longer, which does not matter as nothing is promised.
+// SyncTo implements vfs.File. It does not convert length to a ciphertext length, which is harmless because SyncTo guarantees no
+// durability.
 func (w *logWriter) SyncTo(length int64) (fullSync bool, err error) {
 	fullSync, err = w.File.SyncTo(length)
 	if fullSync {
-		return true, w.synced(err)
+		return true, w.markSynced(err)
 	}
 	return false, err
 }
@@ -112,19 +114,19 @@ func (w *logWriter) ReadAt([]byte, int64) (int, error) { return 0, errWriteOnly 
 // WriteAt implements vfs.File.
 func (w *logWriter) WriteAt([]byte, int64) (int, error) { return 0, errInPlace }
 
-// logReader reads a log from its beginning.
+// logReader reads a log sequentially from the start.
 type logReader struct {
 	readOnly
 	cipher *fileCipher
 	name   string
-	at     int64  // of the next frame
-	raw    []byte // ciphertext from at on
-	plain  []byte // what Read has not returned yet
+	at     int64  // file offset of the next frame
+	raw    []byte // buffered ciphertext, starting at that offset
+	plain  []byte // decrypted bytes that Read has not returned yet
 	buffer []byte
-	place  place
+	aad    associatedData
 }
 
-// readRaw has raw hold n bytes, or fewer at the end of the file.
+// readRaw fills raw with at least n bytes, or fewer at the end of the file.
 func (r *logReader) readRaw(n int) error {
 	if len(r.raw) >= n {
 		return nil
@@ -148,7 +150,7 @@ func (r *logReader) Read(p []byte) (int, error) {
 		}
 		_, ok, err := r.next()
 		if err == nil && !ok {
-			err = r.recover()
+			err = r.resync()
 		}
 		if err != nil {
 			return 0, err
@@ -159,7 +161,7 @@ func (r *logReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// next decrypts the frame at r.at and moves behind it; ok is false if there is none.
+// next decrypts the frame at r.at and advances past it. ok is false if there is no valid frame.
 func (r *logReader) next() (flags uint32, ok bool, err error) {
 	if err := r.readRaw(frameHeader); err != nil {
 		return 0, false, err
@@ -167,8 +169,8 @@ func (r *logReader) next() (flags uint32, ok bool, err error) {
 	if len(r.raw) < frameHeader || !bytes.HasPrefix(r.raw, r.cipher.mark[:]) {
 		return 0, false, nil
 	}
-	word := binary.BigEndian.Uint32(r.raw[4:])
-	length := word & lengthMask
+	lengthAndFlags := binary.BigEndian.Uint32(r.raw[4:])
+	length := lengthAndFlags & lengthMask
 	if length == 0 || length > framePayload {
 		return 0, false, nil
 	}
@@ -179,18 +181,18 @@ func (r *logReader) next() (flags uint32, ok bool, err error) {
 	if len(r.raw) < end {
 		return 0, false, nil
 	}
-	plain, err := r.cipher.aead.Open(r.buffer[:0], nil, r.raw[frameHeader:end], r.place.set(r.at, word))
+	plain, err := r.cipher.aead.Open(r.buffer[:0], nil, r.raw[frameHeader:end], r.aad.set(r.at, lengthAndFlags))
 	if err != nil {
 		return 0, false, nil
 	}
 	r.buffer, r.plain = plain, plain
 	r.at, r.raw = r.at+int64(end), r.raw[end:]
-	return word &^ lengthMask, true, nil
+	return lengthAndFlags &^ lengthMask, true, nil
 }
 
-// recover finds out why there is no frame at r.at. The log may end there, or go on where a later process has resumed it; or it is
-// damaged, as a later frame shows.
-func (r *logReader) recover() error {
+// resync scans forward after an invalid frame at r.at. It returns nil if a later process resumed the log, a *DamagedError if a
+// later frame shows that the invalid one had been synced, and io.EOF otherwise.
+func (r *logReader) resync() error {
 	damaged := &DamagedError{File: r.name, Offset: r.at}
 	for skip := 0; ; {
 		found, err := r.findMark(skip)
@@ -205,18 +207,18 @@ func (r *logReader) recover() error {
 		case err != nil:
 			return err
 		case !ok:
-			skip = 1 // the mark is of a damaged frame, or there by chance
+			skip = 1 // the marker belongs to a corrupt frame, or is a chance match
 			continue
 		case flags&flagResumed != 0:
 			return nil
 		case flags&flagSynced != 0:
 			return damaged
 		}
-		r.plain, skip = nil, 0 // it was never synced, nor was what is missing before it
+		r.plain, skip = nil, 0 // neither this frame nor the gap before it is known to have been synced
 	}
 }
 
-// findMark moves to the next mark, skip bytes from here at the least.
+// findMark advances to the next frame marker that is at least skip bytes ahead.
 func (r *logReader) findMark(skip int) (bool, error) {
 	for {
 		if err := r.readRaw(skip + len(r.cipher.mark)); err != nil {

@@ -7,11 +7,11 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// RewriteSuffix is what the name of a file ends with while it is written anew. A crash may leave it.
+// RewriteSuffix is the suffix of the temporary file of Rewrite. A crash may leave that file behind.
 const RewriteSuffix = ".rewrite"
 
-// Stale tells whether a file is plain where new ones are encrypted, or the other way round. It is false for directories, and if there is
-// no file. After a crash there may be both.
+// Stale reports whether a file exists as plaintext while new files are encrypted, or the reverse. After a crash both forms may
+// exist. It returns false for directories and missing files.
 func (f *FS) Stale(name string) (bool, error) {
 	if f.keys.currentKey() == nil {
 		return exists(f.FS, name+Suffix)
@@ -24,8 +24,8 @@ func exists(fs vfs.FS, name string) (bool, error) {
 	return err == nil && !info.IsDir(), ignoreMissing(err)
 }
 
-// Rewrite writes a file anew, as new files are. Nobody may write to it meanwhile; it may be read, and removed. wait is called for each
-// piece before it is written.
+// Rewrite rewrites a file with the current encryption settings. The file may be read or removed meanwhile, but not written. wait is
+// called before each chunk is written, for rate limiting.
 func (f *FS) Rewrite(name string, wait func(bytes int) error) error {
 	tmp := name + RewriteSuffix
 	err := f.copyTo(name, tmp, wait)
@@ -35,13 +35,13 @@ func (f *FS) Rewrite(name string, wait func(bytes int) error) error {
 	if err != nil {
 		return errors.Join(err, ignoreMissing(f.Remove(tmp)))
 	}
-	return syncDir(f.FS, f.PathDir(name)) // the other kind is gone for good
+	return syncDir(f.FS, f.PathDir(name)) // makes the removal of the old form durable
 }
 
-// replace renames tmp, unless name has been removed.
+// replace renames tmp to name, unless name has been removed.
 func (f *FS) replace(tmp, name string) error {
-	f.moving.Lock()
-	defer f.moving.Unlock()
+	f.renameMu.Lock()
+	defer f.renameMu.Unlock()
 	if _, err := f.Stat(name); err != nil {
 		return err
 	}

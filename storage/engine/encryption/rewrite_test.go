@@ -18,8 +18,8 @@ import (
 
 func noWait(int) error { return nil }
 
-// A crash may leave both kinds of a file. The encrypted one counts, and the other goes with the next pass.
-func TestBothKinds(t *testing.T) {
+// A crash may leave both forms of a file. The encrypted one takes precedence, and Rewrite removes the other.
+func TestEncryptedFormTakesPrecedence(t *testing.T) {
 	disk := vfs.NewMem()
 	fs := newKeyring(t, disk, Options{}).FS(disk).(*FS)
 	write(t, fs, "f", []byte("new"))
@@ -32,13 +32,13 @@ func TestBothKinds(t *testing.T) {
 	require.True(t, stale)
 	require.NoError(t, fs.Rewrite("f", noWait))
 	_, err = disk.Stat("f")
-	require.True(t, missing(err))
+	require.True(t, isNotExist(err))
 	got, err = read(t, fs, "f")
 	require.NoError(t, err)
 	require.Equal(t, "new", string(got))
 }
 
-// A file changes its kind while it is open, and a power cut leaves it whole. One that is removed meanwhile stays so.
+// An open file can be rewritten, and the result survives a power failure. A file that is removed during a rewrite stays removed.
 func TestRewrite(t *testing.T) {
 	master, rng := NewMasterKey(), rand.New(rand.NewPCG(1, 1))
 	want := randomBytes(rng, 100_000)
@@ -68,14 +68,14 @@ func TestRewrite(t *testing.T) {
 
 		write(t, fs, "gone", want)
 		err = fs.Rewrite("gone", func(int) error { return ignoreMissing(fs.Remove("gone")) })
-		require.True(t, missing(err), "%v", err)
+		require.True(t, isNotExist(err), "%v", err)
 		names, err := fs.List("")
 		require.NoError(t, err)
 		require.NotContains(t, strings.Join(names, " "), "gone")
 	}
 }
 
-// Logs are continued by later processes, encrypted or not, and behind torn ends.
+// Later processes can append to a log, with or without encryption, and after a torn tail.
 func TestAppend(t *testing.T) {
 	master := NewMasterKey()
 	disk := vfs.NewMem()
@@ -95,7 +95,7 @@ func TestAppend(t *testing.T) {
 		got, err := read(t, fs, "slow.log")
 		require.NoError(t, err)
 		require.Equal(t, want, string(got))
-		if method == "aes128-gcm" { // a crash leaves a part of an entry
+		if method == "aes128-gcm" { // simulate a crash that leaves a partial frame
 			torn, err := disk.OpenReadWrite("slow.log"+Suffix, vfs.WriteCategoryUnspecified)
 			require.NoError(t, err)
 			info, err := torn.Stat()
@@ -107,7 +107,7 @@ func TestAppend(t *testing.T) {
 
 }
 
-// Tools that rotate logs may copy and truncate them.
+// Appending continues after a log rotation tool has truncated the log.
 func TestAppendAfterTruncation(t *testing.T) {
 	dir := t.TempDir()
 	keys, err := Open(Options{Dir: dir, Method: "aes128-gcm", Rotation: time.Hour, Master: NewMasterKey()})
@@ -127,7 +127,8 @@ func TestAppendAfterTruncation(t *testing.T) {
 	require.NoError(t, f.Close())
 }
 
-// FuzzRead reads arbitrary bytes as encrypted files, as a dictionary and as a value: there is an error or nothing, and no panic.
+// FuzzRead parses arbitrary bytes as an encrypted file, a dictionary and a value. It must not panic or return data that was not
+// written.
 func FuzzRead(f *testing.F) {
 	disk, master := vfs.NewMem(), NewMasterKey()
 	k := newKeyring(f, disk, Options{Master: master})
@@ -154,7 +155,7 @@ func FuzzRead(f *testing.F) {
 			if err != nil {
 				continue
 			}
-			for _, b := range got { // what decrypts is what was encrypted
+			for _, b := range got { // only zeros were encrypted
 				require.Zero(t, b)
 			}
 		}

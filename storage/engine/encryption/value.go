@@ -9,19 +9,20 @@ import (
 	"fmt"
 )
 
-// valuePrefix begins an encrypted value, before the id of its data key.
+// An encrypted value starts with valuePrefix, followed by the ID of its data key.
 const valuePrefix = "scree\x00V"
 
-// valueHeader is the length of the prefix and the id.
+// valueHeader is the length of the prefix and the ID.
 const valueHeader = len(valuePrefix) + 8
 
-// Value encrypts a value that is kept outside of the file system, under a name. It stays as it is if new files are plain.
+// Value encrypts a value that is stored outside the file system, and binds it to name. It returns value unchanged if the method is
+// MethodPlaintext.
 func (k *Keyring) Value(name string, value []byte) ([]byte, error) {
 	key := k.currentKey()
 	if key == nil {
 		return value, nil
 	}
-	aead, err := key.values()
+	aead, err := key.valueCipher()
 	if err != nil {
 		return nil, err
 	}
@@ -29,7 +30,7 @@ func (k *Keyring) Value(name string, value []byte) ([]byte, error) {
 	return aead.Seal(sealed, nil, value, []byte(name)), nil
 }
 
-// OpenValue returns what Value was given. Values that are not encrypted stay as they are.
+// OpenValue decrypts the result of Value. It returns an unencrypted value unchanged.
 func (k *Keyring) OpenValue(name string, value []byte) ([]byte, error) {
 	if !IsValue(value) {
 		return value, nil
@@ -38,7 +39,7 @@ func (k *Keyring) OpenValue(name string, value []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	aead, err := key.values()
+	aead, err := key.valueCipher()
 	if err != nil {
 		return nil, err
 	}
@@ -49,16 +50,16 @@ func (k *Keyring) OpenValue(name string, value []byte) ([]byte, error) {
 	return plain, nil
 }
 
-// IsValue tells whether a value is encrypted.
+// IsValue reports whether a value is encrypted.
 func IsValue(value []byte) bool {
 	return len(value) >= valueHeader && bytes.HasPrefix(value, []byte(valuePrefix))
 }
 
-// values is the cipher for values.
-func (k *dataKey) values() (cipher.AEAD, error) {
+// valueCipher returns the cipher for values.
+func (k *dataKey) valueCipher() (cipher.AEAD, error) {
 	secret, err := hkdf.Key(sha256.New, k.secret, nil, "scree values", len(k.secret))
 	if err != nil {
-		return nil, fmt.Errorf("derive the key of values: %w", err)
+		return nil, fmt.Errorf("derive value key: %w", err)
 	}
 	return newAEAD(secret)
 }

@@ -18,13 +18,13 @@ func (e *Extent) add(bytes int64) {
 	e.Bytes += bytes
 }
 
-// Usage tells how much of a directory is encrypted. Empty files are not counted.
+// Usage counts the encrypted and the plaintext files of a directory. Empty files are not counted.
 type Usage struct {
 	Encrypted Extent `json:"encrypted"`
 	Plain     Extent `json:"plain"`
 }
 
-// Add sums two directories up.
+// Add adds other to u.
 func (u *Usage) Add(other Usage) {
 	u.Encrypted.Files += other.Encrypted.Files
 	u.Encrypted.Bytes += other.Encrypted.Bytes
@@ -32,26 +32,27 @@ func (u *Usage) Add(other Usage) {
 	u.Plain.Bytes += other.Plain.Bytes
 }
 
-// Survey looks at the files below a directory. It needs no key, and files may come and go meanwhile.
-func Survey(fs vfs.FS, dir string) (Usage, error) { return survey(fs, dir, true) }
+// Survey returns the usage of a directory and its subdirectories. It needs no key, and tolerates files that are created or removed
+// meanwhile.
+func Survey(fs vfs.FS, dir string) (Usage, error) { return measureUsage(fs, dir, true) }
 
-// SurveyFiles looks at the files in a directory, but not at those in directories there.
-func SurveyFiles(fs vfs.FS, dir string) (Usage, error) { return survey(fs, dir, false) }
+// SurveyFiles is like Survey, but skips subdirectories.
+func SurveyFiles(fs vfs.FS, dir string) (Usage, error) { return measureUsage(fs, dir, false) }
 
-func survey(fs vfs.FS, dir string, below bool) (u Usage, err error) {
+func measureUsage(fs vfs.FS, dir string, recursive bool) (u Usage, err error) {
 	names, err := fs.List(dir)
-	if err != nil && !missing(err) {
+	if err != nil && !isNotExist(err) {
 		return u, fmt.Errorf("list %s: %w", dir, err)
 	}
 	for _, name := range names {
 		path := fs.PathJoin(dir, name)
 		info, err := fs.Stat(path)
 		switch {
-		case missing(err):
+		case isNotExist(err):
 		case err != nil:
-			return u, fmt.Errorf("look at %s: %w", path, err)
-		case info.IsDir() && below:
-			more, err := survey(fs, path, true)
+			return u, fmt.Errorf("stat %s: %w", path, err)
+		case info.IsDir() && recursive:
+			more, err := measureUsage(fs, path, true)
 			if err != nil {
 				return u, err
 			}
