@@ -16,26 +16,31 @@ import (
 	"github.com/scree-db/scree/codec/dag"
 )
 
-// Changes hands all changes to take that were committed to keys of some ranges above one timestamp and up to another: each once, with the value before.
-// They come in batches, those of a region by keys, and of different regions side by side; take is called by one goroutine at a time, and may keep them. The
-// ranges are ascending and disjoint, and garbage collection must not have passed the lower timestamp.
+// Changes calls fn with all changes that were committed to keys in ranges with a timestamp in (from, to]. Each change is delivered
+// once and includes the previous value. The ranges must be ascending and disjoint, and the GC safe point must not be above from.
 //
-// It is a read at the upper timestamp: transactions that may still commit below are waited for. If that timestamp is some 100 ms old, there are hardly any.
-func (c *Client) Changes(ctx context.Context, ranges []KeyRange, from, to uint64, take func([]*cdcpb.Event_Row) error) error {
-	return c.changes(ctx, ranges, cdcpb.ChangeDataRequest_TxnKV, from, to, take)
+// Changes arrive in batches. Within a region they are in key order; batches of different regions are interleaved. fn is never
+// called concurrently, and may retain its argument.
+//
+// Changes is a read at timestamp to, so it waits for transactions that may still commit at or below it. There are hardly any if to
+// is a few hundred milliseconds old.
+func (c *Client) Changes(ctx context.Context, ranges []KeyRange, from, to uint64, fn func([]*cdcpb.Event_Row) error) error {
+	return c.changes(ctx, ranges, cdcpb.ChangeDataRequest_TxnKV, from, to, fn)
 }
 
-// RowChanges is Changes for the rows of all SQL tables, without the entries of their indexes.
-func (c *Client) RowChanges(ctx context.Context, from, to uint64, take func([]*cdcpb.Event_Row) error) error {
-	return c.changes(ctx, []KeyRange{{Start: []byte("t"), End: []byte("u")}}, cdcpb.ChangeDataRequest_TiDB, from, to, take)
+// RowChanges is like Changes for the rows of all SQL tables. It omits index entries.
+func (c *Client) RowChanges(ctx context.Context, from, to uint64, fn func([]*cdcpb.Event_Row) error) error {
+	return c.changes(ctx, []KeyRange{{Start: []byte("t"), End: []byte("u")}}, cdcpb.ChangeDataRequest_TiDB, from, to, fn)
 }
 
-func (c *Client) changes(ctx context.Context, ranges []KeyRange, of cdcpb.ChangeDataRequest_KvAPI, from, to uint64, take func([]*cdcpb.Event_Row) error) error {
-	data, err := (&cdcpb.ChangeDataRequest{CheckpointTs: from, ExtraOp: kvrpcpb.ExtraOp_ReadOldValue, KvApi: of}).Marshal()
+func (c *Client) changes(
+	ctx context.Context, ranges []KeyRange, api cdcpb.ChangeDataRequest_KvAPI, from, to uint64, fn func([]*cdcpb.Event_Row) error,
+) error {
+	data, err := (&cdcpb.ChangeDataRequest{CheckpointTs: from, ExtraOp: kvrpcpb.ExtraOp_ReadOldValue, KvApi: api}).Marshal()
 	if err != nil {
 		return err
 	}
-	q := &changesQuery{c: c, snap: c.Snapshot(to), data: data, take: take}
+	q := &changesQuery{c: c, snap: c.Snapshot(to), data: data, fn: fn}
 	bo := c.newBackoff(c.opts.ReadBudget)
 	for len(ranges) > 0 {
 		if ranges, err = q.round(ctx, bo, ranges); err != nil {
@@ -45,21 +50,21 @@ func (c *Client) changes(ctx context.Context, ranges []KeyRange, of cdcpb.Change
 	return nil
 }
 
-// changesQuery is one call of Changes.
+// changesQuery is the state of one call of Changes. The goroutines of a round share it.
 type changesQuery struct {
 	c    *Client
 	snap *Snapshot
 	data []byte
 
-	mu   sync.Mutex // held for take and rest
-	take func([]*cdcpb.Event_Row) error
+	mu   sync.Mutex // serializes calls of fn and guards rest
+	fn   func([]*cdcpb.Event_Row) error
 	rest []KeyRange
 }
 
-// changesTasks bounds the regions that a store is asked for with one request.
+// changesTasks is the maximum number of regions in one request to a store.
 const changesTasks = 256
 
-// round asks each store for the regions that it leads, and returns what is left to ask for.
+// round queries each store for the regions that it leads, and returns the ranges that remain to be read.
 func (q *changesQuery) round(ctx context.Context, bo *Backoff, ranges []KeyRange) (rest []KeyRange, err error) {
 	tasks, err := q.c.Tasks(ctx, bo, ranges)
 	if err != nil {
@@ -67,7 +72,7 @@ func (q *changesQuery) round(ctx context.Context, bo *Backoff, ranges []KeyRange
 	}
 	byStore := make(map[uint64][]Task)
 	for _, t := range tasks {
-		for _, r := range t.Ranges { // a request has one range in each region
+		for _, r := range t.Ranges { // a task has exactly one range
 			store := t.Region.Leader.GetStoreId()
 			byStore[store] = append(byStore[store], Task{Region: t.Region, Ranges: []KeyRange{r}})
 		}
@@ -79,7 +84,7 @@ func (q *changesQuery) round(ctx context.Context, bo *Backoff, ranges []KeyRange
 		for len(list) > 0 {
 			n := min(len(list), changesTasks)
 			part := list[:n]
-			g.Go(func() error { return q.ask(ctx, bo.Fork(), part) })
+			g.Go(func() error { return q.request(ctx, bo.Fork(), part) })
 			list = list[n:]
 		}
 	}
@@ -89,54 +94,57 @@ func (q *changesQuery) round(ctx context.Context, bo *Backoff, ranges []KeyRange
 	return sortRanges(q.rest), nil
 }
 
-// ask sends one request for regions with the same leader.
-func (q *changesQuery) ask(ctx context.Context, bo *Backoff, tasks []Task) error {
+// request sends one batched request for regions whose leaders are on the same store.
+func (q *changesQuery) request(ctx context.Context, bo *Backoff, tasks []Task) error {
 	req := &coprocessor.Request{Tp: dag.RequestChanges, Data: q.data, StartTs: q.snap.ts, Ranges: copRanges(tasks[0].Ranges)}
 	for i, t := range tasks[1:] {
 		req.Tasks = append(req.Tasks, &coprocessor.StoreBatchTask{
-			RegionId: t.Region.Meta.Id, RegionEpoch: t.Region.Meta.RegionEpoch, Peer: t.Region.Leader, Ranges: copRanges(t.Ranges), TaskId: uint64(i + 1),
+			RegionId: t.Region.Meta.Id, RegionEpoch: t.Region.Meta.RegionEpoch, Peer: t.Region.Leader,
+			Ranges: copRanges(t.Ranges), TaskId: uint64(i + 1),
 		})
 	}
 	var resp *coprocessor.Response
 	done, err := q.c.sendTo(ctx, bo, tasks[0].Region, func(st Store, r *Region) (*errorpb.Error, error) {
 		req.Context = new(kvrpcpb.Context)
-		q.snap.fillPassed(req.Context, r)
+		q.snap.fillWithoutCommittedLocks(req.Context, r)
 		var err error
 		resp, err = st.Coprocessor(ctx, req)
-		return nil, err // each region has an answer of its own
+		return nil, err // region errors are handled per region, below
 	})
 	if err != nil {
 		return err
 	}
 	if !done {
 		for _, t := range tasks {
-			q.again(t.Ranges[0])
+			q.requeue(t.Ranges[0])
 		}
 		return nil
 	}
-	if err := q.answer(ctx, bo, tasks[0], resp.Data, resp.RegionError, resp.Locked, resp.OtherError); err != nil {
+	if err := q.handleResponse(ctx, bo, tasks[0], resp.Data, resp.RegionError, resp.Locked, resp.OtherError); err != nil {
 		return err
 	}
 	if len(resp.BatchResponses) != len(tasks)-1 {
-		return fmt.Errorf("%d answers for %d regions", len(resp.BatchResponses)+1, len(tasks))
+		return fmt.Errorf("got %d responses for %d regions", len(resp.BatchResponses)+1, len(tasks))
 	}
 	for i, a := range resp.BatchResponses {
-		if err := q.answer(ctx, bo, tasks[i+1], a.Data, a.RegionError, a.Locked, a.OtherError); err != nil {
+		if err := q.handleResponse(ctx, bo, tasks[i+1], a.Data, a.RegionError, a.Locked, a.OtherError); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// answer takes in what a store says of one region.
-func (q *changesQuery) answer(ctx context.Context, bo *Backoff, t Task, data []byte, region *errorpb.Error, locked *kvrpcpb.LockInfo, other string) error {
+// handleResponse delivers the changes of one region, and queues the unread rest of its range for the next round.
+func (q *changesQuery) handleResponse(
+	ctx context.Context, bo *Backoff, t Task, data []byte, region *errorpb.Error, locked *kvrpcpb.LockInfo, other string,
+) error {
 	r := t.Ranges[0]
 	switch {
 	case region != nil:
-		q.again(r)
+		q.requeue(r)
 		return q.c.onRegionError(ctx, bo, t.Region, region)
 	case locked != nil:
-		q.again(r)
+		q.requeue(r)
 		return q.snap.resolveFully(ctx, bo, locked)
 	case other != "":
 		return textError(other, "")
@@ -150,37 +158,38 @@ func (q *changesQuery) answer(ctx context.Context, bo *Backoff, t Task, data []b
 		if len(rows) == 0 {
 			continue
 		}
-		if err := q.hand(rows); err != nil {
+		if err := q.deliver(rows); err != nil {
 			return err
 		}
 		r.Start = append(bytes.Clone(rows[len(rows)-1].Key), 0)
 	}
 	if events.ResolvedTs == nil {
-		q.again(r)
+		q.requeue(r)
 	}
 	return nil
 }
 
-func (q *changesQuery) hand(rows []*cdcpb.Event_Row) error {
+func (q *changesQuery) deliver(rows []*cdcpb.Event_Row) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.take(rows)
+	return q.fn(rows)
 }
 
-func (q *changesQuery) again(r KeyRange) {
+func (q *changesQuery) requeue(r KeyRange) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.rest = append(q.rest, r)
 }
 
-// fillPassed is fill without the locks of committed transactions: these have to be gone before their changes can be seen.
-func (s *Snapshot) fillPassed(ctx *kvrpcpb.Context, r *Region) {
+// fillWithoutCommittedLocks is like fill, but does not let the read pass through locks of committed transactions. Their changes are
+// visible only once the locks are resolved.
+func (s *Snapshot) fillWithoutCommittedLocks(ctx *kvrpcpb.Context, r *Region) {
 	s.fill(ctx, r)
 	ctx.CommittedLocks = nil
 }
 
-// resolveFully is Resolve for a reader that cannot read through the locks of committed transactions. Those of large ones are resolved in the background, and
-// waited for.
+// resolveFully is like Resolve, for a reader that cannot read through the locks of committed transactions. The locks of large
+// transactions are resolved in the background, so it backs off to wait for that.
 func (s *Snapshot) resolveFully(ctx context.Context, bo *Backoff, lock *kvrpcpb.LockInfo) error {
 	if err := s.Resolve(ctx, bo, lock); err != nil {
 		return err
@@ -191,7 +200,7 @@ func (s *Snapshot) resolveFully(ctx context.Context, bo *Backoff, lock *kvrpcpb.
 	return nil
 }
 
-// sortRanges puts disjoint ranges in order.
+// sortRanges sorts disjoint ranges in place.
 func sortRanges(ranges []KeyRange) []KeyRange {
 	slices.SortFunc(ranges, func(a, b KeyRange) int { return bytes.Compare(a.Start, b.Start) })
 	return ranges

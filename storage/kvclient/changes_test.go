@@ -18,18 +18,18 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// history puts the changes of successive windows together, and checks that they are whole: each value before is the one that the change
-// before has left, and each transaction has as many keys as its values say.
+// history accumulates the changes of consecutive timestamp windows and checks that none is missing: each old value equals the
+// result of the previous change, and each transaction has as many keys as its values state.
 type history struct {
 	*testing.T
 	c      *kvclient.Client
 	ranges []kvclient.KeyRange
 	upTo   uint64
-	now    map[string][]byte
+	values map[string][]byte
 	txns   int
 }
 
-// follow takes in what was committed since the last call.
+// follow reads the changes committed since the previous call.
 func (h *history) follow(ctx context.Context) {
 	to, err := h.c.TS(ctx)
 	require.NoError(h, err)
@@ -46,8 +46,8 @@ func (h *history) follow(ctx context.Context) {
 	for _, r := range rows {
 		require.Greater(h, r.CommitTs, h.upTo)
 		require.LessOrEqual(h, r.CommitTs, to)
-		require.Equal(h, string(h.now[string(r.Key)]), string(r.OldValue), "%s at %d", r.Key, r.CommitTs)
-		h.now[string(r.Key)] = r.Value
+		require.Equal(h, string(h.values[string(r.Key)]), string(r.OldValue), "%s at %d", r.Key, r.CommitTs)
+		h.values[string(r.Key)] = r.Value
 		keys[r.StartTs]++
 		if r.OpType == cdcpb.Event_Row_PUT {
 			n := 0
@@ -63,8 +63,8 @@ func (h *history) follow(ctx context.Context) {
 	h.upTo = to
 }
 
-// TestChanges follows transactions of all kinds over several regions, while they run.
-func TestChanges(t *testing.T) {
+// Changes delivers every change of concurrent small, large and bulk transactions over several regions exactly once.
+func TestChangesDeliversEachChangeOnce(t *testing.T) {
 	ctx := context.Background()
 	c, err := kvclient.Open(ctx, pdAddr, kvclient.Options{})
 	require.NoError(t, err)
@@ -73,7 +73,8 @@ func TestChanges(t *testing.T) {
 	require.NoError(t, c.Split(ctx, [][]byte{key(0), key(20), key(40), key(60)}))
 	from, err := c.TS(ctx)
 	require.NoError(t, err)
-	h := &history{T: t, c: c, upTo: from, now: map[string][]byte{}, ranges: []kvclient.KeyRange{{Start: key(0), End: key(50)}, {Start: key(50), End: key(999)}}}
+	ranges := []kvclient.KeyRange{{Start: key(0), End: key(50)}, {Start: key(50), End: key(999)}}
+	h := &history{T: t, c: c, upTo: from, values: map[string][]byte{}, ranges: ranges}
 
 	var writers sync.WaitGroup
 	committed := make(chan int, 4)
@@ -126,17 +127,17 @@ func TestChanges(t *testing.T) {
 		k, v, ok, err := it.Next()
 		require.NoError(t, err)
 		if !ok {
-			require.Len(t, h.now, n)
+			require.Len(t, h.values, n)
 			break
 		}
-		require.Equal(t, string(v), string(h.now[string(k)]))
+		require.Equal(t, string(v), string(h.values[string(k)]))
 	}
 	h.follow(ctx)
-	require.Equal(t, total, h.txns, "nothing comes twice")
+	require.Equal(t, total, h.txns, "no change is delivered twice")
 }
 
-// TestChangesMeetLocks: a transaction that was about to commit in a window that has been read cannot do so any more.
-func TestChangesMeetLocks(t *testing.T) {
+// After Changes has read a window, a prewritten transaction can no longer commit inside it.
+func TestChangesPushesMinCommitTS(t *testing.T) {
 	ctx := context.Background()
 	c, err := kvclient.Open(ctx, pdAddr, kvclient.Options{})
 	require.NoError(t, err)
@@ -150,18 +151,22 @@ func TestChangesMeetLocks(t *testing.T) {
 	from, start := ts(), ts()
 	require.NoError(t, c.Do(ctx, key, func(st kvclient.Store, at *kvrpcpb.Context) (*errorpb.Error, error) {
 		resp, err := st.KvPrewrite(ctx, &kvrpcpb.PrewriteRequest{
-			Context: at, PrimaryLock: key, StartVersion: start, LockTtl: 60_000, MinCommitTs: start + 1, Mutations: []*kvrpcpb.Mutation{{Key: key, Value: []byte("v")}},
+			Context: at, PrimaryLock: key, StartVersion: start, LockTtl: 60_000, MinCommitTs: start + 1,
+			Mutations: []*kvrpcpb.Mutation{{Key: key, Value: []byte("v")}},
 		})
 		require.Empty(t, resp.GetErrors())
 		return resp.GetRegionError(), err
 	}))
 	commit, to := ts(), ts()
-	require.NoError(t, c.Changes(ctx, []kvclient.KeyRange{{Start: key, End: append(key, 0)}}, from, to, func([]*cdcpb.Event_Row) error {
-		t.Error("nothing is committed yet")
+	ranges := []kvclient.KeyRange{{Start: key, End: append(key, 0)}}
+	require.NoError(t, c.Changes(ctx, ranges, from, to, func([]*cdcpb.Event_Row) error {
+		t.Error("got changes before the commit")
 		return nil
 	}))
 	require.NoError(t, c.Do(ctx, key, func(st kvclient.Store, at *kvrpcpb.Context) (*errorpb.Error, error) {
-		resp, err := st.KvCommit(ctx, &kvrpcpb.CommitRequest{Context: at, StartVersion: start, Keys: [][]byte{key}, CommitVersion: commit})
+		resp, err := st.KvCommit(ctx, &kvrpcpb.CommitRequest{
+			Context: at, StartVersion: start, Keys: [][]byte{key}, CommitVersion: commit,
+		})
 		require.Greater(t, resp.GetError().GetCommitTsExpired().GetMinCommitTs(), to)
 		return resp.GetRegionError(), err
 	}))

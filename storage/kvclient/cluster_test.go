@@ -14,7 +14,7 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Where the cluster of the examples answers. It runs in this process.
+// Addresses of the in-process cluster that the examples and tests use.
 var pdAddr, mysqlDSN string
 
 func TestMain(m *testing.M) {
@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// withCluster runs f beside a cluster of one store with a SQL gateway.
+// withCluster runs f while a single-store cluster with a SQL gateway is up.
 func withCluster(f func() int) (code int, err error) {
 	ctx := context.Background()
 	dir, err := os.MkdirTemp("", "kvclient")

@@ -10,20 +10,20 @@ import (
 )
 
 const (
-	// countStep is how many keys Count passes for each that it is sent.
+	// countStep is the sampling interval of Count: a store returns one of every countStep keys.
 	countStep = 8
-	// countBudget is how long Count waits for stores that do not answer at once.
+	// countBudget is the back-off budget of Count.
 	countBudget = 20 * time.Millisecond
 )
 
-// Count estimates how many keys disjoint ranges have, by counting them up to about most. Locks are ignored, and every range costs a
-// request at least.
+// Count estimates the number of keys in disjoint ranges by sampling. It stops counting at about most. It ignores locks, and sends
+// at least one request per range.
 func (s *Snapshot) Count(ctx context.Context, ranges []KeyRange, most int) (n int, err error) {
 	bo := s.c.newBackoff(countBudget)
 	for _, r := range ranges {
 		for more := true; more && n < most; {
 			var found int
-			if found, more, err = s.countFront(ctx, bo, &r, most-n); err != nil {
+			if found, more, err = s.countFirstRegion(ctx, bo, &r, most-n); err != nil {
 				return 0, err
 			}
 			n += found
@@ -32,8 +32,9 @@ func (s *Snapshot) Count(ctx context.Context, ranges []KeyRange, most int) (n in
 	return n, nil
 }
 
-// countFront counts the keys of r in its first region, and cuts that off; more tells whether something is left of r.
-func (s *Snapshot) countFront(ctx context.Context, bo *Backoff, r *KeyRange, most int) (n int, more bool, err error) {
+// countFirstRegion estimates the number of keys in the first region of r, and advances r past that region. more reports whether any
+// of r remains.
+func (s *Snapshot) countFirstRegion(ctx context.Context, bo *Backoff, r *KeyRange, most int) (n int, more bool, err error) {
 	limit := uint32(most/countStep + 1)
 	var part KeyRange
 	var resp *kvrpcpb.ScanResponse
@@ -41,7 +42,8 @@ func (s *Snapshot) countFront(ctx context.Context, bo *Backoff, r *KeyRange, mos
 		part = r.intersect(region.Range)
 		var err error
 		resp, err = st.KvScan(ctx, &kvrpcpb.ScanRequest{
-			Context: s.context(region), StartKey: part.Start, EndKey: part.End, Version: s.ts, Limit: limit, KeyOnly: true, SampleStep: countStep,
+			Context: s.context(region), StartKey: part.Start, EndKey: part.End, Version: s.ts,
+			Limit: limit, KeyOnly: true, SampleStep: countStep,
 		})
 		return resp.GetRegionError(), err
 	})
@@ -53,7 +55,7 @@ func (s *Snapshot) countFront(ctx context.Context, bo *Backoff, r *KeyRange, mos
 	case len(resp.Pairs) == int(limit):
 		return most, false, nil
 	case len(resp.Pairs) > 0:
-		n = len(resp.Pairs)*countStep - countStep/2 // the last step may have been short
+		n = len(resp.Pairs)*countStep - countStep/2 // the last interval is half full on average
 	}
 	r.Start = part.End
 	return n, len(part.End) > 0 && !bytes.Equal(part.End, r.End), nil

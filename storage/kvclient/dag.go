@@ -16,29 +16,30 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// TableRange is the range of a table's rows, by the table's id: TIDB_TABLE_ID in information_schema.TABLES.
+// TableRange returns the key range of a table's rows. The table ID is TIDB_TABLE_ID in information_schema.TABLES.
 func TableRange(tableID int64) KeyRange {
 	r := tablekey.RecordRange(tableID)
 	return KeyRange{r.Start, r.End}
 }
 
-// IndexRange is the range of an index's entries, by the ids of the table and the index.
+// IndexRange returns the key range of an index's entries.
 func IndexRange(tableID, indexID int64) KeyRange {
 	r := tablekey.IndexRange(tableID, indexID)
 	return KeyRange{r.Start, r.End}
 }
 
-// Select has the stores run a DAG over ranges, which are ascending and disjoint, and yields the rows in the order of the regions,
-// descending if the DAG's scan is. An aggregation, TopN or Limit works on each region for itself: partial results are for the
-// caller to merge. An error ends the sequence; *value.Error is one of the evaluation, with MySQL's code.
+// Select runs a coprocessor DAG request on the stores, over ranges that must be ascending and disjoint. It yields the rows in
+// region order, which is descending if the DAG's scan is. An aggregation, TopN or Limit runs on each region separately, so the
+// caller must merge the partial results. An error ends the sequence. Evaluation errors are of type *value.Error and carry MySQL's
+// error code.
 //
-// A row has a datum for each output offset. Dates come as unsigned integers, and times of day as durations: datum.Datum.Of gives
-// a datum the type of its column.
+// A row has one datum per output offset. Dates are returned as unsigned integers and times of day as durations; datum.Datum.Of
+// converts a datum to the type of its column.
 func (s *Snapshot) Select(ctx context.Context, plan *tipb.DAGRequest, ranges ...KeyRange) iter.Seq2[[]datum.Datum, error] {
 	return func(yield func([]datum.Datum, error) bool) {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		q, tasks, err := s.newSelection(ctx, plan, ranges)
+		q, tasks, err := s.newSelectQuery(ctx, plan, ranges)
 		if err != nil {
 			yield(nil, err)
 			return
@@ -57,52 +58,53 @@ func (s *Snapshot) Select(ctx context.Context, plan *tipb.DAGRequest, ranges ...
 	}
 }
 
-// selection is one call of Select.
-type selection struct {
+// selectQuery is the state of one call of Select. It is immutable, and shared by the goroutines of the tasks.
+type selectQuery struct {
 	s       *Snapshot
-	data    []byte // the DAG
+	data    []byte // the encoded DAG request
 	columns int
 	desc    bool
 }
 
-// selected is the answer for one task: encoded rows, and what came after them.
-type selected struct {
+// taskResult is the result of one task: its encoded rows, and the error that ended it, if any.
+type taskResult struct {
 	rows [][]byte
 	err  error
 }
 
-func (s *Snapshot) newSelection(ctx context.Context, plan *tipb.DAGRequest, ranges []KeyRange) (*selection, []Task, error) {
+func (s *Snapshot) newSelectQuery(ctx context.Context, plan *tipb.DAGRequest, ranges []KeyRange) (*selectQuery, []Task, error) {
 	if len(plan.OutputOffsets) == 0 {
 		return nil, nil, errors.New("the DAG request has no output offsets")
 	}
-	asked := *plan
-	asked.EncodeType = tipb.EncodeType_TypeDefault
-	data, err := asked.Marshal()
+	req := *plan
+	req.EncodeType = tipb.EncodeType_TypeDefault
+	data, err := req.Marshal()
 	if err != nil {
 		return nil, nil, fmt.Errorf("encode DAG request: %w", err)
 	}
 	tasks, err := s.c.Tasks(ctx, s.c.NewBackoff(), ranges)
-	q := &selection{s: s, data: data, columns: len(plan.OutputOffsets), desc: descends(plan)}
+	q := &selectQuery{s: s, data: data, columns: len(plan.OutputOffsets), desc: isDescending(plan)}
 	if q.desc {
 		slices.Reverse(tasks)
 	}
 	return q, tasks, err
 }
 
-// descends reports whether the DAG's scan does.
-func descends(plan *tipb.DAGRequest) bool {
+// isDescending reports whether the DAG scans in descending order.
+func isDescending(plan *tipb.DAGRequest) bool {
 	isDesc := func(e *tipb.Executor) bool { return e.GetTblScan().GetDesc() || e.GetIdxScan().GetDesc() }
 	return slices.ContainsFunc(plan.Executors, isDesc) || isDesc(plan.RootExecutor)
 }
 
-// inOrder runs tasks concurrently, and yields their answers in order. As many as run at a time wait to be taken.
-func (q *selection) inOrder(ctx context.Context, tasks []Task) iter.Seq[selected] {
-	return func(yield func(selected) bool) {
-		started := make(chan chan selected, q.s.c.opts.Concurrency-1)
+// inOrder runs tasks concurrently and yields their results in task order. At most Options.Concurrency tasks are running or waiting
+// to be consumed.
+func (q *selectQuery) inOrder(ctx context.Context, tasks []Task) iter.Seq[taskResult] {
+	return func(yield func(taskResult) bool) {
+		started := make(chan chan taskResult, q.s.c.opts.Concurrency-1)
 		go func() {
 			defer close(started)
 			for _, t := range tasks {
-				answer := make(chan selected, 1)
+				answer := make(chan taskResult, 1)
 				select {
 				case started <- answer:
 					go func() { answer <- q.run(ctx, t) }()
@@ -119,8 +121,8 @@ func (q *selection) inOrder(ctx context.Context, tasks []Task) iter.Seq[selected
 	}
 }
 
-// run asks for t until all of it is answered, cutting it anew where its region changes.
-func (q *selection) run(ctx context.Context, t Task) (out selected) {
+// run executes t to completion, and splits it into new tasks if its region changes.
+func (q *selectQuery) run(ctx context.Context, t Task) (out taskResult) {
 	bo := q.s.c.NewBackoff()
 	for todo := []Task{t}; len(todo) > 0; {
 		resp, rest, err := q.s.Query(ctx, bo, todo[0], &coprocessor.Request{Tp: dag.RequestSelect, Data: q.data}, callCoprocessor)
@@ -147,7 +149,7 @@ func callCoprocessor(ctx context.Context, st Store, req *coprocessor.Request) (*
 	return resp, false, err
 }
 
-func (a *selected) add(resp *coprocessor.Response) error {
+func (a *taskResult) add(resp *coprocessor.Response) error {
 	var sel tipb.SelectResponse
 	if err := sel.Unmarshal(resp.Data); err != nil {
 		return fmt.Errorf("decode the store's response: %w", err)
@@ -161,8 +163,8 @@ func (a *selected) add(resp *coprocessor.Response) error {
 	return nil
 }
 
-// decode yields the rows of a chunk. It returns false when there are no more to come.
-func (q *selection) decode(data []byte, yield func([]datum.Datum, error) bool) (more bool) {
+// decode yields the rows of a chunk. It returns false after an error or if the consumer has stopped.
+func (q *selectQuery) decode(data []byte, yield func([]datum.Datum, error) bool) (more bool) {
 	for len(data) > 0 {
 		row := make([]datum.Datum, q.columns)
 		for i := range row {

@@ -18,7 +18,7 @@ import (
 
 func Example() {
 	ctx := context.Background()
-	client, err := kvclient.Open(ctx, pdAddr, kvclient.Options{}) // such as 127.0.0.1:2379
+	client, err := kvclient.Open(ctx, pdAddr, kvclient.Options{}) // for example "127.0.0.1:2379"
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func Example() {
 	// Output: hello <nil>
 }
 
-// An optimistic transaction reads and writes without locks. Update runs it again if another one has changed what it wrote.
+// An optimistic transaction reads and writes without taking locks. Update retries it after a write conflict.
 func ExampleClient_Update() {
 	ctx := context.Background()
 	client, err := kvclient.Open(ctx, pdAddr, kvclient.Options{})
@@ -73,7 +73,7 @@ func ExampleClient_Update() {
 	// Output: 3 <nil>
 }
 
-// A pessimistic transaction locks what it is about to change. Others wait for the lock, as long as they want to.
+// A pessimistic transaction locks keys before it changes them. Other transactions choose how long they wait for a lock.
 func ExampleClient_BeginPessimistic() {
 	ctx := context.Background()
 	client, err := kvclient.Open(ctx, pdAddr, kvclient.Options{})
@@ -87,7 +87,7 @@ func ExampleClient_BeginPessimistic() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	defer txn.Rollback() // does nothing after Commit
+	defer txn.Rollback() // a no-op after Commit
 	if err := txn.Lock(ctx, [][]byte{seat}, time.Second); err != nil {
 		log.Fatal(err)
 	}
@@ -109,7 +109,7 @@ func ExampleClient_BeginPessimistic() {
 	// <nil>
 }
 
-// Several keys are read at once, and ranges in order. A snapshot does not change, whatever is written meanwhile.
+// BatchGet reads several keys at once, and Scan reads a range in key order. Later writes do not affect a snapshot.
 func ExampleClient_Snapshot() {
 	ctx := context.Background()
 	client, err := kvclient.Open(ctx, pdAddr, kvclient.Options{})
@@ -118,7 +118,11 @@ func ExampleClient_Snapshot() {
 	}
 	defer client.Close()
 	err = client.Update(ctx, func(txn *kvclient.Txn) error {
-		return errors.Join(txn.Set([]byte("fruit/1"), []byte("apple")), txn.Set([]byte("fruit/2"), []byte("pear")), txn.Set([]byte("fruit/3"), []byte("plum")))
+		return errors.Join(
+			txn.Set([]byte("fruit/1"), []byte("apple")),
+			txn.Set([]byte("fruit/2"), []byte("pear")),
+			txn.Set([]byte("fruit/3"), []byte("plum")),
+		)
 	})
 	if err != nil {
 		log.Fatal(err)
@@ -151,7 +155,7 @@ func ExampleClient_Snapshot() {
 	// fruit/3 = plum
 }
 
-// Raw keys are written each by itself. With Atomic they can be swapped as well.
+// Raw keys are written individually, without transactions. The Atomic option enables CompareAndSwap.
 func ExampleClient_Raw() {
 	ctx := context.Background()
 	client, err := kvclient.Open(ctx, pdAddr, kvclient.Options{})
@@ -190,7 +194,7 @@ func ExampleClient_Raw() {
 	// b = 8 <nil>
 }
 
-// The stores filter the rows of a SQL table. EXPLAIN FORMAT='dag' prints such a plan for any query.
+// Select pushes a filter on a SQL table down to the stores. EXPLAIN FORMAT='dag' prints such a plan for any query.
 func ExampleSnapshot_Select() {
 	ctx := context.Background()
 	db, err := sql.Open("mysql", mysqlDSN)
@@ -216,7 +220,7 @@ func ExampleSnapshot_Select() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	const bigint = 8 // MySQL's number of the type
+	const bigint = 8 // MySQL's type code of BIGINT
 	integer := &tipb.FieldType{Tp: bigint}
 	plan := &tipb.DAGRequest{
 		Executors: []*tipb.Executor{

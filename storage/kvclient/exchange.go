@@ -7,57 +7,58 @@ import (
 )
 
 const (
-	// exchangeVersion is the wire version of the first release whose stores exchange the rows of queries.
+	// exchangeVersion is the wire version of the first release whose stores support the exchange of query rows.
 	exchangeVersion = "v8.5.3"
-	// exchangeAgeMax is how old the answer of ExchangeStores may be, and exchangeWait how long it waits for a new one, and until it asks again in vain.
+	// exchangeAgeMax is how long the result of ExchangeStores is cached. exchangeWait is the timeout of a refresh, and the delay
+	// before a failed one is retried.
 	exchangeAgeMax = 30 * time.Second
 	exchangeWait   = time.Second
 )
 
-// exchangeStores is what ExchangeStores has found.
+// exchangeStores caches the result of ExchangeStores. mu guards all fields and is held during a refresh.
 type exchangeStores struct {
-	mu    sync.Mutex
-	n     int
-	apart bool
-	until time.Time
+	mu     sync.Mutex
+	n      int
+	remote bool
+	until  time.Time
 }
 
-// ExchangeStores is the number of the cluster's stores if all of them are of releases that exchange the rows of queries, else 0. apart reports whether some of
-// them are in other processes than the client.
-func (c *Client) ExchangeStores(ctx context.Context) (n int, apart bool) {
-	known := &c.exchange
-	known.mu.Lock()
-	defer known.mu.Unlock()
-	if now := c.opts.Now(); !now.Before(known.until) {
+// ExchangeStores returns the number of stores in the cluster if all of them can exchange query rows with each other, and 0
+// otherwise. remote reports whether any store runs in another process than the client. The result is cached for 30 seconds.
+func (c *Client) ExchangeStores(ctx context.Context) (n int, remote bool) {
+	cached := &c.exchange
+	cached.mu.Lock()
+	defer cached.mu.Unlock()
+	if now := c.opts.Now(); !now.Before(cached.until) {
 		ctx, cancel := context.WithTimeout(ctx, exchangeWait)
 		defer cancel()
-		known.until = now.Add(exchangeWait)
-		if n, apart, err := c.findExchangeStores(ctx); err == nil { // else what was known stands
-			known.n, known.apart, known.until = n, apart, now.Add(exchangeAgeMax)
+		cached.until = now.Add(exchangeWait)
+		if n, remote, err := c.findExchangeStores(ctx); err == nil { // on error, keep the cached result
+			cached.n, cached.remote, cached.until = n, remote, now.Add(exchangeAgeMax)
 		}
 	}
-	return known.n, known.apart
+	return cached.n, cached.remote
 }
 
-func (c *Client) findExchangeStores(ctx context.Context) (n int, apart bool, err error) {
+func (c *Client) findExchangeStores(ctx context.Context) (n int, remote bool, err error) {
 	lister, ok := c.placement.(storeLister)
 	if !ok {
 		return 0, false, nil
 	}
 	stores, err := lister.Stores(ctx)
-	if err != nil || !areSince(stores, exchangeVersion) {
+	if err != nil || !allAtLeastVersion(stores, exchangeVersion) {
 		return 0, false, err
 	}
 	for _, meta := range stores {
 		st, err := c.stores.get(ctx, meta.Id)
-		near, ok := st.(interface{ InProcess() bool })
-		if err == nil && !ok { // the Dialer's stores lack it
+		locator, ok := st.(interface{ InProcess() bool })
+		if err == nil && !ok { // the Dialer's stores do not support exchange
 			return 0, false, nil
 		}
-		apart = apart || err == nil && !near.InProcess()
+		remote = remote || err == nil && !locator.InProcess()
 	}
-	return len(stores), apart, nil
+	return len(stores), remote, nil
 }
 
-// Store connects to a store by its id.
+// Store returns a connection to the store with the given ID.
 func (c *Client) Store(ctx context.Context, id uint64) (Store, error) { return c.stores.get(ctx, id) }

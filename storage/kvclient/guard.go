@@ -8,11 +8,13 @@ import (
 	"time"
 )
 
-// Guard keeps others from changing those of keys that exist, until the transaction ends, and tells which ones these are. Others may guard them, too.
-// It waits for transactions that change them as Lock does, and fails as that does, but not with *WriteConflictError: what counts is what there is once the locks are there.
+// Guard takes shared locks on those of keys that exist, and returns the set of these keys. Other transactions cannot change them
+// until this transaction ends, but may guard them too. Guard waits for writers and fails like Lock, except that it never returns
+// *WriteConflictError: the result reflects the newest versions at the time the locks are acquired.
 //
-// Optimistic transactions can guard keys as well. Commit does not write the locks, nor does it make sure that they have lasted, as a leader that dies takes them with it.
-// So they are for conditions that are checked in the end, like those of KeepReference: others wait instead of having one of the two fail.
+// Optimistic transactions can also guard keys. Commit does not write these locks and does not verify that they were held
+// throughout; they are lost if a region's leader fails. Use them only for conditions that Commit checks anyway, such as those of
+// KeepReference, so that a conflicting transaction waits instead of failing.
 func (t *Txn) Guard(ctx context.Context, keys [][]byte, wait time.Duration) (exist map[string]bool, err error) {
 	t.beginGuard()
 	exist = make(map[string]bool, len(keys))
@@ -29,7 +31,7 @@ func (t *Txn) Guard(ctx context.Context, keys [][]byte, wait time.Duration) (exi
 		l.partly = false
 		err := l.run(ctx, fresh)
 		if err == nil {
-			fresh = t.guarded(fresh, exist)
+			fresh = t.recordGuards(fresh, exist)
 			continue
 		}
 		if l.partly {
@@ -46,7 +48,8 @@ func (t *Txn) Guard(ctx context.Context, keys [][]byte, wait time.Duration) (exi
 	return exist, nil
 }
 
-// beginGuard chooses the primary of the locks: that of the transaction's other locks if it has some, else the first key that is guarded.
+// beginGuard chooses the primary key of the guard locks: the primary of the transaction's pessimistic locks if it has any, and
+// otherwise the first guarded key.
 func (t *Txn) beginGuard() {
 	if t.guard == nil {
 		t.guard = new(pessimism)
@@ -58,37 +61,38 @@ func (t *Txn) beginGuard() {
 	}
 }
 
-// guarded takes over what was locked of keys. Those that name a primary which does not exist are returned, to be locked anew.
-func (t *Txn) guarded(keys [][]byte, exist map[string]bool) (again [][]byte) {
+// recordGuards records which of keys exist and are now locked. If the chosen primary key does not exist, it was not locked;
+// recordGuards then releases the other locks and returns their keys, to be locked again.
+func (t *Txn) recordGuards(keys [][]byte, exist map[string]bool) (again [][]byte) {
 	g := t.guard
-	var there [][]byte
-	orphans := false
+	var existing [][]byte
+	primaryMissing := false
 	for _, k := range keys {
 		v := g.values[string(k)]
 		g.forUpdateTS = max(g.forUpdateTS, v.ts)
 		if v.val != nil {
-			there, exist[string(k)] = append(there, k), true
-			g.values[string(k)] = lockedValue{ts: v.ts} // there may be many
+			existing, exist[string(k)] = append(existing, k), true
+			g.values[string(k)] = lockedValue{ts: v.ts} // drop the value to save memory
 			continue
 		}
 		delete(g.values, string(k))
-		orphans = orphans || bytes.Equal(k, g.primary)
+		primaryMissing = primaryMissing || bytes.Equal(k, g.primary)
 	}
-	if !orphans {
+	if !primaryMissing {
 		return nil
 	}
 	g.stopHeartbeat()
-	t.dropGuards(there)
-	return there
+	t.dropGuards(existing)
+	return existing
 }
 
-// dropGuards releases locks but for those that are the transaction's own: these have been there before.
+// dropGuards releases the guard locks on keys, except where the transaction already held a lock of its own.
 func (t *Txn) dropGuards(keys [][]byte) {
 	t.release(t.guard, slices.DeleteFunc(slices.Clone(keys), func(k []byte) bool { return t.buf.lockOf(k) != notLocked }))
 }
 
-// unguard releases the locks of Guard.
-func (t *Txn) unguard() {
+// releaseGuards releases all locks taken by Guard.
+func (t *Txn) releaseGuards() {
 	if t.guard == nil {
 		return
 	}

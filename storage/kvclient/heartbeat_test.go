@@ -12,17 +12,19 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// pulse counts heartbeats by transaction. Those of gone ones find no lock.
-type pulse struct {
+// heartbeatStore is a store that counts heartbeats by transaction. It answers TxnNotFound for the transactions in gone.
+type heartbeatStore struct {
 	*stubCluster
 	mu    sync.Mutex
 	beats map[uint64]int
 	gone  map[uint64]bool
 }
 
-func (p *pulse) Dial(context.Context, string) (Store, error) { return p, nil }
+func (p *heartbeatStore) Dial(context.Context, string) (Store, error) { return p, nil }
 
-func (p *pulse) KvTxnHeartBeat(_ context.Context, req *kvrpcpb.TxnHeartBeatRequest) (*kvrpcpb.TxnHeartBeatResponse, error) {
+func (p *heartbeatStore) KvTxnHeartBeat(
+	_ context.Context, req *kvrpcpb.TxnHeartBeatRequest,
+) (*kvrpcpb.TxnHeartBeatResponse, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.beats[req.StartVersion]++
@@ -32,8 +34,8 @@ func (p *pulse) KvTxnHeartBeat(_ context.Context, req *kvrpcpb.TxnHeartBeatReque
 	return &kvrpcpb.TxnHeartBeatResponse{LockTtl: req.AdviseLockTtl}, nil
 }
 
-// after lets time pass, and returns the heartbeats that have come by then.
-func (p *pulse) after(d time.Duration) map[uint64]int {
+// after sleeps for d and returns the heartbeat counts so far.
+func (p *heartbeatStore) after(d time.Duration) map[uint64]int {
 	time.Sleep(d)
 	synctest.Wait()
 	p.mu.Lock()
@@ -41,10 +43,11 @@ func (p *pulse) after(d time.Duration) map[uint64]int {
 	return maps.Clone(p.beats)
 }
 
-// Locks get their heartbeats in time until their transactions end, grow too old, or are found to be gone. Then nothing is left that runs.
-func TestHeartbeats(t *testing.T) {
+// Locks receive timely heartbeats until their transaction ends, exceeds its maximum lifetime or is not found. After that no
+// goroutine is left running.
+func TestHeartbeatsStopWithTransaction(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := &pulse{stubCluster: newStub(1), beats: map[uint64]int{}, gone: map[uint64]bool{3: true}}
+		p := &heartbeatStore{stubCluster: newStub(1), beats: map[uint64]int{}, gone: map[uint64]bool{3: true}}
 		c := New(stubPlacement{p.stubCluster}, p, Options{})
 		stop := c.keepAlive(1, stubKey(0), 0, lockTTLMin, txnLifeMax)
 		c.keepAlive(2, stubKey(0), time.Second, lockTTLMax, 35*time.Second)

@@ -16,22 +16,22 @@ import (
 	"github.com/scree-db/scree/codec/kvbatch"
 )
 
-// Importer is a Store that takes sorted pairs as finished tables.
+// Importer is implemented by a Store that can ingest sorted pairs as SSTables.
 type Importer interface {
-	// ImportPairs makes values committed at ts of pairs, which come in strictly ascending order of user keys: all or none.
+	// ImportPairs atomically writes pairs as versions committed at ts. The user keys must be in strictly ascending order.
 	ImportPairs(ctx context.Context, at *kvrpcpb.Context, ts uint64, pairs *kvbatch.Pairs) (*errorpb.Error, error)
 }
 
-// storeLister is a Placement that knows all stores.
+// storeLister is a Placement that can list all stores.
 type storeLister interface {
 	Stores(ctx context.Context) ([]*metapb.Store, error)
 }
 
-// ingestVersion is the wire version of the first release whose stores know what Ingest puts into the logs of regions.
+// ingestVersion is the wire version of the first release whose stores can apply the raft entries of Ingest.
 const ingestVersion = "v8.5.2"
 
-// CanIngest reports whether all stores of the cluster know Ingest. The answer holds as long as no older one joins, which nobody does
-// in the middle of an upgrade.
+// CanIngest reports whether all stores of the cluster support Ingest. The result stays valid unless a store of an older release
+// joins, which does not happen during an upgrade.
 func (c *Client) CanIngest(ctx context.Context) (bool, error) {
 	lister, ok := c.placement.(storeLister)
 	if !ok {
@@ -46,19 +46,20 @@ func (c *Client) CanIngest(ctx context.Context) (bool, error) {
 	}
 	for _, meta := range stores {
 		st, err := c.stores.get(ctx, meta.Id)
-		if _, ok := st.(Importer); err == nil && !ok { // the Dialer's stores lack it
+		if _, ok := st.(Importer); err == nil && !ok { // the Dialer's stores do not support ingestion
 			return false, nil
 		}
 	}
 	return true, nil
 }
 
-// KnowIngestion reports whether all of some stores, at least one, are of releases that know Ingest. Those that the placement driver calls
-// destroyed are dead, and not let in again with an older release than the others.
-func KnowIngestion(stores []*metapb.Store) bool { return areSince(stores, ingestVersion) }
+// KnowIngestion reports whether stores is not empty and all of them run a release that supports Ingest. It ignores stores that the
+// placement driver marks as physically destroyed: they cannot rejoin with an older release than the others.
+func KnowIngestion(stores []*metapb.Store) bool { return allAtLeastVersion(stores, ingestVersion) }
 
-// areSince reports whether all of some stores, at least one, speak a wire version or a later one.
-func areSince(stores []*metapb.Store, version string) bool {
+// allAtLeastVersion reports whether stores is not empty and all of them, except destroyed ones, have at least the given wire
+// version.
+func allAtLeastVersion(stores []*metapb.Store, version string) bool {
 	old := func(s *metapb.Store) bool {
 		return !s.PhysicallyDestroyed && semver.Compare("v"+s.Version, version) < 0
 	}
@@ -66,17 +67,20 @@ func areSince(stores []*metapb.Store, version string) bool {
 }
 
 const (
-	// ingestBytes is the size of the pairs that become one table.
+	// ingestBytes is the size of the pairs that go into one SSTable.
 	ingestBytes = 16 << 20
-	// ingestsMax is how many tables are made and replicated at the same time. Making one takes a core, and then it waits for disks.
+	// ingestsMax is the maximum number of SSTables that are built and replicated concurrently. Each first uses a core and then
+	// waits for disks.
 	ingestsMax = 4
 )
 
-var errCannotIngest = errors.New("the store does not take sorted pairs")
+var errCannotIngest = errors.New("the store does not support ingestion")
 
-// Ingest writes pairs, in strictly ascending order of keys, as values committed at ts, without locks and conflicts. It is for keys
-// that nobody else reads or writes before Ingest has returned, and for clusters that CanIngest. After an error some of the pairs may
-// be there: the same call again with the same ts completes them. None is written after the return, unless a store did not answer.
+// Ingest bulk-loads pairs as versions committed at ts, without locks or conflict checks. The keys must be in strictly ascending
+// order, no other client may read or write them until Ingest returns, and CanIngest must be true.
+//
+// After an error some of the pairs may have been written; repeating the call with the same ts completes the load. No pair is
+// written after Ingest has returned, unless a store failed to respond.
 func (c *Client) Ingest(ctx context.Context, ts uint64, pairs Iterator) error {
 	in := c.NewIngestion(ctx, ts)
 	for {
@@ -90,20 +94,21 @@ func (c *Client) Ingest(ctx context.Context, ts uint64, pairs Iterator) error {
 	}
 }
 
-// Ingestion is an Ingest that gets its pairs one by one. One goroutine; End must be called.
+// Ingestion is like Client.Ingest, but the caller adds the pairs one at a time. It is not safe for concurrent use. Full batches are
+// written by background goroutines, so the caller must call End, which waits for them.
 type Ingestion struct {
 	c     *Client
 	ts    uint64
 	g     *errgroup.Group
-	ctx   context.Context // done when a table has failed
-	batch *kvbatch.Pairs  // of the next table
-	end   []byte          // of the region that it goes to
+	ctx   context.Context // cancelled when a batch has failed
+	batch *kvbatch.Pairs  // pairs of the next SSTable
+	end   []byte          // end key of the batch's region
 }
 
-// ingestBatches has empty *kvbatch.Pairs with the memory of a table: one load of a database has hundreds of ingestions.
+// ingestBatches pools empty *kvbatch.Pairs that have the capacity of an SSTable. Loading a database takes hundreds of ingestions.
 var ingestBatches = sync.Pool{New: func() any { return new(kvbatch.Pairs) }}
 
-// NewIngestion begins one at ts.
+// NewIngestion starts an ingestion whose pairs are committed at ts.
 func (c *Client) NewIngestion(ctx context.Context, ts uint64) *Ingestion {
 	in := &Ingestion{c: c, ts: ts}
 	in.g, in.ctx = errgroup.WithContext(ctx)
@@ -111,7 +116,7 @@ func (c *Client) NewIngestion(ctx context.Context, ts uint64) *Ingestion {
 	return in
 }
 
-// Add copies a pair.
+// Add adds a copy of a pair. Keys must be added in strictly ascending order.
 func (in *Ingestion) Add(key, val []byte) error {
 	if in.batch != nil && (in.batch.Bytes() >= ingestBytes || len(in.end) > 0 && bytes.Compare(key, in.end) >= 0) {
 		in.send()
@@ -130,8 +135,8 @@ func (in *Ingestion) Add(key, val []byte) error {
 	return nil
 }
 
-// End writes the last pairs, and waits until all are there. A caller that has failed gives its error: then no more are written, and the
-// first error of all is returned.
+// End writes the remaining pairs and waits for all writes. A caller that has failed passes its error as err, and the remaining
+// pairs are discarded. End returns the error of the first failed write, or else err.
 func (in *Ingestion) End(err error) error {
 	if err == nil && in.batch != nil {
 		in.send()
@@ -167,7 +172,7 @@ func (c *Client) ingestBatch(ctx context.Context, bo *Backoff, ts uint64, pairs 
 		if err != nil {
 			return err
 		}
-		part, to := partOf(r, pairs, from)
+		part, to := pairsInRegion(r, pairs, from)
 		done, err := c.sendTo(ctx, bo, r, func(st Store, r *Region) (*errorpb.Error, error) {
 			importer, ok := st.(Importer)
 			if !ok {
@@ -175,7 +180,7 @@ func (c *Client) ingestBatch(ctx context.Context, bo *Backoff, ts uint64, pairs 
 			}
 			at := r.Context()
 			at.DiskFullOpt = kvrpcpb.DiskFullOpt_NotAllowedOnFull
-			// A request that is on its way ends before Ingest does, whatever the caller's context says.
+			// Ignore the caller's cancellation, so that a request in flight finishes before Ingest returns.
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.opts.WriteBudget)
 			defer cancel()
 			return importer.ImportPairs(ctx, at, ts, part)
@@ -190,8 +195,8 @@ func (c *Client) ingestBatch(ctx context.Context, bo *Backoff, ts uint64, pairs 
 	return nil
 }
 
-// partOf returns the pairs from one on that a region has, and where the others begin.
-func partOf(r *Region, pairs *kvbatch.Pairs, from int) (part *kvbatch.Pairs, to int) {
+// pairsInRegion returns the pairs from index from on that belong to r, and the index of the first pair after them.
+func pairsInRegion(r *Region, pairs *kvbatch.Pairs, from int) (part *kvbatch.Pairs, to int) {
 	to = pairs.Len()
 	if end := r.Range.End; len(end) > 0 && bytes.Compare(pairs.Keys.At(to-1), end) >= 0 {
 		for to = from + 1; bytes.Compare(pairs.Keys.At(to), end) < 0; to++ {

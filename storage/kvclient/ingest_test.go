@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/kvbatch"
 )
 
-func TestKnowIngestion(t *testing.T) {
+func TestIngestionRequiresStoreVersion(t *testing.T) {
 	stores := func(versions ...string) (list []*metapb.Store) {
 		for _, v := range versions {
 			list = append(list, &metapb.Store{Version: v})
@@ -22,13 +22,13 @@ func TestKnowIngestion(t *testing.T) {
 	}
 }
 
-func TestPartOfRegion(t *testing.T) {
+func TestPairsInRegion(t *testing.T) {
 	var pairs kvbatch.Pairs
 	for _, k := range []string{"a", "b", "c", "d"} {
 		pairs.Append([]byte(k), []byte("value of "+k))
 	}
 	for end, want := range map[string]string{"": "bcd", "z": "bcd", "d": "bc", "cc": "bc", "c": "b"} {
-		part, to := partOf(&Region{Range: KeyRange{End: []byte(end)}}, &pairs, 1)
+		part, to := pairsInRegion(&Region{Range: KeyRange{End: []byte(end)}}, &pairs, 1)
 		got := ""
 		for i := range part.Len() {
 			got += string(part.Keys.At(i))

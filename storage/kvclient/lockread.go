@@ -11,37 +11,42 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// lockedValue is what a lock request has read of its key; val is nil if the key does not exist.
+// lockedValue is the value that a lock request returned for its key. val is nil if the key does not exist.
 type lockedValue struct {
 	val []byte
-	ts  uint64 // what was committed up to here
-	// conflict: val is newer than what the request had allowed for, and ts its commit timestamp. Of an early lock, that commit may still get lost.
+	ts  uint64 // val is the newest version as of this timestamp
+	// conflict means that val is newer than the request's for_update_ts; ts is then its commit timestamp. If the lock was granted
+	// early, that commit may still be lost.
 	conflict bool
 }
 
-// ErrCommitLost says that a commit which the transaction has seen early (AcceptEarlyLocks) was lost, as with a store that crashed.
-var ErrCommitLost = errors.New("what the transaction has read was lost before it was durable; try again")
+// ErrCommitLost means that the transaction read a commit before it was durable (see Txn.AcceptEarlyLocks), and that commit was then
+// lost, for example in a store crash. The caller can retry the transaction.
+var ErrCommitLost = errors.New("a commit that the transaction has read was lost before it became durable; try again")
 
-// AcceptEarlyLocks lets LockRead take over a lock from a transaction whose commit is not durable yet. If that commit gets lost, Commit
-// fails, also without writes. Who ends the transaction otherwise, after telling others what it has read, calls Confirm before.
+// AcceptEarlyLocks enables early lock release: LockRead may acquire a lock, and read the value, from a transaction whose commit is
+// not yet durable. If that commit is lost, Commit fails, even if this transaction has no writes. A caller that has exposed what it
+// read and ends the transaction without Commit must call Confirm first.
 func (t *Txn) AcceptEarlyLocks() { t.early = true }
 
-// LockRead is Lock of keys that are about to be read: the stores answer with their values, so that reads of the newest version need no
-// request of their own for as long as the transaction holds the locks. A single key is locked even if its version is newer than what ReadNewest has
-// shown: then reads see the newest versions from now on, as after ReadNewest. Optimistic transactions, which lock at Commit, do nothing.
+// LockRead is like Lock, for keys that are about to be read. The stores return the values with the locks, so reads of the newest
+// version need no further request while the transaction holds the locks.
+//
+// A single key is locked even if it has a version newer than the last ReadNewest. Reads then see the newest versions, as after
+// another ReadNewest. In an optimistic transaction, which locks at Commit, LockRead does nothing.
 func (t *Txn) LockRead(ctx context.Context, keys [][]byte, wait time.Duration) error {
 	return t.lockReadAs(ctx, lockedAlone, keys, wait)
 }
 
-// ReadKnown makes reads see what the last ReadNewest has shown, or the snapshot if there was none. That needs no timestamp, and is enough for
-// a statement that reads nothing but what it locks: LockRead finds out whether there is anything newer.
+// ReadKnown makes reads use the timestamp of the last ReadNewest, or the transaction's snapshot if there was none. It needs no new
+// timestamp. That is sufficient for a statement that reads only keys that it locks, because LockRead detects newer versions.
 func (t *Txn) ReadKnown() {
 	if p := t.pess; p != nil && t.snap.ts != p.forUpdateTS {
 		t.snap = t.c.Snapshot(p.forUpdateTS)
 	}
 }
 
-// LockReadShared is LockRead for locks that others may share.
+// LockReadShared is like LockRead, but takes shared locks.
 func (t *Txn) LockReadShared(ctx context.Context, keys [][]byte, wait time.Duration) error {
 	return t.lockReadAs(ctx, lockedWith, keys, wait)
 }
@@ -61,8 +66,8 @@ func (t *Txn) lockReadAs(ctx context.Context, mode lockMode, keys [][]byte, wait
 	return err
 }
 
-// remember keeps the values that a store has sent with the locks of keys.
-func (l *lockCall) remember(keys [][]byte, resp *kvrpcpb.PessimisticLockResponse) {
+// cacheValues caches the values that a store has returned with the locks on keys.
+func (l *lockCall) cacheValues(keys [][]byte, resp *kvrpcpb.PessimisticLockResponse) {
 	if !l.reads {
 		return
 	}
@@ -92,8 +97,9 @@ func (l *lockCall) remember(keys [][]byte, resp *kvrpcpb.PessimisticLockResponse
 	}
 }
 
-// underLock is the value of a locked key, if a lock request has read it and the transaction reads what was there then, or later.
-func (t *Txn) underLock(key []byte) (val []byte, ok bool) {
+// cachedLockValue returns the value that was cached when key was locked. ok is false if there is none, or if the transaction reads
+// at an earlier timestamp.
+func (t *Txn) cachedLockValue(key []byte) (val []byte, ok bool) {
 	if t.pess == nil || len(t.pess.values) == 0 {
 		return nil, false
 	}
@@ -101,7 +107,7 @@ func (t *Txn) underLock(key []byte) (val []byte, ok bool) {
 	return v.val, ok && t.snap.ts >= v.ts
 }
 
-// lockTS is the for_update_ts that the lock of a key must still have when the key is prewritten, 0 for any.
+// lockTS returns the for_update_ts that the lock on a key must still have at prewrite, or 0 for any.
 func (p *pessimism) lockTS(key []byte) uint64 {
 	if v := p.values[string(key)]; v.conflict {
 		return v.ts
@@ -109,7 +115,8 @@ func (p *pessimism) lockTS(key []byte) uint64 {
 	return 0
 }
 
-// Confirm waits until all that the transaction has read with its locks is durable. ErrCommitLost says that some of it is lost.
+// Confirm waits until all values that the transaction has read with its locks are durable. It returns ErrCommitLost if any of them
+// was lost. It does nothing without AcceptEarlyLocks.
 func (t *Txn) Confirm(ctx context.Context) error {
 	if t.pess == nil || !t.early {
 		return nil

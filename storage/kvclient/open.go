@@ -12,9 +12,9 @@ import (
 	"github.com/scree-db/scree/internal/net/zaplog"
 )
 
-// Open connects to the cluster whose placement driver answers at pd, host:port. Addresses of further members may follow, separated
-// by commas. It returns when the placement driver has answered. ctx bounds that, and nothing after it: without a deadline, an address
-// where nobody answers is tried for minutes. The caller closes the client.
+// Open connects to a cluster. pd is the host:port of its placement driver, or a comma-separated list of several members. Open
+// returns once the placement driver has responded. ctx limits only that wait, not the client's lifetime; without a deadline, an
+// unreachable address is retried for minutes. The caller must close the client.
 func Open(ctx context.Context, pd string, o Options) (*Client, error) {
 	if o.Logger == nil {
 		o.Logger = slog.Default()
@@ -28,19 +28,19 @@ func Open(ctx context.Context, pd string, o Options) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	stores := &remotes{channel.Pool{TLS: secure}}
+	stores := &remoteDialer{channel.Pool{TLS: secure}}
 	c := New(placement, stores, o)
 	c.owned = []io.Closer{&stores.Pool, placement}
 	return c, nil
 }
 
-// remotes is the Dialer of Open.
-type remotes struct{ channel.Pool }
+// remoteDialer is the Dialer of Open. It reaches stores over pooled gRPC connections.
+type remoteDialer struct{ channel.Pool }
 
-var _ Dialer = (*remotes)(nil)
+var _ Dialer = (*remoteDialer)(nil)
 
 // Dial implements Dialer.
-func (r *remotes) Dial(_ context.Context, addr string) (Store, error) {
+func (r *remoteDialer) Dial(_ context.Context, addr string) (Store, error) {
 	conn, err := r.Conn(addr)
 	if err != nil {
 		return nil, err

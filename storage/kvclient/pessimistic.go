@@ -104,7 +104,7 @@ func (t *Txn) takeFresh(ctx context.Context, keys [][]byte, l *lockCall) error {
 		t.buf.lock(k, l.mode)
 		t.buf.checked(k)
 		if l.mode == lockedWith {
-			l.p.noteShared(k)
+			l.p.recordSharedLock(k)
 		}
 	}
 	return nil
@@ -241,7 +241,7 @@ func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 			return err
 		}
 		if len(locks) == 0 {
-			l.remember(b.keys, resp)
+			l.cacheValues(b.keys, resp)
 			return nil
 		}
 		if err := l.blocked(ctx, bo, locks); err != nil {

@@ -12,32 +12,34 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 )
 
-// RawOptions describe the raw keys of a cluster; the zero value is right for one of API version 1.
+// RawOptions configures access to raw keys. The zero value suits a cluster of API version 1.
 type RawOptions struct {
-	// API is the API version of the cluster: see storage.api-version in its configuration. V1 and V1TTL are the same here.
+	// API is the cluster's API version (storage.api-version in its configuration). V1 and V1TTL are equivalent here.
 	API kvrpcpb.APIVersion
-	// Keyspace is the number of the keyspace that keys are in, at most 1<<24-1. Only with V2.
+	// Keyspace is the ID of the keyspace that contains the keys, at most 1<<24-1. It applies only to V2.
 	Keyspace uint32
-	// AllKeyspaces: keys are those of the whole cluster, and begin with the three bytes of their keyspace. Only with V2.
+	// AllKeyspaces addresses the keys of all keyspaces: each key then starts with its 3-byte keyspace ID. It applies only to V2.
 	AllKeyspaces bool
-	// ColumnFamily is default, lock or write; empty: default. Not with V2.
+	// ColumnFamily is "default", "lock" or "write"; empty means "default". It cannot be used with V2.
 	ColumnFamily string
-	// Atomic orders writes with CompareAndSwap, which needs it. All writers of the keys that are swapped have to set it.
+	// Atomic serializes writes with CompareAndSwap, which requires it. Every writer of keys that are used with CompareAndSwap must
+	// set it.
 	Atomic bool
 }
 
-// Raw reads and writes raw keys: single pairs without transactions, versions or timestamps. They are apart from the keys of
-// transactions, even where they are equal. A write of one key is atomic and durable when the call returns. Safe for concurrent use.
+// Raw reads and writes raw keys: individual pairs without transactions, versions or timestamps. Raw keys are separate from
+// transactional keys, even if their bytes are equal. A write of one key is atomic, and durable when the call returns. Raw is safe
+// for concurrent use.
 type Raw struct {
 	*router
 	opts   RawOptions
-	prefix []byte // of all keys, under API V2
+	prefix []byte // prefix of all keys under API V2
 }
 
-// keyspaceMax is the greatest number of a keyspace.
+// keyspaceMax is the highest keyspace ID.
 const keyspaceMax = 1<<24 - 1
 
-// Raw returns a view of the cluster's raw keys. It ends with the client.
+// Raw returns a handle for the cluster's raw keys. It is valid until the client is closed.
 func (c *Client) Raw(o RawOptions) *Raw {
 	r := &Raw{router: c.plain, opts: o}
 	if o.API == kvrpcpb.APIVersion_V2 {
@@ -51,17 +53,17 @@ func (c *Client) Raw(o RawOptions) *Raw {
 }
 
 // ErrNotAtomic is returned by CompareAndSwap without RawOptions.Atomic.
-var ErrNotAtomic = errors.New("compare and swap needs RawOptions.Atomic, which other writes of the key need as well")
+var ErrNotAtomic = errors.New("compare and swap requires RawOptions.Atomic, here and in all other writers of the key")
 
 // Pair is a raw key with its value.
 type Pair struct {
 	Key, Value []byte
-	// TTL is the time to live of a pair to be written, in whole seconds, rounded up; 0: it does not expire. The cluster's API
-	// version has to be V1TTL or V2.
+	// TTL is the time to live of a pair that is written, rounded up to whole seconds. Zero means that it does not expire. A TTL
+	// requires API version V1TTL or V2.
 	TTL time.Duration
 }
 
-// key is how the cluster has a key of the caller's.
+// key returns the stored form of a user key.
 func (r *Raw) key(key []byte) []byte {
 	if r.prefix == nil {
 		return key
@@ -69,7 +71,7 @@ func (r *Raw) key(key []byte) []byte {
 	return append(r.prefix[:len(r.prefix):len(r.prefix)], key...)
 }
 
-// keyRange is key for the bounds of a range.
+// keyRange returns the stored form of a range of user keys.
 func (r *Raw) keyRange(kr KeyRange) KeyRange {
 	if r.prefix == nil {
 		return kr
@@ -88,35 +90,39 @@ func (r *Raw) context(reg *Region) *kvrpcpb.Context {
 	ctx := reg.Context()
 	ctx.ApiVersion = r.opts.API
 	if ctx.ApiVersion == kvrpcpb.APIVersion_V1TTL {
-		ctx.ApiVersion = kvrpcpb.APIVersion_V1 // which both take
+		ctx.ApiVersion = kvrpcpb.APIVersion_V1 // both V1 and V1TTL stores accept it
 	}
 	return ctx
 }
 
-// writeContext is context for what puts new data.
+// writeContext is like context, for requests that add data. A store with a full disk rejects them.
 func (r *Raw) writeContext(reg *Region) *kvrpcpb.Context {
 	ctx := r.context(reg)
 	ctx.DiskFullOpt = kvrpcpb.DiskFullOpt_NotAllowedOnFull
 	return ctx
 }
 
-// rawResponse is what the answers to raw requests have in common.
+// rawResponse is implemented by the responses to raw requests.
 type rawResponse interface {
 	GetRegionError() *errorpb.Error
 	GetError() string
 }
 
-// callRaw sends a request to the region of key until there is an answer.
-func callRaw[R rawResponse](ctx context.Context, r *Raw, budget time.Duration, key []byte, call func(Store, *Region) (R, error)) (resp R, err error) {
-	resp, err = askRaw(ctx, r, budget, key, call)
+// callRaw sends a request to the region of key, with retries, and converts an error message in the response to an error.
+func callRaw[R rawResponse](
+	ctx context.Context, r *Raw, budget time.Duration, key []byte, call func(Store, *Region) (R, error),
+) (resp R, err error) {
+	resp, err = sendRaw(ctx, r, budget, key, call)
 	if err == nil && resp.GetError() != "" {
 		err = errors.New(resp.GetError())
 	}
 	return resp, err
 }
 
-// askRaw is callRaw for callers that look at the answer's error.
-func askRaw[R rawResponse](ctx context.Context, r *Raw, budget time.Duration, key []byte, call func(Store, *Region) (R, error)) (resp R, err error) {
+// sendRaw is like callRaw, but leaves the response's error message to the caller.
+func sendRaw[R rawResponse](
+	ctx context.Context, r *Raw, budget time.Duration, key []byte, call func(Store, *Region) (R, error),
+) (resp R, err error) {
 	err = r.send(ctx, r.newBackoff(budget), key, func(st Store, reg *Region) (*errorpb.Error, error) {
 		if resp, err = call(st, reg); err != nil {
 			return nil, err
@@ -126,15 +132,15 @@ func askRaw[R rawResponse](ctx context.Context, r *Raw, budget time.Duration, ke
 	return resp, err
 }
 
-// present makes the value of an existing key one that is not nil.
-func present(value []byte) []byte {
+// nonNil returns value, or an empty slice if it is nil: nil is reserved for missing keys.
+func nonNil(value []byte) []byte {
 	if value == nil {
 		return []byte{}
 	}
 	return value
 }
 
-// Get returns nil if the key does not exist. An empty value is not nil.
+// Get returns the value of a key, or nil if the key does not exist. An empty value is returned as a non-nil slice.
 func (r *Raw) Get(ctx context.Context, key []byte) ([]byte, error) {
 	key = r.key(key)
 	resp, err := callRaw(ctx, r, r.router.opts.ReadBudget, key, func(st Store, reg *Region) (*kvrpcpb.RawGetResponse, error) {
@@ -143,10 +149,10 @@ func (r *Raw) Get(ctx context.Context, key []byte) ([]byte, error) {
 	if err != nil || resp.NotFound {
 		return nil, err
 	}
-	return present(resp.Value), nil
+	return nonNil(resp.Value), nil
 }
 
-// TTL returns how long a key has to live, 0 if it does not expire, and whether it exists.
+// TTL returns the remaining time to live of a key, or 0 if it does not expire, and whether the key exists.
 func (r *Raw) TTL(ctx context.Context, key []byte) (ttl time.Duration, exists bool, err error) {
 	key = r.key(key)
 	resp, err := callRaw(ctx, r, r.router.opts.ReadBudget, key, func(st Store, reg *Region) (*kvrpcpb.RawGetKeyTTLResponse, error) {
@@ -163,7 +169,7 @@ func (r *Raw) Put(ctx context.Context, key, value []byte) error {
 	return r.PutWithTTL(ctx, key, value, 0)
 }
 
-// PutWithTTL writes a key that expires: see Pair.TTL.
+// PutWithTTL writes a key that expires after ttl; see Pair.TTL.
 func (r *Raw) PutWithTTL(ctx context.Context, key, value []byte, ttl time.Duration) error {
 	key = r.key(key)
 	_, err := callRaw(ctx, r, r.router.opts.WriteBudget, key, func(st Store, reg *Region) (*kvrpcpb.RawPutResponse, error) {
@@ -174,7 +180,7 @@ func (r *Raw) PutWithTTL(ctx context.Context, key, value []byte, ttl time.Durati
 	return err
 }
 
-// seconds rounds up.
+// seconds converts ttl to whole seconds, rounding up.
 func seconds(ttl time.Duration) uint64 {
 	return uint64((max(ttl, 0) + time.Second - 1) / time.Second)
 }
@@ -183,16 +189,19 @@ func seconds(ttl time.Duration) uint64 {
 func (r *Raw) Delete(ctx context.Context, key []byte) error {
 	key = r.key(key)
 	_, err := callRaw(ctx, r, r.router.opts.WriteBudget, key, func(st Store, reg *Region) (*kvrpcpb.RawDeleteResponse, error) {
-		return st.RawDelete(ctx, &kvrpcpb.RawDeleteRequest{Context: r.context(reg), Cf: r.opts.ColumnFamily, ForCas: r.opts.Atomic, Key: key})
+		return st.RawDelete(ctx, &kvrpcpb.RawDeleteRequest{
+			Context: r.context(reg), Cf: r.opts.ColumnFamily, ForCas: r.opts.Atomic, Key: key,
+		})
 	})
 	return err
 }
 
-// DeleteRange removes all keys of kr, region by region: after an error some may be left.
+// DeleteRange removes all keys in kr, region by region. It is not atomic: after an error some keys may remain.
 func (r *Raw) DeleteRange(ctx context.Context, kr KeyRange) error {
 	for rest := r.keyRange(kr); ; {
 		var part KeyRange
-		_, err := callRaw(ctx, r, r.router.opts.WriteBudget, rest.Start, func(st Store, reg *Region) (*kvrpcpb.RawDeleteRangeResponse, error) {
+		budget := r.router.opts.WriteBudget
+		_, err := callRaw(ctx, r, budget, rest.Start, func(st Store, reg *Region) (*kvrpcpb.RawDeleteRangeResponse, error) {
 			part = rest.intersect(reg.Range)
 			return st.RawDeleteRange(ctx, &kvrpcpb.RawDeleteRangeRequest{
 				Context: r.context(reg), Cf: r.opts.ColumnFamily, StartKey: part.Start, EndKey: part.End,
@@ -205,9 +214,10 @@ func (r *Raw) DeleteRange(ctx context.Context, kr KeyRange) error {
 	}
 }
 
-// CompareAndSwap writes value if the key has the value old, and returns the value that it had. A nil old stands for a key that
-// does not exist, a nil value deletes it. *UndeterminedError says that the connection broke before the answer came: the key may
-// have been swapped or not.
+// CompareAndSwap writes value if the key's current value equals old, and returns the previous value. A nil old matches a key that
+// does not exist, and a nil value deletes the key. It requires RawOptions.Atomic.
+//
+// An *UndeterminedError means that the connection failed before the response arrived, so the swap may or may not have happened.
 func (r *Raw) CompareAndSwap(ctx context.Context, key, old, value []byte) (previous []byte, swapped bool, err error) {
 	if !r.opts.Atomic {
 		return nil, false, ErrNotAtomic
@@ -218,7 +228,7 @@ func (r *Raw) CompareAndSwap(ctx context.Context, key, old, value []byte) (previ
 			Context: r.writeContext(reg), Cf: r.opts.ColumnFamily, Key: key,
 			PreviousNotExist: old == nil, PreviousValue: old, Value: value, Delete: value == nil,
 		})
-		if err != nil { // a second request could meet what the first has written
+		if err != nil { // a retry could see the first request's own write
 			err = permanent{&UndeterminedError{Cause: err}}
 		}
 		return resp, err
@@ -226,5 +236,5 @@ func (r *Raw) CompareAndSwap(ctx context.Context, key, old, value []byte) (previ
 	if err != nil || resp.PreviousNotExist {
 		return nil, err == nil && resp.Succeed, err
 	}
-	return present(resp.PreviousValue), resp.Succeed, nil
+	return nonNil(resp.PreviousValue), resp.Succeed, nil
 }

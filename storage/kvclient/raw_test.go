@@ -22,7 +22,7 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// rawModel is what raw keys should be after some operations.
+// rawModel is the reference model of the raw keys.
 type rawModel struct {
 	ctx   context.Context
 	raw   *kvclient.Raw
@@ -45,7 +45,7 @@ func (m *rawModel) value(t *rapid.T) []byte {
 	return []byte(rapid.StringMatching("[0-9]{0,2}").Draw(t, "value"))
 }
 
-// keyRange may be open, and may be empty.
+// keyRange draws a range, which may be unbounded or empty.
 func (m *rawModel) keyRange(t *rapid.T) (r kvclient.KeyRange) {
 	if rapid.Bool().Draw(t, "from") {
 		r.Start = m.key(t)
@@ -153,7 +153,7 @@ func (m *rawModel) actions() map[string]func(*rapid.T) {
 	}
 }
 
-// Raw keys of each API version against a map, over several regions.
+// Raw operations over several regions behave like a map, in every API version.
 func TestRawAgainstModel(t *testing.T) {
 	for _, api := range []kvrpcpb.APIVersion{kvrpcpb.APIVersion_V1, kvrpcpb.APIVersion_V1TTL, kvrpcpb.APIVersion_V2} {
 		t.Run(api.String(), func(t *testing.T) {
@@ -169,9 +169,11 @@ func TestRawAgainstModel(t *testing.T) {
 	}
 }
 
-// openCluster starts a cluster of an API version.
+// openCluster starts a cluster with the given API version.
 func openCluster(t *testing.T, api kvrpcpb.APIVersion) *kvclient.Client {
-	cluster, err := node.StartCluster(t.Context(), node.ClusterOptions{Dir: t.TempDir(), FS: vfs.NewMem(), API: node.APIOptions{Version: api}})
+	cluster, err := node.StartCluster(t.Context(), node.ClusterOptions{
+		Dir: t.TempDir(), FS: vfs.NewMem(), API: node.APIOptions{Version: api},
+	})
 	require.NoError(t, err)
 	require.NoError(t, cluster.WaitReady(t.Context()))
 	client, err := kvclient.Open(t.Context(), cluster.PDAddr(), kvclient.Options{})
@@ -183,7 +185,7 @@ func openCluster(t *testing.T, api kvrpcpb.APIVersion) *kvclient.Client {
 	return client
 }
 
-// splitRaw gives the keys of the model four regions.
+// splitRaw splits the model's keys into four regions.
 func splitRaw(t *testing.T, client *kvclient.Client, v2 bool) {
 	var keys [][]byte
 	for _, k := range []string{"c", "f", "k"} {
@@ -216,14 +218,14 @@ func TestRawTimeToLive(t *testing.T) {
 	require.NoError(t, err)
 	require.False(t, exists)
 
-	client, err := kvclient.Open(ctx, pdAddr, kvclient.Options{}) // of API V1
+	client, err := kvclient.Open(ctx, pdAddr, kvclient.Options{}) // the shared cluster has API V1
 	require.NoError(t, err)
 	defer func() { require.NoError(t, client.Close()) }()
 	require.ErrorContains(t, client.Raw(kvclient.RawOptions{}).PutWithTTL(ctx, key, nil, time.Second), "ttl is not enabled")
 }
 
-// Swaps from several clients at once lose no update.
-func TestRawCounter(t *testing.T) {
+// Concurrent CompareAndSwap calls lose no update.
+func TestRawCompareAndSwapLosesNoUpdate(t *testing.T) {
 	client, err := kvclient.Open(t.Context(), pdAddr, kvclient.Options{})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, client.Close()) }()

@@ -12,13 +12,16 @@ import (
 )
 
 const (
-	// rawKeysMax and rawBytesMax bound one request for several raw keys.
+	// rawKeysMax and rawBytesMax limit the size of one batch request.
 	rawKeysMax  = 1024
 	rawBytesMax = 1 << 20
 )
 
-// eachKey runs do on the keys of each region concurrently, and again where regions have changed.
-func (r *Raw) eachKey(ctx context.Context, bo *Backoff, keys [][]byte, do func(context.Context, Store, *Region, [][]byte) (*errorpb.Error, error)) error {
+// eachKey groups keys by region and runs do on the groups concurrently. It regroups and retries the keys of regions that have
+// changed.
+func (r *Raw) eachKey(
+	ctx context.Context, bo *Backoff, keys [][]byte, do func(context.Context, Store, *Region, [][]byte) (*errorpb.Error, error),
+) error {
 	return r.eachRegion(ctx, bo, keys, rawKeysMax, func(ctx context.Context, bo *Backoff, b batch) error {
 		done, err := r.sendTo(ctx, bo, b.region, func(st Store, reg *Region) (*errorpb.Error, error) { return do(ctx, st, reg, b.keys) })
 		if err != nil || done {
@@ -28,7 +31,7 @@ func (r *Raw) eachKey(ctx context.Context, bo *Backoff, keys [][]byte, do func(c
 	})
 }
 
-// keys are the stored forms of several keys, each once and in order.
+// keys returns the stored forms of user keys, sorted and without duplicates.
 func (r *Raw) keys(keys [][]byte) [][]byte {
 	own := make([][]byte, len(keys))
 	for i, k := range keys {
@@ -37,11 +40,12 @@ func (r *Raw) keys(keys [][]byte) [][]byte {
 	return sortedSet(own)
 }
 
-// BatchGet returns the existing ones of keys with their values.
+// BatchGet returns the values of keys. Keys that do not exist are absent from the map.
 func (r *Raw) BatchGet(ctx context.Context, keys [][]byte) (map[string][]byte, error) {
 	var mu sync.Mutex
 	out := make(map[string][]byte, len(keys))
-	err := r.eachKey(ctx, r.newBackoff(r.router.opts.ReadBudget), r.keys(keys), func(ctx context.Context, st Store, reg *Region, keys [][]byte) (*errorpb.Error, error) {
+	bo := r.newBackoff(r.router.opts.ReadBudget)
+	err := r.eachKey(ctx, bo, r.keys(keys), func(ctx context.Context, st Store, reg *Region, keys [][]byte) (*errorpb.Error, error) {
 		resp, err := st.RawBatchGet(ctx, &kvrpcpb.RawBatchGetRequest{Context: r.context(reg), Cf: r.opts.ColumnFamily, Keys: keys})
 		if err != nil || resp.RegionError != nil {
 			return resp.GetRegionError(), err
@@ -52,7 +56,7 @@ func (r *Raw) BatchGet(ctx context.Context, keys [][]byte) (map[string][]byte, e
 		mu.Lock()
 		defer mu.Unlock()
 		for _, p := range resp.Pairs {
-			out[string(r.userKey(p.Key))] = present(p.Value)
+			out[string(r.userKey(p.Key))] = nonNil(p.Value)
 		}
 		return nil, nil
 	})
@@ -62,7 +66,7 @@ func (r *Raw) BatchGet(ctx context.Context, keys [][]byte) (map[string][]byte, e
 	return out, nil
 }
 
-// pairsError is what a store has to say where a response has no room but for pairs.
+// pairsError returns the error of a response that has no error field. The store reports it in the first pair.
 func pairsError(pairs []*kvrpcpb.KvPair) error {
 	if len(pairs) == 0 || pairs[0].Error == nil {
 		return nil
@@ -70,7 +74,8 @@ func pairsError(pairs []*kvrpcpb.KvPair) error {
 	return keyError(pairs[0].Error)
 }
 
-// BatchPut writes pairs; of two with the same key the later one counts. It is not atomic: after an error any of them may be written.
+// BatchPut writes pairs. If a key occurs more than once, the last pair wins. BatchPut is not atomic: after an error any subset of
+// the pairs may have been written.
 func (r *Raw) BatchPut(ctx context.Context, pairs []Pair) error {
 	byKey := make(map[string]*Pair, len(pairs))
 	keys := make([][]byte, len(pairs))
@@ -78,7 +83,8 @@ func (r *Raw) BatchPut(ctx context.Context, pairs []Pair) error {
 		keys[i] = r.key(pairs[i].Key)
 		byKey[string(keys[i])] = &pairs[i]
 	}
-	return r.eachKey(ctx, r.newBackoff(r.router.opts.WriteBudget), sortedSet(keys), func(ctx context.Context, st Store, reg *Region, keys [][]byte) (*errorpb.Error, error) {
+	bo, keys := r.newBackoff(r.router.opts.WriteBudget), sortedSet(keys)
+	return r.eachKey(ctx, bo, keys, func(ctx context.Context, st Store, reg *Region, keys [][]byte) (*errorpb.Error, error) {
 		for len(keys) > 0 {
 			req := &kvrpcpb.RawBatchPutRequest{Context: r.writeContext(reg), Cf: r.opts.ColumnFamily, ForCas: r.opts.Atomic}
 			for size := 0; len(keys) > 0 && size < rawBytesMax; keys = keys[1:] {
@@ -88,7 +94,7 @@ func (r *Raw) BatchPut(ctx context.Context, pairs []Pair) error {
 				size += len(keys[0]) + len(p.Value)
 			}
 			resp, err := st.RawBatchPut(ctx, req)
-			if stop, err := failed(resp, err); stop != nil || err != nil {
+			if stop, err := rawErrors(resp, err); stop != nil || err != nil {
 				return stop, err
 			}
 		}
@@ -96,8 +102,8 @@ func (r *Raw) BatchPut(ctx context.Context, pairs []Pair) error {
 	})
 }
 
-// failed returns what keeps a request from being done.
-func failed[R rawResponse](resp R, err error) (*errorpb.Error, error) {
+// rawErrors returns the region error or other error of a raw request. An error message in the response is permanent.
+func rawErrors[R rawResponse](resp R, err error) (*errorpb.Error, error) {
 	switch {
 	case err != nil:
 		return nil, err
@@ -107,17 +113,19 @@ func failed[R rawResponse](resp R, err error) (*errorpb.Error, error) {
 	return resp.GetRegionError(), nil
 }
 
-// BatchDelete removes those of keys that exist. It is not atomic: after an error some of them may be left.
+// BatchDelete removes keys, ignoring those that do not exist. It is not atomic: after an error some keys may remain.
 func (r *Raw) BatchDelete(ctx context.Context, keys [][]byte) error {
-	return r.eachKey(ctx, r.newBackoff(r.router.opts.WriteBudget), r.keys(keys), func(ctx context.Context, st Store, reg *Region, keys [][]byte) (*errorpb.Error, error) {
+	bo := r.newBackoff(r.router.opts.WriteBudget)
+	return r.eachKey(ctx, bo, r.keys(keys), func(ctx context.Context, st Store, reg *Region, keys [][]byte) (*errorpb.Error, error) {
 		resp, err := st.RawBatchDelete(ctx, &kvrpcpb.RawBatchDeleteRequest{
 			Context: r.context(reg), Cf: r.opts.ColumnFamily, ForCas: r.opts.Atomic, Keys: keys,
 		})
-		return failed(resp, err)
+		return rawErrors(resp, err)
 	})
 }
 
-// Scan iterates kr forward, or backward from its end. It is no snapshot: what is written meanwhile may be seen or not.
+// Scan returns an iterator over kr in ascending key order, or descending if reverse is set. It does not read a snapshot: concurrent
+// writes may or may not be seen.
 func (r *Raw) Scan(ctx context.Context, kr KeyRange, reverse bool) Iterator {
 	it := &rawScanner{r: r, ctx: ctx, bo: r.newBackoff(r.router.opts.ReadBudget)}
 	it.pages = newPages(r.keyRange(kr), reverse, it.fetch)
@@ -136,7 +144,7 @@ func (it *rawScanner) Next() (key, val []byte, ok bool, err error) {
 	if !ok {
 		return nil, nil, false, err
 	}
-	return it.r.userKey(key), present(val), true, nil
+	return it.r.userKey(key), nonNil(val), true, nil
 }
 
 func (it *rawScanner) fetch() error {
@@ -144,7 +152,9 @@ func (it *rawScanner) fetch() error {
 	var resp *kvrpcpb.RawScanResponse
 	err := it.sendFront(it.ctx, it.bo, it.r.regions, it.r, func(st Store, reg *Region) (*errorpb.Error, error) {
 		part = it.rest.intersect(reg.Range)
-		req := &kvrpcpb.RawScanRequest{Context: it.r.context(reg), Cf: it.r.opts.ColumnFamily, StartKey: part.Start, EndKey: part.End, Limit: it.limit}
+		req := &kvrpcpb.RawScanRequest{
+			Context: it.r.context(reg), Cf: it.r.opts.ColumnFamily, StartKey: part.Start, EndKey: part.End, Limit: it.limit,
+		}
 		if it.reverse {
 			req.StartKey, req.EndKey, req.Reverse = part.End, part.Start, true
 		}
@@ -163,7 +173,7 @@ func (it *rawScanner) fetch() error {
 
 var _ Iterator = (*rawScanner)(nil)
 
-// sortedSet returns keys in order, each once.
+// sortedSet returns keys sorted and without duplicates. It does not modify its argument.
 func sortedSet(keys [][]byte) [][]byte {
 	if len(keys) < 2 {
 		return keys

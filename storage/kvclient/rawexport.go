@@ -12,12 +12,13 @@ import (
 	"github.com/scree-db/scree/codec/rawvalue"
 )
 
-// APIVersion finds out which API version the stores speak: each takes requests that are marked with its own.
+// APIVersion detects the cluster's API version. It probes a store with each version in turn, because a store accepts requests
+// marked with its own version.
 func (c *Client) APIVersion(ctx context.Context) (kvrpcpb.APIVersion, error) {
-	key := []byte{'r', 0, 0, 0} // which all versions take
+	key := []byte{'r', 0, 0, 0} // valid in all API versions
 	for _, version := range []kvrpcpb.APIVersion{kvrpcpb.APIVersion_V1TTL, kvrpcpb.APIVersion_V2} {
 		r := c.Raw(RawOptions{API: version})
-		resp, err := askRaw(ctx, r, r.router.opts.ReadBudget, key, func(st Store, reg *Region) (*kvrpcpb.RawGetResponse, error) {
+		resp, err := sendRaw(ctx, r, r.router.opts.ReadBudget, key, func(st Store, reg *Region) (*kvrpcpb.RawGetResponse, error) {
 			rpc := reg.Context()
 			rpc.ApiVersion = version
 			return st.RawGet(ctx, &kvrpcpb.RawGetRequest{Context: rpc, Key: key})
@@ -32,10 +33,10 @@ func (c *Client) APIVersion(ctx context.Context) (kvrpcpb.APIVersion, error) {
 	return kvrpcpb.APIVersion_V1, nil
 }
 
-// ErrNoExport is the error of Export where a store has an earlier release.
+// ErrNoExport is returned by Export if a store runs an earlier release that does not support it.
 var ErrNoExport = errors.New("a store of an earlier release cannot export raw keys")
 
-// Export iterates over kr like Scan. Its values are in the form of package rawvalue, which says when they expire.
+// Export iterates over kr like a forward Scan. The values are in the format of package rawvalue, which includes the expiry time.
 func (r *Raw) Export(ctx context.Context, kr KeyRange) Iterator {
 	it := &exporter{r: r, ctx: ctx, bo: r.newBackoff(r.router.opts.ReadBudget)}
 	it.pages = newPages(r.keyRange(kr), false, it.fetch)
@@ -87,7 +88,7 @@ func (it *exporter) fetch() error {
 	return nil
 }
 
-// Parts divides kr by the regions that have its keys, in order.
+// Parts splits kr at region boundaries and returns the parts in key order.
 func (r *Raw) Parts(ctx context.Context, kr KeyRange) (parts []KeyRange, err error) {
 	bo := r.newBackoff(r.router.opts.ReadBudget)
 	for rest := r.keyRange(kr); ; {

@@ -8,22 +8,26 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 )
 
-// Reference is a condition on keys: if some begin with Child, there is one that begins with Parent.
+// Reference is a referential constraint on keys, like a foreign key: if any key has the prefix Child, then some key must have the
+// prefix Parent.
 //
-// A transaction that has made sure of it in its snapshot may still break it together with another one: each adds a child, or removes a
-// parent, where it does not see the other. So Commit looks again, after the transaction's locks are there, at the state of its commit ts, which
-// is taken then. Of two such transactions the later one finds what the other has done, whatever keys they have written: one that commits below
-// the ts of the look is seen, or met as a lock, and others take their commit ts, and look, afterwards. This needs no locks. To have the later
-// transaction wait instead of failing, guard the parents (Guard), and look again once the locks of removed ones are there (ConfirmRemovals).
+// Checking it in a transaction's snapshot is not enough, because of write skew: one transaction adds a child while another removes
+// the parent, and neither sees the other. So Commit checks again after the prewrite, by reading at the commit timestamp. Whatever
+// keys they write, the later of two such transactions detects the earlier: a transaction that commits below the check's timestamp
+// is seen as a version or as a lock, and any other transaction gets its commit timestamp, and runs its own check, afterwards.
+//
+// The check needs no extra locks. To make the later transaction wait instead of failing, lock the parents with Txn.Guard, and call
+// Txn.ConfirmRemovals after locking the parents that are removed.
 type Reference struct {
 	Child, Parent []byte
-	// Exact: Parent is a whole key.
+	// Exact means that Parent is a complete key, not a prefix.
 	Exact bool
-	// Removes: it is the transaction that removes Parent.
+	// Removes means that this transaction removes Parent.
 	Removes bool
 }
 
-// KeepReference makes Commit fail with *WriteConflictError if r does not hold when the transaction has committed. Not for a bulk write.
+// KeepReference makes Commit fail with *WriteConflictError if r would not hold after the commit. It cannot be used in a bulk
+// transaction (see Client.BeginBulk).
 func (t *Txn) KeepReference(r Reference) {
 	if t.references == nil {
 		t.references = make(map[string]Reference)
@@ -39,8 +43,9 @@ func (t *Txn) KeepReference(r Reference) {
 	t.removals[id] = r
 }
 
-// ConfirmRemovals looks for children that others have added while the transaction waited for the locks of the parents that it removes. *WriteConflictError says that
-// there are some: the statement is to be run again. Commit looks, too, but then it is too late for another try.
+// ConfirmRemovals checks for children that other transactions added while this one waited for the locks on the parents that it
+// removes. It returns *WriteConflictError if there are any, and the caller should then retry the statement. Commit makes the same
+// check, but by then it is too late to retry one statement.
 func (t *Txn) ConfirmRemovals(ctx context.Context) error {
 	removals := t.removals
 	if t.removals = nil; len(removals) == 0 {
@@ -60,7 +65,8 @@ func (t *Txn) ConfirmRemovals(ctx context.Context) error {
 	return &WriteConflictError{Conflict: &kvrpcpb.WriteConflict{StartTs: t.startTS, ConflictCommitTs: ts, Key: orphan}}
 }
 
-// checkReferences looks at the state that a commit at ts makes, with the transaction's own locks as if they were committed.
+// checkReferences checks the references against the state that a commit at ts would produce. It reads the transaction's own locks
+// as if they were committed.
 func (cm *committer) checkReferences(ctx context.Context, ts uint64) error {
 	if len(cm.references) == 0 {
 		return nil
@@ -71,16 +77,18 @@ func (cm *committer) checkReferences(ctx context.Context, ts uint64) error {
 	if err != nil || orphan == nil {
 		return err
 	}
-	return &WriteConflictError{Conflict: &kvrpcpb.WriteConflict{StartTs: cm.startTS, ConflictCommitTs: ts, Key: orphan, Primary: cm.primary}}
+	return &WriteConflictError{Conflict: &kvrpcpb.WriteConflict{
+		StartTs: cm.startTS, ConflictCommitTs: ts, Key: orphan, Primary: cm.primary,
+	}}
 }
 
-// reader is a Snapshot, or a Txn, which sees its own writes, too.
+// reader is a Snapshot, or a Txn, which also sees its own writes.
 type reader interface {
 	BatchGet(ctx context.Context, keys [][]byte) (map[string][]byte, error)
 	Scan(ctx context.Context, r KeyRange, reverse bool) Iterator
 }
 
-// findOrphan returns a child for which a reference does not hold, nil if there is none.
+// findOrphan returns a child key that violates one of the references, or nil if there is none.
 func findOrphan(ctx context.Context, references map[string]Reference, at reader) (orphan []byte, err error) {
 	var exact, others [][]byte
 	byParent := make(map[string][]Reference, len(references))
@@ -114,16 +122,17 @@ func findOrphan(ctx context.Context, references map[string]Reference, at reader)
 	return orphan, err
 }
 
-// ScanPrefixes is the function of that name for a snapshot.
+// ScanPrefixes calls the package-level function ScanPrefixes with forward scans of the snapshot.
 func (s *Snapshot) ScanPrefixes(ctx context.Context, prefixes [][]byte, found func(prefix, key, val []byte) (more bool)) error {
 	return ScanPrefixes(func(r KeyRange) Iterator { return s.Scan(ctx, r, false) }, prefixes, found)
 }
 
-// scanStepsMax is how many pairs between two prefixes are read rather than passed with a new scan.
+// scanStepsMax is the maximum number of pairs that are read and discarded between two prefixes before a new scan is started.
 const scanStepsMax = 128
 
-// ScanPrefixes calls found for the pairs whose keys begin with one of prefixes, none of which is the beginning of another, until it wants no
-// more of that one. Where few other keys lie between them, one scan does.
+// ScanPrefixes calls found for each pair whose key has one of prefixes, in key order. When found returns false, it moves on to the
+// next prefix. No prefix may be a prefix of another. scan opens a forward iterator; prefixes with few other keys between them share
+// one.
 func ScanPrefixes(scan func(KeyRange) Iterator, prefixes [][]byte, found func(prefix, key, val []byte) (more bool)) error {
 	prefixes = slices.SortedFunc(slices.Values(prefixes), bytes.Compare)
 	for len(prefixes) > 0 {
@@ -160,7 +169,7 @@ func scanPrefixes(it Iterator, prefixes [][]byte, found func(prefix, key, val []
 	return prefixes, nil
 }
 
-// prefixEnd is the first key after those that begin with prefix; nil if there is none.
+// prefixEnd returns the first key after all keys with the given prefix, or nil if there is none.
 func prefixEnd(prefix []byte) []byte {
 	for n := len(prefix); n > 0; n-- {
 		if prefix[n-1] != 0xFF {

@@ -12,12 +12,12 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// Remote is a store in another process.
+// Remote is a Store in another process, reached over gRPC.
 type Remote struct{ rpc tikvpb.TikvClient }
 
 var _ Store = Remote{}
 
-// NewRemote calls the store at the other end of conn.
+// NewRemote returns a Remote that sends its requests over conn.
 func NewRemote(conn *grpc.ClientConn) Remote { return Remote{tikvpb.NewTikvClient(conn)} }
 
 // KvGet implements Store.
@@ -61,7 +61,9 @@ func (r Remote) KvBatchRollback(ctx context.Context, req *kvrpcpb.BatchRollbackR
 }
 
 // KvPessimisticLock implements Store.
-func (r Remote) KvPessimisticLock(ctx context.Context, req *kvrpcpb.PessimisticLockRequest) (*kvrpcpb.PessimisticLockResponse, error) {
+func (r Remote) KvPessimisticLock(
+	ctx context.Context, req *kvrpcpb.PessimisticLockRequest,
+) (*kvrpcpb.PessimisticLockResponse, error) {
 	if storage.EarlyLocks(ctx) {
 		ctx = metadata.AppendToOutgoingContext(ctx, storage.EarlyLocksHeader, "1")
 	}
@@ -69,7 +71,9 @@ func (r Remote) KvPessimisticLock(ctx context.Context, req *kvrpcpb.PessimisticL
 }
 
 // KVPessimisticRollback implements Store.
-func (r Remote) KVPessimisticRollback(ctx context.Context, req *kvrpcpb.PessimisticRollbackRequest) (*kvrpcpb.PessimisticRollbackResponse, error) {
+func (r Remote) KVPessimisticRollback(
+	ctx context.Context, req *kvrpcpb.PessimisticRollbackRequest,
+) (*kvrpcpb.PessimisticRollbackResponse, error) {
 	return r.rpc.KVPessimisticRollback(ctx, req)
 }
 
@@ -84,7 +88,9 @@ func (r Remote) KvCheckTxnStatus(ctx context.Context, req *kvrpcpb.CheckTxnStatu
 }
 
 // KvCheckSecondaryLocks implements Store.
-func (r Remote) KvCheckSecondaryLocks(ctx context.Context, req *kvrpcpb.CheckSecondaryLocksRequest) (*kvrpcpb.CheckSecondaryLocksResponse, error) {
+func (r Remote) KvCheckSecondaryLocks(
+	ctx context.Context, req *kvrpcpb.CheckSecondaryLocksRequest,
+) (*kvrpcpb.CheckSecondaryLocksResponse, error) {
 	return r.rpc.KvCheckSecondaryLocks(ctx, req)
 }
 
@@ -103,8 +109,10 @@ func (r Remote) GetStoreSafeTS(ctx context.Context, req *kvrpcpb.StoreSafeTSRequ
 	return r.rpc.GetStoreSafeTS(ctx, req)
 }
 
-// GetLockWaitInfo is for Client.LockWaits.
-func (r Remote) GetLockWaitInfo(ctx context.Context, req *kvrpcpb.GetLockWaitInfoRequest) (*kvrpcpb.GetLockWaitInfoResponse, error) {
+// GetLockWaitInfo returns the store's lock waits. Client.LockWaits uses it.
+func (r Remote) GetLockWaitInfo(
+	ctx context.Context, req *kvrpcpb.GetLockWaitInfoRequest,
+) (*kvrpcpb.GetLockWaitInfoResponse, error) {
 	return r.rpc.GetLockWaitInfo(ctx, req)
 }
 
@@ -114,12 +122,16 @@ func (r Remote) KvDeleteRange(ctx context.Context, req *kvrpcpb.DeleteRangeReque
 }
 
 // KvPrepareFlashbackToVersion implements Store.
-func (r Remote) KvPrepareFlashbackToVersion(ctx context.Context, req *kvrpcpb.PrepareFlashbackToVersionRequest) (*kvrpcpb.PrepareFlashbackToVersionResponse, error) {
+func (r Remote) KvPrepareFlashbackToVersion(
+	ctx context.Context, req *kvrpcpb.PrepareFlashbackToVersionRequest,
+) (*kvrpcpb.PrepareFlashbackToVersionResponse, error) {
 	return r.rpc.KvPrepareFlashbackToVersion(ctx, req)
 }
 
 // KvFlashbackToVersion implements Store.
-func (r Remote) KvFlashbackToVersion(ctx context.Context, req *kvrpcpb.FlashbackToVersionRequest) (*kvrpcpb.FlashbackToVersionResponse, error) {
+func (r Remote) KvFlashbackToVersion(
+	ctx context.Context, req *kvrpcpb.FlashbackToVersionRequest,
+) (*kvrpcpb.FlashbackToVersionResponse, error) {
 	return r.rpc.KvFlashbackToVersion(ctx, req)
 }
 

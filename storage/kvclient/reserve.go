@@ -1,6 +1,6 @@
 package kvclient
 
-// Reserve makes room for so many writes, for callers that know about how many are to come. It does nothing once there are some.
+// Reserve preallocates the transaction's buffer for about the given number of writes. It does nothing once the buffer is in use.
 func (t *Txn) Reserve(writes int) {
 	if b := &t.buf; b.entries == nil && writes > 0 {
 		b.entries, b.undo, b.sorted = make([]entry, 0, writes), make([]int32, 0, writes), make([]int32, 0, writes)

@@ -11,7 +11,8 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// router sends requests to the regions of keys of one form, and tries again what routing errors and back-off can mend.
+// router routes requests to regions, and retries with back-off after region errors and connection failures. A Client has one router
+// per key encoding. It is safe for concurrent use: its fields do not change, and the caches have their own locks.
 type router struct {
 	opts    Options
 	stores  *stores
@@ -19,7 +20,8 @@ type router struct {
 	metrics *metrics
 }
 
-// onRegionError updates the cache after a region error and waits where the error asks for time. The caller locates again.
+// onRegionError updates the region cache after a region error, and backs off if the error calls for it. If it returns nil, the
+// caller locates the region again and retries.
 func (c *router) onRegionError(ctx context.Context, bo *Backoff, r *Region, e *errorpb.Error) error {
 	c.metrics.regionErrors.WithLabelValues(regionErrorName(e)).Inc()
 	cause := fmt.Errorf("region %d: %s", r.Meta.Id, e)
@@ -53,7 +55,7 @@ func (c *router) onRegionError(ctx context.Context, bo *Backoff, r *Region, e *e
 	return bo.wait(ctx, backoffRegion, cause)
 }
 
-// onEpochNotMatch takes over the regions that the store says cover the old range.
+// onEpochNotMatch replaces r in the cache with the regions that the store reports for its range.
 func (c *router) onEpochNotMatch(ctx context.Context, bo *Backoff, r *Region, e *errorpb.EpochNotMatch, cause error) error {
 	c.regions.drop(r)
 	if len(e.CurrentRegions) == 0 {
@@ -65,7 +67,7 @@ func (c *router) onEpochNotMatch(ctx context.Context, bo *Backoff, r *Region, e 
 			c.regions.insert(fresh)
 		}
 	}
-	// A store that answers with the very epoch it refused would spin without a wait.
+	// Always back off: the client would spin if the store reported the same epoch that it has just rejected.
 	return bo.wait(ctx, backoffLeader, cause)
 }
 
@@ -89,8 +91,8 @@ func unavailable(key []byte, err error) error {
 	return err
 }
 
-// send runs one request against the region of key until it gets through: do returns the region error of the response,
-// or the error of the call, which is tried again unless it is permanent.
+// send sends a request to the region of key and retries until it gets through. do returns the response's region error, or the error
+// of the call, which is retried unless it is permanent.
 func (c *router) send(ctx context.Context, bo *Backoff, key []byte, do func(Store, *Region) (*errorpb.Error, error)) error {
 	for {
 		r, err := c.regions.locate(ctx, bo, key)
@@ -103,8 +105,11 @@ func (c *router) send(ctx context.Context, bo *Backoff, key []byte, do func(Stor
 	}
 }
 
-// sendTo tries r once. It returns done if the request got through; not done without an error asks to locate again.
-func (c *router) sendTo(ctx context.Context, bo *Backoff, r *Region, do func(Store, *Region) (*errorpb.Error, error)) (done bool, err error) {
+// sendTo makes one attempt on r. done reports that the request got through. If done is false and err is nil, the caller must locate
+// the region again and retry.
+func (c *router) sendTo(
+	ctx context.Context, bo *Backoff, r *Region, do func(Store, *Region) (*errorpb.Error, error),
+) (done bool, err error) {
 	st, err := c.stores.get(ctx, r.Leader.GetStoreId())
 	if err != nil {
 		return false, c.onStoreError(ctx, bo, r, err)
@@ -121,16 +126,16 @@ func (c *router) sendTo(ctx context.Context, bo *Backoff, r *Region, do func(Sto
 	return true, nil
 }
 
-// permanent marks an error that trying again cannot mend.
+// permanent marks an error that must not be retried.
 type permanent struct{ error }
 
 func (p permanent) Unwrap() error { return p.error }
 
-// Permanent marks an error of a Call that is to be returned as it is.
+// Permanent marks an error of a Call so that it is returned to the caller without a retry.
 func Permanent(err error) error { return permanent{err} }
 
 func isPermanent(err error) bool {
-	_, ok := err.(permanent) //nolint:errorlint // a mark that is wrapped is not meant for this request
+	_, ok := err.(permanent) //nolint:errorlint // a wrapped mark belongs to another request
 	return ok
 }
 
@@ -146,13 +151,13 @@ func (c *router) onStoreError(ctx context.Context, bo *Backoff, r *Region, err e
 	return bo.wait(ctx, backoffStore, err)
 }
 
-// batch is the part of an operation that concerns one region.
+// batch is the keys of an operation that belong to one region.
 type batch struct {
 	region *Region
 	keys   [][]byte
 }
 
-// group cuts ascending keys by region.
+// group splits ascending keys by region.
 func (c *router) group(ctx context.Context, bo *Backoff, keys [][]byte) ([]batch, error) {
 	var out []batch
 	for len(keys) > 0 {
@@ -167,9 +172,11 @@ func (c *router) group(ctx context.Context, bo *Backoff, keys [][]byte) ([]batch
 	return out, nil
 }
 
-// eachRegion cuts ascending keys by region, and further into pieces of at most most keys, and runs do on the pieces
-// concurrently. do deals with region errors itself, by calling eachRegion again for its keys.
-func (c *router) eachRegion(ctx context.Context, bo *Backoff, keys [][]byte, most int, do func(context.Context, *Backoff, batch) error) error {
+// eachRegion splits ascending keys by region and into batches of at most limit keys, and runs do on the batches concurrently. do
+// handles region errors itself, by calling eachRegion again for its keys.
+func (c *router) eachRegion(
+	ctx context.Context, bo *Backoff, keys [][]byte, limit int, do func(context.Context, *Backoff, batch) error,
+) error {
 	if len(keys) == 0 {
 		return nil
 	}
@@ -178,7 +185,7 @@ func (c *router) eachRegion(ctx context.Context, bo *Backoff, keys [][]byte, mos
 		return err
 	}
 	n := first.prefix(keys)
-	if n == len(keys) && n <= most {
+	if n == len(keys) && n <= limit {
 		return do(ctx, bo, batch{first, keys})
 	}
 	groups, err := c.group(ctx, bo, keys[n:])
@@ -189,7 +196,7 @@ func (c *router) eachRegion(ctx context.Context, bo *Backoff, keys [][]byte, mos
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(c.opts.Concurrency)
 	for _, b := range groups {
-		for piece := range slices.Chunk(b.keys, most) {
+		for piece := range slices.Chunk(b.keys, limit) {
 			g.Go(func() error { return do(ctx, bo.Fork(), batch{b.region, piece}) })
 		}
 	}

@@ -101,7 +101,7 @@ func (t *Txn) Get(ctx context.Context, key []byte) ([]byte, error) {
 		}
 		return nil, nil
 	}
-	if val, ok := t.underLock(key); ok {
+	if val, ok := t.cachedLockValue(key); ok {
 		return val, nil
 	}
 	if t.bulk == nil {
@@ -118,7 +118,7 @@ func (t *Txn) BatchGet(ctx context.Context, keys [][]byte) (map[string][]byte, e
 	for _, k := range keys {
 		switch e := t.buf.get(k); {
 		case e == nil:
-			if val, ok := t.underLock(k); !ok {
+			if val, ok := t.cachedLockValue(k); !ok {
 				under = append(under, k)
 			} else if val != nil {
 				own[string(k)] = val
@@ -256,6 +256,6 @@ func (t *Txn) Rollback() {
 	}
 	t.release(t.pess, t.locked())
 	t.pess.stopHeartbeat()
-	t.unguard()
+	t.releaseGuards()
 	t.buf = buffer{}
 }

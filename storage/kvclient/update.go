@@ -5,8 +5,9 @@ import (
 	"errors"
 )
 
-// Update runs f in an optimistic transaction and commits it. If another transaction was faster it runs f again, in a new one, as
-// long as Options.WriteBudget allows: f has no effects but through txn. An error of f, which may be such a conflict, rolls back and is returned.
+// Update runs f in an optimistic transaction and commits it. If f or the commit fails with *WriteConflictError or ErrRolledBack,
+// Update runs f again in a new transaction, for as long as Options.WriteBudget allows. f must therefore have no side effects except
+// through txn. Any other error of f rolls the transaction back and is returned.
 func (c *Client) Update(ctx context.Context, f func(txn *Txn) error) error {
 	for bo := c.newBackoff(c.opts.WriteBudget); ; {
 		err := c.tryUpdate(ctx, f)

@@ -8,20 +8,21 @@ import (
 	"slices"
 )
 
-// Locks are in the memory of stores, and a store that crashes loses them. Commit finds out about keys that others have changed since. It would not
-// where a transaction has locked a key once more, as it does to change a key whose lock it had shared: the new lock is as good as any. So that request
-// accepts what was committed when the shared lock was taken, and nothing newer.
+// Lock upgrades. Stores keep pessimistic locks in memory, so a crash loses them. Commit normally detects that another transaction
+// has changed such a key since. An upgrade from a shared to an exclusive lock would hide that, because the new lock is valid in
+// itself. So the upgrade request uses the timestamp of the shared lock as its for_update_ts, and conflicts with any newer commit.
 
-// noteShared notes when the transaction has got a shared lock.
-func (p *pessimism) noteShared(key []byte) {
+// recordSharedLock records the timestamp as of which the transaction holds a shared lock on key.
+func (p *pessimism) recordSharedLock(key []byte) {
 	if p.shared == nil {
 		p.shared = make(map[string]uint64)
 	}
 	p.shared[string(key)] = max(p.forUpdateTS, p.values[string(key)].ts)
 }
 
-// upgrade makes the transaction's own those of keys that it shares, as far as nothing has been committed to them since. It returns the others, by what
-// was committed when they were locked: others may have shared their locks, and written that down.
+// upgrade converts the transaction's shared locks on keys to exclusive locks, where nothing has been committed since they were
+// taken. It returns the other keys, grouped by the timestamp of their shared lock. Their values need not have changed: the newer
+// commit may be the lock record of another holder.
 func (t *Txn) upgrade(ctx context.Context, keys [][]byte, l *lockCall) (changed map[uint64][][]byte, err error) {
 	bySince := make(map[uint64][][]byte)
 	for _, k := range keys {
@@ -47,8 +48,8 @@ func (t *Txn) upgrade(ctx context.Context, keys [][]byte, l *lockCall) (changed 
 	return changed, nil
 }
 
-// confirmShared fails with ErrRolledBack if the values of keys, which the transaction has to itself by now, are not those of when it got to share
-// their locks: then they were lost.
+// confirmShared returns ErrRolledBack if the value of any key, which is now locked exclusively, differs from its value when the
+// shared lock was taken. That means that the shared lock was lost.
 func (t *Txn) confirmShared(ctx context.Context, bySince map[uint64][][]byte) error {
 	for _, since := range slices.Sorted(maps.Keys(bySince)) {
 		keys := bySince[since]

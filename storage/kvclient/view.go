@@ -1,12 +1,12 @@
 package kvclient
 
-// View is what a transaction reads at a moment: its snapshot, or what has been committed since.
+// View is a saved read state of a transaction: the snapshot that it reads and its for_update_ts.
 type View struct {
 	snap        *Snapshot
 	forUpdateTS uint64
 }
 
-// View gives the present view, for SetView.
+// View returns the transaction's current read state, which SetView restores.
 func (t *Txn) View() View {
 	v := View{snap: t.snap}
 	if t.pess != nil {
@@ -15,8 +15,8 @@ func (t *Txn) View() View {
 	return v
 }
 
-// SetView has a statement go on with what it has read before others ran inside of it. Locks that those have taken may be newer: ReadSnapshot, which
-// ends the statement, has Commit know it.
+// SetView restores a read state, so that a statement continues to read the same data after nested statements have run. These may
+// have taken locks with a newer for_update_ts. ReadSnapshot, which ends the statement, passes that timestamp on to Commit.
 func (t *Txn) SetView(v View) {
 	t.snap = v.snap
 	if p := t.pess; p != nil {
