@@ -11,22 +11,23 @@ import (
 	"time"
 )
 
-// Report is a page about one or two servers, beside each other.
+// Report is an HTML page that shows the benchmark results of one or two servers side by side.
 type Report struct {
 	Time    time.Time
-	Command string // that repeats it
-	Scale   string // of TPC-H
+	Command string // the command line that reproduces the report
+	Scale   string // TPC-H scale factor
 	Servers []*Measured
 }
 
-// Measured is what a server has done. All servers of a report have the same loads, and queries that go by their names.
+// Measured holds the results of one server. All servers of a report have the same workloads in the same order. Their queries are
+// matched by name.
 type Measured struct {
 	Name, Version string
 	Loads         []Series
 	Queries       []QueryResult
 }
 
-// Series is the run of a workload.
+// Series is the result of one workload run.
 type Series struct {
 	Name    string
 	Clients int
@@ -45,26 +46,26 @@ var reportPage = template.Must(template.New("report").Funcs(template.FuncMap{
 	"mean": func(s Series) time.Duration { return time.Duration(s.Latency.Mean()) * time.Microsecond },
 }).Parse(reportText))
 
-// Write writes the page: HTML that needs no other file.
+// Write renders the report as a self-contained HTML page.
 func (r *Report) Write(w io.Writer) error { return reportPage.Execute(w, r) }
 
-// Page coordinates of the charts.
+// Chart dimensions, in SVG coordinates.
 const (
 	chartWidth  = 640
 	chartHeight = 180
 	barWidth    = 420
 )
 
-// chart is a workload with the line of each server.
+// chart is the throughput chart of one workload, with one line for each server.
 type chart struct {
 	Name    string
 	Seconds int
-	Rules   []rule
+	Rules   []gridLine
 	Lines   []line
 }
 
-// rule is a line of the scale.
-type rule struct {
+// gridLine is a horizontal grid line with its axis label.
+type gridLine struct {
 	Y     float64
 	Label string
 }
@@ -76,7 +77,7 @@ type line struct {
 	Points string
 }
 
-// Charts are those of the workloads, with a common scale for all servers.
+// Charts returns one chart for each workload. Within a chart, all servers share the scale.
 func (r *Report) Charts() []chart {
 	var charts []chart
 	for i := range r.Servers[0].Loads {
@@ -90,7 +91,7 @@ func (r *Report) Charts() []chart {
 		top := math.Ceil(most/step) * step
 		height := func(v float64) float64 { return chartHeight * (1 - v/top) }
 		for v := 0.0; v <= top; v += step {
-			c.Rules = append(c.Rules, rule{height(v), thousands(int64(v))})
+			c.Rules = append(c.Rules, gridLine{height(v), thousands(int64(v))})
 		}
 		for n, s := range r.Servers {
 			c.Lines = append(c.Lines, line{n, s, s.Loads[i], points(s.Loads[i].Rates, c.Seconds, height)})
@@ -100,7 +101,7 @@ func (r *Report) Charts() []chart {
 	return charts
 }
 
-// points is a line in SVG's words.
+// points formats values as the points attribute of an SVG polyline. The x axis has n positions.
 func points(values []float64, n int, height func(float64) float64) string {
 	var b strings.Builder
 	for i, v := range values {
@@ -109,7 +110,7 @@ func points(values []float64, n int, height func(float64) float64) string {
 	return b.String()
 }
 
-// niceStep is the next of 1, 2 and 5 with zeros.
+// niceStep rounds least up to 1, 2 or 5 times a power of ten.
 func niceStep(least float64) float64 {
 	power := math.Pow10(int(math.Floor(math.Log10(max(least, 1)))))
 	for _, n := range []float64{1, 2, 5} {
@@ -120,7 +121,7 @@ func niceStep(least float64) float64 {
 	return 10 * power
 }
 
-// queryBars is a query with the bar of each server.
+// queryBars holds the bars of one query, one for each server.
 type queryBars struct {
 	Name string
 	Bars []queryBar
@@ -132,7 +133,7 @@ type queryBar struct {
 	Width float64
 }
 
-// Bars are those of the queries, by the best time of each.
+// Bars returns the bars of all queries. A bar's width is proportional to the query's best time.
 func (r *Report) Bars() []queryBars {
 	longest := time.Duration(1)
 	for _, s := range r.Servers {
@@ -154,7 +155,7 @@ func (r *Report) Bars() []queryBars {
 	return all
 }
 
-// Total is the sum of the best times.
+// Total returns the sum of the best query times.
 func (m *Measured) Total() (sum time.Duration) {
 	for _, q := range m.Queries {
 		sum += q.Best
@@ -162,7 +163,7 @@ func (m *Measured) Total() (sum time.Duration) {
 	return sum
 }
 
-// Stopped counts the queries that took longer than the limit.
+// Stopped returns the number of queries that exceeded the time limit.
 func (m *Measured) Stopped() (n int) {
 	for _, q := range m.Queries {
 		if q.Stopped {
@@ -183,7 +184,7 @@ func milliseconds(d time.Duration) string {
 	}
 }
 
-// thousands writes a number with commas.
+// thousands formats n with commas as thousands separators.
 func thousands(n int64) string {
 	text := fmt.Sprint(n)
 	for at := len(text) - 3; at > 0; at -= 3 {

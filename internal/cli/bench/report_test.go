@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A report shows what each server has measured, on scales that all share, and markup in names as text.
+// A report shows each server's results on a shared scale and escapes markup in names.
 func TestReport(t *testing.T) {
 	server := func(name string, rates []float64, best time.Duration, stopped bool) *Measured {
 		l := newHistogram()
@@ -20,7 +20,8 @@ func TestReport(t *testing.T) {
 		}
 	}
 	r := &Report{Scale: "0.01", Servers: []*Measured{
-		server("<here>", []float64{1000, 1900}, 30*time.Millisecond, false), server("there", []float64{950, 475}, 2*time.Second, true),
+		server("<here>", []float64{1000, 1900}, 30*time.Millisecond, false),
+		server("there", []float64{950, 475}, 2*time.Second, true),
 	}}
 	var page strings.Builder
 	require.NoError(t, r.Write(&page))

@@ -10,7 +10,7 @@ import (
 	pdhttp "github.com/tikv/pd/client/http"
 )
 
-// HotRegions lists the regions with the most requests, first those that are read. Numbers are per second.
+// HotRegions lists the regions with the most requests: read hotspots first, then write hotspots. The numbers are rates per second.
 func (a *Admin) HotRegions(ctx context.Context) (*Table, error) {
 	names, err := a.tableNames(ctx)
 	if err != nil {

@@ -18,7 +18,7 @@ func (a *Admin) Members(ctx context.Context) (*Table, error) {
 	return t, nil
 }
 
-// RemoveMember takes a placement driver out of the cluster. If it led, the others elect another one now.
+// RemoveMember removes a placement driver from the cluster. If it was the leader, the others elect a new one immediately.
 func (a *Admin) RemoveMember(ctx context.Context, addr string) (*Table, error) {
 	if err := a.pd.RemoveMember(ctx, addr); err != nil {
 		return nil, err
@@ -28,7 +28,7 @@ func (a *Admin) RemoveMember(ctx context.Context, addr string) (*Table, error) {
 	return t, nil
 }
 
-// hostOf is the host and port of the first URL.
+// hostOf returns the host and port of the first URL.
 func hostOf(urls []string) string {
 	if len(urls) == 0 {
 		return ""

@@ -11,25 +11,27 @@ import (
 )
 
 const (
-	// recoveryBarrier keeps garbage collection from the last moment of which everything is there, for as long as recoveryKept.
-	recoveryBarrier = "recovery"
-	recoveryKept    = 24 * time.Hour
-	recoveryPoll    = 500 * time.Millisecond
+	// recoveryBarrier names the GC barrier that keeps the last complete timestamp (Recovery.Complete) readable for
+	// recoveryBarrierTTL.
+	recoveryBarrier      = "recovery"
+	recoveryBarrierTTL   = 24 * time.Hour
+	recoveryPollInterval = 500 * time.Millisecond
 )
 
-// Recovery is what is known while regions are brought back that have lost most of their replicas.
+// Recovery is the progress of an unsafe recovery, which restores regions that have lost a majority of their replicas.
 type Recovery struct {
-	// Complete is the timestamp up to which nothing is missing, where replicas are left. 0: the stores do not know.
+	// Complete is the timestamp up to which no commit is missing in regions that have a surviving replica. It is 0 if unknown.
 	Complete uint64
 	Regions  int
-	// Missing are stores that do not report, and may have some of the regions.
+	// Missing lists the stores that have not reported and may hold replicas of the affected regions.
 	Missing []uint64
 }
 
-// RecoverStores gives up stores that are lost for good, has the others go on without them, and returns when all regions are back. progress
-// hears first what is lost, and then what is waited for, as it changes. The table has the regions that had lost a majority.
+// RecoverStores runs an unsafe recovery: it declares the given stores permanently lost and makes the other stores continue without
+// them. It returns when all regions are available again. progress is called once at the start, and again whenever Recovery.Missing
+// changes. The returned table lists the regions that had lost their quorum.
 func (a *Admin) RecoverStores(ctx context.Context, ids []uint64, progress func(Recovery)) (*Table, error) {
-	complete, err := a.completeUntil(ctx, ids)
+	complete, err := a.minSafeTS(ctx, ids)
 	if err != nil {
 		return nil, err
 	}
@@ -38,12 +40,13 @@ func (a *Admin) RecoverStores(ctx context.Context, ids []uint64, progress func(R
 		return nil, err
 	}
 	if complete > 0 {
-		if err := a.pd.SetGCBarrier(ctx, recoveryBarrier, complete, recoveryKept); err != nil { // it may be behind the safe point
+		// it may be older than the GC safe point
+		if err := a.pd.SetGCBarrier(ctx, recoveryBarrier, complete, recoveryBarrierTTL); err != nil {
 			complete = 0
 		}
 	}
-	told := Recovery{Complete: complete, Regions: len(lost)}
-	progress(told)
+	reported := Recovery{Complete: complete, Regions: len(lost)}
+	progress(reported)
 	for {
 		done, missing, err := a.pd.RescueStatus(ctx)
 		if err != nil {
@@ -52,20 +55,21 @@ func (a *Admin) RecoverStores(ctx context.Context, ids []uint64, progress func(R
 		if done {
 			return a.lostTable(ctx, lost)
 		}
-		if !slices.Equal(missing, told.Missing) {
-			told.Missing = missing
-			progress(told)
+		if !slices.Equal(missing, reported.Missing) {
+			reported.Missing = missing
+			progress(reported)
 		}
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
-		case <-time.After(recoveryPoll):
+		case <-time.After(recoveryPollInterval):
 		}
 	}
 }
 
-// completeUntil is the timestamp up to which the stores that are left have all that was committed in their regions; 0: one does not know.
-func (a *Admin) completeUntil(ctx context.Context, lost []uint64) (complete uint64, err error) {
+// minSafeTS returns the lowest safe timestamp of the surviving stores. Up to it, they have every commit of their regions. It
+// returns 0 if a store does not know its safe timestamp.
+func (a *Admin) minSafeTS(ctx context.Context, lost []uint64) (complete uint64, err error) {
 	stores, err := a.pd.StoreInfos(ctx)
 	if err != nil {
 		return 0, err
@@ -89,11 +93,11 @@ func (a *Admin) completeUntil(ctx context.Context, lost []uint64) (complete uint
 	return complete, nil
 }
 
-// lostTable lists regions with the tables at their bounds, and what was left of them.
+// lostTable lists the lost regions with the tables at their boundaries, and whether a replica survived.
 func (a *Admin) lostTable(ctx context.Context, lost []pdhttp.RegionInfo) (*Table, error) {
 	names, err := a.tableNames(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("the regions are back, but their tables cannot be named: %w", err)
+		return nil, fmt.Errorf("regions recovered, but reading table names failed: %w", err)
 	}
 	t := &Table{Columns: []string{"region", "from", "to", "data"}}
 	for _, r := range lost {
@@ -105,7 +109,7 @@ func (a *Admin) lostTable(ctx context.Context, lost []pdhttp.RegionInfo) (*Table
 		for _, text := range []string{r.StartKey, r.EndKey} {
 			encoded, err := hex.DecodeString(text)
 			if err != nil {
-				return nil, fmt.Errorf("bound of region %d: %w", r.ID, err)
+				return nil, fmt.Errorf("boundary key of region %d: %w", r.ID, err)
 			}
 			bounds = append(bounds, names.place(decodedBound(encoded)))
 		}

@@ -10,7 +10,7 @@ import (
 	pdhttp "github.com/tikv/pd/client/http"
 )
 
-// Stores lists the stores with their state and the regions that they hold and lead.
+// Stores lists the stores with their state and their region and leader counts.
 func (a *Admin) Stores(ctx context.Context) (*Table, error) {
 	stores, err := a.pd.StoreInfos(ctx)
 	if err != nil {
@@ -18,7 +18,8 @@ func (a *Admin) Stores(ctx context.Context) (*Table, error) {
 	}
 	t := &Table{Columns: []string{"id", "address", "status_address", "state", "version", "regions", "leaders", "labels"}}
 	for _, s := range stores {
-		t.add(uint64(s.Store.ID), s.Store.Address, s.Store.StatusAddress, s.Store.StateName, s.Store.Version, int(s.Status.RegionCount), int(s.Status.LeaderCount), labelText(s.Store.Labels))
+		t.add(uint64(s.Store.ID), s.Store.Address, s.Store.StatusAddress, s.Store.StateName, s.Store.Version,
+			int(s.Status.RegionCount), int(s.Status.LeaderCount), labelText(s.Store.Labels))
 	}
 	return t, nil
 }
@@ -32,7 +33,7 @@ func labelText(labels []pdhttp.StoreLabel) string {
 	return strings.Join(out, ",")
 }
 
-// LabelStore changes labels of a store. Those with an empty value are removed.
+// LabelStore sets labels of a store. An empty value removes the label.
 func (a *Admin) LabelStore(ctx context.Context, id uint64, labels map[string]string) (*Table, error) {
 	if err := a.pd.LabelStore(ctx, id, labels); err != nil {
 		return nil, err
@@ -40,35 +41,35 @@ func (a *Admin) LabelStore(ctx context.Context, id uint64, labels map[string]str
 	return a.Stores(ctx)
 }
 
-// Removal is how far a store is on its way out.
+// Removal is the progress of a store's removal.
 type Removal struct {
-	Regions, Leaders int // that it still has
-	// Stuck is the number of its regions that no store leads: a majority of their replicas is down.
+	Regions, Leaders int // remaining on the store
+	// Stuck is the number of the store's regions that have no leader because a majority of their replicas is down.
 	Stuck int
 }
 
 const (
-	// removalPoll is how often RemoveStore looks.
-	removalPoll = time.Second
-	// removalPatience is how many times it sees no change before it looks for the reason.
-	removalPatience = 10
+	// removalPollInterval is how often RemoveStore checks the progress.
+	removalPollInterval = time.Second
+	// removalStallPolls is the number of polls without progress after which RemoveStore checks for leaderless regions.
+	removalStallPolls = 10
 )
 
-// RemoveStore has a store leave the cluster, and returns when it is out. progress hears how far it is whenever that has changed. The store
-// goes on leaving if ctx is done before.
+// RemoveStore decommissions a store and returns when it has left the cluster. progress is called whenever the progress changes. The
+// removal continues if ctx is cancelled.
 func (a *Admin) RemoveStore(ctx context.Context, id uint64, progress func(Removal)) (*Table, error) {
 	if err := a.pd.RemoveStore(ctx, id); err != nil {
 		return nil, err
 	}
-	told := Removal{Regions: -1}
+	reported := Removal{Regions: -1}
 	for idle := 0; ; idle++ {
-		left, out, err := a.removal(ctx, id)
-		if left.Regions != told.Regions {
+		left, out, err := a.removalProgress(ctx, id)
+		if left.Regions != reported.Regions {
 			idle = 0
-		} else if err == nil && !out && idle%removalPatience == removalPatience-1 {
+		} else if err == nil && !out && idle%removalStallPolls == removalStallPolls-1 {
 			left.Stuck, err = a.pd.LeaderlessRegions(ctx, id)
 		} else {
-			left.Stuck = told.Stuck
+			left.Stuck = reported.Stuck
 		}
 		switch {
 		case err != nil:
@@ -77,20 +78,20 @@ func (a *Admin) RemoveStore(ctx context.Context, id uint64, progress func(Remova
 			t := &Table{Columns: []string{"removed"}}
 			t.add(id)
 			return t, nil
-		case left != told:
+		case left != reported:
 			progress(left)
-			told = left
+			reported = left
 		}
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
-		case <-time.After(removalPoll):
+		case <-time.After(removalPollInterval):
 		}
 	}
 }
 
-// removal looks how far a store is on its way out.
-func (a *Admin) removal(ctx context.Context, id uint64) (left Removal, out bool, err error) {
+// removalProgress returns what remains on a store that is being removed, and whether the removal has finished.
+func (a *Admin) removalProgress(ctx context.Context, id uint64) (left Removal, out bool, err error) {
 	stores, err := a.pd.StoreInfos(ctx)
 	if err != nil {
 		return left, false, err
@@ -100,13 +101,13 @@ func (a *Admin) removal(ctx context.Context, id uint64) (left Removal, out bool,
 		return left, true, nil
 	}
 	if stores[i].Store.StateName == "Up" {
-		return left, false, fmt.Errorf("store %d stays: its removal has been cancelled", id)
+		return left, false, fmt.Errorf("removal of store %d has been cancelled", id)
 	}
 	left.Regions, left.Leaders = int(stores[i].Status.RegionCount), int(stores[i].Status.LeaderCount)
 	return left, false, nil
 }
 
-// KeepStore takes RemoveStore back.
+// KeepStore cancels the removal of a store.
 func (a *Admin) KeepStore(ctx context.Context, id uint64) (*Table, error) {
 	if err := a.pd.KeepStore(ctx, id); err != nil {
 		return nil, err

@@ -15,32 +15,33 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Options say how databases are copied.
+// Options configures Copy, CatchUp, Verify and Switch.
 type Options struct {
 	Source *Source
-	// Server is a gateway of the cluster, without a database.
+	// Server is a gateway of the target cluster. It must not name a default database.
 	Server *mysql.Config
-	// Connections is how many tables are copied at a time.
+	// Connections is the number of tables that are copied concurrently.
 	Connections int
-	// Users: accounts and their privileges are copied, too.
+	// Users also copies accounts and their privileges.
 	Users bool
-	// Follow has the cluster follow the source's log afterwards.
+	// Follow makes the cluster replicate from the source's binary log after the copy.
 	Follow bool
-	// Progress is told how many bytes of how many have been copied. It is called by several goroutines.
+	// Progress receives the bytes copied so far and the estimated total. It is called concurrently.
 	Progress func(done, total int64)
 }
 
-// Result is what a copy has brought.
+// Result summarizes a copy.
 type Result struct {
 	Databases []string
 	Tables    int
 	Rows      int64
-	// Problems are what could not be copied beside the tables, such as a view or an account, and why.
+	// Problems lists the objects other than tables, such as views and accounts, that could not be copied, each with the reason.
 	Problems []string
 	Channel  string
 }
 
-// copier is one copy under way.
+// copier is the state of one Copy call, whose goroutine owns it. The workers of copyRows update only the atomic counters; the other
+// fields do not change while they run.
 type copier struct {
 	Options
 	from, to *sql.DB
@@ -51,7 +52,7 @@ type copier struct {
 	rows        atomic.Int64
 }
 
-// Copy copies databases that the cluster does not have.
+// Copy copies databases from the source to the cluster. It fails if one of them already has tables in the cluster.
 func Copy(ctx context.Context, o Options) (*Result, error) {
 	c := &copier{Options: o}
 	var err error
@@ -73,7 +74,7 @@ func Copy(ctx context.Context, o Options) (*Result, error) {
 	return &c.result, nil
 }
 
-// plan finds out what there is to copy, and whether it can be.
+// plan lists the tables to copy and checks the preconditions of the copy.
 func (c *copier) plan(ctx context.Context) (err error) {
 	if err := c.to.PingContext(ctx); err != nil {
 		return err
@@ -82,12 +83,13 @@ func (c *copier) plan(ctx context.Context) (err error) {
 		return fmt.Errorf("source: %w", err)
 	}
 	if c.Follow {
-		if err := checkLog(ctx, c.from); err != nil {
+		if err := checkBinlogFormat(ctx, c.from); err != nil {
 			return err
 		}
 	}
 	for _, db := range c.result.Databases {
-		have, err := texts(ctx, c.to, "SELECT table_name FROM information_schema.tables WHERE table_schema = "+quoteText(db)+" LIMIT 1")
+		have, err := queryStrings(ctx, c.to,
+			"SELECT table_name FROM information_schema.tables WHERE table_schema = "+quoteText(db)+" LIMIT 1")
 		if err != nil {
 			return err
 		}
@@ -103,13 +105,14 @@ func (c *copier) plan(ctx context.Context) (err error) {
 		}
 		c.tables = append(c.tables, list...)
 	}
-	slices.SortStableFunc(c.tables, func(a, b *table) int { return cmp.Compare(b.bytes, a.bytes) }) // the longest first
+	slices.SortStableFunc(c.tables, func(a, b *table) int { return cmp.Compare(b.bytes, a.bytes) }) // largest first
 	return nil
 }
 
-// run copies definitions, rows and programs, in this order: indexes and keys are there before the rows, triggers come after them.
+// run copies table definitions, then rows, then stored programs. Indexes and keys therefore exist before the rows are loaded, and
+// triggers do not fire on them.
 func (c *copier) run(ctx context.Context) error {
-	target, err := c.target(ctx)
+	target, err := c.targetConn(ctx)
 	if err != nil {
 		return err
 	}
@@ -120,7 +123,7 @@ func (c *copier) run(ctx context.Context) error {
 	}
 	defer snap.close()
 	d := definitions{copier: c, from: snap.conns[0], to: target}
-	if err := d.tables(ctx); err != nil {
+	if err := d.createTables(ctx); err != nil {
 		return err
 	}
 	if err := c.copyRows(ctx, snap.conns); err != nil {
@@ -128,28 +131,29 @@ func (c *copier) run(ctx context.Context) error {
 	}
 	var grants []*program
 	if c.Users {
-		if grants, err = d.users(ctx); err != nil {
+		if grants, err = d.copyUsers(ctx); err != nil {
 			return err
 		}
 	}
-	if err := d.programs(ctx); err != nil {
+	if err := d.copyPrograms(ctx); err != nil {
 		return err
 	}
-	if err := d.grant(ctx, grants); err != nil {
+	if err := d.applyGrants(ctx, grants); err != nil {
 		return err
 	}
 	if c.Follow {
-		return c.follow(ctx, target, snap.at)
+		return c.startReplication(ctx, target, snap.at)
 	}
 	return nil
 }
 
-// targetSettings have values be taken as the source has them, or refused.
+// targetSettings make the cluster either store a value exactly as the source has it or reject it.
 var targetSettings = []string{
-	"SET time_zone = '+00:00'", "SET foreign_key_checks = 0", "SET sql_mode = 'STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES'",
+	"SET time_zone = '+00:00'", "SET foreign_key_checks = 0",
+	"SET sql_mode = 'STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES'",
 }
 
-func (c *copier) target(ctx context.Context) (*sql.Conn, error) {
+func (c *copier) targetConn(ctx context.Context) (*sql.Conn, error) {
 	conn, err := c.to.Conn(ctx)
 	if err != nil {
 		return nil, err
@@ -160,7 +164,7 @@ func (c *copier) target(ctx context.Context) (*sql.Conn, error) {
 	return conn, nil
 }
 
-// copyRows copies the rows of all tables, as many tables at a time as there are connections.
+// copyRows copies the rows of all tables, with one worker for each connection.
 func (c *copier) copyRows(ctx context.Context, conns []*sql.Conn) error {
 	todo := make(chan *table, len(c.tables))
 	for _, t := range c.tables {
@@ -170,7 +174,7 @@ func (c *copier) copyRows(ctx context.Context, conns []*sql.Conn) error {
 	g, ctx := errgroup.WithContext(ctx)
 	for _, from := range conns {
 		g.Go(func() error {
-			to, err := c.target(ctx)
+			to, err := c.targetConn(ctx)
 			if err != nil {
 				return err
 			}
@@ -186,7 +190,7 @@ func (c *copier) copyRows(ctx context.Context, conns []*sql.Conn) error {
 	return g.Wait()
 }
 
-// copyTable sends the rows of a table through a pipe.
+// copyTable streams the rows of a table through a pipe into LOAD DATA.
 func (c *copier) copyTable(ctx context.Context, from, to *sql.Conn, t *table) error {
 	name := "copy-" + t.db + "." + t.name
 	in, out := io.Pipe()
@@ -194,34 +198,34 @@ func (c *copier) copyTable(ctx context.Context, from, to *sql.Conn, t *table) er
 	defer mysql.DeregisterReaderHandler(name)
 	written := make(chan error, 1)
 	go func() {
-		err := c.write(ctx, from, t, out)
-		out.CloseWithError(err) // nil is the end of the file
+		err := c.writeRows(ctx, from, t, out)
+		out.CloseWithError(err) // a nil error signals EOF
 		written <- err
 	}()
-	err := exec(ctx, to, t.load(name))
-	in.CloseWithError(errors.Join(err, io.ErrClosedPipe)) // the writer may still be at work if the cluster has refused the rows
+	err := exec(ctx, to, t.loadStatement(name))
+	in.CloseWithError(errors.Join(err, io.ErrClosedPipe)) // unblocks the writer if the cluster rejected the rows
 	if werr := <-written; werr != nil && !errors.Is(werr, io.ErrClosedPipe) {
 		return werr
 	}
 	if err != nil {
 		return err
 	}
-	warning, err := oneRow(ctx, to, "SHOW WARNINGS")
+	warning, err := queryRow(ctx, to, "SHOW WARNINGS")
 	if err == nil && warning["Message"] != "" {
-		err = fmt.Errorf("the cluster has taken the rows with changes: %s (%s)", warning["Message"], warning["Code"])
+		err = fmt.Errorf("the cluster changed values while loading the rows: %s (%s)", warning["Message"], warning["Code"])
 	}
 	return err
 }
 
-// write writes the rows of a table as a file for LOAD DATA.
-func (c *copier) write(ctx context.Context, from *sql.Conn, t *table, to io.Writer) error {
-	rows, err := from.QueryContext(ctx, t.query())
+// writeRows writes the rows of a table in the input format of LOAD DATA.
+func (c *copier) writeRows(ctx context.Context, from *sql.Conn, t *table, to io.Writer) error {
+	rows, err := from.QueryContext(ctx, t.selectStatement())
 	if err != nil {
 		return fmt.Errorf("source: %w", err)
 	}
 	defer rows.Close()
 	w := bufio.NewWriterSize(to, 256<<10)
-	row, into := make([]sql.RawBytes, len(t.stored())), make([]any, len(t.stored()))
+	row, into := make([]sql.RawBytes, len(t.storedColumns())), make([]any, len(t.storedColumns()))
 	for i := range row {
 		into[i] = &row[i]
 	}
@@ -236,7 +240,7 @@ func (c *copier) write(ctx context.Context, from *sql.Conn, t *table, to io.Writ
 		}
 		c.rows.Add(1)
 		if n += int64(len(buf)); n > 1<<20 {
-			c.report(n)
+			c.reportProgress(n)
 			n = 0
 		}
 	}
@@ -246,7 +250,7 @@ func (c *copier) write(ctx context.Context, from *sql.Conn, t *table, to io.Writ
 	return w.Flush()
 }
 
-func (c *copier) report(n int64) {
+func (c *copier) reportProgress(n int64) {
 	done := c.done.Add(n)
 	if c.Progress != nil {
 		c.Progress(done, c.total.Load())

@@ -1,6 +1,6 @@
-// Package mysqlimport moves databases of a running MySQL or MariaDB server to a cluster.
+// Package mysqlimport migrates databases from a running MySQL or MariaDB server to a cluster.
 //
-// Copy reads definitions and rows at one point in time, over several connections that share a snapshot, and then has the cluster follow the source's
-// binary log from there (package replica). Verify compares both sides while the source is in use, and Switch makes the cluster the one that is
-// written to.
+// Copy reads definitions and rows from a consistent snapshot that several connections share. It then makes the cluster replicate
+// the source's binary log from the snapshot's position (package replica). Verify compares both sides while the source is in use.
+// Switch performs the cutover, after which clients write to the cluster.
 package mysqlimport

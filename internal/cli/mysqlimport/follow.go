@@ -13,7 +13,7 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// ChannelOf is the name of the channel that follows the source of some databases.
+// ChannelOf returns the name of the replication channel for the given databases.
 func ChannelOf(databases []string) string {
 	name := []rune(strings.ToLower(strings.Join(databases, "_")))
 	return string(name[:min(len(name), channelNameMax)])
@@ -21,15 +21,16 @@ func ChannelOf(databases []string) string {
 
 const channelNameMax = 64
 
-// follow has the cluster go on from the state that was copied.
-func (c *copier) follow(ctx context.Context, to *sql.Conn, at Position) error {
+// startReplication makes the cluster replicate from the source, starting at the position of the copied snapshot.
+func (c *copier) startReplication(ctx context.Context, to *sql.Conn, at Position) error {
 	c.result.Channel = ChannelOf(c.result.Databases)
 	host, port, err := net.SplitHostPort(c.Source.Server.Addr)
 	if err != nil {
 		return err
 	}
 	options := []string{
-		"SOURCE_HOST = " + quoteText(host), "SOURCE_PORT = " + port, "SOURCE_USER = " + quoteText(c.Source.Server.User), "SOURCE_PASSWORD = " + quoteText(c.Source.Server.Passwd),
+		"SOURCE_HOST = " + quoteText(host), "SOURCE_PORT = " + port,
+		"SOURCE_USER = " + quoteText(c.Source.Server.User), "SOURCE_PASSWORD = " + quoteText(c.Source.Server.Passwd),
 		"SOURCE_CONNECT_RETRY = 5", "SOURCE_HEARTBEAT_PERIOD = 2",
 	}
 	switch c.Source.Server.TLSConfig {
@@ -52,19 +53,19 @@ func (c *copier) follow(ctx context.Context, to *sql.Conn, at Position) error {
 		"CHANGE REPLICATION FILTER REPLICATE_DO_DB = ("+strings.Join(replicated, ", ")+")"+channel, "START REPLICA"+channel)
 }
 
-// Lag is how far the cluster is behind its source.
+// Lag is the replication lag of the cluster.
 type Lag struct {
 	Behind time.Duration
-	// Reached: everything up to the position that was asked about is applied.
+	// Reached reports whether the cluster has applied everything up to the requested position.
 	Reached bool
 }
 
-// errNotFollowing says that there is no channel.
+// errNotFollowing means that the replication channel does not exist.
 var errNotFollowing = errors.New("the cluster does not follow this source")
 
-// lagBehind asks how far a channel is.
-func lagBehind(ctx context.Context, from, to querier, channel string, at Position) (lag Lag, err error) {
-	row, err := oneRow(ctx, to, "SHOW REPLICA STATUS FOR CHANNEL "+quoteText(channel))
+// replicationLag returns the lag of a channel and whether it has reached position at. It fails if replication has stopped.
+func replicationLag(ctx context.Context, from, to querier, channel string, at Position) (lag Lag, err error) {
+	row, err := queryRow(ctx, to, "SHOW REPLICA STATUS FOR CHANNEL "+quoteText(channel))
 	if err != nil {
 		return lag, err
 	}
@@ -78,10 +79,10 @@ func lagBehind(ctx context.Context, from, to querier, channel string, at Positio
 	case row["Replica_IO_Running"] == "No":
 		return lag, errors.New("replication is stopped: START REPLICA FOR CHANNEL " + quoteText(channel))
 	}
-	seconds, _ := strconv.Atoi(row["Seconds_Behind_Source"]) // NULL until it is connected
+	seconds, _ := strconv.Atoi(row["Seconds_Behind_Source"]) // NULL until the channel has connected
 	lag.Behind = time.Duration(seconds) * time.Second
 	if at.GTIDs != "" {
-		subset, err := texts(ctx, from, "SELECT GTID_SUBSET("+quoteText(at.GTIDs)+", "+quoteText(row["Executed_Gtid_Set"])+")")
+		subset, err := queryStrings(ctx, from, "SELECT GTID_SUBSET("+quoteText(at.GTIDs)+", "+quoteText(row["Executed_Gtid_Set"])+")")
 		lag.Reached = len(subset) > 0 && subset[0] == "1"
 		return lag, err
 	}
@@ -91,20 +92,21 @@ func lagBehind(ctx context.Context, from, to querier, channel string, at Positio
 	return lag, err
 }
 
-// pollEvery is how often the state of a channel is asked for.
-const pollEvery = 200 * time.Millisecond
+// pollInterval is how often the status of a channel is queried.
+const pollInterval = 200 * time.Millisecond
 
-// awaitPosition returns when a channel has applied everything up to a position.
-func awaitPosition(ctx context.Context, from, to querier, channel string, at Position, tell func(Lag)) error {
+// awaitPosition waits until a channel has applied everything up to position at. progress, if not nil, receives the lag after each
+// poll.
+func awaitPosition(ctx context.Context, from, to querier, channel string, at Position, progress func(Lag)) error {
 	for {
-		lag, err := lagBehind(ctx, from, to, channel, at)
+		lag, err := replicationLag(ctx, from, to, channel, at)
 		if err != nil || lag.Reached {
 			return err
 		}
-		if tell != nil {
-			tell(lag)
+		if progress != nil {
+			progress(lag)
 		}
-		timer := time.NewTimer(pollEvery)
+		timer := time.NewTimer(pollInterval)
 		select {
 		case <-timer.C:
 		case <-ctx.Done():
@@ -114,8 +116,8 @@ func awaitPosition(ctx context.Context, from, to querier, channel string, at Pos
 	}
 }
 
-// CatchUp returns when the cluster has what the source had when it was called.
-func CatchUp(ctx context.Context, o Options, channel string, tell func(Lag)) error {
+// CatchUp waits until the cluster has applied everything that the source had committed at the time of the call.
+func CatchUp(ctx context.Context, o Options, channel string, progress func(Lag)) error {
 	from, to, err := o.open()
 	if err != nil {
 		return err
@@ -131,10 +133,10 @@ func CatchUp(ctx context.Context, o Options, channel string, tell func(Lag)) err
 	if err != nil {
 		return err
 	}
-	return awaitPosition(ctx, conn, to, channel, at, tell)
+	return awaitPosition(ctx, conn, to, channel, at, progress)
 }
 
-// open connects to both sides.
+// open connects to the source and to the cluster.
 func (o *Options) open() (from, to *sql.DB, err error) {
 	if from, err = open(o.Source.Server); err != nil {
 		return nil, nil, err

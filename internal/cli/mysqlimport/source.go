@@ -13,18 +13,18 @@ import (
 	"github.com/go-sql-driver/mysql"
 )
 
-// Source is a running server, and what of it is moved.
+// Source is a running server and the databases to migrate from it.
 type Source struct {
 	Server *mysql.Config
-	// Databases are those that are moved; empty: all but the server's own.
+	// Databases lists the databases to migrate. Empty means all except the system databases.
 	Databases []string
 }
 
-// ParseURL reads an address as in mysql://user:password@host:3306/shop. Several databases have commas between them.
+// ParseURL parses an address such as mysql://user:password@host:3306/shop. Several databases are separated by commas.
 func ParseURL(text string) (*Source, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.Scheme != "mysql" && u.Scheme != "mariadb" {
-		return nil, errors.New("want an address such as mysql://user@host/shop") // the error of Parse has the password
+		return nil, errors.New("want an address such as mysql://user@host/shop") // url.Parse's error would reveal the password
 	}
 	s := &Source{Server: mysql.NewConfig()}
 	s.Server.Net, s.Server.Addr = "tcp", u.Host
@@ -33,7 +33,7 @@ func ParseURL(text string) (*Source, error) {
 	}
 	s.Server.User = u.User.Username()
 	s.Server.Passwd, _ = u.User.Password()
-	s.Server.Logger = &mysql.NopLogger{} // errors are returned
+	s.Server.Logger = &mysql.NopLogger{} // errors are returned, not logged
 	switch u.Query().Get("ssl-mode") {
 	case "", "PREFERRED", "preferred":
 		s.Server.TLSConfig = "preferred"
@@ -51,8 +51,10 @@ func ParseURL(text string) (*Source, error) {
 	return s, nil
 }
 
-// sourceSettings are for connections that read rows: values come as they are, and times in UTC.
-var sourceSettings = []string{"SET time_zone = '+00:00'", "SET sql_mode = ''", "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"}
+// sourceSettings configure the connections that read rows: values are returned unchanged, and times in UTC.
+var sourceSettings = []string{
+	"SET time_zone = '+00:00'", "SET sql_mode = ''", "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ",
+}
 
 func open(server *mysql.Config) (*sql.DB, error) {
 	connector, err := mysql.NewConnector(server)
@@ -62,15 +64,15 @@ func open(server *mysql.Config) (*sql.DB, error) {
 	return sql.OpenDB(connector), nil
 }
 
-// Position is a place in a source's log.
+// Position is a position in the source's binary log.
 type Position struct {
 	File string
 	Pos  uint64
-	// GTIDs are those of MySQL, if the source has them.
+	// GTIDs is the executed GTID set. It is empty unless the source is MySQL with GTIDs enabled.
 	GTIDs string
 }
 
-// snapshot are connections that see one state of the source, the one at a position.
+// snapshot is a set of connections whose transactions all see the source as of one log position.
 type snapshot struct {
 	conns []*sql.Conn
 	at    Position
@@ -82,7 +84,8 @@ func (s *snapshot) close() {
 	}
 }
 
-// takeSnapshot keeps others from writing for as long as it takes to begin a transaction on each connection; then calls do, if there is one.
+// takeSnapshot blocks writes at the source while it begins a transaction on each of n connections. before, if not nil, is called
+// with the log position while writes are blocked and before the transactions begin.
 func takeSnapshot(ctx context.Context, db *sql.DB, tables []*table, n int, before func(Position) error) (s *snapshot, err error) {
 	lock, err := db.Conn(ctx)
 	if err != nil {
@@ -124,7 +127,7 @@ func takeSnapshot(ctx context.Context, db *sql.DB, tables []*table, n int, befor
 	return s, exec(ctx, lock, "UNLOCK TABLES")
 }
 
-// lockSource stops writes. Who may not lock all tables of the server locks those that are read.
+// lockSource blocks writes. If the user lacks the privilege for a global read lock, it locks only the given tables.
 func lockSource(ctx context.Context, c *sql.Conn, tables []*table) error {
 	err := exec(ctx, c, "FLUSH TABLES WITH READ LOCK")
 	if !isCode(err, codeAccessDenied, codeSpecificAccessDenied) {
@@ -135,46 +138,46 @@ func lockSource(ctx context.Context, c *sql.Conn, tables []*table) error {
 		names = append(names, t.quoted()+" READ")
 	}
 	if lerr := exec(ctx, c, "LOCK TABLES "+strings.Join(names, ", ")); lerr != nil {
-		return fmt.Errorf("one state of all tables can only be read with the privilege RELOAD or LOCK TABLES: %w", errors.Join(err, lerr))
+		return fmt.Errorf("a consistent snapshot requires the RELOAD or LOCK TABLES privilege: %w", errors.Join(err, lerr))
 	}
 	return nil
 }
 
-// position is how far the source's log goes.
+// position returns the current end of the source's binary log.
 func position(ctx context.Context, c *sql.Conn) (Position, error) {
-	row, err := oneRow(ctx, c, "SHOW BINARY LOG STATUS")
+	row, err := queryRow(ctx, c, "SHOW BINARY LOG STATUS")
 	if isCode(err, codeParse) {
-		row, err = oneRow(ctx, c, "SHOW MASTER STATUS")
+		row, err = queryRow(ctx, c, "SHOW MASTER STATUS")
 	}
 	if err != nil {
 		return Position{}, err
 	}
 	if row["File"] == "" {
-		return Position{}, errors.New("the source has no binary log: start it with --log-bin, or copy without following by --once")
+		return Position{}, errors.New("the source has no binary log: start it with --log-bin, or use --once to skip replication")
 	}
 	p := Position{File: row["File"], GTIDs: strings.Join(strings.Fields(row["Executed_Gtid_Set"]), "")}
 	_, err = fmt.Sscan(row["Position"], &p.Pos)
 	return p, err
 }
 
-// checkLog refuses a source whose log cannot be followed.
-func checkLog(ctx context.Context, db *sql.DB) error {
+// checkBinlogFormat returns an error unless the source uses row-based logging.
+func checkBinlogFormat(ctx context.Context, db *sql.DB) error {
 	var format string
 	if err := db.QueryRowContext(ctx, "SELECT @@global.binlog_format").Scan(&format); err != nil {
 		return err
 	}
 	if format != "ROW" {
-		return fmt.Errorf("the source's binlog_format is %s: SET GLOBAL binlog_format = ROW, and have its clients connect anew", format)
+		return fmt.Errorf("the source's binlog_format is %s: SET GLOBAL binlog_format = ROW, then reconnect its clients", format)
 	}
 	return nil
 }
 
-// systemDatabases are the server's own.
+// systemDatabases are not migrated by default.
 var systemDatabases = []string{"mysql", "sys", "information_schema", "performance_schema"}
 
-// databases lists those that are moved.
+// databases returns the names of the databases to migrate.
 func (s *Source) databases(ctx context.Context, db *sql.DB) ([]string, error) {
-	all, err := texts(ctx, db, "SELECT schema_name FROM information_schema.schemata ORDER BY schema_name")
+	all, err := queryStrings(ctx, db, "SELECT schema_name FROM information_schema.schemata ORDER BY schema_name")
 	if err != nil {
 		return nil, err
 	}
@@ -189,7 +192,7 @@ func (s *Source) databases(ctx context.Context, db *sql.DB) ([]string, error) {
 	return s.Databases, nil
 }
 
-// querier is a connection or a pool of them.
+// querier is a connection or a connection pool.
 type querier interface {
 	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
 }
@@ -203,8 +206,8 @@ func exec(ctx context.Context, c *sql.Conn, statements ...string) error {
 	return nil
 }
 
-// texts reads the first column of a query.
-func texts(ctx context.Context, q querier, query string, args ...any) (out []string, err error) {
+// queryStrings returns the first column of a query's result.
+func queryStrings(ctx context.Context, q querier, query string, args ...any) (out []string, err error) {
 	rows, err := q.QueryContext(ctx, query, args...)
 	if err != nil {
 		return nil, err
@@ -220,8 +223,8 @@ func texts(ctx context.Context, q querier, query string, args ...any) (out []str
 	return out, rows.Err()
 }
 
-// oneRow reads the first row of a query by the names of its columns. It is empty if there is none.
-func oneRow(ctx context.Context, q querier, query string) (map[string]string, error) {
+// queryRow returns the first row of a query's result, keyed by column name. The map is empty if there are no rows.
+func queryRow(ctx context.Context, q querier, query string) (map[string]string, error) {
 	rows, err := q.QueryContext(ctx, query)
 	if err != nil {
 		return nil, err
@@ -245,7 +248,7 @@ func oneRow(ctx context.Context, q querier, query string) (map[string]string, er
 	return out, nil
 }
 
-// Codes of MySQL.
+// MySQL error codes.
 const (
 	codeAccessDenied         = 1045
 	codeParse                = 1064

@@ -10,11 +10,11 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// switchLimit bounds the time for which the source is read-only before the cluster has everything.
-const switchLimit = 30 * time.Second
+// switchTimeout bounds how long the source stays read-only while the cluster catches up.
+const switchTimeout = 30 * time.Second
 
-// Switch makes the source read-only, waits until the cluster has all of it, and ends the replication. It returns for how long nobody could write. If
-// that takes too long, the source is writable again.
+// Switch performs the cutover: it makes the source read-only, waits until the cluster has caught up, and stops replication. It
+// returns how long writes were unavailable. If it fails or times out, it makes the source writable again.
 func Switch(ctx context.Context, o Options) (paused time.Duration, err error) {
 	from, to, err := o.open()
 	if err != nil {
@@ -27,7 +27,7 @@ func Switch(ctx context.Context, o Options) (paused time.Duration, err error) {
 		return 0, err
 	}
 	channel := ChannelOf(databases)
-	if _, err := lagBehind(ctx, from, to, channel, Position{}); err != nil {
+	if _, err := replicationLag(ctx, from, to, channel, Position{}); err != nil {
 		return 0, err
 	}
 	conn, err := from.Conn(ctx)
@@ -38,22 +38,22 @@ func Switch(ctx context.Context, o Options) (paused time.Duration, err error) {
 	begin := time.Now()
 	release, err := makeReadOnly(ctx, conn)
 	if err == nil {
-		err = finish(ctx, conn, to, channel, databases)
+		err = finishReplication(ctx, conn, to, channel, databases)
 	}
 	if err != nil {
-		return 0, errors.Join(fmt.Errorf("the source is written to as before: %w", err), release())
+		return 0, errors.Join(fmt.Errorf("switch aborted; keep writing to the source: %w", err), release())
 	}
 	return time.Since(begin), nil
 }
 
-// makeReadOnly refuses all writes at the source. release takes that back.
+// makeReadOnly makes the source reject all writes. release undoes that.
 func makeReadOnly(ctx context.Context, c *sql.Conn) (release func() error, err error) {
 	release = func() error { return nil }
-	variable := "super_read_only" // which comes with read_only
-	before, err := texts(ctx, c, "SELECT @@global.super_read_only")
+	variable := "super_read_only" // implies read_only
+	before, err := queryStrings(ctx, c, "SELECT @@global.super_read_only")
 	if isCode(err, codeUnknownVariable) { // MariaDB
 		variable = "read_only"
-		before, err = texts(ctx, c, "SELECT @@global.read_only")
+		before, err = queryStrings(ctx, c, "SELECT @@global.read_only")
 	}
 	if err != nil {
 		return release, err
@@ -62,16 +62,18 @@ func makeReadOnly(ctx context.Context, c *sql.Conn) (release func() error, err e
 		if before[0] != "0" {
 			return nil
 		}
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), switchLimit)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), switchTimeout)
 		defer cancel()
 		return exec(ctx, c, "SET GLOBAL "+variable+" = 0", "SET GLOBAL read_only = 0")
 	}
 	return release, exec(ctx, c, "SET GLOBAL "+variable+" = 1")
 }
 
-// finish waits for the last changes, and makes the cluster independent of the source.
-func finish(ctx context.Context, from *sql.Conn, to *sql.DB, channel string, databases []string) error {
-	bounded, cancel := context.WithTimeoutCause(ctx, switchLimit, fmt.Errorf("the cluster did not have the last changes within %s", switchLimit))
+// finishReplication waits for the last changes, stops replication, enables the events that were disabled for it, and removes the
+// channel.
+func finishReplication(ctx context.Context, from *sql.Conn, to *sql.DB, channel string, databases []string) error {
+	bounded, cancel := context.WithTimeoutCause(ctx, switchTimeout,
+		fmt.Errorf("the cluster did not catch up within %s", switchTimeout))
 	defer cancel()
 	at, err := position(bounded, from)
 	if err != nil {
@@ -89,7 +91,8 @@ func finish(ctx context.Context, from *sql.Conn, to *sql.DB, channel string, dat
 		return err
 	}
 	for _, db := range databases {
-		events, err := texts(ctx, conn, "SELECT event_name FROM information_schema.events WHERE status = 'SLAVESIDE_DISABLED' AND event_schema = "+quoteText(db))
+		events, err := queryStrings(ctx, conn,
+			"SELECT event_name FROM information_schema.events WHERE status = 'SLAVESIDE_DISABLED' AND event_schema = "+quoteText(db))
 		if err != nil {
 			return err
 		}

@@ -9,11 +9,11 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// table is one of the source's, with what is known of its columns.
+// table describes a table of the source.
 type table struct {
 	db, name string
 	columns  []column
-	bytes    int64 // about
+	bytes    int64 // estimated data size
 }
 
 type column struct {
@@ -23,8 +23,8 @@ type column struct {
 
 func (t *table) quoted() string { return sqlquote.Identifier(t.db) + "." + sqlquote.Identifier(t.name) }
 
-// stored are the columns that have values of their own.
-func (t *table) stored() (out []column) {
+// storedColumns returns the columns that are not generated.
+func (t *table) storedColumns() (out []column) {
 	for _, c := range t.columns {
 		if !c.generated {
 			out = append(out, c)
@@ -35,8 +35,8 @@ func (t *table) stored() (out []column) {
 
 // tables lists the tables of a database.
 func tables(ctx context.Context, q querier, db string) ([]*table, error) {
-	rows, err := q.QueryContext(ctx, "SELECT table_name, COALESCE(data_length, 0) FROM information_schema.tables WHERE table_schema = "+quoteText(db)+
-		" AND table_type = 'BASE TABLE' ORDER BY table_name")
+	rows, err := q.QueryContext(ctx, "SELECT table_name, COALESCE(data_length, 0) FROM information_schema.tables"+
+		" WHERE table_schema = "+quoteText(db)+" AND table_type = 'BASE TABLE' ORDER BY table_name")
 	if err != nil {
 		return nil, err
 	}
@@ -60,8 +60,8 @@ func readColumns(ctx context.Context, q querier, db string, list []*table) error
 	for _, t := range list {
 		byName[t.name] = t
 	}
-	rows, err := q.QueryContext(ctx, "SELECT table_name, column_name, data_type, extra FROM information_schema.columns WHERE table_schema = "+quoteText(db)+
-		" ORDER BY table_name, ordinal_position")
+	rows, err := q.QueryContext(ctx, "SELECT table_name, column_name, data_type, extra FROM information_schema.columns"+
+		" WHERE table_schema = "+quoteText(db)+" ORDER BY table_name, ordinal_position")
 	if err != nil {
 		return err
 	}
@@ -74,7 +74,8 @@ func readColumns(ctx context.Context, q querier, db string, list []*table) error
 		}
 		c.kind = strings.ToLower(c.kind)
 		extra = strings.ToUpper(extra)
-		c.generated = strings.Contains(extra, "VIRTUAL GENERATED") || strings.Contains(extra, "STORED GENERATED") || extra == "PERSISTENT"
+		c.generated = strings.Contains(extra, "VIRTUAL GENERATED") || strings.Contains(extra, "STORED GENERATED") ||
+			extra == "PERSISTENT"
 		if t := byName[name]; t != nil {
 			t.columns = append(t.columns, c)
 		}
@@ -82,17 +83,17 @@ func readColumns(ctx context.Context, q querier, db string, list []*table) error
 	return rows.Err()
 }
 
-// read is the expression that gives a column's value as a text that says all of it.
-func (c column) read() string {
+// selectExpr returns the expression that selects the column as text without loss.
+func (c column) selectExpr() string {
 	name := sqlquote.Identifier(c.name)
 	switch {
 	case c.isBytes():
 		return "HEX(" + name + ")"
-	case c.kind == "float": // whose text has six digits
+	case c.kind == "float": // the text of a FLOAT has only six digits
 		return name + " + 0e0"
 	case c.kind == "bit":
 		return name + " + 0"
-	case c.kind == "year": // which the driver makes a number of: 0 would become 2000
+	case c.kind == "year": // the driver converts it to a number, and 0 would load as 2000
 		return "CAST(" + name + " AS CHAR)"
 	}
 	return name
@@ -114,19 +115,20 @@ func (c column) isBytes() bool {
 	return false
 }
 
-// query reads the rows of a table in the order of its primary key, which is the one that they are stored in.
-func (t *table) query() string {
+// selectStatement returns the query that reads all rows of the table. The source returns them in storage order, which is primary
+// key order.
+func (t *table) selectStatement() string {
 	var list []string
-	for _, c := range t.stored() {
-		list = append(list, c.read())
+	for _, c := range t.storedColumns() {
+		list = append(list, c.selectExpr())
 	}
 	return "SELECT " + strings.Join(list, ", ") + " FROM " + t.quoted()
 }
 
-// load is the statement that takes the rows from a reader.
-func (t *table) load(reader string) string {
+// loadStatement returns the LOAD DATA statement that reads the table's rows from the named reader handler.
+func (t *table) loadStatement(reader string) string {
 	var into, set []string
-	for i, c := range t.stored() {
+	for i, c := range t.storedColumns() {
 		name := sqlquote.Identifier(c.name)
 		switch {
 		case c.isBytes():
@@ -139,14 +141,15 @@ func (t *table) load(reader string) string {
 			into = append(into, name)
 		}
 	}
-	text := "LOAD DATA LOCAL INFILE 'Reader::" + reader + "' INTO TABLE " + t.quoted() + " CHARACTER SET utf8mb4 (" + strings.Join(into, ", ") + ")"
+	text := "LOAD DATA LOCAL INFILE 'Reader::" + reader + "' INTO TABLE " + t.quoted() +
+		" CHARACTER SET utf8mb4 (" + strings.Join(into, ", ") + ")"
 	if len(set) > 0 {
 		text += " SET " + strings.Join(set, ", ")
 	}
 	return text
 }
 
-// appendRow appends a row as LOAD DATA reads it.
+// appendRow appends a row in the default format of LOAD DATA.
 func appendRow(dst []byte, row []sql.RawBytes) []byte {
 	for i, v := range row {
 		if i > 0 {

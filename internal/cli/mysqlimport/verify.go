@@ -17,23 +17,23 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Sum stands for the rows of a table, in any order.
+// Sum is an order-independent checksum of the rows of a table.
 type Sum struct {
 	Rows uint64
 	Hash uint64
 }
 
-// Comparison is a table on both sides.
+// Comparison holds the checksums of one table at the source and in the cluster.
 type Comparison struct {
 	Table        string
 	Source, Here Sum
 }
 
-// verifyLimit bounds the time for which the source's writers wait for the cluster.
-const verifyLimit = 30 * time.Second
+// verifyTimeout bounds how long writes at the source are blocked while the cluster catches up.
+const verifyTimeout = 30 * time.Second
 
-// Verify compares the rows of all tables. A source that is in use is stopped until the cluster has its last changes, and both are read as they are
-// then.
+// Verify compares the rows of all tables by checksum. It blocks writes at the source until the cluster has caught up, and then
+// reads both sides from snapshots of that state.
 func Verify(ctx context.Context, o Options) ([]Comparison, error) {
 	from, to, err := o.open()
 	if err != nil {
@@ -57,7 +57,8 @@ func Verify(ctx context.Context, o Options) ([]Comparison, error) {
 	defer func() { here.close() }()
 	n := max(o.Connections, 1)
 	source, err := takeSnapshot(ctx, from, all, n, func(at Position) error {
-		bounded, cancel := context.WithTimeoutCause(ctx, verifyLimit, fmt.Errorf("the cluster did not catch up within %s; the source goes on", verifyLimit))
+		bounded, cancel := context.WithTimeoutCause(ctx, verifyTimeout,
+			fmt.Errorf("the cluster did not catch up within %s; the source accepts writes again", verifyTimeout))
 		defer cancel()
 		err := awaitPosition(bounded, from, to, ChannelOf(databases), at, nil)
 		if err != nil && !errors.Is(err, errNotFollowing) {
@@ -72,7 +73,7 @@ func Verify(ctx context.Context, o Options) ([]Comparison, error) {
 	return compare(ctx, all, source.conns, here.conns)
 }
 
-// begin begins transactions that see the present state.
+// begin opens n connections and starts a consistent-snapshot transaction on each.
 func (s *snapshot) begin(ctx context.Context, db *sql.DB, n int) error {
 	for range n {
 		c, err := db.Conn(ctx)
@@ -102,8 +103,8 @@ func compare(ctx context.Context, list []*table, source, here []*sql.Conn) ([]Co
 				out[at].Table = t.db + "." + t.name
 				var both sync.WaitGroup
 				var serr, herr error
-				both.Go(func() { out[at].Source, serr = t.sum(ctx, source[i]) })
-				both.Go(func() { out[at].Here, herr = t.sum(ctx, here[i]) })
+				both.Go(func() { out[at].Source, serr = t.checksum(ctx, source[i]) })
+				both.Go(func() { out[at].Here, herr = t.checksum(ctx, here[i]) })
 				both.Wait()
 				if err := errors.Join(serr, herr); err != nil {
 					return fmt.Errorf("table %s: %w", out[at].Table, err)
@@ -115,32 +116,34 @@ func compare(ctx context.Context, list []*table, source, here []*sql.Conn) ([]Co
 	return out, g.Wait()
 }
 
-// sum adds up the rows of a table. The server does it, unless the table has documents, whose texts differ from server to server.
-func (t *table) sum(ctx context.Context, c *sql.Conn) (s Sum, err error) {
+// checksum computes the checksum of a table. The server computes it unless the table has JSON columns, whose text form differs
+// between servers.
+func (t *table) checksum(ctx context.Context, c *sql.Conn) (s Sum, err error) {
 	if slices.ContainsFunc(t.columns, func(c column) bool { return c.kind == "json" }) {
-		return t.sumHere(ctx, c)
+		return t.clientChecksum(ctx, c)
 	}
 	var list []string
-	for _, col := range t.stored() {
-		value := col.read()
+	for _, col := range t.storedColumns() {
+		value := col.selectExpr()
 		if col.isText() {
 			value = "CONVERT(" + value + " USING utf8mb4)"
 		}
 		list = append(list, "COALESCE(CONCAT('+', "+value+"), '-')")
 	}
 	hash := "CONV(LEFT(SHA2(CONCAT_WS(',', " + strings.Join(list, ", ") + "), 256), 16), 16, 10)"
-	err = c.QueryRowContext(ctx, "SELECT COUNT(*) AS n, COALESCE(BIT_XOR(CAST("+hash+" AS UNSIGNED)), 0) AS s FROM "+t.quoted()).Scan(&s.Rows, &s.Hash)
+	err = c.QueryRowContext(ctx, "SELECT COUNT(*) AS n, COALESCE(BIT_XOR(CAST("+hash+" AS UNSIGNED)), 0) AS s FROM "+t.quoted()).
+		Scan(&s.Rows, &s.Hash)
 	return s, err
 }
 
-// sumHere reads all rows.
-func (t *table) sumHere(ctx context.Context, c *sql.Conn) (s Sum, err error) {
-	rows, err := c.QueryContext(ctx, t.query())
+// clientChecksum reads all rows and computes the checksum in this process.
+func (t *table) clientChecksum(ctx context.Context, c *sql.Conn) (s Sum, err error) {
+	rows, err := c.QueryContext(ctx, t.selectStatement())
 	if err != nil {
 		return s, err
 	}
 	defer rows.Close()
-	columns := t.stored()
+	columns := t.storedColumns()
 	row, into := make([]sql.RawBytes, len(columns)), make([]any, len(columns))
 	for i := range row {
 		into[i] = &row[i]
@@ -156,7 +159,7 @@ func (t *table) sumHere(ctx context.Context, c *sql.Conn) (s Sum, err error) {
 			case v == nil:
 				buf = append(buf, '-')
 			case columns[i].kind == "json":
-				if buf, err = appendDocument(append(buf, '+'), v); err != nil {
+				if buf, err = appendCanonicalJSON(append(buf, '+'), v); err != nil {
 					return s, fmt.Errorf("column %s: %w", columns[i].name, err)
 				}
 			default:
@@ -170,28 +173,28 @@ func (t *table) sumHere(ctx context.Context, c *sql.Conn) (s Sum, err error) {
 	return s, rows.Err()
 }
 
-// appendDocument appends a JSON document such that equal ones have equal texts.
-func appendDocument(dst, text []byte) ([]byte, error) {
+// appendCanonicalJSON appends a JSON document in a canonical form, so that equal documents have equal text.
+func appendCanonicalJSON(dst, text []byte) ([]byte, error) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	var v any
 	if err := d.Decode(&v); err != nil {
 		return nil, err
 	}
-	out, err := json.Marshal(plainNumbers(v)) // which sorts the keys
+	out, err := json.Marshal(normalizeNumbers(v)) // Marshal sorts the keys
 	return append(dst, out...), err
 }
 
-// plainNumbers writes 1.50 and 1.5 alike.
-func plainNumbers(v any) any {
+// normalizeNumbers gives equal numbers, such as 1.50 and 1.5, the same text.
+func normalizeNumbers(v any) any {
 	switch v := v.(type) {
 	case []any:
 		for i := range v {
-			v[i] = plainNumbers(v[i])
+			v[i] = normalizeNumbers(v[i])
 		}
 	case map[string]any:
 		for k := range v {
-			v[k] = plainNumbers(v[k])
+			v[k] = normalizeNumbers(v[k])
 		}
 	case json.Number:
 		if f, err := v.Float64(); err == nil && strings.ContainsAny(v.String(), ".eE") {

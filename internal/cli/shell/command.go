@@ -11,19 +11,19 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// command is one of the shell's own, as MySQL's client has them: by name where a statement would begin, or as a backslash with a letter
-// anywhere in a line.
+// command is a client-side command, as in the mysql client. It is invoked by name at the start of a statement, or by a backslash
+// and its letter anywhere in a line.
 type command struct {
 	name   string
 	letter byte
 	help   string
 	// argument is true if the rest of the line belongs to the command.
 	argument bool
-	// sql marks names that are statements of the server, too, if the delimiter ends them.
+	// sql is true if the name is also an SQL statement. The line is sent to the server if it contains the delimiter.
 	sql bool
-	// typed marks commands that only a user at the terminal may give, not a file: they run programs and write files.
-	typed bool
-	run   func(s *shell, ctx context.Context, argument string) error
+	// terminalOnly commands run programs or write files, so they are accepted only from the terminal and not from a script.
+	terminalOnly bool
+	run          func(s *shell, ctx context.Context, argument string) error
 }
 
 // Commands that the splitter and the loops around it handle.
@@ -36,25 +36,34 @@ const (
 
 var commands []command
 
-func init() { // help lists them
+func init() { // not a variable initializer, because help refers to commands
 	commands = []command{
-		{name: "help", letter: 'h', help: "list these commands; HELP 'word' asks the server", argument: true, sql: true, run: (*shell).help},
-		{name: clearCommand, letter: 'c', help: "drop the statement that has been typed so far"},
-		{name: delimiterCommand, letter: 'd', help: "set what ends a statement, for stored programs", argument: true},
-		{name: "edit", letter: 'e', help: "write the next statement in $EDITOR, beginning with the last one", typed: true, run: (*shell).edit},
-		{name: "nopager", letter: 'n', help: "print results as they are, however wide", run: (*shell).noPager},
-		{name: "notee", letter: 't', help: "end tee", run: (*shell).noTee},
-		{name: "pager", letter: 'P', help: "print results through a program, such as less -S", argument: true, typed: true, run: (*shell).setPager},
-		{name: printCommand, letter: 'p', help: "print the statement that has been typed so far", run: (*shell).print},
-		{name: quitCommand, letter: 'q', help: "leave, as exit and Ctrl-D do"},
-		{name: "rehash", letter: '#', help: "read the names for completion anew", run: (*shell).rehash},
-		{name: "source", letter: '.', help: "run the statements of a file, which may be compressed", argument: true, run: (*shell).source},
-		{name: "status", letter: 's', help: "print what the session is connected to", run: (*shell).status},
-		{name: "system", letter: '!', help: "run a program of this machine", argument: true, typed: true, run: (*shell).system},
-		{name: "tee", letter: 'T', help: "also write all output to a file", argument: true, typed: true, run: (*shell).setTee},
+		{
+			name: "help", letter: 'h', help: "list these commands; HELP 'word' asks the server",
+			argument: true, sql: true, run: (*shell).help,
+		},
+		{name: clearCommand, letter: 'c', help: "discard the current statement"},
+		{name: delimiterCommand, letter: 'd', help: "set the statement delimiter, for stored programs", argument: true},
+		{name: "edit", letter: 'e', help: "edit the last statement in $EDITOR and run it", terminalOnly: true, run: (*shell).edit},
+		{name: "nopager", letter: 'n', help: "print results without a pager, even wide ones", run: (*shell).noPager},
+		{name: "notee", letter: 't', help: "stop writing output to the tee file", run: (*shell).noTee},
+		{
+			name: "pager", letter: 'P', help: "print results through a pager, such as less -S",
+			argument: true, terminalOnly: true, run: (*shell).setPager,
+		},
+		{name: printCommand, letter: 'p', help: "print the current statement", run: (*shell).print},
+		{name: quitCommand, letter: 'q', help: "exit the shell; same as exit or Ctrl-D"},
+		{name: "rehash", letter: '#', help: "reload the names for completion", run: (*shell).rehash},
+		{
+			name: "source", letter: '.', help: "run the statements of a file, which may be compressed",
+			argument: true, run: (*shell).source,
+		},
+		{name: "status", letter: 's', help: "print the connection and server status", run: (*shell).status},
+		{name: "system", letter: '!', help: "run a system shell command", argument: true, terminalOnly: true, run: (*shell).system},
+		{name: "tee", letter: 'T', help: "also write all output to a file", argument: true, terminalOnly: true, run: (*shell).setTee},
 		{name: "use", letter: 'u', help: "choose the default database", argument: true, sql: true, run: (*shell).use},
 		{name: "warnings", letter: 'W', help: "print warnings after each statement", run: (*shell).warningsOn},
-		{name: "nowarning", letter: 'w', help: "do not", run: (*shell).warningsOff},
+		{name: "nowarning", letter: 'w', help: "do not print warnings", run: (*shell).warningsOff},
 	}
 }
 
@@ -83,10 +92,10 @@ func commandByLetter(letter byte) *command {
 	return nil
 }
 
-// runCommand runs a command of the input.
+// runCommand runs a client-side command.
 func (s *shell) runCommand(ctx context.Context, st statement) error {
 	c := commandByName(st.command)
-	if c.typed && !s.typing {
+	if c.terminalOnly && !s.typing {
 		return fmt.Errorf("line %d: %s runs only when it is typed at the terminal, not in a file or script", st.line, c.name)
 	}
 	return c.run(s, ctx, st.text)
@@ -94,7 +103,8 @@ func (s *shell) runCommand(ctx context.Context, st statement) error {
 
 func (s *shell) help(_ context.Context, _ string) error {
 	out := s.out
-	fmt.Fprintln(out, "Statements end with ; or \\g, or with \\G for one line a value. Tab completes names. Ctrl-C cancels a statement.")
+	fmt.Fprintln(out,
+		"Statements end with ; or \\g, or with \\G for vertical output. Tab completes names. Ctrl-C cancels a statement.")
 	fmt.Fprintln(out)
 	for _, c := range commands {
 		fmt.Fprintf(out, "%-10s \\%c  %s\n", c.name, c.letter, c.help)
@@ -129,7 +139,7 @@ func (s *shell) print(_ context.Context, text string) error {
 }
 
 func (s *shell) rehash(context.Context, string) error {
-	s.names.forget()
+	s.names.invalidate()
 	return nil
 }
 
@@ -143,7 +153,7 @@ func (s *shell) warningsOff(context.Context, string) error {
 	return nil
 }
 
-// system runs a program that has the terminal.
+// system runs a shell command that is attached to the terminal.
 func (s *shell) system(ctx context.Context, line string) error {
 	if line == "" {
 		return fmt.Errorf("system needs a command")
@@ -153,7 +163,7 @@ func (s *shell) system(ctx context.Context, line string) error {
 	return cmd.Run()
 }
 
-// edit opens the last statement in an editor, and runs what comes back.
+// edit opens the last statement in an editor and runs the edited text.
 func (s *shell) edit(ctx context.Context, _ string) (err error) {
 	f, err := os.CreateTemp("", "scree-*.sql")
 	if err != nil {
@@ -183,16 +193,18 @@ func (s *shell) edit(ctx context.Context, _ string) (err error) {
 	return nil
 }
 
-// status prints what a session is.
+// status prints the connection and server status.
 func (s *shell) status(ctx context.Context, _ string) error {
 	var user, version, comment, client, connection, server string
-	err := s.conn.QueryRowContext(ctx, "SELECT CURRENT_USER(), @@version, @@version_comment, @@character_set_client, @@character_set_connection, @@character_set_server").
+	err := s.conn.QueryRowContext(ctx, "SELECT CURRENT_USER(), @@version, @@version_comment, "+
+		"@@character_set_client, @@character_set_connection, @@character_set_server").
 		Scan(&user, &version, &comment, &client, &connection, &server)
 	if err != nil {
 		return pretty(err)
 	}
 	values := map[string]string{}
-	rows, err := s.conn.QueryContext(ctx, "SHOW STATUS WHERE Variable_name IN ('Ssl_cipher', 'Uptime', 'Threads_connected', 'Questions')")
+	rows, err := s.conn.QueryContext(ctx,
+		"SHOW STATUS WHERE Variable_name IN ('Ssl_cipher', 'Uptime', 'Threads_connected', 'Questions')")
 	if err != nil {
 		return pretty(err)
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// keywords are the words of the grammar, in upper case.
+// keywords returns the set of SQL keywords, in upper case.
 var keywords = sync.OnceValue(func() map[string]bool {
 	out := make(map[string]bool, len(parser.Keywords))
 	for _, k := range parser.Keywords {
@@ -25,16 +25,16 @@ var keywords = sync.OnceValue(func() map[string]bool {
 	return out
 })
 
-// candidate is a name or word that may stand at the cursor.
+// candidate is a name or keyword that can complete the word at the cursor.
 type candidate struct{ text, kind string }
 
-// completions are what may follow the text in front of the cursor.
+// completions returns the completions for the text before the cursor.
 func (s *shell) completions(text string) readline.Completions {
 	word, found, err := s.candidates(text)
 	if err != nil {
 		return readline.CompleteMessage("%s", err.Error())
 	}
-	// The editor replaces what stands behind the last space, which may be more than a word.
+	// The editor replaces everything after the last space, which may be more than one word.
 	start := text[strings.LastIndexAny(text, " \t\n")+1:]
 	start = start[:max(len(start)-len(word), 0)]
 	out := make([]readline.Completion, 0, len(found))
@@ -44,18 +44,18 @@ func (s *shell) completions(text string) readline.Completions {
 	return readline.CompleteRaw(out).NoSort()
 }
 
-// candidates finds the word that ends the text, and all that begins with it and may stand there.
+// candidates returns the last word of text and the candidates that start with it and are valid at that position.
 func (s *shell) candidates(text string) (word string, out []candidate, err error) {
 	parts := syntax.Parts(text, s.mode)
 	if n := len(parts); n > 0 && parts[n-1].To() == len(text) && (parts[n-1].Kind == syntax.Word || parts[n-1].Kind == syntax.Name) {
 		word, parts = parts[n-1].Text, parts[:n-1]
 	}
 	if len(parts) > 0 && parts[len(parts)-1].Form == syntax.Open {
-		return word, nil, nil // within a string
+		return word, nil, nil // inside a string literal
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), namesWait)
+	ctx, cancel := context.WithTimeout(context.Background(), namesTimeout)
 	defer cancel()
-	all, err := s.names.at(ctx, s, parts)
+	all, err := s.names.candidatesAfter(ctx, s, parts)
 	for _, c := range all {
 		if len(c.text) >= len(word) && strings.EqualFold(c.text[:len(word)], word) {
 			out = append(out, candidate{word + c.text[len(word):], c.kind})
@@ -64,11 +64,12 @@ func (s *shell) candidates(text string) (word string, out []candidate, err error
 	return word, out, err
 }
 
-// namesWait bounds how long Tab waits for the gateway.
-const namesWait = 2 * time.Second
+// namesTimeout bounds how long completion waits for the gateway.
+const namesTimeout = 2 * time.Second
 
-// names caches the names of a cluster for completion. They are read over a connection of its own: the session's would forget its warnings.
-type names struct {
+// nameCache caches database, table and column names for completion. It loads them over a separate connection, because a query in
+// the session would clear the session's warnings.
+type nameCache struct {
 	databases []string
 	tables    map[string][]table // by database
 }
@@ -78,19 +79,19 @@ type table struct {
 	columns []string
 }
 
-// forget has names read anew, as after a statement that may have changed them.
-func (n *names) forget() { *n = names{} }
+// invalidate empties the cache, for example after a statement that may have changed the schema.
+func (n *nameCache) invalidate() { *n = nameCache{} }
 
-// at gives what may follow some parts of a statement.
-func (n *names) at(ctx context.Context, s *shell, parts []syntax.Part) ([]candidate, error) {
+// candidatesAfter returns the candidates that can follow the given parts of a statement.
+func (n *nameCache) candidatesAfter(ctx context.Context, s *shell, parts []syntax.Part) ([]candidate, error) {
 	if k := len(parts); k > 1 && parts[k-1].Word == "." {
 		qualifier, _ := parts[k-2].Identifier()
-		return n.within(ctx, s, qualifier, parts)
+		return n.qualifiedNames(ctx, s, qualifier, parts)
 	}
-	switch place(parts) {
-	case databasePlace:
+	switch expectedName(parts) {
+	case databaseName:
 		return n.databaseNames(ctx, s)
-	case tablePlace:
+	case tableName:
 		out, err := n.tableNames(ctx, s, s.database)
 		if err != nil {
 			return nil, err
@@ -112,34 +113,34 @@ func (n *names) at(ctx context.Context, s *shell, parts []syntax.Part) ([]candid
 	return append(out, words...), err
 }
 
-type placeKind int
+type nameKind int
 
 const (
-	anyPlace placeKind = iota
-	databasePlace
-	tablePlace
+	anyName nameKind = iota
+	databaseName
+	tableName
 )
 
-// place tells from the last keyword what kind of name follows.
-func place(parts []syntax.Part) placeKind {
+// expectedName infers from the last keyword which kind of name follows.
+func expectedName(parts []syntax.Part) nameKind {
 	for i := len(parts) - 1; i >= 0; i-- {
 		switch parts[i].Word {
 		case "use", "database", "schema":
-			return databasePlace
+			return databaseName
 		case "from", "join", "into", "update", "table", "tables", "desc", "describe", "truncate", "references":
 			if i < len(parts)-1 && parts[len(parts)-1].Word != "," {
-				return anyPlace // behind a table's name
+				return anyName // after the table name
 			}
-			return tablePlace
+			return tableName
 		case "select", "where", "set", "on", "by", "having", "values", "(", "using":
-			return anyPlace
+			return anyName
 		}
 	}
-	return anyPlace
+	return anyName
 }
 
-// within gives the tables of a database, or the columns of a table or its alias.
-func (n *names) within(ctx context.Context, s *shell, qualifier string, parts []syntax.Part) ([]candidate, error) {
+// qualifiedNames returns the names that can follow "qualifier.": the tables of a database, or the columns of a table or alias.
+func (n *nameCache) qualifiedNames(ctx context.Context, s *shell, qualifier string, parts []syntax.Part) ([]candidate, error) {
 	databases, err := n.databaseNames(ctx, s)
 	if err != nil {
 		return nil, err
@@ -152,7 +153,7 @@ func (n *names) within(ctx context.Context, s *shell, qualifier string, parts []
 	return n.columnNames(ctx, s, parts, qualifier)
 }
 
-func (n *names) databaseNames(ctx context.Context, s *shell) ([]candidate, error) {
+func (n *nameCache) databaseNames(ctx context.Context, s *shell) ([]candidate, error) {
 	if n.databases == nil {
 		err := s.queryNames(ctx, "SHOW DATABASES", nil, func(rows *sql.Rows) error {
 			var name string
@@ -166,27 +167,28 @@ func (n *names) databaseNames(ctx context.Context, s *shell) ([]candidate, error
 	}
 	out := make([]candidate, len(n.databases))
 	for i, name := range n.databases {
-		out[i] = candidate{written(name), "database"}
+		out[i] = candidate{quoteIfNeeded(name), "database"}
 	}
 	return out, nil
 }
 
-func (n *names) tableNames(ctx context.Context, s *shell, database string) ([]candidate, error) {
+func (n *nameCache) tableNames(ctx context.Context, s *shell, database string) ([]candidate, error) {
 	tables, err := n.tablesOf(ctx, s, database)
 	out := make([]candidate, len(tables))
 	for i, t := range tables {
-		out[i] = candidate{written(t.name), "table"}
+		out[i] = candidate{quoteIfNeeded(t.name), "table"}
 	}
 	return out, err
 }
 
-// tablesOf reads the tables of a database with their columns.
-func (n *names) tablesOf(ctx context.Context, s *shell, database string) ([]table, error) {
+// tablesOf returns the tables of a database with their columns, and loads them on first use.
+func (n *nameCache) tablesOf(ctx context.Context, s *shell, database string) ([]table, error) {
 	if tables, ok := n.tables[database]; ok || database == "" {
 		return tables, nil
 	}
 	var tables []table
-	const query = "SELECT TABLE_NAME, COLUMN_NAME FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = ? ORDER BY TABLE_NAME, ORDINAL_POSITION"
+	const query = "SELECT TABLE_NAME, COLUMN_NAME FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = ? " +
+		"ORDER BY TABLE_NAME, ORDINAL_POSITION"
 	err := s.queryNames(ctx, query, []any{database}, func(rows *sql.Rows) error {
 		var name, column string
 		err := rows.Scan(&name, &column)
@@ -207,8 +209,9 @@ func (n *names) tablesOf(ctx context.Context, s *shell, database string) ([]tabl
 	return tables, nil
 }
 
-// columnNames gives the columns of the tables that a statement names, of all if it names none yet, or of the one that is the qualifier.
-func (n *names) columnNames(ctx context.Context, s *shell, parts []syntax.Part, qualifier string) (out []candidate, err error) {
+// columnNames returns the columns of the table or alias that qualifier names. Without a qualifier, it returns the columns of the
+// tables that the statement mentions, or of all tables if it mentions none yet.
+func (n *nameCache) columnNames(ctx context.Context, s *shell, parts []syntax.Part, qualifier string) (out []candidate, err error) {
 	tables, err := n.tablesOf(ctx, s, s.database)
 	if err != nil {
 		return nil, err
@@ -221,14 +224,14 @@ func (n *names) columnNames(ctx context.Context, s *shell, parts []syntax.Part, 
 		case qualifier == "" && named && !used:
 		default:
 			for _, c := range t.columns {
-				out = append(out, candidate{written(c), "column of " + t.name})
+				out = append(out, candidate{quoteIfNeeded(c), "column of " + t.name})
 			}
 		}
 	}
 	return out, nil
 }
 
-// aliasOf finds a table in a statement, and the name that it has there.
+// aliasOf reports whether a statement mentions table, and returns its alias.
 func aliasOf(parts []syntax.Part, table string) (alias string, used bool) {
 	for i, p := range parts {
 		if name, ok := p.Identifier(); !ok || !strings.EqualFold(name, table) {
@@ -246,8 +249,8 @@ func aliasOf(parts []syntax.Part, table string) (alias string, used bool) {
 	return "", false
 }
 
-// written is a name as statements have it.
-func written(name string) string {
+// quoteIfNeeded quotes name if it is a keyword or not a plain identifier.
+func quoteIfNeeded(name string) string {
 	plain := name != "" && !keywords()[strings.ToUpper(name)]
 	for i := range len(name) {
 		c := name[i]
@@ -259,11 +262,11 @@ func written(name string) string {
 	return sqlquote.Identifier(name)
 }
 
-// queryNames runs a query beside the session.
+// queryNames runs a query on a connection other than the session's.
 func (s *shell) queryNames(ctx context.Context, query string, arguments []any, each func(*sql.Rows) error) error {
 	rows, err := s.db.QueryContext(ctx, query, arguments...)
 	if err != nil {
-		return fmt.Errorf("names for completion: %w", pretty(err))
+		return fmt.Errorf("load names for completion: %w", pretty(err))
 	}
 	defer rows.Close()
 	for rows.Next() {

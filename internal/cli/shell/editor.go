@@ -14,33 +14,33 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// newEditor makes the line editor. A statement of several lines is edited as a whole.
+// newEditor creates the line editor. A multi-line statement is edited as a whole.
 func (s *shell) newEditor() (*readline.Shell, error) {
 	rl := readline.NewShell()
 	for name, value := range map[string]any{
-		"cursor-position-probe":        false, // not all terminals answer
-		"enable-bracketed-paste":       true,  // else each character of a text that is pasted is drawn
-		"menu-complete-display-prefix": true,  // the first Tab inserts what all candidates begin with, the next ones choose
+		"cursor-position-probe":        false, // not all terminals answer the probe
+		"enable-bracketed-paste":       true,  // avoids a redraw for each pasted character
+		"menu-complete-display-prefix": true,  // the first Tab inserts the common prefix, later ones cycle
 	} {
 		if err := rl.Config.Set(name, value); err != nil {
 			return nil, err
 		}
 	}
 	rl.Prompt.Primary(s.prompt)
-	rl.AcceptMultiline = func(line []rune) bool { return s.complete(string(line)) }
+	rl.AcceptMultiline = func(line []rune) bool { return s.isComplete(string(line)) }
 	rl.Completer = func(line []rune, cursor int) readline.Completions {
 		return s.completions(string(line[:min(cursor, len(line))]))
 	}
 	if s.colors {
 		rl.SyntaxHighlighter = func(line []rune) string { return highlight(string(line), s.mode) }
 	}
-	past, err := openHistory(s.HistoryFile)
+	hist, err := openHistory(s.HistoryFile)
 	rl.History.Delete()
-	rl.History.Add("history", past)
+	rl.History.Add("history", hist)
 	return rl, err
 }
 
-// prompt shows the database.
+// prompt returns the prompt, which shows the default database, or the continuation prompt within a statement.
 func (s *shell) prompt() string {
 	name := "scree"
 	if s.database != "" {
@@ -52,8 +52,8 @@ func (s *shell) prompt() string {
 	return name + "> "
 }
 
-// complete reports whether Enter runs what has been typed, instead of beginning another line.
-func (s *shell) complete(text string) bool {
+// isComplete reports whether text ends with a complete statement, so that Enter runs it instead of starting a new line.
+func (s *shell) isComplete(text string) bool {
 	sp := splitter{delimiter: s.sp.delimiter}
 	sp.add(text + "\n")
 	for _, more := sp.next(s.mode); more; {
@@ -62,7 +62,7 @@ func (s *shell) complete(text string) bool {
 	return !sp.pending()
 }
 
-// The colours of a statement's parts, and of errors, as terminals number them.
+// ANSI escape sequences for syntax highlighting and errors.
 const (
 	keywordColor = "\x1b[1;34m"
 	stringColor  = "\x1b[32m"
@@ -106,13 +106,13 @@ func highlight(text string, mode sqlMode) string {
 	}
 }
 
-// history keeps statements in a file, one in a line: a vertical tab stands for the end of a line within a statement.
+// history stores statements in a file, one per line. A vertical tab encodes a newline within a statement.
 type history struct {
-	path       string // empty: memory alone
+	path       string // empty: the history is kept only in memory
 	statements []string
 }
 
-// historyMax bounds what is read of earlier sessions.
+// historyMax is the number of statements that openHistory keeps when the file has grown to more than twice as many.
 const historyMax = 10000
 
 func openHistory(path string) (*history, error) {
@@ -148,7 +148,7 @@ func openHistory(path string) (*history, error) {
 	return h, nil
 }
 
-// rewrite shortens the file.
+// rewrite atomically replaces the file with the statements in memory.
 func (h *history) rewrite() error {
 	var text strings.Builder
 	for _, st := range h.statements {
@@ -161,11 +161,11 @@ func (h *history) rewrite() error {
 	return os.Rename(temporary, h.path)
 }
 
-// Write adds a statement. Those with passwords are left out, as MySQL's client does.
+// Write adds a statement. Like the mysql client, it omits statements that may contain passwords.
 func (h *history) Write(text string) (int, error) {
 	text = strings.TrimSpace(text)
 	n := len(h.statements)
-	if text == "" || namesPassword(text) || n > 0 && h.statements[n-1] == text {
+	if text == "" || mayContainPassword(text) || n > 0 && h.statements[n-1] == text {
 		return n, nil
 	}
 	h.statements = append(h.statements, text)
@@ -180,7 +180,7 @@ func (h *history) Write(text string) (int, error) {
 	return n + 1, errors.Join(err, f.Close())
 }
 
-// GetLine returns a statement by its number.
+// GetLine returns the statement at index i.
 func (h *history) GetLine(i int) (string, error) {
 	if i < 0 || i >= len(h.statements) {
 		return "", fmt.Errorf("no statement %d in the history", i)
@@ -194,13 +194,13 @@ func (h *history) Len() int { return len(h.statements) }
 // Dump returns all statements.
 func (h *history) Dump() any { return h.statements }
 
-// namesPassword tells statements that the history leaves out.
-func namesPassword(text string) bool {
+// mayContainPassword reports whether a statement may contain a password and must be omitted from the history.
+func mayContainPassword(text string) bool {
 	text = strings.ToLower(text)
 	return strings.Contains(text, "identified") || strings.Contains(text, "password")
 }
 
-// DefaultHistoryFile is in the user's home directory, or "" if there is none.
+// DefaultHistoryFile returns the path of the history file in the user's home directory, or "" if there is no home directory.
 func DefaultHistoryFile() string {
 	home, err := os.UserHomeDir()
 	if err != nil {

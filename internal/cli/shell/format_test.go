@@ -17,12 +17,13 @@ import (
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
-// everyType has a value of each type, and a row of NULLs.
-const everyType = `SELECT CAST(4000000000 AS UNSIGNED) AS n, CAST('-1234567.80' AS DECIMAL(10,2)) AS d, CAST('2026-12-31 23:59:59.5' AS DATETIME(1)) AS t,
+// everyType selects one row with a value of each type and one row of NULLs.
+const everyType = `SELECT CAST(4000000000 AS UNSIGNED) AS n, CAST('-1234567.80' AS DECIMAL(10,2)) AS d, ` +
+	`CAST('2026-12-31 23:59:59.5' AS DATETIME(1)) AS t,
 	CAST('12:30' AS TIME) AS h, x'00ff' AS b, 'a,"b"\n|' AS s, '' AS e, CAST('{"a": [1]}' AS JSON) AS j, 2 AS n
 	UNION ALL SELECT NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL`
 
-// printed is what the shell prints for a statement in a format.
+// printed returns the shell's output for a statement in the given format.
 func printed(t *testing.T, c *testcluster.Cluster, format Format, statement string) []byte {
 	var out bytes.Buffer
 	require.NoError(t, printTo(&out, c, format, statement))
@@ -35,37 +36,44 @@ func printTo(out io.Writer, c *testcluster.Cluster, format Format, statement str
 	return Run(context.Background(), Options{Server: server, Format: format, Execute: statement, Out: out, Err: out})
 }
 
-// fullDisk is a file without room.
+// fullDisk is a writer that always fails with ENOSPC.
 type fullDisk struct{}
 
 func (fullDisk) Write([]byte) (int, error) { return 0, syscall.ENOSPC }
 
-func TestFullDisk(t *testing.T) {
+func TestWriteErrorIsReturned(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{})
 	for _, format := range Formats {
 		require.ErrorIs(t, printTo(fullDisk{}, c, format, "SELECT REPEAT('a', 100000) AS a"), syscall.ENOSPC, format)
 	}
 }
 
-// TestFormats: results keep what their values are in all formats for programs.
-func TestFormats(t *testing.T) {
+// All machine-readable formats preserve values.
+func TestFormatsPreserveValues(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{})
 	for format, want := range map[Format]string{
-		TSV: "n\td\tt\th\tb\ts\te\tj\tn\n4000000000\t-1234567.80\t2026-12-31 23:59:59.5\t12:30:00\t\\0\xff\ta,\"b\"\\n|\t\t{\"a\": [1]}\t2\n" +
+		TSV: "n\td\tt\th\tb\ts\te\tj\tn\n" +
+			"4000000000\t-1234567.80\t2026-12-31 23:59:59.5\t12:30:00\t\\0\xff\ta,\"b\"\\n|\t\t{\"a\": [1]}\t2\n" +
 			"NULL\tNULL\tNULL\tNULL\tNULL\tNULL\tNULL\tNULL\tNULL\n",
-		CSV: "n,d,t,h,b,s,e,j,n\n4000000000,-1234567.80,2026-12-31 23:59:59.5,12:30:00,0x00ff,\"a,\"\"b\"\"\n|\",\"\",\"{\"\"a\"\": [1]}\",2\n,,,,,,,,\n",
-		JSONLines: `{"n":4000000000,"d":-1234567.80,"t":"2026-12-31 23:59:59.5","h":"12:30:00","b":"AP8=","s":"a,\"b\"\n|","e":"","j":{"a": [1]},"n_1":2}` + "\n" +
+		CSV: "n,d,t,h,b,s,e,j,n\n" +
+			"4000000000,-1234567.80,2026-12-31 23:59:59.5,12:30:00,0x00ff,\"a,\"\"b\"\"\n|\",\"\",\"{\"\"a\"\": [1]}\",2\n" +
+			",,,,,,,,\n",
+		JSONLines: `{"n":4000000000,"d":-1234567.80,"t":"2026-12-31 23:59:59.5","h":"12:30:00",` +
+			`"b":"AP8=","s":"a,\"b\"\n|","e":"","j":{"a": [1]},"n_1":2}` + "\n" +
 			`{"n":null,"d":null,"t":null,"h":null,"b":null,"s":null,"e":null,"j":null,"n_1":null}` + "\n",
 	} {
 		require.Equal(t, want, string(printed(t, c, format, everyType)), format)
 	}
-	require.Equal(t, "[\n{\"a\":1},\n{\"a\":2}\n]\n[]\n", string(printed(t, c, JSON, "SELECT 1 AS a UNION ALL SELECT 2; SELECT 1 AS a LIMIT 0; DO 1")))
-	require.Equal(t, "| a | b |\n| ---: | --- |\n| 1 | x\\|y<br>z |\n", string(printed(t, c, Markdown, `SELECT 1 AS a, 'x|y\nz' AS b`)))
+	require.Equal(t, "[\n{\"a\":1},\n{\"a\":2}\n]\n[]\n",
+		string(printed(t, c, JSON, "SELECT 1 AS a UNION ALL SELECT 2; SELECT 1 AS a LIMIT 0; DO 1")))
+	require.Equal(t, "| a | b |\n| ---: | --- |\n| 1 | x\\|y<br>z |\n",
+		string(printed(t, c, Markdown, `SELECT 1 AS a, 'x|y\nz' AS b`)))
 }
 
 func TestParquet(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{})
-	r, err := file.NewParquetReader(bytes.NewReader(printed(t, c, Parquet, everyType)), file.WithReadProps(parquet.NewReaderProperties(memory.DefaultAllocator)))
+	r, err := file.NewParquetReader(bytes.NewReader(printed(t, c, Parquet, everyType)),
+		file.WithReadProps(parquet.NewReaderProperties(memory.DefaultAllocator)))
 	require.NoError(t, err)
 	defer r.Close()
 	reader, err := pqarrow.NewFileReader(r, pqarrow.ArrowReadProperties{}, memory.DefaultAllocator)

@@ -12,10 +12,10 @@ import (
 	"golang.org/x/term"
 )
 
-// asIs is the pager of those who want none: tables are printed however wide they are.
+// asIs is the pager setting that disables paging, even for tables that are wider than the terminal.
 const asIs = "-"
 
-// output is where an interactive session prints: the terminal, and the file of tee.
+// output writes to the terminal and, if one is set, to the tee file.
 type output struct {
 	terminal io.Writer
 	tee      *os.File
@@ -31,16 +31,16 @@ func (o *output) Write(p []byte) (int, error) {
 	return o.terminal.Write(p)
 }
 
-// sink takes one result, directly or through a pager.
+// sink receives the output of one result and writes it directly or through a pager.
 type sink struct {
 	ctx  context.Context
 	s    *shell
 	to   io.Writer
-	pipe io.WriteCloser // of the pager
+	pipe io.WriteCloser // the pager's standard input
 	cmd  *exec.Cmd
 }
 
-// openSink starts the user's pager if there is one.
+// openSink returns the sink for one result. It starts the user's pager if one is set.
 func (s *shell) openSink(ctx context.Context) (*sink, error) {
 	k := &sink{ctx: ctx, s: s, to: s.out}
 	if s.pager == "" || s.pager == asIs {
@@ -64,7 +64,8 @@ func (k *sink) start(line string) (err error) {
 	return k.cmd.Start()
 }
 
-// scrollSideways has a pager show what follows, if this machine has one that can.
+// scrollSideways sends further output through less, which scrolls horizontally. It does nothing if a pager is running, paging is
+// disabled or less is not installed.
 func (k *sink) scrollSideways() error {
 	if k.paging() || k.s.pager == asIs {
 		return nil
@@ -72,13 +73,13 @@ func (k *sink) scrollSideways() error {
 	if _, err := exec.LookPath("less"); err != nil {
 		return nil // the terminal wraps the lines
 	}
-	return k.start(`less -SX -P'arrow keys scroll, q leaves; nopager prints wide tables as they are'`)
+	return k.start(`less -SX -P'arrow keys scroll, q quits; nopager turns this pager off'`)
 }
 
 // Write implements io.Writer.
 func (k *sink) Write(p []byte) (int, error) { return k.to.Write(p) }
 
-// Close waits until the user has left the pager.
+// Close waits until the user quits the pager.
 func (k *sink) Close() error {
 	if !k.paging() {
 		return nil
@@ -93,8 +94,8 @@ func (k *sink) Close() error {
 	return err
 }
 
-// screen is the size of the terminal; zeros without one.
-func (s *shell) screen() (columns, lines int) {
+// screenSize returns the size of the terminal, or zeros if the output is not a terminal.
+func (s *shell) screenSize() (columns, lines int) {
 	f, ok := s.Out.(*os.File)
 	if !ok {
 		return 0, 0
@@ -114,13 +115,13 @@ func (s *shell) setPager(_ context.Context, line string) error {
 		line = "less -SX"
 	}
 	s.pager = line
-	_, err := fmt.Fprintf(s.out, "Results go through %s\n", line)
+	_, err := fmt.Fprintf(s.out, "Pager set to %s\n", line)
 	return err
 }
 
 func (s *shell) noPager(context.Context, string) error {
 	s.pager = asIs
-	_, err := fmt.Fprintln(s.out, "Results are printed as they are")
+	_, err := fmt.Fprintln(s.out, "Pager disabled")
 	return err
 }
 

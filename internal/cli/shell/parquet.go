@@ -15,14 +15,14 @@ import (
 	"github.com/apache/arrow/go/v17/parquet/schema"
 )
 
-// A row group of a Parquet file is in memory until it is written: it ends at either limit.
+// A row group is buffered in memory and written when it reaches either limit.
 const (
 	groupRowsMax  = 1 << 17
 	groupBytesMax = 64 << 20
 )
 
-// parquetFile writes a Parquet file whose columns have the types of the result.
-type parquetFile struct {
+// parquetPrinter writes a Parquet file whose column types match those of the result.
+type parquetPrinter struct {
 	out     *bufio.Writer
 	columns []column
 	values  []parquetColumn
@@ -31,13 +31,14 @@ type parquetFile struct {
 	bytes   int
 }
 
-func (p *parquetFile) head(columns []column) (err error) {
+func (p *parquetPrinter) head(columns []column) (err error) {
 	p.columns = columns
 	fields := make(schema.FieldList, len(columns))
 	for i, name := range uniqueNames(columns) {
 		values, t := parquetType(columns[i])
 		p.values = append(p.values, values)
-		if fields[i], err = schema.NewPrimitiveNodeLogical(name, parquet.Repetitions.Optional, t.logical, t.physical, t.length, -1); err != nil {
+		fields[i], err = schema.NewPrimitiveNodeLogical(name, parquet.Repetitions.Optional, t.logical, t.physical, t.length, -1)
+		if err != nil {
 			return err
 		}
 	}
@@ -46,23 +47,24 @@ func (p *parquetFile) head(columns []column) (err error) {
 		return err
 	}
 	props := parquet.NewWriterProperties(parquet.WithCompression(compress.Codecs.Zstd))
-	p.file = file.NewParquetWriter(unfailing{p.out}, root, file.WithWriterProps(props))
+	p.file = file.NewParquetWriter(deferredErrorWriter{p.out}, root, file.WithWriterProps(props))
 	return nil
 }
 
-// unfailing hides errors from the library, which panics of them. The writer below keeps the first one for its next caller.
-type unfailing struct{ *bufio.Writer }
+// deferredErrorWriter hides write errors from the Parquet library, which panics on them. The underlying bufio.Writer keeps the
+// first error and returns it to its next caller.
+type deferredErrorWriter struct{ *bufio.Writer }
 
 // Write implements io.Writer.
-func (u unfailing) Write(b []byte) (int, error) {
+func (u deferredErrorWriter) Write(b []byte) (int, error) {
 	_, _ = u.Writer.Write(b)
 	return len(b), nil
 }
 
-func (p *parquetFile) row(cells []sql.RawBytes) error {
+func (p *parquetPrinter) row(cells []sql.RawBytes) error {
 	for i, cell := range cells {
 		if err := p.values[i].add(cell); err != nil {
-			return fmt.Errorf("column %s: Parquet has no value %s: %w", p.columns[i].name, cell, err)
+			return fmt.Errorf("column %s: Parquet cannot represent %s: %w", p.columns[i].name, cell, err)
 		}
 		p.bytes += len(cell)
 	}
@@ -72,7 +74,7 @@ func (p *parquetFile) row(cells []sql.RawBytes) error {
 	return nil
 }
 
-func (p *parquetFile) flush() error {
+func (p *parquetPrinter) flush() error {
 	p.rows, p.bytes = 0, 0
 	group := p.file.AppendRowGroup()
 	for _, values := range p.values {
@@ -87,7 +89,7 @@ func (p *parquetFile) flush() error {
 	return group.Close()
 }
 
-func (p *parquetFile) end() error {
+func (p *parquetPrinter) end() error {
 	if p.rows > 0 {
 		if err := p.flush(); err != nil {
 			return err
@@ -96,11 +98,11 @@ func (p *parquetFile) end() error {
 	return p.file.Close()
 }
 
-// unscaled is a decimal number as an integer of its last digits.
+// unscaled parses a decimal number and returns it multiplied by 10^scale.
 func unscaled(text []byte, scale int64, precision int32) (*big.Int, error) {
 	whole, fraction, _ := bytes.Cut(text, []byte{'.'})
 	if int64(len(fraction)) > scale {
-		return nil, fmt.Errorf("more than %d digits behind the point", scale)
+		return nil, fmt.Errorf("more than %d digits after the decimal point", scale)
 	}
 	digits := append(bytes.Clone(whole), fraction...)
 	digits = append(digits, bytes.Repeat([]byte{'0'}, int(scale)-len(fraction))...)
@@ -114,11 +116,12 @@ func unscaled(text []byte, scale int64, precision int32) (*big.Int, error) {
 	return n, nil
 }
 
-// timeOfDay reads a TIME in microseconds. Parquet has the times of a day, MySQL intervals of up to 838 hours.
+// timeOfDay parses a TIME as microseconds since midnight. Parquet supports only times of day, whereas MySQL allows intervals of up
+// to 838 hours.
 func timeOfDay(text string) (int64, error) {
 	t, err := time.Parse(time.TimeOnly, text)
 	if err != nil {
-		return 0, errors.New("it is beyond a day: select TIME_TO_SEC, or CAST it AS CHAR")
+		return 0, errors.New("not a time of day: select TIME_TO_SEC, or CAST it AS CHAR")
 	}
 	return t.Sub(time.Date(0, 1, 1, 0, 0, 0, 0, time.UTC)).Microseconds(), nil
 }

@@ -5,10 +5,11 @@ import (
 	"time"
 )
 
-// elapsedAfter is how long a statement may take before the terminal shows that it runs.
+// elapsedAfter is how long a statement runs before the terminal shows its elapsed time.
 const elapsedAfter = 2 * time.Second
 
-// showElapsed shows on the terminal how long a statement runs, until its first row or end calls stop.
+// showElapsed starts a goroutine that displays the elapsed time of a statement. The caller calls stop when the first row arrives or
+// the statement ends; stop waits for the goroutine to exit.
 func (s *shell) showElapsed(start time.Time) (stop func()) {
 	s.stopElapsed()
 	if !s.interactive {
@@ -42,7 +43,7 @@ func (s *shell) showElapsed(start time.Time) (stop func()) {
 	return s.stopElapsed
 }
 
-// stopElapsed clears the line.
+// stopElapsed stops the display of the elapsed time and clears its line.
 func (s *shell) stopElapsed() {
 	if s.elapsed != nil {
 		s.elapsed()

@@ -14,10 +14,10 @@ import (
 // column describes a column of a result.
 type column struct {
 	name string
-	kind string // as the driver names it, such as BIGINT or VARBINARY, without UNSIGNED
-	// unsigned is known of integers.
+	kind string // the driver's type name without UNSIGNED, such as BIGINT or VARBINARY
+	// unsigned is valid only for integer types.
 	unsigned         bool
-	precision, scale int64 // of DECIMAL; scale also of times
+	precision, scale int64 // for DECIMAL; time types also have a scale
 }
 
 func columnsOf(rows *sql.Rows) ([]column, error) {
@@ -34,7 +34,7 @@ func columnsOf(rows *sql.Rows) ([]column, error) {
 	return out, nil
 }
 
-// numeric columns are aligned to the right.
+// numeric reports whether the column holds numbers, which are right-aligned.
 func (c column) numeric() bool {
 	switch c.kind {
 	case "TINYINT", "SMALLINT", "MEDIUMINT", "INT", "BIGINT", "DECIMAL", "FLOAT", "DOUBLE", "YEAR":
@@ -43,7 +43,7 @@ func (c column) numeric() bool {
 	return false
 }
 
-// binary columns have bytes that are no text.
+// binary reports whether the column holds binary data rather than text.
 func (c column) binary() bool {
 	switch c.kind {
 	case "BINARY", "VARBINARY", "TINYBLOB", "BLOB", "MEDIUMBLOB", "LONGBLOB", "GEOMETRY", "VECTOR":
@@ -52,15 +52,15 @@ func (c column) binary() bool {
 	return false
 }
 
-// printer writes one result. The cells of a row are valid until the next call; those that are NULL are nil. Errors of the writer that it was
-// made for may wait until the end.
+// printer writes one result set. The cells of a row are valid until the next call, and a nil cell is NULL. A printer need not
+// return errors of the underlying writer before the end.
 type printer interface {
 	head(columns []column) error
 	row(cells []sql.RawBytes) error
 	end() error
 }
 
-// printRows prints one result set; shown is false if there is none, as behind the last one of CALL.
+// printRows prints one result set. shown is false if the result has no columns, like the final result of CALL.
 func (s *shell) printRows(ctx context.Context, rows *sql.Rows, vertical bool, start time.Time) (shown bool, err error) {
 	columns, err := columnsOf(rows)
 	if err != nil || len(columns) == 0 {
@@ -76,14 +76,14 @@ func (s *shell) printRows(ctx context.Context, rows *sql.Rows, vertical bool, st
 		return false, errors.Join(err, sink.Close())
 	}
 	n, err := s.copyRows(rows, columns, p, out)
-	took := time.Since(start)                           // without the time that the user looks at it
-	if errors.Is(err, syscall.EPIPE) && sink.paging() { // the user has left the pager
+	took := time.Since(start)                           // excludes the wait for the pager to close
+	if errors.Is(err, syscall.EPIPE) && sink.paging() { // the user has quit the pager
 		err = s.killQuery(ctx)
 	}
 	if ferr := out.Flush(); err == nil && !errors.Is(ferr, syscall.EPIPE) {
 		err = ferr
 	}
-	if err = errors.Join(err, sink.Close()); err != nil || s.format.forPrograms() {
+	if err = errors.Join(err, sink.Close()); err != nil || s.format.machineReadable() {
 		return true, err
 	}
 	summary := plural(n) + " in set"
@@ -123,8 +123,8 @@ func (s *shell) copyRows(rows *sql.Rows, columns []column, p printer, out *bufio
 	return n, p.end()
 }
 
-// texts gives the cells as text, with NULL for those that are.
-func texts(cells []sql.RawBytes) []string {
+// cellStrings converts cells to strings. A nil cell becomes "NULL".
+func cellStrings(cells []sql.RawBytes) []string {
 	out := make([]string, len(cells))
 	for i, b := range cells {
 		if b == nil {
@@ -136,10 +136,10 @@ func texts(cells []sql.RawBytes) []string {
 	return out
 }
 
-// Format is a form of results.
+// Format is an output format for results.
 type Format string
 
-// The formats. Table and Vertical are for readers, the others for programs.
+// The output formats. Table and Vertical are for people; the others are machine-readable.
 const (
 	Table     Format = "table"
 	Vertical  Format = "vertical"
@@ -151,35 +151,35 @@ const (
 	Parquet   Format = "parquet"
 )
 
-// Formats has all formats in the order in which they are documented.
+// Formats lists all formats in the order of the documentation.
 var Formats = []Format{Table, Vertical, TSV, CSV, JSON, JSONLines, Markdown, Parquet}
 
-// forPrograms formats have nothing but results: no counts, times and warnings.
-func (f Format) forPrograms() bool { return f != Table && f != Vertical }
+// machineReadable reports whether the format prints only results, without row counts, timings and warnings.
+func (f Format) machineReadable() bool { return f != Table && f != Vertical }
 
 func (s *shell) newPrinter(out *bufio.Writer, sink *sink, vertical bool) (printer, error) {
 	switch {
-	case vertical && !s.format.forPrograms(), s.format == Vertical:
-		return &cards{out: out, hex: s.interactive}, nil
+	case vertical && !s.format.machineReadable(), s.format == Vertical:
+		return &verticalPrinter{out: out, hex: s.interactive}, nil
 	case s.format == Table && s.interactive:
-		return &fitted{out: out, sink: sink, s: s}, nil
+		return &adaptivePrinter{out: out, sink: sink, s: s}, nil
 	case s.format == Table:
-		return &box{out: out}, nil
+		return &boxPrinter{out: out}, nil
 	case s.format == TSV:
-		return &lines{out: out, raw: s.Raw, noNames: s.NoNames}, nil
+		return &tsvPrinter{out: out, raw: s.Raw, noNames: s.NoNames}, nil
 	case s.format == CSV:
-		return &csvLines{out: out, noNames: s.NoNames}, nil
+		return &csvPrinter{out: out, noNames: s.NoNames}, nil
 	case s.format == Markdown:
-		return &markdown{out: out}, nil
+		return &markdownPrinter{out: out}, nil
 	case s.format == JSON:
-		return &objects{out: out, array: true}, nil
+		return &jsonPrinter{out: out, array: true}, nil
 	case s.format == JSONLines:
-		return &objects{out: out}, nil
+		return &jsonPrinter{out: out}, nil
 	case s.format == Parquet:
 		if s.results++; s.results > 1 {
 			return nil, errors.New("a Parquet file holds one result: run one query")
 		}
-		return &parquetFile{out: out}, nil
+		return &parquetPrinter{out: out}, nil
 	}
 	return nil, fmt.Errorf("unknown format %q", s.format)
 }

@@ -73,7 +73,7 @@ type shell struct {
 	pager    string    // program for results; empty: one for wide tables; asIs: none
 	sp       *splitter // of the input that is read now
 	last     string    // statement
-	names    names
+	names    nameCache
 	depth    int // of files that run each other
 	results  int // that were printed
 	// interactive is true for sessions at a terminal, typing while statements come from there and not from a file.
@@ -101,7 +101,7 @@ func connect(ctx context.Context, o Options) (*shell, error) {
 			s.format = TSV
 		}
 	}
-	s.Batch = s.format.forPrograms()
+	s.Batch = s.format.machineReadable()
 	if err := s.open(ctx); err != nil {
 		return nil, errors.Join(err, s.db.Close())
 	}
@@ -265,7 +265,7 @@ func (s *shell) runStatement(ctx context.Context, st statement) error {
 		return s.runCommand(ctx, st)
 	}
 	err := s.execute(ctx, st)
-	if err == nil && !s.format.forPrograms() && !s.quiet && st.first != "SHOW" {
+	if err == nil && !s.format.machineReadable() && !s.quiet && st.first != "SHOW" {
 		err = s.printWarnings(ctx)
 	}
 	if err == nil && (st.first == "EXECUTE" || strings.Contains(strings.ToLower(st.text), "sql_mode")) {
@@ -275,7 +275,7 @@ func (s *shell) runStatement(ctx context.Context, st statement) error {
 		return err
 	}
 	if changesNames[st.first] {
-		s.names.forget()
+		s.names.invalidate()
 	}
 	if err == nil && (st.first == "USE" || st.first == "DROP" || st.first == "EXECUTE") {
 		return s.askDatabase(ctx)
@@ -307,7 +307,7 @@ func (s *shell) execute(ctx context.Context, st statement) error {
 		if rows.NextResultSet() {
 			continue
 		}
-		if err := rows.Err(); err != nil || printed || s.format.forPrograms() {
+		if err := rows.Err(); err != nil || printed || s.format.machineReadable() {
 			return pretty(err)
 		}
 		_, err = fmt.Fprintf(s.out, "Query OK (%.2f sec)\n\n", time.Since(start).Seconds())
@@ -352,7 +352,7 @@ func atLine(err error, line int) error {
 }
 
 func (s *shell) printOK(res sql.Result, took time.Duration) error {
-	if s.format.forPrograms() {
+	if s.format.machineReadable() {
 		return nil
 	}
 	n, err := res.RowsAffected()

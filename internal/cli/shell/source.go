@@ -17,7 +17,7 @@ func (s *shell) source(ctx context.Context, path string) error {
 		return errors.New("source needs the name of a file")
 	}
 	if s.depth++; s.depth > sourceDepthMax {
-		return fmt.Errorf("source %s: files run each other more than %d deep", path, sourceDepthMax)
+		return fmt.Errorf("source %s: files are nested more than %d levels deep", path, sourceDepthMax)
 	}
 	typing, outer := s.typing, s.sp
 	s.typing = false
@@ -33,10 +33,10 @@ func (s *shell) source(ctx context.Context, path string) error {
 	return errors.Join(err, in.Close())
 }
 
-// sourceDepthMax ends files that run themselves.
+// sourceDepthMax limits the nesting of source commands, to stop files that source themselves.
 const sourceDepthMax = 16
 
-// runInput runs what comes from a pipe or a redirected file.
+// runInput runs the statements from a pipe or a redirected file.
 func (s *shell) runInput(ctx context.Context, f *os.File) error {
 	name := "standard input"
 	in, err := tabular.File{Name: name, Open: func() (io.ReadCloser, error) { return io.NopCloser(f), nil }}.Script(ctx, nil)
@@ -46,7 +46,7 @@ func (s *shell) runInput(ctx context.Context, f *os.File) error {
 	return errors.Join(s.runAll(ctx, in), in.Close())
 }
 
-// runAll runs the statements of a text. The first that fails ends it, unless Force is set.
+// runAll runs the statements that it reads from in. It stops at the first error unless Force is set.
 func (s *shell) runAll(ctx context.Context, in io.Reader) error {
 	var first error
 	sp := &splitter{}

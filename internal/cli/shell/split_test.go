@@ -83,7 +83,7 @@ func TestSplitModes(t *testing.T) {
 
 func TestBox(t *testing.T) {
 	var out bytes.Buffer
-	b := &box{out: &out}
+	b := &boxPrinter{out: &out}
 	require.NoError(t, b.head([]column{{name: "n", kind: "INT"}, {name: "text", kind: "VARCHAR"}}))
 	require.NoError(t, b.row([]sql.RawBytes{[]byte("1"), []byte("日本")}))
 	require.NoError(t, b.row([]sql.RawBytes{[]byte("100"), []byte("abc")}))

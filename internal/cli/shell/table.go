@@ -13,43 +13,43 @@ import (
 	"golang.org/x/text/width"
 )
 
-// rowsForWidths is how many rows decide about the widths of columns; later rows may stick out.
+// rowsForWidths is the number of rows that determine the column widths. Later rows may overflow their columns.
 const rowsForWidths = 1000
 
-// box prints a table with borders.
-type box struct {
-	out     io.Writer
-	columns []column
-	hex     bool // bytes that are no text are printed as hexadecimal numbers
-	kept    [][]string
-	widths  []int
-	opened  bool // the head is printed: no more rows gather to decide about widths
+// boxPrinter prints a table with borders.
+type boxPrinter struct {
+	out      io.Writer
+	columns  []column
+	hex      bool // print unprintable binary values in hexadecimal
+	buffered [][]string
+	widths   []int
+	opened   bool // the header is printed, so the widths are final and rows are no longer buffered
 }
 
-func (b *box) head(columns []column) error {
+func (b *boxPrinter) head(columns []column) error {
 	b.columns = columns
 	return nil
 }
 
-func (b *box) row(cells []sql.RawBytes) error {
-	row := texts(cells)
+func (b *boxPrinter) row(cells []sql.RawBytes) error {
+	row := cellStrings(cells)
 	if b.hex {
-		readable(b.columns, row)
+		hexEncodeBinary(b.columns, row)
 	}
 	if b.opened {
 		b.line(row, true)
 		return nil
 	}
-	b.kept = append(b.kept, row)
-	if len(b.kept) == rowsForWidths {
+	b.buffered = append(b.buffered, row)
+	if len(b.buffered) == rowsForWidths {
 		b.open()
 	}
 	return nil
 }
 
-func (b *box) end() error {
+func (b *boxPrinter) end() error {
 	if !b.opened {
-		if len(b.kept) == 0 {
+		if len(b.buffered) == 0 {
 			return nil
 		}
 		b.open()
@@ -58,12 +58,12 @@ func (b *box) end() error {
 	return nil
 }
 
-// measure decides the widths of columns, and returns that of the table.
-func (b *box) measure() (total int) {
+// measure computes the column widths and returns the width of the table.
+func (b *boxPrinter) measure() (total int) {
 	b.widths = make([]int, len(b.columns))
 	for i, c := range b.columns {
 		b.widths[i] = displayWidth(c.name)
-		for _, row := range b.kept {
+		for _, row := range b.buffered {
 			b.widths[i] = max(b.widths[i], displayWidth(row[i]))
 		}
 		total += b.widths[i] + len("|  ")
@@ -71,8 +71,8 @@ func (b *box) measure() (total int) {
 	return total + len("|")
 }
 
-// open prints the head, and the rows that were kept.
-func (b *box) open() {
+// open prints the header and the buffered rows.
+func (b *boxPrinter) open() {
 	b.measure()
 	b.opened = true
 	b.border()
@@ -82,20 +82,20 @@ func (b *box) open() {
 	}
 	b.line(names, false)
 	b.border()
-	for _, row := range b.kept {
+	for _, row := range b.buffered {
 		b.line(row, true)
 	}
-	b.kept = nil
+	b.buffered = nil
 }
 
-func (b *box) border() {
+func (b *boxPrinter) border() {
 	for _, w := range b.widths {
 		fmt.Fprint(b.out, "+", strings.Repeat("-", w+2))
 	}
 	fmt.Fprintln(b.out, "+")
 }
 
-func (b *box) line(cells []string, aligned bool) {
+func (b *boxPrinter) line(cells []string, aligned bool) {
 	for i, cell := range cells {
 		pad := strings.Repeat(" ", max(b.widths[i]-displayWidth(cell), 0))
 		if aligned && b.columns[i].numeric() {
@@ -107,7 +107,7 @@ func (b *box) line(cells []string, aligned bool) {
 	fmt.Fprintln(b.out, "|")
 }
 
-// displayWidth is how many columns of a terminal a text takes.
+// displayWidth returns the number of terminal columns that s occupies.
 func displayWidth(s string) (n int) {
 	for _, r := range s {
 		switch width.LookupRune(r).Kind() {
@@ -122,8 +122,8 @@ func displayWidth(s string) (n int) {
 	return n
 }
 
-// readable replaces bytes that a terminal cannot show by hexadecimal numbers.
-func readable(columns []column, row []string) {
+// hexEncodeBinary replaces BIT values and unprintable binary values in row with their hexadecimal form.
+func hexEncodeBinary(columns []column, row []string) {
 	for i, cell := range row {
 		if columns[i].kind == "BIT" && cell != "NULL" || columns[i].binary() && !printable(cell) {
 			row[i] = fmt.Sprintf("0x%X", cell)
@@ -135,95 +135,96 @@ func printable(s string) bool {
 	return utf8.ValidString(s) && strings.IndexFunc(s, func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }) < 0
 }
 
-// cards prints one line a value, for \G.
-type cards struct {
-	out     io.Writer
-	hex     bool
-	columns []column
-	wide    int
-	n       int
+// verticalPrinter prints one value per line, for \G.
+type verticalPrinter struct {
+	out       io.Writer
+	hex       bool
+	columns   []column
+	nameWidth int
+	n         int
 }
 
-func (c *cards) head(columns []column) error {
+func (c *verticalPrinter) head(columns []column) error {
 	c.columns = columns
 	for _, col := range columns {
-		c.wide = max(c.wide, displayWidth(col.name))
+		c.nameWidth = max(c.nameWidth, displayWidth(col.name))
 	}
 	return nil
 }
 
-func (c *cards) row(cells []sql.RawBytes) error {
-	row := texts(cells)
+func (c *verticalPrinter) row(cells []sql.RawBytes) error {
+	row := cellStrings(cells)
 	if c.hex {
-		readable(c.columns, row)
+		hexEncodeBinary(c.columns, row)
 	}
-	c.card(row)
+	c.printRow(row)
 	return nil
 }
 
-func (c *cards) card(row []string) {
+func (c *verticalPrinter) printRow(row []string) {
 	c.n++
 	stars := strings.Repeat("*", 27)
 	fmt.Fprintf(c.out, "%s %d. row %s\n", stars, c.n, stars)
 	for i, cell := range row {
 		name := c.columns[i].name
-		fmt.Fprintf(c.out, "%s%s: %s\n", strings.Repeat(" ", c.wide-displayWidth(name)), name, cell)
+		fmt.Fprintf(c.out, "%s%s: %s\n", strings.Repeat(" ", c.nameWidth-displayWidth(name)), name, cell)
 	}
 }
 
-func (c *cards) end() error { return nil }
+func (c *verticalPrinter) end() error { return nil }
 
-// fitted prints a table that is wider than the terminal upright if it is short, and otherwise through a pager that scrolls sideways.
-type fitted struct {
-	box
+// adaptivePrinter prints a table for a terminal. A result that is too wide is printed vertically if it is short, and otherwise
+// through a pager that scrolls horizontally. A short result with multi-line values is also printed vertically.
+type adaptivePrinter struct {
+	boxPrinter
 	out  *bufio.Writer
 	sink *sink
 	s    *shell
 }
 
-func (f *fitted) head(columns []column) error {
-	f.box.out, f.box.hex = f.out, true
-	return f.box.head(columns)
+func (f *adaptivePrinter) head(columns []column) error {
+	f.boxPrinter.out, f.boxPrinter.hex = f.out, true
+	return f.boxPrinter.head(columns)
 }
 
-func (f *fitted) row(cells []sql.RawBytes) error {
-	if !f.opened && len(f.kept) == rowsForWidths-1 {
-		if err := f.scroll(); err != nil {
+func (f *adaptivePrinter) row(cells []sql.RawBytes) error {
+	if !f.opened && len(f.buffered) == rowsForWidths-1 {
+		if err := f.pageIfTooWide(); err != nil {
 			return err
 		}
 	}
-	return f.box.row(cells)
+	return f.boxPrinter.row(cells)
 }
 
-// scroll starts a pager if the table is too wide.
-func (f *fitted) scroll() error {
-	columns, _ := f.s.screen()
+// pageIfTooWide starts a pager if the table is wider than the terminal.
+func (f *adaptivePrinter) pageIfTooWide() error {
+	columns, _ := f.s.screenSize()
 	if columns == 0 || f.measure() <= columns {
 		return nil
 	}
 	return f.sink.scrollSideways()
 }
 
-// hasLines reports whether a value has several lines, which tear a table apart.
-func (f *fitted) hasLines() bool {
-	return slices.ContainsFunc(f.kept, func(row []string) bool {
+// hasMultilineValue reports whether a buffered value contains a newline, which would break the table layout.
+func (f *adaptivePrinter) hasMultilineValue() bool {
+	return slices.ContainsFunc(f.buffered, func(row []string) bool {
 		return slices.ContainsFunc(row, func(cell string) bool { return strings.Contains(cell, "\n") })
 	})
 }
 
-func (f *fitted) end() error {
+func (f *adaptivePrinter) end() error {
 	if f.opened {
-		return f.box.end()
+		return f.boxPrinter.end()
 	}
-	columns, height := f.s.screen()
+	columns, height := f.s.screenSize()
 	fits := columns == 0 || f.measure() <= columns || f.sink.paging() || f.s.pager == asIs
-	if (!fits || f.hasLines()) && f.s.pager != asIs && len(f.kept)*(len(f.columns)+1) < max(height, 24) {
-		c := cards{out: f.out}
+	if (!fits || f.hasMultilineValue()) && f.s.pager != asIs && len(f.buffered)*(len(f.columns)+1) < max(height, 24) {
+		c := verticalPrinter{out: f.out}
 		if err := c.head(f.columns); err != nil {
 			return err
 		}
-		for _, row := range f.kept {
-			c.card(row)
+		for _, row := range f.buffered {
+			c.printRow(row)
 		}
 		return nil
 	}
@@ -232,5 +233,5 @@ func (f *fitted) end() error {
 			return err
 		}
 	}
-	return f.box.end()
+	return f.boxPrinter.end()
 }

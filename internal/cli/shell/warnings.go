@@ -5,10 +5,10 @@ import (
 	"fmt"
 )
 
-// warningsShown is how many warnings of a statement are printed. SHOW WARNINGS has them all.
+// warningsShown is the number of warnings printed after a statement. SHOW WARNINGS lists them all.
 const warningsShown = 3
 
-// printWarnings prints what the server has to say about the last statement: values that it changed, above all.
+// printWarnings prints the warnings of the last statement, such as those about values that the server changed.
 func (s *shell) printWarnings(ctx context.Context) error {
 	var count int64
 	if err := s.conn.QueryRowContext(ctx, "SHOW COUNT(*) WARNINGS").Scan(&count); err != nil || count == 0 {

@@ -13,14 +13,14 @@ import (
 	"strings"
 )
 
-// lines prints values with tabs between them, for programs.
-type lines struct {
+// tsvPrinter prints tab-separated values.
+type tsvPrinter struct {
 	out io.Writer
-	// raw prints values as they are, with tabs and line ends of their own; noNames leaves the columns' names out.
+	// raw disables the escaping of tabs, newlines, NULs and backslashes. noNames omits the header line.
 	raw, noNames bool
 }
 
-func (l *lines) head(columns []column) error {
+func (l *tsvPrinter) head(columns []column) error {
 	if !l.noNames {
 		_, err := fmt.Fprintln(l.out, strings.Join(columnNames(columns), "\t"))
 		return err
@@ -36,30 +36,30 @@ func columnNames(columns []column) []string {
 	return out
 }
 
-var lineEscapes = strings.NewReplacer("\\", "\\\\", "\t", "\\t", "\n", "\\n", "\x00", "\\0")
+var tsvEscapes = strings.NewReplacer("\\", "\\\\", "\t", "\\t", "\n", "\\n", "\x00", "\\0")
 
-func (l *lines) row(cells []sql.RawBytes) error {
-	row := texts(cells)
+func (l *tsvPrinter) row(cells []sql.RawBytes) error {
+	row := cellStrings(cells)
 	if !l.raw {
 		for i := range row {
-			row[i] = lineEscapes.Replace(row[i])
+			row[i] = tsvEscapes.Replace(row[i])
 		}
 	}
 	_, err := fmt.Fprintln(l.out, strings.Join(row, "\t"))
 	return err
 }
 
-func (l *lines) end() error { return nil }
+func (l *tsvPrinter) end() error { return nil }
 
-// csvLines prints CSV as RFC 4180 has it. NULL is an empty cell and an empty text a pair of quotes; bytes are hexadecimal numbers.
-type csvLines struct {
+// csvPrinter prints RFC 4180 CSV. NULL is an empty cell, an empty string is a pair of quotes, and binary values are hexadecimal.
+type csvPrinter struct {
 	out     io.Writer
 	noNames bool
 	columns []column
 	line    []byte
 }
 
-func (c *csvLines) head(columns []column) error {
+func (c *csvPrinter) head(columns []column) error {
 	c.columns = columns
 	if c.noNames {
 		return nil
@@ -70,13 +70,13 @@ func (c *csvLines) head(columns []column) error {
 	return c.write()
 }
 
-func (c *csvLines) row(cells []sql.RawBytes) error {
+func (c *csvPrinter) row(cells []sql.RawBytes) error {
 	for i, cell := range cells {
 		switch col := c.columns[i]; {
 		case cell == nil:
 			c.line = append(c.line, ',')
 		case col.kind == "BIT":
-			c.add(strconv.AppendUint(nil, bits(cell), 10))
+			c.add(strconv.AppendUint(nil, bitValue(cell), 10))
 		case col.binary() && len(cell) > 0:
 			c.add(hex.AppendEncode([]byte("0x"), cell))
 		default:
@@ -86,7 +86,7 @@ func (c *csvLines) row(cells []sql.RawBytes) error {
 	return c.write()
 }
 
-func (c *csvLines) add(cell []byte) {
+func (c *csvPrinter) add(cell []byte) {
 	if len(cell) > 0 && !bytes.ContainsAny(cell, ",\"\r\n") && cell[0] != ' ' && cell[len(cell)-1] != ' ' {
 		c.line = append(append(c.line, cell...), ',')
 		return
@@ -96,28 +96,30 @@ func (c *csvLines) add(cell []byte) {
 	c.line = append(c.line, `",`...)
 }
 
-func (c *csvLines) write() error {
+func (c *csvPrinter) write() error {
 	c.line[len(c.line)-1] = '\n'
 	_, err := c.out.Write(c.line)
 	c.line = c.line[:0]
 	return err
 }
 
-func (c *csvLines) end() error { return nil }
+func (c *csvPrinter) end() error { return nil }
 
-// bits is the number that a value of type BIT is.
-func bits(cell []byte) uint64 {
+// bitValue decodes a BIT value as an integer.
+func bitValue(cell []byte) uint64 {
 	var b [8]byte
 	copy(b[max(8-len(cell), 0):], cell)
 	return binary.BigEndian.Uint64(b[:])
 }
 
-// markdown prints a table for GitHub and the like.
-type markdown struct{ out io.Writer }
+// markdownPrinter prints a GitHub-flavoured Markdown table.
+type markdownPrinter struct{ out io.Writer }
 
-var markdownEscapes = strings.NewReplacer(`\`, `\\`, "|", `\|`, "\r\n", "<br>", "\n", "<br>", "<", "&lt;", "*", `\*`, "_", `\_`, "`", "\\`")
+var markdownEscapes = strings.NewReplacer(
+	`\`, `\\`, "|", `\|`, "\r\n", "<br>", "\n", "<br>", "<", "&lt;", "*", `\*`, "_", `\_`, "`", "\\`",
+)
 
-func (m *markdown) head(columns []column) error {
+func (m *markdownPrinter) head(columns []column) error {
 	rule := ""
 	for _, c := range columns {
 		if c.numeric() {
@@ -133,9 +135,9 @@ func (m *markdown) head(columns []column) error {
 	return err
 }
 
-func (m *markdown) row(cells []sql.RawBytes) error { return m.line(texts(cells)) }
+func (m *markdownPrinter) row(cells []sql.RawBytes) error { return m.line(cellStrings(cells)) }
 
-func (m *markdown) line(cells []string) error {
+func (m *markdownPrinter) line(cells []string) error {
 	for i := range cells {
 		cells[i] = markdownEscapes.Replace(cells[i])
 	}
@@ -143,19 +145,20 @@ func (m *markdown) line(cells []string) error {
 	return err
 }
 
-func (m *markdown) end() error { return nil }
+func (m *markdownPrinter) end() error { return nil }
 
-// objects prints one JSON object a row: each in a line, or all in an array. Numbers keep their digits, bytes are in base64.
-type objects struct {
+// jsonPrinter prints one JSON object per row, either as JSON Lines or in an array. Numbers keep all their digits, and binary values
+// are base64.
+type jsonPrinter struct {
 	out     io.Writer
 	array   bool
 	columns []column
-	keys    [][]byte // with quotes and colon
+	keys    [][]byte // encoded, including the quotes and the colon
 	line    []byte
 	n       int
 }
 
-func (o *objects) head(columns []column) error {
+func (o *jsonPrinter) head(columns []column) error {
 	o.columns = columns
 	for _, name := range uniqueNames(columns) {
 		key, err := jsonString([]byte(name))
@@ -167,7 +170,7 @@ func (o *objects) head(columns []column) error {
 	return nil
 }
 
-func (o *objects) row(cells []sql.RawBytes) error {
+func (o *jsonPrinter) row(cells []sql.RawBytes) error {
 	switch {
 	case !o.array:
 		o.line = append(o.line[:0], '{')
@@ -195,7 +198,7 @@ func (o *objects) row(cells []sql.RawBytes) error {
 	return err
 }
 
-func (o *objects) end() error {
+func (o *jsonPrinter) end() error {
 	switch {
 	case !o.array:
 		return nil
@@ -207,7 +210,7 @@ func (o *objects) end() error {
 	return err
 }
 
-// uniqueNames numbers columns that have the name of an earlier one, as those of joins do.
+// uniqueNames returns the column names, with a numeric suffix on duplicates such as those that joins produce.
 func uniqueNames(columns []column) []string {
 	taken := make(map[string]bool, len(columns))
 	out := columnNames(columns)
@@ -225,7 +228,7 @@ func jsonValue(c column, cell []byte) ([]byte, error) {
 	case cell == nil:
 		return []byte("null"), nil
 	case c.kind == "BIT":
-		return strconv.AppendUint(nil, bits(cell), 10), nil
+		return strconv.AppendUint(nil, bitValue(cell), 10), nil
 	case c.numeric():
 		return jsonNumber(cell), nil
 	case c.kind == "JSON":
@@ -236,7 +239,7 @@ func jsonValue(c column, cell []byte) ([]byte, error) {
 	return jsonString(cell)
 }
 
-// jsonNumber removes the zeros in front of a number that has ZEROFILL.
+// jsonNumber strips the leading zeros of a ZEROFILL number.
 func jsonNumber(text []byte) []byte {
 	for len(text) > 1 && text[0] == '0' && text[1] >= '0' && text[1] <= '9' {
 		text = text[1:]
