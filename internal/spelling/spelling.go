@@ -1,4 +1,4 @@
-// Package spelling finds the name that was meant by a misspelt one.
+// Package spelling suggests corrections for misspelt names.
 package spelling
 
 import (
@@ -6,8 +6,8 @@ import (
 	"unicode/utf8"
 )
 
-// Nearest returns the name that differs least from a word, or "" if none is near. A letter that is missing, superfluous or wrong, and two that
-// have changed places, are one difference each; a third of the letters may differ.
+// Nearest returns the name with the smallest edit distance to word, ignoring case. An insertion, a deletion, a substitution and a
+// transposition of adjacent letters each count as one edit. It returns "" if every distance exceeds a third of the word's length.
 func Nearest(word string, names []string) string {
 	best, least := "", utf8.RuneCountInString(word)/3+1
 	for _, name := range names {
@@ -18,7 +18,7 @@ func Nearest(word string, names []string) string {
 	return best
 }
 
-// DidYouMean is the end of a message about an unknown word: empty if no name is near.
+// DidYouMean returns a suggestion to append to a message about an unknown word, or "" if no name is close.
 func DidYouMean(word string, names []string) string {
 	if name := Nearest(word, names); name != "" {
 		return "; did you mean " + name + "?"
@@ -26,12 +26,12 @@ func DidYouMean(word string, names []string) string {
 	return ""
 }
 
-// distance counts the differences of two words. The result is limit if there are as many or more.
+// distance returns the Damerau-Levenshtein (optimal string alignment) distance of a and b, capped at limit.
 func distance(a, b []rune, limit int) int {
 	if len(a)-len(b) >= limit || len(b)-len(a) >= limit {
 		return limit
 	}
-	// Rows of the table whose cell (i, j) is the distance of the first i letters of a and j of b.
+	// The last three rows of the table whose cell (i, j) is the distance between a[:i] and b[:j].
 	before, last, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
 	for j := range last {
 		last[j] = j

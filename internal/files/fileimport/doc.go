@@ -1,3 +1,3 @@
-// Package fileimport brings tables from files into a database through a gateway, as a client: it has package tabular find out what the files
-// hold, makes a table for it, and loads the rows by LOAD DATA LOCAL.
+// Package fileimport imports files into a table as a client of a gateway. It infers the schema with package tabular, creates the
+// table and loads the rows with LOAD DATA LOCAL.
 package fileimport

@@ -18,39 +18,39 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// Mode says what becomes of a table that is there already.
+// Mode selects what Import does if the table already exists.
 type Mode uint8
 
 // Modes of Import.
 const (
-	Create  Mode = iota // it is an error
-	Append              // rows are added, by the names of columns
-	Replace             // it goes once the new one is filled
+	Create  Mode = iota // fail with ErrExists
+	Append              // add the rows, matching columns by name
+	Replace             // replace it once the new table is loaded
 )
 
-// Options say what to import, and where.
+// Options specifies what to import and where.
 type Options struct {
-	// Server is the gateway, and the user that logs in, without a database.
+	// Server is the gateway and the user to log in as. It must not name a default database.
 	Server *mysql.Config
 	// Database is created if it is missing.
 	Database string
 	Files    []tabular.File
-	// Table is the table's name; empty: that of the first file.
+	// Table is the name of the table. If it is empty, the name is derived from the first file.
 	Table  string
 	Mode   Mode
 	Survey tabular.Options
-	// Loaded is told how many bytes of the files have been read to be loaded, and may be nil.
+	// Loaded, if not nil, is called during the load with the number of file bytes read since its last call.
 	Loaded func(n int)
 }
 
-// Result says what has become of an import.
+// Result is the plan of an import: the inferred table and its definition.
 type Result struct {
 	*tabular.Table
-	// Name is the table's, Statement the one that makes it.
+	// Name is the name of the table, and Statement is its CREATE TABLE statement.
 	Name, Statement string
 }
 
-// Plan finds out what the files hold, without a server.
+// Plan infers the table from the files. It does not connect to a server.
 func Plan(ctx context.Context, o Options) (*Result, error) {
 	t, err := tabular.Survey(ctx, o.Files, o.Survey)
 	if err != nil {
@@ -67,12 +67,12 @@ func newResult(name string, t *tabular.Table) *Result {
 	return &Result{Table: t, Name: name, Statement: createTable(name, t)}
 }
 
-// As is the plan with another name, and with columns that were renamed or got other types.
+// As returns a copy of the plan with another table name and with the given column names and types.
 func (r *Result) As(name string, columns []tabular.Column) *Result {
 	return newResult(name, r.With(columns))
 }
 
-// TableName makes the name of a table of that of a file: lower-case words with underscores between them, without endings.
+// TableName derives a table name from a file name: its words in lower case, joined by underscores, without extensions.
 func TableName(file string) string {
 	base, _, _ := strings.Cut(filepath.Base(file), ".")
 	words := strings.FieldsFunc(strings.ToLower(base), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
@@ -83,7 +83,7 @@ func TableName(file string) string {
 	return string(name[:min(len(name), nameMax)])
 }
 
-// nameMax is MySQL's longest name of a table, in characters.
+// nameMax is MySQL's maximum length of a table name, in characters.
 const nameMax = 64
 
 func quoteText(text string) string {
@@ -111,12 +111,12 @@ func createTable(name string, t *tabular.Table) string {
 	return b.String()
 }
 
-// FirstRows is a query for the beginning of the table.
+// FirstRows returns a query that selects the first rows of the table.
 func (r *Result) FirstRows() string {
 	return "SELECT * FROM " + sqlquote.Identifier(r.Name) + " LIMIT 5"
 }
 
-// Import carries a plan out. If it fails, the database is as it was.
+// Import executes the plan. If it fails, existing tables are unchanged and the partly loaded table is dropped.
 func (r *Result) Import(ctx context.Context, o Options) (err error) {
 	connector, err := mysql.NewConnector(o.Server)
 	if err != nil {
@@ -133,7 +133,7 @@ func (r *Result) Import(ctx context.Context, o Options) (err error) {
 	return l.run(ctx)
 }
 
-// loader is one import over a connection.
+// loader runs one import over one connection.
 type loader struct {
 	Options
 	plan *Result
@@ -151,13 +151,13 @@ func (l *loader) exec(ctx context.Context, statements ...string) error {
 
 func (l *loader) run(ctx context.Context) error {
 	database := sqlquote.Identifier(l.Database)
-	// Times with a zone were brought to UTC.
+	// Package tabular has converted times with a time zone to UTC.
 	if err := l.exec(ctx, "CREATE DATABASE IF NOT EXISTS "+database, "USE "+database, "SET time_zone = '+00:00'"); err != nil {
 		return err
 	}
 	into, finish := l.plan.Name, func(context.Context, string) error { return nil }
 	if l.Mode != Create {
-		into = fmt.Sprintf("%.24s_import_%d", l.plan.Name, time.Now().UnixNano()) // short enough for another ending
+		into = fmt.Sprintf("%.24s_import_%d", l.plan.Name, time.Now().UnixNano()) // truncated to leave room for the suffix "_old"
 		finish = map[Mode]func(context.Context, string) error{Append: l.appendFrom, Replace: l.replaceBy}[l.Mode]
 	}
 	err := l.exec(ctx, createTable(into, l.plan.Table))
@@ -166,24 +166,24 @@ func (l *loader) run(ctx context.Context) error {
 	} else if err != nil {
 		return err
 	}
-	if err = l.fill(ctx, into); err == nil {
+	if err = l.loadRows(ctx, into); err == nil {
 		err = finish(ctx, into)
 	}
 	if err != nil || l.Mode == Append {
-		clean, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanLimit)
+		clean, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 		defer cancel()
 		err = errors.Join(err, l.drop(clean, into))
 	}
 	return err
 }
 
-// ErrExists says that there is a table of the name already.
+// ErrExists means that a table with the name already exists.
 var ErrExists = errors.New("the table exists")
 
-// cleanLimit is how long the removal of an unfinished table may take after an import was cancelled.
-const cleanLimit = 10 * time.Second
+// cleanupTimeout bounds the removal of an unfinished or staging table, which runs even after the import was cancelled.
+const cleanupTimeout = 10 * time.Second
 
-// drop removes a table over a connection of its own, as a cancelled statement takes its connection with it.
+// drop drops a table over a new connection, because cancelling a statement closes its connection.
 func (l *loader) drop(ctx context.Context, table string) (err error) {
 	connector, err := mysql.NewConnector(l.Server)
 	if err != nil {
@@ -195,11 +195,11 @@ func (l *loader) drop(ctx context.Context, table string) (err error) {
 	return err
 }
 
-// loads numbers the loads of this process, whose driver knows their rows by a name.
+// loads numbers the loads of this process, to give each a unique reader handler name in the MySQL driver.
 var loads atomic.Int64
 
-// fill loads the rows.
-func (l *loader) fill(ctx context.Context, table string) error {
+// loadRows streams the rows through a pipe into LOAD DATA.
+func (l *loader) loadRows(ctx context.Context, table string) error {
 	name := fmt.Sprintf("import-%d", loads.Add(1))
 	rows, w := io.Pipe()
 	mysql.RegisterReaderHandler(name, func() io.Reader { return rows })
@@ -207,11 +207,11 @@ func (l *loader) fill(ctx context.Context, table string) error {
 	written := make(chan error, 1)
 	go func() {
 		err := l.plan.Write(ctx, w, l.Loaded)
-		w.CloseWithError(err) // nil is the end of the file
+		w.CloseWithError(err) // a nil error signals EOF
 		written <- err
 	}()
 	err := l.exec(ctx, "LOAD DATA LOCAL INFILE 'Reader::"+name+"' INTO TABLE "+sqlquote.Identifier(table)+" CHARACTER SET utf8mb4")
-	rows.CloseWithError(errors.Join(err, io.ErrClosedPipe)) // the writer may still be at work if the server has refused the rows
+	rows.CloseWithError(errors.Join(err, io.ErrClosedPipe)) // unblocks the writer if the server rejected the rows
 	if werr := <-written; werr != nil && !errors.Is(werr, io.ErrClosedPipe) {
 		return werr
 	}
@@ -221,7 +221,7 @@ func (l *loader) fill(ctx context.Context, table string) error {
 	return l.checkWarnings(ctx)
 }
 
-// checkWarnings refuses a load in which the server had to change a value: all of them were looked at before.
+// checkWarnings fails a load in which the server changed a value. The survey has checked every value, so no warning is expected.
 func (l *loader) checkWarnings(ctx context.Context) error {
 	var level, message string
 	var code int
@@ -235,7 +235,7 @@ func (l *loader) checkWarnings(ctx context.Context) error {
 	return fmt.Errorf("the rows do not fit into the table: %s (%d)", message, code)
 }
 
-// appendFrom adds the rows of another table.
+// appendFrom inserts the rows of the staging table into the target table.
 func (l *loader) appendFrom(ctx context.Context, from string) error {
 	columns := make([]string, len(l.plan.Columns))
 	for i, c := range l.plan.Columns {
@@ -245,10 +245,11 @@ func (l *loader) appendFrom(ctx context.Context, from string) error {
 	return l.exec(ctx, "INSERT INTO "+sqlquote.Identifier(l.plan.Name)+" ("+list+") SELECT "+list+" FROM "+sqlquote.Identifier(from))
 }
 
-// replaceBy puts another table in the place of the one that may be there.
+// replaceBy renames the staging table to the target name and drops the previous table, if there is one.
 func (l *loader) replaceBy(ctx context.Context, by string) error {
 	old := by + "_old"
-	err := l.exec(ctx, "RENAME TABLE "+sqlquote.Identifier(l.plan.Name)+" TO "+sqlquote.Identifier(old)+", "+sqlquote.Identifier(by)+" TO "+sqlquote.Identifier(l.plan.Name))
+	err := l.exec(ctx, "RENAME TABLE "+sqlquote.Identifier(l.plan.Name)+" TO "+sqlquote.Identifier(old)+", "+
+		sqlquote.Identifier(by)+" TO "+sqlquote.Identifier(l.plan.Name))
 	if isCode(err, codeNoSuchTable) {
 		return l.exec(ctx, "RENAME TABLE "+sqlquote.Identifier(by)+" TO "+sqlquote.Identifier(l.plan.Name))
 	} else if err != nil {

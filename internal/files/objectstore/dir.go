@@ -14,21 +14,21 @@ import (
 )
 
 const (
-	// Objects may hold everything, password hashes too.
+	// Only the owner has access, because objects may contain secrets such as password hashes.
 	fileMode = 0o600
 	dirMode  = 0o700
-	// partSuffix marks what is being written, or was when a process died.
+	// partSuffix marks a file that is being written, or that a crashed process left incomplete.
 	partSuffix = ".part"
 )
 
-// dir is a Store in a directory.
+// dir is a Store in a local directory.
 type dir struct{ path string }
 
 var _ Store = (*dir)(nil)
 
 func openDir(path string) (*dir, error) {
 	if path == "" {
-		return nil, errors.New("the storage has no name: want a directory or s3://BUCKET/PREFIX")
+		return nil, errors.New("the storage location is empty: want a directory or s3://BUCKET/PREFIX")
 	}
 	path, err := filepath.Abs(path)
 	return &dir{path}, err
@@ -101,7 +101,7 @@ func (d *dir) List(ctx context.Context, prefix string) iter.Seq2[Object, error] 
 func (d *dir) list(ctx context.Context, prefix string) (all []Object, err error) {
 	err = filepath.WalkDir(d.path, func(file string, e fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil // deleted meanwhile, or a place without objects
+			return nil // deleted concurrently, or the root does not exist yet
 		}
 		if err != nil || file == d.path {
 			return errors.Join(err, context.Cause(ctx))
@@ -130,7 +130,7 @@ func (d *dir) list(ctx context.Context, prefix string) (all []Object, err error)
 	return all, err
 }
 
-// Delete implements Store. Directories that become empty go, too.
+// Delete implements Store. It also removes directories that become empty.
 func (d *dir) Delete(_ context.Context, name string) error {
 	if err := validName("remove", name); err != nil {
 		return err
@@ -139,7 +139,7 @@ func (d *dir) Delete(_ context.Context, name string) error {
 		return err
 	}
 	for parent := filepath.Dir(d.file(name)); len(parent) > len(d.path); parent = filepath.Dir(parent) {
-		if os.Remove(parent) != nil { // it has others
+		if os.Remove(parent) != nil { // not empty
 			break
 		}
 	}

@@ -17,35 +17,37 @@ import (
 	"os"
 )
 
-// KeyBytes is the length of the keys of Encrypted.
+// KeyBytes is the key length that Encrypted requires.
 const KeyBytes = 32
 
-// ErrKey says that an object is not encrypted, or with another key, or damaged.
+// ErrKey means that an object is not encrypted, is encrypted with another key, or is corrupt.
 var ErrKey = errors.New("not encrypted with this key, or damaged")
 
-// Encrypted is a Store whose objects are encrypted here, before they get to their place. Names and sizes are not. An object is
+// Encrypted returns a Store that encrypts objects on the client before it writes them to s. Names and sizes are not hidden. The
+// format of an object is:
 //
 //	sealedMagic, salt
 //	blocks of up to 64 KiB, encrypted with AES-256-GCM
 //
-// The key of an object is derived from the given one and the salt (HKDF with SHA-256), and the nonce is the number of the block with a last byte of 1 for the
-// last one: blocks can neither be left out nor change their places.
+// Each object's key is derived from key and the salt by HKDF-SHA256. The nonce is the block number followed by a byte that is 1 for
+// the final block, so missing and reordered blocks are detected.
 func Encrypted(s Store, key []byte) (Store, error) {
 	if len(key) != KeyBytes {
-		return nil, fmt.Errorf("a key has %d bytes, not %d", KeyBytes, len(key))
+		return nil, fmt.Errorf("the key must be %d bytes long, not %d", KeyBytes, len(key))
 	}
 	return &encrypted{s, key}, nil
 }
 
-// EncryptedWith is Encrypted with the key of a file, which has it in hexadecimal digits as `scree encrypt key` writes them.
+// EncryptedWith is like Encrypted but reads the key from a file. The file holds it in hexadecimal, as written by `scree encrypt
+// key`.
 func EncryptedWith(s Store, keyFile string) (Store, error) {
 	text, err := os.ReadFile(keyFile)
 	if err != nil {
 		return nil, err
 	}
 	key, err := hex.DecodeString(string(bytes.TrimSpace(text)))
-	if err != nil || len(key) != KeyBytes { // the error would show the key
-		return nil, fmt.Errorf("%s has no key: want %d hexadecimal digits", keyFile, 2*KeyBytes)
+	if err != nil || len(key) != KeyBytes { // the decoding error would reveal part of the key
+		return nil, fmt.Errorf("%s does not contain a valid key: want %d hexadecimal digits", keyFile, 2*KeyBytes)
 	}
 	return Encrypted(s, key)
 }
@@ -63,14 +65,14 @@ type encrypted struct {
 
 var _ Store = (*encrypted)(nil)
 
-// blocks has what is the same for reading and writing an object.
-type blocks struct {
+// blockCipher is the cipher state of one object, used for both reading and writing.
+type blockCipher struct {
 	aead cipher.AEAD
 	n    uint64
 	buf  []byte
 }
 
-func (e *encrypted) blocks(salt []byte) (*blocks, error) {
+func (e *encrypted) newBlockCipher(salt []byte) (*blockCipher, error) {
 	key, err := hkdf.Key(sha256.New, e.key, salt, sealedMagic, KeyBytes)
 	if err != nil {
 		return nil, err
@@ -80,11 +82,11 @@ func (e *encrypted) blocks(salt []byte) (*blocks, error) {
 		return nil, err
 	}
 	aead, err := cipher.NewGCM(c)
-	return &blocks{aead: aead, buf: make([]byte, 0, blockBytes+aead.Overhead())}, err
+	return &blockCipher{aead: aead, buf: make([]byte, 0, blockBytes+aead.Overhead())}, err
 }
 
-// nonce is that of the next block.
-func (b *blocks) nonce(last bool) []byte {
+// nonce returns the nonce of the next block and advances the block number.
+func (b *blockCipher) nonce(last bool) []byte {
 	nonce := make([]byte, b.aead.NonceSize())
 	binary.BigEndian.PutUint64(nonce[len(nonce)-9:], b.n)
 	if last {
@@ -101,11 +103,11 @@ func (e *encrypted) Put(ctx context.Context, name string, write func(w io.Writer
 		if _, err := rand.Read(salt); err != nil {
 			return err
 		}
-		b, err := e.blocks(salt)
+		b, err := e.newBlockCipher(salt)
 		if err != nil {
 			return err
 		}
-		s := &sealer{blocks: b, out: out, head: append([]byte(sealedMagic), salt...)}
+		s := &encryptWriter{blockCipher: b, out: out, head: append([]byte(sealedMagic), salt...)}
 		if err := write(s); err != nil {
 			return err
 		}
@@ -113,16 +115,16 @@ func (e *encrypted) Put(ctx context.Context, name string, write func(w io.Writer
 	})
 }
 
-type sealer struct {
-	*blocks
+type encryptWriter struct {
+	*blockCipher
 	out  io.Writer
 	head []byte // written with the first block
 }
 
 // Write implements io.Writer.
-func (s *sealer) Write(p []byte) (written int, err error) {
+func (s *encryptWriter) Write(p []byte) (written int, err error) {
 	for len(p) > 0 {
-		if len(s.buf) == blockBytes { // more follows: it is not the last
+		if len(s.buf) == blockBytes { // more data follows, so this is not the final block
 			if err := s.flush(false); err != nil {
 				return written, err
 			}
@@ -134,7 +136,7 @@ func (s *sealer) Write(p []byte) (written int, err error) {
 	return written, nil
 }
 
-func (s *sealer) flush(last bool) error {
+func (s *encryptWriter) flush(last bool) error {
 	if s.head != nil {
 		if _, err := s.out.Write(s.head); err != nil {
 			return err
@@ -152,27 +154,28 @@ func (e *encrypted) Get(ctx context.Context, name string) (io.ReadCloser, error)
 	if err != nil {
 		return nil, err
 	}
-	o := &opener{from: from, in: bufio.NewReaderSize(from, blockBytes), name: name}
+	o := &decryptReader{from: from, in: bufio.NewReaderSize(from, blockBytes), name: name}
 	head := make([]byte, len(sealedMagic)+saltBytes)
 	if _, err := io.ReadFull(o.in, head); err != nil || string(head[:len(sealedMagic)]) != sealedMagic {
-		return nil, errors.Join(o.refuse(err), from.Close())
+		return nil, errors.Join(o.readError(err), from.Close())
 	}
-	if o.blocks, err = e.blocks(head[len(sealedMagic):]); err != nil {
+	if o.blockCipher, err = e.newBlockCipher(head[len(sealedMagic):]); err != nil {
 		return nil, errors.Join(err, from.Close())
 	}
 	return o, nil
 }
 
-type opener struct {
-	*blocks
+type decryptReader struct {
+	*blockCipher
 	from io.ReadCloser
 	in   *bufio.Reader
 	name string
-	rest []byte // of the block at hand
+	rest []byte // unread plaintext of the current block
 	last bool
 }
 
-func (o *opener) refuse(err error) error {
+// readError returns err if it is an I/O error, and ErrKey if err is nil or the object is truncated.
+func (o *decryptReader) readError(err error) error {
 	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
 		return err
 	}
@@ -180,12 +183,12 @@ func (o *opener) refuse(err error) error {
 }
 
 // Read implements io.Reader.
-func (o *opener) Read(p []byte) (int, error) {
+func (o *decryptReader) Read(p []byte) (int, error) {
 	for len(o.rest) == 0 {
 		if o.last {
 			return 0, io.EOF
 		}
-		if err := o.next(); err != nil {
+		if err := o.readBlock(); err != nil {
 			return 0, err
 		}
 	}
@@ -194,20 +197,20 @@ func (o *opener) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-func (o *opener) next() error {
+func (o *decryptReader) readBlock() error {
 	n, err := io.ReadFull(o.in, o.buf[:cap(o.buf)])
 	if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
-		return o.refuse(err)
+		return o.readError(err)
 	}
 	_, err = o.in.Peek(1)
 	if o.last = errors.Is(err, io.EOF); err != nil && !o.last {
 		return err
 	}
 	if o.rest, err = o.aead.Open(o.buf[:0], o.nonce(o.last), o.buf[:n], nil); err != nil {
-		return o.refuse(nil)
+		return o.readError(nil)
 	}
 	return nil
 }
 
 // Close implements io.Closer.
-func (o *opener) Close() error { return o.from.Close() }
+func (o *decryptReader) Close() error { return o.from.Close() }

@@ -28,7 +28,7 @@ func TestBelow(t *testing.T) {
 	require.Equal(t, []string{"b"}, names(t, all, ""))
 }
 
-// Objects of all sizes come back with their key, and only so. None of them may be cut, changed or put together anew.
+// Objects of all sizes can be read with their key and with no other. Truncation, bit flips and missing blocks are detected.
 func TestEncrypted(t *testing.T) {
 	dir := t.TempDir()
 	plain, err := Open(dir)
@@ -70,10 +70,10 @@ func TestEncrypted(t *testing.T) {
 		}
 	}
 	_, err = Encrypted(plain, key[1:])
-	require.ErrorContains(t, err, "a key has 32 bytes, not 31")
+	require.ErrorContains(t, err, "the key must be 32 bytes long, not 31")
 }
 
-// A limit changes nothing but the time, also for pieces that are larger than it.
+// Rate limiting and pacing do not change the data, even for writes larger than one chunk.
 func TestLimited(t *testing.T) {
 	plain, err := Open(t.TempDir())
 	require.NoError(t, err)
@@ -90,7 +90,7 @@ func TestLimited(t *testing.T) {
 	})
 	put(t, paced, "p", object)
 	written := pauses
-	require.GreaterOrEqual(t, written, len(object)/limitedPiece)
+	require.GreaterOrEqual(t, written, len(object)/chunkBytes)
 	require.True(t, bytes.Equal(object, get(t, paced, "p")))
 	require.Greater(t, pauses, written)
 }

@@ -7,24 +7,24 @@ import (
 	"github.com/scree-db/scree/internal/ratelimit"
 )
 
-// Limited is a Store that reads and writes at most so many bytes a second, all objects together.
+// Limited returns a Store that reads and writes at most bytesPerSecond, summed over all objects.
 func Limited(s Store, bytesPerSecond int64) Store {
-	burst := int(min(bytesPerSecond, limitedPiece))
+	burst := int(min(bytesPerSecond, chunkBytes))
 	limit, tokens := ratelimit.Limit{Rate: float64(bytesPerSecond), Burst: float64(burst)}, new(ratelimit.Bucket)
 	return &limited{s, pace{burst, func(ctx context.Context, n int) error { return tokens.Wait(ctx, limit, float64(n)) }}}
 }
 
-// Paced returns a store that calls pause before it writes, and after it has read, some bytes of its objects.
+// Paced returns a Store that calls pause before it writes each chunk of an object, and after it reads each chunk.
 func Paced(s Store, pause func(ctx context.Context) error) Store {
-	return &limited{s, pace{limitedPiece, func(ctx context.Context, _ int) error { return pause(ctx) }}}
+	return &limited{s, pace{chunkBytes, func(ctx context.Context, _ int) error { return pause(ctx) }}}
 }
 
-// limitedPiece is how much goes through at once.
-const limitedPiece = 64 << 10
+// chunkBytes is the most that is read or written between two waits.
+const chunkBytes = 64 << 10
 
-// pace waits for the next n bytes, up to piece of them.
+// pace throttles I/O. wait blocks until n more bytes may pass; n is at most chunk.
 type pace struct {
-	piece int
+	chunk int
 	wait  func(ctx context.Context, n int) error
 }
 
@@ -57,7 +57,7 @@ type limitedReader struct {
 
 // Read implements io.Reader.
 func (r *limitedReader) Read(p []byte) (int, error) {
-	n, err := r.ReadCloser.Read(p[:min(len(p), r.pace.piece)])
+	n, err := r.ReadCloser.Read(p[:min(len(p), r.pace.chunk)])
 	if wait := r.pace.wait(r.ctx, n); wait != nil {
 		return 0, wait
 	}
@@ -73,7 +73,7 @@ type limitedWriter struct {
 // Write implements io.Writer.
 func (w *limitedWriter) Write(p []byte) (written int, err error) {
 	for len(p) > 0 {
-		piece := p[:min(len(p), w.pace.piece)]
+		piece := p[:min(len(p), w.pace.chunk)]
 		if err := w.pace.wait(w.ctx, len(piece)); err != nil {
 			return written, err
 		}

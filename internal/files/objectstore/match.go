@@ -8,10 +8,11 @@ import (
 	"strings"
 )
 
-// Match finds the objects of a name, which may have the wildcards of path.Match. The error is fs.ErrNotExist if there are none.
+// Match returns the objects that match name, which may contain the wildcards of path.Match. It returns fs.ErrNotExist if there are
+// none.
 func Match(ctx context.Context, store Store, name string) (found []Object, err error) {
 	if name == "" {
-		return nil, errors.New("the URL names no object: s3://BUCKET/people.csv does, and s3://BUCKET/2026/*.csv several")
+		return nil, errors.New("the URL names no object: want s3://BUCKET/people.csv or a pattern such as s3://BUCKET/2026/*.csv")
 	}
 	prefix := name
 	if at := strings.IndexAny(name, "*?["); at >= 0 {
@@ -21,7 +22,7 @@ func Match(ctx context.Context, store Store, name string) (found []Object, err e
 		if err != nil {
 			return nil, err
 		}
-		if o.Name == name { // also one whose name has such characters
+		if o.Name == name { // an exact match wins, even if the name contains wildcard characters
 			return []Object{o}, nil
 		}
 		matches, err := path.Match(name, o.Name)

@@ -1,29 +1,30 @@
-// Package objectstore reads and writes files in a directory or in S3, and in what speaks S3's protocol.
+// Package objectstore reads and writes objects in a local directory, in S3 or in an S3-compatible service.
 //
 //	store, err := objectstore.Open("s3://bucket/prefix?endpoint=https://s3.example.com")
 //	err = store.Put(ctx, "part/1.csv", func(w io.Writer) error { ... })
 //	r, err := store.Get(ctx, "part/1.csv")
 //	for o, err := range store.List(ctx, "part/") { ... }
 //
-// A single file that a user names by its URL is read so:
+// To read a single object by its URL:
 //
-//	place, name := objectstore.Split("s3://bucket/sales/2026.csv?region=eu-central-1")
-//	store, err := objectstore.Open(place)
+//	location, name := objectstore.Split("s3://bucket/sales/2026.csv?region=eu-central-1")
+//	store, err := objectstore.Open(location)
 //	r, err := store.Get(ctx, name)
 //
-// # Places
+// # Locations
 //
-// A place is a directory (/backups, file:///backups, local:///backups) or s3://BUCKET/PREFIX. These parameters of S3's URLs have the names that TiDB gives
-// them; another one is an error.
+// A location is a directory (/backups, file:///backups, local:///backups) or s3://BUCKET/PREFIX. S3 URLs accept the following
+// parameters, which are named as in TiDB. Any other parameter is an error.
 //
 //	access-key, secret-access-key, session-token   credentials
-//	endpoint            URL of the service; default: $AWS_ENDPOINT_URL_S3, $AWS_ENDPOINT_URL, or that of AWS
-//	region              default: $AWS_REGION, $AWS_DEFAULT_REGION, or what the service answers for the bucket
-//	force-path-style    false: the bucket is a part of the host name; default true, except at AWS
-//	storage-class, sse, sse-kms-key-id   of the objects that are written
+//	endpoint            URL of the service; default: $AWS_ENDPOINT_URL_S3, $AWS_ENDPOINT_URL, or AWS
+//	region              default: $AWS_REGION, $AWS_DEFAULT_REGION, or the bucket's region as reported by the service
+//	force-path-style    false puts the bucket into the host name; default true, except for AWS
+//	storage-class, sse, sse-kms-key-id   apply to the objects that are written
 //
-// Credentials that are not in the URL come from $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY, or else from the profile $AWS_PROFILE of the shared
-// credentials file (~/.aws/credentials). Without any, requests are anonymous, as public buckets take them. No metadata service is asked.
+// If the URL has no credentials, they come from $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY, or else from the profile
+// $AWS_PROFILE in the shared credentials file (~/.aws/credentials). Without credentials, requests are anonymous, which public
+// buckets accept. The instance metadata service is never queried.
 package objectstore
 
 import (
@@ -38,36 +39,37 @@ import (
 	"strings"
 )
 
-// Store has the objects of a place. Their names are relative paths with slashes. Safe for concurrent use.
+// Store provides access to the objects at a location. Object names are slash-separated relative paths. A Store is safe for
+// concurrent use.
 type Store interface {
-	// Get reads an object from its beginning. The error is fs.ErrNotExist for one that does not exist.
+	// Get opens an object for reading from the start. It returns fs.ErrNotExist if the object does not exist.
 	Get(ctx context.Context, name string) (io.ReadCloser, error)
-	// Put creates or replaces an object with what write writes. It appears whole, and durable, when Put returns; after an error of write or of the
-	// store there is none, or the one before. write runs in a goroutine of its own.
+	// Put atomically creates or replaces an object with the output of write. The object is durable when Put returns. If write or
+	// the store fails, the previous object, if any, remains. write may run in another goroutine.
 	Put(ctx context.Context, name string, write func(w io.Writer) error) error
-	// List gives the objects whose names begin with a prefix, in the order of their names. An error is the last that the loop gets.
+	// List yields the objects whose names start with prefix, sorted by name. An error ends the sequence.
 	List(ctx context.Context, prefix string) iter.Seq2[Object, error]
-	// Delete removes an object; one that does not exist is no error.
+	// Delete removes an object. It is not an error if the object does not exist.
 	Delete(ctx context.Context, name string) error
-	// String is the URL or path of the place, without credentials.
+	// String returns the URL or path of the location, without credentials.
 	String() string
 }
 
-// Object is an entry of a list.
+// Object is an entry that List yields.
 type Object struct {
 	Name string
 	Size int64
 }
 
-// Open returns the store of a place, without asking it for anything yet. A directory need not exist.
-func Open(place string) (Store, error) {
-	if !IsURL(place) {
-		return openDir(place)
+// Open returns the Store for a location without accessing it. A directory need not exist.
+func Open(location string) (Store, error) {
+	if !IsURL(location) {
+		return openDir(location)
 	}
-	// As other programs do with S3's URLs, names are taken as they are, without percent-encoding.
-	scheme, rest, _ := strings.Cut(place, "://")
+	// Like other S3 tools, use the path literally, without percent-decoding.
+	scheme, rest, _ := strings.Cut(location, "://")
 	rest, query, _ := strings.Cut(rest, "?")
-	params, err := url.ParseQuery(strings.ReplaceAll(query, "+", "%2B")) // a plus sign in a secret key is meant as such
+	params, err := url.ParseQuery(strings.ReplaceAll(query, "+", "%2B")) // keep plus signs, which occur in secret keys
 	if err != nil {
 		return nil, fmt.Errorf("parameters of %s://%s: %w", scheme, rest, err)
 	}
@@ -84,36 +86,36 @@ func Open(place string) (Store, error) {
 	}
 }
 
-// IsURL reports whether a place is a URL, and not a path.
-func IsURL(place string) bool { return strings.Contains(place, "://") }
+// IsURL reports whether a location is a URL rather than a path.
+func IsURL(location string) bool { return strings.Contains(location, "://") }
 
-// Split separates the URL or path of an object into its place and its name there.
-func Split(object string) (place, name string) {
+// Split splits the URL or path of an object into its location and its name within that location.
+func Split(object string) (location, name string) {
 	if !IsURL(object) {
 		return filepath.Split(object)
 	}
 	object, query, has := strings.Cut(object, "?")
-	place, name = path.Split(object)
+	location, name = path.Split(object)
 	if has {
-		place += "?" + query
+		location += "?" + query
 	}
-	return place, name
+	return location, name
 }
 
-// Join is the URL or path of a place below another one.
-func Join(place, name string) string {
-	if !IsURL(place) {
-		return filepath.Join(place, filepath.FromSlash(name))
+// Join returns the URL or path of name under location. It keeps the parameters of a URL.
+func Join(location, name string) string {
+	if !IsURL(location) {
+		return filepath.Join(location, filepath.FromSlash(name))
 	}
-	place, query, has := strings.Cut(place, "?")
-	place = strings.TrimSuffix(place, "/") + "/" + name
+	location, query, has := strings.Cut(location, "?")
+	location = strings.TrimSuffix(location, "/") + "/" + name
 	if has {
-		place += "?" + query
+		location += "?" + query
 	}
-	return place
+	return location
 }
 
-// validName refuses names that leave the place, or are none.
+// validName returns an error if name is not a valid relative path or would escape the location.
 func validName(op, name string) error {
 	if name == "." || !fs.ValidPath(name) {
 		return &fs.PathError{Op: op, Path: name, Err: fs.ErrInvalid}

@@ -39,8 +39,9 @@ func names(t *testing.T, s Store, prefix string) (all []string) {
 	return all
 }
 
-// A directory and a bucket behave alike: objects appear whole or not at all, are listed in order, and those of other places are not seen.
-func TestStores(t *testing.T) {
+// A directory and a bucket behave alike: objects appear atomically and are listed in order, and a store sees only the objects at
+// its location.
+func TestDirAndBucketBehaveAlike(t *testing.T) {
 	server := objectstoretest.Start(t)
 	for _, place := range []string{t.TempDir(), server.URL("bucket/some/where")} {
 		s, err := Open(place)
@@ -74,7 +75,7 @@ func TestStores(t *testing.T) {
 			_, err = s.Get(t.Context(), name)
 			require.ErrorIs(t, err, fs.ErrInvalid, name)
 		}
-		for i := range 25 { // S3 lists them page by page
+		for i := range 25 { // more than one page of an S3 listing
 			put(t, s, "many/"+string(rune('a'+i)), nil)
 		}
 		require.Len(t, names(t, s, "many/"), 25)
@@ -82,7 +83,8 @@ func TestStores(t *testing.T) {
 	}
 }
 
-// Objects that do not fit into a part are uploaded in several, and downloads go on where a connection has broken. A failed upload leaves nothing.
+// Objects larger than one part use a multipart upload, and downloads resume after a broken connection. A failed upload leaves
+// nothing behind.
 func TestLargeObjects(t *testing.T) {
 	server := objectstoretest.Start(t)
 	s, err := Open(server.URL("bucket"))
@@ -109,13 +111,14 @@ func TestLargeObjects(t *testing.T) {
 	require.Equal(t, []string{"bucket/large"}, server.Objects())
 }
 
-// Credentials come from the URL, the environment or the shared file; whoever has none, or wrong ones, is told.
+// Credentials come from the URL, the environment or the shared file. Missing or wrong credentials produce a permission error.
 func TestCredentials(t *testing.T) {
 	server := objectstoretest.Start(t)
 	home := t.TempDir()
 	t.Setenv("HOME", home)
 	for _, name := range []string{
-		"AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY", "AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY", "AWS_SESSION_TOKEN", "AWS_PROFILE", "AWS_SHARED_CREDENTIALS_FILE", "AWS_CONFIG_FILE",
+		"AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY", "AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY",
+		"AWS_SESSION_TOKEN", "AWS_PROFILE", "AWS_SHARED_CREDENTIALS_FILE", "AWS_CONFIG_FILE",
 	} {
 		t.Setenv(name, "")
 	}
@@ -134,7 +137,8 @@ func TestCredentials(t *testing.T) {
 
 	file := filepath.Join(home, ".aws", "credentials")
 	require.NoError(t, os.Mkdir(filepath.Dir(file), 0o700))
-	require.NoError(t, os.WriteFile(file, []byte("[backup]\naws_access_key_id = "+objectstoretest.AccessKey+"\naws_secret_access_key = x\n"), 0o600))
+	require.NoError(t, os.WriteFile(file,
+		[]byte("[backup]\naws_access_key_id = "+objectstoretest.AccessKey+"\naws_secret_access_key = x\n"), 0o600))
 	require.ErrorIs(t, read(place), fs.ErrPermission)
 	t.Setenv("AWS_PROFILE", "backup")
 	require.NoError(t, read(place))
@@ -147,18 +151,18 @@ func TestCredentials(t *testing.T) {
 	require.NoError(t, read("s3://bucket"))
 }
 
-// What is wrong with a URL is said before anything is asked for, and without the secrets that it has.
-func TestOpenRefuses(t *testing.T) {
+// Open rejects an invalid URL before it sends any request, and the error does not reveal secrets.
+func TestOpenRejectsInvalidURLs(t *testing.T) {
 	for place, want := range map[string]string{
-		"":                              "the storage has no name",
+		"":                              "the storage location is empty",
 		"gs://bucket":                   "unknown storage gs://: want a directory or s3://BUCKET/PREFIX",
 		"file://backups":                "want file:///DIRECTORY",
 		"s3://":                         "without a bucket",
 		"s3://b?access-key=k":           "need both access-key and secret-access-key",
 		"s3://b?colour=red":             `unknown parameter "colour"`,
-		"s3://b?region=a&region=b":      "region of the storage is there twice",
+		"s3://b?region=a&region=b":      "duplicate storage parameter region",
 		"s3://b?sse=ROT13":              "want AES256",
-		"s3://b?endpoint=ftp://x":       "want a URL as https://s3.example.com",
+		"s3://b?endpoint=ftp://x":       "want a URL such as https://s3.example.com",
 		"s3://b?force-path-style=maybe": "want true or false",
 		"s3://b?access-key=k&secret-access-key=hidden&endpoint=http://": "endpoint",
 	} {

@@ -13,10 +13,10 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-// partBytes is the size of the parts in which large objects are uploaded; two are in memory. S3 takes 10,000 at most.
+// partBytes is the part size of multipart uploads. Two parts are in memory at a time. S3 accepts at most 10,000 parts.
 const partBytes = 16 << 20
 
-// bucket is a Store in a bucket of S3, below a prefix.
+// bucket is a Store under a prefix of an S3 bucket.
 type bucket struct {
 	core         minio.Core
 	creds        *credentials.Credentials
@@ -38,32 +38,32 @@ func (b *bucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	return d, d.open()
 }
 
-// download reads an object, and goes on where a connection broke.
+// download reads an object and resumes after a broken connection.
 type download struct {
-	ctx      context.Context
-	b        *bucket
-	name     string
-	body     io.ReadCloser
-	etag     string // of what is being read: another object is an error
-	at, size int64
-	failures int // since something was read
+	ctx          context.Context
+	b            *bucket
+	name         string
+	body         io.ReadCloser
+	etag         string // of the version being read; resuming fails if the object has changed
+	offset, size int64
+	failures     int // consecutive failures without progress
 }
 
-// failuresMax is how often a download breaks, without any progress, until it is given up. Each attempt has retries of its own.
+// failuresMax is the number of times that a download resumes without progress before it fails. Each attempt has its own retries.
 const failuresMax = 5
 
 func (d *download) open() error {
 	var o minio.GetObjectOptions
-	if d.at > 0 {
-		if err := errors.Join(o.SetRange(d.at, 0), o.SetMatchETag(d.etag)); err != nil {
+	if d.offset > 0 {
+		if err := errors.Join(o.SetRange(d.offset, 0), o.SetMatchETag(d.etag)); err != nil {
 			return err
 		}
 	}
 	body, info, _, err := d.b.core.GetObject(d.ctx, d.b.name, d.b.prefix+d.name, o)
 	if err != nil {
-		return d.b.explain("read", d.name, err)
+		return d.b.wrapError("read", d.name, err)
 	}
-	if d.body = body; d.at == 0 {
+	if d.body = body; d.offset == 0 {
 		d.etag, d.size = info.ETag, info.Size
 	}
 	return nil
@@ -73,20 +73,20 @@ func (d *download) open() error {
 func (d *download) Read(p []byte) (int, error) {
 	for {
 		n, err := d.body.Read(p)
-		if d.at += int64(n); n > 0 {
+		if d.offset += int64(n); n > 0 {
 			d.failures = 0
 			return n, nil
 		}
 		switch {
-		case err == nil && len(p) == 0, errors.Is(err, io.EOF) && d.at >= d.size:
+		case err == nil && len(p) == 0, errors.Is(err, io.EOF) && d.offset >= d.size:
 			return 0, err
 		case err == nil:
 			continue
 		case d.failures == failuresMax || d.ctx.Err() != nil:
-			return 0, d.b.explain("read", d.name, err)
+			return 0, d.b.wrapError("read", d.name, err)
 		}
 		d.failures++
-		_ = d.body.Close() // it is broken
+		_ = d.body.Close() // already broken
 		if err := d.open(); err != nil {
 			return 0, err
 		}
@@ -105,15 +105,15 @@ func (b *bucket) Put(ctx context.Context, name string, write func(w io.Writer) e
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		_ = to.CloseWithError(write(to)) // always nil
+		_ = to.CloseWithError(write(to)) // always returns nil
 	}()
 	err := b.upload(ctx, name, from)
-	_ = from.CloseWithError(errors.Join(err, io.ErrClosedPipe)) // always nil; ends a writer that goes on
+	_ = from.CloseWithError(errors.Join(err, io.ErrClosedPipe)) // always returns nil; unblocks the writer
 	<-done
 	return err
 }
 
-// upload writes small objects with one request.
+// upload writes an object: with one request if it is smaller than a part, and as a multipart upload otherwise.
 func (b *bucket) upload(ctx context.Context, name string, from io.Reader) error {
 	var first bytes.Buffer
 	size, err := io.CopyN(&first, from, partBytes)
@@ -124,10 +124,10 @@ func (b *bucket) upload(ctx context.Context, name string, from io.Reader) error 
 	case !errors.Is(err, io.EOF):
 		return err
 	default:
-		all = bytes.NewReader(first.Bytes()) // which can be sent again
+		all = bytes.NewReader(first.Bytes()) // seekable, so the request can be retried
 	}
 	_, err = b.core.Client.PutObject(ctx, b.name, b.prefix+name, all, size, b.put)
-	return b.explain("write", name, err)
+	return b.wrapError("write", name, err)
 }
 
 // List implements Store.
@@ -137,7 +137,7 @@ func (b *bucket) List(ctx context.Context, prefix string) iter.Seq2[Object, erro
 		defer cancel()
 		for o := range b.core.Client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix + prefix, Recursive: true}) {
 			if o.Err != nil {
-				yield(Object{}, b.explain("list", prefix, o.Err))
+				yield(Object{}, b.wrapError("list", prefix, o.Err))
 				return
 			}
 			if !yield(Object{Name: o.Key[len(b.prefix):], Size: o.Size}, nil) {
@@ -155,11 +155,11 @@ func (b *bucket) Delete(ctx context.Context, name string) error {
 	if err := validName("remove", name); err != nil {
 		return err
 	}
-	return b.explain("delete", name, b.core.Client.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{}))
+	return b.wrapError("delete", name, b.core.Client.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{}))
 }
 
-// explain says where an error happened, and which one it is for callers.
-func (b *bucket) explain(op, name string, err error) error {
+// wrapError adds the operation and the object to err, and maps S3 error codes to fs.ErrNotExist and fs.ErrPermission.
+func (b *bucket) wrapError(op, name string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -177,17 +177,18 @@ func (b *bucket) explain(op, name string, err error) error {
 	if kind == nil {
 		return err
 	}
-	if creds, credsErr := b.creds.GetWithContext(nil); errors.Is(kind, fs.ErrPermission) && credsErr == nil && creds.SignerType.IsAnonymous() {
+	creds, credsErr := b.creds.GetWithContext(nil)
+	if errors.Is(kind, fs.ErrPermission) && credsErr == nil && creds.SignerType.IsAnonymous() {
 		err = fmt.Errorf("%w (no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)", err)
 	}
 	return &kindError{err, kind}
 }
 
-// kindError is an error that is one of package fs as well.
+// kindError is an error that also matches a sentinel error of package fs.
 type kindError struct {
 	error
 	kind error
 }
 
-// Unwrap implements errors.Is.
+// Unwrap lets errors.Is match both the error and its kind.
 func (e *kindError) Unwrap() []error { return []error{e.error, e.kind} }

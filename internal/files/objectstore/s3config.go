@@ -15,30 +15,30 @@ import (
 	"github.com/minio/minio-go/v7/pkg/encrypt"
 )
 
-// parameters are those of a URL. Each is taken once; what is left is unknown.
+// parameters holds the query parameters of a URL. pop removes each known one, so any that remain are unknown.
 type parameters map[string]string
 
 func readParameters(values url.Values) (parameters, error) {
 	p := make(parameters)
 	for name, all := range values {
-		name = strings.ReplaceAll(name, "_", "-") // TiDB takes both
+		name = strings.ReplaceAll(name, "_", "-") // TiDB accepts both spellings
 		if _, twice := p[name]; twice || len(all) != 1 {
-			return nil, fmt.Errorf("parameter %s of the storage is there twice", name)
+			return nil, fmt.Errorf("duplicate storage parameter %s", name)
 		}
 		p[name] = all[0]
 	}
 	return p, nil
 }
 
-func (p parameters) take(name string) string {
+func (p parameters) pop(name string) string {
 	v := p[name]
 	delete(p, name)
 	return v
 }
 
-// openS3 finds the settings of a bucket.
-func openS3(place string, values url.Values) (*bucket, error) {
-	name, prefix, _ := strings.Cut(place, "/")
+// openS3 returns the bucket for BUCKET/PREFIX and the parameters of its URL.
+func openS3(location string, values url.Values) (*bucket, error) {
+	name, prefix, _ := strings.Cut(location, "/")
 	if name == "" {
 		return nil, errors.New("s3:// without a bucket: want s3://BUCKET/PREFIX")
 	}
@@ -56,7 +56,7 @@ func openS3(place string, values url.Values) (*bucket, error) {
 	if b.put, err = readPutOptions(p); err != nil {
 		return nil, err
 	}
-	host, o, err := readService(p)
+	host, o, err := readEndpoint(p)
 	if err != nil {
 		return nil, err
 	}
@@ -72,25 +72,25 @@ func openS3(place string, values url.Values) (*bucket, error) {
 	return b, nil
 }
 
-// awsHost is the service that is meant where no other is named.
+// awsHost is the default endpoint.
 const awsHost = "s3.amazonaws.com"
 
-// readService finds out which server to ask, and how.
-func readService(p parameters) (host string, o *minio.Options, err error) {
-	o = &minio.Options{Region: cmp.Or(p.take("region"), os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))}
-	endpoint := cmp.Or(p.take("endpoint"), os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), "https://"+awsHost)
+// readEndpoint returns the host of the service and the client options for it.
+func readEndpoint(p parameters) (host string, o *minio.Options, err error) {
+	o = &minio.Options{Region: cmp.Or(p.pop("region"), os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))}
+	endpoint := cmp.Or(p.pop("endpoint"), os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), "https://"+awsHost)
 	if !IsURL(endpoint) {
 		endpoint = "https://" + endpoint
 	}
 	u, err := url.Parse(endpoint)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || strings.Trim(u.Path, "/") != "" {
-		return "", nil, fmt.Errorf("endpoint %q: want a URL as https://s3.example.com", endpoint)
+		return "", nil, fmt.Errorf("endpoint %q: want a URL such as https://s3.example.com", endpoint)
 	}
 	o.Secure = u.Scheme == "https"
 	if u.Host != awsHost {
 		o.BucketLookup = minio.BucketLookupPath
 	}
-	if style := p.take("force-path-style"); style != "" {
+	if style := p.pop("force-path-style"); style != "" {
 		byPath, err := strconv.ParseBool(style)
 		if err != nil {
 			return "", nil, fmt.Errorf("force-path-style %q: want true or false", style)
@@ -102,9 +102,10 @@ func readService(p parameters) (host string, o *minio.Options, err error) {
 	return u.Host, o, nil
 }
 
-// findCredentials takes those of the URL, or looks for the usual ones of this machine at the first request.
+// findCredentials returns the credentials of the URL. If it has none, they are looked up in the environment and the shared
+// credentials file at the first request.
 func findCredentials(p parameters) (*credentials.Credentials, error) {
-	key, secret, token := p.take("access-key"), p.take("secret-access-key"), p.take("session-token")
+	key, secret, token := p.pop("access-key"), p.pop("secret-access-key"), p.pop("session-token")
 	switch {
 	case key != "" && secret != "":
 		return credentials.NewStaticV4(key, secret, token), nil
@@ -114,12 +115,12 @@ func findCredentials(p parameters) (*credentials.Credentials, error) {
 	return credentials.NewChainCredentials([]credentials.Provider{new(credentials.EnvAWS), new(credentials.FileAWSCredentials)}), nil
 }
 
-// readPutOptions says how objects are written.
+// readPutOptions returns the options for writing objects.
 func readPutOptions(p parameters) (minio.PutObjectOptions, error) {
-	o := minio.PutObjectOptions{PartSize: partBytes, StorageClass: p.take("storage-class"), ContentType: "application/octet-stream"}
-	kind, key := p.take("sse"), p.take("sse-kms-key-id")
+	o := minio.PutObjectOptions{PartSize: partBytes, StorageClass: p.pop("storage-class"), ContentType: "application/octet-stream"}
+	kind, key := p.pop("sse"), p.pop("sse-kms-key-id")
 	if !slices.Contains([]string{"", "AES256", "aws:kms"}, kind) || key != "" && kind != "aws:kms" {
-		return o, fmt.Errorf("sse %q: want AES256, or aws:kms, which alone takes sse-kms-key-id", kind)
+		return o, fmt.Errorf("sse %q: want AES256 or aws:kms; sse-kms-key-id requires aws:kms", kind)
 	}
 	var err error
 	switch kind {

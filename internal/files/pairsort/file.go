@@ -11,11 +11,11 @@ import (
 	"github.com/scree-db/scree/executor/spill"
 )
 
-// A run in a file has two columns: keys, and values behind a byte that says whether the pair is unique.
+// fileTypes are the two columns of a spilled run: the key, and the value prefixed by a byte that is 1 if the pair is unique.
 
 var fileTypes = []*tipb.FieldType{{Tp: column.TypeBlob}, {Tp: column.TypeBlob}}
 
-// frameBytes is about how much of a run is in memory when it is read back.
+// frameBytes is the approximate size of a batch in a spill file, and so the memory that a run needs while it is read back.
 const frameBytes = 256 << 10
 
 // spill writes the sorted run to a file.
@@ -46,7 +46,7 @@ func (r *run) spill(dir *spill.Dir) (err error) {
 	return err
 }
 
-// fileCursor reads a run from its file.
+// fileCursor reads a spilled run.
 type fileCursor struct {
 	r            *spill.Reader
 	keys, values *array.Binary

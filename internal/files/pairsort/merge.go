@@ -5,22 +5,22 @@ import (
 	"errors"
 )
 
-// Iterator returns pairs in the order of their keys.
+// Iterator merges sorted runs and returns their pairs in key order.
 type Iterator struct {
-	heap []*source // of the runs that are not at their end, by their next keys
-	all  []*source
-	last *source // has the pair that was returned last: it goes on with the next call
-	key  []byte  // that was returned last
-	uniq bool    // it was unique
-	any  bool
+	heap    []*source // min-heap of the runs that are not exhausted, by current key
+	all     []*source
+	last    *source // holds the pair returned last; the next call advances it
+	key     []byte  // the key returned last
+	uniq    bool    // whether that pair is unique
+	started bool
 }
 
-// DuplicateError says that a unique key came twice.
+// DuplicateError reports that a unique key was added twice.
 type DuplicateError struct{ Key, Value []byte }
 
 func (e *DuplicateError) Error() string { return "duplicate key" }
 
-// source is a run with its next pair.
+// source is a run and its current pair.
 type source struct {
 	cursor
 	key, value []byte
@@ -28,7 +28,7 @@ type source struct {
 }
 
 type cursor interface {
-	// next returns the next pair. Slices are valid until the call after.
+	// next returns the next pair. The slices are valid until the following call.
 	next() (key, value []byte, unique, ok bool, err error)
 	close() error
 }
@@ -70,7 +70,7 @@ func newIterator(runs []*run) (*Iterator, error) {
 		}
 	}
 	for i := len(it.heap)/2 - 1; i >= 0; i-- {
-		it.sink(i)
+		it.siftDown(i)
 	}
 	return it, nil
 }
@@ -80,8 +80,8 @@ func (s *source) load() (ok bool, err error) {
 	return ok, err
 }
 
-// sink moves a source down the heap to its place.
-func (it *Iterator) sink(i int) {
+// siftDown restores the heap order below index i.
+func (it *Iterator) siftDown(i int) {
 	for {
 		least := i
 		for child := 2*i + 1; child <= 2*i+2 && child < len(it.heap); child++ {
@@ -97,8 +97,8 @@ func (it *Iterator) sink(i int) {
 	}
 }
 
-// Next returns the next pair, whose slices are valid until the next call; ok is false at the end. The error is a *DuplicateError
-// for a key that is there twice, though it is unique. Of others that are, one is returned.
+// Next returns the next pair; ok is false at the end. The slices are valid until the next call. If a key occurs more than once,
+// Next returns a *DuplicateError if one of its pairs is unique, and otherwise returns only one of the pairs.
 func (it *Iterator) Next() (key, value []byte, ok bool, err error) {
 	for {
 		if it.last != nil {
@@ -111,8 +111,8 @@ func (it *Iterator) Next() (key, value []byte, ok bool, err error) {
 		}
 		s := it.heap[0]
 		it.last = s
-		if !it.any || !bytes.Equal(s.key, it.key) {
-			it.any, it.uniq, it.key = true, s.unique, append(it.key[:0], s.key...)
+		if !it.started || !bytes.Equal(s.key, it.key) {
+			it.started, it.uniq, it.key = true, s.unique, append(it.key[:0], s.key...)
 			return s.key, s.value, true, nil
 		}
 		if it.uniq || s.unique {
@@ -121,10 +121,10 @@ func (it *Iterator) Next() (key, value []byte, ok bool, err error) {
 	}
 }
 
-// Unique reports whether the pair that was returned last is unique.
+// Unique reports whether the pair returned last is unique.
 func (it *Iterator) Unique() bool { return it.uniq }
 
-// advance goes on behind the pair that was returned last.
+// advance moves past the pair returned last.
 func (it *Iterator) advance() error {
 	ok, err := it.last.load()
 	it.last = nil
@@ -136,12 +136,12 @@ func (it *Iterator) advance() error {
 		it.heap[0], it.heap = it.heap[end], it.heap[:end]
 	}
 	if len(it.heap) > 1 {
-		it.sink(0)
+		it.siftDown(0)
 	}
 	return nil
 }
 
-// Close ends reading.
+// Close closes the readers of the spilled runs.
 func (it *Iterator) Close() (err error) {
 	for _, s := range it.all {
 		err = errors.Join(err, s.close())

@@ -1,5 +1,5 @@
-// Package pairsort sorts key-value pairs, of which there may be more than fit in memory: what is to be ingested has to come in
-// the order of its keys.
+// Package pairsort is an external merge sort for key-value pairs. Ingestion needs its input in key order, and the input may not fit
+// in memory.
 //
 //	s := pairsort.New(memory, dir)
 //	defer s.Close()
@@ -7,8 +7,8 @@
 //	it, err := s.Sorted()
 //	key, value, ok, err := it.Next() ...
 //
-// Pairs gather in runs of some 32 MiB, which are sorted in the background while the next gathers. The first ones stay in memory if
-// others have enough of it, and the rest goes to temporary files. Sorted merges them.
+// Pairs are collected in runs of about 32 MiB. Each full run is sorted in the background while the next one fills. The first runs
+// stay in memory if there is memory to spare, and the rest are spilled to temporary files. Sorted merges the runs.
 package pairsort
 
 import (
@@ -23,48 +23,50 @@ import (
 	"github.com/scree-db/scree/executor/spill"
 )
 
-// Sorter collects pairs. One goroutine.
+// Sorter collects pairs and sorts them. One goroutine owns it and calls its methods. A full run belongs to the background goroutine
+// that sorts it until sorting.Wait returns. mu guards spare and err, which those goroutines set. At most one run is being spilled
+// at a time.
 type Sorter struct {
-	memory *executor.Memory
-	dir    *spill.Dir // nil: all has to fit in memory
-	now    *run
-	last   *runSize // of the run before; nil: there was none
-	runs   []*run
-	kept   int64 // bytes of runs that stay in memory
-	// runBytes is when a run is full.
+	memory  *executor.Memory
+	dir     *spill.Dir // nil: everything must fit in memory
+	current *run
+	last    *runSize // size of the previous run; nil before the first
+	runs    []*run
+	kept    int64 // bytes of the runs that stay in memory
+	// runBytes is the size at which a run is full.
 	runBytes int64
 
 	sorting sync.WaitGroup
 	mu      sync.Mutex
-	spare   *run  // the memory of one that went to a file
-	err     error // of a run that was to be written to a file
+	spare   *run  // buffers of a spilled run, for reuse
+	err     error // errors from spilling
 }
 
 const (
 	runBytes = 32 << 20
-	// keptMax bounds what one sorter keeps in memory. More would save little time: pairs are written and read back at a small part of what
-	// making and ingesting them costs.
+	// keptMax bounds the bytes that one sorter keeps in memory. A higher limit would save little time: spilling and reading back
+	// pairs costs a small fraction of producing and ingesting them.
 	keptMax = 2 * runBytes
 )
 
-// New makes a Sorter that charges its memory to an account, nil for none.
+// New returns a Sorter that charges its memory to the given account, which may be nil. If dir is nil, it never spills.
 func New(memory *executor.Memory, dir *spill.Dir) *Sorter {
 	return &Sorter{memory: memory, dir: dir, runBytes: runBytes}
 }
 
-// Add takes a pair, whose slices may be reused. No other pair may have the key of a unique one.
+// Add copies a pair into the sorter. If unique is true, no other pair may have the same key.
 func (s *Sorter) Add(key, value []byte, unique bool) error {
-	if s.now == nil {
-		s.now = s.newRun()
+	if s.current == nil {
+		s.current = s.newRun()
 	}
-	s.now.add(key, value, unique)
-	if s.now.bytes() < s.runBytes {
+	s.current.add(key, value, unique)
+	if s.current.bytes() < s.runBytes {
 		return nil
 	}
 	return s.finishRun()
 }
 
-// newRun makes one with room for as much as the one before had, so that it does not move while it grows.
+// newRun returns an empty run with the capacity of the previous one, so that it is not reallocated while it fills.
 func (s *Sorter) newRun() *run {
 	r := &run{sorted: true}
 	s.mu.Lock()
@@ -77,10 +79,10 @@ func (s *Sorter) newRun() *run {
 	return r
 }
 
-// finishRun sorts the run at hand in the background, and writes it to a file if it cannot stay in memory.
+// finishRun sorts the current run in the background, and spills it if it cannot stay in memory.
 func (s *Sorter) finishRun() error {
-	r := s.now
-	s.now = nil
+	r := s.current
+	s.current = nil
 	if r == nil {
 		return nil
 	}
@@ -97,7 +99,7 @@ func (s *Sorter) finishRun() error {
 	if keep {
 		s.kept += size
 	} else {
-		s.sorting.Wait() // one such run at a time
+		s.sorting.Wait() // spill one run at a time
 	}
 	s.sorting.Go(func() {
 		r.sort()
@@ -110,29 +112,29 @@ func (s *Sorter) finishRun() error {
 		s.spare, s.err = &run{data: r.data, refs: r.refs}, errors.Join(s.err, err)
 		r.data, r.refs = nil, nil
 	})
-	return s.failure()
+	return s.spillError()
 }
 
-func (s *Sorter) failure() error {
+func (s *Sorter) spillError() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.err
 }
 
-// Sorted ends the collecting and returns the pairs in order. The Iterator is closed before the Sorter.
+// Sorted ends the input and returns an iterator over the pairs in key order. The caller must close the Iterator before the Sorter.
 func (s *Sorter) Sorted() (*Iterator, error) {
 	if err := s.finishRun(); err != nil {
 		return nil, err
 	}
 	s.sorting.Wait()
 	s.spare = nil
-	if err := s.failure(); err != nil {
+	if err := s.spillError(); err != nil {
 		return nil, err
 	}
 	return newIterator(s.runs)
 }
 
-// Greatest is the greatest key, once Sorted has returned; nil if there is none.
+// Greatest returns the greatest key, or nil if there are no pairs. It is valid after Sorted has returned.
 func (s *Sorter) Greatest() (key []byte) {
 	for _, r := range s.runs {
 		if bytes.Compare(r.greatest, key) > 0 {
@@ -142,7 +144,7 @@ func (s *Sorter) Greatest() (key []byte) {
 	return bytes.Clone(key)
 }
 
-// Close gives memory and files back.
+// Close releases the memory and removes the spill files.
 func (s *Sorter) Close() error {
 	s.sorting.Wait()
 	var err error
@@ -152,30 +154,30 @@ func (s *Sorter) Close() error {
 		}
 	}
 	s.memory.Shrink(s.kept)
-	s.runs, s.now, s.spare, s.kept = nil, nil, nil, 0
+	s.runs, s.current, s.spare, s.kept = nil, nil, nil, 0
 	return err
 }
 
-// runSize is how much a run has of each.
+// runSize holds the lengths of a run's data and refs.
 type runSize struct{ data, refs int }
 
-// run is some of the pairs. In data a pair is
+// run is a set of pairs that are sorted together. data encodes each pair as:
 //
 //	uvarint length of key, key, uvarint length of value << 1 | unique, value
 type run struct {
 	data     []byte
 	refs     []ref
-	common   int    // all keys begin with so many bytes of the first one
+	common   int    // length of the common prefix of all keys
 	last     ref    // the pair that was added last
-	sorted   bool   // the pairs came in order
-	greatest []byte // key
+	sorted   bool   // the pairs were added in key order
+	greatest []byte // the greatest key
 	file     *spill.Run
 }
 
-// ref is the place of a pair in data, with the part of its key that most comparisons need.
+// ref is the offset of a pair in data, with an abbreviated key that decides most comparisons.
 type ref struct {
-	head uint64
-	at   uint32
+	abbrev uint64
+	at     uint32
 }
 
 const refBytes = 16
@@ -232,36 +234,37 @@ func uvarintLen(n int) int {
 	return size
 }
 
-// sort is called once all pairs are there.
+// sort sorts the run. It is called once, after the last add.
 func (r *run) sort() {
 	if !r.sorted {
-		r.order()
+		r.sortRefs()
 	}
 	r.greatest = bytes.Clone(r.key(r.refs[len(r.refs)-1]))
 }
 
-func (r *run) order() {
-	places, whole := r.differing()
+func (r *run) sortRefs() {
+	offsets, whole := r.differingOffsets()
 	for i := range r.refs {
-		r.refs[i].head = head(r.key(r.refs[i]), places)
+		r.refs[i].abbrev = abbreviate(r.key(r.refs[i]), offsets)
 	}
 	slices.SortFunc(r.refs, func(a, b ref) int {
-		if a.head != b.head || whole {
-			return cmp.Compare(a.head, b.head)
+		if a.abbrev != b.abbrev || whole {
+			return cmp.Compare(a.abbrev, b.abbrev)
 		}
 		return bytes.Compare(r.key(a)[r.common:], r.key(b)[r.common:])
 	})
 }
 
-// headBytes is the length of a ref's head, and comparedMax how far behind the common bytes its bytes are looked for.
+// abbrevBytes is the length of an abbreviated key. Its bytes are chosen from the first comparedMax bytes after the common prefix.
 const (
-	headBytes   = 8
+	abbrevBytes = 8
 	comparedMax = 64
 )
 
-// differing finds the first places at which the keys differ, in as many bytes as all of them have: numbers in keys are mostly zeros, and
-// columns have flags between them. Keys that are equal there are equal if it is the whole difference.
-func (r *run) differing() (places []int, whole bool) {
+// differingOffsets returns the first offsets, at most abbrevBytes of them, at which the keys differ, within the length of the
+// shortest key. Skipping constant bytes pays because encoded integers are mostly zeros and columns are separated by flag bytes.
+// whole is true if the keys differ nowhere else, so that equal abbreviated keys imply equal keys.
+func (r *run) differingOffsets() (offsets []int, whole bool) {
 	first := r.key(r.refs[0])
 	end, long := min(len(first), r.common+comparedMax), len(first)
 	var differs [comparedMax]byte
@@ -276,17 +279,17 @@ func (r *run) differing() (places []int, whole bool) {
 		if differs[i-r.common] == 0 {
 			continue
 		}
-		if len(places) == headBytes {
-			return places, false
+		if len(offsets) == abbrevBytes {
+			return offsets, false
 		}
-		places = append(places, i)
+		offsets = append(offsets, i)
 	}
-	return places, end == long
+	return offsets, end == long
 }
 
-// head has the bytes of a key at some places as a number that compares as they do.
-func head(key []byte, places []int) (h uint64) {
-	for _, i := range places {
+// abbreviate packs the bytes of key at the given offsets into an integer that sorts as they do.
+func abbreviate(key []byte, offsets []int) (h uint64) {
+	for _, i := range offsets {
 		h = h<<8 | uint64(key[i])
 	}
 	return h

@@ -14,7 +14,7 @@ import (
 	"github.com/scree-db/scree/executor/spill"
 )
 
-// drain returns all pairs in the order in which they come.
+// drain returns the keys in iteration order, and all pairs.
 func drain(t *testing.T, s *Sorter) (keys []string, pairs map[string]string) {
 	it, err := s.Sorted()
 	require.NoError(t, err)
@@ -30,13 +30,13 @@ func drain(t *testing.T, s *Sorter) (keys []string, pairs map[string]string) {
 	}
 }
 
-// Whatever the keys are, and wherever the runs: all pairs come, in the order of their keys.
+// All pairs are returned in key order, for any keys and whether or not runs are spilled.
 func TestSorted(t *testing.T) {
 	for seed := range uint64(60) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		var memory *executor.Memory
 		if seed%3 == 0 {
-			memory = executor.NewMemory(8 << 10) // some runs go to files
+			memory = executor.NewMemory(8 << 10) // some runs are spilled
 		}
 		dir := spill.NewDir(new(spill.MemFS), "test", 0)
 		s := New(memory, dir)
@@ -95,8 +95,8 @@ func TestDuplicates(t *testing.T) {
 	require.NoError(t, s.Close())
 }
 
-// A full disk is an error, and not a pair less.
-func TestFileFails(t *testing.T) {
+// A full disk causes an error instead of a lost pair.
+func TestSpillErrorIsReturned(t *testing.T) {
 	full := errors.New("no space")
 	dir := spill.NewDir(&spill.MemFS{WriteErr: func(int) error { return full }}, "test", 0)
 	s := New(executor.NewMemory(1), dir)

@@ -7,43 +7,43 @@ import (
 	"unicode/utf8"
 )
 
-// kind is a way to read the cells of a column.
+// kind is an interpretation of the cells of a column.
 type kind uint8
 
 const (
 	pointNumber kind = iota // 1,234.5
 	commaNumber             // 1.234,5
-	dayMonth                // 31/12/2026 and all that has one reading
-	monthDay                // 12/31/2026, the same
+	dayMonth                // 31/12/2026, and every unambiguous date or time
+	monthDay                // 12/31/2026, and every unambiguous date or time
 	boolean
 	nested // JSON
 	text
 )
 
-// column collects what the cells of a column have in common.
+// column accumulates statistics about the cells of a column, from which its type is inferred.
 type column struct {
 	name string
-	unit string // from a row of units
-	// possible has a bit for each kind that all cells so far can be.
+	unit string // from the row of units
+	// possible has a bit for each kind that is consistent with all cells so far.
 	possible uint8
-	values   int // cells that are not empty
-	longest  int // characters
+	values   int // number of cells that are neither empty nor missing
+	longest  int // length of the longest value, in characters
 
-	numbers  [2]numberRange // by pointNumber and commaNumber
-	moments  [2]momentRange // by dayMonth and monthDay
-	missing  int            // cells such as n/a
-	first    cell           // that has two readings as a number or date
-	nested   bool           // all values are arrays and objects of JSON
-	declared string         // SQL type that the file gives; empty: the values decide
-	digits   int            // values that begin and end with a digit
-	stray    cell           // that is neither a number nor a date nor true or false, where those before it were
-	exact    bool           // for a column of texts that takes them as they are
-	ascends  bool           // whole numbers that grow from row to row
-	previous []byte
-	scratch  []byte
+	numbers   [2]numberRange   // indexed by pointNumber and commaNumber
+	temporals [2]temporalRange // for dayMonth and monthDay
+	missing   int              // number of cells such as n/a
+	first     cell             // the first ambiguous number or date
+	nested    bool             // all values are JSON arrays or objects
+	declared  string           // SQL type that the file declares; empty: inferred from the values
+	digits    int              // number of values that begin and end with a digit
+	outlier   cell             // the first value that ruled out every non-text kind, after others that fit one
+	exact     bool             // a text column whose cells are loaded verbatim
+	ascending bool             // the values are strictly increasing integers
+	previous  []byte
+	scratch   []byte
 }
 
-// cell is the place of a value, for messages.
+// cell is a value with its position, for messages.
 type cell struct {
 	file  string
 	line  int
@@ -54,11 +54,11 @@ type numberRange struct {
 	digits, scale    int
 	separated, zeros bool
 	negative         bool
-	greatest         []byte // digits before the fraction
+	greatest         []byte // the greatest integer part, as digits
 	unit             string
 }
 
-type momentRange struct {
+type temporalRange struct {
 	date, clock, both, zoned, ordered bool
 	fraction                          int
 }
@@ -66,7 +66,7 @@ type momentRange struct {
 const allKinds = 1<<nested - 1
 
 func newColumn(name string) *column {
-	c := &column{name: name, possible: allKinds, ascends: true}
+	c := &column{name: name, possible: allKinds, ascending: true}
 	for i := range c.numbers {
 		c.numbers[i].zeros = true
 	}
@@ -77,9 +77,12 @@ func (c *column) may(k kind) bool { return c.possible&(1<<k) != 0 }
 
 func (c *column) exclude(k kind) { c.possible &^= 1 << k }
 
-// missingMarks are what people and programs write where a value is missing.
-var missingMarks = map[string]bool{"n/a": true, "na": true, "#n/a": true, "null": true, "nan": true, "none": true, "-": true, "–": true, "—": true, "?": true, ".": true,
-	"#div/0!": true, "#ref!": true, "#value!": true, "#name?": true, "#num!": true, "#null!": true}
+// missingMarks are common markers for a missing value.
+var missingMarks = map[string]bool{
+	"n/a": true, "na": true, "#n/a": true, "null": true, "nan": true, "none": true,
+	"-": true, "–": true, "—": true, "?": true, ".": true,
+	"#div/0!": true, "#ref!": true, "#value!": true, "#name?": true, "#num!": true, "#null!": true,
+}
 
 func isMissing(value []byte) bool {
 	const longest = len("#div/0!")
@@ -100,7 +103,7 @@ func appendLower(dst, s []byte) []byte {
 	return dst
 }
 
-// add takes a cell into account.
+// add updates the statistics with a cell.
 func (c *column) add(value []byte, file string, line int) {
 	value = trim(value)
 	switch {
@@ -116,7 +119,7 @@ func (c *column) add(value []byte, file string, line int) {
 		before := c.possible
 		c.addTyped(value, file, line)
 		if before != 0 && c.possible == 0 && c.values > 1 {
-			c.stray = cell{file, line, string(value)}
+			c.outlier = cell{file, line, string(value)}
 		}
 	}
 	if len(value) > c.longest {
@@ -134,14 +137,14 @@ func (c *column) addTyped(value []byte, file string, line int) {
 		}
 	}
 	for _, k := range []kind{dayMonth, monthDay} {
-		if c.may(k) && !c.addMoment(k, value) {
+		if c.may(k) && !c.addTemporal(k, value) {
 			c.exclude(k)
 		}
 	}
 	if c.may(boolean) && !isBoolean(value) {
 		c.exclude(boolean)
 	}
-	if c.first.line == 0 && (c.may(pointNumber) && c.numbers[pointNumber].separated || c.may(dayMonth) && c.moments[0].ordered) {
+	if c.first.line == 0 && (c.may(pointNumber) && c.numbers[pointNumber].separated || c.may(dayMonth) && c.temporals[0].ordered) {
 		c.first = cell{file, line, string(value)}
 	}
 }
@@ -169,23 +172,23 @@ func (c *column) addNumber(k kind, value []byte) bool {
 		r.greatest = append(r.greatest[:0], whole...)
 	}
 	if k == pointNumber {
-		c.ascends = c.ascends && n.scale == 0 && out[0] != '-' && lessNumber(c.previous, out)
+		c.ascending = c.ascending && n.scale == 0 && out[0] != '-' && lessNumber(c.previous, out)
 		c.previous = append(c.previous[:0], out...)
 	}
 	return true
 }
 
-// lessNumber compares whole numbers without a sign.
+// lessNumber reports whether a < b for unsigned integers given as digits.
 func lessNumber(a, b []byte) bool {
 	return len(a) < len(b) || len(a) == len(b) && bytes.Compare(a, b) < 0
 }
 
-func (c *column) addMoment(k kind, value []byte) bool {
-	out, m, ok := appendMoment(c.scratch[:0], value, k == dayMonth)
+func (c *column) addTemporal(k kind, value []byte) bool {
+	out, m, ok := appendTemporal(c.scratch[:0], value, k == dayMonth)
 	c.scratch = out
-	r := &c.moments[k-dayMonth]
+	r := &c.temporals[k-dayMonth]
 	if !ok || c.values > 1 && m.date != r.date {
-		return false // times alone and dates do not mix
+		return false // a column cannot mix dates with times that have no date
 	}
 	r.date, r.clock, r.both = m.date, r.clock || m.clock, r.both || m.clock && m.date
 	r.zoned, r.ordered, r.fraction = r.zoned || m.zoned, r.ordered || m.ordered, max(r.fraction, m.fraction)
@@ -196,7 +199,8 @@ func isBoolean(value []byte) bool {
 	return len(value) <= 5 && (strings.EqualFold(string(value), "true") || strings.EqualFold(string(value), "false"))
 }
 
-// trim takes spaces off a value, also those that web pages put between words, and the zeros that fill up fixed widths.
+// trim removes surrounding white space, including no-break and zero-width spaces, and the trailing NULs that pad fixed-width
+// fields.
 func trim(value []byte) []byte {
 	value = bytes.TrimSpace(bytes.TrimRight(value, "\x00"))
 	if len(value) > 0 && (value[0] >= utf8.RuneSelf || value[len(value)-1] >= utf8.RuneSelf) {
@@ -205,13 +209,13 @@ func trim(value []byte) []byte {
 	return value
 }
 
-// conventions are how a file writes what has two readings; zero: not known.
+// conventions resolves ambiguous numbers and dates. A zero field is unknown.
 type conventions struct {
 	decimal byte // '.' or ','
 	order   Order
 }
 
-// Order says which comes first in dates such as 03/04/2026.
+// Order is the order of day and month in dates such as 03/04/2026.
 type Order string
 
 // The orders of day and month.
@@ -220,8 +224,8 @@ const (
 	MonthFirst Order = "mdy"
 )
 
-// learn takes over what the column's values leave no doubt about.
-func (c *column) learn(have *conventions) {
+// inferConventions fills in the unknown conventions that the column's values determine unambiguously.
+func (c *column) inferConventions(have *conventions) {
 	if c.may(pointNumber) != c.may(commaNumber) && c.values > 0 && have.decimal == 0 {
 		k := pointNumber
 		if c.may(commaNumber) {
@@ -239,15 +243,15 @@ func (c *column) learn(have *conventions) {
 	}
 }
 
-// AmbiguousError says that a column has two readings in all of its values.
+// AmbiguousError reports that all values of a column are valid under two interpretations.
 type AmbiguousError struct {
 	File, Column, Value string
 	Line                int
-	// Readings are the two, each with the option that chooses it.
+	// Readings are the two interpretations, each with the option that selects it.
 	Readings [2]Reading
 }
 
-// Reading is what a value can mean.
+// Reading is one interpretation of an ambiguous value.
 type Reading struct {
 	Meaning string
 	Order   Order
@@ -256,12 +260,13 @@ type Reading struct {
 
 // Error implements error.
 func (e *AmbiguousError) Error() string {
-	return fmt.Sprintf("%s: line %d: %s in column %s can be %s or %s, and no value in the file tells which", e.File, e.Line, e.Value, e.Column,
+	return fmt.Sprintf("%s: line %d: %s in column %s can be %s or %s, and no other value resolves the ambiguity",
+		e.File, e.Line, e.Value, e.Column,
 		e.Readings[0].Meaning, e.Readings[1].Meaning)
 }
 
-// decide chooses how the column is read.
-func (c *column) decide(have conventions) (kind, error) {
+// inferKind chooses the kind of the column. It returns an *AmbiguousError if two remain and the conventions do not decide.
+func (c *column) inferKind(have conventions) (kind, error) {
 	switch {
 	case c.values == 0 || c.declared != "":
 		return text, nil
@@ -281,7 +286,7 @@ func (c *column) decide(have conventions) (kind, error) {
 	case c.may(commaNumber):
 		return commaNumber, nil
 	case c.may(dayMonth) && c.may(monthDay):
-		if !c.moments[0].ordered || have.order == DayFirst {
+		if !c.temporals[0].ordered || have.order == DayFirst {
 			return dayMonth, nil
 		} else if have.order == MonthFirst {
 			return monthDay, nil
@@ -300,7 +305,7 @@ func (c *column) readAs(k kind, r Reading) Reading {
 		out, _, _ := appendNumber(nil, []byte(c.first.value), decimalOf(k))
 		r.Meaning = string(out)
 	} else {
-		out, _, _ := appendMoment(nil, []byte(c.first.value), k == dayMonth)
+		out, _, _ := appendTemporal(nil, []byte(c.first.value), k == dayMonth)
 		r.Meaning = string(out)
 	}
 	return r

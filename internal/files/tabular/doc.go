@@ -1,16 +1,17 @@
-// Package tabular reads tables from files as people keep them: CSV and its relatives from spreadsheets, other programs and by hand, JSON
-// objects, and Parquet. Survey reads a file once and finds out what it holds; Table.Write reads it again and gives its rows in the form that LOAD DATA takes.
+// Package tabular reads tables from files: CSV and its variants, whether exported by spreadsheets and programs or written by hand;
+// JSON objects; and Parquet. Survey reads a file once and infers its format and schema. Table.Write reads it again and writes the
+// rows in the format of LOAD DATA.
 //
-// A file passes these steps:
+// A file passes through these steps:
 //
-//	file       decompression, by the file's first bytes
-//	encoding   its characters become UTF-8
-//	separator  text becomes records of cells
-//	layout     which records are names, units, rows, totals and notes
-//	column     which types all cells of a column can have: number, temporal
+//	file       decompress, as detected from the magic bytes
+//	encoding   convert the text to UTF-8
+//	separator  split the text into records and cells
+//	layout     classify the records as header, units, rows, totals and notes
+//	column     infer the type of each column; see number.go and temporal.go
 //
-// JSON and Parquet have the last step alone, or none.
+// JSON skips the separator and layout steps. Parquet declares its types, so only the lengths of text columns are inferred.
 //
-// What a column holds is decided by all of its cells, never by the first ones. Where the whole file leaves two readings, such as 03/04/2026,
-// Survey returns an AmbiguousError that names the option which decides.
+// Type inference uses all cells of a column, never only a sample. If the whole file leaves a value such as 03/04/2026 ambiguous,
+// Survey returns an AmbiguousError that names the option that resolves it.
 package tabular

@@ -14,15 +14,15 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// charset is the encoding of a file's characters. The zero value is UTF-8 without a mark.
+// charset is the character encoding of a file. The zero value is UTF-8 without a byte-order mark.
 type charset struct {
 	name string // empty for UTF-8
 	// decoder is nil for UTF-8.
-	decoder encoding.Encoding
-	mark    int // bytes of the byte-order mark
+	decoder  encoding.Encoding
+	bomBytes int // length of the byte-order mark
 }
 
-// namedCharset finds an encoding by a name that the WHATWG lists, such as windows-1251 or gbk.
+// namedCharset looks up an encoding by its WHATWG name, such as windows-1251 or gbk.
 func namedCharset(name string) (charset, error) {
 	e, err := htmlindex.Get(name)
 	if err != nil {
@@ -34,8 +34,9 @@ func namedCharset(name string) (charset, error) {
 	return charset{name: name, decoder: e}, nil
 }
 
-// detectCharset looks at all of a file. UTF-8 and UTF-16 are told by marks and by the form of their bytes; what is left is Windows-1252,
-// the encoding of western European spreadsheets, unless letters beyond ASCII stand side by side, as in no language that it is for.
+// detectCharset detects the encoding of a file, and may read all of it. UTF-8 and UTF-16 are recognized by a byte-order mark or by
+// their byte patterns. Anything else is assumed to be Windows-1252, the encoding of western European spreadsheets, unless non-ASCII
+// bytes are often adjacent, which is unlike the languages that use it.
 func detectCharset(ctx context.Context, f File) (charset, error) {
 	r, err := f.decompress(ctx, nil)
 	if err != nil {
@@ -49,20 +50,21 @@ func detectCharset(ctx context.Context, f File) (charset, error) {
 	if c, found := charsetOfHead(head); found {
 		return c, nil
 	}
-	var s byteSurvey
+	var s byteStats
 	if err := s.read(r); err != nil {
 		return charset{}, fmt.Errorf("%s: %w", f.Name, err)
 	}
 	return s.charset(f.Name)
 }
 
-// charsetOfHead finds a byte-order mark, or the zero bytes that every other character of UTF-16 has in such files.
+// charsetOfHead detects an encoding from the start of a file: by a byte-order mark, or by the alternating zero bytes of mostly
+// ASCII text in UTF-16.
 func charsetOfHead(head []byte) (charset, bool) {
 	little := unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
 	big := unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
 	switch {
 	case bytes.HasPrefix(head, []byte("\xef\xbb\xbf")):
-		return charset{mark: 3}, true
+		return charset{bomBytes: 3}, true
 	case bytes.HasPrefix(head, []byte("\xff\xfe")):
 		return charset{"UTF-16", little, 2}, true
 	case bytes.HasPrefix(head, []byte("\xfe\xff")):
@@ -84,18 +86,18 @@ func charsetOfHead(head []byte) (charset, bool) {
 	return charset{}, false
 }
 
-// byteSurvey counts the bytes beyond ASCII of a file.
-type byteSurvey struct {
-	line    int
-	letters int // characters of UTF-8 beyond ASCII
-	stray   int // bytes that are none
-	paired  int // of these, those beside another one
-	// first is the line with the first stray byte, and value the byte.
+// byteStats counts the non-ASCII bytes of a file.
+type byteStats struct {
+	line     int
+	letters  int // valid non-ASCII UTF-8 characters
+	invalid  int // bytes that are not valid UTF-8
+	adjacent int // invalid bytes that follow another invalid byte
+	// first is the line of the first invalid byte, and value is that byte.
 	first int
 	value byte
 }
 
-func (s *byteSurvey) read(r io.Reader) error {
+func (s *byteStats) read(r io.Reader) error {
 	buf, kept := make([]byte, 1<<16), 0
 	s.line = 1
 	for last := false; !last; {
@@ -110,8 +112,8 @@ func (s *byteSurvey) read(r io.Reader) error {
 	return nil
 }
 
-// add returns the bytes at the end that may begin a character.
-func (s *byteSurvey) add(b []byte, last bool) []byte {
+// add counts the bytes of b. Unless last is true, it returns the incomplete character at the end of b, if there is one.
+func (s *byteStats) add(b []byte, last bool) []byte {
 	beside := false
 	for len(b) > 0 {
 		if b[0] < utf8.RuneSelf {
@@ -126,7 +128,7 @@ func (s *byteSurvey) add(b []byte, last bool) []byte {
 		}
 		r, n := utf8.DecodeRune(b)
 		if r == utf8.RuneError && n == 1 {
-			s.addStray(b[0], beside)
+			s.addInvalid(b[0], beside)
 			beside = true
 		} else {
 			s.letters++
@@ -137,30 +139,33 @@ func (s *byteSurvey) add(b []byte, last bool) []byte {
 	return nil
 }
 
-func (s *byteSurvey) addStray(b byte, beside bool) {
-	if s.stray++; s.stray == 1 {
+func (s *byteStats) addInvalid(b byte, beside bool) {
+	if s.invalid++; s.invalid == 1 {
 		s.first, s.value = s.line, b
 	}
 	if beside {
-		s.paired++
+		s.adjacent++
 	}
 }
 
-func (s *byteSurvey) charset(name string) (charset, error) {
+func (s *byteStats) charset(name string) (charset, error) {
 	switch {
-	case s.stray == 0:
+	case s.invalid == 0:
 		return charset{}, nil
-	case s.letters > s.stray:
-		return charset{}, fmt.Errorf("%s: line %d: the byte 0x%02X is not UTF-8, as the rest of the file is: correct it, or give the encoding", name, s.first, s.value)
-	case s.paired*4 > s.stray || s.letters > 0 || undefined1252(s.value):
-		return charset{}, fmt.Errorf("%s: line %d: the file is not UTF-8, and its bytes do not tell in which encoding it is: give one, such as windows-1251 or gbk", name, s.first)
+	case s.letters > s.invalid:
+		return charset{}, fmt.Errorf("%s: line %d: invalid byte 0x%02X in a UTF-8 file: correct it, or specify the encoding",
+			name, s.first, s.value)
+	case s.adjacent*4 > s.invalid || s.letters > 0 || undefined1252(s.value):
+		return charset{}, fmt.Errorf(
+			"%s: line %d: the file is not UTF-8 and its encoding cannot be detected: specify one, such as windows-1251 or gbk",
+			name, s.first)
 	}
 	return charset{name: "Windows-1252", decoder: charmap.Windows1252}, nil
 }
 
 func undefined1252(b byte) bool { return charmap.Windows1252.DecodeByte(b) == utf8.RuneError }
 
-// text opens a file as UTF-8 without a mark.
+// text opens a file and decodes it to UTF-8 without a byte-order mark.
 func (c charset) text(ctx context.Context, f File, read func(n int)) (io.ReadCloser, error) {
 	p, err := f.decompress(ctx, read)
 	if err != nil {
@@ -169,9 +174,9 @@ func (c charset) text(ctx context.Context, f File, read func(n int)) (io.ReadClo
 	return c.decode(p, f.Name)
 }
 
-// decode gives what has been opened as UTF-8 without a mark.
-func (c charset) decode(p *plain, name string) (io.ReadCloser, error) {
-	if _, err := p.Discard(c.mark); err != nil {
+// decode converts an open file to UTF-8 without a byte-order mark.
+func (c charset) decode(p *decompressed, name string) (io.ReadCloser, error) {
+	if _, err := p.Discard(c.bomBytes); err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w", name, err), p.Close())
 	}
 	if c.decoder == nil {

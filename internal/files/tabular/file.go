@@ -19,7 +19,7 @@ type File struct {
 	Open func() (io.ReadCloser, error)
 }
 
-// OnDisk is a file of this machine.
+// OnDisk returns the File for a local path.
 func OnDisk(path string) File {
 	return File{Name: path, Open: func() (io.ReadCloser, error) {
 		f, err := os.Open(path)
@@ -33,14 +33,14 @@ func OnDisk(path string) File {
 	}}
 }
 
-// plain is an open file without its compression.
-type plain struct {
+// decompressed is an open file that is decompressed as it is read.
+type decompressed struct {
 	*bufio.Reader
 	close []func() error
 }
 
 // Close implements io.Closer.
-func (p *plain) Close() error {
+func (p *decompressed) Close() error {
 	var errs []error
 	for _, c := range p.close {
 		errs = append(errs, c())
@@ -53,13 +53,14 @@ var (
 	zstdMagic = []byte{0x28, 0xb5, 0x2f, 0xfd}
 )
 
-// decompress opens a file. read is told how many of the file's own bytes were read, and may be nil; the end of ctx ends reading.
-func (f File) decompress(ctx context.Context, read func(n int)) (*plain, error) {
+// decompress opens a file and decompresses gzip and zstd. read, if not nil, receives the number of raw bytes of each read. Reads
+// fail once ctx is done.
+func (f File) decompress(ctx context.Context, read func(n int)) (*decompressed, error) {
 	raw, err := f.Open()
 	if err != nil {
 		return nil, err
 	}
-	p := &plain{bufio.NewReaderSize(&meter{ctx, raw, read}, 1<<16), []func() error{raw.Close}}
+	p := &decompressed{bufio.NewReaderSize(&progressReader{ctx, raw, read}, 1<<16), []func() error{raw.Close}}
 	head, err := p.Peek(len(zstdMagic))
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, errors.Join(err, p.Close())
@@ -82,18 +83,18 @@ func (f File) decompress(ctx context.Context, read func(n int)) (*plain, error) 
 	return p, nil
 }
 
-// Script opens a file of statements without its compression and byte-order mark, and UTF-16 as UTF-8. Other bytes stay as they are: dumps may
-// have binary ones.
+// Script opens a file of SQL statements. It decompresses the file, strips a byte-order mark and converts UTF-16 to UTF-8. Other
+// bytes are unchanged, because dumps may contain binary data.
 func (f File) Script(ctx context.Context, read func(n int)) (io.ReadCloser, error) {
 	p, err := f.decompress(ctx, read)
 	if err != nil {
 		return nil, err
 	}
-	const marks = 4 // bytes that tell an encoding
+	const marks = 4 // bytes needed to detect an encoding
 	if _, err := p.Peek(marks); err != nil && !errors.Is(err, io.EOF) {
 		return nil, errors.Join(fmt.Errorf("%s: %w", f.Name, err), p.Close())
 	}
-	head, err := p.Peek(p.Buffered()) // no more: a program may write the next statement when it has the answer to this one
+	head, err := p.Peek(p.Buffered()) // must not block: a program may wait for this statement's result before it writes more
 	if err != nil {
 		return nil, errors.Join(err, p.Close())
 	}
@@ -101,19 +102,19 @@ func (f File) Script(ctx context.Context, read func(n int)) (io.ReadCloser, erro
 	return c.decode(p, f.Name)
 }
 
-// meter tells how much was read.
-type meter struct {
+// progressReader reports the number of bytes read, and fails once ctx is done.
+type progressReader struct {
 	ctx  context.Context
 	r    io.Reader
 	read func(n int)
 }
 
 // Read implements io.Reader.
-func (m *meter) Read(p []byte) (int, error) {
+func (m *progressReader) Read(p []byte) (int, error) {
 	return m.count(m.r.Read(p))
 }
 
-func (m *meter) count(n int, err error) (int, error) {
+func (m *progressReader) count(n int, err error) (int, error) {
 	if m.read != nil {
 		m.read(n)
 	}

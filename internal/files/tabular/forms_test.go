@@ -14,10 +14,10 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// order is the table of this test: a row of it, as each form writes it, has these cells.
+// order is a row of the test table. Every file variant contains these cells.
 type order struct{ id, customer, day, price, paid, note string }
 
-// orders has what forms have trouble with: separators, quotes, signs, dates that only one order of day and month reads, a missing value.
+// orders contains the difficult cases: separators, quotes, signs, dates that fix the order of day and month, and a missing value.
 var orders = []order{
 	{"1", "Müller, Söhne", "2026-12-31", "1234.50", "true", `said "yes"`},
 	{"2", "O'Neil & Co", "2026-02-28", "-7.25", "false", ""},
@@ -26,12 +26,14 @@ var orders = []order{
 
 const (
 	orderTypes = "id INT,customer VARCHAR(255),day DATE,price DECIMAL(18,2),paid BOOLEAN,note VARCHAR(255)"
-	orderRows  = "1\tMüller, Söhne\t2026-12-31\t1234.50\t1\tsaid \"yes\"\n2\tO'Neil & Co\t2026-02-28\t-7.25\t0\t\\N\n3\tZoë\t2027-01-15\t0.99\t1\tx; y\n"
+	orderRows  = "1\tMüller, Söhne\t2026-12-31\t1234.50\t1\tsaid \"yes\"\n" +
+		"2\tO'Neil & Co\t2026-02-28\t-7.25\t0\t\\N\n" +
+		"3\tZoë\t2027-01-15\t0.99\t1\tx; y\n"
 )
 
 var orderNames = order{"id", "customer", "day", "price", "paid", "note"}
 
-// table writes the orders with a separator, after change.
+// table formats the orders with a separator, after it has applied change to each.
 func table(separator string, change func(*order)) string {
 	var b strings.Builder
 	for i, o := range append([]order{orderNames}, orders...) {
@@ -52,17 +54,19 @@ func table(separator string, change func(*order)) string {
 	return b.String()
 }
 
-// days writes dates in another way: {Y}, {M}, {D} and without zeros {m}, {d}, {y}, and names of months {B}, {b}.
+// days returns a change that reformats dates. The placeholders are {Y}, {M} and {D}; {m} and {d} without leading zeros; {y} for a
+// two-digit year; and {B} and {b} for the full and the short month name.
 func days(form string) func(*order) {
 	names := map[string]string{"01": "January", "02": "February", "12": "December"}
 	return func(o *order) {
 		y, m, d := o.day[:4], o.day[5:7], o.day[8:]
-		o.day = strings.NewReplacer("{Y}", y, "{M}", m, "{D}", d, "{y}", y[2:], "{m}", strings.TrimPrefix(m, "0"), "{d}", strings.TrimPrefix(d, "0"),
+		o.day = strings.NewReplacer("{Y}", y, "{M}", m, "{D}", d, "{y}", y[2:],
+			"{m}", strings.TrimPrefix(m, "0"), "{d}", strings.TrimPrefix(d, "0"),
 			"{B}", names[m], "{b}", names[m][:3]).Replace(form)
 	}
 }
 
-// prices writes prices in another way.
+// prices returns a change that replaces prices, given as pairs of old and new text.
 func prices(pairs ...string) func(*order) {
 	return func(o *order) {
 		for i := 0; i < len(pairs); i += 2 {
@@ -92,22 +96,27 @@ func eachLine(text string, change func(string) string) string {
 	return strings.Join(all, "\n") + "\n"
 }
 
-// forms are the table as spreadsheets, other programs, Windows and people save it.
+// forms returns the table in the variants that spreadsheets, other programs, Windows and people produce.
 func forms() map[string]string {
 	plain := table(",", nil)
 	rows := strings.SplitAfter(plain, "\n")
 	all := map[string]string{
 		"plain": plain, "semicolons": table(";", nil), "tabs": table("\t", nil), "bars": table("|", nil),
-		"Windows": lines(plain, "\r\n"), "old Mac": lines(plain, "\r"), "no end of line": strings.TrimSuffix(plain, "\n"), "many ends of lines": plain + "\n\n\n",
-		"byte-order mark": "\xef\xbb\xbf" + plain, "UTF-16 of Excel": encoded(unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), table("\t", nil)),
+		"Windows": lines(plain, "\r\n"), "old Mac": lines(plain, "\r"),
+		"no end of line": strings.TrimSuffix(plain, "\n"), "many ends of lines": plain + "\n\n\n",
+		"byte-order mark":       "\xef\xbb\xbf" + plain,
+		"UTF-16 of Excel":       encoded(unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), table("\t", nil)),
 		"UTF-16, big end first": encoded(unicode.UTF16(unicode.BigEndian, unicode.UseBOM), plain),
 		"UTF-16 without a mark": encoded(unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), plain),
 		"Windows-1252":          encoded(charmap.Windows1252, table(";", nil)),
 		"sep=":                  "sep=;\n" + table(";", nil), "SEP= with Windows's lines": lines("SEP=,\n"+plain, "\r\n"),
-		"title": "Orders 2026\n\n" + plain, "title in a table": "Orders 2026,,,,,\n,,,,,\n" + plain, "comments": "# exported 2027-01-16\n" + plain,
-		"source below": plain + "\nSource: the shop\n", "total": plain + "Total,,,1228.24,,\n", "sum behind a gap": plain + ",,,,,\nSumme,,,1228.24,,\n",
-		"empty rows": strings.Join(rows, "\n"), "rows of separators": strings.Join(rows[:2], "") + ",,,,,\n" + strings.Join(rows[2:], ""),
-		"code block": "```\n" + plain + "```\n", "code block of a language": "```csv\n" + plain + "```\n",
+		"title": "Orders 2026\n\n" + plain, "title in a table": "Orders 2026,,,,,\n,,,,,\n" + plain,
+		"comments":     "# exported 2027-01-16\n" + plain,
+		"source below": plain + "\nSource: the shop\n", "total": plain + "Total,,,1228.24,,\n",
+		"sum behind a gap":   plain + ",,,,,\nSumme,,,1228.24,,\n",
+		"empty rows":         strings.Join(rows, "\n"),
+		"rows of separators": strings.Join(rows[:2], "") + ",,,,,\n" + strings.Join(rows[2:], ""),
+		"code block":         "```\n" + plain + "```\n", "code block of a language": "```csv\n" + plain + "```\n",
 		"separators at ends": eachLine(plain, func(l string) string { return l + "," }),
 		"quotes everywhere": eachLine(table("\t", nil), func(l string) string {
 			cells := strings.Split(l, "\t")
@@ -132,14 +141,19 @@ func forms() map[string]string {
 	}
 	for name, change := range map[string]func(*order){
 		"German dates": days("{D}.{M}.{Y}"), "German dates without zeros": days("{d}.{m}.{Y}"), "short German dates": days("{D}.{M}.{y}"),
-		"American dates": days("{m}/{d}/{Y}"), "American dates with zeros": days("{M}/{D}/{Y}"), "French dates": days("{D}/{M}/{Y}"), "dashes": days("{D}-{M}-{Y}"),
+		"American dates": days("{m}/{d}/{Y}"), "American dates with zeros": days("{M}/{D}/{Y}"),
+		"French dates": days("{D}/{M}/{Y}"), "dashes": days("{D}-{M}-{Y}"),
 		"slashes, year first": days("{Y}/{M}/{D}"), "points, year first": days("{Y}.{M}.{D}"),
-		"short months": days("{d} {b} {Y}"), "dashes and months": days("{D}-{b}-{Y}"), "long months": days("{B} {d}, {Y}"), "months of two digits of years": days("{D}-{b}-{y}"),
+		"short months": days("{d} {b} {Y}"), "dashes and months": days("{D}-{b}-{Y}"),
+		"long months": days("{B} {d}, {Y}"), "months of two digits of years": days("{D}-{b}-{y}"),
 		"midnight": days("{Y}-{M}-{D} 00:00:00"), "ISO midnight": days("{Y}-{M}-{D}T00:00:00"),
 		"thousands": prices("1234.50", "1,234.50"), "decimal commas": prices("1234.50", "1.234,50", "-7.25", "-7,25", "0.99", "0,99"),
-		"spaces in numbers": prices("1234.50", "1 234,50", "-7.25", "-7,25", "0.99", "0,99"), "apostrophes in numbers": prices("1234.50", "1'234.50"),
-		"accounting": prices("-7.25", "(7.25)"), "typographic minus": prices("-7.25", "−7.25"), "minus behind": prices("-7.25", "7.25-"),
-		"dollars": prices("1234.50", "$1,234.50", "-7.25", "-$7.25", "0.99", "$0.99"), "euros": prices("1234.50", "1.234,50 €", "-7.25", "-7,25 €", "0.99", "0,99 €"),
+		"spaces in numbers":      prices("1234.50", "1 234,50", "-7.25", "-7,25", "0.99", "0,99"),
+		"apostrophes in numbers": prices("1234.50", "1'234.50"),
+		"accounting":             prices("-7.25", "(7.25)"), "typographic minus": prices("-7.25", "−7.25"),
+		"minus behind":   prices("-7.25", "7.25-"),
+		"dollars":        prices("1234.50", "$1,234.50", "-7.25", "-$7.25", "0.99", "$0.99"),
+		"euros":          prices("1234.50", "1.234,50 €", "-7.25", "-7,25 €", "0.99", "0,99 €"),
 		"currency codes": prices("1234.50", "1234.50 EUR", "-7.25", "-7.25 EUR", "0.99", "0.99 EUR"),
 		"plus signs":     prices("1234.50", "+1234.50", "0.99", "+0.99"), "no zero before the point": prices("0.99", ".99"),
 		"TRUE and FALSE":  func(o *order) { o.paid = strings.ToUpper(o.paid) },
@@ -151,8 +165,8 @@ func forms() map[string]string {
 	return all
 }
 
-// One table in some seventy forms is the same table. Dates with a time are DATETIME, and units are kept.
-func TestForms(t *testing.T) {
+// About seventy variants of one table yield the same columns and rows, except that dates with a time become DATETIME.
+func TestFileVariantsYieldSameTable(t *testing.T) {
 	all := forms()
 	var packed bytes.Buffer
 	z := gzip.NewWriter(&packed)
@@ -169,7 +183,8 @@ func TestForms(t *testing.T) {
 			columns, rows, _ := read(t, text, Options{})
 			types, want := orderTypes, orderRows
 			if strings.HasSuffix(name, "midnight") {
-				types, want = strings.Replace(types, "day DATE", "day DATETIME", 1), strings.NewReplacer("-31\t", "-31 00:00:00\t", "-28\t", "-28 00:00:00\t", "-15\t", "-15 00:00:00\t").Replace(want)
+				types = strings.Replace(types, "day DATE", "day DATETIME", 1)
+				want = strings.NewReplacer("-31\t", "-31 00:00:00\t", "-28\t", "-28 00:00:00\t", "-15\t", "-15 00:00:00\t").Replace(want)
 			}
 			require.Equal(t, types, strings.Join(columns, ","))
 			require.Equal(t, want, rows)
@@ -177,8 +192,9 @@ func TestForms(t *testing.T) {
 	}
 }
 
-// What keeps a column from being what most of it is, is named; so are numbers that may be dates. Errors of spreadsheets are missing values.
-func TestDoubts(t *testing.T) {
+// The findings name the outlier that makes a mostly typed column text, and the numeric columns that may hold dates. Spreadsheet
+// errors count as missing values.
+func TestTypeHints(t *testing.T) {
 	for cells, want := range map[string]string{
 		"1.5 about_7 2.5":         "column price is text, because of about_7 in line 3",
 		"2026-02-01 2026-02-30":   "column price is text, because of 2026-02-30 in line 3",
@@ -196,14 +212,14 @@ func TestDoubts(t *testing.T) {
 	require.Contains(t, days.Findings[2], "CAST(`day` AS DATE)")
 }
 
-// What cannot be a table says why.
-func TestRefusals(t *testing.T) {
+// A file that cannot be read as a table is rejected with the reason.
+func TestSurveyRejectsInvalidFiles(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                            "the file is empty",
 		"\n\n":                        "the file is empty",
 		"a,b\n1,2\n1,2,3\n3,4\n":      "line 3 has 3 cells, but there are 2 columns",
-		"a,b\n1,\"x\n2,y\n":           "line 2: a quote is opened that is never closed",
-		"a\n\xcf\xf0\xe8\xe2\xe5\xf2": "bytes do not tell in which encoding",
+		"a,b\n1,\"x\n2,y\n":           "line 2: unterminated quoted cell",
+		"a\n\xcf\xf0\xe8\xe2\xe5\xf2": "its encoding cannot be detected",
 		"day\n03/04/2026\n":           "03/04/2026 in column day can be 2026-04-03 or 2026-03-04",
 	} {
 		_, err := Survey(context.Background(), []File{inMemory(text)}, Options{})

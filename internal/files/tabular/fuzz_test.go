@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Whatever a file holds, it is refused, or all of its rows can be written as the survey has understood them.
+// For any input, either Survey fails or Write produces the number of rows and columns that Survey reported.
 func FuzzSurvey(f *testing.F) {
 	f.Add(people)
 	f.Add("sep=;\nkg;n\n1.234;1\n5,5;(2)\n")
@@ -29,7 +29,7 @@ func FuzzSurvey(f *testing.F) {
 	})
 }
 
-// countMarks counts the ends of lines and the separators that no backslash stands before.
+// countMarks counts the unescaped newlines and tabs.
 func countMarks(text []byte) (lines, separators int) {
 	for i := 0; i < len(text); i++ {
 		switch text[i] {

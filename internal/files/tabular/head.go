@@ -8,14 +8,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// errEnough ends reading when nothing more is wanted.
+// errEnough stops the iteration once enough rows have been read.
 var errEnough = errors.New("enough rows")
 
-// Head gives the first rows as the table will have them; nil is NULL.
+// Head returns the first rows, at most the given number, as they will be loaded. A nil value is NULL.
 func (t *Table) Head(ctx context.Context, most int) (rows [][]*string, err error) {
 	for _, p := range t.parts {
 		err := t.eachRow(ctx, p, nil, func(values [][]byte) error {
-			rows = append(rows, t.shown(values))
+			rows = append(rows, t.unescapeRow(values))
 			if len(rows) == most {
 				return errEnough
 			}
@@ -30,8 +30,8 @@ func (t *Table) Head(ctx context.Context, most int) (rows [][]*string, err error
 	return rows, nil
 }
 
-// shown are values of a row without the escapes of LOAD DATA.
-func (t *Table) shown(values [][]byte) []*string {
+// unescapeRow removes the LOAD DATA escapes from the values of a row.
+func (t *Table) unescapeRow(values [][]byte) []*string {
 	row := make([]*string, len(values))
 	for i, v := range values {
 		if string(v) == null {
@@ -52,8 +52,8 @@ func (t *Table) shown(values [][]byte) []*string {
 	return row
 }
 
-// With is the same rows with other columns: names and types are taken over, and a column of texts gets them as they are in the files. The server
-// judges whether values fit.
+// With returns a copy of the table with the given column names and types. A column that is changed to a text type receives the
+// cells as the files have them. With does not check that values fit the new types; the server does.
 func (t *Table) With(columns []Column) *Table {
 	changed := *t
 	changed.Columns = slices.Clone(t.Columns)

@@ -11,35 +11,35 @@ import (
 	"unicode/utf8"
 )
 
-// layout is where the table stands in a file.
+// layout describes the format of a file and the position of the table within it.
 type layout struct {
 	file File
 	charset
-	form
-	// skip is how many records there are before the rows.
+	dialect
+	// skip is the number of records before the first row.
 	skip int
-	// names and units have an entry for each cell of a record; units is nil without a row of them.
+	// names and units have an entry for each cell of a record. units is nil if the file has no row of units.
 	names, units []string
-	// unnamed: no record has names.
+	// unnamed is true if the file has no header.
 	unnamed bool
-	// objects is set for a file of JSON, which has no form. Names are added as they are met.
-	*objects
-	// declared are the SQL types of a Parquet file's columns, empty for texts; nil for other files.
+	// jsonObjects is set for a JSON file, which has no dialect. Its keys are added to names as they are encountered.
+	*jsonObjects
+	// declared holds the SQL types of a Parquet file's columns, with "" for text columns. It is nil for other files.
 	declared []string
-	// target is the table that all records are rows of; nil: the file decides.
+	// target is the existing table that the records are loaded into. If it is nil, the layout is inferred from the file.
 	target *Target
 }
 
-// exact reports whether texts are as they are meant, also with spaces and empty ones.
-func (l *layout) exact() bool { return l.objects != nil || l.declared != nil }
+// exact reports whether text values are loaded verbatim, including surrounding spaces and empty strings.
+func (l *layout) exact() bool { return l.jsonObjects != nil || l.declared != nil }
 
-// sampled is a record of the first part of a file.
-type sampled struct {
+// sampleRecord is a copy of a record with its line number.
+type sampleRecord struct {
 	cells []string
 	line  int
 }
 
-// sampledMax is how many records decide about the layout.
+// sampledMax is the number of records from which the layout is inferred.
 const sampledMax = 200
 
 func detectLayout(ctx context.Context, f File, o Options) (*layout, error) {
@@ -49,7 +49,7 @@ func detectLayout(ctx context.Context, f File, o Options) (*layout, error) {
 		return nil, err
 	}
 	if is {
-		return l, l.arrangeParquet(ctx)
+		return l, l.readParquetSchema(ctx)
 	}
 	if o.Encoding != "" {
 		l.charset, err = namedCharset(o.Encoding)
@@ -68,14 +68,14 @@ func detectLayout(ctx context.Context, f File, o Options) (*layout, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f.Name, err)
 	}
-	if l.objects = detectObjects(sample); l.objects != nil {
+	if l.jsonObjects = detectObjects(sample); l.jsonObjects != nil {
 		return l, nil
 	}
-	l.form = detectForm(sample, o.Separator)
+	l.dialect = detectDialect(sample, o.Separator)
 	if o.Target != nil {
-		o.Target.arrange(l, l.sample(sample))
+		o.Target.fillLayout(l, l.sample(sample))
 	} else {
-		l.arrange(l.sample(sample), o.Header)
+		l.findHeader(l.sample(sample), o.Header)
 	}
 	if len(l.names) == 0 {
 		return nil, fmt.Errorf("%s: the file is empty", f.Name)
@@ -83,15 +83,15 @@ func detectLayout(ctx context.Context, f File, o Options) (*layout, error) {
 	return l, nil
 }
 
-func (l *layout) sample(text []byte) []sampled {
-	var out []sampled
-	r := newRecords(l.file.Name, bytes.NewReader(text), l.form)
+func (l *layout) sample(text []byte) []sampleRecord {
+	var out []sampleRecord
+	r := newRecordReader(l.file.Name, bytes.NewReader(text), l.dialect)
 	for len(out) < sampledMax {
 		cells, line, err := r.next()
 		if err != nil {
-			break // the end, or a record that the sample cuts; one that is wrong is met again
+			break // EOF, or a record that the sample truncates; the full read reports malformed records
 		}
-		s := sampled{line: line}
+		s := sampleRecord{line: line}
 		for _, c := range cells {
 			s.cells = append(s.cells, string(trim(c)))
 		}
@@ -100,11 +100,12 @@ func (l *layout) sample(text []byte) []sampled {
 	return out
 }
 
-// arrange finds the names: they are in the first record that is about as full as the fullest one. Before it are titles and notes.
-func (l *layout) arrange(records []sampled, h Header) {
+// findHeader locates the header and the row of units. The header is the first record that has at least 70% of the usual number of
+// non-empty cells. The records before it are titles and notes.
+func (l *layout) findHeader(records []sampleRecord, h Header) {
 	widest := usualWidth(records)
 	at := 0
-	for at < len(records) && (isFrame(records[at]) || records[at].filled()*10 < widest*7 || records[at].filled() == 0) {
+	for at < len(records) && (isMarkup(records[at]) || records[at].filled()*10 < widest*7 || records[at].filled() == 0) {
 		at++
 	}
 	if at == len(records) {
@@ -121,11 +122,12 @@ func (l *layout) arrange(records []sampled, h Header) {
 	}
 }
 
-// usualWidth is how many cells the fullest records have, without the few that are wider than all others: those have a separator too many.
-func usualWidth(records []sampled) int {
+// usualWidth returns the number of non-empty cells in the fullest records. It ignores the few widest ones, which may have a stray
+// separator.
+func usualWidth(records []sampleRecord) int {
 	var widths []int
 	for _, r := range records {
-		if !isFrame(r) {
+		if !isMarkup(r) {
 			widths = append(widths, r.filled())
 		}
 	}
@@ -139,7 +141,7 @@ func usualWidth(records []sampled) int {
 	return widths[max(1, len(widths)/10)]
 }
 
-func (s sampled) filled() int {
+func (s sampleRecord) filled() int {
 	n := 0
 	for _, c := range s.cells {
 		if c != "" {
@@ -149,14 +151,16 @@ func (s sampled) filled() int {
 	return n
 }
 
-// isFrame reports whether a record is no part of a table: a comment, the mark of a code block, or Excel's line about the separator.
-func isFrame(s sampled) bool {
+// isMarkup reports whether a record is not part of the table: a comment, a Markdown code fence or Excel's "sep=" line.
+func isMarkup(s sampleRecord) bool {
 	first := s.cells[0]
-	return strings.HasPrefix(first, "```") || strings.HasPrefix(first, "# ") || s.line == 1 && strings.HasPrefix(strings.ToLower(first), "sep=")
+	return strings.HasPrefix(first, "```") || strings.HasPrefix(first, "# ") ||
+		s.line == 1 && strings.HasPrefix(strings.ToLower(first), "sep=")
 }
 
-// hasNames reports whether the record has names of columns and no values. Years are names where they stand beside others.
-func (s sampled) hasNames() bool {
+// hasNames reports whether the record looks like a header, with no typed values. Years count as names if the record has other names
+// too.
+func (s sampleRecord) hasNames() bool {
 	years := 0
 	for _, c := range s.cells {
 		switch {
@@ -170,15 +174,15 @@ func (s sampled) hasNames() bool {
 	return years < s.filled()
 }
 
-// isTyped reports whether a cell is something else than text.
+// isTyped reports whether a cell is a number, date, time or boolean.
 func isTyped(c string) bool {
 	probe := newColumn("")
 	probe.add([]byte(c), "", 1)
 	return probe.values > 0 && probe.possible != 0
 }
 
-// isUnits reports whether the record below the names has units: texts above columns of numbers or dates.
-func isUnits(s sampled, below []sampled) bool {
+// isUnits reports whether the record below the header holds units: short texts above columns of numbers or dates.
+func isUnits(s sampleRecord, below []sampleRecord) bool {
 	if s.filled() == 0 {
 		return false
 	}
@@ -204,10 +208,13 @@ func isUnits(s sampled, below []sampled) bool {
 	return true
 }
 
-// rows calls fn with the cells of each row. Empty records are passed over; so are totals and notes behind the last row, which are returned.
-func (l *layout) rows(ctx context.Context, read func(n int), fn func(cells [][]byte, line int) error) (notes []sampled, err error) {
+// rows calls fn with the cells of each row and skips empty records. It returns the totals and notes after the last row instead of
+// passing them to fn.
+func (l *layout) rows(
+	ctx context.Context, read func(n int), fn func(cells [][]byte, line int) error,
+) (notes []sampleRecord, err error) {
 	switch {
-	case l.objects != nil:
+	case l.jsonObjects != nil:
 		return nil, l.objectRows(ctx, read, fn)
 	case l.declared != nil:
 		return nil, l.parquetRows(ctx, read, fn)
@@ -217,7 +224,7 @@ func (l *layout) rows(ctx context.Context, read func(n int), fn func(cells [][]b
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, text.Close()) }()
-	r := newRecords(l.file.Name, text, l.form)
+	r := newRecordReader(l.file.Name, text, l.dialect)
 	gap := false
 	for n := 0; ; n++ {
 		cells, line, err := r.next()
@@ -235,10 +242,10 @@ func (l *layout) rows(ctx context.Context, read func(n int), fn func(cells [][]b
 			continue
 		}
 		if l.target == nil && l.isNote(cells, gap) && len(notes) < notesMax {
-			notes = append(notes, keep(cells, line))
+			notes = append(notes, copyRecord(cells, line))
 			continue
 		}
-		for _, note := range notes { // a row follows, so that they are rows, too
+		for _, note := range notes { // a row follows, so these were rows and not notes
 			if err := l.row(note.bytes(), note.line, fn); err != nil {
 				return nil, err
 			}
@@ -250,7 +257,7 @@ func (l *layout) rows(ctx context.Context, read func(n int), fn func(cells [][]b
 	}
 }
 
-// notesMax bounds what may stand behind the last row.
+// notesMax bounds the number of notes and totals after the last row.
 const notesMax = 20
 
 func (l *layout) row(cells [][]byte, line int, fn func([][]byte, int) error) error {
@@ -262,15 +269,15 @@ func (l *layout) row(cells [][]byte, line int, fn func([][]byte, int) error) err
 	return fn(cells[:min(len(cells), len(l.names))], line)
 }
 
-func keep(cells [][]byte, line int) sampled {
-	s := sampled{line: line}
+func copyRecord(cells [][]byte, line int) sampleRecord {
+	s := sampleRecord{line: line}
 	for _, c := range cells {
 		s.cells = append(s.cells, string(c))
 	}
 	return s
 }
 
-func (s sampled) bytes() [][]byte {
+func (s sampleRecord) bytes() [][]byte {
 	out := make([][]byte, len(s.cells))
 	for i, c := range s.cells {
 		out[i] = []byte(c)
@@ -287,13 +294,16 @@ func isBlank(cells [][]byte) bool {
 	return true
 }
 
-// totals are what spreadsheets call the sum below a table.
+// totals are the labels that spreadsheets use for the sum below a table.
 var totals = map[string]bool{
-	"total": true, "totals": true, "grand total": true, "sum": true, "summe": true, "gesamt": true, "gesamtsumme": true, "insgesamt": true,
-	"total général": true, "somme": true, "totale": true, "totaal": true, "suma": true, "итого": true, "合计": true, "总计": true, "合計": true,
+	"total": true, "totals": true, "grand total": true, "sum": true,
+	"summe": true, "gesamt": true, "gesamtsumme": true, "insgesamt": true,
+	"total général": true, "somme": true, "totale": true, "totaal": true, "suma": true,
+	"итого": true, "合计": true, "总计": true, "合計": true,
 }
 
-// isNote reports whether a record may be one behind the last row: a total, or a single text that stands alone or behind a gap.
+// isNote reports whether a record may be a footer: a total, a code fence, or a single value that has no separators or follows an
+// empty record.
 func (l *layout) isNote(cells [][]byte, gap bool) bool {
 	filled, first := 0, ""
 	for _, c := range cells {

@@ -10,31 +10,31 @@ import (
 	"golang.org/x/text/currency"
 )
 
-// number is what a cell with a number has shown.
+// number describes the format of a parsed number.
 type number struct {
 	digits int // before the decimal point
-	scale  int // behind it
-	// separated: there is a point or comma, so that it matters which of them begins the fraction.
+	scale  int // after the decimal point
+	// separated is true if the number contains a point or a comma, so that its value depends on the decimal separator.
 	separated bool
-	// zeros: the fraction has nothing but zeros.
+	// zeros is true if the fraction consists only of zeros.
 	zeros bool
-	unit  string // beside the number, such as € or kg
+	unit  string // before or after the number, such as € or kg
 }
 
-// scaleMax and digitsMax are how far exponents are written out. Numbers beyond that are measurements, not amounts.
+// digitsMax and scaleMax limit the expansion of exponents. Numbers beyond them keep the exponent and become DOUBLE.
 const (
 	digitsMax = 35
 	scaleMax  = 30
 )
 
-// appendNumber appends the number in a cell as SQL writes it. decimal is the character before the fraction; the other one of point and comma,
-// spaces and apostrophes may part thousands. ok is false if the cell holds something else.
+// appendNumber appends the number in a cell as an SQL literal. decimal is the decimal separator, a point or a comma. The other of
+// the two, spaces and apostrophes may separate thousands. ok is false if the cell is not a number.
 func appendNumber(dst, cell []byte, decimal byte) (_ []byte, n number, ok bool) {
 	if len(cell) == 0 || len(cell) > 64 {
 		return dst, n, false
 	}
-	behind := len(cell) > 1 && cell[len(cell)-1] == '-' && isDigit(rune(cell[0])) // as SAP writes it
-	if behind {
+	trailingMinus := len(cell) > 1 && cell[len(cell)-1] == '-' && isDigit(rune(cell[0])) // trailing minus, as SAP writes it
+	if trailingMinus {
 		cell = cell[:len(cell)-1]
 	}
 	if !isPlainNumber(cell) {
@@ -43,10 +43,10 @@ func appendNumber(dst, cell []byte, decimal byte) (_ []byte, n number, ok bool) 
 			return dst, n, false
 		}
 	}
-	negative := behind
+	negative := trailingMinus
 	switch {
-	case behind:
-	case cell[0] == '(' && cell[len(cell)-1] == ')' && len(cell) > 2: // as accountants write it
+	case trailingMinus:
+	case cell[0] == '(' && cell[len(cell)-1] == ')' && len(cell) > 2: // accounting notation
 		negative, cell = true, cell[1:len(cell)-1]
 	case cell[0] == '-' || cell[0] == '+':
 		negative, cell = cell[0] == '-', bytes.TrimLeft(cell[1:], " ")
@@ -54,11 +54,11 @@ func appendNumber(dst, cell []byte, decimal byte) (_ []byte, n number, ok bool) 
 	if negative {
 		dst = append(dst, '-')
 	}
-	dst, ok = n.read(dst, cell, decimal)
+	dst, ok = n.appendUnsigned(dst, cell, decimal)
 	return dst, n, ok
 }
 
-// isPlainNumber reports whether a cell has no character but those that a number without a unit has.
+// isPlainNumber reports whether a cell contains only digits, points, commas and a leading minus sign.
 func isPlainNumber(cell []byte) bool {
 	for i, c := range cell {
 		if (c < '0' || c > '9') && c != '.' && c != ',' && (c != '-' || i > 0) {
@@ -68,8 +68,8 @@ func isPlainNumber(cell []byte) bool {
 	return true
 }
 
-// read appends digits, a point and the fraction.
-func (n *number) read(dst, cell []byte, decimal byte) (_ []byte, ok bool) {
+// appendUnsigned parses a number without a sign and appends its digits, decimal point and fraction.
+func (n *number) appendUnsigned(dst, cell []byte, decimal byte) (_ []byte, ok bool) {
 	mantissa, exponent := cell, 0
 	if at := bytes.IndexAny(cell, "eE"); at > 0 {
 		var err error
@@ -94,10 +94,10 @@ func (n *number) read(dst, cell []byte, decimal byte) (_ []byte, ok bool) {
 		return dst, false
 	}
 	dst = append(dst, fraction...)
-	return n.place(dst, begin, n.digits+exponent), true
+	return n.insertPoint(dst, begin, n.digits+exponent), true
 }
 
-// appendWhole appends the digits before the fraction, which may be in groups of three.
+// appendWhole appends the digits of the integer part, which may be in groups of three.
 func (n *number) appendWhole(dst, whole []byte, decimal byte) (_ []byte, ok bool) {
 	group, size := byte(0), 0
 	for i, c := range whole {
@@ -114,12 +114,12 @@ func (n *number) appendWhole(dst, whole []byte, decimal byte) (_ []byte, ok bool
 			n.separated = n.separated || c == '.' || c == ','
 		}
 	}
-	// 007 is a name, not a number
+	// A value with leading zeros, such as 007, is an identifier and not a number.
 	return dst, (group == 0 || size == 3) && (len(whole) < 2 || whole[0] != '0')
 }
 
-// place puts the decimal point behind as many digits as dst has from begin to there.
-func (n *number) place(dst []byte, begin, digits int) []byte {
+// insertPoint inserts the decimal point into dst[begin:] after the given number of digits, and pads with zeros as needed.
+func (n *number) insertPoint(dst []byte, begin, digits int) []byte {
 	have := len(dst) - begin
 	if digits > digitsMax || have-digits > scaleMax {
 		n.digits, n.scale = digitsMax, scaleMax
@@ -145,10 +145,10 @@ func (n *number) place(dst []byte, begin, digits int) []byte {
 	return dst
 }
 
-// withoutUnit appends the characters of a number as ASCII has them and returns what else stands before or behind it: a sign of a currency, a per cent
-// sign, or a unit behind a space.
+// withoutUnit appends the number in a cell, normalized to ASCII, and returns the unit before or after it: a currency, a per cent
+// sign, or a word after a space.
 func withoutUnit(dst, cell []byte) (core []byte, unit string, ok bool) {
-	text := strings.Map(plainRune, string(cell))
+	text := strings.Map(toASCII, string(cell))
 	first := strings.IndexFunc(text, isDigit)
 	last := strings.LastIndexFunc(text, isDigit)
 	if first < 0 {
@@ -178,8 +178,8 @@ func withoutUnit(dst, cell []byte) (core []byte, unit string, ok bool) {
 
 func isDigit(r rune) bool { return r >= '0' && r <= '9' }
 
-// plainRune gives the digits, signs and spaces that people type or paste their ASCII form.
-func plainRune(r rune) rune {
+// toASCII maps full-width digits and typographic signs and spaces to ASCII.
+func toASCII(r rune) rune {
 	switch {
 	case r < utf8.RuneSelf:
 		return r
@@ -205,12 +205,12 @@ func isCurrency(s string) bool {
 	return err == nil && s == strings.ToUpper(s)
 }
 
-// isUnit decides about what is behind a number, with the space before it.
+// isUnit reports whether the text after a number, including its leading space, is a unit.
 func isUnit(after string) bool {
 	s := strings.TrimSpace(after)
 	if s == "%" || s == "‰" || isCurrency(s) {
 		return true
 	}
-	// 5 kg, but neither 5a nor 12 Main Street
+	// Accept "5 kg", but neither "5a" nor "12 Main Street".
 	return after[0] == ' ' && len(s) <= 8 && !strings.ContainsRune(s, ' ') && !strings.ContainsAny(s, "0123456789:;,'\"")
 }

@@ -10,10 +10,10 @@ import (
 	"github.com/apache/arrow/go/v17/parquet/file"
 )
 
-// parquetMagic begins a Parquet file.
+// parquetMagic is the first four bytes of a Parquet file.
 const parquetMagic = "PAR1"
 
-// isParquet looks at the beginning of a file.
+// isParquet reports whether the file begins with parquetMagic.
 func (f File) isParquet(ctx context.Context) (bool, error) {
 	r, err := f.decompress(ctx, nil)
 	if err != nil {
@@ -26,7 +26,7 @@ func (f File) isParquet(ctx context.Context) (bool, error) {
 	return string(head) == parquetMagic, errors.Join(err, r.Close())
 }
 
-// withParquet opens a Parquet file for fn. The library panics where a file is damaged: that is an error of the file.
+// withParquet opens a Parquet file and calls fn. The library panics on a corrupt file; withParquet returns the panic as an error.
 func (f File) withParquet(ctx context.Context, read func(n int), fn func(*file.Reader) error) (err error) {
 	raw, err := f.Open()
 	if err != nil {
@@ -42,26 +42,26 @@ func (f File) withParquet(ctx context.Context, read func(n int), fn func(*file.R
 	if !ok {
 		return fmt.Errorf("%s: a Parquet file has to be on disk", f.Name)
 	}
-	r, err := file.NewParquetReader(&seekMeter{seekable, meter{ctx: ctx, read: read}})
+	r, err := file.NewParquetReader(&progressReaderAt{seekable, progressReader{ctx: ctx, read: read}})
 	if err != nil {
 		return fmt.Errorf("%s: %w", f.Name, err)
 	}
 	return fn(r)
 }
 
-// seekMeter tells how much was read of a file that is not read from front to back.
-type seekMeter struct {
+// progressReaderAt is a progressReader for random access.
+type progressReaderAt struct {
 	parquet.ReaderAtSeeker
-	meter
+	progressReader
 }
 
 // ReadAt implements io.ReaderAt.
-func (m *seekMeter) ReadAt(p []byte, at int64) (int, error) {
+func (m *progressReaderAt) ReadAt(p []byte, at int64) (int, error) {
 	return m.count(m.ReaderAtSeeker.ReadAt(p, at))
 }
 
-// arrangeParquet takes names and types from the file's schema.
-func (l *layout) arrangeParquet(ctx context.Context) error {
+// readParquetSchema reads the column names and types from the file's schema.
+func (l *layout) readParquetSchema(ctx context.Context) error {
 	return l.file.withParquet(ctx, nil, func(r *file.Reader) error {
 		schema := r.MetaData().Schema
 		for i := range schema.NumColumns() {
@@ -75,7 +75,7 @@ func (l *layout) arrangeParquet(ctx context.Context) error {
 	})
 }
 
-// parquetRows is rows for a Parquet file.
+// parquetRows implements rows for a Parquet file.
 func (l *layout) parquetRows(ctx context.Context, read func(n int), fn func(cells [][]byte, line int) error) error {
 	return l.file.withParquet(ctx, read, func(r *file.Reader) error {
 		line := 1
@@ -99,7 +99,7 @@ func (l *layout) parquetRows(ctx context.Context, read func(n int), fn func(cell
 	})
 }
 
-// columnReaders are the columns of a group of rows.
+// columnReaders reads the columns of one row group.
 type columnReaders struct {
 	readers []func(dst []byte) ([]byte, error)
 	cells   [][]byte
@@ -112,13 +112,13 @@ func openColumns(group *file.RowGroupReader, n int) (*columnReaders, error) {
 		if err != nil {
 			return nil, err
 		}
-		c.readers = append(c.readers, cellsOf(chunk))
-		c.cells[i] = make([]byte, 0, 16) // not nil, which is no value
+		c.readers = append(c.readers, cellReader(chunk))
+		c.cells[i] = make([]byte, 0, 16) // non-nil, because a nil cell is NULL
 	}
 	return c, nil
 }
 
-// next gives the cells of the next row.
+// next returns the cells of the next row.
 func (c *columnReaders) next() ([][]byte, error) {
 	for i, read := range c.readers {
 		var err error

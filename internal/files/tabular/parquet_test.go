@@ -19,7 +19,7 @@ type memoryFile struct{ *bytes.Reader }
 
 func (memoryFile) Close() error { return nil }
 
-// A Parquet file has types of its own, which the columns take over.
+// The columns get the types that a Parquet file declares.
 func TestSurveyParquet(t *testing.T) {
 	fields := []arrow.Field{
 		{Name: "id", Type: arrow.PrimitiveTypes.Int32}, {Name: "n", Type: arrow.PrimitiveTypes.Uint64, Nullable: true},
@@ -55,7 +55,8 @@ func TestSurveyParquet(t *testing.T) {
 	for _, c := range table.Columns {
 		types = append(types, c.Type)
 	}
-	require.Equal(t, []string{"INT", "BIGINT UNSIGNED", "DECIMAL(12,2)", "DOUBLE", "DATE", "DATETIME(6)", "VARCHAR(255)", "BOOLEAN"}, types)
+	require.Equal(t,
+		[]string{"INT", "BIGINT UNSIGNED", "DECIMAL(12,2)", "DOUBLE", "DATE", "DATETIME(6)", "VARCHAR(255)", "BOOLEAN"}, types)
 	var rows bytes.Buffer
 	require.NoError(t, table.Write(context.Background(), &rows, nil))
 	require.Equal(t, "1\t\\N\t0.00\t0\t2024-10-04\t2023-11-14 22:13:20\t\t0\n"+

@@ -14,7 +14,7 @@ import (
 	"github.com/apache/arrow/go/v17/parquet/schema"
 )
 
-// parquetType is the SQL type of a column, empty for texts, whose length decides.
+// parquetType returns the SQL type of a column. It returns "" for text, whose type depends on the longest value.
 func parquetType(c *schema.Column) string {
 	switch t := c.LogicalType().(type) {
 	case schema.StringLogicalType, schema.EnumLogicalType:
@@ -44,42 +44,45 @@ func parquetType(c *schema.Column) string {
 	}
 	return map[parquet.Type]string{
 		parquet.Types.Boolean: "BOOLEAN", parquet.Types.Int32: "INT", parquet.Types.Int64: "BIGINT", parquet.Types.Int96: "DATETIME(6)",
-		parquet.Types.Float: "FLOAT", parquet.Types.Double: "DOUBLE", parquet.Types.ByteArray: "LONGBLOB", parquet.Types.FixedLenByteArray: "LONGBLOB",
+		parquet.Types.Float: "FLOAT", parquet.Types.Double: "DOUBLE",
+		parquet.Types.ByteArray: "LONGBLOB", parquet.Types.FixedLenByteArray: "LONGBLOB",
 	}[c.PhysicalType()]
 }
 
-// cellsOf gives the values of a column one after the other, as SQL writes them without quotes.
-func cellsOf(chunk file.ColumnChunkReader) func(dst []byte) ([]byte, error) {
+// cellReader returns a function that appends the column's next value as unquoted SQL text.
+func cellReader(chunk file.ColumnChunkReader) func(dst []byte) ([]byte, error) {
 	c := chunk.Descriptor()
 	switch r := chunk.(type) {
 	case *file.BooleanColumnChunkReader:
-		return cellsBy(c, r, appendBoolean)
+		return typedCellReader(c, r, appendBoolean)
 	case *file.Int32ColumnChunkReader:
-		return cellsBy(c, r, func(dst []byte, v int32) []byte { return appendInteger(dst, int64(v), uint64(uint32(v)), c) })
+		return typedCellReader(c, r, func(dst []byte, v int32) []byte { return appendInteger(dst, int64(v), uint64(uint32(v)), c) })
 	case *file.Int64ColumnChunkReader:
-		return cellsBy(c, r, func(dst []byte, v int64) []byte { return appendInteger(dst, v, uint64(v), c) })
+		return typedCellReader(c, r, func(dst []byte, v int64) []byte { return appendInteger(dst, v, uint64(v), c) })
 	case *file.Int96ColumnChunkReader:
-		return cellsBy(c, r, func(dst []byte, v parquet.Int96) []byte { return v.ToTime().AppendFormat(dst, momentForm) })
+		return typedCellReader(c, r, func(dst []byte, v parquet.Int96) []byte { return v.ToTime().AppendFormat(dst, datetimeLayout) })
 	case *file.Float32ColumnChunkReader:
-		return cellsBy(c, r, func(dst []byte, v float32) []byte { return appendFloat(dst, float64(v), 32) })
+		return typedCellReader(c, r, func(dst []byte, v float32) []byte { return appendFloat(dst, float64(v), 32) })
 	case *file.Float64ColumnChunkReader:
-		return cellsBy(c, r, func(dst []byte, v float64) []byte { return appendFloat(dst, v, 64) })
+		return typedCellReader(c, r, func(dst []byte, v float64) []byte { return appendFloat(dst, v, 64) })
 	case *file.ByteArrayColumnChunkReader:
-		return cellsBy(c, r, func(dst []byte, v parquet.ByteArray) []byte { return appendBytes(dst, v, c) })
+		return typedCellReader(c, r, func(dst []byte, v parquet.ByteArray) []byte { return appendBytes(dst, v, c) })
 	case *file.FixedLenByteArrayColumnChunkReader:
-		return cellsBy(c, r, func(dst []byte, v parquet.FixedLenByteArray) []byte { return appendBytes(dst, v, c) })
+		return typedCellReader(c, r, func(dst []byte, v parquet.FixedLenByteArray) []byte { return appendBytes(dst, v, c) })
 	}
 	return func([]byte) ([]byte, error) {
 		return nil, fmt.Errorf("column %s: unknown type %v", c.Name(), c.PhysicalType())
 	}
 }
 
-// valueReader reads the values of a column, and for each row a level that says whether it has one.
+// valueReader reads the values of a column, and for each row a definition level that marks NULLs.
 type valueReader[T any] interface {
 	ReadBatch(rows int64, values []T, definitions, repetitions []int16) (total int64, n int, err error)
 }
 
-func cellsBy[T any](c *schema.Column, r valueReader[T], appendValue func(dst []byte, v T) []byte) func([]byte) ([]byte, error) {
+func typedCellReader[T any](
+	c *schema.Column, r valueReader[T], appendValue func(dst []byte, v T) []byte,
+) func([]byte) ([]byte, error) {
 	const batch = 1024
 	var values, have []T
 	var levels, rows []int16
@@ -108,8 +111,8 @@ func cellsBy[T any](c *schema.Column, r valueReader[T], appendValue func(dst []b
 	}
 }
 
-// momentForm is Go's layout of a DATETIME(6).
-const momentForm = "2006-01-02 15:04:05.999999"
+// datetimeLayout is the Go time layout of a DATETIME(6).
+const datetimeLayout = "2006-01-02 15:04:05.999999"
 
 func appendBoolean(dst []byte, v bool) []byte {
 	if v {
@@ -125,7 +128,7 @@ func appendInteger(dst []byte, v int64, unsigned uint64, c *schema.Column) []byt
 	case *schema.DecimalLogicalType:
 		return appendDecimal(dst, big.NewInt(v), int(t.Scale()))
 	case *schema.TimestampLogicalType:
-		return timeOf(v, t.TimeUnit()).AppendFormat(dst, momentForm)
+		return timeOf(v, t.TimeUnit()).AppendFormat(dst, datetimeLayout)
 	case *schema.TimeLogicalType:
 		return timeOf(v, t.TimeUnit()).AppendFormat(dst, "15:04:05.999999")
 	case *schema.IntLogicalType:
@@ -146,7 +149,7 @@ func timeOf(v int64, unit schema.TimeUnitType) time.Time {
 	return time.Unix(0, v).UTC()
 }
 
-// appendBytes appends a text, or a decimal as a number of any size, the greatest byte first.
+// appendBytes appends a byte array. If the column is a decimal, v is a big-endian two's-complement integer of any length.
 func appendBytes(dst, v []byte, c *schema.Column) []byte {
 	t, ok := c.LogicalType().(*schema.DecimalLogicalType)
 	if !ok {
@@ -159,7 +162,7 @@ func appendBytes(dst, v []byte, c *schema.Column) []byte {
 	return appendDecimal(dst, n, int(t.Scale()))
 }
 
-// appendDecimal puts a point before the last digits of a number.
+// appendDecimal appends n / 10^scale in decimal notation.
 func appendDecimal(dst []byte, n *big.Int, scale int) []byte {
 	if n.Sign() < 0 {
 		dst = append(dst, '-')
@@ -175,7 +178,7 @@ func appendDecimal(dst []byte, n *big.Int, scale int) []byte {
 	return dst
 }
 
-// appendFloat appends a number, or NULL for what SQL has no number for.
+// appendFloat appends f, or NULL for NaN and infinities, which SQL cannot represent.
 func appendFloat(dst []byte, f float64, bits int) []byte {
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		return append(dst, nullMark...)

@@ -10,37 +10,40 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// form is how the text of a file is cut into records and cells.
-type form struct {
+// dialect is a CSV dialect: the rules that split a text into records and cells.
+type dialect struct {
 	separator byte
-	// lineEnd is a carriage return in files of old Macs, else a newline. One of either kind before it belongs to it.
+	// lineEnd is a carriage return in classic Mac OS files and a newline otherwise. Carriage returns and newlines just before it
+	// are part of the line ending.
 	lineEnd byte
-	// escapes: a backslash takes the meaning of the character behind it, as in files of MySQL and in those of programs that write \" in quotes.
+	// escapes is true if a backslash escapes the next character, as in files from MySQL and from programs that write \" within
+	// quotes.
 	escapes bool
 }
 
-// recordMax bounds a record. What is larger is the rest of a file behind a quote that nobody closed.
+// recordMax bounds the size of a record. A larger one is assumed to result from an unterminated quote.
 const recordMax = 64 << 20
 
-// records cuts a text into records. Quotes are doubled within quotes; one in the middle of a cell is a character like others, and one that
-// never ends is an error.
-type records struct {
-	form
+// recordReader splits a text into records. A quote within a quoted cell is doubled. A quote in the middle of a cell is an ordinary
+// character. An unterminated quote is an error.
+type recordReader struct {
+	dialect
 	name string
 	r    *bufio.Reader
-	line int // that was read last
-	// buf has the cells of the record one behind the other, ends where each ends.
+	line int // number of the line read last
+	// buf holds the cells of the record back to back, and ends holds their end offsets.
 	buf   []byte
 	ends  []int
 	cells [][]byte
 }
 
-func newRecords(name string, r io.Reader, f form) *records {
-	return &records{form: f, name: name, r: bufio.NewReaderSize(r, 1<<16)}
+func newRecordReader(name string, r io.Reader, f dialect) *recordReader {
+	return &recordReader{dialect: f, name: name, r: bufio.NewReaderSize(r, 1<<16)}
 }
 
-// next returns the cells of the next record and the line where it begins. They are good until the next call. At the end the error is io.EOF.
-func (s *records) next() (cells [][]byte, line int, err error) {
+// next returns the cells of the next record and the line on which it begins. The cells are valid until the next call. At the end it
+// returns io.EOF.
+func (s *recordReader) next() (cells [][]byte, line int, err error) {
 	s.buf, s.ends, s.cells = s.buf[:0], s.ends[:0], s.cells[:0]
 	text, err := s.readLine()
 	if err != nil {
@@ -60,8 +63,8 @@ func (s *records) next() (cells [][]byte, line int, err error) {
 	return s.cells, line, nil
 }
 
-// readLine reads a line with its end.
-func (s *records) readLine() ([]byte, error) {
+// readLine reads a line, including its line ending.
+func (s *recordReader) readLine() ([]byte, error) {
 	text, err := s.r.ReadSlice(s.lineEnd)
 	if errors.Is(err, bufio.ErrBufferFull) {
 		long := bytes.Clone(text)
@@ -81,9 +84,9 @@ func (s *records) readLine() ([]byte, error) {
 	return text, nil
 }
 
-// cell reads the cell of text that begins at from. more reports whether another one follows, which begins at next. A cell in quotes may go on
-// in further lines: text is then the last of them.
-func (s *records) cell(text []byte, from int) (next int, more bool, rest []byte, err error) {
+// cell reads the cell that begins at text[from]. more reports whether another cell follows, which begins at rest[next]. A quoted
+// cell may span lines; rest is the last line read.
+func (s *recordReader) cell(text []byte, from int) (next int, more bool, rest []byte, err error) {
 	start := from
 	for start < len(text) && text[start] == ' ' {
 		start++
@@ -107,7 +110,7 @@ func (s *records) cell(text []byte, from int) (next int, more bool, rest []byte,
 	return n + 1, n < end, text, nil
 }
 
-func (s *records) unescapedEnd(text []byte, from, end int) int {
+func (s *recordReader) unescapedEnd(text []byte, from, end int) int {
 	for i := from; i < end; i++ {
 		switch text[i] {
 		case '\\':
@@ -119,8 +122,8 @@ func (s *records) unescapedEnd(text []byte, from, end int) int {
 	return end
 }
 
-// quoted reads on behind the quote at the front of a cell.
-func (s *records) quoted(text []byte, from int) (next int, more bool, rest []byte, err error) {
+// quoted reads a quoted cell, starting after its opening quote.
+func (s *recordReader) quoted(text []byte, from int) (next int, more bool, rest []byte, err error) {
 	begin := s.line
 	for {
 		for i := from; i < len(text); i++ {
@@ -146,7 +149,7 @@ func (s *records) quoted(text []byte, from int) (next int, more bool, rest []byt
 			}
 		}
 		if text, err = s.readLine(); errors.Is(err, io.EOF) || len(s.buf) > recordMax {
-			return 0, false, nil, fmt.Errorf("%s: line %d: a quote is opened that is never closed", s.name, begin)
+			return 0, false, nil, fmt.Errorf("%s: line %d: unterminated quoted cell", s.name, begin)
 		} else if err != nil {
 			return 0, false, nil, err
 		}
@@ -154,10 +157,10 @@ func (s *records) quoted(text []byte, from int) (next int, more bool, rest []byt
 	}
 }
 
-// nullMark is what stands for \N, which is NULL in MySQL's files.
+// nullMark is the internal representation of a NULL cell, such as \N in MySQL's files.
 const nullMark = "\x00N"
 
-func (s *records) unescape(cell []byte) {
+func (s *recordReader) unescape(cell []byte) {
 	if string(cell) == `\N` {
 		s.buf = append(s.buf, nullMark...)
 		return

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestScript: statements come as UTF-8 without a mark, and bytes that are no text stay.
+// Script returns UTF-8 without a byte-order mark and leaves binary data unchanged.
 func TestScript(t *testing.T) {
 	for _, c := range []struct{ file, want string }{
 		{"\xff\xfed\x00o\x00 \x001\x00", "do 1"},
@@ -24,7 +24,8 @@ func TestScript(t *testing.T) {
 		require.NoError(t, err)
 		require.NoError(t, z.Close())
 		for _, content := range []string{c.file, packed.String()} {
-			in, err := File{Name: "f", Open: func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader([]byte(content))), nil }}.Script(context.Background(), nil)
+			open := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader([]byte(content))), nil }
+			in, err := File{Name: "f", Open: open}.Script(context.Background(), nil)
 			require.NoError(t, err)
 			text, err := io.ReadAll(in)
 			require.NoError(t, err)

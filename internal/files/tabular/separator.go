@@ -7,17 +7,18 @@ import (
 	"strings"
 )
 
-// separators are what stands between cells, the likelier first.
+// separators are the candidate cell separators, most likely first.
 var separators = []byte{',', ';', '\t', '|'}
 
-// detectForm finds separator and escapes by the first part of a text: the separator that cuts the most records into the same number of cells.
-func detectForm(sample []byte, wanted byte) form {
+// detectDialect infers the dialect from a sample. Unless wanted or a "sep=" line specifies the separator, it chooses the one with
+// the highest score.
+func detectDialect(sample []byte, wanted byte) dialect {
 	end := byte('\n')
 	if bytes.IndexByte(sample, end) < 0 && bytes.IndexByte(sample, '\r') >= 0 {
 		end = '\r'
 	}
 	if line, _, _ := bytes.Cut(sample, []byte{end}); wanted == 0 {
-		// Excel writes and reads such a first line.
+		// Excel writes and reads a first line such as "sep=;".
 		if sep, ok := strings.CutPrefix(strings.ToLower(strings.TrimSpace(string(line))), "sep="); ok && len(sep) == 1 {
 			wanted = sep[0]
 		} else if ok && sep == "" {
@@ -25,11 +26,11 @@ func detectForm(sample []byte, wanted byte) form {
 		}
 	}
 	if wanted != 0 {
-		return form{wanted, end, hasEscapes(sample, wanted)}
+		return dialect{wanted, end, hasEscapes(sample, wanted)}
 	}
-	best, most := form{separator: ',', lineEnd: end}, 0
+	best, most := dialect{separator: ',', lineEnd: end}, 0
 	for _, sep := range separators {
-		f := form{sep, end, hasEscapes(sample, sep)}
+		f := dialect{sep, end, hasEscapes(sample, sep)}
 		if score := f.score(sample); score > most {
 			best, most = f, score
 		}
@@ -37,10 +38,10 @@ func detectForm(sample []byte, wanted byte) form {
 	return best
 }
 
-// score is how many cells are in records of the most frequent width, if that is more than one.
-func (f form) score(sample []byte) int {
+// score returns the largest number of cells that lie in records of one width. Records with a single cell do not count.
+func (f dialect) score(sample []byte) int {
 	widths := make(map[int]int)
-	for r := newRecords("", bytes.NewReader(sample), f); ; {
+	for r := newRecordReader("", bytes.NewReader(sample), f); ; {
 		cells, _, err := r.next()
 		if err != nil {
 			break // the sample may end within quotes
@@ -56,7 +57,7 @@ func (f form) score(sample []byte) int {
 	return most
 }
 
-// hasEscapes reports whether a backslash gives characters another meaning: \N is a cell, or a quote behind one ends no cell.
+// hasEscapes reports whether the sample uses backslash escapes: a cell is \N, or a \" does not end a cell.
 func hasEscapes(sample []byte, sep byte) bool {
 	for rest := sample; ; {
 		at := bytes.IndexByte(rest, '\\')
@@ -73,7 +74,7 @@ func hasEscapes(sample []byte, sep byte) bool {
 	}
 }
 
-// readSample reads the first part of a text, as far as its last whole line.
+// readSample reads up to 256 KiB of a text and drops a truncated last line.
 func readSample(r io.Reader) ([]byte, error) {
 	sample := make([]byte, 1<<18)
 	n, err := io.ReadFull(r, sample)

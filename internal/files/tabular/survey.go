@@ -6,38 +6,38 @@ import (
 	"strings"
 )
 
-// Options decide what a file leaves open, or what was found wrongly. The zero value finds everything out.
+// Options resolves ambiguities and overrides detection. With the zero value, everything is detected.
 type Options struct {
-	// Encoding is a name of the WHATWG's list, such as windows-1251.
+	// Encoding is a WHATWG encoding name, such as windows-1251.
 	Encoding string
-	// Separator stands between cells.
+	// Separator is the cell separator.
 	Separator byte
 	Header    Header
-	// Order is that of day and month where both are numbers.
+	// Order is the order of day and month in numeric dates.
 	Order Order
-	// Decimal is the character before the fraction of a number: a point or a comma.
+	// Decimal is the decimal separator: a point or a comma.
 	Decimal byte
-	// Target is the table that the rows are for, if it is there already.
+	// Target is the table that the rows will be loaded into, if it already exists.
 	Target *Target
-	// Read is told how many bytes of the files were read; nil: nobody asks.
+	// Read, if not nil, is called with the number of file bytes read since its last call.
 	Read func(n int)
 }
 
-// Header says whether a file names its columns.
+// Header specifies whether a file has a header with column names.
 type Header uint8
 
-// Whether a file names its columns.
+// Values of Header.
 const (
-	AnyHeader Header = iota // to be found out
+	AnyHeader Header = iota // detect it
 	WithHeader
 	NoHeader
 )
 
-// Table is what some files hold together.
+// Table is the table inferred from one or more files.
 type Table struct {
 	Columns []Column
 	Rows    int64
-	// Findings say what was taken for what, a sentence each.
+	// Findings describes how the files were interpreted, one sentence each.
 	Findings []string
 	parts    []part
 }
@@ -47,25 +47,25 @@ type Column struct {
 	Name string
 	// Type is the SQL type, such as DECIMAL(18,2).
 	Type string
-	// Unit is what the file says beside the values or below the name, such as kg.
+	// Unit is the unit that the file gives next to the values or below the name, such as kg.
 	Unit string
-	// Key: the values are whole numbers that grow from row to row, and the name is that of a key.
+	// Key is true if the values are strictly increasing integers and the name suggests a key.
 	Key  bool
 	kind kind
-	// whole: fractions are zeros, which are left out.
+	// whole is true if all fractions are zero and are dropped.
 	whole bool
-	// exact: cells are texts as they are.
+	// exact is true if cells are loaded verbatim as text.
 	exact bool
 }
 
-// part is a file of a table.
+// part is one file of a table.
 type part struct {
 	*layout
-	// columns are those of the table, by the cells of the file's records; -1: none.
+	// columns maps each cell of a record to a column of the table, or to -1 if it is dropped.
 	columns []int
 }
 
-// survey collects what files have.
+// survey accumulates the columns of all files.
 type survey struct {
 	Options
 	columns []*column
@@ -73,7 +73,7 @@ type survey struct {
 	table   *Table
 }
 
-// Survey reads files that make one table. Columns of the same name belong together.
+// Survey reads files and infers one table from them. Columns with the same name are merged.
 func Survey(ctx context.Context, files []File, o Options) (*Table, error) {
 	s := &survey{Options: o, byName: make(map[string]int), table: new(Table)}
 	for _, f := range files {
@@ -85,13 +85,13 @@ func Survey(ctx context.Context, files []File, o Options) (*Table, error) {
 			return nil, err
 		}
 	}
-	return s.table, s.decide()
+	return s.table, s.inferTypes()
 }
 
-// add reads a file to its end.
+// add reads a whole file and updates the statistics of its columns.
 func (s *survey) add(ctx context.Context, l *layout) error {
 	p := part{layout: l}
-	meet := func() {
+	addNewColumns := func() {
 		for i := len(p.columns); i < len(l.names); i++ {
 			p.columns = append(p.columns, s.column(l.names[i], i, l))
 			if l.declared != nil {
@@ -100,9 +100,9 @@ func (s *survey) add(ctx context.Context, l *layout) error {
 			}
 		}
 	}
-	meet()
+	addNewColumns()
 	notes, err := l.rows(ctx, s.Read, func(cells [][]byte, line int) error {
-		meet() // objects may have new names
+		addNewColumns() // a JSON object may introduce new names
 		for i := range p.columns {
 			var value []byte
 			if i < len(cells) {
@@ -116,7 +116,7 @@ func (s *survey) add(ctx context.Context, l *layout) error {
 	if err != nil {
 		return err
 	}
-	if l.objects != nil {
+	if l.jsonObjects != nil {
 		for i, at := range p.columns {
 			l.seen[i].restrict(s.columns[at])
 		}
@@ -126,14 +126,14 @@ func (s *survey) add(ctx context.Context, l *layout) error {
 	return nil
 }
 
-// column finds or makes the column for the i-th cell of a file's records.
+// column returns the index of the column for cell i of a file's records, and creates the column if necessary.
 func (s *survey) column(name string, i int, l *layout) int {
 	name = strings.Join(strings.Fields(name), " ")
 	if name == "" {
 		name = fmt.Sprintf("c%d", i+1)
 	}
 	key := strings.ToLower(name)
-	for n := 2; l.has(key, i); n++ { // the file has the name twice
+	for n := 2; l.hasNameBefore(key, i); n++ { // duplicate name within the file
 		key = fmt.Sprintf("%s_%d", strings.ToLower(name), n)
 	}
 	if at, ok := s.byName[key]; ok {
@@ -142,7 +142,7 @@ func (s *survey) column(name string, i int, l *layout) int {
 	if key != strings.ToLower(name) {
 		name += key[len(name):]
 	}
-	c := newColumn(cutName(name))
+	c := newColumn(truncateName(name))
 	if i < len(l.units) {
 		c.unit = l.units[i]
 	}
@@ -156,8 +156,8 @@ func (s *survey) column(name string, i int, l *layout) int {
 	return len(s.columns) - 1
 }
 
-// has reports whether a cell before the i-th has a name.
-func (l *layout) has(key string, i int) bool {
+// hasNameBefore reports whether a cell before cell i has the normalized name key.
+func (l *layout) hasNameBefore(key string, i int) bool {
 	for _, name := range l.names[:i] {
 		if strings.ToLower(strings.Join(strings.Fields(name), " ")) == key {
 			return true
@@ -166,48 +166,48 @@ func (l *layout) has(key string, i int) bool {
 	return false
 }
 
-// nameMax is MySQL's longest name, in characters.
+// nameMax is MySQL's maximum length of a column name, in characters.
 const nameMax = 64
 
-func cutName(name string) string {
+func truncateName(name string) string {
 	if r := []rune(name); len(r) > nameMax {
 		return strings.TrimSpace(string(r[:nameMax]))
 	}
 	return name
 }
 
-// decide gives the columns their types.
-func (s *survey) decide() error {
+// inferTypes assigns types to the columns, and drops those that have neither a name nor a value.
+func (s *survey) inferTypes() error {
 	have := conventions{s.Decimal, s.Order}
 	for _, c := range s.columns {
-		c.learn(&have)
+		c.inferConventions(&have)
 	}
 	if s.Target != nil && have.decimal == 0 {
-		have.decimal = '.' // as programs write numbers
+		have.decimal = '.' // programs use a decimal point
 	}
-	place := make([]int, len(s.columns)) // in the table
+	index := make([]int, len(s.columns)) // of each column in the table; -1: dropped
 	for i, c := range s.columns {
-		k, err := c.decide(have)
+		k, err := c.inferKind(have)
 		if err != nil {
 			return err
 		}
 		if s.Target == nil {
-			s.table.Findings = append(s.table.Findings, c.doubts(k)...)
+			s.table.Findings = append(s.table.Findings, c.hints(k)...)
 		}
-		if place[i] = -1; c.values+c.missing > 0 || !s.unnamed(i) {
-			place[i] = len(s.table.Columns)
+		if index[i] = -1; c.values+c.missing > 0 || !s.unnamed(i) {
+			index[i] = len(s.table.Columns)
 			s.table.Columns = append(s.table.Columns, c.result(k, s.table.Rows))
 		}
 	}
 	for _, p := range s.table.parts {
 		for i, at := range p.columns {
-			p.columns[i] = place[at]
+			p.columns[i] = index[at]
 		}
 	}
 	return nil
 }
 
-// unnamed reports whether no file has a name for a column. Such ones come of a separator at the end of each line.
+// unnamed reports whether no file names the column. A trailing separator on each line produces such a column.
 func (s *survey) unnamed(column int) bool {
 	for _, p := range s.table.parts {
 		for i, at := range p.columns {
@@ -219,8 +219,8 @@ func (s *survey) unnamed(column int) bool {
 	return true
 }
 
-// describe says how a file was read.
-func (s *survey) describe(l *layout, notes []sampled) {
+// describe adds findings that say how a file was read.
+func (s *survey) describe(l *layout, notes []sampleRecord) {
 	name := map[byte]string{',': "commas", ';': "semicolons", '\t': "tabs", '|': "bars"}[l.separator]
 	if name == "" {
 		name = fmt.Sprintf("%q", l.separator)
@@ -229,19 +229,20 @@ func (s *survey) describe(l *layout, notes []sampled) {
 	if encoding == "" {
 		encoding = "UTF-8"
 	}
-	found := fmt.Sprintf("%s: %s, cells between %s", l.file.Name, encoding, name)
+	found := fmt.Sprintf("%s: %s, separated by %s", l.file.Name, encoding, name)
 	switch {
 	case l.declared != nil:
 		found = l.file.Name + ": Parquet"
-	case l.objects != nil:
+	case l.jsonObjects != nil:
 		found = fmt.Sprintf("%s: %s, JSON objects", l.file.Name, encoding)
 	case l.unnamed:
-		found += ", without names of columns"
+		found += ", no header"
 	case l.skip > 1 && l.units == nil || l.skip > 2:
-		found += fmt.Sprintf(", rows from record %d on", l.skip+1)
+		found += fmt.Sprintf(", rows start at record %d", l.skip+1)
 	}
 	s.table.Findings = append(s.table.Findings, found)
 	for _, n := range notes {
-		s.table.Findings = append(s.table.Findings, fmt.Sprintf("%s: line %d is no row and left out: %s", l.file.Name, n.line, strings.TrimSpace(strings.Join(n.cells, " "))))
+		s.table.Findings = append(s.table.Findings,
+			fmt.Sprintf("%s: line %d is not a row and was skipped: %s", l.file.Name, n.line, strings.TrimSpace(strings.Join(n.cells, " "))))
 	}
 }

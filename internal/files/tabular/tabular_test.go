@@ -14,7 +14,7 @@ func inMemory(text string) File {
 	return File{Name: "people.csv", Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil }}
 }
 
-// read gives the columns and rows of a text.
+// read surveys a text and returns its columns and rows.
 func read(t *testing.T, text string, o Options) (columns []string, rows string, table *Table) {
 	t.Helper()
 	table, err := Survey(context.Background(), []File{inMemory(text)}, o)
@@ -34,7 +34,9 @@ const people = "id,name,born,height,joined,active,salary\n" +
 
 func TestSurvey(t *testing.T) {
 	columns, rows, table := read(t, people, Options{})
-	require.Equal(t, []string{"id INT", "name VARCHAR(255)", "born DATE", "height DECIMAL(18,2)", "joined DATETIME", "active BOOLEAN", "salary DECIMAL(18,2)"}, columns)
+	require.Equal(t, []string{
+		"id INT", "name VARCHAR(255)", "born DATE", "height DECIMAL(18,2)", "joined DATETIME", "active BOOLEAN", "salary DECIMAL(18,2)",
+	}, columns)
 	require.Equal(t, "1\tAnn Müller\t1990-12-31\t1.72\t2024-05-17 08:15:00\t1\t52000.50\n"+
 		"2\tBob \"Bobby\" O'Neil\t1985-02-28\t1.80\t2023-11-02 17:45:30\t0\t48250.00\n"+
 		"3\tChloé, jr.\t2001-07-15\t1.65\t2025-01-20 12:00:00\t1\t\\N\n", rows)
@@ -42,7 +44,7 @@ func TestSurvey(t *testing.T) {
 	require.EqualValues(t, 3, table.Rows)
 }
 
-// Each text holds the same table in another form, as spreadsheets, other programs and people write it.
+// Each text holds the same table in a different variant, as spreadsheets, other programs and people write it.
 func TestSurveyForms(t *testing.T) {
 	const want = "1\tAnn Müller\t1990-12-31\t1234.50\n2\tBob\t1985-02-28\t-7.25\n"
 	for name, text := range map[string]string{
@@ -58,11 +60,14 @@ func TestSurveyForms(t *testing.T) {
 		"byte-order mark":    "\xef\xbb\xbfid,name,born,pay\n1,Ann Müller,1990-12-31,1234.50\n2,Bob,1985-02-28,-7.25\n",
 		"Windows-1252":       "id,name,born,pay\n1,Ann M\xfcller,1990-12-31,1234.50\n2,Bob,1985-02-28,-7.25\n",
 		"Excel's first line": "sep=;\nid;name;born;pay\n1;Ann Müller;1990-12-31;1234.50\n2;Bob;1985-02-28;-7.25\n",
-		"title and notes":    "Staff 2026,,,\n,,,\nid,name,born,pay\n1,Ann Müller,1990-12-31,1234.50\n\n2,Bob,1985-02-28,-7.25\n,,,\nSource: payroll,,,\n",
+		"title and notes": "Staff 2026,,,\n,,,\nid,name,born,pay\n1,Ann Müller,1990-12-31,1234.50\n\n" +
+			"2,Bob,1985-02-28,-7.25\n,,,\nSource: payroll,,,\n",
 		"units and total":    "id,name,born,pay\n,,,EUR\n1,Ann Müller,1990-12-31,1234.50\n2,Bob,1985-02-28,-7.25\nTotal,,,1227.25\n",
 		"separators at ends": "id,name,born,pay,\n1,Ann Müller,1990-12-31,1234.50,\n2,Bob,1985-02-28,-7.25,\n",
-		"quotes and spaces":  "\"id\", \"name\", \"born\", \"pay\"\n\"1\", \"Ann Müller\", \"1990-12-31\", \"1234.50\"\n\"2\", \"Bob\", \"1985-02-28\", \"-7.25\"\n",
-		"MySQL's":            "id\tname\tborn\tpay\n1\tAnn M\\üller\t1990-12-31\t1234.50\n2\tBob\t1985-02-28\t-7.25\n\\N\t\\N\t\\N\t\\N\n",
+		"quotes and spaces": "\"id\", \"name\", \"born\", \"pay\"\n\"1\", \"Ann Müller\", \"1990-12-31\", \"1234.50\"\n" +
+			"\"2\", \"Bob\", \"1985-02-28\", \"-7.25\"\n",
+		"MySQL's": "id\tname\tborn\tpay\n1\tAnn M\\üller\t1990-12-31\t1234.50\n2\tBob\t1985-02-28\t-7.25\n" +
+			"\\N\t\\N\t\\N\t\\N\n",
 	} {
 		t.Run(name, func(t *testing.T) {
 			columns, rows, _ := read(t, text, Options{})
@@ -72,12 +77,12 @@ func TestSurveyForms(t *testing.T) {
 	}
 }
 
-// What has two readings in the whole file is refused, and read once an option or another column decides.
+// A value that the whole file leaves ambiguous is rejected, unless an option or another column resolves it.
 func TestSurveyAmbiguous(t *testing.T) {
 	for _, c := range []struct {
 		text string
 		o    Options
-		rows string // empty: it is refused
+		rows string // empty: Survey fails
 	}{
 		{text: "day,n\n03/04/2026,1\n05/06/2026,2\n"},
 		{"day,n\n03/04/2026,1\n05/06/2026,2\n", Options{Order: DayFirst}, "2026-04-03\t1\n2026-06-05\t2\n"},
@@ -104,7 +109,7 @@ func TestSurveyAmbiguous(t *testing.T) {
 	}
 }
 
-// A column's type holds all of its values, and what looks like a number or date but is a name stays as it is written.
+// A column's type holds all of its values. Identifiers that resemble numbers or dates stay text.
 func TestColumnTypes(t *testing.T) {
 	for _, c := range []struct{ cells, sqlType, values string }{
 		{"1 2 3", "INT", "1 2 3"},
@@ -134,11 +139,13 @@ func TestColumnTypes(t *testing.T) {
 	}
 }
 
-// Objects may lack keys, have them in any order, and hold others. What JSON says to be a text is one.
+// Objects may lack keys, order them freely and contain nested values. A JSON string is never read as a number.
 func TestSurveyObjects(t *testing.T) {
 	for name, text := range map[string]string{
-		"lines": `{"id":1,"zip":"012","tags":["a","b"],"at":"2026-12-31T10:00:00"}` + "\n" + `{"zip":" ","id":2,"price":1.234,"tags":null}` + "\n",
-		"array": `[{"id":1,"zip":"012","tags":[ "a", "b" ],"at":"2026-12-31T10:00:00"},` + "\n" + `{"zip":" ","id":2,"price":1.234,"tags":null}]`,
+		"lines": `{"id":1,"zip":"012","tags":["a","b"],"at":"2026-12-31T10:00:00"}` + "\n" +
+			`{"zip":" ","id":2,"price":1.234,"tags":null}` + "\n",
+		"array": `[{"id":1,"zip":"012","tags":[ "a", "b" ],"at":"2026-12-31T10:00:00"},` + "\n" +
+			`{"zip":" ","id":2,"price":1.234,"tags":null}]`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			columns, rows, table := read(t, text, Options{})
@@ -151,7 +158,7 @@ func TestSurveyObjects(t *testing.T) {
 	require.ErrorContains(t, err, "object 2")
 }
 
-// The first rows are shown as the table will have them, also with other types: text is what the file has.
+// Head returns the first rows as they will be loaded. A column that is changed to text shows the original cells.
 func TestHead(t *testing.T) {
 	_, _, table := read(t, "n;s\n1.234,5;a\\b\n2,5;\n3,5;c\n", Options{})
 	shown := func(table *Table) (out []string) {
@@ -169,10 +176,12 @@ func TestHead(t *testing.T) {
 		return out
 	}
 	require.Equal(t, []string{"1234.5", `a\b`, "2.5", "NULL"}, shown(table))
-	require.Equal(t, []string{"1.234,5", `a\b`, "2,5", "NULL"}, shown(table.With([]Column{{Name: "n", Type: "varchar(9)"}, {Name: "s", Type: "TEXT"}})))
+	require.Equal(t, []string{"1.234,5", `a\b`, "2,5", "NULL"},
+		shown(table.With([]Column{{Name: "n", Type: "varchar(9)"}, {Name: "s", Type: "TEXT"}})))
 }
 
-// For a table that is there, every record is a row: by position, or by the names in the file if they are the table's. Texts stay as they are.
+// With an existing target table, every record is a row. Cells map to columns by position, or by name if the header names the
+// table's columns. Text is loaded verbatim.
 func TestTarget(t *testing.T) {
 	columns := []TargetColumn{{Name: "id"}, {Name: "name", Text: true}, {Name: "price"}}
 	for _, c := range []struct {

@@ -2,25 +2,25 @@ package tabular
 
 import "strings"
 
-// Target is a table that is there already and gets the rows of files that programs have written: every record is a row, but for the first ones
-// that are to be skipped, and one that names the columns.
+// Target is an existing table that receives the rows of machine-generated files. Every record is a row, except the first Skip
+// records and a header.
 type Target struct {
-	// Columns are those that the cells of a record are for.
+	// Columns lists the columns in the order of a record's cells.
 	Columns []TargetColumn
-	// Skip is how many records come before the rows.
+	// Skip is the number of records before the first row.
 	Skip int
-	// Escapes: a backslash gives the character behind it another meaning.
+	// Escapes is true if a backslash escapes the next character.
 	Escapes bool
 }
 
 // TargetColumn is a column of a Target.
 type TargetColumn struct {
 	Name string
-	// Text: it has cells as they are, also with spaces and empty ones.
+	// Text is true if the column receives cells verbatim, including surrounding spaces and empty strings.
 	Text bool
 }
 
-// find returns a column by its name, or nil.
+// find returns the column with the given name, or nil.
 func (t *Target) find(name string) *TargetColumn {
 	for i := range t.Columns {
 		if strings.EqualFold(t.Columns[i].Name, name) {
@@ -30,8 +30,8 @@ func (t *Target) find(name string) *TargetColumn {
 	return nil
 }
 
-// isNamedBy reports whether a record has the names of all columns, in whatever order.
-func (t *Target) isNamedBy(r sampled) bool {
+// isHeader reports whether a record consists of the names of all columns, in any order.
+func (t *Target) isHeader(r sampleRecord) bool {
 	seen := make(map[*TargetColumn]bool)
 	for _, cell := range r.cells {
 		seen[t.find(cell)] = true
@@ -39,14 +39,15 @@ func (t *Target) isNamedBy(r sampled) bool {
 	return len(r.cells) == len(t.Columns) && len(seen) == len(t.Columns) && !seen[nil]
 }
 
-// arrange says which records are rows, and which column each cell is for.
-func (t *Target) arrange(l *layout, records []sampled) {
+// fillLayout sets the first row of l and the column of each cell. The header, if any, is the last skipped record or the one after
+// it.
+func (t *Target) fillLayout(l *layout, records []sampleRecord) {
 	l.target, l.skip, l.escapes = t, t.Skip, t.Escapes
 	for _, c := range t.Columns {
 		l.names = append(l.names, c.Name)
 	}
 	for _, at := range []int{t.Skip - 1, t.Skip} {
-		if at >= 0 && at < len(records) && t.isNamedBy(records[at]) {
+		if at >= 0 && at < len(records) && t.isHeader(records[at]) {
 			l.names, l.skip = records[at].cells, at+1
 			return
 		}

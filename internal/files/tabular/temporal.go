@@ -7,26 +7,26 @@ import (
 	"time"
 )
 
-// moment is what a cell with a date or a time has shown.
-type moment struct {
+// temporal describes the format of a parsed date or time.
+type temporal struct {
 	date, clock bool
-	fraction    int // digits of a second
+	fraction    int // digits of fractional seconds
 	zoned       bool
-	// ordered: the day could be the month. The order was needed to tell.
+	// ordered is true if the value depends on the order of day and month.
 	ordered bool
 }
 
-// months are the beginnings of their names in English.
+// months are the abbreviated English month names.
 var months = []string{"jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"}
 
-// appendMoment appends the date, the time, or both in a cell as SQL writes them; with a time zone in UTC. dayFirst says how to read
-// 03/04/2026. ok is false if the cell holds something else.
-func appendMoment(dst, cell []byte, dayFirst bool) (_ []byte, m moment, ok bool) {
+// appendTemporal appends the date, time or datetime in a cell in SQL format. A value with a time zone is converted to UTC. dayFirst
+// selects how to read 03/04/2026. ok is false if the cell is not a date or time.
+func appendTemporal(dst, cell []byte, dayFirst bool) (_ []byte, m temporal, ok bool) {
 	if len(cell) < 4 || len(cell) > 40 || !bytes.ContainsAny(cell, "-/.: ") {
 		return dst, m, false
 	}
 	if isISO(cell) {
-		return append(dst, cell...), moment{date: true, clock: len(cell) > len(time.DateOnly)}, true
+		return append(dst, cell...), temporal{date: true, clock: len(cell) > len(time.DateOnly)}, true
 	}
 	var d time.Time
 	rest := string(cell)
@@ -54,7 +54,8 @@ func appendMoment(dst, cell []byte, dayFirst bool) (_ []byte, m moment, ok bool)
 	return d.Add(c.since).AppendFormat(dst, layout), m, true
 }
 
-// isISO reports whether a cell has a date, perhaps with a time, as SQL writes it. Most files have these, so they are told without parsing.
+// isISO reports whether a cell is a date or datetime that is already in SQL format and certainly valid. It is the fast path for the
+// format that most files use.
 func isISO(cell []byte) bool {
 	const form = "0000-00-00 00:00:00"
 	if len(cell) != len(time.DateOnly) && len(cell) != len(form) {
@@ -66,13 +67,13 @@ func isISO(cell []byte) bool {
 		}
 	}
 	two := func(at int) int { return int(cell[at]-'0')*10 + int(cell[at+1]-'0') }
-	if cell[0] == '0' || two(5) < 1 || two(5) > 12 || two(8) < 1 || two(8) > 28 { // what is left is for the calendar
+	if cell[0] == '0' || two(5) < 1 || two(5) > 12 || two(8) < 1 || two(8) > 28 { // later days need the calendar
 		return false
 	}
 	return len(cell) == len(time.DateOnly) || two(11) < 24 && two(14) < 60 && two(17) < 60
 }
 
-// cutDate parts a date from the time behind it.
+// cutDate splits s into a date and the time after it.
 func cutDate(s string) (date, rest string, found bool) {
 	colon := strings.IndexByte(s, ':')
 	if colon < 0 {
@@ -85,7 +86,7 @@ func cutDate(s string) (date, rest string, found bool) {
 	return strings.TrimRight(s[:at], " ,"), s[at+1:], true
 }
 
-// readDate reads year, month and day in any order that people write.
+// readDate parses a date with year, month and day in any common order.
 func readDate(s string, dayFirst bool) (d time.Time, ordered, ok bool) {
 	parts := strings.FieldsFunc(s, func(r rune) bool { return strings.ContainsRune("-/. ,", r) })
 	if len(parts) != 3 {
@@ -116,7 +117,7 @@ func readDate(s string, dayFirst bool) (d time.Time, ordered, ok bool) {
 			month, day = day, month
 		}
 	}
-	if year < 100 && len(parts[2]) == 2 { // as MySQL reads it
+	if year < 100 && len(parts[2]) == 2 { // two-digit years follow MySQL's rule
 		year += 1900
 		if year < 1970 {
 			year += 100
@@ -126,7 +127,7 @@ func readDate(s string, dayFirst bool) (d time.Time, ordered, ok bool) {
 	return d, ordered, year >= 1000 && year <= 9999 && d.Day() == day && int(d.Month()) == month
 }
 
-// smallNumber reads up to four digits; -1 if s is something else.
+// smallNumber parses up to four digits. It returns -1 for anything else.
 func smallNumber(s string) int {
 	if len(s) > 4 {
 		return -1
@@ -141,7 +142,7 @@ func smallNumber(s string) int {
 	return n
 }
 
-// monthOf reads the name of a month, whole or as its first three letters; 0 if s is something else.
+// monthOf parses a full or abbreviated English month name. It returns 0 for anything else.
 func monthOf(s string) int {
 	if len(s) < 3 || s[0] <= '9' {
 		return 0
@@ -155,15 +156,15 @@ func monthOf(s string) int {
 	return 0
 }
 
-// clock is a time of day, or how long something took.
+// clock is a parsed time of day. since is the time since midnight, in UTC if zoned is true.
 type clock struct {
 	since    time.Duration
 	fraction int
 	zoned    bool
 }
 
-// clockForms are the ways to write a time. Go reads fractions of seconds behind all of them.
-var clockForms = []string{"15:04:05", "15:04", "3:04:05 PM", "3:04 PM", "3:04:05PM", "3:04PM"}
+// clockLayouts are the accepted time formats. time.Parse also accepts a fraction after the seconds.
+var clockLayouts = []string{"15:04:05", "15:04", "3:04:05 PM", "3:04 PM", "3:04:05PM", "3:04PM"}
 
 func readClock(s string) (c clock, ok bool) {
 	var shift time.Duration
@@ -171,7 +172,7 @@ func readClock(s string) (c clock, ok bool) {
 		return c, false
 	}
 	text := strings.ToUpper(s)
-	for _, form := range clockForms {
+	for _, form := range clockLayouts {
 		t, err := time.Parse(form, text)
 		if err != nil {
 			continue
@@ -189,7 +190,7 @@ func readClock(s string) (c clock, ok bool) {
 	return c, false
 }
 
-// cutZone takes Z, UTC or an offset such as +02:00 off the end of a time.
+// cutZone removes Z, UTC, GMT or an offset such as +02:00 from the end of a time.
 func cutZone(s string) (rest string, east time.Duration, zoned bool) {
 	for _, mark := range []string{"Z", " UTC", " GMT"} {
 		if cut, found := strings.CutSuffix(s, mark); found {

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// result describes a column whose cells are read as k, in a table of so many rows.
+// result returns the Column for kind k, in a table with the given number of rows.
 func (c *column) result(k kind, rows int64) Column {
 	out := Column{Name: c.name, Unit: c.unit, kind: k, exact: c.exact}
 	switch k {
@@ -14,11 +14,11 @@ func (c *column) result(k kind, rows int64) Column {
 		if out.Unit == "" {
 			out.Unit = r.unit
 		}
-		out.whole = r.scale == 0 || r.scale == 1 && r.zeros // 12.0 is how programs write a whole number among missing ones
+		out.whole = r.scale == 0 || r.scale == 1 && r.zeros // programs write 12 as 12.0 if the column has missing values
 		out.Type = r.sqlType(out.whole)
-		out.Key = c.ascends && out.whole && r.scale == 0 && int64(c.values) == rows && isKeyName(c.name)
+		out.Key = c.ascending && out.whole && r.scale == 0 && int64(c.values) == rows && isKeyName(c.name)
 	case dayMonth, monthDay:
-		out.Type = c.moments[k-dayMonth].sqlType()
+		out.Type = c.temporals[k-dayMonth].sqlType()
 	case boolean:
 		out.Type = "BOOLEAN"
 	case nested:
@@ -31,7 +31,7 @@ func (c *column) result(k kind, rows int64) Column {
 	return out
 }
 
-// decimal18 is the precision of decimals that fit into 64 bits, which are the fastest.
+// decimal18 is the highest precision of decimals that fit in 64 bits, which are the fastest.
 const decimal18 = 18
 
 func (r *numberRange) sqlType(whole bool) string {
@@ -52,7 +52,7 @@ func (r *numberRange) sqlType(whole bool) string {
 	return fmt.Sprintf("DECIMAL(%d)", r.digits)
 }
 
-func (r *momentRange) sqlType() string {
+func (r *temporalRange) sqlType() string {
 	name := "TIME"
 	switch {
 	case r.zoned:
@@ -81,10 +81,11 @@ func textType(longest int) string {
 	return "LONGTEXT"
 }
 
-// isTextType reports whether a type has texts as they are.
+// isTextType reports whether sqlType is a character or binary string type.
 func isTextType(sqlType string) bool {
 	name, _, _ := strings.Cut(strings.ToUpper(strings.TrimSpace(sqlType)), "(")
-	return strings.HasSuffix(name, "CHAR") || strings.HasSuffix(name, "TEXT") || strings.HasSuffix(name, "BINARY") || strings.HasSuffix(name, "BLOB")
+	return strings.HasSuffix(name, "CHAR") || strings.HasSuffix(name, "TEXT") ||
+		strings.HasSuffix(name, "BINARY") || strings.HasSuffix(name, "BLOB")
 }
 
 func isKeyName(name string) bool {

@@ -8,11 +8,12 @@ import (
 	"io"
 )
 
-// null is NULL in the form of LOAD DATA.
+// null is NULL in the format of LOAD DATA.
 const null = `\N`
 
-// Write gives the rows in the form that LOAD DATA takes without options: tabs between values, lines, backslashes before special characters,
-// \N for NULL. The columns are those of t. read is told how many bytes of the files were read, and may be nil.
+// Write writes the rows in the default format of LOAD DATA: tab-separated values, one row per line, backslash escapes and \N for
+// NULL. The values are in the order of t.Columns. read, if not nil, is called with the number of file bytes read since its last
+// call.
 func (t *Table) Write(ctx context.Context, w io.Writer, read func(n int)) error {
 	out := bufio.NewWriterSize(w, 1<<16)
 	var line []byte
@@ -35,7 +36,7 @@ func (t *Table) Write(ctx context.Context, w io.Writer, read func(n int)) error 
 	return out.Flush()
 }
 
-// eachRow calls fn with the values of each row of a file, in the form of LOAD DATA. They are good until it returns.
+// eachRow calls fn with the values of each row of a file, in the format of LOAD DATA. The values are valid until fn returns.
 func (t *Table) eachRow(ctx context.Context, p part, read func(n int), fn func(values [][]byte) error) error {
 	given, values := make([][]byte, len(t.Columns)), make([][]byte, len(t.Columns))
 	_, err := p.rows(ctx, read, func(cells [][]byte, at int) error {
@@ -56,7 +57,8 @@ func (t *Table) eachRow(ctx context.Context, p part, read func(n int), fn func(v
 	return err
 }
 
-// appendValue appends a cell as a value of the column's type. exact: spaces and emptiness are part of a text.
+// appendValue appends a cell as a value of the column's type. If exact is true, text keeps its surrounding spaces and an empty
+// string is not NULL.
 func (c *Column) appendValue(dst, cell []byte, exact bool) (_ []byte, ok bool) {
 	if (exact || c.exact) && c.kind >= nested && cell != nil && string(cell) != nullMark {
 		return appendEscaped(dst, cell), true
@@ -74,7 +76,7 @@ func (c *Column) appendValue(dst, cell []byte, exact bool) (_ []byte, ok bool) {
 		}
 		return dst, ok
 	case dayMonth, monthDay:
-		dst, _, ok = appendMoment(dst, cell, c.kind == dayMonth)
+		dst, _, ok = appendTemporal(dst, cell, c.kind == dayMonth)
 		return dst, ok
 	case boolean:
 		if cell[0]|0x20 == 't' {

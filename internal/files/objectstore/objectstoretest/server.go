@@ -1,4 +1,5 @@
-// Package objectstoretest has a server for tests that speaks as much of S3's protocol as package objectstore needs.
+// Package objectstoretest provides a fake S3 server for tests. It implements the part of the protocol that package objectstore
+// uses.
 package objectstoretest
 
 import (
@@ -21,61 +22,62 @@ import (
 	"testing"
 )
 
-// Credentials that a Server takes, and others it refuses.
+// The credentials for a Server. It rejects requests with any other access key, but does not verify signatures.
 const (
 	AccessKey = "test-key"
 	SecretKey = "test+secret/key"
 )
 
-// Server has the objects of buckets in memory. Buckets exist as soon as they are named.
+// Server is an in-memory S3 server. Every bucket exists implicitly. It is safe for concurrent use: mu guards the fields below it
+// and serializes requests.
 type Server struct {
 	http *httptest.Server
 
-	mu      sync.Mutex
-	objects map[string][]byte // by bucket/name
-	uploads map[string]map[int][]byte
-	breakAt int64
-	hits    map[string]int
+	mu       sync.Mutex
+	objects  map[string][]byte // by bucket/name
+	uploads  map[string]map[int][]byte
+	breakAt  int64
+	requests map[string]int
 }
 
-// Start runs a server on 127.0.0.1 for the time of a test.
+// Start runs a server on 127.0.0.1 until the test ends.
 func Start(t testing.TB) *Server {
-	s := &Server{objects: make(map[string][]byte), uploads: make(map[string]map[int][]byte), hits: make(map[string]int)}
+	s := &Server{objects: make(map[string][]byte), uploads: make(map[string]map[int][]byte), requests: make(map[string]int)}
 	s.http = httptest.NewServer(s)
 	t.Cleanup(s.http.Close)
 	return s
 }
 
-// URL is that of a bucket and prefix, with credentials.
-func (s *Server) URL(place string) string {
-	return "s3://" + place + "?access-key=" + AccessKey + "&secret-access-key=" + SecretKey + "&endpoint=" + s.http.URL
+// URL returns the s3:// URL of BUCKET/PREFIX, with credentials and endpoint.
+func (s *Server) URL(location string) string {
+	return "s3://" + location + "?access-key=" + AccessKey + "&secret-access-key=" + SecretKey + "&endpoint=" + s.http.URL
 }
 
-// Endpoint is the URL of the server.
+// Endpoint returns the HTTP URL of the server.
 func (s *Server) Endpoint() string { return s.http.URL }
 
-// BreakDownloads has each answer with an object end after some bytes; 0: none does.
+// BreakDownloads truncates every response with object data after the given number of bytes. 0 turns that off.
 func (s *Server) BreakDownloads(after int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.breakAt = after
 }
 
-// Requests counts those of a method so far.
+// Requests returns the number of requests received with the given HTTP method.
 func (s *Server) Requests(method string) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.hits[method]
+	return s.requests[method]
 }
 
-// Objects are the names of all objects with their buckets, in order.
+// Objects returns the names of all objects as bucket/name, sorted.
 func (s *Server) Objects() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Sorted(maps.Keys(s.objects))
 }
 
-// Change replaces what an object has, as damage would.
+// Change replaces the content of an object, to simulate corruption.
 func (s *Server) Change(name string, change func([]byte) []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -93,19 +95,19 @@ func (s *Server) Remove(name string) {
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := readBody(r)
 	if err != nil {
-		refuse(w, http.StatusBadRequest, "IncompleteBody")
+		writeError(w, http.StatusBadRequest, "IncompleteBody")
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.hits[r.Method]++
+	s.requests[r.Method]++
 	name, q := strings.TrimPrefix(r.URL.Path, "/"), r.URL.Query()
 	bucket, key, _ := strings.Cut(name, "/")
 	switch {
 	case !strings.Contains(r.Header.Get("Authorization"), "Credential="+AccessKey+"/"):
-		refuse(w, http.StatusForbidden, "AccessDenied")
+		writeError(w, http.StatusForbidden, "AccessDenied")
 	case key == "" && q.Has("location"):
-		answer(w, struct {
+		writeXML(w, struct {
 			XMLName xml.Name `xml:"LocationConstraint"`
 		}{})
 	case key == "":
@@ -114,7 +116,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.multipart(w, r.Method, name, q, body)
 	case r.Method == http.MethodPut:
 		s.objects[name] = body
-		w.Header().Set("ETag", tag(body))
+		w.Header().Set("ETag", etag(body))
 	case r.Method == http.MethodDelete:
 		delete(s.objects, name)
 		w.WriteHeader(http.StatusNoContent)
@@ -123,26 +125,26 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func tag(b []byte) string {
+func etag(b []byte) string {
 	sum := md5.Sum(b)
 	return `"` + hex.EncodeToString(sum[:]) + `"`
 }
 
-func answer(w http.ResponseWriter, v any) {
+func writeXML(w http.ResponseWriter, v any) {
 	w.Header().Set("Content-Type", "application/xml")
-	_ = xml.NewEncoder(w).Encode(v) // to a client that may be gone
+	_ = xml.NewEncoder(w).Encode(v) // the client may have disconnected
 }
 
-func refuse(w http.ResponseWriter, status int, code string) {
+func writeError(w http.ResponseWriter, status int, code string) {
 	w.WriteHeader(status)
-	answer(w, struct {
+	writeXML(w, struct {
 		XMLName xml.Name `xml:"Error"`
 		Code    string
 		Message string
 	}{Code: code, Message: code})
 }
 
-// readBody takes the signatures out of a body that has some between its parts.
+// readBody reads a request body and strips the chunk signatures of a streaming upload.
 func readBody(r *http.Request) ([]byte, error) {
 	if !strings.HasPrefix(r.Header.Get("X-Amz-Content-Sha256"), "STREAMING-") {
 		return io.ReadAll(r.Body)
@@ -174,7 +176,7 @@ type entry struct {
 	ETag string
 }
 
-// pageMax is the length of a page of a list, small to have some.
+// pageMax is the page size of a listing. It is small so that tests exercise pagination.
 const pageMax = 10
 
 func (s *Server) list(w http.ResponseWriter, bucket string, q url.Values) {
@@ -196,24 +198,24 @@ func (s *Server) list(w http.ResponseWriter, bucket string, q url.Values) {
 			break
 		}
 		last = key
-		out.Contents = append(out.Contents, entry{Key: url.QueryEscape(key), Size: len(s.objects[name]), ETag: tag(s.objects[name])})
+		out.Contents = append(out.Contents, entry{Key: url.QueryEscape(key), Size: len(s.objects[name]), ETag: etag(s.objects[name])})
 	}
-	answer(w, out)
+	writeXML(w, out)
 }
 
 func (s *Server) get(w http.ResponseWriter, r *http.Request, name string) {
 	object, ok := s.objects[name]
 	if !ok {
-		refuse(w, http.StatusNotFound, "NoSuchKey")
+		writeError(w, http.StatusNotFound, "NoSuchKey")
 		return
 	}
-	w.Header().Set("ETag", tag(object))
+	w.Header().Set("ETag", etag(object))
 	w.Header().Set("Last-Modified", "Tue, 22 Dec 2026 10:00:00 GMT")
 	from, status := 0, http.StatusOK
 	if text, ok := strings.CutPrefix(r.Header.Get("Range"), "bytes="); ok {
 		var err error
 		if from, err = strconv.Atoi(strings.TrimSuffix(text, "-")); err != nil || from >= len(object) {
-			refuse(w, http.StatusRequestedRangeNotSatisfiable, "InvalidRange")
+			writeError(w, http.StatusRequestedRangeNotSatisfiable, "InvalidRange")
 			return
 		}
 		status = http.StatusPartialContent
@@ -223,9 +225,9 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, name string) {
 	w.WriteHeader(status)
 	rest := object[from:]
 	if s.breakAt > 0 && int64(len(rest)) > s.breakAt {
-		rest = rest[:s.breakAt] // the connection closes, as bytes are missing
+		rest = rest[:s.breakAt] // a body shorter than Content-Length closes the connection
 	}
-	_, _ = w.Write(rest) // to a client that may be gone
+	_, _ = w.Write(rest) // the client may have disconnected
 }
 
 func (s *Server) multipart(w http.ResponseWriter, method, name string, q url.Values, body []byte) {
@@ -234,7 +236,7 @@ func (s *Server) multipart(w http.ResponseWriter, method, name string, q url.Val
 	case q.Has("uploads"):
 		id = strconv.Itoa(len(s.uploads) + 1)
 		s.uploads[id] = make(map[int][]byte)
-		answer(w, struct {
+		writeXML(w, struct {
 			XMLName  xml.Name `xml:"InitiateMultipartUploadResult"`
 			UploadId string   //nolint:revive // S3's name
 		}{UploadId: id})
@@ -244,11 +246,11 @@ func (s *Server) multipart(w http.ResponseWriter, method, name string, q url.Val
 	case method == http.MethodPut:
 		n, err := strconv.Atoi(q.Get("partNumber"))
 		if err != nil || s.uploads[id] == nil {
-			refuse(w, http.StatusNotFound, "NoSuchUpload")
+			writeError(w, http.StatusNotFound, "NoSuchUpload")
 			return
 		}
 		s.uploads[id][n] = body
-		w.Header().Set("ETag", tag(body))
+		w.Header().Set("ETag", etag(body))
 	default:
 		var object []byte
 		for _, n := range slices.Sorted(maps.Keys(s.uploads[id])) {
@@ -256,15 +258,15 @@ func (s *Server) multipart(w http.ResponseWriter, method, name string, q url.Val
 		}
 		s.objects[name] = object
 		delete(s.uploads, id)
-		answer(w, struct {
+		writeXML(w, struct {
 			XMLName xml.Name `xml:"CompleteMultipartUploadResult"`
 			Bucket  string
 			ETag    string
-		}{Bucket: strings.Split(name, "/")[0], ETag: tag(object)})
+		}{Bucket: strings.Split(name, "/")[0], ETag: etag(object)})
 	}
 }
 
-// Uploads counts the ones that were begun and neither finished nor given up.
+// Uploads returns the number of multipart uploads that have been neither completed nor aborted.
 func (s *Server) Uploads() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()

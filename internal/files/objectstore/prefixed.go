@@ -7,26 +7,26 @@ import (
 	"strings"
 )
 
-// Below is the place of the objects whose names begin with a directory. That ends in a slash, or is empty.
+// Below returns a Store for the objects of s under dir. dir must be empty or end in a slash.
 func Below(s Store, dir string) Store {
 	if dir == "" {
 		return s
 	}
-	return &below{s, dir}
+	return &prefixed{s, dir}
 }
 
-type below struct {
+type prefixed struct {
 	Store
 	dir string
 }
 
-var _ Store = (*below)(nil)
+var _ Store = (*prefixed)(nil)
 
 // String implements Store.
-func (b *below) String() string { return strings.TrimSuffix(b.Store.String(), "/") + "/" + b.dir }
+func (b *prefixed) String() string { return strings.TrimSuffix(b.Store.String(), "/") + "/" + b.dir }
 
 // Get implements Store.
-func (b *below) Get(ctx context.Context, name string) (io.ReadCloser, error) {
+func (b *prefixed) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	if err := validName("open", name); err != nil {
 		return nil, err
 	}
@@ -34,7 +34,7 @@ func (b *below) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 }
 
 // Put implements Store.
-func (b *below) Put(ctx context.Context, name string, write func(w io.Writer) error) error {
+func (b *prefixed) Put(ctx context.Context, name string, write func(w io.Writer) error) error {
 	if err := validName("create", name); err != nil {
 		return err
 	}
@@ -42,7 +42,7 @@ func (b *below) Put(ctx context.Context, name string, write func(w io.Writer) er
 }
 
 // List implements Store.
-func (b *below) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
+func (b *prefixed) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) {
 		for o, err := range b.Store.List(ctx, b.dir+prefix) {
 			o.Name = strings.TrimPrefix(o.Name, b.dir)
@@ -54,7 +54,7 @@ func (b *below) List(ctx context.Context, prefix string) iter.Seq2[Object, error
 }
 
 // Delete implements Store.
-func (b *below) Delete(ctx context.Context, name string) error {
+func (b *prefixed) Delete(ctx context.Context, name string) error {
 	if err := validName("remove", name); err != nil {
 		return err
 	}

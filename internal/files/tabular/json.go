@@ -9,34 +9,35 @@ import (
 	"io"
 )
 
-// objects is a file of JSON objects, one a row: one behind the other, as in JSON lines, or in an array. Their keys are the names of the columns.
-type objects struct {
+// jsonObjects is the state of a JSON file with one object per row. The objects are either concatenated, as in JSON Lines, or in an
+// array. Their keys are the column names.
+type jsonObjects struct {
 	array bool
-	index map[string]int // into the layout's names
-	seen  []seenAs       // by the same
+	index map[string]int // maps a key to its index in layout.names
+	seen  []jsonTypes    // indexed like layout.names
 }
 
-// seenAs are the types of JSON that a column's values had.
-type seenAs uint8
+// jsonTypes is the set of JSON types seen in a column.
+type jsonTypes uint8
 
 const (
-	seenText seenAs = 1 << iota
+	seenText jsonTypes = 1 << iota
 	seenNested
 	seenOther // numbers, true and false
 )
 
-// detectObjects returns nil if a text begins neither with an object nor with an array of them.
-func detectObjects(sample []byte) *objects {
+// detectObjects returns nil unless the sample begins with an object or an array of objects.
+func detectObjects(sample []byte) *jsonObjects {
 	sample = bytes.TrimLeft(sample, " \t\r\n")
 	inside, array := bytes.CutPrefix(sample, []byte("["))
 	inside = bytes.TrimLeft(inside, " \t\r\n")
 	if len(inside) < 2 || inside[0] != '{' {
 		return nil
 	}
-	return &objects{array: array, index: make(map[string]int)}
+	return &jsonObjects{array: array, index: make(map[string]int)}
 }
 
-// objectRows is rows for objects. It adds the names that it meets; line is the number of the object.
+// objectRows implements rows for JSON. It adds new keys to the names. line is the ordinal of the object.
 func (l *layout) objectRows(ctx context.Context, read func(n int), fn func(cells [][]byte, line int) error) (err error) {
 	text, err := l.text(ctx, l.file, read)
 	if err != nil {
@@ -51,7 +52,7 @@ func (l *layout) objectRows(ctx context.Context, read func(n int), fn func(cells
 	}
 	var cells [][]byte
 	for line := 1; d.More(); line++ {
-		if cells, err = l.object(d, cells[:0]); err != nil {
+		if cells, err = l.readObject(d, cells[:0]); err != nil {
 			return l.jsonError(line, err)
 		}
 		if err := fn(cells, line); err != nil {
@@ -66,20 +67,20 @@ func (l *layout) objectRows(ctx context.Context, read func(n int), fn func(cells
 
 func (l *layout) jsonError(line int, err error) error {
 	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
-		err = errors.New("the file ends within it")
+		err = errors.New("unexpected end of file")
 	}
 	return fmt.Errorf("%s: object %d: %w", l.file.Name, line, err)
 }
 
-// object reads one into cells in the order of the names. What it lacks is NULL.
-func (l *layout) object(d *json.Decoder, cells [][]byte) ([][]byte, error) {
+// readObject reads one object into cells, in the order of the names. A missing key is NULL.
+func (l *layout) readObject(d *json.Decoder, cells [][]byte) ([][]byte, error) {
 	for range l.names {
 		cells = append(cells, []byte(nullMark))
 	}
 	if open, err := d.Token(); err != nil {
 		return nil, err
 	} else if open != json.Delim('{') {
-		return nil, fmt.Errorf("%v is no object", open)
+		return nil, fmt.Errorf("%v is not an object", open)
 	}
 	for d.More() {
 		name, err := d.Token()
@@ -96,7 +97,7 @@ func (l *layout) object(d *json.Decoder, cells [][]byte) ([][]byte, error) {
 			l.index[name.(string)] = i
 			l.names, l.seen, cells = append(l.names, name.(string)), append(l.seen, 0), append(cells, nil)
 		}
-		if cells[i], err = l.value(i, value); err != nil {
+		if cells[i], err = l.jsonCell(i, value); err != nil {
 			return nil, err
 		}
 	}
@@ -104,8 +105,8 @@ func (l *layout) object(d *json.Decoder, cells [][]byte) ([][]byte, error) {
 	return cells, err
 }
 
-// value gives the cell for a value of the i-th name.
-func (l *layout) value(i int, value json.RawMessage) ([]byte, error) {
+// jsonCell converts a JSON value of column i to a cell and records its type.
+func (l *layout) jsonCell(i int, value json.RawMessage) ([]byte, error) {
 	switch value[0] {
 	case 'n':
 		return []byte(nullMark), nil
@@ -124,8 +125,8 @@ func (l *layout) value(i int, value json.RawMessage) ([]byte, error) {
 	return value, nil
 }
 
-// restrict leaves a column those kinds that the types of JSON allow: a text is no number, and a number has a point.
-func (s seenAs) restrict(c *column) {
+// restrict excludes the kinds that the JSON types rule out: a string is never a number or boolean, and numbers use a decimal point.
+func (s jsonTypes) restrict(c *column) {
 	c.exclude(commaNumber)
 	if s&(seenText|seenNested) != 0 {
 		c.exclude(pointNumber)
