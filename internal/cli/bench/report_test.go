@@ -30,7 +30,7 @@ func TestReport(t *testing.T) {
 	require.Contains(t, text, "12,345")
 	require.Contains(t, text, "1.50")
 	require.Contains(t, text, "stopped after 2,000")
-	require.Contains(t, text, `points="0.0,90.0 640.0,9.0 "`) // of 2,000 at the top
+	require.Contains(t, text, `points="0.0,90.0 640.0,9.0 "`) // the y axis ends at 2,000
 	require.Contains(t, text, `points="0.0,94.5 640.0,137.2 "`)
 	require.InDelta(t, 100, 100*r.Bars()[0].Bars[1].Width/barWidth, 0.1)
 	require.InDelta(t, 1.5, 100*r.Bars()[0].Bars[0].Width/barWidth, 0.1)
