@@ -69,7 +69,7 @@ func New(o Options) (*Console, error) {
 	c.mux.HandleFunc("POST /api/query", c.query)
 	c.mux.HandleFunc("POST /api/script", c.script)
 	c.mux.HandleFunc("POST /api/kill", c.kill)
-	c.mux.HandleFunc("POST /api/files", c.sendFile)
+	c.mux.HandleFunc("POST /api/files", c.uploadFile)
 	c.mux.HandleFunc("POST /api/files/{id}/survey", c.surveyFile)
 	c.mux.HandleFunc("POST /api/files/{id}/load", c.loadFile)
 	return c, nil
@@ -104,7 +104,7 @@ func (c *Console) heat(w http.ResponseWriter, r *http.Request) {
 		c.fail(w, err)
 		return
 	}
-	c.reply(w, http.StatusOK, c.history.heat.of(r.URL.Query().Get("period")))
+	c.reply(w, http.StatusOK, c.history.heat.forPeriod(r.URL.Query().Get("period")))
 }
 
 // reply sends a document.

@@ -14,10 +14,11 @@ import (
 	"github.com/scree-db/scree/internal/files/tabular"
 )
 
-// A file becomes a table in three requests: it is sent, looked at as often as its reader changes how, and loaded.
+// The browser imports a file in three steps: it uploads the file, surveys it again whenever the user changes the read options, and
+// loads it.
 
-// reading says how to read a file, where the user knows better. Empty members are found out.
-type reading struct {
+// readOptions holds the user's overrides for reading a file. Empty fields are detected.
+type readOptions struct {
 	Separator string        `json:"separator"`
 	Encoding  string        `json:"encoding"`
 	Header    *bool         `json:"header"`
@@ -25,10 +26,10 @@ type reading struct {
 	Decimal   string        `json:"decimal"`
 }
 
-func (r reading) options() (o tabular.Options, err error) {
+func (r readOptions) options() (o tabular.Options, err error) {
 	o = tabular.Options{Encoding: r.Encoding, Order: r.Order}
 	if len(r.Separator) > 1 || len(r.Decimal) > 1 {
-		return o, fmt.Errorf("%w: want one character as separator, and as decimal point", errBadRequest)
+		return o, fmt.Errorf("%w: the separator and the decimal point must be single characters", errBadRequest)
 	}
 	if r.Separator != "" {
 		o.Separator = r.Separator[0]
@@ -45,8 +46,8 @@ func (r reading) options() (o tabular.Options, err error) {
 	return o, nil
 }
 
-// found is what a file holds, or the question that it leaves open.
-type found struct {
+// surveyResponse is the table inferred from a file, or a question if the file is ambiguous.
+type surveyResponse struct {
 	Name     string        `json:"name,omitempty"`
 	Columns  []fileColumn  `json:"columns,omitempty"`
 	Rows     int64         `json:"rows"`
@@ -62,28 +63,29 @@ type fileColumn struct {
 	Key  bool   `json:"key,omitempty"`
 }
 
-// fileQuestion is a value that can be read in two ways.
+// fileQuestion asks the user to choose between two interpretations of an ambiguous value.
 type fileQuestion struct {
 	Message string        `json:"message"`
 	Answers [2]fileAnswer `json:"answers"`
 }
 
 type fileAnswer struct {
-	Meaning string  `json:"meaning"`
-	Reading reading `json:"reading"`
+	Meaning string      `json:"meaning"`
+	Reading readOptions `json:"reading"`
 }
 
-// headMax is how many of a file's rows are shown.
+// headMax is the number of rows in the preview of a file.
 const headMax = 5
 
-func (c *Console) sendFile(w http.ResponseWriter, r *http.Request) {
+func (c *Console) uploadFile(w http.ResponseWriter, r *http.Request) {
 	if err := c.mayLogIn(r); err != nil {
 		c.fail(w, err)
 		return
 	}
 	id, err := c.uploads.add(userOf(r), r.URL.Query().Get("name"), http.MaxBytesReader(w, r.Body, uploadMax))
 	if large := (*http.MaxBytesError)(nil); errors.As(err, &large) {
-		c.reply(w, http.StatusRequestEntityTooLarge, problem{Message: fmt.Sprintf("the file has more than %d GiB: `scree import` loads it", uploadMax>>30)})
+		message := fmt.Sprintf("the file is larger than %d GiB: load it with `scree import`", uploadMax>>30)
+		c.reply(w, http.StatusRequestEntityTooLarge, problem{Message: message})
 		return
 	} else if err != nil {
 		c.fail(w, err)
@@ -92,22 +94,23 @@ func (c *Console) sendFile(w http.ResponseWriter, r *http.Request) {
 	c.reply(w, http.StatusOK, map[string]string{"id": id})
 }
 
-// file finds the file that a request is about. done must be called when it is not read any more.
-func (c *Console) file(r *http.Request) (f *upload, done func(), err error) {
+// acquireUpload authenticates a request and returns the upload that it names. The caller must call done when it has finished
+// reading.
+func (c *Console) acquireUpload(r *http.Request) (f *upload, done func(), err error) {
 	if err := c.mayLogIn(r); err != nil {
 		return nil, nil, err
 	}
-	return c.uploads.use(r)
+	return c.uploads.acquire(r)
 }
 
 func (c *Console) surveyFile(w http.ResponseWriter, r *http.Request) {
-	f, done, err := c.file(r)
+	f, done, err := c.acquireUpload(r)
 	if err != nil {
 		c.fail(w, err)
 		return
 	}
 	defer done()
-	var how reading
+	var how readOptions
 	err = decode(r, &how)
 	var o tabular.Options
 	if err == nil {
@@ -126,22 +129,22 @@ func (c *Console) surveyFile(w http.ResponseWriter, r *http.Request) {
 	c.reply(w, http.StatusOK, answer)
 }
 
-func survey(ctx context.Context, f tabular.File, o tabular.Options) (*found, *fileimport.Result, error) {
+func survey(ctx context.Context, f tabular.File, o tabular.Options) (*surveyResponse, *fileimport.Result, error) {
 	plan, err := fileimport.Plan(ctx, fileimport.Options{Files: []tabular.File{f}, Survey: o})
 	if open := (*tabular.AmbiguousError)(nil); errors.As(err, &open) {
 		q := &fileQuestion{Message: fmt.Sprintf("What does %s in column %s, line %d, mean?", open.Value, open.Column, open.Line)}
 		for i, a := range open.Readings {
-			q.Answers[i] = fileAnswer{a.Meaning, reading{Order: a.Order}}
+			q.Answers[i] = fileAnswer{a.Meaning, readOptions{Order: a.Order}}
 			if a.Decimal != 0 {
 				q.Answers[i].Reading.Decimal = string(a.Decimal)
 			}
 		}
-		return &found{Question: q}, nil, nil
+		return &surveyResponse{Question: q}, nil, nil
 	}
 	if err != nil {
 		return nil, nil, err
 	}
-	answer := &found{Name: plan.Name, Rows: plan.Rows, Findings: plan.Findings}
+	answer := &surveyResponse{Name: plan.Name, Rows: plan.Rows, Findings: plan.Findings}
 	for _, col := range plan.Columns {
 		answer.Columns = append(answer.Columns, fileColumn{col.Name, col.Type, col.Unit, col.Key})
 	}
@@ -149,8 +152,8 @@ func survey(ctx context.Context, f tabular.File, o tabular.Options) (*found, *fi
 	return answer, plan, err
 }
 
-// tableOf is the body of a request to load a file.
-type tableOf struct {
+// loadRequest is the body of a request to load a file.
+type loadRequest struct {
 	DB      string       `json:"db"`
 	Table   string       `json:"table"`
 	Mode    string       `json:"mode"`
@@ -159,8 +162,8 @@ type tableOf struct {
 
 var modes = map[string]fileimport.Mode{"create": fileimport.Create, "append": fileimport.Append, "replace": fileimport.Replace}
 
-// loadStep is a line of the answer: bytes that were read, and at the end rows or an error.
-type loadStep struct {
+// loadProgress is one line of the streamed response: the bytes loaded so far and, in the last line, the row count or an error.
+type loadProgress struct {
 	Loaded int64    `json:"loaded"`
 	Size   int64    `json:"size"`
 	Rows   *int64   `json:"rows,omitempty"`
@@ -168,13 +171,13 @@ type loadStep struct {
 }
 
 func (c *Console) loadFile(w http.ResponseWriter, r *http.Request) {
-	f, done, err := c.file(r)
+	f, done, err := c.acquireUpload(r)
 	if err != nil {
 		c.fail(w, err)
 		return
 	}
 	defer done()
-	var into tableOf
+	var into loadRequest
 	if err := decode(r, &into); err != nil {
 		c.fail(w, err)
 		return
@@ -182,14 +185,18 @@ func (c *Console) loadFile(w http.ResponseWriter, r *http.Request) {
 	plan := f.plan.Load()
 	mode, known := modes[into.Mode]
 	if plan == nil || !known || into.DB == "" || into.Table == "" || len(into.Columns) != len(plan.Columns) {
-		c.fail(w, fmt.Errorf("%w: want a surveyed file, a database, a table, its columns, and a mode: create, append or replace", errBadRequest))
+		c.fail(w, fmt.Errorf("%w: want a surveyed file, a database, a table, its columns, and a mode: create, append or replace",
+			errBadRequest))
 		return
 	}
 	columns := make([]tabular.Column, len(into.Columns))
 	for i, col := range into.Columns {
 		columns[i] = tabular.Column{Name: col.Name, Type: col.Type, Unit: col.Unit, Key: col.Key}
 	}
-	l := fileLoad{plan: plan.As(into.Table, columns), size: f.file.Size(), out: json.NewEncoder(w), flush: http.NewResponseController(w).Flush}
+	l := fileLoad{
+		plan: plan.As(into.Table, columns), size: f.file.Size(),
+		out: json.NewEncoder(w), flush: http.NewResponseController(w).Flush,
+	}
 	l.options = fileimport.Options{Server: c.config(r, "", false, func(uint64) {}), Database: into.DB, Mode: mode}
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	ok, err := l.run(r.Context())
@@ -201,7 +208,7 @@ func (c *Console) loadFile(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// fileLoad fills a table and tells the browser how far it is.
+// fileLoad runs an import and streams its progress to the browser.
 type fileLoad struct {
 	plan    *fileimport.Result
 	options fileimport.Options
@@ -210,19 +217,19 @@ type fileLoad struct {
 	flush   func() error
 }
 
-// progressStep is how often the browser hears of a load.
-const progressStep = 200 * time.Millisecond
+// progressInterval is how often the browser receives the progress of a load.
+const progressInterval = 200 * time.Millisecond
 
-// run reports whether the table is there. The error is one of telling so.
+// run runs the import and reports whether it succeeded. err is an error from writing the response, not from the import.
 func (l *fileLoad) run(ctx context.Context) (ok bool, err error) {
 	var read atomic.Int64
 	l.options.Loaded = func(n int) { read.Add(int64(n)) }
 	ended := make(chan error, 1)
 	go func() { ended <- executor.Guarded(func() error { return l.plan.Import(ctx, l.options) }) }()
-	ticker := time.NewTicker(progressStep)
+	ticker := time.NewTicker(progressInterval)
 	defer ticker.Stop()
 	for {
-		step := loadStep{Size: l.size}
+		step := loadProgress{Size: l.size}
 		select {
 		case err := <-ended:
 			if ok = err == nil; ok {
@@ -231,16 +238,16 @@ func (l *fileLoad) run(ctx context.Context) (ok bool, err error) {
 				p, _ := problemOf(err)
 				step.Error = &p
 			}
-			return ok, l.tell(step, read.Load())
+			return ok, l.sendProgress(step, read.Load())
 		case <-ticker.C:
-			if lost := l.tell(step, read.Load()); lost != nil && err == nil {
-				err = lost // the request's context ends, and the import with it
+			if lost := l.sendProgress(step, read.Load()); lost != nil && err == nil {
+				err = lost // the request's context is cancelled, which ends the import
 			}
 		}
 	}
 }
 
-func (l *fileLoad) tell(step loadStep, loaded int64) error {
+func (l *fileLoad) sendProgress(step loadProgress, loaded int64) error {
 	step.Loaded = loaded
 	return errors.Join(l.out.Encode(step), l.flush())
 }

@@ -11,16 +11,18 @@ import (
 )
 
 const (
-	// heatTicks is how many ticks of the history are an interval of the heat map.
+	// heatTicks is the number of history ticks in one interval of the heat map.
 	heatTicks = 5
 	heatStep  = heatTicks * historyStep
-	// heatRecent is how many of them are kept: ten minutes. A day is kept by minutes.
+	// heatRecent is the number of recent intervals that are kept: ten minutes. The last day is kept at one-minute resolution.
 	heatRecent = int(10 * time.Minute / heatStep)
-	// heatPlaces is how many places are told apart in an interval: the busiest. Others count for their tables alone.
+	// heatPlaces is the number of (table, region) pairs that an interval tracks individually. The traffic of the less busy ones is
+	// aggregated by table.
 	heatPlaces = 400
 )
 
-// heat is what was read and written where, by intervals.
+// heat records the bytes read and written, by table, region and interval. The history's sampling goroutine adds to it, and request
+// handlers read it. mu guards recent and day, which are both ordered from oldest to newest.
 type heat struct {
 	mu     sync.Mutex
 	recent []heatInterval
@@ -32,7 +34,7 @@ type heatInterval struct {
 	flows map[insight.Place]insight.Flow
 }
 
-// add takes in what has happened since the last call.
+// add records the traffic since the previous call.
 func (h *heat) add(now time.Time, flows map[insight.Place]insight.Flow) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -59,7 +61,7 @@ func merge(into, from map[insight.Place]insight.Flow) {
 	}
 }
 
-// busiest keeps the places that matter. Region 0 of a table is all of its others.
+// busiest keeps the heatPlaces busiest entries and merges the rest into region 0 of their table.
 func busiest(flows map[insight.Place]insight.Flow) map[insight.Place]insight.Flow {
 	if len(flows) <= heatPlaces {
 		return flows
@@ -78,9 +80,9 @@ func busiest(flows map[insight.Place]insight.Flow) map[insight.Place]insight.Flo
 	return kept
 }
 
-// heatMap is what the page draws: bytes a second by row and interval.
+// heatMap is the data that the page draws: bytes per second, by row and interval.
 type heatMap struct {
-	Ends []int64   `json:"ends"` // of intervals, in milliseconds since 1970
+	Ends []int64   `json:"ends"` // end of each interval, in Unix milliseconds
 	Rows []heatRow `json:"rows"`
 }
 
@@ -91,11 +93,12 @@ type heatRow struct {
 	Written []int64 `json:"written"`
 }
 
-// heatPeriods are how many of the day's minutes are shown, and how many of them make an interval.
+// heatPeriods gives, for each long period, the number of minutes shown and the number of minutes per interval.
 var heatPeriods = map[string]struct{ minutes, each int }{"hour": {60, 1}, "day": {dayMax, 10}}
 
-// of gives the last ten minutes, hour or day. Intervals without traffic are among them.
-func (h *heat) of(period string) *heatMap {
+// forPeriod returns the heat map of the last "hour" or "day", and otherwise of the last ten minutes. It includes intervals without
+// traffic.
+func (h *heat) forPeriod(period string) *heatMap {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	list, each, step := h.recent, 1, heatStep

@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
-// The heat map has what was read and written a second, by place and interval; a day has fewer and longer ones.
+// The heat map has the bytes read and written per second, by region and interval. Longer periods have longer intervals.
 func TestHeat(t *testing.T) {
 	var h heat
 	begin := time.Date(2026, 12, 31, 12, 0, 0, 0, time.UTC)
@@ -21,19 +21,19 @@ func TestHeat(t *testing.T) {
 		}
 		h.add(begin.Add(time.Duration(i)*heatStep), flows)
 	}
-	m := h.of("")
+	m := h.forPeriod("")
 	require.Len(t, m.Ends, 12)
 	require.EqualValues(t, 77, m.Rows[0].Table)
 	require.EqualValues(t, 600, m.Rows[0].Written[11])
 	require.EqualValues(t, 10, m.Rows[1].Read[0])
-	m = h.of("hour")
+	m = h.forPeriod("hour")
 	require.Equal(t, []int64{begin.Add(time.Minute).UnixMilli(), begin.Add(2 * time.Minute).UnixMilli()}, m.Ends)
 	require.Equal(t, []int64{10, 10}, m.Rows[1].Read)
 	require.Equal(t, []int64{0, 100}, m.Rows[0].Written)
 }
 
-// Among very many places the busiest are told apart, and nothing is lost.
-func TestHeatBounds(t *testing.T) {
+// With many regions, the busiest are tracked individually and the total traffic is preserved.
+func TestHeatAggregatesColdRegions(t *testing.T) {
 	flows := make(map[insight.Place]insight.Flow)
 	for i := range 3 * heatPlaces {
 		flows[insight.Place{Region: uint64(i + 1), Table: 5}] = insight.Flow{Read: int64(i)}

@@ -13,8 +13,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/program"
 )
 
-// step is what one statement of a script came to. Each is sent as a line of its own, as soon as it is there.
-type step struct {
+// statementResult is the outcome of one statement of a script. Each is sent as one JSON line as soon as it is available.
+type statementResult struct {
 	SQL string `json:"sql"`
 	*answer
 	Warnings []warning `json:"warnings,omitempty"`
@@ -27,10 +27,10 @@ type warning struct {
 	Message string `json:"message"`
 }
 
-// warningsMax is how many warnings of a statement are sent.
+// warningsMax bounds the number of warnings sent for a statement.
 const warningsMax = 20
 
-// script runs statements in one session, one after the other, until one fails.
+// script runs the statements of a request in order in one session, and stops at the first error.
 func (c *Console) script(w http.ResponseWriter, r *http.Request) {
 	var q question
 	if err := decode(r, &q); err != nil {
@@ -50,8 +50,8 @@ func (c *Console) script(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	out, flush := json.NewEncoder(w), http.NewResponseController(w)
 	for rest, failed := q.SQL, false; rest != "" && !failed; {
-		var s step
-		s, rest = ses.step(r.Context(), rest, min(q.Limit, rowsMax))
+		var s statementResult
+		s, rest = ses.runNext(r.Context(), rest, min(q.Limit, rowsMax))
 		failed = s.Error != nil
 		if err := out.Encode(s); err != nil {
 			c.log.Debug("write console response", "err", err)
@@ -64,15 +64,16 @@ func (c *Console) script(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// step runs the first statement of a text. The session's mode, which one before may have changed, says where it ends.
-func (s *session) step(ctx context.Context, text string, limit int) (done step, rest string) {
-	fail := func(err error) (step, string) {
+// runNext runs the first statement of text and returns the remaining text. Where the statement ends depends on the session's SQL
+// mode, which an earlier statement may have changed.
+func (s *session) runNext(ctx context.Context, text string, limit int) (done statementResult, rest string) {
+	fail := func(err error) (statementResult, string) {
 		p, _ := problemOf(err)
 		done.Error = &p
 		return done, rest
 	}
 	done.SQL = text
-	mode, err := s.mode(ctx, text)
+	mode, err := s.sqlMode(ctx, text)
 	if err != nil {
 		return fail(err)
 	}
@@ -88,8 +89,9 @@ func (s *session) step(ctx context.Context, text string, limit int) (done step, 
 	return done, rest
 }
 
-// mode is the session's, if it matters where the first statement of a text ends.
-func (s *session) mode(ctx context.Context, text string) (mysql.SQLMode, error) {
+// sqlMode returns the session's SQL mode. It skips the query and returns 0 if text has no inner semicolon, because the mode then
+// cannot affect the split.
+func (s *session) sqlMode(ctx context.Context, text string) (mysql.SQLMode, error) {
 	if !strings.Contains(strings.TrimRight(text, "; \r\n"), ";") {
 		return 0, nil
 	}

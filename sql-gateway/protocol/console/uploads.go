@@ -16,27 +16,29 @@ import (
 )
 
 const (
-	// uploadMax bounds a file, in bytes.
+	// uploadMax bounds the size of a file, in bytes.
 	uploadMax = 4 << 30
-	// uploadsMax is how many files are kept; the one that was not asked about for the longest time goes first.
+	// uploadsMax bounds the number of files kept. The least recently used one is evicted first.
 	uploadsMax = 8
-	// uploadIdle is how long a file is kept that nobody asks about.
+	// uploadIdle is the idle time after which a file is evicted. Eviction runs when another file is uploaded.
 	uploadIdle = 30 * time.Minute
 )
 
-// upload is a file that a browser has sent, until it has become a table.
+// upload is a file that a browser has uploaded and that has not been imported yet. uploads.mu guards used, refs and removed.
 type upload struct {
 	user string
 	file *spill.File
 	tabular.File
-	used time.Time
-	busy int // requests that read it
-	gone bool
+	used    time.Time
+	refs    int // number of requests that are reading the file
+	removed bool
 
-	plan atomic.Pointer[fileimport.Result] // of the last survey; nil: it had a question
+	plan atomic.Pointer[fileimport.Result] // result of the last survey; nil if there was none or it was ambiguous
 }
 
-// uploads are the files that browsers have sent. Their bytes are among the gateway's temporary files.
+// uploads holds the uploaded files, which are stored among the gateway's temporary files. The Console owns it, and its request
+// handlers share it. mu guards next and files. A file is deleted from disk once it has been removed from files and no request is
+// reading it.
 type uploads struct {
 	dir *spill.Dir
 	log *slog.Logger
@@ -46,12 +48,12 @@ type uploads struct {
 	files map[string]*upload
 }
 
-var errNoFile = fmt.Errorf("%w: the file is not here any more: send it again", errBadRequest)
+var errNoFile = fmt.Errorf("%w: uploaded file not found: upload it again", errBadRequest)
 
-// add keeps what a user sends.
+// add stores a file that user uploads and returns its id.
 func (u *uploads) add(user, name string, body io.Reader) (id string, err error) {
 	if u.dir == nil {
-		return "", errors.New("this gateway has no place for files")
+		return "", errors.New("this gateway has no temporary directory for uploads")
 	}
 	file, err := u.dir.Keep(body)
 	if err != nil {
@@ -59,15 +61,15 @@ func (u *uploads) add(user, name string, body io.Reader) (id string, err error) 
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.dropOld()
+	u.evictLocked()
 	u.next++
 	id = fmt.Sprint(u.next)
 	u.files[id] = &upload{user: user, file: file, File: tabular.File{Name: name, Open: file.Open}, used: time.Now()}
 	return id, nil
 }
 
-// dropOld makes room for another file.
-func (u *uploads) dropOld() {
+// evictLocked removes idle files, and the least recently used ones until there is room for another. The caller holds u.mu.
+func (u *uploads) evictLocked() {
 	for {
 		oldest := ""
 		for id, f := range u.files {
@@ -78,38 +80,39 @@ func (u *uploads) dropOld() {
 		if oldest == "" || len(u.files) < uploadsMax && time.Since(u.files[oldest].used) < uploadIdle {
 			return
 		}
-		u.forget(oldest)
+		u.removeLocked(oldest)
 	}
 }
 
-// use finds a file of the request's user. done must be called when it is not read any more.
-func (u *uploads) use(r *http.Request) (f *upload, done func(), err error) {
+// acquire returns the file that a request names, if it belongs to the request's user. The caller must call done when it has
+// finished reading.
+func (u *uploads) acquire(r *http.Request) (f *upload, done func(), err error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	f = u.files[r.PathValue("id")]
 	if f == nil || f.user != userOf(r) {
 		return nil, nil, errNoFile
 	}
-	f.busy++
+	f.refs++
 	return f, func() {
 		u.mu.Lock()
 		defer u.mu.Unlock()
 		f.used = time.Now()
-		f.busy--
-		u.removeIfDone(f)
+		f.refs--
+		u.deleteIfUnused(f)
 	}, nil
 }
 
-// forget removes a file, at once or when the requests that read it have ended. The lock is held.
-func (u *uploads) forget(id string) {
+// removeLocked removes a file. Its data is deleted as soon as no request is reading it. The caller holds u.mu.
+func (u *uploads) removeLocked(id string) {
 	f := u.files[id]
 	delete(u.files, id)
-	f.gone = true
-	u.removeIfDone(f)
+	f.removed = true
+	u.deleteIfUnused(f)
 }
 
-func (u *uploads) removeIfDone(f *upload) {
-	if !f.gone || f.busy > 0 {
+func (u *uploads) deleteIfUnused(f *upload) {
+	if !f.removed || f.refs > 0 {
 		return
 	}
 	if err := f.file.Remove(); err != nil {
@@ -117,12 +120,12 @@ func (u *uploads) removeIfDone(f *upload) {
 	}
 }
 
-// drop removes a file that is not needed any more.
+// drop removes a file, if it still exists.
 func (u *uploads) drop(id string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.files[id] != nil {
-		u.forget(id)
+		u.removeLocked(id)
 	}
 }
 
@@ -131,6 +134,6 @@ func (u *uploads) close() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for id := range u.files {
-		u.forget(id)
+		u.removeLocked(id)
 	}
 }

@@ -14,22 +14,23 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// catalogName is the one catalog, as information_schema has it. Databases are its schemas.
+// catalogName is the name of the only catalog, as in information_schema. Its schemas are the databases.
 const catalogName = "def"
 
-// inCatalog reports whether a filter lets the catalog through: missing is any, and empty is for what is in none.
+// inCatalog reports whether a catalog filter matches catalogName. A nil filter matches every catalog; an empty one matches only
+// objects without a catalog.
 func inCatalog(filter *string) bool { return filter == nil || *filter == catalogName }
 
-// later answers a question about the catalog with an endpoint that repeats it.
-func later(d *flight.FlightDescriptor, schema *arrow.Schema) (*flight.FlightInfo, error) {
+// metadataInfo returns the FlightInfo for a metadata request. Its ticket is the request itself, which DoGet then executes.
+func metadataInfo(d *flight.FlightDescriptor, schema *arrow.Schema) (*flight.FlightInfo, error) {
 	return &flight.FlightInfo{
 		FlightDescriptor: d, Schema: flight.SerializeSchema(schema, memory.DefaultAllocator), TotalRecords: -1, TotalBytes: -1,
 		Endpoint: []*flight.FlightEndpoint{{Ticket: &flight.Ticket{Ticket: d.Cmd}}},
 	}, nil
 }
 
-// rowsOf runs a query about the catalog and calls do with the text of each row; empty is also NULL.
-func (c *client) rowsOf(ctx context.Context, do func(row []string) error, text string, args ...any) error {
+// queryRows runs a query and calls do with each row as strings. NULL becomes the empty string.
+func (c *client) queryRows(ctx context.Context, do func(row []string) error, text string, args ...any) error {
 	r, err := c.run(ctx, "", statement(text, args...))
 	if err != nil {
 		return err
@@ -51,8 +52,10 @@ func (c *client) rowsOf(ctx context.Context, do func(row []string) error, text s
 	})
 }
 
-// table answers with rows in the form that Flight SQL has for them.
-func table(schema *arrow.Schema, fill func(add func(row []string) error) error) (*arrow.Schema, <-chan flight.StreamChunk, error) {
+// singleRecord returns a stream of one record with the given schema. fill adds the rows, as strings.
+func singleRecord(
+	schema *arrow.Schema, fill func(add func(row []string) error) error,
+) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	b := array.NewRecordBuilder(memory.DefaultAllocator, schema)
 	defer b.Release()
 	err := fill(func(row []string) error {
@@ -74,31 +77,34 @@ func table(schema *arrow.Schema, fill func(add func(row []string) error) error) 
 
 // GetFlightInfoCatalogs implements flightsql.Server.
 func (s *Service) GetFlightInfoCatalogs(_ context.Context, d *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	return later(d, schema_ref.Catalogs)
+	return metadataInfo(d, schema_ref.Catalogs)
 }
 
 // DoGetCatalogs implements flightsql.Server.
 func (s *Service) DoGetCatalogs(context.Context) (*arrow.Schema, <-chan flight.StreamChunk, error) {
-	return table(schema_ref.Catalogs, func(add func([]string) error) error { return add([]string{catalogName}) })
+	return singleRecord(schema_ref.Catalogs, func(add func([]string) error) error { return add([]string{catalogName}) })
 }
 
 // GetFlightInfoSchemas implements flightsql.Server.
-func (s *Service) GetFlightInfoSchemas(_ context.Context, _ flightsql.GetDBSchemas, d *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	return later(d, schema_ref.DBSchemas)
+func (s *Service) GetFlightInfoSchemas(
+	_ context.Context, _ flightsql.GetDBSchemas, d *flight.FlightDescriptor,
+) (*flight.FlightInfo, error) {
+	return metadataInfo(d, schema_ref.DBSchemas)
 }
 
 // DoGetDBSchemas implements flightsql.Server.
 func (s *Service) DoGetDBSchemas(ctx context.Context, q flightsql.GetDBSchemas) (*arrow.Schema, <-chan flight.StreamChunk, error) {
-	return table(schema_ref.DBSchemas, func(add func([]string) error) error {
+	return singleRecord(schema_ref.DBSchemas, func(add func([]string) error) error {
 		if !inCatalog(q.GetCatalog()) {
 			return nil
 		}
-		return clientOf(ctx).rowsOf(ctx, add, `SELECT catalog_name, schema_name FROM information_schema.schemata WHERE schema_name LIKE ? ORDER BY schema_name`,
+		return clientOf(ctx).queryRows(ctx, add,
+			`SELECT catalog_name, schema_name FROM information_schema.schemata WHERE schema_name LIKE ? ORDER BY schema_name`,
 			pattern(q.GetDBSchemaFilterPattern()))
 	})
 }
 
-// pattern is that of a filter; without one all names match.
+// pattern returns the LIKE pattern of a filter. A nil filter matches all names.
 func pattern(filter *string) string {
 	if filter == nil {
 		return "%"
@@ -107,8 +113,10 @@ func pattern(filter *string) string {
 }
 
 // GetFlightInfoTables implements flightsql.Server.
-func (s *Service) GetFlightInfoTables(_ context.Context, q flightsql.GetTables, d *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	return later(d, tablesSchema(q))
+func (s *Service) GetFlightInfoTables(
+	_ context.Context, q flightsql.GetTables, d *flight.FlightDescriptor,
+) (*flight.FlightInfo, error) {
+	return metadataInfo(d, tablesSchema(q))
 }
 
 func tablesSchema(q flightsql.GetTables) *arrow.Schema {
@@ -120,7 +128,9 @@ func tablesSchema(q flightsql.GetTables) *arrow.Schema {
 
 // DoGetTables implements flightsql.Server.
 func (s *Service) DoGetTables(ctx context.Context, q flightsql.GetTables) (*arrow.Schema, <-chan flight.StreamChunk, error) {
-	c, text := clientOf(ctx), `SELECT table_catalog, table_schema, table_name, table_type FROM information_schema.tables WHERE table_schema LIKE ? AND table_name LIKE ?`
+	c := clientOf(ctx)
+	text := `SELECT table_catalog, table_schema, table_name, table_type FROM information_schema.tables` +
+		` WHERE table_schema LIKE ? AND table_name LIKE ?`
 	args := []any{pattern(q.GetDBSchemaFilterPattern()), pattern(q.GetTableNameFilterPattern())}
 	if types := q.GetTableTypes(); len(types) > 0 {
 		text += ` AND table_type IN (?` + strings.Repeat(", ?", len(types)-1) + `)`
@@ -130,7 +140,8 @@ func (s *Service) DoGetTables(ctx context.Context, q flightsql.GetTables) (*arro
 	}
 	var found [][]string
 	if inCatalog(q.GetCatalog()) {
-		err := c.rowsOf(ctx, func(row []string) error { found = append(found, append([]string(nil), row...)); return nil }, text+` ORDER BY 2, 3`, args...)
+		err := c.queryRows(ctx, func(row []string) error { found = append(found, append([]string(nil), row...)); return nil },
+			text+` ORDER BY 2, 3`, args...)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -158,12 +169,12 @@ func (s *Service) DoGetTables(ctx context.Context, q flightsql.GetTables) (*arro
 
 // GetFlightInfoTableTypes implements flightsql.Server.
 func (s *Service) GetFlightInfoTableTypes(_ context.Context, d *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	return later(d, schema_ref.TableTypes)
+	return metadataInfo(d, schema_ref.TableTypes)
 }
 
 // DoGetTableTypes implements flightsql.Server.
 func (s *Service) DoGetTableTypes(context.Context) (*arrow.Schema, <-chan flight.StreamChunk, error) {
-	return table(schema_ref.TableTypes, func(add func([]string) error) error {
+	return singleRecord(schema_ref.TableTypes, func(add func([]string) error) error {
 		for _, t := range []string{"BASE TABLE", "SYSTEM VIEW", "VIEW"} {
 			if err := add([]string{t}); err != nil {
 				return err
@@ -174,24 +185,28 @@ func (s *Service) DoGetTableTypes(context.Context) (*arrow.Schema, <-chan flight
 }
 
 // GetFlightInfoPrimaryKeys implements flightsql.Server.
-func (s *Service) GetFlightInfoPrimaryKeys(_ context.Context, _ flightsql.TableRef, d *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	return later(d, schema_ref.PrimaryKeys)
+func (s *Service) GetFlightInfoPrimaryKeys(
+	_ context.Context, _ flightsql.TableRef, d *flight.FlightDescriptor,
+) (*flight.FlightInfo, error) {
+	return metadataInfo(d, schema_ref.PrimaryKeys)
 }
 
 // DoGetPrimaryKeys implements flightsql.Server.
 func (s *Service) DoGetPrimaryKeys(ctx context.Context, t flightsql.TableRef) (*arrow.Schema, <-chan flight.StreamChunk, error) {
-	return table(schema_ref.PrimaryKeys, func(add func([]string) error) error {
+	return singleRecord(schema_ref.PrimaryKeys, func(add func([]string) error) error {
 		if !inCatalog(t.Catalog) {
 			return nil
 		}
-		text, args := inTable("", t)
-		return clientOf(ctx).rowsOf(ctx, add, `SELECT table_catalog, table_schema, table_name, column_name, ordinal_position, constraint_name
+		text, args := tableCondition("", t)
+		return clientOf(ctx).queryRows(ctx, add,
+			`SELECT table_catalog, table_schema, table_name, column_name, ordinal_position, constraint_name
 			FROM information_schema.key_column_usage WHERE constraint_name = 'PRIMARY' AND `+text+` ORDER BY ordinal_position`, args...)
 	})
 }
 
-// inTable is a condition on the columns prefix_table_schema and prefix_table_name. Without a schema the table is in the client's database.
-func inTable(prefix string, t flightsql.TableRef) (text string, args []any) {
+// tableCondition returns an SQL condition that selects table t by the columns <prefix>table_schema and <prefix>table_name. If t has
+// no schema, the client's default database is used.
+func tableCondition(prefix string, t flightsql.TableRef) (text string, args []any) {
 	text = prefix + "table_name = ? AND " + prefix + "table_schema = "
 	if t.DBSchema == nil {
 		return text + "DATABASE()", []any{t.Table}
@@ -199,7 +214,7 @@ func inTable(prefix string, t flightsql.TableRef) (text string, args []any) {
 	return text + "?", []any{t.Table, *t.DBSchema}
 }
 
-// keysQuery has a row for each column of a foreign key. The rules are numbers of Flight SQL.
+// keysQuery returns one row for each column of a foreign key. The update and delete rules are converted to Flight SQL's codes.
 const keysQuery = `SELECT k.table_catalog, k.referenced_table_schema, k.referenced_table_name, k.referenced_column_name,
 	k.table_catalog, k.table_schema, k.table_name, k.column_name, k.ordinal_position, k.constraint_name, r.unique_constraint_name,
 	FIELD(r.update_rule, 'CASCADE', 'RESTRICT', 'SET NULL', 'NO ACTION', 'SET DEFAULT') - 1,
@@ -207,9 +222,9 @@ const keysQuery = `SELECT k.table_catalog, k.referenced_table_schema, k.referenc
 	FROM information_schema.key_column_usage k JOIN information_schema.referential_constraints r
 	ON r.constraint_schema = k.constraint_schema AND r.constraint_name = k.constraint_name AND r.table_name = k.table_name WHERE `
 
-// keys lists foreign keys from and to tables; nil: all.
-func (c *client) keys(ctx context.Context, from, to *flightsql.TableRef) (*arrow.Schema, <-chan flight.StreamChunk, error) {
-	return table(schema_ref.ImportedExportedKeysAndCrossReference, func(add func([]string) error) error {
+// foreignKeys lists the foreign keys from one table to another. A nil table matches all tables.
+func (c *client) foreignKeys(ctx context.Context, from, to *flightsql.TableRef) (*arrow.Schema, <-chan flight.StreamChunk, error) {
+	return singleRecord(schema_ref.ImportedExportedKeysAndCrossReference, func(add func([]string) error) error {
 		var conditions []string
 		var args []any
 		for prefix, t := range map[string]*flightsql.TableRef{"k.": from, "k.referenced_": to} {
@@ -219,39 +234,47 @@ func (c *client) keys(ctx context.Context, from, to *flightsql.TableRef) (*arrow
 			if !inCatalog(t.Catalog) {
 				return nil
 			}
-			text, values := inTable(prefix, *t)
+			text, values := tableCondition(prefix, *t)
 			conditions, args = append(conditions, text), append(args, values...)
 		}
-		return c.rowsOf(ctx, add, keysQuery+strings.Join(conditions, " AND ")+` ORDER BY 2, 3, 6, 7, 10, 9`, args...)
+		return c.queryRows(ctx, add, keysQuery+strings.Join(conditions, " AND ")+` ORDER BY 2, 3, 6, 7, 10, 9`, args...)
 	})
 }
 
 // GetFlightInfoExportedKeys implements flightsql.Server.
-func (s *Service) GetFlightInfoExportedKeys(_ context.Context, _ flightsql.TableRef, d *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	return later(d, schema_ref.ExportedKeys)
+func (s *Service) GetFlightInfoExportedKeys(
+	_ context.Context, _ flightsql.TableRef, d *flight.FlightDescriptor,
+) (*flight.FlightInfo, error) {
+	return metadataInfo(d, schema_ref.ExportedKeys)
 }
 
 // DoGetExportedKeys implements flightsql.Server.
 func (s *Service) DoGetExportedKeys(ctx context.Context, t flightsql.TableRef) (*arrow.Schema, <-chan flight.StreamChunk, error) {
-	return clientOf(ctx).keys(ctx, nil, &t)
+	return clientOf(ctx).foreignKeys(ctx, nil, &t)
 }
 
 // GetFlightInfoImportedKeys implements flightsql.Server.
-func (s *Service) GetFlightInfoImportedKeys(_ context.Context, _ flightsql.TableRef, d *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	return later(d, schema_ref.ImportedKeys)
+func (s *Service) GetFlightInfoImportedKeys(
+	_ context.Context, _ flightsql.TableRef, d *flight.FlightDescriptor,
+) (*flight.FlightInfo, error) {
+	return metadataInfo(d, schema_ref.ImportedKeys)
 }
 
 // DoGetImportedKeys implements flightsql.Server.
 func (s *Service) DoGetImportedKeys(ctx context.Context, t flightsql.TableRef) (*arrow.Schema, <-chan flight.StreamChunk, error) {
-	return clientOf(ctx).keys(ctx, &t, nil)
+	return clientOf(ctx).foreignKeys(ctx, &t, nil)
 }
 
 // GetFlightInfoCrossReference implements flightsql.Server.
-func (s *Service) GetFlightInfoCrossReference(_ context.Context, _ flightsql.CrossTableRef, d *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	return later(d, schema_ref.CrossReference)
+func (s *Service) GetFlightInfoCrossReference(
+	_ context.Context, _ flightsql.CrossTableRef, d *flight.FlightDescriptor,
+) (*flight.FlightInfo, error) {
+	return metadataInfo(d, schema_ref.CrossReference)
 }
 
 // DoGetCrossReference implements flightsql.Server.
-func (s *Service) DoGetCrossReference(ctx context.Context, t flightsql.CrossTableRef) (*arrow.Schema, <-chan flight.StreamChunk, error) {
-	return clientOf(ctx).keys(ctx, &t.FKRef, &t.PKRef)
+func (s *Service) DoGetCrossReference(
+	ctx context.Context, t flightsql.CrossTableRef,
+) (*arrow.Schema, <-chan flight.StreamChunk, error) {
+	return clientOf(ctx).foreignKeys(ctx, &t.FKRef, &t.PKRef)
 }

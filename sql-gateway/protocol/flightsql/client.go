@@ -15,19 +15,22 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// resultsMax bounds the results of a client that wait to be read.
+// resultsMax bounds the number of unread results of a client.
 const resultsMax = 100
 
-// client is a user on a connection. Its statements run in one session, so that variables and temporary tables stay, unless they belong to
-// another transaction than the session.
+// client is one authenticated user on one gRPC connection. Its statements share a session, so that variables and temporary tables
+// persist. A transaction occupies a session until it ends; statements outside it use another.
+//
+// The connection owns the client, and concurrent calls share it. mu guards the fields below it and changes of login. Every session
+// in txns is also in sessions.
 type client struct {
 	gateway Gateway
 	login   *login
-	life    context.Context // ends with the connection
+	life    context.Context // cancelled when the connection ends
 
 	mu       sync.Mutex
 	sessions []*session
-	txns     map[string]*session // by the handle of their transaction
+	txns     map[string]*session // by transaction handle
 	prepared map[string]*prepared
 	results  map[string]*result
 }
@@ -43,7 +46,7 @@ func newClient(ctx, life context.Context, g Gateway, l *login) (*client, error) 
 	}, nil
 }
 
-// close ends all that the client has here. It may be called again.
+// close ends the client's sessions and discards its results and prepared statements. It is idempotent.
 func (c *client) close() {
 	c.mu.Lock()
 	sessions, results := c.sessions, c.results
@@ -59,7 +62,7 @@ func (c *client) close() {
 	}
 }
 
-// session is that of a transaction. Without one it is the first that has none.
+// session returns the session of transaction txn. If txn is empty, it returns the first session that is not in a transaction.
 func (c *client) session(ctx context.Context, txn string) (*session, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -67,7 +70,7 @@ func (c *client) session(ctx context.Context, txn string) (*session, error) {
 		if s := c.txns[txn]; s != nil {
 			return s, nil
 		}
-		return nil, status.Error(codes.NotFound, "the transaction is over, or was lost with its connection")
+		return nil, status.Error(codes.NotFound, "the transaction has ended, or was lost with its connection")
 	}
 	return c.freeSession(ctx)
 }
@@ -96,8 +99,8 @@ func (c *client) inTransaction(s *session) bool {
 	return false
 }
 
-// lost forgets a session whose connection has ended, such as one that was idle for wait_timeout.
-func (c *client) lost(s *session) {
+// dropSession removes a session whose connection has ended, for example after wait_timeout.
+func (c *client) dropSession(s *session) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.sessions = slices.DeleteFunc(c.sessions, func(other *session) bool { return other == s })
@@ -109,7 +112,8 @@ func (c *client) lost(s *session) {
 	go s.close()
 }
 
-// inSession calls do with a session for a statement of a transaction, or of none, and again with another one if the first had ended before.
+// inSession calls do with the session for txn, which is empty outside a transaction. It retries with another session if a
+// transaction has occupied the first in the meantime, and retries once if the session's connection had ended.
 func (c *client) inSession(ctx context.Context, txn string, do func(*session) error) error {
 	for lost := 0; ; {
 		s, err := c.session(ctx, txn)
@@ -118,19 +122,19 @@ func (c *client) inSession(ctx context.Context, txn string, do func(*session) er
 		}
 		err = do(s)
 		switch {
-		case errors.Is(err, errTaken):
+		case errors.Is(err, errTxnChanged):
 			continue
 		case !errors.Is(err, driver.ErrBadConn) && !errors.Is(err, sql.ErrConnDone):
 			return err
 		}
-		c.lost(s)
+		c.dropSession(s)
 		if lost++; lost > 1 {
-			return status.Error(codes.Unavailable, "the connection to the gateway has ended")
+			return status.Error(codes.Unavailable, "lost the connection to the gateway")
 		}
 	}
 }
 
-// run executes a statement whose result is read later.
+// run starts a statement whose result is read later.
 func (c *client) run(ctx context.Context, txn string, execute execution) (r *result, err error) {
 	err = c.inSession(ctx, txn, func(s *session) error {
 		r, err = s.run(ctx, c.life, txn, execute)
@@ -139,17 +143,17 @@ func (c *client) run(ctx context.Context, txn string, execute execution) (r *res
 	return r, err
 }
 
-// do executes a statement and waits until it is over.
-func (c *client) do(ctx context.Context, txn string, execute execution) (affected int64, err error) {
+// exec executes a statement and waits for it to finish.
+func (c *client) exec(ctx context.Context, txn string, execute execution) (affected int64, err error) {
 	err = c.inSession(ctx, txn, func(s *session) error {
-		affected, err = s.do(ctx, txn, execute)
+		affected, err = s.exec(ctx, txn, execute)
 		return err
 	})
 	return affected, err
 }
 
-// keep holds a result until it is read, and returns its name.
-func (c *client) keep(r *result) ([]byte, error) {
+// addResult holds a result until it is read, and returns its handle.
+func (c *client) addResult(r *result) ([]byte, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.results) >= resultsMax {
@@ -161,23 +165,25 @@ func (c *client) keep(r *result) ([]byte, error) {
 	return []byte(name), nil
 }
 
-func (c *client) take(name []byte) (*result, error) {
+// popResult removes and returns the result with the given handle.
+func (c *client) popResult(name []byte) (*result, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r := c.results[string(name)]
 	if r == nil {
-		return nil, status.Error(codes.NotFound, "there is no such result: a ticket is good for one DoGet, on the connection that asked for it")
+		return nil, status.Error(codes.NotFound,
+			"result not found: a ticket is valid for one DoGet, on the connection that requested it")
 	}
 	delete(c.results, string(name))
 	return r, nil
 }
 
-// BeginTransaction implements flightsql.Server. DDL commits, and the statements behind it are in a transaction again, as drivers promise that have
-// autocommit off: START TRANSACTION would leave them outside of one.
+// BeginTransaction implements flightsql.Server. It turns autocommit off instead of running START TRANSACTION. DDL commits
+// implicitly, and drivers with autocommit off promise that the statements after it are in a transaction again.
 func (s *Service) BeginTransaction(ctx context.Context, _ flightsql.ActionBeginTransactionRequest) ([]byte, error) {
 	c, txn := clientOf(ctx), rand.Text()
 	err := c.inSession(ctx, "", func(s *session) error {
-		_, err := s.do(ctx, "", func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
+		_, err := s.exec(ctx, "", func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
 			done, err := conn.ExecContext(ctx, "SET autocommit = 0")
 			if err == nil {
 				c.bind(s, txn)
@@ -189,7 +195,7 @@ func (s *Service) BeginTransaction(ctx context.Context, _ flightsql.ActionBeginT
 	return []byte(txn), err
 }
 
-// bind has a session be that of a transaction. The caller has the session's turn.
+// bind assigns a session to a transaction. The caller holds the session's lock.
 func (c *client) bind(s *session, txn string) {
 	s.txn = txn
 	c.mu.Lock()
@@ -197,7 +203,7 @@ func (c *client) bind(s *session, txn string) {
 	c.txns[txn] = s
 }
 
-// release frees a session of its transaction. The caller has the session's turn.
+// release detaches a session from its transaction. The caller holds the session's lock.
 func (c *client) release(s *session) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -209,14 +215,14 @@ func (c *client) release(s *session) {
 func (s *Service) EndTransaction(ctx context.Context, req flightsql.ActionEndTransactionRequest) error {
 	c, txn, text := clientOf(ctx), string(req.GetTransactionId()), "ROLLBACK"
 	if txn == "" {
-		return status.Error(codes.InvalidArgument, "the transaction is missing")
+		return status.Error(codes.InvalidArgument, "missing transaction id")
 	}
 	if req.GetAction() == flightsql.EndTransactionCommit {
 		text = "COMMIT"
 	}
 	return c.inSession(ctx, txn, func(s *session) error {
-		_, err := s.do(ctx, txn, func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
-			defer c.release(s) // it is over also if COMMIT has failed
+		_, err := s.exec(ctx, txn, func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
+			defer c.release(s) // the transaction has ended even if COMMIT fails
 			done, err := conn.ExecContext(ctx, text)
 			_, on := conn.ExecContext(ctx, "SET autocommit = 1")
 			return done, errors.Join(err, on)

@@ -20,8 +20,8 @@ const (
 	repeatableRead  = 3
 )
 
-// info is what GetSqlInfo answers.
-func (s *Service) info() map[flightsql.SqlInfo]any {
+// sqlInfo returns the values that GetSqlInfo reports.
+func (s *Service) sqlInfo() map[flightsql.SqlInfo]any {
 	return map[flightsql.SqlInfo]any{
 		flightsql.SqlInfoFlightSqlServerName:                   "Scree",
 		flightsql.SqlInfoFlightSqlServerVersion:                s.gateway.Version(),
@@ -54,13 +54,13 @@ func (s *Service) info() map[flightsql.SqlInfo]any {
 
 func (s *Service) registerInfo() error {
 	var errs []error
-	for id, value := range s.info() {
+	for id, value := range s.sqlInfo() {
 		errs = append(errs, s.RegisterSqlInfo(id, value))
 	}
 	return errors.Join(errs...)
 }
 
-// knownInfo is a request without what there is no answer to, which would fail all of it.
+// knownInfo is a GetSqlInfo request restricted to known ids. One unknown id would fail the whole request.
 type knownInfo struct{ ids []uint32 }
 
 // GetInfo implements flightsql.GetSqlInfo.
@@ -68,29 +68,29 @@ func (k knownInfo) GetInfo() []uint32 { return k.ids }
 
 // DoGetSqlInfo implements flightsql.Server.
 func (s *Service) DoGetSqlInfo(ctx context.Context, q flightsql.GetSqlInfo) (*arrow.Schema, <-chan flight.StreamChunk, error) {
-	known, info := knownInfo{}, s.info()
+	known, info := knownInfo{}, s.sqlInfo()
 	for _, id := range q.GetInfo() {
 		if _, ok := info[flightsql.SqlInfo(id)]; ok {
 			known.ids = append(known.ids, id)
 		}
 	}
 	if len(known.ids) == 0 && len(q.GetInfo()) > 0 {
-		return table(schema_ref.SqlInfo, func(func([]string) error) error { return nil })
+		return singleRecord(schema_ref.SqlInfo, func(func([]string) error) error { return nil })
 	}
 	return s.BaseServer.DoGetSqlInfo(ctx, known)
 }
 
-// dataType is a type as ODBC and JDBC know it.
+// dataType describes an SQL type in the terms of ODBC and JDBC.
 type dataType struct {
 	name    string
-	code    int32 // of java.sql.Types
+	code    int32 // from java.sql.Types
 	size    string
-	prefix  string // of literals
-	sub     string // of dates and times
+	prefix  string // the literal prefix and suffix
+	sub     string // the datetime subcode
 	numeric bool
 }
 
-// dataTypes are in the order of their codes.
+// dataTypes is sorted by code.
 var dataTypes = []dataType{
 	{name: "BIT", code: -7, size: "64", numeric: true},
 	{name: "TINYINT", code: -6, size: "3", numeric: true},
@@ -112,14 +112,20 @@ var dataTypes = []dataType{
 }
 
 // GetFlightInfoXdbcTypeInfo implements flightsql.Server.
-func (s *Service) GetFlightInfoXdbcTypeInfo(_ context.Context, _ flightsql.GetXdbcTypeInfo, d *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	return later(d, schema_ref.XdbcTypeInfo)
+func (s *Service) GetFlightInfoXdbcTypeInfo(
+	_ context.Context, _ flightsql.GetXdbcTypeInfo, d *flight.FlightDescriptor,
+) (*flight.FlightInfo, error) {
+	return metadataInfo(d, schema_ref.XdbcTypeInfo)
 }
 
 // DoGetXdbcTypeInfo implements flightsql.Server.
-func (s *Service) DoGetXdbcTypeInfo(_ context.Context, q flightsql.GetXdbcTypeInfo) (*arrow.Schema, <-chan flight.StreamChunk, error) {
-	return table(schema_ref.XdbcTypeInfo, func(add func([]string) error) error {
-		wanted := slices.DeleteFunc(slices.Clone(dataTypes), func(t dataType) bool { return q.GetDataType() != nil && *q.GetDataType() != t.code })
+func (s *Service) DoGetXdbcTypeInfo(
+	_ context.Context, q flightsql.GetXdbcTypeInfo,
+) (*arrow.Schema, <-chan flight.StreamChunk, error) {
+	return singleRecord(schema_ref.XdbcTypeInfo, func(add func([]string) error) error {
+		wanted := slices.DeleteFunc(slices.Clone(dataTypes), func(t dataType) bool {
+			return q.GetDataType() != nil && *q.GetDataType() != t.code
+		})
 		for _, t := range wanted {
 			if err := add(t.row()); err != nil {
 				return err
@@ -129,7 +135,7 @@ func (s *Service) DoGetXdbcTypeInfo(_ context.Context, q flightsql.GetXdbcTypeIn
 	})
 }
 
-// row is the type in the form of schema_ref.XdbcTypeInfo.
+// row returns the type as a row of schema_ref.XdbcTypeInfo.
 func (t dataType) row() []string {
 	const null, nullable, searchable = array.NullValueStr, "1", "3"
 	or := func(text string) string {
@@ -143,6 +149,7 @@ func (t dataType) row() []string {
 		radix, unsigned = "10", "false"
 	}
 	return []string{
-		t.name, code, t.size, or(t.prefix), or(t.prefix), null, nullable, "false", searchable, unsigned, "false", null, t.name, null, null, code, or(t.sub), radix, null,
+		t.name, code, t.size, or(t.prefix), or(t.prefix), null, nullable, "false", searchable,
+		unsigned, "false", null, t.name, null, null, code, or(t.sub), radix, null,
 	}
 }

@@ -1,16 +1,17 @@
-// Package flightsql serves Arrow Flight SQL, for the ADBC, JDBC and ODBC drivers of Arrow. docs/flight-sql.md shows them how.
+// Package flightsql serves Arrow Flight SQL for Arrow's ADBC, JDBC and ODBC drivers. docs/flight-sql.md shows how to connect.
 //
-// Every statement runs in a session of the gateway, as those of MySQL clients do: the package speaks MySQL with it over a connection within the
-// process, but gets result sets as columns (wire.Relay). So accounts, privileges, variables, transactions, limits and logs are the same.
+// Every statement runs in a gateway session, like those of MySQL clients. The package speaks the MySQL protocol to the gateway over
+// an in-process connection, but receives result sets as column batches (wire.Relay). Accounts, privileges, variables, transactions,
+// limits and logs are therefore the same for both protocols.
 //
 //	service.go    the gRPC server
-//	transport.go  TLS and plain text on one port
-//	login.go      who calls: a password or a token
-//	client.go     a user on a connection, with sessions and transactions
+//	transport.go  TLS and plaintext on one port
+//	login.go      authentication by password or token
+//	client.go     one user on one connection, with its sessions and transactions
 //	session.go    one connection to the gateway, which runs one statement at a time
-//	result.go     rows on their way from a session to the client
-//	statement.go  queries and changes
-//	prepared.go   prepared statements; parameter.go reads the values for them
-//	catalog.go    what there is: databases, tables, keys
-//	describe.go   what this server is and which types it has
+//	result.go     streaming of rows from a session to the client
+//	statement.go  queries and updates
+//	prepared.go   prepared statements; parameter.go converts their parameters
+//	catalog.go    metadata: databases, tables, keys
+//	describe.go   server information and data types
 package flightsql

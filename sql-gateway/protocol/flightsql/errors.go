@@ -10,10 +10,12 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// codesOf are the statuses of MySQL's errors that clients act on. Others follow from the class of their SQLSTATE.
-var codesOf = map[uint16]codes.Code{
-	1045: codes.Unauthenticated, 1698: codes.Unauthenticated, 1862: codes.Unauthenticated, 3118: codes.Unauthenticated, 3159: codes.Unauthenticated,
-	1044: codes.PermissionDenied, 1142: codes.PermissionDenied, 1143: codes.PermissionDenied, 1227: codes.PermissionDenied, 1370: codes.PermissionDenied,
+// statusCodes maps the MySQL errors that clients act on to gRPC codes. Other errors are mapped by their SQLSTATE class.
+var statusCodes = map[uint16]codes.Code{
+	1045: codes.Unauthenticated, 1698: codes.Unauthenticated, 1862: codes.Unauthenticated,
+	3118: codes.Unauthenticated, 3159: codes.Unauthenticated,
+	1044: codes.PermissionDenied, 1142: codes.PermissionDenied, 1143: codes.PermissionDenied,
+	1227: codes.PermissionDenied, 1370: codes.PermissionDenied,
 	1049: codes.NotFound, 1051: codes.NotFound, 1146: codes.NotFound, 1305: codes.NotFound,
 	1007: codes.AlreadyExists, 1050: codes.AlreadyExists, 1062: codes.AlreadyExists,
 	1053: codes.Unavailable, 1317: codes.Canceled, 3024: codes.DeadlineExceeded, 1205: codes.DeadlineExceeded,
@@ -22,7 +24,7 @@ var codesOf = map[uint16]codes.Code{
 	1235: codes.Unimplemented, 1295: codes.Unimplemented,
 }
 
-// statusOf is the status of an error, with MySQL's code and SQLSTATE in its text.
+// statusOf converts err to a gRPC status. The message of a MySQL error includes its code and SQLSTATE.
 func statusOf(err error) error {
 	if err == nil {
 		return nil
@@ -33,18 +35,18 @@ func statusOf(err error) error {
 	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		return status.FromContextError(err).Err()
 	}
-	refused := new(mysql.MySQLError)
-	if !errors.As(err, &refused) {
+	mysqlErr := new(mysql.MySQLError)
+	if !errors.As(err, &mysqlErr) {
 		return status.Error(codes.Internal, err.Error())
 	}
-	code, known := codesOf[refused.Number]
+	code, known := statusCodes[mysqlErr.Number]
 	if !known {
-		code = codeOfClass(string(refused.SQLState[:2]))
+		code = codeOfClass(string(mysqlErr.SQLState[:2]))
 	}
-	return status.Error(code, strings.TrimPrefix(refused.Error(), "Error "))
+	return status.Error(code, strings.TrimPrefix(mysqlErr.Error(), "Error "))
 }
 
-// codeOfClass is for the class of an SQLSTATE.
+// codeOfClass maps an SQLSTATE class to a gRPC code.
 func codeOfClass(class string) codes.Code {
 	switch class {
 	case "22", "42", "21", "23": // data, syntax, cardinality, constraints

@@ -36,7 +36,7 @@ import (
 
 const password = "s3cret"
 
-// addr is the service that the tests share, on a cluster of one store, and gateway is behind it.
+// addr is the address of the service that the tests share. gateway serves it, on a cluster of one store.
 var (
 	addr    string
 	gateway scree.Gateway
@@ -75,7 +75,8 @@ func withService(run func() int) (code int, err error) {
 	}
 	defer func() { err = errors.Join(err, etcd.Close()) }()
 	server, err := session.NewServer(session.Config{
-		Addr: "127.0.0.1:0", Client: kv, Version: "test", Etcd: etcd, Cluster: cluster.PD(), Placement: cluster.PD(), RootPassword: password, Spill: cluster.Spill(),
+		Addr: "127.0.0.1:0", Client: kv, Version: "test", Etcd: etcd, Cluster: cluster.PD(), Placement: cluster.PD(),
+		RootPassword: password, Spill: cluster.Spill(),
 	})
 	if err != nil {
 		return 1, err
@@ -92,7 +93,7 @@ func withService(run func() int) (code int, err error) {
 	return run(), nil
 }
 
-// client is one of Arrow's own, logged in as root by a token.
+// client is Arrow's Flight SQL client, logged in as root with a token.
 type client struct {
 	*testing.T
 	*flightsql.Client
@@ -110,7 +111,8 @@ func dial(t *testing.T) *flightsql.Client {
 func connect(t *testing.T) *client {
 	t.Helper()
 	c := dial(t)
-	ctx, err := c.Client.AuthenticateBasicToken(metadata.AppendToOutgoingContext(context.Background(), "database", "test"), "root", password)
+	ctx, err := c.Client.AuthenticateBasicToken(
+		metadata.AppendToOutgoingContext(context.Background(), "database", "test"), "root", password)
 	require.NoError(t, err)
 	return &client{t, c, ctx}
 }
@@ -122,7 +124,7 @@ func (c *client) exec(text string) int64 {
 	return n
 }
 
-// rows reads a result and prints its rows.
+// rows reads a result and formats its rows.
 func (c *client) rows(info *flight.FlightInfo, err error) []string {
 	c.Helper()
 	require.NoError(c, err)
@@ -153,20 +155,24 @@ func (c *client) query(text string) []string {
 	return c.rows(c.Execute(c.ctx, text))
 }
 
-// Statements return rows in Arrow's types, or the number of rows that they changed.
+// A statement returns rows with Arrow types, or the number of rows that it changed.
 func TestStatements(t *testing.T) {
 	c := connect(t)
-	c.exec("CREATE TABLE kinds (id INT PRIMARY KEY, price DECIMAL(8,2), day DATE, at DATETIME(3), name VARCHAR(20), doc JSON, raw_ BLOB)")
-	require.EqualValues(t, 2, c.exec(`INSERT INTO kinds VALUES (1, 9.50, '2024-02-29', '2024-02-29 12:00:00.5', 'Ärger', '{"a": 1}', x'00'), (2, NULL, NULL, NULL, NULL, NULL, NULL)`))
+	c.exec("CREATE TABLE kinds (id INT PRIMARY KEY, price DECIMAL(8,2), day DATE, at DATETIME(3), " +
+		"name VARCHAR(20), doc JSON, raw_ BLOB)")
+	require.EqualValues(t, 2, c.exec(`INSERT INTO kinds VALUES `+
+		`(1, 9.50, '2024-02-29', '2024-02-29 12:00:00.5', 'Ärger', '{"a": 1}', x'00'), (2, NULL, NULL, NULL, NULL, NULL, NULL)`))
 	info, err := c.Execute(c.ctx, "SELECT * FROM kinds ORDER BY id")
 	require.NoError(t, err)
 	schema, err := flight.DeserializeSchema(info.Schema, memory.DefaultAllocator)
 	require.NoError(t, err)
 	require.Equal(t, "decimal(8, 2)", schema.Field(1).Type.String())
 	require.Equal(t, "price", schema.Field(1).Name)
-	require.Equal(t, []string{`1|9.5|2024-02-29|2024-02-29 12:00:00.5Z|Ärger|{"a": 1}|AA==`, "2|(null)|(null)|(null)|(null)|(null)|(null)"}, c.rows(info, nil))
+	require.Equal(t, []string{
+		`1|9.5|2024-02-29|2024-02-29 12:00:00.5Z|Ärger|{"a": 1}|AA==`, "2|(null)|(null)|(null)|(null)|(null)|(null)",
+	}, c.rows(info, nil))
 
-	info, err = c.Execute(c.ctx, "UPDATE kinds SET name = 'x'") // drivers without a difference between queries and changes
+	info, err = c.Execute(c.ctx, "UPDATE kinds SET name = 'x'") // some drivers send updates as queries
 	require.NoError(t, err)
 	require.EqualValues(t, 2, info.TotalRecords)
 	require.Empty(t, info.Endpoint)
@@ -179,7 +185,7 @@ func TestStatements(t *testing.T) {
 	require.Equal(t, "utf8", schema.Field(0).Type.String())
 }
 
-// Errors have a status that says what to do, and MySQL's code.
+// Errors carry a matching gRPC status and the MySQL error code.
 func TestErrors(t *testing.T) {
 	c := connect(t)
 	for text, want := range map[string]codes.Code{
@@ -207,13 +213,13 @@ func TestLogin(t *testing.T) {
 	_, err = c.Execute(metadata.AppendToOutgoingContext(context.Background(), "authorization", "Bearer unknown"), "SELECT 1")
 	require.Equal(t, codes.Unauthenticated, status.Code(err))
 
-	// A token is good for other connections, too.
+	// A token is also valid on other connections.
 	token := connect(t).ctx
 	other := &client{t, dial(t), token}
 	require.Equal(t, []string{"root"}, other.query("SELECT SUBSTRING_INDEX(USER(), '@', 1)"))
 }
 
-// A client's statements share a session: variables, temporary tables and the database stay.
+// A client's statements share a session: variables, temporary tables and the default database persist.
 func TestSession(t *testing.T) {
 	c := connect(t)
 	c.exec("SET @x = 5")
@@ -233,18 +239,19 @@ func TestSession(t *testing.T) {
 	require.Equal(t, []string{"(null)"}, c.query("SELECT @x"))
 }
 
-// number makes a table of the digits, of which joins give results of any size.
-func number(c *client) {
+// createDigits creates a table of the ten digits. Self-joins of it produce results of any size.
+func createDigits(c *client) {
 	c.exec("CREATE TABLE IF NOT EXISTS digits (d INT PRIMARY KEY)")
 	c.exec("REPLACE INTO digits VALUES (0), (1), (2), (3), (4), (5), (6), (7), (8), (9)")
 }
 
-const manyRows = "SELECT a.d + 10 * b.d + 100 * c.d + 1000 * d.d + 10000 * e.d AS n, REPEAT('x', 100) AS x FROM digits a, digits b, digits c, digits d, digits e ORDER BY n"
+const manyRows = "SELECT a.d + 10 * b.d + 100 * c.d + 1000 * d.d + 10000 * e.d AS n, REPEAT('x', 100) AS x " +
+	"FROM digits a, digits b, digits c, digits d, digits e ORDER BY n"
 
-// Results are read side by side: one that is not taken holds up no other statement, and loses no row.
-func TestResultsSideBySide(t *testing.T) {
+// Several results can be open at once. An unread result does not block other statements and loses no rows.
+func TestUnreadResultsDoNotBlock(t *testing.T) {
 	c := connect(t)
-	number(c)
+	createDigits(c)
 	var infos []*flight.FlightInfo
 	for range 3 {
 		info, err := c.Execute(c.ctx, manyRows)
@@ -263,10 +270,10 @@ func TestResultsSideBySide(t *testing.T) {
 	require.Equal(t, codes.NotFound, status.Code(err), "a result is read once")
 }
 
-// A client that stops reading ends its statement alone.
-func TestStopReading(t *testing.T) {
+// A client that stops reading cancels only the statement; its session survives.
+func TestCancelledReadKeepsSession(t *testing.T) {
 	c := connect(t)
-	number(c)
+	createDigits(c)
 	c.exec("SET @kept = 1")
 	info, err := c.Execute(c.ctx, manyRows)
 	require.NoError(t, err)
@@ -314,10 +321,10 @@ func TestTransactions(t *testing.T) {
 	require.NoError(t, tx.Rollback(c.ctx))
 	require.Equal(t, []string{"0"}, c.query("SELECT COUNT(*) FROM other"))
 	c.exec("INSERT INTO other VALUES (2)")
-	require.Equal(t, []string{"1"}, connect(t).query("SELECT COUNT(*) FROM other"), "later statements commit by themselves")
+	require.Equal(t, []string{"1"}, connect(t).query("SELECT COUNT(*) FROM other"), "autocommit is on again after the transaction")
 }
 
-// Clients choose between TLS and plain text on one port. An account that asks for TLS gets it from the client's own connection.
+// Clients choose between TLS and plaintext on one port. REQUIRE SSL is checked against the client's own connection.
 func TestTLS(t *testing.T) {
 	ca, _, err := certificate.OpenAuthority(t.TempDir(), time.Hour, time.Now())
 	require.NoError(t, err)
@@ -326,7 +333,8 @@ func TestTLS(t *testing.T) {
 	require.NoError(t, err)
 	pair, err := tls.LoadX509KeyPair(cert, key)
 	require.NoError(t, err)
-	service, err := scree.Start("127.0.0.1:0", withTLS{gateway, &tls.Config{Certificates: []tls.Certificate{pair}}}, slog.New(slog.DiscardHandler))
+	service, err := scree.Start("127.0.0.1:0", withTLS{gateway, &tls.Config{Certificates: []tls.Certificate{pair}}},
+		slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	defer func() { require.NoError(t, service.Close()) }()
 	admin := connect(t)
@@ -350,7 +358,7 @@ type withTLS struct {
 
 func (w withTLS) TLS() *tls.Config { return w.config }
 
-// record makes one of JSON rows.
+// record builds a record from JSON rows.
 func record(t *testing.T, schema *arrow.Schema, rows string) arrow.Record {
 	t.Helper()
 	r, _, err := array.RecordFromJSON(memory.DefaultAllocator, schema, strings.NewReader(rows))
@@ -358,10 +366,11 @@ func record(t *testing.T, schema *arrow.Schema, rows string) arrow.Record {
 	return r
 }
 
-// Prepared statements take values of Arrow's types, for changes also many rows of them, and tell drivers which types suit.
+// Prepared statements report their parameter types and accept Arrow values. Updates accept several rows of parameters.
 func TestPrepared(t *testing.T) {
 	c := connect(t)
-	c.exec("CREATE TABLE item (id BIGINT UNSIGNED PRIMARY KEY, price DECIMAL(8,2), name VARCHAR(20), at DATETIME(6), length TIME(6), ok BOOL)")
+	c.exec("CREATE TABLE item (id BIGINT UNSIGNED PRIMARY KEY, price DECIMAL(8,2), name VARCHAR(20), " +
+		"at DATETIME(6), length TIME(6), ok BOOL)")
 	st, err := c.Prepare(c.ctx, "INSERT INTO item VALUES (?, ?, ?, ?, ?, ?)")
 	require.NoError(t, err)
 	var types []string
@@ -381,9 +390,11 @@ func TestPrepared(t *testing.T) {
 	n, err := st.ExecuteUpdate(c.ctx)
 	require.NoError(t, err)
 	require.EqualValues(t, 2, n)
-	require.Equal(t, []string{"1|1.25|a|2024-02-29 13:00:00.000001|25:01:01.001000|1", "2|(null)|b|1970-01-01 00:59:59.000000|-00:00:01.000000|0"},
+	require.Equal(t,
+		[]string{"1|1.25|a|2024-02-29 13:00:00.000001|25:01:01.001000|1", "2|(null)|b|1970-01-01 00:59:59.000000|-00:00:01.000000|0"},
 		c.query("SELECT id, price, name, CAST(at AS CHAR), CAST(length AS CHAR), ok FROM item"))
-	st.SetParameters(record(t, schema, `[{"0": 3, "1": null, "2": "c", "3": "2024-02-29", "4": 0, "5": true}, {"0": 1, "1": null, "2": "d", "3": "2024-02-29", "4": 0, "5": true}]`))
+	st.SetParameters(record(t, schema, `[{"0": 3, "1": null, "2": "c", "3": "2024-02-29", "4": 0, "5": true}, `+
+		`{"0": 1, "1": null, "2": "d", "3": "2024-02-29", "4": 0, "5": true}]`))
 	_, err = st.ExecuteUpdate(c.ctx)
 	require.Equal(t, codes.AlreadyExists, status.Code(err))
 	require.Equal(t, []string{"2"}, c.query("SELECT COUNT(*) FROM item"), "all rows or none")
@@ -393,7 +404,9 @@ func TestPrepared(t *testing.T) {
 	require.Equal(t, "utf8", query.DatasetSchema().Field(0).Type.String())
 	_, err = query.Execute(c.ctx)
 	require.Equal(t, codes.InvalidArgument, status.Code(err), "values are missing")
-	numbers := arrow.NewSchema([]arrow.Field{{Name: "0", Type: arrow.PrimitiveTypes.Int8}, {Name: "1", Type: arrow.PrimitiveTypes.Int64}}, nil)
+	numbers := arrow.NewSchema([]arrow.Field{
+		{Name: "0", Type: arrow.PrimitiveTypes.Int8}, {Name: "1", Type: arrow.PrimitiveTypes.Int64},
+	}, nil)
 	for id, name := range map[int]string{1: "a", 2: "b"} {
 		query.SetParameters(record(t, numbers, fmt.Sprintf(`[{"0": 41, "1": %d}]`, id)))
 		require.Equal(t, []string{name + "|42"}, c.rows(query.Execute(c.ctx)))
@@ -407,7 +420,8 @@ func TestCatalog(t *testing.T) {
 	c := connect(t)
 	c.exec("CREATE DATABASE shop")
 	c.exec("CREATE TABLE shop.buyer (region INT, id INT, name VARCHAR(9), PRIMARY KEY (region, id))")
-	c.exec("CREATE TABLE shop.deal (id INT PRIMARY KEY, r INT, b INT, CONSTRAINT of_buyer FOREIGN KEY (r, b) REFERENCES shop.buyer (region, id) ON DELETE CASCADE)")
+	c.exec("CREATE TABLE shop.deal (id INT PRIMARY KEY, r INT, b INT, " +
+		"CONSTRAINT of_buyer FOREIGN KEY (r, b) REFERENCES shop.buyer (region, id) ON DELETE CASCADE)")
 	c.exec("CREATE VIEW shop.names AS SELECT name FROM shop.buyer")
 	shop := "shop"
 	require.Equal(t, []string{"def"}, c.rows(c.GetCatalogs(c.ctx)))
@@ -417,7 +431,10 @@ func TestCatalog(t *testing.T) {
 	require.Contains(t, c.rows(c.GetTableTypes(c.ctx)), "VIEW")
 	require.Equal(t, []string{"def|shop|buyer|region|1|PRIMARY", "def|shop|buyer|id|2|PRIMARY"},
 		c.rows(c.GetPrimaryKeys(c.ctx, flightsql.TableRef{DBSchema: &shop, Table: "buyer"})))
-	keys := []string{"def|shop|buyer|region|def|shop|deal|r|1|of_buyer|PRIMARY|3|0", "def|shop|buyer|id|def|shop|deal|b|2|of_buyer|PRIMARY|3|0"}
+	keys := []string{
+		"def|shop|buyer|region|def|shop|deal|r|1|of_buyer|PRIMARY|3|0",
+		"def|shop|buyer|id|def|shop|deal|b|2|of_buyer|PRIMARY|3|0",
+	}
 	buyer, deal := flightsql.TableRef{DBSchema: &shop, Table: "buyer"}, flightsql.TableRef{DBSchema: &shop, Table: "deal"}
 	require.Equal(t, keys, c.rows(c.GetExportedKeys(c.ctx, buyer)))
 	require.Equal(t, keys, c.rows(c.GetImportedKeys(c.ctx, deal)))
@@ -425,7 +442,8 @@ func TestCatalog(t *testing.T) {
 	require.Empty(t, c.rows(c.GetExportedKeys(c.ctx, deal)))
 	require.Len(t, c.rows(c.GetXdbcTypeInfo(c.ctx, nil)), 17)
 
-	info, err := c.GetTables(c.ctx, &flightsql.GetTablesOpts{DbSchemaFilterPattern: &shop, TableTypes: []string{"VIEW"}, IncludeSchema: true})
+	info, err := c.GetTables(c.ctx,
+		&flightsql.GetTablesOpts{DbSchemaFilterPattern: &shop, TableTypes: []string{"VIEW"}, IncludeSchema: true})
 	require.NoError(t, err)
 	r, err := c.DoGet(c.ctx, info.Endpoint[0].Ticket)
 	require.NoError(t, err)
@@ -437,7 +455,7 @@ func TestCatalog(t *testing.T) {
 	require.Contains(t, c.rows(c.GetSqlInfo(c.ctx, []flightsql.SqlInfo{flightsql.SqlInfoFlightSqlServerName, 9999}))[0], "Scree")
 }
 
-// Arrow's driver for database/sql sends user and password with each call.
+// Arrow's database/sql driver sends the user and password with each call.
 func TestDatabaseSQL(t *testing.T) {
 	db, err := sql.Open("flightsql", fmt.Sprintf("flightsql://root:%s@%s?database=test", password, addr))
 	require.NoError(t, err)

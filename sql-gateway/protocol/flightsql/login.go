@@ -20,7 +20,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// login is what a session is opened with.
+// login holds the credentials and connection properties with which a session is opened.
 type login struct {
 	user, password string
 	database       string
@@ -32,17 +32,18 @@ const (
 	authorization = "authorization"
 	basic         = "basic "
 	bearer        = "bearer "
-	// databaseHeader names the database that a client begins in.
+	// databaseHeader is the header that sets a client's initial database.
 	databaseHeader = "database"
 )
 
 var errNoLogin = status.Error(codes.Unauthenticated, "user name and password are missing: use those of a MySQL user, such as root")
 
-// tokenLife is how long a token is good for after it was last used.
-const tokenLife = 24 * time.Hour
+// tokenTTL is how long a token stays valid after its last use.
+const tokenTTL = 24 * time.Hour
 
-// logins are the users behind tokens.
-type logins struct {
+// tokenStore maps bearer tokens to the credentials that they were issued for. The Service owns it, and all connections share it. mu
+// guards tokens and its entries.
+type tokenStore struct {
 	mu     sync.Mutex
 	tokens map[string]*tokenUser
 }
@@ -52,13 +53,13 @@ type tokenUser struct {
 	used           time.Time
 }
 
-// add makes a token, and forgets those that were not used for long.
-func (l *logins) add(user, password string) string {
+// add issues a token and removes the expired ones.
+func (l *tokenStore) add(user, password string) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
 	for token, u := range l.tokens {
-		if now.Sub(u.used) > tokenLife {
+		if now.Sub(u.used) > tokenTTL {
 			delete(l.tokens, token)
 		}
 	}
@@ -70,22 +71,22 @@ func (l *logins) add(user, password string) string {
 	return token
 }
 
-func (l *logins) find(token string) (user, password string, ok bool) {
+func (l *tokenStore) find(token string) (user, password string, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	u := l.tokens[token]
-	if u == nil || time.Since(u.used) > tokenLife {
+	if u == nil || time.Since(u.used) > tokenTTL {
 		return "", "", false
 	}
 	u.used = time.Now()
 	return u.user, u.password, true
 }
 
-// credentialsOf reads the header of a call.
-func (l *logins) credentialsOf(header string) (user, password string, err error) {
+// credentialsOf returns the user and password for an authorization header.
+func (l *tokenStore) credentialsOf(header string) (user, password string, err error) {
 	switch lower := strings.ToLower(header); {
 	case strings.HasPrefix(lower, basic):
-		text, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(header[len(basic):], "=")) // not all clients pad
+		text, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(header[len(basic):], "=")) // some clients omit the padding
 		user, password, ok := strings.Cut(string(text), ":")
 		if err != nil || !ok {
 			return "", "", status.Error(codes.Unauthenticated, "malformed basic authorization")
@@ -101,40 +102,41 @@ func (l *logins) credentialsOf(header string) (user, password string, err error)
 	return "", "", errNoLogin
 }
 
-// connection is one of gRPC, with the clients that use it: one for each user.
+// connection is the state of one gRPC connection. It has one client for each user. The calls on the connection share it, and mu
+// guards clients.
 type connection struct {
-	ctx     context.Context // ends with the connection
+	ctx     context.Context // cancelled when the connection ends
 	end     context.CancelFunc
 	mu      sync.Mutex
-	clients map[string]*client // by their header
+	clients map[string]*client // by authorization header
 }
 
 type connectionKey struct{}
 
-// connections notices where connections begin and end.
-type connections struct{}
+// connTracker is a stats.Handler that creates a connection when a gRPC connection begins, and closes it when that ends.
+type connTracker struct{}
 
-var _ stats.Handler = connections{}
+var _ stats.Handler = connTracker{}
 
 // TagConn implements stats.Handler.
-func (connections) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context {
+func (connTracker) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context {
 	c := &connection{clients: make(map[string]*client)}
 	c.ctx, c.end = context.WithCancel(context.Background())
 	return context.WithValue(ctx, connectionKey{}, c)
 }
 
 // HandleConn implements stats.Handler.
-func (connections) HandleConn(ctx context.Context, s stats.ConnStats) {
+func (connTracker) HandleConn(ctx context.Context, s stats.ConnStats) {
 	if _, ended := s.(*stats.ConnEnd); ended {
 		ctx.Value(connectionKey{}).(*connection).close()
 	}
 }
 
 // TagRPC implements stats.Handler.
-func (connections) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context { return ctx }
+func (connTracker) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context { return ctx }
 
 // HandleRPC implements stats.Handler.
-func (connections) HandleRPC(context.Context, stats.RPCStats) {}
+func (connTracker) HandleRPC(context.Context, stats.RPCStats) {}
 
 func (c *connection) close() {
 	c.end()
@@ -142,11 +144,11 @@ func (c *connection) close() {
 	defer c.mu.Unlock()
 	for header, cl := range c.clients {
 		delete(c.clients, header)
-		go cl.close() // its statements may take a moment to end
+		go cl.close() // its statements may be slow to cancel
 	}
 }
 
-// client finds who calls, or logs in.
+// client returns the client of a call, and logs it in on its first call.
 func (s *Service) client(ctx context.Context) (*client, error) {
 	md, _ := metadata.FromIncomingContext(ctx)
 	header := strings.Join(md.Get(authorization), "")
@@ -187,10 +189,10 @@ func (s *Service) login(ctx context.Context, header string) (*login, error) {
 
 type clientKey struct{}
 
-// clientOf is who calls. The interceptors have seen to it.
+// clientOf returns the client of a call, which the interceptors have stored in ctx.
 func clientOf(ctx context.Context) *client { return ctx.Value(clientKey{}).(*client) }
 
-func (s *Service) unary(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
+func (s *Service) interceptUnary(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 	c, err := s.client(ctx)
 	if err != nil {
 		return nil, statusOf(err)
@@ -199,7 +201,7 @@ func (s *Service) unary(ctx context.Context, req any, _ *grpc.UnaryServerInfo, h
 	return resp, statusOf(err)
 }
 
-func (s *Service) stream(srv any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
+func (s *Service) interceptStream(srv any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
 	c, err := s.client(stream.Context())
 	if err != nil {
 		return statusOf(err)
@@ -207,7 +209,7 @@ func (s *Service) stream(srv any, stream grpc.ServerStream, _ *grpc.StreamServer
 	return statusOf(handler(srv, &clientStream{stream, context.WithValue(stream.Context(), clientKey{}, c)}))
 }
 
-// clientStream is a stream whose context has the client.
+// clientStream is a stream whose context carries the client.
 type clientStream struct {
 	grpc.ServerStream
 	ctx context.Context
@@ -216,7 +218,7 @@ type clientStream struct {
 // Context implements grpc.ServerStream.
 func (s *clientStream) Context() context.Context { return s.ctx }
 
-// handshake answers a client that has logged in with a token.
+// handshake issues a bearer token to an authenticated client.
 func (s *Service) handshake(stream flight.FlightService_HandshakeServer) error {
 	c := clientOf(stream.Context())
 	header := "Bearer " + s.logins.add(c.login.user, c.login.password)

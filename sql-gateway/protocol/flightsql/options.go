@@ -8,24 +8,26 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// Options of a session that drivers set by name.
+// Names of the session options that drivers set.
 const (
 	catalogOption = "catalog"
 	schemaOption  = "schema"
 )
 
-// SetSessionOptions implements flightsql.Server: the schema is the database that names without one are looked up in.
-func (s *Service) SetSessionOptions(ctx context.Context, req *flight.SetSessionOptionsRequest) (*flight.SetSessionOptionsResult, error) {
+// SetSessionOptions implements flightsql.Server. The schema option sets the default database.
+func (s *Service) SetSessionOptions(
+	ctx context.Context, req *flight.SetSessionOptionsRequest,
+) (*flight.SetSessionOptionsResult, error) {
 	c, failed := clientOf(ctx), make(map[string]*flight.SetSessionOptionsResultError)
 	for name, value := range req.GetSessionOptions() {
 		text := value.GetStringValue()
 		switch {
 		case name == catalogOption && text == catalogName:
 		case name == schemaOption && text != "":
-			if _, err := c.do(ctx, "", statement("USE "+sqlquote.Identifier(text))); err != nil {
+			if _, err := c.exec(ctx, "", statement("USE "+sqlquote.Identifier(text))); err != nil {
 				return nil, err
 			}
-			c.use(text)
+			c.setDatabase(text)
 		case name == catalogOption || name == schemaOption:
 			failed[name] = &flight.SetSessionOptionsResultError{Value: flight.SetSessionOptionsResultErrorInvalidValue}
 		default:
@@ -35,8 +37,8 @@ func (s *Service) SetSessionOptions(ctx context.Context, req *flight.SetSessionO
 	return &flight.SetSessionOptionsResult{Errors: failed}, nil
 }
 
-// use has later sessions begin in a database.
-func (c *client) use(database string) {
+// setDatabase sets the default database of the sessions that the client opens later.
+func (c *client) setDatabase(database string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	l := *c.login
@@ -45,9 +47,11 @@ func (c *client) use(database string) {
 }
 
 // GetSessionOptions implements flightsql.Server.
-func (s *Service) GetSessionOptions(ctx context.Context, _ *flight.GetSessionOptionsRequest) (*flight.GetSessionOptionsResult, error) {
+func (s *Service) GetSessionOptions(
+	ctx context.Context, _ *flight.GetSessionOptionsRequest,
+) (*flight.GetSessionOptionsResult, error) {
 	options := map[string]any{catalogOption: catalogName}
-	err := clientOf(ctx).rowsOf(ctx, func(row []string) error { options[schemaOption] = row[0]; return nil }, "SELECT DATABASE()")
+	err := clientOf(ctx).queryRows(ctx, func(row []string) error { options[schemaOption] = row[0]; return nil }, "SELECT DATABASE()")
 	if err != nil {
 		return nil, err
 	}

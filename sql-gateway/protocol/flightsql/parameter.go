@@ -16,8 +16,9 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// parameters has a field for each parameter. Its type is that of the column which the parameter is compared with or becomes, and text where there
-// is none: drivers convert values to it. Values of other types are taken, too.
+// parameters returns a schema with one field for each parameter. A field has the type of the column that the parameter is compared
+// with or assigned to, and is a string if there is none. Drivers convert their values to these types, but other types are accepted
+// too.
 func (d description) parameters() *arrow.Schema {
 	fields := make([]arrow.Field, d.params)
 	for i, ft := range d.paramTypes {
@@ -26,7 +27,7 @@ func (d description) parameters() *arrow.Schema {
 			continue
 		}
 		switch t := arrowtype.Of(ft); t.ID() {
-		case arrow.UINT64: // Java and Go's drivers convert integers only to signed ones
+		case arrow.UINT64: // the Java and Go drivers convert integers only to signed types
 			if ft.Tp != column.TypeBit {
 				fields[i].Type = arrow.PrimitiveTypes.Int64
 			}
@@ -62,7 +63,7 @@ func eachRow(r flight.MessageReader, do func([]any) error) error {
 	}
 }
 
-// Layouts of MySQL.
+// Time layouts of MySQL literals.
 const (
 	dateLayout     = "2006-01-02"
 	clockLayout    = "15:04:05.999999"
@@ -70,7 +71,7 @@ const (
 	instantLayout  = datetimeLayout + "-07:00"
 )
 
-// valueOf is a value as MySQL's protocol takes it.
+// valueOf converts an Arrow value to an argument for the MySQL driver.
 func valueOf(a arrow.Array, row int) (any, error) {
 	if a.IsNull(row) {
 		return nil, nil
@@ -95,11 +96,11 @@ func valueOf(a arrow.Array, row int) (any, error) {
 	case *array.Timestamp:
 		t, layout := a.DataType().(*arrow.TimestampType), datetimeLayout
 		if t.TimeZone != "" {
-			layout = instantLayout // the session brings it to its own zone
+			layout = instantLayout // the session converts it to its own time zone
 		}
 		return a.Value(row).ToTime(t.Unit).Format(layout), nil
 	case *array.Duration:
-		return clock(time.Duration(a.Value(row)) * a.DataType().(*arrow.DurationType).Unit.Multiplier()), nil
+		return formatDuration(time.Duration(a.Value(row)) * a.DataType().(*arrow.DurationType).Unit.Multiplier()), nil
 	case *array.Dictionary:
 		return valueOf(a.Dictionary(), a.GetValueIndex(row))
 	case array.Union:
@@ -115,7 +116,7 @@ func unionRow(a array.Union, row int) int {
 	return row
 }
 
-// plainValue is that of a number or text.
+// plainValue converts a number or a string.
 func plainValue(a arrow.Array, row int) (any, error) {
 	switch a := a.(type) {
 	case *array.Int64:
@@ -154,11 +155,12 @@ func smallInteger(a arrow.Array, row int) (any, error) {
 	return nil, status.Errorf(codes.InvalidArgument, "parameters of type %s are not supported", a.DataType())
 }
 
-// clock prints a duration as a TIME.
-func clock(d time.Duration) string {
+// formatDuration formats a duration as a TIME literal.
+func formatDuration(d time.Duration) string {
 	sign := ""
 	if d < 0 {
 		sign, d = "-", -d
 	}
-	return fmt.Sprintf("%s%02d:%02d:%02d.%06d", sign, d/time.Hour, d%time.Hour/time.Minute, d%time.Minute/time.Second, d%time.Second/time.Microsecond)
+	return fmt.Sprintf("%s%02d:%02d:%02d.%06d",
+		sign, d/time.Hour, d%time.Hour/time.Minute, d%time.Minute/time.Second, d%time.Second/time.Microsecond)
 }

@@ -15,20 +15,23 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// prepared is a prepared statement.
+// prepared is a prepared statement of a client. Concurrent calls may share it. mu guards the fields below it; the others are
+// immutable.
 type prepared struct {
 	text string
 	txn  string
 	description
 
 	mu      sync.Mutex
-	session *session // where statement is; it is prepared anew if it has to run elsewhere
+	session *session // where st is prepared; it is prepared again to run in another session
 	st      *sql.Stmt
-	args    []any // of the next query
+	args    []any // parameters of the next query
 }
 
 // CreatePreparedStatement implements flightsql.Server.
-func (s *Service) CreatePreparedStatement(ctx context.Context, req flightsql.ActionCreatePreparedStatementRequest) (res flightsql.ActionCreatePreparedStatementResult, err error) {
+func (s *Service) CreatePreparedStatement(
+	ctx context.Context, req flightsql.ActionCreatePreparedStatementRequest,
+) (res flightsql.ActionCreatePreparedStatementResult, err error) {
 	c := clientOf(ctx)
 	p := &prepared{text: req.GetQuery(), txn: string(req.GetTransactionId())}
 	err = c.inSession(ctx, p.txn, func(s *session) error {
@@ -71,7 +74,7 @@ func (c *client) statement(handle []byte) (*prepared, error) {
 	return nil, status.Error(codes.NotFound, "there is no such prepared statement on this connection")
 }
 
-// execution runs the statement with values for its parameters, where the session is: on conn.
+// execution returns a function that runs the statement with args in session s. It first prepares the statement there if necessary.
 func (p *prepared) execution(s *session, args []any) execution {
 	return func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
 		p.mu.Lock()
@@ -87,7 +90,7 @@ func (p *prepared) execution(s *session, args []any) execution {
 	}
 }
 
-// transaction is the one that the statement runs in: its own, until that is over.
+// transaction returns the transaction in which p runs: the one in which it was prepared while that is open, and none afterwards.
 func (c *client) transaction(p *prepared) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -98,7 +101,9 @@ func (c *client) transaction(p *prepared) string {
 }
 
 // GetFlightInfoPreparedStatement implements flightsql.Server.
-func (s *Service) GetFlightInfoPreparedStatement(ctx context.Context, q flightsql.PreparedStatementQuery, d *flight.FlightDescriptor) (*flight.FlightInfo, error) {
+func (s *Service) GetFlightInfoPreparedStatement(
+	ctx context.Context, q flightsql.PreparedStatementQuery, d *flight.FlightDescriptor,
+) (*flight.FlightInfo, error) {
 	c := clientOf(ctx)
 	p, err := c.statement(q.GetPreparedStatementHandle())
 	if err != nil {
@@ -108,7 +113,7 @@ func (s *Service) GetFlightInfoPreparedStatement(ctx context.Context, q flightsq
 	args := p.args
 	p.mu.Unlock()
 	if len(args) != p.params {
-		return nil, p.missing(len(args))
+		return nil, p.paramCountError(len(args))
 	}
 	var r *result
 	txn := c.transaction(p)
@@ -119,15 +124,17 @@ func (s *Service) GetFlightInfoPreparedStatement(ctx context.Context, q flightsq
 	if err != nil {
 		return nil, err
 	}
-	return c.info(r, d)
+	return c.flightInfo(r, d)
 }
 
-func (p *prepared) missing(given int) error {
-	return status.Errorf(codes.InvalidArgument, "the statement has %d parameters, and got values for %d", p.params, given)
+func (p *prepared) paramCountError(given int) error {
+	return status.Errorf(codes.InvalidArgument, "the statement has %d parameters, but %d values were given", p.params, given)
 }
 
 // GetSchemaPreparedStatement implements flightsql.Server.
-func (s *Service) GetSchemaPreparedStatement(ctx context.Context, q flightsql.PreparedStatementQuery, _ *flight.FlightDescriptor) (*flight.SchemaResult, error) {
+func (s *Service) GetSchemaPreparedStatement(
+	ctx context.Context, q flightsql.PreparedStatementQuery, _ *flight.FlightDescriptor,
+) (*flight.SchemaResult, error) {
 	p, err := clientOf(ctx).statement(q.GetPreparedStatementHandle())
 	if err != nil {
 		return nil, err
@@ -135,8 +142,10 @@ func (s *Service) GetSchemaPreparedStatement(ctx context.Context, q flightsql.Pr
 	return &flight.SchemaResult{Schema: flight.SerializeSchema(p.schema(), memory.DefaultAllocator)}, nil
 }
 
-// DoPutPreparedStatementQuery implements flightsql.Server: it takes the values for the next query.
-func (s *Service) DoPutPreparedStatementQuery(ctx context.Context, q flightsql.PreparedStatementQuery, r flight.MessageReader, _ flight.MetadataWriter) ([]byte, error) {
+// DoPutPreparedStatementQuery implements flightsql.Server. It binds the parameters of the next query.
+func (s *Service) DoPutPreparedStatementQuery(
+	ctx context.Context, q flightsql.PreparedStatementQuery, r flight.MessageReader, _ flight.MetadataWriter,
+) ([]byte, error) {
 	p, err := clientOf(ctx).statement(q.GetPreparedStatementHandle())
 	if err != nil {
 		return nil, err
@@ -160,8 +169,11 @@ func (s *Service) DoPutPreparedStatementQuery(ctx context.Context, q flightsql.P
 	return q.GetPreparedStatementHandle(), nil
 }
 
-// DoPutPreparedStatementUpdate implements flightsql.Server: it executes the statement for each row of parameters, all in one transaction.
-func (s *Service) DoPutPreparedStatementUpdate(ctx context.Context, q flightsql.PreparedStatementUpdate, r flight.MessageReader) (int64, error) {
+// DoPutPreparedStatementUpdate implements flightsql.Server. It executes the statement for each row of parameters, all in one
+// transaction.
+func (s *Service) DoPutPreparedStatementUpdate(
+	ctx context.Context, q flightsql.PreparedStatementUpdate, r flight.MessageReader,
+) (int64, error) {
 	c := clientOf(ctx)
 	p, err := c.statement(q.GetPreparedStatementHandle())
 	if err != nil {
@@ -173,12 +185,15 @@ func (s *Service) DoPutPreparedStatementUpdate(ctx context.Context, q flightsql.
 	return c.executePrepared(ctx, p, func(do func([]any) error) error { return eachRow(r, do) })
 }
 
-// executePrepared executes a change for each row that rows calls it with. Several rows outside of a transaction are one.
-func (c *client) executePrepared(ctx context.Context, p *prepared, rows func(do func([]any) error) error) (affected int64, err error) {
+// executePrepared executes an update for each row of parameters that rows yields. Outside a transaction, several rows run in a
+// transaction of their own.
+func (c *client) executePrepared(
+	ctx context.Context, p *prepared, rows func(do func([]any) error) error,
+) (affected int64, err error) {
 	txn := c.transaction(p)
 	err = c.inSession(ctx, txn, func(s *session) error {
-		_, err := s.do(ctx, txn, func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
-			m := &manyRows{ctx: ctx, conn: conn, p: p, s: s, inTransaction: txn != ""}
+		_, err := s.exec(ctx, txn, func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
+			m := &batchUpdate{ctx: ctx, conn: conn, p: p, s: s, inTransaction: txn != ""}
 			err := m.end(rows(m.add))
 			affected = m.affected
 			return nil, err
@@ -188,54 +203,55 @@ func (c *client) executePrepared(ctx context.Context, p *prepared, rows func(do 
 	return affected, err
 }
 
-// manyRows executes a change with one row of parameters after the other. Each waits for the next, which tells whether a transaction is needed.
-type manyRows struct {
+// batchUpdate executes an update for successive rows of parameters. It delays each row until the next one arrives, because only a
+// batch of several rows needs a transaction.
+type batchUpdate struct {
 	ctx           context.Context
 	conn          *sql.Conn
 	p             *prepared
 	s             *session
 	inTransaction bool
-	own           bool // the transaction was begun here
+	ownsTxn       bool // the batch began the transaction
 	next          []any
-	waits         bool // next is to be executed
+	pending       bool // next has not been executed yet
 	affected      int64
 }
 
-func (m *manyRows) add(args []any) error {
+func (m *batchUpdate) add(args []any) error {
 	if len(args) != m.p.params {
-		return m.p.missing(len(args))
+		return m.p.paramCountError(len(args))
 	}
-	if m.waits {
+	if m.pending {
 		if !m.inTransaction {
 			if _, err := m.conn.ExecContext(m.ctx, "START TRANSACTION"); err != nil {
-				return lostMidway(err)
+				return noRetry(err)
 			}
-			m.inTransaction, m.own = true, true
+			m.inTransaction, m.ownsTxn = true, true
 		}
 		if err := m.execute(); err != nil {
 			return err
 		}
 	}
-	m.next, m.waits = args, true
+	m.next, m.pending = args, true
 	return nil
 }
 
-func (m *manyRows) execute() error {
+func (m *batchUpdate) execute() error {
 	done, err := m.p.execution(m.s, m.next)(m.ctx, m.conn)
 	if err != nil {
-		return lostMidway(err)
+		return noRetry(err)
 	}
 	n, err := done.RowsAffected()
 	m.affected += n
 	return err
 }
 
-// end executes the last row, unless there was an error, and ends the transaction.
-func (m *manyRows) end(err error) error {
-	if err == nil && m.waits {
+// end executes the last row unless err is set, and commits or rolls back the transaction if the batch began it.
+func (m *batchUpdate) end(err error) error {
+	if err == nil && m.pending {
 		err = m.execute()
 	}
-	if !m.own {
+	if !m.ownsTxn {
 		return err
 	}
 	if err != nil {
@@ -244,13 +260,14 @@ func (m *manyRows) end(err error) error {
 		return errors.Join(err, undone)
 	}
 	_, err = m.conn.ExecContext(m.ctx, "COMMIT")
-	return lostMidway(err)
+	return noRetry(err)
 }
 
-// lostMidway keeps a statement whose parameters were read from being executed again on another connection.
-func lostMidway(err error) error {
+// noRetry converts a lost connection to a status that inSession does not retry. The parameters have been consumed, so the statement
+// cannot run again on another connection.
+func noRetry(err error) error {
 	if errors.Is(err, driver.ErrBadConn) || errors.Is(err, sql.ErrConnDone) {
-		return status.Error(codes.Unavailable, "the connection to the gateway has ended")
+		return status.Error(codes.Unavailable, "lost the connection to the gateway")
 	}
 	return err
 }

@@ -14,35 +14,36 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// result is what a statement returns. Its rows go straight from the session to the client, which holds the session back by taking them slowly.
-// As soon as another statement wants the session, the rest is buffered, in memory and then in a file, so that a client can read several
-// results side by side.
+// result is the result of a statement. Rows stream directly from the session to the client, so a slow client applies backpressure.
+// As soon as another statement waits for the session, the remaining rows are buffered, in memory and then in a file. A client can
+// therefore have several results open at once.
 //
-// The session's goroutine fills it; one other goroutine reads it with each, or calls close.
+// The session's goroutine fills the result. One other goroutine reads it with each, or calls close. The reader may access held,
+// rest, affected and err only after records is closed.
 type result struct {
-	begun   chan struct{}        // closed when the columns are known, or the statement is over
-	columns *arrowtype.Converter // nil: it has no result set
-	records chan arrow.Record    // closed when the statement is over
+	begun   chan struct{}        // closed when the columns are known or the statement has ended
+	columns *arrowtype.Converter // nil: no result set
+	records chan arrow.Record    // closed when the statement has ended
 
-	ctx    context.Context // ends the statement
-	cancel context.CancelFunc
-	wanted <-chan struct{} // closed when another statement waits for the session
+	ctx       context.Context // cancelling it kills the statement
+	cancel    context.CancelFunc
+	contended <-chan struct{} // closed when another statement waits for the session
 
 	buffer func() wire.RowBuffer
-	held   []arrow.Record // rows before those in rest
-	rest   wire.RowBuffer // nil: the client has taken all rows
+	held   []arrow.Record // buffered records that precede those in rest
+	rest   wire.RowBuffer // nil: no rows are buffered
 
 	affected int64
 	err      error
 }
 
-func newResult(ctx context.Context, wanted <-chan struct{}) *result {
-	r := &result{begun: make(chan struct{}), records: make(chan arrow.Record, 1), wanted: wanted}
+func newResult(ctx context.Context, contended <-chan struct{}) *result {
+	r := &result{begun: make(chan struct{}), records: make(chan arrow.Record, 1), contended: contended}
 	r.ctx, r.cancel = context.WithCancel(ctx)
 	return r
 }
 
-// begin takes over the description of a result set.
+// begin starts a result set with the given columns.
 func (r *result) begin(cols []wire.Column, buffer func() wire.RowBuffer) error {
 	if r.columns != nil {
 		return errors.New("a statement with several result sets is not supported by Flight SQL")
@@ -56,7 +57,7 @@ func (r *result) add(b column.Batch) error {
 	if r.rest != nil {
 		return r.rest.Append(b)
 	}
-	records, err := r.columns.Records(column.Compact(b)) // they outlive the call
+	records, err := r.columns.Records(column.Compact(b)) // compacted because the records outlive the call
 	if err != nil {
 		return err
 	}
@@ -65,7 +66,7 @@ func (r *result) add(b column.Batch) error {
 		case r.records <- record:
 		case <-r.ctx.Done():
 			return context.Cause(r.ctx)
-		case <-r.wanted:
+		case <-r.contended:
 			r.held, r.rest = records[i:], r.buffer()
 			return nil
 		}
@@ -73,7 +74,7 @@ func (r *result) add(b column.Batch) error {
 	return nil
 }
 
-// end is called when the statement is over.
+// end records the outcome when the statement has ended.
 func (r *result) end(affected int64, err error) {
 	if r.rest != nil && err == nil {
 		err = r.rest.Finish()
@@ -85,7 +86,7 @@ func (r *result) end(affected int64, err error) {
 	close(r.records)
 }
 
-// each calls do for all records, and closes the result.
+// each calls do for each record and then closes the result.
 func (r *result) each(do func(arrow.Record) error) error {
 	defer r.close()
 	for record := range r.records {
@@ -124,17 +125,17 @@ func (r *result) each(do func(arrow.Record) error) error {
 	}
 }
 
-// close ends a statement that still runs, and releases the rows.
+// close cancels the statement if it is still running, and releases the rows.
 func (r *result) close() {
 	r.cancel()
-	for range r.records { // until the statement is over
+	for range r.records { // drain until the statement has ended
 	}
 	if r.rest != nil {
-		_ = r.rest.Close() // of a temporary file that nobody reads any more
+		_ = r.rest.Close() // the temporary file is no longer needed
 	}
 }
 
-// schema is that of the rows; without a result set it has no fields.
+// schema returns the schema of the rows. It has no fields if there is no result set.
 func (r *result) schema() *arrow.Schema {
 	if r.columns == nil {
 		return arrow.NewSchema(nil, nil)
@@ -150,4 +151,5 @@ func converterOf(cols []wire.Column) *arrowtype.Converter {
 	return arrowtype.NewConverter(names, types)
 }
 
-var errTooManyResults = status.Errorf(codes.ResourceExhausted, "%d results wait to be read: read them with DoGet, or close the connection", resultsMax)
+var errTooManyResults = status.Errorf(codes.ResourceExhausted,
+	"too many unread results (%d): read them with DoGet, or close the connection", resultsMax)

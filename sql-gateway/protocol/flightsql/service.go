@@ -15,30 +15,31 @@ import (
 
 // Gateway runs the statements.
 type Gateway interface {
-	// Relay makes a connection on which this package speaks MySQL for a client, and returns its id.
+	// Relay opens an in-process MySQL connection on behalf of a client, and returns it with its connection id.
 	Relay(*wire.Relay) (net.Conn, uint64)
-	// Kill ends the statement that a connection runs.
+	// Kill cancels the statement that a connection is running.
 	Kill(id uint64)
-	// TLS configures encrypted connections; nil: there are none.
+	// TLS returns the TLS configuration, or nil if TLS is disabled.
 	TLS() *tls.Config
 	Version() string
 }
 
-// messageMax bounds a message of a client: a batch of parameters or rows.
+// messageMax bounds the size of a message from a client, such as a batch of parameters or rows.
 const messageMax = 64 << 20
 
-// Service serves Flight SQL until it is closed.
+// Service serves Flight SQL until it is closed. The caller of Start owns it and calls Close once. gRPC runs each call in its own
+// goroutine; mutable state is in logins and in the per-connection state, which have their own mutexes.
 type Service struct {
 	flightsql.BaseServer
 	gateway  Gateway
 	log      *slog.Logger
-	logins   logins
+	logins   tokenStore
 	listener net.Listener
 	grpc     *grpc.Server
-	served   chan error // what Serve returned
+	served   chan error // receives the result of Serve
 }
 
-// Start listens on an address.
+// Start listens on addr and serves in the background.
 func Start(addr string, g Gateway, log *slog.Logger) (*Service, error) {
 	s := &Service{gateway: g, log: log, served: make(chan error, 1)}
 	if err := s.registerInfo(); err != nil {
@@ -49,15 +50,15 @@ func Start(addr string, g Gateway, log *slog.Logger) (*Service, error) {
 		return nil, fmt.Errorf("listen for Flight SQL clients: %w", err)
 	}
 	s.grpc = grpc.NewServer(
-		grpc.Creds(newTransport(g.TLS())), grpc.MaxRecvMsgSize(messageMax), grpc.StatsHandler(connections{}), grpc.WaitForHandlers(true),
-		grpc.UnaryInterceptor(s.unary), grpc.StreamInterceptor(s.stream),
+		grpc.Creds(newTransport(g.TLS())), grpc.MaxRecvMsgSize(messageMax), grpc.StatsHandler(connTracker{}), grpc.WaitForHandlers(true),
+		grpc.UnaryInterceptor(s.interceptUnary), grpc.StreamInterceptor(s.interceptStream),
 	)
 	flight.RegisterFlightServiceServer(s.grpc, &server{flightsql.NewFlightServer(s), s})
 	go func() { s.served <- s.grpc.Serve(s.listener) }()
 	return s, nil
 }
 
-// Addr is where the service listens.
+// Addr returns the address on which the service listens.
 func (s *Service) Addr() net.Addr { return s.listener.Addr() }
 
 // Close ends all calls and connections.
@@ -66,13 +67,13 @@ func (s *Service) Close() error {
 	return <-s.served
 }
 
-// server adds to flightsql's what that leaves out.
+// server adds Handshake to Arrow's Flight SQL server.
 type server struct {
 	flight.FlightServer
 	s *Service
 }
 
-// Handshake implements flight.FlightServer: a client that has sent user and password gets a token to send in their place.
+// Handshake implements flight.FlightServer. A client that has sent a user and password receives a token to use instead.
 func (s *server) Handshake(stream flight.FlightService_HandshakeServer) error {
 	return s.s.handshake(stream)
 }

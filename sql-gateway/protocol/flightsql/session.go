@@ -15,29 +15,30 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// session is a connection to the gateway. It runs one statement at a time; others wait for their turn.
+// session is a connection to the gateway, owned by a client. It runs one statement at a time: a statement holds lock until it has
+// ended. lock also guards txn and described. mu guards changes of current, so that kill never cancels a later statement.
 type session struct {
 	gateway Gateway
 	id      uint64
 	db      *sql.DB
 	conn    *sql.Conn
-	turn    turn
-	txn     string // handle of the transaction that it is in, or empty; belongs to the turn
+	lock    sessionLock
+	txn     string // handle of the session's transaction, or empty
 
 	mu      sync.Mutex
-	current *result // of the statement that runs
-	// described is what the last statement to be prepared returns.
+	current *result // result of the running statement
+	// described is the description of the statement prepared last.
 	described description
 }
 
-// description is what a prepared statement takes and returns.
+// description describes the parameters and the result columns of a prepared statement.
 type description struct {
 	params     int
-	paramTypes []*tipb.FieldType // nil where the statement does not tell
+	paramTypes []*tipb.FieldType // nil where the type cannot be inferred
 	columns    []wire.Column
 }
 
-// openSession logs in.
+// openSession connects to the gateway and logs in.
 func openSession(ctx context.Context, g Gateway, l *login) (*session, error) {
 	s := &session{gateway: g}
 	cfg := mysql.NewConfig()
@@ -59,54 +60,55 @@ func openSession(ctx context.Context, g Gateway, l *login) (*session, error) {
 	return s, nil
 }
 
-// close ends what the session runs, and the session.
+// close kills the running statement and closes the session.
 func (s *session) close() {
 	s.gateway.Kill(s.id)
-	s.conn.Close() // whatever it says: it is not used again
+	s.conn.Close() // the error is irrelevant, as the connection is not used again
 	s.db.Close()
 }
 
-// execution is a statement as a call on a session's connection.
+// execution is a function that runs a statement on a session's connection.
 type execution func(context.Context, *sql.Conn) (sql.Result, error)
 
-// statement executes a text with values for its parameters.
+// statement returns an execution that runs text with the given parameters.
 func statement(text string, args ...any) execution {
 	return func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
 		return conn.ExecContext(ctx, text, args...)
 	}
 }
 
-// errTaken says that the session is in another transaction by now.
-var errTaken = errors.New("the session is in another transaction")
+// errTxnChanged means that the session's transaction changed while the statement waited for the session.
+var errTxnChanged = errors.New("the session is in another transaction")
 
-// take waits for the turn of a statement of a transaction, or of none.
-func (s *session) take(ctx context.Context, txn string) (wanted <-chan struct{}, err error) {
-	if wanted, err = s.turn.take(ctx); err != nil {
+// acquire locks the session for a statement of transaction txn, which is empty outside a transaction. It returns errTxnChanged if
+// the session is no longer in that transaction.
+func (s *session) acquire(ctx context.Context, txn string) (contended <-chan struct{}, err error) {
+	if contended, err = s.lock.acquire(ctx); err != nil {
 		return nil, err
 	}
 	if s.txn != txn {
-		s.turn.leave()
-		return nil, errTaken
+		s.lock.release()
+		return nil, errTxnChanged
 	}
-	return wanted, nil
+	return contended, nil
 }
 
-// run executes a statement. It returns once the columns of the result are known, or the statement is over. Until then ctx ends the statement, and
-// life does at any time.
+// run starts a statement. It returns when the result columns are known or the statement has ended. Cancelling ctx kills the
+// statement until run returns; cancelling life kills it at any time.
 func (s *session) run(ctx, life context.Context, txn string, execute execution) (*result, error) {
-	wanted, err := s.take(ctx, txn)
+	contended, err := s.acquire(ctx, txn)
 	if err != nil {
 		return nil, err
 	}
-	r := newResult(life, wanted)
-	s.set(r)
+	r := newResult(life, contended)
+	s.setCurrent(r)
 	defer context.AfterFunc(ctx, r.cancel)()
 	go func() {
-		defer s.turn.leave()
+		defer s.lock.release()
 		stop := context.AfterFunc(r.ctx, func() { s.kill(r) })
-		done, err := execute(context.WithoutCancel(life), s.conn) // the driver would close the connection when a context ends
+		done, err := execute(context.WithoutCancel(life), s.conn) // the driver would close the connection on cancellation
 		stop()
-		s.set(nil)
+		s.setCurrent(nil)
 		var affected int64
 		if err == nil && done != nil {
 			affected, err = done.RowsAffected()
@@ -121,13 +123,13 @@ func (s *session) run(ctx, life context.Context, txn string, execute execution) 
 	return r, r.err
 }
 
-func (s *session) set(r *result) {
+func (s *session) setCurrent(r *result) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.current = r
 }
 
-// kill ends the statement of r, if it is not over.
+// kill kills the statement of r if it is still running.
 func (s *session) kill(r *result) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -136,8 +138,8 @@ func (s *session) kill(r *result) {
 	}
 }
 
-// do executes a statement and waits until it is over. Rows are dropped.
-func (s *session) do(ctx context.Context, txn string, execute execution) (affected int64, err error) {
+// exec executes a statement, waits for it to finish and discards its rows.
+func (s *session) exec(ctx context.Context, txn string, execute execution) (affected int64, err error) {
 	r, err := s.run(ctx, ctx, txn, execute)
 	if err != nil {
 		return 0, err
@@ -146,22 +148,22 @@ func (s *session) do(ctx context.Context, txn string, execute execution) (affect
 	return r.affected, err
 }
 
-// prepare prepares a statement.
+// prepare prepares a statement and returns its description.
 func (s *session) prepare(ctx context.Context, txn, text string) (*sql.Stmt, description, error) {
-	if _, err := s.take(ctx, txn); err != nil {
+	if _, err := s.acquire(ctx, txn); err != nil {
 		return nil, description{}, err
 	}
-	defer s.turn.leave()
+	defer s.lock.release()
 	st, err := s.conn.PrepareContext(context.WithoutCancel(ctx), text)
 	return st, s.described, err
 }
 
-// unprepare forgets a prepared statement.
+// unprepare closes a prepared statement.
 func (s *session) unprepare(ctx context.Context, st *sql.Stmt) error {
-	if _, err := s.turn.take(ctx); err != nil {
+	if _, err := s.lock.acquire(ctx); err != nil {
 		return err
 	}
-	defer s.turn.leave()
+	defer s.lock.release()
 	return st.Close()
 }
 
@@ -178,43 +180,44 @@ func (s *session) Columns(cols []wire.Column, buffer func() wire.RowBuffer) erro
 // Rows implements wire.Results.
 func (s *session) Rows(b column.Batch) error { return s.current.add(b) }
 
-// turn passes a session from one statement to the next.
-type turn struct {
-	mu     sync.Mutex
-	taken  bool
-	asked  bool          // wanted is closed
-	wanted chan struct{} // closed when somebody waits
-	left   chan struct{} // closed when the turn is over
+// sessionLock is a mutex that can be awaited with a context and that notifies its holder of contention. mu guards all fields. The
+// channels are replaced on each acquisition. Waiters are not served in order.
+type sessionLock struct {
+	mu        sync.Mutex
+	held      bool
+	notified  bool          // contended is closed
+	contended chan struct{} // closed when another statement starts to wait
+	released  chan struct{} // closed when the holder releases the lock
 }
 
-// take waits until nobody else has the turn. The channel is closed when the next one waits for it.
-func (t *turn) take(ctx context.Context) (wanted <-chan struct{}, err error) {
+// acquire waits for the lock. The returned channel is closed when another statement starts to wait for it.
+func (t *sessionLock) acquire(ctx context.Context) (contended <-chan struct{}, err error) {
 	for {
 		t.mu.Lock()
-		if !t.taken {
-			t.taken, t.asked, t.wanted, t.left = true, false, make(chan struct{}), make(chan struct{})
+		if !t.held {
+			t.held, t.notified, t.contended, t.released = true, false, make(chan struct{}), make(chan struct{})
 			defer t.mu.Unlock()
-			return t.wanted, nil
+			return t.contended, nil
 		}
-		if !t.asked {
-			t.asked = true
-			close(t.wanted)
+		if !t.notified {
+			t.notified = true
+			close(t.contended)
 		}
-		left := t.left
+		released := t.released
 		t.mu.Unlock()
 		select {
-		case <-left:
+		case <-released:
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
 	}
 }
 
-func (t *turn) leave() {
+func (t *sessionLock) release() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.taken = false
-	close(t.left)
+	t.held = false
+	close(t.released)
 }
 
 func typesOf(cols []wire.Column) []*tipb.FieldType {

@@ -10,12 +10,13 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 )
 
-// helloTimeout bounds the wait for the first byte of a client.
+// helloTimeout bounds the wait for a client's first byte.
 const helloTimeout = 10 * time.Second
 
-// transport lets clients choose between TLS and plain text, as those of MySQL can. Accounts and require_secure_transport may insist on TLS.
+// transport lets clients choose between TLS and plaintext, as MySQL clients can. An account or require_secure_transport may require
+// TLS.
 type transport struct {
-	credentials.TransportCredentials // of plain text
+	credentials.TransportCredentials // for plaintext
 	tls                              credentials.TransportCredentials
 }
 
@@ -26,7 +27,7 @@ func newTransport(config *tls.Config) credentials.TransportCredentials {
 	return &transport{insecure.NewCredentials(), credentials.NewTLS(config)}
 }
 
-// recordHandshake is the first byte of a client that wants TLS. Those of HTTP/2 begin with a letter.
+// recordHandshake is the first byte of a TLS handshake. Plaintext HTTP/2 begins with a letter.
 const recordHandshake = 0x16
 
 // ServerHandshake implements credentials.TransportCredentials.
@@ -41,11 +42,11 @@ func (t *transport) ServerHandshake(nc net.Conn) (net.Conn, credentials.AuthInfo
 	if err := nc.SetReadDeadline(time.Time{}); err != nil {
 		return nil, nil, err
 	}
-	begun := &begunConn{nc, first}
+	peeked := &peekedConn{nc, first}
 	if first[0] == recordHandshake {
-		return t.tls.ServerHandshake(begun)
+		return t.tls.ServerHandshake(peeked)
 	}
-	return t.TransportCredentials.ServerHandshake(begun)
+	return t.TransportCredentials.ServerHandshake(peeked)
 }
 
 // ClientHandshake implements credentials.TransportCredentials.
@@ -58,17 +59,17 @@ func (t *transport) Clone() credentials.TransportCredentials {
 	return &transport{t.TransportCredentials.Clone(), t.tls.Clone()}
 }
 
-// begunConn is a connection of which the first bytes were read already.
-type begunConn struct {
+// peekedConn is a connection that replays bytes that were already read from it.
+type peekedConn struct {
 	net.Conn
-	begun []byte
+	peeked []byte
 }
 
 // Read implements net.Conn.
-func (c *begunConn) Read(p []byte) (int, error) {
-	if len(c.begun) > 0 {
-		n := copy(p, c.begun)
-		c.begun = c.begun[n:]
+func (c *peekedConn) Read(p []byte) (int, error) {
+	if len(c.peeked) > 0 {
+		n := copy(p, c.peeked)
+		c.peeked = c.peeked[n:]
 		return n, nil
 	}
 	return c.Conn.Read(p)

@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// definition is what a client reads of a ColumnDefinition41.
+// definition holds the fields of a ColumnDefinition41 that clients use.
 type definition struct {
 	name      string
 	collation uint16
@@ -37,8 +37,8 @@ func readDefinition(b []byte) definition {
 	return d
 }
 
-// TestColumnDefinitions has what MariaDB 10.11 sends for the same columns: clients decode text by the collation, and take lengths and
-// precisions from the length.
+// The expected definitions are those that MariaDB 10.11 sends for the same columns. Clients decode text by the collation, and
+// derive lengths and precisions from the length field.
 func TestColumnDefinitions(t *testing.T) {
 	text := func(tp, flen, collate int32, charset string) *tipb.FieldType {
 		return &tipb.FieldType{Tp: tp, Flen: flen, Decimal: column.UnspecifiedLength, Charset: charset, Collate: collate}
@@ -81,7 +81,7 @@ func TestColumnDefinitions(t *testing.T) {
 	}
 }
 
-// TestFieldListDefaults: COM_FIELD_LIST sends each column's default behind its definition.
+// COM_FIELD_LIST sends each column's default value after its definition.
 func TestFieldListDefaults(t *testing.T) {
 	c := dialRaw(t, startFake(t))
 	c.login(0)
@@ -89,7 +89,8 @@ func TestFieldListDefaults(t *testing.T) {
 	require.Equal(t, "\x01x", readDefinition(c.get()).rest)
 }
 
-// TestTimeParams has times as clients send them: more than 23 hours as days or as hours, and with an offset from UTC.
+// Time parameters are decoded in every form that clients send: more than 23 hours as days or as hours, and datetimes with a UTC
+// offset.
 func TestTimeParams(t *testing.T) {
 	zone := time.FixedZone("", 2*3600)
 	date := func(year uint16, rest ...byte) []byte {

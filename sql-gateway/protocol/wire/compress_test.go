@@ -14,8 +14,8 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 )
 
-// startFrames compresses the rest of the connection. From then on the client numbers as those in C do: its packets go on from the number of the
-// last frame, which has nothing to do with those of the packets in it.
+// startFrames turns on compression for the rest of the connection. The client then numbers packets as the C client does: it
+// continues from the sequence number of the last frame, which is unrelated to those of the packets inside the frame.
 func (c *rawClient) startFrames(z codec) {
 	frames := newCompressed(c.net, z)
 	c.r.Reset(frames)
@@ -24,23 +24,26 @@ func (c *rawClient) startFrames(z codec) {
 
 func (c *rawClient) frames() *compressed { return c.w.(*compressed) }
 
-// begins a command.
+// compressedCommand resets the frame sequence, sends a command and returns the first packet of the response.
 func (c *rawClient) compressedCommand(code byte, arg []byte) []byte {
 	c.frames().seq = 0
 	return c.command(code, arg)
 }
 
-// answer sends a packet within a command.
-func (c *rawClient) answer(payload string) {
+// reply sends a packet in the middle of a command.
+func (c *rawClient) reply(payload string) {
 	c.seq = c.frames().seq
 	c.put([]byte(payload))
 }
 
-// A file that is not the first thing in the answer arrives also over a compressed connection, whatever the algorithm; so do results of several
-// frames and parameters that are sent apart. Each was read from packets with the numbers of frames.
-func TestCompressedNumbers(t *testing.T) {
+// With either compression algorithm, LOAD DATA LOCAL works after an earlier result that spans several frames. The client numbers
+// its packets from the frame sequence.
+func TestCompressedSequenceNumbers(t *testing.T) {
 	f := startFake(t)
-	one := fakeResult{cols: []Column{{Name: "a", Type: typeOf(column.TypeVarchar)}}, rows: [][]datum.Datum{{datum.NewString(strings.Repeat("long ", 40_000))}}}
+	one := fakeResult{
+		cols: []Column{{Name: "a", Type: typeOf(column.TypeVarchar)}},
+		rows: [][]datum.Datum{{datum.NewString(strings.Repeat("long ", 40_000))}},
+	}
 	load := fakeResult{infile: true}
 	first, second := one, load
 	first.more, second.more = &second, &one
@@ -58,9 +61,9 @@ func TestCompressedNumbers(t *testing.T) {
 				c.get()
 			}
 			require.Equal(t, "\xfbReader::file", string(c.get()))
-			c.answer(strings.Repeat("a line\n", 1000))
-			c.answer("the last\n")
-			c.answer("")
+			c.reply(strings.Repeat("a line\n", 1000))
+			c.reply("the last\n")
+			c.reply("")
 			ok := c.get()
 			require.Equal(t, byte(mysql.OKHeader), ok[0])
 			require.Equal(t, strings.Repeat("a line\n", 1000)+"the last\n", s.file)
@@ -71,7 +74,7 @@ func TestCompressedNumbers(t *testing.T) {
 	}
 }
 
-// A frame with a wrong number ends the connection: one was lost, or comes from elsewhere.
+// A frame with a wrong sequence number ends the connection, because a frame was lost or injected.
 func TestCompressedOutOfOrder(t *testing.T) {
 	c := dialRaw(t, startFake(t))
 	c.login(mysql.ClientCompress)
@@ -83,7 +86,7 @@ func TestCompressedOutOfOrder(t *testing.T) {
 	require.Equal(t, uint16(mysql.ErrNetPacketsOutOfOrder), errorCode(c.get()))
 }
 
-// TestCompressedDriver is the same with a driver that counts packets and frames apart.
+// LOAD DATA LOCAL and long-data parameters work over compression with a driver that numbers packets and frames separately.
 func TestCompressedDriver(t *testing.T) {
 	f := startFake(t)
 	load := fakeResult{infile: true}
@@ -99,7 +102,7 @@ func TestCompressedDriver(t *testing.T) {
 	require.NoError(t, err)
 	s := <-f.opened
 	require.Len(t, s.file, 700_000)
-	long := strings.Repeat("x", 1<<20) // goes as long data
+	long := strings.Repeat("x", 1<<20) // sent as COM_STMT_SEND_LONG_DATA
 	var back string
 	require.NoError(t, conn.QueryRowContext(t.Context(), "echo", long).Scan(&back))
 	require.True(t, long == back)

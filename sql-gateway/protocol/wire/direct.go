@@ -10,25 +10,27 @@ import (
 	"unsafe"
 )
 
-// directConn reads and writes a TCP connection by system calls that Go's scheduler does not know of. They never block, but a write takes as
-// long as the kernel needs to hand the bytes on, and on the same machine that is all the way to the client. After 20 µs the scheduler
-// would take the call to be stuck, and wake another thread to go on in its place, which costs more than the call.
+// directConn reads and writes a TCP connection with raw system calls, which bypass the Go scheduler. The calls never block, but a
+// write lasts until the kernel has passed the bytes on, and over loopback that includes delivery to the client. After 20 µs the
+// scheduler would treat an ordinary system call as blocked and wake another thread to take over, which costs more than the call.
+//
+// One Read and one Write may run concurrently, but not two of the same kind.
 type directConn struct {
 	net.Conn
 	reading, writing transfer
 }
 
-// transfer is a read or write under way. There is one of each at a time.
+// transfer is the state of the read or the write in progress.
 type transfer struct {
-	wait func(func(fd uintptr) bool) error // until the call says that it is done
-	call func(fd uintptr) bool
-	buf  []byte // what is left
-	n    int    // of the last call
-	late bool   // the socket was not ready at first
-	err  error
+	wait    func(func(fd uintptr) bool) error // waits for readiness until call returns true
+	call    func(fd uintptr) bool
+	buf     []byte // the bytes still to transfer
+	n       int    // bytes transferred by the last system call
+	blocked bool   // the socket was not ready at the first attempt
+	err     error
 }
 
-// direct returns nc with quicker reads and writes, if it is a TCP connection.
+// direct wraps a TCP connection in a directConn. It returns other connections unchanged.
 func direct(nc net.Conn) net.Conn {
 	tcp, ok := nc.(*net.TCPConn)
 	if !ok {
@@ -36,7 +38,7 @@ func direct(nc net.Conn) net.Conn {
 	}
 	raw, err := tcp.SyscallConn()
 	if err != nil {
-		return nc // closed, as its user will find out
+		return nc // already closed; the next read or write reports it
 	}
 	c := &directConn{Conn: nc}
 	c.reading.wait, c.writing.wait = raw.Read, raw.Write
@@ -52,7 +54,7 @@ func direct(nc net.Conn) net.Conn {
 	return c
 }
 
-// try makes a system call. False: the socket is not ready.
+// try makes the system call and retries on EINTR. It returns false if the socket is not ready.
 func (t *transfer) try(call uintptr, name string, fd uintptr) bool {
 	for {
 		n, _, errno := syscall.RawSyscall(call, fd, uintptr(unsafe.Pointer(unsafe.SliceData(t.buf))), uintptr(len(t.buf)))
@@ -62,7 +64,7 @@ func (t *transfer) try(call uintptr, name string, fd uintptr) bool {
 			return true
 		case syscall.EINTR:
 		case syscall.EAGAIN:
-			t.late = true
+			t.blocked = true
 			return false
 		default:
 			t.n, t.err = 0, os.NewSyscallError(name, errno)
@@ -77,7 +79,7 @@ func (c *directConn) Read(p []byte) (int, error) {
 		return 0, nil
 	}
 	t := &c.reading
-	t.buf, t.n, t.err, t.late = p, 0, nil, false
+	t.buf, t.n, t.err, t.blocked = p, 0, nil, false
 	err := t.wait(t.call)
 	t.buf = nil
 	switch {
@@ -90,7 +92,7 @@ func (c *directConn) Read(p []byte) (int, error) {
 }
 
 // waited implements waiter.
-func (c *directConn) waited() bool { return c.reading.late }
+func (c *directConn) waited() bool { return c.reading.blocked }
 
 // Write implements net.Conn.
 func (c *directConn) Write(p []byte) (int, error) {

@@ -4,6 +4,6 @@ package wire
 
 import "net"
 
-// direct is for Linux, and not for the race detector: that takes what a client sends to be in order with what the server does then, but sees only the
-// system calls of package net.
+// direct returns nc unchanged. directConn needs Linux and is disabled under the race detector, which derives the happens-before
+// edges between client and server only from the system calls of package net.
 func direct(nc net.Conn) net.Conn { return nc }

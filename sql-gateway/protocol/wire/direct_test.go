@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestDirect: a direct connection carries more than the kernel's buffers hold, and tells of deadlines and ends as others do.
+// A direct connection transfers more than the kernel's buffers hold, and reports deadlines and EOF like an ordinary one.
 func TestDirect(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)

@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A connection that is to leave does so when it waits for a command and has no transaction. One that is dismissed leaves its client the reason in
-// place of the next answer.
-func TestLeave(t *testing.T) {
+// After Leave, a connection closes once it is idle outside a transaction. After Dismiss, it closes even within a transaction, and
+// the client reads a shutdown error as the response to its next command.
+func TestLeaveAndDismissCloseIdleConnections(t *testing.T) {
 	for _, caps := range []uint32{0, mysql.ClientCompress} {
 		f := startFake(t)
 		free, busy := dialRaw(t, f), dialRaw(t, f)

@@ -9,27 +9,29 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// Relay is a client of another protocol. A service within this process speaks MySQL for it, but gets result sets as columns.
+// Relay describes a client of another protocol. An in-process service speaks the MySQL protocol on its behalf, but receives result
+// sets as column batches.
 type Relay struct {
 	// Addr is the client's address.
 	Addr net.Addr
-	// TLS describes the encryption of the client's own connection; nil: there is none.
+	// TLS is the TLS state of the client's own connection, or nil if that is not encrypted.
 	TLS     *tls.ConnectionState
 	Results Results
 }
 
-// Results receives the result sets of a relayed connection, on which an OK takes their place. Its methods are called while the service waits
-// for the answer to its command. Their errors fail the statement.
+// Results receives the result sets of a relayed connection. On the connection itself, an OK packet replaces each result set. The
+// methods are called while the service waits for the response to its command. An error fails the statement.
 type Results interface {
-	// Prepared describes the statement that the service prepares. params has a type for each parameter, nil where the statement does not tell it.
+	// Prepared describes the statement that the service is preparing. params has the type of each parameter, or nil where it cannot
+	// be inferred.
 	Prepared(cols []Column, params []*tipb.FieldType)
-	// Columns begins a result set. buffer makes a place for rows that the client does not take yet.
+	// Columns begins a result set. buffer creates a buffer for rows that the client is not ready to read.
 	Columns(cols []Column, buffer func() RowBuffer) error
-	// Rows hands over the selected rows of a batch, which is valid until it returns.
+	// Rows receives the selected rows of a batch. The batch is valid only until Rows returns.
 	Rows(b column.Batch) error
 }
 
-// Relay says who the client is. It has to be called before Serve.
+// Relay marks the connection as relayed for the client r. It must be called before Serve.
 func (c *Conn) Relay(r *Relay) { c.relay = r }
 
 // relayColumns begins a result set of a relayed connection.

@@ -2,9 +2,9 @@ package wire
 
 import "context"
 
-// The commands of replicas and other readers of the binary log.
+// This file implements the commands of replicas and other binary log readers.
 
-// Replica is what a reader of the binary log says of itself.
+// Replica identifies a binary log reader, as it registers itself.
 type Replica struct {
 	Server uint32 // server_id
 	Host   string
@@ -13,21 +13,22 @@ type Replica struct {
 
 // Flags of DumpRequest.
 const (
-	DumpNonBlocking = 0x01 // the reader does not wait for more at the end of the log
-	DumpHeartbeatV2 = 0x02 // it takes heartbeats of the later form
+	DumpNonBlocking = 0x01 // end the dump at the end of the log instead of waiting
+	DumpHeartbeatV2 = 0x02 // the reader accepts version 2 heartbeat events
 )
 
-// DumpRequest is where a reader of the binary log wants to begin.
+// DumpRequest is a request to stream the binary log from a starting point.
 type DumpRequest struct {
 	Server   uint32 // the reader's server_id
 	Flags    uint16
 	File     string
 	Position uint64
-	// GTIDs is the set of transactions that the reader has, in MySQL's binary form; nil: it goes by file and position.
+	// GTIDs is the set of transactions that the reader already has, in MySQL's binary encoding. If it is nil, File and Position
+	// apply.
 	GTIDs []byte
 }
 
-// registerReplica is COM_REGISTER_SLAVE:
+// registerReplica handles COM_REGISTER_SLAVE:
 //
 //	server_id u32 | host, user, password: length u8, text | port u16 | rank u32 | source's server_id u32
 func (c *Conn) registerReplica(ctx context.Context, arg []byte) error {
@@ -44,7 +45,7 @@ func (c *Conn) registerReplica(ctx context.Context, arg []byte) error {
 	return c.done(c.session.RegisterReplica(ctx, r))
 }
 
-// dump is COM_BINLOG_DUMP:
+// dump handles COM_BINLOG_DUMP:
 //
 //	position u32 | flags u16 | server_id u32 | file
 func (c *Conn) dump(ctx context.Context, arg []byte) error {
@@ -57,7 +58,7 @@ func (c *Conn) dump(ctx context.Context, arg []byte) error {
 	return c.serveDump(ctx, &req)
 }
 
-// dumpByGTID is COM_BINLOG_DUMP_GTID:
+// dumpByGTID handles COM_BINLOG_DUMP_GTID:
 //
 //	flags u16 | server_id u32 | length u32, file | position u64 | length u32, GTIDs
 func (c *Conn) dumpByGTID(ctx context.Context, arg []byte) error {
@@ -82,12 +83,12 @@ func (c *Conn) serveDump(ctx context.Context, req *DumpRequest) error {
 // EventWriter sends events of the binary log.
 type EventWriter struct{ c *Conn }
 
-// Send sends an event, at the latest when Flush is called.
+// Send sends an event. It may buffer the event until Flush is called.
 func (w *EventWriter) Send(event []byte) error {
 	w.c.io.begin()
 	w.c.io.out = append(append(w.c.io.out, 0), event...)
 	return stream(w.c.io.end())
 }
 
-// Flush has the reader get what was sent.
+// Flush writes the buffered events to the reader.
 func (w *EventWriter) Flush() error { return stream(w.c.io.flush()) }

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestReplication registers a replica, and has it read events by a place and by GTIDs.
+// A replica registers and then reads events by file position and by GTID set.
 func TestReplication(t *testing.T) {
 	srv := startFake(t)
 	srv.events = [][]byte{[]byte("first"), []byte("second")}
@@ -24,8 +24,10 @@ func TestReplication(t *testing.T) {
 	require.Equal(t, Replica{Server: 7, Host: "host", Port: 3306}, s.replica)
 
 	for arg, want := range map[string]DumpRequest{
-		"\x04\x01\x00\x00\x03\x00\x07\x00\x00\x00binlog.000002": {Server: 7, Flags: DumpNonBlocking | DumpHeartbeatV2, File: "binlog.000002", Position: 260},
-		"\x04\x00\x00\x00\x00\x00\x07\x00\x00\x00":              {Server: 7, Position: 4},
+		"\x04\x01\x00\x00\x03\x00\x07\x00\x00\x00binlog.000002": {
+			Server: 7, Flags: DumpNonBlocking | DumpHeartbeatV2, File: "binlog.000002", Position: 260,
+		},
+		"\x04\x00\x00\x00\x00\x00\x07\x00\x00\x00": {Server: 7, Position: 4},
 	} {
 		send(mysql.ComBinlogDump, arg)
 		require.Equal(t, "\x00first", receive())

@@ -49,7 +49,7 @@ type socket struct {
 	gone     func()    // called by the watch
 	// free reports whether the client has nothing here that would get lost; nil before the first command.
 	free func() bool
-	turn turn
+	turn timeSlice
 
 	leaving atomic.Int32 // stay, leaveFree or leaveNow
 	woken   atomic.Bool  // leave has taken the read deadline away
@@ -134,7 +134,7 @@ type waiter interface{ waited() bool }
 
 // receive reads from the network. What leave does to the deadline ends no read but for a new command.
 func (s *socket) receive(p []byte, idle bool, now time.Time) (int, error) {
-	if idle && s.free != nil && s.turn.over(now, s.free()) {
+	if idle && s.free != nil && s.turn.expired(now, s.free()) {
 		yield.Now()
 	}
 	for {
@@ -143,7 +143,7 @@ func (s *socket) receive(p []byte, idle bool, now time.Time) (int, error) {
 		}
 		n, err := s.Conn.Read(p)
 		if w, ok := s.Conn.(waiter); ok && w.waited() {
-			s.turn = turn{}
+			s.turn = timeSlice{}
 		}
 		if n > 0 || !errors.Is(err, os.ErrDeadlineExceeded) || !s.woken.Swap(false) {
 			return n, err

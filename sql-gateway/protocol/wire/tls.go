@@ -11,10 +11,10 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 )
 
-// tlsRequestSize is that of the packet by which a client asks for encryption: the first part of its half of the handshake.
+// tlsRequestSize is the size of the SSLRequest packet, which is the fixed prefix of the client's handshake response.
 const tlsRequestSize = 32
 
-// greet sends the greeting and returns the client's answer, after the change to an encrypted connection if the client wants one.
+// greet sends the greeting and returns the client's handshake response. It first upgrades to TLS if the client requests that.
 func (c *Conn) greet(ctx context.Context) ([]byte, error) {
 	cfg, offer := c.backend.TLS(), uint32(capabilities)
 	if cfg != nil {
@@ -36,13 +36,13 @@ func (c *Conn) greet(ctx context.Context) ([]byte, error) {
 	return c.io.read()
 }
 
-// startTLS encrypts the connection. What has arrived behind the client's request belongs to the encrypted stream.
+// startTLS upgrades the connection to TLS. Bytes already buffered after the SSLRequest belong to the TLS stream.
 func (c *Conn) startTLS(ctx context.Context, cfg *tls.Config) error {
-	begun, err := c.io.r.Peek(c.io.r.Buffered())
+	peeked, err := c.io.r.Peek(c.io.r.Buffered())
 	if err != nil {
 		return err
 	}
-	s := tls.Server(&begunStream{c.net, bytes.Clone(begun)}, cfg)
+	s := tls.Server(&peekedStream{c.net, bytes.Clone(peeked)}, cfg)
 	if err := s.HandshakeContext(ctx); err != nil {
 		return fmt.Errorf("TLS handshake: %w", err)
 	}
@@ -52,7 +52,7 @@ func (c *Conn) startTLS(ctx context.Context, cfg *tls.Config) error {
 	return nil
 }
 
-// stream is what packets travel on.
+// stream returns the stream that carries the packets: the TLS connection if there is one, and otherwise the socket.
 func (c *Conn) stream() io.ReadWriter {
 	if c.tls != nil {
 		return c.tls
@@ -60,17 +60,17 @@ func (c *Conn) stream() io.ReadWriter {
 	return c.net
 }
 
-// begunStream is a connection of which something was read already.
-type begunStream struct {
+// peekedStream is a socket that replays bytes that were already read from it.
+type peekedStream struct {
 	*socket
-	begun []byte
+	peeked []byte
 }
 
 // Read implements io.Reader.
-func (s *begunStream) Read(p []byte) (int, error) {
-	if len(s.begun) > 0 {
-		n := copy(p, s.begun)
-		s.begun = s.begun[n:]
+func (s *peekedStream) Read(p []byte) (int, error) {
+	if len(s.peeked) > 0 {
+		n := copy(p, s.peeked)
+		s.peeked = s.peeked[n:]
 		return n, nil
 	}
 	return s.socket.Read(p)
