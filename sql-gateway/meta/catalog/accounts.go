@@ -11,22 +11,26 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// accounts are the users and roles of the cluster. They are a part of what the schema's version stands for: a statement that changes them
-// returns when all gateways know. Before the first such statement nothing is stored, and there is the user root alone.
-type accounts struct {
-	mu      sync.Mutex // held by readers of the cluster
+// accountCache holds the users and roles of the cluster. Account changes increment the schema version, so a statement that changes an
+// account returns only when all gateways have loaded it. Before the first such statement nothing is stored and only root exists.
+//
+// Readers load current without a lock. mu serializes the writers of current.
+type accountCache struct {
+	store        Store
+	rootPassword string // of root while no account is stored
+
+	mu      sync.Mutex // held while the accounts are read from the cluster
 	current atomic.Pointer[account.Set]
 }
 
 // Accounts are the present users and roles.
-func (c *Catalog) Accounts() *account.Set { return c.accounts.current.Load() }
+func (a *accountCache) Accounts() *account.Set { return a.current.Load() }
 
 // loadAccounts reads the accounts if they have changed. It comes before the schema is published that was read with them.
-func (c *Catalog) loadAccounts(ctx context.Context) error {
-	a := &c.accounts
+func (a *accountCache) loadAccounts(ctx context.Context) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	txn, err := c.store.Begin(ctx)
+	txn, err := a.store.Begin(ctx)
 	if err != nil {
 		return err
 	}
@@ -36,7 +40,7 @@ func (c *Catalog) loadAccounts(ctx context.Context) error {
 		return err
 	}
 	if version == 0 {
-		a.current.Store(c.firstAccounts())
+		a.current.Store(a.firstAccounts())
 		return nil
 	}
 	var list []*account.Account
@@ -48,8 +52,8 @@ func (c *Catalog) loadAccounts(ctx context.Context) error {
 }
 
 // firstAccounts are those of a cluster that has stored none.
-func (c *Catalog) firstAccounts() *account.Set {
-	return account.NewSet(0, []*account.Account{account.Root(c.opts.RootPassword)})
+func (a *accountCache) firstAccounts() *account.Set {
+	return account.NewSet(0, []*account.Account{account.Root(a.rootPassword)})
 }
 
 // ChangeAccounts runs fn on a draft of the accounts, and stores what it changes. fn may run more than once, and fill in what the binary log gets.
@@ -79,12 +83,12 @@ func (c *Catalog) ChangeAccounts(ctx context.Context, about *account.Context, fn
 	if err != nil {
 		return nil, err
 	}
-	c.accounts.publish(draft.Set(version))
+	c.publishAccounts(draft.Set(version))
 	return draft.Warnings, nil
 }
 
-// publish puts accounts in force that this gateway has stored, unless it has read newer ones.
-func (a *accounts) publish(s *account.Set) {
+// publishAccounts puts accounts in force that this gateway has stored, unless it has read newer ones.
+func (a *accountCache) publishAccounts(s *account.Set) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if s.Version > a.current.Load().Version {
@@ -119,11 +123,11 @@ func (e *edit) storeAccounts(set *account.Set, changed map[account.Name]*account
 
 // CountLogin changes what is known of an account's failed logins, and returns it. It is one count for all gateways. Every change of the account
 // begins it anew.
-func (c *Catalog) CountLogin(ctx context.Context, name account.Name, change func(*account.Failures)) (f account.Failures, err error) {
+func (a *accountCache) CountLogin(ctx context.Context, name account.Name, change func(*account.Failures)) (f account.Failures, err error) {
 	key := failuresKey(name)
 	for {
 		f = account.Failures{}
-		err = c.inTxn(ctx, func(txn Txn) error {
+		err = inTxn(ctx, a.store, func(txn Txn) error {
 			val, err := txn.Get(ctx, key)
 			if err != nil {
 				return err

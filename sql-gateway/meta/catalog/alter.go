@@ -51,7 +51,7 @@ func (c *Catalog) AlterTable(ctx context.Context, db string, stmt *ast.AlterTabl
 	if err != nil {
 		return nil, err
 	}
-	zeros, err := c.numbersZero(ctx, old, a.Table, settings)
+	zeros, err := numbersZero(ctx, c.store, old, a.Table, settings)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +78,7 @@ func (c *Catalog) AlterTable(ctx context.Context, db string, stmt *ast.AlterTabl
 		return nil, err
 	}
 	if renumbered {
-		if err := c.renumber(ctx, a.Table); err != nil {
+		if err := renumber(ctx, c.store, a.Table); err != nil {
 			return nil, err
 		}
 	}
@@ -99,7 +99,7 @@ func (c *Catalog) readsRows(ctx context.Context, old *schema.Table, a *schema.Al
 	if len(a.Added) == 0 && !a.NewChecks() {
 		return false, nil
 	}
-	some, err := c.hasRows(ctx, old)
+	some, err := hasRows(ctx, c.store, old)
 	if err == nil && !some { // earlier there may have been some, which a read of the past would look for in the new index
 		a.Table.SchemaTS, err = c.store.TS(ctx)
 	}

@@ -81,7 +81,7 @@ func (a *TemporaryAlteration) Finish(ctx context.Context, copied bool) error {
 			return err
 		}
 	}
-	a.c.ids.drop(gone.ID)
+	a.c.ids.Forget(gone.ID)
 	a.c.dropStats(gone.ID)
 	return a.c.store.DeleteRange(ctx, kvclient.KeyRange(tablekey.TableRange(gone.ID)))
 }

@@ -6,13 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/semaphore"
-
+	"github.com/scree-db/scree/sql-gateway/meta/autoid"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -48,33 +47,50 @@ type Options struct {
 }
 
 // Catalog is the schema of a cluster as one gateway sees it. Safe for concurrent use.
+//
+// Catalog itself implements the DDL statements. Its parts hold the state, each under its own lock. A part refers only to parts that are
+// listed before it; the exceptions are the two callbacks in newCatalog.
 type Catalog struct {
 	store Store
 	opts  Options
 	log   *slog.Logger
 
-	current atomic.Pointer[schema.Snapshot]
-	// ddl serialises changes; held across the transaction of a change.
-	ddl     *semaphore.Weighted
-	locks   *Locks
-	members *membership // nil: alone
-	ids     idCache
-	jobs    runningJobs
+	ids            *autoid.Allocator // AUTO_INCREMENT values and hidden row ids
+	*accountCache                    // users and roles
+	*schemaCache                     // the current schema and historical ones
+	*leaseManager                    // the schema lease and metadata locks
+	*schemaChanger                   // the transaction of a schema change; LOCK TABLES
+	*statsCache                      // table statistics
+	*deleteRanges                    // dropped data that waits for garbage collection
+	*jobRunner                       // DDL jobs
+	reserved       *reservations     // ids of tables that are not in the schema
+	temporary      *temporaries      // temporary tables of all sessions
+
 	// enabling: deferred indexes are being built in the background.
 	enabling atomic.Bool
-	stats    statsCache
-	past     pastSchemas
-
-	reserved  reservations
-	temporary temporaries
-	accounts  accounts
 }
 
 func newCatalog(store Store, opts Options) *Catalog {
-	c := &Catalog{store: store, opts: opts, log: opts.Logger, ddl: semaphore.NewWeighted(1)}
-	c.ids.init()
-	c.jobs.init()
-	c.stats.init()
+	c := &Catalog{store: store, opts: opts, log: opts.Logger}
+	c.ids = autoid.New(func(ctx context.Context) (autoid.Txn, error) { return store.Begin(ctx) })
+	c.accountCache = &accountCache{store: store, rootPassword: opts.RootPassword}
+	c.schemaCache = newSchemaCache(store, opts.Virtual, c.accountCache)
+	c.leaseManager = newLeaseManager(store, c.log, opts.ID, c.schemaCache, c.loseReservations)
+	c.schemaChanger = &schemaChanger{
+		store: store, log: c.log, gateway: opts.ID, registered: opts.Registered,
+		schemas: c.schemaCache, accounts: c.accountCache, leases: c.leaseManager,
+	}
+	c.statsCache = newStatsCache(store, opts, c.schemaCache, func(table int64) *statsCache { return c.of(table).statsCache })
+	c.deleteRanges = &deleteRanges{store: store, schemas: c.schemaCache}
+	c.jobRunner = &jobRunner{
+		store: store, log: c.log, gateway: opts.ID, now: opts.Now,
+		stopping: opts.Stopping, newCopier: opts.Copier, checkParents: opts.CheckRows,
+		schemas: c.schemaCache, leases: c.leaseManager, changer: c.schemaChanger,
+		stats: c.statsCache, deletes: c.deleteRanges, ids: c.ids,
+		running: newRunningJobs(),
+	}
+	c.reserved = &reservations{store: store, gateway: opts.ID, schemas: c.schemaCache}
+	c.temporary = &temporaries{reserved: c.reserved}
 	return c
 }
 
@@ -88,8 +104,6 @@ func Open(ctx context.Context, store Store, opts Options) (*Catalog, error) {
 		opts.Now = time.Now
 	}
 	c := newCatalog(store, opts)
-	c.members = newMembership(opts.ID)
-	c.locks = newLocks(func() int64 { return c.members.current().epoch })
 	if err := c.load(ctx); err != nil {
 		return nil, fmt.Errorf("load catalog: %w", err)
 	}
@@ -99,7 +113,7 @@ func Open(ctx context.Context, store Store, opts Options) (*Catalog, error) {
 		}
 	}
 	// There is a schema now, so that no restore can begin.
-	if err := errors.Join(c.guardRoutines(ctx), c.mendIDs(ctx)); err != nil {
+	if err := errors.Join(c.reserved.guardRoutines(ctx), c.mendIDs(ctx)); err != nil {
 		return nil, fmt.Errorf("look after the records of earlier releases: %w", err)
 	}
 	if c.members != nil {
@@ -110,11 +124,36 @@ func Open(ctx context.Context, store Store, opts Options) (*Catalog, error) {
 	return c, c.loadStats(ctx)
 }
 
-// Current is the present schema.
-func (c *Catalog) Current() *schema.Snapshot { return c.current.Load() }
+// Run keeps the statistics in step with the cluster, and the schema with other gateways, and goes on with DDL jobs that have lost theirs,
+// until ctx ends.
+func (c *Catalog) Run(ctx context.Context) {
+	var background sync.WaitGroup
+	defer background.Wait()
+	if c.members != nil {
+		background.Go(func() { c.keepLease(ctx) })
+	}
+	tick := time.NewTicker(statsInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+			if err := errors.Join(c.FlushStats(ctx), c.followStats(ctx), c.reserved.sweepReserved(ctx)); err != nil && ctx.Err() == nil {
+				c.log.Warn("cannot save table statistics; retrying", "err", err)
+			}
+			if err := c.followJobs(ctx, &background); err != nil && ctx.Err() == nil {
+				c.log.Warn("cannot read the DDL jobs; retrying", "err", err)
+			}
+			c.followKeys(ctx, &background)
+		}
+	}
+}
 
-// Locks are the metadata locks of this gateway.
-func (c *Catalog) Locks() *Locks { return c.locks }
+// Close saves what this gateway alone knows. No statement may run any more.
+func (c *Catalog) Close(ctx context.Context) error {
+	return errors.Join(c.FlushStats(ctx), c.ids.ReleaseUnused(ctx))
+}
 
 func (c *Catalog) bootstrap(ctx context.Context) error {
 	return c.change(ctx, nil, func(e *edit) error {
@@ -137,18 +176,6 @@ func (c *Catalog) bootstrap(ctx context.Context) error {
 		}
 		return nil
 	})
-}
-
-// load reads the whole schema.
-func (c *Catalog) load(ctx context.Context) error {
-	s, err := read(ctx, c.store, c.opts.Virtual)
-	if err == nil {
-		err = c.loadAccounts(ctx)
-	}
-	if err == nil {
-		c.current.Store(s)
-	}
-	return err
 }
 
 // Read returns the schema of a cluster without being part of it: tables and databases as they are at this moment.
@@ -243,66 +270,6 @@ type edit struct {
 	logged *changes.SchemaChange
 }
 
-// change runs fn on an edit, commits it and publishes the result, here and with the cluster's other gateways. held are the
-// tables that it has exclusively, if it needs any; they are released once the change is done, and kept if it fails. fn may run
-// more than once.
-func (c *Catalog) change(ctx context.Context, held *exclusive, fn func(*edit) error) error {
-	if err := c.changeHere(ctx, held, fn); err != nil {
-		return err
-	}
-	held.release(ctx)
-	if err := c.waitForVersion(ctx, c.Current().Version); err != nil {
-		c.log.Warn("schema changed, but not all gateways have confirmed it", "err", err)
-	}
-	return nil
-}
-
-// changeHere begins anew as long as changes of other gateways are faster: each of them is one that is done.
-func (c *Catalog) changeHere(ctx context.Context, held *exclusive, fn func(*edit) error) error {
-	if err := c.ddl.Acquire(ctx, 1); err != nil {
-		return err
-	}
-	defer c.ddl.Release(1)
-	for {
-		err := c.tryChange(ctx, held, fn)
-		if err == nil || !errors.Is(err, errStale) && !isRace(err) {
-			return err
-		}
-		if err := c.load(ctx); err != nil {
-			return err
-		}
-	}
-}
-
-// changeAlone changes tables that no transaction uses. find names them; if it names others by the time of the change, those
-// are taken, and all begins anew.
-func (c *Catalog) changeAlone(ctx context.Context, find func(*schema.Snapshot) ([]*schema.Table, error), fn func(*edit, []*schema.Table) error) error {
-	for {
-		tables, err := find(c.Current())
-		if err != nil {
-			return err
-		}
-		held, err := c.excludeIdle(ctx, schema.IDsOf(tables)...)
-		if err != nil {
-			return err
-		}
-		err = c.change(ctx, held, func(e *edit) error {
-			now, err := find(e.next)
-			if err != nil {
-				return err
-			}
-			if !slices.Equal(schema.IDsOf(now), schema.IDsOf(tables)) {
-				return errSchemaChanged
-			}
-			return fn(e, now)
-		})
-		held.release(ctx)
-		if !errors.Is(err, errSchemaChanged) {
-			return err
-		}
-	}
-}
-
 // isRace reports whether a transaction on the meta keys failed because another one was faster.
 func isRace(err error) bool {
 	var (
@@ -310,63 +277,6 @@ func isRace(err error) bool {
 		locked   *kvclient.LockTimeoutError
 	)
 	return errors.As(err, &conflict) || errors.As(err, &locked) || errors.Is(err, kvclient.ErrRolledBack)
-}
-
-// errStale says that another gateway changed the schema since it was loaded.
-var errStale = errors.New("schema is out of date")
-
-func (c *Catalog) tryChange(ctx context.Context, held *exclusive, fn func(*edit) error) error {
-	txn, err := c.store.Begin(ctx)
-	if err != nil {
-		return err
-	}
-	defer txn.Rollback()
-	e := &edit{ctx: ctx, txn: txn, next: c.Current().Clone(), logged: changes.ChangeOf(ctx)}
-	version, err := getInt(ctx, txn, versionKey)
-	if err != nil {
-		return err
-	}
-	if version != e.next.Version {
-		return errStale
-	}
-	if err := held.guard(e); err != nil {
-		return err
-	}
-	if err := fn(e); err != nil {
-		return err
-	}
-	if err := addRecord(ctx, txn); err != nil {
-		return err
-	}
-	if err := e.putTouched(); err != nil {
-		return err
-	}
-	if err := c.checkOlder(ctx, txn, e.needs); err != nil {
-		return err
-	}
-	if err := changes.Note(ctx, txn, e.logged); err != nil {
-		return err
-	}
-	e.next.Version++
-	if err := txn.Set(versionKey, strconv.AppendInt(nil, e.next.Version, 10)); err != nil {
-		return err
-	}
-	if err := txn.Commit(ctx); err != nil {
-		return c.afterFailedCommit(ctx, err)
-	}
-	e.next.Publish()
-	c.past.put(c.Current()) // ALTER TABLE reads as of the moment before
-	c.current.Store(e.next)
-	return nil
-}
-
-// afterFailedCommit finds out what the cluster holds if the commit's outcome is unknown.
-func (c *Catalog) afterFailedCommit(ctx context.Context, err error) error {
-	var unknown *kvclient.UndeterminedError
-	if errors.As(err, &unknown) {
-		return errors.Join(err, c.load(ctx))
-	}
-	return err
 }
 
 // logTable has replicas create a table that comes with its rows.

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/meta/autoid"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -68,6 +69,10 @@ func (f *fixture) reopen(t *testing.T) {
 		CheckRows: func(context.Context, *schema.Table, []*schema.ForeignKey, []*schema.Table) error { return nil },
 	})
 	require.NoError(t, err)
+}
+
+func (f *fixture) inTxn(ctx context.Context, do func(Txn) error) error {
+	return inTxn(ctx, f.store, do)
 }
 
 // exec runs one DDL statement in database test.
@@ -253,10 +258,10 @@ func TestIDs(t *testing.T) {
 		require.NoError(t, err)
 		wg.Go(func() {
 			for range 5 {
-				v, err := other.NextAutoInc(ctx, tbl, idBatch/2)
+				v, err := other.NextAutoInc(ctx, tbl, autoid.BatchSize/2)
 				require.NoError(t, err)
 				mu.Lock()
-				for i := range uint64(idBatch / 2) {
+				for i := range uint64(autoid.BatchSize / 2) {
 					require.False(t, seen[v+i])
 					seen[v+i] = true
 				}

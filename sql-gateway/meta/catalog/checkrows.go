@@ -7,7 +7,7 @@ import (
 )
 
 // checkRows checks the rows that are there when a table gets foreign keys.
-func (c *Catalog) checkRows(ctx context.Context, t *schema.Table, keys []*schema.ForeignKey) error {
+func (jr *jobRunner) checkRows(ctx context.Context, t *schema.Table, keys []*schema.ForeignKey) error {
 	if len(keys) == 0 || !schema.ChecksForeignKeys(ctx) {
 		return nil
 	}
@@ -16,11 +16,11 @@ func (c *Catalog) checkRows(ctx context.Context, t *schema.Table, keys []*schema
 		if f.RefersTo(t) {
 			continue
 		}
-		parent, err := c.Current().Table(f.RefDB, f.RefTable)
+		parent, err := jr.schemas.Current().Table(f.RefDB, f.RefTable)
 		if err != nil {
 			return err
 		}
 		parents = append(parents, parent)
 	}
-	return c.opts.CheckRows(ctx, t, keys, parents)
+	return jr.checkParents(ctx, t, keys, parents)
 }

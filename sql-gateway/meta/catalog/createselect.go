@@ -30,7 +30,7 @@ func (c *Catalog) PrepareTable(ctx context.Context, db string, stmt *ast.CreateT
 	if err := c.Current().CheckNames(nil, t); err != nil {
 		return nil, nil, err
 	}
-	t.ID, err = c.reserveIDs(ctx, 1, func(txn Txn) (int64, error) { return (&edit{ctx: ctx, txn: txn}).newID() })
+	t.ID, err = c.reserved.reserveIDs(ctx, 1, func(txn Txn) (int64, error) { return (&edit{ctx: ctx, txn: txn}).newID() })
 	if err != nil {
 		return nil, nil, err
 	}
@@ -78,9 +78,9 @@ func orChanged(err error) error {
 func (c *Catalog) AbandonTable(ctx context.Context, t *schema.Table) {
 	ctx, cancel := afterwards(ctx)
 	defer cancel()
-	c.ids.drop(t.ID)
+	c.ids.Forget(t.ID)
 	c.dropStats(t.ID)
-	if err := c.removeReserved(ctx, reservationPrefix, t.ID, 1); err != nil {
+	if err := c.reserved.removeReserved(ctx, reservationPrefix, t.ID, 1); err != nil {
 		c.reserved.remove(t.ID) // left to sweepReserved
 		c.log.Warn("cannot remove the rows of a table that was not created; retrying", "table", t.DB+"."+t.Name, "id", t.ID, "err", err)
 	}

@@ -140,7 +140,7 @@ func (c *Catalog) DropDatabase(ctx context.Context, stmt *ast.DropDatabaseStmt) 
 func (c *Catalog) discard(ctx context.Context, tables []*schema.Table) []schema.Warning {
 	var warnings []schema.Warning
 	for _, t := range tables {
-		c.ids.drop(t.ID)
+		c.ids.Forget(t.ID)
 		c.dropStats(t.ID)
 		if t.View != nil || c.keeps(t) {
 			continue

@@ -37,7 +37,7 @@ func (c *Catalog) disableKeys(ctx context.Context, db string, t *schema.Table, s
 		return err
 	}
 	defer held.release(ctx)
-	if some, err := c.hasRows(ctx, t); err != nil || some || !defers(t) {
+	if some, err := hasRows(ctx, c.store, t); err != nil || some || !defers(t) {
 		return err
 	}
 	return c.change(ctx, held, func(e *edit) error { return e.putTable(e.next.ByID(t.ID).DeferKeys()) })

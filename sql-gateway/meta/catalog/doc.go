@@ -9,6 +9,6 @@
 // records in the cluster (see membership): a change waits for the transactions of all of them, and is known to all when
 // its statement returns.
 //
-// Beside the schema a Catalog allocates AUTO_INCREMENT values and hidden row ids (in ranges that are persistent before
-// use), and keeps row counts and numbers of distinct values for the planner (Stats).
+// Beside the schema a Catalog keeps row counts and numbers of distinct values for the planner (Stats). Package autoid allocates
+// its AUTO_INCREMENT values and hidden row ids. The definition of Catalog lists its parts.
 package catalog

@@ -33,21 +33,21 @@ func WithLockWait(ctx context.Context, conn uint64, wait time.Duration) context.
 
 // exclusive are tables that a change has for itself in the whole cluster.
 type exclusive struct {
-	c       *Catalog
+	leases  *leaseManager
 	request *lockRequest
 	record  exclusion // written for each table; the zero value without other gateways
 }
 
 // exclude takes tables from all transactions of the cluster. It waits as long as ctx and WithLockWait allow; then the error
 // is 1205, with the connections that were in the way. The caller must release them.
-func (c *Catalog) exclude(ctx context.Context, ids ...int64) (*exclusive, error) {
+func (lm *leaseManager) exclude(ctx context.Context, ids ...int64) (*exclusive, error) {
 	wait, ok := ctx.Value(lockWaitKey{}).(lockWait)
 	if ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, wait.max)
 		defer cancel()
 	}
-	x := &exclusive{c: c, request: c.locks.request(wait.conn, ids...)}
+	x := &exclusive{leases: lm, request: lm.locks.request(wait.conn, ids...)}
 	if err := x.acquire(ctx); err != nil {
 		if ctx.Err() != nil {
 			err = waitError(ctx) // whatever was under way
@@ -92,7 +92,7 @@ func (x *exclusive) acquire(ctx context.Context) error {
 // take closes the tables, for a bounded time unless it gets them. This gateway's transactions are the last: until then those may go
 // on that another change waits for, possibly the one that has a table now.
 func (x *exclusive) take(ctx context.Context, closed time.Duration) error {
-	others := x.c.members != nil && len(x.request.ids) > 0
+	others := x.leases.members != nil && len(x.request.ids) > 0
 	if others {
 		if err := x.announce(ctx, false); err != nil {
 			return err
@@ -135,12 +135,12 @@ const blockersTimeout = 2 * time.Second
 // blockers are the connections that the change waits for.
 func (x *exclusive) blockers(ctx context.Context) []uint64 {
 	conns := x.request.blockers()
-	if x.c.members != nil {
+	if x.leases.members != nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), blockersTimeout)
 		defer cancel()
 		remote, err := x.remoteBlockers(ctx)
 		if err != nil {
-			x.c.log.Debug("cannot list blocking connections of other gateways", "err", err)
+			x.leases.log.Debug("cannot list blocking connections of other gateways", "err", err)
 		}
 		conns = append(conns, remote...)
 	}
@@ -149,7 +149,7 @@ func (x *exclusive) blockers(ctx context.Context) []uint64 {
 
 // remoteBlockers are those of other gateways: of their transactions, and of their changes of the tables.
 func (x *exclusive) remoteBlockers(ctx context.Context) (conns []uint64, err error) {
-	txn, err := x.c.store.Begin(ctx)
+	txn, err := x.leases.store.Begin(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -163,7 +163,7 @@ func (x *exclusive) remoteBlockers(ctx context.Context) (conns []uint64, err err
 		if err != nil {
 			return nil, err
 		}
-		if other.Owner != x.c.members.id && other.Conn != 0 {
+		if other.Owner != x.leases.members.id && other.Conn != 0 {
 			conns = append(conns, other.Conn)
 		}
 		for _, m := range members {
@@ -205,14 +205,14 @@ func (x *exclusive) announce(ctx context.Context, waiting bool) error {
 }
 
 func (x *exclusive) tryAnnounce(ctx context.Context, waiting bool) error {
-	c := x.c
-	ts, err := c.store.TS(ctx)
+	lm := x.leases
+	ts, err := lm.store.TS(ctx)
 	if err != nil {
 		return err
 	}
-	x.record = exclusion{Owner: c.members.id, TS: ts, Waiting: waiting, Conn: x.request.conn}
-	c.members.own.add(ts)
-	return c.inTxn(ctx, func(txn Txn) error {
+	x.record = exclusion{Owner: lm.members.id, TS: ts, Waiting: waiting, Conn: x.request.conn}
+	lm.members.own.add(ts)
+	return inTxn(ctx, lm.store, func(txn Txn) error {
 		for _, id := range x.request.ids {
 			key := metaKey(exclusionPrefix, id)
 			if old, err := txn.Get(ctx, key); err != nil || old != nil {
@@ -230,17 +230,17 @@ func (x *exclusive) tryAnnounce(ctx context.Context, waiting bool) error {
 func (x *exclusive) withdraw(ctx context.Context) {
 	ctx, cancel := afterwards(ctx)
 	defer cancel()
-	c := x.c
-	c.members.own.remove(x.record.TS)
-	if err := c.removeExclusions(ctx, x.record, x.request.ids); err != nil {
-		c.log.Warn("cannot release tables after DDL; retrying", "tables", x.request.ids, "err", err)
+	lm := x.leases
+	lm.members.own.remove(x.record.TS)
+	if err := lm.removeExclusions(ctx, x.record, x.request.ids); err != nil {
+		lm.log.Warn("cannot release tables after DDL; retrying", "tables", x.request.ids, "err", err)
 	}
 	x.record = exclusion{}
 }
 
 // removeExclusions removes x from those of its tables that still have it.
-func (c *Catalog) removeExclusions(ctx context.Context, x exclusion, ids []int64) error {
-	err := c.inTxn(ctx, func(txn Txn) error {
+func (lm *leaseManager) removeExclusions(ctx context.Context, x exclusion, ids []int64) error {
+	err := inTxn(ctx, lm.store, func(txn Txn) error {
 		for _, id := range ids {
 			now, err := exclusionOf(ctx, txn, id)
 			if err != nil {
@@ -286,25 +286,25 @@ func (x *exclusive) guard(e *edit) error {
 // waitForDrain waits until no transaction of another gateway uses the tables; of a record that is Waiting, none that did when it was
 // written.
 func (x *exclusive) waitForDrain(ctx context.Context) error {
-	return x.c.waitForMembers(ctx, func(m member) bool {
+	return x.leases.waitForMembers(ctx, func(m member) bool {
 		return !slices.ContainsFunc(x.request.ids, func(id int64) bool { return m.Drained[id] != x.record.TS })
 	})
 }
 
 // waitForVersion waits until every other member plans with version.
-func (c *Catalog) waitForVersion(ctx context.Context, version int64) error {
-	if c.members == nil {
+func (lm *leaseManager) waitForVersion(ctx context.Context, version int64) error {
+	if lm.members == nil {
 		return nil
 	}
-	return c.waitForMembers(ctx, func(m member) bool { return m.Version >= version })
+	return lm.waitForMembers(ctx, func(m member) bool { return m.Version >= version })
 }
 
 // waitForMembers waits until done holds for the record of every other member whose lease has not run out. Gateways that have lost it for good
 // are not waited for.
-func (c *Catalog) waitForMembers(ctx context.Context, done func(member) bool) error {
-	lost := lapses{c.log, make(map[string]lapse)}
+func (lm *leaseManager) waitForMembers(ctx context.Context, done func(member) bool) error {
+	lost := lapses{lm.log, make(map[string]lapse)}
 	for {
-		all, err := c.allMembers(ctx, func(id string, m member) bool { return done(m) || lost.isLost(id, m) })
+		all, err := lm.allMembers(ctx, func(id string, m member) bool { return done(m) || lost.isLost(id, m) })
 		if err != nil || all {
 			return err
 		}
@@ -314,12 +314,12 @@ func (c *Catalog) waitForMembers(ctx context.Context, done func(member) bool) er
 	}
 }
 
-func (c *Catalog) allMembers(ctx context.Context, done func(id string, m member) bool) (all bool, err error) {
-	now, err := c.store.TS(ctx)
+func (lm *leaseManager) allMembers(ctx context.Context, done func(id string, m member) bool) (all bool, err error) {
+	now, err := lm.store.TS(ctx)
 	if err != nil {
 		return false, err
 	}
-	txn, err := c.store.Begin(ctx)
+	txn, err := lm.store.Begin(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -330,7 +330,7 @@ func (c *Catalog) allMembers(ctx context.Context, done func(id string, m member)
 	}
 	all = true
 	for id, m := range members {
-		if id != c.members.id && m.Expires > now && !done(id, m) {
+		if id != lm.members.id && m.Expires > now && !done(id, m) {
 			all = false
 		}
 	}

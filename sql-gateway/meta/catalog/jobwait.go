@@ -9,7 +9,7 @@ import (
 )
 
 // excludeIdle is exclude for DDL statements. One that finds a job on a table waits for its end first, for as long as WithLockWait allows.
-func (c *Catalog) excludeIdle(ctx context.Context, ids ...int64) (*exclusive, error) {
+func (ch *schemaChanger) excludeIdle(ctx context.Context, ids ...int64) (*exclusive, error) {
 	bounded := ctx
 	if wait, ok := ctx.Value(lockWaitKey{}).(lockWait); ok {
 		var cancel context.CancelFunc
@@ -17,37 +17,26 @@ func (c *Catalog) excludeIdle(ctx context.Context, ids ...int64) (*exclusive, er
 		defer cancel()
 	}
 	for {
-		if err := c.awaitJobs(bounded, ids); err != nil {
+		if err := ch.awaitJobs(bounded, ids); err != nil {
 			return nil, err
 		}
-		if err := c.awaitTableLocks(bounded, ids); err != nil {
+		if err := ch.awaitTableLocks(bounded, ids); err != nil {
 			return nil, err
 		}
-		held, err := c.exclude(ctx, ids...)
-		if err != nil || c.jobOn(ids) == 0 && !c.lockedAgain(ctx, ids) {
+		held, err := ch.leases.exclude(ctx, ids...)
+		if err != nil || ch.schemas.jobOn(ids) == 0 && !ch.lockedAgain(ctx, ids) {
 			return held, err
 		}
 		held.release(ctx)
 	}
 }
 
-// jobOn is the job of one of the tables, 0 if none has any.
-func (c *Catalog) jobOn(ids []int64) int64 {
-	s := c.Current()
-	for _, id := range ids {
-		if t := s.ByID(id); t != nil && t.JobID != 0 {
-			return t.JobID
-		}
-	}
-	return 0
-}
-
 // jobPoll is how often the schema is looked at while a statement waits for a job.
 const jobPoll = 20 * time.Millisecond
 
-func (c *Catalog) awaitJobs(ctx context.Context, ids []int64) error {
+func (ch *schemaChanger) awaitJobs(ctx context.Context, ids []int64) error {
 	for {
-		id := c.jobOn(ids)
+		id := ch.schemas.jobOn(ids)
 		if id == 0 {
 			return nil
 		}

@@ -5,12 +5,14 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"golang.org/x/sync/semaphore"
 
+	"github.com/scree-db/scree/sql-gateway/meta/autoid"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -21,6 +23,28 @@ const (
 	// jobsTick is how often a running job looks whether it is to end.
 	jobsTick = time.Second
 )
+
+// jobRunner runs the DDL jobs of this gateway (rebuild.go, stage.go) and adopts the jobs of gateways that have failed. It is safe for
+// concurrent use: running is its only mutable state. The job records in the cluster determine which gateway owns a job.
+type jobRunner struct {
+	store   Store
+	log     *slog.Logger
+	gateway string // Options.ID
+	now     func() time.Time
+	// These are Stopping, Copier and CheckRows of Options.
+	stopping     context.Context
+	newCopier    func(ctx context.Context, job *Job) (Copier, error)
+	checkParents func(ctx context.Context, t *schema.Table, keys []*schema.ForeignKey, parents []*schema.Table) error
+
+	schemas *schemaCache
+	leases  *leaseManager
+	changer *schemaChanger
+	stats   *statsCache
+	deletes *deleteRanges
+	ids     *autoid.Allocator
+
+	running *runningJobs
+}
 
 // runningJobs are those of this gateway.
 type runningJobs struct {
@@ -34,9 +58,8 @@ type runningJobs struct {
 // startingMax is how many jobs may begin at the same time.
 const startingMax = 1 << 20
 
-func (r *runningJobs) init() {
-	r.starting = semaphore.NewWeighted(startingMax)
-	r.ids = make(map[int64]struct{})
+func newRunningJobs() *runningJobs {
+	return &runningJobs{starting: semaphore.NewWeighted(startingMax), ids: make(map[int64]struct{})}
 }
 
 // enter notes that a job runs here, until the function is called that it returns.
@@ -59,7 +82,7 @@ func (r *runningJobs) has(id int64) bool {
 }
 
 // watchJob ends the context that it returns when a job is to end, or was taken over.
-func (c *Catalog) watchJob(ctx context.Context, job *Job) (context.Context, func()) {
+func (jr *jobRunner) watchJob(ctx context.Context, job *Job) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
 	id, owner := job.ID, job.Owner
@@ -73,7 +96,7 @@ func (c *Catalog) watchJob(ctx context.Context, job *Job) (context.Context, func
 			case <-tick.C:
 			}
 			var now *Job
-			err := c.inTxn(ctx, func(txn Txn) (err error) {
+			err := inTxn(ctx, jr.store, func(txn Txn) (err error) {
 				now, err = readJob(ctx, txn, id)
 				return err
 			})
@@ -93,17 +116,17 @@ func (c *Catalog) watchJob(ctx context.Context, job *Job) (context.Context, func
 }
 
 // followJobs goes on with jobs whose gateways are gone, and ends those that have failed and could not be ended at once.
-func (c *Catalog) followJobs(ctx context.Context, background *sync.WaitGroup) error {
-	now, err := c.store.TS(ctx)
+func (jr *jobRunner) followJobs(ctx context.Context, background *sync.WaitGroup) error {
+	now, err := jr.store.TS(ctx)
 	if err != nil {
 		return err
 	}
-	if err := c.jobs.starting.Acquire(ctx, startingMax); err != nil {
+	if err := jr.running.starting.Acquire(ctx, startingMax); err != nil {
 		return err
 	}
-	defer c.jobs.starting.Release(startingMax)
+	defer jr.running.starting.Release(startingMax)
 	var orphans []*Job
-	err = c.inTxn(ctx, func(txn Txn) error {
+	err = inTxn(ctx, jr.store, func(txn Txn) error {
 		orphans = nil
 		var jobs []*Job
 		if err := scanJSON(ctx, txn, jobPrefix, func(j *Job) { jobs = append(jobs, j) }); err != nil || len(jobs) == 0 {
@@ -111,19 +134,19 @@ func (c *Catalog) followJobs(ctx context.Context, background *sync.WaitGroup) er
 		}
 		members, err := membersOf(ctx, txn)
 		for _, j := range jobs {
-			own := c.members == nil || j.Owner == c.members.id
-			if own && !c.jobs.has(j.ID) || !own && members[j.Owner].Expires <= now {
+			own := jr.gateway == "" || j.Owner == jr.gateway
+			if own && !jr.running.has(j.ID) || !own && members[j.Owner].Expires <= now {
 				orphans = append(orphans, j)
 			}
 		}
 		return err
 	})
 	for _, job := range orphans {
-		leave := c.jobs.enter(job.ID)
+		leave := jr.running.enter(job.ID)
 		background.Go(func() {
 			defer leave()
-			if err := c.adoptJob(ctx, job); err != nil && ctx.Err() == nil {
-				c.log.Warn("cannot go on with a DDL job; retrying", "job", job.ID, "query", job.Query, "err", err)
+			if err := jr.adoptJob(ctx, job); err != nil && ctx.Err() == nil {
+				jr.log.Warn("cannot go on with a DDL job; retrying", "job", job.ID, "query", job.Query, "err", err)
 			}
 		})
 	}
@@ -131,12 +154,12 @@ func (c *Catalog) followJobs(ctx context.Context, background *sync.WaitGroup) er
 }
 
 // adoptJob makes this gateway the owner of a job, and takes it to its end.
-func (c *Catalog) adoptJob(ctx context.Context, job *Job) error {
+func (jr *jobRunner) adoptJob(ctx context.Context, job *Job) error {
 	owner := job.Owner
-	if c.members != nil {
-		owner = c.members.id
+	if jr.gateway != "" {
+		owner = jr.gateway
 	}
-	err := c.inTxn(ctx, func(txn Txn) error {
+	err := inTxn(ctx, jr.store, func(txn Txn) error {
 		now, err := readJob(ctx, txn, job.ID)
 		if err != nil {
 			return err
@@ -156,62 +179,62 @@ func (c *Catalog) adoptJob(ctx context.Context, job *Job) error {
 	}
 	switch {
 	case job.State == JobCancelling && job.Error == "":
-		return c.undoJob(ctx, job, errCancelledJob)
+		return jr.undoJob(ctx, job, errCancelledJob)
 	case job.State == JobCancelling:
-		return c.undoJob(ctx, job, errors.New(job.Error))
+		return jr.undoJob(ctx, job, errors.New(job.Error))
 	case job.State != JobRunning:
-		return c.sweepJob(ctx, job)
+		return jr.sweepJob(ctx, job)
 	case job.Exclusive != "": // writers may have changed rows since
-		return c.undoJob(ctx, job, errAbandoned)
+		return jr.undoJob(ctx, job, errAbandoned)
 	}
-	c.log.Info("going on with a DDL job", "job", job.ID, "query", job.Query, "rows", job.Rows)
-	err = c.resumeJob(ctx, job)
-	if err == nil || ctx.Err() != nil || c.leavesJob(err) {
+	jr.log.Info("going on with a DDL job", "job", job.ID, "query", job.Query, "rows", job.Rows)
+	err = jr.resumeJob(ctx, job)
+	if err == nil || ctx.Err() != nil || jr.leavesJob(err) {
 		return err
 	}
-	c.log.Warn("DDL job failed", "job", job.ID, "query", job.Query, "err", err)
-	return c.undoJob(ctx, job, err)
+	jr.log.Warn("DDL job failed", "job", job.ID, "query", job.Query, "err", err)
+	return jr.undoJob(ctx, job, err)
 }
 
 // errAbandoned is why a job has failed that nobody can go on with.
 var errAbandoned = errors.New("the gateway that ran it has ended")
 
 // resumeJob goes on with a job, from the beginning if the last gateway has left it in the middle of a step, or too long ago.
-func (c *Catalog) resumeJob(ctx context.Context, job *Job) error {
+func (jr *jobRunner) resumeJob(ctx context.Context, job *Job) error {
 	if job.CanResume() {
-		_, err := c.runJob(ctx, nil, job)
+		_, err := jr.runJob(ctx, nil, job)
 		var old *kvclient.GCTooEarlyError
 		if !errors.As(err, &old) {
 			return err
 		}
 	}
-	if err := c.restartJob(ctx, job); err != nil {
+	if err := jr.restartJob(ctx, job); err != nil {
 		return err
 	}
-	_, err := c.runJob(ctx, nil, job)
+	_, err := jr.runJob(ctx, nil, job)
 	return err
 }
 
 // restartJob removes what a job has written and begins anew.
-func (c *Catalog) restartJob(ctx context.Context, job *Job) error {
+func (jr *jobRunner) restartJob(ctx context.Context, job *Job) error {
 	for _, r := range job.written() {
-		if err := c.store.DeleteRange(ctx, r); err != nil {
+		if err := jr.store.DeleteRange(ctx, r); err != nil {
 			return err
 		}
 	}
 	job.Progress = Progress{}
-	if err := c.closeSegment(ctx, job); err != nil {
+	if err := jr.closeSegment(ctx, job); err != nil {
 		return err
 	}
 	closed := job.Closed
 	job.Progress = Progress{AsOf: job.ClosedAt}
-	return c.store.DeleteRange(ctx, ChangeLogRange(job.OldID, closed))
+	return jr.store.DeleteRange(ctx, ChangeLogRange(job.OldID, closed))
 }
 
 // CancelJob has a job end, wherever it runs. The error is TiDB's for one that does not run.
-func (c *Catalog) CancelJob(ctx context.Context, id int64) error {
+func (jr *jobRunner) CancelJob(ctx context.Context, id int64) error {
 	for {
-		err := c.inTxn(ctx, func(txn Txn) error {
+		err := inTxn(ctx, jr.store, func(txn Txn) error {
 			job, err := readJob(ctx, txn, id)
 			if err != nil {
 				return err
@@ -233,8 +256,8 @@ func errNoJob(id int64) error {
 }
 
 // Jobs lists the jobs of the cluster, those first that run, then the latest.
-func (c *Catalog) Jobs(ctx context.Context) (jobs []*Job, err error) {
-	err = c.inTxn(ctx, func(txn Txn) error {
+func (jr *jobRunner) Jobs(ctx context.Context) (jobs []*Job, err error) {
+	err = inTxn(ctx, jr.store, func(txn Txn) error {
 		jobs = nil
 		var ended []*Job
 		if err := scanJSON(ctx, txn, jobPrefix, func(j *Job) { jobs = append(jobs, j) }); err != nil {
@@ -282,17 +305,4 @@ func (e *edit) keepRowIDs(job *Job, fresh *schema.Table) error {
 		next = max(next, binary.BigEndian.Uint64(old))
 	}
 	return e.txn.Set(metaKey(rowIDPrefix, fresh.ID), binary.BigEndian.AppendUint64(nil, next))
-}
-
-// reserved is the next AUTO_INCREMENT value of a table as this gateway would give it out, 0 if it has none.
-func (c *idCache) reserved(ctx context.Context, table int64) (uint64, error) {
-	r := c.get(autoIncPrefix, table)
-	if err := r.use.Acquire(ctx, 1); err != nil {
-		return 0, err
-	}
-	defer r.use.Release(1)
-	if r.next < r.end {
-		return r.next, nil
-	}
-	return 0, nil
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/autoid"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -26,8 +27,8 @@ var (
 const (
 	databasePrefix = "m_d"
 	tablePrefix    = "m_t"
-	autoIncPrefix  = "m_a"
-	rowIDPrefix    = "m_r"
+	autoIncPrefix  = autoid.AutoIncPrefix
+	rowIDPrefix    = autoid.RowIDPrefix
 	statsPrefix    = "m_s"
 	valuesPrefix   = "m_h"
 

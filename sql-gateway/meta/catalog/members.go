@@ -3,7 +3,6 @@ package catalog
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -194,12 +193,12 @@ var errSchemaChanged = &mysql.SQLError{Code: 8028, State: mysql.DefaultMySQLStat
 	Message: "Information schema is out of date: this gateway had lost its lease. [try again later]"}
 
 // Fence is for a transaction that uses tables under h, see kvclient.Fence; nil if there is no other gateway.
-func (c *Catalog) Fence(h *LockHolder) kvclient.Fence {
-	if c.members == nil {
+func (lm *leaseManager) Fence(h *LockHolder) kvclient.Fence {
+	if lm.members == nil {
 		return nil
 	}
 	return func(ctx context.Context) (uint64, error) {
-		l, err := c.members.await(ctx)
+		l, err := lm.members.await(ctx)
 		if err != nil {
 			return 0, err
 		}
@@ -211,13 +210,13 @@ func (c *Catalog) Fence(h *LockHolder) kvclient.Fence {
 }
 
 // keepLease keeps the lease until ctx ends, then gives it up.
-func (c *Catalog) keepLease(ctx context.Context) {
-	m := c.members
+func (lm *leaseManager) keepLease(ctx context.Context) {
+	m := lm.members
 	tick := time.NewTicker(membersTick)
 	defer tick.Stop()
 	for ctx.Err() == nil {
-		if err := c.renewLease(ctx); err != nil && ctx.Err() == nil {
-			c.log.Warn("cannot renew the schema lease; retrying", "err", err)
+		if err := lm.renewLease(ctx); err != nil && ctx.Err() == nil {
+			lm.log.Warn("cannot renew the schema lease; retrying", "err", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -229,9 +228,9 @@ func (c *Catalog) keepLease(ctx context.Context) {
 	m.releaseTables(func(exclusion) bool { return true })
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
 	defer cancel()
-	err := c.inTxn(ctx, func(txn Txn) error { return txn.Delete(memberKey(m.id)) })
+	err := inTxn(ctx, lm.store, func(txn Txn) error { return txn.Delete(memberKey(m.id)) })
 	if err != nil {
-		c.log.Debug("schema lease not released; it will expire", "err", err)
+		lm.log.Debug("schema lease not released; it will expire", "err", err)
 	}
 }
 
@@ -243,9 +242,9 @@ const leaveTimeout = 2 * time.Second
 
 // renewLease renews the lease if it is time, reads a schema that has changed, and drains the tables that others change. Called
 // by one goroutine at a time.
-func (c *Catalog) renewLease(ctx context.Context) error {
-	m, asked := c.members, time.Now()
-	now, err := c.store.TS(ctx)
+func (lm *leaseManager) renewLease(ctx context.Context) error {
+	m, asked := lm.members, time.Now()
+	now, err := lm.store.TS(ctx)
 	if err != nil {
 		return err
 	}
@@ -255,28 +254,28 @@ func (c *Catalog) renewLease(ctx context.Context) error {
 	switch {
 	case now >= lease.until: // be seen before looking
 		if lapsed && tso.Add(lease.until, reservationGrace) <= now {
-			c.loseReservations()
+			lm.onGraceExpired()
 		}
 		m.releaseTables(func(exclusion) bool { return true })
 		lease = leaseAt(lease.epoch+1, now)
-		if err := c.writeMember(ctx, m.record(lease, c.Current().Version), lease.until); err != nil {
+		if err := lm.writeMember(ctx, m.record(lease, lm.schemas.Current().Version), lease.until); err != nil {
 			return err
 		}
 	case tso.Sub(lease.until, leaseTime/2) <= now: // what follows may take long
-		if lease, err = c.extendLease(ctx, lease, m.written, now); err != nil {
+		if lease, err = lm.extendLease(ctx, lease, m.written, now); err != nil {
 			return err
 		}
 		m.set(lease, asked)
 	}
-	version, changing, err := c.followChanges(ctx, now)
+	version, changing, err := lm.followChanges(ctx, now)
 	if err != nil {
 		return err
 	}
 	if lapsed && version == known && !changing {
 		lease.epoch-- // nobody has missed this gateway
 	}
-	if rec := m.record(lease, c.Current().Version); !rec.equal(m.written) {
-		if lease, err = c.extendLease(ctx, lease, rec, now); err != nil {
+	if rec := m.record(lease, lm.schemas.Current().Version); !rec.equal(m.written) {
+		if lease, err = lm.extendLease(ctx, lease, rec, now); err != nil {
 			return err
 		}
 	}
@@ -287,11 +286,11 @@ func (c *Catalog) renewLease(ctx context.Context) error {
 }
 
 // extendLease writes a record with a lease that begins now, before the present one ends.
-func (c *Catalog) extendLease(ctx context.Context, l lease, rec member, now uint64) (lease, error) {
+func (lm *leaseManager) extendLease(ctx context.Context, l lease, rec member, now uint64) (lease, error) {
 	bound := l.until
 	l.until = tso.Add(now, leaseTime)
 	rec.Expires = l.until
-	return l, c.writeMember(ctx, rec, bound)
+	return l, lm.writeMember(ctx, rec, bound)
 }
 
 func leaseAt(epoch int64, now uint64) lease {
@@ -337,21 +336,21 @@ func (r member) equal(o member) bool {
 }
 
 // writeMember writes this gateway's record, with a commit ts of at most bound.
-func (c *Catalog) writeMember(ctx context.Context, rec member, bound uint64) error {
-	err := c.inTxn(ctx, func(txn Txn) error {
+func (lm *leaseManager) writeMember(ctx context.Context, rec member, bound uint64) error {
+	err := inTxn(ctx, lm.store, func(txn Txn) error {
 		txn.SetFence(func(context.Context) (uint64, error) { return bound, nil })
-		return setJSON(txn, memberKey(c.members.id), rec)
+		return setJSON(txn, memberKey(lm.members.id), rec)
 	})
 	if err == nil {
-		c.members.written = rec
+		lm.members.written = rec
 	}
 	return err
 }
 
 // followChanges reads in one snapshot what has changed: the schema, and the tables under change. It returns the version of the one, and
 // whether there are any of the other.
-func (c *Catalog) followChanges(ctx context.Context, now uint64) (version int64, changing bool, err error) {
-	txn, err := c.store.Begin(ctx)
+func (lm *leaseManager) followChanges(ctx context.Context, now uint64) (version int64, changing bool, err error) {
+	txn, err := lm.store.Begin(ctx)
 	if err != nil {
 		return 0, false, err
 	}
@@ -363,58 +362,31 @@ func (c *Catalog) followChanges(ctx context.Context, now uint64) (version int64,
 	if err != nil {
 		return 0, false, err
 	}
-	if version != c.Current().Version {
-		if err := c.reload(ctx); err != nil {
+	if version != lm.schemas.Current().Version {
+		if err := lm.schemas.reload(ctx); err != nil {
 			return 0, false, err
 		}
 	}
-	c.members.releaseTables(func(x exclusion) bool { return changes[x] == nil })
+	lm.members.releaseTables(func(x exclusion) bool { return changes[x] == nil })
 	for x, ids := range changes {
-		if x.Owner != c.members.id {
-			c.drainTables(x, ids)
+		if x.Owner != lm.members.id {
+			lm.drainTables(x, ids)
 		}
 	}
-	return version, len(changes) > 0, c.sweep(ctx, txn, changes, now)
-}
-
-// changeWait is how long the schema is not read because of a change of this gateway: that may wait for others, and the lease has to be renewed.
-const changeWait = leaseTime / 8
-
-// reload reads the schema unless a change of this gateway is what has made it another, and has brought it up to date.
-func (c *Catalog) reload(ctx context.Context) error {
-	bounded, cancel := context.WithTimeout(ctx, changeWait)
-	defer cancel()
-	if err := c.ddl.Acquire(bounded, 1); err != nil {
-		return fmt.Errorf("wait for a change of this gateway: %w", err)
-	}
-	defer c.ddl.Release(1)
-	version, err := c.storedVersion(ctx)
-	if err != nil || version == c.Current().Version {
-		return err
-	}
-	return c.load(ctx)
-}
-
-func (c *Catalog) storedVersion(ctx context.Context) (int64, error) {
-	txn, err := c.store.Begin(ctx)
-	if err != nil {
-		return 0, err
-	}
-	defer txn.Rollback()
-	return getInt(ctx, txn, versionKey)
+	return version, len(changes) > 0, lm.sweep(ctx, txn, changes, now)
 }
 
 // drainTables keeps new transactions from the tables of a change at once, unless that is Waiting, and records when those that use them
 // have ended.
-func (c *Catalog) drainTables(x exclusion, ids []int64) {
-	m := c.members
+func (lm *leaseManager) drainTables(x exclusion, ids []int64) {
+	m := lm.members
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.drains[x] != nil {
 		return
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	w := &drain{locks: c.locks.request(x.Conn, ids...), stop: stop, done: make(chan struct{})}
+	w := &drain{locks: lm.locks.request(x.Conn, ids...), stop: stop, done: make(chan struct{})}
 	m.drains[x] = w
 	wait := w.locks.awaitOld
 	if !x.Waiting {
@@ -460,7 +432,7 @@ func (m *membership) releaseTables(over func(exclusion) bool) {
 }
 
 // sweep removes exclusions whose owners are gone, and those that this gateway could not remove when it was done.
-func (c *Catalog) sweep(ctx context.Context, txn Txn, changes map[exclusion][]int64, now uint64) error {
+func (lm *leaseManager) sweep(ctx context.Context, txn Txn, changes map[exclusion][]int64, now uint64) error {
 	if len(changes) == 0 {
 		return nil
 	}
@@ -470,30 +442,17 @@ func (c *Catalog) sweep(ctx context.Context, txn Txn, changes map[exclusion][]in
 	}
 	for x, ids := range changes {
 		over := members[x.Owner].Expires <= now
-		if x.Owner == c.members.id {
-			over = !c.members.own.has(x.TS)
+		if x.Owner == lm.members.id {
+			over = !lm.members.own.has(x.TS)
 		}
 		if !over {
 			continue
 		}
-		if err := c.removeExclusions(ctx, x, ids); err != nil {
+		if err := lm.removeExclusions(ctx, x, ids); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// inTxn runs do in a transaction; of two that write the same, the other one counts.
-func (c *Catalog) inTxn(ctx context.Context, do func(Txn) error) error {
-	txn, err := c.store.Begin(ctx)
-	if err != nil {
-		return err
-	}
-	defer txn.Rollback()
-	if err := do(txn); err != nil {
-		return err
-	}
-	return txn.Commit(ctx)
 }
 
 func setJSON(txn Txn, key []byte, v any) error {

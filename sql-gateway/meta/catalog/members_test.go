@@ -143,7 +143,7 @@ func TestLapsedWithoutChanges(t *testing.T) {
 			require.NoError(t, err)
 		},
 		func() { // under way
-			held := &exclusive{c: f.Catalog, request: f.Locks().request(0, f.table(t).ID)}
+			held := &exclusive{leases: f.leaseManager, request: f.Locks().request(0, f.table(t).ID)}
 			require.NoError(t, held.announce(t.Context(), false))
 		},
 	} {
@@ -188,19 +188,17 @@ func TestCommitAwaitsLease(t *testing.T) {
 // to the cluster that do not come back.
 func TestWaitsEndWithTheirContext(t *testing.T) {
 	f := newGateways(t, 1)[0]
-	table, h := f.table(t), f.share(t)
+	h := f.share(t)
 	f.members.asked = f.members.asked.Add(-leaseTime)
-	for _, busy := range []*semaphore.Weighted{f.ddl, f.ids.get(rowIDPrefix, table.ID).use, f.ids.get(autoIncPrefix, table.ID).use, f.stats.flushing, f.jobs.starting} {
+	for _, busy := range []*semaphore.Weighted{f.ddl, f.flushing, f.running.starting} {
 		require.True(t, busy.TryAcquire(1))
 	}
 	killed := errors.New("killed")
 	for name, wait := range map[string]func(context.Context) error{
-		"commit":         func(ctx context.Context) error { _, err := f.Fence(h)(ctx); return err },
-		"DDL":            func(ctx context.Context) error { return f.change(ctx, nil, func(*edit) error { return nil }) },
-		"row id":         func(ctx context.Context) error { _, err := f.NextRowID(ctx, table, 1); return err },
-		"auto increment": func(ctx context.Context) error { return f.BumpAutoInc(ctx, table, 7) },
-		"statistics":     f.FlushStats,
-		"DDL jobs":       func(ctx context.Context) error { return f.followJobs(ctx, new(sync.WaitGroup)) },
+		"commit":     func(ctx context.Context) error { _, err := f.Fence(h)(ctx); return err },
+		"DDL":        func(ctx context.Context) error { return f.change(ctx, nil, func(*edit) error { return nil }) },
+		"statistics": f.FlushStats,
+		"DDL jobs":   func(ctx context.Context) error { return f.followJobs(ctx, new(sync.WaitGroup)) },
 	} {
 		ctx, kill := context.WithCancelCause(t.Context())
 		ended := make(chan error, 1)
@@ -257,7 +255,7 @@ func TestDeadOwner(t *testing.T) {
 	gateways := newGateways(t, 2)
 	dead, f := gateways[0], gateways[1]
 	id := dead.table(t).ID
-	held := &exclusive{c: dead.Catalog, request: dead.Locks().request(0, id)}
+	held := &exclusive{leases: dead.leaseManager, request: dead.Locks().request(0, id)}
 	require.NoError(t, held.announce(context.Background(), false))
 	require.NoError(t, f.renewLease(context.Background()))
 	require.NotEmpty(t, f.members.drains)
@@ -277,7 +275,7 @@ func TestDeadOwner(t *testing.T) {
 // What a change could not remove when it was done goes later.
 func TestLeftOverExclusion(t *testing.T) {
 	f := newGateways(t, 1)[0]
-	held := &exclusive{c: f.Catalog, request: f.Locks().request(0, f.table(t).ID)}
+	held := &exclusive{leases: f.leaseManager, request: f.Locks().request(0, f.table(t).ID)}
 	require.NoError(t, held.announce(context.Background(), false))
 	f.members.own.remove(held.record.TS)
 	held.request.release()

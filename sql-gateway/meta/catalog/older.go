@@ -33,19 +33,19 @@ func (e *olderError) Unwrap() error {
 
 // checkOlder refuses a change that writes tables with needs which another gateway does not know. If the schema had such tables before, that
 // gateway has no part in the cluster any more.
-func (c *Catalog) checkOlder(ctx context.Context, txn Txn, needs []string) error {
-	if c.members == nil || len(needs) == 0 {
+func (ch *schemaChanger) checkOlder(ctx context.Context, txn Txn, needs []string) error {
+	if ch.gateway == "" || len(needs) == 0 {
 		return nil
 	}
 	members, err := membersOf(ctx, txn)
 	if err != nil {
 		return err
 	}
-	delete(members, c.members.id)
+	delete(members, ch.gateway)
 	if len(members) == 0 {
 		return nil
 	}
-	now, err := c.store.TS(ctx)
+	now, err := ch.store.TS(ctx)
 	if err != nil {
 		return err
 	}
@@ -53,12 +53,12 @@ func (c *Catalog) checkOlder(ctx context.Context, txn Txn, needs []string) error
 		if m.Expires <= now {
 			continue
 		}
-		known, err := c.knownTo(ctx, id, m)
+		known, err := ch.knownTo(ctx, id, m)
 		if err != nil {
 			return err
 		}
 		unknown := slices.DeleteFunc(slices.Clone(needs), func(name string) bool { return slices.Contains(known, name) })
-		if len(unknown) > 0 && !c.isClosedTo(known) {
+		if len(unknown) > 0 && !ch.isClosedTo(known) {
 			slices.Sort(unknown)
 			return &olderError{id, slices.Compact(unknown)}
 		}
@@ -67,11 +67,11 @@ func (c *Catalog) checkOlder(ctx context.Context, txn Txn, needs []string) error
 }
 
 // knownTo names the properties of tables that another gateway knows.
-func (c *Catalog) knownTo(ctx context.Context, id string, m member) ([]string, error) {
-	if m.Knows != nil || c.opts.Registered == nil {
+func (ch *schemaChanger) knownTo(ctx context.Context, id string, m member) ([]string, error) {
+	if m.Knows != nil || ch.registered == nil {
 		return m.Knows, nil
 	}
-	registered, err := c.opts.Registered(ctx, id)
+	registered, err := ch.registered(ctx, id)
 	if err != nil || !registered {
 		return nil, err
 	}
@@ -79,12 +79,12 @@ func (c *Catalog) knownTo(ctx context.Context, id string, m member) ([]string, e
 }
 
 // isClosedTo reports whether the schema has tables that a gateway cannot read which knows some properties.
-func (c *Catalog) isClosedTo(known []string) bool {
+func (ch *schemaChanger) isClosedTo(known []string) bool {
 	unreadable := func(name string) bool { return !slices.Contains(known, name) }
 	users := &schema.Table{ID: schema.UsersGuardID}
-	return c.Accounts().Version > 0 && slices.ContainsFunc(users.Needs(), unreadable) ||
-		len(c.Current().Policies()) > 0 && unreadable(schema.PolicyProperty) ||
-		c.Current().SomeTable(func(t *schema.Table) bool { return slices.ContainsFunc(t.GuardedNeeds(), unreadable) })
+	return ch.accounts.Accounts().Version > 0 && slices.ContainsFunc(users.Needs(), unreadable) ||
+		len(ch.schemas.Current().Policies()) > 0 && unreadable(schema.PolicyProperty) ||
+		ch.schemas.Current().SomeTable(func(t *schema.Table) bool { return slices.ContainsFunc(t.GuardedNeeds(), unreadable) })
 }
 
 // CheckLogged refuses a binary log as long as gateways are members, beside the one that asks, that would change the schema without a note in it.

@@ -78,7 +78,7 @@ func TestOlderGateway(t *testing.T) {
 	require.NoError(t, err)
 	requireReadable(t, f)
 
-	f.opts.Registered = func(context.Context, string) (bool, error) { return true, nil }
+	f.registered = func(context.Context, string) (bool, error) { return true, nil }
 	for _, text := range refused {
 		_, err := f.exec(text)
 		require.NoError(t, err, text)

@@ -40,7 +40,7 @@ func (c *Catalog) exchangePartition(ctx context.Context, db string, name *ast.Ta
 		return c.exchange(ctx, e, t, other, at)
 	})
 	if err == nil {
-		c.ids.drop(before.ID)
+		c.ids.Forget(before.ID)
 		c.dropStats(before.ID)
 	}
 	return nil, err

@@ -56,16 +56,16 @@ func (e *edit) forgetPartitions(ids []int64) error {
 }
 
 // forgetRows takes the rows of emptied partitions out of the table's count.
-func (c *Catalog) forgetRows(table int64, emptied []int64) {
+func (s *statsCache) forgetRows(table int64, emptied []int64) {
 	gone := int64(0)
 	for _, id := range emptied {
-		if st, ok := c.Stats(id); ok {
+		if st, ok := s.Stats(id); ok {
 			gone += st.Rows
 		}
-		c.dropStats(id)
+		s.dropStats(id)
 	}
 	if gone > 0 {
-		c.AddRows(map[int64]int64{table: -gone})
+		s.AddRows(map[int64]int64{table: -gone})
 	}
 }
 

@@ -13,31 +13,31 @@ import (
 // At is the schema as it was at a timestamp of the past: the records of the schema keep their versions as all others do, and
 // what garbage collection may have taken is refused (*kvclient.GCTooEarlyError). Rows and index entries of what has been
 // dropped since are another matter, see Kept.
-func (c *Catalog) At(ctx context.Context, ts uint64) (*schema.Snapshot, error) {
-	txn := c.store.BeginAt(ts)
+func (sc *schemaCache) At(ctx context.Context, ts uint64) (*schema.Snapshot, error) {
+	txn := sc.store.BeginAt(ts)
 	defer txn.Rollback()
 	version, err := getInt(ctx, txn, versionKey)
 	if err != nil {
 		return nil, fmt.Errorf("schema version at %d: %w", ts, err)
 	}
-	if now := c.Current(); version == now.Version {
+	if now := sc.Current(); version == now.Version {
 		return now, nil
 	}
-	if s := c.past.get(version); s != nil {
+	if s := sc.past.get(version); s != nil {
 		return s, nil
 	}
-	s, err := readFrom(ctx, txn, c.opts.Virtual)
+	s, err := readFrom(ctx, txn, sc.virtual)
 	if err != nil {
 		return nil, fmt.Errorf("schema at %d: %w", ts, err)
 	}
-	c.past.put(s)
+	sc.past.put(s)
 	return s, nil
 }
 
 // Kept is a table of a past schema as it can be read today: without the indexes that were dropped since, whose entries are
 // gone. Once the rows of a dropped table are gone, too, it is not there (error 1146). The caller keeps changes of the table away (Locks).
-func (c *Catalog) Kept(ctx context.Context, t *schema.Table) (*schema.Table, error) {
-	now, err := c.withRows(ctx, t.ID)
+func (sc *schemaCache) Kept(ctx context.Context, t *schema.Table) (*schema.Table, error) {
+	now, err := sc.withRows(ctx, t.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -54,11 +54,11 @@ func (c *Catalog) Kept(ctx context.Context, t *schema.Table) (*schema.Table, err
 }
 
 // withRows finds a table that has its rows: one of the schema, or a dropped one. nil: there is none.
-func (c *Catalog) withRows(ctx context.Context, id int64) (*schema.Table, error) {
-	if t := c.Current().ByID(id); t != nil {
+func (sc *schemaCache) withRows(ctx context.Context, id int64) (*schema.Table, error) {
+	if t := sc.Current().ByID(id); t != nil {
 		return t, nil
 	}
-	txn, err := c.store.Begin(ctx)
+	txn, err := sc.store.Begin(ctx)
 	if err != nil {
 		return nil, err
 	}

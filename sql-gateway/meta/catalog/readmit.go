@@ -67,7 +67,7 @@ func (c *Catalog) PrepareRestored(ctx context.Context, from *Backup, old *schema
 		r.reserved += int64(len(t.Partitioning.Partitions))
 	}
 	var err error
-	t.ID, err = c.reserveIDs(ctx, r.reserved, func(txn Txn) (int64, error) {
+	t.ID, err = c.reserved.reserveIDs(ctx, r.reserved, func(txn Txn) (int64, error) {
 		e, last := &edit{ctx: ctx, txn: txn}, int64(0)
 		for range r.reserved {
 			if last, err = e.newID(); err != nil {
@@ -144,7 +144,7 @@ func (c *Catalog) PublishRestored(ctx context.Context, r *RestoredTable) (warnin
 func (c *Catalog) AbandonRestored(ctx context.Context, r *RestoredTable) {
 	ctx, cancel := afterwards(ctx)
 	defer cancel()
-	if err := c.removeReserved(ctx, reservationPrefix, r.ID, r.reserved); err != nil {
+	if err := c.reserved.removeReserved(ctx, reservationPrefix, r.ID, r.reserved); err != nil {
 		c.reserved.remove(r.ID) // left to sweepReserved
 		c.log.Warn("cannot remove the rows of a table that was not restored; retrying", "table", r.DB+"."+r.name, "id", r.ID, "err", err)
 	}

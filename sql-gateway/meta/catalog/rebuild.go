@@ -38,31 +38,31 @@ const (
 )
 
 // rebuild runs a new job on a table that is held.
-func (c *Catalog) rebuild(ctx context.Context, held *exclusive, job *Job) ([]schema.Warning, error) {
-	if c.opts.Copier == nil {
+func (jr *jobRunner) rebuild(ctx context.Context, held *exclusive, job *Job) ([]schema.Warning, error) {
+	if jr.newCopier == nil {
 		return nil, schema.NotSupported("changing the rows of an existing table")
 	}
-	leave, err := c.startJob(ctx, held, job)
+	leave, err := jr.startJob(ctx, held, job)
 	if err != nil {
 		return nil, err
 	}
 	defer leave()
-	warnings, err := c.runJob(ctx, held, job)
-	if err == nil || c.leavesJob(err) {
+	warnings, err := jr.runJob(ctx, held, job)
+	if err == nil || jr.leavesJob(err) {
 		return warnings, err
 	}
 	held.release(ctx)
 	ctx, cancel := afterwards(ctx)
 	defer cancel()
-	if undoErr := c.undoJob(ctx, job, err); undoErr != nil {
-		c.log.Info("a failed DDL job is still to be removed", "job", job.ID, "err", undoErr)
+	if undoErr := jr.undoJob(ctx, job, err); undoErr != nil {
+		jr.log.Info("a failed DDL job is still to be removed", "job", job.ID, "err", undoErr)
 	}
 	return nil, err
 }
 
 // leavesJob reports whether a job that has ended with err is left as it is: to another gateway, or to whoever finds out what has become of it.
-func (c *Catalog) leavesJob(err error) bool {
-	return errors.Is(err, errJobLost) || isUndetermined(err) || c.opts.Stopping != nil && c.opts.Stopping.Err() != nil
+func (jr *jobRunner) leavesJob(err error) bool {
+	return errors.Is(err, errJobLost) || isUndetermined(err) || jr.stopping != nil && jr.stopping.Err() != nil
 }
 
 // isUndetermined reports whether it is not known what has become of a transaction.
@@ -73,15 +73,13 @@ func isUndetermined(err error) bool {
 
 // startJob gives a job and the table that it may make their ids, and has writers note what they change. The table stays held. The job runs
 // here until leave is called.
-func (c *Catalog) startJob(ctx context.Context, held *exclusive, job *Job) (leave func(), err error) {
-	if err := c.jobs.starting.Acquire(ctx, 1); err != nil {
+func (jr *jobRunner) startJob(ctx context.Context, held *exclusive, job *Job) (leave func(), err error) {
+	if err := jr.running.starting.Acquire(ctx, 1); err != nil {
 		return nil, err
 	}
-	defer c.jobs.starting.Release(1)
-	job.State, job.Created = JobRunning, c.opts.Now().UnixMilli()
-	if c.members != nil {
-		job.Owner = c.members.id
-	}
+	defer jr.running.starting.Release(1)
+	job.State, job.Created = JobRunning, jr.now().UnixMilli()
+	job.Owner = jr.gateway
 	rewrites := job.Table.ID == 0
 	job.Logged = changes.ChangeOf(ctx)
 	start := func(e *edit) (err error) {
@@ -108,19 +106,19 @@ func (c *Catalog) startJob(ctx context.Context, held *exclusive, job *Job) (leav
 		}
 		return errors.Join(err, e.setJSON(metaKey(jobPrefix, job.ID), job))
 	}
-	if err = c.changeHere(ctx, held, start); isOlder(err) {
+	if err = jr.changer.changeHere(ctx, held, start); isOlder(err) {
 		job.Exclusive = err.Error()
-		err = c.changeHere(ctx, held, start)
+		err = jr.changer.changeHere(ctx, held, start)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return c.jobs.enter(job.ID), nil
+	return jr.running.enter(job.ID), nil
 }
 
 // runJob takes a job from where it is to its end. held is the table of one that has just been started.
-func (c *Catalog) runJob(ctx context.Context, held *exclusive, job *Job) (_ []schema.Warning, err error) {
-	ctx, stop := c.watchJob(ctx, job)
+func (jr *jobRunner) runJob(ctx context.Context, held *exclusive, job *Job) (_ []schema.Warning, err error) {
+	ctx, stop := jr.watchJob(ctx, job)
 	defer stop()
 	defer func() {
 		switch {
@@ -128,18 +126,18 @@ func (c *Catalog) runJob(ctx context.Context, held *exclusive, job *Job) (_ []sc
 		case ctx.Err() != nil:
 			err = context.Cause(ctx)
 		case isRace(err): // with who ends the job
-			if ended := c.inTxn(ctx, func(txn Txn) error { return job.check(ctx, txn) }); ended != nil {
+			if ended := inTxn(ctx, jr.store, func(txn Txn) error { return job.check(ctx, txn) }); ended != nil {
 				err = ended
 			}
 		}
 	}()
 	done := false
 	if held != nil {
-		if job.AsOf, err = c.store.TS(ctx); err != nil {
+		if job.AsOf, err = jr.store.TS(ctx); err != nil {
 			return nil, err
 		}
 	}
-	copier, err := c.opts.Copier(ctx, job)
+	copier, err := jr.newCopier(ctx, job)
 	if err != nil {
 		return nil, err
 	}
@@ -158,12 +156,12 @@ func (c *Catalog) runJob(ctx context.Context, held *exclusive, job *Job) (_ []sc
 	}
 	if !done {
 		held.release(ctx)
-		if held, err = c.copyOnline(ctx, job, copier); err != nil {
+		if held, err = jr.copyOnline(ctx, job, copier); err != nil {
 			return nil, err
 		}
 		defer held.release(ctx)
 	}
-	return append(warnings, copier.Warnings()...), c.endJob(ctx, held, job)
+	return append(warnings, copier.Warnings()...), jr.endJob(ctx, held, job)
 }
 
 // copyHeld copies the rest of a table that nobody else may use.
@@ -175,8 +173,8 @@ func copyHeld(ctx context.Context, copier Copier) (done bool, err error) {
 }
 
 // copyOnline copies the table while others use it. When it returns the table is held, and the copy complete.
-func (c *Catalog) copyOnline(ctx context.Context, job *Job, copier Copier) (*exclusive, error) {
-	if err := c.waitForVersion(ctx, c.Current().Version); err != nil {
+func (jr *jobRunner) copyOnline(ctx context.Context, job *Job, copier Copier) (*exclusive, error) {
+	if err := jr.leases.waitForVersion(ctx, jr.schemas.Current().Version); err != nil {
 		return nil, err
 	}
 	for done := job.Copied; !done; {
@@ -185,13 +183,13 @@ func (c *Catalog) copyOnline(ctx context.Context, job *Job, copier Copier) (*exc
 			return nil, err
 		}
 		if !done { // or else garbage collection would have to wait for the whole copy
-			if _, err := c.catchUp(ctx, job, copier); err != nil {
+			if _, err := jr.catchUp(ctx, job, copier); err != nil {
 				return nil, err
 			}
 		}
 	}
 	for range catchUpRounds {
-		took, err := c.catchUp(ctx, job, copier)
+		took, err := jr.catchUp(ctx, job, copier)
 		if err != nil {
 			return nil, err
 		}
@@ -199,13 +197,13 @@ func (c *Catalog) copyOnline(ctx context.Context, job *Job, copier Copier) (*exc
 			break
 		}
 	}
-	held, err := c.exclude(ctx, job.Scope...)
+	held, err := jr.leases.exclude(ctx, job.Scope...)
 	if err != nil {
 		return nil, err
 	}
-	now, err := c.store.TS(ctx)
+	now, err := jr.store.TS(ctx)
 	if err == nil {
-		err = copier.Apply(ctx, c.Current().ByID(job.OldID).ChangeLog, now)
+		err = copier.Apply(ctx, jr.schemas.Current().ByID(job.OldID).ChangeLog, now)
 	}
 	if err != nil {
 		held.release(ctx)
@@ -215,31 +213,31 @@ func (c *Catalog) copyOnline(ctx context.Context, job *Job, copier Copier) (*exc
 }
 
 // catchUp closes a segment of the change log and brings the copy to its end. It returns how long the latter took.
-func (c *Catalog) catchUp(ctx context.Context, job *Job, copier Copier) (time.Duration, error) {
+func (jr *jobRunner) catchUp(ctx context.Context, job *Job, copier Copier) (time.Duration, error) {
 	if job.Closed == 0 {
-		if err := c.closeSegment(ctx, job); err != nil {
+		if err := jr.closeSegment(ctx, job); err != nil {
 			return 0, err
 		}
 	}
-	began, closed := c.opts.Now(), job.Closed
+	began, closed := jr.now(), job.Closed
 	if err := copier.Apply(ctx, closed, job.ClosedAt); err != nil {
 		return 0, err
 	}
-	took := c.opts.Now().Sub(began)
-	return took, c.store.DeleteRange(ctx, ChangeLogRange(job.OldID, closed))
+	took := jr.now().Sub(began)
+	return took, jr.store.DeleteRange(ctx, ChangeLogRange(job.OldID, closed))
 }
 
-func (c *Catalog) closeSegment(ctx context.Context, job *Job) error {
-	held, err := c.exclude(ctx, job.OldID)
+func (jr *jobRunner) closeSegment(ctx context.Context, job *Job) error {
+	held, err := jr.leases.exclude(ctx, job.OldID)
 	if err != nil {
 		return err
 	}
 	defer held.release(ctx)
-	ts, err := c.store.TS(ctx)
+	ts, err := jr.store.TS(ctx)
 	if err != nil {
 		return err
 	}
-	return c.change(ctx, held, func(e *edit) error {
+	return jr.changer.change(ctx, held, func(e *edit) error {
 		e.logged = nil
 		t := e.next.ByID(job.OldID).Clone()
 		job.Closed, job.ClosedAt = t.ChangeLog, ts
@@ -249,60 +247,60 @@ func (c *Catalog) closeSegment(ctx context.Context, job *Job) error {
 }
 
 // endJob puts the new form in the place of the old one, and removes what nobody needs any more.
-func (c *Catalog) endJob(ctx context.Context, held *exclusive, job *Job) error {
+func (jr *jobRunner) endJob(ctx context.Context, held *exclusive, job *Job) error {
 	fresh := job.Table.Clone()
-	ts, err := c.store.TS(ctx)
+	ts, err := jr.store.TS(ctx)
 	if err != nil {
 		return err
 	}
 	fresh.SchemaTS = ts
-	if err := c.checkNewKeys(ctx, job, fresh); err != nil {
+	if err := jr.checkNewKeys(ctx, job, fresh); err != nil {
 		return err
 	}
 	if fresh.AutoColumn() != nil && (job.Renumber || job.Rewrites()) {
 		if !job.Renumber {
-			next, err := c.ids.reserved(ctx, job.OldID)
+			next, err := jr.ids.NextReserved(ctx, job.OldID)
 			if err != nil {
 				return err
 			}
 			fresh.AutoIncStart = max(fresh.AutoIncStart, next)
 		}
-		if err := c.renumber(ctx, fresh); err != nil {
+		if err := renumber(ctx, jr.store, fresh); err != nil {
 			return err
 		}
 	}
-	err = c.change(ctx, held, func(e *edit) error {
+	err = jr.changer.change(ctx, held, func(e *edit) error {
 		if e.logged = job.Logged; job.Loads {
 			e.logged = &changes.SchemaChange{Filled: fresh.ID}
 		}
-		return errors.Join(job.Save(ctx, e.txn), e.replaceTable(job, fresh), e.endJob(job, JobSynced, c.opts.Now()))
+		return errors.Join(job.Save(ctx, e.txn), e.replaceTable(job, fresh), e.endJob(job, JobSynced, jr.now()))
 	})
 	if err != nil {
 		return err
 	}
 	if job.Rewrites() {
-		c.ids.drop(job.OldID)
-		c.dropStats(job.OldID)
-		c.AddRows(map[int64]int64{fresh.ID: job.Rows})
+		jr.ids.Forget(job.OldID)
+		jr.stats.dropStats(job.OldID)
+		jr.stats.AddRows(map[int64]int64{fresh.ID: job.Rows})
 	}
-	c.AddRows(job.Counts)
-	if err := c.sweepJob(ctx, job); err != nil {
-		c.log.Warn("cannot delete what an ALTER TABLE has replaced; retrying", "job", job.ID, "table", fresh.Name, "err", err)
+	jr.stats.AddRows(job.Counts)
+	if err := jr.sweepJob(ctx, job); err != nil {
+		jr.log.Warn("cannot delete what an ALTER TABLE has replaced; retrying", "job", job.ID, "table", fresh.Name, "err", err)
 	}
 	return nil
 }
 
 // checkNewKeys checks the foreign keys that a job adds: parents may have changed since it began, and rows may have none.
-func (c *Catalog) checkNewKeys(ctx context.Context, job *Job, fresh *schema.Table) error {
+func (jr *jobRunner) checkNewKeys(ctx context.Context, job *Job, fresh *schema.Table) error {
 	var keys []*schema.ForeignKey
 	for _, name := range job.CheckKeys {
 		f := fresh.ForeignKey(name)
-		if err := c.Current().CheckForeignKey(fresh, f, true, true); err != nil {
+		if err := jr.schemas.Current().CheckForeignKey(fresh, f, true, true); err != nil {
 			return err
 		}
 		keys = append(keys, f)
 	}
-	return c.checkRows(ctx, fresh, keys)
+	return jr.checkRows(ctx, fresh, keys)
 }
 
 // replaceTable publishes a table in its new form.
@@ -335,16 +333,16 @@ func (e *edit) replaceTable(job *Job, fresh *schema.Table) error {
 
 // undoJob ends a job that has failed: the table goes on without it. Nobody goes on with the job from the first moment on, whatever this one
 // has to wait for.
-func (c *Catalog) undoJob(ctx context.Context, job *Job, cause error) error {
-	if err := c.failJob(ctx, job, cause); err != nil {
+func (jr *jobRunner) undoJob(ctx context.Context, job *Job, cause error) error {
+	if err := jr.failJob(ctx, job, cause); err != nil {
 		return err
 	}
-	held, err := c.exclude(ctx, job.OldID)
+	held, err := jr.leases.exclude(ctx, job.OldID)
 	if err != nil {
 		return err
 	}
 	defer held.release(ctx)
-	err = c.change(ctx, held, func(e *edit) error {
+	err = jr.changer.change(ctx, held, func(e *edit) error {
 		e.logged = nil
 		if t := e.next.ByID(job.OldID); t != nil && t.JobID == job.ID {
 			t = t.Clone()
@@ -353,18 +351,18 @@ func (c *Catalog) undoJob(ctx context.Context, job *Job, cause error) error {
 				return err
 			}
 		}
-		return e.endJob(job, JobCancelled, c.opts.Now())
+		return e.endJob(job, JobCancelled, jr.now())
 	})
 	if err != nil {
 		return err
 	}
-	return c.sweepJob(ctx, job)
+	return jr.sweepJob(ctx, job)
 }
 
 // failJob notes why a job has failed.
-func (c *Catalog) failJob(ctx context.Context, job *Job, cause error) error {
+func (jr *jobRunner) failJob(ctx context.Context, job *Job, cause error) error {
 	for {
-		err := c.inTxn(ctx, func(txn Txn) error {
+		err := inTxn(ctx, jr.store, func(txn Txn) error {
 			now, err := readJob(ctx, txn, job.ID)
 			if err != nil {
 				return err
@@ -389,9 +387,9 @@ func (e *edit) endJob(job *Job, state JobState, now time.Time) error {
 }
 
 // sweepJob deletes the keys that a job which has ended leaves over, and moves its record to the history.
-func (c *Catalog) sweepJob(ctx context.Context, job *Job) error {
+func (jr *jobRunner) sweepJob(ctx context.Context, job *Job) error {
 	var ended *Job
-	err := c.inTxn(ctx, func(txn Txn) (err error) {
+	err := inTxn(ctx, jr.store, func(txn Txn) (err error) {
 		ended, err = readJob(ctx, txn, job.ID)
 		return err
 	})
@@ -403,11 +401,11 @@ func (c *Catalog) sweepJob(ctx context.Context, job *Job) error {
 		useless, left = append(useless, ended.written()...), garbage{}
 	}
 	for _, r := range useless {
-		if err := c.store.DeleteRange(ctx, r); err != nil {
+		if err := jr.store.DeleteRange(ctx, r); err != nil {
 			return err
 		}
 	}
-	return c.inTxn(ctx, func(txn Txn) error {
-		return errors.Join(c.leave(ctx, txn, ended.ID, left), txn.Delete(metaKey(jobPrefix, ended.ID)), addHistory(ctx, txn, ended))
+	return inTxn(ctx, jr.store, func(txn Txn) error {
+		return errors.Join(jr.deletes.leave(ctx, txn, ended.ID, left), txn.Delete(metaKey(jobPrefix, ended.ID)), addHistory(ctx, txn, ended))
 	})
 }

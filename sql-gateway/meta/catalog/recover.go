@@ -25,11 +25,11 @@ type droppedTable struct {
 }
 
 // keepTable takes a table out of the schema, and notes it for as long as its rows are there. Temporary tables and views are just dropped.
-func (c *Catalog) keepTable(e *edit, t *schema.Table) error {
-	if !c.keeps(t) {
+func (dr *deleteRanges) keepTable(e *edit, t *schema.Table) error {
+	if !dr.keeps(t) {
 		return e.dropTable(t)
 	}
-	ts, err := c.store.TS(e.ctx)
+	ts, err := dr.store.TS(e.ctx)
 	if err != nil {
 		return err
 	}
@@ -40,8 +40,8 @@ func (c *Catalog) keepTable(e *edit, t *schema.Table) error {
 }
 
 // keeps reports whether the rows of a table stay for a while when it is dropped.
-func (c *Catalog) keeps(t *schema.Table) bool {
-	_, temporary := c.store.(*temporaryStore)
+func (dr *deleteRanges) keeps(t *schema.Table) bool {
+	_, temporary := dr.store.(*temporaryStore)
 	return !temporary && t.View == nil
 }
 
@@ -125,8 +125,8 @@ func (e *edit) admit(t *schema.Table) error {
 }
 
 // lastDropped finds the record of the table that was dropped last under a name.
-func (c *Catalog) lastDropped(ctx context.Context, db, name string) (last *droppedTable, err error) {
-	txn, err := c.store.Begin(ctx)
+func (dr *deleteRanges) lastDropped(ctx context.Context, db, name string) (last *droppedTable, err error) {
+	txn, err := dr.store.Begin(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -150,8 +150,8 @@ func errNotKept(db, name string) error {
 }
 
 // Purge removes the rows of tables that were dropped before a safe point, below which nobody reads, and what changes of others have left.
-func (c *Catalog) Purge(ctx context.Context, safePoint uint64) error {
-	txn, err := c.store.Begin(ctx)
+func (dr *deleteRanges) Purge(ctx context.Context, safePoint uint64) error {
+	txn, err := dr.store.Begin(ctx)
 	if err != nil {
 		return err
 	}
@@ -165,24 +165,24 @@ func (c *Catalog) Purge(ctx context.Context, safePoint uint64) error {
 	if err != nil {
 		return err
 	}
-	used := c.inUse() // no id of a dropped table is, unless it was given out twice, see mendIDs
+	used := dr.schemas.inUse() // no id of a dropped table is, unless it was given out twice, see mendIDs
 	for _, d := range due {
-		if err := c.purge(ctx, d, used); err != nil {
+		if err := dr.purge(ctx, d, used); err != nil {
 			return err
 		}
 	}
-	return c.purgeGarbage(ctx, safePoint, used)
+	return dr.purgeGarbage(ctx, safePoint, used)
 }
 
 // purge removes a table that nobody can bring back once its record says that it is gone.
-func (c *Catalog) purge(ctx context.Context, d *droppedTable, used map[int64]bool) error {
+func (dr *deleteRanges) purge(ctx context.Context, d *droppedTable, used map[int64]bool) error {
 	record, kept := metaKey(droppedPrefix, d.Table.ID), false
 	d.Gone = true
 	text, err := json.Marshal(d)
 	if err != nil {
 		return err
 	}
-	err = c.inTxn(ctx, func(txn Txn) error {
+	err = inTxn(ctx, dr.store, func(txn Txn) error {
 		now, err := txn.Get(ctx, record)
 		if kept = now != nil; !kept { // it was brought back
 			return err
@@ -194,11 +194,11 @@ func (c *Catalog) purge(ctx context.Context, d *droppedTable, used map[int64]boo
 	}
 	free := slices.DeleteFunc(d.Table.PhysicalIDs(), func(id int64) bool { return used[id] })
 	for _, r := range tableRanges(free) {
-		if err := c.store.DeleteRange(ctx, r); err != nil {
+		if err := dr.store.DeleteRange(ctx, r); err != nil {
 			return fmt.Errorf("remove the rows of dropped table %s.%s: %w", d.DB, d.Table.Name, err)
 		}
 	}
-	return c.inTxn(ctx, func(txn Txn) error {
+	return inTxn(ctx, dr.store, func(txn Txn) error {
 		prefixes := []string{droppedPrefix, autoIncPrefix, rowIDPrefix}
 		if used[d.Table.ID] {
 			prefixes = prefixes[:1]

@@ -27,7 +27,7 @@ func renumbers(old, fresh *schema.Table, specs []*ast.AlterTableSpec) bool {
 }
 
 // numbersZero reports whether the key of a row is 0, which means a new number when the column becomes AUTO_INCREMENT.
-func (c *Catalog) numbersZero(ctx context.Context, old, fresh *schema.Table, settings Settings) (bool, error) {
+func numbersZero(ctx context.Context, store Store, old, fresh *schema.Table, settings Settings) (bool, error) {
 	was, is := old.AutoColumn(), fresh.AutoColumn()
 	if is == nil || was != nil && was.ID == is.ID || strings.Contains(settings.SQLMode, "NO_AUTO_VALUE_ON_ZERO") {
 		return false, nil
@@ -35,7 +35,7 @@ func (c *Catalog) numbersZero(ctx context.Context, old, fresh *schema.Table, set
 	if old.IntHandle < 0 || old.Columns[old.IntHandle].ID != is.ID {
 		return false, nil
 	}
-	txn, err := c.store.Begin(ctx)
+	txn, err := store.Begin(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -51,8 +51,8 @@ func (c *Catalog) numbersZero(ctx context.Context, old, fresh *schema.Table, set
 
 // renumber has the counter of t go on after the greatest value in the table, or from AutoIncStart on if that is greater. Gateways forget the
 // values that they have reserved, as the table is of another era.
-func (c *Catalog) renumber(ctx context.Context, t *schema.Table) error {
-	greatest, err := c.greatestNumber(ctx, t)
+func renumber(ctx context.Context, store Store, t *schema.Table) error {
+	greatest, err := greatestNumber(ctx, store, t)
 	if err == nil {
 		t.AutoIncStart = max(t.AutoIncStart, greatest+1)
 		t.AutoIncEra++
@@ -61,9 +61,9 @@ func (c *Catalog) renumber(ctx context.Context, t *schema.Table) error {
 }
 
 // greatestNumber reads the greatest value of the AUTO_INCREMENT column, 0 if there is none above.
-func (c *Catalog) greatestNumber(ctx context.Context, t *schema.Table) (greatest uint64, err error) {
+func greatestNumber(ctx context.Context, store Store, t *schema.Table) (greatest uint64, err error) {
 	for _, id := range t.PhysicalIDs() {
-		n, err := c.greatestIn(ctx, t, id)
+		n, err := greatestIn(ctx, store, t, id)
 		if err != nil {
 			return 0, err
 		}
@@ -73,7 +73,7 @@ func (c *Catalog) greatestNumber(ctx context.Context, t *schema.Table) (greatest
 }
 
 // greatestIn reads it where it is the last key of an index under a physical id.
-func (c *Catalog) greatestIn(ctx context.Context, t *schema.Table, id int64) (uint64, error) {
+func greatestIn(ctx context.Context, store Store, t *schema.Table, id int64) (uint64, error) {
 	col := t.AutoColumn()
 	keys := tablekey.RecordRange(id)
 	if t.IntHandle != col.Offset {
@@ -82,7 +82,7 @@ func (c *Catalog) greatestIn(ctx context.Context, t *schema.Table, id int64) (ui
 			keys = tablekey.IndexRange(id, ix.ID)
 		}
 	}
-	txn, err := c.store.Begin(ctx)
+	txn, err := store.Begin(ctx)
 	if err != nil {
 		return 0, err
 	}

@@ -24,9 +24,9 @@ import (
 var sweepGuard = []byte(`{"count":"routines"}`)
 
 // guardRoutines is done before this gateway has any routine.
-func (c *Catalog) guardRoutines(ctx context.Context) error {
+func (rs *reservations) guardRoutines(ctx context.Context) error {
 	for {
-		err := c.inTxn(ctx, func(txn Txn) error {
+		err := inTxn(ctx, rs.store, func(txn Txn) error {
 			if old, err := txn.Get(ctx, sweepGuardKey); err != nil || old != nil {
 				return err
 			}
@@ -51,35 +51,58 @@ const earlierSweep = 10 * time.Minute
 
 // reservations are those of this process, by their first ids.
 type reservations struct {
+	store   Store
+	gateway string // Options.ID
+	schemas *schemaCache
+
 	mu  sync.Mutex
 	own map[int64]*schema.Table // that is prepared under the first id, if one is
 	// earlier is the timestamp of the last look at those of earlier releases. It belongs to the goroutine that sweeps.
 	earlier uint64
 }
 
-func (r *reservations) add(first int64) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.own == nil {
-		r.own = make(map[int64]*schema.Table)
+func (rs *reservations) add(first int64) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	if rs.own == nil {
+		rs.own = make(map[int64]*schema.Table)
 	}
-	r.own[first] = nil
+	rs.own[first] = nil
 }
 
 // prepare enters a table under its reserved id.
-func (r *reservations) prepare(t *schema.Table) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if _, held := r.own[t.ID]; held {
-		r.own[t.ID] = t
+func (rs *reservations) prepare(t *schema.Table) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	if _, held := rs.own[t.ID]; held {
+		rs.own[t.ID] = t
 	}
 }
 
 // prepared finds a table that is in no schema yet, or nil.
-func (r *reservations) prepared(id int64) *schema.Table {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.own[id]
+func (rs *reservations) prepared(id int64) *schema.Table {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	return rs.own[id]
+}
+
+func (rs *reservations) remove(first int64) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	delete(rs.own, first)
+}
+
+func (rs *reservations) removeAll() {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	rs.own = nil
+}
+
+func (rs *reservations) has(first int64) bool {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	_, ok := rs.own[first]
+	return ok
 }
 
 // ByID finds a table of the present schema, a temporary one, or one that is being made, by its id. It is nil if this gateway knows none.
@@ -90,81 +113,66 @@ func (c *Catalog) ByID(id int64) *schema.Table {
 	return c.reserved.prepared(id)
 }
 
-func (r *reservations) remove(first int64) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	delete(r.own, first)
-}
-
-func (r *reservations) has(first int64) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	_, ok := r.own[first]
-	return ok
-}
-
 // loseReservations is called when this gateway was without its lease for so long that others may have removed the rows.
 func (c *Catalog) loseReservations() {
-	c.reserved.mu.Lock()
-	c.reserved.own = nil
-	c.reserved.mu.Unlock()
+	c.reserved.removeAll()
 	c.temporary.lose()
 }
 
 // reserveIDs reserves count ids, the first of which choose gives.
-func (c *Catalog) reserveIDs(ctx context.Context, count int64, choose func(Txn) (int64, error)) (first int64, err error) {
+func (rs *reservations) reserveIDs(ctx context.Context, count int64, choose func(Txn) (int64, error)) (first int64, err error) {
 	for {
-		err = c.inTxn(ctx, func(txn Txn) error {
+		err = inTxn(ctx, rs.store, func(txn Txn) error {
 			if first, err = choose(txn); err != nil {
 				return err
 			}
-			c.reserved.add(first) // before anybody can see the record
-			return setJSON(txn, metaKey(reservationPrefix, first), reservation{c.opts.ID, count})
+			rs.add(first) // before anybody can see the record
+			return setJSON(txn, metaKey(reservationPrefix, first), reservation{rs.gateway, count})
 		})
 		if err == nil || !isRace(err) {
 			return first, err
 		}
-		c.reserved.remove(first)
+		rs.remove(first)
 	}
 }
 
 // sweepReserved removes the rows under ids whose gateways are gone.
-func (c *Catalog) sweepReserved(ctx context.Context) error {
-	now, err := c.store.TS(ctx)
+func (rs *reservations) sweepReserved(ctx context.Context) error {
+	now, err := rs.store.TS(ctx)
 	if err != nil {
 		return err
 	}
 	prefixes := []string{reservationPrefix}
-	if last := c.reserved.earlier; last == 0 || tso.Add(last, earlierSweep) <= now {
+	if last := rs.earlier; last == 0 || tso.Add(last, earlierSweep) <= now {
 		prefixes = append(prefixes, routinePrefix)
 	}
 	for _, prefix := range prefixes {
-		abandoned, err := c.abandoned(ctx, prefix, now)
+		abandoned, err := rs.abandoned(ctx, prefix, now)
 		if err != nil {
 			return err
 		}
 		for first, r := range abandoned {
-			if err := c.removeReserved(ctx, prefix, first, r.Count); err != nil {
+			if err := rs.removeReserved(ctx, prefix, first, r.Count); err != nil {
 				return err
 			}
 		}
 	}
 	if len(prefixes) > 1 {
-		c.reserved.earlier = now
+		rs.earlier = now
 	}
 	return nil
 }
 
 // removeReserved removes the rows under reserved ids, and then the reservation.
-func (c *Catalog) removeReserved(ctx context.Context, prefix string, first, count int64) error {
+func (rs *reservations) removeReserved(ctx context.Context, prefix string, first, count int64) error {
 	rows := kvclient.KeyRange{Start: tablekey.TableRange(first).Start, End: tablekey.TableRange(first + count - 1).End}
-	shared := !schema.IsTemporary(first) && c.inUse()[first] // by a table of the schema, see mendIDs
+	shared := !schema.IsTemporary(first) && rs.schemas.inUse()[first] // by a table of the schema, see mendIDs
 	if !shared {
-		if err := c.store.DeleteRange(ctx, rows); err != nil {
+		if err := rs.store.DeleteRange(ctx, rows); err != nil {
 			return fmt.Errorf("remove the rows of tables %d to %d, which are in no schema: %w", first, first+count-1, err)
 		}
 	}
-	err := c.inTxn(ctx, func(txn Txn) error {
+	err := inTxn(ctx, rs.store, func(txn Txn) error {
 		keys := [][]byte{metaKey(prefix, first)}
 		if !shared && !schema.IsTemporary(first) { // those have their counters in memory
 			for _, prefix := range []string{autoIncPrefix, rowIDPrefix, statsPrefix, valuesPrefix} {
@@ -181,13 +189,13 @@ func (c *Catalog) removeReserved(ctx context.Context, prefix string, first, coun
 	if isRace(err) {
 		return nil // another gateway removes it, too
 	}
-	c.reserved.remove(first)
+	rs.remove(first)
 	return err
 }
 
 // abandoned reads the reservations under a prefix whose gateways are gone.
-func (c *Catalog) abandoned(ctx context.Context, prefix string, now uint64) (map[int64]reservation, error) {
-	txn, err := c.store.Begin(ctx)
+func (rs *reservations) abandoned(ctx context.Context, prefix string, now uint64) (map[int64]reservation, error) {
+	txn, err := rs.store.Begin(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -198,7 +206,7 @@ func (c *Catalog) abandoned(ctx context.Context, prefix string, now uint64) (map
 		if err != nil {
 			return fmt.Errorf("meta key %q: %w", key, err)
 		}
-		if r.Count > 0 && (r.Owner != c.opts.ID || !c.reserved.has(first)) {
+		if r.Count > 0 && (r.Owner != rs.gateway || !rs.has(first)) {
 			found[first] = *r
 		}
 		return nil
@@ -208,7 +216,7 @@ func (c *Catalog) abandoned(ctx context.Context, prefix string, now uint64) (map
 	}
 	members, err := membersOf(ctx, txn)
 	for first, r := range found {
-		if m, ok := members[r.Owner]; r.Owner != c.opts.ID && ok && tso.Add(m.Expires, reservationGrace) > now {
+		if m, ok := members[r.Owner]; r.Owner != rs.gateway && ok && tso.Add(m.Expires, reservationGrace) > now {
 			delete(found, first)
 		}
 	}

@@ -59,8 +59,8 @@ func TestTemporaryTablesLeaveNothing(t *testing.T) {
 	require.NoError(t, b.renewLease(ctx))
 	require.Equal(t, version, b.Current().Version, "nobody else learns of temporary tables")
 	count := len(store.deleted)
-	require.NoError(t, a.sweepReserved(ctx))
-	require.NoError(t, b.sweepReserved(ctx))
+	require.NoError(t, a.reserved.sweepReserved(ctx))
+	require.NoError(t, b.reserved.sweepReserved(ctx))
 	require.Len(t, store.deleted, count, "the gateway lives")
 
 	covered := func() bool {
@@ -72,15 +72,15 @@ func TestTemporaryTablesLeaveNothing(t *testing.T) {
 		return false
 	}
 	restarted := open("a")
-	require.NoError(t, restarted.sweepReserved(ctx))
+	require.NoError(t, restarted.reserved.sweepReserved(ctx))
 	require.True(t, covered(), "the same gateway after a restart")
 
 	createTemporary(t, restarted, "create table z (id int primary key)")
 	count = len(store.deleted)
 	store.pass(leaseTime + reservationGrace)
-	require.NoError(t, b.sweepReserved(ctx))
+	require.NoError(t, b.reserved.sweepReserved(ctx))
 	require.Len(t, store.deleted, count+1, "another gateway")
-	require.NoError(t, b.sweepReserved(ctx))
+	require.NoError(t, b.reserved.sweepReserved(ctx))
 	require.Len(t, store.deleted, count+1)
 }
 
@@ -108,7 +108,7 @@ func TestReservationsOfEarlierReleases(t *testing.T) {
 	_, err = Open(ctx, store, Options{ID: "old", Now: time.Now})
 	require.NoError(t, err)
 	const used, abandoned = schema.TemporaryFirst, 5000
-	require.NoError(t, c.inTxn(ctx, func(txn Txn) error {
+	require.NoError(t, inTxn(ctx, c.store, func(txn Txn) error {
 		return errors.Join(setJSON(txn, metaKey(routinePrefix, used), reservation{"old", temporaryBlock}),
 			setJSON(txn, metaKey(routinePrefix, abandoned), reservation{"gone", 1}))
 	}))
@@ -124,12 +124,12 @@ func TestReservationsOfEarlierReleases(t *testing.T) {
 	}
 	procedure := c.Current().Routine(schema.ProcedureKind, "test", "p").ID
 	require.Equal(t, []int64{procedure, abandoned, used}, left())
-	require.NoError(t, c.sweepReserved(ctx))
+	require.NoError(t, c.reserved.sweepReserved(ctx))
 	require.Equal(t, []int64{procedure, used}, left())
 	require.Len(t, store.deleted, 1)
 	require.Equal(t, tablekey.TableRange(abandoned).Start, store.deleted[0].Start)
 	store.pass(leaseTime + reservationGrace)
-	require.NoError(t, c.sweepReserved(ctx))
+	require.NoError(t, c.reserved.sweepReserved(ctx))
 	require.Equal(t, []int64{procedure}, left())
 
 	txn, err := store.Begin(ctx)

@@ -111,13 +111,3 @@ func (c *Catalog) DropResourceGroup(ctx context.Context, stmt *ast.DropResourceG
 func errGroupStays(text string) error {
 	return &mysql.SQLError{Code: mysql.ErrUnknown, State: mysql.DefaultMySQLState, Message: text}
 }
-
-// Gateways returns how many gateways serve the cluster, this one among them.
-func (c *Catalog) Gateways(ctx context.Context) (int, error) {
-	n := 1
-	if c.members == nil {
-		return n, nil
-	}
-	_, err := c.allMembers(ctx, func(string, member) bool { n++; return true })
-	return n, err
-}

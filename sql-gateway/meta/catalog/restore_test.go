@@ -128,7 +128,7 @@ func TestMendIDs(t *testing.T) {
 	require.Contains(t, log.String(), "test.thief and test.first (dropped)")
 	require.NotContains(t, log.String(), "test.last")
 	deleted := len(store.deleted)
-	require.NoError(t, c.sweepReserved(ctx))
+	require.NoError(t, c.reserved.sweepReserved(ctx))
 	require.NoError(t, c.Purge(ctx, 1<<60))
 	require.Len(t, store.deleted, deleted)
 	require.Nil(t, c.Current().ByID(last.ID+100))

@@ -21,7 +21,7 @@ import (
 // A Stage has the record of a Job that is to be undone, and that this gateway does not undo as long as it is in use. If the
 // gateway dies, another one removes the rows. The job names the table that is to be replaced only when it is: until then that goes its own way.
 type Stage struct {
-	c     *Catalog
+	jobs  *jobRunner
 	table *schema.Table // as it was at the beginning
 	job   *Job
 	leave func()
@@ -34,30 +34,28 @@ const errUnfinished = "the load has not come to its end"
 var errStaged = errors.New("another load has a stage for the table")
 
 // Stage begins one for a table. It returns nil if the table has rows, is being loaded by others, or is one that has to stay what it is.
-func (c *Catalog) Stage(ctx context.Context, t *schema.Table, conn uint64, query string) (*Stage, error) {
+func (jr *jobRunner) Stage(ctx context.Context, t *schema.Table, conn uint64, query string) (*Stage, error) {
 	fixed := t.Partitioning != nil || len(t.ForeignKeys) > 0 || len(t.ReferencedBy) > 0 || t.JobID != 0 || len(t.Locks) > 0
-	if fixed || c.Current().ByID(t.ID) == nil { // a temporary table is not known here
+	if fixed || jr.schemas.Current().ByID(t.ID) == nil { // a temporary table is not known here
 		return nil, nil
 	}
-	if some, err := c.hasRows(ctx, t); err != nil || some {
+	if some, err := hasRows(ctx, jr.store, t); err != nil || some {
 		return nil, err
 	}
-	if err := c.jobs.starting.Acquire(ctx, 1); err != nil {
+	if err := jr.running.starting.Acquire(ctx, 1); err != nil {
 		return nil, err
 	}
-	defer c.jobs.starting.Release(1)
+	defer jr.running.starting.Release(1)
 	job := &Job{
-		State: JobCancelling, Error: errUnfinished, Conn: conn, Query: query, Created: c.opts.Now().UnixMilli(),
+		State: JobCancelling, Error: errUnfinished, Conn: conn, Query: query, Created: jr.now().UnixMilli(),
 		Loads: true, Table: t.Clone(), Scope: []int64{t.ID},
 	}
-	if c.members != nil {
-		job.Owner = c.members.id
-	}
+	job.Owner = jr.gateway
 	for {
-		err := c.inTxn(ctx, func(txn Txn) error { return (&edit{ctx: ctx, txn: txn}).addStage(job) })
+		err := inTxn(ctx, jr.store, func(txn Txn) error { return (&edit{ctx: ctx, txn: txn}).addStage(job) })
 		switch {
 		case err == nil:
-			return &Stage{c: c, table: t, job: job, leave: c.jobs.enter(job.ID)}, nil
+			return &Stage{jobs: jr, table: t, job: job, leave: jr.running.enter(job.ID)}, nil
 		case errors.Is(err, errStaged):
 			return nil, nil
 		case !isRace(err):
@@ -96,8 +94,8 @@ const publishWait = 10 * time.Second
 // Publish makes the rows those of the table. It returns false if the table has got others meanwhile, or is in use. The caller must not
 // use it.
 func (s *Stage) Publish(ctx context.Context, rows int64) (bool, error) {
-	c := s.c
-	held, err := c.exclude(WithLockWait(ctx, s.job.Conn, publishWait), s.table.ID)
+	jr := s.jobs
+	held, err := jr.leases.exclude(WithLockWait(ctx, s.job.Conn, publishWait), s.table.ID)
 	if isLockTimeout(err) {
 		return false, nil
 	}
@@ -105,18 +103,18 @@ func (s *Stage) Publish(ctx context.Context, rows int64) (bool, error) {
 		return false, err
 	}
 	defer held.release(ctx)
-	same, err := sameTable(s.table, c.Current().ByID(s.table.ID))
+	same, err := sameTable(s.table, jr.schemas.Current().ByID(s.table.ID))
 	if err != nil {
 		return false, err
 	}
 	if !same {
 		return false, schema.NewError(mysql.ErrTableDefChanged)
 	}
-	if some, err := c.hasRows(ctx, s.table); err != nil || some {
+	if some, err := hasRows(ctx, jr.store, s.table); err != nil || some {
 		return false, err
 	}
 	s.job.OldID, s.job.Physical, s.job.Rows, s.job.Error = s.table.ID, s.table.PhysicalIDs(), rows, ""
-	if err := c.endJob(ctx, held, s.job); err != nil {
+	if err := jr.endJob(ctx, held, s.job); err != nil {
 		return false, err
 	}
 	s.leave()
@@ -128,18 +126,18 @@ func (s *Stage) Discard(ctx context.Context) {
 	defer s.leave()
 	ctx, cancel := afterwards(ctx)
 	defer cancel()
-	if err := s.c.undoJob(ctx, s.job, errors.New(errUnfinished)); err != nil {
-		s.c.log.Info("the rows of an unfinished load are still to be removed", "job", s.job.ID, "err", err)
+	if err := s.jobs.undoJob(ctx, s.job, errors.New(errUnfinished)); err != nil {
+		s.jobs.log.Info("the rows of an unfinished load are still to be removed", "job", s.job.ID, "err", err)
 	}
 }
 
 // hasRows reports whether a table has any row now.
-func (c *Catalog) hasRows(ctx context.Context, t *schema.Table) (bool, error) {
-	ts, err := c.store.TS(ctx)
+func hasRows(ctx context.Context, store Store, t *schema.Table) (bool, error) {
+	ts, err := store.TS(ctx)
 	if err != nil {
 		return false, err
 	}
-	txn := c.store.BeginAt(ts)
+	txn := store.BeginAt(ts)
 	defer txn.Rollback()
 	for _, id := range t.PhysicalIDs() {
 		rows := txn.Scan(ctx, kvclient.KeyRange(tablekey.RecordRange(id)), false)

@@ -41,6 +41,13 @@ type rowCounts struct{ rows, changed int64 }
 // Every gateway adds what it has counted to the cluster's record, and reads those that others have changed. One of them, the
 // first by its name, has tables analyzed whose statistics are stale.
 type statsCache struct {
+	store   Store
+	gateway string // Options.ID
+	now     func() time.Time
+	schemas *schemaCache
+	// cacheOf returns the cache that holds a table's statistics: that of its session for a temporary table, otherwise this one.
+	cacheOf func(table int64) *statsCache
+
 	flushing *semaphore.Weighted // held while counted goes to the cluster's records: two at a time would add it twice
 
 	mu      sync.Mutex
@@ -57,11 +64,14 @@ type writes struct {
 	fresh float64
 }
 
-func (s *statsCache) init() {
-	s.flushing = semaphore.NewWeighted(1)
-	s.tables = make(map[int64]*TableStats)
-	s.counted = make(map[int64]rowCounts)
-	s.written = make(map[int64]writes)
+func newStatsCache(store Store, opts Options, schemas *schemaCache, cacheOf func(table int64) *statsCache) *statsCache {
+	return &statsCache{
+		store: store, gateway: opts.ID, now: opts.Now, schemas: schemas, cacheOf: cacheOf,
+		flushing: semaphore.NewWeighted(1),
+		tables:   make(map[int64]*TableStats),
+		counted:  make(map[int64]rowCounts),
+		written:  make(map[int64]writes),
+	}
 }
 
 // statsOf is the record of a table, made if there is none. Called with the lock held.
@@ -88,20 +98,20 @@ func (s *statsCache) wrote(id, rows int64, now time.Time) {
 }
 
 // AddRows counts rows that came or went, by table id.
-func (c *Catalog) AddRows(delta map[int64]int64) {
-	c.stats.mu.Lock()
-	defer c.stats.mu.Unlock()
-	now := c.opts.Now()
+func (s *statsCache) AddRows(delta map[int64]int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := s.now()
 	for id, n := range delta {
-		if own := c.of(id); own != c {
+		if own := s.cacheOf(id); own != s {
 			own.AddRows(map[int64]int64{id: n})
 			continue
 		}
 		one := rowCounts{n, max(n, -n)}
-		c.stats.statsOf(id).add(one)
-		sum := c.stats.counted[id]
-		c.stats.counted[id] = rowCounts{sum.rows + one.rows, sum.changed + one.changed}
-		c.stats.wrote(id, n, now)
+		s.statsOf(id).add(one)
+		sum := s.counted[id]
+		s.counted[id] = rowCounts{sum.rows + one.rows, sum.changed + one.changed}
+		s.wrote(id, n, now)
 	}
 }
 
@@ -117,24 +127,24 @@ const (
 // Stale lists tables whose statistics want a new ANALYZE, if that is up to this gateway: tables that nobody has written to for
 // quiet, or that are written to all the time, or that have been loaded. share is the part of the rows that has to have changed. A table is
 // not looked at again before the next write to it, or until share is another.
-func (c *Catalog) Stale(quiet time.Duration, share float64) []*schema.Table {
-	c.stats.mu.Lock()
-	defer c.stats.mu.Unlock()
-	if len(c.stats.written) == 0 || c.stats.follows {
+func (s *statsCache) Stale(quiet time.Duration, share float64) []*schema.Table {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.written) == 0 || s.follows {
 		return nil
 	}
-	now, s := c.opts.Now(), c.Current()
+	now, current := s.now(), s.schemas.Current()
 	var out []*schema.Table
-	for id, w := range c.stats.written {
+	for id, w := range s.written {
 		if w.fresh == share || w.fresh == 0 && now.Sub(w.last) < quiet && now.Sub(w.first) < busyMax {
 			continue
 		}
-		delete(c.stats.written, id)
-		st, t := c.stats.tables[id], s.ByID(id)
+		delete(s.written, id)
+		st, t := s.tables[id], current.ByID(id)
 		switch {
 		case st == nil || t == nil || t.ID != id:
 		case st.Changed < staleChanges || float64(st.Changed) < share*float64(st.Rows):
-			c.stats.written[id] = writes{fresh: share}
+			s.written[id] = writes{fresh: share}
 		default:
 			out = append(out, t)
 		}
@@ -144,11 +154,11 @@ func (c *Catalog) Stale(quiet time.Duration, share float64) []*schema.Table {
 }
 
 // Stats returns a copy of a table's statistics; ok is false if nothing is known.
-func (c *Catalog) Stats(table int64) (_ TableStats, ok bool) {
-	c = c.of(table)
-	c.stats.mu.Lock()
-	defer c.stats.mu.Unlock()
-	t := c.stats.tables[table]
+func (s *statsCache) Stats(table int64) (_ TableStats, ok bool) {
+	s = s.cacheOf(table)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t := s.tables[table]
 	if t == nil {
 		return TableStats{}, false
 	}
@@ -156,72 +166,41 @@ func (c *Catalog) Stats(table int64) (_ TableStats, ok bool) {
 }
 
 // RowCount is the estimated number of rows of t, -1 if unknown.
-func (c *Catalog) RowCount(t *schema.Table) float64 {
-	if st, ok := c.Stats(t.ID); ok {
+func (s *statsCache) RowCount(t *schema.Table) float64 {
+	if st, ok := s.Stats(t.ID); ok {
 		return float64(st.Rows)
 	}
 	return -1
 }
 
-func (c *Catalog) dropStats(table int64) {
-	c.stats.mu.Lock()
-	defer c.stats.mu.Unlock()
-	delete(c.stats.tables, table)
-	delete(c.stats.counted, table)
-	delete(c.stats.written, table)
+func (s *statsCache) dropStats(table int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.tables, table)
+	delete(s.counted, table)
+	delete(s.written, table)
 }
 
 // statsInterval is how often counted rows are added to the cluster's records. A crash loses at most that much of them; ANALYZE
 // counts anew.
 const statsInterval = 3 * time.Second
 
-// Run keeps the statistics in step with the cluster, and the schema with other gateways, and goes on with DDL jobs that have lost theirs,
-// until ctx ends.
-func (c *Catalog) Run(ctx context.Context) {
-	var background sync.WaitGroup
-	defer background.Wait()
-	if c.members != nil {
-		background.Go(func() { c.keepLease(ctx) })
-	}
-	tick := time.NewTicker(statsInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			if err := errors.Join(c.FlushStats(ctx), c.followStats(ctx), c.sweepReserved(ctx)); err != nil && ctx.Err() == nil {
-				c.log.Warn("cannot save table statistics; retrying", "err", err)
-			}
-			if err := c.followJobs(ctx, &background); err != nil && ctx.Err() == nil {
-				c.log.Warn("cannot read the DDL jobs; retrying", "err", err)
-			}
-			c.followKeys(ctx, &background)
-		}
-	}
-}
-
-// Close saves what this gateway alone knows. No statement may run any more.
-func (c *Catalog) Close(ctx context.Context) error {
-	return errors.Join(c.FlushStats(ctx), c.returnIDs(ctx))
-}
-
 // FlushStats adds what was counted since the last time to the cluster's records.
-func (c *Catalog) FlushStats(ctx context.Context) error {
-	if err := c.stats.flushing.Acquire(ctx, 1); err != nil {
+func (s *statsCache) FlushStats(ctx context.Context) error {
+	if err := s.flushing.Acquire(ctx, 1); err != nil {
 		return err
 	}
-	defer c.stats.flushing.Release(1)
-	c.stats.mu.Lock()
-	batch := maps.Clone(c.stats.counted)
-	c.stats.mu.Unlock()
+	defer s.flushing.Release(1)
+	s.mu.Lock()
+	batch := maps.Clone(s.counted)
+	s.mu.Unlock()
 	if len(batch) == 0 {
 		return nil
 	}
 	records := make(map[int64]*TableStats, len(batch))
-	err := c.inTxn(ctx, func(txn Txn) error {
+	err := inTxn(ctx, s.store, func(txn Txn) error {
 		for id, n := range batch {
-			if c.Current().ByID(id) == nil {
+			if s.schemas.Current().ByID(id) == nil {
 				continue // dropped meanwhile
 			}
 			st, err := readStats(ctx, txn, id)
@@ -242,18 +221,18 @@ func (c *Catalog) FlushStats(ctx context.Context) error {
 	case err != nil:
 		return err
 	}
-	c.stats.mu.Lock()
-	defer c.stats.mu.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	for id, n := range batch {
-		now := c.stats.counted[id]
+		now := s.counted[id]
 		if now = (rowCounts{now.rows - n.rows, now.changed - n.changed}); now == (rowCounts{}) {
-			delete(c.stats.counted, id)
+			delete(s.counted, id)
 		} else {
-			c.stats.counted[id] = now
+			s.counted[id] = now
 		}
 	}
 	for _, st := range records {
-		c.stats.put(st)
+		s.put(st)
 	}
 	return nil
 }
@@ -280,12 +259,12 @@ func readStats(ctx context.Context, txn Txn, id int64) (*TableStats, error) {
 }
 
 // BeginAnalyze is called before ANALYZE reads a table, and gives what SetStats wants to know.
-func (c *Catalog) BeginAnalyze(ctx context.Context, t *schema.Table) (before TableStats, err error) {
-	c = c.of(t.ID)
-	if err := c.FlushStats(ctx); err != nil {
+func (s *statsCache) BeginAnalyze(ctx context.Context, t *schema.Table) (before TableStats, err error) {
+	s = s.cacheOf(t.ID)
+	if err := s.FlushStats(ctx); err != nil {
 		return before, err
 	}
-	err = c.inTxn(ctx, func(txn Txn) error {
+	err = inTxn(ctx, s.store, func(txn Txn) error {
 		st, err := readStats(ctx, txn, t.ID)
 		if err == nil {
 			before = *st
@@ -297,18 +276,18 @@ func (c *Catalog) BeginAnalyze(ctx context.Context, t *schema.Table) (before Tab
 
 // SetStats replaces a table's statistics with what ANALYZE found. Rows that were counted since BeginAnalyze, by any gateway, are
 // counted on top.
-func (c *Catalog) SetStats(ctx context.Context, before TableStats, found *statistics.Table) error {
-	c = c.of(before.TableID)
+func (s *statsCache) SetStats(ctx context.Context, before TableStats, found *statistics.Table) error {
+	s = s.cacheOf(before.TableID)
 	var st *TableStats
 	for {
-		err := c.inTxn(ctx, func(txn Txn) error {
+		err := inTxn(ctx, s.store, func(txn Txn) error {
 			now, err := readStats(ctx, txn, before.TableID)
 			if err != nil {
 				return err
 			}
 			st = &TableStats{
 				TableID: before.TableID, Rows: max(found.Rows+now.Rows-before.Rows, 0), Changed: max(now.Changed-before.Changed, 0),
-				Analyzed: c.opts.Now().Unix(), Values: found,
+				Analyzed: s.now().Unix(), Values: found,
 			}
 			return errors.Join(setJSON(txn, metaKey(statsPrefix, st.TableID), st), setJSON(txn, metaKey(valuesPrefix, st.TableID), found))
 		})
@@ -319,34 +298,34 @@ func (c *Catalog) SetStats(ctx context.Context, before TableStats, found *statis
 			return err
 		}
 	}
-	c.stats.mu.Lock()
-	defer c.stats.mu.Unlock()
-	c.stats.put(st)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.put(st)
 	return nil
 }
 
 // loadStats reads all statistics.
-func (c *Catalog) loadStats(ctx context.Context) error {
-	c.stats.mu.Lock()
-	clear(c.stats.tables)
-	c.stats.mu.Unlock()
-	return c.readStats(ctx)
+func (s *statsCache) loadStats(ctx context.Context) error {
+	s.mu.Lock()
+	clear(s.tables)
+	s.mu.Unlock()
+	return s.readStats(ctx)
 }
 
 // followStats reads what other gateways have changed, if there are any.
-func (c *Catalog) followStats(ctx context.Context) error {
-	if c.members == nil {
+func (s *statsCache) followStats(ctx context.Context) error {
+	if s.gateway == "" {
 		return nil
 	}
-	now, err := c.store.TS(ctx)
+	now, err := s.store.TS(ctx)
 	if err != nil {
 		return err
 	}
-	first, others := c.members.id, false
-	err = c.inTxn(ctx, func(txn Txn) error {
+	first, others := s.gateway, false
+	err = inTxn(ctx, s.store, func(txn Txn) error {
 		members, err := membersOf(ctx, txn)
 		for id, m := range members {
-			if id != c.members.id && m.Expires > now {
+			if id != s.gateway && m.Expires > now {
 				first, others = min(first, id), true
 			}
 		}
@@ -355,25 +334,25 @@ func (c *Catalog) followStats(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.stats.mu.Lock()
-	c.stats.follows = first != c.members.id
-	c.stats.mu.Unlock()
+	s.mu.Lock()
+	s.follows = first != s.gateway
+	s.mu.Unlock()
 	if !others {
 		return nil
 	}
-	return c.readStats(ctx)
+	return s.readStats(ctx)
 }
 
 // readStats reads the cluster's records, and the values of tables that were analyzed since they were last read.
-func (c *Catalog) readStats(ctx context.Context) error {
-	return c.inTxn(ctx, func(txn Txn) error {
+func (s *statsCache) readStats(ctx context.Context) error {
+	return inTxn(ctx, s.store, func(txn Txn) error {
 		var records []*TableStats
 		err := scanJSON(ctx, txn, statsPrefix, func(st *TableStats) { records = append(records, st) })
 		if err != nil {
 			return err
 		}
 		for _, st := range records {
-			if err := c.learn(ctx, txn, st); err != nil {
+			if err := s.learn(ctx, txn, st); err != nil {
 				return err
 			}
 		}
@@ -382,8 +361,8 @@ func (c *Catalog) readStats(ctx context.Context) error {
 }
 
 // learn takes in a record.
-func (c *Catalog) learn(ctx context.Context, txn Txn, st *TableStats) error {
-	old, known := c.Stats(st.TableID)
+func (s *statsCache) learn(ctx context.Context, txn Txn, st *TableStats) error {
+	old, known := s.Stats(st.TableID)
 	if st.Analyzed != 0 && (st.Analyzed != old.Analyzed || old.Values == nil) {
 		var err error
 		if st.Values, err = readValues(ctx, txn, st.TableID); err != nil {
@@ -393,14 +372,14 @@ func (c *Catalog) learn(ctx context.Context, txn Txn, st *TableStats) error {
 			st.Analyzed, st.Changed = 0, max(st.Changed, st.Rows)
 		}
 	}
-	c.stats.mu.Lock()
-	defer c.stats.mu.Unlock()
-	c.stats.put(st)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.put(st)
 	switch {
 	case !known:
-		c.stats.written[st.TableID] = writes{} // perhaps stale since long
-	case c.stats.tables[st.TableID].Changed > old.Changed:
-		c.stats.wrote(st.TableID, 0, c.opts.Now())
+		s.written[st.TableID] = writes{} // perhaps stale since long
+	case s.tables[st.TableID].Changed > old.Changed:
+		s.wrote(st.TableID, 0, s.now())
 	}
 	return nil
 }

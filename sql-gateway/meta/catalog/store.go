@@ -47,3 +47,16 @@ func (s clientStore) Begin(ctx context.Context) (Txn, error) {
 }
 
 func (s clientStore) BeginAt(ts uint64) Txn { return s.Client.BeginAt(ts) }
+
+// inTxn runs do in a transaction; of two that write the same, the other one counts.
+func inTxn(ctx context.Context, store Store, do func(Txn) error) error {
+	txn, err := store.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	defer txn.Rollback()
+	if err := do(txn); err != nil {
+		return err
+	}
+	return txn.Commit(ctx)
+}

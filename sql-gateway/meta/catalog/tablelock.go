@@ -15,7 +15,7 @@ type WantedLock struct {
 }
 
 // LockTables locks tables for a connection until UnlockTables. It waits for the transactions that use them, and for the locks of others.
-func (c *Catalog) LockTables(ctx context.Context, conn uint64, wanted []WantedLock) error {
+func (ch *schemaChanger) LockTables(ctx context.Context, conn uint64, wanted []WantedLock) error {
 	writes := make(map[int64]bool)
 	find := func(s *schema.Snapshot) ([]*schema.Table, error) {
 		clear(writes)
@@ -33,11 +33,11 @@ func (c *Catalog) LockTables(ctx context.Context, conn uint64, wanted []WantedLo
 		slices.SortFunc(tables, func(a, b *schema.Table) int { return cmp.Compare(a.ID, b.ID) })
 		return tables, nil
 	}
-	if _, err := find(c.Current()); err != nil {
+	if _, err := find(ch.schemas.Current()); err != nil {
 		return err
 	}
-	gateway := c.opts.ID
-	return c.changeAlone(withTableLocks(ctx, writes), find, func(e *edit, tables []*schema.Table) error {
+	gateway := ch.gateway
+	return ch.changeAlone(withTableLocks(ctx, writes), find, func(e *edit, tables []*schema.Table) error {
 		for _, t := range tables {
 			if t.LockedFor(conn, writes[t.ID]) != nil {
 				return errSchemaChanged // somebody was faster: wait again
@@ -53,12 +53,12 @@ func (c *Catalog) LockTables(ctx context.Context, conn uint64, wanted []WantedLo
 }
 
 // UnlockTables gives up the locks that over chooses. It waits for no transaction: those under way may go on.
-func (c *Catalog) UnlockTables(ctx context.Context, over func(schema.TableLock) bool) error {
+func (ch *schemaChanger) UnlockTables(ctx context.Context, over func(schema.TableLock) bool) error {
 	held := func(t *schema.Table) bool { return slices.ContainsFunc(t.Locks, over) }
-	if !c.Current().SomeTable(held) {
+	if !ch.schemas.Current().SomeTable(held) {
 		return nil
 	}
-	return c.change(ctx, nil, func(e *edit) error {
+	return ch.change(ctx, nil, func(e *edit) error {
 		var tables []*schema.Table
 		e.next.SomeTable(func(t *schema.Table) bool {
 			if held(t) {
@@ -81,9 +81,9 @@ func (c *Catalog) UnlockTables(ctx context.Context, over func(schema.TableLock) 
 
 // AwaitTableLock waits until no lock of another connection keeps conn from reading a table, or from writing it. The locks of gateways that
 // are gone do not count.
-func (c *Catalog) AwaitTableLock(ctx context.Context, id int64, conn uint64, writes bool) error {
+func (ch *schemaChanger) AwaitTableLock(ctx context.Context, id int64, conn uint64, writes bool) error {
 	for polls := 0; ; polls++ {
-		t := c.Current().ByID(id)
+		t := ch.schemas.Current().ByID(id)
 		if t == nil {
 			return nil
 		}
@@ -92,9 +92,9 @@ func (c *Catalog) AwaitTableLock(ctx context.Context, id int64, conn uint64, wri
 			return nil
 		}
 		if polls%gonePolls == 0 {
-			gone, err := c.isGone(ctx, l.Gateway)
+			gone, err := ch.leases.isGone(ctx, l.Gateway)
 			if err == nil && gone {
-				err = c.UnlockTables(ctx, func(o schema.TableLock) bool { return o.Gateway == l.Gateway })
+				err = ch.UnlockTables(ctx, func(o schema.TableLock) bool { return o.Gateway == l.Gateway })
 			}
 			if err != nil {
 				return err
@@ -112,24 +112,6 @@ func (c *Catalog) AwaitTableLock(ctx context.Context, id int64, conn uint64, wri
 // gonePolls is after how many looks at a lock its gateway is looked after.
 const gonePolls = 50
 
-// isGone reports whether a gateway has lost its lease, and with it the locks of its connections.
-func (c *Catalog) isGone(ctx context.Context, gateway string) (bool, error) {
-	if c.members == nil || gateway == c.members.id {
-		return false, nil
-	}
-	now, err := c.store.TS(ctx)
-	if err != nil {
-		return false, err
-	}
-	var gone bool
-	err = c.inTxn(ctx, func(txn Txn) error {
-		members, err := membersOf(ctx, txn)
-		gone = members[gateway].Expires <= now
-		return err
-	})
-	return gone, err
-}
-
 type tableLocksKey struct{}
 
 // withTableLocks says that a change takes locks of tables: it waits for those of others that would be in the way of these alone.
@@ -138,11 +120,11 @@ func withTableLocks(ctx context.Context, writes map[int64]bool) context.Context 
 }
 
 // awaitTableLocks has a change wait for the locks that other connections have of its tables.
-func (c *Catalog) awaitTableLocks(ctx context.Context, ids []int64) error {
+func (ch *schemaChanger) awaitTableLocks(ctx context.Context, ids []int64) error {
 	wait, _ := ctx.Value(lockWaitKey{}).(lockWait)
 	wanted, locks := ctx.Value(tableLocksKey{}).(map[int64]bool)
 	for _, id := range ids {
-		if err := c.AwaitTableLock(ctx, id, wait.conn, !locks || wanted[id]); err != nil {
+		if err := ch.AwaitTableLock(ctx, id, wait.conn, !locks || wanted[id]); err != nil {
 			return err
 		}
 	}
@@ -150,10 +132,10 @@ func (c *Catalog) awaitTableLocks(ctx context.Context, ids []int64) error {
 }
 
 // lockedAgain reports whether a table has got a lock of another connection since awaitTableLocks.
-func (c *Catalog) lockedAgain(ctx context.Context, ids []int64) bool {
+func (ch *schemaChanger) lockedAgain(ctx context.Context, ids []int64) bool {
 	wait, _ := ctx.Value(lockWaitKey{}).(lockWait)
 	wanted, locks := ctx.Value(tableLocksKey{}).(map[int64]bool)
-	s := c.Current()
+	s := ch.schemas.Current()
 	return slices.ContainsFunc(ids, func(id int64) bool {
 		t := s.ByID(id)
 		return t != nil && t.LockedFor(wait.conn, !locks || wanted[id]) != nil

@@ -28,6 +28,8 @@ const temporaryBlock = 1 << 20
 
 // temporaries are the temporary tables of a gateway's sessions.
 type temporaries struct {
+	reserved *reservations
+
 	mu        sync.Mutex
 	next, end int64
 	owners    map[int64]*Catalog // by table id
@@ -38,11 +40,10 @@ type temporaries struct {
 func (c *Catalog) NewTemporary(inUse func() bool) *Catalog {
 	opts := c.opts
 	opts.ID, opts.Virtual = "", nil
-	t := newCatalog(nil, opts)
-	t.store = &temporaryStore{Store: c.store, parent: c, own: t, inUse: inUse, data: make(map[string][]byte)}
-	t.locks = newLocks(func() int64 { return 0 })
-	t.current.Store(schema.NewSnapshot())
-	return t
+	store := &temporaryStore{Store: c.store, registry: c.temporary, inUse: inUse, data: make(map[string][]byte)}
+	store.own = newCatalog(store, opts)
+	store.own.resetSchema()
+	return store.own
 }
 
 // of is the catalog that a table's counters and statistics are in.
@@ -50,19 +51,17 @@ func (c *Catalog) of(id int64) *Catalog {
 	if !schema.IsTemporary(id) {
 		return c
 	}
-	c.temporary.mu.Lock()
-	defer c.temporary.mu.Unlock()
-	if owner := c.temporary.owners[id]; owner != nil {
+	if owner := c.temporary.owner(id); owner != nil {
 		return owner
 	}
 	return c
 }
 
-// holds reports whether a temporary table has not been given up because this gateway was believed dead.
-func (t *temporaries) holds(id int64) bool {
+// owner returns the session catalog of a temporary table. It returns nil if the table was dropped, or lost with the schema lease.
+func (t *temporaries) owner(id int64) *Catalog {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.owners[id] != nil
+	return t.owners[id]
 }
 
 // lose gives all temporary tables up.
@@ -81,7 +80,7 @@ func (c *Catalog) Temporary(own *Catalog, db, name string) (*schema.Table, error
 	if err != nil {
 		return nil, nil // there may be another table of this name
 	}
-	if !c.temporary.holds(t.ID) {
+	if c.temporary.owner(t.ID) == nil {
 		return nil, errSchemaChanged
 	}
 	return t, nil
@@ -148,17 +147,16 @@ func (c *Catalog) DropAll(ctx context.Context) error {
 	for _, id := range c.Current().TableIDs() {
 		s.dropped = append(s.dropped, kvclient.KeyRange(tablekey.TableRange(id)))
 	}
-	c.current.Store(schema.NewSnapshot())
+	c.resetSchema()
 	return s.collect(ctx)
 }
 
 // newTemporaryID gives owner an id for a table.
-func (c *Catalog) newTemporaryID(ctx context.Context, owner *Catalog) (int64, error) {
-	t := &c.temporary
+func (t *temporaries) newTemporaryID(ctx context.Context, owner *Catalog) (int64, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.next == t.end {
-		first, err := c.reserveIDs(ctx, temporaryBlock, func(txn Txn) (int64, error) {
+		first, err := t.reserved.reserveIDs(ctx, temporaryBlock, func(txn Txn) (int64, error) {
 			last, err := getInt(ctx, txn, lastBlockKey)
 			if err != nil {
 				return 0, err
@@ -183,9 +181,10 @@ func (c *Catalog) newTemporaryID(ctx context.Context, owner *Catalog) (int64, er
 // temporaryStore keeps the records of a session's temporary tables in memory. Rows are in the Store of the gateway's catalog.
 type temporaryStore struct {
 	Store
-	parent, own *Catalog
-	inUse       func() bool
-	dropped     []kvclient.KeyRange
+	registry *temporaries // of the gateway
+	own      *Catalog
+	inUse    func() bool
+	dropped  []kvclient.KeyRange
 
 	mu   sync.Mutex
 	data map[string][]byte
@@ -216,7 +215,7 @@ func (s *temporaryStore) collect(ctx context.Context) error {
 		}
 		s.dropped = s.dropped[1:]
 		if id, _, err := memcmp.DecodeInt64(r.Start[1:]); err == nil && s.own.Current().ByID(id) == nil {
-			s.parent.temporary.forget(id)
+			s.registry.forget(id)
 		}
 	}
 	return nil
@@ -237,7 +236,7 @@ type temporaryTxn struct {
 // Get implements Txn. The greatest id given out is one less than the one that the gateway gives now.
 func (t *temporaryTxn) Get(ctx context.Context, key []byte) ([]byte, error) {
 	if bytes.Equal(key, globalIDKey) {
-		id, err := t.s.parent.newTemporaryID(ctx, t.s.own)
+		id, err := t.s.registry.newTemporaryID(ctx, t.s.own)
 		return strconv.AppendInt(nil, id-1, 10), err
 	}
 	if v, ok := t.writes[string(key)]; ok {

@@ -47,18 +47,6 @@ func findUsedIDs(ctx context.Context, txn Txn, s *schema.Snapshot) (*usedIDs, er
 	return u, err
 }
 
-// inUse are the physical ids of the tables in the schema.
-func (c *Catalog) inUse() map[int64]bool {
-	ids := make(map[int64]bool)
-	c.Current().SomeTable(func(t *schema.Table) bool {
-		for _, id := range t.PhysicalIDs() {
-			ids[id] = true
-		}
-		return false
-	})
-	return ids
-}
-
 func (u *usedIDs) add(name string, t *schema.Table) {
 	for _, id := range t.PhysicalIDs() {
 		u.greatest = max(u.greatest, id)

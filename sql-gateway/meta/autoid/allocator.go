@@ -1,4 +1,4 @@
-package catalog
+package autoid
 
 import (
 	"context"
@@ -19,16 +19,26 @@ import (
 )
 
 const (
-	// idBatch is how many values one transaction reserves at most. What is reserved and not used is lost when the gateway dies, and where
+	// BatchSize is how many values one transaction reserves at most. What is reserved and not used is lost when the gateway dies, and where
 	// another one has reserved more.
-	idBatch    = 30_000
+	BatchSize  = 30_000
 	idAttempts = 20
 )
 
-// idCache holds the reserved ranges of every table's two counters.
-type idCache struct {
+// Allocator holds the ranges that one gateway has reserved from the two counters of each table. It is safe for concurrent use.
+//
+// mu guards the map, and each range has its own lock, so a slow reservation blocks only the users of one counter. Every value in a
+// range is below the stored counter: the counter is committed before the first value is returned.
+type Allocator struct {
+	begin func(context.Context) (Txn, error)
+
 	mu     sync.Mutex
 	ranges map[idKey]*idRange
+}
+
+// New returns an Allocator that reads and writes the counters in transactions started by begin.
+func New(begin func(context.Context) (Txn, error)) *Allocator {
+	return &Allocator{begin: begin, ranges: make(map[idKey]*idRange)}
 }
 
 type idKey struct {
@@ -51,44 +61,40 @@ func (r *idRange) enter(era int64) {
 	}
 }
 
-func (c *idCache) init() { c.ranges = make(map[idKey]*idRange) }
-
-func (c *idCache) get(prefix string, table int64) *idRange {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (a *Allocator) get(prefix string, table int64) *idRange {
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	key := idKey{prefix, table}
-	r := c.ranges[key]
+	r := a.ranges[key]
 	if r == nil {
 		r = &idRange{use: semaphore.NewWeighted(1)}
-		c.ranges[key] = r
+		a.ranges[key] = r
 	}
 	return r
 }
 
-func (c *idCache) drop(table int64) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	delete(c.ranges, idKey{autoIncPrefix, table})
-	delete(c.ranges, idKey{rowIDPrefix, table})
+// Forget discards the reserved ranges of a table that no longer exists. It does not change the stored counters.
+func (a *Allocator) Forget(table int64) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	delete(a.ranges, idKey{AutoIncPrefix, table})
+	delete(a.ranges, idKey{RowIDPrefix, table})
 }
 
 // NextAutoInc returns the first of n consecutive AUTO_INCREMENT values of t.
-func (c *Catalog) NextAutoInc(ctx context.Context, t *schema.Table, n uint64) (uint64, error) {
-	c = c.of(t.ID)
-	return c.nextIDs(ctx, autoIncPrefix, t, n, max(t.AutoIncStart, 1))
+func (a *Allocator) NextAutoInc(ctx context.Context, t *schema.Table, n uint64) (uint64, error) {
+	return a.nextIDs(ctx, AutoIncPrefix, t, n, max(t.AutoIncStart, 1))
 }
 
 // NextRowID returns the first of n consecutive hidden row ids of t.
-func (c *Catalog) NextRowID(ctx context.Context, t *schema.Table, n uint64) (int64, error) {
-	c = c.of(t.ID)
-	id, err := c.nextIDs(ctx, rowIDPrefix, t, n, 1)
+func (a *Allocator) NextRowID(ctx context.Context, t *schema.Table, n uint64) (int64, error) {
+	id, err := a.nextIDs(ctx, RowIDPrefix, t, n, 1)
 	return int64(id), err
 }
 
 // BumpAutoInc makes the AUTO_INCREMENT values of t that are yet to come greater than v.
-func (c *Catalog) BumpAutoInc(ctx context.Context, t *schema.Table, v uint64) error {
-	c = c.of(t.ID)
-	r := c.ids.get(autoIncPrefix, t.ID)
+func (a *Allocator) BumpAutoInc(ctx context.Context, t *schema.Table, v uint64) error {
+	r := a.get(AutoIncPrefix, t.ID)
 	if err := r.use.Acquire(ctx, 1); err != nil {
 		return err
 	}
@@ -103,24 +109,24 @@ func (c *Catalog) BumpAutoInc(ctx context.Context, t *schema.Table, v uint64) er
 	}
 	// After the greatest value nothing can follow: the next allocation says so.
 	least := min(v, math.MaxInt64-1) + 1
-	return c.reserve(ctx, r, autoIncPrefix, t, 0, max(least, t.AutoIncStart))
+	return a.reserve(ctx, r, AutoIncPrefix, t, 0, max(least, t.AutoIncStart))
 }
 
-func (c *Catalog) nextIDs(ctx context.Context, prefix string, t *schema.Table, n, start uint64) (uint64, error) {
+func (a *Allocator) nextIDs(ctx context.Context, prefix string, t *schema.Table, n, start uint64) (uint64, error) {
 	if n == 0 || n > math.MaxInt32 {
 		return 0, fmt.Errorf("%d ids at once", n)
 	}
-	r := c.ids.get(prefix, t.ID)
+	r := a.get(prefix, t.ID)
 	if err := r.use.Acquire(ctx, 1); err != nil {
 		return 0, err
 	}
 	defer r.use.Release(1)
-	if prefix == autoIncPrefix {
+	if prefix == AutoIncPrefix {
 		r.enter(t.AutoIncEra)
 	}
 	r.next = max(r.next, min(start, r.end)) // ALTER TABLE may have raised it since the range was reserved
 	if r.end-r.next < n {
-		if err := c.reserve(ctx, r, prefix, t, n, start); err != nil {
+		if err := a.reserve(ctx, r, prefix, t, n, start); err != nil {
 			return 0, err
 		}
 	}
@@ -133,8 +139,8 @@ func (c *Catalog) nextIDs(ctx context.Context, prefix string, t *schema.Table, n
 // come and go.
 func spareIDs(prefix string, t *schema.Table) uint64 {
 	col := t.AutoColumn()
-	if prefix != autoIncPrefix || col == nil {
-		return idBatch
+	if prefix != AutoIncPrefix || col == nil {
+		return BatchSize
 	}
 	switch col.Type.Tp {
 	case column.TypeTiny:
@@ -144,14 +150,14 @@ func spareIDs(prefix string, t *schema.Table) uint64 {
 	case column.TypeInt24:
 		return 1 << 11
 	default:
-		return idBatch
+		return BatchSize
 	}
 }
 
 // reserve persists a new range of n values and some more, none of them less than least.
-func (c *Catalog) reserve(ctx context.Context, r *idRange, prefix string, t *schema.Table, n, least uint64) error {
+func (a *Allocator) reserve(ctx context.Context, r *idRange, prefix string, t *schema.Table, n, least uint64) error {
 	for attempt := 1; ; attempt++ {
-		err := c.tryReserve(ctx, r, prefix, t, n, least)
+		err := a.tryReserve(ctx, r, prefix, t, n, least)
 		var conflict *kvclient.WriteConflictError
 		if err == nil || attempt == idAttempts || !errors.As(err, &conflict) {
 			return err
@@ -159,13 +165,13 @@ func (c *Catalog) reserve(ctx context.Context, r *idRange, prefix string, t *sch
 	}
 }
 
-func (c *Catalog) tryReserve(ctx context.Context, r *idRange, prefix string, t *schema.Table, n, least uint64) error {
-	txn, err := c.store.Begin(ctx)
+func (a *Allocator) tryReserve(ctx context.Context, r *idRange, prefix string, t *schema.Table, n, least uint64) error {
+	txn, err := a.begin(ctx)
 	if err != nil {
 		return err
 	}
 	defer txn.Rollback()
-	key := metaKey(prefix, t.ID)
+	key := counterKey(prefix, t.ID)
 	old, err := txn.Get(ctx, key)
 	if err != nil {
 		return err
@@ -199,17 +205,17 @@ func (c *Catalog) tryReserve(ctx context.Context, r *idRange, prefix string, t *
 	return nil
 }
 
-// returnIDs gives back the AUTO_INCREMENT values that were reserved last and not used, when no statement runs any more.
-func (c *Catalog) returnIDs(ctx context.Context) error {
-	c.ids.mu.Lock()
-	defer c.ids.mu.Unlock()
+// ReleaseUnused gives back the AUTO_INCREMENT values that were reserved last and not used, when no statement runs any more.
+func (a *Allocator) ReleaseUnused(ctx context.Context) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	for attempt := 1; ; attempt++ {
-		err := c.inTxn(ctx, func(txn Txn) error {
-			for key, r := range c.ids.ranges {
-				if key.prefix != autoIncPrefix || r.next == r.end {
+		err := a.inTxn(ctx, func(txn Txn) error {
+			for key, r := range a.ranges {
+				if key.prefix != AutoIncPrefix || r.next == r.end {
 					continue
 				}
-				record := metaKey(key.prefix, key.table)
+				record := counterKey(key.prefix, key.table)
 				stored, err := txn.Get(ctx, record)
 				if err != nil {
 					return err
@@ -224,7 +230,7 @@ func (c *Catalog) returnIDs(ctx context.Context) error {
 			return nil
 		})
 		if err == nil || !isRace(err) || attempt == idAttempts {
-			clear(c.ids.ranges)
+			clear(a.ranges)
 			return err
 		}
 	}
@@ -232,17 +238,17 @@ func (c *Catalog) returnIDs(ctx context.Context) error {
 
 // PeekAutoIncs is PeekAutoInc for all tables that outlive their session, which have such a column. What other gateways have reserved counts
 // as given out.
-func (c *Catalog) PeekAutoIncs(ctx context.Context) (next func(*schema.Table) uint64, err error) {
-	stored, err := c.storedAutoIncs(ctx)
+func (a *Allocator) PeekAutoIncs(ctx context.Context) (next func(*schema.Table) uint64, err error) {
+	stored, err := a.storedAutoIncs(ctx)
 	if err != nil {
 		return nil, err
 	}
 	own := make(map[int64]idRange)
-	c.ids.mu.Lock()
-	ranges := maps.Clone(c.ids.ranges)
-	c.ids.mu.Unlock()
+	a.mu.Lock()
+	ranges := maps.Clone(a.ranges)
+	a.mu.Unlock()
 	for key, r := range ranges {
-		if key.prefix != autoIncPrefix {
+		if key.prefix != AutoIncPrefix {
 			continue
 		}
 		if err := r.use.Acquire(ctx, 1); err != nil {
@@ -260,21 +266,21 @@ func (c *Catalog) PeekAutoIncs(ctx context.Context) (next func(*schema.Table) ui
 }
 
 // storedAutoIncs are the counters of all tables.
-func (c *Catalog) storedAutoIncs(ctx context.Context) (map[int64]uint64, error) {
-	txn, err := c.store.Begin(ctx)
+func (a *Allocator) storedAutoIncs(ctx context.Context) (map[int64]uint64, error) {
+	txn, err := a.begin(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer txn.Rollback()
 	counters := make(map[int64]uint64)
-	it := txn.Scan(ctx, keysOf(autoIncPrefix), false)
+	it := txn.Scan(ctx, counterKeys(AutoIncPrefix), false)
 	defer it.Close()
 	for {
 		key, val, ok, err := it.Next()
 		if err != nil || !ok {
 			return counters, err
 		}
-		id, _, err := memcmp.DecodeInt64(key[len(autoIncPrefix):])
+		id, _, err := memcmp.DecodeInt64(key[len(AutoIncPrefix):])
 		if err != nil || len(val) != 8 {
 			return nil, fmt.Errorf("meta key %q: not a counter of a table", key)
 		}
@@ -283,12 +289,11 @@ func (c *Catalog) storedAutoIncs(ctx context.Context) (map[int64]uint64, error) 
 }
 
 // PeekAutoInc is the next AUTO_INCREMENT value as SHOW CREATE TABLE shows it, or 0 for a table without such a column.
-func (c *Catalog) PeekAutoInc(ctx context.Context, t *schema.Table) (uint64, error) {
-	c = c.of(t.ID)
+func (a *Allocator) PeekAutoInc(ctx context.Context, t *schema.Table) (uint64, error) {
 	if t.AutoColumn() == nil {
 		return 0, nil
 	}
-	r := c.ids.get(autoIncPrefix, t.ID)
+	r := a.get(AutoIncPrefix, t.ID)
 	if err := r.use.Acquire(ctx, 1); err != nil {
 		return 0, err
 	}
@@ -297,14 +302,27 @@ func (c *Catalog) PeekAutoInc(ctx context.Context, t *schema.Table) (uint64, err
 	if r.next < r.end {
 		return max(r.next, t.AutoIncStart), nil
 	}
-	txn, err := c.store.Begin(ctx)
+	txn, err := a.begin(ctx)
 	if err != nil {
 		return 0, err
 	}
 	defer txn.Rollback()
-	b, err := txn.Get(ctx, metaKey(autoIncPrefix, t.ID))
+	b, err := txn.Get(ctx, counterKey(AutoIncPrefix, t.ID))
 	if err != nil || len(b) != 8 {
 		return t.AutoIncStart, err
 	}
 	return max(binary.BigEndian.Uint64(b), t.AutoIncStart), nil
+}
+
+// NextReserved returns the next AUTO_INCREMENT value of the range that this gateway has reserved for a table, or 0 if that is used up.
+func (a *Allocator) NextReserved(ctx context.Context, table int64) (uint64, error) {
+	r := a.get(AutoIncPrefix, table)
+	if err := r.use.Acquire(ctx, 1); err != nil {
+		return 0, err
+	}
+	defer r.use.Release(1)
+	if r.next < r.end {
+		return r.next, nil
+	}
+	return 0, nil
 }

@@ -1,0 +1,53 @@
+package autoid
+
+import (
+	"context"
+	"errors"
+
+	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// The key of a counter is one of these prefixes followed by the table id in memcomparable form. The value is a big-endian uint64.
+const (
+	AutoIncPrefix = "m_a"
+	RowIDPrefix   = "m_r"
+)
+
+// Txn is an optimistic transaction on the counters.
+type Txn interface {
+	Get(ctx context.Context, key []byte) ([]byte, error)
+	Scan(ctx context.Context, r kvclient.KeyRange, reverse bool) kvclient.Iterator
+	Set(key, val []byte) error
+	Commit(ctx context.Context) error
+	Rollback()
+}
+
+func counterKey(prefix string, table int64) []byte { return memcmp.AppendInt64([]byte(prefix), table) }
+
+// counterKeys returns the range of all counters with a prefix. Table ids are positive and below 1<<56, so they start with the byte 0x80.
+func counterKeys(prefix string) kvclient.KeyRange {
+	return kvclient.KeyRange{Start: []byte(prefix + "\x80"), End: []byte(prefix + "\x81")}
+}
+
+// inTxn runs do in a transaction and commits it.
+func (a *Allocator) inTxn(ctx context.Context, do func(Txn) error) error {
+	txn, err := a.begin(ctx)
+	if err != nil {
+		return err
+	}
+	defer txn.Rollback()
+	if err := do(txn); err != nil {
+		return err
+	}
+	return txn.Commit(ctx)
+}
+
+// isRace reports whether a transaction failed because of a concurrent one, so that a retry may succeed.
+func isRace(err error) bool {
+	var (
+		conflict *kvclient.WriteConflictError
+		locked   *kvclient.LockTimeoutError
+	)
+	return errors.As(err, &conflict) || errors.As(err, &locked) || errors.Is(err, kvclient.ErrRolledBack)
+}

@@ -1,0 +1,61 @@
+package catalog
+
+import (
+	"context"
+	"log/slog"
+)
+
+// leaseManager owns the schema lease and the metadata locks of this gateway. It renews the lease and drains the tables that other
+// gateways change (members.go), and acquires cluster-wide exclusive locks for local changes (exclusion.go). See membership for the protocol.
+//
+// It is safe for concurrent use, except that only one goroutine at a time may renew the lease: Open, and then keepLease. locks and members
+// each have their own mutex; that of members is acquired first.
+type leaseManager struct {
+	store   Store
+	log     *slog.Logger
+	schemas *schemaCache
+	// onGraceExpired is called when the lease has been expired for reservationGrace.
+	onGraceExpired func()
+
+	locks   *Locks
+	members *membership // nil if there are no other gateways
+}
+
+func newLeaseManager(store Store, log *slog.Logger, gateway string, schemas *schemaCache, onGraceExpired func()) *leaseManager {
+	members := newMembership(gateway)
+	return &leaseManager{
+		store: store, log: log, schemas: schemas, onGraceExpired: onGraceExpired,
+		locks: newLocks(func() int64 { return members.current().epoch }), members: members,
+	}
+}
+
+// Locks returns the metadata locks of this gateway.
+func (lm *leaseManager) Locks() *Locks { return lm.locks }
+
+// Gateways returns the number of gateways with a valid schema lease. This gateway always counts.
+func (lm *leaseManager) Gateways(ctx context.Context) (int, error) {
+	n := 1
+	if lm.members == nil {
+		return n, nil
+	}
+	_, err := lm.allMembers(ctx, func(string, member) bool { n++; return true })
+	return n, err
+}
+
+// isGone reports whether the schema lease of another gateway has expired. The table locks of its connections are then void.
+func (lm *leaseManager) isGone(ctx context.Context, gateway string) (bool, error) {
+	if lm.members == nil || gateway == lm.members.id {
+		return false, nil
+	}
+	now, err := lm.store.TS(ctx)
+	if err != nil {
+		return false, err
+	}
+	var gone bool
+	err = inTxn(ctx, lm.store, func(txn Txn) error {
+		members, err := membersOf(ctx, txn)
+		gone = members[gateway].Expires <= now
+		return err
+	})
+	return gone, err
+}

@@ -1,0 +1,109 @@
+package catalog
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// schemaCache holds the schema that this gateway plans with, and loads it from the meta keys. It is safe for concurrent use.
+//
+// Readers load current without a lock; a published snapshot is immutable. Once the catalog is open, current is replaced only
+// under the DDL lock, so a reload cannot overwrite the result of a local schema change with an older snapshot.
+type schemaCache struct {
+	store    Store
+	virtual  []*schema.Table // added to every snapshot
+	accounts *accountCache   // loaded together with the schema
+
+	current atomic.Pointer[schema.Snapshot]
+	ddl     *semaphore.Weighted // the DDL lock: held across the transaction of a schema change, and during a reload
+	past    pastSchemas         // for historical reads; has its own lock
+}
+
+func newSchemaCache(store Store, virtual []*schema.Table, accounts *accountCache) *schemaCache {
+	return &schemaCache{store: store, virtual: virtual, accounts: accounts, ddl: semaphore.NewWeighted(1)}
+}
+
+// Current returns the latest schema that this gateway has loaded.
+func (sc *schemaCache) Current() *schema.Snapshot { return sc.current.Load() }
+
+func (sc *schemaCache) lockDDL(ctx context.Context) error { return sc.ddl.Acquire(ctx, 1) }
+
+func (sc *schemaCache) unlockDDL() { sc.ddl.Release(1) }
+
+// install makes the result of a committed schema change current. The caller holds the DDL lock.
+func (sc *schemaCache) install(next *schema.Snapshot) {
+	sc.past.put(sc.Current()) // ALTER TABLE reads as of just before the change
+	sc.current.Store(next)
+}
+
+// resetSchema makes the empty schema current. Only the catalog of a session's temporary tables uses it.
+func (sc *schemaCache) resetSchema() { sc.current.Store(schema.NewSnapshot()) }
+
+// load reads the whole schema and the accounts, and makes them current.
+func (sc *schemaCache) load(ctx context.Context) error {
+	s, err := read(ctx, sc.store, sc.virtual)
+	if err == nil {
+		err = sc.accounts.loadAccounts(ctx)
+	}
+	if err == nil {
+		sc.current.Store(s)
+	}
+	return err
+}
+
+// changeWait bounds how long reload waits for the DDL lock. The local schema change that holds it may be waiting for other
+// gateways, and the caller of reload must still renew the schema lease in time.
+const changeWait = leaseTime / 8
+
+// reload loads the schema if the stored version differs from the current one. It waits for a local schema change first, which may
+// already bring the cache up to date.
+func (sc *schemaCache) reload(ctx context.Context) error {
+	bounded, cancel := context.WithTimeout(ctx, changeWait)
+	defer cancel()
+	if err := sc.lockDDL(bounded); err != nil {
+		return fmt.Errorf("wait for a change of this gateway: %w", err)
+	}
+	defer sc.unlockDDL()
+	version, err := sc.storedVersion(ctx)
+	if err != nil || version == sc.Current().Version {
+		return err
+	}
+	return sc.load(ctx)
+}
+
+func (sc *schemaCache) storedVersion(ctx context.Context) (int64, error) {
+	txn, err := sc.store.Begin(ctx)
+	if err != nil {
+		return 0, err
+	}
+	defer txn.Rollback()
+	return getInt(ctx, txn, versionKey)
+}
+
+// inUse are the physical ids of the tables in the schema.
+func (sc *schemaCache) inUse() map[int64]bool {
+	ids := make(map[int64]bool)
+	sc.Current().SomeTable(func(t *schema.Table) bool {
+		for _, id := range t.PhysicalIDs() {
+			ids[id] = true
+		}
+		return false
+	})
+	return ids
+}
+
+// jobOn is the job of one of the tables, 0 if none has any.
+func (sc *schemaCache) jobOn(ids []int64) int64 {
+	s := sc.Current()
+	for _, id := range ids {
+		if t := s.ByID(id); t != nil && t.JobID != 0 {
+			return t.JobID
+		}
+	}
+	return 0
+}
