@@ -4,5 +4,6 @@
 // reserves a range by advancing the counter in a transaction, and then serves values from memory until the range is used up.
 // Values are therefore unique in the cluster, but increase only within one gateway, and a crash leaves a gap.
 //
-// When ALTER TABLE resets an AUTO_INCREMENT counter, it increments schema.Table.AutoIncEra. An Allocator discards a range of another era.
+// When ALTER TABLE resets an AUTO_INCREMENT counter, it increments schema.Table.AutoIncEra. An Allocator discards a range of
+// another era.
 package autoid

@@ -25,7 +25,8 @@ type Txn interface {
 
 func counterKey(prefix string, table int64) []byte { return memcmp.AppendInt64([]byte(prefix), table) }
 
-// counterKeys returns the range of all counters with a prefix. Table ids are positive and below 1<<56, so they start with the byte 0x80.
+// counterKeys returns the range of all counters with a prefix. Table ids are positive and below 1<<56, so their encoding
+// starts with the byte 0x80.
 func counterKeys(prefix string) kvclient.KeyRange {
 	return kvclient.KeyRange{Start: []byte(prefix + "\x80"), End: []byte(prefix + "\x81")}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// accountCache holds the users and roles of the cluster. Account changes increment the schema version, so a statement that changes an
-// account returns only when all gateways have loaded it. Before the first such statement nothing is stored and only root exists.
+// accountCache holds the users and roles of the cluster. Account changes increment the schema version, so a statement that changes
+// an account returns only when all gateways have loaded it. Before the first such statement nothing is stored and only root exists.
 //
 // Readers load current without a lock. mu serializes the writers of current.
 type accountCache struct {
@@ -23,10 +23,10 @@ type accountCache struct {
 	current atomic.Pointer[account.Set]
 }
 
-// Accounts are the present users and roles.
+// Accounts returns the current users and roles.
 func (a *accountCache) Accounts() *account.Set { return a.current.Load() }
 
-// loadAccounts reads the accounts if they have changed. It comes before the schema is published that was read with them.
+// loadAccounts reads the accounts if their version has changed. It runs before the schema that was read with them is published.
 func (a *accountCache) loadAccounts(ctx context.Context) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -40,7 +40,7 @@ func (a *accountCache) loadAccounts(ctx context.Context) error {
 		return err
 	}
 	if version == 0 {
-		a.current.Store(a.firstAccounts())
+		a.current.Store(a.initialAccounts())
 		return nil
 	}
 	var list []*account.Account
@@ -51,13 +51,16 @@ func (a *accountCache) loadAccounts(ctx context.Context) error {
 	return nil
 }
 
-// firstAccounts are those of a cluster that has stored none.
-func (a *accountCache) firstAccounts() *account.Set {
+// initialAccounts returns the accounts of a cluster that has not stored any: root only.
+func (a *accountCache) initialAccounts() *account.Set {
 	return account.NewSet(0, []*account.Account{account.Root(a.rootPassword)})
 }
 
-// ChangeAccounts runs fn on a draft of the accounts, and stores what it changes. fn may run more than once, and fill in what the binary log gets.
-func (c *Catalog) ChangeAccounts(ctx context.Context, about *account.Context, fn func(*account.Draft) error) ([]account.Warning, error) {
+// ChangeAccounts runs fn on a draft of the accounts and stores the changes. fn may run more than once. It may also fill in the
+// statement for the binary log.
+func (c *Catalog) ChangeAccounts(
+	ctx context.Context, about *account.Context, fn func(*account.Draft) error,
+) ([]account.Warning, error) {
 	var (
 		draft   *account.Draft
 		version int64
@@ -87,7 +90,7 @@ func (c *Catalog) ChangeAccounts(ctx context.Context, about *account.Context, fn
 	return draft.Warnings, nil
 }
 
-// publishAccounts puts accounts in force that this gateway has stored, unless it has read newer ones.
+// publishAccounts makes accounts that this gateway has just stored current, unless it has already loaded newer ones.
 func (a *accountCache) publishAccounts(s *account.Set) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -96,9 +99,9 @@ func (a *accountCache) publishAccounts(s *account.Set) {
 	}
 }
 
-// storeAccounts stores what has changed of a set; the first time it stores root, which was there without a record.
+// storeAccounts writes the changed accounts. The first change also writes root, which has no record until then.
 func (e *edit) storeAccounts(set *account.Set, changed map[account.Name]*account.Account, version int64) error {
-	guard := &schema.Table{ID: schema.UsersGuardID, Name: "users"} // each time, as a flashback may have removed it
+	guard := &schema.Table{ID: schema.UsersGuardID, Name: "users"} // written every time: a flashback may have removed it
 	if err := e.storeTable(guard); err != nil {
 		return err
 	}
@@ -121,9 +124,11 @@ func (e *edit) storeAccounts(set *account.Set, changed map[account.Name]*account
 	return e.setJSON(accountsVersionKey, version)
 }
 
-// CountLogin changes what is known of an account's failed logins, and returns it. It is one count for all gateways. Every change of the account
-// begins it anew.
-func (a *accountCache) CountLogin(ctx context.Context, name account.Name, change func(*account.Failures)) (f account.Failures, err error) {
+// CountLogin applies change to the failed-login record of an account and returns the result. All gateways share the record. Any
+// change to the account resets it.
+func (a *accountCache) CountLogin(
+	ctx context.Context, name account.Name, change func(*account.Failures),
+) (f account.Failures, err error) {
 	key := failuresKey(name)
 	for {
 		f = account.Failures{}

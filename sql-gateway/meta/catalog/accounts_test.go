@@ -17,13 +17,14 @@ import (
 
 func createUser(ctx context.Context, c *Catalog, name string) error {
 	stmt := &ast.CreateUserStmt{Specs: []*ast.UserSpec{{User: &auth.UserIdentity{Username: name}}}}
-	_, err := c.ChangeAccounts(ctx, &account.Context{Plugin: "mysql_native_password"}, func(d *account.Draft) error { return d.CreateUsers(stmt) })
+	_, err := c.ChangeAccounts(ctx, &account.Context{Plugin: "mysql_native_password"},
+		func(d *account.Draft) error { return d.CreateUsers(stmt) })
 	return err
 }
 
-// TestAccountsOfAllGateways: a cluster without accounts has root. A statement that changes them returns when the other gateways know, and
-// changes from several gateways all count.
-func TestAccountsOfAllGateways(t *testing.T) {
+// A cluster without stored accounts has root. An account change returns only when the other gateways have loaded it, and changes
+// made on different gateways accumulate.
+func TestAccountChangesReachAllGateways(t *testing.T) {
 	ctx := context.Background()
 	all := newGateways(t, 2)
 	for _, f := range all {
@@ -42,12 +43,12 @@ func TestAccountsOfAllGateways(t *testing.T) {
 	require.NoError(t, err)
 	require.Error(t, json.Unmarshal(guard, new(schema.Table)), "a release without users must not open the cluster")
 	all[0].reopen(t)
-	require.Len(t, all[0].Accounts().List(), 7, "root, too, has become a record")
+	require.Len(t, all[0].Accounts().List(), 7, "root is stored as well")
 	require.Equal(t, all[1].Accounts().List(), all[0].Accounts().List())
 }
 
-// TestCountLogin: failed logins are counted over all gateways, and a change of the account ends the count.
-func TestCountLogin(t *testing.T) {
+// Failed logins are counted across all gateways, and a change to the account resets the count.
+func TestFailedLoginsAreCountedAcrossGateways(t *testing.T) {
 	ctx := context.Background()
 	all := newGateways(t, 2)
 	keepsLease(t, all[1])

@@ -4,8 +4,9 @@ import "context"
 
 type recordKey struct{}
 
-// WithRecord has what a statement under ctx changes of the schema or the accounts be committed together with what add writes. add may run more than
-// once, and does not run if nothing is changed. A change that goes on as a job has it written when the job is accepted.
+// WithRecord returns a context under which each schema or account change also calls add, in the same transaction. add may run more
+// than once, and does not run if nothing changes. For a change that runs as a DDL job, the record is committed when the job is
+// created.
 func WithRecord(ctx context.Context, add func(context.Context, Txn) error) context.Context {
 	return context.WithValue(ctx, recordKey{}, add)
 }

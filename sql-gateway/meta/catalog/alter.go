@@ -46,12 +46,12 @@ func (c *Catalog) AlterTable(ctx context.Context, db string, stmt *ast.AlterTabl
 		return nil, err
 	}
 	a.Warnings = append(a.Warnings, repeated...)
-	renumbered := renumbers(old, a.Table, stmt.Specs)
+	renumbered := rebasesAutoInc(old, a.Table, stmt.Specs)
 	rewrites, err := a.Rewrites(old)
 	if err != nil {
 		return nil, err
 	}
-	zeros, err := numbersZero(ctx, c.store, old, a.Table, settings)
+	zeros, err := hasZeroKey(ctx, c.store, old, a.Table, settings)
 	if err != nil {
 		return nil, err
 	}
@@ -78,19 +78,19 @@ func (c *Catalog) AlterTable(ctx context.Context, db string, stmt *ast.AlterTabl
 		return nil, err
 	}
 	if renumbered {
-		if err := renumber(ctx, c.store, a.Table); err != nil {
+		if err := rebaseAutoInc(ctx, c.store, a.Table); err != nil {
 			return nil, err
 		}
 	}
 	if len(a.Emptied) > 0 {
-		if err := c.closeToOlder(ctx, a.Table); err != nil {
+		if err := c.fenceOlderSnapshots(ctx, a.Table); err != nil {
 			return nil, err
 		}
 	}
 	if err := c.publish(ctx, held, db, old, a); err != nil {
 		return nil, err
 	}
-	c.forgetRows(old.ID, a.Emptied)
+	c.subtractPartitionRows(old.ID, a.Emptied)
 	return a.Warnings, nil
 }
 
@@ -150,7 +150,7 @@ func (c *Catalog) publish(ctx context.Context, held *exclusive, db string, old *
 				return err
 			}
 		}
-		if err := errors.Join(e.identifyNew(a.Table, old.PhysicalIDs()), e.forgetPartitions(a.Emptied)); err != nil {
+		if err := errors.Join(e.assignNewPartitionIDs(a.Table, old.PhysicalIDs()), e.deletePartitionStats(a.Emptied)); err != nil {
 			return err
 		}
 		if err := c.leaveReplaced(e, old, a); err != nil {
@@ -169,7 +169,7 @@ func (c *Catalog) publish(ctx context.Context, held *exclusive, db string, old *
 
 // leaveReplaced notes the rows and entries that the old form of a table has alone.
 func (c *Catalog) leaveReplaced(e *edit, old *schema.Table, a *schema.Alteration) error {
-	g := garbage{Tables: a.Emptied}
+	g := deleteRange{Tables: a.Emptied}
 	for _, ix := range a.Removed {
 		g.IndexesOf, g.Indexes = old.PhysicalIDs(), append(g.Indexes, ix.ID)
 	}
@@ -180,5 +180,5 @@ func (c *Catalog) leaveReplaced(e *edit, old *schema.Table, a *schema.Alteration
 	if err != nil {
 		return err
 	}
-	return c.leave(e.ctx, e.txn, id, g)
+	return c.scheduleDelete(e.ctx, e.txn, id, g)
 }

@@ -11,16 +11,17 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// TemporaryAlteration is an ALTER TABLE of a temporary table. Nobody else uses the table, so its new form takes the place of the old one
-// at once, and the caller copies the rows then.
+// TemporaryAlteration is an ALTER TABLE of a temporary table. No other session uses the table, so the new definition replaces the
+// old one immediately and the caller copies the rows afterwards.
 type TemporaryAlteration struct {
 	c *Catalog
-	// Old and New are the table before and after. They have rows of their own.
+	// Old and New are the definitions before and after the statement. They have different table ids.
 	Old, New *schema.Table
 	Warnings []schema.Warning
 }
 
-// AlterTemporary puts the new form of a temporary table in the place of the old one, without rows.
+// AlterTemporary replaces a temporary table with an empty one that has the new definition. The caller copies the rows and then
+// calls Finish.
 func (c *Catalog) AlterTemporary(ctx context.Context, db string, stmt *ast.AlterTableStmt) (*TemporaryAlteration, error) {
 	old, err := c.Current().BaseTable(schema.DatabaseOf(stmt.Table, db), stmt.Table.Name.O)
 	if err != nil {
@@ -30,7 +31,7 @@ func (c *Catalog) AlterTemporary(ctx context.Context, db string, stmt *ast.Alter
 	if err != nil {
 		return nil, err
 	}
-	if err := refuseForeignKeys(a.Table); err != nil {
+	if err := checkTemporary(a.Table); err != nil {
 		return nil, err
 	}
 	repeated, err := schema.CheckElements(ctx, old, a.Table)
@@ -51,7 +52,7 @@ func (c *Catalog) AlterTemporary(ctx context.Context, db string, stmt *ast.Alter
 	})
 }
 
-// swap puts one form of the table in the place of another.
+// swap replaces the table from with the table to in the schema.
 func (a *TemporaryAlteration) swap(e *edit, from, to *schema.Table) error {
 	if err := e.dropTable(from); err != nil {
 		return err
@@ -62,7 +63,7 @@ func (a *TemporaryAlteration) swap(e *edit, from, to *schema.Table) error {
 	return e.putTable(to)
 }
 
-// Column is the column of Old that a column of New was, nil for a new one.
+// Column returns the column of Old that corresponds to a column of New, or nil if the column was added.
 func (a *TemporaryAlteration) Column(of *schema.Column) *schema.Column {
 	for _, c := range a.Old.Columns {
 		if c.ID == of.ID {
@@ -72,7 +73,8 @@ func (a *TemporaryAlteration) Column(of *schema.Column) *schema.Column {
 	return nil
 }
 
-// Finish removes the rows of the old form, or after a failure those of the new one, and goes back to the old one.
+// Finish deletes the rows of the old table. If the rows were not copied, it restores the old table and deletes the rows of the new
+// one instead.
 func (a *TemporaryAlteration) Finish(ctx context.Context, copied bool) error {
 	gone := a.Old
 	if !copied {

@@ -9,8 +9,8 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// BackupRanges are the keys of everything that users have made: definitions, accounts, statistics, numbers given out, and rows. They
-// leave out what gateways tell each other, and the binary log: a cluster that is made of a backup has one of its own.
+// BackupRanges returns the key ranges of a full backup: definitions, accounts, statistics, id counters and rows. It excludes the
+// gateways' lease and metadata lock records. It also excludes the binary log, because a restored cluster starts its own.
 func BackupRanges() []kvclient.KeyRange {
 	members, exclusions := keysOf(memberPrefix), keysOf(exclusionPrefix)
 	return []kvclient.KeyRange{
@@ -22,15 +22,18 @@ func BackupRanges() []kvclient.KeyRange {
 	}
 }
 
-// LostSince names a table of the schema at ts whose rows or index entries have been removed since, so that a read as of ts does not find them;
-// empty: there is none. Changes of tables leave them for who holds back garbage collection, but for gateways of earlier releases and full disks.
+// LostSince returns the name of a table in the schema at ts whose rows or index entries have since been deleted, so that a read at
+// ts would miss them. It returns "" if there is none.
+//
+// DDL normally retains such data until garbage collection passes it. The exceptions are gateways of earlier releases and full
+// disks.
 func LostSince(ctx context.Context, store Store, ts uint64) (string, error) {
 	txn, err := store.Begin(ctx)
 	if err != nil {
 		return "", err
 	}
 	defer txn.Rollback()
-	kept, err := findKept(ctx, txn)
+	kept, err := findRetained(ctx, txn)
 	if err != nil {
 		return "", err
 	}
@@ -50,14 +53,14 @@ func LostSince(ctx context.Context, store Store, ts uint64) (string, error) {
 	return name, nil
 }
 
-// keptData are the tables and indexes that have their data.
-type keptData struct {
-	tables  map[int64]bool    // physical ids with all that is below them
-	indexes map[[2]int64]bool // by physical id and id; 0 stands for the rows
+// retainedData is the set of tables and indexes whose data is still stored.
+type retainedData struct {
+	tables  map[int64]bool    // physical ids whose rows and indexes are all retained
+	indexes map[[2]int64]bool // keyed by physical id and index id; index id 0 means the rows
 }
 
-func findKept(ctx context.Context, txn Txn) (*keptData, error) {
-	k := &keptData{tables: make(map[int64]bool), indexes: make(map[[2]int64]bool)}
+func findRetained(ctx context.Context, txn Txn) (*retainedData, error) {
+	k := &retainedData{tables: make(map[int64]bool), indexes: make(map[[2]int64]bool)}
 	now, err := readFrom(ctx, txn, nil)
 	if err != nil {
 		return nil, err
@@ -71,14 +74,14 @@ func findKept(ctx context.Context, txn Txn) (*keptData, error) {
 		}),
 		scanJSON(ctx, txn, jobPrefix, func(j *Job) {
 			if j.State == JobSynced {
-				k.addGarbage(j.replaced())
+				k.addGarbage(j.obsoleteData())
 			}
 		}),
-		scanJSON(ctx, txn, garbagePrefix, func(g *garbage) { k.addGarbage(*g) }),
+		scanJSON(ctx, txn, garbagePrefix, func(g *deleteRange) { k.addGarbage(*g) }),
 	)
 }
 
-func (k *keptData) addTable(t *schema.Table) {
+func (k *retainedData) addTable(t *schema.Table) {
 	for _, id := range t.PhysicalIDs() {
 		k.indexes[[2]int64{id, 0}] = true
 		for _, ix := range t.Keys() {
@@ -90,7 +93,7 @@ func (k *keptData) addTable(t *schema.Table) {
 	}
 }
 
-func (k *keptData) addGarbage(g garbage) {
+func (k *retainedData) addGarbage(g deleteRange) {
 	for _, id := range g.Tables {
 		k.tables[id] = true
 	}
@@ -101,7 +104,7 @@ func (k *keptData) addGarbage(g garbage) {
 	}
 }
 
-func (k *keptData) has(t *schema.Table) bool {
+func (k *retainedData) has(t *schema.Table) bool {
 	for _, id := range t.PhysicalIDs() {
 		if k.tables[id] {
 			continue

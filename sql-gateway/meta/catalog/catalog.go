@@ -55,16 +55,16 @@ type Catalog struct {
 	opts  Options
 	log   *slog.Logger
 
-	ids            *autoid.Allocator // AUTO_INCREMENT values and hidden row ids
-	*accountCache                    // users and roles
-	*schemaCache                     // the current schema and historical ones
-	*leaseManager                    // the schema lease and metadata locks
-	*schemaChanger                   // the transaction of a schema change; LOCK TABLES
-	*statsCache                      // table statistics
-	*deleteRanges                    // dropped data that waits for garbage collection
-	*jobRunner                       // DDL jobs
-	reserved       *reservations     // ids of tables that are not in the schema
-	temporary      *temporaries      // temporary tables of all sessions
+	ids            *autoid.Allocator  // AUTO_INCREMENT values and hidden row ids
+	*accountCache                     // users and roles
+	*schemaCache                      // the current schema and historical ones
+	*leaseManager                     // the schema lease and metadata locks
+	*schemaChanger                    // the transaction of a schema change; LOCK TABLES
+	*statsCache                       // table statistics
+	*deleteQueue                      // dropped data that waits for garbage collection
+	*jobRunner                        // DDL jobs
+	reserved       *reservations      // ids of tables that are not in the schema
+	temporary      *temporaryRegistry // temporary tables of all sessions
 
 	// enabling: deferred indexes are being built in the background.
 	enabling atomic.Bool
@@ -81,16 +81,16 @@ func newCatalog(store Store, opts Options) *Catalog {
 		schemas: c.schemaCache, accounts: c.accountCache, leases: c.leaseManager,
 	}
 	c.statsCache = newStatsCache(store, opts, c.schemaCache, func(table int64) *statsCache { return c.of(table).statsCache })
-	c.deleteRanges = &deleteRanges{store: store, schemas: c.schemaCache}
+	c.deleteQueue = &deleteQueue{store: store, schemas: c.schemaCache}
 	c.jobRunner = &jobRunner{
 		store: store, log: c.log, gateway: opts.ID, now: opts.Now,
 		stopping: opts.Stopping, newCopier: opts.Copier, checkParents: opts.CheckRows,
 		schemas: c.schemaCache, leases: c.leaseManager, changer: c.schemaChanger,
-		stats: c.statsCache, deletes: c.deleteRanges, ids: c.ids,
+		stats: c.statsCache, deletes: c.deleteQueue, ids: c.ids,
 		running: newRunningJobs(),
 	}
 	c.reserved = &reservations{store: store, gateway: opts.ID, schemas: c.schemaCache}
-	c.temporary = &temporaries{reserved: c.reserved}
+	c.temporary = &temporaryRegistry{reserved: c.reserved}
 	return c
 }
 
@@ -113,7 +113,7 @@ func Open(ctx context.Context, store Store, opts Options) (*Catalog, error) {
 		}
 	}
 	// There is a schema now, so that no restore can begin.
-	if err := errors.Join(c.reserved.guardRoutines(ctx), c.mendIDs(ctx)); err != nil {
+	if err := errors.Join(c.reserved.guardRoutines(ctx), c.repairIDs(ctx)); err != nil {
 		return nil, fmt.Errorf("look after the records of earlier releases: %w", err)
 	}
 	if c.members != nil {
@@ -139,13 +139,13 @@ func (c *Catalog) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			if err := errors.Join(c.FlushStats(ctx), c.followStats(ctx), c.reserved.sweepReserved(ctx)); err != nil && ctx.Err() == nil {
+			if err := errors.Join(c.FlushStats(ctx), c.followStats(ctx), c.reserved.sweepAbandoned(ctx)); err != nil && ctx.Err() == nil {
 				c.log.Warn("cannot save table statistics; retrying", "err", err)
 			}
-			if err := c.followJobs(ctx, &background); err != nil && ctx.Err() == nil {
+			if err := c.adoptOrphans(ctx, &background); err != nil && ctx.Err() == nil {
 				c.log.Warn("cannot read the DDL jobs; retrying", "err", err)
 			}
-			c.followKeys(ctx, &background)
+			c.buildDeferredIndexes(ctx, &background)
 		}
 	}
 }
@@ -345,7 +345,7 @@ func (e *edit) dropTable(t *schema.Table) error {
 func (e *edit) forgetTable(t *schema.Table, prefixes ...string) error {
 	e.next.DropTable(t)
 	if t.Partitioning != nil {
-		if err := e.forgetPartitions(t.PhysicalIDs()); err != nil {
+		if err := e.deletePartitionStats(t.PhysicalIDs()); err != nil {
 			return err
 		}
 	}

@@ -12,11 +12,11 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// schemaChanger runs schema changes: it waits for DDL jobs and table locks, acquires the metadata locks, commits the change together
-// with the next schema version, and waits until the other gateways have loaded it.
+// schemaChanger runs schema changes: it waits for DDL jobs and table locks, acquires the metadata locks, commits the change
+// together with the next schema version, and waits until the other gateways have loaded it.
 //
-// It is safe for concurrent use. The DDL lock of the schema cache serializes the changes of this gateway. Changes of different gateways
-// conflict on the version key, and the loser reloads the schema and retries.
+// It is safe for concurrent use. The DDL lock of the schema cache serializes the changes of this gateway. Changes of different
+// gateways conflict on the version key, and the loser reloads the schema and retries.
 type schemaChanger struct {
 	store      Store
 	log        *slog.Logger
@@ -28,10 +28,10 @@ type schemaChanger struct {
 	leases   *leaseManager
 }
 
-// change runs fn on an edit, commits it, and publishes the result on all gateways. held are the exclusive metadata locks of the change,
-// or nil. They are released on success and kept on failure. fn may run more than once.
+// change runs fn on an edit, commits it, and publishes the result on all gateways. held are the exclusive metadata locks of the
+// change, or nil. They are released on success and kept on failure. fn may run more than once.
 func (ch *schemaChanger) change(ctx context.Context, held *exclusive, fn func(*edit) error) error {
-	if err := ch.changeHere(ctx, held, fn); err != nil {
+	if err := ch.changeLocal(ctx, held, fn); err != nil {
 		return err
 	}
 	held.release(ctx)
@@ -41,9 +41,9 @@ func (ch *schemaChanger) change(ctx context.Context, held *exclusive, fn func(*e
 	return nil
 }
 
-// changeHere commits a change and publishes it on this gateway only. It retries without limit after a conflict, because each conflict
-// means that another change has succeeded.
-func (ch *schemaChanger) changeHere(ctx context.Context, held *exclusive, fn func(*edit) error) error {
+// changeLocal commits a change and publishes it on this gateway only. It retries without limit after a conflict, because each
+// conflict means that another change has succeeded.
+func (ch *schemaChanger) changeLocal(ctx context.Context, held *exclusive, fn func(*edit) error) error {
 	if err := ch.schemas.lockDDL(ctx); err != nil {
 		return err
 	}
@@ -59,9 +59,11 @@ func (ch *schemaChanger) changeHere(ctx context.Context, held *exclusive, fn fun
 	}
 }
 
-// changeAlone runs a change under exclusive metadata locks on the tables that find returns. If find returns other tables once the locks
-// are held, it releases the locks and starts again.
-func (ch *schemaChanger) changeAlone(ctx context.Context, find func(*schema.Snapshot) ([]*schema.Table, error), fn func(*edit, []*schema.Table) error) error {
+// changeExclusive runs a change under exclusive metadata locks on the tables that find returns. If find returns other tables once
+// the locks are held, it releases the locks and starts again.
+func (ch *schemaChanger) changeExclusive(
+	ctx context.Context, find func(*schema.Snapshot) ([]*schema.Table, error), fn func(*edit, []*schema.Table) error,
+) error {
 	for {
 		tables, err := find(ch.schemas.Current())
 		if err != nil {
@@ -117,7 +119,7 @@ func (ch *schemaChanger) tryChange(ctx context.Context, held *exclusive, fn func
 	if err := e.putTouched(); err != nil {
 		return err
 	}
-	if err := ch.checkOlder(ctx, txn, e.needs); err != nil {
+	if err := ch.checkCompatibility(ctx, txn, e.needs); err != nil {
 		return err
 	}
 	if err := changes.Note(ctx, txn, e.logged); err != nil {

@@ -6,7 +6,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// checkRows checks the rows that are there when a table gets foreign keys.
+// checkRows verifies that the existing rows of t satisfy new foreign keys.
 func (jr *jobRunner) checkRows(ctx context.Context, t *schema.Table, keys []*schema.ForeignKey) error {
 	if len(keys) == 0 || !schema.ChecksForeignKeys(ctx) {
 		return nil

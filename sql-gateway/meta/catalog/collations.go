@@ -6,7 +6,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// chooseCollations records in a new cluster which default collations it has, and returns that of utf8mb4.
+// chooseCollations records which default collations a new cluster uses, and returns the default collation of utf8mb4.
 func (e *edit) chooseCollations(likeMySQL bool) (collate string, err error) {
 	if e.next.Version == 0 && likeMySQL {
 		e.next.MySQLCollations = true

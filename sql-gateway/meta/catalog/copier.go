@@ -6,15 +6,15 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Copier gives the rows of a job's table their new form.
+// Copier runs the backfill of a DDL job: it writes the table's rows or index entries in the new format.
 type Copier interface {
-	// Copy writes rows as they are at Job.AsOf, from Job.Position on. It ends after some batches, and
-	// reports whether all rows have been copied.
+	// Copy backfills the rows as of Job.AsOf, starting at Job.Position. It stops after the given number of batches and reports
+	// whether all rows have been copied.
 	Copy(ctx context.Context, batches int) (done bool, err error)
-	// Apply brings what was copied from Job.AsOf to a later timestamp. Of the rows that have changed since, the segment of the change log has
-	// the handles. Those that have not been copied yet stay so.
+	// Apply advances the copied data from Job.AsOf to the timestamp to. The change log segment lists the handles of the rows that
+	// changed in between. Rows that Copy has not reached yet are skipped.
 	Apply(ctx context.Context, segment int64, to uint64) error
-	// Warnings are those of values that were adjusted.
+	// Warnings returns the warnings about values that were adjusted during conversion.
 	Warnings() []schema.Warning
 	Close()
 }

@@ -9,10 +9,13 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// A CREATE TABLE ... SELECT writes its rows before others see the table: PrepareTable, then either PublishTable or AbandonTable.
+// CREATE TABLE ... SELECT writes its rows before the table becomes visible. It calls PrepareTable, then either PublishTable or
+// AbandonTable.
 
-// PrepareTable makes a table that is in no schema yet. Its id is reserved. The error is that of an existing table, too: 1050.
-func (c *Catalog) PrepareTable(ctx context.Context, db string, stmt *ast.CreateTableStmt, model schema.Model) (*schema.Table, []schema.Warning, error) {
+// PrepareTable builds a table and reserves its id without adding it to the schema. It returns error 1050 if the name is in use.
+func (c *Catalog) PrepareTable(
+	ctx context.Context, db string, stmt *ast.CreateTableStmt, model schema.Model,
+) (*schema.Table, []schema.Warning, error) {
 	d, err := c.Current().RealDatabase(schema.DatabaseOf(stmt.Table, db))
 	if err != nil {
 		return nil, nil, err
@@ -38,7 +41,7 @@ func (c *Catalog) PrepareTable(ctx context.Context, db string, stmt *ast.CreateT
 	return t, append(warnings, c.split(ctx, t)...), nil
 }
 
-// PublishTable puts a prepared table with its rows into the schema.
+// PublishTable adds a prepared table to the schema after its rows have been written.
 func (c *Catalog) PublishTable(ctx context.Context, t *schema.Table) error {
 	err := c.change(ctx, nil, func(e *edit) error {
 		if _, err := e.next.Database(t.DB); err != nil {
@@ -49,7 +52,7 @@ func (c *Catalog) PublishTable(ctx context.Context, t *schema.Table) error {
 		}
 		key := metaKey(reservationPrefix, t.ID)
 		if held, err := e.txn.Get(ctx, key); err != nil || held == nil {
-			return orChanged(err)
+			return reservationError(err)
 		}
 		if err := e.txn.Delete(key); err != nil {
 			return err
@@ -66,22 +69,24 @@ func (c *Catalog) PublishTable(ctx context.Context, t *schema.Table) error {
 	return err
 }
 
-// orChanged is the error of a reservation that cannot be read or is gone: others believe that this gateway is.
-func orChanged(err error) error {
+// reservationError returns the error for a reservation that cannot be read or no longer exists. A missing reservation means that
+// another gateway considered this one dead and removed it.
+func reservationError(err error) error {
 	if err == nil {
 		return errSchemaChanged
 	}
 	return err
 }
 
-// AbandonTable removes the rows of a prepared table, also if ctx has ended. If that fails they are removed later.
+// AbandonTable deletes the rows of a prepared table, even if ctx is done. If that fails, they are deleted in the background.
 func (c *Catalog) AbandonTable(ctx context.Context, t *schema.Table) {
 	ctx, cancel := afterwards(ctx)
 	defer cancel()
 	c.ids.Forget(t.ID)
 	c.dropStats(t.ID)
 	if err := c.reserved.removeReserved(ctx, reservationPrefix, t.ID, 1); err != nil {
-		c.reserved.remove(t.ID) // left to sweepReserved
-		c.log.Warn("cannot remove the rows of a table that was not created; retrying", "table", t.DB+"."+t.Name, "id", t.ID, "err", err)
+		c.reserved.remove(t.ID) // sweepAbandoned retries
+		c.log.Warn("cannot delete rows after a failed CREATE TABLE ... SELECT; retrying",
+			"table", t.DB+"."+t.Name, "id", t.ID, "err", err)
 	}
 }

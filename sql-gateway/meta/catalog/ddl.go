@@ -111,10 +111,10 @@ func (c *Catalog) DropDatabase(ctx context.Context, stmt *ast.DropDatabaseStmt) 
 		return tables, schema.CheckUnreferenced(ctx, tables)
 	}
 	var dropped []*schema.Table
-	err := c.changeAlone(ctx, find, func(e *edit, tables []*schema.Table) error {
+	err := c.changeExclusive(ctx, find, func(e *edit, tables []*schema.Table) error {
 		dropped = tables
 		for _, t := range tables {
-			if err := c.keepTable(e, t); err != nil {
+			if err := c.retireTable(e, t); err != nil {
 				return err
 			}
 		}
@@ -142,7 +142,7 @@ func (c *Catalog) discard(ctx context.Context, tables []*schema.Table) []schema.
 	for _, t := range tables {
 		c.ids.Forget(t.ID)
 		c.dropStats(t.ID)
-		if t.View != nil || c.keeps(t) {
+		if t.View != nil || c.retainsRows(t) {
 			continue
 		}
 		warnings = append(warnings, c.discardRows(ctx, t, t.PhysicalIDs())...)
@@ -168,7 +168,7 @@ func (c *Catalog) CreateTable(ctx context.Context, db string, stmt *ast.CreateTa
 	var table *schema.Table
 	var warnings []schema.Warning
 	parents := func(s *schema.Snapshot) ([]*schema.Table, error) { return s.NewParents(dbName, stmt.Constraints), nil }
-	err := c.changeAlone(ctx, parents, func(e *edit, _ []*schema.Table) error {
+	err := c.changeExclusive(ctx, parents, func(e *edit, _ []*schema.Table) error {
 		d, err := e.next.RealDatabase(dbName)
 		if err != nil {
 			return err
@@ -184,7 +184,7 @@ func (c *Catalog) CreateTable(ctx context.Context, db string, stmt *ast.CreateTa
 		if err != nil {
 			return err
 		}
-		if err := e.identify(table); err != nil {
+		if err := e.assignIDs(table); err != nil {
 			return err
 		}
 		if err := e.next.CheckForeignKeys(table, schema.ChecksForeignKeys(ctx)); err != nil {
@@ -242,10 +242,10 @@ func (c *Catalog) DropTables(ctx context.Context, db string, stmt *ast.DropTable
 		return notes, err
 	}
 	var dropped []*schema.Table
-	err := c.changeAlone(ctx, find, func(e *edit, tables []*schema.Table) error {
+	err := c.changeExclusive(ctx, find, func(e *edit, tables []*schema.Table) error {
 		dropped = tables
 		for _, t := range tables {
-			if err := c.keepTable(e, t); err != nil {
+			if err := c.retireTable(e, t); err != nil {
 				return err
 			}
 		}
@@ -267,13 +267,13 @@ func (c *Catalog) Truncate(ctx context.Context, db string, name *ast.TableName) 
 		}
 		return []*schema.Table{t}, err
 	}
-	err := c.changeAlone(ctx, find, func(e *edit, tables []*schema.Table) (err error) {
+	err := c.changeExclusive(ctx, find, func(e *edit, tables []*schema.Table) (err error) {
 		old = tables[0]
 		fresh = old.Clone()
-		if err := c.keepTable(e, old); err != nil {
+		if err := c.retireTable(e, old); err != nil {
 			return err
 		}
-		if err := e.identify(fresh); err != nil {
+		if err := e.assignIDs(fresh); err != nil {
 			return err
 		}
 		fresh.SchemaTS, fresh.AutoIncStart = 0, 1
@@ -319,7 +319,7 @@ func (c *Catalog) RenameTables(ctx context.Context, db string, pairs []*ast.Tabl
 		tables, err := s.Clone().RenameAll(db, pairs)
 		return s.WithRelated(tables), err
 	}
-	return c.changeAlone(ctx, find, func(e *edit, tables []*schema.Table) error {
+	return c.changeExclusive(ctx, find, func(e *edit, tables []*schema.Table) error {
 		if _, err := e.next.RenameAll(db, pairs); err != nil {
 			return err
 		}

@@ -11,18 +11,19 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// hasSpec reports whether an ALTER TABLE has a clause of a kind.
+// hasSpec reports whether an ALTER TABLE has a clause of the given type.
 func hasSpec(stmt *ast.AlterTableStmt, kind ast.AlterTableType) bool {
 	return slices.ContainsFunc(stmt.Specs, func(s *ast.AlterTableSpec) bool { return s.Tp == kind })
 }
 
-// enablesKeys reports whether the statement has indexes to build.
+// enablesKeys reports whether stmt is an ENABLE KEYS and t has deferred indexes to build.
 func enablesKeys(t *schema.Table, stmt *ast.AlterTableStmt) bool {
 	return len(t.Deferred) > 0 && hasSpec(stmt, ast.AlterTableEnableKeys)
 }
 
-// disableKeys defers indexes, if the statement says so. That is for empty tables that the connection has locked: nobody else misses them, and
-// when the lock goes they come back, whatever has become of the connection. Other tables keep their indexes.
+// disableKeys defers the indexes of t if stmt is a DISABLE KEYS. It does so only for an empty table that the connection has locked
+// with LOCK TABLES ... WRITE. No other connection can miss the indexes then, and they are rebuilt after the lock is released, even
+// if the connection has died. Other tables keep their indexes.
 func (c *Catalog) disableKeys(ctx context.Context, db string, t *schema.Table, stmt *ast.AlterTableStmt) error {
 	by, _ := ctx.Value(lockWaitKey{}).(lockWait)
 	defers := func(t *schema.Table) bool {
@@ -43,8 +44,8 @@ func (c *Catalog) disableKeys(ctx context.Context, db string, t *schema.Table, s
 	return c.change(ctx, held, func(e *edit) error { return e.putTable(e.next.ByID(t.ID).DeferKeys()) })
 }
 
-// followKeys builds the deferred indexes of tables whose lock has gone before ENABLE KEYS came.
-func (c *Catalog) followKeys(ctx context.Context, background *sync.WaitGroup) {
+// buildDeferredIndexes builds, in the background, the deferred indexes of tables that were unlocked without ENABLE KEYS.
+func (c *Catalog) buildDeferredIndexes(ctx context.Context, background *sync.WaitGroup) {
 	var left []*schema.Table
 	c.Current().SomeTable(func(t *schema.Table) bool {
 		if len(t.Deferred) > 0 && len(t.Locks) == 0 && t.JobID == 0 {
@@ -59,7 +60,7 @@ func (c *Catalog) followKeys(ctx context.Context, background *sync.WaitGroup) {
 		defer c.enabling.Store(false)
 		for _, t := range left {
 			if err := c.enableKeys(ctx, t); err != nil && ctx.Err() == nil {
-				c.log.Warn("cannot build the indexes that DISABLE KEYS has put off; retrying", "table", t.Name, "err", err)
+				c.log.Warn("cannot build indexes deferred by DISABLE KEYS; retrying", "table", t.Name, "err", err)
 			}
 		}
 	})

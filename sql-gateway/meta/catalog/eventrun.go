@@ -8,12 +8,12 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// EventRun is what is known of the last run of an event.
+// EventRun is the record of the last run of a scheduled event.
 type EventRun struct {
-	Last int64 `json:"last"` // the time it was due, in unix microseconds
+	Last int64 `json:"last"` // scheduled time in Unix microseconds
 }
 
-// LastRun gives the last run of an event, the zero value if there was none.
+// LastRun returns the last run of an event, or the zero value if it has never run.
 func (c *Catalog) LastRun(ctx context.Context, r *schema.Routine) (run EventRun, err error) {
 	txn, err := c.store.Begin(ctx)
 	if err != nil {
@@ -31,7 +31,8 @@ func readRun(ctx context.Context, txn Txn, r *schema.Routine) (run EventRun, err
 	return run, err
 }
 
-// ClaimRun notes that an event runs that was due at a time. It returns false if another gateway has claimed the run, or has dropped the event.
+// ClaimRun records that this gateway executes the run of an event that is scheduled for due. It returns false if another gateway
+// has already claimed that run or the event has been dropped.
 func (c *Catalog) ClaimRun(ctx context.Context, r *schema.Routine, due time.Time) (bool, error) {
 	txn, err := c.store.Begin(ctx)
 	if err != nil {

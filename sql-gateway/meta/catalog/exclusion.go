@@ -302,7 +302,7 @@ func (lm *leaseManager) waitForVersion(ctx context.Context, version int64) error
 // waitForMembers waits until done holds for the record of every other member whose lease has not run out. Gateways that have lost it for good
 // are not waited for.
 func (lm *leaseManager) waitForMembers(ctx context.Context, done func(member) bool) error {
-	lost := lapses{lm.log, make(map[string]lapse)}
+	lost := expiredLeases{lm.log, make(map[string]leaseHistory)}
 	for {
 		all, err := lm.allMembers(ctx, func(id string, m member) bool { return done(m) || lost.isLost(id, m) })
 		if err != nil || all {

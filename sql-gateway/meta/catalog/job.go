@@ -15,112 +15,113 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// JobState says how far a Job is, in TiDB's words.
+// JobState is the state of a Job. The values are TiDB's.
 type JobState string
 
 // The states of a job.
 const (
 	JobRunning    JobState = "running"
-	JobCancelling JobState = "cancelling" // what it has written is being removed
-	JobSynced     JobState = "synced"     // done
-	JobCancelled  JobState = "cancelled"  // nothing of it is left
+	JobCancelling JobState = "cancelling" // the job's data is being deleted
+	JobSynced     JobState = "synced"     // completed
+	JobCancelled  JobState = "cancelled"  // rolled back
 )
 
-// Job is an ALTER TABLE that reads the rows of its table: to write them anew, or to build indexes. Its record in the cluster has all that
-// another gateway needs to go on with it. See rebuild.go for its steps.
+// Job is an ALTER TABLE that must read the rows of its table, to rewrite them or to build indexes. Its record in the cluster
+// contains everything that another gateway needs to resume it. rebuild.go describes its steps.
 type Job struct {
 	ID    int64    `json:"id"`
 	State JobState `json:"state"`
-	// Error is why the job is undone.
+	// Error is the reason why the job is rolled back.
 	Error string `json:"error,omitempty"`
-	// Owner is the gateway that runs the job, Conn the connection that has asked for it.
+	// Owner is the gateway that runs the job, and Conn the connection that started it.
 	Owner   string `json:"owner,omitempty"`
 	Conn    uint64 `json:"conn,omitempty"`
 	Query   string `json:"query"`
-	Created int64  `json:"created"` // unix milliseconds, as Ended
+	Created int64  `json:"created"` // Unix milliseconds, like Ended
 	Ended   int64  `json:"ended,omitempty"`
 
-	// Loads: the job is that of a Stage.
+	// Loads is set for the job of a Stage.
 	Loads bool `json:"loads,omitempty"`
-	// OldID is the id of the table as it is.
+	// OldID is the id of the table before the change.
 	OldID int64 `json:"old_id"`
-	// Table is the table as it is to be. It has an id of its own if the rows are written anew.
+	// Table is the new definition. It has a new id if the rows are rewritten.
 	Table *schema.Table `json:"table"`
-	// Physical are the physical ids of the table as it is. Reorganized are those of them whose rows go to new partitions, where the table
-	// keeps its id.
+	// Physical are the physical ids of the table before the change. Reorganized are those whose rows move to new partitions while
+	// the table keeps its id.
 	Physical    []int64 `json:"physical"`
 	Reorganized []int64 `json:"reorganized,omitempty"`
-	// Build are the ids of the indexes that get their entries, where the rows stay.
+	// Build are the ids of the indexes to backfill if the rows are not rewritten.
 	Build []int64 `json:"build,omitempty"`
-	// Dropped are the ids of the indexes whose entries go, where the rows stay.
+	// Dropped are the ids of the indexes to delete if the rows are not rewritten.
 	Dropped  []int64 `json:"dropped,omitempty"`
 	Renumber bool    `json:"renumber,omitempty"`
 	Rename   *Name   `json:"rename,omitempty"`
-	// Scope are the tables that the job needs to itself when it puts the new form in the place of the old one.
+	// Scope are the ids of the tables that the job locks exclusively when it publishes the new definition.
 	Scope []int64 `json:"scope"`
-	// CheckKeys are the foreign keys whose parents are to be looked for.
+	// CheckKeys are the names of the new foreign keys that existing rows must satisfy.
 	CheckKeys []string `json:"check_keys,omitempty"`
 	Settings  Settings `json:"settings"`
-	// Exclusive is why the job holds the table from beginning to end, with no writer noting changes; empty: it does not. Nobody can go on with
-	// such a job.
+	// Exclusive, if not empty, is the reason why the job locks the table for its whole duration instead of using a change log. Such
+	// a job cannot be resumed.
 	Exclusive string `json:"exclusive,omitempty"`
-	// Logged is what goes to the binary log when the job is done.
+	// Logged is written to the binary log when the job completes.
 	Logged *changes.SchemaChange `json:"logged,omitempty"`
 	Progress
 }
 
-// Name is that of a table.
+// Name is a qualified table name.
 type Name struct{ DB, Table string }
 
-// Settings are those of the session that has asked for a job. Values are converted by them.
+// Settings are the settings of the session that started a job. They govern value conversion.
 type Settings struct {
 	SQLMode  string `json:"sql_mode"`
 	TimeZone string `json:"time_zone"`
-	Now      int64  `json:"now"` // unix microseconds: CURRENT_TIMESTAMP
+	Now      int64  `json:"now"` // CURRENT_TIMESTAMP in Unix microseconds
 }
 
-// Progress is how much of the table has its new form.
+// Progress is the checkpoint of a job's backfill.
 type Progress struct {
-	// AsOf is the timestamp of the rows that have been copied.
+	// AsOf is the snapshot timestamp of the copied rows.
 	AsOf uint64 `json:"as_of,omitempty"`
-	// Position is the record key behind the last row that was copied; nil: none was.
+	// Position is the record key after the last copied row, or nil if no row has been copied.
 	Position []byte `json:"position,omitempty"`
-	Copied   bool   `json:"copied,omitempty"` // all rows were
+	Copied   bool   `json:"copied,omitempty"` // all rows have been copied
 	Rows     int64  `json:"rows"`
-	// Counts are the rows by the partition that they were written to.
+	// Counts holds the number of rows written to each partition.
 	Counts map[int64]int64 `json:"counts,omitempty"`
-	// Reading is how many more rows have been read, and are being sorted.
+	// Reading is the number of further rows that have been read and are being sorted.
 	Reading int64 `json:"reading,omitempty"`
-	// Ingest is a part of the copy that is being written, nil if none is.
+	// Ingest is the ingestion in progress, or nil.
 	Ingest *Ingestion `json:"ingest,omitempty"`
-	// Number is the last one that was given to a row, where rows get new numbers.
+	// Number is the last number assigned to a row, if the job assigns new ones.
 	Number int64 `json:"number,omitempty"`
-	// Resumable: another gateway can go on from here. It has to start over if not, unless it knows of Ingest.
+	// Resumable is set if another gateway can resume from this checkpoint. Otherwise it must restart the backfill, unless Ingest is
+	// set and its release supports that.
 	Resumable bool `json:"resumable,omitempty"`
-	// Closed is a segment of the change log that is complete, and not applied yet, and ClosedAt the time of its end; 0: there is none.
+	// Closed is a change log segment that is complete but not yet applied, or 0. ClosedAt is the timestamp at which it ended.
 	Closed   int64  `json:"closed,omitempty"`
 	ClosedAt uint64 `json:"closed_at,omitempty"`
 }
 
-// Ingestion is a part of a copy whose keys are written in the order of the keys, and not row by row: as long as it is under way, any of
-// them may be there. The same rows with the same timestamp complete it.
+// Ingestion is a part of a backfill that is written in key order instead of row by row. While it is in progress, any subset of its
+// keys may exist. Ingesting the same rows at the same timestamp again completes it.
 type Ingestion struct {
-	TS uint64 `json:"ts"` // of the keys' versions
-	// End is the record key behind the last row.
+	TS uint64 `json:"ts"` // timestamp of the ingested versions
+	// End is the record key after the last row.
 	End  []byte `json:"end"`
-	Last bool   `json:"last"` // there are no rows behind it
+	Last bool   `json:"last"` // no rows follow End
 }
 
-// CanResume reports whether another gateway can go on with the job.
+// CanResume reports whether another gateway can resume the job from its checkpoint.
 func (j *Job) CanResume() bool { return j.Resumable || j.Ingest != nil }
 
-// Rewrites reports whether the job writes the rows anew, and not index entries alone.
+// Rewrites reports whether the job rewrites all rows under a new table id.
 func (j *Job) Rewrites() bool { return j.Table.ID != j.OldID }
 
-// WritesRows reports whether the job writes rows anew: all of them or those of some partitions.
+// WritesRows reports whether the job rewrites rows: those of the whole table or of some partitions.
 func (j *Job) WritesRows() bool { return j.Rewrites() || len(j.Reorganized) > 0 }
 
-// Source are the physical ids of the rows that the job reads, in ascending order.
+// Source returns the physical ids that the job reads, in ascending order.
 func (j *Job) Source() []int64 {
 	if len(j.Reorganized) > 0 {
 		return slices.Sorted(slices.Values(j.Reorganized))
@@ -128,27 +129,28 @@ func (j *Job) Source() []int64 {
 	return slices.Sorted(slices.Values(j.Physical))
 }
 
-// written are the ranges of what the job writes.
-func (j *Job) written() (ranges []kvclient.KeyRange) {
+// writtenRanges returns the key ranges that the job writes.
+func (j *Job) writtenRanges() (ranges []kvclient.KeyRange) {
 	if !j.WritesRows() {
 		return indexRanges(j.Physical, j.Build)
 	}
 	fresh := slices.DeleteFunc(j.Table.PhysicalIDs(), func(id int64) bool { return slices.Contains(j.Physical, id) })
 	if j.Rewrites() {
-		fresh = append(fresh, j.Table.ID) // what the job notes of rows is there
+		fresh = append(fresh, j.Table.ID) // the job's own records about rows are under this id
 	}
 	return tableRanges(fresh)
 }
 
-// replaced is what nobody needs when the job is done.
-func (j *Job) replaced() garbage {
+// obsoleteData returns the data that becomes obsolete when the job completes.
+func (j *Job) obsoleteData() deleteRange {
 	if j.Rewrites() {
-		return garbage{Tables: append(slices.Clone(j.Physical), j.OldID)}
+		return deleteRange{Tables: append(slices.Clone(j.Physical), j.OldID)}
 	}
-	return garbage{Tables: j.Reorganized, IndexesOf: j.Physical, Indexes: j.Dropped}
+	return deleteRange{Tables: j.Reorganized, IndexesOf: j.Physical, Indexes: j.Dropped}
 }
 
-// tableRanges are all keys under table ids. Neighbours, such as the partitions of a new table, are one range.
+// tableRanges returns the key ranges of physical ids. Consecutive ids, such as those of a new table's partitions, are merged into
+// one range.
 func tableRanges(ids []int64) (ranges []kvclient.KeyRange) {
 	sorted := slices.Sorted(slices.Values(ids))
 	for i, id := range sorted {
@@ -171,26 +173,28 @@ func indexRanges(tables, indexes []int64) (ranges []kvclient.KeyRange) {
 	return ranges
 }
 
-// A table with a job has a change log: each transaction that writes a row adds a key with the handle of the row, behind the prefix of an
-// index whose id is the negative number of the log's segment. Two that write the same key write the same row, so the log adds no conflicts.
+// A table with a running job has a change log. A transaction that writes a row also writes a key with the row's handle under a
+// pseudo-index whose id is the negated number of the current log segment. Two transactions write the same log key only if they
+// write the same row, so the log adds no write conflicts.
 
-// ChangeLogRange has the keys of a segment.
+// ChangeLogRange returns the key range of a change log segment.
 func ChangeLogRange(table, segment int64) kvclient.KeyRange {
 	return kvclient.KeyRange(tablekey.IndexRange(table, -segment))
 }
 
-// changeLogs has the keys of all segments.
+// changeLogs returns the key range of all change log segments of a table.
 func changeLogs(table int64) kvclient.KeyRange {
 	return kvclient.KeyRange{Start: tablekey.IndexPrefix(table, -1<<62), End: tablekey.IndexPrefix(table, 0)}
 }
 
-// errCancelledJob is TiDB's error of a job that ADMIN CANCEL DDL JOBS has ended.
+// errCancelledJob is TiDB's error for a job that was stopped by ADMIN CANCEL DDL JOBS.
 var errCancelledJob = &mysql.SQLError{Code: 8214, State: mysql.DefaultMySQLState, Message: "Cancelled DDL job"}
 
-// errJobLost says that another gateway goes on with a job.
+// errJobLost reports that this gateway no longer owns a job.
 var errJobLost = errors.New("another gateway has taken over the DDL job")
 
-// Save writes the progress in a transaction of the job, which conflicts with all others of it. It fails if the job is to end.
+// Save writes the job's checkpoint in txn, so txn conflicts with every other transaction that writes the job record. It fails if
+// the job has been cancelled or taken over.
 func (j *Job) Save(ctx context.Context, txn Txn) error {
 	if err := j.check(ctx, txn); err != nil {
 		return err
@@ -198,7 +202,7 @@ func (j *Job) Save(ctx context.Context, txn Txn) error {
 	return setJSON(txn, metaKey(jobPrefix, j.ID), j)
 }
 
-// check returns an error if the job is to end: another gateway has taken it over, or somebody has cancelled it.
+// check returns an error if the job has been taken over by another gateway or cancelled.
 func (j *Job) check(ctx context.Context, txn Txn) error {
 	now, err := readJob(ctx, txn, j.ID)
 	switch {

@@ -8,7 +8,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 )
 
-// excludeIdle is exclude for DDL statements. One that finds a job on a table waits for its end first, for as long as WithLockWait allows.
+// excludeIdle acquires exclusive metadata locks for a DDL statement. Unlike exclude, it first waits for DDL jobs on the tables and
+// for the table locks of other connections, as long as WithLockWait allows.
 func (ch *schemaChanger) excludeIdle(ctx context.Context, ids ...int64) (*exclusive, error) {
 	bounded := ctx
 	if wait, ok := ctx.Value(lockWaitKey{}).(lockWait); ok {
@@ -31,7 +32,7 @@ func (ch *schemaChanger) excludeIdle(ctx context.Context, ids ...int64) (*exclus
 	}
 }
 
-// jobPoll is how often the schema is looked at while a statement waits for a job.
+// jobPoll is how often a statement checks the schema while it waits for a job or a table lock.
 const jobPoll = 20 * time.Millisecond
 
 func (ch *schemaChanger) awaitJobs(ctx context.Context, ids []int64) error {
@@ -42,14 +43,14 @@ func (ch *schemaChanger) awaitJobs(ctx context.Context, ids []int64) error {
 		}
 		if err := pause(ctx, jobPoll); err != nil {
 			if isLockTimeout(err) {
-				return errJobInTheWay(id)
+				return errBlockedByJob(id)
 			}
 			return err
 		}
 	}
 }
 
-func errJobInTheWay(id int64) error {
+func errBlockedByJob(id int64) error {
 	e := mysql.NewErr(mysql.ErrLockWaitTimeout)
 	e.Message += " (the table is changed by DDL job " + strconv.FormatInt(id, 10) + ")"
 	return e

@@ -18,14 +18,14 @@ import (
 )
 
 const (
-	// historyMax is how many ended jobs are kept.
+	// historyMax is the number of finished jobs in the history.
 	historyMax = 100
-	// jobsTick is how often a running job looks whether it is to end.
+	// jobsTick is how often a running job checks whether it has been cancelled or taken over.
 	jobsTick = time.Second
 )
 
-// jobRunner runs the DDL jobs of this gateway (rebuild.go, stage.go) and adopts the jobs of gateways that have failed. It is safe for
-// concurrent use: running is its only mutable state. The job records in the cluster determine which gateway owns a job.
+// jobRunner runs the DDL jobs of this gateway (rebuild.go, stage.go) and adopts the jobs of gateways that have failed. It is safe
+// for concurrent use: running is its only mutable state. The job records in the cluster determine which gateway owns a job.
 type jobRunner struct {
 	store   Store
 	log     *slog.Logger
@@ -40,30 +40,31 @@ type jobRunner struct {
 	leases  *leaseManager
 	changer *schemaChanger
 	stats   *statsCache
-	deletes *deleteRanges
+	deletes *deleteQueue
 	ids     *autoid.Allocator
 
 	running *runningJobs
 }
 
-// runningJobs are those of this gateway.
+// runningJobs is the set of jobs that run on this gateway. mu guards ids.
 type runningJobs struct {
-	// starting is held, by one of startingMax, while a job has a record and is not in ids yet.
+	// starting works as a read-write lock. A starting job holds one unit from before its record is written until it is in ids.
+	// adoptOrphans acquires all units, so it never mistakes a starting job for an orphan.
 	starting *semaphore.Weighted
 
 	mu  sync.Mutex
 	ids map[int64]struct{}
 }
 
-// startingMax is how many jobs may begin at the same time.
+// startingMax is the number of jobs that may start concurrently.
 const startingMax = 1 << 20
 
 func newRunningJobs() *runningJobs {
 	return &runningJobs{starting: semaphore.NewWeighted(startingMax), ids: make(map[int64]struct{})}
 }
 
-// enter notes that a job runs here, until the function is called that it returns.
-func (r *runningJobs) enter(id int64) (leave func()) {
+// register marks a job as running on this gateway until the returned function is called.
+func (r *runningJobs) register(id int64) (unregister func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.ids[id] = struct{}{}
@@ -81,7 +82,7 @@ func (r *runningJobs) has(id int64) bool {
 	return ok
 }
 
-// watchJob ends the context that it returns when a job is to end, or was taken over.
+// watchJob returns a context that is cancelled when the job is cancelled or taken over, and a function that stops watching.
 func (jr *jobRunner) watchJob(ctx context.Context, job *Job) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
@@ -101,7 +102,7 @@ func (jr *jobRunner) watchJob(ctx context.Context, job *Job) (context.Context, f
 				return err
 			})
 			switch {
-			case err != nil: // whether it is to end is known later
+			case err != nil: // check again at the next tick
 			case now == nil || now.Owner != owner:
 				cancel(errJobLost)
 			case now.State == JobCancelling:
@@ -115,8 +116,9 @@ func (jr *jobRunner) watchJob(ctx context.Context, job *Job) (context.Context, f
 	}
 }
 
-// followJobs goes on with jobs whose gateways are gone, and ends those that have failed and could not be ended at once.
-func (jr *jobRunner) followJobs(ctx context.Context, background *sync.WaitGroup) error {
+// adoptOrphans runs, in the background, the jobs whose owner's lease has expired. It also picks up jobs that this gateway owns but
+// is not running, such as failed ones that could not be rolled back immediately.
+func (jr *jobRunner) adoptOrphans(ctx context.Context, background *sync.WaitGroup) error {
 	now, err := jr.store.TS(ctx)
 	if err != nil {
 		return err
@@ -142,18 +144,18 @@ func (jr *jobRunner) followJobs(ctx context.Context, background *sync.WaitGroup)
 		return err
 	})
 	for _, job := range orphans {
-		leave := jr.running.enter(job.ID)
+		unregister := jr.running.register(job.ID)
 		background.Go(func() {
-			defer leave()
+			defer unregister()
 			if err := jr.adoptJob(ctx, job); err != nil && ctx.Err() == nil {
-				jr.log.Warn("cannot go on with a DDL job; retrying", "job", job.ID, "query", job.Query, "err", err)
+				jr.log.Warn("cannot resume a DDL job; retrying", "job", job.ID, "query", job.Query, "err", err)
 			}
 		})
 	}
 	return err
 }
 
-// adoptJob makes this gateway the owner of a job, and takes it to its end.
+// adoptJob makes this gateway the owner of a job, and then completes or rolls back the job.
 func (jr *jobRunner) adoptJob(ctx context.Context, job *Job) error {
 	owner := job.Owner
 	if jr.gateway != "" {
@@ -172,34 +174,35 @@ func (jr *jobRunner) adoptJob(ctx context.Context, job *Job) error {
 		return setJSON(txn, metaKey(jobPrefix, job.ID), job)
 	})
 	if errors.Is(err, errJobLost) || isRace(err) {
-		return nil // another gateway was faster
+		return nil // another gateway adopted it first
 	}
 	if err != nil {
 		return err
 	}
 	switch {
 	case job.State == JobCancelling && job.Error == "":
-		return jr.undoJob(ctx, job, errCancelledJob)
+		return jr.rollbackJob(ctx, job, errCancelledJob)
 	case job.State == JobCancelling:
-		return jr.undoJob(ctx, job, errors.New(job.Error))
+		return jr.rollbackJob(ctx, job, errors.New(job.Error))
 	case job.State != JobRunning:
-		return jr.sweepJob(ctx, job)
-	case job.Exclusive != "": // writers may have changed rows since
-		return jr.undoJob(ctx, job, errAbandoned)
+		return jr.cleanUpJob(ctx, job)
+	case job.Exclusive != "": // it has no change log, and rows may have changed since
+		return jr.rollbackJob(ctx, job, errAbandoned)
 	}
-	jr.log.Info("going on with a DDL job", "job", job.ID, "query", job.Query, "rows", job.Rows)
+	jr.log.Info("resuming a DDL job", "job", job.ID, "query", job.Query, "rows", job.Rows)
 	err = jr.resumeJob(ctx, job)
-	if err == nil || ctx.Err() != nil || jr.leavesJob(err) {
+	if err == nil || ctx.Err() != nil || jr.skipsRollback(err) {
 		return err
 	}
 	jr.log.Warn("DDL job failed", "job", job.ID, "query", job.Query, "err", err)
-	return jr.undoJob(ctx, job, err)
+	return jr.rollbackJob(ctx, job, err)
 }
 
-// errAbandoned is why a job has failed that nobody can go on with.
+// errAbandoned is the failure reason of an orphaned job that cannot be resumed.
 var errAbandoned = errors.New("the gateway that ran it has ended")
 
-// resumeJob goes on with a job, from the beginning if the last gateway has left it in the middle of a step, or too long ago.
+// resumeJob continues a job from its checkpoint. It restarts the backfill if the checkpoint is not resumable or its snapshot has
+// been garbage collected.
 func (jr *jobRunner) resumeJob(ctx context.Context, job *Job) error {
 	if job.CanResume() {
 		_, err := jr.runJob(ctx, nil, job)
@@ -215,9 +218,9 @@ func (jr *jobRunner) resumeJob(ctx context.Context, job *Job) error {
 	return err
 }
 
-// restartJob removes what a job has written and begins anew.
+// restartJob deletes the data that a job has written and resets its checkpoint.
 func (jr *jobRunner) restartJob(ctx context.Context, job *Job) error {
-	for _, r := range job.written() {
+	for _, r := range job.writtenRanges() {
 		if err := jr.store.DeleteRange(ctx, r); err != nil {
 			return err
 		}
@@ -231,7 +234,7 @@ func (jr *jobRunner) restartJob(ctx context.Context, job *Job) error {
 	return jr.store.DeleteRange(ctx, ChangeLogRange(job.OldID, closed))
 }
 
-// CancelJob has a job end, wherever it runs. The error is TiDB's for one that does not run.
+// CancelJob requests the cancellation of a job on any gateway. It returns TiDB's error 8224 if the job is not running.
 func (jr *jobRunner) CancelJob(ctx context.Context, id int64) error {
 	for {
 		err := inTxn(ctx, jr.store, func(txn Txn) error {
@@ -255,7 +258,7 @@ func errNoJob(id int64) error {
 	return &mysql.SQLError{Code: 8224, State: mysql.DefaultMySQLState, Message: fmt.Sprintf("DDL Job:%d not found", id)}
 }
 
-// Jobs lists the jobs of the cluster, those first that run, then the latest.
+// Jobs lists the jobs of the cluster: the active ones first, then the finished ones from newest to oldest.
 func (jr *jobRunner) Jobs(ctx context.Context) (jobs []*Job, err error) {
 	err = inTxn(ctx, jr.store, func(txn Txn) error {
 		jobs = nil
@@ -274,7 +277,8 @@ func (jr *jobRunner) Jobs(ctx context.Context) (jobs []*Job, err error) {
 	return jobs, err
 }
 
-// addHistory keeps the record of a job that has ended, without what only running ones need.
+// addHistory adds a finished job to the history, without the fields that only a running job needs. It removes the oldest entries
+// beyond historyMax.
 func addHistory(ctx context.Context, txn Txn, job *Job) error {
 	ended := *job
 	ended.Position, ended.Ingest = nil, nil
@@ -291,8 +295,8 @@ func addHistory(ctx context.Context, txn Txn, job *Job) error {
 	return setJSON(txn, metaKey(historyPrefix, job.ID), &ended)
 }
 
-// keepRowIDs has the hidden row ids of a table's new form go on after those that its rows have.
-func (e *edit) keepRowIDs(job *Job, fresh *schema.Table) error {
+// carryOverRowIDs sets the hidden row id counter of a rewritten table above the ids that its rows already have.
+func (e *edit) carryOverRowIDs(job *Job, fresh *schema.Table) error {
 	if fresh.HandleColumns() != nil {
 		return nil
 	}

@@ -90,7 +90,7 @@ var kinds = []kind{
 	{string(lastBlockKey), single, false},       // greatest first id of a block for temporary tables, decimal
 	{reservationPrefix, byID, false},            // reservation of this id and those behind it, as JSON
 	{droppedPrefix, byID, true},                 // of a table: droppedTable as JSON
-	{garbagePrefix, byID, true},                 // what a change of a table has left, garbage as JSON
+	{garbagePrefix, byID, true},                 // what a change of a table has left, deleteRange as JSON
 	{jobPrefix, byID, false},                    // Job as JSON, with something left to do
 	{historyPrefix, byID, false},                // Job as JSON, ended
 	{memberPrefix, byName, false},               // of a gateway: member as JSON

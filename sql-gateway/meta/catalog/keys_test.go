@@ -17,8 +17,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// No key of one kind of records lies among those of another: neither is then found, swept, counted or put back with the other.
-func TestKindsAreApart(t *testing.T) {
+// The key ranges of the record kinds do not overlap, so a scan, sweep or flashback of one kind never touches another.
+func TestKindRangesAreDisjoint(t *testing.T) {
 	for i, a := range kinds {
 		for _, b := range kinds[i+1:] {
 			x, y := a.keys(), b.keys()
@@ -34,7 +34,7 @@ func TestKindsAreApart(t *testing.T) {
 	}
 }
 
-// Every name of meta keys that stands anywhere in the source is in the table of kinds, so that TestKindsAreApart knows it.
+// Every meta key prefix in the source tree is listed in kinds, so that TestKindRangesAreDisjoint covers it.
 func TestAllKindsAreListed(t *testing.T) {
 	known := make(map[string]bool)
 	for _, k := range kinds {
@@ -60,7 +60,7 @@ func TestAllKindsAreListed(t *testing.T) {
 			if lit, ok := n.(*ast.BasicLit); ok && lit.Kind == token.STRING {
 				if text, err := strconv.Unquote(lit.Value); err == nil && like.MatchString(text) {
 					found[text] = true
-					require.Truef(t, known[text], "%s has the name %q of meta keys, which is not in the table of kinds", path, text)
+					require.Truef(t, known[text], "%s uses meta key prefix %q, which is not listed in kinds", path, text)
 				}
 			}
 			return true
@@ -68,5 +68,5 @@ func TestAllKindsAreListed(t *testing.T) {
 		return nil
 	})
 	require.NoError(t, err)
-	require.Len(t, found, len(known), "names that nobody uses")
+	require.Len(t, found, len(known), "kinds lists unused prefixes")
 }

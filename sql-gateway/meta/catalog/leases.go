@@ -6,10 +6,11 @@ import (
 )
 
 // leaseManager owns the schema lease and the metadata locks of this gateway. It renews the lease and drains the tables that other
-// gateways change (members.go), and acquires cluster-wide exclusive locks for local changes (exclusion.go). See membership for the protocol.
+// gateways change (members.go), and acquires cluster-wide exclusive locks for local changes (exclusion.go). See membership for the
+// protocol.
 //
-// It is safe for concurrent use, except that only one goroutine at a time may renew the lease: Open, and then keepLease. locks and members
-// each have their own mutex; that of members is acquired first.
+// It is safe for concurrent use, except that only one goroutine at a time may renew the lease: Open, and then keepLease. locks and
+// members each have their own mutex; that of members is acquired first.
 type leaseManager struct {
 	store   Store
 	log     *slog.Logger
@@ -42,8 +43,8 @@ func (lm *leaseManager) Gateways(ctx context.Context) (int, error) {
 	return n, err
 }
 
-// isGone reports whether the schema lease of another gateway has expired. The table locks of its connections are then void.
-func (lm *leaseManager) isGone(ctx context.Context, gateway string) (bool, error) {
+// leaseExpired reports whether the schema lease of another gateway has expired. The table locks of its connections are then void.
+func (lm *leaseManager) leaseExpired(ctx context.Context, gateway string) (bool, error) {
 	if lm.members == nil || gateway == lm.members.id {
 		return false, nil
 	}

@@ -14,8 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestLocks: changes wait for those who share, newcomers wait for a change that closes the table, and both give up in time.
-func TestLocks(t *testing.T) {
+// An exclusive request waits for shared holders, new shared requests wait behind an exclusive one in its second phase, and both
+// time out.
+func TestSharedAndExclusiveLocksBlockEachOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLocks(func() int64 { return 0 })
 		ctx := t.Context()
@@ -30,7 +31,7 @@ func TestLocks(t *testing.T) {
 		late := l.request(3, 2, 1)
 		requireSQLError(t, late.take(soon()), mysql.ErrLockWaitTimeout)
 		require.Equal(t, []uint64{1, 2}, late.blockers())
-		other := l.request(4, 2) // another change need not wait for one that waits
+		other := l.request(4, 2) // a pending request does not block another exclusive one
 		require.NoError(t, other.take(ctx))
 		other.release()
 		late.release()
@@ -39,7 +40,7 @@ func TestLocks(t *testing.T) {
 		got := make(chan error)
 		go func() { got <- change.take(ctx) }()
 		synctest.Wait()
-		require.NoError(t, l.Share(ctx, a, 1)) // has it already
+		require.NoError(t, l.Share(ctx, a, 1)) // already held
 		err := l.Share(soon(), l.NewHolder(6), 1)
 		requireSQLError(t, err, mysql.ErrLockWaitTimeout)
 		require.ErrorContains(t, err, "changed by connection 5")
@@ -54,7 +55,7 @@ func TestLocks(t *testing.T) {
 	})
 }
 
-// alter changes t in the background.
+// alter acquires and releases the exclusive metadata lock of table t in the background.
 func (f *fixture) alter(ctx context.Context) <-chan error {
 	done := make(chan error, 1)
 	go func() {
@@ -65,8 +66,8 @@ func (f *fixture) alter(ctx context.Context) <-chan error {
 	return done
 }
 
-// visit uses t for some time, and returns how long it had to wait.
-func (f *fixture) visit(t *testing.T, h *LockHolder, d time.Duration) time.Duration {
+// useTable holds the shared metadata lock of table t for d, and returns how long it waited for the lock.
+func (f *fixture) useTable(t *testing.T, h *LockHolder, d time.Duration) time.Duration {
 	began := time.Now()
 	assert.NoError(t, f.Locks().Share(t.Context(), h, f.Current().Tables("test")[0].ID))
 	waited := time.Since(began)
@@ -75,8 +76,8 @@ func (f *fixture) visit(t *testing.T, h *LockHolder, d time.Duration) time.Durat
 	return waited
 }
 
-// Others use a table for as long as a change of it waits for a transaction that was left open, in this gateway or in another one.
-func TestOthersPassWaitingChange(t *testing.T) {
+// While a schema change waits for an idle open transaction on any gateway, other transactions can still use the table.
+func TestWaitingChangeDoesNotBlockNewTransactions(t *testing.T) {
 	for _, idleIn := range []int{0, 1, 2} {
 		t.Run(fmt.Sprintf("gateway %d", idleIn), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -89,27 +90,27 @@ func TestOthersPassWaitingChange(t *testing.T) {
 				for _, f := range gateways {
 					visitor, waited, most := f.Locks().NewHolder(9), time.Duration(0), time.Duration(0)
 					for range 600 {
-						w := f.visit(t, visitor, 10*time.Millisecond)
+						w := f.useTable(t, visitor, 10*time.Millisecond)
 						waited, most = waited+w, max(most, w)
 					}
 					require.LessOrEqual(t, most, closedMin+2*membersTick)
 					require.LessOrEqual(t, waited, closedMin+2*membersTick, "once")
 					if idleIn == 0 {
-						require.Zero(t, waited, "who knows of the transaction does not close the table")
+						require.Zero(t, waited, "a change that waits for a local transaction must not block new ones")
 					}
 				}
 				require.Empty(t, done)
 				gateways[idleIn].Locks().Release(idle)
 				require.NoError(t, <-done)
 				for _, f := range gateways {
-					f.visit(t, idle, 0)
+					f.useTable(t, idle, 0)
 				}
 			})
 		})
 	}
 }
 
-// A change gets its turn, though its table is in use all the time in all gateways, by transactions that take seconds.
+// A schema change gets its lock even though transactions that last seconds use the table continuously on all gateways.
 func TestChangeIsNotStarved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		gateways := newGateways(t, 2)
@@ -121,7 +122,7 @@ func TestChangeIsNotStarved(t *testing.T) {
 				rng := rand.New(rand.NewPCG(uint64(i), uint64(j)))
 				visiting.Go(func() {
 					for h := f.Locks().NewHolder(uint64(j)); ctx.Err() == nil; {
-						f.visit(t, h, time.Duration(rng.Int64N(int64(5*time.Second))))
+						f.useTable(t, h, time.Duration(rng.Int64N(int64(5*time.Second))))
 					}
 				})
 			}
@@ -136,9 +137,9 @@ func TestChangeIsNotStarved(t *testing.T) {
 	})
 }
 
-// The error of a change that waited in vain names the connections in its way, of whatever gateway, and so does the error of
-// a statement that waited for a change.
-func TestBlockersAreNamed(t *testing.T) {
+// The lock wait timeout of a schema change names the blocking connections on all gateways. The timeout of a statement that waited
+// for a schema change names that change's connection.
+func TestLockTimeoutNamesBlockers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		gateways := newGateways(t, 2)
 		f, other := gateways[0], gateways[1]
@@ -152,7 +153,7 @@ func TestBlockersAreNamed(t *testing.T) {
 		}
 		err := <-f.alter(WithLockWait(t.Context(), 56, 10*time.Second))
 		requireSQLError(t, err, mysql.ErrLockWaitTimeout)
-		require.ErrorContains(t, err, "used by connection 12") // the other gateway was not asked yet
+		require.ErrorContains(t, err, "used by connection 12") // the other gateway has not been asked yet
 
 		third := &fixture{id: "third", store: f.store}
 		third.reopen(t)

@@ -198,7 +198,7 @@ func TestWaitsEndWithTheirContext(t *testing.T) {
 		"commit":     func(ctx context.Context) error { _, err := f.Fence(h)(ctx); return err },
 		"DDL":        func(ctx context.Context) error { return f.change(ctx, nil, func(*edit) error { return nil }) },
 		"statistics": f.FlushStats,
-		"DDL jobs":   func(ctx context.Context) error { return f.followJobs(ctx, new(sync.WaitGroup)) },
+		"DDL jobs":   func(ctx context.Context) error { return f.adoptOrphans(ctx, new(sync.WaitGroup)) },
 	} {
 		ctx, kill := context.WithCancelCause(t.Context())
 		ended := make(chan error, 1)
@@ -219,7 +219,7 @@ func TestLeaseGoesBeforeChanges(t *testing.T) {
 	f, other := gateways[0], gateways[1]
 	require.NoError(t, f.renewLease(t.Context()))
 	h := f.share(t)
-	require.NoError(t, other.changeHere(t.Context(), nil, func(*edit) error { return nil }))
+	require.NoError(t, other.changeLocal(t.Context(), nil, func(*edit) error { return nil }))
 	require.NoError(t, f.ddl.Acquire(t.Context(), 1))
 	for range 4 {
 		f.store.pass(leaseTime * 2 / 3)

@@ -11,8 +11,11 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// exchangePartition gives the rows of a partition to a table, and those of the table to the partition: they change their ids.
-func (c *Catalog) exchangePartition(ctx context.Context, db string, name *ast.TableName, spec *ast.AlterTableSpec) ([]schema.Warning, error) {
+// exchangePartition runs ALTER TABLE ... EXCHANGE PARTITION. It swaps the physical ids of the partition and the table, so no rows
+// move.
+func (c *Catalog) exchangePartition(
+	ctx context.Context, db string, name *ast.TableName, spec *ast.AlterTableSpec,
+) ([]schema.Warning, error) {
 	find := func(s *schema.Snapshot) ([]*schema.Table, error) {
 		t, err := s.BaseTable(schema.DatabaseOf(name, db), name.Name.O)
 		if err != nil {
@@ -25,7 +28,7 @@ func (c *Catalog) exchangePartition(ctx context.Context, db string, name *ast.Ta
 		return []*schema.Table{t, other}, schema.CheckExchange(t, other, spec.PartitionNames[0].O)
 	}
 	var before *schema.Table
-	err := c.changeAlone(ctx, find, func(e *edit, tables []*schema.Table) error {
+	err := c.changeExclusive(ctx, find, func(e *edit, tables []*schema.Table) error {
 		t, other := tables[0].Clone(), tables[1].Clone()
 		at := t.Partitioning.Find(spec.PartitionNames[0].O)
 		if spec.WithValidation {
@@ -34,7 +37,7 @@ func (c *Catalog) exchangePartition(ctx context.Context, db string, name *ast.Ta
 			}
 		}
 		before = tables[1]
-		if err := fitRows(e, t, other, at); err != nil {
+		if err := alignRowFormat(e, t, other, at); err != nil {
 			return err
 		}
 		return c.exchange(ctx, e, t, other, at)
@@ -46,9 +49,10 @@ func (c *Catalog) exchangePartition(ctx context.Context, db string, name *ast.Ta
 	return nil, err
 }
 
-// fitRows has the other table read rows as the partitioned one does, and give its rows hidden ids that go on after those that it gets. Rows
-// of its own would have to be written anew for either.
-func fitRows(e *edit, t, other *schema.Table, at int) error {
+// alignRowFormat makes other able to hold the rows of partition at of t. other adopts the ids that t uses to encode rows, and
+// continues after the hidden row ids of t. Either adjustment would require rewriting existing rows, so it fails if one is needed
+// and other is not empty.
+func alignRowFormat(e *edit, t, other *schema.Table, at int) error {
 	numbered, alike := t.HandleColumns() == nil, schema.SameIDs(t, other)
 	if !numbered && alike {
 		return nil
@@ -62,7 +66,8 @@ func fitRows(e *edit, t, other *schema.Table, at int) error {
 	case some && numbered:
 		return schema.NotSupported("EXCHANGE PARTITION with a table that has rows, but no clustered primary key")
 	case some:
-		return schema.NotSupported("EXCHANGE PARTITION with a table that has rows and was altered otherwise: CREATE TABLE ... LIKE and REMOVE PARTITIONING make one that fits")
+		return schema.NotSupported("EXCHANGE PARTITION with a table that has rows and a different ALTER TABLE history: " +
+			"use CREATE TABLE ... LIKE and REMOVE PARTITIONING to create a matching table")
 	}
 	other.TakeIDs(t)
 	next, err := e.txn.Get(e.ctx, metaKey(rowIDPrefix, t.ID))
@@ -83,7 +88,7 @@ func (c *Catalog) exchange(ctx context.Context, e *edit, t, other *schema.Table,
 		}
 		next = max(next, n)
 	}
-	if err := errors.Join(e.dropTable(other), e.txn.Delete(metaKey(autoIncPrefix, t.ID)), c.closeToOlder(ctx, t)); err != nil {
+	if err := errors.Join(e.dropTable(other), e.txn.Delete(metaKey(autoIncPrefix, t.ID)), c.fenceOlderSnapshots(ctx, t)); err != nil {
 		return err
 	}
 	other.ID, other.SchemaTS, partition.ID = partition.ID, t.SchemaTS, was

@@ -7,17 +7,17 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// identify gives a new table its ids.
-func (e *edit) identify(t *schema.Table) (err error) {
+// assignIDs assigns ids to a new table and its partitions.
+func (e *edit) assignIDs(t *schema.Table) (err error) {
 	if t.ID, err = e.newID(); err != nil || t.Partitioning == nil {
 		return err
 	}
 	t.Partitioning = t.Partitioning.Clone()
-	return e.identifyPartitions(t.Partitioning.Partitions)
+	return e.assignPartitionIDs(t.Partitioning.Partitions)
 }
 
-// identifyPartitions puts partitions with new physical ids in the place of those in the list.
-func (e *edit) identifyPartitions(list []*schema.Partition) error {
+// assignPartitionIDs replaces each partition in list with a copy that has a new physical id.
+func (e *edit) assignPartitionIDs(list []*schema.Partition) error {
 	for i, p := range list {
 		fresh := *p
 		var err error
@@ -29,15 +29,15 @@ func (e *edit) identifyPartitions(list []*schema.Partition) error {
 	return nil
 }
 
-// identifyNew gives ids to the partitions of a table that it has not had before.
-func (e *edit) identifyNew(t *schema.Table, had []int64) error {
+// assignNewPartitionIDs assigns ids to the partitions of t whose ids are not in had.
+func (e *edit) assignNewPartitionIDs(t *schema.Table, had []int64) error {
 	if t.Partitioning == nil {
 		return nil
 	}
 	t.Partitioning = t.Partitioning.Clone()
 	for i, p := range t.Partitioning.Partitions {
 		if !slices.Contains(had, p.ID) {
-			if err := e.identifyPartitions(t.Partitioning.Partitions[i : i+1]); err != nil {
+			if err := e.assignPartitionIDs(t.Partitioning.Partitions[i : i+1]); err != nil {
 				return err
 			}
 		}
@@ -45,8 +45,8 @@ func (e *edit) identifyNew(t *schema.Table, had []int64) error {
 	return nil
 }
 
-// forgetPartitions deletes the row counts of partitions that are gone.
-func (e *edit) forgetPartitions(ids []int64) error {
+// deletePartitionStats deletes the row count records of removed partitions.
+func (e *edit) deletePartitionStats(ids []int64) error {
 	for _, id := range ids {
 		if err := e.txn.Delete(metaKey(statsPrefix, id)); err != nil {
 			return err
@@ -55,8 +55,8 @@ func (e *edit) forgetPartitions(ids []int64) error {
 	return nil
 }
 
-// forgetRows takes the rows of emptied partitions out of the table's count.
-func (s *statsCache) forgetRows(table int64, emptied []int64) {
+// subtractPartitionRows subtracts the rows of truncated or dropped partitions from the table's row count.
+func (s *statsCache) subtractPartitionRows(table int64, emptied []int64) {
 	gone := int64(0)
 	for _, id := range emptied {
 		if st, ok := s.Stats(id); ok {
@@ -69,8 +69,9 @@ func (s *statsCache) forgetRows(table int64, emptied []int64) {
 	}
 }
 
-// closeToOlder refuses the new form of a table to transactions that have begun before: rows that they may see are gone.
-func (c *Catalog) closeToOlder(ctx context.Context, t *schema.Table) (err error) {
+// fenceOlderSnapshots sets t.SchemaTS to now, so that transactions that started earlier cannot use the new definition. Rows that
+// their snapshots should contain are gone.
+func (c *Catalog) fenceOlderSnapshots(ctx context.Context, t *schema.Table) (err error) {
 	t.SchemaTS, err = c.store.TS(ctx)
 	return err
 }

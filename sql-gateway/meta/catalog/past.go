@@ -63,7 +63,7 @@ func (sc *schemaCache) withRows(ctx context.Context, id int64) (*schema.Table, e
 		return nil, err
 	}
 	defer txn.Rollback()
-	d, err := dropped(ctx, txn, id)
+	d, err := readDropped(ctx, txn, id)
 	if d == nil || err != nil {
 		return nil, err
 	}

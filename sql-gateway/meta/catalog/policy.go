@@ -11,7 +11,7 @@ func readPolicies(ctx context.Context, txn Txn, s *schema.Snapshot) error {
 }
 
 func (e *edit) putPolicy(p *schema.Policy) error {
-	e.logged = nil // where replicas have their rows is their own affair
+	e.logged = nil // not in the binary log: replicas have their own placement
 	e.next.PutPolicy(p)
 	if err := e.storeTable(&schema.Table{ID: schema.PoliciesGuardID, Name: schema.PolicyProperty}); err != nil {
 		return err
@@ -19,7 +19,7 @@ func (e *edit) putPolicy(p *schema.Policy) error {
 	return e.setJSON(metaKey(policyPrefix, p.ID), p)
 }
 
-// CreatePolicy adds a placement policy, or replaces one.
+// CreatePolicy adds or replaces a placement policy.
 func (c *Catalog) CreatePolicy(ctx context.Context, p *schema.Policy, replace, ifNotExists bool) ([]schema.Warning, error) {
 	exists := schema.PolicyExists(p.Name)
 	err := c.change(ctx, nil, func(e *edit) (err error) {
@@ -37,7 +37,7 @@ func (c *Catalog) CreatePolicy(ctx context.Context, p *schema.Policy, replace, i
 	return tolerate(err, ifNotExists, exists)
 }
 
-// AlterPolicy replaces the settings of a placement policy: those that are not given are gone.
+// AlterPolicy replaces all settings of a placement policy. Settings that p omits are cleared.
 func (c *Catalog) AlterPolicy(ctx context.Context, p *schema.Policy, ifExists bool) ([]schema.Warning, error) {
 	missing := schema.NoSuchPolicy(p.Name)
 	err := c.change(ctx, nil, func(e *edit) error {
@@ -52,7 +52,7 @@ func (c *Catalog) AlterPolicy(ctx context.Context, p *schema.Policy, ifExists bo
 	return tolerate(err, ifExists, missing)
 }
 
-// DropPolicy removes a placement policy that nothing uses.
+// DropPolicy removes a placement policy. It fails if the policy is in use.
 func (c *Catalog) DropPolicy(ctx context.Context, name string, ifExists bool) ([]schema.Warning, error) {
 	missing := schema.NoSuchPolicy(name)
 	err := c.change(ctx, nil, func(e *edit) error {

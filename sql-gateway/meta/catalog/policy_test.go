@@ -12,8 +12,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Placement policies are known to all gateways, and as long as there are some, releases without them cannot open the cluster.
-func TestPolicies(t *testing.T) {
+// Placement policies reach all gateways. While any exists, a guard record stops releases without policies from opening the cluster.
+func TestPoliciesReachAllGateways(t *testing.T) {
 	ctx := context.Background()
 	all := newGateways(t, 2)
 	keepsLease(t, all[1])
@@ -34,8 +34,8 @@ func TestPolicies(t *testing.T) {
 	require.Nil(t, guard())
 }
 
-// Nobody makes a policy while a gateway runs that does not know them.
-func TestPolicyBesideOlderGateway(t *testing.T) {
+// Creating a policy is rejected while a gateway runs that does not support policies.
+func TestPolicyIsRejectedWithOlderGateway(t *testing.T) {
 	f := newGateways(t, 1)[0]
 	keepsLease(t, f)
 	olderGateway(t, f, "old", true)

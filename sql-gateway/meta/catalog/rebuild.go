@@ -12,68 +12,70 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// An ALTER TABLE that reads the rows of its table is a Job, with these steps. The table is held exclusively, which every other statement has
-// to wait for, only where it says so.
+// An ALTER TABLE that must read the rows of its table runs as a Job: an online schema change with the following steps. The table is
+// locked exclusively, which blocks all other statements, only where noted.
 //
-//	start     exclusive   from now on writers note changed rows in the change log
-//	copy                  rows as of then get their new form: in a table of its own, or as entries of new indexes.
-//	                      The first batch is still exclusive: small tables are done with it, and go to the end at once
-//	catch up  exclusive   writers begin a new segment of the log
-//	                      the rows that the last one names are brought up to date; now and then while a large table is copied,
-//	                      and then again until that takes no time
-//	end       exclusive   the same for the rest, and the new form takes the place of the old one
+//	start     exclusive   writers begin to record changed rows in the change log
+//	copy                  a snapshot of the rows is backfilled into a new table or into new indexes;
+//	                      the first batch still holds the lock, so a small table goes straight to the end
+//	catch up  exclusive   writers switch to a new segment of the change log
+//	                      the rows in the closed segment are updated in the copy; this happens periodically
+//	                      while a large table is copied, and afterwards until a round is fast
+//	end       exclusive   the last segment is applied and the new definition replaces the old one
 //
-// So writers never wait for the copy, nor fail for what the new form does not allow. At each step the copy is the table as of one
-// timestamp, so that two rows with the same unique key are really two.
+// Writers therefore never wait for the backfill, and never fail on a constraint of the new definition. After each step the copy
+// matches the table at a single timestamp, so a duplicate unique key in the copy is a real violation.
 //
-// Gateways of the first release know no change log. While one runs, the table is held from beginning to end, as they do it themselves.
+// Gateways of the first release do not write a change log. While one of them runs, a job locks the table for its whole duration, as
+// those gateways do.
 
 const (
-	// catchUpMax is how long the last change of a table may take to catch up with its writers.
+	// catchUpMax is the duration below which a catch-up round is fast enough to start the final, exclusive step.
 	catchUpMax = 200 * time.Millisecond
-	// copyBatchesMax is how many batches of rows are copied as of one time, some 30 million rows.
+	// copyBatchesMax is the number of batches that are copied from one snapshot, about 30 million rows.
 	copyBatchesMax = 4096
-	// catchUpRounds bounds the attempts to come below it. Writers that are faster than a job wait for it in the end.
+	// catchUpRounds limits the attempts to get below catchUpMax. Writers that outpace the job then wait during the final step.
 	catchUpRounds = 10
 )
 
-// rebuild runs a new job on a table that is held.
+// rebuild creates and runs a job. The caller holds the exclusive metadata lock of the table.
 func (jr *jobRunner) rebuild(ctx context.Context, held *exclusive, job *Job) ([]schema.Warning, error) {
 	if jr.newCopier == nil {
 		return nil, schema.NotSupported("changing the rows of an existing table")
 	}
-	leave, err := jr.startJob(ctx, held, job)
+	unregister, err := jr.startJob(ctx, held, job)
 	if err != nil {
 		return nil, err
 	}
-	defer leave()
+	defer unregister()
 	warnings, err := jr.runJob(ctx, held, job)
-	if err == nil || jr.leavesJob(err) {
+	if err == nil || jr.skipsRollback(err) {
 		return warnings, err
 	}
 	held.release(ctx)
 	ctx, cancel := afterwards(ctx)
 	defer cancel()
-	if undoErr := jr.undoJob(ctx, job, err); undoErr != nil {
-		jr.log.Info("a failed DDL job is still to be removed", "job", job.ID, "err", undoErr)
+	if undoErr := jr.rollbackJob(ctx, job, err); undoErr != nil {
+		jr.log.Info("rollback of a failed DDL job continues in the background", "job", job.ID, "err", undoErr)
 	}
 	return nil, err
 }
 
-// leavesJob reports whether a job that has ended with err is left as it is: to another gateway, or to whoever finds out what has become of it.
-func (jr *jobRunner) leavesJob(err error) bool {
+// skipsRollback reports whether a job that stopped with err must be left unchanged for adoptOrphans or its new owner: it was taken
+// over, the outcome of a commit is undetermined, or this gateway is shutting down.
+func (jr *jobRunner) skipsRollback(err error) bool {
 	return errors.Is(err, errJobLost) || isUndetermined(err) || jr.stopping != nil && jr.stopping.Err() != nil
 }
 
-// isUndetermined reports whether it is not known what has become of a transaction.
+// isUndetermined reports whether the outcome of a commit is unknown.
 func isUndetermined(err error) bool {
 	var unknown *kvclient.UndeterminedError
 	return errors.As(err, &unknown)
 }
 
-// startJob gives a job and the table that it may make their ids, and has writers note what they change. The table stays held. The job runs
-// here until leave is called.
-func (jr *jobRunner) startJob(ctx context.Context, held *exclusive, job *Job) (leave func(), err error) {
+// startJob assigns ids to a job and to the table that it may create, stores the job, and enables the change log. The table stays
+// locked. The job counts as running on this gateway until unregister is called.
+func (jr *jobRunner) startJob(ctx context.Context, held *exclusive, job *Job) (unregister func(), err error) {
 	if err := jr.running.starting.Acquire(ctx, 1); err != nil {
 		return nil, err
 	}
@@ -92,13 +94,13 @@ func (jr *jobRunner) startJob(ctx context.Context, held *exclusive, job *Job) (l
 			return err
 		}
 		if rewrites {
-			if err = e.identify(job.Table); err != nil {
+			if err = e.assignIDs(job.Table); err != nil {
 				return err
 			}
-		} else if err = e.identifyNew(job.Table, job.Physical); err != nil {
+		} else if err = e.assignNewPartitionIDs(job.Table, job.Physical); err != nil {
 			return err
 		}
-		e.needs = append(e.needs, job.Table.Needs()...) // refuse now what cannot be published in the end
+		e.needs = append(e.needs, job.Table.Needs()...) // reject now what could not be published at the end
 		if job.Exclusive == "" {
 			logged := now.Clone()
 			logged.JobID, logged.ChangeLog = job.ID, 1
@@ -106,17 +108,17 @@ func (jr *jobRunner) startJob(ctx context.Context, held *exclusive, job *Job) (l
 		}
 		return errors.Join(err, e.setJSON(metaKey(jobPrefix, job.ID), job))
 	}
-	if err = jr.changer.changeHere(ctx, held, start); isOlder(err) {
+	if err = jr.changer.changeLocal(ctx, held, start); isIncompatibleGateway(err) {
 		job.Exclusive = err.Error()
-		err = jr.changer.changeHere(ctx, held, start)
+		err = jr.changer.changeLocal(ctx, held, start)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return jr.running.enter(job.ID), nil
+	return jr.running.register(job.ID), nil
 }
 
-// runJob takes a job from where it is to its end. held is the table of one that has just been started.
+// runJob runs a job from its checkpoint to completion. held is the lock of a job that has just started, or nil for a resumed one.
 func (jr *jobRunner) runJob(ctx context.Context, held *exclusive, job *Job) (_ []schema.Warning, err error) {
 	ctx, stop := jr.watchJob(ctx, job)
 	defer stop()
@@ -125,7 +127,7 @@ func (jr *jobRunner) runJob(ctx context.Context, held *exclusive, job *Job) (_ [
 		case err == nil || isUndetermined(err):
 		case ctx.Err() != nil:
 			err = context.Cause(ctx)
-		case isRace(err): // with who ends the job
+		case isRace(err): // the conflict may be with a cancellation or takeover
 			if ended := inTxn(ctx, jr.store, func(txn Txn) error { return job.check(ctx, txn) }); ended != nil {
 				err = ended
 			}
@@ -149,7 +151,7 @@ func (jr *jobRunner) runJob(ctx context.Context, held *exclusive, job *Job) (_ [
 		}
 		if !done && job.Exclusive != "" {
 			warnings = append(warnings, schema.Warnf(mysql.ErrUnknown, "The table was locked while it was changed: %s", job.Exclusive))
-			if done, err = copyHeld(ctx, copier); err != nil {
+			if done, err = copyLocked(ctx, copier); err != nil {
 				return nil, err
 			}
 		}
@@ -161,18 +163,18 @@ func (jr *jobRunner) runJob(ctx context.Context, held *exclusive, job *Job) (_ [
 		}
 		defer held.release(ctx)
 	}
-	return append(warnings, copier.Warnings()...), jr.endJob(ctx, held, job)
+	return append(warnings, copier.Warnings()...), jr.finishJob(ctx, held, job)
 }
 
-// copyHeld copies the rest of a table that nobody else may use.
-func copyHeld(ctx context.Context, copier Copier) (done bool, err error) {
+// copyLocked backfills the rest of a table that stays locked exclusively.
+func copyLocked(ctx context.Context, copier Copier) (done bool, err error) {
 	for !done && err == nil {
 		done, err = copier.Copy(ctx, copyBatchesMax)
 	}
 	return done, err
 }
 
-// copyOnline copies the table while others use it. When it returns the table is held, and the copy complete.
+// copyOnline backfills the table while transactions use it. On success the copy is complete and the table is locked exclusively.
 func (jr *jobRunner) copyOnline(ctx context.Context, job *Job, copier Copier) (*exclusive, error) {
 	if err := jr.leases.waitForVersion(ctx, jr.schemas.Current().Version); err != nil {
 		return nil, err
@@ -182,7 +184,7 @@ func (jr *jobRunner) copyOnline(ctx context.Context, job *Job, copier Copier) (*
 		if done, err = copier.Copy(ctx, copyBatchesMax); err != nil {
 			return nil, err
 		}
-		if !done { // or else garbage collection would have to wait for the whole copy
+		if !done { // advance the snapshot, or it would hold back garbage collection for the whole backfill
 			if _, err := jr.catchUp(ctx, job, copier); err != nil {
 				return nil, err
 			}
@@ -212,7 +214,7 @@ func (jr *jobRunner) copyOnline(ctx context.Context, job *Job, copier Copier) (*
 	return held, nil
 }
 
-// catchUp closes a segment of the change log and brings the copy to its end. It returns how long the latter took.
+// catchUp closes a segment of the change log and applies it to the copy. It returns how long applying took.
 func (jr *jobRunner) catchUp(ctx context.Context, job *Job, copier Copier) (time.Duration, error) {
 	if job.Closed == 0 {
 		if err := jr.closeSegment(ctx, job); err != nil {
@@ -246,8 +248,8 @@ func (jr *jobRunner) closeSegment(ctx context.Context, job *Job) error {
 	})
 }
 
-// endJob puts the new form in the place of the old one, and removes what nobody needs any more.
-func (jr *jobRunner) endJob(ctx context.Context, held *exclusive, job *Job) error {
+// finishJob publishes the new definition and cleans up after the job.
+func (jr *jobRunner) finishJob(ctx context.Context, held *exclusive, job *Job) error {
 	fresh := job.Table.Clone()
 	ts, err := jr.store.TS(ctx)
 	if err != nil {
@@ -265,7 +267,7 @@ func (jr *jobRunner) endJob(ctx context.Context, held *exclusive, job *Job) erro
 			}
 			fresh.AutoIncStart = max(fresh.AutoIncStart, next)
 		}
-		if err := renumber(ctx, jr.store, fresh); err != nil {
+		if err := rebaseAutoInc(ctx, jr.store, fresh); err != nil {
 			return err
 		}
 	}
@@ -273,7 +275,7 @@ func (jr *jobRunner) endJob(ctx context.Context, held *exclusive, job *Job) erro
 		if e.logged = job.Logged; job.Loads {
 			e.logged = &changes.SchemaChange{Filled: fresh.ID}
 		}
-		return errors.Join(job.Save(ctx, e.txn), e.replaceTable(job, fresh), e.endJob(job, JobSynced, jr.now()))
+		return errors.Join(job.Save(ctx, e.txn), e.replaceTable(job, fresh), e.storeFinalState(job, JobSynced, jr.now()))
 	})
 	if err != nil {
 		return err
@@ -284,13 +286,14 @@ func (jr *jobRunner) endJob(ctx context.Context, held *exclusive, job *Job) erro
 		jr.stats.AddRows(map[int64]int64{fresh.ID: job.Rows})
 	}
 	jr.stats.AddRows(job.Counts)
-	if err := jr.sweepJob(ctx, job); err != nil {
-		jr.log.Warn("cannot delete what an ALTER TABLE has replaced; retrying", "job", job.ID, "table", fresh.Name, "err", err)
+	if err := jr.cleanUpJob(ctx, job); err != nil {
+		jr.log.Warn("cannot clean up after a DDL job; retrying", "job", job.ID, "table", fresh.Name, "err", err)
 	}
 	return nil
 }
 
-// checkNewKeys checks the foreign keys that a job adds: parents may have changed since it began, and rows may have none.
+// checkNewKeys validates the foreign keys that a job adds. The parent tables may have changed since the job started, and rows may
+// lack a parent row.
 func (jr *jobRunner) checkNewKeys(ctx context.Context, job *Job, fresh *schema.Table) error {
 	var keys []*schema.ForeignKey
 	for _, name := range job.CheckKeys {
@@ -303,14 +306,14 @@ func (jr *jobRunner) checkNewKeys(ctx context.Context, job *Job, fresh *schema.T
 	return jr.checkRows(ctx, fresh, keys)
 }
 
-// replaceTable publishes a table in its new form.
+// replaceTable replaces the job's table with its new definition.
 func (e *edit) replaceTable(job *Job, fresh *schema.Table) error {
 	old := e.next.ByID(job.OldID)
 	if old == nil {
 		return schema.NoSuchTable(fresh.DB, fresh.Name)
 	}
 	if job.Rewrites() {
-		if err := e.keepRowIDs(job, fresh); err != nil {
+		if err := e.carryOverRowIDs(job, fresh); err != nil {
 			return err
 		}
 		if err := e.dropTable(old); err != nil {
@@ -331,9 +334,9 @@ func (e *edit) replaceTable(job *Job, fresh *schema.Table) error {
 	return e.putTable(e.next.ByID(fresh.ID))
 }
 
-// undoJob ends a job that has failed: the table goes on without it. Nobody goes on with the job from the first moment on, whatever this one
-// has to wait for.
-func (jr *jobRunner) undoJob(ctx context.Context, job *Job, cause error) error {
+// rollbackJob rolls back a failed job and leaves the table as it was. It marks the job as cancelling first, so that no gateway
+// resumes the job while the rollback waits for the metadata lock.
+func (jr *jobRunner) rollbackJob(ctx context.Context, job *Job, cause error) error {
 	if err := jr.failJob(ctx, job, cause); err != nil {
 		return err
 	}
@@ -351,15 +354,15 @@ func (jr *jobRunner) undoJob(ctx context.Context, job *Job, cause error) error {
 				return err
 			}
 		}
-		return e.endJob(job, JobCancelled, jr.now())
+		return e.storeFinalState(job, JobCancelled, jr.now())
 	})
 	if err != nil {
 		return err
 	}
-	return jr.sweepJob(ctx, job)
+	return jr.cleanUpJob(ctx, job)
 }
 
-// failJob notes why a job has failed.
+// failJob marks a job as cancelling and records the cause.
 func (jr *jobRunner) failJob(ctx context.Context, job *Job, cause error) error {
 	for {
 		err := inTxn(ctx, jr.store, func(txn Txn) error {
@@ -379,15 +382,16 @@ func (jr *jobRunner) failJob(ctx context.Context, job *Job, cause error) error {
 	}
 }
 
-// endJob writes the last state of a job.
-func (e *edit) endJob(job *Job, state JobState, now time.Time) error {
+// storeFinalState writes the final state of a job.
+func (e *edit) storeFinalState(job *Job, state JobState, now time.Time) error {
 	ended := *job
 	ended.State, ended.Ended = state, now.UnixMilli()
 	return e.setJSON(metaKey(jobPrefix, job.ID), &ended)
 }
 
-// sweepJob deletes the keys that a job which has ended leaves over, and moves its record to the history.
-func (jr *jobRunner) sweepJob(ctx context.Context, job *Job) error {
+// cleanUpJob deletes the change log of a finished job and moves its record to the history. It deletes the output of a cancelled job
+// immediately, and schedules the data that a completed job has replaced for deletion.
+func (jr *jobRunner) cleanUpJob(ctx context.Context, job *Job) error {
 	var ended *Job
 	err := inTxn(ctx, jr.store, func(txn Txn) (err error) {
 		ended, err = readJob(ctx, txn, job.ID)
@@ -396,9 +400,9 @@ func (jr *jobRunner) sweepJob(ctx context.Context, job *Job) error {
 	if err != nil || ended == nil {
 		return err
 	}
-	useless, left := []kvclient.KeyRange{changeLogs(ended.OldID)}, ended.replaced()
+	useless, left := []kvclient.KeyRange{changeLogs(ended.OldID)}, ended.obsoleteData()
 	if ended.State == JobCancelled {
-		useless, left = append(useless, ended.written()...), garbage{}
+		useless, left = append(useless, ended.writtenRanges()...), deleteRange{}
 	}
 	for _, r := range useless {
 		if err := jr.store.DeleteRange(ctx, r); err != nil {
@@ -406,6 +410,8 @@ func (jr *jobRunner) sweepJob(ctx context.Context, job *Job) error {
 		}
 	}
 	return inTxn(ctx, jr.store, func(txn Txn) error {
-		return errors.Join(jr.deletes.leave(ctx, txn, ended.ID, left), txn.Delete(metaKey(jobPrefix, ended.ID)), addHistory(ctx, txn, ended))
+		return errors.Join(jr.deletes.scheduleDelete(ctx, txn, ended.ID, left),
+			txn.Delete(metaKey(jobPrefix, ended.ID)),
+			addHistory(ctx, txn, ended))
 	})
 }

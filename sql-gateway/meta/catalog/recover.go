@@ -14,22 +14,23 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// droppedTable is the record of a table that DROP or TRUNCATE has taken out of the schema. Its rows and counters stay until Purge: the
-// table can be read as of earlier, and brought back.
+// droppedTable is the record of a table that DROP or TRUNCATE has removed from the schema. Its rows and counters remain until
+// Purge, so the table supports historical reads and can be recovered.
 type droppedTable struct {
-	TS    uint64             `json:"ts"` // from before the change was committed
+	TS    uint64             `json:"ts"` // taken before the drop committed
 	DB    string             `json:"db"`
 	Table schema.TableRecord `json:"table"`
-	// Gone: its rows are being removed.
+	// Gone is set once the deletion of the rows has started.
 	Gone bool `json:"gone,omitempty"`
 }
 
-// keepTable takes a table out of the schema, and notes it for as long as its rows are there. Temporary tables and views are just dropped.
-func (dr *deleteRanges) keepTable(e *edit, t *schema.Table) error {
-	if !dr.keeps(t) {
+// retireTable removes a table from the schema and writes its droppedTable record. Temporary tables and views are dropped without a
+// record.
+func (q *deleteQueue) retireTable(e *edit, t *schema.Table) error {
+	if !q.retainsRows(t) {
 		return e.dropTable(t)
 	}
-	ts, err := dr.store.TS(e.ctx)
+	ts, err := q.store.TS(e.ctx)
 	if err != nil {
 		return err
 	}
@@ -39,14 +40,14 @@ func (dr *deleteRanges) keepTable(e *edit, t *schema.Table) error {
 	return e.setJSON(metaKey(droppedPrefix, t.ID), droppedTable{TS: ts, DB: t.DB, Table: schema.TableRecord{Table: t}})
 }
 
-// keeps reports whether the rows of a table stay for a while when it is dropped.
-func (dr *deleteRanges) keeps(t *schema.Table) bool {
-	_, temporary := dr.store.(*temporaryStore)
+// retainsRows reports whether the rows of t are retained until garbage collection when it is dropped.
+func (q *deleteQueue) retainsRows(t *schema.Table) bool {
+	_, temporary := q.store.(*temporaryStore)
 	return !temporary && t.View == nil
 }
 
-// dropped returns the record of a dropped table whose rows are all there, nil if there is none.
-func dropped(ctx context.Context, txn Txn, id int64) (*droppedTable, error) {
+// readDropped returns the record of a dropped table, or nil if there is none or the deletion of its rows has started.
+func readDropped(ctx context.Context, txn Txn, id int64) (*droppedTable, error) {
 	text, err := txn.Get(ctx, metaKey(droppedPrefix, id))
 	if err != nil || text == nil {
 		return nil, err
@@ -62,9 +63,11 @@ func dropped(ctx context.Context, txn Txn, id int64) (*droppedTable, error) {
 	return d, nil
 }
 
-// Recover runs RECOVER TABLE and FLASHBACK TABLE: it brings back the table that was dropped or truncated last under a name, with a new one
-// if that is not empty.
-func (c *Catalog) Recover(ctx context.Context, db string, name *ast.TableName, newName string) (warnings []schema.Warning, err error) {
+// Recover runs RECOVER TABLE and FLASHBACK TABLE. It restores the table that was most recently dropped or truncated under name, and
+// renames it if newName is not empty.
+func (c *Catalog) Recover(
+	ctx context.Context, db string, name *ast.TableName, newName string,
+) (warnings []schema.Warning, err error) {
 	dbName := schema.DatabaseOf(name, db)
 	last, err := c.lastDropped(ctx, dbName, name.Name.O)
 	if err != nil {
@@ -73,22 +76,22 @@ func (c *Catalog) Recover(ctx context.Context, db string, name *ast.TableName, n
 	related := func(s *schema.Snapshot) ([]*schema.Table, error) {
 		return s.WithRelated([]*schema.Table{last.Table.Table})[1:], nil
 	}
-	err = c.changeAlone(ctx, related, func(e *edit, _ []*schema.Table) error {
+	err = c.changeExclusive(ctx, related, func(e *edit, _ []*schema.Table) error {
 		d, err := e.next.RealDatabase(dbName)
 		if err != nil {
 			return err
 		}
-		found, err := dropped(ctx, e.txn, last.Table.ID)
+		found, err := readDropped(ctx, e.txn, last.Table.ID)
 		if err != nil {
 			return err
 		}
 		if found == nil {
-			return errNotKept(dbName, name.Name.O)
+			return errNotRecoverable(dbName, name.Name.O)
 		}
 		t := found.Table.Table
 		t.DBID, t.DB = d.ID, d.Name
-		warnings = append(e.next.ComeBack(t, cmp.Or(newName, t.Name)), keepExpired(t)...)
-		if err := e.admit(t); err != nil {
+		warnings = append(e.next.ComeBack(t, cmp.Or(newName, t.Name)), disableTTL(t)...)
+		if err := e.addValidated(t); err != nil {
 			return err
 		}
 		if err := e.logTable(t); err != nil {
@@ -99,18 +102,21 @@ func (c *Catalog) Recover(ctx context.Context, db string, name *ast.TableName, n
 	return warnings, err
 }
 
-// keepExpired has no rows of a recovered table expire: somebody wants them back, and much of them may be older than their time to live.
-func keepExpired(t *schema.Table) []schema.Warning {
+// disableTTL turns off TTL for a recovered or restored table. The user wants the rows back, and many of them may already have
+// expired.
+func disableTTL(t *schema.Table) []schema.Warning {
 	if t.TTL == nil || !t.TTL.Enable {
 		return nil
 	}
 	ttl := *t.TTL
 	ttl.Enable, t.TTL = false, &ttl
-	return []schema.Warning{{Code: mysql.ErrUnknown, Message: fmt.Sprintf("Rows of '%s' do not expire any more: its TTL_ENABLE is OFF", t.Name)}}
+	return []schema.Warning{{
+		Code: mysql.ErrUnknown, Message: fmt.Sprintf("Rows of '%s' do not expire any more: its TTL_ENABLE is OFF", t.Name),
+	}}
 }
 
-// admit adds a table that is not in the schema, if it may be.
-func (e *edit) admit(t *schema.Table) error {
+// addValidated adds a recovered or restored table to the schema after checking its name, constraint names and foreign keys.
+func (e *edit) addValidated(t *schema.Table) error {
 	if _, err := e.next.Table(t.DB, t.Name); err == nil {
 		return schema.NewError(mysql.ErrTableExists, t.Name)
 	}
@@ -120,13 +126,13 @@ func (e *edit) admit(t *schema.Table) error {
 	if err := e.next.CheckNames(nil, t); err != nil {
 		return err
 	}
-	t.KeepPolicies(func(name string) bool { return e.next.Policy(name) != nil }) // others were dropped meanwhile
+	t.KeepPolicies(func(name string) bool { return e.next.Policy(name) != nil }) // policies may have been dropped since
 	return e.putTable(t)
 }
 
-// lastDropped finds the record of the table that was dropped last under a name.
-func (dr *deleteRanges) lastDropped(ctx context.Context, db, name string) (last *droppedTable, err error) {
-	txn, err := dr.store.Begin(ctx)
+// lastDropped returns the record of the table that was most recently dropped under a name.
+func (q *deleteQueue) lastDropped(ctx context.Context, db, name string) (last *droppedTable, err error) {
+	txn, err := q.store.Begin(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -137,21 +143,22 @@ func (dr *deleteRanges) lastDropped(ctx context.Context, db, name string) (last 
 		}
 	})
 	if err == nil && last == nil {
-		err = errNotKept(db, name)
+		err = errNotRecoverable(db, name)
 	}
 	return last, err
 }
 
-func errNotKept(db, name string) error {
+func errNotRecoverable(db, name string) error {
 	return &mysql.SQLError{
 		Code: mysql.ErrUnknown, State: mysql.DefaultMySQLState,
 		Message: fmt.Sprintf("Can't find dropped or truncated table '%s.%s': its rows are kept until garbage collection only", db, name),
 	}
 }
 
-// Purge removes the rows of tables that were dropped before a safe point, below which nobody reads, and what changes of others have left.
-func (dr *deleteRanges) Purge(ctx context.Context, safePoint uint64) error {
-	txn, err := dr.store.Begin(ctx)
+// Purge deletes the rows of tables that were dropped before the GC safe point, and the data that other schema changes made obsolete
+// before it.
+func (q *deleteQueue) Purge(ctx context.Context, safePoint uint64) error {
+	txn, err := q.store.Begin(ctx)
 	if err != nil {
 		return err
 	}
@@ -165,26 +172,26 @@ func (dr *deleteRanges) Purge(ctx context.Context, safePoint uint64) error {
 	if err != nil {
 		return err
 	}
-	used := dr.schemas.inUse() // no id of a dropped table is, unless it was given out twice, see mendIDs
+	used := q.schemas.usedPhysicalIDs() // contains a dropped table's id only if the id was allocated twice, see repairIDs
 	for _, d := range due {
-		if err := dr.purge(ctx, d, used); err != nil {
+		if err := q.purge(ctx, d, used); err != nil {
 			return err
 		}
 	}
-	return dr.purgeGarbage(ctx, safePoint, used)
+	return q.purgeRanges(ctx, safePoint, used)
 }
 
-// purge removes a table that nobody can bring back once its record says that it is gone.
-func (dr *deleteRanges) purge(ctx context.Context, d *droppedTable, used map[int64]bool) error {
+// purge deletes a dropped table. It first sets Gone in the record, so that the table can no longer be recovered.
+func (q *deleteQueue) purge(ctx context.Context, d *droppedTable, used map[int64]bool) error {
 	record, kept := metaKey(droppedPrefix, d.Table.ID), false
 	d.Gone = true
 	text, err := json.Marshal(d)
 	if err != nil {
 		return err
 	}
-	err = inTxn(ctx, dr.store, func(txn Txn) error {
+	err = inTxn(ctx, q.store, func(txn Txn) error {
 		now, err := txn.Get(ctx, record)
-		if kept = now != nil; !kept { // it was brought back
+		if kept = now != nil; !kept { // recovered meanwhile
 			return err
 		}
 		return txn.Set(record, text)
@@ -194,11 +201,11 @@ func (dr *deleteRanges) purge(ctx context.Context, d *droppedTable, used map[int
 	}
 	free := slices.DeleteFunc(d.Table.PhysicalIDs(), func(id int64) bool { return used[id] })
 	for _, r := range tableRanges(free) {
-		if err := dr.store.DeleteRange(ctx, r); err != nil {
+		if err := q.store.DeleteRange(ctx, r); err != nil {
 			return fmt.Errorf("remove the rows of dropped table %s.%s: %w", d.DB, d.Table.Name, err)
 		}
 	}
-	return inTxn(ctx, dr.store, func(txn Txn) error {
+	return inTxn(ctx, q.store, func(txn Txn) error {
 		prefixes := []string{droppedPrefix, autoIncPrefix, rowIDPrefix}
 		if used[d.Table.ID] {
 			prefixes = prefixes[:1]

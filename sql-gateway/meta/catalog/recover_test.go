@@ -10,15 +10,16 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// A dropped table comes back with its counters, under its name or another one: the one that was dropped last, and each once. A
-// truncated one comes back beside what is there now. After a purge none does, and their records are gone.
-func TestRecover(t *testing.T) {
+// The most recently dropped table of a name can be recovered once, with its counters, under the same or a new name. A truncated
+// table can be recovered next to its successor. After a purge, no table can be recovered and the records are gone.
+func TestRecoverDroppedTableUntilPurge(t *testing.T) {
 	ctx, f := context.Background(), newFixture(t)
 	recover := func(name, newName string) error {
 		_, err := f.Recover(ctx, "test", &ast.TableName{Name: ast.NewCIStr(name)}, newName)
 		return err
 	}
-	f.run(t, "create table a (id int auto_increment primary key, x int unique)", "create table b (a int, foreign key (a) references a (id))")
+	f.run(t, "create table a (id int auto_increment primary key, x int unique)",
+		"create table b (a int, foreign key (a) references a (id))")
 	a, err := f.Current().Table("test", "a")
 	require.NoError(t, err)
 	next, err := f.NextAutoInc(ctx, a, 5)
@@ -65,11 +66,14 @@ func TestRecover(t *testing.T) {
 	}
 }
 
-// A truncated table comes back beside its successor, which has the names of its constraints and triggers.
-func TestRecoverBesideSuccessor(t *testing.T) {
+// A truncated table is recovered next to its successor, which keeps the names of the constraints and triggers.
+func TestRecoverTruncatedTableRenamesConstraints(t *testing.T) {
 	ctx, f := context.Background(), newFixture(t)
-	f.run(t, "create table a (id int primary key, up int, x int check (x > 0), constraint named foreign key (up) references a (id), foreign key (x) references a (id), constraint positive check (up > 0))")
-	require.NoError(t, f.CreateTrigger(ctx, "test", "a", &schema.Trigger{Name: "tr", Timing: schema.Before, Event: schema.OnInsert}, schema.TriggerOrder{}))
+	f.run(t, "create table a (id int primary key, up int, x int check (x > 0), "+
+		"constraint named foreign key (up) references a (id), foreign key (x) references a (id), "+
+		"constraint positive check (up > 0))")
+	require.NoError(t, f.CreateTrigger(ctx, "test", "a",
+		&schema.Trigger{Name: "tr", Timing: schema.Before, Event: schema.OnInsert}, schema.TriggerOrder{}))
 	f.run(t, "truncate table a")
 	warnings, err := f.Recover(ctx, "test", &ast.TableName{Name: ast.NewCIStr("a")}, "old")
 	require.NoError(t, err)
@@ -91,8 +95,8 @@ func TestRecoverBesideSuccessor(t *testing.T) {
 	require.Equal(t, "a", owner.Name)
 }
 
-// Rows that were to expire stay in a recovered table until somebody says otherwise.
-func TestRecoverKeepsExpiredRows(t *testing.T) {
+// TTL is disabled for a recovered table, so its expired rows stay until the user enables it again.
+func TestRecoverDisablesTTL(t *testing.T) {
 	ctx, f := context.Background(), newFixture(t)
 	f.run(t, "create table a (id int primary key, seen datetime) ttl = seen + interval 1 day", "drop table a")
 	warnings, err := f.Recover(ctx, "test", &ast.TableName{Name: ast.NewCIStr("a")}, "")

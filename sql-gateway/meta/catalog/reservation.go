@@ -13,17 +13,19 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Some tables have rows before the schema has them, or without being in the schema at all. Their ids are reserved: a record says which gateway
-// uses them. When that is gone, another one removes the rows and the record, or the same one does after a restart.
+// Some tables have rows before they are in the schema, and temporary tables are never in it. Their ids are reserved by a record
+// that names the owning gateway. If that gateway dies, another gateway deletes the rows and the record, or the same gateway does
+// after a restart.
 //
-// Releases up to commit bcf81b7 keep their reservations among the routines, and take these for reservations whose gateways are gone. They
-// find none as long as they cannot read all records there: so there is one, at sweepGuardKey, that they can read as a routine of no database
-// alone. Their reservations are told from routines by what is in them.
+// Releases up to commit bcf81b7 store their reservations under the routine prefix, and mistake routines for abandoned reservations.
+// Their sweep does nothing unless it can decode every record under that prefix. A guard record at sweepGuardKey therefore disables
+// it: the record decodes as a routine without a database, but not as a reservation. This release distinguishes their reservations
+// from routines by the count field.
 
-// sweepGuard is no reservation: that would have a number here.
+// sweepGuard cannot be decoded as a reservation, because its count is not a number.
 var sweepGuard = []byte(`{"count":"routines"}`)
 
-// guardRoutines is done before this gateway has any routine.
+// guardRoutines writes the guard record. It must run before this gateway creates a routine.
 func (rs *reservations) guardRoutines(ctx context.Context) error {
 	for {
 		err := inTxn(ctx, rs.store, func(txn Txn) error {
@@ -38,27 +40,28 @@ func (rs *reservations) guardRoutines(ctx context.Context) error {
 	}
 }
 
-// reservationGrace is for how long a gateway may be without its lease before others take its reservations for abandoned.
+// reservationGrace is how long after the expiry of a gateway's lease its reservations count as abandoned.
 const reservationGrace = time.Hour
 
 type reservation struct {
-	Owner string `json:"owner"` // gateway
-	Count int64  `json:"count"` // 0 in a routine
+	Owner string `json:"owner"` // gateway id
+	Count int64  `json:"count"` // number of ids; 0 if the record is a routine
 }
 
-// earlierSweep is how often reservations of earlier releases are looked for, among all routines.
-const earlierSweep = 10 * time.Minute
+// legacySweepInterval is how often the routine prefix is scanned for reservations of earlier releases.
+const legacySweepInterval = 10 * time.Minute
 
-// reservations are those of this process, by their first ids.
+// reservations tracks the table ids that this process has reserved, and sweeps abandoned reservations. mu guards own. An id is
+// added to own before its record commits, so a record that names this gateway but is missing from own is abandoned.
 type reservations struct {
 	store   Store
 	gateway string // Options.ID
 	schemas *schemaCache
 
 	mu  sync.Mutex
-	own map[int64]*schema.Table // that is prepared under the first id, if one is
-	// earlier is the timestamp of the last look at those of earlier releases. It belongs to the goroutine that sweeps.
-	earlier uint64
+	own map[int64]*schema.Table // keyed by first id; the value is the table prepared under that id, or nil
+	// lastLegacySweep is the timestamp of the last scan for reservations of earlier releases. Only the sweeping goroutine uses it.
+	lastLegacySweep uint64
 }
 
 func (rs *reservations) add(first int64) {
@@ -70,7 +73,7 @@ func (rs *reservations) add(first int64) {
 	rs.own[first] = nil
 }
 
-// prepare enters a table under its reserved id.
+// prepare registers a table under its reserved id.
 func (rs *reservations) prepare(t *schema.Table) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
@@ -79,7 +82,7 @@ func (rs *reservations) prepare(t *schema.Table) {
 	}
 }
 
-// prepared finds a table that is in no schema yet, or nil.
+// prepared returns the table that is registered under a reserved id, or nil.
 func (rs *reservations) prepared(id int64) *schema.Table {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
@@ -105,7 +108,8 @@ func (rs *reservations) has(first int64) bool {
 	return ok
 }
 
-// ByID finds a table of the present schema, a temporary one, or one that is being made, by its id. It is nil if this gateway knows none.
+// ByID returns the table with an id: one in the current schema, a temporary one, or one that is being created. It returns nil if
+// this gateway has no such table.
 func (c *Catalog) ByID(id int64) *schema.Table {
 	if t := c.of(id).Current().ByID(id); t != nil {
 		return t
@@ -113,20 +117,21 @@ func (c *Catalog) ByID(id int64) *schema.Table {
 	return c.reserved.prepared(id)
 }
 
-// loseReservations is called when this gateway was without its lease for so long that others may have removed the rows.
+// loseReservations discards all reservations and temporary tables. It is called when the lease has been expired for so long that
+// other gateways may have deleted their rows.
 func (c *Catalog) loseReservations() {
 	c.reserved.removeAll()
-	c.temporary.lose()
+	c.temporary.reset()
 }
 
-// reserveIDs reserves count ids, the first of which choose gives.
+// reserveIDs reserves count consecutive ids. choose allocates them in the transaction and returns the first.
 func (rs *reservations) reserveIDs(ctx context.Context, count int64, choose func(Txn) (int64, error)) (first int64, err error) {
 	for {
 		err = inTxn(ctx, rs.store, func(txn Txn) error {
 			if first, err = choose(txn); err != nil {
 				return err
 			}
-			rs.add(first) // before anybody can see the record
+			rs.add(first) // before the record becomes visible to a sweep
 			return setJSON(txn, metaKey(reservationPrefix, first), reservation{rs.gateway, count})
 		})
 		if err == nil || !isRace(err) {
@@ -136,14 +141,14 @@ func (rs *reservations) reserveIDs(ctx context.Context, count int64, choose func
 	}
 }
 
-// sweepReserved removes the rows under ids whose gateways are gone.
-func (rs *reservations) sweepReserved(ctx context.Context) error {
+// sweepAbandoned deletes abandoned reservations and their rows.
+func (rs *reservations) sweepAbandoned(ctx context.Context) error {
 	now, err := rs.store.TS(ctx)
 	if err != nil {
 		return err
 	}
 	prefixes := []string{reservationPrefix}
-	if last := rs.earlier; last == 0 || tso.Add(last, earlierSweep) <= now {
+	if last := rs.lastLegacySweep; last == 0 || tso.Add(last, legacySweepInterval) <= now {
 		prefixes = append(prefixes, routinePrefix)
 	}
 	for _, prefix := range prefixes {
@@ -158,23 +163,23 @@ func (rs *reservations) sweepReserved(ctx context.Context) error {
 		}
 	}
 	if len(prefixes) > 1 {
-		rs.earlier = now
+		rs.lastLegacySweep = now
 	}
 	return nil
 }
 
-// removeReserved removes the rows under reserved ids, and then the reservation.
+// removeReserved deletes the rows under reserved ids, and then the reservation.
 func (rs *reservations) removeReserved(ctx context.Context, prefix string, first, count int64) error {
 	rows := kvclient.KeyRange{Start: tablekey.TableRange(first).Start, End: tablekey.TableRange(first + count - 1).End}
-	shared := !schema.IsTemporary(first) && rs.schemas.inUse()[first] // by a table of the schema, see mendIDs
+	shared := !schema.IsTemporary(first) && rs.schemas.usedPhysicalIDs()[first] // a table in the schema has the id, see repairIDs
 	if !shared {
 		if err := rs.store.DeleteRange(ctx, rows); err != nil {
-			return fmt.Errorf("remove the rows of tables %d to %d, which are in no schema: %w", first, first+count-1, err)
+			return fmt.Errorf("delete the rows of reserved table ids %d to %d: %w", first, first+count-1, err)
 		}
 	}
 	err := inTxn(ctx, rs.store, func(txn Txn) error {
 		keys := [][]byte{metaKey(prefix, first)}
-		if !shared && !schema.IsTemporary(first) { // those have their counters in memory
+		if !shared && !schema.IsTemporary(first) { // temporary tables have their counters in memory
 			for _, prefix := range []string{autoIncPrefix, rowIDPrefix, statsPrefix, valuesPrefix} {
 				keys = append(keys, metaKey(prefix, first))
 			}
@@ -187,13 +192,13 @@ func (rs *reservations) removeReserved(ctx context.Context, prefix string, first
 		return nil
 	})
 	if isRace(err) {
-		return nil // another gateway removes it, too
+		return nil // another gateway is deleting it too
 	}
 	rs.remove(first)
 	return err
 }
 
-// abandoned reads the reservations under a prefix whose gateways are gone.
+// abandoned returns the abandoned reservations under a prefix, keyed by first id.
 func (rs *reservations) abandoned(ctx context.Context, prefix string, now uint64) (map[int64]reservation, error) {
 	txn, err := rs.store.Begin(ctx)
 	if err != nil {

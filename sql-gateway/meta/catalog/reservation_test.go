@@ -16,7 +16,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// createTemporary makes a temporary table in a session of its own, and returns the session's catalog.
+// createTemporary creates a temporary table in a new session and returns the session's catalog.
 func createTemporary(t *testing.T, c *Catalog, text string) *Catalog {
 	t.Helper()
 	stmt, err := parser.New().ParseOneStmt(text, "", "")
@@ -29,8 +29,9 @@ func createTemporary(t *testing.T, c *Catalog, text string) *Catalog {
 	return own
 }
 
-// The rows of temporary tables are removed when their session ends; if its gateway dies by another one, or by itself after a restart.
-func TestTemporaryTablesLeaveNothing(t *testing.T) {
+// The rows of temporary tables are deleted when their session ends. If the gateway dies, another gateway deletes them, or the same
+// one after a restart.
+func TestTemporaryTableRowsAreDeleted(t *testing.T) {
 	ctx := context.Background()
 	store := newMemStore()
 	open := func(id string) *Catalog {
@@ -57,11 +58,11 @@ func TestTemporaryTablesLeaveNothing(t *testing.T) {
 	y, err := a.Temporary(left, "test", "y")
 	require.NoError(t, err)
 	require.NoError(t, b.renewLease(ctx))
-	require.Equal(t, version, b.Current().Version, "nobody else learns of temporary tables")
+	require.Equal(t, version, b.Current().Version, "temporary tables must not change the schema version")
 	count := len(store.deleted)
-	require.NoError(t, a.reserved.sweepReserved(ctx))
-	require.NoError(t, b.reserved.sweepReserved(ctx))
-	require.Len(t, store.deleted, count, "the gateway lives")
+	require.NoError(t, a.reserved.sweepAbandoned(ctx))
+	require.NoError(t, b.reserved.sweepAbandoned(ctx))
+	require.Len(t, store.deleted, count, "the owning gateway is alive")
 
 	covered := func() bool {
 		for _, r := range store.deleted[count:] {
@@ -72,19 +73,19 @@ func TestTemporaryTablesLeaveNothing(t *testing.T) {
 		return false
 	}
 	restarted := open("a")
-	require.NoError(t, restarted.reserved.sweepReserved(ctx))
+	require.NoError(t, restarted.reserved.sweepAbandoned(ctx))
 	require.True(t, covered(), "the same gateway after a restart")
 
 	createTemporary(t, restarted, "create table z (id int primary key)")
 	count = len(store.deleted)
 	store.pass(leaseTime + reservationGrace)
-	require.NoError(t, b.reserved.sweepReserved(ctx))
+	require.NoError(t, b.reserved.sweepAbandoned(ctx))
 	require.Len(t, store.deleted, count+1, "another gateway")
-	require.NoError(t, b.reserved.sweepReserved(ctx))
+	require.NoError(t, b.reserved.sweepAbandoned(ctx))
 	require.Len(t, store.deleted, count+1)
 }
 
-// A gateway that others believed dead gives up its temporary tables.
+// A gateway loses its temporary tables when its lease has been expired for longer than the grace period.
 func TestTemporaryTablesAreLostWithTheLease(t *testing.T) {
 	ctx := context.Background()
 	store := newMemStore()
@@ -97,9 +98,9 @@ func TestTemporaryTablesAreLostWithTheLease(t *testing.T) {
 	require.ErrorIs(t, err, errSchemaChanged)
 }
 
-// Releases up to commit bcf81b7 keep reservations among the routines. Those of gateways that are gone are removed with their rows; those in
-// use stay, and so do routines. As these releases take routines for reservations, there is a record that they cannot read as one.
-func TestReservationsOfEarlierReleases(t *testing.T) {
+// Releases up to commit bcf81b7 store reservations under the routine prefix. Abandoned ones are deleted with their rows; live ones
+// and routines remain. A guard record that does not decode as a reservation stops those releases from deleting routines.
+func TestLegacyReservationsAreSwept(t *testing.T) {
 	ctx := context.Background()
 	store := newMemStore()
 	c, err := Open(ctx, store, Options{ID: "a", Now: time.Now})
@@ -124,12 +125,12 @@ func TestReservationsOfEarlierReleases(t *testing.T) {
 	}
 	procedure := c.Current().Routine(schema.ProcedureKind, "test", "p").ID
 	require.Equal(t, []int64{procedure, abandoned, used}, left())
-	require.NoError(t, c.reserved.sweepReserved(ctx))
+	require.NoError(t, c.reserved.sweepAbandoned(ctx))
 	require.Equal(t, []int64{procedure, used}, left())
 	require.Len(t, store.deleted, 1)
 	require.Equal(t, tablekey.TableRange(abandoned).Start, store.deleted[0].Start)
 	store.pass(leaseTime + reservationGrace)
-	require.NoError(t, c.reserved.sweepReserved(ctx))
+	require.NoError(t, c.reserved.sweepAbandoned(ctx))
 	require.Equal(t, []int64{procedure}, left())
 
 	txn, err := store.Begin(ctx)
@@ -138,6 +139,6 @@ func TestReservationsOfEarlierReleases(t *testing.T) {
 	require.NoError(t, err)
 	require.Error(t, json.Unmarshal(guard, new(reservation)))
 	require.NoError(t, json.Unmarshal(guard, new(schema.Routine)))
-	require.Less(t, routinePrefix, string(sweepGuardKey), "where earlier releases look")
+	require.Less(t, routinePrefix, string(sweepGuardKey), "the guard must be in the range that earlier releases scan")
 	require.Greater(t, routinePrefix+"\xff", string(sweepGuardKey))
 }

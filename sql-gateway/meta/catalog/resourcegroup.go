@@ -15,7 +15,7 @@ func readResourceGroups(ctx context.Context, txn Txn, s *schema.Snapshot) error 
 }
 
 func (e *edit) putResourceGroup(g *schema.ResourceGroup) error {
-	e.logged = nil // replicas have limits of their own
+	e.logged = nil // not in the binary log: replicas have their own limits
 	e.next.PutResourceGroup(g)
 	return e.setJSON(metaKey(resourceGroupPrefix, g.ID), g)
 }
@@ -43,7 +43,7 @@ func (c *Catalog) CreateResourceGroup(ctx context.Context, stmt *ast.CreateResou
 	return tolerate(err, stmt.IfNotExists, exists)
 }
 
-// withOptions gives a group other options. The group that runaway queries switch to has to exist.
+// withOptions returns a copy of g with options applied. The group that runaway queries switch to must exist.
 func withOptions(s *schema.Snapshot, g *schema.ResourceGroup, options []*ast.ResourceGroupOption) (*schema.ResourceGroup, error) {
 	g, err := g.With(options)
 	if err != nil {
@@ -55,7 +55,7 @@ func withOptions(s *schema.Snapshot, g *schema.ResourceGroup, options []*ast.Res
 	return g, nil
 }
 
-// AlterResourceGroup changes the options that a statement names.
+// AlterResourceGroup changes the options that the statement specifies.
 func (c *Catalog) AlterResourceGroup(ctx context.Context, stmt *ast.AlterResourceGroupStmt) ([]schema.Warning, error) {
 	name := stmt.ResourceGroupName.O
 	missing := schema.NoSuchResourceGroup(name)
@@ -68,7 +68,7 @@ func (c *Catalog) AlterResourceGroup(ctx context.Context, stmt *ast.AlterResourc
 		if err != nil {
 			return err
 		}
-		if g.ID == 0 { // the default group, which has no record until somebody alters it
+		if g.ID == 0 { // the default group has no record until it is first altered
 			if g.ID, err = e.newID(); err != nil {
 				return err
 			}
@@ -78,11 +78,11 @@ func (c *Catalog) AlterResourceGroup(ctx context.Context, stmt *ast.AlterResourc
 	return tolerate(err, stmt.IfExists, missing)
 }
 
-// DropResourceGroup removes a resource group that no account has, with its watches.
+// DropResourceGroup removes a resource group and its runaway watches. It fails if an account uses the group.
 func (c *Catalog) DropResourceGroup(ctx context.Context, stmt *ast.DropResourceGroupStmt) ([]schema.Warning, error) {
 	name := stmt.ResourceGroupName.O
 	if strings.EqualFold(name, schema.DefaultResourceGroup) {
-		return nil, errGroupStays("can't drop reserved resource group")
+		return nil, errCannotDropGroup("can't drop reserved resource group")
 	}
 	missing := schema.NoSuchResourceGroup(name)
 	err := c.change(ctx, nil, func(e *edit) error {
@@ -95,7 +95,7 @@ func (c *Catalog) DropResourceGroup(ctx context.Context, stmt *ast.DropResourceG
 		}
 		for _, a := range c.Accounts().List() {
 			if strings.EqualFold(a.ResourceGroup, name) {
-				return errGroupStays("user [" + a.User + "] depends on the resource group to drop")
+				return errCannotDropGroup("user [" + a.User + "] depends on the resource group to drop")
 			}
 		}
 		e.logged = nil
@@ -108,6 +108,6 @@ func (c *Catalog) DropResourceGroup(ctx context.Context, stmt *ast.DropResourceG
 	return tolerate(err, stmt.IfExists, missing)
 }
 
-func errGroupStays(text string) error {
+func errCannotDropGroup(text string) error {
 	return &mysql.SQLError{Code: mysql.ErrUnknown, State: mysql.DefaultMySQLState, Message: text}
 }

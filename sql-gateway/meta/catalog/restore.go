@@ -11,15 +11,16 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// A restore closes the schema before it writes anything: the version is a text then, which gateways of no release can read as one. So one
-// that is about to make the first schema either conflicts with the restore, or finds the text and ends. The restore opens the schema when all
-// is there.
+// A full restore closes the schema before it writes anything, by replacing the schema version with a text that no release can parse
+// as a number. A gateway that is about to bootstrap the schema then either conflicts with the restore or finds the text and stops.
+// The restore opens the schema when all data is written.
 
-// closedVersion is the version of a closed schema. Gateways of earlier releases log it.
+// closedVersion is the value of the version key while the schema is closed. Gateways of earlier releases log it.
 var closedVersion = []byte("a backup is being restored, or was not restored to its end: wait, or run scree restore again")
 
-// CloseSchema keeps gateways from starting until OpenSchema. begun is a restore that was at work here before, nil if there was none: it may
-// have opened the schema already, which CloseSchema then returns. Else the cluster must be empty.
+// CloseSchema prevents gateways from starting until OpenSchema is called. begun is an earlier, interrupted restore into this
+// cluster, or nil. If that restore has already opened the schema, CloseSchema returns true. Otherwise the cluster must be empty,
+// apart from what that restore has written.
 func CloseSchema(ctx context.Context, store Store, begun *coordination.Restore) (opened bool, err error) {
 	for {
 		opened, err = tryClose(ctx, store, begun)
@@ -39,7 +40,7 @@ func tryClose(ctx context.Context, store Store, begun *coordination.Restore) (op
 	if err != nil || bytes.Equal(version, closedVersion) {
 		return false, err
 	}
-	if begun == nil || begun.Closes { // others have written tables before
+	if begun == nil || begun.Closes { // otherwise the earlier restore wrote tables without closing the schema
 		if begun != nil && version != nil {
 			return true, nil
 		}
@@ -53,10 +54,10 @@ func tryClose(ctx context.Context, store Store, begun *coordination.Restore) (op
 	return false, txn.Commit(ctx)
 }
 
-// ErrNotEmpty is the error of a restore into a cluster that has a schema.
+// ErrNotEmpty is returned for a restore into a cluster that already has a schema.
 var ErrNotEmpty = errors.New("the cluster has tables or users already: restore into a new one, before its first gateway starts")
 
-// requireEmpty looks for anything that a backup has.
+// requireEmpty returns ErrNotEmpty if any key exists in BackupRanges.
 func requireEmpty(ctx context.Context, txn Txn) error {
 	for _, r := range BackupRanges() {
 		it := txn.Scan(ctx, r, false)
@@ -72,11 +73,11 @@ func requireEmpty(ctx context.Context, txn Txn) error {
 	return nil
 }
 
-// IsVersionKey reports whether a key is that of the schema's version, which OpenSchema writes.
+// IsVersionKey reports whether key is the schema version key, which OpenSchema writes.
 func IsVersionKey(key []byte) bool { return bytes.Equal(key, versionKey) }
 
-// OpenSchema ends a restore that has written everything at ts, with the version that the schema has in the backup; nil: it has none. The error
-// is that of a cluster that others have written to.
+// OpenSchema completes a restore that has written all its data at ts. version is the schema version in the backup, or nil if the
+// backup has none. OpenSchema fails if another process has written meta keys during the restore.
 func OpenSchema(ctx context.Context, store Store, ts uint64, version []byte) error {
 	if err := requireUnchanged(ctx, store, ts); err != nil {
 		return err
@@ -87,7 +88,7 @@ func OpenSchema(ctx context.Context, store Store, ts uint64, version []byte) err
 	}
 	defer txn.Rollback()
 	if now, err := txn.Get(ctx, versionKey); err != nil || !bytes.Equal(now, closedVersion) {
-		return errors.Join(errors.New("the schema has been opened by others"), err)
+		return errors.Join(errors.New("the schema was opened by another process"), err)
 	}
 	if version == nil {
 		if err := txn.Delete(versionKey); err != nil {
@@ -119,7 +120,8 @@ func OpenSchema(ctx context.Context, store Store, ts uint64, version []byte) err
 	return txn.Commit(ctx)
 }
 
-// restartJobs has the jobs of a backup begin anew: they would go on to read rows as of a time before these were restored, and find none.
+// restartJobs resets the checkpoints of the running DDL jobs in a backup. Their snapshots predate the restore, so they would find
+// no rows.
 func restartJobs(ctx context.Context, txn Txn) error {
 	var jobs []*Job
 	if err := scanJSON(ctx, txn, jobPrefix, func(j *Job) { jobs = append(jobs, j) }); err != nil {
@@ -137,7 +139,7 @@ func restartJobs(ctx context.Context, txn Txn) error {
 	return nil
 }
 
-// requireUnchanged compares the records of the schema, accounts and gateways with those of ts.
+// requireUnchanged returns an error if any meta key other than the schema version has changed since ts.
 func requireUnchanged(ctx context.Context, store Store, ts uint64) error {
 	now, err := store.TS(ctx)
 	if err != nil {
@@ -163,12 +165,13 @@ func requireUnchanged(ctx context.Context, store Store, ts uint64) error {
 			if !okNow || ok && bytes.Compare(key, keyNow) < 0 {
 				keyNow = key
 			}
-			return fmt.Errorf("something has written to the cluster while the backup was restored (meta key %q): begin anew, with new data directories", keyNow)
+			return fmt.Errorf("another process wrote to the cluster during the restore (meta key %q): "+
+				"restore again with new data directories", keyNow)
 		}
 	}
 }
 
-// nextRecord leaves the version of the schema out.
+// nextRecord returns the next pair of it, skipping the schema version key.
 func nextRecord(it kvclient.Iterator) (key, val []byte, ok bool, err error) {
 	for {
 		key, val, ok, err = it.Next()
@@ -178,7 +181,7 @@ func nextRecord(it kvclient.Iterator) (key, val []byte, ok bool, err error) {
 	}
 }
 
-// parseNumber reads a decimal record.
+// parseNumber parses a decimal meta value. It returns coordination.ErrRestoring if the schema is closed.
 func parseNumber(key, val []byte) (int64, error) {
 	if bytes.Equal(val, closedVersion) {
 		return 0, coordination.ErrRestoring

@@ -15,7 +15,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// set writes records as they are.
+// set commits raw key-value pairs.
 func set(t *testing.T, s *memStore, pairs ...string) {
 	t.Helper()
 	txn, err := s.Begin(context.Background())
@@ -35,35 +35,39 @@ func get(t *testing.T, s *memStore, key string) string {
 	return string(val)
 }
 
-// While a backup is being restored a gateway writes nothing, and says why. One that has made the first schema before keeps restores away.
+// During a restore, a gateway writes nothing and fails with ErrRestoring. A cluster that already has a schema rejects a restore.
 func TestGatewaysWaitForRestore(t *testing.T) {
 	ctx, store := context.Background(), newMemStore()
-	for range 2 { // the second time it has been interrupted
+	for range 2 { // the second round retries an interrupted restore
 		opened, err := CloseSchema(ctx, store, nil)
 		require.NoError(t, err)
 		require.False(t, opened)
 	}
 	_, err := Open(ctx, store, Options{ID: "a", Now: time.Now})
 	require.ErrorIs(t, err, coordination.ErrRestoring)
-	require.Len(t, store.data, 1, "the version of the schema")
+	require.Len(t, store.data, 1, "only the schema version is written")
 
 	ts, err := store.TS(ctx)
 	require.NoError(t, err)
 	for key, val := range map[string]string{
-		string(metaKey(jobPrefix, 120)): `{"id":120,"state":"running","table":{"id":121},"as_of":5,"position":"AA==","rows":9,"resumable":true}`,
-		"m_id":                          "7", string(metaKey(databasePrefix, 100)): `{"id":100,"name":"d"}`, string(metaKey(tablePrefix, 101)): `{"id":101,"db_id":100,"name":"t"}`,
-		string(tablekey.AppendRecordKey(nil, 450, tablekey.IntHandle(1))): "row", string(tablekey.AppendRecordKey(nil, schema.TemporaryFirst, tablekey.IntHandle(1))): "row",
+		string(metaKey(jobPrefix, 120)): `{"id":120,"state":"running","table":{"id":121},` +
+			`"as_of":5,"position":"AA==","rows":9,"resumable":true}`,
+		"m_id":                               "7",
+		string(metaKey(databasePrefix, 100)): `{"id":100,"name":"d"}`,
+		string(metaKey(tablePrefix, 101)):    `{"id":101,"db_id":100,"name":"t"}`,
+		string(tablekey.AppendRecordKey(nil, 450, tablekey.IntHandle(1))):                   "row",
+		string(tablekey.AppendRecordKey(nil, schema.TemporaryFirst, tablekey.IntHandle(1))): "row",
 	} {
 		store.data[key] = []memValue{{[]byte(val), ts}}
 	}
 	require.NoError(t, OpenSchema(ctx, store, ts, []byte("41")))
 	require.Equal(t, "41", get(t, store, "m_v"))
-	require.Equal(t, "450", get(t, store, "m_id"), "the greatest id that there is")
+	require.Equal(t, "450", get(t, store, "m_id"), "the largest id in use")
 	txn, err := store.Begin(ctx)
 	require.NoError(t, err)
 	job, err := readJob(ctx, txn, 120)
 	require.NoError(t, err)
-	require.Equal(t, Progress{}, job.Progress, "the rows of then cannot be read")
+	require.Equal(t, Progress{}, job.Progress, "the job's snapshot predates the restore")
 	opened, err := CloseSchema(ctx, store, &coordination.Restore{Closes: true})
 	require.NoError(t, err)
 	require.True(t, opened)
@@ -71,8 +75,8 @@ func TestGatewaysWaitForRestore(t *testing.T) {
 	require.ErrorIs(t, err, ErrNotEmpty)
 }
 
-// What others write during a restore does not stay unseen.
-func TestRestoreBesideOthers(t *testing.T) {
+// A write by another process during a restore is detected.
+func TestRestoreDetectsConcurrentWrites(t *testing.T) {
 	ctx, store := context.Background(), newMemStore()
 	_, err := CloseSchema(ctx, store, nil)
 	require.NoError(t, err)
@@ -84,8 +88,8 @@ func TestRestoreBesideOthers(t *testing.T) {
 	require.ErrorIs(t, err, coordination.ErrRestoring)
 }
 
-// A bootstrap and the begin of a restore at the same time: one of them finds the other.
-func TestRestoreBeginsBesideBootstrap(t *testing.T) {
+// A bootstrap that races with the start of a restore detects it.
+func TestBootstrapDetectsConcurrentRestore(t *testing.T) {
 	ctx, store := context.Background(), newMemStore()
 	c := newCatalog(store, Options{Now: time.Now})
 	require.NoError(t, c.load(ctx))
@@ -95,9 +99,9 @@ func TestRestoreBeginsBesideBootstrap(t *testing.T) {
 	require.Len(t, store.data, 1)
 }
 
-// Gateways of earlier releases made restored clusters give ids out again. Once a gateway has opened the cluster none is, and the log says which
-// tables may have the rows of others. Their rows are not removed with those of a dropped table that had the id.
-func TestMendIDs(t *testing.T) {
+// Gateways of earlier releases could make a restored cluster allocate ids twice. Open repairs the id counter and logs the tables
+// that may contain another table's rows. Purging a dropped table with the same id does not delete their rows.
+func TestOpenRepairsReusedIDs(t *testing.T) {
 	ctx, f := context.Background(), newFixture(t)
 	now := time.Unix(1_700_000_000, 0)
 	f.opts.Now = func() time.Time { return now }
@@ -110,13 +114,14 @@ func TestMendIDs(t *testing.T) {
 	greatest := get(t, store, "m_id")
 	set(t, store, "m_id", "101", "m_uv", "900")
 	now = now.Add(time.Hour)
-	f.run(t, "create table thief (id int)")
-	thief, err := f.Current().Table("test", "thief")
+	f.run(t, "create table reused (id int)")
+	reused, err := f.Current().Table("test", "reused")
 	require.NoError(t, err)
-	require.Equal(t, first.ID, thief.ID)
+	require.Equal(t, first.ID, reused.ID)
 	dropped := droppedTable{DB: "test", Table: schema.TableRecord{Table: first}}
 	require.NoError(t, f.inTxn(ctx, func(txn Txn) error {
-		return errors.Join(setJSON(txn, metaKey(droppedPrefix, first.ID), dropped), setJSON(txn, metaKey(reservationPrefix, first.ID), reservation{"gone", 1}))
+		return errors.Join(setJSON(txn, metaKey(droppedPrefix, first.ID), dropped),
+			setJSON(txn, metaKey(reservationPrefix, first.ID), reservation{"gone", 1}))
 	}))
 
 	var log strings.Builder
@@ -124,11 +129,11 @@ func TestMendIDs(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, greatest, get(t, store, "m_id"))
 	require.Greater(t, c.Current().Version, int64(900))
-	require.Contains(t, log.String(), "tables=[test.thief]")
-	require.Contains(t, log.String(), "test.thief and test.first (dropped)")
+	require.Contains(t, log.String(), "tables=[test.reused]")
+	require.Contains(t, log.String(), "test.reused and test.first (dropped)")
 	require.NotContains(t, log.String(), "test.last")
 	deleted := len(store.deleted)
-	require.NoError(t, c.reserved.sweepReserved(ctx))
+	require.NoError(t, c.reserved.sweepAbandoned(ctx))
 	require.NoError(t, c.Purge(ctx, 1<<60))
 	require.Len(t, store.deleted, deleted)
 	require.Nil(t, c.Current().ByID(last.ID+100))

@@ -8,7 +8,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// dropRoutines forgets routines, those of a database that is dropped for example.
+// dropRoutines removes routines and the records of their last runs.
 func (e *edit) dropRoutines(list ...*schema.Routine) error {
 	for _, r := range list {
 		e.next.DropRoutine(r)
@@ -21,7 +21,7 @@ func (e *edit) dropRoutines(list ...*schema.Routine) error {
 	return nil
 }
 
-// readRoutines reads those of databases that there are.
+// readRoutines adds the stored routines to s. It skips records whose database does not exist.
 func readRoutines(ctx context.Context, txn Txn, s *schema.Snapshot, databases map[int64]string) error {
 	var all []*schema.Routine
 	err := scanJSON(ctx, txn, routinePrefix, func(r *schema.Routine) {
@@ -34,7 +34,7 @@ func readRoutines(ctx context.Context, txn Txn, s *schema.Snapshot, databases ma
 	return err
 }
 
-// CreateRoutine adds a routine to a database, or replaces one.
+// CreateRoutine adds or replaces a routine in a database.
 func (c *Catalog) CreateRoutine(ctx context.Context, db string, r *schema.Routine, replace bool) error {
 	return c.change(ctx, nil, func(e *edit) error {
 		d, err := e.next.RealDatabase(db)
@@ -56,7 +56,7 @@ func (c *Catalog) CreateRoutine(ctx context.Context, db string, r *schema.Routin
 	})
 }
 
-// DropRoutine removes a routine. The error of an unknown one is 1305.
+// DropRoutine removes a routine. It returns error 1305 if the routine does not exist.
 func (c *Catalog) DropRoutine(ctx context.Context, kind, db, name string) error {
 	return c.change(ctx, nil, func(e *edit) error {
 		r := e.next.Routine(kind, db, name)
@@ -67,7 +67,7 @@ func (c *Catalog) DropRoutine(ctx context.Context, kind, db, name string) error 
 	})
 }
 
-// AlterRoutine replaces the definition of a routine or event, which may get another name.
+// AlterRoutine applies change to the definition of a routine or event. change may rename it.
 func (c *Catalog) AlterRoutine(ctx context.Context, old *schema.Routine, change func(*schema.Routine)) error {
 	return c.change(ctx, nil, func(e *edit) error {
 		now := e.next.Routine(old.Kind, old.DB, old.Name)
@@ -81,7 +81,7 @@ func (c *Catalog) AlterRoutine(ctx context.Context, old *schema.Routine, change 
 				return schema.NewError(mysql.ErrEventAlreadyExists, made.Name)
 			}
 		}
-		e.next.DropRoutine(now) // its record stays, and so does that of its last run
+		e.next.DropRoutine(now) // from the snapshot only: its record and that of its last run remain
 		e.next.PutRoutine(&made)
 		return e.setJSON(metaKey(routinePrefix, made.ID), &made)
 	})

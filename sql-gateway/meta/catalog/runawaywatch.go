@@ -14,16 +14,18 @@ func readRunawayWatches(ctx context.Context, txn Txn, s *schema.Snapshot) error 
 	return err
 }
 
-// AddRunawayWatch has all gateways follow a watch, and returns its id. One for the same statements makes room for it.
+// AddRunawayWatch adds a watch for runaway queries on all gateways and returns its id. It replaces any watch for the same
+// statements.
 func (c *Catalog) AddRunawayWatch(ctx context.Context, w schema.RunawayWatch) (id int64, err error) {
 	err = c.change(ctx, nil, func(e *edit) error {
-		e.logged = nil // replicas have limits of their own
+		e.logged = nil // not in the binary log: replicas have their own limits
 		for _, group := range []string{w.Group, w.SwitchGroup} {
 			if group != "" && e.next.ResourceGroup(group) == nil {
 				return schema.NoSuchResourceGroup(group)
 			}
 		}
-		if err := e.dropWatches(func(old *schema.RunawayWatch) bool { return old.WatchList == w.WatchList && old.Text == w.Text }); err != nil {
+		matches := func(old *schema.RunawayWatch) bool { return old.WatchList == w.WatchList && old.Text == w.Text }
+		if err := e.dropWatches(matches); err != nil {
 			return err
 		}
 		added := w
@@ -37,10 +39,10 @@ func (c *Catalog) AddRunawayWatch(ctx context.Context, w schema.RunawayWatch) (i
 	return id, err
 }
 
-// errNoWatch ends a change that would remove nothing.
+// errNoWatch aborts a change that would remove nothing.
 var errNoWatch = errors.New("no such watch")
 
-// RemoveRunawayWatches removes watches, and reports whether there were any.
+// RemoveRunawayWatches removes the watches that which selects, and reports whether there were any.
 func (c *Catalog) RemoveRunawayWatches(ctx context.Context, which func(*schema.RunawayWatch) bool) (removed bool, err error) {
 	err = c.change(ctx, nil, func(e *edit) error {
 		e.logged = nil

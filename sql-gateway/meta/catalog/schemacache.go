@@ -66,7 +66,7 @@ func (sc *schemaCache) reload(ctx context.Context) error {
 	bounded, cancel := context.WithTimeout(ctx, changeWait)
 	defer cancel()
 	if err := sc.lockDDL(bounded); err != nil {
-		return fmt.Errorf("wait for a change of this gateway: %w", err)
+		return fmt.Errorf("wait for a local schema change: %w", err)
 	}
 	defer sc.unlockDDL()
 	version, err := sc.storedVersion(ctx)
@@ -85,8 +85,8 @@ func (sc *schemaCache) storedVersion(ctx context.Context) (int64, error) {
 	return getInt(ctx, txn, versionKey)
 }
 
-// inUse are the physical ids of the tables in the schema.
-func (sc *schemaCache) inUse() map[int64]bool {
+// usedPhysicalIDs returns the physical ids of the tables in the current schema.
+func (sc *schemaCache) usedPhysicalIDs() map[int64]bool {
 	ids := make(map[int64]bool)
 	sc.Current().SomeTable(func(t *schema.Table) bool {
 		for _, id := range t.PhysicalIDs() {
@@ -97,7 +97,7 @@ func (sc *schemaCache) inUse() map[int64]bool {
 	return ids
 }
 
-// jobOn is the job of one of the tables, 0 if none has any.
+// jobOn returns the id of a DDL job that runs on one of the tables, or 0.
 func (sc *schemaCache) jobOn(ids []int64) int64 {
 	s := sc.Current()
 	for _, id := range ids {

@@ -15,28 +15,31 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Stage is a place for the rows of an empty table, where nobody sees them: an id of its own. Publish puts them in the place of the table,
-// all at once. So they need no locks, their keys may be written in any order, and a load that fails leaves nothing.
+// Stage is a hidden table id into which a bulk load writes the rows of an empty table. Publish atomically replaces the table with
+// it. The rows therefore need no locks, their keys can be written in any order, and a failed load leaves nothing behind.
 //
-// A Stage has the record of a Job that is to be undone, and that this gateway does not undo as long as it is in use. If the
-// gateway dies, another one removes the rows. The job names the table that is to be replaced only when it is: until then that goes its own way.
+// A Stage is recorded as a Job in the cancelling state, which this gateway does not roll back while the Stage is in use. If the
+// gateway dies, another one rolls the job back and so deletes the rows. Job.OldID is set only by Publish; until then the target
+// table is unaffected.
 type Stage struct {
-	jobs  *jobRunner
-	table *schema.Table // as it was at the beginning
-	job   *Job
-	leave func()
+	jobs       *jobRunner
+	table      *schema.Table // definition at the start of the load
+	job        *Job
+	unregister func()
 }
 
-// errUnfinished is why nobody goes on with the job of a Stage.
+// errUnfinished is the failure reason in the job record of an unpublished Stage.
 const errUnfinished = "the load has not come to its end"
 
-// errStaged says that another load has a Stage for the table. Of those that fill it side by side only one can take its place.
+// errStaged reports that another load already has a Stage for the table. Only one of several concurrent loads can replace the
+// table.
 var errStaged = errors.New("another load has a stage for the table")
 
-// Stage begins one for a table. It returns nil if the table has rows, is being loaded by others, or is one that has to stay what it is.
+// Stage creates a Stage for t. It returns nil if t has rows, already has a Stage, or cannot be replaced: it is partitioned,
+// temporary, locked, part of a foreign key or under a DDL job.
 func (jr *jobRunner) Stage(ctx context.Context, t *schema.Table, conn uint64, query string) (*Stage, error) {
 	fixed := t.Partitioning != nil || len(t.ForeignKeys) > 0 || len(t.ReferencedBy) > 0 || t.JobID != 0 || len(t.Locks) > 0
-	if fixed || jr.schemas.Current().ByID(t.ID) == nil { // a temporary table is not known here
+	if fixed || jr.schemas.Current().ByID(t.ID) == nil { // temporary tables are not in this schema
 		return nil, nil
 	}
 	if some, err := hasRows(ctx, jr.store, t); err != nil || some {
@@ -55,7 +58,7 @@ func (jr *jobRunner) Stage(ctx context.Context, t *schema.Table, conn uint64, qu
 		err := inTxn(ctx, jr.store, func(txn Txn) error { return (&edit{ctx: ctx, txn: txn}).addStage(job) })
 		switch {
 		case err == nil:
-			return &Stage{jobs: jr, table: t, job: job, leave: jr.running.enter(job.ID)}, nil
+			return &Stage{jobs: jr, table: t, job: job, unregister: jr.running.register(job.ID)}, nil
 		case errors.Is(err, errStaged):
 			return nil, nil
 		case !isRace(err):
@@ -64,7 +67,7 @@ func (jr *jobRunner) Stage(ctx context.Context, t *schema.Table, conn uint64, qu
 	}
 }
 
-// addStage writes the job of a Stage, and gives it its ids.
+// addStage assigns ids to the job of a Stage and stores it.
 func (e *edit) addStage(job *Job) (err error) {
 	staged := false
 	err = scanJSON(e.ctx, e.txn, jobPrefix, func(other *Job) {
@@ -79,20 +82,20 @@ func (e *edit) addStage(job *Job) (err error) {
 	if job.ID, err = e.newID(); err != nil {
 		return err
 	}
-	if err = e.identify(job.Table); err != nil {
+	if err = e.assignIDs(job.Table); err != nil {
 		return err
 	}
 	return e.setJSON(metaKey(jobPrefix, job.ID), job)
 }
 
-// ID is the id under which rows are written.
+// ID returns the table id under which the rows must be written.
 func (s *Stage) ID() int64 { return s.job.Table.ID }
 
-// publishWait bounds the wait for transactions that use the table.
+// publishWait bounds how long Publish waits for transactions that use the table.
 const publishWait = 10 * time.Second
 
-// Publish makes the rows those of the table. It returns false if the table has got others meanwhile, or is in use. The caller must not
-// use it.
+// Publish replaces the table with the staged rows. It returns false if the table has gained rows meanwhile or stays in use. The
+// caller must not hold a metadata lock on the table.
 func (s *Stage) Publish(ctx context.Context, rows int64) (bool, error) {
 	jr := s.jobs
 	held, err := jr.leases.exclude(WithLockWait(ctx, s.job.Conn, publishWait), s.table.ID)
@@ -114,24 +117,24 @@ func (s *Stage) Publish(ctx context.Context, rows int64) (bool, error) {
 		return false, err
 	}
 	s.job.OldID, s.job.Physical, s.job.Rows, s.job.Error = s.table.ID, s.table.PhysicalIDs(), rows, ""
-	if err := jr.endJob(ctx, held, s.job); err != nil {
+	if err := jr.finishJob(ctx, held, s.job); err != nil {
 		return false, err
 	}
-	s.leave()
+	s.unregister()
 	return true, nil
 }
 
-// Discard removes the rows of a Stage that was not published. What cannot be removed now is so later, in the background.
+// Discard deletes the rows of an unpublished Stage. If that fails, they are deleted in the background.
 func (s *Stage) Discard(ctx context.Context) {
-	defer s.leave()
+	defer s.unregister()
 	ctx, cancel := afterwards(ctx)
 	defer cancel()
-	if err := s.jobs.undoJob(ctx, s.job, errors.New(errUnfinished)); err != nil {
-		s.jobs.log.Info("the rows of an unfinished load are still to be removed", "job", s.job.ID, "err", err)
+	if err := s.jobs.rollbackJob(ctx, s.job, errors.New(errUnfinished)); err != nil {
+		s.jobs.log.Info("rollback of an unfinished load continues in the background", "job", s.job.ID, "err", err)
 	}
 }
 
-// hasRows reports whether a table has any row now.
+// hasRows reports whether a table currently has any row.
 func hasRows(ctx context.Context, store Store, t *schema.Table) (bool, error) {
 	ts, err := store.TS(ctx)
 	if err != nil {
@@ -150,7 +153,7 @@ func hasRows(ctx context.Context, store Store, t *schema.Table) (bool, error) {
 	return false, nil
 }
 
-// sameTable compares definitions. now may be nil.
+// sameTable reports whether two definitions are equal. now may be nil.
 func sameTable(was, now *schema.Table) (bool, error) {
 	if was == now || now == nil {
 		return was == now, nil

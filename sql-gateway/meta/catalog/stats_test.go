@@ -9,9 +9,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 )
 
-// Gateways add up what they count, know what one of them has found out about a table, and leave it to the first to look for stale
-// statistics.
-func TestStatsOfTwoGateways(t *testing.T) {
+// Row counts from several gateways add up, and the result of ANALYZE reaches all of them. Only the gateway with the smallest id
+// reports stale statistics.
+func TestStatsAreSharedBetweenGateways(t *testing.T) {
 	ctx := context.Background()
 	gateways := newGateways(t, 2)
 	first, second := gateways[0], gateways[1]
@@ -33,7 +33,7 @@ func TestStatsOfTwoGateways(t *testing.T) {
 
 	before, err := first.BeginAnalyze(ctx, tbl)
 	require.NoError(t, err)
-	second.AddRows(map[int64]int64{tbl.ID: 7}) // meanwhile
+	second.AddRows(map[int64]int64{tbl.ID: 7}) // during ANALYZE
 	require.NoError(t, second.FlushStats(ctx))
 	found := &statistics.Table{Rows: 210, Columns: map[int64]*statistics.Column{1: {Distinct: 210}}}
 	require.NoError(t, first.SetStats(ctx, before, found))

@@ -8,13 +8,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// WantedLock is a table that LOCK TABLES names.
+// WantedLock is one table in a LOCK TABLES statement.
 type WantedLock struct {
 	DB, Name string
 	Write    bool
 }
 
-// LockTables locks tables for a connection until UnlockTables. It waits for the transactions that use them, and for the locks of others.
+// LockTables locks tables for a connection until UnlockTables is called. It waits for the transactions that use the tables and for
+// conflicting table locks of other connections.
 func (ch *schemaChanger) LockTables(ctx context.Context, conn uint64, wanted []WantedLock) error {
 	writes := make(map[int64]bool)
 	find := func(s *schema.Snapshot) ([]*schema.Table, error) {
@@ -37,10 +38,10 @@ func (ch *schemaChanger) LockTables(ctx context.Context, conn uint64, wanted []W
 		return err
 	}
 	gateway := ch.gateway
-	return ch.changeAlone(withTableLocks(ctx, writes), find, func(e *edit, tables []*schema.Table) error {
+	return ch.changeExclusive(withTableLocks(ctx, writes), find, func(e *edit, tables []*schema.Table) error {
 		for _, t := range tables {
 			if t.LockedFor(conn, writes[t.ID]) != nil {
-				return errSchemaChanged // somebody was faster: wait again
+				return errSchemaChanged // another connection locked it first: wait again
 			}
 			locked := t.Clone()
 			locked.Locks = append(slices.Clip(t.Locks), schema.TableLock{Conn: conn, Gateway: gateway, Write: writes[t.ID]})
@@ -52,7 +53,7 @@ func (ch *schemaChanger) LockTables(ctx context.Context, conn uint64, wanted []W
 	})
 }
 
-// UnlockTables gives up the locks that over chooses. It waits for no transaction: those under way may go on.
+// UnlockTables releases the table locks that over selects. It does not wait for running transactions.
 func (ch *schemaChanger) UnlockTables(ctx context.Context, over func(schema.TableLock) bool) error {
 	held := func(t *schema.Table) bool { return slices.ContainsFunc(t.Locks, over) }
 	if !ch.schemas.Current().SomeTable(held) {
@@ -79,8 +80,8 @@ func (ch *schemaChanger) UnlockTables(ctx context.Context, over func(schema.Tabl
 	})
 }
 
-// AwaitTableLock waits until no lock of another connection keeps conn from reading a table, or from writing it. The locks of gateways that
-// are gone do not count.
+// AwaitTableLock waits until no table lock of another connection prevents conn from reading a table, or from writing it if writes
+// is set. It releases the locks of gateways whose lease has expired.
 func (ch *schemaChanger) AwaitTableLock(ctx context.Context, id int64, conn uint64, writes bool) error {
 	for polls := 0; ; polls++ {
 		t := ch.schemas.Current().ByID(id)
@@ -91,8 +92,8 @@ func (ch *schemaChanger) AwaitTableLock(ctx context.Context, id int64, conn uint
 		if l == nil {
 			return nil
 		}
-		if polls%gonePolls == 0 {
-			gone, err := ch.leases.isGone(ctx, l.Gateway)
+		if polls%leaseCheckPolls == 0 {
+			gone, err := ch.leases.leaseExpired(ctx, l.Gateway)
 			if err == nil && gone {
 				err = ch.UnlockTables(ctx, func(o schema.TableLock) bool { return o.Gateway == l.Gateway })
 			}
@@ -109,17 +110,18 @@ func (ch *schemaChanger) AwaitTableLock(ctx context.Context, id int64, conn uint
 	}
 }
 
-// gonePolls is after how many looks at a lock its gateway is looked after.
-const gonePolls = 50
+// leaseCheckPolls is the number of polls of a table lock between checks of its gateway's lease.
+const leaseCheckPolls = 50
 
 type tableLocksKey struct{}
 
-// withTableLocks says that a change takes locks of tables: it waits for those of others that would be in the way of these alone.
+// withTableLocks marks a change as LOCK TABLES, which waits only for conflicting table locks. writes holds whether each table is to
+// be locked for writing.
 func withTableLocks(ctx context.Context, writes map[int64]bool) context.Context {
 	return context.WithValue(ctx, tableLocksKey{}, writes)
 }
 
-// awaitTableLocks has a change wait for the locks that other connections have of its tables.
+// awaitTableLocks waits for the table locks of other connections that conflict with a change.
 func (ch *schemaChanger) awaitTableLocks(ctx context.Context, ids []int64) error {
 	wait, _ := ctx.Value(lockWaitKey{}).(lockWait)
 	wanted, locks := ctx.Value(tableLocksKey{}).(map[int64]bool)
@@ -131,7 +133,7 @@ func (ch *schemaChanger) awaitTableLocks(ctx context.Context, ids []int64) error
 	return nil
 }
 
-// lockedAgain reports whether a table has got a lock of another connection since awaitTableLocks.
+// lockedAgain reports whether another connection has acquired a conflicting table lock since awaitTableLocks returned.
 func (ch *schemaChanger) lockedAgain(ctx context.Context, ids []int64) bool {
 	wait, _ := ctx.Value(lockWaitKey{}).(lockWait)
 	wanted, locks := ctx.Value(tableLocksKey{}).(map[int64]bool)

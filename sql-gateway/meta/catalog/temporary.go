@@ -18,16 +18,19 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Temporary tables belong to one session. Their rows are in the stores like those of others, under table ids of their own, but their
-// definitions are in a catalog in the session's memory, which runs the same DDL. Nobody else learns of them, and no schema version changes.
+// A temporary table belongs to one session. Its rows are in the stores like any others, under an id from a separate range. Its
+// definition is in an in-memory Catalog of the session, which runs the same DDL code. Other sessions cannot see the table, and the
+// schema version does not change.
 //
-// Each gateway takes their ids from blocks that it has reserved, see reservation.go: so what it leaves behind when it dies is removed.
+// Each gateway allocates the ids from blocks that it has reserved (reservation.go), so the rows are deleted if the gateway dies.
 
-// temporaryBlock is how many ids a gateway takes at once.
+// temporaryBlock is the number of ids that a gateway reserves at a time.
 const temporaryBlock = 1 << 20
 
-// temporaries are the temporary tables of a gateway's sessions.
-type temporaries struct {
+// temporaryRegistry allocates the ids of a gateway's temporary tables and maps them to their session catalogs. All sessions share
+// it. mu guards the fields below it, and is held while a new block is reserved. [next, end) is the unused part of the current
+// block.
+type temporaryRegistry struct {
 	reserved *reservations
 
 	mu        sync.Mutex
@@ -35,8 +38,8 @@ type temporaries struct {
 	owners    map[int64]*Catalog // by table id
 }
 
-// NewTemporary makes the catalog of a session's temporary tables. Rows of dropped ones are removed at once, or by Collect while inUse says
-// that a transaction may still write some.
+// NewTemporary returns a catalog for a session's temporary tables. The rows of a dropped table are deleted immediately, unless
+// usedPhysicalIDs reports that a transaction may still write to it. Collect deletes them in that case.
 func (c *Catalog) NewTemporary(inUse func() bool) *Catalog {
 	opts := c.opts
 	opts.ID, opts.Virtual = "", nil
@@ -46,7 +49,7 @@ func (c *Catalog) NewTemporary(inUse func() bool) *Catalog {
 	return store.own
 }
 
-// of is the catalog that a table's counters and statistics are in.
+// of returns the catalog that holds a table's id counters and statistics: its session's catalog for a temporary table, otherwise c.
 func (c *Catalog) of(id int64) *Catalog {
 	if !schema.IsTemporary(id) {
 		return c
@@ -58,27 +61,27 @@ func (c *Catalog) of(id int64) *Catalog {
 }
 
 // owner returns the session catalog of a temporary table. It returns nil if the table was dropped, or lost with the schema lease.
-func (t *temporaries) owner(id int64) *Catalog {
+func (t *temporaryRegistry) owner(id int64) *Catalog {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.owners[id]
 }
 
-// lose gives all temporary tables up.
-func (t *temporaries) lose() {
+// reset discards all temporary tables and the current block of ids.
+func (t *temporaryRegistry) reset() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.next, t.end, t.owners = 0, 0, nil
 }
 
-// Temporary finds a temporary table of the session whose catalog own is, nil if there is none.
+// Temporary returns a temporary table from the session catalog own, or nil if there is none with that name.
 func (c *Catalog) Temporary(own *Catalog, db, name string) (*schema.Table, error) {
 	if own == nil {
 		return nil, nil
 	}
 	t, err := own.Current().Table(db, name)
 	if err != nil {
-		return nil, nil // there may be another table of this name
+		return nil, nil // the name may refer to a permanent table
 	}
 	if c.temporary.owner(t.ID) == nil {
 		return nil, errSchemaChanged
@@ -86,10 +89,12 @@ func (c *Catalog) Temporary(own *Catalog, db, name string) (*schema.Table, error
 	return t, nil
 }
 
-// CreateTemporary runs CREATE TEMPORARY TABLE in the catalog that NewTemporary has made.
-func (c *Catalog) CreateTemporary(ctx context.Context, d *schema.Database, stmt *ast.CreateTableStmt, model schema.Model) ([]schema.Warning, error) {
+// CreateTemporary runs CREATE TEMPORARY TABLE. c must be a catalog returned by NewTemporary.
+func (c *Catalog) CreateTemporary(
+	ctx context.Context, d *schema.Database, stmt *ast.CreateTableStmt, model schema.Model,
+) ([]schema.Warning, error) {
 	exists := schema.NewError(mysql.ErrTableExists, stmt.Table.Name.O)
-	unplaced := *d // the rows stay in the gateway
+	unplaced := *d // temporary tables do not inherit the database's placement policy
 	unplaced.Placement = ""
 	d = &unplaced
 	var warnings []schema.Warning
@@ -106,7 +111,7 @@ func (c *Catalog) CreateTemporary(ctx context.Context, d *schema.Database, stmt 
 		if err != nil {
 			return err
 		}
-		if err := refuseForeignKeys(t); err != nil {
+		if err := checkTemporary(t); err != nil {
 			return err
 		}
 		if model.Like != nil {
@@ -125,8 +130,8 @@ func (c *Catalog) CreateTemporary(ctx context.Context, d *schema.Database, stmt 
 	return warnings, nil
 }
 
-// refuseForeignKeys gives MySQL's error of temporary tables with foreign keys, and TiDB's of those whose rows expire.
-func refuseForeignKeys(t *schema.Table) error {
+// checkTemporary rejects what a temporary table cannot have: foreign keys, with MySQL's error, and TTL, with TiDB's.
+func checkTemporary(t *schema.Table) error {
 	if len(t.ForeignKeys) > 0 {
 		return schema.NewError(mysql.ErrCannotAddForeign)
 	}
@@ -136,12 +141,13 @@ func refuseForeignKeys(t *schema.Table) error {
 	return nil
 }
 
-// Collect removes the rows of tables that were dropped while a transaction was open. It is called when none is.
+// Collect deletes the rows of temporary tables that were dropped during a transaction. The session calls it when no transaction is
+// open.
 func (c *Catalog) Collect(ctx context.Context) error {
 	return c.store.(*temporaryStore).collect(ctx)
 }
 
-// DropAll drops all tables of a session that ends.
+// DropAll drops all temporary tables when a session ends.
 func (c *Catalog) DropAll(ctx context.Context) error {
 	s := c.store.(*temporaryStore)
 	for _, id := range c.Current().TableIDs() {
@@ -151,8 +157,8 @@ func (c *Catalog) DropAll(ctx context.Context) error {
 	return s.collect(ctx)
 }
 
-// newTemporaryID gives owner an id for a table.
-func (t *temporaries) newTemporaryID(ctx context.Context, owner *Catalog) (int64, error) {
+// newTemporaryID allocates a table id for the session catalog owner.
+func (t *temporaryRegistry) newTemporaryID(ctx context.Context, owner *Catalog) (int64, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.next == t.end {
@@ -178,10 +184,11 @@ func (t *temporaries) newTemporaryID(ctx context.Context, owner *Catalog) (int64
 	return id, nil
 }
 
-// temporaryStore keeps the records of a session's temporary tables in memory. Rows are in the Store of the gateway's catalog.
+// temporaryStore is the Store of a session catalog. It holds the meta records in memory, and deletes rows through the gateway's
+// Store. mu guards data. Only the session's goroutine uses dropped, the key ranges that await deletion.
 type temporaryStore struct {
 	Store
-	registry *temporaries // of the gateway
+	registry *temporaryRegistry // of the gateway
 	own      *Catalog
 	inUse    func() bool
 	dropped  []kvclient.KeyRange
@@ -195,7 +202,7 @@ func (s *temporaryStore) Begin(context.Context) (Txn, error) {
 	return &temporaryTxn{s: s, writes: make(map[string][]byte)}, nil
 }
 
-// Split implements Store: temporary tables get no regions of their own.
+// Split implements Store. It does nothing: temporary tables do not get their own regions.
 func (s *temporaryStore) Split(context.Context, [][]byte) error { return nil }
 
 // DeleteRange implements Store.
@@ -221,19 +228,21 @@ func (s *temporaryStore) collect(ctx context.Context) error {
 	return nil
 }
 
-func (t *temporaries) forget(id int64) {
+func (t *temporaryRegistry) forget(id int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.owners, id)
 }
 
-// temporaryTxn is a transaction on a temporaryStore. No two are open that write the same.
+// temporaryTxn is a transaction on a temporaryStore. It detects no conflicts, because concurrent transactions never write the same
+// key.
 type temporaryTxn struct {
 	s      *temporaryStore
-	writes map[string][]byte // nil: deleted
+	writes map[string][]byte // a nil value is a deletion
 }
 
-// Get implements Txn. The greatest id given out is one less than the one that the gateway gives now.
+// Get implements Txn. Reading globalIDKey allocates a temporary table id and returns that id minus one, so that edit.newID returns
+// the id.
 func (t *temporaryTxn) Get(ctx context.Context, key []byte) ([]byte, error) {
 	if bytes.Equal(key, globalIDKey) {
 		id, err := t.s.registry.newTemporaryID(ctx, t.s.own)
@@ -247,7 +256,7 @@ func (t *temporaryTxn) Get(ctx context.Context, key []byte) ([]byte, error) {
 	return t.s.data[string(key)], nil
 }
 
-// Scan implements Txn. It sees what is committed.
+// Scan implements Txn. It does not see the transaction's own writes.
 func (t *temporaryTxn) Scan(_ context.Context, r kvclient.KeyRange, reverse bool) kvclient.Iterator {
 	t.s.mu.Lock()
 	defer t.s.mu.Unlock()
@@ -276,7 +285,7 @@ func (t *temporaryTxn) Delete(key []byte) error {
 	return nil
 }
 
-// SetFence implements Txn: nobody else changes these tables.
+// SetFence implements Txn. No fence is needed, because no other gateway changes these tables.
 func (t *temporaryTxn) SetFence(kvclient.Fence) {}
 
 // Commit implements Txn.

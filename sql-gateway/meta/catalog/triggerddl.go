@@ -15,7 +15,7 @@ func (c *Catalog) CreateTrigger(ctx context.Context, db, table string, tr *schem
 		t, err := s.BaseTable(db, table)
 		return []*schema.Table{t}, err
 	}
-	return c.changeAlone(ctx, find, func(e *edit, tables []*schema.Table) error {
+	return c.changeExclusive(ctx, find, func(e *edit, tables []*schema.Table) error {
 		if _, other := e.next.Trigger(db, tr.Name); other != nil {
 			return schema.NewError(mysql.ErrTrgAlreadyExists)
 		}
@@ -36,7 +36,7 @@ func (c *Catalog) CreateTrigger(ctx context.Context, db, table string, tr *schem
 	})
 }
 
-// DropTrigger removes a trigger. The error of an unknown one is 1360.
+// DropTrigger removes a trigger. It returns error 1360 if the trigger does not exist.
 func (c *Catalog) DropTrigger(ctx context.Context, db, name string) error {
 	find := func(s *schema.Snapshot) ([]*schema.Table, error) {
 		t, _ := s.Trigger(db, name)
@@ -45,7 +45,7 @@ func (c *Catalog) DropTrigger(ctx context.Context, db, name string) error {
 		}
 		return []*schema.Table{t}, nil
 	}
-	return c.changeAlone(ctx, find, func(e *edit, tables []*schema.Table) error {
+	return c.changeExclusive(ctx, find, func(e *edit, tables []*schema.Table) error {
 		t := tables[0].Clone()
 		t.Triggers = slices.Delete(slices.Clone(t.Triggers), t.TriggerIndex(name), t.TriggerIndex(name)+1)
 		return e.putTable(t)

@@ -14,15 +14,15 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// usedIDs are the ids that the records of a cluster have.
+// usedIDs describes the ids that occur in a cluster's meta records.
 type usedIDs struct {
 	greatest int64
 	tables   []*schema.Table
-	// rows are the names of those that have the rows under a physical id: one each, unless the id was given out twice.
+	// rows maps a physical id to the names of the tables that use it. There is more than one only if the id was allocated twice.
 	rows map[int64][]string
 }
 
-// findUsedIDs adds to those of a schema what else has an id from newID.
+// findUsedIDs collects the ids of the tables in s and of all other records that get their id from newID.
 func findUsedIDs(ctx context.Context, txn Txn, s *schema.Snapshot) (*usedIDs, error) {
 	u := &usedIDs{rows: make(map[int64][]string)}
 	for _, d := range s.Databases() {
@@ -54,7 +54,7 @@ func (u *usedIDs) add(name string, t *schema.Table) {
 	}
 }
 
-// shared describes the physical ids that more than one table has.
+// shared returns, for each physical id that several tables use, the names of those tables.
 func (u *usedIDs) shared() (list []string) {
 	for _, id := range slices.Sorted(maps.Keys(u.rows)) {
 		if names := u.rows[id]; len(names) > 1 {
@@ -64,9 +64,10 @@ func (u *usedIDs) shared() (list []string) {
 	return list
 }
 
-// suspects are the tables that have got their ids, up to last, after tables with greater ones: an earlier table may have had the id.
+// suspects returns the tables with an id up to last that were created after all tables with larger ids. Such a table may have
+// reused the id of an earlier one.
 func (u *usedIDs) suspects(last int64) (names []string) {
-	var before int64 // when the last of the greater ones was created
+	var before int64 // latest creation time of a table with a larger id
 	for _, t := range u.tables {
 		if t.ID > last {
 			before = max(before, t.Created)
@@ -80,7 +81,7 @@ func (u *usedIDs) suspects(last int64) (names []string) {
 	return names
 }
 
-// lastID is the greatest id, but those of temporary tables, among the keys of a kind; 0: there is none.
+// lastID returns the largest id in the keys with a prefix, or 0. It ignores temporary tables.
 func lastID(ctx context.Context, txn Txn, prefix string) (int64, error) {
 	it := txn.Scan(ctx, kvclient.KeyRange{Start: keysOf(prefix).Start, End: metaKey(prefix, schema.TemporaryFirst)}, true)
 	defer it.Close()
@@ -92,7 +93,7 @@ func lastID(ctx context.Context, txn Txn, prefix string) (int64, error) {
 	return id, err
 }
 
-// lastTableWithRows is the greatest id, but those of temporary tables, under which there is any row or index entry.
+// lastTableWithRows returns the largest physical id that has a row or index entry, or 0. It ignores temporary tables.
 func lastTableWithRows(ctx context.Context, txn Txn) (int64, error) {
 	it := txn.Scan(ctx, kvclient.KeyRange{Start: []byte("t"), End: tablekey.AppendTablePrefix(nil, schema.TemporaryFirst)}, true)
 	defer it.Close()
@@ -104,7 +105,7 @@ func lastTableWithRows(ctx context.Context, txn Txn) (int64, error) {
 	return k.TableID, err
 }
 
-// raiseID makes the ids that are still to be given out greater than id. It returns the last one that was.
+// raiseID raises the global id counter to at least id, and returns its previous value.
 func raiseID(ctx context.Context, txn Txn, id int64) (last int64, err error) {
 	if last, err = getInt(ctx, txn, globalIDKey); err != nil || last >= id {
 		return last, err
@@ -112,18 +113,19 @@ func raiseID(ctx context.Context, txn Txn, id int64) (last int64, err error) {
 	return last, txn.Set(globalIDKey, strconv.AppendInt(nil, id, 10))
 }
 
-// mendIDs looks after a cluster in which ids were given out twice, or are about to be. It was so where a gateway of a release up to commit
-// bcf81b7 tried to start while scree restore ran: it wrote the records of a new cluster above those of the backup.
-func (c *Catalog) mendIDs(ctx context.Context) error {
+// repairIDs raises the global id counter if it is below an id in use, and logs the tables whose ids may have been allocated twice.
+// This state arose when a gateway of a release up to commit bcf81b7 started during scree restore: it overwrote records of the
+// backup with those of a new cluster.
+func (c *Catalog) repairIDs(ctx context.Context) error {
 	for {
-		err := c.tryMendIDs(ctx)
+		err := c.tryRepairIDs(ctx)
 		if !isRace(err) {
 			return err
 		}
 	}
 }
 
-func (c *Catalog) tryMendIDs(ctx context.Context) error {
+func (c *Catalog) tryRepairIDs(ctx context.Context) error {
 	txn, err := c.store.Begin(ctx)
 	if err != nil {
 		return err
@@ -134,7 +136,7 @@ func (c *Catalog) tryMendIDs(ctx context.Context) error {
 		return err
 	}
 	if shared := u.shared(); len(shared) > 0 {
-		c.log.Error("tables have the same rows: copy those that belong to each into a new table, and drop the old ones", "tables", shared)
+		c.log.Error("tables share a physical id: copy the rows of each into a new table and drop the old ones", "tables", shared)
 	}
 	last, err := raiseID(ctx, txn, u.greatest)
 	if err != nil || last >= u.greatest {
@@ -148,18 +150,18 @@ func (c *Catalog) tryMendIDs(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Gateways take accounts of a later version for newer ones.
+	// The schema version must exceed the accounts version, or gateways would treat the next account change as outdated.
 	if err := txn.Set(versionKey, strconv.AppendInt(nil, max(accounts, version)+1, 10)); err != nil {
 		return err
 	}
 	if err := txn.Commit(ctx); err != nil {
 		return err
 	}
-	c.log.Warn("the next tables would have got ids of others, as after the start of a gateway during scree restore; this is mended",
+	c.log.Warn("raised the id counter, which was below ids in use; a gateway may have started during scree restore",
 		"last", last, "greatest", u.greatest)
 	if names := u.suspects(last); len(names) > 0 {
-		c.log.Error("tables may have taken the places of earlier ones, and show rows of these: restore the backup into a new cluster, and copy to it "+
-			"what is new in these tables", "tables", names)
+		c.log.Error("tables may have reused the ids of earlier tables and show their rows: "+
+			"restore the backup into a new cluster and copy the new rows of these tables to it", "tables", names)
 	}
 	return c.load(ctx)
 }

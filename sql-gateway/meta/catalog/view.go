@@ -41,7 +41,7 @@ func (c *Catalog) CreateView(ctx context.Context, db string, stmt *ast.CreateVie
 		}
 		return []*schema.Table{old}, nil
 	}
-	return c.changeAlone(ctx, find, func(e *edit, replaced []*schema.Table) error {
+	return c.changeExclusive(ctx, find, func(e *edit, replaced []*schema.Table) error {
 		d, err := e.next.Database(dbName)
 		if err != nil {
 			return err

@@ -13,33 +13,36 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Visible is the set of tables and indexes that a schema has. DDL fills new ones before they are in the schema, with timestamps of the past, and
-// removes them with all their versions if it fails. So a log of versions ignores keys that are not visible, and copies a table or index as a whole
-// when a later schema has it for the first time.
-type Visible struct{ data *keptData }
+// Visible is the set of tables and indexes in a schema. DDL backfills new ones with past timestamps before it adds them to the
+// schema, and deletes all their versions if it fails. A log of MVCC versions therefore ignores keys that are not visible, and
+// copies a table or index in full when it first appears in a schema.
+type Visible struct{ data *retainedData }
 
-// Data identifies the rows of a table or partition, or the entries of an index: a physical id, and the id of the index or 0.
+// Data identifies the rows of a table or partition, or the entries of an index. It holds the physical id, and the index id or 0 for
+// rows.
 type Data [2]int64
 
-// DataOf returns the table or index that a key belongs to. all: the key is their common prefix, which no row or entry has.
+// DataOf returns the table or index that a key belongs to. all is set if key is only their common prefix, which is not the key of
+// any row or entry.
 func DataOf(key []byte) (d Data, all, ok bool) {
 	k, err := tablekey.Decode(key)
 	return Data{k.TableID, k.IndexID}, len(k.Rest) == 0, err == nil
 }
 
-// Has reports whether a key is that of a visible row or index entry.
+// Has reports whether key belongs to a visible table or index.
 func (v *Visible) Has(key []byte) bool {
 	d, _, ok := DataOf(key)
 	return ok && (v.data.indexes[d] || v.data.tables[d[0]])
 }
 
-// KeptBy returns the tables and indexes of a backup by its meta records, which are in key order: also dropped ones that can be recovered.
+// KeptBy returns the tables and indexes whose data a backup contains, including dropped ones that can be recovered. meta are the
+// meta records of the backup in key order.
 func KeptBy(ctx context.Context, meta []kvclient.Pair) (*Visible, error) {
-	data, err := findKept(ctx, records(meta))
+	data, err := findRetained(ctx, records(meta))
 	return &Visible{data}, err
 }
 
-// records are a Txn that reads them.
+// records is a read-only Txn over key-value pairs in key order.
 type records []kvclient.Pair
 
 var _ Txn = records(nil)
@@ -79,7 +82,7 @@ func (r *records) Next() (key, val []byte, ok bool, err error) {
 // Close implements kvclient.Iterator.
 func (r *records) Close() {}
 
-var errReadOnly = errors.New("the records of a backup cannot be changed")
+var errReadOnly = errors.New("backup records are read-only")
 
 // Set implements Txn.
 func (r records) Set([]byte, []byte) error { return errReadOnly }
@@ -96,7 +99,7 @@ func (r records) Commit(context.Context) error { return errReadOnly }
 // Rollback implements Txn.
 func (r records) Rollback() {}
 
-// VisibleAt returns what the schema of a timestamp has.
+// VisibleAt returns the tables and indexes in the schema at ts.
 func VisibleAt(ctx context.Context, store Store, ts uint64) (*Visible, error) {
 	s, err := ReadAt(ctx, store, ts)
 	if err != nil {
@@ -106,7 +109,7 @@ func VisibleAt(ctx context.Context, store Store, ts uint64) (*Visible, error) {
 }
 
 func visibleIn(s *schema.Snapshot) *Visible {
-	v := &Visible{data: &keptData{indexes: make(map[[2]int64]bool)}}
+	v := &Visible{data: &retainedData{indexes: make(map[[2]int64]bool)}}
 	s.SomeTable(func(t *schema.Table) bool {
 		if t.View == nil {
 			v.data.addTable(t)
@@ -116,7 +119,7 @@ func visibleIn(s *schema.Snapshot) *Visible {
 	return v
 }
 
-// Since are the keys, in ascending order, that were not visible before.
+// Since returns, in ascending order, the key ranges that are visible in v but not in before.
 func (v *Visible) Since(before *Visible) (fresh []kvclient.KeyRange) {
 	for id := range v.data.indexes {
 		switch {
@@ -131,8 +134,9 @@ func (v *Visible) Since(before *Visible) (fresh []kvclient.KeyRange) {
 	return fresh
 }
 
-// IsPurge reports whether the deletion of a record, which had a value, means that garbage collection has removed a table or index from the stores.
-// A restore from versions has that data again. It keeps the record, so that garbage collection removes the data there, too.
+// IsPurge reports whether the deletion of the meta record key, whose value was val, means that garbage collection has deleted a
+// table or index. A restore from a log of versions recreates that data. It therefore keeps the record, so that garbage collection
+// deletes the data in the restored cluster too.
 func IsPurge(key, val []byte) (bool, error) {
 	is := func(prefix string) bool {
 		r := keysOf(prefix)

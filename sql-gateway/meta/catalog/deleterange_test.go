@@ -10,10 +10,12 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// What changes of tables leave stays in the stores until a safe point has passed them: whoever reads as of before finds all of it.
-func TestGarbageWaits(t *testing.T) {
+// Data that DDL makes obsolete stays in the stores until the GC safe point passes it, so historical reads find all of it.
+func TestObsoleteDataIsDeletedAfterSafePoint(t *testing.T) {
 	ctx, f := context.Background(), newFixture(t)
-	f.run(t, "create table a (id int primary key, x int, key (x))", "create table p (id int primary key) partition by range (id) (partition p0 values less than (5), partition p1 values less than (9))")
+	f.run(t, "create table a (id int primary key, x int, key (x))",
+		"create table p (id int primary key) partition by range (id) "+
+			"(partition p0 values less than (5), partition p1 values less than (9))")
 	a, err := f.Current().Table("test", "a")
 	require.NoError(t, err)
 	p, err := f.Current().Table("test", "p")
@@ -31,7 +33,7 @@ func TestGarbageWaits(t *testing.T) {
 	gone := []kvclient.KeyRange{index, whole(a.ID), whole(p.PhysicalIDs()[0]), whole(p.PhysicalIDs()[1])}
 
 	f.run(t, "alter table a drop index x", "alter table p truncate partition p0", "alter table p drop partition p1")
-	f.run(t, "alter table a modify x varchar(9)") // writes the rows anew
+	f.run(t, "alter table a modify x varchar(9)") // rewrites the rows
 	f.run(t, "drop table p")
 	require.Empty(t, lost())
 	require.NoError(t, f.Purge(ctx, ts))

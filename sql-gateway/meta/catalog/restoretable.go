@@ -15,8 +15,9 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Tables of a backup come into a schema that has others. ReadBackup reads the schema of the backup, PrepareRestored reserves ids for the rows of a
-// table, and PublishRestored adds the table when they are there. AbandonRestored removes them otherwise.
+// This file restores individual tables of a backup into a running cluster. ReadBackup reads the schema of the backup, and
+// PrepareRestored reserves ids for the rows of a table. PublishRestored adds the table once its rows are written. AbandonRestored
+// deletes the rows after a failure.
 
 // Backup is the schema of a backup.
 type Backup struct {
@@ -24,30 +25,33 @@ type Backup struct {
 	meta records
 }
 
-// ReadBackup reads the schema of a backup by its meta records, which are in key order.
+// ReadBackup reads the schema of a backup from its meta records, which must be in key order.
 func ReadBackup(ctx context.Context, meta []kvclient.Pair) (*Backup, error) {
 	s, err := readFrom(ctx, records(meta), nil)
 	return &Backup{s, meta}, err
 }
 
-// Visible are the rows and index entries of the backup's tables.
+// Visible returns the tables and indexes in the schema of the backup.
 func (b *Backup) Visible() *Visible { return visibleIn(b.Snapshot) }
 
-// RestoredTable is a table of a backup that is not in the schema yet.
+// RestoredTable is a table from a backup that has not been added to the schema yet.
 type RestoredTable struct {
 	*schema.Table
-	// IDs are the new physical ids by those in the backup.
+	// IDs maps the physical ids in the backup to the new ones.
 	IDs      map[int64]int64
-	name     string // that it will have
-	reserved int64  // number of ids
+	name     string // name after the restore
+	reserved int64  // number of reserved ids
 	counters []kvclient.Pair
 }
 
-// As is the name that the table will have.
+// As returns the name under which the table is restored.
 func (r *RestoredTable) As() schema.TableName { return schema.TableName{DB: r.DB, Name: r.name} }
 
-// PrepareRestored reserves ids for a table of a backup, which will have a name of its own. parent gives the names that parents of foreign keys have now.
-func (c *Catalog) PrepareRestored(ctx context.Context, from *Backup, old *schema.Table, as schema.TableName, parent func(schema.TableName) schema.TableName) (*RestoredTable, error) {
+// PrepareRestored reserves ids for a table of a backup that is restored under the name as. parent maps the name of a foreign key's
+// parent table in the backup to its name in this cluster.
+func (c *Catalog) PrepareRestored(
+	ctx context.Context, from *Backup, old *schema.Table, as schema.TableName, parent func(schema.TableName) schema.TableName,
+) (*RestoredTable, error) {
 	for _, name := range old.PolicyNames() {
 		if err := c.restorePolicy(ctx, from, name); err != nil {
 			return nil, err
@@ -100,19 +104,20 @@ func (c *Catalog) PrepareRestored(ctx context.Context, from *Backup, old *schema
 	return r, nil
 }
 
-// PublishRestored adds a table to the schema whose rows are there. Parents of its foreign keys may be missing, as with foreign_key_checks = 0.
+// PublishRestored adds a table to the schema after its rows have been restored. The parents of its foreign keys may be missing, as
+// with foreign_key_checks = 0.
 func (c *Catalog) PublishRestored(ctx context.Context, r *RestoredTable) (warnings []schema.Warning, err error) {
 	related := func(s *schema.Snapshot) ([]*schema.Table, error) {
 		return s.WithRelated([]*schema.Table{r.Table})[1:], nil
 	}
-	err = c.changeAlone(schema.WithoutForeignKeyChecks(ctx), related, func(e *edit, _ []*schema.Table) error {
+	err = c.changeExclusive(schema.WithoutForeignKeyChecks(ctx), related, func(e *edit, _ []*schema.Table) error {
 		d, err := e.next.RealDatabase(r.DB)
 		if err != nil {
 			return err
 		}
 		key := metaKey(reservationPrefix, r.ID)
 		if held, err := e.txn.Get(ctx, key); err != nil || held == nil {
-			return orChanged(err)
+			return reservationError(err)
 		}
 		if err := e.txn.Delete(key); err != nil {
 			return err
@@ -124,8 +129,8 @@ func (c *Catalog) PublishRestored(ctx context.Context, r *RestoredTable) (warnin
 		}
 		t := r.Table.Clone()
 		t.DBID, t.DB = d.ID, d.Name
-		warnings = append(e.next.ComeBack(t, r.name), keepExpired(t)...)
-		if err := e.admit(t); err != nil {
+		warnings = append(e.next.ComeBack(t, r.name), disableTTL(t)...)
+		if err := e.addValidated(t); err != nil {
 			return err
 		}
 		if err := e.logTable(t); err != nil {
@@ -140,17 +145,18 @@ func (c *Catalog) PublishRestored(ctx context.Context, r *RestoredTable) (warnin
 	return warnings, err
 }
 
-// AbandonRestored removes the rows of a table that was not published, also if ctx has ended. If that fails they are removed later.
+// AbandonRestored deletes the rows of a table that was not published, even if ctx is done. If that fails, they are deleted in the
+// background.
 func (c *Catalog) AbandonRestored(ctx context.Context, r *RestoredTable) {
 	ctx, cancel := afterwards(ctx)
 	defer cancel()
 	if err := c.reserved.removeReserved(ctx, reservationPrefix, r.ID, r.reserved); err != nil {
-		c.reserved.remove(r.ID) // left to sweepReserved
-		c.log.Warn("cannot remove the rows of a table that was not restored; retrying", "table", r.DB+"."+r.name, "id", r.ID, "err", err)
+		c.reserved.remove(r.ID) // sweepAbandoned retries
+		c.log.Warn("cannot delete rows after a failed table restore; retrying", "table", r.DB+"."+r.name, "id", r.ID, "err", err)
 	}
 }
 
-// restorePolicy adds a placement policy of a backup, unless there is one of its name.
+// restorePolicy adds a placement policy from a backup, unless one with that name exists.
 func (c *Catalog) restorePolicy(ctx context.Context, from *Backup, name string) error {
 	p := from.Policy(name)
 	if p == nil || c.Current().Policy(name) != nil {
@@ -160,7 +166,7 @@ func (c *Catalog) restorePolicy(ctx context.Context, from *Backup, name string) 
 	return err
 }
 
-// RestoreDatabase adds a database of a backup, unless there is one of its new name.
+// RestoreDatabase adds a database from a backup under the given name, unless one with that name exists.
 func (c *Catalog) RestoreDatabase(ctx context.Context, from *Backup, old *schema.Database, name string) (made bool, err error) {
 	if _, err := c.Current().RealDatabase(name); err == nil {
 		return false, nil
@@ -177,23 +183,23 @@ func (c *Catalog) RestoreDatabase(ctx context.Context, from *Backup, old *schema
 		if db.ID, err = e.newID(); err != nil {
 			return err
 		}
-		e.log(name, schema.CreateDatabaseText(&db, false))
+		e.logStatement(name, schema.CreateDatabaseText(&db, false))
 		return e.putDatabase(&db)
 	})
 	return err == nil, err
 }
 
-// log has replicas execute a statement.
-func (e *edit) log(db, text string) {
+// logStatement sets the statement that the change writes to the binary log.
+func (e *edit) logStatement(db, text string) {
 	e.logged = &changes.SchemaChange{Statement: &changes.Statement{DB: db, Text: text, TimeZone: "+00:00"}}
 }
 
-// RestoreView adds a view of a backup. What it selects from its own database comes from the new one.
+// RestoreView adds a view from a backup. References to the view's original database are redirected to the new one.
 func (c *Catalog) RestoreView(ctx context.Context, old *schema.Table, as schema.TableName) error {
 	def := *old.View
 	if !strings.EqualFold(old.DB, as.DB) {
 		var err error
-		if def.Select, err = inDatabase(def.Select, old.DB, as.DB); err != nil {
+		if def.Select, err = replaceDatabase(def.Select, old.DB, as.DB); err != nil {
 			return err
 		}
 	}
@@ -207,13 +213,13 @@ func (c *Catalog) RestoreView(ctx context.Context, old *schema.Table, as schema.
 		if v.ID, err = e.newID(); err != nil {
 			return err
 		}
-		e.log(d.Name, CreateViewText(v, ""))
-		return e.admit(v)
+		e.logStatement(d.Name, CreateViewText(v, ""))
+		return e.addValidated(v)
 	})
 }
 
-// inDatabase puts a database in the place of another one in a stored SELECT.
-func inDatabase(text, old, now string) (string, error) {
+// replaceDatabase replaces the database name old with now in the text of a stored SELECT.
+func replaceDatabase(text, old, now string) (string, error) {
 	stmt, err := parser.New().ParseOneStmt(text, "", "")
 	if err != nil {
 		return "", err
@@ -229,7 +235,7 @@ func inDatabase(text, old, now string) (string, error) {
 	return SelectText(stmt, "")
 }
 
-// RestoreRoutine adds a procedure, function or event of a backup to a database.
+// RestoreRoutine adds a procedure, function or event from a backup to a database.
 func (c *Catalog) RestoreRoutine(ctx context.Context, old *schema.Routine, db string) error {
 	return c.change(ctx, nil, func(e *edit) error {
 		d, err := e.next.RealDatabase(db)
@@ -248,15 +254,15 @@ func (c *Catalog) RestoreRoutine(ctx context.Context, old *schema.Routine, db st
 		if r.Schedule != nil {
 			text = schema.CreateEventText(&r, time.UTC)
 		}
-		e.log(d.Name, text)
+		e.logStatement(d.Name, text)
 		e.logged.Statement.SQLMode = r.SQLMode
 		e.next.PutRoutine(&r)
 		return e.setJSON(metaKey(routinePrefix, r.ID), &r)
 	})
 }
 
-// PartRanges are the keys that a backup of some tables has, as of a timestamp: those of BackupRanges that are theirs, without accounts. A name without
-// a table is that of a whole database.
+// PartRanges returns the key ranges of a partial backup at ts: the subset of BackupRanges that belongs to the named tables, without
+// accounts. A name with an empty table part selects a whole database.
 func PartRanges(ctx context.Context, store Store, ts uint64, names []schema.TableName) ([]kvclient.KeyRange, error) {
 	s, err := ReadAt(ctx, store, ts)
 	if err != nil {

@@ -14,8 +14,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// olderGateway keeps the record of a gateway that tells as much of itself as the first release does, until the test ends. It leaves all tables
-// to changes at once. Unless it follows the schema, it stays with an old one, and never gets to use its leases.
+// olderGateway simulates a gateway of the first release until the test ends, by renewing a member record without a property list.
+// If follows is set, it tracks the schema version and drains all tables immediately. Otherwise it stays on an old schema and never
+// gets to use its leases.
 func olderGateway(t *testing.T, f *fixture, id string, follows bool) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
@@ -51,22 +52,23 @@ func olderGateway(t *testing.T, f *fixture, id string, follows bool) {
 		tick := time.NewTicker(time.Millisecond)
 		defer tick.Stop()
 		for ctx.Err() == nil {
-			_ = renew() // another round makes up for a conflict
+			_ = renew() // the next round retries after a conflict
 			<-tick.C
 		}
 	}()
 }
 
-// While a gateway of the first release runs, nobody writes what it cannot read: neither what it would fail at, nor what it would misread.
-// ALTER TABLE works without the records of its job. Gateways of the release after it know all but what came later.
-func TestOlderGateway(t *testing.T) {
+// While a gateway of the first release runs, changes that it would fail to read or would misread are rejected. ALTER TABLE works
+// without a change log. A gateway of the next release, which registers with the placement driver, supports these changes.
+func TestChangesUnreadableByOlderGatewayAreRejected(t *testing.T) {
 	f := newGateways(t, 1)[0]
 	keepsLease(t, f)
 	olderGateway(t, f, "old", true)
 	_, err := f.exec("create table plain (a int primary key, b varchar(10))")
 	require.NoError(t, err)
 	refused := []string{
-		"create table p (a int) partition by hash (a) partitions 2", "create table c (a int, check (a > 0))", "create table g (a int, b int as (a))",
+		"create table p (a int) partition by hash (a) partitions 2", "create table c (a int, check (a > 0))",
+		"create table g (a int, b int as (a))",
 		"alter table plain add constraint foreign key (a) references plain (a)", "create table l (a varchar(10) character set latin2)",
 	}
 	for _, text := range refused {
@@ -85,7 +87,7 @@ func TestOlderGateway(t *testing.T) {
 	}
 }
 
-// requireReadable checks that the first release can decode all tables.
+// requireReadable checks that the first release can decode all table records.
 func requireReadable(t *testing.T, f *fixture) {
 	require.NoError(t, f.inTxn(t.Context(), func(txn Txn) error {
 		return scanRecords(t.Context(), txn, tablePrefix, func(_ []byte, v *json.RawMessage) error {
@@ -96,8 +98,8 @@ func requireReadable(t *testing.T, f *fixture) {
 	}))
 }
 
-// A gateway that can no longer follow the schema does not keep others from changing it.
-func TestLostGateway(t *testing.T) {
+// A gateway that can no longer load the schema does not block schema changes.
+func TestStuckGatewayDoesNotBlockDDL(t *testing.T) {
 	f := newGateways(t, 1)[0]
 	keepsLease(t, f)
 	olderGateway(t, f, "lost", false)
@@ -108,8 +110,8 @@ func TestLostGateway(t *testing.T) {
 	require.Len(t, f.table(t).Indexes, 1)
 }
 
-// What gateways know is only ever added to.
-func TestProperties(t *testing.T) {
+// The list of table properties is append-only and has no duplicates.
+func TestPropertiesAreAppendOnly(t *testing.T) {
 	require.Len(t, schema.RegisteredProperties(), 18)
 	names := schema.Properties()
 	require.Len(t, slices.Compact(slices.Sorted(slices.Values(names))), len(names))

@@ -13,8 +13,9 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// renumbers reports whether an ALTER TABLE sets the AUTO_INCREMENT counter anew: because it says so, or because the column has none yet.
-func renumbers(old, fresh *schema.Table, specs []*ast.AlterTableSpec) bool {
+// rebasesAutoInc reports whether an ALTER TABLE resets the AUTO_INCREMENT counter, either explicitly or by making another column
+// AUTO_INCREMENT.
+func rebasesAutoInc(old, fresh *schema.Table, specs []*ast.AlterTableSpec) bool {
 	was, is := old.AutoColumn(), fresh.AutoColumn()
 	if is == nil {
 		return false
@@ -26,8 +27,9 @@ func renumbers(old, fresh *schema.Table, specs []*ast.AlterTableSpec) bool {
 	})
 }
 
-// numbersZero reports whether the key of a row is 0, which means a new number when the column becomes AUTO_INCREMENT.
-func numbersZero(ctx context.Context, store Store, old, fresh *schema.Table, settings Settings) (bool, error) {
+// hasZeroKey reports whether the integer primary key becomes AUTO_INCREMENT and a row has the key 0. That row must get a generated
+// value, unless NO_AUTO_VALUE_ON_ZERO is set.
+func hasZeroKey(ctx context.Context, store Store, old, fresh *schema.Table, settings Settings) (bool, error) {
 	was, is := old.AutoColumn(), fresh.AutoColumn()
 	if is == nil || was != nil && was.ID == is.ID || strings.Contains(settings.SQLMode, "NO_AUTO_VALUE_ON_ZERO") {
 		return false, nil
@@ -49,10 +51,10 @@ func numbersZero(ctx context.Context, store Store, old, fresh *schema.Table, set
 	return false, nil
 }
 
-// renumber has the counter of t go on after the greatest value in the table, or from AutoIncStart on if that is greater. Gateways forget the
-// values that they have reserved, as the table is of another era.
-func renumber(ctx context.Context, store Store, t *schema.Table) error {
-	greatest, err := greatestNumber(ctx, store, t)
+// rebaseAutoInc restarts the counter of t after the largest value in the table, or at AutoIncStart if that is larger. It increments
+// AutoIncEra, so gateways discard the ranges that they have reserved.
+func rebaseAutoInc(ctx context.Context, store Store, t *schema.Table) error {
+	greatest, err := maxAutoValue(ctx, store, t)
 	if err == nil {
 		t.AutoIncStart = max(t.AutoIncStart, greatest+1)
 		t.AutoIncEra++
@@ -60,10 +62,10 @@ func renumber(ctx context.Context, store Store, t *schema.Table) error {
 	return err
 }
 
-// greatestNumber reads the greatest value of the AUTO_INCREMENT column, 0 if there is none above.
-func greatestNumber(ctx context.Context, store Store, t *schema.Table) (greatest uint64, err error) {
+// maxAutoValue returns the largest value of the AUTO_INCREMENT column, or 0 if no value is positive.
+func maxAutoValue(ctx context.Context, store Store, t *schema.Table) (greatest uint64, err error) {
 	for _, id := range t.PhysicalIDs() {
-		n, err := greatestIn(ctx, store, t, id)
+		n, err := maxAutoValueIn(ctx, store, t, id)
 		if err != nil {
 			return 0, err
 		}
@@ -72,13 +74,13 @@ func greatestNumber(ctx context.Context, store Store, t *schema.Table) (greatest
 	return greatest, nil
 }
 
-// greatestIn reads it where it is the last key of an index under a physical id.
-func greatestIn(ctx context.Context, store Store, t *schema.Table, id int64) (uint64, error) {
+// maxAutoValueIn is maxAutoValue for one physical id. It reads the last key of an index that starts with the column.
+func maxAutoValueIn(ctx context.Context, store Store, t *schema.Table, id int64) (uint64, error) {
 	col := t.AutoColumn()
 	keys := tablekey.RecordRange(id)
 	if t.IntHandle != col.Offset {
 		i := slices.IndexFunc(t.Indexes, func(ix *schema.Index) bool { return ix.Columns[0].Offset == col.Offset })
-		if ix := t.Indexes[i]; !ix.Clustered { // finish has checked that there is one
+		if ix := t.Indexes[i]; !ix.Clustered { // schema validation ensures that the index exists
 			keys = tablekey.IndexRange(id, ix.ID)
 		}
 	}
@@ -102,11 +104,11 @@ func greatestIn(ctx context.Context, store Store, t *schema.Table, id int64) (ui
 		return uint64(max(v, 0)), err
 	}
 	d, _, err := datum.Decode(k.Rest)
-	return positive(d), err
+	return nonNegativeInt(d), err
 }
 
-// positive is a number without its fraction, 0 for those below.
-func positive(d datum.Datum) uint64 {
+// nonNegativeInt truncates a number to an integer. It returns 0 for negative numbers and for other kinds of values.
+func nonNegativeInt(d datum.Datum) uint64 {
 	switch d.Kind() {
 	case datum.Uint64:
 		return d.Uint64()

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// A table that was loaded is stale at once, others when they have been left alone.
+// A table's statistics are stale immediately after a bulk load. After smaller writes they become stale only once the table is idle.
 func TestStaleAfterLoad(t *testing.T) {
 	f := newFixture(t)
 	loaded := mustExec(t, f, "create table t (a int)")
@@ -23,8 +23,8 @@ func TestStaleAfterLoad(t *testing.T) {
 	require.Equal(t, "t", stale[0].Name)
 }
 
-// Rows are counted once in the cluster's records, whoever saves them: the server does every few seconds, and before an analysis.
-func TestSavedTogether(t *testing.T) {
+// Concurrent flushes count each row once. The server flushes both periodically and before ANALYZE.
+func TestConcurrentFlushesCountRowsOnce(t *testing.T) {
 	f := newFixture(t)
 	table := mustExec(t, f, "create table t (a int)")
 	for want := range int64(100) {
