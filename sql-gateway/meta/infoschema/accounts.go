@@ -11,15 +11,15 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Accounts is what the tables about users and privileges tell about.
+// Accounts is the data source of the tables about users and privileges.
 type Accounts interface {
-	// AllAccounts are those of the cluster.
+	// AllAccounts returns the accounts of the cluster.
 	AllAccounts() *account.Set
-	// Access is what the reader may do.
+	// Access returns the privileges of the querying user.
 	Access() *account.Access
 }
 
-// systemProducers make the rows that a table of the database mysql has for an account.
+// systemProducers maps a table of the mysql database to the function that produces its rows for one account.
 var systemProducers = map[string]func(*schema.Table, *account.Account) []Row{
 	"user":          userRow,
 	"db":            databaseRows,
@@ -43,7 +43,7 @@ func systemRows(t *schema.Table, src Source) []Row {
 	return rows
 }
 
-func letter(yes bool) string {
+func yOrN(yes bool) string {
 	if yes {
 		return "Y"
 	}
@@ -54,7 +54,7 @@ func userRow(t *schema.Table, a *account.Account) []Row {
 	row := make(Row, len(t.Columns))
 	for i, c := range t.Columns {
 		if strings.HasSuffix(c.Name, "_priv") {
-			row[i] = letter(a.Global.HasColumn(c.Name))
+			row[i] = yOrN(a.Global.HasColumn(c.Name))
 		}
 	}
 	set := func(name string, val any) { row[t.Column(name).Offset] = val }
@@ -84,12 +84,12 @@ func userRow(t *schema.Table, a *account.Account) []Row {
 	set("max_user_connections", uint64(a.MaxConnections))
 	set("plugin", a.Plugin)
 	set("authentication_string", a.Hash)
-	set("password_expired", letter(a.Expired))
+	set("password_expired", yOrN(a.Expired))
 	if a.Changed != 0 {
 		set("password_last_changed", time.Unix(a.Changed, 0))
 	}
 	days("password_lifetime", a.Lifetime)
-	set("account_locked", letter(a.Locked))
+	set("account_locked", yOrN(a.Locked))
 	days("Password_reuse_history", a.History)
 	days("Password_reuse_time", a.ReuseDays)
 	if text := attributes(a); text != "" {
@@ -98,7 +98,7 @@ func userRow(t *schema.Table, a *account.Account) []Row {
 	return []Row{row}
 }
 
-// attributes are the JSON object of User_attributes, with MySQL's and TiDB's keys; empty for none.
+// attributes returns the JSON object for User_attributes, with MySQL's and TiDB's keys, or "" if there are none.
 func attributes(a *account.Account) string {
 	var parts []string
 	if a.Attribute != "" {
@@ -118,15 +118,15 @@ func databaseRows(t *schema.Table, a *account.Account) []Row {
 	for _, g := range a.Databases {
 		row := Row{a.Host, g.Pattern, a.User}
 		for _, c := range t.Columns[len(row):] {
-			row = append(row, letter(g.Privileges.HasColumn(c.Name)))
+			row = append(row, yOrN(g.Privileges.HasColumn(c.Name)))
 		}
 		rows = append(rows, row)
 	}
 	return rows
 }
 
-// setOf lists privileges as the SET columns of these tables have them: Select,Insert.
-func setOf(p account.Privileges) string {
+// privilegeSet formats privileges as the value of a SET column, such as Select,Insert.
+func privilegeSet(p account.Privileges) string {
 	names := p.Names()
 	for i, name := range names {
 		words := strings.Fields(strings.ToLower(strings.TrimSuffix(name, " OPTION")))
@@ -145,7 +145,9 @@ func tableRows(_ *schema.Table, a *account.Account) []Row {
 		for _, c := range g.Columns {
 			columns |= c.Privileges
 		}
-		rows = append(rows, Row{a.Host, g.DB, a.User, g.Table, g.Grantor, time.Unix(g.Changed, 0), setOf(g.Privileges), setOf(columns)})
+		rows = append(rows, Row{
+			a.Host, g.DB, a.User, g.Table, g.Grantor, time.Unix(g.Changed, 0), privilegeSet(g.Privileges), privilegeSet(columns),
+		})
 	}
 	return rows
 }
@@ -154,7 +156,7 @@ func columnRows(_ *schema.Table, a *account.Account) []Row {
 	var rows []Row
 	for _, g := range a.Tables {
 		for _, c := range g.Columns {
-			rows = append(rows, Row{a.Host, g.DB, a.User, g.Table, c.Name, time.Unix(g.Changed, 0), setOf(c.Privileges)})
+			rows = append(rows, Row{a.Host, g.DB, a.User, g.Table, c.Name, time.Unix(g.Changed, 0), privilegeSet(c.Privileges)})
 		}
 	}
 	return rows
@@ -163,7 +165,7 @@ func columnRows(_ *schema.Table, a *account.Account) []Row {
 func routineRows(_ *schema.Table, a *account.Account) []Row {
 	var rows []Row
 	for _, g := range a.Routines {
-		rows = append(rows, Row{a.Host, g.DB, a.User, g.Name, g.Kind, g.Grantor, setOf(g.Privileges), time.Unix(g.Changed, 0)})
+		rows = append(rows, Row{a.Host, g.DB, a.User, g.Name, g.Kind, g.Grantor, privilegeSet(g.Privileges), time.Unix(g.Changed, 0)})
 	}
 	return rows
 }
@@ -171,7 +173,7 @@ func routineRows(_ *schema.Table, a *account.Account) []Row {
 func roleRows(_ *schema.Table, a *account.Account) []Row {
 	var rows []Row
 	for _, r := range a.Roles {
-		rows = append(rows, Row{r.Host, r.User, a.Host, a.User, letter(r.Admin)})
+		rows = append(rows, Row{r.Host, r.User, a.Host, a.User, yOrN(r.Admin)})
 	}
 	return rows
 }
@@ -187,13 +189,13 @@ func defaultRoleRows(_ *schema.Table, a *account.Account) []Row {
 func dynamicRows(_ *schema.Table, a *account.Account) []Row {
 	var rows []Row
 	for _, name := range slices.Sorted(maps.Keys(a.Dynamic)) {
-		rows = append(rows, Row{a.User, a.Host, name, letter(a.Dynamic[name])})
+		rows = append(rows, Row{a.User, a.Host, name, yOrN(a.Dynamic[name])})
 	}
 	return rows
 }
 
-// privilegeTables make the rows of the tables of information_schema about privileges. They show the reader's own, and those of others to whoever
-// may read the database mysql.
+// privilegeTables maps each privilege table of information_schema to the function that produces its rows for one account. Users see
+// their own privileges. Those who may read the mysql database see all.
 var privilegeTables = map[string]func(*account.Account) []Row{
 	"USER_PRIVILEGES": func(a *account.Account) []Row {
 		rows := grantRows(a.Global, true, a.String(), catalogName)
@@ -220,14 +222,15 @@ var privilegeTables = map[string]func(*account.Account) []Row{
 		var rows []Row
 		for _, g := range a.Tables {
 			for _, c := range g.Columns {
-				rows = append(rows, grantRows(c.Privileges|g.Privileges&account.GrantOption, false, a.String(), catalogName, g.DB, g.Table, c.Name)...)
+				privileges := c.Privileges | g.Privileges&account.GrantOption
+				rows = append(rows, grantRows(privileges, false, a.String(), catalogName, g.DB, g.Table, c.Name)...)
 			}
 		}
 		return rows
 	},
 }
 
-// grantRows has a row for each privilege, and for none one with USAGE if that is wanted.
+// grantRows returns one row per privilege, each starting with head. Without privileges it returns a USAGE row if usage is set.
 func grantRows(p account.Privileges, usage bool, head ...any) []Row {
 	var rows []Row
 	names := (p &^ account.GrantOption).Names()
@@ -251,7 +254,7 @@ func privilegeRows(name string, src Source) []Row {
 	return rows
 }
 
-// PrivilegesOn lists what the reader may do with a column; ok is false if he is not to see it.
+// PrivilegesOn lists the querying user's privileges on a column. ok is false if the column must be hidden from that user.
 func PrivilegesOn(access *account.Access, t *schema.Table, c *schema.Column) (list string, ok bool) {
 	if t.Virtual && t.DB != SystemName {
 		return "select", true

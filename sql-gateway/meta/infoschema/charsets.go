@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// CharacterSets has the rows of the table of that name.
+// CharacterSets returns the rows of CHARACTER_SETS.
 func CharacterSets(src Source) []Row {
 	var rows []Row
 	isDefault := defaultCollations(src)
@@ -23,7 +23,7 @@ func CharacterSets(src Source) []Row {
 	return rows
 }
 
-// defaultCollations reports of a collation whether its character set has it where none is named.
+// defaultCollations returns a function that reports whether a collation is the default of its character set in this session.
 func defaultCollations(src Source) func(*value.Collation) bool {
 	vars := make(map[string]string)
 	for _, v := range src.Variables(false) {
@@ -35,7 +35,7 @@ func defaultCollations(src Source) func(*value.Collation) bool {
 	}
 }
 
-// eachCollation calls f for all of them.
+// eachCollation calls f for every supported collation.
 func eachCollation(f func(*value.Collation)) {
 	all := value.Collations()
 	for i := range all {
@@ -56,7 +56,7 @@ func collations(src Source) []Row {
 	return rows
 }
 
-// applicability has each collation with its character set.
+// applicability returns the rows of COLLATION_CHARACTER_SET_APPLICABILITY.
 func applicability(Source) []Row {
 	var rows []Row
 	eachCollation(func(c *value.Collation) { rows = append(rows, Row{c.Name, c.Charset}) })

@@ -11,16 +11,16 @@ import (
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
-// Deadlock is one that was ended by the failure of a statement.
+// Deadlock is a deadlock that was resolved by failing a statement.
 type Deadlock struct {
 	ID    int64
 	Time  time.Time
-	Chain []*deadlock.WaitForEntry // each waits for the next, and the last for the first
-	// Digests are those of the statements that ran here, by transaction.
+	Chain []*deadlock.WaitForEntry // the wait-for cycle: each entry waits for the next, and the last for the first
+	// Digests holds, by transaction, the digests of the statements that ran on this gateway.
 	Digests map[uint64]*insight.Digest
 }
 
-// deadlocks has a row for each transaction of each deadlock.
+// deadlocks returns one row per transaction of each deadlock.
 func deadlocks(src Source) ([]Row, error) {
 	var rows []Row
 	for _, d := range src.Deadlocks() {
@@ -36,7 +36,7 @@ func deadlocks(src Source) ([]Row, error) {
 	return rows, nil
 }
 
-// innodbTransactions are this gateway's transactions in the words of MySQL. What nobody counts here is NULL.
+// innodbTransactions returns this gateway's transactions as rows of INNODB_TRX. Columns that Scree does not track are NULL.
 func innodbTransactions(src Source) ([]Row, error) {
 	var rows []Row
 	for _, p := range src.Processes() {

@@ -6,14 +6,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// What information_schema and SHOW tell of the expressions in tables' definitions.
+// This file formats the expressions in table definitions for information_schema and SHOW.
 
-// exprText puts an expression as MySQL shows it here: the text of a string literal, whose quotes it escapes.
+// exprText formats an expression as MySQL does in these tables, with backslashes and single quotes escaped.
 func exprText(text string) string { return exprEscapes.Replace(text) }
 
 var exprEscapes = strings.NewReplacer(`\`, `\\`, `'`, `\'`)
 
-// GenerationOf is the expression of a generated column, or nothing.
+// GenerationOf returns the expression of a generated column, or "" for another column.
 func GenerationOf(c *schema.Column) string {
 	if c.Generated == nil {
 		return ""
@@ -21,7 +21,7 @@ func GenerationOf(c *schema.Column) string {
 	return exprText(c.Generated.Expr)
 }
 
-// extraOfComputed is what Extra says of a column that an expression computes.
+// extraOfComputed returns the EXTRA value of a generated column or a column with a default expression.
 func extraOfComputed(c *schema.Column) string {
 	switch {
 	case c.Generated == nil:
@@ -33,7 +33,7 @@ func extraOfComputed(c *schema.Column) string {
 	}
 }
 
-// KeyPartOf is how an index names a column: by its name or, for one that stands for an expression, by that.
+// KeyPartOf returns the name of an index column. For the hidden column of a functional index it returns the expression instead.
 func KeyPartOf(c *schema.Column) (name, expression any) {
 	if c.Hidden {
 		return nil, exprText(c.Generated.Expr)

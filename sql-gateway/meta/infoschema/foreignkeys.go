@@ -4,7 +4,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// foreignKeyUsage are the rows of KEY_COLUMN_USAGE about a table's foreign keys.
+// foreignKeyUsage returns the rows of KEY_COLUMN_USAGE for a table's foreign keys.
 func foreignKeyUsage(t *schema.Table) (rows []Row) {
 	for _, f := range t.ForeignKeys {
 		for i, offset := range t.ChildColumns(f) {
@@ -20,7 +20,7 @@ func foreignKeyUsage(t *schema.Table) (rows []Row) {
 func referentialConstraints(src *scope) (rows []Row) {
 	src.eachTable(false, func(t *schema.Table) {
 		for _, f := range t.ForeignKeys {
-			var unique any // unknown as long as there is no parent
+			var unique any // NULL while the parent table does not exist
 			if parent, err := src.Schema().Table(f.RefDB, f.RefTable); err == nil {
 				if ix := parent.KeyIndex(parent.ParentColumns(f)); ix != nil {
 					unique = ix.Name

@@ -8,8 +8,8 @@ import (
 	pdhttp "github.com/tikv/pd/client/http"
 )
 
-// hotRegions has a row for each region with many reads, then for each with many writes. It names the table if the region has keys of no
-// other, and the index likewise.
+// hotRegions returns one row per read-hot region, then one per write-hot region. A row names a table or index only if the region
+// contains no other.
 func hotRegions(ctx context.Context, src Source, c Cluster) ([]Row, error) {
 	reads, err := c.HotReads(ctx)
 	if err != nil {
@@ -41,13 +41,14 @@ func hotRows(stores pdhttp.StoreHotPeersStat, kind string, regions []Region, par
 			continue
 		}
 		tableID, indexID, db, table, index := soleOwner(&regions[i], parts)
-		rows = append(rows, Row{tableID, indexID, db, table, index, regions[i].ID, kind, int64(p.HotDegree), int64(stores[p.StoreID].Count),
+		rows = append(rows, Row{tableID, indexID, db, table, index, regions[i].ID, kind,
+			int64(p.HotDegree), int64(stores[p.StoreID].Count),
 			int64(math.Round(p.ByteRate))})
 	}
 	return rows
 }
 
-// soleOwner is the table, and the index, that all keys of a region belong to; nil where there are several.
+// soleOwner returns the table and the index that all keys of a region belong to. Each is nil unless it is unique.
 func soleOwner(r *Region, parts []span) (tableID, indexID, db, table, index any) {
 	var found []*span
 	for i := range parts {

@@ -6,7 +6,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// partitions has a row for each partition, and one without a partition's name for other tables.
+// partitions returns one row per partition, and a row with a NULL partition name for each unpartitioned table.
 func partitions(src *scope) []Row {
 	var rows []Row
 	src.eachTable(false, func(t *schema.Table) {
@@ -25,7 +25,8 @@ func partitions(src *scope) []Row {
 			if len(p.Values) > 0 {
 				description = t.PartitionDescription(i)
 			}
-			rows = append(rows, partitionRow(src, t, p.ID, p.Name, uint64(i+1), t.Partitioning.MethodText(), expression, description, p.Comment))
+			rows = append(rows, partitionRow(src, t, p.ID, p.Name, uint64(i+1),
+				t.Partitioning.MethodText(), expression, description, p.Comment))
 		}
 	})
 	return rows
@@ -49,11 +50,14 @@ func partitionRow(src *scope, t *schema.Table, id int64, name, position, method,
 	if comment == nil {
 		comment = ""
 	}
-	return Row{catalogName, t.DB, t.Name, name, nil, position, nil, method, nil, expression, nil, description, count, width, count * width, uint64(0),
-		count * 16 * uint64(len(t.Indexes)), uint64(0), time.Unix(t.Created, 0).UTC(), nil, nil, nil, comment, nil, nil, partition, policy}
+	return Row{
+		catalogName, t.DB, t.Name, name, nil, position, nil, method, nil, expression, nil, description,
+		count, width, count * width, uint64(0), count * 16 * uint64(len(t.Indexes)), uint64(0),
+		time.Unix(t.Created, 0).UTC(), nil, nil, nil, comment, nil, nil, partition, policy,
+	}
 }
 
-// createOptions are those of SHOW TABLE STATUS.
+// createOptions returns the Create_options value of SHOW TABLE STATUS.
 func createOptions(t *schema.Table) string {
 	if t.Partitioning != nil {
 		return "partitioned"

@@ -2,10 +2,11 @@ package infoschema
 
 import "time"
 
-// PerformanceName is the name of the database with what a server does at the moment. Those of its tables are here that clients read.
+// PerformanceName is the name of the database that shows the server's current activity. Only the tables that clients commonly read
+// exist.
 const PerformanceName = "performance_schema"
 
-// performanceDefinitions are in the form of definitions.
+// performanceDefinitions defines the tables of that database, in the format of definitions.
 const performanceDefinitions = `
 global_variables
 	VARIABLE_NAME s, VARIABLE_VALUE l
@@ -21,14 +22,14 @@ threads
 events_statements_current
 	THREAD_ID u, EVENT_ID u, EVENT_NAME s, TIMER_WAIT u, SQL_TEXT t, DIGEST s, DIGEST_TEXT t, CURRENT_SCHEMA s
 data_locks
-	ENGINE s, ENGINE_LOCK_ID l, ENGINE_TRANSACTION_ID u, THREAD_ID u, OBJECT_SCHEMA s, OBJECT_NAME s, INDEX_NAME s, LOCK_TYPE s, LOCK_MODE s,
-	LOCK_STATUS s, LOCK_DATA l
+	ENGINE s, ENGINE_LOCK_ID l, ENGINE_TRANSACTION_ID u, THREAD_ID u, OBJECT_SCHEMA s, OBJECT_NAME s, INDEX_NAME s, LOCK_TYPE s,
+	LOCK_MODE s, LOCK_STATUS s, LOCK_DATA l
 data_lock_waits
 	ENGINE s, REQUESTING_ENGINE_LOCK_ID l, REQUESTING_ENGINE_TRANSACTION_ID u, REQUESTING_THREAD_ID u, BLOCKING_ENGINE_LOCK_ID l,
 	BLOCKING_ENGINE_TRANSACTION_ID u, BLOCKING_THREAD_ID u
 `
 
-// statusDefinitions are tables of information_schema with the same rows.
+// statusDefinitions defines the tables of information_schema that mirror session_status and global_status.
 const statusDefinitions = `
 SESSION_STATUS
 	VARIABLE_NAME s, VARIABLE_VALUE l
@@ -36,7 +37,7 @@ GLOBAL_STATUS
 	VARIABLE_NAME s, VARIABLE_VALUE l
 `
 
-// performanceProducers make the rows of its tables.
+// performanceProducers maps a table of performance_schema to the function that produces its rows.
 var performanceProducers = map[string]func(Source) []Row{
 	"global_variables":          func(src Source) []Row { return variables(src.Variables(true)) },
 	"session_variables":         func(src Source) []Row { return variables(src.Variables(false)) },
@@ -46,7 +47,7 @@ var performanceProducers = map[string]func(Source) []Row{
 	"events_statements_current": runningStatements,
 }
 
-// threads has one for each connection, with the connection's number.
+// threads returns one row per connection. The thread id is the connection id.
 func threads(src Source) []Row {
 	var rows []Row
 	for _, p := range src.Processes() {
@@ -62,8 +63,9 @@ func runningStatements(src Source) []Row {
 		if p.Digest == nil {
 			continue
 		}
-		const picoseconds = 1000 // of a nanosecond
-		rows = append(rows, Row{p.ID, uint64(1), "statement/sql/statement", uint64(time.Since(p.Since)) * picoseconds, p.Info, p.Digest.Hash,
+		const picoseconds = 1000 // per nanosecond
+		rows = append(rows, Row{p.ID, uint64(1), "statement/sql/statement", uint64(time.Since(p.Since)) * picoseconds,
+			p.Info, p.Digest.Hash,
 			p.Digest.Text, textOrNull(p.DB)})
 	}
 	return rows

@@ -11,7 +11,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// triggers are those of tables on which the account has the privilege to have some.
+// triggers returns the triggers of the tables on which the user has the TRIGGER privilege.
 func triggers(src *scope) []Row {
 	var rows []Row
 	src.eachTable(false, func(t *schema.Table) {
@@ -26,7 +26,8 @@ func triggers(src *scope) []Row {
 			kind := tr.Timing + tr.Event
 			order[kind]++
 			rows = append(rows, Row{
-				catalogName, t.DB, tr.Name, tr.Event, catalogName, t.DB, t.Name, order[kind], nil, tr.Body, "ROW", tr.Timing, nil, nil, "OLD", "NEW",
+				catalogName, t.DB, tr.Name, tr.Event, catalogName, t.DB, t.Name, order[kind], nil, tr.Body, "ROW", tr.Timing,
+				nil, nil, "OLD", "NEW",
 				time.UnixMicro(tr.Created), tr.SQLMode, tr.Definer, tr.Charset, tr.Collate, tr.DBCollate,
 			})
 		}
@@ -34,8 +35,8 @@ func triggers(src *scope) []Row {
 	return rows
 }
 
-// eachRoutine calls f for the routines of the databases that are asked for, if the account may do something with them. shown says whether it may see
-// the body.
+// eachRoutine calls f for each routine in the requested databases that the user has defined or has a privilege on. shown is set if
+// the user may see the body.
 func (s *scope) eachRoutine(f func(r *schema.Routine, shown bool)) {
 	access := s.Access()
 	for _, db := range s.Schema().Databases() {
@@ -47,7 +48,8 @@ func (s *scope) eachRoutine(f func(r *schema.Routine, shown bool)) {
 				continue
 			}
 			definer := access.Account != nil && r.Definer == (account.Name{User: access.Account.User, Host: access.Account.Host}).Plain()
-			if definer || access.Routine(r.Kind, r.DB, r.Name)&(account.Execute|account.AlterRoutine|account.CreateRoutine|account.Select) != 0 {
+			const anyPrivilege = account.Execute | account.AlterRoutine | account.CreateRoutine | account.Select
+			if definer || access.Routine(r.Kind, r.DB, r.Name)&anyPrivilege != 0 {
 				f(r, definer || access.Has(account.Select))
 			}
 		}
@@ -73,7 +75,7 @@ func routines(src *scope) []Row {
 	return rows
 }
 
-// parameters are those of routines; the result of a function comes first, without a name.
+// parameters returns the parameters of routines. The return value of a function comes first and has no name.
 func parameters(src *scope) []Row {
 	var rows []Row
 	src.eachRoutine(func(r *schema.Routine, _ bool) {
@@ -91,7 +93,7 @@ func parameters(src *scope) []Row {
 	return rows
 }
 
-// typeRow describes a type: DATA_TYPE to DTD_IDENTIFIER of ROUTINES and PARAMETERS.
+// typeRow returns the columns from DATA_TYPE to DTD_IDENTIFIER of ROUTINES and PARAMETERS.
 func typeRow(ft *tipb.FieldType) Row {
 	if ft == nil {
 		return nil
@@ -109,7 +111,7 @@ func typeRow(ft *tipb.FieldType) Row {
 	return Row{schema.TypeName(ft), chars, octets, precision, scale, fsp, cs, collation, schema.TypeString(ft)}
 }
 
-// events are those of databases in which the account may have some.
+// events returns the events of the databases on which the user has the EVENT privilege.
 func events(src *scope) []Row {
 	var rows []Row
 	for _, r := range src.Schema().Events() {
@@ -125,8 +127,10 @@ func events(src *scope) []Row {
 			completion = "PRESERVE"
 		}
 		rows = append(rows, Row{
-			catalogName, r.DB, r.Name, r.Definer, s.TimeZone, "SQL", r.Body, kind, timeOrNull(s.At), textOrNull(s.Every), textOrNull(s.Unit), r.SQLMode,
-			timeOrNull(s.Starts), timeOrNull(s.Ends), s.Status, completion, time.UnixMicro(r.Created), time.UnixMicro(r.Modified), nil, r.Comment, int64(0),
+			catalogName, r.DB, r.Name, r.Definer, s.TimeZone, "SQL", r.Body, kind,
+			timeOrNull(s.At), textOrNull(s.Every), textOrNull(s.Unit), r.SQLMode,
+			timeOrNull(s.Starts), timeOrNull(s.Ends), s.Status, completion,
+			time.UnixMicro(r.Created), time.UnixMicro(r.Modified), nil, r.Comment, int64(0),
 			r.Charset, r.Collate, r.DBCollate,
 		})
 	}

@@ -24,13 +24,15 @@ func resourceGroups(src Source) (rows []Row) {
 	return rows
 }
 
-// watchNames are TiDB's in RUNAWAY_WATCHES.
+// watchNames maps watch types and actions to the names that TiDB shows in RUNAWAY_WATCHES.
 var watchNames = map[string]string{
 	schema.WatchExact: "Exact", schema.WatchSimilar: "Similar", schema.WatchPlan: "Plan",
-	schema.ActionDryRun: "DryRun", schema.ActionCooldown: "CoolDown", schema.ActionKill: "Kill", schema.ActionSwitchGroup: "SwitchGroup",
+	schema.ActionDryRun: "DryRun", schema.ActionCooldown: "CoolDown",
+	schema.ActionKill: "Kill", schema.ActionSwitchGroup: "SwitchGroup",
 }
 
-// runawayWatches has the texts of others' statements: they are for who may change resource groups.
+// runawayWatches returns the active watches. They contain other users' statements, so only users who may administer resource groups
+// see them.
 func runawayWatches(src Source) (rows []Row) {
 	if !src.Access().Has(account.Super, "RESOURCE_GROUP_ADMIN") {
 		return nil

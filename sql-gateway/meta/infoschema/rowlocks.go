@@ -10,16 +10,16 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 )
 
-// rowLockProducers make the rows of performance_schema's tables about locks of rows, with the words that InnoDB has for them.
+// rowLockProducers maps the row lock tables of performance_schema to the functions that produce their rows, in InnoDB's terms.
 var rowLockProducers = map[string]func(context.Context, Source) ([]Row, error){
 	"data_locks":      dataLocks,
 	"data_lock_waits": dataLockPairs,
 }
 
-// lockEngine is what MySQL calls the owner of row locks.
+// lockEngine is the storage engine name that MySQL reports for row locks.
 const lockEngine = "INNODB"
 
-// dataLocks has a row for each lock, and for each request that waits for one.
+// dataLocks returns one row per lock and one per waiting lock request.
 func dataLocks(ctx context.Context, src Source) ([]Row, error) {
 	locks, err := src.Locks(ctx)
 	if err != nil {
@@ -39,7 +39,7 @@ func dataLocks(ctx context.Context, src Source) ([]Row, error) {
 		rows = appendLock(rows, src, threads, l.LockVersion, l.Key, mode, "GRANTED")
 	}
 	last := ""
-	for _, w := range waits { // one for each that is waited for
+	for _, w := range waits { // a request has one entry per blocking transaction
 		if id := lockID(w.Txn, w.Key); id != last {
 			rows, last = appendLock(rows, src, threads, w.Txn, w.Key, nil, "WAITING"), id
 		}
@@ -47,7 +47,7 @@ func dataLocks(ctx context.Context, src Source) ([]Row, error) {
 	return rows, nil
 }
 
-// appendLock adds a row, unless the table is gone, or hidden from the user.
+// appendLock appends a row, unless the table has been dropped or is hidden from the user.
 func appendLock(rows []Row, src Source, threads map[uint64]any, txn uint64, key []byte, mode any, status string) []Row {
 	k, err := tablekey.Decode(key)
 	if err != nil {
@@ -68,7 +68,7 @@ func appendLock(rows []Row, src Source, threads map[uint64]any, txn uint64, key 
 	return append(rows, Row{lockEngine, lockID(txn, key), txn, threads[txn], t.DB, t.Name, index, "RECORD", mode, status, data})
 }
 
-// dataLockPairs has a row for each request and each transaction that it waits for.
+// dataLockPairs returns one row per pair of a waiting request and a transaction that blocks it.
 func dataLockPairs(ctx context.Context, src Source) ([]Row, error) {
 	waits, err := src.LockWaits(ctx)
 	if err != nil {
@@ -77,17 +77,18 @@ func dataLockPairs(ctx context.Context, src Source) ([]Row, error) {
 	threads := threadsOf(src)
 	var rows []Row
 	for _, w := range waits {
-		rows = append(rows, Row{lockEngine, lockID(w.Txn, w.Key), w.Txn, threads[w.Txn], lockID(w.WaitForTxn, w.Key), w.WaitForTxn, threads[w.WaitForTxn]})
+		rows = append(rows, Row{lockEngine, lockID(w.Txn, w.Key), w.Txn, threads[w.Txn],
+			lockID(w.WaitForTxn, w.Key), w.WaitForTxn, threads[w.WaitForTxn]})
 	}
 	return rows, nil
 }
 
-// lockID names the lock that a transaction has on a key, or waits for.
+// lockID identifies the lock that a transaction holds or requests on a key.
 func lockID(txn uint64, key []byte) string {
 	return strconv.FormatUint(txn, 10) + ":" + hex.EncodeToString(key)
 }
 
-// threadsOf are the connections of this gateway by their transactions.
+// threadsOf maps the start timestamps of this gateway's transactions to their connection ids.
 func threadsOf(src Source) map[uint64]any {
 	threads := make(map[uint64]any)
 	for _, p := range src.Processes() {

@@ -7,28 +7,28 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Names are the strings that a query leaves to columns of a table, by the column's name; columns without an entry may have any. Rows that
-// others would have need not be made.
+// Names maps a column name to the values that the query's predicates allow for it. A column without an entry is unrestricted.
+// Producers may skip rows with other values.
 type Names map[string][]string
 
-// Columns that have the names of databases and tables, in all tables.
+// The columns that hold database and table names, across all tables.
 var (
 	schemaColumns = []string{"TABLE_SCHEMA", "CONSTRAINT_SCHEMA", "SCHEMA_NAME", "INDEX_SCHEMA"}
 	tableColumns  = []string{"TABLE_NAME"}
 )
 
-// scope is what the rows of a table are about.
+// scope is a Source restricted to the databases and tables that a query asks for.
 type scope struct {
 	Source
 	names Names
 }
 
-// databases lists those that are asked for.
+// databases returns the requested databases.
 func (s *scope) databases() []*schema.Database {
 	return slices.DeleteFunc(s.Schema().Databases(), func(db *schema.Database) bool { return !s.names.allow(schemaColumns, db.Name) })
 }
 
-// eachTable calls f for the tables and views that are asked for, and for virtual ones if they are wanted too.
+// eachTable calls f for the requested tables and views. It includes virtual tables if virtual is set.
 func (s *scope) eachTable(virtual bool, f func(*schema.Table)) {
 	for _, db := range s.databases() {
 		for _, t := range s.Schema().Tables(db.Name) {
@@ -39,7 +39,7 @@ func (s *scope) eachTable(virtual bool, f func(*schema.Table)) {
 	}
 }
 
-// allow reports whether one of the columns may hold name.
+// allow reports whether name satisfies the restrictions on all of the given columns.
 func (n Names) allow(columns []string, name string) bool {
 	for _, c := range columns {
 		if list, ok := n[c]; ok && !slices.ContainsFunc(list, func(s string) bool { return sameName(s, name) }) {
@@ -49,11 +49,11 @@ func (n Names) allow(columns []string, name string) bool {
 	return true
 }
 
-// nameOrder compares as the columns of these tables do.
+// nameOrder is the collation of the string columns of these tables.
 var nameOrder = func() value.Collator {
 	c, err := value.CollatorByID(caseless)
 	if err != nil {
-		panic(err) // it is built in
+		panic(err) // the collation is built in
 	}
 	return c
 }()

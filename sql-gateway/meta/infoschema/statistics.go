@@ -12,21 +12,23 @@ import (
 	values "github.com/scree-db/scree/sql-gateway/meta/statistics"
 )
 
-// The columns of SHOW STATS_…: numbers have "#" before their name, and times "@".
+// The columns of the SHOW STATS_… statements. The prefix "#" marks a numeric column, and "@" a time column.
 var (
 	StatsMetaColumns = []string{"Db_name", "Table_name", "Partition_name", "@Update_time", "#Modify_count", "#Row_count"}
 
 	StatsHistogramsColumns = []string{
-		"Db_name", "Table_name", "Partition_name", "Column_name", "#Is_index", "@Update_time", "#Distinct_count", "#Null_count", "Avg_col_size",
+		"Db_name", "Table_name", "Partition_name", "Column_name", "#Is_index", "@Update_time",
+		"#Distinct_count", "#Null_count", "Avg_col_size",
 	}
 	StatsTopNColumns = []string{"Db_name", "Table_name", "Partition_name", "Column_name", "#Is_index", "Value", "#Count"}
 
 	StatsBucketsColumns = []string{
-		"Db_name", "Table_name", "Partition_name", "Column_name", "#Is_index", "#Bucket_id", "#Count", "#Repeats", "Lower_Bound", "Upper_Bound", "#Ndv",
+		"Db_name", "Table_name", "Partition_name", "Column_name", "#Is_index",
+		"#Bucket_id", "#Count", "#Repeats", "Lower_Bound", "Upper_Bound", "#Ndv",
 	}
 )
 
-// StatsMeta tells of each table how many rows it has, and how many have changed since ANALYZE.
+// StatsMeta returns each table's row count and the number of rows modified since the last ANALYZE.
 func StatsMeta(src Source) (rows []Row) {
 	eachAnalyzed(src, func(t *schema.Table, st catalog.TableStats) {
 		rows = append(rows, Row{t.DB, t.Name, "", time.Unix(st.Analyzed, 0), st.Changed, st.Rows})
@@ -34,7 +36,7 @@ func StatsMeta(src Source) (rows []Row) {
 	return rows
 }
 
-// StatsHistograms tells of each column and index how many values it has.
+// StatsHistograms returns the distinct count, NULL count and average size of each column and index.
 func StatsHistograms(src Source) (rows []Row) {
 	eachSubject(src, func(s *subject) {
 		size := strconv.FormatFloat(s.bytes, 'f', 2, 64)
@@ -55,7 +57,7 @@ func StatsTopN(src Source) (rows []Row) {
 	return rows
 }
 
-// StatsBuckets lists the ranges of the other values. Count is of a range and those before it, as in TiDB.
+// StatsBuckets lists the histogram buckets other than the top-N values. Count is cumulative, as in TiDB.
 func StatsBuckets(src Source) (rows []Row) {
 	eachSubject(src, func(s *subject) {
 		lower, sum, id := s.Min, 0.0, int64(0)
@@ -72,7 +74,7 @@ func StatsBuckets(src Source) (rows []Row) {
 	return rows
 }
 
-// subject is a column or an index that ANALYZE has looked at.
+// subject is an analyzed column or index.
 type subject struct {
 	*values.Histogram
 	stats                  catalog.TableStats
@@ -95,7 +97,7 @@ func eachAnalyzed(src Source, do func(*schema.Table, catalog.TableStats)) {
 	}
 }
 
-// eachSubject calls do with the columns of each table, and with its indexes.
+// eachSubject calls do for the analyzed columns and then the analyzed indexes of each table.
 func eachSubject(src Source, do func(*subject)) {
 	eachAnalyzed(src, func(t *schema.Table, st catalog.TableStats) {
 		for _, c := range t.Columns {
@@ -114,7 +116,7 @@ func eachSubject(src Source, do func(*subject)) {
 	})
 }
 
-// indexSubject has what is known of an index: of one with a single column, what is known of the column.
+// indexSubject returns the statistics of an index, or nil. A single-column index uses those of its column.
 func indexSubject(t *schema.Table, st catalog.TableStats, ix *schema.Index) *subject {
 	s := &subject{stats: st, table: t, name: ix.Name, isIndex: 1}
 	for _, c := range ix.Columns {

@@ -5,10 +5,10 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// StatsHealthyColumns are those of SHOW STATS_HEALTHY.
+// StatsHealthyColumns are the columns of SHOW STATS_HEALTHY.
 var StatsHealthyColumns = []string{"Db_name", "Table_name", "Partition_name", "#Healthy"}
 
-// StatsHealthy tells of each table that was analyzed what part of its rows, in percent, has not changed since.
+// StatsHealthy returns, for each analyzed table, the percentage of rows that have not been modified since ANALYZE.
 func StatsHealthy(src Source) (rows []Row) {
 	eachAnalyzed(src, func(t *schema.Table, st catalog.TableStats) {
 		if st.Values == nil {

@@ -6,11 +6,11 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// SysName is the name of the database with MySQL's views for administrators. Those are here that people use and that say something about
-// this server; columns that nobody could fill are left out.
+// SysName is the name of the database with MySQL's views for administrators. It has the commonly used views that apply to Scree,
+// without the columns for which Scree has no data.
 const SysName = "sys"
 
-// sysDefinitions are in the form of definitions, and sysQueries what the views read.
+// sysDefinitions defines the columns of the views, in the format of definitions. sysQueries holds their queries.
 const sysDefinitions = `
 version
 	sys_version s, mysql_version s
@@ -21,23 +21,26 @@ innodb_lock_waits
 	waiting_lock_id t, blocking_trx_id u, blocking_pid u, blocking_query t, blocking_trx_started m, sql_kill_blocking_query s,
 	sql_kill_blocking_connection s
 schema_auto_increment_columns
-	table_schema s, table_name s, column_name s, data_type s, column_type s, is_signed i, is_unsigned i, max_value u, auto_increment u,
-	auto_increment_ratio f
+	table_schema s, table_name s, column_name s, data_type s, column_type s, is_signed i, is_unsigned i, max_value u,
+	auto_increment u, auto_increment_ratio f
 schema_redundant_indexes
-	table_schema s, table_name s, redundant_index_name s, redundant_index_columns t, redundant_index_non_unique i, dominant_index_name s,
-	dominant_index_columns t, dominant_index_non_unique i, subpart_exists i, sql_drop_index t
+	table_schema s, table_name s, redundant_index_name s, redundant_index_columns t, redundant_index_non_unique i,
+	dominant_index_name s, dominant_index_columns t, dominant_index_non_unique i, subpart_exists i, sql_drop_index t
 statement_analysis
-	query t, db s, exec_count i, err_count i, warn_count i, total_latency i, max_latency i, avg_latency i, rows_sent_avg i, digest s,
-	first_seen d, last_seen d
+	query t, db s, exec_count i, err_count i, warn_count i, total_latency i, max_latency i, avg_latency i, rows_sent_avg i,
+	digest s, first_seen d, last_seen d
 `
 
-// indexesWithColumns has a row for each index.
-const indexesWithColumns = `(SELECT TABLE_SCHEMA s, TABLE_NAME t, INDEX_NAME i, MAX(NON_UNIQUE) non_unique, MAX(SUB_PART IS NOT NULL) parts,
-	GROUP_CONCAT(COLUMN_NAME ORDER BY SEQ_IN_INDEX) cols FROM information_schema.STATISTICS WHERE INDEX_TYPE = 'BTREE' GROUP BY 1, 2, 3)`
+// indexesWithColumns is a derived table with one row per B-tree index.
+const indexesWithColumns = `(SELECT TABLE_SCHEMA s, TABLE_NAME t, INDEX_NAME i, MAX(NON_UNIQUE) non_unique,
+	MAX(SUB_PART IS NOT NULL) parts,
+	GROUP_CONCAT(COLUMN_NAME ORDER BY SEQ_IN_INDEX) cols FROM information_schema.STATISTICS
+	WHERE INDEX_TYPE = 'BTREE' GROUP BY 1, 2, 3)`
 
 var sysQueries = map[string]string{
 	"version": `SELECT '2.1.2' sys_version, VERSION() mysql_version`,
-	"processlist": `SELECT p.ID thd_id, p.ID conn_id, CONCAT(p.USER, '@', SUBSTRING_INDEX(p.HOST, ':', 1)) user, p.DB db, p.COMMAND command,
+	"processlist": `SELECT p.ID thd_id, p.ID conn_id, CONCAT(p.USER, '@', SUBSTRING_INDEX(p.HOST, ':', 1)) user,
+		p.DB db, p.COMMAND command,
 		p.STATE state, p.TIME time, p.INFO current_statement, p.MEM current_memory, t.STATE trx_state, p.ID pid
 		FROM information_schema.CLUSTER_PROCESSLIST p LEFT JOIN information_schema.CLUSTER_TIDB_TRX t ON t.SESSION_ID = p.ID`,
 	"innodb_lock_waits": `SELECT p.TIME wait_age_secs, CONCAT('` + "`', t.TABLE_SCHEMA, '`.`', t.TABLE_NAME, '`" + `') locked_table,
@@ -52,25 +55,30 @@ var sysQueries = map[string]string{
 		LEFT JOIN information_schema.CLUSTER_PROCESSLIST q ON q.ID = b.SESSION_ID
 		LEFT JOIN information_schema.TABLES t ON t.TIDB_TABLE_ID = SUBSTRING_INDEX(SUBSTRING_INDEX(w.KEY_INFO, '_', 2), '_', -1)`,
 	"schema_auto_increment_columns": `SELECT *, auto_increment / max_value auto_increment_ratio FROM (
-		SELECT t.TABLE_SCHEMA table_schema, t.TABLE_NAME table_name, c.COLUMN_NAME column_name, c.DATA_TYPE data_type, c.COLUMN_TYPE column_type,
+		SELECT t.TABLE_SCHEMA table_schema, t.TABLE_NAME table_name, c.COLUMN_NAME column_name,
+		c.DATA_TYPE data_type, c.COLUMN_TYPE column_type,
 		c.COLUMN_TYPE NOT LIKE '%unsigned%' is_signed, c.COLUMN_TYPE LIKE '%unsigned%' is_unsigned,
 		CASE CONCAT(c.DATA_TYPE, IF(c.COLUMN_TYPE LIKE '%unsigned%', ' u', '')) WHEN 'tinyint' THEN 127 WHEN 'tinyint u' THEN 255
 			WHEN 'smallint' THEN 32767 WHEN 'smallint u' THEN 65535 WHEN 'mediumint' THEN 8388607 WHEN 'mediumint u' THEN 16777215
-			WHEN 'int' THEN 2147483647 WHEN 'int u' THEN 4294967295 WHEN 'bigint' THEN 9223372036854775807 ELSE 18446744073709551615 END max_value, t.AUTO_INCREMENT auto_increment
-		FROM information_schema.TABLES t JOIN information_schema.COLUMNS c ON c.TABLE_SCHEMA = t.TABLE_SCHEMA AND c.TABLE_NAME = t.TABLE_NAME
+			WHEN 'int' THEN 2147483647 WHEN 'int u' THEN 4294967295
+			WHEN 'bigint' THEN 9223372036854775807 ELSE 18446744073709551615 END max_value, t.AUTO_INCREMENT auto_increment
+		FROM information_schema.TABLES t JOIN information_schema.COLUMNS c
+		ON c.TABLE_SCHEMA = t.TABLE_SCHEMA AND c.TABLE_NAME = t.TABLE_NAME
 		WHERE c.EXTRA = 'auto_increment' AND t.TABLE_TYPE = 'BASE TABLE') a ORDER BY auto_increment_ratio DESC, max_value`,
 	"schema_redundant_indexes": `SELECT r.s table_schema, r.t table_name, r.i redundant_index_name, r.cols redundant_index_columns,
-		r.non_unique redundant_index_non_unique, d.i dominant_index_name, d.cols dominant_index_columns, d.non_unique dominant_index_non_unique,
+		r.non_unique redundant_index_non_unique, d.i dominant_index_name, d.cols dominant_index_columns,
+		d.non_unique dominant_index_non_unique,
 		r.parts OR d.parts subpart_exists, CONCAT('ALTER TABLE ` + "`', r.s, '`.`', r.t, '` DROP INDEX `', r.i, '`" + `') sql_drop_index
 		FROM ` + indexesWithColumns + ` r JOIN ` + indexesWithColumns + ` d ON d.s = r.s AND d.t = r.t AND d.i <> r.i
 		WHERE r.i <> 'PRIMARY' AND (r.cols = d.cols AND (r.non_unique > d.non_unique OR r.non_unique = d.non_unique AND
 			IF(d.i = 'PRIMARY', '', d.i) < r.i) OR LOCATE(CONCAT(r.cols, ','), d.cols) = 1 AND r.non_unique = 1)`,
-	"statement_analysis": `SELECT DIGEST_TEXT query, SCHEMA_NAME db, EXEC_COUNT exec_count, SUM_ERRORS err_count, SUM_WARNINGS warn_count,
+	"statement_analysis": `SELECT DIGEST_TEXT query, SCHEMA_NAME db, EXEC_COUNT exec_count,
+		SUM_ERRORS err_count, SUM_WARNINGS warn_count,
 		SUM_LATENCY total_latency, MAX_LATENCY max_latency, AVG_LATENCY avg_latency, AVG_RESULT_ROWS rows_sent_avg, DIGEST digest,
 		FIRST_SEEN first_seen, LAST_SEEN last_seen FROM information_schema.CLUSTER_STATEMENTS_SUMMARY ORDER BY SUM_LATENCY DESC`,
 }
 
-// sysViews are the views with their queries.
+// sysViews returns the views of the sys database.
 func sysViews() []*schema.Table {
 	list := define(SysName, sysDefinitions)
 	for _, t := range list {

@@ -11,18 +11,20 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// ttlDefinitions are TiDB's tables about the jobs that delete expired rows. A job is here one of a table, not of a partition.
+// ttlDefinitions defines TiDB's tables about TTL jobs, which delete expired rows. Here a job covers a whole table, not one
+// partition.
 const ttlDefinitions = `
 tidb_ttl_table_status
-	table_id i, parent_table_id i, table_statistics t, last_job_id s, last_job_start_time d, last_job_finish_time d, last_job_ttl_expire d,
-	last_job_summary t, current_job_id s, current_job_owner_id s, current_job_owner_addr l, current_job_owner_hb_time d,
-	current_job_start_time d, current_job_ttl_expire d, current_job_state t, current_job_status s, current_job_status_update_time d
+	table_id i, parent_table_id i, table_statistics t, last_job_id s, last_job_start_time d, last_job_finish_time d,
+	last_job_ttl_expire d, last_job_summary t, current_job_id s, current_job_owner_id s, current_job_owner_addr l,
+	current_job_owner_hb_time d, current_job_start_time d, current_job_ttl_expire d, current_job_state t, current_job_status s,
+	current_job_status_update_time d
 tidb_ttl_job_history
-	job_id s, table_id i, parent_table_id i, table_schema s, table_name s, partition_name s, create_time d, finish_time d, ttl_expire d,
-	summary_text t, expired_rows i, deleted_rows i, error_delete_rows i, status s
+	job_id s, table_id i, parent_table_id i, table_schema s, table_name s, partition_name s, create_time d, finish_time d,
+	ttl_expire d, summary_text t, expired_rows i, deleted_rows i, error_delete_rows i, status s
 `
 
-// ttlProducers make their rows from the state of a table's jobs.
+// ttlProducers maps each of these tables to the function that produces its rows from the TTL state of one table.
 var ttlProducers = map[string]func(ttlworker.State, *time.Location) []Row{
 	"tidb_ttl_table_status": ttlStatus,
 	"tidb_ttl_job_history":  ttlHistory,
@@ -34,7 +36,8 @@ func ttlRows(ctx context.Context, t *schema.Table, src Source) (rows []Row, err 
 		return nil, err
 	}
 	produce := ttlProducers[t.Name]
-	for _, s := range slices.SortedFunc(slices.Values(states), func(a, b ttlworker.State) int { return cmp.Compare(a.Table, b.Table) }) {
+	byTable := func(a, b ttlworker.State) int { return cmp.Compare(a.Table, b.Table) }
+	for _, s := range slices.SortedFunc(slices.Values(states), byTable) {
 		rows = append(rows, produce(s, src.Location())...)
 	}
 	return rows, nil
@@ -47,7 +50,8 @@ func ttlStatus(s ttlworker.State, in *time.Location) []Row {
 		row[3], row[4], row[5], row[6], row[7] = j.ID, j.Start.In(in), j.Finish.In(in), j.Expire.In(in), ttlSummary(*j)
 	}
 	if j := s.Current; j != nil {
-		row[8], row[9], row[11], row[12], row[13], row[14], row[15], row[16] = j.ID, j.Owner, j.Seen.In(in), j.Start.In(in), j.Expire.In(in), ttlSummary(*j), j.Status, j.Start.In(in)
+		row[8], row[9], row[11], row[12] = j.ID, j.Owner, j.Seen.In(in), j.Start.In(in)
+		row[13], row[14], row[15], row[16] = j.Expire.In(in), ttlSummary(*j), j.Status, j.Start.In(in)
 	}
 	return []Row{row}
 }
@@ -64,7 +68,7 @@ func ttlHistory(s ttlworker.State, in *time.Location) (rows []Row) {
 	return rows
 }
 
-// ttlSummary is what a job has done, by TiDB's names.
+// ttlSummary returns the result of a job as JSON, with TiDB's field names.
 func ttlSummary(j ttlworker.Job) string {
 	summary := struct {
 		Total   uint64 `json:"total_rows"`
@@ -74,7 +78,7 @@ func ttlSummary(j ttlworker.Job) string {
 	}{j.Deleted, j.Deleted, 0, j.Error}
 	text, err := json.Marshal(summary)
 	if err != nil {
-		return err.Error() // of numbers and a text there is none
+		return err.Error() // unreachable: numbers and strings always marshal
 	}
 	return string(text)
 }

@@ -1,4 +1,5 @@
-// Package placement says where the data of tables is to be, and has the placement driver see to it.
+// Package placement translates the placement policies of tables into placement rules, sends them to the placement driver, and
+// scatters regions.
 package placement
 
 import (
@@ -7,16 +8,17 @@ import (
 	pdhttp "github.com/tikv/pd/client/http"
 )
 
-// Driver is the placement driver.
+// Driver is the part of the placement driver's API that this package uses.
 type Driver interface {
-	// Scatter has regions spread over the stores, those of a group evenly among themselves. It returns at once, with the regions that stay
-	// where they are.
+	// Scatter asks for regions to be spread over the stores, evenly within a group. It does not wait, and returns the regions that
+	// could not be scheduled.
 	Scatter(ctx context.Context, regions []uint64, group string) (failed []uint64, err error)
-	// IsScattering reports whether a region is on its way to where Scatter wants it.
+	// IsScattering reports whether a region is still being moved by Scatter.
 	IsScattering(ctx context.Context, region uint64) (bool, error)
-	// SetPlacement replaces all placement rules by those of a version of the schema. Older ones than there are have no effect.
+	// SetPlacement replaces all placement rules with those of a schema version. It has no effect if the driver has the rules of a
+	// newer version.
 	SetPlacement(ctx context.Context, version int64, groups []*pdhttp.GroupBundle) error
-	// Placement lists the placement rules. Placement drivers of older releases fail.
+	// Placement lists the placement rules. It fails on placement drivers of older releases.
 	Placement(ctx context.Context) ([]*pdhttp.GroupBundle, error)
 	StoreInfos(ctx context.Context) ([]pdhttp.StoreInfo, error)
 }

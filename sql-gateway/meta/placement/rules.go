@@ -14,23 +14,23 @@ import (
 )
 
 const (
-	// followersDefault makes three replicas with the leader.
+	// followersDefault gives three replicas, including the leader.
 	followersDefault = 2
-	followersMax     = 8 // and as many learners
+	followersMax     = 8 // also the limit for learners
 )
 
-// Rules are those of a policy, as the placement driver takes them, without their ranges. They are the ones that TiDB makes.
+// Rules returns the placement rules of a policy, without key ranges. They match the rules that TiDB generates.
 func Rules(p *schema.Policy) ([]*pdhttp.Rule, error) {
 	rules, err := rulesOf(p)
 	if err != nil {
 		return nil, err
 	}
-	apart, err := parseList(p.SurvivalPreferences)
+	locationLabels, err := parseList(p.SurvivalPreferences)
 	if err != nil {
 		return nil, err
 	}
 	for _, r := range rules {
-		r.LocationLabels = apart
+		r.LocationLabels = locationLabels
 	}
 	return rules, nil
 }
@@ -44,7 +44,8 @@ func rulesOf(p *schema.Policy) ([]*pdhttp.Rule, error) {
 		return nil, schema.InvalidPolicy("FOLLOWERS must be at most %d", followersMax)
 	}
 	byRegion := p.PrimaryRegion != "" || p.Regions != "" || p.Schedule != ""
-	byLabel := p.Constraints != "" || p.LeaderConstraints != "" || p.FollowerConstraints != "" || p.LearnerConstraints != "" || p.Learners > 0
+	byLabel := p.Constraints != "" || p.LeaderConstraints != "" || p.FollowerConstraints != "" ||
+		p.LearnerConstraints != "" || p.Learners > 0
 	switch {
 	case byRegion && byLabel:
 		return nil, schema.InvalidPolicy("PRIMARY_REGION, REGIONS and SCHEDULE cannot be combined with constraints and learners")
@@ -70,7 +71,8 @@ func rule(role pdhttp.PeerRoleType, count int, constraints ...pdhttp.LabelConstr
 	return &pdhttp.Rule{Role: role, Count: count, LabelConstraints: constraints}
 }
 
-// regionRules put the leader into the primary region, and others there as the schedule says.
+// regionRules returns the rules for PRIMARY_REGION and REGIONS. The leader is in the primary region, and SCHEDULE determines how
+// many voters join it.
 func regionRules(p *schema.Policy, followers int) ([]*pdhttp.Rule, error) {
 	var regions []string
 	for _, name := range strings.Split(p.Regions, ",") {
@@ -82,12 +84,12 @@ func regionRules(p *schema.Policy, followers int) ([]*pdhttp.Rule, error) {
 		return nil, schema.InvalidPolicy("REGIONS must name PRIMARY_REGION")
 	}
 	replicas := followers + 1
-	var there int // in the primary region
+	var inPrimary int // replicas in the primary region
 	switch strings.ToLower(p.Schedule) {
 	case "", "even":
-		there = (replicas + len(regions) - 1) / len(regions)
+		inPrimary = (replicas + len(regions) - 1) / len(regions)
 	case "majority_in_primary":
-		there = replicas/2 + 1
+		inPrimary = replicas/2 + 1
 	default:
 		return nil, schema.InvalidPolicy("unknown SCHEDULE %q: want EVEN or MAJORITY_IN_PRIMARY", p.Schedule)
 	}
@@ -95,11 +97,11 @@ func regionRules(p *schema.Policy, followers int) ([]*pdhttp.Rule, error) {
 		return pdhttp.LabelConstraint{Key: "region", Op: pdhttp.In, Values: names}
 	}
 	rules := []*pdhttp.Rule{rule(pdhttp.Leader, 1, in(p.PrimaryRegion))}
-	if there > 1 {
-		rules = append(rules, rule(pdhttp.Voter, there-1, in(p.PrimaryRegion)))
+	if inPrimary > 1 {
+		rules = append(rules, rule(pdhttp.Voter, inPrimary-1, in(p.PrimaryRegion)))
 	}
 	others := slices.DeleteFunc(regions, func(name string) bool { return name == p.PrimaryRegion })
-	switch rest := replicas - there; {
+	switch rest := replicas - inPrimary; {
 	case rest > 0 && len(others) > 0:
 		rules = append(rules, rule(pdhttp.Voter, rest, in(others...)))
 	case rest > 0:
@@ -108,13 +110,14 @@ func regionRules(p *schema.Policy, followers int) ([]*pdhttp.Rule, error) {
 	return rules, nil
 }
 
-// voterRules have the constraints for all replicas, and further ones for the leader and the followers.
+// voterRules returns the rules for the leader and the followers. Each rule combines the common constraints in all with those of its
+// role.
 func voterRules(p *schema.Policy, followers int, all []pdhttp.LabelConstraint) ([]*pdhttp.Rule, error) {
 	leader, err := parseConstraints(p.LeaderConstraints)
 	if err != nil {
 		return nil, err
 	}
-	groups, err := parseCounted(p.FollowerConstraints, followers)
+	groups, err := parseReplicaConstraints(p.FollowerConstraints, followers)
 	if err != nil {
 		return nil, err
 	}
@@ -135,13 +138,13 @@ func voterRules(p *schema.Policy, followers int, all []pdhttp.LabelConstraint) (
 	return rules, nil
 }
 
-// learnerRules have the constraints for all replicas, and further ones for learners.
+// learnerRules returns the rules for learners. Each rule combines the common constraints in all with those for learners.
 func learnerRules(p *schema.Policy, all []pdhttp.LabelConstraint) (rules []*pdhttp.Rule, err error) {
 	if p.Learners > followersMax {
 		return nil, schema.InvalidPolicy("LEARNERS must be at most %d", followersMax)
 	}
 	rest := int(p.Learners)
-	groups, err := parseCounted(p.LearnerConstraints, rest)
+	groups, err := parseReplicaConstraints(p.LearnerConstraints, rest)
 	if err != nil {
 		return nil, err
 	}
@@ -161,7 +164,7 @@ func learnerRules(p *schema.Policy, all []pdhttp.LabelConstraint) (rules []*pdht
 	return rules, nil
 }
 
-// parseList reads a list such as [zone, host].
+// parseList parses a list such as [zone, host].
 func parseList(text string) (items []string, err error) {
 	text = strings.TrimSpace(text)
 	if text == "" {
@@ -178,7 +181,7 @@ func parseList(text string) (items []string, err error) {
 	return items, nil
 }
 
-// parseConstraints reads a list such as [+disk=ssd,-zone=a].
+// parseConstraints parses a list such as [+disk=ssd,-zone=a].
 func parseConstraints(text string) (out []pdhttp.LabelConstraint, err error) {
 	items, err := parseList(text)
 	for _, item := range items {
@@ -198,19 +201,20 @@ func parseConstraints(text string) (out []pdhttp.LabelConstraint, err error) {
 
 func unquote(text string) string { return strings.Trim(strings.TrimSpace(text), `"'`) }
 
-// counted are constraints for some replicas.
-type counted struct {
+// replicaConstraints are label constraints for count replicas.
+type replicaConstraints struct {
 	constraints []pdhttp.LabelConstraint
 	count       int
 }
 
-// parseCounted reads constraints for a number of replicas, or such with numbers of their own: {"+region=a": 1, "+region=b,+disk=ssd": 2}.
-func parseCounted(text string, number int) (out []counted, err error) {
+// parseReplicaConstraints parses either a constraint list, which applies to number replicas, or a map with explicit counts such as
+// {"+region=a": 1, "+region=b,+disk=ssd": 2}.
+func parseReplicaConstraints(text string, number int) (out []replicaConstraints, err error) {
 	text = strings.TrimSpace(text)
 	if !strings.HasPrefix(text, "{") {
 		list, err := parseConstraints(text)
 		if len(list) > 0 {
-			out = []counted{{list, number}}
+			out = []replicaConstraints{{list, number}}
 		}
 		return out, err
 	}
@@ -229,7 +233,7 @@ func parseCounted(text string, number int) (out []counted, err error) {
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, counted{list, n})
+		out = append(out, replicaConstraints{list, n})
 	}
 	if !ok {
 		return nil, schema.InvalidPolicy(`constraints %q: want a list, or numbers of replicas such as {"+region=a": 1}`, text)
@@ -237,7 +241,7 @@ func parseCounted(text string, number int) (out []counted, err error) {
 	return out, nil
 }
 
-// Groups are the rules of all tables and partitions that have a policy: one group for each range of keys.
+// Groups returns the rules of all tables and partitions that have a policy, as one rule group per physical id.
 func Groups(s *schema.Snapshot) ([]*pdhttp.GroupBundle, error) {
 	groups := []*pdhttp.GroupBundle{}
 	if !s.HasPlacement() {

@@ -11,22 +11,31 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Policies become the rules that TiDB makes of them, and nonsense is refused.
-func TestRules(t *testing.T) {
+// Policies translate to the same rules as in TiDB, and invalid policies are rejected.
+func TestPoliciesTranslateToRules(t *testing.T) {
 	for _, c := range []struct {
 		policy schema.Policy
-		want   string // role count constraints; or "": an error
+		want   string // role, count and constraints of each rule; "" if an error is expected
 	}{
 		{schema.Policy{}, "voter 3"},
 		{schema.Policy{Followers: 4}, "voter 5"},
 		{schema.Policy{PrimaryRegion: "a", Regions: "a,b"}, "leader 1 region in [a], voter 1 region in [a], voter 1 region in [b]"},
-		{schema.Policy{PrimaryRegion: "a", Regions: "a, b, c", Followers: 4, Schedule: "MAJORITY_IN_PRIMARY"}, "leader 1 region in [a], voter 2 region in [a], voter 2 region in [b c]"},
+		{
+			schema.Policy{PrimaryRegion: "a", Regions: "a, b, c", Followers: 4, Schedule: "MAJORITY_IN_PRIMARY"},
+			"leader 1 region in [a], voter 2 region in [a], voter 2 region in [b c]",
+		},
 		{schema.Policy{PrimaryRegion: "a", Regions: "a"}, "leader 1 region in [a], voter 2 region in [a]"},
 		{schema.Policy{Constraints: "[+disk=ssd, -zone=x]"}, "voter 3 disk in [ssd] zone notIn [x]"},
 		{schema.Policy{LeaderConstraints: `["+zone=a"]`}, "leader 1 zone in [a], voter 2"},
-		{schema.Policy{FollowerConstraints: `{"+zone=a": 1, '+zone=b,+disk=ssd': 2}`}, "leader 1, voter 1 zone in [a], voter 2 zone in [b] disk in [ssd]"},
+		{
+			schema.Policy{FollowerConstraints: `{"+zone=a": 1, '+zone=b,+disk=ssd': 2}`},
+			"leader 1, voter 1 zone in [a], voter 2 zone in [b] disk in [ssd]",
+		},
 		{schema.Policy{Learners: 1}, "voter 3, learner 1"},
-		{schema.Policy{Constraints: "[-zone=x]", Learners: 2, LearnerConstraints: "[+disk=hdd]"}, "voter 3 zone notIn [x], learner 2 zone notIn [x] disk in [hdd]"},
+		{
+			schema.Policy{Constraints: "[-zone=x]", Learners: 2, LearnerConstraints: "[+disk=hdd]"},
+			"voter 3 zone notIn [x], learner 2 zone notIn [x] disk in [hdd]",
+		},
 		{schema.Policy{Learners: 3, LearnerConstraints: `{"+zone=a": 1}`}, "voter 3, learner 1 zone in [a], learner 2"},
 		{schema.Policy{LearnerConstraints: `{"+zone=a": 1}`}, "voter 3, learner 1 zone in [a]"},
 		{schema.Policy{LearnerConstraints: "[+zone=a]"}, ""},
@@ -62,14 +71,15 @@ func TestRules(t *testing.T) {
 	}
 }
 
-// Each partition is a range with the rules of its own policy, or of that of the table.
-func TestGroupsOfPartitions(t *testing.T) {
+// A partition with a placement policy gets its own rule group; one without gets none.
+func TestPartitionPolicyGetsOwnGroup(t *testing.T) {
 	s := schema.NewSnapshot()
 	s.PutDatabase(&schema.Database{ID: 1, Name: "d"})
 	s.PutPolicy(&schema.Policy{ID: 2, Name: "wide", Followers: 4})
-	s.PutTable(&schema.Table{ID: 3, DB: "d", Name: "t", Partitioning: &schema.Partitioning{Method: schema.PartitionByHash, Partitions: []*schema.Partition{
-		{ID: 4, Name: "a"}, {ID: 5, Name: "b", Placement: "wide"},
-	}}})
+	partitions := []*schema.Partition{{ID: 4, Name: "a"}, {ID: 5, Name: "b", Placement: "wide"}}
+	s.PutTable(&schema.Table{
+		ID: 3, DB: "d", Name: "t", Partitioning: &schema.Partitioning{Method: schema.PartitionByHash, Partitions: partitions},
+	})
 	groups, err := placement.Groups(s)
 	require.NoError(t, err)
 	require.Len(t, groups, 1)

@@ -6,18 +6,19 @@ import (
 )
 
 const (
-	// scatterPoll is how often Scatter looks whether a region has arrived.
+	// scatterPoll is how often Scatter polls the placement driver.
 	scatterPoll = 50 * time.Millisecond
-	// refusedWait is for how long Scatter asks again for regions that cannot move: right after a split, not all replicas are ready.
-	refusedWait = 3 * time.Second
+	// scatterRetryTime is how long Scatter retries regions that cannot be scheduled. Right after a split, not all replicas are
+	// ready.
+	scatterRetryTime = 3 * time.Second
 )
 
-// Scatter spreads regions over the stores, those of a group evenly among themselves. It waits until they have arrived, up to wait, and
-// tells how many have.
+// Scatter spreads regions over the stores, evenly within a group. It waits up to wait for the moves and returns the number of
+// regions that have been scattered.
 func Scatter(ctx context.Context, d Driver, regions []uint64, group string, wait time.Duration) (arrived int, err error) {
 	limited, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	failed, err := request(limited, d, regions, group)
+	failed, err := requestScatter(limited, d, regions, group)
 	if err != nil {
 		return 0, err
 	}
@@ -28,7 +29,7 @@ func Scatter(ctx context.Context, d Driver, regions []uint64, group string, wait
 	for _, id := range regions {
 		ok := !stays[id]
 		if ok {
-			if ok, err = awaitArrival(limited, d, id); err != nil {
+			if ok, err = awaitScattered(limited, d, id); err != nil {
 				return arrived, err
 			}
 		}
@@ -42,11 +43,11 @@ func Scatter(ctx context.Context, d Driver, regions []uint64, group string, wait
 	return arrived, nil
 }
 
-// request asks for regions, and again for those that cannot move yet.
-func request(ctx context.Context, d Driver, regions []uint64, group string) (failed []uint64, err error) {
+// requestScatter submits regions for scattering, and retries those that cannot be scheduled yet.
+func requestScatter(ctx context.Context, d Driver, regions []uint64, group string) (failed []uint64, err error) {
 	for since := time.Now(); ; {
 		failed, err = d.Scatter(context.WithoutCancel(ctx), regions, group)
-		if err != nil || len(failed) == 0 || time.Since(since) > refusedWait {
+		if err != nil || len(failed) == 0 || time.Since(since) > scatterRetryTime {
 			return failed, err
 		}
 		regions = failed
@@ -58,8 +59,8 @@ func request(ctx context.Context, d Driver, regions []uint64, group string) (fai
 	}
 }
 
-// awaitArrival waits for a region until ctx is done. It asks at least once.
-func awaitArrival(ctx context.Context, d Driver, region uint64) (ok bool, err error) {
+// awaitScattered waits until a region has been scattered or ctx is done. It polls at least once.
+func awaitScattered(ctx context.Context, d Driver, region uint64) (ok bool, err error) {
 	for {
 		moves, err := d.IsScattering(context.WithoutCancel(ctx), region)
 		if err != nil || !moves {

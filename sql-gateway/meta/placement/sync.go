@@ -14,16 +14,18 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Sync keeps the rules of the placement driver at what the schema says. They follow from the schema alone, so that any gateway can make up
-// for what another one has not done. Safe for concurrent use.
+// Sync keeps the placement driver's rules in line with the schema. The rules depend on the schema alone, so any gateway can
+// complete an update that another one missed.
+//
+// It is safe for concurrent use. mu guards last and is held during requests to the driver.
 type Sync struct {
 	Driver Driver
 
 	mu   sync.Mutex
-	last []byte // the rules that the driver has, as JSON; nil: not known
+	last []byte // the driver's rules as JSON; nil if unknown
 }
 
-// Do sends the rules of a schema if they have changed.
+// Do sends the rules of a schema to the driver if they differ from the last known ones.
 func (s *Sync) Do(ctx context.Context, now *schema.Snapshot) error {
 	groups, err := Groups(now)
 	if err != nil {
@@ -55,7 +57,7 @@ func (s *Sync) Do(ctx context.Context, now *schema.Snapshot) error {
 	return nil
 }
 
-// Check has Do look at what the driver really has: another gateway may have changed it.
+// Check is like Do, but first rereads the driver's rules, which another gateway may have changed.
 func (s *Sync) Check(ctx context.Context, now *schema.Snapshot) error {
 	s.mu.Lock()
 	s.last = nil

@@ -9,20 +9,22 @@ import (
 )
 
 const (
-	// bucketsMax bounds the buckets of several values, and singlesMax the values that have buckets of their own.
+	// bucketsMax is the number of equi-depth buckets that the rows are divided into. topNMax limits the frequent values, which each
+	// get a single-value bucket.
 	bucketsMax = 128
-	singlesMax = 100
-	// singleSamples is how often a value must be in an incomplete sample to count as frequent.
-	singleSamples = 4
-	// singleShare is how many times more rows a frequent value has than the others on average.
-	singleShare = 2
+	topNMax    = 100
+	// topNMinSamples is how often a value must occur in a partial sample to count as frequent.
+	topNMinSamples = 4
+	// topNMinRatio is how many times more rows than the average value a frequent value must have.
+	topNMinRatio = 2
 )
 
-// sample is a value of a sample with the rows it stands for.
+// sample is a sampled value and the number of table rows that it represents.
 type sample struct {
 	key  []byte
 	rows float64
-	// head and next are the first sixteen bytes of key as numbers: all of most keys. Samples are compared by them where that is enough.
+	// head and next are the first 16 bytes of key as big-endian integers. They cover most keys completely and decide most
+	// comparisons.
 	head, next uint64
 }
 
@@ -43,7 +45,7 @@ func (a *sample) compare(b *sample) int {
 	}
 }
 
-// valueCount is a value with all its samples.
+// valueCount aggregates the samples of one value.
 type valueCount struct {
 	key     []byte
 	rows    float64
@@ -51,8 +53,8 @@ type valueCount struct {
 	single  bool
 }
 
-// newHistogram makes one of the samples of a column or key, of which distinct values are known to exist. complete tells that the
-// samples are all there is.
+// newHistogram builds a histogram from the samples of a column or index. distinct is the estimated number of distinct values in the
+// table. complete is set if the samples cover all rows.
 func newHistogram(samples []sample, distinct float64, complete bool) Histogram {
 	if len(samples) == 0 {
 		return Histogram{Complete: complete}
@@ -62,15 +64,15 @@ func newHistogram(samples []sample, distinct float64, complete bool) Histogram {
 	for _, v := range values {
 		total += v.rows
 	}
-	singles := markSingles(values, total, complete)
+	singles := markTopN(values, total, complete)
 	h := Histogram{Min: values[0].key, Complete: complete}
 	depth := total / bucketsMax
-	// The values that the sample has not met are spread over the buckets as those that it has.
+	// Distinct values that the sample missed are assumed to be distributed over the buckets like the sampled ones.
 	unseen := 1.0
 	if rest := len(values) - singles; rest > 0 {
 		unseen = math.Max((distinct-float64(singles))/float64(rest), 1)
 	}
-	open := false // the last bucket may take more values
+	open := false // whether the last bucket has room for more values
 	for _, v := range values {
 		if v.single {
 			h.Buckets = append(h.Buckets, Bucket{Upper: v.key, Rows: v.rows, Distinct: 1, Single: true})
@@ -91,7 +93,7 @@ func newHistogram(samples []sample, distinct float64, complete bool) Histogram {
 	return h
 }
 
-// countValues sorts the samples and adds up those of equal values.
+// countValues sorts the samples and merges those with equal values.
 func countValues(samples []sample) []valueCount {
 	slices.SortFunc(samples, func(a, b sample) int { return a.compare(&b) })
 	var out []valueCount
@@ -106,12 +108,14 @@ func countValues(samples []sample) []valueCount {
 	return out
 }
 
-// markSingles chooses the values that get buckets of their own: all, if they are few, else the most frequent ones.
-func markSingles(values []valueCount, total float64, complete bool) (n int) {
+// markTopN marks the values that get single-value buckets, and returns their number. It marks the most frequent values, or all
+// reliably counted ones if there are few distinct values.
+func markTopN(values []valueCount, total float64, complete bool) (n int) {
 	frequent := make([]int, 0, len(values))
 	mean := total / float64(len(values))
 	for i, v := range values {
-		if len(values) <= singlesMax && (complete || v.samples >= singleSamples) || v.samples >= singleSamples && v.rows >= singleShare*mean {
+		if len(values) <= topNMax && (complete || v.samples >= topNMinSamples) ||
+			v.samples >= topNMinSamples && v.rows >= topNMinRatio*mean {
 			frequent = append(frequent, i)
 		}
 	}
@@ -124,7 +128,7 @@ func markSingles(values []valueCount, total float64, complete bool) (n int) {
 		}
 		return 0
 	})
-	frequent = frequent[:min(len(frequent), singlesMax)]
+	frequent = frequent[:min(len(frequent), topNMax)]
 	for _, i := range frequent {
 		values[i].single = true
 	}

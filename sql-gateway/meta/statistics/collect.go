@@ -12,66 +12,67 @@ import (
 	"github.com/scree-db/scree/executor/agg"
 )
 
-// Subject is what ANALYZE looks at: columns, and keys of several of them.
+// Subject describes what ANALYZE collects statistics for: columns and multi-column indexes.
 type Subject struct {
 	Columns []*tipb.ColumnInfo
 	Types   []*tipb.FieldType
-	Primary []int64 // the ids of the columns that are in the row's key
+	Primary []int64 // ids of the columns that are stored in the row key
 	Keys    []KeySubject
-	// Rows is about how many rows the table has; 0: nobody knows.
+	// Rows is the approximate row count of the table, or 0 if it is unknown.
 	Rows int64
-	// Computed are columns that rows do not have; nil: there are none.
+	// Computed describes the columns that are not stored in the rows, or is nil.
 	Computed *Computed
 }
 
-// Computed are columns whose values follow from the others of a row, such as virtual generated ones. Only those of the sample are known.
+// Computed describes columns that are derived from other columns, such as virtual generated columns. Their statistics come from the
+// sample alone.
 type Computed struct {
 	IDs   []int64
 	Types []*tipb.FieldType
-	// Of computes them for rows of Subject.Columns.
+	// Of computes their values for rows of Subject.Columns.
 	Of func(rows [][]datum.Datum) ([][]datum.Datum, error)
-	// Inputs is how many of Subject.Columns, at the end, are there for Of alone.
+	// Inputs is the number of trailing Subject.Columns that are read only as inputs of Of.
 	Inputs int
 }
 
-// KeySubject is an index of several columns, which are numbers of Subject.Columns.
+// KeySubject is a multi-column index. Columns are offsets into Subject.Columns.
 type KeySubject struct {
 	ID      int64
 	Columns []int64
 }
 
 const (
-	// SampleRows is how many rows the samples of all regions have together, about.
+	// SampleRows is the approximate total size of the samples of all regions.
 	SampleRows = 16 << 10
-	// sketchHashes makes the error of distinct counts some 3 percent.
+	// sketchHashes is the size of an FM sketch. It gives distinct counts an error of about 3 percent.
 	sketchHashes = 1024
-	// lookedRows is how many rows the stores read, about. Of a larger table they estimate the others.
-	lookedRows = 256 << 10
-	// wideRows are SampleRows where rows come with long values, for computed columns.
-	wideRows = 4 << 10
+	// scanRowsMax is the approximate number of rows that the stores scan. For a larger table they extrapolate.
+	scanRowsMax = 256 << 10
+	// wideSampleRows replaces SampleRows if the rows include long values as inputs of computed columns.
+	wideSampleRows = 4 << 10
 )
 
-// rate is the part of the rows that the stores read; 0: all.
+// rate returns the fraction of the rows that the stores scan, or 0 for all rows.
 func (s *Subject) rate() float64 {
-	if s.Rows <= lookedRows {
+	if s.Rows <= scanRowsMax {
 		return 0
 	}
-	return lookedRows / float64(s.Rows)
+	return scanRowsMax / float64(s.Rows)
 }
 
-// own is the number of columns that statistics are wanted of.
-func (s *Subject) own() int {
+// analyzedColumns returns the number of leading Columns that get statistics.
+func (s *Subject) analyzedColumns() int {
 	if s.Computed == nil {
 		return len(s.Columns)
 	}
 	return len(s.Columns) - s.Computed.Inputs
 }
 
-// Request asks a store for the statistics of a region, one of parts.
+// Request returns the ANALYZE request for one of parts regions.
 func (s *Subject) Request(parts int) *tipb.AnalyzeColumnsReq {
 	rows := int64(SampleRows)
-	if s.own() < len(s.Columns) {
-		rows = wideRows
+	if s.analyzedColumns() < len(s.Columns) {
+		rows = wideSampleRows
 	}
 	req := &tipb.AnalyzeColumnsReq{
 		ColumnsInfo: s.Columns, PrimaryColumnIds: s.Primary, SketchSize: sketchHashes, SampleSize: max(rows/int64(max(parts, 1)), 16),
@@ -88,36 +89,36 @@ func (s *Subject) Request(parts int) *tipb.AnalyzeColumnsReq {
 	return req
 }
 
-// Collector puts the statistics of regions together.
+// Collector merges the ANALYZE responses of regions into table statistics.
 type Collector struct {
-	subject  *Subject
-	rows     int64
-	sampled  int64
-	nulls    []int64
-	bytes    []int64
-	sketches []*agg.Sketch // of the columns, then of the keys' prefixes
-	second   []*agg.Sketch // of the second half, where the stores read a part of the rows; see distinct
-	columns  [][]sample
-	keys     [][]sample
-	computed [][]sample // of Subject.Computed
-	drawn    []sampledRow
+	subject     *Subject
+	rows        int64
+	sampled     int64
+	nulls       []int64
+	bytes       []int64
+	sketches    []*agg.Sketch // one per column, then one per index prefix
+	secondHalf  []*agg.Sketch // like sketches, for the second half of a partial scan; see distinct
+	columns     [][]sample
+	keys        [][]sample
+	computed    [][]sample // one list per column of Subject.Computed
+	sampledRows []sampledRow
 
-	block []byte // memory for the samples' keys
-	key   []byte // of the columns of a row, one after another
-	at    []int  // where they begin in key
-	whole []byte // a key of several columns
+	block    []byte // arena for the keys of samples
+	key      []byte // the key-encoded columns of the current row, concatenated
+	offsets  []int  // offset of each column in key
+	indexKey []byte // buffer for a multi-column key
 }
 
-// NewCollector makes an empty one.
+// NewCollector returns an empty Collector.
 func NewCollector(s *Subject) *Collector {
 	c := &Collector{
 		subject: s, nulls: make([]int64, len(s.Columns)), bytes: make([]int64, len(s.Columns)),
-		columns: make([][]sample, s.own()), keys: make([][]sample, len(s.Keys)),
+		columns: make([][]sample, s.analyzedColumns()), keys: make([][]sample, len(s.Keys)),
 	}
 	for range len(s.Columns) + len(s.Request(1).ColumnGroups) {
 		c.sketches = append(c.sketches, agg.NewSketch(sketchHashes))
 		if s.rate() > 0 {
-			c.second = append(c.second, agg.NewSketch(sketchHashes))
+			c.secondHalf = append(c.secondHalf, agg.NewSketch(sketchHashes))
 		}
 	}
 	if s.Computed != nil {
@@ -126,14 +127,14 @@ func NewCollector(s *Subject) *Collector {
 	return c
 }
 
-// Add takes in a region's answer. Each row of its sample stands for as many as the region has rows for one of them.
+// Add merges the response of one region. Each sampled row is weighted by the region's row count divided by its sample size.
 func (c *Collector) Add(part *tipb.RowSampleCollector) error {
-	all := slices.Concat(c.sketches, c.second)
-	if len(part.FmSketch) == len(c.sketches) && len(c.second) > 0 { // of a store that does not know of halves
+	all := slices.Concat(c.sketches, c.secondHalf)
+	if len(part.FmSketch) == len(c.sketches) && len(c.secondHalf) > 0 { // the store does not support split sketches
 		part.FmSketch = slices.Concat(part.FmSketch, part.FmSketch)
 	}
 	if len(part.FmSketch) != len(all) || len(part.NullCounts) < len(c.nulls) || len(part.TotalSize) < len(c.bytes) {
-		return fmt.Errorf("statistics of %d columns and groups where %d were asked for", len(part.FmSketch), len(all))
+		return fmt.Errorf("ANALYZE response has %d sketches, want %d", len(part.FmSketch), len(all))
 	}
 	for i, s := range part.FmSketch {
 		all[i].Merge(s)
@@ -149,12 +150,12 @@ func (c *Collector) Add(part *tipb.RowSampleCollector) error {
 			list[i] = slices.Grow(list[i], len(part.Samples))
 		}
 	}
-	stands := float64(part.Count) / float64(max(len(part.Samples), 1))
+	weight := float64(part.Count) / float64(max(len(part.Samples), 1))
 	rows := make([][]datum.Datum, 0, len(part.Samples))
 	for _, s := range part.Samples {
 		row, err := c.decode(s.Row)
 		if err == nil {
-			err = c.addRow(row, stands)
+			err = c.addRow(row, weight)
 		}
 		if err != nil {
 			return err
@@ -162,14 +163,14 @@ func (c *Collector) Add(part *tipb.RowSampleCollector) error {
 		if c.computed != nil {
 			rows = append(rows, row)
 		}
-		c.drawn = append(c.drawn, sampledRow{s.Row, stands})
+		c.sampledRows = append(c.sampledRows, sampledRow{s.Row, weight})
 	}
-	return c.compute(rows, stands)
+	return c.compute(rows, weight)
 }
 
 func (c *Collector) decode(row [][]byte) ([]datum.Datum, error) {
 	if len(row) != len(c.subject.Columns) {
-		return nil, fmt.Errorf("a sample of %d columns where %d were asked for", len(row), len(c.subject.Columns))
+		return nil, fmt.Errorf("sampled row has %d columns, want %d", len(row), len(c.subject.Columns))
 	}
 	out := make([]datum.Datum, len(row))
 	for i, enc := range row {
@@ -182,9 +183,9 @@ func (c *Collector) decode(row [][]byte) ([]datum.Datum, error) {
 	return out, nil
 }
 
-// addRow adds a row's values, and its keys, to the samples.
-func (c *Collector) addRow(row []datum.Datum, stands float64) error {
-	at, key := append(c.at[:0], 0), c.key[:0]
+// addRow adds the column values and index keys of a row to the samples.
+func (c *Collector) addRow(row []datum.Datum, weight float64) error {
+	at, key := append(c.offsets[:0], 0), c.key[:0]
 	for i := range c.columns {
 		var err error
 		if key, err = datum.AppendKey(key, row[i], c.subject.Types[i]); err != nil {
@@ -192,39 +193,39 @@ func (c *Collector) addRow(row []datum.Datum, stands float64) error {
 		}
 		at = append(at, len(key))
 	}
-	c.at, c.key = at, key
+	c.offsets, c.key = at, key
 	value := func(i int64) []byte { return key[at[i]:at[i+1]] }
 	for i := range c.columns {
 		if !row[i].IsNull() {
-			c.columns[i] = append(c.columns[i], c.sampleOf(value(int64(i)), stands))
+			c.columns[i] = append(c.columns[i], c.sampleOf(value(int64(i)), weight))
 		}
 	}
 	for i, k := range c.subject.Keys {
-		c.whole = c.whole[:0]
+		c.indexKey = c.indexKey[:0]
 		for _, at := range k.Columns {
-			c.whole = append(c.whole, value(at)...)
+			c.indexKey = append(c.indexKey, value(at)...)
 		}
-		c.keys[i] = append(c.keys[i], c.sampleOf(c.whole, stands))
+		c.keys[i] = append(c.keys[i], c.sampleOf(c.indexKey, weight))
 	}
 	return nil
 }
 
-// sampleOf keeps as much of a key as a histogram does.
-func (c *Collector) sampleOf(key []byte, stands float64) sample {
-	key = cut(key)
+// sampleOf returns a sample with a copy of key, truncated to KeyMax bytes.
+func (c *Collector) sampleOf(key []byte, weight float64) sample {
+	key = truncateKey(key)
 	if cap(c.block)-len(c.block) < len(key) {
 		c.block = make([]byte, 0, blockBytes)
 	}
 	n := len(c.block)
 	c.block = append(c.block, key...)
-	return newSample(c.block[n:len(c.block):len(c.block)], stands)
+	return newSample(c.block[n:len(c.block):len(c.block)], weight)
 }
 
-// blockBytes is the memory that samples get at a time.
+// blockBytes is the allocation size of the arena for sample keys.
 const blockBytes = 64 << 10
 
-// compute adds the values of computed columns.
-func (c *Collector) compute(rows [][]datum.Datum, stands float64) error {
+// compute evaluates the computed columns for sampled rows and adds their values to the samples.
+func (c *Collector) compute(rows [][]datum.Datum, weight float64) error {
 	if len(rows) == 0 {
 		return nil
 	}
@@ -242,19 +243,19 @@ func (c *Collector) compute(rows [][]datum.Datum, stands float64) error {
 			if err != nil {
 				return err
 			}
-			c.computed[i] = append(c.computed[i], c.sampleOf(key, stands))
+			c.computed[i] = append(c.computed[i], c.sampleOf(key, weight))
 		}
 	}
 	return nil
 }
 
-// Table gives the result.
+// Table returns the merged statistics.
 func (c *Collector) Table() *Table {
-	if known := float64(c.subject.Rows); c.second != nil && math.Abs(float64(c.rows)-known) < knownShare*known {
+	if known := float64(c.subject.Rows); c.secondHalf != nil && math.Abs(float64(c.rows)-known) < rowCountTolerance*known {
 		c.rows = c.subject.Rows
 	}
 	t := &Table{Rows: c.rows, Columns: make(map[int64]*Column, len(c.columns)), Keys: make(map[int64]*Key, len(c.keys))}
-	t.Sample = keepRows(c.subject.Columns[:len(c.columns)], c.drawn)
+	t.Sample = downsample(c.subject.Columns[:len(c.columns)], c.sampledRows)
 	complete := c.sampled == c.rows
 	for i, info := range c.subject.Columns[:len(c.columns)] {
 		filled := float64(c.rows - c.nulls[i])
@@ -281,9 +282,9 @@ func (c *Collector) Table() *Table {
 	return t
 }
 
-// computedColumn is what a sample says of a column that the stores have not seen.
+// computedColumn estimates the statistics of a computed column from its samples alone.
 func (c *Collector) computedColumn(values []sample, complete bool) *Column {
-	var r repeats
+	var r ndvEstimator
 	filled, bytes := 0.0, 0
 	for _, v := range values {
 		r.add(v.key)
@@ -299,18 +300,22 @@ func (c *Collector) computedColumn(values []sample, complete bool) *Column {
 	return col
 }
 
-// knownShare is how far an estimate may be from the rows that were counted as they came and went for these to be right.
-const knownShare = 0.2
+// rowCountTolerance is the relative difference up to which the incrementally maintained row count is preferred to the estimate of a
+// partial scan.
+const rowCountTolerance = 0.2
 
-// distinct is how many values there are among rows rows. Sketches that have seen all rows say it. Of others there are two: with a values in one, b in the
-// other, and c of these in both, there are a*b/c in all, if any row may have any value (capture and recapture). If values are near each other, as the lines
-// of an order are, the halves have few in common, and there are as many more values as there are rows.
+// distinct estimates the number of distinct values among rows rows.
+//
+// After a full scan, one sketch gives the answer. A partial scan fills one sketch for each half of the scanned rows, and distinct
+// uses capture-recapture: with a values in one half, b in the other and c in both, there are a*b/c in total. This assumes that any
+// row may have any value. If equal values are clustered, like the line items of an order, the halves overlap little. The estimate
+// is then capped by scaling the observed count linearly to the whole table.
 func (c *Collector) distinct(sketch int, rows float64) float64 {
 	first := c.sketches[sketch]
-	if c.second == nil {
+	if c.secondHalf == nil {
 		return math.Min(float64(first.Estimate()), rows)
 	}
-	second := c.second[sketch]
+	second := c.secondHalf[sketch]
 	either, both := agg.Union(first, second)
 	most := math.Min(float64(either)/c.subject.rate(), rows)
 	if both == 0 {

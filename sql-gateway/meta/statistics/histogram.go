@@ -1,8 +1,8 @@
-// Package statistics has what ANALYZE finds out about the values of a table, and what follows from it: how many rows have a
-// value, or a key between two others.
+// Package statistics holds the table statistics that ANALYZE collects, and estimates from them how many rows have a given value or
+// lie in a key range.
 //
-// Values are compared in their key form (datum.AppendKey), which orders them as their type does. So one kind of histogram
-// serves columns and keys of several columns.
+// Values are compared in their key encoding (datum.AppendKey), which preserves the order of their type. One kind of histogram
+// therefore serves both columns and multi-column indexes.
 package statistics
 
 import (
@@ -12,38 +12,37 @@ import (
 	"sort"
 )
 
-// Histogram tells how rows are spread over the values of a column or a key. Its buckets have about as many rows each, but for
-// those of a single value, which is so frequent that it counts alone.
+// Histogram is an equi-depth histogram of a column or index. Its buckets hold about the same number of rows, except that each
+// frequent (top-N) value has a bucket of its own.
 type Histogram struct {
-	Min     []byte   `json:"min,omitempty"` // the least value seen
+	Min     []byte   `json:"min,omitempty"` // the smallest sampled value
 	Buckets []Bucket `json:"buckets,omitempty"`
-	// Complete: every row was seen, so that a value that is in no bucket was nowhere.
+	// Complete is set if the sample covered all rows, so a value outside the buckets did not occur.
 	Complete bool `json:"complete,omitempty"`
 }
 
-// Bucket has the rows whose values are greater than those of the bucket before, up to Upper. Keys are cut to KeyMax bytes.
+// Bucket covers the values above the previous bucket's Upper, up to and including its own. Keys are truncated to KeyMax bytes.
 type Bucket struct {
 	Upper    []byte  `json:"upper"`
 	Rows     float64 `json:"rows"`
 	Distinct float64 `json:"distinct"`
-	// Single: Upper is the only value.
+	// Single is set if Upper is the only value in the bucket.
 	Single bool `json:"single,omitempty"`
 }
 
-// KeyMax is how much of a value a histogram keeps.
+// KeyMax is the number of bytes of a key that a histogram stores.
 const KeyMax = 64
 
-func cut(key []byte) []byte { return key[:min(len(key), KeyMax)] }
+func truncateKey(key []byte) []byte { return key[:min(len(key), KeyMax)] }
 
-// find gives the first bucket whose upper bound is not below key.
+// find returns the index of the first bucket whose upper bound is at least key.
 func (h *Histogram) find(key []byte) int {
 	return sort.Search(len(h.Buckets), func(i int) bool { return bytes.Compare(h.Buckets[i].Upper, key) >= 0 })
 }
 
-// Equal is the number of rows with a value. ok is false where the histogram has nothing to say: it has seen no such value, but not
-// every row.
+// Equal estimates the number of rows with a value. ok is false if no bucket covers the value and the histogram is not complete.
 func (h *Histogram) Equal(key []byte) (rows float64, ok bool) {
-	key = cut(key)
+	key = truncateKey(key)
 	i := h.find(key)
 	if i == len(h.Buckets) || bytes.Compare(key, h.Min) < 0 {
 		return 0, h.Complete
@@ -55,13 +54,13 @@ func (h *Histogram) Equal(key []byte) (rows float64, ok bool) {
 	return b.Rows / math.Max(b.Distinct, 1), true
 }
 
-// Span is what a histogram knows of the rows in a range: at least and at most so many, and probably Likely.
+// Span is a row count estimate for a key range: a lower bound, the most likely value and an upper bound.
 type Span struct{ Least, Likely, Most float64 }
 
-// Between estimates the rows whose keys are in [from, to); to is nil for no end.
+// Between estimates the number of rows with keys in [from, to). A nil to means no upper bound.
 func (h *Histogram) Between(from, to []byte) Span {
 	var s Span
-	from = cut(from)
+	from = truncateKey(from)
 	lower := h.Min
 	for i := h.find(from); i < len(h.Buckets); i++ {
 		if i > 0 {
@@ -74,10 +73,10 @@ func (h *Histogram) Between(from, to []byte) Span {
 		}
 		begin, end := 0.0, 1.0
 		if !b.Single && bytes.Compare(from, lower) > 0 {
-			begin = place(from, lower, b.Upper)
+			begin = interpolate(from, lower, b.Upper)
 		}
 		if !above {
-			end = place(to, lower, b.Upper)
+			end = interpolate(to, lower, b.Upper)
 		}
 		least := b.Rows
 		if begin > 0 || !above {
@@ -90,29 +89,29 @@ func (h *Histogram) Between(from, to []byte) Span {
 	return s
 }
 
-// place tells where between two keys another one is, from 0 to 1, as if keys were numbers: what follows the bytes that both
-// bounds have in common.
-func place(key, lower, upper []byte) float64 {
+// interpolate returns the relative position of key between lower and upper, from 0 to 1. It interpolates linearly on the 8 bytes
+// that follow the common prefix of the bounds.
+func interpolate(key, lower, upper []byte) float64 {
 	n := 0
 	for n < len(lower) && n < len(upper) && lower[n] == upper[n] {
 		n++
 	}
-	a, b, k := number(lower, n), number(upper, n), number(key, n)
+	a, b, k := keyAsFloat(lower, n), keyAsFloat(upper, n), keyAsFloat(key, n)
 	if b <= a {
 		return 0.5
 	}
 	return math.Min(math.Max((k-a)/(b-a), 0), 1)
 }
 
-func number(key []byte, from int) float64 {
-	var word [8]byte
+func keyAsFloat(key []byte, from int) float64 {
+	var buf [8]byte
 	if from < len(key) {
-		copy(word[:], key[from:])
+		copy(buf[:], key[from:])
 	}
-	return float64(binary.BigEndian.Uint64(word[:]))
+	return float64(binary.BigEndian.Uint64(buf[:]))
 }
 
-// Rows is the number of rows in all buckets: those whose value is not NULL.
+// Rows returns the number of rows in all buckets, which excludes NULL values.
 func (h *Histogram) Rows() float64 {
 	sum := 0.0
 	for i := range h.Buckets {

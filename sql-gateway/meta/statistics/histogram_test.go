@@ -19,7 +19,7 @@ func intKey(t require.TestingT, v int64) []byte {
 	return key
 }
 
-// histogramOf samples one of every step rows.
+// histogramOf builds a histogram from every step-th row.
 func histogramOf(t require.TestingT, rows []int64, step int) *Histogram {
 	var samples []sample
 	distinct := map[int64]bool{}
@@ -42,8 +42,8 @@ func count(rows []int64, in func(int64) bool) (n float64) {
 	return n
 }
 
-// A histogram of all rows bounds how many are in a range, and its guess is off by no more than two buckets.
-func TestBetween(t *testing.T) {
+// A complete histogram bounds the number of rows in a range, and its estimate is off by at most two buckets.
+func TestBetweenBoundsRowCount(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		domain := rapid.Int64Range(1, 100_000).Draw(t, "domain")
 		rows := rapid.SliceOfN(rapid.Int64Range(-domain, domain), 1, 5000).Draw(t, "rows")
@@ -57,8 +57,8 @@ func TestBetween(t *testing.T) {
 	})
 }
 
-// Of a few values the number of rows is known exactly, and that there are no others.
-func TestEqualOfFewValues(t *testing.T) {
+// With few distinct values, the row counts are exact and absent values are known to be absent.
+func TestEqualIsExactForFewValues(t *testing.T) {
 	h := histogramOf(t, []int64{5, 5, 5, 7, 9, 9}, 1)
 	for v, want := range map[int64]float64{4: 0, 5: 3, 6: 0, 7: 1, 9: 2, 10: 0} {
 		rows, ok := h.Equal(intKey(t, v))
@@ -67,8 +67,8 @@ func TestEqualOfFewValues(t *testing.T) {
 	}
 }
 
-// A sample of one row in 50 finds the frequent values among many rare ones, and says how many rows the rare ones have.
-func TestEqualOfSkewedValues(t *testing.T) {
+// A 1-in-50 sample finds the frequent values among many rare ones, and estimates the row counts of both.
+func TestEqualEstimatesSkewedValues(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	rows := make([]int64, 0, 500_000)
 	for range 400_000 {
@@ -88,14 +88,15 @@ func TestEqualOfSkewedValues(t *testing.T) {
 		require.True(t, ok)
 		require.Less(t, math.Max(got/want, want/got), 3.0, "value %d: %v instead of %v", v, got, want)
 	}
-	require.LessOrEqual(t, len(h.Buckets), bucketsMax+2*singlesMax+1)
+	require.LessOrEqual(t, len(h.Buckets), bucketsMax+2*topNMax+1)
 	require.True(t, slices.IsSortedFunc(h.Buckets, func(a, b Bucket) int { return slices.Compare(a.Upper, b.Upper) }))
 }
 
-// Keys longer than what a histogram keeps are found by what it keeps.
-func TestLongKeys(t *testing.T) {
+// A key longer than KeyMax is found by its prefix.
+func TestLongKeysMatchByPrefix(t *testing.T) {
 	long := func(last byte) []byte { return append(make([]byte, 2*KeyMax), last) }
-	h := newHistogram([]sample{newSample(slices.Clone(cut(long(1))), 1), newSample(slices.Clone(cut(long(2))), 1)}, 2, true)
+	samples := []sample{newSample(slices.Clone(truncateKey(long(1))), 1), newSample(slices.Clone(truncateKey(long(2))), 1)}
+	h := newHistogram(samples, 2, true)
 	rows, ok := h.Equal(long(3))
 	require.True(t, ok)
 	require.Positive(t, rows)

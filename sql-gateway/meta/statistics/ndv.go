@@ -11,17 +11,17 @@ import (
 	"github.com/scree-db/scree/executor/agg"
 )
 
-// repeats tells from how often values come again in a sample how many there are in all rows.
-type repeats struct{ hashes []uint64 }
+// ndvEstimator estimates the number of distinct values (NDV) in a table from how often values repeat in a sample.
+type ndvEstimator struct{ hashes []uint64 }
 
 var seed = maphash.MakeSeed()
 
-func (r *repeats) add(value []byte) { r.hashes = append(r.hashes, maphash.Bytes(seed, value)) }
+func (r *ndvEstimator) add(value []byte) { r.hashes = append(r.hashes, maphash.Bytes(seed, value)) }
 
-// distinct estimates the values of rows rows, of which the sample is a part. With n rows in the sample, d values, and f of them met once, that is
-// d / (1 - (1-n/rows) f/n): right where all values have as many rows, and too low where a few have most of them (P. Haas and others,
-// "Sampling-based estimation of the number of distinct values of an attribute", VLDB 1995).
-func (r *repeats) distinct(rows float64) float64 {
+// distinct estimates the number of distinct values in a table with the given number of rows. For a sample of n rows with d distinct
+// values, f of which occur once, the estimate is d / (1 - (1-n/rows) f/n). It is accurate for uniform data and too low for skewed
+// data (P. Haas and others, "Sampling-based estimation of the number of distinct values of an attribute", VLDB 1995).
+func (r *ndvEstimator) distinct(rows float64) float64 {
 	n := len(r.hashes)
 	if n == 0 {
 		return 0
@@ -32,8 +32,8 @@ func (r *repeats) distinct(rows float64) float64 {
 	return math.Min(float64(values)/left, math.Max(rows, 1))
 }
 
-// count gives the number of values in the sample, and how many of them it has once.
-func (r *repeats) count() (values, once int) {
+// count returns the number of distinct values in the sample, and how many of them occur exactly once.
+func (r *ndvEstimator) count() (values, once int) {
 	n := len(r.hashes)
 	slices.Sort(r.hashes)
 	for i := 0; i < n; {
@@ -49,18 +49,21 @@ func (r *repeats) count() (values, once int) {
 	return values, once
 }
 
-// Distinct estimates how many combinations of values some columns have in a table of so many rows, of which sampled ones are given; 0 if it cannot.
+// Distinct estimates the number of distinct value combinations of some columns in a table with the given number of rows. columns
+// hold a sample of sampled rows. It returns 0 if the types cannot be hashed.
 //
-// The sample of a large table comes from the part of it that ANALYZE has read, in pieces. Rows of one combination often lie together, as those of an order: then
-// other pieces have others. The more combinations the sample has only once, the more of them are taken to be new in what was not read.
+// ANALYZE scans only some key ranges of a large table. Rows with the same combination are often adjacent, like the line items of an
+// order, so unscanned ranges hold other combinations. The larger the share of combinations that occur once in the sample, the more
+// new ones are assumed in the unscanned rows.
 func Distinct(columns []arrow.Array, types []*tipb.FieldType, sampled int, rows int64) float64 {
 	h, err := agg.NewHasher(types)
 	if err != nil {
 		return 0
 	}
-	r := repeats{h.Hash(columns, sampled, nil)}
-	looked := math.Min(float64(rows), lookedRows)
-	read := r.distinct(looked)
+	r := ndvEstimator{h.Hash(columns, sampled, nil)}
+	scanned := math.Min(float64(rows), scanRowsMax)
+	scannedNDV := r.distinct(scanned)
 	_, once := r.count()
-	return math.Min(read*math.Pow(float64(rows)/math.Max(looked, 1), float64(once)/math.Max(float64(sampled), 1)), math.Max(float64(rows), 1))
+	scale := math.Pow(float64(rows)/math.Max(scanned, 1), float64(once)/math.Max(float64(sampled), 1))
+	return math.Min(scannedNDV*scale, math.Max(float64(rows), 1))
 }

@@ -12,13 +12,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A sample tells how many values there are, whether each has one row or thousands; where few values have most rows it says too few, but
-// at least as many as it has met.
-func TestDistinctOfSample(t *testing.T) {
+// The NDV estimate is accurate for uniform data, whether a value has one row or thousands. For skewed data it is too low, but at
+// least the number of sampled values.
+func TestDistinctEstimateFromSample(t *testing.T) {
 	const rows, sampled = 1_000_000, 30_000
 	random := rand.New(rand.NewPCG(3, 3))
 	estimate := func(value func() int64) float64 {
-		var r repeats
+		var r ndvEstimator
 		for range sampled {
 			r.add(intKey(t, value()))
 		}
@@ -33,18 +33,18 @@ func TestDistinctOfSample(t *testing.T) {
 	skewed := estimate(func() int64 { return int64(math.Pow(100_000, random.Float64())) })
 	require.Greater(t, skewed, 10_000.0)
 	require.Less(t, skewed, 100_000.0)
-	require.Zero(t, (&repeats{}).distinct(rows))
+	require.Zero(t, (&ndvEstimator{}).distinct(rows))
 }
 
-// The sample of a large table comes from pieces of it. Where rows of a combination lie together, as those of an order, other pieces have others; a few
-// combinations are the same everywhere.
-func TestDistinctOfPieces(t *testing.T) {
+// The sample of a large table comes from a few key ranges. The estimate scales up for clustered values, like order keys, but not
+// for a few values that occur everywhere.
+func TestDistinctExtrapolatesClusteredValues(t *testing.T) {
 	const rows, sampled = 6_000_000, 900
 	random := rand.New(rand.NewPCG(5, 5))
 	estimate := func(value func(row int64) int64) float64 {
 		b := array.NewInt64Builder(memory.DefaultAllocator)
 		for range sampled {
-			b.Append(value(random.Int64N(lookedRows)))
+			b.Append(value(random.Int64N(scanRowsMax)))
 		}
 		long := &tipb.FieldType{Tp: 8}
 		return Distinct([]arrow.Array{b.NewArray()}, []*tipb.FieldType{long}, sampled, rows)

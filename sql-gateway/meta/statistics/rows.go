@@ -12,37 +12,41 @@ import (
 )
 
 const (
-	// keptRows and keptBytes bound the rows that statistics keep.
-	keptRows  = 2048
-	keptBytes = 128 << 10
+	// storedRowsMax and storedBytesMax limit the row sample that is stored with the statistics.
+	storedRowsMax  = 2048
+	storedBytesMax = 128 << 10
 )
 
-// Rows is a sample of a table's rows: each is as likely in it as any other. It tells what columns say together, such as that a city is in one
+// Rows is a uniform random sample of a table's rows. It captures correlations between columns, such as a city determining its
 // country.
+//
+// The exported fields are immutable, so Rows is safe for concurrent use. Concurrent calls of Read may each decode the sample; the
+// last result is cached.
 type Rows struct {
 	Count int `json:"count"`
-	// Columns are the ids of the columns that the rows have.
+	// Columns are the ids of the sampled columns.
 	Columns []int64 `json:"columns"`
-	// Data has the values of a row one after another, and row after row, as stores send them.
+	// Data holds the values row by row, in the encoding that the stores send.
 	Data []byte `json:"data"`
 
-	read atomic.Pointer[readRows]
+	decoded atomic.Pointer[decodedRows]
 }
 
-// readRows are the columns of a sample as those of a version of the table.
-type readRows struct {
+// decodedRows is a sample decoded with the column types of one version of the table.
+type decodedRows struct {
 	version any
 	columns map[int64]arrow.Array
 	err     error
 }
 
-// Read gives the columns of the rows by id. types are those of a version of the table, for which the columns are read once.
+// Read returns the sampled columns by id. types returns the column types of a version of the table. The result is cached until Read
+// is called with another version.
 func (r *Rows) Read(version any, types func() map[int64]*tipb.FieldType) (map[int64]arrow.Array, error) {
-	read := r.read.Load()
+	read := r.decoded.Load()
 	if read == nil || read.version != version {
 		columns, err := r.decode(types())
-		read = &readRows{version, columns, err}
-		r.read.Store(read)
+		read = &decodedRows{version, columns, err}
+		r.decoded.Store(read)
 	}
 	return read.columns, read.err
 }
@@ -84,21 +88,21 @@ func (r *Rows) decode(types map[int64]*tipb.FieldType) (map[int64]arrow.Array, e
 	return out, nil
 }
 
-// sampledRow is a row of a region's sample, with how many rows it stands for.
+// sampledRow is a row from a region's sample. Its weight is the number of table rows that it represents.
 type sampledRow struct {
 	values [][]byte
-	stands float64
+	weight float64
 }
 
-// keepRows draws rows at equal distances among all that the samples stand for.
-func keepRows(columns []*tipb.ColumnInfo, rows []sampledRow) *Rows {
+// downsample picks the rows to store by systematic sampling: at equal distances of cumulative weight.
+func downsample(columns []*tipb.ColumnInfo, rows []sampledRow) *Rows {
 	out := &Rows{}
 	for _, c := range columns {
 		out.Columns = append(out.Columns, c.ColumnId)
 	}
 	all, bytes := 0.0, 0
 	for _, r := range rows {
-		all += r.stands
+		all += r.weight
 		for _, v := range r.values[:len(columns)] {
 			bytes += len(v)
 		}
@@ -106,14 +110,14 @@ func keepRows(columns []*tipb.ColumnInfo, rows []sampledRow) *Rows {
 	if all == 0 || len(columns) == 0 {
 		return nil
 	}
-	most := min(keptRows, len(rows))
-	if average := bytes / len(rows); average*most > keptBytes {
-		most = max(keptBytes/average, 1)
+	most := min(storedRowsMax, len(rows))
+	if average := bytes / len(rows); average*most > storedBytesMax {
+		most = max(storedBytesMax/average, 1)
 	}
 	step := all / float64(most)
 	next, passed := step/2, 0.0
 	for _, r := range rows {
-		if passed += r.stands; passed < next {
+		if passed += r.weight; passed < next {
 			continue
 		}
 		for next <= passed {

@@ -11,8 +11,8 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 )
 
-// Rows are kept in proportion to what they stand for, no more than there is room for, and read as they were.
-func TestKeepRows(t *testing.T) {
+// Rows are picked in proportion to their weight, stay within the size limits, and decode to the original values.
+func TestDownsampleFollowsWeightsAndLimits(t *testing.T) {
 	number := &tipb.FieldType{Tp: column.TypeLongLong, Flen: 20}
 	columns := []*tipb.ColumnInfo{{ColumnId: 7}, {ColumnId: 9}}
 	var rows []sampledRow
@@ -21,14 +21,14 @@ func TestKeepRows(t *testing.T) {
 		require.NoError(t, err)
 		null, err := datum.AppendResponse(nil, datum.Datum{}, number)
 		require.NoError(t, err)
-		stands := 1.0
+		weight := 1.0
 		if i >= 5000 {
-			stands = 3
+			weight = 3
 		}
-		rows = append(rows, sampledRow{[][]byte{id, null}, stands})
+		rows = append(rows, sampledRow{[][]byte{id, null}, weight})
 	}
-	kept := keepRows(columns, rows)
-	require.InDelta(t, keptRows, kept.Count, 2)
+	kept := downsample(columns, rows)
+	require.InDelta(t, storedRowsMax, kept.Count, 2)
 
 	versions := 0
 	types := func() map[int64]*tipb.FieldType {
@@ -51,9 +51,9 @@ func TestKeepRows(t *testing.T) {
 	require.NoError(t, err)
 	_, err = kept.Read("two", types)
 	require.NoError(t, err)
-	require.Equal(t, 2, versions, "it is read once for each version of the table")
+	require.Equal(t, 2, versions, "the sample is decoded once per table version")
 
-	require.Nil(t, keepRows(columns, nil))
-	wide := []sampledRow{{[][]byte{make([]byte, keptBytes), nil}, 1}, {[][]byte{make([]byte, keptBytes), nil}, 1}}
-	require.Equal(t, 1, keepRows(columns, wide).Count)
+	require.Nil(t, downsample(columns, nil))
+	wide := []sampledRow{{[][]byte{make([]byte, storedBytesMax), nil}, 1}, {[][]byte{make([]byte, storedBytesMax), nil}, 1}}
+	require.Equal(t, 1, downsample(columns, wide).Count)
 }

@@ -1,32 +1,32 @@
 package statistics
 
-// Table is what ANALYZE has found out about a table.
+// Table holds the statistics that ANALYZE has collected for a table.
 type Table struct {
 	Rows int64 `json:"rows"`
-	// Columns are the columns by id. Those of long values are left out.
+	// Columns holds the column statistics by id. Columns with long values are omitted.
 	Columns map[int64]*Column `json:"columns,omitempty"`
-	// Keys are the indexes of several columns by id, a clustered primary key among them.
+	// Keys holds the statistics of multi-column indexes by id, including a clustered primary key.
 	Keys map[int64]*Key `json:"keys,omitempty"`
-	// Sample are some of the rows; nil where an older version has analyzed the table.
+	// Sample is a sample of the rows. It is nil if an older release analyzed the table.
 	Sample *Rows `json:"sample,omitempty"`
 }
 
-// Column is what is known of a column's values. Its histogram is without NULLs.
+// Column holds the statistics of a column. Its histogram excludes NULLs.
 type Column struct {
 	Distinct float64 `json:"distinct"`
 	Nulls    float64 `json:"nulls,omitempty"`
-	Bytes    float64 `json:"bytes"` // of a value that is not NULL, on average
+	Bytes    float64 `json:"bytes"` // average size of a non-NULL value
 	Histogram
 }
 
-// Key is what is known of an index of several columns. Its histogram is of the columns' key forms one after another.
+// Key holds the statistics of a multi-column index. Its histogram is over the concatenated key encodings of the columns.
 type Key struct {
-	// Prefixes are the numbers of distinct values of the first column, of the first two, and so on.
+	// Prefixes are the distinct counts of the first column, the first two columns, and so on.
 	Prefixes []float64 `json:"prefixes"`
 	Histogram
 }
 
-// Column gives what is known of a column, nil if nothing is. t may be nil.
+// Column returns the statistics of a column, or nil. t may be nil.
 func (t *Table) Column(id int64) *Column {
 	if t == nil {
 		return nil
@@ -34,7 +34,7 @@ func (t *Table) Column(id int64) *Column {
 	return t.Columns[id]
 }
 
-// Key gives what is known of an index of several columns, nil if nothing is. t may be nil.
+// Key returns the statistics of a multi-column index, or nil. t may be nil.
 func (t *Table) Key(id int64) *Key {
 	if t == nil {
 		return nil

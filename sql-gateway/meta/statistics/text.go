@@ -11,17 +11,17 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 )
 
-// Value reads the first value of a key, or what is left of it where the key was cut off.
+// Value decodes the first value of a key. If the key was truncated within that value, it returns the remaining string prefix.
 func Value(key []byte, ft *tipb.FieldType) datum.Datum {
 	d, _, err := datum.Decode(key)
 	if err != nil {
-		return datum.NewBytes(cutString(key[1:]))
+		return datum.NewBytes(decodeTruncatedString(key[1:]))
 	}
 	return d.Of(ft)
 }
 
-// Text shows a key of columns of the given types: a value, or several in parentheses. What was cut off is "…". Of strings whose
-// collation compares something else than their bytes, that is shown in hexadecimal digits.
+// Text formats a key with the given column types as one value, or as several in parentheses. A truncated part is shown as "…". A
+// string is shown as its collation sort key, in hexadecimal if that is not printable.
 func Text(key []byte, types []*tipb.FieldType) string {
 	parts := make([]string, 0, len(types))
 	for _, ft := range types {
@@ -60,14 +60,14 @@ func readable(s []byte) string {
 	return text
 }
 
-// cutString is what is left of a string whose key was cut: groups of 8 bytes, each with one more behind it.
-func cutString(key []byte) (s []byte) {
+// decodeTruncatedString decodes a truncated string in memcomparable encoding: groups of 8 bytes, each followed by a marker byte.
+func decodeTruncatedString(key []byte) (s []byte) {
 	for len(key) > 8 {
 		s = append(s, key[:8]...)
 		key = key[9:]
 	}
 	s = append(s, key...)
-	for len(s) > 0 && !utf8.Valid(s) && len(s)%8 < 4 { // in the middle of a character
+	for len(s) > 0 && !utf8.Valid(s) && len(s)%8 < 4 { // truncated within a character
 		s = s[:len(s)-1]
 	}
 	return s
