@@ -48,7 +48,7 @@ func NewHashPartitioner(
 			side.convert[i] = s.Types[i]
 		}
 	}
-	hasher, err := agg.NewHasher(s.Types)
+	hasher, err := agg.NewExchangeHasher(s.Types)
 	if err != nil {
 		return nil, err
 	}

@@ -64,7 +64,7 @@ OK, 4 rows affected
 # The error value of an ENUM and the member '' are two groups, but compare as equal.
 sql
 CREATE TABLE e (id INT PRIMARY KEY, v ENUM('', 'a'), s SET('', 'a'));
-INSERT IGNORE INTO e VALUES (1, 'x', 2), (2, '', 3), (3, 'a', 0);
+INSERT IGNORE INTO e VALUES (1, 'x', 0), (2, '', 1), (3, 'a', 2);
 SELECT a.id, b.id FROM e a JOIN e b ON a.v = b.v ORDER BY 1, 2;
 SELECT id FROM e WHERE v IN (SELECT DISTINCT v FROM e) ORDER BY id;
 SELECT id, (SELECT COUNT(*) FROM e b WHERE b.v = e.v) FROM e ORDER BY id;
@@ -87,6 +87,4 @@ OK, 3 rows affected
 1	1
 2	2
 3	\N
-1
-1
-3
+5
