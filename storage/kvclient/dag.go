@@ -113,7 +113,12 @@ func (q *selectQuery) inOrder(ctx context.Context, tasks []Task) iter.Seq[taskRe
 				}
 			}
 		}()
-		for answer := range started {
+		for range tasks {
+			answer, ok := <-started
+			if !ok { // ctx ended before this task was started
+				yield(taskResult{err: context.Cause(ctx)})
+				return
+			}
 			if !yield(<-answer) {
 				return
 			}

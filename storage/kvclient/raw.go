@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
@@ -32,8 +33,9 @@ type RawOptions struct {
 // for concurrent use.
 type Raw struct {
 	*router
-	opts   RawOptions
-	prefix []byte // prefix of all keys under API V2
+	opts    RawOptions
+	prefix  []byte // prefix of all keys under API V2
+	invalid error  // returned by every call if the options are invalid
 }
 
 // keyspaceMax is the highest keyspace ID.
@@ -43,7 +45,10 @@ const keyspaceMax = 1<<24 - 1
 func (c *Client) Raw(o RawOptions) *Raw {
 	r := &Raw{router: c.plain, opts: o}
 	if o.API == kvrpcpb.APIVersion_V2 {
-		id := min(o.Keyspace, keyspaceMax)
+		id := o.Keyspace
+		if id > keyspaceMax && !o.AllKeyspaces {
+			r.invalid = fmt.Errorf("keyspace ID %d is out of range: the highest is %d", id, keyspaceMax)
+		}
 		r.router, r.prefix = c.router, []byte{'r', byte(id >> 16), byte(id >> 8), byte(id)}
 		if o.AllKeyspaces {
 			r.prefix = r.prefix[:1]
@@ -123,6 +128,9 @@ func callRaw[R rawResponse](
 func sendRaw[R rawResponse](
 	ctx context.Context, r *Raw, budget time.Duration, key []byte, call func(Store, *Region) (R, error),
 ) (resp R, err error) {
+	if r.invalid != nil {
+		return resp, r.invalid
+	}
 	err = r.send(ctx, r.newBackoff(budget), key, func(st Store, reg *Region) (*errorpb.Error, error) {
 		if resp, err = call(st, reg); err != nil {
 			return nil, err

@@ -259,3 +259,13 @@ func TestRawCompareAndSwapLosesNoUpdate(t *testing.T) {
 	_, _, err = client.Raw(kvclient.RawOptions{}).CompareAndSwap(t.Context(), key, nil, nil)
 	require.ErrorIs(t, err, kvclient.ErrNotAtomic)
 }
+
+func TestRawRejectsKeyspaceOutOfRange(t *testing.T) {
+	ctx, key := t.Context(), []byte("k")
+	raw := openCluster(t, kvrpcpb.APIVersion_V2).Raw(kvclient.RawOptions{API: kvrpcpb.APIVersion_V2, Keyspace: 1 << 24})
+	_, _, _, scanErr := raw.Scan(ctx, kvclient.KeyRange{}, false).Next()
+	_, _, _, exportErr := raw.Export(ctx, kvclient.KeyRange{}).Next()
+	for _, err := range []error{raw.Put(ctx, key, key), raw.BatchDelete(ctx, [][]byte{key}), scanErr, exportErr} {
+		require.ErrorContains(t, err, "keyspace ID 16777216 is out of range")
+	}
+}

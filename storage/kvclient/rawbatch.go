@@ -22,6 +22,9 @@ const (
 func (r *Raw) eachKey(
 	ctx context.Context, bo *Backoff, keys [][]byte, do func(context.Context, Store, *Region, [][]byte) (*errorpb.Error, error),
 ) error {
+	if r.invalid != nil {
+		return r.invalid
+	}
 	return r.eachRegion(ctx, bo, keys, rawKeysMax, func(ctx context.Context, bo *Backoff, b batch) error {
 		done, err := r.sendTo(ctx, bo, b.region, func(st Store, reg *Region) (*errorpb.Error, error) { return do(ctx, st, reg, b.keys) })
 		if err != nil || done {
@@ -148,6 +151,9 @@ func (it *rawScanner) Next() (key, val []byte, ok bool, err error) {
 }
 
 func (it *rawScanner) fetch() error {
+	if it.r.invalid != nil {
+		return it.r.invalid
+	}
 	var part KeyRange
 	var resp *kvrpcpb.RawScanResponse
 	err := it.sendFront(it.ctx, it.bo, it.r.regions, it.r, func(st Store, reg *Region) (*errorpb.Error, error) {

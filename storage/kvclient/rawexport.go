@@ -61,6 +61,9 @@ func (it *exporter) Next() (key, val []byte, ok bool, err error) {
 }
 
 func (it *exporter) fetch() error {
+	if it.r.invalid != nil {
+		return it.r.invalid
+	}
 	var part KeyRange
 	var resp *kvrpcpb.RawCoprocessorResponse
 	err := it.sendFront(it.ctx, it.bo, it.r.regions, it.r, func(st Store, reg *Region) (*errorpb.Error, error) {
@@ -90,6 +93,9 @@ func (it *exporter) fetch() error {
 
 // Parts splits kr at region boundaries and returns the parts in key order.
 func (r *Raw) Parts(ctx context.Context, kr KeyRange) (parts []KeyRange, err error) {
+	if r.invalid != nil {
+		return nil, r.invalid
+	}
 	bo := r.newBackoff(r.router.opts.ReadBudget)
 	for rest := r.keyRange(kr); ; {
 		reg, err := r.regions.locateFirst(ctx, bo, rest)

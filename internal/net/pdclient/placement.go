@@ -21,12 +21,14 @@ func (c *Client) SetPlacement(ctx context.Context, version int64, groups []*pdht
 
 // Placement returns the placement rules. It fails with placement drivers of older releases.
 func (c *Client) Placement(ctx context.Context) (groups []*pdhttp.GroupBundle, err error) {
-	return groups, c.getJSON(ctx, placementRules, nil, &groups)
+	err = c.getJSON(ctx, placementRules, nil, &groups)
+	return groups, err
 }
 
 // ReplicatedState returns whether the regions in a range of encoded keys satisfy their placement rules: REPLICATED, INPROGRESS, or
 // PENDING if there are no suitable stores.
 func (c *Client) ReplicatedState(ctx context.Context, start, end []byte) (state string, err error) {
 	query := url.Values{"startKey": {hex.EncodeToString(start)}, "endKey": {hex.EncodeToString(end)}}
-	return state, c.getJSON(ctx, "/pd/api/v1/regions/replicated", query, &state)
+	err = c.getJSON(ctx, "/pd/api/v1/regions/replicated", query, &state)
+	return state, err
 }
