@@ -85,7 +85,7 @@ func (r *dagRun) canParallelize() bool {
 		case tipb.ExecType_TypeJoin:
 			// Every worker joins with the whole build side, so the join must not emit build rows on their own.
 			j := e.Join
-			keepsRight := j.JoinType == tipb.JoinType_TypeRightOuterJoin
+			keepsRight := j.JoinType == tipb.JoinType_TypeRightOuterJoin || j.JoinType == executor.FullOuterJoin
 			if j.InnerIdx != 1 || keepsRight || len(j.Children) != 2 {
 				return false
 			}
