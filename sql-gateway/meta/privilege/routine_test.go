@@ -3,6 +3,7 @@ package privilege
 import (
 	"testing"
 
+	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/sql-gateway/meta/account"
@@ -17,4 +18,12 @@ func TestRoutineOfOlderRelease(t *testing.T) {
 	require.True(t, OnRoutine(access, r, account.Execute))
 	r.Granted = true
 	require.False(t, OnRoutine(access, r, account.Execute))
+}
+
+func TestOwnResourceGroupNeedsPrivilege(t *testing.T) {
+	self := account.NewName("clerk", "%")
+	alter := &ast.AlterUserStmt{CurrentAuth: &ast.AuthOption{ByAuthString: true}}
+	require.True(t, ChangesPassword(self, alter))
+	alter.ResourceGroupNameOption = &ast.ResourceGroupNameOption{Value: "unlimited"}
+	require.False(t, ChangesPassword(self, alter))
 }

@@ -113,7 +113,7 @@ func ChangesPassword(self account.Name, node ast.StmtNode) bool {
 		return own(n.User)
 	case *ast.AlterUserStmt:
 		plain := len(n.AuthTokenOrTLSOptions)+len(n.ResourceOptions)+len(n.PasswordOrLockOptions) == 0 &&
-			n.CommentOrAttributeOption == nil
+			n.CommentOrAttributeOption == nil && n.ResourceGroupNameOption == nil
 		if n.CurrentAuth != nil {
 			return plain && n.CurrentAuth.ByAuthString
 		}
