@@ -143,3 +143,13 @@ OK, 1 rows affected
 4142	7820
 C3A14220	78
 6162	20
+
+# A key part stays descending when its column changes.
+sql
+CREATE TABLE descending (id INT PRIMARY KEY, a INT, KEY k (a DESC));
+ALTER TABLE descending MODIFY a BIGINT;
+SELECT collation FROM information_schema.statistics WHERE table_schema = DATABASE() AND table_name = 'descending' AND index_name = 'k';
+----
+OK, 0 rows affected
+OK, 0 rows affected
+D

@@ -62,6 +62,7 @@ func (a *Alteration) adjustKeys(col *Column) error {
 		if err != nil {
 			return err
 		}
+		part.Desc = ix.Columns[i].Desc
 		if part != ix.Columns[i] {
 			parts := slices.Clone(ix.Columns)
 			parts[i] = part
