@@ -8,6 +8,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 
+	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/storage"
 )
 
@@ -195,6 +196,9 @@ func (r *registry) putRange(region *metapb.Region) {
 	at, _ := r.search(region.StartKey)
 	r.ranges = slices.Insert(r.ranges, at, region)
 	r.held[region.Id] = region
+	if invariants.Enabled {
+		r.assertDisjoint()
+	}
 }
 
 func (r *registry) dropRange(id uint64) {

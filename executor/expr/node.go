@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/invariants"
 )
 
 // rowset lists the rows that an evaluation is about: those of sel, ascending, or 0..n-1 where sel is nil. n is always
@@ -379,6 +380,9 @@ func (p *program) EvalEncoded(b column.Batch) (arrow.Array, error) {
 }
 
 func (p *program) Eval(b column.Batch) (arrow.Array, error) {
+	if invariants.Enabled {
+		assertSelection(b)
+	}
 	p.begin(b)
 	v, err := p.root.eval(&p.in)
 	if err != nil {

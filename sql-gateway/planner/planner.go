@@ -18,6 +18,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
@@ -124,7 +125,7 @@ func newOptimizer(b *bind.Bound) *optimizer {
 		paths.CountWith(b.Context.Count)
 	}
 	r := &rewrite.Rewriter{Builder: b.Exprs, Finder: paths, Hints: b.Hints, Records: b.Context.Records}
-	if testing.Testing() || !r.Enabled(optimization.SizeThresholds) {
+	if invariants.Enabled || testing.Testing() || !r.Enabled(optimization.SizeThresholds) {
 		r.Validator = new(logical.Validator)
 	}
 	return &optimizer{Rewriter: r, physical: physical.NewPlanner(b.Exprs, paths, b.Hints)}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/mvcc"
 )
@@ -160,6 +161,9 @@ func (c *command) deleteLock(key []byte, l *mvcc.Lock) {
 }
 
 func (c *command) putWrite(key []byte, commitTS uint64, w *mvcc.Write) {
+	if invariants.Enabled {
+		assertWriteRecord(key, commitTS, w)
+	}
 	c.m.recent.note(key, commitTS)
 	start := len(c.arena)
 	c.arena = w.Append(c.arena)
