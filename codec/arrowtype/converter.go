@@ -11,16 +11,17 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// RecordBytes bounds the records of a Converter. With its frame such a record fits into the 4 MiB that clients of gRPC take by default.
+// RecordBytes is the maximum size of the records that a Converter returns. With its framing, such a record fits in the default 4
+// MiB message limit of gRPC clients.
 const RecordBytes = 3 << 20
 
-// Converter turns the batches of one result into records.
+// Converter converts the batches of one result to Arrow records.
 type Converter struct {
 	schema   *arrow.Schema
 	converts []convert
 }
 
-// NewConverter makes a converter for columns with the given names and types. All of them may hold NULL.
+// NewConverter returns a converter for columns with the given names and types. All fields are nullable.
 func NewConverter(names []string, types []*tipb.FieldType) *Converter {
 	fields, converts := make([]arrow.Field, len(types)), make([]convert, len(types))
 	for i, ft := range types {
@@ -30,16 +31,17 @@ func NewConverter(names []string, types []*tipb.FieldType) *Converter {
 	return &Converter{arrow.NewSchema(fields, nil), converts}
 }
 
-// Of is the Arrow type that a MySQL type becomes.
+// Of returns the Arrow type of a MySQL type.
 func Of(ft *tipb.FieldType) arrow.DataType {
 	t, _ := typeOf(ft)
 	return t
 }
 
-// Schema describes the records.
+// Schema returns the schema of the records.
 func (c *Converter) Schema() *arrow.Schema { return c.schema }
 
-// Records converts the selected rows of a batch. The records may share its memory. None has more than RecordBytes, unless a single row does.
+// Records converts the selected rows of a batch. The records may share its memory. No record exceeds RecordBytes, unless a single
+// row does.
 func (c *Converter) Records(b column.Batch) ([]arrow.Record, error) {
 	if b.Sel != nil {
 		b = column.Compact(b)
@@ -54,7 +56,7 @@ func (c *Converter) Records(b column.Batch) ([]arrow.Record, error) {
 	return appendParts(nil, array.NewRecord(c.schema, cols, int64(b.Rows))), nil
 }
 
-// appendParts appends a record, or the halves of one that is too large.
+// appendParts appends r, splitting it in half recursively while it exceeds RecordBytes.
 func appendParts(parts []arrow.Record, r arrow.Record) []arrow.Record {
 	n := r.NumRows()
 	if n < 2 || size(r) <= RecordBytes {
@@ -63,7 +65,7 @@ func appendParts(parts []arrow.Record, r arrow.Record) []arrow.Record {
 	return appendParts(appendParts(parts, r.NewSlice(0, n/2)), r.NewSlice(n/2, n))
 }
 
-// size is that of a record's values in bytes.
+// size returns the size of a record's values in bytes.
 func size(r arrow.Record) int64 {
 	var total int64
 	for _, a := range r.Columns() {

@@ -1,7 +1,8 @@
-// Package charset converts text between UTF-8, which everything inside the program holds, and MySQL's character sets.
+// Package charset converts text between MySQL's character sets and UTF-8, which Scree uses internally.
 //
-// The tables are MySQL's own. Those of golang.org/x/text follow the web's standard, which differs where it hurts: MySQL's latin1 has a
-// character for each byte, so that text that was decoded wrongly can be repaired, and its Japanese and Chinese sets write other codes.
+// The tables are MySQL's own. Those of golang.org/x/text follow the WHATWG standard, which differs in ways that matter. MySQL's
+// latin1 maps every byte to a character, so wrongly decoded text can be repaired. Its Japanese and Chinese character sets also
+// encode some characters differently.
 package charset
 
 import (
@@ -22,15 +23,15 @@ var tables = sync.OnceValue(func() packed.Archive { return packed.Open(tableFile
 type Charset struct {
 	Name        string
 	Description string
-	MaxLen      int // bytes of a character, at most
+	MaxLen      int // maximum bytes per character
 	codec       func() codec
 }
 
-// codec reads and writes single characters.
+// codec encodes and decodes single characters.
 type codec interface {
 	// append appends a character; ok is false if the set lacks it.
 	append(dst []byte, r rune) (out []byte, ok bool)
-	// decode reads the first character of b, which is not empty. A character that is none is utf8.RuneError.
+	// decode decodes the first character of b, which must not be empty. It returns utf8.RuneError for an invalid sequence.
 	decode(b []byte) (r rune, size int)
 }
 
@@ -91,10 +92,10 @@ var byName = func() map[string]*Charset {
 	return m
 }()
 
-// All lists the character sets by name. It must not be changed.
+// All returns the character sets, sorted by name. The caller must not modify the slice.
 func All() []*Charset { return sets }
 
-// Find returns a character set by its name, in any case; nil if it is unknown.
+// Find returns the character set with the given case-insensitive name, or nil if there is none.
 func Find(name string) *Charset {
 	if c := byName[name]; c != nil {
 		return c
@@ -102,10 +103,10 @@ func Find(name string) *Charset {
 	return byName[strings.ToLower(name)]
 }
 
-// Native reports whether text is held as it is in this set: UTF-8, and bytes of no set.
+// Native reports whether text in this character set is stored without conversion. That is true of the UTF-8 sets and of binary.
 func (c *Charset) Native() bool { return c.codec == nil }
 
-// MinLen is the length in bytes of the shortest character.
+// MinLen returns the length in bytes of the shortest character.
 func (c *Charset) MinLen() int {
 	switch c.Name {
 	case "ucs2", "utf16", "utf16le":
@@ -116,7 +117,8 @@ func (c *Charset) MinLen() int {
 	return 1
 }
 
-// ForClients reports whether clients can speak it. Statements of the others would have zero bytes.
+// ForClients reports whether clients may use the character set for a connection. Statements in the other sets would contain zero
+// bytes.
 func (c *Charset) ForClients() bool {
 	switch c.Name {
 	case "ucs2", "utf16", "utf16le", "utf32":

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// Codes as a MySQL server gives them; "?" stands for what a set lacks.
-func TestCodes(t *testing.T) {
+// The expected codes come from a MySQL server. "?" stands for a character that the set lacks.
+func TestEncodingMatchesMySQL(t *testing.T) {
 	for _, c := range []struct{ set, text, code string }{
 		{"latin1", "é€", "\xe9\x80"},
 		{"latin1", "\u0081\u009dя", "\x81\x9d?"},
@@ -57,7 +57,7 @@ func TestInvalidCodes(t *testing.T) {
 		{"ascii", "a\xe9", "a?"},
 		{"gbk", "\xd6", "?"},
 		{"gbk", "\xd6'a", "?'a"},
-		{"gbk", "\xfe\x50a", "?a"}, // well-formed, but no character of MySQL's
+		{"gbk", "\xfe\x50a", "?a"}, // well-formed, but unassigned in MySQL
 		{"sjis", "\x83", "?"},
 		{"ujis", "\x8f\xab", "??"},
 		{"gb18030", "\x81\x30\x81", "?0?"},
@@ -70,7 +70,7 @@ func TestInvalidCodes(t *testing.T) {
 	}
 }
 
-// Indexes hold codes as the keys of binary collations, so that the tables must stay as they are.
+// Indexes store codes as the sort keys of binary collations, so the tables must never change.
 func TestCodesNeverChange(t *testing.T) {
 	for _, c := range All() {
 		if c.Native() {
@@ -97,7 +97,7 @@ func TestCodesNeverChange(t *testing.T) {
 	}
 }
 
-// sums are those of the codes.
+// sums holds the checksum of each character set's codes.
 var sums = map[string]uint32{
 	"armscii8": 0x752fd662, "ascii": 0x24650d57, "big5": 0xdce855e0, "cp1250": 0xbbaafa5e,
 	"cp1251": 0xe609e369, "cp1256": 0x83664a1f, "cp1257": 0xf94e764a, "cp850": 0x9829f308,
@@ -126,7 +126,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// A stream is read in parts that end anywhere.
+// The decoder handles a stream that is split at arbitrary byte boundaries.
 func TestNewDecoder(t *testing.T) {
 	const text = "aé中縗가ソ😀x"
 	for _, c := range All() {

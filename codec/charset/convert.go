@@ -5,16 +5,17 @@ import (
 	"unicode/utf8"
 )
 
-// fourBytes is the least first byte of a character that takes four bytes of UTF-8, which MySQL's utf8 lacks.
-const fourBytes = 0xF0
+// fourByteLead is the smallest lead byte of a four-byte UTF-8 sequence. MySQL's utf8 (utf8mb3) lacks those characters.
+const fourByteLead = 0xF0
 
-// AppendEncoded appends text, which is UTF-8, in the character set. What the set lacks becomes a question mark, and ok is false.
+// AppendEncoded converts UTF-8 text to the character set and appends it. A character that the set lacks becomes a question mark and
+// makes ok false.
 func (c *Charset) AppendEncoded(dst, text []byte) (out []byte, ok bool) {
 	if c.Native() {
 		if c.Has(text) {
 			return append(dst, text...), true
 		}
-		return appendShort(dst, text), false
+		return appendUTF8MB3(dst, text), false
 	}
 	to, ok := c.codec(), true
 	for len(text) > 0 {
@@ -33,8 +34,8 @@ func (c *Charset) AppendEncoded(dst, text []byte) (out []byte, ok bool) {
 	return dst, ok
 }
 
-// appendShort appends text with question marks for characters of four bytes.
-func appendShort(dst, text []byte) []byte {
+// appendUTF8MB3 appends text, replacing each four-byte character with a question mark.
+func appendUTF8MB3(dst, text []byte) []byte {
 	for _, r := range string(text) {
 		if r > 0xFFFF {
 			r = '?'
@@ -44,7 +45,8 @@ func appendShort(dst, text []byte) []byte {
 	return dst
 }
 
-// AppendDecoded appends b, text in the character set, as UTF-8. What is no character becomes a question mark, and ok is false.
+// AppendDecoded converts b from the character set to UTF-8 and appends it. An invalid sequence becomes a question mark and makes ok
+// false.
 func (c *Charset) AppendDecoded(dst, b []byte) (out []byte, ok bool) {
 	if c.Native() {
 		return append(dst, b...), true
@@ -60,7 +62,7 @@ func (c *Charset) AppendDecoded(dst, b []byte) (out []byte, ok bool) {
 	return dst, ok
 }
 
-// Next is the length of the first character of b, which is text in the character set and not empty.
+// Next returns the length in bytes of the first character of b, which must be non-empty text in the character set.
 func (c *Charset) Next(b []byte) int {
 	if c.Native() {
 		_, n := utf8.DecodeRune(b)
@@ -74,7 +76,7 @@ func (c *Charset) Next(b []byte) int {
 func (c *Charset) Has(text []byte) bool {
 	switch {
 	case c.Name == "utf8":
-		return !slices.ContainsFunc(text, func(b byte) bool { return b >= fourBytes })
+		return !slices.ContainsFunc(text, func(b byte) bool { return b >= fourByteLead })
 	case c.Native() || c.MaxLen == 1 && isASCII(text):
 		return true
 	}
@@ -97,7 +99,7 @@ func isASCII(s []byte) bool {
 	return true
 }
 
-// Code is a character's code in the set as a number, its bytes in their order; ok is false if the set lacks it.
+// Code returns the bytes of r in the character set as a big-endian number. ok is false if the set lacks r.
 func (c *Charset) Code(r rune) (code uint32, ok bool) {
 	var buf [4]byte
 	b, ok := c.codec().append(buf[:0], r)

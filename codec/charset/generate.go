@@ -1,13 +1,13 @@
 //go:build ignore
 
-// Generate writes the tables of the character sets, which package charset embeds, from what a MySQL server answers.
+// Generate queries a MySQL server and writes the character set tables that package charset embeds.
 //
 //	go run generate.go -mysql 'root@tcp(127.0.0.1:3306)/'
 //
-// A section has an entry for each character that the set has, by code point: the difference of the code point to that of the entry
-// before, without sign, and the difference of the code, with sign. A code is the character's bytes as a number, but for the codes of
-// four bytes of gb18030: linear says what stands for those. Entries behind a difference of 0 are codes that are read as the
-// character but not written.
+// A section has one entry for each character of the set, in code point order. An entry is the unsigned delta of the code point from
+// the previous entry, then the signed delta of the code. A code is the character's bytes as a number, except for the four-byte
+// codes of gb18030 (see linear). A code point delta of 0 starts a second list, of codes that are decoded but never produced by
+// encoding.
 package main
 
 import (
@@ -25,15 +25,15 @@ import (
 )
 
 var sets = []string{
-	"armscii8", "big5", "cp1250", "cp1251", "cp1256", "cp1257", "cp850", "cp852", "cp866", "cp932", "dec8", "eucjpms", "euckr", "gb18030",
-	"gb2312", "gbk", "geostd8", "greek", "hebrew", "hp8", "keybcs2", "koi8r", "koi8u", "latin1", "latin2", "latin5", "latin7", "macce",
-	"macroman", "sjis", "swe7", "tis620", "ujis",
+	"armscii8", "big5", "cp1250", "cp1251", "cp1256", "cp1257", "cp850", "cp852", "cp866", "cp932", "dec8", "eucjpms", "euckr",
+	"gb18030", "gb2312", "gbk", "geostd8", "greek", "hebrew", "hp8", "keybcs2", "koi8r", "koi8u", "latin1", "latin2", "latin5",
+	"latin7", "macce", "macroman", "sjis", "swe7", "tis620", "ujis",
 }
 
 type char struct{ point, code int64 }
 
 func main() {
-	dsn := flag.String("mysql", "root@tcp(127.0.0.1:3306)/", "server that knows the character sets")
+	dsn := flag.String("mysql", "root@tcp(127.0.0.1:3306)/", "DSN of the MySQL server to read the character sets from")
 	flag.Parse()
 	db, err := sql.Open("mysql", *dsn)
 	check(err)
@@ -45,7 +45,7 @@ func main() {
 		for _, c := range written {
 			codes[c.point] = c.code
 		}
-		// The other way round, for the codes of up to three bytes that are in use somewhere.
+		// Query the reverse mapping, for the candidate codes of up to three bytes.
 		read := query(db, `SELECT HEX(CONVERT(CONVERT(b USING `+set+`) USING utf32)), HEX(b) FROM (`+bytes(set)+`) t
 			WHERE CHAR_LENGTH(CONVERT(b USING `+set+`)) = 1 AND LENGTH(CONVERT(CONVERT(b USING `+set+`) USING utf32)) = 4`, 16)
 		read = slices.DeleteFunc(read, func(c char) bool {
@@ -61,19 +61,22 @@ func main() {
 	log.Printf("%d bytes", len(w.Bytes()))
 }
 
-// characters are those of the basic plane but U+FFFD, which stands for what is no character.
+// characters selects the Basic Multilingual Plane, except the surrogates and the replacement character U+FFFD.
 const characters = `WITH RECURSIVE d AS (SELECT 0 d UNION ALL SELECT d+1 FROM d WHERE d < 255)
-	SELECT h.d*256+l.d n, CONVERT(UNHEX(LPAD(HEX(h.d*256+l.d), 4, '0')) USING ucs2) c FROM d h, d l WHERE h.d NOT BETWEEN 0xD8 AND 0xDF AND (h.d, l.d) <> (0xFF, 0xFD)`
+	SELECT h.d*256+l.d n, CONVERT(UNHEX(LPAD(HEX(h.d*256+l.d), 4, '0')) USING ucs2) c FROM d h, d l ` +
+	`WHERE h.d NOT BETWEEN 0xD8 AND 0xDF AND (h.d, l.d) <> (0xFF, 0xFD)`
 
-// bytes are the codes that a set may have.
+// bytes returns a query for the candidate codes of a character set.
 func bytes(set string) string {
 	const digits = `WITH RECURSIVE d AS (SELECT 0 d UNION ALL SELECT d+1 FROM d WHERE d < 255) `
-	const one, two = `SELECT UNHEX(LPAD(HEX(d), 2, '0')) b FROM d`, `SELECT UNHEX(LPAD(HEX(h.d*256+l.d), 4, '0')) b FROM d h, d l WHERE h.d >= 0x81 AND l.d >= 0x40`
+	const one = `SELECT UNHEX(LPAD(HEX(d), 2, '0')) b FROM d`
+	const two = `SELECT UNHEX(LPAD(HEX(h.d*256+l.d), 4, '0')) b FROM d h, d l WHERE h.d >= 0x81 AND l.d >= 0x40`
 	switch set {
 	case "big5", "cp932", "euckr", "gb18030", "gb2312", "gbk", "sjis":
 		return digits + one + " UNION ALL " + two
 	case "ujis", "eucjpms":
-		return digits + one + " UNION ALL " + two + ` UNION ALL SELECT UNHEX(CONCAT('8F', LPAD(HEX(h.d*256+l.d), 4, '0'))) FROM d h, d l WHERE h.d >= 0xA1 AND l.d >= 0xA1`
+		return digits + one + " UNION ALL " + two +
+			` UNION ALL SELECT UNHEX(CONCAT('8F', LPAD(HEX(h.d*256+l.d), 4, '0'))) FROM d h, d l WHERE h.d >= 0xA1 AND l.d >= 0xA1`
 	}
 	return digits + one
 }
@@ -94,7 +97,7 @@ func query(db *sql.DB, text string, base int) (out []char) {
 	return out
 }
 
-// linear numbers the codes of four bytes in their order, from 1<<24 on. Their second and fourth bytes are decimal digits.
+// linear numbers the four-byte codes consecutively, starting at 1<<24. Their second and fourth bytes are decimal digits.
 func linear(c int64) int64 {
 	if c < 1<<24 {
 		return c

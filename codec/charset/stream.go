@@ -6,7 +6,7 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// NewDecoder gives a stream of text in the character set as UTF-8. What is no character becomes U+FFFD.
+// NewDecoder returns a transformer from the character set to UTF-8. An invalid sequence becomes U+FFFD.
 func (c *Charset) NewDecoder() transform.Transformer {
 	if c.Native() {
 		return transform.Nop

@@ -5,24 +5,26 @@ import (
 	"unicode/utf8"
 )
 
-// tableCodec is a set of codes of one to four bytes, all of whose characters but those of gb18030 are in the basic plane.
+// tableCodec is a table-driven character set with codes of one to four bytes. Only gb18030 has characters outside the Basic
+// Multilingual Plane (BMP).
 type tableCodec struct {
-	codes [256]*[256]uint32 // by character; absent where the set lacks one
-	// The characters by code: of one byte, of two, of three that begin with 8F, and by number of four.
-	one       [256]rune
-	two, long []uint16
-	four      []uint16
-	lead      [256]bool // begins codes of several bytes
-	trail     [256]bool // is the second byte of some
+	codes [256]*[256]uint32 // indexed by character; absent if the set lacks the character
+	// The decoding tables. one and two are indexed by code. three holds the three-byte codes, which begin with 0x8F, indexed by
+	// their last two bytes. four is indexed by FourByteNumber.
+	one        [256]rune
+	two, three []uint16
+	four       []uint16
+	lead       [256]bool // the byte begins a multi-byte code
+	trail      [256]bool // the byte occurs as the second of a two-byte code
 }
 
 const (
 	absent = 1<<32 - 1
-	// linear is the least number that stands for a code of four bytes.
+	// linear is the smallest table value that represents a four-byte code.
 	linear = 1 << 24
-	// supplementary is the number of the first character beyond the basic plane, relative to linear.
+	// supplementary is the ordinal, relative to linear, of the four-byte code of the first character beyond the BMP.
 	supplementary = 189_000
-	threeBytes    = 0x8f
+	threeByteLead = 0x8f
 )
 
 func loadTable(name string) *tableCodec {
@@ -31,24 +33,24 @@ func loadTable(name string) *tableCodec {
 		t.one[i] = utf8.RuneError
 	}
 	r := tables().Section(name)
-	point, code, further := rune(-1), int64(0), false
+	point, code, decodeOnly := rune(-1), int64(0), false
 	for r.More() {
 		step := rune(r.Uvarint())
 		code += r.Varint()
-		if step == 0 && !further {
-			point, code, further = -1, 0, true
+		if step == 0 && !decodeOnly {
+			point, code, decodeOnly = -1, 0, true
 			continue
 		}
 		point += step
-		if !further {
-			t.write(point, uint32(code))
+		if !decodeOnly {
+			t.addEncoding(point, uint32(code))
 		}
-		t.read(uint32(code), point)
+		t.addDecoding(uint32(code), point)
 	}
 	return t
 }
 
-func (t *tableCodec) write(r rune, code uint32) {
+func (t *tableCodec) addEncoding(r rune, code uint32) {
 	page := &t.codes[r>>8]
 	if *page == nil {
 		*page = new([256]uint32)
@@ -59,7 +61,7 @@ func (t *tableCodec) write(r rune, code uint32) {
 	(*page)[r&0xff] = code
 }
 
-func (t *tableCodec) read(code uint32, r rune) {
+func (t *tableCodec) addDecoding(code uint32, r rune) {
 	set := func(list *[]uint16, size int, i uint32) {
 		if *list == nil {
 			*list = make([]uint16, size)
@@ -75,7 +77,7 @@ func (t *tableCodec) read(code uint32, r rune) {
 		t.trail[code&0xff] = true
 		t.lead[code>>8] = true
 	case code < linear:
-		set(&t.long, 1<<16, code&0xffff)
+		set(&t.three, 1<<16, code&0xffff)
 		t.lead[code>>16] = true
 	default:
 		set(&t.four, supplementary, code-linear)
@@ -108,12 +110,12 @@ func (t *tableCodec) append(dst []byte, r rune) ([]byte, bool) {
 	}
 }
 
-// appendFour appends the code of four bytes with number n: the second and the fourth byte are decimal digits.
+// appendFour appends the four-byte code with ordinal n. Its second and fourth bytes are decimal digits.
 func appendFour(dst []byte, n uint32) []byte {
 	return append(dst, byte(n/12600)+0x81, byte(n/1260%10)+'0', byte(n/10%126)+0x81, byte(n%10)+'0')
 }
 
-// FourByteNumber is the place of a code of four bytes among those of gb18030.
+// FourByteNumber returns the ordinal of a code among the four-byte codes of gb18030.
 func FourByteNumber(code uint32) uint32 {
 	return (code>>24-0x81)*12600 + (code>>16&0xff-'0')*1260 + (code>>8&0xff-0x81)*10 + code&0xff - '0'
 }
@@ -128,17 +130,17 @@ func (t *tableCodec) decode(b []byte) (rune, int) {
 	if t.four != nil && b[1] >= '0' && b[1] <= '9' {
 		return t.decodeFour(b)
 	}
-	if t.long != nil && b[0] == threeBytes {
+	if t.three != nil && b[0] == threeByteLead {
 		if len(b) < 3 || b[1] < 0x80 || b[2] < 0x80 {
 			return utf8.RuneError, 1
 		}
-		return orError(t.long[int(b[1])<<8|int(b[2])]), 3
+		return orError(t.three[int(b[1])<<8|int(b[2])]), 3
 	}
 	if r := t.two[int(b[0])<<8|int(b[1])]; r != 0 {
 		return rune(r), 2
 	}
 	if t.trail[b[1]] {
-		return utf8.RuneError, 2 // well-formed, but no character
+		return utf8.RuneError, 2 // well-formed, but unassigned
 	}
 	return utf8.RuneError, 1
 }

@@ -59,7 +59,7 @@ func (c utf16Codec) decode(b []byte) (rune, int) {
 	return r, 4
 }
 
-// ucs2 has the basic plane only.
+// ucs2 covers only the Basic Multilingual Plane.
 type ucs2 struct{}
 
 func (ucs2) append(dst []byte, r rune) ([]byte, bool) {

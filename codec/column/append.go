@@ -18,7 +18,7 @@ func (b *Builder) AppendRows(a arrow.Array, rows []int32) {
 		if rows == nil {
 			rows = identity(e.Len())
 		}
-		b.AppendRows(e.of, e.pick(rows))
+		b.AppendRows(e.source, e.sourceRows(rows))
 		return
 	case Encoded:
 		a = e.Plain(nil, nil)
@@ -44,7 +44,7 @@ func (b *Builder) AppendRows(a arrow.Array, rows []int32) {
 	case *array.Binary:
 		b.appendPickedBytes(a, rows)
 	}
-	b.noteRows(NullBits(a), rows)
+	b.appendValidity(NullBits(a), rows)
 }
 
 func (b *Builder) appendAll(a arrow.Array) {

@@ -7,6 +7,6 @@ var ascending = func() (out [BatchSize + 1]int32) {
 	return out
 }()
 
-// Ascending is 0, 1, 2 ... as long as n, at most BatchSize+1: the offsets of strings of one byte each, as flags and codes are. It is never
-// written to.
+// Ascending returns the n integers 0, 1, 2, ..., where n is at most BatchSize+1. They are the offsets of a column of one-byte
+// strings, such as flags and codes. The slice is shared and must not be modified.
 func Ascending(n int) []int32 { return ascending[:n:n] }

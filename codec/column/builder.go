@@ -96,7 +96,7 @@ func (b *Builder) noteValues(n int) {
 // NoteNull counts one NULL for which the caller appended a placeholder.
 func (b *Builder) NoteNull() {
 	if b.nulls == 0 {
-		b.firstNull()
+		b.initValidity()
 	}
 	b.growValid(b.rows + 1)
 	bitutil.ClearBit(b.valid, b.rows)
@@ -110,7 +110,7 @@ func (b *Builder) MakeNull(rows []int32) {
 		return
 	}
 	if b.nulls == 0 {
-		b.firstNull()
+		b.initValidity()
 	}
 	for _, r := range rows {
 		bitutil.ClearBit(b.valid, int(r))

@@ -8,16 +8,19 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 )
 
-// Encoded is a column in a form smaller than its values, which is how columnar replicas store it: Coded or Packed. Operators compare, group
-// and add up the codes. Or it is yet to be copied: Picked. A batch has encoded columns only for a receiver that asked for them; everybody else gets Plain.
+// Encoded is a column whose values are not materialized. Coded (dictionary encoding) and Packed (frame-of-reference encoding) are
+// the compressed forms that columnar replicas store; operators compare, group and sum their codes directly. Picked is a deferred
+// gather (late materialization).
+//
+// A batch contains encoded columns only if its consumer asked for them. All other consumers receive plain columns.
 type Encoded interface {
 	arrow.Array
-	// Plain returns the column as its kind says. The array lives in buf until that is used again; nil: it has memory of its own. Of
-	// rows that sel, which ascends unless it is nil, does not list, the values may be any.
+	// Plain decodes the column into the Arrow array of its kind. The array is valid until buf is used again; if buf is nil, the
+	// array owns its memory. sel is nil for all rows, or an ascending list of rows. The values of unlisted rows are unspecified.
 	Plain(buf *Buffer, sel []int32) arrow.Array
 }
 
-// Plain is a column in the form of its kind: the column itself, unless it is encoded.
+// Plain decodes a if it is encoded and returns it unchanged otherwise. See Encoded.Plain.
 func Plain(a arrow.Array, buf *Buffer, sel []int32) arrow.Array {
 	if e, ok := a.(Encoded); ok {
 		return e.Plain(buf, sel)
@@ -25,14 +28,14 @@ func Plain(a arrow.Array, buf *Buffer, sel []int32) arrow.Array {
 	return a
 }
 
-// IsEncoded tells encoded columns.
+// IsEncoded reports whether a is an encoded column.
 func IsEncoded(a arrow.Array) bool {
 	_, ok := a.(Encoded)
 	return ok
 }
 
-// Buffer is memory that columns are decoded into, one after another: the array of one is valid until the next. The zero value is ready
-// for use. Where there is none, each array has memory of its own.
+// Buffer is reusable memory for decoding columns. A decoded array is valid until the next column is decoded into the same buffer.
+// The zero value is ready for use. A nil *Buffer allocates new memory for each array.
 type Buffer struct {
 	words   []uint64
 	offsets []int32
@@ -47,7 +50,7 @@ func (b *Buffer) numbers(n int) []uint64 {
 	return b.words
 }
 
-// Ends has room for the offsets of n strings, of which the first is 0.
+// Ends returns space for the n+1 offsets of n strings. The first offset is 0.
 func (b *Buffer) Ends(n int) []int32 {
 	if b == nil {
 		return make([]int32, n+1)
@@ -65,7 +68,7 @@ func (b *Buffer) bytes(n int) []byte {
 	return b.data
 }
 
-// encoded is what encoded columns have in common: they are Arrow arrays, whose values are those of plain.
+// encoded is the common part of encoded columns. It implements arrow.Array; methods that need the values decode the column.
 type encoded struct {
 	kind  Kind
 	rows  int
@@ -90,40 +93,41 @@ func (e *encoded) GetOneForMarshal(i int) any   { return e.plain().GetOneForMars
 func (e *encoded) MarshalJSON() ([]byte, error) { return json.Marshal(e.plain()) }
 func (e *encoded) Data() arrow.ArrayData        { return e.plain().Data() }
 
-// Coded is a Bytes column of few different strings: each row has the number of an entry of a dictionary.
+// Coded is a dictionary-encoded Bytes column: each row holds the index of a dictionary entry.
 type Coded struct {
 	encoded
-	// Codes has the entry of each row; that of a NULL does not matter.
+	// Codes holds the dictionary index of each row. The code of a NULL is unspecified.
 	Codes   []byte
-	lengths []byte // of the entries
-	slots   []byte // entries, SlotBytes for each
-	data    int    // bytes of all rows' strings
+	lengths []byte // length of each entry
+	slots   []byte // the entries, each padded to SlotBytes
+	data    int    // total length of all rows' strings
 }
 
 const (
-	// SlotBytes is the room for an entry of a dictionary, and its greatest length.
+	// SlotBytes is the size of a dictionary slot, and therefore the maximum length of an entry.
 	SlotBytes = 32
-	// EntriesMax is how many entries a dictionary has at most.
+	// EntriesMax is the maximum number of dictionary entries.
 	EntriesMax = 256
 )
 
-// NewCoded makes a column of codes, each less than len(lengths), and entries in slots of SlotBytes. data is the length of all strings
-// together. It aliases all of it.
+// NewCoded returns a dictionary-encoded column. Each code must be less than len(lengths). slots holds the entries, each padded to
+// SlotBytes. data is the total length of all rows' strings. The column aliases all slices.
 func NewCoded(codes, lengths, slots []byte, data int, valid []byte, nulls int) *Coded {
-	c := &Coded{encoded: encoded{kind: Bytes, rows: len(codes), valid: valid, nulls: nulls}, Codes: codes, lengths: lengths, slots: slots, data: data}
+	c := &Coded{Codes: codes, lengths: lengths, slots: slots, data: data}
+	c.encoded = encoded{kind: Bytes, rows: len(codes), valid: valid, nulls: nulls}
 	c.self = c
 	return c
 }
 
-// Entries is how many there are.
+// Entries returns the number of dictionary entries.
 func (c *Coded) Entries() int { return len(c.lengths) }
 
-// Entry is the string with a code.
+// Entry returns the dictionary entry for code.
 func (c *Coded) Entry(code int) []byte {
 	return c.slots[code*SlotBytes:][:c.lengths[code]:c.lengths[code]]
 }
 
-// Words are the entries as a column.
+// Words returns the dictionary as a column.
 func (c *Coded) Words() arrow.Array {
 	offsets, data := make([]int32, 1, len(c.lengths)+1), []byte(nil)
 	for code := range c.lengths {
@@ -147,17 +151,17 @@ func (c *Coded) Plain(buf *Buffer, sel []int32) arrow.Array {
 		return Binary(c.rows, Ascending(c.rows+1), data, c.valid, c.nulls)
 	}
 	offsets, data := buf.Ends(c.rows), buf.bytes(c.data+SlotBytes)
-	if sel != nil && fewOf*len(sel) < c.rows {
-		n := c.spellSome(offsets, data, sel)
+	if sel != nil && sparseDecodeCost*len(sel) < c.rows {
+		n := c.decodeSelected(offsets, data, sel)
 		return Binary(c.rows, offsets, data[:n:n], c.valid, c.nulls)
 	}
-	c.spell(offsets, data)
+	c.decodeAll(offsets, data)
 	return Binary(c.rows, offsets, data[:c.data:c.data], c.valid, c.nulls)
 }
 
-// spell writes the strings of all rows. Each is written as a whole slot, whose surplus the next one overwrites: data has room for one beyond
-// its end.
-func (c *Coded) spell(offsets []int32, data []byte) {
+// decodeAll writes the strings of all rows. It copies a whole slot for each row, and the next row overwrites the padding, so data
+// needs SlotBytes of spare space at its end.
+func (c *Coded) decodeAll(offsets []int32, data []byte) {
 	at := 0
 	for i, code := range c.Codes {
 		copySlot((*[SlotBytes]byte)(data[at:]), (*[SlotBytes]byte)(c.slots[int(code)*SlotBytes:]))
@@ -166,8 +170,9 @@ func (c *Coded) spell(offsets []int32, data []byte) {
 	}
 }
 
-// spellSome is spell for some rows, in ascending order; the others get empty strings. It returns the length of all.
-func (c *Coded) spellSome(offsets []int32, data []byte, sel []int32) (size int) {
+// decodeSelected is decodeAll for the rows in sel, which is ascending. Other rows become empty strings. It returns the total
+// length.
+func (c *Coded) decodeSelected(offsets []int32, data []byte, sel []int32) (size int) {
 	from := 0
 	for _, r := range sel {
 		for i := range offsets[from : r+1] {
@@ -184,7 +189,7 @@ func (c *Coded) spellSome(offsets []int32, data []byte, sel []int32) (size int) 
 	return size
 }
 
-// copySlot copies by words: a call of memmove for each row would cost more than the copy.
+// copySlot copies eight bytes at a time, because a memmove call per row would cost more than the copy.
 func copySlot(dst, src *[SlotBytes]byte) {
 	binary.LittleEndian.PutUint64(dst[0:], binary.LittleEndian.Uint64(src[0:]))
 	binary.LittleEndian.PutUint64(dst[8:], binary.LittleEndian.Uint64(src[8:]))
@@ -192,8 +197,9 @@ func copySlot(dst, src *[SlotBytes]byte) {
 	binary.LittleEndian.PutUint64(dst[24:], binary.LittleEndian.Uint64(src[24:]))
 }
 
-// Packed is a column of integers, times or short decimals whose values are Base + number << Shift, modulo 2^64, for a number of Width bytes in
-// each row: 1, 2, 4, or 0 where all are the same. In the order of the kind no value is less than Base.
+// Packed is a frame-of-reference-encoded column of integers, times or 64-bit decimals. Each row stores a number of Width bytes, and
+// its value is Base + number<<Shift, modulo 2^64. Width is 1, 2 or 4, or 0 if all values are equal. No value is less than Base in
+// the sort order of the column's kind.
 type Packed struct {
 	encoded
 	Base    uint64
@@ -202,45 +208,47 @@ type Packed struct {
 	Numbers []byte // little-endian
 }
 
-// NewPacked makes a column of kind Int64, Uint64 or Decimal64. It aliases numbers, which begin at a multiple of Width in memory, and valid.
+// NewPacked returns a column of kind Int64, Uint64 or Decimal64. It aliases numbers and valid. numbers must be aligned to width
+// bytes.
 func NewPacked(k Kind, rows int, base uint64, shift, width int, numbers, valid []byte, nulls int) *Packed {
-	p := &Packed{encoded: encoded{kind: k, rows: rows, valid: valid, nulls: nulls}, Base: base, Shift: shift & 63, Width: width, Numbers: numbers}
+	p := &Packed{Base: base, Shift: shift & 63, Width: width, Numbers: numbers}
+	p.encoded = encoded{kind: k, rows: rows, valid: valid, nulls: nulls}
 	p.self = p
 	return p
 }
 
-// fewOf is how many times as long it takes to unpack a number by itself as among all others.
-const fewOf = 4
+// sparseDecodeCost is the cost of decoding one selected row, relative to the cost per row of decoding the whole column.
+const sparseDecodeCost = 4
 
 // Plain implements Encoded.
 func (p *Packed) Plain(buf *Buffer, sel []int32) arrow.Array {
 	values := buf.numbers(p.rows)
-	if sel != nil && fewOf*len(sel) < p.rows && p.Width > 0 {
-		p.unpackSome(values, sel)
+	if sel != nil && sparseDecodeCost*len(sel) < p.rows && p.Width > 0 {
+		p.unpackSelected(values, sel)
 	} else {
 		Unpack(values, p.Numbers, p.Width, p.Base, p.Shift)
 	}
 	return Primitive(p.kind, p.rows, arrow.Uint64Traits.CastToBytes(values), p.valid, p.nulls)
 }
 
-func (p *Packed) unpackSome(dst []uint64, sel []int32) {
+func (p *Packed) unpackSelected(dst []uint64, sel []int32) {
 	switch p.Width {
 	case 1:
-		widenSome(dst, p.Numbers, p, sel)
+		widenSelected(dst, p.Numbers, p, sel)
 	case 2:
-		widenSome(dst, arrow.Uint16Traits.CastFromBytes(p.Numbers), p, sel)
+		widenSelected(dst, arrow.Uint16Traits.CastFromBytes(p.Numbers), p, sel)
 	default:
-		widenSome(dst, arrow.Uint32Traits.CastFromBytes(p.Numbers), p, sel)
+		widenSelected(dst, arrow.Uint32Traits.CastFromBytes(p.Numbers), p, sel)
 	}
 }
 
-func widenSome[S uint8 | uint16 | uint32](dst []uint64, src []S, p *Packed, sel []int32) {
+func widenSelected[S uint8 | uint16 | uint32](dst []uint64, src []S, p *Packed, sel []int32) {
 	for _, r := range sel {
 		dst[r] = p.Base + uint64(src[r])<<(p.Shift&63)
 	}
 }
 
-// Unpack widens packed numbers of a width to all of dst.
+// Unpack fills dst with base + number<<shift for each number in packed. A number has width bytes.
 func Unpack[D int32 | uint64](dst []D, packed []byte, width int, base D, shift int) {
 	switch width {
 	case 0:
@@ -263,10 +271,11 @@ func widen[D int32 | uint64, S uint8 | uint16 | uint32](dst []D, src []S, base D
 	}
 }
 
-// IsSigned tells whether the values, and Base, are signed.
+// IsSigned reports whether the values and Base are signed.
 func (p *Packed) IsSigned() bool { return p.kind != Uint64 }
 
-// SumNumbers adds up the numbers of the rows that sel lists, or of all. They are fewer than 2^32, so that the sum fits.
+// SumNumbers returns the sum of the stored numbers, without Base and Shift, of the rows in sel, or of all rows if sel is nil. A
+// column has fewer than 2^32 rows, so the sum cannot overflow.
 func (p *Packed) SumNumbers(sel []int32) uint64 {
 	switch p.Width {
 	case 0:
@@ -292,8 +301,8 @@ func sumRows[S uint8 | uint16 | uint32](numbers []S, sel []int32) (sum uint64) {
 	return sum
 }
 
-// SmallCodes is a column as codes of one byte, all less than n; ok is false of columns that have no such form. Equal codes are equal values, and
-// the codes of NULLs do not matter.
+// SmallCodes returns a as one-byte codes that are all less than n. ok is false if a has no such representation. Equal codes mean
+// equal values. The codes of NULLs are unspecified.
 func SmallCodes(a arrow.Array) (codes []byte, n int, ok bool) {
 	switch a := a.(type) {
 	case *Coded:
@@ -311,20 +320,20 @@ func SmallCodes(a arrow.Array) (codes []byte, n int, ok bool) {
 
 var zeroCodes [BatchSize]byte
 
-// Take is Gather for columns that may be encoded: the result is plain.
+// Take is Gather for columns that may be encoded. The result is a plain column.
 func Take(a arrow.Array, rows []int32) arrow.Array {
 	switch a := a.(type) {
 	case *Coded:
-		return a.take(rows)
+		return a.gather(rows)
 	case *Packed:
 		return Gather(a.Plain(nil, nil), rows)
 	case *Picked:
-		return Take(a.of, a.pick(rows))
+		return Take(a.source, a.sourceRows(rows))
 	}
 	return Gather(a, rows)
 }
 
-func (c *Coded) take(rows []int32) arrow.Array {
+func (c *Coded) gather(rows []int32) arrow.Array {
 	valid, nulls := gatherValid(c, rows)
 	ends, data := make([]int32, 1, len(rows)+1), []byte(nil)
 	for _, r := range rows {

@@ -14,9 +14,12 @@ import (
 	"github.com/scree-db/scree/codec/columntest"
 )
 
-// An encoded column has the values of the plain one: all of them, those of a selection, and taken one by one; its codes are equal where the values are.
+// An encoded column yields the same values as the plain column, whether it is decoded fully, decoded for a selection, or gathered.
+// Its codes are equal exactly where the values are.
 func TestEncodedColumns(t *testing.T) {
-	types := []*tipb.FieldType{{Tp: column.TypeLongLong}, {Tp: column.TypeDate}, {Tp: column.TypeDecimal, Flen: 15, Decimal: 2}, {Tp: column.TypeVarchar}}
+	types := []*tipb.FieldType{
+		{Tp: column.TypeLongLong}, {Tp: column.TypeDate}, {Tp: column.TypeDecimal, Flen: 15, Decimal: 2}, {Tp: column.TypeVarchar},
+	}
 	rapid.Check(t, func(t *rapid.T) {
 		ft := rapid.SampledFrom(types).Draw(t, "type")
 		b := column.NewBuilder(ft, 0)
@@ -53,13 +56,15 @@ func TestEncodedColumns(t *testing.T) {
 		for _, i := range rows {
 			require.Less(t, int(codes[i]), n)
 			same := codes[i] == codes[rows[0]] && want.IsValid(int(i)) && want.IsValid(int(rows[0]))
-			require.Equal(t, same, want.IsValid(int(i)) && want.IsValid(int(rows[0])) && want.ValueStr(int(i)) == want.ValueStr(int(rows[0])))
+			require.Equal(t, same, want.IsValid(int(i)) && want.IsValid(int(rows[0])) &&
+				want.ValueStr(int(i)) == want.ValueStr(int(rows[0])))
 		}
 	})
 }
 
-// Rows of a column that are yet to be copied are those that a copy would have, also rows of such rows, and NULLs for those without a number.
-func TestPicked(t *testing.T) {
+// A Picked column has the same rows as an eager Gather, also when it is picked from another Picked. Negative row numbers yield
+// NULL.
+func TestPickedMatchesGather(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b := column.NewBuilder(&tipb.FieldType{Tp: column.TypeVarchar}, 0)
 		for _, v := range rapid.SliceOfN(rapid.StringN(-1, 5, -1), 1, 20).Draw(t, "values") {

@@ -2,10 +2,10 @@ package column
 
 import "github.com/pingcap/tipb/go-tipb"
 
-// EvalType is the class of values in which a function computes; tipb's signatures are named by it.
+// EvalType is the type in which a function is evaluated. The function signatures of tipb are named after it.
 type EvalType uint8
 
-// The classes: numbers first.
+// The evaluation types. The numeric ones come first.
 const (
 	EvalInt EvalType = iota
 	EvalReal
@@ -17,7 +17,7 @@ const (
 	EvalVector
 )
 
-// EvalOf is the class of a type. ENUM and SET, which are numbers as well, count as strings.
+// EvalOf returns the evaluation type of a field type. ENUM and SET count as strings, although they also have a numeric value.
 func EvalOf(ft *tipb.FieldType) EvalType {
 	switch ft.Tp {
 	case TypeTiny, TypeShort, TypeInt24, TypeLong, TypeLongLong, TypeYear, TypeBit, TypeNull:

@@ -121,5 +121,5 @@ func gatherValid(a arrow.Array, rows []int32) (valid []byte, nulls int) {
 		return nil, 0
 	}
 	valid = make([]byte, bitutil.BytesForBits(int64(len(rows))))
-	return valid, pickValid(valid, 0, bits, rows)
+	return valid, gatherValidBits(valid, 0, bits, rows)
 }

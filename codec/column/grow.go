@@ -1,7 +1,7 @@
 package column
 
-// Grow returns s with room for n more elements. Where there is none, the room doubles: append adds a quarter to a large slice, and so
-// copies a column that becomes large some four times over.
+// Grow returns s with capacity for n more elements. It at least doubles the capacity when it reallocates. The built-in append grows
+// a large slice by only a quarter, which copies a large column about four times in total.
 func Grow[T any](s []T, n int) []T {
 	if n <= cap(s)-len(s) {
 		return s
@@ -11,5 +11,5 @@ func Grow[T any](s []T, n int) []T {
 	return out
 }
 
-// appendGrown is append with the room of Grow.
+// appendGrown is append with the growth policy of Grow.
 func appendGrown[T any](dst, in []T) []T { return append(Grow(dst, len(in)), in...) }

@@ -6,8 +6,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 )
 
-// RowView makes arrays of one row that is not NULL. It returns the same array again while the row is at the same place in memory,
-// so that a producer of one-row batches that reuses its buffers does not allocate. The zero value is ready for use.
+// RowView builds arrays that hold a single non-NULL row. It returns the same array again while the row stays at the same address,
+// so a producer of one-row batches that reuses its buffers does not allocate. The zero value is ready for use.
 type RowView struct {
 	array arrow.Array
 	kind  Kind

@@ -44,7 +44,7 @@ func (b *Builder) AppendRuns(a arrow.Array, runs []Run) {
 			b.Appended(int(r.End - r.Start))
 			continue
 		}
-		b.noteRows(bits, rowsBetween(r.Start, r.End))
+		b.appendValidity(bits, rowsBetween(r.Start, r.End))
 	}
 }
 

@@ -4,9 +4,10 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/bitutil"
 )
 
-// pickValid writes to dst, from bit at on, which of the listed rows have a value, and counts those that have none: the negative ones, and where the bit of
-// the row is not set. bits == nil has all set. It writes whole bytes and keeps what is before at.
-func pickValid(dst []byte, at int, bits []byte, rows []int32) (nulls int) {
+// gatherValidBits writes the validity bits of the given rows to dst, starting at bit at, and returns the number of NULLs. A row is
+// NULL if it is negative or its bit in bits is clear; nil bits count as all set. It writes whole bytes and preserves the bits
+// before at.
+func gatherValidBits(dst []byte, at int, bits []byte, rows []int32) (nulls int) {
 	if len(rows) == 0 {
 		return 0
 	}
@@ -15,7 +16,7 @@ func pickValid(dst []byte, at int, bits []byte, rows []int32) (nulls int) {
 	for _, r := range rows {
 		bit := uint32(^r) >> 31
 		if bits != nil {
-			row := r &^ (r >> 31) // 0 for negative ones
+			row := r &^ (r >> 31) // 0 for a negative row
 			bit &= uint32(bits[row>>3]) >> (row & 7)
 		}
 		valid += int(bit)
@@ -30,7 +31,7 @@ func pickValid(dst []byte, at int, bits []byte, rows []int32) (nulls int) {
 	return len(rows) - valid
 }
 
-// allValid tells whether every listed row has a value.
+// allValid reports whether none of the given rows is NULL.
 func allValid(bits []byte, rows []int32) bool {
 	if bits == nil {
 		return !anyNegative(rows)
@@ -43,22 +44,23 @@ func allValid(bits []byte, rows []int32) bool {
 	return true
 }
 
-// noteRows counts rows whose values, or placeholders of NULLs, are appended. A negative row is NULL, and bits tell the NULLs among the others; nil: none.
-func (b *Builder) noteRows(bits []byte, rows []int32) {
+// appendValidity updates the row count and the validity bitmap for rows whose values (or NULL placeholders) are appended. A
+// negative row is NULL. bits is the validity bitmap of the source column, or nil if that has no NULLs.
+func (b *Builder) appendValidity(bits []byte, rows []int32) {
 	if b.nulls == 0 {
 		if allValid(bits, rows) {
 			b.rows += len(rows)
 			return
 		}
-		b.firstNull()
+		b.initValidity()
 	}
 	b.growValid(b.rows + len(rows))
-	b.nulls += pickValid(b.valid, b.rows, bits, rows)
+	b.nulls += gatherValidBits(b.valid, b.rows, bits, rows)
 	b.rows += len(rows)
 }
 
-// firstNull makes the bitmap of a builder that has no NULL yet.
-func (b *Builder) firstNull() {
+// initValidity creates the validity bitmap when the builder receives its first NULL.
+func (b *Builder) initValidity() {
 	b.valid = b.valid[:0]
 	b.growValid(b.rows + 1)
 	bitutil.SetBitsTo(b.valid, 0, int64(b.rows), true)

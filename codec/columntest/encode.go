@@ -1,4 +1,4 @@
-// Package columntest makes encoded columns for tests.
+// Package columntest builds encoded columns for tests.
 package columntest
 
 import (
@@ -10,7 +10,8 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// Encode gives a column the form that it would have in a columnar replica, if its values are near each other, or few.
+// Encode encodes a column as a columnar replica would: integers in a narrow range become Packed, and a small set of short strings
+// becomes Coded. Any other column is returned unchanged.
 func Encode(a arrow.Array) arrow.Array {
 	switch a := a.(type) {
 	case *array.Int64:
@@ -18,7 +19,7 @@ func Encode(a arrow.Array) arrow.Array {
 	case *array.Uint64:
 		return pack(a, column.Uint64, a.Uint64Values())
 	case *array.Binary:
-		return code(a)
+		return dictionaryEncode(a)
 	}
 	return a
 }
@@ -41,7 +42,7 @@ func pack[T int64 | uint64](a arrow.Array, k column.Kind, values []T) arrow.Arra
 	return column.NewPacked(k, len(values), uint64(low), 0, 1, numbers, column.NullBits(a), a.NullN())
 }
 
-func code(a *array.Binary) arrow.Array {
+func dictionaryEncode(a *array.Binary) arrow.Array {
 	var codes, lengths, slots []byte
 	known, size := map[string]byte{}, 0
 	for i := range a.Len() {

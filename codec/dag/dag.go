@@ -1,4 +1,4 @@
-// Package dag names the numbers of coprocessor requests for which the protocol has no names of its own.
+// Package dag defines the numeric constants of coprocessor requests that the protobuf definitions leave unnamed.
 package dag
 
 // The request types (coprocessor.Request.tp).
@@ -9,11 +9,11 @@ const (
 	RequestChanges  = 901 // a cdcpb.ChangeDataRequest; Scree's own
 )
 
-// AnalyzeHalves is the version of an analyze request that knows that a part of the rows may come in two halves: the response has the sketches of the
-// first, and then those of the second.
+// AnalyzeHalves is the version of an analyze request whose sender accepts a row sample split into two halves. The response then
+// holds the sketches of the first half, followed by those of the second.
 const AnalyzeHalves = 100
 
-// The bits of tipb.DAGRequest.flags: what the statement is, and what it makes of values that do not fit.
+// The bits of tipb.DAGRequest.flags: the kind of statement, and how it handles truncation, overflow and division by zero.
 const (
 	FlagIgnoreTruncate        = 1
 	FlagTruncateAsWarning     = 1 << 1
@@ -24,8 +24,8 @@ const (
 	FlagOverflowAsWarning     = 1 << 6
 	FlagDivideByZeroAsWarning = 1 << 8
 	FlagInLoadData            = 1 << 10
-	// FlagMySQLErrors extends TiKV's protocol: functions raise the warnings and errors of MySQL where TiKV has none, or other ones.
-	// It never changes a result.
+	// FlagMySQLErrors extends TiKV's protocol: functions raise MySQL's warnings and errors where TiKV raises none or different
+	// ones. It never changes a result.
 	FlagMySQLErrors = 1 << 31
 	// Bits 32 and 33 belong to package executor, and bits 34 to 63 to executor/optimization.
 )

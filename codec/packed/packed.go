@@ -1,8 +1,8 @@
-// Package packed reads the tables that the program carries in its binary: named sections of variable-length numbers, each
-// deflated on its own, so that only the sections in use are unpacked.
+// Package packed reads tables that are embedded in the binary. An archive consists of named sections of varints. Each section is
+// deflated separately, so only the sections in use are decompressed.
 //
-// A file is the number of sections, then for each its name and the length of its data, then the data. Names are preceded by their
-// length. Writer is what the generators of the tables use.
+// An archive starts with the number of sections. The length-prefixed name and the data length of each section follow, then the data
+// of all sections. The table generators use Writer.
 package packed
 
 import (
@@ -13,10 +13,11 @@ import (
 	"io"
 )
 
-// Archive is a file of sections.
+// Archive maps section names to their compressed data.
 type Archive map[string][]byte
 
-// Open reads the directory of an embedded file. The file is part of the program, so damage to it is a bug.
+// Open reads the directory of an embedded archive. It does not validate the data: the archive is part of the binary, so corruption
+// is a bug.
 func Open(data []byte) Archive {
 	r := Reader{data}
 	type entry struct {
@@ -36,7 +37,7 @@ func Open(data []byte) Archive {
 	return a
 }
 
-// Section unpacks a section.
+// Section decompresses the named section. It panics if the section is missing or corrupt.
 func (a Archive) Section(name string) Reader {
 	packed, ok := a[name]
 	if !ok {
@@ -52,30 +53,30 @@ func (a Archive) Section(name string) Reader {
 // Reader reads the numbers of a section.
 type Reader struct{ data []byte }
 
-// More reports whether there are further numbers.
+// More reports whether the section has unread numbers.
 func (r *Reader) More() bool { return len(r.data) > 0 }
 
-// Uvarint reads a number without sign.
+// Uvarint reads an unsigned varint.
 func (r *Reader) Uvarint() uint64 {
 	v, n := binary.Uvarint(r.data)
 	r.data = r.data[n:]
 	return v
 }
 
-// Varint reads a number with sign.
+// Varint reads a signed varint.
 func (r *Reader) Varint() int64 {
 	v, n := binary.Varint(r.data)
 	r.data = r.data[n:]
 	return v
 }
 
-// Writer makes an archive.
+// Writer builds an archive.
 type Writer struct {
 	directory, data []byte
 	sections        uint64
 }
 
-// Add packs a section.
+// Add compresses a section and adds it.
 func (w *Writer) Add(name string, section []byte) error {
 	var packed bytes.Buffer
 	z, err := flate.NewWriter(&packed, flate.BestCompression)
@@ -92,7 +93,7 @@ func (w *Writer) Add(name string, section []byte) error {
 	return nil
 }
 
-// AddPacked adds a section as it is in another archive.
+// AddPacked adds an already compressed section, such as one from another archive.
 func (w *Writer) AddPacked(name string, packed []byte) {
 	w.sections++
 	w.directory = binary.AppendUvarint(w.directory, uint64(len(name)))
@@ -101,7 +102,7 @@ func (w *Writer) AddPacked(name string, packed []byte) {
 	w.data = append(w.data, packed...)
 }
 
-// Bytes is the archive.
+// Bytes returns the encoded archive.
 func (w *Writer) Bytes() []byte {
 	out := binary.AppendUvarint(nil, w.sections)
 	return append(append(out, w.directory...), w.data...)

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestArchive(t *testing.T) {
+func TestArchiveRoundTrip(t *testing.T) {
 	var w, copied Writer
 	require.NoError(t, w.Add("numbers", binary.AppendVarint(binary.AppendUvarint(nil, 300), -5)))
 	require.NoError(t, w.Add("empty", nil))

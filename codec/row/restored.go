@@ -11,8 +11,9 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// AppendRestored adds to the restored data of an index entry what the sort key of a string does not give back, and reports whether that is
-// anything: the string itself or, where trailing spaces are all that the key of a binary collation lacks, in version 1 their number.
+// AppendRestored adds to the restored data of an index entry whatever cannot be recovered from the sort key of s, and reports
+// whether it added anything. It normally adds the string itself. If the key of a binary collation lacks only trailing spaces,
+// version 1 stores their count instead.
 func (e *Encoder) AppendRestored(id int64, s []byte, coll value.Collator, version1 bool) bool {
 	spaces := len(s) - len(value.TrimSpaces(s))
 	switch {
@@ -33,9 +34,9 @@ type indexColumn struct {
 	id  int64
 	out int
 	cellDecoder
-	// exact: a string's sort key lacks nothing but trailing spaces, of which restored data of version 1 has the number.
+	// exact indicates that the sort key loses only trailing spaces. Restored data of version 1 holds their count.
 	exact bool
-	codes *charset.Charset // the set whose codes stand in an exact sort key; nil: it is UTF-8
+	codes *charset.Charset // the character set in which an exact sort key is encoded; nil means UTF-8
 }
 
 func newIndexColumn(c Column, out int, loc *time.Location) (indexColumn, error) {
@@ -54,7 +55,7 @@ func newIndexColumn(c Column, out int, loc *time.Location) (indexColumn, error) 
 	return ic, nil
 }
 
-// appendParts fills columns from datums one by one, or from restored data, and returns what follows the datums.
+// appendParts decodes one datum for each column, using the restored data where it has the column, and returns the remaining bytes.
 func appendParts(cols []indexColumn, datums []byte, v indexValue, out []*column.Builder) (rest []byte, err error) {
 	for i := range cols {
 		c := &cols[i]
@@ -74,7 +75,7 @@ func appendParts(cols []indexColumn, datums []byte, v indexValue, out []*column.
 	return datums, nil
 }
 
-// appendRestored appends a value of the restored data; key is where its datum stands.
+// appendRestored appends a value from the restored data. key begins with the column's datum, and rest is the part after it.
 func (c *indexColumn) appendRestored(key, restored []byte, version1 bool, b *column.Builder) (rest []byte, err error) {
 	if !version1 || !c.exact {
 		if rest, err = datum.Skip(key); err != nil {
@@ -92,7 +93,7 @@ func (c *indexColumn) appendRestored(key, restored []byte, version1 bool, b *col
 // isText reports whether a key begins with the datum of a string.
 func isText(key []byte) bool { return len(key) > 1 && key[0] == datum.FlagBytes }
 
-// appendKeyText appends the string of an exact sort key, with so many spaces at its end.
+// appendKeyText decodes a string from an exact sort key and appends it with the given number of trailing spaces.
 func (c *indexColumn) appendKeyText(key []byte, spaces int, b *column.Builder) (rest []byte, err error) {
 	if c.scratch, rest, err = memcmp.DecodeBytes(key[1:], c.scratch[:0]); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)

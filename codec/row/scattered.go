@@ -7,17 +7,17 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// scattered is a column whose values lie at other places in each row, as they do where columns are NULL now and then.
+// scattered decodes a column whose offset varies from row to row, as it does in tables where some values are NULL.
 type scattered struct {
 	data  []byte
 	cells []cellSpan
-	nulls []int32 // rows without a value
+	nulls []int32 // rows in which the column is NULL
 }
 
-// cellSpan is where a row's value lies in the data of all rows.
+// cellSpan is the byte range of one row's value within the data of all rows.
 type cellSpan struct{ row, from, to int32 }
 
-// find looks up output k of the rows in sel. It reports false if one of them is damaged or unusual.
+// find locates output column k in the rows of sel. It returns false if a row is corrupt or needs the general decoder.
 func (s *scattered) find(b *rowBatch, k int, sel []int32) bool {
 	s.data, s.cells, s.nulls = b.Values.Data, s.cells[:0], s.nulls[:0]
 	ends := b.Values.Ends
@@ -51,7 +51,8 @@ func (s *scattered) find(b *rowBatch, k int, sel []int32) bool {
 	return true
 }
 
-// load appends the column of so many rows to b. ok is false if a value is damaged or unusual: b is to be thrown away then.
+// load appends the located values to b as a column of the given number of rows. ok is false if a value is corrupt or needs the
+// general decoder. The caller must then discard the contents of b.
 func (s *scattered) load(c *cellDecoder, rows int, b *column.Builder) (ok bool) {
 	switch c.form {
 	case formInt, formUint:
@@ -74,7 +75,7 @@ func (s *scattered) loadIntegers(signed bool, dst []int64) bool {
 		if !isIntegerWidth(size) {
 			return false
 		}
-		bits := binary.LittleEndian.Uint64(s.data[c.to-8:]) // begins in the row's head, if not in the value
+		bits := binary.LittleEndian.Uint64(s.data[c.to-8:]) // for a short value, the load starts earlier in the row
 		if signed {
 			dst[c.row] = int64(bits) >> (64 - 8*size)
 		} else {

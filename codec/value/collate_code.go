@@ -10,9 +10,9 @@ import (
 	"github.com/scree-db/scree/codec/charset"
 )
 
-// codeCollator orders strings, which are held as UTF-8 also here, by the codes that their characters have in another character set, or by
-// what a table has in the place of codes. The sort key is those, one to four bytes for each character. A character that the set
-// lacks counts as a question mark.
+// codeCollator orders UTF-8 strings by the codes of their characters in another character set, or by weights from a table that
+// override those codes. The sort key is the concatenation of the codes or weights, one to four bytes per character. A character
+// that the set lacks sorts as a question mark.
 type codeCollator struct {
 	set        *charset.Charset
 	pad        bool
@@ -20,13 +20,13 @@ type codeCollator struct {
 	keys       func() *codeKeys
 }
 
-// Coded is implemented by collators that know only the characters of a set. All others count as question marks.
+// Coded is implemented by collators that support only the characters of one character set. Other characters sort as question marks.
 type Coded interface{ Charset() *charset.Charset }
 
 // Charset implements Coded.
 func (c *codeCollator) Charset() *charset.Charset { return c.set }
 
-// codeKeys are the keys that are no codes.
+// codeKeys holds the sort keys that differ from the character's code, and a cache of the keys of all ASCII characters.
 type codeKeys struct {
 	pages [0x300]*[256]uint32 // noKey: the character's code is its key
 	ascii [utf8.RuneSelf]uint32
@@ -34,11 +34,11 @@ type codeKeys struct {
 
 const noKey = 1<<32 - 1
 
-// byCode is the binary collation of a character set.
-func byCode(set string, pad bool) *codeCollator { return newCodeCollator(set, "", pad) }
+// newBinaryCodeCollator returns the binary collation of a character set.
+func newBinaryCodeCollator(set string, pad bool) *codeCollator { return newCodeCollator(set, "", pad) }
 
-// bySection is a collation with a section of weightArchive.
-func bySection(name, set string, pad bool) *codeCollator {
+// newWeightedCodeCollator returns a collation whose weights are in the named section of weightArchive.
+func newWeightedCodeCollator(name, set string, pad bool) *codeCollator {
 	c := newCodeCollator(set, name, pad)
 	c.ignoreCase = true
 	return c
@@ -49,17 +49,17 @@ func newCodeCollator(set, section string, pad bool) *codeCollator {
 	c.keys = sync.OnceValue(func() *codeKeys {
 		k := new(codeKeys)
 		if section != "" {
-			k.read(section)
+			k.load(section)
 		}
 		for r := range rune(len(k.ascii)) {
-			k.ascii[r] = c.look(k, r)
+			k.ascii[r] = c.lookupKey(k, r)
 		}
 		return k
 	})
 	return c
 }
 
-func (k *codeKeys) read(section string) {
+func (k *codeKeys) load(section string) {
 	r := weightArchive().Section(section)
 	point, key := rune(0), int64(0)
 	for r.More() {
@@ -76,7 +76,7 @@ func (k *codeKeys) read(section string) {
 	}
 }
 
-func (c *codeCollator) look(k *codeKeys, r rune) uint32 {
+func (c *codeCollator) lookupKey(k *codeKeys, r rune) uint32 {
 	if int(r>>8) < len(k.pages) {
 		if page := k.pages[r>>8]; page != nil && page[r&0xff] != noKey {
 			return page[r&0xff]
@@ -85,7 +85,7 @@ func (c *codeCollator) look(k *codeKeys, r rune) uint32 {
 	code, ok := c.set.Code(r)
 	switch {
 	case !ok && r != '?':
-		return c.look(k, '?')
+		return c.lookupKey(k, '?')
 	case code >= 1<<24 && c.ignoreCase:
 		return 0xff<<24 | charset.FourByteNumber(code)
 	}
@@ -96,7 +96,7 @@ func (c *codeCollator) key(k *codeKeys, r rune) uint32 {
 	if r < utf8.RuneSelf {
 		return k.ascii[r]
 	}
-	return c.look(k, r)
+	return c.lookupKey(k, r)
 }
 
 func (c *codeCollator) KeyIsIdentity() bool   { return false }
@@ -121,14 +121,14 @@ func (c *codeCollator) Compare(a, b []byte) int {
 			if keyLen(x) == keyLen(y) {
 				return cmp.Compare(x, y)
 			}
-			return bytes.Compare(c.AppendKey(nil, a), c.AppendKey(nil, b)) // one letter may be two others: ß is SS
+			return bytes.Compare(c.AppendKey(nil, a), c.AppendKey(nil, b)) // one letter may expand to two: ß sorts as SS
 		}
 		a, b = a[n:], b[m:]
 	}
 	return boolInt(len(a) > 0) - boolInt(len(b) > 0)
 }
 
-// keyLen is the length of a key in bytes.
+// keyLen returns the length of a key in bytes.
 func keyLen(key uint32) int { return max(1, (bits.Len32(key)+7)/8) }
 
 // AppendKey implements Collator.

@@ -7,11 +7,11 @@ import (
 	"github.com/scree-db/scree/codec/charset"
 )
 
-// contextCollator orders strings in which the weight of a character depends on the characters around it. Its sort keys are those of MySQL,
-// made from the codes that the characters have in a set of one byte for each.
+// contextCollator orders strings in which the weight of a character depends on its neighbours. It builds MySQL's sort keys from the
+// characters' codes in a single-byte character set.
 type contextCollator struct {
 	set *charset.Charset
-	// appendCodes appends the sort key of a text without trailing spaces.
+	// appendCodes appends the sort key of a string that is given as codes, without trailing spaces.
 	appendCodes func(dst, codes []byte) []byte
 }
 
@@ -20,7 +20,7 @@ func (c *contextCollator) Charset() *charset.Charset { return c.set }
 
 func (c *contextCollator) KeyIsIdentity() bool   { return false }
 func (c *contextCollator) PadSpace() bool        { return true }
-func (c *contextCollator) CaseInsensitive() bool { return true } // different texts may be equal
+func (c *contextCollator) CaseInsensitive() bool { return true } // different strings may compare equal
 
 // Compare implements Collator.
 func (c *contextCollator) Compare(a, b []byte) int {
@@ -38,7 +38,7 @@ func (c *contextCollator) AppendKey(dst, s []byte) []byte {
 	return c.appendCodes(dst, codes)
 }
 
-// czechWeights are the weights of the 256 codes of a set, and then of the letters CH, Ch and ch, by level.
+// czechWeights holds, for each level, the weights of the 256 codes of a character set and of the digraphs CH, Ch and ch.
 type czechWeights [][259]byte
 
 func loadCzech(section string, levels int) func() czechWeights {
@@ -54,7 +54,7 @@ func loadCzech(section string, levels int) func() czechWeights {
 	})
 }
 
-// nextCzech is the place of the first letter in czechWeights, and its length.
+// nextCzech returns the index in czechWeights of the first letter of codes, and the letter's length in bytes.
 func nextCzech(codes []byte) (letter, length int) {
 	if len(codes) > 1 {
 		switch string(codes[:2]) {
@@ -69,7 +69,7 @@ func nextCzech(codes []byte) (letter, length int) {
 	return int(codes[0]), 1
 }
 
-// appendLevel appends the weights of one level, of which a zero is none.
+// appendLevel appends the weights of one level. It skips zero weights, which mark ignorable letters.
 func (w czechWeights) appendLevel(dst []byte, level int, codes []byte) []byte {
 	for len(codes) > 0 {
 		letter, n := nextCzech(codes)
@@ -94,8 +94,8 @@ func appendCP1250Czech(dst, codes []byte) []byte {
 
 const latin2Blanks = " \t"
 
-// appendLatin2Czech compares word by word, in each by letters and then by accents; then the case, and last the signs and the number of
-// blanks. Two marks the end of a word, one that of a level.
+// appendLatin2Czech appends a key that compares word by word, first by letters and then by accents within each word. Case is
+// compared next, and punctuation and the number of blanks last. Byte 2 ends a word and byte 1 ends a level.
 func appendLatin2Czech(dst, codes []byte) []byte {
 	w := latin2Czech()
 	codes = bytes.TrimRight(codes, latin2Blanks)
@@ -117,9 +117,9 @@ func appendLatin2Czech(dst, codes []byte) []byte {
 	return append(w.appendLevel(dst, 3, codes), 0)
 }
 
-// appendThai orders Thai by consonants: a vowel that is written in front of one counts behind it, and tone marks count last. A mark weighs
-// less the later it comes, by eight for each letter in front of it. MySQL forgets all marks of a text but the last one, and has the text's last
-// byte in their place.
+// appendThai appends a key that orders Thai by consonants. A vowel that is written before a consonant sorts after it, and tone
+// marks sort last. The weight of a mark decreases by eight for each letter before it. Like MySQL, it keeps only the last mark of a
+// string and writes the string's last byte in place of each earlier mark.
 func appendThai(dst, codes []byte) []byte {
 	letters, marks := byte(0), 0
 	var mark byte

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// Words in the order in which MySQL 9.7 sorts them; those that are equal there are joined by a sign.
-func TestWordsInContext(t *testing.T) {
+// The words are listed in the sort order of MySQL 9.7. Words that compare equal are joined by "=".
+func TestContextSensitiveCollationOrder(t *testing.T) {
 	for name, words := range map[string]string{
 		"latin2_czech_cs": "a aa ab a-b b cukr čaj hora chata Chata CHATA Ja já jak rád ruka řád řeka x10 x2",
 		"cp1250_czech_cs": "a-b aa ab cukr čaj dum dům hora CHATA Chata chata Ja já jak rád ruka řád řeka x10 x2",

@@ -9,13 +9,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Indexes hold sort keys, so that those of a collation must stay as they are for ever. The sums are over the keys of characters of all
+// Indexes store sort keys, so the keys of a collation must never change. The checksums cover the keys of characters from all
 // scripts, of pairs and triples of letters, and of a trailing space.
 func TestSortKeysNeverChange(t *testing.T) {
 	letters := []rune("abcdehijlnorstuyzACDGHLNSZ·čžšåöæıøł\u0301\u0306\u0307еиガカーあ々ゝ")
 	for _, c := range Collations() {
 		switch c.Charset {
-		case "ucs2", "utf16", "utf16le", "utf32": // have those of utf8mb4
+		case "ucs2", "utf16", "utf16le", "utf32": // these share the collators of utf8mb4
 			continue
 		}
 		sum := crc32.NewIEEE()
@@ -48,10 +48,11 @@ func TestSortKeysNeverChange(t *testing.T) {
 	}
 }
 
-// keySums are those of the collations. One that is here never changes.
+// keySums holds the checksum of each collation's sort keys. An existing entry must never change.
 var keySums = map[string]uint32{
 	"armscii8_bin": 0x682add7c, "armscii8_general_ci": 0x1083e152, "ascii_bin": 0xaeece977, "ascii_general_ci": 0x6988d135,
-	"big5_bin": 0x845fb6c7, "big5_chinese_ci": 0xe204f2e, "binary": 0x30b459c1, "cp1250_bin": 0x82b61b76, "cp1250_croatian_ci": 0x244a42e8, "cp1250_czech_cs": 0xc1ee2e2f,
+	"big5_bin": 0x845fb6c7, "big5_chinese_ci": 0xe204f2e, "binary": 0x30b459c1, "cp1250_bin": 0x82b61b76,
+	"cp1250_croatian_ci": 0x244a42e8, "cp1250_czech_cs": 0xc1ee2e2f,
 	"cp1250_general_ci": 0x1c940e2e, "cp1250_polish_ci": 0x5aafb641, "cp1251_bin": 0x20fa7038, "cp1251_bulgarian_ci": 0xedd60140,
 	"cp1251_general_ci": 0xa5f2668d, "cp1251_general_cs": 0xce1689d4, "cp1251_ukrainian_ci": 0x757e5b50, "cp1256_bin": 0x194d0a6b,
 	"cp1256_general_ci": 0xe1d2b860, "cp1257_bin": 0xaedd555a, "cp1257_general_ci": 0x936bbb8, "cp1257_lithuanian_ci": 0x1ec2626,
@@ -66,13 +67,16 @@ var keySums = map[string]uint32{
 	"koi8r_general_ci": 0x68dae149, "koi8u_bin": 0x5cfcb6eb, "koi8u_general_ci": 0x73132f7b, "latin1_bin": 0xaeece977,
 	"latin1_danish_ci": 0x37e0d792, "latin1_general_ci": 0x17861c0e, "latin1_general_cs": 0x7aa625aa, "latin1_german1_ci": 0x802813af,
 	"latin1_german2_ci": 0x93a686af, "latin1_spanish_ci": 0xab50391e, "latin1_swedish_ci": 0xd68a536b, "latin2_bin": 0x119538e0,
-	"latin2_czech_cs": 0xf74a61f9, "latin2_croatian_ci": 0xbf90a961, "latin2_general_ci": 0x23eb274b, "latin2_hungarian_ci": 0x9e11dd47, "latin5_bin": 0x2857d340,
+	"latin2_czech_cs": 0xf74a61f9, "latin2_croatian_ci": 0xbf90a961, "latin2_general_ci": 0x23eb274b,
+	"latin2_hungarian_ci": 0x9e11dd47, "latin5_bin": 0x2857d340,
 	"latin5_turkish_ci": 0x2bb7dcd8, "latin7_bin": 0x60111c23, "latin7_estonian_cs": 0xed864e8a, "latin7_general_ci": 0x1ff02414,
 	"latin7_general_cs": 0x5d1610e0, "macce_bin": 0xbc42107f, "macce_general_ci": 0x919b6b77, "macroman_bin": 0x70f75774,
 	"macroman_general_ci": 0xfbde85c3, "sjis_bin": 0xda143296, "sjis_japanese_ci": 0x6275a483, "swe7_bin": 0x55813138,
-	"swe7_swedish_ci": 0x7e8e2dca, "tis620_bin": 0x6946bff, "tis620_thai_ci": 0xd551a77, "ujis_bin": 0x35b22fb9, "ujis_japanese_ci": 0x21bbd2e, "utf8_bin": 0xaeece977,
+	"swe7_swedish_ci": 0x7e8e2dca, "tis620_bin": 0x6946bff, "tis620_thai_ci": 0xd551a77,
+	"ujis_bin": 0x35b22fb9, "ujis_japanese_ci": 0x21bbd2e, "utf8_bin": 0xaeece977,
 	"utf8_croatian_ci": 0x52f6ece2, "utf8_czech_ci": 0x43266da5, "utf8_danish_ci": 0x3207c8f9, "utf8_esperanto_ci": 0x1102533d,
-	"utf8_estonian_ci": 0xc68c6f28, "utf8_general_ci": 0x6988d135, "utf8_general_mysql500_ci": 0x4f9655d2, "utf8_general_nopad_ci": 0x40e04a39, "utf8_german2_ci": 0x1733a2b,
+	"utf8_estonian_ci": 0xc68c6f28, "utf8_general_ci": 0x6988d135, "utf8_general_mysql500_ci": 0x4f9655d2,
+	"utf8_general_nopad_ci": 0x40e04a39, "utf8_german2_ci": 0x1733a2b,
 	"utf8_hungarian_ci": 0xceadcfb2, "utf8_icelandic_ci": 0x6922b995, "utf8_latvian_ci": 0xe04b21dd, "utf8_lithuanian_ci": 0x1bb6573e,
 	"utf8_nopad_bin": 0x30b459c1, "utf8_persian_ci": 0x416a6040, "utf8_polish_ci": 0xe94b128a, "utf8_roman_ci": 0xa6b96126,
 	"utf8_romanian_ci": 0x2ac07345, "utf8_sinhala_ci": 0xd843291c, "utf8_slovak_ci": 0xc6a6df10, "utf8_slovenian_ci": 0x58ee827a,
@@ -80,7 +84,8 @@ var keySums = map[string]uint32{
 	"utf8_uca1400_ai_ci": 0xdaf4d820, "utf8_uca1400_as_ci": 0x9a78ee8a, "utf8_uca1400_as_cs": 0x75c90ede,
 	"utf8_uca1400_nopad_ai_ci": 0xed8c1be9, "utf8_uca1400_nopad_as_ci": 0xcce92b7d, "utf8_uca1400_nopad_as_cs": 0x935705ec,
 	"utf8_unicode_520_ci": 0x3326d80e, "utf8_unicode_520_nopad_ci": 0xff339fec, "utf8_unicode_ci": 0xc34a7dfb,
-	"utf8_unicode_nopad_ci": 0x86b9ea3e, "utf8_vietnamese_ci": 0xccf3f51, "utf8mb4_0900_ai_ci": 0xd6d6a105, "utf8mb4_0900_as_ci": 0xc8f9fc4,
+	"utf8_unicode_nopad_ci": 0x86b9ea3e, "utf8_vietnamese_ci": 0xccf3f51,
+	"utf8mb4_0900_ai_ci": 0xd6d6a105, "utf8mb4_0900_as_ci": 0xc8f9fc4,
 	"utf8mb4_0900_as_cs": 0x698520d1, "utf8mb4_0900_bin": 0x30b459c1, "utf8mb4_bg_0900_ai_ci": 0x7c5c6d2a,
 	"utf8mb4_bg_0900_as_cs": 0xc827dd66, "utf8mb4_bin": 0xaeece977, "utf8mb4_bs_0900_ai_ci": 0x96833ad2,
 	"utf8mb4_bs_0900_as_cs": 0xe82910ae, "utf8mb4_croatian_ci": 0x52f6ece2, "utf8mb4_cs_0900_ai_ci": 0x401c06e6,

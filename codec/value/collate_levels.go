@@ -9,13 +9,13 @@ import (
 	"github.com/scree-db/scree/codec/packed"
 )
 
-// levelCollator orders strings by several levels of the Unicode Collation Algorithm: letters first, then accents, then case. The sort
-// key has the weights of each level, with a zero between two levels.
+// levelCollator orders strings by several levels of the Unicode Collation Algorithm (UCA): base letters, then accents, then case.
+// The sort key holds the weights of each level, with a zero weight between levels.
 type levelCollator []*weightCollator
 
 func (c levelCollator) KeyIsIdentity() bool   { return false }
 func (c levelCollator) PadSpace() bool        { return c[0].pad }
-func (c levelCollator) CaseInsensitive() bool { return true } // not the case, but the form of an accented letter
+func (c levelCollator) CaseInsensitive() bool { return true } // equivalent forms of an accented letter compare equal
 
 // Compare implements Collator.
 func (c levelCollator) Compare(a, b []byte) int {
@@ -46,16 +46,19 @@ func (c levelCollator) SameRune(a, b rune) bool {
 //go:embed collation/weights.bin
 var weightSections []byte
 
-// weightArchive has the tables of collation/weights.go, which describes their form.
+// weightArchive holds the tables that collation/weights.go generates. That file describes their format.
 var weightArchive = sync.OnceValue(func() packed.Archive { return packed.Open(weightSections) })
 
-// overlay is a table that differs from another one.
+// overlay returns a table on top of t that can be modified without changing t.
 func (t *weightTable) overlay() *weightTable {
-	return &weightTable{base: t, pages: t.pages, multi: slices.Clip(t.multi), implicit: t.implicit, contractions: maps.Clone(t.contractions)}
+	return &weightTable{
+		base: t, pages: t.pages, multi: slices.Clip(t.multi), implicit: t.implicit, contractions: maps.Clone(t.contractions),
+	}
 }
 
-// dropPlain forgets contractions that weigh as much as their characters, which tables on top of this one may weigh anew.
-func (t *weightTable) dropPlain() {
+// dropRedundantContractions removes contractions whose weights equal those of their separate characters. A tailoring on top of this
+// table may give those characters other weights.
+func (t *weightTable) dropRedundantContractions() {
 	var buf [2]uint16
 	for r, list := range t.contractions {
 		t.contractions[r] = slices.DeleteFunc(slices.Clone(list), func(c contraction) bool {
@@ -68,11 +71,11 @@ func (t *weightTable) dropPlain() {
 	}
 }
 
-// levels are the tables of a collation, one for each level.
-type levels func() []*weightTable
+// levelTables returns the weight tables of a collation, one per level.
+type levelTables func() []*weightTable
 
-// tailored are the tables of a section on top of others.
-func tailored(section string, base levels) levels {
+// tailored returns the tables of base with the tailoring in the named section applied.
+func tailored(section string, base levelTables) levelTables {
 	return sync.OnceValue(func() []*weightTable {
 		out := slices.Clone(base())
 		for i, t := range out {
@@ -85,7 +88,7 @@ func tailored(section string, base levels) levels {
 
 func readLevels(section string, tables []*weightTable) {
 	r := weightArchive().Section(section)
-	last := make([][]int64, len(tables)) // the weights of the entry before
+	last := make([][]int64, len(tables)) // weights of the previous entry
 	first := rune(0)
 	for r.More() {
 		points := make([]rune, r.Uvarint()+1)
@@ -111,15 +114,15 @@ func readLevels(section string, tables []*weightTable) {
 	}
 }
 
-// constant is the rule for characters without an entry on the levels behind the first.
-func constant(weight uint16) func(rune, *[2]uint16) []uint16 {
+// constantImplicit returns the implicit-weight rule of the levels after the first: all characters without an entry have one weight.
+func constantImplicit(weight uint16) func(rune, *[2]uint16) []uint16 {
 	return func(_ rune, buf *[2]uint16) []uint16 {
 		buf[0] = weight
 		return buf[:1]
 	}
 }
 
-// Weights of a character without accent and in lower case.
+// The secondary and tertiary weights of an unaccented lower-case character.
 const (
 	noAccent = 0x20
 	noCase   = 2
@@ -130,31 +133,32 @@ func emptyTable(implicit func(rune, *[2]uint16) []uint16) *weightTable {
 }
 
 var (
-	levels400 levels = sync.OnceValue(func() []*weightTable { return []*weightTable{unicodeCI.table()} })
-	levels520 levels = sync.OnceValue(func() []*weightTable {
+	levels400 levelTables = sync.OnceValue(func() []*weightTable { return []*weightTable{unicodeCI.table()} })
+	levels520 levelTables = sync.OnceValue(func() []*weightTable {
 		out := []*weightTable{emptyTable(implicit520)}
 		readLevels("520", out)
 		return out
 	})
-	levels900 levels = sync.OnceValue(func() []*weightTable {
-		first, further := primary0900().overlay(), []*weightTable{emptyTable(constant(noAccent)), emptyTable(constant(noCase))}
+	levels900 levelTables = sync.OnceValue(func() []*weightTable {
+		first := primary0900().overlay()
+		further := []*weightTable{emptyTable(constantImplicit(noAccent)), emptyTable(constantImplicit(noCase))}
 		readLevels("0900.1", []*weightTable{first})
-		first.dropPlain() // MySQL lacks some contractions
+		first.dropRedundantContractions() // MySQL lacks some contractions
 		readLevels("0900", further)
 		return append([]*weightTable{first}, further...)
 	})
-	levelsKana levels = sync.OnceValue(func() []*weightTable {
+	levelsKana levelTables = sync.OnceValue(func() []*weightTable {
 		return append(slices.Clip(levels900()), emptyTable(func(rune, *[2]uint16) []uint16 { return nil }))
 	})
-	levels1400 levels = sync.OnceValue(func() []*weightTable {
-		out := []*weightTable{emptyTable(implicit900), emptyTable(constant(noAccent)), emptyTable(constant(noCase))}
+	levels1400 levelTables = sync.OnceValue(func() []*weightTable {
+		out := []*weightTable{emptyTable(implicit900), emptyTable(constantImplicit(noAccent)), emptyTable(constantImplicit(noCase))}
 		readLevels("1400", out)
 		return out
 	})
 )
 
-// onLevels is the collator that compares the given levels, counted from 0.
-func onLevels(tables levels, pad bool, which ...int) Collator {
+// newLevelCollator returns a collator that compares the given levels, numbered from 0.
+func newLevelCollator(tables levelTables, pad bool, which ...int) Collator {
 	c := make(levelCollator, len(which))
 	for i, level := range which {
 		c[i] = &weightCollator{table: func() *weightTable { return tables()[level] }, pad: pad}

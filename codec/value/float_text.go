@@ -6,9 +6,9 @@ import (
 	"strconv"
 )
 
-// Widths that MySQL gives to the text of a floating-point number.
+// The maximum widths that MySQL uses when it formats a floating-point number.
 const (
-	// UnlimitedFloatWidth has room for every number. Result sets and JSON use it.
+	// UnlimitedFloatWidth fits every number. Result sets and JSON use it.
 	UnlimitedFloatWidth = 64
 	// ComputedFloatWidth applies to a computed number that becomes a string.
 	ComputedFloatWidth = 22
@@ -19,7 +19,7 @@ const (
 // plainDigitsMax is the largest distance between the point and the digits of a number without an exponent.
 const plainDigitsMax = 15
 
-// floatDigits is a number that is not negative: 0.digits * 10^point, without trailing zeros.
+// floatDigits is the non-negative number 0.digits * 10^point. digits has no trailing zeros.
 type floatDigits struct {
 	digits []byte
 	point  int
@@ -40,7 +40,7 @@ func digitsOf(buf []byte, x float64, n, bits int) floatDigits {
 	return floatDigits{digits, exponent + 1}
 }
 
-// plainLen is the length of the form without an exponent.
+// plainLen returns the length of the notation without an exponent.
 func (d floatDigits) plainLen() int {
 	switch n := len(d.digits); {
 	case d.point <= 0:
@@ -51,7 +51,7 @@ func (d floatDigits) plainLen() int {
 	return d.point
 }
 
-// exponentLen is the length of the exponent with its letter and sign.
+// exponentLen returns the length of the exponent, including its letter and sign.
 func (d floatDigits) exponentLen() int {
 	var buf [8]byte
 	return 1 + len(strconv.AppendInt(buf[:0], int64(d.point-1), 10))

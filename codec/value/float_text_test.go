@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestAppendFloatFitsWidth has the texts that MySQL stores in strings of limited length.
+// The expected texts are those that MySQL stores in string columns of limited length.
 func TestAppendFloatFitsWidth(t *testing.T) {
 	for _, c := range []struct {
 		x     float64

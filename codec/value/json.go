@@ -62,7 +62,7 @@ func openJSON(bin []byte) (jsonValue, error) {
 	}
 	v := jsonValue{bin[0], bin[1:]}
 	if v.typ == JSONDouble {
-		return v.orDecimal(len(v.data)), nil
+		return v.detectDecimal(len(v.data)), nil
 	}
 	return v, nil
 }
@@ -118,7 +118,7 @@ func (v jsonValue) at(i, n int) (jsonValue, error) {
 	}
 	elem := jsonValue{e[0], v.data[at:]}
 	if e[0] == JSONDouble {
-		return elem.orDecimal(v.sizeAt(i, n, at)), nil
+		return elem.detectDecimal(v.sizeAt(i, n, at)), nil
 	}
 	return elem, nil
 }

@@ -1,18 +1,19 @@
 package value
 
-// JSONCursor stands on a value inside of a binary document.
+// JSONCursor points to a value inside a binary JSON document.
 type JSONCursor struct{ v jsonValue }
 
-// OpenJSON stands on the whole document.
+// OpenJSON returns a cursor at the root of a binary JSON document.
 func OpenJSON(bin []byte) (JSONCursor, error) {
 	v, err := openJSON(bin)
 	return JSONCursor{v}, err
 }
 
-// Document is the value as one of its own.
+// Document returns the value as a standalone binary JSON document.
 func (c JSONCursor) Document() ([]byte, error) { return c.v.appendTo(nil) }
 
-// Elements are those of a container. Each gets the position of its value, and its key, nil in arrays, which aliases the document.
+// Elements calls each for every element of an array or object, with its key and a cursor at its value. The key is nil in an array
+// and otherwise aliases the document.
 func (c JSONCursor) Elements(each func(key []byte, value JSONCursor) error) error {
 	n, err := c.v.count()
 	for i := 0; i < n && err == nil; i++ {
@@ -30,8 +31,8 @@ func (c JSONCursor) Elements(each func(key []byte, value JSONCursor) error) erro
 	return err
 }
 
-// IsContainer reports an array or object.
+// IsContainer reports whether the value is an array or an object.
 func (c JSONCursor) IsContainer() bool { return c.v.isContainer() }
 
-// Type is the value's type byte.
+// Type returns the value's type byte.
 func (c JSONCursor) Type() byte { return c.v.typeByte() }

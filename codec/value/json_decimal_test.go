@@ -14,9 +14,10 @@ func decimalOf(t require.TestingT, s string) Decimal {
 	return d
 }
 
-// Decimals keep their digits alone, in arrays and in objects, wherever they stand between other values.
-func TestJSONDecimals(t *testing.T) {
-	text := rapid.OneOf(rapid.StringMatching(`-?(0|[1-9][0-9]{0,30})(\.[0-9]{1,30})?`), rapid.SampledFrom([]string{"0.10", "-0.0", "100.00", "12345678901234567890.0123456789"}))
+// Decimals keep their digits at the top level and at any position in arrays and objects.
+func TestJSONDecimalsKeepDigits(t *testing.T) {
+	text := rapid.OneOf(rapid.StringMatching(`-?(0|[1-9][0-9]{0,30})(\.[0-9]{1,30})?`),
+		rapid.SampledFrom([]string{"0.10", "-0.0", "100.00", "12345678901234567890.0123456789"}))
 	rapid.Check(t, func(t *rapid.T) {
 		var elems [][]byte
 		var members []JSONMember
@@ -58,8 +59,8 @@ func TestJSONDecimals(t *testing.T) {
 	})
 }
 
-// Releases before decimals read the nearest double: its type and eight bytes stand where a double has them.
-func TestJSONDecimalAsDouble(t *testing.T) {
+// Releases without decimal support read the nearest double, so the type byte and the first eight bytes must be those of a double.
+func TestJSONDecimalIsReadableAsDouble(t *testing.T) {
 	d := JSONFromDecimal(decimalOf(t, "0.10"))
 	require.Equal(t, JSONFromFloat64(0.1), d[:9])
 	array, err := JSONArrayOf([][]byte{d, JSONFromInt64(7)})
@@ -74,8 +75,10 @@ func TestJSONDecimalOrder(t *testing.T) {
 		a, b []byte
 		want int
 	}{
-		{dec("0.10"), JSONFromFloat64(0.1), 0}, {dec("1.00"), JSONFromInt64(1), 0}, {dec("1.00"), dec("1"), 0}, {dec("2"), JSONFromUint64(3), -1},
-		{dec("12345678901234567890.01"), dec("12345678901234567890.02"), -1}, {dec("1"), JSONFromFloat64(1e300), -1}, {dec("1"), JSONFromFloat64(-1e300), 1},
+		{dec("0.10"), JSONFromFloat64(0.1), 0}, {dec("1.00"), JSONFromInt64(1), 0},
+		{dec("1.00"), dec("1"), 0}, {dec("2"), JSONFromUint64(3), -1},
+		{dec("12345678901234567890.01"), dec("12345678901234567890.02"), -1},
+		{dec("1"), JSONFromFloat64(1e300), -1}, {dec("1"), JSONFromFloat64(-1e300), 1},
 		{dec("9007199254740993"), JSONFromInt64(9007199254740992), 1}, {dec("5"), JSONFromString([]byte("1")), -1},
 	} {
 		got, err := CompareJSON(c.a, c.b)

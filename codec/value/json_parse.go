@@ -8,8 +8,8 @@ import (
 	"sync"
 )
 
-// ParseJSON parses JSON text to the binary form with its leading type byte. Depth is bounded (100). Numbers without fraction
-// and exponent are integers where they fit 64 bits. Errors are CodeInvalidJSONText.
+// ParseJSON parses JSON text into the binary form, including the leading type byte. Nesting is limited to MaxJSONDepth. Numbers
+// without a fraction or exponent become integers if they fit in 64 bits. Syntax errors have the code CodeInvalidJSONText.
 func ParseJSON(text []byte) ([]byte, error) {
 	r := jsonReaders.Get().(*jsonReader)
 	defer r.recycle()
@@ -24,21 +24,22 @@ func ParseJSON(text []byte) ([]byte, error) {
 	return bytes.Clone(r.out), nil
 }
 
-// jsonReader makes the binary form of a text. Values gather at the end of out, and a container takes the place of its elements once it is read.
+// jsonReader converts JSON text to the binary form. It appends each value to out. When a container ends, its encoding replaces
+// those of its elements.
 type jsonReader struct {
 	jsonParser
 	out     []byte
-	members []JSONMember // of the containers that are open; arrays have no keys
+	members []JSONMember // members of the open containers; array elements have no key
 	build   jsonBuilder
 }
 
 var jsonReaders = sync.Pool{New: func() any { return new(jsonReader) }}
 
-// jsonReaderKept is the most memory that a reader keeps.
-const jsonReaderKept = 1 << 16
+// jsonReaderMaxPooledBytes is the largest buffer that a pooled reader retains.
+const jsonReaderMaxPooledBytes = 1 << 16
 
 func (r *jsonReader) recycle() {
-	if cap(r.out) > jsonReaderKept || cap(r.members) > jsonReaderKept/64 {
+	if cap(r.out) > jsonReaderMaxPooledBytes || cap(r.members) > jsonReaderMaxPooledBytes/64 {
 		return
 	}
 	r.jsonParser, r.out, r.members = jsonParser{}, r.out[:0], r.members[:0]
@@ -91,7 +92,7 @@ func (r *jsonReader) array(depth int) error {
 			return err
 		}
 	}
-	return r.end(r.build.array, from, first)
+	return r.endContainer(r.build.array, from, first)
 }
 
 func (r *jsonReader) object(depth int) error {
@@ -109,7 +110,7 @@ func (r *jsonReader) object(depth int) error {
 			return err
 		}
 	}
-	return r.end(r.build.object, from, first)
+	return r.endContainer(r.build.object, from, first)
 }
 
 func (r *jsonReader) member(depth int) error {
@@ -128,7 +129,8 @@ func (r *jsonReader) member(depth int) error {
 	return r.element(key, depth)
 }
 
-// element reads a value of the container at hand. The member refers to out as it is now: nothing of it changes until the container ends.
+// element parses one value of the current container. The new member aliases out, which is safe because those bytes do not change
+// until the container ends.
 func (r *jsonReader) element(key []byte, depth int) error {
 	from := len(r.out)
 	if err := r.value(depth + 1); err != nil {
@@ -138,15 +140,15 @@ func (r *jsonReader) element(key []byte, depth int) error {
 	return nil
 }
 
-// end puts a container in the place of its elements: out from an offset on, and members from the first on.
-func (r *jsonReader) end(appendTo func([]byte, []JSONMember) ([]byte, error), from, first int) error {
+// endContainer replaces the elements of a container, out[from:] and members[first:], with the container's encoding.
+func (r *jsonReader) endContainer(appendTo func([]byte, []JSONMember) ([]byte, error), from, first int) error {
 	r.i++
-	behind := len(r.out)
+	elementsEnd := len(r.out)
 	out, err := appendTo(r.out, r.members[first:])
 	if err != nil {
 		return err
 	}
-	r.out, r.members = append(out[:from], out[behind:]...), r.members[:first]
+	r.out, r.members = append(out[:from], out[elementsEnd:]...), r.members[:first]
 	return nil
 }
 

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// probeZone is any zone but UTC. A text is parsed differently for the two only if it has an offset.
+// probeZone is an arbitrary zone other than UTC. A string parses differently in the two zones only if it has an explicit offset.
 var probeZone = time.FixedZone("", 3600)
 
-// IsSecondPass reports whether the time s has an explicit offset, and names a moment at which the clocks of loc repeat an earlier
-// time because they were set back. See Time.Local.
+// IsSecondPass reports whether the time s has an explicit offset and denotes the second occurrence of an ambiguous wall-clock time
+// in loc, that is, the one after the clocks were set back. See Time.Local.
 func IsSecondPass(s []byte, fsp int, loc *time.Location) bool {
 	if !bytes.ContainsAny(s[min(len(s), len("YYYY-MM-DD")):], "+-") {
 		return false

@@ -2,8 +2,9 @@ package value
 
 import "time"
 
-// GoTime is t in loc; ok is false for zero or invalid dates. Of a wall clock that comes twice, when clocks are set back, it is the first moment.
-// One that the change to summer time skips is the moment of that change, with the fraction of its second.
+// GoTime interprets t as a wall-clock time in loc. ok is false for zero or invalid dates. An ambiguous time, which occurs twice
+// when the clocks are set back, resolves to its first occurrence. A time in a daylight-saving gap resolves to the instant of the
+// transition, plus its fractional seconds.
 func (t Time) GoTime(loc *time.Location) (_ time.Time, ok bool) {
 	if !t.IsValid() {
 		return time.Time{}, false
@@ -17,14 +18,15 @@ func (t Time) GoTime(loc *time.Location) (_ time.Time, ok bool) {
 	if g.Minute() != mi || g.Hour() != h || g.Day() != d {
 		return nearestZoneChange(g).Add(time.Duration(us) * time.Microsecond), true
 	}
-	if back := setBack(g); back > 0 {
+	if back := repeatedClockShift(g); back > 0 {
 		g = g.Add(-back)
 	}
 	return g, true
 }
 
-// setBack is by how much clocks were set back before g, if its wall clock had been there before that; else 0.
-func setBack(g time.Time) time.Duration {
+// repeatedClockShift returns how far the clocks were set back if g is the second occurrence of its wall-clock time, and 0
+// otherwise.
+func repeatedClockShift(g time.Time) time.Duration {
 	start, _ := g.ZoneBounds()
 	if start.IsZero() {
 		return 0
@@ -37,7 +39,7 @@ func setBack(g time.Time) time.Duration {
 	return 0
 }
 
-// nearestZoneChange is the change of the offset to UTC that is next to g, before or after it.
+// nearestZoneChange returns the UTC offset transition that is closest to g, before or after it.
 func nearestZoneChange(g time.Time) time.Time {
 	start, end := g.ZoneBounds()
 	if start.IsZero() || !end.IsZero() && end.Sub(g) < g.Sub(start) {
@@ -46,43 +48,44 @@ func nearestZoneChange(g time.Time) time.Time {
 	return start
 }
 
-// In converts the wall-clock time t of zone from to zone to (TIMESTAMP between UTC and session). Zero stays zero. A time
-// that does not exist in from, in the gap of a change to summer time, is a partial error: it comes with the moment of GoTime.
+// In converts the wall-clock time t from one zone to another, as TIMESTAMP values are converted between UTC and the session's zone.
+// Zero stays zero. A time in a daylight-saving gap of from returns a partial error together with the instant that GoTime chooses.
 func (t Time) In(from, to *time.Location) (Time, error) {
 	if from == to || t == 0 {
 		return t, nil
 	}
 	g, ok := t.GoTime(from)
 	if !ok {
-		return 0, t.incorrect()
+		return 0, t.incorrectValueError()
 	}
 	in := FromGoTime(g.In(to), MaxFsp)
 	if from != time.UTC && FromGoTime(g, MaxFsp) != t {
-		err := t.incorrect()
+		err := t.incorrectValueError()
 		err.Partial = true
 		return in, err
 	}
 	return in, nil
 }
 
-func (t Time) incorrect() *Error {
+func (t Time) incorrectValueError() *Error {
 	return Errorf(CodeTruncatedWrong, "Incorrect datetime value: '%s'", t.Append(nil, typeDatetime, 0))
 }
 
-// Local brings t from UTC to loc. again reports that the wall clock comes for the second time, which UTC needs to know to give back t.
+// Local converts t from UTC to loc. again reports whether the result is the second occurrence of an ambiguous wall-clock time.
+// Time.UTC needs it to recover t.
 func (t Time) Local(loc *time.Location) (local Time, again bool, err error) {
 	if t == 0 || loc == time.UTC {
 		return t, false, nil
 	}
 	g, ok := t.GoTime(time.UTC)
 	if !ok {
-		return 0, false, t.incorrect()
+		return 0, false, t.incorrectValueError()
 	}
 	g = g.In(loc)
-	return FromGoTime(g, MaxFsp), setBack(g) > 0, nil
+	return FromGoTime(g, MaxFsp), repeatedClockShift(g) > 0, nil
 }
 
-// UTC is the opposite of Local.
+// UTC is the inverse of Local.
 func (t Time) UTC(loc *time.Location, again bool) (Time, error) {
 	utc, err := t.In(loc, time.UTC)
 	if err != nil || !again {
@@ -101,7 +104,7 @@ func (t Time) UTC(loc *time.Location, again bool) (Time, error) {
 	return utc, nil
 }
 
-// ComesTwice reports whether clocks of loc showed t before and after they were set back.
+// ComesTwice reports whether t is ambiguous in loc: it occurs both before and after the clocks are set back.
 func (t Time) ComesTwice(loc *time.Location) bool {
 	first, err := t.UTC(loc, false)
 	if err != nil {

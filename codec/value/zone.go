@@ -9,12 +9,12 @@ import (
 	_ "time/tzdata" // results must not depend on the files of a machine
 )
 
-// zoneList has the names of the time zone database, one a line: the database itself cannot list them.
+// zoneList holds the names in the time zone database, one per line. Package time has no way to list them.
 //
 //go:embed zones.txt
 var zoneList string
 
-// zoneNames are they by lower-case name.
+// zoneNames maps each lower-case zone name to its canonical spelling.
 var zoneNames = sync.OnceValue(func() map[string]string {
 	names := make(map[string]string, 600)
 	for name := range strings.Lines(zoneList) {
@@ -24,10 +24,11 @@ var zoneNames = sync.OnceValue(func() map[string]string {
 	return names
 })
 
-// zones are those that were loaded, by name: as many as the database has at most.
+// zones caches loaded zones by canonical name, so the size of the time zone database bounds it. Entries are immutable and never
+// removed.
 var zones sync.Map
 
-// LoadZone finds a zone of the time zone database by its name in any case, as MySQL does.
+// LoadZone returns the named zone of the time zone database. Names are case-insensitive, as in MySQL.
 func LoadZone(name string) (*time.Location, error) {
 	if loc, ok := zones.Load(name); ok {
 		return loc.(*time.Location), nil

@@ -31,7 +31,7 @@ func identifyZone(local *time.Location, likely ...string) *time.Location {
 		if least == 0 {
 			break
 		}
-		if zone, err := LoadZone(name); err == nil { // a likely name may be none of the database
+		if zone, err := LoadZone(name); err == nil { // a likely name may be missing from the database
 			if d := disagreement(local, zone); d < least {
 				best, least = zone, d
 			}

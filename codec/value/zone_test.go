@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Every name of the list is one that the database has, and is found in any case.
+// Every listed name exists in the time zone database and is found case-insensitively.
 func TestLoadZone(t *testing.T) {
 	for _, name := range zoneNames() {
 		loc, err := LoadZone(strings.ToUpper(name))

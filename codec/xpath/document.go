@@ -1,5 +1,5 @@
-// Package xpath evaluates the XPath of MySQL's EXTRACTVALUE and UPDATEXML over a document's text. Nodes know where they stand in it, and
-// text is as it was written: entities are not resolved.
+// Package xpath evaluates the XPath subset of MySQL's EXTRACTVALUE and UPDATEXML. Each node records its byte range in the source
+// text. Text is returned as written: entities are not resolved.
 package xpath
 
 import (
@@ -19,22 +19,22 @@ const (
 	text
 )
 
-// node is a part of a document. Nodes are in the document's order.
+// node is a node of a document. Document.nodes holds them in document order.
 type node struct {
 	kind     kind
 	name     string // of elements and attributes
 	text     string // of attributes and text
-	parent   int    // -1 of the root
-	from, to int    // its place in the document
+	parent   int    // -1 for the root
+	from, to int    // byte range in the source
 }
 
-// Document is a parsed text.
+// Document is a parsed XML document.
 type Document struct {
 	src   string
 	nodes []node
 }
 
-// SyntaxError says what is wrong with a document.
+// SyntaxError describes a malformed document.
 type SyntaxError struct {
 	Line, Column int
 	Cause        string
@@ -44,13 +44,13 @@ func (e *SyntaxError) Error() string {
 	return fmt.Sprintf("parse error at line %d pos %d: %s", e.Line, e.Column, e.Cause)
 }
 
-// Parse reads a document. It need not have one root element, nor any.
+// Parse parses a document. It may have any number of top-level elements, including none.
 func Parse(src string) (*Document, error) {
 	d := &Document{src: src, nodes: []node{{kind: root, parent: -1, to: len(src)}}}
 	r := xml.NewDecoder(strings.NewReader(src))
 	r.Strict = false // unknown entities stay as they are
 	r.CharsetReader = func(_ string, in io.Reader) (io.Reader, error) { return in, nil }
-	open := 0 // the element that is being read
+	open := 0 // the innermost open element
 	for {
 		from := int(r.InputOffset())
 		t, err := r.RawToken()
@@ -68,7 +68,7 @@ func Parse(src string) (*Document, error) {
 		case xml.StartElement:
 			d.nodes = append(d.nodes, node{kind: element, name: nameOf(t.Name), parent: open, from: from, to: to})
 			open = len(d.nodes) - 1
-			d.attributes(open, t.Attr)
+			d.addAttributes(open, t.Attr)
 		case xml.EndElement:
 			if open == 0 || d.nodes[open].name != nameOf(t.Name) {
 				return nil, syntaxError(r, "'</"+nameOf(t.Name)+">' unexpected")
@@ -94,8 +94,8 @@ func nameOf(n xml.Name) string {
 	return n.Space + ":" + n.Local
 }
 
-// attributes finds those of an element in the text of its tag.
-func (d *Document) attributes(of int, list []xml.Attr) {
+// addAttributes appends the attribute nodes of an element, locating each one in the source of the start tag.
+func (d *Document) addAttributes(of int, list []xml.Attr) {
 	at := d.nodes[of].from + 1 + len(d.nodes[of].name)
 	for _, a := range list {
 		name := nameOf(a.Name)
@@ -122,7 +122,7 @@ func (d *Document) attributes(of int, list []xml.Attr) {
 	}
 }
 
-// textOf is the text that stands in a node itself, and not in elements below it.
+// textOf returns the text directly inside node i, excluding that of nested elements.
 func (d *Document) textOf(i int) string {
 	if n := d.nodes[i]; n.kind == text || n.kind == attribute {
 		return n.text

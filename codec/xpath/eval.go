@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// value is a set of nodes in the document's order, a number, a text or a truth value.
+// value is a nodeSet in document order, a float64, a string or a bool.
 type value any
 
 type nodeSet []int
 
-// context is the node that an expression is evaluated for, and its place among others.
+// context is the XPath evaluation context: the context node, and its position in a node set of the given size.
 type context struct {
 	doc            *Document
 	node           int
@@ -23,7 +23,8 @@ type Path struct{ eval expression }
 
 type expression func(c context) value
 
-// Extract is EXTRACTVALUE: the texts of what the path finds, or the value of an expression.
+// Extract implements EXTRACTVALUE. It returns the text of the matching nodes, separated by spaces, or the value of a scalar
+// expression.
 func (p *Path) Extract(d *Document) string {
 	found, ok := p.eval(context{doc: d}).(nodeSet)
 	if !ok {
@@ -42,8 +43,8 @@ func (p *Path) Extract(d *Document) string {
 	return strings.Join(out, " ")
 }
 
-// Replace is UPDATEXML: the document with other text in the place of the one node that the path finds, or as it is if it finds more or
-// none. ok is false if the path is no path.
+// Replace implements UPDATEXML. If the path matches exactly one node, it returns the document with that node replaced. Otherwise it
+// returns the document unchanged. ok is false if the expression does not yield a node set.
 func (p *Path) Replace(d *Document, with string) (_ string, ok bool) {
 	found, ok := p.eval(context{doc: d}).(nodeSet)
 	if !ok || len(found) != 1 {
@@ -72,7 +73,7 @@ func textOf(d *Document, v value) string {
 	}
 }
 
-// numberOf reads the number at the front of a text, as MySQL converts texts.
+// numberOf converts v to a number. Like MySQL, it uses the longest numeric prefix of a string.
 func numberOf(d *Document, v value) float64 {
 	if f, ok := v.(float64); ok {
 		return f
@@ -96,7 +97,7 @@ func isTrue(d *Document, v value) bool {
 	return numberOf(d, v) != 0
 }
 
-// compare holds for sets if it does for one of their nodes.
+// compare evaluates a comparison. A comparison with a node set is true if it is true for any node of the set.
 func compare(d *Document, op string, a, b value) bool {
 	if set, ok := a.(nodeSet); ok {
 		return slices.ContainsFunc(set, func(i int) bool { return compare(d, op, d.textOf(i), b) })
@@ -126,15 +127,15 @@ func compare(d *Document, op string, a, b value) bool {
 	}
 }
 
-// step goes from one node to others.
+// step is an XPath location step.
 type step struct {
-	axis  string
-	test  func(n *node) bool
-	wants []expression // predicates
+	axis       string
+	test       func(n *node) bool
+	predicates []expression
 }
 
-// from gives the nodes of the step in the document's order.
-func (s *step) from(c context) nodeSet {
+// selectNodes returns the nodes that the step selects from the context node, in axis order.
+func (s *step) selectNodes(c context) nodeSet {
 	var found nodeSet
 	d := c.doc
 	add := func(i int) {
@@ -178,17 +179,17 @@ func (s *step) from(c context) nodeSet {
 			}
 		})
 	}
-	for _, want := range s.wants {
+	for _, want := range s.predicates {
 		found = filter(d, found, want)
 	}
 	return found
 }
 
-// filter keeps the nodes for which a predicate holds; a number is a position.
-func filter(d *Document, set nodeSet, want expression) nodeSet {
+// filter returns the nodes for which a predicate is true. A numeric predicate selects by position.
+func filter(d *Document, set nodeSet, predicate expression) nodeSet {
 	var out nodeSet
 	for i, n := range set {
-		v := want(context{d, n, i + 1, len(set)})
+		v := predicate(context{d, n, i + 1, len(set)})
 		if position, ok := v.(float64); ok && position == float64(i+1) || !ok && isTrue(d, v) {
 			out = append(out, n)
 		}
@@ -196,12 +197,12 @@ func filter(d *Document, set nodeSet, want expression) nodeSet {
 	return out
 }
 
-// walk takes steps one after the other.
+// walk applies steps in sequence, starting from a node set.
 func walk(c context, from nodeSet, steps []*step) nodeSet {
 	for _, s := range steps {
 		var next nodeSet
 		for _, n := range from {
-			next = append(next, s.from(context{doc: c.doc, node: n})...)
+			next = append(next, s.selectNodes(context{doc: c.doc, node: n})...)
 		}
 		slices.Sort(next)
 		from = slices.Compact(next)

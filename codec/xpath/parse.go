@@ -8,17 +8,17 @@ import (
 	"strings"
 )
 
-// nestingMax bounds the levels of parentheses and predicates.
+// nestingMax limits the nesting depth of parentheses and predicates.
 const nestingMax = 200
 
-// parser reads an expression; its methods go from the loosest operator to the tightest.
+// parser is a recursive-descent parser for XPath expressions.
 type parser struct {
 	src   string
 	pos   int
 	depth int
 }
 
-// PathError is a path that is none; the text is the part that could not be read.
+// PathError is a syntax error in an XPath expression. Rest is the unparsed remainder.
 type PathError struct{ Rest string }
 
 func (e *PathError) Error() string { return fmt.Sprintf("XPATH syntax error: '%s'", e.Rest) }
@@ -27,14 +27,14 @@ func (e *PathError) Error() string { return fmt.Sprintf("XPATH syntax error: '%s
 func Compile(src string) (_ *Path, err error) {
 	p := &parser{src: src}
 	defer func() {
-		if bad, ok := recover().(*PathError); ok { // how the methods end that expect something else
+		if bad, ok := recover().(*PathError); ok { // raised by parser.fail
 			err = bad
 		} else if bad != nil {
 			panic(bad)
 		}
 	}()
 	e := p.binary(0)
-	if p.space(); p.pos < len(src) {
+	if p.skipSpace(); p.pos < len(src) {
 		p.fail()
 	}
 	return &Path{e}, nil
@@ -42,32 +42,32 @@ func Compile(src string) (_ *Path, err error) {
 
 func (p *parser) fail() { panic(&PathError{p.src[min(p.pos, len(p.src)):]}) }
 
-func (p *parser) space() {
+func (p *parser) skipSpace() {
 	for p.pos < len(p.src) && strings.IndexByte(" \t\r\n", p.src[p.pos]) >= 0 {
 		p.pos++
 	}
 }
 
-// take moves behind a symbol or word if it stands here.
-func (p *parser) take(s string) bool {
-	p.space()
+// accept consumes the symbol or keyword s if it is next in the input, and reports whether it did.
+func (p *parser) accept(s string) bool {
+	p.skipSpace()
 	if !strings.HasPrefix(p.src[p.pos:], s) {
 		return false
 	}
 	if after := p.pos + len(s); isNameByte(s[0]) && after < len(p.src) && isNameByte(p.src[after]) {
-		return false // the front of a longer word
+		return false // s is only the prefix of a longer name
 	}
 	p.pos += len(s)
 	return true
 }
 
-func (p *parser) want(s string) {
-	if !p.take(s) {
+func (p *parser) expect(s string) {
+	if !p.accept(s) {
 		p.fail()
 	}
 }
 
-// operators by how tightly they bind. Longer ones come first.
+// operators lists the binary operators from lowest to highest precedence. Within a level, an operator comes before its prefixes.
 var operators = [][]string{{"or"}, {"and"}, {"!=", "="}, {"<=", ">=", "<", ">"}, {"+", "-"}, {"*", "div", "mod"}}
 
 func (p *parser) binary(level int) expression {
@@ -76,7 +76,7 @@ func (p *parser) binary(level int) expression {
 	}
 	left := p.binary(level + 1)
 	for {
-		i := slices.IndexFunc(operators[level], p.take)
+		i := slices.IndexFunc(operators[level], p.accept)
 		if i < 0 {
 			return left
 		}
@@ -116,12 +116,12 @@ func (p *parser) unary() expression {
 		p.fail()
 	}
 	defer func() { p.depth-- }()
-	if p.take("-") {
+	if p.accept("-") {
 		e := p.unary()
 		return func(c context) value { return -numberOf(c.doc, e(c)) }
 	}
 	left := p.path()
-	for p.take("|") {
+	for p.accept("|") {
 		a, b := left, p.path()
 		left = func(c context) value {
 			x, ok1 := a(c).(nodeSet)
@@ -137,9 +137,9 @@ func (p *parser) unary() expression {
 	return left
 }
 
-// path is a location path, or a value that one may follow.
+// path parses a location path, or a primary expression that location steps may follow.
 func (p *parser) path() expression {
-	p.space()
+	p.skipSpace()
 	if e := p.primary(); e != nil {
 		steps := p.steps()
 		if len(steps) == 0 {
@@ -160,13 +160,13 @@ func (p *parser) path() expression {
 
 func anyNode(*node) bool { return true }
 
-// steps are those behind slashes.
+// steps parses the location steps that follow "/" or "//".
 func (p *parser) steps() (out []*step) {
 	for {
 		switch {
-		case p.take("//"):
+		case p.accept("//"):
 			out = append(out, &step{axis: "descendant-or-self", test: anyNode}, p.step())
-		case p.take("/"):
+		case p.accept("/"):
 			out = append(out, p.step())
 		default:
 			return out
@@ -179,15 +179,15 @@ var axes = []string{"child", "attribute", "self", "parent", "ancestor", "ancesto
 func (p *parser) step() *step {
 	s := &step{axis: "child"}
 	switch {
-	case p.take(".."):
+	case p.accept(".."):
 		return &step{axis: "parent", test: anyNode}
-	case p.take("."):
+	case p.accept("."):
 		s.axis, s.test = "self", anyNode
-	case p.take("@"):
+	case p.accept("@"):
 		s.axis = "attribute"
 	default:
 		at := p.pos
-		if name := p.name(); name != "" && p.take("::") && slices.Contains(axes, name) {
+		if name := p.name(); name != "" && p.accept("::") && slices.Contains(axes, name) {
 			s.axis = name
 		} else {
 			p.pos = at
@@ -196,9 +196,9 @@ func (p *parser) step() *step {
 	if s.test == nil {
 		s.test = p.nodeTest(s.axis)
 	}
-	for p.take("[") {
-		s.wants = append(s.wants, p.binary(0))
-		p.want("]")
+	for p.accept("[") {
+		s.predicates = append(s.predicates, p.binary(0))
+		p.expect("]")
 	}
 	return s
 }
@@ -208,15 +208,15 @@ func (p *parser) nodeTest(axis string) func(*node) bool {
 	if axis == "attribute" {
 		own = attribute
 	}
-	if p.take("*") {
+	if p.accept("*") {
 		return func(n *node) bool { return n.kind == own }
 	}
 	name := p.name()
 	if name == "" {
 		p.fail()
 	}
-	if (name == "text" || name == "node") && p.take("(") {
-		p.want(")")
+	if (name == "text" || name == "node") && p.accept("(") {
+		p.expect(")")
 		if name == "node" {
 			return anyNode
 		}
@@ -229,9 +229,9 @@ func isNameByte(c byte) bool {
 	return c == '_' || c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'z' || c >= 0x80
 }
 
-// name reads a name, which may have a prefix.
+// name parses a name, which may have a namespace prefix.
 func (p *parser) name() string {
-	p.space()
+	p.skipSpace()
 	from := p.pos
 	for p.pos < len(p.src) {
 		c := p.src[p.pos]
@@ -244,7 +244,7 @@ func (p *parser) name() string {
 	return p.src[from:p.pos]
 }
 
-// primary is a literal, a call or something in parentheses; nil if a path stands here.
+// primary parses a literal, a function call or a parenthesized expression. It returns nil if the input continues with a path.
 func (p *parser) primary() expression {
 	if p.pos >= len(p.src) {
 		p.fail()
@@ -253,7 +253,7 @@ func (p *parser) primary() expression {
 	case c == '(':
 		p.pos++
 		e := p.binary(0)
-		p.want(")")
+		p.expect(")")
 		return e
 	case c == '"' || c == '\'':
 		n := strings.IndexByte(p.src[p.pos+1:], c)
@@ -276,7 +276,7 @@ func (p *parser) primary() expression {
 	}
 	at := p.pos
 	name := p.name()
-	if f := functions[name]; f != nil && p.take("(") {
+	if f := functions[name]; f != nil && p.accept("(") {
 		return f(p)
 	}
 	p.pos = at
@@ -288,21 +288,21 @@ var functions map[string]func(p *parser) expression
 func init() {
 	constant := func(v value) func(p *parser) expression {
 		return func(p *parser) expression {
-			p.want(")")
+			p.expect(")")
 			return func(context) value { return v }
 		}
 	}
 	one := func(f func(c context, v value) value) func(p *parser) expression {
 		return func(p *parser) expression {
 			e := p.binary(0)
-			p.want(")")
+			p.expect(")")
 			return func(c context) value { return f(c, e(c)) }
 		}
 	}
 	functions = map[string]func(p *parser) expression{
 		"true": constant(true), "false": constant(false),
-		"position": func(p *parser) expression { p.want(")"); return func(c context) value { return float64(c.position) } },
-		"last":     func(p *parser) expression { p.want(")"); return func(c context) value { return float64(c.size) } },
+		"position": func(p *parser) expression { p.expect(")"); return func(c context) value { return float64(c.position) } },
+		"last":     func(p *parser) expression { p.expect(")"); return func(c context) value { return float64(c.size) } },
 		"not":      one(func(c context, v value) value { return !isTrue(c.doc, v) }),
 		"boolean":  one(func(c context, v value) value { return isTrue(c.doc, v) }),
 		"number":   one(func(c context, v value) value { return numberOf(c.doc, v) }),
@@ -324,9 +324,9 @@ func init() {
 		"string-length": one(func(c context, v value) value { return float64(len([]rune(textOf(c.doc, v)))) }),
 		"contains": func(p *parser) expression {
 			a := p.binary(0)
-			p.want(",")
+			p.expect(",")
 			b := p.binary(0)
-			p.want(")")
+			p.expect(")")
 			return func(c context) value { return strings.Contains(textOf(c.doc, a(c)), textOf(c.doc, b(c))) }
 		},
 	}

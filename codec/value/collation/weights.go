@@ -1,23 +1,29 @@
 //go:build ignore
 
-// Weights writes weights.bin, the tables of the collations that generate.go does not know, from the WEIGHT_STRING() of a MySQL 8
-// server and, for the collations named uca1400, of a MariaDB 10.10 or later.
+// Weights writes weights.bin, which holds the collation tables that generate.go does not produce. It derives them from
+// WEIGHT_STRING() on a MySQL 8 server and, for the uca1400 collations, on MariaDB 10.10 or later.
 //
 //	go run weights.go -mysql 'root@tcp(127.0.0.1:3306)/' -mariadb 'root@tcp(127.0.0.1:3307)/'
 //
-// Sections of Unicode collations have entries of characters, and of sequences that sort as one: the number of further characters; the
-// first one as difference to that of the entry before, the others as they are; for each level the number of weights, and each weight as
-// difference to the one at its place in the entry before. An entry is there only if a rule or another table gives other weights:
+// The section of a Unicode collation has entries for characters and for contractions (sequences that sort as a unit). An entry
+// holds:
+//
+//   - the number of characters after the first;
+//   - the first character as a delta from that of the previous entry, then the other characters unchanged;
+//   - for each level, the number of weights, then each weight as a delta from the last weight written at that position.
+//
+// An entry exists only if its weights differ from the section's baseline:
 //
 //	520         implicit weights
 //	400/x       uca400.bin
-//	0900.1      level 1 of MySQL where it differs from uca900.bin
-//	0900        levels 2 and 3: those that are not 20 and 2
-//	0900/x      all levels: what differs from 0900 and uca900.bin
-//	1400        all levels: implicit weights
+//	0900.1      uca900.bin (level 1 only)
+//	0900        0x20 on level 2 and 2 on level 3
+//	0900/x      0900 and uca900.bin (all levels)
+//	1400        implicit weights (all levels)
 //
-// Sections of the other character sets have the characters whose sort key, as a number, is not their code: differences of both.
-// Those of the Czech collations have a number for each level and letter: the 256 codes, then CH, Ch and ch. Zero is no weight.
+// The section of a non-Unicode collation lists the characters whose sort key, as a number, differs from their code. Characters and
+// keys are both delta-encoded. The section of a Czech collation has one number per level and letter: the 256 codes, then CH, Ch and
+// ch. Zero means no weight.
 package main
 
 import (
@@ -40,13 +46,13 @@ import (
 	"github.com/scree-db/scree/codec/packed"
 )
 
-// entry has the weights of a text by level.
+// entry holds the weights of a string, by level.
 type entry struct {
 	text   string
 	levels [][]int
 }
 
-// table is what is known of a collation.
+// table holds the weights of a collation that are known so far.
 type table struct {
 	weights  map[string][][]int
 	longest  int
@@ -66,7 +72,7 @@ func (t *table) add(e entry) {
 	t.longest = max(t.longest, len([]rune(e.text)))
 }
 
-// of composes the weights of a text, from the longest sequences that are known.
+// of computes the weights of a string by matching the longest known sequence at each position.
 func (t *table) of(text string, levels int) [][]int {
 	out := make([][]int, levels)
 	for s := []rune(text); len(s) > 0; {
@@ -89,7 +95,7 @@ func (t *table) of(text string, levels int) [][]int {
 
 type server struct {
 	*sql.DB
-	byLevel bool // WEIGHT_STRING() has no marks between levels, but LEVEL
+	byLevel bool // WEIGHT_STRING() has no level separators but accepts LEVEL (MariaDB)
 }
 
 func open(dsn string, byLevel bool) *server {
@@ -113,7 +119,7 @@ func (s *server) exec(text string) {
 	check(err)
 }
 
-// fill has queries of a table ask for texts.
+// fill replaces the contents of a temporary table with texts.
 func (s *server) fill(table string, texts []string) {
 	s.exec("DELETE FROM " + table)
 	for part := range slices.Chunk(texts, 20_000) {
@@ -127,7 +133,8 @@ func (s *server) fill(table string, texts []string) {
 func (s *server) weights(collation, table string, levels int) (out []entry) {
 	ws := "HEX(WEIGHT_STRING(t COLLATE " + collation + "))"
 	if s.byLevel {
-		ws = fmt.Sprintf("CONCAT_WS('0000', HEX(WEIGHT_STRING(t COLLATE %[1]s LEVEL 1)), HEX(WEIGHT_STRING(t COLLATE %[1]s LEVEL 2)), HEX(WEIGHT_STRING(t COLLATE %[1]s LEVEL 3)))", collation)
+		ws = fmt.Sprintf("CONCAT_WS('0000', HEX(WEIGHT_STRING(t COLLATE %[1]s LEVEL 1)), "+
+			"HEX(WEIGHT_STRING(t COLLATE %[1]s LEVEL 2)), HEX(WEIGHT_STRING(t COLLATE %[1]s LEVEL 3)))", collation)
 	}
 	rows, err := s.Query("SELECT t, " + ws + " FROM " + table)
 	check(err)
@@ -139,7 +146,7 @@ func (s *server) weights(collation, table string, levels int) (out []entry) {
 		for ; w != ""; w = w[4:] {
 			weights = append(weights, hex(w[:4]))
 		}
-		// Lithuanian marks of two characters have an empty weight on the first level that the server forgets to leave out.
+		// Two-character Lithuanian marks have a zero weight on the first level, which the server fails to omit.
 		empty := len(weights) - len(slices.DeleteFunc(slices.Clone(weights), func(w int) bool { return w == 0 })) - (levels - 1)
 		e.levels = make([][]int, levels)
 		level := 0
@@ -164,8 +171,8 @@ var (
 	old  packed.Archive
 )
 
-// keep reports whether a section is to stay as it was, and adds it.
-func keep(w *packed.Writer, name string) bool {
+// copyUnselected copies a section from the old archive if -only does not select it, and reports whether it did.
+func copyUnselected(w *packed.Writer, name string) bool {
 	if strings.HasPrefix(name, only) {
 		return false
 	}
@@ -175,7 +182,7 @@ func keep(w *packed.Writer, name string) bool {
 
 func main() {
 	mysql := flag.String("mysql", "root@tcp(127.0.0.1:3306)/", "MySQL 8 or later")
-	flag.StringVar(&only, "only", "", "make the sections that begin with this, and keep the others")
+	flag.StringVar(&only, "only", "", "regenerate only the sections with this name prefix; copy the others")
 	mariadb := flag.String("mariadb", "root@tcp(127.0.0.1:3307)/", "MariaDB 10.10 or later")
 	flag.Parse()
 	var w packed.Writer
@@ -187,7 +194,7 @@ func main() {
 	my, maria := open(*mysql, false), open(*mariadb, true)
 	unicode(&w, my)
 	languages(&w, my)
-	newest(&w, maria)
+	uca1400(&w, maria)
 	legacy(&w, my)
 	czech(&w, my, "cp1250", 2)
 	czech(&w, my, "latin2", 4)
@@ -195,7 +202,7 @@ func main() {
 	log.Printf("%d bytes", len(w.Bytes()))
 }
 
-// characters are those that Unicode may have given a weight.
+// characters returns all characters to which Unicode may have assigned a weight.
 func characters() (out []string) {
 	for r := rune(0); r < 0xe01f0; r++ {
 		if r == 0x30000 {
@@ -210,7 +217,7 @@ func characters() (out []string) {
 
 func pair(base, r rune) []int { return []int{int(base + r>>15), int(r&0x7fff | 0x8000)} }
 
-// Rules for characters without an entry, as package value has them.
+// The implicit-weight rules for characters without an entry. They must match those of package value.
 
 func implicit400(r rune) []int {
 	switch {
@@ -228,7 +235,8 @@ func implicit900(r rune) []int {
 		return []int{0xfb00, int(r-0x17000) | 0x8000}
 	case r >= 0x4e00 && r <= 0x9fd5, r >= 0xfa0e && r <= 0xfa29:
 		return pair(0xfb40, r)
-	case r >= 0x3400 && r <= 0x4db5, r >= 0x20000 && r <= 0x2a6d6, r >= 0x2a700 && r <= 0x2b734, r >= 0x2b740 && r <= 0x2b81d, r >= 0x2b820 && r <= 0x2cea1:
+	case r >= 0x3400 && r <= 0x4db5, r >= 0x20000 && r <= 0x2a6d6, r >= 0x2a700 && r <= 0x2b734,
+		r >= 0x2b740 && r <= 0x2b81d, r >= 0x2b820 && r <= 0x2cea1:
 		return pair(0xfb80, r)
 	}
 	return pair(0xfbc0, r)
@@ -236,7 +244,7 @@ func implicit900(r rune) []int {
 
 func levels900(r rune) [][]int { return [][]int{implicit900(r), {0x20}, {2}, nil} }
 
-// letters are characters that may sort otherwise where they follow each other.
+// letters returns the characters that may form contractions.
 func letters() (set []string) {
 	for r := rune('A'); r <= 'z'; r++ {
 		if r <= 'Z' || r >= 'a' {
@@ -261,7 +269,7 @@ func pairs(first, second []string) (out []string) {
 	return out
 }
 
-// refine adds to a table what differs from it, and returns that.
+// refine adds to t the entries in which the server's collation differs from it, and returns them.
 func refine(s *server, t *table, collation string, levels int, more []string) (out []entry) {
 	found := func(table string) (news []string) {
 		for _, e := range s.weights(collation, table, levels) {
@@ -281,7 +289,7 @@ func refine(s *server, t *table, collation string, levels int, more []string) (o
 	}
 	s.fill("texts", slices.Concat(pairs(more, more), pairs(more, letters()), pairs(letters(), more)))
 	news := append(found("pairs"), found("texts")...)
-	// Longer sequences have a shorter one in them. Kana only look at the character in front.
+	// A longer contraction contains a shorter one. The weight of a kana depends only on the preceding character.
 	for len(news) > 0 && len([]rune(news[0])) < 4 && !strings.Contains(collation, "_ja_") {
 		var texts []string
 		for _, n := range news {
@@ -307,30 +315,31 @@ func equal(a, b [][]int) bool {
 	return true
 }
 
-// unicode writes what is based on UCA 4.0.0 and 5.2.0.
+// unicode writes the sections based on UCA 4.0.0 and 5.2.0.
 func unicode(w *packed.Writer, s *server) {
 	t := &table{map[string][][]int{}, 1, func(r rune) [][]int { return [][]int{implicit400(r)} }}
-	if !keep(w, "520") {
+	if !copyUnselected(w, "520") {
 		add(w, "520", 1, refine(s, t, "utf8mb4_unicode_520_ci", 1, nil))
 	}
 	base := &table{map[string][][]int{}, 1, t.implicit}
 	if strings.HasPrefix("400", only) || strings.HasPrefix(only, "400") {
 		refine(s, base, "utf8mb4_unicode_ci", 1, nil)
 	}
-	for _, lang := range strings.Fields("icelandic latvian romanian slovenian polish estonian spanish swedish turkish czech danish lithuanian slovak spanish2 roman persian esperanto hungarian sinhala german2 croatian vietnamese") {
-		if keep(w, "400/"+lang) {
+	for _, lang := range strings.Fields("icelandic latvian romanian slovenian polish estonian spanish swedish turkish " +
+		"czech danish lithuanian slovak spanish2 roman persian esperanto hungarian sinhala german2 croatian vietnamese") {
+		if copyUnselected(w, "400/"+lang) {
 			continue
 		}
 		add(w, "400/"+lang, 1, refine(s, base.clone(), "utf8mb4_"+lang+"_ci", 1, nil))
 	}
 }
 
-// languages writes what is based on UCA 9.0.0.
+// languages writes the sections based on UCA 9.0.0.
 func languages(w *packed.Writer, s *server) {
 	if only != "" && !strings.HasPrefix(only, "0900") && !strings.HasPrefix("0900", only) {
 		for _, name := range slices.Sorted(maps.Keys(old)) {
 			if strings.HasPrefix(name, "0900") {
-				keep(w, name)
+				copyUnselected(w, name)
 			}
 		}
 		return
@@ -358,8 +367,9 @@ func languages(w *packed.Writer, s *server) {
 	for r := rune(0xff66); r <= 0xff9f; r++ {
 		kana = append(kana, string(r))
 	}
-	for _, lang := range strings.Fields("de_pb is lv ro sl pl et es sv tr cs da lt sk es_trad la eo hu hr vi ja ru zh nb nn sr_latn bs bg gl mn_cyrl") {
-		if keep(w, "0900/"+lang) {
+	for _, lang := range strings.Fields("de_pb is lv ro sl pl et es sv tr cs da lt sk es_trad la eo hu hr vi " +
+		"ja ru zh nb nn sr_latn bs bg gl mn_cyrl") {
+		if copyUnselected(w, "0900/"+lang) {
 			continue
 		}
 		name, levels := "utf8mb4_"+lang+"_0900_as_cs", 3
@@ -369,7 +379,7 @@ func languages(w *packed.Writer, s *server) {
 		}
 		t := base.clone()
 		if levels == 4 {
-			for text, l := range t.weights { // only kana have weights there
+			for text, l := range t.weights { // only kana have weights on level 4
 				t.weights[text] = append(slices.Clip(l), nil)
 			}
 		}
@@ -385,9 +395,9 @@ func languages(w *packed.Writer, s *server) {
 	}
 }
 
-// newest writes MariaDB's collations of UCA 14.0.0.
-func newest(w *packed.Writer, s *server) {
-	if keep(w, "1400") {
+// uca1400 writes the section of MariaDB's UCA 14.0.0 collations.
+func uca1400(w *packed.Writer, s *server) {
+	if copyUnselected(w, "1400") {
 		return
 	}
 	t := &table{map[string][][]int{}, 1, levels900}
@@ -402,11 +412,11 @@ func newest(w *packed.Writer, s *server) {
 	add(w, "1400", 3, out)
 }
 
-// corrections are the weights of level 1 that differ from those of uca900.bin.
+// corrections returns the entries whose level 1 weights in MySQL differ from those in uca900.bin.
 func corrections(mysql *table, sequences []string) (out []entry) {
 	ducet := &table{ducetWeights(), 3, func(r rune) [][]int { return [][]int{implicit900(r)} }}
 	for _, text := range append(characters(), sequences...) {
-		if text >= "\uac00" && text <= "\ud7a3" { // package value puts syllables together
+		if text >= "\uac00" && text <= "\ud7a3" { // package value derives the weights of Hangul syllables
 			continue
 		}
 		if want := mysql.of(text, 1); !equal(ducet.of(text, 1), want) {
@@ -416,7 +426,7 @@ func corrections(mysql *table, sequences []string) (out []entry) {
 	return out
 }
 
-// ducetSequences are the sequences of uca900.bin.
+// ducetSequences returns the contractions in uca900.bin.
 func ducetSequences() (out []string) {
 	for text := range ducetWeights() {
 		if len([]rune(text)) > 1 {
@@ -487,7 +497,7 @@ func add(w *packed.Writer, name string, levels int, entries []entry) {
 	log.Printf("%s: %d entries", name, len(entries))
 }
 
-// legacy writes the tables of collations whose character sets are not Unicode's.
+// legacy writes the sections of the collations of non-Unicode character sets.
 func legacy(w *packed.Writer, s *server) {
 	rows, err := s.Query(`SELECT COLLATION_NAME, CHARACTER_SET_NAME FROM information_schema.COLLATIONS
 		WHERE CHARACTER_SET_NAME NOT REGEXP '^utf|ucs2|binary|ascii' AND COLLATION_NAME NOT LIKE '%\_bin'
@@ -501,11 +511,13 @@ func legacy(w *packed.Writer, s *server) {
 	}
 	check(rows.Err())
 	for _, n := range names {
-		if keep(w, n[0]) {
+		if copyUnselected(w, n[0]) {
 			continue
 		}
-		rows, err := s.Query(fmt.Sprintf(`SELECT t, HEX(CONVERT(t USING %[1]s)), HEX(WEIGHT_STRING(CONVERT(t USING %[1]s) COLLATE %[2]s)) FROM characters
-			WHERE LENGTH(CONVERT(t USING %[1]s)) > 0 AND (t = '?' OR CONVERT(t USING %[1]s) <> CONVERT('?' USING %[1]s)) ORDER BY ORD(CONVERT(t USING utf32))`, n[1], n[0]))
+		rows, err := s.Query(fmt.Sprintf(`SELECT t, HEX(CONVERT(t USING %[1]s)), `+
+			`HEX(WEIGHT_STRING(CONVERT(t USING %[1]s) COLLATE %[2]s)) FROM characters
+			WHERE LENGTH(CONVERT(t USING %[1]s)) > 0 AND (t = '?' OR CONVERT(t USING %[1]s) <> CONVERT('?' USING %[1]s)) `+
+			`ORDER BY ORD(CONVERT(t USING utf32))`, n[1], n[0]))
 		check(err)
 		var out []byte
 		entries, point, last := 0, rune(0), 0
@@ -531,11 +543,11 @@ func legacy(w *packed.Writer, s *server) {
 	}
 }
 
-// czech writes the weights of a collation that orders Czech by several levels, each of which has one byte for a letter. Those of latin2 have a
-// one between two levels and a zero at the end.
+// czech writes the section of a multi-level Czech collation, which has one byte per letter and level. The keys of latin2 have byte
+// 1 between levels and byte 0 at the end.
 func czech(w *packed.Writer, s *server, set string, levels int) {
 	name := set + "_czech_cs"
-	if keep(w, name) {
+	if copyUnselected(w, name) {
 		return
 	}
 	letters := make([]string, 256, 259)
@@ -550,7 +562,7 @@ func czech(w *packed.Writer, s *server, set string, levels int) {
 		if levels == 2 {
 			of = [][]byte{key[:1:1], key[1:]}
 		}
-		if levels == 4 && strings.TrimSpace(letter) == "" { // ignored at the end
+		if levels == 4 && strings.TrimSpace(letter) == "" { // trailing blanks are ignored, so append a letter
 			check(s.QueryRow(fmt.Sprintf("SELECT WEIGHT_STRING(_%s x'%x61' COLLATE %s)", set, letter, name)).Scan(&key))
 			of[3] = key[bytes.LastIndexByte(key, 1)+1:]
 		}
@@ -565,7 +577,8 @@ func czech(w *packed.Writer, s *server, set string, levels int) {
 	check(w.Add(name, out))
 }
 
-// plainKey is a code's key where there is no entry: the code itself, or the number of a code of four bytes behind FF.
+// plainKey returns the sort key of a code that has no entry: the code itself or, for a four-byte code, 0xFF followed by its
+// ordinal.
 func plainKey(c int) int {
 	if c < 1<<24 {
 		return c
