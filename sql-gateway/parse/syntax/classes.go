@@ -1,11 +1,12 @@
 package syntax
 
-// class is what a character begins. Names consist of the last two, and begin with the last.
+// class classifies a byte by the token that it can start. digit and letter must stay last: "classes[c] >= digit" tests for an
+// identifier character.
 type class uint8
 
 const (
-	other class = iota
-	alone       // an operator of one character
+	other    class = iota
+	singleOp       // an operator that is always one character long
 	space
 	quote
 	at
@@ -13,7 +14,7 @@ const (
 	dash
 	slash
 	star
-	point
+	dot
 	digit
 	letter
 )
@@ -30,9 +31,9 @@ var classes = func() (c [256]class) {
 		}
 	}
 	for _, b := range []byte("(),;=+%^~?[]{}") {
-		c[b] = alone
+		c[b] = singleOp
 	}
 	c['\''], c['"'], c['`'] = quote, quote, quote
-	c['@'], c['#'], c['-'], c['/'], c['*'], c['.'] = at, hash, dash, slash, star, point
+	c['@'], c['#'], c['-'], c['/'], c['*'], c['.'] = at, hash, dash, slash, star, dot
 	return c
 }()

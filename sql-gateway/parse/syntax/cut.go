@@ -6,7 +6,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 )
 
-// Cut splits the first statement off a text of several. rest is empty if nothing follows but comments.
+// Cut splits a multi-statement text after its first statement. If only comments and semicolons follow that statement, first is the
+// whole text and rest is empty.
 func Cut(text string, mode mysql.SQLMode) (first, rest string) {
 	if strings.IndexByte(text, ';') < 0 {
 		return text, ""
@@ -25,14 +26,14 @@ func Cut(text string, mode mysql.SQLMode) (first, rest string) {
 	return text, ""
 }
 
-// Rest is a text from its first statement on, empty if there is none.
+// Rest returns text without its leading white space, comments and semicolons. The result is empty if text has no statement.
 func Rest(text string, mode mysql.SQLMode) string {
 	s := New(text, mode)
 	for {
 		switch t := s.Scan(); {
 		case t.Kind == End:
 			return ""
-		case t.Kind != Comment && !t.Is(";"): // marks belong to the statement
+		case t.Kind != Comment && !t.Is(";"): // the mark of an executable comment is part of the statement
 			return text[t.From:]
 		}
 	}

@@ -1,7 +1,7 @@
-// Package syntax has the gateway's only scanner of SQL text. It finds tokens as MySQL's lexer does, in the session's SQL mode: where strings,
-// names and comments end, which comments are part of the statement, and what a semicolon or a word is. Whatever takes statements apart before
-// they are parsed, or beside the parser, stands on it.
+// Package syntax is the gateway's only SQL tokenizer apart from the parser's. It follows MySQL's lexer under the session's SQL
+// mode: it determines where strings, identifiers and comments end, which comments are executable (/*!50003 ... */), and which
+// semicolons and words are real tokens. All code that inspects a statement before parsing, or without the parser, uses it.
 //
-// A Scanner reads a text once, from front to back, and allocates nothing. Parts gives all tokens of a text with their depth of parentheses.
-// Plain writes a text for the SQL parser, whose own lexer differs from MySQL's here and there.
+// A Scanner reads a text in one forward pass and does not allocate. Parts returns all tokens of a text with their parenthesis
+// depth. Plain preprocesses a text for the SQL parser, whose lexer differs from MySQL's in a few cases.
 package syntax

@@ -6,16 +6,16 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 )
 
-// Part is a token for those who go back and forth in a statement.
+// Part is a token with the context that callers need for random access to a statement.
 type Part struct {
 	Token
-	// Word is the text of a word without quotes, in lower case, or of an operator; else empty.
+	// Word is the lower-case text of an unquoted word, or the text of an operator. It is empty for other tokens.
 	Word string
-	// Depth counts the parentheses around the part; an opening and its closing one have that of what is in front.
+	// Depth is the number of parentheses that enclose the token. A parenthesis has the depth outside of its pair.
 	Depth int
 }
 
-// Parts gives the tokens of a statement, without comments.
+// Parts returns the tokens of a statement, without comments.
 func Parts(text string, mode mysql.SQLMode) []Part {
 	var out []Part
 	depth := 0
@@ -43,33 +43,33 @@ func Parts(text string, mode mysql.SQLMode) []Part {
 	}
 }
 
-// Identifier is the name that a token is: a word, or a quoted name without its quotes.
+// Identifier returns the identifier that t denotes, without quotes. ok is false unless t is a Word or a non-empty, terminated Name.
 func (t Token) Identifier() (name string, ok bool) {
 	switch t.Kind {
 	case Word:
 		return t.Text, true
 	case Name:
 		if q := t.Text[0]; q == '`' || q == '"' {
-			return unquoted(t.Text), t.Form != Open && len(t.Text) > 2
+			return unquote(t.Text), t.Form != Open && len(t.Text) > 2
 		}
 		return t.Text, true
 	}
 	return "", false
 }
 
-// unquoted is what stands between quotes, without doubled ones.
-func unquoted(text string) string {
+// unquote removes the enclosing quotes and replaces each doubled quote with a single one.
+func unquote(text string) string {
 	q := text[:1]
 	return strings.ReplaceAll(text[1:max(len(text)-1, 1)], q+q, q)
 }
 
-// UserVariable is the name of a user variable, without @ and quotes.
+// UserVariable returns the name of a user variable, without @ and quotes.
 func (t Token) UserVariable() (name string, ok bool) {
 	if t.Kind != Variable || len(t.Text) < 2 || t.Form == Open || t.Text[1] == '@' {
 		return "", false
 	}
 	if name = t.Text[1:]; classes[name[0]] == quote {
-		return unquoted(name), true
+		return unquote(name), true
 	}
 	return name, true
 }

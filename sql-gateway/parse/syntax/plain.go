@@ -8,8 +8,8 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// Plain gives a text in which nothing depends on the server's version, as the SQL parser would decide it otherwise than MySQL: spaces take the place
-// of comments for newer servers, and of the marks around what is part of the statement. Tokens stay where they are.
+// Plain resolves versioned comments, which the SQL parser evaluates differently from MySQL. It overwrites with spaces the comments
+// that this server does not execute, the marks of those that it does, and "--" comments. Tokens keep their offsets.
 func Plain(text string, mode mysql.SQLMode) string {
 	if !strings.Contains(text, "/*!") && !strings.Contains(text, "/*T!") && !strings.Contains(text, "--") {
 		return text
@@ -33,13 +33,13 @@ func Plain(text string, mode mysql.SQLMode) string {
 		case t.Kind == Mark:
 			mark = t.From
 			blank(t)
-		case t.Kind == Comment && isForServers(t.Text):
+		case t.Kind == Comment && parserMayMisread(t.Text):
 			if t.Form == Open {
-				return text[:t.From] + unclosed
+				return text[:t.From] + unterminatedComment
 			}
 			blank(t)
 		case t.Kind == End && t.Form == Open:
-			return text[:mark] + unclosed
+			return text[:mark] + unterminatedComment
 		case t.Kind == End && out != nil:
 			return string(out)
 		case t.Kind == End:
@@ -48,15 +48,16 @@ func Plain(text string, mode mysql.SQLMode) string {
 	}
 }
 
-// unclosed is a comment without its end, which the parser refuses.
-const unclosed = "/*"
+// unterminatedComment makes the parser report a syntax error.
+const unterminatedComment = "/*"
 
-// isForServers tells comments that the parser may take for a part of the statement.
-func isForServers(comment string) bool {
+// parserMayMisread reports whether the parser might treat the content of a comment as part of the statement.
+func parserMayMisread(comment string) bool {
 	return strings.HasPrefix(comment, "/*!") || strings.HasPrefix(comment, "/*T!") || strings.HasPrefix(comment, "--")
 }
 
-// Portable writes a text for readers that know no SQL mode: with strings that have escapes, and names in back quotes.
+// Portable converts a text from the given SQL mode to the default mode: strings use backslash escapes, and identifiers use
+// backquotes.
 func Portable(text string, mode mysql.SQLMode) string {
 	if !mode.HasNoBackslashEscapesMode() && !mode.HasANSIQuotesMode() {
 		return text
@@ -66,24 +67,24 @@ func Portable(text string, mode mysql.SQLMode) string {
 	s := New(text, mode)
 	for {
 		t := s.Next()
-		other := ""
+		replacement := ""
 		switch {
 		case t.Kind == End:
 			return out.String() + text[end:]
 		case t.Form == Open:
 		case t.Kind == String && strings.IndexByte(t.Text, '\\') >= 0:
-			other = Quote(t.Value(mode), 0)
+			replacement = Quote(t.Value(mode), 0)
 		case t.Kind == Name && t.Text[0] == '"':
-			other = sqlquote.Identifier(unquoted(t.Text))
+			replacement = sqlquote.Identifier(unquote(t.Text))
 		}
-		if other != "" {
-			out.WriteString(text[end:t.From] + other)
+		if replacement != "" {
+			out.WriteString(text[end:t.From] + replacement)
 			end = t.To()
 		}
 	}
 }
 
-// Value is what a string says.
+// Value returns the value of a string token, without quotes and with escapes decoded.
 func (t Token) Value(mode mysql.SQLMode) string {
 	inside := t.Text[1:max(len(t.Text)-1, 1)]
 	if t.Form != Escaped {
@@ -92,14 +93,15 @@ func (t Token) Value(mode mysql.SQLMode) string {
 	return string(AppendValue(make([]byte, 0, len(inside)), inside, t.Text[0], mode))
 }
 
-// AppendValue appends what the inside of a string says that is Escaped. The backslash of \% and \_ stays, as LIKE needs it.
+// AppendValue decodes the text between the quotes of an Escaped string and appends it to dst. It keeps the backslash of \% and \_,
+// because LIKE needs it.
 func AppendValue[T string | []byte](dst []byte, inside T, quote byte, mode mysql.SQLMode) []byte {
 	escapes := !mode.HasNoBackslashEscapesMode()
 	for i := 0; i < len(inside); i++ {
 		c := inside[i]
 		switch {
 		case c == quote:
-			i++ // doubled
+			i++ // a doubled quote
 		case c == '\\' && escapes && i+1 < len(inside):
 			i++
 			if c = inside[i]; c == '%' || c == '_' {
@@ -113,7 +115,7 @@ func AppendValue[T string | []byte](dst []byte, inside T, quote byte, mode mysql
 	return dst
 }
 
-// Unescaped is what a character behind a backslash means, in strings and in the files of LOAD DATA.
+// Unescaped returns the byte that a backslash followed by c denotes, in strings and in LOAD DATA files.
 func Unescaped(c byte) byte {
 	switch c {
 	case '0':
@@ -132,7 +134,7 @@ func Unescaped(c byte) byte {
 	return c
 }
 
-// Quote writes a string.
+// Quote returns value as a string literal for the given SQL mode.
 func Quote(value string, mode mysql.SQLMode) string {
 	if !mode.HasNoBackslashEscapesMode() {
 		value = strings.ReplaceAll(value, `\`, `\\`)

@@ -55,7 +55,7 @@ func TestCut(t *testing.T) {
 	require.Equal(t, `select '\';`, first)
 }
 
-// A portable text says in no mode what the text says in its mode.
+// The portable text means in the default mode what the original means in its own mode.
 func TestPortable(t *testing.T) {
 	for text, want := range map[string]string{
 		"select 'a\\', \"b`\\\" from t": "select 'a\\\\', `b``\\` from t",
@@ -68,7 +68,7 @@ func TestPortable(t *testing.T) {
 	}
 }
 
-// What a string says is what the parser reads.
+// Token.Value returns the same value as the parser, and Quote is its inverse.
 func FuzzValue(f *testing.F) {
 	f.Add(`'a\n\%\x''b'`)
 	f.Add(`"a'\"\\"`)

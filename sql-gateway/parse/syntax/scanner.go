@@ -11,47 +11,47 @@ type Kind uint8
 
 // The kinds of tokens.
 const (
-	End      Kind = iota // of the text
-	Comment              // also one that is for newer servers alone
-	Mark                 // the beginning, such as /*!50003, or the end of a comment whose inside is part of the statement
-	Hint                 // /*+ ... */ behind a word that may have hints
-	Word                 // a keyword, or a name without quotes
-	Name                 // a quoted name, or one behind a point, which may be any word
-	String               // without the introducer, such as N or _utf8mb4, which is a Word in front of it
-	Number               // also x'1f' and b'01'
-	Variable             // @name, @'name', @@name or @@scope.name; of accounts, the @ with the host
-	Operator             // any other character, or several that are one operator
+	End      Kind = iota // the end of the text
+	Comment              // includes versioned comments that this server does not execute
+	Mark                 // the opening mark (such as /*!50003) or the closing */ of an executable comment
+	Hint                 // /*+ ... */ after a keyword that accepts optimizer hints
+	Word                 // a keyword or an unquoted identifier
+	Name                 // a quoted identifier, or any word that directly follows "name."
+	String               // excludes an introducer such as N or _utf8mb4, which is a separate Word
+	Number               // includes x'1f' and b'01'
+	Variable             // @name, @'name', @@name, @@scope.name, or the @host of an account name
+	Operator             // a multi-character operator, or any other single character
 )
 
-// Form tells how the text of a token is to be read.
+// Form says whether a token needs decoding or is unterminated.
 type Form uint8
 
 // The forms of tokens.
 const (
 	Whole   Form = iota
-	Escaped      // a string or name with doubled quotes or escapes: it says something else than what is between its quotes
-	Open         // the text ends within the token; of End: within a comment whose inside is part of the statement
+	Escaped      // a string or identifier with doubled quotes or backslash escapes, which must be decoded
+	Open         // unterminated: the text ends inside the token or, for End, inside an executable comment
 )
 
-// Token is a part of a text. With another field it would not fit into registers, which makes reading three times slower.
+// Token is a lexical token. With one more field it would no longer be passed in registers, which makes scanning three times slower.
 type Token struct {
 	Text string
-	From int // in the scanner's text
+	From int // byte offset in the scanner's text
 	Kind Kind
 	Form Form
 }
 
-// To is where the token ends.
+// To returns the offset just past the token.
 func (t Token) To() int { return t.From + len(t.Text) }
 
-// Is reports whether the token is an operator or a word without quotes, given in lower case.
+// Is reports whether t is the given operator or unquoted word, ignoring case. word must be in lower case.
 func (t Token) Is(word string) bool { return len(t.Text) == len(word) && t.is(word) }
 
 func (t Token) is(word string) bool {
 	return (t.Kind == Word || t.Kind == Operator) && equalFold(t.Text, word)
 }
 
-// equalFold reports whether a text is a word that is given in lower case.
+// equalFold reports whether text equals lower, ignoring ASCII case. lower must be in lower case.
 func equalFold(text, lower string) bool {
 	if len(text) != len(lower) {
 		return false
@@ -68,33 +68,35 @@ func equalFold(text, lower string) bool {
 	return true
 }
 
-// Scanner reads the tokens of a text.
+// Scanner splits a text into tokens.
 type Scanner struct {
 	text string
 	pos  int
-	// escapes: a backslash in a string is not a character like others. ansi: " quotes names.
+	// escapes is set if a backslash in a string starts an escape sequence. ansi is set if " quotes identifiers (ANSI_QUOTES).
 	escapes, ansi bool
-	// versioned: pos is in a comment whose inside is part of the statement. They do not nest.
-	versioned bool
-	// column: the point that came last separates names, and another name follows, whatever it begins with.
-	column bool
-	// last is the last token that was no comment, without its text.
+	// inExecutable is set while pos is inside an executable comment. Such comments do not nest.
+	inExecutable bool
+	// afterQualifier is set after the dot of a qualified name. The next token is then an identifier, even if it starts with a
+	// digit.
+	afterQualifier bool
+	// last is the position and kind of the last token other than a comment or mark.
 	last struct {
 		from, to int
 		kind     Kind
 	}
-	// open is the token that the text ended in, searched how far its end has been looked for, and escaped whether escapes were found there.
+	// open is the unterminated token at the end of the text, if any. searched is the offset at which the search for its end resumes
+	// after More. escaped records whether the part before that offset has escapes.
 	open     Token
 	searched int
 	escaped  bool
 }
 
-// New returns a scanner of a text in an SQL mode.
+// New returns a scanner for text under the given SQL mode.
 func New(text string, mode mysql.SQLMode) Scanner {
 	return Scanner{text: text, escapes: !mode.HasNoBackslashEscapesMode(), ansi: mode.HasANSIQuotesMode()}
 }
 
-// Next gives the next token of the statement: comments and marks are left out. At the end it is the zero value but for its place.
+// Next returns the next token, skipping comments and marks. At the end of the text it returns a token of kind End.
 func (s *Scanner) Next() Token {
 	for {
 		if t := s.Scan(); t.Kind != Comment && t.Kind != Mark {
@@ -103,22 +105,22 @@ func (s *Scanner) Next() Token {
 	}
 }
 
-// Scan gives the next token, also comments and marks.
+// Scan returns the next token, including comments and marks.
 func (s *Scanner) Scan() Token {
 	for s.pos < len(s.text) && classes[s.text[s.pos]] == space {
 		s.pos++
 	}
 	if s.pos >= len(s.text) {
 		t := Token{From: s.pos}
-		if s.versioned {
+		if s.inExecutable {
 			t.Form = Open
 		}
 		return t
 	}
 	c := s.text[s.pos]
 	switch classes[c] {
-	case alone:
-		return s.take(Operator, 1)
+	case singleOp:
+		return s.emit(Operator, 1)
 	case letter:
 		return s.name()
 	case digit:
@@ -128,27 +130,28 @@ func (s *Scanner) Scan() Token {
 	case at:
 		return s.variable()
 	case hash:
-		return s.line()
+		return s.lineComment()
 	case dash:
-		if s.beginsLine() {
-			return s.line()
+		if s.startsLineComment() {
+			return s.lineComment()
 		}
 	case slash:
-		if s.next(1) == '*' {
-			return s.comment()
+		if s.peek(1) == '*' {
+			return s.blockComment()
 		}
 	case star:
-		if s.versioned && s.next(1) == '/' {
-			s.versioned = false
-			return s.take(Mark, 2)
+		if s.inExecutable && s.peek(1) == '/' {
+			s.inExecutable = false
+			return s.emit(Mark, 2)
 		}
-	case point:
-		return s.point()
+	case dot:
+		return s.dot()
 	}
-	return s.take(Operator, s.operator(c))
+	return s.emit(Operator, s.operatorLen(c))
 }
 
-// More lengthens the text: it has to begin with the one before. If that ended within a token, the token comes once more.
+// More extends the input. text must start with the previous text. If that ended in an unterminated token, the token is scanned
+// again.
 func (s *Scanner) More(text string) {
 	s.text = text
 	if s.open.Form == Open {
@@ -156,30 +159,31 @@ func (s *Scanner) More(text string) {
 	}
 }
 
-// Seek goes on at a place in the text where a token begins.
+// Seek continues scanning at pos, which must be the start of a token.
 func (s *Scanner) Seek(pos int) { s.pos, s.open = pos, Token{} }
 
-// next is the character n places ahead, 0 beyond the end.
-func (s *Scanner) next(n int) byte {
+// peek returns the byte n positions after pos, or 0 past the end of the text.
+func (s *Scanner) peek(n int) byte {
 	if s.pos+n < len(s.text) {
 		return s.text[s.pos+n]
 	}
 	return 0
 }
 
-// take gives the next n characters as a token.
-func (s *Scanner) take(kind Kind, n int) Token {
+// emit consumes the next n bytes and returns them as a token.
+func (s *Scanner) emit(kind Kind, n int) Token {
 	t := Token{Text: s.text[s.pos : s.pos+n], From: s.pos, Kind: kind}
 	s.pos += n
 	if kind != Comment && kind != Mark {
-		s.last.from, s.last.to, s.last.kind, s.column = t.From, s.pos, kind, false
+		s.last.from, s.last.to, s.last.kind, s.afterQualifier = t.From, s.pos, kind, false
 	}
 	return t
 }
 
-// takeOpen gives the rest of the text as a token whose end is missing. Characters before searched need not be looked at again.
-func (s *Scanner) takeOpen(kind Kind, searched int) Token {
-	t := s.take(Comment, len(s.text)-s.pos) // what came last is still that when the token comes again
+// emitUnterminated consumes the rest of the text and returns it as an Open token. After More, the search for the token's end
+// resumes at offset searched.
+func (s *Scanner) emitUnterminated(kind Kind, searched int) Token {
+	t := s.emit(Comment, len(s.text)-s.pos) // as a comment, so that s.last is unchanged when the token is scanned again
 	t.Kind, t.Form = kind, Open
 	s.open, s.searched = t, searched
 	return t
@@ -190,19 +194,19 @@ func (s *Scanner) name() Token {
 	for end < len(s.text) && classes[s.text[end]] >= digit {
 		end++
 	}
-	if s.column {
-		return s.take(Name, end-s.pos)
+	if s.afterQualifier {
+		return s.emit(Name, end-s.pos)
 	}
 	if end == s.pos+1 && end < len(s.text) && s.text[end] == '\'' {
-		if n := s.digitString(); n > 0 {
-			return s.take(Number, n)
+		if n := s.hexOrBitLiteralLen(); n > 0 {
+			return s.emit(Number, n)
 		}
 	}
-	return s.take(Word, end-s.pos)
+	return s.emit(Word, end-s.pos)
 }
 
-// digitString is the length of x'1f' or b'01' at the front, 0 if there is none.
-func (s *Scanner) digitString() int {
+// hexOrBitLiteralLen returns the length of the x'1f' or b'01' literal at pos, or 0 if there is none.
+func (s *Scanner) hexOrBitLiteralLen() int {
 	digits := ""
 	switch s.text[s.pos] | 0x20 {
 	case 'x':
@@ -222,27 +226,28 @@ func (s *Scanner) digitString() int {
 	return 0
 }
 
-// quoted gives a string or a quoted name. Its end is looked for from a place on.
+// quoted scans a string or a quoted identifier. The search for the closing quote starts at offset from.
 func (s *Scanner) quoted(q byte, from int) Token {
 	kind, escapes := String, s.escapes
 	if q == '`' || q == '"' && s.ansi {
 		kind, escapes = Name, false
 	}
-	from, before := s.resume(from)
-	end, escaped, ended := closing(s.text, from, q, escapes)
-	escaped = escaped || before
+	from, escapedEarlier := s.resume(from)
+	end, escaped, ended := findClosingQuote(s.text, from, q, escapes)
+	escaped = escaped || escapedEarlier
 	if !ended {
 		s.escaped = escaped
-		return s.takeOpen(kind, end)
+		return s.emitUnterminated(kind, end)
 	}
-	t := s.take(kind, end-s.pos)
+	t := s.emit(kind, end-s.pos)
 	if escaped {
 		t.Form = Escaped
 	}
 	return t
 }
 
-// resume is where the end of the token at pos is looked for: behind what was searched before More. escaped is what was found there.
+// resume returns the offset at which to search for the end of the token at pos. It skips the part that was searched before More,
+// and reports whether that part has escapes.
 func (s *Scanner) resume(from int) (_ int, escaped bool) {
 	if s.open.Form == Open && s.open.From == s.pos {
 		from, escaped = max(from, s.searched), s.escaped
@@ -251,8 +256,9 @@ func (s *Scanner) resume(from int) (_ int, escaped bool) {
 	return from, escaped
 }
 
-// closing finds the end of what a quote has begun: the place behind it, or, without one, the place from which a longer text has to be searched.
-func closing(text string, from int, q byte, escapes bool) (end int, escaped, ended bool) {
+// findClosingQuote searches text for the closing quote q. If it finds one, ended is true and end is the offset just past it.
+// Otherwise end is the offset at which the search must resume when the text has grown.
+func findClosingQuote(text string, from int, q byte, escapes bool) (end int, escaped, ended bool) {
 	for at := from; at < len(text); {
 		next := strings.IndexByte(text[at:], q)
 		if ended = next >= 0; ended {
@@ -264,7 +270,7 @@ func closing(text string, from int, q byte, escapes bool) (end int, escaped, end
 			to, found := skipEscapes(text, at, next)
 			escaped = escaped || found
 			if to > len(text) {
-				return len(text) - 1, escaped, false // behind it comes what it escapes
+				return len(text) - 1, escaped, false // resume at the trailing backslash: the escaped byte is still missing
 			}
 			if at = to; at > next {
 				continue
@@ -273,12 +279,13 @@ func closing(text string, from int, q byte, escapes bool) (end int, escaped, end
 		if !ended || next+1 == len(text) || text[next+1] != q {
 			return min(next+1, len(text)), escaped, ended
 		}
-		at, escaped = next+2, true // doubled: one of the characters
+		at, escaped = next+2, true // a doubled quote is part of the value
 	}
 	return len(text), escaped, false
 }
 
-// skipEscapes goes to a place, or beyond it if it is escaped.
+// skipEscapes advances from at to the offset to, or one byte further if the byte there is escaped. found reports whether it passed
+// a backslash.
 func skipEscapes(text string, at, to int) (_ int, found bool) {
 	for at < to {
 		n := strings.IndexByte(text[at:to], '\\')
@@ -291,46 +298,46 @@ func skipEscapes(text string, at, to int) (_ int, found bool) {
 	return at, found
 }
 
-// number gives a number, or a name that begins with a digit.
+// number scans a number, or an identifier that starts with a digit.
 func (s *Scanner) number() Token {
-	if s.column {
+	if s.afterQualifier {
 		return s.name()
 	}
 	rest := s.text[s.pos:]
-	if c := s.next(1); rest[0] == '0' && (c == 'x' || c == 'b') {
+	if c := s.peek(1); rest[0] == '0' && (c == 'x' || c == 'b') {
 		n := 2
 		for n < len(rest) && (c == 'x' && isHex(rest[n]) || rest[n] == '0' || rest[n] == '1') {
 			n++
 		}
 		if n > 2 && (n == len(rest) || classes[rest[n]] < digit) {
-			return s.take(Number, n)
+			return s.emit(Number, n)
 		}
 		return s.name()
 	}
-	n := digits(rest, 0)
+	n := skipDigits(rest, 0)
 	if n < len(rest) && rest[n] == '.' {
-		n = digits(rest, n+1)
-		return s.take(Number, exponent(rest, n))
+		n = skipDigits(rest, n+1)
+		return s.emit(Number, skipExponent(rest, n))
 	}
-	if end := exponent(rest, n); end > n {
-		return s.take(Number, end)
+	if end := skipExponent(rest, n); end > n {
+		return s.emit(Number, end)
 	}
 	if n < len(rest) && classes[rest[n]] == letter {
 		return s.name()
 	}
-	return s.take(Number, n)
+	return s.emit(Number, n)
 }
 
-// digits is where the decimal digits end that begin at i.
-func digits(text string, i int) int {
+// skipDigits returns the end of the run of decimal digits that starts at i.
+func skipDigits(text string, i int) int {
 	for i < len(text) && classes[text[i]] == digit {
 		i++
 	}
 	return i
 }
 
-// exponent is where the exponent ends that begins at i; i if there is none.
-func exponent(text string, i int) int {
+// skipExponent returns the end of the exponent that starts at i, or i if there is none.
+func skipExponent(text string, i int) int {
 	if i >= len(text) || text[i]|0x20 != 'e' {
 		return i
 	}
@@ -338,7 +345,7 @@ func exponent(text string, i int) int {
 	if from < len(text) && (text[from] == '+' || text[from] == '-') {
 		from++
 	}
-	if end := digits(text, from); end > from {
+	if end := skipDigits(text, from); end > from {
 		return end
 	}
 	return i
@@ -346,36 +353,36 @@ func exponent(text string, i int) int {
 
 func isHex(c byte) bool { return c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'f' }
 
-// point gives a point, or a number that begins with one.
-func (s *Scanner) point() Token {
-	separates := s.last.to == s.pos && (s.last.kind == Word || s.last.kind == Name)
-	if !separates && classes[s.next(1)] == digit {
+// dot scans a dot, or a number that starts with one.
+func (s *Scanner) dot() Token {
+	qualifies := s.last.to == s.pos && (s.last.kind == Word || s.last.kind == Name)
+	if !qualifies && classes[s.peek(1)] == digit {
 		rest := s.text[s.pos:]
-		return s.take(Number, exponent(rest, digits(rest, 1)))
+		return s.emit(Number, skipExponent(rest, skipDigits(rest, 1)))
 	}
-	t := s.take(Operator, 1)
-	s.column = separates && classes[s.next(0)] >= digit
+	t := s.emit(Operator, 1)
+	s.afterQualifier = qualifies && classes[s.peek(0)] >= digit
 	return t
 }
 
-// variable gives a variable, which may have a quoted name, or the @ with the host of an account.
+// variable scans a variable, whose name may be quoted, or the @host of an account name.
 func (s *Scanner) variable() Token {
 	end := s.pos + 1
 	if end < len(s.text) && s.text[end] == '@' {
 		return s.systemVariable(end + 1)
 	}
-	if q := s.next(1); q == '\'' || q == '"' || q == '`' {
+	if q := s.peek(1); q == '\'' || q == '"' || q == '`' {
 		from, _ := s.resume(end + 1)
-		to, _, ended := closing(s.text, from, q, s.escapes && q != '`' && !(s.ansi && q == '"'))
+		to, _, ended := findClosingQuote(s.text, from, q, s.escapes && q != '`' && !(s.ansi && q == '"'))
 		if !ended {
-			return s.takeOpen(Variable, to)
+			return s.emitUnterminated(Variable, to)
 		}
-		return s.take(Variable, to-s.pos)
+		return s.emit(Variable, to-s.pos)
 	}
 	for end < len(s.text) && (classes[s.text[end]] >= digit || s.text[end] == '.') {
 		end++
 	}
-	return s.take(Variable, end-s.pos)
+	return s.emit(Variable, end-s.pos)
 }
 
 func (s *Scanner) systemVariable(end int) Token {
@@ -384,27 +391,27 @@ func (s *Scanner) systemVariable(end int) Token {
 		case classes[c] >= digit || c == '.':
 			end++
 		case c == '`':
-			to, _, ended := closing(s.text, end+1, c, false)
+			to, _, ended := findClosingQuote(s.text, end+1, c, false)
 			if !ended {
-				return s.takeOpen(Variable, s.pos)
+				return s.emitUnterminated(Variable, s.pos)
 			}
 			end = to
 		default:
-			return s.take(Variable, end-s.pos)
+			return s.emit(Variable, end-s.pos)
 		}
 	}
-	return s.take(Variable, end-s.pos)
+	return s.emit(Variable, end-s.pos)
 }
 
-// operators are those of several characters, the longest first.
+// operators lists the multi-character operators, longest first.
 var operators = []string{"->>", "<=>", "->", "<=", ">=", "<>", "!=", "<<", ">>", ":=", "||", "&&"}
 
-// operator is the length of the operator at the front, which begins with c.
-func (s *Scanner) operator(c byte) int {
+// operatorLen returns the length of the operator at pos, whose first byte is c.
+func (s *Scanner) operatorLen(c byte) int {
 	if strings.IndexByte("-<>!:|&", c) < 0 {
 		return 1
 	}
-	if strings.IndexByte("=<>|&", s.next(1)) < 0 {
+	if strings.IndexByte("=<>|&", s.peek(1)) < 0 {
 		return 1
 	}
 	for _, o := range operators {

@@ -7,7 +7,7 @@ import (
 )
 
 func TestUnexpected(t *testing.T) {
-	const begin = "You have an error in your SQL syntax; unexpected "
+	const prefix = "You have an error in your SQL syntax; unexpected "
 	for _, c := range []struct {
 		text string
 		at   int
@@ -18,6 +18,6 @@ func TestUnexpected(t *testing.T) {
 		{"select 'ü',\n 'ü' form t", 23, "'t' at column 11 near 't' at line 2"},
 		{"select ,", 7, "',' at column 8 near ',' at line 1"},
 	} {
-		require.Equal(t, begin+c.want, Unexpected(c.text, c.at, 0))
+		require.Equal(t, prefix+c.want, Unexpected(c.text, c.at, 0))
 	}
 }

@@ -1,4 +1,4 @@
-// Package syntaxtest writes statements in other ways that mean the same, for tests of whatever reads SQL text.
+// Package syntaxtest generates equivalent spellings of a statement, for property tests of code that reads SQL text.
 package syntaxtest
 
 import (
@@ -10,22 +10,24 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// gaps may stand wherever white space may.
-var gaps = []string{
-	" ", "\n", "\t \r\n", "/* ' */", " /*;*/ ", "/**/", " -- x; ' \" `\n", " --\t/*\n", " --\x01'\n", " # */ '\n", " /*!99999 , ' /* x */ ; */ ", "/*!999999\\- x */",
+// separators are white space and comments that are valid between any two tokens.
+var separators = []string{
+	" ", "\n", "\t \r\n", "/* ' */", " /*;*/ ", "/**/", " -- x; ' \" `\n", " --\t/*\n", " --\x01'\n", " # */ '\n",
+	" /*!99999 , ' /* x */ ; */ ", "/*!999999\\- x */",
 	" /*!50000 */ ", "/*!080011 */", " /*T![nope] x */", "/*M!100100 ; ( */", " /* /*! ' */ ",
 }
 
-// Variant writes a statement in a mode, with other white space, comments and quotes. The text is given without comments, and as no mode has it.
+// Variant respells a statement for the given SQL mode, with random white space, comments and quoting. text must be written for the
+// default mode and have no comments.
 func Variant(t *rapid.T, text string, mode mysql.SQLMode) string {
 	var out strings.Builder
 	end := 0
-	introduced := false // by N right in front
+	introduced := false // the previous token is the introducer N
 	s := syntax.New(text, 0)
 	for {
 		tok := s.Next()
 		if tok.From > end || tok.Kind == syntax.End {
-			out.WriteString(rapid.SampledFrom(gaps).Draw(t, "gap"))
+			out.WriteString(rapid.SampledFrom(separators).Draw(t, "gap"))
 		}
 		end = tok.To()
 		switch tok.Kind {
