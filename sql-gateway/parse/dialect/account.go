@@ -8,13 +8,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// AdminGrantStmt is GRANT of roles WITH ADMIN OPTION.
+// AdminGrantStmt is GRANT role TO user WITH ADMIN OPTION.
 type AdminGrantStmt struct{ *ast.GrantRoleStmt }
 
-// grantAdmin reads GRANT role TO user WITH ADMIN OPTION.
-func grantAdmin(s *source, parse Parser) (ast.StmtNode, error) {
+// parseAdminGrant parses GRANT role TO user WITH ADMIN OPTION.
+func parseAdminGrant(s *source, parse Parser) (ast.StmtNode, error) {
 	end := len(s.tokens) - 3
-	if end < 1 || !slices.EqualFunc(s.tokens[end:], []string{"with", "admin", "option"}, func(t syntax.Part, w string) bool { return t.Word == w }) {
+	isWord := func(t syntax.Part, w string) bool { return t.Word == w }
+	if end < 1 || !slices.EqualFunc(s.tokens[end:], []string{"with", "admin", "option"}, isWord) {
 		return nil, nil
 	}
 	node, err := parse.one(s.text[:s.tokens[end].From])
@@ -24,8 +25,8 @@ func grantAdmin(s *source, parse Parser) (ast.StmtNode, error) {
 	return nil, err
 }
 
-// alterDefaultRole reads ALTER USER user DEFAULT ROLE role, which is SET DEFAULT ROLE.
-func alterDefaultRole(s *source, parse Parser) (ast.StmtNode, error) {
+// parseAlterDefaultRole parses ALTER USER user DEFAULT ROLE role as SET DEFAULT ROLE role TO user.
+func parseAlterDefaultRole(s *source, parse Parser) (ast.StmtNode, error) {
 	i := slices.IndexFunc(s.tokens, func(t syntax.Part) bool { return t.Word == "default" })
 	if i < 3 || i+2 >= len(s.tokens) || s.tokens[i+1].Word != "role" {
 		return nil, nil

@@ -8,14 +8,15 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// PurgeLogsStmt is PURGE BINARY LOGS. Its one expression is the name of the first file that stays, or the time before which files go.
+// PurgeLogsStmt is PURGE BINARY LOGS. Its single expression is the name of the first file to keep or, if Before is set, the time
+// before which files are deleted.
 type PurgeLogsStmt struct {
 	*ast.DoStmt
 	Before bool
 }
 
-// purgeLogs reads PURGE BINARY LOGS TO 'file' and PURGE BINARY LOGS BEFORE time.
-func purgeLogs(s *source, parse Parser) (ast.StmtNode, error) {
+// parsePurgeLogs parses PURGE BINARY LOGS TO 'file' and PURGE BINARY LOGS BEFORE time.
+func parsePurgeLogs(s *source, parse Parser) (ast.StmtNode, error) {
 	if len(s.tokens) < 5 || s.tokens[3].Word != "to" && s.tokens[3].Word != "before" {
 		return nil, nil
 	}
@@ -27,8 +28,9 @@ func purgeLogs(s *source, parse Parser) (ast.StmtNode, error) {
 	return &PurgeLogsStmt{do, s.tokens[3].Word == "before"}, nil
 }
 
-// showLogEvents reads SHOW BINLOG EVENTS [IN 'file'] [FROM position] [LIMIT [offset,] count]. The file is the DBName of the statement, the position its Flag.
-func showLogEvents(s *source, parse Parser) (ast.StmtNode, error) {
+// parseShowBinlogEvents parses SHOW BINLOG EVENTS [IN 'file'] [FROM position] [LIMIT [offset,] count]. It stores the file in
+// ShowStmt.DBName and the position in ShowStmt.Flag.
+func parseShowBinlogEvents(s *source, parse Parser) (ast.StmtNode, error) {
 	stmt, rest := &ast.ShowStmt{Tp: ShowLogEvents}, s.tokens[3:]
 	if len(rest) > 1 && rest[0].Word == "in" && rest[1].Kind == syntax.String {
 		name, err := parse.one("DO " + s.text[rest[1].From:rest[1].To()])
@@ -44,14 +46,14 @@ func showLogEvents(s *source, parse Parser) (ast.StmtNode, error) {
 	if len(rest) > 1 && rest[0].Word == "from" {
 		position, err := strconv.Atoi(s.text[rest[1].From:rest[1].To()])
 		if err != nil {
-			return nil, nil //nolint:nilerr // the parser's error is the answer
+			return nil, nil //nolint:nilerr // the caller reports the parser's original error
 		}
 		stmt.Flag, rest = position, rest[2:]
 	}
 	if len(rest) == 0 {
 		return stmt, nil
 	}
-	limited, err := showLimited(ShowLogEvents)(&source{s.text, append(s.tokens[:2:2], rest...)}, parse)
+	limited, err := showWithLimit(ShowLogEvents)(&source{s.text, append(s.tokens[:2:2], rest...)}, parse)
 	if err != nil || limited == nil {
 		return nil, err
 	}
@@ -59,9 +61,10 @@ func showLogEvents(s *source, parse Parser) (ast.StmtNode, error) {
 	return stmt, nil
 }
 
-// rowFormat puts quotes around the value of SET binlog_format = ROW, which the parser takes for the beginning of a row.
+// rowFormat quotes the value in SET binlog_format = ROW, which the parser reads as the start of a row constructor.
 func (r *rewriter) rowFormat(i int) {
-	if r.at(0) == "set" && (r.at(i-1) == "=" || r.at(i-1) == ":=") && (r.kind(i+1) == syntax.End || r.at(i+1) == "," || r.at(i+1) == ";") {
+	if r.at(0) == "set" && (r.at(i-1) == "=" || r.at(i-1) == ":=") &&
+		(r.kind(i+1) == syntax.End || r.at(i+1) == "," || r.at(i+1) == ";") {
 		r.replace(r.tokens[i].From, r.tokens[i].To(), "'ROW'")
 	}
 }

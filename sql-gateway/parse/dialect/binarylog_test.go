@@ -18,7 +18,8 @@ func TestBinaryLogStatements(t *testing.T) {
 	require.False(t, Statement("PURGE BINARY LOGS TO 'binlog.000002'", 0, parse).(*PurgeLogsStmt).Before)
 	require.True(t, Statement("purge master logs before now() - interval 3 day;", 0, parse).(*PurgeLogsStmt).Before)
 	for _, text := range []string{
-		"show binlog events in", "show binlog events in x", "show binlog events from x", "show binlog events limit", "show binlog events limit 1 2",
+		"show binlog events in", "show binlog events in x", "show binlog events from x",
+		"show binlog events limit", "show binlog events limit 1 2",
 		"purge binary logs", "purge binary logs to", "purge binary logs to 'a', 'b'", "purge binary logs since 'a'",
 	} {
 		require.Nil(t, Statement(text, 0, parse), text)

@@ -1,7 +1,9 @@
 package dialect
 
-// booleanItem parenthesizes the TRUE or FALSE at token i if it begins an item of ORDER BY, GROUP BY or PARTITION BY. The parser
+// booleanItem parenthesizes the TRUE or FALSE at token i if it starts an item of ORDER BY, GROUP BY or PARTITION BY. The parser
 // would turn the bare word into the position 1 or 0.
+//
+//	ORDER BY TRUE  =>  ORDER BY (TRUE)
 func (r *rewriter) booleanItem(i int) {
 	if before := r.at(i - 1); before != "by" && before != "," {
 		return

@@ -2,15 +2,17 @@ package dialect
 
 import "slices"
 
-// charsetShorthands are the words behind CHAR that stand for a character set.
+// charsetShorthands maps the keywords that may follow CHAR to the character sets that they stand for.
 var charsetShorthands = map[string]string{"ascii": "latin1", "unicode": "ucs2"}
 
-// castTarget rewrites the type of the CAST or CONVERT at token i, if the parser does not know its spelling.
+// castTarget rewrites the target type of the CAST or CONVERT at token i, if the parser does not know its spelling.
+//
+//	CAST(a AS NCHAR(3))  =>  CAST(a AS CHAR(3))
 func (r *rewriter) castTarget(i int) {
 	if r.at(i+1) != "(" {
 		return
 	}
-	end := r.closing(i + 1)
+	end := r.closingParen(i + 1)
 	start := end
 	for start > i+2 && !(r.tokens[start-1].Depth == r.tokens[i].Depth+1 && (r.at(start-1) == "as" || r.at(start-1) == ",")) {
 		start--
@@ -23,7 +25,7 @@ func (r *rewriter) castTarget(i int) {
 	}
 }
 
-// castSpelling returns the parser's spelling of the type in the tokens from start up to end; "" if they need no change.
+// castSpelling returns the parser's spelling of the type in tokens [start, end), or "" if they need no change.
 func (r *rewriter) castSpelling(start, end int) string {
 	national, rest := true, start+1
 	switch first := r.at(start); {
@@ -38,7 +40,7 @@ func (r *rewriter) castSpelling(start, end int) string {
 	}
 	length := ""
 	if r.at(rest) == "(" {
-		next := r.closing(rest) + 1
+		next := r.closingParen(rest) + 1
 		length, rest = r.span(rest, next), next
 	}
 	var words []string
@@ -53,7 +55,7 @@ func (r *rewriter) castSpelling(start, end int) string {
 	case slices.Equal(words, []string{"byte"}):
 		return "BINARY" + length
 	}
-	if at := slices.Index(words, "binary"); at >= 0 { // asks for the binary collation, which is the default of these sets
+	if at := slices.Index(words, "binary"); at >= 0 { // BINARY selects the binary collation, which is the default of these sets
 		words = slices.Delete(words, at, at+1)
 	}
 	if len(words) == 1 && charsetShorthands[words[0]] != "" {

@@ -9,8 +9,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// Decode gives a text that came in another character set as UTF-8. A string behind an introducer, such as _binary'...', keeps its bytes, and so
-// does one that is no text in that set: it may be meant for a column of bytes.
+// Decode converts a statement from the client's character set to UTF-8. A string that follows an introducer, such as _binary'...',
+// keeps its bytes. A string that is invalid in the character set also keeps its bytes and gets a _binary introducer, because it may
+// be meant for a binary column.
 func Decode(text string, from *charset.Charset, mode mysql.SQLMode) string {
 	if from.Native() || isASCII(text) {
 		return text
@@ -21,7 +22,7 @@ func Decode(text string, from *charset.Charset, mode mysql.SQLMode) string {
 		return ok
 	}
 	end, introduced := 0, false
-	s := syntax.New(letters(text, from), mode)
+	s := syntax.New(maskNonASCII(text, from), mode)
 	for {
 		t := s.Next()
 		decode(text[end:t.From])
@@ -46,8 +47,9 @@ func Decode(text string, from *charset.Charset, mode mysql.SQLMode) string {
 	}
 }
 
-// letters has a letter in the place of each byte of a character that is not ASCII, as the second one may look like a quote or a backslash.
-func letters(text string, in *charset.Charset) string {
+// maskNonASCII replaces every byte of each non-ASCII character with a byte that scans as a letter. The trailing byte of a
+// multi-byte character could otherwise be mistaken for a quote or a backslash.
+func maskNonASCII(text string, in *charset.Charset) string {
 	out := []byte(text)
 	for i := 0; i < len(out); {
 		if out[i] < utf8.RuneSelf {
@@ -70,8 +72,8 @@ func isASCII(s string) bool {
 	return true
 }
 
-// appendRaw copies a string with its bytes. A backslash that is a part of a character is written twice, for the parser takes it for one of
-// its own.
+// appendRaw appends a string literal without converting it. It doubles a backslash byte inside a multi-byte character, because the
+// parser would treat it as an escape.
 func appendRaw(dst []byte, s string, in *charset.Charset, mode mysql.SQLMode) []byte {
 	for i := 0; i < len(s); {
 		n := 1

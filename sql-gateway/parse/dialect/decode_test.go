@@ -23,7 +23,8 @@ func TestDecode(t *testing.T) {
 	} {
 		require.Equal(t, c.want, Decode(c.text, charset.Find(c.set), 0), c.text)
 	}
-	require.Equal(t, `select '中\', _binary'`+"\xbf"+`\'`, Decode("select '\xd6\xd0\\', _binary'\xbf\\'", charset.Find("gbk"), mysql.ModeNoBackslashEscapes))
+	require.Equal(t, `select '中\', _binary'`+"\xbf"+`\'`,
+		Decode("select '\xd6\xd0\\', _binary'\xbf\\'", charset.Find("gbk"), mysql.ModeNoBackslashEscapes))
 }
 
 func FuzzDecode(f *testing.F) {
@@ -31,7 +32,7 @@ func FuzzDecode(f *testing.F) {
 	sets := []string{"latin1", "gbk", "sjis", "ujis", "gb18030"}
 	f.Fuzz(func(_ *testing.T, text string, noEscapes bool) {
 		for _, set := range sets {
-			Decode(text, charset.Find(set), escaping(noEscapes))
+			Decode(text, charset.Find(set), escapeMode(noEscapes))
 		}
 	})
 }

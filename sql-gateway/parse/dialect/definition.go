@@ -7,23 +7,26 @@ func (r *rewriter) definesTable() bool {
 	return (r.at(0) == "create" || r.at(0) == "alter") && (r.at(1) == "table" || r.at(2) == "table")
 }
 
-// defaultExpr puts the expression of DEFAULT (expr), or a function that MariaDB has there without parentheses, into a call: the parser
-// reads no other expressions there.
+// defaultExpr wraps a column's default expression in a function call, the only kind of expression that the parser accepts there. It
+// handles DEFAULT (expr) and MariaDB's unparenthesized DEFAULT f(...).
+//
+//	DEFAULT (a + 1)  =>  DEFAULT (<schema.DefaultFunction>((a + 1)))
 func (r *rewriter) defaultExpr(i int) {
 	at := i + 1
 	if r.at(at) != "(" && r.at(at+1) != "(" {
 		return
 	}
-	if end := r.operand(at); end > 0 {
+	if end := r.operandEnd(at); end > 0 {
 		r.replace(r.tokens[at].From, r.tokens[end-1].To(), "("+schema.DefaultFunction+"("+r.span(at, end)+"))")
 	}
 }
 
-// visibility gives what the parser knows for VISIBLE and INVISIBLE at a column. At an index it reads them itself.
+// visibility rewrites VISIBLE or INVISIBLE on a column to markers that the parser accepts; see schema.InvisibleMark. The parser
+// itself supports these keywords on indexes.
 func (r *rewriter) visibility(i int) {
-	first := r.clause(i)
+	first := r.clauseStart(i)
 	if first < 0 || first == i {
-		return // the name of a column
+		return // the word is a column name
 	}
 	visible := r.at(i) == "visible"
 	switch {
@@ -41,8 +44,9 @@ func (r *rewriter) visibility(i int) {
 	}
 }
 
-// clause is where the definition or the clause of ALTER TABLE begins that has the token i; -1 if it is not known.
-func (r *rewriter) clause(i int) int {
+// clauseStart returns the first token of the column definition, key definition or ALTER TABLE clause that contains token i, or -1
+// if it finds none.
+func (r *rewriter) clauseStart(i int) int {
 	depth := r.tokens[i].Depth
 	for k := i - 1; k >= 0; k-- {
 		switch t := r.tokens[k]; {
@@ -58,7 +62,7 @@ func (r *rewriter) clause(i int) int {
 	return -1
 }
 
-// definesKey reports whether a key or constraint is defined at token i, and not a column.
+// definesKey reports whether the definition at token i is of a key or constraint rather than a column.
 func (r *rewriter) definesKey(i int) bool {
 	if r.at(i) == "add" {
 		i++

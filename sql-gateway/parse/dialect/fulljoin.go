@@ -7,10 +7,13 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/opcode"
 )
 
-// fullMark marks the condition, or the columns, of a LEFT JOIN that is a FULL OUTER JOIN: ON scree_full_join() OR condition.
-const fullMark = "scree_full_join"
+// fullJoinMarker marks a LEFT JOIN that stands for a FULL OUTER JOIN. It is the first disjunct of ON or the first column of USING.
+const fullJoinMarker = "scree_full_join"
 
-// fullJoin makes a FULL OUTER JOIN b a marked LEFT JOIN.
+// fullJoin rewrites a FULL OUTER JOIN to a marked LEFT JOIN.
+//
+//	a FULL OUTER JOIN b ON c       =>  a LEFT JOIN b ON scree_full_join() OR c
+//	a FULL OUTER JOIN b USING (c)  =>  a LEFT JOIN b USING (scree_full_join, c)
 func (r *rewriter) fullJoin(i int) {
 	if r.at(i+1) != "outer" || r.at(i+2) != "join" || r.at(i-1) == "natural" {
 		return
@@ -18,16 +21,17 @@ func (r *rewriter) fullJoin(i int) {
 	k := r.joinCondition(i + 3)
 	switch r.at(k) {
 	case "on":
-		r.replace(r.tokens[k].To(), r.tokens[k].To(), " "+fullMark+"() OR")
+		r.replace(r.tokens[k].To(), r.tokens[k].To(), " "+fullJoinMarker+"() OR")
 	case "using":
-		r.replace(r.tokens[k+1].To(), r.tokens[k+1].To(), fullMark+", ")
+		r.replace(r.tokens[k+1].To(), r.tokens[k+1].To(), fullJoinMarker+", ")
 	default:
 		return
 	}
 	r.replace(r.tokens[i].From, r.tokens[i+2].To(), "LEFT JOIN")
 }
 
-// joinCondition is the ON or USING of the join whose right side begins at token i, behind those of the joins in it; -1 if there is none.
+// joinCondition returns the index of the ON or USING of the join whose right operand starts at token i, or -1 if there is none. It
+// skips the conditions of joins nested in that operand.
 func (r *rewriter) joinCondition(i int) int {
 	for k, open := i, 1; k < len(r.tokens) && r.tokens[k].Depth >= r.tokens[i-1].Depth; k++ {
 		if r.tokens[k].Depth > r.tokens[i-1].Depth {
@@ -47,15 +51,15 @@ func (r *rewriter) joinCondition(i int) int {
 	return -1
 }
 
-// showFullJoins writes FULL OUTER JOIN again where the parser has printed what stands for it.
-func (r *rewriter) showFullJoins() {
+// restoreFullJoins reverses fullJoin in a text that the parser has printed.
+func (r *rewriter) restoreFullJoins() {
 	for i := len(r.tokens) - 1; i > 0; i-- {
-		if name, _ := r.identifier(i); !strings.EqualFold(name, fullMark) {
+		if name, _ := r.identifier(i); !strings.EqualFold(name, fullJoinMarker) {
 			continue
 		}
-		on, end := i-1, i+4 // ON mark ( ) OR condition
+		on, end := i-1, i+4 // ON marker ( ) OR condition
 		if r.at(on) != "on" {
-			on, end = i-2, i+2 // USING ( mark , column
+			on, end = i-2, i+2 // USING ( marker , column
 		}
 		if end >= len(r.tokens) || on < 0 {
 			continue
@@ -79,36 +83,36 @@ func (r *rewriter) showFullJoins() {
 	}
 }
 
-// FullJoin gives a join without the mark of a FULL OUTER JOIN, and whether it had one.
+// FullJoin reports whether j stands for a FULL OUTER JOIN, and returns the join without the marker.
 func FullJoin(j *ast.Join) (*ast.Join, bool) {
 	if j.Tp != ast.LeftJoin {
 		return j, false
 	}
 	out := *j
-	if len(j.Using) > 0 && j.Using[0].Name.L == fullMark {
+	if len(j.Using) > 0 && j.Using[0].Name.L == fullJoinMarker {
 		out.Using = j.Using[1:]
 		return &out, true
 	}
 	if j.On == nil {
 		return j, false
 	}
-	on, ok := withoutMark(j.On.Expr)
+	on, ok := withoutMarker(j.On.Expr)
 	if ok {
 		out.On = &ast.OnCondition{Expr: on}
 	}
 	return &out, ok
 }
 
-// withoutMark takes the mark out of a disjunction, which has it first.
-func withoutMark(e ast.ExprNode) (ast.ExprNode, bool) {
+// withoutMarker removes the marker if it is the leftmost operand of a disjunction, and reports whether it was.
+func withoutMarker(e ast.ExprNode) (ast.ExprNode, bool) {
 	or, ok := e.(*ast.BinaryOperationExpr)
 	if !ok || or.Op != opcode.LogicOr {
 		return e, false
 	}
-	if call, ok := or.L.(*ast.FuncCallExpr); ok && call.FnName.L == fullMark {
+	if call, ok := or.L.(*ast.FuncCallExpr); ok && call.FnName.L == fullJoinMarker {
 		return or.R, true
 	}
-	l, ok := withoutMark(or.L)
+	l, ok := withoutMarker(or.L)
 	if !ok {
 		return e, false
 	}

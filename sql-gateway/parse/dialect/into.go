@@ -11,19 +11,21 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// SelectInto is a query whose one row goes to user variables.
+// SelectInto is SELECT ... INTO @a, @b: a query whose single row is assigned to user variables.
 type SelectInto struct {
 	ast.StmtNode
 	// Vars are the variables' names in lower case, without @.
 	Vars []string
 }
 
-// ErrServerFile is the error of statements that write files on the server: no client may.
+// ErrServerFile is the error for statements that write files on the server, which no client may do.
 var ErrServerFile = sqlerr.New(mysql.ErrOptionPreventsStatement, "--secure-file-priv")
 
-// into takes INTO @a, @b out of a query. It stands in front of FROM, in front of the locking clause, or at the end.
+// into removes INTO @a, @b from a query, and registers a fixup that wraps the parsed query in a SelectInto. The clause may precede
+// FROM or the locking clause, or end the query.
 func (r *rewriter) into(i int) error {
-	if r.tokens[i].Depth > 0 || !slices.Contains([]string{"select", "with", "values", "table", "(", "explain", "describe", "desc"}, r.at(0)) {
+	if r.tokens[i].Depth > 0 ||
+		!slices.Contains([]string{"select", "with", "values", "table", "(", "explain", "describe", "desc"}, r.at(0)) {
 		return nil
 	}
 	if next := r.at(i + 1); next == "outfile" || next == "dumpfile" {
@@ -50,7 +52,7 @@ func (r *rewriter) into(i int) error {
 		return nil
 	}
 	r.replace(r.tokens[i].From, r.tokens[end-1].To(), "")
-	r.meant = append(r.meant, func(stmt ast.StmtNode) ast.StmtNode {
+	r.fixups = append(r.fixups, func(stmt ast.StmtNode) ast.StmtNode {
 		if _, explain := stmt.(*ast.ExplainStmt); explain {
 			return stmt
 		}

@@ -7,10 +7,10 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// parserKnows are the character sets whose introducers the parser reads itself.
-var parserKnows = map[string]bool{"utf8": true, "utf8mb4": true, "ascii": true, "latin1": true, "binary": true}
+// parserCharsets are the character sets whose introducers the parser supports.
+var parserCharsets = map[string]bool{"utf8": true, "utf8mb4": true, "ascii": true, "latin1": true, "binary": true}
 
-// isIntroducer reports whether a word gives the string behind it a character set: N'...' or _latin1 '...'.
+// isIntroducer reports whether word is a character set introducer for the string that follows it, as in N'...' or _latin1 '...'.
 func isIntroducer(word, text syntax.Token) bool {
 	if text.Kind != syntax.String || word.Kind != syntax.Word {
 		return false
@@ -21,32 +21,36 @@ func isIntroducer(word, text syntax.Token) bool {
 	return word.Is("n") && word.To() == text.From && text.Text[0] == '\''
 }
 
-// introducers makes calls of literals behind an introducer that the parser does not know: _gbk'...' is text of that character set. Behind the others
-// it makes one of several strings.
+// introducers rewrites a literal with an introducer that the parser does not support to a function call. After any introducer, it
+// also concatenates adjacent strings.
+//
+//	_gbk'a'   =>  scree_introduced('gbk', _binary'a')
+//	N'x' 'y'  =>  N'xy'
 func (r *rewriter) introducers() {
 	for i, t := range r.tokens {
 		if t.Kind != syntax.Word || t.Text[0] != '_' && t.Word != "n" {
 			continue
 		}
 		set := charset.Find(t.Text[1:])
-		known := set == nil || parserKnows[set.Name]
+		known := set == nil || parserCharsets[set.Name]
 		switch {
 		case i+1 == len(r.tokens):
 		case isIntroducer(t.Token, r.tokens[i+1].Token):
-			text, last := r.strings(i + 1)
+			text, last := r.concatStrings(i + 1)
 			if !known {
 				r.replace(t.From, r.tokens[last].To(), "scree_introduced('"+set.Name+"', _binary"+text+")")
 			} else if last > i+1 {
 				r.replace(r.tokens[i+1].From, r.tokens[last].To(), text)
 			}
-		case !known && r.isDigits(i+1):
-			r.replace(t.From, r.tokens[i+1].To(), "scree_introduced('"+set.Name+"', _binary"+r.text[t.To():r.tokens[i+1].To()]+")")
+		case !known && r.isHexOrBitLiteral(i+1):
+			r.replace(t.From, r.tokens[i+1].To(),
+				"scree_introduced('"+set.Name+"', _binary"+r.text[t.To():r.tokens[i+1].To()]+")")
 		}
 	}
 }
 
-// strings gives the string at token i, as one with those behind it, and the last of them.
-func (r *rewriter) strings(i int) (text string, last int) {
+// concatStrings concatenates the adjacent strings that start at token i into one literal. last is the index of the last of them.
+func (r *rewriter) concatStrings(i int) (text string, last int) {
 	if r.kind(i+1) != syntax.String {
 		return r.tokens[i].Text, i
 	}
@@ -57,19 +61,21 @@ func (r *rewriter) strings(i int) (text string, last int) {
 	return syntax.Quote(value.String(), r.mode), last - 1
 }
 
-// isDigits reports whether token i is a string in digits, such as x'e9' or 0xe9.
-func (r *rewriter) isDigits(i int) bool {
+// isHexOrBitLiteral reports whether token i is a hexadecimal or bit literal, such as x'e9' or 0xe9.
+func (r *rewriter) isHexOrBitLiteral(i int) bool {
 	text := r.tokens[i].Text
-	return r.kind(i) == syntax.Number && (strings.ContainsAny(text[:1], "xXbB") || strings.HasPrefix(text, "0x") || strings.HasPrefix(text, "0b"))
+	return r.kind(i) == syntax.Number &&
+		(strings.ContainsAny(text[:1], "xXbB") || strings.HasPrefix(text, "0x") || strings.HasPrefix(text, "0b"))
 }
 
-// needsBackQuotes tells a name in double quotes in which the parser would take a backslash for the beginning of an escape.
+// needsBackQuotes reports whether t is a double-quoted identifier that contains a backslash, which the parser would treat as an
+// escape.
 func needsBackQuotes(t syntax.Token) bool {
 	return t.Kind == syntax.Name && t.Text[0] == '"' && strings.IndexByte(t.Text, '\\') >= 0
 }
 
-// names puts names into back quotes that need them.
-func (r *rewriter) names() {
+// requoteIdentifiers converts the identifiers for which needsBackQuotes is true to backquoted form.
+func (r *rewriter) requoteIdentifiers() {
 	for _, t := range r.tokens {
 		if needsBackQuotes(t.Token) {
 			r.replace(t.From, t.To(), syntax.Portable(t.Text, r.mode))

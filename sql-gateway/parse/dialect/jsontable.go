@@ -12,19 +12,21 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// JSONTable is the function that JSON_TABLE becomes in a LATERAL derived table. Its arguments are the document, the path, and the text of
-// the COLUMNS clause, which JSONColumns reads.
+// JSONTable is the internal function that replaces JSON_TABLE, inside a LATERAL derived table. Its arguments are the document, the
+// path, and the text of the COLUMNS clause, which JSONColumns parses.
 const JSONTable = "scree_json_table"
 
 // errNoFunctionAlias is MySQL's ER_TF_MUST_HAVE_ALIAS.
 var errNoFunctionAlias = &sqlerr.Error{Code: 3667, Message: "Every table function must have an alias"}
 
-// jsonTable makes a derived table of JSON_TABLE(document, path COLUMNS (...)).
+// jsonTable rewrites JSON_TABLE to a lateral derived table.
+//
+//	JSON_TABLE(doc, path COLUMNS (...))  =>  LATERAL (SELECT scree_json_table(doc, path, '(...)'))
 func (r *rewriter) jsonTable(i int) error {
 	if r.at(i+1) != "(" {
 		return nil
 	}
-	end := r.closing(i + 1)
+	end := r.closingParen(i + 1)
 	if end < 0 {
 		return nil
 	}
@@ -53,30 +55,30 @@ type JSONColumn struct {
 	Type             *types.FieldType
 	Exists           bool // EXISTS PATH
 	Path             string
-	Nested           []JSONColumn // of NESTED PATH
+	Nested           []JSONColumn // the columns of a NESTED PATH
 	OnEmpty, OnError JSONFallback
 }
 
-// JSONFallback is what ON EMPTY or ON ERROR says. The zero value is NULL.
+// JSONFallback is the action of an ON EMPTY or ON ERROR clause. The zero value is NULL.
 type JSONFallback struct {
 	Fail    bool    // ERROR
 	Default *string // the JSON text of DEFAULT
 }
 
-// columnReader reads a COLUMNS clause.
-type columnReader struct{ *rewriter }
+// columnParser parses a COLUMNS clause.
+type columnParser struct{ *rewriter }
 
-// JSONColumns reads the text of a COLUMNS clause, with its parentheses.
+// JSONColumns parses the column list of a COLUMNS clause, including its parentheses.
 func JSONColumns(text string) ([]JSONColumn, error) {
-	r := columnReader{&rewriter{text: text, tokens: syntax.Parts(text, 0)}}
+	r := columnParser{&rewriter{text: text, tokens: syntax.Parts(text, 0)}}
 	columns, end, err := r.list(0, 0)
 	if err == nil && end != len(r.tokens) {
-		err = r.bad(end)
+		err = r.syntaxError(end)
 	}
 	return columns, err
 }
 
-func (r columnReader) bad(i int) error {
+func (r columnParser) syntaxError(i int) error {
 	at := len(r.text)
 	if i < len(r.tokens) {
 		at = r.tokens[i].From
@@ -84,10 +86,10 @@ func (r columnReader) bad(i int) error {
 	return &sqlerr.Error{Code: mysql.ErrParse, Message: syntax.UnexpectedWithin(r.text, at, r.mode)}
 }
 
-// list reads columns in parentheses at token i, and returns the position behind them.
-func (r columnReader) list(i, depth int) (out []JSONColumn, end int, err error) {
+// list parses the parenthesized column list at token i, and returns the index of the token after it.
+func (r columnParser) list(i, depth int) (out []JSONColumn, end int, err error) {
 	if r.at(i) != "(" || depth > maxNestedPaths {
-		return nil, i, r.bad(i)
+		return nil, i, r.syntaxError(i)
 	}
 	for {
 		var c JSONColumn
@@ -100,25 +102,25 @@ func (r columnReader) list(i, depth int) (out []JSONColumn, end int, err error) 
 		case ")":
 			return out, i + 1, nil
 		default:
-			return nil, i, r.bad(i)
+			return nil, i, r.syntaxError(i)
 		}
 	}
 }
 
-// maxNestedPaths bounds the levels of NESTED PATH.
+// maxNestedPaths bounds the nesting depth of NESTED PATH.
 const maxNestedPaths = 64
 
-func (r columnReader) column(i, depth int) (c JSONColumn, end int, err error) {
+func (r columnParser) column(i, depth int) (c JSONColumn, end int, err error) {
 	if r.at(i) == "nested" && r.at(i+1) == "path" {
 		if c.Path, err = r.literal(i + 2); err != nil || r.at(i+3) != "columns" {
-			return c, i, r.bad(i + 2)
+			return c, i, r.syntaxError(i + 2)
 		}
 		c.Nested, end, err = r.list(i+4, depth+1)
 		return c, end, err
 	}
 	name, ok := r.identifier(i)
 	if !ok {
-		return c, i, r.bad(i)
+		return c, i, r.syntaxError(i)
 	}
 	c.Name = name
 	if r.at(i+1) == "for" && r.at(i+2) == "ordinality" {
@@ -133,7 +135,7 @@ func (r columnReader) column(i, depth int) (c JSONColumn, end int, err error) {
 		c.Exists, typeEnd = true, path-1
 	}
 	if typeEnd <= i+1 || path == len(r.tokens) {
-		return c, i, r.bad(i + 1)
+		return c, i, r.syntaxError(i + 1)
 	}
 	if c.Type, err = r.fieldType(i+1, typeEnd); err != nil {
 		return c, i, err
@@ -145,8 +147,8 @@ func (r columnReader) column(i, depth int) (c JSONColumn, end int, err error) {
 	return c, end, err
 }
 
-// fallbacks reads ON EMPTY and ON ERROR, in either order.
-func (r columnReader) fallbacks(c *JSONColumn, i int) (end int, err error) {
+// fallbacks parses the optional ON EMPTY and ON ERROR clauses, in either order.
+func (r columnParser) fallbacks(c *JSONColumn, i int) (end int, err error) {
 	var seen []string
 	for len(seen) < 2 {
 		var f JSONFallback
@@ -167,7 +169,7 @@ func (r columnReader) fallbacks(c *JSONColumn, i int) (end int, err error) {
 		}
 		event := r.at(next + 1)
 		if r.at(next) != "on" || event != "empty" && event != "error" || slices.Contains(seen, event) || c.Exists {
-			return i, r.bad(i)
+			return i, r.syntaxError(i)
 		}
 		if event == "empty" {
 			c.OnEmpty = f
@@ -180,67 +182,68 @@ func (r columnReader) fallbacks(c *JSONColumn, i int) (end int, err error) {
 	return i, nil
 }
 
-// fieldType reads a column type as CREATE TABLE does.
-func (r columnReader) fieldType(i, end int) (*types.FieldType, error) {
+// fieldType parses the column type in tokens [i, end) by embedding it in a CREATE TABLE.
+func (r columnParser) fieldType(i, end int) (*types.FieldType, error) {
 	stmt, err := parser.New().ParseOneStmt("CREATE TABLE t (c "+r.span(i, end)+")", "", "")
 	if err != nil {
-		return nil, r.bad(i)
+		return nil, r.syntaxError(i)
 	}
 	create, ok := stmt.(*ast.CreateTableStmt)
 	if !ok || len(create.Cols) != 1 {
-		return nil, r.bad(i)
+		return nil, r.syntaxError(i)
 	}
 	ft := create.Cols[0].Tp
 	for _, o := range create.Cols[0].Options {
 		if o.Tp != ast.ColumnOptionCollate {
-			return nil, r.bad(i)
+			return nil, r.syntaxError(i)
 		}
 		ft.SetCollate(o.StrValue)
 	}
 	return ft, nil
 }
 
-// literal is the value of the string at token i.
-func (r columnReader) literal(i int) (string, error) {
+// literal returns the value of the string at token i.
+func (r columnParser) literal(i int) (string, error) {
 	if r.kind(i) != syntax.String {
-		return "", r.bad(i)
+		return "", r.syntaxError(i)
 	}
 	return r.tokens[i].Value(0), nil
 }
 
-// ShowQuery writes a query as MySQL does that the parser has printed: with JSON_TABLE and FULL OUTER JOIN in the place of what they became.
+// ShowQuery converts a query that the parser has printed back to the user's syntax: it reverses the rewrites of JSON_TABLE and FULL
+// OUTER JOIN.
 func ShowQuery(text string) string {
 	r := &rewriter{text: text, tokens: syntax.Parts(text, 0)}
-	r.showFullJoins()
+	r.restoreFullJoins()
 	for i := len(r.tokens) - 1; i >= 4; i-- {
 		if r.at(i) != JSONTable || r.at(i-1) != "select" || r.at(i-2) != "(" || r.at(i-3) != "lateral" || r.at(i+1) != "(" {
 			continue
 		}
-		end := r.closing(i + 1)
+		end := r.closingParen(i + 1)
 		last := end + 1
-		if r.at(last) == "as" { // the field's text
+		if r.at(last) == "as" { // the alias of the select field
 			last += 2
 		}
 		if end < i+5 || r.at(last) != ")" {
 			continue
 		}
-		columns, err := columnReader{r}.literal(end - 1)
+		columns, err := columnParser{r}.literal(end - 1)
 		if err == nil {
 			r.replace(r.tokens[i-3].From, r.tokens[last].To(), "JSON_TABLE("+r.span(i+2, end-2)+" COLUMNS "+columns+")")
 		}
 	}
-	return r.apply(0, len(text))
+	return r.render(0, len(text))
 }
 
-// ParseQuery parses a text that ShowQuery has written.
+// ParseQuery parses a text that ShowQuery has returned.
 func ParseQuery(text string) (ast.StmtNode, error) {
 	stmt, err := parser.New().ParseOneStmt(text, "", "")
 	if err == nil {
 		return stmt, nil
 	}
-	other, changed, refused := Rewrite(text, 0)
-	if refused != nil || !changed {
+	rewritten, changed, rewriteErr := Rewrite(text, 0)
+	if rewriteErr != nil || !changed {
 		return nil, err
 	}
-	return parser.New().ParseOneStmt(other.SQL, "", "")
+	return parser.New().ParseOneStmt(rewritten.SQL, "", "")
 }

@@ -4,13 +4,13 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 )
 
-// partitionOps are the clauses of ALTER TABLE that change nothing: they look after partitions as other statements do after tables.
+// partitionOps maps the partition maintenance clauses of ALTER TABLE, which do not change the schema, to their TableStmt.Op.
 var partitionOps = map[ast.AlterTableType]string{
 	ast.AlterTableCheckPartitions: "check", ast.AlterTableOptimizePartition: "optimize", ast.AlterTableRepairPartition: "repair",
 }
 
-// Upkeep turns ALTER TABLE ... CHECK, OPTIMIZE or REPAIR PARTITION into a TableStmt, whose rows the client expects. It returns all other
-// statements as they are.
+// Upkeep converts ALTER TABLE ... CHECK, OPTIMIZE or REPAIR PARTITION to a TableStmt, because the client expects the result set of
+// a table maintenance statement. It returns other statements unchanged.
 func Upkeep(node ast.StmtNode) ast.StmtNode {
 	alter, ok := node.(*ast.AlterTableStmt)
 	if !ok || len(alter.Specs) != 1 || partitionOps[alter.Specs[0].Tp] == "" {
@@ -23,8 +23,9 @@ func Upkeep(node ast.StmtNode) ast.StmtNode {
 	return stmt
 }
 
-// analyzeAll is ALTER TABLE t ANALYZE PARTITION ALL, of which the parser knows the form with names.
-func analyzeAll(s *source, parse Parser) (ast.StmtNode, error) {
+// parseAnalyzeAllPartitions parses ALTER TABLE t ANALYZE PARTITION ALL as ANALYZE TABLE t. The parser accepts only a list of
+// partition names there.
+func parseAnalyzeAllPartitions(s *source, parse Parser) (ast.StmtNode, error) {
 	n := len(s.tokens) - 3
 	if n < 3 || s.tokens[n].Word != "analyze" || s.tokens[n+1].Word != "partition" || s.tokens[n+2].Word != "all" {
 		return nil, nil

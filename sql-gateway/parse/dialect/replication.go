@@ -10,25 +10,27 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// ReplicationStmt is a statement about a channel that the cluster replicates from.
+// ReplicationStmt is a statement that configures or controls an inbound replication channel.
 type ReplicationStmt struct {
-	*ast.BinlogStmt // which is no part of it: only the parser's own types are statements
+	*ast.BinlogStmt // embedded only to implement ast.StmtNode, which has unexported methods
 	Op              ReplicationOp
-	// Channel is empty for the channel without a name, or, without Named, for all.
+	// Channel is the name in the FOR CHANNEL clause, and Named reports whether the clause is present. An empty name denotes the
+	// default channel. Without the clause, CHANGE REPLICATION SOURCE applies to the default channel, and the other statements to
+	// all channels.
 	Channel string
 	Named   bool
-	// Options are those of CHANGE, or the threads of START and STOP, in the order of the text.
+	// Options are the options of CHANGE, or the thread types of START and STOP, in statement order.
 	Options []ReplicationOption
-	// Until is what START REPLICA UNTIL says of the end.
+	// Until holds the options of the UNTIL clause of START REPLICA.
 	Until []ReplicationOption
-	// All: RESET REPLICA ALL.
+	// All is set for RESET REPLICA ALL.
 	All bool
 }
 
-// ReplicationOp is what a ReplicationStmt does.
+// ReplicationOp is the kind of a ReplicationStmt.
 type ReplicationOp uint8
 
-// The statements, which also have MySQL's older words: CHANGE MASTER TO, START SLAVE and so on.
+// The replication statements. MySQL's older spellings, such as CHANGE MASTER TO and START SLAVE, are accepted too.
 const (
 	ChangeSource ReplicationOp = iota // CHANGE REPLICATION SOURCE TO
 	ChangeFilter                      // CHANGE REPLICATION FILTER
@@ -37,14 +39,14 @@ const (
 	ResetReplica
 )
 
-// ReplicationOption is name = value. Name is in lower case, and without SOURCE_ and MASTER_.
+// ReplicationOption is name = value. Name is in lower case, without the SOURCE_ or MASTER_ prefix.
 type ReplicationOption struct {
 	Name string
-	// Values has the one value, or the elements of a list. Those of a list of pairs are next to each other.
+	// Values holds the single value, or the elements of a list. A list of pairs is flattened.
 	Values []string
 }
 
-// replicationForms are the beginnings of the statements.
+// replicationForms lists the leading keywords of the replication statements.
 var replicationForms = []struct {
 	words string
 	op    ReplicationOp
@@ -57,22 +59,27 @@ var replicationForms = []struct {
 func init() {
 	for _, f := range replicationForms {
 		words := len(strings.Fields(f.words))
-		statementForms = append(statementForms, statementForm{f.words, false, func(s *source, _ Parser) (ast.StmtNode, error) { return replication(s, f.op, words) }})
+		statementForms = append(statementForms, statementForm{f.words, false, func(s *source, _ Parser) (ast.StmtNode, error) {
+			return parseReplication(s, f.op, words)
+		}})
 	}
 	for words, tp := range map[string]ast.ShowStmtType{
-		"show replica status": ast.ShowReplicaStatus, "show slave status": ShowSlaveStatus, "show all replicas status": ast.ShowReplicaStatus, "show all slaves status": ShowSlaveStatus,
+		"show replica status": ast.ShowReplicaStatus, "show slave status": ShowSlaveStatus,
+		"show all replicas status": ast.ShowReplicaStatus, "show all slaves status": ShowSlaveStatus,
 	} {
 		n := len(strings.Fields(words))
-		statementForms = append(statementForms, statementForm{words, false, func(s *source, _ Parser) (ast.StmtNode, error) { return showChannel(s, tp, n) }})
+		statementForms = append(statementForms, statementForm{words, false, func(s *source, _ Parser) (ast.StmtNode, error) {
+			return parseShowReplicaStatus(s, tp, n)
+		}})
 	}
 }
 
-// replication reads a statement behind its first words.
-func replication(s *source, op ReplicationOp, words int) (ast.StmtNode, error) {
+// parseReplication parses a replication statement. words is the number of its leading keywords.
+func parseReplication(s *source, op ReplicationOp, words int) (ast.StmtNode, error) {
 	stmt := &ReplicationStmt{BinlogStmt: &ast.BinlogStmt{}, Op: op}
 	rest := s.tokens[words:]
 	var ok bool
-	if rest, stmt.Channel, stmt.Named, ok = forChannel(rest); !ok {
+	if rest, stmt.Channel, stmt.Named, ok = cutForChannel(rest); !ok {
 		return nil, nil
 	}
 	if op == ResetReplica && len(rest) == 1 && rest[0].Word == "all" {
@@ -80,15 +87,15 @@ func replication(s *source, op ReplicationOp, words int) (ast.StmtNode, error) {
 	}
 	if op == StartReplica || op == StopReplica {
 		if at := slices.IndexFunc(rest, func(t syntax.Part) bool { return t.Word == "until" }); at >= 0 && op == StartReplica {
-			if stmt.Until, ok = replicationOptions(rest[at+1:]); !ok {
+			if stmt.Until, ok = parseReplicationOptions(rest[at+1:]); !ok {
 				return nil, nil
 			}
 			rest = rest[:at]
 		}
-		threads(stmt, rest)
+		addThreadOptions(stmt, rest)
 		return stmt, nil
 	}
-	if stmt.Options, ok = replicationOptions(rest); !ok {
+	if stmt.Options, ok = parseReplicationOptions(rest); !ok {
 		return nil, nil
 	}
 	if (op == ChangeSource || op == ChangeFilter) != (len(stmt.Options) > 0) {
@@ -97,8 +104,8 @@ func replication(s *source, op ReplicationOp, words int) (ast.StmtNode, error) {
 	return stmt, nil
 }
 
-// replicationOptions reads options with commas between them.
-func replicationOptions(rest []syntax.Part) (list []ReplicationOption, ok bool) {
+// parseReplicationOptions parses a comma-separated list of options.
+func parseReplicationOptions(rest []syntax.Part) (list []ReplicationOption, ok bool) {
 	for len(rest) > 0 {
 		if len(list) > 0 {
 			if rest[0].Word != "," {
@@ -107,7 +114,7 @@ func replicationOptions(rest []syntax.Part) (list []ReplicationOption, ok bool) 
 			rest = rest[1:]
 		}
 		var o ReplicationOption
-		if o, rest = replicationOption(rest); o.Name == "" {
+		if o, rest = parseReplicationOption(rest); o.Name == "" {
 			return nil, false
 		}
 		list = append(list, o)
@@ -115,8 +122,9 @@ func replicationOptions(rest []syntax.Part) (list []ReplicationOption, ok bool) 
 	return list, true
 }
 
-// threads takes what START and STOP say of threads as options: the session names what it does not know.
-func threads(stmt *ReplicationStmt, rest []syntax.Part) {
+// addThreadOptions adds the thread types of START or STOP REPLICA to stmt.Options without validating them. The session reports
+// unknown ones.
+func addThreadOptions(stmt *ReplicationStmt, rest []syntax.Part) {
 	for _, t := range rest {
 		if t.Word != "," {
 			stmt.Options = append(stmt.Options, ReplicationOption{Name: strings.ToLower(t.Text)})
@@ -124,8 +132,9 @@ func threads(stmt *ReplicationStmt, rest []syntax.Part) {
 	}
 }
 
-// forChannel takes FOR CHANNEL 'name' off the end.
-func forChannel(tokens []syntax.Part) (rest []syntax.Part, name string, named, ok bool) {
+// cutForChannel removes a trailing FOR CHANNEL 'name' clause. named reports whether there was one, and ok is false if it is
+// malformed.
+func cutForChannel(tokens []syntax.Part) (rest []syntax.Part, name string, named, ok bool) {
 	n := len(tokens)
 	if n < 2 || tokens[n-2].Word != "channel" {
 		return tokens, "", false, true
@@ -137,8 +146,9 @@ func forChannel(tokens []syntax.Part) (rest []syntax.Part, name string, named, o
 	return tokens[:n-3], strings.ToLower(name), true, ok
 }
 
-// replicationOption reads name = value, or a list of values or pairs in parentheses.
-func replicationOption(tokens []syntax.Part) (o ReplicationOption, rest []syntax.Part) {
+// parseReplicationOption parses name = value, where the value may be a parenthesized list of values or pairs. On a syntax error
+// o.Name is empty.
+func parseReplicationOption(tokens []syntax.Part) (o ReplicationOption, rest []syntax.Part) {
 	if len(tokens) < 3 || tokens[1].Word != "=" {
 		return o, nil
 	}
@@ -155,22 +165,22 @@ func replicationOption(tokens []syntax.Part) (o ReplicationOption, rest []syntax
 		return o, nil
 	}
 	list := []string{}
-	text := ""
+	separator := ""
 	for i, t := range tokens[3 : 3+end] {
 		switch t.Word {
 		case "(", ")", ",":
 			continue
 		case ".":
-			text = "."
+			separator = "."
 			continue
 		}
 		val, ok := optionValue(t)
 		if !ok {
 			return o, nil
 		}
-		if text == "." && i > 0 { // db.table
+		if separator == "." && i > 0 { // db.table
 			list[len(list)-1] += "." + val
-			text = ""
+			separator = ""
 			continue
 		}
 		list = append(list, val)
@@ -178,7 +188,8 @@ func replicationOption(tokens []syntax.Part) (o ReplicationOption, rest []syntax
 	return ReplicationOption{name, list}, tokens[4+end:]
 }
 
-// optionValue is what a string, a number or a name says. Strings may have backslashes.
+// optionValue returns the value of a string, number or identifier. Backslash escapes in strings are decoded regardless of the SQL
+// mode.
 func optionValue(t syntax.Part) (string, bool) {
 	switch t.Kind {
 	case syntax.String:
@@ -189,9 +200,9 @@ func optionValue(t syntax.Part) (string, bool) {
 	return t.Identifier()
 }
 
-// showChannel reads SHOW REPLICA STATUS with a channel: Table is its name.
-func showChannel(s *source, tp ast.ShowStmtType, words int) (ast.StmtNode, error) {
-	rest, name, named, ok := forChannel(s.tokens[words:])
+// parseShowReplicaStatus parses SHOW REPLICA STATUS [FOR CHANNEL 'name']. It stores the channel name in ShowStmt.Table.
+func parseShowReplicaStatus(s *source, tp ast.ShowStmtType, words int) (ast.StmtNode, error) {
+	rest, name, named, ok := cutForChannel(s.tokens[words:])
 	if len(rest) == 1 && rest[0].Word == "nonblocking" {
 		rest = nil
 	}

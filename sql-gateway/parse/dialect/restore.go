@@ -8,21 +8,21 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// RestoreStmt is a RESTORE DATABASE or RESTORE TABLE that gives new names: RESTORE TABLE a AS b, c FROM '...'.
+// RestoreStmt is a RESTORE DATABASE or RESTORE TABLE that renames objects: RESTORE TABLE a AS b, c FROM '...'.
 type RestoreStmt struct {
 	*ast.BRIEStmt
-	// As names the same databases or tables as they are to be called.
+	// As lists the same databases or tables, in the same order, under their new names.
 	As *ast.BRIEStmt
 }
 
-// restoreAs reads a RESTORE twice: once without the new names, and once with them in the place of the old ones.
-func restoreAs(s *source, parse Parser) (ast.StmtNode, error) {
+// parseRestoreAs parses a RESTORE with AS clauses twice: once with the original names, and once with the new names.
+func parseRestoreAs(s *source, parse Parser) (ast.StmtNode, error) {
 	end := slices.IndexFunc(s.tokens, func(t syntax.Part) bool { return t.Word == "from" })
 	if len(s.tokens) < 3 || end < 3 {
 		return nil, nil
 	}
 	head := s.text[:s.tokens[1].To()] + " "
-	old, fresh, from := head, head, 2
+	old, renamed, from := head, head, 2
 	for i := 2; i <= end; i++ {
 		if word := s.tokens[i].Word; word != "," && i < end {
 			continue
@@ -38,12 +38,12 @@ func restoreAs(s *source, parse Parser) (ast.StmtNode, error) {
 		last := names[len(names)-1].To()
 		old += s.text[names[0].From:names[as-1].To()]
 		if as < len(names) {
-			fresh += s.text[names[as+1].From:last]
+			renamed += s.text[names[as+1].From:last]
 		} else {
-			fresh += s.text[names[0].From:last]
+			renamed += s.text[names[0].From:last]
 		}
 		if i < end {
-			old, fresh, from = old+", ", fresh+", ", i+1
+			old, renamed, from = old+", ", renamed+", ", i+1
 		}
 	}
 	rest := " " + s.text[s.tokens[end].From:]
@@ -51,13 +51,13 @@ func restoreAs(s *source, parse Parser) (ast.StmtNode, error) {
 	if err != nil {
 		return nil, err
 	}
-	as, err := parse.one(fresh + rest)
+	as, err := parse.one(renamed + rest)
 	if err != nil {
 		return nil, err
 	}
 	restore, ok := stmt.(*ast.BRIEStmt)
-	names, same := as.(*ast.BRIEStmt)
-	if !ok || !same || len(restore.Tables) != len(names.Tables) || len(restore.Schemas) != len(names.Schemas) {
+	names, namesOK := as.(*ast.BRIEStmt)
+	if !ok || !namesOK || len(restore.Tables) != len(names.Tables) || len(restore.Schemas) != len(names.Schemas) {
 		return nil, nil
 	}
 	return &RestoreStmt{BRIEStmt: restore, As: names}, nil

@@ -11,39 +11,42 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// Text is a statement's text with the forms that were rewritten.
+// Text is the result of Rewrite: the rewritten SQL, and the edits and fixups that Restore needs.
 type Text struct {
-	SQL     string
-	changes []change
-	meant   []func(ast.StmtNode) ast.StmtNode
+	SQL    string
+	edits  []edit
+	fixups []func(ast.StmtNode) ast.StmtNode
 }
 
-// change puts a text in the place of another one.
-type change struct {
+// edit replaces the bytes [from, to) of the original text.
+type edit struct {
 	from, to int
 	with     string
 }
 
-// rewriter walks over the tokens of a text.
+// rewriter collects edits to a tokenized text. edits is sorted by offset.
 type rewriter struct {
-	text    string
-	mode    mysql.SQLMode
-	tokens  []syntax.Part
-	changes []change
-	meant   []func(ast.StmtNode) ast.StmtNode // what makes the statement that was meant of the one that is parsed
+	text   string
+	mode   mysql.SQLMode
+	tokens []syntax.Part
+	edits  []edit
+	fixups []func(ast.StmtNode) ast.StmtNode // applied after parsing, to add what the rewritten text omits
 }
 
-// Rewrite finds forms that the parser does not know; changed is false if there are none. What has no other form is error 1235.
+// Rewrite replaces syntax that the parser lacks or misreads with equivalent syntax that it accepts. changed is false if there is
+// none. It returns an error for syntax that it recognizes and rejects, such as INTO OUTFILE.
 func Rewrite(text string, mode mysql.SQLMode) (_ Text, changed bool, err error) {
 	r := &rewriter{text: text, mode: mode, tokens: syntax.Parts(text, mode)}
-	r.names()
+	r.requoteIdentifiers()
 	r.introducers()
-	r.inside(map[string]func(i int){"json_value": r.jsonValue, "interval": r.interval, "match": r.match})
-	r.inside(map[string]func(i int){"as": r.rowAlias, "check": r.checkOption, "at": r.atTimeZone, "(": r.columnList, "row": r.rowFormat})
-	r.inside(map[string]func(i int){"true": r.booleanItem, "false": r.booleanItem, "with": r.nestedWith})
-	r.inside(standardForms(r))
-	r.inside(map[string]func(i int){"cast": r.castTarget, "convert": r.castTarget})
-	for i := len(r.tokens) - 1; i >= 0; i-- { // inner ones first
+	r.applyRules(map[string]func(i int){"json_value": r.jsonValue, "interval": r.interval, "match": r.match})
+	r.applyRules(map[string]func(i int){
+		"as": r.rowAlias, "check": r.checkOption, "at": r.atTimeZone, "(": r.columnList, "row": r.rowFormat,
+	})
+	r.applyRules(map[string]func(i int){"true": r.booleanItem, "false": r.booleanItem, "with": r.nestedWith})
+	r.applyRules(standardRules(r))
+	r.applyRules(map[string]func(i int){"cast": r.castTarget, "convert": r.castTarget})
+	for i := len(r.tokens) - 1; i >= 0; i-- { // backwards, so that nested occurrences come first
 		var err error
 		switch r.tokens[i].Word {
 		case "into":
@@ -55,38 +58,43 @@ func Rewrite(text string, mode mysql.SQLMode) (_ Text, changed bool, err error) 
 			return Text{}, false, err
 		}
 	}
-	r.inside(map[string]func(i int){"escape": r.escape, "sounds": r.sounds}) // whose operands may have some of those
+	r.applyRules(map[string]func(i int){"escape": r.likeEscape, "sounds": r.soundsLike}) // late: their operands may contain the above
 	if r.definesTable() {
-		r.inside(map[string]func(i int){"default": r.defaultExpr, "visible": r.visibility, "invisible": r.visibility})
+		r.applyRules(map[string]func(i int){"default": r.defaultExpr, "visible": r.visibility, "invisible": r.visibility})
 	}
-	if len(r.changes) == 0 {
+	if len(r.edits) == 0 {
 		return Text{}, false, nil
 	}
-	return Text{r.apply(0, len(text)), r.changes, r.meant}, true, nil
+	return Text{r.render(0, len(text)), r.edits, r.fixups}, true, nil
 }
 
-// inside calls the function of each word that has one, the innermost words first: what is around them takes them in as they are then.
-func (r *rewriter) inside(forms map[string]func(i int)) {
+// applyRules calls, for each token, the rule registered for its word. It visits the most deeply nested tokens first, so that the
+// rewrite of an outer expression includes the rewrites of its operands.
+func (r *rewriter) applyRules(rules map[string]func(i int)) {
 	var found []int
 	for i, t := range r.tokens {
-		if forms[t.Word] != nil {
+		if rules[t.Word] != nil {
 			found = append(found, i)
 		}
 	}
 	slices.SortStableFunc(found, func(a, b int) int { return r.tokens[b].Depth - r.tokens[a].Depth })
 	for _, i := range found {
-		forms[r.tokens[i].Word](i)
+		rules[r.tokens[i].Word](i)
 	}
 }
 
-// Misread reports whether a text may have a form that the parser reads otherwise than MySQL. Such a text should be rewritten before it is
-// parsed. The forms are INTERVAL (expression) unit, which the parser takes for the function INTERVAL with an alias; several strings behind an
-// introducer, of which it takes the second for an alias; backslashes in names, where double quotes are for names; TRUE or FALSE
-// in a BY list, which it takes for a position; and WITH ... (WITH ...), of which it drops the inner clause.
+// Misread reports whether text may contain syntax that the parser accepts but interprets differently from MySQL. Such a text must
+// be rewritten before it is parsed. The cases are:
+//
+//   - INTERVAL (expression) unit, which the parser reads as the function INTERVAL with an alias.
+//   - Adjacent strings after an introducer, where it reads the second string as an alias.
+//   - A backslash in a double-quoted identifier under ANSI_QUOTES, which it reads as an escape.
+//   - TRUE or FALSE in a BY list, which it reads as a position.
+//   - WITH ... (WITH ...), where it drops the inner clause.
 func Misread(text string, mode mysql.SQLMode) bool {
 	s := syntax.New(text, mode)
-	var before syntax.Token
-	introduced := false                 // before is a string behind an introducer
+	var previous syntax.Token
+	introduced := false                 // the previous token is a string that follows an introducer
 	afterBy, afterQuery := false, false // afterQuery: the last tokens were ") ("
 	for t := s.Next(); t.Kind != syntax.End; t = s.Next() {
 		switch {
@@ -94,28 +102,29 @@ func Misread(text string, mode mysql.SQLMode) bool {
 			return true
 		case t.Is("by"):
 			afterBy = true
-		case afterBy && (before.Is("by") || before.Is(",")) && (t.Is("true") || t.Is("false")):
+		case afterBy && (previous.Is("by") || previous.Is(",")) && (t.Is("true") || t.Is("false")):
 			return true
-		case t.Kind == syntax.String && introduced, t.Is("(") && before.Is("interval"), needsBackQuotes(t):
+		case t.Kind == syntax.String && introduced, t.Is("(") && previous.Is("interval"), needsBackQuotes(t):
 			return true
 		}
-		introduced, afterQuery = isIntroducer(before, t), t.Is("(") && before.Is(")")
-		before = t
+		introduced, afterQuery = isIntroducer(previous, t), t.Is("(") && previous.Is(")")
+		previous = t
 	}
 	return false
 }
 
-// replace puts a text, made from what apply gives, in the place of a part.
+// replace records an edit of the bytes [from, to). It discards earlier edits within that range, so with must already include them;
+// build it with span or render.
 func (r *rewriter) replace(from, to int, with string) {
-	r.changes = slices.DeleteFunc(r.changes, func(c change) bool { return from < to && c.from >= from && c.to <= to })
-	at, _ := slices.BinarySearchFunc(r.changes, from, func(c change, from int) int { return c.from - from })
-	r.changes = slices.Insert(r.changes, at, change{from, to, with})
+	r.edits = slices.DeleteFunc(r.edits, func(c edit) bool { return from < to && c.from >= from && c.to <= to })
+	at, _ := slices.BinarySearchFunc(r.edits, from, func(c edit, from int) int { return c.from - from })
+	r.edits = slices.Insert(r.edits, at, edit{from, to, with})
 }
 
-// apply is a part of the text with the changes in it.
-func (r *rewriter) apply(from, to int) string {
+// render returns the bytes [from, to) of the text with the edits in that range applied.
+func (r *rewriter) render(from, to int) string {
 	var b strings.Builder
-	for _, c := range r.changes {
+	for _, c := range r.edits {
 		if c.from >= from && c.to <= to {
 			b.WriteString(r.text[from:c.from] + c.with)
 			from = c.to
@@ -124,7 +133,7 @@ func (r *rewriter) apply(from, to int) string {
 	return b.String() + r.text[from:to]
 }
 
-// at is the word at position i, "" beyond the end.
+// at returns the Word of token i, or "" if i is out of range.
 func (r *rewriter) at(i int) string {
 	if i < 0 || i >= len(r.tokens) {
 		return ""
@@ -132,7 +141,7 @@ func (r *rewriter) at(i int) string {
 	return r.tokens[i].Word
 }
 
-// kind is that of the token at position i, End beyond the last.
+// kind returns the kind of token i, or End if i is out of range.
 func (r *rewriter) kind(i int) syntax.Kind {
 	if i < 0 || i >= len(r.tokens) {
 		return syntax.End
@@ -140,7 +149,7 @@ func (r *rewriter) kind(i int) syntax.Kind {
 	return r.tokens[i].Kind
 }
 
-// identifier is the name at token i.
+// identifier returns the identifier at token i, if there is one.
 func (r *rewriter) identifier(i int) (string, bool) {
 	if i < 0 || i >= len(r.tokens) {
 		return "", false
@@ -148,11 +157,11 @@ func (r *rewriter) identifier(i int) (string, bool) {
 	return r.tokens[i].Identifier()
 }
 
-// span is the text of tokens i to end, without end, with the changes in it.
-func (r *rewriter) span(i, end int) string { return r.apply(r.tokens[i].From, r.tokens[end-1].To()) }
+// span returns the text of tokens [i, end) with the edits applied.
+func (r *rewriter) span(i, end int) string { return r.render(r.tokens[i].From, r.tokens[end-1].To()) }
 
-// closing is the position of the parenthesis that closes the one at i; -1 without.
-func (r *rewriter) closing(i int) int {
+// closingParen returns the index of the parenthesis that closes the one at token i, or -1 if there is none.
+func (r *rewriter) closingParen(i int) int {
 	for k := i + 1; k < len(r.tokens); k++ {
 		if r.tokens[k].Word == ")" && r.tokens[k].Depth == r.tokens[i].Depth {
 			return k
@@ -161,8 +170,9 @@ func (r *rewriter) closing(i int) int {
 	return -1
 }
 
-// operand is the end of a simple expression that begins at i: a name, literal or parameter, a call, or something in parentheses.
-func (r *rewriter) operand(i int) int {
+// operandEnd returns the index after the simple expression that starts at token i, or -1 if there is none. A simple expression is a
+// name, literal, parameter, function call or parenthesized expression, with optional unary operators.
+func (r *rewriter) operandEnd(i int) int {
 	if i >= len(r.tokens) {
 		return -1
 	}
@@ -176,7 +186,7 @@ func (r *rewriter) operand(i int) int {
 		}
 	}
 	if r.at(end) == "(" {
-		end = r.closing(end) + 1
+		end = r.closingParen(end) + 1
 	}
 	if end <= i || end > len(r.tokens) {
 		return -1
@@ -184,11 +194,13 @@ func (r *rewriter) operand(i int) int {
 	return end
 }
 
-// likePattern is the function that gives a pattern with an escape character of its own one with backslashes.
+// likePattern is the internal function that converts a LIKE pattern with a custom escape character to one with backslash escapes.
 const likePattern = "scree_like_pattern"
 
-// escape makes LIKE pattern ESCAPE expression, where the expression is no literal, a pattern without escape character of its own.
-func (r *rewriter) escape(i int) {
+// likeEscape rewrites an ESCAPE clause whose operand is not a string literal.
+//
+//	a LIKE p ESCAPE e  =>  a LIKE scree_like_pattern(p, e)
+func (r *rewriter) likeEscape(i int) {
 	if r.kind(i+1) == syntax.String {
 		return
 	}
@@ -199,33 +211,38 @@ func (r *rewriter) escape(i int) {
 		}
 		like--
 	}
-	end := r.operand(i + 1)
+	end := r.operandEnd(i + 1)
 	if like < 0 || like+1 >= i || end < 0 {
 		return
 	}
 	r.replace(r.tokens[like+1].From, r.tokens[end-1].To(), likePattern+"("+r.span(like+1, i)+", "+r.span(i+1, end)+")")
 }
 
-// sounds makes a SOUNDS LIKE b a pattern match, which Restore turns to what it means.
-func (r *rewriter) sounds(i int) {
-	if end := r.operand(i + 2); r.at(i+1) == "like" && end > 0 {
+// soundexComparison rewrites SOUNDS LIKE to a marked LIKE, which Restore converts to a comparison of SOUNDEX values.
+//
+//	a SOUNDS LIKE b  =>  a LIKE scree_sounds_like(b)
+func (r *rewriter) soundsLike(i int) {
+	if end := r.operandEnd(i + 2); r.at(i+1) == "like" && end > 0 {
 		r.replace(r.tokens[i].From, r.tokens[end-1].To(), "LIKE scree_sounds_like("+r.span(i+2, end)+")")
 	}
 }
 
 // intervalUnits are the units of INTERVAL.
 var intervalUnits = []string{
-	"microsecond", "second", "minute", "hour", "day", "week", "month", "quarter", "year", "second_microsecond", "minute_microsecond", "minute_second",
+	"microsecond", "second", "minute", "hour", "day", "week", "month", "quarter", "year",
+	"second_microsecond", "minute_microsecond", "minute_second",
 	"hour_microsecond", "hour_second", "hour_minute", "day_microsecond", "day_second", "day_minute", "day_hour", "year_month",
 }
 
-// interval rewrites INTERVAL (expression) ... unit, which looks like the function INTERVAL. The parenthesis becomes the argument of
-// a function that returns it.
+// interval rewrites INTERVAL (expression) ... unit, which the parser reads as a call of the function INTERVAL. The parenthesized
+// expression becomes the argument of an identity function.
+//
+//	INTERVAL (1 + 2) DAY  =>  INTERVAL scree_value(1 + 2) DAY
 func (r *rewriter) interval(i int) {
 	if r.at(i+1) != "(" {
 		return
 	}
-	end := r.closing(i + 1)
+	end := r.closingParen(i + 1)
 	if end < 0 {
 		return
 	}
@@ -243,7 +260,7 @@ func (r *rewriter) interval(i int) {
 	}
 }
 
-// unitFollows reports whether the expression that continues at token i ends with the unit of an interval.
+// unitFollows reports whether the expression that continues at token i is followed by an interval unit.
 func (r *rewriter) unitFollows(i int) bool {
 	for k := i; k < len(r.tokens) && r.tokens[k].Depth >= r.tokens[i].Depth; k++ {
 		if r.tokens[k].Depth > r.tokens[i].Depth {
@@ -260,19 +277,22 @@ func (r *rewriter) unitFollows(i int) bool {
 	return false
 }
 
-// jsonValue makes arguments of the clauses of JSON_VALUE: a NULL of the type that is returned, and for ON EMPTY and ON ERROR each a word
-// and the value of DEFAULT.
+// jsonValue rewrites the clauses of JSON_VALUE to arguments: a NULL of the RETURNING type, and then the action and the default
+// value of ON EMPTY and of ON ERROR.
+//
+//	JSON_VALUE(a, '$' RETURNING JSON DEFAULT '1' ON EMPTY)
+//	  =>  JSON_VALUE(a, '$', CAST(NULL AS JSON), 'default', '1', 'null', NULL)
 func (r *rewriter) jsonValue(i int) {
 	end := -1
 	if r.at(i+1) == "(" {
-		end = r.closing(i + 1)
+		end = r.closingParen(i + 1)
 	}
 	if end < 0 {
 		return
 	}
 	clauses := -1
 	for k := i + 2; k < end && clauses < 0; k++ {
-		if r.tokens[k].Depth == r.tokens[i].Depth+1 && r.startsClause(k) {
+		if r.tokens[k].Depth == r.tokens[i].Depth+1 && r.startsJSONValueClause(k) {
 			clauses = k
 		}
 	}
@@ -283,7 +303,7 @@ func (r *rewriter) jsonValue(i int) {
 	at := clauses
 	if r.at(at) == "returning" {
 		start := at + 1
-		for at = start; at < end && !(r.tokens[at].Depth == r.tokens[i].Depth+1 && r.startsClause(at)); {
+		for at = start; at < end && !(r.tokens[at].Depth == r.tokens[i].Depth+1 && r.startsJSONValueClause(at)); {
 			at++
 		}
 		if at == start {
@@ -292,24 +312,24 @@ func (r *rewriter) jsonValue(i int) {
 		out = ", CAST(NULL AS " + r.span(start, at) + ")"
 	}
 	for _, event := range []string{"empty", "error"} {
-		what, value := "null", "NULL"
+		action, value := "null", "NULL"
 		on := slices.IndexFunc(r.tokens[at:end], func(t syntax.Part) bool { return t.Word == "on" && t.Depth == r.tokens[i].Depth+1 })
 		if on > 0 && r.at(at+on+1) == event {
-			what = r.at(at)
-			if what == "default" {
+			action = r.at(at)
+			if action == "default" {
 				value = r.span(at+1, at+on)
 			}
 			at += on + 2
 		}
-		out += ", '" + what + "', " + value
+		out += ", '" + action + "', " + value
 	}
 	if at == end {
 		r.replace(r.tokens[clauses].From, r.tokens[end].From, out)
 	}
 }
 
-// startsClause reports whether a clause of JSON_VALUE begins at token k.
-func (r *rewriter) startsClause(k int) bool {
+// startsJSONValueClause reports whether a clause of JSON_VALUE starts at token k.
+func (r *rewriter) startsJSONValueClause(k int) bool {
 	if previous := r.at(k - 1); previous == "," || previous == "(" {
 		return false
 	}
@@ -322,10 +342,11 @@ func (r *rewriter) startsClause(k int) bool {
 	return false
 }
 
-// Restore gives the statements of a rewritten text the meaning and the labels of the original one.
+// Restore adjusts the statements parsed from t.SQL to match the original text. It restores the column labels, converts SOUNDS LIKE,
+// and applies the fixups.
 func (t Text) Restore(original string, stmts []ast.StmtNode) {
 	var pairs []string
-	for _, c := range t.changes {
+	for _, c := range t.edits {
 		if c.with == "" {
 			continue
 		}
@@ -339,14 +360,15 @@ func (t Text) Restore(original string, stmts []ast.StmtNode) {
 	for _, s := range stmts {
 		s.Accept(v)
 	}
-	if len(stmts) == 1 { // clauses belong to one statement: several are parsed one by one, or refused
-		for _, meant := range t.meant {
-			stmts[0] = meant(stmts[0])
+	if len(stmts) == 1 { // fixups belong to one statement; several statements are parsed separately or rejected
+		for _, fixup := range t.fixups {
+			stmts[0] = fixup(stmts[0])
 		}
 		stmts[0].SetText(nil, original)
 	}
 }
 
+// restorer is the AST visitor that restores column labels and converts SOUNDS LIKE.
 type restorer struct{ labels *strings.Replacer }
 
 func (v *restorer) Enter(n ast.Node) (ast.Node, bool) {
@@ -365,11 +387,11 @@ func (v *restorer) Leave(n ast.Node) (ast.Node, bool) {
 	if !ok || sounds.FnName.L != "scree_sounds_like" {
 		return n, true
 	}
-	return soundsLike(like, sounds.Args), true
+	return soundexComparison(like, sounds.Args), true
 }
 
-// soundsLike compares two texts by SOUNDEX.
-func soundsLike(like *ast.PatternLikeOrIlikeExpr, args []ast.ExprNode) ast.ExprNode {
+// soundexComparison returns the comparison of SOUNDEX values that a marked LIKE stands for.
+func soundexComparison(like *ast.PatternLikeOrIlikeExpr, args []ast.ExprNode) ast.ExprNode {
 	soundex := func(e ast.ExprNode) ast.ExprNode {
 		return &ast.FuncCallExpr{FnName: ast.NewCIStr(ast.Soundex), Args: []ast.ExprNode{e}}
 	}

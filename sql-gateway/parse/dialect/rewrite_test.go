@@ -14,59 +14,99 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax/syntaxtest"
 )
 
-// TestRewrite shows what becomes of forms that the parser does not know; "" is a text that stays as it is. All results parse.
+// TestRewrite checks the rewrites of syntax that the parser lacks. An empty expectation means that the text is unchanged. Every
+// rewritten text must parse.
 func TestRewrite(t *testing.T) {
-	for from, want := range map[string]string{
-		`select a like b escape concat('', '!') from t`:                             `select a like scree_like_pattern(b, concat('', '!')) from t`,
-		`select 'a' like ('x' || b) escape ? and 1`:                                 `select 'a' like scree_like_pattern(('x' || b), ?) and 1`,
-		`select a like 'b' escape '!'`:                                              ``,
-		`select 'x escape y', a -- like escape b`:                                   ``,
-		`select a from t where a sounds like 'b' and c`:                             `select a from t where a LIKE scree_sounds_like('b') and c`,
-		`select json_value(a, '$.b')`:                                               ``,
-		`select json_value(a, '$.b' returning decimal(4,2))`:                        `select json_value(a, '$.b' , CAST(NULL AS decimal(4,2)), 'null', NULL, 'null', NULL)`,
-		`select json_value(a, '$' default '1' on empty error on error), 2`:          `select json_value(a, '$' , NULL, 'default', '1', 'error', NULL), 2`,
-		`select json_value(a, '$' returning json null on error)`:                    `select json_value(a, '$' , CAST(NULL AS json), 'null', NULL, 'null', NULL)`,
-		`select now() + interval (1 + 2) day`:                                       `select now() + interval scree_value(1 + 2) day`,
-		`select interval(1, 2, 3) day`:                                              ``,
-		`select match(a, b) against('x') > 0 from t`:                                `select (match(a, b) against('x')) > 0 from t`,
-		`select match(a) against('x') from t`:                                       ``,
-		`select a, b from (values row(1, 2)) as t (a, b)`:                           `select a, b from LATERAL (values row(1, 2)) as t (a, b)`,
-		`select * from a full outer join b on a.c = b.c or a.d where 1`:             `select * from a LEFT JOIN b on scree_full_join() OR a.c = b.c or a.d where 1`,
-		`select * from a full outer join (b join c on 1) using (d)`:                 `select * from a LEFT JOIN (b join c on 1) using (scree_full_join, d)`,
-		`select * from a full outer join b left join c on 1 on 2`:                   `select * from a LEFT JOIN b left join c on 1 on scree_full_join() OR 2`,
-		`select * from a full join b on a.c = b.c`:                                  ``,
-		`select a from t order by f(a, 1) nulls last, b desc nulls last, 1`:         `select a from t order by scree_null_order(f(a, 1)), f(a, 1), b DESC, 1`,
-		`select a from t order by 1 desc nulls first limit 1`:                       `select a from t order by scree_null_order(1) DESC, 1 DESC limit 1`,
-		`select cast(a as int), cast(b as varchar(3)), c as integers from t`:        `select cast(a as SIGNED), cast(b as CHAR(3)), c as integers from t`,
-		`select a from t group by grouping sets ((a, b), (), rollup (a))`:           `select a from t group by scree_grouping_sets ((a, b), scree_no_keys(), scree_rollup (a))`,
-		`select 1 from t where a in (select 1) and (b) escape`:                      ``,
-		`select cast('a' as nchar(3))`:                                              `select cast('a' as CHAR(3))`,
-		`select json_value(json_value(a, '$' returning json), '$.a' null on empty)`: `select json_value(json_value(a, '$' , CAST(NULL AS json), 'null', NULL, 'null', NULL), '$.a' , NULL, 'null', NULL, 'null', NULL)`,
-		`select a like json_value(b, '$.c' returning char) escape lower('|')`:       `select a like scree_like_pattern(json_value(b, '$.c' , CAST(NULL AS char), 'null', NULL, 'null', NULL), lower('|'))`,
+	for _, c := range []struct{ text, want string }{
+		{`select a like b escape concat('', '!') from t`, `select a like scree_like_pattern(b, concat('', '!')) from t`},
+		{`select 'a' like ('x' || b) escape ? and 1`, `select 'a' like scree_like_pattern(('x' || b), ?) and 1`},
+		{`select a like 'b' escape '!'`, ``},
+		{`select 'x escape y', a -- like escape b`, ``},
+		{`select a from t where a sounds like 'b' and c`, `select a from t where a LIKE scree_sounds_like('b') and c`},
+		{`select json_value(a, '$.b')`, ``},
+		{
+			`select json_value(a, '$.b' returning decimal(4,2))`,
+			`select json_value(a, '$.b' , CAST(NULL AS decimal(4,2)), 'null', NULL, 'null', NULL)`,
+		},
+		{
+			`select json_value(a, '$' default '1' on empty error on error), 2`,
+			`select json_value(a, '$' , NULL, 'default', '1', 'error', NULL), 2`,
+		},
+		{
+			`select json_value(a, '$' returning json null on error)`,
+			`select json_value(a, '$' , CAST(NULL AS json), 'null', NULL, 'null', NULL)`,
+		},
+		{`select now() + interval (1 + 2) day`, `select now() + interval scree_value(1 + 2) day`},
+		{`select interval(1, 2, 3) day`, ``},
+		{`select match(a, b) against('x') > 0 from t`, `select (match(a, b) against('x')) > 0 from t`},
+		{`select match(a) against('x') from t`, ``},
+		{`select a, b from (values row(1, 2)) as t (a, b)`, `select a, b from LATERAL (values row(1, 2)) as t (a, b)`},
+		{
+			`select * from a full outer join b on a.c = b.c or a.d where 1`,
+			`select * from a LEFT JOIN b on scree_full_join() OR a.c = b.c or a.d where 1`,
+		},
+		{
+			`select * from a full outer join (b join c on 1) using (d)`,
+			`select * from a LEFT JOIN (b join c on 1) using (scree_full_join, d)`,
+		},
+		{
+			`select * from a full outer join b left join c on 1 on 2`,
+			`select * from a LEFT JOIN b left join c on 1 on scree_full_join() OR 2`,
+		},
+		{`select * from a full join b on a.c = b.c`, ``},
+		{
+			`select a from t order by f(a, 1) nulls last, b desc nulls last, 1`,
+			`select a from t order by scree_null_order(f(a, 1)), f(a, 1), b DESC, 1`,
+		},
+		{
+			`select a from t order by 1 desc nulls first limit 1`,
+			`select a from t order by scree_null_order(1) DESC, 1 DESC limit 1`,
+		},
+		{
+			`select cast(a as int), cast(b as varchar(3)), c as integers from t`,
+			`select cast(a as SIGNED), cast(b as CHAR(3)), c as integers from t`,
+		},
+		{
+			`select a from t group by grouping sets ((a, b), (), rollup (a))`,
+			`select a from t group by scree_grouping_sets ((a, b), scree_no_keys(), scree_rollup (a))`,
+		},
+		{`select 1 from t where a in (select 1) and (b) escape`, ``},
+		{`select cast('a' as nchar(3))`, `select cast('a' as CHAR(3))`},
+		{
+			`select json_value(json_value(a, '$' returning json), '$.a' null on empty)`,
+			`select json_value(json_value(a, '$' , CAST(NULL AS json), 'null', NULL, 'null', NULL), ` +
+				`'$.a' , NULL, 'null', NULL, 'null', NULL)`,
+		},
+		{
+			`select a like json_value(b, '$.c' returning char) escape lower('|')`,
+			`select a like scree_like_pattern(json_value(b, '$.c' , CAST(NULL AS char), 'null', NULL, 'null', NULL), lower('|'))`,
+		},
 	} {
-		out, changed, err := Rewrite(from, 0)
+		out, changed, err := Rewrite(c.text, 0)
 		require.NoError(t, err)
-		require.Equal(t, want != "", changed, from)
+		require.Equal(t, c.want != "", changed, c.text)
 		if !changed {
 			continue
 		}
-		require.Equal(t, want, out.SQL)
+		require.Equal(t, c.want, out.SQL)
 		stmts, _, err := parser.New().Parse(out.SQL, "", "")
 		require.NoError(t, err, out.SQL)
-		out.Restore(from, stmts)
+		out.Restore(c.text, stmts)
 		fields := stmts[0].(*ast.SelectStmt).Fields.Fields
-		require.Contains(t, from, fields[0].Text(), "labels are as they were written")
+		require.Contains(t, c.text, fields[0].Text(), "column labels must keep their original spelling")
 	}
 }
 
-// FuzzRewrite rewrites any text: nothing of it may panic, and what is rewritten once is not rewritten for ever.
+// FuzzRewrite checks that Rewrite does not panic on arbitrary text, or on its own output.
 func FuzzRewrite(f *testing.F) {
-	for _, seed := range []string{`a like b escape (`, `json_value(a returning`, `interval (a) day`, `sounds like`, "'`\"", `json_value(a,b null on empty`} {
+	for _, seed := range []string{
+		`a like b escape (`, `json_value(a returning`, `interval (a) day`, `sounds like`, "'`\"", `json_value(a,b null on empty`,
+	} {
 		f.Add(seed, false)
 	}
 	f.Fuzz(func(t *testing.T, text string, noEscapes bool) {
 		for range 4 {
-			out, changed, err := Rewrite(text, escaping(noEscapes))
+			out, changed, err := Rewrite(text, escapeMode(noEscapes))
 			if err != nil || !changed {
 				return
 			}
@@ -75,9 +115,10 @@ func FuzzRewrite(f *testing.F) {
 	})
 }
 
-// JSON_TABLE becomes a function that the planner knows, and is shown again as it was written.
+// JSON_TABLE is rewritten to an internal function, and ShowQuery restores the original text.
 func TestJSONTable(t *testing.T) {
-	const text = "SELECT * FROM `t` JOIN JSON_TABLE(`t`.`a`, '$[*]' COLUMNS (a int path '$.\\\"x y\\\"' default '\"it''s\"' on empty, nested path '$' columns (n for ordinality))) AS `j`"
+	const text = "SELECT * FROM `t` JOIN JSON_TABLE(`t`.`a`, '$[*]' COLUMNS " +
+		"(a int path '$.\\\"x y\\\"' default '\"it''s\"' on empty, nested path '$' columns (n for ordinality))) AS `j`"
 	out, changed, err := Rewrite(text, 0)
 	require.NoError(t, err)
 	require.True(t, changed)
@@ -94,16 +135,17 @@ func TestJSONTable(t *testing.T) {
 	require.Equal(t, "n", columns[1].Nested[0].Name)
 }
 
-func escaping(noEscapes bool) mysql.SQLMode {
+func escapeMode(noEscapes bool) mysql.SQLMode {
 	if noEscapes {
 		return mysql.ModeNoBackslashEscapes
 	}
 	return 0
 }
 
-// The columns of JSON_TABLE are the same, however they are written.
-func TestJSONColumnsStay(t *testing.T) {
-	const text = `(a int path '$."x y"' default '"it''s"' on empty, nested path '$\\' columns (n for ordinality, ` + "`b c`" + ` char(3) path '$.b'))`
+// The parsed columns of JSON_TABLE do not depend on white space, comments, quoting or the SQL mode.
+func TestJSONColumnsIgnoreSpelling(t *testing.T) {
+	const text = `(a int path '$."x y"' default '"it''s"' on empty, nested path '$\\' columns (n for ordinality, ` +
+		"`b c`" + ` char(3) path '$.b'))`
 	want, err := JSONColumns(text)
 	require.NoError(t, err)
 	rapid.Check(t, func(t *rapid.T) {
@@ -115,7 +157,7 @@ func TestJSONColumnsStay(t *testing.T) {
 	})
 }
 
-// Forms work together, and texts that the parser would read otherwise than MySQL are known as such.
+// Misread detects the texts that the parser would interpret differently from MySQL, and rewrites can be combined.
 func TestMisread(t *testing.T) {
 	const modes = mysql.ModeANSIQuotes | mysql.ModeNoBackslashEscapes
 	for _, c := range []struct {

@@ -14,8 +14,8 @@ type DropRoutineStmt struct {
 	Kind string
 }
 
-// callQuoted reads CALL of a procedure whose name is a keyword to the parser, such as run.
-func callQuoted(s *source, parse Parser) (ast.StmtNode, error) {
+// parseCallOfKeyword parses a CALL of a procedure whose name is a keyword to the parser, such as run, by quoting the name.
+func parseCallOfKeyword(s *source, parse Parser) (ast.StmtNode, error) {
 	last := 1
 	if len(s.tokens) > 3 && s.tokens[2].Word == "." {
 		last = 3
@@ -29,13 +29,13 @@ func callQuoted(s *source, parse Parser) (ast.StmtNode, error) {
 
 // AlterRoutineStmt is ALTER PROCEDURE or ALTER FUNCTION.
 type AlterRoutineStmt struct {
-	*ast.DropProcedureStmt // whose name it is
+	*ast.DropProcedureStmt // holds the routine's name
 	Kind                   string
-	// Traits is what the statement says behind the name.
+	// Traits is the unparsed text after the name: the routine's characteristics.
 	Traits string
 }
 
-func alterRoutine(s *source, _ Parser) (ast.StmtNode, error) {
+func parseAlterRoutine(s *source, _ Parser) (ast.StmtNode, error) {
 	end := 3
 	if len(s.tokens) > end && s.tokens[end].Word == "." {
 		end = 5
@@ -51,7 +51,7 @@ func alterRoutine(s *source, _ Parser) (ast.StmtNode, error) {
 	return stmt, nil
 }
 
-func dropRoutine(s *source, _ Parser) (ast.StmtNode, error) {
+func parseDropRoutine(s *source, _ Parser) (ast.StmtNode, error) {
 	drop, i := &ast.DropProcedureStmt{}, 2
 	if len(s.tokens) > i+1 && s.tokens[i].Word == "if" && s.tokens[i+1].Word == "exists" {
 		drop.IfExists = true
@@ -64,7 +64,7 @@ func dropRoutine(s *source, _ Parser) (ast.StmtNode, error) {
 	return &DropRoutineStmt{drop, strings.ToUpper(s.tokens[1].Word)}, nil
 }
 
-// programName reads the name of a stored program, which ends the statement.
+// programName parses the optionally qualified name of a stored program at token i. The name must end the statement.
 func (s *source) programName(i int) (*ast.TableName, bool) {
 	r := &rewriter{text: s.text, tokens: s.tokens}
 	out := &ast.TableName{}
@@ -78,7 +78,9 @@ func (s *source) programName(i int) (*ast.TableName, bool) {
 	return out, ok && i+1 == len(s.tokens)
 }
 
-// atTimeZone makes CONVERT_TZ of the value in CAST(value AT TIME ZONE '+00:00' AS DATETIME), which is one of the session's time zone.
+// atTimeZone rewrites AT TIME ZONE in a CAST to a conversion from the session's time zone.
+//
+//	CAST(v AT TIME ZONE '+00:00' AS DATETIME)  =>  CAST(convert_tz(v, @@session.time_zone, '+00:00') AS DATETIME)
 func (r *rewriter) atTimeZone(i int) {
 	zone := i + 3
 	if r.at(i+1) != "time" || r.at(i+2) != "zone" {
@@ -91,8 +93,10 @@ func (r *rewriter) atTimeZone(i int) {
 	for start >= 0 && r.tokens[start].Depth >= r.tokens[i].Depth {
 		start--
 	}
-	if r.kind(zone) != syntax.String || start < 1 || r.at(start) != "(" || r.at(start-1) != "cast" || r.at(zone+1) != "as" || start+1 >= i {
+	if r.kind(zone) != syntax.String || start < 1 || r.at(start) != "(" || r.at(start-1) != "cast" ||
+		r.at(zone+1) != "as" || start+1 >= i {
 		return
 	}
-	r.replace(r.tokens[start+1].From, r.tokens[zone].To(), "convert_tz("+r.span(start+1, i)+", @@session.time_zone, "+r.span(zone, zone+1)+")")
+	r.replace(r.tokens[start+1].From, r.tokens[zone].To(),
+		"convert_tz("+r.span(start+1, i)+", @@session.time_zone, "+r.span(zone, zone+1)+")")
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// rowAlias takes AS name (columns) from behind the rows of an INSERT, for which ON DUPLICATE KEY UPDATE reads the new row by this name. The
-// statement keeps it as the alias of its table, which has none otherwise.
+// rowAlias removes the row alias from INSERT ... VALUES (...) AS name (columns). ON DUPLICATE KEY UPDATE uses that alias to refer
+// to the new row. A fixup stores it as the alias of the target table, which otherwise has none.
 func (r *rewriter) rowAlias(i int) {
 	first := 0
 	if w := r.at(0); w == "explain" || w == "describe" || w == "desc" {
@@ -41,7 +41,7 @@ func (r *rewriter) rowAlias(i int) {
 		return
 	}
 	r.replace(r.tokens[i].From, r.tokens[end-1].To(), "")
-	r.meant = append(r.meant, func(stmt ast.StmtNode) ast.StmtNode {
+	r.fixups = append(r.fixups, func(stmt ast.StmtNode) ast.StmtNode {
 		insert, _ := stmt.(*ast.InsertStmt)
 		if explain, ok := stmt.(*ast.ExplainStmt); ok {
 			insert, _ = explain.Stmt.(*ast.InsertStmt)
@@ -55,7 +55,7 @@ func (r *rewriter) rowAlias(i int) {
 	})
 }
 
-// followsRows reports whether token i is behind VALUES or SET, and not in a query.
+// followsRows reports whether token i follows the VALUES or SET clause of an INSERT, with no SELECT or ON before it.
 func (r *rewriter) followsRows(i int) bool {
 	rows := false
 	for _, t := range r.tokens[:i] {

@@ -10,14 +10,15 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// TableStmt is CHECK, CHECKSUM or REPAIR TABLE, or what Upkeep makes one of. The parser has a statement of the same form.
+// TableStmt is a table maintenance statement: CHECK, CHECKSUM or REPAIR TABLE, or a partition maintenance statement that Upkeep has
+// converted. It embeds the parser's OPTIMIZE TABLE, which has the same form.
 type TableStmt struct {
 	*ast.OptimizeTableStmt
-	// Op is the statement's first word, in lower case.
+	// Op is the operation in lower case, such as "check".
 	Op string
-	// Options are the words behind the tables, such as QUICK, in lower case.
+	// Options are the keywords after the table names, such as QUICK, in lower case.
 	Options []string
-	// OfPartitions: the statement is about some partitions of its one table, or about all if it names none.
+	// OfPartitions is set if the statement applies to partitions of a single table: those in Partitions, or all if that is empty.
 	OfPartitions bool
 	Partitions   []ast.CIStr
 }
@@ -36,81 +37,82 @@ const (
 	ShowCreateFunction
 	// ShowCreateEvent is SHOW CREATE EVENT.
 	ShowCreateEvent
-	// ShowSlaveStatus is SHOW REPLICA STATUS with MySQL's older names.
+	// ShowSlaveStatus is SHOW SLAVE STATUS, the older spelling of SHOW REPLICA STATUS.
 	ShowSlaveStatus
 	// ShowLogEvents is SHOW BINLOG EVENTS.
 	ShowLogEvents
 )
 
-// statementForm is a form of statement: its first words, or all of them, and how it is read.
+// statementForm associates the leading keywords of a statement with its parse function. If exact is set, the keywords must be the
+// whole statement. parse returns nil or an error if the statement does not have this form.
 type statementForm struct {
 	words string
-	whole bool
-	read  func(s *source, parse Parser) (ast.StmtNode, error)
+	exact bool
+	parse func(s *source, parse Parser) (ast.StmtNode, error)
 }
 
-// source is the text of a statement with its tokens, but for the semicolon at its end.
+// source is the text of a statement and its tokens, without trailing semicolons.
 type source struct {
 	text   string
 	tokens []syntax.Part
 }
 
 var statementForms = []statementForm{
-	{"start transaction", false, startTransaction},
-	{"set local transaction", false, setLocal},
-	{"begin work", true, without},
-	{"commit work", false, without},
-	{"rollback work", false, without},
-	{"show storage engines", true, as("SHOW ENGINES")},
-	{"show engine innodb status", true, show(ShowEngineStatus)},
-	{"show binary logs", true, show(ShowBinaryLogs)},
-	{"show master logs", true, show(ShowBinaryLogs)},
-	{"show binlog events", false, showLogEvents},
-	{"purge binary logs", false, purgeLogs},
-	{"purge master logs", false, purgeLogs},
-	{"show replicas", true, show(ShowReplicas)},
-	{"show slave hosts", true, show(ShowReplicas)},
-	{"show warnings limit", false, showLimited(ast.ShowWarnings)},
-	{"show errors limit", false, showLimited(ast.ShowErrors)},
-	{"show create trigger", false, showProgram(ShowCreateTrigger)},
-	{"show create function", false, showProgram(ShowCreateFunction)},
-	{"show create event", false, showProgram(ShowCreateEvent)},
-	{"explain extended", false, without},
-	{"explain partitions", false, without},
-	{"explain format = tree", false, explainTree},
-	{"explain analyze format = tree", false, explainTree},
-	{"explain", false, describeLike},
-	{"describe", false, describeLike},
-	{"desc", false, describeLike},
-	{"grant", false, grantAdmin},
-	{"alter user", false, alterDefaultRole},
-	{"alter table", false, analyzeAll},
-	{"alter view", false, alterView},
-	{"alter algorithm", false, alterView},
-	{"alter definer", false, alterView},
-	{"alter sql security", false, alterView},
-	{"call", false, callQuoted},
-	{"alter procedure", false, alterRoutine},
-	{"alter function", false, alterRoutine},
-	{"drop procedure", false, dropRoutine},
-	{"drop function", false, dropRoutine},
-	{"drop trigger", false, dropRoutine},
-	{"drop event", false, dropRoutine},
-	{"check table", false, tables},
-	{"checksum table", false, tables},
-	{"repair table", false, tables},
-	{"repair local table", false, tables},
-	{"restore database", false, restoreAs},
-	{"restore schema", false, restoreAs},
-	{"restore table", false, restoreAs},
-	{"repair no_write_to_binlog table", false, tables},
+	{"start transaction", false, parseStartTransaction},
+	{"set local transaction", false, parseSetLocalTransaction},
+	{"begin work", true, parseWithoutSecondWord},
+	{"commit work", false, parseWithoutSecondWord},
+	{"rollback work", false, parseWithoutSecondWord},
+	{"show storage engines", true, synonymOf("SHOW ENGINES")},
+	{"show engine innodb status", true, showOfType(ShowEngineStatus)},
+	{"show binary logs", true, showOfType(ShowBinaryLogs)},
+	{"show master logs", true, showOfType(ShowBinaryLogs)},
+	{"show binlog events", false, parseShowBinlogEvents},
+	{"purge binary logs", false, parsePurgeLogs},
+	{"purge master logs", false, parsePurgeLogs},
+	{"show replicas", true, showOfType(ShowReplicas)},
+	{"show slave hosts", true, showOfType(ShowReplicas)},
+	{"show warnings limit", false, showWithLimit(ast.ShowWarnings)},
+	{"show errors limit", false, showWithLimit(ast.ShowErrors)},
+	{"show create trigger", false, showCreateProgram(ShowCreateTrigger)},
+	{"show create function", false, showCreateProgram(ShowCreateFunction)},
+	{"show create event", false, showCreateProgram(ShowCreateEvent)},
+	{"explain extended", false, parseWithoutSecondWord},
+	{"explain partitions", false, parseWithoutSecondWord},
+	{"explain format = tree", false, parseExplainTree},
+	{"explain analyze format = tree", false, parseExplainTree},
+	{"explain", false, parseDescribePattern},
+	{"describe", false, parseDescribePattern},
+	{"desc", false, parseDescribePattern},
+	{"grant", false, parseAdminGrant},
+	{"alter user", false, parseAlterDefaultRole},
+	{"alter table", false, parseAnalyzeAllPartitions},
+	{"alter view", false, parseAlterView},
+	{"alter algorithm", false, parseAlterView},
+	{"alter definer", false, parseAlterView},
+	{"alter sql security", false, parseAlterView},
+	{"call", false, parseCallOfKeyword},
+	{"alter procedure", false, parseAlterRoutine},
+	{"alter function", false, parseAlterRoutine},
+	{"drop procedure", false, parseDropRoutine},
+	{"drop function", false, parseDropRoutine},
+	{"drop trigger", false, parseDropRoutine},
+	{"drop event", false, parseDropRoutine},
+	{"check table", false, parseTableMaintenance},
+	{"checksum table", false, parseTableMaintenance},
+	{"repair table", false, parseTableMaintenance},
+	{"repair local table", false, parseTableMaintenance},
+	{"restore database", false, parseRestoreAs},
+	{"restore schema", false, parseRestoreAs},
+	{"restore table", false, parseRestoreAs},
+	{"repair no_write_to_binlog table", false, parseTableMaintenance},
 }
 
-// Parser parses a text.
+// Parser parses SQL text with the underlying parser.
 type Parser func(text string) ([]ast.StmtNode, error)
 
-// Statement reads a text of one statement that parse has refused: it writes it as one that the parser knows, and changes the tree that comes
-// of it to what was meant. It returns nil for what it does not know either.
+// Statement parses a single statement that parse has rejected. It typically rewrites the text to a statement that the parser
+// accepts, and adjusts the resulting AST. It returns nil if it does not recognize the statement either.
 func Statement(text string, mode mysql.SQLMode, parse Parser) ast.StmtNode {
 	s := &source{text, syntax.Parts(text, mode)}
 	for len(s.tokens) > 0 && s.tokens[len(s.tokens)-1].Word == ";" {
@@ -118,10 +120,10 @@ func Statement(text string, mode mysql.SQLMode, parse Parser) ast.StmtNode {
 	}
 	for _, form := range statementForms {
 		words := strings.Fields(form.words)
-		if !s.begins(words) || form.whole && len(s.tokens) > len(words) {
+		if !s.hasPrefix(words) || form.exact && len(s.tokens) > len(words) {
 			continue
 		}
-		stmt, err := form.read(s, parse)
+		stmt, err := form.parse(s, parse)
 		if err == nil && stmt != nil {
 			stmt.SetText(nil, text)
 			return stmt
@@ -130,12 +132,13 @@ func Statement(text string, mode mysql.SQLMode, parse Parser) ast.StmtNode {
 	return nil
 }
 
-// begins reports whether the statement begins with words.
-func (s *source) begins(words []string) bool {
-	return len(s.tokens) >= len(words) && slices.EqualFunc(s.tokens[:len(words)], words, func(t syntax.Part, w string) bool { return t.Word == w })
+// hasPrefix reports whether the statement starts with the given words.
+func (s *source) hasPrefix(words []string) bool {
+	return len(s.tokens) >= len(words) &&
+		slices.EqualFunc(s.tokens[:len(words)], words, func(t syntax.Part, w string) bool { return t.Word == w })
 }
 
-// one parses a text of one statement.
+// one parses a single statement. It returns nil if src has none or several.
 func (p Parser) one(src string) (ast.StmtNode, error) {
 	stmts, err := p(src)
 	if err != nil || len(stmts) != 1 {
@@ -144,18 +147,18 @@ func (p Parser) one(src string) (ast.StmtNode, error) {
 	return stmts[0], nil
 }
 
-// as reads a statement that is another one.
-func as(other string) func(*source, Parser) (ast.StmtNode, error) {
+// synonymOf returns a parse function for a statement that is a synonym of other.
+func synonymOf(other string) func(*source, Parser) (ast.StmtNode, error) {
 	return func(_ *source, parse Parser) (ast.StmtNode, error) { return parse.one(other) }
 }
 
-// show reads a SHOW statement of a kind that the parser does not have.
-func show(tp ast.ShowStmtType) func(*source, Parser) (ast.StmtNode, error) {
+// showOfType returns a parse function for a SHOW statement without arguments that the parser does not have.
+func showOfType(tp ast.ShowStmtType) func(*source, Parser) (ast.StmtNode, error) {
 	return func(*source, Parser) (ast.StmtNode, error) { return &ast.ShowStmt{Tp: tp}, nil }
 }
 
-// showProgram reads a SHOW CREATE of a stored program.
-func showProgram(tp ast.ShowStmtType) func(*source, Parser) (ast.StmtNode, error) {
+// showCreateProgram returns a parse function for SHOW CREATE of a stored program.
+func showCreateProgram(tp ast.ShowStmtType) func(*source, Parser) (ast.StmtNode, error) {
 	return func(s *source, _ Parser) (ast.StmtNode, error) {
 		name, ok := s.programName(3)
 		if !ok {
@@ -165,44 +168,48 @@ func showProgram(tp ast.ShowStmtType) func(*source, Parser) (ast.StmtNode, error
 	}
 }
 
-// without leaves out the second word: WORK, or what MySQL has dropped as it is always shown.
-func without(s *source, parse Parser) (ast.StmtNode, error) {
+// parseWithoutSecondWord parses a statement without its second word, which has no effect: WORK, or the obsolete EXTENDED or
+// PARTITIONS of EXPLAIN.
+func parseWithoutSecondWord(s *source, parse Parser) (ast.StmtNode, error) {
 	return parse.one(s.text[:s.tokens[1].From] + s.text[s.tokens[1].To():])
 }
 
-// explainTree reads a format that the parser knows in quotes alone.
-func explainTree(s *source, parse Parser) (ast.StmtNode, error) {
+// parseExplainTree parses EXPLAIN FORMAT = TREE. The parser accepts that format only in quotes.
+func parseExplainTree(s *source, parse Parser) (ast.StmtNode, error) {
 	i := slices.IndexFunc(s.tokens, func(tok syntax.Part) bool { return tok.Word == "tree" })
 	return parse.one(s.text[:s.tokens[i].From] + "'tree'" + s.text[s.tokens[i].To():])
 }
 
-// describeLike is DESCRIBE t 'pattern'.
-func describeLike(s *source, parse Parser) (ast.StmtNode, error) {
+// parseDescribePattern parses DESCRIBE t 'pattern' as SHOW COLUMNS FROM t LIKE 'pattern'.
+func parseDescribePattern(s *source, parse Parser) (ast.StmtNode, error) {
 	last := len(s.tokens) - 1
 	if last < 2 || s.tokens[last].Kind != syntax.String {
 		return nil, nil
 	}
-	return parse.one("SHOW COLUMNS FROM " + s.text[s.tokens[1].From:s.tokens[last].From] + " LIKE " + s.text[s.tokens[last].From:s.tokens[last].To()])
+	return parse.one("SHOW COLUMNS FROM " + s.text[s.tokens[1].From:s.tokens[last].From] +
+		" LIKE " + s.text[s.tokens[last].From:s.tokens[last].To()])
 }
 
-// tableOptions may follow the names of tables.
+// tableOptions are the keywords that may follow the table names in a table maintenance statement.
 var tableOptions = []string{"for", "upgrade", "quick", "fast", "medium", "extended", "changed", "use_frm"}
 
-func tables(s *source, parse Parser) (ast.StmtNode, error) {
+// parseTableMaintenance parses CHECK, CHECKSUM or REPAIR TABLE. It parses the table names as those of an OPTIMIZE TABLE.
+func parseTableMaintenance(s *source, parse Parser) (ast.StmtNode, error) {
 	table := slices.IndexFunc(s.tokens, func(tok syntax.Part) bool { return tok.Word == "table" })
 	end := len(s.tokens)
 	stmt := &TableStmt{Op: s.tokens[0].Word}
-	// A name comes first, or after a comma or a point, whatever it is.
-	for end > table+2 && slices.Contains(tableOptions, s.tokens[end-1].Word) && s.tokens[end-2].Word != "," && s.tokens[end-2].Word != "." {
+	// A word that comes first, or after a comma or a dot, is a table name even if it is spelled like an option.
+	for end > table+2 && slices.Contains(tableOptions, s.tokens[end-1].Word) &&
+		s.tokens[end-2].Word != "," && s.tokens[end-2].Word != "." {
 		end--
 		stmt.Options = append(stmt.Options, s.tokens[end].Word)
 	}
 	slices.Reverse(stmt.Options)
-	like, err := parse.one("OPTIMIZE " + s.text[s.tokens[table].From:s.tokens[end-1].To()])
+	parsed, err := parse.one("OPTIMIZE " + s.text[s.tokens[table].From:s.tokens[end-1].To()])
 	if err != nil {
 		return nil, err
 	}
-	optimize, ok := like.(*ast.OptimizeTableStmt)
+	optimize, ok := parsed.(*ast.OptimizeTableStmt)
 	if !ok {
 		return nil, nil
 	}

@@ -18,7 +18,7 @@ func parseWith(p *parser.Parser) Parser {
 	}
 }
 
-// TestStatement compares what becomes of a text with the parser's own spelling of the tree.
+// TestStatement checks each resulting AST by printing it with the parser.
 func TestStatement(t *testing.T) {
 	parse := parseWith(parser.New())
 	for text, want := range map[string]string{
@@ -46,16 +46,20 @@ func TestStatement(t *testing.T) {
 	require.Equal(t, []string{"for", "upgrade"}, Statement("check table t for upgrade", 0, parse).(*TableStmt).Options)
 	require.Equal(t, "checksum", Statement("checksum table t", 0, parse).(*TableStmt).Op)
 	require.Equal(t, ShowEngineStatus, Statement("show engine innodb status;", 0, parse).(*ast.ShowStmt).Tp)
-	for _, text := range []string{"", ";", "describe", "describe 'a'", "describe t 'a' 'b'", "check table", "check table t quick slow", "check table t; drop table t",
+	for _, text := range []string{"", ";", "describe", "describe 'a'", "describe t 'a' 'b'", "check table",
+		"check table t quick slow", "check table t; drop table t",
 		"show engine innodb status from t", "show storage engines, engines", "selec 1", "explain format=tree", "'", "/*", "desc t '",
-		"start transaction read only, read write", "start transaction read only,", "start transaction with consistent snapshot read only", "begin work 1"} {
+		"start transaction read only, read write", "start transaction read only,", "start transaction with consistent snapshot read only",
+		"begin work 1"} {
 		require.Nil(t, Statement(text, 0, parse), text)
 	}
 }
 
-// FuzzStatement: any text is a statement or none.
+// FuzzStatement checks that Statement does not panic, and that a returned statement keeps the original text.
 func FuzzStatement(f *testing.F) {
-	for _, text := range []string{"describe t 'a'", "check table t quick", "explain format=tree select 1", "repair table `", "/*", "-- x\n#\n'\\"} {
+	for _, text := range []string{
+		"describe t 'a'", "check table t quick", "explain format=tree select 1", "repair table `", "/*", "-- x\n#\n'\\",
+	} {
 		f.Add(text)
 	}
 	parse := parseWith(parser.New())

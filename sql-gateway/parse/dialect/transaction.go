@@ -6,14 +6,14 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 )
 
-// setLocal reads SET LOCAL TRANSACTION, which is SET SESSION TRANSACTION.
-func setLocal(s *source, parse Parser) (ast.StmtNode, error) {
+// parseSetLocalTransaction parses SET LOCAL TRANSACTION as its synonym SET SESSION TRANSACTION.
+func parseSetLocalTransaction(s *source, parse Parser) (ast.StmtNode, error) {
 	return parse.one(s.text[:s.tokens[1].From] + "SESSION" + s.text[s.tokens[1].To():])
 }
 
-// startTransaction reads START TRANSACTION with several characteristics, of which the parser knows each alone. The tree has no place for a
-// snapshot and READ WRITE: its text tells of them.
-func startTransaction(s *source, _ Parser) (ast.StmtNode, error) {
+// parseStartTransaction parses START TRANSACTION with several characteristics; the parser accepts only one at a time. The AST
+// cannot represent WITH CONSISTENT SNAPSHOT or READ WRITE, so the session finds them in the statement's text.
+func parseStartTransaction(s *source, _ Parser) (ast.StmtNode, error) {
 	r := &rewriter{text: s.text, tokens: s.tokens}
 	var seen []string
 	for i := 2; ; i++ {
@@ -34,9 +34,9 @@ func startTransaction(s *source, _ Parser) (ast.StmtNode, error) {
 			return nil, nil
 		}
 	}
-	only := slices.Contains(seen, "only")
-	if only && slices.Contains(seen, "write") {
+	readOnly := slices.Contains(seen, "only")
+	if readOnly && slices.Contains(seen, "write") {
 		return nil, nil
 	}
-	return &ast.BeginStmt{ReadOnly: only}, nil
+	return &ast.BeginStmt{ReadOnly: readOnly}, nil
 }

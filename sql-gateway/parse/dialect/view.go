@@ -9,11 +9,11 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// AlterViewStmt is ALTER VIEW: a CREATE OR REPLACE VIEW of a view that there is.
+// AlterViewStmt is ALTER VIEW. It is equivalent to CREATE OR REPLACE VIEW, except that the view must exist.
 type AlterViewStmt struct{ *ast.CreateViewStmt }
 
-// alterView reads ALTER VIEW, and ALTER with what may stand in front of VIEW.
-func alterView(s *source, parse Parser) (ast.StmtNode, error) {
+// parseAlterView parses ALTER [ALGORITHM ...] [DEFINER ...] [SQL SECURITY ...] VIEW.
+func parseAlterView(s *source, parse Parser) (ast.StmtNode, error) {
 	if !slices.ContainsFunc(s.tokens, func(t syntax.Part) bool { return t.Word == "view" }) {
 		return nil, nil
 	}
@@ -24,14 +24,15 @@ func alterView(s *source, parse Parser) (ast.StmtNode, error) {
 	return nil, err
 }
 
-// checkOption has WITH CHECK OPTION say what it means.
+// checkOption rewrites WITH CHECK OPTION to the equivalent WITH CASCADED CHECK OPTION.
 func (r *rewriter) checkOption(i int) {
 	if r.at(i-1) == "with" && r.at(i+1) == "option" {
 		r.replace(r.tokens[i].From, r.tokens[i].From, "CASCADED ")
 	}
 }
 
-// CheckOption is the CHECK OPTION that the text of a CREATE VIEW ends with: LOCAL, CASCADED, or nothing, which the parser takes for CASCADED.
+// CheckOption returns the check option at the end of a CREATE VIEW text: "LOCAL", "CASCADED", or "" if there is none. The AST
+// cannot be used for this, because the parser reports a missing option as CASCADED.
 func CheckOption(text string, mode mysql.SQLMode) string {
 	r := &rewriter{text: text, tokens: syntax.Parts(text, mode)}
 	end := len(r.tokens)
