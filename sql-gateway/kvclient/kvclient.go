@@ -1,13 +1,13 @@
-// Package kvclient is the former place of the Go client.
+// Package kvclient keeps the former import path of the Go client working.
 //
-// Deprecated: use github.com/scree-db/scree/storage/kvclient, which has the same names and more.
+// Deprecated: use github.com/scree-db/scree/storage/kvclient, which exports all of these names.
 package kvclient
 
 import "github.com/scree-db/scree/storage/kvclient"
 
-// The types of the client.
+// Client types.
 //
-// Deprecated: use those of storage/kvclient.
+// Deprecated: use the types in storage/kvclient.
 type (
 	Backoff   = kvclient.Backoff
 	Client    = kvclient.Client
@@ -26,9 +26,9 @@ type (
 	Txn       = kvclient.Txn
 )
 
-// The types of errors.
+// Error types.
 //
-// Deprecated: use those of storage/kvclient.
+// Deprecated: use the types in storage/kvclient.
 type (
 	DeadlockError          = kvclient.DeadlockError
 	GCTooEarlyError        = kvclient.GCTooEarlyError
@@ -40,9 +40,9 @@ type (
 	WriteConflictError     = kvclient.WriteConflictError
 )
 
-// Errors without more to say.
+// Sentinel errors.
 //
-// Deprecated: use those of storage/kvclient.
+// Deprecated: use the errors in storage/kvclient.
 var (
 	ErrEmptyValue  = kvclient.ErrEmptyValue
 	ErrFenced      = kvclient.ErrFenced
@@ -53,7 +53,7 @@ var (
 
 // Constants for Snapshot.From and Txn.Lock.
 //
-// Deprecated: use those of storage/kvclient.
+// Deprecated: use the constants in storage/kvclient.
 const (
 	FromLeader   = kvclient.FromLeader
 	FromFollower = kvclient.FromFollower
@@ -62,7 +62,7 @@ const (
 	NoWait       = kvclient.NoWait
 )
 
-// New makes a client.
+// New returns a client.
 //
-// Deprecated: use New or Open of storage/kvclient.
+// Deprecated: use New or Open in storage/kvclient.
 func New(p Placement, d Dialer, opts Options) *Client { return kvclient.New(p, d, opts) }

@@ -16,14 +16,16 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kvclient" //nolint:staticcheck // the subject of the test
 )
 
-// A program as it was written for the old path: it builds, and does what it did.
+// connect creates a client as programs written for the former import path do.
 func connect(placement kvclient.Placement, dialer kvclient.Dialer) *kvclient.Client {
 	return kvclient.New(placement, dialer, kvclient.Options{
-		TxnBytesMax: 1 << 20, FlushBytes: 1 << 20, Concurrency: 4, ReadBudget: time.Second, WriteBudget: time.Second, Logger: slog.Default(),
+		TxnBytesMax: 1 << 20, FlushBytes: 1 << 20, Concurrency: 4, ReadBudget: time.Second, WriteBudget: time.Second,
+		Logger: slog.Default(),
 	})
 }
 
-func TestOldProgram(t *testing.T) {
+// A program written for the former import path still compiles and behaves as before.
+func TestDeprecatedImportPathStillWorks(t *testing.T) {
 	ctx := t.Context()
 	cluster, err := node.StartCluster(ctx, node.ClusterOptions{Dir: t.TempDir()})
 	require.NoError(t, err)
@@ -32,7 +34,8 @@ func TestOldProgram(t *testing.T) {
 	client := connect(cluster.Placement(), cluster.Dialer())
 	defer func() { require.NoError(t, client.Close()) }()
 	txn := lockAndWrite(ctx, t, client)
-	require.Equal(t, []string{"a=1", "b=2"}, scan(t, client.Snapshot(txn.StartTS()).From(kvclient.FromLeader).Scan(ctx, kvclient.KeyRange{}, false)))
+	it := client.Snapshot(txn.StartTS()).From(kvclient.FromLeader).Scan(ctx, kvclient.KeyRange{}, false)
+	require.Equal(t, []string{"a=1", "b=2"}, scan(t, it))
 	value, err := client.Snapshot(math.MaxUint64).Get(ctx, []byte("c"))
 	require.NoError(t, err)
 	require.Equal(t, "3", string(value))
@@ -48,7 +51,8 @@ func TestOldProgram(t *testing.T) {
 	}))
 }
 
-// lockAndWrite writes a, b and c in two transactions, the second of which meets the first, and returns it.
+// lockAndWrite commits a and b, checks that a pessimistic insert of b fails, and then commits c. It returns the transaction that
+// wrote c.
 func lockAndWrite(ctx context.Context, t *testing.T, client *kvclient.Client) *kvclient.Txn {
 	first, err := client.Begin(ctx)
 	require.NoError(t, err)

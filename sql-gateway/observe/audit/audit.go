@@ -1,5 +1,5 @@
-// Package audit writes down who did what with consequences for security: logins, refusals, and changes of schema, accounts, global variables,
-// connections and the server. Each event is a line of JSON. It has neither passwords nor other literals.
+// Package audit logs security-relevant events: logins, denied statements, schema and account changes, changes of global variables,
+// KILL, and server administration. Each event is one line of JSON. Events contain no passwords or other literals.
 package audit
 
 import (
@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// Kind is what an event is about.
+// Kind is the category of an event.
 type Kind string
 
 // The kinds of events.
 const (
 	Login    Kind = "login"
-	Refused  Kind = "refused" // a statement without the privileges for it
+	Refused  Kind = "refused" // a statement denied for lack of privileges
 	Schema   Kind = "ddl"
 	Account  Kind = "account" // users, roles and their privileges
 	Variable Kind = "variable"
@@ -23,11 +23,12 @@ const (
 	lost     Kind = "lost"
 )
 
-// Event is a line of the log.
+// Event is one line of the log.
 type Event struct {
 	Time time.Time `json:"time"`
 	Kind Kind      `json:"event"`
-	// Connection is the id of the client's connection, User the name that the client gave, and Account the one that it has logged in to.
+	// Connection is the ID of the client's connection. User is the name that the client sent, and Account the account that it was
+	// authenticated as.
 	Connection uint64 `json:"connection,omitempty"`
 	User       string `json:"user,omitempty"`
 	Account    string `json:"account,omitempty"`
@@ -35,34 +36,36 @@ type Event struct {
 	Client string `json:"client,omitempty"`
 	TLS    bool   `json:"tls,omitempty"`
 	DB     string `json:"db,omitempty"`
-	// Statement has question marks in place of literals.
+	// Statement is the SQL text with literals replaced by question marks.
 	Statement string `json:"statement,omitempty"`
-	// Error is MySQL's code; 0: it succeeded.
+	// Error is the MySQL error code, or 0 on success.
 	Error uint16 `json:"error"`
-	// Lost is how many events are missing before this one.
+	// Lost is the number of events that were dropped immediately before this line.
 	Lost int `json:"lost,omitempty"`
 }
 
-// File takes lines.
+// File is the destination of a Log.
 type File interface {
 	Append(line []byte) error
 	Close() error
 }
 
-// Log writes events to a file. Safe for concurrent use; a nil *Log drops them.
+// Log writes events to a file. All connections of a gateway share one Log, and it is safe for concurrent use: mu serializes appends
+// and guards lost. A nil *Log drops all events.
 type Log struct {
 	file   File
 	failed func(error)
 
 	mu   sync.Mutex
-	lost int // events since the last that was written
+	lost int // events dropped since the last successful write
 }
 
-// New makes a log. An event that cannot be written, because the disk is full, is counted, and holds nobody up: the next line that can be written
-// says how many are missing. failed is told of the first of them.
+// New returns a Log that writes to file. An event that cannot be written, for example because the disk is full, is dropped and
+// counted; the caller neither fails nor waits. The next successful write is preceded by a line with the number of dropped events.
+// failed is called for the first error of each run of failures.
 func New(file File, failed func(error)) *Log { return &Log{file: file, failed: failed} }
 
-// Write writes an event.
+// Write appends an event to the log.
 func (l *Log) Write(e *Event) {
 	if l == nil {
 		return
@@ -85,7 +88,7 @@ func (l *Log) Write(e *Event) {
 
 func appendLine(b []byte, e *Event) []byte {
 	line, err := json.Marshal(e)
-	if err != nil { // no field can fail
+	if err != nil { // unreachable: every field can be marshalled
 		return b
 	}
 	return append(append(b, line...), '\n')

@@ -9,13 +9,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// disk is a file that may be full.
-type disk struct {
+// fakeFile is an in-memory File that can simulate a full disk.
+type fakeFile struct {
 	text strings.Builder
 	full bool
 }
 
-func (d *disk) Append(line []byte) error {
+func (d *fakeFile) Append(line []byte) error {
 	if d.full {
 		return errors.New("no space left on device")
 	}
@@ -23,11 +23,11 @@ func (d *disk) Append(line []byte) error {
 	return nil
 }
 
-func (d *disk) Close() error { return nil }
+func (d *fakeFile) Close() error { return nil }
 
-// TestFullDisk: what cannot be written is counted, and told once there is space again.
-func TestFullDisk(t *testing.T) {
-	d, failures := new(disk), 0
+// Events that cannot be written are counted, and the count is logged when writes succeed again.
+func TestDroppedEventsAreReportedAfterFullDisk(t *testing.T) {
+	d, failures := new(fakeFile), 0
 	l := New(d, func(error) { failures++ })
 	at := time.Date(2026, 12, 21, 12, 0, 0, 0, time.UTC)
 	l.Write(&Event{Time: at, Kind: Login, Connection: 7, User: "shop", Account: "shop@%", Client: "10.0.0.1:99", Error: 1045})
@@ -38,7 +38,8 @@ func TestFullDisk(t *testing.T) {
 	d.full = false
 	l.Write(&Event{Time: at, Kind: Kill, Statement: "kill 5"})
 	require.Equal(t, 1, failures)
-	require.Equal(t, `{"time":"2026-12-21T12:00:00Z","event":"login","connection":7,"user":"shop","account":"shop@%","client":"10.0.0.1:99","error":1045}
+	require.Equal(t, `{"time":"2026-12-21T12:00:00Z","event":"login","connection":7,"user":"shop",`+
+		`"account":"shop@%","client":"10.0.0.1:99","error":1045}
 {"time":"2026-12-21T12:00:00Z","event":"lost","error":0,"lost":3}
 {"time":"2026-12-21T12:00:00Z","event":"kill","statement":"kill 5","error":0}
 `, d.text.String())

@@ -9,43 +9,45 @@ import (
 	"sync/atomic"
 )
 
-// LogFile says where a log is, and how much of it is kept.
+// LogFile configures the path and the rotation of a log.
 type LogFile struct {
 	Path string
-	// MaxBytes is the size at which the file is renamed to Path.1, that one to Path.2 and so on; default 64 MiB. Backups is how
-	// many of those stay; default 4.
+	// MaxBytes is the size at which the log is rotated: Path is renamed to Path.1, Path.1 to Path.2, and so on. The default is 64
+	// MiB. Backups is the number of rotated files to keep. The default is 4.
 	MaxBytes int64
 	Backups  int
-	// Files is where the file is; nil: the operating system's file system.
+	// Files is the file system of the log. Nil means that of the operating system.
 	Files Files
 }
 
-// Files is a file system that logs are kept on, which may encrypt them.
+// Files is a file system for logs. An implementation may encrypt the files.
 type Files interface {
-	// Append opens a file at its end, or makes one, and returns its size.
+	// Append opens or creates a file for appending, and returns its size.
 	Append(path string) (f io.WriteCloser, size int64, err error)
 	// Open opens a file for reading, and returns its size.
 	Open(path string) (f io.ReadCloser, size int64, err error)
 	Rename(from, to string) error
 }
 
-// reopened counts the calls of ReopenLogs.
-var reopened atomic.Int64
+// reopenEpoch counts the calls of ReopenLogs.
+var reopenEpoch atomic.Int64
 
-// ReopenLogs has all logs of the process open their files again before the next entry: somebody may have moved them.
-func ReopenLogs() { reopened.Add(1) }
+// ReopenLogs makes every log of the process reopen its file before the next entry. Call it after an external tool, such as
+// logrotate, has moved the files.
+func ReopenLogs() { reopenEpoch.Add(1) }
 
-// Log is an open LogFile. Safe for concurrent use.
+// Log is an open, size-rotated log file. It is safe for concurrent use: mu guards the fields below it and serializes writes and
+// rotation, so an entry never spans two files. file is immutable.
 type Log struct {
 	file LogFile
 
 	mu    sync.Mutex
-	out   io.WriteCloser // nil: there is no log, or it is to be opened again
+	out   io.WriteCloser // nil if the log is disabled, or if the next entry must reopen the file
 	bytes int64
-	count int64 // of reopened when the file was opened
+	epoch int64 // reopenEpoch at the time the file was opened
 }
 
-// OpenLog opens a log to append to it. Without a path there is none, and what is appended is lost.
+// OpenLog opens a log for appending. If the path is empty, the log is disabled and discards its entries.
 func OpenLog(file LogFile) (*Log, error) {
 	if file.MaxBytes <= 0 {
 		file.MaxBytes = 64 << 20
@@ -64,7 +66,7 @@ func OpenLog(file LogFile) (*Log, error) {
 }
 
 func (l *Log) open() (err error) {
-	l.count = reopened.Load()
+	l.epoch = reopenEpoch.Load()
 	l.out, l.bytes, err = l.file.Files.Append(l.file.Path)
 	if err != nil {
 		l.out = nil
@@ -88,7 +90,7 @@ func (l *Log) close() error {
 	return err
 }
 
-// Append writes an entry. After an error the file is opened again with the next one.
+// Append writes an entry. If rotating or opening the file fails, the next call tries to open it again.
 func (l *Log) Append(entry []byte) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -100,7 +102,7 @@ func (l *Log) Append(entry []byte) error {
 	return err
 }
 
-// Write implements io.Writer for an entry at a time.
+// Write implements io.Writer. Each call writes one entry.
 func (l *Log) Write(entry []byte) (int, error) {
 	if err := l.Append(entry); err != nil {
 		return 0, err
@@ -108,15 +110,16 @@ func (l *Log) Write(entry []byte) (int, error) {
 	return len(entry), nil
 }
 
-// rotate makes room for an entry of so many bytes.
-func (l *Log) rotate(more int64) error {
-	if l.out != nil && l.count != reopened.Load() {
+// rotate prepares the file for an entry of entryBytes bytes. It reopens the file after ReopenLogs, and rotates it if the entry
+// would make a non-empty file exceed MaxBytes. The caller holds l.mu.
+func (l *Log) rotate(entryBytes int64) error {
+	if l.out != nil && l.epoch != reopenEpoch.Load() {
 		if err := l.close(); err != nil {
 			return err
 		}
 	}
-	if l.out != nil && l.bytes > 0 && l.bytes+more > l.file.MaxBytes {
-		if err := errors.Join(l.close(), l.shift()); err != nil {
+	if l.out != nil && l.bytes > 0 && l.bytes+entryBytes > l.file.MaxBytes {
+		if err := errors.Join(l.close(), l.shiftBackups()); err != nil {
 			return err
 		}
 	}
@@ -126,8 +129,8 @@ func (l *Log) rotate(more int64) error {
 	return nil
 }
 
-// shift renames the files, the oldest first.
-func (l *Log) shift() error {
+// shiftBackups renames each file to the next higher suffix, starting with the oldest.
+func (l *Log) shiftBackups() error {
 	name := func(i int) string {
 		if i == 0 {
 			return l.file.Path
@@ -142,7 +145,7 @@ func (l *Log) shift() error {
 	return nil
 }
 
-// tail opens the file for reading, at most about maxBytes before its end; nil if there is none.
+// tail opens the current file for reading, positioned at most maxBytes before its end. It returns nil if there is no file.
 func (l *Log) tail(maxBytes int64) (io.ReadCloser, error) {
 	if l.file.Path == "" {
 		return nil, nil
@@ -166,16 +169,16 @@ func (l *Log) tail(maxBytes int64) (io.ReadCloser, error) {
 	return f, nil
 }
 
-// osFiles are plain files.
+// osFiles implements Files with the operating system's file system, without encryption.
 type osFiles struct{}
 
 func (osFiles) Append(path string) (io.WriteCloser, int64, error) {
-	return sized(os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o640))
+	return withSize(os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o640))
 }
 
-func (osFiles) Open(path string) (io.ReadCloser, int64, error) { return sized(os.Open(path)) }
+func (osFiles) Open(path string) (io.ReadCloser, int64, error) { return withSize(os.Open(path)) }
 
-func sized(f *os.File, err error) (*os.File, int64, error) {
+func withSize(f *os.File, err error) (*os.File, int64, error) {
 	if err != nil {
 		return nil, 0, err
 	}

@@ -5,59 +5,63 @@ import (
 	"sync/atomic"
 )
 
-// Place is a part of the cluster's keys: those of a table that a region holds. Table is the id that stands in the keys, a partition's for
-// partitions.
+// Place identifies the keys of one table within one region. Table is the ID encoded in the keys, which for a partitioned table is
+// the partition's ID.
 type Place struct {
 	Region uint64
 	Table  int64
 }
 
-// Flow is how many bytes were read and written.
+// Flow holds the number of bytes read and written.
 type Flow struct{ Read, Written int64 }
 
-// Traffic counts what the gateway has read and written since it started, by place. The zero value is ready.
+// Traffic counts the bytes that the gateway reads from and writes to the stores, per region and table. The zero value is ready to
+// use.
+//
+// The gateway owns it. Requests add to it concurrently, and the console's heat map drains it with Take. mu guards the map; the
+// counters are atomic and are updated without the lock, so an update that races with Take may be lost.
 type Traffic struct {
-	mu     sync.RWMutex
-	places map[Place]*flow
+	mu       sync.RWMutex
+	counters map[Place]*flowCounters
 }
 
-type flow struct{ read, written atomic.Int64 }
+type flowCounters struct{ read, written atomic.Int64 }
 
-// at is the counter of a place.
-func (t *Traffic) at(p Place) *flow {
+// countersFor returns the counters of p, and creates them if necessary.
+func (t *Traffic) countersFor(p Place) *flowCounters {
 	t.mu.RLock()
-	f := t.places[p]
+	f := t.counters[p]
 	t.mu.RUnlock()
 	if f != nil {
 		return f
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if f = t.places[p]; f == nil {
-		if t.places == nil {
-			t.places = make(map[Place]*flow)
+	if f = t.counters[p]; f == nil {
+		if t.counters == nil {
+			t.counters = make(map[Place]*flowCounters)
 		}
-		f = new(flow)
-		t.places[p] = f
+		f = new(flowCounters)
+		t.counters[p] = f
 	}
 	return f
 }
 
-// Read counts bytes that a store has read.
-func (t *Traffic) Read(p Place, bytes int) { t.at(p).read.Add(int64(bytes)) }
+// Read counts bytes read from a store.
+func (t *Traffic) Read(p Place, bytes int) { t.countersFor(p).read.Add(int64(bytes)) }
 
-// Wrote counts bytes that a store was given to write.
-func (t *Traffic) Wrote(p Place, bytes int) { t.at(p).written.Add(int64(bytes)) }
+// Wrote counts bytes sent to a store for writing.
+func (t *Traffic) Wrote(p Place, bytes int) { t.countersFor(p).written.Add(int64(bytes)) }
 
-// Take gives what has been counted since it was last called. Places without traffic since then are forgotten.
+// Take returns the counts since the previous call and resets them. Places without traffic in that interval are omitted.
 func (t *Traffic) Take() map[Place]Flow {
 	t.mu.Lock()
-	places := t.places
-	t.places = make(map[Place]*flow, len(places))
+	counters := t.counters
+	t.counters = make(map[Place]*flowCounters, len(counters))
 	t.mu.Unlock()
-	taken := make(map[Place]Flow, len(places))
-	for p, f := range places {
-		taken[p] = Flow{f.read.Load(), f.written.Load()}
+	flows := make(map[Place]Flow, len(counters))
+	for p, f := range counters {
+		flows[p] = Flow{f.read.Load(), f.written.Load()}
 	}
-	return taken
+	return flows
 }
