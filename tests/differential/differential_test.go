@@ -1,9 +1,9 @@
-// Package differential checks that optimizations do not change results. It generates queries and DML from a seed and runs each
-// with all optimizations disabled, with all enabled, and with a random subset. Size thresholds are lowered, so that tables of a
-// few hundred rows take the code paths of large ones. A failure names the optimizations whose absence corrects the result.
+// Package differential checks that optimizations do not change results. It generates queries and DML from a seed and runs each with
+// all optimizations disabled, with all enabled, and with a random subset. Size thresholds are lowered, so that tables of a few
+// hundred rows take the code paths of large ones. A failure names the optimizations whose absence corrects the result.
 //
 //	make differential SEEDS=20 STATEMENTS=2000                   a long run
-//	make differential SEED=7 JUDGE='root@tcp(127.0.0.1:3306)/'   one seed, compared with MySQL as well
+//	make differential SEED=7 JUDGE='root@tcp(127.0.0.1:3306)/'   one seed, with MySQL as an additional oracle
 package differential
 
 import (
@@ -25,15 +25,15 @@ var (
 	firstSeed  = flag.Uint64("first", 1, "first seed")
 	seeds      = flag.Uint64("seeds", 1, "number of seeds; each has its own data")
 	statements = flag.Int("statements", 700, "statements per seed")
-	judgeDSN   = flag.String("judge", "", "DSN of a MySQL server with time zone tables, which must agree as well")
-	oursDSN    = flag.String("ours", "", "DSN of a running Scree; empty starts a cluster in the test")
+	oracleDSN  = flag.String("judge", "", "DSN of a MySQL server with time zone tables, to use as an additional oracle")
+	screeDSN   = flag.String("ours", "", "DSN of a running Scree; empty starts a cluster in the test")
 	onlyShape  = flag.String("shape", "", "generate only shapes whose name contains this")
 	maxFailed  = flag.Int("failures", 10, "stop a seed after this many differences")
 )
 
 var (
-	allDisabled = optimization.Set{}.With(optimization.All()...)
-	lowered     = optimization.Set{}.With(optimization.SizeThresholds)
+	allDisabled       = optimization.Set{}.With(optimization.All()...)
+	loweredThresholds = optimization.Set{}.With(optimization.SizeThresholds)
 )
 
 func TestOptimizationsPreserveResults(t *testing.T) {
@@ -43,7 +43,7 @@ func TestOptimizationsPreserveResults(t *testing.T) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { f.run(t, seed) })
 	}
 	t.Logf("%d statements in %d executions; %d returned rows", f.compared, f.executions, f.nonEmpty)
-	if *oursDSN != "" || *onlyShape != "" {
+	if *screeDSN != "" || *onlyShape != "" {
 		return // the counts are in another process, or incomplete
 	}
 	require.Greater(t, 2*f.nonEmpty, f.compared, "most generated statements should return rows")
@@ -60,25 +60,26 @@ func TestOptimizationsPreserveResults(t *testing.T) {
 type fixture struct {
 	// local shares a process with the stores. remote reaches them over gRPC, which lets them exchange rows.
 	local, remote *session
-	judge         *session // nil without -judge
+	oracle        *session // MySQL; nil without -judge
 
 	compared, executions, nonEmpty int
 }
 
 func newFixture(t *testing.T) *fixture {
 	f := &fixture{}
-	if *oursDSN != "" {
-		db := open(t, *oursDSN)
+	if *screeDSN != "" {
+		db := open(t, *screeDSN)
 		f.local, f.remote = newSession(t, db), newSession(t, db)
 	} else {
 		c := testcluster.Start(t, testcluster.Options{Stores: 2})
 		f.local, f.remote = newSession(t, c.DB), newSession(t, c.Remote())
 	}
 	f.remote.mustExec(t, "SET tidb_enforce_mpp = ON")
-	if *judgeDSN != "" {
-		f.judge = newSession(t, open(t, *judgeDSN))
-		// With these, MySQL itself applies predicates to values that are only equal to those they were written for.
-		f.judge.mustExec(t, "SET optimizer_switch = 'derived_condition_pushdown=off,derived_merge=off,materialization=off'")
+	if *oracleDSN != "" {
+		f.oracle = newSession(t, open(t, *oracleDSN))
+		// With these optimizations on, MySQL itself is wrong: it applies a predicate to values that compare equal to the intended
+		// ones but are not identical.
+		f.oracle.mustExec(t, "SET optimizer_switch = 'derived_condition_pushdown=off,derived_merge=off,materialization=off'")
 	}
 	return f
 }
@@ -90,11 +91,11 @@ func open(t *testing.T, dsn string) *sql.DB {
 	return db
 }
 
-// execEverywhere runs statements in Scree and in the judge.
+// execEverywhere runs statements in Scree and in the oracle.
 func (f *fixture) execEverywhere(t *testing.T, list ...string) {
 	f.local.mustExec(t, list...)
-	if f.judge != nil {
-		f.judge.mustExec(t, list...)
+	if f.oracle != nil {
+		f.oracle.mustExec(t, list...)
 	}
 }
 
@@ -105,11 +106,11 @@ func (f *fixture) run(t *testing.T, seed uint64) {
 	f.local.mustExec(t, fmt.Sprintf("SPLIT TABLE t1 BETWEEN (0) AND (%d) REGIONS 2", tables[0].rows))
 	f.remote.mustExec(t, "USE differential")
 
-	subsets := rand.New(rand.NewPCG(seed, 2)) // its own stream: a new optimization must not change the statements
+	subsets := rand.New(rand.NewPCG(seed, 2)) // a separate stream, so that a new optimization does not change the statements
 	failed := 0
 	for i := 0; i < *statements && failed < *maxFailed; i++ {
-		if i%100 == 99 { // columnar replicas and statistics become stale
-			f.execEverywhere(t, g.committedChange())
+		if i%100 == 99 { // make the columnar replicas and the statistics stale
+			f.execEverywhere(t, g.smallUpdate())
 		}
 		if report := f.compare(t, g.statement(i, *onlyShape), subsets); report != "" {
 			t.Errorf("statement %d: %s", i, report)
@@ -118,9 +119,9 @@ func (f *fixture) run(t *testing.T, seed uint64) {
 	}
 }
 
-// compare runs a statement under several settings and describes the first difference; "" if there is none.
+// compare runs a statement under several settings and describes the first difference. It returns "" if there is none.
 func (f *fixture) compare(t *testing.T, s statement, subsets *rand.Rand) string {
-	subset, other := lowered, f.local
+	subset, other := loweredThresholds, f.local
 	for _, id := range optimization.All() {
 		if subsets.IntN(5) == 0 {
 			subset = subset.With(id)
@@ -141,15 +142,15 @@ func (f *fixture) compare(t *testing.T, s statement, subsets *rand.Rand) string 
 	for _, c := range []struct {
 		on       *session
 		disabled optimization.Set
-	}{{f.local, lowered}, {f.local, optimization.Set{}}, {other, subset}} {
+	}{{f.local, loweredThresholds}, {f.local, optimization.Set{}}, {other, subset}} {
 		if diff := f.execute(t, c.on, c.disabled, s).diff(want); diff != "" {
 			return fmt.Sprintf("shape %s, corrected by disabling [%s]: %s\nSET scree_disabled_optimizations = '%s'; -- remote: %t\n%s",
 				s.shape, f.suspects(t, c.on, c.disabled, s, want), diff, c.disabled, c.on == f.remote, s)
 		}
 	}
-	if f.judge != nil {
-		if diff := want.diff(f.judge.run(t, s)); diff != "" {
-			return fmt.Sprintf("shape %s differs from the judge: %s\n%s", s.shape, diff, s)
+	if f.oracle != nil {
+		if diff := want.diff(f.oracle.run(t, s)); diff != "" {
+			return fmt.Sprintf("shape %s differs from the MySQL oracle: %s\n%s", s.shape, diff, s)
 		}
 	}
 	return ""

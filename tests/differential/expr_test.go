@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// generator produces statements whose results SQL defines, and that raise no error.
+// generator produces random statements that have deterministic results and raise no errors.
 type generator struct {
 	*rand.Rand
 	aliases int
@@ -30,22 +30,23 @@ type value struct {
 	representative bool
 }
 
-// grouped returns v as the key of a group.
+// grouped returns v as a grouping key.
 func (v value) grouped() value {
 	v.representative = v.kind == text
 	return v
 }
 
-// as returns a value of v's type with another expression.
-func (v value) as(format string, args ...any) value {
+// withSQL returns a value of v's type with another expression.
+func (v value) withSQL(format string, args ...any) value {
 	v.sql = fmt.Sprintf(format, args...)
 	return v
 }
 
-func exactValue(format string, args ...any) value { return value{kind: exact}.as(format, args...) }
+func exactValue(format string, args ...any) value { return value{kind: exact}.withSQL(format, args...) }
 
-// common returns the type in which a and b are compared or united. ok is false if that is illegal or not deterministic.
-func common(a, b value) (v value, ok bool) {
+// commonType returns the type in which a and b are compared or combined by a set operation. ok is false if that is illegal or not
+// deterministic.
+func commonType(a, b value) (v value, ok bool) {
 	switch {
 	case a.kind <= double && b.kind <= double:
 		return value{kind: max(a.kind, b.kind)}, true
@@ -71,13 +72,13 @@ func (s scope) filter(keep func(value) bool) scope {
 	return slices.DeleteFunc(slices.Clone(s), func(v value) bool { return !keep(v) })
 }
 
-func (s scope) of(k kind) scope {
+func (s scope) ofKind(k kind) scope {
 	return s.filter(func(v value) bool { return v.kind == k && !v.representative })
 }
 
 // comparableWith returns a column of s that v can be compared with.
 func (g *generator) comparableWith(v value, s scope) (value, bool) {
-	s = s.filter(func(c value) bool { _, ok := common(v, c); return ok })
+	s = s.filter(func(c value) bool { _, ok := commonType(v, c); return ok })
 	if len(s) == 0 {
 		return value{}, false
 	}
@@ -100,24 +101,24 @@ func (g *generator) expr(s scope) value {
 	if v.representative || !g.oneIn(3) {
 		return v
 	}
-	other := pick(g, s.of(v.kind)...)
-	if both, ok := common(v, other); ok && g.oneIn(3) {
+	other := pick(g, s.ofKind(v.kind)...)
+	if both, ok := commonType(v, other); ok && g.oneIn(3) {
 		if g.oneIn(2) {
-			return both.as("COALESCE(%s, %s)", v.sql, other.sql)
+			return both.withSQL("COALESCE(%s, %s)", v.sql, other.sql)
 		}
-		return both.as("CASE WHEN %s THEN %s ELSE %s END", g.comparison(s), v.sql, other.sql)
+		return both.withSQL("CASE WHEN %s THEN %s ELSE %s END", g.comparison(s), v.sql, other.sql)
 	}
 	switch v.kind {
 	case text:
-		return pick(g, v.as("CONCAT(%s, 'b')", v.sql), v.as("RTRIM(%s)", v.sql), exactValue("LENGTH(%s)", v.sql),
-			value{kind: text, collation: binary}.as("CAST(%s AS BINARY)", v.sql))
+		return pick(g, v.withSQL("CONCAT(%s, 'b')", v.sql), v.withSQL("RTRIM(%s)", v.sql), exactValue("LENGTH(%s)", v.sql),
+			value{kind: text, collation: binary}.withSQL("CAST(%s AS BINARY)", v.sql))
 	case temporal:
-		return pick(g, v.as("DATE(%s)", v.sql), exactValue("HOUR(%s)", v.sql), exactValue("CHAR_LENGTH(%s)", v.sql),
-			v.as("(%s + INTERVAL 1 HOUR)", v.sql))
+		return pick(g, v.withSQL("DATE(%s)", v.sql), exactValue("HOUR(%s)", v.sql), exactValue("CHAR_LENGTH(%s)", v.sql),
+			v.withSQL("(%s + INTERVAL 1 HOUR)", v.sql))
 	case exact:
-		return pick(g, v.as("(%s + 1)", v.sql), v.as("ABS(%s)", v.sql), v.as("(%s * 0.5)", v.sql))
+		return pick(g, v.withSQL("(%s + 1)", v.sql), v.withSQL("ABS(%s)", v.sql), v.withSQL("(%s * 0.5)", v.sql))
 	}
-	return v.as("(%s + 0.5)", v.sql)
+	return v.withSQL("(%s + 0.5)", v.sql)
 }
 
 func (g *generator) operator() string { return pick(g, "=", "=", "<=>", "<>", "<", "<=", ">", ">=") }
@@ -128,7 +129,7 @@ func (g *generator) comparison(s scope) string {
 	return v.sql + " " + g.operator() + " " + g.literal(v.kind)
 }
 
-// distinguishing returns a predicate that separates strings which are equal in most collations.
+// distinguishing returns a predicate that distinguishes strings that are equal in most collations.
 func (g *generator) distinguishing(v value) string {
 	return fmt.Sprintf(pick(g, "BINARY %s = 'a'", "%s = BINARY 'b'", "CHAR_LENGTH(%s) = 2", "%s LIKE 'a'", "%s LIKE '%% '",
 		"ASCII(%s) = 65", "HEX(%s) IN ('61', '42')", "CONCAT(%s, 'b') = 'ab'"), v.sql)
@@ -184,11 +185,11 @@ func (g *generator) aggregate(s scope) value {
 	case n == 1:
 		return exactValue("COUNT(DISTINCT %s)", v.sql)
 	case n <= 3:
-		return v.grouped().as("%s(%s)", pick(g, "MIN", "MAX"), v.sql)
+		return v.grouped().withSQL("%s(%s)", pick(g, "MIN", "MAX"), v.sql)
 	case n == 4 || v.kind > double:
 		return exactValue("COUNT(%s)", v.sql)
 	case n == 5:
-		return v.as("SUM(CASE WHEN %s THEN %s ELSE 0 END)", g.comparison(s), v.sql)
+		return v.withSQL("SUM(CASE WHEN %s THEN %s ELSE 0 END)", g.comparison(s), v.sql)
 	}
-	return v.as("SUM(%s%s)", pick(g, "", "", "", "DISTINCT "), v.sql)
+	return v.withSQL("SUM(%s%s)", pick(g, "", "", "", "DISTINCT "), v.sql)
 }

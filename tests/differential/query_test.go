@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// maxPairs bounds the row pairs of a join, which is a nested loop without optimizations.
+	// maxPairs bounds the number of row pairs in a join, which runs as a nested loop when optimizations are disabled.
 	maxPairs = 12_000
 	// maxOuterRows bounds how often a correlated subquery runs without optimizations.
 	maxOuterRows = 60
@@ -54,7 +54,7 @@ func (t table) col(name string) value {
 	return v
 }
 
-// tableOfAtMost picks a table with a bounded number of rows, or the smallest.
+// tableOfAtMost picks a table with at most the given number of rows, or the smallest table if there is none.
 func (g *generator) tableOfAtMost(rows int) table {
 	first := slices.IndexFunc(tables, func(t tableDef) bool { return t.rows <= rows })
 	if first < 0 {
@@ -63,7 +63,7 @@ func (g *generator) tableOfAtMost(rows int) table {
 	return g.table(pick(g, tables[first:]...))
 }
 
-// project selects values from a source. rest follows the FROM clause.
+// project selects values from a source. rest is the SQL that follows the FROM clause.
 func project(list []value, from source, rest string) relation {
 	items := make([]string, len(list))
 	for i, v := range list {
@@ -74,12 +74,12 @@ func project(list []value, from source, rest string) relation {
 
 func (g *generator) derived(r relation) source { return g.reference("("+r.sql+")", r) }
 
-// reference is a source that reads r through a derived table or the name of a common table expression.
+// reference returns a source that reads r through a derived table or the name of a common table expression.
 func (g *generator) reference(name string, r relation) source {
 	a := g.alias()
 	s := source{sql: name + " " + a, rows: r.rows}
 	for i, c := range r.cols {
-		s.cols = append(s.cols, c.as("%s.c%d", a, i))
+		s.cols = append(s.cols, c.withSQL("%s.c%d", a, i))
 	}
 	return s
 }
@@ -95,7 +95,7 @@ func (g *generator) exprs(s scope, n int) (list []value) {
 	return list
 }
 
-// leaf is a table or derived table with a bounded number of rows.
+// leaf returns a table or derived table with a bounded number of rows.
 func (g *generator) leaf(depth, rows int) source {
 	for range 3 {
 		if depth == 0 || g.oneIn(3) {
@@ -111,7 +111,7 @@ func (g *generator) leaf(depth, rows int) source {
 	return g.tableOfAtMost(rows).source
 }
 
-// from is a leaf, or a join of up to three.
+// from returns a leaf, or a join of up to three leaves.
 func (g *generator) from(depth int) source {
 	s := g.leaf(depth, maxPairs)
 	for range pick(g, 0, 0, 1, 1, 2) {
@@ -154,13 +154,13 @@ func (g *generator) subqueryPredicate(outer source) string {
 	case n <= 3:
 		return fmt.Sprintf("%s %s (SELECT %s FROM %s%s)", v.sql, pick(g, "IN", "NOT IN"), c.sql, inner.sql, pick(g, "", correlated))
 	}
-	if _, ok := common(v, c.grouped()); !ok {
+	if _, ok := commonType(v, c.grouped()); !ok {
 		return "(SELECT COUNT(*) FROM " + inner.sql + correlated + ") " + g.operator() + " 1"
 	}
 	return fmt.Sprintf("%s %s (SELECT MAX(%s) FROM %s%s)", v.sql, g.operator(), c.sql, inner.sql, pick(g, "", correlated))
 }
 
-// query generates a query of any form, whose derived tables nest up to depth.
+// query generates a query of any form. Its derived tables nest up to depth levels.
 func (g *generator) query(depth int) relation {
 	s := g.from(depth)
 	switch g.IntN(9) {
@@ -228,7 +228,7 @@ func (g *generator) window(s source) relation {
 	key, order := pick(g, s.cols...), pick(g, s.cols...)
 	over := " OVER (PARTITION BY " + key.sql + pick(g, "", " ORDER BY "+order.sql, " ORDER BY "+order.sql+" DESC") + ")"
 	f := exactValue("%s%s", pick(g, "RANK()", "DENSE_RANK()", "COUNT(*)"), over)
-	if numbers := s.cols.of(exact); len(numbers) > 0 && g.oneIn(2) {
+	if numbers := s.cols.ofKind(exact); len(numbers) > 0 && g.oneIn(2) {
 		f = exactValue("%s(%s)%s", pick(g, "SUM", "MIN", "MAX"), pick(g, numbers...).sql, over)
 	}
 	return project([]value{key, order, f}, s, g.where(s))
@@ -239,7 +239,7 @@ func (g *generator) setOperation(l, r source, operator string) relation {
 	for range 1 + g.IntN(3) {
 		a := g.expr(l.cols)
 		if b, ok := g.comparableWith(a, r.cols); ok {
-			both, _ := common(a, b)
+			both, _ := commonType(a, b)
 			left, right, cols = append(left, a), append(right, b), append(cols, both)
 		}
 	}

@@ -74,7 +74,7 @@ var tables = []tableDef{
 	{"t4", "", "", 5},
 }
 
-// schema creates and fills the tables.
+// schema returns the statements that create and fill the tables.
 func (g *generator) schema() (list []string) {
 	defs := "id INT PRIMARY KEY, p3 INT, p4 INT, j JSON"
 	for _, c := range columns {
@@ -85,7 +85,8 @@ func (g *generator) schema() (list []string) {
 		for id := range rows {
 			rows[id] = g.row(id)
 		}
-		list = append(list, "CREATE TABLE "+t.name+" ("+defs+t.keys+")"+t.options, "INSERT INTO "+t.name+" VALUES "+strings.Join(rows, ", "))
+		list = append(list, "CREATE TABLE "+t.name+" ("+defs+t.keys+")"+t.options,
+			"INSERT INTO "+t.name+" VALUES "+strings.Join(rows, ", "))
 	}
 	// Most rows of t4 refer to a row of t3 that refers back to them.
 	return append(list, "UPDATE t3 SET p4 = id WHERE id < 4", "UPDATE t4 SET p3 = id WHERE id < 4",
@@ -111,8 +112,9 @@ func (g *generator) orNull(literal string) string {
 	return literal
 }
 
-// committedChange updates a few rows of a large table.
-func (g *generator) committedChange() string {
+// smallUpdate returns an UPDATE of a few rows of a large table.
+func (g *generator) smallUpdate() string {
 	c := pick(g, columns...)
-	return fmt.Sprintf("UPDATE %s SET %s = %s WHERE id %% 37 = %d", pick(g, "t1", "t2"), c.name, g.orNull(pick(g, c.domain...)), g.IntN(37))
+	return fmt.Sprintf("UPDATE %s SET %s = %s WHERE id %% 37 = %d",
+		pick(g, "t1", "t2"), c.name, g.orNull(pick(g, c.domain...)), g.IntN(37))
 }

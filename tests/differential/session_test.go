@@ -81,7 +81,8 @@ func (s *session) run(t *testing.T, st statement) result {
 	return result{out, rows.Err()}
 }
 
-// normalize removes what SQL leaves open: which of several equal strings represents a group, and the last digits of a DOUBLE.
+// normalize removes what SQL leaves unspecified: which of several equal strings represents a group, and the last digits of a
+// DOUBLE.
 func normalize(field sql.NullString, of value) string {
 	switch {
 	case !field.Valid:
@@ -96,7 +97,7 @@ func normalize(field sql.NullString, of value) string {
 	return field.String
 }
 
-// diff describes the first difference; "" if there is none.
+// diff describes the first difference. It returns "" if there is none.
 func (r result) diff(want result) string {
 	if r.err != nil || want.err != nil {
 		return fmt.Sprintf("got error %v, want error %v", r.err, want.err)

@@ -19,8 +19,8 @@ func init() {
 	})
 }
 
-// scanned returns t1 with a hint that keeps the planner from reading an index instead of the table.
-func (g *generator) scanned() table {
+// fullScan returns t1 with a hint that makes the planner scan the table instead of an index.
+func (g *generator) fullScan() table {
 	t := g.table(tables[0])
 	t.sql += " USE INDEX ()"
 	return t
@@ -28,7 +28,7 @@ func (g *generator) scanned() table {
 
 // blockSkipping filters or orders by a column whose blocks have disjoint bounds, in a way that the primary key does not serve.
 func (g *generator) blockSkipping() relation {
-	t := g.scanned()
+	t := g.fullScan()
 	id, other := t.col("id"), pick(g, t.cols...)
 	if g.oneIn(2) {
 		where := fmt.Sprintf(" WHERE %s < %d OR %s > 7", id.sql, g.IntN(60), t.col("u").sql) // no u is greater than 7
@@ -40,14 +40,14 @@ func (g *generator) blockSkipping() relation {
 }
 
 func (g *generator) columnBounds() relation {
-	t := g.scanned()
+	t := g.fullScan()
 	low, high := t.col(pick(g, "u", "b", "w", "da", "dt")), t.col(pick(g, "u", "b", "d2", "da", "ts"))
-	return project([]value{low.as("MIN(%s)", low.sql), high.as("MAX(%s)", high.sql)}, t.source, "")
+	return project([]value{low.withSQL("MIN(%s)", low.sql), high.withSQL("MAX(%s)", high.sql)}, t.source, "")
 }
 
-// manyGroups groups by keys that hardly repeat.
+// manyGroups groups by high-cardinality keys.
 func (g *generator) manyGroups() relation {
-	t := g.scanned()
+	t := g.fullScan()
 	id := t.col("id").sql
 	keys := []value{exactValue(pick(g, "%s DIV 2", "%s * 37 %% 191", "%s * 1000003"), id), pick(g, t.cols...)}
 	aggregates := []value{exactValue("SUM(%s)", id), g.aggregate(t.cols), g.aggregate(t.cols)}
@@ -56,9 +56,9 @@ func (g *generator) manyGroups() relation {
 
 // rangeJoin joins by inequalities or by a disjunction of equalities.
 func (g *generator) rangeJoin() relation {
-	l, r := g.scanned(), g.table(tables[1])
-	a, b := g.related(l, r)
-	c, d := g.related(l, r)
+	l, r := g.fullScan(), g.table(tables[1])
+	a, b := g.comparablePair(l, r)
+	c, d := g.comparablePair(l, r)
 	on := pick(g,
 		fmt.Sprintf("%s %s %s AND %s >= %s", a.sql, pick(g, "<", "<=", ">"), b.sql, c.sql, d.sql),
 		fmt.Sprintf("%s = %s OR %s = %s", a.sql, b.sql, c.sql, d.sql))
@@ -67,28 +67,28 @@ func (g *generator) rangeJoin() relation {
 }
 
 func (g *generator) windowFrames() relation {
-	t := g.scanned()
+	t := g.fullScan()
 	id := t.col("id")
 	frame := pick(g, "UNBOUNDED PRECEDING AND CURRENT ROW", "30 PRECEDING AND 2 FOLLOWING", "CURRENT ROW AND UNBOUNDED FOLLOWING")
 	f := exactValue("%s(%s) OVER (PARTITION BY %s ORDER BY %s, %s ROWS BETWEEN %s)", pick(g, "SUM", "MIN", "COUNT"),
-		pick(g, t.cols.of(exact)...).sql, pick(g, t.cols...).sql, pick(g, t.cols...).sql, id.sql, frame)
+		pick(g, t.cols.ofKind(exact)...).sql, pick(g, t.cols...).sql, pick(g, t.cols...).sql, id.sql, frame)
 	return project([]value{id, f}, t.source, "")
 }
 
 // scalarKernels sums expressions that have specialized kernels. The CASE overflows on the rows that its condition excludes.
 func (g *generator) scalarKernels() relation {
-	t := g.scanned()
+	t := g.fullScan()
 	d2, b := t.col("d2").sql, t.col("b").sql
 	return project([]value{
 		exactValue("SUM(CASE WHEN %s THEN %s ELSE 0 END)", g.predicate(t.cols, 1), t.col("id").sql),
 		exactValue("SUM(CASE WHEN %s BETWEEN -1 AND 1 THEN %s * 9223372036854775807 END)", b, b),
 		exactValue("SUM(%s * (%s - %s))", d2, pick(g, "1", "0.125", t.col("d3").sql), d2),
-		exactValue("SUM(%s(%s))", pick(g, "TO_DAYS", "DAYOFYEAR", "WEEKDAY"), pick(g, t.cols.of(temporal)...).sql),
+		exactValue("SUM(%s(%s))", pick(g, "TO_DAYS", "DAYOFYEAR", "WEEKDAY"), pick(g, t.cols.ofKind(temporal)...).sql),
 	}, t.source, "")
 }
 
 func (g *generator) stringMatching() relation {
-	t := g.scanned()
+	t := g.fullScan()
 	s := t.col(pick(g, "sb", "sg", "sa", "ch")).sql
 	list := strings.Join([]string{g.literal(text), g.literal(text), g.literal(text)}, ", ")
 	where := fmt.Sprintf(" WHERE %s(%s) IN (%s) OR %s %s", pick(g, "UPPER", "TRIM", "REVERSE"), s, list, s,

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// A shape generates queries of the form that some optimizations look for, over random columns. Free-form queries rarely meet
-// the preconditions of these rules.
+// shapes are query templates over random columns. Each produces the pattern that certain optimizations match, because free-form
+// queries rarely meet their preconditions.
 var shapes = map[string]func(*generator) relation{
 	"null-safe exists":           (*generator).nullSafeExists,
 	"filtered window":            (*generator).filteredWindow,
@@ -36,7 +36,8 @@ var shapes = map[string]func(*generator) relation{
 	"aggregation above union":    (*generator).aggregationAboveUnion,
 }
 
-// statement generates the i-th statement: shapes take turns with free-form queries and DML.
+// statement generates the i-th statement. Shapes alternate with free-form queries and DML. If only is not empty, it selects the
+// shapes by name.
 func (g *generator) statement(i int, only string) statement {
 	g.aliases = 0
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(shapes)), func(name string) bool { return !strings.Contains(name, only) })
@@ -49,19 +50,20 @@ func (g *generator) statement(i int, only string) statement {
 	name := names[(i-i/3)%len(names)]
 	s := statement{shape: name, query: shapes[name](g)}
 	if g.oneIn(12) { // the query has to see the transaction's own writes
-		s.change = g.committedChange()
+		s.change = g.smallUpdate()
 	}
 	return s
 }
 
-// dml changes a table, with a predicate or value that depends on another one, and reads it back.
+// dml changes a table, using a predicate or value that depends on another table, and then reads the table back.
 func (g *generator) dml() statement {
 	def := pick(g, tables[1:3]...)
 	t, other, all := g.table(def), g.table(pick(g, tables[0], tables[3])), g.table(def)
 	c := pick(g, columns...)
 	where := " WHERE " + g.equality(t.cols, other.cols, "=", "<=>")
 	exists := pick(g, "", "NOT ") + "EXISTS (SELECT 1 FROM " + other.sql + where + " AND " + g.predicate(other.cols, 0) + ")"
-	first := fmt.Sprintf("(SELECT %s FROM %s%s ORDER BY %s.id LIMIT 1)", other.col(c.name).sql, other.sql, pick(g, "", where), other.alias)
+	first := fmt.Sprintf("(SELECT %s FROM %s%s ORDER BY %s.id LIMIT 1)",
+		other.col(c.name).sql, other.sql, pick(g, "", where), other.alias)
 	change := pick(g,
 		fmt.Sprintf("DELETE %s FROM %s WHERE %s", t.alias, t.sql, exists),
 		fmt.Sprintf("DELETE %s FROM %s, %s%s", t.alias, t.sql, other.sql, where),
@@ -70,22 +72,22 @@ func (g *generator) dml() statement {
 	return statement{shape: "dml", change: change, query: project(all.cols, all.source, "")}
 }
 
-// related picks two columns that can be compared, usually of different collations, scales or signedness.
-func (g *generator) related(l, r table) (a, b value) {
+// comparablePair picks two columns that can be compared, usually with different collations, scales or signedness.
+func (g *generator) comparablePair(l, r table) (a, b value) {
 	if g.oneIn(2) {
 		pair := pick(g, [2]string{"sb", "sg"}, [2]string{"sb", "sa"}, [2]string{"ch", "sg"}, [2]string{"d2", "d3"}, [2]string{"u", "i"})
 		return l.col(pair[0]), r.col(pair[1])
 	}
-	a = pick(g, l.cols.of(pick(g, text, text, exact, temporal))...)
-	b, _ = g.comparableWith(a, r.cols.of(a.kind))
+	a = pick(g, l.cols.ofKind(pick(g, text, text, exact, temporal))...)
+	b, _ = g.comparableWith(a, r.cols.ofKind(a.kind))
 	return a, b
 }
 
 func (g *generator) nullSafeExists() relation {
 	outer, inner := g.table(pick(g, tables[1:3]...)), g.table(tables[0])
-	a, b := g.related(outer, inner)
+	a, b := g.comparablePair(outer, inner)
 	s := outer.source
-	if _, ok := common(a.grouped(), b); ok && g.oneIn(2) {
+	if _, ok := commonType(a.grouped(), b); ok && g.oneIn(2) {
 		s = g.derived(distinct([]value{a}, s, ""))
 		a = s.cols[0]
 	}
@@ -93,7 +95,7 @@ func (g *generator) nullSafeExists() relation {
 		pick(g, "EXISTS", "NOT EXISTS"), inner.sql, a.sql, b.sql, inner.col("id").sql, pick(g, 8, 200)))
 }
 
-// nullSafeExistsOnGroups has the form of INTERSECT and EXCEPT, but with numbers of two scales or signs.
+// nullSafeExistsOnGroups has the form of INTERSECT and EXCEPT, but compares numbers that differ in scale, signedness or width.
 func (g *generator) nullSafeExistsOnGroups() relation {
 	outer, inner := g.table(tables[1]), g.table(tables[0])
 	pair := pick(g, [2]string{"d2", "d3"}, [2]string{"d3", "d2"}, [2]string{"u", "i"}, [2]string{"i", "b"})
@@ -104,14 +106,16 @@ func (g *generator) nullSafeExistsOnGroups() relation {
 
 func (g *generator) filteredWindow() relation {
 	t := g.table(pick(g, tables[:2]...))
-	key := pick(g, t.cols.of(text)...)
-	f := exactValue("%s OVER (PARTITION BY %s%s)", pick(g, "ROW_NUMBER()", "RANK()", "COUNT(*)"), key.sql, " ORDER BY "+t.col("id").sql)
+	key := pick(g, t.cols.ofKind(text)...)
+	f := exactValue("%s OVER (PARTITION BY %s%s)",
+		pick(g, "ROW_NUMBER()", "RANK()", "COUNT(*)"), key.sql, " ORDER BY "+t.col("id").sql)
 	total := exactValue("SUM(%s) OVER (PARTITION BY %s)", t.col("i").sql, key.sql)
 	s := g.derived(project([]value{key, pick(g, f, f, total)}, t.source, ""))
 	return project(s.cols, s, " WHERE "+pick(g, g.distinguishing(s.cols[0]), g.comparison(s.cols[:1]), s.cols[1].sql+" <= 2"))
 }
 
-// completeGroups counts the groups that lost rows to a filter above the grouping. Whichever groups pass, there are none.
+// completeGroups counts the groups that lost rows because a HAVING filter was applied below the aggregation. The correct count is
+// zero, whichever groups pass the filter.
 func (g *generator) completeGroups() relation {
 	a, b := g.table(tables[0]), g.table(tables[0])
 	name := pick(g, "sb", "sg", "sa")
@@ -126,7 +130,7 @@ func (g *generator) nestedDistinct() relation {
 	t := g.table(pick(g, tables[:2]...))
 	s := g.derived(distinct([]value{t.col("p3"), t.col("i"), pick(g, t.cols...)}, t.source, ""))
 	count := exactValue("COUNT(DISTINCT %s)", s.cols[2].sql)
-	if s.cols[2].kind == text { // one spelling remains of each group, so their number is defined
+	if s.cols[2].kind == text { // DISTINCT keeps one spelling of each group, so the count is deterministic
 		count = exactValue("COUNT(DISTINCT HEX(%s))", s.cols[2].sql)
 	}
 	return groupBy(s.cols[:2], []value{count}, s, "")
@@ -151,7 +155,7 @@ func (g *generator) star() (s source, fact, dimension table) {
 
 func (g *generator) starAggregation() relation {
 	s, fact, dimension := g.star()
-	number := pick(g, fact.cols.of(exact)...)
+	number := pick(g, fact.cols.ofKind(exact)...)
 	sums := []value{
 		pick(g, exactValue("SUM(%s)", number.sql), exactValue("AVG(%s)", number.sql), g.aggregate(fact.cols)),
 		exactValue("SUM(CASE WHEN %s THEN %s END)", g.comparison(dimension.cols), number.sql),
@@ -164,7 +168,7 @@ func (g *generator) guardedAggregate() relation {
 	s, fact, dimension := g.star()
 	id, ref := dimension.col("id").sql, fact.col("p"+dimension.name[1:]).sql
 	difference := fmt.Sprintf("(CAST(%s AS UNSIGNED) - 2)", ref)
-	guard := id + " + 0 >= 2" // not a plain comparison, which would be copied to the other table
+	guard := id + " + 0 >= 2" // not a plain comparison, which would be propagated to the other table
 	key := []value{pick(g, dimension.cols...)}
 	switch g.IntN(3) {
 	case 0:
@@ -185,8 +189,8 @@ func (g *generator) derivedAs(t table, where string) source {
 
 func (g *generator) unionOfLargeTables() source {
 	l, r := g.table(tables[0]), g.table(pick(g, tables[:2]...))
-	a, b := g.related(l, r)
-	both, _ := common(a, b)
+	a, b := g.comparablePair(l, r)
+	both, _ := commonType(a, b)
 	sql := project([]value{a, l.col("i")}, l.source, "").sql + " UNION ALL " + project([]value{b, r.col("i")}, r.source, "").sql
 	return g.derived(relation{sql: sql, cols: []value{both, {}}, rows: l.rows + r.rows})
 }
@@ -194,7 +198,7 @@ func (g *generator) unionOfLargeTables() source {
 func (g *generator) joinWithUnion() relation {
 	u, small := g.unionOfLargeTables(), g.table(tables[3])
 	keys := small.cols
-	if u.cols[0].kind == text { // the comparison's collation is that of the union, and not of each of its parts
+	if u.cols[0].kind == text { // the comparison uses the collation of the union, not that of each branch
 		keys = scope{small.col("sg"), small.col("sa")}
 	}
 	s := join(u, pick(g, "JOIN", "JOIN", "LEFT JOIN"), small.source, g.equality(u.cols[:1], keys, "="))
@@ -209,12 +213,13 @@ func (g *generator) aggregationAboveUnion() relation {
 func (g *generator) outerJoinWithGroups() relation {
 	l, small, large := g.table(tables[1]), g.table(tables[2]), g.table(tables[0])
 	name := pick(g, "sg", "sa", "sb", "i", "d2")
-	key, _ := g.comparableWith(l.col(name), large.cols.of(l.col(name).kind).filter(func(c value) bool {
-		_, ok := common(l.col(name), c.grouped())
+	key, _ := g.comparableWith(l.col(name), large.cols.ofKind(l.col(name).kind).filter(func(c value) bool {
+		_, ok := commonType(l.col(name), c.grouped())
 		return ok
 	}))
 	groups := g.derived(groupBy([]value{key}, []value{exactValue("COUNT(*)")}, large.source, ""))
-	on := fmt.Sprintf("%s = %s AND %s + 0 IN (%d, %d)", l.col(name).sql, small.col(name).sql, small.col("id").sql, g.IntN(12), g.IntN(12))
+	on := fmt.Sprintf("%s = %s AND %s + 0 IN (%d, %d)",
+		l.col(name).sql, small.col(name).sql, small.col("id").sql, g.IntN(12), g.IntN(12))
 	s := join(join(l.source, "JOIN", small.source, on), "LEFT JOIN", groups, groups.cols[0].sql+" = "+l.col(name).sql)
 	return project([]value{l.col("id"), groups.cols[1]}, s, "")
 }
@@ -238,7 +243,7 @@ func (g *generator) transitivePredicate() relation {
 func (g *generator) semiJoinAboveJoin() relation {
 	s, fact, dimension := g.star()
 	inner := g.table(pick(g, tables[1:]...))
-	a, b := g.related(dimension, inner)
+	a, b := g.comparablePair(dimension, inner)
 	if g.oneIn(3) {
 		a, b = dimension.col("i"), inner.col("id")
 	}
@@ -248,19 +253,20 @@ func (g *generator) semiJoinAboveJoin() relation {
 
 func (g *generator) antiJoin() relation {
 	l, r := g.table(tables[1]), g.table(pick(g, tables[2:]...))
-	a, b := g.related(l, r)
+	a, b := g.comparablePair(l, r)
 	s := join(l.source, "LEFT JOIN", r.source, a.sql+pick(g, " = ", " <=> ")+b.sql)
 	return project([]value{l.col("id"), g.expr(r.cols)}, s, " WHERE "+pick(g, b, r.col("id"), pick(g, r.cols...)).sql+" IS NULL")
 }
 
 func (g *generator) correlatedScalar() relation {
 	outer, inner := g.table(pick(g, tables[1:3]...)), g.table(pick(g, tables[:3]...))
-	a, b := g.related(outer, inner)
+	a, b := g.comparablePair(outer, inner)
 	where := " WHERE " + a.sql + " = " + b.sql + pick(g, "", " AND "+g.equality(outer.cols, inner.cols, "<", "<>", "="))
 	v := pick(g, inner.cols...)
-	first := v.as("(SELECT %s FROM %s%s ORDER BY %s.id DESC LIMIT 1)", v.sql, inner.sql, where, inner.alias)
+	first := v.withSQL("(SELECT %s FROM %s%s ORDER BY %s.id DESC LIMIT 1)", v.sql, inner.sql, where, inner.alias)
 	v = g.aggregate(inner.cols)
-	return project([]value{outer.col("id"), pick(g, first, v.as("(SELECT %s FROM %s%s)", v.sql, inner.sql, where))}, outer.source, "")
+	aggregated := v.withSQL("(SELECT %s FROM %s%s)", v.sql, inner.sql, where)
+	return project([]value{outer.col("id"), pick(g, first, aggregated)}, outer.source, "")
 }
 
 func (g *generator) sharedCTE() relation {
@@ -290,16 +296,16 @@ func (g *generator) recursiveCTE() relation {
 
 func (g *generator) specialAggregates() relation {
 	t := g.table(tables[0])
-	number, v := pick(g, t.cols.of(exact)...).sql, pick(g, t.cols...)
+	number, v := pick(g, t.cols.ofKind(exact)...).sql, pick(g, t.cols...)
 	label := value{kind: text, collation: binPad}
 	keys := pick(g, nil, []value{t.col("id")}, []value{t.col("i"), exactValue("%s + 1", t.col("i").sql)},
-		[]value{label.as("CASE WHEN %s THEN 'x' WHEN %s THEN 'y' END", g.comparison(t.cols), g.comparison(t.cols))},
-		[]value{label.as("DATE_FORMAT(%s, '%%m %%H')", pick(g, t.cols.of(temporal)...).sql)})
+		[]value{label.withSQL("CASE WHEN %s THEN 'x' WHEN %s THEN 'y' END", g.comparison(t.cols), g.comparison(t.cols))},
+		[]value{label.withSQL("DATE_FORMAT(%s, '%%m %%H')", pick(g, t.cols.ofKind(temporal)...).sql)})
 	r := groupBy(keys, pick(g,
 		[]value{exactValue("SUM(%s + 1)", t.col("i").sql), exactValue("SUM(%s - 2)", t.col("i").sql)},
 		[]value{exactValue("COUNT(DISTINCT %s)", v.sql), exactValue("COUNT(DISTINCT %s)", number)},
 		[]value{exactValue("COUNT(*)"), exactValue("SUM(%s)", number)},
-		[]value{exactValue("COUNT(*)"), value{kind: double}.as("%s(%s)", pick(g, "VAR_POP", "STDDEV_SAMP"), number)},
+		[]value{exactValue("COUNT(*)"), value{kind: double}.withSQL("%s(%s)", pick(g, "VAR_POP", "STDDEV_SAMP"), number)},
 	), t.source, "")
 	if len(keys) > 0 && g.oneIn(2) {
 		r.sql += fmt.Sprintf(" HAVING c%d > 0", len(keys))
@@ -310,7 +316,7 @@ func (g *generator) specialAggregates() relation {
 func (g *generator) minAndMax() relation {
 	t := g.table(tables[0])
 	least, greatest := t.col(pick(g, "i", "sg", "ts")), t.col(pick(g, "id", "d2", "sa"))
-	list := []value{least.grouped().as("MIN(%s)", least.sql), greatest.grouped().as("MAX(%s)", greatest.sql)}
+	list := []value{least.grouped().withSQL("MIN(%s)", least.sql), greatest.grouped().withSQL("MAX(%s)", greatest.sql)}
 	return groupBy(nil, list[g.IntN(2):], t.source, pick(g, "", "", " WHERE "+g.predicate(t.cols, 0)))
 }
 
