@@ -235,7 +235,7 @@ func (l *applyLoop) applyChange(a *applier, e *raftpb.Entry) (h header, outcome 
 	}
 	region := changedRegion(a.current, member)
 	if o.accepted = region != nil; o.accepted {
-		o.left, o.confVer = leftBy(a.current, region), region.RegionEpoch.ConfVer
+		o.left, o.confVer = removedPeers(a.current, region), region.RegionEpoch.ConfVer
 	}
 	a.report.changes = append(a.report.changes, o)
 	if region == nil {
@@ -263,11 +263,11 @@ func decodeChange(e *raftpb.Entry) (cc raftpb.ConfChangeV2, err error) {
 func changedRegion(region *metapb.Region, c memberChange) *metapb.Region {
 	switch {
 	case c.change == leaveJoint:
-		return settledRegion(region)
+		return regionLeavingJoint(region)
 	case isJoint(region):
 		return nil
 	case c.change == replacePeer:
-		return replaced(region, c)
+		return regionEnteringJoint(region, c)
 	}
 	next := cloneRegion(region)
 	next.RegionEpoch.ConfVer++
@@ -355,7 +355,7 @@ func (p *peer) onChange(o *changeOutcome) {
 		return
 	}
 	p.rn.ApplyConfChange(o.change)
-	p.dropForsaken()
+	p.dropLostPeers()
 	if !p.isLeader {
 		return
 	}

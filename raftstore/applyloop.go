@@ -247,7 +247,7 @@ func (l *applyLoop) commit() error {
 		l.batch.Put(cfLocal, appliedKey(p.regionID), l.scratch)
 	}
 	begin := l.store.clock.Now()
-	if err := l.store.disk.erasing(l.erased, func() error { return l.batch.Commit(false) }); err != nil {
+	if err := l.store.disk.deleteObserved(l.erased, func() error { return l.batch.Commit(false) }); err != nil {
 		return err
 	}
 	l.store.metrics.apply.Observe(l.store.clock.Now().Sub(begin).Seconds())

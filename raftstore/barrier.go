@@ -126,7 +126,7 @@ func (mg *merger) awaitReplication(ctx context.Context, p *peer, index uint64) e
 		p.replications = append(p.replications, r)
 		p.checkReplications()
 	})
-	mg.sup.letWait(ctx, r.done)
+	mg.sup.yieldUntilReady(ctx, r.done)
 	select {
 	case err := <-r.done:
 		return err

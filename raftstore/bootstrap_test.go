@@ -10,8 +10,8 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// A store that has made the first region, and finds another store's in the cluster, gives its own up, also after a crash. It never does
-// so with a region that it has served.
+// A store that loses the race to bootstrap the cluster can remove its initial region, even after a crash. It cannot remove a region
+// that it has served.
 func TestUnbootstrap(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	reopen := func(d disk, s *Store) (disk, *Store) {
@@ -36,7 +36,7 @@ func TestUnbootstrap(t *testing.T) {
 	require.Error(t, s.Unbootstrap())
 
 	region := testRegion()
-	region.Id = 4 // as ids are never given out twice
+	region.Id = 4 // ids are never reused
 	require.NoError(t, s.Bootstrap(region))
 	require.NoError(t, s.Start())
 	put := []storage.Modify{{Op: storage.OpPut, CF: storage.CFDefault, Key: []byte("k"), Value: []byte("v")}}

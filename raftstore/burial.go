@@ -71,13 +71,13 @@ func (l *writeLoop) buryAll(peers []*peer) {
 	ids := make([]uint64, len(peers))
 	for i, p := range peers {
 		ids[i] = p.regionID
-		if err := s.disk.buryLog(l.batch, p.log, p.region.Load(), p.merge.Load(), p.born.Load()); err != nil {
+		if err := s.disk.writeMergeTombstone(l.batch, p.log, p.region.Load(), p.merge.Load(), p.born.Load()); err != nil {
 			s.sup.fail(err)
 			return
 		}
 		delete(l.peers, p.regionID)
 	}
-	if err := errors.Join(l.commit(), s.disk.forgetMerged(ids...)); err != nil {
+	if err := errors.Join(l.commit(), s.disk.deleteMergedState(ids...)); err != nil {
 		s.sup.fail(err)
 	}
 }
@@ -98,7 +98,7 @@ func (l *writeLoop) onMerged(p *peer, target *metapb.Region) {
 			if at := t.region.Load().RegionEpoch; isBehind(at, target.RegionEpoch) || sameEpoch(at, target.RegionEpoch) {
 				return
 			}
-		} else if m, err := l.store.disk.burialOf(target); err != nil || m == nil {
+		} else if m, err := l.store.disk.loadTombstone(target); err != nil || m == nil {
 			return // a split will make it
 		}
 	}

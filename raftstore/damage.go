@@ -47,7 +47,7 @@ func uses(region *metapb.Region, t engine.DamagedTable) bool {
 // clearLater has the data of a removed replica cleared by a worker, once no damaged table has a part of it.
 func (r *repairs) clearLater(p *peer, region *metapb.Region, clear func()) {
 	if !p.damaged.Load() {
-		r.sup.do(clear)
+		r.sup.enqueue(clear)
 		return
 	}
 	r.mu.Lock()
@@ -74,7 +74,7 @@ func (r *repairs) checkDamage() {
 		if slices.ContainsFunc(tables, func(t engine.DamagedTable) bool { return uses(w.region, t) }) {
 			return false
 		}
-		r.sup.do(w.clear)
+		r.sup.enqueue(w.clear)
 		return true
 	})
 }

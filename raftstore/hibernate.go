@@ -11,69 +11,74 @@ import (
 	"go.etcd.io/raft/v3"
 )
 
-// The peers of idle regions hibernate: without ticks and heartbeats, regions that nobody uses cost next to nothing.
+// Region hibernation. The peers of an idle region stop ticking and sending heartbeats, so an unused region costs almost no CPU.
 //
-//	leader      idle for Config.HibernateAfter, all peers have its log -> MsgHibernateRequest to the others, with its last index
-//	followers   have applied all of that, and are idle                 -> hibernate, MsgHibernateResponse
-//	leader      all have responded, and it is still idle               -> hibernates
+//	leader      idle for Config.HibernateAfter, all peers have its log -> sends MsgHibernateRequest with its last index
+//	followers   idle, and have applied up to that index                -> hibernate, send MsgHibernateResponse
+//	leader      still idle, and all followers have responded           -> hibernates
 //
-// Messages, commands, reads and orders of the placement driver wake a peer (writeLoop.touch). A follower then wakes its leader, whose
-// heartbeats wake the others.
+// Messages, proposals, reads and placement driver operators wake a peer (writeLoop.touch). A follower that wakes also wakes its
+// leader, whose heartbeats wake the other followers.
 //
-// A hibernating follower does not notice that its leader is gone. So stores that share hibernating regions send each other beacons,
-// which are messages of region 0. All peers that share a region with a store wake when it has been silent for an election's time.
+// A hibernating follower cannot detect the failure of its leader. Stores that share hibernating regions therefore exchange store
+// heartbeats, which are messages with region id 0. If a store is silent for an election timeout, all peers that depend on it wake.
 //
-// Hibernation is safe because it only stops clocks: a follower keeps its promise to vote for nobody for longer, never for shorter.
-// Stores of releases before 8.5.3 do not respond, and keep their regions awake.
+// Hibernation is safe because it only stops clocks: it can lengthen the time during which a follower refuses to vote, but never
+// shorten it. Stores older than 8.5.3 do not respond to the request, so their regions stay awake.
 
-// hibernation is what a peer knows of it. Write loop.
+// hibernation is the hibernation state of a peer. The peer's write loop owns it.
 type hibernation struct {
-	idleTicks  int
-	readBy     uint64          // rounds of clients' reads
-	activity   uint64          // what the log and those had come to when the region was last found busy
-	agreed     map[uint64]bool // leader: peers that hibernate; nil: they were not asked
-	sleptAt    time.Time
-	companions []*companion // stores that have to stay alive for it
+	idleTicks   int
+	clientReads uint64          // number of read-index rounds that served clients
+	activity    uint64          // log end plus clientReads when the region was last active
+	agreed      map[uint64]bool // leader only: followers that have hibernated; nil before the request
+	sleptAt     time.Time
+	dependsOn   []*remoteStore // stores whose failure must wake this peer
 }
 
-// companion is another store that shares hibernating regions with this one.
-type companion struct {
-	store    uint64
-	led      int       // leaders that hibernate here, with a peer there
-	followed int       // followers that hibernate here, with their leader there
-	heard    time.Time // of its last beacon, or the beginning
-	excess   int       // beacons in a row that know of fewer followers than hibernate here
+// remoteStore tracks the liveness of another store that shares hibernating regions with this one. The write loop owns it.
+type remoteStore struct {
+	store      uint64
+	led        int       // hibernating local leaders with a peer on that store
+	followed   int       // hibernating local followers whose leader is on that store
+	heard      time.Time // time of its last heartbeat, or of the creation of this record
+	mismatches int       // consecutive heartbeats that reported fewer leaders than there are followers here
 }
 
 const (
-	// hibernateTicks is how long a leader waits for responses. Its heartbeats would wake those that have responded.
+	// hibernateTicks is the number of ticks that a leader waits for responses. It sends no raft heartbeats meanwhile, because they
+	// would wake the followers that have responded.
 	hibernateTicks = 2
-	// excessMax is after how many beacons followers are woken of which their leader may not know: they may have left the region.
-	excessMax = 50
+	// mismatchesMax is the number of mismatched store heartbeats after which the peers wake. A mismatch suggests that a follower
+	// has been removed from its region without knowing it.
+	mismatchesMax = 50
 )
 
-// isIdle reports whether a peer has nothing to do but to wait.
+// isIdle reports whether a peer has a leader, has applied its whole log and has no pending work.
 func (p *peer) isIdle() bool {
 	region, last := p.region.Load(), p.logEnd.Load()
-	return region != nil && !p.stopped && p.leaderID != raft.None && !p.unfit() && p.appliedIndex == last && p.committed.Load() == last &&
-		!isJoint(region) && p.merge.Load() == nil && p.barrier.Load() == 0 && p.inbound == nil && p.applying == nil && len(p.outbound) == 0 &&
+	return region != nil && !p.stopped && p.leaderID != raft.None && !p.unfit() &&
+		p.appliedIndex == last && p.committed.Load() == last &&
+		!isJoint(region) && p.merge.Load() == nil && p.barrier.Load() == 0 &&
+		p.inbound == nil && p.applying == nil && len(p.outbound) == 0 &&
 		len(p.queue)+len(p.proposals)+len(p.reads)+len(p.asked)+len(p.confirmed)+len(p.replications) == 0
 }
 
-// isSettled reports whether a leader has no plans for its region.
-func (p *peer) isSettled() bool {
+// isStable reports whether a leader has no leader transfer, membership change or unsafe recovery in progress.
+func (p *peer) isStable() bool {
 	return p.preparing == nil && !p.offered && len(p.promoting) == 0 && p.forsaken == nil && p.changing == 0
 }
 
-// tickIdle has the peers of an idle region hibernate. It reports whether the leader waits for them, and is to have no tick.
+// tickIdle counts a leader's idle ticks and requests hibernation at the limit. It reports whether the leader is waiting for
+// responses, in which case raft must not be ticked.
 func (p *peer) tickIdle() (waits bool) {
 	limit := int(p.store.cfg.HibernateAfter / p.store.cfg.TickInterval)
-	activity := p.logEnd.Load() + p.readBy
+	activity := p.logEnd.Load() + p.clientReads
 	switch {
 	case limit <= 0 || len(p.store.writeLoops) > 1 || activity != p.activity:
 		p.activity, p.idleTicks, p.agreed = activity, 0, nil
 		return false
-	case !p.isIdle() || !p.isSettled(): // with a read of the store itself, such as resolved timestamps need
+	case !p.isIdle() || !p.isStable(): // a background read, as for resolved timestamps, delays hibernation but keeps the count
 		p.idleTicks, p.agreed = min(p.idleTicks, limit-1), nil
 		return false
 	}
@@ -94,18 +99,19 @@ func (p *peer) tickIdle() (waits bool) {
 	return false
 }
 
-// sendExtra sends a message that is not raft's to another peer.
+// sendExtra sends an ExtraMessage, which bypasses raft, to another peer.
 func (p *peer) sendExtra(to *metapb.Peer, t raft_serverpb.ExtraMessageType) {
 	if to == nil || to.Id == p.id {
 		return
 	}
 	p.store.transport.Send(&raft_serverpb.RaftMessage{
-		RegionId: p.regionID, FromPeer: p.self(), ToPeer: to, RegionEpoch: p.region.Load().GetRegionEpoch(), DiskUsage: p.store.health.diskUsage(),
-		ExtraMsg: &raft_serverpb.ExtraMessage{Type: t, Index: p.logEnd.Load()},
+		RegionId: p.regionID, FromPeer: p.self(), ToPeer: to, RegionEpoch: p.region.Load().GetRegionEpoch(),
+		DiskUsage: p.store.health.diskUsage(),
+		ExtraMsg:  &raft_serverpb.ExtraMessage{Type: t, Index: p.logEnd.Load()},
 	})
 }
 
-// onExtra takes such a message.
+// onExtra handles a hibernation request, a hibernation response or a wake-up message.
 func (l *writeLoop) onExtra(p *peer, msg *raft_serverpb.RaftMessage) {
 	from, hasAll := msg.FromPeer, msg.ExtraMsg.Index == p.logEnd.Load()
 	switch msg.ExtraMsg.Type {
@@ -119,7 +125,7 @@ func (l *writeLoop) onExtra(p *peer, msg *raft_serverpb.RaftMessage) {
 			return
 		}
 		p.agreed[from.Id] = true
-		if len(p.agreed) == len(p.region.Load().Peers)-1 && p.isIdle() && p.isSettled() {
+		if len(p.agreed) == len(p.region.Load().Peers)-1 && p.isIdle() && p.isStable() {
 			l.hibernate(p)
 		}
 	case raft_serverpb.ExtraMessageType_MsgRegionWakeUp:
@@ -127,7 +133,7 @@ func (l *writeLoop) onExtra(p *peer, msg *raft_serverpb.RaftMessage) {
 	}
 }
 
-// hibernate takes a peer's ticks away.
+// hibernate stops ticking a peer and starts tracking the stores that it depends on.
 func (l *writeLoop) hibernate(p *peer) {
 	if p.hibernates.Load() {
 		return
@@ -140,16 +146,16 @@ func (l *writeLoop) hibernate(p *peer) {
 		}
 		c := l.companions[m.StoreId]
 		if c == nil {
-			c = &companion{store: m.StoreId, heard: l.now}
+			c = &remoteStore{store: m.StoreId, heard: l.now}
 			l.companions[m.StoreId] = c
 		}
 		c.count(p.isLeader, 1)
-		p.companions = append(p.companions, c)
+		p.dependsOn = append(p.dependsOn, c)
 	}
 	l.setTicking(p)
 }
 
-func (c *companion) count(leads bool, n int) {
+func (c *remoteStore) count(leads bool, n int) {
 	if leads {
 		c.led += n
 	} else {
@@ -157,20 +163,20 @@ func (c *companion) count(leads bool, n int) {
 	}
 }
 
-// wake gives a peer its ticks back.
+// wake resumes ticking a hibernating peer. A follower also wakes its leader.
 func (l *writeLoop) wake(p *peer) {
 	if !p.hibernates.Load() {
 		return
 	}
 	p.hibernates.Store(false)
-	for _, c := range p.companions {
+	for _, c := range p.dependsOn {
 		if c.count(p.isLeader, -1); c.led+c.followed == 0 {
 			delete(l.companions, c.store)
 		}
 	}
-	p.companions, p.idleTicks, p.agreed = nil, 0, nil
+	p.dependsOn, p.idleTicks, p.agreed = nil, 0, nil
 	if p.isLeader {
-		for id := range p.lastHeard { // all were there when it went to sleep, and their stores have been since
+		for id := range p.lastHeard { // all peers were up at hibernation, and their stores have sent heartbeats since
 			p.lastHeard[id] = l.now
 		}
 	} else {
@@ -179,29 +185,30 @@ func (l *writeLoop) wake(p *peer) {
 	l.setTicking(p)
 }
 
-// tickCompanions sends beacons, and wakes peers that have lost a companion. A store that is unfit to lead wakes all, to hand them over.
-func (l *writeLoop) tickCompanions() {
+// tickRemoteStores sends store heartbeats and wakes the peers that depend on a silent store. If this store is unfit to lead, it
+// wakes all peers so that leadership can be transferred.
+func (l *writeLoop) tickRemoteStores() {
 	l.beats++
 	for _, id := range slices.Sorted(maps.Keys(l.companions)) {
 		c := l.companions[id]
 		switch {
 		case c == nil:
 		case l.store.health.unfit():
-			l.wakeWith(c)
+			l.wakeDependents(c)
 		case l.now.Sub(c.heard) > l.store.cfg.electionTime():
-			for _, p := range l.wakeWith(c) {
-				p.makeUpTicks()
+			for _, p := range l.wakeDependents(c) {
+				p.catchUpTicks()
 			}
 		case l.beats%l.store.cfg.HeartbeatTicks == 0:
-			l.sendBeacon(c)
+			l.sendStoreHeartbeat(c)
 		}
 	}
 }
 
-// wakeWith wakes the peers that share a region with a store.
-func (l *writeLoop) wakeWith(c *companion) (woken []*peer) {
+// wakeDependents wakes the hibernating peers that depend on a store, and returns them sorted by region id.
+func (l *writeLoop) wakeDependents(c *remoteStore) (woken []*peer) {
 	for _, p := range l.peers {
-		if slices.Contains(p.companions, c) {
+		if slices.Contains(p.dependsOn, c) {
 			woken = append(woken, p)
 		}
 	}
@@ -212,8 +219,9 @@ func (l *writeLoop) wakeWith(c *companion) (woken []*peer) {
 	return woken
 }
 
-// makeUpTicks lets a follower whose leader is gone stand for election, or vote, as soon as if it had been awake.
-func (p *peer) makeUpTicks() {
+// catchUpTicks gives a follower the ticks that it missed, up to one election timeout, so that hibernation does not delay the
+// election after a leader failure.
+func (p *peer) catchUpTicks() {
 	if p.isLeader {
 		return
 	}
@@ -222,22 +230,24 @@ func (p *peer) makeUpTicks() {
 	}
 }
 
-func (l *writeLoop) sendBeacon(c *companion) {
+// sendStoreHeartbeat reports to a store that this one is alive, and how many hibernating leaders here have a peer there.
+func (l *writeLoop) sendStoreHeartbeat(c *remoteStore) {
 	l.store.transport.Send(&raft_serverpb.RaftMessage{
-		FromPeer: &metapb.Peer{StoreId: l.store.cfg.StoreID}, ToPeer: &metapb.Peer{StoreId: c.store}, DiskUsage: l.store.health.diskUsage(),
-		ExtraMsg: &raft_serverpb.ExtraMessage{Type: raft_serverpb.ExtraMessageType_MsgHibernateRequest, Index: uint64(c.led)},
+		FromPeer: &metapb.Peer{StoreId: l.store.cfg.StoreID}, ToPeer: &metapb.Peer{StoreId: c.store},
+		DiskUsage: l.store.health.diskUsage(),
+		ExtraMsg:  &raft_serverpb.ExtraMessage{Type: raft_serverpb.ExtraMessageType_MsgHibernateRequest, Index: uint64(c.led)},
 	})
 }
 
-func (l *writeLoop) onBeacon(msg *raft_serverpb.RaftMessage) {
+func (l *writeLoop) onStoreHeartbeat(msg *raft_serverpb.RaftMessage) {
 	c := l.companions[msg.FromPeer.StoreId]
 	if c == nil {
 		return
 	}
 	c.heard = l.now
 	if uint64(c.followed) <= msg.ExtraMsg.GetIndex() {
-		c.excess = 0
-	} else if c.excess++; c.excess > excessMax {
-		l.wakeWith(c)
+		c.mismatches = 0
+	} else if c.mismatches++; c.mismatches > mismatchesMax {
+		l.wakeDependents(c)
 	}
 }

@@ -215,7 +215,7 @@ func (h *housekeeper) survey() {
 	if !h.surveying.CompareAndSwap(false, true) {
 		return
 	}
-	h.sup.do(func() {
+	h.sup.enqueue(func() {
 		defer h.surveying.Store(false)
 		if err := h.data.Survey(); err != nil {
 			h.log.Warn("cannot read the keys of the lock family", "err", err)

@@ -13,15 +13,15 @@ import (
 	"github.com/scree-db/scree/storage/engine"
 )
 
-// Sorted data is replicated as tables of the data engine, which a replica adds to its own without sorting and merging them: what Ingest is
-// given, and the better part of large writes. The tables travel in the raft log, so whoever has the entry has the data: a replica that was
-// away, a crash, or a new leader are no special cases.
+// SSTable ingestion. Sorted data is replicated as SSTables, which each replica adds to its data engine without going through the
+// memtable. This applies to Ingest and to the append-only part of large writes. The SSTables are stored in the raft entry itself,
+// so lagging replicas, crashes and leader changes need no special handling.
 //
-//	tables made -> one entry -> committed -> files written and ingested, while the region's next entries wait -> answer
+//	build SSTables -> propose one entry -> commit -> write and ingest the files (later entries wait) -> respond
 //
-// Ingested tables are durable at once, the applied index is not. After a crash the log is applied again from an earlier entry,
-// on data that may have the tables already. That ends with the same data, as the tables are ingested again at their place in the
-// log; until then the region serves nothing.
+// Ingested SSTables are durable immediately, but the applied index is not. After a crash the log is replayed from an earlier entry
+// onto data that may already contain them. The result is the same, because they are ingested again at their log position. The
+// region serves no requests until then.
 
 // ingester builds SSTables from large writes, and flushes the data engine periodically while SSTables are being ingested. It is
 // safe for concurrent use.
@@ -34,21 +34,21 @@ type ingester struct {
 	ingested atomic.Int64 // bytes of ingest entries applied since flushIngested last flushed
 }
 
-// Tables are what Store.Ingest replicates.
+// Tables is a set of SSTables for Store.Ingest.
 type Tables struct {
 	tables []engine.Table
-	bytes  int64 // of the pairs
-	// first and last are the least and the greatest key.
+	bytes  int64 // total size of the key-value pairs
+	// first and last are the smallest and the largest key.
 	first, last []byte
 }
 
-// Recycle gives the memory of the tables back. They must not be used any more.
+// Recycle releases the memory of the SSTables for reuse. They must not be used afterwards.
 func (t *Tables) Recycle() {
 	engine.Recycle(t.tables)
 	t.tables = nil
 }
 
-// Bytes is the size of the tables.
+// Bytes returns the encoded size of the SSTables.
 func (t *Tables) Bytes() (n int) {
 	for _, table := range t.tables {
 		n += len(table)
@@ -56,18 +56,19 @@ func (t *Tables) Bytes() (n int) {
 	return n
 }
 
-// NewTableWriter returns a writer of what Ingest takes.
+// NewTableWriter returns a writer that builds the SSTables for Ingest.
 func (ig *ingester) NewTableWriter() *TableWriter {
 	return &TableWriter{tables: ig.data.NewTableWriter()}
 }
 
-// TableWriter makes Tables of pairs. Keys of a family come in strictly ascending order. One goroutine; call Finish or Abort.
+// TableWriter builds Tables from key-value pairs. Keys must be strictly ascending within a column family. It is not safe for
+// concurrent use. The caller must call Finish or Abort.
 type TableWriter struct {
 	tables      *engine.TableWriter
 	first, last []byte
 }
 
-// Put adds a pair, of any family but storage.CFLock. The slices may be reused.
+// Put adds a pair to any column family except storage.CFLock. The caller may reuse the slices.
 func (w *TableWriter) Put(cf storage.CF, key, value []byte) error {
 	if w.first == nil || bytes.Compare(key, w.first) < 0 {
 		w.first = append(w.first[:0], key...)
@@ -78,18 +79,18 @@ func (w *TableWriter) Put(cf storage.CF, key, value []byte) error {
 	return w.tables.Put(cf, key, value)
 }
 
-// Finish returns the tables.
+// Finish completes the SSTables and returns them.
 func (w *TableWriter) Finish() (*Tables, error) {
 	tables, err := w.tables.Finish()
 	return &Tables{tables: tables, bytes: w.tables.Bytes(), first: w.first, last: w.last}, err
 }
 
-// Abort gives up. It does nothing after Finish.
+// Abort discards the SSTables. It does nothing after Finish.
 func (w *TableWriter) Abort() { w.tables.Abort() }
 
-// Ingest replicates tables as one atomic change and returns once it is applied here. It is for keys that nobody else reads or
-// writes meanwhile. All peers of the region must know the command: since the wire version that package node names. Errors are
-// those of Write.
+// Ingest replicates SSTables atomically and returns once they are applied on this store. The keys must not be read or written
+// concurrently. All peers of the region must support the command; package node defines the required wire version. It returns the
+// same errors as Write.
 func (wr *writer) Ingest(ctx context.Context, at storage.Region, t *Tables, o storage.WriteOptions) error {
 	p, region, err := wr.router.leaderFor(at)
 	if err != nil {
@@ -120,25 +121,26 @@ func (wr *writer) Ingest(ctx context.Context, at storage.Region, t *Tables, o st
 	})
 }
 
-// tablesOf takes puts out of a large write, such as a bulk load has, that go to the bottom of the database as they are: those of new
-// versions behind all that the data has up to them, as rows with ascending keys are. As a table they pass by memtables and compactions, and
-// followers do not make the table again. It returns nil if there are too few, and the changes that are left.
+// extractTables moves the append-only puts of a large write, such as a bulk load of ascending rows, into SSTables, and returns them
+// with the remaining changes. A put qualifies if its key is greater than every existing key in the write's key span. Such SSTables
+// go directly to the bottom level, bypass memtables and compactions, and are not rebuilt by followers. If too few bytes qualify, it
+// returns nil and mods.
 //
-// Readers may meet the table before the rest of the write. Transactions that write so keep reads at their timestamp off until all
-// is applied (txn.Concurrency), and others see none of it.
-func (ig *ingester) tablesOf(mods []storage.Modify, size int) (*Tables, []storage.Modify) {
+// The SSTables may become visible before the rest of the write. The writing transaction blocks reads at its timestamp until the
+// whole write is applied (txn.Concurrency); other reads see none of it.
+func (ig *ingester) extractTables(mods []storage.Modify, size int) (*Tables, []storage.Modify) {
 	if size < ig.cfg.TableBytesMin || !ig.ingests() {
 		return nil, mods
 	}
-	behind, ok := ig.behindData(mods)
+	lastKeys, ok := ig.lastExistingKeys(mods)
 	if !ok {
 		return nil, mods
 	}
-	taken, bytes := make([]bool, len(mods)), 0
+	inTable, bytes := make([]bool, len(mods)), 0
 	for i := range mods {
 		m := &mods[i]
-		if from := behind[m.CF]; from != nil && string(m.Key) > *from {
-			taken[i] = true
+		if from := lastKeys[m.CF]; from != nil && string(m.Key) > *from {
+			inTable[i] = true
 			bytes += len(m.Key) + len(m.Value)
 		}
 	}
@@ -148,25 +150,26 @@ func (ig *ingester) tablesOf(mods []storage.Modify, size int) (*Tables, []storag
 	w := ig.NewTableWriter()
 	var rest []storage.Modify
 	for i := range mods {
-		if !taken[i] {
+		if !inTable[i] {
 			rest = append(rest, mods[i])
 		} else if err := w.Put(mods[i].CF, mods[i].Key, mods[i].Value); err != nil {
 			w.Abort()
-			ig.log.Warn("cannot make a table of a write", "err", err)
+			ig.log.Warn("cannot build an SSTable from a write", "err", err)
 			return nil, mods
 		}
 	}
 	t, err := w.Finish()
 	if err != nil {
-		ig.log.Warn("cannot make a table of a write", "err", err)
+		ig.log.Warn("cannot build an SSTable from a write", "err", err)
 		return nil, mods
 	}
 	return t, rest
 }
 
-// behindData finds the last key that the data has between the keys of a write, "" for none, in each family with versions that the
-// write puts keys to. It is not ok if the write does not ascend, or removes something there.
-func (ig *ingester) behindData(mods []storage.Modify) (last map[storage.CF]*string, ok bool) {
+// lastExistingKeys returns the greatest existing key within the key span of a write, or "" if there is none, for each of CFWrite
+// and CFDefault that the write touches. ok is false if the keys in these families are not ascending, if the write deletes from
+// them, or if it deletes any range.
+func (ig *ingester) lastExistingKeys(mods []storage.Modify) (last map[storage.CF]*string, ok bool) {
 	spans := map[storage.CF]*[2][]byte{storage.CFWrite: {}, storage.CFDefault: {}}
 	for i := range mods {
 		m := &mods[i]
@@ -189,7 +192,7 @@ func (ig *ingester) behindData(mods []storage.Modify) (last map[storage.CF]*stri
 		}
 		key, err := ig.data.Last(cf, span[0], span[1])
 		if err != nil {
-			return nil, false // who reads it will learn of the error
+			return nil, false // a later read reports the error
 		}
 		found := string(key)
 		last[cf] = &found
@@ -197,7 +200,7 @@ func (ig *ingester) behindData(mods []storage.Modify) (last map[storage.CF]*stri
 	return last, true
 }
 
-// encodeIngest returns the payload of tables, with the changes beside them.
+// encodeIngest returns the entry payload for SSTables and the changes that accompany them.
 func encodeIngest(t *Tables, rest []storage.Modify, version uint64) []byte {
 	size := headerBytes + (2+len(t.tables))*binary.MaxVarintLen64 + t.Bytes() + writeBytes(rest)
 	b := appendHeader(make([]byte, 0, size), header{kind: kindIngest, version: version})
@@ -209,11 +212,11 @@ func encodeIngest(t *Tables, rest []storage.Modify, version uint64) []byte {
 	return appendModifies(b, rest)
 }
 
-// ingestBody is the decoded body of an ingestion. It shares the entry's memory.
+// ingestBody is the decoded body of an ingest entry. It aliases the entry's memory.
 type ingestBody struct {
-	size    uint64 // of the pairs in the tables
+	size    uint64 // total size of the key-value pairs in tables
 	tables  []engine.Table
-	changes []byte // as the body of a write
+	changes []byte // encoded like the body of a write entry
 }
 
 func decodeIngest(body []byte) (in ingestBody, err error) {
@@ -231,7 +234,7 @@ func decodeIngest(body []byte) (in ingestBody, err error) {
 	return in, err
 }
 
-// eachPut calls fn for the pairs in tables.
+// eachPut calls fn for each key-value pair in the SSTables.
 func (ig *ingester) eachPut(tables []engine.Table, fn func(storage.Modify) error) error {
 	for _, t := range tables {
 		err := ig.data.EachPair(t, func(cf storage.CF, key, value []byte) error {
@@ -244,10 +247,10 @@ func (ig *ingester) eachPut(tables []engine.Table, fn func(storage.Modify) error
 	return nil
 }
 
-// errNotIngested says that the tables of an entry are not in the data yet.
-var errNotIngested = errors.New("tables are to be ingested")
+// errNotIngested signals the apply loop that it must ingest an entry's SSTables before applying the entry.
+var errNotIngested = errors.New("SSTables not ingested yet")
 
-// applyIngest finishes an entry whose tables are in the data: it makes the changes beside them.
+// applyIngest applies the changes that accompany an entry's SSTables. It returns errNotIngested if these have not been ingested.
 func (l *applyLoop) applyIngest(a *applier, index uint64, body []byte) error {
 	if a.ingested != index {
 		return errNotIngested
@@ -260,21 +263,21 @@ func (l *applyLoop) applyIngest(a *applier, index uint64, body []byte) error {
 	return l.applyWrite(a, in.changes)
 }
 
-// startIngest has the tables of a task's first entry ingested in the background, as that writes and syncs files. The rest of the
-// task waits, and all that follows for the region.
+// startIngest ingests the SSTables of a task's first entry in the background, because that writes and syncs files. The region's
+// applier is paused until resumeIngest.
 func (l *applyLoop) startIngest(a *applier, rest applyTask) error {
 	e := &rest.entries[0]
 	in, err := decodeIngest(e.Data[headerBytes:])
 	if err != nil {
 		return fmt.Errorf("region %d, entry %d: %w", a.p.regionID, e.Index, err)
 	}
-	if err := l.commit(); err != nil { // what comes before the tables in the log
+	if err := l.commit(); err != nil { // earlier entries must be applied first
 		return err
 	}
 	a.paused = true
 	a.backlog = append(a.backlog, rest)
 	p, index, size := a.p, e.Index, len(e.Data)
-	l.store.sup.goRun(func() { // not a job for the workers: the region waits for it
+	l.store.sup.goRun(func() { // bypasses the job queue, because the region is blocked
 		if err := l.store.data.IngestTables(in.tables); err != nil {
 			l.store.sup.fail(fmt.Errorf("region %d, entry %d: %w", p.regionID, index, err))
 			return
@@ -285,11 +288,12 @@ func (l *applyLoop) startIngest(a *applier, rest applyTask) error {
 	return nil
 }
 
-// ingestedFlushBytes are ingested before the data is flushed. That takes a moment, as tables pass the memtable by, and lets the entries go
-// before they get to the log's own tables.
+// ingestedFlushBytes is the number of ingested bytes that triggers a flush of the data engine. The flush is cheap, because SSTables
+// bypass the memtable. It allows truncating the entries before the raft log's engine flushes them to its own SSTables.
 const ingestedFlushBytes = 32 << 20
 
-// flushIngested has the data flushed now and then: without other writes the applied indexes would stay in memory, and the log with them.
+// flushIngested counts ingested bytes and flushes the data engine periodically. Without other writes the applied indexes would stay
+// in the memtable, and the raft log could not be truncated.
 func (ig *ingester) flushIngested(bytes int) {
 	if ig.ingested.Add(int64(bytes)) < ingestedFlushBytes {
 		return
@@ -300,7 +304,7 @@ func (ig *ingester) flushIngested(bytes int) {
 	}
 }
 
-// resumeIngest goes on with the entry whose tables are in the data, and with what has waited.
+// resumeIngest resumes applying at the entry whose SSTables have been ingested.
 func (l *applyLoop) resumeIngest(a *applier, index uint64) error {
 	a.ingested = index
 	return l.unpause(a)

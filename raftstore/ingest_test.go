@@ -39,8 +39,8 @@ func startLeading(t *testing.T, s *Store) {
 	}, time.Minute, time.Millisecond)
 }
 
-// tablesOf are pairs with the keys and one value.
-func tablesOf(t *testing.T, s *Store, value string, keys ...string) *Tables {
+// buildTables returns SSTables that map each key to value.
+func buildTables(t *testing.T, s *Store, value string, keys ...string) *Tables {
 	w := s.NewTableWriter()
 	for _, k := range keys {
 		require.NoError(t, w.Put(storage.CFRaw, []byte(k), []byte(value)))
@@ -50,8 +50,8 @@ func tablesOf(t *testing.T, s *Store, value string, keys ...string) *Tables {
 	return tables
 }
 
-// Tables have their place among writes, before and after a crash that takes the writes back and leaves the tables.
-func TestIngestKeepsItsPlace(t *testing.T) {
+// Ingestion is ordered with other writes, including after a crash that loses the unflushed writes but keeps the SSTables.
+func TestIngestIsOrderedWithWrites(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	d := openDisk(t, fs)
 	s := d.open(t)
@@ -65,7 +65,7 @@ func TestIngestKeepsItsPlace(t *testing.T) {
 	}
 	put("a", "before")
 	put("b", "before")
-	require.NoError(t, s.Ingest(t.Context(), at, tablesOf(t, s, "table", "a", "b", "c"), storage.WriteOptions{}))
+	require.NoError(t, s.Ingest(t.Context(), at, buildTables(t, s, "table", "a", "b", "c"), storage.WriteOptions{}))
 	put("b", "after")
 	check := func(d disk) {
 		for key, want := range map[string]string{"a": "table", "b": "after", "c": "table"} {
@@ -81,13 +81,13 @@ func TestIngestKeepsItsPlace(t *testing.T) {
 	inLog := map[string]string{}
 	require.NoError(t, s.Unapplied(func(m storage.Modify) error { inLog[string(m.Key)] = string(m.Value); return nil }))
 	require.Equal(t, map[string]string{"a": "table", "b": "after", "c": "table"}, inLog)
-	startLeading(t, s) // all that was acknowledged is applied by then
+	startLeading(t, s) // all acknowledged entries are applied when this returns
 	check(crashed)
 	require.NoError(t, s.Stop())
 	crashed.close(t)
 }
 
-// Tables with keys of other regions are refused, and so are those for a former epoch.
+// Ingest rejects keys outside the region, and a stale epoch.
 func TestIngestChecksRegion(t *testing.T) {
 	d := openDisk(t, vfs.NewMem())
 	s := d.open(t)
@@ -96,12 +96,12 @@ func TestIngestChecksRegion(t *testing.T) {
 	require.NoError(t, s.Bootstrap(region))
 	startLeading(t, s)
 	var refused *storage.RegionError
-	err := s.Ingest(t.Context(), storage.Region{ID: region.Id}, tablesOf(t, s, "x", "a", "z"), storage.WriteOptions{})
+	err := s.Ingest(t.Context(), storage.Region{ID: region.Id}, buildTables(t, s, "x", "a", "z"), storage.WriteOptions{})
 	require.ErrorAs(t, err, &refused)
 	require.NotNil(t, refused.Pb.KeyNotInRegion)
 	former := cloneRegion(region).RegionEpoch
 	former.Version--
-	err = s.Ingest(t.Context(), storage.Region{ID: region.Id, Epoch: former}, tablesOf(t, s, "x", "a"), storage.WriteOptions{})
+	err = s.Ingest(t.Context(), storage.Region{ID: region.Id, Epoch: former}, buildTables(t, s, "x", "a"), storage.WriteOptions{})
 	require.ErrorAs(t, err, &refused)
 	require.NotNil(t, refused.Pb.EpochNotMatch)
 	require.Empty(t, d.get(t, storage.CFRaw, "a"))
@@ -109,8 +109,8 @@ func TestIngestChecksRegion(t *testing.T) {
 	d.close(t)
 }
 
-// Of a large write, what lies behind all that is there goes as a table, and the rest as ever. The outcome is the same.
-func TestWriteBecomesTable(t *testing.T) {
+// The append-only part of a large write is ingested as an SSTable and the rest is applied normally, with the same result.
+func TestLargeAppendIsIngested(t *testing.T) {
 	d := openDisk(t, vfs.NewMem())
 	s, err := Open(Config{StoreID: 1, TableBytesMin: 12}, Deps{
 		Data: d.data, Log: d.log, Logger: slog.New(slog.DiscardHandler), Ingests: func() bool { return true },
@@ -136,7 +136,7 @@ func TestWriteBecomesTable(t *testing.T) {
 		{append(puts("unlocked", "g1", "g2"), storage.Modify{Op: storage.OpDelete, CF: storage.CFLock, Key: []byte("g1")}), true},
 		{append(puts("replaced", "h1", "h2"), storage.Modify{Op: storage.OpDelete, CF: storage.CFWrite, Key: []byte("g1")}), false},
 	} {
-		tables, _ := s.tablesOf(test.mods, writeBytes(test.mods))
+		tables, _ := s.extractTables(test.mods, writeBytes(test.mods))
 		require.Equal(t, test.table, tables != nil, "%s", test.mods[0].Value)
 		require.NoError(t, s.Write(t.Context(), storage.Region{ID: 1}, test.mods, storage.WriteOptions{}))
 		for _, m := range test.mods {

@@ -7,14 +7,14 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// A replica takes the place of another in raft's joint configuration, so that the region has as many safe replicas as ever:
+// Joint consensus. A replica replaces another in one configuration change, so fault tolerance does not drop during the move:
 //
-//	A B C, learner D -> replacePeer -> A B C and A B D, majorities of both decide -> leaveJoint -> A B D
+//	A B C, learner D -> replacePeer -> A B C and A B D, both need a majority -> leaveJoint -> A B D
 //
-// In the region's descriptor C is a DemotingVoter meanwhile, and D an IncomingVoter. Whoever leads such a region ends that state. There
-// are no other changes of membership and no merges before; a split makes two such regions.
+// In the joint configuration the region descriptor lists C as DemotingVoter and D as IncomingVoter. The current leader proposes
+// leaving it. Until then other membership changes and merges are rejected; a split produces regions that are all joint.
 
-// isJoint tells whether a region is between two configurations.
+// isJoint reports whether a region is in a joint configuration.
 func isJoint(region *metapb.Region) bool {
 	for _, p := range region.GetPeers() {
 		if p.Role == metapb.PeerRole_IncomingVoter || p.Role == metapb.PeerRole_DemotingVoter {
@@ -24,8 +24,9 @@ func isJoint(region *metapb.Region) bool {
 	return false
 }
 
-// replaced is region in the joint configuration that c begins, nil if c makes no sense.
-func replaced(region *metapb.Region, c memberChange) *metapb.Region {
+// regionEnteringJoint returns the descriptor of region in the joint configuration that c starts, or nil if c does not name a
+// learner and a voter of the region.
+func regionEnteringJoint(region *metapb.Region, c memberChange) *metapb.Region {
 	next, changed := cloneRegion(region), 0
 	next.RegionEpoch.ConfVer++
 	for i, m := range next.Peers {
@@ -47,8 +48,8 @@ func replaced(region *metapb.Region, c memberChange) *metapb.Region {
 	return next
 }
 
-// settledRegion is region after its joint configuration, nil if it has none.
-func settledRegion(region *metapb.Region) *metapb.Region {
+// regionLeavingJoint returns the descriptor of region after it leaves its joint configuration, or nil if it is not in one.
+func regionLeavingJoint(region *metapb.Region) *metapb.Region {
 	if !isJoint(region) {
 		return nil
 	}
@@ -67,8 +68,8 @@ func settledRegion(region *metapb.Region) *metapb.Region {
 	return next
 }
 
-// leftBy are the peers that a region has lost by a change.
-func leftBy(before, after *metapb.Region) (gone []*metapb.Peer) {
+// removedPeers returns the peers of before that are not in after.
+func removedPeers(before, after *metapb.Region) (gone []*metapb.Peer) {
 	for _, m := range before.Peers {
 		if peerByID(after, m.Id) == nil {
 			gone = append(gone, m)
@@ -77,15 +78,15 @@ func leftBy(before, after *metapb.Region) (gone []*metapb.Peer) {
 	return gone
 }
 
-// forRaft is the change as raft has it.
-func (c memberChange) forRaft() *raftpb.ConfChangeV2 {
+// toConfChange converts the change to raft's representation.
+func (c memberChange) toConfChange() *raftpb.ConfChangeV2 {
 	one := func(t raftpb.ConfChangeType, id uint64) raftpb.ConfChangeSingle {
 		return raftpb.ConfChangeSingle{Type: t, NodeID: id}
 	}
 	switch c.change {
 	case leaveJoint:
 		return &raftpb.ConfChangeV2{}
-	case replacePeer: // left explicitly: raft's own entry for that would have no header
+	case replacePeer: // explicit transition, because raft's automatic leave entry would have no command header
 		return &raftpb.ConfChangeV2{Transition: raftpb.ConfChangeTransitionJointExplicit, Changes: []raftpb.ConfChangeSingle{
 			one(raftpb.ConfChangeAddNode, c.peerID), one(raftpb.ConfChangeRemoveNode, c.leaving),
 		}}
@@ -96,23 +97,25 @@ func (c memberChange) forRaft() *raftpb.ConfChangeV2 {
 	return &raftpb.ConfChangeV2{Changes: []raftpb.ConfChangeSingle{one(types[c.change], c.peerID)}}
 }
 
-// changePeers carries out an order for one peer, or for a learner and the voter whose place it is to take.
+// changePeers executes a ChangePeerV2 operator. It supports a single change, or the replacement of a voter by a learner.
 func (p *peer) changePeers(region *metapb.Region, changes []*pdpb.ChangePeer) {
 	if len(changes) == 1 {
 		p.changePeer(region, changes[0])
 		return
 	}
-	if len(changes) == 2 && changes[0].ChangeType == eraftpb.ConfChangeType_AddNode && changes[1].ChangeType == eraftpb.ConfChangeType_RemoveNode {
+	if len(changes) == 2 && changes[0].ChangeType == eraftpb.ConfChangeType_AddNode &&
+		changes[1].ChangeType == eraftpb.ConfChangeType_RemoveNode {
 		in, out := peerByID(region, changes[0].GetPeer().GetId()), peerByID(region, changes[1].GetPeer().GetId())
 		if in.GetRole() == metapb.PeerRole_Learner && out != nil && out.Role == metapb.PeerRole_Voter && p.mayRemove(region, out) {
 			p.promoting[in.Id] = out.Id
 		}
 		return
 	}
-	p.store.log.Warn("membership change not supported: only a learner can take the place of a voter", "region", p.regionID, "changes", len(changes))
+	p.store.log.Warn("unsupported membership change: a joint change must replace one voter with one learner",
+		"region", p.regionID, "changes", len(changes))
 }
 
-// tickJoint ends a joint configuration. A leader that has no part in the next one passes leadership on before.
+// tickJoint proposes leaving a joint configuration. A leader that is being removed transfers its leadership instead.
 func (p *peer) tickJoint() {
 	region := p.region.Load()
 	if p.changing == p.term || !isJoint(region) {

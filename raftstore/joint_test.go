@@ -11,7 +11,7 @@ import (
 	"github.com/scree-db/scree/raftstore"
 )
 
-// A learner takes the place of a voter: the region has three voters before and after, and the old replica's store is free of it.
+// A learner replaces a voter. The region has three voters before and after, and the old replica is deleted from its store.
 func TestReplacePeer(t *testing.T) {
 	c := newCluster(t, 4, raftstore.Config{})
 	c.addVoter(1, 2)
@@ -21,7 +21,7 @@ func TestReplacePeer(t *testing.T) {
 	c.change(1, eraftpb.ConfChangeType_AddLearnerNode, in, func(r *metapb.Region) bool { return len(r.Peers) == 4 })
 
 	var out *metapb.Peer
-	c.eventually("the learner has the place of a voter", func() bool {
+	c.eventually("the learner has replaced a voter", func() bool {
 		m := c.leader(1)
 		if m == nil {
 			return false
@@ -49,7 +49,7 @@ func TestReplacePeer(t *testing.T) {
 	require.Equal(t, "value", c.read(1, "key"))
 }
 
-// A region between two configurations needs a majority of both, and no more.
+// A region in a joint configuration needs a majority of each voter set.
 func TestJointMajority(t *testing.T) {
 	region := &metapb.Region{Peers: []*metapb.Peer{
 		{Id: 1, StoreId: 1}, {Id: 2, StoreId: 2},

@@ -109,7 +109,7 @@ func (s *Store) load(state regionState, log *raftlog.Storage) error {
 	p.born.Store(state.TabletIndex)
 	p.applier.p.applied.Store(at.index)
 	s.regions.publish(shaped{p: p, region: region, isNew: true})
-	if err := s.disk.beginLog(log, at); err != nil {
+	if err := s.disk.initSplitLog(log, at); err != nil {
 		return err
 	}
 	if err := p.initCore(log); err != nil {
@@ -178,7 +178,7 @@ func (l *writeLoop) takeOverLog(p *peer) (*raftlog.Storage, error) {
 // onMessage gives a message from another store to its peer, after checking that both mean the same one.
 func (l *writeLoop) onMessage(msg *raft_serverpb.RaftMessage) {
 	if msg.RegionId == 0 {
-		l.onBeacon(msg)
+		l.onStoreHeartbeat(msg)
 		return
 	}
 	p := l.peers[msg.RegionId]
@@ -472,7 +472,7 @@ func (l *applyLoop) startDestroy(a *applier, d *destruction) error {
 	}
 	p, m := a.p, d.mark
 	m.region = a.current
-	l.store.sup.do(func() {
+	l.store.sup.enqueue(func() {
 		if err := l.store.data.Flush(); err != nil {
 			l.store.sup.fail(err)
 			return

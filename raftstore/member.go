@@ -201,7 +201,7 @@ func (p *peer) proposeChange(region *metapb.Region, c memberChange) {
 	epoch := region.RegionEpoch
 	pr := &proposal{
 		payload: encodeMember(c, epoch.Version, epoch.ConfVer), kind: kindMember, version: epoch.Version, done: make(chan error, 1),
-		change: c.forRaft(),
+		change: c.toConfChange(),
 	}
 	p.queue = append(p.queue, pr)
 	p.propose()
@@ -225,7 +225,7 @@ func (p *peer) tickLeader() {
 		p.promoteLearners()
 	}
 	if p.forsaken != nil {
-		p.removeForsaken()
+		p.proposeLostPeerRemoval()
 	}
 	if p.ticksToBeat--; p.ticksToBeat <= 0 {
 		p.ticksToBeat = p.store.cfg.ElectionTicks
@@ -263,7 +263,7 @@ func (p *peer) promoteLearners() {
 // splitOnOrder splits at the keys given, or in the middle.
 func (p *peer) splitOnOrder(region *metapb.Region, order *pdpb.SplitRegion) {
 	s, r := p.store, p.role.Load()
-	s.sup.do(func() {
+	s.sup.enqueue(func() {
 		var err error
 		if order.Policy == pdpb.CheckPolicy_USEKEY {
 			_, err = s.splitter.SplitRegion(s.sup.ctx, storage.Region{ID: region.Id, Epoch: region.RegionEpoch}, order.Keys)

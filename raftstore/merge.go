@@ -192,7 +192,7 @@ func (mg *merger) targetOf(p *peer, m *raft_serverpb.MergeState) (*peer, targetS
 	later := fmt.Errorf("%w: region %d is not ready", storage.ErrUndetermined, m.Target.Id)
 	t := mg.router.regions.get(m.Target.Id)
 	if t == nil || !t.initialized() {
-		mark, err := mg.disk.burialOf(m.Target)
+		mark, err := mg.disk.loadTombstone(m.Target)
 		switch {
 		case err != nil || mark == nil:
 			return nil, 0, errors.Join(later, err)

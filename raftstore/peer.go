@@ -130,7 +130,7 @@ type core struct {
 	changing     uint64 // the term in which a membership change is under way; 0: none
 	beganAt      uint64 // conf_ver of the region that the raft node was made with, which may be later than what is reported next
 
-	forsaken    []uint64                // stores whose peers are lost for good, see forsake.go
+	forsaken    []uint64                // stores whose peers are lost for good, see unsaferecovery.go
 	contacts    map[uint64]*metapb.Peer // senders that are not in the region as known here
 	lastHeard   map[uint64]time.Time    // leader: by peer id
 	promoting   map[uint64]uint64       // leader: learners to make voters once they have caught up, and whose places they take, or 0
@@ -180,7 +180,7 @@ func (p *peer) initCore(log *raftlog.Storage) error {
 		AsyncStorageWrites:        true,
 		MaxSizePerMsg:             1 << 20,
 		MaxCommittedSizePerReady:  32 << 20,
-		MaxUncommittedEntriesSize: 0, // admission bounds what is under way; see also whole
+		MaxUncommittedEntriesSize: 0, // admission bounds what is under way; see also atomicWrite
 		MaxInflightMsgs:           256,
 		MaxInflightBytes:          64 << 20,
 		CheckQuorum:               true,

@@ -33,9 +33,9 @@ type proposal struct {
 	charged *admission // that of a write
 	size    int64      // bytes it counts for there
 
-	term, seq uint64     // its name once proposed
-	done      chan error // of capacity 1: gets the outcome once
-	whole     *whole     // that it is a part of, and which gets the outcome instead; nil: none
+	term, seq uint64       // its name once proposed
+	done      chan error   // of capacity 1: gets the outcome once
+	whole     *atomicWrite // that it is a part of, and which gets the outcome instead; nil: none
 	order     *storage.WriteOrder
 	after     []*storage.WriteOrder
 	result    []*metapb.Region
@@ -126,7 +126,7 @@ func (wr *writer) newWrite(at storage.Region, mods []storage.Modify, o storage.W
 	var payload []byte
 	if o.Flashback {
 		kind = kindFlashbackWrite
-	} else if t, rest := wr.ingester.tablesOf(mods, size); t != nil {
+	} else if t, rest := wr.ingester.extractTables(mods, size); t != nil {
 		kind, payload = kindIngest, encodeIngest(t, rest, version)
 		t.Recycle()
 	}

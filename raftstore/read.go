@@ -122,7 +122,7 @@ func newRead(o storage.ReadOptions, replica bool) *read {
 
 func (rr *reader) awaitRead(ctx context.Context, p *peer, rd *read) error {
 	p.loop.box.put(event{p: p, read: rd})
-	rr.sup.letWait(ctx, rd.done)
+	rr.sup.yieldUntilReady(ctx, rd.done)
 	select {
 	case err := <-rd.done:
 		return err
@@ -150,7 +150,7 @@ func (p *peer) askReads() {
 		return
 	}
 	if slices.ContainsFunc(p.reads, func(rd *read) bool { return !rd.isOwn }) {
-		p.readBy++
+		p.clientReads++
 	}
 	p.readSeq++
 	round := &readRound{id: p.readSeq, issued: p.loop.now, reads: p.reads}

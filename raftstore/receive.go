@@ -214,7 +214,7 @@ func (l *applyLoop) startSnapshot(a *applier, in *receivedSnapshot) error {
 	}
 	a.paused = true
 	p, old := a.p, a.current
-	l.store.sup.do(func() {
+	l.store.sup.enqueue(func() {
 		if err := l.store.disk.replaceData(in.region, old, in.receipt, in.at); err != nil {
 			l.store.sup.fail(err)
 			return

@@ -57,7 +57,7 @@ func (rs *regionStorage) loadStates() (states []regionState, err error) {
 	barriers := map[uint64]uint64{}
 	err = rs.eachLocal('b', func(key, value []byte) error {
 		if len(value) != 8 {
-			return fmt.Errorf("local record %x of %d bytes", key, len(value))
+			return fmt.Errorf("malformed local record %x: value has %d bytes", key, len(value))
 		}
 		barriers[binary.BigEndian.Uint64(key[1:])] = binary.BigEndian.Uint64(value)
 		return nil
@@ -88,7 +88,7 @@ func (rs *regionStorage) eachLocal(kind byte, fn func(key, value []byte) error) 
 	}
 	for ok := it.First(); ok && err == nil; ok = it.Next() {
 		if len(it.Key()) != 9 {
-			err = fmt.Errorf("local record %x", it.Key())
+			err = fmt.Errorf("malformed local record key %x", it.Key())
 			break
 		}
 		err = fn(it.Key(), it.Value())
@@ -123,9 +123,9 @@ func (rs *regionStorage) finishMarks() (receipt uint64, err error) {
 	return rs.raftLog.DropChunks(nil)
 }
 
-// beginLog initializes the log of a region created by a split. This is needed after a crash between the flush of the data and
+// initSplitLog initializes the log of a region created by a split. This is needed after a crash between the flush of the data and
 // the first sync of the new region's log.
-func (rs *regionStorage) beginLog(log *raftlog.Storage, at applied) error {
+func (rs *regionStorage) initSplitLog(log *raftlog.Storage, at applied) error {
 	if last, _ := log.LastIndex(); last > 0 || at != (applied{initialIndex, initialTerm}) {
 		return nil
 	}
@@ -160,7 +160,7 @@ func (rs *regionStorage) finishRemoval(st *regionState, log *raftlog.Storage) er
 // deletion as complete.
 func (rs *regionStorage) clearData(id uint64, m mark) error {
 	clear := append(dataRanges(m.region), localRanges(id)...)
-	err := rs.erasing(allRecords(m.region), func() error {
+	err := rs.deleteObserved(allRecords(m.region), func() error {
 		return rs.data.Ingest(func(func(storage.CF, []byte, []byte) error) error { return nil }, clear)
 	})
 	if err != nil {
@@ -176,8 +176,8 @@ func (rs *regionStorage) clearData(id uint64, m mark) error {
 	return errors.Join(b.Commit(), b.Close())
 }
 
-// erasing calls remove, which deletes records of CFWrite, and notifies the observer before and after.
-func (rs *regionStorage) erasing(removals []storage.Modify, remove func() error) error {
+// deleteObserved calls remove, which deletes records of CFWrite, and notifies the observer before and after.
+func (rs *regionStorage) deleteObserved(removals []storage.Modify, remove func() error) error {
 	if len(removals) == 0 {
 		return remove()
 	}
@@ -189,8 +189,8 @@ func (rs *regionStorage) erasing(removals []storage.Modify, remove func() error)
 	return err
 }
 
-// buryLog adds to b the replacement of a merged region's log with a tombstone.
-func (rs *regionStorage) buryLog(
+// writeMergeTombstone adds to b the replacement of a merged region's log with a tombstone.
+func (rs *regionStorage) writeMergeTombstone(
 	b *raftlog.Batch, log *raftlog.Storage, region *metapb.Region, m *raft_serverpb.MergeState, born uint64,
 ) error {
 	raw, err := mark{
@@ -205,18 +205,18 @@ func (rs *regionStorage) buryLog(
 // finishMergedAway writes the tombstone of a merged region whose local state is still in the data engine at startup.
 func (rs *regionStorage) finishMergedAway(st *regionState, log *raftlog.Storage) error {
 	b := rs.raftLog.NewBatch()
-	err := rs.buryLog(b, log, st.Region, st.MergeState, st.TabletIndex)
+	err := rs.writeMergeTombstone(b, log, st.Region, st.MergeState, st.TabletIndex)
 	if err == nil {
 		err = b.Commit()
 	}
 	if err = errors.Join(err, b.Close()); err != nil {
 		return err
 	}
-	return rs.forgetMerged(st.Region.Id)
+	return rs.deleteMergedState(st.Region.Id)
 }
 
-// forgetMerged deletes the local state of merged regions without a sync. After a crash, Open deletes it again.
-func (rs *regionStorage) forgetMerged(ids ...uint64) error {
+// deleteMergedState deletes the local state of merged regions without a sync. After a crash, Open deletes it again.
+func (rs *regionStorage) deleteMergedState(ids ...uint64) error {
 	b := rs.data.NewBatch()
 	for _, id := range ids {
 		b.Delete(cfLocal, regionStateKey(id))
@@ -226,8 +226,8 @@ func (rs *regionStorage) forgetMerged(ids ...uint64) error {
 	return errors.Join(b.Commit(false), b.Close())
 }
 
-// burialOf returns the tombstone of the region's peer on this store, or nil if that peer has not been removed.
-func (rs *regionStorage) burialOf(region *metapb.Region) (*mark, error) {
+// loadTombstone returns the tombstone of the region's peer on this store, or nil if that peer has not been removed.
+func (rs *regionStorage) loadTombstone(region *metapb.Region) (*mark, error) {
 	raw, err := rs.raftLog.Mark(region.Id)
 	if err != nil || raw == nil {
 		return nil, err
@@ -268,7 +268,7 @@ func (rs *regionStorage) replaceData(region, old *metapb.Region, receipt uint64,
 	if err := rs.data.Flush(); err != nil {
 		return fmt.Errorf("replace the data of region %d: %w", region.Id, err)
 	}
-	err := rs.erasing(gone, func() error {
+	err := rs.deleteObserved(gone, func() error {
 		return rs.data.Ingest(func(put func(cf storage.CF, key, value []byte) error) error {
 			return rs.putSnapshot(put, region, receipt, at)
 		}, clear)

@@ -70,7 +70,7 @@ func (sp *splitter) checkSizes(peers []*peer) {
 	for _, p := range peers {
 		if p.written.Load() >= sp.cfg.SplitBytes/8 && p.role.Load().isLeader && p.sizing.CompareAndSwap(false, true) {
 			p.written.Store(0)
-			sp.sup.do(func() {
+			sp.sup.enqueue(func() {
 				defer p.sizing.Store(false)
 				sp.checkSize(p)
 			})

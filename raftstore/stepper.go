@@ -46,7 +46,7 @@ const (
 
 // StartStepped starts the store, which must have been opened with Deps.Tasks, without goroutines.
 func (s *Store) StartStepped() (*Stepper, error) {
-	if err := s.sup.begin(); err != nil {
+	if err := s.sup.markStarted(); err != nil {
 		return nil, err
 	}
 	st := &Stepper{s: s, house: newHousekeeper(s)}

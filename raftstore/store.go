@@ -174,7 +174,7 @@ func putRegion(b *engine.Batch, region *metapb.Region, at applied) error {
 
 // Start runs the store's goroutines. Regions without other voters are served at once; others hold an election first.
 func (s *Store) Start() error {
-	if err := s.sup.begin(); err != nil {
+	if err := s.sup.markStarted(); err != nil {
 		return err
 	}
 	for _, l := range s.writeLoops {
@@ -186,7 +186,7 @@ func (s *Store) Start() error {
 		s.sup.goRun(l.run)
 	}
 	for range workers {
-		s.sup.goRun(s.sup.work)
+		s.sup.goRun(s.sup.runWorker)
 	}
 	s.sup.goRun(s.leaders.run)
 	s.sup.goRun(s.keepTime)

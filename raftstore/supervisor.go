@@ -41,8 +41,8 @@ func newSupervisor(storeID uint64, tasks Tasks, log *slog.Logger) *supervisor {
 	return sv
 }
 
-// begin marks the store as started. It fails on the second call.
-func (sv *supervisor) begin() error {
+// markStarted marks the store as started. It fails on the second call.
+func (sv *supervisor) markStarted() error {
 	if sv.started.Swap(true) {
 		return errors.New("raftstore: started twice")
 	}
@@ -62,8 +62,8 @@ func (sv *supervisor) goRun(f func()) {
 	}()
 }
 
-// work is the loop of a worker goroutine.
-func (sv *supervisor) work() {
+// runWorker is the loop of a worker goroutine.
+func (sv *supervisor) runWorker() {
 	for {
 		select {
 		case <-sv.stopping:
@@ -74,8 +74,8 @@ func (sv *supervisor) work() {
 	}
 }
 
-// do queues a job for the workers without blocking. If the queue is full, a new goroutine waits for space in it.
-func (sv *supervisor) do(job func()) {
+// enqueue queues a job for the workers without blocking. If the queue is full, a new goroutine waits for space in it.
+func (sv *supervisor) enqueue(job func()) {
 	if sv.tasks != nil {
 		sv.tasks.Go(job)
 		return
@@ -93,8 +93,8 @@ func (sv *supervisor) do(job func()) {
 	})
 }
 
-// letWait yields to the simulator until outcome is ready or the store stops. Outside a simulation it returns immediately.
-func (sv *supervisor) letWait(ctx context.Context, outcome <-chan error) {
+// yieldUntilReady yields to the simulator until outcome is ready or the store stops. Outside a simulation it returns immediately.
+func (sv *supervisor) yieldUntilReady(ctx context.Context, outcome <-chan error) {
 	if sv.tasks != nil {
 		sv.tasks.Await(ctx, func() bool { return len(outcome) > 0 || sv.ctx.Err() != nil })
 	}

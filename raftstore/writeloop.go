@@ -55,15 +55,15 @@ type writeLoop struct {
 
 	early map[uint64]*raft_serverpb.RaftMessage
 
-	companions map[uint64]*companion // by store id, see hibernate.go
-	beats      int                   // ticks with companions
+	companions map[uint64]*remoteStore // by store id, see hibernate.go
+	beats      int                     // ticks with companions
 }
 
 // event is an item of a write loop's mailbox: a function to run in the loop, or the frequent kinds, spelled out.
 type event struct {
 	p        *peer
 	proposal *proposal
-	whole    *whole
+	whole    *atomicWrite
 	read     *read
 	applied  *appliedEvent
 	msg      *raft_serverpb.RaftMessage
@@ -87,7 +87,7 @@ func newWriteLoop(s *Store) *writeLoop {
 		syncs:  newMailbox[*logWrite](),
 		early:  map[uint64]*raft_serverpb.RaftMessage{},
 
-		companions: map[uint64]*companion{},
+		companions: map[uint64]*remoteStore{},
 	}
 }
 
@@ -118,7 +118,7 @@ func (l *writeLoop) abandon() {
 			e.proposal.finish(err)
 		}
 		if e.whole != nil {
-			e.whole.refuse(err)
+			e.whole.reject(err)
 		}
 	}
 	for _, p := range l.peers {
@@ -182,7 +182,7 @@ func (l *writeLoop) dispatch(e *event) {
 		e.p.queue = append(e.p.queue, e.proposal)
 		l.touch(e.p)
 	case e.whole != nil:
-		l.proposeWhole(e.whole)
+		l.proposeAtomic(e.whole)
 	case e.read != nil:
 		e.p.reads = append(e.p.reads, e.read)
 		l.touch(e.p)
@@ -340,7 +340,7 @@ func (l *writeLoop) tick() {
 		p.tick()
 	}
 	if len(l.companions) > 0 {
-		l.tickCompanions()
+		l.tickRemoteStores()
 	}
 }
 

@@ -10,9 +10,8 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// TestWriteAfterAnother: a write that builds on another is refused if that is not in the log before it, or if something came between that may
-// have decided otherwise.
-func TestWriteAfterAnother(t *testing.T) {
+// A write that depends on another is rejected if that one does not precede it in the log, or if an admin command lies between them.
+func TestDependentWriteRequiresPredecessor(t *testing.T) {
 	m := bootSingle(t, vfs.NewMem())
 	defer m.stop()
 	ctx, at := context.Background(), storage.Region{ID: 1}

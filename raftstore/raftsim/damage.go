@@ -17,8 +17,9 @@ import (
 	"github.com/scree-db/scree/storage/engine/encryption"
 )
 
-// Damage overwrites a part of one machine's data, which is compacted first so that the files are the same in every run, and has the
-// machine notice. It must not crash before Restore is done: a store whose records of regions are damaged does not boot.
+// Damage corrupts an SSTable on a random machine and reads it, so that the machine detects the corruption. The data is compacted
+// first, which makes the files identical in every run. The machine must not crash until Restore has finished, because a store with
+// corrupt region metadata cannot start.
 func (c *Cluster) Damage() error {
 	led := c.Led()
 	peers := led[c.w.rng.IntN(len(led))].Region.Peers
@@ -28,7 +29,7 @@ func (c *Cluster) Damage() error {
 			return err
 		}
 	}
-	c.w.bubble.Wait() // for what that sets off
+	c.w.bubble.Wait() // for the background work that compaction triggers
 	names, err := m.disk.List("data")
 	if err != nil {
 		return err
@@ -39,7 +40,7 @@ func (c *Cluster) Damage() error {
 			continue
 		}
 		if noticed, err := m.damage(m.disk.PathJoin("data", name)); noticed || err != nil {
-			c.w.Note("store %d: a data file is damaged", m.ID) // whose number depends on the database's own goroutines
+			c.w.Note("store %d: a data file is damaged", m.ID) // the file number is not deterministic, so it is not logged
 			return err
 		}
 	}
@@ -47,10 +48,10 @@ func (c *Cluster) Damage() error {
 	return nil
 }
 
-// damageBytes are overwritten: the header of an encrypted file, which is not read again, and more.
+// damageBytes is the number of bytes to overwrite. It exceeds the header of an encrypted file, which is read only once.
 const damageBytes = 128
 
-// damage overwrites the begin of a file, and mends it again if no read of the regions' data meets that.
+// damage overwrites the start of a file. If a scan of the regions' data does not detect that, it restores the file.
 func (m *Machine) damage(path string) (noticed bool, err error) {
 	f, err := m.disk.OpenReadWrite(path, vfs.WriteCategoryUnspecified)
 	if err != nil {
@@ -74,35 +75,36 @@ func (m *Machine) damage(path string) (noticed bool, err error) {
 	return false, err
 }
 
-// Restore does what the placement driver does for damaged and missing replicas, until it is told to end. whole tells what is still
-// missing or damaged: nil if each region has all replicas with all of its data, so that it can do without any one of them.
-func (c *Cluster) Restore(o Mischief) (whole func() error, end func()) {
+// Restore replaces corrupt and missing replicas, as the placement driver would, until end is called. check returns an error that
+// describes a missing or corrupt replica. It returns nil once every region has all replicas up to date and can tolerate the loss of
+// any one.
+func (c *Cluster) Restore(o Mischief) (check func() error, end func()) {
 	if o.NewPeer == nil {
 		o.NewPeer = c.driver.id
 	}
 	over := false
 	c.w.Every(func() time.Duration { return o.Pause }, func() {
 		for _, r := range c.Led() {
-			if order := c.restoring(r.Region, o); order != nil && !over {
+			if order := c.nextRepair(r.Region, o); order != nil && !over {
 				c.give(r, "restore", order)
 			}
 		}
 	})
-	return func() error { return c.unrestored(o) }, func() { over = true }
+	return func() error { return c.checkRestored(o) }, func() { over = true }
 }
 
-func (c *Cluster) unrestored(o Mischief) error {
+func (c *Cluster) checkRestored(o Mischief) error {
 	for _, m := range c.machines {
 		if !m.Up() {
 			return fmt.Errorf("store %d is down", m.ID)
 		}
 		if n := len(m.Data.DamagedTables()); n > 0 {
-			return fmt.Errorf("store %d has %d damaged tables, and says so of regions %v", m.ID, n, m.Raft.Health().Damaged)
+			return fmt.Errorf("store %d has %d damaged tables, and reports damaged regions %v", m.ID, n, m.Raft.Health().Damaged)
 		}
 	}
 	led := c.Led()
 	for _, r := range led {
-		if order := c.restoring(r.Region, o); order != nil {
+		if order := c.nextRepair(r.Region, o); order != nil {
 			return fmt.Errorf("region %d waits for %v", r.Region.Id, order)
 		}
 		for _, p := range r.Region.Peers {
@@ -117,8 +119,8 @@ func (c *Cluster) unrestored(o Mischief) error {
 	return covered(led)
 }
 
-// restoring is the next order for a region that does not have all of its replicas in good health.
-func (c *Cluster) restoring(r *metapb.Region, o Mischief) *pdpb.RegionHeartbeatResponse {
+// nextRepair returns the next operator for a region with a corrupt or missing replica, or nil if it needs none.
+func (c *Cluster) nextRepair(r *metapb.Region, o Mischief) *pdpb.RegionHeartbeatResponse {
 	for i, p := range r.Peers {
 		m := c.machine(p.StoreId)
 		if !m.Up() || !slices.Contains(m.Raft.Health().Damaged, r.Id) {
@@ -131,7 +133,9 @@ func (c *Cluster) restoring(r *metapb.Region, o Mischief) *pdpb.RegionHeartbeatR
 	}
 	learner := slices.ContainsFunc(r.Peers, func(p *metapb.Peer) bool { return p.Role == metapb.PeerRole_Learner })
 	if len(r.Peers) < o.Replicas || learner {
-		return &pdpb.RegionHeartbeatResponse{ChangePeer: &pdpb.ChangePeer{ChangeType: eraftpb.ConfChangeType_AddNode, Peer: c.missing(r, o)}}
+		return &pdpb.RegionHeartbeatResponse{
+			ChangePeer: &pdpb.ChangePeer{ChangeType: eraftpb.ConfChangeType_AddNode, Peer: c.missing(r, o)},
+		}
 	}
 	return nil
 }

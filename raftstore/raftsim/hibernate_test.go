@@ -17,14 +17,14 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// A region that nobody uses hibernates on all stores. Whatever needs it wakes it, and then it hibernates again.
+// An idle region hibernates on all stores, wakes for each kind of event, and then hibernates again.
 func TestHibernation(t *testing.T) {
 	cfg := raftstore.Config{TickInterval: 100 * time.Millisecond, HousekeepInterval: time.Second, HibernateAfter: time.Second}
 	for name, use := range map[string]func(*raftsim.Cluster, *raftsim.World) error{
 		"its leader dies": func(c *raftsim.Cluster, w *raftsim.World) error {
 			took, err := failover(c, w)
 			if err == nil && took > 3*time.Second {
-				err = fmt.Errorf("another store leads after %v", took)
+				err = fmt.Errorf("failover took %v", took)
 			}
 			return err
 		},
@@ -35,7 +35,7 @@ func TestHibernation(t *testing.T) {
 		},
 		"it is written to":   writeOnce,
 		"a follower is read": readFollower,
-		"its store reads it": readByStore,
+		"its store reads it": readInBackground,
 		"a replica leaves":   removeReplica,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -87,8 +87,8 @@ func readFollower(c *raftsim.Cluster, w *raftsim.World) error {
 	return <-answered
 }
 
-// readByStore writes, and reads then as the store itself does: that keeps no region awake.
-func readByStore(c *raftsim.Cluster, w *raftsim.World) error {
+// readInBackground writes once and then issues background reads, which must not keep the region awake.
+func readInBackground(c *raftsim.Cluster, w *raftsim.World) error {
 	ctx, cancel := context.WithCancel(context.Background())
 	m, tasks := leaderOf(c), w.NewTasks("tracker")
 	defer func() { cancel(); tasks.Drain() }()
@@ -110,7 +110,8 @@ func removeReplica(c *raftsim.Cluster, w *raftsim.World) error {
 	leader, r := c.Leader(1)
 	gone := r.Region.Peers[slices.IndexFunc(r.Region.Peers, func(p *metapb.Peer) bool { return p.Id != r.PeerID })]
 	leader.Raft.Operator(&pdpb.RegionHeartbeatResponse{
-		RegionId: 1, RegionEpoch: r.Region.RegionEpoch, ChangePeer: &pdpb.ChangePeer{ChangeType: eraftpb.ConfChangeType_RemoveNode, Peer: gone},
+		RegionId: 1, RegionEpoch: r.Region.RegionEpoch,
+		ChangePeer: &pdpb.ChangePeer{ChangeType: eraftpb.ConfChangeType_RemoveNode, Peer: gone},
 	})
 	return w.Run("a replica to leave", time.Second, func() bool {
 		_, there := c.Machines()[gone.StoreId-1].Raft.Region(1)

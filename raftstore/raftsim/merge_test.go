@@ -14,10 +14,12 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// A store that is away from any moment of a merge on gets the merged region all the same, though the other stores keep their logs
-// as short as they can.
+// A store that crashes at any point of a merge still ends up with the merged region, even if the other stores truncate their logs
+// as early as possible.
 func TestCrashDuringMerge(t *testing.T) {
-	cfg := raftstore.Config{TickInterval: 100 * time.Millisecond, HousekeepInterval: 200 * time.Millisecond, LogKeepBytes: 1, LogBytesMax: 2}
+	cfg := raftstore.Config{
+		TickInterval: 100 * time.Millisecond, HousekeepInterval: 200 * time.Millisecond, LogKeepBytes: 1, LogBytesMax: 2,
+	}
 	simulateWith(t, 1, cfg, func(c *raftsim.Cluster, w *raftsim.World) error {
 		for round := range 40 {
 			if err := mergeAndCrash(c, w); err != nil {
@@ -28,7 +30,7 @@ func TestCrashDuringMerge(t *testing.T) {
 	})
 }
 
-// mergeAndCrash splits the region and has it merged again, while the target is written to and a store crashes.
+// mergeAndCrash splits the region and merges it again, while the target receives writes and a store crashes.
 func mergeAndCrash(c *raftsim.Cluster, w *raftsim.World) error {
 	order := func(r raftstore.RegionStatus, o *pdpb.RegionHeartbeatResponse) {
 		if m, _ := c.Leader(r.Region.Id); m != nil {
@@ -39,7 +41,9 @@ func mergeAndCrash(c *raftsim.Cluster, w *raftsim.World) error {
 	split := func() bool {
 		led := c.Led()
 		if len(led) == 1 {
-			order(led[0], &pdpb.RegionHeartbeatResponse{SplitRegion: &pdpb.SplitRegion{Policy: pdpb.CheckPolicy_USEKEY, Keys: [][]byte{[]byte("m")}}})
+			order(led[0], &pdpb.RegionHeartbeatResponse{
+				SplitRegion: &pdpb.SplitRegion{Policy: pdpb.CheckPolicy_USEKEY, Keys: [][]byte{[]byte("m")}},
+			})
 		}
 		return len(led) == 2
 	}
@@ -70,7 +74,7 @@ func mergeAndCrash(c *raftsim.Cluster, w *raftsim.World) error {
 	return errors.Join(pass(w, 3*time.Second), waitFor(w, "replicas to agree", c.Agree))
 }
 
-// write puts a value into a region, whatever becomes of it.
+// write submits a put to a region and ignores the outcome.
 func write(m *raftsim.Machine, region *metapb.Region, key []byte) {
 	put := storage.Modify{Op: storage.OpPut, CF: storage.CFRaw, Key: key, Value: make([]byte, 100)}
 	_, _ = m.Raft.Submit(storage.Region{ID: region.Id}, []storage.Modify{put}, storage.WriteOptions{})

@@ -15,7 +15,7 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// Reads are answered that come while the last other replica leaves a region: their leader has nobody left to ask.
+// Pending reads complete when the last follower is removed, although no peer remains to confirm the leader's read index.
 func TestReadWhileReplicaLeaves(t *testing.T) {
 	simulate(t, 1, func(c *raftsim.Cluster, w *raftsim.World) error {
 		c.SetWeather(raftsim.Weather{Late: 300, LateBy: 50 * time.Millisecond})
@@ -30,7 +30,7 @@ func TestReadWhileReplicaLeaves(t *testing.T) {
 	})
 }
 
-// readWhileChanging gives the region so many voters, and reads all the while.
+// readWhileChanging changes the region to the given number of voters while reading continuously.
 func readWhileChanging(c *raftsim.Cluster, w *raftsim.World, voters int) error {
 	ctx, cancel := context.WithCancel(context.Background())
 	tasks, reading, done := w.NewTasks("readers"), 0, false
@@ -57,8 +57,10 @@ func readWhileChanging(c *raftsim.Cluster, w *raftsim.World, voters int) error {
 			if r.Region.Peers[0].Id == r.PeerID {
 				order.Peer = r.Region.Peers[len(r.Region.Peers)-1]
 			}
-			if to := order.Peer; voters == 1 && w.Rand().IntN(2) == 0 { // whoever leads anew has no lease yet
-				m.Raft.Operator(&pdpb.RegionHeartbeatResponse{RegionId: 1, RegionEpoch: r.Region.RegionEpoch, TransferLeader: &pdpb.TransferLeader{Peer: to}})
+			if to := order.Peer; voters == 1 && w.Rand().IntN(2) == 0 { // a new leader has no lease yet
+				m.Raft.Operator(&pdpb.RegionHeartbeatResponse{
+					RegionId: 1, RegionEpoch: r.Region.RegionEpoch, TransferLeader: &pdpb.TransferLeader{Peer: to},
+				})
 			}
 			if len(r.Region.Peers) < voters {
 				order = &pdpb.ChangePeer{Peer: &metapb.Peer{Id: 1000 + w.Step(), StoreId: m.ID%replicas + 1}}

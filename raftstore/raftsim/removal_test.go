@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/raftstore/raftsim"
 )
 
-// When the last but one replica hears that it is removed and goes, the last one can do without it, even if its machine dies at that moment.
+// The last replica can become leader alone even if it crashes just as the other replica learns of its own removal.
 func TestCrashAfterRemoval(t *testing.T) {
 	for n := range uint64(60) {
 		simulate(t, n, func(c *raftsim.Cluster, w *raftsim.World) error {
@@ -29,7 +29,7 @@ func TestCrashAfterRemoval(t *testing.T) {
 	}
 }
 
-// removeFollower returns when the follower knows that it is none any more.
+// removeFollower removes a follower and waits until that follower has learned of its removal.
 func removeFollower(c *raftsim.Cluster, w *raftsim.World) (leader *raftsim.Machine, err error) {
 	leader, r := c.Leader(1)
 	i := slices.IndexFunc(r.Region.Peers, func(p *metapb.Peer) bool { return p.Id != r.PeerID })

@@ -12,9 +12,12 @@ import (
 	"github.com/scree-db/scree/raftstore/raftsim"
 )
 
-// A store that was away learns of a split by the log, and gets the new region's data as a snapshot. It may crash at any moment of that.
+// A store that was down applies a split from the log and receives the new region's data as a snapshot. It recovers from a crash at
+// any point of this.
 func TestCrashAfterSplit(t *testing.T) {
-	cfg := raftstore.Config{TickInterval: 100 * time.Millisecond, HousekeepInterval: 200 * time.Millisecond, LogKeepBytes: 2 << 10, LogBytesMax: 2 << 10}
+	cfg := raftstore.Config{
+		TickInterval: 100 * time.Millisecond, HousekeepInterval: 200 * time.Millisecond, LogKeepBytes: 2 << 10, LogBytesMax: 2 << 10,
+	}
 	simulateWith(t, 1, cfg, func(c *raftsim.Cluster, w *raftsim.World) error {
 		for round := range 30 {
 			if err := splitAndCrash(c, w, fmt.Appendf(nil, "k%02d", round)); err != nil {

@@ -9,9 +9,9 @@ import (
 	"github.com/scree-db/scree/raftstore"
 )
 
-// Two of three replicas are lost. The third goes on alone with all that it has, also after a crash before it has said so to anyone, and gets new
-// companions.
-func TestForsake(t *testing.T) {
+// After two of three replicas are lost, the survivor serves its data alone and accepts new replicas. Recovery can be repeated after
+// a crash that interrupts it.
+func TestUnsafeRecoveryWithOneSurvivor(t *testing.T) {
 	c := replicated(t, raftstore.Config{})
 	c.write(1, put("a", "1"))
 	c.peersAgree(1, "a", "1")
@@ -44,8 +44,8 @@ func TestForsake(t *testing.T) {
 	c.peersAgree(1, "a", "2")
 }
 
-// A store takes in an empty region where it has none, and nowhere else.
-func TestCreate(t *testing.T) {
+// Create succeeds only for a key range that no region on the store covers.
+func TestCreateRejectsOverlappingRange(t *testing.T) {
 	c := newCluster(t, 2, raftstore.Config{})
 	c.awaitLeader(1)
 	region := &metapb.Region{

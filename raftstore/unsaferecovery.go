@@ -10,15 +10,16 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// Replicas whose majority is lost for good elect no leader. Forsake has them go on without the lost ones:
+// Unsafe recovery. A region that has permanently lost a majority of its voters cannot elect a leader. Forsake restores its
+// availability:
 //
-//	the lost peers leave raft's configuration, in the memory of the others -> these, or the only one, elect a leader
-//	the leader commits all that is in its log, and removes the lost peers by entries, as it would remove any
+//	1. The survivors drop the lost peers from their in-memory raft configuration and elect a leader.
+//	2. The leader commits its whole log, then removes the lost peers with ordinary configuration changes.
 //
-// What the lost peers alone had is gone. A crash before the removal is in the log takes all of it back, and Forsake is to be called again.
-// Nobody may call it while the lost peers live: they could go on without these.
+// Entries that only the lost peers had are gone. A crash before the removal reaches the log undoes step 1, and Forsake must be
+// called again. It must not be called while the lost peers are alive, because they could form a second majority.
 
-// Orphans lists the regions here that have no leader, as most of their voters are on lost stores.
+// Orphans returns the regions on this store that have no leader and whose quorum depends on the lost stores.
 func (s *Store) Orphans(lost []uint64) (orphans []*metapb.Region) {
 	for _, p := range s.regions.sortedPeers() {
 		if region := p.region.Load(); p.role.Load().leader == nil && LacksMajority(region, lost) {
@@ -28,8 +29,8 @@ func (s *Store) Orphans(lost []uint64) (orphans []*metapb.Region) {
 	return orphans
 }
 
-// LacksMajority reports whether a region has voters on other stores than the lost ones, but too few to elect a leader. Between two
-// configurations that takes a majority of both, and those of the next one go on.
+// LacksMajority reports whether a region has surviving voters, but too few to elect a leader. In a joint configuration an election
+// needs a majority of both voter sets, and only voters of the incoming set count as survivors.
 func LacksMajority(region *metapb.Region, lost []uint64) bool {
 	cs := confState(region)
 	alive := func(voters []uint64) (n int) {
@@ -44,7 +45,8 @@ func LacksMajority(region *metapb.Region, lost []uint64) bool {
 	return next > 0 && (next <= len(cs.Voters)/2 || isJoint(region) && last <= len(cs.VotersOutgoing)/2)
 }
 
-// Forsake has the peer of a region go on without those on lost stores, if it lacks a majority with them.
+// Forsake asynchronously starts unsafe recovery of a region's peer. It does nothing unless the peer has no leader and the region
+// lacks a majority without the lost stores.
 func (s *Store) Forsake(region uint64, lost []uint64) {
 	p := s.regions.get(region)
 	if p == nil {
@@ -55,22 +57,24 @@ func (s *Store) Forsake(region uint64, lost []uint64) {
 			return
 		}
 		last, _ := p.log.LastIndex()
-		s.log.Warn("a region goes on without the majority of its replicas", "region", region, "lost", lost, "applied", p.appliedIndex, "last", last)
+		s.log.Warn("unsafe recovery: continuing without a majority of the region's replicas",
+			"region", region, "lost", lost, "applied", p.appliedIndex, "last", last)
 		p.forsaken = lost
-		p.dropForsaken()
+		p.dropLostPeers()
 		p.campaign()
 		l.touch(p)
 	})
 }
 
-// dropForsaken takes the lost peers out of raft's configuration, where entries of the log may have put them back.
-func (p *peer) dropForsaken() {
+// dropLostPeers removes the lost peers from raft's in-memory configuration. It must be repeated after applying a configuration
+// change, which can add them again.
+func (p *peer) dropLostPeers() {
 	lost := p.lostPeers()
 	if len(lost) == 0 {
 		return
 	}
 	joint := len(p.rn.Status().Config.Voters[1]) > 0
-	if joint { // raft removes nobody meanwhile. The leader is to end that state by an entry all the same
+	if joint { // raft cannot remove peers in a joint configuration: leave it, then re-enter it for the leader to end by a log entry
 		p.rn.ApplyConfChange(raftpb.ConfChangeV2{})
 		defer p.rn.ApplyConfChange(raftpb.ConfChangeV2{Transition: raftpb.ConfChangeTransitionJointExplicit})
 	}
@@ -79,7 +83,7 @@ func (p *peer) dropForsaken() {
 	}
 }
 
-// lostPeers are the peers on forsaken stores that the region still has.
+// lostPeers returns the members of the region that are on the stores passed to Forsake.
 func (p *peer) lostPeers() (lost []*metapb.Peer) {
 	if p.forsaken == nil {
 		return nil
@@ -92,8 +96,9 @@ func (p *peer) lostPeers() (lost []*metapb.Peer) {
 	return lost
 }
 
-// removeForsaken has the leader remove the lost peers from the region, one after another.
-func (p *peer) removeForsaken() {
+// proposeLostPeerRemoval proposes the removal of one lost peer, unless a configuration change is pending. It ends unsafe recovery
+// when no lost peer remains. Only the leader calls it.
+func (p *peer) proposeLostPeerRemoval() {
 	lost := p.lostPeers()
 	switch {
 	case len(lost) == 0:
@@ -103,13 +108,13 @@ func (p *peer) removeForsaken() {
 	}
 }
 
-// Create makes a region without data, in a range of which no store has a replica any more. Calls follow one another.
+// Create creates an empty region for a key range that has lost all of its replicas. Calls must not be concurrent.
 func (s *Store) Create(region *metapb.Region) error {
 	if peerOnStore(region, s.cfg.StoreID) == nil || region.RegionEpoch == nil {
 		return fmt.Errorf("raftstore: create: region %d has no epoch, or no peer on store %d", region.GetId(), s.cfg.StoreID)
 	}
 	if s.regions.overlaps(region.StartKey, region.EndKey, 0) || !s.regions.reserve(region) {
-		return fmt.Errorf("raftstore: create: the range of region %d is taken", region.Id)
+		return fmt.Errorf("raftstore: create: the range of region %d overlaps another region", region.Id)
 	}
 	log, err := s.disk.createDurably(region)
 	if err != nil {

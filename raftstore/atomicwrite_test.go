@@ -19,23 +19,23 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// wholeKeys are in regions of their own after splitForWhole.
-var wholeKeys = []string{"a", "h", "p"}
+// atomicKeys are in three different regions after splitInThree.
+var atomicKeys = []string{"a", "h", "p"}
 
-func splitForWhole(t *testing.T, m *machine) {
+func splitInThree(t *testing.T, m *machine) {
 	whole := storage.Region{ID: 1, Epoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1}}
 	regions, err := m.store.SplitRegion(context.Background(), whole, [][]byte{mce("h"), mce("p")})
 	require.NoError(t, err)
 	for _, r := range regions {
 		awaitLeader(t, m.store, r.Id)
 	}
-	require.NoError(t, m.data.Flush()) // the regions are there from the start of the next store on
+	require.NoError(t, m.data.Flush()) // makes the split durable before any crash
 }
 
-// putWhole puts a pair with the same value into each region.
-func (m *machine) putWhole(name, value string) error {
+// putAtomic writes the same value to each region in one atomic write.
+func (m *machine) putAtomic(name, value string) error {
 	var writes []storage.RegionWrite
-	for _, key := range wholeKeys {
+	for _, key := range atomicKeys {
 		at := m.store.Locate(mce(key))
 		writes = append(writes, storage.RegionWrite{
 			At: storage.Region{ID: at.Id, Epoch: at.RegionEpoch}, Mods: []storage.Modify{put(string(mce(key+name)), value)},
@@ -48,25 +48,27 @@ func (m *machine) putWhole(name, value string) error {
 	return <-outcome
 }
 
-// settle waits until the store has heard that all changes of its regions are applied: before, it writes them one by one.
-func (m *machine) settle() {
-	require.Eventually(m.t, func() bool { return !errors.Is(m.putWhole("settled", "1"), storage.ErrApart) }, time.Minute, time.Millisecond)
+// awaitAtomicWrites waits until the write loop knows that all admin commands are applied. Until then atomic writes fail with
+// ErrApart.
+func (m *machine) awaitAtomicWrites() {
+	require.Eventually(m.t, func() bool { return !errors.Is(m.putAtomic("settled", "1"), storage.ErrApart) },
+		time.Minute, time.Millisecond)
 }
 
-// values are what the regions have for a name.
+// values returns the value of name in each region.
 func (m *machine) values(name string) (values []string) {
-	for _, key := range wholeKeys {
+	for _, key := range atomicKeys {
 		values = append(values, get(m.t, m.store, m.store.Locate(mce(key)).Id, string(mce(key+name))))
 	}
 	return values
 }
 
-// Power cuts at random moments leave all parts of each write, or none, and what was acknowledged is there.
-func TestWholeWritesInPowerCuts(t *testing.T) {
+// After a power failure at a random moment, each write is present in all regions or in none, and acknowledged writes are present.
+func TestAtomicWritesSurvivePowerFailure(t *testing.T) {
 	fs, rng := vfs.NewCrashableMem(), rand.New(rand.NewPCG(3, 4))
 	m, _ := bootDriven(t, fs, raftstore.Config{})
-	splitForWhole(t, m)
-	m.settle()
+	splitInThree(t, m)
+	m.awaitAtomicWrites()
 	const rounds, writers, writes = 5, 4, 60
 	for round := range rounds {
 		var mu sync.Mutex
@@ -77,7 +79,7 @@ func TestWholeWritesInPowerCuts(t *testing.T) {
 			wg.Go(func() {
 				for i := range writes {
 					name := fmt.Sprintf("%d.%d.%d", round, writer, i)
-					require.NoError(t, m.putWhole(name, name))
+					require.NoError(t, m.putAtomic(name, name))
 					mu.Lock()
 					if len(cut) == 0 {
 						acknowledged[name] = true
@@ -93,10 +95,10 @@ func TestWholeWritesInPowerCuts(t *testing.T) {
 		m.stop()
 		fs = <-cut
 		m, _ = bootDriven(t, fs, raftstore.Config{})
-		for _, key := range wholeKeys {
+		for _, key := range atomicKeys {
 			awaitLeader(t, m.store, m.store.Locate(mce(key)).Id)
 		}
-		m.settle()
+		m.awaitAtomicWrites()
 		for writer := range writers {
 			for i := range writes {
 				name := fmt.Sprintf("%d.%d.%d", round, writer, i)
@@ -111,37 +113,39 @@ func TestWholeWritesInPowerCuts(t *testing.T) {
 	m.stop()
 }
 
-// A part that is refused keeps the others from being written, and regions with other peers are written one by one.
-func TestWholeWriteRefused(t *testing.T) {
+// If one part is rejected, no part is written. A region with more than one peer rejects atomic writes.
+func TestAtomicWriteRejectsAllParts(t *testing.T) {
 	m, _ := bootDriven(t, vfs.NewMem(), raftstore.Config{})
 	defer m.stop()
-	splitForWhole(t, m)
-	m.settle()
-	require.NoError(t, m.putWhole("", "1"))
+	splitInThree(t, m)
+	m.awaitAtomicWrites()
+	require.NoError(t, m.putAtomic("", "1"))
 
 	last := m.store.Locate(mce("p"))
 	at := storage.Region{ID: last.Id}
 	require.NoError(t, m.store.PrepareFlashback(context.Background(), at, 1))
-	m.settle()
-	require.NotNil(t, regionError(t, m.putWhole("", "2")).Pb.FlashbackInProgress)
+	m.awaitAtomicWrites()
+	require.NotNil(t, regionError(t, m.putAtomic("", "2")).Pb.FlashbackInProgress)
 	require.NoError(t, m.store.FinishFlashback(context.Background(), at))
-	m.settle()
-	require.NoError(t, m.putWhole("", "3"))
+	m.awaitAtomicWrites()
+	require.NoError(t, m.putAtomic("", "3"))
 
 	m.store.Operator(&pdpb.RegionHeartbeatResponse{
 		RegionId: last.Id, RegionEpoch: last.RegionEpoch, TargetPeer: last.Peers[0],
-		ChangePeer: &pdpb.ChangePeer{ChangeType: eraftpb.ConfChangeType_AddLearnerNode, Peer: &metapb.Peer{Id: 4000, StoreId: 2, Role: metapb.PeerRole_Learner}},
+		ChangePeer: &pdpb.ChangePeer{
+			ChangeType: eraftpb.ConfChangeType_AddLearnerNode, Peer: &metapb.Peer{Id: 4000, StoreId: 2, Role: metapb.PeerRole_Learner},
+		},
 	})
 	require.Eventually(t, func() bool { return len(m.store.Locate(mce("p")).Peers) == 2 }, time.Minute, time.Millisecond)
-	require.ErrorIs(t, m.putWhole("", "4"), storage.ErrApart)
+	require.ErrorIs(t, m.putAtomic("", "4"), storage.ErrApart)
 	require.Equal(t, []string{"3", "3", "3"}, m.values(""))
 }
 
-// Regions of different write loops do not share batches of the log.
-func TestWholeWriteOfSeveralLoops(t *testing.T) {
+// Regions on different write loops do not share log batches, so they cannot be written atomically.
+func TestAtomicWriteRequiresOneWriteLoop(t *testing.T) {
 	m, _ := bootDriven(t, vfs.NewMem(), raftstore.Config{WriteLoops: 64})
 	defer m.stop()
-	splitForWhole(t, m)
-	require.ErrorIs(t, m.putWhole("", "1"), storage.ErrApart)
+	splitInThree(t, m)
+	require.ErrorIs(t, m.putAtomic("", "1"), storage.ErrApart)
 	require.Equal(t, []string{"", "", ""}, m.values(""))
 }
