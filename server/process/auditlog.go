@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
-// openAudit opens a gateway's audit log; nil if there is none.
+// openAudit opens the gateway's audit log. It returns nil if audit logging is disabled.
 func (l *logConfig) openAudit(dataDir string, log *slog.Logger) (*audit.Log, error) {
 	if l.AuditFile == "" {
 		return nil, nil

@@ -12,30 +12,31 @@ import (
 	"github.com/scree-db/scree/internal/spelling"
 )
 
-// explainTOML names the line of a configuration that cannot be read, and the quotes that a text lacks.
+// explainTOML adds the offending line to a TOML parse error, and suggests quotes if the value looks like an unquoted string.
 func explainTOML(err error, text string) error {
-	var wrong toml.ParseError
-	if !errors.As(err, &wrong) {
+	var syntax toml.ParseError
+	if !errors.As(err, &syntax) {
 		return err
 	}
 	lines := strings.Split(text, "\n")
-	if wrong.Position.Line < 1 || wrong.Position.Line > len(lines) {
+	if syntax.Position.Line < 1 || syntax.Position.Line > len(lines) {
 		return err
 	}
-	line := strings.TrimSpace(lines[wrong.Position.Line-1])
+	line := strings.TrimSpace(lines[syntax.Position.Line-1])
 	key, value, _ := strings.Cut(line, "=")
 	if value = strings.TrimSpace(value); value != "" && !strings.ContainsAny(value, `"'[]{}#`) {
-		return fmt.Errorf("line %d: %s: a text needs quotes: %s = %s", wrong.Position.Line, line, strings.TrimSpace(key), strconv.Quote(value))
+		return fmt.Errorf("line %d: %s: a string needs quotes: %s = %s",
+			syntax.Position.Line, line, strings.TrimSpace(key), strconv.Quote(value))
 	}
-	return fmt.Errorf("line %d: %s: %w", wrong.Position.Line, line, err)
+	return fmt.Errorf("line %d: %s: %w", syntax.Position.Line, line, err)
 }
 
-// explainKey finds the key that was meant by one that the configuration does not have.
+// explainKey formats an unknown key, with a spelling suggestion if a similar key exists.
 func explainKey(k toml.Key) string {
 	return k.String() + spelling.DidYouMean(k.String(), configKeys(reflect.TypeFor[Config](), ""))
 }
 
-// configKeys are the keys of a part of the configuration, with the names of the tables that they are in.
+// configKeys returns the dotted TOML keys of a configuration struct, each prefixed with table.
 func configKeys(t reflect.Type, table string) (keys []string) {
 	for i := range t.NumField() {
 		f := t.Field(i)

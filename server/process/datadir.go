@@ -14,17 +14,18 @@ import (
 	"github.com/scree-db/scree/storage/engine/encryption"
 )
 
-// dataDir is the data directory of a process: locked, and with its keys ready.
+// dataDir is the locked data directory of a process, with its encryption keys.
 type dataDir struct {
 	path string
 	lock *node.DirLock
-	keys *encryption.Keyring // nil: it is not encrypted
+	keys *encryption.Keyring // nil if the directory is not encrypted
 }
 
-// openDataDir takes the directory. If the master key is missing or wrong, nothing is written.
+// openDataDir loads the encryption keys and locks the directory. If it is encrypted, it sets c.Log to encrypt the log files too. It
+// writes nothing if the master key is missing or wrong.
 func openDataDir(ctx context.Context, c *Config) (*dataDir, error) {
 	if info, err := os.Stat(c.DataDir); err == nil && !info.IsDir() {
-		return nil, fmt.Errorf("data directory %s is a file; --data-dir names another place", c.DataDir)
+		return nil, fmt.Errorf("data directory %s is a file; choose another path with --data-dir", c.DataDir)
 	}
 	keys, err := c.Security.Encryption.open(ctx, c.DataDir)
 	if err != nil {
@@ -38,34 +39,36 @@ func openDataDir(ctx context.Context, c *Config) (*dataDir, error) {
 		return nil, errors.Join(err, lock.Unlock())
 	}
 	if keys != nil {
-		c.Log.files = logFiles{keys.Files()}
+		c.Log.files = encryptedLogFiles{keys.Files()}
 	}
 	return &dataDir{path: c.DataDir, lock: lock, keys: keys}, nil
 }
 
-// openLog opens the process's log. What the Go runtime says when the process dies goes there, too, or to a plain file beside it: the
-// runtime writes that itself, and cannot encrypt it.
+// openLog opens scree.log and redirects the Go runtime's crash output to it. The runtime cannot encrypt, so in an encrypted
+// directory the crash output goes to the plaintext file scree-crash.log instead.
 func (d *dataDir) openLog(maxBytes int64) (io.WriteCloser, error) {
 	file := insight.LogFile{Path: filepath.Join(d.path, "scree.log"), MaxBytes: maxBytes, Files: crashFiles{}}
 	if d.keys != nil {
 		crash, err := openCrashOutput(filepath.Join(d.path, "scree-crash.log"))
 		if err == nil {
-			err = crash.Close() // the runtime has a descriptor of its own
+			err = crash.Close() // the runtime has duplicated the descriptor
 		}
 		if err != nil {
 			return nil, err
 		}
-		file.Files = logFiles{d.keys.Files()}
+		file.Files = encryptedLogFiles{d.keys.Files()}
 	}
 	return insight.OpenLog(file)
 }
 
-// logFiles has the process's logs encrypted like everything else.
-type logFiles struct{ files *encryption.FS }
+// encryptedLogFiles implements insight.Files with the encryption of the data directory.
+type encryptedLogFiles struct{ files *encryption.FS }
 
-func (l logFiles) Append(path string) (io.WriteCloser, int64, error) { return l.files.Append(path) }
+func (l encryptedLogFiles) Append(path string) (io.WriteCloser, int64, error) {
+	return l.files.Append(path)
+}
 
-func (l logFiles) Open(path string) (io.ReadCloser, int64, error) {
+func (l encryptedLogFiles) Open(path string) (io.ReadCloser, int64, error) {
 	f, err := l.files.Open(path)
 	if err != nil {
 		return nil, 0, err
@@ -77,9 +80,10 @@ func (l logFiles) Open(path string) (io.ReadCloser, int64, error) {
 	return f, info.Size(), nil
 }
 
-func (l logFiles) Rename(from, to string) error { return l.files.Rename(from, to) }
+func (l encryptedLogFiles) Rename(from, to string) error { return l.files.Rename(from, to) }
 
-// crashFiles have the Go runtime write to the file that was opened last.
+// crashFiles implements insight.Files with plaintext files. It redirects the runtime's crash output to each file that it opens, so
+// that the output follows log rotation.
 type crashFiles struct{}
 
 func (crashFiles) Append(path string) (io.WriteCloser, int64, error) {
@@ -95,7 +99,7 @@ func (crashFiles) Append(path string) (io.WriteCloser, int64, error) {
 }
 
 func (crashFiles) Open(path string) (io.ReadCloser, int64, error) {
-	return nil, 0, fmt.Errorf("%s is only written", path)
+	return nil, 0, fmt.Errorf("%s is write-only", path)
 }
 
 func (crashFiles) Rename(from, to string) error { return os.Rename(from, to) }

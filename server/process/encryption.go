@@ -15,23 +15,23 @@ import (
 	"github.com/scree-db/scree/storage/engine/encryption"
 )
 
-// encryptionConfig is of the files in the data directory. It has TiKV's names.
+// encryptionConfig configures encryption at rest for the data directory. The key names are TiKV's.
 type encryptionConfig struct {
-	// Method is for new files: plaintext, or AES-GCM with keys of a length.
+	// Method is the cipher for new files: plaintext, or AES-GCM with a given key length.
 	Method string `toml:"data-encryption-method"`
-	// RotationPeriod is the age at which a data key is replaced for new files.
+	// RotationPeriod is the age at which the data key for new files is rotated.
 	RotationPeriod Duration `toml:"data-key-rotation-period"`
-	// MasterKey encrypts the data keys. PreviousMasterKey is tried, too, at the start.
+	// MasterKey encrypts the data keys. PreviousMasterKey is a fallback at startup, for master key rotation.
 	MasterKey         masterKeyConfig `toml:"master-key"`
 	PreviousMasterKey masterKeyConfig `toml:"previous-master-key"`
 }
 
-// masterKeyConfig says where a master key comes from.
+// masterKeyConfig specifies the source of a master key.
 type masterKeyConfig struct {
-	// Type is plaintext (there is none), file or command.
+	// Type is plaintext (no master key), file or command.
 	Type string `toml:"type"`
 	Path string `toml:"path"`
-	// Command is a program with its arguments, which prints the key.
+	// Command is the program and arguments that print the key to standard output.
 	Command []string `toml:"command"`
 }
 
@@ -42,7 +42,7 @@ const (
 	masterKeyCommand = "command"
 )
 
-// masterKeyTimeout bounds how long the command of a master key runs.
+// masterKeyTimeout limits the run time of a master key command.
 const masterKeyTimeout = 30 * time.Second
 
 func defaultEncryption() encryptionConfig {
@@ -71,14 +71,14 @@ func (c *masterKeyConfig) check(key string) error {
 	case c.Type != noMasterKey && c.Type != masterKeyFile && c.Type != masterKeyCommand:
 		return fmt.Errorf("unknown %s.type %q: want plaintext, file or command", key, c.Type)
 	case (c.Type == masterKeyFile) != (c.Path != ""):
-		return fmt.Errorf("%s.path is for type = \"file\", which needs it", key)
+		return fmt.Errorf("%s.path must be set if and only if type = \"file\"", key)
 	case (c.Type == masterKeyCommand) != (len(c.Command) > 0):
-		return fmt.Errorf("%s.command is for type = \"command\", which needs it", key)
+		return fmt.Errorf("%s.command must be set if and only if type = \"command\"", key)
 	}
 	return nil
 }
 
-// load reads the key; nil if there is none.
+// load reads the master key. It returns nil for type plaintext.
 func (c *masterKeyConfig) load(ctx context.Context) (*encryption.MasterKey, error) {
 	var text []byte
 	var err error
@@ -107,16 +107,17 @@ func runMasterKeyCommand(ctx context.Context, command []string) ([]byte, error) 
 	defer cancel()
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Env = startEnvironment
-	var complaint bytes.Buffer
-	cmd.Stderr = &complaint
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w: %s", command[0], err, bytes.TrimSpace(complaint.Bytes()))
+		return nil, fmt.Errorf("%s: %w: %s", command[0], err, bytes.TrimSpace(stderr.Bytes()))
 	}
 	return out, nil
 }
 
-// open reads the keys of a data directory; nil if it is not encrypted and is not to be. Nothing is written.
+// open reads the keyring of a data directory without writing to it. It returns nil if the directory is not encrypted and encryption
+// is disabled.
 func (c *encryptionConfig) open(ctx context.Context, dataDir string) (*encryption.Keyring, error) {
 	master, err := c.MasterKey.load(ctx)
 	if err != nil {
@@ -135,16 +136,17 @@ func (c *encryptionConfig) open(ctx context.Context, dataDir string) (*encryptio
 	})
 }
 
-// DecryptFile finds the data keys in a directory above the file.
+// DecryptFile writes the plaintext of an encrypted file to out. It uses the master key of c and the key dictionary of the nearest
+// enclosing directory that has one.
 func DecryptFile(ctx context.Context, c *Config, path string, out io.Writer) error {
 	path, err := filepath.Abs(strings.TrimSuffix(path, encryption.Suffix))
 	if err != nil {
 		return err
 	}
 	dir := filepath.Dir(path)
-	for _, err := os.Stat(filepath.Join(dir, encryption.DictionaryName)); err != nil; _, err = os.Stat(filepath.Join(dir, encryption.DictionaryName)) {
+	for !hasKeyDictionary(dir) {
 		if dir == filepath.Dir(dir) {
-			return fmt.Errorf("%s is in no data directory with %s", path, encryption.DictionaryName)
+			return fmt.Errorf("%s is not inside a data directory that contains %s", path, encryption.DictionaryName)
 		}
 		dir = filepath.Dir(dir)
 	}
@@ -158,4 +160,9 @@ func DecryptFile(ctx context.Context, c *Config, path string, out io.Writer) err
 	}
 	_, err = io.Copy(out, f)
 	return errors.Join(err, f.Close())
+}
+
+func hasKeyDictionary(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, encryption.DictionaryName))
+	return err == nil
 }

@@ -10,141 +10,146 @@ import (
 )
 
 const (
-	// heapLeast is what the heap grows to before the first collection is worth its time. The runtime lets the heap double: with the 20 MB
-	// that a small database keeps alive, that would be 20 collections a second under load.
-	heapLeast = 128 << 20
-	// growthMost is how much a large heap grows from one collection to the next. Most of it is columns and blocks without pointers, which cost a
-	// collection nothing, and would otherwise be there twice. Where more and more of it stays alive, as while a query collects rows, it grows by
-	// growthLeast beyond what it has been: that bounds the peak, and soon ends.
-	growthMost  = 256 << 20
-	growthLeast = 64 << 20
-	// percentLeast bounds what that costs where the heap is of another kind.
-	percentLeast = 10
-	// limitStep is the part of the memory limit by which the runtime's own has to change to be set anew: that stops the world.
+	// minHeapGoal is the heap size below which garbage collection is not worthwhile. By default the runtime lets the heap double;
+	// with the 20 MB live heap of a small database, that means 20 collections per second under load.
+	minHeapGoal = 128 << 20
+	// maxGrowth limits the growth of a large heap between collections. Such a heap is mostly pointer-free columns and blocks, which
+	// are cheap to collect, so doubling it would waste memory. While the live heap is growing, as when a query accumulates rows,
+	// the heap may exceed its previous size by only minGrowth. That bounds the peak, and the phase is short.
+	maxGrowth = 256 << 20
+	minGrowth = 64 << 20
+	// minGCPercent bounds the CPU cost of this policy for heaps with many pointers.
+	minGCPercent = 10
+	// limitStep sets the smallest change of the runtime's memory limit, 1/64 of the process limit. Each change stops the world.
 	limitStep = 64
-	// limitSpare is the part of the memory limit that the runtime does not get. It goes beyond its limit while a collection is under way, and does not
-	// notice at once that others have grown.
-	limitSpare = 16
-	// crowdedFrom is the part of the runtime's limit, 1/2, from which on caches are to give way at once.
-	crowdedFrom = 2
+	// limitHeadroom reserves 1/16 of the process limit. The runtime exceeds its own limit during a collection, and growth of
+	// off-heap memory is noticed only after the next one.
+	limitHeadroom = 16
+	// pressureDivisor defines memory pressure: caches must shrink when the live heap exceeds 1/2 of the runtime's limit.
+	pressureDivisor = 2
 )
 
-// paceGC sets, after each collection, how much the heap may grow until the next one, and what of the process's memory limit is left for
-// it: block cache and memtables lie outside of the heap. GOGC and GOMEMLIMIT of the environment go first. What a process does not need
-// any more it gives back once it is idle.
+// paceGC adjusts GOGC and the runtime's memory limit after each collection. The runtime's limit is the process limit minus off-heap
+// memory, such as the block cache and memtables. GOGC and GOMEMLIMIT in the environment take precedence. It also starts a goroutine
+// that returns unused memory to the operating system when the process is idle.
 func paceGC(limit int64) *gcPacer {
-	go giveBack(newHugePages(limit))
+	go releaseWhenIdle(newHugePages(limit))
 	p := &gcPacer{
-		least: uint64(min(heapLeast, limit/4)), limit: limit, set: limit,
+		minGoal: uint64(min(minHeapGoal, limit/4)), limit: limit, runtimeLimit: limit,
 		heap: []metrics.Sample{
 			{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/objects:bytes"}, {Name: "/memory/classes/heap/unused:bytes"},
 			{Name: "/memory/classes/heap/free:bytes"},
 		},
-		keepsPercent: os.Getenv("GOGC") != "", keepsLimit: os.Getenv("GOMEMLIMIT") != "",
+		fixedPercent: os.Getenv("GOGC") != "", fixedLimit: os.Getenv("GOMEMLIMIT") != "",
 	}
-	if !p.keepsPercent || !p.keepsLimit {
-		p.collected(nil)
+	if !p.fixedPercent || !p.fixedLimit {
+		p.afterGC(nil)
 	}
 	return p
 }
 
+// gcPacer holds the state of paceGC. Only afterGC modifies it, and calls of afterGC never overlap, because each one schedules the
+// next. pressure is the exception: any goroutine may set it.
 type gcPacer struct {
-	least                    uint64
-	heap                     []metrics.Sample // what is alive, and the parts of what the heap has of the system's memory
-	percent                  int              // as it was set last
-	last                     uint64           // what was alive after the collection before
-	limit, set               int64            // of the process, and the runtime's
-	keepsPercent, keepsLimit bool
-	crowded                  atomic.Pointer[func()] // is told of collections that leave little room below the limit; nil: nobody
+	minGoal                  uint64
+	heap                     []metrics.Sample // live bytes, then the classes that sum to the heap's mapped memory
+	percent                  int              // current GOGC
+	lastLive                 uint64           // live bytes after the previous collection
+	limit, runtimeLimit      int64            // memory limits of the process and of the runtime
+	fixedPercent, fixedLimit bool
+	pressure                 atomic.Pointer[func()] // see onPressure; may be nil
 }
 
-// whenCrowded has f called after collections that leave little room below the limit.
-func (p *gcPacer) whenCrowded(f func()) { p.crowded.Store(&f) }
+// onPressure registers f to be called after each collection that ends under memory pressure.
+func (p *gcPacer) onPressure(f func()) { p.pressure.Store(&f) }
 
-// cycle is garbage from the beginning: its finalizer runs after the next collection.
-type cycle struct{ pacer *gcPacer }
+// gcSentinel is an unreachable object whose finalizer runs after the next collection.
+type gcSentinel struct{ pacer *gcPacer }
 
-func (p *gcPacer) collected(*cycle) {
+// afterGC updates the runtime's settings and schedules itself to run after the next collection.
+func (p *gcPacer) afterGC(*gcSentinel) {
 	metrics.Read(p.heap)
-	had := uint64(0)
+	mapped := uint64(0)
 	for _, part := range p.heap[1:] {
-		had += part.Value.Uint64()
+		mapped += part.Value.Uint64()
 	}
 	live := max(p.heap[0].Value.Uint64(), 1<<20)
-	if percent := growthAfter(live, p.last, had, p.least); percent != p.percent && !p.keepsPercent {
+	if percent := gcPercent(live, p.lastLive, mapped, p.minGoal); percent != p.percent && !p.fixedPercent {
 		debug.SetGCPercent(percent)
 		p.percent = percent
 	}
-	p.last = live
-	if rest := p.limit - p.limit/limitSpare - outsideHeap(); !p.keepsLimit && p.limit > 0 {
+	p.lastLive = live
+	if rest := p.limit - p.limit/limitHeadroom - outsideHeap(); !p.fixedLimit && p.limit > 0 {
 		rest = max(rest, p.limit/4)
-		if step := p.limit / limitStep; rest < p.set-step || rest > p.set+step {
+		if step := p.limit / limitStep; rest < p.runtimeLimit-step || rest > p.runtimeLimit+step {
 			debug.SetMemoryLimit(rest)
-			p.set = rest
+			p.runtimeLimit = rest
 		}
 	}
-	if f := p.crowded.Load(); f != nil && live > uint64(p.set/crowdedFrom) {
+	if f := p.pressure.Load(); f != nil && live > uint64(p.runtimeLimit/pressureDivisor) {
 		(*f)()
 	}
-	runtime.SetFinalizer(&cycle{pacer: p}, p.collected)
+	runtime.SetFinalizer(&gcSentinel{pacer: p}, p.afterGC)
 }
 
-// growthAfter is GOGC for a heap with live bytes, after a collection that left last, which has so many of the system's memory. Small changes are not
-// worth it: each stops the world.
-func growthAfter(live, last, had, least uint64) int {
-	if live < least {
-		return int(max((least-live)*10/live*10, 100))
+// gcPercent returns GOGC for the given live heap, previous live heap, mapped heap memory and minimum heap goal, all in bytes. It
+// rounds the result, because each change of GOGC stops the world.
+func gcPercent(live, lastLive, mapped, minGoal uint64) int {
+	if live < minGoal {
+		return int(max((minGoal-live)*10/live*10, 100))
 	}
-	growth := min(live, growthMost)
-	if live > last+growthLeast/4 {
-		growth = min(growth, max(had, live+growthLeast)-live)
+	growth := min(live, maxGrowth)
+	if live > lastLive+minGrowth/4 {
+		growth = min(growth, max(mapped, live+minGrowth)-live)
 	}
-	return int(max(growth*20/live*5, percentLeast))
+	return int(max(growth*20/live*5, minGCPercent))
 }
 
 const (
-	// idleAfter is how long a process has nothing to do before it gives memory back, and idleEvery how often that is looked at: all is back
-	// within a minute.
+	// idleAfter is how long a process must be idle before it releases memory, and idleEvery is the polling interval. Together they
+	// release the memory within a minute.
 	idleAfter = 40 * time.Second
 	idleEvery = 10 * time.Second
-	// surplusLeast is how much memory that has to be.
-	surplusLeast = 32 << 20
+	// minSurplus is the smallest amount of unused heap memory that is worth releasing.
+	minSurplus = 32 << 20
 )
 
-// giveBack returns memory to the operating system whenever the process has been idle. Until it works again, it does without huge pages.
-func giveBack(huge *hugePages) {
+// releaseWhenIdle returns memory to the operating system whenever the process is idle, and disables huge pages until it is busy
+// again. It never returns.
+func releaseWhenIdle(huge *hugePages) {
 	heap := []metrics.Sample{
 		{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/objects:bytes"},
 		{Name: "/memory/classes/heap/free:bytes"}, {Name: "/memory/classes/heap/unused:bytes"},
 	}
 	var (
-		watch idleWatch
-		given uint64 // what had been allocated when memory was given back last; 0: the process has worked since
+		idle       idleDetector
+		releasedAt uint64 // cumulative allocation at the last release; 0 if the process has been busy since
 	)
 	for now := range time.Tick(idleEvery) {
 		metrics.Read(heap)
 		live := heap[1].Value.Uint64()
 		held := heap[2].Value.Uint64() + heap[3].Value.Uint64() + heap[4].Value.Uint64()
-		if watch.isIdle(now, heap[0].Value.Uint64(), held-min(held, live)) {
+		if idle.isIdle(now, heap[0].Value.Uint64(), held-min(held, live)) {
 			debug.FreeOSMemory()
 			huge.use(false)
-			given = watch.allocated
-		} else if given > 0 && watch.allocated-given >= surplusLeast {
+			releasedAt = idle.allocated
+		} else if releasedAt > 0 && idle.allocated-releasedAt >= minSurplus {
 			huge.use(true)
-			given = 0
+			releasedAt = 0
 		}
 	}
 }
 
-// idleWatch notices that a process has allocated little for a while, compared with what it could return.
-type idleWatch struct {
-	since     time.Time // when it was busy last
-	allocated uint64    // at the last look
+// idleDetector detects that a process has been allocating little, relative to the memory that it could release.
+type idleDetector struct {
+	since     time.Time // when the process was last busy
+	allocated uint64    // cumulative allocation at the previous sample
 }
 
-// isIdle takes in what was allocated since the start, and what is held beyond the live heap.
-func (w *idleWatch) isIdle(now time.Time, allocated, surplus uint64) bool {
-	if w.since.IsZero() || surplus < surplusLeast || allocated-w.allocated >= surplus/16 {
+// isIdle records a sample and reports whether the process has been idle for idleAfter. allocated is the cumulative allocation, and
+// surplus is the heap memory held beyond the live heap.
+func (w *idleDetector) isIdle(now time.Time, allocated, surplus uint64) bool {
+	if w.since.IsZero() || surplus < minSurplus || allocated-w.allocated >= surplus/16 {
 		w.since = now
 	}
 	w.allocated = allocated

@@ -2,7 +2,7 @@
 
 package process
 
-// hugePages are not asked for on this platform.
+// hugePages is a no-op on this platform.
 type hugePages struct{}
 
 func newHugePages(int64) *hugePages { return nil }

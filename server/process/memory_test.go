@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What the parts of a process hold at most leaves room for what no part accounts for, with every limit.
+// For every memory limit, the budgets of the components leave room for untracked memory.
 func TestMemoryShares(t *testing.T) {
 	var c Config
 	for _, limit := range []int64{64 << 20, 358 << 20, 1 << 30, 4 << 30, 16 << 30, 1 << 40} {

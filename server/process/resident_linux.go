@@ -6,8 +6,8 @@ import (
 	"runtime/metrics"
 )
 
-// outsideHeap is the resident memory of the process that the Go runtime knows nothing of, the program itself included, in bytes; 0 if it is not
-// known.
+// outsideHeap returns the resident bytes of the process that the Go runtime does not manage, including the executable. It returns 0
+// if they cannot be determined.
 func outsideHeap() int64 {
 	text, err := os.ReadFile("/proc/self/statm")
 	if err != nil {

@@ -2,5 +2,5 @@
 
 package process
 
-// outsideHeap is the memory of the process that the Go runtime knows nothing of, in bytes; 0 if it is not known.
+// outsideHeap returns 0: memory that the Go runtime does not manage cannot be measured on this platform.
 func outsideHeap() int64 { return 0 }

@@ -65,13 +65,13 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 		return err
 	}
 	options.Access = c.Security.access()
-	defer startUpkeep(options.TLS, log)()
+	defer startMaintenance(options.TLS, log)()
 	cluster, err := startCluster(starting, options)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, cluster.Close()) }()
-	pacer.whenCrowded(cluster.MakeRoom)
+	pacer.onPressure(cluster.MakeRoom)
 	var front *gateway
 	if o.Roles.Gateway && c.Storage.sql() {
 		if err := waitServing(starting, cluster); err != nil {
@@ -97,7 +97,7 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 	if err := greet(o.Out, cluster, front, options.TLS, ready); err != nil {
 		log.Warn("nobody reads what this process prints", "err", err)
 	}
-	tellSystemd(daemon.SdNotifyReady, log)
+	notifySystemd(daemon.SdNotifyReady, log)
 	if front != nil && front.SQL.Exposure() != "" {
 		fmt.Fprintln(os.Stderr, "scree: WARNING:", front.SQL.Exposure())
 	}
@@ -111,7 +111,7 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 		}
 	}
 	log.Info("stopping")
-	tellSystemd(daemon.SdNotifyStopping, log)
+	notifySystemd(daemon.SdNotifyStopping, log)
 	if err == nil {
 		fmt.Fprintln(o.Out, "stopping ...")
 	}
@@ -121,14 +121,14 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 // startCluster starts the process's parts of a cluster, once the placement driver answers.
 func startCluster(ctx context.Context, o node.ClusterOptions) (*node.Cluster, error) {
 	if len(o.PDAddrs) > 0 {
-		defer sayWaiting("the placement driver at %s; --pd names another one", strings.Join(o.PDAddrs, ", "))()
+		defer startWaitNotice("the placement driver at %s; --pd names another one", strings.Join(o.PDAddrs, ", "))()
 	}
 	return node.StartCluster(ctx, o)
 }
 
 // waitServing returns when the cluster can serve SQL.
 func waitServing(ctx context.Context, cluster *node.Cluster) error {
-	defer sayWaiting("a store of the cluster at %s", cluster.PDAddr())()
+	defer startWaitNotice("a store of the cluster at %s", cluster.PDAddr())()
 	if err := cluster.WaitServing(ctx); err != nil {
 		return fmt.Errorf("cluster did not become ready: %w", err)
 	}

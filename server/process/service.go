@@ -16,19 +16,19 @@ import (
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
-// upkeepEvery is how often a process looks at what ends with time.
-const upkeepEvery = time.Hour
+// certCheckInterval is how often a process checks its certificates for expiry.
+const certCheckInterval = time.Hour
 
-// startUpkeep does what a process that serves needs beside that, until stop: at SIGHUP it opens its logs again, which somebody may have moved,
-// and looks at the certificates.
-func startUpkeep(secure *certificate.Mutual, log *slog.Logger) (stop func()) {
+// startMaintenance starts a goroutine that checks the certificates periodically and on SIGHUP, until stop is called. SIGHUP also
+// reopens the log files, for external log rotation.
+func startMaintenance(secure *certificate.Mutual, log *slog.Logger) (stop func()) {
 	hangup := make(chan os.Signal, 1)
-	if !term.IsTerminal(int(os.Stdin.Fd())) { // a process on a terminal ends with that
+	if !term.IsTerminal(int(os.Stdin.Fd())) { // on a terminal, SIGHUP keeps its default action and ends the process
 		signal.Notify(hangup, syscall.SIGHUP)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() {
-		tick := time.NewTicker(upkeepEvery)
+		tick := time.NewTicker(certCheckInterval)
 		defer tick.Stop()
 		for {
 			select {
@@ -36,7 +36,7 @@ func startUpkeep(secure *certificate.Mutual, log *slog.Logger) (stop func()) {
 				return
 			case <-hangup:
 				insight.ReopenLogs()
-				log.Info("logs are opened again, as of SIGHUP")
+				log.Info("received SIGHUP; reopening log files")
 			case <-tick.C:
 			}
 			secure.Check()
@@ -45,30 +45,30 @@ func startUpkeep(secure *certificate.Mutual, log *slog.Logger) (stop func()) {
 	return func() { signal.Stop(hangup); cancel() }
 }
 
-// tellSystemd tells the service manager how the process is, if that wants to know.
-func tellSystemd(state string, log *slog.Logger) {
+// notifySystemd reports a state to systemd. It does nothing if NOTIFY_SOCKET is not set.
+func notifySystemd(state string, log *slog.Logger) {
 	if _, err := daemon.SdNotify(false, state); err != nil {
 		log.Warn("cannot notify systemd", "state", state, "err", err)
 	}
 }
 
-// startEnvironment is the environment that the process was started with. Commands that it runs get it.
+// startEnvironment is the environment before IgnoreProxies changes it. Master key commands run with it.
 var startEnvironment = os.Environ()
 
-// IgnoreProxies has all connections go straight to where they are meant for: those of a cluster are no business of the proxies that the
-// environment names for the web.
+// IgnoreProxies sets NO_PROXY so that all connections are direct. Cluster traffic must not go through the HTTP proxies that the
+// environment configures.
 func IgnoreProxies() {
 	for _, name := range []string{"NO_PROXY", "no_proxy"} {
 		if err := os.Setenv(name, "*"); err != nil {
-			slog.Warn("cannot switch proxies off", "err", err)
+			slog.Warn("cannot disable proxies", "err", err)
 		}
 	}
 }
 
-// waitingAfter is how long a process waits for others before it says so.
-const waitingAfter = 2 * time.Second
+// waitNoticeDelay is how long startup waits for another process before printing a notice.
+const waitNoticeDelay = 2 * time.Second
 
-// sayWaiting tells the terminal what a process waits for, unless it has it soon.
-func sayWaiting(format string, args ...any) (stop func() bool) {
-	return time.AfterFunc(waitingAfter, func() { fmt.Fprintf(os.Stderr, "scree: waiting for "+format+"\n", args...) }).Stop
+// startWaitNotice prints to standard error what the process is waiting for, unless stop is called within waitNoticeDelay.
+func startWaitNotice(format string, args ...any) (stop func() bool) {
+	return time.AfterFunc(waitNoticeDelay, func() { fmt.Fprintf(os.Stderr, "scree: waiting for "+format+"\n", args...) }).Stop
 }

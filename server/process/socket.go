@@ -8,10 +8,10 @@ import (
 	"syscall"
 )
 
-// socketMode lets all users of the machine connect, as MySQL's does: accounts say who gets in.
+// socketMode lets all local users connect, as in MySQL. SQL accounts control access.
 const socketMode = 0o777
 
-// openSocket listens at a Unix socket; without a path there is none. One that a dead process has left is replaced.
+// openSocket listens on a Unix socket, replacing a stale one left by a dead process. It returns nil if path is empty.
 func openSocket(path string) (net.Listener, error) {
 	if path == "" {
 		return nil, nil
@@ -19,7 +19,8 @@ func openSocket(path string) (net.Listener, error) {
 	other, err := net.Dial("unix", path)
 	switch {
 	case err == nil:
-		return nil, errors.Join(fmt.Errorf("a server listens at %s already: --socket names another path", path), other.Close())
+		inUse := fmt.Errorf("socket %s is in use by another server; choose another path with --socket", path)
+		return nil, errors.Join(inUse, other.Close())
 	case errors.Is(err, syscall.ECONNREFUSED):
 		if err := os.Remove(path); err != nil {
 			return nil, err

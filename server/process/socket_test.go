@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The socket of a dead process is replaced, that of another server is left alone.
-func TestOpenSocket(t *testing.T) {
+// A stale socket is replaced; the socket of a running server is not.
+func TestOpenSocketReplacesOnlyStaleSocket(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "s")
 	dead, err := net.Listen("unix", path)
 	require.NoError(t, err)
@@ -18,7 +18,7 @@ func TestOpenSocket(t *testing.T) {
 	own, err := openSocket(path)
 	require.NoError(t, err)
 	_, err = openSocket(path)
-	require.ErrorContains(t, err, "listens at "+path+" already")
+	require.ErrorContains(t, err, path+" is in use")
 	require.NoError(t, own.Close())
 	require.NoFileExists(t, path)
 }
