@@ -20,26 +20,26 @@ import (
 )
 
 func newBackup() *cobra.Command {
-	f, where, at := new(clusterFlags), new(placeFlags), ""
+	f, location, at := new(clusterFlags), new(locationFlags), ""
 	cmd := &cobra.Command{
-		Use:   "backup PLACE",
+		Use:   "backup LOCATION",
 		Short: "Back up all tables and users of a running cluster",
-		Long: "Writes all tables, users and global variables, and the keys of TiKV clients, to a new directory or to object storage (s3://BUCKET/PREFIX), as they are at the\n" +
-			"moment of the call. Clients go on meanwhile. Files are encrypted with --key-file only.",
+		Long: "Writes a consistent snapshot of all tables, users, global variables and keys of TiKV clients to a new directory or\n" +
+			"to object storage (s3://BUCKET/PREFIX). Clients are not blocked. Files are encrypted only with --key-file.",
 		Example: "  scree backup /backups/2026-12-22\n  scree backup 's3://backups/2026-12-22?endpoint=https://s3.example.com'\n" +
 			"  scree backup /backups/before --at '2026-12-22 04:40:00'",
 		Args: cobra.ExactArgs(1),
 	}
 	f.add(cmd.Flags())
-	where.add(cmd.Flags())
+	location.add(cmd.Flags())
 	cmd.AddCommand(newBackupLog(), newBackupVerify())
-	cmd.Flags().StringVar(&at, "at", "", "time (UTC) or timestamp of the past to back up, which garbage collection has not passed")
+	cmd.Flags().StringVar(&at, "at", "", "back up as of this time (UTC) or timestamp; must not be before the GC safe point")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ts, err := parseAt(at)
 		if err != nil {
 			return err
 		}
-		to, err := where.open(args[0])
+		to, err := location.open(args[0])
 		if err != nil {
 			return err
 		}
@@ -50,7 +50,7 @@ func newBackup() *cobra.Command {
 	return cmd
 }
 
-// parseAt reads a time as `scree ctl` prints it, or a timestamp; 0 if there is none.
+// parseAt parses a timestamp, or a time in the format that `scree ctl` prints. It returns 0 for an empty string.
 func parseAt(text string) (ts uint64, err error) {
 	if text == "" {
 		return 0, nil
@@ -63,29 +63,29 @@ func parseAt(text string) (ts uint64, err error) {
 			return tso.Compose(at.UnixMilli(), 0), nil
 		}
 	}
-	return 0, fmt.Errorf("time %q: want it as 2026-12-22 04:40:00 in UTC, or a timestamp", text)
+	return 0, fmt.Errorf("invalid time %q: want a UTC time such as 2026-12-22 04:40:00, or a timestamp", text)
 }
 
 func newRestore() *cobra.Command {
-	f, where, at := new(clusterFlags), new(placeFlags), ""
+	f, location, at := new(clusterFlags), new(locationFlags), ""
 	cmd := &cobra.Command{
-		Use:   "restore PLACE",
+		Use:   "restore LOCATION",
 		Short: "Restore a backup into a new cluster",
-		Long: "Writes a backup into a cluster of placement drivers and stores whose first gateway has not started yet. After an error\n" +
-			"the same command goes on. For a cluster in one process there is: scree playground --restore PLACE",
+		Long: "Restores a backup into a cluster of placement drivers and stores in which no gateway has started yet. After an\n" +
+			"error, run the command again to resume. For a single-process cluster, use: scree playground --restore LOCATION",
 		Example: "  scree restore /backups/2026-12-22\n  scree restore /backups/shop --at '2026-12-22 10:15:00'",
 		Args:    cobra.ExactArgs(1),
 	}
 	f.add(cmd.Flags())
-	where.add(cmd.Flags())
-	cmd.Flags().StringVar(&at, "at", "", "time (UTC) or timestamp to restore, from a place with a log of changes (default: the newest state that it has). "+
-		"Raw keys of TiKV clients come from the newest full backup, or run of \"backup log --once\", before it")
+	location.add(cmd.Flags())
+	cmd.Flags().StringVar(&at, "at", "", "time (UTC) or timestamp to restore to; requires a log backup (default: the latest). "+
+		"Raw keys of TiKV clients come from the last full backup or \"backup log --once\" run before that time")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ts, err := parseAt(at)
 		if err != nil {
 			return err
 		}
-		from, err := where.open(args[0])
+		from, err := location.open(args[0])
 		if err != nil {
 			return err
 		}
@@ -96,7 +96,9 @@ func newRestore() *cobra.Command {
 	return cmd
 }
 
-func backUp(ctx context.Context, pd *pdclient.Client, client *kvclient.Client, at uint64, to objectstore.Store, out io.Writer) error {
+func backUp(
+	ctx context.Context, pd *pdclient.Client, client *kvclient.Client, at uint64, to objectstore.Store, out io.Writer,
+) error {
 	etcd, err := pd.Etcd()
 	if err != nil {
 		return err
@@ -106,38 +108,43 @@ func backUp(ctx context.Context, pd *pdclient.Client, client *kvclient.Client, a
 	if err != nil {
 		return fmt.Errorf("read the global variables: %w", err)
 	}
-	begin, told := time.Now(), newProgress("backed up")
+	begin, meter := time.Now(), newProgress("backed up")
 	m, err := backup.Write(ctx, client, backup.Options{
-		To: to, SafePoints: pd, Keyspaces: pd.Keyspaces, Progress: told.note, Logger: slog.Default(),
+		To: to, SafePoints: pd, Keyspaces: pd.Keyspaces, Progress: meter.showKeys, Logger: slog.Default(),
 		Manifest: backup.Manifest{TS: at, ClusterID: pd.ClusterID(), Release: buildVersion(), Variables: variables},
 	})
-	told.end()
+	meter.end()
 	if err != nil {
 		return err
 	}
 	pairs, bytes := m.Size()
-	_, err = fmt.Fprintf(out, "backed up %d keys (%s) as of %s in %v: %s\n", pairs, sizeOf(bytes), m.Time.Format(time.RFC3339),
+	_, err = fmt.Fprintf(out, "backed up %d keys (%s) as of %s in %v: %s\n", pairs, formatSize(bytes), m.Time.Format(time.RFC3339),
 		time.Since(begin).Round(time.Millisecond), to)
 	return err
 }
 
-func restore(ctx context.Context, pd *pdclient.Client, client *kvclient.Client, from objectstore.Store, at uint64, out io.Writer) error {
+func restore(
+	ctx context.Context, pd *pdclient.Client, client *kvclient.Client, from objectstore.Store, at uint64, out io.Writer,
+) error {
 	etcd, err := pd.Etcd()
 	if err != nil {
 		return err
 	}
 	defer etcd.Close()
-	begin, told := time.Now(), newProgress("restored")
+	begin, meter := time.Now(), newProgress("restored")
 	var done *backup.Restored
 	err = useTempFiles(func(dir *spill.Dir) error {
-		done, err = backup.Restore(ctx, client, etcd, backup.RestoreOptions{From: from, At: at, Spill: dir, Keyspaces: pd.Keyspaces, Progress: told.note})
+		done, err = backup.Restore(ctx, client, etcd, backup.RestoreOptions{
+			From: from, At: at, Spill: dir, Keyspaces: pd.Keyspaces, Progress: meter.showKeys,
+		})
 		return err
 	})
-	told.end()
+	meter.end()
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(out, "restored %d keys (%s) of %s in %v\n", done.Pairs, sizeOf(done.Bytes), done.Time.Format(time.RFC3339Nano),
+	_, err = fmt.Fprintf(out, "restored %d keys (%s) of %s in %v\n",
+		done.Pairs, formatSize(done.Bytes), done.Time.Format(time.RFC3339Nano),
 		time.Since(begin).Round(time.Millisecond))
 	if err == nil && done.RawPairs > 0 {
 		_, err = fmt.Fprintf(out, "%d of them are raw keys, as they were at %s\n", done.RawPairs, done.RawTime.Format(time.RFC3339Nano))
@@ -145,5 +152,5 @@ func restore(ctx context.Context, pd *pdclient.Client, client *kvclient.Client, 
 	return err
 }
 
-// sizeOf is a number of bytes for people.
-func sizeOf(bytes int64) string { return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20)) }
+// formatSize formats a number of bytes in MiB.
+func formatSize(bytes int64) string { return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20)) }

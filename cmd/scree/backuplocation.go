@@ -8,20 +8,20 @@ import (
 	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
-// placeFlags say how a command reads and writes backups.
-type placeFlags struct {
+// locationFlags holds the flags for accessing a backup location.
+type locationFlags struct {
 	keyFile string
-	limit   int64 // MiB a second
+	limit   int64 // MiB per second
 }
 
-func (f *placeFlags) add(flags *pflag.FlagSet) {
-	flags.StringVar(&f.keyFile, "key-file", "", "file with the key that encrypts the backup, as scree encrypt key makes it")
-	flags.Int64Var(&f.limit, "rate-limit", 0, "MiB a second to read or write at most (default: no limit)")
+func (f *locationFlags) add(flags *pflag.FlagSet) {
+	flags.StringVar(&f.keyFile, "key-file", "", "backup encryption key file, as created by scree encrypt key")
+	flags.Int64Var(&f.limit, "rate-limit", 0, "maximum read or write rate in MiB per second (default: no limit)")
 }
 
-// open returns the store of a place.
-func (f *placeFlags) open(place string) (objectstore.Store, error) {
-	s, err := objectstore.Open(place)
+// open opens a backup location with the configured rate limit and encryption.
+func (f *locationFlags) open(location string) (objectstore.Store, error) {
+	s, err := objectstore.Open(location)
 	if err != nil {
 		return nil, err
 	}

@@ -18,29 +18,30 @@ import (
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 )
 
-// newBackupLog makes `scree backup log`.
+// newBackupLog returns the command `scree backup log`.
 func newBackupLog() *cobra.Command {
-	f, where, o := new(clusterFlags), new(placeFlags), backup.LogOptions{}
+	f, location, o := new(clusterFlags), new(locationFlags), backup.LogOptions{}
 	cmd := &cobra.Command{
-		Use:   "log PLACE",
-		Short: "Write all changes of a running cluster, to restore it as of any time",
-		Long: "Writes a full backup, if the place has none, and then all changes as they are committed, until it is stopped. Started again it goes\n" +
-			"on. scree restore PLACE --at TIME makes a cluster of the state at any time since.",
+		Use:   "log LOCATION",
+		Short: "Continuously back up changes for point-in-time recovery",
+		Long: "Writes a full backup if the location has none, then writes committed changes until it is stopped. It resumes when\n" +
+			"restarted. `scree restore LOCATION --at TIME` restores the state at any time since the full backup.",
 		Example: "  scree backup log /backups/shop\n  scree backup log 's3://backups/shop?endpoint=https://s3.example.com'\n" +
 			"  scree restore /backups/shop --at '2026-12-22 10:15:00'",
 		Args: cobra.ExactArgs(1),
 	}
 	f.add(cmd.Flags())
-	where.add(cmd.Flags())
-	cmd.Flags().DurationVar(&o.Every, "every", 5*time.Second, "how often changes are written")
-	cmd.Flags().DurationVar(&o.Hold, "hold", 24*time.Hour, "for how long the log can be interrupted: the cluster keeps changes so long that are not written yet")
-	cmd.Flags().BoolVar(&o.Once, "once", false, "write what has changed since the last time, and end")
+	location.add(cmd.Flags())
+	cmd.Flags().DurationVar(&o.Every, "every", 5*time.Second, "interval between writes of changes")
+	cmd.Flags().DurationVar(&o.Hold, "hold", 24*time.Hour,
+		"how long the cluster retains changes that are not backed up yet, which limits interruptions of the log")
+	cmd.Flags().BoolVar(&o.Once, "once", false, "write the changes since the last run, then exit")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if o.Every <= 0 || o.Hold <= o.Every {
-			return errors.New("--every must be positive, and --hold longer")
+			return errors.New("--every must be positive, and --hold must be longer than --every")
 		}
 		var err error
-		if o.To, err = where.open(args[0]); err != nil {
+		if o.To, err = location.open(args[0]); err != nil {
 			return err
 		}
 		return f.use(cmd.Context(), func(ctx context.Context, c connection) error {
@@ -57,10 +58,10 @@ func writeLog(ctx context.Context, c connection, o *backup.LogOptions, out io.Wr
 	}
 	defer etcd.Close()
 	full := newProgress("backed up")
-	told, changes, last := newProgress("changes up to"), int64(0), uint64(0)
-	defer told.end()
+	meter, changes, last := newProgress("changes up to"), int64(0), uint64(0)
+	defer meter.end()
 	o.SafePoints, o.ClusterID, o.Release, o.Logger = c.pd, c.pd.ClusterID(), buildVersion(), slog.Default()
-	o.Keyspaces, o.Progress = c.pd.Keyspaces, full.note
+	o.Keyspaces, o.Progress = c.pd.Keyspaces, full.showKeys
 	o.Variables = func(ctx context.Context) (map[string]string, error) { return coordination.Variables(ctx, etcd) }
 	o.Wrote = func(at uint64, n int64) {
 		if last == 0 {
@@ -68,7 +69,7 @@ func writeLog(ctx context.Context, c connection, o *backup.LogOptions, out io.Wr
 			fmt.Fprintf(out, "writing changes to %s\n", o.To)
 		}
 		last, changes = at, changes+n
-		told.show(func() string { return fmt.Sprintf("%s: %d keys", tso.Time(at).UTC().Format(time.DateTime), changes) })
+		meter.show(func() string { return fmt.Sprintf("%s: %d keys", tso.Time(at).UTC().Format(time.DateTime), changes) })
 	}
 	if err := backup.WriteLog(ctx, c.kv, *o); err != nil {
 		return err
@@ -76,15 +77,15 @@ func writeLog(ctx context.Context, c connection, o *backup.LogOptions, out io.Wr
 	if last == 0 {
 		return nil
 	}
-	told.end()
+	meter.end()
 	_, err = fmt.Fprintf(out, "%s has all changes up to %s (%d keys)\n", o.To, tso.Time(last).UTC().Format(time.RFC3339Nano), changes)
 	return err
 }
 
-// tempFiles is a directory for what a command cannot hold in memory.
+// tempFiles implements spill.FS in the directory that it names.
 type tempFiles string
 
-// useTempFiles gives f a directory for temporary files, and removes it afterwards.
+// useTempFiles calls f with a temporary spill directory, and removes the directory afterwards.
 func useTempFiles(f func(*spill.Dir) error) (err error) {
 	path, err := os.MkdirTemp("", "scree-")
 	if err != nil {

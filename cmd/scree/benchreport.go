@@ -19,7 +19,7 @@ import (
 	"github.com/scree-db/scree/internal/cli/tpch"
 )
 
-// benchReport is `scree bench --report`.
+// benchReport holds the flags of `scree bench --report`.
 type benchReport struct {
 	file, beside, scale string
 	load                bench.Load
@@ -27,19 +27,19 @@ type benchReport struct {
 }
 
 func (r *benchReport) add(f *pflag.FlagSet) {
-	f.StringVar(&r.file, "report", "", "run all workloads, and write a page of HTML about them to this file")
-	f.StringVar(&r.beside, "beside", "", "--report: second server to measure and to show beside the gateway, as mysql://USER:PASSWORD@HOST:PORT")
+	f.StringVar(&r.file, "report", "", "run all workloads and write an HTML report to this file")
+	f.StringVar(&r.beside, "beside", "", "--report: second server to compare with, as mysql://USER:PASSWORD@HOST:PORT")
 	f.StringVarP(&r.scale, "scale", "s", "0.01", "--report: TPC-H scale factor")
 	f.IntVarP(&r.load.Clients, "clients", "c", 8, "--report: number of concurrent connections")
-	f.DurationVarP(&r.load.Duration, "time", "t", 10*time.Second, "--report: duration of each measurement but TPC-H's")
-	f.DurationVar(&r.limit, "limit", 10*time.Second, "--report: time after which a query of TPC-H is stopped")
+	f.DurationVarP(&r.load.Duration, "time", "t", 10*time.Second, "--report: duration of each workload except TPC-H")
+	f.DurationVar(&r.limit, "limit", 10*time.Second, "--report: time limit for each TPC-H query")
 	r.load.Warmup, r.load.Seed = 2*time.Second, 1
 }
 
-// run measures the servers one after the other.
+// run benchmarks the servers in sequence and writes the report.
 func (r *benchReport) run(cmd *cobra.Command, to *login) (err error) {
 	if r.load.Clients < 1 || r.load.Duration < time.Second || r.limit <= 0 {
-		return errors.New("--clients and --limit must be positive, and --time at least a second")
+		return errors.New("--clients and --limit must be positive, and --time must be at least 1s")
 	}
 	scale, err := tpch.ParseScale(r.scale)
 	if err != nil {
@@ -73,16 +73,19 @@ func (r *benchReport) run(cmd *cobra.Command, to *login) (err error) {
 	if err := report.Write(out); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s has the report\n", r.file)
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "report written to %s\n", r.file)
 	return err
 }
 
-// command repeats the measurement, without addresses and passwords.
+// command returns a command line that repeats the benchmark. It omits addresses and passwords.
 func (r *benchReport) command() string {
-	return fmt.Sprintf("scree bench --report %s --scale %s --clients %d --time %s --limit %s", r.file, r.scale, r.load.Clients, r.load.Duration, r.limit)
+	return fmt.Sprintf("scree bench --report %s --scale %s --clients %d --time %s --limit %s",
+		r.file, r.scale, r.load.Clients, r.load.Duration, r.limit)
 }
 
-func (r *benchReport) measure(ctx context.Context, server *mysql.Config, scale tpch.Scale, log io.Writer) (_ *bench.Measured, err error) {
+func (r *benchReport) measure(
+	ctx context.Context, server *mysql.Config, scale tpch.Scale, log io.Writer,
+) (_ *bench.Measured, err error) {
 	connector, err := mysql.NewConnector(server)
 	if err != nil {
 		return nil, err

@@ -16,17 +16,19 @@ func newCert() *cobra.Command {
 	var days int
 	cmd := &cobra.Command{
 		Use:   "cert NAME...",
-		Short: "Make certificates for TLS",
-		Long: "Makes a certificate and a key for each name, signed by the certificate authority (CA) of the directory, which is made first if\n" +
-			"there is none. A server's certificate needs the addresses and names that clients connect to (--host); a user's needs none.\n" +
-			"Keep ca-key.pem in a safe place: whoever has it can make certificates, too.",
+		Short: "Create TLS certificates",
+		Long: "Creates a certificate and a key for each name, signed by the certificate authority (CA) in the directory. The CA is\n" +
+			"created if it does not exist. A server certificate needs the addresses and host names that clients connect to\n" +
+			"(--host); a user certificate does not.\n" +
+			"Keep ca-key.pem secret: anyone who has it can issue certificates.",
 		Example: "  scree cert gateway --host db.example.com,10.0.0.5\n  scree cert alice --days 90",
 		Args:    cobra.MinimumNArgs(1),
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&dir, "dir", "./scree-certs", "directory of the certificates")
-	flags.StringSliceVar(&hosts, "host", []string{"localhost", "127.0.0.1", "::1"}, "names and addresses of the server, comma-separated")
-	flags.IntVar(&days, "days", 365, "validity in days; that of the CA is ten times as long")
+	flags.StringSliceVar(&hosts, "host", []string{"localhost", "127.0.0.1", "::1"},
+		"names and addresses of the server, comma-separated")
+	flags.IntVar(&days, "days", 365, "validity in days; a new CA is valid ten times as long")
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
 		if days < 1 {
 			return fmt.Errorf("--days must be at least 1")

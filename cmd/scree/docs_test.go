@@ -17,7 +17,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/session"
 )
 
-// pages are the texts for users, by path.
+// pages returns the contents of the user documentation by path.
 func pages(t *testing.T) map[string]string {
 	t.Helper()
 	out := map[string]string{}
@@ -40,7 +40,7 @@ var (
 	notSlug = regexp.MustCompile("[^a-z0-9 _-]")
 )
 
-// anchors are the names of a page's headings, as GitHub makes them.
+// anchors returns the anchors that GitHub generates for a page's headings.
 func anchors(text string) map[string]bool {
 	out := map[string]bool{"": true}
 	for _, h := range heading.FindAllStringSubmatch(text, -1) {
@@ -83,7 +83,7 @@ func TestDocsNames(t *testing.T) {
 	template, err := os.ReadFile("../../etc/scree.toml")
 	require.NoError(t, err)
 	keys := map[string]map[string]any{}
-	_, err = toml.Decode(inForce(template[bytes.Index(template, []byte("\n[")):]), &keys) // from the first section on
+	_, err = toml.Decode(uncommentKeys(template[bytes.Index(template, []byte("\n[")):]), &keys) // from the first section on
 	require.NoError(t, err)
 	makefile, err := os.ReadFile("../../Makefile")
 	require.NoError(t, err)
@@ -144,8 +144,8 @@ func anyHasFlag(cmd *cobra.Command, name string) bool {
 	return hasFlag(cmd, name)
 }
 
-// inForce is the template with all keys in force.
-func inForce(template []byte) string {
+// uncommentKeys returns the configuration template with all commented-out keys enabled.
+func uncommentKeys(template []byte) string {
 	var out []byte
 	for line := range bytes.Lines(template) {
 		if len(line) > 1 && line[0] == '#' && line[1] != ' ' {
@@ -156,13 +156,13 @@ func inForce(template []byte) string {
 	return string(out)
 }
 
-// The template says the truth: with every line in force it is the default configuration.
+// With every key enabled, the template equals the default configuration.
 func TestConfigTemplate(t *testing.T) {
 	text, err := os.ReadFile("../../etc/scree.toml")
 	require.NoError(t, err)
-	c, err := process.LoadConfig(writeConfig(t, inForce(text)), process.Config{})
+	c, err := process.LoadConfig(writeConfig(t, uncommentKeys(text)), process.Config{})
 	require.NoError(t, err)
 	want := process.DefaultConfig()
-	want.Security.InsecureListen = session.ListenRefuse // for new installations
+	want.Security.InsecureListen = session.ListenRefuse // the template is stricter, for new installations
 	require.Equal(t, want, c)
 }

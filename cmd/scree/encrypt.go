@@ -18,7 +18,7 @@ import (
 func newEncrypt() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "encrypt",
-		Short: "Make keys for encryption at rest, and look at encrypted files",
+		Short: "Create keys for encryption at rest and inspect encrypted files",
 	}
 	cmd.AddCommand(newEncryptKey(), newEncryptStatus(), newEncryptCat())
 	return cmd
@@ -27,9 +27,9 @@ func newEncrypt() *cobra.Command {
 func newEncryptKey() *cobra.Command {
 	return &cobra.Command{
 		Use:   "key FILE",
-		Short: "Make a master key",
-		Long: "Makes a file with a new master key, for security.encryption.master-key.path. Keep a copy where the data is not:\n" +
-			"without the key the data is lost.",
+		Short: "Create a master key",
+		Long: "Writes a new master key to a file, for security.encryption.master-key.path. Keep a copy separate from the data:\n" +
+			"the data cannot be recovered without the key.",
 		Example: "  scree encrypt key /etc/scree/master.key",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -53,8 +53,8 @@ func newEncryptStatus() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status DIRECTORY",
 		Short: "Show how much of a data directory is encrypted",
-		Long: "Counts encrypted and plain files in a data directory, whether a process uses it or not. It needs no key. Identities,\n" +
-			"locks and the placement driver's etcd are always plain files.",
+		Long: "Counts the encrypted and plaintext files in a data directory, which may be in use. Does not need a key. Identity\n" +
+			"files, lock files and the placement driver's etcd files are never encrypted.",
 		Example: "  scree encrypt status ./scree-data",
 		Args:    cobra.ExactArgs(1),
 	}
@@ -73,7 +73,7 @@ func newEncryptStatus() *cobra.Command {
 	return cmd
 }
 
-// encryptionTable has a row for each directory with files, and for those of the root.
+// encryptionTable returns the file counts and sizes of root and of each directory below it that contains files.
 func encryptionTable(root string) (*ctl.Table, error) {
 	t := &ctl.Table{Columns: []string{"directory", "encrypted_files", "encrypted_bytes", "plain_files", "plain_bytes"}}
 	err := filepath.WalkDir(root, func(path string, d os.DirEntry, err error) error {
@@ -94,8 +94,8 @@ func newEncryptCat() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cat FILE...",
 		Short: "Decrypt files, such as logs",
-		Long: "Prints the contents of encrypted files of a data directory, whether a process uses it or not. The master key is that of\n" +
-			"the configuration.",
+		Long: "Prints the plaintext of encrypted files in a data directory, which may be in use. The configuration file specifies\n" +
+			"the master key.",
 		Example: "  scree encrypt cat --config scree.toml scree-data/scree-slow.log | pt-query-digest",
 		Args:    cobra.MinimumNArgs(1),
 	}

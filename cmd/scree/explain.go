@@ -12,16 +12,16 @@ import (
 	"github.com/scree-db/scree/internal/spelling"
 )
 
-// explain adds to an error what to do about it, if that is known.
+// explain adds a suggested remedy to an error, if one is known.
 func explain(err error) error {
-	if addr, taken := takenAddress(err); taken {
-		return fmt.Errorf("%w\n%s is taken, perhaps by another Scree: --port-offset 100 moves all ports", err, addr)
+	if addr, inUse := addressInUse(err); inUse {
+		return fmt.Errorf("%w\n%s is in use, perhaps by another Scree: --port-offset 100 moves all ports", err, addr)
 	}
 	return err
 }
 
-// takenAddress is the address that another process listens on, if an error is about one.
-func takenAddress(err error) (string, bool) {
+// addressInUse returns the address of an EADDRINUSE error.
+func addressInUse(err error) (string, bool) {
 	var op *net.OpError
 	if !errors.Is(err, syscall.EADDRINUSE) || !errors.As(err, &op) || op.Addr == nil {
 		return "", false
@@ -29,15 +29,15 @@ func takenAddress(err error) (string, bool) {
 	return op.Addr.String(), true
 }
 
-// explainConnection says how to start a gateway if none listens.
+// explainConnection adds a hint on starting a gateway to a connection-refused error.
 func explainConnection(err error) error {
 	if errors.Is(err, syscall.ECONNREFUSED) {
-		return fmt.Errorf("%w; start a cluster with `scree playground`, or name the gateway with --host and --port", err)
+		return fmt.Errorf("%w; start a cluster with `scree playground`, or specify the gateway with --host and --port", err)
 	}
 	return err
 }
 
-// explainFlag finds the flag that was meant by one that does not exist.
+// explainFlag adds a spelling suggestion, or a pointer to --help, to a flag error.
 func explainFlag(cmd *cobra.Command, err error) error {
 	var missing *pflag.NotExistError
 	if !errors.As(err, &missing) || len(missing.GetSpecifiedName()) < 2 {

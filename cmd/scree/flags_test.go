@@ -18,7 +18,7 @@ func writeConfig(t *testing.T, text string) string {
 	return path
 }
 
-// configureWith runs the playground command's configuration with flags.
+// configureWith returns the configuration that `scree playground` builds from a file and flags.
 func configureWith(t *testing.T, file string, flags ...string) (process.Config, error) {
 	t.Helper()
 	cmd := newPlayground()
@@ -26,8 +26,8 @@ func configureWith(t *testing.T, file string, flags ...string) (process.Config, 
 	return configure(cmd, file)
 }
 
-// Defaults, file and flags, the later over the earlier.
-func TestConfigOrder(t *testing.T) {
+// Flags override the file, which overrides the defaults.
+func TestFlagsOverrideConfigFile(t *testing.T) {
 	c, err := configureWith(t, "")
 	require.NoError(t, err)
 	require.Equal(t, process.DefaultConfig(), c)

@@ -15,7 +15,7 @@ import (
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
-// isDump tells files of SQL statements by their names.
+// isDump reports whether a path or URL names an SQL dump, judging by its extension.
 func isDump(path string) bool {
 	if objectstore.IsURL(path) {
 		path, _, _ = strings.Cut(path, "?")
@@ -27,19 +27,19 @@ func isDump(path string) bool {
 	return strings.HasSuffix(path, ".sql")
 }
 
-// dumpFlags are those that say something about files of statements, too.
+// dumpFlags lists the flags of `scree import` that apply to SQL dumps.
 var dumpFlags = []string{"database", "host", "port", "user", "password", "ssl-ca", "ssl-cert", "ssl-key"}
 
-// runDumps runs the statements of some files in the database that is named.
+// runDumps executes SQL dumps in the target database, which it creates if necessary.
 func (f *importFlags) runDumps(cmd *cobra.Command, paths []string) (err error) {
 	if !slices.ContainsFunc(paths, func(path string) bool { return !isDump(path) }) {
 		cmd.Flags().Visit(func(flag *pflag.Flag) {
 			if !slices.Contains(dumpFlags, flag.Name) {
-				err = errors.Join(err, fmt.Errorf("--%s is for files with a table, not for SQL dumps", flag.Name))
+				err = errors.Join(err, fmt.Errorf("--%s applies to data files, not to SQL dumps", flag.Name))
 			}
 		})
 	} else {
-		err = errors.New("import SQL dumps and other files one after another")
+		err = errors.New("cannot import SQL dumps and data files in one command")
 	}
 	if err != nil {
 		return err

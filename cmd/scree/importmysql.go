@@ -12,32 +12,32 @@ import (
 	"github.com/scree-db/scree/internal/cli/mysqlimport"
 )
 
-// moveFlags are those of `scree import` that are for running servers.
-type moveFlags struct {
-	once, verify, change, noUsers bool
-	connections                   int
+// migrateFlags holds the flags of `scree import` that apply to a running MySQL or MariaDB server.
+type migrateFlags struct {
+	once, verify, cutover, noUsers bool
+	connections                    int
 }
 
-func (m *moveFlags) add(f *pflag.FlagSet) {
-	f.BoolVar(&m.once, "once", false, "mysql://: copy the databases, and do not follow the source afterwards")
-	f.BoolVar(&m.verify, "verify", false, "mysql://: compare all rows of both sides instead of copying them")
-	f.BoolVar(&m.change, "switch", false, "mysql://: make the source read-only, and end the replication when the cluster has everything")
-	f.BoolVar(&m.noUsers, "no-users", false, "mysql://: leave out accounts and their privileges")
-	f.IntVar(&m.connections, "connections", 4, "mysql://: number of tables that are copied at a time")
+func (m *migrateFlags) add(f *pflag.FlagSet) {
+	f.BoolVar(&m.once, "once", false, "mysql://: copy the databases without replicating afterwards")
+	f.BoolVar(&m.verify, "verify", false, "mysql://: compare all rows of source and target instead of copying them")
+	f.BoolVar(&m.cutover, "switch", false, "mysql://: make the source read-only and stop replication once caught up")
+	f.BoolVar(&m.noUsers, "no-users", false, "mysql://: skip accounts and their privileges")
+	f.IntVar(&m.connections, "connections", 4, "mysql://: number of tables to copy concurrently")
 }
 
-// isServer reports whether an argument of `scree import` is a server, and not a file.
+// isServer reports whether an argument of `scree import` is a server URL rather than a file.
 func isServer(arg string) bool {
 	return strings.HasPrefix(arg, "mysql://") || strings.HasPrefix(arg, "mariadb://")
 }
 
-// move copies, compares or switches the databases of a running server.
-func (m *moveFlags) move(cmd *cobra.Command, to *login, args []string) error {
+// run copies, verifies or cuts over the databases of a running server.
+func (m *migrateFlags) run(cmd *cobra.Command, to *login, args []string) error {
 	if len(args) != 1 {
-		return errors.New("want one server")
+		return errors.New("expected exactly one server URL")
 	}
-	if m.verify && m.change || m.once && (m.verify || m.change) {
-		return errors.New("--once, --verify and --switch exclude each other")
+	if m.verify && m.cutover || m.once && (m.verify || m.cutover) {
+		return errors.New("--once, --verify and --switch are mutually exclusive")
 	}
 	source, err := mysqlimport.ParseURL(args[0])
 	if err != nil {
@@ -50,17 +50,18 @@ func (m *moveFlags) move(cmd *cobra.Command, to *login, args []string) error {
 	switch {
 	case m.verify:
 		return m.compare(cmd, o)
-	case m.change:
+	case m.cutover:
 		paused, err := mysqlimport.Switch(cmd.Context(), o)
 		if err == nil {
-			fmt.Fprintf(cmd.OutOrStdout(), "The cluster has everything; nobody could write for %s. The source stays read-only.\n", paused.Round(time.Millisecond))
+			fmt.Fprintf(cmd.OutOrStdout(), "The cluster has caught up; writes were blocked for %s. The source stays read-only.\n",
+				paused.Round(time.Millisecond))
 		}
 		return explainLogin(err)
 	}
 	return explainLogin(m.copy(cmd, o))
 }
 
-func (m *moveFlags) copy(cmd *cobra.Command, o mysqlimport.Options) error {
+func (m *migrateFlags) copy(cmd *cobra.Command, o mysqlimport.Options) error {
 	out := cmd.OutOrStdout()
 	copied := newProgress("copied")
 	o.Progress = func(done, total int64) { copied.show(func() string { return bar(done, total) }) }
@@ -70,7 +71,8 @@ func (m *moveFlags) copy(cmd *cobra.Command, o mysqlimport.Options) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "Copied %d tables with %d rows of %s in %s.\n", r.Tables, r.Rows, strings.Join(r.Databases, ", "), time.Since(begin).Round(time.Millisecond))
+	fmt.Fprintf(out, "Copied %d tables with %d rows of %s in %s.\n",
+		r.Tables, r.Rows, strings.Join(r.Databases, ", "), time.Since(begin).Round(time.Millisecond))
 	for _, p := range r.Problems {
 		fmt.Fprintf(out, "Not copied: %s\n", p)
 	}
@@ -78,7 +80,9 @@ func (m *moveFlags) copy(cmd *cobra.Command, o mysqlimport.Options) error {
 		return nil
 	}
 	behind := newProgress("following:")
-	err = mysqlimport.CatchUp(cmd.Context(), o, r.Channel, func(l mysqlimport.Lag) { behind.show(func() string { return l.Behind.String() + " behind" }) })
+	err = mysqlimport.CatchUp(cmd.Context(), o, r.Channel, func(l mysqlimport.Lag) {
+		behind.show(func() string { return l.Behind.String() + " behind" })
+	})
 	behind.end()
 	if err != nil {
 		return err
@@ -87,7 +91,7 @@ func (m *moveFlags) copy(cmd *cobra.Command, o mysqlimport.Options) error {
 	return err
 }
 
-func (m *moveFlags) compare(cmd *cobra.Command, o mysqlimport.Options) error {
+func (m *migrateFlags) compare(cmd *cobra.Command, o mysqlimport.Options) error {
 	list, err := mysqlimport.Verify(cmd.Context(), o)
 	if err != nil {
 		return explainLogin(err)
@@ -96,7 +100,8 @@ func (m *moveFlags) compare(cmd *cobra.Command, o mysqlimport.Options) error {
 	for _, c := range list {
 		if c.Source != c.Here {
 			different++
-			fmt.Fprintf(out, "%s differs: %d rows with sum %016x at the source, %d with %016x here\n", c.Table, c.Source.Rows, c.Source.Hash, c.Here.Rows, c.Here.Hash)
+			fmt.Fprintf(out, "%s differs: %d rows with checksum %016x at the source, %d with %016x here\n",
+				c.Table, c.Source.Rows, c.Source.Hash, c.Here.Rows, c.Here.Hash)
 		}
 	}
 	if different > 0 {

@@ -17,17 +17,17 @@ import (
 // importSource is a file to import.
 type importSource struct {
 	tabular.File
-	size int64 // for the progress; 0: unknown
+	size int64 // for the progress bar; 0 if unknown
 }
 
-// importSources are the files of a command.
+// importSources holds the input files of one import.
 type importSources struct {
 	files []importSource
-	dir   string // of copies; empty: there are none
+	dir   string // temporary directory for local copies; empty until one is made
 }
 
-// openSources finds the files that paths and URLs name. Objects of a store, pipes and standard input (-) are copied to a temporary directory first,
-// as a table is read more than once, and Parquet not from front to back.
+// openSources resolves paths and URLs to local files. It copies remote objects, pipes and standard input (-) to a temporary
+// directory, because an import reads its input more than once and Parquet needs random access.
 func openSources(ctx context.Context, names []string) (_ *importSources, err error) {
 	s := new(importSources)
 	defer func() {
@@ -53,7 +53,7 @@ func openSources(ctx context.Context, names []string) (_ *importSources, err err
 	return s, nil
 }
 
-// close removes the copies.
+// close removes the temporary copies.
 func (s *importSources) close() error {
 	if s.dir == "" {
 		return nil
@@ -61,11 +61,11 @@ func (s *importSources) close() error {
 	return os.RemoveAll(s.dir)
 }
 
-// add takes a file of this machine under a name for messages.
+// add adds a local file. name identifies it in messages.
 func (s *importSources) add(name, file string) {
 	f := importSource{File: tabular.OnDisk(file)}
 	f.Name = name
-	if info, err := os.Stat(file); err == nil { // one that is missing is an error soon
+	if info, err := os.Stat(file); err == nil { // a missing file is reported when it is opened
 		f.size = info.Size()
 	}
 	s.files = append(s.files, f)
@@ -78,10 +78,10 @@ func (s *importSources) size() (total int64) {
 	return total
 }
 
-// fetch copies the objects that a URL names.
+// fetch downloads the objects that match a URL.
 func (s *importSources) fetch(ctx context.Context, url string) error {
-	place, name := objectstore.Split(url)
-	store, err := objectstore.Open(place)
+	location, name := objectstore.Split(url)
+	store, err := objectstore.Open(location)
 	if err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func (s *importSources) copyPipe(path string) error {
 	return errors.Join(s.copy(path, in, 0), in.Close())
 }
 
-// copy adds a copy of what is read, and shows how far it is. size is 0 if it is unknown.
+// copy saves in to a temporary file and adds that file, showing progress. size is 0 if it is unknown.
 func (s *importSources) copy(name string, in io.Reader, size int64) (err error) {
 	if s.dir == "" {
 		if s.dir, err = os.MkdirTemp("", "scree-import-"); err != nil {
@@ -136,7 +136,7 @@ func (s *importSources) copy(name string, in io.Reader, size int64) (err error) 
 	return err
 }
 
-// counter is told how much was written.
+// counter is an io.Writer that passes the length of each write to a function.
 type counter func(n int)
 
 // Write implements io.Writer.

@@ -16,8 +16,8 @@ import (
 	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
 )
 
-// A pipe can be read once, and a table is read more than once.
-func TestImportSourcesOfPipes(t *testing.T) {
+// A pipe is copied to a file, so that the import can read it more than once.
+func TestImportSourcesCopyPipes(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "pipe")
 	require.NoError(t, syscall.Mkfifo(path, 0o600))
 	written := make(chan error, 1)
@@ -35,8 +35,8 @@ func TestImportSourcesOfPipes(t *testing.T) {
 	require.NoError(t, s.close())
 }
 
-// Objects are named by a URL, or several by wildcards; their copies go when the import is over. Messages have no credentials.
-func TestImportSources(t *testing.T) {
+// A URL selects one object, or several with wildcards. close removes the copies. Error messages contain no credentials.
+func TestImportSourcesFetchObjects(t *testing.T) {
 	server := objectstoretest.Start(t)
 	store, err := objectstore.Open(server.URL("data/year"))
 	require.NoError(t, err)

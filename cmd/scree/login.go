@@ -20,18 +20,18 @@ import (
 	"github.com/scree-db/scree/server/process"
 )
 
-// login is the gateway that a command connects to, and the user that it logs in as.
+// login holds the flags for connecting to a gateway: address, account and TLS files.
 type login struct {
 	host, user, password string
 	port                 int
 	ca, cert, key        string
 }
 
-// passwordVariable is MySQL's environment variable for a password: arguments of a process can be read by all users of the machine, its
-// environment by its own user alone.
+// passwordVariable is MySQL's environment variable for the password. Unlike command-line arguments, the environment of a process is
+// not readable by other users.
 const passwordVariable = "MYSQL_PWD"
 
-const userUsage = "user name; the password is taken from the environment variable " + passwordVariable + ", or asked for on a terminal"
+const userUsage = "user name; the password is read from the environment variable " + passwordVariable + " or prompted for"
 
 func (l *login) add(f *pflag.FlagSet) {
 	f.StringVar(&l.host, "host", "127.0.0.1", "gateway address")
@@ -43,13 +43,14 @@ func (l *login) add(f *pflag.FlagSet) {
 	f.StringVar(&l.key, "ssl-key", "", "key of the client certificate (PEM)")
 }
 
-// config is the driver's configuration. If the user has a password that nobody has given, it is asked for on a terminal.
+// config returns the MySQL driver configuration. On a terminal it prompts for a password if the account needs one and none was
+// given.
 func (l *login) config(ctx context.Context) (*mysql.Config, error) {
 	cfg := mysql.NewConfig()
 	cfg.Net, cfg.Addr = "tcp", net.JoinHostPort(l.host, strconv.Itoa(l.port))
 	cfg.User, cfg.Passwd = l.user, cmp.Or(l.password, os.Getenv(passwordVariable))
 	cfg.Logger = &mysql.NopLogger{} // errors are returned
-	if err := l.encrypt(cfg); err != nil {
+	if err := l.configureTLS(cfg); err != nil {
 		return nil, err
 	}
 	if cfg.Passwd != "" || !term.IsTerminal(int(os.Stdin.Fd())) {
@@ -58,9 +59,9 @@ func (l *login) config(ctx context.Context) (*mysql.Config, error) {
 	return cfg, askPassword(ctx, cfg)
 }
 
-// encrypt has the connection use TLS if the gateway has it, as MySQL's clients do. The gateway's certificate is checked if there is an
-// authority to check it with.
-func (l *login) encrypt(cfg *mysql.Config) error {
+// configureTLS enables TLS if the gateway supports it, as MySQL clients do; any --ssl flag makes TLS mandatory. The gateway's
+// certificate is verified only with --ssl-ca.
+func (l *login) configureTLS(cfg *mysql.Config) error {
 	if l.ca == "" && l.cert == "" && l.key == "" {
 		cfg.TLSConfig = "preferred"
 		return nil
@@ -86,7 +87,8 @@ func (l *login) encrypt(cfg *mysql.Config) error {
 	return nil
 }
 
-// askPassword reads a password from the terminal if the gateway refuses the user without one. Other errors are left to those who connect next.
+// askPassword prompts for a password if the gateway denies access without one. It ignores other connection errors, which the
+// caller's own connection reports.
 func askPassword(ctx context.Context, cfg *mysql.Config) error {
 	connector, err := mysql.NewConnector(cfg)
 	if err != nil {
@@ -97,7 +99,7 @@ func askPassword(ctx context.Context, cfg *mysql.Config) error {
 	if err := db.Close(); err != nil || !lacksPassword(refused) {
 		return err
 	}
-	fmt.Fprintf(os.Stderr, "Password of %s: ", cfg.User)
+	fmt.Fprintf(os.Stderr, "Password for %s: ", cfg.User)
 	password, err := term.ReadPassword(int(os.Stdin.Fd()))
 	fmt.Fprintln(os.Stderr)
 	cfg.Passwd = string(password)
@@ -107,13 +109,13 @@ func askPassword(ctx context.Context, cfg *mysql.Config) error {
 // codeAccessDenied is ER_ACCESS_DENIED_ERROR.
 const codeAccessDenied = 1045
 
-// lacksPassword reports whether a login was refused that came without a password.
+// lacksPassword reports whether err is an access-denied error for a login without a password.
 func lacksPassword(err error) bool {
 	var answer *mysql.MySQLError
 	return errors.As(err, &answer) && answer.Number == codeAccessDenied && strings.HasSuffix(answer.Message, "(using password: NO)")
 }
 
-// explainLogin says how to give a password, or to start a gateway, if that is what an error is about.
+// explainLogin adds a hint to a missing-password or connection-refused error.
 func explainLogin(err error) error {
 	if lacksPassword(err) {
 		return fmt.Errorf("%w; set the environment variable %s to the password", err, passwordVariable)

@@ -13,11 +13,11 @@ import (
 	"github.com/scree-db/scree/internal/cli/ctl"
 )
 
-// removeStore is the command that takes a store out of the cluster.
+// removeStore returns the command `scree ctl remove-store`.
 func (f *ctlFlags) removeStore() *cobra.Command {
 	var cancel bool
 	var cmd *cobra.Command
-	cmd = f.command("remove-store ID", "Remove a store for good, whether it runs or not", cobra.ExactArgs(1),
+	cmd = f.command("remove-store ID", "Permanently remove a running or stopped store", cobra.ExactArgs(1),
 		func(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, error) {
 			id, err := parseStore(args[0])
 			if err != nil {
@@ -28,13 +28,13 @@ func (f *ctlFlags) removeStore() *cobra.Command {
 			}
 			return waitRemoved(ctx, a, id, cmd.ErrOrStderr())
 		})
-	cmd.Long = "Removes a store for good. Its replicas move to other stores while clients go on. The command shows how many are left, and ends\n" +
-		"when the store is out. If it is interrupted, the store goes on leaving; --cancel has it stay."
-	cmd.Flags().BoolVar(&cancel, "cancel", false, "have a store stay that is being removed")
+	cmd.Long = "Permanently removes a store. Its replicas move to other stores without blocking clients. The command shows how\n" +
+		"many remain and exits when the store is removed. If it is interrupted, the removal continues; --cancel stops it."
+	cmd.Flags().BoolVar(&cancel, "cancel", false, "cancel the removal of a store")
 	return cmd
 }
 
-// labelStore is the command that changes the labels of a store.
+// labelStore implements `scree ctl label-store`.
 func labelStore(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, error) {
 	id, err := parseStore(args[0])
 	if err != nil {
@@ -54,7 +54,7 @@ func labelStore(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, e
 func parseStore(text string) (uint64, error) {
 	id, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
-		return 0, fmt.Errorf("store %q: want an id, as scree ctl stores lists them", text)
+		return 0, fmt.Errorf("invalid store %q: want an id listed by scree ctl stores", text)
 	}
 	return id, nil
 }
@@ -63,15 +63,15 @@ func waitRemoved(ctx context.Context, a *ctl.Admin, id uint64, progress io.Write
 	t, err := a.RemoveStore(ctx, id, func(r ctl.Removal) {
 		hint := ""
 		if r.Stuck > 0 {
-			hint = fmt.Sprintf("; %d have no leader, as most of their replicas are down: start those stores", r.Stuck)
+			hint = fmt.Sprintf("; %d have no leader because a majority of their replicas is down: start those stores", r.Stuck)
 		}
 		fmt.Fprintf(progress, "store %d has %d regions left, and leads %d%s\n", id, r.Regions, r.Leaders, hint)
 	})
 	switch {
 	case errors.Is(err, context.Canceled):
-		return nil, fmt.Errorf("store %d goes on leaving; to have it stay: scree ctl remove-store %d --cancel", id, id)
+		return nil, fmt.Errorf("removal of store %d continues; to stop it, run: scree ctl remove-store %d --cancel", id, id)
 	case err == nil:
-		fmt.Fprintf(progress, "store %d is out: stop its process, if it runs, and delete its directory\n", id)
+		fmt.Fprintf(progress, "store %d is removed: stop its process if it is running, and delete its directory\n", id)
 	}
 	return t, err
 }

@@ -7,7 +7,7 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-// Every kind of build has a semantic version.
+// Every kind of build gets a valid semantic version.
 func TestVersion(t *testing.T) {
 	for _, c := range []struct{ linked, module, commit, want string }{
 		{"v0.2.0", "(devel)", "0123456789abcdef", "0.2.0"},
