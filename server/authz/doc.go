@@ -1,10 +1,12 @@
-// Package authz decides which client may do what on the ports of stores and placement driver, and on the HTTP ports.
+// Package authz authorizes clients on the gRPC ports of stores and the placement driver, and on the HTTP ports.
 //
-// A client is known by the common name of its certificate, or by a token that it sends with its calls. The cluster's own processes may do
-// everything. Every other client has an entry in the configuration, see Client: keys that it may read or write, and whether it may administer.
+// A client is identified by the common name of its certificate, or by a bearer token that it sends with each call. The cluster's
+// own processes have full access. Every other client needs an entry in the configuration (see Client), which lists the keys that it
+// may read or write and says whether it is an administrator.
 //
-// A Guard makes all decisions. methods.go says what each RPC asks for, keys.go which keys are in a request. gRPC servers have the Guard's
-// interceptors, HTTP handlers are registered with what they ask for. A method without a rule is refused to all but the cluster's own processes.
+// A Guard makes all decisions. methods.go lists the privilege that each RPC requires, and keys.go extracts the keys of a request.
+// gRPC servers install the Guard's interceptors, and HTTP handlers are registered with the privilege that they require. Only the
+// cluster's own processes may call a method that has no rule.
 //
-// A nil *Guard has no rules: everybody may do everything, and nothing is looked at.
+// A nil *Guard disables authorization: it allows everything and inspects nothing.
 package authz

@@ -12,16 +12,21 @@ import (
 	"sync/atomic"
 )
 
-// Range are the keys in [Start, End); an empty End is no bound.
+// Range is the key range [Start, End). An empty End means no upper bound.
 type Range struct{ Start, End []byte }
 
-// keySet has ranges of both kinds of keys: the same bytes are different keys in each. The ranges are disjoint, in order, and do not touch.
+// keySet holds ranges of transactional keys and of raw keys, which are separate namespaces. After merge, the ranges in each list
+// are sorted, disjoint and not adjacent.
 type keySet struct{ txn, raw []Range }
 
-// rights are the keys that a client may read, and write.
+// rights holds the keys that a client may read and the keys that it may write.
 type rights struct{ read, write keySet }
 
-// grants are rights as the configuration has them. Keyspaces are looked up when they are first used: those of a new cluster do not exist before.
+// grants holds a client's rights as configured. Keyspace names are resolved on first use, because the keyspaces of a new cluster do
+// not exist yet when the configuration is read.
+//
+// It is safe for concurrent use. read and write are immutable, and so is a value once it is stored in resolved. Concurrent first
+// uses may each compute that value.
 type grants struct {
 	read, write []grant
 	resolved    atomic.Pointer[rights]
@@ -29,7 +34,7 @@ type grants struct {
 
 // grant is an entry of Client.Read or Client.Write.
 type grant struct {
-	keyspace string // name; the range is within it
+	keyspace string // if set, keys is relative to this keyspace
 	txn, raw bool
 	keys     Range
 }
@@ -48,13 +53,13 @@ func parseGrants(read, write []string) (*grants, error) {
 	return g, nil
 }
 
-// parseKeys reads one of
+// parseKeys parses a grant in one of these forms:
 //
 //	"*"                      all keys
-//	keyspace:NAME[/KEYS]     keys of a keyspace, raw and transactional ones
-//	raw:KEYS, txn:KEYS       raw keys, or transactional ones
+//	keyspace:NAME[/KEYS]     the raw and transactional keys of a keyspace
+//	raw:KEYS, txn:KEYS       raw keys, or transactional keys
 //
-// KEYS is a prefix, or START..END. Bytes are written as Go does in strings, or all in hexadecimal digits after hex:.
+// KEYS is a prefix or START..END. A key is written with Go string escapes, or as "hex:" followed by hexadecimal digits.
 func parseKeys(text string) (g grant, err error) {
 	if text == "*" {
 		return grant{txn: true, raw: true}, nil
@@ -92,7 +97,7 @@ func parseRange(text string) (r Range, err error) {
 		return r, nil
 	}
 	if r.End, err = parseKey(end); err == nil && (len(r.End) == 0 || bytes.Compare(r.Start, r.End) >= 0) {
-		err = errors.New("the end is not behind the start")
+		err = errors.New("end key must be greater than start key")
 	}
 	return r, err
 }
@@ -105,7 +110,7 @@ func parseKey(text string) ([]byte, error) {
 	return []byte(key), err
 }
 
-// prefixEnd is the first key behind those with a prefix, empty if there is none.
+// prefixEnd returns the smallest key that is greater than all keys with the prefix, or nil if there is none.
 func prefixEnd(prefix []byte) []byte {
 	end := bytes.TrimRight(prefix, "\xff")
 	if len(end) == 0 {
@@ -116,13 +121,13 @@ func prefixEnd(prefix []byte) []byte {
 	return end
 }
 
-// Modes are the first bytes of a keyspace's keys, before the three of its id.
+// The mode byte is the first byte of a keyspace's keys. The three-byte keyspace ID follows it.
 const (
 	rawMode = 'r'
 	txnMode = 'x'
 )
 
-// resolve gives the rights, after it has found the keyspaces in them.
+// resolve returns the rights, looking up their keyspaces on the first successful call.
 func (g *grants) resolve(ctx context.Context, find FindKeyspace) (*rights, error) {
 	if r := g.resolved.Load(); r != nil {
 		return r, nil
@@ -148,7 +153,7 @@ func (s *keySet) add(ctx context.Context, g grant, find FindKeyspace) error {
 	txn, raw := g.keys, g.keys
 	if g.keyspace != "" {
 		if find == nil {
-			return errors.New("there are no keyspaces here")
+			return errors.New("keyspaces are not available on this server")
 		}
 		id, err := find(ctx, g.keyspace)
 		if err != nil {
@@ -165,7 +170,7 @@ func (s *keySet) add(ctx context.Context, g grant, find FindKeyspace) error {
 	return nil
 }
 
-// within is the range in a keyspace.
+// within returns r prefixed with a keyspace's mode and ID.
 func (r Range) within(mode byte, id uint32) Range {
 	prefix := []byte{mode, byte(id >> 16), byte(id >> 8), byte(id)}
 	end := prefixEnd(prefix)
@@ -175,7 +180,7 @@ func (r Range) within(mode byte, id uint32) Range {
 	return Range{slices.Concat(prefix, r.Start), end}
 }
 
-// merge joins ranges that overlap or touch.
+// merge sorts the ranges and joins those that overlap or are adjacent.
 func (s *keySet) merge() {
 	for _, list := range []*[]Range{&s.txn, &s.raw} {
 		slices.SortFunc(*list, func(a, b Range) int { return bytes.Compare(a.Start, b.Start) })

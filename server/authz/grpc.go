@@ -13,10 +13,11 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// selfChecked are services that call Check themselves, for requests within messages, and with answers that their clients understand.
+// selfChecked lists the services that call Check themselves. Their messages wrap other requests, and they report a denial in the
+// form that their clients expect.
 var selfChecked = []string{"/tikvpb.Tikv/", "/arrow.flight.protocol.FlightService/"}
 
-// ServerOptions have a gRPC server refuse what clients may not do. They come before those of other interceptors.
+// ServerOptions returns the interceptors that enforce the rules on a gRPC server. They must precede other interceptors.
 func (g *Guard) ServerOptions() []grpc.ServerOption {
 	if g == nil {
 		return nil
@@ -61,7 +62,7 @@ func checksItself(method string) bool {
 	return false
 }
 
-// withContext is a stream with another context.
+// withContext is a stream with a replaced context.
 type withContext struct {
 	grpc.ServerStream
 	ctx context.Context
@@ -70,11 +71,11 @@ type withContext struct {
 // Context implements grpc.ServerStream.
 func (s withContext) Context() context.Context { return s.ctx }
 
-// forwardedHost is the metadata by which a client has a store pass a call on to another one.
+// forwardedHost is the metadata key with which a client asks a store to forward a call to another store.
 const forwardedHost = "tikv-forwarded-host"
 
-// admit finds out who calls, and puts a client with bounded rights into the context. Such a client has to call stores itself: a call that is
-// passed on comes from a member of the cluster.
+// admit authenticates the caller and, if it is a restricted client, adds it to the context. A restricted client may not have calls
+// forwarded, because the target store would see them as coming from a cluster member with full access.
 func (g *Guard) admit(ctx context.Context, method string) (context.Context, error) {
 	var state *tls.ConnectionState
 	if p, ok := peer.FromContext(ctx); ok {

@@ -11,30 +11,31 @@ import (
 	"strings"
 )
 
-// Config says who may do what.
+// Config holds the authorization rules.
 type Config struct {
-	// AllowedCN are the common names of the certificates that may do everything: those of the cluster's own processes.
+	// AllowedCN lists the certificate common names that have full access: those of the cluster's own processes.
 	AllowedCN []string
 	Clients   []Client
 }
 
-// Client is somebody who may do some things.
+// Client configures a client with restricted access.
 type Client struct {
-	// Name is the common name of the client's certificate, unless there is a token.
+	// Name is the common name of the client's certificate. If the client has a token, Name only labels it.
 	Name string `toml:"name"`
-	// TokenSHA256 is the hash of the token that the client sends, in hexadecimal digits. Its certificate may then have any name.
+	// TokenSHA256 is the hexadecimal SHA-256 hash of the client's bearer token. If it is set, the client's certificate may have any
+	// name.
 	TokenSHA256 string `toml:"token-sha256"`
-	// Read and Write are keys, see parseKeys. Who may write keys may read them.
+	// Read and Write list key ranges in the syntax of parseKeys. Write access implies read access.
 	Read  []string `toml:"read"`
 	Write []string `toml:"write"`
-	// Admin: it may inspect and administer the cluster.
+	// Admin allows the client to inspect and administer the cluster.
 	Admin bool `toml:"admin"`
 }
 
-// FindKeyspace gives the id of a keyspace.
+// FindKeyspace returns the ID of the named keyspace.
 type FindKeyspace func(ctx context.Context, name string) (id uint32, err error)
 
-// Guard has the rules. It is safe for concurrent use.
+// Guard enforces the rules. It is safe for concurrent use: its maps do not change after New.
 type Guard struct {
 	members map[string]bool
 	byName  map[string]*client
@@ -43,16 +44,17 @@ type Guard struct {
 	log     *slog.Logger
 }
 
-// New makes a guard; nil if there are no rules. find may be nil where no keys are served.
+// New returns a guard, or nil if c has no rules. find may be nil on a server that serves no keys.
 func New(c Config, find FindKeyspace, log *slog.Logger) (*Guard, error) {
 	if len(c.AllowedCN) == 0 && len(c.Clients) == 0 {
 		return nil, nil
 	}
 	if len(c.AllowedCN) == 0 {
-		return nil, errors.New("the rules need cert-allowed-cn: the names in the certificates of the cluster's own processes")
+		return nil, errors.New("client rules require cert-allowed-cn: set it to the common names of the cluster's own certificates")
 	}
 	g := &Guard{
-		members: make(map[string]bool), byName: make(map[string]*client), byToken: make(map[[sha256.Size]byte]*client), find: find, log: log,
+		members: make(map[string]bool), byName: make(map[string]*client), byToken: make(map[[sha256.Size]byte]*client),
+		find: find, log: log,
 	}
 	for _, name := range c.AllowedCN {
 		g.members[name] = true
@@ -84,24 +86,25 @@ func (g *Guard) add(c *Client) error {
 		}
 		g.byToken[[sha256.Size]byte(hash)] = own
 	case g.members[c.Name] || g.byName[c.Name] != nil:
-		return errors.New("the name has several rules")
+		return errors.New("duplicate rule for this name")
 	default:
 		g.byName[c.Name] = own
 	}
 	return nil
 }
 
-// client is one whose rights are bounded.
+// client is a client with restricted access.
 type client struct {
 	name  string
 	admin bool
 	keys  *grants
 }
 
-// errUnknown is the error of clients that have no rule.
+// errUnknown is returned for a client that has no rule.
 var errUnknown = errors.New("no rule for this client: see security.cert-allowed-cn and security.clients")
 
-// identify finds who has made a connection; nil is one of the cluster's own processes. A token counts more than a certificate.
+// identify authenticates the caller. It returns a nil client for one of the cluster's own processes. A token takes precedence over
+// the certificate.
 func (g *Guard) identify(state *tls.ConnectionState, authorization []string) (*client, error) {
 	for _, value := range authorization {
 		if token, ok := strings.CutPrefix(value, "Bearer "); ok {
@@ -124,7 +127,7 @@ func (g *Guard) identify(state *tls.ConnectionState, authorization []string) (*c
 	return nil, fmt.Errorf("certificate %q: %w", name, errUnknown)
 }
 
-// may reports whether a client may do what needs something, its keys aside.
+// may reports whether the client has the required privilege. It does not check keys.
 func (c *client) may(need Need) bool {
 	switch need {
 	case Known, Keys:
@@ -136,7 +139,7 @@ func (c *client) may(need Need) bool {
 	}
 }
 
-// DeniedError says what a client may not do.
+// DeniedError reports an action that a client is not allowed to perform.
 type DeniedError struct{ Client, What string }
 
 func (e *DeniedError) Error() string {
@@ -145,8 +148,8 @@ func (e *DeniedError) Error() string {
 
 type contextKey struct{}
 
-// Check refuses a request of a method, such as /tikvpb.Tikv/KvGet, that the client of ctx may not make: for what the method does, or for keys in
-// the request. Calls from within the process have no client. The error is a *DeniedError.
+// Check returns a *DeniedError if the client in ctx may not call the method, such as /tikvpb.Tikv/KvGet, or may not access the keys
+// in req. Calls from within the process have no client and are always allowed.
 func (g *Guard) Check(ctx context.Context, method string, req any) error {
 	if g == nil {
 		return nil
@@ -174,7 +177,7 @@ func (g *Guard) Check(ctx context.Context, method string, req any) error {
 	return &DeniedError{c.name, what}
 }
 
-// Writable lists the ranges of transactional keys that the client of ctx may write. all: there is no bound.
+// Writable returns the ranges of transactional keys that the client in ctx may write. all is true if the client is unrestricted.
 func (g *Guard) Writable(ctx context.Context) (ranges []Range, all bool) {
 	if g == nil {
 		return nil, true
@@ -185,7 +188,7 @@ func (g *Guard) Writable(ctx context.Context) (ranges []Range, all bool) {
 	}
 	set, err := c.keys.resolve(ctx, g.find)
 	if err != nil {
-		return nil, false // Check has refused the request
+		return nil, false // Check has already denied the request
 	}
 	return set.write.txn, false
 }

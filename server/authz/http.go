@@ -2,7 +2,7 @@ package authz
 
 import "net/http"
 
-// Handler serves h to clients that have what it needs: Known, Admin or Member.
+// Handler restricts h to clients with the required privilege: Known, Admin or Member.
 func (g *Guard) Handler(need Need, h http.Handler) http.Handler {
 	if g == nil {
 		return h

@@ -15,14 +15,14 @@ import (
 	"github.com/scree-db/scree/executor"
 )
 
-// use compares the keys of a request with what may be done with them. problem is the first one that does not fit.
-type use struct {
+// keyCheck checks the keys of a request against the allowed ranges. problem describes the first violation.
+type keyCheck struct {
 	verb    string
 	allowed []Range
 	problem string
 }
 
-func (u *use) key(keys ...[]byte) *use {
+func (u *keyCheck) key(keys ...[]byte) *keyCheck {
 	for _, k := range keys {
 		if u.problem == "" && !contains(u.allowed, k, append(bytes.Clone(k), 0)) {
 			u.problem = fmt.Sprintf("%s key %q", u.verb, k)
@@ -31,57 +31,59 @@ func (u *use) key(keys ...[]byte) *use {
 	return u
 }
 
-// scan is about [start, end); an empty end is no bound.
-func (u *use) scan(start, end []byte) *use {
+// scan checks the range [start, end). An empty end means no upper bound.
+func (u *keyCheck) scan(start, end []byte) *keyCheck {
 	if u.problem == "" && !contains(u.allowed, start, end) {
 		u.problem = fmt.Sprintf("%s keys from %q to %q", u.verb, start, end)
 	}
 	return u
 }
 
-// scanFrom is scan for requests whose start is the upper bound if they read backwards.
-func (u *use) scanFrom(start, end []byte, reverse bool) *use {
+// scanFrom is scan for requests in which start is the upper bound of a reverse scan.
+func (u *keyCheck) scanFrom(start, end []byte, reverse bool) *keyCheck {
 	if reverse {
 		start, end = end, start
 	}
 	return u.scan(start, end)
 }
 
-func (u *use) ranges(list []*kvrpcpb.KeyRange, reverse bool) *use {
+func (u *keyCheck) ranges(list []*kvrpcpb.KeyRange, reverse bool) *keyCheck {
 	for _, r := range list {
 		u.scanFrom(r.GetStartKey(), r.GetEndKey(), reverse)
 	}
 	return u
 }
 
-func (u *use) mutations(list []*kvrpcpb.Mutation) *use {
+func (u *keyCheck) mutations(list []*kvrpcpb.Mutation) *keyCheck {
 	for _, m := range list {
 		u.key(m.GetKey())
 	}
 	return u
 }
 
-// contains reports whether one of the ranges has all of [start, end).
+// contains reports whether a single one of the ranges covers [start, end).
 func contains(ranges []Range, start, end []byte) bool {
 	for _, r := range ranges {
-		if bytes.Compare(r.Start, start) <= 0 && (len(r.End) == 0 || len(end) > 0 && bytes.Compare(start, r.End) < 0 && bytes.Compare(end, r.End) <= 0) {
+		if bytes.Compare(r.Start, start) <= 0 &&
+			(len(r.End) == 0 || len(end) > 0 && bytes.Compare(start, r.End) < 0 && bytes.Compare(end, r.End) <= 0) {
 			return true
 		}
 	}
 	return false
 }
 
-// violation says which keys of a request are not within the rights; empty if there are none. A request of a type without a rule is refused.
+// violation describes the first access in req that the rights do not allow, or returns "" if there is none. A request of an unknown
+// type is a violation.
 func (r *rights) violation(req any) string {
-	if u := r.transactional(req); u != nil {
+	if u := r.checkTxn(req); u != nil {
 		return u.problem
 	}
-	if u := r.rawKeys(req); u != nil {
+	if u := r.checkRaw(req); u != nil {
 		return u.problem
 	}
 	switch m := req.(type) {
 	case *coprocessor.Request:
-		return r.pushed(m)
+		return r.checkCoprocessor(m)
 	case *etcdserverpb.RangeRequest:
 		if isSafePoint(m.Key, m.RangeEnd) {
 			return ""
@@ -91,9 +93,9 @@ func (r *rights) violation(req any) string {
 	return fmt.Sprintf("send a %T", req)
 }
 
-// transactional is about requests for transactional keys; nil for others.
-func (r *rights) transactional(req any) *use {
-	read, write := &use{verb: "read", allowed: r.read.txn}, &use{verb: "write", allowed: r.write.txn}
+// checkTxn checks a transactional request. It returns nil for other requests.
+func (r *rights) checkTxn(req any) *keyCheck {
+	read, write := &keyCheck{verb: "read", allowed: r.read.txn}, &keyCheck{verb: "write", allowed: r.write.txn}
 	switch m := req.(type) {
 	case *kvrpcpb.GetRequest:
 		return read.key(m.Key)
@@ -107,7 +109,7 @@ func (r *rights) transactional(req any) *use {
 		return read.scan(m.StartKey, m.EndKey)
 	case *kvrpcpb.MvccGetByKeyRequest:
 		return read.key(m.Key)
-	case *kvrpcpb.CheckTxnStatusRequest: // readers ask about the locks that they meet
+	case *kvrpcpb.CheckTxnStatusRequest: // readers check the status of the locks that they encounter
 		return read.key(m.PrimaryKey)
 	case *kvrpcpb.PrewriteRequest:
 		return write.mutations(m.Mutations).key(m.PrimaryLock).key(m.Secondaries...)
@@ -133,7 +135,7 @@ func (r *rights) transactional(req any) *use {
 		return write.key(m.PrimaryLock)
 	case *kvrpcpb.CheckSecondaryLocksRequest:
 		return write.key(m.Keys...)
-	case *kvrpcpb.ResolveLockRequest: // without keys it is about all of the client's, see Guard.Writable
+	case *kvrpcpb.ResolveLockRequest: // without keys, it applies to all keys that the client may write; see Guard.Writable
 		return write.key(m.Keys...)
 	case *kvrpcpb.DeleteRangeRequest:
 		return write.scan(m.StartKey, m.EndKey)
@@ -141,9 +143,9 @@ func (r *rights) transactional(req any) *use {
 	return nil
 }
 
-// rawKeys is about requests for raw keys; nil for others.
-func (r *rights) rawKeys(req any) *use {
-	read, write := &use{verb: "read", allowed: r.read.raw}, &use{verb: "write", allowed: r.write.raw}
+// checkRaw checks a raw request. It returns nil for other requests.
+func (r *rights) checkRaw(req any) *keyCheck {
+	read, write := &keyCheck{verb: "read", allowed: r.read.raw}, &keyCheck{verb: "write", allowed: r.write.raw}
 	switch m := req.(type) {
 	case *kvrpcpb.RawGetRequest:
 		return read.key(m.Key)
@@ -157,7 +159,7 @@ func (r *rights) rawKeys(req any) *use {
 		return read.ranges(m.Ranges, m.Reverse)
 	case *kvrpcpb.RawChecksumRequest:
 		return read.ranges(m.Ranges, false)
-	case *kvrpcpb.RawCoprocessorRequest: // which exports pairs
+	case *kvrpcpb.RawCoprocessorRequest: // exports key-value pairs
 		return read.ranges(m.Ranges, false)
 	case *kvrpcpb.RawPutRequest:
 		return write.key(m.Key)
@@ -178,9 +180,10 @@ func (r *rights) rawKeys(req any) *use {
 	return nil
 }
 
-// pushed is about a pushed query: it reads its ranges, and with an IndexLookUp the rows that it finds in them.
-func (r *rights) pushed(req *coprocessor.Request) string {
-	u := &use{verb: "read", allowed: r.read.txn}
+// checkCoprocessor checks a coprocessor request. The request reads its ranges and, if the plan has an IndexLookUp, any row of the
+// tables that the plan scans.
+func (r *rights) checkCoprocessor(req *coprocessor.Request) string {
+	u := &keyCheck{verb: "read", allowed: r.read.txn}
 	read := func(ranges []*coprocessor.KeyRange) {
 		for _, kr := range ranges {
 			u.scan(kr.GetStart(), kr.GetEnd())
@@ -205,9 +208,9 @@ func (r *rights) pushed(req *coprocessor.Request) string {
 	if u.problem != "" || req.Tp != dag.RequestSelect {
 		return u.problem
 	}
-	plan, err := endpoint.DecodeDAG(req.Data) // checks the depth first
+	plan, err := endpoint.DecodeDAG(req.Data) // checks the nesting depth before it decodes
 	if err != nil {
-		return "" // it is refused for that
+		return "" // the coprocessor rejects the request for the same reason
 	}
 	list := plan.Executors
 	if plan.RootExecutor != nil {
@@ -226,9 +229,11 @@ func (r *rights) pushed(req *coprocessor.Request) string {
 	return u.problem
 }
 
-// safePointPrefix begins the records from which TiKV's clients learn up to when old versions are there.
+// safePointPrefix is the prefix of the etcd keys from which TiKV's clients read the GC safe point.
 const safePointPrefix = "/tidb/store/gcworker/"
 
 func isSafePoint(key, end []byte) bool {
-	return bytes.HasPrefix(key, []byte(safePointPrefix)) && (len(end) == 0 || contains([]Range{{[]byte(safePointPrefix), prefixEnd([]byte(safePointPrefix))}}, key, end) && !bytes.Equal(end, []byte{0}))
+	return bytes.HasPrefix(key, []byte(safePointPrefix)) &&
+		(len(end) == 0 || contains([]Range{{[]byte(safePointPrefix), prefixEnd([]byte(safePointPrefix))}}, key, end) &&
+			!bytes.Equal(end, []byte{0}))
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/scree-db/scree/codec/dag"
 )
 
-// rightsOf resolves grants; the keyspace orders has the id 7.
+// rightsOf resolves grants. The keyspace "orders" has ID 7.
 func rightsOf(t *testing.T, read, write []string) *rights {
 	t.Helper()
 	g, err := parseGrants(read, write)
@@ -29,15 +29,15 @@ func rightsOf(t *testing.T, read, write []string) *rights {
 	return r
 }
 
-// notKeys are the fields of bytes in requests that are no keys.
+// notKeys lists the []byte fields of requests that do not hold keys.
 var notKeys = map[string]bool{
-	"Value": true, "PreviousValue": true, "Data": true, // of a pushed query: its plan
-	"Error": true, // of a pair in an answer, which is of the same type
+	"Value": true, "PreviousValue": true, "Data": true, // Data is the plan of a coprocessor request
+	"Error": true, // KvPair.Error, which only responses use
 }
 
-// eachBytes calls f with each field of bytes in a message, all of whose parts are there.
+// eachBytes calls f for each []byte field of a message. It allocates nested messages and list elements as it goes.
 func eachBytes(v reflect.Value, path string, f func(path string, field reflect.Value)) {
-	if strings.Count(path, ".") > 5 { // some messages can be in themselves
+	if strings.Count(path, ".") > 5 { // some message types are recursive
 		return
 	}
 	for i := range v.NumField() {
@@ -72,9 +72,9 @@ func eachBytes(v reflect.Value, path string, f func(path string, field reflect.V
 	}
 }
 
-// TestEveryKeyCounts: each key in a request that stores serve by keys is compared with the client's rights, also those that later versions of
-// the protocol add.
-func TestEveryKeyCounts(t *testing.T) {
+// Every key field of a request with the Keys rule is checked against the client's rights. The test uses reflection, so it also
+// covers fields that later versions of the protocol add.
+func TestEveryKeyFieldIsChecked(t *testing.T) {
 	all := rightsOf(t, nil, []string{"txn:k", "raw:k"})
 	service := reflect.TypeFor[tikvpb.TikvServer]()
 	requests := 0
@@ -84,7 +84,7 @@ func TestEveryKeyCounts(t *testing.T) {
 			continue
 		}
 		request := m.Type.In(m.Type.NumIn() - 1)
-		if request.Kind() != reflect.Pointer { // a stream, behind the request
+		if request.Kind() != reflect.Pointer { // a streaming method: the stream follows the request
 			request = m.Type.In(0)
 		}
 		requests++
@@ -110,7 +110,7 @@ func TestEveryKeyCounts(t *testing.T) {
 	require.Greater(t, requests, 30)
 }
 
-func TestRights(t *testing.T) {
+func TestRequestsAreCheckedAgainstRights(t *testing.T) {
 	r := rightsOf(t, []string{"txn:a", "raw:hex:6162..b"}, []string{"keyspace:orders/x", "txn:b"})
 	for _, c := range []struct {
 		req  any
@@ -121,7 +121,7 @@ func TestRights(t *testing.T) {
 		{&kvrpcpb.GetRequest{Key: []byte("c")}, `read key "c"`},
 		{&kvrpcpb.GetRequest{}, `read key ""`},
 		{&kvrpcpb.CommitRequest{Keys: [][]byte{[]byte("b1"), []byte("a1")}}, `write key "a1"`},
-		// The two ranges touch: a scan may go through both.
+		// The two ranges are adjacent, so a scan may span both.
 		{&kvrpcpb.ScanRequest{StartKey: []byte("a"), EndKey: []byte("bz")}, ""},
 		{&kvrpcpb.ScanRequest{StartKey: []byte("a"), EndKey: []byte("c")}, ""},
 		{&kvrpcpb.ScanRequest{StartKey: []byte("a"), EndKey: []byte("c\x00")}, `read keys from "a" to "c\x00"`},
@@ -129,19 +129,24 @@ func TestRights(t *testing.T) {
 		{&kvrpcpb.ScanRequest{StartKey: []byte("c"), EndKey: []byte("a"), Reverse: true}, ""},
 		{&kvrpcpb.ScanRequest{StartKey: []byte("c"), Reverse: true}, `read keys from "" to "c"`},
 		{&kvrpcpb.ScanRequest{EndKey: []byte("a"), Reverse: true}, `read keys from "a" to ""`},
-		// Raw keys are others than transactional ones.
+		// Raw keys and transactional keys are separate namespaces.
 		{&kvrpcpb.RawGetRequest{Key: []byte("a")}, `read key "a"`},
 		{&kvrpcpb.RawGetRequest{Key: []byte("ab")}, ""},
 		{&kvrpcpb.RawScanRequest{StartKey: []byte("ab"), EndKey: []byte("b")}, ""},
 		{&kvrpcpb.RawPutRequest{Key: []byte("ab")}, `write key "ab"`},
-		{&kvrpcpb.RawBatchScanRequest{Ranges: []*kvrpcpb.KeyRange{{StartKey: []byte("ab"), EndKey: []byte("ac")}, {StartKey: []byte("ab")}}}, `read keys from "ab" to ""`},
+		{
+			&kvrpcpb.RawBatchScanRequest{Ranges: []*kvrpcpb.KeyRange{
+				{StartKey: []byte("ab"), EndKey: []byte("ac")}, {StartKey: []byte("ab")},
+			}},
+			`read keys from "ab" to ""`,
+		},
 		{&kvrpcpb.RawPutRequest{Key: []byte("r\x00\x00\x07x")}, ""},
 		{&kvrpcpb.RawPutRequest{Key: []byte("r\x00\x00\x07y")}, `write key "r\x00\x00\ay"`},
 		{&kvrpcpb.RawPutRequest{Key: []byte("r\x00\x00\x08x")}, `write key "r\x00\x00\bx"`},
 		{&kvrpcpb.GetRequest{Key: []byte("x\x00\x00\x07x1")}, ""},
 		{&kvrpcpb.PessimisticRollbackRequest{}, `write keys from "" to ""`},
 		{&kvrpcpb.CheckLeaderRequest{}, "send a *kvrpcpb.CheckLeaderRequest"},
-		// Where TiKV's clients find the safe point, and what else the placement driver has.
+		// Clients may read the GC safe point in etcd, but nothing else there.
 		{&etcdserverpb.RangeRequest{Key: []byte("/tidb/store/gcworker/saved_safe_point")}, ""},
 		{&etcdserverpb.RangeRequest{Key: []byte("/tidb/store/gcworker/"), RangeEnd: []byte("/tidb/store/gcworker0")}, ""},
 		{&etcdserverpb.RangeRequest{Key: []byte("/tidb/store/gcworker/"), RangeEnd: []byte{0}}, "read the placement driver's records"},
@@ -154,27 +159,34 @@ func TestRights(t *testing.T) {
 	require.NotEmpty(t, all.violation(&kvrpcpb.RawDeleteRangeRequest{}))
 }
 
-// TestLookUp: a pushed query with an IndexLookUp reads rows outside of its ranges, which are those of the index.
-func TestLookUp(t *testing.T) {
-	index := "txn:hex:74800000000000000b5f69" // of table 11
+// A coprocessor request with an IndexLookUp reads table rows outside its ranges, which cover only the index.
+func TestIndexLookUpRequiresRowAccess(t *testing.T) {
+	index := "txn:hex:74800000000000000b5f69" // the indexes of table 11
 	plan := func(lookUp bool) *coprocessor.Request {
 		scan := &tipb.Executor{Tp: tipb.ExecType_TypeTableScan, TblScan: &tipb.TableScan{TableId: 11}}
 		d := tipb.DAGRequest{Executors: []*tipb.Executor{scan}}
 		if lookUp {
-			d = tipb.DAGRequest{RootExecutor: &tipb.Executor{Tp: tipb.ExecType_TypeIndexLookUp, IndexLookup: &tipb.IndexLookUp{Children: []*tipb.Executor{scan, scan}}}}
+			d = tipb.DAGRequest{RootExecutor: &tipb.Executor{
+				Tp: tipb.ExecType_TypeIndexLookUp, IndexLookup: &tipb.IndexLookUp{Children: []*tipb.Executor{scan, scan}},
+			}}
 		}
 		data, err := d.Marshal()
 		require.NoError(t, err)
 		start := []byte("t\x80\x00\x00\x00\x00\x00\x00\x0b_i")
-		return &coprocessor.Request{Tp: dag.RequestSelect, Data: data, Ranges: []*coprocessor.KeyRange{{Start: start, End: append(start, 1)}}}
+		return &coprocessor.Request{
+			Tp: dag.RequestSelect, Data: data, Ranges: []*coprocessor.KeyRange{{Start: start, End: append(start, 1)}},
+		}
 	}
 	r := rightsOf(t, []string{index}, nil)
 	require.Empty(t, r.violation(plan(false)))
 	require.Contains(t, r.violation(plan(true)), "read keys from")
 	require.Empty(t, rightsOf(t, []string{index, "txn:hex:74800000000000000b"}, nil).violation(plan(true)))
 
-	// The decoder recurses: what nests too deep for the coprocessor, which refuses it, is not decoded here either.
-	deep := &tipb.Executor{Tp: tipb.ExecType_TypeIndexLookUp, IndexLookup: &tipb.IndexLookUp{Children: []*tipb.Executor{{TblScan: &tipb.TableScan{TableId: 11}}}}}
+	// The decoder is recursive. The coprocessor rejects a plan that nests too deeply, so the guard must not decode it either.
+	deep := &tipb.Executor{
+		Tp:          tipb.ExecType_TypeIndexLookUp,
+		IndexLookup: &tipb.IndexLookUp{Children: []*tipb.Executor{{TblScan: &tipb.TableScan{TableId: 11}}}},
+	}
 	for range 5000 {
 		deep = &tipb.Executor{Limit: &tipb.Limit{Child: deep}}
 	}
@@ -185,10 +197,11 @@ func TestLookUp(t *testing.T) {
 	require.Empty(t, r.violation(req))
 }
 
-func TestBadRules(t *testing.T) {
+func TestInvalidRulesAreRejected(t *testing.T) {
 	for text, problem := range map[string]string{
-		"": "unknown keys", "a": "unknown keys", "keyspace:": "unknown keys", "table:x": "unknown keys", "raw:hex:1": "odd length", `raw:\x`: "invalid syntax",
-		"raw:b..a": "not behind", "raw:b..": "not behind",
+		"": "unknown keys", "a": "unknown keys", "keyspace:": "unknown keys", "table:x": "unknown keys",
+		"raw:hex:1": "odd length", `raw:\x`: "invalid syntax",
+		"raw:b..a": "must be greater", "raw:b..": "must be greater",
 	} {
 		_, err := parseKeys(text)
 		require.ErrorContains(t, err, problem, text)
@@ -200,10 +213,13 @@ func TestBadRules(t *testing.T) {
 	}{
 		{Config{Clients: []Client{{Name: "a"}}}, "cert-allowed-cn"},
 		{Config{AllowedCN: []string{"node"}, Clients: []Client{{}}}, "name is missing"},
-		{Config{AllowedCN: []string{"node"}, Clients: []Client{{Name: "node"}}}, "several rules"},
-		{Config{AllowedCN: []string{"node"}, Clients: []Client{{Name: "a"}, {Name: "a"}}}, "several rules"},
+		{Config{AllowedCN: []string{"node"}, Clients: []Client{{Name: "node"}}}, "duplicate rule"},
+		{Config{AllowedCN: []string{"node"}, Clients: []Client{{Name: "a"}, {Name: "a"}}}, "duplicate rule"},
 		{Config{AllowedCN: []string{"node"}, Clients: []Client{{Name: "a", TokenSHA256: "ab"}}}, "hexadecimal digits"},
-		{Config{AllowedCN: []string{"node"}, Clients: []Client{{Name: "a", TokenSHA256: token}, {Name: "b", TokenSHA256: token}}}, "same token"},
+		{
+			Config{AllowedCN: []string{"node"}, Clients: []Client{{Name: "a", TokenSHA256: token}, {Name: "b", TokenSHA256: token}}},
+			"same token",
+		},
 		{Config{AllowedCN: []string{"node"}, Clients: []Client{{Name: "a", Write: []string{"b"}}}}, "unknown keys"},
 	} {
 		_, err := New(c.config, nil, nil)

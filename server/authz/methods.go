@@ -2,43 +2,45 @@ package authz
 
 import "strings"
 
-// Need is what a method or an HTTP route asks of a client.
+// Need is the privilege that a method or an HTTP route requires.
 type Need uint8
 
 const (
-	// Member: it is for the cluster's own processes. So is everything without a rule.
+	// Member allows only the cluster's own processes. It is the default for everything without a rule.
 	Member Need = iota
-	// Admin inspects or changes the cluster.
+	// Admin also allows administrators. It is for methods that inspect or change the cluster.
 	Admin
-	// Known is for every client that has a rule.
+	// Known allows every configured client.
 	Known
-	// Keys: it depends on the keys in the request.
+	// Keys allows a client that has rights to all keys in the request.
 	Keys
 )
 
-// methods has the need of each RPC of stores and placement driver.
+// methods maps each RPC of the stores and the placement driver to the privilege that it requires.
 var methods = byMethod(map[string]map[Need]string{
 	"tikvpb.Tikv": {
-		Keys: `KvGet KvBatchGet KvBufferBatchGet KvScan KvScanLock MvccGetByKey KvCheckTxnStatus KvPrewrite KvFlush KvPessimisticLock
-			KVPessimisticRollback KvCommit KvBatchRollback KvCleanup KvTxnHeartBeat KvCheckSecondaryLocks KvResolveLock KvDeleteRange
-			RawGet RawBatchGet RawGetKeyTTL RawScan RawBatchScan RawChecksum RawPut RawBatchPut RawDelete RawBatchDelete RawDeleteRange RawCompareAndSwap
-			RawCoprocessor 			Coprocessor CoprocessorStream`,
+		Keys: `KvGet KvBatchGet KvBufferBatchGet KvScan KvScanLock MvccGetByKey KvCheckTxnStatus KvPrewrite KvFlush
+			KvPessimisticLock KVPessimisticRollback KvCommit KvBatchRollback KvCleanup KvTxnHeartBeat KvCheckSecondaryLocks
+			KvResolveLock KvDeleteRange RawGet RawBatchGet RawGetKeyTTL RawScan RawBatchScan RawChecksum RawPut RawBatchPut
+			RawDelete RawBatchDelete RawDeleteRange RawCompareAndSwap RawCoprocessor Coprocessor CoprocessorStream`,
 		Known: `BatchCommands GetStoreSafeTS GetHealthFeedback IsAlive`,
-		Admin: `MvccGetByStartTs KvPrepareFlashbackToVersion KvFlashbackToVersion SplitRegion UnsafeDestroyRange RegisterLockObserver CheckLockObserver
-			RemoveLockObserver PhysicalScanLock GetLockWaitInfo GetLockWaitHistory Compact KvGC KvImport`,
-		Member: `Raft BatchRaft Snapshot TabletSnapshot CheckLeader ReadIndex BroadcastTxnStatus BatchCoprocessor DelegateCoprocessor DispatchMPPTask CancelMPPTask
-			EstablishMPPConnection ReportMPPTaskStatus GetTiFlashSystemTable GetEstimateTiCICount TryAddLock TryMarkDelete tryAddLock tryMarkDelete
-			EstablishDisaggTask CancelDisaggTask FetchDisaggPages GetDisaggConfig`,
+		Admin: `MvccGetByStartTs KvPrepareFlashbackToVersion KvFlashbackToVersion SplitRegion UnsafeDestroyRange
+			RegisterLockObserver CheckLockObserver RemoveLockObserver PhysicalScanLock GetLockWaitInfo GetLockWaitHistory
+			Compact KvGC KvImport`,
+		Member: `Raft BatchRaft Snapshot TabletSnapshot CheckLeader ReadIndex BroadcastTxnStatus BatchCoprocessor
+			DelegateCoprocessor DispatchMPPTask CancelMPPTask EstablishMPPConnection ReportMPPTaskStatus GetTiFlashSystemTable
+			GetEstimateTiCICount TryAddLock TryMarkDelete tryAddLock tryMarkDelete EstablishDisaggTask CancelDisaggTask
+			FetchDisaggPages GetDisaggConfig`,
 	},
 	"debugpb.Debug": {
-		Admin: `Get RaftLog RegionInfo RegionSize ScanMvcc Compact InjectFailPoint RecoverFailPoint ListFailPoints GetMetrics CheckRegionConsistency
-			ModifyTikvConfig GetRegionProperties GetStoreInfo GetClusterInfo GetAllRegionsInStore ResetToVersion GetRangeProperties FlashbackToVersion
-			GetRegionReadProgress`,
+		Admin: `Get RaftLog RegionInfo RegionSize ScanMvcc Compact InjectFailPoint RecoverFailPoint ListFailPoints GetMetrics
+			CheckRegionConsistency ModifyTikvConfig GetRegionProperties GetStoreInfo GetClusterInfo GetAllRegionsInStore
+			ResetToVersion GetRangeProperties FlashbackToVersion GetRegionReadProgress`,
 	},
 	"import_sstpb.ImportSST": {
 		Member: `Write Ingest MultiIngest`,
-		Admin: `SwitchMode GetMode Upload Compact SetDownloadSpeedLimit Download BatchDownload BatchDownloadLatestMVCC RawWrite DuplicateDetect Apply
-			ClearFiles SuspendImportRPC AddForcePartitionRange RemoveForcePartitionRange`,
+		Admin: `SwitchMode GetMode Upload Compact SetDownloadSpeedLimit Download BatchDownload BatchDownloadLatestMVCC RawWrite
+			DuplicateDetect Apply ClearFiles SuspendImportRPC AddForcePartitionRange RemoveForcePartitionRange`,
 	},
 	"deadlock.Deadlock": {Admin: `GetWaitForEntries`, Member: `Detect`},
 	"arrow.flight.protocol.FlightService": {
@@ -48,14 +50,16 @@ var methods = byMethod(map[string]map[Need]string{
 	"grpc.health.v1.Health": {Known: `Check Watch List`},
 
 	"pdpb.PD": {
-		Known: `GetClusterInfo GetMembers Tso GetMinTS GetDCLocationInfo IsBootstrapped IsSnapshotRecovering GetStore GetAllStores
-			GetRegion GetPrevRegion GetRegionByID QueryRegion ScanRegions BatchScanRegions GetClusterConfig GetOperator GetExternalTimestamp
-			GetGCSafePoint GetGCSafePointV2 WatchGCSafePointV2 GetAllGCSafePointV2 GetGCState GetAllKeyspacesGCStates`,
-		Admin: `AllocID PutClusterConfig ScatterRegion SplitRegions SplitAndScatterRegions UpdateGCSafePoint UpdateServiceGCSafePoint UpdateGCSafePointV2
-			UpdateServiceSafePointV2 AdvanceGCSafePoint AdvanceTxnSafePoint SetGCBarrier DeleteGCBarrier SetGlobalGCBarrier DeleteGlobalGCBarrier
-			StoreGlobalConfig LoadGlobalConfig WatchGlobalConfig SetExternalTimestamp`,
-		Member: `Bootstrap PutStore StoreHeartbeat RegionHeartbeat AskSplit ReportSplit AskBatchSplit ReportBatchSplit SyncRegions SyncMaxTS ReportBuckets
-			ReportMinResolvedTS`,
+		Known: `GetClusterInfo GetMembers Tso GetMinTS GetDCLocationInfo IsBootstrapped IsSnapshotRecovering GetStore
+			GetAllStores GetRegion GetPrevRegion GetRegionByID QueryRegion ScanRegions BatchScanRegions GetClusterConfig
+			GetOperator GetExternalTimestamp GetGCSafePoint GetGCSafePointV2 WatchGCSafePointV2 GetAllGCSafePointV2 GetGCState
+			GetAllKeyspacesGCStates`,
+		Admin: `AllocID PutClusterConfig ScatterRegion SplitRegions SplitAndScatterRegions UpdateGCSafePoint
+			UpdateServiceGCSafePoint UpdateGCSafePointV2 UpdateServiceSafePointV2 AdvanceGCSafePoint AdvanceTxnSafePoint
+			SetGCBarrier DeleteGCBarrier SetGlobalGCBarrier DeleteGlobalGCBarrier StoreGlobalConfig LoadGlobalConfig
+			WatchGlobalConfig SetExternalTimestamp`,
+		Member: `Bootstrap PutStore StoreHeartbeat RegionHeartbeat AskSplit ReportSplit AskBatchSplit ReportBatchSplit
+			SyncRegions SyncMaxTS ReportBuckets ReportMinResolvedTS`,
 	},
 	"keyspacepb.Keyspace": {
 		Known: `LoadKeyspace LookupKeyspace LoadKeyspaceByID WatchKeyspaces GetAllKeyspaces`,
@@ -69,14 +73,14 @@ var methods = byMethod(map[string]map[Need]string{
 	"etcdserverpb.Cluster":     {Known: `MemberList`, Member: `MemberAdd MemberRemove MemberUpdate MemberPromote`},
 	"etcdserverpb.Maintenance": {Admin: `Status`, Member: `Alarm Defragment Hash HashKV Snapshot MoveLeader Downgrade`},
 	"etcdserverpb.Auth": {
-		Member: `AuthEnable AuthDisable AuthStatus Authenticate UserAdd UserGet UserList UserDelete UserChangePassword UserGrantRole UserRevokeRole
-			RoleAdd RoleGet RoleList RoleDelete RoleGrantPermission RoleRevokePermission`,
+		Member: `AuthEnable AuthDisable AuthStatus Authenticate UserAdd UserGet UserList UserDelete UserChangePassword
+			UserGrantRole UserRevokeRole RoleAdd RoleGet RoleList RoleDelete RoleGrantPermission RoleRevokePermission`,
 	},
 	"v3lockpb.Lock":         {Member: `Lock Unlock`},
 	"v3electionpb.Election": {Member: `Campaign Proclaim Leader Observe Resign`},
 })
 
-// FlightGet is the method by which rows are read over Arrow Flight.
+// FlightGet is the Arrow Flight method that reads rows.
 const FlightGet = "/arrow.flight.protocol.FlightService/DoGet"
 
 func byMethod(services map[string]map[Need]string) map[string]Need {
@@ -91,7 +95,7 @@ func byMethod(services map[string]map[Need]string) map[string]Need {
 	return all
 }
 
-// HasRule reports whether somebody has decided what a method asks for.
+// HasRule reports whether a method has an explicit rule.
 func HasRule(method string) bool {
 	_, ok := methods[method]
 	return ok

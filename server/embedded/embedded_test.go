@@ -7,15 +7,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestOpenAgain has two clusters side by side, and opens one again: its data is there.
-func TestOpenAgain(t *testing.T) {
+// Two clusters can run side by side, and a cluster that is reopened still has its data.
+func TestReopenKeepsData(t *testing.T) {
 	dir := t.TempDir()
 	first := open(t, dir)
 	exec(t, first, "CREATE TABLE t (v INT)", "INSERT INTO t VALUES (1), (2)")
 	second := open(t, t.TempDir())
 	exec(t, second, "CREATE TABLE t (v INT)")
 	_, err := Open(dir)
-	require.Error(t, err, "it is open")
+	require.Error(t, err, "the directory is already in use")
 	require.NoError(t, first.Close())
 	require.NoError(t, first.Close())
 	again := open(t, dir)

@@ -20,12 +20,16 @@ import (
 	"github.com/scree-db/scree/executor"
 )
 
-// sendRows answers a DoGet whose plan ends with an ExchangeSender. Each of the sender's task metas names a task by its store (server_id), its id, and the
-// number of the receiver there (partition_id). The client gets the last message alone, when all tasks have the rows. If some have
-// been sent before the request failed, it is Aborted and must not be repeated.
-func (s *Service) sendRows(req *copb.Request, given []*executor.Broadcast, stream flight.FlightService_DoGetServer) error {
+// sendRows serves a DoGet whose plan ends with an ExchangeSender, the sending side of a hash shuffle:
+//
+//	ExchangeSender(hash) <- ... <- scan of a local region
+//
+// Each task meta of the sender identifies a destination by its store (server_id), its task ID, and the receiver's index in that
+// task (partition_id). The client receives only the final response, after all tasks have their rows. If the request fails after
+// some rows were sent, the status is Aborted and the client must not retry it.
+func (s *Service) sendRows(req *copb.Request, broadcasts []*executor.Broadcast, stream flight.FlightService_DoGetServer) error {
 	if s.d.Peer == nil {
-		return status.Error(codes.Unimplemented, "this store exchanges no rows with others")
+		return status.Error(codes.Unimplemented, "row exchange is not enabled on this store")
 	}
 	d, err := coprocessor.DecodeDAG(req.Data)
 	if err != nil {
@@ -33,20 +37,20 @@ func (s *Service) sendRows(req *copb.Request, given []*executor.Broadcast, strea
 	}
 	sender, below := coprocessor.SplitSender(d)
 	if sender == nil || sender.Tp != tipb.ExchangeType_Hash {
-		return status.Error(codes.InvalidArgument, "the plan must end with an ExchangeSender by hash")
+		return status.Error(codes.InvalidArgument, "the plan must end with a hash ExchangeSender")
 	}
 	if err := checkFields(sender.AllFieldTypes); err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
 	ctx, cancel := context.WithCancel(stream.Context())
-	defer cancel() // ends streams that are not finished
+	defer cancel() // aborts unfinished streams
 	out := &outlets{s: s, ctx: ctx, fields: sender.AllFieldTypes}
-	if err := out.read(sender.EncodedTaskMeta); err != nil {
+	if err := out.addDestinations(sender.EncodedTaskMeta); err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
-	resp, sent, err := s.d.Coprocessor.StreamPartitioned(ctx, req, sender, below, given, out.write)
+	resp, sent, err := s.d.Coprocessor.StreamPartitioned(ctx, req, sender, below, broadcasts, out.write)
 	if err == nil && (resp.RegionError != nil || resp.Locked != nil) && sent {
-		err = errors.New("the region has changed while its rows were sent")
+		err = errors.New("the region changed while its rows were being sent")
 	}
 	if err == nil {
 		err = out.finish()
@@ -63,17 +67,18 @@ func (s *Service) sendRows(req *copb.Request, given []*executor.Broadcast, strea
 	return status.Error(codes.Aborted, err.Error())
 }
 
-// outlets are the tasks that rows go to, by the number of their partition.
+// outlets holds the destinations of an exchange, indexed by partition.
 type outlets struct {
 	s      *Service
 	ctx    context.Context
 	fields []*tipb.FieldType
 	list   []*outlet
-	// What has been sent; bytes are those that went to other stores.
+	// Totals sent so far. bytes counts only data sent to other stores.
 	rows, batches, bytes uint64
 }
 
-// outlet leads to a receiver of one task: by reference on the same store, else in a stream, which begins with the first rows.
+// outlet delivers rows to one receiver of one task. On the same store it passes batches by reference. For another store it opens a
+// DoPut stream when it has the first rows.
 type outlet struct {
 	store    uint64
 	task     int64
@@ -82,7 +87,7 @@ type outlet struct {
 	w        *physicalWriter
 }
 
-func (o *outlets) read(metas [][]byte) error {
+func (o *outlets) addDestinations(metas [][]byte) error {
 	for i, data := range metas {
 		m := new(mpp.TaskMeta)
 		if err := m.Unmarshal(data); err != nil {
@@ -111,7 +116,7 @@ func (o *outlets) write(partition int, b executor.Batch) error {
 	}
 	o.bytes += uint64(column.Size(b))
 	err := to.w.write(b, nil)
-	if errors.Is(err, io.EOF) { // Recv tells why
+	if errors.Is(err, io.EOF) { // Recv returns the actual error
 		_, err = to.stream.Recv()
 	}
 	if err != nil {
@@ -135,7 +140,7 @@ func (o *outlets) connect(to *outlet) error {
 	return nil
 }
 
-// finish returns when all tasks have their rows.
+// finish closes the streams and waits until all tasks have acknowledged their rows.
 func (o *outlets) finish() error {
 	for _, to := range o.list {
 		if to.w != nil {
@@ -154,22 +159,23 @@ func (o *outlets) finish() error {
 	return nil
 }
 
-// summarize adds what the sender has done to the summaries of the plan's executors.
+// summarize appends the sender's statistics to the execution summaries in resp.
 func (o *outlets) summarize(resp *copb.Response) error {
 	sel := new(tipb.SelectResponse)
 	if err := sel.Unmarshal(resp.Data); err != nil {
 		return fmt.Errorf("decode response: %w", err)
 	}
 	sel.ExecutionSummaries = append(sel.ExecutionSummaries, &tipb.ExecutorExecutionSummary{
-		NumProducedRows: &o.rows, NumIterations: &o.batches, TiflashNetworkSummary: &tipb.TiFlashNetWorkSummary{InnerZoneSendBytes: &o.bytes},
+		NumProducedRows: &o.rows, NumIterations: &o.batches,
+		TiflashNetworkSummary: &tipb.TiFlashNetWorkSummary{InnerZoneSendBytes: &o.bytes},
 	})
 	var err error
 	resp.Data, err = sel.Marshal()
 	return err
 }
 
-// readRows hands each batch of a stream to take, if its columns have the types.
-func readRows(types []arrow.DataType, r *physicalReader, take func(executor.Batch) error) error {
+// readRows passes each non-empty batch of a stream to sink. It fails if a batch's columns do not have the given types.
+func readRows(types []arrow.DataType, r *physicalReader, sink func(executor.Batch) error) error {
 	for {
 		b, _, err := r.next()
 		if errors.Is(err, io.EOF) {
@@ -189,7 +195,7 @@ func readRows(types []arrow.DataType, r *physicalReader, take func(executor.Batc
 		if b.Rows == 0 {
 			continue
 		}
-		if err := take(b); err != nil {
+		if err := sink(b); err != nil {
 			return err
 		}
 	}

@@ -22,11 +22,11 @@ import (
 	scree "github.com/scree-db/scree/server/flight"
 )
 
-// ownStore is the number of the store of numbered; all others are reached over the network, and are the same server.
+// ownStore is the ID of the store that numbered starts. All other store IDs reach the same server over the network.
 const ownStore = 1
 
-// exchanging is a server that exchanges rows with itself.
-func exchanging(t *testing.T, rows int64) (*server, scree.Exchanger) {
+// newExchangeServer starts a server that exchanges rows with itself.
+func newExchangeServer(t *testing.T, rows int64) (*server, scree.Exchanger) {
 	s := numbered(t, rows)
 	conn := s.conn
 	service := scree.New(scree.Deps{
@@ -38,8 +38,8 @@ func exchanging(t *testing.T, rows int64) (*server, scree.Exchanger) {
 	return s, scree.NewExchanger(s.gateway)
 }
 
-// running is a task that gives the numbers that it receives.
-type running struct {
+// runningTask is a task that collects the numbers that it receives.
+type runningTask struct {
 	id       int64
 	complete chan int
 	done     chan struct{}
@@ -48,18 +48,26 @@ type running struct {
 	err      error
 }
 
-// startTask runs a plan over a receiver of one column, and returns when it can be sent rows.
-func startTask(ctx context.Context, t *testing.T, e scree.Exchanger, column *tipb.FieldType, sink func(*running, executor.Batch) error, above ...*tipb.Executor) *running {
+// startTask runs a plan over a one-column receiver, and returns when the task is ready to receive rows.
+func startTask(
+	ctx context.Context, t *testing.T, e scree.Exchanger, column *tipb.FieldType,
+	sink func(*runningTask, executor.Batch) error, above ...*tipb.Executor,
+) *runningTask {
 	t.Helper()
-	receiver := &tipb.Executor{Tp: tipb.ExecType_TypeExchangeReceiver, ExchangeReceiver: &tipb.ExchangeReceiver{FieldTypes: []*tipb.FieldType{column}}}
-	dag := &tipb.DAGRequest{Executors: append([]*tipb.Executor{receiver}, above...), OutputOffsets: []uint32{0}, Flags: executor.FlagWholePlans}
+	receiver := &tipb.Executor{
+		Tp: tipb.ExecType_TypeExchangeReceiver, ExchangeReceiver: &tipb.ExchangeReceiver{FieldTypes: []*tipb.FieldType{column}},
+	}
+	dag := &tipb.DAGRequest{
+		Executors: append([]*tipb.Executor{receiver}, above...), OutputOffsets: []uint32{0}, Flags: executor.FlagWholePlans,
+	}
 	data, err := dag.Marshal()
 	require.NoError(t, err)
-	r := &running{complete: make(chan int, 1), done: make(chan struct{})}
+	r := &runningTask{complete: make(chan int, 1), done: make(chan struct{})}
 	ready := make(chan struct{})
 	go func() {
 		defer close(r.done)
-		r.resp, r.err = e.RunTask(ctx, &copb.Request{Tp: 103, Data: data, StartTs: readTS}, func(id int64) { r.id = id; close(ready) }, r.complete,
+		r.resp, r.err = e.RunTask(ctx, &copb.Request{Tp: 103, Data: data, StartTs: readTS},
+			func(id int64) { r.id = id; close(ready) }, r.complete,
 			func(b executor.Batch) error { return sink(r, b) })
 	}()
 	select {
@@ -70,13 +78,13 @@ func startTask(ctx context.Context, t *testing.T, e scree.Exchanger, column *tip
 	return r
 }
 
-func keepNumbers(r *running, b executor.Batch) error {
+func collectNumbers(r *runningTask, b executor.Batch) error {
 	r.got = append(r.got, b.Cols[0].(*array.Int64).Int64Values()...)
 	return nil
 }
 
-// sending is a request that sends the numbers of the table to tasks, by their hash.
-func sending(t *testing.T, column *tipb.FieldType, stores []uint64, tasks ...int64) *copb.Request {
+// senderRequest returns a request that hash-partitions the table's numbers among tasks.
+func senderRequest(t *testing.T, column *tipb.FieldType, stores []uint64, tasks ...int64) *copb.Request {
 	t.Helper()
 	key := []*tipb.Expr{{Tp: tipb.ExprType_ColumnRef, Val: memcmp.AppendInt64(nil, 0), FieldType: column}}
 	types := []*tipb.FieldType{column}
@@ -89,16 +97,17 @@ func sending(t *testing.T, column *tipb.FieldType, stores []uint64, tasks ...int
 	return request(t, types, &tipb.Executor{Tp: tipb.ExecType_TypeExchangeSender, ExchangeSender: sender})
 }
 
-// Rows reach the task of their partition, on the same store and on another, each once; the tasks end when they have been told that there are no more.
+// Each row reaches the task of its partition exactly once, on the same store or on another. A task ends when its receivers are
+// marked complete.
 func TestExchange(t *testing.T) {
 	const rows = 40
-	s, e := exchanging(t, rows)
+	s, e := newExchangeServer(t, rows)
 	ctx := context.Background()
-	here, there := startTask(ctx, t, e, intType, keepNumbers), startTask(ctx, t, e, intType, keepNumbers)
-	resp, err := e.SendRows(ctx, sending(t, intType, []uint64{ownStore, 2}, here.id, there.id), nil)
+	here, there := startTask(ctx, t, e, intType, collectNumbers), startTask(ctx, t, e, intType, collectNumbers)
+	resp, err := e.SendRows(ctx, senderRequest(t, intType, []uint64{ownStore, 2}, here.id, there.id), nil)
 	require.NoError(t, err)
 	require.Empty(t, resp.OtherError)
-	for _, r := range []*running{here, there} {
+	for _, r := range []*runningTask{here, there} {
 		r.complete <- 0
 		close(r.complete)
 		<-r.done
@@ -111,12 +120,12 @@ func TestExchange(t *testing.T) {
 	s.eventually(func() bool { return s.endpoint.Running() == 0 && s.sides.Used() == 0 })
 }
 
-// A task that has enough rows lets the senders finish.
-func TestExchangeHasEnough(t *testing.T) {
-	s, e := exchanging(t, 40)
+// A task that has reached its LIMIT does not block the senders.
+func TestExchangeLimitDoesNotBlockSenders(t *testing.T) {
+	s, e := newExchangeServer(t, 40)
 	ctx := context.Background()
-	r := startTask(ctx, t, e, intType, keepNumbers, &tipb.Executor{Tp: tipb.ExecType_TypeLimit, Limit: &tipb.Limit{Limit: 3}})
-	_, err := e.SendRows(ctx, sending(t, intType, []uint64{2}, r.id), nil)
+	r := startTask(ctx, t, e, intType, collectNumbers, &tipb.Executor{Tp: tipb.ExecType_TypeLimit, Limit: &tipb.Limit{Limit: 3}})
+	_, err := e.SendRows(ctx, senderRequest(t, intType, []uint64{2}, r.id), nil)
 	require.NoError(t, err)
 	close(r.complete)
 	<-r.done
@@ -125,13 +134,13 @@ func TestExchangeHasEnough(t *testing.T) {
 	s.eventually(func() bool { return s.sides.Used() == 0 })
 }
 
-// Who sends rows to a task whose query has ended fails; a region error or a lock comes before any rows.
-func TestExchangeRefusals(t *testing.T) {
-	s, e := exchanging(t, 40)
+// Sending rows to a task whose query has ended fails. A region error is returned before any rows are sent.
+func TestExchangeErrors(t *testing.T) {
+	s, e := newExchangeServer(t, 40)
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	r := startTask(ctx, t, e, intType, keepNumbers)
-	moved := sending(t, intType, []uint64{2}, r.id)
+	r := startTask(ctx, t, e, intType, collectNumbers)
+	moved := senderRequest(t, intType, []uint64{2}, r.id)
 	moved.Context.RegionId = 4711
 	resp, err := e.SendRows(ctx, moved, nil)
 	require.NoError(t, err)
@@ -143,7 +152,7 @@ func TestExchangeRefusals(t *testing.T) {
 	s.eventually(func() bool { return s.endpoint.Running() == 0 })
 	for _, store := range []uint64{ownStore, 2} {
 		s.eventually(func() bool {
-			_, err = e.SendRows(context.Background(), sending(t, intType, []uint64{store}, r.id), nil)
+			_, err = e.SendRows(context.Background(), senderRequest(t, intType, []uint64{store}, r.id), nil)
 			return status.Code(err) == codes.Aborted
 		})
 	}
@@ -151,10 +160,10 @@ func TestExchangeRefusals(t *testing.T) {
 	require.Equal(t, codes.InvalidArgument, status.Code(err), "a plan without a sender")
 }
 
-// The end of a query ends the senders that wait for its tasks to take rows.
+// Cancelling a query unblocks the senders that wait for its tasks to consume rows.
 func TestExchangeCancelled(t *testing.T) {
-	const rows, size = 40, 1 << 20 // more than inboxes and windows hold
-	s, e := exchanging(t, 0)
+	const rows, size = 40, 1 << 20 // more than the inboxes and gRPC's flow-control windows hold
+	s, e := newExchangeServer(t, 0)
 	text := &tipb.FieldType{Tp: column.TypeVarchar, Flen: size, Collate: -46}
 	for i := int64(1); i <= rows; i++ {
 		s.put(i, true, cell{text, datum.NewString(strings.Repeat("x", size))})
@@ -162,7 +171,7 @@ func TestExchangeCancelled(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	begun := make(chan struct{})
-	r := startTask(ctx, t, e, text, func(*running, executor.Batch) error {
+	r := startTask(ctx, t, e, text, func(*runningTask, executor.Batch) error {
 		close(begun)
 		<-ctx.Done()
 		return ctx.Err()
@@ -171,7 +180,7 @@ func TestExchangeCancelled(t *testing.T) {
 	go func(req *copb.Request) {
 		_, err := e.SendRows(ctx, req, nil)
 		sent <- err
-	}(sending(t, text, []uint64{2}, r.id))
+	}(senderRequest(t, text, []uint64{2}, r.id))
 	<-begun
 	cancel()
 	require.Error(t, <-sent)

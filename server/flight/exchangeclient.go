@@ -15,22 +15,27 @@ import (
 	"github.com/scree-db/scree/executor"
 )
 
-// Exchanger asks a store for its part of a query whose stores exchange rows. Safe for concurrent use.
+// Exchanger runs one store's part of a query that shuffles rows between stores. It is safe for concurrent use.
 type Exchanger struct{ c *Client }
 
-// NewExchanger makes one that uses the connection of c.
+// NewExchanger returns an Exchanger that uses the connection of c.
 func NewExchanger(c *Client) Exchanger { return Exchanger{c} }
 
-// SendRows runs a DAG request that ends with an ExchangeSender. It returns when the tasks that this one names have all rows. After an error some may
-// have been sent, after a region error or a lock none.
-func (e Exchanger) SendRows(ctx context.Context, req *copb.Request, given []*executor.Broadcast) (*copb.Response, error) {
+// SendRows runs a DAG request that ends with an ExchangeSender. It returns when the sender's destination tasks have all rows. After
+// an error, some rows may have been sent. After a region error or a lock in the response, none have.
+func (e Exchanger) SendRows(ctx context.Context, req *copb.Request, broadcasts []*executor.Broadcast) (*copb.Response, error) {
 	ctx = metadata.AppendToOutgoingContext(ctx, ExchangeHeader, "send")
-	return e.c.Query(ctx, req, given, func(executor.Batch) error { return errors.New("the store has not sent the rows to the others") })
+	return e.c.Query(ctx, req, broadcasts, func(executor.Batch) error {
+		return errors.New("the store returned rows instead of sending them to the exchange tasks")
+	})
 }
 
-// RunTask runs a plan whose receivers get their rows from other stores, and hands its batches to sink, each for the time of a call. ready is told the task's id
-// once it can be sent rows. complete gives the numbers of receivers that have got all of theirs, and is closed in the end.
-func (e Exchanger) RunTask(ctx context.Context, req *copb.Request, ready func(id int64), complete <-chan int, sink func(executor.Batch) error) (*copb.Response, error) {
+// RunTask runs a plan whose receivers get their rows from other stores, and passes the result batches to sink. A batch is valid
+// only during the call. RunTask calls ready with the task's ID once the task can receive rows. The caller sends on complete the
+// index of each receiver whose rows have all been sent, and finally closes it.
+func (e Exchanger) RunTask(
+	ctx context.Context, req *copb.Request, ready func(id int64), complete <-chan int, sink func(executor.Batch) error,
+) (*copb.Response, error) {
 	cmd, err := req.Marshal()
 	if err != nil {
 		return nil, fmt.Errorf("encode request: %w", err)
@@ -41,7 +46,8 @@ func (e Exchanger) RunTask(ctx context.Context, req *copb.Request, ready func(id
 	if err != nil {
 		return nil, err
 	}
-	if err := stream.Send(&flight.FlightData{FlightDescriptor: &flight.FlightDescriptor{Type: flight.DescriptorCMD, Cmd: cmd}}); err != nil && !errors.Is(err, io.EOF) {
+	start := &flight.FlightData{FlightDescriptor: &flight.FlightDescriptor{Type: flight.DescriptorCMD, Cmd: cmd}}
+	if err := stream.Send(start); err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
 	first, err := stream.Recv()
@@ -50,20 +56,20 @@ func (e Exchanger) RunTask(ctx context.Context, req *copb.Request, ready func(id
 	}
 	id, err := strconv.ParseInt(string(first.AppMetadata), 10, 64)
 	if err != nil {
-		return nil, fmt.Errorf("the id of a task: %w", err)
+		return nil, fmt.Errorf("parse task ID: %w", err)
 	}
 	ready(id)
-	told := make(chan error, 1)
-	go func() { told <- tellComplete(ctx, stream, complete) }()
+	completionErr := make(chan error, 1)
+	go func() { completionErr <- sendCompletions(ctx, stream, complete) }()
 	resp, err := readTask(stream, sink)
 	if err != nil || hasFailed(resp) {
-		cancel() // others need not send the rest
+		cancel() // the senders need not send the remaining rows
 	}
-	return resp, errors.Join(err, <-told)
+	return resp, errors.Join(err, <-completionErr)
 }
 
-// tellComplete passes on which receivers have got all their rows.
-func tellComplete(ctx context.Context, stream flight.FlightService_DoExchangeClient, complete <-chan int) error {
+// sendCompletions forwards to the store the indexes of the receivers whose input is complete.
+func sendCompletions(ctx context.Context, stream flight.FlightService_DoExchangeClient, complete <-chan int) error {
 	for {
 		select {
 		case i, ok := <-complete:
@@ -74,7 +80,7 @@ func tellComplete(ctx context.Context, stream flight.FlightService_DoExchangeCli
 				return err
 			}
 		case <-ctx.Done():
-			return nil // who has ended it knows why
+			return nil // the canceller reports the cause
 		}
 	}
 }

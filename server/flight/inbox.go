@@ -11,33 +11,42 @@ import (
 	"github.com/scree-db/scree/executor"
 )
 
-// inboxDepth is how many batches wait in an inbox before their senders do.
+// inboxDepth is how many batches an inbox queues before senders block.
 const inboxDepth = 8
 
-// inbox has the rows that stores send to a receiver of a task. Many goroutines put batches, and the task's operators take them.
+// inbox is the ExchangeReceiver operator: a bounded queue of the batches that stores send to one receiver of a task. It is a leaf
+// of the task's plan:
+//
+//	ExchangeSender (on each store) --> inbox --> join or aggregation
+//
+// The task owns the inbox. Many sender goroutines call put, and the task's operators call Next. mu guards queue, complete and
+// dropped. Until Close, each queued batch holds one token in slots and is charged to memory.
 type inbox struct {
 	fields []*tipb.FieldType
 	memory *executor.Memory
-	room   chan struct{} // has an entry for each batch in the queue
-	added  chan struct{} // has an entry if there may be something new for Next
-	closed chan struct{} // no more rows are wanted
+	slots  chan struct{} // semaphore: one token per queued batch
+	added  chan struct{} // wakes Next when the state may have changed
+	closed chan struct{} // closed when the task needs no more rows
 
 	mu       sync.Mutex
 	queue    []executor.Batch
-	complete bool // no more rows come
-	dropped  bool // closed is
+	complete bool // all senders have finished
+	dropped  bool // Close was called
 }
 
 var _ executor.Operator = (*inbox)(nil)
 
 func newInbox(fields []*tipb.FieldType, memory *executor.Memory) *inbox {
-	return &inbox{fields: fields, memory: memory, room: make(chan struct{}, inboxDepth), added: make(chan struct{}, 1), closed: make(chan struct{})}
+	return &inbox{
+		fields: fields, memory: memory,
+		slots: make(chan struct{}, inboxDepth), added: make(chan struct{}, 1), closed: make(chan struct{}),
+	}
 }
 
-// put adds a batch, which belongs to the inbox from now on. It waits while there are many. Rows that the task no longer wants are dropped.
+// put queues a batch and takes ownership of it. It blocks while the queue is full. After Close it discards the batch.
 func (i *inbox) put(ctx context.Context, b executor.Batch) error {
 	select {
-	case i.room <- struct{}{}:
+	case i.slots <- struct{}{}:
 	case <-i.closed:
 		return nil
 	case <-ctx.Done():
@@ -48,7 +57,7 @@ func (i *inbox) put(ctx context.Context, b executor.Batch) error {
 	if i.dropped {
 		return nil
 	}
-	i.memory.Overdraw(column.Size(b)) // the number of batches is bounded
+	i.memory.Overdraw(column.Size(b)) // may exceed the limit, but by at most inboxDepth batches
 	i.queue = append(i.queue, b)
 	i.notify()
 	return nil
@@ -61,7 +70,7 @@ func (i *inbox) notify() {
 	}
 }
 
-// finish says that all rows are there.
+// finish marks the input as complete.
 func (i *inbox) finish() {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -78,7 +87,7 @@ func (i *inbox) Lasting() bool { return true }
 // Next implements executor.Operator.
 func (i *inbox) Next(ctx context.Context) (executor.Batch, error) {
 	for {
-		b, ok, complete := i.take()
+		b, ok, complete := i.pop()
 		if ok {
 			return b, nil
 		}
@@ -93,7 +102,7 @@ func (i *inbox) Next(ctx context.Context) (executor.Batch, error) {
 	}
 }
 
-func (i *inbox) take() (b executor.Batch, ok, complete bool) {
+func (i *inbox) pop() (b executor.Batch, ok, complete bool) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if len(i.queue) == 0 {
@@ -102,7 +111,7 @@ func (i *inbox) take() (b executor.Batch, ok, complete bool) {
 	b = i.queue[0]
 	i.queue = i.queue[1:]
 	i.memory.Shrink(column.Size(b))
-	<-i.room
+	<-i.slots
 	return b, true, false
 }
 

@@ -19,19 +19,21 @@ import (
 	"github.com/scree-db/scree/executor"
 )
 
-// A query whose stores exchange rows has a task on each of them: a plan without scans, whose receivers get a partition of the rows that all stores read.
-// The task lives as long as the gateway's DoExchange, so that it ends with the query, and with the gateway.
+// A query that shuffles rows between stores has a task on each of them. A task is a plan without scans, whose receivers get one
+// partition of the rows that all stores read. It lives as long as the gateway's DoExchange stream, so it ends when the query ends
+// or the gateway fails.
 
-// tasks are those on this store.
+// tasks is the registry of the tasks on this store. The Service owns it, and mu guards byID. Each task is added and removed by its
+// DoExchange handler, and its list of inboxes does not change in between.
 type tasks struct {
 	mu   sync.Mutex
 	byID map[int64]*task
 }
 
-// task has the inboxes of its plan's receivers.
+// task holds the inboxes of a plan's receivers.
 type task struct{ inputs []*inbox }
 
-// open makes the task of a plan, under an id that nobody can guess.
+// open creates the task for a plan and registers it under a random, unguessable ID.
 func (t *tasks) open(d *tipb.DAGRequest, memory *executor.Memory) (id int64, made *task, err error) {
 	made = &task{}
 	for _, e := range d.Executors {
@@ -58,15 +60,15 @@ func (t *tasks) close(id int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, in := range t.byID[id].inputs {
-		_ = in.Close() // it has no error
+		_ = in.Close() // never fails
 	}
 	delete(t.byID, id)
 }
 
-// errNoTask says that a query has ended for this store.
+// errNoTask is returned for a task that is not, or no longer, registered on this store.
 var errNoTask = errors.New("the store has no such task: its query has ended")
 
-// input finds the inbox of a receiver.
+// input returns the inbox of a task's receiver.
 func (t *tasks) input(id int64, receiver int) (*inbox, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -77,9 +79,13 @@ func (t *tasks) input(id int64, receiver int) (*inbox, error) {
 	return found.inputs[receiver], nil
 }
 
-// DoExchange implements flight.FlightServer: it runs a task. The first message has a coprocessor.Request for its command, with the plan. It is answered with
-// the task's id, to which stores may send rows from then on. Each further message has the number of a receiver, one byte, that has got all its rows.
-// What comes are batches as those of a DoGet in physical columns, and behind them a coprocessor.Response. The client then ends its side of the stream.
+// DoExchange implements flight.FlightServer. It runs a task with this protocol:
+//
+//   - The client's first message carries a coprocessor.Request with the plan as its descriptor's command.
+//   - The server replies with the task's ID. From then on, stores may send rows to the task.
+//   - Each further client message is one byte: the index of a receiver whose rows have all been sent.
+//   - The server streams the result batches as for a DoGet with physical columns, followed by a coprocessor.Response.
+//   - The client closes its side of the stream.
 func (s *Service) DoExchange(stream flight.FlightService_DoExchangeServer) error {
 	first, err := stream.Recv()
 	if err != nil {
@@ -105,14 +111,14 @@ func (s *Service) DoExchange(stream flight.FlightService_DoExchangeServer) error
 	defer cancel()
 	completed := make(chan error, 1)
 	go func() {
-		err := t.complete(stream)
+		err := t.readCompletions(stream)
 		if err != nil {
 			cancel()
 		}
 		completed <- err
 	}()
 	var w *physicalWriter
-	resp, err := s.d.Coprocessor.RunTask(ctx, req, t.receive, func(b executor.Batch) error {
+	resp, err := s.d.Coprocessor.RunTask(ctx, req, t.receiver, func(b executor.Batch) error {
 		if w == nil {
 			w = newPhysicalWriter(stream, typesIn(b))
 		}
@@ -124,19 +130,19 @@ func (s *Service) DoExchange(stream flight.FlightService_DoExchangeServer) error
 	if err := sendResponse(stream, resp); err != nil {
 		return err
 	}
-	return asStatus(<-completed) // until then others may send rows, which are of no use any more
+	return asStatus(<-completed) // until then, senders may still deliver rows that are no longer needed
 }
 
-// receive is the operator of a receiver.
-func (t *task) receive(i int) (executor.Operator, error) {
+// receiver returns the operator for the i-th receiver.
+func (t *task) receiver(i int) (executor.Operator, error) {
 	if i >= len(t.inputs) {
 		return nil, fmt.Errorf("receiver %d of %d", i, len(t.inputs))
 	}
 	return t.inputs[i], nil
 }
 
-// complete learns from the gateway which receivers have got all their rows, until it ends its side of the stream.
-func (t *task) complete(from flight.DataStreamReader) error {
+// readCompletions marks receivers as complete as the gateway reports them, until the gateway closes its side of the stream.
+func (t *task) readCompletions(from flight.DataStreamReader) error {
 	for {
 		m, err := from.Recv()
 		if errors.Is(err, io.EOF) {
@@ -146,18 +152,18 @@ func (t *task) complete(from flight.DataStreamReader) error {
 			return err
 		}
 		if len(m.AppMetadata) != 1 || int(m.AppMetadata[0]) >= len(t.inputs) {
-			return status.Error(codes.InvalidArgument, "not the number of a receiver")
+			return status.Error(codes.InvalidArgument, "invalid receiver index")
 		}
 		t.inputs[m.AppMetadata[0]].finish()
 	}
 }
 
-// receiveRows takes rows from another store for a receiver of a task. The path of the descriptor has the task's id and the receiver's number. The store
-// is answered when all of its rows are there.
+// receiveRows serves a DoPut in which another store sends rows to a receiver of a task. The descriptor's path holds the task's ID
+// and the receiver's index. It replies when all rows of the stream are queued.
 func (s *Service) receiveRows(first *flight.FlightData, stream flight.FlightService_DoPutServer) error {
 	path := first.GetFlightDescriptor().GetPath()
 	if len(path) != 2 {
-		return status.Error(codes.InvalidArgument, "the path must be a task and the number of its receiver")
+		return status.Error(codes.InvalidArgument, "the path must be a task ID and a receiver index")
 	}
 	id, err1 := strconv.ParseInt(path[0], 10, 64)
 	receiver, err2 := strconv.Atoi(path[1])

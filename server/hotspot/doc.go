@@ -1,4 +1,4 @@
-// Package hotspot counts what requests do in the regions of a store. The placement driver hears of the busiest ones (Recorder.Report), and
-// spreads them over the stores. A region that has too much of the load by itself is split before, at a key that divides its requests
-// (Recorder.Splits).
+// Package hotspot measures the request load on each region of a store. The store reports its hottest regions to the placement
+// driver (Recorder.Report), which spreads them over the stores. A single region with too much of the load is split first, at a key
+// that divides its requests evenly (load-based splitting; Recorder.Splits).
 package hotspot

@@ -9,35 +9,37 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 )
 
-// DefaultCostMax is TiKV's number of queries per second.
+// DefaultCostMax is TiKV's threshold for load-based splits, in queries per second.
 const DefaultCostMax = 3000
 
-// Options say when a region is split.
+// Options configures load-based splitting.
 type Options struct {
-	// CostMax is the cost per second of the requests to a region that has it split if it lasts; 0: DefaultCostMax.
+	// CostMax is the sustained cost per second at which a region is split. 0 means DefaultCostMax.
 	CostMax float64
-	// NoSplits has regions stay whole.
+	// NoSplits disables load-based splitting.
 	NoSplits bool
 }
 
-// Recorder counts requests by region. Safe for concurrent use.
+// Recorder counts requests by region. Each store owns one. It is safe for concurrent use: request goroutines update atomic
+// counters, and take mu only to find or add a region. Counters never decrease, so Report and Splits each subtract the totals from
+// their own previous call.
 type Recorder struct {
 	o Options
 
-	mu      sync.RWMutex // protects the map, and what Report and Splits remember
+	mu      sync.RWMutex // guards regions, and the fields of region that Report and Splits use
 	regions map[uint64]*region
 }
 
-// region has the counts of one region since it was first asked for.
+// region holds the cumulative counters of one region.
 type region struct {
 	read, write counters
 	samples     sampler
 
-	// Under Recorder.mu.
-	reported Load // up to the last Report
-	seen     Load // up to the last call of Splits
-	hot      int  // calls of Splits in a row that found too much load
-	idle     int  // calls of Splits in a row that found none
+	// Guarded by Recorder.mu.
+	reported Load // totals at the last call of Report
+	seen     Load // totals at the last call of Splits
+	hot      int  // consecutive calls of Splits that found the load above the threshold
+	idle     int  // consecutive calls of Splits that found no load
 }
 
 type counters struct{ queries, keys, bytes atomic.Uint64 }
@@ -48,20 +50,21 @@ func (c *counters) load() Flow {
 
 func (r *region) load() Load { return Load{r.read.load(), r.write.load()} }
 
-// New makes a Recorder.
+// New returns an empty Recorder.
 func New(o Options) *Recorder {
 	o.CostMax = cmp.Or(o.CostMax, DefaultCostMax)
 	return &Recorder{o: o, regions: make(map[uint64]*region)}
 }
 
-// Access is what one request has done in a region.
+// Access describes one request to a region.
 type Access struct {
 	Region      uint64
 	IsWrite     bool
 	Keys, Bytes int
 }
 
-// Record counts a request. If samples are wanted of its region, it returns where to put the keys of the request, else nil.
+// Record counts a request. If its region is being sampled, Record returns a Sample in which the caller sets the request's keys
+// before it calls Keep. Otherwise it returns nil.
 func (r *Recorder) Record(a Access) *Sample {
 	region := r.region(a.Region)
 	c := &region.read
@@ -91,13 +94,14 @@ func (r *Recorder) region(id uint64) *region {
 }
 
 const (
-	// reportMax is how many regions a report has at most.
+	// reportMax is the maximum number of regions in a report.
 	reportMax = 128
-	// ReportMin is the cost per second from which on a region is reported.
+	// ReportMin is the minimum cost per second of a reported region.
 	ReportMin = 50
 )
 
-// Report lists what was done since the last call, seconds ago, in the busiest regions among those that leads tells to be led here.
+// Report returns the traffic since the last call, which was the given number of seconds ago. It includes only the hottest regions
+// for which leads returns true.
 func (r *Recorder) Report(seconds float64, leads func(region uint64) bool) []*pdpb.PeerStat {
 	type entry struct {
 		id uint64

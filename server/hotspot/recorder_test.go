@@ -12,11 +12,11 @@ import (
 	"github.com/scree-db/scree/server/hotspot"
 )
 
-// clients ask for rows of regions, in numbers per second.
+// clients simulates requests to regions at given rates per second.
 type clients struct {
 	*hotspot.Recorder
 	rng  *rand.Rand
-	rows func(second int) (first, last int) // of a request to the region 1
+	rows func(second int) (first, last int) // the key range of the next sampled request
 }
 
 func newClients(rows func(second int) (first, last int)) *clients {
@@ -29,7 +29,7 @@ func newClients(rows func(second int) (first, last int)) *clients {
 
 func row(n int) []byte { return fmt.Appendf(nil, "%06d", n) }
 
-// run returns the first split within some seconds of rates, by region.
+// run applies the per-region rates for up to the given number of seconds, and returns the first splits.
 func (c *clients) run(seconds int, rates map[uint64]int) []hotspot.Split {
 	for second := range seconds {
 		for id, rate := range rates {
@@ -48,11 +48,11 @@ func (c *clients) run(seconds int, rates map[uint64]int) []hotspot.Split {
 	return nil
 }
 
-// A region with too much load for a while is split where that divides, not where its keys do.
+// A region under sustained load is split at the median of its requests, not in the middle of its key range.
 func TestSplitDividesLoad(t *testing.T) {
 	var c *clients
 	c = newClients(func(int) (int, int) {
-		n := 900 + c.rng.IntN(100) // of a thousand rows
+		n := 900 + c.rng.IntN(100) // the last 100 of 1000 rows
 		return n, n
 	})
 	splits := c.run(20, map[uint64]int{1: 2000, 2: 100})
@@ -78,7 +78,7 @@ func TestNoSplit(t *testing.T) {
 	}
 }
 
-// Load that comes and goes is none to split for.
+// Short load peaks do not cause a split.
 func TestNoSplitForPeaks(t *testing.T) {
 	c := newClients(nil)
 	for range 5 {
@@ -87,7 +87,7 @@ func TestNoSplitForPeaks(t *testing.T) {
 	}
 }
 
-// A report has what was done since the last one, in busy regions that are led here.
+// A report holds the traffic since the previous report, for hot regions that this store leads.
 func TestReport(t *testing.T) {
 	c := newClients(nil)
 	leads := func(id uint64) bool { return id != 2 }
@@ -95,7 +95,10 @@ func TestReport(t *testing.T) {
 	c.Record(hotspot.Access{Region: 1, IsWrite: true, Keys: 3, Bytes: 1000})
 	require.Equal(t, []*pdpb.PeerStat{
 		{RegionId: 4, ReadKeys: 2000, ReadBytes: 200_000, QueryStats: &pdpb.QueryStats{Get: 2000}},
-		{RegionId: 1, ReadKeys: 1000, ReadBytes: 100_000, WrittenKeys: 3, WrittenBytes: 1000, QueryStats: &pdpb.QueryStats{Get: 1000, Put: 1}},
+		{
+			RegionId: 1, ReadKeys: 1000, ReadBytes: 100_000, WrittenKeys: 3, WrittenBytes: 1000,
+			QueryStats: &pdpb.QueryStats{Get: 1000, Put: 1},
+		},
 	}, c.Report(10, leads))
 	require.Empty(t, c.Report(10, leads))
 }

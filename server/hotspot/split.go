@@ -8,30 +8,31 @@ import (
 )
 
 const (
-	// hotRounds is for how many seconds a region has too much load before it is split.
+	// hotRounds is how many seconds a region must stay above the threshold before it is split.
 	hotRounds = 10
-	// idleRounds is after how many seconds without requests the counts of a region are dropped.
+	// idleRounds is the number of seconds without requests after which a region's counters are dropped.
 	idleRounds = 600
-	// shareMin is the part of the store's load that a region must have to be split. More and more regions would not spread it any better,
-	// and each of them makes more transactions concern several.
+	// shareMin is the minimum fraction of the store's load that a region must have to be split. Further splits would not spread the
+	// load any better, and each one makes more transactions span several regions.
 	shareMin = 0.25
-	// samplesMax is how many requests of a second are looked at.
+	// samplesMax is how many requests per second are sampled in a hot region.
 	samplesMax = 20
-	// skewMax is by how much the requests on both sides of a split may differ, as a part of them, and acrossMax the part that may concern
-	// both sides.
+	// skewMax is the largest allowed difference between the requests on the two sides of a split key, as a fraction of their sum.
+	// acrossMax is the largest allowed fraction of requests that span the key.
 	skewMax, acrossMax = 0.25, 0.5
 )
 
-// Sample has the keys of a request: all of them are between First and Last, in the form of regions' bounds.
+// Sample is the key range [First, Last] of one request, encoded like region boundaries.
 type Sample struct {
 	First, Last []byte
 
 	to *sampler
 }
 
-// sampler keeps the keys of some requests while its region has too much load.
+// sampler collects request samples while its region is hot. Request goroutines claim quota from left and append to list, which mu
+// guards. Recorder.Splits refills the quota and drains the list.
 type sampler struct {
-	left atomic.Int64 // how many more are wanted until the next round
+	left atomic.Int64 // remaining sample quota in this round
 
 	mu   sync.Mutex
 	list []*Sample
@@ -44,14 +45,14 @@ func (s *sampler) next() *Sample {
 	return &Sample{to: s}
 }
 
-// Keep puts the sample to the others of its region. It must not change any more.
+// Keep adds the sample to those of its region. The caller must not modify it afterwards.
 func (s *Sample) Keep() {
 	s.to.mu.Lock()
 	defer s.to.mu.Unlock()
 	s.to.list = append(s.to.list, s)
 }
 
-func (s *sampler) drop() []*Sample {
+func (s *sampler) drain() []*Sample {
 	s.left.Store(0)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -60,13 +61,14 @@ func (s *sampler) drop() []*Sample {
 	return list
 }
 
-// Split is a region with too much load and a key at which that divides.
+// Split is a hot region and the key at which to split it.
 type Split struct {
 	Region uint64
 	Key    []byte
 }
 
-// Splits looks at the load since the last call, seconds ago, and lists the regions to be split. It is to be called about once a second.
+// Splits evaluates the load since the last call, which was the given number of seconds ago, and returns the regions to split. Call
+// it about once a second.
 func (r *Recorder) Splits(seconds float64) (out []Split) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -88,7 +90,7 @@ func (r *Recorder) Splits(seconds float64) (out []Split) {
 			costs[id] = done.Cost()
 		} else if region.hot > 0 {
 			region.hot = 0
-			region.samples.drop()
+			region.samples.drain()
 		}
 	}
 	for id, cost := range costs {
@@ -98,7 +100,7 @@ func (r *Recorder) Splits(seconds float64) (out []Split) {
 			continue
 		}
 		region.hot = 0
-		if key := divide(region.samples.drop()); key != nil && cost >= shareMin*total {
+		if key := findSplitKey(region.samples.drain()); key != nil && cost >= shareMin*total {
 			out = append(out, Split{id, key})
 		}
 	}
@@ -106,9 +108,9 @@ func (r *Recorder) Splits(seconds float64) (out []Split) {
 	return out
 }
 
-// divide finds the key that has as many requests before as behind it, nil if there is none. That must hold of the later half of the samples
-// as well: rows that are only ever added at the end would all go to one side.
-func divide(samples []*Sample) (best []byte) {
+// findSplitKey returns the key that best balances the requests before and after it, or nil if no key does. The key must also
+// balance the more recent half of the samples. Otherwise an append-only workload would send all future requests to one side.
+func findSplitKey(samples []*Sample) (best []byte) {
 	if len(samples) < samplesMax {
 		return nil
 	}
@@ -124,20 +126,21 @@ func divide(samples []*Sample) (best []byte) {
 	return best
 }
 
-// skewAt is the difference between the requests before and behind a key, as a part of them; 1 if too many concern both.
+// skewAt returns the difference between the numbers of requests before and after key, as a fraction of their sum. It returns 1 if
+// too many requests span the key.
 func skewAt(key []byte, samples []*Sample) float64 {
-	before, behind := 0, 0
+	before, after := 0, 0
 	for _, s := range samples {
 		switch {
 		case bytes.Compare(s.Last, key) < 0:
 			before++
 		case bytes.Compare(s.First, key) >= 0:
-			behind++
+			after++
 		}
 	}
-	sides := before + behind
+	sides := before + after
 	if sides == 0 || float64(len(samples)-sides) > acrossMax*float64(len(samples)) {
 		return 1
 	}
-	return float64(max(before, behind)-min(before, behind)) / float64(sides)
+	return float64(max(before, after)-min(before, after)) / float64(sides)
 }

@@ -18,10 +18,10 @@ import (
 // Client calls the Service of a store in another process.
 type Client struct{ rpc import_sstpb.ImportSSTClient }
 
-// NewClient calls the store at the other end of conn.
+// NewClient returns a client for the store at the other end of conn.
 func NewClient(conn *grpc.ClientConn) *Client { return &Client{import_sstpb.NewImportSSTClient(conn)} }
 
-// messageBytes is the size of the messages that pairs are sent in.
+// messageBytes is the target size of a message of key-value pairs.
 const messageBytes = 1 << 20
 
 // ImportPairs implements kvclient.Importer.
@@ -34,10 +34,12 @@ func (c *Client) ImportPairs(ctx context.Context, at *kvrpcpb.Context, ts uint64
 	return resp.GetError(), err
 }
 
-// write has the store make tables of the pairs.
-func (c *Client) write(ctx context.Context, at *kvrpcpb.Context, ts uint64, pairs *kvbatch.Pairs) ([]*import_sstpb.SSTMeta, *errorpb.Error, error) {
+// write sends the pairs to the store, which builds SSTables from them and stages those.
+func (c *Client) write(
+	ctx context.Context, at *kvrpcpb.Context, ts uint64, pairs *kvbatch.Pairs,
+) ([]*import_sstpb.SSTMeta, *errorpb.Error, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel() // the stream, if it did not end
+	defer cancel() // aborts the stream on an early return
 	stream, err := c.rpc.Write(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -53,7 +55,7 @@ func (c *Client) write(ctx context.Context, at *kvrpcpb.Context, ts uint64, pair
 		batch, from = nextBatch(ts, pairs, from)
 		err = stream.Send(&import_sstpb.WriteRequest{Chunk: &import_sstpb.WriteRequest_Batch{Batch: batch}, Context: at})
 	}
-	if err != nil && !errors.Is(err, io.EOF) { // which stands for an error that the answer has
+	if err != nil && !errors.Is(err, io.EOF) { // after io.EOF, CloseAndRecv returns the actual error
 		return nil, nil, err
 	}
 	resp, err := stream.CloseAndRecv()
@@ -68,17 +70,17 @@ func (c *Client) write(ctx context.Context, at *kvrpcpb.Context, ts uint64, pair
 	return resp.Metas, nil, nil
 }
 
-// nextBatch makes a message of the pairs from one on, and returns where the next begins.
+// nextBatch builds a message of the pairs that start at index from, and returns the index at which the next message starts.
 func nextBatch(ts uint64, pairs *kvbatch.Pairs, from int) (*import_sstpb.WriteBatch, int) {
 	to := from
 	for size := 0; to < pairs.Len() && size < messageBytes; to++ {
 		size += len(pairs.Keys.At(to)) + len(pairs.Values.At(to))
 	}
 	batch := &import_sstpb.WriteBatch{CommitTs: ts, Pairs: make([]*import_sstpb.Pair, to-from)}
-	room := make([]import_sstpb.Pair, to-from)
-	for i := range room {
-		room[i] = import_sstpb.Pair{Key: pairs.Keys.At(from + i), Value: pairs.Values.At(from + i)}
-		batch.Pairs[i] = &room[i]
+	backing := make([]import_sstpb.Pair, to-from)
+	for i := range backing {
+		backing[i] = import_sstpb.Pair{Key: pairs.Keys.At(from + i), Value: pairs.Values.At(from + i)}
+		batch.Pairs[i] = &backing[i]
 	}
 	return batch, to
 }

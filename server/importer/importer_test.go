@@ -28,7 +28,7 @@ import (
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
-// fixture is a store with one region, whose importer is reached directly and over gRPC.
+// fixture is a store with one region, whose importer can be called directly and over gRPC.
 type fixture struct {
 	data    *engine.Engine
 	service *Service
@@ -37,7 +37,7 @@ type fixture struct {
 	now     time.Time
 }
 
-var everywhere = &kvrpcpb.Context{RegionId: 1}
+var regionContext = &kvrpcpb.Context{RegionId: 1}
 
 func newFixture(t *testing.T) *fixture {
 	quiet, fs := slog.New(slog.DiscardHandler), vfs.NewMem()
@@ -72,7 +72,7 @@ func newFixture(t *testing.T) *fixture {
 	return f
 }
 
-// pairsOf are pairs of short values and long ones, in several messages.
+// pairsOf returns n pairs with both short and long values.
 func pairsOf(prefix string, n int) *kvbatch.Pairs {
 	pairs := new(kvbatch.Pairs)
 	for i := range n {
@@ -81,7 +81,7 @@ func pairsOf(prefix string, n int) *kvbatch.Pairs {
 	return pairs
 }
 
-// Pairs become committed values, whether they come directly or over gRPC.
+// Imported pairs become committed values, both in process and over gRPC.
 func TestImportPairs(t *testing.T) {
 	f := newFixture(t)
 	const n = 8000
@@ -89,8 +89,8 @@ func TestImportPairs(t *testing.T) {
 		ImportPairs(context.Context, *kvrpcpb.Context, uint64, *kvbatch.Pairs) (*errorpb.Error, error)
 	}{"direct": f.service, "remote": f.client} {
 		pairs := pairsOf(prefix, n)
-		require.Eventually(t, func() bool { // the region has to have a leader
-			regionErr, err := importer.ImportPairs(t.Context(), everywhere, 7, pairs)
+		require.Eventually(t, func() bool { // retry until the region has a leader
+			regionErr, err := importer.ImportPairs(t.Context(), regionContext, 7, pairs)
 			require.NoError(t, err)
 			return regionErr == nil
 		}, time.Minute, time.Millisecond)
@@ -115,10 +115,11 @@ func TestImportPairs(t *testing.T) {
 func (f *fixture) write(t *testing.T, uuid string, batches ...*import_sstpb.WriteBatch) (*import_sstpb.WriteResponse, error) {
 	stream, err := f.rpc.Write(t.Context())
 	require.NoError(t, err)
-	require.NoError(t, stream.Send(&import_sstpb.WriteRequest{Chunk: &import_sstpb.WriteRequest_Meta{Meta: &import_sstpb.SSTMeta{Uuid: []byte(uuid)}}}))
+	meta := &import_sstpb.SSTMeta{Uuid: []byte(uuid)}
+	require.NoError(t, stream.Send(&import_sstpb.WriteRequest{Chunk: &import_sstpb.WriteRequest_Meta{Meta: meta}}))
 	for _, b := range batches {
 		if stream.Send(&import_sstpb.WriteRequest{Chunk: &import_sstpb.WriteRequest_Batch{Batch: b}}) != nil {
-			break // the answer has the error
+			break // CloseAndRecv returns the error
 		}
 	}
 	return stream.CloseAndRecv()
@@ -156,17 +157,17 @@ func TestWriteRefusesBadRequests(t *testing.T) {
 	}
 }
 
-// A table that nobody asks for is forgotten, and asking for it later is an error that has the client write it again.
+// A staged SSTable that is not ingested expires. Ingesting it later returns an error that makes the client write it again.
 func TestStagedTablesExpire(t *testing.T) {
 	f := newFixture(t)
 	resp, err := f.write(t, "one", batchOf(1, "a"))
 	require.NoError(t, err)
 	require.Len(t, resp.Metas, 1)
-	f.now = f.now.Add(2 * stagedFor)
+	f.now = f.now.Add(2 * stagedTTL)
 	_, err = f.write(t, "two", batchOf(1, "b"))
 	require.NoError(t, err)
 	require.Len(t, f.service.staged.tables, 1)
-	answer, err := f.rpc.MultiIngest(t.Context(), &import_sstpb.MultiIngestRequest{Context: everywhere, Ssts: resp.Metas})
+	answer, err := f.rpc.MultiIngest(t.Context(), &import_sstpb.MultiIngestRequest{Context: regionContext, Ssts: resp.Metas})
 	require.NoError(t, err)
-	require.Contains(t, answer.Error.GetMessage(), "was not written here")
+	require.Contains(t, answer.Error.GetMessage(), "is not staged on this store")
 }

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Write implements import_sstpb.ImportSSTServer: the description of the table, then batches of pairs in the order of their keys.
+// Write implements import_sstpb.ImportSSTServer. The stream holds an SSTMeta, followed by batches of pairs in key order.
 func (s *Service) Write(stream import_sstpb.ImportSST_WriteServer) error {
 	req, err := stream.Recv()
 	if err != nil {
@@ -20,7 +20,7 @@ func (s *Service) Write(stream import_sstpb.ImportSST_WriteServer) error {
 	}
 	meta := req.GetMeta()
 	if len(meta.GetUuid()) == 0 {
-		return status.Error(codes.InvalidArgument, "the first message of Write must have the table's description with a UUID")
+		return status.Error(codes.InvalidArgument, "the first message of Write must be an SSTMeta with a UUID")
 	}
 	t, pairs, err := s.receive(stream)
 	if err != nil {
@@ -39,7 +39,7 @@ func (s *Service) Write(stream import_sstpb.ImportSST_WriteServer) error {
 	return stream.SendAndClose(resp)
 }
 
-// pairsBytesMax bounds the pairs of one table.
+// pairsBytesMax limits the size of the pairs in one Write stream.
 const pairsBytesMax = 128 << 20
 
 func (s *Service) receive(stream import_sstpb.ImportSST_WriteServer) (t *tables, pairs uint64, err error) {
@@ -67,14 +67,14 @@ func (s *Service) receive(stream import_sstpb.ImportSST_WriteServer) (t *tables,
 		case b == nil:
 			b = s.newBuilder(batch.CommitTs)
 		case b.TS != batch.CommitTs:
-			return nil, 0, status.Error(codes.InvalidArgument, "the pairs of a table must have one commit timestamp")
+			return nil, 0, status.Error(codes.InvalidArgument, "all pairs of an SST must have the same commit timestamp")
 		}
 		if size += batch.Size(); size > pairsBytesMax {
-			return nil, 0, status.Errorf(codes.InvalidArgument, "the pairs of a table have more than %d bytes", pairsBytesMax)
+			return nil, 0, status.Errorf(codes.InvalidArgument, "the pairs of an SST exceed %d bytes", pairsBytesMax)
 		}
 		for _, p := range batch.Pairs {
 			if p.Op != import_sstpb.Pair_Put {
-				return nil, 0, status.Errorf(codes.Unimplemented, "pairs to %s are not supported", p.Op)
+				return nil, 0, status.Errorf(codes.Unimplemented, "pair operation %s is not supported", p.Op)
 			}
 			if err := b.Add(p.Key, p.Value); err != nil {
 				return nil, 0, status.Error(codes.InvalidArgument, err.Error())
@@ -89,12 +89,13 @@ func (s *Service) Ingest(ctx context.Context, req *import_sstpb.IngestRequest) (
 	return s.MultiIngest(ctx, &import_sstpb.MultiIngestRequest{Context: req.Context, Ssts: []*import_sstpb.SSTMeta{req.Sst}})
 }
 
-// MultiIngest implements import_sstpb.ImportSSTServer. Tables are kept until they are replicated.
+// MultiIngest implements import_sstpb.ImportSSTServer. An SSTable stays staged until it has been replicated.
 func (s *Service) MultiIngest(ctx context.Context, req *import_sstpb.MultiIngestRequest) (*import_sstpb.IngestResponse, error) {
 	for _, meta := range req.Ssts {
 		t := s.staged.get(meta.GetUuid())
 		if t == nil {
-			return &import_sstpb.IngestResponse{Error: &errorpb.Error{Message: fmt.Sprintf("table %x was not written here", meta.GetUuid())}}, nil
+			message := fmt.Sprintf("SST %x is not staged on this store", meta.GetUuid())
+			return &import_sstpb.IngestResponse{Error: &errorpb.Error{Message: message}}, nil
 		}
 		regionErr, err := s.ingest(ctx, req.Context, t)
 		if regionErr != nil || err != nil {

@@ -1,10 +1,10 @@
-// Package importer takes sorted pairs into a store as finished tables, which raft replicates as they are
-// (raftstore.Store.Ingest): without locks, without the memtable, and nearly without compactions. It is for keys that nobody
-// else reads or writes until the caller makes them known: a new index, a new table.
+// Package importer bulk-loads sorted key-value pairs into a store as SSTables, which raft replicates unchanged
+// (raftstore.Store.Ingest). This bypasses locks and the memtable, and needs almost no compaction. Use it only for keys that no one
+// else reads or writes until the caller publishes them, such as those of a new index or table.
 //
-// Callers in the same process have ImportPairs. Others call the same of a Client, which speaks TiKV's import_sstpb.ImportSST:
-// Write has the store make tables of the pairs, and keep them; Ingest and MultiIngest replicate them. As the raft log has the tables
-// themselves and not their names, only the leader's store needs them, and they are kept in memory.
+// Callers in the same process use Service.ImportPairs. Others use Client.ImportPairs, which speaks TiKV's import_sstpb.ImportSST
+// protocol: Write makes the store build and stage SSTables, and Ingest or MultiIngest replicates them. The raft log carries the
+// contents of the SSTables rather than their names, so only the leader's store needs them, and it stages them in memory.
 package importer
 
 import (
@@ -24,13 +24,14 @@ import (
 	"github.com/scree-db/scree/storage/txn"
 )
 
-// Replicator is the store's raftstore.Store.
+// Replicator is the part of raftstore.Store that the importer uses.
 type Replicator interface {
 	NewTableWriter() *raftstore.TableWriter
 	Ingest(ctx context.Context, at storage.Region, t *raftstore.Tables, o storage.WriteOptions) error
 }
 
-// Service is safe for concurrent use. Methods of ImportSST that it does not have answer Unimplemented.
+// Service imports pairs into one store. It is safe for concurrent use. The ImportSST methods that it does not define return
+// Unimplemented.
 type Service struct {
 	import_sstpb.UnimplementedImportSSTServer
 	raft   Replicator
@@ -40,7 +41,7 @@ type Service struct {
 
 var _ import_sstpb.ImportSSTServer = (*Service)(nil)
 
-// New makes a service. now is the clock by which tables are forgotten that nobody ingests.
+// New returns a service. now is the clock by which staged SSTables expire.
 func New(raft Replicator, now func() time.Time, log *slog.Logger) *Service {
 	return &Service{raft: raft, staged: staging{now: now, tables: map[string]stagedTables{}}, log: log}
 }
@@ -62,7 +63,7 @@ func (s *Service) ImportPairs(ctx context.Context, at *kvrpcpb.Context, ts uint6
 	return s.ingest(ctx, at, tables)
 }
 
-// builder makes tables of committed values.
+// builder builds SSTables of committed values.
 type builder struct {
 	mvcc.Importer
 	w *raftstore.TableWriter
@@ -73,7 +74,7 @@ func (s *Service) newBuilder(ts uint64) *builder {
 	return &builder{mvcc.Importer{TS: ts, Put: w.Put}, w}
 }
 
-// ingest replicates tables. Errors that the client can deal with by asking another store are those of the region.
+// ingest replicates SSTables. It returns a region error if the client can safely retry, for example on another store.
 func (s *Service) ingest(ctx context.Context, at *kvrpcpb.Context, tables *raftstore.Tables) (*errorpb.Error, error) {
 	err := s.raft.Ingest(ctx, txn.RegionOf(at), tables, storage.WriteOptions{DiskFullOpt: at.GetDiskFullOpt()})
 	var region *storage.RegionError

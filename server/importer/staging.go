@@ -11,7 +11,9 @@ import (
 
 type tables = raftstore.Tables
 
-// staging has the tables that were written and not ingested yet, by UUID. Those whose client is gone are forgotten after a while.
+// staging holds, by UUID, the SSTables that were written but not yet ingested. Abandoned entries expire after stagedTTL.
+//
+// The Service owns it. mu guards tables and bytes, which is always the total size of the entries in tables.
 type staging struct {
 	now func() time.Time
 
@@ -26,33 +28,35 @@ type stagedTables struct {
 }
 
 const (
-	// stagedBytesMax bounds the tables that are kept.
+	// stagedBytesMax limits the total size of the staged SSTables.
 	stagedBytesMax = 256 << 20
-	// stagedFor is how long a table is kept for a client that does not ask for it.
-	stagedFor = time.Minute
-	busyFor   = 200 * time.Millisecond
+	// stagedTTL is how long an SSTable stays staged if its client does not ingest it.
+	stagedTTL   = time.Minute
+	busyBackoff = 200 * time.Millisecond
 )
 
-// put keeps a table, unless there are too many.
+// put removes expired entries and stages t. It returns a ServerIsBusy error if t does not fit beside the remaining entries.
 func (s *staging) put(uuid []byte, t *tables) (busy *errorpb.Error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.now()
 	for id, old := range s.tables {
-		if id == string(uuid) || now.Sub(old.since) > stagedFor {
-			s.drop(id)
+		if id == string(uuid) || now.Sub(old.since) > stagedTTL {
+			s.removeLocked(id)
 		}
 	}
 	if s.bytes > 0 && s.bytes+t.Bytes() > stagedBytesMax {
 		const reason = "too many tables are waiting to be ingested"
-		return &errorpb.Error{Message: reason, ServerIsBusy: &errorpb.ServerIsBusy{Reason: reason, BackoffMs: uint64(busyFor.Milliseconds())}}
+		return &errorpb.Error{
+			Message: reason, ServerIsBusy: &errorpb.ServerIsBusy{Reason: reason, BackoffMs: uint64(busyBackoff.Milliseconds())},
+		}
 	}
 	s.tables[string(uuid)] = stagedTables{t, now}
 	s.bytes += t.Bytes()
 	return nil
 }
 
-func (s *staging) drop(id string) {
+func (s *staging) removeLocked(id string) {
 	if t, ok := s.tables[id]; ok {
 		s.bytes -= t.Bytes()
 		delete(s.tables, id)
@@ -68,5 +72,5 @@ func (s *staging) get(uuid []byte) *tables {
 func (s *staging) remove(uuid []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.drop(string(uuid))
+	s.removeLocked(string(uuid))
 }

@@ -43,7 +43,7 @@ func (s *Service) run(outer context.Context, c *command, req any) (resp any, err
 		if text := s.refused(req.(request)); text != "" {
 			return c.refuse(text)
 		}
-		if err := s.checkAhead(outer, req); err != nil {
+		if err := s.checkFutureTS(outer, req); err != nil {
 			return c.deny(err.Error())
 		}
 	}
@@ -58,7 +58,7 @@ func (s *Service) run(outer context.Context, c *command, req any) (resp any, err
 		s.d.Coprocessor.NoteRequest(pb, begin)
 	}
 	resp, err = c.run(s, ctx, req)
-	s.metrics.of(c).done(begin, err == nil && served(resp))
+	s.metrics.of(c).done(begin, err == nil && succeeded(resp))
 	if err == nil {
 		s.recordLoad(c, req, resp)
 		return resp, nil

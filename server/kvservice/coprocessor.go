@@ -14,8 +14,8 @@ func (s *Service) coprocessor(ctx context.Context, req *copb.Request) (*copb.Res
 	return s.d.Coprocessor.Handle(ctx, req), nil
 }
 
-// CoprocessorStream implements tikvpb.TikvServer: Coprocessor for a DAG, a message at a time. What the client does not read is
-// not computed any further.
+// CoprocessorStream implements tikvpb.TikvServer. It runs a DAG request and streams the result one message at a time. Execution
+// does not run ahead of what the client reads.
 func (s *Service) CoprocessorStream(req *copb.Request, stream tikvpb.Tikv_CoprocessorStreamServer) error {
 	if err := s.check(req.GetContext()); err != nil {
 		return err
@@ -27,9 +27,9 @@ func (s *Service) CoprocessorStream(req *copb.Request, stream tikvpb.Tikv_Coproc
 		return stream.Send(&copb.Response{OtherError: text})
 	}
 	begin, ok := time.Now(), true
-	var last *copb.Response // with what was scanned
+	var last *copb.Response // has the scan statistics
 	err := s.d.Coprocessor.HandleStream(stream.Context(), req, func(resp *copb.Response) error {
-		ok, last = ok && served(resp), resp
+		ok, last = ok && succeeded(resp), resp
 		return stream.Send(resp)
 	})
 	s.metrics.of(coprocessorCommand).done(begin, err == nil && ok)
@@ -39,8 +39,11 @@ func (s *Service) CoprocessorStream(req *copb.Request, stream tikvpb.Tikv_Coproc
 	return err
 }
 
-// Query is Coprocessor with batches and the rows of receivers by reference, for callers in the same process: see distsql.Store.
-func (s *Service) Query(ctx context.Context, req *copb.Request, given []*executor.Broadcast, sink func(executor.Batch) error) (*copb.Response, error) {
+// Query is Coprocessor for callers in the same process. It passes result batches and broadcast build sides by reference. See
+// distsql.Store.
+func (s *Service) Query(
+	ctx context.Context, req *copb.Request, broadcasts []*executor.Broadcast, sink func(executor.Batch) error,
+) (*copb.Response, error) {
 	if err := s.check(req.GetContext()); err != nil {
 		return nil, err
 	}
@@ -48,8 +51,8 @@ func (s *Service) Query(ctx context.Context, req *copb.Request, given []*executo
 		return &copb.Response{OtherError: text}, nil
 	}
 	begin := time.Now()
-	resp, err := s.d.Coprocessor.Stream(ctx, req, given, sink)
-	s.metrics.of(coprocessorCommand).done(begin, err == nil && served(resp))
+	resp, err := s.d.Coprocessor.Stream(ctx, req, broadcasts, sink)
+	s.metrics.of(coprocessorCommand).done(begin, err == nil && succeeded(resp))
 	if err == nil {
 		s.recordLoad(coprocessorCommand, req, resp)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/scree-db/scree/server/hotspot"
 )
 
-// recordLoad counts what a request has done in its region, if it concerns keys.
+// recordLoad adds a request to the load statistics of its region, if the request accesses keys.
 func (s *Service) recordLoad(c *command, req, resp any) {
 	if s.d.Load == nil {
 		return
@@ -24,7 +24,7 @@ func (s *Service) recordLoad(c *command, req, resp any) {
 	if sample == nil {
 		return
 	}
-	first, last := keysOf(req, resp)
+	first, last := keyBounds(req, resp)
 	if len(first) == 0 {
 		return
 	}
@@ -36,7 +36,7 @@ func (s *Service) recordLoad(c *command, req, resp any) {
 	sample.Keep()
 }
 
-// measure tells how many keys and bytes a request has read or written. ok is false for those without keys.
+// measure returns how many keys and bytes a request read or wrote. ok is false for a request that accesses no keys.
 func measure(req, resp any) (a hotspot.Access, ok bool) {
 	switch r := req.(type) {
 	case *kvrpcpb.GetRequest:
@@ -73,7 +73,7 @@ func measure(req, resp any) (a hotspot.Access, ok bool) {
 	return a, true
 }
 
-// pairsOf is what a response has of pairs. ok is false if it is of a kind that has none.
+// pairsOf returns the key-value pairs of a response. ok is false if the response type has none.
 func pairsOf(resp any) (pairs []*kvrpcpb.KvPair, ok bool) {
 	switch r := resp.(type) {
 	case interface{ GetPairs() []*kvrpcpb.KvPair }:
@@ -105,8 +105,8 @@ func mutationBytes(mutations []*kvrpcpb.Mutation) (n int) {
 	return n
 }
 
-// keysOf are the least and the greatest key that a request concerns; empty if it does not say.
-func keysOf(req, resp any) (first, last []byte) {
+// keyBounds returns the smallest and the largest key that a request accesses. They are empty if the keys are unknown.
+func keyBounds(req, resp any) (first, last []byte) {
 	add := func(key []byte) {
 		if first == nil || bytes.Compare(key, first) < 0 {
 			first = key

@@ -10,7 +10,8 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// The methods of tikvpb.TikvServer, and of kvclient.Store: each runs the command of its request, see commands.
+// This file implements the unary methods of tikvpb.TikvServer and kvclient.Store. Each one runs the entry of commands for its
+// request type.
 
 // KvGet implements tikvpb.TikvServer.
 func (s *Service) KvGet(ctx context.Context, req *kvrpcpb.GetRequest) (*kvrpcpb.GetResponse, error) {
@@ -53,12 +54,16 @@ func (s *Service) KvTxnHeartBeat(ctx context.Context, req *kvrpcpb.TxnHeartBeatR
 }
 
 // KvCheckTxnStatus implements tikvpb.TikvServer.
-func (s *Service) KvCheckTxnStatus(ctx context.Context, req *kvrpcpb.CheckTxnStatusRequest) (*kvrpcpb.CheckTxnStatusResponse, error) {
+func (s *Service) KvCheckTxnStatus(
+	ctx context.Context, req *kvrpcpb.CheckTxnStatusRequest,
+) (*kvrpcpb.CheckTxnStatusResponse, error) {
 	return call[kvrpcpb.CheckTxnStatusResponse](ctx, s, req)
 }
 
 // KvCheckSecondaryLocks implements tikvpb.TikvServer.
-func (s *Service) KvCheckSecondaryLocks(ctx context.Context, req *kvrpcpb.CheckSecondaryLocksRequest) (*kvrpcpb.CheckSecondaryLocksResponse, error) {
+func (s *Service) KvCheckSecondaryLocks(
+	ctx context.Context, req *kvrpcpb.CheckSecondaryLocksRequest,
+) (*kvrpcpb.CheckSecondaryLocksResponse, error) {
 	return call[kvrpcpb.CheckSecondaryLocksResponse](ctx, s, req)
 }
 
@@ -78,7 +83,9 @@ func (s *Service) KvDeleteRange(ctx context.Context, req *kvrpcpb.DeleteRangeReq
 }
 
 // KvPessimisticLock implements tikvpb.TikvServer.
-func (s *Service) KvPessimisticLock(ctx context.Context, req *kvrpcpb.PessimisticLockRequest) (*kvrpcpb.PessimisticLockResponse, error) {
+func (s *Service) KvPessimisticLock(
+	ctx context.Context, req *kvrpcpb.PessimisticLockRequest,
+) (*kvrpcpb.PessimisticLockResponse, error) {
 	if len(metadata.ValueFromIncomingContext(ctx, storage.EarlyLocksHeader)) > 0 {
 		ctx = storage.WithEarlyLocks(ctx)
 	}
@@ -86,7 +93,9 @@ func (s *Service) KvPessimisticLock(ctx context.Context, req *kvrpcpb.Pessimisti
 }
 
 // KVPessimisticRollback implements tikvpb.TikvServer.
-func (s *Service) KVPessimisticRollback(ctx context.Context, req *kvrpcpb.PessimisticRollbackRequest) (*kvrpcpb.PessimisticRollbackResponse, error) {
+func (s *Service) KVPessimisticRollback(
+	ctx context.Context, req *kvrpcpb.PessimisticRollbackRequest,
+) (*kvrpcpb.PessimisticRollbackResponse, error) {
 	return call[kvrpcpb.PessimisticRollbackResponse](ctx, s, req)
 }
 
@@ -96,17 +105,23 @@ func (s *Service) KvFlush(ctx context.Context, req *kvrpcpb.FlushRequest) (*kvrp
 }
 
 // KvBufferBatchGet implements tikvpb.TikvServer.
-func (s *Service) KvBufferBatchGet(ctx context.Context, req *kvrpcpb.BufferBatchGetRequest) (*kvrpcpb.BufferBatchGetResponse, error) {
+func (s *Service) KvBufferBatchGet(
+	ctx context.Context, req *kvrpcpb.BufferBatchGetRequest,
+) (*kvrpcpb.BufferBatchGetResponse, error) {
 	return call[kvrpcpb.BufferBatchGetResponse](ctx, s, req)
 }
 
 // KvPrepareFlashbackToVersion implements tikvpb.TikvServer.
-func (s *Service) KvPrepareFlashbackToVersion(ctx context.Context, req *kvrpcpb.PrepareFlashbackToVersionRequest) (*kvrpcpb.PrepareFlashbackToVersionResponse, error) {
+func (s *Service) KvPrepareFlashbackToVersion(
+	ctx context.Context, req *kvrpcpb.PrepareFlashbackToVersionRequest,
+) (*kvrpcpb.PrepareFlashbackToVersionResponse, error) {
 	return call[kvrpcpb.PrepareFlashbackToVersionResponse](ctx, s, req)
 }
 
 // KvFlashbackToVersion implements tikvpb.TikvServer.
-func (s *Service) KvFlashbackToVersion(ctx context.Context, req *kvrpcpb.FlashbackToVersionRequest) (*kvrpcpb.FlashbackToVersionResponse, error) {
+func (s *Service) KvFlashbackToVersion(
+	ctx context.Context, req *kvrpcpb.FlashbackToVersionRequest,
+) (*kvrpcpb.FlashbackToVersionResponse, error) {
 	return call[kvrpcpb.FlashbackToVersionResponse](ctx, s, req)
 }
 
@@ -116,7 +131,9 @@ func (s *Service) MvccGetByKey(ctx context.Context, req *kvrpcpb.MvccGetByKeyReq
 }
 
 // MvccGetByStartTs implements tikvpb.TikvServer.
-func (s *Service) MvccGetByStartTs(ctx context.Context, req *kvrpcpb.MvccGetByStartTsRequest) (*kvrpcpb.MvccGetByStartTsResponse, error) {
+func (s *Service) MvccGetByStartTs(
+	ctx context.Context, req *kvrpcpb.MvccGetByStartTsRequest,
+) (*kvrpcpb.MvccGetByStartTsResponse, error) {
 	return call[kvrpcpb.MvccGetByStartTsResponse](ctx, s, req)
 }
 
@@ -196,32 +213,44 @@ func (s *Service) SplitRegion(ctx context.Context, req *kvrpcpb.SplitRegionReque
 }
 
 // UnsafeDestroyRange implements tikvpb.TikvServer.
-func (s *Service) UnsafeDestroyRange(ctx context.Context, req *kvrpcpb.UnsafeDestroyRangeRequest) (*kvrpcpb.UnsafeDestroyRangeResponse, error) {
+func (s *Service) UnsafeDestroyRange(
+	ctx context.Context, req *kvrpcpb.UnsafeDestroyRangeRequest,
+) (*kvrpcpb.UnsafeDestroyRangeResponse, error) {
 	return call[kvrpcpb.UnsafeDestroyRangeResponse](ctx, s, req)
 }
 
 // BroadcastTxnStatus implements tikvpb.TikvServer.
-func (s *Service) BroadcastTxnStatus(ctx context.Context, req *kvrpcpb.BroadcastTxnStatusRequest) (*kvrpcpb.BroadcastTxnStatusResponse, error) {
+func (s *Service) BroadcastTxnStatus(
+	ctx context.Context, req *kvrpcpb.BroadcastTxnStatusRequest,
+) (*kvrpcpb.BroadcastTxnStatusResponse, error) {
 	return call[kvrpcpb.BroadcastTxnStatusResponse](ctx, s, req)
 }
 
 // RegisterLockObserver implements tikvpb.TikvServer.
-func (s *Service) RegisterLockObserver(ctx context.Context, req *kvrpcpb.RegisterLockObserverRequest) (*kvrpcpb.RegisterLockObserverResponse, error) {
+func (s *Service) RegisterLockObserver(
+	ctx context.Context, req *kvrpcpb.RegisterLockObserverRequest,
+) (*kvrpcpb.RegisterLockObserverResponse, error) {
 	return call[kvrpcpb.RegisterLockObserverResponse](ctx, s, req)
 }
 
 // CheckLockObserver implements tikvpb.TikvServer.
-func (s *Service) CheckLockObserver(ctx context.Context, req *kvrpcpb.CheckLockObserverRequest) (*kvrpcpb.CheckLockObserverResponse, error) {
+func (s *Service) CheckLockObserver(
+	ctx context.Context, req *kvrpcpb.CheckLockObserverRequest,
+) (*kvrpcpb.CheckLockObserverResponse, error) {
 	return call[kvrpcpb.CheckLockObserverResponse](ctx, s, req)
 }
 
 // RemoveLockObserver implements tikvpb.TikvServer.
-func (s *Service) RemoveLockObserver(ctx context.Context, req *kvrpcpb.RemoveLockObserverRequest) (*kvrpcpb.RemoveLockObserverResponse, error) {
+func (s *Service) RemoveLockObserver(
+	ctx context.Context, req *kvrpcpb.RemoveLockObserverRequest,
+) (*kvrpcpb.RemoveLockObserverResponse, error) {
 	return call[kvrpcpb.RemoveLockObserverResponse](ctx, s, req)
 }
 
 // PhysicalScanLock implements tikvpb.TikvServer.
-func (s *Service) PhysicalScanLock(ctx context.Context, req *kvrpcpb.PhysicalScanLockRequest) (*kvrpcpb.PhysicalScanLockResponse, error) {
+func (s *Service) PhysicalScanLock(
+	ctx context.Context, req *kvrpcpb.PhysicalScanLockRequest,
+) (*kvrpcpb.PhysicalScanLockResponse, error) {
 	return call[kvrpcpb.PhysicalScanLockResponse](ctx, s, req)
 }
 
@@ -236,12 +265,16 @@ func (s *Service) CheckLeader(ctx context.Context, req *kvrpcpb.CheckLeaderReque
 }
 
 // GetLockWaitInfo implements tikvpb.TikvServer.
-func (s *Service) GetLockWaitInfo(ctx context.Context, req *kvrpcpb.GetLockWaitInfoRequest) (*kvrpcpb.GetLockWaitInfoResponse, error) {
+func (s *Service) GetLockWaitInfo(
+	ctx context.Context, req *kvrpcpb.GetLockWaitInfoRequest,
+) (*kvrpcpb.GetLockWaitInfoResponse, error) {
 	return call[kvrpcpb.GetLockWaitInfoResponse](ctx, s, req)
 }
 
 // GetHealthFeedback implements tikvpb.TikvServer.
-func (s *Service) GetHealthFeedback(ctx context.Context, req *kvrpcpb.GetHealthFeedbackRequest) (*kvrpcpb.GetHealthFeedbackResponse, error) {
+func (s *Service) GetHealthFeedback(
+	ctx context.Context, req *kvrpcpb.GetHealthFeedbackRequest,
+) (*kvrpcpb.GetHealthFeedbackResponse, error) {
 	return call[kvrpcpb.GetHealthFeedbackResponse](ctx, s, req)
 }
 

@@ -12,20 +12,23 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Methods of tikvpb.Tikv that are no commands, and what other servers than a store's have, or TiKV has given up.
+// The methods of tikvpb.Tikv that have no command: streaming methods, methods that stores do not implement, and TiFlash's methods.
 var (
-	streams  = []string{"BatchCommands", "CoprocessorStream", "Raft", "BatchRaft", "Snapshot"}
-	notHere  = []string{"KvImport", "KvGC", "BatchCoprocessor", "DelegateCoprocessor", "TabletSnapshot", "Compact", "GetLockWaitHistory"}
-	tiflashs = []string{
+	streams       = []string{"BatchCommands", "CoprocessorStream", "Raft", "BatchRaft", "Snapshot"}
+	unimplemented = []string{
+		"KvImport", "KvGC", "BatchCoprocessor", "DelegateCoprocessor", "TabletSnapshot", "Compact", "GetLockWaitHistory",
+	}
+	tiflashOnly = []string{
 		"DispatchMPPTask", "CancelMPPTask", "EstablishMPPConnection", "IsAlive", "ReportMPPTaskStatus", "GetTiFlashSystemTable",
-		"GetEstimateTiCICount", "TryAddLock", "TryMarkDelete", "EstablishDisaggTask", "CancelDisaggTask", "FetchDisaggPages", "GetDisaggConfig",
+		"GetEstimateTiCICount", "TryAddLock", "TryMarkDelete", "EstablishDisaggTask", "CancelDisaggTask",
+		"FetchDisaggPages", "GetDisaggConfig",
 	}
 )
 
-// Every method of tikvpb.Tikv has an entry in the table with its types, and is run by it.
+// Every unary method of tikvpb.Tikv has a table entry with matching types, and is dispatched through it.
 func TestEveryMethodHasAnEntry(t *testing.T) {
 	others := make(map[string]bool)
-	for _, list := range [][]string{streams, notHere, tiflashs} {
+	for _, list := range [][]string{streams, unimplemented, tiflashOnly} {
 		for _, name := range list {
 			others[name] = true
 		}
@@ -47,7 +50,8 @@ func TestEveryMethodHasAnEntry(t *testing.T) {
 		delete(entries, m.Name)
 		require.Equal(t, []reflect.Type{m.Type.In(1), m.Type.Out(0)}, []reflect.Type{c.request, c.response}, m.Name)
 		req := reflect.New(c.request.Elem())
-		if field := req.Elem().FieldByName("Context"); field.IsValid() { // a request for another cluster gets as far as run
+		// a request with the wrong cluster ID is rejected during dispatch
+		if field := req.Elem().FieldByName("Context"); field.IsValid() {
 			field.Set(reflect.ValueOf(&kvrpcpb.Context{ClusterId: 2}))
 			out := reflect.ValueOf(s).MethodByName(m.Name).Call([]reflect.Value{reflect.ValueOf(context.Background()), req})
 			err, _ := out[1].Interface().(error)
@@ -57,7 +61,7 @@ func TestEveryMethodHasAnEntry(t *testing.T) {
 	require.Empty(t, entries)
 }
 
-// Every command that can stand in a batch is run by its entry, but for those that stores do not have.
+// Every command that can occur in a batch is dispatched through its entry, except those that stores do not implement.
 func TestEveryBatchCommandHasAnEntry(t *testing.T) {
 	for _, w := range (*tikvpb.BatchCommandsRequest_Request)(nil).XXX_OneofWrappers() {
 		form, ok := batchForms[reflect.TypeOf(w)]

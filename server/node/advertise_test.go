@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A store that listens on all interfaces names the host that others are told to dial, for both of its ports.
-func TestStoreNamesAdvertisedHost(t *testing.T) {
+// A store that listens on all interfaces registers the advertised host for both its service and its status address.
+func TestStoreRegistersAdvertisedHost(t *testing.T) {
 	o := ClusterOptions{Stores: 1, Host: "0.0.0.0", AdvertiseHost: "db", Ports: DefaultPorts(0), Logger: slog.New(slog.DiscardHandler)}
 	s := &Store{opts: new(Cluster).storeOptions(o, 0)}
 	require.Equal(t, "db:20160", s.describe().Address)

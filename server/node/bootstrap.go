@@ -105,7 +105,7 @@ func (s *Store) heartbeats() {
 				return
 			}
 			if rescuing = plan != nil; rescuing {
-				s.rescue(plan)
+				s.applyRecoveryPlan(plan)
 			}
 			if err != nil && s.ctx.Err() == nil {
 				s.log.Warn("store heartbeat failed", "err", err)

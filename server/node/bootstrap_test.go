@@ -9,8 +9,8 @@ import (
 	"github.com/scree-db/scree/server/node"
 )
 
-// Stores of a new cluster may start at the same time: one of them makes the first region, and all of them join.
-func TestStoresStartTogether(t *testing.T) {
+// The stores of a new cluster may start concurrently: one bootstraps the first region, and all of them join.
+func TestStoresBootstrapConcurrently(t *testing.T) {
 	ctx := testContext(t)
 	driver, err := node.StartCluster(ctx, node.ClusterOptions{Dir: t.TempDir(), NoStores: true})
 	require.NoError(t, err)

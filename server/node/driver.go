@@ -12,13 +12,16 @@ import (
 	"github.com/scree-db/scree/storage/engine"
 )
 
-// driver is the placement driver of this process. Its etcd reads the certificates of authorities once: when these change, the placement driver is
-// started anew, and the process goes on. Of several, one after another does so.
+// driver runs the placement driver of this process. The embedded etcd reads the CA certificates only at startup, so driver restarts
+// the placement driver in place when they change. The members of a cluster restart one after another.
+//
+// The Cluster owns the driver. mu guards server, which only the run goroutine replaces. Close waits for the goroutines to exit
+// before it closes the server.
 type driver struct {
 	tls     *certificate.Mutual
 	log     *slog.Logger
-	removed chan struct{} // closed when others have removed it
-	end     context.CancelFunc
+	removed chan struct{} // closed when this member has been removed from the cluster
+	cancel  context.CancelFunc
 	done    sync.WaitGroup
 
 	mu     sync.RWMutex
@@ -26,16 +29,19 @@ type driver struct {
 }
 
 const (
-	// authorityPoll is how often the certificates of authorities are looked at, and the time between members that start anew.
-	authorityPoll = 5 * time.Second
-	// driverTimeout bounds a start of the placement driver within the process.
+	// caPollInterval is how often the CA certificates are checked for changes. It is also the delay between the restarts of
+	// successive members.
+	caPollInterval = 5 * time.Second
+	// driverTimeout bounds an in-process restart of the placement driver.
 	driverTimeout = time.Minute
 )
 
-// driverReserve is how much space a placement driver keeps for the time when its disk is full: etcd ends the process if it cannot write.
+// driverReserve is the disk space that a placement driver reserves for when its disk fills up. etcd exits the process if a write
+// fails.
 const driverReserve = 256 << 20
 
-// startDriver starts a placement driver. dir is where it keeps space in reserve; empty: stores of this process do so.
+// startDriver starts a placement driver. dir is the directory in which it reserves disk space. It is empty if the stores of this
+// process maintain the reserve.
 func startDriver(ctx context.Context, o pd.Options, dir string) (*driver, error) {
 	d := &driver{tls: o.TLS, log: o.Logger, removed: make(chan struct{})}
 	var disk *engine.Disk
@@ -51,17 +57,17 @@ func startDriver(ctx context.Context, o pd.Options, dir string) (*driver, error)
 		}
 		return nil, err
 	}
-	running, end := context.WithCancel(context.Background())
-	d.end = end
+	running, cancel := context.WithCancel(context.Background())
+	d.cancel = cancel
 	d.done.Go(func() { d.run(running) })
 	if disk != nil {
-		d.done.Go(func() { d.keepSpace(running, disk) })
+		d.done.Go(func() { d.maintainReserve(running, disk) })
 	}
 	return d, nil
 }
 
-// keepSpace looks after the reserve until ctx is done.
-func (d *driver) keepSpace(ctx context.Context, disk *engine.Disk) {
+// maintainReserve adjusts the reserved disk space periodically until ctx is done.
+func (d *driver) maintainReserve(ctx context.Context, disk *engine.Disk) {
 	tick := time.NewTicker(healthEvery)
 	defer tick.Stop()
 	for {
@@ -85,13 +91,13 @@ func (d *driver) current() *pd.Server {
 	return d.server
 }
 
-// TS is pd.Server's.
+// TS calls pd.Server.TS on the current server.
 func (d *driver) TS(ctx context.Context) (ts uint64, ok bool, err error) { return d.current().TS(ctx) }
 
-// run follows the authorities until ctx is done, or the placement driver is removed.
+// run restarts the placement driver whenever the CA certificates change. It returns when ctx is done or the member is removed.
 func (d *driver) run(ctx context.Context) {
 	known := d.tls.Authorities()
-	tick := time.NewTicker(authorityPoll)
+	tick := time.NewTicker(caPollInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -109,11 +115,11 @@ func (d *driver) run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(time.Duration(d.current().Turn()) * authorityPoll):
+		case <-time.After(time.Duration(d.current().Turn()) * caPollInterval):
 		}
-		d.log.Info("the placement driver starts anew for the new certificate authority")
+		d.log.Info("restarting the placement driver to load new CA certificates")
 		for err := d.restart(ctx); err != nil; err = d.restart(ctx) {
-			d.log.Error("the placement driver does not start with the new certificate authority; trying again", "err", err)
+			d.log.Error("cannot restart the placement driver with the new CA certificates; retrying", "err", err)
 			select {
 			case <-ctx.Done():
 				return
@@ -139,7 +145,7 @@ func (d *driver) restart(ctx context.Context) error {
 
 // Close stops the placement driver.
 func (d *driver) Close() error {
-	d.end()
+	d.cancel()
 	d.done.Wait()
 	return d.current().Close()
 }

@@ -10,16 +10,16 @@ import (
 	"github.com/scree-db/scree/storage/engine/encryption"
 )
 
-// renewEvery is how often the master key is read again, and the age of the data key looked at.
-const renewEvery = time.Minute
+// keyRenewalInterval is how often the master key is reloaded and the data key is checked for rotation.
+const keyRenewalInterval = time.Minute
 
-// renewKeys keeps the keys of a process up to date until stop is called.
+// renewKeys renews the process's encryption keys in a background goroutine until stop is called.
 func renewKeys(o ClusterOptions) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		ticker := time.NewTicker(renewEvery)
+		ticker := time.NewTicker(keyRenewalInterval)
 		defer ticker.Stop()
 		for {
 			select {
@@ -50,14 +50,15 @@ func renew(ctx context.Context, o ClusterOptions) (err error) {
 	return err
 }
 
-// EncryptionStatus is what a store tells of its encryption.
+// EncryptionStatus is the state of a store's encryption at rest.
 type EncryptionStatus struct {
 	encryption.Status
-	// Files tells how far the store's directory is encrypted. Its identity and locks are never.
+	// Files counts the encrypted and plaintext files in the store's directory. The identity file and lock files are never
+	// encrypted.
 	Files encryption.Usage `json:"files"`
 }
 
-func (s *Store) encryption() *EncryptionStatus {
+func (s *Store) encryptionStatus() *EncryptionStatus {
 	if s.opts.Keys == nil {
 		return nil
 	}
@@ -83,24 +84,25 @@ var (
 	plainFiles      = desc("scree_encryption_plain_file_num", "Number of files that are not encrypted.")
 )
 
-// encrypted shows the same as metrics. Without encryption there is but a zero.
-type encrypted struct{ s *Store }
+// encryptionCollector exports a store's EncryptionStatus as metrics. Without encryption it exports only
+// tikv_encryption_is_initialized, as 0.
+type encryptionCollector struct{ s *Store }
 
-var _ prometheus.Collector = encrypted{}
+var _ prometheus.Collector = encryptionCollector{}
 
 // Describe implements prometheus.Collector.
-func (e encrypted) Describe(ch chan<- *prometheus.Desc) {
+func (e encryptionCollector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{encryptionOn, encryptionKeys, encryptionFiles, plainFiles} {
 		ch <- d
 	}
 }
 
 // Collect implements prometheus.Collector.
-func (e encrypted) Collect(ch chan<- prometheus.Metric) {
+func (e encryptionCollector) Collect(ch chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, v int) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, float64(v))
 	}
-	st := e.s.encryption()
+	st := e.s.encryptionStatus()
 	if st == nil || st.DataKey == "" {
 		gauge(encryptionOn, 0)
 	} else {

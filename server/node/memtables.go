@@ -1,17 +1,17 @@
 package node
 
 const (
-	// memTablesMost is how many memtables an engine may have in memory: the one that is written to, those that are being written out, and an
-	// empty one that it keeps for the next.
-	memTablesMost = 5
-	memTableLeast = 2 << 20
-	memTableBytes = 64 << 20 // where there is enough memory
+	// maxMemTables is how many memtables an engine may hold in memory: the active one, those being flushed, and one empty spare.
+	maxMemTables     = 5
+	minMemTableBytes = 2 << 20
+	maxMemTableBytes = 64 << 20 // the default, if memory allows
 )
 
-// memTableSize is the size of a memtable, of the data and of the log, so that all of them together keep within MemTableBytes.
+// memTableSize returns the memtable size for the data engine and the raft log engine, chosen so that all their memtables together
+// fit in MemTableBytes.
 func (o *StoreOptions) memTableSize() int64 {
 	if o.MemTableBytes == 0 {
-		return memTableBytes
+		return maxMemTableBytes
 	}
-	return min(max(o.MemTableBytes/(2*memTablesMost), memTableLeast), memTableBytes)
+	return min(max(o.MemTableBytes/(2*maxMemTables), minMemTableBytes), maxMemTableBytes)
 }

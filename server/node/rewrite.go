@@ -12,16 +12,16 @@ import (
 )
 
 const (
-	// rewriteRate bounds how many bytes are rewritten in a second.
+	// rewriteRate limits rewriting, in bytes per second.
 	rewriteRate = 32 << 20
-	// rewriteRetry is the time between two passes over the files, if something was left.
+	// rewriteRetry is the delay before the next pass if a pass did not finish.
 	rewriteRetry = time.Minute
-	// lockName is the engines' lock file, which is empty and stays as it is.
+	// lockName is the engines' lock file. It is empty and never rewritten.
 	lockName = "LOCK"
 )
 
-// rewriteStale encrypts the files of the time before encryption was switched on, and decrypts them after it was switched off. The
-// engines write to none of them: they begin new logs and manifests at each start. Columnar segments never change.
+// rewriteStale encrypts existing files after encryption was enabled, and decrypts them after it was disabled. This is safe because
+// nothing writes to those files: the engines start new logs and manifests at each startup, and columnar segments are immutable.
 func (s *Store) rewriteStale(ctx context.Context) {
 	files, ok := s.files.(*encryption.FS)
 	columns, okToo := s.columnFiles.(*encryption.FS)
@@ -29,11 +29,11 @@ func (s *Store) rewriteStale(ctx context.Context) {
 		return
 	}
 	for {
-		left, err := s.rewritePass(ctx, files, columns)
+		unfinished, err := s.rewritePass(ctx, files, columns)
 		if err != nil && ctx.Err() == nil {
 			s.log.Warn("cannot rewrite files for encryption; retrying", "err", err)
 		}
-		if !left && err == nil {
+		if !unfinished && err == nil {
 			return
 		}
 		select {
@@ -44,8 +44,9 @@ func (s *Store) rewriteStale(ctx context.Context) {
 	}
 }
 
-// rewritePass rewrites all files of the engines and of the columnar segments, as long as there is space; left tells that there was not.
-func (s *Store) rewritePass(ctx context.Context, engines, columns *encryption.FS) (left bool, err error) {
+// rewritePass rewrites the stale files of the engines and of the column store. unfinished reports that it stopped early, on an
+// error or for lack of disk space.
+func (s *Store) rewritePass(ctx context.Context, engines, columns *encryption.FS) (unfinished bool, err error) {
 	pace := func(bytes int) error {
 		select {
 		case <-ctx.Done():
@@ -57,7 +58,7 @@ func (s *Store) rewritePass(ctx context.Context, engines, columns *encryption.FS
 	rewritten := 0
 	for _, part := range []struct {
 		name  string
-		files *encryption.FS // that its files are removed through, too
+		files *encryption.FS // the file system through which these files are also removed
 	}{{"data", engines}, {"raft", engines}, {"columns", columns}} {
 		files, dir := part.files, filepath.Join(s.opts.Dir, part.name)
 		names, err := files.List(dir)
@@ -82,7 +83,7 @@ func (s *Store) rewritePass(ctx context.Context, engines, columns *encryption.FS
 			if space, known, err := s.data.Space(); err != nil || known && space.Free < 2*s.diskReserve() {
 				return true, err
 			}
-			if err := files.Rewrite(path, pace); err != nil && !errors.Is(err, fs.ErrNotExist) { // compactions remove tables
+			if err := files.Rewrite(path, pace); err != nil && !errors.Is(err, fs.ErrNotExist) { // a compaction may have removed the file
 				return true, err
 			}
 			rewritten++

@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/server/authz"
 )
 
-// TestEveryMethodHasRule: somebody has decided who may call each RPC of a store. The test of the placement driver is in its package.
+// Every RPC of a store has an explicit authorization rule. Package pd has the same test for the placement driver.
 func TestEveryMethodHasRule(t *testing.T) {
 	c, err := StartCluster(context.Background(), ClusterOptions{Dir: t.TempDir()})
 	require.NoError(t, err)

@@ -451,10 +451,10 @@ func (s *Store) serve() error {
 	s.spawn(s.heartbeats)
 	s.spawn(s.awaitUpgrade)
 	s.runOnData(s.maintainDisk)
-	s.runOnData(s.makeRoom)
+	s.runOnData(s.shrinkCaches)
 	s.runOnData(s.collector.Run)
 	s.runOnData(s.rewriteStale)
-	s.runOnData(s.splitBusy)
+	s.runOnData(s.splitHotRegions)
 	if s.opts.API.Version != kvrpcpb.APIVersion_V1 {
 		s.sweep()
 	}
@@ -462,7 +462,7 @@ func (s *Store) serve() error {
 	var err error
 	s.status, err = status.Start(status.Options{
 		Addr: s.opts.StatusAddr, Status: func() any { return s.Status() }, TLS: s.opts.TLS, Guard: s.guard, Logger: s.log,
-		Metrics: []prometheus.Collector{s.service, s.endpoint, s.manager, s.raft, &engines{s.data, s.logs}, encrypted{s}},
+		Metrics: []prometheus.Collector{s.service, s.endpoint, s.manager, s.raft, &engines{s.data, s.logs}, encryptionCollector{s}},
 	})
 	if err != nil {
 		return err

@@ -30,6 +30,6 @@ func (s *Store) Status() *StoreStatus {
 		Version: s.opts.Release, ClusterID: s.ident.ClusterID, StoreID: s.ident.StoreID, Address: s.Addr(),
 		Directory: s.opts.Dir, Raft: s.raft.Stats(), Regions: s.raft.Regions(),
 		Data: s.data.Metrics(), Log: s.logs.Metrics(), Columns: s.endpoint.Columns(), GC: s.collector.Status(),
-		Encryption: s.encryption(),
+		Encryption: s.encryptionStatus(),
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// certificates makes an authority in dir, and a certificate for this machine.
+// certificates opens or creates a CA in dir and issues a certificate for 127.0.0.1.
 func certificates(t *testing.T, dir string) certificate.Files {
 	now := time.Now()
 	ca, _, err := certificate.OpenAuthority(dir, time.Hour, now)
@@ -26,7 +26,7 @@ func certificates(t *testing.T, dir string) certificate.Files {
 	return certificate.Files{CA: dir + "/ca.pem", Cert: cert, Key: key}
 }
 
-// All ports of a cluster with certificates want one of the same authority.
+// A cluster with TLS requires a client certificate from its own CA on all ports.
 func TestClusterWithTLS(t *testing.T) {
 	dir := t.TempDir()
 	files := certificates(t, dir)
@@ -77,15 +77,15 @@ func TestClusterWithTLS(t *testing.T) {
 	foreign.RootCAs = anonymous.RootCAs
 	require.Error(t, get(foreign), "a certificate of another authority")
 
-	// A new certificate takes the place of the old one while all run.
+	// Rotate the certificate while the cluster runs.
 	require.NoError(t, os.Remove(files.Cert))
 	require.NoError(t, os.Remove(files.Key))
 	require.Equal(t, files, certificates(t, dir))
 	require.NoError(t, write(files, "b"))
 }
 
-// Another authority takes the place of the first while all run: files have both for a while.
-func TestAuthorityChanges(t *testing.T) {
+// The CA can be rotated while the cluster runs. The CA file holds both CAs during the transition.
+func TestCARotation(t *testing.T) {
 	dir, next := t.TempDir(), t.TempDir()
 	files := certificates(t, dir)
 	secure, err := certificate.OpenMutual(files, slog.New(slog.DiscardHandler))
@@ -109,7 +109,7 @@ func TestAuthorityChanges(t *testing.T) {
 	replace(files.CA, files.CA, successor.CA)
 	replace(files.Key, successor.Key)
 	replace(files.Cert, successor.Cert)
-	require.Eventually(t, func() bool { // with the second authority alone
+	require.Eventually(t, func() bool { // a client that trusts only the new CA connects
 		ctx, cancel := context.WithTimeout(testContext(t), 2*time.Second)
 		defer cancel()
 		client, err := kvclient.Open(ctx, c.PDAddr(), kvclient.Options{TLS: successor, Logger: slog.New(slog.DiscardHandler)})
@@ -120,7 +120,7 @@ func TestAuthorityChanges(t *testing.T) {
 		_, err = client.Begin(ctx)
 		return err == nil
 	}, time.Minute, 100*time.Millisecond)
-	require.Eventually(t, func() bool { // as does the cluster's own client
+	require.Eventually(t, func() bool { // so does the cluster's own client
 		_, err := c.PD().Stores(testContext(t))
 		return err == nil
 	}, time.Minute, 100*time.Millisecond)

@@ -6,11 +6,12 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// upgradePoll is how often a store looks whether the others have been upgraded.
+// upgradePoll is how often a store checks whether all stores have been upgraded.
 const upgradePoll = 10 * time.Second
 
-// awaitUpgrade waits until all stores of the cluster are of releases that know ingestions and long write records, which came together. From then
-// on large writes are replicated as tables, and rows of ordinary length are written in one place.
+// awaitUpgrade waits until all stores run a release that supports SST ingestion and long write records, which were introduced
+// together. After that, large writes are replicated as SSTables, and rows of ordinary length are stored inline in their write
+// records.
 func (s *Store) awaitUpgrade() {
 	for {
 		stores, err := s.opts.PD.Stores(s.ctx)

@@ -79,7 +79,7 @@ type Core struct {
 	// protected by mu
 	gc        gcState
 	keyspaces keyspaces
-	rescue    rescue
+	rescue    unsafeRecovery
 }
 
 // known is what the parts of a Core share.
@@ -238,7 +238,7 @@ func (c *Core) Tick(ctx context.Context) error {
 	if err := c.oracle.refresh(ctx); err != nil {
 		return err
 	}
-	return errors.Join(c.checkMembers(ctx), c.replaceGone(ctx), c.flushRegions(ctx))
+	return errors.Join(c.updateStoreStates(ctx), c.replaceLostRegions(ctx), c.flushRegions(ctx))
 }
 
 // Close writes what Tick would have written later, and takes the bound of timestamps back to what was handed out, so

@@ -20,15 +20,15 @@ import (
 	"github.com/scree-db/scree/internal/net/zaplog"
 )
 
-// startEtcd starts this member of etcd: of a cluster of its own, of the one that it is asked to join, or of the one that its
-// directory knows. It shares its ports while others hold them for it.
+// startEtcd starts the embedded etcd member. It rejoins the cluster recorded in the data directory, joins the cluster in
+// Options.Join, or forms a new cluster. share enables SO_REUSEPORT, which is needed while heldPorts reserves the ports.
 func (s *Server) startEtcd(ctx context.Context, share bool) error {
 	o := s.o
 	cfg := embed.NewConfig()
 	client, peer := s.url(o.ClientAddr), s.url(o.PeerAddr)
 	cfg.Name, cfg.Dir = o.AdvertiseAddr, o.Dir
 	if share {
-		cfg.SocketOpts = sharing
+		cfg.SocketOpts = reusePort
 	}
 	cfg.ListenClientUrls, cfg.AdvertiseClientUrls = []url.URL{client}, []url.URL{s.url(o.AdvertiseAddr)}
 	cfg.ListenPeerUrls, cfg.AdvertisePeerUrls = []url.URL{peer}, []url.URL{s.url(o.AdvertisePeerAddr)}
@@ -40,7 +40,7 @@ func (s *Server) startEtcd(ctx context.Context, share bool) error {
 		}
 		cfg.ClusterState = embed.ClusterStateFlagExisting
 	}
-	// A single member elects itself after one to two election timeouts: that is most of the start-up time.
+	// A single member elects itself after one to two election timeouts, which is most of the startup time.
 	cfg.TickMs, cfg.ElectionMs = 50, 250
 	cfg.AutoCompactionMode, cfg.AutoCompactionRetention = embed.CompactorModeRevision, "1000"
 	cfg.SnapshotCount = 10_000
@@ -49,9 +49,11 @@ func (s *Server) startEtcd(ctx context.Context, share bool) error {
 	cfg.GRPCKeepAliveMinTime = 5 * time.Second
 	cfg.GRPCAdditionalServerOptions = slices.Concat(o.ServerOptions, o.Guard.ServerOptions())
 	if f := o.TLS.Files(); f.Cert != "" {
-		// etcd reads the certificate again for each connection. A member may call from any address: its certificate proves who it is.
+		// etcd reloads the certificate for each connection. A member may connect from any address, because its certificate
+		// authenticates it.
 		secure := transport.TLSInfo{
-			CertFile: f.Cert, KeyFile: f.Key, TrustedCAFile: f.CA, ClientCertAuth: true, SkipClientSANVerify: true, MinVersion: tls.VersionTLS12,
+			CertFile: f.Cert, KeyFile: f.Key, TrustedCAFile: f.CA,
+			ClientCertAuth: true, SkipClientSANVerify: true, MinVersion: tls.VersionTLS12,
 		}
 		cfg.ClientTLSInfo, cfg.PeerTLSInfo = secure, secure
 		cfg.PeerTLSInfo.AllowedCNs = o.PeerNames
@@ -71,7 +73,7 @@ func (s *Server) startEtcd(ctx context.Context, share bool) error {
 
 func (s *Server) url(addr string) url.URL { return url.URL{Scheme: s.o.TLS.Scheme(), Host: addr} }
 
-// register is called by etcd when it is about to serve; it holds that until there is something to answer with.
+// register is called by etcd before it starts serving. It blocks until the services are ready or startup has failed.
 func (s *Server) register(g *grpc.Server) {
 	<-s.loaded
 	if s.service != nil {
@@ -84,10 +86,10 @@ func (s *Server) register(g *grpc.Server) {
 	s.grpcMu.Unlock()
 }
 
-// ErrRemoved is what a member finds that others have removed.
-var ErrRemoved = errors.New("this placement driver was removed from the cluster: to take part again, join it with an empty data directory")
+// ErrRemoved is returned when a member starts after it was removed from the cluster.
+var ErrRemoved = errors.New("this placement driver was removed from the cluster: to rejoin, start it with an empty data directory")
 
-// awaitEtcd returns when etcd can read and write.
+// awaitEtcd waits until etcd can serve reads and writes.
 func (s *Server) awaitEtcd(ctx context.Context) error {
 	select {
 	case <-s.etcd.Server.ReadyNotify():

@@ -9,7 +9,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 )
 
-// healthTimeout is how long a member has to tell that it is well.
+// healthTimeout is how long a member has to answer a health check.
 const healthTimeout = time.Second
 
 type memberHealth struct {
@@ -19,21 +19,21 @@ type memberHealth struct {
 	Health     bool     `json:"health"`
 }
 
-// health asks all members how they are.
+// health checks the health of all members concurrently.
 func (s *Server) health(ctx context.Context) []memberHealth {
 	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
 	client := &http.Client{Transport: &http.Transport{DialTLSContext: s.o.TLS.DialTLS, DisableKeepAlives: true}}
 	all := s.listMembers().all
 	list := make([]memberHealth, len(all))
-	var asking sync.WaitGroup
+	var checks sync.WaitGroup
 	for i, m := range all {
 		list[i] = memberHealth{m.Name, m.MemberId, m.ClientUrls, true}
 		if m.MemberId != s.elections.member {
-			asking.Go(func() { list[i].Health = isHealthy(ctx, client, m) })
+			checks.Go(func() { list[i].Health = isHealthy(ctx, client, m) })
 		}
 	}
-	asking.Wait()
+	checks.Wait()
 	return list
 }
 

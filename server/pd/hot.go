@@ -10,8 +10,8 @@ import (
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
-// hotRegions answers with the busiest regions by one kind of requests, as PD does: by the store that leads them, and by each store that has
-// a replica. Clients read at leaders, as far as the placement driver knows.
+// hotRegions returns a handler that lists the hot regions for reads or for writes in PD's format: grouped by the leader's store,
+// and by each store that has a replica. The placement driver assumes that all reads go to leaders.
 func hotRegions(kind func(hotspot.Load) hotspot.Flow) func(*Core, *http.Request) (any, error) {
 	return func(c *Core, _ *http.Request) (any, error) {
 		c.mu.Lock()
@@ -45,7 +45,8 @@ func newHotPeers() *pdhttp.HotPeersStat {
 
 func hotPeer(b *cluster.Busy, flow hotspot.Flow, r *cluster.Region, p *metapb.Peer) pdhttp.HotPeerStatShow {
 	show := pdhttp.HotPeerStatShow{
-		StoreID: p.StoreId, IsLeader: p.Id == r.Leader.Id, IsLearner: p.Role == metapb.PeerRole_Learner, RegionID: b.Region, HotDegree: b.Reports,
+		StoreID: p.StoreId, IsLeader: p.Id == r.Leader.Id, IsLearner: p.Role == metapb.PeerRole_Learner,
+		RegionID: b.Region, HotDegree: b.Reports,
 		ByteRate: flow.Bytes, KeyRate: flow.Keys, QueryRate: flow.Queries, LastUpdateTime: b.At,
 	}
 	for _, m := range r.Meta.Peers {
@@ -54,7 +55,7 @@ func hotPeer(b *cluster.Busy, flow hotspot.Flow, r *cluster.Region, p *metapb.Pe
 	return show
 }
 
-// addHotPeer adds a replica to those of its store, which may be gone: then there is nothing to add to.
+// addHotPeer adds a replica to the statistics of its store. to is nil if the store has been removed.
 func addHotPeer(to *pdhttp.HotPeersStat, p pdhttp.HotPeerStatShow) {
 	if to == nil {
 		return

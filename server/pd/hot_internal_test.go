@@ -14,11 +14,14 @@ import (
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
-// What a store reports of a region is told of it by kind, for the leader and for each replica. A report of a store that does not lead the
-// region counts for nothing.
-func TestHotRegionsAreTold(t *testing.T) {
+// The load that a store reports for a region is listed as read or write load, for the leader and for each replica. A report from a
+// store that does not lead the region is ignored.
+func TestHotRegionsAreListed(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
-	k := &known{now: func() time.Time { return now }, cluster: new(metapb.Cluster), stores: map[uint64]*cluster.Store{}, regions: cluster.NewRegions(), loads: cluster.NewLoads()}
+	k := &known{
+		now: func() time.Time { return now }, cluster: new(metapb.Cluster), stores: map[uint64]*cluster.Store{},
+		regions: cluster.NewRegions(), loads: cluster.NewLoads(),
+	}
 	c := &Core{known: k, storeRegistry: storeRegistry{k}}
 	region := &metapb.Region{Id: 7}
 	for id := range uint64(2) {
@@ -29,20 +32,23 @@ func TestHotRegionsAreTold(t *testing.T) {
 	for store := range uint64(2) {
 		_, err := c.StoreHeartbeat(&pdpb.StoreStats{
 			StoreId: store + 1, Interval: &pdpb.TimeInterval{StartTimestamp: 100, EndTimestamp: 110},
-			PeerStats: []*pdpb.PeerStat{{RegionId: 7, ReadKeys: 5000, ReadBytes: 70_000, QueryStats: &pdpb.QueryStats{Get: 1000 * (store + 1)}}},
+			PeerStats: []*pdpb.PeerStat{
+				{RegionId: 7, ReadKeys: 5000, ReadBytes: 70_000, QueryStats: &pdpb.QueryStats{Get: 1000 * (store + 1)}},
+			},
 		})
 		require.NoError(t, err)
 	}
-	tell := func(kind func(hotspot.Load) hotspot.Flow) pdhttp.StoreHotPeersInfos {
+	list := func(kind func(hotspot.Load) hotspot.Flow) pdhttp.StoreHotPeersInfos {
 		doc, err := hotRegions(kind)(c, httptest.NewRequest("GET", "/", nil))
 		require.NoError(t, err)
 		return doc.(pdhttp.StoreHotPeersInfos)
 	}
-	reads := tell(func(l hotspot.Load) hotspot.Flow { return l.Read })
+	reads := list(func(l hotspot.Load) hotspot.Flow { return l.Read })
 	require.Zero(t, reads.AsLeader[1].Count)
 	require.Equal(t, []pdhttp.HotPeerStatShow{{
-		StoreID: 2, Stores: []uint64{1, 2}, IsLeader: true, RegionID: 7, HotDegree: 1, ByteRate: 7000, KeyRate: 500, QueryRate: 200, LastUpdateTime: now,
+		StoreID: 2, Stores: []uint64{1, 2}, IsLeader: true, RegionID: 7, HotDegree: 1,
+		ByteRate: 7000, KeyRate: 500, QueryRate: 200, LastUpdateTime: now,
 	}}, reads.AsLeader[2].Stats)
 	require.Equal(t, 1, reads.AsPeer[1].Count)
-	require.Zero(t, tell(func(l hotspot.Load) hotspot.Flow { return l.Write }).AsLeader[2].Count)
+	require.Zero(t, list(func(l hotspot.Load) hotspot.Flow { return l.Write }).AsLeader[2].Count)
 }

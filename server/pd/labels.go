@@ -12,23 +12,23 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 )
 
-// Labels of a store tell where it is, such as zone=a, and what it is, such as disk=ssd. A store brings those of its configuration each time
-// that it starts; others that somebody has set meanwhile stay.
+// Store labels describe a store's topology, such as zone=a, and its properties, such as disk=ssd. A store applies the labels in its
+// configuration at every startup. Other labels, set through the API, are preserved.
 
-// labelForm is what PD takes for keys and values.
-var labelForm = regexp.MustCompile(`^[$]?[A-Za-z0-9]([-A-Za-z0-9_./]*[A-Za-z0-9])?$`)
+// labelPattern matches the label keys and values that PD accepts.
+var labelPattern = regexp.MustCompile(`^[$]?[A-Za-z0-9]([-A-Za-z0-9_./]*[A-Za-z0-9])?$`)
 
-// CheckLabel refuses labels that PD would refuse. The value may be empty.
+// CheckLabel returns an error for a label that PD would reject. The value may be empty.
 func CheckLabel(key, value string) error {
 	for _, text := range []string{key, value} {
-		if !labelForm.MatchString(text) && (text != "" || text == key) {
+		if !labelPattern.MatchString(text) && (text != "" || text == key) {
 			return fmt.Errorf("invalid label %s=%s: want letters, digits and -_./ between them", key, value)
 		}
 	}
 	return nil
 }
 
-// Labels are those of a map, by key.
+// Labels converts a map to store labels, sorted by key.
 func Labels(m map[string]string) []*metapb.StoreLabel {
 	var out []*metapb.StoreLabel
 	for key, value := range m {
@@ -38,7 +38,8 @@ func Labels(m map[string]string) []*metapb.StoreLabel {
 	return out
 }
 
-// mergeLabels has the labels of changes replace those with the same keys, and removes those without a value.
+// mergeLabels returns known with changes applied. A change replaces the label with the same key, or removes it if the value is
+// empty.
 func mergeLabels(known, changes []*metapb.StoreLabel) []*metapb.StoreLabel {
 	out := slices.Clone(known)
 	for _, l := range changes {
@@ -50,7 +51,7 @@ func mergeLabels(known, changes []*metapb.StoreLabel) []*metapb.StoreLabel {
 	return out
 }
 
-// LabelStore changes labels of a store. Those with an empty value are removed.
+// LabelStore sets labels of a store. An empty value removes the label.
 func (c *Core) LabelStore(ctx context.Context, id uint64, labels map[string]string) error {
 	for key, value := range labels {
 		if err := CheckLabel(key, value); err != nil {

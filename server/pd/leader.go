@@ -16,60 +16,66 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Of several placement drivers one leads. It is the one whose record stands under keyLeader, which lives as long as the leader
-// renews its lease. Everything that it writes is bound to that record, and it hands out timestamps only as long as nobody else can have
-// taken over: it counts the lease from when it asked for the renewal, etcd from when it granted it.
+// This file implements leader election among placement drivers. The leader is the member whose record is stored under keyLeader,
+// attached to an etcd lease that the leader renews. Every write of the leader is conditional on that record. The leader issues
+// timestamps only while no other member can have taken over. This is safe because the leader measures the lease from when it
+// requested the renewal, and etcd from the later time at which it granted it.
 const (
-	// leaderTTL is how long the others wait for a leader that is not heard of. etcd adds up to a second: it looks for expired
-	// leases now and then, and lengthens them all when it has lost its own leader.
+	// leaderTTL is how long the other members wait for an unresponsive leader. etcd adds up to a second: it checks for expired
+	// leases periodically, and extends all leases when its own leader changes.
 	leaderTTL = time.Second
-	// soleTTL is the same while there are no others: nothing is to be gained by renewals.
+	// soleTTL replaces leaderTTL in a single-member cluster, where frequent renewals gain nothing.
 	soleTTL = time.Hour
-	// renewals are how often a lease is renewed in its time.
-	renewals = 3
+	// renewalsPerTTL is how many times a lease is renewed per TTL.
+	renewalsPerTTL = 3
 )
 
-// errNotLeader has clients look for the member that leads: they know it by its text, which is that of PD.
+// errNotLeader makes clients look for the current leader. They match its text, which is PD's.
 var errNotLeader = status.Error(codes.Unavailable, "not leader")
 
-// elections are one member's part in them.
+// elections is one member's state in the leader election. The Server owns it, and only the Server's run goroutine campaigns once
+// Start has returned. Request handlers read leader concurrently; the other fields are immutable.
 type elections struct {
 	etcd   *clientv3.Client
 	member uint64
 	voters func() int
 	now    func() time.Time
-	// leader is the id of the member that leads, as far as is known; 0: none.
+	// leader is the ID of the last known leader, or 0 if there is none.
 	leader atomic.Uint64
 }
 
-// office is the leadership of this member from an election until the loss.
-type office struct {
+// leadership is this member's hold on the leader record, from winning an election until losing the lease.
+//
+// Only the Server's run goroutine uses lease and writes until. Any goroutine may call isValid or signal lost. No other member can
+// be the leader before until.
+type leadership struct {
 	*elections
-	record string // its value of keyLeader
+	record string // this member's value of keyLeader
 	lease  lease
 	begin  time.Time
-	until  atomic.Int64  // nanoseconds from begin on: nobody else leads before
-	lost   chan struct{} // of capacity 1: full when a write has met another leader
+	until  atomic.Int64  // nanoseconds after begin for which the lease is certain to be valid
+	lost   chan struct{} // capacity 1; signalled when a write finds that the record has changed
 }
 
-// lease is one of etcd.
+// lease is an etcd lease.
 type lease struct {
-	id    clientv3.LeaseID
-	ttl   time.Duration
-	asked time.Time // when it was last asked for: it began later
+	id        clientv3.LeaseID
+	ttl       time.Duration
+	requested time.Time // when the grant or the last renewal was requested; the TTL started later
 }
 
-// claimTimeout bounds an attempt where there are several members: what was on its way to a leader of etcd that has stopped is lost.
-const claimTimeout = time.Second
+// campaignTimeout bounds one attempt in a multi-member cluster, because a request to an etcd leader that has stopped is lost.
+const campaignTimeout = time.Second
 
-// claim takes the office if it is vacant, or was this process's before it was started again. nil: another member leads.
-func (e *elections) claim(ctx context.Context) (*office, error) {
+// campaign acquires leadership if there is no leader, or if the record is this member's from before a restart. It returns nil if
+// another member is the leader.
+func (e *elections) campaign(ctx context.Context) (*leadership, error) {
 	for {
 		attempt, cancel := ctx, func() {}
 		if e.voters() > 1 {
-			attempt, cancel = context.WithTimeout(ctx, claimTimeout)
+			attempt, cancel = context.WithTimeout(ctx, campaignTimeout)
 		}
-		o, err := e.tryClaim(attempt)
+		o, err := e.tryCampaign(attempt)
 		late := attempt.Err() != nil && ctx.Err() == nil
 		cancel()
 		if err == nil || !late {
@@ -78,11 +84,11 @@ func (e *elections) claim(ctx context.Context) (*office, error) {
 	}
 }
 
-func (e *elections) tryClaim(ctx context.Context) (*office, error) {
+func (e *elections) tryCampaign(ctx context.Context) (*leadership, error) {
 	for {
 		resp, err := e.etcd.Get(ctx, keyLeader)
 		if err != nil {
-			return nil, fmt.Errorf("look for the leader: %w", err)
+			return nil, fmt.Errorf("read the leader record: %w", err)
 		}
 		vacant, old := clientv3.Compare(clientv3.CreateRevision(keyLeader), "=", 0), clientv3.LeaseID(0)
 		if len(resp.Kvs) > 0 {
@@ -93,9 +99,9 @@ func (e *elections) tryClaim(ctx context.Context) (*office, error) {
 			}
 			vacant, old = clientv3.Compare(clientv3.ModRevision(keyLeader), "=", kv.ModRevision), clientv3.LeaseID(kv.Lease)
 		}
-		o, err := e.take(ctx, vacant)
+		o, err := e.acquire(ctx, vacant)
 		if err != nil {
-			return nil, fmt.Errorf("take the lead: %w", err)
+			return nil, fmt.Errorf("acquire leadership: %w", err)
 		}
 		if o != nil {
 			e.leader.Store(e.member)
@@ -104,22 +110,22 @@ func (e *elections) tryClaim(ctx context.Context) (*office, error) {
 	}
 }
 
-// take writes a new record if vacant holds; nil: somebody was faster.
-func (e *elections) take(ctx context.Context, vacant clientv3.Cmp) (*office, error) {
+// acquire writes a new leader record if the condition vacant holds. It returns nil if another member won the race.
+func (e *elections) acquire(ctx context.Context, vacant clientv3.Cmp) (*leadership, error) {
 	l, err := e.grant(ctx)
 	if err != nil {
 		return nil, err
 	}
-	o := &office{elections: e, begin: l.asked, lost: make(chan struct{}, 1), record: fmt.Sprintf("%x %x", e.member, l.id)}
+	o := &leadership{elections: e, begin: l.requested, lost: make(chan struct{}, 1), record: fmt.Sprintf("%x %x", e.member, l.id)}
 	resp, err := e.etcd.Txn(ctx).If(vacant).Then(clientv3.OpPut(keyLeader, o.record, clientv3.WithLease(l.id))).Commit()
 	if err == nil && resp.Succeeded {
-		o.hold(l)
+		o.setLease(l)
 		return o, nil
 	}
 	return nil, errors.Join(err, e.revoke(ctx, l.id))
 }
 
-// recordedLeader is the id in a record; 0 if there is none.
+// recordedLeader returns the member ID in a leader record, or 0 if the record is malformed.
 func recordedLeader(kv *mvccpb.KeyValue) uint64 {
 	id, _, _ := strings.Cut(string(kv.Value), " ")
 	member, err := strconv.ParseUint(id, 16, 64)
@@ -129,7 +135,7 @@ func recordedLeader(kv *mvccpb.KeyValue) uint64 {
 	return member
 }
 
-// awaitVacancy returns when the leader's record is gone.
+// awaitVacancy waits until the leader record is deleted.
 func (e *elections) awaitVacancy(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -138,7 +144,7 @@ func (e *elections) awaitVacancy(ctx context.Context) error {
 		return err
 	}
 	leader := recordedLeader(resp.Kvs[0])
-	if leader == e.member { // left by an attempt that has failed half way
+	if leader == e.member { // left over from a partly failed attempt
 		return nil
 	}
 	e.leader.Store(leader)
@@ -153,7 +159,7 @@ func (e *elections) awaitVacancy(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// ttl is how long leases are to be at present.
+// ttl returns the lease TTL for the current number of voters.
 func (e *elections) ttl() time.Duration {
 	if e.voters() > 1 {
 		return leaderTTL
@@ -162,7 +168,7 @@ func (e *elections) ttl() time.Duration {
 }
 
 func (e *elections) grant(ctx context.Context) (lease, error) {
-	l := lease{ttl: e.ttl(), asked: e.now()}
+	l := lease{ttl: e.ttl(), requested: e.now()}
 	resp, err := e.etcd.Grant(ctx, int64(l.ttl/time.Second))
 	if err != nil {
 		return l, err
@@ -181,64 +187,69 @@ func (e *elections) revoke(ctx context.Context, id clientv3.LeaseID) error {
 	return nil
 }
 
-// hold has the office last as long as a lease.
-func (o *office) hold(l lease) {
+// setLease makes l the current lease and extends the leadership to its expiry.
+func (o *leadership) setLease(l lease) {
 	o.lease = l
-	o.until.Store(o.end(l))
+	o.until.Store(o.safeExpiry(l))
 }
 
-// end is until when a lease surely lasts: a tenth is for clocks that do not run alike.
-func (o *office) end(l lease) int64 { return int64(l.asked.Add(l.ttl * 9 / 10).Sub(o.begin)) }
+// safeExpiry returns the time, relative to begin, until which a lease is certain to be valid. It allows a tenth of the TTL for
+// clock drift.
+func (o *leadership) safeExpiry(l lease) int64 {
+	return int64(l.requested.Add(l.ttl * 9 / 10).Sub(o.begin))
+}
 
-// holds reports whether nobody else can lead yet.
-func (o *office) holds() bool { return o.left() > 0 }
+// isValid reports whether the lease still excludes any other leader.
+func (o *leadership) isValid() bool { return o.remaining() > 0 }
 
-func (o *office) left() time.Duration { return time.Duration(o.until.Load()) - o.now().Sub(o.begin) }
+func (o *leadership) remaining() time.Duration {
+	return time.Duration(o.until.Load()) - o.now().Sub(o.begin)
+}
 
-// keep renews the lease until the office is lost, or ctx is done.
-func (o *office) keep(ctx context.Context) error {
+// keepAlive renews the lease until leadership is lost or ctx is done.
+func (o *leadership) keepAlive(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-o.lost:
 			return errNotLeader
-		case <-time.After(min(o.lease.ttl/renewals, time.Second)):
+		case <-time.After(min(o.lease.ttl/renewalsPerTTL, time.Second)):
 		}
 		err := o.renew(ctx)
-		if errors.Is(err, rpctypes.ErrLeaseNotFound) || errors.Is(err, errNotLeader) || !o.holds() {
+		if errors.Is(err, rpctypes.ErrLeaseNotFound) || errors.Is(err, errNotLeader) || !o.isValid() {
 			return errors.Join(errNotLeader, err)
 		}
 	}
 }
 
-// renew lengthens the lease if a part of it is over, or takes one of the length that is wanted now.
-func (o *office) renew(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, max(o.left(), 0))
+// renew extends the lease once 1/renewalsPerTTL of its TTL has passed. It replaces the lease if the required TTL has changed.
+func (o *leadership) renew(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, max(o.remaining(), 0))
 	defer cancel()
 	l := o.lease
 	switch {
 	case l.ttl != o.ttl():
-		return o.change(ctx)
-	case o.left() > l.ttl-l.ttl/renewals:
+		return o.replaceLease(ctx)
+	case o.remaining() > l.ttl-l.ttl/renewalsPerTTL:
 		return nil
 	}
-	l.asked = o.now()
+	l.requested = o.now()
 	_, err := o.etcd.KeepAliveOnce(ctx, l.id)
 	if err == nil {
-		o.hold(l)
+		o.setLease(l)
 	}
 	return err
 }
 
-// change puts the record under a new lease.
-func (o *office) change(ctx context.Context) error {
+// replaceLease attaches the leader record to a new lease.
+func (o *leadership) replaceLease(ctx context.Context) error {
 	l, err := o.grant(ctx)
 	if err != nil {
 		return err
 	}
-	o.until.Store(min(o.until.Load(), o.end(l))) // a write that fails may have been done
-	resp, err := o.etcd.Txn(ctx).If(o.inOffice()).Then(clientv3.OpPut(keyLeader, o.record, clientv3.WithLease(l.id))).Commit()
+	o.until.Store(min(o.until.Load(), o.safeExpiry(l))) // the write may take effect even if it returns an error
+	resp, err := o.etcd.Txn(ctx).If(o.leaderCmp()).Then(clientv3.OpPut(keyLeader, o.record, clientv3.WithLease(l.id))).Commit()
 	switch {
 	case err != nil:
 		return err
@@ -246,17 +257,17 @@ func (o *office) change(ctx context.Context) error {
 		return errNotLeader
 	}
 	old := o.lease.id
-	o.hold(l)
+	o.setLease(l)
 	return o.revoke(ctx, old)
 }
 
-// inOffice is a condition for writes.
-func (o *office) inOffice() clientv3.Cmp {
+// leaderCmp returns the etcd condition that this member is still the leader. It fences writes.
+func (o *leadership) leaderCmp() clientv3.Cmp {
 	return clientv3.Compare(clientv3.Value(keyLeader), "=", o.record)
 }
 
-// resign lets another member take over at once.
-func (o *office) resign(ctx context.Context) error {
+// resign revokes the lease, so that another member can take over immediately.
+func (o *leadership) resign(ctx context.Context) error {
 	o.until.Store(0)
 	o.leader.Store(0)
 	return o.revoke(ctx, o.lease.id)

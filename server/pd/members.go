@@ -21,22 +21,22 @@ import (
 	"github.com/scree-db/scree/internal/net/zaplog"
 )
 
-// A member joins as a learner, which is sent everything and has no vote: the others never wait for one that has not started yet. It
-// becomes a voter as soon as it has caught up.
+// A new member joins as a learner, which receives the log but has no vote, so the quorum never depends on a member that has not
+// started yet. It is promoted to voter as soon as it has caught up.
 
-// How long a member waits before it asks again to be taken in, and to vote.
+// The delays before a member retries joining, and before it retries promotion or an election.
 const (
 	joinRetry   = 500 * time.Millisecond
 	memberRetry = 100 * time.Millisecond
 )
 
-// members are those that clients can ask.
+// members lists the members that clients can contact.
 type members struct {
 	all                []*pdpb.Member
 	leader, etcdLeader *pdpb.Member
 }
 
-// listMembers lists the voters that have started.
+// listMembers returns the voters that have started.
 func (s *Server) listMembers() (m members) {
 	leader := s.leaderID()
 	for _, v := range s.etcd.Server.Cluster().Members() {
@@ -56,20 +56,20 @@ func (s *Server) listMembers() (m members) {
 	return m
 }
 
-// leaderID is the member that leads, 0 if there is none. This one does not say so of itself once another may have taken over: clients
-// would come back to it.
+// leaderID returns the ID of the leader, or 0 if there is none. A member does not report itself once its lease may have expired,
+// because clients would keep returning to it.
 func (s *Server) leaderID() uint64 {
 	id := s.elections.leader.Load()
 	if id != s.elections.member {
 		return id
 	}
-	if lead := s.service.lead.Load(); lead == nil || !lead.office.holds() {
+	if lead := s.service.lead.Load(); lead == nil || !lead.leadership.isValid() {
 		return 0
 	}
 	return id
 }
 
-// voters is the number of members that elections and writes depend on.
+// voters returns the number of voting members.
 func (s *Server) voters() (n int) {
 	for _, m := range s.etcd.Server.Cluster().Members() {
 		if !m.IsLearner {
@@ -79,10 +79,10 @@ func (s *Server) voters() (n int) {
 	return n
 }
 
-// hasData reports whether a directory belongs to a member already.
+// hasData reports whether dir already holds a member's data.
 func hasData(dir string) bool { return wal.Exist(datadir.ToWALDir(dir)) }
 
-// join has the others take this member in, and returns them all as etcd wants to be told.
+// join adds this member to the existing cluster as a learner, and returns the member list in etcd's initial-cluster format.
 func (s *Server) join(ctx context.Context) (string, error) {
 	dial := []grpc.DialOption{
 		grpc.WithTransportCredentials(s.o.TLS.Credentials()), grpc.WithDefaultCallOptions(grpc.ForceCodecV2(channel.Codec())),
@@ -101,7 +101,7 @@ func (s *Server) join(ctx context.Context) (string, error) {
 		switch {
 		case errors.Is(err, rpctypes.ErrPeerURLExist):
 			return s.rejoin(ctx, etcd, peer.String())
-		// One joins at a time, when the others have been well for some seconds.
+		// etcd admits one learner at a time, and only after the cluster has been healthy for a few seconds.
 		case !errors.Is(err, rpctypes.ErrTooManyLearners) && !errors.Is(err, rpctypes.ErrUnhealthy):
 			return "", err
 		}
@@ -111,7 +111,7 @@ func (s *Server) join(ctx context.Context) (string, error) {
 	}
 }
 
-// rejoin goes on where an earlier start was interrupted.
+// rejoin resumes a join that an earlier, interrupted startup began.
 func (s *Server) rejoin(ctx context.Context, etcd *clientv3.Client, peer string) (string, error) {
 	list, err := etcd.MemberList(ctx)
 	if err != nil {
@@ -119,13 +119,14 @@ func (s *Server) rejoin(ctx context.Context, etcd *clientv3.Client, peer string)
 	}
 	for _, m := range list.Members {
 		if slices.Contains(m.PeerURLs, peer) && m.Name != "" {
-			return "", fmt.Errorf("%s is a member whose data is not in %s: if it is lost, remove the member first: scree ctl remove-member %[1]s", m.Name, s.o.Dir)
+			return "", fmt.Errorf("%s is already a member, but its data is not in %s: "+
+				"if it is lost, remove the member first: scree ctl remove-member %[1]s", m.Name, s.o.Dir)
 		}
 	}
 	return s.initialCluster(list.Members), nil
 }
 
-// initialCluster names the members: the one without a name is this one, which has not started.
+// initialCluster formats the member list for etcd. The member without a name is this one, which has not started yet.
 func (s *Server) initialCluster(list []*etcdserverpb.Member) string {
 	var all []string
 	for _, m := range list {
@@ -140,8 +141,8 @@ func (s *Server) initialCluster(list []*etcdserverpb.Member) string {
 	return strings.Join(all, ",")
 }
 
-// settle makes this member a voter, and tells the others where it listens now.
-func (s *Server) settle(ctx context.Context) error {
+// updateMembership publishes this member's current peer address, and promotes the member to voter if it is a learner.
+func (s *Server) updateMembership(ctx context.Context) error {
 	id := s.etcd.Server.MemberID()
 	self := s.etcd.Server.Cluster().Member(id)
 	if self == nil {
@@ -150,7 +151,7 @@ func (s *Server) settle(ctx context.Context) error {
 	peer := s.url(s.o.AdvertisePeerAddr)
 	if want := []string{peer.String()}; !slices.Equal(self.PeerURLs, want) {
 		if _, err := s.client.MemberUpdate(ctx, uint64(id), want); err != nil {
-			return fmt.Errorf("tell the other members of the address %s: %w", want[0], err)
+			return fmt.Errorf("update the peer address to %s: %w", want[0], err)
 		}
 	}
 	for self.IsLearner {

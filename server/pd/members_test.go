@@ -18,7 +18,8 @@ import (
 	"github.com/scree-db/scree/server/pd"
 )
 
-// startMembers starts placement drivers that join the first one. The third one waits until two have been well for 5 seconds.
+// startMembers starts n placement drivers that join the first. The third has to wait until the first two have been healthy for 5
+// seconds.
 func startMembers(t *testing.T, n int) []*pd.Server {
 	t.Helper()
 	servers := []*pd.Server{startServer(t, t.TempDir())}
@@ -32,7 +33,7 @@ func startMembers(t *testing.T, n int) []*pd.Server {
 	return servers
 }
 
-// leaderOf waits until one of the members leads.
+// leaderOf waits until there is a leader and returns its index.
 func leaderOf(t *testing.T, servers []*pd.Server) int {
 	t.Helper()
 	leader := -1
@@ -43,9 +44,9 @@ func leaderOf(t *testing.T, servers []*pd.Server) int {
 	return leader
 }
 
-// One of three members leads, and the others say so. When it stops another one goes on with the same cluster: regions, ids and
-// timestamps, of which nobody ever gets one that is not greater than all that had been handed out when he asked.
-func TestLeaderStops(t *testing.T) {
+// One of three members is the leader, and the followers report it. When it stops, another member takes over with the same cluster
+// state. Every timestamp is greater than all those issued before it was requested.
+func TestLeaderFailover(t *testing.T) {
 	servers := startMembers(t, 3)
 	first := leaderOf(t, servers)
 	ctx := context.Background()
@@ -63,9 +64,9 @@ func TestLeaderStops(t *testing.T) {
 	require.ErrorContains(t, err, "not leader")
 
 	var greatest atomic.Uint64
-	stop, taken := make(chan struct{}), new(sync.WaitGroup)
+	stop, clients := make(chan struct{}), new(sync.WaitGroup)
 	for range 4 {
-		taken.Go(func() { takeTimestamps(t, servers, &greatest, stop) })
+		clients.Go(func() { requestTimestamps(t, servers, &greatest, stop) })
 	}
 	require.NoError(t, servers[first].Close())
 	next := leaderOf(t, append(append([]*pd.Server{}, servers[:first]...), servers[first+1:]...))
@@ -78,7 +79,7 @@ func TestLeaderStops(t *testing.T) {
 	seen := greatest.Load()
 	require.Eventually(t, func() bool { return greatest.Load() > seen }, time.Minute, time.Millisecond, "timestamps of the new leader")
 	close(stop)
-	taken.Wait()
+	clients.Wait()
 	for i, s := range servers {
 		if i != first {
 			require.NoError(t, s.Close())
@@ -86,8 +87,9 @@ func TestLeaderStops(t *testing.T) {
 	}
 }
 
-// A leader whose record is gone, as after a long sleep, writes nothing more. It is elected again, and goes on behind what it had given out.
-func TestLeaderLosesOffice(t *testing.T) {
+// A leader whose record has expired, as after a long pause, can no longer write. After it is re-elected, it allocates IDs above
+// those that it issued before.
+func TestDeposedLeaderCannotWrite(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	defer func() { require.NoError(t, s.Close()) }()
 	ctx := context.Background()
@@ -104,13 +106,13 @@ func TestLeaderLosesOffice(t *testing.T) {
 	require.Greater(t, next, id)
 }
 
-// takeTimestamps asks members for timestamps, and compares each with the greatest that somebody had before.
-func takeTimestamps(t *testing.T, servers []*pd.Server, greatest *atomic.Uint64, stop <-chan struct{}) {
+// requestTimestamps requests timestamps from the members in a loop, and checks each against the greatest one issued before.
+func requestTimestamps(t *testing.T, servers []*pd.Server, greatest *atomic.Uint64, stop <-chan struct{}) {
 	for i := 0; ; i++ {
 		select {
 		case <-stop:
 			return
-		case <-time.After(50 * time.Microsecond): // leaves the processor to the members
+		case <-time.After(50 * time.Microsecond): // leaves CPU time for the members
 		}
 		before := greatest.Load()
 		ts, ok, err := servers[i%len(servers)].TS(context.Background())

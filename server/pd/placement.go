@@ -18,17 +18,17 @@ import (
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
-// Placement rules say how many replicas ranges of keys have, and where. Gateways make them of the placement policies of tables, and send
-// them all at once with the version of the schema that they follow from, so that a slow gateway does not bring back old ones.
+// Placement rules specify how many replicas a key range has, and on which stores. Gateways derive them from the placement policies
+// of tables. They send the complete set together with its schema version, so that a slow gateway cannot restore outdated rules.
 
-// placement is what there is, by the id of the group.
+// placement is the current set of placement rules, by group ID.
 type placement struct {
 	version int64
 	groups  map[string]*pdhttp.GroupBundle
 	places  cluster.Places
 }
 
-// placementMax bounds the rules of one request, in bytes.
+// placementMax limits the size of the rules in one request, in bytes.
 const placementMax = 256 << 20
 
 func (c *Core) loadPlacement(ctx context.Context) error {
@@ -53,7 +53,7 @@ func (c *Core) loadPlacement(ctx context.Context) error {
 	return c.placement.set(groups)
 }
 
-// set replaces all groups, unless they contradict each other.
+// set replaces all groups. It fails if a group is invalid or the ranges of two groups overlap.
 func (p *placement) set(groups map[string]*pdhttp.GroupBundle) error {
 	places := make(cluster.Places, 0, len(groups))
 	for _, g := range groups {
@@ -66,32 +66,34 @@ func (p *placement) set(groups map[string]*pdhttp.GroupBundle) error {
 	slices.SortFunc(places, func(a, b cluster.Place) int { return bytes.Compare(a.Start, b.Start) })
 	for i := 1; i < len(places); i++ {
 		if cluster.EndsAfter(places[i-1].End, places[i].Start) {
-			return refuse(pdpb.ErrorType_INVALID_VALUE, "placement rules of several groups are about the key %x", places[i].Start)
+			return refuse(pdpb.ErrorType_INVALID_VALUE, "placement rule groups overlap at key %x", places[i].Start)
 		}
 	}
 	p.groups, p.places = groups, places
 	return nil
 }
 
-// placeOf is the range of a group. All of its rules have to be about the same one.
+// placeOf converts a group to a key range with its spec. All rules of the group must cover the same range.
 func placeOf(g *pdhttp.GroupBundle) (place cluster.Place, err error) {
 	invalid := func(format string, args ...any) (cluster.Place, error) {
 		return place, refuse(pdpb.ErrorType_INVALID_VALUE, "placement rules of group %s: %s", g.ID, fmt.Sprintf(format, args...))
 	}
 	if g.ID == "" || len(g.Rules) == 0 {
-		return invalid("there are none")
+		return invalid("the group has no ID or no rules")
 	}
-	place = cluster.Place{Start: g.Rules[0].StartKey, End: g.Rules[0].EndKey, Spec: &cluster.Spec{LocationLabels: g.Rules[0].LocationLabels}}
+	place = cluster.Place{
+		Start: g.Rules[0].StartKey, End: g.Rules[0].EndKey, Spec: &cluster.Spec{LocationLabels: g.Rules[0].LocationLabels},
+	}
 	for _, r := range g.Rules {
 		switch {
 		case !bytes.Equal(r.StartKey, place.Start) || !bytes.Equal(r.EndKey, place.End):
-			return invalid("they are about different ranges")
+			return invalid("the rules cover different key ranges")
 		case r.Role != pdhttp.Leader && r.Role != pdhttp.Voter && r.Role != pdhttp.Follower && r.Role != pdhttp.Learner:
 			return invalid("role %q is not supported", r.Role)
 		case r.Count < 1 || r.Role == pdhttp.Leader && r.Count > 1:
-			return invalid("count %d of role %s", r.Count, r.Role)
+			return invalid("invalid count %d for role %s", r.Count, r.Role)
 		case !slices.Equal(r.LocationLabels, g.Rules[0].LocationLabels):
-			return invalid("they keep replicas apart by different labels")
+			return invalid("the rules have different location labels")
 		}
 		rules := &place.Spec.Rules
 		if r.Role == pdhttp.Learner {
@@ -100,12 +102,12 @@ func placeOf(g *pdhttp.GroupBundle) (place cluster.Place, err error) {
 		*rules = append(*rules, cluster.Rule{Role: r.Role, Count: r.Count, Constraints: r.LabelConstraints})
 	}
 	if len(place.Spec.Rules) == 0 {
-		return invalid("they want learners alone")
+		return invalid("at least one voter is required")
 	}
 	return place, nil
 }
 
-// SetPlacement replaces all placement rules by those of a version of the schema. Older ones than there are have no effect.
+// SetPlacement replaces all placement rules with those of a schema version. It ignores a version older than the current one.
 func (c *Core) SetPlacement(ctx context.Context, version int64, list []*pdhttp.GroupBundle) error {
 	if err := c.enter(); err != nil {
 		return err
@@ -129,7 +131,8 @@ func (c *Core) SetPlacement(ctx context.Context, version int64, list []*pdhttp.G
 	if err != nil {
 		return err
 	}
-	pairs = append(pairs, Pair{keyPlacementVersion, strconv.AppendInt(nil, version, 10)}) // the last: what was interrupted is sent again
+	// The version is saved last, so that the rules are sent again if saving is interrupted.
+	pairs = append(pairs, Pair{keyPlacementVersion, strconv.AppendInt(nil, version, 10)})
 	for part := range slices.Chunk(pairs, saveMax) {
 		if err := c.state.Save(ctx, part...); err != nil {
 			return fmt.Errorf("save placement rules: %w", err)
@@ -139,7 +142,7 @@ func (c *Core) SetPlacement(ctx context.Context, version int64, list []*pdhttp.G
 	return nil
 }
 
-// changes are what has to be written for other groups to take the place of these.
+// changes returns the writes and deletions that replace the stored groups with the given ones.
 func (p *placement) changes(groups map[string]*pdhttp.GroupBundle) (pairs []Pair, err error) {
 	for _, id := range slices.Sorted(maps.Keys(p.groups)) {
 		if groups[id] == nil {
@@ -158,7 +161,7 @@ func (p *placement) changes(groups map[string]*pdhttp.GroupBundle) (pairs []Pair
 	return pairs, nil
 }
 
-// placementRules lists the groups as PD does.
+// placementRules lists the rule groups in PD's format.
 func placementRules(c *Core, _ *http.Request) (any, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -169,7 +172,7 @@ func placementRules(c *Core, _ *http.Request) (any, error) {
 	return list, nil
 }
 
-// setPlacementRules takes all groups in the body, and the version of the schema as ?version=.
+// setPlacementRules reads all rule groups from the request body, and the schema version from the version parameter.
 func setPlacementRules(c *Core, r *http.Request) error {
 	version, err := strconv.ParseInt(r.URL.Query().Get("version"), 10, 64)
 	if err != nil {
@@ -182,7 +185,8 @@ func setPlacementRules(c *Core, r *http.Request) error {
 	return c.SetPlacement(r.Context(), version, groups)
 }
 
-// replicatedState tells how far the regions of a range are, as PD does: ?startKey=&endKey= in hexadecimal.
+// replicatedState reports, in PD's format, whether the regions of a range satisfy their placement rules. The startKey and endKey
+// parameters are hexadecimal.
 func replicatedState(c *Core, r *http.Request) (any, error) {
 	start, err := hex.DecodeString(r.URL.Query().Get("startKey"))
 	if err != nil {
@@ -212,7 +216,7 @@ func replicatedState(c *Core, r *http.Request) (any, error) {
 	return state, nil
 }
 
-// isPlaced reports whether a region is as its rules want it.
+// isPlaced reports whether a region satisfies its placement rules.
 func (c *Core) isPlaced(r *cluster.Region) bool {
 	spec := c.placement.places.Of(r.Meta)
 	if len(c.placement.places.Bounds(r.Meta)) > 0 || r.Leader == nil || len(r.Pending) > 0 {
@@ -237,7 +241,7 @@ func (c *Core) isPlaced(r *cluster.Region) bool {
 	return len(r.Meta.Peers) == spec.Replicas() && spec.MetWithLeader(voters, leader)+spec.MetLearners(learners) == spec.Replicas()
 }
 
-// canPlace reports whether there are stores for all replicas that a spec wants.
+// canPlace reports whether there are suitable stores for all replicas that a spec requires.
 func (c *Core) canPlace(spec *cluster.Spec) bool {
 	var stores []*cluster.Store
 	for _, s := range c.stores {

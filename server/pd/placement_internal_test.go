@@ -14,8 +14,8 @@ import (
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
-// Placement rules are still there after a restart. Those of an older schema, and those that contradict each other, change nothing.
-func TestPlacementIsKept(t *testing.T) {
+// Placement rules survive a restart. Rules of an older schema version and overlapping rules have no effect.
+func TestPlacementRulesSurviveRestart(t *testing.T) {
 	ctx, state := context.Background(), NewMemoryState()
 	open := func() *Core {
 		core, err := NewCore(ctx, Config{}, state, time.Now, rand.New(rand.NewPCG(1, 2)))
@@ -23,9 +23,12 @@ func TestPlacementIsKept(t *testing.T) {
 		return core
 	}
 	core := open()
-	require.NoError(t, core.Bootstrap(ctx, &metapb.Store{Id: 1, Address: "a:1", Version: "8.5.0"}, &metapb.Region{Id: 1, Peers: []*metapb.Peer{{Id: 2, StoreId: 1}}}))
+	require.NoError(t, core.Bootstrap(ctx, &metapb.Store{Id: 1, Address: "a:1", Version: "8.5.0"},
+		&metapb.Region{Id: 1, Peers: []*metapb.Peer{{Id: 2, StoreId: 1}}}))
 	group := func(id, start, end string) *pdhttp.GroupBundle {
-		return &pdhttp.GroupBundle{ID: id, Rules: []*pdhttp.Rule{{Role: pdhttp.Voter, Count: 3, StartKey: []byte(start), EndKey: []byte(end)}}}
+		return &pdhttp.GroupBundle{
+			ID: id, Rules: []*pdhttp.Rule{{Role: pdhttp.Voter, Count: 3, StartKey: []byte(start), EndKey: []byte(end)}},
+		}
 	}
 	requireGroups := func(want ...string) {
 		t.Helper()
@@ -51,8 +54,9 @@ func TestPlacementIsKept(t *testing.T) {
 	requireGroups("y")
 }
 
-// A range is in its place once it has all voters and learners, each in its role. Without stores for all of them it is pending.
-func TestStateOfLearners(t *testing.T) {
+// A range is REPLICATED once it has all its voters and learners, each in the right role. It is PENDING while there are too few
+// stores.
+func TestReplicatedStateCountsLearners(t *testing.T) {
 	ctx := context.Background()
 	core, err := NewCore(ctx, Config{}, NewMemoryState(), time.Now, rand.New(rand.NewPCG(1, 2)))
 	require.NoError(t, err)
@@ -60,7 +64,9 @@ func TestStateOfLearners(t *testing.T) {
 	require.NoError(t, core.Bootstrap(ctx, &metapb.Store{Id: 1, Address: "a:1", Version: "8.5.3"}, region))
 	rule := func(role pdhttp.PeerRoleType, count int) *pdhttp.Rule { return &pdhttp.Rule{Role: role, Count: count} }
 	require.Error(t, core.SetPlacement(ctx, 1, []*pdhttp.GroupBundle{{ID: "x", Rules: []*pdhttp.Rule{rule(pdhttp.Learner, 1)}}}))
-	require.NoError(t, core.SetPlacement(ctx, 1, []*pdhttp.GroupBundle{{ID: "x", Rules: []*pdhttp.Rule{rule(pdhttp.Voter, 2), rule(pdhttp.Learner, 1)}}}))
+	require.NoError(t, core.SetPlacement(ctx, 1, []*pdhttp.GroupBundle{
+		{ID: "x", Rules: []*pdhttp.Rule{rule(pdhttp.Voter, 2), rule(pdhttp.Learner, 1)}},
+	}))
 	requireState := func(want string) {
 		t.Helper()
 		got, err := replicatedState(core, httptest.NewRequest("GET", "/", nil))

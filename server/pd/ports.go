@@ -8,13 +8,13 @@ import (
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 )
 
-// heldPorts are ports that were chosen for etcd, which wants to know its addresses before it listens. Nobody else can take them:
-// a socket listens on each, and lets only those share it that ask for that, as etcd does.
+// heldPorts reserves free ports for etcd, which must know its addresses before it listens. A socket with SO_REUSEPORT listens on
+// each port, so only sockets that set the same option, as etcd's do, can bind it.
 type heldPorts []net.Listener
 
-var sharing = transport.SocketOpts{ReusePort: true}
+var reusePort = transport.SocketOpts{ReusePort: true}
 
-// choose puts a free port in place of port 0, and holds it.
+// choose replaces port 0 in addr with a free port and reserves that port.
 func (h *heldPorts) choose(addr *string) error {
 	host, port, err := net.SplitHostPort(*addr)
 	if err != nil {
@@ -23,7 +23,7 @@ func (h *heldPorts) choose(addr *string) error {
 	if port != "0" {
 		return nil
 	}
-	l, err := transport.NewListenerWithOpts(*addr, "http", transport.WithSocketOpts(&sharing))
+	l, err := transport.NewListenerWithOpts(*addr, "http", transport.WithSocketOpts(&reusePort))
 	if err != nil {
 		return fmt.Errorf("find a free port of %s: %w", host, err)
 	}
@@ -32,7 +32,7 @@ func (h *heldPorts) choose(addr *string) error {
 	return nil
 }
 
-// release is called when etcd listens, or will not.
+// release closes the reserving sockets. Call it once etcd is listening or has failed to start.
 func (h heldPorts) release() error {
 	var errs []error
 	for _, l := range h {

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A port that was chosen for a placement driver is nobody else's until it listens there.
+// A port that was chosen for a placement driver stays reserved until the placement driver listens on it.
 func TestChosenPortIsHeld(t *testing.T) {
 	addr := "127.0.0.1:0"
 	var ports heldPorts

@@ -25,30 +25,31 @@ import (
 	"github.com/scree-db/scree/internal/net/zaplog"
 )
 
-// A member whose majority is lost for good cannot read or write. Recover makes it the only one of its cluster, while its process is
-// stopped. The last that the others agreed on may never have come here, so that everything that must not go backwards goes ahead:
+// A member that has permanently lost its quorum can neither read nor write. Recover turns it into a single-member cluster while its
+// process is stopped. The member may have missed the last writes that the others committed, so Recover advances everything that
+// must never go backwards:
 //
-//	timestamps           past the bound that is known here and past the clock, by recoverAhead
-//	ids                  by recoverIDs
-//	revisions of etcd    by recoverRevisions: watches of gateways go on from the last one that they saw
+//	timestamps       to recoverAhead past both the stored bound and the clock
+//	IDs              by recoverIDs
+//	etcd revisions   by recoverRevisions, because gateways resume watches from the last revision that they saw
 const (
-	recoverAhead     = 10 * time.Second // several windows of timestamps
+	recoverAhead     = 10 * time.Second // several timestamp allocation windows
 	recoverIDs       = 100_000_000
 	recoverRevisions = 1000
 )
 
-// Recovery is what Recover has done.
+// Recovery is the result of Recover.
 type Recovery struct {
-	// Lost are the addresses of the members that are no longer part of the cluster.
+	// Lost lists the addresses of the members that were removed from the cluster.
 	Lost []string
-	// Known is the time up to which this member has heard from the others, within some seconds.
+	// Known is the time, to within a few seconds, up to which this member had replicated the others' writes.
 	Known time.Time
 }
 
-// Recover makes the member whose etcd is in dir the only one. It listens nowhere.
+// Recover makes the member whose etcd data is in dir the only member of its cluster. It opens no listening ports.
 func Recover(ctx context.Context, dir string, log *slog.Logger) (r Recovery, err error) {
 	if !hasData(dir) {
-		return r, fmt.Errorf("%s has no data of a placement driver", dir)
+		return r, fmt.Errorf("%s contains no placement driver data", dir)
 	}
 	if r.Lost, err = lostMembers(ctx, dir, log); err != nil {
 		return r, err
@@ -62,7 +63,8 @@ func Recover(ctx context.Context, dir string, log *slog.Logger) (r Recovery, err
 	return r, err
 }
 
-// lostMembers lists the other members, of which none may answer: it would go on without this one.
+// lostMembers returns the addresses of the other members. It fails if one is reachable, because that member would continue
+// separately from this one.
 func lostMembers(ctx context.Context, dir string, log *slog.Logger) (lost []string, err error) {
 	self, all, err := readMembers(dir, log)
 	if err != nil {
@@ -71,7 +73,7 @@ func lostMembers(ctx context.Context, dir string, log *slog.Logger) (lost []stri
 	for _, m := range all {
 		if uint64(m.ID) == self {
 			if m.IsLearner {
-				return nil, errors.New("this placement driver has not finished joining the others, and lacks a part of their records")
+				return nil, errors.New("this placement driver has not finished joining the cluster, so its data is incomplete")
 			}
 			continue
 		}
@@ -80,8 +82,8 @@ func lostMembers(ctx context.Context, dir string, log *slog.Logger) (lost []stri
 			if err != nil {
 				return nil, fmt.Errorf("address of a placement driver: %w", err)
 			}
-			if answers(ctx, u.Host) {
-				return nil, fmt.Errorf("the placement driver at %s still runs: if the others are lost for good, stop it first", u.Host)
+			if isReachable(ctx, u.Host) {
+				return nil, fmt.Errorf("the placement driver at %s still runs: stop it first if the other members are permanently lost", u.Host)
 			}
 			lost = append(lost, u.Host)
 		}
@@ -90,7 +92,7 @@ func lostMembers(ctx context.Context, dir string, log *slog.Logger) (lost []stri
 	return lost, nil
 }
 
-// readMembers reads who belongs to the cluster, and which of them has dir.
+// readMembers returns the ID of the member that owns dir, and all members of its cluster.
 func readMembers(dir string, log *slog.Logger) (self uint64, all []*membership.Member, err error) {
 	if self, err = ownID(dir, log); err != nil {
 		return 0, nil, err
@@ -105,12 +107,12 @@ func readMembers(dir string, log *slog.Logger) (self uint64, all []*membership.M
 	return self, all, nil
 }
 
-// ownID reads the id of the member from the head of its log.
+// ownID reads the member's ID from the metadata of its write-ahead log.
 func ownID(dir string, log *slog.Logger) (id uint64, err error) {
 	logger, path := zaplog.New(log), datadir.ToWALDir(dir)
 	snapshots, err := wal.ValidSnapshotEntries(logger, path)
 	if err != nil || len(snapshots) == 0 {
-		return 0, fmt.Errorf("log of the placement driver in %s: no valid start: %w", path, err)
+		return 0, fmt.Errorf("log of the placement driver in %s: no valid snapshot record: %w", path, err)
 	}
 	w, err := wal.OpenForRead(logger, path, snapshots[len(snapshots)-1])
 	if err != nil {
@@ -126,12 +128,12 @@ func ownID(dir string, log *slog.Logger) (id uint64, err error) {
 	return meta.NodeID, err
 }
 
-func answers(ctx context.Context, addr string) bool {
+func isReachable(ctx context.Context, addr string) bool {
 	conn, err := (&net.Dialer{Timeout: healthTimeout}).DialContext(ctx, "tcp", addr)
 	return err == nil && conn.Close() == nil
 }
 
-// startAlone starts etcd as a cluster of one member.
+// startAlone starts etcd as a new single-member cluster.
 func startAlone(ctx context.Context, dir string, log *slog.Logger) (*embed.Etcd, error) {
 	cfg := embed.NewConfig()
 	cfg.Dir, cfg.ForceNewCluster = dir, true
@@ -150,10 +152,11 @@ func startAlone(ctx context.Context, dir string, log *slog.Logger) (*embed.Etcd,
 		err = ctx.Err()
 	}
 	e.Close()
-	return nil, fmt.Errorf("etcd does not get ready: %w", err)
+	return nil, fmt.Errorf("etcd did not become ready: %w", err)
 }
 
-// advance moves on what must not go backwards, and lets this member lead at once. It returns the bound of timestamps that was known.
+// advance advances timestamps, IDs and etcd revisions, and deletes the leader record so that this member can lead immediately. It
+// returns the previously stored timestamp bound.
 func advance(ctx context.Context, etcd *clientv3.Client, now time.Time) (known time.Time, err error) {
 	numbers := map[string]int64{keyTSO: 0, keyIDs: 0}
 	for key := range numbers {

@@ -137,7 +137,7 @@ func (c *Core) RegionHeartbeat(ctx context.Context, req *pdpb.RegionHeartbeatReq
 	if err := c.stale(r); err != nil {
 		return nil, err
 	}
-	c.forget(c.accept(r))
+	c.forgetRegions(c.accept(r))
 	return c.schedule(ctx, r)
 }
 
@@ -279,7 +279,7 @@ func (c *Core) ReportSplit(regions []*metapb.Region) error {
 			r.Term = old.Term
 		}
 		if c.stale(r) == nil {
-			c.forget(c.accept(r))
+			c.forgetRegions(c.accept(r))
 		}
 	}
 	return nil

@@ -13,14 +13,15 @@ import (
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
-// The way of a store out of the cluster:
+// A store is decommissioned through these states:
 //
-//	Up --RemoveStore--> Offline: its replicas move to other stores --no replica is left--> Tombstone: it is not let in again
+//	Up --RemoveStore--> Offline (replicas move to other stores) --no replica left--> Tombstone (may not rejoin)
 //	Up <---KeepStore--- Offline
 //
-// It is the same for a store that runs and for one that is dead. A new store at the address of a dead one has that one removed.
+// Live and dead stores follow the same steps. A new store that registers at the address of a dead one starts the removal of that
+// store.
 
-// RemoveStore has a store leave the cluster.
+// RemoveStore starts decommissioning a store.
 func (c *Core) RemoveStore(ctx context.Context, id uint64) error {
 	if err := c.enter(); err != nil {
 		return err
@@ -36,7 +37,7 @@ func (c *Core) RemoveStore(ctx context.Context, id uint64) error {
 	return c.setState(ctx, s, metapb.StoreState_Offline, metapb.NodeState_Removing)
 }
 
-// KeepStore takes RemoveStore back, as long as the store is not out.
+// KeepStore cancels RemoveStore, unless the store is already a tombstone.
 func (c *Core) KeepStore(ctx context.Context, id uint64) error {
 	if err := c.enter(); err != nil {
 		return err
@@ -48,33 +49,35 @@ func (c *Core) KeepStore(ctx context.Context, id uint64) error {
 	}
 	for other, o := range c.stores {
 		if other != id && o.Serving() && o.Meta.Address == s.Meta.Address {
-			return refuse(pdpb.ErrorType_INVALID_VALUE, "store %d cannot stay: store %d has its address %s now", id, other, o.Meta.Address)
+			return refuse(pdpb.ErrorType_INVALID_VALUE, "cannot cancel the removal of store %d: store %d has its address %s now",
+				id, other, o.Meta.Address)
 		}
 	}
 	return c.setState(ctx, s, metapb.StoreState_Up, metapb.NodeState_Serving)
 }
 
-// noStoreError is about a store that is not there.
+// noStoreError reports an unknown or removed store.
 type noStoreError string
 
 func (e noStoreError) Error() string { return string(e) }
 
-// Is makes it an errNotFound.
+// Is makes the error match errNotFound.
 func (noStoreError) Is(target error) bool { return target == errNotFound }
 
-// member finds a store that is not out.
+// member returns a store that is known and not a tombstone.
 func (g storeRegistry) member(id uint64) (*cluster.Store, error) {
 	s := g.stores[id]
 	switch {
 	case s == nil:
 		return nil, noStoreError(fmt.Sprintf("the cluster has no store %d", id))
 	case s.Meta.State == metapb.StoreState_Tombstone:
-		return nil, noStoreError(fmt.Sprintf("store %d has been removed; to use its machine again, start a store with an empty directory", id))
+		return nil, noStoreError(
+			fmt.Sprintf("store %d has been removed; to use its machine again, start a store with an empty directory", id))
 	}
 	return s, nil
 }
 
-// checkRemoval refuses to take out a store whose replicas have no other place.
+// checkRemoval rejects the removal of a store if the other stores are too few or too full for its replicas.
 func (c *Core) checkRemoval(id uint64) error {
 	others, free, v := 0, uint64(0), c.view()
 	for other, s := range c.stores {
@@ -85,17 +88,19 @@ func (c *Core) checkRemoval(id uint64) error {
 	}
 	want := min(c.cfg.MaxReplicas, c.serving())
 	if others < want {
-		return refuse(pdpb.ErrorType_INVALID_VALUE, "store %d cannot be removed: regions have %d replicas, and without it %d of the stores are up; "+
-			"start another store first, or set pd.max-replicas to %d", id, want, others, max(others, 1))
+		return refuse(pdpb.ErrorType_INVALID_VALUE,
+			"store %d cannot be removed: regions have %d replicas, and without it %d of the stores are up; "+
+				"start another store first, or set pd.max-replicas to %d", id, want, others, max(others, 1))
 	}
 	if held := uint64(c.regions.Held(id).Bytes); free > 0 && free < held {
-		return refuse(pdpb.ErrorType_INVALID_VALUE, "store %d cannot be removed: it has %s of data, and other stores have only %s free; start another store first",
+		return refuse(pdpb.ErrorType_INVALID_VALUE,
+			"store %d cannot be removed: it has %s of data, and other stores have only %s free; start another store first",
 			id, sizeText(held), sizeText(free))
 	}
 	return nil
 }
 
-// serving counts the stores that are to stay, whether they run or not.
+// serving returns the number of stores in state Up, whether or not they are running.
 func (g storeRegistry) serving() (n int) {
 	for _, s := range g.stores {
 		if s.Serving() {
@@ -111,7 +116,7 @@ func (g storeRegistry) setState(ctx context.Context, s *cluster.Store, state met
 	return g.saveMeta(ctx, meta)
 }
 
-// saveMeta replaces the description of a known store, which need not have reported for that.
+// saveMeta persists and replaces the metadata of known stores. It does not count as a heartbeat.
 func (g storeRegistry) saveMeta(ctx context.Context, metas ...*metapb.Store) error {
 	var msgs []message
 	for _, m := range metas {
@@ -132,8 +137,9 @@ func (g storeRegistry) saveMeta(ctx context.Context, metas ...*metapb.Store) err
 	return nil
 }
 
-// checkMembers does what becomes due for stores as time passes.
-func (c *Core) checkMembers(ctx context.Context) error {
+// updateStoreStates applies the state changes that are due. An Offline store without replicas becomes a tombstone, and a dead store
+// of an outdated release is marked as destroyed.
+func (c *Core) updateStoreStates(ctx context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var changed []*metapb.Store
@@ -156,17 +162,17 @@ func (c *Core) checkMembers(ctx context.Context) error {
 	return c.saveMeta(ctx, changed...)
 }
 
-// A store of an older release keeps the others from writing what it cannot read. If it is dead, they do not wait for it for ever: it is
-// marked as destroyed, which says that it will not come back as it was. It is let in again with the release of the others.
+// A store of an older release prevents the others from writing formats that it cannot read. If it is dead, they do not wait for it
+// indefinitely: it is marked as physically destroyed, and may then rejoin only with the release of the other stores.
 
-// isOutdated reports whether all other stores are of newer releases.
+// isOutdated reports whether all other stores run a newer release than s.
 func (g storeRegistry) isOutdated(s *cluster.Store) bool {
 	own, err := cluster.ParseVersion(s.Meta.Version)
 	least := g.leastVersion(s.Meta.Id)
 	return err == nil && least != (cluster.Version{}) && own.Compare(least) < 0
 }
 
-// RemoveTombstones forgets the stores that are out.
+// RemoveTombstones deletes the records of all tombstone stores.
 func (g storeRegistry) RemoveTombstones(ctx context.Context) error {
 	if err := g.enter(); err != nil {
 		return err
@@ -184,8 +190,9 @@ func (g storeRegistry) RemoveTombstones(ctx context.Context) error {
 	return nil
 }
 
-// predecessor is the dead store that has the address of a new one, nil if there is none. An address that a living store has is refused.
-// One that is known moves with its directory: it may have changed places with another.
+// predecessor returns the dead store whose address a new store reuses, or nil if there is none. It rejects an address that belongs
+// to a live store. A known store has no predecessor: its identity moves with its data directory, and it may have swapped addresses
+// with another store.
 func (g storeRegistry) predecessor(store *metapb.Store) (*cluster.Store, error) {
 	v := &cluster.View{Now: g.now(), MaxStoreDownTime: time.Hour}
 	for _, id := range slices.Sorted(maps.Keys(g.stores)) {
@@ -197,7 +204,7 @@ func (g storeRegistry) predecessor(store *metapb.Store) (*cluster.Store, error) 
 		switch isNew := g.stores[store.Id] == nil; {
 		case !gone && (other.Heard || isNew):
 			return nil, refuse(pdpb.ErrorType_DUPLICATED_ENTRY, "duplicated store address: id %d address %s, already registered by id %d, "+
-				"which was heard of %s ago", store.Id, store.Address, id, v.Now.Sub(other.LastHeartbeat).Truncate(time.Second))
+				"whose last heartbeat was %s ago", store.Id, store.Address, id, v.Now.Sub(other.LastHeartbeat).Truncate(time.Second))
 		case gone && isNew && other.Serving():
 			return other, nil
 		}

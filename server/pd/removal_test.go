@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/server/pd"
 )
 
-// members is a cluster with one region, whose stores report when told to.
+// members is a cluster with one region, whose stores send heartbeats on demand.
 type members struct {
 	*testing.T
 	*pd.Core
@@ -24,7 +24,7 @@ func newMembers(t *testing.T, stores int) *members {
 	return &members{t, core, c}
 }
 
-// report lets time pass, in which some stores send heartbeats.
+// report advances the clock by d, sends heartbeats from the given stores, and runs a tick.
 func (m *members) report(d time.Duration, stores ...uint64) {
 	m.Helper()
 	m.clock.advance(d)
@@ -42,7 +42,7 @@ func (m *members) state(id uint64) metapb.StoreState {
 	return s.State
 }
 
-// heartbeat reports the region, and returns what is ordered.
+// heartbeat sends a region heartbeat and returns the resulting operator.
 func (m *members) heartbeat(r *metapb.Region) *pdpb.RegionHeartbeatResponse {
 	m.Helper()
 	order, err := m.RegionHeartbeat(context.Background(), &pdpb.RegionHeartbeatRequest{Region: r, Leader: r.Peers[0], Term: 5})
@@ -50,7 +50,8 @@ func (m *members) heartbeat(r *metapb.Region) *pdpb.RegionHeartbeatResponse {
 	return order
 }
 
-// A store leaves as long as it has replicas, can stay until then, and is not let in again afterwards.
+// A removed store stays Offline while it has replicas, and its removal can be cancelled until then. As a tombstone it cannot
+// rejoin.
 func TestRemoveStore(t *testing.T) {
 	m, ctx := newMembers(t, 4), context.Background()
 	r := regionAt(1, 1)
@@ -76,8 +77,8 @@ func TestRemoveStore(t *testing.T) {
 	require.Len(t, all, 3)
 }
 
-// A new store at the address of one that is dead takes its place. That of a living one is refused.
-func TestSuccessorOfDeadStore(t *testing.T) {
+// A new store replaces a dead store at the same address. The address of a live store is rejected.
+func TestNewStoreReplacesDeadStore(t *testing.T) {
 	m, ctx := newMembers(t, 3), context.Background()
 	m.heartbeat(regionAt(1, 1))
 	successor := storeN(9)
@@ -90,7 +91,7 @@ func TestSuccessorOfDeadStore(t *testing.T) {
 	require.ErrorContains(t, m.KeepStore(ctx, 3), "store 9 has its address")
 }
 
-// A dead store of an old release does not hold the others back for ever, and returns only with their release.
+// A dead store of an old release does not block the cluster's upgrade indefinitely, and can rejoin only with the new release.
 func TestOutdatedStoreIsNotWaitedFor(t *testing.T) {
 	m, ctx := newMembers(t, 3), context.Background()
 	version := func(id uint64, version string) *metapb.Store {

@@ -9,12 +9,12 @@ import (
 	"github.com/scree-db/scree/server/authz"
 )
 
-// TestEveryMethodHasRule: somebody has decided who may call each RPC on the placement driver's port, etcd's included.
+// Every RPC on the placement driver's port, including etcd's, has an explicit authorization rule.
 func TestEveryMethodHasRule(t *testing.T) {
 	s, err := Start(context.Background(), Options{Dir: t.TempDir(), ClientAddr: "127.0.0.1:0", PeerAddr: "127.0.0.1:0"})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, s.Close()) }()
-	require.Eventually(t, func() bool { // etcd registers services while it begins to serve
+	require.Eventually(t, func() bool { // etcd registers its services asynchronously
 		s.grpcMu.Lock()
 		defer s.grpcMu.Unlock()
 		return s.grpc != nil && s.grpc.GetServiceInfo()["pdpb.PD"].Methods != nil

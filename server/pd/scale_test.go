@@ -19,7 +19,7 @@ var (
 	scaleRegions = flag.Int("regions", 2000, "how many regions TestScale has")
 )
 
-// scaled is a cluster whose stores report as real ones do, once a minute for each region.
+// scaled is a large simulated cluster whose stores send heartbeats like real ones: one per region and minute.
 type scaled struct {
 	*testing.T
 	*pd.Core
@@ -58,7 +58,7 @@ func (s *scaled) join(id uint64) {
 	require.NoError(s, s.PutStore(s.Context(), store))
 }
 
-// measure prints what each of n calls takes.
+// measure logs the mean duration of n calls.
 func (s *scaled) measure(what string, n int, call func(i int)) {
 	begin := time.Now()
 	for i := range n {
@@ -79,7 +79,7 @@ func (s *scaled) heartbeat(i int) (orders int) {
 	return 0
 }
 
-// storeHeartbeat has a store report load in some of the regions that it leads.
+// storeHeartbeat sends a store heartbeat with load for some of the regions that the store leads.
 func (s *scaled) storeHeartbeat(i int) {
 	now := uint64(s.clock.t.Unix())
 	stats := &pdpb.StoreStats{StoreId: uint64(i + 1), Capacity: 4 << 40, Available: 2 << 40, UsedSize: 1 << 40,
@@ -91,10 +91,10 @@ func (s *scaled) storeHeartbeat(i int) {
 	require.NoError(s, err)
 }
 
-// patrols are those of a minute, which look at all regions.
+// patrols runs a minute's worth of patrols, which covers all regions.
 func (s *scaled) patrols(what string) (orders int) {
 	s.measure(what, 60, func(int) {
-		s.clock.advance(time.Second / 4) // so that stores need not report in between
+		s.clock.advance(time.Second / 4) // a quarter of the real interval, so that stores need no heartbeats in between
 		list, err := s.Patrol(s.Context())
 		require.NoError(s, err)
 		orders += len(list)
@@ -102,8 +102,9 @@ func (s *scaled) patrols(what string) (orders int) {
 	return orders
 }
 
-// The placement driver alone, at a size that the flags say. One that has just begun to lead hears of leaders store by store, and leaves a
-// balanced cluster as it is. A new store gets its part. `make scale-pd` prints the costs with a thousand stores and a million regions.
+// TestScale runs the placement driver alone, at the size given by the flags. A newly elected leader learns of region leaders store
+// by store, and must leave a balanced cluster unchanged. A new store must receive replicas. `make scale-pd` prints the costs for a
+// thousand stores and a million regions.
 func TestScale(t *testing.T) {
 	state := pd.NewMemoryState()
 	s := newScaled(t, state)
@@ -133,7 +134,7 @@ func TestScale(t *testing.T) {
 	s.measure("region heartbeat with a new store", len(s.regions), func(i int) { s.heartbeat(i) })
 }
 
-// byLeader is the i-th region in the order of the stores that lead them.
+// byLeader returns the index of the i-th region when regions are ordered by their leader's store.
 func (s *scaled) byLeader(i int) int {
 	each := len(s.regions) / *scaleStores
 	return i%each**scaleStores + i/each

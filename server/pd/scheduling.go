@@ -9,7 +9,8 @@ import (
 	"github.com/scree-db/scree/server/pd/schedule"
 )
 
-// scheduling has schedule's decisions made on what is known, and carried to the leaders of regions.
+// scheduling is the part of Core that runs the schedule.Scheduler on the cluster state and returns operators for region leaders.
+// The Core's lock serializes all calls to the scheduler.
 type scheduling struct {
 	*known
 	scheduler *schedule.Scheduler
@@ -24,11 +25,12 @@ func newScheduling(k *known, cfg Config, allocID func(context.Context, uint32) (
 	})}
 }
 
-// view is the cluster as it is now. It is valid while the lock is held.
+// view returns the current cluster state. It is valid only while the lock is held.
 func (s scheduling) view() *cluster.View {
 	return &cluster.View{
-		Now: s.now(), Stores: s.stores, Regions: s.regions, MaxStoreDownTime: s.cfg.MaxStoreDownTime, LocationLabels: s.cfg.LocationLabels,
-		Places: s.placement.places, Loads: s.loads,
+		Now: s.now(), Stores: s.stores, Regions: s.regions, MaxStoreDownTime: s.cfg.MaxStoreDownTime,
+		LocationLabels: s.cfg.LocationLabels,
+		Places:         s.placement.places, Loads: s.loads,
 	}
 }
 
@@ -36,30 +38,31 @@ func (s scheduling) newID(ctx context.Context) schedule.NewID {
 	return func() (uint64, error) { return s.allocID(ctx, 1) }
 }
 
-// schedule decides what a region that has just reported should do.
+// schedule returns the next operator step for a region that has just sent a heartbeat.
 func (s scheduling) schedule(ctx context.Context, r *cluster.Region) (*pdpb.RegionHeartbeatResponse, error) {
 	return s.scheduler.Next(s.view(), r, s.newID(ctx))
 }
 
-// forget drops what was ordered for regions that are gone.
-func (s scheduling) forget(regions []uint64) {
+// forgetRegions drops the operators and load statistics of regions that no longer exist.
+func (s scheduling) forgetRegions(regions []uint64) {
 	for _, id := range regions {
 		s.scheduler.Forget(id)
 		s.loads.Drop(id)
 	}
 }
 
-// Order is an order and the store it is for.
+// Order is an operator step and the store to send it to.
 type Order = schedule.Order
 
-// Patrol looks at the next few regions in key order, whether they have reported or not, and returns orders for them.
+// Patrol checks the next batch of regions in key order, regardless of heartbeats, and returns operator steps for them.
 func (s scheduling) Patrol(ctx context.Context) ([]Order, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.scheduler.Patrol(s.view(), s.newID(ctx))
 }
 
-// Scatter has regions spread over the stores, those of a group evenly among themselves. It returns those that cannot be.
+// Scatter schedules regions to be spread over the stores, evenly within their group. It returns the regions that cannot be
+// scattered.
 func (s scheduling) Scatter(regions []uint64, group string) (failed []uint64, err error) {
 	if err := s.enter(); err != nil {
 		return nil, err
@@ -74,7 +77,7 @@ func (s scheduling) Scatter(regions []uint64, group string) (failed []uint64, er
 	return failed, nil
 }
 
-// OperatorStatus describes the order under way for a region.
+// OperatorStatus returns the description and status of a region's current operator.
 func (s scheduling) OperatorStatus(region uint64) (desc string, status pdpb.OperatorStatus, err error) {
 	if err := s.enter(); err != nil {
 		return "", 0, err

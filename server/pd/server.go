@@ -124,12 +124,12 @@ func (s *Server) abandon() {
 }
 
 // load finds the cluster once etcd can read and write, and takes the lead if it is vacant: then it returns the reign.
-func (s *Server) load(ctx context.Context) (*reign, error) {
+func (s *Server) load(ctx context.Context) (*leaderTerm, error) {
 	if err := s.awaitEtcd(ctx); err != nil {
 		return nil, err
 	}
 	s.client = v3client.New(s.etcd.Server)
-	if err := s.settle(ctx); err != nil {
+	if err := s.updateMembership(ctx); err != nil {
 		return nil, err
 	}
 	s.elections = &elections{etcd: s.client, member: uint64(s.etcd.Server.MemberID()), voters: s.voters, now: s.o.Now}
@@ -146,8 +146,8 @@ func (s *Server) load(ctx context.Context) (*reign, error) {
 }
 
 // begin takes the lead if it is vacant. nil: another member has it.
-func (s *Server) begin(ctx context.Context) (*reign, error) {
-	office, err := s.elections.claim(ctx)
+func (s *Server) begin(ctx context.Context) (*leaderTerm, error) {
+	office, err := s.elections.campaign(ctx)
 	if office == nil || err != nil {
 		return nil, err
 	}
@@ -162,13 +162,13 @@ func (s *Server) begin(ctx context.Context) (*reign, error) {
 	if err != nil {
 		return nil, errors.Join(err, office.resign(ctx))
 	}
-	lead := newReign(core, office)
+	lead := newLeaderTerm(core, office)
 	s.service.lead.Store(lead)
 	return lead, nil
 }
 
 // run leads, or waits until it can, until ctx is done. An error is that of the orderly end.
-func (s *Server) run(ctx context.Context, lead *reign) error {
+func (s *Server) run(ctx context.Context, lead *leaderTerm) error {
 	for {
 		if lead != nil {
 			if err := s.reign(ctx, lead); ctx.Err() != nil {
@@ -191,12 +191,12 @@ func (s *Server) run(ctx context.Context, lead *reign) error {
 }
 
 // reign leads until the office is lost or ctx is done.
-func (s *Server) reign(ctx context.Context, lead *reign) error {
+func (s *Server) reign(ctx context.Context, lead *leaderTerm) error {
 	s.o.Logger.Info("this placement driver leads", "address", s.o.AdvertiseAddr)
 	running, stop := context.WithCancel(ctx)
 	var tasks sync.WaitGroup
 	tasks.Go(func() { lead.run(running, s.service.header, s.o.Logger) })
-	lost := lead.office.keep(ctx)
+	lost := lead.leadership.keepAlive(ctx)
 	s.service.lead.Store(nil)
 	stop()
 	tasks.Wait()
@@ -209,12 +209,12 @@ func (s *Server) reign(ctx context.Context, lead *reign) error {
 }
 
 // end lets others lead, after what is not yet written.
-func (s *Server) end(lead *reign) error {
+func (s *Server) end(lead *leaderTerm) error {
 	close(lead.over)
 	s.metrics.Unregister(lead.Core)
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
-	return errors.Join(lead.Close(ctx), lead.office.resign(ctx))
+	return errors.Join(lead.Close(ctx), lead.leadership.resign(ctx))
 }
 
 // closeTimeout bounds what is written at the end.

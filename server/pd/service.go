@@ -19,7 +19,7 @@ type Service struct {
 	pdpb.UnimplementedPDServer
 	clusterID uint64
 	members   func() members
-	lead      atomic.Pointer[reign] // nil: this member does not lead
+	lead      atomic.Pointer[leaderTerm] // nil: this member does not lead
 }
 
 var _ pdpb.PDServer = (*Service)(nil)
@@ -38,7 +38,7 @@ func (s *Service) check(h *pdpb.RequestHeader) error {
 }
 
 // leading is check for requests that the leader answers.
-func (s *Service) leading(h *pdpb.RequestHeader) (*reign, error) {
+func (s *Service) leading(h *pdpb.RequestHeader) (*leaderTerm, error) {
 	if err := s.check(h); err != nil {
 		return nil, err
 	}

@@ -76,7 +76,7 @@ func (s keyspaceService) WatchKeyspaces(req *keyspacepb.WatchKeyspacesRequest, s
 	})
 }
 
-func (r *reign) watchKeyspaces(ctx context.Context, send func([]*keyspacepb.KeyspaceMeta) error) error {
+func (r *leaderTerm) watchKeyspaces(ctx context.Context, send func([]*keyspacepb.KeyspaceMeta) error) error {
 	for mark := 0; ; {
 		changed, next, more := r.changedKeyspaces(mark)
 		if mark = next; len(changed) > 0 {

@@ -102,7 +102,7 @@ func (s *Service) QueryRegion(stream pdpb.PD_QueryRegionServer) error {
 	}
 }
 
-func (s *Service) queryRegions(lead *reign, req *pdpb.QueryRegionRequest) *pdpb.QueryRegionResponse {
+func (s *Service) queryRegions(lead *leaderTerm, req *pdpb.QueryRegionRequest) *pdpb.QueryRegionResponse {
 	out := &pdpb.QueryRegionResponse{RegionsById: make(map[uint64]*pdpb.RegionResponse)}
 	var failed error
 	// add notes one answer and returns its id, 0 where there is no region.

@@ -59,12 +59,12 @@ func (s *Service) RegionHeartbeat(stream pdpb.PD_RegionHeartbeatServer) error {
 		return errNotLeader
 	}
 	h := &heartbeatStream{PD_RegionHeartbeatServer: stream}
-	return lead.during(func() error { return s.heartbeats(lead, h) })
+	return lead.serveStream(func() error { return s.heartbeats(lead, h) })
 }
 
-func (s *Service) heartbeats(lead *reign, h *heartbeatStream) error {
+func (s *Service) heartbeats(lead *leaderTerm, h *heartbeatStream) error {
 	var store uint64
-	defer func() { lead.forget(store, h) }()
+	defer func() { lead.unregisterStream(store, h) }()
 	for {
 		req, err := h.Recv()
 		if err != nil {
@@ -74,9 +74,9 @@ func (s *Service) heartbeats(lead *reign, h *heartbeatStream) error {
 			return err
 		}
 		if at := req.GetLeader().GetStoreId(); at != store {
-			lead.forget(store, h)
+			lead.unregisterStream(store, h)
 			store = at
-			lead.remember(store, h)
+			lead.registerStream(store, h)
 		}
 		order, err := lead.RegionHeartbeat(h.Context(), req)
 		if err != nil {

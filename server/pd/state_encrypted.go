@@ -8,23 +8,24 @@ import (
 	"github.com/scree-db/scree/storage/engine/encryption"
 )
 
-// encryptedState keeps the bounds of regions from being read in etcd's files: they are keys of rows and indexes. Everything else in a
-// State are numbers, addresses and names of keyspaces, and stays plain.
+// encryptedState encrypts region records in etcd, because region boundaries are row and index keys and so contain user data.
+// Everything else in a State consists of numbers, addresses and keyspace names, and stays in plaintext.
 //
-// Each process has keys of its own. What another placement driver has encrypted while it led is deleted: the stores report their regions to
-// whoever leads.
+// Each process has its own keys. Records that a previous leader encrypted are therefore deleted, and the stores report those
+// regions again.
 type encryptedState struct {
 	State
 	keys    *encryption.Keyring
-	encrypt bool // what is saved; what is loaded may be plain or not
+	encrypt bool // whether Save encrypts; Load accepts both forms
 }
 
-// encryptedNote stands behind the cluster's id, which is read first: those who cannot read the regions fail with it.
+// encryptedNote is appended to the stored cluster ID, which is read first. A process that cannot decrypt the regions fails to parse
+// the ID, and shows this text in its error.
 const encryptedNote = " (encrypted: this needs key.dict, and a release with encryption at rest)"
 
 func encrypts(keys *encryption.Keyring) bool { return keys != nil && keys.Status().DataKey != "" }
 
-// newEncryptedState wraps a State and rewrites what is not yet, or no longer, to be encrypted.
+// newEncryptedState wraps a State, and rewrites the stored records that do not match the current encryption setting.
 func newEncryptedState(ctx context.Context, s State, keys *encryption.Keyring) (State, error) {
 	if keys == nil {
 		return s, nil

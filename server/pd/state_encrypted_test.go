@@ -12,7 +12,8 @@ import (
 	"github.com/scree-db/scree/storage/engine/encryption"
 )
 
-// Regions are encrypted in the state behind, also those from the time before, and are plain again when encryption is off.
+// Regions are encrypted in the underlying state, including those stored before encryption was enabled. They return to plaintext
+// when it is disabled.
 func TestEncryptedState(t *testing.T) {
 	disk, master := vfs.NewMem(), encryption.NewMasterKey()
 	open := func(m encryption.Method) *encryption.Keyring {
@@ -21,14 +22,14 @@ func TestEncryptedState(t *testing.T) {
 		require.NoError(t, k.Begin())
 		return k
 	}
-	behind := NewMemoryState()
+	underlying := NewMemoryState()
 	const regions = saveMax + 7
 	for i := range regions {
-		require.NoError(t, behind.Save(t.Context(), Pair{fmt.Sprint(keyRegions, i), fmt.Appendf(nil, "secret %d", i)}))
+		require.NoError(t, underlying.Save(t.Context(), Pair{fmt.Sprint(keyRegions, i), fmt.Appendf(nil, "secret %d", i)}))
 	}
-	require.NoError(t, behind.Save(t.Context(), Pair{keyIDs, []byte("7")}, Pair{keyClusterID, []byte("8")}))
-	shows := func() (n int) {
-		pairs, err := behind.Load(t.Context(), keyRoot)
+	require.NoError(t, underlying.Save(t.Context(), Pair{keyIDs, []byte("7")}, Pair{keyClusterID, []byte("8")}))
+	countPlaintext := func() (n int) {
+		pairs, err := underlying.Load(t.Context(), keyRoot)
 		require.NoError(t, err)
 		for _, p := range pairs {
 			if bytes.Contains(p.Value, []byte("secret")) {
@@ -38,17 +39,17 @@ func TestEncryptedState(t *testing.T) {
 		return n
 	}
 	for _, method := range []encryption.Method{"aes256-gcm", encryption.MethodPlaintext, "aes128-gcm"} {
-		s, err := newEncryptedState(t.Context(), behind, open(method))
+		s, err := newEncryptedState(t.Context(), underlying, open(method))
 		require.NoError(t, err)
 		require.NoError(t, s.Save(t.Context(), Pair{keyRegions + "0", []byte("secret 0")}))
 		if method == encryption.MethodPlaintext {
-			require.Equal(t, regions, shows())
-			_, err := loadInt(t.Context(), behind, keyClusterID)
+			require.Equal(t, regions, countPlaintext())
+			_, err := loadInt(t.Context(), underlying, keyClusterID)
 			require.NoError(t, err)
 		} else {
-			_, err := loadInt(t.Context(), behind, keyClusterID) // as a release does that knows no encryption
+			_, err := loadInt(t.Context(), underlying, keyClusterID) // as a release without encryption support would
 			require.ErrorContains(t, err, "a release with encryption at rest")
-			require.Zero(t, shows())
+			require.Zero(t, countPlaintext())
 		}
 		pairs, err := s.Load(t.Context(), keyRegions)
 		require.NoError(t, err)
@@ -65,19 +66,21 @@ func TestEncryptedState(t *testing.T) {
 	}
 }
 
-// Each placement driver has keys of its own. One that takes over does without what another has encrypted, and deletes it.
-func TestEncryptedByAnother(t *testing.T) {
+// Each placement driver has its own keys. A new leader deletes the records that another one encrypted.
+func TestUndecryptableRegionsAreDeleted(t *testing.T) {
 	open := func() *encryption.Keyring {
-		k, err := encryption.Open(encryption.Options{FS: vfs.NewMem(), Method: "aes256-gcm", Rotation: time.Hour, Master: encryption.NewMasterKey()})
+		k, err := encryption.Open(encryption.Options{
+			FS: vfs.NewMem(), Method: "aes256-gcm", Rotation: time.Hour, Master: encryption.NewMasterKey(),
+		})
 		require.NoError(t, err)
 		require.NoError(t, k.Begin())
 		return k
 	}
-	behind := NewMemoryState()
-	first, err := newEncryptedState(t.Context(), behind, open())
+	underlying := NewMemoryState()
+	first, err := newEncryptedState(t.Context(), underlying, open())
 	require.NoError(t, err)
 	require.NoError(t, first.Save(t.Context(), Pair{keyRegions + "1", []byte("secret")}, Pair{keyIDs, []byte("7")}))
-	second, err := newEncryptedState(t.Context(), behind, open())
+	second, err := newEncryptedState(t.Context(), underlying, open())
 	require.NoError(t, err)
 	left, err := second.Load(t.Context(), keyRoot)
 	require.NoError(t, err)

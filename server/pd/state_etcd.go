@@ -12,7 +12,7 @@ import (
 )
 
 // etcdState keeps State in etcd. It writes only as long as its member leads.
-type etcdState struct{ *office }
+type etcdState struct{ *leadership }
 
 var _ State = etcdState{}
 
@@ -37,7 +37,7 @@ func (s etcdState) Save(ctx context.Context, pairs ...Pair) error {
 			ops[i] = clientv3.OpPut(p.Key, string(p.Value))
 		}
 	}
-	resp, err := s.etcd.Txn(ctx).If(s.inOffice()).Then(ops...).Commit()
+	resp, err := s.etcd.Txn(ctx).If(s.leaderCmp()).Then(ops...).Commit()
 	if err != nil {
 		return fmt.Errorf("write to etcd: %w", err)
 	}

@@ -1,3 +1,5 @@
-// Package cluster has what a placement driver knows of its stores and regions, in a form to decide by: Store and Region are replaced
-// by what heartbeats report, and never changed. A View is all of them at one moment.
+// Package cluster models the placement driver's knowledge of stores and regions as input for scheduling. Store and Region values
+// are immutable: a heartbeat replaces them. A View is the whole cluster at one moment.
+//
+// The package does no locking. The placement driver's Core serializes access.
 package cluster

@@ -10,34 +10,34 @@ import (
 	"github.com/scree-db/scree/server/hotspot"
 )
 
-// Busy is the load of a region, per second, of the last half a minute or so.
+// Busy is the load per second of a hot region, as a moving average over roughly the last half minute.
 type Busy struct {
 	hotspot.Load
 	Region  uint64
-	Store   uint64    // the leader's, that reported it
-	Reports int       // in a row
-	At      time.Time // of the last one
+	Store   uint64    // the leader's store, which reported the load
+	Reports int       // number of consecutive reports
+	At      time.Time // time of the last report
 }
 
-// Loads has the busiest regions of each store.
+// Loads holds the hot regions of each store.
 type Loads struct {
 	byRegion map[uint64]*Busy
 	byStore  map[uint64]map[uint64]*Busy
 }
 
 const (
-	// smoothing is the time in seconds in which a new load takes the place of the former one.
+	// smoothing is the time constant of the moving average, in seconds.
 	smoothing = 20
-	// forgetAfter is how long the load of a region is kept that no store reports.
-	forgetAfter = time.Minute
+	// loadTTL is how long a region's load is kept after its last report.
+	loadTTL = time.Minute
 )
 
-// NewLoads makes an empty set.
+// NewLoads returns an empty set.
 func NewLoads() *Loads {
 	return &Loads{byRegion: make(map[uint64]*Busy), byStore: make(map[uint64]map[uint64]*Busy)}
 }
 
-// Of is the load of a region, nil if it is not busy.
+// Of returns the load of a region, or nil if the region is not hot.
 func (l *Loads) Of(region uint64) *Busy {
 	if l == nil {
 		return nil
@@ -45,7 +45,7 @@ func (l *Loads) Of(region uint64) *Busy {
 	return l.byRegion[region]
 }
 
-// All lists the busy regions by id.
+// All returns the hot regions, sorted by ID.
 func (l *Loads) All() []*Busy {
 	out := make([]*Busy, 0, len(l.byRegion))
 	for _, id := range slices.Sorted(maps.Keys(l.byRegion)) {
@@ -54,7 +54,7 @@ func (l *Loads) All() []*Busy {
 	return out
 }
 
-// Drop forgets a region.
+// Drop removes a region.
 func (l *Loads) Drop(region uint64) {
 	if b := l.byRegion[region]; b != nil {
 		delete(l.byRegion, region)
@@ -62,12 +62,13 @@ func (l *Loads) Drop(region uint64) {
 	}
 }
 
-// Report takes in what a store says of the regions that it leads.
+// Report records the loads in a store heartbeat for the regions that the store leads. The loads of its unreported regions decay and
+// are eventually dropped.
 func (l *Loads) Report(now time.Time, stats *pdpb.StoreStats, regions *Regions) {
 	seconds := float64(max(stats.GetInterval().GetEndTimestamp()-stats.GetInterval().GetStartTimestamp(), 1))
 	for _, s := range stats.PeerStats {
 		if r := regions.Get(s.RegionId); r != nil && r.Leader.GetStoreId() == stats.StoreId {
-			l.take(now, stats.StoreId, s, seconds)
+			l.record(now, stats.StoreId, s, seconds)
 		}
 	}
 	for id, b := range l.byStore[stats.StoreId] {
@@ -79,14 +80,15 @@ func (l *Loads) Report(now time.Time, stats *pdpb.StoreStats, regions *Regions) 
 			b.smooth(hotspot.Load{}, seconds)
 			b.Reports = 0
 		}
-		if r == nil || b.Cost() < hotspot.ReportMin || now.Sub(b.At) > forgetAfter {
+		if r == nil || b.Cost() < hotspot.ReportMin || now.Sub(b.At) > loadTTL {
 			l.Drop(id)
 		}
 	}
 }
 
-// take notes the load of a region. A store that has just become its leader has seen but a part of it: then what was known before stands.
-func (l *Loads) take(now time.Time, store uint64, s *pdpb.PeerStat, seconds float64) {
+// record updates the load of one region. The first report from a new leader's store covers only part of the interval, so it leaves
+// the previous load unchanged.
+func (l *Loads) record(now time.Time, store uint64, s *pdpb.PeerStat, seconds float64) {
 	b := l.byRegion[s.RegionId]
 	switch {
 	case b == nil:

@@ -9,22 +9,22 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 )
 
-// Region is what is known of a region.
+// Region is the last reported state of a region.
 type Region struct {
 	Meta    *metapb.Region
 	Leader  *metapb.Peer // nil until a leader has reported
 	Term    uint64
 	Down    []*pdpb.PeerStats
-	Pending []*metapb.Peer // replicas that lack what the leader's log no longer has
-	Size    uint64         // bytes, approximate; 0: not known yet
+	Pending []*metapb.Peer // replicas that need entries which the leader's log no longer has
+	Size    uint64         // approximate bytes; 0 if not yet known
 	Keys    uint64
-	SplitAt time.Time // when it last lost keys to others, or got known
-	BusyAt  time.Time // when it was last written to a lot
-	// Learners are replicas that Meta lacks, where voters are looked at by themselves: see package schedule.
+	SplitAt time.Time // when the region was last split, or first seen
+	BusyAt  time.Time // when the region last had heavy write traffic
+	// Learners holds the permanent learners that package schedule removes from Meta to consider the voters separately.
 	Learners []*metapb.Peer
 }
 
-// Describe is the region as pdpb has it.
+// Describe converts the region to its pdpb form.
 func (r *Region) Describe() *pdpb.Region {
 	return &pdpb.Region{Region: r.Meta, Leader: r.Leader, DownPeers: r.Down, PendingPeers: r.Pending}
 }
@@ -39,7 +39,7 @@ func (r *Region) IsPending(peer uint64) bool {
 	return false
 }
 
-// DownFor is for how long the leader has not heard of a replica; 0: it has.
+// DownFor returns how long a replica has been unresponsive to the leader, or 0 if it is not down.
 func (r *Region) DownFor(p *metapb.Peer) time.Duration {
 	for _, d := range r.Down {
 		if d.GetPeer().GetId() == p.Id {
@@ -67,17 +67,17 @@ func PeerOn(region *metapb.Region, store uint64) *metapb.Peer {
 	return nil
 }
 
-// SameEpoch reports whether neither bounds nor replicas have changed between a and b.
+// SameEpoch reports whether a and b have the same epoch, so that neither the key range nor the membership has changed.
 func SameEpoch(a, b *metapb.Region) bool {
 	x, y := a.GetRegionEpoch(), b.GetRegionEpoch()
 	return x.GetVersion() == y.GetVersion() && x.GetConfVer() == y.GetConfVer()
 }
 
-// KeepsKeys reports whether a region still has all the keys that it had.
+// KeepsKeys reports whether the key range of now contains that of old.
 func KeepsKeys(old, now *metapb.Region) bool {
 	return bytes.Compare(now.StartKey, old.StartKey) <= 0 &&
 		(len(now.EndKey) == 0 || len(old.EndKey) > 0 && bytes.Compare(now.EndKey, old.EndKey) >= 0)
 }
 
-// EndsAfter reports whether a region or range that ends before end holds key or goes on past it.
+// EndsAfter reports whether the exclusive end of a range is greater than key. An empty end means no upper bound.
 func EndsAfter(end, key []byte) bool { return len(end) == 0 || bytes.Compare(end, key) > 0 }

@@ -7,28 +7,29 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 )
 
-// Regions holds regions by id and by start key. They never overlap: Put drops what the new one covers.
+// Regions indexes regions by ID and by start key. Regions never overlap: Put removes those that the new one overlaps. It is not
+// safe for concurrent use, even by readers, because searches share one pivot.
 type Regions struct {
 	byID  map[uint64]*Region
 	byKey *btree.BTreeG[*Region]
-	// held and led have the weight of replicas and of leaders per store.
+	// held and led hold the total weight of the replicas and of the leaders on each store.
 	held, led  map[uint64]Weight
 	leaderless int64
 	probe      *Region // see pivot
 }
 
-// Weight is the number and the size of some replicas.
+// Weight is the count and total size of a set of replicas.
 type Weight struct{ Count, Bytes int64 }
 
-// Add is w with n times other.
+// Add returns w + n*other.
 func (w Weight) Add(other Weight, n int64) Weight {
 	return Weight{w.Count + n*other.Count, w.Bytes + n*other.Bytes}
 }
 
-// Weight is that of one replica.
+// Weight returns the weight of one replica of the region.
 func (r *Region) Weight() Weight { return Weight{1, int64(r.Size)} }
 
-// NewRegions makes an empty set.
+// NewRegions returns an empty set.
 func NewRegions() *Regions {
 	less := func(a, b *Region) bool { return bytes.Compare(a.Meta.StartKey, b.Meta.StartKey) < 0 }
 	return &Regions{
@@ -37,19 +38,19 @@ func NewRegions() *Regions {
 	}
 }
 
-// Len is the number of regions.
+// Len returns the number of regions.
 func (t *Regions) Len() int { return len(t.byID) }
 
-// Get returns the region with an id, or nil.
+// Get returns the region with the given ID, or nil.
 func (t *Regions) Get(id uint64) *Region { return t.byID[id] }
 
-// Leaderless is the number of regions of which no leader is known.
+// Leaderless returns the number of regions without a known leader.
 func (t *Regions) Leaderless() int { return int(t.leaderless) }
 
-// Held is the weight of the replicas on a store.
+// Held returns the weight of the replicas on a store.
 func (t *Regions) Held(store uint64) Weight { return t.held[store] }
 
-// Led is the weight of the regions led on a store.
+// Led returns the weight of the leaders on a store.
 func (t *Regions) Led(store uint64) Weight { return t.led[store] }
 
 // Find returns the region that holds key, or nil.
@@ -93,7 +94,7 @@ func (t *Regions) Next(r *Region) *Region {
 	return t.Find(r.Meta.EndKey)
 }
 
-// AllLed reports whether each key has a region with a known leader.
+// AllLed reports whether the regions cover all keys and each has a known leader.
 func (t *Regions) AllLed() bool {
 	end, ok := []byte(nil), true
 	t.Ascend(nil, func(r *Region) bool {
@@ -104,7 +105,8 @@ func (t *Regions) AllLed() bool {
 	return ok && t.Len() > 0 && len(end) == 0
 }
 
-// Ascend visits regions from the one that holds start on, or follows it, until visit returns false.
+// Ascend visits regions in key order until visit returns false. It begins with the region that contains start, or with the next
+// one.
 func (t *Regions) Ascend(start []byte, visit func(*Region) bool) {
 	if r := t.Find(start); r != nil {
 		start = r.Meta.StartKey
@@ -112,7 +114,7 @@ func (t *Regions) Ascend(start []byte, visit func(*Region) bool) {
 	t.byKey.AscendGreaterOrEqual(newPivot(start), visit)
 }
 
-// Overlaps lists the regions that share keys with [start, end).
+// Overlaps returns the regions that overlap [start, end).
 func (t *Regions) Overlaps(start, end []byte) []*Region {
 	var out []*Region
 	t.Ascend(start, func(r *Region) bool {
@@ -125,7 +127,8 @@ func (t *Regions) Overlaps(start, end []byte) []*Region {
 	return out
 }
 
-// Put inserts r in place of its former self and of all regions it overlaps; it returns the ids of those others.
+// Put inserts r, replacing its previous version and all regions that it overlaps. It returns the IDs of the other regions that it
+// removed.
 func (t *Regions) Put(r *Region) (dropped []uint64) {
 	if old := t.byID[r.Meta.Id]; old != nil {
 		t.remove(old)
@@ -166,7 +169,8 @@ func (t *Regions) count(r *Region, n int64) {
 
 func newPivot(start []byte) *Region { return &Region{Meta: &metapb.Region{StartKey: start}} }
 
-// pivot is newPivot for searches that end before the next one begins: they share one, as each look at a region needs several.
+// pivot is newPivot without the allocation, which matters because checking one region takes several searches. The result is shared,
+// so each search must end before the next begins.
 func (t *Regions) pivot(start []byte) *Region {
 	t.probe.Meta.StartKey = start
 	return t.probe

@@ -8,12 +8,12 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 )
 
-// Store is what is known of a store.
+// Store is the last reported state of a store.
 type Store struct {
 	Meta          *metapb.Store
 	Stats         *pdpb.StoreStats // nil before the first heartbeat
 	LastHeartbeat time.Time
-	// Heard: the store has registered or reported since this placement driver started.
+	// Heard indicates that the store has registered or sent a heartbeat since this placement driver started.
 	Heard bool
 
 	Slow    bool     // see Report
@@ -21,12 +21,12 @@ type Store struct {
 }
 
 const (
-	// slowStoreScore is the slow score at which a store counts as slow, recoveredScore the one at which it no longer does.
+	// A store becomes slow when its slow score reaches slowStoreScore, and recovers when the score falls to recoveredScore.
 	slowStoreScore = 80
 	recoveredScore = 1
 )
 
-// Report is the store after a heartbeat with statistics.
+// Report returns a copy of the store, updated with a heartbeat.
 func (s Store) Report(now time.Time, stats *pdpb.StoreStats, regions *Regions) *Store {
 	s.LastHeartbeat, s.Heard, s.Stats = now, true, stats
 	s.Slow = stats.SlowScore >= slowStoreScore || s.Slow && stats.SlowScore > recoveredScore
@@ -43,8 +43,9 @@ func (s Store) Report(now time.Time, stats *pdpb.StoreStats, regions *Regions) *
 	return &s
 }
 
-// Disconnect is the store after its stream of region heartbeats has ended: it stops, has died, or cannot be reached. Until it reports
-// statistics again, it counts as stopping. A leader that is told to hand over to a dead store takes no writes for an election's time.
+// Disconnect returns a copy of the store for when its region heartbeat stream has ended, because it is stopping, dead or
+// unreachable. It counts as stopping until its next store heartbeat. This prevents leader transfers to a dead store, which block
+// writes for an election timeout.
 func (s Store) Disconnect() *Store {
 	var stats pdpb.StoreStats
 	if s.Stats != nil {
@@ -55,65 +56,65 @@ func (s Store) Disconnect() *Store {
 	return &s
 }
 
-// Serving reports whether the store belongs to the cluster and is to stay.
+// Serving reports whether the store is in state Up, that is, not being removed.
 func (s *Store) Serving() bool { return s.Meta.State == metapb.StoreState_Up }
 
-// Accepts reports whether the store can take more leaders and replicas.
+// Accepts reports whether the store can receive more leaders and replicas.
 func (s *Store) Accepts() bool {
 	return !s.Slow && !s.Stats.GetIsBusy() && !s.Stats.GetIsStopping()
 }
 
-// The first versions that know what a merge puts into the logs of its regions, and a joint configuration.
+// The first versions that support region merges and joint consensus.
 var mergeVersion, jointVersion = Version{8, 5, 1}, Version{8, 5, 3}
 
 // KnowsMerges reports whether the store can merge regions.
-func (s *Store) KnowsMerges() bool { return s.isSince(mergeVersion) }
+func (s *Store) KnowsMerges() bool { return s.hasVersionAtLeast(mergeVersion) }
 
-// KnowsJoint reports whether a replica on the store can take the place of another in one step.
-func (s *Store) KnowsJoint() bool { return s.isSince(jointVersion) }
+// KnowsJoint reports whether the store supports joint consensus, which replaces a replica in one step.
+func (s *Store) KnowsJoint() bool { return s.hasVersionAtLeast(jointVersion) }
 
-func (s *Store) isSince(least Version) bool {
+func (s *Store) hasVersionAtLeast(least Version) bool {
 	v, err := ParseVersion(s.Meta.Version)
 	return err == nil && v.Compare(least) >= 0
 }
 
-// Describe is the store's description with the time of its last heartbeat.
+// Describe returns the store's metadata, including the time of its last heartbeat.
 func (s *Store) Describe() *metapb.Store {
 	m := *s.Meta
 	m.LastHeartbeat = s.LastHeartbeat.UnixNano()
 	return &m
 }
 
-// disconnectAfter is after how long without a heartbeat a store gets no new replicas or leaders.
+// disconnectAfter is the time without a heartbeat after which a store receives no new replicas or leaders.
 const disconnectAfter = 20 * time.Second
 
-// View is a cluster at one moment. Whoever decides by it only reads.
+// View is the state of a cluster at one moment. Its users must not modify it.
 type View struct {
 	Now     time.Time
 	Stores  map[uint64]*Store
 	Regions *Regions
-	// MaxStoreDownTime is after how long without a heartbeat a store's replicas are replaced.
+	// MaxStoreDownTime is the time without a heartbeat after which a store's replicas are replaced.
 	MaxStoreDownTime time.Duration
-	// LocationLabels are the labels that tell where a store is, the widest first: replicas are kept apart by them.
+	// LocationLabels lists the topology labels across which replicas are spread, from the widest failure domain to the narrowest.
 	LocationLabels []string
 	Places         Places
-	// Loads has the busy regions; nil: loads are not known.
+	// Loads holds the hot regions. It is nil if loads are unknown.
 	Loads *Loads
 }
 
-// DownTooLong reports whether nobody waits for the store any longer.
+// DownTooLong reports whether the store has sent no heartbeat for longer than MaxStoreDownTime.
 func (v *View) DownTooLong(s *Store) bool { return v.Now.Sub(s.LastHeartbeat) > v.MaxStoreDownTime }
 
-// Reports reports whether the store has been heard of lately.
+// Reports reports whether the store has sent a heartbeat recently.
 func (v *View) Reports(s *Store) bool {
 	return v.Now.Sub(s.LastHeartbeat) <= disconnectAfter && !v.DownTooLong(s)
 }
 
-// Connected reports whether the store is to stay and reports.
+// Connected reports whether the store is in state Up and has sent a heartbeat recently.
 func (v *View) Connected(s *Store) bool { return s.Serving() && v.Reports(s) }
 
-// IsLost reports whether a replica will not come back or has to move: its store is leaving, removed, unknown, or down for longer than
-// is waited for.
+// IsLost reports whether a replica must be replaced: its store is unknown, being removed or removed, or the store or the replica
+// has been down for longer than MaxStoreDownTime.
 func (v *View) IsLost(r *Region, p *metapb.Peer) bool {
 	s := v.Stores[p.StoreId]
 	if s == nil || !s.Serving() || v.DownTooLong(s) {
@@ -133,13 +134,14 @@ func (v *View) IsDamaged(p *metapb.Peer) bool {
 	return s != nil && slices.Contains(s.Damaged, p.Id)
 }
 
-// IsUpToDate reports whether a replica is a voter that is up to date on a store that reports, whether that is to stay or not.
+// IsUpToDate reports whether a replica is a voter that is neither pending nor down, on a store with a recent heartbeat. The store
+// may be in the process of removal.
 func (v *View) IsUpToDate(r *Region, p *metapb.Peer) bool {
 	s := v.Stores[p.StoreId]
 	return p.Role == metapb.PeerRole_Voter && !r.IsPending(p.Id) && s != nil && v.Reports(s) && r.DownFor(p) == 0
 }
 
-// MayLead reports whether a replica is fit to become the leader.
+// MayLead reports whether a replica is eligible to become the leader.
 func (v *View) MayLead(r *Region, p *metapb.Peer) bool {
 	s := v.Stores[p.StoreId]
 	return v.IsUpToDate(r, p) && s.Serving() && s.Accepts() && !v.IsDamaged(p)

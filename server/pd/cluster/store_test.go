@@ -10,8 +10,8 @@ import (
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
-// A store that is given up is not connected, also where that takes less time than it is connected otherwise: replicas would go there and
-// be removed again, without end.
+// A store that is down for longer than MaxStoreDownTime is not connected, even if that time is shorter than the disconnect timeout.
+// Otherwise replicas would be added to it and removed again endlessly.
 func TestLostStoreIsNotConnected(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	s := &cluster.Store{Meta: &metapb.Store{Id: 1}, LastHeartbeat: now.Add(-15 * time.Second)}

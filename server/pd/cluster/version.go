@@ -11,7 +11,7 @@ import (
 // Version is a semantic version: major, minor, patch.
 type Version [3]uint64
 
-// ParseVersion reads a semantic version; an empty one is 1.0.0.
+// ParseVersion parses a semantic version. An empty string means 1.0.0.
 func ParseVersion(version string) (v Version, err error) {
 	if version == "" {
 		return Version{1}, nil
@@ -32,10 +32,10 @@ func ParseVersion(version string) (v Version, err error) {
 	return v, nil
 }
 
-// Compare is -1, 0 or 1 as v is older than, the same as, or newer than other.
+// Compare returns -1, 0 or 1 if v is older than, equal to or newer than other.
 func (v Version) Compare(other Version) int { return slices.Compare(v[:], other[:]) }
 
-// CompareMinor is Compare without regard to patches.
+// CompareMinor is like Compare but ignores the patch number.
 func (v Version) CompareMinor(other Version) int {
 	return cmp.Or(cmp.Compare(v[0], other[0]), cmp.Compare(v[1], other[1]))
 }

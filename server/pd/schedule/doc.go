@@ -1,4 +1,5 @@
-// Package schedule decides what becomes of regions: where their replicas are, who leads, what is merged. Checkers look at a
-// cluster.View and at the operators under way, and return what to do about one region; Scheduler remembers it until it is done. It
-// has no clock, no randomness and no locks of its own: equal views lead to equal decisions.
+// Package schedule decides where the replicas and leaders of regions go, and which regions are split or merged. Each checker
+// inspects a cluster.View and the running operators, and returns an operator for one region. The Scheduler tracks the operator
+// until it finishes. The package has no clock, randomness or locks of its own, so the same sequence of views leads to the same
+// decisions.
 package schedule

@@ -8,39 +8,41 @@ import (
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
-// Stores are also to have like parts of the load: of what requests do in the regions that they lead. Every few seconds the busiest stores
-// give some regions to less busy ones. The leader changes, or if none of the other replicas is on such a store, the leader's replica moves.
+// This file implements hot region scheduling, which balances request load across stores. A store's load is that of the regions that
+// it leads. Every few seconds, the busiest stores hand some regions to less busy stores. That is a leader transfer or, if no
+// follower is on a suitable store, a move of the leader's replica.
 //
-// Loads rise and fall, and are known some seconds late. So that regions do not go back and forth, a difference between stores has to be
-// large for both the region and the stores, what is on its way counts as arrived, and a region that has moved rests. Balance by number and
-// size, which knows nothing of loads, leaves the leaders of busy regions where they are.
+// Loads fluctuate and are reported with a delay. Three rules prevent oscillation. The gap between two stores must be large relative
+// to both the region's load and the mean store load. Moves in progress count as complete. A region that has moved has a cooldown.
+// In addition, balancing by count and size, which ignores load, does not move the leaders of hot regions.
 
 const (
-	// hotInterval is the time between reports of loads, and so between looks at them.
+	// hotInterval is the interval between load reports, and therefore between rounds of hot region scheduling.
 	hotInterval = 10 * time.Second
-	// hotRest is how long a region stays where it is after it has moved.
-	hotRest = time.Minute
-	// hotMoves is how many regions a store gives, and how many it gets, at a time.
+	// hotCooldown is how long a region stays in place after a move was scheduled for it.
+	hotCooldown = time.Minute
+	// hotMoves is how many regions a store may hand over, and how many it may receive, in one round.
 	hotMoves = 4
-	// hotSlack is how uneven stores may be, as a part of the mean load.
-	hotSlack = 0.2
-	// heavyShare is the part of the mean load of stores from which on a region's replicas are placed by its load.
+	// hotTolerance is the tolerated load gap between two stores, as a fraction of the mean store load.
+	hotTolerance = 0.2
+	// heavyShare is the fraction of the mean store load at which a region's load justifies moving a replica.
 	heavyShare = 0.05
-	// hotDesc is how such changes are described.
+	// hotDesc is the description of hot region operators.
 	hotDesc = "balance-hot-region"
 )
 
-// hotStore is what a store leads.
+// hotStore is the leader load of one store during a round.
 type hotStore struct {
-	id          uint64
-	load        float64
-	busy        []*cluster.Busy // the busiest first
-	gives, gets int
+	id                uint64
+	load              float64
+	busy              []*cluster.Busy // hottest first
+	movedOut, movedIn int
 }
 
-// balanceLoad chooses regions to be led elsewhere. They get there like regions that are scattered.
-func (p plan) balanceLoad() {
-	if p.Loads == nil || p.Now.Sub(p.hotAt) < hotInterval || !p.isInformed() {
+// balanceLoad chooses new leader stores for hot regions. It records them as scatter targets, and scatterRegion carries out the
+// moves.
+func (p planner) balanceLoad() {
+	if p.Loads == nil || p.Now.Sub(p.hotAt) < hotInterval || !p.isPrepared() {
 		return
 	}
 	p.hotAt = p.Now
@@ -53,16 +55,16 @@ func (p plan) balanceLoad() {
 	slices.SortFunc(stores, func(a, b *hotStore) int { return cmp.Or(cmp.Compare(b.load, a.load), cmp.Compare(a.id, b.id)) })
 	for _, from := range stores {
 		for _, b := range from.busy {
-			if from.load <= p.meanLoad || from.gives == hotMoves {
+			if from.load <= p.meanLoad || from.movedOut == hotMoves {
 				break
 			}
-			p.giveAway(from, b, stores)
+			p.moveHotRegion(from, b, stores)
 		}
 	}
 }
 
-// hotStores are the stores that can take part, with their loads once regions under way have arrived.
-func (p plan) hotStores() []*hotStore {
+// hotStores returns the connected stores, with their loads as they will be when the moves in progress have finished.
+func (p planner) hotStores() []*hotStore {
 	byID := make(map[uint64]*hotStore)
 	var out []*hotStore
 	for id, s := range p.Stores {
@@ -91,21 +93,21 @@ func (p plan) hotStores() []*hotStore {
 	return out
 }
 
-// giveAway has a busy region led by another store, if that makes the two more even.
-func (p plan) giveAway(from *hotStore, b *cluster.Busy, stores []*hotStore) {
+// moveHotRegion schedules a hot region to be led by another store, if that improves the balance between the two stores.
+func (p planner) moveHotRegion(from *hotStore, b *cluster.Busy, stores []*hotStore) {
 	r := p.votersOf(p.Regions.Get(b.Region))
 	t := p.scatters[b.Region]
-	if b.Reports < 2 || r.Leader.StoreId != from.id || t != nil && p.Now.Sub(t.since) < hotRest || !p.mayMove(r) {
+	if b.Reports < 2 || r.Leader.StoreId != from.id || t != nil && p.Now.Sub(t.since) < hotCooldown || !p.isHealthy(r) {
 		return
 	}
 	var best *hotStore
-	for _, isThere := range []bool{true, false} {
+	for _, transferOnly := range []bool{true, false} {
 		for _, to := range slices.Backward(stores) {
 			gap := from.load - to.load
-			if to.gets == hotMoves || gap <= max(1.5*b.Cost(), hotSlack*p.meanLoad) || best != nil && to.load >= best.load {
+			if to.movedIn == hotMoves || gap <= max(1.5*b.Cost(), hotTolerance*p.meanLoad) || best != nil && to.load >= best.load {
 				continue
 			}
-			if isThere && p.canLead(r, to.id) || !isThere && p.isHeavy(b) && p.canTake(r, to.id) {
+			if transferOnly && p.canLead(r, to.id) || !transferOnly && p.isHeavy(b) && p.canMoveLeaderReplica(r, to.id) {
 				best = to
 			}
 		}
@@ -120,26 +122,27 @@ func (p plan) giveAway(from *hotStore, b *cluster.Busy, stores []*hotStore) {
 	if !slices.Contains(to, best.id) {
 		to = append(storeIDs(r, from.id), best.id)
 	}
-	p.scatters[b.Region] = &scatter{desc: hotDesc, stores: to, leader: best.id, since: p.Now, among: len(p.Stores)}
+	p.scatters[b.Region] = &scatter{desc: hotDesc, stores: to, leader: best.id, since: p.Now, storeCount: len(p.Stores)}
 	from.load, best.load = from.load-b.Cost(), best.load+b.Cost()
-	from.gives++
-	best.gets++
+	from.movedOut++
+	best.movedIn++
 }
 
-// canLead reports whether a region can be led by its replica on a store, if there is one.
-func (p plan) canLead(r *cluster.Region, store uint64) bool {
+// canLead reports whether the region has a replica on the store that may become the leader.
+func (p planner) canLead(r *cluster.Region, store uint64) bool {
 	m := r.PeerOn(store)
 	return m != nil && p.MayLead(r, m) && p.mayLeadAt(r, store)
 }
 
-// canTake reports whether a store can have the leader's replica of a region, and lead.
-func (p plan) canTake(r *cluster.Region, store uint64) bool {
-	if !p.takes(store, p.Stores[store], r) {
+// canMoveLeaderReplica reports whether the leader's replica can move to the store and lead the region there.
+func (p planner) canMoveLeaderReplica(r *cluster.Region, store uint64) bool {
+	if !p.canReceive(store, p.Stores[store], r) {
 		return false
 	}
-	all, spec := p.survey(), p.Places.Of(r.Meta)
-	return p.suits(all, spec, r, r.Leader.StoreId, store) && p.mayLeadOf(r, append(storeIDs(r, r.Leader.StoreId), store), store)
+	stats, spec := p.stats(), p.Places.Of(r.Meta)
+	return p.keepsPlacement(stats, spec, r, r.Leader.StoreId, store) &&
+		p.mayLeadAmong(r, append(storeIDs(r, r.Leader.StoreId), store), store)
 }
 
-// isHeavy reports whether the load of a region matters for where its replicas are.
-func (p plan) isHeavy(b *cluster.Busy) bool { return b != nil && b.Cost() >= heavyShare*p.meanLoad }
+// isHeavy reports whether a region's load is large enough to affect the placement of its replicas.
+func (p planner) isHeavy(b *cluster.Busy) bool { return b != nil && b.Cost() >= heavyShare*p.meanLoad }

@@ -14,36 +14,36 @@ import (
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
-// traffic is clients of a model, whose stores report it every ten seconds.
-type traffic struct {
+// workload simulates client load on a model. Each store reports its load every ten seconds.
+type workload struct {
 	*model
 	rates  map[uint64]float64                 // queries per second, by region
 	served map[uint64]map[uint64]hotspot.Load // by store and region, since the store's last report
-	moves  int                                // changes of the leaders of regions with load
+	moves  int                                // leader changes of hot regions
 }
 
-func newTraffic(m *model) *traffic {
+func newWorkload(m *model) *workload {
 	m.loads = cluster.NewLoads()
-	return &traffic{model: m, rates: map[uint64]float64{}, served: map[uint64]map[uint64]hotspot.Load{}}
+	return &workload{model: m, rates: map[uint64]float64{}, served: map[uint64]map[uint64]hotspot.Load{}}
 }
 
-// skew gives each region less than the one before it, in any order.
-func (c *traffic) skew(total float64) {
+// skew distributes the total rate over the regions with a Zipf distribution, in random order.
+func (c *workload) skew(total float64) {
 	sum := 0.0
-	for i := range c.truth {
+	for i := range c.actual {
 		sum += 1 / float64(i)
 	}
-	for i, n := range c.rng.Perm(len(c.truth)) {
+	for i, n := range c.rng.Perm(len(c.actual)) {
 		c.rates[uint64(i+1)] = total / sum / float64(n+1)
 	}
 }
 
-func (c *traffic) run(d time.Duration) {
+func (c *workload) run(d time.Duration) {
 	c.Helper()
 	for range int(d / time.Second) {
 		before := map[uint64]uint64{}
-		for _, id := range slices.Sorted(maps.Keys(c.truth)) { // in this order, for the same loads each time
-			store := c.truth[id].Leader.StoreId
+		for _, id := range slices.Sorted(maps.Keys(c.actual)) { // sorted, so that the random loads are reproducible
+			store := c.actual[id].Leader.StoreId
 			before[id] = store
 			if c.served[store] == nil {
 				c.served[store] = map[uint64]hotspot.Load{}
@@ -55,7 +55,7 @@ func (c *traffic) run(d time.Duration) {
 		_, err := c.s.Patrol(c.view(), func() (uint64, error) { return c.id(), nil })
 		require.NoError(c, err)
 		c.round()
-		for id, r := range c.truth {
+		for id, r := range c.actual {
 			if r.Leader.StoreId != before[id] && c.rates[id] >= hotspot.ReportMin {
 				c.moves++
 			}
@@ -63,12 +63,12 @@ func (c *traffic) run(d time.Duration) {
 	}
 }
 
-func (c *traffic) report() {
+func (c *workload) report() {
 	for id := range c.stores {
 		if now := uint64(c.now.Unix()); now%10 == id%10 {
 			stats := &pdpb.StoreStats{StoreId: id, Interval: &pdpb.TimeInterval{StartTimestamp: now - 10, EndTimestamp: now}}
 			for region, load := range c.served[id] {
-				if c.truth[region].Leader.StoreId == id && load.Cost() >= 10*hotspot.ReportMin {
+				if c.actual[region].Leader.StoreId == id && load.Cost() >= 10*hotspot.ReportMin {
 					stats.PeerStats = append(stats.PeerStats, load.Stat(region))
 				}
 			}
@@ -78,11 +78,11 @@ func (c *traffic) report() {
 	}
 }
 
-// requireEvenLoad checks that no store has much more than the mean, or than one region brings with it.
-func (c *traffic) requireEvenLoad(slack float64) {
+// requireEvenLoad checks that no store's load is much above the mean or, if that is greater, the load of the hottest region.
+func (c *workload) requireEvenLoad(slack float64) {
 	c.Helper()
 	led, total, largest := map[uint64]float64{}, 0.0, 0.0
-	for id, r := range c.truth {
+	for id, r := range c.actual {
 		led[r.Leader.StoreId] += c.rates[id]
 		total += c.rates[id]
 		largest = max(largest, c.rates[id])
@@ -93,15 +93,15 @@ func (c *traffic) requireEvenLoad(slack float64) {
 	}
 }
 
-// Regions with much load spread over the stores, also over those that had no replica of them, and then stay there although loads go up and
-// down all the time. When other regions get the load, these spread.
+// Hot regions spread over the stores, including stores that had no replica of them, and then stay in place although loads
+// fluctuate. When other regions become hot, those spread too.
 func TestHotRegionsSpread(t *testing.T) {
 	eachSeed(t, func(m *model) {
 		for id := range uint64(5) {
 			m.join(id+1, 100*gibibyte)
 		}
 		m.fill(40, func() uint64 { return 64 * mebibyte })
-		c := newTraffic(m)
+		c := newWorkload(m)
 		c.skew(50_000)
 		for range 2 {
 			c.run(6 * time.Minute)
@@ -112,18 +112,18 @@ func TestHotRegionsSpread(t *testing.T) {
 			c.requireEvenLoad(0.4)
 			c.skew(50_000)
 		}
-		m.requireWhole()
+		m.requireFullyReplicated()
 	})
 }
 
-// One region with all the load stays where it is: any other store would have as much of it.
+// A single region with all the load does not move, because any other store would be just as loaded.
 func TestOneHotRegionStays(t *testing.T) {
 	eachSeed(t, func(m *model) {
 		for id := range uint64(4) {
 			m.join(id+1, 100*gibibyte)
 		}
 		m.fill(20, func() uint64 { return 64 * mebibyte })
-		c := newTraffic(m)
+		c := newWorkload(m)
 		c.run(2 * time.Minute)
 		c.rates[7] = 10_000
 		c.run(5 * time.Minute)
@@ -138,8 +138,8 @@ func TestReplicasOfHotRegionsAreBalanced(t *testing.T) {
 			m.join(id+1, 100*gibibyte)
 		}
 		m.fill(10, func() uint64 { return mebibyte })
-		c := newTraffic(m)
-		for id := range m.truth {
+		c := newWorkload(m)
+		for id := range m.actual {
 			c.rates[id] = 1000
 		}
 		c.run(2 * time.Minute)
@@ -150,6 +150,6 @@ func TestReplicasOfHotRegionsAreBalanced(t *testing.T) {
 			require.InDelta(m, 6, m.regions.Held(id).Count, 1, "replicas on store %d", id)
 		}
 		c.requireEvenLoad(0.6)
-		m.requireWhole()
+		m.requireFullyReplicated()
 	})
 }

@@ -9,13 +9,13 @@ import (
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
-// Some specs want learners beside the voters: replicas that no write waits for. Other learners are on their way to become voters. All that is
-// decided about voters sees regions without the learners that stay, see votersOf. Voters come first: where there are too few stores, a learner
-// becomes a voter.
+// Placement rules may require permanent learners: replicas that no write waits for. All other learners are temporary and will be
+// promoted to voters. The checkers for voters see a region without its permanent learners; see votersOf. Voters have priority: if
+// there are too few stores, a permanent learner is promoted.
 
-// votersOf is a region whose learners that are to stay so are not in Meta, but in Learners.
-func (p plan) votersOf(r *cluster.Region) *cluster.Region {
-	stay := p.staying(r)
+// votersOf returns the region with its permanent learners moved from Meta.Peers to Learners.
+func (p planner) votersOf(r *cluster.Region) *cluster.Region {
+	stay := p.permanentLearners(r)
 	if len(stay) == 0 {
 		return r
 	}
@@ -25,8 +25,9 @@ func (p plan) votersOf(r *cluster.Region) *cluster.Region {
 	return &out
 }
 
-// staying are the learners that fulfil a region's spec. Of more than it wants, those are left over that it needs the least.
-func (p plan) staying(r *cluster.Region) (stay []*metapb.Peer) {
+// permanentLearners returns the learners that satisfy the region's learner rules. If there are more than required, it prefers the
+// healthiest.
+func (p planner) permanentLearners(r *cluster.Region) (stay []*metapb.Peer) {
 	if !slices.ContainsFunc(r.Meta.Peers, isLearner) {
 		return nil
 	}
@@ -36,7 +37,7 @@ func (p plan) staying(r *cluster.Region) (stay []*metapb.Peer) {
 	}
 	var learners []*metapb.Peer
 	for _, m := range r.Meta.Peers {
-		if isLearner(m) && (mv == nil || mv.learns || mv.to != m.StoreId) {
+		if isLearner(m) && (mv == nil || mv.isLearner || mv.to != m.StoreId) {
 			learners = append(learners, m)
 		}
 	}
@@ -62,26 +63,26 @@ func (p plan) staying(r *cluster.Region) (stay []*metapb.Peer) {
 	return stay
 }
 
-// isSpare reports whether a learner with its data is neither to stay nor to become a voter: the spec has changed, or it was to be one of the two
-// for a placement driver that leads no more.
-func (p plan) isSpare(r *cluster.Region, learner *metapb.Peer, enoughVoters bool) bool {
+// isSurplusLearner reports whether a caught-up learner should be neither kept nor promoted. That happens when the placement rules
+// have changed, or when a previous placement driver leader added the learner.
+func (p planner) isSurplusLearner(r *cluster.Region, learner *metapb.Peer, enoughVoters bool) bool {
 	spec := p.Places.Of(r.Meta)
 	if spec == nil {
 		return false
 	}
 	if mv := p.moves[r.Meta.Id]; mv != nil && mv.to == learner.StoreId {
-		return mv.learns
+		return mv.isLearner
 	}
 	if !enoughVoters || p.AnyLost(r) {
 		return !p.fitsVoter(r, learner)
 	}
-	all := p.survey()
+	stats := p.stats()
 	return len(spec.Learners) > 0 ||
-		p.cost(all, spec, storeIDs(r, p.chooseSurplus(r).StoreId)) > p.cost(all, spec, storeIDs(r, learner.StoreId))
+		p.cost(stats, spec, storeIDs(r, p.chooseSurplus(r).StoreId)) > p.cost(stats, spec, storeIDs(r, learner.StoreId))
 }
 
-// fitsVoter reports whether a learner as a voter would do more for a region's spec than those voters that are to stay.
-func (p plan) fitsVoter(r *cluster.Region, learner *metapb.Peer) bool {
+// fitsVoter reports whether promoting a learner would satisfy more voter rules than the voters that are not lost do alone.
+func (p planner) fitsVoter(r *cluster.Region, learner *metapb.Peer) bool {
 	var ids []uint64
 	for _, m := range r.Meta.Peers {
 		if m != learner && !p.IsLost(r, m) {
@@ -92,8 +93,8 @@ func (p plan) fitsVoter(r *cluster.Region, learner *metapb.Peer) bool {
 	return spec.Met(p.storesOf(append(ids, learner.StoreId))) > spec.Met(p.storesOf(ids))
 }
 
-// checkLearners sees to the learners that stay.
-func (p plan) checkLearners(r *cluster.Region) *operator {
+// checkLearners removes damaged permanent learners, replaces lost ones and adds missing ones.
+func (p planner) checkLearners(r *cluster.Region) *operator {
 	spec := p.Places.Of(r.Meta)
 	if spec == nil || len(spec.Learners) == 0 {
 		return nil
@@ -112,8 +113,8 @@ func (p plan) checkLearners(r *cluster.Region) *operator {
 	return nil
 }
 
-// addLearner orders a learner in place of a lost one or, with nil, as one more.
-func (p plan) addLearner(r *cluster.Region, lost *metapb.Peer) *operator {
+// addLearner adds a permanent learner, as a replacement for lost or, if lost is nil, as an additional one.
+func (p planner) addLearner(r *cluster.Region, lost *metapb.Peer) *operator {
 	desc, from := "add-learner", uint64(0)
 	if lost != nil {
 		desc, from = "replace-learner", lost.StoreId
@@ -123,21 +124,21 @@ func (p plan) addLearner(r *cluster.Region, lost *metapb.Peer) *operator {
 	case !exists && lost != nil:
 		return removePeer("remove-lost-learner", lost)
 	case !exists:
-		return p.makeRoom(r)
+		return p.vacateStoreForLearner(r)
 	case to == 0 || !p.mayCopy(r, to, copiesMax/2):
 		return nil
 	}
 	return p.moveLearner(desc, from, to)
 }
 
-// moveLearner orders a learner that is to stay one.
-func (p plan) moveLearner(desc string, from, to uint64) *operator {
+// moveLearner is moveReplica for a permanent learner.
+func (p planner) moveLearner(desc string, from, to uint64) *operator {
 	op := p.moveReplica(desc, from, to)
-	op.move.learns = true
+	op.move.isLearner = true
 	return op
 }
 
-// learnerIDs are the stores of the learners that stay, but for one.
+// learnerIDs returns the stores of the permanent learners, omitting the store except.
 func learnerIDs(r *cluster.Region, except uint64) (ids []uint64) {
 	for _, m := range r.Learners {
 		if m.StoreId != except {
@@ -147,36 +148,37 @@ func learnerIDs(r *cluster.Region, except uint64) (ids []uint64) {
 	return ids
 }
 
-// fitsLearner reports whether a learner on a store fulfils more of a spec than others do.
-func (p plan) fitsLearner(spec *cluster.Spec, others []uint64, store uint64) bool {
+// fitsLearner reports whether a learner on the store satisfies more learner rules than the learners on the other stores do alone.
+func (p planner) fitsLearner(spec *cluster.Spec, others []uint64, store uint64) bool {
 	return spec.MetLearners(p.storesOf(append(others, store))) > spec.MetLearners(p.storesOf(others))
 }
 
-// learnerCost is how near a learner on a store is to the other replicas, without that on the store from.
-func (p plan) learnerCost(all *survey, r *cluster.Region, from, store uint64) int {
-	return p.cost(all, nil, slices.Concat(storeIDs(r, 0), learnerIDs(r, from), []uint64{store}))
+// learnerCost returns the isolation cost of the region with a learner on store, and without the learner on from.
+func (p planner) learnerCost(stats *clusterStats, r *cluster.Region, from, store uint64) int {
+	return p.cost(stats, nil, slices.Concat(storeIDs(r, 0), learnerIDs(r, from), []uint64{store}))
 }
 
-// chooseLearnerStore is where a region gets a learner in place of that on the store from or, with 0, as one more: far from the other
-// replicas, and on the emptiest store. 0: on none now. exists tells whether there is a store that could take it at another time.
-func (p plan) chooseLearnerStore(r *cluster.Region, from uint64) (best uint64, exists bool) {
-	all, spec, others, least := p.survey(), p.Places.Of(r.Meta), learnerIDs(r, from), 0
-	for _, id := range all.order {
+// chooseLearnerStore returns the store for a learner that replaces the one on from or, if from is 0, is added. It prefers the best
+// isolation from the other replicas, then the emptiest store. best is 0 if no store can receive the learner now, and exists reports
+// whether one could later.
+func (p planner) chooseLearnerStore(r *cluster.Region, from uint64) (best uint64, exists bool) {
+	stats, spec, others, least := p.stats(), p.Places.Of(r.Meta), learnerIDs(r, from), 0
+	for _, id := range stats.order {
 		s := p.Stores[id]
 		if s == nil || p.DownTooLong(s) || r.IsOn(id) || !p.fitsLearner(spec, others, id) {
 			continue
 		}
 		exists = true
-		if n := p.learnerCost(all, r, from, id); p.takes(id, s, r) && (best == 0 || n < least) {
+		if n := p.learnerCost(stats, r, from, id); p.canReceive(id, s, r) && (best == 0 || n < least) {
 			best, least = id, n
 		}
 	}
 	return best, exists
 }
 
-// makeRoom moves a voter that could be elsewhere off a store that is the only one for a learner.
-func (p plan) makeRoom(r *cluster.Region) *operator {
-	if !p.mayMove(r) {
+// vacateStoreForLearner moves a voter to another store if it occupies the only kind of store that suits a learner.
+func (p planner) vacateStoreForLearner(r *cluster.Region) *operator {
+	if !p.isHealthy(r) {
 		return nil
 	}
 	spec, learners := p.Places.Of(r.Meta), learnerIDs(r, 0)
@@ -193,21 +195,23 @@ func (p plan) makeRoom(r *cluster.Region) *operator {
 	return nil
 }
 
-// takeLearner has a learner become a voter, in place of that on the store from or, with 0, as one more, if there is no other store for it.
-func (p plan) takeLearner(r *cluster.Region, from uint64) *operator {
+// promotePermanentLearner promotes a permanent learner if no other store suits a voter. The learner replaces the voter on from or,
+// if from is 0, is added to the voters.
+func (p planner) promotePermanentLearner(r *cluster.Region, from uint64) *operator {
 	if len(r.Learners) == 0 {
 		return nil
 	}
 	spec, others := p.Places.Of(r.Meta), storeIDs(r, from)
 	met := spec.Met(p.storesOf(others))
 	fits := func(store uint64) bool { return spec.Met(p.storesOf(append(others, store))) > met }
-	for _, id := range p.survey().order {
+	for _, id := range p.stats().order {
 		if s := p.Stores[id]; s != nil && !p.DownTooLong(s) && !r.IsOn(id) && fits(id) {
-			return nil // it is only busy
+			return nil // a suitable store exists and is only temporarily unavailable
 		}
 	}
 	for _, m := range r.Learners {
-		if s := p.Stores[m.StoreId]; !p.IsLost(r, m) && p.Connected(s) && r.DownFor(m) == 0 && !r.IsPending(m.Id) && !p.IsDamaged(m) && fits(m.StoreId) {
+		if s := p.Stores[m.StoreId]; !p.IsLost(r, m) && p.Connected(s) &&
+			r.DownFor(m) == 0 && !r.IsPending(m.Id) && !p.IsDamaged(m) && fits(m.StoreId) {
 			with, meta := *r, *r.Meta
 			meta.Peers = append(slices.Clone(meta.Peers), m)
 			with.Meta, with.Learners = &meta, slices.DeleteFunc(slices.Clone(r.Learners), func(o *metapb.Peer) bool { return o == m })
@@ -217,8 +221,8 @@ func (p plan) takeLearner(r *cluster.Region, from uint64) *operator {
 	return nil
 }
 
-// takeLearnerForMisplaced is takeLearner for a voter that is not where the region's spec wants one.
-func (p plan) takeLearnerForMisplaced(r *cluster.Region) *operator {
+// promoteForMisplacedVoter calls promotePermanentLearner to replace a voter that satisfies none of the region's rules.
+func (p planner) promoteForMisplacedVoter(r *cluster.Region) *operator {
 	if len(r.Learners) == 0 {
 		return nil
 	}
@@ -228,25 +232,25 @@ func (p plan) takeLearnerForMisplaced(r *cluster.Region) *operator {
 		if met == spec.Voters() || spec.Met(p.storesOf(storeIDs(r, m.StoreId))) < met {
 			continue
 		}
-		if op := p.takeLearner(r, m.StoreId); op != nil {
+		if op := p.promotePermanentLearner(r, m.StoreId); op != nil {
 			return op
 		}
 	}
 	return nil
 }
 
-// balanceLearner moves a learner to an emptier store.
-func (p plan) balanceLearner(r *cluster.Region) *operator {
-	if len(r.Learners) == 0 || !p.mayMove(r) {
+// balanceLearner moves a permanent learner to an emptier store.
+func (p planner) balanceLearner(r *cluster.Region) *operator {
+	if len(r.Learners) == 0 || !p.isHealthy(r) {
 		return nil
 	}
-	all := p.survey()
+	stats := p.stats()
 	for _, m := range r.Learners {
 		to, _ := p.chooseLearnerStore(r, m.StoreId)
-		if to == 0 || r.IsPending(m.Id) || p.learnerCost(all, r, m.StoreId, to) > p.learnerCost(all, r, m.StoreId, m.StoreId) {
+		if to == 0 || r.IsPending(m.Id) || p.learnerCost(stats, r, m.StoreId, to) > p.learnerCost(stats, r, m.StoreId, m.StoreId) {
 			continue
 		}
-		if all.gain(r.Weight(), p.heap(all, m.StoreId), p.heap(all, to)) > 0 && p.mayCopy(r, to, copiesMax/2) {
+		if stats.gain(r.Weight(), p.weightOf(stats, m.StoreId), p.weightOf(stats, to)) > 0 && p.mayCopy(r, to, copiesMax/2) {
 			return p.moveLearner("balance-learner", m.StoreId, to)
 		}
 	}

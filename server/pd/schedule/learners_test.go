@@ -20,11 +20,11 @@ func onDisk(role pdhttp.PeerRoleType, count int, kind string) []cluster.Rule {
 	return []cluster.Rule{rule}
 }
 
-func (m *model) want(voters, learners []cluster.Rule) {
+func (m *model) setRules(voters, learners []cluster.Rule) {
 	m.places = cluster.Places{{Spec: &cluster.Spec{Rules: voters, Learners: learners}}}
 }
 
-// requireLearners checks that each region has so many of them beside its voters, all on stores that run.
+// requireLearners checks that each region has the given number of learners in addition to its voters, all on live stores.
 func (m *model) requireLearners(learners int) {
 	m.Helper()
 	m.regions.Ascend(nil, func(r *cluster.Region) bool {
@@ -37,34 +37,36 @@ func (m *model) requireLearners(learners int) {
 	})
 }
 
-// Learners are made where the spec wants them, spread over those stores, and replaced when one of them leaves or dies, also by a placement
-// driver that has just begun to lead. They never become voters.
-func TestLearners(t *testing.T) {
+// Permanent learners are created on the stores that the rules require, and balanced across them. They are replaced when a store is
+// removed or dies, also by a newly elected placement driver. They are never promoted.
+func TestPermanentLearnersFollowRules(t *testing.T) {
 	eachSeed(t, func(m *model) {
 		for id := range uint64(10) {
 			m.join(id+1, 100*gibibyte)
 			m.label(id+1, "disk", map[bool]string{true: "ssd", false: "hdd"}[id < 6])
 		}
 		m.fill(40, func() uint64 { return m.rng.Uint64N(200 * mebibyte) })
-		m.want(onDisk(pdhttp.Voter, replicas, "ssd"), onDisk(pdhttp.Learner, 2, "hdd"))
+		m.setRules(onDisk(pdhttp.Voter, replicas, "ssd"), onDisk(pdhttp.Learner, 2, "hdd"))
 		m.changed = func(r *cluster.Region) {
 			for _, p := range r.Meta.Peers {
 				require.False(m, p.Role == metapb.PeerRole_Voter && m.labelOf(p.StoreId, "disk") == "hdd", "region %v", r.Meta)
 			}
 		}
-		m.rest(3000)
+		m.runUntilStable(3000)
 		m.requireLearners(2)
 		for id := uint64(7); id <= 10; id++ {
 			require.InDelta(m, 20, m.regions.Held(id).Count, 8, "store %d", id)
 		}
 
 		leaving := m.stores[7+m.rng.Uint64N(2)]
-		leaving.meta = &metapb.Store{Id: leaving.meta.Id, Version: m.version, State: metapb.StoreState_Offline, Labels: leaving.meta.Labels}
+		leaving.meta = &metapb.Store{
+			Id: leaving.meta.Id, Version: m.version, State: metapb.StoreState_Offline, Labels: leaving.meta.Labels,
+		}
 		for range m.rng.IntN(20) {
 			m.round()
 		}
 		m.s = schedule.New(config(-1))
-		m.rest(3000)
+		m.runUntilStable(3000)
 		m.requireLearners(2)
 		require.Zero(m, m.regions.Held(leaving.meta.Id).Count)
 
@@ -72,40 +74,41 @@ func TestLearners(t *testing.T) {
 		m.stores[1+m.rng.Uint64N(6)].dead = true
 		m.round()
 		m.now = m.now.Add(time.Hour)
-		m.rest(3000)
+		m.runUntilStable(3000)
 		m.requireLearners(2)
 
 		m.changed = nil
 		m.places = nil
-		m.rest(3000)
-		m.requireWhole()
+		m.runUntilStable(3000)
+		m.requireFullyReplicated()
 	})
 }
 
-// Where there are too few stores, voters come first. A learner that has only one store to be on gets it from a voter that has others.
-func TestLearnersGiveWay(t *testing.T) {
+// If there are too few stores, voters have priority over learners. If only one store suits a learner, a voter that can live
+// elsewhere vacates it.
+func TestVotersHavePriorityOverLearners(t *testing.T) {
 	eachSeed(t, func(m *model) {
 		for id := range uint64(4) {
 			m.join(id+1, 100*gibibyte)
 		}
 		m.fill(30, func() uint64 { return m.rng.Uint64N(200 * mebibyte) })
-		m.want(onDisk(pdhttp.Voter, replicas, ""), onDisk(pdhttp.Learner, 1, ""))
-		m.rest(1000)
+		m.setRules(onDisk(pdhttp.Voter, replicas, ""), onDisk(pdhttp.Learner, 1, ""))
+		m.runUntilStable(1000)
 		m.requireLearners(1)
 
 		dead := m.stores[1+m.rng.Uint64N(4)]
 		dead.dead = true
 		m.round()
 		m.now = m.now.Add(time.Hour)
-		m.rest(1000)
+		m.runUntilStable(1000)
 		m.requireLearners(0)
 		dead.dead = false
-		m.rest(1000)
+		m.runUntilStable(1000)
 		m.requireLearners(1)
 
 		m.label(1, "disk", "hdd")
-		m.want(onDisk(pdhttp.Voter, replicas, ""), onDisk(pdhttp.Learner, 1, "hdd"))
-		m.rest(1000)
+		m.setRules(onDisk(pdhttp.Voter, replicas, ""), onDisk(pdhttp.Learner, 1, "hdd"))
+		m.runUntilStable(1000)
 		m.requireLearners(1)
 		m.regions.Ascend(nil, func(r *cluster.Region) bool {
 			require.Equal(m, metapb.PeerRole_Learner, r.PeerOn(1).GetRole(), "region %v", r.Meta)

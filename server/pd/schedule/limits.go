@@ -6,42 +6,43 @@ import (
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
-// The limits for what is under way at a time. They are per store, so that a cluster of many stores moves more.
+// Limits on concurrent operators. They apply per store, so a larger cluster moves more at a time.
 const (
-	// copiesMax is how many bytes of replicas a store may receive, and send, at a time; one replica is always allowed. Making up for lost
-	// replicas has all of it, balance half.
+	// copiesMax is how many bytes of replicas a store may be receiving, and how many it may be sending, at a time. One replica is
+	// always allowed. Repairing lost replicas may use the whole limit, and balancing half of it.
 	copiesMax = 512 << 20
-	// copyMin is what a replica counts at least: also an empty one needs several steps of its leader.
+	// copyMin is the minimum size that a replica counts as, because even an empty one costs its leader several steps.
 	copyMin = 32 << 20
-	// transfersMax is how many leaders a store may give or get at a time for balance.
+	// transfersMax is how many concurrent leader transfers for balancing a store may take part in.
 	transfersMax = 4
-	// moveTimeout is when a move is forgotten that goes on and on. What has begun is completed all the same.
+	// moveTimeout is the age at which an unfinished move is no longer tracked. The replica checker still completes it.
 	moveTimeout = time.Hour
 )
 
-// traffic is what steps under way mean for a store.
-type traffic struct {
-	held, led cluster.Weight // by how much replicas and leaders will change
-	in, out   uint64         // bytes of replicas that it receives and sends
+// storeInfluence is the expected effect of running operators on one store. PD calls this operator influence.
+type storeInfluence struct {
+	held, led cluster.Weight // expected change in the weight of replicas and leaders
+	in, out   uint64         // bytes of replicas being received and sent
 	transfers int
 }
 
-func (t traffic) plus(o traffic, n int64) traffic {
-	return traffic{
+func (t storeInfluence) plus(o storeInfluence, n int64) storeInfluence {
+	return storeInfluence{
 		held: t.held.Add(o.held, n), led: t.led.Add(o.led, n),
 		in: t.in + uint64(n)*o.in, out: t.out + uint64(n)*o.out, transfers: t.transfers + int(n)*o.transfers,
 	}
 }
 
-// effect is what one step means for stores. It is taken back as it was counted.
-type effect map[uint64]traffic
+// influence is the expected effect of one operator or move, by store ID. It is stored so that exactly the amount added can be
+// subtracted again.
+type influence map[uint64]storeInfluence
 
-func (s *Scheduler) count(e effect, n int64) {
+func (s *Scheduler) addInfluence(e influence, n int64) {
 	for store, t := range e {
-		if sum := s.traffic[store].plus(t, n); sum != (traffic{}) {
-			s.traffic[store] = sum
+		if sum := s.influence[store].plus(t, n); sum != (storeInfluence{}) {
+			s.influence[store] = sum
 		} else {
-			delete(s.traffic, store)
+			delete(s.influence, store)
 		}
 	}
 }
@@ -49,34 +50,35 @@ func (s *Scheduler) count(e effect, n int64) {
 func copyCost(r *cluster.Region) uint64 { return max(r.Size, copyMin) }
 
 // mayCopy reports whether a replica of the region can be sent to a store now.
-func (p plan) mayCopy(r *cluster.Region, to uint64, limit uint64) bool {
+func (p planner) mayCopy(r *cluster.Region, to uint64, limit uint64) bool {
 	free := func(busy uint64) bool { return busy == 0 || busy+copyCost(r) <= limit }
-	return free(p.traffic[to].in) && free(p.traffic[r.Leader.StoreId].out)
+	return free(p.influence[to].in) && free(p.influence[r.Leader.StoreId].out)
 }
 
-// mayTransfer reports whether a leader can change between two stores for balance now.
-func (p plan) mayTransfer(from, to uint64) bool {
-	return p.traffic[from].transfers < transfersMax && p.traffic[to].transfers < transfersMax
+// mayTransfer reports whether the limits allow another balancing leader transfer between two stores.
+func (p planner) mayTransfer(from, to uint64) bool {
+	return p.influence[from].transfers < transfersMax && p.influence[to].transfers < transfersMax
 }
 
-// lowSpace is how much of a store's disk stays free of new replicas: a fifth, but not more than 16 GiB.
+// lowSpace returns the free space below which a store is nearly full: a fifth of its capacity, but at most 16 GiB.
 func lowSpace(s *cluster.Store) uint64 { return min(s.Stats.GetCapacity()/5, 16<<30) }
 
-// free is what is free on a store's disk once the replicas on their way are there. ok is false if the store has not said.
-func (p plan) free(id uint64) (bytes uint64, ok bool) {
+// free returns a store's free space after the incoming replicas have arrived. ok is false if the store has not reported its
+// capacity.
+func (p planner) free(id uint64) (bytes uint64, ok bool) {
 	s := p.Stores[id]
 	available := s.Stats.GetAvailable()
-	return available - min(available, p.traffic[id].in), s.Stats.GetCapacity() > 0
+	return available - min(available, p.influence[id].in), s.Stats.GetCapacity() > 0
 }
 
-// isNearlyFull reports whether a store has to be relieved.
-func (p plan) isNearlyFull(id uint64) bool {
+// isNearlyFull reports whether a store is so low on space that replicas must move off it.
+func (p planner) isNearlyFull(id uint64) bool {
 	s := p.Stores[id]
 	return s.Stats.GetAvailable() < lowSpace(s)
 }
 
-// hasRoom reports whether a store can take a replica and is still far from having to be relieved.
-func (p plan) hasRoom(id uint64, r *cluster.Region) bool {
+// hasRoom reports whether a store can receive a replica and still stay well above the low-space threshold.
+func (p planner) hasRoom(id uint64, r *cluster.Region) bool {
 	free, ok := p.free(id)
 	return !ok || free >= r.Size+lowSpace(p.Stores[id])*3/2
 }

@@ -9,49 +9,52 @@ import (
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
-// Small regions are merged into a neighbour: what a dropped table leaves behind, or a table that has shrunk. All replicas of both must be
-// healthy voters: regions with learners stay apart. Those of the smaller move to the stores of the other before. The settings are those of TiKV's placement driver.
+// This file implements the merge checker. It merges small regions, such as those of a dropped or shrunken table, into an adjacent
+// region. All replicas of both regions must be healthy voters, so regions with learners are not merged. The source's replicas first
+// move to the target's stores. The settings are those of TiKV's placement driver.
 
-// BusyBytes is what is written to a region between two heartbeats, about a minute, that has its own leader for good reason.
+// BusyBytes is the volume of writes between two heartbeats (about a minute) at which a region is too busy to be merged: it benefits
+// from having its own leader.
 const BusyBytes = 1 << 20
 
-// mergeRegion orders a region to be merged into a neighbour, or what has to come before. settled is true if there is such a neighbour:
-// the region stays where it is until then.
-func (p plan) mergeRegion(r *cluster.Region) (op *operator, settled bool) {
+// mergeRegion returns the operator that merges a region into an adjacent one, or the next preparatory step. hasTarget reports
+// whether there is a merge target. If so, balancing must leave the region alone until the merge.
+func (p planner) mergeRegion(r *cluster.Region) (op *operator, hasTarget bool) {
 	t := p.mergeTarget(r)
 	switch {
 	case t == nil:
 		return nil, false
-	case p.merges() >= p.cfg.MergeScheduleLimit:
+	case p.runningMerges() >= p.cfg.MergeScheduleLimit:
 		return nil, true
 	case !onSameStores(r.Meta, t.Meta):
-		op = p.joinStores(r, t)
+		op = p.colocate(r, t)
 	case r.Leader.StoreId != t.Leader.StoreId:
 		op = transferLeader("merge-region", r.PeerOn(t.Leader.StoreId))
 		op.into = t.Meta.Id
 	default:
-		op = &operator{desc: "merge-region", order: &pdpb.RegionHeartbeatResponse{Merge: &pdpb.Merge{Target: t.Meta}}}
+		op = &operator{desc: "merge-region", command: &pdpb.RegionHeartbeatResponse{Merge: &pdpb.Merge{Target: t.Meta}}}
 		op.into = t.Meta.Id
 	}
 	return op, true
 }
 
-// mergeTarget is the neighbour that a small region is to be merged into, nil if something speaks against it.
-func (p plan) mergeTarget(r *cluster.Region) *cluster.Region {
-	if p.cfg.MergeScheduleLimit <= 0 || r.Size > p.cfg.MaxMergeRegionSize || !p.mayMerge(r) || p.Now.Sub(r.BusyAt) < p.cfg.SplitMergeInterval {
+// mergeTarget returns the adjacent region into which r should be merged, or nil if r should not be merged now.
+func (p planner) mergeTarget(r *cluster.Region) *cluster.Region {
+	if p.cfg.MergeScheduleLimit <= 0 || r.Size > p.cfg.MaxMergeRegionSize || !p.mayMerge(r) ||
+		p.Now.Sub(r.BusyAt) < p.cfg.SplitMergeInterval {
 		return nil
 	}
 	for _, t := range []*cluster.Region{p.Regions.Next(r), p.Regions.FindPrev(r.Meta.StartKey)} {
 		if t != nil && p.mayMerge(t) && r.Size+t.Size <= 2*p.cfg.MaxMergeRegionSize && !p.isActive(t) && p.moves[t.Meta.Id] == nil &&
-			len(r.Meta.Peers) == len(t.Meta.Peers) && !p.isBound(between(r.Meta, t.Meta)) {
+			len(r.Meta.Peers) == len(t.Meta.Peers) && !p.isRequiredBoundary(sharedBoundary(r.Meta, t.Meta)) {
 			return t
 		}
 	}
 	return nil
 }
 
-// joinStores moves a replica of a region to a store of the one that it is to be merged into.
-func (p plan) joinStores(r, t *cluster.Region) *operator {
+// colocate moves one replica of r to a store of the merge target t.
+func (p planner) colocate(r, t *cluster.Region) *operator {
 	var from, to uint64
 	for _, m := range r.Meta.Peers {
 		if t.PeerOn(m.StoreId) == nil && (from == 0 || from == r.Leader.StoreId) {
@@ -59,7 +62,7 @@ func (p plan) joinStores(r, t *cluster.Region) *operator {
 		}
 	}
 	for _, m := range t.Meta.Peers {
-		if to == 0 && p.takes(m.StoreId, p.Stores[m.StoreId], r) {
+		if to == 0 && p.canReceive(m.StoreId, p.Stores[m.StoreId], r) {
 			to = m.StoreId
 		}
 	}
@@ -71,9 +74,11 @@ func (p plan) joinStores(r, t *cluster.Region) *operator {
 	return op
 }
 
-// mayMerge reports whether a region can take part in a merge. A size of 0 says that its store has not looked yet.
-func (p plan) mayMerge(r *cluster.Region) bool {
-	if r.Leader == nil || len(r.Learners) > 0 || r.Size == 0 || len(r.Down) > 0 || r.Meta.IsInFlashback || p.Now.Sub(r.SplitAt) < p.cfg.SplitMergeInterval || p.isTarget(r) {
+// mayMerge reports whether a region can be the source or the target of a merge. Size 0 means that its store has not measured it
+// yet.
+func (p planner) mayMerge(r *cluster.Region) bool {
+	if r.Leader == nil || len(r.Learners) > 0 || r.Size == 0 || len(r.Down) > 0 || r.Meta.IsInFlashback ||
+		p.Now.Sub(r.SplitAt) < p.cfg.SplitMergeInterval || p.isMergeTarget(r) {
 		return false
 	}
 	for _, m := range r.Meta.Peers {
@@ -94,20 +99,21 @@ func onSameStores(a, b *metapb.Region) bool {
 	return len(a.Peers) == len(b.Peers)
 }
 
-// awaitsMerge reports whether the target is still as it was when the merge was ordered, and led where the source is to be.
-func (p plan) awaitsMerge(op *operator, r *cluster.Region) bool {
+// awaitsMerge reports whether a merge operator is still valid: the target's leader is on the store where the source's leader is or
+// will be, and, for the merge step itself, the target's epoch is unchanged.
+func (p planner) awaitsMerge(op *operator, r *cluster.Region) bool {
 	t := p.Regions.Get(op.into)
 	if t == nil || t.Leader == nil {
 		return false
 	}
-	if m := op.order.Merge; m != nil {
+	if m := op.command.Merge; m != nil {
 		return cluster.SameEpoch(t.Meta, m.Target) && t.Leader.StoreId == r.Leader.StoreId
 	}
 	return t.Leader.StoreId == op.to
 }
 
-// isTarget reports whether a neighbour is being merged into the region.
-func (p plan) isTarget(r *cluster.Region) bool {
+// isMergeTarget reports whether an adjacent region is being merged into r.
+func (p planner) isMergeTarget(r *cluster.Region) bool {
 	for _, n := range []*cluster.Region{p.Regions.Next(r), p.Regions.FindPrev(r.Meta.StartKey)} {
 		if n == nil {
 			continue
@@ -119,8 +125,8 @@ func (p plan) isTarget(r *cluster.Region) bool {
 	return false
 }
 
-// merges counts those under way.
-func (p plan) merges() (n int) {
+// runningMerges returns the number of active merge operators.
+func (p planner) runningMerges() (n int) {
 	for id, op := range p.operators {
 		if r := p.Regions.Get(id); op.into != 0 && r != nil && p.isActive(r) {
 			n++
@@ -129,19 +135,21 @@ func (p plan) merges() (n int) {
 	return n
 }
 
-// between is the bound that two neighbours share.
-func between(a, b *metapb.Region) []byte {
+// sharedBoundary returns the key at which two adjacent regions meet.
+func sharedBoundary(a, b *metapb.Region) []byte {
 	if len(a.EndKey) > 0 && bytes.Equal(a.EndKey, b.StartKey) {
 		return a.EndKey
 	}
 	return a.StartKey
 }
 
-// isBound reports whether regions have to end at a key.
-func (p plan) isBound(key []byte) bool { return isKeyspaceBound(key) || p.Places.IsBound(key) }
+// isRequiredBoundary reports whether key must remain a region boundary.
+func (p planner) isRequiredBoundary(key []byte) bool {
+	return isKeyspaceBound(key) || p.Places.IsBound(key)
+}
 
-// isKeyspaceBound reports whether a keyspace of API version 2 begins at a key: one of a mode, the keyspace's id in three bytes and
-// nothing else, encoded. Regions keep to one keyspace.
+// isKeyspaceBound reports whether key is the start of an API V2 keyspace: the encoding of just a mode byte and a three-byte
+// keyspace ID. Regions are never merged across keyspaces.
 func isKeyspaceBound(key []byte) bool {
 	const encoded, lastByte = 9, 0xFF - 4
 	return len(key) == encoded && key[encoded-1] == lastByte && (key[0] == 'r' || key[0] == 'x')

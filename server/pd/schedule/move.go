@@ -9,29 +9,30 @@ import (
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
-// move is a replica that changes its store, or a new one. Each of its steps follows from what the region looks like, see checkReplicas:
+// move tracks a replica that is moving to another store or being added. checkReplicas derives each step from the region's current
+// state:
 //
-//	a learner on the new store -> it receives its data -> it becomes a voter -> the old store's replica gives up leadership and goes
+//	add a learner on the new store -> it catches up -> promote it -> transfer leadership away from the old replica and remove it
 //
-// So a placement driver that has just begun to lead completes what others have begun. The move itself says which replica is to go,
-// and what has to be counted as done.
+// A newly elected placement driver can therefore complete the moves of its predecessor. The move itself only records which replica
+// to remove, and the influence to count until it has finished.
 type move struct {
-	from, to uint64 // stores; from is 0 for a replica that was missing
-	into     uint64 // the region whose stores it joins, to be merged into it; 0: none
-	learns   bool   // it is a learner, and stays one
-	since    time.Time
-	effect   effect
+	from, to  uint64 // store IDs; from is 0 if a replica is only added
+	into      uint64 // the merge target that the move prepares for, or 0
+	isLearner bool   // the new replica is a permanent learner
+	since     time.Time
+	influence influence
 }
 
-// moveReplica orders the first step.
-func (p plan) moveReplica(desc string, from, to uint64) *operator {
+// moveReplica returns the first step of a move: adding a learner on the new store.
+func (p planner) moveReplica(desc string, from, to uint64) *operator {
 	op := changePeer(desc, &metapb.Peer{StoreId: to, Role: metapb.PeerRole_Learner}, eraftpb.ConfChangeType_AddLearnerNode)
 	op.move = &move{from: from, to: to, since: p.Now}
 	return op
 }
 
-// isOver reports whether there is nothing left to be done, or nothing is.
-func (m *move) isOver(p plan, r *cluster.Region) bool {
+// isOver reports whether the move has finished or timed out.
+func (m *move) isOver(p planner, r *cluster.Region) bool {
 	switch age := p.Now.Sub(m.since); {
 	case age > moveTimeout:
 		return true
@@ -41,48 +42,48 @@ func (m *move) isOver(p plan, r *cluster.Region) bool {
 	return m.hasArrived(r) && r.PeerOn(m.from) == nil
 }
 
-// hasArrived reports whether the new replica is what it is to be.
+// hasArrived reports whether the new replica has reached its final role.
 func (m *move) hasArrived(r *cluster.Region) bool {
 	there := r.PeerOn(m.to)
-	return there != nil && (isVoter(there) || m.learns && !r.IsPending(there.Id))
+	return there != nil && (isVoter(there) || m.isLearner && !r.IsPending(there.Id))
 }
 
-// pending is what the stores have still to expect of the move.
-func (m *move) pending(r *cluster.Region) effect {
-	e := effect{}
+// pendingInfluence returns the effect that the rest of the move will have on the stores.
+func (m *move) pendingInfluence(r *cluster.Region) influence {
+	e := influence{}
 	if !m.hasArrived(r) {
-		e[m.to] = traffic{in: copyCost(r)}
-		e[r.Leader.StoreId] = e[r.Leader.StoreId].plus(traffic{out: copyCost(r)}, 1)
+		e[m.to] = storeInfluence{in: copyCost(r)}
+		e[r.Leader.StoreId] = e[r.Leader.StoreId].plus(storeInfluence{out: copyCost(r)}, 1)
 		if r.PeerOn(m.to) == nil {
-			e[m.to] = e[m.to].plus(traffic{held: r.Weight()}, 1)
+			e[m.to] = e[m.to].plus(storeInfluence{held: r.Weight()}, 1)
 		}
 	}
 	if r.PeerOn(m.from) != nil {
-		e[m.from] = e[m.from].plus(traffic{held: cluster.Weight{}.Add(r.Weight(), -1)}, 1)
+		e[m.from] = e[m.from].plus(storeInfluence{held: cluster.Weight{}.Add(r.Weight(), -1)}, 1)
 	}
 	return e
 }
 
-func (s *Scheduler) begin(m *move, r *cluster.Region) {
+func (s *Scheduler) startMove(m *move, r *cluster.Region) {
 	if old := s.moves[r.Meta.Id]; old != nil {
-		s.count(old.effect, -1)
+		s.addInfluence(old.influence, -1)
 	}
-	m.effect = m.pending(r)
+	m.influence = m.pendingInfluence(r)
 	s.moves[r.Meta.Id] = m
-	s.count(m.effect, 1)
+	s.addInfluence(m.influence, 1)
 }
 
-// follow brings what is known of a region's move up to date.
-func (s *Scheduler) follow(p plan, r *cluster.Region) {
+// updateMove recomputes the influence of a region's move, or drops the move if it is over.
+func (s *Scheduler) updateMove(p planner, r *cluster.Region) {
 	m := s.moves[r.Meta.Id]
 	if m == nil {
 		return
 	}
-	s.count(m.effect, -1)
+	s.addInfluence(m.influence, -1)
 	if m.isOver(p, r) {
 		delete(s.moves, r.Meta.Id)
 		return
 	}
-	m.effect = m.pending(r)
-	s.count(m.effect, 1)
+	m.influence = m.pendingInfluence(r)
+	s.addInfluence(m.influence, 1)
 }

@@ -10,40 +10,41 @@ import (
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
-// operator is one step ordered for a region. It is sent again with every heartbeat until the region's membership or
-// leader has changed, or it is too old: orders may get lost, and carrying one out twice is refused by its epoch.
+// operator is one scheduling step for a region. It is resent with every heartbeat until the region's membership or leader changes,
+// or until it times out. Resending is necessary because messages may be lost, and safe because the epoch check rejects a second
+// execution.
 type operator struct {
-	desc    string
-	confVer uint64 // of the region when the step was chosen
-	leader  uint64 // peer id
-	to      uint64 // for transfers: the store that is to lead
-	move    *move  // that the step begins; nil: none
-	into    uint64 // for merges: the region that is to have the keys
-	order   *pdpb.RegionHeartbeatResponse
-	since   time.Time
-	sent    time.Time // by a patrol, or since
-	effect  effect
+	desc      string
+	confVer   uint64 // the region's conf version when the operator was created
+	leader    uint64 // the leader's peer ID at that time
+	to        uint64 // for a leader transfer: the target store
+	move      *move  // the move that this step starts, or nil
+	into      uint64 // for a merge: the target region
+	command   *pdpb.RegionHeartbeatResponse
+	since     time.Time
+	sent      time.Time // when a patrol last sent it; initially since
+	influence influence
 }
 
-// pending is what stores have to expect of the step.
-func (o *operator) pending(r *cluster.Region) effect {
+// pendingInfluence returns the effect that a leader transfer will have on the two stores. It is nil for other operators.
+func (o *operator) pendingInfluence(r *cluster.Region) influence {
 	if o.to == 0 || o.to == r.Leader.StoreId {
 		return nil
 	}
-	return effect{
+	return influence{
 		r.Leader.StoreId: {led: cluster.Weight{}.Add(r.Weight(), -1), transfers: 1},
 		o.to:             {led: r.Weight(), transfers: 1},
 	}
 }
 
-// done reports whether the region no longer looks as it did when the step was chosen.
+// done reports whether the region's membership or leader has changed since the operator was created.
 func (o *operator) done(r *cluster.Region) bool {
 	return r.Meta.GetRegionEpoch().GetConfVer() != o.confVer || r.Leader.GetId() != o.leader
 }
 
-// address fills in whom an order is for, as the region stands now.
-func address(order *pdpb.RegionHeartbeatResponse, r *cluster.Region) *pdpb.RegionHeartbeatResponse {
-	out := *order
+// address returns a copy of a command with the region's current ID, epoch and leader filled in.
+func address(command *pdpb.RegionHeartbeatResponse, r *cluster.Region) *pdpb.RegionHeartbeatResponse {
+	out := *command
 	out.RegionId, out.RegionEpoch, out.TargetPeer = r.Meta.Id, r.Meta.RegionEpoch, r.Leader
 	return &out
 }
@@ -53,7 +54,7 @@ func asVoter(p *metapb.Peer) *metapb.Peer {
 }
 
 func changePeer(desc string, p *metapb.Peer, t eraftpb.ConfChangeType) *operator {
-	return &operator{desc: desc, order: &pdpb.RegionHeartbeatResponse{ChangePeer: &pdpb.ChangePeer{Peer: p, ChangeType: t}}}
+	return &operator{desc: desc, command: &pdpb.RegionHeartbeatResponse{ChangePeer: &pdpb.ChangePeer{Peer: p, ChangeType: t}}}
 }
 
 func removePeer(desc string, p *metapb.Peer) *operator {
@@ -62,5 +63,5 @@ func removePeer(desc string, p *metapb.Peer) *operator {
 
 func transferLeader(desc string, p *metapb.Peer) *operator {
 	return &operator{desc: desc, to: p.StoreId,
-		order: &pdpb.RegionHeartbeatResponse{TransferLeader: &pdpb.TransferLeader{Peer: p}}}
+		command: &pdpb.RegionHeartbeatResponse{TransferLeader: &pdpb.TransferLeader{Peer: p}}}
 }

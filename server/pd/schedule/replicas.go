@@ -10,8 +10,9 @@ import (
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
-// checkReplicas sees to the number of replicas. settled is false while the region is between two states.
-func (p plan) checkReplicas(r *cluster.Region) (op *operator, settled bool) {
+// checkReplicas maintains the number of voters and replaces lost ones. stable is false while the region's membership is changing or
+// needs repair.
+func (p planner) checkReplicas(r *cluster.Region) (op *operator, stable bool) {
 	var learner *metapb.Peer
 	voters := 0
 	for _, m := range r.Meta.Peers {
@@ -21,12 +22,12 @@ func (p plan) checkReplicas(r *cluster.Region) (op *operator, settled bool) {
 		case metapb.PeerRole_Learner:
 			learner = m
 		default:
-			return nil, false // between two configurations: the leader finishes that by itself
+			return nil, false // joint configuration: the leader leaves it by itself
 		}
 	}
 	want := p.wantedVoters(r)
 	if learner != nil {
-		if !r.IsPending(learner.Id) && p.isSpare(r, learner, voters >= want) {
+		if !r.IsPending(learner.Id) && p.isSurplusLearner(r, learner, voters >= want) {
 			return removePeer("remove-learner", learner), false
 		}
 		return p.checkLearner(r, learner, voters >= want), false
@@ -45,44 +46,48 @@ func (p plan) checkReplicas(r *cluster.Region) (op *operator, settled bool) {
 	return nil, true
 }
 
-// checkLearner makes a learner a voter once it has its data. If there are enough voters, it takes the place of one in the same step. Where
-// stores do not know that, one that is gone leaves before: with both of them, a majority would need every other replica.
-func (p plan) checkLearner(r *cluster.Region, learner *metapb.Peer, replaces bool) *operator {
+// checkLearner promotes a learner once it has caught up. If replaces is set, the learner replaces a voter in one step by joint
+// consensus. If the stores do not support that, a lost voter is removed first: with both in the configuration, a quorum would need
+// every other replica.
+func (p planner) checkLearner(r *cluster.Region, learner *metapb.Peer, replaces bool) *operator {
 	s := p.Stores[learner.StoreId]
 	switch {
 	case p.IsLost(r, learner) || p.Now.Sub(s.LastHeartbeat) > p.cfg.OperatorTimeout:
 		return removePeer("remove-lost-learner", learner)
 	case r.IsPending(learner.Id):
-		return nil // still receiving its data
+		return nil // still catching up
 	}
-	if replaces && p.knowsJoint(r) {
+	if replaces && p.supportsJointConsensus(r) {
 		return p.replacePeer(r, learner, p.chooseSurplus(r))
 	}
 	for _, m := range r.Meta.Peers {
-		if m != learner && p.IsLost(r, m) && !p.IsUpToDate(r, m) && p.canSpare(r, m) {
+		if m != learner && p.IsLost(r, m) && !p.IsUpToDate(r, m) && p.keepsQuorumWithout(r, m) {
 			return removePeer("remove-lost-peer", m)
 		}
 	}
 	return changePeer("promote-learner", asVoter(learner), eraftpb.ConfChangeType_AddNode)
 }
 
-// replacePeer has a learner take the place of a voter. A leader passes leadership on before, and if nobody else can lead, the learner
-// becomes a voter for that.
-func (p plan) replacePeer(r *cluster.Region, learner, leaving *metapb.Peer) *operator {
+// replacePeer replaces a voter with a learner by joint consensus. If the voter is the leader, it transfers leadership first. If no
+// other replica can lead, it promotes the learner so that the learner can.
+func (p planner) replacePeer(r *cluster.Region, learner, leaving *metapb.Peer) *operator {
 	if leaving.Id == r.Leader.Id {
-		if op := p.passLeadership(r, "leave-store"); op != nil {
+		if op := p.transferToSuccessor(r, "leave-store"); op != nil {
 			return op
 		}
 		return changePeer("promote-learner", asVoter(learner), eraftpb.ConfChangeType_AddNode)
 	}
-	return &operator{desc: "replace-peer", order: &pdpb.RegionHeartbeatResponse{ChangePeerV2: &pdpb.ChangePeerV2{Changes: []*pdpb.ChangePeer{
-		{Peer: asVoter(learner), ChangeType: eraftpb.ConfChangeType_AddNode},
-		{Peer: leaving, ChangeType: eraftpb.ConfChangeType_RemoveNode},
-	}}}}
+	return &operator{desc: "replace-peer", command: &pdpb.RegionHeartbeatResponse{
+		ChangePeerV2: &pdpb.ChangePeerV2{Changes: []*pdpb.ChangePeer{
+			{Peer: asVoter(learner), ChangeType: eraftpb.ConfChangeType_AddNode},
+			{Peer: leaving, ChangeType: eraftpb.ConfChangeType_RemoveNode},
+		}},
+	}}
 }
 
-// knowsJoint reports whether all stores do: a region may come to any of them while its log has such a step.
-func (p plan) knowsJoint(r *cluster.Region) bool {
+// supportsJointConsensus reports whether all stores that have or may receive the region support joint consensus. The region may
+// move to any of them while its log contains such a change.
+func (p planner) supportsJointConsensus(r *cluster.Region) bool {
 	for _, s := range p.Stores {
 		if s.Meta.State != metapb.StoreState_Tombstone && !s.KnowsJoint() && (s.Serving() || r.PeerOn(s.Meta.Id) != nil) {
 			return false
@@ -91,11 +96,11 @@ func (p plan) knowsJoint(r *cluster.Region) bool {
 	return true
 }
 
-// canSpare reports whether a majority of the other voters is well.
-func (p plan) canSpare(r *cluster.Region, spared *metapb.Peer) bool {
+// keepsQuorumWithout reports whether a majority of the other voters is healthy.
+func (p planner) keepsQuorumWithout(r *cluster.Region, removed *metapb.Peer) bool {
 	voters, healthy := 0, 0
 	for _, m := range r.Meta.Peers {
-		if m != spared && isVoter(m) {
+		if m != removed && isVoter(m) {
 			voters++
 			if p.IsUpToDate(r, m) && !p.IsDamaged(m) {
 				healthy++
@@ -105,11 +110,11 @@ func (p plan) canSpare(r *cluster.Region, spared *metapb.Peer) bool {
 	return healthy > voters/2
 }
 
-// addPeer orders a replica in place of that on another store or, from 0, as one more.
-func (p plan) addPeer(r *cluster.Region, from uint64) *operator {
+// addPeer adds a replica that replaces the one on the store from or, if from is 0, is an additional one.
+func (p planner) addPeer(r *cluster.Region, from uint64) *operator {
 	to := p.chooseStore(r, from)
 	if to == 0 {
-		return p.takeLearner(r, from)
+		return p.promotePermanentLearner(r, from)
 	}
 	if !p.mayCopy(r, to, copiesMax) {
 		return nil
@@ -121,9 +126,9 @@ func (p plan) addPeer(r *cluster.Region, from uint64) *operator {
 	return p.moveReplica(desc, from, to)
 }
 
-// removePeer takes away the voter that is needed the least. Of those that are well none goes while another is not. A leader passes
-// leadership on before.
-func (p plan) removePeer(r *cluster.Region) *operator {
+// removePeer removes the least needed voter. It removes no healthy voter while another is unhealthy. If the voter is the leader, it
+// transfers leadership first.
+func (p planner) removePeer(r *cluster.Region) *operator {
 	worst := p.chooseSurplus(r)
 	others := slices.DeleteFunc(slices.Clone(r.Meta.Peers), func(m *metapb.Peer) bool { return m == worst })
 	wait := slices.ContainsFunc(others, func(m *metapb.Peer) bool { return !p.IsUpToDate(r, m) })
@@ -131,23 +136,23 @@ func (p plan) removePeer(r *cluster.Region) *operator {
 	case p.IsUpToDate(r, worst) && wait:
 		return nil
 	case worst.Id == r.Leader.Id:
-		return p.passLeadership(r, "leave-store")
+		return p.transferToSuccessor(r, "leave-store")
 	}
 	return removePeer("remove-replica", worst)
 }
 
-// removeDamaged orders the removal of a replica with damaged files. A new one takes its place afterwards. If it leads, leadership
-// moves first. Without a quorum of the others it stays.
-func (p plan) removeDamaged(r *cluster.Region) *operator {
+// removeDamaged removes a replica with damaged files; checkReplicas adds a new one afterwards. If the replica is the leader, it
+// transfers leadership first. The replica stays if the others have no quorum.
+func (p planner) removeDamaged(r *cluster.Region) *operator {
 	i := slices.IndexFunc(r.Meta.Peers, p.IsDamaged)
 	if i < 0 {
 		return nil
 	}
 	damaged := r.Meta.Peers[i]
 	if damaged.Id == r.Leader.Id {
-		return p.passLeadership(r, "leave-damaged-peer")
+		return p.transferToSuccessor(r, "leave-damaged-peer")
 	}
-	if !p.canSpare(r, damaged) {
+	if !p.keepsQuorumWithout(r, damaged) {
 		return nil
 	}
 	return removePeer("remove-damaged-peer", damaged)

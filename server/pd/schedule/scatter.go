@@ -7,51 +7,52 @@ import (
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
-// Scattering spreads regions that belong together, such as those of a table, over all stores: balance sees stores as a whole, and may leave
-// a new table where it was made. Each region of a group gets its stores and its leader when it is asked for, where the group has the least
-// so far. Its replicas then move there step by step.
+// Scattering spreads a group of related regions, such as those of one table, over all stores. Balancing considers only the totals
+// of each store, and may leave a new table where it was created. When a region is scattered, it is assigned the stores and the
+// leader where its group has the fewest so far. Its replicas then move there step by step.
 
-// ScatterDesc is how a region's operator is described while it is scattered. Clients wait for the end of that.
+// ScatterDesc is the operator description of a region that is being scattered. Clients wait until it changes.
 const ScatterDesc = "scatter-region"
 
 const (
-	// scatterTimeout is when a region is left to balance again, whether it has got to its stores or not.
+	// scatterTimeout is the time after which a region is subject to balancing again, whether or not it has reached its stores.
 	scatterTimeout = 5 * time.Minute
-	// groupTimeout is for how long it is remembered where the regions of a group went.
+	// groupTimeout is how long a group's counts are kept after their last use.
 	groupTimeout = 5 * time.Minute
 )
 
-// group counts the replicas and leaders that were given to each store.
+// group counts the replicas and leaders of a scatter group that were assigned to each store.
 type group struct {
 	held, led map[uint64]int
 	used      time.Time
 }
 
-// scatter is where a region is to be.
+// scatter is the target placement of a region that is being scattered, or moved because it is hot.
 type scatter struct {
-	desc   string
-	stores []uint64
-	leader uint64
-	since  time.Time
-	among  int  // stores that there were then
-	isOver bool // it is there, or cannot get there
+	desc       string
+	stores     []uint64
+	leader     uint64
+	since      time.Time
+	storeCount int  // number of stores when the target was chosen
+	isOver     bool // the target was reached or is unreachable
 }
 
-// Scatter spreads a region over the stores as one of the named group. ok is false if something is wrong with it: it stays where it is.
+// Scatter schedules a region to be spread over the stores as a member of the named group. ok is false if the region is unhealthy
+// and therefore stays in place.
 func (s *Scheduler) Scatter(v *cluster.View, r *cluster.Region, name string) (ok bool) {
-	p := plan{v, s}
+	p := planner{v, s}
 	r = p.votersOf(r)
-	if r.Leader == nil || !p.mayMove(r) {
+	if r.Leader == nil || !p.isHealthy(r) {
 		return false
 	}
-	g, t := s.group(name, v.Now), &scatter{desc: ScatterDesc, stores: storeIDs(r, 0), since: v.Now, among: len(v.Stores)}
+	g, t := s.group(name, v.Now), &scatter{desc: ScatterDesc, stores: storeIDs(r, 0), since: v.Now, storeCount: len(v.Stores)}
 	for i := range t.stores {
 		t.stores[i] = p.scatterReplica(r, t.stores, i, g)
 		g.held[t.stores[i]]++
 	}
 	for _, id := range t.stores {
 		isLess := g.led[id] < g.led[t.leader] || g.led[id] == g.led[t.leader] && id == r.Leader.StoreId
-		if p.mayLeadOf(r, t.stores, id) && (t.leader == 0 || isLess) {
+		if p.mayLeadAmong(r, t.stores, id) && (t.leader == 0 || isLess) {
 			t.leader = id
 		}
 	}
@@ -61,13 +62,14 @@ func (s *Scheduler) Scatter(v *cluster.View, r *cluster.Region, name string) (ok
 	return true
 }
 
-// isScattering reports whether a region is on its way.
+// isScattering reports whether a region is still moving to its scatter target.
 func (s *Scheduler) isScattering(region uint64) bool {
 	t := s.scatters[region]
 	return t != nil && !t.isOver
 }
 
-// group finds a group, or makes it. Without a name regions belong together if they are scattered at about the same time.
+// group returns the named group, creating it if necessary. Regions that are scattered without a name at about the same time form
+// one group.
 func (s *Scheduler) group(name string, now time.Time) *group {
 	for old, g := range s.groups {
 		if now.Sub(g.used) > groupTimeout {
@@ -83,31 +85,33 @@ func (s *Scheduler) group(name string, now time.Time) *group {
 	return g
 }
 
-// scatterReplica is where the replica on the i-th of a region's stores is to go: where the group has the least.
-func (p plan) scatterReplica(r *cluster.Region, stores []uint64, i int, g *group) uint64 {
-	all, spec := p.survey(), p.Places.Of(r.Meta)
-	now, best := p.cost(all, spec, stores), stores[i]
+// scatterReplica returns the target for the replica on stores[i]: the store where the group has the fewest replicas, among those
+// that do not increase the placement cost.
+func (p planner) scatterReplica(r *cluster.Region, stores []uint64, i int, g *group) uint64 {
+	stats, spec := p.stats(), p.Places.Of(r.Meta)
+	now, best := p.cost(stats, spec, stores), stores[i]
 	with := slices.Clone(stores)
-	for _, id := range p.prospect(all, spec).order {
+	for _, id := range p.candidates(stats, spec).order {
 		s := p.Stores[id]
-		if s == nil || g.held[id] >= g.held[best] || slices.Contains(stores, id) || !p.takes(id, s, r) {
+		if s == nil || g.held[id] >= g.held[best] || slices.Contains(stores, id) || !p.canReceive(id, s, r) {
 			continue
 		}
-		if with[i] = id; p.cost(all, spec, with) <= now {
+		if with[i] = id; p.cost(stats, spec, with) <= now {
 			best = id
 		}
 	}
 	return best
 }
 
-// scatterRegion takes the next step of a region that is being scattered. settled is false as long as balance has to leave it alone: it would
-// undo what was asked for. Stores that join or leave are a reason to move it all the same.
-func (p plan) scatterRegion(r *cluster.Region) (op *operator, settled bool) {
+// scatterRegion returns the next step for a region that is being scattered. mayBalance is false while balancing must leave the
+// region alone, because it would undo the scattering. That protection ends early if the number of stores changes after the target
+// was reached.
+func (p planner) scatterRegion(r *cluster.Region) (op *operator, mayBalance bool) {
 	t := p.scatters[r.Meta.Id]
 	switch {
 	case t == nil:
 		return nil, true
-	case p.Now.Sub(t.since) > scatterTimeout, t.isOver && len(p.Stores) != t.among:
+	case p.Now.Sub(t.since) > scatterTimeout, t.isOver && len(p.Stores) != t.storeCount:
 		delete(p.scatters, r.Meta.Id)
 		return nil, true
 	case t.isOver:
@@ -115,14 +119,14 @@ func (p plan) scatterRegion(r *cluster.Region) (op *operator, settled bool) {
 	}
 	var to uint64
 	for _, id := range t.stores {
-		if s := p.Stores[id]; r.PeerOn(id) == nil && s != nil && p.takes(id, s, r) {
+		if s := p.Stores[id]; r.PeerOn(id) == nil && s != nil && p.canReceive(id, s, r) {
 			to = id
 		}
 	}
 	if to != 0 {
 		for _, m := range r.Meta.Peers {
 			if !slices.Contains(t.stores, m.StoreId) {
-				if !p.mayMove(r) || !p.mayCopy(r, to, copiesMax) {
+				if !p.isHealthy(r) || !p.mayCopy(r, to, copiesMax) {
 					return nil, false
 				}
 				return p.moveReplica(t.desc, m.StoreId, to), false

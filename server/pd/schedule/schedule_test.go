@@ -29,36 +29,36 @@ const (
 	gibibyte = 1 << 30
 )
 
-// model is stores and regions that do as they are told, after a while. Each round is a second.
+// model simulates stores and regions that execute operators after a delay. Each round is one second.
 type model struct {
 	*testing.T
-	rng     *rand.Rand
-	s       *schedule.Scheduler
-	now     time.Time
-	stores  map[uint64]*modelStore
-	truth   map[uint64]*cluster.Region // as they are
-	regions *cluster.Regions           // as they have reported
-	arrives map[uint64]int             // rounds until a learner has its data, by peer id
-	nextID  uint64
-	added   int // replicas, in all
-	places  cluster.Places
-	loads   *cluster.Loads
-	version string
-	changed func(r *cluster.Region) // is told of each new membership; nil: nobody is
+	rng           *rand.Rand
+	s             *schedule.Scheduler
+	now           time.Time
+	stores        map[uint64]*modelStore
+	actual        map[uint64]*cluster.Region // actual state
+	regions       *cluster.Regions           // state as reported in heartbeats
+	catchUpRounds map[uint64]int             // rounds until a learner has caught up, by peer ID
+	nextID        uint64
+	added         int // total number of replicas added
+	places        cluster.Places
+	loads         *cluster.Loads
+	version       string
+	changed       func(r *cluster.Region) // if not nil, called after each membership change
 }
 
 type modelStore struct {
 	meta             *metapb.Store
 	capacity, others uint64 // others: bytes of other files on the disk
 	dead             bool
-	heard            time.Time
+	lastHeartbeat    time.Time
 }
 
 func newModel(t *testing.T, seed uint64) *model {
 	return &model{
 		T: t, rng: rand.New(rand.NewPCG(seed, 1)), now: time.Unix(1_700_000_000, 0), stores: map[uint64]*modelStore{},
-		truth: map[uint64]*cluster.Region{}, regions: cluster.NewRegions(), arrives: map[uint64]int{}, nextID: 1 << 20,
-		s: schedule.New(config(-1)), version: []string{"8.5.2", "8.5.3"}[seed%2], // the latter knows joint configurations
+		actual: map[uint64]*cluster.Region{}, regions: cluster.NewRegions(), catchUpRounds: map[uint64]int{}, nextID: 1 << 20,
+		s: schedule.New(config(-1)), version: []string{"8.5.2", "8.5.3"}[seed%2], // 8.5.3 supports joint consensus
 	}
 }
 
@@ -72,10 +72,10 @@ func config(merges int) schedule.Config {
 func (m *model) id() uint64 { m.nextID++; return m.nextID }
 
 func (m *model) join(id, capacity uint64) {
-	m.stores[id] = &modelStore{meta: &metapb.Store{Id: id, Version: m.version}, capacity: capacity, heard: m.now}
+	m.stores[id] = &modelStore{meta: &metapb.Store{Id: id, Version: m.version}, capacity: capacity, lastHeartbeat: m.now}
 }
 
-// fill makes regions on the stores 1 to 3, led by the first.
+// fill creates n regions on stores 1 to 3, with their leaders on store 1.
 func (m *model) fill(n int, size func() uint64) {
 	for i := range n {
 		r := &metapb.Region{Id: uint64(i + 1), RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1}}
@@ -88,8 +88,8 @@ func (m *model) fill(n int, size func() uint64) {
 		for s := range uint64(replicas) {
 			r.Peers = append(r.Peers, &metapb.Peer{Id: m.id(), StoreId: s + 1})
 		}
-		m.truth[r.Id] = &cluster.Region{Meta: r, Leader: r.Peers[0], Size: size(), SplitAt: m.now.Add(-time.Hour)}
-		m.regions.Put(m.truth[r.Id])
+		m.actual[r.Id] = &cluster.Region{Meta: r, Leader: r.Peers[0], Size: size(), SplitAt: m.now.Add(-time.Hour)}
+		m.regions.Put(m.actual[r.Id])
 	}
 }
 
@@ -98,46 +98,46 @@ func (m *model) view() *cluster.View {
 		LocationLabels: []string{"zone", "host"}, Places: m.places, Loads: m.loads}
 	for id, s := range m.stores {
 		if !s.dead {
-			s.heard = m.now
+			s.lastHeartbeat = m.now
 		}
 		used := uint64(m.regions.Held(id).Bytes)
-		v.Stores[id] = &cluster.Store{Meta: s.meta, LastHeartbeat: s.heard, Heard: true, Stats: &pdpb.StoreStats{
+		v.Stores[id] = &cluster.Store{Meta: s.meta, LastHeartbeat: s.lastHeartbeat, Heard: true, Stats: &pdpb.StoreStats{
 			StoreId: id, Capacity: s.capacity, UsedSize: used, Available: s.capacity - min(s.capacity, used+s.others),
 		}}
 	}
 	return v
 }
 
-// round has all regions report in any order, and their orders carried out.
+// round sends a heartbeat for every region in random order, and executes the resulting operators.
 func (m *model) round() {
 	m.Helper()
 	m.now = m.now.Add(time.Second)
-	ids := slices.Sorted(maps.Keys(m.truth))
+	ids := slices.Sorted(maps.Keys(m.actual))
 	m.rng.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] })
 	v := m.view()
 	for _, id := range ids {
-		if m.truth[id] == nil {
-			continue // merged meanwhile
+		if m.actual[id] == nil {
+			continue // merged earlier in this round
 		}
-		r := *m.truth[id]
+		r := *m.actual[id]
 		r.Down, r.Pending = nil, nil
 		if m.stores[r.Leader.StoreId].dead {
 			m.elect(&r)
 		}
 		for _, p := range r.Meta.Peers {
 			if s := m.stores[p.StoreId]; s.dead {
-				r.Down = append(r.Down, &pdpb.PeerStats{Peer: p, DownSeconds: uint64(m.now.Sub(s.heard).Seconds())})
+				r.Down = append(r.Down, &pdpb.PeerStats{Peer: p, DownSeconds: uint64(m.now.Sub(s.lastHeartbeat).Seconds())})
 			}
-			if p.Role == metapb.PeerRole_Learner && m.arrives[p.Id] > 0 {
-				m.arrives[p.Id]--
+			if p.Role == metapb.PeerRole_Learner && m.catchUpRounds[p.Id] > 0 {
+				m.catchUpRounds[p.Id]--
 				r.Pending = append(r.Pending, p)
 			}
 		}
 		m.regions.Put(&r)
 		order, err := m.s.Next(v, &r, func() (uint64, error) { return m.id(), nil })
 		require.NoError(m, err)
-		if order != nil && m.rng.IntN(4) > 0 { // others get lost
-			m.obey(&r, order)
+		if order != nil && m.rng.IntN(4) > 0 { // a quarter of the operators are lost
+			m.execute(&r, order)
 		}
 	}
 }
@@ -152,7 +152,7 @@ func (m *model) elect(r *cluster.Region) {
 	m.Fatalf("region %d has lost all replicas", r.Meta.Id)
 }
 
-// healthy counts the replicas that have all data and run.
+// healthy returns the number of voters on live stores.
 func (m *model) healthy(r *cluster.Region) (n int) {
 	for _, p := range r.Meta.Peers {
 		if p.Role == metapb.PeerRole_Voter && !m.stores[p.StoreId].dead {
@@ -162,7 +162,7 @@ func (m *model) healthy(r *cluster.Region) (n int) {
 	return n
 }
 
-func (m *model) obey(old *cluster.Region, order *pdpb.RegionHeartbeatResponse) {
+func (m *model) execute(old *cluster.Region, order *pdpb.RegionHeartbeatResponse) {
 	m.Helper()
 	if order.Merge != nil {
 		m.merge(old, order.Merge.Target)
@@ -175,18 +175,18 @@ func (m *model) obey(old *cluster.Region, order *pdpb.RegionHeartbeatResponse) {
 		return
 	}
 	if to := order.GetTransferLeader().GetPeer(); to != nil {
-		require.False(m, m.stores[to.StoreId].dead && m.now.Sub(m.stores[to.StoreId].heard) > time.Minute)
+		require.False(m, m.stores[to.StoreId].dead && m.now.Sub(m.stores[to.StoreId].lastHeartbeat) > time.Minute)
 		next.Leader = to
-		m.truth[meta.Id] = &next
+		m.actual[meta.Id] = &next
 		return
 	}
 	if m.changed != nil {
-		defer func() { m.changed(m.truth[meta.Id]) }()
+		defer func() { m.changed(m.actual[meta.Id]) }()
 	}
 	if swap := order.ChangePeerV2.GetChanges(); swap != nil {
 		m.swap(&next, swap[0].Peer, swap[1].Peer)
 		require.GreaterOrEqual(m, m.healthy(&next), m.healthy(old))
-		m.truth[meta.Id] = &next
+		m.actual[meta.Id] = &next
 		return
 	}
 	c := order.ChangePeer
@@ -200,7 +200,7 @@ func (m *model) obey(old *cluster.Region, order *pdpb.RegionHeartbeatResponse) {
 	case eraftpb.ConfChangeType_AddLearnerNode:
 		require.Nil(m, old.PeerOn(c.Peer.StoreId))
 		m.added++
-		m.arrives[c.Peer.Id] = 1 + int(old.Size/(64*mebibyte))
+		m.catchUpRounds[c.Peer.Id] = 1 + int(old.Size/(64*mebibyte))
 		meta.Peers = append(meta.Peers, c.Peer)
 	case eraftpb.ConfChangeType_AddNode:
 		require.False(m, old.IsPending(c.Peer.Id))
@@ -211,7 +211,7 @@ func (m *model) obey(old *cluster.Region, order *pdpb.RegionHeartbeatResponse) {
 			require.GreaterOrEqual(m, m.healthy(&next), replicas, "region %d is left with too few replicas", old.Meta.Id)
 		}
 	}
-	m.truth[meta.Id] = &next
+	m.actual[meta.Id] = &next
 }
 
 func (m *model) split(old *cluster.Region, keys [][]byte) {
@@ -230,12 +230,12 @@ func (m *model) split(old *cluster.Region, keys [][]byte) {
 			meta.Id = m.id()
 		}
 		part.Meta, part.Leader, part.Size = &meta, cluster.PeerOn(&meta, old.Leader.StoreId), old.Size/uint64(len(keys)+1)
-		m.truth[meta.Id] = &part
+		m.actual[meta.Id] = &part
 		m.regions.Put(&part)
 	}
 }
 
-// swap has a learner take the place of a voter.
+// swap replaces a voter with a learner by joint consensus.
 func (m *model) swap(r *cluster.Region, in, out *metapb.Peer) {
 	m.Helper()
 	require.Equal(m, "8.5.3", m.version)
@@ -250,28 +250,30 @@ func (m *model) swap(r *cluster.Region, in, out *metapb.Peer) {
 
 func (m *model) merge(source *cluster.Region, into *metapb.Region) {
 	m.Helper()
-	target := *m.truth[into.Id]
+	target := *m.actual[into.Id]
 	require.Equal(m, target.Leader.StoreId, source.Leader.StoreId)
 	for _, p := range source.Meta.Peers {
 		require.NotNil(m, target.PeerOn(p.StoreId))
 	}
 	meta := *target.Meta
-	meta.RegionEpoch = &metapb.RegionEpoch{ConfVer: meta.RegionEpoch.ConfVer, Version: max(meta.RegionEpoch.Version, source.Meta.RegionEpoch.Version) + 1}
+	meta.RegionEpoch = &metapb.RegionEpoch{
+		ConfVer: meta.RegionEpoch.ConfVer, Version: max(meta.RegionEpoch.Version, source.Meta.RegionEpoch.Version) + 1,
+	}
 	if string(source.Meta.EndKey) == string(meta.StartKey) {
 		meta.StartKey = source.Meta.StartKey
 	} else {
 		meta.EndKey = source.Meta.EndKey
 	}
 	target.Meta, target.Size = &meta, target.Size+source.Size
-	m.truth[meta.Id] = &target
-	delete(m.truth, source.Meta.Id)
+	m.actual[meta.Id] = &target
+	delete(m.actual, source.Meta.Id)
 	for _, id := range m.regions.Put(&target) {
 		m.s.Forget(id)
 	}
 }
 
-// rest runs until nothing moves for a while, and returns after how many rounds the last replica was added.
-func (m *model) rest(limit int) (last int) {
+// runUntilStable runs rounds until no replica has been added for a minute, and returns the round in which the last one was added.
+func (m *model) runUntilStable(limit int) (last int) {
 	m.Helper()
 	for n := 1; ; n++ {
 		before := m.added
@@ -282,11 +284,11 @@ func (m *model) rest(limit int) (last int) {
 		if n > last+60 {
 			return last
 		}
-		require.Less(m, n, limit, "moves do not end")
+		require.Less(m, n, limit, "scheduling does not converge")
 	}
 }
 
-func (m *model) requireWhole() {
+func (m *model) requireFullyReplicated() {
 	m.Helper()
 	m.regions.Ascend(nil, func(r *cluster.Region) bool {
 		require.Equal(m, replicas, m.healthy(r), "region %v", r.Meta)
@@ -295,8 +297,7 @@ func (m *model) requireWhole() {
 	})
 }
 
-// requireEven checks that stores differ by no more than slack, as a part of the mean, in number and bytes, and by no more than two regions
-// besides.
+// requireEven checks that each store's count and bytes are within slack, a fraction of the mean, plus two regions of the mean.
 func (m *model) requireEven(slack float64, of func(store uint64) cluster.Weight) {
 	m.Helper()
 	var sum cluster.Weight
@@ -321,9 +322,9 @@ func eachSeed(t *testing.T, run func(m *model)) {
 	}
 }
 
-// Stores join, one is taken out, one dies: each time replicas and leaders end evenly, no region has fewer replicas than before in
-// between, and not many more are moved than have to be.
-func TestStoresComeAndGo(t *testing.T) {
+// Stores join, one is removed and one dies. After each change, replicas and leaders end up balanced. No region loses redundancy on
+// the way, and the number of moves stays close to the minimum.
+func TestRebalancesWhenStoresJoinAndLeave(t *testing.T) {
 	eachSeed(t, func(m *model) {
 		for id := range uint64(3) {
 			m.join(id+1, 100*gibibyte)
@@ -335,8 +336,8 @@ func TestStoresComeAndGo(t *testing.T) {
 		for id := 4; id <= stores; id++ {
 			m.join(uint64(id), 100*gibibyte)
 		}
-		m.rest(3000)
-		m.requireWhole()
+		m.runUntilStable(3000)
+		m.requireFullyReplicated()
 		m.requireEven(0.05, m.regions.Held)
 		m.requireEven(0.1, m.regions.Led)
 		need := float64(regions*replicas) * float64(stores-replicas) / float64(stores)
@@ -344,8 +345,8 @@ func TestStoresComeAndGo(t *testing.T) {
 
 		leaving, dead := m.stores[1+m.rng.Uint64N(uint64(stores))], m.stores[1+m.rng.Uint64N(uint64(stores))]
 		leaving.meta = &metapb.Store{Id: leaving.meta.Id, Version: m.version, State: metapb.StoreState_Offline}
-		m.rest(3000)
-		m.requireWhole()
+		m.runUntilStable(3000)
+		m.requireFullyReplicated()
 		require.Zero(m, m.regions.Held(leaving.meta.Id).Count)
 		m.requireEven(0.05, m.regions.Held)
 
@@ -353,16 +354,17 @@ func TestStoresComeAndGo(t *testing.T) {
 		for range 60 {
 			m.round()
 		}
-		require.Equal(m, dead == leaving, m.regions.Held(dead.meta.Id).Count == 0, "stores are waited for")
+		require.Equal(m, dead == leaving, m.regions.Held(dead.meta.Id).Count == 0,
+			"a dead store keeps its replicas until MaxStoreDownTime")
 		m.now = m.now.Add(time.Hour)
-		m.rest(3000)
-		m.requireWhole()
+		m.runUntilStable(3000)
+		m.requireFullyReplicated()
 		require.Zero(m, m.regions.Held(dead.meta.Id).Count)
 		m.requireEven(0.1, m.regions.Held)
 	})
 }
 
-// Uneven disks are used in proportion to their space, and one that other files fill is relieved.
+// Disks of different sizes are used in proportion to their space. Replicas move off a disk that other files fill.
 func TestUnevenDisks(t *testing.T) {
 	eachSeed(t, func(m *model) {
 		const regions, size = 200, 100 * mebibyte
@@ -370,21 +372,21 @@ func TestUnevenDisks(t *testing.T) {
 			m.join(id+1, []uint64{100, 200}[id%2]*gibibyte)
 		}
 		m.fill(regions, func() uint64 { return size })
-		m.rest(3000)
-		m.requireWhole()
+		m.runUntilStable(3000)
+		m.requireFullyReplicated()
 		for id := range uint64(6) {
 			require.InDelta(m, regions*replicas*(1+id%2)/9, m.regions.Held(id+1).Count, 8, "store %d", id+1)
 		}
 		s := m.stores[2]
 		s.others = s.capacity - uint64(m.regions.Held(2).Bytes) - 2*gibibyte
-		m.rest(3000)
-		m.requireWhole()
+		m.runUntilStable(3000)
+		m.requireFullyReplicated()
 		require.Less(m, m.regions.Held(2).Count, int64(20))
 	})
 }
 
-// All data is in one region among many empty ones: nothing that can be moved makes that more even.
-func TestOneLargeRegion(t *testing.T) {
+// All data is in one region among many empty ones. No move can balance the bytes, so scheduling must still converge.
+func TestBalanceConvergesWithOneLargeRegion(t *testing.T) {
 	eachSeed(t, func(m *model) {
 		for id := range uint64(10) {
 			m.join(id+1, 5000*gibibyte)
@@ -392,26 +394,26 @@ func TestOneLargeRegion(t *testing.T) {
 		sizes := []uint64{10 * mebibyte, 300 * mebibyte}
 		large := sizes[m.rng.IntN(2)]
 		m.fill(33, func() uint64 { size := large; large = 0; return size })
-		m.rest(2000)
-		m.requireWhole()
+		m.runUntilStable(2000)
+		m.requireFullyReplicated()
 		require.LessOrEqual(m, m.added, 100)
 	})
 }
 
-// Small neighbours are merged though balance has put their replicas on different stores, and what is left is even.
+// Small adjacent regions are merged even if balancing has put their replicas on different stores, and the result is balanced.
 func TestNeighboursOnDifferentStoresMerge(t *testing.T) {
 	eachSeed(t, func(m *model) {
 		for id := range uint64(6) {
 			m.join(id+1, 100*gibibyte)
 		}
 		m.fill(200, func() uint64 { return 1 + m.rng.Uint64N(10*mebibyte) })
-		m.rest(2000)
-		m.requireWhole()
+		m.runUntilStable(2000)
+		m.requireFullyReplicated()
 		m.requireEven(0.05, m.regions.Held)
 		m.s = schedule.New(config(8))
-		m.rest(5000)
-		m.requireWhole()
-		require.Less(m, len(m.truth), 30)
+		m.runUntilStable(5000)
+		m.requireFullyReplicated()
+		require.Less(m, len(m.actual), 30)
 		m.requireEven(0.1, m.regions.Held)
 	})
 }

@@ -13,129 +13,130 @@ import (
 
 // Config tunes a Scheduler.
 type Config struct {
-	// MaxReplicas is the wanted number of voters of a region.
+	// MaxReplicas is the target number of voters per region.
 	MaxReplicas int
-	// OperatorTimeout is after how long an order that shows no effect is forgotten.
+	// OperatorTimeout is the time after which an operator that has had no effect is dropped.
 	OperatorTimeout time.Duration
-	// SplitMergeInterval is how long a region is not merged after it was split.
+	// SplitMergeInterval is how long after a split a region is exempt from merging.
 	SplitMergeInterval time.Duration
-	// MaxMergeRegionSize is the size in bytes up to which a region is merged into a neighbour, if both together have no more than
-	// twice as much.
+	// MaxMergeRegionSize is the largest size in bytes of a region that is merged into an adjacent one. The merged region may be at
+	// most twice this size.
 	MaxMergeRegionSize uint64
-	// MergeScheduleLimit is how many regions are merged at a time; negative: none are.
+	// MergeScheduleLimit is the maximum number of concurrent merges. A negative value disables merging.
 	MergeScheduleLimit int
 }
 
-// Scheduler remembers what was ordered. Its caller sees to it that one call is under way at a time.
+// Scheduler creates operators and tracks them until they finish. It is not safe for concurrent use: the placement driver's Core
+// owns it and calls it under its lock. Each region has at most one operator and one move, and influence is always the sum of their
+// influences.
 type Scheduler struct {
-	cfg       Config
-	operators map[uint64]*operator // by region id
-	moves     map[uint64]*move     // by region id
-	traffic   map[uint64]traffic   // by store id: what operators and moves mean for it
-	patrolKey []byte               // where the next patrol goes on
-	scatters  map[uint64]*scatter  // by region id
-	groups    map[string]*group    // of scattered regions
-	latest    *survey
-	since     time.Time // of the first look at balance
-	hotAt     time.Time // when loads were looked at
-	meanLoad  float64   // of stores, then
+	cfg         Config
+	operators   map[uint64]*operator      // by region ID
+	moves       map[uint64]*move          // by region ID
+	influence   map[uint64]storeInfluence // by store ID
+	patrolKey   []byte                    // where the next patrol resumes
+	scatters    map[uint64]*scatter       // by region ID
+	groups      map[string]*group         // scatter groups, by name
+	cachedStats *clusterStats
+	since       time.Time // when balancing was first considered
+	hotAt       time.Time // when balanceLoad last ran
+	meanLoad    float64   // mean store load at that time
 }
 
-// New makes a Scheduler that has ordered nothing.
+// New returns a Scheduler without operators.
 func New(cfg Config) *Scheduler {
 	return &Scheduler{
-		cfg: cfg, operators: make(map[uint64]*operator), moves: make(map[uint64]*move), traffic: make(map[uint64]traffic),
+		cfg: cfg, operators: make(map[uint64]*operator), moves: make(map[uint64]*move), influence: make(map[uint64]storeInfluence),
 		scatters: make(map[uint64]*scatter), groups: make(map[string]*group),
 	}
 }
 
-// Len is the number of operators that are remembered.
+// Len returns the number of tracked operators.
 func (s *Scheduler) Len() int { return len(s.operators) }
 
-// Forget drops what was ordered for a region that is gone.
+// Forget drops all scheduling state of a region that no longer exists.
 func (s *Scheduler) Forget(region uint64) {
-	s.drop(region)
+	s.dropOperator(region)
 	delete(s.scatters, region)
 	if m := s.moves[region]; m != nil {
-		s.count(m.effect, -1)
+		s.addInfluence(m.influence, -1)
 		delete(s.moves, region)
 	}
 }
 
-// drop forgets the step ordered for a region.
-func (s *Scheduler) drop(region uint64) {
+// dropOperator removes a region's operator and its influence.
+func (s *Scheduler) dropOperator(region uint64) {
 	if op := s.operators[region]; op != nil {
-		s.count(op.effect, -1)
+		s.addInfluence(op.influence, -1)
 		delete(s.operators, region)
 	}
 }
 
-// NewID reserves an id for a replica.
+// NewID allocates a peer ID.
 type NewID func() (uint64, error)
 
-// plan is a Scheduler that looks at a view.
-type plan struct {
+// planner combines a Scheduler with the view for one decision. The checkers are its methods.
+type planner struct {
 	*cluster.View
 	*Scheduler
 }
 
-// Next decides what a region that has just reported should do; nil: nothing.
+// Next returns the command for a region that has just sent a heartbeat, or nil if there is nothing to do.
 func (s *Scheduler) Next(v *cluster.View, r *cluster.Region, newID NewID) (*pdpb.RegionHeartbeatResponse, error) {
 	if r.Leader == nil {
 		return nil, nil
 	}
-	id, p := r.Meta.Id, plan{v, s}
-	s.follow(p, r)
+	id, p := r.Meta.Id, planner{v, s}
+	s.updateMove(p, r)
 	if p.isActive(r) {
-		return address(s.operators[id].order, r), nil
+		return address(s.operators[id].command, r), nil
 	}
-	s.drop(id)
+	s.dropOperator(id)
 	op := p.check(p.votersOf(r))
 	if op == nil {
 		return nil, nil
 	}
-	if added := op.order.GetChangePeer().GetPeer(); added != nil && added.Id == 0 {
+	if added := op.command.GetChangePeer().GetPeer(); added != nil && added.Id == 0 {
 		var err error
 		if added.Id, err = newID(); err != nil {
 			return nil, err
 		}
 	}
 	op.confVer, op.leader, op.since = r.Meta.GetRegionEpoch().GetConfVer(), r.Leader.Id, v.Now
-	op.sent, op.effect = op.since, op.pending(r)
+	op.sent, op.influence = op.since, op.pendingInfluence(r)
 	s.operators[id] = op
-	s.count(op.effect, 1)
+	s.addInfluence(op.influence, 1)
 	if op.move != nil {
-		s.begin(op.move, r)
+		s.startMove(op.move, r)
 	}
-	return address(op.order, r), nil
+	return address(op.command, r), nil
 }
 
-// check goes through what may be to be done, in order of urgency:
+// check runs the checkers in order of priority and returns the first operator:
 //
-//	a replica with damaged files            -> remove it
-//	a learner                               -> make it a voter when it has its data
-//	a voter too many                        -> remove it
-//	a voter too few, or on a store to leave -> begin a new replica
-//	its leader's store is slow              -> pass leadership on
-//	a disk is nearly full                   -> move its replica
-//	keys within it have another spec        -> split it there
-//	a learner too few that stays one        -> begin it
-//	a replica or the leader is misplaced    -> move it
-//	it was asked to be scattered, or is     -> move it where its group, or that store, has the least
-//	on a store with too much load
-//	it is small                             -> merge it into a neighbour
-//	leaders or replicas are uneven          -> move one, unless it is busy: see balanceLoad
-func (p plan) check(r *cluster.Region) *operator {
+//	a replica has damaged files                    -> remove it
+//	a temporary learner has caught up              -> promote it
+//	too many voters                                -> remove one
+//	too few voters, or one is lost                 -> add a replica
+//	the leader's store is slow                     -> transfer leadership
+//	a disk is nearly full                          -> move its replica
+//	the region spans a placement rule boundary     -> split it there
+//	a permanent learner is missing                 -> add it
+//	a replica or the leader is misplaced           -> move it
+//	the region has a scatter or hot-region target  -> move it there
+//	the region is small                            -> merge it into an adjacent region
+//	leaders or replicas are unbalanced             -> move one, except a hot region's leader (see balanceLoad)
+func (p planner) check(r *cluster.Region) *operator {
 	if op := p.removeDamaged(r); op != nil {
 		return op
 	}
-	if op, settled := p.checkReplicas(r); op != nil || !settled {
+	if op, stable := p.checkReplicas(r); op != nil || !stable {
 		return op
 	}
 	if op := p.evictLeader(r); op != nil {
 		return op
 	}
-	if op := p.relieveStore(r); op != nil {
+	if op := p.relieveLowSpace(r); op != nil {
 		return op
 	}
 	for _, find := range []func(*cluster.Region) *operator{p.splitAtBounds, p.checkLearners, p.placeReplica, p.placeLeader} {
@@ -143,13 +144,13 @@ func (p plan) check(r *cluster.Region) *operator {
 			return op
 		}
 	}
-	if op, settled := p.scatterRegion(r); !settled {
+	if op, mayBalance := p.scatterRegion(r); !mayBalance {
 		return op
 	}
-	if op, settled := p.mergeRegion(r); settled || p.isTarget(r) { // a target stays where the source is
+	if op, hasTarget := p.mergeRegion(r); hasTarget || p.isMergeTarget(r) { // a merge target must stay on the source's stores
 		return op
 	}
-	if !p.isInformed() {
+	if !p.isPrepared() {
 		return nil
 	}
 	busy := p.Loads.Of(r.Meta.Id)
@@ -166,27 +167,27 @@ func (p plan) check(r *cluster.Region) *operator {
 	return p.balanceLearner(r)
 }
 
-// informTime is how long balance waits for leaders to report.
-const informTime = 5 * time.Minute
+// leaderReportTimeout is how long balancing waits for all region leaders to report.
+const leaderReportTimeout = 5 * time.Minute
 
-// isInformed reports whether stores can be compared: a placement driver that has just begun to lead hears of leaders and sizes store by store.
-// Regions without a majority have no leader to report, and are not waited for in the long run.
-func (p plan) isInformed() bool {
+// isPrepared reports whether enough is known to compare stores. A newly elected placement driver learns of leaders and sizes store
+// by store. A region without a quorum has no leader to report it, so the wait ends after leaderReportTimeout.
+func (p planner) isPrepared() bool {
 	if p.since.IsZero() {
 		p.since = p.Now
 	}
-	return p.Regions.Leaderless() == 0 || p.Now.Sub(p.since) > informTime
+	return p.Regions.Leaderless() == 0 || p.Now.Sub(p.since) > leaderReportTimeout
 }
 
-// isActive reports whether an order for the region is under way.
-func (p plan) isActive(r *cluster.Region) bool {
+// isActive reports whether the region has an operator that is still running and valid.
+func (p planner) isActive(r *cluster.Region) bool {
 	op := p.operators[r.Meta.Id]
-	return op != nil && !op.done(r) && p.Now.Sub(op.since) < p.cfg.OperatorTimeout && !p.isVain(op) && (op.into == 0 || p.awaitsMerge(op, r)) &&
-		op.awaitsSplit(r)
+	return op != nil && !op.done(r) && p.Now.Sub(op.since) < p.cfg.OperatorTimeout && !p.targetUnavailable(op) &&
+		(op.into == 0 || p.awaitsMerge(op, r)) && op.awaitsSplit(r)
 }
 
-// isVain reports whether an order is about a store that has gone since: it is to lead, or to get a replica.
-func (p plan) isVain(op *operator) bool {
+// targetUnavailable reports whether the store that an operator makes the leader, or adds a replica to, has become unavailable.
+func (p planner) targetUnavailable(op *operator) bool {
 	to := op.to
 	if op.move != nil {
 		to = op.move.to
@@ -195,27 +196,27 @@ func (p plan) isVain(op *operator) bool {
 	return to != 0 && (s == nil || !p.Connected(s) || s.Stats.GetIsStopping())
 }
 
-// Order is an order and the store it is for.
+// Order is a scheduling command and the store to send it to.
 type Order struct {
 	Store   uint64
 	Message *pdpb.RegionHeartbeatResponse
 }
 
 const (
-	// patrolMin is how many regions one patrol looks at, at least.
+	// patrolMin is the minimum number of regions that one patrol checks.
 	patrolMin = 256
-	// patrolRounds is how many patrols look at all regions, at most.
+	// patrolRounds is the maximum number of patrols that it takes to check all regions.
 	patrolRounds = 60
 )
 
-// repeatAfter is how long an order may show no effect before a patrol repeats it: the leader may have refused it because the
+// repeatAfter is how long an operator may have no effect before a patrol resends it. The leader may have rejected it because the
 // region was about to change.
 const repeatAfter = 5 * time.Second
 
-// Patrol looks at the next few regions in key order, whether they have reported or not, and returns orders for them: what
-// makes a change of the stores reach regions that have nothing to report.
+// Patrol checks the next batch of regions in key order, regardless of heartbeats, and returns commands for them. This lets changes
+// to the stores reach idle regions, which rarely send heartbeats.
 func (s *Scheduler) Patrol(v *cluster.View, newID NewID) ([]Order, error) {
-	plan{v, s}.balanceLoad()
+	planner{v, s}.balanceLoad()
 	var batch []*cluster.Region
 	size := max(patrolMin, v.Regions.Len()/patrolRounds)
 	v.Regions.Ascend(s.patrolKey, func(r *cluster.Region) bool {
@@ -227,7 +228,7 @@ func (s *Scheduler) Patrol(v *cluster.View, newID NewID) ([]Order, error) {
 		s.patrolKey = batch[size-1].Meta.EndKey
 	}
 	for _, id := range slices.Sorted(maps.Keys(s.scatters)) {
-		if r := v.Regions.Get(id); r != nil && s.isScattering(id) { // clients wait for it
+		if r := v.Regions.Get(id); r != nil && s.isScattering(id) { // clients are waiting for the scatter to finish
 			batch = append(batch, r)
 		}
 	}
@@ -246,7 +247,7 @@ func (s *Scheduler) Patrol(v *cluster.View, newID NewID) ([]Order, error) {
 	return orders, nil
 }
 
-// Status describes the order under way for a region.
+// Status returns the description and status of a region's current operator.
 func (s *Scheduler) Status(now time.Time, r *cluster.Region) (desc string, status pdpb.OperatorStatus) {
 	op := s.operators[r.Meta.Id]
 	switch {
@@ -262,15 +263,16 @@ func (s *Scheduler) Status(now time.Time, r *cluster.Region) (desc string, statu
 	return op.desc, pdpb.OperatorStatus_RUNNING
 }
 
-// WantedReplicas is the configured number, or what there are stores for: of more than two an odd number, as an even one survives no
-// more failures. A store that is down still counts: losing one must not make the others drop their replicas.
+// WantedReplicas returns MaxReplicas, or fewer if there are not enough stores. A reduced number above two is rounded down to an odd
+// one, because an even number tolerates no more failures. A store that is down still counts, so that losing one does not make the
+// others drop their replicas.
 func (s *Scheduler) WantedReplicas(v *cluster.View) int {
 	members := 0
 	for _, st := range v.Stores {
 		if st.Serving() {
 			members++
 		}
-		if members >= s.cfg.MaxReplicas { // this is asked for each region, and there may be a thousand stores
+		if members >= s.cfg.MaxReplicas { // stop early: this runs for each region, and there may be a thousand stores
 			break
 		}
 	}

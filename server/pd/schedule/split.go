@@ -6,20 +6,21 @@ import (
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
-// splitAtBounds orders a region to be split where keys with another spec begin.
-func (p plan) splitAtBounds(r *cluster.Region) *operator {
+// splitAtBounds splits a region at the placement rule boundaries inside it.
+func (p planner) splitAtBounds(r *cluster.Region) *operator {
 	keys := p.Places.Bounds(r.Meta)
-	if len(keys) == 0 || !p.mayMove(r) {
+	if len(keys) == 0 || !p.isHealthy(r) {
 		return nil
 	}
-	return &operator{desc: "split-at-placement", order: &pdpb.RegionHeartbeatResponse{
+	return &operator{desc: "split-at-placement", command: &pdpb.RegionHeartbeatResponse{
 		SplitRegion: &pdpb.SplitRegion{Policy: pdpb.CheckPolicy_USEKEY, Keys: keys},
 	}}
 }
 
-// awaitsSplit reports whether the region still has the keys at which it is to be split; true for other orders.
+// awaitsSplit reports whether the region still contains the operator's last split key. It returns true for other kinds of
+// operators.
 func (o *operator) awaitsSplit(r *cluster.Region) bool {
-	split := o.order.SplitRegion
+	split := o.command.SplitRegion
 	if split == nil {
 		return true
 	}

@@ -7,13 +7,13 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// splitEvery is how often the load of regions is looked at.
-const splitEvery = time.Second
+// loadSplitInterval is how often regions are checked for load-based splits.
+const loadSplitInterval = time.Second
 
-// splitBusy splits regions that have too much of the store's load, until ctx is done. The placement driver then spreads the parts. Regions
-// without another replica stay whole: there is no other store that could take a part.
-func (s *Store) splitBusy(ctx context.Context) {
-	ticker := time.NewTicker(splitEvery)
+// splitHotRegions performs load-based splits until ctx is done. The placement driver then spreads the resulting regions over the
+// stores. A region with a single replica is not split, because no other store could serve a part of it.
+func (s *Store) splitHotRegions(ctx context.Context) {
+	ticker := time.NewTicker(loadSplitInterval)
 	defer ticker.Stop()
 	for last := time.Now(); ; {
 		select {
@@ -31,15 +31,15 @@ func (s *Store) splitBusy(ctx context.Context) {
 			}
 			at := storage.Region{ID: split.Region, Epoch: r.Region.RegionEpoch, Term: r.Term}
 			if _, err := s.raft.SplitRegion(ctx, at, [][]byte{split.Key}); err != nil {
-				s.log.Info("region with much load not split", "region", split.Region, "err", err)
+				s.log.Info("load-based split failed", "region", split.Region, "err", err)
 				continue
 			}
-			s.log.Info("region split for its load", "region", split.Region)
+			s.log.Info("load-based split completed", "region", split.Region)
 		}
 	}
 }
 
-// leads reports whether a region is led here.
+// leads reports whether this store has the leader of a region.
 func (s *Store) leads(regionID uint64) bool {
 	r, ok := s.raft.Region(regionID)
 	return ok && r.IsLeader

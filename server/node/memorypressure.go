@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// makeRoom has the store's caches give way to operators, now and then and whenever Cluster.MakeRoom says so.
-func (s *Store) makeRoom(ctx context.Context) {
+// shrinkCaches shrinks the store's caches by the memory that query operators use. It does so periodically and whenever
+// Cluster.MakeRoom is called, until ctx is done.
+func (s *Store) shrinkCaches(ctx context.Context) {
 	if s.operators == nil {
 		return
 	}
@@ -24,7 +25,8 @@ func (s *Store) makeRoom(ctx context.Context) {
 	}
 }
 
-// MakeRoom has caches give way to operators at once. It returns before they have, and is for whoever notices that memory becomes short.
+// MakeRoom asks the stores to shrink their caches in favour of query operators now. It does not wait for them. Call it under memory
+// pressure.
 func (c *Cluster) MakeRoom() {
 	for _, s := range c.stores {
 		select {

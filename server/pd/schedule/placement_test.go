@@ -25,7 +25,7 @@ func (m *model) labelOf(store uint64, key string) string {
 	return (&cluster.Store{Meta: m.stores[store].meta}).Label(key)
 }
 
-// distinct counts the values of a label that a region's replicas have.
+// distinct returns the number of distinct values of a label among a region's replicas.
 func (m *model) distinct(r *cluster.Region, key string) int {
 	values := make(map[string]bool)
 	for _, p := range r.Meta.Peers {
@@ -34,19 +34,19 @@ func (m *model) distinct(r *cluster.Region, key string) int {
 	return len(values)
 }
 
-// Replicas are kept in different zones, and within them on different hosts. Balance does not bring them together again, also where the
-// zones have different numbers of stores.
-func TestReplicasAreKeptApart(t *testing.T) {
+// Replicas are spread across zones, and across hosts within a zone. Balancing preserves this, even if the zones have different
+// numbers of stores.
+func TestReplicasAreIsolatedByLocation(t *testing.T) {
 	eachSeed(t, func(m *model) {
 		zones := []int{1, 2, 4}
 		id := uint64(0)
 		for range 3 {
 			id++
-			m.join(id, 100*gibibyte) // all of the data begins in one zone
+			m.join(id, 100*gibibyte) // all data starts in one zone
 			m.label(id, "zone", "c", "host", fmt.Sprint(id))
 		}
 		m.fill(120, func() uint64 { return m.rng.Uint64N(100 * mebibyte) })
-		m.rest(100)
+		m.runUntilStable(100)
 		require.Zero(m, m.added)
 		for zone, stores := range zones {
 			for range stores {
@@ -55,29 +55,29 @@ func TestReplicasAreKeptApart(t *testing.T) {
 				m.label(id, "zone", string(rune('a'+zone)), "host", fmt.Sprint(id))
 			}
 		}
-		m.rest(3000)
-		m.requireWhole()
+		m.runUntilStable(3000)
+		m.requireFullyReplicated()
 		m.regions.Ascend(nil, func(r *cluster.Region) bool {
 			require.Equal(m, 3, m.distinct(r, "zone"), "region %v", r.Meta)
 			return true
 		})
-		for id, s := range m.stores { // even within each zone
+		for id, s := range m.stores { // balanced within each zone
 			want := map[string]int64{"a": 120, "b": 60, "c": 120 / 7}[m.labelOf(s.meta.Id, "zone")]
 			require.InDelta(m, want, m.regions.Held(id).Count, 12, "store %d", id)
 		}
 	})
 }
 
-// A range with a spec gets regions of its own, the number of replicas that it wants where it wants them, and its leader. Others stay, and
-// when the spec is gone, all are as before.
-func TestPlacedRange(t *testing.T) {
+// A range with placement rules is split into its own regions, whose replicas and leaders follow the rules. Other regions are
+// unaffected. When the rules are removed, all regions return to the default.
+func TestRangeFollowsPlacementRules(t *testing.T) {
 	eachSeed(t, func(m *model) {
 		for id := range uint64(9) {
 			m.join(id+1, 100*gibibyte)
 			m.label(id+1, "zone", string(rune('a'+id%3)), "disk", []string{"ssd", "hdd"}[id%2])
 		}
 		m.fill(20, func() uint64 { return 50 * mebibyte })
-		m.rest(2000)
+		m.runUntilStable(2000)
 		in := func(key, value string) []pdhttp.LabelConstraint {
 			return []pdhttp.LabelConstraint{{Key: key, Op: pdhttp.In, Values: []string{value}}}
 		}
@@ -85,7 +85,7 @@ func TestPlacedRange(t *testing.T) {
 			{Role: pdhttp.Leader, Count: 1, Constraints: in("zone", "a")},
 			{Role: pdhttp.Voter, Count: 4, Constraints: in("disk", "ssd")},
 		}}}}
-		m.rest(2000)
+		m.runUntilStable(2000)
 		placed := 0
 		m.regions.Ascend(nil, func(r *cluster.Region) bool {
 			if string(r.Meta.StartKey) < "000005x" || string(r.Meta.StartKey) >= "000009x" {
@@ -106,12 +106,12 @@ func TestPlacedRange(t *testing.T) {
 		})
 		require.Equal(m, 5, placed)
 		m.places = nil
-		m.rest(2000)
-		m.requireWhole()
+		m.runUntilStable(2000)
+		m.requireFullyReplicated()
 	})
 }
 
-// A range may have its replicas kept apart by other labels than the rest.
+// A range can isolate its replicas by other location labels than the cluster's.
 func TestSurvivalPreferences(t *testing.T) {
 	eachSeed(t, func(m *model) {
 		for id := range uint64(9) {
@@ -122,7 +122,7 @@ func TestSurvivalPreferences(t *testing.T) {
 		m.places = cluster.Places{{Start: []byte("000005x"), End: []byte("000009x"), Spec: &cluster.Spec{
 			Rules: []cluster.Rule{{Role: pdhttp.Voter, Count: 3}}, LocationLabels: []string{"circuit"},
 		}}}
-		m.rest(2000)
+		m.runUntilStable(2000)
 		m.regions.Ascend(nil, func(r *cluster.Region) bool {
 			key := "zone"
 			if start := string(r.Meta.StartKey); start >= "000005x" && start < "000009x" {
@@ -134,7 +134,7 @@ func TestSurvivalPreferences(t *testing.T) {
 	})
 }
 
-// The regions of a group are spread evenly though other regions have filled some of the stores.
+// The regions of a group are spread evenly, even though other regions have filled some of the stores.
 func TestScatter(t *testing.T) {
 	eachSeed(t, func(m *model) {
 		for id := range uint64(6) {
@@ -161,7 +161,7 @@ func TestScatter(t *testing.T) {
 		}
 		held, led := make(map[uint64]int), make(map[uint64]int)
 		for id := range group {
-			r := m.truth[id]
+			r := m.actual[id]
 			led[r.Leader.StoreId]++
 			for _, p := range r.Meta.Peers {
 				held[p.StoreId]++

@@ -8,15 +8,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A region does not wait for a store to lead it that has been removed in the meantime.
-func TestOrderForLostStore(t *testing.T) {
+// A pending leader transfer is dropped when its target store is removed.
+func TestOperatorForRemovedStoreIsDropped(t *testing.T) {
 	m := newModel(t, 1)
 	for id := range uint64(4) {
 		m.join(id+1, 100*gibibyte)
 	}
 	m.fill(12, func() uint64 { return 10 * mebibyte })
 	newID := func() (uint64, error) { return m.id(), nil }
-	for _, r := range m.truth {
+	for _, r := range m.actual {
 		order, err := m.s.Next(m.view(), r, newID)
 		require.NoError(t, err)
 		to := order.GetTransferLeader().GetPeer()
@@ -31,5 +31,5 @@ func TestOrderForLostStore(t *testing.T) {
 		require.EqualValues(t, 4, order.GetChangePeer().GetPeer().GetStoreId())
 		return
 	}
-	require.Fail(t, "no leader was to move")
+	require.Fail(t, "no leader transfer was scheduled")
 }

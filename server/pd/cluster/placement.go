@@ -10,25 +10,26 @@ import (
 	pdhttp "github.com/tikv/pd/client/http"
 )
 
-// Rule wants Count replicas of a region on stores with certain labels.
+// Rule requires Count replicas of a region on stores whose labels satisfy the constraints.
 type Rule struct {
 	Role        pdhttp.PeerRoleType // Leader, Voter, Follower or Learner
 	Count       int
 	Constraints []pdhttp.LabelConstraint
 }
 
-// Spec is what a range of keys wants of its replicas. Its rules are fulfilled by different replicas.
+// Spec is the set of placement rules for a key range. Each replica counts towards at most one rule.
 type Spec struct {
-	Rules    []Rule // of voters
-	Learners []Rule // of replicas beside them that receive all writes and have no vote
-	// LocationLabels are the labels of stores by which the replicas are kept apart, the widest first; none: those of the cluster.
+	Rules    []Rule // rules for voters
+	Learners []Rule // rules for learners, which receive all writes but have no vote
+	// LocationLabels lists the topology labels across which replicas are spread, from the widest failure domain to the narrowest.
+	// If it is empty, the cluster's labels apply.
 	LocationLabels []string
 }
 
-// Voters is the number of voters that the spec wants.
+// Voters returns the number of voters that the spec requires.
 func (s *Spec) Voters() int { return count(s.Rules) }
 
-// Replicas is the number of voters and learners that the spec wants.
+// Replicas returns the number of voters and learners that the spec requires.
 func (s *Spec) Replicas() int { return count(s.Rules) + count(s.Learners) }
 
 func count(rules []Rule) (n int) {
@@ -38,21 +39,21 @@ func count(rules []Rule) (n int) {
 	return n
 }
 
-// Place is a range of encoded keys with a spec of its own.
+// Place is a range of encoded keys with its placement spec.
 type Place struct {
 	Start, End []byte
 	Spec       *Spec
 }
 
-// Places are ranges in key order that do not overlap. Keys outside of them have no spec.
+// Places is a sorted list of non-overlapping ranges. Keys outside them have no spec.
 type Places []Place
 
-// after is the index of the first place that ends after key.
+// after returns the index of the first range that ends after key.
 func (p Places) after(key []byte) int {
 	return sort.Search(len(p), func(i int) bool { return EndsAfter(p[i].End, key) })
 }
 
-// Within are the places that have keys of a range.
+// Within returns the ranges that overlap [start, end).
 func (p Places) Within(start, end []byte) Places {
 	first := p.after(start)
 	last := first
@@ -62,7 +63,8 @@ func (p Places) Within(start, end []byte) Places {
 	return p[first:last]
 }
 
-// Of is the spec of a region, nil if it has none. A region of several ranges has that of its first key, until it is split; see Bounds.
+// Of returns the spec of a region, or nil if it has none. A region that spans several ranges has the spec of its start key until it
+// is split; see Bounds.
 func (p Places) Of(r *metapb.Region) *Spec {
 	if i := p.after(r.StartKey); i < len(p) && bytes.Compare(p[i].Start, r.StartKey) <= 0 {
 		return p[i].Spec
@@ -70,10 +72,10 @@ func (p Places) Of(r *metapb.Region) *Spec {
 	return nil
 }
 
-// boundsMax is how many bounds are looked for at a time.
+// boundsMax is the number of keys after which Bounds stops searching.
 const boundsMax = 64
 
-// Bounds are the first keys within a region at which another spec begins: there it has to be split.
+// Bounds returns the first range boundaries that lie inside a region. The region must be split at these keys.
 func (p Places) Bounds(r *metapb.Region) (keys [][]byte) {
 	within := func(key []byte) bool { return bytes.Compare(key, r.StartKey) > 0 && EndsAfter(r.EndKey, key) }
 	for i := p.after(r.StartKey); i < len(p) && len(keys) < boundsMax; i++ {
@@ -95,7 +97,7 @@ func (p Places) IsBound(key []byte) bool {
 	return i < len(p) && bytes.Equal(p[i].Start, key) || i > 0 && bytes.Equal(p[i-1].End, key)
 }
 
-// Label is the value of a store's label, "" if it has none. Keys are compared without case, as PD does.
+// Label returns the value of a store's label, or "" if it has none. Keys are case-insensitive, as in PD.
 func (s *Store) Label(key string) string {
 	for _, l := range s.Meta.Labels {
 		if strings.EqualFold(l.Key, key) {
@@ -105,7 +107,7 @@ func (s *Store) Label(key string) string {
 	return ""
 }
 
-// Meets reports whether a store fulfils all constraints.
+// Meets reports whether a store satisfies all constraints.
 func (s *Store) Meets(constraints []pdhttp.LabelConstraint) bool {
 	for _, c := range constraints {
 		value := s.Label(c.Key)
@@ -127,29 +129,30 @@ func (s *Store) Meets(constraints []pdhttp.LabelConstraint) bool {
 	return true
 }
 
-// anyone leads, as far as Met is concerned.
-const anyone = -1
+// anyLeader is the leader index that makes match ignore leader and follower roles.
+const anyLeader = -1
 
-// Met is how many of the wanted voters some stores provide, each of them for one rule at most.
-func (s *Spec) Met(stores []*Store) int { return match(s.Rules, stores, anyone) }
+// Met returns how many of the required voters the stores can provide. Each store counts towards at most one rule.
+func (s *Spec) Met(stores []*Store) int { return match(s.Rules, stores, anyLeader) }
 
-// MetWithLeader is Met if the store with the index leader leads: rules about leaders are for that one, those about followers for others.
+// MetWithLeader is Met with stores[leader] as the leader. Only that store can satisfy a Leader rule, and only the others a Follower
+// rule.
 func (s *Spec) MetWithLeader(stores []*Store, leader int) int { return match(s.Rules, stores, leader) }
 
 // MetLearners is Met for learners.
-func (s *Spec) MetLearners(stores []*Store) int { return match(s.Learners, stores, anyone) }
+func (s *Spec) MetLearners(stores []*Store) int { return match(s.Learners, stores, anyLeader) }
 
-// CanBeMet reports whether some stores are enough for all replicas.
+// CanBeMet reports whether the stores can provide all required voters and learners.
 func (s *Spec) CanBeMet(stores []*Store) bool {
-	return match(slices.Concat(s.Rules, s.Learners), stores, anyone) == s.Replicas()
+	return match(slices.Concat(s.Rules, s.Learners), stores, anyLeader) == s.Replicas()
 }
 
-// match finds the greatest assignment of stores to rules, by augmenting paths.
+// match returns the size of a maximum bipartite matching of stores to rules, found with augmenting paths.
 func match(rules []Rule, stores []*Store, leader int) (met int) {
-	taken := make([][]int, len(rules)) // by rule: indexes of stores
-	suits := func(store, rule int) bool {
+	assigned := make([][]int, len(rules)) // for each rule, the indexes of its stores
+	eligible := func(store, rule int) bool {
 		r := &rules[rule]
-		if leader != anyone && (r.Role == pdhttp.Leader && store != leader || r.Role == pdhttp.Follower && store == leader) {
+		if leader != anyLeader && (r.Role == pdhttp.Leader && store != leader || r.Role == pdhttp.Follower && store == leader) {
 			return false
 		}
 		return stores[store] != nil && stores[store].Meets(r.Constraints)
@@ -157,17 +160,17 @@ func match(rules []Rule, stores []*Store, leader int) (met int) {
 	var assign func(store int, tried []bool) bool
 	assign = func(store int, tried []bool) bool {
 		for rule := range rules {
-			if tried[rule] || !suits(store, rule) {
+			if tried[rule] || !eligible(store, rule) {
 				continue
 			}
 			tried[rule] = true
-			if len(taken[rule]) < rules[rule].Count {
-				taken[rule] = append(taken[rule], store)
+			if len(assigned[rule]) < rules[rule].Count {
+				assigned[rule] = append(assigned[rule], store)
 				return true
 			}
-			for i, other := range taken[rule] {
+			for i, other := range assigned[rule] {
 				if assign(other, tried) {
-					taken[rule][i] = store
+					assigned[rule][i] = store
 					return true
 				}
 			}

@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Three of five stores are lost for good. What one store has left is reported again, although it is older than what was known; what none has is made
-// anew, empty, when all stores are there.
-func TestGiveUpStores(t *testing.T) {
+// Three of five stores are permanently lost. Regions with surviving replicas recover when they report again. A region without any
+// is recreated empty, but only after all remaining stores have sent heartbeats.
+func TestUnsafeRecoveryRecreatesLostRegions(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	core, err := NewCore(t.Context(), Config{}, NewMemoryState(), func() time.Time { return now }, rand.New(rand.NewPCG(1, 1)))
 	require.NoError(t, err)
@@ -22,7 +22,9 @@ func TestGiveUpStores(t *testing.T) {
 		return &metapb.Store{Id: id, Address: string(rune('a' + id)), Version: "8.5.2"}
 	}
 	region := func(id, version uint64, start, end string, stores ...uint64) *metapb.Region {
-		r := &metapb.Region{Id: id, StartKey: []byte(start), EndKey: []byte(end), RegionEpoch: &metapb.RegionEpoch{Version: version, ConfVer: 3}}
+		r := &metapb.Region{
+			Id: id, StartKey: []byte(start), EndKey: []byte(end), RegionEpoch: &metapb.RegionEpoch{Version: version, ConfVer: 3},
+		}
 		for _, s := range stores {
 			r.Peers = append(r.Peers, &metapb.Peer{Id: id*10 + s, StoreId: s})
 		}
@@ -42,8 +44,8 @@ func TestGiveUpStores(t *testing.T) {
 	for id := uint64(2); id <= 5; id++ {
 		require.NoError(t, core.PutStore(t.Context(), store(id)))
 	}
-	require.NoError(t, report(region(1, 4, "", "g", 3, 4, 5)))  // one is left
-	require.NoError(t, report(region(2, 4, "g", "m", 1, 2, 3))) // none is left
+	require.NoError(t, report(region(1, 4, "", "g", 3, 4, 5)))  // keeps its quorum
+	require.NoError(t, report(region(2, 4, "g", "m", 1, 2, 3))) // loses all replicas
 	require.NoError(t, report(region(3, 4, "m", "", 3, 4, 5)))
 	require.NoError(t, report(region(3, 4, "m", "", 4, 5, 3)))
 	beat(1, 2, 3, 4, 5)

@@ -1,0 +1,235 @@
+package pd
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/pingcap/kvproto/pkg/metapb"
+	"github.com/pingcap/kvproto/pkg/pdpb"
+	pdhttp "github.com/tikv/pd/client/http"
+
+	"github.com/scree-db/scree/server/pd/cluster"
+)
+
+// unsafeRecovery is the state of an unsafe recovery, which restores regions whose quorum was on permanently lost stores:
+//
+//   - GiveUpStores marks the failed stores as tombstones and drops the cached state of the affected regions.
+//   - Heartbeat responses list the failed stores. Leaderless replicas on the other stores continue without them, and report their
+//     regions again.
+//   - A region without any surviving replica is replaced by an empty region, once all remaining stores are up and none has reported
+//     it.
+//
+// The Core's lock guards it.
+type unsafeRecovery struct {
+	since   time.Time                 // when the recovery began, or this leader learned of it; zero if there is none
+	pending map[uint64]*pendingRegion // pending empty regions, by the ID of the region that each replaces
+}
+
+// pendingRegion is an empty region that a store has been asked to create.
+type pendingRegion struct {
+	region *metapb.Region
+	store  uint64
+	since  time.Time
+}
+
+const (
+	// recoveryWait is how long stores have to report a region before an empty one replaces it. It is also how long a store has to
+	// create the empty region.
+	recoveryWait = 30 * time.Second
+	// maxPendingRegions limits how many empty regions are being created at a time.
+	maxPendingRegions = 100
+)
+
+// GiveUpStores starts an unsafe recovery: it removes dead stores immediately, without waiting for their replicas to be rebuilt. It
+// returns the regions that lost their quorum, each with its surviving replicas. A region without any has lost its data.
+func (c *Core) GiveUpStores(ctx context.Context, ids []uint64) ([]pdhttp.RegionInfo, error) {
+	if err := c.enter(); err != nil {
+		return nil, err
+	}
+	defer c.mu.Unlock()
+	metas, err := c.checkFailedStores(ids)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.saveMeta(ctx, metas...); err != nil {
+		return nil, err
+	}
+	c.rescue = unsafeRecovery{since: c.now(), pending: map[uint64]*pendingRegion{}}
+	return c.dropRegionsWithoutQuorum(ids), nil
+}
+
+// checkFailedStores returns the tombstone metadata for the given stores. It rejects a store that may still be running, and a
+// request that would leave no store.
+func (c *Core) checkFailedStores(ids []uint64) (metas []*metapb.Store, err error) {
+	v, left := c.view(), c.serving()
+	for _, id := range ids {
+		s, err := c.member(id)
+		if err != nil {
+			return nil, err
+		}
+		if v.Reports(s) && !s.Stats.GetIsStopping() {
+			return nil, refuse(pdpb.ErrorType_INVALID_VALUE,
+				"store %d may still run: its last heartbeat was %s ago. Stop it permanently, and try again after 20 seconds",
+				id, v.Now.Sub(s.LastHeartbeat).Truncate(time.Second))
+		}
+		if s.Serving() {
+			left--
+		}
+		meta := cloneStore(s.Meta)
+		meta.State, meta.NodeState, meta.PhysicallyDestroyed = metapb.StoreState_Tombstone, metapb.NodeState_Removed, true
+		metas = append(metas, meta)
+	}
+	if left == 0 {
+		return nil, refuse(pdpb.ErrorType_INVALID_VALUE, "no store would be left: restore a backup into a new cluster")
+	}
+	return metas, nil
+}
+
+// dropRegionsWithoutQuorum returns the regions that have no quorum without the given stores, and drops them from the cache, because
+// their surviving replicas may be older than the cached state. Regions without any surviving replica stay cached until they are
+// replaced.
+func (c *Core) dropRegionsWithoutQuorum(stores []uint64) (lost []pdhttp.RegionInfo) {
+	c.regions.Ascend(nil, func(r *cluster.Region) bool {
+		info := regionInfo(r)
+		info.Peers = slices.DeleteFunc(info.Peers, func(p pdhttp.RegionPeer) bool { return p.IsLearner })
+		majority := len(info.Peers)/2 + 1
+		info.Peers = slices.DeleteFunc(info.Peers, func(p pdhttp.RegionPeer) bool { return slices.Contains(stores, uint64(p.StoreID)) })
+		if len(info.Peers) < majority {
+			lost = append(lost, info)
+		}
+		return true
+	})
+	for _, r := range lost {
+		if len(r.Peers) == 0 {
+			continue
+		}
+		id := uint64(r.ID)
+		c.regions.Delete(id)
+		c.dirty[id] = struct{}{}
+		c.forgetRegions([]uint64{id})
+	}
+	return lost
+}
+
+// failedStores returns the stores that GiveUpStores removed. It returns nil once no region has a replica on them and all regions
+// have leaders.
+func (c *Core) failedStores() (ids []uint64) {
+	missed := false
+	for id, s := range c.stores {
+		if s.Meta.State == metapb.StoreState_Tombstone && s.Meta.PhysicallyDestroyed {
+			ids = append(ids, id)
+			missed = missed || c.regions.Held(id).Count > 0
+		}
+	}
+	if len(ids) == 0 || !missed && c.regions.AllLed() {
+		return nil
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// RescuePlan returns a store's part of the current unsafe recovery, or nil if no recovery is in progress.
+func (c *Core) RescuePlan(store uint64) *pdpb.RecoveryPlan {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	lost := c.failedStores()
+	if lost == nil {
+		return nil
+	}
+	plan := &pdpb.RecoveryPlan{ForceLeader: &pdpb.ForceLeader{FailedStores: lost}}
+	for _, m := range c.rescue.pending {
+		if m.store == store {
+			plan.Creates = append(plan.Creates, m.region)
+		}
+	}
+	return plan
+}
+
+// replaceLostRegions plans empty regions to replace those that have no surviving replica.
+func (c *Core) replaceLostRegions(ctx context.Context) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	lost, now := c.failedStores(), c.now()
+	switch {
+	case lost == nil:
+		c.rescue = unsafeRecovery{}
+		return nil
+	case c.rescue.since.IsZero():
+		c.rescue = unsafeRecovery{since: now, pending: map[uint64]*pendingRegion{}}
+	}
+	for id, m := range c.rescue.pending {
+		if c.regions.Get(id) == nil || now.Sub(m.since) > recoveryWait {
+			delete(c.rescue.pending, id)
+		}
+	}
+	stores := c.servingStoresIfAllReport()
+	if len(stores) == 0 || now.Sub(c.rescue.since) < recoveryWait {
+		return nil
+	}
+	for _, r := range c.regionsToReplace(lost) {
+		last, err := c.ids.next(ctx, 2)
+		if err != nil {
+			return err
+		}
+		store := stores[len(c.rescue.pending)%len(stores)]
+		c.rescue.pending[r.Id] = &pendingRegion{since: now, store: store, region: &metapb.Region{
+			Id: last - 1, StartKey: r.StartKey, EndKey: r.EndKey, Peers: []*metapb.Peer{{Id: last, StoreId: store}},
+			RegionEpoch: &metapb.RegionEpoch{Version: r.RegionEpoch.GetVersion() + 1, ConfVer: 1},
+		}}
+	}
+	return nil
+}
+
+// regionsToReplace returns regions whose replicas were all on lost stores and that have no pending replacement.
+func (c *Core) regionsToReplace(lost []uint64) (list []*metapb.Region) {
+	c.regions.Ascend(nil, func(r *cluster.Region) bool {
+		left := slices.ContainsFunc(r.Meta.Peers, func(p *metapb.Peer) bool { return !slices.Contains(lost, p.StoreId) })
+		if !left && c.rescue.pending[r.Meta.Id] == nil {
+			list = append(list, r.Meta)
+		}
+		return len(list)+len(c.rescue.pending) < maxPendingRegions
+	})
+	return list
+}
+
+// servingStoresIfAllReport returns the stores in state Up. It returns nil if any non-tombstone store is unavailable, because that
+// store may hold a missing region.
+func (c *Core) servingStoresIfAllReport() (stores []uint64) {
+	v := c.view()
+	for id, s := range c.stores {
+		switch {
+		case s.Meta.State == metapb.StoreState_Tombstone:
+		case !v.Reports(s) || s.Stats == nil || s.Stats.GetIsStopping():
+			return nil
+		case s.Serving():
+			stores = append(stores, id)
+		}
+	}
+	slices.Sort(stores)
+	return stores
+}
+
+// Rescue is the progress of an unsafe recovery.
+type Rescue struct {
+	Done bool `json:"done"`
+	// Missing lists the stores that send no heartbeats and may hold replicas of leaderless regions.
+	Missing []uint64 `json:"missing_stores"`
+}
+
+// RescueStatus returns the progress of the unsafe recovery.
+func (c *Core) RescueStatus() (status Rescue) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if status.Done = c.failedStores() == nil; status.Done {
+		return status
+	}
+	v := c.view()
+	for id, s := range c.stores {
+		if s.Meta.State != metapb.StoreState_Tombstone && !v.Reports(s) {
+			status.Missing = append(status.Missing, id)
+		}
+	}
+	slices.Sort(status.Missing)
+	return status
+}
