@@ -28,7 +28,7 @@ type joinGroup struct {
 	conds    []groupCond
 	classes  []*eqClass
 	floating []*scalar.Expr // conditions without columns of the group, or volatile ones: they stay on top
-	related  []relation     // of leaves whose conditions have to do with each other
+	related  []correlation  // of leaves whose conditions have to do with each other
 }
 
 const (
@@ -59,7 +59,7 @@ func (r *Rewriter) orderJoins(n *logical.Join, preds []*scalar.Expr) (logical.No
 	}
 	g.all = r.Joined(math.Inf(1), g.est...)
 	g.domains()
-	if err := g.relate(); err != nil {
+	if err := g.sampleCorrelations(); err != nil {
 		return nil, err
 	}
 	return logical.NewSelect(g.solve(), g.floating), nil
@@ -89,7 +89,7 @@ func (g *joinGroup) solve() logical.Node {
 	for i := range g.leaves {
 		sets[i] = g.leafSet(i)
 	}
-	if led := g.lead(sets); led != nil {
+	if led := g.applyLeadingHint(sets); led != nil {
 		return g.tree(g.greedy(led))
 	}
 	if len(sets) <= expr.Threshold(g.b.Ctx.Expr, dpRelations, 2) {
@@ -185,7 +185,7 @@ func (g *joinGroup) cheapest(l, r *joinSet) *joinSet {
 	}
 	conds := g.conditions(l.mask, r.mask)
 	s := &joinSet{mask: l.mask | r.mask}
-	s.rows = math.Max(l.rows*r.rows*g.share(l, r, conds)*g.relatedShare(l.mask, r.mask), 1)
+	s.rows = math.Max(l.rows*r.rows*g.share(l, r, conds)*g.correlationFactor(l.mask, r.mask), 1)
 	s.cost = l.cost + r.cost + cost.HashJoinCost(l.rows, r.rows, s.rows)
 	if len(conds) == 0 {
 		s.cost += cost.ProductCost(s.rows)

@@ -142,7 +142,7 @@ func columnToCount(n *logical.Scan, read scalar.ColumnSet) *scalar.Column {
 }
 
 func (r *Rewriter) pruneAgg(n *logical.Aggregate, needed scalar.ColumnSet) {
-	r.dropKeys(n, needed)
+	r.eliminateGroupKeys(n, needed)
 	var aggs []*logical.AggFunc
 	below := scalar.ColumnSet{}
 	below.AddColumns(n.Keys...)
@@ -205,7 +205,7 @@ func (r *Rewriter) HoistProjections(n logical.Node) logical.Node {
 		if p, ok := n.Child.(*logical.Project); ok && !scalar.AnyVolatile(p.Exprs) && r.Apply(optimization.ProjectionMerge) {
 			restateAgg(n, p)
 		}
-		return r.computeKeys(n)
+		return r.deferGroupKeys(n)
 	case *logical.Limit:
 		s, ok := n.Child.(*logical.Sort)
 		if !ok {

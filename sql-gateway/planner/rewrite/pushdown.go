@@ -232,10 +232,10 @@ func (r *Rewriter) pushJoin(n *logical.Join, preds []*scalar.Expr) (logical.Node
 	if n.Kind == logical.JoinFull {
 		return r.pushFull(n, preds)
 	}
-	if anti, rest := asAnti(n, preds); anti != nil && r.Apply(optimization.OuterToAntiJoin) {
+	if anti, rest := outerToAntiJoin(n, preds); anti != nil && r.Apply(optimization.OuterToAntiJoin) {
 		return r.pushProject(anti, rest)
 	}
-	if lower := r.try(optimization.SemiJoinPushdown, func() logical.Node { return r.lowerSemi(n) }); lower != nil {
+	if lower := r.try(optimization.SemiJoinPushdown, func() logical.Node { return r.pushSemiJoin(n) }); lower != nil {
 		return r.Push(lower, preds)
 	}
 	left, right := scalar.SetOf(n.Left.Columns()), scalar.SetOf(n.Right.Columns())
@@ -272,10 +272,10 @@ func (r *Rewriter) pushJoin(n *logical.Join, preds []*scalar.Expr) (logical.Node
 	if n.Right, err = r.Push(n.Right, toRight); err != nil {
 		return nil, err
 	}
-	if grouped := r.try(optimization.SemiJoinToAggregation, func() logical.Node { return r.groupSides(n) }); grouped != nil {
+	if grouped := r.try(optimization.SemiJoinToAggregation, func() logical.Node { return r.semiJoinToAggregation(n) }); grouped != nil {
 		return logical.NewSelect(grouped, dedup(above)), nil
 	}
-	if grouped := r.try(optimization.SemiJoinDeduplication, func() logical.Node { return r.groupRight(n) }); grouped != nil {
+	if grouped := r.try(optimization.SemiJoinDeduplication, func() logical.Node { return r.deduplicateRightSide(n) }); grouped != nil {
 		n.Right = grouped
 	}
 	return logical.NewSelect(n, dedup(above)), nil

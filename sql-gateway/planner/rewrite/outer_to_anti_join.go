@@ -8,15 +8,23 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// asAnti makes an anti join of a left join if a condition above it keeps none but the rows without a match: that a column is NULL which no match
-// has as NULL. All columns of the right side are NULL then. It gives nil if there is no such condition, and else also the other ones.
-func asAnti(n *logical.Join, preds []*scalar.Expr) (_ *logical.Project, rest []*scalar.Expr) {
+// outerToAntiJoin converts a left outer join into an anti join (rule outer_to_anti_join).
+//
+// Precondition: one of preds, the predicates above the join, is c IS NULL for a right column c that is never NULL in a match. Only
+// unmatched left rows pass that predicate, so all right columns become NULL constants.
+//
+//	Select[b.id IS NULL](LeftJoin[a.x = b.id](a, b))
+//	=>  Project[a.*, NULL AS b.id](AntiJoin[a.x = b.id](a, b))
+//
+// It returns the replacement and the remaining predicates, or nil if the rule does not apply.
+func outerToAntiJoin(n *logical.Join, preds []*scalar.Expr) (_ *logical.Project, rest []*scalar.Expr) {
 	if n.Kind != logical.JoinLeft {
 		return nil, nil
 	}
 	right := scalar.SetOf(n.Right.Columns())
 	at := slices.IndexFunc(preds, func(p *scalar.Expr) bool {
-		return p.Kind == scalar.KindFunc && p.Name == "isnull" && p.Args[0].IsCol() && right[p.Args[0].Col] && matchesNotNull(n, p.Args[0].Col)
+		return p.Kind == scalar.KindFunc && p.Name == "isnull" && p.Args[0].IsCol() && right[p.Args[0].Col] &&
+			notNullInMatches(n, p.Args[0].Col)
 	})
 	if at < 0 {
 		return nil, nil
@@ -33,9 +41,10 @@ func asAnti(n *logical.Join, preds []*scalar.Expr) (_ *logical.Project, rest []*
 	return out, slices.Concat(preds[:at], preds[at+1:])
 }
 
-// failsForNulls computes a condition on nothing but some columns for the case that all of them are NULL: COALESCE(total, 0) > 100 does not hold then.
+// failsForNulls reports whether c rejects the NULL-extended rows of an outer join, by evaluating c with NULL for all of cols. It
+// recognizes predicates such as COALESCE(total, 0) > 100. It returns false if c references other columns.
 func (r *Rewriter) failsForNulls(c *scalar.Expr, cols scalar.ColumnSet) bool {
-	if scalar.EvalOf(c.Type) != scalar.EvalInt || !isOver(c, cols) || !c.NeverFails() {
+	if scalar.EvalOf(c.Type) != scalar.EvalInt || !referencesOnly(c, cols) || !c.NeverFails() {
 		return false
 	}
 	e, err := r.Refold(c.Rewrite(func(x *scalar.Expr) *scalar.Expr {
@@ -47,13 +56,13 @@ func (r *Rewriter) failsForNulls(c *scalar.Expr, cols scalar.ColumnSet) bool {
 	return err == nil && e.IsConst() && !e.Is(func(d datum.Datum) bool { return !d.IsNull() && isTrue(d) })
 }
 
-// matchesNotNull reports whether a column of the right side is not NULL in any match of a join.
-func matchesNotNull(n *logical.Join, c *scalar.Column) bool {
+// notNullInMatches reports whether right column c is non-NULL in every match of the join.
+func notNullInMatches(n *logical.Join, c *scalar.Column) bool {
 	only := scalar.ColumnSet{c: true}
 	return slices.ContainsFunc(n.On, func(on *scalar.Expr) bool { return scalar.RejectsNull(on, only) }) || isNotNull(n.Right, c)
 }
 
-// isNotNull reports whether a column that n gives is never NULL.
+// isNotNull reports whether output column c of n is known never to be NULL.
 func isNotNull(n logical.Node, c *scalar.Column) bool {
 	switch n := n.(type) {
 	case *logical.Scan:

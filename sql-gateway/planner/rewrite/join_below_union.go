@@ -10,14 +10,19 @@ import (
 )
 
 const (
-	// spreadLeast is how many rows a UNION ALL must have for its joins to be worth spreading.
-	spreadLeast = 16 << 10
-	// spreadTimes is how many times more rows it must have than all copies of the other side together.
-	spreadTimes = 8
+	// largeUnionRows is the minimum size of a UNION ALL for a join to be pushed below it.
+	largeUnionRows = 16 << 10
+	// unionSizeRatio is the factor by which the union must be larger than all copies of the other join input together.
+	unionSizeRatio = 8
 )
 
-// Spread joins each part of a UNION ALL by itself with what the union is joined with, if that is small: (a UNION ALL b) JOIN d is a JOIN d UNION ALL
-// b JOIN d. Stores can then join the rows where they are, and group them.
+// Spread distributes joins over UNION ALL throughout a plan (rule join_below_union). The stores can then join and aggregate the
+// rows of each operand locally.
+//
+// Precondition: the union is large, and the other input is small and can be copied. The union is the left input of any join but a
+// full outer join, or the right input of an inner join. The join is not a STRAIGHT_JOIN, and its conditions are not volatile.
+//
+//	Join(Union(a, b), d)  =>  Union(Join(a, d), Join(b, d))
 func (r *Rewriter) Spread(n logical.Node) logical.Node {
 	logical.MapInputs(n, r.Spread)
 	j, ok := n.(*logical.Join)
@@ -25,22 +30,22 @@ func (r *Rewriter) Spread(n logical.Node) logical.Node {
 		return n
 	}
 	if u, ok := j.Left.(*logical.Union); ok {
-		if out := r.spreadJoin(j, u, j.Right); out != nil {
+		if out := r.distributeJoin(j, u, j.Right); out != nil {
 			return out
 		}
 	}
 	if u, ok := j.Right.(*logical.Union); ok && j.Kind == logical.JoinInner {
-		if out := r.spreadJoin(j, u, j.Left); out != nil {
+		if out := r.distributeJoin(j, u, j.Left); out != nil {
 			return out
 		}
 	}
 	return n
 }
 
-// spreadJoin gives nil where the join is to stay above the union.
-func (r *Rewriter) spreadJoin(j *logical.Join, u *logical.Union, other logical.Node) logical.Node {
-	rows, each := r.Estimate(u).Rows, math.Max(r.scanned(other), r.Estimate(other).Rows)
-	if rows < r.MinRows(spreadLeast) || float64(len(u.Children))*each > rows/spreadTimes || scalar.AnyVolatile(j.On) {
+// distributeJoin joins each operand of u with a copy of other. It returns nil if the join must stay above the union.
+func (r *Rewriter) distributeJoin(j *logical.Join, u *logical.Union, other logical.Node) logical.Node {
+	rows, each := r.Estimate(u).Rows, math.Max(r.scannedRows(other), r.Estimate(other).Rows)
+	if rows < r.MinRows(largeUnionRows) || float64(len(u.Children))*each > rows/unionSizeRatio || scalar.AnyVolatile(j.On) {
 		return nil
 	}
 	joined := *j
@@ -57,14 +62,15 @@ func (r *Rewriter) spreadJoin(j *logical.Join, u *logical.Union, other logical.N
 		}
 		part := joined
 		part.Right = copied
-		out.Children = append(out.Children, joinPart(&part, u, c, added))
+		out.Children = append(out.Children, joinOperand(&part, u, c, added))
 	}
 	r.Known[out] = r.Estimate(j)
 	return r.applied(optimization.JoinBelowUnion, out)
 }
 
-// joinPart joins a part of a union. What the part computes is computed of the joined rows: stores join rows as they read them.
-func joinPart(j *logical.Join, u *logical.Union, part logical.Node, added []*scalar.Column) logical.Node {
+// joinOperand makes part, an operand of u, the left input of j. It moves the operand's projections above the join, because the
+// stores can only join rows as they scan them. added are the columns that the join adds.
+func joinOperand(j *logical.Join, u *logical.Union, part logical.Node, added []*scalar.Column) logical.Node {
 	out := &logical.Project{Out: part.Columns()}
 	out.Out = out.Out[:len(out.Out):len(out.Out)]
 	for _, c := range out.Out {
@@ -89,19 +95,21 @@ func joinPart(j *logical.Join, u *logical.Union, part logical.Node, added []*sca
 	return out
 }
 
-// scanned is how many rows the tables have that a query reads.
-func (r *Rewriter) scanned(n logical.Node) (sum float64) {
+// scannedRows returns the total number of rows of the tables that n reads.
+func (r *Rewriter) scannedRows(n logical.Node) (sum float64) {
 	if s, ok := n.(*logical.Scan); ok {
 		rows, _ := r.TableRows(s.Table)
 		return rows
 	}
 	for _, in := range n.Inputs() {
-		sum += r.scanned(in)
+		sum += r.scannedRows(in)
 	}
 	return sum
 }
 
-// copyOf copies the nodes of a query that gives the same rows each time, and costs little more than reading them; nil for others.
+// copyOf copies a plan that is deterministic and cheap to evaluate twice: one that consists of scans, references to shared queries,
+// filters, projections and joins, without volatile expressions. The copy has the same output columns. It returns nil for other
+// plans.
 func copyOf(n logical.Node) logical.Node {
 	switch n := n.(type) {
 	case *logical.Scan:
@@ -122,7 +130,8 @@ func copyOf(n logical.Node) logical.Node {
 		}
 	case *logical.Join:
 		c := *n
-		if c.Left, c.Right = copyOf(n.Left), copyOf(n.Right); c.Left != nil && c.Right != nil && !scalar.AnyVolatile(slices.Concat(n.On, n.NullAware)) {
+		c.Left, c.Right = copyOf(n.Left), copyOf(n.Right)
+		if c.Left != nil && c.Right != nil && !scalar.AnyVolatile(slices.Concat(n.On, n.NullAware)) {
 			return &c
 		}
 	}

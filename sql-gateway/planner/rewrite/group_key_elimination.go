@@ -9,9 +9,13 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// dropKeys takes the keys out of a grouping that nobody wants to see, and that others decide: those that come from a table of which a unique key is among the
-// others. GROUP BY item.id, item.name has a group for each item with or without the name.
-func (r *Rewriter) dropKeys(n *logical.Aggregate, needed scalar.ColumnSet) {
+// eliminateGroupKeys removes functionally dependent group keys from n, in place (rule group_key_elimination).
+//
+// Precondition: the key's output column is not needed, the key has no side effect, and it references only one table of which the
+// group keys cover a unique key. The groups are then the same with or without it.
+//
+//	Aggregate[item.id, item.name; SUM(x)](t)  =>  Aggregate[item.id; SUM(x)](t)
+func (r *Rewriter) eliminateGroupKeys(n *logical.Aggregate, needed scalar.ColumnSet) {
 	if len(n.Keys) < 2 || !slices.ContainsFunc(n.KeyCols, func(c *scalar.Column) bool { return !needed[c] }) {
 		return
 	}
@@ -28,7 +32,7 @@ func (r *Rewriter) dropKeys(n *logical.Aggregate, needed scalar.ColumnSet) {
 	determinants := scalar.ColumnSet{}
 	for _, s := range joined.scans {
 		for _, c := range s.Cols {
-			determinants[c] = isUniquePart(s, c)
+			determinants[c] = isUniqueKeyColumn(s, c)
 		}
 	}
 	joined.addEqual(determinants)
@@ -43,7 +47,7 @@ func (r *Rewriter) dropKeys(n *logical.Aggregate, needed scalar.ColumnSet) {
 		own := scalar.SetOf(s.Cols)
 		for i := len(n.Keys) - 1; i >= 0; i-- {
 			k := n.Keys[i]
-			if needed[n.KeyCols[i]] || k.HasEffect() || !isOver(k, own) || k.IsCol() && determinants[k.Col] ||
+			if needed[n.KeyCols[i]] || k.HasEffect() || !referencesOnly(k, own) || k.IsCol() && determinants[k.Col] ||
 				!r.Apply(optimization.GroupKeyElimination) {
 				continue
 			}
@@ -52,8 +56,9 @@ func (r *Rewriter) dropKeys(n *logical.Aggregate, needed scalar.ColumnSet) {
 	}
 }
 
-// isUniquePart tells columns of a table's unique keys.
-func isUniquePart(s *logical.Scan, c *scalar.Column) bool {
+// isUniqueKeyColumn reports whether c is a column of the handle or of a unique index of the scanned table. It also returns true for
+// a column that s does not read.
+func isUniqueKeyColumn(s *logical.Scan, c *scalar.Column) bool {
 	i := slices.Index(s.Cols, c)
 	if i < 0 || s.Offsets[i] < 0 || s.Offsets[i] == s.Table.IntHandle {
 		return true

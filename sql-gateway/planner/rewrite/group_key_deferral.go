@@ -6,10 +6,17 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// computeKeys takes the keys out of a grouping that follow from its other ones, such as constants and y+1 beside y: they are computed for each group
-// instead of each row.
-func (r *Rewriter) computeKeys(n *logical.Aggregate) logical.Node {
-	kept := map[*scalar.Column]*scalar.Expr{} // the keys that are columns, as what stands above the grouping sees them
+// deferGroupKeys moves group keys that are functions of other keys into a projection above the aggregation (rule
+// group_key_deferral). They are then evaluated once per group instead of once per row.
+//
+// Precondition: the key is a non-volatile expression without side effects. It is constant, or references only columns that are keys
+// themselves and whose equal values are identical. At least one key always remains.
+//
+//	Aggregate[y, y + 1; COUNT(*)](t)  =>  Project[y + 1, *](Aggregate[y; COUNT(*)](t))
+//
+// It returns n if the rule does not apply.
+func (r *Rewriter) deferGroupKeys(n *logical.Aggregate) logical.Node {
+	kept := map[*scalar.Column]*scalar.Expr{} // maps each plain key column to its output column
 	for i, k := range n.Keys {
 		if k.IsCol() && scalar.EqualIsIdentical(k.Col.Type) {
 			kept[k.Col] = scalar.Ref(n.KeyCols[i])
@@ -19,7 +26,7 @@ func (r *Rewriter) computeKeys(n *logical.Aggregate) logical.Node {
 	var cols []*scalar.Column
 	p := &logical.Project{Child: n}
 	for i, k := range n.Keys {
-		if last := i == len(n.Keys)-1 && len(keys) == 0; last || k.IsCol() || k.IsVolatile() || k.HasEffect() || !followsFrom(k, kept) {
+		if last := i == len(n.Keys)-1 && len(keys) == 0; last || k.IsCol() || k.IsVolatile() || k.HasEffect() || !dependsOnlyOn(k, kept) {
 			keys, cols = append(keys, k), append(cols, n.KeyCols[i])
 			continue
 		}
@@ -35,8 +42,8 @@ func (r *Rewriter) computeKeys(n *logical.Aggregate) logical.Node {
 	return r.applied(optimization.GroupKeyDeferral, p)
 }
 
-// followsFrom tells expressions of certain columns alone.
-func followsFrom(e *scalar.Expr, cols map[*scalar.Column]*scalar.Expr) bool {
+// dependsOnlyOn reports whether all columns of e are keys of cols.
+func dependsOnlyOn(e *scalar.Expr, cols map[*scalar.Column]*scalar.Expr) bool {
 	used := scalar.ColumnSet{}
 	used.AddColumns(e)
 	for c := range used {

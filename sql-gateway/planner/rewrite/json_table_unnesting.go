@@ -5,8 +5,15 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// unnestJSON has a JSON_TABLE read its documents from the rows that it is joined with, instead of being run for each of them.
-// It returns nil where it does not apply.
+// unnestJSON replaces an apply of JSON_TABLE with one JSONTable operator that reads the document from each outer row (rule
+// json_table_unnesting).
+//
+// Precondition: the apply is an inner join without conditions, and its right side is a JSONTable over a single, non-volatile
+// document expression.
+//
+//	Apply(t, JSONTable(Project[t.doc](Values)))  =>  JSONTable(Project[t.doc, t.*](t))
+//
+// It returns nil if the rule does not apply.
 func unnestJSON(a *logical.Apply) logical.Node {
 	t, ok := a.Right.(*logical.JSONTable)
 	if !ok || a.Kind != logical.JoinInner || len(a.On)+len(a.NullAware) > 0 {
@@ -31,7 +38,9 @@ func unnestJSON(a *logical.Apply) logical.Node {
 	return t
 }
 
-// pushJSON pushes conditions that look at no column of the JSON_TABLE below it.
+// pushJSON is predicate pushdown for JSON_TABLE. Non-volatile predicates that reference none of its columns move below it.
+//
+//	Select[t.a > 1](JSONTable(t))  =>  JSONTable(Select[t.a > 1](t))
 func (r *Rewriter) pushJSON(n *logical.JSONTable, preds []*scalar.Expr) (logical.Node, error) {
 	made := scalar.SetOf(n.Out)
 	var below, above []*scalar.Expr

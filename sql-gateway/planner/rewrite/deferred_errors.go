@@ -9,14 +9,18 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// An apply with a failure column defers the errors of its subquery row by row. A join can do that only for error 1242, by counting
-// the matches. So a subquery that may have other errors runs for each row, unless that exceeds fallibleBudget. Then it becomes a
-// join, and the statement gets a fallback plan for the case that the join fails.
+// This file decorrelates subqueries whose errors are deferred, such as those in a branch of a CASE. An apply with a failure column
+// records the subquery's error for each row. A join can do that only for error 1242 (more than one row), by counting the matches. A
+// subquery that may raise other errors is called fallible. It runs once per row unless the cost exceeds fallibleBudget. Otherwise
+// it becomes a join, and the statement gets a row-by-row fallback plan that runs if the join fails.
 
 // fallibleBudget is the cost of a few hundred runs of a subquery.
 const fallibleBudget = 2e5
 
-// decorrelateDeferring is Decorrelate for an apply with a failure column. Its inputs are decorrelated already.
+// decorrelateDeferring is Decorrelate for an apply with a failure column. The inputs of a are already decorrelated. It returns a
+// itself if no join can replace it.
+//
+//	Apply[failure f](t, subquery)  =>  Project[*, NULL AS f](Join(t, subquery))
 func (r *Rewriter) decorrelateDeferring(a *logical.Apply) (logical.Node, error) {
 	outer := scalar.SetOf(a.Left.Columns())
 	if a.Fallible || a.Single && !correlatedWith(a.Right, outer) {
@@ -29,7 +33,8 @@ func (r *Rewriter) decorrelateDeferring(a *logical.Apply) (logical.Node, error) 
 	return logical.WithColumn(n, a.Failure, scalar.Const(datum.Datum{}, a.Failure.Type)), nil
 }
 
-// pushFallible is pushApply for a fallible subquery, after the conditions were pushed into the left side.
+// pushFallible continues pushApply for a fallible subquery, after predicates have been pushed into the left side. above are the
+// remaining predicates.
 func (r *Rewriter) pushFallible(a *logical.Apply, above []*scalar.Expr) (n logical.Node, err error) {
 	if a.Keep || r.Estimate(a.Left).Rows*(cost.RunCost+r.readCost(a.Right, nil)) <= fallibleBudget {
 		a.Right, err = r.Push(a.Right, nil)
@@ -42,7 +47,7 @@ func (r *Rewriter) pushFallible(a *logical.Apply, above []*scalar.Expr) (n logic
 	return r.Push(n, above)
 }
 
-// readCost estimates the cost of the scans in one run of a subquery. conds are the conditions above n.
+// readCost estimates the cost of the scans in one run of a subquery. conds are the predicates above n.
 func (r *Rewriter) readCost(n logical.Node, conds []*scalar.Expr) (cost float64) {
 	switch n := n.(type) {
 	case *logical.Scan:
@@ -60,7 +65,8 @@ func (r *Rewriter) readCost(n logical.Node, conds []*scalar.Expr) (cost float64)
 	return cost
 }
 
-// joinDeferring is join for an apply with a failure column.
+// joinDeferring is join for an apply with a failure column. For a scalar subquery, the failure column reports error 1242 for the
+// outer rows that have more than one match. It returns nil if the subquery cannot be unnested.
 func (u *unnesting) joinDeferring(a *logical.Apply) logical.Node {
 	if !a.Single {
 		plain := *a
@@ -71,12 +77,12 @@ func (u *unnesting) joinDeferring(a *logical.Apply) logical.Node {
 		}
 		return logical.WithColumn(joined, a.Failure, scalar.Const(datum.Datum{}, a.Failure.Type))
 	}
-	right := u.restate(a.Right)
+	right := u.unnestNode(a.Right)
 	if right == nil {
 		return nil
 	}
-	counted := u.onlyRows(right, a.Right.Columns()).Node.(*logical.Single)
-	on := u.sameValues(u.refs, &perValue{counted.Child, right.cols})
+	counted := u.maxOneRowPerValue(right, a.Right.Columns()).Node.(*logical.Single)
+	on := u.domainConditions(u.refs, &domainPlan{counted.Child, right.cols})
 	counted.Count.Type = scalar.Nullable(counted.Count.Type)
 	many, err := u.Compare(scalar.CmpGT, scalar.Ref(counted.Count), scalar.IntConst(1))
 	if on == nil || err != nil {

@@ -7,14 +7,15 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// domain gives each value once, in new columns; nil if the left side cannot be read again.
-func (u *unnesting) domain() *perValue {
+// domain returns a plan for the distinct values of the referenced outer columns, in new columns. It returns nil if the left side
+// cannot be read a second time.
+func (u *unnesting) domain() *domainPlan {
 	rows := u.source(u.left, u.outer)
 	if rows == nil || readsVirtual(rows) {
 		return nil
 	}
 	cols := u.domainColumns()
-	return &perValue{&logical.Aggregate{Child: rows, Keys: refsOf(u.refs), KeyCols: cols}, cols}
+	return &domainPlan{&logical.Aggregate{Child: rows, Keys: refsOf(u.refs), KeyCols: cols}, cols}
 }
 
 func (u *unnesting) domainColumns() []*scalar.Column {
@@ -26,17 +27,18 @@ func (u *unnesting) domainColumns() []*scalar.Column {
 	return cols
 }
 
-// source copies as little of a plan as gives the values that some of its columns have: what neither drops nor makes any is left out. If the domain may have
-// more values, so is what drops rows and cannot be copied.
+// source returns a minimal copy of n that produces the values of cols. It omits operators that neither add nor remove values.
+// Unless the domain must be exact, it also omits filtering operators that cannot be copied. It returns nil if there is no such
+// copy.
 func (u *unnesting) source(n logical.Node, cols scalar.ColumnSet) logical.Node {
 	switch n := n.(type) {
 	case *logical.Project:
-		return u.computedFrom(n.Child, n.Exprs, n.Out, cols)
+		return u.sourceOfProjection(n.Child, n.Exprs, n.Out, cols)
 	case *logical.Select:
 		if rows := u.source(n.Child, usedOf(n.Child, cols, n.Conds)); rows != nil && !scalar.AnyVolatile(n.Conds) {
 			return &logical.Select{Child: rows, Conds: n.Conds}
 		}
-		return u.sourceOfMore(n.Child, cols)
+		return u.supersetSource(n.Child, cols)
 	case *logical.Aggregate:
 		return u.sourceOfGroups(n, cols)
 	case *logical.Sort, *logical.Window:
@@ -44,58 +46,62 @@ func (u *unnesting) source(n logical.Node, cols scalar.ColumnSet) logical.Node {
 			return u.source(child, cols)
 		}
 	case *logical.Limit:
-		return nil // of few rows, it may be: all that are below it are too many
+		return nil // a limit cannot be copied, and its input may have far more values
 	case *logical.Apply:
 		if !covers(n.Left, cols) {
 			return nil
 		}
-		if keepsLeft(n.Kind) {
+		if preservesLeftRows(n.Kind) {
 			return u.source(n.Left, cols)
 		}
-		return u.sourceOfMore(n.Left, cols)
+		return u.supersetSource(n.Left, cols)
 	case *logical.Join:
 		return u.sourceOfJoin(n, cols)
 	}
 	return copyOf(n)
 }
 
-// sourceOfMore is source for rows of which the left side has some.
-func (u *unnesting) sourceOfMore(n logical.Node, cols scalar.ColumnSet) logical.Node {
+// supersetSource is source for a node whose rows are a superset of those that reach the left side. It returns nil if the domain
+// must be exact.
+func (u *unnesting) supersetSource(n logical.Node, cols scalar.ColumnSet) logical.Node {
 	if u.exact || !covers(n, cols) {
 		return nil
 	}
 	return u.source(n, cols)
 }
 
-func keepsLeft(k logical.JoinKind) bool { return k == logical.JoinLeft || k == logical.JoinMark }
+func preservesLeftRows(k logical.JoinKind) bool {
+	return k == logical.JoinLeft || k == logical.JoinMark
+}
 
 func (u *unnesting) sourceOfJoin(n *logical.Join, cols scalar.ColumnSet) logical.Node {
-	if keepsLeft(n.Kind) && covers(n.Left, cols) {
+	if preservesLeftRows(n.Kind) && covers(n.Left, cols) {
 		return u.source(n.Left, cols)
 	}
 	if rows := copyOf(n); rows != nil || n.Kind == logical.JoinFull {
 		return rows
 	}
 	if n.Kind == logical.JoinInner && covers(n.Right, cols) {
-		return u.sourceOfMore(n.Right, cols)
+		return u.supersetSource(n.Right, cols)
 	}
-	return u.sourceOfMore(n.Left, cols)
+	return u.supersetSource(n.Left, cols)
 }
 
-// sourceOfGroups groups again only for the results of functions, and for those that are the same each time.
+// sourceOfGroups is source for an aggregation. It keeps the aggregation only if cols contains results of its functions. Those
+// functions must return the same result on every evaluation, which excludes floating-point sums.
 func (u *unnesting) sourceOfGroups(n *logical.Aggregate, cols scalar.ColumnSet) logical.Node {
 	out, read := &logical.Aggregate{Keys: slices.Clone(n.Keys), KeyCols: slices.Clone(n.KeyCols)}, slices.Clone(n.Keys)
 	for _, f := range n.Aggs {
 		if !cols[f.Out] {
 			continue
 		}
-		if !addsUp(f) || scalar.EvalOf(f.Out.Type) == scalar.EvalReal {
+		if !isDecomposable(f) || scalar.EvalOf(f.Out.Type) == scalar.EvalReal {
 			return nil
 		}
 		out.Aggs, read = append(out.Aggs, f), append(read, f.Args...)
 	}
 	if len(out.Aggs) == 0 {
-		return u.computedFrom(n.Child, n.Keys, n.KeyCols, cols)
+		return u.sourceOfProjection(n.Child, n.Keys, n.KeyCols, cols)
 	}
 	if out.Child = copyOf(n.Child); out.Child == nil || scalar.AnyVolatile(read) {
 		return nil
@@ -103,8 +109,10 @@ func (u *unnesting) sourceOfGroups(n *logical.Aggregate, cols scalar.ColumnSet) 
 	return out
 }
 
-// computedFrom is source for columns that expressions give.
-func (u *unnesting) computedFrom(child logical.Node, exprs []*scalar.Expr, out []*scalar.Column, cols scalar.ColumnSet) logical.Node {
+// sourceOfProjection is source for the columns out, which exprs compute from child.
+func (u *unnesting) sourceOfProjection(
+	child logical.Node, exprs []*scalar.Expr, out []*scalar.Column, cols scalar.ColumnSet,
+) logical.Node {
 	p := &logical.Project{}
 	for i, c := range out {
 		if cols[c] {
@@ -117,7 +125,7 @@ func (u *unnesting) computedFrom(child logical.Node, exprs []*scalar.Expr, out [
 	return p
 }
 
-// usedOf are the columns of n that are in a set, or in expressions.
+// usedOf returns the columns of n that are in cols or that exprs reference.
 func usedOf(n logical.Node, cols scalar.ColumnSet, exprs []*scalar.Expr) scalar.ColumnSet {
 	all, used := cols.With(exprs...), scalar.ColumnSet{}
 	for _, c := range n.Columns() {
@@ -128,7 +136,7 @@ func usedOf(n logical.Node, cols scalar.ColumnSet, exprs []*scalar.Expr) scalar.
 	return used
 }
 
-// readsVirtual tells plans with tables that may have other rows each time.
+// readsVirtual reports whether n reads a virtual table, whose rows may differ between reads.
 func readsVirtual(n logical.Node) bool {
 	s, ok := n.(*logical.Scan)
 	return ok && s.Table.Virtual || slices.ContainsFunc(n.Inputs(), readsVirtual)

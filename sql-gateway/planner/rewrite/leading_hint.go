@@ -1,7 +1,8 @@
 package rewrite
 
-// lead joins what the statement wants to be joined first, in the order that it says; nil if it says nothing about the group.
-func (g *joinGroup) lead(sets []*joinSet) []*joinSet {
+// applyLeadingHint joins the tables of a LEADING hint first, in the hint's order. It uses the first hint that names at least two
+// leaves of the group. It returns that join followed by the remaining sets, or nil if there is no such hint.
+func (g *joinGroup) applyLeadingHint(sets []*joinSet) []*joinSet {
 	if g.b.Hints == nil {
 		return nil
 	}
@@ -21,7 +22,7 @@ func (g *joinGroup) lead(sets []*joinSet) []*joinSet {
 				}
 			}
 		}
-		if used&(used-1) == 0 { // none or one
+		if used&(used-1) == 0 { // the hint names fewer than two leaves
 			continue
 		}
 		led := []*joinSet{first}

@@ -6,35 +6,40 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// A shared query is run once for all of its uses, before any of them. What none of them wants need not be in it: if each use has conditions on its
-// columns, one of these must hold for each row.
-
-// sharedUses gathers the conditions on the uses of shared queries.
-type sharedUses struct {
-	// wants has what each use met so far asks of the query's columns; a use that takes all rows ends that.
-	wants map[*logical.SharedQuery][]*scalar.Expr
-	all   map[*logical.SharedQuery]bool
+// ctePredicates collects the predicates on the references to shared queries.
+type ctePredicates struct {
+	// byReference holds, for each reference seen so far, its predicate over the columns of the query.
+	byReference map[*logical.SharedQuery][]*scalar.Expr
+	unfiltered  map[*logical.SharedQuery]bool // some reference has no predicate
 }
 
-// RestrictShared puts conditions that the uses of shared queries have in common into these. roots are all plans of a statement.
+// RestrictShared filters each materialized CTE or view by the disjunction of its references' predicates (rule
+// cte_predicate_pushdown). The query runs once for all references, so it need not produce rows that none of them accepts. The
+// references keep their own predicates. roots are all plans of the statement.
+//
+// Precondition: the query has several references, and each has a non-volatile predicate on the query's columns alone.
+//
+//	WITH c AS (q) ... Select[year = 2000](c) ... Select[year = 2001](c)
+//	=>  WITH c AS (Select[year = 2000 OR year = 2001](q)) ... Select[year = 2000](c) ... Select[year = 2001](c)
 func RestrictShared(roots []logical.Node) {
-	u := sharedUses{map[*logical.SharedQuery][]*scalar.Expr{}, map[*logical.SharedQuery]bool{}}
+	u := ctePredicates{map[*logical.SharedQuery][]*scalar.Expr{}, map[*logical.SharedQuery]bool{}}
 	for _, n := range roots {
 		u.visit(n, nil)
 	}
-	for q, wants := range u.wants {
-		if q.Uses > 1 && len(wants) == q.Uses && !u.all[q] {
+	for q, wants := range u.byReference {
+		if q.Uses > 1 && len(wants) == q.Uses && !u.unfiltered[q] {
 			optimization.CTEPredicatePushdown.Applied()
 			q.Node = logical.NewSelect(q.Node, []*scalar.Expr{scalar.JoinOr(dedupAll(wants))})
 		}
 	}
 }
 
-// visit goes down a plan with the conditions that hold for the rows that are wanted of n, as Push does.
-func (u *sharedUses) visit(n logical.Node, conds []*scalar.Expr) {
+// visit descends a plan as Push does, without changing it. conds are the predicates that the rows of n must satisfy to affect the
+// result.
+func (u *ctePredicates) visit(n logical.Node, conds []*scalar.Expr) {
 	switch n := n.(type) {
 	case *logical.Shared:
-		u.use(n, conds)
+		u.addReference(n, conds)
 	case *logical.Select:
 		u.visit(n.Child, append(conds[:len(conds):len(conds)], n.Conds...))
 	case *logical.Project:
@@ -52,9 +57,9 @@ func (u *sharedUses) visit(n logical.Node, conds []*scalar.Expr) {
 			u.visit(c, substituteAll(conds, m))
 		}
 	case *logical.Join:
-		u.join(n, conds)
+		u.visitJoin(n, conds)
 	case *logical.Apply:
-		u.join(&n.Join, conds)
+		u.visitJoin(&n.Join, conds)
 	default:
 		for _, in := range n.Inputs() {
 			u.visit(in, nil)
@@ -62,7 +67,7 @@ func (u *sharedUses) visit(n logical.Node, conds []*scalar.Expr) {
 	}
 }
 
-func (u *sharedUses) join(n *logical.Join, conds []*scalar.Expr) {
+func (u *ctePredicates) visitJoin(n *logical.Join, conds []*scalar.Expr) {
 	switch n.Kind {
 	case logical.JoinInner:
 		conds = append(conds[:len(conds):len(conds)], n.On...)
@@ -80,48 +85,48 @@ func (u *sharedUses) join(n *logical.Join, conds []*scalar.Expr) {
 	}
 }
 
-// onKeys are the conditions that drop whole groups.
-func (u *sharedUses) onKeys(n *logical.Aggregate, conds []*scalar.Expr) (list []*scalar.Expr) {
+// onKeys returns the predicates among conds that reject whole groups of n, expressed over the input of n.
+func (u *ctePredicates) onKeys(n *logical.Aggregate, conds []*scalar.Expr) (list []*scalar.Expr) {
 	m := map[*scalar.Column]*scalar.Expr{}
 	for i, c := range n.KeyCols {
 		m[c] = n.Keys[i]
 	}
 	keys := scalar.SetOf(n.KeyCols)
 	for _, c := range conds {
-		if isOver(c, keys) && c.RespectsEquality(keys) {
+		if referencesOnly(c, keys) && c.RespectsEquality(keys) {
 			list = append(list, c.Substitute(m))
 		}
 	}
 	return list
 }
 
-func (u *sharedUses) use(n *logical.Shared, conds []*scalar.Expr) {
+func (u *ctePredicates) addReference(n *logical.Shared, conds []*scalar.Expr) {
 	own, m := scalar.SetOf(n.Out), map[*scalar.Column]*scalar.Expr{}
 	for i, c := range n.Out {
 		m[c] = scalar.Ref(n.Q.Cols[i])
 	}
 	var wanted []*scalar.Expr
 	for _, c := range conds {
-		if isOver(c, own) {
+		if referencesOnly(c, own) {
 			wanted = append(wanted, c.Substitute(m))
 		}
 	}
-	met := u.all[n.Q] || len(u.wants[n.Q]) > 0
+	visited := u.unfiltered[n.Q] || len(u.byReference[n.Q]) > 0
 	if len(wanted) == 0 {
-		u.all[n.Q] = true
+		u.unfiltered[n.Q] = true
 	} else {
-		u.wants[n.Q] = append(u.wants[n.Q], scalar.JoinAnd(wanted))
+		u.byReference[n.Q] = append(u.byReference[n.Q], scalar.JoinAnd(wanted))
 	}
 	switch {
-	case n.Q.Inlined(): // it is as if the query stood here
+	case n.Q.Inlined(): // the query will replace this reference
 		u.visit(n.Q.Node, wanted)
-	case !met:
+	case !visited:
 		u.visit(n.Q.Node, nil)
 	}
 }
 
-// isOver reports whether a condition is about columns of a set alone.
-func isOver(c *scalar.Expr, set scalar.ColumnSet) bool {
+// referencesOnly reports whether c is non-volatile and references at least one column, all of them in set.
+func referencesOnly(c *scalar.Expr, set scalar.ColumnSet) bool {
 	columns := scalar.ColumnSet{}
 	columns.AddColumns(c)
 	for col := range columns {

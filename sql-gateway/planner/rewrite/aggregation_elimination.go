@@ -10,15 +10,21 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// ungroup computes a grouping for each row where every row is a group of its own, as the keys cover a unique one of the table. It returns nil elsewhere,
-// and where a function gives something else for one value than the value.
-func (r *Rewriter) ungroup(a *logical.Aggregate) logical.Node {
-	if !groupsAreRows(a) {
+// eliminateAggregation replaces an aggregation whose groups are single rows with a projection (rule aggregation_elimination).
+//
+// Precondition: the input is one table, possibly filtered, and the group keys cover a unique key of it. The result of each function
+// for a single row is known (see singleRowResult).
+//
+//	Aggregate[t.id; SUM(x), COUNT(*)](t)  =>  Project[CAST(x), 1, t.id](t)
+//
+// It returns nil if the rule does not apply.
+func (r *Rewriter) eliminateAggregation(a *logical.Aggregate) logical.Node {
+	if !groupsByUniqueKey(a) {
 		return nil
 	}
 	p := &logical.Project{Child: a.Child}
 	for _, f := range a.Aggs {
-		e, err := r.ofOneRow(f)
+		e, err := r.singleRowResult(f)
 		if e == nil || err != nil {
 			return nil
 		}
@@ -28,7 +34,7 @@ func (r *Rewriter) ungroup(a *logical.Aggregate) logical.Node {
 	return p
 }
 
-func groupsAreRows(a *logical.Aggregate) bool {
+func groupsByUniqueKey(a *logical.Aggregate) bool {
 	n := a.Child
 	if s, ok := n.(*logical.Select); ok {
 		n = s.Child
@@ -51,8 +57,8 @@ func groupsAreRows(a *logical.Aggregate) bool {
 	return cost.CoversUnique(s.Table, have)
 }
 
-// ofOneRow is what a function gives for a single row; nil: that is not known.
-func (r *Rewriter) ofOneRow(f *logical.AggFunc) (*scalar.Expr, error) {
+// singleRowResult returns the result of f for a group of one row, or nil if it has no expression for that.
+func (r *Rewriter) singleRowResult(f *logical.AggFunc) (*scalar.Expr, error) {
 	switch arg := f.Args[0]; f.Tp {
 	case tipb.ExprType_First:
 		return arg, nil
@@ -71,7 +77,7 @@ func (r *Rewriter) ofOneRow(f *logical.AggFunc) (*scalar.Expr, error) {
 	return nil, nil
 }
 
-// isNumber tells expressions that are numbers, and not texts or bits that count as such.
+// isNumber reports whether e has a numeric type. ENUM, SET, BIT and YEAR do not count, although they may evaluate as integers.
 func isNumber(e *scalar.Expr) bool {
 	switch scalar.EvalOf(e.Type) {
 	case scalar.EvalInt, scalar.EvalReal, scalar.EvalDecimal:

@@ -8,36 +8,37 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// countType is that of counts and numbers of rows.
+// countType returns the type of COUNT and ROW_NUMBER results.
 func countType() *tipb.FieldType {
 	return scalar.WithFlag(scalar.ConstIntType(21), column.FlagNotNull, 0)
 }
 
-// calculation makes an expression of several steps, up to the first error.
-type calculation struct {
+// exprChain builds a nested expression with one error check at the end. After the first error, which it stores in err, its methods
+// return nil.
+type exprChain struct {
 	*Rewriter
 	err error
 }
 
-func (c *calculation) try(make func() (*scalar.Expr, error)) (e *scalar.Expr) {
+func (c *exprChain) try(make func() (*scalar.Expr, error)) (e *scalar.Expr) {
 	if c.err == nil {
 		e, c.err = make()
 	}
 	return e
 }
 
-func (c *calculation) do(op opcode.Op, x, y *scalar.Expr) *scalar.Expr {
+func (c *exprChain) arithmetic(op opcode.Op, x, y *scalar.Expr) *scalar.Expr {
 	return c.try(func() (*scalar.Expr, error) { return c.Arithmetic(op, x, y) })
 }
 
-func (c *calculation) real(e *scalar.Expr) *scalar.Expr {
+func (c *exprChain) asReal(e *scalar.Expr) *scalar.Expr {
 	return c.try(func() (*scalar.Expr, error) { return c.As(e, scalar.EvalReal) })
 }
 
-func (c *calculation) call(name string, args ...*scalar.Expr) *scalar.Expr {
+func (c *exprChain) call(name string, args ...*scalar.Expr) *scalar.Expr {
 	return c.try(func() (*scalar.Expr, error) { return c.Function(name, args) })
 }
 
-func (c *calculation) compare(op scalar.CmpOp, x, y *scalar.Expr) *scalar.Expr {
+func (c *exprChain) compare(op scalar.CmpOp, x, y *scalar.Expr) *scalar.Expr {
 	return c.try(func() (*scalar.Expr, error) { return c.Compare(op, x, y) })
 }
