@@ -13,14 +13,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// MySQL's errors of values that a column of JSON_TABLE cannot have.
+// MySQL's error codes for values that do not fit a JSON_TABLE column.
 const (
 	errInvalidJSONForCast = 3156
 	errJSONTableScalar    = 3666
 	errJSONTableRange     = 3669
 )
 
-// FromJSON converts a JSON value to the type of a column of JSON_TABLE. row counts from 1.
+// FromJSON converts a JSON value to ft, the type of a JSON_TABLE column. name and row, which counts from 1, appear in errors.
 func FromJSON(doc []byte, ft *tipb.FieldType, name string, row int) (datum.Datum, error) {
 	switch {
 	case doc[0] == value.JSONLiteral && string(doc) == string(value.JSONNull()):
@@ -28,7 +28,8 @@ func FromJSON(doc []byte, ft *tipb.FieldType, name string, row int) (datum.Datum
 	case ft.Tp == column.TypeJSON:
 		return datum.NewJSON(doc), nil
 	case doc[0] == value.JSONObject || doc[0] == value.JSONArray:
-		return datum.Datum{}, &sqlerr.Error{Code: errJSONTableScalar, Message: fmt.Sprintf("Can't store an array or an object in the scalar JSON_TABLE column '%s'", name)}
+		message := fmt.Sprintf("Can't store an array or an object in the scalar JSON_TABLE column '%s'", name)
+		return datum.Datum{}, &sqlerr.Error{Code: errJSONTableScalar, Message: message}
 	}
 	text, err := value.UnquoteJSON(nil, doc)
 	if err != nil {
@@ -48,10 +49,11 @@ func FromJSON(doc []byte, ft *tipb.FieldType, name string, row int) (datum.Datum
 	case isText:
 		return d, &sqlerr.Error{Code: errJSONTableRange, Message: fmt.Sprintf("Value is out of range for JSON_TABLE's column '%s'", name)}
 	}
-	return d, &sqlerr.Error{Code: errInvalidJSONForCast, Message: fmt.Sprintf("Invalid JSON value for CAST to %s from column %s at row %d", strings.ToUpper(kindName(ft)), name, row)}
+	message := fmt.Sprintf("Invalid JSON value for CAST to %s from column %s at row %d", strings.ToUpper(kindName(ft)), name, row)
+	return d, &sqlerr.Error{Code: errInvalidJSONForCast, Message: message}
 }
 
-// kindName is how errors call a type.
+// kindName returns the name of a type in error messages.
 func kindName(ft *tipb.FieldType) string {
 	switch ft.Tp {
 	case column.TypeTiny, column.TypeShort, column.TypeInt24, column.TypeLong, column.TypeLongLong, column.TypeBit, column.TypeYear:

@@ -2,32 +2,32 @@ package logical
 
 import "github.com/scree-db/scree/sql-gateway/planner/scalar"
 
-// Hints are what a statement asks of the plan of its joins. A table is the set of its columns, which stay the same while a plan is
-// rewritten.
+// Hints holds the join hints of a statement. It identifies a table by the set of its columns, which rewrites preserve.
 type Hints struct {
-	// Leading are lists of tables that are joined first, in their order.
+	// Leading has one list per LEADING hint: the tables to join first, in order.
 	Leading [][]scalar.ColumnSet
-	// Joins are wishes for the joins of single tables.
+	// Joins are the join method hints.
 	Joins []JoinHint
 }
 
-// JoinHint asks how one table is joined with others.
+// JoinHint requests a join method for one table.
 type JoinHint struct {
 	Kind  JoinHintKind
 	Table scalar.ColumnSet
 }
 
-// JoinHintKind is what a JoinHint asks for.
+// JoinHintKind is the join method that a JoinHint requests.
 type JoinHintKind uint8
 
 const (
 	HintHash    JoinHintKind = iota // a hash join
 	HintNoIndex                     // no index join
-	HintBuild                       // a hash join that builds its hash table of the table
-	HintProbe                       // a hash join that looks the table's rows up
+	HintBuild                       // a hash join with the table as its build side
+	HintProbe                       // a hash join with the table as its probe side
 )
 
-// For reports whether a join with this table as one of its sides was asked for.
+// For reports whether a hint of the given kind names the table that side reads. It returns false if side is itself a join, or if h
+// is nil.
 func (h *Hints) For(kind JoinHintKind, side Node) bool {
 	if h == nil || len(h.Joins) == 0 {
 		return false

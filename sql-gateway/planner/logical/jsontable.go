@@ -6,32 +6,32 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// JSONTable joins each row of its child with the rows that JSON_TABLE makes of a document in it.
+// JSONTable is a lateral join of each row of Child with the rows that JSON_TABLE extracts from its document.
 type JSONTable struct {
 	Child Node
-	Doc   *scalar.Column // of Child
+	Doc   *scalar.Column // the column of Child that holds the document
 	Rows  *JSONRows
-	Out   []*scalar.Column // those of all columns of Rows, in the order of the statement
+	Out   []*scalar.Column // the columns of Rows, including nested ones, in statement order
 }
 
-// JSONRows makes a row of each value at a path. Those of several Nested come one behind the other.
+// JSONRows produces one row for each value at Path. The rows of sibling NESTED PATH clauses are concatenated, not multiplied.
 type JSONRows struct {
 	Path    *value.JSONPath
 	Columns []*JSONColumn
 	Nested  []*JSONRows
 }
 
-// JSONColumn is a column of JSON_TABLE. Its value is the one at Path in that of the row.
+// JSONColumn is a column of JSON_TABLE. Its Path is relative to the JSON value of the row.
 type JSONColumn struct {
 	Name   string
 	Offset int             // in JSONTable.Out
-	Path   *value.JSONPath // nil: FOR ORDINALITY
-	Exists bool            // whether there is one
-	// OnEmpty is the value where there is none at the path, OnError where it is not of the column's type.
+	Path   *value.JSONPath // nil for FOR ORDINALITY
+	Exists bool            // EXISTS PATH: the result is whether Path has a value
+	// OnEmpty applies if Path has no value, and OnError if the value cannot be converted to the column's type.
 	OnEmpty, OnError JSONFallback
 }
 
-// JSONFallback is a value, or an error.
+// JSONFallback is an ON EMPTY or ON ERROR clause: it raises an error if Fail is set, and otherwise supplies Value.
 type JSONFallback struct {
 	Fail  bool
 	Value datum.Datum

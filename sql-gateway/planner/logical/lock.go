@@ -7,21 +7,21 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// Lock locks the rows of tables that its child's rows come of, as FOR UPDATE and FOR SHARE ask for. Conditions do not move past it: it
-// locks what its query block finds.
+// Lock locks the table rows from which the rows of Child derive, for FOR UPDATE and FOR SHARE. Predicates are not pushed below it,
+// because it must lock all rows that its query block finds.
 type Lock struct {
 	Child  Node
 	Tables []LockedTable
 	Clause *ast.SelectLockInfo
-	// Offset and Count are the LIMIT under SKIP LOCKED: rows that are skipped do not count.
+	// Offset and Count are the LIMIT of a SKIP LOCKED read. Skipped rows do not count towards them.
 	Offset, Count uint64
 }
 
 // LockedTable is a table whose rows are locked, with the columns that identify them.
 type LockedTable struct {
 	Table *schema.Table
-	// Handle are the table's handle columns, in the order of Table.HandleColumns, or the hidden row id; behind them is the physical
-	// table id of a partitioned table. An outer join without a row of this table leaves NULL there.
+	// Handle lists the handle columns in the order of Table.HandleColumns, or the hidden row ID. For a partitioned table, the
+	// physical table ID follows. They are NULL if an outer join has no row of this table.
 	Handle []*scalar.Column
 }
 
@@ -31,7 +31,7 @@ func (n *Lock) Columns() []*scalar.Column { return n.Child.Columns() }
 // Inputs implements Node.
 func (n *Lock) Inputs() []Node { return []Node{n.Child} }
 
-// Needed are the columns that identify rows.
+// Needed returns the handle columns of all locked tables.
 func (n *Lock) Needed() (cols []*scalar.Column) {
 	for _, t := range n.Tables {
 		cols = append(cols, t.Handle...)
@@ -39,7 +39,7 @@ func (n *Lock) Needed() (cols []*scalar.Column) {
 	return cols
 }
 
-// Skips reports whether a locking clause says SKIP LOCKED.
+// Skips reports whether a locking clause has SKIP LOCKED.
 func Skips(lock *ast.SelectLockInfo) bool {
 	return lock != nil && (lock.LockType == ast.SelectLockForUpdateSkipLocked || lock.LockType == ast.SelectLockForShareSkipLocked)
 }

@@ -2,15 +2,15 @@ package logical
 
 import "github.com/scree-db/scree/sql-gateway/planner/scalar"
 
-// Part stands for some rows of a table in a plan that runs for one part of them after another.
+// Part is a placeholder for one batch of a table's rows, in a plan that runs once per batch; see physical.BatchedJoin.
 type Part struct {
 	Alias string // of the table
 	Out   []*scalar.Column
-	Rows  float64 // at a time
+	Rows  float64 // the number of rows in the first batch
 }
 
-// Columns are those of the table that the plan wants.
+// Columns implements Node.
 func (n *Part) Columns() []*scalar.Column { return n.Out }
 
-// Inputs are none.
+// Inputs implements Node.
 func (n *Part) Inputs() []Node { return nil }

@@ -13,7 +13,7 @@ func AnyExpression(n Node, test func(*scalar.Expr) bool) bool {
 	return found || slices.ContainsFunc(n.Inputs(), func(in Node) bool { return AnyExpression(in, test) })
 }
 
-// IsRandom reports whether each execution of n draws new values, from RAND() or UUID() for example.
+// IsRandom reports whether n has a volatile expression without side effects, such as RAND() or UUID().
 func IsRandom(n Node) bool {
 	return AnyExpression(n, func(e *scalar.Expr) bool { return e.IsVolatile() && !e.HasEffect() })
 }

@@ -6,16 +6,18 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// Recursive is a recursive common table expression: the rows of Seed, and then, round by round, those that Step makes of the rows
-// that the round before has added, until a round adds none.
+// Recursive is the recursive union of a recursive CTE. It returns the rows of Seed, and then runs Step in rounds (iterations). Each
+// round reads the rows that the previous round added. The recursion ends when a round adds no rows.
+//
+//	Recursive(Seed, Step: Join(Working, t))
 type Recursive struct {
 	Name       string
-	Seed, Step Node // with columns like Out
+	Seed, Step Node // their columns correspond to Out by position
 	Out        []*scalar.Column
-	Distinct   bool // UNION: a row like an earlier one is not added
+	Distinct   bool // UNION DISTINCT: duplicates of earlier rows are not added
 }
 
-// Working is, inside of the Step of a Recursive, the rows that the round before has added.
+// Working is the working table in the Step of a Recursive: the rows that the previous round added.
 type Working struct {
 	Of  *Recursive
 	Out []*scalar.Column

@@ -2,8 +2,8 @@ package logical
 
 import "github.com/scree-db/scree/sql-gateway/planner/scalar"
 
-// Stepwise is a Project whose expressions have effects, such as the assignment of variables: they are evaluated one row at a time,
-// from the first to the last. Nothing moves past it, and no expression with an effect is left out.
+// Stepwise is a projection whose expressions have side effects, such as variable assignments. It evaluates them row by row, from
+// left to right. No rule moves an operator past it or removes an expression with a side effect.
 type Stepwise struct {
 	Child Node
 	Exprs []*scalar.Expr

@@ -83,7 +83,7 @@ func (c *Contract) checkOutput(n Node) error {
 	return nil
 }
 
-// VisibleColumns is Columns without those that a pruned scan reads only for its own predicates.
+// VisibleColumns returns the columns of n, except those that a pruned scan reads only for its own predicates.
 func VisibleColumns(n Node) []*scalar.Column {
 	if s, ok := n.(*Scan); ok {
 		return s.Output()
@@ -125,12 +125,12 @@ func checkExpr(e *scalar.Expr, inputs, outer scalar.ColumnSet) error {
 			return fmt.Errorf("column %s does not resolve", e.Col.Name)
 		}
 		if !storedAlike(e.Type, e.Col.Type) {
-			return fmt.Errorf("reference to %s has another type than the column", e.Col.Name)
+			return fmt.Errorf("type of the reference to %s differs from the column's", e.Col.Name)
 		}
 	}
 	for _, arg := range e.Args {
 		if e.ComparesStrings() && !arg.IsNull() && !scalar.SameCollate(arg.Type, e.Type) {
-			return fmt.Errorf("an operand of %s has another collation than the comparison", e)
+			return fmt.Errorf("collation of an operand of %s differs from the comparison's", e)
 		}
 		if err := checkExpr(arg, inputs, outer); err != nil {
 			return err
@@ -168,7 +168,7 @@ func checkAssignment(cols []*scalar.Column, exprs []*scalar.Expr) error {
 	}
 	for i, c := range cols {
 		if !storedAlike(c.Type, exprs[i].Type) {
-			return fmt.Errorf("column %s has another type than its value %s", c.Name, exprs[i])
+			return fmt.Errorf("type of column %s differs from that of its value %s", c.Name, exprs[i])
 		}
 	}
 	return nil
