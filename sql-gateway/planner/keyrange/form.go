@@ -1,4 +1,14 @@
-// Package keyrange says which keys the conditions on a column leave.
+// Package keyrange converts predicates on one column into key ranges.
+//
+// It works in two steps. [Restrict] collects the predicates that a key can enforce into a [Restriction]: either point values (=,
+// IN, IS NULL) or bounds (<, >, LIKE 'prefix%', IS NOT NULL). A [Form] then encodes those values as keys. The steps are separate
+// because values such as parameters and outer references are known only at execution time.
+//
+//	x IN (1, 2)       points 1, 2           [key(1), next(key(1))), [key(2), next(key(2)))
+//	x > 1 AND x <= 5  bounds x > 1, x <= 5  [next(key(1)), next(key(5)))
+//
+// A range always contains all matching keys. It is exact if it contains no others; only then may the predicate be dropped. Package
+// access combines the restrictions of several columns into the ranges of an index, and package cost looks them up in histograms.
 package keyrange
 
 import (
@@ -16,14 +26,14 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Form is how a column's values stand in a key.
+// Form describes how the values of a column are encoded in a key.
 type Form struct {
 	Type *tipb.FieldType
-	// Bare: the key is the integer alone, without the flag of a datum, as in the record keys of most tables.
+	// Bare is set if the key is an integer without a datum flag byte, as in a record key with an integer handle.
 	Bare bool
 }
 
-// Ordered reports whether the keys of a type are equal, and ordered, as its values compare with constants.
+// Ordered reports whether the keys of a type have the same equality and order as comparisons of its values with constants.
 func Ordered(ft *tipb.FieldType) bool {
 	switch ft.Tp {
 	case column.TypeEnum, column.TypeSet, column.TypeBit, column.TypeJSON, column.TypeFloat:
@@ -32,16 +42,16 @@ func Ordered(ft *tipb.FieldType) bool {
 	return true
 }
 
-// Fit says how a value relates to a key column.
+// Fit is the result of encoding a value for a key column.
 type Fit uint8
 
 const (
-	Fits    Fit = iota
-	Never       // no value of the column equals it
-	Unknown     // it cannot be said in key form
+	Fits    Fit = iota // the value has a key
+	Never              // no value of the column equals it
+	Unknown            // the value has no key encoding, but may match
 )
 
-// AppendPoint appends the key form of a value that a column equals; pt nil is NULL itself.
+// AppendPoint appends the key encoding of the point value pt. A nil pt means IS NULL; a NULL constant matches no row.
 func (f Form) AppendPoint(pre []byte, pt *scalar.Expr) ([]byte, Fit) {
 	pre = pre[:len(pre):len(pre)]
 	if pt == nil {
@@ -59,7 +69,7 @@ func (f Form) AppendPoint(pre []byte, pt *scalar.Expr) ([]byte, Fit) {
 	return f.AppendDatum(pre, pt.Peek())
 }
 
-// AppendDatum appends the key form of a value that is not NULL.
+// AppendDatum appends the key encoding of a value that is not NULL.
 func (f Form) AppendDatum(pre []byte, d datum.Datum) ([]byte, Fit) {
 	d, fit := keyDatum(d, f.Type)
 	if fit != Fits {
@@ -75,8 +85,8 @@ func (f Form) AppendDatum(pre []byte, d datum.Datum) ([]byte, Fit) {
 	return key, Fits
 }
 
-// LeastEqual returns the least key that equals one that AppendDatum has just returned. It differs only for a floating-point
-// zero: -0 has a key of its own, directly before that of 0.
+// LeastEqual returns the smallest key whose value equals that of key, a result of AppendDatum. It differs from key only for a
+// floating-point zero: -0 has its own key, directly before that of 0.
 func (f Form) LeastEqual(key []byte) []byte {
 	if scalar.EvalOf(f.Type) != scalar.EvalReal || !bytes.HasSuffix(key, zeroKey) {
 		return key
@@ -86,7 +96,7 @@ func (f Form) LeastEqual(key []byte) []byte {
 
 var zeroKey = memcmp.AppendFloat64([]byte{datum.FlagFloat}, 0)
 
-// keyDatum brings a value to the kind that a column's keys have.
+// keyDatum converts d to the datum kind of a key column of type ft.
 func keyDatum(d datum.Datum, ft *tipb.FieldType) (datum.Datum, Fit) {
 	switch scalar.EvalOf(ft) {
 	case scalar.EvalInt:
@@ -146,16 +156,17 @@ func keyInt(d datum.Datum, unsigned bool) (datum.Datum, Fit) {
 	return d, Unknown
 }
 
-// Between cuts the range that bounds leave behind a prefix; ok is false for an empty one. Without a prefix, a nil end is no bound.
+// Between returns the range of the keys that begin with pre and satisfy all bounds. The range excludes NULL. ok is false if it is
+// empty, and exact is false if it may contain keys that fail a bound. Without a prefix, a nil End means unbounded.
 func (f Form) Between(pre []byte, bounds []*scalar.Expr) (r kvclient.KeyRange, ok, exact bool) {
 	r = kvclient.KeyRange{Start: pre, End: tablekey.PrefixNext(pre)}
 	if !f.Bare {
-		r.Start = append(pre[:len(pre):len(pre)], 1) // behind NULL
+		r.Start = append(pre[:len(pre):len(pre)], 1) // after NULL
 	}
 	exact = true
 	for _, c := range bounds {
-		lo, hi, sharp := f.BoundKeys(pre, c)
-		exact = exact && sharp
+		lo, hi, boundExact := f.BoundKeys(pre, c)
+		exact = exact && boundExact
 		if lo != nil && bytes.Compare(lo, r.Start) > 0 {
 			r.Start = lo
 		}
@@ -166,13 +177,13 @@ func (f Form) Between(pre []byte, bounds []*scalar.Expr) (r kvclient.KeyRange, o
 	return r, r.End == nil || bytes.Compare(r.Start, r.End) < 0, exact
 }
 
-// BoundKeys are the keys between which a comparison holds; nil where it says nothing. Handles of unsigned columns are
-// ordered as signed numbers, so that their bounds say nothing either.
+// BoundKeys returns the range [lo, hi) of the keys that satisfy the comparison c. A nil lo or hi is unbounded. Unsigned integer
+// handles are ordered as signed numbers, so their range is always unbounded.
 func (f Form) BoundKeys(pre []byte, c *scalar.Expr) (lo, hi []byte, exact bool) {
 	if f.Bare && scalar.IsUnsigned(f.Type) {
 		return nil, nil, false
 	}
-	if NotNull(c) != nil { // no range of bounds has NULLs, see Between
+	if NotNull(c) != nil { // Between already excludes NULL
 		return nil, nil, true
 	}
 	if c.Sig == tipb.ScalarFuncSig_LikeSig {
@@ -210,7 +221,8 @@ func (f Form) BoundKeys(pre []byte, c *scalar.Expr) (lo, hi []byte, exact bool) 
 	return f.LeastEqual(key), nil, true
 }
 
-// clampInt brings a bound into the column's domain, or finds that it always or never holds.
+// clampInt checks a bound whose signedness differs from the column's. It reports whether the comparison holds for all values or for
+// none, because the bound is outside the column's range.
 func clampInt(d datum.Datum, op scalar.CmpOp, unsigned bool) (_ datum.Datum, always, nothing bool) {
 	upper := op == scalar.CmpLT || op == scalar.CmpLE
 	switch {

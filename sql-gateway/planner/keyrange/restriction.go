@@ -10,23 +10,24 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// Restriction is what conditions leave of a column's values.
+// Restriction is the set of values that predicates allow for one column: either points or bounds.
 type Restriction struct {
-	// Points are col = x, col IN (…) and col IS NULL, also as alternatives; nil if bounds restrict the column.
-	Points []*scalar.Expr // the values; a nil value is IS NULL
-	Bounds []*scalar.Expr // col < x and the like, or col IS NOT NULL
-	From   []*scalar.Expr // the conditions that this stands for
-	// Part is a condition that says more than this: (a, b) IN ((1, 2), (3, 4)) leaves a the values 1 and 3.
+	// Points come from col = x, col IN (...) and col IS NULL, or an OR of these. It is nil if bounds restrict the column.
+	Points []*scalar.Expr // a nil element means IS NULL
+	Bounds []*scalar.Expr // predicates such as col < x, col LIKE 'x%' and col IS NOT NULL
+	From   []*scalar.Expr // the predicates that the restriction represents
+	// Part is a predicate that implies the restriction but is stricter. (a, b) IN ((1, 2), (3, 4)) restricts a to 1 and 3.
 	Part *scalar.Expr
 }
 
-// PointsMax bounds the values of a restriction, and the ranges of one reader.
+// PointsMax is the maximum number of points in a restriction, and of ranges in one reader.
 const PointsMax = 32 << 10
 
-// IsPoint reports whether values restrict the column, not bounds.
+// IsPoint reports whether the restriction consists of points rather than bounds.
 func (r Restriction) IsPoint() bool { return r.Bounds == nil }
 
-// Restrict collects the conditions that restrict a column of own by values from elsewhere.
+// Restrict returns the restriction that conds place on col, preferring points to bounds. The values must not reference own, the
+// columns of col's table. ok is false if no predicate restricts the column.
 func Restrict(col *scalar.Column, conds []*scalar.Expr, own scalar.ColumnSet) (r Restriction, ok bool) {
 	for _, c := range conds {
 		if NotNull(c) == col && col != nil {
@@ -39,7 +40,7 @@ func Restrict(col *scalar.Column, conds []*scalar.Expr, own scalar.ColumnSet) (r
 		if pts := pointsOf(c, own); pts != nil {
 			return Restriction{Points: pts, From: impliedBy(pts, c, col, conds)}, true
 		}
-		if boundOf(c, own) {
+		if isBound(c, own) {
 			r.Bounds, r.From = append(r.Bounds, c), append(r.From, c)
 		}
 	}
@@ -60,8 +61,8 @@ func Restrict(col *scalar.Column, conds []*scalar.Expr, own scalar.ColumnSet) (r
 	return r, r.Bounds != nil
 }
 
-// commonBound is what the branches of a disjunction have in common that put a column on one side of a constant: (a, b) > (1, 2) is a > 1 OR a = 1 AND b > 2,
-// and so a >= 1. It gives nil if there is nothing.
+// commonBound returns a bound on col that every branch of the disjunction c implies, or nil. For example, (a, b) > (1, 2) expands
+// to a > 1 OR a = 1 AND b > 2, which implies a >= 1.
 func commonBound(c *scalar.Expr, col *scalar.Column) *scalar.Expr {
 	if c.Kind != scalar.KindFunc || c.Sig != tipb.ScalarFuncSig_LogicalOr {
 		return nil
@@ -73,7 +74,8 @@ func commonBound(c *scalar.Expr, col *scalar.Column) *scalar.Expr {
 		for _, e := range scalar.SplitAnd(nil, branch) {
 			info, ok := scalar.CmpOpOf(e.Sig)
 			if !ok || e.Kind != scalar.KindFunc || !e.Args[0].IsCol() || e.Args[0].Col != col || !e.Args[0].HasOwnCollation() ||
-				!e.Args[1].IsConst() || e.Args[1].IsNull() || !sameClass(e.Args[0], e.Args[1]) || limit != nil && limit.Identity() != e.Args[1].Identity() {
+				!e.Args[1].IsConst() || e.Args[1].IsNull() || !sameClass(e.Args[0], e.Args[1]) ||
+				limit != nil && limit.Identity() != e.Args[1].Identity() {
 				continue
 			}
 			switch info.Op {
@@ -105,7 +107,7 @@ func commonBound(c *scalar.Expr, col *scalar.Column) *scalar.Expr {
 	return &bound
 }
 
-// impliedBy lists the conditions that hold for all points of a column: c, which gives them, and IS NOT NULL.
+// impliedBy returns the predicates that all points satisfy: c, from which they come, and col IS NOT NULL unless NULL is a point.
 func impliedBy(points []*scalar.Expr, c *scalar.Expr, col *scalar.Column, conds []*scalar.Expr) []*scalar.Expr {
 	list := []*scalar.Expr{c}
 	if slices.Contains(points, nil) {
@@ -119,7 +121,7 @@ func impliedBy(points []*scalar.Expr, c *scalar.Expr, col *scalar.Column, conds 
 	return list
 }
 
-// NotNull is the column of a condition col IS NOT NULL; nil for others.
+// NotNull returns the column of a predicate col IS NOT NULL, or nil for any other predicate.
 func NotNull(c *scalar.Expr) *scalar.Column {
 	if c.Sig != tipb.ScalarFuncSig_UnaryNotInt || len(c.Args) != 1 || c.Args[0].Name != "isnull" || !c.Args[0].Args[0].IsCol() {
 		return nil
@@ -127,8 +129,8 @@ func NotNull(c *scalar.Expr) *scalar.Column {
 	return c.Args[0].Args[0].Col
 }
 
-// alternatives are the values that a disjunction leaves a column, if each branch has constant ones; exact, if the branches say
-// nothing else.
+// alternatives returns the points that the disjunction c allows for col, if every branch restricts it to constant points. exact
+// reports whether the branches contain no other predicates.
 func alternatives(c *scalar.Expr, col *scalar.Column) (points []*scalar.Expr, exact bool) {
 	if c.Kind != scalar.KindFunc || c.Sig != tipb.ScalarFuncSig_LogicalOr {
 		return nil, false
@@ -161,8 +163,8 @@ func alternatives(c *scalar.Expr, col *scalar.Column) (points []*scalar.Expr, ex
 	return points, exact
 }
 
-// Combinations are the values that each branch of a disjunction leaves several columns, if these are one constant for each; else nil.
-// exact: the branches say nothing else.
+// Combinations returns one tuple of values of cols for each branch of the disjunction c. It returns nil unless every branch equates
+// every column with one constant. exact reports whether the keys of the tuples enforce c exactly.
 func Combinations(c *scalar.Expr, cols []*scalar.Column) (values [][]*scalar.Expr, exact bool) {
 	exact = true
 	for _, branch := range scalar.SplitOr(nil, c) {
@@ -174,7 +176,7 @@ func Combinations(c *scalar.Expr, cols []*scalar.Column) (values [][]*scalar.Exp
 				return nil, false
 			}
 			row[i] = r.Points[0]
-			class := scalar.EvalOf(row[i].Type) // whether a number with a fraction can be said in a key depends on its digits
+			class := scalar.EvalOf(row[i].Type) // whether a fractional number has a key depends on its digits
 			exact = exact && class != scalar.EvalDecimal && class != scalar.EvalReal
 		}
 		values, exact = append(values, row), exact && len(conds) == len(cols)
@@ -182,7 +184,7 @@ func Combinations(c *scalar.Expr, cols []*scalar.Column) (values [][]*scalar.Exp
 	return values, exact
 }
 
-// pointsOf are the values that a condition leaves its column; nil if it is no equality.
+// pointsOf returns the points that c allows for its column, or nil if c is not a usable =, IN or IS NULL.
 func pointsOf(c *scalar.Expr, own scalar.ColumnSet) []*scalar.Expr {
 	if info, ok := scalar.CmpOpOf(c.Sig); ok && info.Op == scalar.CmpEQ && !c.Args[1].Touches(own) && sameClass(c.Args[0], c.Args[1]) {
 		return c.Args[1:2]
@@ -204,7 +206,8 @@ func pointsOf(c *scalar.Expr, own scalar.ColumnSet) []*scalar.Expr {
 	return nil
 }
 
-func boundOf(c *scalar.Expr, own scalar.ColumnSet) bool {
+// isBound reports whether c is a comparison or LIKE predicate that bounds its column by values that do not reference own.
+func isBound(c *scalar.Expr, own scalar.ColumnSet) bool {
 	if info, ok := scalar.CmpOpOf(c.Sig); ok {
 		return info.Op <= scalar.CmpGE && !c.Args[1].Touches(own) && sameClass(c.Args[0], c.Args[1])
 	}
@@ -216,7 +219,8 @@ func sameClass(col, val *scalar.Expr) bool {
 	return scalar.EvalOf(col.Type) == scalar.EvalOf(val.Type) || val.IsNull()
 }
 
-// LikePrefix is what a value must begin with to match a constant pattern, where bytes decide.
+// LikePrefix returns the prefix that all matches of the LIKE predicate c begin with. It is empty unless the pattern is constant and
+// the collation compares bytes.
 func LikePrefix(c *scalar.Expr) string {
 	if !c.Args[1].IsConst() {
 		return ""
@@ -237,7 +241,7 @@ func prefixOf(c *scalar.Expr, d datum.Datum) string {
 	return pattern
 }
 
-// IsBytewise reports whether strings of a type are ordered by their bytes (but for trailing spaces).
+// IsBytewise reports whether strings of a type are ordered by their bytes, except for trailing spaces.
 func IsBytewise(ft *tipb.FieldType) bool {
 	return ft.Collate >= 0 || scalar.IsBinaryString(ft) || value.IsBytewise(ft.Collate)
 }
