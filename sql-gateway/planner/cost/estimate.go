@@ -173,7 +173,7 @@ func (est *Estimator) estimateAgg(n *logical.Aggregate) *Estimate {
 		d := 0.0
 		if k.IsCol() {
 			if d = c.NdvOf(k.Col); d == 0 {
-				d = est.countsOf(k.Col)
+				d = est.countNDV(k.Col)
 			}
 		} else {
 			d = est.sampleDistinct(k)
@@ -216,7 +216,7 @@ func (est *Estimator) keyGroups(keys []*scalar.Expr, values []float64) float64 {
 	for t, own := range byTable {
 		rows, _ := est.TableRows(t)
 		combined := math.Min(apart[t], rows)
-		if together := est.combinations(own); together > 0 {
+		if together := est.jointNDV(own); together > 0 {
 			combined = math.Min(combined, together)
 		}
 		groups *= combined
@@ -269,9 +269,9 @@ func (est *Estimator) estimateJoin(n *logical.Join) *Estimate {
 	l, r := est.Estimate(n.Left), est.Estimate(n.Right)
 	switch n.Kind {
 	case logical.JoinSemi:
-		return l.times(est.partnerShare(n))
+		return l.scaled(est.partnerShare(n))
 	case logical.JoinAnti:
-		return l.times(1 - est.partnerShare(n))
+		return l.scaled(1 - est.partnerShare(n))
 	case logical.JoinMark:
 		return l
 	}

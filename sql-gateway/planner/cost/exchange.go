@@ -2,8 +2,9 @@ package cost
 
 import "math"
 
-// ExchangePays compares ways to join two tables: the stores send each other the rows of both sides and join them in parts; each of them gets all of the build
-// side; or the gateway gets both sides. For the last two see BroadcastPays.
+// ExchangePays reports whether a partitioned (shuffle) join in the stores costs less than both a broadcast join and a join in the
+// gateway. probe, build and joined are row counts. reduced says that the stores aggregate or limit the joined rows before they send
+// them. BroadcastPays compares the two alternatives with each other.
 func ExchangePays(probe, build, joined float64, stores int, reduced bool) bool {
 	n := float64(stores)
 	exchanged := (SendCost*(probe+build) + ProbeCost*probe + BuildCost*build) / n
@@ -15,8 +16,8 @@ func ExchangePays(probe, build, joined float64, stores int, reduced bool) bool {
 	return exchanged < broadcast && exchanged < (SendCost+ProbeCost)*probe+(SendCost+BuildCost)*build
 }
 
-// ExchangeGroupsPays compares ways to group rows: the stores send each other the rows of their groups; they group what they have, and the gateway merges that; or
-// the gateway groups all rows.
+// ExchangeGroupsPays reports whether a partitioned (shuffle) aggregation in the stores costs less than both alternatives: partial
+// aggregation in the stores with a merge in the gateway, and aggregation of all rows in the gateway.
 func ExchangeGroupsPays(rows, groups float64, stores int) bool {
 	n := float64(stores)
 	exchanged := (SendCost+BuildCost)*rows/n + SendCost*groups

@@ -13,13 +13,13 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// tableColumn is where a statement's column comes from.
+// tableColumn identifies the table column from which a plan column derives.
 type tableColumn struct {
 	table  *schema.Table
 	offset int
 }
 
-// statsOf is what is known of a table, nil if nothing is.
+// statsOf returns the statistics of t, or nil if it has none. It caches them for the statement.
 func (est *Estimator) statsOf(t *schema.Table) *catalog.TableStats {
 	st, ok := est.tables[t.ID]
 	if !ok {
@@ -31,7 +31,7 @@ func (est *Estimator) statsOf(t *schema.Table) *catalog.TableStats {
 	return st
 }
 
-// valuesOf is what ANALYZE knows of a table, nil if it has seen no rows of it.
+// valuesOf returns the results of ANALYZE for t, or nil if it was not analyzed or was empty.
 func (est *Estimator) valuesOf(t *schema.Table) *statistics.Table {
 	if st := est.statsOf(t); st != nil && st.Values != nil && st.Values.Rows > 0 {
 		return st.Values
@@ -39,13 +39,13 @@ func (est *Estimator) valuesOf(t *schema.Table) *statistics.Table {
 	return nil
 }
 
-// analyzed reports whether ANALYZE has seen the values of a column.
+// analyzed reports whether c derives from an analyzed table.
 func (est *Estimator) analyzed(c *scalar.Column) bool {
 	from, ok := est.columns[c]
 	return ok && est.valuesOf(from.table) != nil
 }
 
-// TableRows is the estimated number of rows of a table.
+// TableRows returns the estimated number of rows of t. known is false if that is a default.
 func (est *Estimator) TableRows(t *schema.Table) (rows float64, known bool) {
 	if t.Virtual {
 		return 100, false
@@ -56,7 +56,7 @@ func (est *Estimator) TableRows(t *schema.Table) (rows float64, known bool) {
 	return defaultRows, false
 }
 
-// Changed is how many rows of a table have changed since ANALYZE.
+// Changed returns the number of rows of t that have changed since ANALYZE.
 func (est *Estimator) Changed(t *schema.Table) float64 {
 	if st := est.statsOf(t); st != nil {
 		return float64(st.Changed)
@@ -64,7 +64,7 @@ func (est *Estimator) Changed(t *schema.Table) float64 {
 	return 0
 }
 
-// ColumnNDV is the number of distinct values of a table's column; 0 if unknown.
+// ColumnNDV estimates the number of distinct values of the column of t at offset off. It returns 0 if that is unknown.
 func (est *Estimator) ColumnNDV(t *schema.Table, off int) float64 {
 	if off < 0 {
 		return 0
@@ -79,7 +79,7 @@ func (est *Estimator) ColumnNDV(t *schema.Table, off int) float64 {
 	if c := est.valuesOf(t).Column(t.Columns[off].ID); c != nil {
 		return math.Max(c.Distinct, 1)
 	}
-	for _, ix := range t.Indexes { // who makes an index expects it to tell rows apart
+	for _, ix := range t.Indexes { // assume that the leading column of an index is selective
 		if len(ix.Columns) > 0 && ix.Columns[0].Offset == off {
 			return math.Max(rows/rowsPerKey, math.Min(rows, rowsPerKey))
 		}
@@ -87,7 +87,8 @@ func (est *Estimator) ColumnNDV(t *schema.Table, off int) float64 {
 	return 0
 }
 
-// ValuesOf is how many distinct values ANALYZE has found in a column that refers to records; 0 if that is not known, or there are several columns.
+// ValuesOf returns the number of distinct values of a single-column foreign key. It returns 0 if refs has several columns or its
+// table was not analyzed.
 func (est *Estimator) ValuesOf(refs []*scalar.Column) float64 {
 	if len(refs) != 1 || !est.analyzed(refs[0]) {
 		return 0
@@ -95,7 +96,8 @@ func (est *Estimator) ValuesOf(refs []*scalar.Column) float64 {
 	return est.ColumnNDV(est.columns[refs[0]].table, est.columns[refs[0]].offset)
 }
 
-// Key is what is known of an index, or of the record keys where ix is nil; nil if nothing is, or the key has one column.
+// Key returns the statistics of index ix, or of the clustered key if ix is nil. It returns nil if there are none, as for a key of
+// one column.
 func (est *Estimator) Key(t *schema.Table, ix *schema.Index) *statistics.Key {
 	for _, x := range t.Indexes {
 		if x == ix || ix == nil && x.Clustered {
@@ -105,7 +107,7 @@ func (est *Estimator) Key(t *schema.Table, ix *schema.Index) *statistics.Key {
 	return nil
 }
 
-// Base is the estimate of all rows of a scan's table.
+// Base returns the estimate for the unfiltered table of s. It also records the table columns from which the scan's columns derive.
 func (est *Estimator) Base(s *logical.Scan) *Estimate {
 	rows, _ := est.TableRows(s.Table)
 	e := &Estimate{Rows: rows, Ndv: map[*scalar.Column]float64{}, of: est}
@@ -123,15 +125,15 @@ func (est *Estimator) Base(s *logical.Scan) *Estimate {
 			e.Ndv[g.Col] = est.ColumnNDV(s.Table, g.Offset)
 		}
 		if e.Ndv[g.Col] == 0 {
-			e.Ndv[g.Col] = math.Max(rows/rowsOfIndexed, 1)
+			e.Ndv[g.Col] = math.Max(rows/rowsPerGeneratedValue, 1)
 		}
 	}
 	return e
 }
 
-// rowsOfIndexed is how many rows are thought to have a value of a generated column that ANALYZE has not seen: somebody has found it worth an
-// index.
-const rowsOfIndexed = 10
+// rowsPerGeneratedValue is the assumed number of rows per value of an indexed generated column without statistics. The index
+// suggests that the column is selective.
+const rowsPerGeneratedValue = 10
 
 func (est *Estimator) estimateScan(s *logical.Scan) *Estimate {
 	s = est.LikelyScan(s)
@@ -141,20 +143,21 @@ func (est *Estimator) estimateScan(s *logical.Scan) *Estimate {
 		e.Rows = 1
 		return e
 	}
-	together := est.sampledTogether(s, equal)
-	share := math.Min(e.Selectivity(est.counted(s))*math.Max(est.together(s.Table, equal), together), 1)
+	correlation := est.sampledCorrelation(s, equal)
+	share := math.Min(e.Selectivity(est.estimationConds(s))*math.Max(est.indexCorrelation(s.Table, equal), correlation), 1)
 	share, sampled := est.sampledShare(s, e, share)
 	if est.CountedShare != nil && !est.Brief {
 		share = est.CountedShare(s, share)
 	}
-	e = e.times(share)
-	e.Ndv = valuesLeft(e.Ndv, s.Conds)
-	e.Sampled, e.Open = sampled || together > 1, hasOpenBounds(s)
+	e = e.scaled(share)
+	e.Ndv = restrictNDV(e.Ndv, s.Conds)
+	e.Sampled, e.Open = sampled || correlation > 1, hasRuntimeBounds(s)
 	return e
 }
 
-// counted are the conditions of a scan as estimates count them: where a generated column has statistics, what they say of that.
-func (est *Estimator) counted(s *logical.Scan) []*scalar.Expr {
+// estimationConds returns the predicates of s for estimation. It replaces a predicate with its equivalent over a generated column
+// if that column has statistics.
+func (est *Estimator) estimationConds(s *logical.Scan) []*scalar.Expr {
 	if len(s.Generated) == 0 || est.Restate == nil {
 		return s.Conds
 	}
@@ -170,28 +173,29 @@ func (est *Estimator) counted(s *logical.Scan) []*scalar.Expr {
 	return out
 }
 
-// together is how many times more rows have given values of several columns than if the columns had nothing to do with each other: a
-// city is in one country. The keys know it of their first columns.
-func (est *Estimator) together(t *schema.Table, equal map[int]bool) float64 {
+// indexCorrelation returns the factor by which equalities on the columns in equal select more rows than independence predicts: a
+// city implies its country, for example. It uses the numbers of distinct prefixes of the indexes of t.
+func (est *Estimator) indexCorrelation(t *schema.Table, equal map[int]bool) float64 {
 	most := 1.0
 	for _, ix := range t.Indexes {
 		k := est.valuesOf(t).Key(ix.ID)
 		if k == nil {
 			continue
 		}
-		apart := 1.0
+		independent := 1.0
 		for i, distinct := range k.Prefixes {
 			if !equal[ix.Columns[i].Offset] {
 				break
 			}
-			apart *= est.ColumnNDV(t, ix.Columns[i].Offset)
-			most = math.Max(most, apart/math.Max(distinct, 1))
+			independent *= est.ColumnNDV(t, ix.Columns[i].Offset)
+			most = math.Max(most, independent/math.Max(distinct, 1))
 		}
 	}
 	return most
 }
 
-// valueShare is the part of a table's rows whose value of a column is within a restriction, as ANALYZE has seen them.
+// valueShare estimates the selectivity of restriction r from the histogram of col, or from the model in having.go if col is the
+// result of an aggregate function. ok is false if neither applies.
 func (est *Estimator) valueShare(col *scalar.Column, r keyrange.Restriction) (share float64, ok bool) {
 	if est == nil {
 		return 0, false
@@ -216,8 +220,8 @@ func (est *Estimator) valueShare(col *scalar.Column, r keyrange.Restriction) (sh
 	return w.between(r.Bounds)
 }
 
-// valuesLeft are the numbers of distinct values that are left of columns where conditions list them.
-func valuesLeft(ndv map[*scalar.Column]float64, conds []*scalar.Expr) map[*scalar.Column]float64 {
+// restrictNDV returns a copy of ndv in which each column has at most as many values as conds list for it.
+func restrictNDV(ndv map[*scalar.Column]float64, conds []*scalar.Expr) map[*scalar.Column]float64 {
 	left := maps.Clone(ndv)
 	for _, c := range conds {
 		for col, listed := range listedValues(c) {
@@ -229,10 +233,11 @@ func valuesLeft(ndv map[*scalar.Column]float64, conds []*scalar.Expr) map[*scala
 	return left
 }
 
-// listedValues are the numbers of values that a condition lists of columns: in each branch of a disjunction, or in any part of a conjunction.
+// listedValues returns, for each column that c restricts to a list of constants, the length of that list. A column of an OR counts
+// only if every branch restricts it.
 func listedValues(c *scalar.Expr) map[*scalar.Column]float64 {
 	if and := scalar.SplitAnd(nil, c); len(and) > 1 {
-		return valuesLeft(map[*scalar.Column]float64{}, and)
+		return restrictNDV(map[*scalar.Column]float64{}, and)
 	}
 	if or := scalar.SplitOr(nil, c); len(or) > 1 {
 		sum := listedValues(or[0])

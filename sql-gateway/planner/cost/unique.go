@@ -8,9 +8,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// CoversUnique reports whether columns (offsets in the table) hold a key whose values are unique and not NULL.
+// CoversUnique reports whether the columns in have, given as table offsets, include a key that is unique and not nullable.
 func CoversUnique(t *schema.Table, have map[int]bool) bool {
-	if t.Inverted { // a row of the table has an entry for each of its words or elements
+	if t.Inverted { // one table row has an entry for each of its words or elements
 		return false
 	}
 	if t.IntHandle >= 0 && have[t.IntHandle] || have[-1] {
@@ -33,7 +33,8 @@ func indexCovered(t *schema.Table, ix *schema.Index, have map[int]bool) bool {
 	return len(ix.Columns) > 0
 }
 
-// UniqueRows is the unfiltered size of a table under n of which the equalities cover a unique key; 0 if there is none.
+// UniqueRows returns the unfiltered size of the table, or the number of groups, in n whose unique key the equalities eqs cover. It
+// returns 0 if they cover no such key.
 func (est *Estimator) UniqueRows(n logical.Node, eqs []*scalar.Expr) float64 {
 	switch n := n.(type) {
 	case *logical.Scan:
@@ -57,20 +58,21 @@ func (est *Estimator) UniqueRows(n logical.Node, eqs []*scalar.Expr) float64 {
 	return 0
 }
 
-// neverReferred is how many times more records than are referred to a table must have for the others to be there for later, as the days of the next century
-// are.
-const neverReferred = 4
+// sparseReferenceRatio is the factor by which a table must exceed the distinct values of a foreign key to count as mostly
+// unreferenced. A date dimension that extends into the next century is an example.
+const sparseReferenceRatio = 4
 
-// ReferredRecords is how many records rows may refer to, where conditions leave wanted of all records: queries ask for what there is, so those that are wanted are
-// among the ones that are referred to, if these are few.
+// ReferredRecords estimates how many records the foreign key ref can reference. all is the size of the referenced table, and wanted
+// its size after predicates. If the table is mostly unreferenced, the wanted records are assumed to be among the referenced ones,
+// because queries usually ask for data that exists.
 func (est *Estimator) ReferredRecords(ref *scalar.Column, all, wanted float64) float64 {
-	if values := est.ValuesOf([]*scalar.Column{ref}); values > 0 && values*neverReferred <= all {
+	if values := est.ValuesOf([]*scalar.Column{ref}); values > 0 && values*sparseReferenceRatio <= all {
 		return math.Max(values, wanted)
 	}
 	return all
 }
 
-// CoversGroup reports whether equalities select at most one group.
+// CoversGroup reports whether the equalities eqs cover all group keys of n, and so select at most one group.
 func CoversGroup(n *logical.Aggregate, eqs []*scalar.Expr) bool {
 	keys := scalar.SetOf(n.KeyCols)
 	for _, c := range eqs {
@@ -83,7 +85,7 @@ func CoversGroup(n *logical.Aggregate, eqs []*scalar.Expr) bool {
 	return len(keys) == 0 && len(n.KeyCols) > 0
 }
 
-// EquiPair takes an equality between the two sides apart.
+// EquiPair splits an = or <=> between the two sides of a join into its left and right operands. ok is false for other predicates.
 func EquiPair(c *scalar.Expr, left, right scalar.ColumnSet) (l, r *scalar.Expr, ok bool) {
 	info, isCmp := scalar.CmpOpOf(c.Sig)
 	if c.Kind != scalar.KindFunc || !isCmp || info.Op != scalar.CmpEQ && info.Op != scalar.CmpNullEQ {
@@ -99,7 +101,7 @@ func EquiPair(c *scalar.Expr, left, right scalar.ColumnSet) (l, r *scalar.Expr, 
 	return nil, nil, false
 }
 
-// EquatedOffsets are the table columns that conds equate with something outside of the scan.
+// EquatedOffsets returns the table offsets of the columns of s that conds equate with values from outside the scan.
 func EquatedOffsets(s *logical.Scan, conds []*scalar.Expr) map[int]bool {
 	own := scalar.SetOf(s.Cols)
 	have := map[int]bool{}

@@ -12,24 +12,24 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// This file estimates conditions on aggregate functions (HAVING).
+// This file estimates the selectivity of predicates on aggregate functions (HAVING).
 //
-// Nobody has counted the rows of each group, but how many there are on average is known. They are taken to vary as in a Poisson distribution, and
-// sums of many values to have a normal one.
+// Statistics give only the average size of a group. The estimates assume that group sizes follow a Poisson distribution, and that
+// sums of many values follow a normal distribution.
 
-// groupValue is what an aggregate function gives.
+// groupValue is the result of an aggregate function, with the aggregation that computes it.
 type groupValue struct {
 	*logical.AggFunc
 	of *logical.Aggregate
 }
 
-// groupSize is a number of groups with so many rows each, on average.
+// groupSize is a class of groups: their number, and their average number of rows.
 type groupSize struct{ groups, rows float64 }
 
-// fewRows is the size of groups below which a sum is taken to be one of its values.
-const fewRows = 1.5
+// singleRowGroupSize is the average group size below which a sum is treated as a single value.
+const singleRowGroupSize = 1.5
 
-// groupShare is the part of the groups whose value is within a restriction.
+// groupShare estimates the fraction of the groups whose value g satisfies r. ok is false if it has no model for the predicate.
 func (est *Estimator) groupShare(g groupValue, r keyrange.Restriction) (share float64, ok bool) {
 	conds := r.Bounds
 	if r.IsPoint() {
@@ -40,7 +40,7 @@ func (est *Estimator) groupShare(g groupValue, r keyrange.Restriction) (share fl
 		return est.countShare(g.of, n, n), known
 	}
 	if g.Tp == tipb.ExprType_Min || g.Tp == tipb.ExprType_Max {
-		return est.endShare(g, conds)
+		return est.minMaxShare(g, conds)
 	}
 	from, to := math.Inf(-1), math.Inf(1)
 	for _, c := range conds {
@@ -52,7 +52,7 @@ func (est *Estimator) groupShare(g groupValue, r keyrange.Restriction) (share fl
 		if !compares || !known {
 			return 0, false
 		}
-		// Counts are whole numbers: one more than a limit is beyond it.
+		// Counts are integers, so a strict bound is an inclusive one that differs by 1.
 		step := 0.0
 		if g.Tp == tipb.ExprType_Count {
 			step = 1
@@ -77,7 +77,7 @@ func (est *Estimator) groupShare(g groupValue, r keyrange.Restriction) (share fl
 	return 0, false
 }
 
-// constant is the number that an expression stands for.
+// constant returns the value of e if it is a numeric constant.
 func constant(e *scalar.Expr) (v float64, ok bool) {
 	if !e.IsConst() {
 		return 0, false
@@ -99,7 +99,8 @@ func number(d datum.Datum) (v float64, ok bool) {
 	return 0, false
 }
 
-// groupSizes tells how large the groups of an aggregation are: on average, but for the frequent values of a single key, which ANALYZE has counted.
+// groupSizes estimates the sizes of the groups of n. The first class has the average size. With a single key, each frequent value
+// in the key's histogram forms a class of its own.
 func (est *Estimator) groupSizes(n *logical.Aggregate) []groupSize {
 	rows := est.Estimate(n.Child).Rows
 	all := groupSize{est.Estimate(n).Rows, math.Max(rows/est.Estimate(n).Rows, 1)}
@@ -111,10 +112,10 @@ func (est *Estimator) groupSizes(n *logical.Aggregate) []groupSize {
 	if values == nil || len(values.Buckets) == 0 {
 		return []groupSize{all}
 	}
-	left := rows / math.Max(values.Rows()+values.Nulls, 1) // what conditions have left, or joins have made of it
+	scale := rows / math.Max(values.Rows()+values.Nulls, 1) // the factor by which filters and joins have scaled the table
 	sizes := []groupSize{all}
 	for _, b := range values.Buckets {
-		if size := left * b.Rows; b.Single && size > frequentTimes*all.rows {
+		if size := scale * b.Rows; b.Single && size > frequentValueRatio*all.rows {
 			sizes = append(sizes, groupSize{1, size})
 			rows -= size
 		}
@@ -124,12 +125,12 @@ func (est *Estimator) groupSizes(n *logical.Aggregate) []groupSize {
 	return sizes
 }
 
-// frequentTimes is how many times more rows than others on average a value must have for its group to count apart: what a sample has met some times
-// may have been met by chance.
-const frequentTimes = 8
+// frequentValueRatio is the factor by which a value's group must exceed the average size to form its own class. A smaller excess
+// may be sampling noise.
+const frequentValueRatio = 8
 
-// over is the average of a share over groups of several sizes.
-func over(sizes []groupSize, share func(rows float64) float64) float64 {
+// weightedShare averages share over all groups, where share returns the selectivity for groups of one size.
+func weightedShare(sizes []groupSize, share func(rows float64) float64) float64 {
 	sum, all := 0.0, 0.0
 	for _, s := range sizes {
 		sum += s.groups * share(s.rows)
@@ -138,23 +139,23 @@ func over(sizes []groupSize, share func(rows float64) float64) float64 {
 	return math.Min(math.Max(sum/math.Max(all, 1), 0), 1)
 }
 
-// countShare is the part of the groups that have between from and to rows. Each has one at least.
+// countShare estimates the fraction of the groups that have between from and to rows, inclusive. Every group has at least one row.
 func (est *Estimator) countShare(n *logical.Aggregate, from, to float64) float64 {
-	return over(est.groupSizes(n), func(rows float64) float64 {
+	return weightedShare(est.groupSizes(n), func(rows float64) float64 {
 		rate := truncatedRate(rows)
 		none := math.Exp(-rate)
-		if none > 1-1e-9 { // one row each
+		if none > 1-1e-9 { // every group has one row
 			if from <= 1 && to >= 1 {
 				return 1
 			}
 			return 0
 		}
-		return (poisson(rate, to) - poisson(rate, math.Max(math.Ceil(from)-1, 0))) / (1 - none)
+		return (poissonCDF(rate, to) - poissonCDF(rate, math.Max(math.Ceil(from)-1, 0))) / (1 - none)
 	})
 }
 
-// countsOf is how many different counts a column probably has that COUNT gives; 0 for other columns.
-func (est *Estimator) countsOf(c *scalar.Column) float64 {
+// countNDV estimates the number of distinct values of c if it is the result of COUNT. It returns 0 for other columns.
+func (est *Estimator) countNDV(c *scalar.Column) float64 {
 	g, ok := est.groups[c]
 	if !ok || g.Tp != tipb.ExprType_Count {
 		return 0
@@ -166,7 +167,7 @@ func (est *Estimator) countsOf(c *scalar.Column) float64 {
 	return most
 }
 
-// truncatedRate is the rate of a Poisson distribution whose average without the zeros is mean.
+// truncatedRate returns the rate of the zero-truncated Poisson distribution that has the given mean.
 func truncatedRate(mean float64) float64 {
 	rate := mean
 	for range 50 {
@@ -175,15 +176,15 @@ func truncatedRate(mean float64) float64 {
 	return rate
 }
 
-// poisson is the probability of at most k events.
-func poisson(rate, k float64) float64 {
+// poissonCDF returns the probability of at most k events in a Poisson distribution.
+func poissonCDF(rate, k float64) float64 {
 	switch {
 	case k < 0:
 		return 0
 	case math.IsInf(k, 1):
 		return 1
 	case rate > 50:
-		return normal(k+0.5, rate, rate)
+		return normalCDF(k+0.5, rate, rate)
 	}
 	term := math.Exp(-rate)
 	sum := term
@@ -194,8 +195,8 @@ func poisson(rate, k float64) float64 {
 	return math.Min(sum, 1)
 }
 
-// normal is the probability of at most x in a normal distribution.
-func normal(x, mean, variance float64) float64 {
+// normalCDF returns the probability of a value of at most x in a normal distribution.
+func normalCDF(x, mean, variance float64) float64 {
 	if math.IsInf(x, 0) || variance == 0 {
 		if x >= mean {
 			return 1
@@ -205,7 +206,7 @@ func normal(x, mean, variance float64) float64 {
 	return 0.5 * math.Erfc((mean-x)/math.Sqrt(2*variance))
 }
 
-// sumShare is the part of the groups whose sum or average lies between two numbers.
+// sumShare estimates the fraction of the groups whose SUM or AVG lies between from and to.
 func (est *Estimator) sumShare(g groupValue, from, to float64) (share float64, ok bool) {
 	values, weights := est.numbersOf(g.Args[0])
 	if len(values) == 0 || g.Distinct {
@@ -222,20 +223,20 @@ func (est *Estimator) sumShare(g groupValue, from, to float64) (share float64, o
 		}
 	}
 	mean, squares, one = mean/all, squares/all, one/all
-	return over(est.groupSizes(g.of), func(rows float64) float64 {
+	return weightedShare(est.groupSizes(g.of), func(rows float64) float64 {
 		switch {
-		case rows < fewRows:
+		case rows < singleRowGroupSize:
 			return one
 		case g.Tp == tipb.ExprType_Avg:
 			variance := math.Max(squares-mean*mean, 0) / rows
-			return normal(to, mean, variance) - normal(from, mean, variance)
+			return normalCDF(to, mean, variance) - normalCDF(from, mean, variance)
 		}
-		return normal(to, mean*rows, squares*rows) - normal(from, mean*rows, squares*rows)
+		return normalCDF(to, mean*rows, squares*rows) - normalCDF(from, mean*rows, squares*rows)
 	}), true
 }
 
-// numbersOf gives values that an expression probably has, and how many rows stand behind each: those of the column's histogram, or of sampled rows if
-// it has several columns.
+// numbersOf returns representative values of the numeric expression e, and the number of rows that each represents. It uses the
+// histogram if e has one column with a usable histogram, and the row sample otherwise.
 func (est *Estimator) numbersOf(e *scalar.Expr) (values, weights []float64) {
 	var batch = est.sampleFor(e)
 	if batch == nil {
@@ -287,8 +288,9 @@ func (est *Estimator) sampledNumbers(e *scalar.Expr) (values, weights []float64)
 	return nil, nil
 }
 
-// endShare is the part of the groups whose least or greatest value meets conditions. A greatest value is above a limit if any is, and below if all are.
-func (est *Estimator) endShare(g groupValue, conds []*scalar.Expr) (share float64, ok bool) {
+// minMaxShare estimates the fraction of the groups whose MIN or MAX satisfies conds. A maximum is above a bound if any value is,
+// and below it if all values are; the reverse holds for a minimum.
+func (est *Estimator) minMaxShare(g groupValue, conds []*scalar.Expr) (share float64, ok bool) {
 	if !g.Args[0].IsCol() {
 		return 0, false
 	}
@@ -307,7 +309,7 @@ func (est *Estimator) endShare(g groupValue, conds []*scalar.Expr) (share float6
 		one := est.Selectivity([]*scalar.Expr{&value})
 		above := info.Op == scalar.CmpGT || info.Op == scalar.CmpGE
 		any := above == (g.Tp == tipb.ExprType_Max)
-		share *= over(sizes, func(rows float64) float64 {
+		share *= weightedShare(sizes, func(rows float64) float64 {
 			if any {
 				return 1 - math.Pow(1-one, rows)
 			}

@@ -7,8 +7,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// IsGuess reports whether statistics cannot know how many rows a restriction leaves that least rows may depend on: its values came after
-// ANALYZE, as those of keys do that only grow, or there was none.
+// IsGuess reports whether the statistics are too stale to estimate restriction r on col. That requires at least least changed rows.
+// In addition, either the table was never analyzed, or r admits values that ANALYZE did not see, such as new values of an ascending
+// key.
 func (est *Estimator) IsGuess(col *scalar.Column, r keyrange.Restriction, least float64) bool {
 	from, ok := est.columns[col]
 	if !ok {
@@ -25,14 +26,14 @@ func (est *Estimator) IsGuess(col *scalar.Column, r keyrange.Restriction, least 
 	}
 	w := &columnValues{Column: v, form: keyrange.Form{Type: ft}, seen: float64(values.Rows), now: now}
 	if r.IsPoint() {
-		return slices.ContainsFunc(r.Points, w.isNew)
+		return slices.ContainsFunc(r.Points, w.isUnseen)
 	}
 	end, some, _ := w.form.Between(nil, r.Bounds)
 	return some && w.isBeyond(end.End)
 }
 
-// isNew reports whether ANALYZE has not met a value.
-func (v *columnValues) isNew(pt *scalar.Expr) bool {
+// isUnseen reports whether the histogram has no rows with the value pt.
+func (v *columnValues) isUnseen(pt *scalar.Expr) bool {
 	if pt == nil {
 		return false
 	}

@@ -17,7 +17,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// UseContext tells in which context the statement evaluates expressions.
+// UseContext sets the context in which expressions are evaluated on samples. The estimator uses a copy that tolerates truncation
+// and overflow, and discards warnings. Without a context, no expressions are evaluated.
 func (est *Estimator) UseContext(ctx *expr.Context) {
 	if ctx == nil {
 		return
@@ -27,8 +28,9 @@ func (est *Estimator) UseContext(ctx *expr.Context) {
 	est.expr = &own
 }
 
-// sample has values of the only column of an expression, and for how many rows each of them stands.
-type sample struct {
+// histogramSample is a weighted sample of the only column of an expression: the upper bound of each histogram bucket, weighted by
+// the bucket's rows.
+type histogramSample struct {
 	*statistics.Column
 	batch column.Batch
 	rows  []float64
@@ -36,9 +38,9 @@ type sample struct {
 	pb    *tipb.Expr
 }
 
-// sampleFor gives what the histogram of e's column has as a sample of its values; nil if e has not just one column, or
-// its values are not known.
-func (est *Estimator) sampleFor(e *scalar.Expr) *sample {
+// sampleFor returns the histogram sample for e. It returns nil unless e is non-volatile and references exactly one column, whose
+// values can be decoded from a histogram.
+func (est *Estimator) sampleFor(e *scalar.Expr) *histogramSample {
 	if est == nil || est.expr == nil || e.IsVolatile() {
 		return nil
 	}
@@ -53,14 +55,15 @@ func (est *Estimator) sampleFor(e *scalar.Expr) *sample {
 	}
 	c := from.table.Columns[from.offset]
 	v := est.valuesOf(from.table).Column(c.ID)
-	if v == nil || len(v.Buckets) == 0 || !keyrange.Ordered(c.Type) || scalar.EvalOf(c.Type) == scalar.EvalString && !keyrange.IsBytewise(c.Type) {
+	if v == nil || len(v.Buckets) == 0 || !keyrange.Ordered(c.Type) ||
+		scalar.EvalOf(c.Type) == scalar.EvalString && !keyrange.IsBytewise(c.Type) {
 		return nil
 	}
 	pb, err := e.Plain().Pb(map[*scalar.Column]int{col: 0})
 	if err != nil {
 		return nil
 	}
-	s := &sample{Column: v, types: []*tipb.FieldType{c.Type}, pb: pb}
+	s := &histogramSample{Column: v, types: []*tipb.FieldType{c.Type}, pb: pb}
 	values := column.NewBuilder(c.Type, len(v.Buckets))
 	for _, b := range v.Buckets {
 		if err := statistics.Value(b.Upper, c.Type).AppendTo(values); err != nil {
@@ -72,7 +75,7 @@ func (est *Estimator) sampleFor(e *scalar.Expr) *sample {
 	return s
 }
 
-// sampleShare tries a condition on the values of its column.
+// sampleShare estimates the selectivity of c by evaluating it on the histogram sample of its column.
 func (est *Estimator) sampleShare(c *scalar.Expr) (share float64, ok bool) {
 	s := est.sampleFor(c)
 	if s == nil {
@@ -93,11 +96,12 @@ func (est *Estimator) sampleShare(c *scalar.Expr) (share float64, ok bool) {
 	for _, n := range s.rows {
 		all += n
 	}
-	few := 0.5 / float64(len(s.rows)) // what a sample of this size does not see
-	return math.Min(math.Max(rows/all, few), 1), true
+	floor := 0.5 / float64(len(s.rows)) // the resolution of a sample of this size
+	return math.Min(math.Max(rows/all, floor), 1), true
 }
 
-// sampleDistinct is how many values an expression has, by those of its column; 0 if that cannot be said.
+// sampleDistinct estimates the number of distinct values of e by evaluating it on the histogram sample of its column. It returns 0
+// if there is no such sample.
 func (est *Estimator) sampleDistinct(e *scalar.Expr) float64 {
 	s := est.sampleFor(e)
 	if s == nil {
@@ -115,7 +119,7 @@ func (est *Estimator) sampleDistinct(e *scalar.Expr) float64 {
 	for i := range s.rows {
 		seen[string(datum.FromColumn(results, i, e.Type).AppendText(nil, e.Type))] = true
 	}
-	if 2*len(seen) <= len(s.rows) { // most came more than once
+	if 2*len(seen) <= len(s.rows) { // most values repeat, so the sample has probably seen all of them
 		return float64(len(seen))
 	}
 	return math.Max(s.Distinct*float64(len(seen))/float64(len(s.rows)), 1)

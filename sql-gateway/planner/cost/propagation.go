@@ -8,7 +8,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// This file carries what is known of columns to the columns that stand for them above: those of projections, unions and shared queries.
+// This file propagates column statistics through the operators that rename columns: projections, unions and shared queries.
 
 func (est *Estimator) estimateProject(n *logical.Project) *Estimate {
 	e := est.Estimate(n.Child)
@@ -45,7 +45,8 @@ func (est *Estimator) estimateProject(n *logical.Project) *Estimate {
 	return &renamed
 }
 
-// estimateUnion takes columns to draw from the same values in all parts, but for those that are constants there: each of these is one more.
+// estimateUnion assumes that a column draws from the same values in all operands. Each distinct constant that an operand supplies
+// for the column adds one value.
 func (est *Estimator) estimateUnion(n *logical.Union) *Estimate {
 	e := &Estimate{Ndv: make(map[*scalar.Column]float64, len(n.Out)), of: est}
 	for _, c := range n.Children {
@@ -72,7 +73,7 @@ func (est *Estimator) estimateUnion(n *logical.Union) *Estimate {
 	return e
 }
 
-// constantOf is what a column of a query is in all rows; nil if it is no constant.
+// constantOf returns the constant that column c has in all rows of n, or nil.
 func constantOf(n logical.Node, c *scalar.Column) *scalar.Expr {
 	switch n := n.(type) {
 	case *logical.Project:

@@ -14,17 +14,17 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// This file asks the rows that ANALYZE has kept of a table what its columns say together: estimates of single columns multiply as if a city
-// had nothing to do with its country.
+// This file estimates correlated columns from the row sample that ANALYZE stores. Multiplying the selectivities of single columns
+// assumes independence, which is wrong for columns such as city and country.
 
-// rowSample has columns of sampled rows, as expressions over columns of a plan want them.
+// rowSample holds some columns of sampled rows, and maps the columns of a plan to their positions.
 type rowSample struct {
 	batch column.Batch
 	types []*tipb.FieldType
 	at    map[*scalar.Column]int
 }
 
-// rowsOf gives columns of the sampled rows of a table; nil if it lacks some of them, or there is no sample.
+// rowsOf returns the given columns of the row sample of t. It returns nil if there is no sample, or if it lacks one of the columns.
 func (est *Estimator) rowsOf(t *schema.Table, columns scalar.ColumnSet) *rowSample {
 	if t == nil || est.expr == nil {
 		return nil
@@ -41,7 +41,7 @@ func (est *Estimator) rowsOf(t *schema.Table, columns scalar.ColumnSet) *rowSamp
 		return types
 	})
 	if err != nil {
-		return nil // of a column that has another type since
+		return nil // a column's type has changed since ANALYZE
 	}
 	s := &rowSample{batch: column.Batch{Rows: values.Sample.Count}, at: make(map[*scalar.Column]int, len(columns))}
 	for c := range columns {
@@ -56,7 +56,7 @@ func (est *Estimator) rowsOf(t *schema.Table, columns scalar.ColumnSet) *rowSamp
 	return s
 }
 
-// filter selects the rows of the sample that meet all conditions.
+// filter selects the sampled rows that satisfy all conds. ok is false if they cannot be evaluated.
 func (s *rowSample) filter(conds []*scalar.Expr, ctx *expr.Context) (found column.Batch, ok bool) {
 	list, ok := s.translate(conds)
 	if !ok {
@@ -70,7 +70,7 @@ func (s *rowSample) filter(conds []*scalar.Expr, ctx *expr.Context) (found colum
 	if found.Sel, err = f.Apply(s.batch); err != nil {
 		return found, false
 	}
-	if found.Sel == nil { // all
+	if found.Sel == nil { // all rows match
 		for i := range found.Rows {
 			found.Sel = append(found.Sel, int32(i))
 		}
@@ -90,47 +90,49 @@ func (s *rowSample) translate(exprs []*scalar.Expr) (list []*tipb.Expr, ok bool)
 }
 
 const (
-	// sampledLeast is how many rows conditions must be able to leave for a sample to be asked.
-	sampledLeast = 100
-	// sampledBranches is how long a disjunction may be for that: to make a filter of it takes longer than to read what it leaves.
-	sampledBranches = 256
+	// minSampledRows is the minimum upper bound on a scan's result for the sample to be consulted.
+	minSampledRows = 100
+	// maxSampledBranches is the maximum number of branches of an OR that is evaluated on the sample. Compiling a longer one takes
+	// more time than reading the rows that it selects.
+	maxSampledBranches = 256
 )
 
-// sampledShare corrects the share of a scan's rows that its conditions leave, if that was found for each column by itself: it is kept within
-// what the sample allows.
-func (est *Estimator) sampledShare(s *logical.Scan, all *Estimate, apart float64) (share float64, sampled bool) {
+// sampledShare corrects independent, the selectivity of a scan under the independence assumption. It clamps it to the confidence
+// interval of the selectivity in the row sample. all is the estimate of the unfiltered table. sampled reports whether the sample
+// was used.
+func (est *Estimator) sampledShare(s *logical.Scan, all *Estimate, independent float64) (share float64, sampled bool) {
 	conds := make([]*scalar.Expr, 0, len(s.Conds))
 	columns, most := scalar.ColumnSet{}, 1.0
 	for _, c := range s.Conds {
 		if c.IsVolatile() || !c.Touches(scalar.SetOf(s.Cols)) {
 			continue
 		}
-		if len(scalar.SplitOr(nil, c)) > sampledBranches {
-			return apart, false
+		if len(scalar.SplitOr(nil, c)) > maxSampledBranches {
+			return independent, false
 		}
 		conds = append(conds, c)
 		columns.AddColumns(c)
 		most = math.Min(most, all.shareAtMost(c))
 	}
-	if len(columns) < 2 || most*all.Rows < sampledLeast || est.Brief {
-		return apart, false
+	if len(columns) < 2 || most*all.Rows < minSampledRows || est.Brief {
+		return independent, false
 	}
 	rows := est.rowsOf(s.Table, columns)
 	if rows == nil {
-		return apart, false
+		return independent, false
 	}
 	found, ok := rows.filter(conds, est.expr)
 	if !ok {
-		return apart, false
+		return independent, false
 	}
-	share = Within(apart, found.Len(), rows.batch.Rows)
-	if share < apart { // rows that came since may have what the sample has not
-		share = math.Min(apart, share+est.Changed(s.Table)/math.Max(all.Rows, 1))
+	share = Within(independent, found.Len(), rows.batch.Rows)
+	if share < independent { // rows changed since ANALYZE may match, although the sample lacks them
+		share = math.Min(independent, share+est.Changed(s.Table)/math.Max(all.Rows, 1))
 	}
 	return share, true
 }
 
-// shareAtMost is the part of the rows for which a condition may hold, if those of its parts go together as well as they can.
+// shareAtMost returns an upper bound on the selectivity of c for any correlation between its terms.
 func (e *Estimate) shareAtMost(c *scalar.Expr) float64 {
 	if and := scalar.SplitAnd(nil, c); len(and) > 1 {
 		most := 1.0
@@ -149,13 +151,14 @@ func (e *Estimate) shareAtMost(c *scalar.Expr) float64 {
 	return e.Share(c)
 }
 
-// Within corrects a share that was expected by what a sample of n has: it is kept where the sample may well come from it.
+// Within clamps an expected selectivity to the 90% confidence interval of a sample of n rows with the given number of hits.
 func Within(share float64, hits, n int) float64 {
-	least, most := bounds(hits)
+	least, most := confidenceBounds(hits)
 	return math.Min(math.Max(share, least/float64(n)), most/float64(n))
 }
 
-// SampledRows gives columns of at most so many sampled rows of a scan that meet its conditions; ok is false if there is no sample.
+// SampledRows returns the columns wanted of up to most sampled rows that satisfy the predicates of s. ok is false if there is no
+// sample or the predicates cannot be evaluated.
 func (est *Estimator) SampledRows(s *logical.Scan, wanted []*scalar.Column, most int) (rows column.Batch, ok bool) {
 	columns := scalar.SetOf(wanted)
 	columns.AddColumns(s.Conds...)
@@ -167,7 +170,7 @@ func (est *Estimator) SampledRows(s *logical.Scan, wanted []*scalar.Column, most
 	if !ok {
 		return rows, false
 	}
-	if step := (len(found.Sel) + most - 1) / most; step > 1 { // from everywhere: they are in the order of their keys
+	if step := (len(found.Sel) + most - 1) / most; step > 1 { // select evenly, because the sample is in key order
 		spread := make([]int32, 0, most)
 		for i := 0; i < len(found.Sel); i += step {
 			spread = append(spread, found.Sel[i])
@@ -181,7 +184,7 @@ func (est *Estimator) SampledRows(s *logical.Scan, wanted []*scalar.Column, most
 	return column.Compact(found), true
 }
 
-// FilterRows selects the rows that meet conditions on their columns; ok is false where these cannot be evaluated.
+// FilterRows selects the rows that satisfy conds, which reference columns. ok is false if conds cannot be evaluated.
 func (est *Estimator) FilterRows(columns []*scalar.Column, rows column.Batch, conds []*scalar.Expr) (found column.Batch, ok bool) {
 	if est.expr == nil || scalar.AnyVolatile(conds) {
 		return rows, false
@@ -193,51 +196,53 @@ func (est *Estimator) FilterRows(columns []*scalar.Column, rows column.Batch, co
 	return s.filter(conds, est.expr)
 }
 
-// sampledTogether is what together is for columns without a common index.
-func (est *Estimator) sampledTogether(s *logical.Scan, equal map[int]bool) float64 {
+// sampledCorrelation is indexCorrelation for columns without a common index. It uses the row sample.
+func (est *Estimator) sampledCorrelation(s *logical.Scan, equal map[int]bool) float64 {
 	if len(equal) < 2 || est.Brief {
 		return 1
 	}
 	var keys []*scalar.Expr
-	apart := 1.0
+	independent := 1.0
 	for i, off := range s.Offsets {
 		if equal[off] {
 			keys = append(keys, scalar.Ref(s.Cols[i]))
-			apart *= math.Max(est.ColumnNDV(s.Table, off), 1)
+			independent *= math.Max(est.ColumnNDV(s.Table, off), 1)
 		}
 	}
-	if distinct := est.combinations(keys); distinct > 0 {
-		return math.Max(apart/distinct, 1)
+	if distinct := est.jointNDV(keys); distinct > 0 {
+		return math.Max(independent/distinct, 1)
 	}
 	return 1
 }
 
-// GroupsOf is how many groups rows have by several columns of one table; 0 if a sample does not tell. Of the values that conditions have left of the columns, all
-// groups are there; what else the rows have lost, they have lost from all groups alike.
+// GroupsOf estimates the number of groups in rows by several columns of one table. It returns 0 if the sample cannot answer.
+//
+// It assumes that predicates on the keys remove whole groups, and that all other predicates remove rows uniformly from all groups.
 func (est *Estimator) GroupsOf(keys []*scalar.Column, rows *Estimate) float64 {
 	if est.Brief || len(keys) == 0 || est.columns[keys[0]].table == nil {
 		return 0
 	}
 	refs := make([]*scalar.Expr, len(keys))
-	left := 1.0
+	keySelectivity := 1.0
 	for i, c := range keys {
 		refs[i] = scalar.Ref(c)
 		from := est.columns[c]
 		if n := rows.NdvOf(c); n > 0 && from.table != nil {
-			left *= math.Min(n/math.Max(est.ColumnNDV(from.table, from.offset), 1), 1)
+			keySelectivity *= math.Min(n/math.Max(est.ColumnNDV(from.table, from.offset), 1), 1)
 		}
 	}
 	all, _ := est.TableRows(est.columns[keys[0]].table)
-	groups := est.combinations(refs)
-	kept := rows.Rows / math.Max(all*left, 1)
+	groups := est.jointNDV(refs)
+	kept := rows.Rows / math.Max(all*keySelectivity, 1)
 	if groups == 0 || kept >= 1 {
-		return groups * left
+		return groups * keySelectivity
 	}
-	return groups * left * (1 - math.Pow(1-kept, all/groups))
+	return groups * keySelectivity * (1 - math.Pow(1-kept, all/groups))
 }
 
-// combinations is how many combinations of values several keys have that are columns of one table; 0 if a sample does not tell.
-func (est *Estimator) combinations(keys []*scalar.Expr) float64 {
+// jointNDV estimates the number of distinct value combinations of two or more keys over one table. It returns 0 if the sample
+// cannot answer.
+func (est *Estimator) jointNDV(keys []*scalar.Expr) float64 {
 	if len(keys) < 2 {
 		return 0
 	}
@@ -271,15 +276,16 @@ func (est *Estimator) combinations(keys []*scalar.Expr) float64 {
 	}
 	distinct := statistics.Distinct(values, types, rows.batch.Rows, est.valuesOf(t).Rows)
 	for _, k := range keys {
-		if from, ok := est.tableColumn(k); ok && distinct > 0 { // what is known of one column comes from many more rows
+		if from, ok := est.tableColumn(k); ok && distinct > 0 { // single-column statistics are based on many more rows
 			distinct = math.Max(distinct, est.ColumnNDV(t, from.offset))
 		}
 	}
 	return distinct
 }
 
-// bounds are the numbers of hits between which the expected one lies in nine of ten cases, by Byar's approximation of the Poisson distribution.
-func bounds(hits int) (least, most float64) {
+// confidenceBounds returns the 90% confidence interval for the expected number of hits, by Byar's approximation for the Poisson
+// distribution.
+func confidenceBounds(hits int) (least, most float64) {
 	const z = 1.645
 	k := float64(hits)
 	if hits > 0 {

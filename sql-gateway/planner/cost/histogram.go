@@ -10,23 +10,23 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// columnValues is what is known of a column's values: what ANALYZE has seen, and how many rows have changed since.
+// columnValues combines the histogram of a column with the current row counts of its table.
 type columnValues struct {
 	*statistics.Column
 	form keyrange.Form
-	seen float64 // the rows that ANALYZE met
+	seen float64 // the table's rows at the time of ANALYZE
 	now  *catalog.TableStats
 }
 
-// wordShare is the part of a bucket that a range of strings within it is taken to have, at least.
-const wordShare = 0.25
+// minStringBucketShare is the minimum fraction of a partly covered bucket that a range of strings is assumed to contain.
+const minStringBucketShare = 0.25
 
-// average is the number of rows of one value.
+// average returns the average number of rows per non-NULL value.
 func (v *columnValues) average() float64 {
 	return (v.seen - v.Nulls) / math.Max(v.Distinct, 1)
 }
 
-// points is the share of the rows that have one of several values.
+// points estimates the fraction of the rows that have one of the values in list.
 func (v *columnValues) points(list []*scalar.Expr) float64 {
 	rows := 0.0
 	for _, pt := range list {
@@ -47,7 +47,7 @@ func (v *columnValues) point(pt *scalar.Expr) float64 {
 		return 0
 	}
 	rows, ok := v.Equal(key)
-	if !ok || rows == 0 { // one that ANALYZE has not met, or that came later
+	if !ok || rows == 0 { // ANALYZE did not sample the value, or it was inserted later
 		unseen := float64(v.now.Changed)
 		if !ok {
 			unseen = math.Inf(1)
@@ -57,7 +57,7 @@ func (v *columnValues) point(pt *scalar.Expr) float64 {
 	return rows
 }
 
-// between is the share of the rows within bounds; ok is false where their values are not known yet.
+// between estimates the fraction of the rows within bounds. ok is false if a bound is not a constant.
 func (v *columnValues) between(bounds []*scalar.Expr) (share float64, ok bool) {
 	for _, c := range bounds {
 		if keyrange.NotNull(c) == nil && !c.Args[1].IsConst() {
@@ -70,17 +70,17 @@ func (v *columnValues) between(bounds []*scalar.Expr) (share float64, ok bool) {
 	}
 	span := v.Between(r.Start, r.End)
 	rows := span.Likely
-	if scalar.EvalOf(v.form.Type) == scalar.EvalString { // words are no numbers: where they are between two others nobody knows
-		rows = math.Max(rows, span.Least+(span.Most-span.Least)*wordShare)
+	if scalar.EvalOf(v.form.Type) == scalar.EvalString { // interpolation within a bucket is unreliable for strings
+		rows = math.Max(rows, span.Least+(span.Most-span.Least)*minStringBucketShare)
 	}
-	// Values that grow are above those that were there: of rows that came since, a range without an end has all.
+	// Assume an ascending column: a range that extends beyond the histogram contains all rows added since ANALYZE.
 	if grown := float64(v.now.Rows) - v.seen; grown > 0 && v.isBeyond(r.End) {
 		return math.Min((rows+grown)/float64(v.now.Rows), 1), true
 	}
 	return math.Min(rows/v.seen, 1), true
 }
 
-// isBeyond reports whether a bound is above all values that were there.
+// isBeyond reports whether the upper bound end is above all values in the histogram.
 func (v *columnValues) isBeyond(end []byte) bool {
 	n := len(v.Buckets)
 	return end == nil || n == 0 || bytes.Compare(end, v.Buckets[n-1].Upper) > 0

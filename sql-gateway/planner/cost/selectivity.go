@@ -11,15 +11,16 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// times is the estimate of a part of the rows.
-func (e *Estimate) times(share float64) *Estimate {
+// scaled returns the estimate for the fraction share of the rows.
+func (e *Estimate) scaled(share float64) *Estimate {
 	return &Estimate{Rows: math.Max(e.Rows*share, 1), Ndv: e.Ndv, of: e.of, Open: e.Open}
 }
 
-// filter is the estimate after conditions.
-func (e *Estimate) filter(conds []*scalar.Expr) *Estimate { return e.times(e.Selectivity(conds)) }
+// filter returns the estimate for the rows that satisfy conds.
+func (e *Estimate) filter(conds []*scalar.Expr) *Estimate { return e.scaled(e.Selectivity(conds)) }
 
-// Selectivity is the share of rows for which all conditions hold. Those that restrict one column count together.
+// Selectivity estimates the fraction of the rows that satisfy all conds. It combines the predicates on one column into one
+// restriction, and otherwise assumes independence.
 func (e *Estimate) Selectivity(conds []*scalar.Expr) float64 {
 	share := 1.0
 	done := map[*scalar.Expr]bool{}
@@ -28,7 +29,7 @@ func (e *Estimate) Selectivity(conds []*scalar.Expr) float64 {
 		if done[c] {
 			continue
 		}
-		if col, list := groups.first(c); list != nil {
+		if col, list := groups.claim(c); list != nil {
 			if r, ok := keyrange.Restrict(col, list, nil); ok {
 				for _, c := range r.From {
 					done[c] = true
@@ -44,47 +45,48 @@ func (e *Estimate) Selectivity(conds []*scalar.Expr) float64 {
 	return share
 }
 
-// Selectivity is the share of rows for which conditions on known columns hold, whatever the rows are.
+// Selectivity estimates the selectivity of conds from the statistics of their columns alone, without an input relation.
 func (est *Estimator) Selectivity(conds []*scalar.Expr) float64 {
 	return (&Estimate{Rows: math.Inf(1), of: est}).Selectivity(est.likely(conds))
 }
 
-// ShareOf is the part of its input's rows that a selection leaves.
+// ShareOf estimates the selectivity of the filter n.
 func (est *Estimator) ShareOf(n *logical.Select) float64 {
 	return est.Estimate(n.Child).Selectivity(est.likely(n.Conds))
 }
 
-// restrictions gives conditions by the column that they restrict.
+// restrictions groups predicates by the column that they restrict.
 type restrictions struct {
-	conds []*scalar.Expr
-	given []*scalar.Column
-	of    map[*scalar.Column][]*scalar.Expr // of long lists
+	conds    []*scalar.Expr
+	claimed  []*scalar.Column                  // the columns that have been returned; only for short lists
+	byColumn map[*scalar.Column][]*scalar.Expr // the remaining groups; only for long lists
 }
 
-// manyConditions is the length of a list that is sorted by columns before it is looked through for each of them.
+// manyConditions is the number of predicates above which they are grouped in a map instead of searched linearly.
 const manyConditions = 16
 
-// first gives the conditions on the column that c restricts, if it is the first of them to be asked for; else nil.
-func (r *restrictions) first(c *scalar.Expr) (col *scalar.Column, list []*scalar.Expr) {
+// claim returns the column that c restricts, and all predicates on that column. The list is nil if c restricts no column, or if an
+// earlier call has returned it.
+func (r *restrictions) claim(c *scalar.Expr) (col *scalar.Column, list []*scalar.Expr) {
 	if col = restricted(c); col == nil {
 		return nil, nil
 	}
 	if len(r.conds) > manyConditions {
-		if r.of == nil {
-			r.of = map[*scalar.Column][]*scalar.Expr{}
+		if r.byColumn == nil {
+			r.byColumn = map[*scalar.Column][]*scalar.Expr{}
 			for _, c := range r.conds {
 				if col := restricted(c); col != nil {
-					r.of[col] = append(r.of[col], c)
+					r.byColumn[col] = append(r.byColumn[col], c)
 				}
 			}
 		}
-		list, r.of[col] = r.of[col], nil
+		list, r.byColumn[col] = r.byColumn[col], nil
 		return col, list
 	}
-	if slices.Contains(r.given, col) {
+	if slices.Contains(r.claimed, col) {
 		return col, nil
 	}
-	r.given = append(r.given, col)
+	r.claimed = append(r.claimed, col)
 	for _, c := range r.conds {
 		if restricted(c) == col {
 			list = append(list, c)
@@ -93,7 +95,7 @@ func (r *restrictions) first(c *scalar.Expr) (col *scalar.Column, list []*scalar
 	return col, list
 }
 
-// restricted is the column that a condition compares with values from elsewhere; nil if there is none.
+// restricted returns the column that c compares with expressions without columns, or nil.
 func restricted(c *scalar.Expr) *scalar.Column {
 	if col := keyrange.NotNull(c); col != nil {
 		return col
@@ -113,12 +115,12 @@ func restricted(c *scalar.Expr) *scalar.Column {
 	return c.Args[0].Col
 }
 
-// RestrictedShare is the part of the rows whose value of a column is within a restriction.
+// RestrictedShare estimates the fraction of the rows whose value of col satisfies r.
 func (e *Estimate) RestrictedShare(col *scalar.Column, r keyrange.Restriction) float64 {
 	if share, ok := e.of.valueShare(col, r); ok {
-		from, inTable := e.of.columns[col] // the result of an aggregate function is not
+		from, inTable := e.of.columns[col] // false for the result of an aggregate function
 		if left := e.NdvOf(col); inTable && r.IsPoint() && left > 0 && left < e.of.ColumnNDV(from.table, from.offset) {
-			// Other conditions have left few of the values, and this one is probably about one of them.
+			// Other predicates have left few distinct values. Assume that the points are among them.
 			share = math.Max(share, math.Min(float64(len(r.Points))/left, 1))
 		}
 		return share
@@ -149,7 +151,7 @@ func (e *Estimate) RestrictedShare(col *scalar.Column, r keyrange.Restriction) f
 	return share * betweenSelect
 }
 
-// Share is the part of the rows for which a condition holds.
+// Share estimates the selectivity of one predicate.
 func (e *Estimate) Share(c *scalar.Expr) float64 {
 	switch {
 	case c.IsConst():
@@ -173,11 +175,11 @@ func (e *Estimate) Share(c *scalar.Expr) float64 {
 	if share, ok := e.of.sampleShare(c); ok {
 		return share
 	}
-	return e.guess(c)
+	return e.defaultShare(c)
 }
 
-// guess is Share by the kind of a condition alone.
-func (e *Estimate) guess(c *scalar.Expr) float64 {
+// defaultShare estimates the selectivity of c from its operator, and for equalities from the number of distinct values.
+func (e *Estimate) defaultShare(c *scalar.Expr) float64 {
 	if info, ok := scalar.CmpOpOf(c.Sig); ok {
 		switch info.Op {
 		case scalar.CmpEQ, scalar.CmpNullEQ:
