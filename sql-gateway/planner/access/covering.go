@@ -7,15 +7,17 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// Covers reports whether the path's index has all columns that a scan gives, and those of the conditions that its ranges leave to be checked.
+// Covers reports whether the path's index is a covering index for s: it has all output columns, and all columns of the predicates
+// that the key ranges do not enforce.
 func (p *Path) Covers(s *logical.Scan) bool {
 	var none scalar.ColumnSet
-	return p.has(s, scalar.SetOf(s.Output())) && (p.has(s, none.With(s.Conds...)) || p.has(s, none.With(p.Residual(s.Conds)...)))
+	return p.hasColumns(s, scalar.SetOf(s.Output())) &&
+		(p.hasColumns(s, none.With(s.Conds...)) || p.hasColumns(s, none.With(p.Residual(s.Conds)...)))
 }
 
-// has reports whether the index holds columns as they are, and not a prefix of them alone. Strings whose sort keys do not give them back are in the
-// values of entries.
-func (p *Path) has(s *logical.Scan, need scalar.ColumnSet) bool {
+// hasColumns reports whether the index entries contain the full values, not just prefixes, of the columns in need. A string that
+// cannot be restored from its sort key is stored in the entry's value.
+func (p *Path) hasColumns(s *logical.Scan, need scalar.ColumnSet) bool {
 	handle := s.Table.HandleColumns()
 	for i, c := range s.Cols {
 		off := s.Offsets[i]
@@ -26,7 +28,8 @@ func (p *Path) has(s *logical.Scan, need scalar.ColumnSet) bool {
 	return true
 }
 
-// Residual drops the conditions that the path's ranges stand for exactly; known only where all values are known by now.
+// Residual returns the residual predicates: conds without those that the path's key ranges enforce exactly. It returns all of conds
+// unless all values of the path are constants.
 func (p *Path) Residual(conds []*scalar.Expr) []*scalar.Expr {
 	if !AllConst(p) {
 		return conds
@@ -34,24 +37,25 @@ func (p *Path) Residual(conds []*scalar.Expr) []*scalar.Expr {
 	if _, exact := p.Ranges(); !exact {
 		return conds
 	}
-	gone := map[*scalar.Expr]bool{}
+	enforced := map[*scalar.Expr]bool{}
 	for _, part := range p.Parts {
 		for _, c := range part.From {
-			gone[c] = true
-			exactFor(c.Args[1:])
+			enforced[c] = true
+			pinFractionalParameters(c.Args[1:])
 		}
 	}
 	var out []*scalar.Expr
 	for _, c := range conds {
-		if !gone[c] {
+		if !enforced[c] {
 			out = append(out, c)
 		}
 	}
 	return out
 }
 
-// exactFor notes that keys stand for conditions exactly. Whether a number with a fraction can be said in a key depends on its digits.
-func exactFor(args []*scalar.Expr) {
+// pinFractionalParameters restricts a cached plan to the current values of the DECIMAL and floating-point parameters in args.
+// Whether a key range enforces a comparison with such a value exactly depends on its digits.
+func pinFractionalParameters(args []*scalar.Expr) {
 	for _, a := range args {
 		if class := scalar.EvalOf(a.Type); a.IsConst() && (class == scalar.EvalDecimal || class == scalar.EvalReal) {
 			a.Value()

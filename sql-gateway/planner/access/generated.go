@@ -11,7 +11,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// keyColumnOf is the column of a scan at an offset of its table. Those of expressions in indexes are none that the scan reads.
+// keyColumnOf returns the column of s at a table offset, or nil. It also finds the indexed generated columns that the scan does not
+// read, such as those of expression indexes.
 func keyColumnOf(s *logical.Scan, offset int) *scalar.Column {
 	if col := s.ColumnAt(offset); col != nil {
 		return col
@@ -24,10 +25,15 @@ func keyColumnOf(s *logical.Scan, offset int) *scalar.Column {
 	return nil
 }
 
-// overGenerated adds to conditions what they say of generated columns in indexes: lower(a) = 'x' is a condition on the column that
-// stands for lower(a). The conditions themselves stay, and the rows found through the index are held to them. Indexes have what virtual
-// columns are in UTC; stored ones are as the session's zone was.
-func (f *Finder) overGenerated(s *logical.Scan, conds []*scalar.Expr) []*scalar.Expr {
+// substituteGenerated performs generated column substitution. It returns conds followed by their equivalents over indexed generated
+// columns:
+//
+//	LOWER(a) = 'x'  =>  LOWER(a) = 'x' AND g = 'x', where g is generated as LOWER(a)
+//
+// The original predicates remain, and are checked on the rows that the index finds. An expression that depends on the time zone is
+// substituted only for a virtual column in a UTC session: indexes evaluate virtual columns in UTC, while stored columns depend on
+// the zone of the session that wrote them.
+func (f *Finder) substituteGenerated(s *logical.Scan, conds []*scalar.Expr) []*scalar.Expr {
 	if len(s.Generated) == 0 {
 		return conds
 	}
@@ -62,10 +68,12 @@ func (f *Finder) overGenerated(s *logical.Scan, conds []*scalar.Expr) []*scalar.
 	return out
 }
 
-// comparesWithin reports whether a condition compares the wide form of a generated column with constants between the least and the greatest
-// value of the column: so it says the same of the column, which has those two values for all that is beyond them.
+// comparesWithin reports whether c compares g.Wide, the generating expression before its conversion to the column type, with
+// constants strictly inside the range of that type. The column clamps out-of-range values, so c then has the same result for the
+// column.
 func comparesWithin(c *scalar.Expr, g logical.GeneratedColumn) bool {
-	if _, compares := scalar.CmpOpOf(c.Sig); c.Kind != scalar.KindFunc || !compares && c.Name != "in" || c.Args[0].Identity() != g.Wide.Identity() {
+	_, compares := scalar.CmpOpOf(c.Sig)
+	if c.Kind != scalar.KindFunc || !compares && c.Name != "in" || c.Args[0].Identity() != g.Wide.Identity() {
 		return false
 	}
 	return !slices.ContainsFunc(c.Args[1:], func(a *scalar.Expr) bool {
@@ -74,7 +82,9 @@ func comparesWithin(c *scalar.Expr, g logical.GeneratedColumn) bool {
 }
 
 func isWithin(d datum.Datum, ft *tipb.FieldType) bool {
-	bits := map[int32]int{column.TypeTiny: 8, column.TypeShort: 16, column.TypeInt24: 24, column.TypeLong: 32, column.TypeLongLong: 63}[ft.Tp]
+	bits := map[int32]int{
+		column.TypeTiny: 8, column.TypeShort: 16, column.TypeInt24: 24, column.TypeLong: 32, column.TypeLongLong: 63,
+	}[ft.Tp]
 	if bits == 0 {
 		return false
 	}
@@ -91,7 +101,7 @@ func isWithin(d datum.Datum, ft *tipb.FieldType) bool {
 	return false
 }
 
-// refAs refers to a column in place of an expression of type ft, in whose collation it is compared.
+// refAs returns a reference to col that replaces an expression of type ft. The reference has the collation of ft.
 func refAs(col *scalar.Column, ft *tipb.FieldType) *scalar.Expr {
 	ref := scalar.Ref(col)
 	if scalar.EvalOf(ft) == scalar.EvalString && ft.Collate != ref.Type.Collate {

@@ -24,7 +24,7 @@ type Finder struct {
 	ctx       *expr.Context
 	inUTC     bool // the statement's times are in UTC, as keys have them
 	scanCosts map[*logical.Scan]float64
-	restated  map[*scalar.Expr][]*scalar.Expr // see restate
+	restated  map[*scalar.Expr][]*scalar.Expr // see generatedEquivalents
 	count     Counter
 	counts    map[string]float64 // rows by key ranges, see countRows
 }
@@ -33,7 +33,7 @@ type Finder struct {
 func NewFinder(e *cost.Estimator, ctx *expr.Context) *Finder {
 	e.UseContext(ctx)
 	f := &Finder{Estimator: e, ctx: ctx, restated: map[*scalar.Expr][]*scalar.Expr{}, inUTC: ctx == nil || ctx.Location == nil || ctx.Location == time.UTC, scanCosts: map[*logical.Scan]float64{}}
-	e.Restate = f.restate
+	e.Restate = f.generatedEquivalents
 	return f
 }
 
@@ -142,7 +142,7 @@ func (f *Finder) pathFor(s *logical.Scan, ix *schema.Index, conds []*scalar.Expr
 		conds = nil
 	}
 	own := scalar.SetOf(s.Cols)
-	conds = f.withRestated(s, conds)
+	conds = f.withGeneratedEquivalents(s, conds)
 	have := map[int]bool{}
 	for _, kc := range KeyColumns(s.Table, ix) {
 		col := keyColumnOf(s, kc.Offset)
@@ -218,7 +218,7 @@ func (f *Finder) LookupPath(s *logical.Scan, conds []*scalar.Expr, outerRows flo
 // joinPath matches the columns of a key with equalities of a join; at least one must be among them.
 func (f *Finder) joinPath(s *logical.Scan, ix *schema.Index, conds []*scalar.Expr) *Path {
 	own := scalar.SetOf(s.Cols)
-	conds = f.withRestated(s, conds)
+	conds = f.withGeneratedEquivalents(s, conds)
 	p := &Path{Table: s.Table, Index: ix, Pruning: f.pruning(s, s.Conds)}
 	fromOuter := false
 	have := map[int]bool{}

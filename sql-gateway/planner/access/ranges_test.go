@@ -8,8 +8,8 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Records by themselves have ranges that nothing else fits in; neighbours have one together.
-func TestRecordRanges(t *testing.T) {
+// An isolated record gets a range that contains only its key. Adjacent records share one range.
+func TestRecordRangesMergeAdjacentKeys(t *testing.T) {
 	key := func(text string) []byte { return []byte(text) }
 	require.Equal(t, []kvclient.KeyRange{
 		{Start: key("b"), End: key("d")},

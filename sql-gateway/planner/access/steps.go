@@ -9,21 +9,22 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// Step is one of the choices that make the keys of a path: values for its next columns, or bounds for one.
+// Step is one step in building the keys of a path. It extends a key prefix by point values for the next columns, or by bounds for
+// the next column.
 type Step struct {
 	Parts []Part
-	// Points are the values to choose from, one for each of Parts; nil where bounds restrict the only part.
+	// Points lists the alternative tuples, each with one value per part. It is nil if bounds restrict the step's only part.
 	Points [][]*scalar.Expr
 }
 
-// combinations are the values that a comparison of rows leaves some parts together: (a, b) IN ((1, 2), (3, 4)) has two, and not the four
-// that the values of each column make.
+// combinations holds the tuples that a row comparison allows for consecutive parts. (a, b) IN ((1, 2), (3, 4)) allows two tuples,
+// not the four in the cross product of each column's values.
 type combinations struct {
-	first  int // of the parts
+	first  int // the index of the first part
 	values [][]*scalar.Expr
 }
 
-// Steps are the choices in the order of the key.
+// Steps returns the steps of the path in key order.
 func (p *Path) Steps() []Step { return stepsOf(p.Parts, p.combined) }
 
 func stepsOf(parts []Part, combined *combinations) []Step {
@@ -48,7 +49,7 @@ func stepsOf(parts []Part, combined *combinations) []Step {
 	return out
 }
 
-// extend appends the values of a step to keys that begin so. ok is false where one of them cannot be said in a key.
+// extend appends each tuple of the step to each prefix. ok is false if a value has no key encoding.
 func (s *Step) extend(prefixes [][]byte, form func(Part) keyrange.Form) (keys [][]byte, ok bool) {
 	forms := make([]keyrange.Form, len(s.Parts))
 	for i, part := range s.Parts {
@@ -65,7 +66,8 @@ func (s *Step) extend(prefixes [][]byte, form func(Part) keyrange.Form) (keys []
 	return keys, true
 }
 
-// appendKeys appends the keys that begin with prefix and continue with values. ok is false if a value has no key form.
+// appendKeys appends to keys the keys that begin with prefix and continue with values. It appends none if no row can have those
+// values, and two for a floating-point zero. ok is false if a value has no key encoding.
 func appendKeys(keys [][]byte, prefix []byte, forms []keyrange.Form, values []*scalar.Expr) (_ [][]byte, ok bool) {
 	for i, v := range values {
 		var fit keyrange.Fit
@@ -81,7 +83,7 @@ func appendKeys(keys [][]byte, prefix []byte, forms []keyrange.Form, values []*s
 	return append(keys, prefix), true
 }
 
-// combine finds the parts that one comparison of rows restricts, and notes which of their values belong together.
+// combine finds the first run of parts that one row comparison restricts, and stores its tuples in p.combined.
 func (p *Path) combine(s *logical.Scan) {
 	for i := range p.Parts {
 		c := p.Parts[i].Part
@@ -111,7 +113,7 @@ func (p *Path) combine(s *logical.Scan) {
 	}
 }
 
-// combinedShare is the part of the values that belong together, of all that the columns' own values make.
+// combinedShare returns the fraction of the cross product of the combined parts' values that their tuples make up.
 func (p *Path) combinedShare() float64 {
 	if p.combined == nil {
 		return 1

@@ -14,10 +14,11 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// functionPointsMax bounds the values that a function is computed for.
+// functionPointsMax is the maximum number of values for which the partitioning function is evaluated.
 const functionPointsMax = 1024
 
-// markByFunction computes the partitioning function of the values that the conditions leave.
+// markByFunction is mark for a table that is partitioned by an expression. It evaluates the expression for the values or bounds in
+// p.parts.
 func (p *Pruning) markByFunction(out []bool) bool {
 	if len(p.parts) < len(p.columns) {
 		return false
@@ -53,7 +54,7 @@ func (p *Pruning) markByFunction(out []bool) bool {
 		if !ok {
 			return false
 		}
-		if p.isUnixTime() && changesOffset(p.ctx) { // two times may have the text
+		if p.isUnixTime() && changesOffset(p.ctx) { // the local time may be ambiguous
 			p.table.LocateRange(shifted(key, -daySeconds), shifted(key, daySeconds), out)
 		} else if at := p.table.Locate(key); at >= 0 {
 			out[at] = true
@@ -62,19 +63,22 @@ func (p *Pruning) markByFunction(out []bool) bool {
 	return true
 }
 
-// compute gives the partition key of a row with some values.
+// compute returns the partition key of a row with the given constant column values. ok is false if the evaluation fails.
 func (p *Pruning) compute(row map[*scalar.Column]*scalar.Expr) (key []byte, ok bool) {
 	for c, e := range row {
 		row[c] = scalar.Const(e.Peek(), c.Type)
 		if e.Type.Tp != c.Type.Tp && scalar.EvalOf(c.Type) == scalar.EvalTime {
-			row[c] = scalar.Const(e.Peek(), e.Type) // a DATETIME that is compared with a DATE keeps its time
+			row[c] = scalar.Const(e.Peek(), e.Type) // a DATETIME that is compared with a DATE keeps its time of day
 		}
 	}
 	pb, err := p.function.Substitute(row).Pb(nil)
 	if err != nil {
 		return nil, false
 	}
-	ctx := expr.Context{Location: p.ctx.Location, Flags: dag.FlagIgnoreTruncate | dag.FlagOverflowAsWarning | dag.FlagDivideByZeroAsWarning}
+	ctx := expr.Context{
+		Location: p.ctx.Location,
+		Flags:    dag.FlagIgnoreTruncate | dag.FlagOverflowAsWarning | dag.FlagDivideByZeroAsWarning,
+	}
 	arr, err := expr.EvalConst(pb, &ctx)
 	if err != nil {
 		return nil, false
@@ -83,9 +87,10 @@ func (p *Pruning) compute(row map[*scalar.Column]*scalar.Expr) (key []byte, ok b
 	return key, err == nil
 }
 
-// markBetween marks the partitions of the values between bounds, if the function grows with them.
+// markBetween marks the partitions of the values within the bounds of part. It returns false unless the table is partitioned by
+// range and the function is monotonic.
 func (p *Pruning) markBetween(part Part, out []bool) bool {
-	if !p.table.Partitioning.IsRange() || !p.grows() {
+	if !p.table.Partitioning.IsRange() || !p.isMonotonic() {
 		return false
 	}
 	start, end := []byte{}, []byte(nil)
@@ -97,18 +102,18 @@ func (p *Pruning) markBetween(part Part, out []bool) bool {
 		}
 		v := c.Args[1].Peek()
 		if v.IsNull() {
-			return true // it holds for no row
+			return true // no row satisfies a comparison with NULL
 		}
 		upper := info.Op == scalar.CmpLT || info.Op == scalar.CmpLE
 		if info.Op == scalar.CmpLT {
-			v = before(v)
+			v = predecessor(v)
 		}
 		key, ok := p.compute(map[*scalar.Column]*scalar.Expr{col: scalar.Const(v, c.Args[1].Type)})
 		if ok && p.isUnixTime() && changesOffset(p.ctx) {
 			key = shifted(key, map[bool]int64{true: daySeconds, false: -daySeconds}[upper])
 		}
 		switch {
-		case !ok || len(key) <= 1: // NULL says nothing about the values beside it
+		case !ok || len(key) <= 1: // a NULL result does not bound the results of other values
 		case upper:
 			if next := tablekey.PrefixNext(key); end == nil || string(next) < string(end) {
 				end = next
@@ -117,14 +122,14 @@ func (p *Pruning) markBetween(part Part, out []bool) bool {
 			start = key
 		}
 	}
-	if p.givesNull() && len(start) > 0 && !inOneMonth(part.Bounds) {
+	if p.isNullForZeroDates() && len(start) > 0 && !inOneMonth(part.Bounds) {
 		p.table.LocateRange([]byte{}, []byte{1}, out)
 	}
 	p.table.LocateRange(start, end, out)
 	return true
 }
 
-// inOneMonth reports whether all values between bounds are dates of one month: then there are none without a day among them.
+// inOneMonth reports whether all values within bounds are dates of one month. The range then contains no date with a zero day.
 func inOneMonth(bounds []*scalar.Expr) bool {
 	var lower, upper []int
 	for _, c := range bounds {
@@ -143,8 +148,9 @@ func inOneMonth(bounds []*scalar.Expr) bool {
 	return len(lower) > 0 && len(upper) > 0 && slices.Max(lower) == slices.Min(upper)
 }
 
-// before is the value in front of another, where the type has one in a step that no function of dates looks below.
-func before(v datum.Datum) datum.Datum {
+// predecessor returns the greatest value below v for an integer, and the previous microsecond for a time. It returns v itself for
+// other types, and if there is no predecessor.
+func predecessor(v datum.Datum) datum.Datum {
 	switch v.Kind() {
 	case datum.Int64:
 		if v.Int64() > math.MinInt64 {
@@ -162,29 +168,30 @@ func before(v datum.Datum) datum.Datum {
 	return v
 }
 
-// growing are the functions that never give less for a greater value.
-var growing = []tipb.ScalarFuncSig{
+// monotonicFunctions lists the non-decreasing partitioning functions.
+var monotonicFunctions = []tipb.ScalarFuncSig{
 	tipb.ScalarFuncSig_Year, tipb.ScalarFuncSig_ToDays, tipb.ScalarFuncSig_ToSeconds, tipb.ScalarFuncSig_FloorIntToInt,
-	tipb.ScalarFuncSig_FloorDecToInt, tipb.ScalarFuncSig_FloorDecToDec, tipb.ScalarFuncSig_CeilIntToInt, tipb.ScalarFuncSig_CeilDecToInt, tipb.ScalarFuncSig_CeilDecToDec,
+	tipb.ScalarFuncSig_FloorDecToInt, tipb.ScalarFuncSig_FloorDecToDec, tipb.ScalarFuncSig_CeilIntToInt,
+	tipb.ScalarFuncSig_CeilDecToInt, tipb.ScalarFuncSig_CeilDecToDec,
 	tipb.ScalarFuncSig_UnixTimestampInt, tipb.ScalarFuncSig_UnixTimestampDec,
 }
 
-func (p *Pruning) grows() bool {
+func (p *Pruning) isMonotonic() bool {
 	e := p.function
-	if e.Kind != scalar.KindFunc || !slices.Contains(growing, e.Sig) || len(e.Args) == 0 {
+	if e.Kind != scalar.KindFunc || !slices.Contains(monotonicFunctions, e.Sig) || len(e.Args) == 0 {
 		return false
 	}
-	return reads(e.Args[0], p.columns[0])
+	return isColumnOrCast(e.Args[0], p.columns[0])
 }
 
 func (p *Pruning) isUnixTime() bool {
 	return p.function.Sig == tipb.ScalarFuncSig_UnixTimestampInt || p.function.Sig == tipb.ScalarFuncSig_UnixTimestampDec
 }
 
-// daySeconds is more than a time zone's clocks are ever put back by.
+// daySeconds exceeds any backward shift of a time zone's clocks.
 const daySeconds = 86400
 
-// shifted is the partition key of a number with n added.
+// shifted returns the partition key of a number with n added. A NULL key is unchanged.
 func shifted(key []byte, n int64) []byte {
 	if len(key) <= 1 {
 		return key
@@ -192,20 +199,21 @@ func shifted(key []byte, n int64) []byte {
 	return schema.PartitionNumber(schema.NumberOf(key) + n)
 }
 
-// reads reports whether an expression is a column, or a cast of one that keeps the order.
-func reads(e *scalar.Expr, c *scalar.Column) bool {
+// isColumnOrCast reports whether e is column c, possibly inside casts, which are assumed to preserve the order.
+func isColumnOrCast(e *scalar.Expr, c *scalar.Column) bool {
 	for e.Kind == scalar.KindFunc && e.Name == "cast" && len(e.Args) == 1 {
 		e = e.Args[0]
 	}
 	return e.IsCol() && e.Col == c
 }
 
-// changesOffset reports whether the session's time zone may have the same time twice.
+// changesOffset reports whether the session's time zone may have ambiguous local times. That is assumed of every zone except UTC.
 func changesOffset(ctx *expr.Context) bool {
 	return ctx.Location != nil && ctx.Location.String() != "UTC"
 }
 
-// givesNull reports whether the function is NULL for dates without a day or month, which are among others.
-func (p *Pruning) givesNull() bool {
+// isNullForZeroDates reports whether the function returns NULL for dates with a zero day or month. Such dates sort between valid
+// ones.
+func (p *Pruning) isNullForZeroDates() bool {
 	return p.function.Sig == tipb.ScalarFuncSig_ToDays || p.function.Sig == tipb.ScalarFuncSig_ToSeconds
 }

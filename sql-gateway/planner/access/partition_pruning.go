@@ -16,20 +16,25 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// Pruning says which partitions of a table can have the rows that a scan wants. Like a Path it is made of conditions, whose values may be
-// known only when the plan runs.
+// Pruning determines the partitions that can contain rows of a scan (rule partition_pruning). Like a Path, it holds predicates
+// whose values may be known only at execution time; see Bind.
+//
+// Precondition: predicates restrict the leading partitioning columns. Hash and key partitioning need equalities on all of them. A
+// range can be pruned through a partitioning function only if that is monotonic.
+//
+//	Scan[year = 2001](t: p2000, p2001, p2002)  =>  Scan[year = 2001](t: p2001)
 type Pruning struct {
 	table    *schema.Table
-	selected []bool // by PARTITION (...); nil: all
-	parts    []Part // the restrictions of the partitioning columns, up to the first that has none
+	selected []bool // the partitions that PARTITION (...) names; nil means all
+	parts    []Part // the restrictions of the leading partitioning columns
 	function *scalar.Expr
-	columns  []*scalar.Column // that function reads
+	columns  []*scalar.Column // the columns that function reads
 	ctx      *expr.Context
-	// either has the alternatives of each disjunction that leaves out partitions: a row has to meet one.
-	either [][]*Pruning
+	// disjunctions has the branches of each OR that excludes partitions. A partition is read if one branch of every OR admits it.
+	disjunctions [][]*Pruning
 }
 
-// pruning finds the conditions that decide about partitions; nil for a table without any.
+// pruning collects the predicates that restrict the partitions of s. It returns nil for a table that is not partitioned.
 func (f *Finder) pruning(s *logical.Scan, conds []*scalar.Expr) *Pruning {
 	t := s.Table
 	if t.Partitioning == nil {
@@ -42,7 +47,8 @@ func (f *Finder) pruning(s *logical.Scan, conds []*scalar.Expr) *Pruning {
 	own := scalar.SetOf(s.Cols)
 	for _, off := range t.PartitionColumns() {
 		col := s.ColumnAt(off)
-		if col == nil || !keyrange.Ordered(t.Columns[off].Type) || t.Columns[off].Type.Tp == column.TypeTimestamp && t.Partitioning.Function == "" && !f.inUTC {
+		if col == nil || !keyrange.Ordered(t.Columns[off].Type) ||
+			t.Columns[off].Type.Tp == column.TypeTimestamp && t.Partitioning.Function == "" && !f.inUTC {
 			break
 		}
 		part, ok := restrict(col, off, conds, own)
@@ -60,21 +66,21 @@ func (f *Finder) pruning(s *logical.Scan, conds []*scalar.Expr) *Pruning {
 	for _, c := range conds {
 		if c.Kind == scalar.KindFunc && c.Sig == tipb.ScalarFuncSig_LogicalOr {
 			if list := f.alternatives(s, c); list != nil {
-				p.either = append(p.either, list)
+				p.disjunctions = append(p.disjunctions, list)
 			}
 		}
 	}
-	if len(p.parts)+len(p.either) > 0 {
+	if len(p.parts)+len(p.disjunctions) > 0 {
 		optimization.PartitionPruning.Applied()
 	}
 	return p
 }
 
-// alternatives are the prunings of a disjunction's branches; nil if one of them leaves all partitions.
+// alternatives returns the pruning of each branch of an OR, or nil if a branch does not restrict the partitions.
 func (f *Finder) alternatives(s *logical.Scan, or *scalar.Expr) (list []*Pruning) {
 	for _, branch := range scalar.SplitOr(nil, or) {
 		p := f.pruning(s, scalar.SplitAnd(nil, branch))
-		if len(p.parts) == 0 && len(p.either) == 0 {
+		if len(p.parts) == 0 && len(p.disjunctions) == 0 {
 			return nil
 		}
 		list = append(list, p)
@@ -82,22 +88,22 @@ func (f *Finder) alternatives(s *logical.Scan, or *scalar.Expr) (list []*Pruning
 	return list
 }
 
-// Bind gives the conditions their values.
+// Bind returns a copy of p in which bind has replaced the values and bounds. p may be nil.
 func (p *Pruning) Bind(bind func(*scalar.Expr) *scalar.Expr) *Pruning {
 	if p == nil {
 		return nil
 	}
 	out := *p
-	out.parts, out.either = bindParts(p.parts, bind), make([][]*Pruning, len(p.either))
-	for i, list := range p.either {
+	out.parts, out.disjunctions = bindParts(p.parts, bind), make([][]*Pruning, len(p.disjunctions))
+	for i, list := range p.disjunctions {
 		for _, alternative := range list {
-			out.either[i] = append(out.either[i], alternative.Bind(bind))
+			out.disjunctions[i] = append(out.disjunctions[i], alternative.Bind(bind))
 		}
 	}
 	return &out
 }
 
-// Bind gives the conditions of a path their values.
+// Bind returns a copy of p in which bind has replaced the values and bounds, for example parameters with their values.
 func (p *Path) Bind(bind func(*scalar.Expr) *scalar.Expr) *Path {
 	out := *p
 	out.Parts, out.combined, out.Pruning = bindParts(p.Parts, bind), p.combined.bind(bind), p.Pruning.Bind(bind)
@@ -120,7 +126,7 @@ func bindParts(parts []Part, bind func(*scalar.Expr) *scalar.Expr) []Part {
 	return out
 }
 
-// One reports whether a single partition is left, whatever the values are.
+// One reports whether at most one partition is read, for any values of the parameters. It is true for a nil p.
 func (p *Pruning) One() bool {
 	if p == nil || len(p.table.Partitioning.Partitions) == 1 {
 		return true
@@ -128,8 +134,8 @@ func (p *Pruning) One() bool {
 	if p.selected != nil && count(p.selected) == 1 {
 		return true
 	}
-	if p.function != nil && (!p.grows() || p.isUnixTime()) {
-		return false // it may fail for a value, or two times may have one text: then other partitions are read as well
+	if p.function != nil && (!p.isMonotonic() || p.isUnixTime()) {
+		return false // the function may fail, or a local time may be ambiguous: then more partitions are read
 	}
 	return len(p.parts) == len(p.table.Partitioning.Columns) &&
 		!slices.ContainsFunc(p.parts, func(part Part) bool { return !part.IsPoint() || len(part.Points) != 1 })
@@ -144,7 +150,7 @@ func count(marked []bool) (n int) {
 	return n
 }
 
-// marked are the partitions to read.
+// marked returns, for each partition, whether it must be read.
 func (p *Pruning) marked() []bool {
 	out := make([]bool, len(p.table.Partitioning.Partitions))
 	if len(p.parts) == 0 || !p.mark(out) {
@@ -155,7 +161,7 @@ func (p *Pruning) marked() []bool {
 	for i := range p.selected {
 		out[i] = out[i] && p.selected[i]
 	}
-	for _, list := range p.either {
+	for _, list := range p.disjunctions {
 		some := make([]bool, len(out))
 		for _, alternative := range list {
 			for i, m := range alternative.marked() {
@@ -169,7 +175,7 @@ func (p *Pruning) marked() []bool {
 	return out
 }
 
-// Share is the part of the partitions that is read.
+// Share returns the fraction of the partitions that is read. The result is never zero.
 func (p *Pruning) Share() float64 {
 	if p == nil {
 		return 1
@@ -178,7 +184,7 @@ func (p *Pruning) Share() float64 {
 	return math.Max(float64(count(marked)), 0.5) / float64(len(marked))
 }
 
-// Text is the list of partitions that are read, as EXPLAIN shows it: by name, or all, or dual for none.
+// Text returns the partitions that are read, as EXPLAIN shows them: their names, "all", or "dual" for none.
 func (p *Pruning) Text() string {
 	marked := p.marked()
 	switch count(marked) {
@@ -190,7 +196,7 @@ func (p *Pruning) Text() string {
 	return strings.Join(p.names(marked), ",")
 }
 
-// Names are the partitions that are read.
+// Names returns the names of the partitions that are read.
 func (p *Pruning) Names() []string { return p.names(p.marked()) }
 
 func (p *Pruning) names(marked []bool) (names []string) {
@@ -202,7 +208,7 @@ func (p *Pruning) names(marked []bool) (names []string) {
 	return names
 }
 
-// mark marks the partitions that the conditions leave; false: they say nothing.
+// mark sets out[i] for each partition that p.parts admit. It returns false if they cannot be used for pruning.
 func (p *Pruning) mark(out []bool) bool {
 	if p.function != nil {
 		return p.markByFunction(out)
@@ -218,7 +224,7 @@ func (p *Pruning) mark(out []bool) bool {
 	return true
 }
 
-// markPoints marks the partitions of single values, which is all that a hash tells of.
+// markPoints is mark for hash and key partitioning, which can only locate single values.
 func (p *Pruning) markPoints(out []bool, form func(Part) keyrange.Form) bool {
 	if len(p.parts) < len(p.table.Partitioning.Columns) {
 		return false

@@ -11,7 +11,7 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Spread puts ranges of keys that begin with the table's own id in the partitions that have them. They come out in ascending order, and
+// Spread maps key ranges with the logical table ID to ranges in the partitions that may contain them. The result is sorted and
 // disjoint.
 func (p *Path) Spread(ranges []kvclient.KeyRange) []kvclient.KeyRange {
 	if p.Pruning == nil {
@@ -21,34 +21,36 @@ func (p *Path) Spread(ranges []kvclient.KeyRange) []kvclient.KeyRange {
 	located := p.locator()
 	var out []kvclient.KeyRange
 	for _, r := range ranges {
-		if at, ok := located(r.Start); ok && bytes.Equal(r.End, tablekey.PrefixNext(r.Start)) { // neighbours may have become one range
+		// a wider range may be merged from adjacent keys
+		if at, ok := located(r.Start); ok && bytes.Equal(r.End, tablekey.PrefixNext(r.Start)) {
 			if at >= 0 && marked[at] {
-				out = append(out, p.within(r, at))
+				out = append(out, p.inPartition(r, at))
 			}
 			continue
 		}
 		for at, m := range marked {
 			if m {
-				out = append(out, p.within(r, at))
+				out = append(out, p.inPartition(r, at))
 			}
 		}
 	}
 	return SortRanges(out)
 }
 
-// within is a range in a partition.
-func (p *Path) within(r kvclient.KeyRange, at int) kvclient.KeyRange {
+// inPartition returns r with the physical table ID of the partition at index at.
+func (p *Path) inPartition(r kvclient.KeyRange, at int) kvclient.KeyRange {
 	id := p.Table.Partitioning.Partitions[at].ID
 	return kvclient.KeyRange{Start: inTable(r.Start, id), End: inTable(r.End, id)}
 }
 
-// inTable is a key under another table id.
+// inTable returns a copy of key with another table ID.
 func inTable(key []byte, id int64) []byte {
 	out := tablekey.AppendTablePrefix(make([]byte, 0, len(key)), id)
 	return append(out, key[tablekey.TablePrefixLen:]...)
 }
 
-// Place puts the key of a record in its partition. ok is false where the key does not tell.
+// Place returns a record key with the physical table ID of its partition. ok is false if the key does not determine a partition
+// that the statement may read.
 func (p *Path) Place(key []byte) (_ []byte, ok bool) {
 	if p.Pruning == nil {
 		return key, true
@@ -60,8 +62,8 @@ func (p *Path) Place(key []byte) (_ []byte, ok bool) {
 	return inTable(key, p.Table.Partitioning.Partitions[at].ID), true
 }
 
-// placeAll puts the keys of records in their partitions, but for those of rows that no partition has. ok is false where keys do not tell, and
-// several partitions are left.
+// placeAll returns record keys with the physical table IDs of their partitions. It omits keys that belong to no partition that is
+// read. ok is false if no key remains, or if a key does not determine its partition and pruning has not left exactly one.
 func (p *Path) placeAll(keys [][]byte) (out [][]byte, ok bool) {
 	located, marked := p.locator(), p.Pruning.marked()
 	for _, key := range keys {
@@ -79,37 +81,39 @@ func (p *Path) placeAll(keys [][]byte) (out [][]byte, ok bool) {
 	return out, len(out) > 0
 }
 
-// locator finds the partition of a key of the path, if all partitioning columns have their values in it.
+// locator returns a function that finds the partition of a key of the path. Its result at is -1 if no partition accepts the key. ok
+// is false unless the key contains all partitioning columns and the table is partitioned by plain columns.
 func (p *Path) locator() func(key []byte) (at int, ok bool) {
 	t := p.Table
 	never := func([]byte) (int, bool) { return 0, false }
 	if t.Partitioning.Function != "" {
 		return never
 	}
-	var places []int
+	var positions []int
 	for _, off := range t.PartitionColumns() {
 		i := slices.IndexFunc(p.Parts, func(part Part) bool { return part.offset == off && part.IsPoint() })
 		if i < 0 {
 			return never
 		}
-		places = append(places, i)
+		positions = append(positions, i)
 	}
 	prefix := len(p.KeyPrefix())
 	return func(key []byte) (int, bool) {
-		columns, ok := p.columnsIn(key[prefix:])
+		columns, ok := p.splitKey(key[prefix:])
 		if !ok {
 			return 0, false
 		}
 		var partition []byte
-		for _, i := range places {
+		for _, i := range positions {
 			partition = append(partition, columns[i]...)
 		}
 		return t.Locate(partition), true
 	}
 }
 
-// columnsIn takes a key apart to the path's parts in the form of index keys; false for a key that has not all of them.
-func (p *Path) columnsIn(key []byte) (list [][]byte, ok bool) {
+// splitKey splits key, without its prefix, into one value per part of the path, each in index key encoding. ok is false if the key
+// has fewer values.
+func (p *Path) splitKey(key []byte) (list [][]byte, ok bool) {
 	if p.IntHandle() {
 		v, _, err := memcmp.DecodeInt64(key)
 		if err != nil {
@@ -135,7 +139,7 @@ func (p *Path) columnsIn(key []byte) (list [][]byte, ok bool) {
 	return list, true
 }
 
-// ByTable divides ranges, which are in ascending order, by the physical table that they are in.
+// ByTable groups sorted ranges by their physical table.
 func ByTable(ranges []kvclient.KeyRange) (out [][]kvclient.KeyRange) {
 	for len(ranges) > 0 {
 		id, n := ranges[0].Start[:tablekey.TablePrefixLen], 1

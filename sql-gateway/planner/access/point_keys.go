@@ -7,10 +7,11 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
 )
 
-// RecordsMost is how many records are read by their keys one by one, rather than by a scan of their ranges.
+// RecordsMost is the maximum number of records that are read with point gets instead of a range scan.
 const RecordsMost = 64
 
-// RowsMost is how many rows a path to records leads to at most: as many as it has values for their keys. ok is false for other paths.
+// RowsMost returns an upper bound on the rows of a path that has point values for all columns of the record key: the number of
+// value combinations. ok is false for other paths, and if there are too many combinations.
 func (p *Path) RowsMost() (n int, ok bool) {
 	if p.Index != nil || len(p.Parts) != len(KeyColumns(p.Table, nil)) {
 		return 0, false
@@ -25,8 +26,8 @@ func (p *Path) RowsMost() (n int, ok bool) {
 	return n, true
 }
 
-// Records are the keys that a path leads to, in their order, if each column of the record key equals one of a few values; ok is false for
-// other paths, for values that no key can be made of, and where keys do not tell their partitions.
+// Records returns the sorted record keys of a path that has a few point values for each column of the record key. ok is false for
+// other paths, if a value has no key encoding, and if the keys do not determine their partitions.
 func (p *Path) Records() (keys [][]byte, ok bool) {
 	if p.Index != nil {
 		return nil, false
@@ -34,8 +35,8 @@ func (p *Path) Records() (keys [][]byte, ok bool) {
 	return p.points()
 }
 
-// EntryKeys are the keys of a unique index's entries that a path leads to, one for each row. ok is false where Records would be, and for NULL, of
-// which there may be several.
+// EntryKeys is Records for a unique index of an unpartitioned table: it returns one index key per row. ok is also false if a value
+// is NULL, because a unique index may contain NULL several times.
 func (p *Path) EntryKeys() (keys [][]byte, ok bool) {
 	if p.Index == nil || !p.Index.Unique || p.Pruning != nil || p.allowsNull() {
 		return nil, false
@@ -43,12 +44,13 @@ func (p *Path) EntryKeys() (keys [][]byte, ok bool) {
 	return p.points()
 }
 
-// allowsNull reports whether a column may be NULL.
+// allowsNull reports whether NULL is among the point values of a part.
 func (p *Path) allowsNull() bool {
 	return slices.ContainsFunc(p.Parts, func(part Part) bool { return slices.Contains(part.Points, nil) })
 }
 
-// points are the keys of a path whose columns all have values of their own.
+// points returns the sorted, distinct keys of a path that has point values for all key columns. ok is false for other paths, and if
+// there are more than RecordsMost keys.
 func (p *Path) points() (keys [][]byte, ok bool) {
 	if len(p.Parts) != len(KeyColumns(p.Table, p.Index)) {
 		return nil, false

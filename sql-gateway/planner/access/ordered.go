@@ -11,10 +11,10 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// Follows reports whether the keys of a path to the rows of s are in an order, or in its reverse, within each partition.
+// Follows reports whether a forward or backward scan of the path returns the rows of s in the order by, within each partition.
 func (p *Path) Follows(s *logical.Scan, by []logical.OrderItem) bool {
 	keys := KeyColumns(p.Table, p.Index)
-	if p.Index != nil { // the handle stands behind the columns
+	if p.Index != nil { // index keys end with the handle
 		for _, h := range KeyColumns(p.Table, nil) {
 			if h.Offset != p.Table.IntHandle || h.Offset >= 0 && !scalar.IsUnsigned(p.Table.Columns[h.Offset].Type) {
 				keys = append(keys, h)
@@ -27,9 +27,10 @@ func (p *Path) Follows(s *logical.Scan, by []logical.OrderItem) bool {
 			return false
 		}
 		for at < len(keys) && p.isPinned(at) && s.ColumnAt(keys[at].Offset) != o.Expr.Col {
-			at++ // one value only: it has no part in the order
+			at++ // a column with one value does not affect the order
 		}
-		if at >= len(keys) || keys[at].Length >= 0 || s.ColumnAt(keys[at].Offset) != o.Expr.Col || p.IntHandle() && scalar.IsUnsigned(o.Expr.Type) {
+		if at >= len(keys) || keys[at].Length >= 0 || s.ColumnAt(keys[at].Offset) != o.Expr.Col ||
+			p.IntHandle() && scalar.IsUnsigned(o.Expr.Type) {
 			return false
 		}
 		at++
@@ -42,17 +43,17 @@ func (p *Path) isPinned(i int) bool {
 	return i < len(p.Parts) && p.Parts[i].IsPoint() && len(p.Parts[i].Points) == 1
 }
 
-// FirstPath finds a way to read the rows of a scan in an order that costs less than best if only the first count of them are wanted: the rest of
-// the table is not read. It gives nil if there is none.
+// FirstPath returns a path that reads s in the order by, and costs less than best because the scan stops after count rows. A hint
+// can force such a path. It returns nil if there is none.
 func (f *Finder) FirstPath(s *logical.Scan, by []logical.OrderItem, count float64, best *Path) *Path {
 	if s.Table.Virtual || s.Table.Inverted || !f.ctx.Enabled(optimization.SortElimination) {
 		return nil
 	}
 	rows, _ := f.TableRows(s.Table)
 	rows *= best.Pruning.Share()
-	bar := best.Cost
+	costToBeat := best.Cost
 	if best.Index == nil && rows*best.Share < betRows {
-		bar = rows * best.Share
+		costToBeat = rows * best.Share
 	}
 	var found *Path
 	for _, ix := range append([]*schema.Index{nil}, s.Table.Indexes...) {
@@ -68,8 +69,8 @@ func (f *Finder) FirstPath(s *logical.Scan, by []logical.OrderItem, count float6
 			continue
 		}
 		p.Covering = ix != nil && p.Covers(s)
-		if f.first(s, p, rows, count); p.Cost < bar || must {
-			found, bar = p, p.Cost
+		if f.estimateLimitedScan(s, p, rows, count); p.Cost < costToBeat || must {
+			found, costToBeat = p, p.Cost
 		}
 		if must {
 			break
@@ -78,30 +79,32 @@ func (f *Finder) FirstPath(s *logical.Scan, by []logical.OrderItem, count float6
 	return found
 }
 
-// orderRisk is what the hope to find rows early in an order is discounted by: those that are wanted may come late.
-const orderRisk = 4
+// orderedScanMargin is the safety factor on the rows that a filtered, ordered scan reads. The matching rows may come late in the
+// order.
+const orderedScanMargin = 4
 
-// first estimates how many entries of a path are read until count of them have led to a row that is wanted, and what that costs.
-func (f *Finder) first(s *logical.Scan, p *Path, rows, count float64) {
-	all, risk := math.Max(rows*p.Share, 1), 1.0
+// estimateLimitedScan sets p.First to the number of entries that are read until count rows have passed the remaining predicates,
+// and p.Cost to the cost of that. rows is the size of the table.
+func (f *Finder) estimateLimitedScan(s *logical.Scan, p *Path, rows, count float64) {
+	all, margin := math.Max(rows*p.Share, 1), 1.0
 	if share := f.Selectivity(f.Others(s, p)); share < 1 {
 		count /= math.Max(share, 1/all)
-		risk = orderRisk
+		margin = orderedScanMargin
 	}
 	p.First = math.Min(count, all)
-	if most := math.Min(count*risk, all); p.Index == nil {
+	if most := math.Min(count*margin, all); p.Index == nil {
 		p.Cost = f.ScanRows(s.Table, most)
 	} else {
 		p.Cost = cost.IndexCost(most, p.Covering)
 	}
 }
 
-// IsLookup reports whether the path is that of an index join: the values of its keys come from other rows.
+// IsLookup reports whether p is the inner path of an index join, whose key values come from the outer rows.
 func (p *Path) IsLookup() bool {
 	return slices.ContainsFunc(p.Parts, func(part Part) bool { return part.Outer != nil })
 }
 
-// Entries is how many keys are probably read along a path, of a table of so many rows.
+// Entries estimates the number of keys that the path reads in a table of the given number of rows.
 func (p *Path) Entries(rows float64) float64 {
 	if p.First > 0 {
 		return p.First

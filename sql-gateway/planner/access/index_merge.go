@@ -8,33 +8,40 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// branchesMax bounds the indexes that are read for a disjunction.
-const branchesMax = 16
+// maxMergedBranches is the maximum number of index scans in an index merge.
+const maxMergedBranches = 16
 
-// MergedPaths finds an index for each branch of a disjunction: city = 7 OR amount = 55 has the rows that one of two indexes leads to. It gives nil if a
-// branch has none, or if best costs less.
+// MergedPaths chooses one index path for each branch of an OR, for an index merge (rule index_merge). The reader unions the handles
+// that the indexes return, and then looks up the rows.
+//
+// Precondition: every branch restricts a secondary index, and the paths together cost less than best. A hint can force or forbid
+// the merge.
+//
+//	Scan[city = 7 OR amount = 55](t)  =>  IndexMerge(IndexScan[city = 7], IndexScan[amount = 55], TableRowIDScan(t))
+//
+// It returns nil if the rule does not apply.
 func (f *Finder) MergedPaths(s *logical.Scan, best *Path) []*Path {
 	if s.Table.Virtual || s.Table.Inverted || s.Hints.NoMerge {
 		return nil
 	}
 	rows, _ := f.TableRows(s.Table)
 	rows *= best.Pruning.Share()
-	bar := best.Cost
+	costToBeat := best.Cost
 	if best.Index == nil && rows*best.Share < betRows {
-		bar = rows * best.Share
+		costToBeat = rows * best.Share
 	}
 	if s.Hints.Merge {
-		bar = math.Inf(1)
+		costToBeat = math.Inf(1)
 	}
 	var found []*Path
 	for i, c := range s.Conds {
 		branches := scalar.SplitOr(nil, c)
-		if len(branches) < 2 || len(branches) > branchesMax {
+		if len(branches) < 2 || len(branches) > maxMergedBranches {
 			continue
 		}
 		rest := append(s.Conds[:i:i], s.Conds[i+1:]...)
-		if paths, cost := f.branchPaths(s, branches, rest, rows); paths != nil && cost < bar {
-			found, bar = paths, cost
+		if paths, cost := f.branchPaths(s, branches, rest, rows); paths != nil && cost < costToBeat {
+			found, costToBeat = paths, cost
 		}
 	}
 	return found

@@ -7,10 +7,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
-// rangeShare is the part of the rows in the ranges of a path.
-//
-// Where they do not know it, the rows are counted. Else the columns' own statistics say how many rows each part leaves, as if the columns had nothing to do with each other. What the key
-// knows corrects that: how many combinations its first columns have, and how many rows are between two keys, at least and at most.
+// rangeShare estimates the fraction of the table's rows that lie in the key ranges of p. It uses an index dive if the statistics do
+// not cover the ranges, and expectedShare otherwise.
 func (f *Finder) rangeShare(s *logical.Scan, p *Path) float64 {
 	likely := p
 	if f.Outer != nil && !AllConst(p) {
@@ -26,6 +24,9 @@ func (f *Finder) rangeShare(s *logical.Scan, p *Path) float64 {
 	return share
 }
 
+// expectedShare estimates the selectivity of p from statistics. It multiplies the selectivities of the columns as if they were
+// independent. The statistics of a composite key then correct the product: with the number of distinct key prefixes, and with the
+// lower and upper bounds that the key's histogram gives for the ranges.
 func (f *Finder) expectedShare(s *logical.Scan, p *Path) float64 {
 	rows, _ := f.TableRows(s.Table)
 	est := f.Base(s)
@@ -37,32 +38,32 @@ func (f *Finder) expectedShare(s *logical.Scan, p *Path) float64 {
 	if key == nil || len(p.Parts) < 2 {
 		return share
 	}
-	apart, points := 1.0, 0
+	independent, points := 1.0, 0
 	for _, part := range p.Parts {
 		if part.IsPoint() {
-			apart *= math.Max(f.ColumnNDV(p.Table, part.offset), 1)
+			independent *= math.Max(f.ColumnNDV(p.Table, part.offset), 1)
 			points++
 		}
 	}
 	if points > 0 {
-		share *= math.Max(apart/math.Max(key.Prefixes[points-1], 1), 1)
+		share *= math.Max(independent/math.Max(key.Prefixes[points-1], 1), 1)
 	}
 	if AllConst(p) {
 		span := p.span(key)
 		all := math.Max(key.Rows(), 1)
-		most := span.Most + f.Changed(p.Table) // rows that came since may all be there
+		most := span.Most + f.Changed(p.Table) // all rows changed since ANALYZE may be in the ranges
 		share = math.Min(math.Max(share, span.Least/all), math.Max(most/all, 1/math.Max(rows, 1)))
 	}
 	return math.Min(share, 1)
 }
 
-// spanRanges is how many ranges a histogram is asked for.
-const spanRanges = 64
+// maxHistogramRanges is the maximum number of ranges that are looked up in a histogram.
+const maxHistogramRanges = 64
 
-// span adds up what the key's histogram knows of the ranges.
+// span sums the histogram's lower and upper bounds on the rows in the path's ranges.
 func (p *Path) span(key *statistics.Key) (sum statistics.Span) {
 	ranges, _ := p.logicalRanges()
-	if len(ranges) > spanRanges {
+	if len(ranges) > maxHistogramRanges {
 		return statistics.Span{Most: math.Inf(1)}
 	}
 	prefix := len(p.KeyPrefix())
@@ -74,7 +75,7 @@ func (p *Path) span(key *statistics.Key) (sum statistics.Span) {
 	return sum
 }
 
-// lookupShare is the part of the rows that each outer row of an index join finds, on average.
+// lookupShare estimates the fraction of the table's rows that one outer row of an index join matches.
 func (f *Finder) lookupShare(p *Path) float64 {
 	rows, _ := f.TableRows(p.Table)
 	rows = math.Max(rows, 1)
@@ -89,7 +90,7 @@ func (f *Finder) lookupShare(p *Path) float64 {
 		return 1 / ndv
 	case len(p.Parts) > 1:
 		return 2 / rows
-	case p.Index == nil: // the front of a composite key: a handful of rows
+	case p.Index == nil: // a prefix of a composite primary key: assume a few rows
 		return 4 / rows
 	}
 	return math.Min(0.05, 10/rows)
