@@ -34,15 +34,15 @@ func (pl *Planner) aggregation(n *logical.Aggregate) (Node, error) {
 
 // groupedAtOnce plans a grouping by all keys of the rows that come.
 func (pl *Planner) groupedAtOnce(n *logical.Aggregate) (Node, error) {
-	if ends, err := pl.readEnds(n); err != nil || ends != nil {
-		return pl.aggregateEnds(ends, err)
+	if ends, err := pl.minMaxToTopN(n); err != nil || ends != nil {
+		return pl.planMinMax(ends, err)
 	}
 	child, err := pl.under(true, n.Child)
 	if err != nil {
 		return nil, err
 	}
 	rows := pl.Estimate(n).Rows
-	if p := pl.exchangeGroups(n, child, rows); p != nil {
+	if p := pl.exchangeAggregation(n, child, rows); p != nil {
 		return p, nil
 	}
 	if r := pushTarget(child); r != nil && pl.pushable(n.Keys) {
@@ -55,7 +55,7 @@ func (pl *Planner) groupedAtOnce(n *logical.Aggregate) (Node, error) {
 			return pl.dedupAgg(n, r, rows), nil
 		}
 	}
-	if p := pl.unionAgg(n, child, rows); p != nil {
+	if p := pl.aggregateBelowUnion(n, child, rows); p != nil {
 		return p, nil
 	}
 	if distinct, _ := n.Shape(); distinct && n.SameDistinct() && pl.Apply(optimization.DistinctAggregateToGrouping) {

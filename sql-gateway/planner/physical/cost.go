@@ -4,7 +4,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
 )
 
-// Cost is what the operators of a plan up to p probably cost together, in the rows of package stats.
+// Cost returns the estimated cost of p and its inputs, in the units of package cost.
 func Cost(p Node) float64 {
 	sum := 0.0
 	for _, below := range p.Inputs() {
@@ -16,7 +16,7 @@ func Cost(p Node) float64 {
 		if p.Path.Cost > 0 {
 			return p.Path.Cost
 		}
-		return rows * cost.LookupCost // the rows of index entries
+		return rows * cost.LookupCost // the table side of an index lookup
 	case *Reader:
 		return sum + cost.SendCost*rows
 	case *Exchange:

@@ -14,8 +14,11 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// Exchange sends the rows of a reader to a task on each store, by a hash of the keys. It is an input of a reader's pushed plan, which the tasks run: a leaf
-// there, as it is not the same stores' regions that are read below.
+// Exchange is a hash-partitioning exchange (shuffle). It sends each row of Reader to one of the tasks, one per store, by the hash
+// of Keys. The tasks run the pushed plan of an enclosing reader. In that plan the exchange is a leaf, because its input is a
+// separate request to other regions.
+//
+//	Reader(Join(Exchange(Reader(a)), Exchange(Reader(b))))
 type Exchange struct {
 	Base
 	Reader *Reader
@@ -33,7 +36,7 @@ func (p *Exchange) Explain() Explain {
 	return p.line("ExchangeType: HashPartition, Hash Cols: [" + scalar.JoinStrings(p.Keys) + "]")
 }
 
-// Exchanges are the inputs of a reader's pushed plan if the stores exchange them: the sides of a join, or the rows of a grouping. Else there are none.
+// Exchanges returns the exchanges at the leaves of the reader's pushed plan: two for a join, one for an aggregation, or nil.
 func (p *Reader) Exchanges() []*Exchange {
 	above := p.Child
 	for len(above.Inputs()) > 0 {
@@ -49,18 +52,25 @@ func (p *Reader) Exchanges() []*Exchange {
 	return nil
 }
 
-// Variables that decide about exchanges, as in TiDB.
+// Session variables that control exchanges, as in TiDB.
 const (
 	varAllowMPP   = "tidb_allow_mpp"
 	varEnforceMPP = "tidb_enforce_mpp"
 )
 
-// exchangeRows is how many rows the smaller side of a join has at least for its stores to exchange rows.
-const exchangeRows = 64 << 10
+// minExchangeRows is the minimum size of an exchanged input, unless tidb_enforce_mpp is set.
+const minExchangeRows = 64 << 10
 
-// exchange has the stores run a hash join of two large tables: each sends the rows that it reads to the store that joins their part of the keys. What
-// stands above the join can follow it there. It gives nil where another way costs less, or a side is more than the rows of a table.
-func (pl *Planner) exchange(j *Join, n *logical.Join) Node {
+// exchangeJoin plans j as a partitioned (shuffle) hash join in the stores (rule exchange_join). Each store joins one hash partition
+// of the keys. Operators above the join can then be pushed to the stores too.
+//
+// Precondition: j is a hash join with keys, is not null-aware, and has no volatile expression. Both inputs are unordered readers
+// without aggregation or limit. They are large, and the exchange costs less than a broadcast and than a join in the gateway.
+//
+//	Join(Reader(a), Reader(b))  =>  Reader(Join(Exchange(Reader(a)), Exchange(Reader(b))))
+//
+// It returns nil if the rule does not apply.
+func (pl *Planner) exchangeJoin(j *Join, n *logical.Join) Node {
 	left, right := exchangeable(j.Left), exchangeable(j.Right)
 	switch {
 	case left == nil || right == nil || j.Lookup != nil || j.NullAware || len(j.LeftKeys) == 0:
@@ -84,17 +94,24 @@ func (pl *Planner) exchange(j *Join, n *logical.Join) Node {
 	return pl.readTasks(j, needed, left)
 }
 
-// exchangeGroups has the stores group the rows of a reader by many values: each gets all rows of its part of the groups. It gives nil where another way costs
-// less.
-func (pl *Planner) exchangeGroups(n *logical.Aggregate, child Node, groups float64) Node {
+// exchangeAggregation plans n as a partitioned (shuffle) aggregation in the stores (rule exchange_aggregation). Each store receives
+// all rows of its hash partition of the groups, and returns complete groups.
+//
+// Precondition: the input is a large, unordered reader without aggregation or limit. There are keys, none of them JSON. The stores
+// support all functions, and no expression is volatile. There are so many groups that partial aggregation costs more.
+//
+//	Aggregate[k](Reader(t))  =>  Reader(Aggregate[k](Exchange[k](Reader(t))))
+//
+// It returns nil if the rule does not apply.
+func (pl *Planner) exchangeAggregation(n *logical.Aggregate, child Node, groups float64) Node {
 	r := exchangeable(child)
 	if _, known := n.Shape(); r == nil || !known || len(n.Keys) == 0 || !pl.pushable(n.Keys) || !pl.pushableAggs(n.Aggs) {
-		return nil // other functions depend on more than stores are told
+		return nil // other functions depend on state that the stores do not receive
 	}
 	if slices.ContainsFunc(n.Keys, func(k *scalar.Expr) bool { return scalar.EvalOf(k.Type) == scalar.EvalJSON }) {
 		return nil // see agg.NewExchangeHasher
 	}
-	if !pl.exchanges(r.Rows, func(stores int) bool { return cost.ExchangeGroupsPays(r.Rows, groups, stores) }) ||
+	if !pl.shouldExchange(r.Rows, func(stores int) bool { return cost.ExchangeGroupsPays(r.Rows, groups, stores) }) ||
 		!pl.Apply(optimization.ExchangeAggregation) {
 		return nil
 	}
@@ -102,21 +119,22 @@ func (pl *Planner) exchangeGroups(n *logical.Aggregate, child Node, groups float
 	return pl.readTasks(a, a.Basics().Cols, r)
 }
 
-// readTasks reads what tasks give. They have no scan: its place is held by one without columns and rows, whose order nobody can want.
+// readTasks returns a reader of the exchange tasks that run plan. The tasks scan no table, so the reader gets a placeholder scan
+// without columns or rows, which matches no requested order.
 func (pl *Planner) readTasks(plan Node, cols []*scalar.Column, of *Reader) *Reader {
 	table := of.Scan.Path.Table
 	none := &Scan{Base: Base{name: "NoScan"}, Scan: &logical.Scan{Table: table}, Path: &access.Path{Table: table}}
 	return &Reader{Base: pl.newBase("TableReader", cols, plan.Basics().Rows), Child: plan, Scan: none}
 }
 
-// passesGroups reports whether a pushed plan gives whole groups, so that what stands above can follow.
-func passesGroups(p Node) bool {
+// returnsCompleteGroups reports whether a pushed plan returns complete groups, so that the operators above it can be pushed too.
+func returnsCompleteGroups(p Node) bool {
 	switch p := p.(type) {
 	case *Aggregate:
 		_, ok := p.Child.(*Exchange)
 		return ok
 	case *Select:
-		return passesGroups(p.Child)
+		return returnsCompleteGroups(p.Child)
 	}
 	return false
 }
@@ -125,7 +143,8 @@ func (pl *Planner) newExchange(r *Reader, keys []*scalar.Expr) *Exchange {
 	return &Exchange{Base: pl.newBase("ExchangeSender", r.Cols, r.Rows), Reader: r, Keys: keys}
 }
 
-// exchangeable is p if it reads rows of a table whose order does not matter.
+// exchangeable returns p as a reader if its rows can be exchanged: it is unordered, neither aggregates nor limits its rows, and has
+// no exchange yet. Otherwise it returns nil.
 func exchangeable(p Node) *Reader {
 	r := pushTarget(p)
 	if r == nil || r.Order != nil || r.Apart || r.Exchanges() != nil {
@@ -139,13 +158,16 @@ func (pl *Planner) exchangePays(j *Join, left, right float64) bool {
 	if j.BuildLeft {
 		probe, build = build, probe
 	}
-	return pl.exchanges(math.Min(left, right), func(stores int) bool { return cost.ExchangePays(probe, build, j.Rows, stores, pl.reduced) })
+	return pl.shouldExchange(math.Min(left, right), func(stores int) bool {
+		return cost.ExchangePays(probe, build, j.Rows, stores, pl.reduced)
+	})
 }
 
-// exchanges decides whether stores exchange inputs of which the smallest has so many rows.
-func (pl *Planner) exchanges(rows float64, pays func(stores int) bool) bool {
+// shouldExchange reports whether to use an exchange. rows is the size of the smallest input, and pays compares the costs for a
+// number of stores. tidb_enforce_mpp overrides both.
+func (pl *Planner) shouldExchange(rows float64, pays func(stores int) bool) bool {
 	enforced := pl.isOn(varEnforceMPP)
-	if !enforced && rows < pl.MinRows(exchangeRows) || !pl.isOn(varAllowMPP) {
+	if !enforced && rows < pl.MinRows(minExchangeRows) || !pl.isOn(varAllowMPP) {
 		return false
 	}
 	text, _ := pl.Ctx.Vars.SysVar(sysvar.ExchangeStores, false)
@@ -153,7 +175,7 @@ func (pl *Planner) exchanges(rows float64, pays func(stores int) bool) bool {
 	return err == nil && stores > 0 && (enforced || stores > 1 && pays(stores))
 }
 
-// isOn reads a switch of the session.
+// isOn reports whether a boolean session variable is set.
 func (pl *Planner) isOn(name string) bool {
 	if pl.Ctx.Vars == nil {
 		return false

@@ -5,12 +5,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// GrandTotal passes the groups of several grouping sets. If the input is empty, it returns the aggregates of no rows once for each
-// set without keys.
+// GrandTotal passes on the groups of an aggregation over grouping sets. If the input is empty, it returns one row for each set
+// without keys, with the aggregates of no rows.
+//
+//	GrandTotal(Aggregate(Expand(t)))
 type GrandTotal struct {
 	Base
 	Child Node
-	// Total is the aggregation without keys, of nothing, and Level what tells the set.
+	// Total aggregates an empty input without keys. Level is the column that identifies the grouping set.
 	Total *Aggregate
 	Level *scalar.Column
 	// Places are the values of Level for the sets without keys.
@@ -20,10 +22,10 @@ type GrandTotal struct {
 func (p *GrandTotal) Inputs() []Node   { return []Node{p.Child} }
 func (p *GrandTotal) Children() []Plan { return plans(p.Child) }
 
-// Explain has nothing to add.
+// Explain implements Plan.
 func (p *GrandTotal) Explain() Explain { return p.line("") }
 
-// withTotal adds the total of no rows to a grouping that has a set without keys.
+// withTotal puts a GrandTotal above groups if x has a grouping set without keys.
 func (pl *Planner) withTotal(groups Node, x *logical.Expand) Node {
 	agg, ok := groups.(*Aggregate)
 	if !ok || len(x.Totals()) == 0 {

@@ -5,13 +5,13 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
-// wantsLookup reports whether a hint asks for a side of a join to be read by the other one's keys.
+// wantsLookup reports whether a hint requests an index join with side as its inner side.
 func wantsLookup(side logical.Node) bool {
 	s := plainScan(side)
 	return s != nil && s.Hints.Lookup
 }
 
-// wantsHash reports whether hints ask for a hash join, or for anything but an index join.
+// wantsHash reports whether a hint requests a hash join or forbids an index join.
 func (pl *Planner) wantsHash(n *logical.Join) bool {
 	for _, kind := range []logical.JoinHintKind{logical.HintHash, logical.HintNoIndex, logical.HintBuild, logical.HintProbe} {
 		if pl.hints.For(kind, n.Left) || pl.hints.For(kind, n.Right) {
@@ -21,7 +21,8 @@ func (pl *Planner) wantsHash(n *logical.Join) bool {
 	return false
 }
 
-// buildsLeft decides which side a hash join builds its table of; cheaper is what costs say.
+// buildsLeft reports whether the left side is the build side of a hash join. cheaper is the cost-based choice, which hints
+// override.
 func (pl *Planner) buildsLeft(n *logical.Join, cheaper bool) bool {
 	switch {
 	case pl.hints.For(logical.HintBuild, n.Left), pl.hints.For(logical.HintProbe, n.Right):
@@ -35,7 +36,7 @@ func (pl *Planner) buildsLeft(n *logical.Join, cheaper bool) bool {
 // inapplicableHint is the code of TiDB's warnings about hints.
 const inapplicableHint = 1815
 
-// checkHints warns where a join is not what hints ask for.
+// checkHints adds a warning for each join hint that j does not follow.
 func (pl *Planner) checkHints(j *Join, n *logical.Join) {
 	for _, side := range []logical.Node{n.Left, n.Right} {
 		if wantsLookup(side) && j.Lookup == nil {
@@ -53,6 +54,7 @@ func (pl *Planner) warn(hint string, table logical.Node) {
 		name = s.Alias
 	}
 	if pl.Ctx.Expr != nil {
-		pl.Ctx.Expr.Warnings.Add(&value.Error{Code: inapplicableHint, Message: "Optimizer Hint /*+ " + hint + "(" + name + ") */ is inapplicable"})
+		message := "Optimizer Hint /*+ " + hint + "(" + name + ") */ is inapplicable"
+		pl.Ctx.Expr.Warnings.Add(&value.Error{Code: inapplicableHint, Message: message})
 	}
 }

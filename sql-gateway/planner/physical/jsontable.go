@@ -5,7 +5,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
-// JSONTable joins each row of its child with those of a document in it.
+// JSONTable is a lateral join of each input row with the rows that JSON_TABLE extracts from its document; see logical.JSONTable.
 type JSONTable struct {
 	Base
 	Child Node
@@ -18,7 +18,7 @@ func (p *JSONTable) Inputs() []Node { return []Node{p.Child} }
 // Children implements Plan.
 func (p *JSONTable) Children() []Plan { return plans(p.Child) }
 
-// Explain names the document.
+// Explain shows the document column.
 func (p *JSONTable) Explain() Explain { return p.line("rows of JSON in " + p.Node.Doc.Name) }
 
 func (pl *Planner) jsonTable(n *logical.JSONTable, child Node) Node {

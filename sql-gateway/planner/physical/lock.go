@@ -4,7 +4,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
-// Lock locks rows, see logical.Lock.
+// Lock locks the table rows behind its input for a locking read; see logical.Lock.
 type Lock struct {
 	Base
 	Child Node
@@ -17,7 +17,7 @@ func (p *Lock) Inputs() []Node { return []Node{p.Child} }
 // Children implements Plan.
 func (p *Lock) Children() []Plan { return plans(p.Child) }
 
-// Explain gives the locking clause.
+// Explain shows the locking clause.
 func (p *Lock) Explain() Explain { return p.line(p.Node.Clause.LockType.String()) }
 
 func (pl *Planner) lock(n *logical.Lock, child Node) Node {

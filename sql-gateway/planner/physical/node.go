@@ -281,7 +281,7 @@ func (pl *Planner) rootOnly(n logical.Node) (Node, error) {
 	var kids []Node
 	_, united := n.(*logical.Union) // what stands above it may go on to its parts
 	for _, c := range n.Inputs() {
-		p, err := pl.inOrder(n, c)
+		p, err := pl.planSkipLockedInput(n, c)
 		if p == nil && err == nil {
 			p, err = pl.under(united && pl.reduced, c)
 		}
@@ -340,12 +340,12 @@ func (pl *Planner) newSelection(child Node, conds []*scalar.Expr, share float64)
 		return &Values{Base: pl.newBase("TableDual", child.Basics().Cols, 0)}
 	}
 	rows := math.Max(child.Basics().Rows*share, 1)
-	if r, ok := child.(*Reader); ok && (len(r.Joins()) > 0 && passesRows(r.Child) || passesGroups(r.Child)) && pl.pushable(conds) &&
+	if r, ok := child.(*Reader); ok && (len(r.Joins()) > 0 && passesRows(r.Child) || returnsCompleteGroups(r.Child)) && pl.pushable(conds) &&
 		pl.Apply(optimization.PredicatePushdown) {
 		r.Child, r.Rows = &Select{Base: pl.newBase("Selection", r.Child.Basics().Cols, rows), Child: r.Child, Conds: conds}, rows
 		return r
 	}
-	pl.selectGroups(child, conds)
+	pl.pushHaving(child, conds)
 	return &Select{Base: pl.newBase("Selection", child.Basics().Cols, rows), Child: child, Conds: conds}
 }
 
@@ -438,7 +438,7 @@ func (pl *Planner) pushLimit(p Node, count uint64) Node {
 	switch p := p.(type) {
 	case *Reader:
 		if _, isAgg := p.Child.(*Aggregate); !isAgg && pl.Apply(optimization.LimitPushdown) {
-			p.expectFirst(float64(count))
+			p.scaleToLimit(float64(count))
 			rows := math.Min(p.Child.Basics().Rows, float64(count))
 			p.Child = &Limit{pl.newBase("Limit", p.Child.Basics().Cols, rows), p.Child, 0, count, false}
 			p.Rows = rows
@@ -461,23 +461,23 @@ func (pl *Planner) pushLimit(p Node, count uint64) Node {
 // rows have already, from the reader's key or a sort below, costs nothing.
 func (pl *Planner) sorted(n *logical.Sort, count uint64, topN bool) (Node, error) {
 	if topN && n.Keys == 0 {
-		if below, p := belowProjection(n); p != nil && pl.Apply(optimization.LateProjection) {
+		if below, p := sortBelowProjection(n); p != nil && pl.Apply(optimization.LateProjection) {
 			child, err := pl.limited(&logical.Limit{Child: below, Count: count})
 			if err != nil {
 				return nil, err
 			}
 			return pl.newProjection(child, p.Exprs, p.Out), nil
 		}
-		n = pl.firstOfLeft(n, count)
-		pl.readFirst(n, count)
+		n = pl.pushTopNBelowJoin(n, count)
+		pl.chooseOrderedPath(n, count)
 	}
 	child, err := pl.under(topN || n.First > 0, n.Child)
 	if err != nil {
 		return nil, err
 	}
-	ordered := isOrdered(child, n.By) && pl.Apply(optimization.SortElimination) || pl.orderedRead(child, n.By, topN)
+	ordered := isOrdered(child, n.By) && pl.Apply(optimization.SortElimination) || pl.useScanOrder(child, n.By, topN)
 	if n.Ranked() && !topN {
-		return pl.ranked(n, child, ordered), nil
+		return pl.planRankLimit(n, child, ordered), nil
 	}
 	if n.First > 0 && !topN && !(ordered && n.Keys > 0) {
 		count, topN = n.First, true
@@ -500,8 +500,8 @@ func (pl *Planner) sorted(n *logical.Sort, count uint64, topN bool) (Node, error
 	}
 	name, rows := "Sort", child.Basics().Rows
 	if topN {
-		name, rows = "TopN", pl.firstRows(n, count, rows)
-		if !pl.firstOfPartitions(child, n, count) {
+		name, rows = "TopN", pl.estimateTopN(n, count, rows)
+		if !pl.limitEachPartition(child, n, count) {
 			pl.pushTopN(child, n, count, rows)
 		}
 	}
@@ -512,13 +512,13 @@ const maxPushedTopN = 1 << 16
 
 func (pl *Planner) pushTopN(p Node, n *logical.Sort, count uint64, rows float64) {
 	if u, ok := p.(*Union); ok && n.Keys == 0 {
-		pl.firstOfParts(u, n.By, count)
+		pl.pushTopNBelowUnion(u, n.By, count)
 	}
 	r, ok := p.(*Reader)
 	if !ok || count > maxPushedTopN || n.Keys > 0 && rows > partShare*r.Rows {
 		return
 	}
-	if _, isAgg := r.Child.(*Aggregate); isAgg && !passesGroups(r.Child) || !pl.pushable(OrderExprs(n.By)) ||
+	if _, isAgg := r.Child.(*Aggregate); isAgg && !returnsCompleteGroups(r.Child) || !pl.pushable(OrderExprs(n.By)) ||
 		!pl.Apply(optimization.TopNPushdown) {
 		return
 	}

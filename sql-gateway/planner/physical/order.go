@@ -8,9 +8,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// readFirst chooses how the table below a sort is read of which only the first count rows are wanted: an index in that order may end the reading
-// early.
-func (pl *Planner) readFirst(n *logical.Sort, count uint64) {
+// chooseOrderedPath chooses the access path of the table below a sort of which only the first count rows are needed. If a path in
+// the sort's order is cheaper because the scan can stop early, it records that path in pl.first.
+func (pl *Planner) chooseOrderedPath(n *logical.Sort, count uint64) {
 	s, by := scanBelow(n.Child, n.By)
 	if s == nil || NeverHolds(s.Conds) {
 		return
@@ -20,7 +20,7 @@ func (pl *Planner) readFirst(n *logical.Sort, count uint64) {
 	}
 }
 
-// scanBelow is the scan below projections, with an order restated over its columns; nil if there is something else.
+// scanBelow returns the scan below projections, and by expressed over the scan's columns. It returns nil if n is any other plan.
 func scanBelow(n logical.Node, by []logical.OrderItem) (*logical.Scan, []logical.OrderItem) {
 	for {
 		switch x := n.(type) {
@@ -34,12 +34,19 @@ func scanBelow(n logical.Node, by []logical.OrderItem) (*logical.Scan, []logical
 	}
 }
 
-// orderedRead makes a reader keep the order of its keys if that is the order asked for. An index look-up does so only where the first rows are
-// wanted: it has to sort what it has read at a time.
-func (pl *Planner) orderedRead(p Node, by []logical.OrderItem, first bool) bool {
+// useScanOrder makes the reader in p return its rows in key order, so that no sort is needed (rule sort_elimination). It reports
+// whether it did.
+//
+// Precondition: p is a filtered scan of one partition, possibly below projections. Its key order, or the reverse, is by, and no
+// hint forbids using it. An index lookup qualifies only if first says that just the first rows are needed, because it must sort
+// each batch of table rows.
+//
+//	Sort[id](Reader(Scan(t)))  =>  Reader(Scan[keep order](t))
+func (pl *Planner) useScanOrder(p Node, by []logical.OrderItem, first bool) bool {
 	r, l := inKeyOrder(p, by), (*Lookup)(nil)
 	if r == nil && first {
-		if l, by = lookupBelow(p, by); l != nil && l.Merged == nil && l.Index.Order == nil && l.Index.Scan.Path.Follows(l.Table.Scan.Scan, by) {
+		l, by = lookupBelow(p, by)
+		if l != nil && l.Merged == nil && l.Index.Order == nil && l.Index.Scan.Path.Follows(l.Table.Scan.Scan, by) {
 			r = l.Index
 		}
 	}
@@ -57,7 +64,8 @@ func (pl *Planner) orderedRead(p Node, by []logical.OrderItem, first bool) bool 
 	return true
 }
 
-// inKeyOrder is the reader below p whose keys are in an order within each partition; nil if there is none.
+// inKeyOrder returns the reader below projections whose key order within each partition is by, or its reverse. It returns nil if
+// there is none, or if the reader already keeps an order.
 func inKeyOrder(p Node, by []logical.OrderItem) *Reader {
 	if pr, ok := p.(*Project); ok {
 		return inKeyOrder(pr.Child, pr.below(by))
@@ -77,7 +85,7 @@ func inKeyOrder(p Node, by []logical.OrderItem) *Reader {
 	return r
 }
 
-// lookupBelow is the index look-up below projections, with an order restated over its columns; nil if there is something else.
+// lookupBelow returns the index lookup below projections, and by expressed over its columns. It returns nil if p is any other plan.
 func lookupBelow(p Node, by []logical.OrderItem) (*Lookup, []logical.OrderItem) {
 	for {
 		switch x := p.(type) {
@@ -91,9 +99,16 @@ func lookupBelow(p Node, by []logical.OrderItem) (*Lookup, []logical.OrderItem) 
 	}
 }
 
-// belowProjection is a sort by columns that a projection has as they are, or as constants, restated for the rows below it; nil for others. Then only the
-// rows that are wanted have to be computed.
-func belowProjection(n *logical.Sort) (logical.Node, *logical.Project) {
+// sortBelowProjection swaps a top-N sort with the projection below it (rule late_projection). The projection is then evaluated only
+// for the rows that remain.
+//
+// Precondition: the projection is not volatile, and each sort key is a constant or a column that the projection passes through.
+//
+//	TopN[a](Project[a, f(b)](t))  =>  Project[a, f(b)](TopN[a](t))
+//
+// It returns the projection's new input, without a sort if all keys are constant, and the projection. It returns nil if the rule
+// does not apply.
+func sortBelowProjection(n *logical.Sort) (logical.Node, *logical.Project) {
 	p, ok := n.Child.(*logical.Project)
 	if !ok {
 		return nil, nil
@@ -117,9 +132,16 @@ func belowProjection(n *logical.Sort) (logical.Node, *logical.Project) {
 	return s, p
 }
 
-// firstOfLeft moves a sort of which only the first count rows are wanted below an outer join as well, if it is about the left side: each row of
-// that side is in the result.
-func (pl *Planner) firstOfLeft(n *logical.Sort, count uint64) *logical.Sort {
+// pushTopNBelowJoin also applies a top-N to the left side of an outer join (rule top_n_below_join). Every left row occurs in the
+// result, so the first count results derive from the first count left rows.
+//
+// Precondition: the join is a left outer or mark join whose left side has more than count rows. The sort keys are not volatile and
+// reference only that side.
+//
+//	TopN[a.x](LeftJoin(a, b))  =>  TopN[a.x](LeftJoin(TopN[a.x](a), b))
+//
+// It returns n if the rule does not apply.
+func (pl *Planner) pushTopNBelowJoin(n *logical.Sort, count uint64) *logical.Sort {
 	j, ok := n.Child.(*logical.Join)
 	if !ok || j.Kind != logical.JoinLeft && j.Kind != logical.JoinMark || pl.Estimate(j.Left).Rows <= float64(count) {
 		return n
@@ -145,8 +167,11 @@ func (pl *Planner) firstOfLeft(n *logical.Sort, count uint64) *logical.Sort {
 	return &logical.Sort{Child: &below, By: n.By}
 }
 
-// firstOfParts has the stores give the first rows of each part of a union.
-func (pl *Planner) firstOfParts(u *Union, by []logical.OrderItem, count uint64) {
+// pushTopNBelowUnion pushes a top-N to the readers of each operand of a union (rule top_n_pushdown). It stops at the first operand
+// that has a string column with a collation other than the union's.
+//
+//	TopN(Union(Reader(a), Reader(b)))  =>  TopN(Union(Reader(TopN(a)), Reader(TopN(b))))
+func (pl *Planner) pushTopNBelowUnion(u *Union, by []logical.OrderItem, count uint64) {
 	for _, part := range u.Parts {
 		cols := part.Basics().Cols
 		exprs := make([]*scalar.Expr, len(cols))
@@ -165,8 +190,8 @@ func (pl *Planner) firstOfParts(u *Union, by []logical.OrderItem, count uint64) 
 	}
 }
 
-// expectFirst corrects what a reader is expected to read if only so many of its rows are wanted.
-func (p *Reader) expectFirst(count float64) {
+// scaleToLimit lowers the row estimates of a reader's scan and filter, given that only count rows are needed.
+func (p *Reader) scaleToLimit(count float64) {
 	all := p.Child.Basics().Rows
 	if len(p.Joins()) > 0 || !passesRows(p.Child) || all <= count {
 		return
@@ -177,7 +202,8 @@ func (p *Reader) expectFirst(count float64) {
 	}
 }
 
-// Grows reports whether nobody knows how many of a reader's first rows are wanted: it reads some, and then more.
+// Grows reports whether the reader is an ordered scan of which an unknown number of first rows is needed. It is then run with a
+// limit that grows until the consumer is satisfied.
 func (p *Reader) Grows() bool {
 	switch p.Child.(type) {
 	case *Scan, *Select: // a repeated read must return the same first rows
@@ -186,22 +212,22 @@ func (p *Reader) Grows() bool {
 	return false
 }
 
-// FirstRows is the reader's plan for so many rows.
+// FirstRows returns the reader's pushed plan with a limit of count rows.
 func (p *Reader) FirstRows(count uint64) Node {
 	return &Limit{Base: Base{name: "Limit", Cols: p.Child.Basics().Cols, Rows: float64(count)}, Child: p.Child, Count: count}
 }
 
-// inOrder plans the rows below a lock that skips locked ones until it has enough: where an index has their order, they come one after another. It gives nil
-// for other nodes, and where all rows have to be sorted first.
-func (pl *Planner) inOrder(n, child logical.Node) (Node, error) {
+// planSkipLockedInput plans child, the sorted input of a lock with SKIP LOCKED and LIMIT, as an ordered read. The lock can then
+// stop reading as soon as it has enough rows. It returns nil for other nodes, and if no index provides the order.
+func (pl *Planner) planSkipLockedInput(n, child logical.Node) (Node, error) {
 	l, ok := n.(*logical.Lock)
 	s, sorts := child.(*logical.Sort)
 	if !ok || !sorts || l.Count == math.MaxUint64 || s.First > 0 {
 		return nil, nil
 	}
-	pl.readFirst(s, l.Offset+l.Count)
+	pl.chooseOrderedPath(s, l.Offset+l.Count)
 	p, err := pl.under(false, s.Child)
-	if err != nil || !pl.orderedRead(p, s.By, true) {
+	if err != nil || !pl.useScanOrder(p, s.By, true) {
 		return nil, err
 	}
 	return p, nil

@@ -5,17 +5,19 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
-// Recursive runs a recursive common table expression.
+// Recursive is the recursive union of a recursive CTE. It runs Seed once, and Step once per round; see logical.Recursive.
+//
+//	Recursive(Seed, Step: Join(Working, t))
 type Recursive struct {
 	Base
 	Node       *logical.Recursive
 	Seed, Step Node
 }
 
-// recursiveRounds is a guess.
+// recursiveRounds is the assumed number of rounds of a recursive CTE.
 const recursiveRounds = 10
 
-// Working reads the rows that the last round of a Recursive has added.
+// Working scans the working table of a Recursive: the rows that the previous round added.
 type Working struct {
 	Base
 	Of *logical.Recursive
@@ -26,22 +28,22 @@ func (p *Working) Inputs() []Node     { return nil }
 func (p *Recursive) Children() []Plan { return plans(p.Inputs()...) }
 func (p *Working) Children() []Plan   { return nil }
 
-// Explain names the table.
+// Explain shows the name of the CTE.
 func (p *Recursive) Explain() Explain {
 	e := p.line("Recursive CTE")
 	e.Access = "CTE:" + p.Node.Name
 	return e
 }
 
-// Explain names the table.
+// Explain shows the name of the CTE.
 func (p *Working) Explain() Explain {
 	e := p.line("Scan on the rows of the last round")
 	e.Access = "CTE:" + p.Of.Name
 	return e
 }
 
-// StreamingPath returns the operators from the working table of a recursion up to p, if each of them passes on the rows for one
-// batch of input before it reads the next. Otherwise it returns nil.
+// StreamingPath returns the operators from the working table of a recursion up to p, if all of them are pipelined: they return the
+// rows for one input batch before they read the next. Otherwise it returns nil.
 func StreamingPath(p Node, of *logical.Recursive) map[Node]bool {
 	var inputs []Node
 	switch p := p.(type) {
@@ -72,8 +74,8 @@ func StreamingPath(p Node, of *logical.Recursive) map[Node]bool {
 // rescans is the number of rounds that scan the invariant side of a join before it is hashed.
 const rescans = 4
 
-// ResidentFrom returns the round from which the joins of a streaming path keep hash tables of their invariant sides: when the
-// rounds so far have cost about as much as building them.
+// ResidentFrom returns the round from which the joins of a streaming path keep hash tables of their invariant sides. That is the
+// round in which the earlier rounds have cost about as much as building the tables.
 func ResidentFrom(path map[Node]bool) (round uint64) {
 	for p := range path {
 		j, ok := p.(*Join)

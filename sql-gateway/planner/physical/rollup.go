@@ -177,7 +177,7 @@ func (pl *Planner) groupedInParts(n *logical.Aggregate, child Node) *Aggregate {
 	if r := pushTarget(child); r != nil && pl.Apply(optimization.AggregationPushdown) {
 		return pl.splitAgg(n, r, rows)
 	}
-	if root := pl.unionAgg(n, child, rows); root != nil {
+	if root := pl.aggregateBelowUnion(n, child, rows); root != nil {
 		return root
 	}
 	if rows > partShare*child.Basics().Rows {

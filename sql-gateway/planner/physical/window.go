@@ -75,7 +75,7 @@ func (pl *Planner) needsNoOrder(n *logical.Window, rows float64) bool {
 		}
 	}
 	by := &logical.Sort{Child: n.Child, By: n.SortItems(), Keys: len(n.Partition)}
-	return partitionSize*pl.firstRows(by, 1, rows) <= rows
+	return partitionSize*pl.estimateTopN(by, 1, rows) <= rows
 }
 
 // isOrdered reports whether an operator gives its rows in an order because of a sort below it.

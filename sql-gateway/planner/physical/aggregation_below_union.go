@@ -12,16 +12,24 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// unionAgg groups each part of a UNION ALL by itself, on the stores where these read it, and merges the groups. It gives nil where that is not possible,
-// or saves nothing.
-func (pl *Planner) unionAgg(n *logical.Aggregate, child Node, rows float64) *Aggregate {
+// aggregateBelowUnion pushes a partial aggregation into each operand of a UNION ALL (rule aggregation_below_union). For an operand
+// that is a reader, the partial aggregation runs in the stores.
+//
+// Precondition: all functions are decomposable and not DISTINCT, and no expression is volatile. All operands produce partial states
+// of the same representation. The stores reduce the rows of at least one operand.
+//
+//	Aggregate(Union(Reader(a), Reader(b)))
+//	=>  FinalAggregate(Union(Reader(PartialAggregate(a)), Reader(PartialAggregate(b))))
+//
+// It returns nil if the rule does not apply.
+func (pl *Planner) aggregateBelowUnion(n *logical.Aggregate, child Node, rows float64) *Aggregate {
 	u, _ := child.(*Union)
 	parts := pl.unionParts(n, u)
 	if parts == nil || !pl.Apply(optimization.AggregationBelowUnion) {
 		return nil
 	}
 	var root *Aggregate
-	var columns []*scalar.Column // of the first part
+	var columns []*scalar.Column // the partial states and keys of the first operand
 	for i, p := range parts {
 		merging, part := pl.halves(p.n, math.Max(math.Min(rows, p.child.Basics().Rows), 1))
 		cols := append(stateColumns(merging), p.n.KeyCols...)
@@ -31,7 +39,7 @@ func (pl *Planner) unionAgg(n *logical.Aggregate, child Node, rows float64) *Agg
 		if states := p.rowStates(); states != nil && !p.reduces {
 			u.Parts[i] = &Project{pl.newBase("Projection", cols, p.child.Basics().Rows), p.child, append(states, p.n.Keys...)}
 		} else {
-			u.Parts[i] = pl.Arrange(p.grouped(part), cols)
+			u.Parts[i] = pl.Arrange(p.attach(part), cols)
 		}
 	}
 	pl.mergeParts(root, n, u, columns)
@@ -39,7 +47,8 @@ func (pl *Planner) unionAgg(n *logical.Aggregate, child Node, rows float64) *Agg
 	return root
 }
 
-// unionParts restates a grouping for each part of a union; nil where it does not group a union, cannot be taken apart, or would not save anything.
+// unionParts expresses aggregation n over each operand of u. It returns nil if the precondition of aggregateBelowUnion does not
+// hold.
 func (pl *Planner) unionParts(n *logical.Aggregate, u *Union) []*unionPart {
 	of, united := n.Child.(*logical.Union)
 	if distinct, split := n.Shape(); u == nil || !united || distinct || !split || !pl.pushable(n.Keys) || !pl.pushableAggs(n.Aggs) {
@@ -48,7 +57,7 @@ func (pl *Planner) unionParts(n *logical.Aggregate, u *Union) []*unionPart {
 	parts := make([]*unionPart, len(u.Parts))
 	for i, p := range u.Parts {
 		parts[i] = pl.partOf(n, u, p, of.Children[i])
-		if parts[i] == nil || !sameForms(parts[0].n, parts[i].n) {
+		if parts[i] == nil || !sameStateTypes(parts[0].n, parts[i].n) {
 			return nil
 		}
 	}
@@ -58,7 +67,7 @@ func (pl *Planner) unionParts(n *logical.Aggregate, u *Union) []*unionPart {
 	return parts
 }
 
-// stateColumns are the partial aggregates that an aggregation merges, in the order in which its functions want them.
+// stateColumns returns the partial states that a final aggregation merges, in the order of its functions' arguments.
 func stateColumns(merging *Aggregate) (cols []*scalar.Column) {
 	for _, f := range merging.Aggs {
 		for _, a := range f.Args {
@@ -68,7 +77,8 @@ func stateColumns(merging *Aggregate) (cols []*scalar.Column) {
 	return cols
 }
 
-// mergeParts has root merge what a union gives: columns like those of its first part.
+// mergeParts makes root the final aggregation over u. It gives u new columns with the types of like, the columns of the first
+// operand.
 func (pl *Planner) mergeParts(root *Aggregate, n *logical.Aggregate, u *Union, like []*scalar.Column) {
 	u.Cols, u.Rows = make([]*scalar.Column, len(like)), 0
 	refs := make([]*scalar.Expr, len(like))
@@ -86,22 +96,22 @@ func (pl *Planner) mergeParts(root *Aggregate, n *logical.Aggregate, u *Union, l
 	root.Keys, root.Child = refs, u
 }
 
-// unionPart is a part of a union with the grouping of its rows.
+// unionPart is an operand of a union with its partial aggregation.
 type unionPart struct {
 	n       *logical.Aggregate
 	child   Node
-	reader  *Reader // that the grouping goes to; nil: it stays in the gateway
-	reduces bool    // there are fewer groups than rows, and the stores make them
+	reader  *Reader // receives the partial aggregation; nil if that runs in the gateway
+	reduces bool    // the stores aggregate the operand into fewer groups than rows
 }
 
-// rowStates are the partial aggregates of single rows, where these are the arguments: grouping nearly as many groups as rows is left to the root. They are
-// nil for other functions.
+// rowStates returns the partial states for groups of one row, if each state is the function's argument itself. An operand that
+// aggregation would hardly reduce can then skip it. It returns nil if a function needs a computed state.
 func (p *unionPart) rowStates() []*scalar.Expr {
 	states := []*scalar.Expr{}
 	for _, f := range p.n.Aggs {
 		switch f.Tp {
 		case tipb.ExprType_Min, tipb.ExprType_Max, tipb.ExprType_First:
-			if !sameForm(f.Out.Type, f.Args[0].Type) {
+			if !sameRepresentation(f.Out.Type, f.Args[0].Type) {
 				return nil
 			}
 			states = append(states, f.Args[0])
@@ -112,7 +122,8 @@ func (p *unionPart) rowStates() []*scalar.Expr {
 	return states
 }
 
-// partOf restates a grouping of a union for one of its parts, of which logical is the logical plan; nil if it says something else there.
+// partOf expresses aggregation n over p, an operand of u whose logical plan is plan. It returns nil if a column of the operand has
+// a different representation than the union's.
 func (pl *Planner) partOf(n *logical.Aggregate, u *Union, p Node, plan logical.Node) *unionPart {
 	exprs := make([]*scalar.Expr, len(u.Cols))
 	for i, c := range p.Basics().Cols {
@@ -123,7 +134,7 @@ func (pl *Planner) partOf(n *logical.Aggregate, u *Union, p Node, plan logical.N
 	}
 	m := make(map[*scalar.Column]*scalar.Expr, len(u.Cols))
 	for i, c := range u.Cols {
-		if !sameForm(c.Type, exprs[i].Type) {
+		if !sameRepresentation(c.Type, exprs[i].Type) {
 			return nil
 		}
 		m[c] = exprs[i]
@@ -140,18 +151,19 @@ func (pl *Planner) partOf(n *logical.Aggregate, u *Union, p Node, plan logical.N
 		}
 		out.n.Aggs = append(out.n.Aggs, &own)
 	}
-	out.reduces = out.reader != nil && !pl.differs(out.n, out.reader.Rows) && pl.partsReduce(out.n, out.reader, math.Min(pl.Estimate(n).Rows, out.reader.Rows))
+	out.reduces = out.reader != nil && !pl.hasNearlyUniqueKey(out.n, out.reader.Rows) &&
+		pl.partsReduce(out.n, out.reader, math.Min(pl.Estimate(n).Rows, out.reader.Rows))
 	return out
 }
 
-// differs reports whether one of the keys is known to have about as many values as there are rows.
-func (pl *Planner) differs(n *logical.Aggregate, rows float64) bool {
+// hasNearlyUniqueKey reports whether a key of n is known to have about as many distinct values as there are rows.
+func (pl *Planner) hasNearlyUniqueKey(n *logical.Aggregate, rows float64) bool {
 	below := pl.Estimate(n.Child)
 	return slices.ContainsFunc(n.Keys, func(k *scalar.Expr) bool { return k.IsCol() && below.NdvOf(k.Col) > partShare*rows })
 }
 
-// grouped puts the partial aggregation of a part where its rows are.
-func (p *unionPart) grouped(part *Aggregate) Node {
+// attach puts the partial aggregation on top of the operand, inside its reader if it has one, and returns the new operand.
+func (p *unionPart) attach(part *Aggregate) Node {
 	if p.reader == nil {
 		part.Child = p.child
 		return part
@@ -161,11 +173,13 @@ func (p *unionPart) grouped(part *Aggregate) Node {
 	return p.reader
 }
 
-// sameForms reports whether the partial aggregates of two groupings are values of the same form.
-func sameForms(a, b *logical.Aggregate) bool {
+// sameStateTypes reports whether the partial states of two aggregations have the same representation. Only the sum of an AVG can
+// differ.
+func sameStateTypes(a, b *logical.Aggregate) bool {
 	for i, f := range a.Aggs {
 		for k, arg := range f.Args {
-			if other := b.Aggs[i].Args[k]; f.Tp == tipb.ExprType_Avg && !sameForm(scalar.SumType(arg.Type), scalar.SumType(other.Type)) {
+			other := b.Aggs[i].Args[k]
+			if f.Tp == tipb.ExprType_Avg && !sameRepresentation(scalar.SumType(arg.Type), scalar.SumType(other.Type)) {
 				return false
 			}
 		}
@@ -173,8 +187,8 @@ func sameForms(a, b *logical.Aggregate) bool {
 	return true
 }
 
-// sameForm reports whether values of two types are stored alike, and equal alike.
-func sameForm(a, b *tipb.FieldType) bool {
+// sameRepresentation reports whether values of two types are stored in the same way and have the same equality.
+func sameRepresentation(a, b *tipb.FieldType) bool {
 	if column.KindOf(a) != column.KindOf(b) {
 		return false
 	}

@@ -11,13 +11,19 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// endsMax is how many functions are read one by one.
-const endsMax = 8
+// maxMinMaxReads is the maximum number of functions that are each replaced with an ordered read.
+const maxMinMaxReads = 8
 
-// readEnds finds a cheaper way to the least and greatest values of a table than to read all: each is the first row in the order of a key. It gives an
-// aggregation for each function, and none if another function is among them, or a value is not at the end of a key.
-func (pl *Planner) readEnds(n *logical.Aggregate) (ends []logical.Node, err error) {
-	if len(n.Keys) > 0 || len(n.Aggs) == 0 || len(n.Aggs) > endsMax {
+// minMaxToTopN reads each MIN and MAX from one end of an index (rule min_max_to_top_n).
+//
+// Precondition: there are no group keys, and all functions are MIN or MAX of columns of one table. A key of the table provides the
+// order of each column. The ordered reads together cost less than the scan.
+//
+//	Aggregate[; MAX(x)](t)  =>  Aggregate[; MAX(x)](Limit[1](Sort[x DESC](Select[x IS NOT NULL](t))))
+//
+// It returns one logical plan per function, or nil if the rule does not apply.
+func (pl *Planner) minMaxToTopN(n *logical.Aggregate) (ends []logical.Node, err error) {
+	if len(n.Keys) > 0 || len(n.Aggs) == 0 || len(n.Aggs) > maxMinMaxReads {
 		return nil, nil
 	}
 	cost, all := 0.0, 0.0
@@ -30,7 +36,7 @@ func (pl *Planner) readEnds(n *logical.Aggregate) (ends []logical.Node, err erro
 			return nil, nil
 		}
 		all = pl.ChoosePath(s, true).Cost
-		one, err := pl.endOf(s, by[0])
+		one, err := pl.nonNullScan(s, by[0])
 		if err != nil {
 			return nil, err
 		}
@@ -41,7 +47,8 @@ func (pl *Planner) readEnds(n *logical.Aggregate) (ends []logical.Node, err erro
 		cost += path.Cost
 		own := *f
 		own.Args = []*scalar.Expr{by[0].Expr}
-		ends = append(ends, &logical.Aggregate{Child: &logical.Limit{Count: 1, Child: &logical.Sort{Child: one, By: by}}, Aggs: []*logical.AggFunc{&own}})
+		first := &logical.Limit{Count: 1, Child: &logical.Sort{Child: one, By: by}}
+		ends = append(ends, &logical.Aggregate{Child: first, Aggs: []*logical.AggFunc{&own}})
 	}
 	if cost >= all || !pl.Apply(optimization.MinMaxToTopN) {
 		return nil, nil
@@ -49,19 +56,19 @@ func (pl *Planner) readEnds(n *logical.Aggregate) (ends []logical.Node, err erro
 	return ends, nil
 }
 
-// endOf is a scan for the first value of an order that is not NULL, without the columns of other functions.
-func (pl *Planner) endOf(s *logical.Scan, first logical.OrderItem) (*logical.Scan, error) {
+// nonNullScan returns a copy of s that outputs only the non-NULL values of the column in first.
+func (pl *Planner) nonNullScan(s *logical.Scan, first logical.OrderItem) (*logical.Scan, error) {
 	one := *s
 	if !scalar.NotNull(first.Expr.Type) {
 		null, err := pl.IsNull(first.Expr)
 		if err != nil {
 			return nil, err
 		}
-		filled, err := pl.Not(null)
+		notNull, err := pl.Not(null)
 		if err != nil {
 			return nil, err
 		}
-		one.Conds = append(slices.Clip(s.Conds), filled)
+		one.Conds = append(slices.Clip(s.Conds), notNull)
 	}
 	needed := scalar.SetOf([]*scalar.Column{first.Expr.Col})
 	needed.AddColumns(one.Conds...)
@@ -74,8 +81,8 @@ func (pl *Planner) endOf(s *logical.Scan, first logical.OrderItem) (*logical.Sca
 	return &one, nil
 }
 
-// aggregateEnds plans what readEnds gives: each has one row, which together make that of the aggregation.
-func (pl *Planner) aggregateEnds(ends []logical.Node, err error) (Node, error) {
+// planMinMax plans the result of minMaxToTopN. Each plan returns one row, and their cross join is the row of the aggregation.
+func (pl *Planner) planMinMax(ends []logical.Node, err error) (Node, error) {
 	if err != nil {
 		return nil, err
 	}
