@@ -8,16 +8,16 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// ours has the hints of MySQL that the parser does not know, and what TiDB calls them. Where MySQL would run a block nested loop it has
-// hash joins now, which BNL controls.
-var ours = map[string]string{
+// tidbHintNames maps the MySQL hints that the parser does not know to their TiDB equivalents. BNL maps to HASH_JOIN because MySQL
+// has replaced block nested-loop joins with hash joins, which BNL now controls.
+var tidbHintNames = map[string]string{
 	"JOIN_FIXED_ORDER": "STRAIGHT_JOIN", "JOIN_ORDER": "LEADING", "JOIN_PREFIX": "LEADING",
 	"INDEX": "USE_INDEX", "JOIN_INDEX": "USE_INDEX", "NO_INDEX": "IGNORE_INDEX", "NO_JOIN_INDEX": "IGNORE_INDEX",
 	"INDEX_MERGE": "USE_INDEX_MERGE",
 	"BNL":         "HASH_JOIN", "NO_BNL": "NO_HASH_JOIN", "BKA": "INL_JOIN", "NO_BKA": "NO_INDEX_JOIN",
 }
 
-// Translate renames MySQL's hints in a text of statements to those that the parser knows. What is no hint stays as it is.
+// Translate renames the MySQL hints in sql to those that the parser knows. All other text is unchanged.
 func Translate(sql string, mode mysql.SQLMode) string {
 	const begin, end = "/*+", "*/"
 	if !strings.Contains(sql, begin) {
@@ -37,7 +37,7 @@ func Translate(sql string, mode mysql.SQLMode) string {
 		inside := syntax.New(t.Text[len(begin):len(t.Text)-len(end)], mode)
 		var name syntax.Token
 		for next := inside.Next(); next.Kind != syntax.End; next = inside.Next() {
-			if to, ok := ours[strings.ToUpper(name.Text)]; ok && next.Is("(") {
+			if to, ok := tidbHintNames[strings.ToUpper(name.Text)]; ok && next.Is("(") {
 				from := t.From + len(begin) + name.From
 				out.WriteString(sql[done:from] + to)
 				done = from + len(name.Text)

@@ -1,7 +1,11 @@
-// Package hint reads optimizer hints: /*+ ... */ behind SELECT, INSERT, UPDATE, DELETE and REPLACE.
+// Package hint interprets optimizer hints: the /*+ ... */ comment after SELECT, INSERT, UPDATE, DELETE or REPLACE.
 //
-// Some say what a whole statement may do (Statement), others how a query block is to be planned (Blocks). A hint is a wish: one that
-// cannot be granted is a warning, never an error.
+// [Translate] runs before parsing, and renames MySQL's hints to the TiDB names that the parser accepts. [OfStatement] runs after
+// parsing, and extracts the hints that apply to the whole statement: limits, session variables, replica reads and the resource
+// group. Hints about indexes and joins apply to one query block; package bind resolves them into logical.Hints and
+// logical.IndexHints.
+//
+// A hint is advisory. One that cannot be followed causes a warning, never an error.
 package hint
 
 import (
@@ -19,28 +23,28 @@ import (
 // CodeInapplicable is the code of a warning about a hint that has no effect, as in TiDB.
 const CodeInapplicable = 1815
 
-// Statement is what hints say about a statement as a whole.
+// Statement holds the hints that apply to a whole statement.
 type Statement struct {
-	// MaxExecutionTime bounds a SELECT; 0 is no bound. It counts if HasMaxExecutionTime is set.
+	// MaxExecutionTime limits a SELECT; 0 means no limit. It is valid if HasMaxExecutionTime is set.
 	MaxExecutionTime    time.Duration
 	HasMaxExecutionTime bool
-	// MemoryQuota is in bytes; 0 is no bound. It counts if HasMemoryQuota is set.
+	// MemoryQuota is in bytes; 0 means no limit. It is valid if HasMemoryQuota is set.
 	MemoryQuota    int64
 	HasMemoryQuota bool
-	// ReadReplica: reads may go to followers, which ask their leader how far they must be (READ_CONSISTENT_REPLICA).
+	// ReadReplica allows follower reads, which obtain a read index from the leader (READ_CONSISTENT_REPLICA).
 	ReadReplica bool
-	// ResourceGroup is the group that the statement runs in; empty: that of its session.
+	// ResourceGroup is the group in which the statement runs. If empty, the session's group applies.
 	ResourceGroup string
-	// SetVars are session variables for the time of the statement, in the order of the text, each once.
+	// SetVars override session variables for the duration of the statement. They are in text order, without duplicates.
 	SetVars []SetVar
-	// Warnings are about hints that are not obeyed.
+	// Warnings report the hints that are ignored.
 	Warnings []*value.Error
 }
 
 // SetVar is SET_VAR(name = value).
 type SetVar struct{ Name, Value string }
 
-// Variables are session variables that say what the hints do.
+// Variables returns SetVars, followed by the session variable settings that implement the time, memory and replica hints.
 func (s Statement) Variables() []SetVar {
 	vars := slices.Clone(s.SetVars)
 	if s.HasMaxExecutionTime {
@@ -55,7 +59,7 @@ func (s Statement) Variables() []SetVar {
 	return vars
 }
 
-// OfStatement reads the hints of a statement; for EXPLAIN, those of the explained one.
+// OfStatement returns the hints of stmt. For EXPLAIN, it returns those of the explained statement.
 func OfStatement(stmt ast.StmtNode) Statement {
 	var s Statement
 	list := hintsOf(stmt)
@@ -64,7 +68,7 @@ func OfStatement(stmt ast.StmtNode) Statement {
 	}
 	counts := map[string]int{}
 	for _, h := range list {
-		if counts[h.HintName.L]++; counts[h.HintName.L] > 1 && s.isSingle(h) {
+		if counts[h.HintName.L]++; counts[h.HintName.L] > 1 && s.lastOneWins(h) {
 			s.warn("%s() is defined more than once, only the last definition takes effect", h.HintName.String())
 		}
 		s.add(h)
@@ -72,7 +76,7 @@ func OfStatement(stmt ast.StmtNode) Statement {
 	return s
 }
 
-// hintsOf are the hints behind a statement's first word.
+// hintsOf returns the hints that follow the first keyword of a statement.
 func hintsOf(stmt ast.Node) []*ast.TableOptimizerHint {
 	switch n := stmt.(type) {
 	case *ast.SelectStmt:
@@ -101,8 +105,8 @@ func (s *Statement) warn(format string, args ...any) {
 	s.Warnings = append(s.Warnings, &value.Error{Code: CodeInapplicable, Message: fmt.Sprintf(format, args...)})
 }
 
-// isSingle reports whether the last of several such hints counts.
-func (s *Statement) isSingle(h *ast.TableOptimizerHint) bool {
+// lastOneWins reports whether h is a hint of which only the last occurrence takes effect.
+func (s *Statement) lastOneWins(h *ast.TableOptimizerHint) bool {
 	return slices.Contains([]string{"max_execution_time", "memory_quota", "read_consistent_replica", "resource_group"}, h.HintName.L)
 }
 
@@ -129,10 +133,10 @@ func (s *Statement) add(h *ast.TableOptimizerHint) {
 	}
 }
 
-// maxMillis keeps a duration from overflowing: MySQL's greatest max_execution_time.
+// maxMillis is MySQL's maximum max_execution_time. It keeps the duration from overflowing.
 const maxMillis = 1<<32 - 1
 
-// setVar takes the first of several values for a variable, as MySQL does.
+// setVar adds a SET_VAR hint. As in MySQL, the first value for a variable wins, and later ones cause a warning.
 func (s *Statement) setVar(v ast.HintSetVar) {
 	name := strings.ToLower(v.VarName)
 	if slices.ContainsFunc(s.SetVars, func(have SetVar) bool { return have.Name == name }) {
