@@ -19,42 +19,47 @@ import (
 
 // Exchanger is a Runtime whose stores can exchange rows.
 type Exchanger interface {
-	// Exchange has the stores run the plan. An error may also say that they cannot.
+	// Exchange runs the plan in the stores. An error may also mean that the stores are unable to run it.
 	Exchange(ctx context.Context, req *ExchangeRequest) (executor.Operator, error)
 }
 
-// ExchangeRequest is a plan that each store runs over a partition of the rows of its inputs.
+// ExchangeRequest is a plan that each store runs over one hash partition of its inputs.
 type ExchangeRequest struct {
 	DAG    *tipb.DAGRequest
 	Fields []*tipb.FieldType
-	Inputs []ExchangeInput // of the DAG's receivers, in their order
-	// Order has the numbers of the inputs in the order in which the plan reads them.
+	Inputs []ExchangeInput // one for each receiver of the DAG, in order
+	// Order lists the indexes of the inputs in the order in which the plan reads them.
 	Order []int
-	// Stats, when not nil, is to be filled for EXPLAIN ANALYZE.
+	// Stats, if not nil, receives the statistics for EXPLAIN ANALYZE.
 	Stats *ReaderStats
 }
 
-// ExchangeInput is one side of a join, whose rows are partitioned by a hash of their keys.
+// ExchangeInput is an input of a join or aggregation, whose rows are partitioned by the hash of Keys.
 type ExchangeInput struct {
 	*ReadRequest
 	Keys  []*tipb.Expr
-	Types []*tipb.FieldType // in which the keys are hashed
+	Types []*tipb.FieldType // the types in which the keys are hashed
 }
 
-// exchangeOp runs a reader whose stores exchange the rows of a join. If they fail to, for whatever reason, and no rows have been handed on yet, the plan runs
-// here: a store may have died, a region moved while its rows were sent, or memory been short. The first rows of the result are held back for that.
+// exchangeOp runs a reader whose pushed plan is a partitioned (shuffle) join or aggregation:
+//
+//	Reader(Join(Exchange(Reader(a)), Exchange(Reader(b))))
+//
+// The exchange can fail because a store dies, a region moves while its rows are sent, or memory runs out. If no rows have been
+// returned yet, the operator then runs the same plan in the gateway. It buffers the first rows of the result to keep that fallback
+// possible.
 type exchangeOp struct {
 	o     *opener
 	p     *physical.Reader
-	op    executor.Operator // nil: not started
+	op    executor.Operator // nil until started
 	held  []executor.Batch
-	bytes int64 // of held, charged to the query
-	// sides have the broadcast rows of joins below the exchange.
+	bytes int64 // the size of held, charged to the query
+	// sides own the build sides of the broadcast joins below the exchange.
 	sides []*broadcastOp
 }
 
-// holdBytes is how much of the result is held back, unless it ends before.
-const holdBytes = 8 << 20
+// bufferBytes is the size of the result prefix that is buffered before the first row is returned.
+const bufferBytes = 8 << 20
 
 func (x *exchangeOp) Fields() []*tipb.FieldType { return x.p.Types() }
 
@@ -95,23 +100,23 @@ func (x *exchangeOp) start(ctx context.Context) error {
 	op, err := x.exchange(ctx)
 	if err == nil {
 		x.op = op
-		if err = x.hold(ctx); err == nil {
+		if err = x.bufferFirstRows(ctx); err == nil {
 			return nil
 		}
 	}
-	if ctx.Err() != nil || !mayRunHere(err) {
+	if ctx.Err() != nil || !canFallBack(err) {
 		return err
 	}
 	if err := x.Close(); err != nil {
 		return err
 	}
-	x.op, err = x.o.exchangeHere(x.p)
+	x.op, err = x.o.runExchangeLocally(x.p)
 	return err
 }
 
-// hold reads the first rows.
-func (x *exchangeOp) hold(ctx context.Context) error {
-	for x.bytes < holdBytes {
+// bufferFirstRows reads the result into x.held, up to bufferBytes.
+func (x *exchangeOp) bufferFirstRows(ctx context.Context) error {
+	for x.bytes < bufferBytes {
 		b, err := x.op.Next(ctx)
 		if errors.Is(err, io.EOF) {
 			return nil
@@ -127,17 +132,18 @@ func (x *exchangeOp) hold(ctx context.Context) error {
 	return nil
 }
 
-// mayRunHere reports whether an error of the stores is one of the way, not of the query.
-func mayRunHere(err error) bool {
+// canFallBack reports whether the gateway may succeed where the stores failed with err. That excludes evaluation errors other than
+// an exceeded memory quota.
+func canFallBack(err error) bool {
 	evaluation := new(value.Error)
 	return !errors.As(err, &evaluation) || evaluation.Code == value.CodeMemoryQuota
 }
 
-// exchange asks the stores.
+// exchange sends the request to the stores.
 func (x *exchangeOp) exchange(ctx context.Context) (executor.Operator, error) {
 	rt, ok := x.o.rt.(Exchanger)
 	if !ok {
-		return nil, fmt.Errorf("planner: %T has no stores that exchange rows", x.o.rt)
+		return nil, fmt.Errorf("planner: runtime %T does not support exchanges", x.o.rt)
 	}
 	req, err := x.request(ctx)
 	if err != nil {
@@ -155,12 +161,12 @@ func (x *exchangeOp) request(ctx context.Context) (*ExchangeRequest, error) {
 	req := &ExchangeRequest{DAG: o.dagRequest(list, placesOf(p.Cols, p.Child)), Fields: p.Types(), Stats: o.stats.reader(p)}
 	req.DAG.Flags |= executor.FlagWholePlans
 	exchanges := p.Exchanges()
-	keys, types, err := o.exchangeKeys(list[len(exchanges)], exchanges) // the executor behind the receivers
+	keys, types, err := o.exchangeKeys(list[len(exchanges)], exchanges) // the first executor after the receivers
 	if err != nil {
 		return nil, err
 	}
 	for i, side := range exchanges {
-		read, err := x.read(ctx, side.Reader)
+		read, err := x.inputRequest(ctx, side.Reader)
 		if err != nil {
 			return nil, err
 		}
@@ -172,8 +178,10 @@ func (x *exchangeOp) request(ctx context.Context) (*ExchangeRequest, error) {
 	return req, nil
 }
 
-// exchangeKeys are the keys by which the inputs of a join or a grouping are partitioned, and the types in which they are hashed.
-func (o *opener) exchangeKeys(above *tipb.Executor, inputs []*physical.Exchange) (keys [][]*tipb.Expr, types []*tipb.FieldType, err error) {
+// exchangeKeys returns the partitioning keys of each input of above, a join or aggregation, and the types in which they are hashed.
+func (o *opener) exchangeKeys(
+	above *tipb.Executor, inputs []*physical.Exchange,
+) (keys [][]*tipb.Expr, types []*tipb.FieldType, err error) {
 	if above.Join == nil {
 		types, err = executor.KeyTypes(above.Aggregation.GroupBy, inputs[0].Types(), o.env)
 		return [][]*tipb.Expr{above.Aggregation.GroupBy}, types, err
@@ -182,11 +190,12 @@ func (o *opener) exchangeKeys(above *tipb.Executor, inputs []*physical.Exchange)
 	return [][]*tipb.Expr{above.Join.LeftJoinKeys, above.Join.RightJoinKeys}, types, err
 }
 
-// errTooLarge says that a broadcast build side below an exchange has more rows than were expected.
+// errTooLarge reports that the build side of a broadcast join below an exchange exceeds the broadcast limits.
 var errTooLarge = errors.New("planner: a build side below an exchange is too large")
 
-// read describes the reading of an input, once the build sides of its joins are there.
-func (x *exchangeOp) read(ctx context.Context, r *physical.Reader) (*ReadRequest, error) {
+// inputRequest returns the request that reads one input of the exchange. It first evaluates the build sides of the input's
+// broadcast joins.
+func (x *exchangeOp) inputRequest(ctx context.Context, r *physical.Reader) (*ReadRequest, error) {
 	if len(r.Joins()) == 0 {
 		return x.o.request(r, r.Child, r.Cols, nil)
 	}
@@ -196,14 +205,14 @@ func (x *exchangeOp) read(ctx context.Context, r *physical.Reader) (*ReadRequest
 	if err != nil {
 		return nil, err
 	}
-	if cut != r.Child || side.done { // what has been gathered is gathered again, for a join here
+	if cut != r.Child || side.done { // the fallback in the gateway evaluates the build sides again
 		return nil, errTooLarge
 	}
 	return sub.request(r, r.Child, r.Cols, nil)
 }
 
-// exchangeHere runs the same plan in the gateway, which reads the rows of both sides.
-func (o *opener) exchangeHere(p *physical.Reader) (executor.Operator, error) {
+// runExchangeLocally runs the pushed plan of p in the gateway, which reads the inputs of the exchanges itself.
+func (o *opener) runExchangeLocally(p *physical.Reader) (executor.Operator, error) {
 	sub := *o
 	sub.leaves = map[*tipb.Executor]func() (executor.Operator, error){}
 	root, err := sub.withInputs(p.Child)
@@ -213,7 +222,7 @@ func (o *opener) exchangeHere(p *physical.Reader) (executor.Operator, error) {
 	return sub.runPushed(p, root, false)
 }
 
-// withInputs describes a pushed plan with readers in the place of its receivers.
+// withInputs converts a pushed plan to tipb, with the reader of each exchange as a leaf.
 func (o *opener) withInputs(p physical.Node) (*tipb.Executor, error) {
 	switch p := p.(type) {
 	case *physical.Exchange:
@@ -236,7 +245,8 @@ func (o *opener) withInputs(p physical.Node) (*tipb.Executor, error) {
 	return o.describe(p, child)
 }
 
-// exchangeSite is pushedSite for an exchange, which is the last executor of its reader's plan, and for what is below it.
+// exchangeSite is pushedSite for an exchange, which counts as the last executor of its reader's plan, and for the exchange's input.
+// It returns nil for other operators.
 func exchangeSite(p, input physical.Node) *site {
 	if x, ok := input.(*physical.Exchange); ok {
 		return &site{x.Reader, dagPlace(x.Reader.Child) + 1}
@@ -247,8 +257,9 @@ func exchangeSite(p, input physical.Node) *site {
 	return nil
 }
 
-// sharesText tells what each store did of the executor at a place of the plan, if the stores exchange rows.
-func (r *ReaderStats) sharesText(at int) string {
+// perStoreText formats, for EXPLAIN ANALYZE, the rows that each store produced in the executor at position at. It returns "" if the
+// reader has no exchange.
+func (r *ReaderStats) perStoreText(at int) string {
 	if r == nil || len(r.Shares) == 0 {
 		return ""
 	}

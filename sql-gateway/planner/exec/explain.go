@@ -340,7 +340,7 @@ func (x *explainer) execution(p physical.Node, where *site) string {
 		if sum.FromColumns+sum.Skipped > 0 {
 			info += fmt.Sprintf(", columns:{rows:%d, skipped:%d}", sum.FromColumns, sum.Skipped)
 		}
-		return info + x.stats.readers[where.reader].sharesText(where.at)
+		return info + x.stats.readers[where.reader].perStoreText(where.at)
 	}
 	info := fmt.Sprintf("time:%s, loops:%d", FormatTime(sum.Time), sum.Batches)
 	if r, ok := p.(*physical.Reader); ok && x.stats.readers[r] != nil {

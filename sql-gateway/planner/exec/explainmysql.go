@@ -16,30 +16,35 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// ExplainMySQL is EXPLAIN FORMAT=JSON in MySQL's first layout, which its tools draw plans from. Operators that MySQL does not have stand for
-// those that do the same there. Costs are the planner's: a row that is read or joined costs rowCost. change is what the statement does to
-// the rows, such as update, and into the table that an INSERT writes; both may be empty.
+// ExplainMySQL renders EXPLAIN FORMAT=JSON in version 1 of MySQL's layout, from which MySQL tools draw plans. Operators that MySQL
+// lacks appear as their closest equivalents. Costs are the planner's, scaled so that one row read or joined costs rowCost.
+//
+// change is the operation of a DML statement, such as "update", and into is the target table of an INSERT. Both may be empty.
 func (q *Query) ExplainMySQL(change, into string) (string, error) {
 	x := &mysqlExplainer{}
 	block := x.block(q.Root)
 	switch {
 	case into != "":
-		block = jsonObject{block[0], {"table", jsonObject{{change, true}, {"table_name", into}, {"access_type", "ALL"}}}, {"insert_from", block[1:]}}
+		block = jsonObject{
+			block[0],
+			{"table", jsonObject{{change, true}, {"table_name", into}, {"access_type", "ALL"}}},
+			{"insert_from", block[1:]},
+		}
 	case change != "":
 		block.mark(change)
 	}
 	for _, s := range q.Scalars {
-		block.list("optimized_away_subqueries", x.subquery(s.Plan, false))
+		block.appendTo("optimized_away_subqueries", x.subquery(s.Plan, false))
 	}
 	return block.text()
 }
 
-// ExplainInsert is the same for an INSERT of values into a table.
+// ExplainInsert is ExplainMySQL for INSERT ... VALUES into the table into.
 func ExplainInsert(into string) (string, error) {
 	return jsonObject{{"select_id", 1}, {"table", jsonObject{{"insert", true}, {"table_name", into}, {"access_type", "ALL"}}}}.text()
 }
 
-// text is a statement's outermost query block as EXPLAIN shows it.
+// text renders o as the outermost query block of a statement.
 func (o jsonObject) text() (string, error) {
 	var text bytes.Buffer
 	enc := json.NewEncoder(&text)
@@ -49,7 +54,7 @@ func (o jsonObject) text() (string, error) {
 	return strings.TrimSpace(text.String()), err
 }
 
-// jsonObject is an object whose members keep their order.
+// jsonObject is a JSON object that preserves the order of its members.
 type jsonObject []jsonMember
 
 type jsonMember struct {
@@ -59,8 +64,8 @@ type jsonMember struct {
 
 func (o *jsonObject) set(name string, value any) { *o = append(*o, jsonMember{name, value}) }
 
-// list appends to a member that is a list.
-func (o *jsonObject) list(name string, value any) {
+// appendTo appends value to the array member name, which it creates if necessary.
+func (o *jsonObject) appendTo(name string, value any) {
 	for i, m := range *o {
 		if m.name == name {
 			(*o)[i].value = append(m.value.([]any), value)
@@ -70,7 +75,7 @@ func (o *jsonObject) list(name string, value any) {
 	o.set(name, []any{value})
 }
 
-// mark puts a flag into the first table of a query block.
+// mark sets the member flag to true in the first table of a query block.
 func (o jsonObject) mark(flag string) {
 	for i, m := range o {
 		switch v := m.value.(type) {
@@ -110,7 +115,7 @@ func (o jsonObject) MarshalJSON() ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// rowCost is what a row costs: MySQL's row_evaluate_cost.
+// rowCost is MySQL's row_evaluate_cost.
 const rowCost = 0.1
 
 func costText(c float64) string { return strconv.FormatFloat(c, 'f', 2, 64) }
@@ -137,18 +142,18 @@ func (x *mysqlExplainer) subquery(plan physical.Node, dependent bool) jsonObject
 // mysqlBlock describes the operators of one query block.
 type mysqlBlock struct {
 	x          *mysqlExplainer
-	cost       float64 // of all tables so far
+	cost       float64 // the cumulative cost of the tables described so far
 	subqueries jsonObject
 }
 
-// describe gives the members that stand for p in the object around them.
+// describe returns the members that represent p in the enclosing object.
 func (b *mysqlBlock) describe(p physical.Node) jsonObject {
-	if below := belowRows(p); !isRead(below) {
+	if below := skipRowOperators(p); !isTableAccess(below) {
 		p = below
 	}
 	switch p := p.(type) {
 	case *physical.Sort:
-		return b.around("ordering_operation", p.Child, jsonMember{"using_filesort", true})
+		return b.wrap("ordering_operation", p.Child, jsonMember{"using_filesort", true})
 	case *physical.Aggregate:
 		name := "grouping_operation"
 		if len(p.Aggs) == 0 {
@@ -157,13 +162,14 @@ func (b *mysqlBlock) describe(p physical.Node) jsonObject {
 		if len(p.Keys) == 0 {
 			return b.describe(p.Child)
 		}
-		return b.around(name, p.Child, jsonMember{"using_temporary_table", true}, jsonMember{"using_filesort", false})
+		return b.wrap(name, p.Child, jsonMember{"using_temporary_table", true}, jsonMember{"using_filesort", false})
 	case *physical.Window:
 		var functions []string
 		for _, f := range p.Node.Funcs {
 			functions = append(functions, f.Name)
 		}
-		return b.around("windowing", p.Child, jsonMember{"windows", []any{jsonObject{{"name", "<unnamed window>"}, {"functions", functions}}}})
+		windows := []any{jsonObject{{"name", "<unnamed window>"}, {"functions", functions}}}
+		return b.wrap("windowing", p.Child, jsonMember{"windows", windows})
 	case *physical.Union:
 		return b.union(p)
 	case *physical.Values:
@@ -183,11 +189,12 @@ func (b *mysqlBlock) describe(p physical.Node) jsonObject {
 	return jsonObject{{"nested_loop", loop}}
 }
 
-// belowRows is the first node from p on that does more than pass rows, or some of them.
-func belowRows(p physical.Node) physical.Node {
+// skipRowOperators returns the first node at or below p that is not a filter, projection, limit or similar pass-through operator.
+func skipRowOperators(p physical.Node) physical.Node {
 	for {
 		switch p.(type) {
-		case *physical.Select, *physical.Project, *physical.Limit, *physical.Lock, *physical.Single, *physical.GrandTotal, *physical.Stepwise:
+		case *physical.Select, *physical.Project, *physical.Limit, *physical.Lock, *physical.Single,
+			*physical.GrandTotal, *physical.Stepwise:
 			p = p.Inputs()[0]
 		default:
 			return p
@@ -195,8 +202,8 @@ func belowRows(p physical.Node) physical.Node {
 	}
 }
 
-// isRead reports whether p reads tables: a condition above it belongs to one of them.
-func isRead(p physical.Node) bool {
+// isTableAccess reports whether p is shown as a list of tables. A filter above such a node is attached to one of its tables.
+func isTableAccess(p physical.Node) bool {
 	switch p.(type) {
 	case *physical.Sort, *physical.Aggregate, *physical.Window, *physical.Union, *physical.Values:
 		return false
@@ -204,8 +211,8 @@ func isRead(p physical.Node) bool {
 	return true
 }
 
-// around describes an operator over all rows of its input.
-func (b *mysqlBlock) around(name string, child physical.Node, members ...jsonMember) jsonObject {
+// wrap describes an operator that consumes all of its input, as the member name with the description of child nested in it.
+func (b *mysqlBlock) wrap(name string, child physical.Node, members ...jsonMember) jsonObject {
 	return jsonObject{{name, append(jsonObject(members), b.describe(child)...)}}
 }
 
@@ -217,13 +224,13 @@ func (b *mysqlBlock) union(p *physical.Union) jsonObject {
 	return jsonObject{{"union_result", jsonObject{{"using_temporary_table", false}, {"query_specifications", parts}}}}
 }
 
-// filter is what the operators above a table do with its rows.
+// filter accumulates the predicates that the operators above a table apply to its rows.
 type filter struct {
 	conds []string
-	rows  float64 // that remain; 0: all
+	rows  float64 // the rows that remain; 0 means all
 }
 
-// with adds the conditions of a node that gives rows.
+// with returns f with the predicates of another node, whose estimate is rows. The estimate of the topmost node is kept.
 func (f filter) with(rows float64, conds ...*scalar.Expr) filter {
 	if f.rows == 0 {
 		f.rows = rows
@@ -236,19 +243,20 @@ func (f filter) with(rows float64, conds ...*scalar.Expr) filter {
 	return f
 }
 
-// tables lists what a join reads, in order.
+// tables describes the tables that p reads, in join order.
 func (b *mysqlBlock) tables(p physical.Node, f filter) []jsonObject {
 	rows := p.Basics().Rows
 	switch p := p.(type) {
 	case *physical.Select:
 		return b.tables(p.Child, f.with(rows, p.Conds...))
-	case *physical.Project, *physical.Limit, *physical.Lock, *physical.Single, *physical.GrandTotal, *physical.Stepwise, *physical.JSONTable:
+	case *physical.Project, *physical.Limit, *physical.Lock, *physical.Single,
+		*physical.GrandTotal, *physical.Stepwise, *physical.JSONTable:
 		return b.tables(p.Inputs()[0], f)
 	case *physical.Join:
 		return b.join(p, f)
 	case *physical.Apply:
 		out := b.tables(p.Left, f)
-		b.subqueries.list("attached_subqueries", b.x.subquery(p.Right, true))
+		b.subqueries.appendTo("attached_subqueries", b.x.subquery(p.Right, true))
 		return out
 	case *physical.Reader:
 		return b.pushed(p.Child, nil, f)
@@ -256,17 +264,17 @@ func (b *mysqlBlock) tables(p physical.Node, f filter) []jsonObject {
 		return b.pushed(p.Index.Child, nil, f.with(rows, conditions(p.Table.Child)...))
 	case *physical.BatchedJoin:
 		return append(b.tables(p.Outer, f), b.tables(p.Joined, filter{})...)
-	case *physical.Part: // the outer side of the batched join that it is in
+	case *physical.Part: // already listed as the outer side of the enclosing batched join
 		return nil
 	case *physical.Shared:
 		return []jsonObject{b.derived(p.Q.Name, p.Q.Plan, f)}
 	case *physical.Virtual:
-		return []jsonObject{b.count(jsonObject{{"table_name", p.Alias()}, {"access_type", "ALL"}}, rows, 0, f)}
+		return []jsonObject{b.addEstimates(jsonObject{{"table_name", p.Alias()}, {"access_type", "ALL"}}, rows, 0, f)}
 	}
 	return []jsonObject{b.derived(fmt.Sprintf("<derived%d>", b.x.blocks+1), p, f)}
 }
 
-// join reads the side first that is gathered, or whose rows say what is read of the other.
+// join lists the build side of a hash join, or the outer side of an index join, before the other side.
 func (b *mysqlBlock) join(p *physical.Join, f filter) []jsonObject {
 	first, second := p.Left, p.Right
 	if p.Lookup == nil && !p.BuildLeft || p.Lookup != nil && p.Lookup.Inner == p.Left {
@@ -285,7 +293,7 @@ func (b *mysqlBlock) join(p *physical.Join, f filter) []jsonObject {
 	return out
 }
 
-// pushed lists the tables of a plan that the stores run. The right sides of its joins are read before.
+// pushed appends the tables of a pushed plan to out. The right sides of its joins come first.
 func (b *mysqlBlock) pushed(p physical.Node, out []jsonObject, f filter) []jsonObject {
 	switch p := p.(type) {
 	case *physical.Scan:
@@ -304,7 +312,7 @@ func (b *mysqlBlock) pushed(p physical.Node, out []jsonObject, f filter) []jsonO
 	return b.pushed(p.Inputs()[0], out, f)
 }
 
-// conditions are those of a pushed plan.
+// conditions returns the filter predicates of a pushed plan.
 func conditions(p physical.Node) (conds []*scalar.Expr) {
 	for ; len(p.Inputs()) > 0; p = p.Inputs()[0] {
 		if s, ok := p.(*physical.Select); ok {
@@ -316,7 +324,7 @@ func conditions(p physical.Node) (conds []*scalar.Expr) {
 
 // derived describes a table that is the result of another query block.
 func (b *mysqlBlock) derived(name string, plan physical.Node, f filter) jsonObject {
-	t := b.count(jsonObject{{"table_name", name}, {"access_type", "ALL"}}, plan.Basics().Rows, 0, f)
+	t := b.addEstimates(jsonObject{{"table_name", name}, {"access_type", "ALL"}}, plan.Basics().Rows, 0, f)
 	t.set("materialized_from_subquery", jsonObject{
 		{"using_temporary_table", true}, {"dependent", false}, {"cacheable", true}, {"query_block", b.x.block(plan)}})
 	return t
@@ -351,7 +359,7 @@ func (b *mysqlBlock) table(p *physical.Scan, f filter) jsonObject {
 			t.set("ref", refs)
 		}
 	}
-	t = b.count(t, p.Rows, path.Cost, f)
+	t = b.addEstimates(t, p.Rows, path.Cost, f)
 	if path.Index != nil && path.Covering {
 		t.set("using_index", true)
 	}
@@ -365,7 +373,7 @@ func (b *mysqlBlock) table(p *physical.Scan, f filter) jsonObject {
 	return t
 }
 
-// accessType is MySQL's word for how a table is read.
+// accessType returns MySQL's access_type for a path.
 func accessType(p *access.Path) string {
 	points := len(p.Parts) > 0
 	joined := false
@@ -388,7 +396,7 @@ func accessType(p *access.Path) string {
 	return "ALL"
 }
 
-// keyName is the key that the rows are found by, empty for a whole table.
+// keyName returns the name of the index that a path uses, or "" for a full table scan.
 func keyName(p *access.Path) string {
 	switch {
 	case p.Index != nil:
@@ -399,7 +407,7 @@ func keyName(p *access.Path) string {
 	return ""
 }
 
-// possibleKeys are the indexes whose first column a condition is about.
+// possibleKeys returns the visible indexes whose first column a predicate references.
 func possibleKeys(s *logical.Scan) (names []string) {
 	used := scalar.ColumnSet{}
 	used.AddColumns(s.Conds...)
@@ -411,8 +419,8 @@ func possibleKeys(s *logical.Scan) (names []string) {
 	return names
 }
 
-// count adds how many rows of a table are read, how many remain for the join, and what that costs.
-func (b *mysqlBlock) count(t jsonObject, read, cost float64, f filter) jsonObject {
+// addEstimates adds the rows read, the rows produced, the costs and the attached predicates to table t.
+func (b *mysqlBlock) addEstimates(t jsonObject, read, cost float64, f filter) jsonObject {
 	joined := f.rows
 	if joined == 0 {
 		joined = read
@@ -422,7 +430,9 @@ func (b *mysqlBlock) count(t jsonObject, read, cost float64, f filter) jsonObjec
 	t = append(t, jsonObject{
 		{"rows_examined_per_scan", int64(math.Ceil(read))}, {"rows_produced_per_join", int64(math.Ceil(joined))},
 		{"filtered", costText(min(joined/max(read, 1), 1) * 100)},
-		{"cost_info", jsonObject{{"read_cost", costText(readCost)}, {"eval_cost", costText(evalCost)}, {"prefix_cost", costText(b.cost)}}},
+		{"cost_info", jsonObject{
+			{"read_cost", costText(readCost)}, {"eval_cost", costText(evalCost)}, {"prefix_cost", costText(b.cost)},
+		}},
 	}...)
 	if len(f.conds) > 0 {
 		text := strings.Join(f.conds, " and ")
@@ -434,13 +444,14 @@ func (b *mysqlBlock) count(t jsonObject, read, cost float64, f filter) jsonObjec
 	return t
 }
 
-// infix are the operators that SQL writes between their arguments, by the names of the functions.
+// infix maps function names to SQL's infix operators.
 var infix = map[string]string{
-	"eq": "=", "ne": "<>", "lt": "<", "le": "<=", "gt": ">", "ge": ">=", "nulleq": "<=>", "and": "and", "or": "or", "xor": "xor", "like": "like",
+	"eq": "=", "ne": "<>", "lt": "<", "le": "<=", "gt": ">", "ge": ">=", "nulleq": "<=>",
+	"and": "and", "or": "or", "xor": "xor", "like": "like",
 	"plus": "+", "minus": "-", "mul": "*", "div": "/", "intdiv": "DIV", "mod": "%",
 }
 
-// sqlText writes an expression as SQL does.
+// sqlText formats an expression in SQL syntax.
 func sqlText(e *scalar.Expr) string {
 	switch {
 	case e.IsCol():

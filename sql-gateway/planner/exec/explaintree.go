@@ -13,13 +13,13 @@ import (
 // ExplainNode is an operator of a plan as EXPLAIN FORMAT=TIDB_JSON shows it.
 type ExplainNode struct {
 	Operation string `json:"operation"`
-	// Task says where it runs.
+	// Task says whether the operator runs in the gateway or in the stores.
 	Task          string  `json:"task"`
 	EstimatedRows float64 `json:"estimated_rows"`
-	// EstimatedCost is that of the plan up to here.
+	// EstimatedCost includes the cost of the inputs.
 	EstimatedCost float64 `json:"estimated_cost"`
 	ActualRows    *int64  `json:"actual_rows,omitempty"`
-	// EstimateOff is how many times too high or too low the estimate of the rows was.
+	// EstimateOff is the q-error of the row estimate: the factor by which it was too high or too low.
 	EstimateOff float64        `json:"estimate_off,omitempty"`
 	TableName   string         `json:"table_name,omitempty"`
 	IndexName   string         `json:"index_name,omitempty"`
@@ -31,11 +31,12 @@ type ExplainNode struct {
 	Inputs      []*ExplainNode `json:"inputs,omitempty"`
 }
 
-// ExplainTree is ExplainVerbose as trees: that of the statement first, then those of scalar subqueries and shared expressions.
+// ExplainTree returns the rows of ExplainVerbose as trees: the statement's first, then those of scalar subqueries and shared
+// queries.
 func (q *Query) ExplainTree(analyze *RunStats) []*ExplainNode {
 	header, rows := q.ExplainVerbose(analyze)
 	var roots []*ExplainNode
-	var path []*ExplainNode // from the root to the node before
+	var path []*ExplainNode // from the root to the previous node
 	for _, row := range rows {
 		n, depth := newExplainNode(header, row)
 		if depth == 0 {
@@ -49,7 +50,7 @@ func (q *Query) ExplainTree(analyze *RunStats) []*ExplainNode {
 	return roots
 }
 
-// newExplainNode reads a row. Each level of the tree is drawn with two characters before the operator's name.
+// newExplainNode parses one row of EXPLAIN. Each tree level indents the operator's name by two characters.
 func newExplainNode(header, row []string) (n *ExplainNode, depth int) {
 	column := func(name string) string {
 		if i := slices.Index(header, name); i >= 0 && row[i] != "N/A" {
@@ -61,7 +62,7 @@ func newExplainNode(header, row []string) (n *ExplainNode, depth int) {
 	name := strings.TrimLeft(id, "│├└─ ")
 	n = &ExplainNode{Operation: name, Task: column("task"), Info: column("operator info"), Execution: column("execution info"),
 		Memory: column("memory"), Disk: column("disk")}
-	n.EstimatedRows, _ = strconv.ParseFloat(column("estRows"), 64) // was formatted from one, as the cost was
+	n.EstimatedRows, _ = strconv.ParseFloat(column("estRows"), 64) // cannot fail: both columns were formatted from floats
 	n.EstimatedCost, _ = strconv.ParseFloat(column("estCost"), 64)
 	if rows, err := strconv.ParseInt(column("actRows"), 10, 64); err == nil {
 		n.ActualRows = &rows
@@ -80,7 +81,7 @@ func newExplainNode(header, row []string) (n *ExplainNode, depth int) {
 	return n, utf8.RuneCountInString(id[:len(id)-len(name)]) / 2
 }
 
-// ExplainJSON is EXPLAIN FORMAT=TIDB_JSON. The outermost object has the name that programs look for.
+// ExplainJSON renders EXPLAIN FORMAT=TIDB_JSON. The outermost member is named query_block, which client tools expect.
 func (q *Query) ExplainJSON(analyze *RunStats) (string, error) {
 	roots := q.ExplainTree(analyze)
 	type block struct {
@@ -96,7 +97,7 @@ func (q *Query) ExplainJSON(analyze *RunStats) (string, error) {
 	return strings.TrimSpace(out.String()), err
 }
 
-// ExplainText is EXPLAIN FORMAT=TREE: a line for each operator, with its inputs below.
+// ExplainText renders EXPLAIN FORMAT=TREE: one line per operator, with its inputs indented below it.
 func (q *Query) ExplainText(analyze *RunStats) string {
 	var b strings.Builder
 	for _, root := range q.ExplainTree(analyze) {

@@ -7,9 +7,10 @@ import (
 	"github.com/scree-db/scree/executor"
 )
 
-// fallbackOp is the root of an optimistic plan, which joins subqueries that some rows skip. If the plan fails before its first
-// row, the error may belong to a skipped subquery, so the fallback plan runs in its place. A join reads or groups the rows of a
-// subquery before it returns any, so such errors come first.
+// fallbackOp is the root of an optimistic plan: one that has decorrelated subqueries that the statement evaluates only for some
+// rows. If the plan raises an evaluation error before its first row, the error may come from a row that should have skipped the
+// subquery. The operator then runs the row-by-row fallback plan instead. Such errors precede all rows, because a join reads or
+// aggregates the subquery's rows before it returns any.
 type fallbackOp struct {
 	executor.Operator
 	query   *Query

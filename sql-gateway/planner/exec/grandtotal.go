@@ -10,7 +10,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// grandTotalOp gives the total of no rows where its input has none.
+// grandTotalOp runs a physical.GrandTotal. It passes its input through, and returns the grand total rows if the input is empty.
+//
+//	GrandTotal(Aggregate(Expand(t)))
 type grandTotalOp struct {
 	executor.Operator
 	total func(context.Context) (executor.Batch, error)
@@ -33,11 +35,12 @@ func (o *opener) grandTotal(p *physical.GrandTotal) (executor.Operator, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &grandTotalOp{Operator: groups, total: func(ctx context.Context) (executor.Batch, error) { return o.totalOfNothing(ctx, p) }}, nil
+	total := func(ctx context.Context) (executor.Batch, error) { return o.emptyInputTotals(ctx, p) }
+	return &grandTotalOp{Operator: groups, total: total}, nil
 }
 
-// totalOfNothing returns one row for each set without keys. The key columns are NULL.
-func (o *opener) totalOfNothing(ctx context.Context, p *physical.GrandTotal) (executor.Batch, error) {
+// emptyInputTotals returns one row for each grouping set without keys, with the aggregates of no rows. The key columns are NULL.
+func (o *opener) emptyInputTotals(ctx context.Context, p *physical.GrandTotal) (executor.Batch, error) {
 	op, err := o.open(p.Total)
 	if err != nil {
 		return executor.Batch{}, err

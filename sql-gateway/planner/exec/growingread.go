@@ -13,37 +13,40 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 )
 
-// growingRead gives the rows of a reader of which only the first are wanted, as many as others make of them. It asks the stores for some, which they would
-// not stop at otherwise, and if these are not enough, from the start again for more.
+// growingRead runs an ordered reader of which an unknown number of first rows is needed, for example because a lock above it skips
+// some. Without a limit the stores would scan everything, so it pushes one down. If the consumer needs more rows, it repeats the
+// read with a larger limit and skips the rows that it has already returned.
+//
+//	Reader(Limit[64](Scan)), then Reader(Limit[512](Scan)), ...
 type growingRead struct {
-	o     *opener
-	p     *physical.Reader
-	rows  executor.Operator // nil between two requests
-	limit uint64            // of the rows asked for
-	given uint64
+	o        *opener
+	p        *physical.Reader
+	rows     executor.Operator // nil between two requests
+	limit    uint64            // the limit of the current request
+	returned uint64            // the rows returned so far
 }
 
 const (
-	growingLeast = 64
-	growingTimes = 8
-	growingMost  = 1 << 17 // rows beyond which all are asked for
+	minGrowingLimit   = 64
+	limitGrowthFactor = 8
+	maxGrowingLimit   = 1 << 17 // from this limit on, all rows are requested
 )
 
 func (o *opener) readGrowing(p *physical.Reader) (executor.Operator, error) {
-	g := &growingRead{o: o, p: p, limit: max(expr.Threshold[uint64](o.env.Expr, growingLeast, 1), uint64(2*p.Rows))}
-	return g, g.ask()
+	g := &growingRead{o: o, p: p, limit: max(expr.Threshold[uint64](o.env.Expr, minGrowingLimit, 1), uint64(2*p.Rows))}
+	return g, g.request()
 }
 
-func (g *growingRead) ask() (err error) {
+func (g *growingRead) request() (err error) {
 	plan := g.p.Child
-	if g.limit < growingMost {
+	if g.limit < maxGrowingLimit {
 		plan = g.p.FirstRows(g.limit)
 	} else {
 		g.limit = math.MaxUint64
 	}
 	g.rows, err = g.o.readPlan(g.p, plan, g.p.Cols, nil)
-	if err == nil && g.given > 0 {
-		g.rows = &skipOp{Operator: g.rows, skip: g.given, left: math.MaxUint64}
+	if err == nil && g.returned > 0 {
+		g.rows = &skipOp{Operator: g.rows, skip: g.returned, left: math.MaxUint64}
 	}
 	return err
 }
@@ -54,16 +57,16 @@ func (g *growingRead) Next(ctx context.Context) (executor.Batch, error) {
 	for {
 		b, err := g.rows.Next(ctx)
 		if err == nil {
-			g.given += uint64(b.Len())
+			g.returned += uint64(b.Len())
 		}
-		if !errors.Is(err, io.EOF) || g.given < g.limit {
+		if !errors.Is(err, io.EOF) || g.returned < g.limit {
 			return b, err
 		}
 		if err := g.Close(); err != nil {
 			return executor.Batch{}, err
 		}
-		g.limit *= growingTimes
-		if err := g.ask(); err != nil {
+		g.limit *= limitGrowthFactor
+		if err := g.request(); err != nil {
 			return executor.Batch{}, err
 		}
 	}

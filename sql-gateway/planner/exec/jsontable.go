@@ -16,13 +16,16 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// jsonTableOp gives the rows of JSON_TABLE behind each row of its child.
+// jsonTableOp is the lateral join of each input row with the rows that JSON_TABLE extracts from its document. An input row without
+// such rows is dropped.
+//
+//	JSONTable[doc](input)
 type jsonTableOp struct {
 	executor.Operator
-	node   *logical.JSONTable
-	fields []*tipb.FieldType
-	doc    int // its column in the child
-	made   int // rows so far, for errors
+	node     *logical.JSONTable
+	fields   []*tipb.FieldType
+	doc      int // the position of the document in the input
+	produced int // the rows produced so far, for error messages
 }
 
 func (o *opener) jsonTable(p *physical.JSONTable) (executor.Operator, error) {
@@ -66,7 +69,7 @@ func (t *jsonTableOp) expand(out *rowSink, b executor.Batch, i int) error {
 		return err
 	}
 	return t.rows(t.node.Rows, doc, make([]datum.Datum, len(t.node.Out)), func(row []datum.Datum) error {
-		t.made++
+		t.produced++
 		if err := out.appendColumns(0, b.Cols, i); err != nil {
 			return err
 		}
@@ -74,7 +77,7 @@ func (t *jsonTableOp) expand(out *rowSink, b executor.Batch, i int) error {
 	})
 }
 
-// document is JSON or its text; nil for NULL.
+// document returns d as binary JSON, parsing it if it is a string. It returns nil for NULL.
 func document(d datum.Datum) ([]byte, error) {
 	switch d.Kind() {
 	case datum.Null:
@@ -88,19 +91,26 @@ func document(d datum.Datum) ([]byte, error) {
 		}
 		return doc, nil
 	}
-	return nil, &sqlerr.Error{Code: mysql.ErrInvalidTypeForJSON, Message: "Invalid data type for JSON data in argument 1 to function json_table; a JSON string or JSON type is required."}
+	return nil, &sqlerr.Error{
+		Code:    mysql.ErrInvalidTypeForJSON,
+		Message: "Invalid data type for JSON data in argument 1 to function json_table; a JSON string or JSON type is required.",
+	}
 }
 
-// invalidDocument says whose argument is no JSON.
+// invalidDocument converts a parse error into MySQL's error for an invalid argument of JSON_TABLE.
 func invalidDocument(err error) error {
 	cause := err.Error()
 	if bad := new(value.Error); errors.As(err, &bad) {
 		cause = strings.TrimPrefix(bad.Message, "Invalid JSON text: ")
 	}
-	return &sqlerr.Error{Code: mysql.ErrInvalidJSONTextInParam, Message: "Invalid JSON text in argument 1 to function json_table: " + cause}
+	return &sqlerr.Error{
+		Code:    mysql.ErrInvalidJSONTextInParam,
+		Message: "Invalid JSON text in argument 1 to function json_table: " + cause,
+	}
 }
 
-// rows calls emit with each row that r makes of a document. Columns beside r's own and those of its nested paths are as they are in row.
+// rows calls emit for each row that r extracts from doc. It sets the columns of r and of its nested paths in row, and leaves the
+// others unchanged.
 func (t *jsonTableOp) rows(r *logical.JSONRows, doc []byte, row []datum.Datum, emit func([]datum.Datum) error) error {
 	matches, err := matchesOf(doc, r.Path)
 	if err != nil {
@@ -157,7 +167,7 @@ func matchesOf(doc []byte, path *value.JSONPath) ([][]byte, error) {
 	return out, err
 }
 
-// value is that of a column in the n-th row of its path.
+// value returns the value of column c for doc, the n-th match of the row path, counting from 1.
 func (t *jsonTableOp) value(c *logical.JSONColumn, doc []byte, n int) (datum.Datum, error) {
 	if c.Path == nil {
 		return datum.NewInt64(int64(n)), nil
@@ -169,13 +179,13 @@ func (t *jsonTableOp) value(c *logical.JSONColumn, doc []byte, n int) (datum.Dat
 	ft := t.node.Out[c.Offset].Type
 	switch {
 	case c.Exists:
-		return logical.FromJSON(value.JSONFromInt64(int64(b2i(ok))), ft, c.Name, t.made+1)
+		return logical.FromJSON(value.JSONFromInt64(int64(b2i(ok))), ft, c.Name, t.produced+1)
 	case !ok && c.OnEmpty.Fail:
 		return datum.Datum{}, &sqlerr.Error{Code: errMissingJSONValue, Message: "Missing value for JSON_TABLE column '" + c.Name + "'"}
 	case !ok:
 		return c.OnEmpty.Value, nil
 	}
-	d, err := logical.FromJSON(found, ft, c.Name, t.made+1)
+	d, err := logical.FromJSON(found, ft, c.Name, t.produced+1)
 	if err != nil && !c.OnError.Fail {
 		return c.OnError.Value, nil
 	}

@@ -87,7 +87,7 @@ func (o *opener) addKeys(filters []*physical.KeyFilter, batches []executor.Batch
 	for _, f := range filters {
 		if e := keyList(f, batches, cols, expr.Threshold(o.env.Expr, physical.MaxFilterKeys, 3)); e != nil {
 			lists[f] = e
-		} else if keys := o.keyRows(f, batches, cols); keys != nil {
+		} else if keys := o.broadcastKeys(f, batches, cols); keys != nil {
 			if o.keys == nil {
 				o.keys = map[*physical.KeyFilter]*executor.Broadcast{}
 			}

@@ -9,18 +9,18 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// RowLock is what a locking clause wants of the rows that a plan gives it.
+// RowLock describes the locks that a locking read acquires for its input rows; see Runtime.Lock.
 type RowLock struct {
 	Tables []LockedTable
 	Clause *ast.SelectLockInfo
-	// Offset and Count are the LIMIT under SKIP LOCKED, where a row of several tables counts if all of its rows are free.
+	// Offset and Count are the LIMIT of a SKIP LOCKED read. A joined row counts only if all of its table rows can be locked.
 	Offset, Count uint64
 }
 
 // LockedTable is a table whose rows are locked.
 type LockedTable struct {
 	Table *schema.Table
-	// Handle are the positions of what identifies a row, see logical.LockedTable.
+	// Handle lists the positions of the handle columns in the input; see logical.LockedTable.
 	Handle []int
 }
 

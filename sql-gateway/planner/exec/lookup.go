@@ -60,7 +60,7 @@ func (o *opener) lookup(p *physical.Lookup, ranges []kvclient.KeyRange) (*lookup
 	for _, c := range p.Handle {
 		l.places = append(l.places, offsets[c])
 	}
-	err := l.inStore(ranges)
+	err := l.pushToStore(ranges)
 	if err == nil && l.index == nil {
 		l.index, err = o.entries(p, ranges)
 	}

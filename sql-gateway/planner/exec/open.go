@@ -272,7 +272,7 @@ func (o *opener) tree(p physical.Node) (*tipb.Executor, error) {
 			return o.leaf(p, func() (executor.Operator, error) { return executor.NewValues(p.Types()), nil }), nil
 		}
 		if v, ok := p.Child.(*physical.Virtual); ok {
-			return o.describe(p, o.leaf(v, func() (executor.Operator, error) { return o.virtual(v, named(v, o.bindAll(p.Conds))) }))
+			return o.describe(p, o.leaf(v, func() (executor.Operator, error) { return o.virtual(v, extractNameFilters(v, o.bindAll(p.Conds))) }))
 		}
 		child, err := o.tree(p.Child)
 		if err != nil {

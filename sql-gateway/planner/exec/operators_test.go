@@ -16,7 +16,7 @@ import (
 	"github.com/scree-db/scree/executor"
 )
 
-// TestOffsetWithUnboundedLimit: LIMIT 2, 18446744073709551615 is how MySQL's manual asks for all rows from the third on.
+// MySQL's manual recommends LIMIT 2, 18446744073709551615 to retrieve all rows from the third on.
 func TestOffsetWithUnboundedLimit(t *testing.T) {
 	for _, c := range []struct {
 		skip, left uint64
@@ -31,7 +31,7 @@ func TestOffsetWithUnboundedLimit(t *testing.T) {
 	}
 }
 
-// twoBatches gives 1 to 3 and 4 to 6.
+// twoBatches returns an operator with the batches 1 to 3 and 4 to 6.
 func twoBatches() executor.Operator {
 	ft := &tipb.FieldType{Tp: column.TypeLongLong}
 	var batches []executor.Batch

@@ -5,8 +5,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 )
 
-// readApart asks for the rows of each partition by itself: a limit in the pushed plan holds for each of them.
-func (o *opener) readApart(req *ReadRequest) (executor.Operator, error) {
+// readPerPartition sends one request per partition and concatenates the results. A limit in the pushed plan then applies to each
+// partition separately.
+func (o *opener) readPerPartition(req *ReadRequest) (executor.Operator, error) {
 	var parts []executor.Operator
 	for _, ranges := range access.ByTable(req.Ranges) {
 		one := *req
@@ -14,7 +15,7 @@ func (o *opener) readApart(req *ReadRequest) (executor.Operator, error) {
 		op, err := o.rt.Read(o.ctx, &one)
 		if err != nil {
 			for _, p := range parts {
-				_ = p.Close() // the first error is the one to tell
+				_ = p.Close() // report the first error
 			}
 			return nil, err
 		}

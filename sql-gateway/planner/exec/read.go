@@ -33,7 +33,7 @@ func (o *opener) readPlan(p *physical.Reader, plan physical.Node, cols []*scalar
 		return executor.NewValues(req.Fields), nil
 	}
 	if p.Apart {
-		return o.readApart(req)
+		return o.readPerPartition(req)
 	}
 	return o.rt.Read(o.ctx, req)
 }
@@ -53,10 +53,10 @@ func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.
 		Table: path.Table, Index: path.Index, DAG: o.dagRequest(list, placesOf(cols, plan)), Fields: physical.TypesOf(cols), Ranges: ranges,
 		Stats: o.stats.reader(p), Alone: o.alone, Rows: plan.Basics().Rows,
 	}
-	if req.Given = o.keysOf(plan); len(req.Given) > 0 {
+	if req.Given = o.filterBroadcasts(plan); len(req.Given) > 0 {
 		req.DAG.Flags |= executor.FlagWholePlans
 		if req.Stats != nil {
-			req.Stats.joined = executorsOfKeys * len(req.Given)
+			req.Stats.joined = executorsPerFilterJoin * len(req.Given)
 		}
 	}
 	for _, j := range slices.Backward(physical.JoinsOf(plan)) {
@@ -132,7 +132,7 @@ func (o *opener) pushed(p physical.Node) ([]*tipb.Executor, error) {
 	}
 	list = append(list, e)
 	if s, ok := p.(*physical.Select); ok {
-		return o.joinKeys(list, s)
+		return o.appendFilterJoins(list, s)
 	}
 	return list, nil
 }

@@ -19,14 +19,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// workingRows has the input of the current round for each enclosing recursion.
+// workingRows maps each enclosing recursion to the block that holds its working table for the current round.
 type workingRows map[*logical.Recursive]*stepBlock
 
-// roundRows are what one round has added.
+// roundRows holds the rows that one round has added.
 type roundRows struct {
 	batches []executor.Batch
 	held    int64 // bytes charged to the query
-	// row holds the round's first batch if that has one row. Its memory serves every other round.
+	// row holds the round's first batch if that is a single row. The builders are reused every second round.
 	row   []*column.Builder
 	views []column.RowView
 	cols  []arrow.Array
@@ -60,28 +60,32 @@ func (r *roundRows) reset(memory *executor.Memory) {
 	r.batches, r.held = r.batches[:0], 0
 }
 
-// recursiveOp returns the rows of a recursive common table expression as its rounds find them.
+// recursiveOp is the recursive union of a recursive CTE. It streams the rows of the seed, and then those of each round. Two buffers
+// alternate: last is the working table of the current round, and added collects its new rows.
+//
+//	Recursive(Seed, Union(block 1, block 2, ...))
 type recursiveOp struct {
 	o *opener
 	p *physical.Recursive
 	// seed is nil once it is exhausted. blocks are the recursive query blocks, of which the one at index at is running.
-	seed         executor.Operator
-	blocks       []*stepBlock
-	at           int
-	last, added  *roundRows
-	seen         map[string]struct{} // of UNION DISTINCT
-	seenBytes    int64
-	sel          []int32 // scratch memory of dropSeen
-	key          []byte
-	rounds, most uint64
-	// out collects the rows of small rounds, until it has want rows. That number doubles, so a LIMIT above wastes few rounds.
+	seed              executor.Operator
+	blocks            []*stepBlock
+	at                int
+	last, added       *roundRows
+	seen              map[string]struct{} // the keys of all rows so far, for UNION DISTINCT
+	seenBytes         int64
+	sel               []int32 // scratch space for dropSeen
+	key               []byte
+	rounds, maxRounds uint64
+	// out collects the rows of small rounds until it has want rows. want starts at 1 and doubles, so a LIMIT above wastes few
+	// rounds.
 	out  []*column.Builder
 	want int
 	// end is the error, or io.EOF, that follows the rows in out.
 	end error
 }
 
-// varRecursionDepth is the system variable that bounds the rounds, and defaultDepth its value where it is not set.
+// varRecursionDepth is the system variable that limits the number of rounds. defaultDepth applies if it is not set.
 const (
 	varRecursionDepth = "cte_max_recursion_depth"
 	defaultDepth      = 1000
@@ -91,7 +95,7 @@ const (
 const errRecursionDepth = 3636
 
 func (o *opener) recursive(p *physical.Recursive) (executor.Operator, error) {
-	r := &recursiveOp{o: o, p: p, last: newRoundRows(p.Types()), added: newRoundRows(p.Types()), most: defaultDepth, want: 1}
+	r := &recursiveOp{o: o, p: p, last: newRoundRows(p.Types()), added: newRoundRows(p.Types()), maxRounds: defaultDepth, want: 1}
 	if p.Node.Distinct {
 		r.seen = map[string]struct{}{}
 	}
@@ -100,7 +104,7 @@ func (o *opener) recursive(p *physical.Recursive) (executor.Operator, error) {
 		if err != nil {
 			return nil, err
 		}
-		r.most = n
+		r.maxRounds = n
 	}
 	for _, ft := range p.Types() {
 		r.out = append(r.out, column.NewBuilder(ft, 0))
@@ -170,14 +174,14 @@ func (r *recursiveOp) produce(ctx context.Context) (b executor.Batch, err error)
 	return b, err
 }
 
-// nextRound begins the next round. It returns io.EOF if the last one has added nothing.
+// nextRound begins the next round. It returns io.EOF if the previous round added no rows.
 func (r *recursiveOp) nextRound() error {
 	r.last.reset(r.o.env.Memory)
-	*r.last, *r.added = *r.added, *r.last // the blocks point to last
+	*r.last, *r.added = *r.added, *r.last // swap the contents, because the blocks point to last
 	if len(r.last.batches) == 0 {
 		return io.EOF
 	}
-	if r.rounds++; r.rounds > r.most {
+	if r.rounds++; r.rounds > r.maxRounds {
 		return &sqlerr.Error{Code: errRecursionDepth, Message: fmt.Sprintf("Recursive query aborted after %d iterations. "+
 			"Try increasing @@%s to a larger value.", r.rounds, varRecursionDepth)}
 	}
@@ -185,7 +189,7 @@ func (r *recursiveOp) nextRound() error {
 	return nil
 }
 
-// add keeps the rows of a batch that are new for the next round.
+// add appends the new rows of b to the next round's working table, and returns them as a dense batch.
 func (r *recursiveOp) add(b executor.Batch) (executor.Batch, error) {
 	if r.seen != nil {
 		if err := r.dropSeen(&b); err != nil {
@@ -205,10 +209,10 @@ func (r *recursiveOp) add(b executor.Batch) (executor.Batch, error) {
 	return own, nil
 }
 
-// seenOverhead is about what a map holds beside a key's bytes.
+// seenOverhead is the approximate size of a map entry, excluding the bytes of its key.
 const seenOverhead = 48
 
-// dropSeen leaves the selected rows that are unlike all before them.
+// dropSeen narrows the selection of b to the rows that have not occurred before, and records them in r.seen.
 func (r *recursiveOp) dropSeen(b *executor.Batch) error {
 	sel, key := slices.Grow(r.sel[:0], b.Len()), r.key
 	for i := range b.Len() {

@@ -15,17 +15,21 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 )
 
-// stepBlock runs one recursive query block, once in each round.
+// stepBlock runs one recursive query block of a recursive CTE, once per round.
 //
-// At first each round opens the block's operators, so joins read only the rows that match the working table. From the round that
-// physical.ResidentFrom names, the operators are resident: they stay open, their joins keep hash tables of the inputs that do not
-// change, and the working table streams through them. It ends a round with errRoundEnd instead of io.EOF, which leaves the
-// operators able to continue.
+// Initially each round opens the block's operators again, so index joins read only the rows that match the working table. From the
+// round that physical.ResidentFrom returns, the operators are resident (rule recursive_step_reuse). They stay open, their joins
+// keep hash tables of the invariant inputs, and the working table streams through them. The working table then ends a round with
+// errRoundEnd instead of io.EOF, so that the operators can continue in the next round.
+//
+// Precondition for residency: all operators above the working table are pipelined, and the hash tables fit in memory.
+//
+//	each round: IndexJoin(Working, t)  =>  once: build a hash table of t; each round: probe it with Working
 type stepBlock struct {
 	o     *opener
 	plan  physical.Node
 	input *roundRows
-	// path has the operators between the working table and the root. It is nil if they cannot be resident.
+	// path contains the operators between the working table and the root. It is nil if they cannot be resident.
 	path         map[physical.Node]bool
 	residentFrom uint64
 
@@ -49,7 +53,7 @@ func (o *opener) stepBlocks(p *physical.Recursive, input *roundRows) []*stepBloc
 	for i, plan := range plans {
 		sub := *o
 		s := &stepBlock{o: &sub, plan: plan, input: input, path: physical.StreamingPath(plan, p.Node)}
-		// With lowered thresholds, a recursion of a few rounds runs in both ways.
+		// With size thresholds disabled, even a short recursion runs in both modes.
 		s.residentFrom = uint64(expr.Threshold(o.env.Expr, int(physical.ResidentFrom(s.path)), 2))
 		sub.working = workingRows{p.Node: s}
 		maps.Copy(sub.working, o.working)
@@ -58,7 +62,7 @@ func (o *opener) stepBlocks(p *physical.Recursive, input *roundRows) []*stepBloc
 	return blocks
 }
 
-// next returns the block's next rows of a round, and io.EOF at the end of the round.
+// next returns the block's next batch in the given round, or io.EOF at the end of the round.
 func (s *stepBlock) next(ctx context.Context, round uint64) (b executor.Batch, err error) {
 	if s.finished {
 		return b, io.EOF
@@ -82,7 +86,7 @@ func (s *stepBlock) next(ctx context.Context, round uint64) (b executor.Batch, e
 		if err := s.close(); err != nil {
 			return b, err
 		}
-	case s.resident && !s.produced && isOutOfMemory(err): // the hash tables do not fit: each round reads what it needs
+	case s.resident && !s.produced && isOutOfMemory(err): // the hash tables do not fit: reopen the operators each round
 		if err := s.close(); err != nil {
 			return b, err
 		}
@@ -105,7 +109,7 @@ func (s *stepBlock) close() error {
 	return op.Close()
 }
 
-// workingTable opens the rows of the previous round.
+// workingTable returns an operator that reads the rows of the previous round.
 func (s *stepBlock) workingTable(p *physical.Working) executor.Operator {
 	if !s.resident {
 		return executor.NewValues(p.Types(), s.input.batches...)
@@ -115,7 +119,7 @@ func (s *stepBlock) workingTable(p *physical.Working) executor.Operator {
 
 // workingStream is the working table of resident operators.
 type workingStream struct {
-	executor.Operator // no rows: Fields and Close
+	executor.Operator // empty; provides Fields and Close
 	block             *stepBlock
 }
 
@@ -131,8 +135,8 @@ func (w *workingStream) Next(ctx context.Context) (executor.Batch, error) {
 // isResident reports whether p is one of the resident operators of the block. s may be nil.
 func (s *stepBlock) isResident(p physical.Node) bool { return s != nil && s.resident && s.path[p] }
 
-// residentShare is the inverse of the share of the query's memory that the hash table of one resident join may take.
-const residentShare = 4
+// residentMemoryDivisor limits the hash table of one resident join to this fraction (1/n) of the query's memory quota.
+const residentMemoryDivisor = 4
 
 // residentJoin opens a join that builds its hash table from all rows of the invariant side, and probes with the working side.
 func (o *opener) residentJoin(p *physical.Join) (executor.Operator, error) {
@@ -154,6 +158,6 @@ func (o *opener) residentJoin(p *physical.Join) (executor.Operator, error) {
 	sub.stats.noteInner(p)
 	env := *o.env
 	env.Workers, env.Help, env.Spill = 1, nil, nil // parallel probing and spilling read the probe side ahead
-	env.Memory = o.env.Memory.Query(o.env.Memory.Limit() / residentShare)
+	env.Memory = o.env.Memory.Query(o.env.Memory.Limit() / residentMemoryDivisor)
 	return executor.Build(e, func(e *tipb.Executor) (executor.Operator, error) { return sub.leaves[e]() }, &env)
 }

@@ -7,19 +7,19 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// RowQuery computes an expression with subqueries over the columns of a row that it is given.
+// RowQuery computes an expression with subqueries over one row, whose columns are Given.
 type RowQuery struct {
 	*Query
 	Given []*scalar.Column
 }
 
-// RowEvaluator is a RowQuery that runs. One goroutine.
+// RowEvaluator is one execution of a RowQuery. It is not safe for concurrent use.
 type RowEvaluator struct {
 	o *opener
 	q *RowQuery
 }
 
-// Evaluator runs the subqueries that do not depend on the row, once for all rows.
+// Evaluator starts an execution. It runs the uncorrelated subqueries, once for all rows.
 func (q *RowQuery) Evaluator(ctx context.Context, rt Runtime) (*RowEvaluator, error) {
 	o := q.opener(ctx, rt, nil)
 	if err := o.scalars(q.Query); err != nil {
@@ -28,7 +28,7 @@ func (q *RowQuery) Evaluator(ctx context.Context, rt Runtime) (*RowEvaluator, er
 	return &RowEvaluator{o: o, q: q}, nil
 }
 
-// Eval computes the expression for a row: the values of Given.
+// Eval computes the expression for row, which holds the values of the Given columns.
 func (e *RowEvaluator) Eval(row []datum.Datum) (datum.Datum, error) {
 	binds := make(map[*scalar.Column]*scalar.Expr, len(row))
 	for i, c := range e.q.Given {

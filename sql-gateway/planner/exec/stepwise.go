@@ -13,16 +13,19 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// stepwiseOp evaluates expressions with effects: all of one row before those of the next.
+// stepwiseOp is a row-at-a-time projection for expressions with side effects. It evaluates all expressions of one row before those
+// of the next.
+//
+//	Stepwise[@n := @n + 1, x](input)
 type stepwiseOp struct {
 	executor.Operator
 	fields []*tipb.FieldType
-	// used are the input's columns that expressions read; row holds them for one row.
+	// used lists the input columns that the expressions read. row holds their values for the current row.
 	used  []int
 	row   []*column.Builder
 	cols  []arrow.Array
 	exprs []expr.Expr
-	plain []int // the input's column that an expression stands for, -1 for one that is computed
+	plain []int // for each expression, the input column that it passes through, or -1 if it is computed
 }
 
 func (o *opener) stepwise(p *physical.Stepwise) (executor.Operator, error) {
@@ -76,11 +79,11 @@ func (s *stepwiseOp) Next(ctx context.Context) (executor.Batch, error) {
 		}
 	}
 	res := out.batch()
-	res.Rows = b.Len() // also without columns
+	res.Rows = b.Len() // needed if there are no columns
 	return res, nil
 }
 
-// eval appends what row i gives.
+// eval appends the result for row i of b to out.
 func (s *stepwiseOp) eval(out *rowSink, b executor.Batch, i int) error {
 	for k, at := range s.used {
 		s.row[k].Reset()

@@ -8,13 +8,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// StoredColumns is a result of columns as the records of a table have them.
+// StoredColumns describes a result that consists only of columns stored in the records of one table.
 type StoredColumns struct {
 	Table   *schema.Table
 	Columns []row.Column
 }
 
-// Stored says which columns a query gives of the records that Records lists, in any order of the rows; nil if it gives anything else.
+// Stored returns the result columns of a query that only outputs stored columns of the records that Records lists, in any row
+// order. The caller can then decode the records without opening operators. It returns nil for any other query.
 func (q *Query) Stored() *StoredColumns {
 	p, cols := q.Root, q.Root.Basics().Cols
 	if project, ok := p.(*physical.Project); ok {
@@ -49,7 +50,7 @@ func (q *Query) Stored() *StoredColumns {
 	return out
 }
 
-// passedColumns are the columns that a projection hands on; nil if it computes any.
+// passedColumns returns the input columns that p outputs, or nil if p computes an expression.
 func passedColumns(p *physical.Project) []*scalar.Column {
 	out := make([]*scalar.Column, len(p.Exprs))
 	for i, e := range p.Exprs {

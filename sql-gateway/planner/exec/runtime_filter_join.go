@@ -10,11 +10,13 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// A filter with more keys than a list takes becomes a semi join of the pushed plan, right above the selection that the list would be in: the
-// stores get the keys as they get the build sides of joins, once for all regions.
+// A runtime filter with too many keys for an IN list becomes a semi join in the pushed plan, directly above the selection that
+// would hold the list. The stores receive the keys like the build side of a broadcast join, once for all regions.
+//
+//	Select[x IN (keys), p](Scan)  =>  SemiJoin[x = key](Select[p](Scan), Receiver(keys))
 
-// keyRows are the gathered keys of a filter for the stores; nil if there is no room for them.
-func (o *opener) keyRows(f *physical.KeyFilter, batches []executor.Batch, cols []*scalar.Column) *executor.Broadcast {
+// broadcastKeys collects the keys of filter f from batches, whose columns are cols. It returns nil if there is not enough memory.
+func (o *opener) broadcastKeys(f *physical.KeyFilter, batches []executor.Batch, cols []*scalar.Column) *executor.Broadcast {
 	place := scalar.OffsetsOf(cols)[f.Key.Col]
 	keys := column.NewBuilder(f.Key.Type, 0)
 	for _, b := range batches {
@@ -29,8 +31,8 @@ func (o *opener) keyRows(f *physical.KeyFilter, batches []executor.Batch, cols [
 	return rows
 }
 
-// keysOf are the keys that a pushed plan joins with, in the order of joinKeys.
-func (o *opener) keysOf(plan physical.Node) []*executor.Broadcast {
+// filterBroadcasts returns the key sets of the runtime filters in a pushed plan, in the order of appendFilterJoins.
+func (o *opener) filterBroadcasts(plan physical.Node) []*executor.Broadcast {
 	for p := plan; len(p.Inputs()) > 0; p = p.Inputs()[0] {
 		s, ok := p.(*physical.Select)
 		if !ok {
@@ -42,18 +44,19 @@ func (o *opener) keysOf(plan physical.Node) []*executor.Broadcast {
 				given = append(given, keys)
 			}
 		}
-		if len(given) > 0 { // filters are in one selection only, right above the scan
+		if len(given) > 0 { // only one selection has filters, directly above the scan
 			return given
 		}
 	}
 	return nil
 }
 
-// executorsOfKeys is how many executors joinKeys adds for a filter.
-const executorsOfKeys = 2
+// executorsPerFilterJoin is the number of executors that appendFilterJoins adds for one filter.
+const executorsPerFilterJoin = 2
 
-// joinKeys adds the joins with the keys of a selection's filters to a list that ends with the selection.
-func (o *opener) joinKeys(list []*tipb.Executor, p *physical.Select) ([]*tipb.Executor, error) {
+// appendFilterJoins appends a receiver and a semi join to list for each filter of p that has broadcast keys. list must end with the
+// executor of p.
+func (o *opener) appendFilterJoins(list []*tipb.Executor, p *physical.Select) ([]*tipb.Executor, error) {
 	for _, f := range p.Filters {
 		if o.keys[f] == nil {
 			continue

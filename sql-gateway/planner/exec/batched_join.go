@@ -15,20 +15,23 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// batchedJoinOp reads one table in an order, and joins some of its rows at a time: few at first, as only the first joined rows are wanted. What a part
-// gives is sorted again. Parts follow each other in the order, so that all of it is in order.
+// batchedJoinOp runs a physical.BatchedJoin. It reads the outer table in order, and joins one part of its rows at a time. The parts
+// start small and grow, because only the first joined rows are needed. The result of each part is sorted, and the parts are
+// consecutive, so the whole output is in order.
+//
+//	for each part of Outer:  Sort(Joined(part))
 type batchedJoinOp struct {
 	o     *opener
 	p     *physical.BatchedJoin
 	outer executor.Operator
-	join  executor.Operator // of the part at hand; nil between them
-	next  executor.Batch    // outer rows not yet taken, from
-	at    int
-	size  int   // rows of the next part
-	held  int64 // bytes of the part at hand
+	join  executor.Operator // the join of the current part; nil between parts
+	next  executor.Batch    // the outer batch that is being split into parts
+	at    int               // the first unused row of next
+	size  int               // the number of rows in the next part
+	held  int64             // the bytes of the current part, charged to the query
 }
 
-const partMax = 1 << 16 // rows
+const maxPartRows = 1 << 16 // rows
 
 func (o *opener) batchedJoin(p *physical.BatchedJoin) (executor.Operator, error) {
 	outer, err := o.open(p.Outer)
@@ -54,7 +57,7 @@ func (j *batchedJoinOp) endPart() error {
 func (j *batchedJoinOp) Next(ctx context.Context) (executor.Batch, error) {
 	for {
 		if j.join == nil {
-			if err := j.begin(ctx); err != nil {
+			if err := j.beginPart(ctx); err != nil {
 				return executor.Batch{}, err
 			}
 		}
@@ -68,9 +71,9 @@ func (j *batchedJoinOp) Next(ctx context.Context) (executor.Batch, error) {
 	}
 }
 
-// begin joins the next part.
-func (j *batchedJoinOp) begin(ctx context.Context) error {
-	rows, err := j.take(ctx)
+// beginPart reads the next part and opens its join. It returns io.EOF if there are no more outer rows.
+func (j *batchedJoinOp) beginPart(ctx context.Context) error {
+	rows, err := j.readPart(ctx)
 	if err != nil {
 		return err
 	}
@@ -88,8 +91,8 @@ func (j *batchedJoinOp) begin(ctx context.Context) error {
 	return err
 }
 
-// take reads the rows of the next part; io.EOF if there are no more.
-func (j *batchedJoinOp) take(ctx context.Context) (rows []executor.Batch, err error) {
+// readPart returns the outer rows of the next part, or io.EOF if there are none.
+func (j *batchedJoinOp) readPart(ctx context.Context) (rows []executor.Batch, err error) {
 	for left := j.size; left > 0; {
 		if j.at >= j.next.Len() {
 			b, err := j.outer.Next(ctx)
@@ -117,16 +120,19 @@ func (j *batchedJoinOp) take(ctx context.Context) (rows []executor.Batch, err er
 		j.held += column.Size(part)
 		rows = append(rows, part)
 	}
-	j.size = min(4*j.size, partMax)
+	j.size = min(4*j.size, maxPartRows)
 	return rows, nil
 }
 
-// sorted puts the rows of an operator in an order.
+// sorted returns an operator that sorts rows, whose columns are cols.
 func (o *opener) sorted(rows executor.Operator, order []logical.OrderItem, cols []*scalar.Column) (executor.Operator, error) {
 	by, err := o.byItems(order, cols)
 	if err != nil {
 		return nil, errors.Join(err, rows.Close())
 	}
-	sort := &tipb.Executor{Tp: tipb.ExecType_TypeSort, Sort: &tipb.Sort{Child: &tipb.Executor{Tp: tipb.ExecType_TypeExchangeReceiver}, ByItems: by}}
+	sort := &tipb.Executor{
+		Tp:   tipb.ExecType_TypeSort,
+		Sort: &tipb.Sort{Child: &tipb.Executor{Tp: tipb.ExecType_TypeExchangeReceiver}, ByItems: by},
+	}
 	return executor.Build(sort, func(*tipb.Executor) (executor.Operator, error) { return rows, nil }, o.env)
 }

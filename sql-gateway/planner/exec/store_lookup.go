@@ -15,30 +15,39 @@ import (
 
 // Finder is a Runtime whose stores can look up the records of index entries.
 type Finder interface {
-	// Find gives nil if the index and the table have to be read one after the other.
+	// Find runs an index lookup in the store of the index. It returns nil if the caller must read the index and the table
+	// separately.
 	Find(ctx context.Context, req *FindRequest) (*distsql.Found, error)
 }
 
-// FindRequest is an index look-up as one DAG over ranges of the index.
+// FindRequest is an index lookup as a single DAG over ranges of the index.
 type FindRequest struct {
 	ReadRequest
-	// Entries are the types of the index entries whose records are on other stores.
+	// Entries are the column types of the index entries that are returned because their records are on other stores.
 	Entries []*tipb.FieldType
 }
 
-// suitsStore reports whether a look-up is expected to be small, and none of its rows is wanted before the others.
-func suitsStore(p *physical.Lookup) bool {
+// canPushLookup reports whether p meets the precondition of pushToStore.
+func canPushLookup(p *physical.Lookup) bool {
 	path := p.Index.Scan.Path
 	return p.Merged == nil && p.Order == nil && p.Index.Order == nil && path.First == 0 && path.Table.Partitioning == nil &&
 		p.Index.Scan.Rows <= lookupBatchMin
 }
 
-// inStore sends a look-up to the store of the index, which saves a round trip for the records that it has too. It leaves their rows
-// in l.rows and the other entries in l.index, or l as it is.
-func (l *lookupOp) inStore(ranges []kvclient.KeyRange) error {
+// pushToStore sends the whole index lookup to the store of the index (rule store_lookup). That saves a round trip for the records
+// that the same store holds.
+//
+// Precondition: the lookup uses one index of an unpartitioned table, is expected to find few entries, needs no order, and has no
+// broadcast input.
+//
+//	Lookup(Reader(IndexScan), Reader(TableScan))  =>  Reader(IndexLookUp(IndexScan, TableScan))
+//
+// It sets l.rows to the records that the store found, and l.index to the remaining entries. It leaves l unchanged if the rule does
+// not apply.
+func (l *lookupOp) pushToStore(ranges []kvclient.KeyRange) error {
 	o, p := l.o, l.p
 	rt, ok := o.rt.(Finder)
-	if !ok || !suitsStore(p) || !o.env.Expr.Apply(optimization.StoreLookup) {
+	if !ok || !canPushLookup(p) || !o.env.Expr.Apply(optimization.StoreLookup) {
 		return nil
 	}
 	index, err := o.request(p.Index, p.Index.Child, p.Index.Cols, ranges)
@@ -59,13 +68,14 @@ func (l *lookupOp) inStore(ranges []kvclient.KeyRange) error {
 		return err
 	}
 	if req.Stats != nil {
-		req.Stats.divide(index.Stats, table.Stats, len(index.DAG.Executors))
+		req.Stats.splitLookup(index.Stats, table.Stats, len(index.DAG.Executors))
 	}
 	l.rows, l.index = found.Rows, executor.NewValues(req.Entries, found.Elsewhere...)
 	return nil
 }
 
-// lookUpDAG makes one DAG of those that read an index and a table. handle are places among the output columns of the index.
+// lookUpDAG combines the DAGs that read an index and a table into one. handle lists the positions of the handle among the output
+// columns of the index.
 func lookUpDAG(index, table *tipb.DAGRequest, handle []int) *tipb.DAGRequest {
 	lookUp := &tipb.IndexLookUp{}
 	for _, at := range handle {
@@ -81,8 +91,9 @@ func lookUpDAG(index, table *tipb.DAGRequest, handle []int) *tipb.DAGRequest {
 	return &dag
 }
 
-// divide adds what a store did for lookUpDAG to the readers of the index, which has the first n executors, and of the table.
-func (r *ReaderStats) divide(index, table *ReaderStats, n int) {
+// splitLookup adds the statistics of a lookUpDAG request to those of the index and table readers. The first n executors belong to
+// the index.
+func (r *ReaderStats) splitLookup(index, table *ReaderStats, n int) {
 	if len(r.Executors) < n+2 {
 		return
 	}

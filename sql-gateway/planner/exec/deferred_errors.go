@@ -15,18 +15,20 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// deferredErrors holds the errors of subqueries until an expression evaluates their results; see scalar.Failing. It is safe for
-// concurrent use.
+// deferredErrors holds the errors of subqueries until an expression evaluates their results; see scalar.Failing.
+//
+// It belongs to one execution of a query, whose operators may use it from several goroutines. mu guards list. The list only grows,
+// so an error number stays valid.
 type deferredErrors struct {
 	mu   sync.Mutex
 	list []error // error number n is at n-1; number 0 is scalar.TooManyRows
 }
 
-// maxDeferred is the number of errors from which only those with a new code are stored.
+// maxDeferred is the list size from which an error is stored only if its code is new.
 const maxDeferred = 4096
 
-// add defers err and returns its number. ok is false if err is not an error of evaluation: cancellation, a lack of memory and the
-// errors of storage and locking end the statement at once.
+// add defers err and returns its number. ok is false if err is not an evaluation error: cancellation, memory exhaustion, and
+// storage and lock errors end the statement immediately.
 func (d *deferredErrors) add(err error) (n int, ok bool) {
 	code, ok := evaluationCode(err)
 	switch {
@@ -41,7 +43,7 @@ func (d *deferredErrors) add(err error) (n int, ok bool) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if len(d.list) >= maxDeferred { // a later error of the same code has another message at most
+	if len(d.list) >= maxDeferred { // reuse an error with the same code; only the message may differ
 		if i := slices.IndexFunc(d.list, func(e error) bool { c, _ := evaluationCode(e); return c == code }); i >= 0 {
 			return i + 1, true
 		}
@@ -50,7 +52,7 @@ func (d *deferredErrors) add(err error) (n int, ok bool) {
 	return len(d.list), true
 }
 
-// restore returns the deferred error that err stands for, or else err.
+// restore returns the deferred error for which err is the placeholder, or else err.
 func (d *deferredErrors) restore(err error) error {
 	if code, _ := evaluationCode(err); code != mysql.ErrDataOutOfRange {
 		return err
@@ -67,7 +69,7 @@ func (d *deferredErrors) restore(err error) error {
 	}
 }
 
-// evaluationCode returns the MySQL code of an error that the data has caused.
+// evaluationCode returns the MySQL code of an evaluation error, which is one that the data causes. ok is false for other errors.
 func evaluationCode(err error) (code uint16, ok bool) {
 	if err == nil {
 		return 0, false
@@ -94,7 +96,7 @@ func evaluationCode(err error) (code uint16, ok bool) {
 // firstResourceCode is the first of TiDB's own codes, which report exceeded limits and failures of the cluster.
 const firstResourceCode = 8000
 
-// restoringOp is the root of a plan with deferred errors.
+// restoringOp is the root of a plan with deferred errors. It replaces their placeholders with the original errors.
 type restoringOp struct {
 	executor.Operator
 	errors *deferredErrors
@@ -121,7 +123,7 @@ func (o *opener) deferScalar(s *physical.ScalarPlan, err error) error {
 	return nil
 }
 
-// restore returns the deferred error that err stands for, or else err.
+// restore returns the deferred error for which err is the placeholder, or else err.
 func (o *opener) restore(err error) error {
 	if !o.defers {
 		return err

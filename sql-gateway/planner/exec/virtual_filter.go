@@ -11,9 +11,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// named are the strings that conditions leave to columns of a table of information_schema, by the column's name: those of c = 'x' and
-// c IN ('x', 'y'). The table need not make other rows; the conditions are checked all the same.
-func named(p *physical.Virtual, conds []*scalar.Expr) map[string][]string {
+// extractNameFilters returns, by column name, the strings to which conds restrict the columns of an information_schema table. It
+// recognizes c = 'x' and c IN ('x', 'y'). The table may skip generating other rows; the predicates are still evaluated afterwards.
+func extractNameFilters(p *physical.Virtual, conds []*scalar.Expr) map[string][]string {
 	out := make(map[string][]string)
 	cols := p.Basics().Cols
 	for _, cond := range conds {
@@ -39,11 +39,11 @@ func named(p *physical.Virtual, conds []*scalar.Expr) map[string][]string {
 	return out
 }
 
-// constantStrings are the values that the first of args is compared with; ok is false where they are no constant strings, or a collation decides that
-// may find more of them equal than that of information_schema.
+// constantStrings returns the non-NULL values with which args[0] is compared. ok is false unless they are constant strings, and no
+// collation involved equates more strings than that of information_schema.
 func constantStrings(args []*scalar.Expr) (values []string, ok bool) {
 	for i, a := range args {
-		if !comparesNames(a.Type) || i > 0 && (!a.IsConst() || a.ValueKind() != datum.Bytes && !a.IsNull()) {
+		if !hasNameCollation(a.Type) || i > 0 && (!a.IsConst() || a.ValueKind() != datum.Bytes && !a.IsNull()) {
 			return nil, false
 		}
 		if i > 0 && !a.IsNull() {
@@ -53,14 +53,14 @@ func constantStrings(args []*scalar.Expr) (values []string, ok bool) {
 	return values, true
 }
 
-// Collations by which names are compared, or more strictly.
+// The collation of information_schema names, and the stricter ones.
 const (
 	utf8mb4General = 45
 	utf8mb4Binary  = 46
 	binaryStrings  = 63
 )
 
-func comparesNames(ft *tipb.FieldType) bool {
+func hasNameCollation(ft *tipb.FieldType) bool {
 	if ft.Tp == column.TypeNull {
 		return true
 	}
