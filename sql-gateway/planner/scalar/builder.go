@@ -75,7 +75,7 @@ func (b *Builder) NewColumn(ft *tipb.FieldType, name string) *Column {
 
 // ColumnOf makes a column that carries the values of e.
 func (b *Builder) ColumnOf(e *Expr) *Column {
-	e.sizes()
+	e.fixLength()
 	c := b.NewColumn(e.Type, "")
 	c.InheritCoercion(e)
 	return c

@@ -17,13 +17,15 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// seesBytes are the functions whose result depends on the bytes of a text.
-var seesBytes = map[string]bool{
-	"ascii": true, "length": true, "octet_length": true, "bit_length": true, "hex": true, "to_base64": true, "md5": true, "sha": true, "sha1": true,
+// byteDependentFuncs are the functions whose result depends on the encoded bytes of a string.
+var byteDependentFuncs = map[string]bool{
+	"ascii": true, "length": true, "octet_length": true, "bit_length": true, "hex": true,
+	"to_base64": true, "md5": true, "sha": true, "sha1": true,
 	"sha2": true, "crc32": true, "compress": true, "aes_encrypt": true, "aes_decrypt": true,
 }
 
-// Bytes is a text as it would be held in its character set: all text is UTF-8 here. Others are left alone.
+// Bytes converts a string to the bytes of its character set. Strings are held in UTF-8 internally, so only those of other encodings
+// need the conversion. Any other expression is returned unchanged.
 func (b *Builder) Bytes(e *Expr) (*Expr, error) {
 	if EvalOf(e.Type) != EvalString || e.IsNull() {
 		return e, nil
@@ -35,7 +37,7 @@ func (b *Builder) Bytes(e *Expr) (*Expr, error) {
 	return b.Call(tipb.ScalarFuncSig_ToBinary, "to_binary", BinaryType(DisplayLen(e.Type)*set.MaxLen), e)
 }
 
-// typeOfCharset is the type of text of a character set without a collation of its own.
+// typeOfCharset returns the string type for a character set that is named without a collation.
 func (b *Builder) typeOfCharset(name string) (*tipb.FieldType, error) {
 	if strings.HasPrefix(value.CharsetName(name), "utf8") && strings.HasPrefix(b.ConnType.Charset, "utf8") {
 		return b.ConnType, nil
@@ -50,7 +52,7 @@ func (b *Builder) typeOfCharset(name string) (*tipb.FieldType, error) {
 	return &tipb.FieldType{Collate: co.FieldTypeID(), Charset: co.Charset}, nil
 }
 
-// Introduced is a literal behind an introducer, such as _latin1'...': its bytes are text of that character set.
+// Introduced builds a literal with a character set introducer, such as _latin1'...'. raw is decoded in that character set.
 func (b *Builder) Introduced(raw []byte, charset string) (*Expr, error) {
 	if charset == "binary" {
 		return Const(datum.NewBytes(raw), WithFlag(BinaryType(len(raw)), column.FlagNotNull, 0)), nil
@@ -78,21 +80,21 @@ func decode(raw []byte, name string) (text []byte, ok bool) {
 	return set.AppendDecoded(nil, raw)
 }
 
-// isTranscoded reports whether strings of a type are held in UTF-8 although their character set has other bytes.
+// isTranscoded reports whether strings of a type are held in UTF-8 although their character set has another encoding.
 func isTranscoded(ft *tipb.FieldType) bool {
 	set := charset.Find(ft.Charset)
 	return EvalOf(ft) == EvalString && set != nil && !set.Native()
 }
 
-// inCharset converts an operand for an operation on strings of type ft. Beside a binary string that decides, a text counts by the
-// bytes of its character set. Beside a text that decides, a binary string is read in that text's character set.
+// inCharset converts an operand for an operation on strings of type ft. If ft is binary, a text operand becomes the bytes of its
+// character set. If ft is transcoded text, a binary operand is decoded in the character set of ft.
 func (b *Builder) inCharset(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 	switch {
 	case EvalOf(e.Type) != EvalString || EvalOf(ft) != EvalString:
 		return e, nil
 	case IsBinaryString(ft):
 		return b.Bytes(e)
-	case IsEnumSet(e.Type) && e.IsConst(): // key ranges are made of the name, not of the number
+	case IsEnumSet(e.Type) && e.IsConst(): // key ranges are built from the name, not from the number
 		return b.Cast(e, StringType(DisplayLen(e.Type), e.Type))
 	case isTranscoded(ft):
 		return b.FromBytes(e, ft)
@@ -100,14 +102,15 @@ func (b *Builder) inCharset(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 	return e, nil
 }
 
-// combinesStrings are the functions whose string arguments are converted to one character set.
-var combinesStrings = map[string]bool{
+// commonCharsetFuncs are the functions whose string arguments are converted to one character set.
+var commonCharsetFuncs = map[string]bool{
 	"concat": true, "concat_ws": true, "replace": true, "substring_index": true, "lpad": true, "rpad": true, "insert_func": true,
 	"locate": true, "instr": true, "position": true, "strcmp": true, "find_in_set": true, "field": true, "elt": true,
 	"make_set": true, "export_set": true,
 }
 
-// OneCharset converts the strings among args, in place, where binary strings meet text of another character set than UTF-8.
+// OneCharset converts the strings in args, in place, to a common character set. The conversion matters only where binary strings
+// are mixed with text in an encoding other than UTF-8.
 func (b *Builder) OneCharset(args []*Expr) (err error) {
 	if !slices.ContainsFunc(args, func(e *Expr) bool { return EvalOf(e.Type) == EvalString && IsBinaryString(e.Type) }) {
 		return nil
@@ -121,7 +124,7 @@ func (b *Builder) OneCharset(args []*Expr) (err error) {
 	return nil
 }
 
-// ord is ORD(s): the bytes of the first character, in the string's character set, as a number.
+// ord builds ORD(s): the bytes of the first character, in the string's character set, as a number.
 func ord(b *Builder, name string, a []*Expr) (*Expr, error) {
 	if !isTranscoded(a[0].Type) {
 		return b.Call(tipb.ScalarFuncSig_Ord, name, IntType(), a...)
@@ -131,7 +134,7 @@ func ord(b *Builder, name string, a []*Expr) (*Expr, error) {
 		e, err = b.Function("hex", []*Expr{e})
 	}
 	if err == nil {
-		e, err = b.Function("concat", []*Expr{b.TextConst("0"), e}) // the empty string gives 0
+		e, err = b.Function("concat", []*Expr{b.TextConst("0"), e}) // so that the empty string yields 0
 	}
 	if err == nil {
 		e, err = b.Function("conv", []*Expr{e, IntConst(16), IntConst(10)})

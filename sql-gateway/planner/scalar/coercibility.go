@@ -29,7 +29,7 @@ func (b *Builder) AsText(e *Expr) (*Expr, error) {
 	return WithCoercion(text, 5), nil
 }
 
-// usesCollation are the functions, beside comparisons, whose result depends on the collation of their arguments.
+// usesCollation holds the functions, other than comparison operators, whose result depends on the collation of their arguments.
 var usesCollation = map[string]bool{
 	"in": true, "like": true, "ilike": true, "strcmp": true, "locate": true, "instr": true, "find_in_set": true, "field": true,
 	"greatest": true, "least": true, "weight_string": true,

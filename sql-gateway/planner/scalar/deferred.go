@@ -21,7 +21,7 @@ const TooManyRows = 0
 // FailureCode returns the code of a statement's deferred error number n.
 func FailureCode(n int) int64 { return firstFailureCode + int64(n) }
 
-// FailureIn returns the number of the deferred error that the message of an overflow stands for.
+// FailureIn parses the message of an overflow error and returns the number of the deferred error that it encodes.
 func FailureIn(message string) (n int, ok bool) {
 	first := strconv.FormatInt(firstFailureCode, 10)
 	at := strings.Index(message, strings.TrimRight(first, "0"))
@@ -32,19 +32,20 @@ func FailureIn(message string) (n int, ok bool) {
 	return int(code - firstFailureCode), err == nil
 }
 
-// raise is NULL where code is NULL, and overflows for a failure code.
+// raise returns an expression that is NULL where code is NULL, and overflows where it is a failure code.
 func raise(code *Expr) *Expr {
 	args := []*Expr{IntConst(math.MaxInt64), code}
 	return &Expr{Kind: KindFunc, Type: IntType(), Sig: tipb.ScalarFuncSig_PlusInt, Name: "plus", Args: args, Coercion: 5}
 }
 
-// Failing returns an expression of type ft that raises deferred error number n when it is evaluated. ft is no ENUM or SET.
+// Failing returns an expression of type ft that raises deferred error number n when it is evaluated. ft must not be ENUM or SET.
 func Failing(n int, ft *tipb.FieldType) *Expr {
 	args := []*Expr{raise(IntConst(FailureCode(n))), {Kind: KindConst, Type: Nullable(ft), Coercion: 6}}
 	return &Expr{Kind: KindFunc, Type: Nullable(ft), Sig: caseSigs[EvalOf(ft)], Name: "case", Args: args, Coercion: 2}
 }
 
-// UnlessFailed returns e, but raises the deferred error in the rows where the column failure has a code.
+// UnlessFailed returns an expression that evaluates to e, but raises the deferred error in rows where the column failure holds a
+// code.
 func (b *Builder) UnlessFailed(failure *Column, e *Expr) (*Expr, error) {
 	return b.CaseOf([]*Expr{raise(Ref(failure)), NullConst(), e})
 }

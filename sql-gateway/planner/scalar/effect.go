@@ -6,22 +6,24 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 )
 
-// Connect lets expressions act on the session that the context's variables are of.
+// Connect sets the session of to, so that expressions with side effects can reach it. It does nothing if to already has a session,
+// or if c.Vars does not implement expr.Session.
 func (c *Context) Connect(to *expr.Context) {
 	if s, ok := c.Vars.(expr.Session); ok && to != nil && to.Session == nil {
 		to.Session = s
 	}
 }
 
-// HasEffect reports whether e reads what the statement changes as it goes, or changes it: user variables that the statement assigns,
-// user-level locks, the clock that SLEEP stops at. Such an expression is evaluated in the gateway, one row at a time, in the order of
-// the select list.
+// HasEffect reports whether e has a side effect, or reads state that the statement changes while it runs. Examples are user
+// variables that the statement assigns, user-level locks, SLEEP and stored functions. Such an expression is evaluated in the
+// gateway, one row at a time, in the order of the select list.
 func (e *Expr) HasEffect() bool {
 	found := false
 	e.walk(func(x *Expr) bool {
 		switch {
 		case x.Kind != KindFunc:
-		case x.Sig == tipb.ScalarFuncSig_GetVar, x.Sig == tipb.ScalarFuncSig_SetVar, x.Sig == tipb.ScalarFuncSig_Lock, x.Sig == tipb.ScalarFuncSig_GetParamString:
+		case x.Sig == tipb.ScalarFuncSig_GetVar, x.Sig == tipb.ScalarFuncSig_SetVar,
+			x.Sig == tipb.ScalarFuncSig_Lock, x.Sig == tipb.ScalarFuncSig_GetParamString:
 			found = true
 		}
 		return !found
@@ -29,7 +31,7 @@ func (e *Expr) HasEffect() bool {
 	return found
 }
 
-// AnyEffect reports whether one of the expressions has an effect.
+// AnyEffect reports whether HasEffect is true for any of the expressions.
 func AnyEffect(list []*Expr) bool {
 	for _, e := range list {
 		if e.HasEffect() {
@@ -39,7 +41,7 @@ func AnyEffect(list []*Expr) bool {
 	return false
 }
 
-// ReadVar reads a user variable while the statement assigns it; ft is the type that its values have.
+// ReadVar builds a read of a user variable that the statement also assigns. ft is the type of the variable's values.
 func (b *Builder) ReadVar(name string, ft *tipb.FieldType) (*Expr, error) {
 	b.Acts = true
 	like := b.ConnType
@@ -53,7 +55,7 @@ func (b *Builder) ReadVar(name string, ft *tipb.FieldType) (*Expr, error) {
 	return b.CastTo(AsVariable(text), Nullable(ft))
 }
 
-// AssignVar is @name := e. Variables have no times, sets and documents: these become texts.
+// AssignVar builds @name := e. User variables cannot hold temporal, ENUM, SET or JSON values, so these are converted to text.
 func (b *Builder) AssignVar(name string, e *Expr) (*Expr, error) {
 	b.Acts = true
 	if !IsNumeric(e.Type) || IsEnumSet(e.Type) {
@@ -69,7 +71,7 @@ func (b *Builder) AssignVar(name string, e *Expr) (*Expr, error) {
 	return AsVariable(call), nil
 }
 
-// SessionCall runs a function that acts on the session or the server for each row.
+// SessionCall builds a call of a function that has a side effect on the session or the server. It is evaluated for each row.
 func (b *Builder) SessionCall(name string, args []*Expr) (*Expr, error) {
 	if name == "last_insert_id" {
 		id, err := b.As(args[0], EvalInt)

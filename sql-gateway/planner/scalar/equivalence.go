@@ -118,7 +118,7 @@ func Conform(e *Expr, ft *tipb.FieldType) *Expr {
 	if SameValueType(from, ft) || class != EvalOf(from) || from.Tp == column.TypeNull || IsEnumSet(ft) {
 		return e
 	}
-	if IsEnumSet(from) { // it keeps its numbers; the function above it carries the collation
+	if IsEnumSet(from) { // the value keeps its numbers; the enclosing function carries the collation
 		return recollate(e, ft)
 	}
 	to := *WithFlag(ft, from.Flag&column.FlagNotNull, ^from.Flag&column.FlagNotNull)
@@ -166,7 +166,7 @@ func SameValueType(a, b *tipb.FieldType) bool {
 	return true
 }
 
-// isComparison reports whether e compares its arguments and depends on nothing else of them.
+// isComparison reports whether the result of e depends only on how its arguments compare.
 func (e *Expr) isComparison() bool {
 	_, ok := CmpOpOf(e.Sig)
 	return e.Kind == KindFunc && (ok || e.Name == "in")
@@ -178,9 +178,9 @@ func (e *Expr) ComparesStrings() bool {
 	return e.Kind == KindFunc && (ok && info.Eval == EvalString || e.Sig == tipb.ScalarFuncSig_InString)
 }
 
-// mayMatchSeveralNumbers reports whether different values of an ENUM or SET type may all equal other. Values are grouped, hashed and
-// indexed by number but compared by name, and names can repeat: the error value of an ENUM and the empty SET are both named by the
-// empty string. Such a column is compared through a cast, so that no rule treats it as a key.
+// mayMatchSeveralNumbers reports whether different values of an ENUM or SET type may all equal other. Values are grouped, hashed
+// and indexed by number but compared by name, and names can repeat: the error value of an ENUM and the empty SET are both named by
+// the empty string. Such a column is compared through a cast, so that no rule treats it as a key.
 func mayMatchSeveralNumbers(ft *tipb.FieldType, other *Expr) bool {
 	collator, err := value.CollatorByID(ft.Collate)
 	if err != nil {

@@ -198,7 +198,7 @@ func (e *Expr) appendKey(b *strings.Builder, byParameter bool) {
 	case KindConst:
 		if byParameter && e.param != nil {
 			b.WriteByte('?')
-			b.WriteString(strconv.Itoa(e.param.at))
+			b.WriteString(strconv.Itoa(e.param.index))
 			return
 		}
 		b.WriteByte('\'')

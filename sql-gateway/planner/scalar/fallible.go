@@ -40,7 +40,7 @@ func (b *Builder) Strict() bool {
 
 // callMayFail is MayFail for the outermost call alone. With strict, a warning counts as a failure.
 func (e *Expr) callMayFail(strict bool) bool {
-	if e.Kind != KindFunc || harmless[e.Name] {
+	if e.Kind != KindFunc || infallibleFuncs[e.Name] {
 		return false
 	}
 	switch e.Name {
@@ -91,10 +91,11 @@ func (e *Expr) isNonNegative() bool {
 	return IsUnsigned(e.Type) || e.IsConst() && e.Is(func(d datum.Datum) bool { return d.Int64() >= 0 })
 }
 
-// smallConstant bounds the constants that magnitude distinguishes. A cached plan holds for all parameters below it.
+// smallConstant is the bound that magnitude assumes for every constant below it, so that a cached plan is valid for all such
+// parameter values.
 const smallConstant = 1 << 24
 
-// magnitude is an upper bound for the absolute value of an integer expression.
+// magnitude returns an upper bound for the absolute value of an integer expression.
 func (e *Expr) magnitude() float64 {
 	switch {
 	case e.IsConst():

@@ -8,16 +8,17 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// cryptoFunctions encrypt, and make identifiers and digests.
+// cryptoFunctions returns the encryption, UUID and digest functions, and BENCHMARK.
 func cryptoFunctions() map[string]fnDef {
 	return map[string]fnDef{
-		"aes_encrypt": {"ss?ssss", aes(expr.SigAESEncrypt, lenEncrypted)}, "aes_decrypt": {"ss?ssss", aes(expr.SigAESDecrypt, lenInBytes)},
+		"aes_encrypt": {"ss?ssss", aes(expr.SigAESEncrypt, lenEncrypted)},
+		"aes_decrypt": {"ss?ssss", aes(expr.SigAESDecrypt, lenInBytes)},
 		"uuid_to_bin": fixed("s?i", expr.SigUUIDToBin, binaryOf(16)),
 		"bin_to_uuid": fixed("s?i", expr.SigBinToUUID, func() *tipb.FieldType { return utf8Type(36) }),
 		"uuid_short": {"", func(b *Builder, name string, a []*Expr) (*Expr, error) {
 			return b.volatileCall(expr.SigUUIDShort, name, UintType())
 		}},
-		"uuid_v4": randomText(tipb.ScalarFuncSig_UUIDv4), "uuid_v7": randomText(tipb.ScalarFuncSig_UUIDv7),
+		"uuid_v4": uuidFunc(tipb.ScalarFuncSig_UUIDv4), "uuid_v7": uuidFunc(tipb.ScalarFuncSig_UUIDv7),
 		"benchmark": {"ix", func(b *Builder, name string, a []*Expr) (*Expr, error) {
 			return b.volatileCall(expr.SigBenchmark, name, IntType(), a...)
 		}},
@@ -36,14 +37,14 @@ func cryptoFunctions() map[string]fnDef {
 	}
 }
 
-// randomText is a function without arguments whose every value is another UUID.
-func randomText(sig tipb.ScalarFuncSig) fnDef {
+// uuidFunc defines a function without arguments that returns a new UUID on every evaluation.
+func uuidFunc(sig tipb.ScalarFuncSig) fnDef {
 	return fnDef{"", func(b *Builder, name string, a []*Expr) (*Expr, error) {
 		return b.volatileCall(sig, name, utf8Type(36))
 	}}
 }
 
-// aes adds the session's block_encryption_mode to the arguments.
+// aes builds an AES call. It passes the session's block_encryption_mode as the first argument.
 func aes(sig tipb.ScalarFuncSig, length func([]*Expr) int) makeFn {
 	return func(b *Builder, name string, a []*Expr) (*Expr, error) {
 		mode := "aes-128-ecb"
@@ -56,7 +57,8 @@ func aes(sig tipb.ScalarFuncSig, length func([]*Expr) int) makeFn {
 	}
 }
 
-// statementDigest takes a statement apart while the query is planned: the parser is the gateway's.
+// statementDigest builds a digest function. The digest is computed during planning because only the gateway has the SQL parser, so
+// the argument must be constant.
 func statementDigest(pick func(text, digest string) string) makeFn {
 	return func(b *Builder, name string, a []*Expr) (*Expr, error) {
 		switch {

@@ -12,23 +12,23 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// serverFunctions are about files and replication. A server without either answers them as MySQL does.
+// serverFunctions returns LOAD_FILE and the GTID functions. They behave as on a MySQL server without file access or replication.
 func serverFunctions() map[string]fnDef {
 	return map[string]fnDef{
-		// No file may be read, as where secure_file_priv forbids it.
+		// LOAD_FILE returns NULL, as in MySQL when secure_file_priv forbids the read.
 		"load_file": {"s", func(*Builder, string, []*Expr) (*Expr, error) { return NullConst(), nil }},
-		"gtid_subset": {"ss", ofGTIDs(func(b *Builder, x, y gtidSet) *Expr {
-			if len(x.without(y)) > 0 {
+		"gtid_subset": {"ss", gtidFunc(func(b *Builder, x, y gtidSet) *Expr {
+			if len(x.subtract(y)) > 0 {
 				return IntConst(0)
 			}
 			return IntConst(1)
 		})},
-		"gtid_subtract": {"ss", ofGTIDs(func(b *Builder, x, y gtidSet) *Expr { return b.TextConst(x.without(y).String()) })},
+		"gtid_subtract": {"ss", gtidFunc(func(b *Builder, x, y gtidSet) *Expr { return b.TextConst(x.subtract(y).String()) })},
 	}
 }
 
-// ofGTIDs makes a function of two constant sets of transaction ids.
-func ofGTIDs(f func(b *Builder, x, y gtidSet) *Expr) makeFn {
+// gtidFunc builds a function of two GTID sets. The arguments must be constant.
+func gtidFunc(f func(b *Builder, x, y gtidSet) *Expr) makeFn {
 	return func(b *Builder, name string, a []*Expr) (*Expr, error) {
 		var sets [2]gtidSet
 		for i, e := range a {
@@ -47,14 +47,14 @@ func ofGTIDs(f func(b *Builder, x, y gtidSet) *Expr) makeFn {
 	}
 }
 
-// gtidSet has the transactions of servers, by the servers' UUIDs: intervals in order that do not touch.
+// gtidSet maps server UUIDs to their transaction numbers. The intervals are sorted, and neither overlap nor adjoin.
 type gtidSet map[string][]gtidInterval
 
 type gtidInterval struct{ first, last int64 }
 
 var serverUUID = regexp.MustCompile(`^[0-9a-f]{8}-?([0-9a-f]{4}-?){3}[0-9a-f]{12}$`)
 
-// parseGTIDs reads UUID:1-5:7, UUID:3.
+// parseGTIDs parses a GTID set such as "UUID:1-5:7, UUID:3".
 func parseGTIDs(text string) (gtidSet, error) {
 	malformed := &sqlerr.Error{Code: 1772, Message: fmt.Sprintf("Malformed GTID set specification '%.256s'.", text)}
 	set := gtidSet{}
@@ -78,19 +78,19 @@ func parseGTIDs(text string) (gtidSet, error) {
 			if err != nil || first <= 0 {
 				return nil, malformed
 			}
-			if first <= last { // others are empty
+			if first <= last { // a reversed interval is empty
 				set[id] = append(set[id], gtidInterval{first, last})
 			}
 		}
 	}
 	for id, list := range set {
-		set[id] = merged(list)
+		set[id] = mergeIntervals(list)
 	}
 	return set, nil
 }
 
-// merged joins intervals that overlap or follow each other.
-func merged(list []gtidInterval) (out []gtidInterval) {
+// mergeIntervals sorts list and merges intervals that overlap or adjoin.
+func mergeIntervals(list []gtidInterval) (out []gtidInterval) {
 	slices.SortFunc(list, func(a, b gtidInterval) int { return cmp.Compare(a.first, b.first) })
 	for _, in := range list {
 		if n := len(out); n > 0 && in.first-1 <= out[n-1].last {
@@ -102,8 +102,8 @@ func merged(list []gtidInterval) (out []gtidInterval) {
 	return out
 }
 
-// without is the set of those that other lacks.
-func (s gtidSet) without(other gtidSet) gtidSet {
+// subtract returns the transactions of s that are not in other.
+func (s gtidSet) subtract(other gtidSet) gtidSet {
 	out := gtidSet{}
 	for id, list := range s {
 		for _, in := range list {
@@ -124,7 +124,7 @@ func (s gtidSet) without(other gtidSet) gtidSet {
 	return out
 }
 
-// String writes a set as MySQL does, with a line for each server.
+// String formats the set as MySQL does, with one line for each server.
 func (s gtidSet) String() string {
 	var parts []string
 	for _, id := range slices.Sorted(maps.Keys(s)) {

@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The results are those of MySQL 9.7.
-func TestGTIDSets(t *testing.T) {
+// The expected results are those of MySQL 9.7.
+func TestGTIDSetsParseAndSubtract(t *testing.T) {
 	const a, b = "3e11fa47-71ca-11e1-9e33-c80aa9429562", "4e11fa47-71ca-11e1-9e33-c80aa9429562"
 	for _, tc := range []struct{ x, y, rest string }{
 		{a + ":23", a + ":21-57", ""},
@@ -21,7 +21,7 @@ func TestGTIDSets(t *testing.T) {
 		require.NoError(t, err)
 		y, err := parseGTIDs(tc.y)
 		require.NoError(t, err)
-		require.Equal(t, tc.rest, x.without(y).String(), "%s without %s", tc.x, tc.y)
+		require.Equal(t, tc.rest, x.subtract(y).String(), "%s without %s", tc.x, tc.y)
 	}
 	for _, bad := range []string{"x", a, a + ":0-3", a + ":x", a + ":1-", "1:1"} {
 		_, err := parseGTIDs(bad)

@@ -25,7 +25,7 @@ func otherFunctions() map[string]fnDef {
 		"uuid": {"", func(b *Builder, name string, a []*Expr) (*Expr, error) {
 			return b.volatileCall(tipb.ScalarFuncSig_UUID, name, utf8Type(36))
 		}},
-		"compress":            sized("s", tipb.ScalarFuncSig_Compress, lenCompressed),
+		"compress":            sizedBinary("s", tipb.ScalarFuncSig_Compress, lenCompressed),
 		"uncompress":          fixed("s", tipb.ScalarFuncSig_Uncompress, binaryOf(maxBlobLen)),
 		"uncompressed_length": fixed("s", tipb.ScalarFuncSig_UncompressedLength, IntType),
 		"charset": {"x", func(b *Builder, _ string, a []*Expr) (*Expr, error) {

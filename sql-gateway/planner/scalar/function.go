@@ -97,14 +97,14 @@ func (b *Builder) Function(name string, args []*Expr) (*Expr, error) {
 				return nil, err
 			}
 		}
-		if seesBytes[name] {
+		if byteDependentFuncs[name] {
 			var err error
 			if args[i], err = b.Bytes(args[i]); err != nil {
 				return nil, err
 			}
 		}
 	}
-	if combinesStrings[name] {
+	if commonCharsetFuncs[name] {
 		if err := b.OneCharset(args); err != nil {
 			return nil, err
 		}

@@ -2,15 +2,16 @@ package scalar
 
 import "strings"
 
-// PlainIdentity is the text that tells expressions apart, but for the collations of those whose values do not depend on it: texts that a
-// statement takes from a JSON column have that of its connection, and the ones in a table's definition had another.
+// PlainIdentity is like Identity, but ignores the collations of calls whose values do not depend on them. It matches query
+// expressions with those of a table's definition: text extracted from a JSON column has the connection's collation in a query, and
+// may have had another one in the definition.
 func (e *Expr) PlainIdentity() string { return withoutCollations(e).Identity() }
 
 func withoutCollations(e *Expr) *Expr {
 	if e.Kind != KindFunc || !collationFree[e.Name] {
 		return e
 	}
-	if e.keepsText() {
+	if e.isCollationOnlyCast() {
 		return withoutCollations(e.Args[0])
 	}
 	plain := *e
@@ -26,8 +27,8 @@ func withoutCollations(e *Expr) *Expr {
 	return &plain
 }
 
-// keepsText reports whether a cast gives text another collation alone.
-func (e *Expr) keepsText() bool {
+// isCollationOnlyCast reports whether e is a cast that changes only the collation of a string.
+func (e *Expr) isCollationOnlyCast() bool {
 	if e.Name != "cast" || EvalOf(e.Type) != EvalString || !strings.HasPrefix(e.Type.Charset, "utf8") {
 		return false
 	}
@@ -35,12 +36,13 @@ func (e *Expr) keepsText() bool {
 	return EvalOf(from) == EvalString && !IsEnumSet(from) && !IsBinaryString(from) && from.Flen >= 0 && from.Flen <= e.Type.Flen
 }
 
-// collationFree are functions that give the same text in every collation.
+// collationFree holds the functions that return the same value in every collation.
 var collationFree = map[string]bool{
-	"cast": true, "json_extract": true, "json_unquote": true, "concat": true, "lower": true, "upper": true, "left": true, "right": true,
-	"substring": true, "trim": true, "ltrim": true, "rtrim": true, "plus": true, "minus": true, "mul": true, "coalesce": true, "ifnull": true,
-	"if": true, "case": true, "elt": true, "concat_ws": true, "replace": true, "insert": true, "repeat": true, "reverse": true, "lpad": true, "rpad": true,
-	"substring_index": true, "quote": true, "soundex": true, "hex": true, "bin": true, "oct": true, "conv": true, "format": true, "make_set": true,
-	"export_set": true, "to_base64": true, "md5": true, "sha1": true, "sha2": true, "inet_ntoa": true, "bin_to_uuid": true, "json_quote": true,
+	"cast": true, "json_extract": true, "json_unquote": true, "concat": true, "lower": true, "upper": true, "left": true,
+	"right": true, "substring": true, "trim": true, "ltrim": true, "rtrim": true, "plus": true, "minus": true, "mul": true,
+	"coalesce": true, "ifnull": true, "if": true, "case": true, "elt": true, "concat_ws": true, "replace": true, "insert": true,
+	"repeat": true, "reverse": true, "lpad": true, "rpad": true, "substring_index": true, "quote": true, "soundex": true,
+	"hex": true, "bin": true, "oct": true, "conv": true, "format": true, "make_set": true, "export_set": true, "to_base64": true,
+	"md5": true, "sha1": true, "sha2": true, "inet_ntoa": true, "bin_to_uuid": true, "json_quote": true,
 	"date_format": true, "time_format": true, "from_unixtime": true, "dayname": true, "monthname": true,
 }

@@ -6,8 +6,9 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 )
 
-// The length of a function's result, in characters, or bytes where it is binary: no result is longer. A result of unknown length is a
-// LONGTEXT, which CREATE TABLE ... SELECT makes a column of, and no index takes.
+// The functions in this file compute an upper bound for the length of a function's result: in characters, or in bytes for a binary
+// string. A result of unknown length is a LONGTEXT. CREATE TABLE ... SELECT then creates a column of that type, which cannot be
+// indexed.
 
 func lenOfFirst(a []*Expr) int { return DisplayLen(a[0].Type) }
 
@@ -22,7 +23,7 @@ func lenOfAll(a []*Expr) int {
 func lenUnknown([]*Expr) int           { return maxBlobLen }
 func lenFixed(n int) func([]*Expr) int { return func([]*Expr) int { return n } }
 
-// lenArg is the length that a constant argument gives; another one leaves that of the first.
+// lenArg returns the value of argument i if it is constant, and otherwise the length of the first argument.
 func lenArg(i int) func([]*Expr) int {
 	return func(a []*Expr) int {
 		if n, ok := lenConst(a, i); ok {
@@ -32,7 +33,7 @@ func lenArg(i int) func([]*Expr) int {
 	}
 }
 
-// lenPadded is the length that a constant argument gives; another one may give any.
+// lenPadded bounds LPAD and RPAD: the value of the second argument if it is constant, and otherwise the maximum length.
 func lenPadded(a []*Expr) int {
 	if n, ok := lenConst(a, 1); ok {
 		return n
@@ -48,9 +49,9 @@ func lenConst(a []*Expr, i int) (int, bool) {
 }
 
 func lenSum(a, b int) int     { return min(a+b, maxBlobLen) }
-func lenProduct(a, b int) int { return min(a*b, maxBlobLen) } // of 31 bits each
+func lenProduct(a, b int) int { return min(a*b, maxBlobLen) } // the factors have at most 31 bits
 
-// lenRepeated is that of REPEAT(text, times), and lenSpace of SPACE(times).
+// lenRepeated bounds REPEAT(text, times).
 func lenRepeated(a []*Expr) int {
 	if n, ok := lenConst(a, 1); ok {
 		return lenProduct(DisplayLen(a[0].Type), n)
@@ -58,6 +59,7 @@ func lenRepeated(a []*Expr) int {
 	return maxBlobLen
 }
 
+// lenSpace bounds SPACE(times).
 func lenSpace(a []*Expr) int {
 	if n, ok := lenConst(a, 0); ok {
 		return n
@@ -65,12 +67,12 @@ func lenSpace(a []*Expr) int {
 	return maxBlobLen
 }
 
-// lenJoined is that of CONCAT_WS(separator, text...).
+// lenJoined bounds CONCAT_WS(separator, text...).
 func lenJoined(a []*Expr) int {
 	return lenSum(lenOfAll(a[1:]), lenProduct(DisplayLen(a[0].Type), len(a)-2))
 }
 
-// lenReplaced is that of REPLACE(text, from, to): it grows if from is shorter than to.
+// lenReplaced bounds REPLACE(text, from, to). The text can grow if from is shorter than to.
 func lenReplaced(a []*Expr) int {
 	text, from, to := DisplayLen(a[0].Type), 1, DisplayLen(a[2].Type)
 	if a[1].IsConst() && !a[1].IsNull() {
@@ -82,7 +84,7 @@ func lenReplaced(a []*Expr) int {
 	return lenSum(lenProduct(text/from, to), text%from)
 }
 
-// lenLongest is that of ELT(number, text...).
+// lenLongest bounds ELT(number, text...).
 func lenLongest(a []*Expr) int {
 	n := 0
 	for _, e := range a[1:] {
@@ -91,9 +93,10 @@ func lenLongest(a []*Expr) int {
 	return n
 }
 
-// lenOfSet is that of MAKE_SET(bits, text...), and lenOfBits of EXPORT_SET(bits, on, off[, separator[, number]]).
+// lenOfSet bounds MAKE_SET(bits, text...).
 func lenOfSet(a []*Expr) int { return lenSum(lenOfAll(a[1:]), len(a)-2) }
 
+// lenOfBits bounds EXPORT_SET(bits, on, off[, separator[, number]]).
 func lenOfBits(a []*Expr) int {
 	between := 1
 	if len(a) > 3 {
@@ -102,12 +105,12 @@ func lenOfBits(a []*Expr) int {
 	return lenProduct(64, lenSum(lenLongest(a[:3]), between))
 }
 
-// lenEscaped is that of text in quotes in which a character takes up to so many.
+// lenEscaped bounds a quoted string in which one character may expand to each characters.
 func lenEscaped(each int) func([]*Expr) int {
 	return func(a []*Expr) int { return lenSum(lenProduct(DisplayLen(a[0].Type), each), 2) }
 }
 
-// ByteLen is the length of the text of a value of type ft, in bytes.
+// ByteLen returns the maximum length in bytes of a value of type ft as text.
 func ByteLen(ft *tipb.FieldType) int {
 	n := DisplayLen(ft)
 	if EvalOf(ft) == EvalString && !IsBinaryString(ft) {
@@ -118,7 +121,7 @@ func ByteLen(ft *tipb.FieldType) int {
 
 func lenInBytes(a []*Expr) int { return ByteLen(a[0].Type) }
 
-// lenBase64 is that of TO_BASE64, which breaks lines; lenFromBase64 and lenUnhex are those of the bytes that digits stand for.
+// lenBase64 bounds TO_BASE64, including its line breaks.
 func lenBase64(a []*Expr) int {
 	n := lenProduct((lenInBytes(a)+2)/3, 4)
 	return lenSum(n, n/76)
@@ -127,16 +130,16 @@ func lenBase64(a []*Expr) int {
 func lenFromBase64(a []*Expr) int { return DisplayLen(a[0].Type)/4*3 + 3 }
 func lenUnhex(a []*Expr) int      { return (DisplayLen(a[0].Type) + 1) / 2 }
 
-// lenCompressed is that of COMPRESS: what cannot be made smaller grows a little.
+// lenCompressed bounds COMPRESS. Incompressible input grows slightly.
 func lenCompressed(a []*Expr) int {
 	n := lenInBytes(a)
 	return lenSum(n, n/512+32)
 }
 
-// lenEncrypted is that of AES_ENCRYPT: whole blocks, the last one not full.
+// lenEncrypted bounds AES_ENCRYPT. The input is padded to whole blocks, with at least one byte of padding.
 func lenEncrypted(a []*Expr) int { return lenSum(lenInBytes(a)/16*16, 16) }
 
-// lenFormatted is that of FORMAT(number, digits): commas between the digits, and up to 30 of them behind the point.
+// lenFormatted bounds FORMAT(number, digits), including the thousands separators and up to 30 fraction digits.
 func lenFormatted(e *Expr) int {
 	whole := 309
 	if EvalOf(e.Type) != EvalReal {
@@ -145,7 +148,7 @@ func lenFormatted(e *Expr) int {
 	return whole + whole/3 + 32
 }
 
-// lenOfFormat is that of DATE_FORMAT and its like, whose format is the second argument.
+// lenOfFormat bounds DATE_FORMAT and similar functions, whose second argument is the format.
 func lenOfFormat(a []*Expr) int {
 	if !a[1].IsConst() || a[1].IsNull() {
 		return lenProduct(DisplayLen(a[1].Type), 10)
@@ -162,7 +165,7 @@ func lenOfFormat(a []*Expr) int {
 	return min(n, maxBlobLen)
 }
 
-// lenOfSpecifier is how long a part of a date may become: names are those of any language, hours those of a TIME.
+// lenOfSpecifier bounds the output of one format specifier. It allows for names in any locale, and for the hours of a TIME.
 func lenOfSpecifier(c rune) int {
 	switch {
 	case strings.ContainsRune("MWab", c):
@@ -179,8 +182,8 @@ func lenOfSpecifier(c rune) int {
 	return 2
 }
 
-// sized is a function with one signature that gives bytes.
-func sized(args string, sig tipb.ScalarFuncSig, length func(a []*Expr) int) fnDef {
+// sizedBinary defines a function that has one signature and returns a binary string bounded by length.
+func sizedBinary(args string, sig tipb.ScalarFuncSig, length func(a []*Expr) int) fnDef {
 	return fnDef{args, func(b *Builder, name string, a []*Expr) (*Expr, error) {
 		return b.Call(sig, name, BinaryType(length(a)), a...)
 	}}

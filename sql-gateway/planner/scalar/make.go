@@ -25,7 +25,7 @@ func (b *Builder) Call(sig tipb.ScalarFuncSig, name string, ft *tipb.FieldType, 
 	}
 	for _, a := range args {
 		if ft.Flag&column.FlagIsBoolean == 0 {
-			a.sizes()
+			a.fixLength()
 		}
 		switch {
 		case EvalOf(ft) != EvalString || EvalOf(a.Type) != EvalString:
@@ -179,7 +179,7 @@ func (b *Builder) Cast(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 		from = EvalInt // the number, not the name
 	}
 	if e.Type.Tp == column.TypeYear && to == EvalTime {
-		return b.newYear(e, ft)
+		return b.yearToDate(e, ft)
 	}
 	if from == EvalDuration && to == EvalTime {
 		return b.today(e, ft)

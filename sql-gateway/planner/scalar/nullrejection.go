@@ -6,7 +6,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// RejectsNull reports whether a condition cannot hold where all columns of s are NULL.
+// RejectsNull reports whether a condition is null-rejecting: it cannot be true when all columns of s are NULL.
 func RejectsNull(e *Expr, s ColumnSet) bool {
 	if e.Kind != KindFunc {
 		return strictOn(e, s)
@@ -27,15 +27,17 @@ func RejectsNull(e *Expr, s ColumnSet) bool {
 	return strictOn(e, s)
 }
 
-// strictFunctions give NULL if any argument is NULL.
+// strictFunctions are the functions that return NULL if any argument is NULL.
 var strictFunctions = map[string]bool{
 	"lt": true, "le": true, "gt": true, "ge": true, "eq": true, "ne": true, "plus": true, "minus": true, "mul": true, "div": true,
 	"intdiv": true, "mod": true, "unaryminus": true, "like": true, "not": true, "year": true, "month": true, "dayofmonth": true,
-	"substring": true, "lower": true, "upper": true, "length": true, "char_length": true, "abs": true, "date": true, "istrue_with_null": true,
-	"date_add": true, "date_sub": true, "concat": true, "left": true, "right": true, "bitand": true, "bitor": true, "bitxor": true, "regexp_like": true,
+	"substring": true, "lower": true, "upper": true, "length": true, "char_length": true, "abs": true,
+	"date": true, "istrue_with_null": true,
+	"date_add": true, "date_sub": true, "concat": true, "left": true, "right": true, "bitand": true,
+	"bitor": true, "bitxor": true, "regexp_like": true,
 }
 
-// strictOn reports whether e is NULL whenever all columns of s are.
+// strictOn reports whether e is NULL whenever all columns of s are NULL.
 func strictOn(e *Expr, s ColumnSet) bool {
 	switch e.Kind {
 	case KindColumn:

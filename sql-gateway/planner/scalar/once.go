@@ -21,8 +21,10 @@ func (b *Builder) EvaluateOnce(operands []*Expr, build func(operands []*Expr) (*
 			continue
 		}
 		shared := *e
-		if e.mark != "" { // a call has one mark only
-			shared = Expr{Kind: KindFunc, Type: e.Type, Sig: coalesceSigs[EvalOf(e.Type)], Name: "coalesce", Args: []*Expr{e}, Coercion: e.Coercion}
+		if e.mark != "" { // a call can carry only one mark
+			shared = Expr{
+				Kind: KindFunc, Type: e.Type, Sig: coalesceSigs[EvalOf(e.Type)], Name: "coalesce", Args: []*Expr{e}, Coercion: e.Coercion,
+			}
 			shared.Yields = e.Yields
 		}
 		b.sharedOperands++
@@ -33,8 +35,11 @@ func (b *Builder) EvaluateOnce(operands []*Expr, build func(operands []*Expr) (*
 	if err != nil || e.Kind != KindFunc {
 		return e, err
 	}
-	if e.Name != "case" { // the optimizer takes AND and OR apart, but not this wrapper
-		e = &Expr{Kind: KindFunc, Type: e.Type, Sig: tipb.ScalarFuncSig_IntIsTrueWithNull, Name: "istrue_with_null", Args: []*Expr{e}, Coercion: 5}
+	if e.Name != "case" { // the optimizer splits AND and OR, but not this wrapper
+		e = &Expr{
+			Kind: KindFunc, Type: e.Type, Sig: tipb.ScalarFuncSig_IntIsTrueWithNull, Name: "istrue_with_null",
+			Args: []*Expr{e}, Coercion: 5,
+		}
 	}
 	scope := *e
 	scope.mark = expr.ScopeMark

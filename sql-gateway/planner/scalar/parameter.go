@@ -8,30 +8,36 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 )
 
-// Parameter is where the value of a constant comes from that may differ in each execution of a plan: a ? marker, or what planning has computed of
-// such constants.
+// Parameter is the source of a constant whose value may differ between executions of a cached plan: a ? marker, a value from the
+// session, or a constant that the planner has folded from these.
 //
-// Planning looks at values for two reasons. To estimate, it peeks: the plan is right for other values, too. To decide what rows there are,
-// it asks for the value, or tests it; then the plan holds for values that give the same answer. The parameter notes which of it happened, so that
-// what planning does with constants need not know about parameters at all.
+// The planner reads a constant in one of three ways, and the parameter records which, so that optimizer rules need not know about
+// parameters:
+//
+//   - Expr.Peek is for estimates. The plan stays correct for any value.
+//   - Expr.Is tests the value. The plan is valid for values with the same test result.
+//   - Expr.Value returns the value. The plan is valid for this value only.
+//
+// Only the goroutine that plans the statement modifies a Parameter. BindParameters only reads it.
 type Parameter struct {
-	marker int // number of the statement's parameter; -1: computed
-	// compute gives the constant for other values of the parameters before this one; nil if there is none.
-	compute func(b *Builder, values []datum.Datum) *Expr
-	first   *Expr // the constant that the plan was made with
-	at      int   // among the parameters of the statement
-	fixed   bool  // the plan holds for this value alone
-	sized   bool  // the plan has types that come of this one's length
-	tests   []valueTest
+	marker int // number of the ? marker, or -1 if the value is computed
+	// compute recomputes the constant from the values of the preceding parameters. It returns nil if it cannot. compute is nil for
+	// a marker.
+	compute     func(b *Builder, values []datum.Datum) *Expr
+	first       *Expr // the constant that the plan was made with
+	index       int   // index in Builder.Params
+	fixed       bool  // the plan is valid for this value only
+	fixedLength bool  // types in the plan depend on the length of the value
+	tests       []valueTest
 }
 
-// valueTest is a question about a value that planning has asked, and the answer.
+// valueTest is a predicate that the planner has applied to a value, and its result.
 type valueTest struct {
-	holds  func(datum.Datum) bool
-	answer bool
+	predicate func(datum.Datum) bool
+	result    bool
 }
 
-// Value is a constant's value. A plan that depends on it holds for this value alone, see Parameter.
+// Value returns the value of a constant. If the constant is a parameter, the plan becomes valid for this value only; see Parameter.
 func (e *Expr) Value() datum.Datum {
 	if e.param != nil {
 		e.param.fixed = true
@@ -39,7 +45,7 @@ func (e *Expr) Value() datum.Datum {
 	return e.val
 }
 
-// fixParameters has the plan hold for the values alone that e's parameters have.
+// fixParameters makes the plan valid only for the current values of the parameters in e.
 func (e *Expr) fixParameters() {
 	e.walk(func(x *Expr) bool {
 		if x.param != nil {
@@ -49,21 +55,21 @@ func (e *Expr) fixParameters() {
 	})
 }
 
-// Peek is a constant's value for those who estimate, or print it.
+// Peek returns the value of a constant without restricting the reuse of the plan. Use it only for estimates and display.
 func (e *Expr) Peek() datum.Datum { return e.val }
 
-// ValueIn is a constant's value in an execution with the given ones of parameters.
+// ValueIn returns the value of a constant in an execution with the given parameter values.
 func (e *Expr) ValueIn(values []datum.Datum) datum.Datum {
 	if e.param != nil {
-		return values[e.param.at]
+		return values[e.param.index]
 	}
 	return e.val
 }
 
-// ValueKind is the kind of a constant's value: all values that a plan is used for have the same.
+// ValueKind returns the kind of a constant's value. A plan is reused only for values of the same kind.
 func (e *Expr) ValueKind() datum.Kind { return e.val.Kind() }
 
-// Is reports whether a test holds for a constant's value. A plan holds for all values that give the same answer.
+// Is reports whether test is true for a constant's value. The plan stays valid for all values with the same result.
 func (e *Expr) Is(test func(datum.Datum) bool) bool {
 	answer := test(e.val)
 	if e.param != nil {
@@ -72,21 +78,22 @@ func (e *Expr) Is(test func(datum.Datum) bool) bool {
 	return answer
 }
 
-// Marker makes the constant of a statement's parameter.
+// Marker builds the constant for the ? marker with the given number.
 func (b *Builder) Marker(number int, d datum.Datum, ft *tipb.FieldType) *Expr {
 	return b.parameter(b.ConstOf(d, ft), &Parameter{marker: number})
 }
 
-// parameter makes a constant that stands for a parameter.
+// parameter registers p and returns a copy of the constant e that refers to it.
 func (b *Builder) parameter(e *Expr, p *Parameter) *Expr {
 	c := *e
 	c.param = p
-	p.at, p.first = len(b.Params), &c
+	p.index, p.first = len(b.Params), &c
 	b.Params = append(b.Params, p)
 	return &c
 }
 
-// computed is f of e, a constant or nil. If e has parameters, so has what comes out: f computes it anew for other values.
+// computed returns f(e), which is a constant or nil. If e contains parameters, the result is a parameter too, and f recomputes it
+// in each execution.
 func (b *Builder) computed(e *Expr, f func(b *Builder, e *Expr) *Expr) *Expr {
 	if !e.hasParameter() {
 		return f(b, e)
@@ -95,23 +102,24 @@ func (b *Builder) computed(e *Expr, f func(b *Builder, e *Expr) *Expr) *Expr {
 	if out == nil || !out.IsConst() {
 		return nil
 	}
-	return b.parameter(out, &Parameter{marker: -1, compute: func(b *Builder, values []datum.Datum) *Expr { return f(b, e.Bind(values)) }})
+	compute := func(b *Builder, values []datum.Datum) *Expr { return f(b, e.Bind(values)) }
+	return b.parameter(out, &Parameter{marker: -1, compute: compute})
 }
 
-// FromSession makes a constant of what the session or the clock says. A plan asks again in each execution.
-func (b *Builder) FromSession(ask func(*Builder, Vars) *Expr) *Expr {
+// FromSession builds a constant from session state or the clock. A cached plan calls read again in each execution.
+func (b *Builder) FromSession(read func(*Builder, Vars) *Expr) *Expr {
 	vars := b.Ctx.Vars
 	if w, ok := vars.(interface{ Unwatched() Vars }); ok {
 		vars = w.Unwatched()
 	}
-	e := ask(b, vars)
+	e := read(b, vars)
 	if e == nil {
 		return nil
 	}
-	return b.parameter(e, &Parameter{marker: -1, compute: func(b *Builder, _ []datum.Datum) *Expr { return ask(b, b.Ctx.Vars) }})
+	return b.parameter(e, &Parameter{marker: -1, compute: func(b *Builder, _ []datum.Datum) *Expr { return read(b, b.Ctx.Vars) }})
 }
 
-// MarkerNumber is the number of the ? whose value a constant is; ok is false for others.
+// MarkerNumber returns the number of the ? marker that a constant stands for. ok is false for any other expression.
 func (e *Expr) MarkerNumber() (n int, ok bool) {
 	if e.param == nil || e.param.marker < 0 {
 		return 0, false
@@ -119,14 +127,14 @@ func (e *Expr) MarkerNumber() (n int, ok bool) {
 	return e.param.marker, true
 }
 
-// sizes notes that the length of e's value has a part in the types of a plan.
-func (e *Expr) sizes() {
+// fixLength records that types in the plan depend on the length of e's value.
+func (e *Expr) fixLength() {
 	if e.param != nil {
-		e.param.sized = true
+		e.param.fixedLength = true
 	}
 }
 
-// hasParameter reports whether e has a constant whose value may change.
+// hasParameter reports whether e contains a constant whose value may differ between executions.
 func (e *Expr) hasParameter() bool {
 	if e.param != nil {
 		return true
@@ -139,7 +147,7 @@ func (e *Expr) hasParameter() bool {
 	return false
 }
 
-// Plain is e with the values that its parameters have now.
+// Plain returns e with its parameters replaced by ordinary constants of their current values.
 func (e *Expr) Plain() *Expr {
 	if !e.hasParameter() {
 		return e
@@ -154,7 +162,7 @@ func (e *Expr) Plain() *Expr {
 	})
 }
 
-// Bind gives e the values of an execution, as BindParameters returns them.
+// Bind returns e with its parameters replaced by the values of an execution, as BindParameters returns them.
 func (e *Expr) Bind(values []datum.Datum) *Expr {
 	if !e.hasParameter() {
 		return e
@@ -164,12 +172,12 @@ func (e *Expr) Bind(values []datum.Datum) *Expr {
 			return x
 		}
 		c := *x
-		c.val, c.param = values[x.param.at], nil
+		c.val, c.param = values[x.param.index], nil
 		return &c
 	})
 }
 
-// FirstValues are the values that a plan was made with.
+// FirstValues returns the parameter values that the plan was made with.
 func FirstValues(list []*Parameter) []datum.Datum {
 	out := make([]datum.Datum, len(list))
 	for i, p := range list {
@@ -178,12 +186,14 @@ func FirstValues(list []*Parameter) []datum.Datum {
 	return out
 }
 
-// BindParameters gives the values of parameters for an execution with other markers; ok is false if a plan that was made with the
-// parameters does not hold for them.
-func (b *Builder) BindParameters(list []*Parameter, markers []datum.Datum, types []*tipb.FieldType) (values []datum.Datum, ok bool) {
+// BindParameters computes the values of the parameters in list for an execution with the given marker values. ok is false if the
+// plan that recorded list is not valid for them.
+func (b *Builder) BindParameters(
+	list []*Parameter, markers []datum.Datum, types []*tipb.FieldType,
+) (values []datum.Datum, ok bool) {
 	values = make([]datum.Datum, len(list))
 	for i, p := range list {
-		if p.compute == nil && p.takesInt(markers[p.marker]) {
+		if p.compute == nil && p.admitsInt(markers[p.marker]) {
 			values[i] = markers[p.marker]
 			continue
 		}
@@ -205,23 +215,24 @@ func (b *Builder) BindParameters(list []*Parameter, markers []datum.Datum, types
 	return values, true
 }
 
-// takesInt is admits for a number in the place of another, which is by far the most frequent case: their types differ in length alone.
-func (p *Parameter) takesInt(d datum.Datum) bool {
-	return d.Kind() == datum.Int64 && p.first.val.Kind() == datum.Int64 && !p.fixed && !p.sized && p.answersAlike(d)
+// admitsInt is the fast path of admits for by far the most frequent case: one signed integer replaces another, and the plan depends
+// on neither the value nor its length. The types can then differ only in length, so no constant has to be built.
+func (p *Parameter) admitsInt(d datum.Datum) bool {
+	return d.Kind() == datum.Int64 && p.first.val.Kind() == datum.Int64 && !p.fixed && !p.fixedLength && p.sameTestResults(d)
 }
 
-// admits reports whether a plan holds for another value.
+// admits reports whether the plan is valid when the parameter has the value of now.
 func (p *Parameter) admits(now *Expr) bool {
 	was := p.first
 	if now.val.Kind() != was.val.Kind() || !p.sameType(now.Type) || p.fixed && !sameDatum(now, was) {
 		return false
 	}
-	return p.answersAlike(now.val)
+	return p.sameTestResults(now.val)
 }
 
-func (p *Parameter) answersAlike(d datum.Datum) bool {
+func (p *Parameter) sameTestResults(d datum.Datum) bool {
 	for _, t := range p.tests {
-		if t.holds(d) != t.answer {
+		if t.predicate(d) != t.result {
 			return false
 		}
 	}
@@ -232,7 +243,7 @@ func (p *Parameter) sameType(ft *tipb.FieldType) bool {
 	was := p.first.Type
 	return ft == was || ft.Tp == was.Tp && ft.Flag == was.Flag && ft.Collate == was.Collate && ft.Charset == was.Charset &&
 		ft.Decimal == was.Decimal && slices.Equal(ft.Elems, was.Elems) &&
-		(ft.Flen == was.Flen || !p.sized && EvalOf(ft) != EvalDecimal)
+		(ft.Flen == was.Flen || !p.fixedLength && EvalOf(ft) != EvalDecimal)
 }
 
 func sameDatum(a, b *Expr) bool {

@@ -12,27 +12,29 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 )
 
-// Program is an expression over the columns of a row that is kept with a plan. Constants that differ from one execution to the next are inputs
-// like columns, so that it is compiled once and not for each execution. An execution takes a Run of it. A Program is never changed, and safe for
-// concurrent use.
+// Program is an expression over the columns of a row that is cached with a plan. Parameters are inputs like columns, so the
+// expression is compiled once and not for each execution. Each execution gets a Run from Begin.
+//
+// A Program is safe for concurrent use. It is immutable except for the pool of idle Runs and singleUse, which only changes from
+// false to true. A Run belongs to one execution from Begin to End.
 type Program struct {
 	expr    *Expr
 	offsets map[*Column]int
-	body    *tipb.Expr // over inputs; nil: expr is a constant
+	body    *tipb.Expr // over inputs; nil if expr is a constant
 	inputs  []programInput
 	idle    sync.Pool // of *Run
-	// single: a Run is for one execution, and made with its constants. So it is for functions with a state or an effect, and for those that
-	// want constants.
-	single atomic.Bool
+	// singleUse means that each execution compiles its own Run, with the parameter values as constants. It is set for functions
+	// that have state or side effects, and for those that require constant arguments.
+	singleUse atomic.Bool
 }
 
-// programInput is a column of the row, or where that is negative, a parameter.
+// programInput is a column of the row, or a parameter if column is negative.
 type programInput struct {
 	column, parameter int
 	ft                *tipb.FieldType
 }
 
-// NewProgram keeps an expression. offsets are the places of its columns in the row.
+// NewProgram returns a Program for e. offsets holds the position of each column in the row.
 func NewProgram(e *Expr, offsets map[*Column]int) (*Program, error) {
 	p := &Program{expr: e, offsets: offsets}
 	if e.IsConst() {
@@ -42,38 +44,38 @@ func NewProgram(e *Expr, offsets map[*Column]int) (*Program, error) {
 	if p.body, p.inputs, err = lower(e, offsets); err != nil {
 		return nil, err
 	}
-	p.single.Store(expr.IsVolatile(p.body))
+	p.singleUse.Store(expr.IsVolatile(p.body))
 	return p, nil
 }
 
-// lower translates an expression to tipb over those columns that it reads, and its parameters.
+// lower translates an expression to tipb. The result refers to the returned inputs: the columns that e reads, and its parameters.
 func lower(e *Expr, offsets map[*Column]int) (*tipb.Expr, []programInput, error) {
 	var inputs []programInput
-	places := map[*Column]int{}
+	inputIndex := map[*Column]int{}
 	input := func(c *Column, from programInput) {
-		from.ft, places[c] = c.Type, len(inputs)
+		from.ft, inputIndex[c] = c.Type, len(inputs)
 		inputs = append(inputs, from)
 	}
 	body, err := e.Rewrite(func(x *Expr) *Expr {
 		switch {
 		case x.IsCol():
-			_, seen := places[x.Col]
+			_, seen := inputIndex[x.Col]
 			if at, known := offsets[x.Col]; known && !seen {
 				input(x.Col, programInput{column: at})
 			}
-		case x.param != nil && (x.param.fixed || x.val.IsNull()): // it is the same wherever the plan holds
+		case x.param != nil && (x.param.fixed || x.val.IsNull()): // the same in every execution that reuses the plan
 			return x.Plain()
 		case x.param != nil:
 			c := &Column{Type: x.Type}
-			input(c, programInput{column: -1, parameter: x.param.at})
+			input(c, programInput{column: -1, parameter: x.param.index})
 			return &Expr{Kind: KindColumn, Type: x.Type, Col: c}
 		}
 		return x
-	}).Pb(places)
+	}).Pb(inputIndex)
 	return body, inputs, err
 }
 
-// Begin readies the expression for an execution, in which parameters have some values.
+// Begin returns a Run for an execution with the given parameter values. It reuses an idle Run if there is one.
 func (p *Program) Begin(ctx *expr.Context, values []datum.Datum) (*Run, error) {
 	if p.body == nil {
 		return &Run{program: p, constant: p.expr.ValueIn(values), ft: p.expr.Type}, nil
@@ -86,33 +88,33 @@ func (p *Program) Begin(ctx *expr.Context, values []datum.Datum) (*Run, error) {
 			return nil, err
 		}
 	}
-	r.ctx, r.values, r.spread = *ctx, values, 0
+	r.ctx, r.values, r.paramRows = *ctx, values, 0
 	return r, nil
 }
 
-// Run is a Program in one execution. One goroutine.
+// Run is the state of a Program in one execution. It is not safe for concurrent use.
 type Run struct {
-	program  *Program
-	constant datum.Datum // of an expression that is one
-	ft       *tipb.FieldType
-	ctx      expr.Context // of the execution
-	compiled expr.Expr
-	inputs   []programInput
-	build    []*column.Builder // of inputs
-	cols     []arrow.Array     // of inputs
-	values   []datum.Datum     // of parameters
-	spread   int               // rows for which cols has those
+	program   *Program
+	constant  datum.Datum // the value, if the expression is a constant
+	ft        *tipb.FieldType
+	ctx       expr.Context // of the execution
+	compiled  expr.Expr
+	inputs    []programInput
+	builders  []*column.Builder // one for each input
+	cols      []arrow.Array     // one for each input
+	values    []datum.Datum     // parameter values
+	paramRows int               // length of the parameter columns in cols
 }
 
 func (r *Run) compile(values []datum.Datum) (err error) {
 	p := r.program
 	body, inputs := p.body, p.inputs
-	if !p.single.Load() {
+	if !p.singleUse.Load() {
 		if r.compiled, err = compileOver(body, inputs, &r.ctx); err != nil {
-			p.single.Store(true)
+			p.singleUse.Store(true)
 		}
 	}
-	if p.single.Load() {
+	if p.singleUse.Load() {
 		if body, inputs, err = lower(p.expr.Bind(values), p.offsets); err != nil {
 			return err
 		}
@@ -122,7 +124,7 @@ func (r *Run) compile(values []datum.Datum) (err error) {
 	}
 	r.ft, r.inputs, r.cols = r.compiled.Type(), inputs, make([]arrow.Array, len(inputs))
 	for _, in := range inputs {
-		r.build = append(r.build, column.NewBuilder(in.ft, 1))
+		r.builders = append(r.builders, column.NewBuilder(in.ft, 1))
 	}
 	return nil
 }
@@ -135,16 +137,16 @@ func compileOver(body *tipb.Expr, inputs []programInput, ctx *expr.Context) (exp
 	return expr.Compile(body, types, ctx)
 }
 
-// Type is that of the values.
+// Type returns the type of the result.
 func (r *Run) Type() *tipb.FieldType { return r.ft }
 
-// IsConstant reports whether the value is the same for all rows, and known.
+// IsConstant reports whether the expression is a constant.
 func (r *Run) IsConstant() bool { return r.compiled == nil }
 
-// IsFunctionOf reports whether the value is computed, and of nothing but columns for which a condition holds: then rows with the same ones have the
-// same value, in whatever order they are looked at.
-func (r *Run) IsFunctionOf(columns func(place int) bool) bool {
-	if r.compiled == nil || r.program.single.Load() {
+// IsFunctionOf reports whether the expression is a deterministic function of only those columns whose offsets satisfy columns. Rows
+// that agree in these columns then have the same value, in any order of evaluation. It returns false for a constant.
+func (r *Run) IsFunctionOf(columns func(offset int) bool) bool {
+	if r.compiled == nil || r.program.singleUse.Load() {
 		return false
 	}
 	for _, in := range r.inputs {
@@ -155,7 +157,7 @@ func (r *Run) IsFunctionOf(columns func(place int) bool) bool {
 	return true
 }
 
-// Row computes the value for the row whose columns at gives. It aliases nothing that changes.
+// Row evaluates the expression for one row, whose columns at returns. The result aliases no reused buffer.
 func (r *Run) Row(at func(column int) datum.Datum) (datum.Datum, error) {
 	if r.compiled == nil {
 		return r.constant, nil
@@ -164,11 +166,11 @@ func (r *Run) Row(at func(column int) datum.Datum) (datum.Datum, error) {
 		if in.column < 0 {
 			continue
 		}
-		r.build[i].Reset()
-		if err := at(in.column).AppendTo(r.build[i]); err != nil {
+		r.builders[i].Reset()
+		if err := at(in.column).AppendTo(r.builders[i]); err != nil {
 			return datum.Datum{}, err
 		}
-		r.cols[i] = r.build[i].Array()
+		r.cols[i] = r.builders[i].Array()
 	}
 	out, err := r.eval(1)
 	if err != nil {
@@ -177,7 +179,7 @@ func (r *Run) Row(at func(column int) datum.Datum) (datum.Datum, error) {
 	return datum.FromColumn(out, 0, r.ft).Clone(), nil
 }
 
-// Batch computes the values for the rows of a dense batch. They are valid until the next call.
+// Batch evaluates the expression for a dense batch. The result is valid until the next call.
 func (r *Run) Batch(b column.Batch) (arrow.Array, error) {
 	if r.compiled == nil {
 		one := column.NewBuilder(r.ft, b.Rows)
@@ -191,18 +193,18 @@ func (r *Run) Batch(b column.Batch) (arrow.Array, error) {
 	return r.eval(b.Rows)
 }
 
-// eval computes the expression over cols, once parameters stand in it for as many rows.
+// eval broadcasts the parameters to columns of the given length, and evaluates the expression over cols.
 func (r *Run) eval(rows int) (arrow.Array, error) {
 	for i, in := range r.inputs {
-		if in.column >= 0 || r.spread == rows {
+		if in.column >= 0 || r.paramRows == rows {
 			continue
 		}
 		var err error
-		if r.cols[i], err = repeat(r.build[i], r.values[in.parameter], rows); err != nil {
+		if r.cols[i], err = repeat(r.builders[i], r.values[in.parameter], rows); err != nil {
 			return nil, err
 		}
 	}
-	r.spread = rows
+	r.paramRows = rows
 	return r.compiled.Eval(column.Batch{Rows: rows, Cols: r.cols})
 }
 
@@ -216,9 +218,9 @@ func repeat(b *column.Builder, d datum.Datum, rows int) (arrow.Array, error) {
 	return b.Array(), nil
 }
 
-// End lets later executions have the run.
+// End releases the Run for reuse by later executions.
 func (r *Run) End() {
-	if r.compiled == nil || r.program.single.Load() {
+	if r.compiled == nil || r.program.singleUse.Load() {
 		return
 	}
 	r.ctx, r.values = expr.Context{}, nil

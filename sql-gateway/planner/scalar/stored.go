@@ -6,7 +6,8 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// StoredCall calls a stored function for each row, in the gateway. What expressions get of it is a text, which has the type returns again then.
+// StoredCall builds a call of a stored function, which the gateway evaluates for each row. The call produces text, which is cast
+// back to the type returns.
 func (b *Builder) StoredCall(name string, returns *tipb.FieldType, args []*Expr) (*Expr, error) {
 	b.Acts = true
 	ft, text := Nullable(StringType(-1, b.ConnType)), EvalOf(returns) == EvalString
@@ -27,7 +28,7 @@ func (b *Builder) StoredCall(name string, returns *tipb.FieldType, args []*Expr)
 // written so far.
 func (r *Run) CallsStoredFunction() bool {
 	found := false
-	if r.program.single.Load() { // as all programs with effects are
+	if r.program.singleUse.Load() { // true for every program with side effects
 		r.program.expr.walk(func(x *Expr) bool {
 			found = found || x.Kind == KindFunc && x.Sig == tipb.ScalarFuncSig_GetParamString
 			return !found

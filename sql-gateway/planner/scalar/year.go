@@ -7,7 +7,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// CastToYear is CAST(e AS YEAR). As in MySQL, the result prints and compares as a plain integer.
+// CastToYear builds CAST(e AS YEAR). As in MySQL, the result prints and compares as a plain integer.
 func (b *Builder) CastToYear(e *Expr) (_ *Expr, err error) {
 	sig := tipb.ScalarFuncSig_CastStringAsInt
 	if EvalOf(e.Type) != EvalString || IsEnumSet(e.Type) {
@@ -32,8 +32,8 @@ func (b *Builder) CastToYear(e *Expr) (_ *Expr, err error) {
 	return b.Call(tipb.ScalarFuncSig_CastIntAsInt, "cast", ConstIntType(len("2155")), year)
 }
 
-// newYear converts a YEAR to its first of January, and the year 0000 to the zero date.
-func (b *Builder) newYear(year *Expr, ft *tipb.FieldType) (*Expr, error) {
+// yearToDate converts a YEAR to January 1 of that year, and the year 0000 to the zero date.
+func (b *Builder) yearToDate(year *Expr, ft *tipb.FieldType) (*Expr, error) {
 	date, err := b.addOrMultiply(opcode.Mul, year, IntConst(1_00_00))
 	if err == nil {
 		date, err = b.addOrMultiply(opcode.Plus, date, IntConst(1_01))
