@@ -16,8 +16,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// array is what CAST(expr AS type ARRAY) says in a table's definition: the JSON value whose elements a multi-valued index has.
-func (c *clause) array(node ast.ExprNode) (*scalar.Expr, error) {
+// arrayCast binds the operand of CAST(expr AS type ARRAY) in a table's definition. The result is the JSON value whose elements a
+// multi-valued index stores.
+func (c *clause) arrayCast(node ast.ExprNode) (*scalar.Expr, error) {
 	e, err := c.build(node)
 	if err != nil || scalar.EvalOf(e.Type) == scalar.EvalJSON {
 		return e, err
@@ -25,9 +26,13 @@ func (c *clause) array(node ast.ExprNode) (*scalar.Expr, error) {
 	return c.b.Cast(e, scalar.Nullable(scalar.WithFlag(scalar.JSONType(), column.FlagParseToJSON, 0)))
 }
 
-// byElement gives a further condition for one that looks for elements in a JSON array: that a multi-valued index has one of them for the row.
-// The planner may begin with the rows that meet it. The condition is nil where no index helps.
-func (c *clause) byElement(cond *scalar.Expr) (*scalar.Expr, error) {
+// multiValuedIndexCond derives an additional condition from a search of a JSON array, so that the optimizer can start from the
+// entries of a multi-valued index. It applies to MEMBER OF, JSON_CONTAINS and JSON_OVERLAPS with a constant in WHERE, if such an
+// index covers the array. Otherwise it returns nil. The original condition stays in the plan.
+//
+//	3 MEMBER OF (t.tags)
+//	=>  3 MEMBER OF (t.tags) AND (SELECT SUM(1) FROM entries e WHERE e.handle = t.handle AND e.element IN (3)) > 0
+func (c *clause) multiValuedIndexCond(cond *scalar.Expr) (*scalar.Expr, error) {
 	if c.plan == nil || c.where != "where clause" || c.group != nil || cond.Kind != scalar.KindFunc {
 		return nil, nil
 	}
@@ -58,8 +63,8 @@ func (c *clause) byElement(cond *scalar.Expr) (*scalar.Expr, error) {
 	return nil, nil
 }
 
-// elementSearch is the array that a condition looks into, and the constant with what it looks for: all of that, or any. array is nil for other
-// conditions.
+// elementSearch returns the array that a condition searches and the JSON constant that it searches for. all is true if every
+// element of the constant must be present, and false if one suffices. array is nil for any other condition.
 func elementSearch(cond *scalar.Expr) (array, wanted *scalar.Expr, all bool) {
 	if len(cond.Args) != 2 {
 		return nil, nil, false
@@ -81,7 +86,7 @@ func elementSearch(cond *scalar.Expr) (array, wanted *scalar.Expr, all bool) {
 	return array, wanted, all
 }
 
-// arrayIndex finds a multi-valued index of a table that begins with the elements of an array; nil if there is none.
+// arrayIndex returns a multi-valued index of src whose first column holds the elements of array, or nil if there is none.
 func (b *builder) arrayIndex(src *source, array *scalar.Expr) (*schema.Index, error) {
 	values, _, err := b.generated(src.table, src.scan)
 	if err != nil {
@@ -89,7 +94,8 @@ func (b *builder) arrayIndex(src *source, array *scalar.Expr) (*schema.Index, er
 	}
 	i := slices.IndexFunc(src.table.Arrays, func(ix *schema.Index) bool {
 		first := ix.Columns[0].Offset
-		return src.table.Columns[first].Elements != nil && src.scan.Hints.Allow(ix) && values[first].PlainIdentity() == array.PlainIdentity()
+		return src.table.Columns[first].Elements != nil && src.scan.Hints.Allow(ix) &&
+			values[first].PlainIdentity() == array.PlainIdentity()
 	})
 	if i < 0 {
 		return nil, nil
@@ -97,8 +103,8 @@ func (b *builder) arrayIndex(src *source, array *scalar.Expr) (*schema.Index, er
 	return src.table.Arrays[i], nil
 }
 
-// elementKeys are the elements of a JSON value as an index has them that makes values of type ft of them. They are nil if the index may have
-// something else for an element that is equal to one of them: JSON takes 1 for 1.0, and '1' for neither.
+// elementKeys converts the elements of a JSON value to keys of an index whose elements have type ft. It returns nil if the index
+// could store an equal element under another key. In JSON, 1 equals 1.0, and '1' equals neither.
 func (b *builder) elementKeys(doc []byte, ft *tipb.FieldType) ([]*scalar.Expr, error) {
 	elements := [][]byte{doc}
 	if doc[0] == value.JSONArray {
@@ -156,7 +162,7 @@ func (b *builder) elementKey(element []byte, ft *tipb.FieldType) (*scalar.Expr, 
 	return key, nil
 }
 
-// integerKey is nil for a number that no integer type has.
+// integerKey parses an integer constant. It returns nil if the number fits neither BIGINT nor BIGINT UNSIGNED.
 func integerKey(text []byte) *scalar.Expr {
 	if v, err := strconv.ParseInt(string(text), 10, 64); err == nil {
 		return scalar.IntConst(v)
@@ -167,11 +173,11 @@ func integerKey(text []byte) *scalar.Expr {
 	return nil
 }
 
-// hasElement is the condition that an index has one of some elements for a row.
+// hasElement builds the condition that ix has an entry for the current row with one of the given elements.
 func (c *clause) hasElement(src *source, ix *schema.Index, values []*scalar.Expr) (*scalar.Expr, error) {
 	table := src.table.ElementsOf(ix)
 	scan := c.b.newScan(table, ix.Name)
-	conds, err := c.b.sameRow(scan, src)
+	conds, err := c.b.sameHandle(scan, src)
 	if err != nil {
 		return nil, err
 	}
@@ -181,7 +187,8 @@ func (c *clause) hasElement(src *source, ix *schema.Index, values []*scalar.Expr
 	if err != nil {
 		return nil, err
 	}
-	g := &grouping{b: c.b, agg: &logical.Aggregate{Child: logical.NewSelect(scan, append(conds, in))}, funcs: map[string]*logical.AggFunc{}}
+	entryRows := logical.NewSelect(scan, append(conds, in))
+	g := &grouping{b: c.b, agg: &logical.Aggregate{Child: entryRows}, funcs: map[string]*logical.AggFunc{}}
 	sum, err := g.add(&logical.AggFunc{Tp: aggTypes[ast.AggFuncSum], Name: ast.AggFuncSum, Args: []*scalar.Expr{realConst(1)}})
 	if err != nil {
 		return nil, err
@@ -194,8 +201,8 @@ func (c *clause) hasElement(src *source, ix *schema.Index, values []*scalar.Expr
 	return c.b.Compare(scalar.OpcodeCmp[opcode.GT], found[0], realConst(0))
 }
 
-// sameRow are the conditions that an entry of an inverted index is one of a table's row.
-func (b *builder) sameRow(entries *logical.Scan, src *source) (conds []*scalar.Expr, err error) {
+// sameHandle returns the conditions that correlate the entries of an inverted index with the current row of src.
+func (b *builder) sameHandle(entries *logical.Scan, src *source) (conds []*scalar.Expr, err error) {
 	handles := src.table.HandleColumns()
 	if handles == nil {
 		handles = []int{-1}

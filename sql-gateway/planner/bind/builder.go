@@ -82,9 +82,9 @@ type Bound struct {
 
 func (b *builder) bound(r *rel) *Bound {
 	if b.Acts {
-		r.node = b.stepwise(r.node)
+		r.node = b.isolateEffects(r.node)
 		for _, s := range b.scalars {
-			s.Node = b.stepwise(s.Node)
+			s.Node = b.isolateEffects(s.Node)
 		}
 	}
 	for i := range r.fields {
@@ -219,7 +219,7 @@ func countAll(n logical.Node, opts *ast.SelectStmtOpts) {
 
 // Query binds a SELECT, set operation, VALUES or TABLE statement.
 func Query(ctx *Context, stmt ast.ResultSetNode) (*Bound, error) {
-	return settle(ctx, stmt, func(b *builder) (*Bound, error) {
+	return bindToFixpoint(ctx, stmt, func(b *builder) (*Bound, error) {
 		b.sharing = true
 		r, err := b.query(stmt, nil, nil)
 		if err != nil {

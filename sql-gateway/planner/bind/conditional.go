@@ -47,7 +47,7 @@ func firstOperand(node ast.ExprNode) ast.ExprNode {
 		if n.Op != opcode.LogicAnd && n.Op != opcode.LogicOr {
 			return nil
 		}
-		for { // chain builds all operands of a AND b AND c at one level
+		for { // clause.chain builds all operands of a AND b AND c at one level
 			left, ok := unparen(n.L).(*ast.BinaryOperationExpr)
 			if !ok || left.Op != n.Op {
 				return n.L
@@ -64,7 +64,8 @@ func (c *clause) maySkip() bool {
 	return c.b.position.skippable || c.where != "where clause" && c.where != "on clause"
 }
 
-// deferErrors makes the results of a correlated subquery raise its errors, if it stands in a branch and can fail.
+// deferErrors defers the errors of a correlated subquery until its results are evaluated. It applies if the subquery is in a
+// conditional branch and can fail.
 func (c *clause) deferErrors(a *logical.Apply, results []*scalar.Expr) error {
 	b := c.b
 	if !b.position.branch {

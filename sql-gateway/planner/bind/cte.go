@@ -17,7 +17,8 @@ type cteScope struct {
 	parent *cteScope
 	// outer is the scope around the query that has the WITH clause. Outer references of the CTE resolve there, wherever it is used.
 	outer *scope
-	// recursive is set if the query refers to itself. working is the meaning of the name inside its recursive blocks.
+	// recursive is set if the query refers to itself. working is the working table that the name denotes inside its recursive
+	// blocks.
 	recursive bool
 	working   *workingTable
 }
@@ -59,7 +60,7 @@ func (b *builder) cte(s *cteScope, tn *ast.TableName, alias string, sc *scope) (
 	return b.derived(r, alias, sc)
 }
 
-// cteRows builds the query of a common table expression, or refers to the shared one.
+// cteRows builds the query of a common table expression, or a reference to it if it is shared.
 func (b *builder) cteRows(s *cteScope, sc *scope) (*rel, error) {
 	if s.working != nil {
 		return b.workingRows(s, sc)

@@ -133,7 +133,7 @@ type dmlBuilder struct {
 	out     []*scalar.Column
 	plan    *Change
 	first   map[*source]int
-	views   map[*source][]*source // see behind
+	views   map[*source][]*source // see baseTables
 }
 
 func newDML(b *builder, with *ast.WithClause, refs *ast.TableRefsClause, where ast.ExprNode) (*dmlBuilder, error) {
@@ -192,7 +192,7 @@ func (d *dmlBuilder) change(s *source) (*DMLTable, error) {
 }
 
 func (d *dmlBuilder) finish() *Change {
-	expose(d.node, d.out)
+	exposeColumns(d.node, d.out)
 	r := &rel{node: passColumns(d.node, d.out), cols: d.out, fields: make([]logical.Field, len(d.out))}
 	for i, c := range d.out {
 		r.fields[i].Name = c.Name
@@ -231,7 +231,7 @@ type setItem struct {
 
 // Update binds the single- and multi-table forms of UPDATE.
 func Update(ctx *Context, stmt *ast.UpdateStmt) (*Change, error) {
-	return settle(ctx, stmt, func(b *builder) (*Change, error) { return b.update(stmt) })
+	return bindToFixpoint(ctx, stmt, func(b *builder) (*Change, error) { return b.update(stmt) })
 }
 
 func (b *builder) update(stmt *ast.UpdateStmt) (*Change, error) {
@@ -239,7 +239,7 @@ func (b *builder) update(stmt *ast.UpdateStmt) (*Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	b.hint(stmt.TableHints, d.scope)
+	b.applyHints(stmt.TableHints, d.scope)
 	d.lenient = stmt.IgnoreErr || !b.Strict()
 	items, err := d.setItems(stmt.List)
 	if err != nil {
@@ -342,7 +342,7 @@ func (d *dmlBuilder) computed(e *scalar.Expr) *scalar.Expr {
 
 // Delete binds the single- and multi-table forms of DELETE.
 func Delete(ctx *Context, stmt *ast.DeleteStmt) (*Change, error) {
-	return settle(ctx, stmt, func(b *builder) (*Change, error) { return b.delete(stmt) })
+	return bindToFixpoint(ctx, stmt, func(b *builder) (*Change, error) { return b.delete(stmt) })
 }
 
 func (b *builder) delete(stmt *ast.DeleteStmt) (*Change, error) {
@@ -350,7 +350,7 @@ func (b *builder) delete(stmt *ast.DeleteStmt) (*Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	b.hint(stmt.TableHints, d.scope)
+	b.applyHints(stmt.TableHints, d.scope)
 	targets := d.scope.sources
 	if stmt.IsMultiTable && stmt.Tables != nil {
 		targets = nil
@@ -363,7 +363,7 @@ func (b *builder) delete(stmt *ast.DeleteStmt) (*Change, error) {
 		}
 	}
 	for _, s := range targets {
-		if s, err = d.deleted(s); err != nil {
+		if s, err = d.deleteTarget(s); err != nil {
 			return nil, err
 		}
 		if _, err := d.change(s); err != nil {

@@ -5,18 +5,22 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// stepwise gives the expressions with effects of a plan nodes of their own, which evaluate them row by row. Those of a select list are
-// evaluated behind ORDER BY and LIMIT, for the rows of the result in their order, unless the order depends on them.
-func (b *builder) stepwise(n logical.Node) logical.Node {
-	n = computeLast(n)
-	logical.MapInputs(n, b.stepwise)
+// isolateEffects moves expressions with side effects into logical.Stepwise nodes, which evaluate them one row at a time.
+//
+//	Project[@n := @n + 1](x)  =>  Stepwise[@n := @n + 1](x)
+//
+// Those of a select list are evaluated after ORDER BY and LIMIT, for the result rows in their order, unless the order depends on
+// them.
+func (b *builder) isolateEffects(n logical.Node) logical.Node {
+	n = pullUpEffects(n)
+	logical.MapInputs(n, b.isolateEffects)
 	switch n := n.(type) {
 	case *logical.Project:
 		if scalar.AnyEffect(n.Exprs) {
 			return &logical.Stepwise{Child: n.Child, Exprs: n.Exprs, Out: n.Out}
 		}
 	case *logical.Select:
-		return b.stepwiseSelect(n)
+		return b.isolateFilterEffects(n)
 	case *logical.Sort:
 		by := make([]*scalar.Expr, len(n.By))
 		for i, o := range n.By {
@@ -32,30 +36,33 @@ func (b *builder) stepwise(n logical.Node) logical.Node {
 			n.Child = b.computeBelow(n.Child, f.Args)
 		}
 	case *logical.Shared:
-		n.Q.Node = b.stepwise(n.Q.Node)
+		n.Q.Node = b.isolateEffects(n.Q.Node)
 	}
 	return n
 }
 
-// stepwiseSelect evaluates conditions with effects for the rows that the others leave.
-func (b *builder) stepwiseSelect(n *logical.Select) logical.Node {
-	var plain, acting []*scalar.Expr
+// isolateFilterEffects evaluates conditions with side effects only for the rows that pass the other conditions.
+//
+//	Select[plain AND effect](x)  =>  Project(Select[c](Stepwise[c = effect](Select[plain](x))))
+func (b *builder) isolateFilterEffects(n *logical.Select) logical.Node {
+	var plain, effects []*scalar.Expr
 	for _, c := range n.Conds {
 		if c.HasEffect() {
-			acting = append(acting, c)
+			effects = append(effects, c)
 		} else {
 			plain = append(plain, c)
 		}
 	}
-	if acting == nil {
+	if effects == nil {
 		return n
 	}
 	child := logical.NewSelect(n.Child, plain)
-	computed := b.computeBelow(child, acting)
-	return passColumns(&logical.Select{Child: computed, Conds: acting}, child.Columns())
+	computed := b.computeBelow(child, effects)
+	return passColumns(&logical.Select{Child: computed, Conds: effects}, child.Columns())
 }
 
-// computeBelow adds the values of expressions with effects to a node's rows, and puts references to them into the list.
+// computeBelow adds a Stepwise above n that computes the expressions of list that have side effects. It replaces them in list by
+// column references.
 func (b *builder) computeBelow(n logical.Node, list []*scalar.Expr) logical.Node {
 	if !scalar.AnyEffect(list) {
 		return n
@@ -74,8 +81,11 @@ func (b *builder) computeBelow(n logical.Node, list []*scalar.Expr) logical.Node
 	return s
 }
 
-// computeLast takes the expressions with effects of a projection to above the Sort and Limit that stand on it.
-func computeLast(n logical.Node) logical.Node {
+// pullUpEffects moves the side effects of a projection above the Sort and Limit directly on top of it. It requires that no sort key
+// depends on them.
+//
+//	Limit(Sort(Project[a, effect](x)))  =>  Project[a, effect](Limit(Sort(Project[a](x))))
+func pullUpEffects(n logical.Node) logical.Node {
 	rest := n
 	limit, _ := rest.(*logical.Limit)
 	if limit != nil {
@@ -89,10 +99,10 @@ func computeLast(n logical.Node) logical.Node {
 	if !ok || rest == n || !scalar.AnyEffect(p.Exprs) {
 		return n
 	}
-	below, above, acting := splitEffects(p)
+	below, above, effects := splitEffects(p)
 	if sort != nil {
 		for _, o := range sort.By {
-			if o.Expr.Touches(acting) {
+			if o.Expr.Touches(effects) {
 				return n
 			}
 		}
@@ -104,9 +114,10 @@ func computeLast(n logical.Node) logical.Node {
 	return above
 }
 
-// splitEffects makes two projections of one, the upper of which has the expressions with effects; acting are their columns.
-func splitEffects(p *logical.Project) (below, above *logical.Project, acting scalar.ColumnSet) {
-	below, above, acting = &logical.Project{Child: p.Child}, &logical.Project{Out: p.Out}, scalar.ColumnSet{}
+// splitEffects splits a projection into two. The upper one computes the expressions with side effects, whose output columns are
+// effects.
+func splitEffects(p *logical.Project) (below, above *logical.Project, effects scalar.ColumnSet) {
+	below, above, effects = &logical.Project{Child: p.Child}, &logical.Project{Out: p.Out}, scalar.ColumnSet{}
 	have := scalar.ColumnSet{}
 	pass := func(e *scalar.Expr, out *scalar.Column) {
 		if !have[out] {
@@ -117,7 +128,7 @@ func splitEffects(p *logical.Project) (below, above *logical.Project, acting sca
 	used := scalar.ColumnSet{}
 	for i, e := range p.Exprs {
 		if e.HasEffect() {
-			acting[p.Out[i]] = true
+			effects[p.Out[i]] = true
 			used.AddColumns(e)
 			above.Exprs = append(above.Exprs, e)
 			continue
@@ -130,5 +141,5 @@ func splitEffects(p *logical.Project) (below, above *logical.Project, acting sca
 			pass(scalar.Ref(c), c)
 		}
 	}
-	return below, above, acting
+	return below, above, effects
 }

@@ -142,7 +142,7 @@ func (c *clause) condition(node ast.ExprNode) ([]*scalar.Expr, error) {
 			return nil, err
 		}
 		conds = scalar.SplitAnd(conds, e)
-		if e, err = c.byElement(e); err != nil {
+		if e, err = c.multiValuedIndexCond(e); err != nil {
 			return nil, err
 		}
 		if e != nil {

@@ -162,13 +162,13 @@ func (b *builder) namedTable(tn *ast.TableName, alias string, sc *scope) (logica
 	if scan.Hints, err = b.indexClauses(t, alias, tn.IndexHints); err != nil {
 		return nil, nil, err
 	}
-	if err := b.partitions(scan, tn.PartitionNames); err != nil {
+	if err := b.bindPartitions(scan, tn.PartitionNames); err != nil {
 		return nil, nil, err
 	}
 	src.scan, src.cols, src.stored, src.offsets = scan, scan.Cols, scan.Cols, scan.Offsets
 	var rows logical.Node = scan
 	if t.Computes() {
-		if rows, err = b.computed(src); err != nil {
+		if rows, err = b.projectVirtualColumns(src); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -209,7 +209,7 @@ func (b *builder) newScan(t *schema.Table, alias string) *logical.Scan {
 	s := &logical.Scan{Table: t, Alias: alias, Pseudo: t.Virtual || !b.ctx.Schema.Analyzed(t)}
 	for i, c := range t.Columns {
 		if c.IsVirtual() {
-			continue // see computed
+			continue // see projectVirtualColumns
 		}
 		s.Cols = append(s.Cols, b.NewColumn(c.Type, strings.ToLower(alias+"."+c.Name)))
 		s.Offsets = append(s.Offsets, i)
@@ -243,7 +243,7 @@ func (b *builder) view(t *schema.Table, alias string, sc *scope) (logical.Node, 
 	b.db = db
 	leave()
 	if err != nil {
-		return nil, nil, ofView(t, err)
+		return nil, nil, invalidViewError(t, err)
 	}
 	if err := renameColumns(r, t.View.Columns); err != nil {
 		return nil, nil, err

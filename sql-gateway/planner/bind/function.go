@@ -17,7 +17,7 @@ import (
 func (c *clause) funcCall(n *ast.FuncCallExpr) (*scalar.Expr, error) {
 	name := n.FnName.L
 	if n.Schema.L != "" {
-		return c.stored(n, sqlerr.New(mysql.ErrSpDoesNotExist, "FUNCTION", n.Schema.O+"."+n.FnName.O))
+		return c.storedCall(n, sqlerr.New(mysql.ErrSpDoesNotExist, "FUNCTION", n.Schema.O+"."+n.FnName.O))
 	}
 	switch name {
 	case ast.DateAdd, ast.AddDate:
@@ -52,7 +52,7 @@ func (c *clause) funcCall(n *ast.FuncCallExpr) (*scalar.Expr, error) {
 	}
 	e, err := c.b.Function(name, args)
 	if isUnknownFunction(err) {
-		return c.stored(n, err)
+		return c.storedCall(n, err)
 	}
 	return e, err
 }

@@ -93,7 +93,7 @@ func (g *grouping) readKeys(c *clause, by *ast.GroupByClause) (sets [][]int, err
 		items, rollup = plain, true
 	}
 	if !rollup && slices.ContainsFunc(items, isGroupingSets) {
-		return groupingSets{g, c}.read(items)
+		return groupingSets{g, c}.expand(items)
 	}
 	var keys [][]int
 	for _, it := range items {
@@ -110,7 +110,7 @@ func (g *grouping) readKeys(c *clause, by *ast.GroupByClause) (sets [][]int, err
 		g.name(it, e)
 	}
 	if rollup {
-		return prefixes(keys), nil
+		return rollupSets(keys), nil
 	}
 	if len(g.agg.Keys) == 0 { // GROUP BY a constant: one group, but none if there are no rows
 		g.appendKey(scalar.IntConst(1))

@@ -10,23 +10,24 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// maxGroupingSets bounds how often a row is grouped.
+// maxGroupingSets limits the number of grouping sets, and so how often each row is aggregated.
 const maxGroupingSets = 256
 
-// groupingSets reads GROUP BY items with ROLLUP (...), CUBE (...) or GROUPING SETS (...) among them: rows are grouped once for each set of keys
-// that they list, for each combination where there are several.
+// groupingSets expands GROUP BY items that include ROLLUP (...), CUBE (...) or GROUPING SETS (...). A grouping set is a sorted list
+// of indexes into the grouping's keys. Several items yield the cross product of their sets.
 type groupingSets struct {
 	g *grouping
 	c *clause
 }
 
-// isGroupingSets reports whether an item lists sets of keys.
+// isGroupingSets reports whether an item is ROLLUP, CUBE or GROUPING SETS.
 func isGroupingSets(it *ast.ByItem) bool {
 	call, ok := it.Expr.(*ast.FuncCallExpr)
 	return ok && (call.FnName.L == dialect.Rollup || call.FnName.L == "cube" || call.FnName.L == dialect.GroupingSets)
 }
 
-// plainRollup gives the keys of ROLLUP (a, b), which is a, b WITH ROLLUP.
+// plainRollup returns the keys of GROUP BY ROLLUP (a, b), which equals GROUP BY a, b WITH ROLLUP. It returns nil for any other
+// clause.
 func plainRollup(by *ast.GroupByClause) []*ast.ByItem {
 	if len(by.Items) != 1 || by.Rollup || !isGroupingSets(by.Items[0]) {
 		return nil
@@ -45,8 +46,8 @@ func plainRollup(by *ast.GroupByClause) []*ast.ByItem {
 	return items
 }
 
-// read adds the keys of all items to the grouping, and gives the sets.
-func (s groupingSets) read(items []*ast.ByItem) ([][]int, error) {
+// expand adds the keys of all items to the grouping, and returns the grouping sets.
+func (s groupingSets) expand(items []*ast.ByItem) ([][]int, error) {
 	sets := [][]int{nil}
 	for _, it := range items {
 		more, err := s.element(it.Expr)
@@ -67,14 +68,14 @@ func (s groupingSets) read(items []*ast.ByItem) ([][]int, error) {
 	return sets, nil
 }
 
-// union has the keys of both sets.
+// union returns the sorted keys that are in a or b.
 func union(a, b []int) []int {
 	out := slices.Concat(a, b)
 	slices.Sort(out)
 	return slices.Compact(out)
 }
 
-// element gives the sets that an item, or a part of GROUPING SETS, lists.
+// element returns the grouping sets of a GROUP BY item or of an argument of GROUPING SETS.
 func (s groupingSets) element(e ast.ExprNode) ([][]int, error) {
 	call, ok := e.(*ast.FuncCallExpr)
 	if !ok || !isGroupingSets(&ast.ByItem{Expr: e}) {
@@ -100,21 +101,21 @@ func (s groupingSets) element(e ast.ExprNode) ([][]int, error) {
 		}
 	}
 	if call.FnName.L == dialect.Rollup {
-		return prefixes(parts), nil
+		return rollupSets(parts), nil
 	}
-	return subsets(parts)
+	return cubeSets(parts)
 }
 
-// prefixes are the sets of ROLLUP: all parts, then all but the last one, and so on.
-func prefixes(parts [][]int) (sets [][]int) {
+// rollupSets returns the grouping sets of ROLLUP: every prefix of parts, longest first.
+func rollupSets(parts [][]int) (sets [][]int) {
 	for n := len(parts); n >= 0; n-- {
 		sets = append(sets, union(nil, slices.Concat(parts[:n]...)))
 	}
 	return sets
 }
 
-// subsets are the sets of CUBE: each choice of parts.
-func subsets(parts [][]int) (sets [][]int, err error) {
+// cubeSets returns the grouping sets of CUBE: every subset of parts.
+func cubeSets(parts [][]int) (sets [][]int, err error) {
 	if len(parts) > 8 {
 		return nil, sqlerr.NotSupported("CUBE of more than 8 expressions")
 	}
@@ -130,7 +131,7 @@ func subsets(parts [][]int) (sets [][]int, err error) {
 	return sets, nil
 }
 
-// keys are those of (a, b), a or ().
+// keys returns the grouping set of (a, b), a or ().
 func (s groupingSets) keys(e ast.ExprNode) ([]int, error) {
 	list := []ast.ExprNode{e}
 	if row, ok := e.(*ast.RowExpr); ok {
@@ -149,7 +150,7 @@ func (s groupingSets) keys(e ast.ExprNode) ([]int, error) {
 	return set, nil
 }
 
-// key is the place of an expression among the keys, where it is added if it is not there.
+// key returns the index of an expression among the grouping keys, and adds the expression if it is new.
 func (s groupingSets) key(e ast.ExprNode) (int, error) {
 	it := &ast.ByItem{Expr: e}
 	key, err := s.c.build(byItem(it))

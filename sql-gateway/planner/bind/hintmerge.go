@@ -4,8 +4,9 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 )
 
-// mergeIndexes has each branch of a disjunction read by one of the indexes that a hint names, or by any if it names none.
-func (h hinter) mergeIndexes(hint *ast.TableOptimizerHint) {
+// useIndexMerge applies USE_INDEX_MERGE: each branch of a disjunction is read through one of the named indexes, or through any
+// index if the hint names none.
+func (h hintResolver) useIndexMerge(hint *ast.TableOptimizerHint) {
 	for _, s := range h.tables(hint) {
 		if s.scan == nil {
 			continue
@@ -17,8 +18,8 @@ func (h hinter) mergeIndexes(hint *ast.TableOptimizerHint) {
 	}
 }
 
-// mergeNone keeps the tables of the block, or those that a hint names, from being read by several indexes.
-func (h hinter) mergeNone(hint *ast.TableOptimizerHint) {
+// noIndexMerge applies NO_INDEX_MERGE to the tables that the hint names, or to all tables of the block if it names none.
+func (h hintResolver) noIndexMerge(hint *ast.TableOptimizerHint) {
 	list := h.scope.sources
 	if len(hint.Tables) > 0 {
 		list = h.tables(hint)

@@ -16,25 +16,25 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// hinter reads the plan hints of one query block, and warns of those that have no effect.
-type hinter struct {
+// hintResolver applies the optimizer hints of one query block, and warns about those that have no effect.
+type hintResolver struct {
 	b     *builder
 	scope *scope
 }
 
-// hintBlock applies the hints of a query block to its FROM clause, which has been built.
+// hintBlock applies the hints of a query block. Its FROM clause must already be built.
 func (b *builder) hintBlock(s *ast.SelectStmt, sc *scope) {
 	if s.SelectStmtOpts != nil && s.SelectStmtOpts.StraightJoin {
-		b.leadWithAll(sc)
+		b.straightJoin(sc)
 	}
 	if s.TableHints != nil || b.blockHints != nil {
 		named := b.namedHints(s)
-		b.hint(append(slices.DeleteFunc(slices.Clone(s.TableHints), namesBlock), named...), sc)
+		b.applyHints(append(slices.DeleteFunc(slices.Clone(s.TableHints), namesBlock), named...), sc)
 	}
 }
 
-func (b *builder) hint(list []*ast.TableOptimizerHint, sc *scope) {
-	h := hinter{b, sc}
+func (b *builder) applyHints(list []*ast.TableOptimizerHint, sc *scope) {
+	h := hintResolver{b, sc}
 	isLeading := func(h *ast.TableOptimizerHint) bool { return h.HintName.L == "leading" }
 	first := slices.IndexFunc(list, isLeading)
 	if first >= 0 && slices.ContainsFunc(list[first+1:], isLeading) {
@@ -46,14 +46,14 @@ func (b *builder) hint(list []*ast.TableOptimizerHint, sc *scope) {
 	}
 }
 
-// joinHints are the hints that name tables to join in some way.
+// joinHints maps the hints that choose a join algorithm or a join side for the named tables.
 var joinHints = map[string]logical.JoinHintKind{
 	"hash_join": logical.HintHash, "tidb_hj": logical.HintHash,
 	"no_index_join": logical.HintNoIndex, "no_index_hash_join": logical.HintNoIndex,
 	"hash_join_build": logical.HintBuild, "hash_join_probe": logical.HintProbe,
 }
 
-func (h hinter) apply(hint *ast.TableOptimizerHint) {
+func (h hintResolver) apply(hint *ast.TableOptimizerHint) {
 	name := hint.HintName.L
 	if kind, ok := joinHints[name]; ok {
 		for _, s := range h.tables(hint) {
@@ -79,26 +79,27 @@ func (h hinter) apply(hint *ast.TableOptimizerHint) {
 			h.b.hints.Leading = append(h.b.hints.Leading, order)
 		}
 	case "use_index_merge":
-		h.mergeIndexes(hint)
+		h.useIndexMerge(hint)
 	case "no_index_merge":
-		h.mergeNone(hint)
+		h.noIndexMerge(hint)
 	case "straight_join":
-		h.b.leadWithAll(h.scope)
+		h.b.straightJoin(h.scope)
 	case "read_from_storage":
 		if data, ok := hint.HintData.(ast.CIStr); ok && data.L == "tiflash" {
 			h.inapplicable(hint)
 		}
-	case "max_execution_time", "memory_quota", "set_var", "read_consistent_replica", "resource_group", "qb_name", // of the statement, see package hint
-		"hash_agg", "agg_to_cop", "limit_to_cop", // what is done anyway
+	case "max_execution_time", "memory_quota", "set_var", "read_consistent_replica", // statement hints; see package hint
+		"resource_group", "qb_name",
+		"hash_agg", "agg_to_cop", "limit_to_cop", // the default behavior
 		"ignore_plan_cache", "use_plan_cache", "no_merge_join", "no_index_merge_join",
-		"merge", "no_decorrelate": // see cteRows and subquery
+		"merge", "no_decorrelate": // applied by shareCTE and clause.subquery
 	default:
 		h.inapplicable(hint)
 	}
 }
 
-// warn adds a warning. Planning may be repeated: it is given once.
-func (h hinter) warn(format string, args ...any) {
+// warn adds a hint warning. It adds each warning only once, because a statement may be bound several times.
+func (h hintResolver) warn(format string, args ...any) {
 	h.b.warn(inapplicableHint, fmt.Sprintf(format, args...))
 }
 
@@ -117,7 +118,7 @@ func (b *builder) warn(code uint16, message string) {
 	b.ctx.Expr.Warnings.Add(&value.Error{Code: code, Message: message})
 }
 
-func (h hinter) inapplicable(hint *ast.TableOptimizerHint) {
+func (h hintResolver) inapplicable(hint *ast.TableOptimizerHint) {
 	h.warn("Optimizer Hint /*+ %s */ is inapplicable", hintText(hint))
 }
 
@@ -129,8 +130,8 @@ func hintText(hint *ast.TableOptimizerHint) string {
 	return text.String()
 }
 
-// tables finds the tables that a hint names among those of the block.
-func (h hinter) tables(hint *ast.TableOptimizerHint) []*source {
+// tables returns the tables of the block that a hint names, and warns about names that match none.
+func (h hintResolver) tables(hint *ast.TableOptimizerHint) []*source {
 	if len(hint.Tables) == 0 {
 		h.warn("Hint %s is inapplicable. Please specify the table names in the arguments.", hintText(hint))
 	}
@@ -150,7 +151,7 @@ func (h hinter) tables(hint *ast.TableOptimizerHint) []*source {
 	return found
 }
 
-func (h hinter) find(t ast.HintTable) *source {
+func (h hintResolver) find(t ast.HintTable) *source {
 	for _, s := range h.scope.sources {
 		if s.alias == t.TableName.L && (t.DBName.L == "" || s.db == "" || s.db == t.DBName.L) {
 			return s
@@ -159,7 +160,7 @@ func (h hinter) find(t ast.HintTable) *source {
 	return nil
 }
 
-// columns are those of a table, by which hints know it.
+// columns returns the columns of a table. Hints identify a table by its columns.
 func (s *source) columns() scalar.ColumnSet {
 	set := scalar.ColumnSet{}
 	for _, n := range s.names {
@@ -168,8 +169,9 @@ func (s *source) columns() scalar.ColumnSet {
 	return set
 }
 
-// index is USE_INDEX and its kin: the same as the clause behind a table's name, but that what does not exist is a warning.
-func (h hinter) index(hint *ast.TableOptimizerHint) {
+// index applies USE_INDEX and related hints. They act like the index hint clauses after a table name, except that an unknown table
+// or index is only a warning.
+func (h hintResolver) index(hint *ast.TableOptimizerHint) {
 	if len(hint.Tables) == 0 {
 		h.warn("Hint %s is inapplicable. Please specify the table names in the arguments.", hintText(hint))
 		return
@@ -214,7 +216,7 @@ func noSuchKey(ix ast.CIStr, table string) *sqlerr.Error {
 	return &sqlerr.Error{Code: mysql.ErrKeyDoesNotExist, Message: fmt.Sprintf("Key '%s' doesn't exist in table '%s'", ix.O, table)}
 }
 
-// findIndex finds an index that a query may use; an invisible one does not exist for it.
+// findIndex returns the named index, or nil if it does not exist or is invisible to queries.
 func (b *builder) findIndex(t *schema.Table, name string) *schema.Index {
 	ix := t.Key(name)
 	if ix == nil || ix.Invisible && !b.usesInvisible() {
@@ -223,7 +225,7 @@ func (b *builder) findIndex(t *schema.Table, name string) *schema.Index {
 	return ix
 }
 
-// usesInvisible reports whether a variable lets queries use invisible indexes: MySQL's or TiDB's.
+// usesInvisible reports whether MySQL's or TiDB's variable lets queries use invisible indexes.
 func (b *builder) usesInvisible() bool {
 	if b.ctx.Vars == nil {
 		return false
@@ -233,7 +235,7 @@ func (b *builder) usesInvisible() bool {
 	return on == "ON" || strings.Contains(strings.ToLower(text), "use_invisible_indexes=on")
 }
 
-// indexClauses are the USE, FORCE and IGNORE INDEX behind a table's name.
+// indexClauses binds the USE, FORCE and IGNORE INDEX clauses after a table name. It also excludes invisible indexes.
 func (b *builder) indexClauses(t *schema.Table, alias string, list []*ast.IndexHint) (h logical.IndexHints, err error) {
 	for _, hint := range list {
 		for _, ix := range hint.IndexNames {
@@ -251,8 +253,8 @@ func (b *builder) indexClauses(t *schema.Table, alias string, list []*ast.IndexH
 	return h, nil
 }
 
-// leadWithAll joins the tables of a FROM clause in their order: STRAIGHT_JOIN.
-func (b *builder) leadWithAll(sc *scope) {
+// straightJoin fixes the join order to that of the FROM clause, as STRAIGHT_JOIN does.
+func (b *builder) straightJoin(sc *scope) {
 	order := make([]scalar.ColumnSet, len(sc.sources))
 	for i, s := range sc.sources {
 		order[i] = s.columns()
@@ -260,7 +262,7 @@ func (b *builder) leadWithAll(sc *scope) {
 	b.hints.Leading = append(b.hints.Leading, order)
 }
 
-// hasHint reports whether a query says a hint that stands for itself, without arguments.
+// hasHint reports whether a query is a SELECT with a hint of the given name.
 func hasHint(node ast.ResultSetNode, name string) bool {
 	s, ok := node.(*ast.SelectStmt)
 	return ok && slices.ContainsFunc(s.TableHints, func(h *ast.TableOptimizerHint) bool { return h.HintName.L == name })

@@ -7,11 +7,11 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// InsertSource binds the query of an INSERT ... SELECT. Columns that its ON DUPLICATE KEY UPDATE names, and that the query's FROM clause
-// has, stand in the output behind the query's own columns, in the order of source. Only a plain or DISTINCT SELECT
-// has them: a row of a group or of a set operation has no row of a table to take them from.
+// InsertSource binds the query of an INSERT ... SELECT. Columns of the query's FROM clause that ON DUPLICATE KEY UPDATE refers to
+// are appended to the output, and source describes them in that order. Only a plain or DISTINCT SELECT has such columns: a row of a
+// grouping or of a set operation does not correspond to one table row.
 func InsertSource(ctx *Context, stmt *ast.InsertStmt) (_ *Bound, source []logical.Field, err error) {
-	rows, err := settle(ctx, stmt.Select, func(b *builder) (*Bound, error) {
+	rows, err := bindToFixpoint(ctx, stmt.Select, func(b *builder) (*Bound, error) {
 		b.sharing, b.named = true, namedColumns(stmt.OnDuplicate)
 		r, err := b.query(stmt.Select, nil, nil)
 		if err != nil {
@@ -23,7 +23,7 @@ func InsertSource(ctx *Context, stmt *ast.InsertStmt) (_ *Bound, source []logica
 	return rows, source, err
 }
 
-// sourceColumns are the columns of FROM that the statement around the outermost query names.
+// sourceColumns returns the FROM columns of the outermost query that the enclosing INSERT refers to.
 func (q *selectBuilder) sourceColumns() ([]*scalar.Expr, error) {
 	if !q.outermost || q.group != nil {
 		return nil, nil
@@ -45,18 +45,18 @@ func (q *selectBuilder) sourceColumns() ([]*scalar.Expr, error) {
 	return out, nil
 }
 
-// namedColumns are the columns that ON DUPLICATE KEY UPDATE reads, but for those in VALUES().
+// namedColumns returns the columns that the values of the assignments read, except those inside VALUES().
 func namedColumns(list []*ast.Assignment) []*ast.ColumnName {
-	f := new(assignedColumns)
+	f := new(columnCollector)
 	for _, a := range list {
 		a.Expr.Accept(f)
 	}
 	return f.names
 }
 
-type assignedColumns struct{ names []*ast.ColumnName }
+type columnCollector struct{ names []*ast.ColumnName }
 
-func (f *assignedColumns) Enter(n ast.Node) (ast.Node, bool) {
+func (f *columnCollector) Enter(n ast.Node) (ast.Node, bool) {
 	switch n := n.(type) {
 	case *ast.ValuesExpr:
 		return n, true
@@ -66,4 +66,4 @@ func (f *assignedColumns) Enter(n ast.Node) (ast.Node, bool) {
 	return n, false
 }
 
-func (f *assignedColumns) Leave(n ast.Node) (ast.Node, bool) { return n, true }
+func (f *columnCollector) Leave(n ast.Node) (ast.Node, bool) { return n, true }

@@ -9,8 +9,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// ofView is the error of a view whose query cannot be bound any more: what it names is gone. Of views over others it names the outermost.
-func ofView(view *schema.Table, err error) error {
+// invalidViewError converts the error of a view's query to ER_VIEW_INVALID if a database, table, column or function that it refers
+// to no longer exists. For nested views, the error names the outermost one. Other errors are returned unchanged.
+func invalidViewError(view *schema.Table, err error) error {
 	var (
 		own  *sqlerr.Error
 		code uint16

@@ -15,39 +15,40 @@ import (
 // errJoinWithoutColumns is ER_VIEW_NO_INSERT_FIELD_LIST.
 const errJoinWithoutColumns = 1394
 
-// FindInsertTarget finds the table that an INSERT into a view is for. One into a view of several tables names columns of one of them.
+// FindInsertTarget returns the base table of an INSERT into a view. An INSERT into a join view must list its columns, and they must
+// all belong to one base table.
 func FindInsertTarget(ctx *Context, view *schema.Table, stmt *ast.InsertStmt) (*ViewTarget, error) {
-	behind, err := FindViewTarget(ctx, view, "INSERT")
+	target, err := FindViewTarget(ctx, view, "INSERT")
 	if err == nil {
-		return behind, nil
+		return target, nil
 	}
 	j := &joinedView{ctx: ctx, view: view, tables: map[string]*schema.Table{}}
-	if j.columns = j.read(view); j.columns == nil || len(j.tables) < 2 {
+	if j.columns = j.expand(view); j.columns == nil || len(j.tables) < 2 {
 		return nil, err
 	}
 	return j.target(stmt)
 }
 
-// joinedView is a view of an inner join. Its tables may be in views below it.
+// joinedView is a view over an inner join. Its base tables may be in nested views.
 type joinedView struct {
 	ctx  *Context
 	view *schema.Table
-	// tables are those at the leaves by the names that expressions have for them: #0 and so on.
+	// tables holds the base tables by the aliases that expressions use for them: #0, #1 and so on.
 	tables  map[string]*schema.Table
 	columns *joinSource
-	where   ast.ExprNode // of all joins and conditions
-	checks  ast.ExprNode // the part of it that a CHECK OPTION asks for
+	where   ast.ExprNode // the conjunction of all join and WHERE conditions
+	checks  ast.ExprNode // the part of where that a CHECK OPTION enforces
 }
 
-// joinSource is a table or view in a join: its columns by name, over those of the leaves.
+// joinSource is a table or view in a join. exprs maps its column names to expressions over the base tables.
 type joinSource struct {
 	alias string
 	names []string
 	exprs map[string]ast.ExprNode
 }
 
-// read gives the columns of a table or view; nil if rows cannot be written through it.
-func (j *joinedView) read(t *schema.Table) *joinSource {
+// expand returns the columns of a table or view, or nil if it is not updatable.
+func (j *joinedView) expand(t *schema.Table) *joinSource {
 	out := &joinSource{alias: strings.ToLower(t.Name), exprs: map[string]ast.ExprNode{}}
 	if t.View == nil {
 		if t.Virtual {
@@ -78,23 +79,23 @@ func (j *joinedView) read(t *schema.Table) *joinSource {
 		return nil
 	}
 	if query.Where != nil {
-		j.where = both(j.where, sources.restate(query.Where))
+		j.where = andAST(j.where, sources.toBaseTables(query.Where))
 	}
 	for i, c := range t.Columns {
 		name := strings.ToLower(c.Name)
 		out.names = append(out.names, name)
-		out.exprs[name] = sources.restate(query.Fields.Fields[i].Expr)
+		out.exprs[name] = sources.toBaseTables(query.Fields.Fields[i].Expr)
 	}
 	if t.View.CheckOption != "" {
-		j.checks = both(j.checks, j.where)
+		j.checks = andAST(j.checks, j.where)
 	}
-	j.where = both(outer, j.where)
+	j.where = andAST(outer, j.where)
 	return out
 }
 
 type joinSources []*joinSource
 
-// from reads the tables of a FROM clause; ok is false for outer joins and derived tables.
+// from expands the tables of a FROM clause. ok is false for outer joins, derived tables and anything else that is not updatable.
 func (j *joinedView) from(node ast.ResultSetNode, db string) (out joinSources, ok bool) {
 	switch n := node.(type) {
 	case *ast.Join:
@@ -109,11 +110,11 @@ func (j *joinedView) from(node ast.ResultSetNode, db string) (out joinSources, o
 			return nil, false
 		}
 		for _, c := range n.Using {
-			j.where = both(j.where, &ast.BinaryOperationExpr{Op: opcode.EQ, L: out.find("", c.Name.L), R: right.find("", c.Name.L)})
+			j.where = andAST(j.where, &ast.BinaryOperationExpr{Op: opcode.EQ, L: out.find("", c.Name.L), R: right.find("", c.Name.L)})
 		}
 		out = append(out, right...)
 		if n.On != nil {
-			j.where = both(j.where, out.restate(n.On.Expr))
+			j.where = andAST(j.where, out.toBaseTables(n.On.Expr))
 		}
 		return out, true
 	case *ast.TableSource:
@@ -128,7 +129,7 @@ func (j *joinedView) from(node ast.ResultSetNode, db string) (out joinSources, o
 		if err != nil {
 			return nil, false
 		}
-		src := j.read(t)
+		src := j.expand(t)
 		if src == nil {
 			return nil, false
 		}
@@ -140,7 +141,7 @@ func (j *joinedView) from(node ast.ResultSetNode, db string) (out joinSources, o
 	return nil, false
 }
 
-// find is what a column's name means; a column that two tables have is that of the first, as USING has it.
+// find resolves a column name. If two tables have the column, the first one wins, as with USING.
 func (s joinSources) find(table, name string) ast.ExprNode {
 	for _, src := range s {
 		if e := src.exprs[name]; e != nil && (table == "" || table == src.alias) {
@@ -150,16 +151,16 @@ func (s joinSources) find(table, name string) ast.ExprNode {
 	return nil
 }
 
-// restate gives an expression over the sources as one over the leaves.
-func (s joinSources) restate(e ast.ExprNode) ast.ExprNode {
+// toBaseTables rewrites an expression over the sources to one over the base tables.
+func (s joinSources) toBaseTables(e ast.ExprNode) ast.ExprNode {
 	out, _ := e.Accept(replacer(func(n *ast.ColumnName) ast.ExprNode { return s.find(n.Table.L, n.Name.L) }))
 	return out.(ast.ExprNode)
 }
 
-// replacer puts other expressions in the place of columns; nil leaves one as it is.
+// replacer is a visitor that replaces column references. A column for which it returns nil stays unchanged.
 type replacer func(*ast.ColumnName) ast.ExprNode
 
-// Enter implements ast.Visitor. Subqueries have names of their own.
+// Enter implements ast.Visitor. It skips subqueries, which have their own scope.
 func (r replacer) Enter(n ast.Node) (ast.Node, bool) {
 	_, query := n.(*ast.SubqueryExpr)
 	return n, query
@@ -175,7 +176,7 @@ func (r replacer) Leave(n ast.Node) (ast.Node, bool) {
 	return n, true
 }
 
-// leafOf is the table that a column of the view shows a column of; ok is false for one that is computed.
+// leafOf returns the alias of the base table that a view column comes from. ok is false for a computed column.
 func (j *joinedView) leafOf(name string) (leaf string, ok bool) {
 	plain, ok := j.columns.exprs[name].(*ast.ColumnNameExpr)
 	if !ok {
@@ -184,17 +185,18 @@ func (j *joinedView) leafOf(name string) (leaf string, ok bool) {
 	return plain.Name.Table.L, true
 }
 
-// target checks that an INSERT is for one table, and finds it.
+// target checks that an INSERT writes to exactly one base table, and returns that table.
 func (j *joinedView) target(stmt *ast.InsertStmt) (*ViewTarget, error) {
 	full := j.view.DB + "." + j.view.Name
 	if len(stmt.Columns) == 0 {
-		return nil, &sqlerr.Error{Code: errJoinWithoutColumns, Message: "Can not insert into join view '" + full + "' without fields list"}
+		return nil, &sqlerr.Error{Code: errJoinWithoutColumns,
+			Message: "Can not insert into join view '" + full + "' without fields list"}
 	}
 	if stmt.IsReplace {
 		return nil, &sqlerr.Error{Code: errJoinDelete, Message: "Can not delete from join view '" + full + "'"}
 	}
 	leaf := ""
-	for _, c := range j.named(stmt) {
+	for _, c := range j.referencedColumns(stmt) {
 		of, ok := j.leafOf(c.Name.L)
 		switch {
 		case j.columns.exprs[c.Name.L] == nil:
@@ -202,7 +204,10 @@ func (j *joinedView) target(stmt *ast.InsertStmt) (*ViewTarget, error) {
 		case !ok:
 			return nil, sqlerr.New(mysql.ErrNonupdateableColumn, c.Name.O)
 		case leaf != "" && of != leaf:
-			return nil, &sqlerr.Error{Code: errJoinUpdate, Message: "Can not modify more than one base table through a join view '" + full + "'"}
+			return nil, &sqlerr.Error{
+				Code:    errJoinUpdate,
+				Message: "Can not modify more than one base table through a join view '" + full + "'",
+			}
 		}
 		leaf = of
 	}
@@ -214,26 +219,26 @@ func (j *joinedView) target(stmt *ast.InsertStmt) (*ViewTarget, error) {
 		}
 		seen[plain.Name.String()] = true
 	}
-	return j.of(leaf), nil
+	return j.singleTableTarget(leaf), nil
 }
 
-// named are the view's columns that an INSERT names.
-func (j *joinedView) named(stmt *ast.InsertStmt) []*ast.ColumnName {
+// referencedColumns returns the view columns that an INSERT refers to.
+func (j *joinedView) referencedColumns(stmt *ast.InsertStmt) []*ast.ColumnName {
 	list := append([]*ast.ColumnName{}, stmt.Columns...)
 	for _, a := range stmt.OnDuplicate {
 		list = append(list, a.Column)
 	}
 	for _, c := range namedColumns(stmt.OnDuplicate) {
-		if j.columns.exprs[c.Name.L] != nil { // others are those of an INSERT ... SELECT
+		if j.columns.exprs[c.Name.L] != nil { // other names are columns of an INSERT ... SELECT
 			list = append(list, c)
 		}
 	}
 	return list
 }
 
-// of is the view as one of a single table. There is no row of the others yet that a new row is joined with: their columns are NULL to a CHECK
-// OPTION.
-func (j *joinedView) of(leaf string) *ViewTarget {
+// singleTableTarget returns the view as a ViewTarget over one base table. A new row has no matching rows in the other tables yet,
+// so a CHECK OPTION sees their columns as NULL.
+func (j *joinedView) singleTableTarget(leaf string) *ViewTarget {
 	out := &ViewTarget{View: j.view, Table: j.tables[leaf], exprs: map[string]ast.ExprNode{}}
 	own := replacer(func(n *ast.ColumnName) ast.ExprNode {
 		if n.Table.L != leaf {

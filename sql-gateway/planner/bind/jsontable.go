@@ -12,7 +12,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// jsonTableCall is the call in a derived table that stands for JSON_TABLE; nil if it is another one.
+// jsonTableCall returns the call by which the parser represents JSON_TABLE as a lateral derived table, or nil if ts is another
+// table source.
 func jsonTableCall(ts *ast.TableSource) *ast.FuncCallExpr {
 	s, ok := ts.Source.(*ast.SelectStmt)
 	if !ok || !ts.Lateral || s.From != nil || s.Fields == nil || len(s.Fields.Fields) != 1 {

@@ -15,8 +15,8 @@ type operand struct {
 	names []*name
 }
 
-// joinOperands builds the left and the right operand of a join. The lateral tables of the right operand see the left one. In a
-// RIGHT JOIN it is the other way round.
+// joinOperands builds the left and the right operand of a join. Lateral tables in the right operand can refer to the left one. In a
+// RIGHT JOIN the roles are reversed.
 func (b *builder) joinOperands(j *ast.Join, full bool, sc *scope) (sides [2]operand, err error) {
 	refs, first := [2]ast.ResultSetNode{j.Left, j.Right}, 0
 	mirrored := j.Tp == ast.RightJoin && !full
@@ -45,7 +45,7 @@ func hasLateral(ref ast.ResultSetNode) bool {
 	return false
 }
 
-// lateralJoin joins a right side that refers to the left one, and is run for each of its rows.
+// lateralJoin builds a dependent join (Apply): the right side refers to the left side, and runs once for each of its rows.
 func (b *builder) lateralJoin(j *ast.Join, n *logical.Join, names []*name, sc *scope) (logical.Node, error) {
 	if n.Kind == logical.JoinFull {
 		return nil, sqlerr.NotSupported("FULL OUTER JOIN with a LATERAL derived table that refers to its left side")
@@ -70,8 +70,10 @@ func (b *builder) lateralJoin(j *ast.Join, n *logical.Join, names []*name, sc *s
 	return node, nil
 }
 
-// crossLateral joins left with a join that contains lateral references to it. It reassociates a, (b JOIN x) to (a, b) JOIN x, so
-// that only the lateral table x runs for each row, and decorrelation sees all of its outer columns on one side.
+// crossLateral joins left with a join that contains lateral references to it. It reassociates inner and left joins, so that only
+// the lateral table x runs for each row, and decorrelation sees all of its outer columns on one side:
+//
+//	Apply(a, Join(b, x))  =>  Apply(Join(a, b), x)
 func crossLateral(left, right logical.Node) logical.Node {
 	outer := left.Columns()
 	if !logical.IsCorrelated(right, outer) {

@@ -46,7 +46,7 @@ func (q *selectBuilder) lock(node logical.Node) (*logical.Lock, error) {
 	}
 	q.b.locks = true
 	l := &logical.Lock{Child: node, Tables: tables, Clause: q.lockInfo(), Count: math.MaxUint64}
-	expose(node, l.Needed())
+	exposeColumns(node, l.Needed())
 	return l, nil
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// matchAgainst is MATCH ... AGAINST as a value: how well a row matches, 0 if it does not.
+// matchAgainst builds MATCH ... AGAINST as a value: the relevance of the row, or 0 if it does not match.
 func (c *clause) matchAgainst(n *ast.MatchAgainst) (*scalar.Expr, error) {
 	rank, err := c.rank(n)
 	if err != nil {
@@ -23,8 +23,9 @@ func (c *clause) matchAgainst(n *ast.MatchAgainst) (*scalar.Expr, error) {
 	return c.b.IfNull(rank, realConst(0))
 }
 
-// matchConjunct is a condition that only rows with postings meet, so that the planner may begin with these: MATCH ... AGAINST itself, or
-// that it is above a number. ok is false for others.
+// matchConjunct builds a full-text conjunct in null-rejecting form, so that the optimizer can start from the postings of the index.
+// It applies to MATCH ... AGAINST itself, and to a comparison (> or >=) with a constant that relevance 0 fails. ok is false for any
+// other conjunct.
 func (c *clause) matchConjunct(node ast.ExprNode) (cond *scalar.Expr, ok bool, err error) {
 	node = unparen(node)
 	if m, isMatch := node.(*ast.MatchAgainst); isMatch {
@@ -64,7 +65,8 @@ func (c *clause) matchConjunct(node ast.ExprNode) (cond *scalar.Expr, ok bool, e
 	return cond, true, err
 }
 
-// rank is how well a row matches, NULL where it has none of the words. The clauses of a query block share it.
+// rank builds the relevance of a row, which is NULL if the row contains none of the terms. Identical searches in one query block
+// share the expression.
 func (c *clause) rank(n *ast.MatchAgainst) (*scalar.Expr, error) {
 	s, err := c.search(n)
 	if err != nil {
@@ -84,7 +86,7 @@ func (c *clause) rank(n *ast.MatchAgainst) (*scalar.Expr, error) {
 	return rank, err
 }
 
-// searchID tells searches of a query block apart.
+// searchID identifies a search within a query block.
 type searchID struct {
 	src   *source
 	index *schema.FulltextIndex
@@ -92,18 +94,18 @@ type searchID struct {
 	mode  ast.FulltextSearchModifier
 }
 
-// search is one MATCH ... AGAINST while it is built.
+// search is the state of one MATCH ... AGAINST while it is built.
 type search struct {
 	*clause
 	src     *source
 	index   *schema.FulltextIndex
 	id      searchID
-	columns []*scalar.Expr // that are searched
+	columns []*scalar.Expr // the searched columns
 	query   fulltext.Query
 	expands bool // WITH QUERY EXPANSION
 	terms   []fulltext.Term
-	hits    []*scalar.Expr // how often the row has each of terms, NULL if it has none of them
-	weights []*scalar.Expr // of each of terms: the fewer rows have it, the more it says
+	hits    []*scalar.Expr // for each term, its frequency in the row; all NULL if the row has no term
+	weights []*scalar.Expr // for each term, its weight; rarer terms weigh more
 }
 
 func (c *clause) search(n *ast.MatchAgainst) (*search, error) {
@@ -129,7 +131,7 @@ func (c *clause) search(n *ast.MatchAgainst) (*search, error) {
 	return s, err
 }
 
-// tableColumn finds a column of a table of this FROM clause; src is nil if the name means something else.
+// tableColumn resolves a name to a column of a base table in this FROM clause. src is nil if the name denotes something else.
 func (c *clause) tableColumn(cn *ast.ColumnName) (src *source, offset int, err error) {
 	nm, err := c.scope.find(cn, c.where)
 	if err != nil {
@@ -149,7 +151,7 @@ func (c *clause) tableColumn(cn *ast.ColumnName) (src *source, offset int, err e
 	return nil, 0, nil
 }
 
-// parse reads what is searched for, which has to be known before the query runs.
+// parse parses the search string, which must be constant.
 func (s *search) parse(n *ast.MatchAgainst) (q fulltext.Query, err error) {
 	against, err := s.clause.build(n.Against)
 	if err != nil {

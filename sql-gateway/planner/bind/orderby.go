@@ -11,7 +11,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// orderBy builds ORDER BY, or the order by relevance that a full-text search has without it.
+// orderBy builds ORDER BY. Without that clause, a plain full-text search of one table is ordered by relevance.
 func (q *selectBuilder) orderBy() error {
 	switch {
 	case q.s.OrderBy == nil:
@@ -27,8 +27,8 @@ func (q *selectBuilder) orderBy() error {
 	return err
 }
 
-// checkOrder resolves the names of ORDER BY where there is nothing to order: an aggregate without GROUP BY has one row. So the items
-// may name any column, as those of queries whose select list was replaced by COUNT(*) do.
+// checkOrder only resolves the names in ORDER BY, for an aggregate query without GROUP BY. Such a query has one row and needs no
+// sort. The items may name any column, as they do when a client has replaced the select list by COUNT(*).
 func (q *selectBuilder) checkOrder() error {
 	node, input, aggs := q.node, q.group.agg.Child, len(q.group.agg.Aggs)
 	rollback, windows, postponed := q.b.checkpoint(), slices.Clone(q.window.nodes), q.window.postponed
@@ -74,7 +74,7 @@ func (q *selectBuilder) orderItems() (order []logical.OrderItem, err error) {
 	return order, nil
 }
 
-// aggregateInOrder is the error of an aggregate function in the ORDER BY of a query that is not aggregated.
+// aggregateInOrder returns the error for an aggregate function in the ORDER BY of a query that is not aggregated.
 func aggregateInOrder(item int) error {
 	return &sqlerr.Error{Code: sqlerr.AggregateInOrder, Message: "Expression #" + strconv.Itoa(item) +
 		" of ORDER BY contains aggregate function and applies to the result of a non-aggregated query"}

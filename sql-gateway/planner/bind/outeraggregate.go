@@ -80,7 +80,7 @@ func (c *clause) scopeOf(cn *ast.ColumnName) *scope {
 	return c.scope
 }
 
-// probeScopes binds a subquery on trial, and adds the scopes in which its names resolve to used.
+// probeScopes binds a subquery, adds the scopes in which its names resolve to used, and discards the result.
 func (c *clause) probeScopes(sub *ast.SubqueryExpr, used map[*scope]bool) error {
 	b := c.b
 	rollback, outer := b.checkpoint(), b.probe
@@ -93,7 +93,8 @@ func (c *clause) probeScopes(sub *ast.SubqueryExpr, used map[*scope]bool) error 
 	return err
 }
 
-// aggregates reports whether a query without GROUP BY aggregates: some aggregate function belongs to it.
+// aggregates reports whether a query without GROUP BY is an aggregate query, that is, whether some aggregate function belongs to
+// it.
 func (q *selectBuilder) aggregates() (bool, error) {
 	if q.b.grouped[q.s] {
 		return true, nil
@@ -122,15 +123,16 @@ func (q *selectBuilder) aggregates() (bool, error) {
 	return false, nil
 }
 
-// groupNeeded ends the building of a SELECT that turns out to aggregate because of a function in one of its subqueries.
+// groupNeeded is the error that aborts the building of a SELECT when one of its subqueries contains an aggregate function that
+// belongs to the SELECT.
 type groupNeeded struct{ stmt *ast.SelectStmt }
 
 func (groupNeeded) Error() string {
 	return "planner: an inner query has an aggregate function of an outer one"
 }
 
-// regrouped builds a SELECT, and once more if it turns out to aggregate.
-func (b *builder) regrouped(s *ast.SelectStmt, build func() (*rel, error)) (*rel, error) {
+// retryGrouped builds a SELECT. If that fails with groupNeeded, it builds the SELECT again as an aggregate query.
+func (b *builder) retryGrouped(s *ast.SelectStmt, build func() (*rel, error)) (*rel, error) {
 	rollback := b.checkpoint()
 	r, err := build()
 	var need groupNeeded
@@ -145,7 +147,8 @@ func (b *builder) regrouped(s *ast.SelectStmt, build func() (*rel, error)) (*rel
 	return build()
 }
 
-// argumentFinder collects the columns, subqueries and aggregate functions of an expression. It does not enter the latter two.
+// argumentFinder collects the columns, subqueries and aggregate functions of an expression. It does not descend into the latter
+// two.
 type argumentFinder struct {
 	names      []*ast.ColumnName
 	subqueries []*ast.SubqueryExpr

@@ -12,13 +12,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// PartitionExpr is the function whose value decides about the partition of a row.
+// PartitionExpr is the bound expression whose value determines the partition of a row.
 type PartitionExpr struct {
 	*RowExpr
 	*logical.PartitionFunction
 }
 
-// PartitionFunction types the partitioning function of a table, once for each of its versions; nil: columns decide.
+// PartitionFunction binds the partitioning expression of a table. The result is cached for each version of the table. It is nil if
+// the table is not partitioned, or is partitioned by columns.
 func PartitionFunction(t *schema.Table) (*PartitionExpr, error) {
 	if t.Partitioning == nil || t.Partitioning.Function == "" {
 		return nil, nil
@@ -48,11 +49,11 @@ func typePartitionFunction(t *schema.Table) (*PartitionExpr, error) {
 	for _, off := range t.PartitionColumns() {
 		out.Cols = append(out.Cols, r.Cols[off])
 	}
-	out.RowExpr, err = r.over(e)
+	out.RowExpr, err = r.rowExpr(e)
 	return out, err
 }
 
-// SelectPartitions marks the partitions that a PARTITION clause names.
+// SelectPartitions reports, for each partition of t, whether a PARTITION clause names it. It returns nil if names is empty.
 func SelectPartitions(t *schema.Table, names []ast.CIStr) ([]bool, error) {
 	if len(names) == 0 {
 		return nil, nil
@@ -71,8 +72,8 @@ func SelectPartitions(t *schema.Table, names []ast.CIStr) ([]bool, error) {
 	return out, nil
 }
 
-// partitions enters what a scan has to know of its table's partitions.
-func (b *builder) partitions(s *logical.Scan, names []ast.CIStr) (err error) {
+// bindPartitions sets the selected partitions and the partitioning expression of a scan.
+func (b *builder) bindPartitions(s *logical.Scan, names []ast.CIStr) (err error) {
 	if s.Partitions, err = SelectPartitions(s.Table, names); err != nil || s.Table.Partitioning == nil {
 		return err
 	}
@@ -83,5 +84,5 @@ func (b *builder) partitions(s *logical.Scan, names []ast.CIStr) (err error) {
 	return err
 }
 
-// physicalID is the column of a scan that tells the partition of a row.
+// physicalID returns a new scan column for the ID of the partition that holds the row.
 func (b *builder) physicalID() *scalar.Column { return b.NewColumn(scalar.IntType(), "_tidb_tid") }

@@ -7,10 +7,10 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 )
 
-// A hint may name the query block that it is for, @name, from another block: by what QB_NAME has called it, or by its number in the
-// order of the text, sel_1 for the outermost SELECT.
+// A hint may target another query block with @name. The name is either declared by QB_NAME, or is the number of the block in text
+// order: sel_1 is the outermost SELECT.
 
-// namedHints are the hints of other query blocks that name this one. They are looked for once, at the first hint that names a block.
+// namedHints returns the hints that target s by name. The statement is searched once, at the first hint that names a block.
 func (b *builder) namedHints(s *ast.SelectStmt) []*ast.TableOptimizerHint {
 	if b.blockHints == nil && slices.ContainsFunc(s.TableHints, namesBlock) && b.vars != nil {
 		f := &blockFinder{blocks: map[string]*ast.SelectStmt{}}
@@ -49,7 +49,7 @@ func (f *blockFinder) Enter(n ast.Node) (ast.Node, bool) {
 
 func (f *blockFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
-// assign gives the hints to the blocks that they name.
+// assign groups the hints by the block that they name, and warns about unknown names.
 func (f *blockFinder) assign(b *builder) map[*ast.SelectStmt][]*ast.TableOptimizerHint {
 	out := map[*ast.SelectStmt][]*ast.TableOptimizerHint{}
 	for _, h := range f.hints {

@@ -14,7 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// MySQL's codes for recursive common table expressions that it refuses.
+// MySQL's error codes for invalid recursive common table expressions.
 const (
 	errRecursionNoUnion   = 3573
 	errRecursionNoSeed    = 3574
@@ -23,15 +23,15 @@ const (
 	errRecursionOnce      = 3577
 )
 
-// workingTable is what the name of a recursive common table expression means in its own recursive query blocks.
+// workingTable holds the rows of the previous iteration. The name of a recursive CTE denotes it inside the recursive query blocks.
 type workingTable struct {
 	of     *logical.Recursive
 	fields []logical.Field
-	uses   int // in the block that is being built
+	uses   int // references in the block that is being built
 }
 
-// recursive builds a common table expression that refers to itself: query blocks that do not, and behind them, joined by UNION,
-// those that do.
+// recursive builds a recursive common table expression: a UNION of non-recursive query blocks (the seed) followed by recursive
+// ones.
 func (b *builder) recursive(s *cteScope) (*rel, error) {
 	name := s.cte.Name.O
 	set, ok := s.cte.Query.Query.(*ast.SetOprStmt)
@@ -52,7 +52,8 @@ func (b *builder) recursive(s *cteScope) (*rel, error) {
 	first := slices.IndexFunc(blocks, func(n ast.Node) bool { return mentions(n, s.name) })
 	if first <= 0 {
 		return nil, recursionError(errRecursionNoSeed,
-			"Recursive Common Table Expression '%s' should have one or more non-recursive query blocks followed by one or more recursive ones", name)
+			"Recursive Common Table Expression '%s' should have one or more non-recursive query blocks "+
+				"followed by one or more recursive ones", name)
 	}
 	seed, err := b.setOperands(&ast.SetOprSelectList{Selects: blocks[:first]}, s.outer, ctes)
 	if err != nil {
@@ -84,7 +85,8 @@ func recursionError(code uint16, format, name string) error {
 	return &sqlerr.Error{Code: code, Message: fmt.Sprintf(format, name)}
 }
 
-// recursiveType is the type of a column by that of the non-recursive part: texts may grow, and so may numbers.
+// recursiveType derives the type of a column from its type in the seed. It widens strings and numbers, because iterations may grow
+// them.
 func (b *builder) recursiveType(ft *tipb.FieldType) *tipb.FieldType {
 	switch {
 	case ft.Tp == column.TypeNull:
@@ -106,10 +108,10 @@ func (b *builder) recursiveType(ft *tipb.FieldType) *tipb.FieldType {
 	return scalar.Nullable(ft)
 }
 
-// maxRecursiveText is the longest VARCHAR of utf8mb4.
+// maxRecursiveText is the maximum length of a utf8mb4 VARCHAR.
 const maxRecursiveText = 16383
 
-// castColumns gives a query's columns the types of others.
+// castColumns casts the columns of a query to the types of the columns to.
 func (b *builder) castColumns(r *rel, to []*scalar.Column) (logical.Node, error) {
 	if len(r.cols) != len(to) {
 		return nil, sqlerr.New(mysql.ErrWrongNumberOfColumnsInSelect)
@@ -124,7 +126,7 @@ func (b *builder) castColumns(r *rel, to []*scalar.Column) (logical.Node, error)
 	return b.newProject(r.node, exprs), nil
 }
 
-// recursiveBlocks builds the recursive query blocks: what one round makes of the rows of the last.
+// recursiveBlocks builds the recursive query blocks, which compute the rows of one iteration from those of the previous one.
 func (b *builder) recursiveBlocks(rec *logical.Recursive, blocks []ast.Node, ctes *cteScope) (logical.Node, error) {
 	b.recursions++
 	defer func() { b.recursions-- }()
@@ -160,9 +162,10 @@ func (b *builder) recursiveBlocks(rec *logical.Recursive, blocks []ast.Node, cte
 	return steps, nil
 }
 
-// checkRecursion refuses what has no meaning for a part of the rows: groups, and rows that have no partner in it.
+// checkRecursion rejects operators that are not monotonic in the working table, and so cannot run on one iteration's rows:
+// aggregations, windows, and joins other than inner joins with the working table on the right.
 func checkRecursion(n logical.Node, rec *logical.Recursive) error {
-	if !reads(n, rec) {
+	if !readsWorkingTable(n, rec) {
 		return nil
 	}
 	switch n := n.(type) {
@@ -172,9 +175,10 @@ func checkRecursion(n logical.Node, rec *logical.Recursive) error {
 	case *logical.Apply:
 		return checkRecursion(&n.Join, rec)
 	case *logical.Join:
-		if n.Kind != logical.JoinInner && reads(n.Right, rec) {
+		if n.Kind != logical.JoinInner && readsWorkingTable(n.Right, rec) {
 			return recursionError(errRecursionLeftJoin, "In recursive query block of Recursive Common Table Expression '%s', "+
-				"the recursive table must neither be in the right argument of a LEFT JOIN, nor be forced to be non-first with join order hints", rec.Name)
+				"the recursive table must neither be in the right argument of a LEFT JOIN, "+
+				"nor be forced to be non-first with join order hints", rec.Name)
 		}
 	}
 	for _, c := range n.Inputs() {
@@ -185,15 +189,15 @@ func checkRecursion(n logical.Node, rec *logical.Recursive) error {
 	return nil
 }
 
-// reads reports whether a plan has the working table of a recursion.
-func reads(n logical.Node, rec *logical.Recursive) bool {
+// readsWorkingTable reports whether a plan reads the working table of rec.
+func readsWorkingTable(n logical.Node, rec *logical.Recursive) bool {
 	if w, ok := n.(*logical.Working); ok {
 		return w.Of == rec
 	}
-	return slices.ContainsFunc(n.Inputs(), func(c logical.Node) bool { return reads(c, rec) })
+	return slices.ContainsFunc(n.Inputs(), func(c logical.Node) bool { return readsWorkingTable(c, rec) })
 }
 
-// workingRows is a reference of a recursive common table expression to itself.
+// workingRows binds a reference of a recursive common table expression to itself.
 func (b *builder) workingRows(s *cteScope, sc *scope) (*rel, error) {
 	w := s.working
 	if w.uses++; w.uses > 1 || sc.parent != s.outer {

@@ -13,9 +13,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// build reads the postings of all terms and computes the rank of what they say.
+// build returns the TF-IDF relevance of a row, computed from the postings of all terms.
 func (s *search) build() (*scalar.Expr, error) {
-	s.collect(s.query)
+	s.collectTerms(s.query)
 	if len(s.terms) == 0 {
 		return scalar.Const(datum.Datum{}, scalar.RealType()), nil
 	}
@@ -42,35 +42,35 @@ func (s *search) build() (*scalar.Expr, error) {
 	if rank, err = s.b.Arithmetic(opcode.Mul, rank, found); err != nil {
 		return nil, err
 	}
-	nothing, err := s.b.Arithmetic(opcode.Mul, s.hits[0], realConst(0)) // has the whole be NULL where no word is found
+	nothing, err := s.b.Arithmetic(opcode.Mul, s.hits[0], realConst(0)) // makes the sum NULL if the row has no term
 	if err != nil {
 		return nil, err
 	}
 	return s.b.Arithmetic(opcode.Plus, rank, nothing)
 }
 
-// onlyWords reports whether rows are found by having any of some words: then those are found that have a rank.
+// onlyWords reports whether the query is a plain disjunction of words. A row then matches exactly if its rank is not NULL.
 func (s *search) onlyWords() bool {
 	return !slices.ContainsFunc(s.query.Group, func(q fulltext.Query) bool {
 		return q.Role != fulltext.Optional || q.Group != nil || len(q.Terms) > 1 || q.Text != ""
 	})
 }
 
-func (s *search) collect(q fulltext.Query) {
+func (s *search) collectTerms(q fulltext.Query) {
 	for _, t := range q.Terms {
 		if !slices.Contains(s.terms, t) {
 			s.terms = append(s.terms, t)
 		}
 	}
 	for _, g := range q.Group {
-		s.collect(g)
+		s.collectTerms(g)
 	}
 }
 
-// countHits joins the postings, summed up for each row, with the rows.
+// countHits sets s.hits to the frequency of each term in the current row, through a correlated aggregate over the postings.
 func (s *search) countHits() error {
 	own := s.postings()
-	conds, err := s.b.sameRow(own.Scan, s.src)
+	conds, err := s.b.sameHandle(own.Scan, s.src)
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (s *search) countHits() error {
 	g := &grouping{b: s.b, agg: &logical.Aggregate{}, funcs: map[string]*logical.AggFunc{}}
 	var any, sums []*scalar.Expr
 	for _, t := range s.terms {
-		is, err := s.has(own.word, t)
+		is, err := s.matchesTerm(own.word, t)
 		if err != nil {
 			return err
 		}
@@ -101,8 +101,8 @@ func (s *search) countHits() error {
 	return err
 }
 
-// has is the condition that a posting's word is that of a term.
-func (s *search) has(word *scalar.Column, t fulltext.Term) (*scalar.Expr, error) {
+// matchesTerm builds the condition that the word of a posting equals a term, or starts with it if the term is a prefix.
+func (s *search) matchesTerm(word *scalar.Column, t fulltext.Term) (*scalar.Expr, error) {
 	key := func(k string) *scalar.Expr {
 		return scalar.WithNotNull(scalar.Const(datum.NewString(k), scalar.BinaryType(len(k))))
 	}
@@ -120,15 +120,16 @@ func (s *search) has(word *scalar.Column, t fulltext.Term) (*scalar.Expr, error)
 	return scalar.JoinAnd([]*scalar.Expr{from, to}), nil
 }
 
-// weight is the square of a term's inverse document frequency, as InnoDB has it: log10 of the rows in the table by those with the term. It is
-// computed before the query.
+// weight builds the square of a term's inverse document frequency. As in InnoDB, the IDF is log10(rows in the table / rows with the
+// term). An uncorrelated subquery counts the rows with the term before the query runs.
 func (s *search) weight(t fulltext.Term) (*scalar.Expr, error) {
 	all := s.postings()
-	is, err := s.has(all.word, t)
+	is, err := s.matchesTerm(all.word, t)
 	if err != nil {
 		return nil, err
 	}
-	g := &grouping{b: s.b, agg: &logical.Aggregate{Child: logical.NewSelect(all.Scan, []*scalar.Expr{is})}, funcs: map[string]*logical.AggFunc{}}
+	termRows := logical.NewSelect(all.Scan, []*scalar.Expr{is})
+	g := &grouping{b: s.b, agg: &logical.Aggregate{Child: termRows}, funcs: map[string]*logical.AggFunc{}}
 	one := []*scalar.Expr{scalar.WithNotNull(scalar.IntConst(1))}
 	count, err := g.add(&logical.AggFunc{Tp: tipb.ExprType_Count, Name: ast.AggFuncCount, Args: one})
 	if err != nil {
@@ -139,24 +140,24 @@ func (s *search) weight(t fulltext.Term) (*scalar.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.inverseFrequency(with[0])
+	return s.squaredIDF(with[0])
 }
 
-func (s *search) inverseFrequency(with *scalar.Expr) (*scalar.Expr, error) {
+func (s *search) squaredIDF(rowsWithTerm *scalar.Expr) (*scalar.Expr, error) {
 	all := 1.0
 	if st, ok := s.b.ctx.Schema.Stats(s.src.table.ID); ok {
 		all = max(float64(st.Rows), 1)
 	}
-	// A word of all rows says next to nothing, and not nothing: its rows are found.
-	const everywhere = 1.0001
-	ratio, err := s.b.Arithmetic(opcode.Div, realConst(all), with)
+	// A word that is in every row gets a tiny but positive weight, so that its rows still match.
+	const minRatio = 1.0001
+	ratio, err := s.b.Arithmetic(opcode.Div, realConst(all), rowsWithTerm)
 	if err != nil {
 		return nil, err
 	}
 	for _, step := range []func(*scalar.Expr) (*scalar.Expr, error){
-		func(e *scalar.Expr) (*scalar.Expr, error) { return s.b.IfNull(e, realConst(everywhere)) },
+		func(e *scalar.Expr) (*scalar.Expr, error) { return s.b.IfNull(e, realConst(minRatio)) },
 		func(e *scalar.Expr) (*scalar.Expr, error) {
-			return s.b.Function("greatest", []*scalar.Expr{e, realConst(everywhere)})
+			return s.b.Function("greatest", []*scalar.Expr{e, realConst(minRatio)})
 		},
 		func(e *scalar.Expr) (*scalar.Expr, error) { return s.b.Function("log10", []*scalar.Expr{e}) },
 		func(e *scalar.Expr) (*scalar.Expr, error) { return s.b.Arithmetic(opcode.Mul, e, e) },
@@ -168,8 +169,8 @@ func (s *search) inverseFrequency(with *scalar.Expr) (*scalar.Expr, error) {
 	return ratio, nil
 }
 
-// group computes the rank of the operands of a group, and whether the row is found: it has all that are required, one of the others
-// if none is, and none of those that are excluded.
+// group builds the rank of a boolean-mode group and the condition that a row matches it. A row matches if it has all required
+// operands and no excluded one. If no operand is required, it must have one of the optional ones.
 func (s *search) group(list []fulltext.Query) (rank, found *scalar.Expr, err error) {
 	var required, optional, all []*scalar.Expr
 	for _, q := range list {
@@ -199,7 +200,7 @@ func (s *search) group(list []fulltext.Query) (rank, found *scalar.Expr, err err
 	case len(optional) > 0:
 		all = append(all, scalar.JoinOr(optional))
 	default:
-		all = append(all, scalar.IntConst(0)) // nothing is asked for
+		all = append(all, scalar.IntConst(0)) // no required or optional operand: nothing matches
 	}
 	if rank == nil {
 		rank = realConst(0)
@@ -207,7 +208,7 @@ func (s *search) group(list []fulltext.Query) (rank, found *scalar.Expr, err err
 	return rank, scalar.JoinAnd(all), nil
 }
 
-// plus adds to a sum, which is nil at first.
+// plus returns sum + e, or e if sum is nil.
 func (s *search) plus(sum, e *scalar.Expr) (*scalar.Expr, error) {
 	if sum == nil {
 		return e, nil
@@ -215,7 +216,7 @@ func (s *search) plus(sum, e *scalar.Expr) (*scalar.Expr, error) {
 	return s.b.Arithmetic(opcode.Plus, sum, e)
 }
 
-// operand computes what an operand adds to the rank of a row, and whether the row has it.
+// operand builds an operand's contribution to the rank of a row, and the condition that the row matches the operand.
 func (s *search) operand(q fulltext.Query) (rank, found *scalar.Expr, err error) {
 	if q.Group != nil {
 		rank, found, err = s.group(q.Group)
@@ -240,10 +241,11 @@ func (s *search) operand(q fulltext.Query) (rank, found *scalar.Expr, err error)
 	return rank, found, err
 }
 
-// words is a word or phrase: the row has all of its terms, and the text itself where their order matters.
+// words builds the rank and the match condition of a word or phrase. A row must contain all terms. For a phrase, a searched column
+// must also match the regular expression q.Text, which checks the word order.
 func (s *search) words(q fulltext.Query) (rank, found *scalar.Expr, err error) {
 	if len(q.Terms) == 0 {
-		return realConst(0), scalar.IntConst(0), nil // no row has a word that is not indexed
+		return realConst(0), scalar.IntConst(0), nil // a word that is not indexed matches no row
 	}
 	var all []*scalar.Expr
 	for _, t := range q.Terms {

@@ -8,9 +8,11 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// column resolves a name: in the select list where the clause sees it first, in FROM, then in the enclosing queries. A name that FROM has
-// twice may still be one of the select list. HAVING sees the select list and the keys of GROUP BY before the enclosing queries, and the
-// other columns of FROM, which MySQL does not know there, last.
+// column resolves a column name. It searches the select list (in clauses where aliases take precedence), then FROM, then the
+// enclosing queries. A name that is ambiguous in FROM may still resolve in the select list.
+//
+// HAVING searches the select list and the GROUP BY keys, then the enclosing queries, and last the other columns of FROM, which
+// MySQL does not accept there.
 func (c *clause) column(cn *ast.ColumnName) (*scalar.Expr, error) {
 	late := c.aliasLate || c.columnsFirst
 	having := c.where == "having clause" && !late && c.aliases != nil
@@ -21,7 +23,7 @@ func (c *clause) column(cn *ast.ColumnName) (*scalar.Expr, error) {
 	}
 	var unselected *scalar.Expr
 	for s, own := c.scope, true; s != nil; s, own = s.parent, false {
-		n, twice := s.find(cn, c.where)
+		n, ambiguous := s.find(cn, c.where)
 		if n != nil && c.b.probe != nil {
 			c.b.probe[s] = true
 			return scalar.Ref(n.col), nil
@@ -39,7 +41,7 @@ func (c *clause) column(cn *ast.ColumnName) (*scalar.Expr, error) {
 		list, reader := c.aliases, c
 		if !own && s.owner != nil {
 			list, reader = s.owner.aliases, s.owner
-			if reader.where == "field list" && reader.query != nil { // a subquery sees the aliases of the items before it
+			if reader.where == "field list" && reader.query != nil { // a subquery sees the aliases of the preceding items
 				list = reader.query.list
 			}
 		}
@@ -48,11 +50,11 @@ func (c *clause) column(cn *ast.ColumnName) (*scalar.Expr, error) {
 				return e, err
 			}
 		}
-		if twice != nil {
+		if ambiguous != nil {
 			if e := c.aliases.column(cn); own && !late && e != nil {
 				return e, nil
 			}
-			return nil, twice
+			return nil, ambiguous
 		}
 	}
 	if unselected != nil {
@@ -61,7 +63,8 @@ func (c *clause) column(cn *ast.ColumnName) (*scalar.Expr, error) {
 	return nil, c.unknownColumn(cn)
 }
 
-// selected resolves a name that the select list may have: by alias, and for HAVING also by the name of a column in it or in GROUP BY.
+// selected resolves a name in the select list by alias. For HAVING it also matches the name of a selected column or of a GROUP BY
+// key.
 func (c *clause) selected(cn *ast.ColumnName, having bool) (*scalar.Expr, error) {
 	if cn.Table.L == "" {
 		if having && c.group != nil && c.group.named[cn.Name.L] != nil {
@@ -85,8 +88,8 @@ func (c *clause) selected(cn *ast.ColumnName, having bool) (*scalar.Expr, error)
 	return nil, nil
 }
 
-// find resolves an alias; nil if no item has that name. As in MySQL an expression of that name is taken as it is found, while columns have
-// to agree.
+// find resolves an alias, and returns nil if no item has it. As in MySQL, the first computed item with that alias wins, whereas
+// several plain columns with that alias must be the same column.
 func (l *selectList) find(cn *ast.ColumnName, c *clause) (*scalar.Expr, error) {
 	var hit *scalar.Expr
 	for i, it := range l.items[:l.shown] {
@@ -113,7 +116,8 @@ func (it *selectItem) isColumn() bool {
 	return ok
 }
 
-// column finds the only column of the select list with a name, whatever its alias; nil if there is none.
+// column returns the selected column with the given name, regardless of its alias. It returns nil if there is none or more than
+// one.
 func (l *selectList) column(cn *ast.ColumnName) *scalar.Expr {
 	if l == nil {
 		return nil

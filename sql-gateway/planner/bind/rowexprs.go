@@ -17,8 +17,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// RowExprs are the expressions of a table's definition that depend on nothing but the row, typed over columns of their own: one for
-// each column of the table. Safe for concurrent use.
+// RowExprs are the generated columns and CHECK constraints of a table, which depend only on the row. They are bound over Cols,
+// which has one column for each column of the table. RowExprs is immutable once built, and safe for concurrent use.
 type RowExprs struct {
 	Cols      []*scalar.Column
 	Generated []*RowExpr // by column; nil for those that are not generated
@@ -29,10 +29,10 @@ type RowExprs struct {
 type RowExpr struct {
 	Typed *scalar.Expr // over RowExprs.Cols
 	Expr  *tipb.Expr   // over the columns of Reads
-	Reads []int        // offsets in the table
+	Reads []int        // column offsets in the table
 }
 
-// TableExprs types the expressions of a table, once for each of its versions.
+// TableExprs binds the expressions in a table's definition. The result is cached for each version of the table.
 func TableExprs(t *schema.Table) (*RowExprs, error) {
 	type result struct {
 		exprs *RowExprs
@@ -59,7 +59,7 @@ func typeRowExprs(t *schema.Table) (*RowExprs, error) {
 		if err != nil {
 			return nil, err
 		}
-		if r.Generated[i], err = r.over(b.ExactQuotient(e)); err != nil {
+		if r.Generated[i], err = r.rowExpr(b.ExactQuotient(e)); err != nil {
 			return nil, err
 		}
 	}
@@ -71,24 +71,26 @@ func typeRowExprs(t *schema.Table) (*RowExprs, error) {
 		if err != nil {
 			return nil, err
 		}
-		cond, err := r.over(e)
+		cond, err := r.rowExpr(e)
 		if err != nil {
 			return nil, err
 		}
 		r.Checks = append(r.Checks, cond)
 	}
-	if clock.asked {
-		return nil, sqlerr.NotSupported("a TIME as a date and time in a table's definition")
+	if clock.readClock {
+		return nil, sqlerr.NotSupported("conversion of a TIME to a date in a table's definition")
 	}
 	return r, nil
 }
 
-// definitionContext is one in which a constant that cannot be computed is no error: whoever writes a row meets it.
+// definitionContext returns a context in which a constant that fails to fold is not an error. The statement that writes a row
+// raises the error instead.
 func definitionContext(vars scalar.Vars) *Context {
-	return &Context{Vars: vars, Expr: &expr.Context{Flags: dag.FlagTruncateAsWarning | dag.FlagOverflowAsWarning | dag.FlagDivideByZeroAsWarning}}
+	const flags = dag.FlagTruncateAsWarning | dag.FlagOverflowAsWarning | dag.FlagDivideByZeroAsWarning
+	return &Context{Vars: vars, Expr: &expr.Context{Flags: flags}}
 }
 
-// tableFields are the columns of a table as expressions in its definition name them.
+// tableFields returns the columns of a table under the names that expressions in its definition use.
 func tableFields(t *schema.Table) []logical.Field {
 	fields := make([]logical.Field, len(t.Columns))
 	for i, col := range t.Columns {
@@ -97,7 +99,7 @@ func tableFields(t *schema.Table) []logical.Field {
 	return fields
 }
 
-// definition types the text of an expression in a table's definition. Its literals have the given collation; "" is utf8mb4_bin.
+// definition parses and binds an expression in a table's definition. Its literals have the given collation; "" means utf8mb4_bin.
 func (c *clause) definition(text, collation, where string) (*scalar.Expr, error) {
 	defer c.b.UseCollation(cmp.Or(collation, schema.DefaultCollate))()
 	node, err := schema.ParseExpr(text)
@@ -106,13 +108,13 @@ func (c *clause) definition(text, collation, where string) (*scalar.Expr, error)
 	}
 	c.where = where
 	if cast, ok := node.(*ast.FuncCastExpr); ok && cast.Tp.IsArray() {
-		return c.array(cast.Expr)
+		return c.arrayCast(cast.Expr)
 	}
 	return c.build(node)
 }
 
-// over gives e as stores take it, and what it reads.
-func (r *RowExprs) over(e *scalar.Expr) (*RowExpr, error) {
+// rowExpr translates e to tipb over only the columns that it reads.
+func (r *RowExprs) rowExpr(e *scalar.Expr) (*RowExpr, error) {
 	e = e.Plain()
 	used := scalar.SetOf()
 	used.AddColumns(e)
@@ -128,7 +130,8 @@ func (r *RowExprs) over(e *scalar.Expr) (*RowExpr, error) {
 	return out, err
 }
 
-// DefaultExpr types the DEFAULT (expr) of a column for one statement: it may ask for the time, or for who runs the statement.
+// DefaultExpr binds the DEFAULT (expr) of a column. The result is valid for one statement, because the expression may read the
+// current time or user.
 func DefaultExpr(ctx *Context, t *schema.Table, col *schema.Column) (*RowExpr, error) {
 	b := newBuilder(ctx)
 	r := new(RowExprs)
@@ -138,10 +141,11 @@ func DefaultExpr(ctx *Context, t *schema.Table, col *schema.Column) (*RowExpr, e
 	if err != nil {
 		return nil, err
 	}
-	return r.over(b.ExactQuotient(e))
+	return r.rowExpr(b.ExactQuotient(e))
 }
 
-// ExprType is the type of an expression that is to belong to the definition of a table. Text of numbers and dates has the given collation.
+// ExprType returns the type of an expression that DDL is adding to a table's definition. Numbers and dates that are converted to
+// text get the given collation.
 func ExprType(t *schema.Table, text, collation string) (*tipb.FieldType, error) {
 	b := newBuilder(definitionContext(&definitionVars{collation: collation}))
 	c, _ := rowClause(b, tableFields(t), nil)
@@ -150,14 +154,15 @@ func ExprType(t *schema.Table, text, collation string) (*tipb.FieldType, error) 
 		return nil, err
 	}
 	ft := b.ExactQuotient(e).Type
-	if e.Name == "cast" && e.Coercion > 0 && collation != "" && scalar.EvalOf(ft) == scalar.EvalString && !scalar.IsBinaryString(ft) && isUTF8(b.ConnType) {
-		ft = scalar.StringType(int(ft.Flen), b.ConnType) // CAST names the character set alone in the definition
+	if e.Name == "cast" && e.Coercion > 0 && collation != "" &&
+		scalar.EvalOf(ft) == scalar.EvalString && !scalar.IsBinaryString(ft) && isUTF8(b.ConnType) {
+		ft = scalar.StringType(int(ft.Flen), b.ConnType) // in a definition, CAST names only the character set
 	}
 	return ft, nil
 }
 
-// ExprCollation returns collation if an expression of a table has another meaning with literals of that collation than with
-// those of utf8mb4_bin, and otherwise "".
+// ExprCollation returns collation if the meaning of a table's expression differs between literals of that collation and literals of
+// utf8mb4_bin. Otherwise it returns "".
 func ExprCollation(t *schema.Table, text, collation string) (string, error) {
 	if collation == schema.DefaultCollate {
 		return "", nil
@@ -176,10 +181,10 @@ func ExprCollation(t *schema.Table, text, collation string) (string, error) {
 
 func isUTF8(ft *tipb.FieldType) bool { return strings.HasPrefix(ft.Charset, "utf8") }
 
-// definitionVars stand for a session where an expression must not depend on one.
+// definitionVars is a stub session for expressions that must not depend on one. readClock records a call of Now.
 type definitionVars struct {
-	asked     bool
-	collation string // "": the default one
+	readClock bool
+	collation string // "" means the default
 }
 
 func (v *definitionVars) SysVar(name string, _ bool) (string, bool) {
@@ -190,7 +195,7 @@ func (*definitionVars) UserVar(string) (d datum.Datum, _ *tipb.FieldType) { retu
 func (*definitionVars) Info(string) (d datum.Datum, ok bool)              { return d, false }
 
 func (v *definitionVars) Now() time.Time {
-	v.asked = true
+	v.readClock = true
 	return time.Time{}
 }
 

@@ -30,7 +30,7 @@ type TypedScalar struct {
 
 // TypeScalar is BuildScalar for other values of the parameters, too.
 func TypeScalar(ctx *Context, node ast.ExprNode, columns []logical.Field, values map[string]int) (*TypedScalar, error) {
-	return settle(ctx, node, func(b *builder) (*TypedScalar, error) {
+	return bindToFixpoint(ctx, node, func(b *builder) (*TypedScalar, error) {
 		c, cols := rowClause(b, columns, values)
 		e, err := c.build(node)
 		if err != nil {
@@ -68,7 +68,7 @@ func rowClause(b *builder, columns []logical.Field, values map[string]int) (*cla
 // order, are outer references.
 func RowQuery(ctx *Context, node ast.ExprNode, columns []logical.Field, values map[string]int) (*Bound, []*scalar.Column, error) {
 	var given []*scalar.Column
-	row, err := settle(ctx, node, func(b *builder) (*Bound, error) {
+	row, err := bindToFixpoint(ctx, node, func(b *builder) (*Bound, error) {
 		var plan logical.Node = &logical.Values{Rows: [][]*scalar.Expr{{}}}
 		var c *clause
 		c, given = rowClause(b, columns, values)

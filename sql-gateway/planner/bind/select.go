@@ -67,7 +67,7 @@ func (b *builder) selectStmt(s *ast.SelectStmt, parent *scope, ctes *cteScope) (
 		return nil, sqlerr.NotSupported("SELECT ... INTO here")
 	}
 	outermost := b.queries == 1
-	return b.regrouped(s, func() (*rel, error) {
+	return b.retryGrouped(s, func() (*rel, error) {
 		sc := &scope{parent: parent, ctes: ctes}
 		node, err := b.from(s.From, sc)
 		if err != nil {

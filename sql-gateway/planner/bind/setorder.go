@@ -15,8 +15,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// Each item of a single-table UPDATE sees the values that the items before it assign. The updater provides that for the columns
-// of an expression, but subqueries run earlier, in the query that finds the rows. So that query computes the new values as well.
+// Each SET item of a single-table UPDATE sees the values that the preceding items assign. The update operator provides this for
+// plain column references. Subqueries run earlier, in the query that finds the rows, so that query computes the new values too.
 
 // newValue is the value that an earlier item of SET assigns to a column.
 type newValue struct {
@@ -27,7 +27,7 @@ type newValue struct {
 	raw *scalar.Column
 }
 
-// buildAfter builds the value of an item that follows the assignments earlier, which were built as items.
+// buildAfter builds the value of a SET item. earlier holds the preceding assignments, and items their built forms.
 func (d *dmlBuilder) buildAfter(c *clause, node ast.ExprNode, earlier []*ast.Assignment, items []setItem) (*scalar.Expr, error) {
 	if len(earlier) == 0 || len(d.scope.sources) != 1 || !HasSubquery(node) {
 		return c.build(node)
@@ -52,15 +52,15 @@ func (d *dmlBuilder) buildAfter(c *clause, node ast.ExprNode, earlier []*ast.Ass
 	if err != nil {
 		return nil, err
 	}
-	if d.node == projected { // the subqueries are independent
+	if d.node == projected { // the subqueries are uncorrelated
 		d.node = before
 		return e.Substitute(current), nil
 	}
 	return e.Substitute(current), d.keepUsedValues(values, projected)
 }
 
-// refuseDerivedViewColumns refuses a value that names a column of a view which is computed from, or is another name of, a column
-// that an earlier item assigns. A subquery would read its old value.
+// refuseDerivedViewColumns rejects a value that refers to a view column which is computed from, or is an alias of, a column that an
+// earlier item assigns. A subquery would read its old value.
 func (d *dmlBuilder) refuseDerivedViewColumns(node ast.ExprNode, earlier []*ast.Assignment) error {
 	view := d.scope.sources[0].view
 	if view == nil {
@@ -128,7 +128,8 @@ func castEqualsAssignment(e *scalar.Expr, to *tipb.FieldType) bool {
 // maxFloatScale is the largest D of FLOAT(M,D).
 const maxFloatScale = 30
 
-// keepUsedValues checks the new values that the subqueries above the node projected use, directly or through other values.
+// keepUsedValues checks that the query can compute every new value that the subqueries above projected use, directly or through
+// other values.
 func (d *dmlBuilder) keepUsedValues(values []newValue, projected logical.Node) error {
 	used := scalar.ColumnSet{}
 	var visit func(n logical.Node)
@@ -141,7 +142,7 @@ func (d *dmlBuilder) keepUsedValues(values []newValue, projected logical.Node) e
 		}
 	}
 	visit(d.node)
-	inputs := scalar.ColumnSet{} // of the later values that are used
+	inputs := scalar.ColumnSet{} // columns read by the later values that are used
 	for _, v := range slices.Backward(values) {
 		switch {
 		case !used[v.col] && !inputs[v.old]:
@@ -151,7 +152,7 @@ func (d *dmlBuilder) keepUsedValues(values []newValue, projected logical.Node) e
 		}
 		delete(inputs, v.old)
 		inputs.AddColumns(v.item.expr)
-		if v.item.expr.IsVolatile() { // the row gets the value that the subquery has seen
+		if v.item.expr.IsVolatile() { // store the same value that the subquery saw
 			v.item.expr = scalar.Ref(v.raw)
 		}
 	}

@@ -13,14 +13,15 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// StoredFuncs may be implemented by a Context's Vars: the stored functions that the session may call.
+// StoredFuncs resolves the stored functions that a session may call. The Vars of a Context may implement it.
 type StoredFuncs interface {
-	// StoredFunc finds a function. db is empty for the current database; full is the name with it. The error of an unknown one is 1305.
+	// StoredFunc finds a function. An empty db means the current database. full is the name qualified with the database. An unknown
+	// function is error 1305.
 	StoredFunc(db, name string) (full string, returns *tipb.FieldType, err error)
 }
 
-// stored makes a call of a stored function. unknown is the error if there is none.
-func (c *clause) stored(n *ast.FuncCallExpr, unknown error) (*scalar.Expr, error) {
+// storedCall builds a call of a stored function. It returns the error unknown if the session does not implement StoredFuncs.
+func (c *clause) storedCall(n *ast.FuncCallExpr, unknown error) (*scalar.Expr, error) {
 	funcs, ok := c.b.Ctx.Vars.(StoredFuncs)
 	if !ok {
 		return nil, unknown
@@ -29,7 +30,7 @@ func (c *clause) stored(n *ast.FuncCallExpr, unknown error) (*scalar.Expr, error
 	if err != nil {
 		return nil, err
 	}
-	if c.b.ctx.Star != nil { // the text of a view is read with other current databases
+	if c.b.ctx.Star != nil { // a view is being defined; qualify the name, as it is read under other current databases
 		db, _, _ := strings.Cut(full, ".")
 		n.Schema, n.Tp = ast.NewCIStr(db), ast.FuncCallExprTypeGeneric
 	}
@@ -40,7 +41,7 @@ func (c *clause) stored(n *ast.FuncCallExpr, unknown error) (*scalar.Expr, error
 	return c.b.StoredCall(full, returns, slices.Clone(args))
 }
 
-// isUnknownFunction reports whether err says that there is no built-in function of a name.
+// isUnknownFunction reports whether err means that no built-in function has the name.
 func isUnknownFunction(err error) bool {
 	var e *sqlerr.Error
 	return errors.As(err, &e) && e.Code == mysql.ErrSpDoesNotExist

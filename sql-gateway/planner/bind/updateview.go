@@ -11,10 +11,10 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// UPDATE and DELETE change the tables behind a view where its rows are theirs: the view's plan has nothing but filters, joins and
-// projections, and its plain columns are those of the scans below.
+// UPDATE and DELETE can change the base tables of a view whose rows correspond to table rows. The plan of such a view has only
+// filters, joins, sorts and projections, and its plain columns are columns of the scans.
 
-// updatableScans are the scans whose rows a node shows one by one; ok is false if it shows others.
+// updatableScans returns the scans whose rows correspond to the rows of n. ok is false if n is not updatable.
 func updatableScans(n logical.Node) (scans []*logical.Scan, ok bool) {
 	switch n := n.(type) {
 	case *logical.Scan:
@@ -40,8 +40,8 @@ func updatableScans(n logical.Node) (scans []*logical.Scan, ok bool) {
 	return nil, false
 }
 
-// behind gives a view's scans as tables of the statement; nil if the view cannot be changed.
-func (d *dmlBuilder) behind(s *source) []*source {
+// baseTables returns the scans of a view as tables of the statement, or nil if the view is not updatable.
+func (d *dmlBuilder) baseTables(s *source) []*source {
 	if s.view == nil {
 		return nil
 	}
@@ -63,20 +63,23 @@ func (d *dmlBuilder) behind(s *source) []*source {
 	return out
 }
 
-// viewOwner finds the table and the offset of a view's column that a SET names.
+// viewOwner returns the base table and the column offset for a view column that SET assigns.
 func (d *dmlBuilder) viewOwner(n *name) (*source, int, error) {
 	for _, s := range d.scope.sources {
 		if s.view == nil || !slices.Contains(s.names, n) {
 			continue
 		}
-		tables := d.behind(s)
+		tables := d.baseTables(s)
 		for _, t := range tables {
 			i := slices.Index(t.cols, baseColumn(s.view, n.col))
 			if i < 0 {
 				continue
 			}
 			if slices.ContainsFunc(tables, func(other *source) bool { _, changed := d.first[other]; return changed && other != t }) {
-				return nil, 0, &sqlerr.Error{Code: errJoinUpdate, Message: "Can not modify more than one base table through a join view '" + s.viewOf.DB + "." + s.viewOf.Name + "'"}
+				return nil, 0, &sqlerr.Error{
+					Code:    errJoinUpdate,
+					Message: "Can not modify more than one base table through a join view '" + s.viewOf.DB + "." + s.viewOf.Name + "'",
+				}
 			}
 			return t, t.offsets[i], nil
 		}
@@ -104,7 +107,7 @@ func baseColumn(n logical.Node, col *scalar.Column) *scalar.Column {
 	return col
 }
 
-// viewCopies maps the columns of views that are copies of the given table columns to these.
+// viewCopies maps each view column that is a copy of a table column in of to that table column.
 func (d *dmlBuilder) viewCopies(of scalar.ColumnSet) map[*scalar.Column]*scalar.Expr {
 	originals := map[*scalar.Column]*scalar.Expr{}
 	for s := range d.views {
@@ -144,28 +147,31 @@ func (d *dmlBuilder) viewValues(available, assigned scalar.ColumnSet) map[*scala
 	return values
 }
 
-// deleted is the table that a DELETE from s deletes from.
-func (d *dmlBuilder) deleted(s *source) (*source, error) {
+// deleteTarget returns the base table that a DELETE from s changes.
+func (d *dmlBuilder) deleteTarget(s *source) (*source, error) {
 	if s.scan != nil {
 		return s, nil
 	}
-	switch tables := d.behind(s); len(tables) {
+	switch tables := d.baseTables(s); len(tables) {
 	case 0:
 		return nil, sqlerr.New(mysql.ErrNonUpdatableTable, s.alias, "DELETE")
 	case 1:
 		return tables[0], nil
 	}
-	return nil, &sqlerr.Error{Code: errJoinDelete, Message: "Can not delete from join view '" + s.viewOf.DB + "." + s.viewOf.Name + "'"}
+	return nil, &sqlerr.Error{
+		Code:    errJoinDelete,
+		Message: "Can not delete from join view '" + s.viewOf.DB + "." + s.viewOf.Name + "'",
+	}
 }
 
-// expose has the projections of views put out columns of the tables behind them.
-func expose(n logical.Node, cols []*scalar.Column) {
+// exposeColumns adds the base table columns cols to the output of the view projections in n.
+func exposeColumns(n logical.Node, cols []*scalar.Column) {
 	have := scalar.SetOf(n.Columns())
 	if !slices.ContainsFunc(cols, func(c *scalar.Column) bool { return !have[c] }) {
 		return
 	}
 	for _, in := range n.Inputs() {
-		expose(in, cols)
+		exposeColumns(in, cols)
 	}
 	p, ok := n.(*logical.Project)
 	if !ok {

@@ -8,17 +8,18 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// userVars are the user variables of a statement. One that it does not assign is a constant. Of the others every read gives what the
-// last assignment has left, in one type: the narrowest that holds the value before the statement and all that it assigns.
+// userVars tracks the user variables of a statement. A variable that the statement does not assign is a constant. For the others,
+// each read returns the last assigned value. All reads of a variable have one type: the narrowest that holds both its value before
+// the statement and every value that the statement assigns.
 type userVars struct {
-	root     ast.Node // of the statement
+	root     ast.Node // the statement
 	assigned map[string]bool
 	types    map[string]*tipb.FieldType
-	widened  bool // a type has proved too narrow after expressions were built with it
+	widened  bool // a type was widened after expressions had been built with it
 }
 
-// settle binds a statement, and again where an assignment has widened the type of a variable.
-func settle[T any](ctx *Context, root ast.Node, bind func(b *builder) (T, error)) (T, error) {
+// bindToFixpoint binds a statement, and repeats that until no assignment widens the type of a user variable.
+func bindToFixpoint[T any](ctx *Context, root ast.Node, bind func(b *builder) (T, error)) (T, error) {
 	vars := &userVars{root: root}
 	for {
 		b := newBuilder(ctx)
@@ -53,7 +54,7 @@ func (f assignmentFinder) Enter(n ast.Node) (ast.Node, bool) {
 
 func (f assignmentFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
-// varType is the type of an assigned variable as far as it is known.
+// varType returns the type inferred so far for a variable that the statement assigns.
 func (b *builder) varType(name string) *tipb.FieldType {
 	if ft := b.vars.types[name]; ft != nil {
 		return ft
@@ -69,7 +70,7 @@ func (b *builder) varType(name string) *tipb.FieldType {
 	return ft
 }
 
-// varClass is the widest type of a kind of values.
+// varClass returns the widest type of the same class as ft, among the classes that a user variable can hold.
 func (b *builder) varClass(ft *tipb.FieldType) *tipb.FieldType {
 	switch {
 	case ft.Tp == column.TypeNull:
@@ -88,7 +89,7 @@ func (b *builder) varClass(ft *tipb.FieldType) *tipb.FieldType {
 	return scalar.IntType()
 }
 
-// assign is @name := e.
+// assign builds @name := e, and widens the variable's type if necessary.
 func (c *clause) assign(name string, e *scalar.Expr) (*scalar.Expr, error) {
 	was := c.b.varType(name)
 	if wide := wider(was, c.b.varClass(e.Type)); wide != was {
@@ -97,7 +98,7 @@ func (c *clause) assign(name string, e *scalar.Expr) (*scalar.Expr, error) {
 	return c.b.AssignVar(name, e)
 }
 
-// wider is the one of two types of varClass that holds the values of both; a, if b has nothing more.
+// wider returns whichever of two results of varClass holds the values of both. It returns a if they are equally wide.
 func wider(a, b *tipb.FieldType) *tipb.FieldType {
 	rank := map[scalar.EvalType]int{scalar.EvalInt: 0, scalar.EvalDecimal: 1, scalar.EvalReal: 2, scalar.EvalString: 3}
 	ra, rb := rank[scalar.EvalOf(a)], rank[scalar.EvalOf(b)]

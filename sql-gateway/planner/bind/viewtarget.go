@@ -14,25 +14,27 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// Errors of changes through views that MySQL's parser does not list.
+// MySQL error codes for changes through views that the parser's mysql package lacks.
 const (
 	errNotInsertable = 1471
 	errJoinUpdate    = 1393
 	errJoinDelete    = 1395
 )
 
-// ViewTarget is the table behind a view whose rows are those of one table.
+// ViewTarget is the base table of a view whose rows correspond to the rows of one table.
 type ViewTarget struct {
 	View  *schema.Table
 	Table *schema.Table
-	// exprs are the view's columns, by their names in lower case, over those of Table.
+	// exprs maps the lower-case names of the view's columns to expressions over the columns of Table.
 	exprs map[string]ast.ExprNode
 	names []string
-	// where is the condition of the view and of all views below, check the part of it that rows have to meet that are written. nil: none.
+	// where is the condition of the view and of all nested views. check is the part of it that written rows must satisfy. Either
+	// may be nil.
 	where, check ast.ExprNode
 }
 
-// FindViewTarget finds the table behind a view. The error is that of a view that cannot be changed by a statement of the given kind.
+// FindViewTarget returns the base table of a single-table view. If the view is not updatable, it returns MySQL's error for the
+// statement kind, such as "INSERT".
 func FindViewTarget(ctx *Context, view *schema.Table, kind string) (*ViewTarget, error) {
 	refused := sqlerr.New(mysql.ErrNonUpdatableTable, view.Name, kind)
 	if kind == "INSERT" {
@@ -61,12 +63,12 @@ func FindViewTarget(ctx *Context, view *schema.Table, kind string) (*ViewTarget,
 	defer ctx.inView()()
 	base, err := ctx.Schema.Table(db, name.Name.O)
 	if err != nil {
-		return nil, ofView(view, err)
+		return nil, invalidViewError(view, err)
 	}
 	below := &ViewTarget{View: base, Table: base, exprs: map[string]ast.ExprNode{}}
 	if base.View != nil {
 		if below, err = FindViewTarget(ctx, base, kind); err != nil {
-			return nil, ofView(view, err)
+			return nil, invalidViewError(view, err)
 		}
 	} else if base.Virtual {
 		return nil, refused
@@ -75,15 +77,15 @@ func FindViewTarget(ctx *Context, view *schema.Table, kind string) (*ViewTarget,
 			below.exprs[strings.ToLower(c.Name)] = &ast.ColumnNameExpr{Name: &ast.ColumnName{Name: ast.NewCIStr(c.Name)}}
 		}
 	}
-	return below.through(view, query), nil
+	return below.wrap(view, query), nil
 }
 
 func notInsertable(view *schema.Table) error {
 	return &sqlerr.Error{Code: errNotInsertable, Message: "The target table " + view.Name + " of the INSERT is not insertable-into"}
 }
 
-// through is the target of a view over t.
-func (t *ViewTarget) through(view *schema.Table, query *ast.SelectStmt) *ViewTarget {
+// wrap returns the target for a view that selects from t.
+func (t *ViewTarget) wrap(view *schema.Table, query *ast.SelectStmt) *ViewTarget {
 	out := &ViewTarget{View: view, Table: t.Table, exprs: make(map[string]ast.ExprNode, len(view.Columns))}
 	for i, c := range view.Columns {
 		name := strings.ToLower(c.Name)
@@ -94,19 +96,20 @@ func (t *ViewTarget) through(view *schema.Table, query *ast.SelectStmt) *ViewTar
 	if query.Where != nil {
 		own = t.Restate(query.Where)
 	}
-	out.where = both(own, t.where)
+	out.where = andAST(own, t.where)
 	switch view.View.CheckOption {
 	case "":
 		out.check = t.check
 	case "LOCAL":
-		out.check = both(own, t.check)
+		out.check = andAST(own, t.check)
 	default:
 		out.check = out.where
 	}
 	return out
 }
 
-func both(a, b ast.ExprNode) ast.ExprNode {
+// andAST returns a AND b. Either operand may be nil.
+func andAST(a, b ast.ExprNode) ast.ExprNode {
 	switch {
 	case a == nil:
 		return b
@@ -116,16 +119,16 @@ func both(a, b ast.ExprNode) ast.ExprNode {
 	return &ast.BinaryOperationExpr{Op: opcode.LogicAnd, L: &ast.ParenthesesExpr{Expr: a}, R: &ast.ParenthesesExpr{Expr: b}}
 }
 
-// Restate gives an expression over the view's columns as one over those of the table.
+// Restate rewrites an expression over the view's columns to one over the columns of the base table.
 func (t *ViewTarget) Restate(e ast.ExprNode) ast.ExprNode {
-	out, _ := e.Accept(&restater{t})
+	out, _ := e.Accept(&viewColumnRewriter{t})
 	return out.(ast.ExprNode)
 }
 
-type restater struct{ t *ViewTarget }
+type viewColumnRewriter struct{ t *ViewTarget }
 
-// Enter implements ast.Visitor. Subqueries have names of their own, and Leave renames the column of VALUES().
-func (r *restater) Enter(n ast.Node) (ast.Node, bool) {
+// Enter implements ast.Visitor. It skips subqueries, which have their own scope, and VALUES(), whose column Leave renames.
+func (r *viewColumnRewriter) Enter(n ast.Node) (ast.Node, bool) {
 	switch n.(type) {
 	case *ast.SubqueryExpr, *ast.ValuesExpr, ast.ValueExpr:
 		return n, true
@@ -146,7 +149,7 @@ func shallowCopy(n ast.Node) ast.Node {
 }
 
 // Leave implements ast.Visitor.
-func (r *restater) Leave(n ast.Node) (ast.Node, bool) {
+func (r *viewColumnRewriter) Leave(n ast.Node) (ast.Node, bool) {
 	switch n := n.(type) {
 	case *ast.ColumnNameExpr:
 		if e := r.t.exprs[n.Name.Name.L]; e != nil && (n.Name.Table.L == "" || n.Name.Table.L == strings.ToLower(r.t.View.Name)) {
@@ -163,7 +166,7 @@ func (r *restater) Leave(n ast.Node) (ast.Node, bool) {
 	return n, true
 }
 
-// column is the table's column that one of the view shows, nil if it is computed.
+// column returns the base table column for a view column, or nil if the view column is computed.
 func (t *ViewTarget) column(name string) *ast.ColumnName {
 	if plain, ok := t.exprs[strings.ToLower(name)].(*ast.ColumnNameExpr); ok {
 		return plain.Name
@@ -171,7 +174,7 @@ func (t *ViewTarget) column(name string) *ast.ColumnName {
 	return nil
 }
 
-// Insert is an INSERT into the view as one into the table.
+// Insert rewrites an INSERT into the view to one into the base table.
 func (t *ViewTarget) Insert(stmt *ast.InsertStmt) (*ast.InsertStmt, error) {
 	out := *stmt
 	names := t.names
@@ -223,19 +226,20 @@ func (t *ViewTarget) Insert(stmt *ast.InsertStmt) (*ast.InsertStmt, error) {
 	return &out, nil
 }
 
-// refuseRenamed refuses an expression, bound against the table, in which a name of the view would mean another column.
-func (t *ViewTarget) refuseRenamed(e ast.ExprNode, place string) error {
+// refuseRenamed rejects an expression that will be bound against the base table if a view column's name in it denotes another
+// column there.
+func (t *ViewTarget) refuseRenamed(e ast.ExprNode, clause string) error {
 	for _, cn := range namedColumns([]*ast.Assignment{{Expr: e}}) {
 		plain := t.column(cn.Name.L)
 		inTable := slices.ContainsFunc(t.Table.Columns, func(c *schema.Column) bool { return strings.EqualFold(c.Name, cn.Name.O) })
 		if cn.Table.L == "" && inTable && plain != nil && plain.Name.L != cn.Name.L {
-			return sqlerr.NotSupported("the renamed view column %s in %s", cn.Name.O, place)
+			return sqlerr.NotSupported("the renamed view column %s in %s", cn.Name.O, clause)
 		}
 	}
 	return nil
 }
 
-// Load is a LOAD DATA into the view as one into the table.
+// Load rewrites a LOAD DATA into the view to one into the base table.
 func (t *ViewTarget) Load(stmt *ast.LoadDataStmt) (*ast.LoadDataStmt, error) {
 	out := *stmt
 	fields := stmt.ColumnsAndUserVars
@@ -247,7 +251,7 @@ func (t *ViewTarget) Load(stmt *ast.LoadDataStmt) (*ast.LoadDataStmt, error) {
 	out.ColumnsAndUserVars, out.ColumnAssignments = nil, nil
 	for _, f := range fields {
 		if f.ColumnName != nil {
-			plain, err := t.written(f.ColumnName)
+			plain, err := t.writableColumn(f.ColumnName)
 			if err != nil {
 				return nil, err
 			}
@@ -256,7 +260,7 @@ func (t *ViewTarget) Load(stmt *ast.LoadDataStmt) (*ast.LoadDataStmt, error) {
 		out.ColumnsAndUserVars = append(out.ColumnsAndUserVars, f)
 	}
 	for _, a := range stmt.ColumnAssignments {
-		plain, err := t.written(a.Column)
+		plain, err := t.writableColumn(a.Column)
 		if err != nil {
 			return nil, err
 		}
@@ -265,8 +269,8 @@ func (t *ViewTarget) Load(stmt *ast.LoadDataStmt) (*ast.LoadDataStmt, error) {
 	return &out, nil
 }
 
-// written is the table's column for one of the view that gets values.
-func (t *ViewTarget) written(name *ast.ColumnName) (*ast.ColumnName, error) {
+// writableColumn returns the base table column for a view column that is assigned. It fails if the column is unknown or computed.
+func (t *ViewTarget) writableColumn(name *ast.ColumnName) (*ast.ColumnName, error) {
 	if t.exprs[name.Name.L] == nil {
 		return nil, sqlerr.New(mysql.ErrBadField, name.Name.O, "field list")
 	}
@@ -276,13 +280,13 @@ func (t *ViewTarget) written(name *ast.ColumnName) (*ast.ColumnName, error) {
 	return nil, sqlerr.New(mysql.ErrNonupdateableColumn, name.Name.O)
 }
 
-// ViewCheck is the CHECK OPTION of a view that rows are written through.
+// ViewCheck is the bound CHECK OPTION of a view.
 type ViewCheck struct {
 	*RowExpr
 	View *schema.Table
 }
 
-// Check is the condition that rows have to meet; nil: none.
+// Check binds the condition that written rows must satisfy. It returns nil if there is none.
 func (t *ViewTarget) Check(ctx *Context) (*ViewCheck, error) {
 	if t.check == nil {
 		return nil, nil
@@ -290,7 +294,7 @@ func (t *ViewTarget) Check(ctx *Context) (*ViewCheck, error) {
 	if HasSubquery(t.check) {
 		return nil, sqlerr.NotSupported("changes through a view WITH CHECK OPTION whose condition has a subquery")
 	}
-	return settle(ctx, t.check, func(b *builder) (*ViewCheck, error) {
+	return bindToFixpoint(ctx, t.check, func(b *builder) (*ViewCheck, error) {
 		r := new(RowExprs)
 		var c *clause
 		c, r.Cols = rowClause(b, tableFields(t.Table), nil)
@@ -298,12 +302,12 @@ func (t *ViewTarget) Check(ctx *Context) (*ViewCheck, error) {
 		if err != nil {
 			return nil, err
 		}
-		row, err := r.over(e)
+		row, err := r.rowExpr(e)
 		return &ViewCheck{row, t.View}, err
 	})
 }
 
-// ChecksRows reports whether a view, or one below it, has a CHECK OPTION.
+// ChecksRows reports whether a view, or a view that it reads, has a CHECK OPTION.
 func ChecksRows(ctx *Context, view *schema.Table) bool {
 	if view.View == nil {
 		return false
@@ -312,7 +316,7 @@ func ChecksRows(ctx *Context, view *schema.Table) bool {
 	if view.View.CheckOption != "" || err != nil {
 		return true
 	}
-	v := &tablesBelow{}
+	v := &tableCollector{}
 	stmt.Accept(v)
 	for _, name := range v.names {
 		db := name.Schema.O
@@ -326,10 +330,10 @@ func ChecksRows(ctx *Context, view *schema.Table) bool {
 	return false
 }
 
-type tablesBelow struct{ names []*ast.TableName }
+type tableCollector struct{ names []*ast.TableName }
 
 // Enter implements ast.Visitor.
-func (v *tablesBelow) Enter(n ast.Node) (ast.Node, bool) {
+func (v *tableCollector) Enter(n ast.Node) (ast.Node, bool) {
 	if name, ok := n.(*ast.TableName); ok {
 		v.names = append(v.names, name)
 	}
@@ -337,4 +341,4 @@ func (v *tablesBelow) Enter(n ast.Node) (ast.Node, bool) {
 }
 
 // Leave implements ast.Visitor.
-func (v *tablesBelow) Leave(n ast.Node) (ast.Node, bool) { return n, true }
+func (v *tableCollector) Leave(n ast.Node) (ast.Node, bool) { return n, true }

@@ -14,9 +14,10 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// computed gives the rows of a table with its virtual columns: a projection over the scan, which conditions and aggregates above pass. It
-// tells the scan what generated columns in indexes stand for.
-func (b *builder) computed(src *source) (logical.Node, error) {
+// projectVirtualColumns returns the rows of a table including its virtual columns, as a projection over the scan. The optimizer can
+// push filters and aggregations through that projection. The function also records the expressions of generated columns in
+// Scan.Generated, so that they can be matched with indexes.
+func (b *builder) projectVirtualColumns(src *source) (logical.Node, error) {
 	t, scan := src.table, src.scan
 	values, wide, err := b.generated(t, scan)
 	if err != nil {
@@ -39,11 +40,12 @@ func (b *builder) computed(src *source) (logical.Node, error) {
 		if col == nil {
 			col = b.NewColumn(c.Type, strings.ToLower(scan.Alias+"."+c.Name))
 		}
-		if c.IsVirtual() && !schema.IsLong(c.Type) || c.Generated != nil && slices.ContainsFunc(t.Indexes, func(ix *schema.Index) bool { return ix.Has(i) }) {
+		if c.IsVirtual() && !schema.IsLong(c.Type) ||
+			c.Generated != nil && slices.ContainsFunc(t.Indexes, func(ix *schema.Index) bool { return ix.Has(i) }) {
 			scan.Generated = append(scan.Generated, logical.GeneratedColumn{Offset: i, Col: col, Expr: values[i], Wide: wide[i]})
 		}
 		switch {
-		case c.Hidden: // no statement can ask for it
+		case c.Hidden: // no statement can refer to it
 			add(i, col, scalar.Const(datum.Datum{}, scalar.Nullable(c.Type)))
 		case c.IsVirtual():
 			add(i, col, values[i])
@@ -62,15 +64,15 @@ func (b *builder) computed(src *source) (logical.Node, error) {
 	return p, nil
 }
 
-// generated gives the expressions of the generated columns over the columns of a scan, by offset. wide are those of integers whose columns
-// have fewer values than the expressions.
+// generated returns the expressions of the generated columns over the columns of a scan, by column offset. If an integer expression
+// is clamped to a narrower column type, wide holds the unclamped expression.
 func (b *builder) generated(t *schema.Table, scan *logical.Scan) (out, wide []*scalar.Expr, err error) {
 	defs, err := TableExprs(t)
 	if err != nil {
 		return nil, nil, err
 	}
 	out, wide = make([]*scalar.Expr, len(t.Columns)), make([]*scalar.Expr, len(t.Columns))
-	of := make(map[*scalar.Column]*scalar.Expr, len(t.Columns)) // of the definition's columns
+	of := make(map[*scalar.Column]*scalar.Expr, len(t.Columns)) // maps the definition's columns to the scan's
 	for i, c := range t.Columns {
 		if !c.IsVirtual() {
 			of[defs.Cols[i]] = scalar.Ref(scan.ColumnAt(i))
@@ -79,7 +81,7 @@ func (b *builder) generated(t *schema.Table, scan *logical.Scan) (out, wide []*s
 	for i, c := range t.Columns {
 		if c.Generated != nil {
 			e := defs.Generated[i].Typed.Substitute(of)
-			if out[i], err = b.assigned(e, c.Type); err != nil {
+			if out[i], err = b.convertForColumn(e, c.Type); err != nil {
 				return nil, nil, err
 			}
 			if out[i] != e && scalar.EvalOf(e.Type) == scalar.EvalInt && scalar.EvalOf(c.Type) == scalar.EvalInt {
@@ -93,36 +95,40 @@ func (b *builder) generated(t *schema.Table, scan *logical.Scan) (out, wide []*s
 	return out, wide, nil
 }
 
-// assigned is e as a column of type ft has it: what does not fit is the nearest value that does, as outside of strict mode.
-func (b *builder) assigned(e *scalar.Expr, ft *tipb.FieldType) (_ *scalar.Expr, err error) {
+// convertForColumn converts e as storing it in a column of type ft does outside strict mode: a value that does not fit becomes the
+// nearest one that does.
+func (b *builder) convertForColumn(e *scalar.Expr, ft *tipb.FieldType) (_ *scalar.Expr, err error) {
 	from, to := scalar.EvalOf(e.Type), scalar.EvalOf(ft)
 	switch {
 	case e.IsNull():
 	case to == scalar.EvalInt:
-		if from == scalar.EvalString || from == scalar.EvalJSON { // 1.7 is 2 to a column, and 1 to CAST
-			digits := &tipb.FieldType{Tp: column.TypeDecimal, Flen: column.MaxPrecision, Decimal: column.MaxScale, Collate: -63, Charset: "binary"}
+		if from == scalar.EvalString || from == scalar.EvalJSON { // storing '1.7' rounds to 2, whereas CAST yields 1
+			digits := &tipb.FieldType{
+				Tp: column.TypeDecimal, Flen: column.MaxPrecision, Decimal: column.MaxScale, Collate: -63, Charset: "binary",
+			}
 			if e, err = b.CastTo(e, digits); err != nil {
 				return nil, err
 			}
 		}
-		return b.assignedInteger(e, ft)
+		return b.clampToInteger(e, ft)
 	case from == scalar.EvalString && to == scalar.EvalJSON && ft.Tp == column.TypeJSON:
 		return b.Cast(e, scalar.Nullable(scalar.WithFlag(ft, column.FlagParseToJSON, 0)))
 	case from == scalar.EvalString && to == scalar.EvalString && e.Type.Collate != ft.Collate,
-		from == scalar.EvalDecimal && to == scalar.EvalDecimal && column.Precision(e.Type)-column.Scale(e.Type) > column.Precision(ft)-column.Scale(ft):
+		from == scalar.EvalDecimal && to == scalar.EvalDecimal &&
+			column.Precision(e.Type)-column.Scale(e.Type) > column.Precision(ft)-column.Scale(ft):
 		return b.Cast(e, scalar.Nullable(ft))
 	}
 	return b.CastTo(e, ft)
 }
 
-// digitsOf are the decimal digits that every value of an integer type may have.
-var digitsOf = map[int32]int32{column.TypeTiny: 2, column.TypeShort: 4, column.TypeInt24: 6, column.TypeLong: 9}
+// safeDigits holds, for each integer type below BIGINT, the number of decimal digits that always fit.
+var safeDigits = map[int32]int32{column.TypeTiny: 2, column.TypeShort: 4, column.TypeInt24: 6, column.TypeLong: 9}
 
-// assignedInteger gives a number the nearest value that the integer type ft has.
-func (b *builder) assignedInteger(e *scalar.Expr, ft *tipb.FieldType) (_ *scalar.Expr, err error) {
-	unsigned, digits := scalar.IsUnsigned(ft), digitsOf[ft.Tp]
+// clampToInteger converts a number to the nearest value of the integer type ft.
+func (b *builder) clampToInteger(e *scalar.Expr, ft *tipb.FieldType) (_ *scalar.Expr, err error) {
+	unsigned, digits := scalar.IsUnsigned(ft), safeDigits[ft.Tp]
 	if scalar.EvalOf(e.Type) != scalar.EvalInt {
-		if e, err = b.wholeNumber(e, unsigned); err != nil {
+		if e, err = b.roundToInteger(e, unsigned); err != nil {
 			return nil, err
 		}
 	}
@@ -147,8 +153,8 @@ func (b *builder) assignedInteger(e *scalar.Expr, ft *tipb.FieldType) (_ *scalar
 	return b.Cast(e, scalar.Nullable(ft))
 }
 
-// wholeNumber rounds a number or a time; below zero the nearest unsigned one is 0.
-func (b *builder) wholeNumber(e *scalar.Expr, unsigned bool) (*scalar.Expr, error) {
+// roundToInteger rounds a number or a time to an integer. If unsigned is set, negative values become 0.
+func (b *builder) roundToInteger(e *scalar.Expr, unsigned bool) (*scalar.Expr, error) {
 	if !unsigned {
 		return b.As(e, scalar.EvalInt)
 	}

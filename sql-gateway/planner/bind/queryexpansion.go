@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// postings is a FULLTEXT index as a query reads it.
+// postings is a scan of a FULLTEXT index. Each row has a handle, a word and the word's frequency in that row.
 type postings struct {
 	*logical.Scan
 	word, count *scalar.Column
@@ -21,8 +21,8 @@ func (s *search) postings() postings {
 	return postings{scan, scan.ColumnAt(len(table.Columns) - 2), scan.ColumnAt(len(table.Columns) - 1)}
 }
 
-// expand is the rank of a search WITH QUERY EXPANSION, NULL for a row that it does not find: a search for all words of the rows that have any of
-// those asked for.
+// expand builds the rank of a search WITH QUERY EXPANSION (blind relevance feedback): a second search for all words of the rows
+// that contain any of the original terms. The rank is NULL for a row that does not match.
 func (s *search) expand() (*scalar.Expr, error) {
 	weights, err := s.expandedWeights()
 	if err != nil {
@@ -33,7 +33,7 @@ func (s *search) expand() (*scalar.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	ofRow, err := s.b.sameRow(own.Scan, s.src)
+	ofRow, err := s.b.sameHandle(own.Scan, s.src)
 	if err != nil {
 		return nil, err
 	}
@@ -55,9 +55,9 @@ func (s *search) expand() (*scalar.Expr, error) {
 	return rank[0], nil
 }
 
-// expandedWeights has the words that an expanded search is for, each with its weight.
+// expandedWeights returns a plan that yields the words of the expanded search, each with its weight.
 func (s *search) expandedWeights() (*logical.Project, error) {
-	words, err := s.wordsOfFound()
+	words, err := s.postingsOfMatches()
 	if err != nil {
 		return nil, err
 	}
@@ -68,49 +68,50 @@ func (s *search) expandedWeights() (*logical.Project, error) {
 	}
 	semi := &logical.Join{Kind: logical.JoinSemi, Left: all.Scan, Right: words.node, On: []*scalar.Expr{same}}
 	g := &grouping{b: s.b, agg: &logical.Aggregate{Child: semi}, funcs: map[string]*logical.AggFunc{}}
-	rows, err := g.add(&logical.AggFunc{Tp: tipb.ExprType_Count, Name: ast.AggFuncCount, Args: []*scalar.Expr{scalar.WithNotNull(scalar.IntConst(1))}})
+	one := []*scalar.Expr{scalar.WithNotNull(scalar.IntConst(1))}
+	rows, err := g.add(&logical.AggFunc{Tp: tipb.ExprType_Count, Name: ast.AggFuncCount, Args: one})
 	if err != nil {
 		return nil, err
 	}
 	g.agg.Keys, g.agg.KeyCols = []*scalar.Expr{scalar.Ref(all.word)}, []*scalar.Column{all.word}
-	weight, err := s.inverseFrequency(rows)
+	weight, err := s.squaredIDF(rows)
 	if err != nil {
 		return nil, err
 	}
 	return s.b.newProject(g.agg, []*scalar.Expr{scalar.Ref(all.word), weight}), nil
 }
 
-// foundWords are the postings of the rows that a search finds.
-type foundWords struct {
+// matchedPostings is a plan that yields all postings of the rows that match the original terms.
+type matchedPostings struct {
 	node logical.Node
 	word *scalar.Column
 }
 
-func (s *search) wordsOfFound() (foundWords, error) {
+func (s *search) postingsOfMatches() (matchedPostings, error) {
 	found := s.postings()
 	var any []*scalar.Expr
 	for _, t := range s.terms {
-		is, err := s.has(found.word, t)
+		is, err := s.matchesTerm(found.word, t)
 		if err != nil {
-			return foundWords{}, err
+			return matchedPostings{}, err
 		}
 		any = append(any, is)
 	}
 	theirs := s.postings()
 	var same []*scalar.Expr
-	for i, doc := range theirs.docs() {
-		eq, err := s.b.Compare(scalar.CmpEQ, scalar.Ref(doc), scalar.Ref(found.docs()[i]))
+	for i, doc := range theirs.handleColumns() {
+		eq, err := s.b.Compare(scalar.CmpEQ, scalar.Ref(doc), scalar.Ref(found.handleColumns()[i]))
 		if err != nil {
-			return foundWords{}, err
+			return matchedPostings{}, err
 		}
 		same = append(same, eq)
 	}
 	hits := logical.NewSelect(found.Scan, []*scalar.Expr{scalar.JoinOr(any)})
-	return foundWords{&logical.Join{Kind: logical.JoinSemi, Left: theirs.Scan, Right: hits, On: same}, theirs.word}, nil
+	return matchedPostings{&logical.Join{Kind: logical.JoinSemi, Left: theirs.Scan, Right: hits, On: same}, theirs.word}, nil
 }
 
-// docs are the columns that tell to which row a posting belongs.
-func (p postings) docs() []*scalar.Column {
+// handleColumns returns the columns that identify the row of a posting.
+func (p postings) handleColumns() []*scalar.Column {
 	if id := p.ColumnAt(-1); id != nil {
 		return []*scalar.Column{id}
 	}
