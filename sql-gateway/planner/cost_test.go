@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A plan costs at least what its parts do, and reading by an index less than reading all.
-func TestCosts(t *testing.T) {
+// A plan costs at least as much as each of its operators, and a selective index read costs less than a full scan.
+func TestCostsAreCumulativeAndFavorIndexes(t *testing.T) {
 	w := newWorld(t)
 	w.ddl("CREATE TABLE t (id BIGINT PRIMARY KEY, a INT, b INT, KEY (a))")
 	w.rows["t"] = 100_000

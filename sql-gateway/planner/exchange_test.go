@@ -14,8 +14,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 )
 
-// A plan that stores would run with an exchange gives the same rows where the gateway has to run it.
-func TestExchangesAtRoot(t *testing.T) {
+// A plan with exchanges between stores returns the same rows when the gateway has to run it.
+func TestExchangePlansRunInGateway(t *testing.T) {
 	exchanges := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		facts := drawRows(rt, "f", 2, 20, true)
@@ -40,8 +40,8 @@ func TestExchangesAtRoot(t *testing.T) {
 	require.Positive(t, exchanges)
 }
 
-// Stores exchange the rows of joins whose sides are both large, if there are several that can.
-func TestExchangePays(t *testing.T) {
+// The planner chooses an exchange join if both inputs are large and more than one store can take part.
+func TestExchangeJoinNeedsLargeInputsAndSeveralStores(t *testing.T) {
 	w := newStar(t, nil, nil, nil)
 	w.vars["tidb_allow_mpp"] = "ON"
 	for _, c := range []struct {
@@ -58,17 +58,18 @@ func TestExchangePays(t *testing.T) {
 	}
 }
 
-// What stands above groups that stores make by themselves follows them.
-func TestExchangedGroups(t *testing.T) {
+// HAVING and TopN are pushed to the stores when an exchange makes their groups complete.
+func TestOperatorsAboveExchangeAggregationArePushedDown(t *testing.T) {
 	w := newStar(t, nil, nil, nil)
 	w.vars["tidb_allow_mpp"], w.vars["tidb_enforce_mpp"], w.vars[sysvar.ExchangeStores] = "ON", "ON", "3"
 	q, err := w.plan("SELECT a, COUNT(*) c FROM f GROUP BY a HAVING c > 2 ORDER BY c DESC LIMIT 3")
 	require.NoError(t, err)
-	require.Regexp(t, `(?s)TopN.*TableReader.*TopN\S+ +\S+  cop.*Selection\S+ +\S+  cop.*HashAgg\S+ +\S+  cop.*ExchangeSender`, explainText(q))
+	require.Regexp(t, `(?s)TopN.*TableReader.*TopN\S+ +\S+  cop.*Selection\S+ +\S+  cop.*HashAgg\S+ +\S+  cop.*ExchangeSender`,
+		explainText(q))
 }
 
-// Few groups are merged in the gateway.
-func TestExchangeGroupsPays(t *testing.T) {
+// A small number of groups is merged in the gateway instead of being exchanged.
+func TestExchangeAggregationNeedsManyGroups(t *testing.T) {
 	for groups, want := range map[float64]bool{10: false, 1e4: false, 5e6: true, 1e7: true} {
 		require.Equal(t, want, cost.ExchangeGroupsPays(1e7, groups, 3), "%g groups", groups)
 	}

@@ -9,13 +9,13 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
 )
 
-// RowQuery and RowEvaluator compute expressions with subqueries over given rows.
+// RowQuery and RowEvaluator evaluate expressions with subqueries over rows that the caller supplies.
 type (
 	RowQuery     = exec.RowQuery
 	RowEvaluator = exec.RowEvaluator
 )
 
-// planInsert plans the query of an INSERT ... SELECT, see bind.InsertSource.
+// planInsert plans the query of an INSERT ... SELECT. See bind.InsertSource.
 func planInsert(ctx *Context, stmt *ast.InsertStmt, try Trial) (*Plan, error) {
 	b, source, err := bind.InsertSource(ctx, stmt)
 	if err != nil {
@@ -26,7 +26,7 @@ func planInsert(ctx *Context, stmt *ast.InsertStmt, try Trial) (*Plan, error) {
 	return &Plan{Query: q, Source: source}, err
 }
 
-// PlanRow plans an expression with subqueries over the given columns, see BuildScalar.
+// PlanRow plans an expression with subqueries over the given columns. The arguments are those of BuildScalar.
 func PlanRow(ctx *Context, node ast.ExprNode, columns []Field, values map[string]int) (*RowQuery, error) {
 	b, given, err := bind.RowQuery(ctx, node, columns, values)
 	if err != nil {
@@ -39,45 +39,45 @@ func PlanRow(ctx *Context, node ast.ExprNode, columns []Field, values map[string
 	return &RowQuery{Query: q, Given: given}, nil
 }
 
-// HasSubquery reports whether an expression has a subquery: PlanRow computes it, and BuildScalar cannot.
+// HasSubquery reports whether an expression contains a subquery. Such an expression needs PlanRow; BuildScalar rejects it.
 func HasSubquery(node ast.ExprNode) bool { return bind.HasSubquery(node) }
 
-// RowExprs and RowExpr are what a table computes for each row, and checks.
+// RowExprs and RowExpr are the bound generated columns and CHECK constraints of a table.
 type (
 	RowExprs = bind.RowExprs
 	RowExpr  = bind.RowExpr
 )
 
-// TableExprs types the expressions of a table's definition, see bind.TableExprs.
+// TableExprs binds the expressions in a table's definition. See bind.TableExprs.
 func TableExprs(t *schema.Table) (*RowExprs, error) { return bind.TableExprs(t) }
 
-// DefaultExpr types the DEFAULT (expr) of a column, see bind.DefaultExpr.
+// DefaultExpr binds the DEFAULT (expr) of a column. See bind.DefaultExpr.
 func DefaultExpr(ctx *Context, t *schema.Table, col *schema.Column) (*RowExpr, error) {
 	return bind.DefaultExpr(ctx, t, col)
 }
 
-// ExprType is the type of an expression that is to belong to the definition of a table: a catalog.TypeExpr.
+// ExprType returns the type of an expression that DDL is adding to a table's definition. It implements catalog.TypeExpr.
 func ExprType(t *schema.Table, text, collation string) (*tipb.FieldType, error) {
 	return bind.ExprType(t, text, collation)
 }
 
-// ExprCollation returns the collation to record for an expression of a table, see bind.ExprCollation.
+// ExprCollation returns the collation to record for an expression of a table. See bind.ExprCollation.
 func ExprCollation(t *schema.Table, text, collation string) (string, error) {
 	return bind.ExprCollation(t, text, collation)
 }
 
-// ViewTarget is the table behind a view that a statement changes, see bind.FindViewTarget.
+// ViewTarget is the base table that a statement changes through a view. See bind.FindViewTarget.
 type ViewTarget = bind.ViewTarget
 
-// ChecksRows reports whether a view, or one below it, has a CHECK OPTION.
+// ChecksRows reports whether a view, or a view that it reads, has a CHECK OPTION.
 func ChecksRows(ctx *Context, view *schema.Table) bool { return bind.ChecksRows(ctx, view) }
 
-// FindInsertTarget finds the table behind a view that an INSERT is for, see bind.FindInsertTarget.
+// FindInsertTarget returns the base table of an INSERT into a view. See bind.FindInsertTarget.
 func FindInsertTarget(ctx *Context, view *schema.Table, stmt *ast.InsertStmt) (*ViewTarget, error) {
 	return bind.FindInsertTarget(ctx, view, stmt)
 }
 
-// FindViewTarget finds the table behind a view.
+// FindViewTarget returns the base table of an updatable view. See bind.FindViewTarget.
 func FindViewTarget(ctx *Context, view *schema.Table, kind string) (*ViewTarget, error) {
 	return bind.FindViewTarget(ctx, view, kind)
 }

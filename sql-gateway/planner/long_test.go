@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A statement that is twice as long takes about twice the work to plan, counted in allocations.
-func TestLongStatements(t *testing.T) {
+// Doubling the length of a statement about doubles the planning work, measured in allocations.
+func TestPlanningIsLinearInStatementLength(t *testing.T) {
 	w := newWorld(t)
 	w.ddl("CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT, c VARCHAR(20), KEY (a, b))")
 	list := func(n int, separator, format string) string {
@@ -35,7 +35,7 @@ func TestLongStatements(t *testing.T) {
 			stmt := text(n)
 			_, err := w.plan(stmt)
 			require.NoError(t, err)
-			return testing.AllocsPerRun(1, func() { _, _ = w.plan(stmt) }) // it has just succeeded
+			return testing.AllocsPerRun(1, func() { _, _ = w.plan(stmt) }) // planning succeeded above
 		}
 		one, two := work(200), work(400)
 		require.Less(t, two, 2.5*one, name)

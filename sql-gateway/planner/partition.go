@@ -7,7 +7,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 )
 
-// PartitionFunction types the function that decides about the partition of a row, see bind.PartitionFunction.
+// PartitionFunction binds the partitioning expression of a table. See bind.PartitionFunction.
 func PartitionFunction(t *schema.Table) (*RowExpr, error) {
 	f, err := bind.PartitionFunction(t)
 	if f == nil {
@@ -16,7 +16,7 @@ func PartitionFunction(t *schema.Table) (*RowExpr, error) {
 	return f.RowExpr, err
 }
 
-// SelectPartitions marks the partitions that a PARTITION clause names.
+// SelectPartitions reports, for each partition of t, whether a PARTITION clause names it. It returns nil if names is empty.
 func SelectPartitions(t *schema.Table, names []ast.CIStr) ([]bool, error) {
 	return bind.SelectPartitions(t, names)
 }

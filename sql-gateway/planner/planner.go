@@ -154,7 +154,7 @@ func hasChoice(b *bind.Bound) bool {
 // plan optimizes a bound statement and its subqueries.
 func plan(b *bind.Bound, try Trial) (*Query, error) {
 	o := newOptimizer(b)
-	subqueries := newTrials(try, b.Exprs)
+	subqueries := newSubqueryTrials(try, b.Exprs)
 	if subqueries != nil && len(b.Scalars) > 0 {
 		o.Outer = subqueries
 	}

@@ -8,42 +8,43 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// RowRun computes an expression for the rows of one execution.
+// RowRun evaluates an expression for the rows of one execution.
 type RowRun = scalar.Run
 
-// RowProgram is an expression over the columns of a row for all executions of its statement for which it holds, as a Reusable is for plans: in the
-// values of an INSERT, and in ON DUPLICATE KEY UPDATE.
+// RowProgram is a cached expression over the columns of a row, such as a value of an INSERT or an assignment of ON DUPLICATE KEY
+// UPDATE. Like Reusable, it records its dependencies and serves every execution for which they are unchanged.
 type RowProgram struct {
-	program *scalar.Program
-	params  []*scalar.Parameter
-	of      setting
-	watch
+	program  *scalar.Program
+	params   []*scalar.Parameter
+	settings planSettings
+	planDeps
 }
 
-// BuildRow translates an expression over the given columns, see BuildScalar, and readies it for this execution.
+// BuildRow binds an expression over the given columns, as BuildScalar does. It returns the program to cache and a run for this
+// execution.
 func BuildRow(ctx *Context, node ast.ExprNode, columns []Field, values map[string]int) (*RowProgram, *RowRun, error) {
-	p := &RowProgram{of: settingOf(ctx)}
-	watched := *ctx
+	p := &RowProgram{settings: settingsOf(ctx)}
+	recording := *ctx
 	if ctx.Vars != nil {
-		watched.Vars = watchedVars{ctx.Vars, &p.watch}
-		(&scalar.Context{Vars: ctx.Vars}).Connect(ctx.Expr) // expressions act on the session itself
+		recording.Vars = recordingVars{ctx.Vars, &p.planDeps}
+		(&scalar.Context{Vars: ctx.Vars}).Connect(ctx.Expr) // side effects bypass the wrapper
 	}
-	warned := warnings(ctx)
-	t, err := bind.TypeScalar(&watched, node, columns, values)
+	warningsBefore := warningCount(ctx)
+	t, err := bind.TypeScalar(&recording, node, columns, values)
 	if err != nil {
 		return nil, nil, err
 	}
 	if p.program, err = scalar.NewProgram(t.Expr, t.Offsets); err != nil {
 		return nil, nil, err
 	}
-	p.params, p.single = t.Params, p.single || ctx.Vars == nil || warnings(ctx) != warned
+	p.params, p.singleUse = t.Params, p.singleUse || ctx.Vars == nil || warningCount(ctx) != warningsBefore
 	run, err := p.program.Begin(ctx.Expr, scalar.FirstValues(p.params))
 	return p, run, err
 }
 
-// Begin readies the expression for another execution. It returns nil if the expression has to be translated for that.
+// Begin returns a run for another execution. It returns nil if the program is not valid for that execution and must be rebuilt.
 func (p *RowProgram) Begin(ctx *Context) (*RowRun, error) {
-	if p.single || p.of != settingOf(ctx) || !p.current(ctx) {
+	if p.singleUse || p.settings != settingsOf(ctx) || !p.current(ctx) {
 		return nil, nil
 	}
 	var values []datum.Datum

@@ -17,18 +17,23 @@ import (
 )
 
 var rowExpressions = []string{
-	"a + ?", "? - a", "c * ? + 1", "c / ?", "-?", "?", "? + 1", "e + ?", "u + ?", "a DIV ?", "CONCAT(b, ?, ?)", "IF(a > ?, ?, c)", "GREATEST(a, ?)",
-	"COALESCE(?, a)", "a IN (?, ?, 3)", "b LIKE ?", "b = ?", "ROUND(c, ?)", "DATE_ADD(d, INTERVAL ? DAY)", "NOW() + INTERVAL ? SECOND", "NOW()", "d > ?",
-	"SUBSTRING(b, ?, 2)", "CASE WHEN u > ? THEN ? ELSE b END", "RAND(?)", "REPLACE(b, ?, ?)", "LPAD(b, ?, 'x')", "x'41' + ?", "b REGEXP ?", "a <=> ?",
+	"a + ?", "? - a", "c * ? + 1", "c / ?", "-?", "?", "? + 1", "e + ?", "u + ?", "a DIV ?",
+	"CONCAT(b, ?, ?)", "IF(a > ?, ?, c)", "GREATEST(a, ?)",
+	"COALESCE(?, a)", "a IN (?, ?, 3)", "b LIKE ?", "b = ?", "ROUND(c, ?)",
+	"DATE_ADD(d, INTERVAL ? DAY)", "NOW() + INTERVAL ? SECOND", "NOW()", "d > ?",
+	"SUBSTRING(b, ?, 2)", "CASE WHEN u > ? THEN ? ELSE b END", "RAND(?)",
+	"REPLACE(b, ?, ?)", "LPAD(b, ?, 'x')", "x'41' + ?", "b REGEXP ?", "a <=> ?",
 	"CAST(? AS DATETIME)", "CAST(? AS JSON)", "a + 1", "UPPER(b)", "VALUES(a) + ?",
 }
 
-// drawRow draws a row of the table t.
+// drawRow draws a row of table t.
 func drawRow(t *rapid.T) []datum.Datum {
 	amount, _, _ := value.ParseDecimal([]byte(rapid.SampledFrom([]string{"1.50", "-3.10", "12.25"}).Draw(t, "c")))
 	row := []datum.Datum{
-		datum.NewInt64(7), datum.NewInt64(rapid.Int64Range(-2, 5).Draw(t, "a")), datum.NewString(rapid.SampledFrom([]string{"x", "12", "xyx", ""}).Draw(t, "b")),
-		datum.NewDecimal(amount), datum.NewTime(value.MakeTime(2024, 2, rapid.IntRange(26, 29).Draw(t, "d"), 0, 0, 0, 0)), datum.NewFloat64(1.5), datum.NewUint64(3),
+		datum.NewInt64(7), datum.NewInt64(rapid.Int64Range(-2, 5).Draw(t, "a")),
+		datum.NewString(rapid.SampledFrom([]string{"x", "12", "xyx", ""}).Draw(t, "b")),
+		datum.NewDecimal(amount), datum.NewTime(value.MakeTime(2024, 2, rapid.IntRange(26, 29).Draw(t, "d"), 0, 0, 0, 0)),
+		datum.NewFloat64(1.5), datum.NewUint64(3),
 	}
 	if i := rapid.IntRange(1, 20).Draw(t, "null"); i < len(row) {
 		row[i] = datum.Datum{}
@@ -48,9 +53,9 @@ func batchOf(t require.TestingT, types []*tipb.FieldType, rows ...[]datum.Datum)
 	return b
 }
 
-// A kept expression gives for each execution what one does that is translated for it alone.
-func TestRowPrograms(t *testing.T) {
-	w := newReuseWorld(t)
+// In every execution, a cached expression returns the same value, type and warnings as one that is built for that execution.
+func TestCachedRowProgramsMatchFreshExpressions(t *testing.T) {
+	w := newPlanCacheFixture(t)
 	table, err := w.context().Schema.Table(w.context().DB, "t")
 	require.NoError(t, err)
 	var (
@@ -75,7 +80,7 @@ func TestRowPrograms(t *testing.T) {
 		}
 		return fmt.Sprint(string(d.AppendText(nil, ft)), " ", ft.Tp, " ", ft.Decimal, " ", ft.Flag, " ", warned)
 	}
-	kept, used := map[string]*RowProgram{}, map[string]int{}
+	cached, used := map[string]*RowProgram{}, map[string]int{}
 	evaluate := func(rt *rapid.T) {
 		text := rapid.SampledFrom(rowExpressions).Draw(rt, "expression")
 		node := w.parse("SELECT " + text).(*ast.SelectStmt).Fields.Fields[0].Expr
@@ -85,7 +90,7 @@ func TestRowPrograms(t *testing.T) {
 			base.Params, base.ParamTypes = append(base.Params, d), append(base.ParamTypes, ft)
 		}
 		row := append(drawRow(rt), drawRow(rt)...)
-		fresh := func() *Context { // with warnings of its own
+		fresh := func() *Context { // with an empty warning list
 			ctx, x := *base, *base.Expr
 			x.Warnings = new(expr.Warnings)
 			ctx.Expr = &x
@@ -108,13 +113,13 @@ func TestRowPrograms(t *testing.T) {
 		want := alone()
 		ctx := fresh()
 		var run *RowRun
-		if p := kept[text]; p != nil {
+		if p := cached[text]; p != nil {
 			run, err = p.Begin(ctx)
 			require.NoError(rt, err)
 		}
 		if run != nil {
 			used[text]++
-		} else if kept[text], run, err = BuildRow(ctx, node, fields, map[string]int{"a": len(table.Columns) + 1}); err != nil {
+		} else if cached[text], run, err = BuildRow(ctx, node, fields, map[string]int{"a": len(table.Columns) + 1}); err != nil {
 			require.Equal(rt, want, show(datum.Datum{}, nil, ctx, err), "%s %v", text, base.Params)
 			return
 		}
@@ -132,7 +137,7 @@ func TestRowPrograms(t *testing.T) {
 		require.Equal(rt, want, show(d, run.Type(), ctx, err), "%s %v", text, base.Params)
 	}
 	rapid.Check(t, func(rt *rapid.T) {
-		for range 20 { // kept ones are used by later draws
+		for range 20 { // later draws reuse the cached programs
 			evaluate(rt)
 		}
 	})

@@ -10,27 +10,29 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// scanSize is how many rows a plan expects the conditions of a scan to leave. They may leave many more, or fewer, for other parameters, which
-// then want another plan: an index for a few rows, and none for most of the table.
+// scanSize is the row estimate of a scan when its plan was made. Other parameter values may select far more or far fewer rows and
+// need another plan: an index suits a few rows, and a full scan suits most of the table. The plan cache rejects the plan for such
+// values.
 type scanSize struct {
 	scan *logical.Scan
 	rows float64
-	// from and to are constants that the integer handle is between; nil where the conditions say no such thing.
+	// from and to are the constant bounds of the integer handle. Each is nil if the conditions have no such bound.
 	from, to *scalar.Expr
 }
 
 const (
-	// sizeRatio is how far estimates may be apart for the same plan.
+	// sizeRatio is the largest factor by which two estimates may differ and still share a plan.
 	sizeRatio = 10
-	// sizeLeast is how many rows are read in any way.
-	sizeLeast = 1000
+	// smallScanRows is the row count up to which the choice of access path does not matter.
+	smallScanRows = 1000
 )
 
-func isOtherSize(a, b float64) bool {
-	return math.Max(a, b) > sizeLeast && math.Max(a, b) > sizeRatio*math.Max(math.Min(a, b), 1)
+// sizesDiffer reports whether two row estimates are too far apart to share a plan.
+func sizesDiffer(a, b float64) bool {
+	return math.Max(a, b) > smallScanRows && math.Max(a, b) > sizeRatio*math.Max(math.Min(a, b), 1)
 }
 
-// scanSizes finds the scans of a query whose estimates depend on parameters.
+// scanSizes returns the scans of a query whose estimates may depend on parameters.
 func scanSizes(ctx *Context, q *Query) (sizes []scanSize) {
 	if len(q.Parameters) == 0 {
 		return nil
@@ -38,7 +40,7 @@ func scanSizes(ctx *Context, q *Query) (sizes []scanSize) {
 	var visit func(p physical.Node)
 	visit = func(p physical.Node) {
 		s, ok := p.(*physical.Scan)
-		if ok && !s.Scan.Pseudo && !s.Scan.Table.Virtual && !isFew(s) {
+		if ok && !s.Scan.Pseudo && !s.Scan.Table.Virtual && !isAlwaysSmall(s) {
 			size := scanSize{scan: s.Scan, rows: estimateScan(ctx, s.Scan, q.Values())}
 			size.from, size.to = handleBounds(s.Scan)
 			sizes = append(sizes, size)
@@ -56,15 +58,15 @@ func scanSizes(ctx *Context, q *Query) (sizes []scanSize) {
 	return sizes
 }
 
-// isFew reports whether a scan leaves a few rows whatever the values of its conditions are.
-func isFew(s *physical.Scan) bool {
-	if most, ok := s.Path.RowsMost(); ok && most <= sizeLeast {
+// isAlwaysSmall reports whether a scan returns few rows for any values in its conditions.
+func isAlwaysSmall(s *physical.Scan) bool {
+	if most, ok := s.Path.RowsMost(); ok && most <= smallScanRows {
 		return true
 	}
 	return cost.CoversUnique(s.Scan.Table, cost.EquatedOffsets(s.Scan, s.Scan.Conds))
 }
 
-// handleBounds finds the constants of a range of integer handles.
+// handleBounds returns the constant lower and upper bounds that the conditions put on a signed integer handle.
 func handleBounds(s *logical.Scan) (from, to *scalar.Expr) {
 	handle := s.Table.IntHandle
 	if handle < 0 || scalar.IsUnsigned(s.Table.Columns[handle].Type) {
@@ -85,19 +87,20 @@ func handleBounds(s *logical.Scan) (from, to *scalar.Expr) {
 	return from, to
 }
 
-// isNarrow reports whether there are so few handles between the bounds that the rows are read in any way, whatever else is known of them.
+// isNarrow reports whether the scan was planned for few rows and its handle range holds few rows for these values. It is a fast
+// path that avoids estimating the scan again.
 func (s *scanSize) isNarrow(values []datum.Datum) bool {
-	if s.from == nil || s.to == nil || s.rows > sizeLeast {
+	if s.from == nil || s.to == nil || s.rows > smallScanRows {
 		return false
 	}
 	from, to := s.from.ValueIn(values), s.to.ValueIn(values)
 	if from.Kind() != datum.Int64 || to.Kind() != datum.Int64 {
 		return false
 	}
-	return to.Int64() < from.Int64() || uint64(to.Int64())-uint64(from.Int64()) < sizeLeast
+	return to.Int64() < from.Int64() || uint64(to.Int64())-uint64(from.Int64()) < smallScanRows
 }
 
-// estimateScan is how many rows a scan probably leaves for the values of an execution.
+// estimateScan estimates the rows of a scan for the parameter values of an execution.
 func estimateScan(ctx *Context, s *logical.Scan, values []datum.Datum) float64 {
 	bound := *s
 	bound.Conds = make([]*scalar.Expr, len(s.Conds))
@@ -110,15 +113,15 @@ func estimateScan(ctx *Context, s *logical.Scan, values []datum.Datum) float64 {
 	return est.Estimate(&bound).Rows
 }
 
-// fits reports whether the scans of a query have the sizes that its plan was made for.
-func (r *Reusable) fits(ctx *Context, q *Query) bool {
-	r.sized.Do(func() { r.sizes = scanSizes(ctx, r.plan.Query) })
+// estimatesMatch reports whether the scans of q have about the row estimates that the cached plan was made for.
+func (r *Reusable) estimatesMatch(ctx *Context, q *Query) bool {
+	r.sizesOnce.Do(func() { r.sizes = scanSizes(ctx, r.plan.Query) })
 	for i := range r.sizes {
 		s := &r.sizes[i]
 		if s.isNarrow(q.Values()) {
 			continue
 		}
-		if isOtherSize(s.rows, estimateScan(ctx, s.scan, q.Values())) {
+		if sizesDiffer(s.rows, estimateScan(ctx, s.scan, q.Values())) {
 			return false
 		}
 	}

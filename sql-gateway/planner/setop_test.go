@@ -10,8 +10,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// INTERSECT and EXCEPT give what EXISTS with NULL-safe comparisons does, whether sides are grouped together or joined.
-func TestSetOperations(t *testing.T) {
+// INTERSECT and EXCEPT return the same rows as EXISTS and NOT EXISTS with NULL-safe comparisons, whether they run as one
+// aggregation of both inputs or as a join.
+func TestIntersectAndExceptMatchExists(t *testing.T) {
 	grouped := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		w := newWorld(t)
@@ -29,10 +30,10 @@ func TestSetOperations(t *testing.T) {
 		op := rapid.SampledFrom([]string{"INTERSECT", "EXCEPT"}).Draw(rt, "operation")
 		exists := map[string]string{"INTERSECT": "EXISTS", "EXCEPT": "NOT EXISTS"}[op]
 		sql := fmt.Sprintf("SELECT %s FROM l WHERE %s %s SELECT %s FROM r", list, filter, op, list)
-		ask := func(sql string) []string {
+		run := func(sql string) []string {
 			rows, err := w.query(sql)
 			require.NoError(rt, err, sql)
-			for i, row := range rows { // the operation's column has the digits of both sides
+			for i, row := range rows { // strip zero fractions: the result has the larger scale of the two inputs
 				fields := strings.Split(row, "\t")
 				for k, f := range fields {
 					if before, digits, ok := strings.Cut(f, "."); ok && strings.Trim(digits, "0") == "" {
@@ -44,8 +45,9 @@ func TestSetOperations(t *testing.T) {
 			slices.Sort(rows)
 			return rows
 		}
-		want := ask(fmt.Sprintf("SELECT DISTINCT %s FROM l WHERE (%s) AND %s (SELECT 1 FROM r WHERE %s)", list, filter, exists, strings.Join(equal, " AND ")))
-		require.Equal(rt, want, ask(sql), sql)
+		want := run(fmt.Sprintf("SELECT DISTINCT %s FROM l WHERE (%s) AND %s (SELECT 1 FROM r WHERE %s)",
+			list, filter, exists, strings.Join(equal, " AND ")))
+		require.Equal(rt, want, run(sql), sql)
 		q, err := w.plan(sql)
 		require.NoError(rt, err)
 		if strings.Contains(explainText(q), "Union") {

@@ -12,8 +12,8 @@ import (
 type StoredFuncs = bind.StoredFuncs
 
 // StoredFunc implements StoredFuncs.
-func (v watchedVars) StoredFunc(db, name string) (string, *tipb.FieldType, error) {
-	v.w.single = true
+func (v recordingVars) StoredFunc(db, name string) (string, *tipb.FieldType, error) {
+	v.deps.singleUse = true
 	if s, ok := v.Vars.(StoredFuncs); ok {
 		return s.StoredFunc(db, name)
 	}

@@ -9,57 +9,59 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// Trial runs a query while another one is planned, and gives its first rows, at most limit.
+// Trial runs a query while another statement is being planned. It returns at most limit rows.
 type Trial func(q *Query, limit int) ([][]datum.Datum, error)
 
-// trials finds out what subqueries give that bound a scan: ts > (SELECT MAX(ts) FROM log) - INTERVAL 1 MINUTE leaves a few rows, or most of them.
-// The plan does not depend on the values, but is as good as it is for them alone.
-type trials struct {
-	run    Trial
-	exprs  *scalar.Builder
-	of     map[*scalar.Column]*physical.ScalarPlan // those that were not run
-	values map[*scalar.Column]*scalar.Expr
+// subqueryTrials runs cheap uncorrelated scalar subqueries during planning, to estimate the scans that they bound. For example, ts
+// > (SELECT MAX(ts) FROM log) - INTERVAL 1 MINUTE may select a few rows or most of the table. The values serve only as estimates:
+// the plan runs the subquery again and is correct for any result, but may be efficient only for this one.
+type subqueryTrials struct {
+	run     Trial
+	exprs   *scalar.Builder
+	pending map[*scalar.Column]*physical.ScalarPlan // not run yet, by output column
+	values  map[*scalar.Column]*scalar.Expr
 }
 
-// trialCost is what a subquery may cost to be run twice, in the rows of package stats.
-const trialCost = 1000
+// maxTrialCost is the highest physical.Cost of a subquery that is worth running twice.
+const maxTrialCost = 1000
 
-// newTrials gives nil where no subqueries can be run, or would act on the session.
-func newTrials(run Trial, exprs *scalar.Builder) *trials {
+// newSubqueryTrials returns nil if run is nil or the statement has side effects on the session.
+func newSubqueryTrials(run Trial, exprs *scalar.Builder) *subqueryTrials {
 	if run == nil || exprs.Acts {
 		return nil
 	}
-	return &trials{run, exprs, map[*scalar.Column]*physical.ScalarPlan{}, map[*scalar.Column]*scalar.Expr{}}
+	return &subqueryTrials{run, exprs, map[*scalar.Column]*physical.ScalarPlan{}, map[*scalar.Column]*scalar.Expr{}}
 }
 
-// add takes in a planned subquery, if it costs little and depends on no other one. n is its logical plan.
-func (t *trials) add(s *physical.ScalarPlan, n logical.Node) {
-	if t == nil || s.Exists || physical.Cost(s.Plan) > trialCost || len(logical.FreeColumns(n)) > 0 || !mayTry(n) {
+// add registers a planned subquery as a candidate if it is cheap, only reads tables, and depends on no other subquery. EXISTS
+// subqueries are skipped. n is the logical plan.
+func (t *subqueryTrials) add(s *physical.ScalarPlan, n logical.Node) {
+	if t == nil || s.Exists || physical.Cost(s.Plan) > maxTrialCost || len(logical.FreeColumns(n)) > 0 || !mayTry(n) {
 		return
 	}
 	for _, c := range s.Out {
-		t.of[c] = s
+		t.pending[c] = s
 	}
 }
 
-// Try implements stats.Outer.
-func (t *trials) Try(c *scalar.Expr) {
+// Try implements cost.Outer. It runs the registered subqueries that c refers to.
+func (t *subqueryTrials) Try(c *scalar.Expr) {
 	columns := scalar.ColumnSet{}
 	columns.AddColumns(c)
 	for col := range columns {
-		if s := t.of[col]; s != nil {
+		if s := t.pending[col]; s != nil {
 			t.try(s)
 		}
 	}
 }
 
-func (t *trials) try(s *physical.ScalarPlan) {
+func (t *subqueryTrials) try(s *physical.ScalarPlan) {
 	for _, c := range s.Out {
-		delete(t.of, c)
+		delete(t.pending, c)
 	}
 	rows, err := t.run(&Query{Root: s.Plan, Ctx: t.exprs.Ctx, Parameters: t.exprs.Params}, 2)
 	if err != nil || len(rows) > 1 {
-		return // the statement itself will tell
+		return // the statement reports the error when it runs
 	}
 	for i, c := range s.Out {
 		d := datum.Datum{}
@@ -70,8 +72,8 @@ func (t *trials) try(s *physical.ScalarPlan) {
 	}
 }
 
-// Likely implements stats.Outer.
-func (t *trials) Likely(c *scalar.Expr) *scalar.Expr {
+// Likely implements cost.Outer. It substitutes the known subquery results into c and folds constants.
+func (t *subqueryTrials) Likely(c *scalar.Expr) *scalar.Expr {
 	if len(t.values) == 0 {
 		return c
 	}
@@ -85,7 +87,8 @@ func (t *trials) Likely(c *scalar.Expr) *scalar.Expr {
 	return c
 }
 
-// mayTry reports whether a query does nothing but read a few rows of tables.
+// mayTry reports whether a query is safe to run during planning: it takes no locks, and reads no shared query, recursive CTE or
+// virtual table.
 func mayTry(n logical.Node) bool {
 	switch n := n.(type) {
 	case *logical.Lock, *logical.Shared, *logical.Recursive:

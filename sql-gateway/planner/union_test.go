@@ -10,17 +10,23 @@ import (
 	"pgregory.net/rapid"
 )
 
-// drawUnionQuery draws what stands above a source of facts, which is FACTS: joins with small tables, groupings, set operations.
+// drawUnionQuery draws a query with joins to small tables, subqueries and groupings. FACTS is the placeholder for its fact table.
 func drawUnionQuery(t *rapid.T) string {
 	from, last := "FACTS u", "u.b"
 	for _, table := range rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"d", "e"}), 0, 2, rapid.ID[string]).Draw(t, "tables") {
 		kind := rapid.SampledFrom([]string{"JOIN", "JOIN", "LEFT JOIN"}).Draw(t, "kind")
-		on := rapid.SampledFrom([]string{"u.a = T.x", "u.b = T.y AND u.a = T.x", "u.a + 1 = T.x AND u.b > T.y", "u.a <=> T.y", "u.ty = T.x AND T.y < 4"}).Draw(t, "on")
+		on := rapid.SampledFrom([]string{
+			"u.a = T.x", "u.b = T.y AND u.a = T.x", "u.a + 1 = T.x AND u.b > T.y", "u.a <=> T.y", "u.ty = T.x AND T.y < 4",
+		}).Draw(t, "on")
 		from += " " + kind + " " + table + " ON " + strings.ReplaceAll(on, "T.", table+".")
 		last = table + ".y"
 	}
-	where := rapid.SampledFrom([]string{"TRUE", "u.b IN (SELECT y FROM d)", "u.b NOT IN (SELECT y FROM d)", "u.a > 2 OR u.b IN (SELECT y FROM d)", "u.ty = 2", last + " > 1",
-		"EXISTS (SELECT 1 FROM d d2 WHERE d2.x = u.a AND d2.y > u.b)", "NOT EXISTS (SELECT 1 FROM d d2 WHERE d2.x = u.a)", last + " IS NULL"}).Draw(t, "where")
+	where := rapid.SampledFrom([]string{
+		"TRUE", "u.b IN (SELECT y FROM d)", "u.b NOT IN (SELECT y FROM d)", "u.a > 2 OR u.b IN (SELECT y FROM d)",
+		"u.ty = 2", last + " > 1",
+		"EXISTS (SELECT 1 FROM d d2 WHERE d2.x = u.a AND d2.y > u.b)", "NOT EXISTS (SELECT 1 FROM d d2 WHERE d2.x = u.a)",
+		last + " IS NULL",
+	}).Draw(t, "where")
 	from += " WHERE " + where
 	switch rapid.IntRange(0, 7).Draw(t, "above") {
 	case 0:
@@ -42,9 +48,9 @@ func drawUnionQuery(t *rapid.T) string {
 	}
 }
 
-// A query gives the same rows over a UNION ALL and over a table with all of its rows, whatever is done to the parts: joined and grouped on the stores, each
-// by itself.
-func TestSpreadUnions(t *testing.T) {
+// A query returns the same rows over a UNION ALL as over one table with all of its rows, also when joins and aggregations are
+// pushed into each operand and run on the stores.
+func TestPushdownBelowUnionPreservesResults(t *testing.T) {
 	pushed := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		w := newWorld(t)
@@ -69,16 +75,16 @@ func TestSpreadUnions(t *testing.T) {
 		w.insert("e", drawRows(rt, "e", 2, 8, false)...)
 		w.rows["f"], w.rows["g"], w.rows["both_of"], w.rows["d"], w.rows["e"] = 1e6, 2e6, 3e6, 1000, 500
 		sql := drawUnionQuery(rt)
-		ask := func(facts string) []string {
+		run := func(facts string) []string {
 			rows, err := w.query(strings.Replace(sql, "FACTS", facts, 1))
 			require.NoError(rt, err, sql)
 			slices.Sort(rows)
 			return rows
 		}
 		w.given = 0
-		got := ask("(SELECT id, a, b, 1 ty, 'first' name FROM f UNION ALL SELECT id, a, NULL, 2, 'second' FROM g)")
+		got := run("(SELECT id, a, b, 1 ty, 'first' name FROM f UNION ALL SELECT id, a, NULL, 2, 'second' FROM g)")
 		pushed += w.given
-		require.Equal(rt, ask("both_of"), got, sql)
+		require.Equal(rt, run("both_of"), got, sql)
 	})
-	require.Positive(t, pushed, "some joins ran on the stores")
+	require.Positive(t, pushed, "no join ran on the stores")
 }

@@ -23,8 +23,8 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// reusedStatements have parameters wherever planning looks at constants: in keys, ranges, lists, disjunctions, comparisons with every
-// type, folded calls, select lists, groups, limits, joins and subqueries.
+// reusedStatements have parameters wherever the planner inspects constants: in keys, ranges, lists, disjunctions, comparisons with
+// every type, folded calls, select lists, groups, limits, joins and subqueries.
 var reusedStatements = []string{
 	"SELECT * FROM t WHERE id = ?",
 	"SELECT a FROM t WHERE id BETWEEN ? AND ? ORDER BY id",
@@ -58,11 +58,13 @@ var reusedStatements = []string{
 	"SELECT id FROM t WHERE a = ? UNION ALL SELECT x FROM k WHERE x = ?",
 }
 
-func newReuseWorld(t *testing.T) *world {
+func newPlanCacheFixture(t *testing.T) *world {
 	w := newWorld(t)
-	w.ddl("CREATE TABLE t (id BIGINT PRIMARY KEY, a INT, b VARCHAR(20), c DECIMAL(10,2), d DATETIME, e DOUBLE, u INT UNSIGNED, KEY ia (a, b), KEY ic (c), KEY id (d), KEY iu (u))")
+	w.ddl("CREATE TABLE t (id BIGINT PRIMARY KEY, a INT, b VARCHAR(20), c DECIMAL(10,2), d DATETIME, e DOUBLE, " +
+		"u INT UNSIGNED, KEY ia (a, b), KEY ic (c), KEY id (d), KEY iu (u))")
 	w.ddl("CREATE TABLE k (x INT, y INT, KEY (x))")
-	w.insert("t", "1|1|x|1.50|2024-02-28 00:00:00|1.5|1", "2|1|y|2.00|2024-02-27 10:00:00|2|2", "3|2|x|NULL|2024-01-01 00:00:00|NULL|3", "4|NULL|12|12.25|NULL|-1|NULL",
+	w.insert("t", "1|1|x|1.50|2024-02-28 00:00:00|1.5|1", "2|1|y|2.00|2024-02-27 10:00:00|2|2",
+		"3|2|x|NULL|2024-01-01 00:00:00|NULL|3", "4|NULL|12|12.25|NULL|-1|NULL",
 		"5|3|NULL|-3.10|2023-12-31 23:59:59|1e3|4294967295", "12|5|xy|0.00|2024-03-01 00:00:00|0|0")
 	w.insert("k", "1|1", "1|5", "2|2", "3|NULL", "NULL|4", "12|12")
 	return w
@@ -72,29 +74,33 @@ func intType(flags uint32) *tipb.FieldType {
 	return &tipb.FieldType{Tp: column.TypeLongLong, Flag: column.FlagBinary | flags, Charset: "binary", Collate: -63}
 }
 
-// drawParam draws a value as clients send them.
+// drawParam draws a parameter value and its type, as a client would send them.
 func drawParam(t *rapid.T) (datum.Datum, *tipb.FieldType) {
 	text := &tipb.FieldType{Tp: column.TypeVarString, Charset: "utf8mb4", Collate: -46}
 	switch rapid.IntRange(0, 9).Draw(t, "kind") {
 	case 0:
 		return datum.Datum{}, &tipb.FieldType{Tp: column.TypeNull}
 	case 1:
-		return datum.NewString(rapid.SampledFrom([]string{"1", "2", "12", "x", "y", "x%", "", "1.5", "2024-02-28", "2024-02-27 10:00:00", "1e0", " 3", "99999999999999999999"}).Draw(t, "text")), text
+		return datum.NewString(rapid.SampledFrom([]string{
+			"1", "2", "12", "x", "y", "x%", "", "1.5", "2024-02-28", "2024-02-27 10:00:00", "1e0", " 3", "99999999999999999999",
+		}).Draw(t, "text")), text
 	case 2:
-		d, _, _ := value.ParseDecimal([]byte(rapid.SampledFrom([]string{"1.50", "2", "12.25", "1.505", "99999999999.5"}).Draw(t, "decimal")))
+		digits := rapid.SampledFrom([]string{"1.50", "2", "12.25", "1.505", "99999999999.5"}).Draw(t, "decimal")
+		d, _, _ := value.ParseDecimal([]byte(digits))
 		return datum.NewDecimal(d), scalar.DecimalType(20, int(d.Scale))
 	case 3:
 		return datum.NewFloat64(rapid.SampledFrom([]float64{1, 1.5, 2, -1, 1e30}).Draw(t, "real")), scalar.RealType()
 	case 4:
 		return datum.NewUint64(rapid.SampledFrom([]uint64{1, 3, 1 << 63}).Draw(t, "unsigned")), intType(column.FlagUnsigned)
 	case 5:
-		return datum.NewTime(value.MakeTime(2024, 2, rapid.IntRange(26, 29).Draw(t, "day"), 0, 0, 0, 0)), scalar.TimeType(column.TypeDatetime, 0)
+		day := rapid.IntRange(26, 29).Draw(t, "day")
+		return datum.NewTime(value.MakeTime(2024, 2, day, 0, 0, 0, 0)), scalar.TimeType(column.TypeDatetime, 0)
 	default:
 		return datum.NewInt64(rapid.SampledFrom([]int64{1, 2, 3, 5, 12, 0, -1, 4294967295, 1 << 62}).Draw(t, "integer")), intType(0)
 	}
 }
 
-// outcome is what a client sees of a run: types and rows, or an error.
+// outcome runs a plan and formats what a client would see: the column types and sorted rows, or an error.
 func (w *world) outcome(p *Plan, err error) string {
 	if err != nil {
 		return errorText(err)
@@ -124,9 +130,9 @@ func (w *world) outcome(p *Plan, err error) string {
 	}
 }
 
-// A plan that is used again answers as one that is made for the execution alone, whatever the parameters are.
-func TestReusedPlans(t *testing.T) {
-	w := newReuseWorld(t)
+// A cached plan returns the same result as a fresh plan, for any parameter values.
+func TestCachedPlansMatchFreshPlans(t *testing.T) {
+	w := newPlanCacheFixture(t)
 	plans := map[string][]*Reusable{}
 	used := map[string]int{}
 	execute := func(rt *rapid.T) {
@@ -158,13 +164,13 @@ func TestReusedPlans(t *testing.T) {
 	})
 	for _, sql := range reusedStatements {
 		if used[sql] == 0 {
-			t.Log("never used again:", sql)
+			t.Log("plan never reused:", sql)
 		}
 	}
 	require.Greater(t, len(used), len(reusedStatements)/2)
 }
 
-// numberMarkers gives the ? markers their numbers.
+// numberMarkers numbers the ? markers of a statement and returns their count.
 func numberMarkers(stmt ast.Node) int {
 	v := &markerCounter{}
 	stmt.Accept(v)
@@ -183,9 +189,9 @@ func (v *markerCounter) Enter(n ast.Node) (ast.Node, bool) {
 
 func (v *markerCounter) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
-// What a plan depends on beside its parameters ends it.
-func TestReusedPlanEnds(t *testing.T) {
-	w := newReuseWorld(t)
+// A cached plan is invalidated by a change of a setting, a system variable, a table or the kind of a parameter.
+func TestCachedPlanIsInvalidatedByDependencies(t *testing.T) {
+	w := newPlanCacheFixture(t)
 	stmt := w.parse("SELECT id FROM t WHERE a = ? AND b <> @@version_comment AND id < CONNECTION_ID()")
 	numberMarkers(stmt)
 	ctx := w.context()
@@ -217,18 +223,20 @@ func TestReusedPlanEnds(t *testing.T) {
 	require.False(t, holds(func(*Context) {}))
 }
 
-// A plan for a few rows of a table is not used for most of it, nor after the values were counted anew.
-func TestReusedPlanSize(t *testing.T) {
+// A cached plan that was made for a narrow range is not reused for a range that covers most of the table.
+func TestCachedPlanIsRejectedForOtherSelectivity(t *testing.T) {
 	w := newWorld(t)
 	w.ddl("CREATE TABLE analyzed (id BIGINT PRIMARY KEY, a INT, KEY (a))")
 	table, err := w.Table(w.db, "analyzed")
 	require.NoError(t, err)
 	w.rows["analyzed"] = 100_000
-	h := statistics.Histogram{Min: rankKey(t, 0)}
-	for i := range int64(100) { // a thousand rows for each value
-		h.Buckets = append(h.Buckets, statistics.Bucket{Upper: rankKey(t, 1000*i), Rows: 1000, Distinct: 1000})
+	h := statistics.Histogram{Min: histogramKey(t, 0)}
+	for i := range int64(100) { // 1,000 rows in each bucket
+		h.Buckets = append(h.Buckets, statistics.Bucket{Upper: histogramKey(t, 1000*i), Rows: 1000, Distinct: 1000})
 	}
-	w.values[table.ID] = &statistics.Table{Rows: 100_000, Columns: map[int64]*statistics.Column{table.Columns[1].ID: {Distinct: 100_000, Histogram: h}}}
+	w.values[table.ID] = &statistics.Table{Rows: 100_000, Columns: map[int64]*statistics.Column{
+		table.Columns[1].ID: {Distinct: 100_000, Histogram: h},
+	}}
 	stmt := w.parse("SELECT * FROM analyzed WHERE a BETWEEN ? AND ?")
 	numberMarkers(stmt)
 	between := func(lo, hi int64) *Context {
@@ -247,15 +255,20 @@ func TestReusedPlanSize(t *testing.T) {
 	require.False(t, holds(between(1000, 90_000)))
 }
 
-// A plan for many rows that came after ANALYZE is for one execution: there may be few of them for the next.
-func TestReusedPlanOfCountedRows(t *testing.T) {
+// A plan made for many rows that were inserted after ANALYZE is not cached: the next execution may select few of them.
+func TestPlanForManyCountedKeysIsNotCached(t *testing.T) {
 	w := newWorld(t)
 	w.ddl("CREATE TABLE analyzed (id BIGINT PRIMARY KEY, a INT, b INT, KEY (a))")
 	table, err := w.Table(w.db, "analyzed")
 	require.NoError(t, err)
 	w.rows["analyzed"] = 100_000
-	seen := statistics.Histogram{Min: rankKey(t, 0), Buckets: []statistics.Bucket{{Upper: rankKey(t, 50_000), Rows: 50_000, Distinct: 50_000}}}
-	w.values[table.ID] = &statistics.Table{Rows: 50_000, Columns: map[int64]*statistics.Column{table.Columns[1].ID: {Distinct: 50_000, Histogram: seen}}}
+	seen := statistics.Histogram{
+		Min:     histogramKey(t, 0),
+		Buckets: []statistics.Bucket{{Upper: histogramKey(t, 50_000), Rows: 50_000, Distinct: 50_000}},
+	}
+	w.values[table.ID] = &statistics.Table{Rows: 50_000, Columns: map[int64]*statistics.Column{
+		table.Columns[1].ID: {Distinct: 50_000, Histogram: seen},
+	}}
 	for found, kept := range map[int]bool{10: true, 40_000: false} {
 		asked := 0
 		ctx := w.context()
@@ -267,12 +280,12 @@ func TestReusedPlanOfCountedRows(t *testing.T) {
 		require.Equal(t, kept, strings.HasPrefix(explainText(p.Query), "IndexLookUp"), "%s", explainText(p.Query))
 		_, _, err = OptimizeReusable(ctx, w.parse("SELECT * FROM analyzed WHERE a > 30000 AND a < 40000"), nil)
 		require.NoError(t, err)
-		require.Equal(t, 1, asked, "statistics know")
+		require.Equal(t, 1, asked, "a range that the statistics cover must not be counted")
 	}
 }
 
-// A plan that was made when a table had a few rows, all of which it reads, is not used once there are many: nobody may have counted them since.
-func TestReusedPlanOfGrownTable(t *testing.T) {
+// A full scan that was planned for a tiny table is not reused after the table has grown, even without a new ANALYZE.
+func TestCachedPlanIsRejectedAfterTableGrows(t *testing.T) {
 	w := newWorld(t)
 	w.ddl("CREATE TABLE analyzed (id BIGINT PRIMARY KEY, a INT, b INT, KEY (a))")
 	w.rows["analyzed"] = 2
@@ -286,16 +299,22 @@ func TestReusedPlanOfGrownTable(t *testing.T) {
 	}
 }
 
-// What a subquery gives decides between an index and all rows, if it costs little to know. The plan is for one execution then, and has the subquery.
-func TestSubqueryTrial(t *testing.T) {
+// A cheap subquery is run during planning, and its result decides between an index and a full scan. The plan still contains the
+// subquery, and is not cached.
+func TestCheapSubqueryIsRunDuringPlanning(t *testing.T) {
 	w := newWorld(t)
 	w.ddl("CREATE TABLE analyzed (id BIGINT PRIMARY KEY, a INT, b INT, KEY (a))")
 	w.ddl("CREATE TABLE job (id INT PRIMARY KEY, last INT)")
 	table, err := w.Table(w.db, "analyzed")
 	require.NoError(t, err)
 	w.rows["analyzed"], w.rows["job"] = 100_000, 10
-	all := statistics.Histogram{Min: rankKey(t, 0), Buckets: []statistics.Bucket{{Upper: rankKey(t, 100_000), Rows: 100_000, Distinct: 100_000}}}
-	w.values[table.ID] = &statistics.Table{Rows: 100_000, Columns: map[int64]*statistics.Column{table.Columns[1].ID: {Distinct: 100_000, Histogram: all}}}
+	all := statistics.Histogram{
+		Min:     histogramKey(t, 0),
+		Buckets: []statistics.Bucket{{Upper: histogramKey(t, 100_000), Rows: 100_000, Distinct: 100_000}},
+	}
+	w.values[table.ID] = &statistics.Table{Rows: 100_000, Columns: map[int64]*statistics.Column{
+		table.Columns[1].ID: {Distinct: 100_000, Histogram: all},
+	}}
 	const bounded = "SELECT * FROM analyzed WHERE a > (SELECT last FROM job WHERE id = 1) + 5"
 	for last, byIndex := range map[int64]bool{99_950: true, 100: false} {
 		ran := 0
@@ -314,10 +333,10 @@ func TestSubqueryTrial(t *testing.T) {
 	ctx := w.context()
 	ctx.KeepsLocks = true
 	for _, sql := range []string{
-		"SELECT (SELECT last FROM job WHERE id = 1) FROM analyzed",                        // decides nothing
+		"SELECT (SELECT last FROM job WHERE id = 1) FROM analyzed",                        // bounds no scan
 		"SELECT * FROM analyzed WHERE b > (SELECT last FROM job WHERE id = 1)",            // no index
-		"SELECT * FROM analyzed WHERE a > (SELECT AVG(b) FROM analyzed)",                  // costs as much
-		"SELECT * FROM analyzed WHERE a > (SELECT last FROM job WHERE id = 1 FOR UPDATE)", // locks
+		"SELECT * FROM analyzed WHERE a > (SELECT AVG(b) FROM analyzed)",                  // too expensive
+		"SELECT * FROM analyzed WHERE a > (SELECT last FROM job WHERE id = 1 FOR UPDATE)", // takes locks
 	} {
 		_, _, err := OptimizeReusable(ctx, w.parse(sql), none)
 		require.NoError(t, err)
@@ -325,8 +344,8 @@ func TestSubqueryTrial(t *testing.T) {
 	}
 }
 
-// rankKey is an integer as histograms have it.
-func rankKey(t *testing.T, n int64) []byte {
+// histogramKey encodes an integer as a histogram bound.
+func histogramKey(t *testing.T, n int64) []byte {
 	key, err := datum.AppendKey(nil, datum.NewInt64(n), intType(0))
 	require.NoError(t, err)
 	return key

@@ -10,9 +10,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// What depends on a small table alone is computed once for each of its rows, and a query gives what it does where that is not so: where the table is
-// believed to be as large as the others.
-func TestComputedOnce(t *testing.T) {
+// Early projection computes an expression over a small table before the join, and does not change the result. The reference plan is
+// made with statistics in which all tables are large.
+func TestEarlyProjectionPreservesResults(t *testing.T) {
 	moved := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		facts := drawRows(rt, "f", 2, 20, true)
@@ -21,10 +21,14 @@ func TestComputedOnce(t *testing.T) {
 		}
 		w := newStar(t, facts, drawRows(rt, "d", 2, 8, true), drawRows(rt, "e", 2, 8, false))
 		expr := func() string {
-			return rapid.SampledFrom([]string{"d.y > 2", "d.x = 1 OR d.y IS NULL", "IFNULL(d.y, 7)", "CASE WHEN d.y > 2 THEN f.b END", "CASE d.y WHEN 1 THEN f.b WHEN 2 THEN d.x ELSE e.y END",
-				"IF(d.y IN (1, 2, NULL), f.a, 0)", "d.y + e.y", "COALESCE(e.y > 1, d.y = 3)", "f.a > 2", "NOT d.y <=> NULL", "d.y / d.x"}).Draw(rt, "expression")
+			return rapid.SampledFrom([]string{
+				"d.y > 2", "d.x = 1 OR d.y IS NULL", "IFNULL(d.y, 7)", "CASE WHEN d.y > 2 THEN f.b END",
+				"CASE d.y WHEN 1 THEN f.b WHEN 2 THEN d.x ELSE e.y END",
+				"IF(d.y IN (1, 2, NULL), f.a, 0)", "d.y + e.y", "COALESCE(e.y > 1, d.y = 3)", "f.a > 2", "NOT d.y <=> NULL", "d.y / d.x",
+			}).Draw(rt, "expression")
 		}
-		first, second := rapid.SampledFrom([]string{"JOIN", "LEFT JOIN"}).Draw(rt, "first"), rapid.SampledFrom([]string{"JOIN", "LEFT JOIN"}).Draw(rt, "second")
+		first := rapid.SampledFrom([]string{"JOIN", "LEFT JOIN"}).Draw(rt, "first")
+		second := rapid.SampledFrom([]string{"JOIN", "LEFT JOIN"}).Draw(rt, "second")
 		from := fmt.Sprintf(" FROM f %s d ON f.a = d.x %s e ON f.b = e.x", first, second)
 		sql := fmt.Sprintf("SELECT SUM(%s), COUNT(%s), MAX(%s)%s", expr(), expr(), expr(), from)
 		if rapid.Bool().Draw(rt, "grouped") {
@@ -32,7 +36,7 @@ func TestComputedOnce(t *testing.T) {
 			sql = fmt.Sprintf("SELECT %s, SUM(%s), COUNT(%s)%s GROUP BY %s", key, expr(), expr(), from, key)
 			sql += rapid.SampledFrom([]string{"", " WITH ROLLUP", " HAVING COUNT(*) > 1"}).Draw(rt, "above")
 		}
-		ask := func(small float64) (plan string, rows []string) {
+		run := func(small float64) (plan string, rows []string) {
 			w.rows["d"], w.rows["e"] = small, small
 			q, err := w.plan(sql)
 			require.NoError(rt, err, sql)
@@ -41,8 +45,8 @@ func TestComputedOnce(t *testing.T) {
 			slices.Sort(rows)
 			return explainText(q), rows
 		}
-		plan, got := ask(1000)
-		_, want := ask(1e7)
+		plan, got := run(1000)
+		_, want := run(1e7)
 		require.Equal(rt, want, got, "%s\n%s", sql, plan)
 		if strings.Contains(plan, "Projection") && strings.Contains(plan, "(Build)") {
 			moved++
@@ -51,25 +55,30 @@ func TestComputedOnce(t *testing.T) {
 	require.Positive(t, moved)
 }
 
-// Sums of one column and several constants come from one sum, and are what each of them is alone.
-func TestSharedSums(t *testing.T) {
+// Sum factoring derives SUM(a + 1), SUM(a - 7) and so on from one sum. Each result equals that of the aggregate queried alone.
+func TestSumFactoringPreservesResults(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		w := newWorld(t)
 		w.ddl("CREATE TABLE t (a INT, b SMALLINT, c BIGINT, u INT UNSIGNED)")
 		w.insert("t", drawRows(rt, "t", 4, 20, true)...)
-		sums := rapid.SliceOfN(rapid.SampledFrom([]string{"SUM(a + 1)", "SUM(a - 7)", "SUM(5 + a)", "SUM(a)", "SUM(9 - a)", "SUM(b + 100000)", "SUM(b - 1)", "SUM(c + 1)", "SUM(c + 2)",
-			"SUM(u + 1)", "SUM(u + 3)", "SUM(DISTINCT a + 1)", "AVG(a + 1)", "COUNT(a)", "SUM(a + NULL)", "SUM(a + 0.5)", "SUM(a + b)"}), 2, 6).Draw(rt, "sums")
-		from := rapid.SampledFrom([]string{"", " WHERE a > 3", " GROUP BY b", " GROUP BY b WITH ROLLUP", " GROUP BY b HAVING SUM(a + 2) > SUM(a + 1)"}).Draw(rt, "from")
-		ask := func(list string) []string {
+		sums := rapid.SliceOfN(rapid.SampledFrom([]string{
+			"SUM(a + 1)", "SUM(a - 7)", "SUM(5 + a)", "SUM(a)", "SUM(9 - a)",
+			"SUM(b + 100000)", "SUM(b - 1)", "SUM(c + 1)", "SUM(c + 2)",
+			"SUM(u + 1)", "SUM(u + 3)", "SUM(DISTINCT a + 1)", "AVG(a + 1)", "COUNT(a)", "SUM(a + NULL)", "SUM(a + 0.5)", "SUM(a + b)",
+		}), 2, 6).Draw(rt, "sums")
+		from := rapid.SampledFrom([]string{
+			"", " WHERE a > 3", " GROUP BY b", " GROUP BY b WITH ROLLUP", " GROUP BY b HAVING SUM(a + 2) > SUM(a + 1)",
+		}).Draw(rt, "from")
+		run := func(list string) []string {
 			rows, err := w.query("SELECT " + list + " FROM t" + from)
 			require.NoError(rt, err)
 			return rows
 		}
 		columns := make([][]string, len(sums))
 		for i, s := range sums {
-			columns[i] = ask(s)
+			columns[i] = run(s)
 		}
-		together := ask(strings.Join(sums, ", "))
+		together := run(strings.Join(sums, ", "))
 		for i, s := range sums {
 			var own []string
 			for _, row := range together {
@@ -82,10 +91,10 @@ func TestSharedSums(t *testing.T) {
 	})
 }
 
-// Groupings on the right side of joins make only the groups that a small table leaves partners for, and a query gives what it does where no table is
-// believed to be small.
-func TestConfinedGroups(t *testing.T) {
-	confined := 0
+// Semi-join reduction restricts a grouping on the right side of a join to the keys of a small table, and does not change the
+// result. The reference plan is made with statistics in which no table is small.
+func TestSemiJoinReductionPreservesResults(t *testing.T) {
+	reduced := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		facts := drawRows(rt, "f", 2, 20, true)
 		for i, r := range facts {
@@ -96,12 +105,14 @@ func TestConfinedGroups(t *testing.T) {
 		const grouped = "(SELECT a k, COUNT(*) c, SUM(b) s FROM f GROUP BY a)"
 		sql := rapid.SampledFrom([]string{
 			"SELECT f.id, d.y, v.c, v.s FROM f JOIN d ON f.a = d.x LEFT JOIN " + grouped + " v ON v.k = f.a WHERE ",
-			"SELECT f.id, v.c FROM f JOIN d ON f.a = d.x LEFT JOIN e ON e.x = f.b LEFT JOIN " + grouped + " v ON v.k = d.x AND v.c > f.b WHERE ",
+			"SELECT f.id, v.c FROM f JOIN d ON f.a = d.x LEFT JOIN e ON e.x = f.b LEFT JOIN " +
+				grouped + " v ON v.k = d.x AND v.c > f.b WHERE ",
 			"SELECT f.id, (SELECT COUNT(*) FROM f g WHERE g.a = f.a) FROM f JOIN d ON f.a = d.x WHERE ",
 			"SELECT f.id FROM f JOIN d ON f.a = d.x WHERE NOT EXISTS (SELECT 1 FROM " + grouped + " v WHERE v.k = f.a AND v.c > 2) AND ",
-			"SELECT f.id FROM f JOIN d ON f.a = d.x WHERE (EXISTS (SELECT 1 FROM " + grouped + " v WHERE v.k = f.a AND v.c > 1) OR f.b = 2) AND ",
+			"SELECT f.id FROM f JOIN d ON f.a = d.x WHERE (EXISTS (SELECT 1 FROM " +
+				grouped + " v WHERE v.k = f.a AND v.c > 1) OR f.b = 2) AND ",
 		}).Draw(rt, "query") + filter
-		ask := func(small float64) (plan string, rows []string) {
+		run := func(small float64) (plan string, rows []string) {
 			w.rows["d"] = small
 			q, err := w.plan(sql)
 			require.NoError(rt, err, sql)
@@ -110,12 +121,12 @@ func TestConfinedGroups(t *testing.T) {
 			slices.Sort(rows)
 			return explainText(q), rows
 		}
-		plan, got := ask(1000)
-		whole, want := ask(1e7)
+		plan, got := run(1000)
+		whole, want := run(1e7)
 		require.Equal(rt, want, got, "%s\n%s", sql, plan)
 		if strings.Count(plan, "table:d ") > strings.Count(whole, "table:d ") {
-			confined++
+			reduced++
 		}
 	})
-	require.Positive(t, confined)
+	require.Positive(t, reduced)
 }

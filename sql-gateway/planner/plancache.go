@@ -1,0 +1,273 @@
+package planner
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// Reusable is an entry of the plan cache: a plan together with the conditions under which it is valid for another execution.
+//
+// The dependencies are recorded while the statement is planned. Wrappers around Schema and Vars record the tables and system
+// variables that the planner reads, and scalar.Parameter records which parameter values decided something. An optimizer rule
+// therefore needs no code of its own for the plan cache.
+//
+// A Reusable is safe for concurrent use. It is immutable after OptimizeReusable returns, except for sizes, which sizesOnce guards.
+// Each execution gets its own copy of the Plan and Query structs.
+type Reusable struct {
+	plan     *Plan
+	settings planSettings
+	// sizes is computed when the plan is first reused.
+	sizesOnce sync.Once
+	sizes     []scanSize
+	planDeps
+}
+
+// planSettings are the session settings, other than system variables, that a plan depends on.
+type planSettings struct {
+	db            string
+	keepsLocks    bool
+	locksReads    bool
+	stored        bool
+	markers       int
+	flags, mode   uint64
+	disabledRules uint64
+	location      *time.Location
+	divPrecision  int
+	packet, group uint64
+}
+
+func settingsOf(ctx *Context) planSettings {
+	s := planSettings{db: ctx.DB, keepsLocks: ctx.KeepsLocks, locksReads: ctx.LocksReads, stored: ctx.Stored, markers: len(ctx.Params)}
+	if x := ctx.Expr; x != nil {
+		s.flags, s.mode, s.disabledRules, s.location = x.Flags, x.SQLMode, x.DisabledRules, x.Location
+		s.divPrecision, s.packet, s.group = x.DivPrecisionIncrement, x.MaxAllowedPacket, x.GroupConcatMaxLen
+	}
+	return s
+}
+
+// planDeps records the tables and system variables that the planner has read.
+type planDeps struct {
+	tables []tableDep
+	vars   []varDep
+	// singleUse is set if the plan is valid for one execution only.
+	singleUse bool
+}
+
+type tableDep struct {
+	db, name string
+	table    *schema.Table
+	analyzed uint64 // time of the last ANALYZE
+	rows     float64
+}
+
+type varDep struct {
+	name   string
+	global bool
+	text   string
+	ok     bool
+}
+
+type recordingSchema struct {
+	Schema
+	deps *planDeps
+}
+
+func (s recordingSchema) Table(db, name string) (*schema.Table, error) {
+	t, err := s.Schema.Table(db, name)
+	asked := tableDep{db: db, name: name, table: t}
+	if err == nil {
+		asked.analyzed, asked.rows = analyzeTimeAndRows(s.Schema, t)
+	}
+	s.deps.tables = append(s.deps.tables, asked)
+	return t, err
+}
+
+// analyzeTimeAndRows returns when a table was last analyzed, and its row count.
+func analyzeTimeAndRows(s Schema, t *schema.Table) (analyzed uint64, rows float64) {
+	st, _ := s.Stats(t.ID)
+	return uint64(st.Analyzed), float64(st.Rows)
+}
+
+// isCurrent reports whether the table has the same definition, the same ANALYZE time and a similar row count. The row count matters
+// because a plan made for a tiny table scans all of it.
+func (t *tableDep) isCurrent(s Schema) bool {
+	now, err := s.Table(t.db, t.name)
+	if err != nil || now != t.table {
+		return false
+	}
+	analyzed, rows := analyzeTimeAndRows(s, now)
+	return analyzed == t.analyzed && !sizesDiffer(rows, t.rows)
+}
+
+// uncacheableKeyCount is the key count from which a plan that counted a range outside the statistics is not cached.
+const uncacheableKeyCount = 2000
+
+// recordingCount wraps Context.Count. The count for other parameter values is unknown until that execution. A plan made for few
+// keys inspects the rows before it joins them, so it can be cached. A plan made for many keys may be wrong by any factor, so it is
+// marked single-use, as is one whose count did not finish.
+func recordingCount(count func([]kvclient.KeyRange, int) (int, bool), w *planDeps) func([]kvclient.KeyRange, int) (int, bool) {
+	if count == nil {
+		return nil
+	}
+	return func(ranges []kvclient.KeyRange, most int) (int, bool) {
+		n, ok := count(ranges, most)
+		w.singleUse = w.singleUse || !ok || n >= uncacheableKeyCount
+		return n, ok
+	}
+}
+
+// recordingTrial wraps try so that running a subquery marks the plan single-use: the subquery may have another result in the next
+// execution.
+func recordingTrial(try Trial, w *planDeps) Trial {
+	if try == nil {
+		return nil
+	}
+	return func(q *Query, limit int) ([][]datum.Datum, error) {
+		w.singleUse = true
+		return try(q, limit)
+	}
+}
+
+// recordingVars wraps the session while a statement is planned. It records the system variables that are read. Any other access to
+// the session marks the plan single-use. Constants that each execution recomputes bypass the wrapper; see
+// scalar.Builder.FromSession.
+type recordingVars struct {
+	Vars
+	deps *planDeps
+}
+
+var (
+	_ SessionFuncs = recordingVars{}
+	_ expr.Session = recordingVars{}
+)
+
+// Unwatched returns the wrapped session. scalar.Builder.FromSession finds this method by a type assertion.
+func (v recordingVars) Unwatched() Vars { return v.Vars }
+
+func (v recordingVars) SysVar(name string, global bool) (string, bool) {
+	text, ok := v.Vars.SysVar(name, global)
+	v.deps.vars = append(v.deps.vars, varDep{name, global, text, ok})
+	return text, ok
+}
+
+func (v recordingVars) Now() time.Time {
+	v.deps.singleUse = true
+	return v.Vars.Now()
+}
+
+func (v recordingVars) Info(name string) (datum.Datum, bool) {
+	v.deps.singleUse = true
+	return v.Vars.Info(name)
+}
+
+func (v recordingVars) UserVar(name string) (datum.Datum, *tipb.FieldType) {
+	v.deps.singleUse = true
+	return v.Vars.UserVar(name)
+}
+
+// SetUserVar implements expr.Session.
+func (v recordingVars) SetUserVar(name string, val datum.Datum, ft *tipb.FieldType) {
+	v.deps.singleUse = true
+	if s, ok := v.Vars.(expr.Session); ok {
+		s.SetUserVar(name, val, ft)
+	}
+}
+
+// Call implements SessionFuncs.
+func (v recordingVars) Call(name string, args []datum.Datum) (datum.Datum, error) {
+	v.deps.singleUse = true
+	if s, ok := v.Vars.(SessionFuncs); ok {
+		return s.Call(name, args)
+	}
+	return datum.Datum{}, sqlerr.NotSupported("%s()", name)
+}
+
+// OptimizeReusable is like Optimize, but also returns a plan cache entry for later executions. The entry is nil if the plan is
+// valid for this execution only. try may be nil.
+func OptimizeReusable(ctx *Context, stmt ast.Node, try Trial) (*Plan, *Reusable, error) {
+	if ctx.AsOf || ctx.Vars == nil {
+		p, err := optimize(ctx, stmt, try)
+		return p, nil, err
+	}
+	r := &Reusable{settings: settingsOf(ctx)}
+	recording := *ctx
+	recording.Schema = recordingSchema{ctx.Schema, &r.planDeps}
+	recording.Vars = recordingVars{ctx.Vars, &r.planDeps}
+	recording.Count = recordingCount(ctx.Count, &r.planDeps)
+	(&scalar.Context{Vars: ctx.Vars}).Connect(ctx.Expr) // side effects bypass the wrapper
+	warningsBefore := warningCount(ctx)
+	p, err := optimize(&recording, stmt, recordingTrial(try, &r.planDeps))
+	if err != nil {
+		return nil, nil, err
+	}
+	cached := *p
+	cached.setContext(&scalar.Context{}) // the cached plan must not retain the session
+	r.plan = &cached
+	if r.singleUse || warningCount(ctx) != warningsBefore || r.readsVirtualTable() {
+		r = nil
+	}
+	own := *p
+	own.setContext(&scalar.Context{DB: ctx.DB, Vars: ctx.Vars, Expr: ctx.Expr})
+	return &own, r, nil
+}
+
+func warningCount(ctx *Context) uint64 {
+	if ctx.Expr == nil || ctx.Expr.Warnings == nil {
+		return 0
+	}
+	return ctx.Expr.Warnings.Count
+}
+
+// readsVirtualTable reports whether the plan reads a table whose rows the gateway generates.
+func (r *Reusable) readsVirtualTable() bool {
+	return slices.ContainsFunc(r.tables, func(t tableDep) bool { return t.table != nil && t.table.Virtual })
+}
+
+// setContext points p at copies of its query and fallback that use ctx. The originals may be shared, and are not modified.
+func (p *Plan) setContext(ctx *scalar.Context) {
+	q := *p.Query
+	q.Ctx = ctx
+	if q.Fallback != nil {
+		fallback := *q.Fallback
+		fallback.Ctx, q.Fallback = ctx, &fallback
+	}
+	p.Query = &q
+}
+
+// For returns the plan bound to another execution, or nil if the plan is not valid for that execution.
+func (r *Reusable) For(ctx *Context) (*Plan, error) {
+	if ctx.AsOf || r.settings != settingsOf(ctx) || !r.current(ctx) {
+		return nil, nil
+	}
+	b := scalar.NewBuilder(&scalar.Context{DB: ctx.DB, Vars: ctx.Vars, Expr: ctx.Expr})
+	p := *r.plan
+	var ok bool
+	if p.Query, ok = r.plan.Query.For(b, ctx.Params, ctx.ParamTypes); !ok || !r.estimatesMatch(ctx, p.Query) {
+		return nil, nil
+	}
+	p.Tables = bind.Assign(p.Tables, p.Query.Values())
+	return &p, nil
+}
+
+// current reports whether the recorded tables and variables are unchanged. It resolves each table through the schema, as planning
+// does, because the statement uses those tables.
+func (w *planDeps) current(ctx *Context) bool {
+	for _, v := range w.vars {
+		if text, ok := ctx.Vars.SysVar(v.name, v.global); text != v.text || ok != v.ok {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(w.tables, func(t tableDep) bool { return !t.isCurrent(ctx.Schema) })
+}
