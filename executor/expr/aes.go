@@ -13,7 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// aesMode is a block_encryption_mode: aes-KEYBITS-MODE.
+// aesMode is a parsed block_encryption_mode, which has the form aes-KEYBITS-MODE.
 type aesMode struct {
 	keySize int // bytes
 	chain   string
@@ -33,7 +33,7 @@ func parseAESMode(s string) (aesMode, error) {
 	return aesMode{}, value.Errorf(value.CodeWrongArguments, "Incorrect arguments to block_encryption_mode")
 }
 
-// aesRow is AES_ENCRYPT and AES_DECRYPT. What cannot be decrypted is NULL.
+// aesRow implements AES_ENCRYPT and AES_DECRYPT. The result is NULL if the input cannot be decrypted.
 func aesRow(encrypt bool) rowFn {
 	name := "aes_decrypt"
 	if encrypt {
@@ -51,7 +51,7 @@ func aesRow(encrypt bool) rowFn {
 		if err != nil {
 			return err
 		}
-		iv, err := f.aesVector(i, mode, name)
+		iv, err := f.aesIV(i, mode, name)
 		if err != nil || iv == nil && mode.chain != "ecb" {
 			f.out.setNull(i)
 			return err
@@ -60,7 +60,7 @@ func aesRow(encrypt bool) rowFn {
 		if err != nil {
 			return err
 		}
-		out, ok := mode.run(block, iv, f.a[1].str(i), encrypt)
+		out, ok := mode.crypt(block, iv, f.a[1].str(i), encrypt)
 		if !ok {
 			return f.setNull(i)
 		}
@@ -68,8 +68,8 @@ func aesRow(encrypt bool) rowFn {
 	}
 }
 
-// aesVector is the initialization vector; nil where it is NULL, or the mode has none.
-func (f *frame) aesVector(i int, mode aesMode, name string) ([]byte, error) {
+// aesIV returns the initialization vector. It returns nil if the argument is NULL or the mode uses none.
+func (f *frame) aesIV(i int, mode aesMode, name string) ([]byte, error) {
 	given := len(f.a) > 3
 	switch {
 	case mode.chain == "ecb":
@@ -84,12 +84,14 @@ func (f *frame) aesVector(i int, mode aesMode, name string) ([]byte, error) {
 	}
 	iv := f.a[3].str(i)
 	if len(iv) < aes.BlockSize {
-		return nil, value.Errorf(1882, "The initialization vector supplied to %s is too short. Must be at least %d bytes long", name, aes.BlockSize)
+		return nil, value.Errorf(1882,
+			"The initialization vector supplied to %s is too short. Must be at least %d bytes long", name, aes.BlockSize)
 	}
 	return iv[:aes.BlockSize], nil
 }
 
-// aesKey makes a key of the right size: by a key derivation function, or by folding what is longer.
+// aesKey returns a key of size bytes. It uses the key derivation function if one is given, and otherwise XOR-folds the key
+// argument.
 func (f *frame) aesKey(i, size int) ([]byte, error) {
 	text := f.a[2].str(i)
 	if len(f.a) > 4 && !f.a[4].null(i) {
@@ -102,7 +104,7 @@ func (f *frame) aesKey(i, size int) ([]byte, error) {
 	return key, nil
 }
 
-// deriveKey is a key by HKDF (with salt and info) or PBKDF2 (with salt and a number of iterations), both with SHA-512.
+// deriveKey derives a key by HKDF (options: salt, info) or PBKDF2 (options: salt, iteration count), both with SHA-512.
 func (f *frame) deriveKey(i int, text []byte, size int) ([]byte, error) {
 	var options [2][]byte
 	for k := range options {
@@ -126,15 +128,15 @@ func (f *frame) deriveKey(i int, text []byte, size int) ([]byte, error) {
 	return nil, value.Errorf(value.CodeWrongArguments, "KDF method name is not valid. Please use hkdf or pbkdf2_hmac method name")
 }
 
-// run encrypts or decrypts; ok is false where the text cannot come from encryption with this key.
-func (m aesMode) run(block cipher.Block, iv, text []byte, encrypt bool) (_ []byte, ok bool) {
+// crypt encrypts or decrypts text. ok is false if a ciphertext has an invalid length or padding.
+func (m aesMode) crypt(block cipher.Block, iv, text []byte, encrypt bool) (_ []byte, ok bool) {
 	switch m.chain {
 	case "cfb1":
-		return feedbackBits(block, iv, text, encrypt), true
+		return cfbBits(block, iv, text, encrypt), true
 	case "cfb8":
-		return feedbackBytes(block, iv, text, 1, encrypt), true
+		return cfbBytes(block, iv, text, 1, encrypt), true
 	case "cfb128":
-		return feedbackBytes(block, iv, text, aes.BlockSize, encrypt), true
+		return cfbBytes(block, iv, text, aes.BlockSize, encrypt), true
 	case "ofb":
 		return outputFeedback(block, iv, text), true
 	}
@@ -166,7 +168,7 @@ func (m aesMode) run(block cipher.Block, iv, text []byte, encrypt bool) (_ []byt
 	return unpad(out)
 }
 
-// unpad takes the padding of PKCS #7 off.
+// unpad removes PKCS #7 padding.
 func unpad(s []byte) (_ []byte, ok bool) {
 	pad := int(s[len(s)-1])
 	if pad == 0 || pad > aes.BlockSize || bytes.Count(s[len(s)-pad:], []byte{byte(pad)}) != pad {
@@ -175,8 +177,8 @@ func unpad(s []byte) (_ []byte, ok bool) {
 	return s[:len(s)-pad], true
 }
 
-// feedbackBytes is cipher feedback in steps of a byte or a block: the register takes in what was encrypted.
-func feedbackBytes(block cipher.Block, iv, text []byte, step int, encrypt bool) []byte {
+// cfbBytes implements cipher feedback (CFB) mode with segments of step bytes: one byte or one block.
+func cfbBytes(block cipher.Block, iv, text []byte, step int, encrypt bool) []byte {
 	register, pad := bytes.Clone(iv), make([]byte, aes.BlockSize)
 	out := make([]byte, len(text))
 	for at := 0; at < len(text); at += step {
@@ -194,8 +196,8 @@ func feedbackBytes(block cipher.Block, iv, text []byte, step int, encrypt bool) 
 	return out
 }
 
-// feedbackBits is cipher feedback bit by bit.
-func feedbackBits(block cipher.Block, iv, text []byte, encrypt bool) []byte {
+// cfbBits implements cipher feedback mode with 1-bit segments (CFB1).
+func cfbBits(block cipher.Block, iv, text []byte, encrypt bool) []byte {
 	register, pad := bytes.Clone(iv), make([]byte, aes.BlockSize)
 	out := make([]byte, len(text))
 	for at := range len(text) * 8 {
@@ -218,7 +220,7 @@ func feedbackBits(block cipher.Block, iv, text []byte, encrypt bool) []byte {
 	return out
 }
 
-// outputFeedback is its own inverse.
+// outputFeedback implements OFB mode, in which encryption and decryption are the same operation.
 func outputFeedback(block cipher.Block, iv, text []byte) []byte {
 	register := bytes.Clone(iv)
 	out := make([]byte, len(text))

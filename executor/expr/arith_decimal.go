@@ -44,7 +44,7 @@ func decimalKinds(f *frame) (a, b, out column.Kind) {
 	return column.KindOf(f.args[0]), column.KindOf(f.args[1]), column.KindOf(f.expr.FieldType)
 }
 
-// bindAdditive leaves words, see wordOp, and picks a loop over 128 bits where the result's scale is the arguments' larger one: each argument
+// bindAdditive leaves words, see narrowOp, and picks a loop over 128 bits where the result's scale is the arguments' larger one: each argument
 // is first brought to it.
 func bindAdditive(f *frame, words denseInts, wide func(a, b decimal128.Num) decimal128.Num, row rowFn) kernel {
 	slow := eachRow(row)
@@ -53,7 +53,7 @@ func bindAdditive(f *frame, words denseInts, wide func(a, b decimal128.Num) deci
 	if scale != max(sa, sb) || scale-min(sa, sb) > 18 || !f.ctx.Enabled(optimization.NarrowDecimals) {
 		return slow
 	}
-	f.words = newWordOp(words, pow10(scale-sa), pow10(scale-sb))
+	f.words = newNarrowOp(words, pow10(scale-sa), pow10(scale-sb))
 	if kout == column.Decimal128 && fits128(f.args[0], scale) && fits128(f.args[1], scale) {
 		return add128s(wide, pow10(scale-sa), pow10(scale-sb))
 	}
@@ -109,7 +109,7 @@ func bindTimesDecimal(f *frame) (kernel, error) {
 	if scaleOf(f.args[0])+scaleOf(f.args[1]) != scaleOf(f.expr.FieldType) || !f.ctx.Enabled(optimization.NarrowDecimals) {
 		return slow, nil
 	}
-	f.words = newWordOp(denseTimes, 1, 1)
+	f.words = newNarrowOp(denseTimes, 1, 1)
 	ka, kb, kout := decimalKinds(f)
 	switch {
 	case ka == column.Decimal64 && kb == column.Decimal64 && kout == column.Decimal128:

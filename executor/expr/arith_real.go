@@ -2,12 +2,13 @@ package expr
 
 import "math"
 
-// bindReal computes an operation on all rows at once, and again row by row if some result is not finite: row says what that means.
+// bindReal binds floating-point arithmetic. The fast path is a vectorized loop without error handling, and is valid if all results
+// are finite. Otherwise the batch is evaluated again with row, which handles overflow and division by zero.
 func bindReal(symbol byte, row rowFn) func(*frame) (kernel, error) {
 	return func(*frame) (kernel, error) {
 		slow := eachRow(row)
 		return func(f *frame, rows rowset) error {
-			if realsAreFinite(symbol, f.a[0], f.a[1], f.out.f64, rows) {
+			if tryRealArith(symbol, f.a[0], f.a[1], f.out.f64, rows) {
 				return nil
 			}
 			return slow(f, rows)
@@ -15,7 +16,8 @@ func bindReal(symbol byte, row rowFn) func(*frame) (kernel, error) {
 	}
 }
 
-func realsAreFinite(symbol byte, a, b *vec, out []float64, rows rowset) bool {
+// tryRealArith computes the operation for all rows into out, and reports whether every result is finite.
+func tryRealArith(symbol byte, a, b *vec, out []float64, rows rowset) bool {
 	finite := true
 	for k := range rows.len() {
 		i := rows.at(k)

@@ -7,7 +7,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// benchmarkNode is BENCHMARK(count, expression): it evaluates the expression so often for each row, and gives 0.
+// benchmarkNode implements BENCHMARK(count, expression). It evaluates the expression count times for each row, and returns 0.
 type benchmarkNode struct {
 	ctx   *Context
 	ft    *tipb.FieldType

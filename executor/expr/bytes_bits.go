@@ -6,12 +6,13 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// bytewiseRow combines binary strings of one length byte by byte.
+// bytewiseRow applies a bitwise operator to two binary strings, which must have the same length.
 func bytewiseRow(symbol string, op func(a, b byte) byte) rowFn {
 	return func(f *frame, i int) error {
 		a, b := f.a[0].str(i), f.a[1].str(i)
 		if len(a) != len(b) {
-			return value.Errorf(value.CodeBitwiseSize, "Binary operands of bitwise operators must be of equal length: %d and %d bytes beside %s", len(a), len(b), symbol)
+			return value.Errorf(value.CodeBitwiseSize,
+				"Binary operands of bitwise operators must be of equal length: %d and %d bytes for operator %s", len(a), len(b), symbol)
 		}
 		for k := range a {
 			f.out.data = append(f.out.data, op(a[k], b[k]))
@@ -29,7 +30,7 @@ func bitNegBytesRow(f *frame, i int) error {
 	return nil
 }
 
-// shiftBytesRow moves the bits of a binary string, whose length stays.
+// shiftBytesRow shifts the bits of a binary string without changing its length.
 func shiftBytesRow(left bool) rowFn {
 	return func(f *frame, i int) error {
 		s := f.a[0].str(i)

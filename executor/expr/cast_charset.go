@@ -9,10 +9,10 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// Text is held as UTF-8 whatever its character set. Functions that look at its bytes get them from ToBinary, and FromBinary makes text of
-// bytes.
+// Text is held in UTF-8 regardless of its character set. ToBinary encodes it for functions that depend on its bytes, and FromBinary
+// decodes bytes to text.
 
-// charsetOf is the character set of a type, nil for UTF-8 and bytes.
+// charsetOf returns the character set of a type, or nil if the type needs no transcoding (UTF-8 and binary).
 func charsetOf(ft *tipb.FieldType) *charset.Charset {
 	name := ft.Charset
 	if name == "" {
@@ -36,7 +36,8 @@ func bindToBinary(f *frame) (kernel, error) {
 	}), nil
 }
 
-// bindFromBinary gives NULL for what is no text. Bytes that are too few for a character have zeros before them: CHAR(65 USING utf16) is A.
+// bindFromBinary decodes bytes to text. Invalid input yields NULL and a warning. Input is left-padded with zeros to a multiple of
+// the minimum character length: CHAR(65 USING utf16) is 'A'.
 func bindFromBinary(f *frame) (kernel, error) {
 	set := charsetOf(f.expr.FieldType)
 	if set == nil {
@@ -50,7 +51,7 @@ func bindFromBinary(f *frame) (kernel, error) {
 		text, ok := set.AppendDecoded(f.out.data, s)
 		if !ok {
 			f.out.data = text[:from]
-			return f.notText(i, set.Name, s)
+			return f.invalidString(i, set.Name, s)
 		}
 		f.out.data = text
 		f.out.end(i)
@@ -61,23 +62,23 @@ func bindFromBinary(f *frame) (kernel, error) {
 func fromUTF8(f *frame, i int) error {
 	s := f.a[0].str(i)
 	if !utf8.Valid(s) {
-		return f.notText(i, "utf8mb4", s)
+		return f.invalidString(i, "utf8mb4", s)
 	}
 	f.out.setStr(i, s)
 	return nil
 }
 
-func (f *frame) notText(i int, set string, s []byte) error {
+func (f *frame) invalidString(i int, set string, s []byte) error {
 	f.out.setNull(i)
 	f.ctx.Warnings.Add(value.Errorf(value.CodeInvalidString, "Invalid %s character string: '%X'", set, s[:min(len(s), 6)]))
 	return nil
 }
 
-// bindCastString casts text to text. What the new character set lacks becomes a question mark.
+// bindCastString casts between string types. A character that the target character set lacks becomes a question mark.
 func bindCastString(f *frame) (kernel, error) {
 	from, to, toBytes := charsetOf(f.args[0]), charsetOf(f.expr.FieldType), isBinaryType(f.expr.FieldType)
 	if toBytes {
-		to = from // whose bytes are wanted
+		to = from // the result is the bytes of the source character set
 	}
 	if to == nil || to == from && !toBytes {
 		return eachRow(castStringAsString), nil

@@ -115,14 +115,14 @@ func (v *vec) intAsDecimal(i int) value.Decimal {
 	return value.DecimalFromInt64(v.int(i))
 }
 
-// bindIntAsDecimal leaves words, see wordOp, and widens without looking at digits where the type has room for all integers.
+// bindIntAsDecimal leaves words, see narrowOp, and widens without looking at digits where the type has room for all integers.
 func bindIntAsDecimal(f *frame) (kernel, error) {
 	ft := f.expr.FieldType
 	slow, scale := eachRow(castIntAsDecimal), column.Scale(ft)
 	if column.KindOf(f.args[0]) != column.Int64 || column.IsUnsigned(ft) || scale > 18 || column.Precision(ft)-scale < intDigits(f.nums[0]) {
 		return slow, nil
 	}
-	f.words = newWordOp(nil, pow10(scale), 1)
+	f.words = newNarrowOp(nil, pow10(scale), 1)
 	if wide := widened(column.KindOf(ft), pow10(scale)); wide != nil {
 		return wide, nil
 	}
@@ -206,7 +206,7 @@ func bindCastDecimal(f *frame) (kernel, error) {
 	row := func(f *frame, i int) error { return f.castDec(i, f.a[0].dec(i)) }
 	slow, step := eachRow(row), column.Scale(to)-column.Scale(from)
 	if step < 0 {
-		return roundWords(f, toNearest, column.Scale(to), uint64(pow10(min(column.Precision(to), 18))-1), row), nil
+		return roundNarrow(f, toNearest, column.Scale(to), uint64(pow10(min(column.Precision(to), 18))-1), row), nil
 	}
 	ints := column.Precision(to) - column.Scale(to) - column.Precision(from) + column.Scale(from)
 	if ka := column.KindOf(from); ka == column.Decimal256 || step > 18 || ints < 0 || column.IsUnsigned(to) {

@@ -23,7 +23,7 @@ func castDecimalAsYear(f *frame, i int) error {
 	return f.putYear(i, n, d.Append(nil))
 }
 
-// castStringAsYear reads the digits at the front of a text. Unlike the number 0, the text '0' is the year 2000.
+// castStringAsYear parses the leading digits of a string. Unlike the number 0, the string '0' is the year 2000.
 func castStringAsYear(f *frame, i int) error {
 	s := f.a[0].str(i)
 	p, digits := parseInt(s), trimSpaces(s)
@@ -45,7 +45,7 @@ func castStringAsYear(f *frame, i int) error {
 	return f.putYear(i, int64(min(p.abs, maxYear+1)), s)
 }
 
-// putYear stores a year, expanding one of two digits. Other numbers give NULL.
+// putYear stores a year, and expands a two-digit year to four digits. A number outside the range of YEAR yields NULL.
 func (f *frame) putYear(i int, n int64, source []byte) error {
 	switch {
 	case n > 0 && n < 100:

@@ -86,7 +86,7 @@ func newCompare(s *callSite, op compareOp) (node, error) {
 // eval looks at each entry of an encoded column of strings once.
 func (c *compareNode) eval(in *input) (*vec, error) {
 	if col, _, _ := c.sides(); col != nil && col.kind == column.Bytes && c.sel != nil {
-		if ok, err := c.truths(in, col, c.sel); ok || err != nil {
+		if ok, err := c.evalEncoded(in, col, c.sel); ok || err != nil {
 			return &c.res, err
 		}
 	}

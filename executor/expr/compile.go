@@ -18,7 +18,7 @@ type compiler struct {
 	ctx   *Context
 	nodes int
 	scope *scopeNode // that encloses the current node; nil: none
-	sole  int        // the one column that the node compiled last depends on, or noColumn, or notOneOnly
+	sole  int        // the one column that the node compiled last depends on, or noColumn, or manyColumns
 }
 
 func compileNode(e *tipb.Expr, input []*tipb.FieldType, ctx *Context) (node, error) {
@@ -86,14 +86,14 @@ func (c *compiler) call(e *tipb.Expr, depth int) (node, error) {
 	site := &callSite{compiler: c, fn: fn, expr: e, args: make([]node, len(e.Children))}
 	sole := noColumn
 	if fn.volatile {
-		sole = notOneOnly
+		sole = manyColumns
 	}
 	for k, child := range e.Children {
 		arg, err := c.compile(child, depth+1)
 		if err != nil {
 			return nil, err
 		}
-		sole = together(sole, c.sole)
+		sole = mergeSoleColumn(sole, c.sole)
 		want, _ := fn.letter(k, len(e.Children))
 		if site.args[k], err = coerce(arg, want); err != nil {
 			return nil, fmt.Errorf("expr: argument %d of %s: %w", k+1, e.Sig, err)
@@ -104,7 +104,7 @@ func (c *compiler) call(e *tipb.Expr, depth int) (node, error) {
 		return nil, err
 	}
 	c.sole = sole
-	return site.byEntries(site.fold(n), sole), nil
+	return site.withDictionary(site.fold(n), sole), nil
 }
 
 func (s *callSite) node() (node, error) {
@@ -126,7 +126,7 @@ func (s *callSite) node() (node, error) {
 	if !s.ctx.Enabled(optimization.NarrowDecimals) {
 		n.words = nil
 	}
-	n.run = n.remembering()
+	n.run = n.memoized()
 	return n, nil
 }
 

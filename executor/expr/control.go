@@ -34,7 +34,7 @@ type choiceNode struct {
 	ft       *tipb.FieldType
 	branches []branch
 	partial  bool // rows may be left that no branch takes
-	blending bool // see blend
+	blending bool // see evalBranchFree
 	usage    optimization.Usage
 	out      vec
 	choice   []int32 // for each row its branch, or -1
@@ -72,7 +72,7 @@ func buildCase(s *callSite) (node, error) {
 		}
 		n.branches = append(n.branches, b)
 	}
-	n.blending = s.ctx.Enabled(optimization.BranchFreeEvaluation) && n.blends()
+	n.blending = s.ctx.Enabled(optimization.BranchFreeEvaluation) && n.isBranchFree()
 	return n.init(), nil
 }
 
@@ -94,7 +94,7 @@ func (n *choiceNode) init() *choiceNode {
 func (n *choiceNode) typ() *tipb.FieldType { return n.ft }
 
 func (n *choiceNode) eval(in *input) (*vec, error) {
-	if done, err := n.blend(in); done || err != nil {
+	if done, err := n.evalBranchFree(in); done || err != nil {
 		return &n.out, err
 	}
 	n.open, n.taken = resize(n.open, in.len()), resize(n.taken, in.len())

@@ -10,7 +10,10 @@ import (
 )
 
 func TestExactPowers(t *testing.T) {
-	for _, c := range [][3]float64{{9, 1.5, 27}, {4, 0.5, 2}, {2, 10, 1024}, {27, 1.0 / 3, 3}, {-2, 3, -8}, {10, -2, 0.01}, {1.1, 2, 1.2100000000000002}, {0, 0, 1}, {0, 2, 0}, {100, 0.5, 10}, {8, 2.5, 181.01933598375618}} {
+	for _, c := range [][3]float64{
+		{9, 1.5, 27}, {4, 0.5, 2}, {2, 10, 1024}, {27, 1.0 / 3, 3}, {-2, 3, -8}, {10, -2, 0.01}, {1.1, 2, 1.2100000000000002},
+		{0, 0, 1}, {0, 2, 0}, {100, 0.5, 10}, {8, 2.5, 181.01933598375618},
+	} {
 		require.Equal(t, c[2], exactPow(c[0], c[1]), "%v", c)
 	}
 	require.Equal(t, math.E, exactExp(1))
@@ -20,8 +23,8 @@ func TestExactPowers(t *testing.T) {
 	require.True(t, math.IsInf(exactPow(10, 400), 1))
 }
 
-// Whole powers are rounded from their exact value.
-func TestWholePowersAreRoundedOnce(t *testing.T) {
+// Integer powers equal the correctly rounded exact value.
+func TestIntegerPowersAreRoundedOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		x, n := rapid.Float64Range(1e-3, 1e3).Draw(t, "x"), rapid.IntRange(2, 9).Draw(t, "n")
 		exact, factor := big.NewFloat(1).SetPrec(2000), big.NewFloat(x).SetPrec(2000)
@@ -33,12 +36,12 @@ func TestWholePowersAreRoundedOnce(t *testing.T) {
 	})
 }
 
-// Tables of steps give what the long series do.
-func TestStepsAgainstSeries(t *testing.T) {
+// The table-driven logarithm and exponential agree with the full series.
+func TestLookupTablesMatchSeries(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		x := rapid.OneOf(rapid.Float64Range(0.7, 1.6), rapid.Float64Range(1e-300, 1e300)).Draw(t, "x")
-		require.Equal(t, logarithm(x).hi, exactLog(x))
+		require.Equal(t, seriesLog(x).hi, exactLog(x))
 		y := rapid.Float64Range(-0.7, 0.7).Draw(t, "y")
-		require.Equal(t, smallExponential(twofold{y, 0}).hi, exactExp(y))
+		require.Equal(t, seriesExp(doubleDouble{y, 0}).hi, exactExp(y))
 	})
 }

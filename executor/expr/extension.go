@@ -2,8 +2,8 @@ package expr
 
 import "github.com/pingcap/tipb/go-tipb"
 
-// Signatures of MySQL's functions that the protocol has no number for. They are above all of its own. Gateways and stores exchange
-// them, so that a number, once given, stays.
+// Signatures of MySQL functions that tipb does not define. They are above all of tipb's numbers. Gateways and stores exchange them,
+// so an assigned number must never change.
 const (
 	SigAESEncrypt     tipb.ScalarFuncSig = 1_000_001 // mode, text, key[, iv[, kdf[, salt[, info]]]]
 	SigAESDecrypt     tipb.ScalarFuncSig = 1_000_002
@@ -32,10 +32,10 @@ const (
 	SigJSONOverlaps     tipb.ScalarFuncSig = 1_000_040
 	SigJSONSchemaValid  tipb.ScalarFuncSig = 1_000_041 // schema, document
 	SigJSONSchemaReport tipb.ScalarFuncSig = 1_000_042
-	SigJSONValue        tipb.ScalarFuncSig = 1_000_043 // document, path, type, text if there is none, text if it is no such value, JSONValueFail… bits
+	SigJSONValue        tipb.ScalarFuncSig = 1_000_043 // document, path, type, ON EMPTY default, ON ERROR default, option bits
 )
 
-// extensionFunctions are the functions of those signatures.
+// extensionFunctions returns the implementations of these signatures.
 func extensionFunctions() functions {
 	return functions{
 		SigAESEncrypt:       {spec: "sss?ssss:s", nulls: true, row: aesRow(true)},

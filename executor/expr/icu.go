@@ -11,25 +11,26 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// icuPattern translates a regular expression as MySQL 8 has them, in ICU's syntax, to that of Go's engines. What both have stays as it
-// is.
+// icuPattern translates a regular expression from ICU syntax, which MySQL 8 uses, to the syntax of the Go engines. Syntax that they
+// have in common is copied unchanged.
 //
-// In ICU, \w, \d, \s, \b and [:alpha:] know all of Unicode, sets may hold sets and be cut (&&) and subtracted (--), and a dot leaves out
-// more ends of lines. Of texts in ASCII the classes of Go's engine say the same, and are much faster: wide is false for those.
+// In ICU, \w, \d, \s, \b and [:alpha:] cover all of Unicode. Sets can be nested, intersected (&&) and subtracted (--), and a dot
+// excludes more line terminators. On ASCII text, Go's own classes are equivalent and much faster; wide is false when the
+// translation is for such text.
 type icuPattern struct {
 	text string
 	wide bool
 	out  strings.Builder
-	// backtrack: there is something that only the backtracking engine knows.
+	// backtrack is set if the pattern uses a feature that only the backtracking engine supports.
 	backtrack bool
-	// dollar: there is a $, which matches before an end of line that ends the text, too.
+	// dollar is set if the pattern has a $, which also matches before a final line terminator.
 	dollar bool
-	// leftContext: whether there is a match depends on what stands before it.
+	// leftContext is set if a match can depend on the text before it.
 	leftContext bool
 	dotAll      bool
 }
 
-// Members of sets, in a form that both engines read.
+// Set members in a form that both engines accept.
 const (
 	wideWord  = `\p{L}\p{Nl}\p{M}\p{Nd}\p{Pc}` + "\u200c\u200d\u24b6-\u24e9"
 	wideSpace = `\t\n\f\r\p{Z}`
@@ -37,15 +38,16 @@ const (
 	lineEnds  = "\n\v\f\r\u0085\u2028\u2029"
 )
 
-// wideClasses are the members of classes by their letter, as Go writes them in a set.
+// wideClasses maps the letter of a class escape to its Unicode members, in Go's set syntax.
 var wideClasses = map[byte]string{'w': wideWord, 'd': `\p{Nd}`, 's': wideSpace, 'h': flatSpace, 'v': lineEnds}
 
-// asciiClasses are those that Go does not know by that letter.
+// asciiClasses holds the ASCII members of the class escapes that Go does not support.
 var asciiClasses = map[byte]string{'h': `\t `, 'v': `\n\x0b\f\r`}
 
-// posixClasses are the members of [:name:].
+// posixClasses maps the name in [:name:] to its members.
 var posixClasses = map[string]string{
-	"alpha": `\p{L}\p{Nl}` + "\u24b6-\u24e9", "lower": `\p{Ll}`, "upper": `\p{Lu}`, "punct": `\p{P}`, "digit": `\p{Nd}`, "xdigit": `\p{Nd}a-fA-F`,
+	"alpha": `\p{L}\p{Nl}` + "\u24b6-\u24e9", "lower": `\p{Ll}`, "upper": `\p{Lu}`, "punct": `\p{P}`,
+	"digit": `\p{Nd}`, "xdigit": `\p{Nd}a-fA-F`,
 	"alnum": `\p{L}\p{Nl}\p{Nd}` + "\u24b6-\u24e9", "space": wideSpace + "\v\u0085", "blank": flatSpace, "cntrl": `\p{Cc}`,
 	"graph": `\p{L}\p{M}\p{N}\p{P}\p{S}\p{Cf}\p{Co}`, "print": `\p{L}\p{M}\p{N}\p{P}\p{S}\p{Zs}\p{Cf}\p{Co}`, "word": wideWord,
 }
@@ -58,7 +60,7 @@ func errBadSet() error {
 	return value.Errorf(3696, "The regular expression contains an unclosed bracket expression.")
 }
 
-// translate writes the whole pattern.
+// translate returns the whole translated pattern.
 func (p *icuPattern) translate() (string, error) {
 	for i := 0; i < len(p.text); {
 		var n int
@@ -97,12 +99,12 @@ func (p *icuPattern) escape(i int) (n int, err error) {
 	}
 	switch c := p.text[i+1]; c {
 	case 'b', 'B':
-		p.backtrack, p.leftContext = p.backtrack || p.wide, true // Go's knows ASCII only
+		p.backtrack, p.leftContext = p.backtrack || p.wide, true // Go's \b is ASCII-only
 	case 'A':
 		p.leftContext = true
 	case 'Q':
 		literal, _, _ := strings.Cut(p.text[i+2:], `\E`)
-		p.out.WriteString(quoteSetFree(literal))
+		p.out.WriteString(quoteLiteral(literal))
 		return min(len(literal)+4, len(p.text)-i), nil
 	case 'R':
 		p.out.WriteString(`(?:\r\n|[` + lineEnds + `])`)
@@ -126,7 +128,7 @@ func (p *icuPattern) escape(i int) (n int, err error) {
 	return 2, nil
 }
 
-// isClass reports whether \c becomes members of a set.
+// isClass reports whether the escape \c translates to a list of set members.
 func (p *icuPattern) isClass(c byte) bool {
 	if _, ok := asciiClasses[c|0x20]; ok {
 		return true
@@ -134,8 +136,8 @@ func (p *icuPattern) isClass(c byte) bool {
 	return p.wide && wideClasses[c|0x20] != ""
 }
 
-// quoteSetFree writes text so that it stands for itself.
-func quoteSetFree(text string) string {
+// quoteLiteral escapes text so that it matches itself.
+func quoteLiteral(text string) string {
 	var b strings.Builder
 	for _, r := range text {
 		b.WriteString(quoteRune(r))
@@ -143,7 +145,7 @@ func quoteSetFree(text string) string {
 	return b.String()
 }
 
-// quoteRune writes a character as itself in both engines, in a set and outside.
+// quoteRune escapes a character so that it is a literal in both engines, inside and outside a set.
 func quoteRune(r rune) string {
 	if r < utf8.RuneSelf && !unicode.IsLetter(r) && !unicode.IsDigit(r) && r > ' ' && r != 0x7f {
 		return `\` + string(r)
@@ -151,7 +153,7 @@ func quoteRune(r rune) string {
 	return string(r)
 }
 
-// member translates the escape at i to what may stand in a set. It begins with ^ where it is a class of all others.
+// member translates the escape at i to set members. The result begins with ^ if the class is negated.
 func (p *icuPattern) member(i int) (text string, n int, err error) {
 	if i+1 == len(p.text) {
 		return "", 0, errBadSet()
@@ -166,7 +168,7 @@ func (p *icuPattern) member(i int) (text string, n int, err error) {
 		members, known := classes[lower]
 		switch {
 		case !known:
-			return p.text[i : i+2], 2, nil // Go's own
+			return p.text[i : i+2], 2, nil // Go supports this class
 		case c != lower:
 			members = "^" + members
 		}
@@ -215,7 +217,7 @@ func (p *icuPattern) member(i int) (text string, n int, err error) {
 	return p.text[i : i+2], 2, nil
 }
 
-// propertyName is a property by the name that Go has for it: script=Greek is Greek.
+// propertyName converts a Unicode property to Go's name for it: script=Greek becomes Greek.
 func propertyName(name string) string {
 	if kind, of, ok := strings.Cut(name, "="); ok {
 		switch strings.ToLower(kind) {
@@ -226,20 +228,20 @@ func propertyName(name string) string {
 	return name
 }
 
-// maxSetDepth bounds sets in sets.
+// maxSetDepth limits the nesting of sets.
 const maxSetDepth = 50
 
 // set translates the set that begins at i, and returns its length.
 func (p *icuPattern) set(i, depth int) (text string, n int, err error) {
 	if depth > maxSetDepth {
-		return "", 0, errRegexpFeature("sets nested so deep")
+		return "", 0, errRegexpFeature("deeply nested sets")
 	}
 	at := i + 1
 	not := strings.HasPrefix(p.text[at:], "^")
 	if not {
 		at++
 	}
-	members, op := "", "" // what is in so far, and the operator whose right side comes
+	members, op := "", "" // the members so far, and the operator that awaits its right operand
 	for first := at; at < len(p.text); {
 		if p.text[at] == ']' && at > first {
 			break
@@ -274,7 +276,7 @@ func (p *icuPattern) set(i, depth int) (text string, n int, err error) {
 	return "[" + members + "]", at + 1 - i, nil
 }
 
-// part translates one member of a set: a set, a class, or a character; a range is three of those.
+// part translates one element of a set: a nested set, a class or a character. A range counts as three characters.
 func (p *icuPattern) part(at, depth int) (members string, n int, err error) {
 	rest := p.text[at:]
 	switch {
@@ -305,7 +307,7 @@ func (p *icuPattern) part(at, depth int) (members string, n int, err error) {
 	return rest[:size], size, nil
 }
 
-// combineSets unites two lists of members (no operator), or takes what is in both (&&), or not in the second (--).
+// combineSets returns the union (op is empty), the intersection (&&) or the difference (--) of two member lists.
 func combineSets(a, op, b string) (string, error) {
 	x, err := setRanges(a)
 	if err != nil {
@@ -317,11 +319,11 @@ func combineSets(a, op, b string) (string, error) {
 	}
 	switch op {
 	case "&&":
-		x = complement(unite(complement(x), complement(y)))
+		x = complement(unionRanges(complement(x), complement(y)))
 	case "--":
-		x = complement(unite(complement(x), y))
+		x = complement(unionRanges(complement(x), y))
 	default:
-		x = unite(x, y)
+		x = unionRanges(x, y)
 	}
 	if len(x) == 0 {
 		return "^\x00-\U0010ffff", nil
@@ -336,7 +338,7 @@ func combineSets(a, op, b string) (string, error) {
 	return out.String(), nil
 }
 
-// setRanges are the characters of a list of members: pairs of the first and last, ascending.
+// setRanges converts a member list to ascending ranges, each a pair of its first and last character.
 func setRanges(members string) ([]rune, error) {
 	if members == "" {
 		return nil, nil
@@ -358,8 +360,8 @@ func setRanges(members string) ([]rune, error) {
 	return nil, nil
 }
 
-// unite merges two lists of ranges.
-func unite(a, b []rune) []rune {
+// unionRanges returns the union of two lists of ranges.
+func unionRanges(a, b []rune) []rune {
 	pairs := make([][2]rune, 0, (len(a)+len(b))/2)
 	for _, list := range [][]rune{a, b} {
 		for k := 0; k < len(list); k += 2 {
@@ -378,7 +380,7 @@ func unite(a, b []rune) []rune {
 	return out
 }
 
-// complement are the characters that are not in the ranges.
+// complement returns the ranges of all characters that are not in ranges.
 func complement(ranges []rune) []rune {
 	var out []rune
 	next := rune(0)

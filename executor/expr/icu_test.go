@@ -6,16 +6,23 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestRegexpSyntax searches with patterns in ICU's syntax, as MySQL 8 has them: want is what matches first, "-" for nothing.
-func TestRegexpSyntax(t *testing.T) {
+// The patterns are in ICU syntax, as in MySQL 8. want is the first match, or "-" if there is none.
+func TestRegexpAcceptsICUSyntax(t *testing.T) {
 	for _, c := range []struct{ pattern, text, want string }{
-		{`^\w$`, "é", "é"}, {`\bt`, "un été", "-"}, {`\bt`, "un thé", "t"}, {`\w+`, "été-là", "été"}, {`\W`, "été là", " "}, {`\d+`, "a٣٤", "٣٤"},
-		{`[[a-z]&&[^a]]`, "ab", "b"}, {`^[a-z[0-9]]$`, "5", "5"}, {`[a-z&&[def]]+`, "abcdefg", "def"}, {`[a-z--[aeiou]]+`, "aebcd", "bcd"},
-		{`[\w&&[^\d]]+`, "12é", "é"}, {`[^\W_]+`, "__é1", "é1"}, {`[[:alpha:]]+`, "1été", "été"}, {`[[:^alpha:]]+`, "é12", "12"}, {`[[:alpha:]]+`, "1ab", "ab"},
-		{`[^[a-c]]`, "abcd", "d"}, {`a.c`, "a\rc", "-"}, {`a.c`, "abc", "abc"}, {`a$`, "a\n", "a"}, {`a$`, "ba", "a"}, {`a\Z`, "a\n", "a"},
-		{`\u00e9+`, "aéé", "éé"}, {`\x{e9}`, "é", "é"}, {`\x41`, "A", "A"}, {`[\u0041-\u0043]+`, "xABCD", "ABC"}, {`\0101`, "A", "A"}, {`\Qa.b\E`, "aab a.b", "a.b"},
-		{`(a)\1`, "baa", "aa"}, {`(?<=a)b`, "bab", "b"}, {`(?>a+)b`, "aab", "aab"}, {`\h+`, "a \t", " \t"}, {`\R`, "a\r\nb", "\r\n"}, {`\p{Greek}+`, "aβγ", "βγ"},
-		{`\p{script=Greek}+`, "aβγ", "βγ"}, {`[\p{L}--[a-z]]`, "aé", "é"}, {`[]a]+`, "]a", "]a"}, {`[a\]]+`, "a]", "a]"}, {`a{2}`, "aaa", "aa"}, {`[&]`, "&", "&"},
+		{`^\w$`, "é", "é"}, {`\bt`, "un été", "-"}, {`\bt`, "un thé", "t"},
+		{`\w+`, "été-là", "été"}, {`\W`, "été là", " "}, {`\d+`, "a٣٤", "٣٤"},
+		{`[[a-z]&&[^a]]`, "ab", "b"}, {`^[a-z[0-9]]$`, "5", "5"},
+		{`[a-z&&[def]]+`, "abcdefg", "def"}, {`[a-z--[aeiou]]+`, "aebcd", "bcd"},
+		{`[\w&&[^\d]]+`, "12é", "é"}, {`[^\W_]+`, "__é1", "é1"}, {`[[:alpha:]]+`, "1été", "été"},
+		{`[[:^alpha:]]+`, "é12", "12"}, {`[[:alpha:]]+`, "1ab", "ab"},
+		{`[^[a-c]]`, "abcd", "d"}, {`a.c`, "a\rc", "-"}, {`a.c`, "abc", "abc"},
+		{`a$`, "a\n", "a"}, {`a$`, "ba", "a"}, {`a\Z`, "a\n", "a"},
+		{`\u00e9+`, "aéé", "éé"}, {`\x{e9}`, "é", "é"}, {`\x41`, "A", "A"},
+		{`[\u0041-\u0043]+`, "xABCD", "ABC"}, {`\0101`, "A", "A"}, {`\Qa.b\E`, "aab a.b", "a.b"},
+		{`(a)\1`, "baa", "aa"}, {`(?<=a)b`, "bab", "b"}, {`(?>a+)b`, "aab", "aab"},
+		{`\h+`, "a \t", " \t"}, {`\R`, "a\r\nb", "\r\n"}, {`\p{Greek}+`, "aβγ", "βγ"},
+		{`\p{script=Greek}+`, "aβγ", "βγ"}, {`[\p{L}--[a-z]]`, "aé", "é"},
+		{`[]a]+`, "]a", "]a"}, {`[a\]]+`, "a]", "a]"}, {`a{2}`, "aaa", "aa"}, {`[&]`, "&", "&"},
 	} {
 		p, err := compilePattern(c.pattern, "")
 		require.NoError(t, err, c.pattern)
@@ -33,7 +40,7 @@ func TestRegexpSyntax(t *testing.T) {
 	}
 }
 
-// TestRegexpSearchKeepsContext searches on from the middle of a text, where ^ and \b still see what is before.
+// In a search that starts in the middle of a text, ^, \b and lookbehind still see the preceding characters.
 func TestRegexpSearchKeepsContext(t *testing.T) {
 	for pattern, text := range map[string]string{`^a`: "aaa", `\ba`: "aab", `(?<!a)a`: "aaa"} {
 		p, err := compilePattern(pattern, "")

@@ -10,7 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// schemaCall is a call of JSON_SCHEMA_VALID or JSON_SCHEMA_VALIDATION_REPORT, with the schema of the last row.
+// schemaCall is a call of JSON_SCHEMA_VALID or JSON_SCHEMA_VALIDATION_REPORT. It caches the compiled schema of the previous row.
 type schemaCall struct {
 	text   []byte
 	schema *jsonschema.Schema
@@ -23,18 +23,19 @@ func bindJSONSchema(row func(c *schemaCall, f *frame, i int) error) func(*frame)
 	}
 }
 
-// schemaURL is the name under which a schema is compiled: errors tell places in it as schemaURL#/path.
+// schemaURL is the name under which a schema is compiled. Errors report locations in it as schemaURL#/path.
 const schemaURL = "schema:document"
 
-// noLoader refuses schemas that lie elsewhere.
+// noLoader rejects references to external schemas.
 type noLoader struct{}
 
 func (noLoader) Load(url string) (any, error) {
-	return nil, value.Errorf(value.CodeNotSupported, "This version of Scree doesn't yet support 'references to other documents in JSON Schema' (%s)", url)
+	return nil, value.Errorf(value.CodeNotSupported,
+		"This version of Scree doesn't yet support 'references to other documents in JSON Schema' (%s)", url)
 }
 
-// generic is a document in the form that encoding/json gives it, with numbers as they are spelled.
-func generic(doc []byte) (any, error) {
+// jsonToAny converts a binary JSON document to the Go values of encoding/json, with numbers kept as text.
+func jsonToAny(doc []byte) (any, error) {
 	text, err := value.AppendJSONText(nil, doc)
 	if err != nil {
 		return nil, err
@@ -42,7 +43,7 @@ func generic(doc []byte) (any, error) {
 	return jsonschema.UnmarshalJSON(bytes.NewReader(text))
 }
 
-// check validates the document at row i against the schema there.
+// check validates the document of row i against the schema of that row.
 func (c *schemaCall) check(f *frame, i int) (failure *jsonschema.ValidationError, err error) {
 	if text := f.a[0].str(i); c.schema == nil || !bytes.Equal(text, c.text) {
 		if c.schema, err = compileSchema(text); err != nil {
@@ -50,7 +51,7 @@ func (c *schemaCall) check(f *frame, i int) (failure *jsonschema.ValidationError
 		}
 		c.text = append(c.text[:0], text...)
 	}
-	doc, err := generic(f.a[1].str(i))
+	doc, err := jsonToAny(f.a[1].str(i))
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +62,7 @@ func (c *schemaCall) check(f *frame, i int) (failure *jsonschema.ValidationError
 }
 
 func compileSchema(text []byte) (*jsonschema.Schema, error) {
-	doc, err := generic(text)
+	doc, err := jsonToAny(text)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +92,7 @@ func (c *schemaCall) valid(f *frame, i int) error {
 	return err
 }
 
-// report is {"valid": true}, or what failed first, and where.
+// report returns {"valid": true}, or the first failed requirement and its location.
 func (c *schemaCall) report(f *frame, i int) error {
 	failure, err := c.check(f, i)
 	if err != nil {
@@ -115,8 +116,11 @@ func (c *schemaCall) report(f *frame, i int) error {
 		if path := failure.ErrorKind.KeywordPath(); len(path) > 0 {
 			keyword = path[0]
 		}
-		reason := "The JSON document location '" + docAt + "' failed requirement '" + keyword + "' at JSON Schema location '" + schemaAt + "'"
-		for _, part := range [][2]string{{"reason", reason}, {"schema-location", schemaAt}, {"document-location", docAt}, {"schema-failed-keyword", keyword}} {
+		reason := "The JSON document location '" + docAt + "' failed requirement '" + keyword +
+			"' at JSON Schema location '" + schemaAt + "'"
+		for _, part := range [][2]string{
+			{"reason", reason}, {"schema-location", schemaAt}, {"document-location", docAt}, {"schema-failed-keyword", keyword},
+		} {
 			set(part[0], value.JSONFromString([]byte(part[1])))
 		}
 	}

@@ -7,22 +7,26 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// newUnquote is JSON_UNQUOTE. Of a document it takes a string as it is, instead of putting quotes around it and taking them off again. And what
-// column->>'$.path' asks for is taken out of the document where it stands.
+// newUnquote builds JSON_UNQUOTE, with two fast paths by operator fusion:
+//
+//   - If the argument is a cast of JSON to a string without a length limit, a JSON string is copied directly instead of being
+//     quoted and unquoted again.
+//   - If that JSON value is in turn JSON_EXTRACT with one constant path without wildcards, as in column->>'$.path', the value is
+//     read in place from the document.
 func newUnquote(s *callSite) (node, error) {
 	call, fn := *s, *s.fn
 	fn.build, fn.row = nil, jsonUnquoteRow
 	if cast := callOf(s.args[0], tipb.ScalarFuncSig_CastJsonAsString); cast != nil && !hasLimit(cast.ft) {
 		fn.row, call.args = unquoteDocRow, cast.nums
-		if doc, path := placeOf(cast.nums[0]); path != nil {
-			fn.row, call.args = unquotePlace(path), []node{doc}
+		if doc, path := singlePathExtract(cast.nums[0]); path != nil {
+			fn.row, call.args = unquoteAtPath(path), []node{doc}
 		}
 	}
 	call.fn = &fn
 	return call.node()
 }
 
-// callOf is n if it calls a function, else nil.
+// callOf returns n as a callNode if it calls the function sig, and otherwise nil.
 func callOf(n node, sig tipb.ScalarFuncSig) *callNode {
 	if c, ok := n.(*callNode); ok && c.expr.Sig == sig {
 		return c
@@ -30,8 +34,9 @@ func callOf(n node, sig tipb.ScalarFuncSig) *callNode {
 	return nil
 }
 
-// placeOf takes apart a JSON_EXTRACT with one constant path that has one place in each document; path is nil of others.
-func placeOf(n node) (doc node, path *value.JSONPath) {
+// singlePathExtract returns the document and path of a JSON_EXTRACT with one constant path without wildcards. path is nil for any
+// other node.
+func singlePathExtract(n node) (doc node, path *value.JSONPath) {
 	extract := callOf(n, tipb.ScalarFuncSig_JsonExtractSig)
 	if extract == nil || len(extract.nums) != 2 {
 		return nil, nil
@@ -41,13 +46,13 @@ func placeOf(n node) (doc node, path *value.JSONPath) {
 		return nil, nil
 	}
 	path, err := value.ParseJSONPath(text.out.str(0))
-	if err != nil || path.HasWildcard() { // JSON_EXTRACT says what is wrong
+	if err != nil || path.HasWildcard() { // JSON_EXTRACT reports an invalid path
 		return nil, nil
 	}
 	return extract.nums[0], path
 }
 
-// hasLimit tells types of strings that a cast cuts or pads to their length.
+// hasLimit reports whether a cast to the string type ft truncates or pads to its length.
 func hasLimit(ft *tipb.FieldType) bool {
 	return ft.Flen >= 0 && (ft.Tp == column.TypeString || ft.Tp == column.TypeVarString || ft.Tp == column.TypeVarchar)
 }
@@ -62,7 +67,7 @@ func unquoteDocRow(f *frame, i int) error {
 	return nil
 }
 
-func unquotePlace(path *value.JSONPath) rowFn {
+func unquoteAtPath(path *value.JSONPath) rowFn {
 	return func(f *frame, i int) error {
 		out, ok, err := value.UnquoteJSONAt(f.out.data, f.a[0].str(i), path)
 		if err != nil || !ok {

@@ -12,7 +12,8 @@ import (
 	"github.com/scree-db/scree/codec/dag"
 )
 
-// unquoteSteps are the calls that column->>path is made of, each over the column that the one before gives.
+// unquoteSteps returns the three calls that column->>path consists of. Each reads the result of the previous one as its input
+// column.
 func unquoteSteps(t testing.TB, path string) (steps []*tipb.Expr, types []*tipb.FieldType) {
 	json, text := ft(t, "json"), &tipb.FieldType{Tp: column.TypeLongBlob, Flen: 1 << 30, Collate: -46, Charset: "utf8mb4"}
 	return []*tipb.Expr{
@@ -22,7 +23,7 @@ func unquoteSteps(t testing.TB, path string) (steps []*tipb.Expr, types []*tipb.
 	}, []*tipb.FieldType{json, json, text}
 }
 
-// nested is column->>path as one expression.
+// nested combines the steps into one expression.
 func nested(steps []*tipb.Expr) *tipb.Expr {
 	whole := steps[0]
 	for _, step := range steps[1:] {
@@ -49,13 +50,17 @@ func stepwise(t testing.TB, steps []*tipb.Expr, types []*tipb.FieldType) func(do
 	}
 }
 
-// What is taken out of a document in one step is what comes of the three that ->> is made of.
-func TestUnquoteInPlace(t *testing.T) {
+// The fused form of ->> returns the same result as its three steps evaluated separately.
+func TestFusedUnquoteMatchesSeparateSteps(t *testing.T) {
 	docs := buildColumn(t, ft(t, "json"), []string{
-		`{"kind":"login","n":1,"list":["a","b\"c",{"kind":"inner"}]}`, `{"kind":"with \"quotes\" and \\ and \n","n":-1.5}`, `{"kind":"\"quoted\""}`,
-		`{"kind":null,"n":true}`, `{"kind":{"kind":"x"},"n":[1,"2"]}`, `["a"]`, `"\"kind\""`, `1`, `NULL`, `{}`, `{"kind":"","n":1e100}`, `{"kind":"grün 漢字 \u0001","n":12345678901234567890}`,
+		`{"kind":"login","n":1,"list":["a","b\"c",{"kind":"inner"}]}`, `{"kind":"with \"quotes\" and \\ and \n","n":-1.5}`,
+		`{"kind":"\"quoted\""}`,
+		`{"kind":null,"n":true}`, `{"kind":{"kind":"x"},"n":[1,"2"]}`, `["a"]`, `"\"kind\""`, `1`, `NULL`, `{}`,
+		`{"kind":"","n":1e100}`, `{"kind":"grün 漢字 \u0001","n":12345678901234567890}`,
 	})
-	for _, path := range []string{"$", "$.kind", "$.n", "$.list[1]", "$.list[last].kind", "$[0]", "$.none", "$.*", "$**.kind", "$.list[0 to 1]"} {
+	for _, path := range []string{
+		"$", "$.kind", "$.n", "$.list[1]", "$.list[last].kind", "$[0]", "$.none", "$.*", "$**.kind", "$.list[0 to 1]",
+	} {
 		steps, types := unquoteSteps(t, path)
 		want := stepwise(t, steps, types)(docs)
 		x, err := Compile(nested(steps), types[:1], &Context{})
@@ -67,7 +72,7 @@ func TestUnquoteInPlace(t *testing.T) {
 		}
 	}
 	steps, types := unquoteSteps(t, "$.kind")
-	steps[1].FieldType = ft(t, "varchar(3)") // a cast that cuts is one of its own
+	steps[1].FieldType = ft(t, "varchar(3)") // a truncating cast is not fused
 	x, err := Compile(nested(steps), types[:1], &Context{Flags: dag.FlagTruncateAsWarning, Warnings: &Warnings{}})
 	require.NoError(t, err)
 	got, err := x.Eval(column.Batch{Cols: []arrow.Array{docs}, Rows: 1})
@@ -75,10 +80,11 @@ func TestUnquoteInPlace(t *testing.T) {
 	require.Equal(t, `"\"lo"`, show(got, x.Type(), 0))
 }
 
-// BenchmarkUnquote is column->>'$.kind' of documents of 150 bytes: in place, and in the three steps that it is made of.
+// BenchmarkUnquote measures column->>'$.kind' on 150-byte documents, fused and in three steps.
 func BenchmarkUnquote(b *testing.B) {
 	batch := benchRows(b, "json", func(i int) string {
-		return fmt.Sprintf(`{"kind":"%s","amount":%d.5,"user":{"id":%d,"name":"somebody"},"tags":["one","two"],"session":"0123456789abcdef"}`,
+		return fmt.Sprintf(`{"kind":"%s","amount":%d.5,"user":{"id":%d,"name":"customer"},`+
+			`"tags":["one","two"],"session":"0123456789abcdef"}`,
 			[]string{"login", "logout", "purchase", "refund"}[i%4], i%1000, i)
 	})
 	steps, types := unquoteSteps(b, "$.kind")

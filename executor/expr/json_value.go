@@ -11,7 +11,8 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// overlaps is JSON_OVERLAPS: arrays have an element in common, objects a member; a scalar is an array of itself.
+// overlaps implements JSON_OVERLAPS. Arrays overlap if they share an element, and objects if they share a key-value pair. A value
+// that is compared with an array counts as an array of one element.
 func (t *jsonTree) overlaps(o *jsonTree) bool {
 	switch {
 	case t.isObject() && o.isObject():
@@ -52,7 +53,7 @@ const (
 	JSONValueFailError = 2  // ERROR ON ERROR
 	JSONValueYear      = 4  // the integer must be a YEAR
 	jsonValueScaleAt   = 8  // 8 bits for the scale of a decimal
-	jsonValueLengthAt  = 16 // the rest for its precision, or for the length of a string, plus 1; 0 is no limit
+	jsonValueLengthAt  = 16 // the remaining bits: precision or string length, plus 1; 0 means no limit
 )
 
 // JSONValueLimit returns the bits of JSON_VALUE's last argument for a type's length or precision, and its scale.
@@ -60,8 +61,8 @@ func JSONValueLimit(length, scale int) int64 {
 	return int64(length+1)<<jsonValueLengthAt | int64(scale)<<jsonValueScaleAt
 }
 
-// jsonValueRow finds the value at a path, as text that converts to the wanted type. Its arguments include the results for a missing
-// value and for one that does not convert.
+// jsonValueRow implements JSON_VALUE. It returns the value at a path as text that converts to the RETURNING type. Arguments 3 and 4
+// are the defaults for ON EMPTY and ON ERROR.
 func jsonValueRow(f *frame, i int) error {
 	if f.a[0].null(i) || f.a[1].null(i) {
 		return f.setNull(i)
@@ -157,7 +158,8 @@ func (f *frame) convertibleText(doc []byte, want string, options int64) (text []
 	return text, ok, nil
 }
 
-// integerText rounds d, the number in doc. A string must hold an integer; a DOUBLE is rounded half to even.
+// integerText rounds d, the number in doc, to an integer. A JSON string must already hold an integer. A DOUBLE is rounded half to
+// even.
 func integerText(doc []byte, d value.Decimal, unsigned, year bool) (text []byte, ok bool) {
 	if doc[0] == value.JSONString && d.Scale > 0 {
 		return nil, false

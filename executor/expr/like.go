@@ -106,7 +106,7 @@ func (n *likeNode) test(f *frame, i int) bool {
 // eval looks at each entry of an encoded column once.
 func (n *likeNode) eval(in *input) (*vec, error) {
 	if n.sel != nil {
-		if ok, err := n.truths(in, n.nums[0].(*columnNode), n.sel); ok || err != nil {
+		if ok, err := n.evalEncoded(in, n.nums[0].(*columnNode), n.sel); ok || err != nil {
 			return &n.res, err
 		}
 	}
@@ -182,7 +182,7 @@ func compileLike(pattern []byte, escape int64, c *chars) stringTest {
 	for _, p := range parts {
 		plain = plain && p.any == nil
 	}
-	if classes := newClassParts(parts, c); !plain && classes != nil {
+	if classes := newASCIILike(parts, c); !plain && classes != nil {
 		return func(s []byte) bool {
 			if isASCII(s) {
 				return classes.match(s)

@@ -2,15 +2,17 @@ package expr
 
 import "unicode/utf8"
 
-// classParts are the parts of a pattern without '_' as numbers of chars.class: ASCII texts are searched for them byte by byte.
-type classParts struct {
+// asciiLike is the ASCII fast path of LIKE under a collation. It holds the parts between the '%' of a pattern as collation
+// equivalence classes (chars.class), and matches one byte at a time. The pattern and the text must be ASCII, and the pattern must
+// have no '_'.
+type asciiLike struct {
 	chars *chars
 	parts [][]byte
 }
 
-// newClassParts returns nil if the pattern has other parts.
-func newClassParts(parts []likePart, c *chars) *classParts {
-	p := &classParts{chars: c}
+// newASCIILike returns nil if a part contains '_' or a non-ASCII character.
+func newASCIILike(parts []likePart, c *chars) *asciiLike {
+	p := &asciiLike{chars: c}
 	for _, part := range parts {
 		if part.any != nil || !isASCII(part.text) {
 			return nil
@@ -25,20 +27,20 @@ func newClassParts(parts []likePart, c *chars) *classParts {
 }
 
 // match is matchParts for an ASCII text.
-func (p *classParts) match(s []byte) bool {
+func (p *asciiLike) match(s []byte) bool {
 	first, last := p.parts[0], p.parts[len(p.parts)-1]
-	if !p.begins(s, first) {
+	if !p.hasPrefix(s, first) {
 		return false
 	}
 	if len(p.parts) == 1 {
 		return len(s) == len(first)
 	}
-	if s = s[len(first):]; len(s) < len(last) || !p.begins(s[len(s)-len(last):], last) {
+	if s = s[len(first):]; len(s) < len(last) || !p.hasPrefix(s[len(s)-len(last):], last) {
 		return false
 	}
 	s = s[:len(s)-len(last)]
 	for _, part := range p.parts[1 : len(p.parts)-1] {
-		for !p.begins(s, part) {
+		for !p.hasPrefix(s, part) {
 			if len(s) <= len(part) {
 				return false
 			}
@@ -49,7 +51,7 @@ func (p *classParts) match(s []byte) bool {
 	return true
 }
 
-func (p *classParts) begins(s, classes []byte) bool {
+func (p *asciiLike) hasPrefix(s, classes []byte) bool {
 	if len(s) < len(classes) {
 		return false
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// The search in ASCII texts finds what the general matcher finds.
-func TestLikeASCII(t *testing.T) {
+// The ASCII fast path of LIKE agrees with the general matcher.
+func TestLikeASCIIMatchesGeneralMatcher(t *testing.T) {
 	for _, collation := range []int32{-45, -255} { // utf8mb4_general_ci, utf8mb4_0900_ai_ci
 		coll, err := value.CollatorByID(collation)
 		require.NoError(t, err)

@@ -133,7 +133,7 @@ type logicNode struct {
 	// for selection
 	conds  [2]condition
 	chosen [2][]int32
-	tuples func() *tuples // of a disjunction, see newTuples
+	tuples func() *tupleSet // of a disjunction, see newTupleSet
 }
 
 func buildLogic(op logicOp) func(s *callSite) (node, error) {
@@ -141,7 +141,7 @@ func buildLogic(op logicOp) func(s *callSite) (node, error) {
 		n := &logicNode{ft: s.expr.FieldType, op: op, left: s.args[0], right: s.args[1]}
 		n.both = s.ctx.Enabled(optimization.BranchFreeEvaluation) && isHarmless(n.right)
 		n.conds = [2]condition{newCondition(n.left), newCondition(n.right)}
-		n.tuples = sync.OnceValue(func() *tuples { return newTuples(n, s.ctx) })
+		n.tuples = sync.OnceValue(func() *tupleSet { return newTupleSet(n, s.ctx) })
 		return n, nil
 	}
 }

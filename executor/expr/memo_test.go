@@ -12,10 +12,10 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// A function with a memo gives the results and warnings of one that sees each batch first, whether values come again or not.
-func TestMemo(t *testing.T) {
+// A memoized function returns the same results and warnings as one that is compiled for each batch, at high and low hit rates.
+func TestMemoizationPreservesResultsAndWarnings(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
-	day := func(n int) string { return fmt.Sprintf("%d-%02d-%02d", 2000+n/100%7000, n/10%10, n%10) } // some have no month
+	day := func(n int) string { return fmt.Sprintf("%d-%02d-%02d", 2000+n/100%7000, n/10%10, n%10) } // some have month 0
 	number := func(n int) string { return fmt.Sprint(n - 5) }
 	for _, c := range []struct {
 		call *tipb.Expr
@@ -27,7 +27,8 @@ func TestMemo(t *testing.T) {
 		{call(tipb.ScalarFuncSig_WeekWithMode, ft(t, "bigint"), colRef(0), intConst(3)), "date", day},
 		{call(tipb.ScalarFuncSig_Log1Arg, ft(t, "double"), colRef(0)), "double", number},
 		{call(tipb.ScalarFuncSig_IntDivideInt, ft(t, "bigint"), intConst(1000), colRef(0)), "bigint", number},
-		{call(tipb.ScalarFuncSig_Left, ft(t, "varchar"), strConst(fmt.Sprintf("%099d", 1), ft(t, "varchar")), colRef(0)), "bigint", number},
+		{call(tipb.ScalarFuncSig_Left, ft(t, "varchar"), strConst(fmt.Sprintf("%099d", 1), ft(t, "varchar")), colRef(0)),
+			"bigint", number},
 	} {
 		types := []*tipb.FieldType{ft(t, c.arg)}
 		compile := func(w *Warnings) Expr {
@@ -36,7 +37,7 @@ func TestMemo(t *testing.T) {
 			return x
 		}
 		var warned, wanted Warnings
-		kept := compile(&warned)
+		memoized := compile(&warned)
 		for _, values := range []int{300, 300, 300, 9000, 1 << 20, 1 << 20, 1 << 20, 1 << 20, 300} {
 			cells, sel := make([]string, column.BatchSize), []int32{}
 			for i := range cells {
@@ -48,7 +49,7 @@ func TestMemo(t *testing.T) {
 				}
 			}
 			b := column.Batch{Cols: []arrow.Array{buildColumn(t, types[0], cells)}, Rows: len(cells), Sel: sel}
-			got, err := kept.Eval(b)
+			got, err := memoized.Eval(b)
 			require.NoError(t, err)
 			want, err := compile(&wanted).Eval(b)
 			require.NoError(t, err)

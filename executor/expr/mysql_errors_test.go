@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// TestRejectedArgumentsFailOnlyWithMySQLErrors shows that a strict write of a direct client keeps TiKV's behaviour.
+// A strict write of a direct client, which does not set FlagMySQLErrors, keeps TiKV's behaviour.
 func TestRejectedArgumentsFailOnlyWithMySQLErrors(t *testing.T) {
 	bad := value.Errorf(3020, "Invalid argument for logarithm")
 	ctx := &Context{Flags: dag.FlagInInsert, SQLMode: dag.ModeStrictTransTables, Warnings: &Warnings{}}

@@ -115,7 +115,7 @@ func (c *columnNode) eval(in *input) (*vec, error) {
 type constNode struct {
 	ft     *tipb.FieldType
 	out    vec
-	narrow *vec // see word; nil: nobody has asked
+	narrow *vec // see narrowed; nil: nobody has asked
 }
 
 func (c *constNode) typ() *tipb.FieldType         { return c.ft }
@@ -155,7 +155,7 @@ type frame struct {
 	args []*tipb.FieldType // types of the arguments as the function sees them
 	nums []node            // the arguments, for constants
 	// words is what bind leaves where decimals can be computed in words; nil: they cannot.
-	words *wordOp
+	words *narrowOp
 	// parsed is what parsedArg has made of arguments that are constants.
 	parsed []any
 }
@@ -199,7 +199,7 @@ func (c *callNode) typ() *tipb.FieldType { return c.ft }
 
 func (c *callNode) eval(in *input) (*vec, error) {
 	if c.words != nil && c.kind == column.Decimal64 {
-		if v, ok, err := c.evalWords(in); ok || err != nil {
+		if v, ok, err := c.evalNarrow(in); ok || err != nil {
 			return v, err
 		}
 	}
@@ -368,7 +368,7 @@ func (p *program) EvalEncoded(b column.Batch) (arrow.Array, error) {
 		if root.words == nil {
 			break
 		}
-		v, ok, err := root.evalWords(&p.in)
+		v, ok, err := root.evalNarrow(&p.in)
 		if err != nil {
 			return nil, err
 		}

@@ -7,7 +7,8 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// nullTest is IS NULL, or IS NOT NULL. Of a column it reads the bitmap alone, which encoded columns have, too.
+// nullTest implements IS NULL and IS NOT NULL. If the argument is a column, it reads only the validity bitmap, and so does not
+// decode an encoded column.
 type nullTest struct {
 	ft  *tipb.FieldType
 	arg node
@@ -26,13 +27,13 @@ func isColumn(n node) bool {
 
 func (t *nullTest) typ() *tipb.FieldType { return t.ft }
 
-// negate turns the test into its opposite, of type ft.
+// negate inverts the test and sets its result type to ft.
 func (t *nullTest) negate(ft *tipb.FieldType) bool {
 	t.ft, t.not = ft, !t.not
 	return true
 }
 
-// valid has a bit for each row that is not NULL; nil: none is. all: every row is NULL.
+// valid returns the validity bitmap of the argument. If bits is nil, either every row is NULL (all is true) or none is.
 func (t *nullTest) valid(in *input) (bits []byte, all bool, err error) {
 	if c, ok := t.arg.(*columnNode); ok {
 		var a arrow.Array
@@ -76,7 +77,7 @@ func (t *nullTest) eval(in *input) (*vec, error) {
 	return &t.out, nil
 }
 
-// selector chooses rows without a column of truths.
+// selector returns a selection kernel, which selects rows without building a boolean column.
 func (t *nullTest) selector() selectFn {
 	return func(in *input, dst []int32) ([]int32, error) {
 		bits, all, err := t.valid(in)

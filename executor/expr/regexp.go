@@ -37,12 +37,12 @@ const regexpTimeout = time.Second
 // pattern is a regular expression, compiled for the texts that it meets: see icuPattern.
 type pattern struct {
 	text, flags string
-	plain       engine       // for texts in ASCII
-	wide        engine       // for others
-	uniform     bool         // plain is right for all texts
-	atFront     bool         // there is no match but at the beginning of a text
-	full        engine       // the backtracking one, for what depends on more than the text from the search's start on
-	needed      *neededWords // by what plain matches
+	plain       engine            // for texts in ASCII
+	wide        engine            // for others
+	uniform     bool              // plain is right for all texts
+	atFront     bool              // there is no match but at the beginning of a text
+	full        engine            // the backtracking one, for what depends on more than the text from the search's start on
+	needed      *literalPrefilter // by what plain matches
 	icuPattern
 }
 
@@ -72,7 +72,7 @@ func compilePattern(text, flags string) (*pattern, error) {
 	if wide, err := p.translateWide(); err == nil && wide == plain && !p.backtrack {
 		p.uniform = true
 	}
-	p.atFront, p.needed = beginsText(p.withFlags(plain)), wordsNeeded(p.withFlags(plain))
+	p.atFront, p.needed = beginsText(p.withFlags(plain)), newLiteralPrefilter(p.withFlags(plain))
 	return p, nil
 }
 
@@ -162,7 +162,7 @@ func (p *pattern) find(s []byte, from int) ([]int, error) {
 	if err != nil {
 		return nil, err
 	}
-	if e == p.plain && p.needed.lacks(s[from:]) {
+	if e == p.plain && p.needed.excludes(s[from:]) {
 		return nil, nil
 	}
 	if e.fast != nil {
@@ -205,7 +205,7 @@ func (p *pattern) find(s []byte, from int) ([]int, error) {
 // matches tells whether s has a match.
 func (p *pattern) matches(s []byte) (bool, error) {
 	if e, err := p.engineFor(s, 0); err != nil || e.fast != nil {
-		return err == nil && (e != p.plain || !p.needed.lacks(s)) && e.fast.Match(s), err
+		return err == nil && (e != p.plain || !p.needed.excludes(s)) && e.fast.Match(s), err
 	}
 	at, err := p.find(s, 0)
 	return at != nil, err

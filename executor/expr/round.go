@@ -7,15 +7,16 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// rounding drops the last digits of decimals that fit in a word, as nearly all do, whatever their type has room for.
+// rounding is the 64-bit fast path of decimal rounding (narrow decimals). It applies to values that fit in an int64, as nearly all
+// do regardless of their declared precision, if the number of digits is constant.
 type rounding struct {
-	unit, inverse uint64    // the power of ten that is dropped, and 2^64 divided by it
-	add           [2]uint64 // to the magnitude before, of positive and of negative numbers
-	factor        int64     // that brings what is left to the result's scale
-	limit         uint64    // of the result's magnitude
+	unit, inverse uint64    // the power of ten to divide by, and 2^64 / unit
+	add           [2]uint64 // bias added to the magnitude first, for positive and for negative numbers
+	factor        int64     // scales the quotient to the result's scale
+	limit         uint64    // upper bound of the quotient
 }
 
-// roundMode is where a number goes that lies between two others.
+// roundMode is a rounding direction.
 type roundMode uint8
 
 const (
@@ -25,7 +26,8 @@ const (
 	toCeiling
 )
 
-// bindRounding is for functions that round their first argument to the digits that a second one says, or to none. row is the same for any decimal.
+// bindRounding binds a function that rounds its first argument to the number of fraction digits in an optional second argument, by
+// default 0. row is the general implementation for any decimal.
 func bindRounding(mode roundMode, row rowFn) func(*frame) (kernel, error) {
 	return func(f *frame) (kernel, error) {
 		digits := 0
@@ -36,12 +38,13 @@ func bindRounding(mode roundMode, row rowFn) func(*frame) (kernel, error) {
 			}
 			digits = int(c.out.int(0))
 		}
-		return roundWords(f, mode, digits, math.MaxInt64, row), nil
+		return roundNarrow(f, mode, digits, math.MaxInt64, row), nil
 	}
 }
 
-// roundWords rounds to so many digits, and leaves to row what is no word, or is beyond a limit after that.
-func roundWords(f *frame, mode roundMode, digits int, limit uint64, row rowFn) kernel {
+// roundNarrow returns a kernel that rounds to the given number of digits in 64-bit arithmetic. It falls back to row for values that
+// do not fit in 64 bits, or whose result exceeds limit.
+func roundNarrow(f *frame, mode roundMode, digits int, limit uint64, row rowFn) kernel {
 	dropped, added := scaleOf(f.args[0])-digits, scaleOf(f.expr.FieldType)-digits
 	if dropped < 1 || dropped > 18 || added < 0 || added > 18 || column.IsUnsigned(f.expr.FieldType) {
 		return eachRow(row)
@@ -59,8 +62,8 @@ func roundWords(f *frame, mode roundMode, digits int, limit uint64, row rowFn) k
 	return func(f *frame, rows rowset) error {
 		for k := range rows.len() {
 			i := rows.at(k)
-			x, isWord := f.a[0].word(i)
-			if z, ok := r.of(x); isWord && ok {
+			x, fits := f.a[0].word(i)
+			if z, ok := r.round(x); fits && ok {
 				f.out.setWord(i, z)
 			} else if err := row(f, i); err != nil {
 				return err
@@ -70,8 +73,9 @@ func roundWords(f *frame, mode roundMode, digits int, limit uint64, row rowFn) k
 	}
 }
 
-// of multiplies by the inverse, which gives the quotient or one less: a division takes ten times as long.
-func (r *rounding) of(x int64) (_ int64, ok bool) {
+// round divides by multiplying with the reciprocal, which yields the quotient or one less, and then corrects it. A division
+// instruction takes ten times as long. ok is false if the result exceeds the limit.
+func (r *rounding) round(x int64) (_ int64, ok bool) {
 	sign := x >> 63
 	magnitude := uint64((x^sign)-sign) + r.add[sign&1]
 	q, _ := bits.Mul64(magnitude, r.inverse)

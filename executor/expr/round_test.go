@@ -13,22 +13,29 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// Decimals that are rounded in words are what package value makes of them.
-func TestRoundTwin(t *testing.T) {
+// Rounding in 64-bit arithmetic agrees with the reference implementation in package value.
+func TestNarrowRoundingMatchesReference(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		precision := rapid.SampledFrom([]int{4, 18, 19, 40}).Draw(r, "precision")
 		scale := rapid.IntRange(0, min(precision, 20)).Draw(r, "scale")
 		digits := rapid.IntRange(-4, scale).Draw(r, "digits")
-		from, kept := ft(t, fmt.Sprintf("decimal(%d,%d)", precision, scale)), ft(t, fmt.Sprintf("decimal(%d,%d)", precision+5, max(digits, 0)))
+		from := ft(t, fmt.Sprintf("decimal(%d,%d)", precision, scale))
+		kept := ft(t, fmt.Sprintf("decimal(%d,%d)", precision+5, max(digits, 0)))
 		whole, arg := ft(t, "decimal(41,0)"), colRef(0)
 		cells := numberColumn(r, from, "x", 30)
-		for e, twin := range map[*tipb.Expr]func(value.Decimal) value.Decimal{
-			call(tipb.ScalarFuncSig_FloorDecToDec, whole, arg):                            value.Decimal.Floor,
-			call(tipb.ScalarFuncSig_CeilDecToDec, whole, arg):                             value.Decimal.Ceil,
-			call(tipb.ScalarFuncSig_RoundDec, whole, arg):                                 func(d value.Decimal) value.Decimal { return d.Round(0) },
-			call(tipb.ScalarFuncSig_RoundWithFracDec, kept, arg, intConst(int64(digits))): func(d value.Decimal) value.Decimal { return d.Round(digits) },
-			call(tipb.ScalarFuncSig_TruncateDecimal, kept, arg, intConst(int64(digits))):  func(d value.Decimal) value.Decimal { return d.Truncate(digits) },
-			call(tipb.ScalarFuncSig_CastDecimalAsDecimal, kept, arg):                      func(d value.Decimal) value.Decimal { return d },
+		for e, reference := range map[*tipb.Expr]func(value.Decimal) value.Decimal{
+			call(tipb.ScalarFuncSig_FloorDecToDec, whole, arg): value.Decimal.Floor,
+			call(tipb.ScalarFuncSig_CeilDecToDec, whole, arg):  value.Decimal.Ceil,
+			call(tipb.ScalarFuncSig_RoundDec, whole, arg): func(d value.Decimal) value.Decimal {
+				return d.Round(0)
+			},
+			call(tipb.ScalarFuncSig_RoundWithFracDec, kept, arg, intConst(int64(digits))): func(d value.Decimal) value.Decimal {
+				return d.Round(digits)
+			},
+			call(tipb.ScalarFuncSig_TruncateDecimal, kept, arg, intConst(int64(digits))): func(d value.Decimal) value.Decimal {
+				return d.Truncate(digits)
+			},
+			call(tipb.ScalarFuncSig_CastDecimalAsDecimal, kept, arg): func(d value.Decimal) value.Decimal { return d },
 		} {
 			x, err := Compile(e, []*tipb.FieldType{from}, &Context{})
 			require.NoError(r, err)
@@ -38,7 +45,7 @@ func TestRoundTwin(t *testing.T) {
 				if want != "NULL" {
 					d, _, err := value.ParseDecimal([]byte(want))
 					require.NoError(r, err)
-					want = twin(d).Rescale(scaleOf(e.FieldType)).String()
+					want = reference(d).Rescale(scaleOf(e.FieldType)).String()
 				}
 				require.Equal(r, want, show(got, e.FieldType, i), "%s of %s to %d", e.Sig, cells[i], digits)
 			}

@@ -8,23 +8,24 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 )
 
-// Session is what functions with effects act on. Expressions that have them are evaluated in the gateway, one row at a time.
+// Session is the state that functions with side effects act on. Expressions with such functions are evaluated in the gateway, one
+// row at a time.
 type Session interface {
-	// UserVar returns the value of a user variable, in lower case, and its type; of one that was never set, NULL.
+	// UserVar returns the value and type of a user variable, or NULL if it was never set. name is in lower case.
 	UserVar(name string) (datum.Datum, *tipb.FieldType)
 	SetUserVar(name string, val datum.Datum, ft *tipb.FieldType)
-	// Call runs SLEEP, GET_LOCK or another function of user-level locks.
+	// Call runs a function with a side effect, such as SLEEP or GET_LOCK.
 	Call(name string, args []datum.Datum) (datum.Datum, error)
 }
 
-// sessionFunctions need Context.Session; without it they fail with an *UnsupportedError when they are evaluated. The first argument
-// is the name of the variable or function.
+// sessionFunctions returns the functions that need Context.Session. Without it, their evaluation fails with an *UnsupportedError.
+// Their first argument is the name of the variable or function.
 func sessionFunctions() functions {
 	return functions{
 		tipb.ScalarFuncSig_GetVar: {spec: "s:s", row: getVarRow, volatile: true},
 		tipb.ScalarFuncSig_SetVar: {spec: "sx:x", build: buildSetVar, volatile: true},
 		tipb.ScalarFuncSig_Lock:   {spec: "sx*:i", row: sessionCallRow, nulls: true, volatile: true},
-		// no other expression has this signature: it stands for stored functions
+		// This signature is otherwise unused, and stands for a call of a stored function.
 		tipb.ScalarFuncSig_GetParamString: {spec: "sx*:x", row: storedCallRow, nulls: true, volatile: true},
 	}
 }
@@ -36,7 +37,7 @@ func (c *Context) session(e *tipb.Expr) (Session, error) {
 	return c.Session, nil
 }
 
-// getVarRow gives the text of a variable's value: its type may change from row to row.
+// getVarRow returns the value of a user variable as text, because its type may change from row to row.
 func getVarRow(f *frame, i int) error {
 	s, err := f.ctx.session(f.expr)
 	if err != nil {
@@ -51,7 +52,7 @@ func getVarRow(f *frame, i int) error {
 	return nil
 }
 
-// setVarNode is @name := value.
+// setVarNode implements @name := value.
 type setVarNode struct {
 	node // the value
 	name node
@@ -62,7 +63,7 @@ func buildSetVar(s *callSite) (node, error) {
 	return &setVarNode{node: s.args[1], name: s.args[0], call: s}, nil
 }
 
-// eval leaves the variable with the value of the last row.
+// eval assigns the value of the last row to the variable.
 func (n *setVarNode) eval(in *input) (*vec, error) {
 	v, err := n.node.eval(in)
 	if err != nil || in.len() == 0 {
@@ -101,7 +102,7 @@ func sessionCallRow(f *frame, i int) error {
 	return nil
 }
 
-// datumAt copies the value of a row.
+// datumAt returns a copy of the value in row i.
 func datumAt(v *vec, ft *tipb.FieldType, i int) datum.Datum {
 	if v.null(i) {
 		return datum.Datum{}

@@ -48,7 +48,7 @@ func (c *compiler) markedCall(e *tipb.Expr, depth int) (node, error) {
 	if scope == nil || !bytes.HasPrefix(e.Val, []byte(SharedMark)) {
 		return c.scopedCall(e, depth)
 	}
-	defer func() { c.sole = notOneOnly }()
+	defer func() { c.sole = manyColumns }()
 	for _, o := range scope.operands {
 		if o.mark == string(e.Val) {
 			return o, nil

@@ -8,12 +8,12 @@ import (
 
 // StoredFuncs is implemented by a Session that has stored functions.
 type StoredFuncs interface {
-	// CallStored calls a function by its full name, and gives its result with the type of that.
+	// CallStored calls a stored function by its qualified name, and returns the result and its type.
 	CallStored(name string, args []datum.Datum, types []*tipb.FieldType) (datum.Datum, *tipb.FieldType, error)
 }
 
-// storedCallRow calls a stored function, whose name is the first argument, and gives the text of its result, or the number
-// of an ENUM or SET.
+// storedCallRow calls the stored function that the first argument names. It returns the result as text, or as a number for an ENUM
+// or SET.
 func storedCallRow(f *frame, i int) error {
 	s, err := f.ctx.session(f.expr)
 	if err != nil {

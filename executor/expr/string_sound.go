@@ -7,7 +7,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// soundCodes are the classes of the consonants A to Z that sound alike; 0 has none.
+// soundCodes holds the Soundex digit of each letter from A to Z. 0 means that the letter has none.
 const soundCodes = "01230120022455012623010202"
 
 func soundCode(r rune) byte {
@@ -17,12 +17,13 @@ func soundCode(r rune) byte {
 	return soundCodes[r-'A']
 }
 
-// soundexRow is the first letter and a digit for each change of class, at least three.
+// soundexRow implements SOUNDEX: the first letter, then one digit for each change of Soundex class, padded to at least three
+// digits.
 func soundexRow(f *frame, i int) error {
 	start := len(f.out.data)
 	last, digits := byte(0), 0
 	for _, r := range string(f.a[0].str(i)) {
-		if lower := r | 0x20; r < 'À' && (lower < 'a' || lower > 'z') { // to MySQL, all characters from À on are letters
+		if lower := r | 0x20; r < 'À' && (lower < 'a' || lower > 'z') { // MySQL treats every character from À on as a letter
 			continue
 		}
 		code := soundCode(r)
@@ -46,8 +47,8 @@ func soundexRow(f *frame, i int) error {
 	return nil
 }
 
-// bindWeightString gives the sort key of a text, cut or filled with spaces to a number of characters. Collations that ignore spaces at
-// the end have weights for them all the same.
+// bindWeightString binds WEIGHT_STRING: the sort key of a string, optionally truncated or padded with spaces to a number of
+// characters. Trailing spaces have weights even in PAD SPACE collations.
 func bindWeightString(f *frame) (kernel, error) {
 	c, err := value.CollatorByID(f.args[0].Collate)
 	if err != nil {
@@ -55,7 +56,7 @@ func bindWeightString(f *frame) (kernel, error) {
 	}
 	binary := abs32(f.args[0].Collate) == collationBinary
 	weights := c.AppendKey
-	if !binary && !c.CaseInsensitive() { // of binary order: code points of three bytes
+	if !binary && !c.CaseInsensitive() { // a _bin collation: each code point in three bytes
 		weights = appendCodePoints
 	}
 	space := weights(nil, []byte(" !"))
@@ -71,7 +72,7 @@ func bindWeightString(f *frame) (kernel, error) {
 			s = s[:cutAt(s, n, binary)]
 			missing = n - runes(s, binary)
 		}
-		if c.PadSpace() && c.CaseInsensitive() { // what AppendKey leaves out
+		if c.PadSpace() && c.CaseInsensitive() { // AppendKey drops trailing spaces
 			missing += len(s) - len(value.TrimSpaces(s))
 		}
 		f.out.data = weights(f.out.data, s)
@@ -90,7 +91,7 @@ func appendCodePoints(dst, s []byte) []byte {
 	return dst
 }
 
-// likePatternRow rewrites a pattern of LIKE with an escape character of its own to one whose escape character is the backslash.
+// likePatternRow rewrites a LIKE pattern with a custom escape character to one that escapes with the backslash.
 func likePatternRow(f *frame, i int) error {
 	escape := []rune(string(f.a[1].str(i)))
 	if len(escape) > 1 {
@@ -108,7 +109,7 @@ func likePatternRow(f *frame, i int) error {
 		f.out.data = utf8.AppendRune(f.out.data, r)
 		escaped = false
 	}
-	if escaped { // at the end it stands for itself
+	if escaped { // a trailing escape character is a literal
 		f.out.data = utf8.AppendRune(append(f.out.data, '\\'), escape[0])
 	}
 	f.out.end(i)

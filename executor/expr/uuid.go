@@ -6,7 +6,8 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// swapped reports whether argument 1 asks for a UUID of version 1 with the time's high bytes in front, which sorts by time.
+// swapped reports whether argument 1 sets the swap flag. It moves the high time bytes of a version 1 UUID to the front, so that
+// UUIDs sort by time.
 func (f *frame) swapped(i int) bool { return len(f.a) > 1 && f.a[1].int(i) != 0 }
 
 func uuidToBinRow(f *frame, i int) error {
@@ -44,8 +45,8 @@ func (f *frame) putUUID(i int, b []byte) {
 	f.out.end(i)
 }
 
-// bindUUIDShort makes numbers of a random start and the time in seconds, which then count on. MySQL has the server's number in place
-// of the random one.
+// bindUUIDShort binds UUID_SHORT: a counter whose start is built from random bits and the time in seconds. MySQL uses the server ID
+// instead of the random bits.
 func bindUUIDShort(*frame) (kernel, error) {
 	next := uint64(0)
 	return eachRow(func(f *frame, i int) error {

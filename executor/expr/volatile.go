@@ -6,8 +6,8 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 )
 
-// IsVolatile tells expressions with functions that have effects, or another value each time: these are for one goroutine, and for as many
-// rows as a statement says.
+// IsVolatile reports whether e calls a function that has side effects or is non-deterministic. Such an expression must be evaluated
+// by one goroutine, and for exactly the rows that the statement specifies.
 func IsVolatile(e *tipb.Expr) bool {
 	if e == nil {
 		return false

@@ -5,7 +5,7 @@ import (
 	"github.com/scree-db/scree/codec/xpath"
 )
 
-// readXML reads the document and the path of a row. What is no XML gives NULL and a warning.
+// readXML parses the document and the XPath of a row. For invalid XML it adds a warning and returns a nil document.
 func readXML(f *frame, i int) (*xpath.Document, *xpath.Path, error) {
 	path, err := xpath.Compile(string(f.a[1].str(i)))
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/scree-db/scree/codec/dag"
 )
 
-// Functions of the entries of a dictionary give the results and warnings that the same strings give in a plain column.
-func TestFunctionsOfEntries(t *testing.T) {
+// Dictionary evaluation returns the same results and warnings as evaluation over a plain column.
+func TestDictionaryEvaluationMatchesPlainColumn(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	text, number := ft(t, "varchar"), ft(t, "bigint")
 	cells, sel := make([]string, 500), []int32{}
@@ -41,8 +41,8 @@ func TestFunctionsOfEntries(t *testing.T) {
 			for _, r := range sel {
 				results = append(results, show(got, x.Type(), int(r)))
 			}
-			n := x.(*program).root.(*entriesNode)
-			return results, w, n.words != nil && !n.off
+			n := x.(*program).root.(*dictionaryNode)
+			return results, w, n.entries != nil && !n.disabled
 		}
 		want, wanted, _ := eval(plain)
 		got, warned, byEntries := eval(coded)

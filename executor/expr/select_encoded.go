@@ -9,11 +9,12 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// Comparisons of encoded columns with constants bring the constant to the codes, not the codes to values.
+// This file holds selection kernels for encoded execution: predicates that run on encoded columns without decoding them. A
+// comparison with a constant translates the constant to the domain of the codes.
 
-// choosePacked is choose for packed numbers.
+// choosePacked is rangeNode.choose for a frame-of-reference packed column. It compares the packed offsets directly.
 func (r *rangeNode) choosePacked(p *column.Packed, rows rowset, dst []int32) []int32 {
-	low, high, some := r.numbers(p)
+	low, high, some := r.packedBounds(p)
 	greatest := uint64(1)<<(8*p.Width) - 1
 	switch {
 	case !some || low == 0 && high == greatest:
@@ -29,11 +30,11 @@ func (r *rangeNode) choosePacked(p *column.Packed, rows rowset, dst []int32) []i
 	return chooseNumbers(arrow.Uint32Traits.CastFromBytes(p.Numbers), uint32(low), uint32(high-low), r.invert, rows, dst)
 }
 
-// numbers are the least and the greatest packed number whose values are in the range; some is false if there is none.
-func (r *rangeNode) numbers(p *column.Packed) (low, high uint64, some bool) {
+// packedBounds returns the least and the greatest packed offset whose value is in the range. some is false if there is none.
+func (r *rangeNode) packedBounds(p *column.Packed) (low, high uint64, some bool) {
 	flip := uint64(0)
 	if r.signed {
-		flip = 1 << 63 // brings signed words to unsigned order
+		flip = 1 << 63 // maps signed to unsigned order
 	}
 	base, from, to := p.Base^flip, uint64(r.lo)^flip, uint64(r.hi)^flip
 	if r.empty || to < base || to < from {
@@ -57,7 +58,7 @@ func allRows(rows rowset, dst []int32) []int32 {
 	return dst
 }
 
-// chooseNumbers selects the rows whose numbers are in [low, low+width], or those whose are not.
+// chooseNumbers selects the rows whose numbers are in [low, low+width], or with invert the other rows. It is branch-free.
 func chooseNumbers[T uint8 | uint16 | uint32](numbers []T, low, width T, invert bool, rows rowset, dst []int32) []int32 {
 	flip, k := int(b2i(invert)), 0
 	if rows.sel == nil {
@@ -75,7 +76,7 @@ func chooseNumbers[T uint8 | uint16 | uint32](numbers []T, low, width T, invert 
 	return dst[:k]
 }
 
-// selectCodes selects the rows of a coded column by a test of its entries.
+// selectCodes selects the rows of a dictionary-encoded column. It calls test once for each dictionary entry.
 func selectCodes(c *column.Coded, test func(code int) bool, rows rowset, dst []int32) []int32 {
 	var passed [column.EntriesMax]uint8
 	none, all := true, true
@@ -106,18 +107,19 @@ func selectCodes(c *column.Coded, test func(code int) bool, rows rowset, dst []i
 	return dropNulls(column.NullBits(c), dst[:k])
 }
 
-// pickedTest tests strings that a join has picked: each of those that it picked from once, when a row first has it.
+// pickedTest evaluates a predicate on late-materialized join output (column.Picked) without copying the strings. It tests each
+// source row at most once, on first use, and caches the result until the source column changes.
 type pickedTest struct {
 	test    stringTest
-	of      arrow.Array
-	strings func(row int) []byte // of it
-	known   []verdict            // of its rows
+	source  arrow.Array
+	strings func(row int) []byte // accessor of source
+	results []testResult         // one for each source row
 }
 
-type verdict uint8
+type testResult uint8
 
 const (
-	untested verdict = iota
+	untested testResult = iota
 	failed
 	passed
 )
@@ -125,10 +127,10 @@ const (
 // choose selects the rows that pass.
 func (t *pickedTest) choose(p *column.Picked, rows rowset, dst []int32) []int32 {
 	of, from := p.Source()
-	if of != t.of {
-		t.of, t.strings = of, stringsOf(of)
-		t.known = resize(t.known, of.Len())
-		clear(t.known)
+	if of != t.source {
+		t.source, t.strings = of, stringsOf(of)
+		t.results = resize(t.results, of.Len())
+		clear(t.results)
 	}
 	k := 0
 	for j := range rows.len() {
@@ -137,12 +139,12 @@ func (t *pickedTest) choose(p *column.Picked, rows rowset, dst []int32) []int32 
 		if r < 0 {
 			continue
 		}
-		v := t.known[r]
+		v := t.results[r]
 		if v == untested {
 			if v = failed; of.IsValid(int(r)) && t.test(t.strings(int(r))) {
 				v = passed
 			}
-			t.known[r] = v
+			t.results[r] = v
 		}
 		dst[k] = int32(i)
 		k += int(b2i(v == passed))
@@ -150,7 +152,7 @@ func (t *pickedTest) choose(p *column.Picked, rows rowset, dst []int32) []int32 
 	return dst[:k]
 }
 
-// stringsOf gives the strings of a column by row.
+// stringsOf returns a function that reads the string in a row of a.
 func stringsOf(a arrow.Array) func(row int) []byte {
 	if c, ok := a.(*column.Coded); ok {
 		return func(row int) []byte { return c.Entry(int(c.Codes[row])) }
@@ -158,8 +160,9 @@ func stringsOf(a arrow.Array) func(row int) []byte {
 	return column.Plain(a, nil, nil).(*array.Binary).Value
 }
 
-// truths are the values of a condition on an encoded column of strings whose rows sel selects; ok is false if it is not encoded.
-func (c *callNode) truths(in *input, col *columnNode, sel selectFn) (ok bool, err error) {
+// evalEncoded computes a predicate on an encoded string column as a boolean result, from the rows that the selection kernel sel
+// returns. ok is false if the column is not encoded.
+func (c *callNode) evalEncoded(in *input, col *columnNode, sel selectFn) (ok bool, err error) {
 	e, err := in.encoded(col.offset)
 	if e == nil || err != nil || e.Len() < in.n {
 		return false, err
@@ -178,7 +181,7 @@ func (c *callNode) truths(in *input, col *columnNode, sel selectFn) (ok bool, er
 	return true, nil
 }
 
-// choosePacked is chooseMembers for packed numbers.
+// choosePacked tests a frame-of-reference packed column against the bitmap of an IN list, without decoding it.
 func (d *denseMembers) choosePacked(p *column.Packed, invert bool, rows rowset, dst []int32) []int32 {
 	offset := p.Base - uint64(d.low)
 	switch p.Width {
@@ -190,8 +193,10 @@ func (d *denseMembers) choosePacked(p *column.Packed, invert bool, rows rowset, 
 	return chooseMembers(d, arrow.Uint32Traits.CastFromBytes(p.Numbers), offset, p.Shift, invert, rows, dst)
 }
 
-// chooseMembers selects the rows whose bit, at offset + number << shift, is set, or those whose is not.
-func chooseMembers[T uint8 | uint16 | uint32 | int64](d *denseMembers, numbers []T, offset uint64, shift int, invert bool, rows rowset, dst []int32) []int32 {
+// chooseMembers selects the rows whose bit at offset + number<<shift is set, or with invert the other rows.
+func chooseMembers[T uint8 | uint16 | uint32 | int64](
+	d *denseMembers, numbers []T, offset uint64, shift int, invert bool, rows rowset, dst []int32,
+) []int32 {
 	flip, k, none := uint64(b2i(invert)), 0, d.span+1
 	if rows.sel == nil {
 		numbers, dst = numbers[:rows.n], dst[:rows.n]
@@ -210,7 +215,8 @@ func chooseMembers[T uint8 | uint16 | uint32 | int64](d *denseMembers, numbers [
 	return dst[:k]
 }
 
-// selectPairs selects rows by a comparison of two columns of integers, times or durations, both signed or both not; nil: it is none.
+// selectPairs returns a selection kernel for a comparison of two columns. They must be integers, times or durations of the same
+// signedness; otherwise it returns nil. If both columns are packed in 2 bytes, the kernel does not decode them.
 func selectPairs(c *compareNode) selectFn {
 	left, okL := c.nums[0].(*columnNode)
 	right, okR := c.nums[1].(*columnNode)
@@ -219,7 +225,7 @@ func selectPairs(c *compareNode) selectFn {
 	}
 	flip := uint64(0)
 	if left.kind == column.Int64 {
-		flip = 1 << 63 // brings signed words to unsigned order
+		flip = 1 << 63 // maps signed to unsigned order
 	}
 	return func(in *input, dst []int32) ([]int32, error) {
 		a, errA := in.encoded(left.offset)
@@ -229,7 +235,7 @@ func selectPairs(c *compareNode) selectFn {
 		}
 		p, okP := a.(*column.Packed)
 		q, okQ := b.(*column.Packed)
-		if okP && okQ && p.Width == 2 && q.Width == 2 && p.Len() >= in.n && q.Len() >= in.n { // as dates have it
+		if okP && okQ && p.Width == 2 && q.Width == 2 && p.Len() >= in.n && q.Len() >= in.n { // typical of dates
 			x, y := arrow.Uint16Traits.CastFromBytes(p.Numbers), arrow.Uint16Traits.CastFromBytes(q.Numbers)
 			rows := choosePairs(x, y, [2]uint64{p.Base, q.Base}, [2]int{p.Shift, q.Shift}, flip, c.op, in.rowset, dst)
 			return dropNulls(column.NullBits(q), dropNulls(column.NullBits(p), rows)), nil
@@ -247,8 +253,10 @@ func selectPairs(c *compareNode) selectFn {
 	}
 }
 
-// choosePairs selects the rows where base + number << shift of the one compares with that of the other.
-func choosePairs[T uint16 | int64](x, y []T, bases [2]uint64, shifts [2]int, flip uint64, op compareOp, rows rowset, dst []int32) []int32 {
+// choosePairs selects the rows for which op holds between x and y. Each value is computed as base + number<<shift.
+func choosePairs[T uint16 | int64](
+	x, y []T, bases [2]uint64, shifts [2]int, flip uint64, op compareOp, rows rowset, dst []int32,
+) []int32 {
 	k := 0
 	if rows.sel == nil {
 		x, y, dst = x[:rows.n], y[:rows.n], dst[:rows.n]

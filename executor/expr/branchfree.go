@@ -5,10 +5,12 @@ import (
 	"github.com/scree-db/scree/executor/optimization"
 )
 
-// blends tells CASE WHEN c THEN v [ELSE w] END of columns and constants of one word each. These cost nothing to read for all rows, and which rows the
-// condition is true for is chance: to choose without a branch is faster than to list the rows of each.
-func (n *choiceNode) blends() bool {
-	if len(n.branches) == 0 || len(n.branches) > 2 || n.branches[0].when == nil || len(n.branches) == 2 && (n.branches[1].when != nil || n.branches[1].notNull) {
+// isBranchFree reports whether the node qualifies for branch-free evaluation (predication): it is CASE WHEN c THEN v [ELSE w] END,
+// and v and w are columns or constants of a 64-bit integer or decimal type. Such values are free to read for all rows, and the
+// condition is unpredictable, so selecting by bit mask is faster than partitioning the rows.
+func (n *choiceNode) isBranchFree() bool {
+	if len(n.branches) == 0 || len(n.branches) > 2 || n.branches[0].when == nil ||
+		len(n.branches) == 2 && (n.branches[1].when != nil || n.branches[1].notNull) {
 		return false
 	}
 	for _, b := range n.branches {
@@ -25,12 +27,13 @@ func (n *choiceNode) blends() bool {
 	return false
 }
 
-// blend is eval for such choices. It reports false, and has done nothing, where there are NULLs among the values, or other scales.
-func (n *choiceNode) blend(in *input) (done bool, err error) {
+// evalBranchFree is the branch-free form of eval. It requires a batch without a selection, and values that have the result's scale
+// and no NULLs; a constant NULL in ELSE is allowed. Otherwise it returns false without evaluating the condition.
+func (n *choiceNode) evalBranchFree(in *input) (done bool, err error) {
 	if !n.blending || in.sel != nil {
 		return false, nil
 	}
-	var other *vec // nil: NULL
+	var other *vec // nil means NULL
 	if len(n.branches) == 2 {
 		if other, err = n.branches[1].value.eval(in); err != nil {
 			return false, err
@@ -40,10 +43,10 @@ func (n *choiceNode) blend(in *input) (done bool, err error) {
 		}
 	}
 	then, err := n.branches[0].value.eval(in)
-	if err != nil || !n.takesWords(then) || other != nil && !n.takesWords(other) {
+	if err != nil || !n.canMask(then) || other != nil && !n.canMask(other) {
 		return false, err
 	}
-	truth, err := n.branches[0].when.eval(in) // once, as it may warn
+	truth, err := n.branches[0].when.eval(in) // evaluated only once, because it may warn
 	if err != nil {
 		return false, err
 	}
@@ -54,7 +57,7 @@ func (n *choiceNode) blend(in *input) (done bool, err error) {
 	}
 	out := n.out.i64[:in.n]
 	if then.isConst() && other != nil && other.isConst() && !truth.isConst() {
-		blendConstants(out, truth, then.int(0), other.int(0))
+		selectConstants(out, truth, then.int(0), other.int(0))
 		return true, nil
 	}
 	for i := range out {
@@ -72,8 +75,8 @@ func (n *choiceNode) blend(in *input) (done bool, err error) {
 	return true, nil
 }
 
-// blendConstants is for one of two constants: what is added up to count rows, as a rule.
-func blendConstants(out []int64, truth *vec, then, other int64) {
+// selectConstants is the special case of two constants, typical of conditional counts such as SUM(CASE WHEN c THEN 1 ELSE 0 END).
+func selectConstants(out []int64, truth *vec, then, other int64) {
 	truths := truth.i64[:len(out)]
 	if truth.valid == nil {
 		for i, t := range truths {
@@ -88,6 +91,7 @@ func blendConstants(out []int64, truth *vec, then, other int64) {
 	}
 }
 
-func (n *choiceNode) takesWords(v *vec) bool {
+// canMask reports whether v has no NULLs and the same representation as the result.
+func (n *choiceNode) canMask(v *vec) bool {
 	return v.valid == nil && v.kind == column.KindOf(n.ft) && (v.kind != column.Decimal64 || v.scale == n.out.scale)
 }

@@ -8,44 +8,49 @@ import (
 	"github.com/scree-db/scree/executor/optimization"
 )
 
-// tuples is a disjunction whose branches all equate the same columns with constants, as (a, b) IN ((1, 2), (3, 4), ...) has them: a row is looked up
-// in a set instead of being compared with each.
-type tuples struct {
+// tupleSet implements IN-list hashing for row values: each row is looked up in a hash set instead of being compared with every
+// branch.
+//
+//	(a = 1 AND b = 2) OR (a = 3 AND b = 4) OR ...  =>  (a, b) IN hash set
+//
+// The disjunction must have more than maxLinearTuples branches, and each must equate the same columns, in the same order, with
+// constants. The columns must be strings, or 64-bit integers, times or decimals.
+type tupleSet struct {
 	cols []tupleColumn
 	set  map[string]struct{}
 	vecs []*vec
 	key  []byte
 }
 
-// tupleColumn is a column of the rows that are compared.
+// tupleColumn is one of the compared columns.
 type tupleColumn struct {
 	*columnNode
-	// text gives what strings are equal by; nil for a column of words.
+	// text returns the collation key of a string. It is nil for a 64-bit column.
 	text      func(buf, s []byte) []byte
 	collation int32
 	folded    []byte
-	// words has the constants of a column of words.
-	words members
+	// values holds the constants of a 64-bit column, as a prefilter.
+	values members
 }
 
-// fewTuples is the number of branches up to which they are compared one after another.
-const fewTuples = 16
+// maxLinearTuples is the number of branches up to which they are compared one by one.
+const maxLinearTuples = 16
 
-// newTuples gives nil for other disjunctions, and short ones.
-func newTuples(or *logicNode, ctx *Context) *tuples {
+// newTupleSet returns nil if the disjunction is short or has another form.
+func newTupleSet(or *logicNode, ctx *Context) *tupleSet {
 	branches := splitLogic(nil, or, logicOr)
-	if len(branches) <= Threshold(ctx, fewTuples, 2) || !ctx.Enabled(optimization.InListHashing) {
+	if len(branches) <= Threshold(ctx, maxLinearTuples, 2) || !ctx.Enabled(optimization.InListHashing) {
 		return nil
 	}
-	t := &tuples{set: make(map[string]struct{}, len(branches))}
-	var words [][]int64
+	t := &tupleSet{set: make(map[string]struct{}, len(branches))}
+	var values [][]int64
 	for _, b := range branches {
 		equal := splitLogic(nil, b, logicAnd)
-		if t.cols == nil && !t.compares(equal) || len(equal) != len(t.cols) {
+		if t.cols == nil && !t.initColumns(equal) || len(equal) != len(t.cols) {
 			return nil
 		}
-		words = append(words, make([]int64, len(t.cols)))
-		key, ok := t.keyOf(equal, words[len(words)-1])
+		values = append(values, make([]int64, len(t.cols)))
+		key, ok := t.branchKey(equal, values[len(values)-1])
 		if !ok {
 			return nil
 		}
@@ -55,11 +60,11 @@ func newTuples(or *logicNode, ctx *Context) *tuples {
 	}
 	for i := range t.cols {
 		if c := &t.cols[i]; c.text == nil {
-			list := make([]int64, len(words))
-			for k, row := range words {
+			list := make([]int64, len(values))
+			for k, row := range values {
 				list[k] = row[i]
 			}
-			c.words = memberWords(list)
+			c.values = memberWords(list)
 		}
 	}
 	t.vecs = make([]*vec, len(t.cols))
@@ -67,7 +72,7 @@ func newTuples(or *logicNode, ctx *Context) *tuples {
 	return t
 }
 
-// splitLogic appends what a chain of ANDs or ORs combines.
+// splitLogic appends the operands of a chain of ANDs or ORs to dst.
 func splitLogic(dst []node, n node, op logicOp) []node {
 	if l, ok := n.(*logicNode); ok && l.op == op {
 		return splitLogic(splitLogic(dst, l.left, op), l.right, op)
@@ -75,8 +80,8 @@ func splitLogic(dst []node, n node, op logicOp) []node {
 	return append(dst, n)
 }
 
-// compares takes the columns of the first branch; false if it is not what it has to be.
-func (t *tuples) compares(equal []node) bool {
+// initColumns sets the columns from the first branch. It reports whether that branch has the required form.
+func (t *tupleSet) initColumns(equal []node) bool {
 	for _, n := range equal {
 		c, ok := n.(*compareNode)
 		if !ok || c.op != opEQ {
@@ -103,8 +108,9 @@ func (t *tuples) compares(equal []node) bool {
 	return true
 }
 
-// keyOf is the key of a branch's constants, and their words; nil if no row has them. ok is false for a branch of another form.
-func (t *tuples) keyOf(equal []node, words []int64) (key []byte, ok bool) {
+// branchKey returns the hash key of a branch's constants, and stores the 64-bit ones in values. key is nil if no row can match the
+// branch. ok is false if the branch has another form.
+func (t *tupleSet) branchKey(equal []node, values []int64) (key []byte, ok bool) {
 	never := false
 	t.key = t.key[:0]
 	for i, n := range equal {
@@ -129,7 +135,7 @@ func (t *tuples) keyOf(equal []node, words []int64) (key []byte, ok bool) {
 			return nil, false
 		}
 		never = never || r.empty
-		words[i] = r.lo
+		values[i] = r.lo
 		t.key = binary.LittleEndian.AppendUint64(t.key, uint64(r.lo))
 	}
 	if never {
@@ -138,13 +144,13 @@ func (t *tuples) keyOf(equal []node, words []int64) (key []byte, ok bool) {
 	return t.key, true
 }
 
-func (t *tuples) appendText(c *tupleColumn, s []byte) {
+func (t *tupleSet) appendText(c *tupleColumn, s []byte) {
 	c.folded = c.text(c.folded, s)
 	t.key = append(binary.AppendUvarint(t.key, uint64(len(c.folded))), c.folded...)
 }
 
-// rows selects those that are in the set.
-func (t *tuples) rows(in *input, dst []int32) ([]int32, error) {
+// rows selects the rows that are in the set.
+func (t *tupleSet) rows(in *input, dst []int32) ([]int32, error) {
 	for i, c := range t.cols {
 		v, err := c.eval(in)
 		if err != nil {
@@ -163,9 +169,9 @@ func (t *tuples) rows(in *input, dst []int32) ([]int32, error) {
 	return dst[:k], nil
 }
 
-func (t *tuples) has(i int) bool {
-	for c, v := range t.vecs { // most rows have a value that no branch has
-		if v.null(i) || t.cols[c].text == nil && !t.cols[c].words.has(v, i) {
+func (t *tupleSet) has(i int) bool {
+	for c, v := range t.vecs { // prefilter: most rows have a value that is in no branch
+		if v.null(i) || t.cols[c].text == nil && !t.cols[c].values.has(v, i) {
 			return false
 		}
 	}

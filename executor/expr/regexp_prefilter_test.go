@@ -8,22 +8,24 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A text that lacks the words of an expression has no match.
-func TestNeededWords(t *testing.T) {
-	part := rapid.SampledFrom([]string{"a", "ab", "K", "k", "ä", "b*", "a+", "(ab|k)", "(a|b*)", "(?i:ab)", "[ak]", "|", "(ba){2}", "(ab){0,1}", ".", "^", "$"})
-	lacked := 0
+// The regular expression matches no text that its prefilter excludes.
+func TestLiteralPrefilterExcludesNoMatch(t *testing.T) {
+	part := rapid.SampledFrom([]string{
+		"a", "ab", "K", "k", "ä", "b*", "a+", "(ab|k)", "(a|b*)", "(?i:ab)", "[ak]", "|", "(ba){2}", "(ab){0,1}", ".", "^", "$",
+	})
+	excluded := 0
 	rapid.Check(t, func(r *rapid.T) {
 		text := rapid.SampledFrom([]string{"", "(?i)"}).Draw(r, "flags")
 		for _, p := range rapid.SliceOfN(part, 1, 5).Draw(r, "parts") {
 			text += p
 		}
-		re, needed := regexp.MustCompile(text), wordsNeeded(text)
+		re, prefilter := regexp.MustCompile(text), newLiteralPrefilter(text)
 		for _, s := range rapid.SliceOfN(rapid.StringOfN(rapid.SampledFrom([]rune("abABkK\u212aä")), 0, 6, -1), 30, 30).Draw(r, "texts") {
-			if needed.lacks([]byte(s)) {
-				lacked++
+			if prefilter.excludes([]byte(s)) {
+				excluded++
 				require.False(r, re.MatchString(s), "%s in %s", text, s)
 			}
 		}
 	})
-	require.Positive(t, lacked)
+	require.Positive(t, excluded)
 }

@@ -9,10 +9,11 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A long list of combinations of values selects what its comparisons do one by one, also where some of these are of another form.
-func TestTuples(t *testing.T) {
+// A long disjunction of tuple equalities selects the same rows as its comparisons evaluated one by one, also if some branches have
+// another form.
+func TestTupleSetMatchesComparisons(t *testing.T) {
 	input := []*tipb.FieldType{ft(t, "bigint"), ft(t, "ubigint"), ft(t, "decimal(15,2)"), ft(t, "varchar"), ft(t, "date")}
-	looked := 0
+	hashed := 0
 	rapid.Check(t, func(r *rapid.T) {
 		b := drawBatch(t, r, input)
 		cols := rapid.SliceOfNDistinct(rapid.IntRange(0, len(input)-1), 1, 3, rapid.ID[int]).Draw(r, "columns")
@@ -29,7 +30,7 @@ func TestTuples(t *testing.T) {
 			return call(tipb.ScalarFuncSig_EQInt+step, boolType, args...)
 		}
 		var list *tipb.Expr
-		for range rapid.IntRange(fewTuples-1, 2*fewTuples).Draw(r, "branches") {
+		for range rapid.IntRange(maxLinearTuples-1, 2*maxLinearTuples).Draw(r, "branches") {
 			branch := equal(cols[0])
 			for _, col := range cols[1:] {
 				branch = call(tipb.ScalarFuncSig_LogicalAnd, boolType, branch, equal(col))
@@ -56,8 +57,8 @@ func TestTuples(t *testing.T) {
 			require.Len(t, want, b.Rows)
 		}
 		if or, ok := f.conds[0].node.(*logicNode); ok && or.op == logicOr && or.tuples() != nil {
-			looked++
+			hashed++
 		}
 	})
-	require.Positive(t, looked)
+	require.Positive(t, hashed)
 }

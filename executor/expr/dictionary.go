@@ -1,0 +1,131 @@
+package expr
+
+import (
+	"slices"
+
+	"github.com/apache/arrow/go/v17/arrow"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
+)
+
+// dictionaryNode implements dictionary evaluation: it evaluates an expression once for each dictionary entry, and maps the results
+// to the rows by their codes. LOWER(mode) IN ('air', 'rail') then processes seven strings in a batch instead of thousands.
+//
+// The expression must be deterministic and depend on only one string column. A batch takes the fast path if that column is
+// dictionary-encoded and has at least minRowsPerEntry rows for each entry.
+type dictionaryNode struct {
+	node
+	offset   int
+	ctx      *Context
+	disabled bool // an entry failed or warned, which only rows that hold it may do
+	usage    optimization.Usage
+	cols     []arrow.Array
+	entries  *column.Builder
+	out      vec
+}
+
+// minRowsPerEntry is the number of rows for each dictionary entry from which dictionary evaluation pays off.
+const minRowsPerEntry = 4
+
+// Values of compiler.sole for an expression that does not depend on exactly one column.
+const (
+	noColumn    = -1
+	manyColumns = -2
+)
+
+// mergeSoleColumn combines the column dependencies of two subexpressions. Each is a column offset, noColumn or manyColumns.
+func mergeSoleColumn(a, b int) int {
+	switch {
+	case a == noColumn || a == b:
+		return b
+	case b == noColumn:
+		return a
+	}
+	return manyColumns
+}
+
+// withDictionary wraps a call in a dictionaryNode if it depends only on the string column at offset. A call with an integer result
+// is wrapped only if one of its arguments is: predicates directly on the column have their own kernels.
+func (s *callSite) withDictionary(n node, offset int) node {
+	if offset < 0 || evalType(s.input[offset]) != etString || isEnum(s.input[offset]) {
+		return n
+	}
+	if !s.ctx.Enabled(optimization.DictionaryEvaluation) {
+		return n
+	}
+	wrapped := slices.ContainsFunc(s.args, func(a node) bool { _, ok := a.(*dictionaryNode); return ok })
+	kind := column.KindOf(n.typ())
+	if kind == column.Decimal128 || kind == column.Decimal256 || evalType(n.typ()) == etInt && !wrapped {
+		return n
+	}
+	return &dictionaryNode{node: n, offset: offset, ctx: s.ctx}
+}
+
+func (e *dictionaryNode) eval(in *input) (*vec, error) {
+	if e.disabled || in.len() < minRowsPerEntry {
+		return e.node.eval(in)
+	}
+	encoded, err := in.encoded(e.offset)
+	if err != nil {
+		return nil, err
+	}
+	if c, ok := encoded.(*column.Coded); ok && c.Len() >= in.n && Threshold(e.ctx, minRowsPerEntry, 1)*c.Entries() <= in.len() {
+		if results := e.evalEntries(c); results != nil {
+			e.usage.Record(optimization.DictionaryEvaluation)
+			e.gather(results, c, in.rowset)
+			return &e.out, nil
+		}
+		e.disabled = true
+	}
+	return e.node.eval(in)
+}
+
+// evalEntries evaluates the expression for each dictionary entry, followed by NULL if the column has NULLs. It returns nil if that
+// raises an error or a warning, or if the results are too long.
+func (e *dictionaryNode) evalEntries(c *column.Coded) *vec {
+	if e.entries == nil {
+		e.entries, e.cols = &column.Builder{Kind: column.Bytes}, make([]arrow.Array, e.offset+1)
+	}
+	e.entries.Reset()
+	for code := range c.Entries() {
+		e.entries.AppendBytes(c.Entry(code))
+	}
+	if c.NullN() > 0 {
+		e.entries.AppendNull()
+	}
+	e.cols[e.offset] = e.entries.Array()
+	saved := e.ctx.Warnings
+	e.ctx.Warnings = &Warnings{}
+	defer func() { e.ctx.Warnings = saved }()
+	v, err := e.node.eval(&input{cols: e.cols, rowset: rowset{n: e.entries.Len()}})
+	if err != nil || e.ctx.Warnings.Count > 0 || len(v.data) > maxBatchBytes/column.BatchSize {
+		return nil
+	}
+	return v
+}
+
+// gather copies to each row the result of its dictionary entry.
+func (e *dictionaryNode) gather(results *vec, c *column.Coded, rows rowset) {
+	out, valid := &e.out, column.NullBits(c)
+	out.reset(results.kind, rows.n)
+	out.scale = results.scale
+	for k := range rows.len() {
+		i := rows.at(k)
+		entry := int(c.Codes[i])
+		if !column.IsValid(valid, i) {
+			entry = c.Entries()
+		}
+		switch {
+		case results.null(entry):
+			out.setNull(i)
+		case out.kind == column.Bytes:
+			out.setStr(i, results.str(entry))
+		case out.kind == column.Float64:
+			out.f64[i] = results.real(entry)
+		default:
+			out.i64[i] = results.int(entry)
+		}
+	}
+	out.finish(rows.n)
+}
