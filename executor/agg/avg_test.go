@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Means of short sums are those that long ones are divided into.
-func TestShortMean(t *testing.T) {
+// The 64-bit fast path of AVG agrees with 256-bit division.
+func TestShortMeanMatchesWideDivision(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 6))
 	short := 0
 	for range 100_000 {

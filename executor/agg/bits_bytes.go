@@ -11,12 +11,12 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// bitwiseBytes is BIT_AND, BIT_OR or BIT_XOR over binary strings of one length. Groups without values have all bits set, or none, over the
-// length of the type; in partial state they are NULL.
+// bitwiseBytes implements BIT_AND, BIT_OR and BIT_XOR over binary strings of equal length. The result for a group without values
+// has the length of the type, with all bits set for BIT_AND and none otherwise. Its partial state is NULL.
 type bitwiseBytes struct {
 	op    tipb.ExprType
 	out   *tipb.FieldType
-	state [][]byte // nil: no value yet
+	state [][]byte // by group; nil if the group has no value yet
 	size  int64
 }
 
@@ -75,5 +75,5 @@ func (b *bitwiseBytes) Final(from, to int) (arrow.Array, error) {
 	return stringColumn(b.out, vals), nil
 }
 
-// maxBitwiseBytes is the longest binary string that MySQL aggregates bit by bit.
+// maxBitwiseBytes is the length of the longest binary string that MySQL's bitwise aggregates accept.
 const maxBitwiseBytes = 511

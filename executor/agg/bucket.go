@@ -14,8 +14,8 @@ type indexTable struct {
 	buckets []bucket
 	entries []indexEntry // those of a bucket side by side
 
-	bits          *keyBits // nil: there are none
-	looked, found int      // keys, until bitsAfter
+	bits          *keyBitmap // nil: there are none
+	looked, found int        // keys, until bitmapSampleProbes
 
 	probe *indexProbe // nil: nothing was looked for yet
 }
@@ -52,8 +52,8 @@ func tagOf(hash uint64) uint64 { return max(hash>>32&0xff, 1) }
 // fill implements index.
 func (t *indexTable) fill(words []uint64, workers int, stop func() error) ([]uint32, int, error) {
 	t.buckets = make([]bucket, 1<<bits.Len(uint(len(words)/bucketKeys)))
-	err := inParts(workers, len(t.buckets), func(from, to uint64) error {
-		return inPieces(words, stop, func(_ int, piece []uint64) { t.count(piece, from, to) })
+	err := parallelRanges(workers, len(t.buckets), func(from, to uint64) error {
+		return forEachChunk(words, stop, func(_ int, piece []uint64) { t.count(piece, from, to) })
 	})
 	if err != nil {
 		return nil, 0, err
@@ -65,8 +65,8 @@ func (t *indexTable) fill(words []uint64, workers int, stop func() error) ([]uin
 	}
 	t.entries = make([]indexEntry, len(words))
 	ids, keys := make([]uint32, len(words)), atomic.Int64{}
-	err = inParts(workers, len(t.buckets), func(from, to uint64) error {
-		return inPieces(words, stop, func(first int, piece []uint64) { keys.Add(t.place(piece, first, ids, from, to)) })
+	err = parallelRanges(workers, len(t.buckets), func(from, to uint64) error {
+		return forEachChunk(words, stop, func(first int, piece []uint64) { keys.Add(t.place(piece, first, ids, from, to)) })
 	})
 	if err != nil {
 		return nil, 0, err
@@ -150,14 +150,14 @@ func (t *indexTable) find(keys *batchKeys, out []int32) []int32 {
 		t.probe = &indexProbe{}
 	}
 	some := t.findSome
-	if t.usesBits() {
-		some = t.findByBits
+	if t.usesBitmap() {
+		some = t.findByBitmap
 	}
 	for from := 0; from < len(out); from += len(t.probe.hashes) {
 		to := min(from+len(t.probe.hashes), len(out))
 		some(keys.words[from:to], out[from:to])
 	}
-	t.note(out)
+	t.sampleMatches(out)
 	return out
 }
 
@@ -170,7 +170,7 @@ type indexProbe struct {
 	entries [512]indexEntry
 	others  [512]int32 // rows that need a search
 
-	// of findByBits: keys that may be there, their rows, and their numbers
+	// of findByBitmap: keys that may be there, their rows, and their numbers
 	words [512]uint64
 	rows  [512]int32
 	ids   [512]int32

@@ -67,7 +67,7 @@ func (d *Distinct) Types() []*tipb.FieldType { return d.types }
 // Drain empties the set and gives its pairs to use, which owns them, as if they had never come. Pairs that come from now on are not
 // counted before Count.
 func (d *Distinct) Drain(use func(pairs []arrow.Array, rows int) error) (err error) {
-	if err := d.settle(); err != nil {
+	if err := d.flush(); err != nil {
 		return err
 	}
 	if !d.drained {
@@ -149,7 +149,7 @@ func (d *Distinct) Bytes() int64 {
 
 // Final implements Accumulator.
 func (d *Distinct) Final(from, to int) (arrow.Array, error) {
-	if err := d.settle(); err != nil {
+	if err := d.flush(); err != nil {
 		return nil, err
 	}
 	return d.Accumulator.Final(from, to)
@@ -157,7 +157,7 @@ func (d *Distinct) Final(from, to int) (arrow.Array, error) {
 
 // Partial implements Accumulator.
 func (d *Distinct) Partial(from, to int) ([]arrow.Array, error) {
-	if err := d.settle(); err != nil {
+	if err := d.flush(); err != nil {
 		return nil, err
 	}
 	return d.Accumulator.Partial(from, to)
@@ -198,5 +198,5 @@ func (d *Distinct) Update(groups []uint32, args []arrow.Array) error {
 	if err := d.Accumulator.Update(fresh, args); err != nil {
 		return err
 	}
-	return d.spread()
+	return d.maybePartition()
 }

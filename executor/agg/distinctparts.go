@@ -9,13 +9,17 @@ import (
 	"github.com/scree-db/scree/executor/optimization"
 )
 
-// distinctParts are the pairs of a Distinct that has very many, cut into parts by their hash. Rows are staged until there are enough for several
-// goroutines to look all of them up, each in parts of its own; what they find new is then added to the function by the caller's.
+// distinctParts implements hash-partitioned, parallel duplicate elimination for a Distinct. It partitions the (group, arguments)
+// pairs by hash, and buffers rows until there are enough to deduplicate the partitions in parallel. It is used if there are several
+// workers, the function does not depend on the order of its values, and there are at least parallelMinPairs pairs.
+//
+// The goroutine that uses the Distinct owns it. During deduplicate, each worker has exclusive access to a range of partitions, and
+// the owner waits for all workers. Only the owner updates the accumulator. Equal pairs are always in the same partition.
 type distinctParts struct {
 	hasher *Hasher
 	parts  [distinctPartCount]distinctPart
-	staged int   // rows
-	size   int64 // of these
+	staged int   // buffered rows
+	size   int64 // bytes of the buffered rows
 
 	hashes []uint64
 	rows   [distinctPartCount][]int32
@@ -25,7 +29,7 @@ type distinctPart struct {
 	seen  *Grouper
 	stage []*column.Builder
 	ids   []uint32
-	// What the last rows had that is new: their groups, and their arguments.
+	// groups and args are the new pairs that the last deduplicate found.
 	groups []uint32
 	args   []arrow.Array
 }
@@ -33,16 +37,16 @@ type distinctPart struct {
 const (
 	distinctPartBits  = 3
 	distinctPartCount = 1 << distinctPartBits
-	// spreadPairs is how many pairs are worth several goroutines.
-	spreadPairs = 64 << 10
-	// Rows are staged until there are stageRows, or they take stageBytes.
+	// parallelMinPairs is the number of pairs from which several goroutines pay off.
+	parallelMinPairs = 64 << 10
+	// Rows are buffered until there are stageRows of them, or they occupy stageBytes.
 	stageRows  = 64 << 10
 	stageBytes = 4 << 20
 )
 
-// spread goes over to parts when there are many pairs.
-func (d *Distinct) spread() (err error) {
-	if d.Workers <= 1 || !d.divides || d.seen.Len() < expr.Threshold(d.x, spreadPairs, 16) {
+// maybePartition switches to partitioned duplicate elimination if its preconditions hold.
+func (d *Distinct) maybePartition() (err error) {
+	if d.Workers <= 1 || !d.divides || d.seen.Len() < expr.Threshold(d.x, parallelMinPairs, 16) {
 		return nil
 	}
 	optimization.ParallelAggregation.Applied()
@@ -67,24 +71,24 @@ func (d *Distinct) spread() (err error) {
 		return err
 	}
 	d.parts, d.seen = p, nil
-	return p.find(d.Workers) // the function has them already
+	return p.deduplicate(d.Workers) // the accumulator already has these pairs
 }
 
-// stage takes rows whose pairs are looked up later.
+// stage buffers rows, and flushes the buffer if it is full.
 func (d *Distinct) stage(pairs []arrow.Array, rows int) error {
 	d.parts.stage(pairs, rows)
 	if d.parts.staged < expr.Threshold(d.x, stageRows, 32) && d.parts.size < stageBytes {
 		return nil
 	}
-	return d.settle()
+	return d.flush()
 }
 
-// settle looks up the rows that are staged, and gives the function those of new pairs.
-func (d *Distinct) settle() error {
+// flush deduplicates the buffered rows, and passes the new pairs to the accumulator.
+func (d *Distinct) flush() error {
 	if d.parts == nil || d.parts.staged == 0 {
 		return nil
 	}
-	if err := d.parts.find(d.Workers); err != nil {
+	if err := d.parts.deduplicate(d.Workers); err != nil {
 		return err
 	}
 	for i := range d.parts.parts {
@@ -109,7 +113,7 @@ func (p *distinctParts) stage(pairs []arrow.Array, rows int) {
 		p.rows[at] = append(p.rows[at], int32(i))
 	}
 	for i, list := range p.rows {
-		if len(list) == 0 { // AppendRows takes nil for all rows
+		if len(list) == 0 { // AppendRows would treat nil as all rows
 			continue
 		}
 		for c, b := range p.parts[i].stage {
@@ -122,7 +126,7 @@ func (p *distinctParts) stage(pairs []arrow.Array, rows int) {
 	}
 }
 
-// bytes is the memory of rows that are staged.
+// bytes returns the memory of the buffered rows.
 func (p *distinctParts) bytes() (n int64) {
 	if p == nil {
 		return 0
@@ -135,18 +139,18 @@ func (p *distinctParts) bytes() (n int64) {
 	return n
 }
 
-// find looks up all rows that are staged.
-func (p *distinctParts) find(workers int) error {
+// deduplicate inserts the buffered rows of all partitions into their sets, in parallel.
+func (p *distinctParts) deduplicate(workers int) error {
 	p.staged, p.size = 0, 0
-	return inParts(min(workers, len(p.parts)), len(p.parts), func(from, to uint64) error {
+	return parallelRanges(min(workers, len(p.parts)), len(p.parts), func(from, to uint64) error {
 		for i := from; i < to; i++ {
-			p.parts[i].find()
+			p.parts[i].deduplicate()
 		}
 		return nil
 	})
 }
 
-func (p *distinctPart) find() {
+func (p *distinctPart) deduplicate() {
 	pairs, known := make([]arrow.Array, len(p.stage)), uint32(p.seen.Len())
 	for c, b := range p.stage {
 		pairs[c] = b.Array()
@@ -155,7 +159,7 @@ func (p *distinctPart) find() {
 	groups, fresh := pairs[0].(*array.Uint64).Uint64Values(), make([]int32, 0, p.seen.Len()-int(known))
 	p.groups, p.args = p.groups[:0], p.args[:0]
 	for i, id := range p.ids {
-		if id == known { // numbers are given in the order of rows
+		if id == known { // new numbers are assigned in row order
 			known++
 			fresh = append(fresh, int32(i))
 			p.groups = append(p.groups, uint32(groups[i]))

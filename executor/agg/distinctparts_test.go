@@ -13,8 +13,8 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// Many distinct values are looked up by several goroutines. Counts and sums are those of a map, also where the values have to leave memory on the way.
-func TestDistinctInParts(t *testing.T) {
+// Parallel duplicate elimination yields the same counts and sums as a map, also if the set is spilled in between.
+func TestParallelDistinctMatchesMap(t *testing.T) {
 	const rows, groups, values = 6 * stageRows, 7, 20_000
 	for _, drainAt := range []int{-1, rows / 2, rows} {
 		for _, text := range []bool{false, true} {
@@ -29,10 +29,10 @@ func TestDistinctInParts(t *testing.T) {
 				d.Workers = 3
 				d.Resize(groups)
 				rng, seen, want := rand.New(rand.NewPCG(1, 2)), map[[2]int64]bool{}, make([]int64, groups)
-				var aside [][]arrow.Array
+				var spilled [][]arrow.Array
 				drain := func() {
 					require.NoError(t, d.Drain(func(pairs []arrow.Array, _ int) error {
-						aside = append(aside, pairs)
+						spilled = append(spilled, pairs)
 						return nil
 					}))
 				}
@@ -70,7 +70,7 @@ func TestDistinctInParts(t *testing.T) {
 				}
 				if drainAt >= 0 {
 					drain()
-					for _, pairs := range aside {
+					for _, pairs := range spilled {
 						d.Add(pairs, pairs[0].Len())
 					}
 					require.NoError(t, d.Count())

@@ -18,11 +18,11 @@ import (
 //
 //   - a word: one column of numbers of up to 64 bits, as they are, or of strings that compare bytewise and have at most 7
 //     bytes, with their length in the top byte. NULL has a number outside of the table.
-//   - lanes: up to namedMax columns that share a word, see lane: short strings, integers that do not need all of one. What each gets of it
+//   - lanes: up to maxPackedColumns columns that share a word, see lane: short strings, integers that do not need all of one. What each gets of it
 //     depends on the values that come.
 //   - a tuple: up to maxWords columns of a word each, and a word of NULL marks.
 //   - a string: one column of strings of any length that compare bytewise, where nobody asks the grouper to Find.
-//   - names: lanes, or a tuple, whose strings have numbers, see names, where the same holds.
+//   - names: lanes, or a tuple, whose strings have numbers, see stringInterner, where the same holds.
 //   - bytes: everything else, serialized.
 //
 // A grouper begins with the first form that the types allow and goes on to the next for good when it meets a value that is
@@ -38,10 +38,10 @@ type Grouper struct {
 	count int
 
 	form  form
-	lanes []lane   // of the columns in formLanes, and in formNames where they share a word
-	named bool     // see NameStrings
-	names []*names // of the columns in formNames; nil: those of numbers
-	picks *picks   // instead of all this; nil: there are none
+	lanes []lane            // of the columns in formLanes, and in formNames where they share a word
+	named bool              // see NameStrings
+	names []*stringInterner // of the columns in formNames; nil: those of numbers
+	picks *lateKeys         // instead of all this; nil: there are none
 	table table
 	index finder  // instead of the table, after Index; nil: there is none
 	null  int32   // the number of the NULL key of formWord, -1 if there is none yet
@@ -113,7 +113,7 @@ func NewGrouper(types []*tipb.FieldType) (*Grouper, error) { return NewGrouperFo
 func NewGrouperFor(types []*tipb.FieldType, x *expr.Context) (*Grouper, error) {
 	g := &Grouper{x: x, null: -1}
 	inWords := len(types) <= maxWords
-	inLanes := len(types) > 1 && len(types) <= namedMax
+	inLanes := len(types) > 1 && len(types) <= maxPackedColumns
 	for _, ft := range types {
 		c, err := newKeyColumn(ft)
 		if err != nil {
@@ -151,13 +151,13 @@ func (g *Grouper) become(f form) {
 	case formString:
 		g.table = newStringTable(g.keys[0], g.cols[0].trimmed)
 	case formNames:
-		g.names = make([]*names, len(g.cols))
+		g.names = make([]*stringInterner, len(g.cols))
 		for i, c := range g.cols {
 			if c.isText() {
-				g.names[i] = newNames(c)
+				g.names[i] = newStringInterner(c)
 			}
 		}
-		g.share(g.lanesOfNames())
+		g.share(g.internedLanes())
 	case formBytes:
 		g.table = newByteTable()
 	}
@@ -287,12 +287,12 @@ func (g *Grouper) Keys(from, to int) []arrow.Array {
 // Group returns the group numbers of the rows of cols, dense columns, in out's memory. New keys get new numbers in the
 // order of rows.
 func (g *Grouper) Group(cols []arrow.Array, rows int, out []uint32) []uint32 {
-	if g.picked(cols) {
+	if g.useLateKeys(cols) {
 		out = g.picks.group(cols, rows, out)
 		g.count = g.picks.inner.count
 		return out
 	}
-	cols = g.placed(cols)
+	cols = g.decodeForForm(cols)
 	keys, ok := g.encode(cols, rows)
 	for !ok {
 		g.promote(cols)
@@ -303,7 +303,7 @@ func (g *Grouper) Group(cols []arrow.Array, rows int, out []uint32) []uint32 {
 	if len(g.fresh) > 0 {
 		g.recordUsage()
 		for c, k := range g.keys {
-			keep(k, cols[c], g.fresh)
+			appendKeys(k, cols[c], g.fresh)
 		}
 		g.count += len(g.fresh)
 	}
@@ -349,7 +349,7 @@ func (g *Grouper) encode(cols []arrow.Array, rows int) (keys batchKeys, ok bool)
 		fallthrough
 	case formNames:
 		if g.lanes != nil {
-			ok = g.packNames(cols, rows)
+			ok = g.packInterned(cols, rows)
 			break
 		}
 		fallthrough

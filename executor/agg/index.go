@@ -26,7 +26,7 @@ func (g *Grouper) Index(cols []arrow.Array, rows int, stop func() error) ([]uint
 		}
 		g.words = nil // the keys are all that there will be
 		workers := max(g.Workers, 1)
-		if workers > 1 && (rows < expr.Threshold(g.x, spreadKeys, 32) || !g.x.Apply(optimization.ParallelJoin)) {
+		if workers > 1 && (rows < expr.Threshold(g.x, parallelMinKeys, 32) || !g.x.Apply(optimization.ParallelJoin)) {
 			workers = 1
 		}
 		t := g.indexFor(cols[0])
@@ -83,12 +83,12 @@ func (g *Grouper) indexFor(a arrow.Array) index {
 	switch {
 	case ok && span < uint64(denseFactor*keys+expr.Threshold(g.x, denseMin, 0)):
 		optimization.DirectIndexing.Applied()
-		return &denseTable{lo: lo, ids: make([]uint32, span+1), bits: &keyBits{lo: lo, span: span}}
+		return &denseTable{lo: lo, ids: make([]uint32, span+1), bits: &keyBitmap{lo: lo, span: span}}
 	case ok && span < uint64(rankFactor*keys):
 		optimization.DirectIndexing.Applied()
 		return newRankTable(lo, span)
-	case ok && span < uint64(max(bitsMax, bitsKey*keys)):
-		return &indexTable{bits: &keyBits{lo: lo, span: span, after: expr.Threshold(g.x, bitsAfter, 16)}}
+	case ok && span < uint64(max(bitmapMaxSpan, bitmapSpanPerKey*keys)):
+		return &indexTable{bits: &keyBitmap{lo: lo, span: span, after: expr.Threshold(g.x, bitmapSampleProbes, 16)}}
 	}
 	return &indexTable{}
 }
@@ -103,7 +103,7 @@ const (
 type denseTable struct {
 	lo   uint64
 	ids  []uint32
-	bits *keyBits
+	bits *keyBitmap
 }
 
 func (t *denseTable) size() int64 { return int64(4*len(t.ids)) + t.bits.size() }
@@ -111,8 +111,8 @@ func (t *denseTable) size() int64 { return int64(4*len(t.ids)) + t.bits.size() }
 // fill implements index.
 func (t *denseTable) fill(words []uint64, workers int, stop func() error) ([]uint32, int, error) {
 	ids, keys := make([]uint32, len(words)), atomic.Int64{}
-	err := inParts(workers, len(t.ids), func(from, to uint64) error {
-		return inPieces(words, stop, func(first int, piece []uint64) { keys.Add(t.place(piece, first, ids, from, to)) })
+	err := parallelRanges(workers, len(t.ids), func(from, to uint64) error {
+		return forEachChunk(words, stop, func(first int, piece []uint64) { keys.Add(t.place(piece, first, ids, from, to)) })
 	})
 	if err != nil {
 		return nil, 0, err

@@ -11,9 +11,9 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// Whatever the gaps between keys, and so the kind of index: equal keys have one number, by which each is found, and others are not. If no key comes twice,
-// the numbers are those of the rows.
-func TestIndexAgainstMap(t *testing.T) {
+// For every key density, and so every kind of index, equal keys get the same number, Find returns that number, and other keys are
+// not found. If all keys are unique, their numbers are the row numbers.
+func TestIndexMatchesMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		keys := drawKeys(t)
 		g, err := NewGrouper([]*tipb.FieldType{intType})
@@ -49,17 +49,17 @@ func TestIndexAgainstMap(t *testing.T) {
 	})
 }
 
-// drawKeys makes keys close together, near each other or far apart, in ascending order or not, of which some may come twice.
+// drawKeys draws dense, medium or sparse keys, ascending or not, with or without duplicates.
 func drawKeys(t *rapid.T) *column.Builder {
 	gap := rapid.SampledFrom([]int64{2, 30, 1 << 40}).Draw(t, "gap")
 	key := rapid.Int64Range(-1000, 1000).Draw(t, "least")
-	ascending, again := rapid.Bool().Draw(t, "ascending"), rapid.Bool().Draw(t, "some come again")
+	ascending, duplicates := rapid.Bool().Draw(t, "ascending"), rapid.Bool().Draw(t, "duplicates")
 	keys := column.NewBuilder(intType, 0)
 	for i := range rapid.IntRange(1, 300).Draw(t, "rows") {
 		if key += rapid.Int64Range(1, gap).Draw(t, "step"); !ascending && i%3 == 2 {
 			key -= 3 * gap
 		}
-		if again && i%7 == 6 {
+		if duplicates && i%7 == 6 {
 			key = keys.I64[i/2]
 		}
 		keys.AppendInt64(key)

@@ -9,13 +9,14 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// lane is the part of a word that one of several columns takes when all of them share it: bits of width, shift bits up.
+// lane is the bit field of one column in a packed key: width bits, starting at bit shift. Key packing combines several columns into
+// one 64-bit integer. It requires integers or short, bytewise-compared strings whose values fit their lanes.
 //
-// A string has its length above its bytes, an integer is moved up by a quarter of the lane's values, so that small negative
-// ones fit. In both cases there are codes left for NULL and for a value that does not fit, which equals no key.
+// A string has its length above its bytes. A signed integer is biased by a quarter of the lane's range, so that small negative
+// values fit. Both encodings reserve one code for NULL, and one for a value that does not fit, which equals no key.
 type lane struct{ shift, width uint }
 
-// lanesOf shares a word between n columns.
+// lanesOf divides 64 bits evenly among n columns.
 func lanesOf(n int) []lane {
 	widths := make([]uint, n)
 	for i := range widths {
@@ -33,21 +34,23 @@ func lanesOfWidths(widths []uint) []lane {
 	return out
 }
 
-// lengthBits is what a string's length takes above its bytes.
+// lengthBits is the width of a string's length field.
 const lengthBits = 4
 
-// stringMax is the number of bytes of the longest string that fits.
+// stringMax returns the length in bytes of the longest string that fits.
 func (l lane) stringMax() int { return min((int(l.width)-lengthBits)/8, wordStringMax) }
 
-// namesWidth is the least room for numbers of strings: there will be more, and each time that a word is shared anew all of them are looked up.
-const namesWidth = 20
+// minInternedWidth is the minimum lane width for string IDs. It leaves room for more strings, because each change of the lanes
+// reinserts all keys.
+const minInternedWidth = 20
 
-// fitLanes shares the word anew, by what the keys so far and those of cols need; nil if they do not fit together.
+// fitLanes divides the 64 bits again, by the widths that the existing keys and those of cols need. It returns nil if they do not
+// fit.
 func (g *Grouper) fitLanes(cols []arrow.Array) []lane {
 	widths, spare := make([]uint, len(g.cols)), 64
 	for i := range widths {
 		if g.form == formNames && g.names[i] != nil {
-			widths[i] = max(uint(bits.Len(uint(g.names[i].count)))+2, namesWidth)
+			widths[i] = max(uint(bits.Len(uint(g.names[i].count)))+2, minInternedWidth)
 		} else {
 			widths[i] = max(g.cols[i].laneWidth(cols[i]), g.cols[i].laneWidth(g.keys[i].Array()))
 		}
@@ -62,7 +65,7 @@ func (g *Grouper) fitLanes(cols []arrow.Array) []lane {
 	return lanesOfWidths(widths)
 }
 
-// laneWidth is how wide a lane for all values of a column has to be.
+// laneWidth returns the lane width that all values of a column need. A result above 64 means that they cannot be packed.
 func (c *keyColumn) laneWidth(a arrow.Array) uint {
 	valid := column.NullBits(a)
 	switch a := a.(type) {

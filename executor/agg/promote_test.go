@@ -19,7 +19,7 @@ var (
 	binaryKey  = &tipb.FieldType{Tp: column.TypeVarchar, Collate: -63}
 )
 
-// A long string changes the key form. The groups so far, whose integers need a whole word, keep their numbers.
+// A long string changes the key form. The existing groups, whose integers need all 64 bits, keep their numbers.
 func TestPromotionKeepsWideIntegers(t *testing.T) {
 	g, err := NewGrouper([]*tipb.FieldType{binaryKey, integerKey})
 	require.NoError(t, err)
@@ -43,7 +43,7 @@ func TestPackedKeysMatchSerializedKeys(t *testing.T) {
 	}
 	serialized := &expr.Context{Flags: optimization.Set{}.With(optimization.PackedKeys).Flags}
 	rapid.Check(t, func(rt *rapid.T) {
-		types := rapid.SliceOfN(rapid.SampledFrom(keyTypes), 1, namedMax+1).Draw(rt, "types")
+		types := rapid.SliceOfN(rapid.SampledFrom(keyTypes), 1, maxPackedColumns+1).Draw(rt, "types")
 		packed, err := NewGrouper(types)
 		require.NoError(rt, err)
 		if rapid.Bool().Draw(rt, "numbered strings") {

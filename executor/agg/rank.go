@@ -5,19 +5,23 @@ import (
 	"slices"
 )
 
-// rankTable finds integers that lie too far apart for a denseTable, but not very far. It has a bit for every number from the least key to the
-// greatest, and counts the keys in front of each word of bits: that gives the place of a key in ascending order.
+// rankTable is a join index built on a bitmap with rank support (a succinct rank structure). It has one bit for each integer from
+// the least key to the greatest, and a prefix count for each 64 bits. Together they give the rank of a key in ascending order. It
+// is used for a single integer key that is too sparse for a denseTable, but whose range is less than rankFactor times the number of
+// keys.
 //
-// Large tables are mostly joined in the order of a key that both have, as orders and their items are. Then neighbouring rows read
-// neighbouring words, where a hash table would be read all over.
+// Large tables are mostly joined in the order of a common key, as orders and their line items are. Neighbouring rows then read
+// neighbouring memory, whereas a hash table would be accessed at random.
+//
+// The table is immutable after fill, so all finders share it.
 type rankTable struct {
 	lo, span uint64
 	bits     []uint64
-	before   []uint32 // keys in front of each word of bits
-	numbers  []uint32 // of the keys in ascending order; nil: they are 0, 1, 2 ...
+	before   []uint32 // for each element of bits, the number of keys before it
+	numbers  []uint32 // key number by rank; nil if the number equals the rank
 }
 
-// rankFactor is how many times more numbers there may be than keys. The table is as large as one of hashes then.
+// rankFactor is the largest ratio of key range to key count. At this ratio the table is as large as a hash table.
 const rankFactor = 64
 
 func newRankTable(lo, span uint64) *rankTable {
@@ -26,10 +30,10 @@ func newRankTable(lo, span uint64) *rankTable {
 
 func (t *rankTable) size() int64 { return int64(8*len(t.bits) + 4*(len(t.before)+len(t.numbers))) }
 
-// fill implements index. If some key comes twice, they are numbered in ascending order.
+// fill implements index. If there are duplicates, the keys are numbered in ascending order.
 func (t *rankTable) fill(words []uint64, workers int, stop func() error) ([]uint32, int, error) {
-	err := inParts(workers, len(t.bits), func(from, to uint64) error {
-		return inPieces(words, stop, func(_ int, piece []uint64) { t.mark(piece, from, to) })
+	err := parallelRanges(workers, len(t.bits), func(from, to uint64) error {
+		return forEachChunk(words, stop, func(_ int, piece []uint64) { t.mark(piece, from, to) })
 	})
 	if err != nil {
 		return nil, 0, err
@@ -40,8 +44,8 @@ func (t *rankTable) fill(words []uint64, workers int, stop func() error) ([]uint
 		keys += bits.OnesCount64(w)
 	}
 	ids := make([]uint32, len(words))
-	err = inParts(workers, len(words), func(from, to uint64) error {
-		return inPieces(words[from:to], stop, func(first int, piece []uint64) { t.rank(piece, ids[int(from)+first:]) })
+	err = parallelRanges(workers, len(words), func(from, to uint64) error {
+		return forEachChunk(words[from:to], stop, func(first int, piece []uint64) { t.rank(piece, ids[int(from)+first:]) })
 	})
 	if err != nil || keys < len(words) || slices.IsSorted(ids) {
 		return ids, keys, err
@@ -53,7 +57,7 @@ func (t *rankTable) fill(words []uint64, workers int, stop func() error) ([]uint
 	return ids, keys, nil
 }
 
-// mark sets the bits of keys that are in the words [from, to).
+// mark sets the bits of those keys that fall into t.bits[from:to].
 func (t *rankTable) mark(keys []uint64, from, to uint64) {
 	part, lo := t.bits[from:to], t.lo+64*from
 	for _, k := range keys {
@@ -63,7 +67,7 @@ func (t *rankTable) mark(keys []uint64, from, to uint64) {
 	}
 }
 
-// rank writes to out how many keys are less than each of some keys.
+// rank writes the rank of each key to out: the number of smaller keys in the table.
 func (t *rankTable) rank(keys []uint64, out []uint32) {
 	for i, k := range keys {
 		at := k - t.lo
@@ -84,7 +88,7 @@ func (t *rankTable) find(keys *batchKeys, out []int32) []int32 {
 		}
 		w := words[word]
 		rank := before[word] + uint32(bits.OnesCount64(w&(1<<(at%64)-1)))
-		found[i] = int32((rank+1)*uint32(w>>(at%64)&1)) - 1 // whether a key is there is chance: a product is faster than a branch
+		found[i] = int32((rank+1)*uint32(w>>(at%64)&1)) - 1 // branch-free, because matches are unpredictable
 	}
 	if t.numbers != nil {
 		for i, rank := range found {

@@ -13,9 +13,12 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 )
 
-// StateOfRows is the partial state of f, with arguments of the given types, for groups of one row each: what Partial gives after Update, or Merge, has seen
-// the rows as groups 0, 1, 2 ... It may alias cols. Most functions need no accumulator for that.
-func StateOfRows(f *tipb.Expr, types []*tipb.FieldType, cols []arrow.Array, groups []uint32, ctx *expr.Context) ([]arrow.Array, error) {
+// StateOfRows returns the partial state of f for groups of one row each, which partial aggregation bypass sends instead of
+// grouping. The result is the same as that of Partial after Update or Merge has seen the rows as groups 0, 1, 2 and so on. types
+// are the argument types. The result may alias cols.
+func StateOfRows(
+	f *tipb.Expr, types []*tipb.FieldType, cols []arrow.Array, groups []uint32, ctx *expr.Context,
+) ([]arrow.Array, error) {
 	if state := rowsAsState(f, types, cols, len(groups)); state != nil {
 		return state, nil
 	}
@@ -35,7 +38,8 @@ func StateOfRows(f *tipb.Expr, types []*tipb.FieldType, cols []arrow.Array, grou
 	return acc.Partial(0, len(groups))
 }
 
-// rowsAsState is StateOfRows without an accumulator; nil where it takes one.
+// rowsAsState is the fast path of StateOfRows, which needs no accumulator. It applies to COUNT, SUM, AVG, MIN, MAX and FIRST if the
+// state is a count or a widening of the argument. Otherwise it returns nil.
 func rowsAsState(f *tipb.Expr, types []*tipb.FieldType, cols []arrow.Array, rows int) []arrow.Array {
 	switch f.Tp {
 	case tipb.ExprType_Count:
@@ -67,7 +71,7 @@ func rowsAsState(f *tipb.Expr, types []*tipb.FieldType, cols []arrow.Array, rows
 	return nil
 }
 
-// countsOfRows is 1 for each row, or 0 where an argument is NULL.
+// countsOfRows returns a column with 1 for each row, or 0 where an argument is NULL.
 func countsOfRows(out *tipb.FieldType, cols []arrow.Array, rows int) arrow.Array {
 	counts := slices.Repeat([]int64{1}, rows)
 	for _, a := range cols {
@@ -82,7 +86,8 @@ func countsOfRows(out *tipb.FieldType, cols []arrow.Array, rows int) arrow.Array
 	return integers(out, counts)
 }
 
-// widened is a column of type in as one of type out, if that has the same kind, or is a wider decimal of the same scale; else nil.
+// widened converts a column from type in to type out. out must have the same physical kind, or be a wider decimal of the same
+// scale. Otherwise it returns nil.
 func widened(a arrow.Array, in, out *tipb.FieldType) arrow.Array {
 	from, to := column.KindOf(in), column.KindOf(out)
 	scale := 0

@@ -6,35 +6,35 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// Runs are the rows of a batch by their groups, where these are few. A function then takes all rows of a group at once: it adds them up in a
-// register instead of waiting, for each row, until the sum before is in memory; and rows that a selection has left out need not be
-// cut out of the columns.
+// Runs implements run aggregation: it partitions the rows of a batch by group, so that a function processes all rows of a group at
+// once. It requires at most FewGroups groups in the batch. A sum then stays in a register instead of being stored and reloaded for
+// each row, and the columns need not be compacted to the selected rows.
 type Runs struct {
-	groups []uint32 // that have rows
-	ends   []int32  // of each in rows
-	rows   []int32  // physical, ascending within a group
-	all    bool     // one group has all rows, which are total
+	groups []uint32 // the group of each run
+	ends   []int32  // the end of each run in rows
+	rows   []int32  // physical row numbers, ascending within a run
+	all    bool     // one group has the whole batch, which has total rows
 	total  int
 
-	local []uint32 // of each row, its place in groups
+	local []uint32 // for each row, the index of its group in groups
 	codes codeTable
 }
 
-// FewGroups is up to how many groups Runs are for.
+// FewGroups is the largest number of groups that Runs supports.
 const FewGroups = 64
 
 // Run is the rows of one group.
 type Run struct {
 	Group uint32
-	Rows  []int32 // physical, ascending; nil: all of the batch
+	Rows  []int32 // physical row numbers, ascending; nil means the whole batch
 	N     int
 }
 
-// RunAccumulator is an Accumulator that takes the rows of a group at once.
+// RunAccumulator is an Accumulator that can add all rows of a group at once.
 type RunAccumulator interface {
 	Accumulator
-	// UpdateRun adds the rows of a run. args are columns of the whole batch, and of functions for which TakesEncoded says so what
-	// expr.Expr.EvalEncoded gives.
+	// UpdateRun adds the rows of a run. args are the columns of the whole batch. If TakesEncoded is true for the function, they may
+	// be encoded, as expr.Expr.EvalEncoded returns them.
 	UpdateRun(run Run, args []arrow.Array) error
 }
 
@@ -57,7 +57,7 @@ func (r *Runs) Each(f func(run Run) error) error {
 	return nil
 }
 
-// SetOne makes all selected rows of a batch those of group 0.
+// SetOne assigns all selected rows of a batch to group 0.
 func (r *Runs) SetOne(sel []int32, rows int) {
 	r.groups, r.total = append(r.groups[:0], 0), rows
 	if r.all = sel == nil; !r.all {
@@ -65,7 +65,7 @@ func (r *Runs) SetOne(sel []int32, rows int) {
 	}
 }
 
-// SetGroups takes the groups of the selected rows, all less than n, at most FewGroups.
+// SetGroups partitions the selected rows by their groups. Every group number must be less than n, and n at most FewGroups.
 func (r *Runs) SetGroups(groups []uint32, n int, sel []int32) {
 	r.groups = r.groups[:0]
 	for g := range n {
@@ -74,8 +74,8 @@ func (r *Runs) SetGroups(groups []uint32, n int, sel []int32) {
 	r.sort(groups, sel)
 }
 
-// sort puts the rows into order by their places in groups. The two halves of the batch are counted and placed apart, as each step waits for the one
-// before it where both are of the same group.
+// sort orders the rows by their index in r.groups, with a counting sort. It interleaves the two halves of the batch with separate
+// counters, because consecutive updates of one counter form a dependency chain.
 func (r *Runs) sort(local []uint32, sel []int32) {
 	if r.all = len(r.groups) == 1 && sel == nil; r.all {
 		r.total = len(local)
@@ -115,7 +115,7 @@ func (r *Runs) sort(local []uint32, sel []int32) {
 	}
 }
 
-// resize gives s a length; what it has is undefined.
+// resize returns s with length n. Its contents are undefined.
 func resize[T any](s []T, n int) []T {
 	if cap(s) < n {
 		return make([]T, n)
@@ -123,42 +123,43 @@ func resize[T any](s []T, n int) []T {
 	return s[:n]
 }
 
-// codeTable numbers combinations of codes in the order of their first rows.
+// codeTable numbers the combinations of key codes in a batch, in order of first appearance.
 type codeTable struct {
-	places []uint16 // codesMax, each plus 1; 0: it has not come yet
-	codes  []uint16 // of each row
-	came   []uint16
-	first  []int32 // the rows where they came
+	numbers []uint16 // by combined code: its number plus 1, or 0 if not seen
+	codes   []uint16 // the combined code of each row
+	seen    []uint16
+	first   []int32 // the first row of each code in seen
 }
 
-// codesMax is up to how many combinations an array may have an entry for each.
+// codesMax is the largest number of code combinations for which a direct-indexed array is used.
 const codesMax = 1 << 12
 
-// SetCodes finds the groups of the selected rows by their codes, if the keys have such; ok is false if they have not, or if the batch has too
-// many groups. The grouper sees a row of each group.
+// SetCodes groups the selected rows by the codes of their encoded key columns, without decoding them (encoded execution). The
+// grouper sees only one row of each group. Every key must have small codes and no NULLs, with at most codesMax combinations, and
+// the batch must have at most FewGroups groups. Otherwise ok is false.
 func (r *Runs) SetCodes(g *Grouper, keys []arrow.Array, sel []int32, rows int) (ok bool) {
 	t := &r.codes
 	if rows > column.BatchSize || !t.combine(keys, sel, rows) {
 		return false
 	}
-	if t.places == nil {
-		t.places = make([]uint16, codesMax)
+	if t.numbers == nil {
+		t.numbers = make([]uint16, codesMax)
 	}
-	places := (*[codesMax]uint16)(t.places)
+	numbers := (*[codesMax]uint16)(t.numbers)
 	r.local = resize(r.local, len(t.codes))
 	for i, c := range t.codes {
-		place := places[c%codesMax]
-		if place == 0 {
-			t.came, t.first = append(t.came, c), append(t.first, int32(i))
-			place = uint16(len(t.came))
-			places[c%codesMax] = place
+		number := numbers[c%codesMax]
+		if number == 0 {
+			t.seen, t.first = append(t.seen, c), append(t.first, int32(i))
+			number = uint16(len(t.seen))
+			numbers[c%codesMax] = number
 		}
-		r.local[i] = uint32(place - 1)
+		r.local[i] = uint32(number - 1)
 	}
-	for _, c := range t.came {
-		places[c%codesMax] = 0
+	for _, c := range t.seen {
+		numbers[c%codesMax] = 0
 	}
-	if len(t.came) > FewGroups {
+	if len(t.seen) > FewGroups {
 		return false
 	}
 	if sel != nil {
@@ -166,18 +167,18 @@ func (r *Runs) SetCodes(g *Grouper, keys []arrow.Array, sel []int32, rows int) (
 			t.first[i] = sel[at]
 		}
 	}
-	ones := make([]arrow.Array, len(keys))
+	firstRows := make([]arrow.Array, len(keys))
 	for i, k := range keys {
-		ones[i] = column.Take(k, t.first)
+		firstRows[i] = column.Take(k, t.first)
 	}
-	r.groups = g.Group(ones, len(t.first), r.groups)
+	r.groups = g.Group(firstRows, len(t.first), r.groups)
 	r.sort(r.local, sel)
 	return true
 }
 
-// combine makes one code of those of all keys.
+// combine computes one mixed-radix code for each row from the codes of all keys.
 func (t *codeTable) combine(keys []arrow.Array, sel []int32, rows int) (ok bool) {
-	t.came, t.first = t.came[:0], t.first[:0]
+	t.seen, t.first = t.seen[:0], t.first[:0]
 	combinations := 1
 	for i, k := range keys {
 		codes, n, ok := column.SmallCodes(k)

@@ -18,13 +18,13 @@ var (
 	_ RunAccumulator = (*extreme[int64])(nil)
 )
 
-// valid is the run without the rows where a column is NULL.
+// valid returns the run without the rows in which a is NULL.
 func (r Run) valid(a arrow.Array) Run {
 	if a.NullN() == 0 {
 		return r
 	}
 	rows, n, bitmap := make([]int32, r.N), 0, a.NullBitmapBytes()
-	for k := range rows { // whether a row has a value is chance: counting is faster than a branch
+	for k := range rows { // branch-free, because NULLs are unpredictable
 		i := r.at(k)
 		rows[n] = i
 		n += int(bitmap[i>>3] >> (i & 7) & 1)
@@ -32,7 +32,7 @@ func (r Run) valid(a arrow.Array) Run {
 	return Run{Group: r.Group, Rows: rows[:n], N: n}
 }
 
-// countValid is how many rows valid would leave.
+// countValid returns the number of rows of the run in which a is not NULL.
 func (r Run) countValid(a arrow.Array) (n int) {
 	if a.NullN() == 0 {
 		return r.N
@@ -45,7 +45,7 @@ func (r Run) countValid(a arrow.Array) (n int) {
 	return n
 }
 
-// at is the k-th row.
+// at returns the k-th row of the run.
 func (r Run) at(k int) int32 {
 	if r.Rows == nil {
 		return int32(k)
@@ -97,7 +97,7 @@ func (e *extreme[T]) UpdateRun(run Run, args []arrow.Array) error {
 	return nil
 }
 
-// TakesEncoded tells the functions whose arguments may be encoded, in a run.
+// TakesEncoded reports whether UpdateRun accepts encoded arguments for f.
 func TakesEncoded(f *tipb.Expr) bool {
 	switch f.Tp {
 	case tipb.ExprType_Count, tipb.ExprType_Sum, tipb.ExprType_Avg:
@@ -115,7 +115,7 @@ func (s *exactSum) addRun(run Run, a arrow.Array) error {
 		if run.Rows == nil {
 			to.addAll(a.Int64Values())
 		} else {
-			to.addSome(a.Int64Values(), run.Rows)
+			to.addRows(a.Int64Values(), run.Rows)
 		}
 	case *array.Uint64:
 		for k := range run.N {
@@ -135,8 +135,8 @@ func (s *exactSum) addRun(run Run, a arrow.Array) error {
 	return nil
 }
 
-// addSome is addAll for the rows listed.
-func (s *sum128) addSome(vals []int64, rows []int32) {
+// addRows is addAll for the listed rows.
+func (s *sum128) addRows(vals []int64, rows []int32) {
 	var lo uint64
 	var hi int64
 	for _, r := range rows {
@@ -147,19 +147,19 @@ func (s *sum128) addSome(vals []int64, rows []int32) {
 	s.addHalves(lo, hi, len(rows))
 }
 
-// addPacked adds up numbers, and their base as often as there are.
+// addPacked sums a frame-of-reference packed column without decoding it: the sum of the offsets, shifted, plus N times the base.
 func (s *sum128) addPacked(p *column.Packed, run Run) {
 	hi, lo := bits.Mul64(p.SumNumbers(run.Rows), 1<<p.Shift)
-	s.addWords(hi, lo)
+	s.add128(hi, lo)
 	hi, lo = bits.Mul64(p.Base, uint64(run.N))
 	if p.IsSigned() && int64(p.Base) < 0 {
 		hi -= uint64(run.N)
 	}
-	s.addWords(hi, lo)
+	s.add128(hi, lo)
 	s.n += int64(run.N)
 }
 
-func (s *sum128) addWords(hi, lo uint64) {
+func (s *sum128) add128(hi, lo uint64) {
 	var carry uint64
 	s.lo, carry = bits.Add64(s.lo, lo, 0)
 	s.hi += int64(hi + carry)

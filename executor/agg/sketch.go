@@ -9,28 +9,29 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 )
 
-// Sketch estimates how many hashes differ: exactly up to a limit, and within some 1/sqrt(limit) beyond.
+// Sketch estimates the number of distinct hashes. It is exact up to a limit, and has a relative error of about 1/sqrt(limit)
+// beyond.
 //
-// It keeps the hashes themselves. When they are too many it keeps those with one more zero bit at the end: half of all
-// values, chosen the same way whoever sees them, so that the sketches of two parts merge into the sketch of the whole.
-// (Wegman's adaptive sampling; P. Flajolet, "On adaptive sampling", Computing 34, 1990. TiDB's FM sketches are the same.)
+// It stores the hashes themselves. When there are too many, it keeps only those with one more trailing zero bit, which halves the
+// sample. The choice depends only on the hash, so the sketches of two parts merge into the sketch of the whole. (Wegman's adaptive
+// sampling; P. Flajolet, "On adaptive sampling", Computing 34, 1990. TiDB's FM sketches are the same.)
 //
-// The set is one of open addressing: a power of two of slots, at most three quarters of them taken. 0 is a free slot; a
-// hash of 0 counts as its opposite. The zero value is an empty sketch with the limit SketchMax.
+// The set uses open addressing, with a power-of-two size and a load factor of at most 3/4. 0 marks a free slot, so a hash of 0 is
+// stored as 1<<63. The zero value is an empty sketch with the limit SketchMax.
 type Sketch struct {
 	slots []uint64
 	n     int
-	max   int32 // the limit; 0 is SketchMax
-	level uint8 // the zero bits at the end of all hashes that are kept
+	max   int32 // the limit; 0 means SketchMax
+	level uint8 // every stored hash has at least this many trailing zero bits
 }
 
-// SketchMax is the number of hashes that a sketch keeps unless it is made for another.
+// SketchMax is the default limit on the number of hashes in a sketch.
 const SketchMax = 8192
 
-// NewSketch makes one that keeps limit hashes; 0 is SketchMax.
+// NewSketch returns a sketch that stores at most limit hashes. 0 means SketchMax.
 func NewSketch(limit int) *Sketch { return &Sketch{max: int32(limit)} }
 
-// Estimate is what the sketch stands for: each hash for itself and those that the levels dropped.
+// Estimate returns the estimated number of distinct hashes: the sample size times 2^level.
 func (s *Sketch) Estimate() int64 {
 	if s.n > math.MaxInt64>>s.level {
 		return math.MaxInt64
@@ -38,7 +39,7 @@ func (s *Sketch) Estimate() int64 {
 	return int64(s.n) << s.level
 }
 
-// Add takes a hash in and returns by how many bytes the sample has grown.
+// Add adds a hash, and returns the number of bytes by which the sketch has grown.
 func (s *Sketch) Add(h uint64) (grown int64) {
 	if h == 0 {
 		h = 1 << 63
@@ -58,10 +59,10 @@ func (s *Sketch) Add(h uint64) (grown int64) {
 	return grown
 }
 
-// put reports whether h is new. There is a free slot.
+// put inserts h and reports whether it is new. There must be a free slot.
 func (s *Sketch) put(h uint64) bool {
 	mask := uint64(len(s.slots) - 1)
-	for i := h >> 32 & mask; ; i = (i + 1) & mask { // the low bits are those that the level has fixed
+	for i := h >> 32 & mask; ; i = (i + 1) & mask { // index by the high bits: the level forces the low ones to zero
 		switch s.slots[i] {
 		case 0:
 			s.slots[i] = h
@@ -72,7 +73,7 @@ func (s *Sketch) put(h uint64) bool {
 	}
 }
 
-// raise drops the hashes that do not reach level, and goes on until there are few enough.
+// raise increases the sampling level to level, and further until the sample is within the limit.
 func (s *Sketch) raise(level uint8) (grown int64) {
 	if level <= s.level {
 		return 0
@@ -84,7 +85,7 @@ func (s *Sketch) raise(level uint8) (grown int64) {
 	return grown
 }
 
-// rehash moves what belongs to the level into size slots.
+// rehash moves the hashes that the current level retains into a table of size slots.
 func (s *Sketch) rehash(size int) (grown int64) {
 	old := s.slots
 	s.slots, s.n = make([]uint64, size), 0
@@ -99,7 +100,7 @@ func (s *Sketch) rehash(size int) (grown int64) {
 
 func (s *Sketch) limit() int { return int(cmp.Or(s.max, SketchMax)) }
 
-// Hashes are those kept, in ascending order.
+// Hashes returns the stored hashes in ascending order.
 func (s *Sketch) Hashes() []uint64 {
 	out := make([]uint64, 0, s.n)
 	for _, h := range s.slots {
@@ -111,12 +112,12 @@ func (s *Sketch) Hashes() []uint64 {
 	return out
 }
 
-// Proto is the sketch as analyze responses have it.
+// Proto returns the sketch in the format of analyze responses.
 func (s *Sketch) Proto() *tipb.FMSketch {
 	return &tipb.FMSketch{Mask: 1<<s.level - 1, Hashset: s.Hashes()}
 }
 
-// Merge takes in the sketch of another part.
+// Merge adds the hashes of another sketch.
 func (s *Sketch) Merge(other *tipb.FMSketch) {
 	s.raise(uint8(min(bits.Len64(other.GetMask()), 63)))
 	for _, h := range other.GetHashset() {
@@ -124,7 +125,8 @@ func (s *Sketch) Merge(other *tipb.FMSketch) {
 	}
 }
 
-// Union estimates how many hashes are in one of two sketches or the other, and how many are in both. It looks at those that both would keep.
+// Union estimates the sizes of the union and of the intersection of two sketches. It compares them at the sampling level of the
+// merged sketch.
 func Union(a, b *Sketch) (either, both int64) {
 	all := NewSketch(a.limit())
 	all.Merge(a.Proto())

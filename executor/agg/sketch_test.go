@@ -9,8 +9,7 @@ import (
 	"github.com/scree-db/scree/executor/agg"
 )
 
-// Two samples of hashes tell how many they have in common.
-func TestSketchUnion(t *testing.T) {
+func TestSketchEstimatesUnionAndIntersection(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	a, b := agg.NewSketch(1024), agg.NewSketch(1024)
 	for i := range 90_000 {

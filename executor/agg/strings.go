@@ -8,44 +8,45 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// stringTable finds strings among those that the grouper keeps for its groups: a single column of them is copied once for each group, and not for
-// each row.
+// stringTable is a hash table for a single string key that compares bytewise. It has no key storage of its own and refers to the
+// strings that the grouper stores, so a string is copied once for each group instead of being serialized for each row.
 type stringTable struct {
 	hashSlots
-	kept    *column.Builder // the grouper's
-	trimmed bool            // trailing spaces do not count
-	null    uint32          // the number of NULL plus 1; 0: it has none
+	strings *column.Builder // owned by the grouper
+	trimmed bool            // trailing spaces are ignored
+	null    uint32          // the number of the NULL key plus 1, or 0 if there is none
 }
 
-func newStringTable(kept *column.Builder, trimmed bool) *stringTable {
-	return &stringTable{hashSlots: newHashSlots(), kept: kept, trimmed: trimmed}
+func newStringTable(strings *column.Builder, trimmed bool) *stringTable {
+	return &stringTable{hashSlots: newHashSlots(), strings: strings, trimmed: trimmed}
 }
 
-func (t *stringTable) cut(s []byte) []byte {
+func (t *stringTable) trim(s []byte) []byte {
 	if t.trimmed && len(s) > 0 && s[len(s)-1] == ' ' {
 		return value.TrimSpaces(s)
 	}
 	return s
 }
 
-// look hashes the strings of a batch and fetches their slots.
-func (t *stringTable) look(a *array.Binary) {
+// hashAndPrefetch hashes the strings of a batch and prefetches their slots.
+func (t *stringTable) hashAndPrefetch(a *array.Binary) {
 	hash := t.begin(a.Len())
 	for i := range hash {
-		hash[i] = xxh3.Hash(t.cut(a.Value(i)))
+		hash[i] = xxh3.Hash(t.trim(a.Value(i)))
 	}
 	t.fetch()
 }
 
-// number returns the number of the i-th string of a batch that look has seen, or the free slot where it belongs. The grouper keeps the strings of
-// groups below kept; those of others are in rows fresh of the batch.
-func (t *stringTable) number(a *array.Binary, i, kept int, fresh []int32) (id uint32, slot int, found bool) {
-	s := t.cut(a.Value(i))
+// probe returns the number of the i-th string of the batch that hashAndPrefetch has processed, or else the free slot where it
+// belongs. The strings of the groups below stored are in t.strings. Those of later groups are still in the batch, at the rows in
+// fresh.
+func (t *stringTable) probe(a *array.Binary, i, stored int, fresh []int32) (id uint32, slot int, found bool) {
+	s := t.trim(a.Value(i))
 	equal := func(id uint32) bool {
-		if int(id) >= kept {
-			return string(t.cut(a.Value(int(fresh[int(id)-kept])))) == string(s)
+		if int(id) >= stored {
+			return string(t.trim(a.Value(int(fresh[int(id)-stored])))) == string(s)
 		}
-		return string(t.cut(t.kept.Data[t.kept.Ends[id]:t.kept.Ends[id+1]])) == string(s)
+		return string(t.trim(t.strings.Data[t.strings.Ends[id]:t.strings.Ends[id+1]])) == string(s)
 	}
 	h, first := t.hash[i], t.first[i]
 	if first.id != 0 && first.tag == uint32(h>>32) && equal(first.id-1) {
@@ -55,17 +56,17 @@ func (t *stringTable) number(a *array.Binary, i, kept int, fresh []int32) (id ui
 }
 
 func (t *stringTable) insert(keys *batchKeys, next int, out []uint32, fresh []int32) ([]uint32, []int32) {
-	t.look(keys.strings)
+	t.hashAndPrefetch(keys.strings)
 	for i := range keys.rows {
 		if !column.IsValid(keys.valid, i) {
 			if t.null == 0 {
-				t.hashes = append(column.Grow(t.hashes, 1), 0) // a number without a slot
+				t.hashes = append(column.Grow(t.hashes, 1), 0) // NULL has a number but no slot
 				t.null, fresh = uint32(len(t.hashes)), append(fresh, int32(i))
 			}
 			out = append(out, t.null-1)
 			continue
 		}
-		id, slot, found := t.number(keys.strings, i, next, fresh)
+		id, slot, found := t.probe(keys.strings, i, next, fresh)
 		if !found {
 			id = uint32(len(t.hashes))
 			t.add(t.hash[i], slot)
@@ -77,9 +78,9 @@ func (t *stringTable) insert(keys *batchKeys, next int, out []uint32, fresh []in
 }
 
 func (t *stringTable) find(keys *batchKeys, out []int32) []int32 {
-	t.look(keys.strings)
+	t.hashAndPrefetch(keys.strings)
 	for i := range keys.rows {
-		if id, _, found := t.number(keys.strings, i, len(t.hashes), nil); found {
+		if id, _, found := t.probe(keys.strings, i, len(t.hashes), nil); found {
 			out = append(out, int32(id))
 		} else {
 			out = append(out, -1)
@@ -89,5 +90,5 @@ func (t *stringTable) find(keys *batchKeys, out []int32) []int32 {
 }
 
 func (t *stringTable) finder() finder {
-	return &stringTable{hashSlots: t.hashSlots.withoutScratch(), kept: t.kept, trimmed: t.trimmed, null: t.null}
+	return &stringTable{hashSlots: t.hashSlots.withoutScratch(), strings: t.strings, trimmed: t.trimmed, null: t.null}
 }

@@ -114,8 +114,8 @@ func (s *sum128) addAll(vals []int64) {
 
 // addHalves adds lo + hi·2^32, which n values came to.
 func (s *sum128) addHalves(lo uint64, hi int64, n int) {
-	s.addWords(0, lo)
-	s.addWords(uint64(hi>>32), uint64(hi)<<32)
+	s.add128(0, lo)
+	s.add128(uint64(hi>>32), uint64(hi)<<32)
 	s.n += int64(n)
 }
 

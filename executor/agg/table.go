@@ -28,9 +28,9 @@ func moreSlots(n int) int {
 // wordTable has keys of one word, inside its slots: a look-up touches one cache line. As long as keys come in ascending order, as those of a scan
 // do, a new one is known by the one before: there are no slots until that ends, or somebody looks for a key.
 type wordTable struct {
-	settling sync.Mutex // held by finders that make the slots
-	rising   []uint64   // the keys by number, while there are no slots
-	near     *nearKeys  // instead of slots, after that; nil: they do not lie near each other
+	settling sync.Mutex   // held by finders that make the slots
+	rising   []uint64     // the keys by number, while there are no slots
+	near     *directTable // instead of slots, after that; nil: they do not lie near each other
 	slots    []wordSlot
 	groups   int // that there will be, as far as that is known
 	used     int
@@ -112,12 +112,12 @@ func (t *wordTable) settle() {
 // insertNear is insert as long as keys lie near each other; ok is false if that is over.
 func (t *wordTable) insertNear(keys *batchKeys, next uint32, out []uint32, fresh []int32) (_ []int32, ok bool) {
 	if t.near == nil {
-		t.near = newNearKeys(t.rising, keys)
+		t.near = newDirectTable(t.rising, keys)
 		if t.near == nil {
 			return fresh, false
 		}
 		t.rising = nil
-	} else if !t.near.reach(keys) {
+	} else if !t.near.coverBatch(keys) {
 		return fresh, false
 	}
 	return t.near.insert(keys, next, out, fresh), true
@@ -366,7 +366,7 @@ func newTupleTable(stride int) *tupleTable {
 func (t *tupleTable) size() int64 { return t.hashSlots.size() + int64(8*cap(t.keys)) }
 
 // tupleFactors spread the words of a key before they are added up and mixed.
-var tupleFactors = [namedMax + 1]uint64{
+var tupleFactors = [maxPackedColumns + 1]uint64{
 	0x9e3779b97f4a7c15, 0xbf58476d1ce4e5b9, 0x94d049bb133111eb, 0xd6e8feb86659fd93, 0xff51afd7ed558ccd,
 	0xc4ceb9fe1a85ec53, 0x2545f4914f6cdd1d, 0x9fb21c651e98df25, 0xa0761d6478bd642f,
 }

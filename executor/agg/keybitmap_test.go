@@ -13,8 +13,8 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// What an index says of packed numbers is what it finds of them, whether its keys lie close together or not.
-func TestMembers(t *testing.T) {
+// Members.Among selects the rows of a packed column that Find matches, for dense and for sparse keys.
+func TestMembersMatchFind(t *testing.T) {
 	ft := &tipb.FieldType{Tp: column.TypeLongLong, Flen: 20}
 	rapid.Check(t, func(t *rapid.T) {
 		most := rapid.SampledFrom([]int64{300, 3000, 100_000}).Draw(t, "greatest key")
@@ -31,7 +31,8 @@ func TestMembers(t *testing.T) {
 		width, shift := rapid.SampledFrom([]int{0, 1, 2, 4}).Draw(t, "width"), rapid.IntRange(0, 3).Draw(t, "shift")
 		const rows = 100
 		numbers := rapid.SliceOfN(rapid.Byte(), rows*width, rows*width).Draw(t, "numbers")
-		packed := column.NewPacked(column.Int64, rows, uint64(rapid.Int64Range(-most, most).Draw(t, "base")), shift, width, numbers, nil, 0)
+		base := uint64(rapid.Int64Range(-most, most).Draw(t, "base"))
+		packed := column.NewPacked(column.Int64, rows, base, shift, width, numbers, nil, 0)
 		sel := column.Ascending(rows)
 		if rapid.Bool().Draw(t, "some") {
 			sel = sel[rows/3 : rows/2]
@@ -50,8 +51,8 @@ func TestMembers(t *testing.T) {
 	})
 }
 
-// A table that finds few of many keys looks at bits first, and finds the same.
-func TestKeyBits(t *testing.T) {
+// A table with a low match rate switches to its bitmap, and returns the same results.
+func TestSelectiveProbesUseKeyBitmap(t *testing.T) {
 	const keys, span = 500, 1 << 20
 	ft := &tipb.FieldType{Tp: column.TypeLongLong, Flen: 20}
 	rng := rand.New(rand.NewPCG(1, 2))
@@ -69,7 +70,7 @@ func TestKeyBits(t *testing.T) {
 	require.NoError(t, err)
 	known := b.I64
 	for _, finder := range []*Grouper{g, g.Finder()} {
-		for range 2 * bitsAfter / column.BatchSize {
+		for range 2 * bitmapSampleProbes / column.BatchSize {
 			probe := column.NewBuilder(ft, 0)
 			for i := range column.BatchSize {
 				if i%20 == 0 {
@@ -86,6 +87,6 @@ func TestKeyBits(t *testing.T) {
 				require.Equal(t, want, id)
 			}
 		}
-		require.True(t, finder.keyed().(*indexTable).usesBits())
+		require.True(t, finder.keyed().(*indexTable).usesBitmap())
 	}
 }

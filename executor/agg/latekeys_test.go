@@ -11,8 +11,8 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// Strings that joins pick of their tables are grouped by their rows, with the groups and keys that copies of them have; also when some batch has copies.
-func TestPicks(t *testing.T) {
+// Late-materialized string keys yield the same groups and key values as copied strings, also if one batch has copies.
+func TestLateKeysMatchCopiedKeys(t *testing.T) {
 	folded := &tipb.FieldType{Tp: column.TypeVarchar, Flen: 100, Collate: -45}
 	padded := &tipb.FieldType{Tp: column.TypeVarchar, Flen: 100, Collate: -46}
 	number := &tipb.FieldType{Tp: column.TypeLongLong, Flen: 20}
@@ -31,9 +31,9 @@ func TestPicks(t *testing.T) {
 		picked, err := NewGrouper(types)
 		require.NoError(t, err)
 		picked.NameStrings()
-		turns := 1 + rng.IntN(12)
-		copied := rng.IntN(2 * turns) // the turn whose strings are copies, if there is one
-		for turn := range turns {
+		batches := 1 + rng.IntN(12)
+		copied := rng.IntN(2 * batches) // the batch with copied strings; none if it is beyond the last
+		for batch := range batches {
 			rows := 1 + rng.IntN(4000)
 			var picks [2][]int32
 			for k := range picks {
@@ -41,26 +41,26 @@ func TestPicks(t *testing.T) {
 					picks[k] = append(picks[k], int32(rng.IntN(tables[k][0].Len()+1))-1)
 				}
 			}
-			flat, given := make([]arrow.Array, len(types)), make([]arrow.Array, len(types))
+			flat, inputs := make([]arrow.Array, len(types)), make([]arrow.Array, len(types))
 			for c, ft := range types {
 				if ft == number {
 					b := column.NewBuilder(ft, rows)
 					for range rows {
-						b.AppendInt64(rng.Int64N(int64(1 + 5*turn)))
+						b.AppendInt64(rng.Int64N(int64(1 + 5*batch)))
 					}
 					flat[c] = b.Array()
-					given[c] = flat[c]
+					inputs[c] = flat[c]
 					continue
 				}
 				p := (&column.Picker{Rows: picks[c/3], Lasting: true}).Pick(tables[c/3][c])
-				flat[c], given[c] = column.Plain(p, nil, nil), p
-				if turn == copied {
-					given[c] = flat[c]
+				flat[c], inputs[c] = column.Plain(p, nil, nil), p
+				if batch == copied {
+					inputs[c] = flat[c]
 				}
 			}
-			require.Equal(t, plain.Group(flat, rows, nil), picked.Group(given, rows, nil), seed)
+			require.Equal(t, plain.Group(flat, rows, nil), picked.Group(inputs, rows, nil), seed)
 		}
-		require.Equal(t, picked.picks != nil, copied >= turns, seed)
+		require.Equal(t, picked.picks != nil, copied >= batches, seed)
 		require.Equal(t, plain.Len(), picked.Len())
 		for c, want := range plain.Keys(0, plain.Len()) {
 			require.Equal(t, want.String(), picked.Keys(0, picked.Len())[c].String(), seed)

@@ -12,33 +12,33 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// A table that several goroutines make is the one that a single goroutine makes, with the same numbers: of keys far apart and close together,
-// that come once or often.
-func TestIndexInParts(t *testing.T) {
+// A parallel build assigns the same key numbers as a serial one, for sparse and dense keys, with few and with many duplicates.
+func TestParallelIndexMatchesSerial(t *testing.T) {
 	for _, keys := range []struct {
 		name  string
-		width uint64 // of the range that they are from
+		width uint64 // size of the range that keys are drawn from
 		step  int64
 	}{
-		{"sparse", 1 << 40, 1 << 20}, {"sparse, often", 50_000, 1 << 20}, {"dense", 4 * spreadKeys, 1}, {"dense, often", 10_000, 1},
-		{"between", 40 * spreadKeys, 1}, {"between, often", 50_000, 60},
+		{"sparse", 1 << 40, 1 << 20}, {"sparse, duplicates", 50_000, 1 << 20},
+		{"dense", 4 * parallelMinKeys, 1}, {"dense, duplicates", 10_000, 1},
+		{"medium", 40 * parallelMinKeys, 1}, {"medium, duplicates", 50_000, 60},
 	} {
 		t.Run(keys.name, func(t *testing.T) {
 			r, b := rand.New(rand.NewPCG(1, 2)), column.NewBuilder(intType, 0)
-			for range spreadKeys + 999 {
+			for range parallelMinKeys + 999 {
 				b.AppendInt64(int64(r.Uint64N(keys.width)) * keys.step)
 			}
 			cols := []arrow.Array{b.Array()}
-			want, wantFound := indexed(t, cols, 1)
-			ids, found := indexed(t, cols, 3)
+			want, wantFound := buildAndProbe(t, cols, 1)
+			ids, found := buildAndProbe(t, cols, 3)
 			require.Equal(t, want, ids)
 			require.Equal(t, wantFound, found)
 		})
 	}
 }
 
-// indexed returns the numbers of keys, and what a search for them and their neighbours finds.
-func indexed(t *testing.T, cols []arrow.Array, workers int) ([]uint32, []int32) {
+// buildAndProbe indexes cols. It returns the key numbers, and the result of probing the index with other keys.
+func buildAndProbe(t *testing.T, cols []arrow.Array, workers int) ([]uint32, []int32) {
 	g, err := NewGrouper([]*tipb.FieldType{intType})
 	require.NoError(t, err)
 	g.Workers = workers
@@ -56,14 +56,14 @@ func indexed(t *testing.T, cols []arrow.Array, workers int) ([]uint32, []int32) 
 	return ids, g.Find([]arrow.Array{others.Array()}, others.Len(), nil)
 }
 
-func TestIndexInPartsStops(t *testing.T) {
+func TestParallelIndexStopsOnError(t *testing.T) {
 	b, stopped := column.NewBuilder(intType, 0), errors.New("stopped")
-	for i := range int64(spreadKeys) {
+	for i := range int64(parallelMinKeys) {
 		b.AppendInt64(i << 33)
 	}
 	g, err := NewGrouper([]*tipb.FieldType{intType})
 	require.NoError(t, err)
 	g.Workers = 4
-	_, err = g.Index([]arrow.Array{b.Array()}, spreadKeys, func() error { return stopped })
+	_, err = g.Index([]arrow.Array{b.Array()}, parallelMinKeys, func() error { return stopped })
 	require.ErrorIs(t, err, stopped)
 }

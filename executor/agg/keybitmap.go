@@ -10,28 +10,33 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// keyBits has a bit for every number from a table's least key to its greatest. Where a join meets few rows of a large table, most keys to
-// find are not there, and a bit says so in a fraction of the time of a look-up. All finders of a table share it; the first that needs it
-// makes it.
-type keyBits struct {
+// keyBitmap is an exact bitmap filter in front of a join's hash table, with one bit for each integer from the least key to the
+// greatest. In a selective join most probe keys are absent, and testing a bit takes a fraction of the time of a hash lookup. It
+// requires a single integer key whose range is within bitmapMaxSpan or bitmapSpanPerKey.
+//
+// All finders of a table share the bitmap, and may run concurrently. The first that needs the bits builds them under once. Nothing
+// changes afterwards.
+type keyBitmap struct {
 	lo, span uint64
-	after    int // see bitsAfter
+	after    int // see bitmapSampleProbes
 	once     sync.Once
 	bits     []uint64
 }
 
 const (
-	// bitsMax is the greatest interval of keys for which there are bits in any case: these stay in the processor's cache. Where there are many keys
-	// it may be bitsKey for each: rows of large tables mostly come in the order of a key, and so look at neighbouring bits.
-	bitsMax = 8 << 20
-	bitsKey = 512
-	// bitsAfter is how many keys are looked for before the table knows whether bits would help, bitsShare the part of them that is found at
-	// most if they do.
-	bitsAfter = 32 << 10
-	bitsShare = 4
+	// bitmapMaxSpan is the key range up to which a table always gets a bitmap, because it fits in the CPU cache. A table with many
+	// keys may have a range of bitmapSpanPerKey for each key: rows of large tables mostly arrive in key order, and so read
+	// neighbouring bits.
+	bitmapMaxSpan    = 8 << 20
+	bitmapSpanPerKey = 512
+	// bitmapSampleProbes is the number of probes after which a finder decides whether to use the bitmap. It does if less than
+	// 1/bitmapMatchRatio of them matched.
+	bitmapSampleProbes = 32 << 10
+	bitmapMatchRatio   = 4
 )
 
-// spanOf is the least of a column of integers, and how far the greatest is from it.
+// spanOf returns the minimum of an integer column, and the difference between its maximum and minimum. ok is false for an empty
+// column or another type.
 func spanOf(a arrow.Array) (lo, span uint64, ok bool) {
 	if a.Len() == 0 {
 		return 0, 0, false
@@ -49,8 +54,8 @@ func spanOf(a arrow.Array) (lo, span uint64, ok bool) {
 	return 0, 0, false
 }
 
-// of returns the bits of a table's keys.
-func (b *keyBits) of(t interface{ eachKey(use func(k uint64)) }) []uint64 {
+// get returns the bitmap of t's keys, and builds it on first use.
+func (b *keyBitmap) get(t interface{ eachKey(use func(k uint64)) }) []uint64 {
 	b.once.Do(func() {
 		b.bits = make([]uint64, b.span/64+1)
 		t.eachKey(func(k uint64) {
@@ -61,7 +66,7 @@ func (b *keyBits) of(t interface{ eachKey(use func(k uint64)) }) []uint64 {
 	return b.bits
 }
 
-func (b *keyBits) size() int64 {
+func (b *keyBitmap) size() int64 {
 	if b == nil {
 		return 0
 	}
@@ -82,29 +87,29 @@ func (t *denseTable) eachKey(use func(k uint64)) {
 	}
 }
 
-// Members knows which integers are keys of an index.
+// Members is the exact set of the integer keys of an index, as a bitmap. It is immutable.
 type Members struct {
 	lo, span uint64
 	bits     []uint64
 }
 
-// Members of an index of one column of integers; nil where the keys are others, or too far apart.
+// Members returns the key set of an index over one integer column. It returns nil for other keys, or if their range is too wide.
 func (g *Grouper) Members() *Members {
 	switch t := g.index.(type) {
 	case *indexTable:
 		if t.bits != nil && len(t.entries) > 0 {
-			return &Members{t.bits.lo, t.bits.span, t.bits.of(t)}
+			return &Members{t.bits.lo, t.bits.span, t.bits.get(t)}
 		}
 	case *denseTable:
-		return &Members{t.lo, t.bits.span, t.bits.of(t)}
+		return &Members{t.lo, t.bits.span, t.bits.get(t)}
 	case *rankTable:
 		return &Members{t.lo, t.span, t.bits}
 	}
 	return nil
 }
 
-// Among appends to dst the rows of a packed column without NULLs, of sel or of all, whose values are keys. It looks at the numbers as they are stored:
-// where few rows have a partner, the others need not be decoded.
+// Among appends to dst the rows of p whose values are keys. It considers the rows in sel, or all rows if sel is nil. p must have no
+// NULLs. Among is a runtime filter on the packed representation, so rows without a match need not be decoded.
 func (m *Members) Among(p *column.Packed, sel, dst []int32) []int32 {
 	switch p.Width {
 	case 0:
@@ -123,7 +128,7 @@ func (m *Members) Among(p *column.Packed, sel, dst []int32) []int32 {
 	return among(m, arrow.Uint32Traits.CastFromBytes(p.Numbers)[:p.Len()], p, sel, dst)
 }
 
-// at is the bit at a distance from the least key.
+// at returns the bit at the given distance from the least key.
 func (m *Members) at(distance uint64) int {
 	if distance > m.span {
 		return 0
@@ -135,7 +140,7 @@ func among[S uint8 | uint16 | uint32](m *Members, numbers []S, p *column.Packed,
 	base, shift, n := p.Base-m.lo, p.Shift&63, len(dst)
 	if sel == nil {
 		dst = slices.Grow(dst, len(numbers))[:n+len(numbers)]
-		for i, v := range numbers { // whether a row is among them is chance: counting is faster than a branch
+		for i, v := range numbers { // branch-free, because matches are unpredictable
 			dst[n] = int32(i)
 			n += m.at(base + uint64(v)<<shift)
 		}
@@ -149,13 +154,13 @@ func among[S uint8 | uint16 | uint32](m *Members, numbers []S, p *column.Packed,
 	return dst[:n]
 }
 
-// usesBits decides whether find looks at the bits first.
-func (t *indexTable) usesBits() bool {
-	return t.bits != nil && t.looked >= t.bits.after && t.found < t.looked/bitsShare
+// usesBitmap reports whether find tests the bitmap before the hash table.
+func (t *indexTable) usesBitmap() bool {
+	return t.bits != nil && t.looked >= t.bits.after && t.found < t.looked/bitmapMatchRatio
 }
 
-// note counts what find has found, until there is enough to decide.
-func (t *indexTable) note(out []int32) {
+// sampleMatches counts probes and matches until there are enough for usesBitmap to decide.
+func (t *indexTable) sampleMatches(out []int32) {
 	if t.bits == nil || t.looked >= t.bits.after {
 		return
 	}
@@ -165,9 +170,9 @@ func (t *indexTable) note(out []int32) {
 	}
 }
 
-// findByBits is findSome for up to 512 keys of which few are there.
-func (t *indexTable) findByBits(words []uint64, out []int32) {
-	bits, lo, span, p, n := t.bits.of(t), t.bits.lo, t.bits.span, t.probe, 0
+// findByBitmap is findSome for up to 512 keys of which few match. It probes the hash table only for the keys that pass the bitmap.
+func (t *indexTable) findByBitmap(words []uint64, out []int32) {
+	bits, lo, span, p, n := t.bits.get(t), t.bits.lo, t.bits.span, t.probe, 0
 	for i, k := range words {
 		out[i] = -1
 		p.rows[n&511], p.words[n&511] = int32(i), k

@@ -13,8 +13,9 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// A grouper that numbers strings gives the groups that one without does, of plain strings and of those that joins have picked, in any turn.
-func TestNames(t *testing.T) {
+// A grouper that interns strings forms the same groups as one that does not, for any sequence of plain, dictionary-encoded and
+// picked columns.
+func TestInternedStringsPreserveGroups(t *testing.T) {
 	folded := &tipb.FieldType{Tp: column.TypeVarchar, Flen: 100, Collate: -45}
 	padded := &tipb.FieldType{Tp: column.TypeVarchar, Flen: 100, Collate: -46}
 	number := &tipb.FieldType{Tp: column.TypeLongLong, Flen: 20}
@@ -24,14 +25,16 @@ func TestNames(t *testing.T) {
 		types := []*tipb.FieldType{text, number, text, number, number, text}[:1+rng.IntN(6)]
 		plain, err := NewGrouper(types)
 		require.NoError(t, err)
-		named, err := NewGrouper(types)
+		interning, err := NewGrouper(types)
 		require.NoError(t, err)
-		named.NameStrings()
-		sources := []arrow.Array{randomStrings(rng, text, 1), randomStrings(rng, text, 30), randomStrings(rng, text, 500), randomStrings(rng, text, 5000)}
-		for turn := range uint32(8) {
-			large := turn * rng.Uint32N(8)
+		interning.NameStrings()
+		sources := []arrow.Array{
+			randomStrings(rng, text, 1), randomStrings(rng, text, 30), randomStrings(rng, text, 500), randomStrings(rng, text, 5000),
+		}
+		for batch := range uint32(8) {
+			large := batch * rng.Uint32N(8)
 			rows := 1 + rng.IntN(300)
-			flat, given := make([]arrow.Array, len(types)), make([]arrow.Array, len(types))
+			flat, inputs := make([]arrow.Array, len(types)), make([]arrow.Array, len(types))
 			for c, ft := range types {
 				if ft == number {
 					b := column.NewBuilder(ft, rows)
@@ -39,7 +42,7 @@ func TestNames(t *testing.T) {
 						b.AppendInt64(rng.Int64N(3) << (large * rng.Uint32N(2)))
 					}
 					flat[c] = b.Array()
-					given[c] = flat[c]
+					inputs[c] = flat[c]
 					continue
 				}
 				of, picks := sources[rng.IntN(len(sources))], make([]int32, rows)
@@ -48,20 +51,20 @@ func TestNames(t *testing.T) {
 				}
 				p := column.NewPicked(of, picks)
 				flat[c] = column.Plain(p, nil, nil)
-				given[c] = p
+				inputs[c] = p
 				switch {
 				case rng.IntN(3) == 0 || seed%3 == 0:
-					given[c] = flat[c]
+					inputs[c] = flat[c]
 				case rng.IntN(2) == 0 && len(types) > 1:
-					given[c] = coded(flat[c].(*array.Binary))
+					inputs[c] = dictionaryEncode(flat[c].(*array.Binary))
 				}
-				require.True(t, !column.IsEncoded(given[c]) || named.Numbers(given[c]))
+				require.True(t, !column.IsEncoded(inputs[c]) || interning.Numbers(inputs[c]))
 			}
-			require.Equal(t, plain.Group(flat, rows, nil), named.Group(given, rows, nil), seed)
+			require.Equal(t, plain.Group(flat, rows, nil), interning.Group(inputs, rows, nil), seed)
 		}
-		require.Equal(t, plain.Len(), named.Len())
+		require.Equal(t, plain.Len(), interning.Len())
 		for c, want := range plain.Keys(0, plain.Len()) {
-			require.Equal(t, want.String(), named.Keys(0, named.Len())[c].String(), seed)
+			require.Equal(t, want.String(), interning.Keys(0, interning.Len())[c].String(), seed)
 		}
 	}
 }
@@ -79,8 +82,8 @@ func randomStrings(rng *rand.Rand, ft *tipb.FieldType, rows int) arrow.Array {
 	return b.Array()
 }
 
-// coded is a column with a dictionary, or as it was if that is too large.
-func coded(a *array.Binary) arrow.Array {
+// dictionaryEncode returns a as a dictionary-encoded column, or unchanged if it has too many distinct values.
+func dictionaryEncode(a *array.Binary) arrow.Array {
 	var codes, lengths, slots []byte
 	entries, size := map[string]int{}, 0
 	for i := range a.Len() {
@@ -90,7 +93,8 @@ func coded(a *array.Binary) arrow.Array {
 			if code = len(lengths); code == column.EntriesMax {
 				return a
 			}
-			entries[s], lengths, slots = code, append(lengths, byte(len(s))), append(slots, append([]byte(s), make([]byte, column.SlotBytes-len(s))...)...)
+			slot := append([]byte(s), make([]byte, column.SlotBytes-len(s))...)
+			entries[s], lengths, slots = code, append(lengths, byte(len(s))), append(slots, slot...)
 		}
 		codes, size = append(codes, byte(code)), size+len(s)
 	}
