@@ -10,10 +10,10 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// depthMax bounds how deep statements of a program nest.
+// depthMax is the maximum nesting depth of statements in a program.
 const depthMax = 200
 
-// Compile makes a program of the body in a header.
+// Compile parses the body in h, resolves its names and returns the program.
 func Compile(h *Header, o Options) (*Program, error) {
 	p := newParser(h.Body, o)
 	p.kind, p.program = h.Kind, &Program{Kind: h.Kind, Name: h.Name.Name}
@@ -27,7 +27,7 @@ func Compile(h *Header, o Options) (*Program, error) {
 		p.params(h)
 	}
 	p.program.Body = p.statement()
-	if p.err == nil && h.Kind == Function && !p.returns {
+	if p.err == nil && h.Kind == Function && !p.hasReturn {
 		p.fail(sqlerr.New(mysql.ErrSpNoreturn, h.FullName()))
 	}
 	if p.err == nil && !p.atEnd() && !p.accept(";") {
@@ -36,21 +36,21 @@ func Compile(h *Header, o Options) (*Program, error) {
 	return p.program, p.err
 }
 
-// CompileTrigger makes a program of a table's trigger.
+// CompileTrigger compiles trigger tr of table t.
 func CompileTrigger(t *schema.Table, tr *schema.Trigger, o Options) (*Program, error) {
 	o.Table, o.Timing, o.Event = t, tr.Timing, tr.Event
 	return Compile(&Header{Kind: Trigger, Name: Name{DB: t.DB, Name: tr.Name}, Body: tr.Body}, o)
 }
 
-// statement reads one statement, without the semicolon behind it.
+// statement parses one statement, excluding its terminating semicolon.
 func (p *parser) statement() Statement {
 	if p.depth++; p.depth > depthMax {
 		p.fail(sqlerr.TooDeep())
 	}
 	defer func() { p.depth-- }()
 	label := ""
-	if p.part(1).Word == ":" {
-		switch p.part(2).Word {
+	if p.peek(1).Word == ":" {
+		switch p.peek(2).Word {
 		case "begin", "loop", "while", "repeat":
 			label = p.identifier()
 			p.next()
@@ -60,7 +60,7 @@ func (p *parser) statement() Statement {
 		p.unexpected()
 		return nil
 	}
-	switch p.part(0).Word {
+	switch p.peek(0).Word {
 	case "begin":
 		return p.block(label)
 	case "loop", "while", "repeat":
@@ -87,17 +87,17 @@ func (p *parser) statement() Statement {
 	return p.sql()
 }
 
-// statements reads a list up to one of some words.
+// statements parses a statement list up to one of the keywords in until.
 func (p *parser) statements(until ...string) (list []Statement) {
-	for p.err == nil && !slices.Contains(until, p.part(0).Word) {
+	for p.err == nil && !slices.Contains(until, p.peek(0).Word) {
 		list = append(list, p.statement())
 		p.expect(";")
 	}
 	return list
 }
 
-// someStatements is statements that must not be none.
-func (p *parser) someStatements(until ...string) []Statement {
+// nonEmptyStatements is like statements but requires at least one statement.
+func (p *parser) nonEmptyStatements(until ...string) []Statement {
 	list := p.statements(until...)
 	if len(list) == 0 {
 		p.unexpected()
@@ -105,7 +105,7 @@ func (p *parser) someStatements(until ...string) []Statement {
 	return list
 }
 
-// endLabel reads the label that may stand at the end of a block or loop.
+// endLabel parses the optional label at the end of a block or loop, which must match the opening label.
 func (p *parser) endLabel(label string) {
 	if p.atEnd() || p.is(";") {
 		return
@@ -134,18 +134,18 @@ func (p *parser) loop(label string) Statement {
 	l := &Loop{Label: label}
 	leave := p.enter(&scope{label: label, loops: true})
 	defer leave()
-	kind := p.part(0).Word
+	kind := p.peek(0).Word
 	p.next()
 	if kind == "while" {
-		l.While = p.truth("do")
+		l.While = p.boolExpression("do")
 		p.expect("do")
 	}
 	if kind == "repeat" {
-		l.Body = p.someStatements("until")
+		l.Body = p.nonEmptyStatements("until")
 		p.expect("until")
-		l.Until = p.truth("end")
+		l.Until = p.boolExpression("end")
 	} else {
-		l.Body = p.someStatements("end")
+		l.Body = p.nonEmptyStatements("end")
 	}
 	p.expect("end", kind)
 	p.endLabel(label)
@@ -155,18 +155,19 @@ func (p *parser) loop(label string) Statement {
 func (p *parser) ifStatement() Statement {
 	s := &If{}
 	for p.accept("if") || p.accept("elseif") {
-		condition := p.truth("then")
+		condition := p.boolExpression("then")
 		p.expect("then")
-		s.Branches = append(s.Branches, Branch{condition, p.someStatements("elseif", "else", "end")})
+		s.Branches = append(s.Branches, Branch{condition, p.nonEmptyStatements("elseif", "else", "end")})
 	}
 	if p.accept("else") {
-		s.Else = p.someStatements("end")
+		s.Else = p.nonEmptyStatements("end")
 	}
 	p.expect("end", "if")
 	return s
 }
 
-// caseStatement reads both forms of CASE. The value of the simple one is computed once: it is a variable without a name.
+// caseStatement parses a simple or searched CASE. The operand of a simple CASE is evaluated once and stored in an anonymous
+// variable.
 func (p *parser) caseStatement() Statement {
 	p.expect("case")
 	s := &If{Case: true}
@@ -176,21 +177,21 @@ func (p *parser) caseStatement() Statement {
 		value = &Variable{}
 		x := p.expression("when")
 		if p.scope != nil {
-			p.add(value)
+			p.allocateSlot(value)
 			assign = &Assign{Place{Index: value.slot}, x}
 		}
 	}
 	for p.accept("when") {
-		condition := p.condition(value)
+		condition := p.whenCondition(value)
 		p.expect("then")
-		s.Branches = append(s.Branches, Branch{condition, p.someStatements("when", "else", "end")})
+		s.Branches = append(s.Branches, Branch{condition, p.nonEmptyStatements("when", "else", "end")})
 	}
 	if len(s.Branches) == 0 {
 		p.unexpected()
 	}
 	if p.accept("else") {
 		s.Case = false
-		s.Else = p.someStatements("end")
+		s.Else = p.nonEmptyStatements("end")
 	}
 	p.expect("end", "case")
 	if assign == nil {
@@ -199,9 +200,10 @@ func (p *parser) caseStatement() Statement {
 	return Sequence{assign, s}
 }
 
+// jump parses LEAVE or ITERATE.
 func (p *parser) jump() Statement {
 	j := &Jump{Again: p.is("iterate")}
-	verb := strings.ToUpper(p.part(0).Word)
+	verb := strings.ToUpper(p.peek(0).Word)
 	p.next()
 	j.Label = p.identifier()
 	if p.scope != nil && p.err == nil && !p.scope.hasLabel(j.Label, j.Again) {
@@ -215,7 +217,7 @@ func (p *parser) returnStatement() Statement {
 	if p.scope != nil && p.kind != Function {
 		p.fail(sqlerr.New(mysql.ErrSpBadreturn))
 	}
-	p.returns = true
+	p.hasReturn = true
 	return &Return{p.expression(";")}
 }
 
@@ -226,7 +228,7 @@ func (p *parser) call() Statement {
 		return c
 	}
 	for p.err == nil && !p.is(")") {
-		c.Out = append(c.Out, p.argumentPlace())
+		c.Out = append(c.Out, p.argumentTarget())
 		c.Args = append(c.Args, p.expression(","))
 		if !p.accept(",") {
 			break
@@ -236,15 +238,16 @@ func (p *parser) call() Statement {
 	return c
 }
 
-// argumentPlace is what an argument names, if it is no more than a variable that the procedure can assign.
-func (p *parser) argumentPlace() *Place {
-	start := p.at
-	defer func() { p.at = start }()
+// argumentTarget returns the variable that the next CALL argument names, so that an OUT or INOUT parameter can assign it. It
+// returns nil if the argument is not a single assignable variable. It consumes no tokens.
+func (p *parser) argumentTarget() *Place {
+	start := p.pos
+	defer func() { p.pos = start }()
 	if p.scope == nil {
 		return nil
 	}
-	to, ok := p.tryPlace()
-	if !ok || p.assignable(to) != nil || !p.is(",") && !p.is(")") {
+	to, ok := p.tryTarget()
+	if !ok || p.checkAssignable(to) != nil || !p.is(",") && !p.is(")") {
 		return nil
 	}
 	return &to

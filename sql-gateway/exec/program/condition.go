@@ -11,7 +11,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// conditionValue reads SQLSTATE [VALUE] 'state' or an error code.
+// conditionValue parses SQLSTATE [VALUE] 'state' or an error code.
 func (p *parser) conditionValue() Condition {
 	if p.accept("sqlstate") {
 		p.accept("value")
@@ -19,12 +19,13 @@ func (p *parser) conditionValue() Condition {
 		if p.err != nil {
 			return c
 		}
-		if len(c.State) != 5 || c.State[:2] == "00" || strings.ContainsFunc(c.State, func(r rune) bool { return !isDigit(byte(r)) && (r < 'A' || r > 'Z') }) {
+		if len(c.State) != 5 || c.State[:2] == "00" ||
+			strings.ContainsFunc(c.State, func(r rune) bool { return !isDigit(byte(r)) && (r < 'A' || r > 'Z') }) {
 			p.fail(sqlerr.New(mysql.ErrSpBadSQLstate, c.State))
 		}
 		return c
 	}
-	code, err := strconv.ParseUint(p.part(0).Text, 10, 16)
+	code, err := strconv.ParseUint(p.peek(0).Text, 10, 16)
 	if err != nil || code == 0 {
 		p.unexpected()
 	}
@@ -32,7 +33,7 @@ func (p *parser) conditionValue() Condition {
 	return Condition{Code: uint16(code)}
 }
 
-// SignalNames are what SET in SIGNAL can say of a condition, in the order of MySQL's manual.
+// SignalNames lists the condition information items that SIGNAL ... SET can assign, in the order of the MySQL manual.
 var SignalNames = []string{
 	"CLASS_ORIGIN", "SUBCLASS_ORIGIN", "MESSAGE_TEXT", "MYSQL_ERRNO", "CONSTRAINT_CATALOG", "CONSTRAINT_SCHEMA", "CONSTRAINT_NAME",
 	"CATALOG_NAME", "SCHEMA_NAME", "TABLE_NAME", "COLUMN_NAME", "CURSOR_NAME",
@@ -73,7 +74,7 @@ func (p *parser) signal() Statement {
 	}
 }
 
-// diagnosticNames are what GET DIAGNOSTICS can ask of a statement, and of a condition beside SignalNames.
+// The information items that GET DIAGNOSTICS can read: those of a statement, and those of a condition in addition to SignalNames.
 var (
 	statementNames = []string{"NUMBER", "ROW_COUNT"}
 	conditionNames = []string{"RETURNED_SQLSTATE"}
@@ -88,17 +89,17 @@ func (p *parser) diagnostics() Statement {
 	p.expect("diagnostics")
 	names := statementNames
 	if p.accept("condition") {
-		start := p.at
+		start := p.pos
 		p.next()
 		names = slices.Concat(SignalNames, conditionNames)
-		p.at = start
+		p.pos = start
 		d.Number = p.conditionNumber()
 	}
 	for p.err == nil {
-		start := p.at
-		to, ok := p.tryPlace()
+		start := p.pos
+		to, ok := p.tryTarget()
 		if p.err == nil && !ok && p.scope != nil {
-			p.at = start
+			p.pos = start
 			p.fail(sqlerr.New(mysql.ErrSpUndeclaredVar, p.identifier()))
 		}
 		p.expect("=")
@@ -114,20 +115,20 @@ func (p *parser) diagnostics() Statement {
 	return d
 }
 
-// conditionNumber reads a literal or a variable.
+// conditionNumber parses the condition number of GET DIAGNOSTICS CONDITION, which is a literal or a variable.
 func (p *parser) conditionNumber() *SQL {
-	start := p.at
+	start := p.pos
 	if _, ok := p.userVariable(); !ok {
 		p.next()
 	}
-	end := p.at
+	end := p.pos
 	if p.scope == nil || p.err != nil {
 		return nil
 	}
 	node, err := p.Parse("DO " + p.between(start, end))
 	do, ok := node.(*ast.DoStmt)
 	if err != nil || !ok {
-		p.at = start
+		p.pos = start
 		p.unexpected()
 		return nil
 	}
@@ -137,8 +138,9 @@ func (p *parser) conditionNumber() *SQL {
 	return s
 }
 
+// cursorStatement parses OPEN, FETCH or CLOSE.
 func (p *parser) cursorStatement() Statement {
-	verb := p.part(0).Word
+	verb := p.peek(0).Word
 	p.next()
 	if verb == "fetch" {
 		if p.accept("next") {
@@ -158,10 +160,11 @@ func (p *parser) cursorStatement() Statement {
 		return &Close{c}
 	}
 	p.expect("into")
-	return &Fetch{c, p.places()}
+	return &Fetch{c, p.targets()}
 }
 
-// set reads SET. Assignments of variables are statements of the program's own; the rest is the SQL engine's.
+// set parses SET. The interpreter executes assignments to local variables, user variables and columns of NEW. Every other
+// assignment becomes a SET statement for the SQL engine.
 func (p *parser) set() Statement {
 	p.expect("set")
 	var list Sequence
@@ -177,17 +180,18 @@ func (p *parser) set() Statement {
 	return list
 }
 
-// otherSets are the first words of SET statements that are about other things than variables, and take the whole statement.
-var otherSets = []string{"names", "character", "charset", "transaction", "password", "role", "default", "resource"}
+// specialSetKeywords are the keywords after SET that do not begin a variable assignment. Such a SET extends to the end of the
+// statement, including any commas.
+var specialSetKeywords = []string{"names", "character", "charset", "transaction", "password", "role", "default", "resource"}
 
 func (p *parser) assignment() Statement {
-	start := p.at
+	start := p.pos
 	if p.scope == nil {
 		p.skipTo(",")
 		return nil
 	}
-	if to, ok := p.tryPlace(); ok && p.err == nil && (p.is("=") || p.is(":=")) {
-		if err := p.assignable(to); err != nil {
+	if to, ok := p.tryTarget(); ok && p.err == nil && (p.is("=") || p.is(":=")) {
+		if err := p.checkAssignable(to); err != nil {
 			p.fail(err)
 			return nil
 		}
@@ -197,18 +201,18 @@ func (p *parser) assignment() Statement {
 	if p.err != nil {
 		return nil
 	}
-	p.at = start
-	whole := slices.Contains(otherSets, p.part(0).Word) && p.part(1).Word != "="
-	if name, ok := p.part(0).Identifier(); ok && !whole && p.part(1).Word == "=" && !p.IsSystem(name) {
+	p.pos = start
+	whole := slices.Contains(specialSetKeywords, p.peek(0).Word) && p.peek(1).Word != "="
+	if name, ok := p.peek(0).Identifier(); ok && !whole && p.peek(1).Word == "=" && !p.IsSystem(name) {
 		p.fail(sqlerr.New(mysql.ErrUnknownSystemVariable, name))
 		return nil
 	}
-	if whole || p.is("session") && p.part(1).Word == "transaction" || p.is("global") && p.part(1).Word == "transaction" {
+	if whole || p.is("session") && p.peek(1).Word == "transaction" || p.is("global") && p.peek(1).Word == "transaction" {
 		p.skipTo()
 	} else {
 		p.skipTo(",")
 	}
-	s := &SQL{Text: "SET " + p.between(start, p.at)}
+	s := &SQL{Text: "SET " + p.between(start, p.pos)}
 	node, err := p.Parse(s.Text)
 	if err != nil {
 		p.fail(err)

@@ -6,14 +6,15 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// Cut splits the first statement off a text of several. The semicolons in a stored program belong to it.
+// Cut splits the first statement off a multi-statement text. Semicolons inside the body of a stored program do not end the
+// statement.
 func Cut(text string, mode mysql.SQLMode) (first, rest string) {
 	if KindOf(text, mode) == "" {
 		return syntax.Cut(text, mode)
 	}
 	_, rest, err := Read(text, Options{Mode: mode})
 	if err != nil {
-		return text, "" // the error is that of the whole
+		return text, "" // the caller reports the error when it parses the whole text
 	}
 	return text[:len(text)-len(rest)], rest
 }

@@ -13,15 +13,15 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// declare reads a DECLARE at the beginning of a block.
+// declare parses a DECLARE at the beginning of a block.
 func (p *parser) declare(b *Block) {
 	p.expect("declare")
 	switch {
-	case p.part(1).Word == "condition":
+	case p.peek(1).Word == "condition":
 		p.declareCondition(b)
-	case p.part(1).Word == "cursor":
+	case p.peek(1).Word == "cursor":
 		p.declareCursor(b)
-	case (p.is("continue") || p.is("exit") || p.is("undo")) && p.part(1).Word == "handler":
+	case (p.is("continue") || p.is("exit") || p.is("undo")) && p.peek(1).Word == "handler":
 		p.declareHandler(b)
 	default:
 		p.declareVariables(b)
@@ -50,36 +50,36 @@ func (p *parser) declareVariables(b *Block) {
 			return
 		}
 		v := &Variable{Name: name, Type: ft, Default: value}
-		p.add(v)
+		p.allocateSlot(v)
 		p.scope.variables = append(p.scope.variables, v)
 		b.Variables = append(b.Variables, v)
 	}
 }
 
-// add gives a variable its place among those of the program.
-func (p *parser) add(v *Variable) {
+// allocateSlot appends v to the program's variables and records its index.
+func (p *parser) allocateSlot(v *Variable) {
 	v.slot = len(p.program.Variables)
 	p.program.Variables = append(p.program.Variables, v)
 }
 
-// fieldType reads a type up to one of some words, or the end of the statement.
+// fieldType parses a data type that ends at one of the tokens in until or at the end of the statement.
 func (p *parser) fieldType(name string, until ...string) *tipb.FieldType {
-	start := p.at
+	start := p.pos
 	p.skipTo(append(until, ";")...)
-	if start == p.at {
+	if start == p.pos {
 		p.unexpected()
 	}
 	if p.scope == nil || p.err != nil {
 		return nil
 	}
-	ft, err := FieldType(p.Options, name, p.between(start, p.at))
+	ft, err := FieldType(p.Options, name, p.between(start, p.pos))
 	if err != nil {
 		p.fail(err)
 	}
 	return ft
 }
 
-// FieldType reads the type of a variable, parameter or result.
+// FieldType parses the data type of a variable, parameter or function result.
 func FieldType(o Options, name, text string) (*tipb.FieldType, error) {
 	stmt, err := o.Parse("CREATE TABLE t (" + sqlquote.Identifier(name) + " " + text + ")")
 	if err != nil {
@@ -129,9 +129,9 @@ func (p *parser) declareCursor(b *Block) {
 	if !p.is("select") && !p.is("with") && !p.is("(") && !p.is("values") && !p.is("table") {
 		p.unexpected()
 	}
-	p.queries++
+	p.cursorQueries++
 	query, _ := p.sql().(*SQL)
-	p.queries--
+	p.cursorQueries--
 	if p.scope == nil || p.err != nil {
 		return
 	}
@@ -155,7 +155,7 @@ func (p *parser) declareHandler(b *Block) {
 	p.next()
 	p.expect("handler", "for")
 	for {
-		h.Conditions = append(h.Conditions, p.handled())
+		h.Conditions = append(h.Conditions, p.handlerCondition())
 		if !p.accept(",") {
 			break
 		}
@@ -169,7 +169,7 @@ func (p *parser) declareHandler(b *Block) {
 	b.Handlers = append(b.Handlers, h)
 }
 
-// checkHandler refuses a condition that has a handler in the block.
+// checkHandler rejects h if one of its conditions already has a handler in the block, or is listed twice.
 func (p *parser) checkHandler(b *Block, h *Handler) {
 	seen := make(map[Condition]bool)
 	for _, other := range append(b.Handlers, h) {
@@ -183,8 +183,8 @@ func (p *parser) checkHandler(b *Block, h *Handler) {
 	}
 }
 
-// handled reads a condition as handlers name them.
-func (p *parser) handled() Condition {
+// handlerCondition parses one condition of DECLARE ... HANDLER FOR.
+func (p *parser) handlerCondition() Condition {
 	switch {
 	case p.accept("sqlwarning"):
 		return Condition{Class: SQLWarning}
@@ -192,13 +192,13 @@ func (p *parser) handled() Condition {
 		return Condition{Class: NotFound}
 	case p.accept("sqlexception"):
 		return Condition{Class: SQLException}
-	case p.is("sqlstate") || p.part(0).Kind == syntax.Number:
+	case p.is("sqlstate") || p.peek(0).Kind == syntax.Number:
 		return p.conditionValue()
 	}
 	return p.namedCondition()
 }
 
-// namedCondition reads the name of a declared condition.
+// namedCondition parses the name of a declared condition and resolves it, innermost scope first.
 func (p *parser) namedCondition() Condition {
 	name := p.identifier()
 	if p.scope == nil || p.err != nil {

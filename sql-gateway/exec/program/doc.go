@@ -1,8 +1,8 @@
-// Package program has MySQL's stored programs: triggers, procedures, functions and events.
+// Package program parses and interprets MySQL stored programs: triggers, procedures, functions and events.
 //
-// ReadHeader reads a CREATE up to the body. Compile makes a Program of the body: a tree of statements, in which names are resolved as MySQL does
-// when a program is created. SQL statements and expressions are left to the SQL parser; the variables in them become parameters, so that values
-// are never written into texts, and plans can be kept.
+// ReadHeader parses a CREATE statement up to the body. Compile turns the body into a Program, a tree of statements, and resolves
+// the names that MySQL resolves at creation time. The SQL parser parses embedded SQL statements and expressions. Variable
+// references in them become parameter markers, so values are never interpolated into SQL text and plans can be cached.
 //
-// Program.Run interprets the tree. What it needs of the session, such as running a SQL statement, it asks of a Host.
+// Program.Run interprets the tree. It calls a Host for everything that needs the session, such as executing a SQL statement.
 package program

@@ -9,46 +9,48 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// EventClauses are what CREATE EVENT and ALTER EVENT say before the body. Times are expressions; what is not said is empty.
+// EventClauses holds the clauses of CREATE EVENT or ALTER EVENT that precede the body. Times are the text of expressions. Omitted
+// clauses are empty.
 type EventClauses struct {
 	At, Every, Unit, Starts, Ends string
 	// Preserve is PRESERVE or NOT PRESERVE.
 	Preserve string
 	// Status is ENABLED, DISABLED or SLAVESIDE_DISABLED.
 	Status string
-	// RenameTo is ALTER EVENT's.
+	// RenameTo is the new name in ALTER EVENT ... RENAME TO.
 	RenameTo Name
-	// HasComment: there is a COMMENT, which Traits has.
+	// HasComment is true if there is a COMMENT clause. Its text is in Header.Traits.
 	HasComment bool
 }
 
-// eventUnits are the units of EVERY.
+// eventUnits are the interval units of EVERY.
 var eventUnits = []string{
-	"year", "quarter", "month", "day", "hour", "minute", "week", "second", "year_month", "day_hour", "day_minute", "day_second", "hour_minute", "hour_second",
+	"year", "quarter", "month", "day", "hour", "minute", "week", "second",
+	"year_month", "day_hour", "day_minute", "day_second", "hour_minute", "hour_second",
 	"minute_second",
 }
 
-// eventWords may follow a time.
-var eventWords = []string{"starts", "ends", "on", "rename", "enable", "disable", "comment", "do"}
+// eventKeywords are the keywords that can follow a time expression.
+var eventKeywords = []string{"starts", "ends", "on", "rename", "enable", "disable", "comment", "do"}
 
 func (p *parser) eventHeader(h *Header) {
 	e := &h.EventClauses
 	time := func() string {
-		start := p.at
-		p.skipTo(eventWords...)
-		if start == p.at {
+		start := p.pos
+		p.skipTo(eventKeywords...)
+		if start == p.pos {
 			p.unexpected()
 		}
-		return p.between(start, p.at)
+		return p.between(start, p.pos)
 	}
 	for p.err == nil {
 		switch {
 		case p.accept("on", "schedule", "at"):
 			e.At = time()
 		case p.accept("on", "schedule", "every"):
-			start := p.at
+			start := p.pos
 			p.skipTo(eventUnits...)
-			e.Every = p.between(start, p.at)
+			e.Every = p.between(start, p.pos)
 			e.Unit = p.oneOf(eventUnits...)
 		case e.Every != "" && p.accept("starts"):
 			e.Starts = time()
@@ -76,7 +78,7 @@ func (p *parser) eventHeader(h *Header) {
 	}
 }
 
-// ReadAlterEvent reads ALTER EVENT, of which Body may be empty. The statement is nil for other texts.
+// ReadAlterEvent parses ALTER EVENT, whose Body may be empty. It returns nil if text is another statement.
 func ReadAlterEvent(text string, o Options) (*CreateStmt, error) {
 	p := newParser(text, o)
 	i := slices.IndexFunc(p.parts[:min(len(p.parts), 12)], func(part syntax.Part) bool { return part.Word == "event" })
@@ -85,13 +87,13 @@ func ReadAlterEvent(text string, o Options) (*CreateStmt, error) {
 	}
 	h := &Header{Kind: Event, Alters: true}
 	p.definer(h, i)
-	p.at = i + 1
+	p.pos = i + 1
 	h.Name = p.name()
 	p.eventHeader(h)
 	if p.accept("do") {
-		start := p.at
+		start := p.pos
 		p.statement()
-		h.Body = p.between(start, p.at)
+		h.Body = p.between(start, p.pos)
 	}
 	if !p.atEnd() && !(p.accept(";") && p.atEnd()) {
 		p.unexpected()
@@ -101,5 +103,5 @@ func ReadAlterEvent(text string, o Options) (*CreateStmt, error) {
 	return s, p.err
 }
 
-// Quoted reports whether the interval of EVERY is to be shown in quotes, as those of two units are.
+// Quoted reports whether the EVERY interval is displayed in quotes, which is the case for compound units such as DAY_HOUR.
 func (e *EventClauses) Quoted() bool { return strings.Contains(e.Unit, "_") }

@@ -12,7 +12,7 @@ import (
 // Kind is a kind of stored program.
 type Kind string
 
-// The kinds, as errors name them.
+// The kinds of stored programs, spelled as in error messages.
 const (
 	Procedure Kind = "PROCEDURE"
 	Function  Kind = "FUNCTION"
@@ -22,42 +22,42 @@ const (
 
 var kinds = map[string]Kind{"procedure": Procedure, "function": Function, "trigger": Trigger, "event": Event}
 
-// Name is that of a table or program; DB is empty for the current database.
+// Name is the name of a table or program. DB is empty for the current database.
 type Name struct{ DB, Name string }
 
-// Header is what a CREATE says before the body.
+// Header holds the clauses of a CREATE statement for a stored program, and the uncompiled text of its body.
 type Header struct {
 	Kind        Kind
 	Name        Name
-	Definer     *auth.UserIdentity // nil: who creates the program
+	Definer     *auth.UserIdentity // nil means the current user
 	IfNotExists bool
-	// OrReplace is MariaDB's.
+	// OrReplace is true for CREATE OR REPLACE, a MariaDB extension.
 	OrReplace bool
 	// Body is the text of the body.
 	Body string
 
-	// Params is the text between the parentheses of a routine, Returns the type of a function.
+	// Params is the text of a routine's parameter list, without parentheses. Returns is the text of a function's return type.
 	Params, Returns string
 	schema.Traits
 	EventClauses
-	// Alters: the statement is an ALTER EVENT.
+	// Alters is true if the statement is ALTER EVENT.
 	Alters bool
 
-	// Of triggers:
+	// The remaining fields apply to triggers.
 
 	Timing, On string // BEFORE or AFTER; INSERT, UPDATE or DELETE
 	Table      Name
-	// Order is FOLLOWS or PRECEDES, or empty; Other is the trigger that it names.
+	// Order is FOLLOWS, PRECEDES or empty. Other is the trigger that this clause names.
 	Order, Other string
 }
 
-// CreateStmt is CREATE of a stored program.
+// CreateStmt is the AST node of a CREATE statement for a stored program, or of ALTER EVENT.
 type CreateStmt struct {
-	*ast.DropProcedureStmt // for what the parser's interface asks for
+	*ast.DropProcedureStmt // embedded only to implement ast.StmtNode
 	*Header
 }
 
-// FullName is the name with its database, if it has one.
+// FullName returns the program's name, qualified with its database if it has one.
 func (h *Header) FullName() string {
 	if h.Name.DB == "" {
 		return h.Name.Name
@@ -68,7 +68,7 @@ func (h *Header) FullName() string {
 // Accept implements ast.Node.
 func (s *CreateStmt) Accept(v ast.Visitor) (ast.Node, bool) { return v.Leave(s) }
 
-// Read reads the text of a CREATE. rest is what follows the statement.
+// Read parses a CREATE statement for a stored program. rest is the text after the statement.
 func Read(text string, o Options) (_ *CreateStmt, rest string, err error) {
 	h, rest, err := ReadHeader(text, o)
 	if err != nil {
@@ -79,23 +79,25 @@ func Read(text string, o Options) (_ *CreateStmt, rest string, err error) {
 	return s, rest, nil
 }
 
-// createWords may stand between CREATE and the kind of a program, with what they bring.
-var createWords = map[string]bool{"or": true, "replace": true, "definer": true, "=": true, "current_user": true, "(": true, ")": true, "aggregate": true}
+// createPrefixTokens are the keywords and punctuation that can appear between CREATE and the kind of program.
+var createPrefixTokens = map[string]bool{
+	"or": true, "replace": true, "definer": true, "=": true, "current_user": true, "(": true, ")": true, "aggregate": true,
+}
 
-// KindOf tells what kind of program a text creates, empty if it is another statement.
+// KindOf returns the kind of program that text creates, or "" if text is another statement.
 func KindOf(text string, mode mysql.SQLMode) Kind {
-	text = text[:min(len(text), longestHead)]
-	if s := syntax.New(text, mode); !s.Next().Is("create") { // it is for every statement
+	text = text[:min(len(text), maxPrefixBytes)]
+	if s := syntax.New(text, mode); !s.Next().Is("create") { // fast path: this runs for every statement
 		return ""
 	}
 	kind, _ := kindAt(syntax.Parts(text, mode))
 	return kind
 }
 
-// longestHead is more than what stands before the kind: comments and a definer.
-const longestHead = 4 << 10
+// maxPrefixBytes bounds the text that KindOf scans. Only comments and a definer can precede the kind.
+const maxPrefixBytes = 4 << 10
 
-// kindAt finds the kind, and the place behind it.
+// kindAt returns the kind of program and the index of the token after it.
 func kindAt(parts []syntax.Part) (Kind, int) {
 	if len(parts) == 0 || parts[0].Word != "create" {
 		return "", 0
@@ -106,7 +108,7 @@ func kindAt(parts []syntax.Part) (Kind, int) {
 			return kind, i + 2
 		}
 		definer = definer || p.Word == "definer"
-		if !createWords[p.Word] && !definer {
+		if !createPrefixTokens[p.Word] && !definer {
 			return "", 0
 		}
 		switch p.Word {
@@ -117,13 +119,14 @@ func kindAt(parts []syntax.Part) (Kind, int) {
 	return "", 0
 }
 
-// ReadHeader reads the text of a CREATE up to the body, which it only delimits. rest is what follows the statement.
+// ReadHeader parses a CREATE statement up to the body. It finds the end of the body but does not compile it. rest is the text after
+// the statement.
 func ReadHeader(text string, o Options) (h *Header, rest string, err error) {
 	p := newParser(text, o)
 	kind, at := kindAt(p.parts)
 	h = &Header{Kind: kind}
 	p.definer(h, at-1)
-	p.at = at
+	p.pos = at
 	if p.accept("if", "not", "exists") {
 		h.IfNotExists = true
 	}
@@ -140,11 +143,11 @@ func ReadHeader(text string, o Options) (h *Header, rest string, err error) {
 		}
 		p.expect("do")
 	}
-	start := p.at
+	start := p.pos
 	p.statement()
-	h.Body = p.between(start, p.at)
+	h.Body = p.between(start, p.pos)
 	if p.accept(";") {
-		rest = syntax.Rest(text[p.parts[p.at-1].To():], o.Mode)
+		rest = syntax.Rest(text[p.parts[p.pos-1].To():], o.Mode)
 	} else if !p.atEnd() {
 		p.unexpected()
 	}
@@ -154,9 +157,9 @@ func ReadHeader(text string, o Options) (h *Header, rest string, err error) {
 	return h, rest, nil
 }
 
-// definer reads what stands between CREATE and the kind.
+// definer parses the OR REPLACE and DEFINER clauses between the first token and token end, which is the kind of program.
 func (p *parser) definer(h *Header, end int) {
-	for p.at = 1; p.at < end && p.err == nil; {
+	for p.pos = 1; p.pos < end && p.err == nil; {
 		switch {
 		case p.accept("or", "replace"):
 			h.OrReplace = true
@@ -168,7 +171,7 @@ func (p *parser) definer(h *Header, end int) {
 	}
 }
 
-// account reads user@host, CURRENT_USER being nil.
+// account parses user@host. It returns nil for CURRENT_USER.
 func (p *parser) account() *auth.UserIdentity {
 	if p.accept("current_user") {
 		if p.accept("(") {
@@ -177,7 +180,7 @@ func (p *parser) account() *auth.UserIdentity {
 		return nil
 	}
 	user, host := p.accountPart(), "%"
-	if at := p.part(0); at.Kind == syntax.Variable { // the @ with the host
+	if at := p.peek(0); at.Kind == syntax.Variable { // @host is scanned as a user variable
 		var ok bool
 		if host, ok = at.UserVariable(); !ok {
 			p.unexpected()
@@ -187,9 +190,9 @@ func (p *parser) account() *auth.UserIdentity {
 	return &auth.UserIdentity{Username: user, Hostname: host}
 }
 
-// accountPart reads the name of a user, or a string.
+// accountPart parses a user name, which is an identifier or a string.
 func (p *parser) accountPart() string {
-	if p.part(0).Kind == syntax.String {
+	if p.peek(0).Kind == syntax.String {
 		return p.stringValue()
 	}
 	return p.identifier()
@@ -201,7 +204,7 @@ func (p *parser) triggerHeader(h *Header) {
 	p.expect("on")
 	h.Table = p.name()
 	p.expect("for", "each", "row")
-	if (p.is("follows") || p.is("precedes")) && p.part(1).Word != ":" {
+	if (p.is("follows") || p.is("precedes")) && p.peek(1).Word != ":" {
 		h.Order = p.oneOf("follows", "precedes")
 		h.Other = p.identifier()
 	}

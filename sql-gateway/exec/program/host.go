@@ -8,40 +8,41 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 )
 
-// Value is a value with its type. A NULL may have none.
+// Value is a datum with its type. The type of a NULL may be nil.
 type Value struct {
 	datum.Datum
 	Type *tipb.FieldType
 }
 
-// Host is the session that a program runs in. Values that it gets and gives are copies.
+// Host is the session in which a program runs. Values passed in either direction are copies.
 type Host interface {
-	// Run runs a SQL statement, args being the values of s.Reads. Rows go to the client.
+	// Run executes a SQL statement and sends its rows, if any, to the client. args are the values of s.Reads.
 	Run(ctx context.Context, s *SQL, args []Value) error
-	// Query runs a query and gives its rows, which the caller closes.
+	// Query executes a query and returns its rows. The caller must close them.
 	Query(ctx context.Context, s *SQL, args []Value) (Rows, error)
-	// Evaluate computes an expression.
+	// Evaluate evaluates an expression.
 	Evaluate(ctx context.Context, s *SQL, args []Value) (Value, error)
-	// Convert gives a value the type of a variable.
+	// Convert converts v to the type of a variable.
 	Convert(ctx context.Context, to *Variable, v Value) (Value, error)
-	// Call runs a procedure. It returns the values that its OUT and INOUT parameters have at the end, and nil for others.
+	// Call executes a procedure. It returns one entry per parameter: the final value of an OUT or INOUT parameter, and nil for an
+	// IN parameter.
 	Call(ctx context.Context, c *Call, args []Value) ([]*Value, error)
 	// UserVar and SetUserVar read and assign user variables.
 	UserVar(name string) Value
 	SetUserVar(name string, v Value)
 
-	// Diagnose tells what a client would see of an error. ok is false for one that no handler can handle.
+	// Diagnose converts err to the condition that a client would see. ok is false if handlers cannot catch the error.
 	Diagnose(ctx context.Context, err error) (d Diagnostic, ok bool)
-	// Diagnostics are those of the last statement, and SetDiagnostics replaces them.
+	// Diagnostics returns the conditions of the last statement, and SetDiagnostics replaces them.
 	Diagnostics() []Diagnostic
 	SetDiagnostics([]Diagnostic)
-	// RowCount is ROW_COUNT().
+	// RowCount returns the value of ROW_COUNT().
 	RowCount() int64
 }
 
-// Rows are those of a query that has ended.
+// Rows is the materialized result of a finished query.
 type Rows interface {
-	// Next gives a row, and nil after the last.
+	// Next returns the next row, or nil after the last one.
 	Next() ([]Value, error)
 	Close() error
 }
@@ -52,6 +53,6 @@ type Diagnostic struct {
 	Code    uint16
 	State   string
 	Message string
-	// Items are what SIGNAL has said beside these, by their names.
+	// Items holds the other condition information items that SIGNAL set, by name.
 	Items map[string]string
 }

@@ -11,36 +11,38 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// Options say how texts are read.
+// Options configures the parsing of a program.
 type Options struct {
-	// Parse parses a text of one SQL statement.
+	// Parse parses a single SQL statement.
 	Parse func(text string) (ast.StmtNode, error)
-	// Mode is the SQL mode that texts are read in.
+	// Mode is the SQL mode for parsing.
 	Mode mysql.SQLMode
-	// Charset and Collate are those of the program's database, for variables without their own.
+	// Charset and Collate are the defaults of the program's database. They apply to variables that do not specify their own.
 	Charset, Collate string
-	// Table is that of a trigger, whose Timing and Event are as in Header.
+	// Table is the table of a trigger. Timing and Event have the same values as Header.Timing and Header.On.
 	Table         *schema.Table
 	Timing, Event string
-	// IsSystem reports whether there is a system variable of a name.
+	// IsSystem reports whether name is a system variable.
 	IsSystem func(name string) bool
 }
 
-// parser reads a program. After an error it is at the end of the text, so that all loops end.
+// parser is a recursive-descent parser for stored programs. It records the first error and then moves to the end of the input, so
+// that every loop terminates.
 type parser struct {
 	Options
 	kind  Kind
-	text  string // without the marks of comments that are part of it
+	text  string // with versioned comments resolved; see syntax.Plain
 	parts []syntax.Part
-	at    int
+	pos   int
 	err   error
-	// scope is that of the block that is read; nil: the body is only delimited, and neither SQL nor names are looked at.
+	// scope is the scope of the current block. If it is nil, the parser only finds the end of the body: it does not parse embedded
+	// SQL or resolve names.
 	scope   *scope
 	program *Program
 	depth   int
-	// queries is more than 0 where a query is read whose rows the program takes.
-	queries int
-	returns bool // there is a RETURN
+	// cursorQueries is positive while the parser is inside the query of a cursor declaration.
+	cursorQueries int
+	hasReturn     bool // the body contains a RETURN
 }
 
 func newParser(text string, o Options) *parser {
@@ -52,54 +54,54 @@ func (p *parser) fail(err error) {
 	if p.err == nil {
 		p.err = err
 	}
-	p.at = len(p.parts)
+	p.pos = len(p.parts)
 }
 
-// unexpected is an error of syntax at the present part.
+// unexpected records a syntax error at the current token.
 func (p *parser) unexpected() {
 	at := len(p.text)
 	if !p.atEnd() {
-		at = p.parts[p.at].From
+		at = p.parts[p.pos].From
 	}
 	p.fail(&sqlerr.Error{Code: mysql.ErrParse, Message: syntax.UnexpectedWithin(p.text, at, p.Mode)})
 }
 
-func (p *parser) atEnd() bool { return p.at >= len(p.parts) }
+func (p *parser) atEnd() bool { return p.pos >= len(p.parts) }
 
-// part is the n-th one from here on, the zero value beyond the end.
-func (p *parser) part(n int) syntax.Part {
-	if p.at+n >= len(p.parts) {
+// peek returns the token n positions after the current one, or the zero value past the end of the input.
+func (p *parser) peek(n int) syntax.Part {
+	if p.pos+n >= len(p.parts) {
 		return syntax.Part{}
 	}
-	return p.parts[p.at+n]
+	return p.parts[p.pos+n]
 }
 
 func (p *parser) next() {
 	if !p.atEnd() {
-		p.at++
+		p.pos++
 	}
 }
 
-// is reports whether words follow.
+// is reports whether the next tokens are words.
 func (p *parser) is(words ...string) bool {
 	for i, w := range words {
-		if p.part(i).Word != w {
+		if p.peek(i).Word != w {
 			return false
 		}
 	}
 	return true
 }
 
-// accept reads words if they follow.
+// accept consumes words if they are the next tokens, and reports whether it did.
 func (p *parser) accept(words ...string) bool {
 	if !p.is(words...) {
 		return false
 	}
-	p.at += len(words)
+	p.pos += len(words)
 	return true
 }
 
-// expect reads words that have to follow.
+// expect consumes words, or records a syntax error.
 func (p *parser) expect(words ...string) {
 	for _, w := range words {
 		if !p.accept(w) {
@@ -109,7 +111,7 @@ func (p *parser) expect(words ...string) {
 	}
 }
 
-// oneOf reads one of some words, and gives it in upper case.
+// oneOf consumes one of words and returns it in upper case.
 func (p *parser) oneOf(words ...string) string {
 	for _, w := range words {
 		if p.accept(w) {
@@ -121,7 +123,7 @@ func (p *parser) oneOf(words ...string) string {
 }
 
 func (p *parser) identifier() string {
-	name, ok := p.part(0).Identifier()
+	name, ok := p.peek(0).Identifier()
 	if !ok {
 		p.unexpected()
 		return ""
@@ -130,7 +132,7 @@ func (p *parser) identifier() string {
 	return name
 }
 
-// name reads a name that may have a database.
+// name parses a name with an optional database qualifier.
 func (p *parser) name() Name {
 	n := Name{Name: p.identifier()}
 	if p.accept(".") {
@@ -139,7 +141,7 @@ func (p *parser) name() Name {
 	return n
 }
 
-// between is the text of some parts, without the last.
+// between returns the source text of the tokens in [start, end).
 func (p *parser) between(start, end int) string {
 	if start >= end || end > len(p.parts) {
 		return ""

@@ -7,21 +7,24 @@ import (
 	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
 )
 
-// pureFunctions give the same result for the same arguments, in every session.
+// pureFunctions are the functions whose result depends only on their arguments, in any session.
 var pureFunctions = map[string]bool{
-	"abs": true, "ceil": true, "ceiling": true, "floor": true, "mod": true, "sign": true, "greatest": true, "least": true, "ifnull": true, "nullif": true,
-	"coalesce": true, "if": true, "isnull": true, "concat": true, "concat_ws": true, "length": true, "char_length": true, "left": true, "right": true,
-	"substring": true, "substr": true, "mid": true, "upper": true, "lower": true, "ucase": true, "lcase": true, "ltrim": true, "rtrim": true, "replace": true,
+	"abs": true, "ceil": true, "ceiling": true, "floor": true, "mod": true, "sign": true, "greatest": true, "least": true,
+	"ifnull": true, "nullif": true, "coalesce": true, "if": true, "isnull": true,
+	"concat": true, "concat_ws": true, "length": true, "char_length": true, "left": true, "right": true,
+	"substring": true, "substr": true, "mid": true, "upper": true, "lower": true, "ucase": true, "lcase": true,
+	"ltrim": true, "rtrim": true, "replace": true,
 	"locate": true, "instr": true, "repeat": true, "reverse": true, "lpad": true, "rpad": true,
 }
 
-// purity looks for what makes an expression depend on more than its variables.
-type purity struct{ impure bool }
+// purityChecker is an AST visitor that detects whether an expression depends on anything but its variables.
+type purityChecker struct{ impure bool }
 
 // Enter implements ast.Visitor.
-func (v *purity) Enter(n ast.Node) (ast.Node, bool) {
+func (v *purityChecker) Enter(n ast.Node) (ast.Node, bool) {
 	switch n := n.(type) {
-	case *ast.DoStmt, *ast.BinaryOperationExpr, *ast.UnaryOperationExpr, *ast.ParenthesesExpr, *ast.ColumnNameExpr, *ast.ColumnName, *driver.ValueExpr,
+	case *ast.DoStmt, *ast.BinaryOperationExpr, *ast.UnaryOperationExpr, *ast.ParenthesesExpr,
+		*ast.ColumnNameExpr, *ast.ColumnName, *driver.ValueExpr,
 		*ast.IsNullExpr, *ast.IsTruthExpr, *ast.BetweenExpr, *ast.PatternLikeOrIlikeExpr, *ast.CaseExpr, *ast.WhenClause:
 	case *ast.PatternInExpr:
 		v.impure = v.impure || n.Sel != nil
@@ -34,15 +37,15 @@ func (v *purity) Enter(n ast.Node) (ast.Node, bool) {
 }
 
 // Leave implements ast.Visitor.
-func (v *purity) Leave(n ast.Node) (ast.Node, bool) { return n, true }
+func (v *purityChecker) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 func isPure(n ast.Node) bool {
-	v := &purity{}
+	v := &purityChecker{}
 	n.Accept(v)
 	return !v.impure
 }
 
-// ArgumentName is the name of the column that stands for a value in a pure expression.
+// ArgumentName returns the name of the column that represents the i-th input of a pure expression.
 func ArgumentName(i int) string { return "$" + strconv.Itoa(i) }
 
 func argument(i int) ast.ExprNode {

@@ -10,55 +10,56 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// routineHeader reads the parameters of a procedure or function, what it returns, and its characteristics.
+// routineHeader parses the parameter list, return type and characteristics of a procedure or function.
 func (p *parser) routineHeader(h *Header) {
 	if !p.is("(") {
 		p.unexpected()
 		return
 	}
-	start := p.at
+	start := p.pos
 	p.next()
-	for !p.atEnd() && !(p.is(")") && p.part(0).Depth == p.parts[start].Depth) {
+	for !p.atEnd() && !(p.is(")") && p.peek(0).Depth == p.parts[start].Depth) {
 		p.next()
 	}
-	h.Params = p.between(start+1, p.at)
+	h.Params = p.between(start+1, p.pos)
 	p.expect(")")
 	if h.Kind == Function {
 		p.expect("returns")
-		start = p.at
+		start = p.pos
 		p.skipType()
-		h.Returns = p.between(start, p.at)
+		h.Returns = p.between(start, p.pos)
 	}
 	h.Traits = p.traits(schema.Traits{Access: "CONTAINS SQL", Security: "DEFINER"})
 }
 
-// typeWords may follow the name of a type.
-var typeWords = []string{
-	"unsigned", "signed", "zerofill", "binary", "ascii", "unicode", "byte", "precision", "varying", "varchar", "varcharacter", "varbinary", "char",
+// typeKeywords are the keywords that can follow a type name as part of the type.
+var typeKeywords = []string{
+	"unsigned", "signed", "zerofill", "binary", "ascii", "unicode", "byte", "precision", "varying",
+	"varchar", "varcharacter", "varbinary", "char",
 	"character", "text",
 }
 
-// skipType goes to the end of a type.
+// skipType advances past a data type.
 func (p *parser) skipType() {
-	if p.part(0).Kind != syntax.Word {
+	if p.peek(0).Kind != syntax.Word {
 		p.unexpected()
 		return
 	}
 	for p.next(); p.err == nil; {
 		switch {
 		case p.is("("):
-			depth := p.part(0).Depth
-			for p.next(); !p.atEnd() && !(p.is(")") && p.part(0).Depth == depth); {
+			depth := p.peek(0).Depth
+			for p.next(); !p.atEnd() && !(p.is(")") && p.peek(0).Depth == depth); {
 				p.next()
 			}
 			p.expect(")")
 		case p.is("character", "set"):
-			p.at += 2
+			p.pos += 2
 			p.next()
 		case p.is("charset"), p.is("collate"):
 			p.next()
 			p.next()
-		case slices.Contains(typeWords, p.part(0).Word):
+		case slices.Contains(typeKeywords, p.peek(0).Word):
 			p.next()
 		default:
 			return
@@ -66,7 +67,7 @@ func (p *parser) skipType() {
 	}
 }
 
-// ReadAlter reads what an ALTER PROCEDURE or ALTER FUNCTION says of the characteristics t that a routine has.
+// ReadAlter parses the characteristics in ALTER PROCEDURE or ALTER FUNCTION and returns t with them applied.
 func ReadAlter(text string, t schema.Traits, o Options) (schema.Traits, error) {
 	p := newParser(text, o)
 	t = p.traits(t)
@@ -76,7 +77,7 @@ func ReadAlter(text string, t schema.Traits, o Options) (schema.Traits, error) {
 	return t, p.err
 }
 
-// traits reads characteristics of a routine, which change t.
+// traits parses routine characteristics and returns t with them applied.
 func (p *parser) traits(t schema.Traits) schema.Traits {
 	for p.err == nil {
 		switch {
@@ -105,9 +106,9 @@ func (p *parser) traits(t schema.Traits) schema.Traits {
 	return t
 }
 
-// stringValue reads a string.
+// stringValue parses a string literal and returns its value.
 func (p *parser) stringValue() string {
-	text := p.part(0)
+	text := p.peek(0)
 	if text.Kind != syntax.String || text.Form == syntax.Open {
 		p.unexpected()
 		return ""
@@ -116,7 +117,7 @@ func (p *parser) stringValue() string {
 	return text.Value(p.Mode)
 }
 
-// params declares the parameters of a routine.
+// params declares the parameters of a routine and the result of a function.
 func (p *parser) params(h *Header) {
 	list := newParser(h.Params, p.Options)
 	list.kind, list.scope, list.program = p.kind, p.scope, p.program
@@ -141,7 +142,7 @@ func (p *parser) params(h *Header) {
 			return
 		}
 		param.Variable = &Variable{Name: name, Type: ft}
-		p.add(param.Variable)
+		p.allocateSlot(param.Variable)
 		p.scope.variables = append(p.scope.variables, param.Variable)
 		p.program.Params = append(p.program.Params, param)
 		if !list.accept(",") && !list.atEnd() {

@@ -10,89 +10,90 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// Frame is what a run of a program begins with.
+// Frame holds the inputs and outputs of one execution of a program.
 type Frame struct {
-	// Params are the values of the parameters, and at the end of the run what they are then.
+	// Params holds the argument values. Run overwrites them with the final values of the parameters.
 	Params []Value
-	// Old and New are the row that a trigger is about. It may change New.
+	// Old and New are a trigger's OLD and NEW rows. The trigger may modify New.
 	Old, New []datum.Datum
 }
 
-// run is a program under way.
-type run struct {
+// interpreter is the state of one execution of a program.
+type interpreter struct {
 	*Program
 	*Frame
 	host    Host
 	locals  []Value
 	cursors []Rows
-	blocks  []*Block    // around the statement that runs, whose handlers hold for it
-	handled *Diagnostic // the condition that the running handler is for
-	cause   error       // of which it comes; nil: it is a warning
+	blocks  []*Block    // enclosing blocks whose handlers are active, outermost first
+	handled *Diagnostic // the condition that activated the running handler
+	cause   error       // the error behind handled; nil for a warning
 	result  Value
 }
 
-// end says how a statement has ended.
-type end struct {
-	how   way
-	label string // of leaves and repeats
-	block *Block // of exits
+// completion describes where control goes after a statement.
+type completion struct {
+	flow  controlFlow
+	label string // target of flowLeave and flowIterate
+	block *Block // target of flowExit
 }
 
-type way uint8
+// controlFlow is the kind of a completion.
+type controlFlow uint8
 
 const (
-	proceeds way = iota
-	leaves       // a block or loop
-	repeats      // a loop
-	exits        // the block of a handler
-	returns
+	flowNext    controlFlow = iota // continue with the next statement
+	flowLeave                      // LEAVE a block or loop
+	flowIterate                    // ITERATE a loop
+	flowExit                       // leave the block that declares an EXIT handler
+	flowReturn                     // RETURN from a function
 )
 
-// Run runs the program, and gives the result of a function.
+// Run executes the program. For a function, it returns the result.
 func (p *Program) Run(ctx context.Context, host Host, f *Frame) (_ Value, err error) {
-	r := &run{Program: p, Frame: f, host: host, locals: make([]Value, len(p.Variables)), cursors: make([]Rows, p.cursors)}
+	r := &interpreter{Program: p, Frame: f, host: host, locals: make([]Value, len(p.Variables)), cursors: make([]Rows, p.cursors)}
 	copy(r.locals, f.Params)
 	defer r.closeCursors()
-	e, err := r.do(ctx, p.Body)
+	e, err := r.execute(ctx, p.Body)
 	if err != nil {
 		return Value{}, err
 	}
 	copy(f.Params, r.locals)
-	if p.Kind == Function && e.how != returns {
+	if p.Kind == Function && e.flow != flowReturn {
 		return Value{}, sqlerr.New(mysql.ErrSpNoreturnend, p.Name)
 	}
 	return r.result, nil
 }
 
-func (r *run) closeCursors() {
+func (r *interpreter) closeCursors() {
 	for i := range r.cursors {
 		r.closeCursor(i)
 	}
 }
 
-func (r *run) closeCursor(i int) {
+func (r *interpreter) closeCursor(i int) {
 	if r.cursors[i] != nil {
-		_ = r.cursors[i].Close() // all rows are there: closing gives memory back
+		_ = r.cursors[i].Close() // the rows are materialized, so Close only frees them
 		r.cursors[i] = nil
 	}
 }
 
-// do runs a statement. An error that it returns is one that no handler of the program handles.
-func (r *run) do(ctx context.Context, s Statement) (end, error) {
+// execute executes a statement. It returns an error only if no handler of the program catches it.
+func (r *interpreter) execute(ctx context.Context, s Statement) (completion, error) {
 	switch s := s.(type) {
 	case *Block:
 		return r.block(ctx, s)
 	case Sequence:
-		return r.all(ctx, s)
+		return r.executeList(ctx, s)
 	case *If:
-		return r.choose(ctx, s)
+		return r.executeIf(ctx, s)
 	case *Loop:
 		return r.loop(ctx, s)
 	case *Jump:
 		if s.Again {
-			return end{how: repeats, label: s.Label}, nil
+			return completion{flow: flowIterate, label: s.Label}, nil
 		}
-		return end{how: leaves, label: s.Label}, nil
+		return completion{flow: flowLeave, label: s.Label}, nil
 	case *Return:
 		v, err := r.evaluate(ctx, s.Value)
 		if err == nil {
@@ -101,16 +102,16 @@ func (r *run) do(ctx context.Context, s Statement) (end, error) {
 		if err != nil {
 			return r.handle(ctx, err)
 		}
-		return end{how: returns}, nil
+		return completion{flow: flowReturn}, nil
 	}
-	if err := r.step(ctx, s); err != nil {
+	if err := r.executeSimple(ctx, s); err != nil {
 		return r.handle(ctx, err)
 	}
-	return r.warned(ctx)
+	return r.handleWarnings(ctx)
 }
 
-// step runs a statement that has no others in it.
-func (r *run) step(ctx context.Context, s Statement) error {
+// executeSimple executes a statement that contains no other statements.
+func (r *interpreter) executeSimple(ctx context.Context, s Statement) error {
 	switch s := s.(type) {
 	case *SQL:
 		return r.sql(ctx, s)
@@ -137,20 +138,20 @@ func (r *run) step(ctx context.Context, s Statement) error {
 	case *Diagnostics:
 		return r.diagnostics(ctx, s)
 	default:
-		return sqlerr.NotSupported("a statement of type %T", s)
+		return sqlerr.NotSupported("statement type %T", s)
 	}
 }
 
-func (r *run) all(ctx context.Context, list []Statement) (end, error) {
+func (r *interpreter) executeList(ctx context.Context, list []Statement) (completion, error) {
 	for _, s := range list {
-		if e, err := r.do(ctx, s); e.how != proceeds || err != nil {
+		if e, err := r.execute(ctx, s); e.flow != flowNext || err != nil {
 			return e, err
 		}
 	}
-	return end{}, nil
+	return completion{}, nil
 }
 
-func (r *run) block(ctx context.Context, b *Block) (end, error) {
+func (r *interpreter) block(ctx context.Context, b *Block) (completion, error) {
 	for _, v := range b.Variables {
 		if err := r.declare(ctx, v); err != nil {
 			return r.handle(ctx, err)
@@ -158,18 +159,18 @@ func (r *run) block(ctx context.Context, b *Block) (end, error) {
 	}
 	outer := r.blocks
 	r.blocks = append(outer[:len(outer):len(outer)], b)
-	e, err := r.all(ctx, b.Body)
+	e, err := r.executeList(ctx, b.Body)
 	r.blocks = outer
 	for _, c := range b.Cursors {
 		r.closeCursor(c.slot)
 	}
-	if e.how == leaves && b.Label != "" && strings.EqualFold(e.label, b.Label) || e.how == exits && e.block == b {
-		return end{}, err
+	if e.flow == flowLeave && b.Label != "" && strings.EqualFold(e.label, b.Label) || e.flow == flowExit && e.block == b {
+		return completion{}, err
 	}
 	return e, err
 }
 
-func (r *run) declare(ctx context.Context, v *Variable) error {
+func (r *interpreter) declare(ctx context.Context, v *Variable) error {
 	r.locals[v.slot] = Value{Type: v.Type}
 	if v.Default == nil {
 		return nil
@@ -181,63 +182,62 @@ func (r *run) declare(ctx context.Context, v *Variable) error {
 	return r.assign(ctx, Place{Index: v.slot}, val)
 }
 
-func (r *run) choose(ctx context.Context, s *If) (end, error) {
+func (r *interpreter) executeIf(ctx context.Context, s *If) (completion, error) {
 	for _, b := range s.Branches {
-		holds, err := r.holds(ctx, b.Condition)
+		holds, err := r.evaluateCondition(ctx, b.Condition)
 		if err != nil {
 			return r.handle(ctx, err)
 		}
 		if holds {
-			return r.all(ctx, b.Body)
+			return r.executeList(ctx, b.Body)
 		}
 	}
 	if s.Case {
 		return r.handle(ctx, sqlerr.New(mysql.ErrSpCaseNotFound))
 	}
-	return r.all(ctx, s.Else)
+	return r.executeList(ctx, s.Else)
 }
 
-func (r *run) loop(ctx context.Context, l *Loop) (end, error) {
+func (r *interpreter) loop(ctx context.Context, l *Loop) (completion, error) {
 	for {
 		if ctx.Err() != nil {
-			return end{}, context.Cause(ctx)
+			return completion{}, context.Cause(ctx)
 		}
 		if l.While != nil {
-			if holds, err := r.holds(ctx, l.While); err != nil {
+			if holds, err := r.evaluateCondition(ctx, l.While); err != nil {
 				return r.handle(ctx, err)
 			} else if !holds {
-				return end{}, nil
+				return completion{}, nil
 			}
 		}
-		e, err := r.all(ctx, l.Body)
+		e, err := r.executeList(ctx, l.Body)
 		own := l.Label != "" && strings.EqualFold(e.label, l.Label)
 		switch {
 		case err != nil:
 			return e, err
-		case e.how == leaves && own:
-			return end{}, nil
-		case e.how == repeats && own:
-			continue // UNTIL is at the end of the body, which is left out
-		case e.how != proceeds:
+		case e.flow == flowLeave && own:
+			return completion{}, nil
+		case e.flow == flowIterate && own:
+			continue // ITERATE skips the rest of the body, including UNTIL
+		case e.flow != flowNext:
 			return e, nil
 		}
 		if l.Until != nil {
-			if holds, err := r.holds(ctx, l.Until); err != nil {
+			if holds, err := r.evaluateCondition(ctx, l.Until); err != nil {
 				return r.handle(ctx, err)
 			} else if holds {
-				return end{}, nil
+				return completion{}, nil
 			}
 		}
 	}
 }
 
-// evaluate computes an expression.
-func (r *run) evaluate(ctx context.Context, s *SQL) (Value, error) {
+func (r *interpreter) evaluate(ctx context.Context, s *SQL) (Value, error) {
 	return r.host.Evaluate(ctx, s, r.values(s))
 }
 
-// holds computes a condition, which is 0 or 1.
-func (r *run) holds(ctx context.Context, s *SQL) (bool, error) {
+// evaluateCondition reports whether the condition s is true. The compiler has wrapped it in IS TRUE, so it evaluates to 0 or 1.
+func (r *interpreter) evaluateCondition(ctx context.Context, s *SQL) (bool, error) {
 	v, err := r.evaluate(ctx, s)
 	if err != nil || v.IsNull() {
 		return false, err
@@ -245,8 +245,8 @@ func (r *run) holds(ctx context.Context, s *SQL) (bool, error) {
 	return v.Int64() != 0, nil
 }
 
-// values are those that a statement reads.
-func (r *run) values(s *SQL) []Value {
+// values returns the current values of s.Reads.
+func (r *interpreter) values(s *SQL) []Value {
 	args := make([]Value, len(s.Reads))
 	for i, at := range s.Reads {
 		args[i] = r.read(at)
@@ -254,7 +254,7 @@ func (r *run) values(s *SQL) []Value {
 	return args
 }
 
-func (r *run) read(at Place) Value {
+func (r *interpreter) read(at Place) Value {
 	switch at.Kind {
 	case NewRow:
 		return Value{r.New[at.Index], r.Columns[at.Index].Type}
@@ -267,7 +267,7 @@ func (r *run) read(at Place) Value {
 	}
 }
 
-func (r *run) assign(ctx context.Context, at Place, v Value) (err error) {
+func (r *interpreter) assign(ctx context.Context, at Place, v Value) (err error) {
 	switch at.Kind {
 	case UserVar:
 		r.host.SetUserVar(at.User, v)

@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// scope has the names that a block declares.
+// scope holds the names that a block declares.
 type scope struct {
 	parent     *scope
 	variables  []*Variable
@@ -17,11 +17,11 @@ type scope struct {
 	conditions map[string]Condition // by lower-case name
 	label      string
 	loops      bool
-	// barrier: statements cannot jump out of it, as those of a handler.
+	// barrier is true for the scope of a handler body. LEAVE and ITERATE cannot refer to labels outside it.
 	barrier bool
 }
 
-// enter begins a scope inside the present one, until the function is called that it returns.
+// enter pushes a nested scope and returns a function that pops it.
 func (p *parser) enter(inner *scope) (leave func()) {
 	outer := p.scope
 	if outer == nil {
@@ -34,7 +34,7 @@ func (p *parser) enter(inner *scope) (leave func()) {
 	return func() { p.scope = outer }
 }
 
-// hasLabel reports whether a statement can leave a block or loop, or begin a loop again.
+// hasLabel reports whether label names a visible enclosing block or loop. If loops is true, it must name a loop.
 func (s *scope) hasLabel(label string, loops bool) bool {
 	for ; s != nil && !s.barrier; s = s.parent {
 		if s.label != "" && strings.EqualFold(s.label, label) {
@@ -44,7 +44,7 @@ func (s *scope) hasLabel(label string, loops bool) bool {
 	return false
 }
 
-// variable finds one of the scope's own.
+// variable returns the variable declared in s itself with the given name, or nil.
 func (s *scope) variable(name string) *Variable {
 	if i := slices.IndexFunc(s.variables, func(v *Variable) bool { return strings.EqualFold(v.Name, name) }); i >= 0 {
 		return s.variables[i]
@@ -59,7 +59,7 @@ func (s *scope) cursor(name string) *Cursor {
 	return nil
 }
 
-// findVariable finds the variable that a name means.
+// findVariable resolves a variable name, innermost scope first. It returns nil if there is no such variable.
 func (p *parser) findVariable(name string) *Variable {
 	for s := p.scope; s != nil; s = s.parent {
 		if v := s.variable(name); v != nil {
@@ -79,7 +79,7 @@ func (p *parser) findCursor(name string) *Cursor {
 	return nil
 }
 
-// rowColumn is a column of NEW or OLD. ok is false for other names.
+// rowColumn resolves NEW.name or OLD.name in a trigger. ok is false for other qualifiers and outside triggers.
 func (p *parser) rowColumn(row, name string) (at Place, ok bool, err error) {
 	kind := NewRow
 	if strings.EqualFold(row, "OLD") {
@@ -100,8 +100,8 @@ func (p *parser) rowColumn(row, name string) (at Place, ok bool, err error) {
 	return Place{Kind: kind, Index: col.Offset}, true, nil
 }
 
-// assignable refuses to change a row that a trigger cannot change.
-func (p *parser) assignable(at Place) error {
+// checkAssignable rejects an assignment to OLD, or to NEW in an AFTER trigger.
+func (p *parser) checkAssignable(at Place) error {
 	switch {
 	case at.Kind == OldRow:
 		return sqlerr.New(mysql.ErrTrgCantChangeRow, "OLD", "")
@@ -111,12 +111,13 @@ func (p *parser) assignable(at Place) error {
 	return nil
 }
 
-// tryPlace reads what can be assigned: a variable, a column of NEW, or a user variable. ok is false for anything else.
-func (p *parser) tryPlace() (at Place, ok bool) {
+// tryTarget parses an assignment target: a local variable, a column of NEW or OLD, or a user variable. ok is false for anything
+// else.
+func (p *parser) tryTarget() (at Place, ok bool) {
 	if name, found := p.userVariable(); found {
 		return Place{Kind: UserVar, User: name}, true
 	}
-	if _, isName := p.part(0).Identifier(); !isName {
+	if _, isName := p.peek(0).Identifier(); !isName {
 		return Place{}, false
 	}
 	n := p.name()
@@ -125,7 +126,7 @@ func (p *parser) tryPlace() (at Place, ok bool) {
 	}
 	if n.DB != "" {
 		if p.kind == Trigger && strings.EqualFold(n.DB, "OLD") {
-			return Place{Kind: OldRow}, true // which nothing can be assigned to
+			return Place{Kind: OldRow}, true // checkAssignable rejects it
 		}
 		at, ok, err := p.rowColumn(n.DB, n.Name)
 		if err != nil {
@@ -139,28 +140,28 @@ func (p *parser) tryPlace() (at Place, ok bool) {
 	return Place{}, false
 }
 
-// userVariable reads @name, @'name' or @`name`.
+// userVariable parses @name, @'name' or @`name`.
 func (p *parser) userVariable() (name string, ok bool) {
-	if name, ok = p.part(0).UserVariable(); ok {
+	if name, ok = p.peek(0).UserVariable(); ok {
 		p.next()
 	}
 	return strings.ToLower(name), ok
 }
 
-// places reads a list of variables that get values.
-func (p *parser) places() (list []Place) {
+// targets parses the variable list of an INTO clause.
+func (p *parser) targets() (list []Place) {
 	for {
-		start := p.at
-		at, ok := p.tryPlace()
+		start := p.pos
+		at, ok := p.tryTarget()
 		if p.err != nil {
 			return nil
 		}
 		if !ok && p.scope != nil {
-			p.at = start
+			p.pos = start
 			p.fail(sqlerr.New(mysql.ErrSpUndeclaredVar, p.identifier()))
 			return nil
 		}
-		if err := p.assignable(at); p.scope != nil && err != nil {
+		if err := p.checkAssignable(at); p.scope != nil && err != nil {
 			p.fail(err)
 			return nil
 		}

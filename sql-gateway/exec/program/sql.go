@@ -17,16 +17,17 @@ func syntaxError(near string) error {
 	return &sqlerr.Error{Code: mysql.ErrParse, Message: "You have an error in your SQL syntax near '" + near + "'"}
 }
 
-// skipTo goes to the next of some words that belongs to the statement itself: not to parentheses or a CASE in an expression.
+// skipTo advances to the next token that is one of words and is not nested in parentheses or a CASE expression. It also stops at a
+// semicolon and at the end of the enclosing parentheses.
 func (p *parser) skipTo(words ...string) {
-	base, cases := p.part(0).Depth, 0
+	base, cases := p.peek(0).Depth, 0
 	for ; !p.atEnd(); p.next() {
-		part := p.part(0)
+		part := p.peek(0)
 		if part.Word == ";" || part.Depth < base {
 			return
 		}
-		if p.at > 0 && p.parts[p.at-1].Word == "." {
-			continue // the name of a column
+		if p.pos > 0 && p.parts[p.pos-1].Word == "." {
+			continue // a qualified name, not a keyword
 		}
 		switch {
 		case part.Depth == base && cases == 0 && slices.Contains(words, part.Word):
@@ -39,17 +40,17 @@ func (p *parser) skipTo(words ...string) {
 	}
 }
 
-// expression reads one up to a word that follows it.
+// expression parses an expression that ends at one of the tokens in until.
 func (p *parser) expression(until ...string) *SQL {
-	start := p.at
+	start := p.pos
 	p.skipTo(until...)
-	if start == p.at {
+	if start == p.pos {
 		p.unexpected()
 	}
 	if p.scope == nil || p.err != nil {
 		return nil
 	}
-	text := p.between(start, p.at)
+	text := p.between(start, p.pos)
 	node, err := p.Parse("DO " + text)
 	if err != nil {
 		p.fail(err)
@@ -66,8 +67,8 @@ func (p *parser) expression(until ...string) *SQL {
 	return s
 }
 
-// truth reads a condition: an expression that is made 0 or 1.
-func (p *parser) truth(until string) *SQL {
+// boolExpression parses a condition and wraps it in IS TRUE, so that it evaluates to 0 or 1.
+func (p *parser) boolExpression(until string) *SQL {
 	s := p.expression(until)
 	if s != nil {
 		s.Expr = &ast.IsTruthExpr{Expr: s.Expr, True: 1}
@@ -75,23 +76,24 @@ func (p *parser) truth(until string) *SQL {
 	return s
 }
 
-// condition reads that of a CASE. If it has a value, the expression is compared with it.
-func (p *parser) condition(value *Variable) *SQL {
+// whenCondition parses the expression of a WHEN clause. For a simple CASE, value holds the operand and the result is the comparison
+// with it.
+func (p *parser) whenCondition(value *Variable) *SQL {
 	if value == nil {
-		return p.truth("then")
+		return p.boolExpression("then")
 	}
 	s := p.expression("then")
 	if s == nil {
 		return s
 	}
-	s.Expr = &ast.BinaryOperationExpr{Op: opcode.EQ, L: s.reader(), R: s.Expr}
+	s.Expr = &ast.BinaryOperationExpr{Op: opcode.EQ, L: s.nextInput(), R: s.Expr}
 	s.Reads = append(s.Reads, Place{Index: value.slot})
 	s.Expr = &ast.IsTruthExpr{Expr: s.Expr, True: 1}
 	return s
 }
 
-// reader makes the expression that gives the next value to read.
-func (s *SQL) reader() ast.ExprNode {
+// nextInput returns the expression that refers to the next entry appended to s.Reads.
+func (s *SQL) nextInput() ast.ExprNode {
 	if s.Pure {
 		return argument(len(s.Reads))
 	}
@@ -100,10 +102,10 @@ func (s *SQL) reader() ast.ExprNode {
 	return marker
 }
 
-// sql reads a statement of the SQL engine.
+// sql parses an embedded SQL statement.
 func (p *parser) sql() Statement {
-	start := p.at
-	kind := KindOf(p.text[p.part(0).From:], p.Mode)
+	start := p.pos
+	kind := KindOf(p.text[p.peek(0).From:], p.Mode)
 	p.skipTo()
 	if p.scope == nil || p.err != nil {
 		return nil
@@ -112,7 +114,7 @@ func (p *parser) sql() Statement {
 		p.fail(sqlerr.New(mysql.ErrSpNoRecursiveCreate, string(kind)))
 		return nil
 	}
-	end := p.at
+	end := p.pos
 	s := &SQL{}
 	text, counts := p.withoutVariables(s, start, end)
 	s.Text = p.between(start, end)
@@ -124,7 +126,7 @@ func (p *parser) sql() Statement {
 		err = syntaxError(s.Text)
 	}
 	if err == nil {
-		err = p.allowed(node, len(s.Into) > 0 || p.queries > 0)
+		err = p.checkAllowed(node, len(s.Into) > 0 || p.cursorQueries > 0)
 	}
 	if err != nil {
 		p.fail(err)
@@ -132,11 +134,12 @@ func (p *parser) sql() Statement {
 	}
 	p.bind(s, node, counts)
 	s.Node = node
-	p.at = end
+	p.pos = end
 	return s
 }
 
-// parseStatement parses a statement. KILL may have a variable, for which the SQL parser has no place: it is read as reads says.
+// parseStatement parses text with the SQL parser. That parser does not accept a variable as the operand of KILL, so parseStatement
+// replaces the variable with a parameter marker and stores it in *reads.
 func (p *parser) parseStatement(text string, reads *[]Place) (ast.StmtNode, error) {
 	parts := syntax.Parts(text, p.Mode)
 	last := len(parts) - 1
@@ -156,8 +159,9 @@ func (p *parser) parseStatement(text string, reads *[]Place) (ast.StmtNode, erro
 	return node, err
 }
 
-// withoutVariables is the text of a statement without the variables that its grammar has no place for: those of INTO, and those in LIMIT, which it
-// returns, and for which it leaves question marks.
+// withoutVariables returns the text of the statement in tokens [start, end) without the variables that the SQL grammar does not
+// accept. It blanks out the INTO clause and stores its targets in s.Into. It replaces variables in LIMIT clauses with parameter
+// markers and returns them in counts.
 func (p *parser) withoutVariables(s *SQL, start, end int) (text string, counts []Place) {
 	from := p.parts[start].From
 	out := []byte(p.text[from:p.parts[end-1].To()])
@@ -169,14 +173,15 @@ func (p *parser) withoutVariables(s *SQL, start, end int) (text string, counts [
 		part := p.parts[i]
 		switch {
 		case part.Word == "?":
-			p.at = i
+			p.pos = i
 			p.unexpected()
-		case part.Word == "into" && query && part.Depth == p.parts[start].Depth && i+1 < end && p.parts[i+1].Word != "outfile" && p.parts[i+1].Word != "dumpfile":
-			p.at = i + 1
-			s.Into = p.places()
+		case part.Word == "into" && query && part.Depth == p.parts[start].Depth &&
+			i+1 < end && p.parts[i+1].Word != "outfile" && p.parts[i+1].Word != "dumpfile":
+			p.pos = i + 1
+			s.Into = p.targets()
 			if p.err == nil {
-				blank(i, p.at, "")
-				i = p.at - 1
+				blank(i, p.pos, "")
+				i = p.pos - 1
 			}
 		case part.Word == "limit":
 			for i+1 < end {
@@ -197,11 +202,12 @@ func (p *parser) withoutVariables(s *SQL, start, end int) (text string, counts [
 	return string(out), counts
 }
 
-// bind makes parameters of the variables in a statement. counts are those of its LIMIT clauses, which are parameters already.
+// bind replaces the variable references in node with parameters, and sets s.Reads and s.Key. counts are the variables of LIMIT
+// clauses, which are parameter markers already.
 func (p *parser) bind(s *SQL, node ast.Node, counts []Place) {
 	b := &binder{p: p, pure: s.Pure, reads: counts}
 	if len(counts) > 0 {
-		b.number(node)
+		b.numberMarkers(node)
 	}
 	node.Accept(b)
 	if b.err != nil {
@@ -210,7 +216,7 @@ func (p *parser) bind(s *SQL, node ast.Node, counts []Place) {
 	s.Reads, s.Key = b.reads, s.Text+"\x00"+strings.Join(b.names, ",")
 }
 
-// binder replaces names of variables by parameter markers.
+// binder is an AST visitor that replaces variable references with parameter markers.
 type binder struct {
 	p     *parser
 	pure  bool
@@ -219,9 +225,9 @@ type binder struct {
 	err   error
 }
 
-// number gives the markers of a text their numbers, in its order.
-func (b *binder) number(node ast.Node) {
-	found := &markers{}
+// numberMarkers numbers the existing parameter markers of node in source order.
+func (b *binder) numberMarkers(node ast.Node) {
+	found := &markerCollector{}
 	node.Accept(found)
 	slices.SortFunc(found.list, func(a, b *driver.ParamMarkerExpr) int { return a.Offset - b.Offset })
 	for i, m := range found.list {
@@ -229,19 +235,20 @@ func (b *binder) number(node ast.Node) {
 	}
 }
 
-type markers struct{ list []*driver.ParamMarkerExpr }
+// markerCollector is an AST visitor that collects parameter markers.
+type markerCollector struct{ list []*driver.ParamMarkerExpr }
 
-func (m *markers) Enter(n ast.Node) (ast.Node, bool) {
+func (m *markerCollector) Enter(n ast.Node) (ast.Node, bool) {
 	if marker, ok := n.(*driver.ParamMarkerExpr); ok {
 		m.list = append(m.list, marker)
 	}
 	return n, false
 }
 
-func (m *markers) Leave(n ast.Node) (ast.Node, bool) { return n, true }
+func (m *markerCollector) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
-// place is what a column name means if it is that of a variable.
-func (b *binder) place(c *ast.ColumnName) (at Place, ok bool) {
+// resolve returns the variable or trigger column that c refers to. ok is false if c is an ordinary column.
+func (b *binder) resolve(c *ast.ColumnName) (at Place, ok bool) {
 	if c.Schema.L != "" || b.err != nil {
 		return Place{}, false
 	}
@@ -260,12 +267,12 @@ func (b *binder) Enter(n ast.Node) (ast.Node, bool) {
 	switch n := n.(type) {
 	case *ast.SelectField:
 		if c, ok := n.Expr.(*ast.ColumnNameExpr); ok && n.AsName.L == "" {
-			if _, ok := b.place(c.Name); ok {
-				n.AsName = c.Name.Name // the result is named for the variable
+			if _, ok := b.resolve(c.Name); ok {
+				n.AsName = c.Name.Name // the result column keeps the variable's name
 			}
 		}
 	case *ast.ValuesExpr:
-		return n, true // names a column
+		return n, true // the argument of VALUES() is always a column
 	}
 	return n, false
 }
@@ -276,11 +283,11 @@ func (b *binder) Leave(n ast.Node) (ast.Node, bool) {
 	if !ok {
 		return n, b.err == nil
 	}
-	at, ok := b.place(c.Name)
+	at, ok := b.resolve(c.Name)
 	if !ok {
 		return n, b.err == nil
 	}
-	read := (&SQL{Pure: b.pure, Reads: b.reads}).reader()
+	read := (&SQL{Pure: b.pure, Reads: b.reads}).nextInput()
 	b.reads, b.names = append(b.reads, at), append(b.names, c.Name.String())
 	return read, true
 }

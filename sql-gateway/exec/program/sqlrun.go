@@ -13,8 +13,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// sql runs a statement of the SQL engine. The row of a query with INTO goes to its places.
-func (r *run) sql(ctx context.Context, s *SQL) (err error) {
+// sql executes an embedded SQL statement. For SELECT ... INTO, it assigns the single result row to the targets.
+func (r *interpreter) sql(ctx context.Context, s *SQL) (err error) {
 	if s.Into == nil {
 		return r.host.Run(ctx, s, r.values(s))
 	}
@@ -44,12 +44,12 @@ func (r *run) sql(ctx context.Context, s *SQL) (err error) {
 	return sqlerr.New(mysql.ErrTooManyRows)
 }
 
-func (r *run) warn(code uint16) {
+func (r *interpreter) warn(code uint16) {
 	d := Diagnostic{Level: "Warning", Code: code, State: mysql.MySQLState[code], Message: mysql.MySQLErrName[code].Raw}
 	r.host.SetDiagnostics(append(r.host.Diagnostics(), d))
 }
 
-func (r *run) open(ctx context.Context, c *Cursor) (err error) {
+func (r *interpreter) open(ctx context.Context, c *Cursor) (err error) {
 	if r.cursors[c.slot] != nil {
 		return sqlerr.New(mysql.ErrSpCursorAlreadyOpen)
 	}
@@ -57,7 +57,7 @@ func (r *run) open(ctx context.Context, c *Cursor) (err error) {
 	return err
 }
 
-func (r *run) fetch(ctx context.Context, f *Fetch) error {
+func (r *interpreter) fetch(ctx context.Context, f *Fetch) error {
 	rows := r.cursors[f.slot]
 	if rows == nil {
 		return sqlerr.New(mysql.ErrSpCursorNotOpen)
@@ -79,7 +79,7 @@ func (r *run) fetch(ctx context.Context, f *Fetch) error {
 	return nil
 }
 
-func (r *run) call(ctx context.Context, c *Call) error {
+func (r *interpreter) call(ctx context.Context, c *Call) error {
 	args := make([]Value, len(c.Args))
 	for i, x := range c.Args {
 		var err error
@@ -103,12 +103,14 @@ func (r *run) call(ctx context.Context, c *Call) error {
 	return nil
 }
 
-// diagnostics is GET DIAGNOSTICS. It leaves what it asks about as it is.
-func (r *run) diagnostics(ctx context.Context, g *Diagnostics) error {
+// diagnostics executes GET DIAGNOSTICS. It does not change the diagnostics area.
+func (r *interpreter) diagnostics(ctx context.Context, g *Diagnostics) error {
 	list := r.host.Diagnostics()
 	if g.Stacked {
 		if r.handled == nil {
-			return &Raised{Diagnostic{Level: "Error", Code: codeNoStacked, State: "0Z002", Message: "GET STACKED DIAGNOSTICS when handler not active"}}
+			return &Raised{Diagnostic{
+				Level: "Error", Code: codeNoStacked, State: "0Z002", Message: "GET STACKED DIAGNOSTICS when handler not active",
+			}}
 		}
 		list = []Diagnostic{*r.handled}
 	}
@@ -140,13 +142,13 @@ func (r *run) diagnostics(ctx context.Context, g *Diagnostics) error {
 	return nil
 }
 
-// MySQL's codes for conditions that GET DIAGNOSTICS does not find.
+// MySQL error codes of GET DIAGNOSTICS: an invalid condition number, and STACKED outside a handler.
 const (
 	codeInvalidCondition = 1758
 	codeNoStacked        = 1887
 )
 
-// item is what GET DIAGNOSTICS says of a condition.
+// item returns the named condition information item of d.
 func (d *Diagnostic) item(name string) Value {
 	switch name {
 	case "RETURNED_SQLSTATE":
@@ -169,7 +171,7 @@ func textValue(s string) Value {
 	return Value{datum.NewString(s), newType(column.TypeVarchar, mysql.DefaultCharset, mysql.DefaultCollationID)}
 }
 
-// text is the value as a text.
+// text formats v as a string.
 func (v Value) text() string {
 	if v.Type == nil {
 		return string(v.AppendText(nil, newType(column.TypeVarchar, mysql.DefaultCharset, mysql.DefaultCollationID)))

@@ -8,20 +8,20 @@ import (
 
 // ConditionStmt is SIGNAL, RESIGNAL or GET DIAGNOSTICS outside of a stored program.
 type ConditionStmt struct {
-	*ast.DoStmt // for what the parser's interface asks for
+	*ast.DoStmt // embedded only to implement ast.StmtNode
 	*Program
 }
 
 // Accept implements ast.Node.
 func (s *ConditionStmt) Accept(v ast.Visitor) (ast.Node, bool) { return v.Leave(s) }
 
-// Asks reports whether the statement is about the conditions of the one before it.
+// Asks reports whether the statement is GET DIAGNOSTICS, which reads the conditions of the previous statement.
 func (s *ConditionStmt) Asks() bool {
 	_, asks := s.Body.(*Diagnostics)
 	return asks
 }
 
-// ReadCondition reads the text of a ConditionStmt; nil if it is another statement.
+// ReadCondition parses text as a ConditionStmt. It returns nil if text is another statement.
 func ReadCondition(text string, o Options) (*ConditionStmt, error) {
 	s := syntax.New(text, o.Mode)
 	if t := s.Next(); !t.Is("signal") && !t.Is("resignal") && !t.Is("get") {

@@ -5,25 +5,26 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 )
 
-// Program is a compiled body. One session uses it.
+// Program is the compiled body of a stored program. It belongs to one session and is not safe for concurrent use.
 type Program struct {
 	Kind Kind
 	Name string
 	Body Statement
-	// Variables are all that a run has, parameters first.
+	// Variables lists the parameters and then all local variables. A variable's index is its slot at run time.
 	Variables []*Variable
-	// Params is how many of them are parameters.
+	// Params lists the parameters, which are the first entries of Variables.
 	Params []Param
-	// Columns are those of a trigger's table.
+	// Columns lists the columns of a trigger's table.
 	Columns []*Variable
+	// cursors is the number of cursor slots.
 	cursors int
-	// Returns is the result of a function.
+	// Returns describes the result of a function.
 	Returns *Variable
 }
 
 // Param is a parameter of a procedure or function.
 type Param struct {
-	// In and Out say whether a value comes from and goes to the caller.
+	// In is true if the caller passes a value, and Out if the caller receives one. INOUT sets both.
 	In, Out bool
 	*Variable
 }
@@ -32,23 +33,24 @@ type Param struct {
 type Variable struct {
 	Name    string
 	Type    *tipb.FieldType
-	Default *SQL // nil: NULL
+	Default *SQL // nil means NULL
 	slot    int
 }
 
-// Place is where a value is read or assigned: a variable, a column of the row that a trigger is about, or a user variable.
+// Place refers to something that a program reads or assigns: a local variable, a column of a trigger's NEW or OLD row, or a user
+// variable.
 type Place struct {
 	Kind PlaceKind
-	// Index is that of the variable in Program.Variables, or of the column.
+	// Index is the index of the variable in Program.Variables, or the offset of the column.
 	Index int
 	// User is the name of a user variable, in lower case and without @.
 	User string
 }
 
-// PlaceKind is a kind of place.
+// PlaceKind identifies what a Place refers to.
 type PlaceKind uint8
 
-// The kinds of places.
+// The values of PlaceKind.
 const (
 	Local PlaceKind = iota
 	NewRow
@@ -56,28 +58,30 @@ const (
 	UserVar
 )
 
-// SQL is a statement or an expression for the SQL engine. Its parameters are the values of Reads.
+// SQL is an embedded statement or expression that the SQL engine executes. Its parameters are bound to the values of Reads.
 type SQL struct {
 	Text string
-	// Key tells the statement from others with the same text, in which other names are variables.
+	// Key identifies the statement in the plan cache. It distinguishes statements that have the same text but in which different
+	// names resolve to variables.
 	Key string
-	// Node is the statement, Expr the expression: one of them is nil.
+	// Node is set for a statement and Expr for an expression. The other one is nil.
 	Node ast.StmtNode
 	Expr ast.ExprNode
-	// Pure: Expr depends on nothing but Reads. Instead of parameters it has columns, which ArgumentName names.
+	// Pure is true if Expr depends only on Reads. Such an expression refers to its inputs as columns named by ArgumentName, not as
+	// parameter markers.
 	Pure bool
-	// Reads are the places that the parameters come from.
+	// Reads lists the variable that supplies each parameter.
 	Reads []Place
-	// Into are the places that the one row of a query goes to.
+	// Into lists the targets of SELECT ... INTO, which receive the query's single row.
 	Into []Place
-	// Kept is for the host.
+	// Kept is reserved for the Host, which caches the prepared statement or compiled expression here.
 	Kept any
 }
 
-// Statement is one of a program.
+// Statement is a node of a program's tree: *SQL or one of the statement types below.
 type Statement interface{}
 
-// Types of statements.
+// Statement types and their components.
 type (
 	// Block is BEGIN ... END.
 	Block struct {
@@ -88,44 +92,44 @@ type (
 		Body      []Statement
 	}
 
-	// If is IF, and CASE without a value.
+	// If is IF or CASE. A simple CASE compiles to an Assign of its operand followed by an If.
 	If struct {
 		Branches []Branch
 		Else     []Statement
-		// Case: it is an error if no branch is taken.
+		// Case is true for a CASE without ELSE, which raises an error if no branch matches.
 		Case bool
 	}
 
-	// Branch is a condition with what is done if it holds.
+	// Branch is a condition and the statements that run if it is true.
 	Branch struct {
 		Condition *SQL
 		Body      []Statement
 	}
 
-	// Loop is LOOP, WHILE and REPEAT.
+	// Loop is LOOP, WHILE or REPEAT.
 	Loop struct {
 		Label string
-		While *SQL // nil: true
-		Until *SQL // nil: never
+		While *SQL // nil except for WHILE
+		Until *SQL // nil except for REPEAT
 		Body  []Statement
 	}
 
-	// Jump is LEAVE or ITERATE.
+	// Jump is LEAVE, or ITERATE if Again is set.
 	Jump struct {
 		Label string
 		Again bool
 	}
 
-	// Return ends a function.
+	// Return is RETURN in a function.
 	Return struct{ Value *SQL }
 
-	// Assign sets one place.
+	// Assign assigns the value of an expression to one variable.
 	Assign struct {
 		To    Place
 		Value *SQL
 	}
 
-	// Sequence are the assignments of one SET.
+	// Sequence is a list of statements that run in order, such as the assignments of one SET.
 	Sequence []Statement
 
 	// Cursor is a declared cursor.
@@ -135,7 +139,7 @@ type (
 		slot  int
 	}
 
-	// Open, Fetch and Close are those of a cursor.
+	// Open, Close and Fetch are the cursor statements.
 	Open  struct{ *Cursor }
 	Close struct{ *Cursor }
 	Fetch struct {
@@ -143,9 +147,9 @@ type (
 		Into []Place
 	}
 
-	// Handler is what a block does about conditions.
+	// Handler is a condition handler declared in a block.
 	Handler struct {
-		// Exit: the block ends after it.
+		// Exit is true for an EXIT handler, which ends the declaring block, and false for a CONTINUE handler.
 		Exit       bool
 		Conditions []Condition
 		Body       Statement
@@ -155,18 +159,18 @@ type (
 	Call struct {
 		Name Name
 		Args []*SQL
-		// Out are the places that arguments name; nil for other expressions.
+		// Out has one entry per argument: the variable that the argument names, or nil for any other expression.
 		Out []*Place
 	}
 
-	// Signal is SIGNAL and RESIGNAL.
+	// Signal is SIGNAL, or RESIGNAL if Again is set.
 	Signal struct {
-		Condition *Condition // nil: RESIGNAL as it was
+		Condition *Condition // nil if RESIGNAL keeps the current condition
 		Items     []SignalItem
 		Again     bool
 	}
 
-	// SignalItem is an item of SET in SIGNAL.
+	// SignalItem is one assignment of SIGNAL ... SET.
 	SignalItem struct {
 		Name  string
 		Value *SQL
@@ -175,7 +179,7 @@ type (
 	// Diagnostics is GET DIAGNOSTICS.
 	Diagnostics struct {
 		Stacked bool
-		// Number is that of the condition; nil: it asks about the statement.
+		// Number is the condition number. It is nil if the statement reads statement information.
 		Number *SQL
 		Items  []DiagnosticsItem
 	}
@@ -187,7 +191,7 @@ type (
 	}
 )
 
-// Condition is what a handler handles, or SIGNAL raises: an error code, an SQLSTATE, or a class of these.
+// Condition specifies a condition in a handler declaration or SIGNAL: an error code, an SQLSTATE, or a class of SQLSTATEs.
 type Condition struct {
 	Code  uint16
 	State string
@@ -197,7 +201,7 @@ type Condition struct {
 // Class is a class of conditions.
 type Class uint8
 
-// The classes that handlers name.
+// The condition classes that a handler can name.
 const (
 	NoClass Class = iota
 	SQLWarning

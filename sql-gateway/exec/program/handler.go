@@ -9,13 +9,13 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// Classes of SQLSTATEs.
+// SQLSTATE classes, which are the first two characters of an SQLSTATE.
 const (
 	warningState  = "01"
 	notFoundState = "02"
 )
 
-// rank says how well a condition describes what was raised: a code more exactly than a state, and this more than a class; 0 is not at all.
+// rank returns the precedence with which c matches d: 3 for an error code, 2 for an SQLSTATE, 1 for a class and 0 for no match.
 func (c Condition) rank(d *Diagnostic) int {
 	switch {
 	case c.Code != 0 && c.Code == d.Code:
@@ -23,15 +23,18 @@ func (c Condition) rank(d *Diagnostic) int {
 	case c.State != "" && c.State == d.State:
 		return 2
 	case c.Class == NotFound && strings.HasPrefix(d.State, notFoundState),
-		c.Class == SQLWarning && (d.Level == "Warning" || strings.HasPrefix(d.State, warningState)), // SELECT INTO without a row warns
-		c.Class == SQLException && d.Level == "Error" && !strings.HasPrefix(d.State, notFoundState) && !strings.HasPrefix(d.State, warningState):
+		// SELECT ... INTO without a row raises a warning whose SQLSTATE is not in the warning class, so the level counts too.
+		c.Class == SQLWarning && (d.Level == "Warning" || strings.HasPrefix(d.State, warningState)),
+		c.Class == SQLException && d.Level == "Error" &&
+			!strings.HasPrefix(d.State, notFoundState) && !strings.HasPrefix(d.State, warningState):
 		return 1
 	}
 	return 0
 }
 
-// find finds the handler of a condition, and how many blocks are around that of the handler: the innermost that has one.
-func (r *run) find(d *Diagnostic) (h *Handler, outside int) {
+// findHandler returns the most specific handler for d in the innermost block that has one, and the index of that block in r.blocks.
+// h is nil if no handler matches.
+func (r *interpreter) findHandler(d *Diagnostic) (h *Handler, outside int) {
 	for i := len(r.blocks) - 1; i >= 0; i-- {
 		best := 0
 		for _, other := range r.blocks[i].Handlers {
@@ -48,52 +51,52 @@ func (r *run) find(d *Diagnostic) (h *Handler, outside int) {
 	return nil, 0
 }
 
-// handle runs the handler for an error, or returns the error if there is none.
-func (r *run) handle(ctx context.Context, err error) (end, error) {
+// handle runs the handler for err, or returns err if there is none.
+func (r *interpreter) handle(ctx context.Context, err error) (completion, error) {
 	d, ok := r.host.Diagnose(ctx, err)
 	if !ok || ctx.Err() != nil {
-		return end{}, err
+		return completion{}, err
 	}
-	h, outside := r.find(&d)
+	h, outside := r.findHandler(&d)
 	if h == nil {
-		return end{}, err
+		return completion{}, err
 	}
 	return r.runHandler(ctx, h, outside, d, err)
 }
 
-// warned runs the handler for the last warning of the statement that has ended, if there is one.
-func (r *run) warned(ctx context.Context) (end, error) {
+// handleWarnings runs the handler for the last warning of the previous statement that has a handler, if any.
+func (r *interpreter) handleWarnings(ctx context.Context) (completion, error) {
 	if len(r.blocks) == 0 {
-		return end{}, nil
+		return completion{}, nil
 	}
 	list := r.host.Diagnostics()
 	for i := len(list) - 1; i >= 0; i-- {
-		if h, outside := r.find(&list[i]); h != nil {
+		if h, outside := r.findHandler(&list[i]); h != nil {
 			return r.runHandler(ctx, h, outside, list[i], nil)
 		}
 	}
-	return end{}, nil
+	return completion{}, nil
 }
 
-// runHandler runs a handler. Handlers of its own block do not hold for it.
-func (r *run) runHandler(ctx context.Context, h *Handler, outside int, d Diagnostic, cause error) (end, error) {
+// runHandler runs h, which is declared in r.blocks[outside]. Only the handlers of enclosing blocks are active while it runs.
+func (r *interpreter) runHandler(ctx context.Context, h *Handler, outside int, d Diagnostic, cause error) (completion, error) {
 	blocks, handled, before := r.blocks, r.handled, r.cause
 	r.blocks, r.handled, r.cause = blocks[:outside], &d, cause
 	r.host.SetDiagnostics([]Diagnostic{d})
-	e, err := r.do(ctx, h.Body)
+	e, err := r.execute(ctx, h.Body)
 	r.blocks, r.handled, r.cause = blocks, handled, before
-	if e.how != proceeds || err != nil {
+	if e.flow != flowNext || err != nil {
 		return e, err
 	}
 	r.host.SetDiagnostics(nil)
 	if h.Exit {
-		return end{how: exits, block: blocks[outside]}, nil
+		return completion{flow: flowExit, block: blocks[outside]}, nil
 	}
-	return end{}, nil
+	return completion{}, nil
 }
 
-// signal is SIGNAL and RESIGNAL.
-func (r *run) signal(ctx context.Context, s *Signal) error {
+// signal executes SIGNAL or RESIGNAL.
+func (r *interpreter) signal(ctx context.Context, s *Signal) error {
 	d := Diagnostic{Level: "Error"}
 	if s.Again {
 		if r.handled == nil {
@@ -107,10 +110,10 @@ func (r *run) signal(ctx context.Context, s *Signal) error {
 	if s.Condition != nil {
 		d.State = s.Condition.State
 		if !s.Again || s.Condition.State != r.handled.State {
-			d.Code, d.Message = signalled(d.State)
+			d.Code, d.Message = signalDefaults(d.State)
 		}
 	}
-	if err := r.describe(ctx, &d, s.Items); err != nil {
+	if err := r.applySignalItems(ctx, &d, s.Items); err != nil {
 		return err
 	}
 	if strings.HasPrefix(d.State, warningState) {
@@ -122,8 +125,8 @@ func (r *run) signal(ctx context.Context, s *Signal) error {
 	return &Raised{d}
 }
 
-// signalled is the code and the text of a condition about which SIGNAL says nothing but the SQLSTATE.
-func signalled(state string) (uint16, string) {
+// signalDefaults returns the default error code and message of a condition that SIGNAL raises with the given SQLSTATE.
+func signalDefaults(state string) (uint16, string) {
 	code := uint16(mysql.ErrSignalException)
 	switch state[:2] {
 	case warningState:
@@ -134,8 +137,8 @@ func signalled(state string) (uint16, string) {
 	return code, mysql.MySQLErrName[code].Raw
 }
 
-// describe adds what SET says.
-func (r *run) describe(ctx context.Context, d *Diagnostic, items []SignalItem) error {
+// applySignalItems applies the assignments of SIGNAL ... SET to d.
+func (r *interpreter) applySignalItems(ctx context.Context, d *Diagnostic, items []SignalItem) error {
 	for _, item := range items {
 		v, err := r.evaluate(ctx, item.Value)
 		if err != nil {
@@ -167,15 +170,15 @@ func (r *run) describe(ctx context.Context, d *Diagnostic, items []SignalItem) e
 	return nil
 }
 
-// Lengths of what SIGNAL can say, in characters.
+// Maximum lengths, in characters, of MESSAGE_TEXT and of the other items of SIGNAL.
 const (
 	messageMax = 128
 	itemMax    = 64
 )
 
-func truncate(s string, most int) string {
-	if chars := []rune(s); len(chars) > most {
-		return string(chars[:most])
+func truncate(s string, limit int) string {
+	if chars := []rune(s); len(chars) > limit {
+		return string(chars[:limit])
 	}
 	return s
 }
@@ -191,13 +194,13 @@ func errorCode(text string) (code uint16, ok bool) {
 	return uint16(n), n > 0 && n < 1<<16
 }
 
-// Raised is the error of a condition that a program has raised.
+// Raised is the error for a condition that a program raised.
 type Raised struct{ Diagnostic }
 
 func (e *Raised) Error() string { return e.Message }
 
-// MySQLCode is the code that clients see.
+// MySQLCode returns the error code that is sent to the client.
 func (e *Raised) MySQLCode() uint16 { return e.Code }
 
-// SQLState is the SQLSTATE that clients see.
+// SQLState returns the SQLSTATE that is sent to the client.
 func (e *Raised) SQLState() string { return e.State }
