@@ -2,7 +2,7 @@ package show
 
 import "github.com/pingcap/tidb/pkg/parser/ast"
 
-// BackupResult is an empty result of BACKUP or RESTORE, with TiDB's columns.
+// BackupResult returns an empty result with TiDB's columns for BACKUP or RESTORE.
 func BackupResult(kind ast.BRIEKind) *Result {
 	switch kind {
 	case ast.BRIEKindBackup:

@@ -12,23 +12,25 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// Statements about the binary log.
+// This file implements the SHOW statements for the binary log.
 
-// LogSource is the binary log, as the session sees it.
+// LogSource gives access to the binary log from a session.
 type LogSource interface {
-	// Changes is the log; nil: there is none.
+	// Changes returns the log, or nil if there is none.
 	Changes() changes.Log
-	// LogMoment is where the log is in the session's transaction.
+	// LogMoment returns the log position that corresponds to the snapshot of the session's transaction, or to the current time
+	// outside a transaction.
 	LogMoment(ctx context.Context) (binlog.Moment, error)
-	// LogWriter is who the events of the log come from.
+	// LogWriter returns the identity of the server that the log events originate from.
 	LogWriter() binlog.Source
-	// Replicas are the readers of the log that have said who they are.
+	// Replicas returns the log readers that have registered as replicas.
 	Replicas() []binlog.Replica
 }
 
 var logStatusColumns = []string{"File", "#Position", "Binlog_Do_DB", "Binlog_Ignore_DB", "Executed_Gtid_Set"}
 
-// logStatus is where a copy goes on that is made of what the session reads.
+// logStatus implements SHOW BINARY LOG STATUS and SHOW MASTER STATUS. It shows the position at which replication continues for a
+// dump of the session's snapshot.
 func logStatus(ctx context.Context, q *request, t *Result) error {
 	log := q.Changes()
 	if log == nil {
@@ -42,7 +44,7 @@ func logStatus(ctx context.Context, q *request, t *Result) error {
 	return nil
 }
 
-// binaryLogs fails without a log, as MySQL does.
+// binaryLogs implements SHOW BINARY LOGS. As in MySQL, it fails if there is no binary log.
 func binaryLogs(ctx context.Context, q *request, t *Result) error {
 	log := q.Changes()
 	if log == nil {
@@ -57,10 +59,10 @@ func binaryLogs(ctx context.Context, q *request, t *Result) error {
 
 var logEventColumns = []string{"Log_name", "#Pos", "Event_type", "#Server_id", "#End_log_pos", "Info"}
 
-// logEventsMax bounds a result, which is made in memory.
+// logEventsMax limits the rows of SHOW BINLOG EVENTS, because the result is built in memory.
 const logEventsMax = 100_000
 
-// logEvents are those of a file, the first one if none is named.
+// logEvents implements SHOW BINLOG EVENTS. It lists the first log file if the statement names none.
 func logEvents(ctx context.Context, q *request, t *Result) error {
 	log := q.Changes()
 	if log == nil {
@@ -84,12 +86,13 @@ func logEvents(ctx context.Context, q *request, t *Result) error {
 	case errors.As(err, &refused):
 		return sqlerr.New(mysql.ErrErrorWhenExecutingCommand, "SHOW BINLOG EVENTS", refused.Error())
 	case len(t.rows) > logEventsMax:
-		return sqlerr.New(mysql.ErrErrorWhenExecutingCommand, "SHOW BINLOG EVENTS", fmt.Sprintf("there are more than %d events: use LIMIT", logEventsMax))
+		return sqlerr.New(mysql.ErrErrorWhenExecutingCommand, "SHOW BINLOG EVENTS",
+			fmt.Sprintf("there are more than %d events: use LIMIT", logEventsMax))
 	}
 	return err
 }
 
-// replicas are those that read from this gateway.
+// replicas implements SHOW REPLICAS. It lists only the replicas that read from this gateway.
 func replicas(_ context.Context, q *request, t *Result) error {
 	source := q.LogWriter().Server
 	for _, r := range q.Replicas() {

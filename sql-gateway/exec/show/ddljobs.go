@@ -18,7 +18,8 @@ var (
 	ddlCancelColumns   = []string{"#JOB_ID", "RESULT"}
 )
 
-// AdminFields are the columns of an ADMIN statement about DDL jobs, nil for one that answers OK.
+// AdminFields returns the result columns of an ADMIN statement for DDL jobs. The list is empty for a statement that returns no
+// result set.
 func AdminFields(stmt *ast.AdminStmt) []planner.Field {
 	var columns []string
 	switch stmt.Tp {
@@ -32,12 +33,12 @@ func AdminFields(stmt *ast.AdminStmt) []planner.Field {
 	return NewResult(columns...).Fields
 }
 
-// ddlJobsMax is how many jobs ADMIN SHOW DDL JOBS lists that have ended, unless it says a number.
-const ddlJobsMax int64 = 10
+// defaultFinishedJobs is the number of finished jobs that ADMIN SHOW DDL JOBS lists if the statement gives no number.
+const defaultFinishedJobs int64 = 10
 
-// DDLJobs is ADMIN SHOW DDL JOBS. rows is about how many rows a table has, -1 if that is not known.
+// DDLJobs implements ADMIN SHOW DDL JOBS. rows returns the estimated row count of a table, or -1 if it is unknown.
 func DDLJobs(ctx *planner.Context, stmt *ast.AdminStmt, jobs []*catalog.Job, rows func(table int64) float64) *Result {
-	ended, zone := cmp.Or(stmt.JobNumber, ddlJobsMax), ctx.Expr.Location
+	ended, zone := cmp.Or(stmt.JobNumber, defaultFinishedJobs), ctx.Expr.Location
 	res := NewResult(ddlJobColumns...)
 	if stmt.Where != nil {
 		res.context, res.conds = ctx, []ast.ExprNode{stmt.Where}
@@ -53,12 +54,13 @@ func DDLJobs(ctx *planner.Context, stmt *ast.AdminStmt, jobs []*catalog.Job, row
 		if j.Ended != 0 {
 			end = time.UnixMilli(j.Ended).In(zone)
 		}
-		res.Add(j.ID, j.Table.DB, j.Table.Name, jobType(j), schemaState(j), j.Table.DBID, j.OldID, j.Rows+j.Reading, created, created, end, string(j.State), comment(j, rows))
+		res.Add(j.ID, j.Table.DB, j.Table.Name, jobType(j), schemaState(j), j.Table.DBID, j.OldID, j.Rows+j.Reading,
+			created, created, end, string(j.State), jobComment(j, rows))
 	}
 	return res
 }
 
-// jobType is the job's kind in TiDB's words.
+// jobType returns TiDB's name for the kind of j.
 func jobType(j *catalog.Job) string {
 	switch {
 	case j.Loads:
@@ -80,19 +82,19 @@ func schemaState(j *catalog.Job) string {
 	}
 }
 
-// comment says why a job has failed, or how far it is.
-func comment(j *catalog.Job, rows func(int64) float64) string {
+// jobComment returns the COMMENTS column: the error of a failed job, or the progress of a running one.
+func jobComment(j *catalog.Job, rows func(int64) float64) string {
 	if j.Error != "" || j.Ended != 0 {
 		return j.Error
 	}
-	all := rows(j.OldID)
-	if all < 1 || j.Copied {
+	total := rows(j.OldID)
+	if total < 1 || j.Copied {
 		return ""
 	}
-	return fmt.Sprintf("%.0f%% of the rows copied", min(100*float64(j.Rows+j.Reading)/all, 99))
+	return fmt.Sprintf("%.0f%% of the rows copied", min(100*float64(j.Rows+j.Reading)/total, 99))
 }
 
-// DDLJobQueries is ADMIN SHOW DDL JOB QUERIES.
+// DDLJobQueries implements ADMIN SHOW DDL JOB QUERIES.
 func DDLJobQueries(jobs []*catalog.Job, ids []int64) *Result {
 	res := NewResult(ddlJobQueryColumns...)
 	for _, id := range ids {
@@ -105,7 +107,7 @@ func DDLJobQueries(jobs []*catalog.Job, ids []int64) *Result {
 	return res
 }
 
-// DDLCancel is ADMIN CANCEL DDL JOBS: cancel ends one job.
+// DDLCancel implements ADMIN CANCEL DDL JOBS. It calls cancel for each job and reports the outcomes.
 func DDLCancel(ids []int64, cancel func(id int64) error) *Result {
 	res := NewResult(ddlCancelColumns...)
 	for _, id := range ids {

@@ -11,8 +11,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 )
 
-// engineStatus is SHOW ENGINE INNODB STATUS: the transactions of this gateway, and who waits for whose locks in the cluster, in the form that
-// people and tools know.
+// engineStatus implements SHOW ENGINE INNODB STATUS. It lists the transactions of this gateway and the lock waits of the whole
+// cluster, in the InnoDB monitor format that existing tools expect.
 func engineStatus(ctx context.Context, q *request, t *Result) error {
 	waits, err := q.LockWaits(ctx)
 	if err != nil {
@@ -30,7 +30,8 @@ func engineStatus(ctx context.Context, q *request, t *Result) error {
 	}
 	section("LOCK WAITS")
 	for _, w := range waits {
-		fmt.Fprintf(&b, "---TRANSACTION %d waits for %d, key %s\n", w.Txn, w.WaitForTxn, infoschema.FormatBound(memcmp.AppendBytes(nil, w.Key)))
+		fmt.Fprintf(&b, "---TRANSACTION %d waits for %d, key %s\n",
+			w.Txn, w.WaitForTxn, infoschema.FormatBound(memcmp.AppendBytes(nil, w.Key)))
 	}
 	end := "END OF INNODB MONITOR OUTPUT"
 	fmt.Fprintf(&b, "%s\n%s\n%s\n", strings.Repeat("-", len(end)), end, strings.Repeat("=", len(end)))

@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// ImportJob is an IMPORT INTO of files.
+// ImportJob describes an IMPORT INTO job that loads files.
 type ImportJob struct {
 	ID           int64
 	Source       string
-	Table        string // with its database, in backquotes
+	Table        string // qualified with the database, in backquotes
 	TableID      int64
 	Status       string // running, finished or failed
 	Bytes, Rows  int64
@@ -19,10 +19,11 @@ type ImportJob struct {
 	User         string
 }
 
-var importJobColumns = []string{"#Job_ID", "Data_Source", "Target_Table", "#Table_ID", "Phase", "Status", "Source_File_Size", "#Imported_Rows",
+var importJobColumns = []string{"#Job_ID", "Data_Source", "Target_Table", "#Table_ID", "Phase", "Status", "Source_File_Size",
+	"#Imported_Rows",
 	"Result_Message", "@Create_Time", "@Start_Time", "@End_Time", "Created_By"}
 
-// ImportJobs lists jobs as TiDB does; id chooses one.
+// ImportJobs lists jobs in TiDB's format. If id is not nil, it lists only that job.
 func ImportJobs(jobs []ImportJob, id *int64, zone *time.Location) *Result {
 	t := NewResult(importJobColumns...)
 	for _, j := range jobs {
@@ -43,7 +44,7 @@ func ImportJobs(jobs []ImportJob, id *int64, zone *time.Location) *Result {
 	return t
 }
 
-// fileSize is a number of bytes as TiDB writes it, such as 1.194GB.
+// fileSize formats a byte count as TiDB does, for example 1.194GB.
 func fileSize(n int64) string {
 	size, units := float64(n), []string{"B", "kB", "MB", "GB", "TB", "PB"}
 	for size >= 1000 && len(units) > 1 {

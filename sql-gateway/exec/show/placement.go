@@ -16,7 +16,7 @@ import (
 
 var placementColumns = []string{"Target", "Placement", "Scheduling_State"}
 
-// placements is SHOW PLACEMENT: policies, then the databases, tables and partitions that have one.
+// placements implements SHOW PLACEMENT. It lists the policies, and then the databases, tables and partitions that use one.
 func placements(ctx context.Context, q *request, t *Result) error {
 	s := q.Schema()
 	for _, p := range s.Policies() {
@@ -37,15 +37,15 @@ func placements(ctx context.Context, q *request, t *Result) error {
 
 func addDatabasePlacement(_ context.Context, q *request, db *schema.Database, t *Result) error {
 	if p := q.Schema().Policy(db.Placement); p != nil {
-		t.Add("DATABASE "+sqlquote.Identifier(db.Name), p.Settings(), "SCHEDULED") // it says what new tables get
+		t.Add("DATABASE "+sqlquote.Identifier(db.Name), p.Settings(), "SCHEDULED") // only a default for new tables
 	}
 	return nil
 }
 
-// states are those of regions, the worst first.
-var states = []string{"PENDING", "INPROGRESS", "SCHEDULED"}
+// schedulingStates are the scheduling states of regions, from least to most complete.
+var schedulingStates = []string{"PENDING", "INPROGRESS", "SCHEDULED"}
 
-// addTablePlacement is about the rows that have the table's policy, and then about partitions with policies of their own.
+// addTablePlacement adds one row for the data that uses the table's policy, and one for each partition that has its own policy.
 func addTablePlacement(ctx context.Context, q *request, tbl *schema.Table, t *Result) error {
 	var own []*schema.Partition
 	ids := tbl.PhysicalIDs()
@@ -71,20 +71,22 @@ func addTablePlacement(ctx context.Context, q *request, tbl *schema.Table, t *Re
 }
 
 func addPartitionPlacement(ctx context.Context, q *request, tbl *schema.Table, part *schema.Partition, t *Result) error {
-	return addPlacement(ctx, q, tableTarget(tbl)+" PARTITION "+sqlquote.Identifier(part.Name), tbl.PolicyOf(part.ID), []int64{part.ID}, t)
+	return addPlacement(ctx, q, tableTarget(tbl)+" PARTITION "+sqlquote.Identifier(part.Name),
+		tbl.PolicyOf(part.ID), []int64{part.ID}, t)
 }
 
 func tableTarget(t *schema.Table) string {
 	return "TABLE " + sqlquote.Identifier(t.DB) + "." + sqlquote.Identifier(t.Name)
 }
 
-// addPlacement tells how far the regions of some physical ids are that have a policy.
+// addPlacement adds a row for target with the least complete scheduling state among the regions of the physical table IDs in ids.
+// It adds nothing if the policy does not exist.
 func addPlacement(ctx context.Context, q *request, target, policy string, ids []int64, t *Result) error {
 	p := q.Schema().Policy(policy)
 	if p == nil {
 		return nil
 	}
-	state, cluster := len(states)-1, q.Cluster()
+	state, cluster := len(schedulingStates)-1, q.Cluster()
 	for _, id := range ids {
 		if cluster == nil {
 			break
@@ -94,11 +96,11 @@ func addPlacement(ctx context.Context, q *request, target, policy string, ids []
 		if err != nil {
 			return err
 		}
-		if i := slices.Index(states, strings.Replace(text, "REPLICATED", "SCHEDULED", 1)); i >= 0 {
+		if i := slices.Index(schedulingStates, strings.Replace(text, "REPLICATED", "SCHEDULED", 1)); i >= 0 {
 			state = min(state, i)
 		}
 	}
-	t.Add(target, p.Settings(), states[state])
+	t.Add(target, p.Settings(), schedulingStates[state])
 	return nil
 }
 
@@ -133,7 +135,7 @@ func partitionPlacement(ctx context.Context, q *request, t *Result) error {
 	return addPartitionPlacement(ctx, q, tbl, tbl.Partitioning.Partitions[at], t)
 }
 
-// placementLabels is SHOW PLACEMENT LABELS: what policies can name.
+// placementLabels implements SHOW PLACEMENT LABELS. It lists the store labels that policies can refer to.
 func placementLabels(ctx context.Context, q *request, t *Result) error {
 	cluster := q.Cluster()
 	if cluster == nil {

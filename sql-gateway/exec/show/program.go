@@ -12,9 +12,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// Statements about stored programs.
+// This file implements the SHOW statements for stored programs.
 
-// triggers shows those of a database. LIKE is about their tables.
+// triggers implements SHOW TRIGGERS for one database. LIKE matches the table name, not the trigger name.
 func triggers(ctx context.Context, q *request, t *Result) error {
 	db, err := q.database()
 	if err != nil {
@@ -30,7 +30,9 @@ func triggers(ctx context.Context, q *request, t *Result) error {
 	return err
 }
 
-var createTriggerColumns = []string{"Trigger", "sql_mode", "SQL Original Statement", "character_set_client", "collation_connection", "Database Collation", "@Created"}
+var createTriggerColumns = []string{
+	"Trigger", "sql_mode", "SQL Original Statement", "character_set_client", "collation_connection", "Database Collation", "@Created",
+}
 
 func createTrigger(_ context.Context, q *request, t *Result) error {
 	db := q.stmt.Table.Schema.O
@@ -48,7 +50,7 @@ func createTrigger(_ context.Context, q *request, t *Result) error {
 	return nil
 }
 
-// routineStatus is SHOW PROCEDURE STATUS and SHOW FUNCTION STATUS.
+// routineStatus implements SHOW PROCEDURE STATUS and SHOW FUNCTION STATUS.
 func routineStatus(kind string) func(context.Context, *request, *Result) error {
 	return func(ctx context.Context, q *request, t *Result) error {
 		rows, err := q.infoschema(ctx, "ROUTINES", nil)
@@ -63,11 +65,15 @@ func routineStatus(kind string) func(context.Context, *request, *Result) error {
 }
 
 var (
-	createProcedureColumns = []string{"Procedure", "sql_mode", "Create Procedure", "character_set_client", "collation_connection", "Database Collation"}
-	createFunctionColumns  = []string{"Function", "sql_mode", "Create Function", "character_set_client", "collation_connection", "Database Collation"}
+	createProcedureColumns = []string{
+		"Procedure", "sql_mode", "Create Procedure", "character_set_client", "collation_connection", "Database Collation",
+	}
+	createFunctionColumns = []string{
+		"Function", "sql_mode", "Create Function", "character_set_client", "collation_connection", "Database Collation",
+	}
 )
 
-// createRoutine is SHOW CREATE PROCEDURE and SHOW CREATE FUNCTION.
+// createRoutine implements SHOW CREATE PROCEDURE and SHOW CREATE FUNCTION.
 func createRoutine(kind string) func(context.Context, *request, *Result) error {
 	return func(ctx context.Context, q *request, t *Result) error {
 		asked := q.stmt.Table
@@ -85,7 +91,7 @@ func createRoutine(kind string) func(context.Context, *request, *Result) error {
 		if err != nil {
 			return err
 		}
-		for _, row := range rows { // those that the account may see
+		for _, row := range rows { // only the routines that the account may see
 			r := q.Schema().Routine(kind, db, name)
 			if r == nil || row[2] != r.DB || row[3] != r.Name || row[4] != kind {
 				continue
@@ -114,7 +120,9 @@ func events(ctx context.Context, q *request, t *Result) error {
 	return err
 }
 
-var createEventColumns = []string{"Event", "sql_mode", "time_zone", "Create Event", "character_set_client", "collation_connection", "Database Collation"}
+var createEventColumns = []string{
+	"Event", "sql_mode", "time_zone", "Create Event", "character_set_client", "collation_connection", "Database Collation",
+}
 
 func createEvent(_ context.Context, q *request, t *Result) error {
 	db := q.stmt.Table.Schema.O

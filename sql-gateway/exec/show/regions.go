@@ -16,10 +16,11 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-var regionColumns = []string{"#REGION_ID", "START_KEY", "END_KEY", "#LEADER_ID", "#LEADER_STORE_ID", "PEERS", "#SCATTERING", "#WRITTEN_BYTES",
+var regionColumns = []string{"#REGION_ID", "START_KEY", "END_KEY", "#LEADER_ID", "#LEADER_STORE_ID", "PEERS",
+	"#SCATTERING", "#WRITTEN_BYTES",
 	"#READ_BYTES", "#APPROXIMATE_SIZE(MB)", "#APPROXIMATE_KEYS", "SCHEDULING_CONSTRAINTS", "SCHEDULING_STATE"}
 
-// regions is SHOW TABLE t [PARTITION (p)] [INDEX i] REGIONS.
+// regions implements SHOW TABLE t [PARTITION (p)] [INDEX i] REGIONS.
 func regions(ctx context.Context, q *request, t *Result) error {
 	tbl, err := q.table()
 	if err != nil {
@@ -29,7 +30,7 @@ func regions(ctx context.Context, q *request, t *Result) error {
 	if err != nil {
 		return err
 	}
-	keys, err := keysOf(tbl, chosen, q.stmt.IndexName.L)
+	keys, err := keyRanges(tbl, chosen, q.stmt.IndexName.L)
 	if err != nil {
 		return err
 	}
@@ -45,7 +46,8 @@ func regions(ctx context.Context, q *request, t *Result) error {
 	return nil
 }
 
-// addRegions adds those that have keys in a range, but for the last one of the result.
+// addRegions adds a row for each region that overlaps r. It skips a region that is already the last row, because one region can
+// span consecutive ranges.
 func addRegions(ctx context.Context, cluster infoschema.Cluster, r tablekey.Range, t *Result) error {
 	list, err := infoschema.Regions(ctx, cluster, memcmp.AppendBytes(nil, r.Start), memcmp.AppendBytes(nil, r.End))
 	for _, g := range list {
@@ -56,30 +58,32 @@ func addRegions(ctx context.Context, cluster infoschema.Cluster, r tablekey.Rang
 		for i, p := range g.Peers {
 			peers[i] = strconv.FormatInt(p.ID, 10)
 		}
-		t.Add(g.ID, infoschema.FormatBound(g.Start), infoschema.FormatBound(g.End), g.Leader.ID, g.Leader.StoreID, strings.Join(peers, ", "),
+		t.Add(g.ID, infoschema.FormatBound(g.Start), infoschema.FormatBound(g.End),
+			g.Leader.ID, g.Leader.StoreID, strings.Join(peers, ", "),
 			int64(0), int64(g.WrittenBytes), int64(g.ReadBytes), g.ApproximateSize, g.ApproximateKeys, "", "")
 	}
 	return err
 }
 
-// keysOf are the keys of a table, or of an index of it, by partition. chosen are the partitions that are meant; nil: all.
-func keysOf(t *schema.Table, chosen []bool, index string) (list []tablekey.Range, err error) {
+// keyRanges returns the key range of t, or of one of its indexes, for each selected partition. chosen selects partitions by
+// position, and nil selects all.
+func keyRanges(t *schema.Table, chosen []bool, index string) (list []tablekey.Range, err error) {
 	if t.Virtual || t.View != nil {
 		return nil, sqlerr.New(mysql.ErrWrongObject, t.DB, t.Name, "BASE TABLE")
 	}
-	of := tablekey.TableRange
+	rangeOf := tablekey.TableRange
 	if index != "" {
 		i := slices.IndexFunc(t.Indexes, func(ix *schema.Index) bool { return strings.EqualFold(ix.Name, index) })
 		if i < 0 {
 			return nil, sqlerr.New(mysql.ErrKeyDoesNotExist, index, t.Name)
 		}
-		if of = tablekey.RecordRange; !t.Indexes[i].Clustered {
-			of = func(id int64) tablekey.Range { return tablekey.IndexRange(id, t.Indexes[i].ID) }
+		if rangeOf = tablekey.RecordRange; !t.Indexes[i].Clustered {
+			rangeOf = func(id int64) tablekey.Range { return tablekey.IndexRange(id, t.Indexes[i].ID) }
 		}
 	}
 	for i, id := range t.PhysicalIDs() {
 		if chosen == nil || chosen[i] {
-			list = append(list, of(id))
+			list = append(list, rangeOf(id))
 		}
 	}
 	return list, nil

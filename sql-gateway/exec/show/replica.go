@@ -11,19 +11,27 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
-// replicaColumns are those of SHOW REPLICA STATUS in MySQL 8.4.
+// replicaColumns are the columns of SHOW REPLICA STATUS in MySQL 8.4.
 var replicaColumns = []string{
-	"Replica_IO_State", "Source_Host", "Source_User", "#Source_Port", "#Connect_Retry", "Source_Log_File", "#Read_Source_Log_Pos", "Relay_Log_File", "#Relay_Log_Pos",
-	"Relay_Source_Log_File", "Replica_IO_Running", "Replica_SQL_Running", "Replicate_Do_DB", "Replicate_Ignore_DB", "Replicate_Do_Table", "Replicate_Ignore_Table",
-	"Replicate_Wild_Do_Table", "Replicate_Wild_Ignore_Table", "#Last_Errno", "Last_Error", "#Skip_Counter", "#Exec_Source_Log_Pos", "#Relay_Log_Space", "Until_Condition",
-	"Until_Log_File", "#Until_Log_Pos", "Source_SSL_Allowed", "Source_SSL_CA_File", "Source_SSL_CA_Path", "Source_SSL_Cert", "Source_SSL_Cipher", "Source_SSL_Key",
-	"#Seconds_Behind_Source", "Source_SSL_Verify_Server_Cert", "#Last_IO_Errno", "Last_IO_Error", "#Last_SQL_Errno", "Last_SQL_Error", "Replicate_Ignore_Server_Ids",
-	"#Source_Server_Id", "Source_UUID", "Source_Info_File", "#SQL_Delay", "#SQL_Remaining_Delay", "Replica_SQL_Running_State", "#Source_Retry_Count", "Source_Bind",
-	"Last_IO_Error_Timestamp", "Last_SQL_Error_Timestamp", "Source_SSL_Crl", "Source_SSL_Crlpath", "Retrieved_Gtid_Set", "Executed_Gtid_Set", "#Auto_Position",
-	"Replicate_Rewrite_DB", "Channel_Name", "Source_TLS_Version", "Source_public_key_path", "#Get_Source_public_key", "Network_Namespace",
+	"Replica_IO_State", "Source_Host", "Source_User", "#Source_Port", "#Connect_Retry",
+	"Source_Log_File", "#Read_Source_Log_Pos", "Relay_Log_File", "#Relay_Log_Pos",
+	"Relay_Source_Log_File", "Replica_IO_Running", "Replica_SQL_Running",
+	"Replicate_Do_DB", "Replicate_Ignore_DB", "Replicate_Do_Table", "Replicate_Ignore_Table",
+	"Replicate_Wild_Do_Table", "Replicate_Wild_Ignore_Table",
+	"#Last_Errno", "Last_Error", "#Skip_Counter", "#Exec_Source_Log_Pos", "#Relay_Log_Space", "Until_Condition",
+	"Until_Log_File", "#Until_Log_Pos", "Source_SSL_Allowed", "Source_SSL_CA_File",
+	"Source_SSL_CA_Path", "Source_SSL_Cert", "Source_SSL_Cipher", "Source_SSL_Key",
+	"#Seconds_Behind_Source", "Source_SSL_Verify_Server_Cert", "#Last_IO_Errno", "Last_IO_Error",
+	"#Last_SQL_Errno", "Last_SQL_Error", "Replicate_Ignore_Server_Ids",
+	"#Source_Server_Id", "Source_UUID", "Source_Info_File", "#SQL_Delay", "#SQL_Remaining_Delay",
+	"Replica_SQL_Running_State", "#Source_Retry_Count", "Source_Bind",
+	"Last_IO_Error_Timestamp", "Last_SQL_Error_Timestamp", "Source_SSL_Crl", "Source_SSL_Crlpath",
+	"Retrieved_Gtid_Set", "Executed_Gtid_Set", "#Auto_Position",
+	"Replicate_Rewrite_DB", "Channel_Name", "Source_TLS_Version",
+	"Source_public_key_path", "#Get_Source_public_key", "Network_Namespace",
 }
 
-// slaveColumns are the same with MySQL's older names.
+// slaveColumns returns replicaColumns with the older names that SHOW SLAVE STATUS uses.
 func slaveColumns(*request) ([]string, error) {
 	out := make([]string, len(replicaColumns))
 	for i, name := range replicaColumns {
@@ -32,8 +40,8 @@ func slaveColumns(*request) ([]string, error) {
 	return out, nil
 }
 
-// statusAge is how old the state of a channel may be whose gateway is alive.
-const statusAge = 10 * time.Second
+// maxStatusAge is the age at which the stored state of a channel is stale. Its gateway is then considered dead.
+const maxStatusAge = 10 * time.Second
 
 func replicaStatus(ctx context.Context, q *request, t *Result) error {
 	list, err := q.Replication(ctx)
@@ -47,24 +55,24 @@ func replicaStatus(ctx context.Context, q *request, t *Result) error {
 
 func replicaRow(s *replica.Status, now time.Time) []any {
 	ch, state := s.Channel, s.State
-	alive := ch.Run && state.Generation == ch.Generation && now.Sub(state.Updated) < statusAge
+	alive := ch.Run && state.Generation == ch.Generation && now.Sub(state.Updated) < maxStatusAge
 	read := state.Read
 	if read.File == "" {
 		read = s.Applied
 	}
-	connected, applying, doing := "No", "No", ""
+	connected, applying, ioState := "No", "No", ""
 	var behind any
 	switch {
 	case alive && state.Connected:
-		connected, doing = "Yes", "Waiting for source to send event"
+		connected, ioState = "Yes", "Waiting for source to send event"
 	case ch.Run && !s.HasFailed():
-		connected, doing = "Connecting", "Connecting to source"
+		connected, ioState = "Connecting", "Connecting to source"
 	}
 	if alive && state.Applying {
 		applying, behind = "Yes", int64(math.Round(state.Behind.Seconds()))
 	}
-	ioCode, ioText, ioTime := failure(state.IOError)
-	sqlCode, sqlText, sqlTime := failure(state.SQLError)
+	ioCode, ioText, ioTime := failureColumns(state.IOError)
+	sqlCode, sqlText, sqlTime := failureColumns(state.SQLError)
 	f := &ch.Filter
 	until := cmp.Or(ch.Until, new(replica.Until))
 	var rewrites, ignored []string
@@ -76,18 +84,19 @@ func replicaRow(s *replica.Status, now time.Time) []any {
 	}
 	list := func(names []string) string { return strings.Join(names, ",") }
 	return []any{
-		doing, ch.Host, ch.User, int64(ch.Port), int64(ch.ConnectRetry), read.File, int64(read.Pos), "", int64(0),
+		ioState, ch.Host, ch.User, int64(ch.Port), int64(ch.ConnectRetry), read.File, int64(read.Pos), "", int64(0),
 		s.Applied.File, connected, applying, list(f.DoDB), list(f.IgnoreDB), list(f.DoTable), list(f.IgnoreTable),
-		list(f.WildDoTable), list(f.WildIgnoreTable), sqlCode, sqlText, int64(ch.Skip), int64(s.Applied.Pos), int64(0), untilCondition(until),
+		list(f.WildDoTable), list(f.WildIgnoreTable), sqlCode, sqlText,
+		int64(ch.Skip), int64(s.Applied.Pos), int64(0), untilCondition(until),
 		until.File, int64(until.Pos), yesNo(ch.TLS), "", "", "", "", "",
 		behind, yesNo(ch.VerifyCert), ioCode, ioText, sqlCode, sqlText, list(ignored),
-		int64(state.ServerID), state.ServerUUID, "", int64(0), nil, doing, int64(ch.RetryCount), "",
+		int64(state.ServerID), state.ServerUUID, "", int64(0), nil, ioState, int64(ch.RetryCount), "",
 		ioTime, sqlTime, "", "", "", s.Applied.GTIDs, boolInt(ch.AutoPosition),
 		list(rewrites), ch.Name, "", "", int64(1), "",
 	}
 }
 
-// untilCondition is the kind of end that a channel has.
+// untilCondition returns the Until_Condition column, the kind of stop condition that a channel has.
 func untilCondition(u *replica.Until) string {
 	switch {
 	case u.File != "":
@@ -100,8 +109,8 @@ func untilCondition(u *replica.Until) string {
 	return "None"
 }
 
-// failure gives the columns of an error.
-func failure(f *replica.Failure) (code int64, text, at string) {
+// failureColumns returns the error number, message and timestamp columns for f, which may be nil.
+func failureColumns(f *replica.Failure) (code int64, text, at string) {
 	if f == nil {
 		return 0, "", ""
 	}

@@ -13,17 +13,18 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
-// Result is a result that is made in memory.
+// Result is a result set that is built in memory.
 type Result struct {
 	Fields []planner.Field
 	rows   []infoschema.Row
-	like   int // the column that LIKE is about
-	// conds choose among the rows.
+	like   int // index of the column that LIKE matches
+	// conds are the filter conditions that Operator applies to the rows.
 	conds   []ast.ExprNode
-	context *planner.Context // of conds
+	context *planner.Context // used to plan conds
 }
 
-// NewResult makes a result of the named columns: text, or with "#" before the name a number, with "~" one with a fraction, with "@" a time.
+// NewResult returns an empty result with the named columns. A prefix selects the column type: "#" for BIGINT, "~" for DOUBLE and
+// "@" for DATETIME. Other columns are VARCHAR.
 func NewResult(names ...string) *Result {
 	t := &Result{Fields: make([]planner.Field, len(names))}
 	for i, name := range names {
@@ -41,21 +42,23 @@ func NewResult(names ...string) *Result {
 	return t
 }
 
-// caselessCollation lets WHERE and LIKE of SHOW ignore case: utf8mb4_general_ci.
+// caselessCollation is utf8mb4_general_ci. It makes the WHERE and LIKE clauses of SHOW case-insensitive.
 const caselessCollation = -45
 
 func textType() *tipb.FieldType {
-	return &tipb.FieldType{Tp: column.TypeVarchar, Flen: 512, Decimal: column.UnspecifiedLength, Charset: "utf8mb4", Collate: caselessCollation}
+	return &tipb.FieldType{
+		Tp: column.TypeVarchar, Flen: 512, Decimal: column.UnspecifiedLength, Charset: "utf8mb4", Collate: caselessCollation,
+	}
 }
 
 func numberType(tp, flen int32) *tipb.FieldType {
 	return &tipb.FieldType{Tp: tp, Flen: flen, Flag: column.FlagBinary, Charset: "binary", Collate: -63}
 }
 
-// Add appends a row; values are as in infoschema.Row.
+// Add appends a row. The values have the same types as in infoschema.Row.
 func (t *Result) Add(vals ...any) { t.rows = append(t.rows, vals) }
 
-// filter keeps the rows that the statement's LIKE pattern and its WHERE choose.
+// filter records the LIKE and WHERE clauses of stmt as filter conditions.
 func (t *Result) filter(ctx *planner.Context, stmt *ast.ShowStmt) {
 	t.context = ctx
 	if p := stmt.Pattern; p != nil {
@@ -68,7 +71,7 @@ func (t *Result) filter(ctx *planner.Context, stmt *ast.ShowStmt) {
 	}
 }
 
-// Operator returns the rows.
+// Operator returns an operator that produces the rows that pass the filter conditions.
 func (t *Result) Operator() (executor.Operator, error) {
 	types := make([]*tipb.FieldType, len(t.Fields))
 	for i := range t.Fields {
@@ -76,7 +79,7 @@ func (t *Result) Operator() (executor.Operator, error) {
 	}
 	for _, row := range t.rows {
 		if len(row) != len(types) {
-			return nil, fmt.Errorf("a row of %s has %d of %d columns", t.Fields[0].Name, len(row), len(types))
+			return nil, fmt.Errorf("result with first column %s has a row of %d values, want %d", t.Fields[0].Name, len(row), len(types))
 		}
 	}
 	b, err := infoschema.Batch(types, t.rows)

@@ -18,22 +18,22 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// Statements about databases and tables.
+// This file implements the SHOW statements for databases and tables.
 
-// withPattern is a column's name with the LIKE pattern behind it, as MySQL has it.
+// withPattern returns the column name followed by the statement's LIKE pattern in parentheses, as in MySQL.
 func (q *request) withPattern(name string) (string, error) {
 	if q.stmt.Pattern == nil {
 		return name, nil
 	}
-	pattern, null, err := q.text(q.stmt.Pattern.Pattern)
+	pattern, null, err := q.evalText(q.stmt.Pattern.Pattern)
 	if err != nil || null {
 		return name, err
 	}
 	return fmt.Sprintf("%s (%s)", name, pattern), nil
 }
 
-// text computes an expression without columns to text.
-func (q *request) text(node ast.ExprNode) (text string, null bool, err error) {
+// evalText evaluates a constant expression and formats the result as text.
+func (q *request) evalText(node ast.ExprNode) (text string, null bool, err error) {
 	c := q.PlanContext()
 	e, err := planner.BuildScalar(c, node, nil, nil)
 	if err != nil {
@@ -85,8 +85,10 @@ func tables(_ context.Context, q *request, t *Result) error {
 	return nil
 }
 
-var tableStatusColumns = []string{"Name", "Engine", "#Version", "Row_format", "#Rows", "#Avg_row_length", "#Data_length", "#Max_data_length",
-	"#Index_length", "#Data_free", "#Auto_increment", "@Create_time", "@Update_time", "@Check_time", "Collation", "#Checksum", "Create_options",
+var tableStatusColumns = []string{"Name", "Engine", "#Version", "Row_format", "#Rows", "#Avg_row_length",
+	"#Data_length", "#Max_data_length",
+	"#Index_length", "#Data_free", "#Auto_increment", "@Create_time", "@Update_time", "@Check_time",
+	"Collation", "#Checksum", "Create_options",
 	"Comment"}
 
 func tableStatus(ctx context.Context, q *request, t *Result) error {
@@ -102,7 +104,7 @@ func tableStatus(ctx context.Context, q *request, t *Result) error {
 	return err
 }
 
-// columnsHeader is that of SHOW [FULL] COLUMNS and DESCRIBE.
+// columnsHeader returns the columns of SHOW [FULL] COLUMNS and DESCRIBE.
 func columnsHeader(q *request) ([]string, error) {
 	if q.stmt.Full {
 		return []string{"Field", "Type", "Collation", "Null", "Key", "Default", "Extra", "Privileges", "Comment"}, nil
@@ -131,7 +133,8 @@ func columns(_ context.Context, q *request, t *Result) error {
 	return nil
 }
 
-var indexColumns = []string{"Table", "#Non_unique", "Key_name", "#Seq_in_index", "Column_name", "Collation", "#Cardinality", "#Sub_part",
+var indexColumns = []string{"Table", "#Non_unique", "Key_name", "#Seq_in_index", "Column_name", "Collation",
+	"#Cardinality", "#Sub_part",
 	"Packed", "Null", "Index_type", "Comment", "Index_comment", "Visible", "Expression", "Clustered"}
 
 func indexes(_ context.Context, q *request, t *Result) error {
@@ -143,14 +146,17 @@ func indexes(_ context.Context, q *request, t *Result) error {
 		for i, p := range ix.Columns {
 			c := tbl.Columns[p.Offset]
 			name, expression := infoschema.KeyPartOf(c)
-			t.Add(tbl.Name, infoschema.NonUnique(ix), ix.Name, int64(i+1), name, infoschema.Order(ix, i+1), infoschema.Cardinality(q, tbl, ix, i+1),
-				infoschema.SubPart(tbl, ix, i+1), nil, infoschema.Nullable(c), "BTREE", "", ix.Comment, infoschema.YesNo(!ix.Invisible), expression, infoschema.YesNo(ix.Clustered))
+			t.Add(tbl.Name, infoschema.NonUnique(ix), ix.Name, int64(i+1), name,
+				infoschema.Order(ix, i+1), infoschema.Cardinality(q, tbl, ix, i+1),
+				infoschema.SubPart(tbl, ix, i+1), nil, infoschema.Nullable(c), "BTREE", "", ix.Comment,
+				infoschema.YesNo(!ix.Invisible), expression, infoschema.YesNo(ix.Clustered))
 		}
 	}
 	for _, ix := range tbl.Fulltext {
 		for i, off := range ix.Columns {
 			c := tbl.Columns[off]
-			t.Add(tbl.Name, int64(1), ix.Name, int64(i+1), c.Name, nil, int64(0), nil, nil, infoschema.Nullable(c), "FULLTEXT", "", ix.Comment, "YES", nil, "NO")
+			t.Add(tbl.Name, int64(1), ix.Name, int64(i+1), c.Name, nil, int64(0), nil, nil, infoschema.Nullable(c),
+				"FULLTEXT", "", ix.Comment, "YES", nil, "NO")
 		}
 	}
 	return nil
@@ -210,12 +216,15 @@ func createDatabase(_ context.Context, q *request, t *Result) error {
 	return nil
 }
 
-// Columns of things that do not exist here: triggers, events, stored procedures and functions.
+// The columns of SHOW TRIGGERS, SHOW EVENTS, and SHOW PROCEDURE STATUS or SHOW FUNCTION STATUS.
 var (
-	triggerColumns = []string{"Trigger", "Event", "Table", "Statement", "Timing", "@Created", "sql_mode", "Definer", "character_set_client",
+	triggerColumns = []string{"Trigger", "Event", "Table", "Statement", "Timing", "@Created", "sql_mode",
+		"Definer", "character_set_client",
 		"collation_connection", "Database Collation"}
-	eventColumns = []string{"Db", "Name", "Definer", "Time zone", "Type", "@Execute At", "Interval Value", "Interval Field", "@Starts", "@Ends",
+	eventColumns = []string{"Db", "Name", "Definer", "Time zone", "Type", "@Execute At",
+		"Interval Value", "Interval Field", "@Starts", "@Ends",
 		"Status", "#Originator", "character_set_client", "collation_connection", "Database Collation"}
-	routineColumns = []string{"Db", "Name", "Type", "Definer", "@Modified", "@Created", "Security_type", "Comment", "character_set_client",
+	routineColumns = []string{"Db", "Name", "Type", "Definer", "@Modified", "@Created", "Security_type",
+		"Comment", "character_set_client",
 		"collation_connection", "Database Collation"}
 )

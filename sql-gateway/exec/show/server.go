@@ -15,7 +15,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// Statements about the server and the session.
+// This file implements the SHOW statements for the server and the session.
 
 func variables(_ context.Context, q *request, t *Result) error {
 	for _, v := range q.Variables(q.stmt.GlobalScope) {
@@ -31,7 +31,7 @@ func status(_ context.Context, q *request, t *Result) error {
 	return nil
 }
 
-// warningsHeader is that of SHOW WARNINGS and SHOW ERRORS, and of their COUNT(*).
+// warningsHeader returns the columns of SHOW WARNINGS and SHOW ERRORS, including their COUNT(*) forms.
 func warningsHeader(q *request) ([]string, error) {
 	switch {
 	case !q.stmt.CountWarningsOrErrors:
@@ -52,20 +52,20 @@ func warnings(_ context.Context, q *request, t *Result) error {
 		t.Add(int64(len(list)))
 		return nil
 	}
-	for _, w := range limited(list, q.stmt.ShowProfileLimit) {
+	for _, w := range applyLimit(list, q.stmt.ShowProfileLimit) {
 		t.Add(w.Level, int64(w.Code), w.Message)
 	}
 	return nil
 }
 
-// limited are the elements that LIMIT leaves.
-func limited[T any](list []T, limit *ast.Limit) []T {
+// applyLimit returns the elements of list that limit selects.
+func applyLimit[T any](list []T, limit *ast.Limit) []T {
 	offset, count := limitNumbers(limit)
 	list = list[min(offset, uint64(len(list))):]
 	return list[:min(count, uint64(len(list)))]
 }
 
-// limitNumbers are the offset and the count of LIMIT, which are constants. Without one, the count is without bound.
+// limitNumbers returns the offset and row count of a LIMIT clause, which are constants. If limit is nil, the count is unbounded.
 func limitNumbers(limit *ast.Limit) (offset, count uint64) {
 	if limit == nil {
 		return 0, math.MaxUint64
@@ -88,14 +88,16 @@ func charsets(_ context.Context, q *request, t *Result) error {
 
 var collationColumns = []string{"Collation", "Charset", "#Id", "Default", "Compiled", "#Sortlen", "Pad_attribute"}
 
-// shownInfo is how much of a statement the process list shows without FULL, in bytes.
-const shownInfo = 100
+var engineColumns = []string{"Engine", "Support", "Comment", "Transactions", "XA", "Savepoints"}
+
+// truncatedInfoBytes is the length to which SHOW PROCESSLIST without FULL truncates statements.
+const truncatedInfoBytes = 100
 
 func processList(_ context.Context, q *request, t *Result) error {
 	for _, p := range q.Processes() {
 		info := p.Info
-		if !q.stmt.Full && len(info) > shownInfo {
-			info = strings.ToValidUTF8(info[:shownInfo], "")
+		if !q.stmt.Full && len(info) > truncatedInfoBytes {
+			info = strings.ToValidUTF8(info[:truncatedInfoBytes], "")
 		}
 		t.Add(p.ID, p.User, p.Host, orNull(p.DB), p.Command, int64(time.Since(p.Since)/time.Second), p.State, orNull(info))
 	}
@@ -109,7 +111,7 @@ func orNull(s string) any {
 	return s
 }
 
-// account is the one whose privileges are asked for.
+// account returns the account that SHOW GRANTS or SHOW CREATE USER refers to.
 func (q *request) account() (account.Name, error) {
 	u := q.stmt.User
 	if u == nil || u.CurrentUser {
@@ -130,7 +132,8 @@ func grantsHeader(q *request) ([]string, error) {
 	return []string{"Grants for " + name.Plain()}, err
 }
 
-// grants shows the reader's own privileges with those of his active roles, and others' with those of the roles that USING names.
+// grants implements SHOW GRANTS. It includes the privileges of the roles that USING names. For the current user, these default to
+// the active roles.
 func grants(_ context.Context, q *request, t *Result) error {
 	name, err := q.account()
 	if err != nil {
@@ -157,7 +160,7 @@ func createUserHeader(q *request) ([]string, error) {
 	return []string{"CREATE USER for " + name.Plain()}, err
 }
 
-// createUser shows the hash of the password to those who can read it in mysql.user, too.
+// createUser implements SHOW CREATE USER. It includes the password hash only for users who can also read it from mysql.user.
 func createUser(_ context.Context, q *request, t *Result) error {
 	name, err := q.account()
 	if err != nil {

@@ -1,10 +1,10 @@
-// Package show answers SHOW statements and DESCRIBE.
+// Package show executes SHOW statements and DESCRIBE.
 //
-// Each kind of statement has an entry in kinds: the columns of its result, and a function that makes the rows from a Source, which the
-// session implements. Run filters them by LIKE and WHERE. Most sources are those of package infoschema, so that SHOW and the tables of
-// information_schema cannot disagree.
+// Each statement type has an entry in handlers: the result columns, and a function that builds the rows from a Source, which the
+// session implements. Run filters the rows by LIKE and WHERE. Most rows come from package infoschema, so that SHOW and the
+// information_schema tables cannot disagree.
 //
-// A Result is also how other statements answer whose rows are made in memory, such as EXPLAIN.
+// Other statements that build their rows in memory, such as EXPLAIN, also return a Result.
 package show
 
 import (
@@ -21,53 +21,54 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// Source is what SHOW statements ask of the session and the cluster.
+// Source provides the session and cluster state that SHOW statements read.
 type Source interface {
 	infoschema.Source
 	LogSource
-	// DB is the current database, empty for none.
+	// DB returns the current database, or "" if none is selected.
 	DB() string
-	// User is the session's user.
+	// User returns the session's user.
 	User() string
-	// Warnings are those of the last statement that was not about warnings.
+	// Warnings returns the warnings of the last statement, ignoring statements that only inspect warnings.
 	Warnings() []Warning
-	// NextAutoInc is the next AUTO_INCREMENT value of a table, 0 if it has none.
+	// NextAutoInc returns the next AUTO_INCREMENT value of a table, or 0 if it has no such column.
 	NextAutoInc(ctx context.Context, t *schema.Table) (uint64, error)
-	// Replication has the channels that the cluster replicates from.
+	// Replication returns the status of the channels from which the cluster replicates.
 	Replication(ctx context.Context) ([]replica.Status, error)
-	// ImportJobs are the imports of files that the user may see.
+	// ImportJobs returns the file import jobs that the user may see.
 	ImportJobs() []ImportJob
-	// PlanContext is what the expressions of LIKE and WHERE are planned with.
+	// PlanContext returns the context for planning the LIKE and WHERE expressions.
 	PlanContext() *planner.Context
 }
 
-// Warning is a line of SHOW WARNINGS.
+// Warning is a row of SHOW WARNINGS.
 type Warning struct {
 	Level   string // Note, Warning or Error
 	Code    uint16
 	Message string
 }
 
-// kind is how one SHOW statement is answered.
-type kind struct {
-	// columns are the result's, as NewResult takes them; header is for statements where they depend on what is asked.
+// handler implements one type of SHOW statement.
+type handler struct {
+	// columns lists the result columns in the notation of NewResult. If the columns depend on the statement, header computes them
+	// instead.
 	columns []string
 	header  func(*request) ([]string, error)
-	// rows adds the result's rows; nil: there are no such things here.
+	// rows adds the rows to the result. It is nil if the result is always empty.
 	rows func(context.Context, *request, *Result) error
 }
 
-// request is a SHOW statement on its way to an answer.
+// request is a SHOW statement together with its Source.
 type request struct {
 	Source
 	stmt *ast.ShowStmt
 }
 
-// kinds are the statements that are supported.
-var kinds map[ast.ShowStmtType]kind
+// handlers has an entry for each supported statement type.
+var handlers map[ast.ShowStmtType]handler
 
-func init() { // these functions lead back to kinds
-	kinds = map[ast.ShowStmtType]kind{
+func init() { // assigned here to avoid an initialization cycle
+	handlers = map[ast.ShowStmtType]handler{
 		ast.ShowDatabases:       {header: databasesHeader, rows: databases},
 		ast.ShowTables:          {header: tablesHeader, rows: tables},
 		ast.ShowTableStatus:     {columns: tableStatusColumns, rows: tableStatus},
@@ -76,11 +77,11 @@ func init() { // these functions lead back to kinds
 		ast.ShowCreateTable:     {header: createTableHeader, rows: createTable},
 		ast.ShowCreateView:      {columns: createViewColumns, rows: createView},
 		ast.ShowCreateDatabase:  {columns: []string{"Database", "Create Database"}, rows: createDatabase},
-		ast.ShowStatsMeta:       {columns: infoschema.StatsMetaColumns, rows: all(infoschema.StatsMeta)},
-		ast.ShowStatsHealthy:    {columns: infoschema.StatsHealthyColumns, rows: all(infoschema.StatsHealthy)},
-		ast.ShowStatsHistograms: {columns: infoschema.StatsHistogramsColumns, rows: all(infoschema.StatsHistograms)},
-		ast.ShowStatsTopN:       {columns: infoschema.StatsTopNColumns, rows: all(infoschema.StatsTopN)},
-		ast.ShowStatsBuckets:    {columns: infoschema.StatsBucketsColumns, rows: all(infoschema.StatsBuckets)},
+		ast.ShowStatsMeta:       {columns: infoschema.StatsMetaColumns, rows: copyRows(infoschema.StatsMeta)},
+		ast.ShowStatsHealthy:    {columns: infoschema.StatsHealthyColumns, rows: copyRows(infoschema.StatsHealthy)},
+		ast.ShowStatsHistograms: {columns: infoschema.StatsHistogramsColumns, rows: copyRows(infoschema.StatsHistograms)},
+		ast.ShowStatsTopN:       {columns: infoschema.StatsTopNColumns, rows: copyRows(infoschema.StatsTopN)},
+		ast.ShowStatsBuckets:    {columns: infoschema.StatsBucketsColumns, rows: copyRows(infoschema.StatsBuckets)},
 		ast.ShowRegions:         {columns: regionColumns, rows: regions},
 		ast.ShowOpenTables:      {columns: []string{"Database", "Table", "#In_use", "#Name_locked"}},
 
@@ -93,9 +94,9 @@ func init() { // these functions lead back to kinds
 		ast.ShowStatus:        {columns: []string{"Variable_name", "Value"}, rows: status},
 		ast.ShowWarnings:      {header: warningsHeader, rows: warnings},
 		ast.ShowErrors:        {header: warningsHeader, rows: warnings},
-		ast.ShowEngines:       {columns: []string{"Engine", "Support", "Comment", "Transactions", "XA", "Savepoints"}, rows: from("ENGINES")},
+		ast.ShowEngines:       {columns: engineColumns, rows: infoschemaRows("ENGINES")},
 		ast.ShowCharset:       {columns: []string{"Charset", "Description", "Default collation", "#Maxlen"}, rows: charsets},
-		ast.ShowCollation:     {columns: collationColumns, rows: from("COLLATIONS")},
+		ast.ShowCollation:     {columns: collationColumns, rows: infoschemaRows("COLLATIONS")},
 		ast.ShowProcessList:   {columns: []string{"#Id", "User", "Host", "db", "Command", "#Time", "State", "Info"}, rows: processList},
 		ast.ShowGrants:        {header: grantsHeader, rows: grants},
 		ast.ShowCreateUser:    {header: createUserHeader, rows: createUser},
@@ -128,7 +129,7 @@ func init() { // these functions lead back to kinds
 	}
 }
 
-// Run answers a SHOW statement.
+// Run executes a SHOW statement.
 func Run(ctx context.Context, src Source, stmt *ast.ShowStmt) (*Result, error) {
 	k, t, err := describe(src, stmt)
 	if err != nil || k.rows == nil {
@@ -141,7 +142,7 @@ func Run(ctx context.Context, src Source, stmt *ast.ShowStmt) (*Result, error) {
 	return t, nil
 }
 
-// Fields are the columns that Run's result will have.
+// Fields returns the columns of the result that Run would return.
 func Fields(src Source, stmt *ast.ShowStmt) ([]planner.Field, error) {
 	_, t, err := describe(src, stmt)
 	if err != nil {
@@ -150,9 +151,9 @@ func Fields(src Source, stmt *ast.ShowStmt) ([]planner.Field, error) {
 	return t.Fields, nil
 }
 
-// describe finds the kind of a statement, and makes its result without rows.
-func describe(src Source, stmt *ast.ShowStmt) (k kind, t *Result, err error) {
-	k, ok := kinds[stmt.Tp]
+// describe returns the handler for stmt and an empty result with its columns.
+func describe(src Source, stmt *ast.ShowStmt) (k handler, t *Result, err error) {
+	k, ok := handlers[stmt.Tp]
 	if !ok {
 		return k, nil, sqlerr.StatementNotSupported(stmt.Text())
 	}
@@ -165,7 +166,7 @@ func describe(src Source, stmt *ast.ShowStmt) (k kind, t *Result, err error) {
 	return k, NewResult(names...), nil
 }
 
-// dbName is the database that the statement names, else the current one.
+// dbName returns the database name in the statement, or else the current database.
 func (q *request) dbName() (string, error) {
 	for _, name := range []string{q.stmt.DBName, q.DB()} {
 		if name != "" {
@@ -175,7 +176,7 @@ func (q *request) dbName() (string, error) {
 	return "", sqlerr.New(mysql.ErrNoDB)
 }
 
-// database is the one that the statement is about.
+// database returns the database that dbName names.
 func (q *request) database() (*schema.Database, error) {
 	name, err := q.dbName()
 	if err != nil {
@@ -184,7 +185,7 @@ func (q *request) database() (*schema.Database, error) {
 	return q.Schema().Database(name)
 }
 
-// table is the one that the statement names.
+// table returns the table that the statement names.
 func (q *request) table() (*schema.Table, error) {
 	db := q.stmt.Table.Schema.O
 	if db == "" {
@@ -196,8 +197,8 @@ func (q *request) table() (*schema.Table, error) {
 	return q.Schema().Table(db, q.stmt.Table.Name.O)
 }
 
-// from shows the first columns of a table of information_schema.
-func from(name string) func(context.Context, *request, *Result) error {
+// infoschemaRows returns a rows function that copies the leading columns of an information_schema table.
+func infoschemaRows(name string) func(context.Context, *request, *Result) error {
 	return func(ctx context.Context, q *request, t *Result) error {
 		rows, err := q.infoschema(ctx, name, nil)
 		for _, row := range rows {
@@ -207,8 +208,8 @@ func from(name string) func(context.Context, *request, *Result) error {
 	}
 }
 
-// all shows rows as they are.
-func all(rows func(infoschema.Source) []infoschema.Row) func(context.Context, *request, *Result) error {
+// copyRows returns a rows function that copies the given rows unchanged.
+func copyRows(rows func(infoschema.Source) []infoschema.Row) func(context.Context, *request, *Result) error {
 	return func(_ context.Context, q *request, t *Result) error {
 		for _, row := range rows(q) {
 			t.Add(row...)
@@ -217,7 +218,7 @@ func all(rows func(infoschema.Source) []infoschema.Row) func(context.Context, *r
 	}
 }
 
-// infoschema reads a table of information_schema, of which names may leave out rows.
+// infoschema reads an information_schema table. names is an optional filter: rows that do not match it may be omitted.
 func (q *request) infoschema(ctx context.Context, name string, names infoschema.Names) ([]infoschema.Row, error) {
 	def, err := q.Schema().Table(infoschema.Name, name)
 	if err != nil {
