@@ -11,7 +11,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// alterTemporary is ALTER TABLE of a temporary table: an INSERT ... SELECT from its old form to its new one.
+// alterTemporary executes ALTER TABLE on a temporary table. It copies the rows from the old table to the new one with INSERT ...
+// SELECT.
 func (s *Statement) alterTemporary(ctx context.Context, stmt *ast.AlterTableStmt) (wire.OK, error) {
 	if err := s.Txn.Commit(ctx); err != nil {
 		return wire.OK{}, err
@@ -25,21 +26,23 @@ func (s *Statement) alterTemporary(ctx context.Context, stmt *ast.AlterTableStmt
 	if err != nil {
 		s.Txn.Rollback()
 	}
-	s.cleanUp(ctx, "cannot remove the rows of a temporary table's other form", func(ctx context.Context) error { return a.Finish(ctx, err == nil) })
+	s.cleanUp(ctx, "cannot delete leftover rows after altering a temporary table", func(ctx context.Context) error {
+		return a.Finish(ctx, err == nil)
+	})
 	return ok, err
 }
 
-// alteredName is the name by which copyRows reads the old form of the table.
-const alteredName = "#altered"
+// oldTableAlias is the name under which copyRows reads the old table.
+const oldTableAlias = "#altered"
 
 func (s *Statement) copyRows(a *catalog.TemporaryAlteration) (wire.OK, error) {
 	from := *a.Old
-	from.Name = alteredName
+	from.Name = oldTableAlias
 	old := &ast.TableName{Schema: ast.NewCIStr(from.DB), Name: ast.NewCIStr(from.Name)}
 	insert := &ast.InsertStmt{Table: insertInto(&ast.TableName{Schema: ast.NewCIStr(a.New.DB), Name: ast.NewCIStr(a.New.Name)})}
 	fields := &ast.FieldList{}
 	for _, c := range a.New.Columns {
-		value, err := s.copied(a, c)
+		value, err := s.sourceValue(a, c)
 		if err != nil {
 			return wire.OK{}, err
 		}
@@ -55,9 +58,9 @@ func (s *Statement) copyRows(a *catalog.TemporaryAlteration) (wire.OK, error) {
 	return s.Insert(Insert{InsertStmt: insert, Unlisted: &from, KeepZero: true})
 }
 
-// copied is the value of a column of the new form: that of the old one, or for a new column its default. It is nil where the INSERT finds
-// a value itself.
-func (s *Statement) copied(a *catalog.TemporaryAlteration, c *schema.Column) (ast.ExprNode, error) {
+// sourceValue returns the expression that fills column c of the new table: the corresponding old column, or the implicit default of
+// an added column. It returns nil if the INSERT supplies the value itself.
+func (s *Statement) sourceValue(a *catalog.TemporaryAlteration, c *schema.Column) (ast.ExprNode, error) {
 	if c.Generated != nil {
 		return nil, nil
 	}

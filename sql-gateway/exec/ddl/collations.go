@@ -6,9 +6,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// nameCollations has the statement say the collation of each character set that it names without one. The catalog would take the binary one
-// where the cluster or default_collation_for_utf8mb4 has another default.
-func (s *Statement) nameCollations() {
+// addDefaultCollations adds an explicit collation to each character set that the statement names without one. Otherwise the catalog
+// would choose the binary collation even if the cluster or default_collation_for_utf8mb4 specifies a different default.
+func (s *Statement) addDefaultCollations() {
 	switch stmt := s.Node.(type) {
 	case *ast.CreateDatabaseStmt:
 		stmt.Options = s.withCollation(stmt.Options)
@@ -16,17 +16,18 @@ func (s *Statement) nameCollations() {
 		stmt.Options = s.withCollation(stmt.Options)
 	case *ast.CreateTableStmt:
 		stmt.Options = s.withTableCollation(stmt.Options)
-		s.nameColumnCollations(stmt.Cols)
+		s.addColumnCollations(stmt.Cols)
 	case *ast.AlterTableStmt:
 		for _, spec := range stmt.Specs {
 			spec.Options = s.withTableCollation(spec.Options)
-			s.nameColumnCollations(spec.NewColumns)
+			s.addColumnCollations(spec.NewColumns)
 		}
 	}
 }
 
-// otherDefault is the default collation of a character set, "" where the catalog takes the same, or knows what is wrong with the name.
-func (s *Statement) otherDefault(charset string) string {
+// collationOverride returns the session's default collation for charset. It returns "" if the catalog would choose the same one, or
+// if charset is invalid, which the catalog reports.
+func (s *Statement) collationOverride(charset string) string {
 	co, err := schema.DefaultCollation(charset, s.Vars.Text)
 	if err != nil || co.IsDefault {
 		return ""
@@ -39,7 +40,7 @@ func (s *Statement) withCollation(opts []*ast.DatabaseOption) []*ast.DatabaseOpt
 	for _, o := range opts {
 		switch o.Tp {
 		case ast.DatabaseOptionCharset:
-			collate = s.otherDefault(o.Value)
+			collate = s.collationOverride(o.Value)
 		case ast.DatabaseOptionCollate:
 			return opts
 		}
@@ -55,7 +56,7 @@ func (s *Statement) withTableCollation(opts []*ast.TableOption) []*ast.TableOpti
 	for _, o := range opts {
 		switch {
 		case o.Tp == ast.TableOptionCharset && !o.Default:
-			collate = s.otherDefault(o.StrValue)
+			collate = s.collationOverride(o.StrValue)
 		case o.Tp == ast.TableOptionCollate:
 			return opts
 		}
@@ -66,16 +67,16 @@ func (s *Statement) withTableCollation(opts []*ast.TableOption) []*ast.TableOpti
 	return opts
 }
 
-func (s *Statement) nameColumnCollations(cols []*ast.ColumnDef) {
+func (s *Statement) addColumnCollations(cols []*ast.ColumnDef) {
 	for _, c := range cols {
 		if c.Tp == nil || c.Tp.GetCharset() == "" || c.Tp.GetCollate() != "" {
 			continue
 		}
-		named := false // COLLATE behind the type
+		named := false // a COLLATE option follows the type
 		for _, o := range c.Options {
 			named = named || o.Tp == ast.ColumnOptionCollate
 		}
-		if collate := s.otherDefault(c.Tp.GetCharset()); collate != "" && !named {
+		if collate := s.collationOverride(c.Tp.GetCharset()); collate != "" && !named {
 			c.Tp.SetCollate(collate)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// createSelect is CREATE TABLE ... SELECT: others see the table when it has its rows.
+// createSelect executes CREATE TABLE ... SELECT. The table becomes visible to other sessions only after its rows are committed.
 func (s *Statement) createSelect(ctx context.Context, stmt *ast.CreateTableStmt) (wire.OK, error) {
 	if stmt.TemporaryKeyword != ast.TemporaryNone {
 		return wire.OK{}, schema.NotSupported("global temporary tables")
@@ -27,9 +27,9 @@ func (s *Statement) createSelect(ctx context.Context, stmt *ast.CreateTableStmt)
 	}
 	c, db := s.Catalog, s.dbOf(stmt.Table)
 	if _, err := c.Current().Table(db, stmt.Table.Name.O); err == nil {
-		return wire.OK{}, s.exists(stmt)
+		return wire.OK{}, s.tableExists(stmt)
 	}
-	columns, err := s.selected(stmt.Select)
+	columns, err := s.queryColumns(stmt.Select)
 	if err != nil {
 		return wire.OK{}, err
 	}
@@ -38,25 +38,27 @@ func (s *Statement) createSelect(ctx context.Context, stmt *ast.CreateTableStmt)
 		return wire.OK{}, err
 	}
 	s.warn(warnings)
-	ok, err := s.fill(stmt, columns, t)
+	ok, err := s.insertSelected(stmt, columns, t)
 	if err == nil {
 		err = s.Txn.Commit(ctx)
 	}
 	if err == nil {
 		if err = c.PublishTable(ctx, t); err == nil || errors.As(err, new(*kvclient.UndeterminedError)) {
-			return ok, err // the table may be there, so its rows stay; if it is not, they go with this gateway's other reservations
+			// If the outcome is undetermined, the table may exist, so its rows must stay. If it does not exist, they are deleted
+			// together with this gateway's other reservations.
+			return ok, err
 		}
 	}
 	s.Txn.Rollback()
 	c.AbandonTable(ctx, t)
-	if e := new(mysql.SQLError); errors.As(err, &e) && e.Code == mysql.ErrTableExists { // another session was faster
-		err = s.exists(stmt)
+	if e := new(mysql.SQLError); errors.As(err, &e) && e.Code == mysql.ErrTableExists { // another session created it first
+		err = s.tableExists(stmt)
 	}
 	return wire.OK{}, err
 }
 
-// exists is the error of a table that is there, or a note with IF NOT EXISTS.
-func (s *Statement) exists(stmt *ast.CreateTableStmt) error {
+// tableExists returns the error for an existing table. With IF NOT EXISTS, it adds a note and returns nil.
+func (s *Statement) tableExists(stmt *ast.CreateTableStmt) error {
 	err := schema.NewError(mysql.ErrTableExists, stmt.Table.Name.O)
 	if !stmt.IfNotExists {
 		return err
@@ -65,8 +67,8 @@ func (s *Statement) exists(stmt *ast.CreateTableStmt) error {
 	return nil
 }
 
-// selected are the columns that a table gets of a query's.
-func (s *Statement) selected(query ast.ResultSetNode) ([]*schema.Column, error) {
+// queryColumns returns the column definitions of a table that is created from query.
+func (s *Statement) queryColumns(query ast.ResultSetNode) ([]*schema.Column, error) {
 	p, err := s.Plan(query, nil)
 	if err != nil {
 		return nil, err
@@ -86,7 +88,8 @@ func (s *Statement) selected(query ast.ResultSetNode) ([]*schema.Column, error) 
 	return out, nil
 }
 
-// columnFor is the column that holds a field of a query. One that shows a table's column is like it, but for its keys.
+// columnFor returns the definition of the column that stores query field f. If f refers directly to a table column, the definition
+// is a copy of that column without its key flags. AUTO_INCREMENT columns and columns of views and virtual tables are not copied.
 func (s *Statement) columnFor(f planner.Field) (*schema.Column, error) {
 	col := &schema.Column{Name: f.Name, Type: storedType(f.Type)}
 	if f.OrigTable != "" && f.OrigName != "" {
@@ -108,10 +111,11 @@ func (s *Statement) columnFor(f planner.Field) (*schema.Column, error) {
 	return col, nil
 }
 
-// zeroText is the default that MySQL gives to the columns of expressions that are never NULL.
+// zeroText returns the default value that MySQL gives to a column created from a NOT NULL expression.
 func zeroText(ft *tipb.FieldType) (text string, ok bool) {
 	switch ft.Tp {
-	case column.TypeTiny, column.TypeShort, column.TypeInt24, column.TypeLong, column.TypeLongLong, column.TypeDouble, column.TypeFloat:
+	case column.TypeTiny, column.TypeShort, column.TypeInt24, column.TypeLong, column.TypeLongLong,
+		column.TypeDouble, column.TypeFloat:
 		return "0", true
 	case column.TypeDecimal:
 		return strconv.FormatFloat(0, 'f', int(ft.Decimal), 64), true
@@ -121,15 +125,15 @@ func zeroText(ft *tipb.FieldType) (text string, ok bool) {
 	return "", false
 }
 
-// Lengths of text, in characters, from which on it is no VARCHAR.
+// Maximum lengths, in characters, of VARCHAR, TEXT and MEDIUMTEXT. Longer strings need the next larger type.
 const (
 	varcharMax   = 65535 / 4
 	textMax      = 1 << 16 / 4
 	mediumMax    = 1 << 24 / 4
-	intDigitsMax = 10 // of an INT, with its sign
+	intDigitsMax = 10 // width of an INT, including its sign
 )
 
-// storedType is the type of the column that holds values of an expression.
+// storedType returns the column type that stores the values of an expression of type from.
 func storedType(from *tipb.FieldType) *tipb.FieldType {
 	ft := *from
 	ft.Flag &= column.FlagNotNull | column.FlagUnsigned | uint32(mysql.ZerofillFlag) | column.FlagBinary
@@ -159,8 +163,9 @@ func storedType(from *tipb.FieldType) *tipb.FieldType {
 	return &ft
 }
 
-// fill inserts the rows of the statement's SELECT into its new table. made is that table if it is in no schema yet.
-func (s *Statement) fill(stmt *ast.CreateTableStmt, columns []*schema.Column, made *schema.Table) (wire.OK, error) {
+// insertSelected inserts the rows of the statement's SELECT into the new table. unlisted is that table if it is not in a schema
+// yet, and nil otherwise.
+func (s *Statement) insertSelected(stmt *ast.CreateTableStmt, columns []*schema.Column, unlisted *schema.Table) (wire.OK, error) {
 	insert := &ast.InsertStmt{
 		Table:     insertInto(stmt.Table),
 		Select:    stmt.Select,
@@ -170,7 +175,7 @@ func (s *Statement) fill(stmt *ast.CreateTableStmt, columns []*schema.Column, ma
 	for _, c := range columns {
 		insert.Columns = append(insert.Columns, &ast.ColumnName{Name: ast.NewCIStr(c.Name)})
 	}
-	return s.Insert(Insert{InsertStmt: insert, Unlisted: made})
+	return s.Insert(Insert{InsertStmt: insert, Unlisted: unlisted})
 }
 
 func insertInto(name *ast.TableName) *ast.TableRefsClause {

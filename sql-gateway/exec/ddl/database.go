@@ -11,7 +11,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// withCharset has a database without a character set of its own take collation_server.
+// withCharset returns stmt with collation_server as its collation if it specifies neither a character set nor a collation.
 func (s *Statement) withCharset(stmt *ast.CreateDatabaseStmt) *ast.CreateDatabaseStmt {
 	for _, o := range stmt.Options {
 		if o.Tp == ast.DatabaseOptionCharset || o.Tp == ast.DatabaseOptionCollate {
@@ -19,7 +19,8 @@ func (s *Statement) withCharset(stmt *ast.CreateDatabaseStmt) *ast.CreateDatabas
 		}
 	}
 	c := *stmt
-	c.Options = append(slices.Clip(stmt.Options), &ast.DatabaseOption{Tp: ast.DatabaseOptionCollate, Value: s.Vars.Text("collation_server")})
+	c.Options = append(slices.Clip(stmt.Options),
+		&ast.DatabaseOption{Tp: ast.DatabaseOptionCollate, Value: s.Vars.Text("collation_server")})
 	return &c
 }
 
@@ -31,7 +32,8 @@ func (s *Statement) dropDatabase(ctx context.Context, stmt *ast.DropDatabaseStmt
 	return wire.OK{Affected: uint64(n)}, warnings, err
 }
 
-// flashback is FLASHBACK CLUSTER TO. What is read of the past is kept from garbage collection by a transaction at that time.
+// flashback executes FLASHBACK CLUSTER TO. It opens a transaction at the target timestamp, which protects the versions that it
+// reads from garbage collection.
 func (s *Statement) flashback(ctx context.Context, stmt *ast.FlashBackToTimestampStmt) error {
 	if len(stmt.Tables) > 0 || stmt.DBName.O != "" {
 		return schema.NotSupported("FLASHBACK of single databases and tables")
@@ -43,10 +45,10 @@ func (s *Statement) flashback(ctx context.Context, stmt *ast.FlashBackToTimestam
 			return err
 		}
 	}
-	then, err := s.Txn.OpenAt(ctx, ts)
+	historical, err := s.Txn.OpenAt(ctx, ts)
 	if err != nil {
 		return err
 	}
 	defer s.Txn.Rollback()
-	return s.Catalog.Flashback(ctx, ts, then.Snapshot.Schema)
+	return s.Catalog.Flashback(ctx, ts, historical.Snapshot.Schema)
 }

@@ -1,9 +1,11 @@
-// Package ddl executes the statements that change the schema: CREATE, ALTER, DROP and their kin, for databases, tables, views, stored programs and
-// the temporary tables of a session.
+// Package ddl executes DDL statements (CREATE, ALTER, DROP and related ones) on databases, tables, views, stored programs and a
+// session's temporary tables.
 //
-// Statement.Run ends the open transaction and has the catalog change the schema; what of a statement the catalog cannot know is worked out
-// here. CREATE TABLE ... SELECT and views get the columns of their query, partitions the constants in their bounds, stored programs the settings that
-// they are created under. Rows that a statement moves are written by an INSERT ... SELECT, which the session runs.
+// Statement.Run commits the open transaction and asks the catalog to change the schema. This package computes the inputs that the
+// catalog cannot derive itself: the columns of the query in CREATE TABLE ... SELECT and CREATE VIEW, the constant values of
+// partition bounds, and the session settings that a stored program is created with. A statement that copies rows does so with an
+// INSERT ... SELECT, which the session runs.
 //
-// TemporaryTables has the tables that one session alone sees. Their DDL concerns nobody else, and their rows are part of its transactions.
+// TemporaryTables holds the tables that only one session sees. DDL on them does not affect other sessions, and their rows take part
+// in the session's transactions.
 package ddl

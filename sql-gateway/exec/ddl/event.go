@@ -13,7 +13,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// createEvent is CREATE EVENT.
+// createEvent executes CREATE EVENT.
 func (s *Statement) createEvent(ctx context.Context, h *program.Header) error {
 	db := cmp.Or(h.Name.DB, s.DB)
 	if db == "" {
@@ -34,9 +34,13 @@ func (s *Statement) createEvent(ctx context.Context, h *program.Header) error {
 	if _, err := program.Compile(h, s.ProgramOptions(&origin)); err != nil {
 		return err
 	}
-	r := &schema.Routine{Name: h.Name.Name, Kind: schema.EventKind, Body: h.Body, Traits: h.Traits, Origin: origin, Modified: origin.Created}
-	r.Schedule = &schema.Schedule{TimeZone: s.Vars.Text("time_zone"), Status: cmp.Or(h.Status, "ENABLED"), Preserve: h.Preserve == "PRESERVE"}
-	if err := s.schedule(r.Schedule, &h.EventClauses); err != nil {
+	r := &schema.Routine{
+		Name: h.Name.Name, Kind: schema.EventKind, Body: h.Body, Traits: h.Traits, Origin: origin, Modified: origin.Created,
+	}
+	r.Schedule = &schema.Schedule{
+		TimeZone: s.Vars.Text("time_zone"), Status: cmp.Or(h.Status, "ENABLED"), Preserve: h.Preserve == "PRESERVE",
+	}
+	if err := s.evalSchedule(r.Schedule, &h.EventClauses); err != nil {
 		return err
 	}
 	if at := r.Schedule.At; at != 0 && at < s.Now.UnixMicro() && !r.Schedule.Preserve {
@@ -46,8 +50,8 @@ func (s *Statement) createEvent(ctx context.Context, h *program.Header) error {
 	return c.CreateRoutine(ctx, db, r, h.OrReplace)
 }
 
-// schedule computes the times of an event.
-func (s *Statement) schedule(to *schema.Schedule, e *program.EventClauses) (err error) {
+// evalSchedule evaluates the ON SCHEDULE clause in e and stores the times in to. It does nothing if there is no such clause.
+func (s *Statement) evalSchedule(to *schema.Schedule, e *program.EventClauses) (err error) {
 	if e.At != "" {
 		*to = schema.Schedule{TimeZone: to.TimeZone, Status: to.Status, Preserve: to.Preserve}
 		to.At, err = s.eventTime(e.At, "AT")
@@ -87,9 +91,9 @@ func (s *Statement) schedule(to *schema.Schedule, e *program.EventClauses) (err 
 	return err
 }
 
-// parseExpr parses an expression, as the session reads texts now.
+// parseExpr parses an expression with the session's current settings.
 func (s *Statement) parseExpr(text string) (ast.ExprNode, error) {
-	node, err := s.ProgramOptions(s.reading()).Parse("DO " + text)
+	node, err := s.ProgramOptions(s.parseSettings()).Parse("DO " + text)
 	if err != nil {
 		return nil, err
 	}
@@ -100,13 +104,15 @@ func (s *Statement) parseExpr(text string) (ast.ExprNode, error) {
 	return do.Exprs[0], nil
 }
 
-// eventTime computes a time of a schedule, in unix microseconds.
+// eventTime evaluates a time expression of a schedule and returns Unix microseconds.
 func (s *Statement) eventTime(text, clause string) (int64, error) {
 	expr, err := s.parseExpr(text)
 	if err != nil {
 		return 0, err
 	}
-	at, _, err := s.Eval(&ast.FuncCastExpr{Expr: expr, Tp: parsertypes.NewFieldType(mysql.TypeDatetime), FunctionType: ast.CastFunction})
+	at, _, err := s.Eval(&ast.FuncCastExpr{
+		Expr: expr, Tp: parsertypes.NewFieldType(mysql.TypeDatetime), FunctionType: ast.CastFunction,
+	})
 	if err != nil {
 		return 0, err
 	}
@@ -118,7 +124,7 @@ func (s *Statement) eventTime(text, clause string) (int64, error) {
 	return 0, schema.NewError(mysql.ErrWrongValue, clause, text)
 }
 
-// alterEvent is ALTER EVENT.
+// alterEvent executes ALTER EVENT.
 func (s *Statement) alterEvent(ctx context.Context, h *program.Header) error {
 	db := cmp.Or(h.Name.DB, s.DB)
 	old := s.Catalog.Current().Routine(schema.EventKind, db, h.Name.Name)
@@ -135,7 +141,7 @@ func (s *Statement) alterEvent(ctx context.Context, h *program.Header) error {
 	if h.At+h.Every != "" {
 		schedule.TimeZone = s.Vars.Text("time_zone")
 	}
-	if err := s.schedule(&schedule, &h.EventClauses); err != nil {
+	if err := s.evalSchedule(&schedule, &h.EventClauses); err != nil {
 		return err
 	}
 	origin, err := s.origin(h, db)

@@ -9,8 +9,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// computePartitionValues puts constants in the place of expressions in the definitions of partitions, such as TO_DAYS('2026-01-01').
-func (s *Statement) computePartitionValues() error {
+// foldPartitionValues replaces the expressions in partition definitions, such as TO_DAYS('2026-01-01'), with their constant values.
+func (s *Statement) foldPartitionValues() error {
 	switch stmt := s.Node.(type) {
 	case *ast.CreateTableStmt:
 		if stmt.Partition == nil {
@@ -19,17 +19,17 @@ func (s *Statement) computePartitionValues() error {
 		if stmt.TemporaryKeyword != ast.TemporaryNone {
 			return schema.NewError(mysql.ErrPartitionNoTemporary)
 		}
-		return s.computeValues(stmt.Partition.Definitions)
+		return s.foldDefinitions(stmt.Partition.Definitions)
 	case *ast.AlterTableStmt:
 		for _, spec := range stmt.Specs {
-			if err := s.computeValues(spec.PartDefinitions); err != nil {
+			if err := s.foldDefinitions(spec.PartDefinitions); err != nil {
 				return err
 			}
 			if spec.Partition != nil {
 				if s.isTemporary(stmt.Table) {
 					return schema.NewError(mysql.ErrPartitionNoTemporary)
 				}
-				if err := s.computeValues(spec.Partition.Definitions); err != nil {
+				if err := s.foldDefinitions(spec.Partition.Definitions); err != nil {
 					return err
 				}
 			}
@@ -38,7 +38,7 @@ func (s *Statement) computePartitionValues() error {
 	return nil
 }
 
-func (s *Statement) computeValues(defs []*ast.PartitionDefinition) error {
+func (s *Statement) foldDefinitions(defs []*ast.PartitionDefinition) error {
 	for _, def := range defs {
 		var tuples [][]ast.ExprNode
 		switch clause := def.Clause.(type) {
@@ -50,7 +50,7 @@ func (s *Statement) computeValues(defs []*ast.PartitionDefinition) error {
 		for _, tuple := range tuples {
 			for i, x := range tuple {
 				var err error
-				if tuple[i], err = s.constant(x); err != nil {
+				if tuple[i], err = s.foldConstant(x); err != nil {
 					return err
 				}
 			}
@@ -59,13 +59,13 @@ func (s *Statement) computeValues(defs []*ast.PartitionDefinition) error {
 	return nil
 }
 
-// constant computes an expression that is no literal.
-func (s *Statement) constant(x ast.ExprNode) (ast.ExprNode, error) {
+// foldConstant evaluates x and returns it as a literal. Literals, MAXVALUE and DEFAULT are returned unchanged.
+func (s *Statement) foldConstant(x ast.ExprNode) (ast.ExprNode, error) {
 	switch x := x.(type) {
 	case *driver.ValueExpr, *ast.MaxValueExpr, *ast.DefaultExpr:
 		return x, nil
 	case *ast.ParenthesesExpr:
-		return s.constant(x.Expr)
+		return s.foldConstant(x.Expr)
 	case *ast.ColumnNameExpr:
 		return nil, schema.NewError(mysql.ErrBadField, x.Name.Name.O, "partition function")
 	}

@@ -14,9 +14,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// createProgram is CREATE of a stored program.
+// createProgram executes CREATE for a stored program, and ALTER EVENT.
 func (s *Statement) createProgram(ctx context.Context, stmt *program.CreateStmt) (wire.OK, error) {
-	return s.alone(ctx, func(ctx context.Context) error {
+	return s.commitAndRun(ctx, func(ctx context.Context) error {
 		switch {
 		case stmt.Kind == program.Trigger:
 			return s.createTrigger(ctx, stmt.Header)
@@ -29,7 +29,7 @@ func (s *Statement) createProgram(ctx context.Context, stmt *program.CreateStmt)
 	})
 }
 
-// alterRoutine is ALTER PROCEDURE and ALTER FUNCTION.
+// alterRoutine executes ALTER PROCEDURE or ALTER FUNCTION.
 func (s *Statement) alterRoutine(ctx context.Context, stmt *dialect.AlterRoutineStmt) (wire.OK, error) {
 	db, name := s.dbOf(stmt.ProcedureName), stmt.ProcedureName.Name.O
 	r := s.Catalog.Current().Routine(stmt.Kind, db, name)
@@ -40,12 +40,12 @@ func (s *Statement) alterRoutine(ctx context.Context, stmt *dialect.AlterRoutine
 	if err != nil {
 		return wire.OK{}, err
 	}
-	return s.alone(ctx, func(ctx context.Context) error {
+	return s.commitAndRun(ctx, func(ctx context.Context) error {
 		return s.Catalog.AlterRoutine(ctx, r, func(r *schema.Routine) { r.Traits, r.Modified = traits, s.Now.UnixMicro() })
 	})
 }
 
-// dropRoutine is DROP of a stored program. What is not there is an error, or a note with IF EXISTS.
+// dropRoutine executes DROP for a stored program. A missing program is an error, or a note with IF EXISTS.
 func (s *Statement) dropRoutine(ctx context.Context, stmt *dialect.DropRoutineStmt) (wire.OK, error) {
 	name := stmt.ProcedureName.Name.O
 	if stmt.Kind == "TRIGGER" {
@@ -54,11 +54,11 @@ func (s *Statement) dropRoutine(ctx context.Context, stmt *dialect.DropRoutineSt
 			return wire.OK{}, schema.NewError(mysql.ErrNoDB)
 		}
 		if _, tr := s.Catalog.Current().Trigger(db, name); tr != nil {
-			return s.alone(ctx, func(ctx context.Context) error { return s.Catalog.DropTrigger(ctx, db, name) })
+			return s.commitAndRun(ctx, func(ctx context.Context) error { return s.Catalog.DropTrigger(ctx, db, name) })
 		}
 	}
 	if r := s.Catalog.Current().Routine(stmt.Kind, s.dbOf(stmt.ProcedureName), name); r != nil {
-		return s.alone(ctx, func(ctx context.Context) error {
+		return s.commitAndRun(ctx, func(ctx context.Context) error {
 			if err := s.Catalog.DropRoutine(ctx, r.Kind, r.DB, r.Name); err != nil {
 				return err
 			}
@@ -82,7 +82,7 @@ func (s *Statement) dropRoutine(ctx context.Context, stmt *dialect.DropRoutineSt
 	return wire.OK{}, nil
 }
 
-// createRoutine is CREATE PROCEDURE and CREATE FUNCTION.
+// createRoutine executes CREATE PROCEDURE or CREATE FUNCTION.
 func (s *Statement) createRoutine(ctx context.Context, h *program.Header) error {
 	db := cmp.Or(h.Name.DB, s.DB)
 	if db == "" {
@@ -101,7 +101,10 @@ func (s *Statement) createRoutine(ctx context.Context, h *program.Header) error 
 	if err != nil {
 		return err
 	}
-	r := &schema.Routine{DB: db, Name: h.Name.Name, Kind: string(h.Kind), ParamText: h.Params, ReturnText: h.Returns, Body: h.Body, Traits: h.Traits, Origin: origin, Modified: origin.Created, Granted: true}
+	r := &schema.Routine{
+		DB: db, Name: h.Name.Name, Kind: string(h.Kind), ParamText: h.Params, ReturnText: h.Returns, Body: h.Body,
+		Traits: h.Traits, Origin: origin, Modified: origin.Created, Granted: true,
+	}
 	for _, param := range p.Params {
 		mode := "IN"
 		if param.Out {
@@ -119,7 +122,8 @@ func (s *Statement) createRoutine(ctx context.Context, h *program.Header) error 
 	return nil
 }
 
-// origin is that of a program that the statement creates.
+// origin returns the definer, creation time and session settings to store with a new program. It adds a note if the definer does
+// not exist.
 func (s *Statement) origin(h *program.Header, db string) (schema.Origin, error) {
 	found, err := s.Catalog.Current().Database(db)
 	if err != nil {
@@ -132,14 +136,16 @@ func (s *Statement) origin(h *program.Header, db string) (schema.Origin, error) 
 			s.Warn(schema.NoteOf(schema.NewError(mysql.ErrNoSuchUser, name.User, name.Host)))
 		}
 	}
-	o := s.reading()
+	o := s.parseSettings()
 	o.Definer, o.DBCollate, o.Created = definer, found.Collate, s.Now.UnixMicro()
 	return *o, nil
 }
 
-// reading has the settings by which the session reads texts.
-func (s *Statement) reading() *schema.Origin {
+// parseSettings returns the session settings that affect parsing: the SQL mode, client character set and connection collation.
+func (s *Statement) parseSettings() *schema.Origin {
 	return &schema.Origin{
-		SQLMode: s.Vars.Text("sql_mode"), Charset: s.Vars.At(sysvar.CharacterSetClient).Text, Collate: s.Vars.At(sysvar.CollationConnection).Text,
+		SQLMode: s.Vars.Text("sql_mode"),
+		Charset: s.Vars.At(sysvar.CharacterSetClient).Text,
+		Collate: s.Vars.At(sysvar.CollationConnection).Text,
 	}
 }

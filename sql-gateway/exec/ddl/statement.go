@@ -23,7 +23,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
-// Statement is a statement that changes the schema, and what it depends on.
+// Statement is a DDL statement together with the session state that it needs.
 type Statement struct {
 	Session
 	Node      ast.StmtNode
@@ -40,44 +40,45 @@ type Statement struct {
 	Log       *slog.Logger
 }
 
-// Session is what a statement asks of the session that runs it.
+// Session provides the operations that a DDL statement needs from its session.
 type Session interface {
-	// Warn adds a warning to those of the statement.
+	// Warn adds a warning to the statement's warnings.
 	Warn(w schema.Warning)
-	// SetDB changes the current database; "" is none.
+	// SetDB changes the current database. An empty name selects none.
 	SetDB(name string)
-	// Table finds a table that the statement reads.
+	// Table resolves a table that the statement reads.
 	Table(db, name string) (*schema.Table, error)
-	// Plan plans a query. star, if not nil, is told which columns each star in it stands for.
+	// Plan plans a query. If star is not nil, Plan calls it with the columns that each wildcard expands to.
 	Plan(query ast.ResultSetNode, star func(star *ast.WildCardField, columns []*ast.ColumnName)) (*planner.Plan, error)
-	// Insert runs an INSERT ... SELECT as a part of the statement.
+	// Insert runs an INSERT ... SELECT as part of the statement.
 	Insert(i Insert) (wire.OK, error)
-	// Eval computes an expression without columns, and Timestamp the time that one says.
+	// Eval evaluates a constant expression. Timestamp evaluates one as a point in time and returns its TSO timestamp.
 	Eval(x ast.ExprNode) (datum.Datum, *tipb.FieldType, error)
 	Timestamp(x ast.ExprNode) (uint64, error)
-	// ProgramOptions have texts read under the settings that a stored program was created with.
+	// ProgramOptions returns the options for parsing with the settings that a stored program was created with.
 	ProgramOptions(o *schema.Origin) program.Options
-	// GrantRoutine gives the session's account the privileges on a routine that it has created, and RevokeRoutine takes those on a dropped one
-	// from all accounts, unless automatic_sp_privileges is off.
+	// GrantRoutine grants the session's account the privileges on a routine that it has created. RevokeRoutine revokes the
+	// privileges on a dropped routine from all accounts. Both do nothing if automatic_sp_privileges is off.
 	GrantRoutine(ctx context.Context, r *schema.Routine)
 	RevokeRoutine(ctx context.Context, r *schema.Routine)
 }
 
-// Insert is an INSERT ... SELECT that a statement moves rows with.
+// Insert is an INSERT ... SELECT with which a DDL statement copies rows.
 type Insert struct {
 	*ast.InsertStmt
-	// Unlisted is a table that is in no schema, which the INSERT alone sees; nil: there is none.
+	// Unlisted is a table that is not in any schema and is visible only to this INSERT. It may be nil.
 	Unlisted *schema.Table
-	// KeepZero has 0 be a value of AUTO_INCREMENT columns like others.
+	// KeepZero stores 0 in an AUTO_INCREMENT column as it is, instead of generating a value.
 	KeepZero bool
 }
 
-// Run executes the statement. What is about temporary tables alone concerns nobody else, and CREATE and DROP of them do not end the transaction.
+// Run executes the statement. A statement on temporary tables only does not affect other sessions. CREATE and DROP TEMPORARY TABLE
+// do not commit the open transaction.
 func (s *Statement) Run(ctx context.Context) (wire.OK, error) {
-	if err := s.needDB(); err != nil {
+	if err := s.checkDBSelected(); err != nil {
 		return wire.OK{}, err
 	}
-	if err := s.computePartitionValues(); err != nil {
+	if err := s.foldPartitionValues(); err != nil {
 		return wire.OK{}, err
 	}
 	ctx = schema.Session{
@@ -109,25 +110,25 @@ func (s *Statement) Run(ctx context.Context) (wire.OK, error) {
 	case *dialect.AlterViewStmt:
 		return s.alterView(ctx, stmt)
 	case *ast.CreateViewStmt:
-		if name := s.namesTemporary(stmt.Select); name != nil {
+		if name := s.findTemporary(stmt.Select); name != nil {
 			return wire.OK{}, schema.NewError(mysql.ErrViewSelectTmptable, name.Name.O)
 		}
 	default:
-		if change := s.changeOfTemporary(); change != nil {
+		if change := s.temporaryChange(); change != nil {
 			return change(ctx)
 		}
 	}
 	return s.change(ctx)
 }
 
-// with is the statement with another one in the place of the client's.
+// with returns a copy of s that executes node instead of the client's statement.
 func (s *Statement) with(node ast.StmtNode) *Statement {
 	out := *s
 	out.Node = node
 	return &out
 }
 
-// dbOf is the database of a name.
+// dbOf returns the database of name, which defaults to the current one.
 func (s *Statement) dbOf(name *ast.TableName) string { return cmp.Or(name.Schema.O, s.DB) }
 
 func (s *Statement) warn(warnings []schema.Warning) {
@@ -136,25 +137,28 @@ func (s *Statement) warn(warnings []schema.Warning) {
 	}
 }
 
-// alone commits the open transaction, and runs a change of the schema.
-func (s *Statement) alone(ctx context.Context, change func(context.Context) error) (wire.OK, error) {
+// commitAndRun commits the open transaction and then runs a schema change.
+func (s *Statement) commitAndRun(ctx context.Context, change func(context.Context) error) (wire.OK, error) {
 	if err := s.Txn.Commit(ctx); err != nil {
 		return wire.OK{}, err
 	}
-	return wire.OK{}, change(s.waitingForLocks(ctx))
+	return wire.OK{}, change(s.changeContext(ctx))
 }
 
-// waitingForLocks has the catalog wait for others' locks as long as lock_wait_timeout says, and log the statement with the change that it makes.
-func (s *Statement) waitingForLocks(ctx context.Context) context.Context {
+// changeContext returns the context for a schema change. It limits the catalog's wait for metadata locks to lock_wait_timeout, and
+// carries the statement to record in the change log.
+func (s *Statement) changeContext(ctx context.Context) context.Context {
 	ctx = changes.WithChange(ctx, &changes.SchemaChange{Statement: &changes.Statement{
-		DB: s.loggedDB(), Text: s.Text, User: s.User.User, Host: s.User.Host, SQLMode: s.Vars.Text("sql_mode"), TimeZone: s.Vars.Text("time_zone"),
+		DB: s.loggedDB(), Text: s.Text, User: s.User.User, Host: s.User.Host,
+		SQLMode: s.Vars.Text("sql_mode"), TimeZone: s.Vars.Text("time_zone"),
 		Collation: s.Vars.Text("collation_connection"), ServerCollation: s.Vars.Text("collation_server"),
 		UTF8MB4Collation: s.Vars.Text("default_collation_for_utf8mb4"), NoForeignKeyWork: !s.Vars.At(sysvar.ForeignKeyChecks).On,
 	}})
 	return catalog.WithLockWait(ctx, s.Conn, s.Vars.At(sysvar.LockWaitTimeout).Seconds())
 }
 
-// loggedDB is the database by which replicas decide whether they want the statement: that which it is about, or else the current one.
+// loggedDB returns the database that replicas match against their filters: the one that a database statement names, or else the
+// current one.
 func (s *Statement) loggedDB() string {
 	switch n := s.Node.(type) {
 	case *ast.CreateDatabaseStmt:
@@ -167,12 +171,12 @@ func (s *Statement) loggedDB() string {
 	return s.DB
 }
 
-// needDB refuses a statement that names a table without a database where none is selected.
-func (s *Statement) needDB() error {
+// checkDBSelected rejects a statement that has an unqualified table name while no database is selected.
+func (s *Statement) checkDBSelected() error {
 	if s.DB != "" {
 		return nil
 	}
-	v := &schemaless{}
+	v := &unqualifiedTableFinder{}
 	s.Node.Accept(v)
 	if v.found {
 		return schema.NewError(mysql.ErrNoDB)
@@ -180,11 +184,11 @@ func (s *Statement) needDB() error {
 	return nil
 }
 
-// schemaless finds table names without a database.
-type schemaless struct{ found bool }
+// unqualifiedTableFinder is an AST visitor that detects table names without a database.
+type unqualifiedTableFinder struct{ found bool }
 
 // Enter implements ast.Visitor.
-func (v *schemaless) Enter(n ast.Node) (ast.Node, bool) {
+func (v *unqualifiedTableFinder) Enter(n ast.Node) (ast.Node, bool) {
 	if t, ok := n.(*ast.TableName); ok && t.Schema.O == "" {
 		v.found = true
 	}
@@ -192,4 +196,4 @@ func (v *schemaless) Enter(n ast.Node) (ast.Node, bool) {
 }
 
 // Leave implements ast.Visitor.
-func (v *schemaless) Leave(n ast.Node) (ast.Node, bool) { return n, true }
+func (v *unqualifiedTableFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }

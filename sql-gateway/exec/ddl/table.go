@@ -13,16 +13,16 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// change commits the open transaction, then has the catalog change the schema.
+// change commits the open transaction and then applies the statement to the catalog.
 func (s *Statement) change(ctx context.Context) (wire.OK, error) {
 	if err := s.Txn.Commit(ctx); err != nil {
 		return wire.OK{}, err
 	}
-	ctx = s.waitingForLocks(ctx)
+	ctx = s.changeContext(ctx)
 	if !s.Vars.At(sysvar.ForeignKeyChecks).On {
 		ctx = schema.WithoutForeignKeyChecks(ctx)
 	}
-	s.nameCollations()
+	s.addDefaultCollations()
 	ok, warnings, err := s.changeSchema(ctx)
 	s.warn(warnings)
 	return ok, err
@@ -73,7 +73,7 @@ func (s *Statement) changeTable(ctx context.Context) ([]schema.Warning, error) {
 		return c.Truncate(ctx, db, stmt.Table)
 	case *ast.RecoverTableStmt:
 		if stmt.Table == nil || stmt.JobNum != 0 {
-			return nil, schema.NotSupported("RECOVER TABLE by the number of a job")
+			return nil, schema.NotSupported("RECOVER TABLE BY JOB")
 		}
 		return c.Recover(ctx, db, stmt.Table, "")
 	case *ast.FlashBackTableStmt:
@@ -83,7 +83,7 @@ func (s *Statement) changeTable(ctx context.Context) ([]schema.Warning, error) {
 	case *ast.CreateViewStmt:
 		return nil, s.createView(ctx, stmt)
 	}
-	alter, err := alteration(s.Node)
+	alter, err := asAlterTable(s.Node)
 	if alter == nil && err == nil {
 		err = sqlerr.StatementNotSupported(s.Text)
 	}
@@ -93,13 +93,13 @@ func (s *Statement) changeTable(ctx context.Context) ([]schema.Warning, error) {
 	return c.AlterTable(ctx, db, alter, s.jobSettings())
 }
 
-// jobSettings are those that an ALTER TABLE converts values by.
+// jobSettings returns the session settings with which an ALTER TABLE job converts values.
 func (s *Statement) jobSettings() catalog.Settings {
 	return catalog.Settings{SQLMode: s.Vars.Text("sql_mode"), TimeZone: s.Vars.Text("time_zone"), Now: s.Now.UnixMicro()}
 }
 
-// alteration gives a statement that changes a table, CREATE INDEX and DROP INDEX among them, as ALTER TABLE; nil for others.
-func alteration(node ast.StmtNode) (*ast.AlterTableStmt, error) {
+// asAlterTable returns ALTER TABLE, CREATE INDEX or DROP INDEX as an ALTER TABLE statement. It returns nil for other statements.
+func asAlterTable(node ast.StmtNode) (*ast.AlterTableStmt, error) {
 	var (
 		table *ast.TableName
 		spec  *ast.AlterTableSpec
@@ -124,7 +124,7 @@ func alteration(node ast.StmtNode) (*ast.AlterTableStmt, error) {
 	return &ast.AlterTableStmt{Table: table, Specs: []*ast.AlterTableSpec{spec}}, nil
 }
 
-// constraintOf is the index that CREATE INDEX adds.
+// constraintOf returns the definition of the index that CREATE INDEX adds.
 func constraintOf(stmt *ast.CreateIndexStmt) (*ast.Constraint, error) {
 	con := &ast.Constraint{
 		Name: stmt.IndexName, Keys: stmt.IndexPartSpecifications, Option: stmt.IndexOption, IfNotExists: stmt.IfNotExists,

@@ -10,28 +10,30 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// isTemporary reports whether a name is that of a temporary table.
+// isTemporary reports whether name refers to a temporary table.
 func (s *Statement) isTemporary(name *ast.TableName) bool {
 	t, err := s.Temporary.Find(s.dbOf(name), name.Name.O)
 	return t != nil || err != nil
 }
 
-// changeOfTemporary is how TRUNCATE and ALTER TABLE run for a temporary table; nil for other statements and tables.
-func (s *Statement) changeOfTemporary() func(context.Context) (wire.OK, error) {
+// temporaryChange returns the function that executes TRUNCATE or ALTER TABLE on a temporary table. It returns nil for other
+// statements and tables.
+func (s *Statement) temporaryChange() func(context.Context) (wire.OK, error) {
 	if !s.Temporary.Exist() {
 		return nil
 	}
 	if stmt, ok := s.Node.(*ast.TruncateTableStmt); ok && s.isTemporary(stmt.Table) {
 		return func(ctx context.Context) (wire.OK, error) { return s.truncateTemporary(ctx, stmt.Table) }
 	}
-	alter, err := alteration(s.Node)
+	alter, err := asAlterTable(s.Node)
 	if alter == nil || err != nil || !s.isTemporary(alter.Table) {
 		return nil
 	}
 	return func(ctx context.Context) (wire.OK, error) { return s.alterTemporary(ctx, alter) }
 }
 
-// truncateTemporary commits the open transaction, as MySQL does for all but CREATE and DROP.
+// truncateTemporary truncates a temporary table. It first commits the open transaction, as MySQL does for all DDL on temporary
+// tables except CREATE and DROP.
 func (s *Statement) truncateTemporary(ctx context.Context, name *ast.TableName) (wire.OK, error) {
 	if err := s.Txn.Commit(ctx); err != nil {
 		return wire.OK{}, err
@@ -41,7 +43,7 @@ func (s *Statement) truncateTemporary(ctx context.Context, name *ast.TableName) 
 	return wire.OK{}, err
 }
 
-// createTemporary is CREATE TEMPORARY TABLE. The rows of a SELECT are part of the open transaction.
+// createTemporary executes CREATE TEMPORARY TABLE. The rows of a SELECT are written in the open transaction.
 func (s *Statement) createTemporary(ctx context.Context, stmt *ast.CreateTableStmt) (wire.OK, error) {
 	named := *stmt
 	named.TemporaryKeyword = ast.TemporaryNone
@@ -59,7 +61,7 @@ func (s *Statement) createTemporary(ctx context.Context, stmt *ast.CreateTableSt
 			return wire.OK{}, err
 		}
 	case stmt.Select != nil:
-		if model.Selected, err = s.selected(stmt.Select); err != nil {
+		if model.Selected, err = s.queryColumns(stmt.Select); err != nil {
 			return wire.OK{}, err
 		}
 	}
@@ -75,9 +77,9 @@ func (s *Statement) createTemporary(ctx context.Context, stmt *ast.CreateTableSt
 	if err != nil || existed || stmt.Select == nil {
 		return wire.OK{}, err
 	}
-	ok, err := s.fill(stmt, model.Selected, nil)
+	ok, err := s.insertSelected(stmt, model.Selected, nil)
 	if err != nil {
-		s.cleanUp(ctx, "cannot drop a temporary table that was not filled", func(ctx context.Context) error {
+		s.cleanUp(ctx, "cannot drop temporary table after failed CREATE ... SELECT", func(ctx context.Context) error {
 			_, err := own.DropTables(ctx, s.DB, &ast.DropTableStmt{Tables: []*ast.TableName{stmt.Table}})
 			return err
 		})
@@ -85,7 +87,8 @@ func (s *Statement) createTemporary(ctx context.Context, stmt *ast.CreateTableSt
 	return ok, err
 }
 
-// cleanUp does what has to be done even if the client has gone. It logs what goes wrong, as the statement has a result already.
+// cleanUp runs do even if the client has disconnected, for at most cleanupTimeout. It only logs an error, because the statement's
+// result is already determined.
 func (s *Statement) cleanUp(ctx context.Context, failure string, do func(context.Context) error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
@@ -94,7 +97,8 @@ func (s *Statement) cleanUp(ctx context.Context, failure string, do func(context
 	}
 }
 
-// createLikeTemporary makes a table of the schema like a temporary one, by the text of its definition.
+// createLikeTemporary executes CREATE TABLE ... LIKE for a permanent table whose source is a temporary table. It parses the
+// source's CREATE TABLE text and executes it under the new name.
 func (s *Statement) createLikeTemporary(ctx context.Context, stmt *ast.CreateTableStmt) (wire.OK, error) {
 	like, err := s.Temporary.Find(s.dbOf(stmt.ReferTable), stmt.ReferTable.Name.O)
 	if err != nil {
@@ -113,15 +117,16 @@ func (s *Statement) createLikeTemporary(ctx context.Context, stmt *ast.CreateTab
 	return s.with(create).change(ctx)
 }
 
-// dropTables is DROP TABLE where some tables may be temporary. With TEMPORARY no others are dropped, and the transaction goes on.
+// dropTables executes a DROP TABLE that may name temporary tables. DROP TEMPORARY TABLE drops only temporary tables and does not
+// commit the open transaction.
 func (s *Statement) dropTables(ctx context.Context, stmt *ast.DropTableStmt) (wire.OK, error) {
-	own, others := *stmt, *stmt
-	own.Tables, others.Tables, own.TemporaryKeyword = nil, nil, ast.TemporaryNone
+	temporary, permanent := *stmt, *stmt
+	temporary.Tables, permanent.Tables, temporary.TemporaryKeyword = nil, nil, ast.TemporaryNone
 	for _, name := range stmt.Tables {
 		if stmt.TemporaryKeyword == ast.TemporaryLocal || s.isTemporary(name) {
-			own.Tables = append(own.Tables, name)
+			temporary.Tables = append(temporary.Tables, name)
 		} else {
-			others.Tables = append(others.Tables, name)
+			permanent.Tables = append(permanent.Tables, name)
 		}
 	}
 	if stmt.TemporaryKeyword != ast.TemporaryLocal {
@@ -129,36 +134,37 @@ func (s *Statement) dropTables(ctx context.Context, stmt *ast.DropTableStmt) (wi
 			return wire.OK{}, err
 		}
 	}
-	if len(others.Tables) > 0 {
-		if ok, err := s.with(&others).change(ctx); err != nil {
+	if len(permanent.Tables) > 0 {
+		if ok, err := s.with(&permanent).change(ctx); err != nil {
 			return ok, err
 		}
 	}
-	if len(own.Tables) == 0 {
+	if len(temporary.Tables) == 0 {
 		return wire.OK{}, nil
 	}
-	warnings, err := s.Temporary.catalog().DropTables(ctx, s.DB, &own)
+	warnings, err := s.Temporary.catalog().DropTables(ctx, s.DB, &temporary)
 	s.warn(warnings)
 	return wire.OK{}, err
 }
 
-// namesTemporary finds a temporary table in a query.
-func (s *Statement) namesTemporary(query ast.Node) *ast.TableName {
+// findTemporary returns a reference to a temporary table in query, or nil if there is none.
+func (s *Statement) findTemporary(query ast.Node) *ast.TableName {
 	if !s.Temporary.Exist() || query == nil {
 		return nil
 	}
-	v := &temporaryNames{s: s}
+	v := &temporaryTableFinder{s: s}
 	query.Accept(v)
 	return v.found
 }
 
-type temporaryNames struct {
+// temporaryTableFinder is the AST visitor of findTemporary.
+type temporaryTableFinder struct {
 	s     *Statement
 	found *ast.TableName
 }
 
 // Enter implements ast.Visitor.
-func (v *temporaryNames) Enter(n ast.Node) (ast.Node, bool) {
+func (v *temporaryTableFinder) Enter(n ast.Node) (ast.Node, bool) {
 	if name, ok := n.(*ast.TableName); ok && v.s.isTemporary(name) {
 		v.found = name
 	}
@@ -166,4 +172,4 @@ func (v *temporaryNames) Enter(n ast.Node) (ast.Node, bool) {
 }
 
 // Leave implements ast.Visitor.
-func (v *temporaryNames) Leave(n ast.Node) (ast.Node, bool) { return n, true }
+func (v *temporaryTableFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }

@@ -9,17 +9,18 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// TemporaryTables are those of one session. They hide others of their names. One goroutine.
+// TemporaryTables holds the temporary tables of one session. They shadow permanent tables of the same name. It is not safe for
+// concurrent use.
 type TemporaryTables struct {
-	Shared *catalog.Catalog   // of the tables that all sessions see
+	Shared *catalog.Catalog   // the catalog of permanent tables
 	Txn    *transaction.State // the session's transactions
-	own    *catalog.Catalog   // nil: there are none
+	own    *catalog.Catalog   // the session's private catalog; nil until first used
 }
 
-// Exist reports whether the session has had any.
+// Exist reports whether the session may have temporary tables. It stays true after DROP TABLE has removed the last one.
 func (t *TemporaryTables) Exist() bool { return t.own != nil }
 
-// Find gives a table, nil if there is none of the name.
+// Find returns the named temporary table, or nil if there is none.
 func (t *TemporaryTables) Find(db, name string) (*schema.Table, error) {
 	if t.own == nil {
 		return nil, nil
@@ -27,7 +28,7 @@ func (t *TemporaryTables) Find(db, name string) (*schema.Table, error) {
 	return t.Shared.Temporary(t.own, db, name)
 }
 
-// catalog is where the definitions are.
+// catalog returns the session's private catalog, creating it on first use.
 func (t *TemporaryTables) catalog() *catalog.Catalog {
 	if t.own == nil {
 		t.own = t.Shared.NewTemporary(func() bool { return t.Txn.Current() != nil })
@@ -35,10 +36,10 @@ func (t *TemporaryTables) catalog() *catalog.Catalog {
 	return t.own
 }
 
-// cleanupTimeout bounds the removal of rows that no client waits for.
+// cleanupTimeout bounds the deletion of rows when no client is waiting for it.
 const cleanupTimeout = 3 * time.Second
 
-// Drop ends all of them. Rows that it cannot remove are removed when the gateway has ended.
+// Drop drops all temporary tables. Rows that it fails to delete are deleted after the gateway has exited.
 func (t *TemporaryTables) Drop() error {
 	if t.own == nil {
 		return nil

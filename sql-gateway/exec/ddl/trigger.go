@@ -11,7 +11,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// createTrigger is CREATE TRIGGER.
+// createTrigger executes CREATE TRIGGER.
 func (s *Statement) createTrigger(ctx context.Context, h *program.Header) error {
 	db := cmp.Or(h.Table.DB, h.Name.DB, s.DB)
 	if h.Name.DB != "" && !strings.EqualFold(h.Name.DB, db) {
@@ -44,5 +44,5 @@ func (s *Statement) createTrigger(ctx context.Context, h *program.Header) error 
 	return s.Catalog.CreateTrigger(ctx, db, t.Name, tr, schema.TriggerOrder{Precedes: h.Order == "PRECEDES", Other: h.Other})
 }
 
-// codeTriggerExists is MySQL's note of IF NOT EXISTS for a trigger that the table has.
+// codeTriggerExists is the code of MySQL's note for CREATE TRIGGER IF NOT EXISTS when the table already has the trigger.
 const codeTriggerExists = 4099
