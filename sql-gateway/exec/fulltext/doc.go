@@ -1,10 +1,10 @@
-// Package fulltext cuts texts into words and understands what MATCH ... AGAINST looks for.
+// Package fulltext tokenizes text and parses the search strings of MATCH ... AGAINST.
 //
-// A FULLTEXT index is an inverted index: it has an entry for each word of each row, a posting, with how often the word occurs there.
-// Both sides use one Tokenizer, so a query finds what was indexed:
+// A FULLTEXT index is an inverted index. It has one entry, a posting, for each distinct word of each row, which stores the term
+// frequency. Indexing and searching use the same Tokenizer, so that a query finds what was indexed:
 //
 //	dml    writes the postings of a row: Tokenizer.Words
-//	bind   turns a search into a query of the postings: Parse
+//	bind   turns a search into a query over the postings: Tokenizer.Natural, Tokenizer.Boolean
 //
-// Words, limits and the rules of boolean searches are those of InnoDB.
+// Word boundaries, length limits and the rules of boolean mode follow InnoDB.
 package fulltext

@@ -32,7 +32,7 @@ func words(tok *Tokenizer, text string) string {
 	return strings.Join(out, " ")
 }
 
-func TestWords(t *testing.T) {
+func TestWordsCountsIndexedTokens(t *testing.T) {
 	for _, c := range []struct{ parser, text, want string }{
 		{"", "The DBMS, the dbms; a DBMS!", "DBMS:2 dbms:1"},
 		{"", "don't re_use x'yz 2024 été", "2024:1 don:1 re_use:1 été:1"},
@@ -44,8 +44,8 @@ func TestWords(t *testing.T) {
 	}
 }
 
-// Words that a collation takes for equal have one key.
-func TestWordsInCollation(t *testing.T) {
+// Words that are equal in the collation have the same key.
+func TestWordsMergesCollationEqualTokens(t *testing.T) {
 	tok := tokenizer(t, "utf8mb4_general_ci", "")
 	counts := make(map[string]int)
 	tok.Words(counts, []byte("Café CAFE cafe"))
@@ -53,8 +53,8 @@ func TestWordsInCollation(t *testing.T) {
 	require.Equal(t, 3, counts[tok.key([]byte("cafe"))])
 }
 
-// show prints a query in one line, words by their keys.
-func show(q Query) string {
+// formatQuery formats a query on one line. It shows words as their keys.
+func formatQuery(q Query) string {
 	var parts []string
 	for _, t := range q.Terms {
 		parts = append(parts, t.Key+map[bool]string{true: "*"}[t.Prefix])
@@ -63,7 +63,7 @@ func show(q Query) string {
 	if q.Group != nil {
 		parts = nil
 		for _, g := range q.Group {
-			parts = append(parts, show(g))
+			parts = append(parts, formatQuery(g))
 		}
 		text = "(" + strings.Join(parts, " ") + ")"
 	}
@@ -76,7 +76,7 @@ func show(q Query) string {
 	return text
 }
 
-func TestNatural(t *testing.T) {
+func TestNaturalParsesWordsAndPhrases(t *testing.T) {
 	tok := tokenizer(t, "utf8mb4_bin", "")
 	for text, want := range map[string]string{
 		"fast +database -fast the": "(fast database)",
@@ -84,11 +84,11 @@ func TestNatural(t *testing.T) {
 		`"in this tutorial"`:       "(tutorial)",
 		"":                         "",
 	} {
-		require.Equal(t, want, show(tok.Natural(text)), text)
+		require.Equal(t, want, formatQuery(tok.Natural(text)), text)
 	}
 }
 
-func TestBoolean(t *testing.T) {
+func TestBooleanParsesOperators(t *testing.T) {
 	tok := tokenizer(t, "utf8mb4_bin", "")
 	for text, want := range map[string]string{
 		"+mysql -tutorial data*": "(+mysql -tutorial data*)",
@@ -101,7 +101,7 @@ func TestBoolean(t *testing.T) {
 	} {
 		q, err := tok.Boolean(text)
 		require.NoError(t, err, text)
-		require.Equal(t, want, show(q), text)
+		require.Equal(t, want, formatQuery(q), text)
 	}
 	for text, unexpected := range map[string]string{"+": "$end", "a (": "$end", "+-a": "'-'", `"a`: "$end", ")": "')'"} {
 		_, err := tok.Boolean(text)
@@ -131,7 +131,7 @@ func FuzzBoolean(f *testing.F) {
 		check = func(q Query) {
 			for _, term := range q.Terms {
 				if !term.Prefix && counts[term.Key] == 0 {
-					t.Errorf("%q looks for %q, which is not among its words", text, term.Key)
+					t.Errorf("query %q has term %q, which tokenizing the same text does not produce", text, term.Key)
 				}
 			}
 			for _, g := range q.Group {

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// phrase looks for words that follow each other. The index finds the rows that have them all, a regular expression those among them
-// where they do. As in InnoDB, a phrase begins with its first word that is indexed.
+// phrase returns the query for a sequence of adjacent words. The index finds the rows that contain all the words, and a regular
+// expression then checks that they are adjacent. As in InnoDB, the phrase starts at its first indexed word.
 func (t *Tokenizer) phrase(text string) Query {
 	var q Query
 	if t.ngram {
@@ -31,5 +31,5 @@ func (t *Tokenizer) phrase(text string) Query {
 	return q
 }
 
-// separator is a character that belongs to no word, as isWordRune has it.
+// separator is a regular expression that matches a character for which isWordRune is false.
 const separator = `[^\p{L}\p{N}\p{M}_]`

@@ -6,34 +6,34 @@ import (
 	"unicode/utf8"
 )
 
-// Role says what an operand of a search means to the rows that are found.
+// Role is the boolean-mode operator of an operand. It determines how the operand affects matching and ranking.
 type Role byte
 
 // The operators of boolean mode.
 const (
-	Optional Role = 0   // raises the rank
-	Required Role = '+' // rows without it are not found
-	Excluded Role = '-' // rows with it are not found
-	Raised   Role = '>' // like Optional, and counts more
-	Lowered  Role = '<' // like Optional, and counts less
-	Noise    Role = '~' // like Optional, and does not count
+	Optional Role = 0   // increases the relevance
+	Required Role = '+' // must be present
+	Excluded Role = '-' // must be absent
+	Raised   Role = '>' // like Optional, with a higher weight
+	Lowered  Role = '<' // like Optional, with a lower weight
+	Noise    Role = '~' // like Optional, but adds no relevance
 )
 
 // Query is an operand of a search: a word, a phrase or a group in parentheses.
 type Query struct {
 	Role  Role
-	Terms []Term  // of a word or a phrase; none for words that have no postings
-	Text  string  // of a phrase of several words, a regular expression that rows have to match
-	Group []Query // of parentheses, and of the search itself
+	Terms []Term  // terms of a word or phrase; words that are not indexed have none
+	Text  string  // for a multi-word phrase, a regular expression that rows must match
+	Group []Query // operands of a parenthesized group or of the whole search
 }
 
-// Term is what is looked for in the index.
+// Term is a key or key prefix to search for in the index.
 type Term struct {
-	Key    string // of the word
-	Prefix bool   // words that begin so
+	Key    string // the word's sort key
+	Prefix bool   // match all words that start with Key
 }
 
-// Natural reads a search in natural language: the rows that have any of its words, or of its phrases in quotes.
+// Natural parses a search in natural language mode. The query matches rows that contain any of its words or quoted phrases.
 func (t *Tokenizer) Natural(text string) Query {
 	var q Query
 	seen := make(map[string]bool)
@@ -58,15 +58,15 @@ func (t *Tokenizer) Natural(text string) Query {
 	return q
 }
 
-// maxDepth is how far parentheses may be nested.
+// maxDepth is the maximum nesting depth of parentheses.
 const maxDepth = 64
 
-// SyntaxError is a search in boolean mode that means nothing.
+// SyntaxError reports a malformed search in boolean mode.
 type SyntaxError struct{ Unexpected string }
 
 func (e *SyntaxError) Error() string { return "syntax error, unexpected " + e.Unexpected }
 
-// Boolean reads a search in boolean mode.
+// Boolean parses a search in boolean mode.
 func (t *Tokenizer) Boolean(text string) (Query, error) {
 	p := &parser{t: t, rest: text}
 	group, err := p.list(0)
@@ -78,7 +78,7 @@ type parser struct {
 	rest string
 }
 
-// list reads operands up to the end, or to the parenthesis that closes the group.
+// list parses operands up to the end of the input or the parenthesis that closes the group.
 func (p *parser) list(depth int) ([]Query, error) {
 	if depth > maxDepth {
 		return nil, fmt.Errorf("full-text search with more than %d levels of parentheses", maxDepth)
@@ -103,12 +103,12 @@ func (p *parser) list(depth int) ([]Query, error) {
 	}
 }
 
-// skip drops what separates operands.
+// skip skips the separators between operands.
 func (p *parser) skip() {
 	p.rest = strings.TrimLeftFunc(p.rest, func(r rune) bool { return !isWordRune(r) && !strings.ContainsRune(`+-<>~()"*@`, r) })
 }
 
-// operand reads a word, phrase or group with the operator before it.
+// operand parses a word, phrase or group, with its optional leading operator.
 func (p *parser) operand(depth int) (q Query, err error) {
 	if strings.IndexByte("+-<>~", p.rest[0]) >= 0 {
 		q.Role = Role(p.rest[0])
@@ -144,7 +144,7 @@ func (p *parser) word() Query {
 	return p.t.word(word, prefix)
 }
 
-// quoted reads a phrase. A distance behind it (@n) is refused.
+// quoted parses a quoted phrase. It returns ErrDistance if a proximity operator (@n) follows.
 func (p *parser) quoted(role Role) (Query, error) {
 	inner, rest, ok := strings.Cut(p.rest[1:], `"`)
 	if !ok {
@@ -159,10 +159,11 @@ func (p *parser) quoted(role Role) (Query, error) {
 	return q, nil
 }
 
-// ErrDistance is a search for words within a distance.
+// ErrDistance is returned for a proximity search, which is not supported.
 var ErrDistance = fmt.Errorf("full-text search for words within a distance (@)")
 
-// word is a search for one word, of which ngrams are a phrase.
+// word returns the query for one word. With the ngram parser, that is the phrase of its n-grams, or a prefix search if the word is
+// shorter than an n-gram.
 func (t *Tokenizer) word(word string, prefix bool) Query {
 	switch {
 	case t.ngram && utf8.RuneCountInString(word) < ngram:

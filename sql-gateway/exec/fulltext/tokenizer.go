@@ -10,17 +10,17 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// Limits of a word's length in characters: innodb_ft_min_token_size, innodb_ft_max_token_size and ngram_token_size at their defaults.
+// Token lengths in characters: the defaults of innodb_ft_min_token_size, innodb_ft_max_token_size and ngram_token_size.
 const (
 	minWord = 3
 	maxWord = 84
 	ngram   = 2
 )
 
-// NgramParser is the parser for languages that do not separate words.
+// NgramParser is the name of the parser for languages without word separators.
 const NgramParser = "ngram"
 
-// stopwords are not indexed: InnoDB's default list.
+// stopwords is InnoDB's default list of words that are not indexed.
 var stopwords = strings.Fields("a about an are as at be by com de en for from how i in is it la of on or that the this to " +
 	"was what when where who will with und the www")
 
@@ -32,14 +32,14 @@ var isStopword = func() map[string]bool {
 	return m
 }()
 
-// Tokenizer finds the words of texts in one collation. A word stands in the index as its sort key: so words that the collation takes for
-// equal have the same postings, and those that begin alike stand together.
+// Tokenizer splits text into words for one collation. The index stores each word as its sort key. Words that are equal in the
+// collation therefore share their postings, and words with a common prefix are adjacent.
 type Tokenizer struct {
 	coll  value.Collator
 	ngram bool
 }
 
-// NewTokenizer makes one for the collation and the parser of an index; an empty parser is the default one.
+// NewTokenizer returns a tokenizer for the collation and parser of an index. An empty parser selects the default one.
 func NewTokenizer(collate int32, parser string) (*Tokenizer, error) {
 	if parser != "" && !strings.EqualFold(parser, NgramParser) {
 		return nil, fmt.Errorf("unknown full-text parser %q", parser)
@@ -48,7 +48,7 @@ func NewTokenizer(collate int32, parser string) (*Tokenizer, error) {
 	return &Tokenizer{coll: coll, ngram: parser != ""}, err
 }
 
-// Words adds to counts how often each word occurs in a text, by the key of the word.
+// Words adds the number of occurrences of each indexed word in text to counts, which is keyed by sort key.
 func (t *Tokenizer) Words(counts map[string]int, text []byte) {
 	each := func(word []byte) {
 		if t.indexed(word) {
@@ -62,10 +62,10 @@ func (t *Tokenizer) Words(counts map[string]int, text []byte) {
 	eachWord(text, each)
 }
 
-// key is the form of a word in the index.
+// key returns the sort key under which the index stores word.
 func (t *Tokenizer) key(word []byte) string { return string(t.coll.AppendKey(nil, word)) }
 
-// indexed reports whether a word has postings.
+// indexed reports whether word is stored in the index. The default parser omits stopwords and words outside the length limits.
 func (t *Tokenizer) indexed(word []byte) bool {
 	if t.ngram {
 		return true
@@ -98,7 +98,7 @@ func isWordRune(r rune) bool {
 	return r == '_' || r != utf8.RuneError && (unicode.In(r, unicode.L, unicode.N, unicode.M))
 }
 
-// eachNgram calls f with every pair of neighbouring characters of a word.
+// eachNgram calls f with every pair of adjacent characters in each word of text.
 func eachNgram(text []byte, f func([]byte)) {
 	eachWord(text, func(word []byte) {
 		var starts []int
