@@ -6,7 +6,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 )
 
-// Inconsistency is the first thing that CHECK TABLE finds wrong with the tables, empty if there is none.
+// Inconsistency returns the first problem that CHECK TABLE finds in the named tables, or "" if there is none.
 func Inconsistency(ctx context.Context, s Session, names []*ast.TableName) (string, error) {
 	for _, name := range names {
 		t, err := s.Table(name.Schema.O, name.Name.O)
@@ -17,7 +17,7 @@ func Inconsistency(ctx context.Context, s Session, names []*ast.TableName) (stri
 		if err != nil {
 			return "", err
 		}
-		if lines[0] != done {
+		if lines[0] != statusOK {
 			return lines[0].text, nil
 		}
 	}

@@ -1,7 +1,7 @@
-// Package maintenance runs the statements that look after tables: CHECK, CHECKSUM, OPTIMIZE and REPAIR TABLE.
+// Package maintenance executes the table maintenance statements: ANALYZE, CHECK, CHECKSUM, OPTIMIZE and REPAIR TABLE.
 //
-// They read tables with queries of their own, which the stores evaluate as those of clients. What a statement does not do here it says in
-// its result, as MySQL's engines do.
+// The statements read tables with internal SQL queries, which the stores evaluate like client queries. An unsupported operation is
+// reported as a note in the result, as MySQL's storage engines do.
 package maintenance
 
 import (
@@ -24,42 +24,42 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// Session is what the statements ask of the session.
+// Session provides the operations that maintenance statements need from their session.
 type Session interface {
-	// Table finds a table and keeps it from being changed. An empty db is the current one.
+	// Table resolves a table and locks it against DDL. An empty db means the current database.
 	Table(db, name string) (*schema.Table, error)
-	// Row evaluates a query of one row, each value as text. All queries of a statement read the same snapshot.
+	// Row runs a single-row query and returns its values as text. All queries of one statement read the same snapshot.
 	Row(ctx context.Context, query string) ([]string, error)
-	// CheckInverted says of each FULLTEXT and multi-valued index that does not match the rows what is wrong with it.
+	// CheckInverted returns a description of each FULLTEXT or multi-valued index that is inconsistent with the table's rows.
 	CheckInverted(ctx context.Context, t *schema.Table) ([]string, error)
-	// Analyze measures a table anew.
+	// Analyze recomputes the statistics of a table.
 	Analyze(ctx context.Context, t *schema.Table) error
-	// Warn adds a warning to the statement's.
+	// Warn adds a warning to the statement's warnings.
 	Warn(err error)
 }
 
-// Run runs a statement.
+// Run executes a maintenance statement.
 func Run(ctx context.Context, s Session, stmt ast.StmtNode) (*show.Result, error) {
 	switch stmt := stmt.(type) {
 	case *ast.AnalyzeTableStmt:
 		analyze := func(ctx context.Context, s Session, t *schema.Table) ([]message, error) {
-			return []message{done}, s.Analyze(ctx, t)
+			return []message{statusOK}, s.Analyze(ctx, t)
 		}
-		if len(stmt.PartitionNames) > 0 { // statistics are those of the whole table
+		if len(stmt.PartitionNames) > 0 { // statistics always cover the whole table
 			analyze = onPartitions(stmt.PartitionNames, analyze)
 		}
-		return each(ctx, s, "analyze", stmt.TableNames, analyze)
+		return forEachTable(ctx, s, "analyze", stmt.TableNames, analyze)
 	case *ast.OptimizeTableStmt:
-		return each(ctx, s, "optimize", stmt.Tables, optimize)
+		return forEachTable(ctx, s, "optimize", stmt.Tables, optimize)
 	case *dialect.TableStmt:
 		if stmt.Op == "checksum" {
 			return checksums(ctx, s, stmt)
 		}
-		do := map[string]upkeep{"check": check, "optimize": optimize, "repair": repair}[stmt.Op]
+		do := map[string]operation{"check": check, "optimize": optimize, "repair": repair}[stmt.Op]
 		if stmt.OfPartitions {
 			do = onPartitions(stmt.Partitions, do)
 		}
-		return each(ctx, s, stmt.Op, stmt.Tables, do)
+		return forEachTable(ctx, s, stmt.Op, stmt.Tables, do)
 	}
 	return nil, sqlerr.StatementNotSupported(stmt.Text())
 }
@@ -69,7 +69,7 @@ var (
 	checksumColumns = []string{"Table", "#Checksum"}
 )
 
-// Fields are the columns of a statement's result.
+// Fields returns the result columns of a statement.
 func Fields(stmt ast.StmtNode) []planner.Field {
 	if t, ok := stmt.(*dialect.TableStmt); ok && t.Op == "checksum" {
 		return show.NewResult(checksumColumns...).Fields
@@ -77,16 +77,16 @@ func Fields(stmt ast.StmtNode) []planner.Field {
 	return show.NewResult(messageColumns...).Fields
 }
 
-// message is a line about a table: its type is status, note, warning or error.
+// message is one result row for a table. kind is status, note, warning or error.
 type message struct{ kind, text string }
 
-var done = message{"status", "OK"}
+var statusOK = message{"status", "OK"}
 
-// upkeep looks after a table and says what there is to say about it.
-type upkeep func(ctx context.Context, s Session, t *schema.Table) ([]message, error)
+// operation runs a maintenance operation on one table and returns the messages to report.
+type operation func(ctx context.Context, s Session, t *schema.Table) ([]message, error)
 
-// onPartitions does to a table what is asked for some of its partitions, if it has them. All are looked after together.
-func onPartitions(names []ast.CIStr, do upkeep) upkeep {
+// onPartitions wraps do with a check that the table has the named partitions. The operation still processes the whole table.
+func onPartitions(names []ast.CIStr, do operation) operation {
 	return func(ctx context.Context, s Session, t *schema.Table) ([]message, error) {
 		problem := ""
 		switch p := t.Partitioning; {
@@ -101,19 +101,23 @@ func onPartitions(names []ast.CIStr, do upkeep) upkeep {
 	}
 }
 
-// each does the same for each table. What is wrong with one of them stands in the result, and the next one follows.
-func each(ctx context.Context, s Session, op string, names []*ast.TableName, do upkeep) (*show.Result, error) {
+// forEachTable runs do on each named table. A table that is missing or has the wrong type is reported in the result, and the
+// remaining tables are still processed.
+func forEachTable(ctx context.Context, s Session, op string, names []*ast.TableName, do operation) (*show.Result, error) {
 	res := show.NewResult(messageColumns...)
 	for _, name := range names {
 		t, err := s.Table(name.Schema.O, name.Name.O)
 		var lines []message
 		switch {
-		case err != nil && !isAbsent(err):
+		case err != nil && !isNotFound(err):
 			return nil, err
 		case err != nil:
 			lines = []message{{"Error", err.Error()}, {"status", "Operation failed"}}
 		case t.Virtual || t.View != nil && op != "check":
-			lines = []message{{"Error", sqlerr.New(mysql.ErrWrongObject, t.DB, t.Name, "BASE TABLE").Error()}, {"status", "Operation failed"}}
+			lines = []message{
+				{"Error", sqlerr.New(mysql.ErrWrongObject, t.DB, t.Name, "BASE TABLE").Error()},
+				{"status", "Operation failed"},
+			}
 		default:
 			if lines, err = do(ctx, s, t); err != nil {
 				return nil, err
@@ -130,36 +134,36 @@ func each(ctx context.Context, s Session, op string, names []*ast.TableName, do 
 	return res, nil
 }
 
-// isAbsent reports whether there is no such table.
-func isAbsent(err error) bool {
+// isNotFound reports whether err means that the table or its database does not exist.
+func isNotFound(err error) bool {
 	var e *sqlerr.Error
 	return errors.As(err, &e) && (e.Code == mysql.ErrNoSuchTable || e.Code == mysql.ErrBadDB)
 }
 
-// optimize: rows are merged all the time, without being asked. What is left to do is to count them.
+// optimize only analyzes the table, because the storage engine compacts data continuously.
 func optimize(ctx context.Context, s Session, t *schema.Table) ([]message, error) {
-	return []message{{"note", "Table does not support optimize, doing analyze instead"}, done}, s.Analyze(ctx, t)
+	return []message{{"note", "Table does not support optimize, doing analyze instead"}, statusOK}, s.Analyze(ctx, t)
 }
 
 func repair(context.Context, Session, *schema.Table) ([]message, error) {
 	return []message{{"note", "The storage engine for the table doesn't support repair"}}, nil
 }
 
-// check compares each index with the rows: as many entries, of the same values and keys. Of a view it tells whether its query can still be
-// planned.
+// check verifies that each index is consistent with the rows: it must have the same number of entries, with the same values and
+// handles. For a view, check verifies that its query can still be planned.
 func check(ctx context.Context, s Session, t *schema.Table) ([]message, error) {
 	if t.View != nil {
-		_, err := s.Row(ctx, fmt.Sprintf("SELECT COUNT(*) FROM (SELECT * FROM %s LIMIT 0) v", nameOf(t)))
+		_, err := s.Row(ctx, fmt.Sprintf("SELECT COUNT(*) FROM (SELECT * FROM %s LIMIT 0) v", qualifiedName(t)))
 		var broken *sqlerr.Error
 		if errors.As(err, &broken) {
 			return []message{{"Error", broken.Message}, {"error", "Corrupt"}}, nil
 		}
-		return []message{done}, err
+		return []message{statusOK}, err
 	}
 	var lines []message
 	for _, ix := range t.Indexes {
 		if ix.Clustered {
-			continue // the rows themselves
+			continue // a clustered index is the table itself
 		}
 		cols := make([]*schema.Column, len(ix.Columns))
 		for i, p := range ix.Columns {
@@ -195,43 +199,45 @@ func check(ctx context.Context, s Session, t *schema.Table) ([]message, error) {
 		return append(lines, message{"error", "Corrupt"}), nil
 	}
 	if len(t.Indexes) == 0 || len(t.Indexes) == 1 && t.Indexes[0].Clustered {
-		// No index to compare with: that all rows can be read is what there is to check.
+		// There is no index to compare with, so only check that all rows are readable.
 		if _, err := digest(ctx, s, t, t.Named(), ""); err != nil {
 			return nil, err
 		}
 	}
-	return []message{done}, nil
+	return []message{statusOK}, nil
 }
 
-// contents is the number of rows, and the sum of their checksums, which does not depend on their order.
-type contents struct{ count, sum string }
+// rowDigest is the number of rows and the sum of their checksums. It does not depend on row order.
+type rowDigest struct{ count, sum string }
 
-// digest reads the given columns of all rows.
-func digest(ctx context.Context, s Session, t *schema.Table, cols []*schema.Column, hint string) (contents, error) {
+// digest computes the rowDigest of the given columns over all rows. hint is an index hint that selects the access path.
+func digest(ctx context.Context, s Session, t *schema.Table, cols []*schema.Column, hint string) (rowDigest, error) {
 	parts := make([]string, 0, 2*len(cols))
 	for _, c := range cols {
 		name := c.Reference()
 		parts = append(parts, "ISNULL("+name+")", name)
 	}
-	row, err := s.Row(ctx, fmt.Sprintf("SELECT COUNT(*), IFNULL(SUM(CRC32(CONCAT_WS('|', %s))), 0) FROM %s %s", strings.Join(parts, ", "), nameOf(t), hint))
+	row, err := s.Row(ctx, fmt.Sprintf("SELECT COUNT(*), IFNULL(SUM(CRC32(CONCAT_WS('|', %s))), 0) FROM %s %s",
+		strings.Join(parts, ", "), qualifiedName(t), hint))
 	if err != nil {
-		return contents{}, err
+		return rowDigest{}, err
 	}
-	return contents{row[0], row[1]}, nil
+	return rowDigest{row[0], row[1]}, nil
 }
 
-func nameOf(t *schema.Table) string {
+func qualifiedName(t *schema.Table) string {
 	return sqlquote.Identifier(t.DB) + "." + sqlquote.Identifier(t.Name)
 }
 
-// checksums is CHECKSUM TABLE: equal tables have equal sums, wherever their rows are stored and in whatever order. The sums are not those of
-// MySQL, which depend on its row format. QUICK asks for a sum that is kept with the table: none is.
+// checksums executes CHECKSUM TABLE. Tables with equal rows have equal checksums, regardless of where and in which order the rows
+// are stored. The values differ from MySQL's, which depend on its row format. QUICK requests a checksum that is stored with the
+// table. There is none, so the result is NULL.
 func checksums(ctx context.Context, s Session, stmt *dialect.TableStmt) (*show.Result, error) {
 	quick := len(stmt.Options) > 0 && stmt.Options[0] == "quick"
 	res := show.NewResult(checksumColumns...)
 	for _, name := range stmt.Tables {
 		t, err := s.Table(name.Schema.O, name.Name.O)
-		if err != nil && !isAbsent(err) {
+		if err != nil && !isNotFound(err) {
 			return nil, err
 		}
 		if err != nil {
@@ -250,7 +256,7 @@ func checksums(ctx context.Context, s Session, stmt *dialect.TableStmt) (*show.R
 	return res, nil
 }
 
-// checksum is the sum of all rows' checksums, in 32 bits.
+// checksum returns the sum of the row checksums modulo 2^32.
 func checksum(ctx context.Context, s Session, t *schema.Table) (int64, error) {
 	c, err := digest(ctx, s, t, t.Named(), "")
 	if err != nil {
@@ -258,7 +264,7 @@ func checksum(ctx context.Context, s Session, t *schema.Table) (int64, error) {
 	}
 	sum, ok := new(big.Int).SetString(c.sum, 10)
 	if !ok {
-		return 0, fmt.Errorf("checksum of %s: %q", t.Name, c.sum)
+		return 0, fmt.Errorf("checksum of %s: invalid sum %q", t.Name, c.sum)
 	}
 	return sum.And(sum, big.NewInt(math.MaxUint32)).Int64(), nil
 }
