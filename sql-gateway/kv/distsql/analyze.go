@@ -15,20 +15,21 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// AnalyzeRequest asks for the statistics of the rows in ranges.
+// AnalyzeRequest requests statistics for the rows in Ranges.
 type AnalyzeRequest struct {
-	// Columns says what to ask each of so many regions for.
+	// Columns builds the request that each region receives, given the number of regions.
 	Columns func(regions int) *tipb.AnalyzeColumnsReq
 	Ranges  []kvclient.KeyRange
 	TS      uint64
 	// Concurrency is the number of region requests in flight; 0 means the client's default.
 	Concurrency int
-	// Control says which resource group the requests belong to; nil: none.
+	// Control identifies the resource group of the requests. It may be nil.
 	Control kvclient.ResourceControl
 }
 
-// Analyze asks the stores, and gives what each region has answered to take, one call at a time.
-func Analyze(ctx context.Context, c *kvclient.Client, req *AnalyzeRequest, take func(*tipb.RowSampleCollector) error) error {
+// Analyze sends the request to the regions concurrently and passes each region's samples to collect. The calls of collect are
+// serialized.
+func Analyze(ctx context.Context, c *kvclient.Client, req *AnalyzeRequest, collect func(*tipb.RowSampleCollector) error) error {
 	tasks, err := c.Tasks(ctx, c.NewBackoff(), req.Ranges)
 	if err != nil {
 		return err
@@ -37,7 +38,7 @@ func Analyze(ctx context.Context, c *kvclient.Client, req *AnalyzeRequest, take 
 	if err != nil {
 		return fmt.Errorf("encode analyze request: %w", err)
 	}
-	a := &analyzer{client: c, snap: c.Snapshot(req.TS).InGroup(req.Control), data: data, take: take}
+	a := &analyzer{client: c, snap: c.Snapshot(req.TS).InGroup(req.Control), data: data, collect: collect}
 	workers, ctx := errgroup.WithContext(ctx)
 	workers.SetLimit(cmp.Or(req.Concurrency, c.Concurrency()))
 	for _, t := range tasks {
@@ -46,16 +47,18 @@ func Analyze(ctx context.Context, c *kvclient.Client, req *AnalyzeRequest, take 
 	return workers.Wait()
 }
 
+// analyzer is the state that the workers of one Analyze call share. Its fields are read-only, and mu serializes the calls of
+// collect.
 type analyzer struct {
 	client *kvclient.Client
 	snap   *kvclient.Snapshot
 	data   []byte
 
-	mu   sync.Mutex
-	take func(*tipb.RowSampleCollector) error
+	mu      sync.Mutex
+	collect func(*tipb.RowSampleCollector) error
 }
 
-// run asks for t until all of it was answered, cutting it anew where its region changed.
+// run sends requests until all ranges of t are covered. If a region has changed, it splits the remaining ranges into new tasks.
 func (a *analyzer) run(ctx context.Context, t kvclient.Task) error {
 	bo := a.client.NewBackoff()
 	for todo := []kvclient.Task{t}; len(todo) > 0; {
@@ -75,21 +78,21 @@ func (a *analyzer) run(ctx context.Context, t kvclient.Task) error {
 			todo = append(fresh, todo...)
 			continue
 		}
-		if err := a.answered(resp); err != nil {
+		if err := a.handleResponse(resp); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (a *analyzer) answered(resp *coprocessor.Response) error {
+func (a *analyzer) handleResponse(resp *coprocessor.Response) error {
 	var out tipb.AnalyzeColumnsResp
 	if err := out.Unmarshal(resp.Data); err != nil {
 		return fmt.Errorf("decode the store's statistics: %w", err)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.take(out.RowCollector)
+	return a.collect(out.RowCollector)
 }
 
 func callCoprocessor(ctx context.Context, st kvclient.Store, req *coprocessor.Request) (*coprocessor.Response, bool, error) {

@@ -20,42 +20,55 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Exchanger is what a store does for a query whose stores exchange rows.
+// Exchanger is the store's side of an MPP query, in which the stores exchange rows with each other.
 type Exchanger interface {
-	// SendRows runs a DAG request that ends with an ExchangeSender. It returns when the tasks that this one names have all rows. After an error some may
-	// have been sent, after a region error or a lock none.
+	// SendRows runs a DAG request that ends with an ExchangeSender. It returns when the target tasks have received all rows. If it
+	// returns an error, some rows may have been sent. If the response has a region error or a lock, none have.
 	SendRows(ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast) (*coprocessor.Response, error)
-	// RunTask runs a plan whose receivers get their rows from other stores, and hands its batches to sink, each for the time of a call. ready is told the
-	// task's id once it can be sent rows. complete gives the numbers of receivers that have got all of theirs, and is closed in the end.
-	RunTask(ctx context.Context, req *coprocessor.Request, ready func(id int64), complete <-chan int, sink func(executor.Batch) error) (*coprocessor.Response, error)
-	// InProcess reports whether the store shares memory and processors with the caller.
+	// RunTask runs a plan whose ExchangeReceivers get their rows from other stores. It passes each output batch to sink, and the
+	// batch is valid only during that call. It calls ready with the task's ID once the task can receive rows. The caller sends the
+	// index of a receiver on complete when all its rows have been sent, and closes complete at the end.
+	RunTask(
+		ctx context.Context, req *coprocessor.Request, ready func(id int64), complete <-chan int, sink func(executor.Batch) error,
+	) (*coprocessor.Response, error)
+	// InProcess reports whether the store runs in the caller's process and so shares its memory and CPUs.
 	InProcess() bool
 }
 
-// ErrNoExchange says that all rows are on one store.
+// ErrNoExchange means that the request cannot run as an exchange, usually because all rows are on one store.
 var ErrNoExchange = errors.New("distsql: there are no stores that could exchange rows")
 
-// ExchangeRequest is a plan that tasks on all stores run, each over its partition of the rows that these read.
+// ExchangeRequest is an MPP plan. Tasks on all involved stores run it, each over one hash partition of the input rows.
 type ExchangeRequest struct {
-	Request // the plan of the tasks, which has a receiver for each input. Its ranges are those of the inputs
+	Request // the tasks' plan, with one receiver per input; the inputs supply the key ranges
 	Inputs  []ExchangeInput
-	// Order has the numbers of the inputs in the order in which the plan reads them.
+	// Order lists the indexes of the inputs in the order in which the plan reads them.
 	Order []int
-	// OneStore has the plan run so, too, if all rows are on one store.
+	// OneStore runs the exchange even if all rows are on one store.
 	OneStore bool
 }
 
-// ExchangeInput reads the rows of one receiver.
+// ExchangeInput is the scan that produces the rows of one receiver.
 type ExchangeInput struct {
 	Request
-	// Keys decide to which task a row goes, by a hash of their values in the types Types, see executor.ExchangeTypes.
+	// Keys are the partitioning keys. The hash of their values, converted to Types, selects the task that receives a row. See
+	// executor.ExchangeTypes.
 	Keys  []*tipb.Expr
 	Types []*tipb.FieldType
 }
 
-// Exchange starts the request. The stores read one input after another and send the rows to each other; what the tasks make of them comes back. Regions that
-// have changed, and locks, are dealt with as by Select, as long as no rows of a region have been sent. Any other failure fails the request as a whole. Close
-// cancels what is under way.
+// Exchange starts a hash-partitioned exchange (an MPP shuffle) and returns an operator over the output of its tasks. The plan of a
+// shuffle join has this shape:
+//
+//	gateway       Exchange
+//	each task     Join(ExchangeReceiver 0, ExchangeReceiver 1)
+//	each region   ExchangeSender(hash of Keys, Scan of one input)
+//
+// The stores scan the inputs one at a time and send the rows directly to the tasks. The inputs' regions must be led by at least two
+// stores, unless OneStore is set. Otherwise Exchange returns ErrNoExchange.
+//
+// Region errors and locks are retried as in Select, provided that no rows of the region have been sent. Any other failure fails the
+// whole request. Close cancels the work in progress.
 func Exchange(ctx context.Context, c *kvclient.Client, req *ExchangeRequest) (executor.Operator, error) {
 	data, err := req.DAG.Marshal()
 	if err != nil {
@@ -70,27 +83,31 @@ func Exchange(ctx context.Context, c *kvclient.Client, req *ExchangeRequest) (ex
 	return x, nil
 }
 
-// exchange is a selector whose batches come from tasks.
+// exchange is a selector whose batches come from MPP tasks instead of regions.
+//
+// It runs one goroutine per task and one that sends the inputs. regions and tasks are fixed before they start. The first error
+// cancels all of them, and the output stream is closed after all have returned.
 type exchange struct {
 	selector
 	req     *ExchangeRequest
-	regions [][]kvclient.Task // of each input
+	regions [][]kvclient.Task // the region tasks of each input
 	tasks   []*storeTask
-	ready   chan *storeTask // tasks that can be sent rows
+	ready   chan *storeTask // each task is sent here once, when it can receive rows
 }
 
-// tasksPerStore is how many tasks each store has. One computes on a single processor, as far as the store has one to spare.
+// tasksPerStore is the number of MPP tasks on each store. A task uses one CPU, if the store has one free.
 const tasksPerStore = 4
 
-// storeTask is a task on one store.
+// storeTask is an MPP task on one store. The task's ready callback sets id before it sends the task on exchange.ready. Only
+// sendInputs sends on complete and closes it.
 type storeTask struct {
 	store    uint64
-	to       Store
+	client   Store
 	id       int64
 	complete chan int
 }
 
-// locate finds the regions of the inputs. The stores that lead them get tasks.
+// locate finds the regions of the inputs and creates tasks on the stores that lead them.
 func (x *exchange) locate(ctx context.Context) error {
 	leaders := map[uint64]bool{}
 	for i := range x.req.Inputs {
@@ -116,7 +133,7 @@ func (x *exchange) locate(ctx context.Context) error {
 			return ErrNoExchange
 		}
 		for range tasksPerStore {
-			x.tasks = append(x.tasks, &storeTask{store: id, to: to, complete: make(chan int, len(x.req.Inputs))})
+			x.tasks = append(x.tasks, &storeTask{store: id, client: to, complete: make(chan int, len(x.req.Inputs))})
 		}
 	}
 	x.ready = make(chan *storeTask, len(x.tasks))
@@ -150,7 +167,8 @@ func (x *exchange) runTask(t *storeTask, out *stream) error {
 	if g := x.req.Governor; g != nil {
 		req.Context.ResourceControlContext = g.Control()
 	}
-	resp, err := t.to.RunTask(x.ctx, req, func(id int64) { t.id = id; x.ready <- t }, t.complete, func(b executor.Batch) error { return x.deliver(b, out) })
+	ready := func(id int64) { t.id = id; x.ready <- t }
+	resp, err := t.client.RunTask(x.ctx, req, ready, t.complete, func(b executor.Batch) error { return x.deliver(b, out) })
 	switch {
 	case err != nil:
 		return fmt.Errorf("task on store %d: %w", t.store, err)
@@ -159,11 +177,11 @@ func (x *exchange) runTask(t *storeTask, out *stream) error {
 	case resp.OtherError != "":
 		return fmt.Errorf("task on store %d: %s", t.store, resp.OtherError)
 	}
-	x.share(t.store, resp)
+	x.recordShare(t.store, resp)
 	return x.finish(resp)
 }
 
-// sendInputs has the stores read the inputs once all tasks are there.
+// sendInputs waits until all tasks are ready and then has the stores send the inputs, in the order of req.Order.
 func (x *exchange) sendInputs() error {
 	defer func() {
 		for _, t := range x.tasks {
@@ -206,7 +224,7 @@ func (x *exchange) sendInput(i int) error {
 	return sending.Wait()
 }
 
-// senderPlan is the plan of an input with the sender on top, which knows all tasks.
+// senderPlan returns the encoded plan of input i, topped by an ExchangeSender that targets all tasks.
 func (x *exchange) senderPlan(i int) ([]byte, error) {
 	in := &x.req.Inputs[i]
 	sender := &tipb.ExchangeSender{Tp: tipb.ExchangeType_Hash, PartitionKeys: in.Keys, Types: in.Types, AllFieldTypes: in.Fields}
@@ -226,36 +244,39 @@ func (x *exchange) senderPlan(i int) ([]byte, error) {
 	return data, nil
 }
 
-// sendRows is a kvclient.Call that has a store send the rows of a region. Where the call broke, nobody knows how many have been sent.
-func (s *selector) sendRows(ctx context.Context, st kvclient.Store, req *coprocessor.Request) (resp *coprocessor.Response, delivered bool, err error) {
+// sendRows is a kvclient.Call that has a store send the rows of one region to the tasks. After a failed call, an unknown number of
+// rows has been sent, so it reports them as delivered.
+func (s *selector) sendRows(
+	ctx context.Context, st kvclient.Store, req *coprocessor.Request,
+) (resp *coprocessor.Response, delivered bool, err error) {
 	store, ok := st.(Store)
 	if !ok {
 		return nil, false, kvclient.Permanent(fmt.Errorf("%T does not exchange rows", st))
 	}
 	resp, err = store.SendRows(ctx, req, s.req.Given)
 	if err == nil && resp.RegionError == nil && resp.Locked == nil {
-		s.share(req.Context.GetPeer().GetStoreId(), resp)
+		s.recordShare(req.Context.GetPeer().GetStoreId(), resp)
 	}
 	return resp, err != nil, err
 }
 
-// Share is what one store did of a plan whose stores exchange rows.
+// Share holds the execution statistics of one store in an exchange.
 type Share struct {
-	Rows []uint64 // that each executor gave, in the order of the DAG
-	Sent uint64   // bytes for other stores
+	Rows []uint64 // rows produced by each executor, in DAG order
+	Sent uint64   // bytes sent to other stores
 }
 
-// Shares are those of stores, by their ids.
+// Shares maps store IDs to their statistics.
 type Shares map[uint64]*Share
 
-// Merge adds others.
+// Merge adds the statistics in others to s.
 func (s *Shares) Merge(others Shares) {
 	for store, o := range others {
-		s.of(store).add(o)
+		s.forStore(store).add(o)
 	}
 }
 
-func (s *Shares) of(store uint64) *Share {
+func (s *Shares) forStore(store uint64) *Share {
 	if *s == nil {
 		*s = Shares{}
 	}
@@ -275,10 +296,10 @@ func (s *Share) add(o *Share) {
 	}
 }
 
-// share notes what a store did, for EXPLAIN ANALYZE.
-func (s *selector) share(store uint64, resp *coprocessor.Response) {
+// recordShare records a store's statistics from resp for EXPLAIN ANALYZE.
+func (s *selector) recordShare(store uint64, resp *coprocessor.Response) {
 	sel := new(tipb.SelectResponse)
-	if s.req.Stats == nil || sel.Unmarshal(resp.Data) != nil { // finish tells of the error
+	if s.req.Stats == nil || sel.Unmarshal(resp.Data) != nil { // finish reports a decoding error
 		return
 	}
 	own := new(Share)
@@ -288,5 +309,5 @@ func (s *selector) share(store uint64, resp *coprocessor.Response) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.req.Stats.Shares.of(store).add(own)
+	s.req.Stats.Shares.forStore(store).add(own)
 }

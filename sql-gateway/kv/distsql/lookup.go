@@ -15,22 +15,27 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// lookUpEntriesMax is how many versions of index entries a store reads for LookUp.
+// lookUpEntriesMax is the maximum number of index entry versions that a store reads for LookUp.
 const lookUpEntriesMax = 2048
 
-// Found is what a store has made of an index look-up.
+// Found is the result of an index lookup that was pushed down to a store.
 type Found struct {
-	// Rows come of the records that the store has.
+	// Rows produces the rows whose records are on the store.
 	Rows executor.Operator
-	// Elsewhere are the index entries whose records it does not have.
+	// Elsewhere holds the index entries whose records are not on the store. The caller must read those records.
 	Elsewhere []executor.Batch
 }
 
-// LookUp has the store of an index read few entries, and their records as far as it has them, in one request. The DAG has an IndexLookUp
-// with one intermediate output, whose columns are of the types entries.
+// LookUp runs an index lookup with pushdown. In a single request, the store that holds the index reads the entries and those of
+// their records that it also holds:
 //
-// It gives nil where that does not work at once: the entries are many or in several regions, a key is locked, the region has moved. Select
-// deals with all of these, for the index and then for the table.
+//	IndexLookUp(IndexScan, TableScan)
+//
+// The IndexLookUp in req.DAG must have one intermediate output, whose column types are entries.
+//
+// LookUp returns nil if one request is not enough: there are too many entries, they span several regions, a key is locked, or the
+// region has moved. The caller then falls back to Select, which handles all these cases, first for the index and then for the
+// table.
 func LookUp(ctx context.Context, c *kvclient.Client, req *Request, entries []*tipb.FieldType) (*Found, error) {
 	bo := c.NewBackoff()
 	tasks, err := c.Tasks(ctx, bo, req.Ranges)
@@ -51,8 +56,8 @@ func LookUp(ctx context.Context, c *kvclient.Client, req *Request, entries []*ti
 	}
 	found := &Found{Rows: s}
 	err = executor.Guarded(func() error {
-		ask := &coprocessor.Request{Tp: dag.RequestSelect, Data: data, MaxKeysRead: lookUpEntriesMax}
-		resp, rest, err := s.snap.Query(ctx, bo, tasks[0], ask, atOnce(s.call(out)))
+		copReq := &coprocessor.Request{Tp: dag.RequestSelect, Data: data, MaxKeysRead: lookUpEntriesMax}
+		resp, rest, err := s.snap.Query(ctx, bo, tasks[0], copReq, withoutRetry(s.call(out)))
 		if err != nil || len(rest) > 0 {
 			return cmp.Or(err, errNotFew)
 		}
@@ -75,8 +80,8 @@ func LookUp(ctx context.Context, c *kvclient.Client, req *Request, entries []*ti
 	return nil, errors.Join(err, s.Close())
 }
 
-// atOnce is call for a request that is sent once: whatever is not the whole answer becomes errNotFew.
-func atOnce(call kvclient.Call) kvclient.Call {
+// withoutRetry wraps call so that it is not retried. Any outcome other than a complete response becomes errNotFew.
+func withoutRetry(call kvclient.Call) kvclient.Call {
 	return func(ctx context.Context, st kvclient.Store, req *coprocessor.Request) (*coprocessor.Response, bool, error) {
 		resp, delivered, err := call(ctx, st, req)
 		if err != nil || resp.RegionError != nil || resp.Locked != nil || resp.OtherError != "" || resp.Range != nil {
