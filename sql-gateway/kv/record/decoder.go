@@ -14,7 +14,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Decoder makes values of the records of a table. It is worth keeping: it learns how rows are stored. One goroutine.
+// Decoder decodes the records of a table into values. Reusing one is faster, because it caches the layout of the stored rows. It is
+// not safe for concurrent use.
 type Decoder struct {
 	zone  *time.Location
 	dec   *row.Decoder
@@ -22,14 +23,14 @@ type Decoder struct {
 	pairs kvbatch.Pairs
 }
 
-// Column is a column of a table as records have it. Offset -1 is the hidden row id.
+// Column returns the storage description of the column of t at offset. Offset -1 is the hidden row ID.
 func Column(t *schema.Table, offset int) row.Column {
 	info := t.ColumnInfo(offset)
 	return row.Column{ID: info.ColumnId, Type: executor.ColumnType(info), Default: info.DefaultVal, PKHandle: info.PkHandle}
 }
 
-// NewDecoder makes a decoder for some columns. primary are the ids of the columns of a key that is not an integer, and zone is what TIMESTAMPs are
-// converted to.
+// NewDecoder returns a decoder for the given columns. primary lists the column IDs of a common handle (a non-integer primary key).
+// TIMESTAMP values are converted to zone.
 func NewDecoder(columns []row.Column, primary []int64, zone *time.Location) (*Decoder, error) {
 	dec, err := row.NewDecoder(columns, primary, zone)
 	d := &Decoder{zone: zone, dec: dec, out: make([]*column.Builder, len(columns))}
@@ -39,10 +40,10 @@ func NewDecoder(columns []row.Column, primary []int64, zone *time.Location) (*De
 	return d, err
 }
 
-// Zone is the time zone of the values.
+// Zone returns the time zone of decoded TIMESTAMP values.
 func (d *Decoder) Zone() *time.Location { return d.zone }
 
-// Decode decodes one record, whose values Value gives until the next one.
+// Decode decodes one record. Value returns its values until the decoder is used again.
 func (d *Decoder) Decode(handle, val []byte) error {
 	for _, b := range d.out {
 		b.Reset()
@@ -50,11 +51,12 @@ func (d *Decoder) Decode(handle, val []byte) error {
 	return d.dec.Decode(handle, val, d.out)
 }
 
-// Value is that of a column in the record that was decoded last.
+// Value returns the value of a column of the last decoded record.
 func (d *Decoder) Value(column int) datum.Datum { return datum.FromBuilder(d.out[column], 0) }
 
-// Batch decodes all records of an iterator to a dense batch. Unless it is kept, it is good until the decoder is used again.
-func (d *Decoder) Batch(it *Iterator, kept bool) (b column.Batch, err error) {
+// Batch decodes all records of it into a dense batch. Unless detach is true, the batch is valid only until the decoder is used
+// again.
+func (d *Decoder) Batch(it *Iterator, detach bool) (b column.Batch, err error) {
 	d.pairs.Reset()
 	for {
 		key, val, ok, err := it.Next()
@@ -76,9 +78,9 @@ func (d *Decoder) Batch(it *Iterator, kept bool) (b column.Batch, err error) {
 	for i, out := range d.out {
 		out.Reset()
 		if err := d.dec.Load(i, nil, out); err != nil {
-			return b, fmt.Errorf("records from %x on: %w", d.pairs.Keys.At(0), err)
+			return b, fmt.Errorf("records starting at %x: %w", d.pairs.Keys.At(0), err)
 		}
-		if kept {
+		if detach {
 			b.Cols[i] = out.Detach()
 		} else {
 			b.Cols[i] = out.Array()

@@ -1,9 +1,10 @@
-// Package record reads and locks records by their keys: those of the rows that a statement names by a primary or unique key, which are most rows
-// that applications ask for.
+// Package record implements point reads and row locks. It reads and locks the records that a statement identifies by a primary or
+// unique key, which is the most common access pattern of applications.
 //
-// All who know keys read by an Iterator: queries of stored columns, operators above a scan, changes of rows, checks of unique and foreign keys. One
-// key takes a get, several a batch. A Decoder makes values of the records, row by row or by columns.
+// All point reads use an Iterator: queries of stored columns, operators above a scan, DML, and unique and foreign key checks. It
+// sends a Get for one key and a BatchGet for several. A Decoder converts the records to values, by row or by column.
 //
-// A Lock is how rows are locked. Statements of pessimistic transactions run by Statement.Run: it locks and reads in one request the records that
-// the plan names by their keys, locks afterwards what was found in other ways, and repeats the statement until its rows are as it had read them.
+// A Lock describes how to lock rows. Statement.Run executes a statement in a pessimistic transaction. It locks and reads, in one
+// request, the records whose keys the plan knows. After execution it locks the rows that were found in other ways. It retries the
+// statement if one of them has changed since it was read.
 package record

@@ -8,8 +8,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// HandleOfEntry reads the handle of the record that an entry of a unique index leads to from the entry's value. ok is false for a value that leads
-// nowhere.
+// HandleOfEntry extracts the row handle from the value of a unique index entry. ok is false if val contains no handle.
 func HandleOfEntry(t *schema.Table, val []byte) (handle []byte, ok bool) {
 	if t.CommonHandle {
 		const commonHandle = 127
@@ -34,7 +33,7 @@ func HandleOfEntry(t *schema.Table, val []byte) (handle []byte, ok bool) {
 	return memcmp.AppendInt64(nil, int64(binary.BigEndian.Uint64(val[at:]))), true
 }
 
-// KeyOfEntry is HandleOfEntry for the record's key, in a table without partitions.
+// KeyOfEntry is like HandleOfEntry but returns the record key. t must not be partitioned.
 func KeyOfEntry(t *schema.Table, val []byte) (key []byte, ok bool) {
 	handle, ok := HandleOfEntry(t, val)
 	return append(tablekey.RecordPrefix(t.ID), handle...), ok

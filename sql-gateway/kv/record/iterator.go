@@ -2,28 +2,29 @@ package record
 
 import "context"
 
-// Getter is where records are read: a transaction, with its own writes, or a snapshot.
+// Getter reads keys. It is either a snapshot or a transaction, which also sees its own writes.
 type Getter interface {
-	// Get returns nil for a key that does not exist, and BatchGet the existing ones of some keys.
+	// Get returns nil if the key does not exist. BatchGet omits keys that do not exist.
 	Get(ctx context.Context, key []byte) ([]byte, error)
 	BatchGet(ctx context.Context, keys [][]byte) (map[string][]byte, error)
 }
 
-// Iterator gives the pairs of some keys, as far as they exist. It implements executor.KVIterator. One goroutine.
+// Iterator returns the key-value pairs for a list of keys and skips keys that do not exist. It implements executor.KVIterator. It
+// is not safe for concurrent use.
 type Iterator struct {
 	ctx   context.Context
 	from  Getter
-	keys  [][]byte          // that are left
-	found map[string][]byte // nil: they have not been read
+	keys  [][]byte          // remaining keys
+	found map[string][]byte // result of BatchGet; nil until it has run
 	desc  bool
 }
 
-// Read reads keys when the first pair is asked for, and gives the pairs in the order of keys, or if desc is set, against it.
+// Read returns an iterator over keys, in the given order or in reverse if desc is set. The first call of Next reads all the keys.
 func Read(ctx context.Context, from Getter, keys [][]byte, desc bool) *Iterator {
 	return &Iterator{ctx: ctx, from: from, keys: keys, desc: desc}
 }
 
-// Next returns ok false after the last pair.
+// Next returns the next pair. ok is false after the last one.
 func (it *Iterator) Next() (key, val []byte, ok bool, err error) {
 	if it.found == nil && len(it.keys) == 1 {
 		key, it.keys = it.keys[0], nil
@@ -48,5 +49,5 @@ func (it *Iterator) Next() (key, val []byte, ok bool, err error) {
 	return nil, nil, false, nil
 }
 
-// Close ends the iterator.
+// Close discards the remaining keys.
 func (it *Iterator) Close() { it.keys = nil }

@@ -10,15 +10,15 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Lock is how a statement locks rows.
+// Lock describes how a statement locks rows.
 type Lock struct {
-	Wait   time.Duration // for others' locks
-	Shared bool          // others may lock the rows, too, but not change them
+	Wait   time.Duration // maximum wait for conflicting locks
+	Shared bool          // other transactions may also take shared locks on the rows, but not change them
 }
 
-// LockOf is what a locking clause asks for. FOR SHARE locks like FOR UPDATE if tidb_enable_shared_lock_promotion says so.
+// LockOf returns the Lock for a locking clause. FOR SHARE locks like FOR UPDATE if tidb_enable_shared_lock_promotion is on.
 func LockOf(clause *ast.SelectLockInfo, vars sysvar.Values) Lock {
-	if clause == nil { // the transaction is SERIALIZABLE
+	if clause == nil { // a plain SELECT in a SERIALIZABLE transaction
 		clause = &ast.SelectLockInfo{LockType: ast.SelectLockForShare}
 	}
 	l := ExclusiveLock(vars)
@@ -35,7 +35,7 @@ func LockOf(clause *ast.SelectLockInfo, vars sysvar.Values) Lock {
 	return l
 }
 
-// ExclusiveLock is that of changes, which wait for others as long as innodb_lock_wait_timeout says.
+// ExclusiveLock returns the Lock for DML, which waits up to innodb_lock_wait_timeout.
 func ExclusiveLock(vars sysvar.Values) Lock {
 	return Lock{Wait: vars.At(sysvar.InnodbLockWaitTimeout).Seconds()}
 }
@@ -48,8 +48,8 @@ func (l Lock) Take(ctx context.Context, txn *kvclient.Txn, keys [][]byte) error 
 	return txn.Lock(ctx, keys, l.Wait)
 }
 
-// read locks keys and reads them at once: the transaction has their values from then on.
-func (l Lock) read(ctx context.Context, txn *kvclient.Txn, keys [][]byte) error {
+// lockAndRead locks keys and reads them in the same request. The transaction caches their values.
+func (l Lock) lockAndRead(ctx context.Context, txn *kvclient.Txn, keys [][]byte) error {
 	if l.Shared {
 		return txn.LockReadShared(ctx, keys, l.Wait)
 	}

@@ -5,10 +5,10 @@ import (
 	"slices"
 )
 
-// Known are values that were read ahead, by their keys; nil: the key did not exist. The zero value knows nothing.
+// Known is a cache of prefetched values by key. A nil value means that the key did not exist. The zero value is an empty cache.
 type Known map[string][]byte
 
-// Read reads those of some keys that are not known yet: all at once.
+// Read fetches, in one batch, the keys that are not cached yet.
 func (k *Known) Read(ctx context.Context, from Getter, keys [][]byte) error {
 	if len(*k) > 0 {
 		keys = slices.DeleteFunc(slices.Clone(keys), func(key []byte) bool { _, known := (*k)[string(key)]; return known })

@@ -10,18 +10,18 @@ import (
 	"pgregory.net/rapid"
 )
 
-// pairs is a Getter that counts how often each key was asked for.
-type pairs struct {
+// countingGetter is a Getter that counts the reads of each key.
+type countingGetter struct {
 	vals  map[string][]byte
-	asked map[string]int
+	reads map[string]int
 }
 
-func (p pairs) Get(_ context.Context, key []byte) ([]byte, error) {
-	p.asked[string(key)]++
+func (p countingGetter) Get(_ context.Context, key []byte) ([]byte, error) {
+	p.reads[string(key)]++
 	return p.vals[string(key)], nil
 }
 
-func (p pairs) BatchGet(ctx context.Context, keys [][]byte) (map[string][]byte, error) {
+func (p countingGetter) BatchGet(ctx context.Context, keys [][]byte) (map[string][]byte, error) {
 	out := make(map[string][]byte)
 	for _, key := range keys {
 		if val, _ := p.Get(ctx, key); val != nil {
@@ -31,8 +31,8 @@ func (p pairs) BatchGet(ctx context.Context, keys [][]byte) (map[string][]byte, 
 	return out, nil
 }
 
-func drawPairs(t *rapid.T) (from pairs, keys [][]byte) {
-	from = pairs{vals: map[string][]byte{}, asked: map[string]int{}}
+func drawPairs(t *rapid.T) (from countingGetter, keys [][]byte) {
+	from = countingGetter{vals: map[string][]byte{}, reads: map[string]int{}}
 	for _, key := range rapid.SliceOfNDistinct(rapid.StringN(1, 3, 3), 0, 8, rapid.ID[string]).Draw(t, "keys") {
 		keys = append(keys, []byte(key))
 		if rapid.Bool().Draw(t, "exists") {
@@ -43,8 +43,8 @@ func drawPairs(t *rapid.T) (from pairs, keys [][]byte) {
 	return from, keys
 }
 
-// An iterator gives the pairs that exist in the order that is asked for, and asks for each key once.
-func TestIteratorGivesExistingPairsInOrder(t *testing.T) {
+// An iterator returns the existing pairs in the requested order and reads each key once.
+func TestIteratorReturnsExistingPairsInOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		from, keys := drawPairs(t)
 		desc := rapid.Bool().Draw(t, "desc")
@@ -70,12 +70,12 @@ func TestIteratorGivesExistingPairsInOrder(t *testing.T) {
 		}
 		require.Equal(t, want, got)
 		for _, key := range keys {
-			require.Equal(t, 1, from.asked[string(key)])
+			require.Equal(t, 1, from.reads[string(key)])
 		}
 	})
 }
 
-// What is known, a missing key among it, is not read again.
+// Known does not read a cached key again, even if the key does not exist.
 func TestKnownReadsKeysOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		from, keys := drawPairs(t)
@@ -89,7 +89,7 @@ func TestKnownReadsKeysOnce(t *testing.T) {
 				require.Equal(t, from.vals[string(key)], val)
 			}
 		}
-		for key, n := range from.asked {
+		for key, n := range from.reads {
 			require.Equal(t, 1, n, key)
 		}
 	})

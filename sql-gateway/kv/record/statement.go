@@ -11,54 +11,55 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Query is the plan by which a statement finds the rows that it locks.
+// Query is the plan with which a statement finds the rows that it locks.
 type Query interface {
-	// Records are the keys of all records that the query reads and locks, if it reads nothing else, and Entries those of the entries in a unique
-	// index that lead to them. Both are nil for other queries.
+	// Records returns the keys of all records that the query reads and locks, if it reads nothing else. Entries returns the keys of
+	// the unique index entries that point to those records. Both return nil for other queries.
 	Records() [][]byte
 	Entries() (of *schema.Table, keys [][]byte)
-	// SetRecords says what Records is to give.
+	// SetRecords sets the keys that Records returns.
 	SetRecords(keys [][]byte)
 }
 
-// Statement is one that locks rows in its transaction.
+// Statement is a statement that locks rows in its transaction.
 type Statement struct {
 	Txn *kvclient.Txn
-	// Pessimistic: the transaction locks rows when statements read them. Otherwise COMMIT finds conflicts.
+	// Pessimistic is true if the transaction locks rows when a statement reads them. Otherwise conflicts are detected at COMMIT.
 	Pessimistic bool
 	Lock        Lock
-	Query       Query // nil: there is none
-	// Fresh: the transaction began with the statement, and reads what was committed by then.
+	Query       Query // may be nil
+	// Fresh is true if the transaction began with this statement, so that its snapshot is already current.
 	Fresh bool
-	// UndoTo is the savepoint before the statement.
+	// UndoTo is the savepoint taken before the statement.
 	UndoTo int
 	Session
 }
 
-// Session is what a statement that locks rows asks of its session.
+// Session provides the operations that a locking statement needs from its session.
 type Session interface {
-	// TableByID gives a table, nil if there is none.
+	// TableByID returns the table with the given ID, or nil.
 	TableByID(id int64) *schema.Table
-	// InsertsOnly reports whether the statement is an INSERT that reads nothing but keys that it wants to be free.
+	// InsertsOnly reports whether the statement is an INSERT whose only reads are checks for duplicate keys.
 	InsertsOnly() bool
-	// Restart undoes what an attempt to run the statement has left in the session.
+	// Restart resets the session state that a failed attempt has changed.
 	Restart()
-	// SetWaiting says that the statement may be waiting for others' locks, or is not any more.
+	// SetWaiting records whether the statement may currently be waiting for locks.
 	SetWaiting(waits bool)
 }
 
-// conflictsMax bounds how often a statement is run until it finds its rows as it had read them.
-const conflictsMax = 256
+// maxAttempts limits how often a statement runs when it meets write conflicts.
+const maxAttempts = 256
 
-// Run runs the statement: try reads its rows, does what there is to do to the transaction's buffer, and returns the keys to lock. In a pessimistic
-// transaction it reads the newest rows, and if one of them has changed since, it runs again.
+// Run executes the statement. try reads the rows, writes its changes to the transaction's buffer, and returns the keys to lock. In
+// a pessimistic transaction, try reads the latest committed rows. If one of them changes before it is locked, Run undoes the
+// attempt and retries.
 func (s *Statement) Run(ctx context.Context, try func() (keys [][]byte, err error)) error {
 	for attempt := 1; ; attempt++ {
 		if err := s.chooseSnapshot(ctx, attempt); err != nil {
 			return err
 		}
 		err := s.attempt(ctx, try)
-		if conflict := (*kvclient.WriteConflictError)(nil); !s.Pessimistic || !errors.As(err, &conflict) || attempt == conflictsMax {
+		if conflict := (*kvclient.WriteConflictError)(nil); !s.Pessimistic || !errors.As(err, &conflict) || attempt == maxAttempts {
 			return err
 		}
 		s.Txn.RollbackTo(s.UndoTo)
@@ -66,13 +67,14 @@ func (s *Statement) Run(ctx context.Context, try func() (keys [][]byte, err erro
 	}
 }
 
-// chooseSnapshot has the transaction read what is committed by now, where that may make a difference.
+// chooseSnapshot advances the read timestamp of a pessimistic transaction to the current time, unless that cannot affect the
+// result.
 func (s *Statement) chooseSnapshot(ctx context.Context, attempt int) error {
 	switch {
 	case !s.Pessimistic || attempt == 1 && s.Fresh:
 		return nil
 	case attempt == 1 && s.locksAllItReads():
-		s.Txn.ReadKnown() // the locks tell whether there is anything newer
+		s.Txn.ReadKnown() // locking the keys detects newer versions
 		return nil
 	default:
 		return s.Txn.ReadNewest(ctx)
@@ -98,7 +100,8 @@ func (s *Statement) attempt(ctx context.Context, try func() ([][]byte, error)) e
 	return s.Txn.ConfirmRemovals(ctx)
 }
 
-// locksAllItReads reports whether the statement reads nothing but keys that it locks. Changes of tables with foreign keys read others.
+// locksAllItReads reports whether the statement reads only keys that it locks. DML on a table with foreign keys also reads other
+// keys.
 func (s *Statement) locksAllItReads() bool {
 	if s.Query != nil {
 		if records := s.Query.Records(); len(records) > 0 {
@@ -113,7 +116,8 @@ func (s *Statement) locksAllItReads() bool {
 	return s.InsertsOnly()
 }
 
-// lockRecords locks and reads the records that the query of a pessimistic transaction reads, if their keys are known before.
+// lockRecords locks and reads the query's records before execution. It does so only in a pessimistic transaction, and only if their
+// keys are known in advance.
 func (s *Statement) lockRecords(ctx context.Context) (err error) {
 	if s.Query == nil || !s.Pessimistic {
 		return nil
@@ -129,16 +133,17 @@ func (s *Statement) lockRecords(ctx context.Context) (err error) {
 	records, now := s.Query.Records(), s.Txn.ReadTS()
 	if len(records) > 0 {
 		s.SetWaiting(true)
-		err = s.Lock.read(ctx, s.Txn, records)
+		err = s.Lock.lockAndRead(ctx, s.Txn, records)
 		s.SetWaiting(false)
 	}
 	if entries != nil && s.Txn.ReadTS() != now {
-		s.Query.SetRecords(nil) // a record has changed since its entry was read, which may lead to another one by now
+		s.Query.SetRecords(nil) // a record changed after its index entry was read, so the entry may now point elsewhere
 	}
 	return err
 }
 
-// recordsOfEntries are the keys of the records that entries of a unique index lead to, in their order.
+// recordsOfEntries reads unique index entries and returns the sorted keys of the records that they point to. It returns nil if an
+// entry is malformed.
 func (s *Statement) recordsOfEntries(ctx context.Context, t *schema.Table, entries [][]byte) ([][]byte, error) {
 	records := make([][]byte, 0, len(entries))
 	for it := Read(ctx, s.Txn, entries, false); ; {
@@ -151,7 +156,7 @@ func (s *Statement) recordsOfEntries(ctx context.Context, t *schema.Table, entri
 		}
 		key, ok := KeyOfEntry(t, val)
 		if !ok {
-			return nil, nil // operators tell what is wrong
+			return nil, nil // the plan's operators report the malformed entry
 		}
 		records = append(records, key)
 	}
