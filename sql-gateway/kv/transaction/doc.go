@@ -1,9 +1,11 @@
-// Package transaction has the transactions of sessions: how one begins, what it sees, and how it ends.
+// Package transaction manages the transactions of a session: how they begin, which snapshot they read, and how they end.
 //
-// A session's State has at most one Transaction open. Between BEGIN and COMMIT, and without autocommit, it spans statements; else
-// each statement is a transaction by itself. Either begins with the first read or write that needs a timestamp.
+// A session's State has at most one open Transaction. Between BEGIN and COMMIT, or with autocommit off, it spans several
+// statements. Otherwise each statement is an autocommit transaction. In both cases the transaction starts with the first read or
+// write that needs a timestamp.
 //
-// A transaction reads the snapshot of its start. In a pessimistic one, which is the default, statements that change or lock rows read the
-// newest ones instead and lock them; one of level READ COMMITTED reads the newest with every statement. A historical transaction reads a
-// timestamp of the past, under the schema of then, from any replica, and does not write (historical.go).
+// A transaction reads the snapshot at its start timestamp. In a pessimistic transaction, which is the default, statements that
+// change or lock rows instead read the latest committed rows and lock them. Under READ COMMITTED, every statement reads the latest
+// committed rows. A historical transaction is read-only. It reads at an earlier timestamp, with the schema of that time, from any
+// replica (see historical.go).
 package transaction

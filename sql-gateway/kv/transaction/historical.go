@@ -12,19 +12,20 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// Snapshot is a moment of the past that reads go back to, with the schema of that time. There are five ways there, as in TiDB:
+// Snapshot is the timestamp of a historical read, with the schema at that timestamp. As in TiDB, there are five ways to request
+// one, each with its own scope:
 //
 //	SELECT ... FROM t AS OF TIMESTAMP x              this statement
 //	SET TRANSACTION READ ONLY AS OF TIMESTAMP x      the next transaction or query (Characteristics.ReadTS)
 //	START TRANSACTION READ ONLY AS OF TIMESTAMP x    this transaction
-//	SET tidb_read_staleness = -n                     queries outside of transactions: what replicas know, n seconds old at most
-//	SET tidb_snapshot = x                            everything until it is set to '' (State.SetSnapshot)
+//	SET tidb_read_staleness = -n                     queries outside transactions: stale reads, at most n seconds old
+//	SET tidb_snapshot = x                            all statements until it is set to '' (State.SetSnapshot)
 type Snapshot struct {
 	TS     uint64
 	Schema *schema.Snapshot
 }
 
-// Snapshot is the moment that statements see, nil for the present.
+// Snapshot returns the historical snapshot that statements read, or nil if they read current data.
 func (s *State) Snapshot() *Snapshot {
 	if s.txn != nil {
 		return s.txn.Snapshot
@@ -32,7 +33,7 @@ func (s *State) Snapshot() *Snapshot {
 	return s.snapshot
 }
 
-// Schema is the one that statements see.
+// Schema returns the schema that statements see: that of the historical snapshot, or else the current one.
 func (s *State) Schema() *schema.Snapshot {
 	if p := s.Snapshot(); p != nil {
 		return p.Schema
@@ -40,16 +41,17 @@ func (s *State) Schema() *schema.Snapshot {
 	return s.gateway.Catalog.Current()
 }
 
-// Historical reports whether the open transaction is one of the past.
+// Historical reports whether the open transaction is a historical read.
 func (s *State) Historical() bool { return s.txn != nil && s.txn.Snapshot != nil }
 
-// ReadsNext reports whether SET TRANSACTION has given the next transaction or query a time of the past.
+// ReadsNext reports whether SET TRANSACTION has set a historical timestamp for the next transaction or query.
 func (s *State) ReadsNext() bool { return s.next.ReadTS != 0 }
 
-// TakeReadTS is the time that a query reads which says nothing itself, 0 for the present. What SET TRANSACTION said is over then.
+// TakeReadTS returns the read timestamp for a query without an AS OF clause, or 0 for current data. If the timestamp comes from SET
+// TRANSACTION, it clears the characteristics of the next transaction.
 func (s *State) TakeReadTS() uint64 {
 	if s.next.ReadTS != 0 {
-		return s.takeNext().ReadTS
+		return s.consumeNext().ReadTS
 	}
 	if s.snapshot != nil {
 		return s.snapshot.TS
@@ -57,9 +59,9 @@ func (s *State) TakeReadTS() uint64 {
 	return 0
 }
 
-// OpenAt starts a transaction at a time of the past.
+// OpenAt starts a historical transaction at ts.
 func (s *State) OpenAt(ctx context.Context, ts uint64) (*Transaction, error) {
-	s.startTS.Store(ts) // before looking whether its versions are there: they stay
+	s.startTS.Store(ts) // publish first, so that GC cannot remove the versions after At has checked them
 	p, err := s.At(ctx, ts)
 	if err != nil {
 		s.startTS.Store(0)
@@ -69,7 +71,7 @@ func (s *State) OpenAt(ctx context.Context, ts uint64) (*Transaction, error) {
 	return s.txn, nil
 }
 
-// BeginAt is START TRANSACTION READ ONLY AS OF TIMESTAMP.
+// BeginAt implements START TRANSACTION READ ONLY AS OF TIMESTAMP.
 func (s *State) BeginAt(ctx context.Context, ts uint64) error {
 	if s.ReadsNext() {
 		return historicalError("start transaction read only as of is forbidden after set transaction read only as of")
@@ -80,13 +82,13 @@ func (s *State) BeginAt(ctx context.Context, ts uint64) error {
 	if _, err := s.OpenAt(ctx, ts); err != nil {
 		return err
 	}
-	s.begun, s.snapshot, s.readOnly = true, nil, false // CheckWrite refuses changes
+	s.begun, s.snapshot, s.readOnly = true, nil, false // CheckWrite rejects writes
 	return nil
 }
 
-// SetNextReadTS is SET TRANSACTION READ ONLY AS OF TIMESTAMP; 0 takes it back.
+// SetNextReadTS implements SET TRANSACTION READ ONLY AS OF TIMESTAMP. A ts of 0 clears the setting.
 func (s *State) SetNextReadTS(ctx context.Context, ts uint64) error {
-	if err := s.checkNone(); err != nil {
+	if err := s.checkNoTransaction(); err != nil {
 		return err
 	}
 	if ts != 0 {
@@ -99,9 +101,9 @@ func (s *State) SetNextReadTS(ctx context.Context, ts uint64) error {
 	return nil
 }
 
-// SetSnapshot is SET tidb_snapshot; 0 goes back to the present.
+// SetSnapshot implements SET tidb_snapshot. A ts of 0 returns to current data.
 func (s *State) SetSnapshot(ctx context.Context, ts uint64) (err error) {
-	if err := s.checkNone(); err != nil {
+	if err := s.checkNoTransaction(); err != nil {
 		return err
 	}
 	if ts == 0 {
@@ -115,15 +117,15 @@ func (s *State) SetSnapshot(ctx context.Context, ts uint64) (err error) {
 	return err
 }
 
-// At finds the schema of a time, unless it is still to come, or its versions may have been collected. Versions at a session's StartTS are
-// kept from then on.
+// At returns the snapshot at ts. It fails if ts is in the future or below the GC safe point. Afterwards, the versions at ts are
+// protected from garbage collection only if ts is a session's StartTS.
 func (s *State) At(ctx context.Context, ts uint64) (*Snapshot, error) {
 	return s.gateway.snapshot(ctx, ts, s.vars.Location())
 }
 
-// snapshot is State.At; errors tell times in zone.
+// snapshot implements State.At. Error messages show times in zone.
 func (g *Gateway) snapshot(ctx context.Context, ts uint64, zone *time.Location) (*Snapshot, error) {
-	if err := g.await(ctx, ts); err != nil {
+	if err := g.waitForTS(ctx, ts); err != nil {
 		return nil, err
 	}
 	if g.SafePoints != nil {
@@ -141,13 +143,13 @@ func (g *Gateway) snapshot(ctx context.Context, ts uint64, zone *time.Location) 
 	return &Snapshot{ts, schema}, err
 }
 
-// clockLagMax is how far the cluster's clock may be behind this machine's. It steps forward several times a second, so that
-// NOW() is ahead of it for a moment.
+// clockLagMax is how far the cluster's TSO clock may lag behind this machine's clock. The TSO clock advances in steps, several
+// times a second, so NOW() can briefly be ahead of it.
 const clockLagMax = 500 * time.Millisecond
 
-// await returns once the cluster's clock has come to ts, so that no more commits can come below. Times that are really in the
-// future are refused.
-func (g *Gateway) await(ctx context.Context, ts uint64) error {
+// waitForTS waits until the TSO clock has reached ts, so that no later commit can get a lower timestamp. It fails if ts is more
+// than clockLagMax in the future.
+func (g *Gateway) waitForTS(ctx context.Context, ts uint64) error {
 	for {
 		now, err := g.Client.TS(ctx)
 		if err != nil || ts <= now {
@@ -167,7 +169,7 @@ func (g *Gateway) await(ctx context.Context, ts uint64) error {
 	}
 }
 
-// CheckWrite refuses data changes in historical transactions.
+// CheckWrite rejects writes in a historical transaction, while one is pending, and while tidb_snapshot is set.
 func (s *State) CheckWrite() error {
 	if s.Historical() || s.ReadsNext() {
 		return errHistoricalWrite
@@ -175,7 +177,8 @@ func (s *State) CheckWrite() error {
 	return s.CheckSnapshot()
 }
 
-// CheckSnapshot refuses what commits the open transaction before it changes anything, while tidb_snapshot is set.
+// CheckSnapshot returns an error while tidb_snapshot is set. It guards statements, such as DDL, that commit the open transaction
+// before they write.
 func (s *State) CheckSnapshot() error {
 	if s.snapshot != nil {
 		return errSnapshotWrite
@@ -183,14 +186,14 @@ func (s *State) CheckSnapshot() error {
 	return nil
 }
 
-// codeGCTooEarly is TiDB's code for a timestamp that cannot be read.
+// codeGCTooEarly is TiDB's error code for a timestamp that cannot be read.
 const codeGCTooEarly = 9006
 
 func tooEarly(format string, args ...any) error {
 	return &sqlerr.Error{Code: codeGCTooEarly, Message: fmt.Sprintf(format, args...)}
 }
 
-// TiDB's errors about changes of the past have no codes of their own.
+// TiDB's errors for writes during a historical read have no specific error code.
 var (
 	errHistoricalWrite = historicalError("only support read-only statement during read-only staleness transactions")
 	errSnapshotWrite   = historicalError("can not execute write statement when 'tidb_snapshot' is set")

@@ -6,13 +6,13 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
-// readsCommitted tells the levels whose statements see what is committed when they begin.
+// readsCommitted reports whether each statement reads the latest committed data at the given isolation level.
 func readsCommitted(isolation string) bool {
 	return isolation == "READ-COMMITTED" || isolation == "READ-UNCOMMITTED"
 }
 
-// LocksReads reports whether the queries of the transaction that a statement runs in lock the rows that they read: that is what makes it
-// SERIALIZABLE, as in MySQL.
+// LocksReads reports whether plain queries in the statement's transaction lock the rows that they read. As in MySQL, these locks
+// implement SERIALIZABLE.
 func (s *State) LocksReads() bool {
 	if !s.MultiStatement() || s.vars.At(sysvar.TiDBSkipIsolationLevelCheck).On {
 		return false

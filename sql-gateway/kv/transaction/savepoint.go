@@ -13,17 +13,17 @@ import (
 type savepoint struct {
 	name string // lower case
 	at   int
-	rows map[int64]int64 // Transaction.rows as it was
+	rows map[int64]int64 // copy of Transaction.rows at the savepoint
 }
 
-// SetSavepoint is SAVEPOINT; a name used before moves.
+// SetSavepoint implements SAVEPOINT. It replaces an existing savepoint of the same name.
 func (t *Transaction) SetSavepoint(name string) {
 	name = strings.ToLower(name)
 	t.savepoints = slices.DeleteFunc(t.savepoints, func(p savepoint) bool { return p.name == name })
 	t.savepoints = append(t.savepoints, savepoint{name, t.Savepoint(), maps.Clone(t.rows)})
 }
 
-// RollbackToSavepoint is ROLLBACK TO; savepoints after the named one are gone. t may be nil, as for ReleaseSavepoint.
+// RollbackToSavepoint implements ROLLBACK TO. It removes the savepoints after the named one. As for ReleaseSavepoint, t may be nil.
 func (t *Transaction) RollbackToSavepoint(name string) error {
 	i, err := t.findSavepoint(name)
 	if err != nil {
@@ -36,7 +36,7 @@ func (t *Transaction) RollbackToSavepoint(name string) error {
 	return nil
 }
 
-// ReleaseSavepoint is RELEASE SAVEPOINT: the named one and those after it are gone.
+// ReleaseSavepoint implements RELEASE SAVEPOINT. It removes the named savepoint and all later ones.
 func (t *Transaction) ReleaseSavepoint(name string) error {
 	i, err := t.findSavepoint(name)
 	if err == nil {

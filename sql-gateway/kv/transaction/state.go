@@ -19,84 +19,88 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Gateway is what the transactions of all sessions use.
+// Gateway holds the dependencies that the transactions of all sessions share.
 type Gateway struct {
 	Client  *kvclient.Client
 	Catalog *catalog.Catalog
-	// SafePoints say which versions garbage collection may have removed; nil: none.
+	// SafePoints reports which versions garbage collection may have removed. If it is nil, none have been.
 	SafePoints gcworker.SafePoints
 	Insight    *insight.Recorder
-	// ReadOnly reports whether no transaction may write any more.
+	// ReadOnly reports whether writes are currently forbidden for all transactions.
 	ReadOnly func() bool
 }
 
-// Variables are a session's system variables.
+// Variables gives access to a session's system variables.
 type Variables interface {
 	At(sysvar.Frequent) *sysvar.Value
 	Text(name string) string
-	// Location is the value of time_zone.
+	// Location returns the value of time_zone.
 	Location() *time.Location
 }
 
-// Characteristics are what SET TRANSACTION says of the next transaction.
+// Characteristics holds the settings of SET TRANSACTION for the next transaction.
 type Characteristics struct {
-	Isolation string // empty: as transaction_isolation says
-	ReadOnly  string // ON or OFF; empty: as transaction_read_only says
-	ReadTS    uint64 // of a historical read, 0 for the present
+	Isolation string // empty means the value of transaction_isolation
+	ReadOnly  string // ON or OFF; empty means the value of transaction_read_only
+	ReadTS    uint64 // timestamp of a historical read; 0 for current data
 }
 
-// State is the transaction of a session, and what is said of those to come. One goroutine uses it, but for StartTS.
+// State holds a session's current transaction and the settings for later ones.
+//
+// The session's goroutine owns it, and only StartTS may be called from other goroutines. startTS is set while a transaction is
+// open, and holds back garbage collection of the versions that the transaction reads.
 type State struct {
 	gateway *Gateway
 	vars    Variables
-	// Control says which resource group the running statement belongs to; nil: none.
+	// Control identifies the resource group of the running statement. It may be nil.
 	Control kvclient.ResourceControl
-	// tables are those that the transaction uses: DDL on them waits for its end.
+	// tables holds the transaction's metadata locks. DDL on these tables waits until the transaction ends.
 	tables  *catalog.LockHolder
 	startTS atomic.Uint64
 
-	txn *Transaction // nil: none is open
-	// begun: BEGIN was executed. The transaction may still have to be opened.
+	txn *Transaction // nil if no transaction is open
+	// begun is true after BEGIN. txn may still be nil, because the next statement opens it.
 	begun bool
-	// inner counts the triggers and functions around the statement that runs.
+	// inner is the number of triggers and functions that enclose the running statement.
 	inner int
-	character
-	last     character // that of the transaction before, for COMMIT AND CHAIN
+	txnOptions
+	last     txnOptions // options of the previous transaction, for COMMIT AND CHAIN
 	next     Characteristics
-	snapshot *Snapshot // the value of tidb_snapshot; nil: the present
+	snapshot *Snapshot // the value of tidb_snapshot; nil if it is not set
 }
 
-// character is how a transaction runs.
-type character struct {
-	// mode is what BEGIN said, ModeDefault if it said nothing.
+// txnOptions holds the mode, isolation level and access mode of a transaction.
+type txnOptions struct {
+	// mode is the mode that BEGIN specified, or ModeDefault.
 	mode      Mode
 	isolation string
 	readOnly  bool
 }
 
-// NewState makes the state of a new session. conn is the id of its connection.
+// NewState returns the state for a new session. conn is its connection ID.
 func NewState(g *Gateway, conn uint64, vars Variables) *State {
 	return &State{gateway: g, vars: vars, tables: g.Catalog.Locks().NewHolder(conn)}
 }
 
-// Reset rolls back, and forgets what was said of later transactions.
+// Reset rolls back the open transaction and clears the SET TRANSACTION and tidb_snapshot settings.
 func (s *State) Reset() {
 	s.Rollback()
 	s.next, s.snapshot = Characteristics{}, nil
 }
 
-// Current is the open transaction, or nil.
+// Current returns the open transaction, or nil.
 func (s *State) Current() *Transaction { return s.txn }
 
-// StartTS is the start timestamp of the open transaction, 0 without one. Any goroutine may ask.
+// StartTS returns the start timestamp of the open transaction, or 0 if there is none. It is safe to call from any goroutine.
 func (s *State) StartTS() uint64 { return s.startTS.Load() }
 
-// MultiStatement reports whether statements are part of a transaction that a COMMIT ends, and not transactions by themselves.
+// MultiStatement reports whether statements run in a multi-statement transaction instead of committing individually.
 func (s *State) MultiStatement() bool {
 	return s.begun || s.inner > 0 || !s.vars.At(sysvar.Autocommit).On
 }
 
-// Enter has the statements that follow belong to the one that runs, which ends the transaction or not, until the function is called that it returns.
+// Enter makes the following statements substatements of the running one, as in a trigger or function, until leave is called. Only
+// the outer statement can end the transaction. leave restores the outer statement's read view.
 func (s *State) Enter() (leave func()) {
 	s.inner++
 	txn := s.txn
@@ -113,14 +117,13 @@ func (s *State) Enter() (leave func()) {
 	}
 }
 
-// Inner reports whether the statement that runs belongs to a trigger or function.
+// Inner reports whether the running statement belongs to a trigger or function.
 func (s *State) Inner() bool { return s.inner > 0 }
 
-// Underway reports whether there is a transaction for a COMMIT to end.
+// Underway reports whether a multi-statement transaction is in progress.
 func (s *State) Underway() bool { return s.begun || s.txn != nil && s.MultiStatement() }
 
-// Open returns the transaction that a statement runs in, and starts one if there is none. A statement that is a transaction by
-// itself runs in the given mode.
+// Open returns the transaction for a statement, starting one if none is open. single is the mode of an autocommit transaction.
 func (s *State) Open(ctx context.Context, single Mode) (*Transaction, error) {
 	if s.txn != nil {
 		return s.txn, nil
@@ -128,7 +131,7 @@ func (s *State) Open(ctx context.Context, single Mode) (*Transaction, error) {
 	if !s.MultiStatement() {
 		return s.start(ctx, single, false)
 	}
-	next := s.takeNext()
+	next := s.consumeNext()
 	if next.ReadTS != 0 {
 		return s.OpenAt(ctx, next.ReadTS)
 	}
@@ -162,49 +165,53 @@ func (s *State) start(ctx context.Context, mode Mode, readCommitted bool) (*Tran
 	}
 	kv.SetResourceControl(s.Control)
 	kv.SetFence(s.gateway.Catalog.Fence(s.tables))
-	s.txn = &Transaction{Txn: kv, Pessimistic: mode == Pessimistic, readCommitted: readCommitted && mode == Pessimistic, since: time.Now()}
+	s.txn = &Transaction{
+		Txn: kv, Pessimistic: mode == Pessimistic, readCommitted: readCommitted && mode == Pessimistic, since: time.Now(),
+	}
 	s.startTS.Store(kv.StartTS())
 	return s.txn, nil
 }
 
-// Renew starts another transaction in the place of one that is being committed, for a statement that writes more than one
-// transaction holds. The statement keeps its tables.
+// Renew replaces a transaction that is being committed with a new one, for a statement that commits its writes in batches. The
+// statement keeps its metadata locks.
 func (s *State) Renew(ctx context.Context, mode Mode) (*Transaction, error) {
 	s.txn = nil
 	return s.Open(ctx, mode)
 }
 
-// Begin is BEGIN: it commits the open transaction. The new one is opened by the next statement. access is ON for READ ONLY, OFF for READ
-// WRITE, and empty if the statement said neither.
+// Begin implements BEGIN. It commits the open transaction, and the next statement opens the new one. access is "ON" for READ ONLY,
+// "OFF" for READ WRITE, and empty if the statement specifies neither.
 func (s *State) Begin(ctx context.Context, mode Mode, access string) error {
 	if err := s.Commit(ctx); err != nil {
 		return err
 	}
-	s.takeAccess(access)
+	s.resolveAccessMode(access)
 	s.begun, s.mode = true, mode
 	return nil
 }
 
-// Chain begins a transaction like the one that has ended: COMMIT AND CHAIN.
+// Chain implements COMMIT AND CHAIN. It begins a transaction with the options of the one that just ended.
 func (s *State) Chain() {
-	s.begun, s.character, s.next.Isolation = true, s.last, s.last.isolation
+	s.begun, s.txnOptions, s.next.Isolation = true, s.last, s.last.isolation
 }
 
-// takeAccess decides whether the transaction that begins may write.
-func (s *State) takeAccess(said string) {
-	s.readOnly = cmp.Or(said, s.next.ReadOnly, s.vars.At(sysvar.TransactionReadOnly).Text) == "ON"
+// resolveAccessMode decides whether the new transaction is read-only. explicit has precedence over SET TRANSACTION, whose setting
+// is consumed, and that over transaction_read_only.
+func (s *State) resolveAccessMode(explicit string) {
+	s.readOnly = cmp.Or(explicit, s.next.ReadOnly, s.vars.At(sysvar.TransactionReadOnly).Text) == "ON"
 	s.next.ReadOnly = ""
 }
 
-// ReadOnly reports whether a statement that begins now may only read. It may begin a transaction itself.
+// ReadOnly reports whether a statement that starts now is restricted to reading. Outside a transaction, it resolves the access mode
+// of the transaction that the statement may start.
 func (s *State) ReadOnly() bool {
 	if !s.begun && s.txn == nil {
-		s.takeAccess("")
+		s.resolveAccessMode("")
 	}
 	return s.readOnly
 }
 
-// Commit ends the transaction. Its tables are released whatever comes of it.
+// Commit commits the transaction. It releases the metadata locks even if the commit fails.
 func (s *State) Commit(ctx context.Context) error {
 	if s.txn != nil && s.txn.Len() > 0 && s.MultiStatement() && s.gateway.ReadOnly() {
 		s.Rollback()
@@ -218,17 +225,17 @@ func (s *State) Commit(ctx context.Context) error {
 	if txn.Len() == 0 {
 		txn.Txn.Rollback()
 	} else if err := commit(ctx, txn); err != nil {
-		s.ended(txn, insight.Abort)
+		s.recordEnd(txn, insight.Abort)
 		return s.gateway.NameDuplicate(ctx, txn.Txn, err)
 	}
-	s.ended(txn, insight.Commit)
+	s.recordEnd(txn, insight.Commit)
 	if len(txn.rows) > 0 {
 		s.gateway.Catalog.AddRows(txn.rows)
 	}
 	return nil
 }
 
-// commit commits the writes. What a panic leaves of them is not known.
+// commit commits the writes of txn. After a panic the outcome is unknown, so it returns an UndeterminedError.
 func commit(ctx context.Context, txn *Transaction) error {
 	err := executor.Guarded(func() error { return txn.Commit(ctx) })
 	if bug := new(executor.PanicError); errors.As(err, &bug) {
@@ -237,16 +244,16 @@ func commit(ctx context.Context, txn *Transaction) error {
 	return err
 }
 
-// Rollback undoes the transaction and ends it.
+// Rollback rolls back the transaction and releases its metadata locks.
 func (s *State) Rollback() {
 	if txn := s.close(); txn != nil {
 		txn.Txn.Rollback()
-		s.ended(txn, insight.Rollback)
+		s.recordEnd(txn, insight.Rollback)
 	}
 	s.release()
 }
 
-// Confirm waits until what the open transaction has read is durable, as its client may go by it after a ROLLBACK, too.
+// Confirm waits until the values that the open transaction has read are durable. The client may rely on them even after a ROLLBACK.
 func (s *State) Confirm(ctx context.Context) error {
 	if s.txn == nil {
 		return nil
@@ -256,61 +263,63 @@ func (s *State) Confirm(ctx context.Context) error {
 
 func (s *State) close() *Transaction {
 	txn := s.txn
-	s.last = character{}
+	s.last = txnOptions{}
 	if s.Underway() {
-		s.last = s.character
+		s.last = s.txnOptions
 	}
-	s.txn, s.begun, s.character = nil, false, character{}
+	s.txn, s.begun, s.txnOptions = nil, false, txnOptions{}
 	return txn
 }
 
-// ErrReadOnly is the error of writes while super_read_only is on.
+// ErrReadOnly is returned for writes while super_read_only is on.
 var ErrReadOnly = sqlerr.New(mysql.ErrOptionPreventsStatement, "--super-read-only")
 
-// release ends what a transaction keeps others from: DDL on its tables, and the garbage collection of what it reads.
+// release releases the transaction's metadata locks and stops holding back garbage collection.
 func (s *State) release() {
 	s.startTS.Store(0)
 	s.gateway.Catalog.Locks().Release(s.tables)
 }
 
-func (s *State) ended(txn *Transaction, how insight.TxnEnd) {
+func (s *State) recordEnd(txn *Transaction, how insight.TxnEnd) {
 	s.gateway.Insight.TxnEnded(how, time.Since(txn.since).Seconds())
 }
 
-// Use keeps DDL off a table until the transaction ends. wait bounds the time for which DDL that is under way is waited for.
+// Use takes a shared metadata lock on t, which blocks DDL on it until the transaction ends. wait limits how long Use waits for DDL
+// that is in progress.
 func (s *State) Use(ctx context.Context, t *schema.Table, wait time.Duration) error {
 	if s.TryUse(t) {
-		return nil // without a timer, which would cost more than the lock
+		return nil // fast path: a timer would cost more than the lock
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	return s.gateway.Catalog.Locks().Share(ctx, s.tables, t.ID)
 }
 
-// TryUse is Use unless there is DDL to wait for.
+// TryUse is like Use but returns false instead of waiting for DDL.
 func (s *State) TryUse(t *schema.Table) bool {
 	return s.gateway.Catalog.Locks().TryShare(s.tables, t.ID)
 }
 
-// SetNext gives the next transaction its characteristics. None may be open.
+// SetNext changes the characteristics of the next transaction. It fails if a transaction is in progress.
 func (s *State) SetNext(change func(*Characteristics)) error {
-	if err := s.checkNone(); err != nil {
+	if err := s.checkNoTransaction(); err != nil {
 		return err
 	}
 	change(&s.next)
 	return nil
 }
 
-// EndNext is called after a statement that was a transaction by itself: what SET TRANSACTION said was for that one.
+// EndNext clears the isolation level and access mode that SET TRANSACTION specified. The session calls it after an autocommit
+// statement, which was the transaction that they applied to.
 func (s *State) EndNext() { s.next.Isolation, s.next.ReadOnly = "", "" }
 
-func (s *State) takeNext() Characteristics {
+func (s *State) consumeNext() Characteristics {
 	next := s.next
 	s.next = Characteristics{}
 	return next
 }
 
-func (s *State) checkNone() error {
+func (s *State) checkNoTransaction() error {
 	if s.begun || s.txn != nil {
 		return sqlerr.New(mysql.ErrCantChangeTxCharacteristics)
 	}

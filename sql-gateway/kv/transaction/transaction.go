@@ -13,36 +13,36 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Mode is how a transaction meets others.
+// Mode is the concurrency control mode of a transaction.
 type Mode uint8
 
 const (
-	// ModeDefault is optimistic for a statement by itself, and otherwise what tidb_txn_mode says.
+	// ModeDefault is optimistic for an autocommit statement, and otherwise follows tidb_txn_mode.
 	ModeDefault Mode = iota
-	// Optimistic transactions learn of conflicts at COMMIT.
+	// Optimistic transactions detect conflicts at COMMIT.
 	Optimistic
-	// Pessimistic ones lock rows when they change them.
+	// Pessimistic transactions lock rows when they change them.
 	Pessimistic
-	// Bulk is that of one statement whose rows do not have to fit in memory, see kvclient.Client.BeginBulk.
+	// Bulk is for a single statement whose writes need not fit in memory. See kvclient.Client.BeginBulk.
 	Bulk
 )
 
-// Transaction is an open one.
+// Transaction is an open transaction.
 type Transaction struct {
 	*kvclient.Txn
-	// Snapshot is what a historical transaction reads; nil: the present.
+	// Snapshot is the snapshot of a historical transaction, and nil for other transactions.
 	Snapshot    *Snapshot
 	Pessimistic bool
-	// readCommitted: each statement sees what is committed when it begins. Pessimistic transactions only.
+	// readCommitted is true if each statement reads the data committed when it starts. It is set only for pessimistic transactions.
 	readCommitted bool
 	since         time.Time
 	savepoints    []savepoint
-	// rows are the changes of row counts by table id so far. They count when the transaction commits.
+	// rows holds the change in row count by table ID. It is added to the table statistics at commit.
 	rows map[int64]int64
 }
 
-// BeginStatement shows a statement what has been committed by now, if the transaction's level is READ COMMITTED. Statements that change or
-// lock rows read so in any case.
+// BeginStatement advances the read timestamp to the current time if the isolation level is READ COMMITTED. Statements that change
+// or lock rows read the latest data at any level.
 func (t *Transaction) BeginStatement(ctx context.Context) error {
 	if t == nil || !t.readCommitted {
 		return nil
@@ -50,14 +50,14 @@ func (t *Transaction) BeginStatement(ctx context.Context) error {
 	return t.ReadNewest(ctx)
 }
 
-// EndStatement shows the transaction's snapshot again after a statement that has read the newest rows.
+// EndStatement returns to the transaction's snapshot after a statement that read the latest rows.
 func (t *Transaction) EndStatement() {
 	if t != nil && t.Pessimistic {
 		t.ReadSnapshot()
 	}
 }
 
-// AddRows counts rows that a statement has inserted and deleted, by table id.
+// AddRows records a statement's change in row count, by table ID.
 func (t *Transaction) AddRows(delta map[int64]int64) {
 	if t.rows == nil {
 		t.rows = make(map[int64]int64, len(delta))
@@ -67,8 +67,8 @@ func (t *Transaction) AddRows(delta map[int64]int64) {
 	}
 }
 
-// LockError gives the errors of a statement that locks rows MySQL's meaning. A deadlock ends a transaction of several statements, so that
-// the others can go on.
+// LockError converts the error of a locking statement to the corresponding MySQL error. After a deadlock, it rolls back a
+// multi-statement transaction so that the other transactions can proceed.
 func (s *State) LockError(ctx context.Context, err error) error {
 	var (
 		timeout  *kvclient.LockTimeoutError
@@ -86,7 +86,8 @@ func (s *State) LockError(ctx context.Context, err error) error {
 	return s.gateway.NameDuplicate(ctx, txn.Txn, err)
 }
 
-// NameDuplicate names the row in a store's error about a duplicate key. Stores know the row by its bytes alone.
+// NameDuplicate converts a store's duplicate key error, which has only the encoded key, to an error that names the duplicate value
+// and index. It returns other errors unchanged.
 func (g *Gateway) NameDuplicate(ctx context.Context, txn *kvclient.Txn, err error) error {
 	var exists *kvclient.KeyExistsError
 	if !errors.As(err, &exists) {
@@ -102,7 +103,7 @@ func (g *Gateway) NameDuplicate(ctx context.Context, txn *kvclient.Txn, err erro
 	}
 	val, gerr := txn.Get(ctx, exists.Key)
 	if gerr != nil {
-		val = nil // the message shows the key's bytes then
+		val = nil // the message then shows the key's bytes
 	}
 	return dml.DuplicateError(t, exists.Key, val)
 }
