@@ -1,5 +1,6 @@
-// Package userlock has the user-level locks of a gateway's connections, as GET_LOCK and its kin show them: their names, results and errors. The locks
-// themselves are at the placement driver (package coordination), where all gateways see them.
+// Package userlock implements MySQL's user-level lock functions, such as GET_LOCK, for the connections of a gateway. It validates
+// lock names and converts results and errors. The placement driver stores the locks (see package coordination), so they are visible
+// to all gateways.
 package userlock
 
 import (
@@ -15,13 +16,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// Locks are those of all connections of a gateway. The zero value has none. Safe for concurrent use.
+// Locks tracks the user-level locks of all connections of a gateway. The zero value is ready to use. It is safe for concurrent use:
+// mu guards conns and is not held while a lock is acquired or released.
 type Locks struct {
 	mu    sync.Mutex
-	conns map[uint64]*coordination.Locks // of connections that have used the functions
+	conns map[uint64]*coordination.Locks // by connection ID; created on first use, removed by ReleaseAll
 }
 
-// Of gives the locks of a connection, which must call ReleaseAll at its end.
+// Of returns the locks of a connection. The connection must call ReleaseAll when it closes.
 func (l *Locks) Of(m *coordination.Member, conn uint64) Conn {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -36,7 +38,7 @@ func (l *Locks) Of(m *coordination.Member, conn uint64) Conn {
 	return Conn{own}
 }
 
-// ReleaseAll gives up all locks of a connection, and returns how often they had been taken.
+// ReleaseAll releases all locks of a connection and returns their number, counting repeated acquisitions.
 func (l *Locks) ReleaseAll(conn uint64) int {
 	l.mu.Lock()
 	own := l.conns[conn]
@@ -48,7 +50,7 @@ func (l *Locks) ReleaseAll(conn uint64) int {
 	return own.ReleaseAll()
 }
 
-// Held reports whether a connection has a lock.
+// Held reports whether a connection holds any lock.
 func (l *Locks) Held(conn uint64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -56,10 +58,10 @@ func (l *Locks) Held(conn uint64) bool {
 	return own != nil && own.Any()
 }
 
-// Conn has the locks of one connection. Its methods are MySQL's functions.
+// Conn holds the locks of one connection. Its methods implement MySQL's lock functions.
 type Conn struct{ locks *coordination.Locks }
 
-// Get is GET_LOCK. A negative number of seconds waits without a limit.
+// Get implements GET_LOCK. If seconds is negative, it waits indefinitely.
 func (c Conn) Get(ctx context.Context, name datum.Datum, seconds float64) (datum.Datum, error) {
 	lock, err := lockName(name)
 	if err != nil {
@@ -71,12 +73,12 @@ func (c Conn) Get(ctx context.Context, name datum.Datum, seconds float64) (datum
 	}
 	ok, err := c.locks.Get(ctx, lock, timeout)
 	if err != nil {
-		return datum.Datum{}, explain(ctx, err)
+		return datum.Datum{}, toSQLError(ctx, err)
 	}
-	return truth(ok), nil
+	return boolDatum(ok), nil
 }
 
-// Release is RELEASE_LOCK: NULL for a lock that nobody has.
+// Release implements RELEASE_LOCK. It returns NULL if no connection holds the lock.
 func (c Conn) Release(ctx context.Context, name datum.Datum) (datum.Datum, error) {
 	lock, err := lockName(name)
 	if err != nil {
@@ -84,21 +86,21 @@ func (c Conn) Release(ctx context.Context, name datum.Datum) (datum.Datum, error
 	}
 	released, used, err := c.locks.Release(ctx, lock)
 	if err != nil || !released && !used {
-		return datum.Datum{}, explain(ctx, err)
+		return datum.Datum{}, toSQLError(ctx, err)
 	}
-	return truth(released), nil
+	return boolDatum(released), nil
 }
 
-// IsFree is IS_FREE_LOCK.
+// IsFree implements IS_FREE_LOCK.
 func (c Conn) IsFree(ctx context.Context, name datum.Datum) (datum.Datum, error) {
 	_, used, err := c.holder(ctx, name)
 	if err != nil {
 		return datum.Datum{}, err
 	}
-	return truth(!used), nil
+	return boolDatum(!used), nil
 }
 
-// Holder is IS_USED_LOCK: the connection that has the lock, or NULL.
+// Holder implements IS_USED_LOCK. It returns the ID of the connection that holds the lock, or NULL.
 func (c Conn) Holder(ctx context.Context, name datum.Datum) (datum.Datum, error) {
 	holder, used, err := c.holder(ctx, name)
 	if err != nil || !used {
@@ -113,10 +115,10 @@ func (c Conn) holder(ctx context.Context, name datum.Datum) (conn uint64, used b
 		return 0, false, err
 	}
 	conn, used, err = c.locks.Holder(ctx, lock)
-	return conn, used, explain(ctx, err)
+	return conn, used, toSQLError(ctx, err)
 }
 
-// Codes of MySQL and TiDB.
+// MySQL and TiDB error codes.
 const (
 	codeName      = 3057
 	codeDeadlock  = 3058
@@ -126,7 +128,7 @@ const (
 // nameMax is MySQL's limit on the name of a lock, in characters.
 const nameMax = 64
 
-// lockName checks a lock's name. Names are case-insensitive.
+// lockName validates a lock name and returns it in lower case, because names are case-insensitive.
 func lockName(d datum.Datum) (string, error) {
 	name := strings.ToLower(string(d.Bytes()))
 	switch {
@@ -138,15 +140,15 @@ func lockName(d datum.Datum) (string, error) {
 	return "", &sqlerr.Error{Code: codeName, Message: "Incorrect user-level lock name '" + name + "'."}
 }
 
-func truth(b bool) datum.Datum {
+func boolDatum(b bool) datum.Datum {
 	if b {
 		return datum.NewInt64(1)
 	}
 	return datum.NewInt64(0)
 }
 
-// explain gives errors their codes.
-func explain(ctx context.Context, err error) error {
+// toSQLError converts an error from package coordination to the SQL error that the client sees.
+func toSQLError(ctx context.Context, err error) error {
 	switch {
 	case err == nil:
 		return nil
