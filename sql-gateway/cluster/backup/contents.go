@@ -17,34 +17,34 @@ import (
 	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
-// Contents is what a place has: full backups, in it or in directories of it, and a log.
+// Contents lists the full backups and the log of a backup location. A full backup is at the root of the location or in a directory.
 type Contents struct {
-	place objectstore.Store
-	// Full are the full backups, the oldest first.
+	location objectstore.Store
+	// Full lists the full backups, oldest first.
 	Full []Full
-	log  []segment // by From
-	raw  []rawCopy // the oldest first, without those of full backups
-	// unfinished are directories with files of a full backup that has no manifest.
+	log  []segment // sorted by From
+	raw  []rawCopy // oldest first; excludes the raw keys of full backups
+	// unfinished lists the directories that have data files but no manifest.
 	unfinished []string
 }
 
-// Full is a full backup in a directory of a place; empty: it is the place itself.
+// Full is a full backup in a backup location. Dir is its directory, or empty for the root of the location.
 type Full struct {
 	Dir string
 	*Manifest
 }
 
-// whole are the full backups that have all tables, which a log can continue.
-func (c *Contents) whole() []Full {
+// wholeCluster returns the full backups that contain all tables. Only these can be the base of a log.
+func (c *Contents) wholeCluster() []Full {
 	return slices.DeleteFunc(slices.Clone(c.Full), func(f Full) bool { return f.Part })
 }
 
-// isOf reports whether the backups are those of a cluster.
-func (c *Contents) isOf(cluster uint64) bool {
+// isFromCluster reports whether any of the full backups was taken from the given cluster.
+func (c *Contents) isFromCluster(cluster uint64) bool {
 	return slices.ContainsFunc(c.Full, func(f Full) bool { return f.ClusterID == cluster })
 }
 
-// segment is an object of the log. One without a name says that nothing has changed.
+// segment identifies one object of the log. A segment without a name is the end marker: nothing was committed in its span.
 type segment struct {
 	span
 	name string
@@ -52,12 +52,12 @@ type segment struct {
 
 const (
 	logDir = "log/"
-	// logEnd is the name of a span, as JSON, at the end of the log in which nothing has changed.
+	// logEnd is the name of the end marker. It holds, as JSON, a span after the last segment in which nothing was committed.
 	logEnd        = logDir + "end.json"
 	segmentSuffix = ".log.zst"
 )
 
-// segmentName begins with the time of its end, for people.
+// segmentName returns the object name of the segment for s. For human readers, the name starts with the end time.
 func segmentName(s span) string {
 	return tso.Time(s.To).UTC().Format(logDir+"2006-01-02/150405") + fmt.Sprintf("_%d_%d", s.From, s.To) + segmentSuffix
 }
@@ -69,11 +69,11 @@ func parseSegment(name string) (s segment, ok bool) {
 	return s, err == nil && s.From < s.To && strings.HasPrefix(name, logDir) && strings.HasSuffix(name, segmentSuffix)
 }
 
-// Inspect finds out what a place has.
-func Inspect(ctx context.Context, place objectstore.Store) (*Contents, error) {
-	c := &Contents{place: place}
-	files, finished := make(map[string]bool), make(map[string]bool) // directories with files, and with a manifest
-	for o, err := range place.List(ctx, "") {
+// Inspect lists the contents of a backup location.
+func Inspect(ctx context.Context, location objectstore.Store) (*Contents, error) {
+	c := &Contents{location: location}
+	files, finished := make(map[string]bool), make(map[string]bool) // directories with data files, and with a manifest
+	for o, err := range location.List(ctx, "") {
 		if err != nil {
 			return nil, err
 		}
@@ -91,7 +91,7 @@ func Inspect(ctx context.Context, place objectstore.Store) (*Contents, error) {
 			return nil, err
 		}
 	}
-	if err := c.readEnd(ctx); err != nil {
+	if err := c.readEndMarker(ctx); err != nil {
 		return nil, err
 	}
 	for dir := range files {
@@ -106,17 +106,17 @@ func Inspect(ctx context.Context, place objectstore.Store) (*Contents, error) {
 	return c, nil
 }
 
-// readManifest reads a file if it describes a backup.
+// readManifest records the object dir+name in c if it is the manifest of a full backup or of a raw key copy.
 func (c *Contents) readManifest(ctx context.Context, dir, name string) error {
 	switch name {
 	case manifestName:
-		m, err := Read(ctx, objectstore.Below(c.place, dir))
+		m, err := Read(ctx, objectstore.Below(c.location, dir))
 		if err != nil {
 			return err
 		}
 		c.Full = append(c.Full, Full{Dir: dir, Manifest: m})
 	case rawManifestName:
-		raw, err := readRawCopy(ctx, c.place, dir+name)
+		raw, err := readRawCopy(ctx, c.location, dir+name)
 		if err != nil {
 			return err
 		}
@@ -125,8 +125,8 @@ func (c *Contents) readManifest(ctx context.Context, dir, name string) error {
 	return nil
 }
 
-func (c *Contents) readEnd(ctx context.Context) error {
-	r, err := c.place.Get(ctx, logEnd)
+func (c *Contents) readEndMarker(ctx context.Context) error {
+	r, err := c.location.Get(ctx, logEnd)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -136,18 +136,19 @@ func (c *Contents) readEnd(ctx context.Context) error {
 	var s segment
 	err = json.NewDecoder(r).Decode(&s.span)
 	if err = errors.Join(err, r.Close()); err != nil {
-		return fmt.Errorf("%s in %s: %w", logEnd, c.place, err)
+		return fmt.Errorf("%s in %s: %w", logEnd, c.location, err)
 	}
 	c.log = append(c.log, s)
 	return nil
 }
 
-func writeEnd(ctx context.Context, place objectstore.Store, s span) error {
-	return place.Put(ctx, logEnd, func(w io.Writer) error { return json.NewEncoder(w).Encode(s) })
+func writeEndMarker(ctx context.Context, location objectstore.Store, s span) error {
+	return location.Put(ctx, logEnd, func(w io.Writer) error { return json.NewEncoder(w).Encode(s) })
 }
 
-// follow returns the segments between two timestamps, up to the first gap, and the timestamp that they reach.
-func (c *Contents) follow(from, to uint64) (log []segment, reach uint64) {
+// contiguousSegments returns the segments that cover the timestamps from..to, stopping at the first gap, and the timestamp that
+// they reach.
+func (c *Contents) contiguousSegments(from, to uint64) (log []segment, reach uint64) {
 	reach = from
 	for _, s := range c.log {
 		if s.From > reach || reach >= to {
@@ -160,9 +161,10 @@ func (c *Contents) follow(from, to uint64) (log []segment, reach uint64) {
 	return log, reach
 }
 
-// ends are the timestamps that a log can continue from: its end, and that of a later full backup.
-func (c *Contents) ends() (ends []uint64) {
-	whole := c.whole()
+// resumePoints returns the timestamps at which a log backup can resume, in order of preference: the end of the log, then the newest
+// full backup if that is later.
+func (c *Contents) resumePoints() (ends []uint64) {
+	whole := c.wholeCluster()
 	if len(whole) == 0 {
 		return nil
 	}
@@ -179,8 +181,9 @@ func (c *Contents) ends() (ends []uint64) {
 	return ends
 }
 
-// lastSegment is the end of the last segment before an end of the log: nothing was committed since.
-func (c *Contents) lastSegment(end uint64) uint64 {
+// lastSegmentEnd returns the start of the end marker that ends at end, which is where the last real segment ends. Without such a
+// marker it returns end.
+func (c *Contents) lastSegmentEnd(end uint64) uint64 {
 	for _, s := range c.log {
 		if s.name == "" && s.To == end {
 			return s.From
@@ -189,26 +192,26 @@ func (c *Contents) lastSegment(end uint64) uint64 {
 	return end
 }
 
-// Source is what a state is restored from: a full backup, and the changes since.
+// Source is the input of a restore: a full backup and the log segments that follow it.
 type Source struct {
 	Full
-	place objectstore.Store
-	log   []segment
-	// At is the timestamp of the state.
+	location objectstore.Store
+	log      []segment
+	// At is the timestamp to restore to.
 	At uint64
-	// raw are the raw keys, as they were at rawTS or soon after; nil: there are none.
+	// raw describes the raw keys, which were read at rawTS or soon after. It is nil if there are none.
 	raw   *RawKeys
 	rawTS uint64
 }
 
-// Range is a span of time in which the state of any moment can be restored.
+// Range is a time range in which a point-in-time restore is possible.
 type Range struct{ From, To time.Time }
 
-// Ranges are the times that can be restored, the oldest first. Without a log they are moments.
+// Ranges returns the restorable time ranges, oldest first. Without a log, each range is the single instant of a full backup.
 func (c *Contents) Ranges() (all []Range) {
 	reach := uint64(0)
-	for _, f := range c.whole() {
-		_, to := c.follow(f.TS, latest)
+	for _, f := range c.wholeCluster() {
+		_, to := c.contiguousSegments(f.TS, latest)
 		if f.TS > reach || len(all) == 0 {
 			all = append(all, Range{From: tso.Time(f.TS).UTC()})
 		}
@@ -218,10 +221,10 @@ func (c *Contents) Ranges() (all []Range) {
 	return all
 }
 
-// latest is the end of time.
+// latest is the largest timestamp.
 const latest = 1<<64 - 1
 
-// Source finds what has the state of a timestamp; 0 is the newest.
+// Source returns the full backup and the log segments that restore timestamp at. Zero selects the newest restorable timestamp.
 func (c *Contents) Source(at uint64) (*Source, error) {
 	s, err := c.source(at)
 	if err == nil {
@@ -232,10 +235,10 @@ func (c *Contents) Source(at uint64) (*Source, error) {
 
 func (c *Contents) source(at uint64) (*Source, error) {
 	if len(c.Full) == 0 {
-		return nil, fmt.Errorf("%s has no finished backup", c.place)
+		return nil, fmt.Errorf("%s has no finished backup", c.location)
 	}
 	at = cmp.Or(at, latest)
-	full := c.whole()
+	full := c.wholeCluster()
 	if len(full) == 0 {
 		full = c.Full
 	}
@@ -244,11 +247,11 @@ func (c *Contents) source(at uint64) (*Source, error) {
 		i--
 	}
 	if i < 0 {
-		return nil, fmt.Errorf("the oldest backup in %s is of %s", c.place, timeOf(full[0].TS))
+		return nil, fmt.Errorf("the oldest backup in %s was taken at %s", c.location, formatTS(full[0].TS))
 	}
-	s := &Source{Full: full[i], place: c.place, At: full[i].TS}
+	s := &Source{Full: full[i], location: c.location, At: full[i].TS}
 	if !s.Part {
-		s.log, s.At = c.follow(s.TS, at)
+		s.log, s.At = c.contiguousSegments(s.TS, at)
 	}
 	if at == latest || s.At >= at {
 		s.At = min(s.At, at)
@@ -256,14 +259,14 @@ func (c *Contents) source(at uint64) (*Source, error) {
 	}
 	for _, later := range c.log {
 		if later.From > s.At {
-			return nil, fmt.Errorf("the log in %s has no changes between %s and %s", c.place, timeOf(s.At), timeOf(later.From))
+			return nil, fmt.Errorf("the log in %s has a gap between %s and %s", c.location, formatTS(s.At), formatTS(later.From))
 		}
 	}
-	return nil, fmt.Errorf("%s ends at %s: a later state cannot be restored", c.place, timeOf(s.At))
+	return nil, fmt.Errorf("%s ends at %s: a later state cannot be restored", c.location, formatTS(s.At))
 }
 
-// timeOf is a timestamp for people.
-func timeOf(ts uint64) string { return tso.Time(ts).UTC().Format("2006-01-02 15:04:05.000") + " UTC" }
+// formatTS formats a timestamp for messages.
+func formatTS(ts uint64) string { return tso.Time(ts).UTC().Format("2006-01-02 15:04:05.000") + " UTC" }
 
-// Time is that of the state.
+// Time returns s.At as a time in UTC.
 func (s *Source) Time() time.Time { return tso.Time(s.At).UTC() }

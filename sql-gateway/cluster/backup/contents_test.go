@@ -14,23 +14,23 @@ import (
 	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
-// at is the timestamp of a second.
+// at returns the timestamp of a Unix time in seconds.
 func at(second int) uint64 { return tso.Compose(int64(second)*1000, 0) }
 
-// testPlace is a place with full backups and segments, each of some versions.
-type testPlace struct {
+// testLocation is a backup location to which a test writes full backups and log segments directly.
+type testLocation struct {
 	*testing.T
 	objectstore.Store
 }
 
-func newPlace(t *testing.T) *testPlace {
+func newTestLocation(t *testing.T) *testLocation {
 	s, err := objectstore.Open(t.TempDir())
 	require.NoError(t, err)
-	return &testPlace{t, s}
+	return &testLocation{t, s}
 }
 
-// full writes a backup with pairs k=v.
-func (p *testPlace) full(dir string, second int, pairs ...string) {
+// writeFull writes a full backup of pairs, each given as "key=value".
+func (p *testLocation) writeFull(dir string, second int, pairs ...string) {
 	to, m := objectstore.Below(p.Store, dir), &Manifest{TS: at(second), ClusterID: 7, Variables: map[string]string{"from": "full"}}
 	name := "000001" + fileSuffix
 	require.NoError(p, to.Put(p.Context(), name, func(out io.Writer) error {
@@ -49,11 +49,11 @@ func (p *testPlace) full(dir string, second int, pairs ...string) {
 type put struct {
 	second int
 	key    string
-	val    string // empty: deleted
+	val    string // empty for a deletion
 }
 
-// log writes a segment.
-func (p *testPlace) log(from, to int, puts ...put) {
+// writeSegment writes a log segment.
+func (p *testLocation) writeSegment(from, to int, puts ...put) {
 	s := span{at(from), at(to)}
 	require.NoError(p, p.Put(p.Context(), segmentName(s), func(out io.Writer) error {
 		w, err := newSegmentWriter(out, segmentHead{ClusterID: 7, span: s, Variables: map[string]string{"from": fmt.Sprint("log ", to)}})
@@ -69,8 +69,8 @@ func (p *testPlace) log(from, to int, puts ...put) {
 	}))
 }
 
-// restore reads the state of a time.
-func (p *testPlace) restore(ts uint64) (pairs []string, from string, err error) {
+// restore returns the pairs that a restore to ts would write, and the value of the global variable "from".
+func (p *testLocation) restore(ts uint64) (pairs []string, from string, err error) {
 	c, err := Inspect(p.Context(), p)
 	require.NoError(p, err)
 	s, err := c.Source(ts)
@@ -92,14 +92,16 @@ func (p *testPlace) restore(ts uint64) (pairs []string, from string, err error) 
 	}
 }
 
-// A state is the newest full backup before it with the newest versions since, whatever the order in which these were written.
-func TestReplay(t *testing.T) {
-	p := newPlace(t)
-	p.full("", 10, "a=1", "b=1", "c=1", "ma=1")
-	p.log(10, 20, put{15, "b", "3"}, put{12, "b", "2"}, put{18, "a", ""}, put{11, "aa", "new"}, put{19, "z", "new"})
-	p.log(20, 30, put{21, "b", ""}, put{25, "a", "4"}, put{30, "b", "5"})
-	p.log(15, 25, put{18, "a", ""}, put{19, "z", "new"}, put{21, "b", ""}, put{25, "a", "4"}) // of another process
-	p.full("full/later/", 40, "x=1")
+// A restore applies the newest version of each key to the latest full backup before the target timestamp. The order of the versions
+// in the log does not matter.
+func TestReplayAppliesNewestVersions(t *testing.T) {
+	p := newTestLocation(t)
+	p.writeFull("", 10, "a=1", "b=1", "c=1", "ma=1")
+	p.writeSegment(10, 20, put{15, "b", "3"}, put{12, "b", "2"}, put{18, "a", ""}, put{11, "aa", "new"}, put{19, "z", "new"})
+	p.writeSegment(20, 30, put{21, "b", ""}, put{25, "a", "4"}, put{30, "b", "5"})
+	// overlapping segment from a second writer
+	p.writeSegment(15, 25, put{18, "a", ""}, put{19, "z", "new"}, put{21, "b", ""}, put{25, "a", "4"})
+	p.writeFull("full/later/", 40, "x=1")
 	for second, want := range map[int][]string{
 		10: {"a=1", "b=1", "c=1", "ma=1"},
 		12: {"a=1", "aa=new", "b=2", "c=1", "ma=1"},
@@ -112,7 +114,8 @@ func TestReplay(t *testing.T) {
 		got, from, err := p.restore(at(second))
 		require.NoError(t, err)
 		require.Equal(t, want, got, second)
-		require.Equal(t, map[int]string{10: "full", 12: "log 20", 18: "log 20", 22: "log 25", 30: "log 30", 40: "full", 0: "full"}[second], from, second)
+		wantFrom := map[int]string{10: "full", 12: "log 20", 18: "log 20", 22: "log 25", 30: "log 30", 40: "full", 0: "full"}
+		require.Equal(t, wantFrom[second], from, second)
 	}
 	for second, want := range map[int]string{
 		9:  "the oldest backup in",
@@ -122,59 +125,61 @@ func TestReplay(t *testing.T) {
 		_, _, err := p.restore(at(second))
 		require.ErrorContains(t, err, want)
 	}
-	p.log(50, 60)
+	p.writeSegment(50, 60)
 	_, _, err := p.restore(at(55))
-	require.ErrorContains(t, err, "has no changes between 1970-01-01 00:00:40.000 UTC and 1970-01-01 00:00:50.000 UTC")
-	require.NoError(t, writeEnd(t.Context(), p, span{at(40), at(50)}))
+	require.ErrorContains(t, err, "has a gap between 1970-01-01 00:00:40.000 UTC and 1970-01-01 00:00:50.000 UTC")
+	require.NoError(t, writeEndMarker(t.Context(), p, span{at(40), at(50)}))
 	got, _, err := p.restore(at(55))
 	require.NoError(t, err)
 	require.Equal(t, []string{"x=1"}, got)
 }
 
-// A log goes on from its end, so that there is no gap where a full backup was made while it was interrupted; or from that backup.
-func TestEnds(t *testing.T) {
-	p := newPlace(t)
+// A log prefers to resume at its own end, so that a full backup taken during an interruption leaves no gap. That full backup is the
+// fallback.
+func TestLogResumePoints(t *testing.T) {
+	p := newTestLocation(t)
 	ends := func() []uint64 {
 		c, err := Inspect(t.Context(), p)
 		require.NoError(t, err)
-		return c.ends()
+		return c.resumePoints()
 	}
 	require.Empty(t, ends())
-	p.full("", 10)
+	p.writeFull("", 10)
 	require.Equal(t, []uint64{at(10)}, ends())
-	p.log(10, 20)
-	p.log(5, 15)
+	p.writeSegment(10, 20)
+	p.writeSegment(5, 15)
 	require.Equal(t, []uint64{at(20)}, ends())
-	p.full("later/", 30)
+	p.writeFull("later/", 30)
 	require.Equal(t, []uint64{at(20), at(30)}, ends())
-	require.NoError(t, writeEnd(t.Context(), p, span{at(20), at(40)}))
+	require.NoError(t, writeEndMarker(t.Context(), p, span{at(20), at(40)}))
 	require.Equal(t, []uint64{at(40)}, ends())
 	c, err := Inspect(t.Context(), p)
 	require.NoError(t, err)
-	require.Equal(t, at(20), c.lastSegment(at(40)), "the next segment begins where the last one ended")
+	require.Equal(t, at(20), c.lastSegmentEnd(at(40)), "the next segment begins where the last one ended")
 }
 
-// Tables that garbage collection has removed since the full backup are removed again: their records come back.
+// Replay recreates the data of tables that garbage collection deleted after the full backup. It therefore keeps their drop records,
+// so that the data is collected again.
 func TestReplayKeepsPurges(t *testing.T) {
-	p := newPlace(t)
+	p := newTestLocation(t)
 	dropped := string(memcmp.AppendInt64([]byte("m_k"), 5))
 	garbage := string(memcmp.AppendInt64([]byte("m_b"), 6))
-	p.full("", 10, garbage+`={"ts":1,"tables":[5]}`, "u1=row")
-	p.log(10, 20, put{12, garbage, ""}, put{13, dropped, `{"ts":1}`}, put{14, dropped, ""})
+	p.writeFull("", 10, garbage+`={"ts":1,"tables":[5]}`, "u1=row")
+	p.writeSegment(10, 20, put{12, garbage, ""}, put{13, dropped, `{"ts":1}`}, put{14, dropped, ""})
 	got, _, err := p.restore(0)
 	require.NoError(t, err)
-	require.Equal(t, []string{garbage + `={"ts":1,"tables":[5]}`, "u1=row"}, got, "a table that was brought back is none")
-	p.log(20, 30, put{22, dropped, `{"ts":2,"gone":true}`}, put{23, dropped, ""})
+	require.Equal(t, []string{garbage + `={"ts":1,"tables":[5]}`, "u1=row"}, got, "the drop record of a recovered table stays deleted")
+	p.writeSegment(20, 30, put{22, dropped, `{"ts":2,"gone":true}`}, put{23, dropped, ""})
 	got, _, err = p.restore(0)
 	require.NoError(t, err)
 	require.Equal(t, []string{garbage + `={"ts":1,"tables":[5]}`, dropped + `={"ts":2,"gone":true}`, "u1=row"}, got)
 }
 
-// Whatever is damaged, missing or unfinished is found without a restore.
-func TestVerify(t *testing.T) {
-	p := newPlace(t)
-	p.full("", 10, "a=1", "b=1")
-	p.log(10, 20, put{15, "b", "3"})
+// Verify finds damaged files, missing files and unfinished backups without a restore.
+func TestVerifyFindsDamage(t *testing.T) {
+	p := newTestLocation(t)
+	p.writeFull("", 10, "a=1", "b=1")
+	p.writeSegment(10, 20, put{15, "b", "3"})
 	check := func() error {
 		c, err := Inspect(t.Context(), p)
 		require.NoError(t, err)
@@ -185,14 +190,14 @@ func TestVerify(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []Range{{tso.Time(at(10)).UTC(), tso.Time(at(20)).UTC()}}, c.Ranges())
 
-	p.full("half/", 30, "a=1")
+	p.writeFull("half/", 30, "a=1")
 	require.NoError(t, p.Delete(t.Context(), "half/"+manifestName))
 	require.ErrorContains(t, check(), "half/ is incomplete: the backup was not finished")
 	require.NoError(t, p.Delete(t.Context(), "half/000001"+fileSuffix))
 
 	name := segmentName(span{at(10), at(20)})
 	whole := p.read(name)
-	for i := 6; i < len(whole); i++ { // the first bytes are the frame's: some may change
+	for i := 6; i < len(whole); i++ { // skip the zstd frame header, where some changes are harmless
 		damaged := bytes.Clone(whole)
 		damaged[i] ^= 0x41
 		p.write(name, damaged)
@@ -206,7 +211,7 @@ func TestVerify(t *testing.T) {
 	require.ErrorContains(t, check(), "000001"+fileSuffix)
 }
 
-func (p *testPlace) read(name string) []byte {
+func (p *testLocation) read(name string) []byte {
 	r, err := p.Get(p.Context(), name)
 	require.NoError(p, err)
 	text, err := io.ReadAll(r)
@@ -214,11 +219,11 @@ func (p *testPlace) read(name string) []byte {
 	return text
 }
 
-func (p *testPlace) write(name string, text []byte) {
+func (p *testLocation) write(name string, text []byte) {
 	require.NoError(p, p.Put(p.Context(), name, func(w io.Writer) error { _, err := w.Write(text); return err }))
 }
 
-// Whatever a segment holds, reading it ends.
+// readSegment terminates on any input.
 func FuzzSegment(f *testing.F) {
 	var out bytes.Buffer
 	s := span{at(1), at(9)}

@@ -8,17 +8,17 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// IsGone is for tests that need a gateway, which imports this package.
-var IsGone = isGone
+// IsGCTooEarly is exported for the tests that need a gateway. They are external tests because the gateway imports this package.
+var IsGCTooEarly = isGCTooEarly
 
-// BarrierID is that of the logs of a place.
-func BarrierID(place objectstore.Store) string {
-	return (&log{LogOptions: &LogOptions{To: place}}).barrierID()
+// BarrierID returns the ID of the GC barrier that log backups to location use.
+func BarrierID(location objectstore.Store) string {
+	return (&logWriter{LogOptions: &LogOptions{To: location}}).barrierID()
 }
 
-// Newest hands the pairs of a place's newest state to use, with its timestamp.
-func Newest(ctx context.Context, place objectstore.Store, use func(pairs kvclient.Iterator, ts uint64)) error {
-	c, err := Inspect(ctx, place)
+// Newest calls use with the pairs of the newest restorable state in location, and with its timestamp.
+func Newest(ctx context.Context, location objectstore.Store, use func(pairs kvclient.Iterator, ts uint64)) error {
+	c, err := Inspect(ctx, location)
 	if err != nil {
 		return err
 	}
@@ -34,5 +34,5 @@ func Newest(ctx context.Context, place objectstore.Store, use func(pairs kvclien
 	return h.close()
 }
 
-// IsPairs reports whether an object has pairs of a full backup, or raw keys.
-func IsPairs(name string) bool { return strings.HasSuffix(name, fileSuffix) }
+// IsDataFile reports whether name is a data file of a full backup or of a raw key copy.
+func IsDataFile(name string) bool { return strings.HasSuffix(name, fileSuffix) }

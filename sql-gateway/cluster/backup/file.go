@@ -14,7 +14,7 @@ import (
 	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
-// writer makes one file.
+// writer writes one data file.
 type writer struct {
 	z    *zstd.Encoder
 	file File
@@ -46,24 +46,24 @@ func (w *writer) add(key, val []byte) error {
 
 func (w *writer) close() error { return w.z.Close() }
 
-// windowMax bounds the memory of reading; files are written with a quarter of it.
+// windowMax is the largest zstd window that a reader accepts, which bounds its memory. Files are written with a quarter of it.
 const windowMax = 16 << 20
 
-// errDamaged is joined by what is wrong.
+// errDamaged is wrapped together with an error that describes the corruption.
 var errDamaged = errors.New("the backup is damaged")
 
-// reader reads the pairs of a file, and checks that they are those that were written.
+// reader reads the pairs of a data file. It verifies their order, count, size and checksum.
 type reader struct {
-	from  io.Closer
-	z     *zstd.Decoder
-	in    *bufio.Reader
-	file  File // pairs and bytes are those to come
-	key   []byte
-	pair  bytes.Buffer
-	begun bool
+	from    io.Closer
+	z       *zstd.Decoder
+	in      *bufio.Reader
+	file    File // Pairs and Bytes count what remains to be read
+	key     []byte
+	pair    bytes.Buffer
+	started bool
 }
 
-func open(ctx context.Context, from objectstore.Store, file File) (*reader, error) {
+func openFile(ctx context.Context, from objectstore.Store, file File) (*reader, error) {
 	f, err := from.Get(ctx, file.Name)
 	if err != nil {
 		return nil, err
@@ -88,31 +88,31 @@ func newReader(in io.Reader, file File) (*reader, error) {
 func (r *reader) next() (key, val []byte, ok bool, err error) {
 	keyLen, err := binary.ReadUvarint(r.in)
 	if errors.Is(err, io.EOF) {
-		return nil, nil, false, r.end()
+		return nil, nil, false, r.checkComplete()
 	}
 	valLen, err2 := binary.ReadUvarint(r.in)
 	if err = errors.Join(err, err2); err != nil {
 		return nil, nil, false, r.damaged(err)
 	}
 	if left := uint64(max(r.file.Bytes, 0)); keyLen == 0 || keyLen > left || valLen > left-keyLen || r.file.Pairs == 0 {
-		return nil, nil, false, r.damaged(errors.New("more data than was written"))
+		return nil, nil, false, r.damaged(errors.New("file has more data than the manifest lists"))
 	}
 	size := int64(keyLen + valLen)
 	r.pair.Reset()
-	if _, err := io.CopyN(&r.pair, r.in, size); err != nil { // grows with what is there
+	if _, err := io.CopyN(&r.pair, r.in, size); err != nil { // the buffer grows with the data read, not with the claimed size
 		return nil, nil, false, r.damaged(err)
 	}
 	key, val = r.pair.Bytes()[:keyLen], r.pair.Bytes()[keyLen:]
-	if r.begun && bytes.Compare(key, r.key) <= 0 {
+	if r.started && bytes.Compare(key, r.key) <= 0 {
 		return nil, nil, false, r.damaged(errors.New("keys are not in order"))
 	}
-	r.begun, r.key = true, append(r.key[:0], key...)
+	r.started, r.key = true, append(r.key[:0], key...)
 	r.file.Pairs--
 	r.file.Bytes -= size
 	return key, val, true, nil
 }
 
-func (r *reader) end() error {
+func (r *reader) checkComplete() error {
 	if r.file.Pairs != 0 || r.file.Bytes != 0 {
 		return r.damaged(fmt.Errorf("%d pairs are missing", r.file.Pairs))
 	}

@@ -34,8 +34,8 @@ func readPairs(r *reader) (n int, err error) {
 	}
 }
 
-// What is read is what was written. A file that has lost its end, or of which any byte has changed, is refused.
-func TestFileIsChecked(t *testing.T) {
+// Pairs round-trip through a data file. A truncated or corrupted file is rejected.
+func TestReaderDetectsCorruption(t *testing.T) {
 	file, whole := writePairs(t, 500)
 	r, err := newReader(bytes.NewReader(whole), file)
 	require.NoError(t, err)
@@ -65,14 +65,14 @@ func TestFileIsChecked(t *testing.T) {
 	fewer := file
 	fewer.Pairs--
 	refused(whole, fewer)
-	for i := 6; i < len(whole); i += 1 + len(whole)/50 { // the first bytes are the frame's: some may change
+	for i := 6; i < len(whole); i += 1 + len(whole)/50 { // skip the zstd frame header, where some changes are harmless
 		damaged := bytes.Clone(whole)
 		damaged[i] ^= 0x41
 		refused(damaged, file)
 	}
 }
 
-// Whatever a file holds, reading it ends with an error or its end.
+// On any input, the reader returns an error or exactly the expected number of pairs.
 func FuzzReader(f *testing.F) {
 	file, whole := writePairs(f, 20)
 	f.Add(whole, file.Pairs, file.Bytes)
@@ -90,16 +90,20 @@ func FuzzReader(f *testing.F) {
 	})
 }
 
-// A backup that was not finished is none, and one of a later release is refused by its format.
-func TestManifest(t *testing.T) {
+// A manifest round-trips. Read rejects a backup that has no manifest or has the format of a later release.
+func TestReadValidatesManifest(t *testing.T) {
 	dir := t.TempDir()
-	place, err := objectstore.Open(dir)
+	location, err := objectstore.Open(dir)
 	require.NoError(t, err)
-	_, err = Read(t.Context(), place)
+	_, err = Read(t.Context(), location)
 	require.ErrorContains(t, err, "has no finished backup")
-	m := &Manifest{TS: 470655682011463682, Variables: map[string]string{"max_connections": "7"}, Files: []File{{Name: "1", Pairs: 2, Bytes: 3}}}
-	require.NoError(t, m.write(t.Context(), place))
-	got, err := Read(t.Context(), place)
+	m := &Manifest{
+		TS:        470655682011463682,
+		Variables: map[string]string{"max_connections": "7"},
+		Files:     []File{{Name: "1", Pairs: 2, Bytes: 3}},
+	}
+	require.NoError(t, m.write(t.Context(), location))
+	got, err := Read(t.Context(), location)
 	require.NoError(t, err)
 	require.Equal(t, m, got)
 	file := filepath.Join(dir, manifestName)
@@ -107,6 +111,6 @@ func TestManifest(t *testing.T) {
 	require.NoError(t, err)
 	later := bytes.Replace(text, []byte(`"format": 1`), []byte(`"format": 2`), 1)
 	require.NoError(t, os.WriteFile(file, later, 0o600))
-	_, err = Read(t.Context(), place)
+	_, err = Read(t.Context(), location)
 	require.ErrorContains(t, err, "has format 2; this release reads formats up to 1")
 }

@@ -21,65 +21,71 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// LogOptions are those of a log.
+// LogOptions configures WriteLog.
 type LogOptions struct {
 	To         objectstore.Store
 	SafePoints SafePoints
 	ClusterID  uint64
 	Release    string
-	// Variables reads the values of SET GLOBAL.
+	// Variables returns the values set with SET GLOBAL.
 	Variables func(ctx context.Context) (map[string]string, error)
-	// Keyspaces is that of full backups.
+	// Keyspaces is as in Options.
 	Keyspaces func(ctx context.Context) (map[string]uint32, error)
-	// Every is how often changes are written.
+	// Every is the interval at which changes are flushed to To.
 	Every time.Duration
-	// Hold is how long the cluster keeps changes that are not in the log: for so long it can be interrupted.
+	// Hold is the TTL of the GC barrier that protects changes not yet in the log. The log backup can be interrupted for that long
+	// without a gap.
 	Hold time.Duration
-	// Once ends the log when it has all that was committed before the call, and the raw keys, which are in no other part of the log.
+	// Once makes WriteLog return when the log has everything committed before the call. It also copies the raw keys, which log
+	// segments do not contain.
 	Once bool
-	// Progress is that of full backups.
+	// Progress is as in Options. It covers full backups and raw key copies.
 	Progress func(pairs, bytes int64)
-	// Wrote is told after each time how far the log is, and how many changes it has got since the last one.
+	// Wrote, if set, is called after each flush with the log's new checkpoint and the number of changes flushed.
 	Wrote  func(at uint64, changes int64)
 	Logger *slog.Logger
 }
 
-// lag is the age of a timestamp before changes are read up to it. Hardly any transaction still holds locks below it by then.
+// lag is the delay between getting a timestamp and reading the changes up to it. After it, few transactions still hold locks below
+// that timestamp.
 const lag = 100 * time.Millisecond
 
-// retryEvery is how long a log waits after an error.
-const retryEvery = 2 * time.Second
+// retryInterval is the delay before a failed flush is retried.
+const retryInterval = 2 * time.Second
 
-// log writes the changes of a cluster to a place. All its state can be read from the place again: another process can continue the log, and
-// two at the same time write some changes twice, which a restore ignores.
-type log struct {
+// logWriter writes the changes of a cluster to a backup location. It is owned by the goroutine that runs WriteLog.
+//
+// All its state can be rebuilt from the location, so another process can continue the log. Two concurrent writers write some
+// changes twice, and a restore ignores the duplicates.
+type logWriter struct {
 	*LogOptions
-	c         *kvclient.Client
-	api       kvrpcpb.APIVersion
-	raw       *RawKeys         // the newest ones in the place; nil: there are none
-	begun     bool             // with a full backup, which has the raw keys
-	written   uint64           // end of the last segment
-	at        uint64           // the place has all changes up to here; nothing was committed since written
-	visible   *catalog.Visible // tables and indexes of the schema at that timestamp
-	variables map[string]string
+	c          *kvclient.Client
+	api        kvrpcpb.APIVersion
+	raw        *RawKeys         // newest raw key copy in the location, or nil
+	tookFull   bool             // this writer took a full backup, which includes the raw keys
+	segmentEnd uint64           // end of the last segment
+	checkpoint uint64           // the log is complete up to here; nothing was committed after segmentEnd
+	visible    *catalog.Visible // tables and indexes in the schema at checkpoint
+	variables  map[string]string
 }
 
-// WriteLog adds all changes of a cluster to a place, as they are committed, until ctx ends. It begins with a full backup if the place has none,
-// or none that the log can continue. After it has begun, errors of the cluster and the place are logged, and the call is retried.
+// WriteLog runs a log backup: it writes the committed changes of a cluster to o.To until ctx is done. It first takes a full backup
+// if the location has none that the log can continue. After startup, it logs errors from the cluster or the location and retries,
+// unless o.Once is set.
 func WriteLog(ctx context.Context, c *kvclient.Client, o LogOptions) (err error) {
-	l := &log{LogOptions: &o, c: c}
+	l := &logWriter{LogOptions: &o, c: c}
 	if l.api, err = c.APIVersion(ctx); err != nil {
 		return err
 	}
 	if l.api == kvrpcpb.APIVersion_V1TTL {
-		return errors.New("the cluster has raw keys alone, whose changes cannot be logged: make full backups")
+		return errors.New("the cluster has only raw keys, which log backup does not support: use full backups")
 	}
 	if err := l.resume(ctx); err != nil {
 		return err
 	}
 	for failed := false; ; {
 		begin := time.Now()
-		err := l.advance(ctx)
+		err := l.flush(ctx)
 		switch {
 		case ctx.Err() != nil:
 			return nil
@@ -87,19 +93,20 @@ func WriteLog(ctx context.Context, c *kvclient.Client, o LogOptions) (err error)
 			return l.copyRawKeys(ctx)
 		case o.Once:
 			return err
-		case isGone(err):
-			o.Logger.Error("the log of changes begins anew with a full backup: changes since it was last written are gone", "from", timeOf(l.at), "err", err)
-			err = l.begin(ctx)
+		case isGCTooEarly(err):
+			o.Logger.Error("changes after the log backup checkpoint were garbage collected; restarting with a full backup",
+				"from", formatTS(l.checkpoint), "err", err)
+			err = l.takeBaseBackup(ctx)
 		}
 		if err != nil && !failed {
-			o.Logger.Warn("cannot write the log of changes; retrying", "written_up_to", timeOf(l.at), "err", err)
+			o.Logger.Warn("cannot write the log backup; retrying", "written_up_to", formatTS(l.checkpoint), "err", err)
 		}
 		if failed && err == nil {
-			o.Logger.Info("the log of changes goes on", "written_up_to", timeOf(l.at))
+			o.Logger.Info("log backup resumed", "written_up_to", formatTS(l.checkpoint))
 		}
 		wait := o.Every - time.Since(begin)
 		if failed = err != nil; failed {
-			wait = retryEvery
+			wait = retryInterval
 		}
 		select {
 		case <-ctx.Done():
@@ -109,58 +116,59 @@ func WriteLog(ctx context.Context, c *kvclient.Client, o LogOptions) (err error)
 	}
 }
 
-// isGone reports whether garbage collection has passed what was to be read.
-func isGone(err error) bool {
+// isGCTooEarly reports whether a read failed because its timestamp is below the GC safe point.
+func isGCTooEarly(err error) bool {
 	var old *kvclient.GCTooEarlyError
 	return errors.As(err, &old)
 }
 
-// resume finds out where the log of the place ends, and has the cluster keep what has been committed since.
-func (l *log) resume(ctx context.Context) error {
+// resume finds the checkpoint of the existing log and sets the GC barrier there. If there is no checkpoint, or garbage collection
+// has passed it, resume takes a full backup.
+func (l *logWriter) resume(ctx context.Context) error {
 	c, err := Inspect(ctx, l.To)
 	if err != nil {
 		return err
 	}
-	if len(c.Full) > 0 && !c.isOf(l.ClusterID) {
+	if len(c.Full) > 0 && !c.isFromCluster(l.ClusterID) {
 		return fmt.Errorf("%s has backups of another cluster", l.To)
 	}
-	if whole := c.whole(); len(whole) > 0 {
+	if whole := c.wholeCluster(); len(whole) > 0 {
 		l.raw, _ = c.rawAt(&whole[len(whole)-1], latest)
 	}
-	for _, end := range c.ends() {
-		l.written, l.at = c.lastSegment(end), end
-		held := l.hold(ctx) // refused for a time that garbage collection has passed
+	for _, end := range c.resumePoints() {
+		l.segmentEnd, l.checkpoint = c.lastSegmentEnd(end), end
+		barrierErr := l.setGCBarrier(ctx) // fails if the GC safe point has passed end
 		l.visible, err = catalog.VisibleAt(ctx, catalog.FromClient(l.c), end)
-		if !isGone(err) {
-			return errors.Join(held, err)
+		if !isGCTooEarly(err) {
+			return errors.Join(barrierErr, err)
 		}
-		l.Logger.Warn("the cluster does not have the changes any more that a backup can be continued with", "since", timeOf(end))
+		l.Logger.Warn("cannot resume the log backup: the changes were garbage collected", "since", formatTS(end))
 	}
-	return l.begin(ctx)
+	return l.takeBaseBackup(ctx)
 }
 
-// barrierID is the same for all logs of a place.
-func (l *log) barrierID() string {
+// barrierID returns the ID of the GC barrier. All writers to one location use the same ID.
+func (l *logWriter) barrierID() string {
 	return "backup-log-" + strconv.FormatUint(xxh3.HashString(l.To.String()), 36)
 }
 
-// hold keeps garbage collection from what is not in the log.
-func (l *log) hold(ctx context.Context) error {
-	err := l.SafePoints.SetGCBarrier(ctx, l.barrierID(), l.at, l.Hold)
+// setGCBarrier protects the changes after the checkpoint from garbage collection.
+func (l *logWriter) setGCBarrier(ctx context.Context) error {
+	err := l.SafePoints.SetGCBarrier(ctx, l.barrierID(), l.checkpoint, l.Hold)
 	if err != nil {
-		return fmt.Errorf("keep garbage collection from the changes since %s: %w", timeOf(l.at), err)
+		return fmt.Errorf("set GC barrier at %s: %w", formatTS(l.checkpoint), err)
 	}
 	return nil
 }
 
-// begin makes a full backup, which the log goes on from.
-func (l *log) begin(ctx context.Context) error {
+// takeBaseBackup takes a full backup and restarts the log at its timestamp.
+func (l *logWriter) takeBaseBackup(ctx context.Context) error {
 	ts, err := l.c.TS(ctx)
 	if err != nil {
 		return err
 	}
-	l.at, l.begun = ts, true
-	if err := l.hold(ctx); err != nil {
+	l.checkpoint, l.tookFull = ts, true
+	if err := l.setGCBarrier(ctx); err != nil {
 		return err
 	}
 	if l.variables, err = l.Variables(ctx); err != nil {
@@ -175,14 +183,15 @@ func (l *log) begin(ctx context.Context) error {
 		Manifest: Manifest{TS: ts, ClusterID: l.ClusterID, Release: l.Release, Variables: l.variables},
 	})
 	if err != nil {
-		return fmt.Errorf("make the full backup that a log begins with: %w", err)
+		return fmt.Errorf("take the initial full backup for the log: %w", err)
 	}
-	l.written = ts
+	l.segmentEnd = ts
 	return nil
 }
 
-// advance writes what has been committed since the last time.
-func (l *log) advance(ctx context.Context) error {
+// flush writes the changes committed since the checkpoint, and advances the checkpoint and the GC barrier. If nothing changed, it
+// only updates the end marker.
+func (l *logWriter) flush(ctx context.Context) error {
 	to, err := l.c.TS(ctx)
 	if err != nil {
 		return err
@@ -196,39 +205,40 @@ func (l *log) advance(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	w := &window{log: l, to: to, visible: l.visible, changed: !maps.Equal(variables, l.variables)}
-	w.head = segmentHead{ClusterID: l.ClusterID, span: span{l.written, to}, Variables: variables}
+	w := &segmentBuilder{logWriter: l, to: to, visible: l.visible, changed: !maps.Equal(variables, l.variables)}
+	w.head = segmentHead{ClusterID: l.ClusterID, span: span{l.segmentEnd, to}, Variables: variables}
 	err = l.To.Put(ctx, segmentName(w.head.span), func(out io.Writer) error { return w.write(ctx, out) })
 	switch {
 	case errors.Is(err, errNoPairs):
-		err = writeEnd(ctx, l.To, w.head.span)
+		err = writeEndMarker(ctx, l.To, w.head.span)
 	case err == nil:
-		l.written = to
+		l.segmentEnd = to
 	}
 	if err != nil {
 		return err
 	}
-	l.at, l.visible, l.variables = to, w.visible, variables
+	l.checkpoint, l.visible, l.variables = to, w.visible, variables
 	if l.Wrote != nil {
 		l.Wrote(to, w.changes)
 	}
-	return l.hold(ctx)
+	return l.setGCBarrier(ctx)
 }
 
-// window writes the segment of a span, unless nothing was committed in it.
-type window struct {
-	*log
+// segmentBuilder writes the segment of one flush.
+type segmentBuilder struct {
+	*logWriter
 	to      uint64
 	visible *catalog.Visible
 	head    segmentHead
-	changed bool // something else than keys
+	changed bool // global variables changed: write a segment even without changed keys
 	out     *segmentWriter
 	changes int64
 }
 
-func (w *window) write(ctx context.Context, out io.Writer) error {
-	var schemas []uint64 // timestamps of its changes
-	err := w.c.Changes(ctx, rangesOf(w.api), w.at, w.to, func(rows []*cdcpb.Event_Row) error {
+// write writes the segment to out. It returns errNoPairs if neither keys nor global variables changed.
+func (w *segmentBuilder) write(ctx context.Context, out io.Writer) error {
+	var schemas []uint64 // commit timestamps of schema changes
+	err := w.c.Changes(ctx, txnRanges(w.api), w.checkpoint, w.to, func(rows []*cdcpb.Event_Row) error {
 		for _, r := range rows {
 			if catalog.IsVersionKey(r.Key) {
 				schemas = append(schemas, r.CommitTs)
@@ -247,7 +257,7 @@ func (w *window) write(ctx context.Context, out io.Writer) error {
 	}
 	slices.Sort(schemas)
 	for _, ts := range slices.Compact(schemas) {
-		if err := w.appear(ctx, out, ts); err != nil {
+		if err := w.addPublished(ctx, out, ts); err != nil {
 			return err
 		}
 	}
@@ -262,7 +272,7 @@ func (w *window) write(ctx context.Context, out io.Writer) error {
 	return w.out.close()
 }
 
-func (w *window) addRow(out io.Writer, r *cdcpb.Event_Row) error {
+func (w *segmentBuilder) addRow(out io.Writer, r *cdcpb.Event_Row) error {
 	val := r.Value
 	if r.OpType == cdcpb.Event_Row_DELETE {
 		val = nil
@@ -272,12 +282,12 @@ func (w *window) addRow(out io.Writer, r *cdcpb.Event_Row) error {
 	return w.add(out, r.Key, r.CommitTs, val)
 }
 
-func (w *window) open(out io.Writer) (err error) {
+func (w *segmentBuilder) open(out io.Writer) (err error) {
 	w.out, err = newSegmentWriter(out, w.head)
 	return err
 }
 
-func (w *window) add(out io.Writer, key []byte, ts uint64, val []byte) error {
+func (w *segmentBuilder) add(out io.Writer, key []byte, ts uint64, val []byte) error {
 	if w.out == nil {
 		if err := w.open(out); err != nil {
 			return err
@@ -287,9 +297,10 @@ func (w *window) add(out io.Writer, key []byte, ts uint64, val []byte) error {
 	return w.out.add(key, ts, val)
 }
 
-// appear writes the tables and indexes that a schema change has published: all their keys as of then, and the changes since. They were filled before,
-// out of sight and with earlier timestamps, so that no segment has them.
-func (w *window) appear(ctx context.Context, out io.Writer, ts uint64) error {
+// addPublished writes the tables and indexes that the schema change at ts published: a snapshot of their keys at ts, and their
+// later changes. No segment has their earlier keys, because DDL backfilled them with earlier timestamps while they were not yet
+// visible.
+func (w *segmentBuilder) addPublished(ctx context.Context, out io.Writer, ts uint64) error {
 	now, err := catalog.VisibleAt(ctx, catalog.FromClient(w.c), ts)
 	if err != nil {
 		return err
@@ -297,10 +308,10 @@ func (w *window) appear(ctx context.Context, out io.Writer, ts uint64) error {
 	fresh := now.Since(w.visible)
 	w.visible = now
 	for _, r := range fresh {
-		if err := w.add(out, r.Start, ts, nil); err != nil { // whatever was there before is gone
+		if err := w.add(out, r.Start, ts, nil); err != nil { // prefix tombstone: deletes all earlier versions in r
 			return err
 		}
-		if err := w.copyAt(ctx, out, r, ts); err != nil {
+		if err := w.addSnapshot(ctx, out, r, ts); err != nil {
 			return err
 		}
 	}
@@ -317,7 +328,7 @@ func (w *window) appear(ctx context.Context, out io.Writer, ts uint64) error {
 	})
 }
 
-func (w *window) copyAt(ctx context.Context, out io.Writer, r kvclient.KeyRange, ts uint64) error {
+func (w *segmentBuilder) addSnapshot(ctx context.Context, out io.Writer, r kvclient.KeyRange, ts uint64) error {
 	it := w.c.Snapshot(ts).Scan(ctx, r, false)
 	defer it.Close()
 	for {

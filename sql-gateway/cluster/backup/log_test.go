@@ -32,30 +32,30 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// rig is a cluster with a gateway, and a place for its log.
-type rig struct {
+// fixture is a cluster with one gateway, and a location for its log backup.
+type fixture struct {
 	*testing.T
-	cluster *node.Cluster
-	client  *kvclient.Client
-	db      *sql.DB
-	addr    string
-	place   objectstore.Store
+	cluster  *node.Cluster
+	client   *kvclient.Client
+	db       *sql.DB
+	addr     string
+	location objectstore.Store
 }
 
-// serverFiles is the directory of secure-file-priv.
+// serverFiles is the secure-file-priv directory.
 type serverFiles string
 
 func (f serverFiles) Dir() string { return string(f) }
 
 func (f serverFiles) Find(string) ([]tabular.File, error) { return nil, fs.ErrNotExist }
 
-func newRig(t *testing.T) *rig {
+func newFixture(t *testing.T) *fixture {
 	ctx := context.Background()
 	cluster, err := node.StartCluster(ctx, node.ClusterOptions{Dir: t.TempDir(), Stores: 1})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, cluster.Close()) })
 	require.NoError(t, cluster.WaitReady(ctx))
-	r := &rig{T: t, cluster: cluster}
+	r := &fixture{T: t, cluster: cluster}
 	r.client = kvclient.New(cluster.Placement(), cluster.Dialer(), kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
 	t.Cleanup(func() { require.NoError(t, r.client.Close()) })
 	etcd, err := cluster.PD().Etcd()
@@ -63,28 +63,30 @@ func newRig(t *testing.T) *rig {
 	t.Cleanup(func() { require.NoError(t, etcd.Close()) })
 	dir := t.TempDir()
 	server, err := session.NewServer(session.Config{
-		Addr: "127.0.0.1:0", Client: r.client, Version: "test", SafePoints: cluster.PD(), Placement: cluster.PD(), Etcd: etcd, GatewayID: "test", Files: serverFiles(dir), Spill: cluster.Spill(),
+		Addr: "127.0.0.1:0", Client: r.client, Version: "test",
+		SafePoints: cluster.PD(), Placement: cluster.PD(), Etcd: etcd,
+		GatewayID: "test", Files: serverFiles(dir), Spill: cluster.Spill(),
 	})
 	require.NoError(t, err)
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(ctx) }()
 	t.Cleanup(func() { require.NoError(t, errors.Join(server.Close(), <-served)) })
 	r.addr = server.Addr().String()
-	r.db = r.as("root")
-	r.place, err = objectstore.Open(filepath.Join(dir, "place"))
+	r.db = r.connectAs("root")
+	r.location, err = objectstore.Open(filepath.Join(dir, "location"))
 	require.NoError(t, err)
 	return r
 }
 
-// as connects as a user.
-func (r *rig) as(user string) *sql.DB {
+// connectAs opens a connection pool for user.
+func (r *fixture) connectAs(user string) *sql.DB {
 	db, err := sql.Open("mysql", fmt.Sprintf("%s@tcp(%s)/test", user, r.addr))
 	require.NoError(r, err)
 	r.Cleanup(func() { require.NoError(r, db.Close()) })
 	return db
 }
 
-func (r *rig) exec(statements ...string) {
+func (r *fixture) exec(statements ...string) {
 	r.Helper()
 	for _, s := range statements {
 		_, err := r.db.Exec(s)
@@ -92,30 +94,32 @@ func (r *rig) exec(statements ...string) {
 	}
 }
 
-// write adds what has been committed to the log.
-func (r *rig) write() {
+// flushLog runs the log backup until it has all committed changes.
+func (r *fixture) flushLog() {
 	r.Helper()
 	require.NoError(r, backup.WriteLog(context.Background(), r.client, backup.LogOptions{
-		To: r.place, SafePoints: r.cluster.PD(), ClusterID: 7, Every: time.Second, Hold: time.Minute, Once: true, Logger: slog.New(slog.DiscardHandler),
+		To: r.location, SafePoints: r.cluster.PD(), ClusterID: 7,
+		Every: time.Second, Hold: time.Minute, Once: true, Logger: slog.New(slog.DiscardHandler),
 		Variables: func(context.Context) (map[string]string, error) { return nil, nil },
 	}))
 }
 
-// restored gives the pairs that a restore would write, and their timestamp.
-func (r *rig) restored() (pairs map[string]string, ts uint64) {
+// restored returns the pairs that a restore would write, and their timestamp.
+func (r *fixture) restored() (pairs map[string]string, ts uint64) {
 	r.Helper()
-	require.NoError(r, backup.Newest(context.Background(), r.place, func(it kvclient.Iterator, at uint64) { pairs, ts = r.all(it), at }))
+	use := func(it kvclient.Iterator, at uint64) { pairs, ts = r.readAll(it), at }
+	require.NoError(r, backup.Newest(context.Background(), r.location, use))
 	return pairs, ts
 }
 
-// check compares each pair that a restore would write with the cluster as it was then.
-func (r *rig) check() {
+// check compares the pairs that a restore would write with a snapshot of the cluster at the same timestamp.
+func (r *fixture) check() {
 	r.Helper()
 	ctx := context.Background()
 	got, ts := r.restored()
 	want := make(map[string]string)
 	for _, keys := range catalog.BackupRanges() {
-		maps.Copy(want, r.all(r.client.Snapshot(ts).Scan(ctx, keys, false)))
+		maps.Copy(want, r.readAll(r.client.Snapshot(ts).Scan(ctx, keys, false)))
 	}
 	visible, err := catalog.VisibleAt(ctx, catalog.FromClient(r.client), ts)
 	require.NoError(r, err)
@@ -128,7 +132,7 @@ func (r *rig) check() {
 	}
 }
 
-func (r *rig) all(it kvclient.Iterator) map[string]string {
+func (r *fixture) readAll(it kvclient.Iterator) map[string]string {
 	defer it.Close()
 	all := make(map[string]string)
 	for {
@@ -141,53 +145,60 @@ func (r *rig) all(it kvclient.Iterator) map[string]string {
 	}
 }
 
-// Rows and index entries are in the log that changes of tables have written out of sight, with timestamps before those of the last segment. What a failed change has
-// left under the same id is not.
-func TestLogHasWhatAppears(t *testing.T) {
-	r := newRig(t)
-	r.exec("CREATE TABLE t (id INT PRIMARY KEY, v INT, w INT)", // more rows than are copied at once
-		"INSERT INTO t WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 20) SELECT a.i * 1000 + b.i * 50 + c.i, 1, a.i FROM n a, n b, n c WHERE c.i <= 20",
+// The log contains the rows and index entries that DDL backfilled, although their timestamps precede the last segment. It does not
+// contain the leftovers of a failed DDL statement that used the same ID.
+func TestLogHasBackfilledData(t *testing.T) {
+	r := newFixture(t)
+	r.exec("CREATE TABLE t (id INT PRIMARY KEY, v INT, w INT)", // more rows than one backfill batch
+		"INSERT INTO t WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 20) "+
+			"SELECT a.i * 1000 + b.i * 50 + c.i, 1, a.i FROM n a, n b, n c WHERE c.i <= 20",
 		"INSERT INTO t SELECT id + 100000, id, w FROM t", "CREATE TABLE big SELECT * FROM t")
-	r.write()
+	r.flushLog()
 	r.check()
 	_, err := r.db.Exec("ALTER TABLE t ADD UNIQUE (v)")
 	require.ErrorContains(t, err, "Duplicate entry")
-	r.write()
+	r.flushLog()
 	r.exec("UPDATE t SET v = id", "ALTER TABLE t ADD UNIQUE (v)", "DELETE FROM t WHERE id < 2000")
-	r.write()
+	r.flushLog()
 	r.check()
-	r.exec("ALTER TABLE t MODIFY w BIGINT", "CREATE TABLE copy SELECT * FROM t", "UPDATE copy SET v = 7 WHERE id < 5000", "TRUNCATE TABLE big", "INSERT INTO big SELECT * FROM t LIMIT 5")
-	r.write()
+	r.exec("ALTER TABLE t MODIFY w BIGINT", "CREATE TABLE copy SELECT * FROM t", "UPDATE copy SET v = 7 WHERE id < 5000",
+		"TRUNCATE TABLE big", "INSERT INTO big SELECT * FROM t LIMIT 5")
+	r.flushLog()
 	r.check()
 }
 
-// Accounts, what they may do, and what FLASHBACK CLUSTER puts back are in the log like rows.
+// The log contains accounts, privileges and the writes of FLASHBACK CLUSTER.
 func TestLogHasAccountsAndFlashbacks(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.exec("CREATE TABLE t (id INT PRIMARY KEY)", "INSERT INTO t VALUES (1), (2)", "CREATE USER joe IDENTIFIED BY 'old'")
-	r.write()
-	r.exec("CREATE USER ann", "GRANT SELECT ON test.t TO ann", "ALTER USER joe IDENTIFIED BY 'new'", "CREATE ROLE reader", "GRANT reader TO joe")
-	r.write()
+	r.flushLog()
+	r.exec("CREATE USER ann", "GRANT SELECT ON test.t TO ann", "ALTER USER joe IDENTIFIED BY 'new'",
+		"CREATE ROLE reader", "GRANT reader TO joe")
+	r.flushLog()
 	r.check()
 	past, err := r.client.TS(context.Background())
 	require.NoError(t, err)
-	r.exec("DROP USER ann", "DELETE FROM t", "CREATE TABLE later (id INT PRIMARY KEY)", "ALTER TABLE t ADD v INT DEFAULT 7", "INSERT INTO t VALUES (3, 3)")
-	r.write()
+	r.exec("DROP USER ann", "DELETE FROM t", "CREATE TABLE later (id INT PRIMARY KEY)",
+		"ALTER TABLE t ADD v INT DEFAULT 7", "INSERT INTO t VALUES (3, 3)")
+	r.flushLog()
 	r.exec(fmt.Sprintf("FLASHBACK CLUSTER TO TSO %d", past), "INSERT INTO t VALUES (4)")
-	r.write()
+	r.flushLog()
 	r.check()
 	require.Equal(t, "7", r.row("SELECT SUM(id) FROM t"))
 }
 
-// FULLTEXT and multi-valued indexes have entries of their own, which CHECK TABLE does not miss.
+// The log contains the entries of FULLTEXT and multi-valued indexes. The test counts them, because CHECK TABLE does not detect
+// missing ones.
 func TestLogHasInvertedIndexes(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.exec("CREATE TABLE t (id INT PRIMARY KEY, text TEXT, tags JSON, FULLTEXT (text), INDEX ((CAST(tags AS CHAR(9) ARRAY))))")
-	r.write()
-	r.exec(`INSERT INTO t VALUES (1, 'red apples', '["a", "b"]'), (2, 'green pears', '["c"]')`, "ALTER TABLE t ADD v INT, ADD FULLTEXT again (text)")
-	r.write()
+	r.flushLog()
+	r.exec(`INSERT INTO t VALUES (1, 'red apples', '["a", "b"]'), (2, 'green pears', '["c"]')`,
+		"ALTER TABLE t ADD v INT, ADD FULLTEXT again (text)")
+	r.flushLog()
 	id := int64(0)
-	require.NoError(t, r.db.QueryRow("SELECT tidb_table_id FROM information_schema.tables WHERE table_name = 't' AND table_schema = 'test'").Scan(&id))
+	const query = "SELECT tidb_table_id FROM information_schema.tables WHERE table_name = 't' AND table_schema = 'test'"
+	require.NoError(t, r.db.QueryRow(query).Scan(&id))
 	entries := make(map[int64]int)
 	pairs, _ := r.restored()
 	for key := range pairs {
@@ -198,16 +209,16 @@ func TestLogHasInvertedIndexes(t *testing.T) {
 	require.Equal(t, map[int64]int{0: 2, 2: 4, 3: 3, 4: 4}, entries, "rows, words, tags and words again")
 }
 
-// A log that nobody wrote until garbage collection had passed its end goes on from a new full backup.
-func TestLogBeginsAnew(t *testing.T) {
-	r := newRig(t)
+// A log backup restarts with a full backup if garbage collection has passed its checkpoint.
+func TestLogRestartsAfterGC(t *testing.T) {
+	r := newFixture(t)
 	ctx := context.Background()
 	r.exec("CREATE TABLE t (id INT PRIMARY KEY)")
-	r.write()
-	c, err := backup.Inspect(ctx, r.place)
+	r.flushLog()
+	c, err := backup.Inspect(ctx, r.location)
 	require.NoError(t, err)
 	require.Len(t, c.Full, 1)
-	require.NoError(t, r.cluster.PD().DeleteGCBarrier(ctx, backup.BarrierID(r.place)))
+	require.NoError(t, r.cluster.PD().DeleteGCBarrier(ctx, backup.BarrierID(r.location)))
 	r.exec("INSERT INTO t VALUES (1)")
 	now, err := r.client.TS(ctx)
 	require.NoError(t, err)
@@ -216,14 +227,14 @@ func TestLogBeginsAnew(t *testing.T) {
 	require.NoError(t, r.cluster.PD().AdvanceGCSafePoint(ctx, now))
 	require.Eventually(t, func() bool {
 		_, err := r.client.Snapshot(now-1).Get(ctx, []byte("k"))
-		return backup.IsGone(err)
+		return backup.IsGCTooEarly(err)
 	}, time.Minute, 10*time.Millisecond)
-	r.write()
-	c, err = backup.Inspect(ctx, r.place)
+	r.flushLog()
+	c, err = backup.Inspect(ctx, r.location)
 	require.NoError(t, err)
 	require.Len(t, c.Full, 2)
 	r.check()
 	r.exec("INSERT INTO t VALUES (2)")
-	r.write()
+	r.flushLog()
 	r.check()
 }

@@ -13,12 +13,12 @@ import (
 	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
-// Format is the number of the layout of backups that this release writes; it reads all up to it.
+// Format is the backup format version that this release writes. It reads all versions up to this one.
 const Format = 1
 
 const (
 	manifestName = "backup.json"
-	// fileSuffix ends the names of files with pairs.
+	// fileSuffix is the suffix of data files, which hold key-value pairs.
 	fileSuffix = ".kv.zst"
 )
 
@@ -26,28 +26,28 @@ const (
 type Manifest struct {
 	Format    int    `json:"format"`
 	ClusterID uint64 `json:"cluster_id"`
-	// TS is the timestamp whose state the backup has, and Time the same for people.
+	// TS is the snapshot timestamp of the backup. Time is the same instant in readable form.
 	TS      uint64    `json:"timestamp"`
 	Time    time.Time `json:"time"`
 	Release string    `json:"release"`
-	// Part: it has some databases or tables only.
+	// Part is set if the backup contains only selected databases or tables.
 	Part bool `json:"part,omitempty"`
-	// Variables are the values of SET GLOBAL.
+	// Variables holds the values set with SET GLOBAL.
 	Variables map[string]string `json:"variables"`
 	Files     []File            `json:"files"`
-	// Raw are the raw keys; nil: the backup has none.
+	// Raw describes the raw keys. It is nil if the backup has none.
 	Raw *RawKeys `json:"raw,omitempty"`
 }
 
-// File is a part of a backup. Parts are in key order and do not overlap.
+// File describes a data file. The files of a backup are in key order and do not overlap.
 type File struct {
 	Name  string `json:"name"`
 	First []byte `json:"first_key"`
 	Pairs int64  `json:"pairs"`
-	Bytes int64  `json:"bytes"` // of keys and values
+	Bytes int64  `json:"bytes"` // total size of keys and values
 }
 
-// Size sums the files up.
+// Size returns the number and total size of the pairs in the backup, including raw keys.
 func (m *Manifest) Size() (pairs, bytes int64) {
 	for _, f := range m.Files {
 		pairs, bytes = pairs+f.Pairs, bytes+f.Bytes
@@ -60,7 +60,7 @@ func (m *Manifest) Size() (pairs, bytes int64) {
 	return pairs, bytes
 }
 
-// Read reads the description of the backup in a place.
+// Read reads the manifest of the backup in from.
 func Read(ctx context.Context, from objectstore.Store) (*Manifest, error) {
 	r, err := from.Get(ctx, manifestName)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -83,7 +83,7 @@ func Read(ctx context.Context, from objectstore.Store) (*Manifest, error) {
 	return m, nil
 }
 
-// write makes the manifest appear whole.
+// write stores the manifest atomically.
 func (m *Manifest) write(ctx context.Context, to objectstore.Store) error {
 	m.Format, m.Time = Format, tso.Time(m.TS).UTC()
 	text, err := json.MarshalIndent(m, "", "  ")

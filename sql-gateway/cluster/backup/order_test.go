@@ -8,7 +8,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Parents come first, whatever their names, and tables that refer to themselves or to each other come once.
+// Parent tables precede their children regardless of name. Tables in a foreign key cycle appear once.
 func TestParentsFirst(t *testing.T) {
 	table := func(name string, parents ...string) chosenTable {
 		made := &schema.Table{DB: "shop", Name: name}
@@ -18,7 +18,10 @@ func TestParentsFirst(t *testing.T) {
 		return chosenTable{Table: made}
 	}
 	var names []string
-	for _, x := range parentsFirst([]chosenTable{table("a", "c", "elsewhere"), table("b", "b"), table("c", "D"), table("d"), table("e", "f"), table("f", "e")}) {
+	tables := []chosenTable{
+		table("a", "c", "elsewhere"), table("b", "b"), table("c", "D"), table("d"), table("e", "f"), table("f", "e"),
+	}
+	for _, x := range parentsFirst(tables) {
 		names = append(names, x.Name)
 	}
 	require.Equal(t, []string{"d", "c", "a", "b", "f", "e"}, names)

@@ -10,11 +10,11 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// keyspaceMode begins the transactional keys of keyspaces, before the three bytes of their number.
+// keyspaceMode is the first byte of transactional keys under API version 2. The three-byte keyspace ID follows it.
 const keyspaceMode = 'x'
 
-// rangesOf are the transactional keys that a backup has, in order: those of SQL, and what TiKV clients have beside them.
-func rangesOf(api kvrpcpb.APIVersion) []kvclient.KeyRange {
+// txnRanges returns the transactional key ranges of a backup in key order: those of SQL and those of TiKV clients.
+func txnRanges(api kvrpcpb.APIVersion) []kvclient.KeyRange {
 	others := []kvclient.KeyRange{{End: []byte("m")}, {Start: []byte("n"), End: []byte("t")}, {Start: []byte("u")}}
 	if api == kvrpcpb.APIVersion_V2 {
 		others = []kvclient.KeyRange{{Start: []byte{keyspaceMode}, End: []byte{keyspaceMode + 1}}}
@@ -24,5 +24,5 @@ func rangesOf(api kvrpcpb.APIVersion) []kvclient.KeyRange {
 	return all
 }
 
-// isOther reports whether a key is one of a TiKV client.
-func isOther(key []byte) bool { return key[0] != 'm' && key[0] != 't' }
+// isClientKey reports whether a transactional key belongs to a TiKV client rather than to SQL.
+func isClientKey(key []byte) bool { return key[0] != 'm' && key[0] != 't' }

@@ -17,17 +17,17 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// RawKeys are what clients of TiKV's raw API have stored. Such keys have no versions: those of a region are of the moment at which it is read. Values are in the form of
-// package rawvalue, which says when they expire.
+// RawKeys describes the data stored through TiKV's raw API. Raw keys have no versions, so each region is copied as of the moment it
+// is read. Values use the encoding of package rawvalue, which includes the expiry time.
 type RawKeys struct {
 	// API is the name of the cluster's API version.
 	API string `json:"api_version"`
-	// Keyspaces are the numbers of keyspaces, which keys begin with under API version 2.
+	// Keyspaces maps keyspace names to IDs. Under API version 2, each key starts with a keyspace ID.
 	Keyspaces map[string]uint32 `json:"keyspaces,omitempty"`
 	Files     []RawFile         `json:"files,omitempty"`
 }
 
-// RawFile has the keys of one range in one column family.
+// RawFile describes a data file with the raw keys of one range in one column family.
 type RawFile struct {
 	File
 	Family string `json:"family,omitempty"`
@@ -37,8 +37,10 @@ type RawFile struct {
 	Sum uint64 `json:"sum"`
 }
 
-// newRawKeys describes those of a cluster.
-func newRawKeys(ctx context.Context, api kvrpcpb.APIVersion, keyspaces func(context.Context) (map[string]uint32, error)) (*RawKeys, error) {
+// newRawKeys returns a RawKeys with the cluster's API version and keyspaces, and no files yet.
+func newRawKeys(
+	ctx context.Context, api kvrpcpb.APIVersion, keyspaces func(context.Context) (map[string]uint32, error),
+) (*RawKeys, error) {
 	raw := &RawKeys{API: api.String()}
 	if api != kvrpcpb.APIVersion_V2 || keyspaces == nil {
 		return raw, nil
@@ -48,24 +50,25 @@ func newRawKeys(ctx context.Context, api kvrpcpb.APIVersion, keyspaces func(cont
 	return raw, err
 }
 
-// rawRange identifies a range of keys.
+// rawRange identifies a key range in a column family.
 type rawRange struct{ family, start, end string }
 
-func (f *RawFile) of() rawRange { return rawRange{f.Family, string(f.Start), string(f.End)} }
+func (f *RawFile) keyRange() rawRange { return rawRange{f.Family, string(f.Start), string(f.End)} }
 
-// rawCopier copies raw keys, region by region.
+// rawCopier copies raw keys with one goroutine per region. The goroutines share only the counter written; the other fields are
+// read-only during a copy.
 type rawCopier struct {
-	c    *kvclient.Client
-	to   objectstore.Store
-	dir  string // of new files
-	api  kvrpcpb.APIVersion
-	last map[rawRange]RawFile // files that need not be written again while their ranges have the same pairs
-	told func(pairs, bytes int64)
+	c        *kvclient.Client
+	to       objectstore.Store
+	dir      string // directory for new files
+	api      kvrpcpb.APIVersion
+	last     map[rawRange]RawFile // files of the previous copy; reused if their range is unchanged
+	progress func(pairs, bytes int64)
 	// written is the number of new files.
 	written atomic.Int64
 }
 
-// familiesOf are the column families that clients can write to.
+// familiesOf returns the column families that raw clients can write to.
 func familiesOf(api kvrpcpb.APIVersion) []string {
 	if api == kvrpcpb.APIVersion_V2 {
 		return []string{""}
@@ -75,7 +78,7 @@ func familiesOf(api kvrpcpb.APIVersion) []string {
 
 func (b *rawCopier) copy(ctx context.Context) (files []RawFile, err error) {
 	for _, family := range familiesOf(b.api) {
-		parts, err := b.view(family).Parts(ctx, kvclient.KeyRange{})
+		parts, err := b.client(family).Parts(ctx, kvclient.KeyRange{})
 		if err != nil {
 			return nil, err
 		}
@@ -101,14 +104,15 @@ func (b *rawCopier) copy(ctx context.Context) (files []RawFile, err error) {
 	return files[:n], nil
 }
 
-func (b *rawCopier) view(family string) *kvclient.Raw {
+func (b *rawCopier) client(family string) *kvclient.Raw {
 	return b.c.Raw(kvclient.RawOptions{API: b.api, ColumnFamily: family, AllKeyspaces: true})
 }
 
-// copyRange writes the file of a range, unless that has no pairs, or the same as last time.
+// copyRange writes the file for f's range and fills in f. It writes nothing if the range is empty or unchanged since the previous
+// copy.
 func (b *rawCopier) copyRange(ctx context.Context, name string, f *RawFile) error {
-	if last, ok := b.last[f.of()]; ok {
-		sum, err := b.read(ctx, f, func(_, _ []byte) error { return nil })
+	if last, ok := b.last[f.keyRange()]; ok {
+		sum, err := b.scan(ctx, f, func(_, _ []byte) error { return nil })
 		if err != nil || sum == last.Sum {
 			*f = last
 			return err
@@ -119,7 +123,7 @@ func (b *rawCopier) copyRange(ctx context.Context, name string, f *RawFile) erro
 		if err != nil {
 			return err
 		}
-		f.Sum, err = b.read(ctx, f, w.add)
+		f.Sum, err = b.scan(ctx, f, w.add)
 		if f.File = w.file; err == nil && f.Pairs == 0 {
 			err = errNoPairs
 		}
@@ -132,15 +136,15 @@ func (b *rawCopier) copyRange(ctx context.Context, name string, f *RawFile) erro
 		return err
 	}
 	b.written.Add(1)
-	if b.told != nil {
-		b.told(f.Pairs, f.Bytes)
+	if b.progress != nil {
+		b.progress(f.Pairs, f.Bytes)
 	}
 	return nil
 }
 
-// read hands the pairs of a range to take, and returns their hash.
-func (b *rawCopier) read(ctx context.Context, f *RawFile, take func(key, val []byte) error) (sum uint64, err error) {
-	it := b.view(f.Family).Export(ctx, kvclient.KeyRange{Start: f.Start, End: f.End})
+// scan calls visit for each pair in f's range and returns the hash of the pairs.
+func (b *rawCopier) scan(ctx context.Context, f *RawFile, visit func(key, val []byte) error) (sum uint64, err error) {
+	it := b.client(f.Family).Export(ctx, kvclient.KeyRange{Start: f.Start, End: f.End})
 	defer it.Close()
 	hash, size := xxh3.New(), make([]byte, 0, 2*binary.MaxVarintLen64)
 	for {
@@ -150,9 +154,9 @@ func (b *rawCopier) read(ctx context.Context, f *RawFile, take func(key, val []b
 		}
 		size = binary.AppendUvarint(binary.AppendUvarint(size[:0], uint64(len(key))), uint64(len(val)))
 		for _, part := range [][]byte{size, key, val} {
-			_, _ = hash.Write(part) // which never fails
+			_, _ = hash.Write(part) // never fails
 		}
-		if err := take(key, val); err != nil {
+		if err := visit(key, val); err != nil {
 			return 0, err
 		}
 	}

@@ -17,36 +17,36 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// bare is a cluster without gateways.
-type bare struct {
+// kvCluster is a cluster without gateways.
+type kvCluster struct {
 	*testing.T
 	*node.Cluster
 	client *kvclient.Client
 	api    kvrpcpb.APIVersion
 }
 
-func newBare(t *testing.T, api kvrpcpb.APIVersion, keyspaces ...string) *bare {
+func newKVCluster(t *testing.T, api kvrpcpb.APIVersion, keyspaces ...string) *kvCluster {
 	c, err := node.StartCluster(t.Context(), node.ClusterOptions{
 		Dir: t.TempDir(), API: node.APIOptions{Version: api, SweepEvery: time.Hour}, PD: pd.Config{Keyspaces: keyspaces},
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
 	require.NoError(t, c.WaitReady(t.Context()))
-	b := &bare{t, c, kvclient.New(c.Placement(), c.Dialer(), kvclient.Options{Logger: slog.New(slog.DiscardHandler)}), api}
+	b := &kvCluster{t, c, kvclient.New(c.Placement(), c.Dialer(), kvclient.Options{Logger: slog.New(slog.DiscardHandler)}), api}
 	t.Cleanup(func() { require.NoError(t, b.client.Close()) })
 	return b
 }
 
-func (b *bare) raw(family string, keyspace uint32) *kvclient.Raw {
+func (b *kvCluster) raw(family string, keyspace uint32) *kvclient.Raw {
 	return b.client.Raw(kvclient.RawOptions{API: b.api, ColumnFamily: family, Keyspace: keyspace})
 }
 
-func (b *bare) put(r *kvclient.Raw, key, value string, ttl time.Duration) {
+func (b *kvCluster) put(r *kvclient.Raw, key, value string, ttl time.Duration) {
 	b.Helper()
 	require.NoError(b, r.PutWithTTL(b.Context(), []byte(key), []byte(value), ttl))
 }
 
-func (b *bare) pairs(it kvclient.Iterator) map[string]string {
+func (b *kvCluster) pairs(it kvclient.Iterator) map[string]string {
 	b.Helper()
 	defer it.Close()
 	all := make(map[string]string)
@@ -60,25 +60,27 @@ func (b *bare) pairs(it kvclient.Iterator) map[string]string {
 	}
 }
 
-func (b *bare) backUp(to objectstore.Store) *backup.Manifest {
+func (b *kvCluster) backUp(to objectstore.Store) *backup.Manifest {
 	b.Helper()
 	m, err := backup.Write(b.Context(), b.client, backup.Options{
-		To: to, SafePoints: b.PD(), Keyspaces: b.PD().Keyspaces, Logger: slog.New(slog.DiscardHandler), Manifest: backup.Manifest{ClusterID: 7},
+		To: to, SafePoints: b.PD(), Keyspaces: b.PD().Keyspaces, Logger: slog.New(slog.DiscardHandler),
+		Manifest: backup.Manifest{ClusterID: 7},
 	})
 	require.NoError(b, err)
 	return m
 }
 
-// log adds to a place what has changed.
-func (b *bare) log(to objectstore.Store) {
+// flushLog runs a log backup until it has all changes, including those of raw keys.
+func (b *kvCluster) flushLog(to objectstore.Store) {
 	b.Helper()
 	require.NoError(b, backup.WriteLog(b.Context(), b.client, backup.LogOptions{
-		To: to, SafePoints: b.PD(), Keyspaces: b.PD().Keyspaces, ClusterID: 7, Every: time.Second, Hold: time.Minute, Once: true, Logger: slog.New(slog.DiscardHandler),
+		To: to, SafePoints: b.PD(), Keyspaces: b.PD().Keyspaces, ClusterID: 7,
+		Every: time.Second, Hold: time.Minute, Once: true, Logger: slog.New(slog.DiscardHandler),
 		Variables: func(context.Context) (map[string]string, error) { return nil, nil },
 	}))
 }
 
-func (b *bare) restore(from objectstore.Store, at uint64) (*backup.Restored, error) {
+func (b *kvCluster) restore(from objectstore.Store, at uint64) (*backup.Restored, error) {
 	b.Helper()
 	etcd, err := b.PD().Etcd()
 	require.NoError(b, err)
@@ -86,22 +88,23 @@ func (b *bare) restore(from objectstore.Store, at uint64) (*backup.Restored, err
 	return done, errors.Join(err, etcd.Close())
 }
 
-func (b *bare) verify(place objectstore.Store) {
+func (b *kvCluster) verify(location objectstore.Store) {
 	b.Helper()
-	c, err := backup.Inspect(b.Context(), place)
+	c, err := backup.Inspect(b.Context(), location)
 	require.NoError(b, err)
 	require.NoError(b, c.Verify(b.Context(), nil))
 }
 
-func newPlace(t *testing.T) objectstore.Store {
-	place, err := objectstore.Open(t.TempDir())
+func newLocation(t *testing.T) objectstore.Store {
+	location, err := objectstore.Open(t.TempDir())
 	require.NoError(t, err)
-	return place
+	return location
 }
 
-// Raw keys of all column families, and transactional ones beside SQL tables, come back in a cluster whose regions have other bounds.
-func TestKeysOfClients(t *testing.T) {
-	from, place := newBare(t, kvrpcpb.APIVersion_V1), newPlace(t)
+// Raw keys of all column families and transactional keys of TiKV clients are restored into a cluster with different region
+// boundaries.
+func TestRestoreClientKeys(t *testing.T) {
+	from, location := newKVCluster(t, kvrpcpb.APIVersion_V1), newLocation(t)
 	require.NoError(t, from.client.Split(t.Context(), [][]byte{[]byte("k"), []byte("x")}))
 	for _, family := range []string{"", "lock", "write"} {
 		for _, key := range []string{"a", "k1", "t", "z"} {
@@ -115,36 +118,37 @@ func TestKeysOfClients(t *testing.T) {
 		require.NoError(t, txn.Set([]byte(k), []byte(v)))
 	}
 	require.NoError(t, txn.Commit(t.Context()))
-	from.backUp(place)
-	from.verify(place)
+	from.backUp(location)
+	from.verify(location)
 
-	to := newBare(t, kvrpcpb.APIVersion_V1)
+	to := newKVCluster(t, kvrpcpb.APIVersion_V1)
 	require.NoError(t, to.client.Split(t.Context(), [][]byte{[]byte("b"), []byte("t")}))
-	done, err := to.restore(place, 0)
+	done, err := to.restore(location, 0)
 	require.NoError(t, err)
 	require.EqualValues(t, 12, done.RawPairs)
 	for _, family := range []string{"", "lock", "write"} {
-		require.Equal(t, map[string]string{"a": family + "a", "k1": family + "k1", "t": family + "t", "z": family + "z"}, to.pairs(to.raw(family, 0).Scan(t.Context(), kvclient.KeyRange{}, false)))
+		want := map[string]string{"a": family + "a", "k1": family + "k1", "t": family + "t", "z": family + "z"}
+		require.Equal(t, want, to.pairs(to.raw(family, 0).Scan(t.Context(), kvclient.KeyRange{}, false)))
 	}
 	now, err := to.client.TS(t.Context())
 	require.NoError(t, err)
 	require.Equal(t, own, to.pairs(to.client.Snapshot(now).Scan(t.Context(), kvclient.KeyRange{}, false)))
 
-	_, err = newBare(t, kvrpcpb.APIVersion_V2).restore(place, 0)
-	require.ErrorContains(t, err, "API version V1, and the cluster has V2")
+	_, err = newKVCluster(t, kvrpcpb.APIVersion_V2).restore(location, 0)
+	require.ErrorContains(t, err, "API version V1, but the cluster uses V2")
 }
 
-// Keys keep their time to live and their keyspace, which has to have the same number.
-func TestKeysThatExpire(t *testing.T) {
+// Restored keys keep their TTL and their keyspace. The keyspace must have the same ID in the target cluster.
+func TestRestoreKeepsTTLAndKeyspace(t *testing.T) {
 	for _, api := range []kvrpcpb.APIVersion{kvrpcpb.APIVersion_V1TTL, kvrpcpb.APIVersion_V2} {
 		t.Run(api.String(), func(t *testing.T) {
-			from, place := newBare(t, api, "shop"), newPlace(t)
+			from, location := newKVCluster(t, api, "shop"), newLocation(t)
 			from.put(from.raw("", 1), "short", "1", time.Hour)
 			from.put(from.raw("", 1), "long", "2", 0)
-			from.backUp(place)
-			from.verify(place)
-			to := newBare(t, api, "shop")
-			_, err := to.restore(place, 0)
+			from.backUp(location)
+			from.verify(location)
+			to := newKVCluster(t, api, "shop")
+			_, err := to.restore(location, 0)
 			require.NoError(t, err)
 			raw := to.raw("", 1)
 			require.Equal(t, map[string]string{"short": "1", "long": "2"}, to.pairs(raw.Scan(t.Context(), kvclient.KeyRange{}, false)))
@@ -156,22 +160,22 @@ func TestKeysThatExpire(t *testing.T) {
 			require.NoError(t, err)
 			require.Zero(t, left)
 			if api == kvrpcpb.APIVersion_V2 {
-				_, err = newBare(t, api, "other").restore(place, 0)
+				_, err = newKVCluster(t, api, "other").restore(location, 0)
 				require.ErrorContains(t, err, `pd.keyspaces = ["shop"]`)
 			}
 		})
 	}
 }
 
-// A backup of what has changed has the raw keys of the regions that have changed, and the others are those of earlier ones.
+// An incremental backup writes the raw keys of changed regions only, and refers to earlier files for the others.
 func TestLogHasRawKeys(t *testing.T) {
-	from, place := newBare(t, kvrpcpb.APIVersion_V1), newPlace(t)
+	from, location := newKVCluster(t, kvrpcpb.APIVersion_V1), newLocation(t)
 	require.NoError(t, from.client.Split(t.Context(), [][]byte{[]byte("m")}))
 	raw := from.raw("", 0)
 	files := func() (n int) {
-		for o, err := range place.List(t.Context(), "") {
+		for o, err := range location.List(t.Context(), "") {
 			require.NoError(t, err)
-			if backup.IsPairs(o.Name) {
+			if backup.IsDataFile(o.Name) {
 				n++
 			}
 		}
@@ -179,22 +183,22 @@ func TestLogHasRawKeys(t *testing.T) {
 	}
 	from.put(raw, "a", "1", 0)
 	from.put(raw, "z", "1", 0)
-	from.log(place)
+	from.flushLog(location)
 	require.Equal(t, 2, files())
-	from.log(place)
+	from.flushLog(location)
 	require.Equal(t, 2, files())
 	from.put(raw, "a", "2", 0)
-	from.log(place)
+	from.flushLog(location)
 	require.Equal(t, 3, files())
 	before, err := from.client.TS(t.Context())
 	require.NoError(t, err)
 	require.NoError(t, raw.Delete(t.Context(), []byte("z")))
-	from.log(place)
-	from.verify(place)
+	from.flushLog(location)
+	from.verify(location)
 	require.Equal(t, 3, files())
 	for at, want := range map[uint64]map[string]string{0: {"a": "2"}, before: {"a": "2", "z": "1"}} {
-		to := newBare(t, kvrpcpb.APIVersion_V1)
-		_, err := to.restore(place, at)
+		to := newKVCluster(t, kvrpcpb.APIVersion_V1)
+		_, err := to.restore(location, at)
 		require.NoError(t, err)
 		require.Equal(t, want, to.pairs(to.raw("", 0).Scan(t.Context(), kvclient.KeyRange{}, false)))
 	}

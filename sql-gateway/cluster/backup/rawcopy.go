@@ -13,10 +13,11 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// rawManifestName is the name of a rawCopy, in a directory of the log that has its new files.
+// rawManifestName is the object name of a rawCopy. It is stored with the copy's new files in a directory of the log.
 const rawManifestName = "raw.json"
 
-// rawCopy are the raw keys between two full backups. Files that have not changed since the copy before, or the full backup, are theirs. All names begin in the place.
+// rawCopy is the manifest of an incremental copy of the raw keys, taken between full backups. For unchanged ranges it refers to the
+// files of the previous copy or full backup. File names are relative to the root of the backup location.
 type rawCopy struct {
 	Format    int    `json:"format"`
 	ClusterID uint64 `json:"cluster_id"`
@@ -24,23 +25,23 @@ type rawCopy struct {
 	RawKeys
 }
 
-func readRawCopy(ctx context.Context, place objectstore.Store, name string) (*rawCopy, error) {
-	r, err := place.Get(ctx, name)
+func readRawCopy(ctx context.Context, location objectstore.Store, name string) (*rawCopy, error) {
+	r, err := location.Get(ctx, name)
 	if err != nil {
 		return nil, err
 	}
 	c := new(rawCopy)
 	err = json.NewDecoder(r).Decode(c)
 	if err == nil && (c.Format < 1 || c.Format > Format) {
-		err = fmt.Errorf("it has format %d; this release reads formats up to %d", c.Format, Format)
+		err = fmt.Errorf("file has format %d; this release reads formats up to %d", c.Format, Format)
 	}
 	if err = errors.Join(err, r.Close()); err != nil {
-		return nil, fmt.Errorf("%s in %s: %w", name, place, err)
+		return nil, fmt.Errorf("%s in %s: %w", name, location, err)
 	}
 	return c, nil
 }
 
-// rawAt finds the newest raw keys up to a timestamp, for a state that begins with a full backup.
+// rawAt returns the newest raw keys with a timestamp up to at, from full or from a later copy, and that timestamp.
 func (c *Contents) rawAt(full *Full, at uint64) (raw *RawKeys, ts uint64) {
 	if full.Part {
 		return nil, 0
@@ -54,7 +55,7 @@ func (c *Contents) rawAt(full *Full, at uint64) (raw *RawKeys, ts uint64) {
 	return raw, ts
 }
 
-// rawKeys are those of the backup, with names that begin in the place.
+// rawKeys returns the raw keys of the backup, with file names relative to the root of the backup location.
 func (f *Full) rawKeys() *RawKeys {
 	if f.Raw == nil {
 		return nil
@@ -67,7 +68,7 @@ func (f *Full) rawKeys() *RawKeys {
 	return &raw
 }
 
-// rawFiles are all files with raw keys, each once.
+// rawFiles returns all raw key files in the location, without duplicates.
 func (c *Contents) rawFiles() (all []RawFile) {
 	seen := make(map[string]bool)
 	add := func(raw *RawKeys) {
@@ -89,37 +90,37 @@ func (c *Contents) rawFiles() (all []RawFile) {
 	return all
 }
 
-// copyRawKeys adds the raw keys to the log, if they have changed since the last copy.
-func (l *log) copyRawKeys(ctx context.Context) (err error) {
-	if l.begun {
+// copyRawKeys adds a copy of the raw keys to the log if they have changed since the last copy.
+func (l *logWriter) copyRawKeys(ctx context.Context) (err error) {
+	if l.tookFull {
 		return nil
 	}
 	raw, err := newRawKeys(ctx, l.api, l.Keyspaces)
 	if err != nil {
 		return err
 	}
-	dir := tso.Time(l.at).UTC().Format(logDir+"2006-01-02/150405") + fmt.Sprintf("_%d_raw/", l.at)
-	w := &rawCopier{c: l.c, to: l.To, dir: dir, api: l.api, last: make(map[rawRange]RawFile), told: l.Progress}
+	dir := tso.Time(l.checkpoint).UTC().Format(logDir+"2006-01-02/150405") + fmt.Sprintf("_%d_raw/", l.checkpoint)
+	w := &rawCopier{c: l.c, to: l.To, dir: dir, api: l.api, last: make(map[rawRange]RawFile), progress: l.Progress}
 	if l.raw != nil && l.raw.API == raw.API {
 		for _, f := range l.raw.Files {
-			w.last[f.of()] = f
+			w.last[f.keyRange()] = f
 		}
 	}
 	defer func() {
 		if err != nil {
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), clearMax)
-			err = errors.Join(err, clear(ctx, objectstore.Below(l.To, dir)))
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+			err = errors.Join(err, deleteAll(ctx, objectstore.Below(l.To, dir)))
 			cancel()
 		}
 	}()
 	raw.Files, err = w.copy(ctx)
 	if errors.Is(err, kvclient.ErrNoExport) {
-		l.Logger.Warn("the log of changes lacks the raw keys of TiKV clients", "err", err)
-		return clear(ctx, objectstore.Below(l.To, dir))
+		l.Logger.Warn("the log backup does not include the raw keys of TiKV clients", "err", err)
+		return deleteAll(ctx, objectstore.Below(l.To, dir))
 	}
 	if err != nil || w.written.Load() == 0 && l.raw != nil && len(raw.Files) == len(l.raw.Files) {
 		return err
 	}
-	copied := rawCopy{Format: Format, ClusterID: l.ClusterID, TS: l.at, RawKeys: *raw}
+	copied := rawCopy{Format: Format, ClusterID: l.ClusterID, TS: l.checkpoint, RawKeys: *raw}
 	return l.To.Put(ctx, dir+rawManifestName, func(out io.Writer) error { return json.NewEncoder(out).Encode(copied) })
 }

@@ -18,35 +18,39 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// rawFilesMax is how many files of raw keys are restored at the same time.
+// rawFilesMax is the number of raw key files that are restored concurrently.
 const rawFilesMax = 4
 
-// rawRestore writes raw keys into a cluster. Those that are there already are overwritten, so that it can be repeated.
+// rawRestore writes raw keys into a cluster. It overwrites existing keys, so it can be repeated.
+//
+// Each file has its own goroutine with its own copy of keyspaces. The goroutines modify only the atomic counters.
 type rawRestore struct {
 	c            *kvclient.Client
 	s            *Source
 	api          kvrpcpb.APIVersion
-	keyspaces    *keyspaceNumbers
+	keyspaces    *keyspaceChecker
 	progress     func(pairs, bytes int64)
-	after        *state // what has been written before
+	txnPairs     *ingestIterator // transactional pairs already written; base for progress reports
 	pairs, bytes atomic.Int64
 }
 
-// newRawRestore checks that the cluster can take what TiKV clients have in the backup.
+// newRawRestore returns a rawRestore, or an error if the cluster's API version is incompatible with the backup's.
 func newRawRestore(ctx context.Context, c *kvclient.Client, s *Source, o *RestoreOptions) (*rawRestore, error) {
 	api, err := c.APIVersion(ctx)
 	if err != nil {
 		return nil, err
 	}
-	r := &rawRestore{c: c, s: s, api: api, keyspaces: new(keyspaceNumbers), progress: o.Progress, after: new(state)}
+	r := &rawRestore{c: c, s: s, api: api, keyspaces: new(keyspaceChecker), progress: o.Progress, txnPairs: new(ingestIterator)}
 	if s.raw == nil {
 		return r, nil
 	}
-	if api.String() != s.raw.API && (len(s.raw.Files) > 0 || api == kvrpcpb.APIVersion_V1TTL || s.raw.API == kvrpcpb.APIVersion_V1TTL.String()) {
-		return nil, fmt.Errorf("the backup has keys of TiKV clients with API version %s, and the cluster has %s: set storage.api-version and storage.enable-ttl as they were", s.raw.API, api)
+	if api.String() != s.raw.API &&
+		(len(s.raw.Files) > 0 || api == kvrpcpb.APIVersion_V1TTL || s.raw.API == kvrpcpb.APIVersion_V1TTL.String()) {
+		return nil, fmt.Errorf("the backup has keys of TiKV clients with API version %s, but the cluster uses %s: "+
+			"set storage.api-version and storage.enable-ttl as in the source cluster", s.raw.API, api)
 	}
-	here, err := newRawKeys(ctx, api, o.Keyspaces)
-	r.keyspaces = &keyspaceNumbers{there: s.raw.Keyspaces, here: here.Keyspaces}
+	target, err := newRawKeys(ctx, api, o.Keyspaces)
+	r.keyspaces = &keyspaceChecker{inBackup: s.raw.Keyspaces, inCluster: target.Keyspaces}
 	return r, err
 }
 
@@ -63,15 +67,15 @@ func (r *rawRestore) write(ctx context.Context) error {
 	return g.Wait()
 }
 
-// rawBatch is how many pairs are written with one call.
+// rawBatch is the maximum number of pairs in one BatchPut.
 const rawBatch = 4096
 
 func (r *rawRestore) writeFile(ctx context.Context, f RawFile) error {
-	in, err := open(ctx, r.s.place, f.File)
+	in, err := openFile(ctx, r.s.location, f.File)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = in.close() }() // it was only read
+	defer func() { _ = in.close() }() // read-only, so the error is irrelevant
 	to := r.c.Raw(kvclient.RawOptions{API: r.api, ColumnFamily: f.Family, AllKeyspaces: true})
 	keyspaces := *r.keyspaces
 	var batch []kvclient.Pair
@@ -87,7 +91,7 @@ func (r *rawRestore) writeFile(ctx context.Context, f RawFile) error {
 		}
 		if ok {
 			size += len(key) + len(val)
-			pair, live, err := pairOf(key, val, time.Now())
+			pair, live, err := decodeRawPair(key, val, time.Now())
 			if err != nil {
 				return in.damaged(err)
 			}
@@ -95,11 +99,11 @@ func (r *rawRestore) writeFile(ctx context.Context, f RawFile) error {
 				batch = append(batch, pair)
 			}
 		}
-		if len(batch) >= rawBatch || size >= ingestMax || !ok && len(batch) > 0 {
+		if len(batch) >= rawBatch || size >= rawBatchBytes || !ok && len(batch) > 0 {
 			if err := to.BatchPut(ctx, batch); err != nil {
 				return fmt.Errorf("restore raw keys: %w", err)
 			}
-			r.note(len(batch), size)
+			r.addProgress(len(batch), size)
 			batch, size = batch[:0], 0
 		}
 		if !ok {
@@ -108,11 +112,11 @@ func (r *rawRestore) writeFile(ctx context.Context, f RawFile) error {
 	}
 }
 
-// ingestMax bounds the bytes of a batch.
-const ingestMax = 8 << 20
+// rawBatchBytes is the size at which a batch is sent.
+const rawBatchBytes = 8 << 20
 
-// pairOf copies a pair of a backup. live is false if its time is up.
-func pairOf(key, stored []byte, now time.Time) (p kvclient.Pair, live bool, err error) {
+// decodeRawPair returns a copy of a backed-up pair with its remaining TTL. live is false if the pair has expired.
+func decodeRawPair(key, stored []byte, now time.Time) (p kvclient.Pair, live bool, err error) {
 	val, expiry, err := rawvalue.Split(stored)
 	if err != nil {
 		return p, false, err
@@ -125,71 +129,77 @@ func pairOf(key, stored []byte, now time.Time) (p kvclient.Pair, live bool, err 
 	return p, p.TTL > 0, nil
 }
 
-// ttlMax is the longest time to live in seconds that a time.Duration can hold.
+// ttlMax is the longest TTL in seconds that a time.Duration can hold.
 const ttlMax = int64(1<<63-1) / int64(time.Second)
 
-func (r *rawRestore) note(pairs, bytes int) {
+func (r *rawRestore) addProgress(pairs, bytes int) {
 	n, size := r.pairs.Add(int64(pairs)), r.bytes.Add(int64(bytes))
 	if r.progress != nil {
-		r.progress(r.after.n+n, r.after.bytes+size)
+		r.progress(r.txnPairs.n+n, r.txnPairs.bytes+size)
 	}
 }
 
-// result sums a restore up.
-func (r *rawRestore) result(all *state) *Restored {
+// result returns the totals of the transactional pairs in all and of the raw pairs.
+func (r *rawRestore) result(all *ingestIterator) *Restored {
 	n := r.pairs.Load()
-	return &Restored{Time: r.s.Time(), Pairs: all.n + n, Bytes: all.bytes + r.bytes.Load(), RawPairs: n, RawTime: tso.Time(r.s.rawTS).UTC()}
+	return &Restored{
+		Time: r.s.Time(), Pairs: all.n + n, Bytes: all.bytes + r.bytes.Load(),
+		RawPairs: n, RawTime: tso.Time(r.s.rawTS).UTC(),
+	}
 }
 
-// keyspaceNumbers tells whether keyspaces have the same numbers in the backup and in the cluster. One goroutine.
-type keyspaceNumbers struct {
-	there, here map[string]uint32
-	last        [3]byte // the one that was checked last
-	checked     bool
+// keyspaceChecker verifies that keyspaces have the same IDs in the backup and in the cluster. It is not safe for concurrent use.
+type keyspaceChecker struct {
+	inBackup, inCluster map[string]uint32
+	last                [3]byte // keyspace ID that was checked last
+	checked             bool
 }
 
-// check is about a key that begins with the number of its keyspace.
-func (k *keyspaceNumbers) check(key []byte) error {
+// check returns an error if the keyspace of key has a different ID in the cluster or is missing there. key must start with the
+// keyspace ID.
+func (k *keyspaceChecker) check(key []byte) error {
 	if len(key) < len(k.last) || k.checked && bytes.Equal(key[:3], k.last[:]) {
 		return nil
 	}
 	k.checked = true
 	copy(k.last[:], key)
 	id := uint32(key[0])<<16 | uint32(key[1])<<8 | uint32(key[2])
-	for name, number := range k.there {
-		if here, ok := k.here[name]; number == id && (!ok || here != id) {
-			return fmt.Errorf("the backup has keys of keyspace %s with the number %d, which is another one in this cluster: begin with a new one that has pd.keyspaces = [%s]",
-				name, id, strings.Join(namesByNumber(k.there), ", "))
+	for name, number := range k.inBackup {
+		if here, ok := k.inCluster[name]; number == id && (!ok || here != id) {
+			return fmt.Errorf("the backup has keys of keyspace %s with ID %d, which does not match this cluster: "+
+				"restore into a new cluster with pd.keyspaces = [%s]",
+				name, id, strings.Join(namesByID(k.inBackup), ", "))
 		}
 	}
 	return nil
 }
 
-// namesByNumber are the names as the configuration has to have them. The default keyspace is always there, and has 0.
-func namesByNumber(numbers map[string]uint32) []string {
+// namesByID returns the quoted keyspace names in ID order, as pd.keyspaces must list them. It omits the default keyspace, which
+// always exists and has ID 0.
+func namesByID(ids map[string]uint32) []string {
 	var names []string
-	for name, id := range numbers {
+	for name, id := range ids {
 		if id > 0 {
 			names = append(names, name)
 		}
 	}
-	slices.SortFunc(names, func(a, b string) int { return int(numbers[a]) - int(numbers[b]) })
+	slices.SortFunc(names, func(a, b string) int { return int(ids[a]) - int(ids[b]) })
 	for i, name := range names {
 		names[i] = fmt.Sprintf("%q", name)
 	}
 	return names
 }
 
-// errOtherAPI is for transactional keys that clients of another API version cannot reach.
-var errOtherAPI = errors.New("the backup has transactional keys of TiKV clients, and the cluster another storage.api-version")
+// errAPIMismatch means that the backup has transactional keys that clients could not access under the cluster's API version.
+var errAPIMismatch = errors.New("the backup has transactional keys of TiKV clients with a different storage.api-version")
 
-// checkOther checks a transactional key of a TiKV client.
-func (r *rawRestore) checkOther(key []byte) error {
+// checkClientKey verifies that the cluster has the API version and keyspace that a TiKV client's transactional key needs.
+func (r *rawRestore) checkClientKey(key []byte) error {
 	switch {
 	case r.s.raw == nil:
 		return nil
 	case r.s.raw.API != r.api.String():
-		return errOtherAPI
+		return errAPIMismatch
 	case r.api == kvrpcpb.APIVersion_V2:
 		return r.keyspaces.check(key[1:])
 	}

@@ -17,28 +17,31 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// history iterates over the versions of a log up to a timestamp, in key order and the newest first.
+// history iterates over the versions in a log up to timestamp at, in key order and newest first within a key.
+//
+// readHistory fills it from several goroutines. During that phase mu guards sorter, last, variables and tombstones. Afterwards a
+// single goroutine iterates without locking.
 type history struct {
 	at        uint64
-	variables map[string]string // at the end of the last segment
+	variables map[string]string // global variables at the end of the newest segment
 
-	mu     sync.Mutex
-	sorter *pairsort.Sorter
-	last   uint64                  // the end of the newest segment
-	wiped  map[catalog.Data]uint64 // versions below the timestamp are void
+	mu         sync.Mutex
+	sorter     *pairsort.Sorter
+	last       uint64                  // end of the newest segment
+	tombstones map[catalog.Data]uint64 // per table or index: versions below this timestamp are deleted
 
 	it   *pairsort.Iterator
-	next version // the first one of the next key
+	next version // newest version of the next key
 	more bool
 }
 
-// version is a value of a key.
+// version is one value of a key, or its deletion.
 type version struct {
 	key, val []byte
 	deleted  bool
 }
 
-// variablesOf returns the global variables of the state.
+// variablesOf returns the global variables to restore: those of the newest segment, or else those of the full backup.
 func (s *Source) variablesOf(h *history) map[string]string {
 	if h.last == 0 {
 		return s.Variables
@@ -46,12 +49,12 @@ func (s *Source) variablesOf(h *history) map[string]string {
 	return h.variables
 }
 
-// segmentsMax is how many segments are read at the same time.
+// segmentsMax is the number of segments that are read concurrently.
 const segmentsMax = 8
 
-// readHistory reads the log of a source. What does not fit in memory goes to temporary files.
+// readHistory reads and sorts the log segments of s. Versions that do not fit in memory spill to dir.
 func (s *Source) readHistory(ctx context.Context, dir *spill.Dir) (*history, error) {
-	h := &history{at: s.At, wiped: make(map[catalog.Data]uint64), sorter: pairsort.New(nil, dir)}
+	h := &history{at: s.At, tombstones: make(map[catalog.Data]uint64), sorter: pairsort.New(nil, dir)}
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(segmentsMax)
 	for _, seg := range s.log {
@@ -79,7 +82,7 @@ func (h *history) read(ctx context.Context, s *Source, seg segment) error {
 			return nil
 		}
 		if d, all, ok := catalog.DataOf(key); ok && all && value == nil {
-			h.wipe(d, ts)
+			h.addTombstone(d, ts)
 			return nil
 		}
 		composite = memcmp.AppendUint64Desc(memcmp.AppendBytes(composite[:0], key), ts)
@@ -102,15 +105,17 @@ func (h *history) read(ctx context.Context, s *Source, seg segment) error {
 	return nil
 }
 
-// readSegment is the function of the same name for an object of the place.
-func (s *Source) readSegment(ctx context.Context, seg segment, take func(key []byte, ts uint64, val []byte) error) (segmentHead, error) {
-	in, err := s.place.Get(ctx, seg.name)
+// readSegment calls visit for each version in seg. It fails if the segment belongs to another cluster.
+func (s *Source) readSegment(
+	ctx context.Context, seg segment, visit func(key []byte, ts uint64, val []byte) error,
+) (segmentHead, error) {
+	in, err := s.location.Get(ctx, seg.name)
 	if err != nil {
 		return segmentHead{}, err
 	}
-	head, err := readSegment(in, seg.span, take)
+	head, err := readSegment(in, seg.span, visit)
 	if err == nil && head.ClusterID != s.ClusterID {
-		err = errors.New("it is of another cluster")
+		err = errors.New("segment belongs to another cluster")
 	}
 	if err = errors.Join(err, in.Close()); err != nil {
 		err = fmt.Errorf("%s: %w", seg.name, err)
@@ -118,16 +123,16 @@ func (s *Source) readSegment(ctx context.Context, seg segment, take func(key []b
 	return head, err
 }
 
-func (h *history) wipe(d catalog.Data, ts uint64) {
+func (h *history) addTombstone(d catalog.Data, ts uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.wiped[d] = max(h.wiped[d], ts)
+	h.tombstones[d] = max(h.tombstones[d], ts)
 }
 
-// has reports whether a version of a key is left.
-func (h *history) has(key []byte, ts uint64) bool {
+// isLive reports whether the version of key at ts is not covered by a prefix tombstone.
+func (h *history) isLive(key []byte, ts uint64) bool {
 	d, _, ok := catalog.DataOf(key)
-	return !ok || ts >= h.wiped[d]
+	return !ok || ts >= h.tombstones[d]
 }
 
 func (h *history) advance() error {
@@ -145,15 +150,16 @@ func (h *history) advance() error {
 			return err
 		}
 		h.next.key = key
-		if h.has(key, ts) {
+		if h.isLive(key, ts) {
 			h.next.deleted, h.next.val = val[0] == 0, append(h.next.val[:0], val[1:]...)
 			return nil
 		}
 	}
 }
 
-// take moves the newest version of the next key to v. If that is a deletion, before is the value before it, nil if the log has none.
-func (h *history) take(v *version) (before []byte, err error) {
+// popNewest copies the newest version of the next key to v and skips its older versions. If v is a deletion, before is the last
+// value before it, or nil if the log has none.
+func (h *history) popNewest(v *version) (before []byte, err error) {
 	v.key, v.val, v.deleted = append(v.key[:0], h.next.key...), append(v.val[:0], h.next.val...), h.next.deleted
 	for {
 		if err := h.advance(); err != nil || !h.more || !bytes.Equal(h.next.key, v.key) {
@@ -172,15 +178,16 @@ func (h *history) close() (err error) {
 	return errors.Join(err, h.sorter.Close())
 }
 
-// replay is a full backup with the changes of a log.
+// replay merges the pairs of a full backup with the versions in a log. It omits deleted keys, except for the records that
+// catalog.IsPurge requires.
 type replay struct {
 	full kvclient.Iterator
 	log  *history
 
-	key, val []byte // the next pair of the full backup
+	key, val []byte // next pair of the full backup
 	more     bool
-	begun    bool
-	now      version
+	peeked   bool
+	current  version
 }
 
 var _ kvclient.Iterator = (*replay)(nil)
@@ -188,11 +195,11 @@ var _ kvclient.Iterator = (*replay)(nil)
 // Next implements kvclient.Iterator.
 func (r *replay) Next() (key, val []byte, ok bool, err error) {
 	for {
-		if !r.begun {
+		if !r.peeked {
 			if r.key, r.val, r.more, err = r.full.Next(); err != nil {
 				return nil, nil, false, err
 			}
-			r.begun = true
+			r.peeked = true
 		}
 		if !r.more && !r.log.more {
 			return nil, nil, false, nil
@@ -205,26 +212,26 @@ func (r *replay) Next() (key, val []byte, ok bool, err error) {
 			}
 		}
 		if order < 0 {
-			r.begun = false
+			r.peeked = false
 			return r.key, r.val, true, nil
 		}
-		before, err := r.log.take(&r.now)
+		before, err := r.log.popNewest(&r.current)
 		if err != nil {
 			return nil, nil, false, err
 		}
 		if order == 0 {
-			if r.begun = false; before == nil {
+			if r.peeked = false; before == nil {
 				before = r.val
 			}
 		}
-		if !r.now.deleted {
-			return r.now.key, r.now.val, true, nil
+		if !r.current.deleted {
+			return r.current.key, r.current.val, true, nil
 		}
 		if before == nil {
 			continue
 		}
-		if purge, err := catalog.IsPurge(r.now.key, before); err != nil || purge {
-			return r.now.key, before, err == nil, err
+		if purge, err := catalog.IsPurge(r.current.key, before); err != nil || purge {
+			return r.current.key, before, err == nil, err
 		}
 	}
 }
@@ -232,11 +239,12 @@ func (r *replay) Next() (key, val []byte, ok bool, err error) {
 // Close implements kvclient.Iterator.
 func (r *replay) Close() { r.full.Close() }
 
-// keptPairs are the pairs of a full backup without those of tables and indexes that DDL was filling. The log has these if they were published.
+// keptPairs iterates over a full backup. It skips tables and indexes that DDL was still backfilling, and those covered by a prefix
+// tombstone. The log contains their data if they were published later.
 type keptPairs struct {
 	kvclient.Iterator
 	ctx  context.Context
-	ts   uint64 // of the full backup
+	ts   uint64 // timestamp of the full backup
 	log  *history
 	meta []kvclient.Pair
 	kept *catalog.Visible
@@ -259,15 +267,15 @@ func (p *keptPairs) Next() (key, val []byte, ok bool, err error) {
 				return nil, nil, false, err
 			}
 		}
-		if p.kept.Has(key) && p.log.has(key, p.ts) {
+		if p.kept.Has(key) && p.log.isLive(key, p.ts) {
 			return key, val, true, nil
 		}
 	}
 }
 
-// pairs gives the pairs of the state. skip is that of the files; nil: all are read.
+// pairs returns an iterator over the pairs to restore. skip, if not nil, filters the data files; see filesIterator.skip.
 func (s *Source) pairs(ctx context.Context, log *history, skip func(from, to []byte) bool) kvclient.Iterator {
-	full := &files{ctx: ctx, from: objectstore.Below(s.place, s.Dir), rest: s.Files, skip: skip}
+	full := &filesIterator{ctx: ctx, from: objectstore.Below(s.location, s.Dir), rest: s.Files, skip: skip}
 	if len(s.log) == 0 {
 		return full
 	}

@@ -17,37 +17,37 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// RestoreOptions say what to restore.
+// RestoreOptions configures Restore.
 type RestoreOptions struct {
 	From objectstore.Store
-	// At is the timestamp of the state; 0: the newest one there is.
+	// At is the timestamp to restore to. Zero selects the newest restorable timestamp.
 	At uint64
-	// Spill is for the changes of a log that do not fit in memory.
+	// Spill receives the log changes that do not fit in memory.
 	Spill *spill.Dir
-	// Keyspaces gives the numbers of all keyspaces of the cluster by their names; nil: there are none.
+	// Keyspaces returns the IDs of the cluster's keyspaces by name. It is nil if there are none.
 	Keyspaces func(ctx context.Context) (map[string]uint32, error)
-	// Progress is told now and then what has been written; nil: nobody asks.
+	// Progress, if not nil, is called periodically with the totals written so far.
 	Progress func(pairs, bytes int64)
 }
 
-// Restored is what a restore has written.
+// Restored summarizes a restore.
 type Restored struct {
-	Time         time.Time // of the state
+	Time         time.Time // point in time that was restored
 	Pairs, Bytes int64
-	// RawPairs is the number of raw keys among them, and RawTime the time that they are of.
+	// RawPairs is the number of raw keys included in Pairs. RawTime is the time at which they were backed up.
 	RawPairs int64
 	RawTime  time.Time
 }
 
-// Restore writes a state into a cluster that has no tables and no gateway yet. After an error the same call again goes on; until it
-// has succeeded no gateway starts.
+// Restore restores a backup into a cluster that has no tables and no gateway yet. After an error, repeating the call resumes the
+// restore. No gateway can start until the restore has succeeded.
 func Restore(ctx context.Context, c *kvclient.Client, etcd *clientv3.Client, o RestoreOptions) (*Restored, error) {
 	contents, err := Inspect(ctx, o.From)
 	if err != nil {
 		return nil, err
 	}
 	if ok, err := c.CanIngest(ctx); !ok || err != nil {
-		return nil, errors.Join(errors.New("restore: some stores are missing, or of an older release"), err)
+		return nil, errors.Join(errors.New("restore: some stores are unavailable or run an older release"), err)
 	}
 	held, release, err := coordination.HoldRestore(ctx, etcd)
 	if err != nil {
@@ -64,12 +64,15 @@ func Restore(ctx context.Context, c *kvclient.Client, etcd *clientv3.Client, o R
 	return done, nil
 }
 
-func restore(ctx context.Context, c *kvclient.Client, etcd *clientv3.Client, contents *Contents, o *RestoreOptions) (_ *Restored, err error) {
+func restore(
+	ctx context.Context, c *kvclient.Client, etcd *clientv3.Client, contents *Contents, o *RestoreOptions,
+) (_ *Restored, err error) {
 	known, err := coordination.FindRestore(ctx, etcd)
 	if err != nil {
 		return nil, err
 	}
-	if known != nil && o.At == 0 && contents.isOf(known.ClusterID) { // the log may have grown since
+	// keep the first attempt's target; the log may have grown
+	if known != nil && o.At == 0 && contents.isFromCluster(known.ClusterID) {
 		o.At = known.Backup
 	}
 	s, err := contents.Source(o.At)
@@ -80,12 +83,12 @@ func restore(ctx context.Context, c *kvclient.Client, etcd *clientv3.Client, con
 	if err != nil {
 		return nil, err
 	}
-	if raw.api == kvrpcpb.APIVersion_V1TTL { // which has no transactions, and no gateways
+	if raw.api == kvrpcpb.APIVersion_V1TTL { // V1TTL has neither transactions nor gateways
 		err := raw.write(ctx)
-		return raw.result(new(state)), err
+		return raw.result(new(ingestIterator)), err
 	}
 	store := catalog.FromClient(c)
-	marker, opened, err := begin(ctx, c, store, etcd, known, s)
+	marker, opened, err := beginRestore(ctx, c, store, etcd, known, s)
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +96,7 @@ func restore(ctx context.Context, c *kvclient.Client, etcd *clientv3.Client, con
 	if err != nil {
 		return nil, err
 	}
-	all := &state{progress: o.Progress, check: raw.checkOther}
+	all := &ingestIterator{progress: o.Progress, check: raw.checkClientKey}
 	if !opened {
 		all.pairs = s.pairs(ctx, log, nil)
 		err = all.write(ctx, c, raw, store, marker.TS)
@@ -104,27 +107,30 @@ func restore(ctx context.Context, c *kvclient.Client, etcd *clientv3.Client, con
 	return raw.result(all), coordination.EndRestore(ctx, etcd, s.variablesOf(log))
 }
 
-// write puts the pairs into the cluster, and opens it to gateways.
-func (f *state) write(ctx context.Context, c *kvclient.Client, raw *rawRestore, store catalog.Store, ts uint64) error {
+// write ingests the transactional pairs at ts, restores the raw keys, and then allows gateways to start.
+func (f *ingestIterator) write(ctx context.Context, c *kvclient.Client, raw *rawRestore, store catalog.Store, ts uint64) error {
 	defer f.Close()
-	if err := split(ctx, c, raw.s.Manifest); err != nil {
+	if err := preSplit(ctx, c, raw.s.Manifest); err != nil {
 		return err
 	}
 	if err := c.Ingest(ctx, ts, f); err != nil {
 		return err
 	}
-	raw.after = f
+	raw.txnPairs = f
 	if err := raw.write(ctx); err != nil {
 		return err
 	}
 	return catalog.OpenSchema(ctx, store, ts, f.version)
 }
 
-// begin closes the cluster to gateways. It returns the record of the restore, and whether all is written but that.
-func begin(ctx context.Context, c *kvclient.Client, store catalog.Store, etcd *clientv3.Client, known *coordination.Restore, s *Source) (*coordination.Restore, bool, error) {
+// beginRestore prevents gateways from starting and records the restore in etcd. known is the record of an interrupted restore, or
+// nil. beginRestore returns the record, and whether the interrupted restore had already written all data and opened the schema.
+func beginRestore(
+	ctx context.Context, c *kvclient.Client, store catalog.Store, etcd *clientv3.Client, known *coordination.Restore, s *Source,
+) (*coordination.Restore, bool, error) {
 	if known != nil {
 		if known.ClusterID != s.ClusterID || known.Backup != s.At {
-			return nil, false, errors.New("another backup was not restored to its end: finish that, or begin with new data directories")
+			return nil, false, errors.New("the restore of another backup is unfinished: finish it, or start with new data directories")
 		}
 		opened, err := catalog.CloseSchema(ctx, store, known)
 		return known, opened, err
@@ -146,8 +152,8 @@ func begin(ctx context.Context, c *kvclient.Client, store catalog.Store, etcd *c
 	return marker, false, coordination.BeginRestore(ctx, etcd, *marker)
 }
 
-// split gives each file a region of its own, as it had when it was backed up, so that all stores write from the beginning.
-func split(ctx context.Context, c *kvclient.Client, m *Manifest) error {
+// preSplit creates one region per data file, as at backup time, so that all stores share the writes from the start.
+func preSplit(ctx context.Context, c *kvclient.Client, m *Manifest) error {
 	var keys [][]byte
 	for _, f := range m.Files[min(1, len(m.Files)):] {
 		keys = append(keys, f.First)
@@ -155,45 +161,46 @@ func split(ctx context.Context, c *kvclient.Client, m *Manifest) error {
 	return c.Split(ctx, keys)
 }
 
-// files are the pairs of a full backup, one file after the other.
-type files struct {
-	ctx  context.Context
-	from objectstore.Store
-	rest []File
-	now  *reader
-	// skip reports whether no pair between two keys is needed; the upper one is nil for the last file. nil: all are.
+// filesIterator iterates over the pairs of a full backup, file by file.
+type filesIterator struct {
+	ctx     context.Context
+	from    objectstore.Store
+	rest    []File
+	current *reader
+	// skip reports whether a file that spans the keys from..to can be skipped. to is nil for the last file. If skip is nil, all
+	// files are read.
 	skip func(from, to []byte) bool
 }
 
-var _ kvclient.Iterator = (*files)(nil)
+var _ kvclient.Iterator = (*filesIterator)(nil)
 
 // Next implements kvclient.Iterator.
-func (f *files) Next() (key, val []byte, ok bool, err error) {
+func (f *filesIterator) Next() (key, val []byte, ok bool, err error) {
 	for {
-		if f.now == nil {
-			for f.skip != nil && len(f.rest) > 0 && f.skip(f.rest[0].First, f.afterFirst()) {
+		if f.current == nil {
+			for f.skip != nil && len(f.rest) > 0 && f.skip(f.rest[0].First, f.secondFileStart()) {
 				f.rest = f.rest[1:]
 			}
 			if len(f.rest) == 0 {
 				return nil, nil, false, nil
 			}
-			if f.now, err = open(f.ctx, f.from, f.rest[0]); err != nil {
+			if f.current, err = openFile(f.ctx, f.from, f.rest[0]); err != nil {
 				return nil, nil, false, err
 			}
 			f.rest = f.rest[1:]
 		}
-		if key, val, ok, err = f.now.next(); ok || err != nil {
+		if key, val, ok, err = f.current.next(); ok || err != nil {
 			return key, val, ok, err
 		}
-		if err := f.now.close(); err != nil {
+		if err := f.current.close(); err != nil {
 			return nil, nil, false, err
 		}
-		f.now = nil
+		f.current = nil
 	}
 }
 
-// afterFirst is the key that the second file begins with.
-func (f *files) afterFirst() []byte {
+// secondFileStart returns the first key of the second remaining file, or nil if there is none.
+func (f *filesIterator) secondFileStart() []byte {
 	if len(f.rest) < 2 {
 		return nil
 	}
@@ -201,31 +208,32 @@ func (f *files) afterFirst() []byte {
 }
 
 // Close implements kvclient.Iterator.
-func (f *files) Close() {
-	if f.now != nil {
-		_ = f.now.close() // of a file that was only read
-		f.now = nil
+func (f *filesIterator) Close() {
+	if f.current != nil {
+		_ = f.current.close() // read-only, so the error is irrelevant
+		f.current = nil
 	}
 }
 
-// state gives what a restore writes first.
-type state struct {
-	pairs    kvclient.Iterator // nil: nothing
+// ingestIterator yields the transactional pairs that a restore ingests. It counts them, validates the keys of TiKV clients, and
+// withholds the schema version.
+type ingestIterator struct {
+	pairs    kvclient.Iterator // nil if there is nothing to ingest
 	progress func(pairs, bytes int64)
-	check    func(key []byte) error // of keys of TiKV clients
+	check    func(key []byte) error // validates the keys of TiKV clients
 	n, bytes int64
-	version  []byte // of the schema: it is written when all else is there
+	version  []byte // schema version; written after everything else
 }
 
-var _ kvclient.Iterator = (*state)(nil)
+var _ kvclient.Iterator = (*ingestIterator)(nil)
 
 // Next implements kvclient.Iterator.
-func (f *state) Next() (key, val []byte, ok bool, err error) {
+func (f *ingestIterator) Next() (key, val []byte, ok bool, err error) {
 	for {
 		if key, val, ok, err = f.pairs.Next(); err != nil || !ok {
 			return nil, nil, false, err
 		}
-		if isOther(key) {
+		if isClientKey(key) {
 			if err := f.check(key); err != nil {
 				return nil, nil, false, err
 			}
@@ -242,4 +250,4 @@ func (f *state) Next() (key, val []byte, ok bool, err error) {
 }
 
 // Close implements kvclient.Iterator.
-func (f *state) Close() { f.pairs.Close() }
+func (f *ingestIterator) Close() { f.pairs.Close() }

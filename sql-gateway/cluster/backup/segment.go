@@ -12,21 +12,23 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// A segment has the versions that were committed in a span, in any order, and some of them twice:
+// A log segment contains the versions committed in a span. They are unordered and may include duplicates. The layout is:
 //
-//	uvarint length, segmentHead as JSON
-//	uvarint length of a key, key, uvarint span.To - commit timestamp, uvarint 0 for a deletion or else 1 + length of the value, value
+//	header    uvarint length, segmentHead as JSON
+//	version   uvarint key length, key, uvarint (span.To - commit timestamp),
+//	          uvarint (0 for a deletion, else 1 + value length), value
 //	...
-//	uvarint 0, uvarint number of versions
+//	trailer   uvarint 0, uvarint number of versions
 //
-// The deletion of the prefix that all rows of a table or all entries of an index have is that of all versions of these before.
+// A deletion whose key is the common prefix of a table's rows or of an index's entries is a prefix tombstone. It deletes all
+// earlier versions of those rows or entries.
 //
-// All of it is one frame of zstd, with a checksum.
+// The whole segment is one zstd frame with a checksum.
 
-// segmentFormat is the number of this layout.
+// segmentFormat is the version of this layout.
 const segmentFormat = 1
 
-// span is a time: above From, up to To.
+// span is the timestamp range (From, To].
 type span struct {
 	From uint64 `json:"from"`
 	To   uint64 `json:"to"`
@@ -36,15 +38,15 @@ type segmentHead struct {
 	Format    int    `json:"format"`
 	ClusterID uint64 `json:"cluster_id"`
 	span
-	// Variables are the values of SET GLOBAL at the end.
+	// Variables holds the values set with SET GLOBAL, as of the end of the span.
 	Variables map[string]string `json:"variables,omitempty"`
 }
 
 type segmentWriter struct {
-	z    *zstd.Encoder
-	to   uint64
-	n    uint64
-	bits []byte
+	z       *zstd.Encoder
+	to      uint64
+	n       uint64
+	scratch []byte
 }
 
 func newSegmentWriter(out io.Writer, head segmentHead) (*segmentWriter, error) {
@@ -73,32 +75,32 @@ func (w *segmentWriter) write(parts ...[]byte) error {
 // add writes a version; a nil value is a deletion.
 func (w *segmentWriter) add(key []byte, ts uint64, val []byte) error {
 	w.n++
-	w.bits = binary.AppendUvarint(w.bits[:0], uint64(len(key)))
-	keyAt := len(w.bits)
-	w.bits = binary.AppendUvarint(w.bits, w.to-ts)
+	w.scratch = binary.AppendUvarint(w.scratch[:0], uint64(len(key)))
+	keyAt := len(w.scratch)
+	w.scratch = binary.AppendUvarint(w.scratch, w.to-ts)
 	if val == nil {
-		w.bits = append(w.bits, 0)
+		w.scratch = append(w.scratch, 0)
 	} else {
-		w.bits = binary.AppendUvarint(w.bits, uint64(len(val))+1)
+		w.scratch = binary.AppendUvarint(w.scratch, uint64(len(val))+1)
 	}
-	return w.write(w.bits[:keyAt], key, w.bits[keyAt:], val)
+	return w.write(w.scratch[:keyAt], key, w.scratch[keyAt:], val)
 }
 
 func (w *segmentWriter) close() error {
 	return errors.Join(w.write(binary.AppendUvarint([]byte{0}, w.n)), w.z.Close())
 }
 
-// segmentReader reads what segmentWriter has written.
+// segmentReader decodes a segment.
 type segmentReader struct {
 	in  *bufio.Reader
 	buf bytes.Buffer
 }
 
-// headMax bounds the head of a segment.
+// headMax is the maximum size of a segment header.
 const headMax = 16 << 20
 
-// readSegment hands the versions of a segment to take, which must not keep the slices.
-func readSegment(from io.Reader, want span, take func(key []byte, ts uint64, val []byte) error) (head segmentHead, err error) {
+// readSegment calls visit for each version in a segment, which must cover the span want. visit must not retain the slices.
+func readSegment(from io.Reader, want span, visit func(key []byte, ts uint64, val []byte) error) (head segmentHead, err error) {
 	z, err := zstd.NewReader(from, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(windowMax))
 	if err != nil {
 		return head, err
@@ -109,7 +111,7 @@ func readSegment(from io.Reader, want span, take func(key []byte, ts uint64, val
 		return head, err
 	}
 	if head.span != want {
-		return head, fmt.Errorf("%w: it has the changes from %d to %d", errDamaged, head.From, head.To)
+		return head, fmt.Errorf("%w: segment covers the unexpected timestamps %d to %d", errDamaged, head.From, head.To)
 	}
 	for n := uint64(0); ; n++ {
 		key, ts, val, err := r.version(head.span)
@@ -117,9 +119,9 @@ func readSegment(from io.Reader, want span, take func(key []byte, ts uint64, val
 			return head, err
 		}
 		if key == nil {
-			return head, r.end(n)
+			return head, r.checkTrailer(n)
 		}
-		if err := take(key, ts, val); err != nil {
+		if err := visit(key, ts, val); err != nil {
 			return head, err
 		}
 	}
@@ -131,7 +133,7 @@ func (r *segmentReader) head() (head segmentHead, err error) {
 		return head, err
 	}
 	if size > headMax {
-		return head, fmt.Errorf("%w: its head has %d bytes", errDamaged, size)
+		return head, fmt.Errorf("%w: segment header is too large: %d bytes", errDamaged, size)
 	}
 	text, err := r.bytes(size)
 	if err != nil {
@@ -141,12 +143,12 @@ func (r *segmentReader) head() (head segmentHead, err error) {
 		return head, fmt.Errorf("%w: %w", errDamaged, err)
 	}
 	if head.Format < 1 || head.Format > segmentFormat {
-		return head, fmt.Errorf("it has format %d; this release reads formats up to %d", head.Format, segmentFormat)
+		return head, fmt.Errorf("segment has format %d; this release reads formats up to %d", head.Format, segmentFormat)
 	}
 	return head, nil
 }
 
-// version reads the next one; the key is nil at the end. The slices are valid until the next call.
+// version reads the next version. key is nil at the trailer. The slices are valid until the next call.
 func (r *segmentReader) version(s span) (key []byte, ts uint64, val []byte, err error) {
 	r.buf.Reset()
 	keyLen, err := r.uvarint()
@@ -161,7 +163,7 @@ func (r *segmentReader) version(s span) (key []byte, ts uint64, val []byte, err 
 		return nil, 0, nil, err
 	}
 	if age >= s.To-s.From {
-		return nil, 0, nil, fmt.Errorf("%w: a change is not of its time", errDamaged)
+		return nil, 0, nil, fmt.Errorf("%w: commit timestamp is outside the segment's span", errDamaged)
 	}
 	valLen, err := r.uvarint()
 	if err != nil {
@@ -176,17 +178,17 @@ func (r *segmentReader) version(s span) (key []byte, ts uint64, val []byte, err 
 	return r.buf.Bytes()[:keyLen:keyLen], s.To - age, val, nil
 }
 
-// end checks that nothing is missing, and nothing more is there.
-func (r *segmentReader) end(n uint64) error {
+// checkTrailer verifies that the trailer counts n versions and that no data follows it.
+func (r *segmentReader) checkTrailer(n uint64) error {
 	total, err := r.uvarint()
 	if err != nil {
 		return err
 	}
-	if _, err := r.in.ReadByte(); !errors.Is(err, io.EOF) { // which compares the checksum, too
-		return fmt.Errorf("%w: %w", errDamaged, errors.Join(err, errors.New("it does not end where it should")))
+	if _, err := r.in.ReadByte(); !errors.Is(err, io.EOF) { // reading to EOF also verifies the checksum
+		return fmt.Errorf("%w: %w", errDamaged, errors.Join(err, errors.New("expected end of segment")))
 	}
 	if n != total {
-		return fmt.Errorf("%w: it has %d of %d changes", errDamaged, n, total)
+		return fmt.Errorf("%w: segment has %d of %d changes", errDamaged, n, total)
 	}
 	return nil
 }
@@ -199,10 +201,10 @@ func (r *segmentReader) uvarint() (uint64, error) {
 	return v, nil
 }
 
-// bytes appends to buf, which grows with what is there.
+// bytes appends the next n bytes to buf and returns all of buf. The buffer grows with the data read, not with n.
 func (r *segmentReader) bytes(n uint64) ([]byte, error) {
 	if n > 1<<40 {
-		return nil, fmt.Errorf("%w: a part of %d bytes", errDamaged, n)
+		return nil, fmt.Errorf("%w: field is too large: %d bytes", errDamaged, n)
 	}
 	if _, err := io.CopyN(&r.buf, r.in, int64(n)); err != nil {
 		return nil, fmt.Errorf("%w: %w", errDamaged, noEOF(err))

@@ -17,46 +17,46 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Renamed is a table of a backup, or a database if it names no table, and what that is called after the restore.
+// Renamed maps a table in a backup to its name after the restore. If the table name is empty, it maps a database.
 type Renamed struct{ From, To schema.TableName }
 
-// TablesOptions say what to restore into a cluster that has others.
+// TablesOptions configures RestoreTables.
 type TablesOptions struct {
 	From    objectstore.Store
 	Catalog *catalog.Catalog
-	// Names are the tables and databases; nil: all databases but mysql.
+	// Names lists the tables and databases to restore. Nil selects all databases except mysql.
 	Names []Renamed
-	// At and Spill are those of RestoreOptions.
+	// At and Spill are as in RestoreOptions.
 	At    uint64
 	Spill *spill.Dir
 	Warn  func(schema.Warning)
 }
 
-// RestoredTables is what RestoreTables has written.
+// RestoredTables summarizes a RestoreTables call.
 type RestoredTables struct {
 	Restored
-	// BackupTS is the timestamp of the state, and ClusterTS that from which on it is here.
+	// BackupTS is the timestamp that was restored. ClusterTS is the commit timestamp of the restored rows in this cluster.
 	BackupTS, ClusterTS uint64
 }
 
-// tablesRestore is a RestoreTables at work.
+// tablesRestore holds the state of one RestoreTables call.
 type tablesRestore struct {
 	*TablesOptions
 	c       *kvclient.Client
 	backup  *catalog.Backup
 	visible *catalog.Visible
 	chosen  []chosenTable
-	names   map[schema.TableName]schema.TableName // of tables, by those in the backup in lower case
-	tables  []*catalog.RestoredTable              // to be published
-	ids     map[int64]int64                       // physical ones, by those in the backup
-	rows    map[int64]int64                       // counts, by new physical ids
+	names   map[schema.TableName]schema.TableName // lower-case table name in the backup -> new name
+	tables  []*catalog.RestoredTable              // tables not yet published
+	ids     map[int64]int64                       // physical ID in the backup -> new physical ID
+	rows    map[int64]int64                       // row counts by new physical ID
 
 	added additions
 
-	done RestoredTables
-	now  int64               // physical id in the backup of what is being written
-	in   *kvclient.Ingestion // for that; nil: none
-	key  []byte              // memory for one
+	result    RestoredTables
+	currentID int64               // physical ID in the backup of the table being ingested
+	ingestion *kvclient.Ingestion // ingestion for currentID, or nil
+	key       []byte              // buffer for the rewritten key
 }
 
 type chosenTable struct {
@@ -64,10 +64,11 @@ type chosenTable struct {
 	as schema.TableName
 }
 
-// RestoreTables writes tables of a backup into a cluster that is in use, where they must not exist yet. Each of them appears with all its rows.
+// RestoreTables restores tables from a backup into a running cluster, in which they must not exist yet. Each table becomes visible
+// atomically with all its rows.
 func RestoreTables(ctx context.Context, c *kvclient.Client, o TablesOptions) (*RestoredTables, error) {
 	if ok, err := c.CanIngest(ctx); !ok || err != nil {
-		return nil, errors.Join(errors.New("some stores are missing, or of an older release"), err)
+		return nil, errors.Join(errors.New("some stores are unavailable or run an older release"), err)
 	}
 	contents, err := Inspect(ctx, o.From)
 	if err != nil {
@@ -82,10 +83,12 @@ func RestoreTables(ctx context.Context, c *kvclient.Client, o TablesOptions) (*R
 		return nil, err
 	}
 	r := &tablesRestore{
-		TablesOptions: &o, c: c, added: additions{catalog: o.Catalog}, ids: make(map[int64]int64), rows: make(map[int64]int64), names: make(map[schema.TableName]schema.TableName),
+		TablesOptions: &o, c: c, added: additions{catalog: o.Catalog},
+		ids: make(map[int64]int64), rows: make(map[int64]int64),
+		names: make(map[schema.TableName]schema.TableName),
 	}
-	r.done.Time, r.done.BackupTS = s.Time(), s.At
-	pairs := s.pairs(ctx, log, r.skips)
+	r.result.Time, r.result.BackupTS = s.Time(), s.At
+	pairs := s.pairs(ctx, log, r.canSkip)
 	err = r.write(ctx, pairs)
 	pairs.Close()
 	if err = errors.Join(err, log.close()); err == nil {
@@ -97,15 +100,15 @@ func RestoreTables(ctx context.Context, c *kvclient.Client, o TablesOptions) (*R
 	if err != nil {
 		return nil, errors.Join(err, r.added.undo(ctx))
 	}
-	return &r.done, nil
+	return &r.result, nil
 }
 
-// write reads the schema, which comes first, and then the rows of the chosen tables.
+// write reads the schema, whose keys sort first, and then ingests the data of the chosen tables.
 func (r *tablesRestore) write(ctx context.Context, pairs kvclient.Iterator) error {
 	var meta []kvclient.Pair
 	key, val, ok, err := pairs.Next()
 	for ; err == nil && ok && key[0] <= 'm'; key, val, ok, err = pairs.Next() {
-		if !isOther(key) {
+		if !isClientKey(key) {
 			meta = append(meta, kvclient.Pair{Key: bytes.Clone(key), Value: bytes.Clone(val)})
 		}
 	}
@@ -123,10 +126,10 @@ func (r *tablesRestore) write(ctx context.Context, pairs kvclient.Iterator) erro
 			key, val, ok, err = pairs.Next()
 		}
 	}
-	return r.end(err)
+	return r.finishIngestion(err)
 }
 
-// prepare chooses the tables, and makes room for them.
+// prepare selects the tables, creates missing databases and reserves new table IDs.
 func (r *tablesRestore) prepare(ctx context.Context) error {
 	r.visible = r.backup.Visible()
 	names := r.Names
@@ -161,12 +164,12 @@ func (r *tablesRestore) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.done.ClusterTS = ts
+	r.result.ClusterTS = ts
 	for _, t := range r.chosen {
 		if t.View != nil {
 			continue
 		}
-		made, err := r.Catalog.PrepareRestored(ctx, r.backup, t.Table, t.as, r.nameOf)
+		made, err := r.Catalog.PrepareRestored(ctx, r.backup, t.Table, t.as, r.newName)
 		if err != nil {
 			return err
 		}
@@ -178,7 +181,7 @@ func (r *tablesRestore) prepare(ctx context.Context) error {
 	return nil
 }
 
-// choose adds a table, or all of a database. None of them may exist.
+// choose selects one table, or all tables of a database. It fails if a target name already exists.
 func (r *tablesRestore) choose(n Renamed) error {
 	tables := r.backup.Tables(n.From.DB)
 	if _, err := r.backup.RealDatabase(n.From.DB); err != nil {
@@ -208,7 +211,8 @@ func (r *tablesRestore) choose(n Renamed) error {
 	return nil
 }
 
-// parentsFirst puts tables behind those that their foreign keys refer to: replicas check the keys as they get the rows.
+// parentsFirst orders tables so that each follows the tables that its foreign keys reference. Replicas need this order because they
+// check foreign keys as they apply the rows.
 func parentsFirst(tables []chosenTable) []chosenTable {
 	left := make(map[schema.TableName]chosenTable, len(tables))
 	for _, t := range tables {
@@ -237,17 +241,17 @@ func lower(n schema.TableName) schema.TableName {
 	return schema.TableName{DB: strings.ToLower(n.DB), Name: strings.ToLower(n.Name)}
 }
 
-// nameOf is the name that a table of the backup has here.
-func (r *tablesRestore) nameOf(n schema.TableName) schema.TableName {
+// newName returns the name that a table of the backup has after the restore.
+func (r *tablesRestore) newName(n schema.TableName) schema.TableName {
 	if now, ok := r.names[lower(n)]; ok {
 		return now
 	}
 	return n
 }
 
-// skips has files left out that have no rows of the chosen tables.
-func (r *tablesRestore) skips(from, to []byte) bool {
-	if r.backup == nil { // the schema has not come to its end
+// canSkip reports whether the keys from..to contain no data of the chosen tables.
+func (r *tablesRestore) canSkip(from, to []byte) bool {
+	if r.backup == nil { // the schema is still being read
 		return false
 	}
 	for id := range r.ids {
@@ -259,44 +263,44 @@ func (r *tablesRestore) skips(from, to []byte) bool {
 	return true
 }
 
-// add writes a row or index entry of a chosen table under its new id.
+// add ingests a row or index entry under its new table ID. It ignores the keys of tables that were not chosen.
 func (r *tablesRestore) add(ctx context.Context, key, val []byte) error {
 	d, _, ok := catalog.DataOf(key)
 	id, chosen := r.ids[d[0]]
 	if !ok || !chosen || !r.visible.Has(key) {
 		return nil
 	}
-	if r.in == nil || d[0] != r.now {
-		if err := r.end(nil); err != nil {
+	if r.ingestion == nil || d[0] != r.currentID {
+		if err := r.finishIngestion(nil); err != nil {
 			return err
 		}
-		r.in, r.now = r.c.NewIngestion(ctx, r.done.ClusterTS), d[0]
+		r.ingestion, r.currentID = r.c.NewIngestion(ctx, r.result.ClusterTS), d[0]
 	}
 	if d[1] == 0 {
 		r.rows[id]++
 	}
-	r.done.Pairs, r.done.Bytes = r.done.Pairs+1, r.done.Bytes+int64(len(key)+len(val))
+	r.result.Pairs, r.result.Bytes = r.result.Pairs+1, r.result.Bytes+int64(len(key)+len(val))
 	r.key = append(tablekey.AppendTablePrefix(r.key[:0], id), key[tablekey.TablePrefixLen:]...)
-	return r.in.Add(r.key, val)
+	return r.ingestion.Add(r.key, val)
 }
 
-// end waits for what has been added. err is that of the caller.
-func (r *tablesRestore) end(err error) error {
-	if r.in == nil {
+// finishIngestion waits for the current ingestion, if any. err is the caller's error so far, which it passes on.
+func (r *tablesRestore) finishIngestion(err error) error {
+	if r.ingestion == nil {
 		return err
 	}
-	in := r.in
-	r.in = nil
+	in := r.ingestion
+	r.ingestion = nil
 	return in.End(err)
 }
 
-// publish adds the tables to the schema, and then what refers to them.
+// publish adds the tables to the schema, followed by the views and routines.
 func (r *tablesRestore) publish(ctx context.Context) error {
 	for len(r.tables) > 0 {
 		t := r.tables[0]
 		warnings, err := r.Catalog.PublishRestored(ctx, t)
 		if errors.As(err, new(*kvclient.UndeterminedError)) {
-			r.tables = r.tables[1:] // it may be there; if not, its rows go with this gateway's other reservations
+			r.tables = r.tables[1:] // may be published; if not, its rows are swept with this gateway's reservations
 		}
 		if err != nil {
 			return err
@@ -306,7 +310,7 @@ func (r *tablesRestore) publish(ctx context.Context) error {
 		for _, w := range warnings {
 			r.Warn(w)
 		}
-		r.count(t)
+		r.updateRowCounts(t)
 	}
 	for _, t := range r.chosen {
 		if t.View == nil {
@@ -331,8 +335,8 @@ func (r *tablesRestore) publish(ctx context.Context) error {
 	return nil
 }
 
-// count has the planner know how many rows a table has.
-func (r *tablesRestore) count(t *catalog.RestoredTable) {
+// updateRowCounts adds the restored row counts of t to the table statistics.
+func (r *tablesRestore) updateRowCounts(t *catalog.RestoredTable) {
 	delta := make(map[int64]int64)
 	for _, id := range t.PhysicalIDs() {
 		delta[id] = r.rows[id]

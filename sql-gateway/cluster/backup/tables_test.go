@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// row reads the one row of a query as text.
-func (r *rig) row(query string) string {
+// row returns the first column of a query's first row as text.
+func (r *fixture) row(query string) string {
 	r.Helper()
 	rows, err := r.db.Query(query)
 	require.NoError(r, err, query)
@@ -26,15 +26,19 @@ func (r *rig) row(query string) string {
 	return *vals[0].(*string)
 }
 
-// A database comes back under another name beside the one that there is: with its rows, indexes, counters, partitions, foreign keys, triggers, views and routines.
+// A database can be restored under a new name next to the original, with its rows, indexes, auto-increment counters, partitions,
+// foreign keys, triggers, views and routines.
 func TestRestoreUnderNewNames(t *testing.T) {
-	r := newRig(t)
-	place := filepath.Join(filepath.Dir(r.place.String()), "b")
-	r.exec("CREATE DATABASE shop DEFAULT CHARSET latin1", "CREATE PLACEMENT POLICY near FOLLOWERS=1", "CREATE PLACEMENT POLICY copied LEARNERS=1",
-		"CREATE TABLE shop.customers (id INT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(99), FULLTEXT (name), UNIQUE (name)) PLACEMENT POLICY near",
+	r := newFixture(t)
+	location := filepath.Join(filepath.Dir(r.location.String()), "b")
+	r.exec("CREATE DATABASE shop DEFAULT CHARSET latin1",
+		"CREATE PLACEMENT POLICY near FOLLOWERS=1", "CREATE PLACEMENT POLICY copied LEARNERS=1",
+		"CREATE TABLE shop.customers (id INT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(99), FULLTEXT (name), UNIQUE (name)) "+
+			"PLACEMENT POLICY near",
 		"CREATE TABLE shop.log (text TEXT)",
 		"CREATE TABLE shop.orders (id INT PRIMARY KEY, customer INT, FOREIGN KEY (customer) REFERENCES shop.customers (id))",
-		"CREATE TABLE shop.days (day INT PRIMARY KEY, n INT, KEY (n)) PARTITION BY HASH (day) (PARTITION a, PARTITION b PLACEMENT POLICY copied, PARTITION c)",
+		"CREATE TABLE shop.days (day INT PRIMARY KEY, n INT, KEY (n)) PARTITION BY HASH (day) "+
+			"(PARTITION a, PARTITION b PLACEMENT POLICY copied, PARTITION c)",
 		"CREATE VIEW shop.names AS SELECT c.name FROM shop.customers c JOIN shop.orders o ON o.customer = c.id",
 		"CREATE TRIGGER shop.noted AFTER INSERT ON shop.orders FOR EACH ROW INSERT INTO log VALUES (NEW.id)",
 		"CREATE FUNCTION shop.twice (n INT) RETURNS INT DETERMINISTIC RETURN 2 * n",
@@ -42,18 +46,20 @@ func TestRestoreUnderNewNames(t *testing.T) {
 		"CREATE EVENT shop.nightly ON SCHEDULE EVERY 1 DAY STARTS '2040-01-01' DO DELETE FROM log",
 		"INSERT INTO shop.customers (name) VALUES ('red fox'), ('blue whale')", "INSERT INTO shop.orders VALUES (1, 1), (2, 2), (3, 2)",
 		"INSERT INTO shop.days WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 100) SELECT i, i % 7 FROM n")
-	require.Equal(t, place, r.row("BACKUP DATABASE shop TO 'local://"+place+"'"))
+	require.Equal(t, location, r.row("BACKUP DATABASE shop TO 'local://"+location+"'"))
 	r.exec("DELETE FROM shop.orders", "DROP TABLE shop.days", "DROP PLACEMENT POLICY copied")
 
-	_, err := r.db.Exec("RESTORE DATABASE shop FROM '" + place + "'")
+	_, err := r.db.Exec("RESTORE DATABASE shop FROM '" + location + "'")
 	require.ErrorContains(t, err, "already exists")
-	require.Equal(t, place, r.row("RESTORE DATABASE shop AS old FROM '"+place+"'"))
+	require.Equal(t, location, r.row("RESTORE DATABASE shop AS old FROM '"+location+"'"))
 	for query, want := range map[string]string{
 		"SELECT GROUP_CONCAT(name ORDER BY name) FROM old.names":                  "blue whale,blue whale,red fox",
 		"SELECT COUNT(*) FROM old.customers WHERE MATCH (name) AGAINST ('whale')": "1",
 		"SELECT CONCAT_WS(' ', COUNT(*), SUM(day), SUM(n)) FROM old.days":         "100 5050 297",
 		"SELECT COUNT(*) FROM old.days WHERE n = 3":                               "14",
-		"SELECT CONCAT(partition_name, ' ', learners) FROM information_schema.partitions JOIN information_schema.placement_policies ON policy_name = tidb_placement_policy_name WHERE table_schema = 'old' AND table_name = 'days'": "b 1",
+		"SELECT CONCAT(partition_name, ' ', learners) FROM information_schema.partitions " +
+			"JOIN information_schema.placement_policies ON policy_name = tidb_placement_policy_name " +
+			"WHERE table_schema = 'old' AND table_name = 'days'": "b 1",
 		"SELECT old.twice(21)":    "42",
 		"CALL old.count_orders()": "3",
 		"SELECT COUNT(*) FROM information_schema.events WHERE event_schema = 'old'":                    "1",
@@ -62,63 +68,67 @@ func TestRestoreUnderNewNames(t *testing.T) {
 	} {
 		require.Equal(t, want, r.row(query), query)
 	}
-	r.exec("ADMIN CHECK TABLE old.customers, old.orders, old.days", "INSERT INTO old.customers (name) VALUES ('new')", "INSERT INTO old.orders SELECT 4, id FROM old.customers WHERE name = 'new'")
+	r.exec("ADMIN CHECK TABLE old.customers, old.orders, old.days", "INSERT INTO old.customers (name) VALUES ('new')",
+		"INSERT INTO old.orders SELECT 4, id FROM old.customers WHERE name = 'new'")
 	require.Equal(t, "4", r.row("SELECT COUNT(*) FROM old.log"))
 	_, err = r.db.Exec("INSERT INTO old.orders VALUES (5, 99)")
 	require.ErrorContains(t, err, "foreign key constraint fails")
 
-	r.row("RESTORE TABLE shop.days, shop.orders AS test.orders FROM '" + place + "'")
+	r.row("RESTORE TABLE shop.days, shop.orders AS test.orders FROM '" + location + "'")
 	require.Equal(t, "103", r.row("SELECT (SELECT COUNT(*) FROM shop.days) + (SELECT COUNT(*) FROM test.orders)"))
 
 	for statement, want := range map[string]string{
-		"RESTORE TABLE shop.none FROM '" + place + "'":              "doesn't exist",
-		"RESTORE TABLE shop.log AS l FROM '" + place + "' ONLINE=1": "doesn't yet support 'RESTORE with ONLINE'",
-		"BACKUP DATABASE * TO '../here'":                            "is not below the directory",
-		"BACKUP DATABASE * TO '/nowhere'":                           "is not below the directory",
-		"RESTORE TABLE t FROM 'b' ENCRYPTION_KEYFILE='/etc/passwd'": "is not below the directory",
-		"BACKUP TABLE shop.log TO '" + place + "'":                  "is not empty",
+		"RESTORE TABLE shop.none FROM '" + location + "'":              "doesn't exist",
+		"RESTORE TABLE shop.log AS l FROM '" + location + "' ONLINE=1": "doesn't yet support 'RESTORE with ONLINE'",
+		"BACKUP DATABASE * TO '../here'":                               "is not below the directory",
+		"BACKUP DATABASE * TO '/nowhere'":                              "is not below the directory",
+		"RESTORE TABLE t FROM 'b' ENCRYPTION_KEYFILE='/etc/passwd'":    "is not below the directory",
+		"BACKUP TABLE shop.log TO '" + location + "'":                  "is not empty",
 	} {
 		_, err := r.db.Exec(statement)
 		require.ErrorContains(t, err, want, statement)
 	}
 }
 
-// A restore that fails when most is there leaves nothing behind, and takes nothing away.
+// A restore that fails late removes everything that it added, and nothing that existed before.
 func TestFailedRestoreIsUndone(t *testing.T) {
-	r := newRig(t)
-	r.exec("CREATE DATABASE shop", "CREATE TABLE shop.a (id INT PRIMARY KEY)", "CREATE TABLE shop.b (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES shop.a (id))",
-		"CREATE VIEW shop.v AS SELECT * FROM shop.a", "CREATE PROCEDURE shop.first () SELECT 1", "CREATE PROCEDURE shop.second () SELECT 2",
+	r := newFixture(t)
+	r.exec("CREATE DATABASE shop", "CREATE TABLE shop.a (id INT PRIMARY KEY)",
+		"CREATE TABLE shop.b (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES shop.a (id))",
+		"CREATE VIEW shop.v AS SELECT * FROM shop.a",
+		"CREATE PROCEDURE shop.first () SELECT 1", "CREATE PROCEDURE shop.second () SELECT 2",
 		"CREATE DATABASE full", "CREATE TABLE full.own (id INT)", "CREATE PROCEDURE full.second () SELECT 3")
 	r.row("BACKUP DATABASE shop TO 'shop'")
 	_, err := r.db.Exec("RESTORE DATABASE shop AS full FROM 'shop'")
 	require.ErrorContains(t, err, "PROCEDURE second already exists")
 	require.Equal(t, "own", r.row("SELECT GROUP_CONCAT(table_name) FROM information_schema.tables WHERE table_schema = 'full'"))
-	require.Equal(t, "second", r.row("SELECT GROUP_CONCAT(routine_name) FROM information_schema.routines WHERE routine_schema = 'full'"))
+	require.Equal(t, "second",
+		r.row("SELECT GROUP_CONCAT(routine_name) FROM information_schema.routines WHERE routine_schema = 'full'"))
 	require.Equal(t, "3", r.row("CALL full.second()"))
 	r.exec("DROP PROCEDURE full.second")
 	r.row("RESTORE DATABASE shop AS full FROM 'shop'")
 	require.Equal(t, "2", r.row("CALL full.second()"))
 }
 
-// Tables come back as they were at any time of a log, also encrypted, and for those alone who may restore.
+// Tables can be restored to a point in time from a log, and from an encrypted backup. BACKUP and RESTORE require privileges.
 func TestRestoreTableToTime(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.exec("CREATE TABLE t (id INT PRIMARY KEY)", "INSERT INTO t VALUES (1)", "CREATE USER joe", "GRANT ALL ON test.* TO joe")
-	r.write()
+	r.flushLog()
 	r.exec("INSERT INTO t VALUES (2), (3)")
-	r.write()
-	r.row("RESTORE TABLE t AS again FROM '" + r.place.String() + "'")
+	r.flushLog()
+	r.row("RESTORE TABLE t AS again FROM '" + r.location.String() + "'")
 	require.Equal(t, "3", r.row("SELECT COUNT(*) FROM again"))
-	_, err := r.db.Exec("RESTORE TABLE t AS more FROM '" + r.place.String() + "' RESTORED_TS='2020-01-01 00:00:00'")
+	_, err := r.db.Exec("RESTORE TABLE t AS more FROM '" + r.location.String() + "' RESTORED_TS='2020-01-01 00:00:00'")
 	require.ErrorContains(t, err, "the oldest backup in")
-	require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(r.place.String()), "key"), []byte(strings.Repeat("0f", 32)), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(r.location.String()), "key"), []byte(strings.Repeat("0f", 32)), 0o600))
 	r.row("BACKUP TABLE again TO 'sealed' ENCRYPTION_KEYFILE='key' RATE_LIMIT=100 MB/SECOND")
 	_, err = r.db.Exec("RESTORE TABLE again AS more FROM 'sealed'")
 	require.Error(t, err)
 	r.row("RESTORE TABLE again AS more FROM 'sealed' ENCRYPTION_KEYFILE='key'")
 	require.Equal(t, "3", r.row("SELECT COUNT(*) FROM more"))
-	joe := r.as("joe")
-	_, err = joe.Exec("RESTORE TABLE t AS more FROM '" + r.place.String() + "'")
+	joe := r.connectAs("joe")
+	_, err = joe.Exec("RESTORE TABLE t AS more FROM '" + r.location.String() + "'")
 	require.ErrorContains(t, err, "SUPER or RESTORE_ADMIN")
 	_, err = joe.Exec("BACKUP TABLE t TO '/nowhere'")
 	require.ErrorContains(t, err, "SUPER or BACKUP_ADMIN")

@@ -15,16 +15,16 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
-// undoMax bounds the time for removing what a failed restore has added.
-const undoMax = time.Minute
+// undoTimeout bounds the rollback of a failed restore.
+const undoTimeout = time.Minute
 
-// additions are what a restore has added to a schema, in order.
+// additions records, in order, the schema objects that a restore has created.
 type additions struct {
 	catalog *catalog.Catalog
 	list    []addition
 }
 
-// addition is a TABLE, VIEW or DATABASE, or a routine of its kind. id is that of a table.
+// addition is one created object. kind is TABLE, VIEW, DATABASE or the kind of a routine. id is set for tables only.
 type addition struct {
 	kind string
 	schema.TableName
@@ -35,14 +35,14 @@ func (a *additions) add(kind string, name schema.TableName, id int64) {
 	a.list = append(a.list, addition{kind, name, id})
 }
 
-// undo removes everything again, the last first, also if ctx has ended.
+// undo drops the objects in reverse order, even if ctx is done.
 func (a *additions) undo(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(schema.WithoutForeignKeyChecks(context.WithoutCancel(ctx)), undoMax)
+	ctx, cancel := context.WithTimeout(schema.WithoutForeignKeyChecks(context.WithoutCancel(ctx)), undoTimeout)
 	defer cancel()
 	var errs []error
 	for _, x := range slices.Backward(a.list) {
 		if err := a.remove(ctx, &x); err != nil {
-			errs = append(errs, fmt.Errorf("%s %s.%s was added, and cannot be removed: %w", x.kind, x.DB, x.Name, err))
+			errs = append(errs, fmt.Errorf("cannot drop restored %s %s.%s: %w", x.kind, x.DB, x.Name, err))
 		}
 	}
 	return errors.Join(errs...)
@@ -57,14 +57,14 @@ func (a *additions) remove(ctx context.Context, x *addition) error {
 	ctx = changes.WithChange(ctx, &changes.SchemaChange{Statement: &changes.Statement{DB: x.DB, Text: text, NoForeignKeyWork: true}})
 	switch x.kind {
 	case "DATABASE":
-		if len(now.Tables(x.DB))+len(now.Routines(x.DB)) > 0 { // others have used it meanwhile
+		if len(now.Tables(x.DB))+len(now.Routines(x.DB)) > 0 { // another session has created objects in it
 			return nil
 		}
 		_, _, err := a.catalog.DropDatabase(ctx, &ast.DropDatabaseStmt{Name: ast.NewCIStr(x.DB)})
 		return err
 	case "TABLE", "VIEW":
-		if t, err := now.Table(x.DB, x.Name); err != nil || x.id != 0 && t.ID != x.id { // others were faster
-			return nil //nolint:nilerr // it is gone, which is what is wanted
+		if t, err := now.Table(x.DB, x.Name); err != nil || x.id != 0 && t.ID != x.id { // another session dropped or replaced it
+			return nil //nolint:nilerr // the object is already gone
 		}
 		name := &ast.TableName{Schema: ast.NewCIStr(x.DB), Name: ast.NewCIStr(x.Name)}
 		_, err := a.catalog.DropTables(ctx, x.DB, &ast.DropTableStmt{IsView: x.kind == "VIEW", Tables: []*ast.TableName{name}})

@@ -11,37 +11,39 @@ import (
 	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
-// Verify reads everything that a place has, and returns all that is wrong with it: damaged or missing files, and backups that were not finished.
+// Verify reads every file in the backup location and returns all problems: damaged or missing files, and unfinished backups.
 func (c *Contents) Verify(ctx context.Context, progress func(pairs, bytes int64)) error {
-	v := &verification{place: c.place, progress: progress}
+	v := &verification{location: c.location, progress: progress}
 	for _, dir := range c.unfinished {
-		v.add(fmt.Errorf("%s is incomplete: the backup was not finished", objectstore.Below(c.place, dir)))
+		v.add(fmt.Errorf("%s is incomplete: the backup was not finished", objectstore.Below(c.location, dir)))
 	}
 	var g errgroup.Group
 	g.SetLimit(segmentsMax)
 	for _, full := range c.Full {
-		from := objectstore.Below(c.place, full.Dir)
+		from := objectstore.Below(c.location, full.Dir)
 		for _, f := range full.Files {
 			g.Go(func() error { v.add(v.checkFile(ctx, from, f)); return nil })
 		}
 	}
 	for _, f := range c.rawFiles() {
-		g.Go(func() error { v.add(v.checkFile(ctx, c.place, f.File)); return nil })
+		g.Go(func() error { v.add(v.checkFile(ctx, c.location, f.File)); return nil })
 	}
 	for _, seg := range c.log {
 		if seg.name != "" {
 			g.Go(func() error { v.add(v.checkSegment(ctx, seg)); return nil })
 		}
 	}
-	return errors.Join(g.Wait(), context.Cause(ctx), errors.Join(v.wrong...))
+	return errors.Join(g.Wait(), context.Cause(ctx), errors.Join(v.errs...))
 }
 
+// verification collects the results of the concurrent checks of one Verify call. mu guards errs and the counters, and serializes
+// the calls to progress.
 type verification struct {
-	place    objectstore.Store
+	location objectstore.Store
 	progress func(pairs, bytes int64)
 
 	mu           sync.Mutex
-	wrong        []error
+	errs         []error
 	pairs, bytes int64
 }
 
@@ -49,11 +51,11 @@ func (v *verification) add(err error) {
 	if err != nil {
 		v.mu.Lock()
 		defer v.mu.Unlock()
-		v.wrong = append(v.wrong, err)
+		v.errs = append(v.errs, err)
 	}
 }
 
-func (v *verification) note(pairs, bytes int64) {
+func (v *verification) addProgress(pairs, bytes int64) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.pairs, v.bytes = v.pairs+pairs, v.bytes+bytes
@@ -63,7 +65,7 @@ func (v *verification) note(pairs, bytes int64) {
 }
 
 func (v *verification) checkFile(ctx context.Context, from objectstore.Store, f File) error {
-	r, err := open(ctx, from, f)
+	r, err := openFile(ctx, from, f)
 	if err != nil {
 		return err
 	}
@@ -73,12 +75,12 @@ func (v *verification) checkFile(ctx context.Context, from objectstore.Store, f 
 	if err = errors.Join(err, r.close()); err != nil {
 		return fmt.Errorf("%s: %w", from, err)
 	}
-	v.note(f.Pairs, f.Bytes)
+	v.addProgress(f.Pairs, f.Bytes)
 	return nil
 }
 
 func (v *verification) checkSegment(ctx context.Context, seg segment) error {
-	in, err := v.place.Get(ctx, seg.name)
+	in, err := v.location.Get(ctx, seg.name)
 	if err != nil {
 		return err
 	}
@@ -88,8 +90,8 @@ func (v *verification) checkSegment(ctx context.Context, seg segment) error {
 		return nil
 	})
 	if err = errors.Join(err, in.Close()); err != nil {
-		return fmt.Errorf("%s in %s: %w", seg.name, v.place, err)
+		return fmt.Errorf("%s in %s: %w", seg.name, v.location, err)
 	}
-	v.note(pairs, bytes)
+	v.addProgress(pairs, bytes)
 	return nil
 }

@@ -22,44 +22,45 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// SafePoints keep garbage collection from what is being read.
+// SafePoints manages the GC barriers that protect the versions that a backup reads.
 type SafePoints interface {
 	SetGCBarrier(ctx context.Context, id string, ts uint64, ttl time.Duration) error
 	DeleteGCBarrier(ctx context.Context, id string) error
 }
 
-// barrierTime is how long old versions stay after a backup has died.
-const barrierTime = 10 * time.Minute
+// barrierTTL is the TTL of a full backup's GC barrier. A crashed backup blocks garbage collection for at most this long.
+const barrierTTL = 10 * time.Minute
 
-// Options are what a backup needs besides the cluster's client. Manifest has what the client does not know, and may have a timestamp of the
-// past that is to be read.
+// Options configures Write. Manifest supplies the fields that the client cannot determine. If Manifest.TS is set, the backup is a
+// historical read at that timestamp.
 type Options struct {
-	To         objectstore.Store // has no objects
+	To         objectstore.Store // must be empty
 	SafePoints SafePoints
-	// Keyspaces gives the numbers of all keyspaces by their names; nil: there are none.
+	// Keyspaces returns the IDs of all keyspaces by name. It is nil if there are none.
 	Keyspaces func(ctx context.Context) (map[string]uint32, error)
 	Manifest  Manifest
-	// Names are the tables to back up, and databases where they have no table; nil: all, with accounts.
+	// Names lists the tables to back up; an entry without a table name selects a database. Nil selects everything, including
+	// accounts.
 	Names []schema.TableName
-	// Control says which resource group the requests for rows belong to; nil: none.
+	// Control, if not nil, assigns the scans to a resource group.
 	Control kvclient.ResourceControl
-	// Progress is told now and then what has been read; nil: nobody asks.
+	// Progress, if not nil, is called periodically with the totals read so far.
 	Progress func(pairs, bytes int64)
 	Logger   *slog.Logger
 }
 
-// clearMax is how long removing what a failed backup has written may take.
-const clearMax = time.Minute
+// cleanupTimeout bounds the removal of the files of a failed backup.
+const cleanupTimeout = time.Minute
 
-// Write backs a cluster up. After an error nothing is left in the place.
+// Write takes a full backup of a cluster. On error it deletes the files that it has written.
 func Write(ctx context.Context, c *kvclient.Client, o Options) (_ *Manifest, err error) {
 	if err := requireEmpty(ctx, o.To); err != nil {
 		return nil, err
 	}
 	defer func() {
 		if err != nil {
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), clearMax)
-			err = errors.Join(err, clear(ctx, o.To))
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+			err = errors.Join(err, deleteAll(ctx, o.To))
 			cancel()
 		}
 	}()
@@ -71,16 +72,16 @@ func Write(ctx context.Context, c *kvclient.Client, o Options) (_ *Manifest, err
 	if m.TS = cmp.Or(m.TS, now); m.TS > now {
 		return nil, errors.New("the time to back up is in the future")
 	}
-	release, err := o.hold(ctx)
+	release, err := o.holdGCBarrier(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("keep garbage collection from the backup's timestamp: %w", err)
+		return nil, fmt.Errorf("set GC barrier at the backup timestamp: %w", err)
 	}
 	defer release()
 	b := &copier{c: c, o: &o}
 	if b.api, err = c.APIVersion(ctx); err != nil {
 		return nil, err
 	}
-	if b.api != kvrpcpb.APIVersion_V1TTL { // which has no transactions
+	if b.api != kvrpcpb.APIVersion_V1TTL { // V1TTL has no transactions
 		if err := b.copySnapshot(ctx); err != nil {
 			return nil, err
 		}
@@ -93,10 +94,10 @@ func Write(ctx context.Context, c *kvclient.Client, o Options) (_ *Manifest, err
 	return m, m.write(ctx, o.To)
 }
 
-// copySnapshot copies what is written in transactions.
+// copySnapshot copies the transactional keys.
 func (b *copier) copySnapshot(ctx context.Context) (err error) {
 	m, store := &b.o.Manifest, catalog.FromClient(b.c)
-	ranges := rangesOf(b.api)
+	ranges := txnRanges(b.api)
 	if m.Part = b.o.Names != nil; m.Part {
 		if ranges, err = catalog.PartRanges(ctx, store, m.TS, b.o.Names); err != nil {
 			return err
@@ -115,22 +116,24 @@ func (b *copier) copySnapshot(ctx context.Context) (err error) {
 		return err
 	}
 	if lost != "" {
-		return fmt.Errorf("rows of table %s were removed while it was being read, by a gateway of an older release or for a full disk: back up again", lost)
+		return fmt.Errorf("rows of table %s were removed during the backup, by a gateway of an older release "+
+			"or because a disk was full: repeat the backup", lost)
 	}
 	m.Files = slices.DeleteFunc(b.files, func(f File) bool { return f.Pairs == 0 })
 	return nil
 }
 
-// copyRawKeys copies the keys of TiKV's raw API. While there are stores of earlier releases, which cannot give them, the backup has none.
+// copyRawKeys copies the keys of TiKV's raw API. It omits them, with a warning, if a store runs an earlier release that cannot
+// export them.
 func (b *copier) copyRawKeys(ctx context.Context) error {
 	raw, err := newRawKeys(ctx, b.api, b.o.Keyspaces)
 	if err != nil {
 		return err
 	}
-	w := &rawCopier{c: b.c, to: b.o.To, api: b.api, told: b.note}
+	w := &rawCopier{c: b.c, to: b.o.To, api: b.api, progress: b.addProgress}
 	raw.Files, err = w.copy(ctx)
 	if errors.Is(err, kvclient.ErrNoExport) {
-		b.o.Logger.Warn("the backup lacks the raw keys of TiKV clients", "err", err)
+		b.o.Logger.Warn("the backup does not include the raw keys of TiKV clients", "err", err)
 		return nil
 	}
 	b.o.Manifest.Raw = raw
@@ -144,8 +147,8 @@ func requireEmpty(ctx context.Context, to objectstore.Store) error {
 	return nil
 }
 
-// clear removes what a backup that failed has written.
-func clear(ctx context.Context, to objectstore.Store) error {
+// deleteAll deletes every object in to.
+func deleteAll(ctx context.Context, to objectstore.Store) error {
 	var errs []error
 	for o, err := range to.List(ctx, "") {
 		if err == nil {
@@ -156,10 +159,10 @@ func clear(ctx context.Context, to objectstore.Store) error {
 	return errors.Join(errs...)
 }
 
-// hold keeps the versions of the backup's timestamp until release.
-func (o *Options) hold(ctx context.Context) (release func(), err error) {
+// holdGCBarrier sets a GC barrier at the backup timestamp and renews it in the background until release is called.
+func (o *Options) holdGCBarrier(ctx context.Context) (release func(), err error) {
 	id, ts := "backup-"+strconv.FormatUint(o.Manifest.TS, 10), o.Manifest.TS
-	if err := o.SafePoints.SetGCBarrier(ctx, id, ts, barrierTime); err != nil {
+	if err := o.SafePoints.SetGCBarrier(ctx, id, ts, barrierTTL); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -170,10 +173,10 @@ func (o *Options) hold(ctx context.Context) (release func(), err error) {
 			select {
 			case <-ctx.Done():
 				return
-			case <-time.After(barrierTime / 10):
+			case <-time.After(barrierTTL / 10):
 			}
-			if err := o.SafePoints.SetGCBarrier(ctx, id, ts, barrierTime); err != nil { // reads fail once it is too late
-				o.Logger.Warn("cannot hold garbage collection back for the backup; trying again", "err", err)
+			if err := o.SafePoints.SetGCBarrier(ctx, id, ts, barrierTTL); err != nil { // reads fail if GC passes ts
+				o.Logger.Warn("cannot renew the backup's GC barrier; retrying", "err", err)
 			}
 		}
 	}()
@@ -183,17 +186,17 @@ func (o *Options) hold(ctx context.Context) (release func(), err error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 		defer cancel()
 		if err := o.SafePoints.DeleteGCBarrier(ctx, id); err != nil {
-			o.Logger.Warn("garbage collection is held back for some minutes more", "err", err)
+			o.Logger.Warn("cannot delete the backup's GC barrier; it expires in a few minutes", "err", err)
 		}
 	}, nil
 }
 
-// copier copies regions side by side.
+// copier copies regions concurrently. Each task writes only its own element of files; the counters are atomic.
 type copier struct {
 	c            *kvclient.Client
 	o            *Options
 	api          kvrpcpb.APIVersion
-	files        []File // by task
+	files        []File // indexed by task
 	pairs, bytes atomic.Int64
 }
 
@@ -209,13 +212,13 @@ func (b *copier) copy(ctx context.Context, tasks []kvclient.Task) error {
 	return g.Wait()
 }
 
-// reportEvery is the number of pairs after which progress is told.
+// reportEvery is the number of pairs between progress reports.
 const reportEvery = 1 << 14
 
-// errNoPairs keeps an empty file from being written.
+// errNoPairs aborts a Put, so that no empty file is written.
 var errNoPairs = errors.New("no pairs")
 
-// copyTask writes the file of one region; there is none if that has no pairs.
+// copyTask writes the data file of one region. An empty region gets no file.
 func (b *copier) copyTask(ctx context.Context, name string, task kvclient.Task) (file File, err error) {
 	err = b.o.To.Put(ctx, name, func(out io.Writer) error {
 		w, err := newWriter(out, name)
@@ -241,8 +244,8 @@ func (b *copier) copyTask(ctx context.Context, name string, task kvclient.Task) 
 	return file, nil
 }
 
-// note adds to what has been read.
-func (b *copier) note(pairs, bytes int64) {
+// addProgress adds to the totals and reports them.
+func (b *copier) addProgress(pairs, bytes int64) {
 	pairs, bytes = b.pairs.Add(pairs), b.bytes.Add(bytes)
 	if b.o.Progress != nil {
 		b.o.Progress(pairs, bytes)
@@ -256,7 +259,7 @@ func (b *copier) copyRange(ctx context.Context, w *writer, r kvclient.KeyRange) 
 	}
 	it := snap.Scan(ctx, r, false)
 	defer it.Close()
-	for told := w.file; ; {
+	for reported := w.file; ; {
 		key, val, ok, err := it.Next()
 		if err == nil && ok {
 			err = w.add(key, val)
@@ -264,9 +267,9 @@ func (b *copier) copyRange(ctx context.Context, w *writer, r kvclient.KeyRange) 
 		if err != nil {
 			return err
 		}
-		if !ok || w.file.Pairs-told.Pairs >= reportEvery {
-			b.note(w.file.Pairs-told.Pairs, w.file.Bytes-told.Bytes)
-			told = w.file
+		if !ok || w.file.Pairs-reported.Pairs >= reportEvery {
+			b.addProgress(w.file.Pairs-reported.Pairs, w.file.Bytes-reported.Bytes)
+			reported = w.file
 		}
 		if !ok {
 			return nil
