@@ -1,8 +1,9 @@
-// Package resourcegroup holds statements to the limits of their resource groups: request units by the second, priority, and bounds for single
-// statements.
+// Package resourcegroup enforces the limits of resource groups on statements: request units per second, priority, and per-statement
+// limits for runaway queries.
 //
-// A request unit (RU) is, as in TiDB, a common measure of what a statement takes: see Cost. A group may use RU_PER_SEC of them in the whole
-// cluster. Each gateway gives out an equal part of that; a statement waits while its group has used more than its part.
+// As in TiDB, a request unit (RU) is a single measure of the resources that a statement consumes; see Cost. RU_PER_SEC limits a
+// group across the whole cluster. Each gateway enforces an equal share of that rate with a token bucket. A statement waits while
+// its group's bucket is in debt.
 package resourcegroup
 
 import (
@@ -18,44 +19,46 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Options of a Governor.
+// Options configures a Governor.
 type Options struct {
 	Now    func() time.Time
 	Sleep  func(ctx context.Context, d time.Duration) error
 	Logger *slog.Logger
 }
 
-// Governor knows what the resource groups have used at one gateway. Safe for concurrent use.
+// Governor tracks the consumption of the resource groups on one gateway. It is shared by all sessions and safe for concurrent use.
+//
+// mu guards buckets, their contents and running. running is the sum of the running counts of all buckets.
 type Governor struct {
 	opts       Options
 	priorities *priority.Scheduler
 	gateways   atomic.Int64
 
 	mu      sync.Mutex
-	buckets map[string]*bucket // by lower-case name of the group
-	running int                // statements
+	buckets map[string]*bucket // by lower-case group name
+	running int                // running statements of all groups
 }
 
-// New makes a Governor for a cluster with one gateway.
+// New returns a Governor. It assumes a single gateway until SetGateways is called.
 func New(o Options) *Governor {
 	g := &Governor{opts: o, priorities: priority.NewScheduler(o.Now, o.Sleep), buckets: make(map[string]*bucket)}
 	g.gateways.Store(1)
 	return g
 }
 
-// SetGateways says how many gateways share the limits.
+// SetGateways sets the number of gateways that share each group's rate.
 func (g *Governor) SetGateways(n int) { g.gateways.Store(int64(max(n, 1))) }
 
-// bucket has the request units that a group may still use. It fills with time, up to those of a second.
+// bucket is the token bucket of a group. It holds at most one second's worth of request units.
 type bucket struct {
 	units   ratelimit.Bucket
-	running int // statements
+	running int // running statements of the group
 }
 
-// debtMax bounds for how long a group pays for a statement that has used more than anybody could foresee.
+// debtMax bounds how long a group waits to repay the debt of an unexpectedly expensive statement.
 const debtMax = 30 * time.Second
 
-// waitStep is how often a waiting statement checks whether its group's limit has changed.
+// waitStep is the interval at which a waiting statement recomputes its delay, so that it notices a changed limit.
 const waitStep = 100 * time.Millisecond
 
 func (g *Governor) bucket(name string) *bucket {
@@ -68,15 +71,16 @@ func (g *Governor) bucket(name string) *bucket {
 	return b
 }
 
-// enter and leave count the statements of a group.
-func (g *Governor) enter(group *schema.ResourceGroup, n int) {
+// addRunning adds n to the number of running statements of group.
+func (g *Governor) addRunning(group *schema.ResourceGroup, n int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.running += n
 	g.bucket(group.Name).running += n
 }
 
-// delay returns how long a statement of the group has to wait for request units.
+// delay returns how long a statement of the group has to wait for request units. A burstable group does not wait while no other
+// group has running statements.
 func (g *Governor) delay(group *schema.ResourceGroup) time.Duration {
 	if group.RUPerSec == 0 {
 		return 0

@@ -42,24 +42,25 @@ func (f *fixture) run(t *testing.T, group *schema.ResourceGroup, rows uint64) ti
 func TestStatementsWaitForRequestUnits(t *testing.T) {
 	f := newFixture()
 	group := &schema.ResourceGroup{Name: "g", RUPerSec: 100, Priority: ast.MediumPriorityValue}
-	require.Zero(t, f.run(t, group, 350), "the first one does not know what it takes")
+	require.Zero(t, f.run(t, group, 350), "the cost of the first statement is charged only when it ends")
 	require.InDelta(t, 2.5, f.run(t, group, 0).Seconds(), 0.01)
 	require.Zero(t, f.run(t, &schema.ResourceGroup{Name: "other", RUPerSec: 1}, 0))
 
 	f.SetGateways(2)
 	f.run(t, group, 100)
-	require.InDelta(t, 2, f.run(t, group, 0).Seconds(), 0.01, "each gateway gives out half")
+	require.InDelta(t, 2, f.run(t, group, 0).Seconds(), 0.01, "each gateway enforces half of the rate")
 
 	f.run(t, group, 1_000_000)
 	require.InDelta(t, debtMax.Seconds(), f.run(t, group, 0).Seconds(), 0.01)
 }
 
-func TestBurstableGroupsUseWhatIsFree(t *testing.T) {
+func TestBurstableGroupUsesIdleCapacity(t *testing.T) {
 	f := newFixture()
 	group := &schema.ResourceGroup{Name: "g", RUPerSec: 100, Burstable: true}
 	f.run(t, group, 1000)
 	require.Zero(t, f.run(t, group, 0))
-	other, err := f.Begin(context.Background(), &schema.ResourceGroup{Name: "other"}, Host{Stores: func() insight.Stores { return insight.Stores{} }})
+	host := Host{Stores: func() insight.Stores { return insight.Stores{} }}
+	other, err := f.Begin(context.Background(), &schema.ResourceGroup{Name: "other"}, host)
 	require.NoError(t, err)
 	require.NotZero(t, f.run(t, group, 0))
 	other.End(0)
@@ -75,7 +76,10 @@ func TestRunawayQueries(t *testing.T) {
 	}{
 		{schema.QueryLimit{ProcessedKeys: 10, Action: schema.ActionDryRun}, "g", ast.HighPriorityValue, ""},
 		{schema.QueryLimit{ProcessedKeys: 10, Action: schema.ActionCooldown}, "g", ast.LowPriorityValue, ""},
-		{schema.QueryLimit{ProcessedKeys: 100, RU: 1, Action: schema.ActionSwitchGroup, SwitchGroup: "slow"}, "slow", ast.LowPriorityValue, ""},
+		{
+			schema.QueryLimit{ProcessedKeys: 100, RU: 1, Action: schema.ActionSwitchGroup, SwitchGroup: "slow"},
+			"slow", ast.LowPriorityValue, "",
+		},
 		{
 			schema.QueryLimit{ProcessedKeys: 10, Action: schema.ActionKill}, "g", ast.HighPriorityValue,
 			"Query execution was interrupted, identified as runaway query [PROCESSED_KEYS = 10]",
@@ -111,7 +115,7 @@ func TestRunawayQueries(t *testing.T) {
 	}
 }
 
-// A statement that meets a watch goes on as that says, or not at all, and gives no rise to another one.
+// A statement that matches a runaway watch gets the watch's action and does not create another watch.
 func TestWatchedStatements(t *testing.T) {
 	slow := &schema.ResourceGroup{Name: "slow", Priority: ast.LowPriorityValue}
 	group := &schema.ResourceGroup{
@@ -161,11 +165,15 @@ func TestWatchedStatements(t *testing.T) {
 	}
 }
 
-func TestTimeLimitLeavesLaterStatementsAlone(t *testing.T) {
+func TestTimeLimitDoesNotFireAfterEnd(t *testing.T) {
 	f := newFixture()
 	killed := make(chan error, 2)
 	group := &schema.ResourceGroup{Name: "g", QueryLimit: &schema.QueryLimit{ExecElapsed: time.Millisecond, Action: schema.ActionKill}}
-	host := Host{Stores: func() insight.Stores { return insight.Stores{} }, Interrupt: func(err error) { killed <- err }, Log: func() []any { return nil }}
+	host := Host{
+		Stores:    func() insight.Stores { return insight.Stores{} },
+		Interrupt: func(err error) { killed <- err },
+		Log:       func() []any { return nil },
+	}
 	s, err := f.Begin(context.Background(), group, host)
 	require.NoError(t, err)
 	require.EqualError(t, <-killed, "Query execution was interrupted, identified as runaway query [EXEC_ELAPSED = 1ms]")
@@ -175,6 +183,6 @@ func TestTimeLimitLeavesLaterStatementsAlone(t *testing.T) {
 	s, err = f.Begin(context.Background(), group, host)
 	require.NoError(t, err)
 	s.End(0)
-	s.exceeds("a timer that fired just before the end")
+	s.markRunaway("a timer that fired just before the end")
 	require.Empty(t, killed)
 }

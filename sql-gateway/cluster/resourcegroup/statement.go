@@ -16,88 +16,92 @@ import (
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
-// Cost is what a statement takes in request units: 1/4 for itself, 1/8 for each request to the coprocessor, 1 for 3 ms that a store computes, and
-// 1 for each row that it changes.
+// Cost returns the cost of a statement in request units: a base of 1/4, plus 1/8 per coprocessor request, 1 per 3 ms of processing
+// time on the stores, and 1 per changed row.
 func Cost(stores insight.Stores, changed uint64) float64 {
 	return 1./4 + float64(stores.Tasks)/8 + float64(stores.Process)/float64(3*time.Millisecond) + float64(changed)
 }
 
-// Host is what runs a statement.
+// Host is the interface to the session that runs a statement.
 type Host struct {
-	// Stores tells what the stores have done for it so far.
+	// Stores returns the work that the stores have done for the statement so far.
 	Stores func() insight.Stores
-	// Interrupt ends it with an error.
+	// Interrupt aborts the statement with an error.
 	Interrupt func(error)
-	// Find returns another group, nil if there is none.
+	// Find returns the named resource group, or nil.
 	Find func(name string) *schema.ResourceGroup
-	// Log gives what identifies the statement in the log. Any goroutine may call it.
+	// Log returns log attributes that identify the statement. Any goroutine may call it.
 	Log func() []any
-	// Watch is one that the statement meets from its beginning; nil: there is none.
+	// Watch is a runaway watch that the statement matches before it starts, or nil.
 	Watch *schema.RunawayWatch
-	// Quarantine begins to watch for others like the statement, which has exceeded a bound. Any goroutine may call it.
+	// Quarantine adds a runaway watch for statements like this one, which has exceeded the limit rule. Any goroutine may call it.
 	Quarantine func(rule string)
 }
 
-// Statement is one that runs in a resource group. A nil Statement has no limits. Safe for concurrent use.
+// Statement is a statement that runs in a resource group. A nil Statement has no limits.
+//
+// The session owns it from Begin to End. It is safe for concurrent use by the statement's workers and the EXEC_ELAPSED timer. mu
+// guards charged, runaway and watched; pacing guards pacer. The lock order is mu, pacing, Governor.mu. Until End, the statement is
+// counted as running in the group that assigned points to.
 type Statement struct {
-	g     *Governor
-	host  Host
-	limit *schema.QueryLimit // of the group that it began in; nil: there is none
-	force atomic.Pointer[inForce]
-	timer *time.Timer // of EXEC_ELAPSED; nil: there is no such bound
+	g        *Governor
+	host     Host
+	limit    *schema.QueryLimit // limit of the group that the statement started in, or nil
+	assigned atomic.Pointer[assignment]
+	timer    *time.Timer // enforces EXEC_ELAPSED; nil without that limit
 
 	pacing sync.Mutex // held during pauses
 	pacer  priority.Pacer
 
-	mu      sync.Mutex // taken before pacing
+	mu      sync.Mutex
 	charged float64
-	runaway bool // also after the end: nothing is done about the statement any more
-	watched bool // it has met a watch
+	runaway bool // the runaway action was applied, or the statement has ended
+	watched bool // the statement has matched a runaway watch
 }
 
-// inForce is the group that a statement runs in, and how its requests to stores say so.
-type inForce struct {
+// assignment is the current group of a statement and the resource control context that its store requests carry.
+type assignment struct {
 	group   *schema.ResourceGroup
 	control *kvrpcpb.ResourceControlContext
 }
 
-func newInForce(group *schema.ResourceGroup, priority uint64) *inForce {
-	return &inForce{group, &kvrpcpb.ResourceControlContext{ResourceGroupName: group.Name, OverridePriority: priority}}
+func newAssignment(group *schema.ResourceGroup, priority uint64) *assignment {
+	return &assignment{group, &kvrpcpb.ResourceControlContext{ResourceGroupName: group.Name, OverridePriority: priority}}
 }
 
-// Begin waits until the group may run another statement, unless a watch forbids that.
+// Begin starts a statement in group, waiting until the group has request units. It fails if host.Watch kills the statement.
 func (g *Governor) Begin(ctx context.Context, group *schema.ResourceGroup, host Host) (*Statement, error) {
 	s := &Statement{g: g, host: host, limit: group.QueryLimit}
-	s.force.Store(newInForce(group, group.Priority))
-	g.enter(group, 1)
+	s.assigned.Store(newAssignment(group, group.Priority))
+	g.addRunning(group, 1)
 	err := s.Meet(host.Watch)
 	if err == nil {
-		err = g.await(ctx, s.force.Load().group)
+		err = g.await(ctx, s.assigned.Load().group)
 	}
 	if err != nil {
-		g.enter(s.force.Load().group, -1)
+		g.addRunning(s.assigned.Load().group, -1)
 		return nil, err
 	}
 	now, p := g.opts.Now(), priority.Priority(s.Control().OverridePriority)
 	s.pacer = g.priorities.Pacer(p, now)
 	g.priorities.Note(p, now)
 	if l := s.limit; l != nil && l.ExecElapsed > 0 {
-		s.timer = time.AfterFunc(l.ExecElapsed, func() { s.exceeds("EXEC_ELAPSED = " + l.ExecElapsed.String()) })
+		s.timer = time.AfterFunc(l.ExecElapsed, func() { s.markRunaway("EXEC_ELAPSED = " + l.ExecElapsed.String()) })
 	}
 	return s, nil
 }
 
-// Background begins a task of the gateway's own, which makes room for all statements and has no other limits.
+// Background starts an internal task of the gateway. The task runs at low priority and has no other limits.
 func (g *Governor) Background() *Statement {
 	group := &schema.ResourceGroup{Name: schema.DefaultResourceGroup, Priority: ast.LowPriorityValue}
 	s := &Statement{g: g, host: Host{Stores: func() insight.Stores { return insight.Stores{} }}}
-	s.force.Store(newInForce(group, group.Priority))
+	s.assigned.Store(newAssignment(group, group.Priority))
 	s.pacer = g.priorities.Pacer(priority.Low, g.opts.Now())
-	g.enter(group, 1)
+	g.addRunning(group, 1)
 	return s
 }
 
-// End takes the costs of a statement that has changed so many rows.
+// End charges the remaining cost of the statement. changed is the number of rows that it changed.
 func (s *Statement) End(changed uint64) {
 	if s == nil {
 		return
@@ -109,18 +113,19 @@ func (s *Statement) End(changed uint64) {
 	s.runaway = true
 	s.mu.Unlock()
 	s.charge(Cost(s.host.Stores(), changed))
-	s.g.enter(s.force.Load().group, -1)
+	s.g.addRunning(s.assigned.Load().group, -1)
 }
 
-// Control is what requests to stores say of the statement.
+// Control returns the resource control context for the statement's store requests.
 func (s *Statement) Control() *kvrpcpb.ResourceControlContext {
 	if s == nil {
 		return nil
 	}
-	return s.force.Load().control
+	return s.assigned.Load().control
 }
 
-// Admit is called before each request to the coprocessor.
+// Admit is called before each coprocessor request. It charges the cost so far, checks the runaway limits, and waits for request
+// units.
 func (s *Statement) Admit(ctx context.Context) error {
 	stores := s.host.Stores()
 	cost := Cost(stores, 0)
@@ -128,14 +133,15 @@ func (s *Statement) Admit(ctx context.Context) error {
 	switch l := s.limit; {
 	case l == nil:
 	case l.ProcessedKeys > 0 && stores.ProcessedKeys > uint64(l.ProcessedKeys):
-		s.exceeds(fmt.Sprintf("PROCESSED_KEYS = %d", l.ProcessedKeys))
+		s.markRunaway(fmt.Sprintf("PROCESSED_KEYS = %d", l.ProcessedKeys))
 	case l.RU > 0 && cost > float64(l.RU):
-		s.exceeds(fmt.Sprintf("RU = %d", l.RU))
+		s.markRunaway(fmt.Sprintf("RU = %d", l.RU))
 	}
-	return s.g.await(ctx, s.force.Load().group)
+	return s.g.await(ctx, s.assigned.Load().group)
 }
 
-// Yield is called between batches that the gateway computes with. It lets more urgent statements go first.
+// Yield is called between the batches that the gateway processes. It pauses the statement in favour of statements with a higher
+// priority.
 func (s *Statement) Yield(ctx context.Context) error {
 	if s == nil {
 		return nil
@@ -148,34 +154,34 @@ func (s *Statement) Yield(ctx context.Context) error {
 	return nil
 }
 
-// Resume says that a batch has come, which was waited for.
+// Resume records that the statement has finished waiting for a batch.
 func (s *Statement) Resume() {
 	s.pacing.Lock()
 	defer s.pacing.Unlock()
 	s.pacer.Resume(s.g.opts.Now())
 }
 
-// charge brings what the group has paid for the statement up to cost.
+// charge charges the group for the part of the total cost that it has not paid yet.
 func (s *Statement) charge(cost float64) {
 	s.mu.Lock()
 	more := cost - s.charged
 	s.charged = max(s.charged, cost)
 	s.mu.Unlock()
-	s.g.charge(s.force.Load().group, more)
+	s.g.charge(s.assigned.Load().group, more)
 }
 
-// RunawayError ends a statement that exceeds the QUERY_LIMIT of its group.
+// RunawayError aborts a statement that exceeds the QUERY_LIMIT of its group.
 type RunawayError struct{ Rule string }
 
 func (e *RunawayError) Error() string {
 	return "Query execution was interrupted, identified as runaway query [" + e.Rule + "]"
 }
 
-// MySQLCode is TiDB's.
+// MySQLCode returns TiDB's error code.
 func (e *RunawayError) MySQLCode() uint16 { return 8253 }
 
-// exceeds does once what the group wants done about a runaway query.
-func (s *Statement) exceeds(rule string) {
+// markRunaway applies the QUERY_LIMIT action, at most once per statement. rule describes the exceeded limit.
+func (s *Statement) markRunaway(rule string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.runaway {
@@ -185,23 +191,24 @@ func (s *Statement) exceeds(rule string) {
 	if s.limit.Watch != "" && !s.watched {
 		s.host.Quarantine(rule)
 	}
-	s.treat(s.limit.Action, s.limit.SwitchGroup, "rule", rule)
+	s.applyAction(s.limit.Action, s.limit.SwitchGroup, "rule", rule)
 	if s.limit.Action == schema.ActionKill {
 		s.host.Interrupt(&RunawayError{rule})
 	}
 }
 
-// QuarantineError ends a statement that meets a watch for runaway queries.
+// QuarantineError aborts a statement that matches a runaway watch.
 type QuarantineError struct{}
 
 func (*QuarantineError) Error() string {
 	return "Quarantined and interrupted because of being in runaway watch list"
 }
 
-// MySQLCode is TiDB's.
+// MySQLCode returns TiDB's error code.
 func (*QuarantineError) MySQLCode() uint16 { return 8254 }
 
-// Meet does what a watch wants done about the statement. If that is to end it, it returns the error. Of several watches the first counts.
+// Meet applies the action of a runaway watch that the statement matches. It returns a QuarantineError if the action is KILL. Only
+// the first matching watch applies.
 func (s *Statement) Meet(w *schema.RunawayWatch) error {
 	if w == nil {
 		return nil
@@ -212,33 +219,34 @@ func (s *Statement) Meet(w *schema.RunawayWatch) error {
 		return nil
 	}
 	s.watched = true
-	s.treat(w.Action, w.SwitchGroup, "watch", w.ID)
+	s.applyAction(w.Action, w.SwitchGroup, "watch", w.ID)
 	if w.Action == schema.ActionKill {
 		return new(QuarantineError)
 	}
 	return nil
 }
 
-// treat notes a runaway query, and has it go on as an action says. why is for the log.
-func (s *Statement) treat(action, switchGroup string, why ...any) {
-	from := s.force.Load().group
+// applyAction logs a runaway query and applies a COOLDOWN or SWITCH_GROUP action. why holds log attributes. The caller handles
+// KILL.
+func (s *Statement) applyAction(action, switchGroup string, why ...any) {
+	from := s.assigned.Load().group
 	s.g.opts.Logger.Warn("runaway query", slices.Concat([]any{"group", from.Name}, why, []any{"action", action}, s.host.Log())...)
 	switch action {
 	case schema.ActionCooldown:
-		s.move(from, ast.LowPriorityValue)
+		s.reassign(from, ast.LowPriorityValue)
 	case schema.ActionSwitchGroup:
 		if to := s.host.Find(switchGroup); to != nil {
-			s.move(to, to.Priority)
+			s.reassign(to, to.Priority)
 		}
 	}
 }
 
-// move has the statement go on in a group with a priority.
-func (s *Statement) move(to *schema.ResourceGroup, p uint64) {
+// reassign moves the statement to group to, with priority p.
+func (s *Statement) reassign(to *schema.ResourceGroup, p uint64) {
 	s.pacing.Lock()
 	defer s.pacing.Unlock()
-	from := s.force.Swap(newInForce(to, p)).group
-	s.g.enter(from, -1)
-	s.g.enter(to, 1)
+	from := s.assigned.Swap(newAssignment(to, p)).group
+	s.g.addRunning(from, -1)
+	s.g.addRunning(to, 1)
 	s.pacer = s.g.priorities.Pacer(priority.Priority(p), s.g.opts.Now())
 }
