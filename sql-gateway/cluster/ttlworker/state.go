@@ -11,53 +11,54 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// statePrefix begins the keys of States, by table id.
+// statePrefix is the key prefix of State records. The table ID follows it.
 const statePrefix = "m_ttl_"
 
 const (
-	// historyTime is how long jobs are remembered, and historyMax how many of a table.
-	historyTime = 90 * 24 * time.Hour
-	historyMax  = 100
+	// historyRetention is how long finished jobs are kept. historyMax is the maximum length of a table's history.
+	historyRetention = 90 * 24 * time.Hour
+	historyMax       = 100
 )
 
-// Job is one search for expired rows of a table.
+// Job is one pass that deletes the expired rows of a table.
 type Job struct {
 	ID    string    `json:"id"`
-	Owner string    `json:"owner"` // the gateway
+	Owner string    `json:"owner"` // ID of the gateway that runs the job
 	Start time.Time `json:"start"`
-	// Expire is the time whose rows had just expired at Start.
+	// Expire is the expiry cutoff: rows with this time had just expired at Start.
 	Expire time.Time `json:"expire"`
-	// Seen is when the job has told last what it has done.
+	// Seen is the time of the job's last heartbeat, which saves its progress.
 	Seen    time.Time `json:"seen"`
 	Finish  time.Time `json:"finish"`
 	Deleted uint64    `json:"deleted"`
-	// Status is running, finished, cancelled, timeout (its gateway has died) or error.
+	// Status is running, finished, cancelled, timeout (the owner has died) or error.
 	Status string `json:"status"`
 	Error  string `json:"error,omitempty"`
 }
 
-// State is what is known of a table's jobs.
+// State is the stored record of a table's TTL jobs.
 type State struct {
 	Table    int64  `json:"table"`
-	DB, Name string // when the last job began
+	DB, Name string // as of the start of the latest job
 	Current  *Job   `json:"current,omitempty"`
 	Last     *Job   `json:"last,omitempty"`
-	// History has those before Last, the latest first.
+	// History lists the jobs before Last, newest first.
 	History []Job `json:"history,omitempty"`
 }
 
-// end makes the current job the last one.
-func (s *State) end(now time.Time, status string) {
+// finishCurrent ends the current job with status and makes it Last. It moves the previous Last to the history and trims the
+// history.
+func (s *State) finishCurrent(now time.Time, status string) {
 	if s.Last != nil {
 		s.History = slices.Insert(s.History, 0, *s.Last)
-		s.History = slices.DeleteFunc(s.History, func(j Job) bool { return now.Sub(j.Finish) > historyTime })
+		s.History = slices.DeleteFunc(s.History, func(j Job) bool { return now.Sub(j.Finish) > historyRetention })
 		s.History = s.History[:min(len(s.History), historyMax)]
 	}
 	s.Last, s.Current = s.Current, nil
 	s.Last.Finish, s.Last.Status = now, status
 }
 
-// Jobs lists all jobs that are remembered, the latest first.
+// Jobs returns all recorded jobs, newest first.
 func (s *State) Jobs() []Job {
 	var out []Job
 	for _, j := range []*Job{s.Current, s.Last} {
@@ -89,25 +90,25 @@ func Load(ctx context.Context, c *kvclient.Client) (map[int64]State, error) {
 		}
 		var s State
 		if err := json.Unmarshal(val, &s); err != nil {
-			return nil, fmt.Errorf("record of a TTL job: %w", err)
+			return nil, fmt.Errorf("decode TTL job state: %w", err)
 		}
 		out[s.Table] = s
 	}
 }
 
-func save(ctx context.Context, c *kvclient.Client, s State) error {
+func saveState(ctx context.Context, c *kvclient.Client, s State) error {
 	val, err := json.Marshal(s)
 	if err != nil {
 		return err
 	}
-	return write(ctx, c, func(txn *kvclient.Txn) error { return txn.Set(stateKey(s.Table), val) })
+	return runInTxn(ctx, c, func(txn *kvclient.Txn) error { return txn.Set(stateKey(s.Table), val) })
 }
 
-func remove(ctx context.Context, c *kvclient.Client, table int64) error {
-	return write(ctx, c, func(txn *kvclient.Txn) error { return txn.Delete(stateKey(table)) })
+func deleteState(ctx context.Context, c *kvclient.Client, table int64) error {
+	return runInTxn(ctx, c, func(txn *kvclient.Txn) error { return txn.Delete(stateKey(table)) })
 }
 
-func write(ctx context.Context, c *kvclient.Client, do func(*kvclient.Txn) error) error {
+func runInTxn(ctx context.Context, c *kvclient.Client, do func(*kvclient.Txn) error) error {
 	txn, err := c.Begin(ctx)
 	if err != nil {
 		return err

@@ -1,8 +1,8 @@
-// Package ttlworker deletes the rows of tables whose time to live is over.
+// Package ttlworker deletes the expired rows of tables that have a TTL.
 //
-// Every gateway runs a Worker. The one that leads starts a job for each table when TTL_JOB_INTERVAL has passed since the last one began.
-// A job deletes what had expired when it began, in small transactions, and so can end at any time: the next one goes on. What jobs have done is
-// kept in records of the meta key space, under m_ttl.
+// Every gateway runs a Worker. The elected leader starts a job for a table when TTL_JOB_INTERVAL has passed since the table's last
+// job started. A job deletes the rows that had expired at its start. It uses small transactions, so it can stop at any time; the
+// next job deletes the rest. Job state is stored in the meta key space under m_ttl.
 package ttlworker
 
 import (
@@ -16,28 +16,28 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Table is a table whose rows expire.
+// Table is a table with a TTL.
 type Table struct {
 	ID       int64
 	DB, Name string
-	// Every is the time from the start of one job to the next.
+	// Every is the interval between the starts of two jobs.
 	Every time.Duration
 }
 
-// Settings are the variables tidb_ttl_... of the cluster.
+// Settings holds the cluster's tidb_ttl_* variables.
 type Settings struct {
-	// Enable: jobs may run at this time of day.
+	// Enable reports whether jobs may run at this time of day.
 	Enable bool
-	// Jobs is how many run at a time.
+	// Jobs is the maximum number of concurrent jobs.
 	Jobs int
 }
 
-// Options of a Worker. All but Logger and Tick are needed.
+// Options configures a Worker. All fields except Logger and Tick are required.
 type Options struct {
-	// ID tells this gateway from others.
+	// ID identifies this gateway.
 	ID     string
 	Client *kvclient.Client
-	// Leads reports whether this gateway is the one that runs jobs, and makes it so if no other is.
+	// Leads reports whether this gateway is the leader that runs jobs. It acquires the leadership if there is no leader.
 	Leads    func(ctx context.Context) (bool, error)
 	Settings func(now time.Time) Settings
 	Tables   func() []Table
@@ -45,32 +45,33 @@ type Options struct {
 	Delete func(ctx context.Context, t Table, job Progress) error
 	Now    func() time.Time
 	Logger *slog.Logger
-	// Tick is how often the worker looks at everything, 10 s by default.
+	// Tick is the interval between scheduling rounds. The default is 10 s.
 	Tick time.Duration
 }
 
-// Progress is what Delete tells of a job.
+// Progress gives Options.Delete the start time of a job and the callbacks that report its progress.
 type Progress struct {
 	Start time.Time
-	// Expire is told the time of the rows that have just expired at Start, and Deleted the number of rows of each batch.
+	// Expire receives the expiry cutoff that corresponds to Start. Deleted receives the row count of each batch.
 	Expire  func(time.Time)
 	Deleted func(rows uint64)
 }
 
-// Worker is run by one goroutine. Its jobs have others.
+// Worker schedules TTL jobs. The goroutine that calls Run or Step owns running, which has at most one job per table. Each job has
+// its own goroutine and its own State; it closes done when it ends.
 type Worker struct {
 	o       Options
-	running map[int64]*run
-	ended   sync.WaitGroup
+	running map[int64]*runningJob
+	jobs    sync.WaitGroup
 }
 
-// run is a job under way here.
-type run struct {
+// runningJob is a job that runs on this gateway.
+type runningJob struct {
 	cancel context.CancelCauseFunc
 	done   chan struct{}
 }
 
-// New makes a Worker; Run is its life.
+// New returns a Worker. Call Run to start it.
 func New(o Options) *Worker {
 	if o.Tick <= 0 {
 		o.Tick = 10 * time.Second
@@ -78,10 +79,10 @@ func New(o Options) *Worker {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &Worker{o: o, running: make(map[int64]*run)}
+	return &Worker{o: o, running: make(map[int64]*runningJob)}
 }
 
-// Run works until ctx is done.
+// Run calls Step at every tick until ctx is done, and then waits for the running jobs.
 func (w *Worker) Run(ctx context.Context) {
 	tick := time.NewTicker(w.o.Tick)
 	defer tick.Stop()
@@ -93,18 +94,18 @@ func (w *Worker) Run(ctx context.Context) {
 		case <-tick.C:
 		}
 		if err := w.Step(ctx); err != nil && ctx.Err() == nil {
-			w.o.Logger.Warn("cannot look for expired rows", "err", err)
+			w.o.Logger.Warn("cannot schedule TTL jobs", "err", err)
 		}
 	}
 }
 
-// Wait returns when no job runs.
-func (w *Worker) Wait() { w.ended.Wait() }
+// Wait waits until no job is running.
+func (w *Worker) Wait() { w.jobs.Wait() }
 
-// errNotWanted ends a job whose table is gone or does not expire any more, or at a time when no jobs are to run.
-var errNotWanted = errors.New("cancelled")
+// errJobCancelled cancels a job when its table is dropped or loses its TTL, or when jobs are disabled.
+var errJobCancelled = errors.New("cancelled")
 
-// Step starts the jobs that are due, and ends those that are not wanted any more.
+// Step runs one scheduling round: it cancels the jobs that may no longer run and starts those that are due.
 func (w *Worker) Step(ctx context.Context) error {
 	for id, r := range w.running {
 		select {
@@ -123,7 +124,7 @@ func (w *Worker) Step(ctx context.Context) error {
 	}
 	for id, r := range w.running {
 		if _, wanted := tables[id]; !wanted {
-			r.cancel(errNotWanted)
+			r.cancel(errJobCancelled)
 		}
 	}
 	if len(tables) == 0 {
@@ -137,72 +138,72 @@ func (w *Worker) Step(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := w.forget(ctx, states, tables); err != nil {
+	if err := w.pruneStates(ctx, states, tables); err != nil {
 		return err
 	}
 	for id, t := range tables {
-		if err := w.start(ctx, t, states[id], now, settings); err != nil {
+		if err := w.startIfDue(ctx, t, states[id], now, settings); err != nil {
 			return fmt.Errorf("table %s.%s: %w", t.DB, t.Name, err)
 		}
 	}
 	return nil
 }
 
-// forget removes the state of tables that do not expire any more, once their last job is long over.
-func (w *Worker) forget(ctx context.Context, states map[int64]State, tables map[int64]Table) error {
+// pruneStates deletes the state of tables that no longer have a TTL, once their last job is older than historyRetention.
+func (w *Worker) pruneStates(ctx context.Context, states map[int64]State, tables map[int64]Table) error {
 	for id, s := range states {
-		if _, ok := tables[id]; ok || s.Last == nil || w.o.Now().Sub(s.Last.Finish) < historyTime {
+		if _, ok := tables[id]; ok || s.Last == nil || w.o.Now().Sub(s.Last.Finish) < historyRetention {
 			continue
 		}
-		if err := remove(ctx, w.o.Client, id); err != nil {
+		if err := deleteState(ctx, w.o.Client, id); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// start starts the job of a table if it is due.
-func (w *Worker) start(ctx context.Context, t Table, s State, now time.Time, settings Settings) error {
+// startIfDue starts a job for t if one is due and the concurrency limit allows it.
+func (w *Worker) startIfDue(ctx context.Context, t Table, s State, now time.Time, settings Settings) error {
 	if w.running[t.ID] != nil || len(w.running) >= settings.Jobs {
 		return nil
 	}
-	if s.Current != nil { // its gateway is gone
-		s.end(now, "timeout")
+	if s.Current != nil { // the job's owner has died
+		s.finishCurrent(now, "timeout")
 	} else if s.Last != nil && now.Before(s.Last.Start.Add(t.Every)) {
 		return nil
 	}
 	s.Table, s.DB, s.Name = t.ID, t.DB, t.Name
 	s.Current = &Job{ID: fmt.Sprintf("%x-%x", t.ID, now.UnixMicro()), Owner: w.o.ID, Start: now, Seen: now, Status: "running"}
-	if err := save(ctx, w.o.Client, s); err != nil {
+	if err := saveState(ctx, w.o.Client, s); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
-	r := &run{cancel: cancel, done: make(chan struct{})}
+	r := &runningJob{cancel: cancel, done: make(chan struct{})}
 	w.running[t.ID] = r
-	w.ended.Go(func() {
+	w.jobs.Go(func() {
 		defer close(r.done)
 		defer cancel(nil)
-		w.run(ctx, t, s)
+		w.runJob(ctx, t, s)
 	})
 	return nil
 }
 
 const (
-	// seenEvery is how often a job tells what it has done.
-	seenEvery = 5 * time.Second
-	// lastWords bounds the time for noting the end of a job when its gateway stops.
-	lastWords = 2 * time.Second
+	// heartbeatInterval is the interval at which a job saves its progress.
+	heartbeatInterval = 5 * time.Second
+	// finalSaveTimeout bounds saving the final state of a job, which also happens while the gateway shuts down.
+	finalSaveTimeout = 2 * time.Second
 )
 
-// run runs a job to its end.
-func (w *Worker) run(ctx context.Context, t Table, s State) {
+// runJob runs the current job of s and saves its outcome.
+func (w *Worker) runJob(ctx context.Context, t Table, s State) {
 	job := s.Current
 	err := w.o.Delete(ctx, t, Progress{Start: job.Start, Expire: func(at time.Time) { job.Expire = at }, Deleted: func(rows uint64) {
 		job.Deleted += rows
-		if now := w.o.Now(); now.Sub(job.Seen) >= seenEvery {
+		if now := w.o.Now(); now.Sub(job.Seen) >= heartbeatInterval {
 			job.Seen = now
-			if err := save(ctx, w.o.Client, s); err != nil && ctx.Err() == nil {
-				w.o.Logger.Warn("cannot note what a TTL job has done", "db", t.DB, "table", t.Name, "err", err)
+			if err := saveState(ctx, w.o.Client, s); err != nil && ctx.Err() == nil {
+				w.o.Logger.Warn("cannot save TTL job progress", "db", t.DB, "table", t.Name, "err", err)
 			}
 		}
 	}})
@@ -214,10 +215,10 @@ func (w *Worker) run(ctx context.Context, t Table, s State) {
 		status, job.Error = "error", err.Error()
 		w.o.Logger.Warn("TTL job failed", "db", t.DB, "table", t.Name, "deleted", job.Deleted, "err", err)
 	}
-	s.end(w.o.Now(), status)
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastWords)
+	s.finishCurrent(w.o.Now(), status)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalSaveTimeout)
 	defer cancel()
-	if err := save(ctx, w.o.Client, s); err != nil {
-		w.o.Logger.Warn("cannot note the end of a TTL job", "db", t.DB, "table", t.Name, "err", err)
+	if err := saveState(ctx, w.o.Client, s); err != nil {
+		w.o.Logger.Warn("cannot save final TTL job state", "db", t.DB, "table", t.Name, "err", err)
 	}
 }
