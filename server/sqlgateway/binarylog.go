@@ -16,21 +16,22 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// binaryLog is the part of a gateway in writing the cluster's log of changes.
+// binaryLog runs this gateway's candidate for writer of the cluster's binary log. The Gateway owns it. run sets server and cancel
+// before it starts the only goroutine; close stops that goroutine.
 type binaryLog struct {
 	store   *changes.Store
-	server  *session.Server // once run is called
+	server  *session.Server // set by run
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 }
 
-// barrierTime is for how long changes that are not in the log are kept from garbage collection when no gateway writes it.
-const barrierTime = 24 * time.Hour
+// barrierTTL is how long unlogged changes are protected from garbage collection while no gateway writes the log.
+const barrierTTL = 24 * time.Hour
 
-// openTimeout bounds the wait for a cluster that does not answer.
+// openTimeout bounds opening the log if the cluster does not respond.
 const openTimeout = time.Minute
 
-// openBinaryLog begins the log of the cluster, or finds the one that there is.
+// openBinaryLog opens the cluster's binary log, creating it if it does not exist.
 func openBinaryLog(id string, cluster *node.Cluster, client *kvclient.Client, log *slog.Logger) (*binaryLog, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), openTimeout)
 	defer cancel()
@@ -44,14 +45,14 @@ func openBinaryLog(id string, cluster *node.Cluster, client *kvclient.Client, lo
 		Schema:  func(ctx context.Context, ts uint64) (*schema.Snapshot, error) { return catalog.ReadAt(ctx, meta, ts) },
 		Virtual: func(t *schema.Table) (changes.Compute, error) { return dml.VirtualColumns(t) },
 		Barrier: func(ctx context.Context, ts uint64) error {
-			return cluster.PD().SetGCBarrier(ctx, "binary log", ts, barrierTime)
+			return cluster.PD().SetGCBarrier(ctx, "binary log", ts, barrierTTL)
 		},
 		Settings: func() changes.Settings { return b.server.LogSettings() },
 	})
 	return b, b.store.Start(ctx)
 }
 
-// run has the gateway write the log whenever no other one does, by the settings of its server.
+// run starts a goroutine that writes the log whenever no other gateway does. The log settings come from server.
 func (b *binaryLog) run(server *session.Server) {
 	if b == nil {
 		return
@@ -61,7 +62,7 @@ func (b *binaryLog) run(server *session.Server) {
 	b.running.Go(func() { b.store.Run(ctx) })
 }
 
-// close hands the log over to another gateway.
+// close stops writing, so that another gateway can take over.
 func (b *binaryLog) close() {
 	if b != nil && b.cancel != nil {
 		b.cancel()

@@ -13,13 +13,14 @@ import (
 	"github.com/scree-db/scree/internal/files/tabular"
 )
 
-// Files are what statements may read on this machine: the files below one directory. Links that lead out of it lead nowhere.
+// Files gives statements read access to the local files under the secure-file-priv directory. Symbolic links that point outside it
+// are not followed.
 type Files struct {
 	dir  string
 	root *os.Root
 }
 
-// OpenFiles opens the directory.
+// OpenFiles returns the Files under dir.
 func OpenFiles(dir string) (*Files, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -29,13 +30,13 @@ func OpenFiles(dir string) (*Files, error) {
 	return &Files{dir, root}, err
 }
 
-// Close ends reading.
+// Close closes the directory.
 func (f *Files) Close() error { return f.root.Close() }
 
 // Dir implements session.ServerFiles.
 func (f *Files) Dir() string { return f.dir }
 
-// Find implements session.ServerFiles. Paths that are not absolute begin in the directory.
+// Find implements session.ServerFiles. Relative paths are resolved against the directory.
 func (f *Files) Find(path string) ([]tabular.File, error) {
 	inside := filepath.Clean(path)
 	if filepath.IsAbs(path) {
@@ -58,7 +59,7 @@ func (f *Files) Find(path string) ([]tabular.File, error) {
 	return files, nil
 }
 
-// match finds the files that a path names. Those with wildcards in their own names are found by them only if there is no such file.
+// match returns the files that path names. It treats path as a glob pattern only if no file has that literal name.
 func (f *Files) match(path string) ([]string, error) {
 	info, err := f.root.Stat(path)
 	switch {

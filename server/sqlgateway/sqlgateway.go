@@ -1,4 +1,4 @@
-// Package sqlgateway puts the SQL gateway of a cluster together: what its sessions, its client of the stores and the placement driver share.
+// Package sqlgateway assembles a SQL gateway from the session server, the key-value client and the placement driver's client.
 package sqlgateway
 
 import (
@@ -14,26 +14,28 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Gateway serves SQL until it is closed.
+// Gateway serves SQL until it is closed. The caller of Start owns it and must call Close once. Its fields do not change after
+// Start.
 type Gateway struct {
 	SQL    *session.Server
 	Client *kvclient.Client
-	// Traffic is what the gateway reads from the stores and writes to them.
+	// Traffic counts the bytes that the gateway reads from and writes to the stores.
 	Traffic *insight.Traffic
-	changes *binaryLog // nil: this gateway has no part in a log
+	changes *binaryLog // nil if the binary log is disabled
 	etcd    *clientv3.Client
-	serving chan error // what Serve returned
+	serving chan error // receives the result of Serve
 }
 
-// Start serves SQL for a cluster whose parts are in this process, or reached from it. It fills in what of the configuration comes from there:
-// clients, the placement driver, memory and temporary files.
+// Start starts a gateway for cluster, whose nodes are in this process or reachable from it. It fills in the fields of c that come
+// from the cluster: the clients, the placement driver, the memory budget and the spill directory.
 func Start(cluster *node.Cluster, c session.Config) (*Gateway, error) {
 	etcd, err := cluster.PD().Etcd()
 	if err != nil {
 		return nil, err
 	}
 	g := &Gateway{etcd: etcd, Traffic: new(insight.Traffic), serving: make(chan error, 1)}
-	g.Client = kvclient.New(cluster.Placement(), countingDialer{cluster.Dialer(), g.Traffic}, kvclient.Options{Logger: c.Logger, Zone: cluster.Zone()})
+	dialer := countingDialer{cluster.Dialer(), g.Traffic}
+	g.Client = kvclient.New(cluster.Placement(), dialer, kvclient.Options{Logger: c.Logger, Zone: cluster.Zone()})
 	c.Client, c.Etcd, c.SafePoints, c.Cluster, c.Placement = g.Client, etcd, cluster.PD(), cluster.PD(), cluster.PD()
 	c.ClusterID, c.Keyspaces = cluster.PD().ClusterID(), cluster.PD().Keyspaces
 	c.DataDir, c.Spill, c.Memory = cluster.Dir(), cluster.Spill(), cluster.Memory()
@@ -51,7 +53,8 @@ func Start(cluster *node.Cluster, c session.Config) (*Gateway, error) {
 	return g, nil
 }
 
-// Close lets transactions come to an end, and stops. What else uses the gateway's client ends in between.
+// Close waits for open transactions to end and stops the gateway. It calls the functions in between after the SQL server has
+// stopped and before it closes Client, so that they can stop other users of Client.
 func (g *Gateway) Close(between ...func() error) error {
 	err := errors.Join(g.SQL.Close(), <-g.serving)
 	g.changes.close()

@@ -16,18 +16,19 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// countingDialer gives stores that count what the gateway reads and writes there.
+// countingDialer wraps each store connection in a countedStore.
 type countingDialer struct {
 	kvclient.Dialer
 	traffic *insight.Traffic
 }
 
-// countedStore has all that the gateway asks of stores.
+// countedStore counts the bytes read from and written to a store, by region and table.
 type countedStore struct {
 	store
 	traffic *insight.Traffic
 }
 
+// store has all the methods that the gateway calls on a store.
 type store interface {
 	distsql.Store
 	kvclient.Importer
@@ -42,12 +43,12 @@ func (d countingDialer) Dial(ctx context.Context, addr string) (kvclient.Store, 
 	}
 	s, ok := st.(store)
 	if !ok {
-		return nil, fmt.Errorf("%T is no store for a gateway", st)
+		return nil, fmt.Errorf("%T does not implement the store methods that a gateway needs", st)
 	}
 	return countedStore{s, d.traffic}, nil
 }
 
-// tally adds up the bytes of keys that follow each other in a table.
+// tally sums the bytes of consecutive keys of the same table, and reports each sum with one call to add.
 type tally struct {
 	add    func(insight.Place, int)
 	region uint64
@@ -55,27 +56,27 @@ type tally struct {
 	bytes  int
 }
 
-func (t *tally) key(key []byte, bytes int) {
+func (t *tally) addKey(key []byte, bytes int) {
 	if table := tablekey.TableID(key); table != t.table {
-		t.end()
+		t.flush()
 		t.table = table
 	}
 	t.bytes += bytes
 }
 
-// end counts what was added up. Keys of no table are the catalog's.
-func (t *tally) end() {
+// flush reports the current sum. Keys outside tables belong to the catalog and are not counted.
+func (t *tally) flush() {
 	if t.table != 0 && t.bytes > 0 {
 		t.add(insight.Place{Region: t.region, Table: t.table}, t.bytes)
 	}
 	t.bytes = 0
 }
 
-func (s countedStore) reads(at *kvrpcpb.Context) *tally {
+func (s countedStore) readTally(at *kvrpcpb.Context) *tally {
 	return &tally{add: s.traffic.Read, region: at.GetRegionId()}
 }
 
-func (s countedStore) writes(at *kvrpcpb.Context) *tally {
+func (s countedStore) writeTally(at *kvrpcpb.Context) *tally {
 	return &tally{add: s.traffic.Wrote, region: at.GetRegionId()}
 }
 
@@ -88,76 +89,80 @@ func (s countedStore) KvGet(ctx context.Context, req *kvrpcpb.GetRequest) (*kvrp
 	return resp, err
 }
 
-func (s countedStore) pairs(at *kvrpcpb.Context, pairs []*kvrpcpb.KvPair) {
-	t := s.reads(at)
+func (s countedStore) countPairs(at *kvrpcpb.Context, pairs []*kvrpcpb.KvPair) {
+	t := s.readTally(at)
 	for _, p := range pairs {
-		t.key(p.Key, len(p.Key)+len(p.Value))
+		t.addKey(p.Key, len(p.Key)+len(p.Value))
 	}
-	t.end()
+	t.flush()
 }
 
 // KvBatchGet implements kvclient.Store.
 func (s countedStore) KvBatchGet(ctx context.Context, req *kvrpcpb.BatchGetRequest) (*kvrpcpb.BatchGetResponse, error) {
 	resp, err := s.store.KvBatchGet(ctx, req)
-	s.pairs(req.Context, resp.GetPairs())
+	s.countPairs(req.Context, resp.GetPairs())
 	return resp, err
 }
 
 // KvScan implements kvclient.Store.
 func (s countedStore) KvScan(ctx context.Context, req *kvrpcpb.ScanRequest) (*kvrpcpb.ScanResponse, error) {
 	resp, err := s.store.KvScan(ctx, req)
-	s.pairs(req.Context, resp.GetPairs())
+	s.countPairs(req.Context, resp.GetPairs())
 	return resp, err
 }
 
-func (s countedStore) mutations(at *kvrpcpb.Context, list []*kvrpcpb.Mutation) {
-	t := s.writes(at)
+func (s countedStore) countMutations(at *kvrpcpb.Context, list []*kvrpcpb.Mutation) {
+	t := s.writeTally(at)
 	for _, m := range list {
-		t.key(m.Key, len(m.Key)+len(m.Value))
+		t.addKey(m.Key, len(m.Key)+len(m.Value))
 	}
-	t.end()
+	t.flush()
 }
 
 // KvPrewrite implements kvclient.Store.
 func (s countedStore) KvPrewrite(ctx context.Context, req *kvrpcpb.PrewriteRequest) (*kvrpcpb.PrewriteResponse, error) {
-	s.mutations(req.Context, req.Mutations)
+	s.countMutations(req.Context, req.Mutations)
 	return s.store.KvPrewrite(ctx, req)
 }
 
 // KvFlush implements kvclient.Store.
 func (s countedStore) KvFlush(ctx context.Context, req *kvrpcpb.FlushRequest) (*kvrpcpb.FlushResponse, error) {
-	s.mutations(req.Context, req.Mutations)
+	s.countMutations(req.Context, req.Mutations)
 	return s.store.KvFlush(ctx, req)
 }
 
-// ImportPairs implements kvclient.Importer. All pairs are of one table.
-func (s countedStore) ImportPairs(ctx context.Context, at *kvrpcpb.Context, ts uint64, pairs *kvbatch.Pairs) (*errorpb.Error, error) {
+// ImportPairs implements kvclient.Importer. All pairs belong to one table.
+func (s countedStore) ImportPairs(
+	ctx context.Context, at *kvrpcpb.Context, ts uint64, pairs *kvbatch.Pairs,
+) (*errorpb.Error, error) {
 	if pairs.Len() > 0 {
-		t := s.writes(at)
-		t.key(pairs.Keys.At(0), pairs.Bytes())
-		t.end()
+		t := s.writeTally(at)
+		t.addKey(pairs.Keys.At(0), pairs.Bytes())
+		t.flush()
 	}
 	return s.store.ImportPairs(ctx, at, ts, pairs)
 }
 
-func (s countedStore) scanned(req *coprocessor.Request, resp *coprocessor.Response) {
+func (s countedStore) countScan(req *coprocessor.Request, resp *coprocessor.Response) {
 	if len(req.Ranges) > 0 {
-		t := s.reads(req.Context)
-		t.key(req.Ranges[0].Start, int(resp.GetExecDetailsV2().GetScanDetailV2().GetProcessedVersionsSize()))
-		t.end()
+		t := s.readTally(req.Context)
+		t.addKey(req.Ranges[0].Start, int(resp.GetExecDetailsV2().GetScanDetailV2().GetProcessedVersionsSize()))
+		t.flush()
 	}
 }
 
 // Coprocessor implements kvclient.Store.
 func (s countedStore) Coprocessor(ctx context.Context, req *coprocessor.Request) (*coprocessor.Response, error) {
 	resp, err := s.store.Coprocessor(ctx, req)
-	s.scanned(req, resp)
+	s.countScan(req, resp)
 	return resp, err
 }
 
 // Query implements distsql.Store.
-func (s countedStore) Query(ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast, sink func(executor.Batch) error) (*coprocessor.Response, error) {
-	resp, err := s.store.Query(ctx, req, given, sink)
-	s.scanned(req, resp)
+func (s countedStore) Query(
+	ctx context.Context, req *coprocessor.Request, broadcasts []*executor.Broadcast, sink func(executor.Batch) error,
+) (*coprocessor.Response, error) {
+	resp, err := s.store.Query(ctx, req, broadcasts, sink)
+	s.countScan(req, resp)
 	return resp, err
 }

@@ -11,21 +11,21 @@ import (
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
-// silentStore answers nothing.
-type silentStore struct{ store }
+// stubStore returns fixed responses.
+type stubStore struct{ store }
 
-func (silentStore) KvPrewrite(context.Context, *kvrpcpb.PrewriteRequest) (*kvrpcpb.PrewriteResponse, error) {
+func (stubStore) KvPrewrite(context.Context, *kvrpcpb.PrewriteRequest) (*kvrpcpb.PrewriteResponse, error) {
 	return nil, nil
 }
 
-func (silentStore) KvGet(_ context.Context, req *kvrpcpb.GetRequest) (*kvrpcpb.GetResponse, error) {
+func (stubStore) KvGet(_ context.Context, req *kvrpcpb.GetRequest) (*kvrpcpb.GetResponse, error) {
 	return &kvrpcpb.GetResponse{Value: make([]byte, 10)}, nil
 }
 
-// Bytes count for the table that their keys are of, and those of the catalog for none.
-func TestTraffic(t *testing.T) {
+// Bytes are attributed to the table of their key. Catalog keys are not counted.
+func TestTrafficIsCountedByTable(t *testing.T) {
 	traffic := new(insight.Traffic)
-	s, at := countedStore{silentStore{}, traffic}, &kvrpcpb.Context{RegionId: 7}
+	s, at := countedStore{stubStore{}, traffic}, &kvrpcpb.Context{RegionId: 7}
 	key := func(table int64) []byte { return tablekey.RecordPrefix(table) }
 	var list []*kvrpcpb.Mutation
 	for _, k := range [][]byte{[]byte("m1"), key(1), key(1), key(2)} {
@@ -35,7 +35,10 @@ func TestTraffic(t *testing.T) {
 	require.NoError(t, err)
 	_, err = s.KvGet(context.Background(), &kvrpcpb.GetRequest{Context: at, Key: key(2)})
 	require.NoError(t, err)
-	want := map[insight.Place]insight.Flow{{Region: 7, Table: 1}: {Written: 200}, {Region: 7, Table: 2}: {Read: int64(len(key(2)) + 10), Written: 100}}
+	want := map[insight.Place]insight.Flow{
+		{Region: 7, Table: 1}: {Written: 200},
+		{Region: 7, Table: 2}: {Read: int64(len(key(2)) + 10), Written: 100},
+	}
 	require.Equal(t, want, traffic.Take())
 	require.Empty(t, traffic.Take())
 }
