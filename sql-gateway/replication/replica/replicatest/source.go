@@ -1,6 +1,6 @@
-// Package replicatest has replication sources for tests: servers with nothing but a log that MySQL or MariaDB has written.
+// Package replicatest provides fake replication sources for tests. Each serves a binary log recorded from MySQL or MariaDB.
 //
-// Both logs are of the statements in source.sql.
+// Both logs were produced by the statements in source.sql.
 package replicatest
 
 import (
@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Log is a log and the server that has written it.
+// Log is a recorded binary log and the version of the server that wrote it.
 type Log struct {
 	version string
 	events  []byte
@@ -31,16 +31,17 @@ var mysqlLog []byte
 //go:embed mariadb-10.11.binlog
 var mariadbLog []byte
 
-// The logs that there are.
+// The recorded logs.
 var (
 	MySQL   = Log{"9.7.0", mysqlLog}
 	MariaDB = Log{"5.5.5-10.11.19-MariaDB", mariadbLog}
 )
 
-// File is the name of the log.
+// File is the file name under which a log is served.
 const File = "bin.000002"
 
-// Source serves a log to the user repl with the password secret.
+// Source serves a log to the user "repl" with the password "secret". Each connection has its own goroutine. mu guards streams,
+// which the test's cleanup terminates.
 type Source struct {
 	server.EmptyReplicationHandler
 	Port string
@@ -50,7 +51,7 @@ type Source struct {
 	streams []*replication.BinlogStreamer
 }
 
-// Start starts a source, which ends with the test.
+// Start starts a source that stops when the test ends.
 func Start(t testing.TB, log Log) *Source {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -81,7 +82,7 @@ func Start(t testing.TB, log Log) *Source {
 		l.Close()
 		s.mu.Lock()
 		for _, stream := range s.streams {
-			stream.AddErrorToStreamer(errors.New("the source ends"))
+			stream.AddErrorToStreamer(errors.New("source is shutting down"))
 		}
 		s.mu.Unlock()
 		served.Wait()
@@ -113,9 +114,9 @@ func (s *Source) HandleBinlogDump(from mysql.Position) (*replication.BinlogStrea
 	s.mu.Lock()
 	s.streams = append(s.streams, out)
 	s.mu.Unlock()
-	events := [][]byte{rotation(from.Pos)}
-	s.each(func(at uint32, event []byte) {
-		if at >= from.Pos || at == logHead { // the first one describes the others
+	events := [][]byte{rotateEvent(from.Pos)}
+	s.forEachEvent(func(at uint32, event []byte) {
+		if at >= from.Pos || at == firstEventPos { // the format description event is always sent
 			events = append(events, event)
 		}
 	})
@@ -127,12 +128,12 @@ func (s *Source) HandleBinlogDump(from mysql.Position) (*replication.BinlogStrea
 	return out, nil
 }
 
-// logHead is where the first event is.
-const logHead = 4
+// firstEventPos is the position of the first event, after the magic number.
+const firstEventPos = 4
 
-// rotation is the event that names the log which follows.
-func rotation(pos uint32) []byte {
-	event := binary.LittleEndian.AppendUint64(make([]byte, replication.EventHeaderSize), uint64(max(pos, logHead)))
+// rotateEvent returns the artificial ROTATE event that announces the log file.
+func rotateEvent(pos uint32) []byte {
+	event := binary.LittleEndian.AppendUint64(make([]byte, replication.EventHeaderSize), uint64(max(pos, firstEventPos)))
 	event = append(event, File...)
 	event[4] = byte(replication.ROTATE_EVENT)
 	binary.LittleEndian.PutUint32(event[9:], uint32(len(event)))
@@ -140,19 +141,19 @@ func rotation(pos uint32) []byte {
 	return event
 }
 
-// each calls do with all events and their positions.
-func (s *Source) each(do func(at uint32, event []byte)) {
-	for at := uint32(logHead); int(at) < len(s.log.events); {
+// forEachEvent calls do with each event and its position.
+func (s *Source) forEachEvent(do func(at uint32, event []byte)) {
+	for at := uint32(firstEventPos); int(at) < len(s.log.events); {
 		size := binary.LittleEndian.Uint32(s.log.events[at+9:])
 		do(at, s.log.events[at:at+size])
 		at += size
 	}
 }
 
-// Transaction is where the first transaction begins that has a text in its events.
+// Transaction returns the start position of the first transaction whose events contain text.
 func (s *Source) Transaction(text string) (begin uint32) {
 	found := false
-	s.each(func(at uint32, event []byte) {
+	s.forEachEvent(func(at uint32, event []byte) {
 		if found {
 			return
 		}
@@ -164,9 +165,9 @@ func (s *Source) Transaction(text string) (begin uint32) {
 	return begin
 }
 
-// End is where the last transaction ends.
+// End returns the end position of the last transaction.
 func (s *Source) End() (end string) {
-	s.each(func(at uint32, event []byte) {
+	s.forEachEvent(func(at uint32, event []byte) {
 		if kind := replication.EventType(event[4]); kind == replication.XID_EVENT || kind == replication.QUERY_EVENT {
 			end = fmt.Sprint(int(at) + len(event))
 		}
