@@ -15,18 +15,18 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// field is a column as row events have it.
+// field describes how a column is encoded in row events.
 type field struct {
-	offset int // in the table's columns
+	offset int // index in the table's columns
 	ft     *tipb.FieldType
-	// typ and meta are what TABLE_MAP says of the type.
+	// typ and meta are the column's type code and type metadata in the TABLE_MAP event.
 	typ  byte
 	meta []byte
-	// set is the character set that texts are converted to, nil for UTF-8 and bytes.
+	// set is the character set that strings are converted to. It is nil for UTF-8 and binary strings.
 	set *charset.Charset
-	// prefix is how many bytes the length of a value takes, or the value itself for BIT, ENUM and SET.
+	// prefix is the size in bytes of a value's length prefix. For BIT, ENUM and SET it is the size of the value itself.
 	prefix int
-	// textJSON: documents are text, as MariaDB has them.
+	// textJSON encodes JSON documents as text, as MariaDB stores them.
 	textJSON bool
 }
 
@@ -44,12 +44,14 @@ func newField(offset int, ft *tipb.FieldType) field {
 	case column.TypeDecimal:
 		f.meta = []byte{byte(ft.Flen), byte(ft.Decimal)}
 	case column.TypeDuration, column.TypeDatetime, column.TypeTimestamp:
-		f.typ = map[int32]byte{column.TypeTimestamp: typeTimestamp2, column.TypeDatetime: typeDatetime2, column.TypeDuration: typeTime2}[ft.Tp]
+		f.typ = map[int32]byte{
+			column.TypeTimestamp: typeTimestamp2, column.TypeDatetime: typeDatetime2, column.TypeDuration: typeTime2,
+		}[ft.Tp]
 		f.meta = []byte{byte(max(ft.Decimal, 0))}
 	case column.TypeBit:
 		f.meta, f.prefix = []byte{byte(ft.Flen % 8), byte(ft.Flen / 8)}, int(ft.Flen+7)/8
 	case column.TypeEnum, column.TypeSet:
-		f.prefix = listSize(ft)
+		f.prefix = enumOrSetSize(ft)
 		f.typ, f.meta = column.TypeString, []byte{byte(ft.Tp), byte(f.prefix)}
 	case column.TypeJSON:
 		f.meta, f.prefix = []byte{4}, 4
@@ -62,14 +64,14 @@ func newField(offset int, ft *tipb.FieldType) field {
 	return f
 }
 
-// The types of times that have fractions.
+// Type codes of the temporal types with fractional seconds.
 const (
 	typeTimestamp2 = 17
 	typeDatetime2  = 18
 	typeTime2      = 19
 )
 
-// setText is for CHAR and VARCHAR, whose greatest length in bytes is part of the type.
+// setText sets the type and metadata of a CHAR or VARCHAR column. The metadata includes the maximum length in bytes.
 func (f *field) setText() {
 	size := int(f.ft.Flen)
 	if set := charset.Find(f.ft.Charset); set != nil {
@@ -79,15 +81,15 @@ func (f *field) setText() {
 	if size > math.MaxUint8 {
 		f.prefix = 2
 	}
-	if f.ft.Tp == column.TypeString { // two bits of a length beyond 255 are in the type, inverted
+	if f.ft.Tp == column.TypeString { // bits 8 and 9 of the length are stored inverted in the type byte
 		f.meta = []byte{column.TypeString ^ byte(size&0x300>>4), byte(size)}
 		return
 	}
 	f.typ, f.meta = column.TypeVarchar, binary.LittleEndian.AppendUint16(nil, uint16(size))
 }
 
-// listSize is how many bytes a value of ENUM or SET takes.
-func listSize(ft *tipb.FieldType) int {
+// enumOrSetSize returns the size in bytes of an ENUM or SET value.
+func enumOrSetSize(ft *tipb.FieldType) int {
 	n := len(ft.Elems)
 	switch {
 	case ft.Tp == column.TypeEnum && n < 256:
@@ -101,7 +103,7 @@ func listSize(ft *tipb.FieldType) int {
 	}
 }
 
-// integerSize is that of the integer types.
+// integerSize is the size in bytes of each integer type.
 var integerSize = [256]int{column.TypeTiny: 1, column.TypeShort: 2, column.TypeInt24: 3, column.TypeLong: 4, column.TypeLongLong: 8}
 
 // append appends a value that is not NULL.
@@ -125,7 +127,7 @@ func (f *field) append(dst []byte, d datum.Datum) ([]byte, error) {
 	case column.TypeDecimal:
 		at := len(dst)
 		dst = value.AppendDecimalBinary(dst, d.Decimal(), int(f.ft.Flen), int(f.ft.Decimal))
-		return append(dst[:at], dst[at+2:]...), nil // without precision and scale
+		return append(dst[:at], dst[at+2:]...), nil // drop the precision and scale bytes
 	case column.TypeDate, column.TypeNewDate, column.TypeDatetime, column.TypeTimestamp, column.TypeDuration:
 		return f.appendTime(dst, d), nil
 	case column.TypeJSON:
@@ -133,10 +135,11 @@ func (f *field) append(dst []byte, d datum.Datum) ([]byte, error) {
 			return appendJSONText(dst, d.Bytes())
 		}
 		return appendJSON(dst, d.Bytes())
-	case column.TypeString, column.TypeVarchar, column.TypeVarString, column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob:
+	case column.TypeString, column.TypeVarchar, column.TypeVarString,
+		column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob:
 		return f.appendText(dst, d.Bytes()), nil
 	default:
-		return nil, fmt.Errorf("the binary log has no columns of type %d", f.ft.Tp)
+		return nil, fmt.Errorf("column type %d is not supported in the binary log", f.ft.Tp)
 	}
 }
 
@@ -174,7 +177,7 @@ func (f *field) appendTime(dst []byte, d datum.Datum) []byte {
 	}
 }
 
-// appendDuration appends a TIME. A negative one with a fraction is the complement of all of it, seconds and fraction together.
+// appendDuration appends a TIME. A negative value is stored as the two's complement of seconds and fraction together.
 func appendDuration(dst []byte, d value.Duration, fsp int) []byte {
 	packed := packDuration(d)
 	if fsp > 4 {
@@ -183,7 +186,7 @@ func appendDuration(dst []byte, d value.Duration, fsp int) []byte {
 	return appendFraction(appendBig(dst, uint64(packed>>value.SecondBits+1<<23), 3), packed%(1<<value.SecondBits), fsp)
 }
 
-// packDuration is a TIME as MySQL computes with it: hours, minutes, seconds and microseconds in a number that has the sign.
+// packDuration returns MySQL's packed form of a TIME: hours, minutes, seconds and microseconds in one signed integer.
 func packDuration(d value.Duration) int64 {
 	neg, h, m, s, us := d.Fields()
 	packed := (h<<12|m<<6|s)<<value.SecondBits | us
@@ -193,7 +196,7 @@ func packDuration(d value.Duration) int64 {
 	return packed
 }
 
-// appendFraction appends microseconds in as many bytes as fsp digits need.
+// appendFraction appends fractional seconds, in as many bytes as fsp digits need.
 func appendFraction(dst []byte, micros int64, fsp int) []byte {
 	switch (fsp + 1) / 2 {
 	case 1:
@@ -207,7 +210,7 @@ func appendFraction(dst []byte, micros int64, fsp int) []byte {
 	}
 }
 
-// unixSeconds is a TIMESTAMP in UTC; 0 for the zero date.
+// unixSeconds returns the Unix time of a TIMESTAMP in UTC, or 0 for the zero date.
 func unixSeconds(t value.Time) uint64 {
 	if t.IsZero() {
 		return 0
@@ -217,7 +220,7 @@ func unixSeconds(t value.Time) uint64 {
 	return uint64(time.Date(year, time.Month(month), day, hour, minute, second, 0, time.UTC).Unix())
 }
 
-// appendLittle appends the low bytes of a number, the lowest first.
+// appendLittle appends the low size bytes of v in little-endian order.
 func appendLittle(dst []byte, v uint64, size int) []byte {
 	for range size {
 		dst, v = append(dst, byte(v)), v>>8
@@ -225,7 +228,7 @@ func appendLittle(dst []byte, v uint64, size int) []byte {
 	return dst
 }
 
-// appendBig appends the low bytes of a number, the highest first.
+// appendBig appends the low size bytes of v in big-endian order.
 func appendBig(dst []byte, v uint64, size int) []byte {
 	for i := size - 1; i >= 0; i-- {
 		dst = append(dst, byte(v>>(8*i)))

@@ -11,26 +11,29 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
-// dependencies tell replicas which transactions they may apply at the same time: those that have changed rows with none of the same unique keys.
+// dependencies implements write-set dependency tracking, from which replicas learn which transactions they may apply in parallel.
+// Two transactions are independent if their changed rows share no unique key value.
 type dependencies struct {
-	// last is the transaction that changed a key last, by a hash of the key.
+	// last maps the hash of a key to the last transaction that changed it.
 	last map[uint64]uint64
-	// floor is a transaction that all later ones wait for, because of what is not remembered any more.
+	// floor is the transaction at which last was cleared. All later transactions depend on it.
 	floor uint64
-	// keys are those of the transaction under way; alone: it has to wait for all before it, and all after wait for it.
-	keys  []uint64
-	alone bool
-	buf   []byte
+	// keys is the write set of the current transaction. If serial is set, the transaction waits for all earlier ones, and all later
+	// ones wait for it.
+	keys   []uint64
+	serial bool
+	buf    []byte
 }
 
-// keysMax bounds what is remembered.
+// keysMax bounds the number of key hashes in memory.
 const keysMax = 100_000
 
-func (d *dependencies) begin() { d.keys, d.alone = d.keys[:0], false }
+func (d *dependencies) begin() { d.keys, d.serial = d.keys[:0], false }
 
-// add notes the keys of a changed row.
+// add adds the unique keys of a changed row to the write set. A table without a primary key, or with a unique multi-valued index,
+// makes the transaction serial.
 func (d *dependencies) add(row *changes.Row) error {
-	if d.alone = d.alone || len(d.keys) > keysMax; d.alone {
+	if d.serial = d.serial || len(d.keys) > keysMax; d.serial {
 		return nil
 	}
 	found := false
@@ -48,11 +51,12 @@ func (d *dependencies) add(row *changes.Row) error {
 			}
 		}
 	}
-	d.alone = !found || slices.ContainsFunc(row.Table.Arrays, func(ix *schema.Index) bool { return ix.Unique })
+	d.serial = !found || slices.ContainsFunc(row.Table.Arrays, func(ix *schema.Index) bool { return ix.Unique })
 	return nil
 }
 
-// addKey leaves out columns of which the key has a prefix: then too many keys are the same, and none too few. With a NULL in it a key is like no other.
+// addKey adds the key of index ix in a row image. It omits prefix-indexed columns, which can cause false conflicts but cannot hide
+// a real one. A key that contains NULL conflicts with nothing and is skipped.
 func (d *dependencies) addKey(t *schema.Table, ix *schema.Index, image []datum.Datum) (err error) {
 	d.buf = binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(d.buf[:0], uint64(t.ID)), uint64(ix.ID))
 	for _, part := range ix.Columns {
@@ -71,9 +75,9 @@ func (d *dependencies) addKey(t *schema.Table, ix *schema.Index, image []datum.D
 	return nil
 }
 
-// end returns the transaction that the one under way has to wait for.
+// end finishes the transaction seq and returns the newest transaction that it depends on.
 func (d *dependencies) end(seq uint64) (after uint64) {
-	if d.alone || len(d.last)+len(d.keys) > keysMax {
+	if d.serial || len(d.last)+len(d.keys) > keysMax {
 		clear(d.last)
 		d.floor = seq
 		return seq - 1

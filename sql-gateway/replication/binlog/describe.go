@@ -10,7 +10,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
-// Description is a line of SHOW BINLOG EVENTS.
+// Description is a row of SHOW BINLOG EVENTS.
 type Description struct {
 	File       string
 	Start, End uint64
@@ -19,14 +19,17 @@ type Description struct {
 	Info       string
 }
 
-// errEnough ends Describe.
-var errEnough = errors.New("enough events")
+// errStopDescribe stops the dump that Describe runs.
+var errStopDescribe = errors.New("enough events")
 
-// Describe tells each of the events of a file from an offset on, until each says that it has enough. The file is the first one if it has no name.
-func Describe(ctx context.Context, log changes.Log, source Source, file string, offset uint64, each func(Description) (more bool)) error {
+// Describe calls each for the events of a file, starting at offset, until each returns false. An empty file name selects the first
+// file.
+func Describe(
+	ctx context.Context, log changes.Log, source Source, file string, offset uint64, each func(Description) (more bool),
+) error {
 	d := describer{Source: source, each: each, file: file}
 	err := Serve(ctx, log, source, &Request{File: file, Offset: max(offset, magicSize), NonBlocking: true, Checksum: true}, &d)
-	if errors.Is(err, errEnough) {
+	if errors.Is(err, errStopDescribe) {
 		return nil
 	}
 	return err
@@ -51,18 +54,18 @@ func (d *describer) Send(b []byte) error {
 	case flags&flagArtificial != 0:
 		d.file = string(body[8:])
 		return nil
-	case end == 0: // a format that is told again
+	case end == 0: // a format description repeated for a dump that starts inside the file
 		return nil
 	}
 	name, info := d.describe(typ, body)
 	out := Description{File: d.file, Start: end - uint64(len(b)), End: end, Type: name, Server: d.Server, Info: info}
 	if !d.each(out) || typ == eventRotate {
-		return errEnough
+		return errStopDescribe
 	}
 	return nil
 }
 
-// describe names the type of an event, and tells what it says.
+// describe returns the Event_type and Info columns of an event.
 func (d *describer) describe(typ byte, body []byte) (name, info string) {
 	switch typ {
 	case eventFormatDescription:
@@ -81,21 +84,21 @@ func (d *describer) describe(typ byte, body []byte) (name, info string) {
 		return "Query", describeQuery(body)
 	case eventTableMap:
 		db, rest := body[9:9+body[8]], body[10+body[8]:]
-		return "Table_map", fmt.Sprintf("table_id: %d (%s.%s)", tableOf(body), db, rest[1:1+rest[0]])
+		return "Table_map", fmt.Sprintf("table_id: %d (%s.%s)", tableIDOf(body), db, rest[1:1+rest[0]])
 	case eventXID:
 		return "Xid", fmt.Sprintf("COMMIT /* xid=%d */", binary.LittleEndian.Uint64(body))
 	case eventRotate:
 		return "Rotate", fmt.Sprintf("%s;pos=%d", body[8:], binary.LittleEndian.Uint64(body))
 	}
 	name = map[byte]string{eventWriteRows: "Write_rows", eventUpdateRows: "Update_rows", eventDeleteRows: "Delete_rows"}[typ]
-	info = fmt.Sprintf("table_id: %d", tableOf(body))
-	if body[flagsAt]&rowsEndStatement != 0 {
+	info = fmt.Sprintf("table_id: %d", tableIDOf(body))
+	if body[flagsOffset]&rowsEndStatement != 0 {
 		info += " flags: STMT_END_F"
 	}
 	return name, info
 }
 
-func tableOf(body []byte) uint64 { return binary.LittleEndian.Uint64(body) & (1<<48 - 1) }
+func tableIDOf(body []byte) uint64 { return binary.LittleEndian.Uint64(body) & (1<<48 - 1) }
 
 func describeQuery(body []byte) string {
 	db := int(body[8])

@@ -1,20 +1,21 @@
-// Package binlog serves a log of changes to MySQL's replicas and readers of its binary log.
+// Package binlog serves the cluster's change log (package changes) to MySQL replicas and other binary log readers.
 //
-// A Writer turns transactions into events, byte for byte as MySQL 9.7 logs them with binlog_row_image and binlog_row_metadata FULL. Nothing of them is
-// stored: the log has rows, and events are made for each reader. A Dump is what a reader gets: it finds where to begin, by position or by GTIDs, and
-// sends events, heartbeats and the changes of files.
+// A Writer encodes transactions as events, byte for byte as MySQL 9.7 does with binlog_row_image and binlog_row_metadata set to
+// FULL. Events are not stored: the change log holds rows, and events are generated for each reader. Serve runs a binlog dump for
+// one reader. It finds the start by position or by GTID set, and then sends events, heartbeats and file rotations.
 //
-//	event.go         headers and checksums
+//	event.go         event headers and checksums
 //	transaction.go   the events of a transaction
-//	dependencies.go  which transactions a replica may apply at the same time
-//	query.go         QUERY events, with what a statement depends on
+//	dependencies.go  write-set dependency tracking for parallel apply
+//	query.go         QUERY events and their status variables
 //	tablemap.go      TABLE_MAP events
 //	rows.go          row events
-//	cell.go          values; json.go those of JSON
-//	mariadb.go       what MariaDB's replicas get in place of MySQL's events
-//	file.go          what files begin with
-//	gtid.go          sets of GTIDs
-//	dump.go          streams of events
-//	moment.go        the place that belongs to a snapshot
+//	cell.go          encoding of column values
+//	json.go          MySQL's binary JSON
+//	mariadb.go       differences for MariaDB replicas
+//	file.go          file names and file headers
+//	gtid.go          GTID sets
+//	dump.go          binlog dumps
+//	snapshot.go      the log position of a snapshot
 //	describe.go      SHOW BINLOG EVENTS
 package binlog

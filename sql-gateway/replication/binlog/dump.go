@@ -13,63 +13,64 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
-// Request is what a reader of the log asks for.
+// Request describes a reader's request for a binlog dump.
 type Request struct {
-	// ByGTID: the reader gets all transactions but those that it has. Otherwise it gets what follows a place.
+	// If ByGTID is set, the reader gets all transactions that are not in Have. Otherwise the dump starts at File and Offset.
 	ByGTID bool
 	Have   Numbers
-	File   string // empty: the first one
+	File   string // empty for the first file
 	Offset uint64
-	// NonBlocking readers are done at the end of the log, others wait there.
+	// NonBlocking ends the dump at the end of the log instead of waiting for more transactions.
 	NonBlocking bool
-	// Heartbeat is after which silence the reader gets an event that says that there is nothing; 0: never.
+	// Heartbeat is the idle time after which a heartbeat event is sent. Zero disables heartbeats.
 	Heartbeat time.Duration
-	// HeartbeatV2: heartbeats may tell positions beyond 32 bits.
+	// HeartbeatV2 selects the heartbeat format that supports positions above 32 bits.
 	HeartbeatV2 bool
-	// Checksum: the reader takes a checksum in the first event, before it has been told that there are some.
+	// Checksum is set if the reader expects a checksum on the first event, which precedes the format description.
 	Checksum bool
 	MariaDB  bool
 }
 
-// Replica is what a reader says of itself.
+// Replica holds the values that a replica reports about itself.
 type Replica struct {
-	Server uint32 // its server_id
+	Server uint32 // server_id
 	Host   string
 	Port   uint16
 	UUID   string
 }
 
-// Sink takes events, which it must not keep.
+// Sink receives events. It must not retain the slices.
 type Sink interface {
 	Send(event []byte) error
-	// Flush has the reader get what was sent.
+	// Flush delivers the buffered events to the reader.
 	Flush() error
 }
 
-// Error is why a reader cannot have what it asks for. MySQL has one code for all of them, 1236.
+// Error is the reason why a dump request cannot be served. MySQL reports all such errors with code 1236.
 type Error string
 
 func (e Error) Error() string { return string(e) }
 
-func refusef(format string, args ...any) error { return Error(fmt.Sprintf(format, args...)) }
+func dumpErrorf(format string, args ...any) error { return Error(fmt.Sprintf(format, args...)) }
 
-// dump is the state of a reader that is being served.
+// dump is the state of one binlog dump.
 type dump struct {
 	Writer
 	log  changes.Log
 	req  *Request
 	sink Sink
 
-	reader changes.Reader
-	ahead  *changes.Transaction // has been read already
-	seq    uint64               // of the next transaction
-	at     changes.Position     // behind the last event that was sent
-	began  uint32               // when the file did
-	skip   uint64               // events that end up to here in the first transaction are not sent
-	known  uint64               // the log has all transactions before this one
+	reader   changes.Reader
+	ahead    *changes.Transaction // read ahead, but not sent yet
+	seq      uint64               // sequence number of the next transaction
+	at       changes.Position     // end position of the last event sent
+	fileTime uint32               // creation time of the current file, in Unix seconds
+	skip     uint64               // in the first transaction, events that end at or before this offset are skipped
+	known    uint64               // the log is known to have all transactions before this one
 }
 
-// Serve sends the events that a reader asks for, until ctx ends, or a reader that does not block is at the end of the log.
+// Serve runs a binlog dump: it sends the requested events to sink until ctx is done, or until a non-blocking dump reaches the end
+// of the log.
 func Serve(ctx context.Context, log changes.Log, source Source, req *Request, sink Sink) error {
 	d := &dump{Writer: Writer{Source: source, MariaDB: req.MariaDB}, log: log, req: req, sink: sink}
 	if err := d.begin(ctx); err != nil {
@@ -81,19 +82,19 @@ func Serve(ctx context.Context, log changes.Log, source Source, req *Request, si
 		if t == nil || err != nil {
 			return err
 		}
-		if err := d.transaction(ctx, t); err != nil {
+		if err := d.sendTransaction(ctx, t); err != nil {
 			return err
 		}
 	}
 }
 
-// begin finds the place, and tells the reader of it.
+// begin finds the start position and announces it to the reader.
 func (d *dump) begin(ctx context.Context) error {
 	state, err := d.log.State(ctx)
 	if err != nil {
 		return err
 	}
-	files, err := d.log.Files(ctx) // after the state, so that they have its end
+	files, err := d.log.Files(ctx) // read after the state, so that the files include state.End
 	if err != nil {
 		return err
 	}
@@ -111,8 +112,8 @@ func (d *dump) begin(ctx context.Context) error {
 	if !d.req.ByGTID || d.at.Offset <= fileHeaderSize {
 		return d.beginFile(d.req.Checksum)
 	}
-	// Readers by GTIDs get the beginning of the file in any case, as from MySQL. Its replicas know by that that a transaction whose end they did not get comes
-	// again: without, a worker that has begun to apply it crashes the server.
+	// As in MySQL, a dump by GTIDs always starts with the file header. The header shows a MySQL replica that a partly received
+	// transaction will be sent again. Without it, a worker that has started to apply that transaction crashes the replica.
 	at := d.at
 	d.at.Offset = magicSize
 	if err := d.beginFile(d.req.Checksum); err != nil {
@@ -122,7 +123,7 @@ func (d *dump) begin(ctx context.Context) error {
 	if d.req.Heartbeat == 0 {
 		return nil
 	}
-	return d.heartbeat() // which says where the log goes on
+	return d.heartbeat() // carries the position at which the dump continues
 }
 
 const errNoFile = Error("Could not find first log file name in binary log index file")
@@ -131,24 +132,26 @@ func (d *dump) beginByGTID(ctx context.Context, state changes.State, files []cha
 	first := d.req.Have.Missing()
 	switch {
 	case d.req.Have.Last() >= state.Next:
-		return refusef("Replica has more GTIDs than the source has, using the source's SERVER_UUID: it has '%s', and the source '%s'. "+
-			"The source was restored, or is another one", GTIDs(d.UUID, 1, d.req.Have.Last()), GTIDs(d.UUID, 1, state.Next-1))
+		return dumpErrorf("Replica has more GTIDs than the source has, using the source's SERVER_UUID: "+
+			"the replica has '%s', the source has '%s'. "+
+			"The source was restored from a backup or is a different server",
+			GTIDs(d.UUID, 1, d.req.Have.Last()), GTIDs(d.UUID, 1, state.Next-1))
 	case first < state.Oldest:
-		return refusef("Cannot replicate because the source purged required binary logs. Provision a new replica from a backup. "+
+		return dumpErrorf("Cannot replicate because the source purged required binary logs. Provision a new replica from a backup. "+
 			"The missing transactions are '%s'", GTIDs(d.UUID, first, state.Oldest-1))
 	}
 	for _, f := range files {
 		if f.First <= first {
-			d.enter(f, magicSize)
+			d.setFile(f, magicSize)
 		}
 	}
 	if first == state.Next && first > d.First {
 		d.at = state.End
 	}
-	if err := d.read(ctx, first); err != nil || first == d.First || first == state.Next {
+	if err := d.openReader(ctx, first); err != nil || first == d.First || first == state.Next {
 		return err
 	}
-	return d.lookAhead(ctx)
+	return d.readAhead(ctx)
 }
 
 func (d *dump) beginAt(ctx context.Context, state changes.State, files []changes.File) error {
@@ -160,44 +163,44 @@ func (d *dump) beginAt(ctx context.Context, state changes.State, files []changes
 			return errNoFile
 		}
 	}
-	d.enter(files[i], d.req.Offset)
+	d.setFile(files[i], d.req.Offset)
 	switch {
 	case d.req.Offset < magicSize:
-		return refusef("Client requested source to start replication from position < %d", magicSize)
+		return dumpErrorf("Client requested source to start replication from position < %d", magicSize)
 	case d.req.Offset == magicSize:
-		return d.read(ctx, files[i].First)
+		return d.openReader(ctx, files[i].First)
 	case d.at == state.End:
-		return d.read(ctx, state.Next)
+		return d.openReader(ctx, state.Next)
 	case d.req.Offset == files[i].Size && i+1 < len(files):
-		return d.read(ctx, files[i+1].First)
+		return d.openReader(ctx, files[i+1].First)
 	case d.req.Offset > files[i].Size:
-		return refusef("Client requested source to start replication from position > file size")
+		return dumpErrorf("Client requested source to start replication from position > file size")
 	case d.req.Offset <= fileHeaderSize:
-		return d.read(ctx, files[i].First)
+		return d.openReader(ctx, files[i].First)
 	}
 	var err error
 	if d.reader, err = d.log.ReadAt(ctx, d.at); err != nil {
-		return refusal(err)
+		return toDumpError(err)
 	}
 	d.skip = d.req.Offset
-	return d.lookAhead(ctx)
+	return d.readAhead(ctx)
 }
 
-func (d *dump) enter(f changes.File, offset uint64) {
-	d.at, d.First, d.began = changes.Position{File: f.Number, Offset: offset}, f.First, uint32(tso.Physical(f.CommitTS)/1000)
+func (d *dump) setFile(f changes.File, offset uint64) {
+	d.at, d.First, d.fileTime = changes.Position{File: f.Number, Offset: offset}, f.First, uint32(tso.Physical(f.CommitTS)/1000)
 }
 
-func (d *dump) read(ctx context.Context, seq uint64) (err error) {
+func (d *dump) openReader(ctx context.Context, seq uint64) (err error) {
 	d.seq = seq
 	d.reader, err = d.log.Read(ctx, seq)
-	return refusal(err)
+	return toDumpError(err)
 }
 
-// lookAhead reads the first transaction, which is there, to know where it is.
-func (d *dump) lookAhead(ctx context.Context) (err error) {
+// readAhead reads the first transaction, which must exist, to find its position.
+func (d *dump) readAhead(ctx context.Context) (err error) {
 	if d.ahead, err = d.reader.Next(ctx); err != nil {
 		d.reader.Close()
-		return refusal(err)
+		return toDumpError(err)
 	}
 	d.seq = d.ahead.Seq
 	if d.skip == 0 {
@@ -206,8 +209,8 @@ func (d *dump) lookAhead(ctx context.Context) (err error) {
 	return nil
 }
 
-// refusal is what a reader hears of an error of the log.
-func refusal(err error) error {
+// toDumpError converts change log errors about an unavailable position to Error. It returns other errors unchanged.
+func toDumpError(err error) error {
 	var gone *changes.GoneError
 	var ahead *changes.AheadError
 	if errors.As(err, &gone) || errors.As(err, &ahead) || errors.Is(err, changes.ErrNoPosition) {
@@ -216,7 +219,8 @@ func refusal(err error) error {
 	return err
 }
 
-// beginFile tells the reader of a new place, and what the events are like from there on.
+// beginFile sends an artificial ROTATE event with the current position, and the format description. At the start of a file it also
+// sends the PREVIOUS_GTIDS event.
 func (d *dump) beginFile(checksum bool) error {
 	rotate := d.rotateTo(d.at)
 	if !checksum {
@@ -226,24 +230,24 @@ func (d *dump) beginFile(checksum bool) error {
 	if err := d.sink.Send(rotate); err != nil {
 		return err
 	}
-	format := event{typ: eventFormatDescription, seconds: d.began}
-	if d.at.Offset == magicSize { // elsewhere, the reader's position stays where it is
+	format := event{typ: eventFormatDescription, seconds: d.fileTime}
+	if d.at.Offset == magicSize { // otherwise end stays 0, so that the reader keeps its position
 		format.end = magicSize + formatSize
 	}
 	if err := d.send(format, d.appendFormat(beginEvent(nil), 0)); err != nil || d.at.Offset != magicSize {
 		return err
 	}
-	return d.previous()
+	return d.sendPreviousGTIDs()
 }
 
-// previous tells which transactions the files before have.
-func (d *dump) previous() error {
+// sendPreviousGTIDs sends the GTID set of all earlier files.
+func (d *dump) sendPreviousGTIDs() error {
 	d.at.Offset = fileHeaderSize
 	gtids := event{typ: eventPreviousGTIDs, flags: flagIgnorable, end: fileHeaderSize}
 	if d.First > 1 {
 		return d.send(gtids, d.appendPreviousGTIDs(beginEvent(nil), d.First-1))
 	}
-	// The header has the same length in all files. In the first one, an event without meaning stands for the GTIDs that are missing.
+	// All file headers have the same length. In the first file the GTID set is empty, so an ignorable event pads the header.
 	gtids.end = magicSize + formatSize + noGTIDsSize
 	if err := d.send(gtids, d.appendPreviousGTIDs(beginEvent(nil), 0)); err != nil {
 		return err
@@ -254,7 +258,8 @@ func (d *dump) previous() error {
 
 func (d *dump) send(e event, b []byte) error { return d.sink.Send(e.finish(b, d.Server)) }
 
-// rotateTo is an event that is in no file: the next ones are at this place.
+// rotateTo returns an artificial ROTATE event, which belongs to no file. It announces that the next events start at the position
+// at.
 func (w *Writer) rotateTo(at changes.Position) []byte {
 	return event{typ: eventRotate, flags: flagArtificial}.finish(appendRotate(beginEvent(nil), at), w.Server)
 }
@@ -264,19 +269,20 @@ func appendRotate(dst []byte, at changes.Position) []byte {
 	return append(binary.LittleEndian.AppendUint64(dst, at.Offset), FileName(at.File)...)
 }
 
-// next waits for a transaction. It is nil where a reader that does not block is done.
+// next waits for the next transaction, sending heartbeats in the meantime. It returns nil when a non-blocking dump reaches the end
+// of the log.
 func (d *dump) next(ctx context.Context) (*changes.Transaction, error) {
 	if t := d.ahead; t != nil {
 		d.ahead = nil
 		return t, nil
 	}
 	for {
-		if done, err := d.pause(ctx); done || err != nil {
+		if done, err := d.flushIfCaughtUp(ctx); done || err != nil {
 			return nil, err
 		}
 		t, err := d.await(ctx)
 		if err == nil || ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
-			return t, refusal(err)
+			return t, toDumpError(err)
 		}
 		if err := d.heartbeat(); err != nil {
 			return nil, err
@@ -284,7 +290,7 @@ func (d *dump) next(ctx context.Context) (*changes.Transaction, error) {
 	}
 }
 
-// await reads a transaction, for at most as long as the reader waits for a heartbeat.
+// await reads the next transaction. It times out after the heartbeat interval.
 func (d *dump) await(ctx context.Context) (*changes.Transaction, error) {
 	if d.req.Heartbeat > 0 {
 		wait, cancel := context.WithTimeout(ctx, d.req.Heartbeat)
@@ -294,8 +300,8 @@ func (d *dump) await(ctx context.Context) (*changes.Transaction, error) {
 	return d.reader.Next(ctx)
 }
 
-// pause has the reader get what was sent where the log has no more. done: the reader does not wait for it.
-func (d *dump) pause(ctx context.Context) (done bool, err error) {
+// flushIfCaughtUp flushes the sink if the dump has reached the end of the log. done reports that a non-blocking dump is complete.
+func (d *dump) flushIfCaughtUp(ctx context.Context) (done bool, err error) {
 	if d.seq < d.known {
 		return false, nil
 	}
@@ -309,7 +315,7 @@ func (d *dump) pause(ctx context.Context) (done bool, err error) {
 	return d.req.NonBlocking, d.sink.Flush()
 }
 
-func (d *dump) transaction(ctx context.Context, t *changes.Transaction) error {
+func (d *dump) sendTransaction(ctx context.Context, t *changes.Transaction) error {
 	d.seq = t.Seq + 1
 	if t.Start.File != d.at.File {
 		if err := d.rotate(t); err != nil {
@@ -329,28 +335,28 @@ func (d *dump) transaction(ctx context.Context, t *changes.Transaction) error {
 		case end <= skip&math.MaxUint32:
 			return nil
 		case end-uint64(len(b)) < skip&math.MaxUint32 && !d.MariaDB:
-			return refusef("no event begins at position %d of '%s'", skip, FileName(t.Start.File))
+			return dumpErrorf("no event begins at position %d of '%s'", skip, FileName(t.Start.File))
 		}
 		return d.sink.Send(b)
 	})
 }
 
-// rotate ends the file, and begins that of a transaction.
+// rotate ends the current file and starts the file that contains t.
 func (d *dump) rotate(t *changes.Transaction) error {
 	next := changes.Position{File: t.Start.File, Offset: magicSize}
 	b := appendRotate(beginEvent(nil), next)
 	if err := d.send(event{typ: eventRotate, end: d.at.Offset + uint64(len(b)) + checksumSize, seconds: seconds(t)}, b); err != nil {
 		return err
 	}
-	d.at, d.First, d.began = next, t.Seq, seconds(t)
+	d.at, d.First, d.fileTime = next, t.Seq, seconds(t)
 	return d.beginFile(true)
 }
 
-// heartbeat tells the reader that there is nothing new behind the last event.
+// heartbeat sends a heartbeat event with the current position.
 func (d *dump) heartbeat() error {
 	name := FileName(d.at.File)
 	e, b := event{typ: eventHeartbeat, end: d.at.Offset}, beginEvent(nil)
-	if d.req.HeartbeatV2 { // fields: type, length, value; the last one is 0
+	if d.req.HeartbeatV2 { // fields of type, length and value, terminated by type 0
 		e.typ = eventHeartbeatV2
 		b = appendString(append(b, 1), name)
 		b = append(appendString(append(b, 2), string(appendLength(nil, d.at.Offset))), 0)

@@ -19,26 +19,27 @@ import (
 
 var testSource = Source{UUID: [16]byte{0xa, 1, 2, 3}, Server: 9, Version: "8.0.11-test"}
 
-// received is a Sink that keeps events; stop, if not nil, is called at each Flush.
-type received struct {
-	events [][]byte
-	stop   func()
+// recordingSink is a Sink that records events. It calls onFlush, if not nil, at each Flush.
+type recordingSink struct {
+	events  [][]byte
+	onFlush func()
 }
 
-func (r *received) Send(b []byte) error {
+func (r *recordingSink) Send(b []byte) error {
 	r.events = append(r.events, bytes.Clone(b))
 	return nil
 }
 
-func (r *received) Flush() error {
-	if r.stop != nil {
-		r.stop()
+func (r *recordingSink) Flush() error {
+	if r.onFlush != nil {
+		r.onFlush()
 	}
 	return nil
 }
 
-// String shows types and positions of the events: "33@198-275" is in the file, "rotate binlog.000002:4" is told the reader alone.
-func (r *received) String() string {
+// String formats the events. "33@198-275" is an event of type 33 at those offsets in the file. "rotate binlog.000002:4" is an
+// artificial ROTATE event.
+func (r *recordingSink) String() string {
 	var out []string
 	for _, b := range r.events {
 		end := binary.LittleEndian.Uint32(b[13:])
@@ -54,14 +55,15 @@ func (r *received) String() string {
 	return strings.Join(out, " ")
 }
 
-// testLog has five transactions in two files: a statement, and four rows of a table.
+// testLog returns a log with five transactions in two files: one DDL statement and four single-row inserts.
 func testLog(t *testing.T) *changestest.Log {
 	log := changestest.New(testSource.UUID, &Writer{Source: testSource})
 	at := func(second int) uint64 { return tso.At(time.Unix(int64(1_800_000_000+second), 0)) }
 	create := "CREATE TABLE log.t (id INT PRIMARY KEY)"
-	_, err := log.Append(changes.Transaction{CommitTS: at(0), Statement: &changes.Statement{DB: "log", Text: create, SQLMode: "ANSI_QUOTES", TimeZone: "+02:00"}})
+	statement := &changes.Statement{DB: "log", Text: create, SQLMode: "ANSI_QUOTES", TimeZone: "+02:00"}
+	_, err := log.Append(changes.Transaction{CommitTS: at(0), Statement: statement})
 	require.NoError(t, err)
-	table := build(t, create)
+	table := buildTable(t, create)
 	for i := range 4 {
 		if i == 2 {
 			require.NoError(t, log.Rotate(t.Context()))
@@ -76,12 +78,12 @@ func testLog(t *testing.T) *changestest.Log {
 
 func serve(t *testing.T, log changes.Log, req Request) (string, error) {
 	req.NonBlocking, req.Checksum = true, true
-	var r received
+	var r recordingSink
 	err := Serve(t.Context(), log, testSource, &req, &r)
 	return r.String(), err
 }
 
-// The events of testLog, as a reader gets them from the beginning on.
+// The events of testLog in a dump from the start.
 const (
 	firstFile = "rotate binlog.000001:4 15@4-127 35@127-158 28@158-198 33@198-275 2@275-402 " +
 		"33@402-481 2@481-549 19@549-606 30@606-646 16@646-677 33@677-756 2@756-824 19@824-881 30@881-921 16@921-952"
@@ -89,8 +91,8 @@ const (
 	lastOne    = "33@473-552 2@552-620 19@620-677 30@677-717 16@717-748"
 )
 
-// TestServe reads a log from places and GTIDs. Each event begins where the one before has ended.
-func TestServe(t *testing.T) {
+// A dump can start at a position or at a GTID set. Each event starts where the previous one ends.
+func TestServeFromPositionOrGTIDs(t *testing.T) {
 	log := testLog(t)
 	all := firstFile + " 4@952-996 " + secondFile
 	uuid := testSource.UUID
@@ -102,8 +104,10 @@ func TestServe(t *testing.T) {
 		{"the first file", Request{Offset: 4}, all},
 		{"a file", Request{File: "binlog.000002", Offset: 4}, secondFile},
 		{"a transaction", Request{File: "binlog.000002", Offset: 473}, "rotate binlog.000002:" + fmt.Sprint(473%256) + " 15 " + lastOne},
-		{"between two events of a transaction", Request{File: "binlog.000002", Offset: 677}, "rotate binlog.000002:" + fmt.Sprint(677%256) + " 15 30@677-717 16@717-748"},
-		{"the end of a file", Request{File: "binlog.000001", Offset: 952}, "rotate binlog.000001:" + fmt.Sprint(952%256) + " 15 4@952-996 " + secondFile},
+		{"between two events of a transaction", Request{File: "binlog.000002", Offset: 677},
+			"rotate binlog.000002:" + fmt.Sprint(677%256) + " 15 30@677-717 16@717-748"},
+		{"the end of a file", Request{File: "binlog.000001", Offset: 952},
+			"rotate binlog.000001:" + fmt.Sprint(952%256) + " 15 4@952-996 " + secondFile},
 		{"the end", Request{File: "binlog.000002", Offset: 748}, "rotate binlog.000002:" + fmt.Sprint(748%256) + " 15"},
 		{"no GTIDs", Request{ByGTID: true}, all},
 		{"GTIDs of a file", Request{ByGTID: true, Have: Numbers{{1, 4}}}, secondFile},
@@ -119,8 +123,8 @@ func TestServe(t *testing.T) {
 	require.Equal(t, "0a010203-0000-0000-0000-000000000000:1-5", GTIDs(uuid, 1, 5))
 }
 
-// TestRefusals: readers that cannot have what they want are told why.
-func TestRefusals(t *testing.T) {
+// A dump request that cannot be served fails with an Error that gives the reason.
+func TestServeRejectsInvalidRequests(t *testing.T) {
 	log := testLog(t)
 	require.NoError(t, log.Purge(t.Context(), 2))
 	for want, req := range map[string]Request{
@@ -138,13 +142,13 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// TestHeartbeat: a reader that waits gets heartbeats, and then what comes.
-func TestHeartbeat(t *testing.T) {
+// A dump that waits at the end of the log sends heartbeats with its position.
+func TestIdleDumpSendsHeartbeats(t *testing.T) {
 	log := testLog(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	flushes := 0
-	r := &received{stop: func() {
-		if flushes++; flushes == 3 { // the first one tells the place
+	r := &recordingSink{onFlush: func() {
+		if flushes++; flushes == 3 { // the first flush delivers the start position
 			cancel()
 		}
 	}}
@@ -155,11 +159,12 @@ func TestHeartbeat(t *testing.T) {
 	require.Equal(t, "\x01\x0dbinlog.000002\x02\x03\xfc\xec\x02\x00", string(last[headerSize:len(last)-checksumSize]))
 }
 
-// TestAt finds what a snapshot sees.
-func TestAt(t *testing.T) {
+// At returns the position after the last transaction that a snapshot sees.
+func TestAtFindsSnapshotPosition(t *testing.T) {
 	log := testLog(t)
 	for second, want := range map[int]Moment{
-		-1: {changes.Position{File: 1, Offset: 198}, 0}, 0: {changes.Position{File: 1, Offset: 402}, 1}, 2: {changes.Position{File: 2, Offset: 198}, 3},
+		-1: {changes.Position{File: 1, Offset: 198}, 0}, 0: {changes.Position{File: 1, Offset: 402}, 1},
+		2: {changes.Position{File: 2, Offset: 198}, 3},
 		3: {changes.Position{File: 2, Offset: 473}, 4}, 4: {changes.Position{File: 2, Offset: 748}, 5},
 	} {
 		at, err := At(t.Context(), log, tso.At(time.Unix(int64(1_800_000_000+second), 0)))
@@ -168,7 +173,7 @@ func TestAt(t *testing.T) {
 	}
 }
 
-// TestDescribe is SHOW BINLOG EVENTS.
+// Describe produces the rows of SHOW BINLOG EVENTS.
 func TestDescribe(t *testing.T) {
 	var out []string
 	require.NoError(t, Describe(t.Context(), testLog(t), testSource, "", 198, func(d Description) bool {
@@ -184,18 +189,20 @@ func TestDescribe(t *testing.T) {
 	}, out)
 }
 
-// TestDependencies: transactions that have changed none of the same rows wait for none of each other, and those of a table without a primary key for all.
-func TestDependencies(t *testing.T) {
-	keyed, plain := build(t, "CREATE TABLE log.k (id INT PRIMARY KEY, u VARCHAR(5) COLLATE utf8mb4_general_ci UNIQUE)"), build(t, "CREATE TABLE log.p (id INT)")
+// Transactions with disjoint write sets are independent. A transaction on a table without a primary key depends on all earlier
+// ones.
+func TestWriteSetDependencies(t *testing.T) {
+	keyed := buildTable(t, "CREATE TABLE log.k (id INT PRIMARY KEY, u VARCHAR(5) COLLATE utf8mb4_general_ci UNIQUE)")
+	plain := buildTable(t, "CREATE TABLE log.p (id INT)")
 	keyed.ID, plain.ID = 1, 2
 	row := func(id int64, u string) []datum.Datum { return []datum.Datum{datum.NewInt64(id), datum.NewString(u)} }
 	log := changestest.New(testSource.UUID, &Writer{Source: testSource})
-	var r received
+	var r recordingSink
 	for _, change := range []changes.Row{
 		{Table: keyed, After: row(1, "a")},
 		{Table: keyed, After: row(2, "b")},
 		{Table: keyed, Before: row(1, "a"), After: row(1, "c")},
-		{Table: keyed, After: row(3, "A")}, // the key that the one before has given up
+		{Table: keyed, After: row(3, "A")}, // reuses the key that the previous transaction freed
 		{Table: plain, After: []datum.Datum{datum.NewInt64(1)}},
 		{Table: keyed, After: row(4, "d")},
 	} {

@@ -5,7 +5,7 @@ import (
 	"hash/crc32"
 )
 
-// The types of events.
+// Event types.
 const (
 	eventQuery             = 2
 	eventRotate            = 4
@@ -22,33 +22,33 @@ const (
 	eventHeartbeatV2       = 41
 )
 
-// Flags of events.
+// Event flags.
 const (
-	flagArtificial  = 0x20 // made for a reader: it is in no file
+	flagArtificial  = 0x20 // generated for a reader; not part of any file
 	flagIgnorable   = 0x80
-	flagSuppressUse = 0x08 // a QUERY that needs no current database
+	flagSuppressUse = 0x08 // a QUERY event that needs no default database
 )
 
 const (
-	headerSize   = 19 // of every event
+	headerSize   = 19 // common header of all events
 	checksumSize = 4
 )
 
-// Header of an event:
+// event holds the variable fields of an event header. The header layout is:
 //
-//	seconds u32 | type u8 | server id u32 | length u32 | position behind the event u32 | flags u16
+//	seconds u32 | type u8 | server ID u32 | length u32 | end position u32 | flags u16
 type event struct {
 	typ     byte
 	flags   uint16
 	seconds uint32
-	// end is the position behind the event, of which the header has 32 bits.
+	// end is the position after the event. The header stores its low 32 bits.
 	end uint64
 }
 
-// beginEvent appends room for the header, behind which the body goes.
+// beginEvent appends space for the header. The caller appends the body.
 func beginEvent(dst []byte) []byte { return append(dst, make([]byte, headerSize)...) }
 
-// finish completes an event that is all of b.
+// finish fills in the header of the event in b and appends its checksum.
 func (e event) finish(b []byte, server uint32) []byte {
 	binary.LittleEndian.PutUint32(b, e.seconds)
 	b[4] = e.typ
@@ -59,10 +59,10 @@ func (e event) finish(b []byte, server uint32) []byte {
 	return binary.LittleEndian.AppendUint32(b, crc32.ChecksumIEEE(b))
 }
 
-// eventSize is the length of the event that b begins with.
+// eventSize returns the length of the first event in b.
 func eventSize(b []byte) int { return int(binary.LittleEndian.Uint32(b[9:])) }
 
-// appendLength appends a number in MySQL's form of one, three, four or nine bytes.
+// appendLength appends n as a MySQL length-encoded integer of 1, 3, 4 or 9 bytes.
 func appendLength(dst []byte, n uint64) []byte {
 	switch {
 	case n < 251:
@@ -76,5 +76,5 @@ func appendLength(dst []byte, n uint64) []byte {
 	}
 }
 
-// lengthSize is how many bytes appendLength appends.
+// lengthSize returns the number of bytes that appendLength appends for n.
 func lengthSize(n uint64) uint64 { return uint64(len(appendLength(make([]byte, 0, 9), n))) }

@@ -28,20 +28,21 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
-// record is the address of a MySQL server with binlog_row_metadata = FULL, whose events become those that TestEvents expects.
-var record = flag.String("record", "", "a MySQL server that writes testdata/events.txt anew")
+// record is the address of a MySQL server with binlog_row_metadata = FULL. If it is set, TestEvents records its expected events
+// from that server.
+var record = flag.String("record", "", "address of a MySQL server from which to regenerate testdata/events.txt")
 
 const recordedEvents = "testdata/events.txt"
 
-// logged is a table, and a row that is inserted. MySQL gets the SQL, the Writer the datums.
-type logged struct {
+// insertCase is a table definition and one inserted row. MySQL gets the row as SQL, and the Writer gets it as datums.
+type insertCase struct {
 	columns string
 	values  string
 	row     []datum.Datum
 }
 
-func oneColumn(typ, val string, d datum.Datum) logged {
-	return logged{"v " + typ, val, []datum.Datum{d}}
+func oneColumn(typ, val string, d datum.Datum) insertCase {
+	return insertCase{"v " + typ, val, []datum.Datum{d}}
 }
 
 func text(s string) datum.Datum { return datum.NewString(s) }
@@ -58,7 +59,7 @@ func document(t *testing.T, s string) datum.Datum {
 	return datum.NewJSON(b)
 }
 
-func moment(year, month, day, hour, minute, second, micro int) datum.Datum {
+func datetime(year, month, day, hour, minute, second, micro int) datum.Datum {
 	return datum.NewTime(value.MakeTime(year, month, day, hour, minute, second, micro))
 }
 
@@ -66,9 +67,9 @@ func duration(neg bool, h, m, s, us int64) datum.Datum {
 	return datum.NewDuration(value.MakeDuration(neg, h, m, s, us))
 }
 
-func loggedTables(t *testing.T) []logged {
+func insertCases(t *testing.T) []insertCase {
 	long := strings.Repeat("0123456789", 7000)
-	list := []logged{
+	list := []insertCase{
 		oneColumn("TINYINT", "-5", datum.NewInt64(-5)),
 		oneColumn("SMALLINT UNSIGNED", "65535", datum.NewUint64(65535)),
 		oneColumn("MEDIUMINT", "-8388608", datum.NewInt64(-8388608)),
@@ -81,17 +82,17 @@ func loggedTables(t *testing.T) []logged {
 		oneColumn("DECIMAL(3)", "999", decimal(t, "999")),
 		oneColumn("YEAR", "2026", datum.NewInt64(2026)),
 		oneColumn("YEAR", "0", datum.NewInt64(0)),
-		oneColumn("DATE", "'2026-12-22'", moment(2026, 12, 22, 0, 0, 0, 0)),
+		oneColumn("DATE", "'2026-12-22'", datetime(2026, 12, 22, 0, 0, 0, 0)),
 		oneColumn("TIME", "'-12:34:56'", duration(true, 12, 34, 56, 0)),
 		oneColumn("TIME(1)", "'-00:00:00.1'", duration(true, 0, 0, 0, 100000)),
 		oneColumn("TIME(3)", "'-838:59:58.999'", duration(true, 838, 59, 58, 999000)),
 		oneColumn("TIME(6)", "'-00:00:00.000001'", duration(true, 0, 0, 0, 1)),
 		oneColumn("TIME(6)", "'01:02:03.000001'", duration(false, 1, 2, 3, 1)),
-		oneColumn("DATETIME", "'2026-01-02 03:04:05'", moment(2026, 1, 2, 3, 4, 5, 0)),
-		oneColumn("DATETIME(2)", "'2026-01-02 03:04:05.67'", moment(2026, 1, 2, 3, 4, 5, 670000)),
-		oneColumn("DATETIME(6)", "'9999-12-31 23:59:59.999999'", moment(9999, 12, 31, 23, 59, 59, 999999)),
-		oneColumn("TIMESTAMP NULL", "'2026-01-02 03:04:05'", moment(2026, 1, 2, 3, 4, 5, 0)),
-		oneColumn("TIMESTAMP(5) NULL", "'2026-01-02 03:04:05.12345'", moment(2026, 1, 2, 3, 4, 5, 123450)),
+		oneColumn("DATETIME", "'2026-01-02 03:04:05'", datetime(2026, 1, 2, 3, 4, 5, 0)),
+		oneColumn("DATETIME(2)", "'2026-01-02 03:04:05.67'", datetime(2026, 1, 2, 3, 4, 5, 670000)),
+		oneColumn("DATETIME(6)", "'9999-12-31 23:59:59.999999'", datetime(9999, 12, 31, 23, 59, 59, 999999)),
+		oneColumn("TIMESTAMP NULL", "'2026-01-02 03:04:05'", datetime(2026, 1, 2, 3, 4, 5, 0)),
+		oneColumn("TIMESTAMP(5) NULL", "'2026-01-02 03:04:05.12345'", datetime(2026, 1, 2, 3, 4, 5, 123450)),
 		oneColumn("BIT(1)", "1", datum.NewUint64(1)),
 		oneColumn("BIT(17)", "87381", datum.NewUint64(87381)),
 		oneColumn("BIT(64)", "0xffeeddccbbaa9988", datum.NewUint64(0xffeeddccbbaa9988)),
@@ -112,7 +113,8 @@ func loggedTables(t *testing.T) []logged {
 		oneColumn("LONGTEXT", "'lt'", text("lt")),
 		oneColumn("INT", "NULL", datum.Datum{}),
 		{
-			"a INT, b VARCHAR(10), c VARCHAR(10) COLLATE utf8mb4_general_ci, d VARCHAR(5) COLLATE utf8mb4_unicode_ci, e ENUM('1') COLLATE utf8mb4_general_ci, " +
+			"a INT, b VARCHAR(10), c VARCHAR(10) COLLATE utf8mb4_general_ci, " +
+				"d VARCHAR(5) COLLATE utf8mb4_unicode_ci, e ENUM('1') COLLATE utf8mb4_general_ci, " +
 				"f SET('2'), PRIMARY KEY (c, a)", "1, NULL, 'x', 'y', '1', '2'",
 			[]datum.Datum{datum.NewInt64(1), {}, text("x"), text("y"), datum.NewUint64(1), datum.NewUint64(1)},
 		},
@@ -122,22 +124,26 @@ func loggedTables(t *testing.T) []logged {
 		},
 	}
 	for _, doc := range []string{
-		`null`, `true`, `"text"`, `-70000`, `2.5`, `[]`, `{}`, `[1,2.5,"x",null,true,{"b":-70000}]`, `{"bb":1,"a":[-1,65536],"ccc":{"d":"e"}}`,
+		`null`, `true`, `"text"`, `-70000`, `2.5`, `[]`, `{}`,
+		`[1,2.5,"x",null,true,{"b":-70000}]`, `{"bb":1,"a":[-1,65536],"ccc":{"d":"e"}}`,
 		`["` + long + `",-1,-70000,70000,{"k":[1]}]`,
 	} {
 		list = append(list, oneColumn("JSON", "'"+doc+"'", document(t, doc)))
 	}
 	return append(list, oneColumn("JSON", "CAST(CAST('2026-01-02 03:04:05.6' AS DATETIME(6)) AS JSON)",
 		datum.NewJSON(value.JSONFromTime(value.MakeTime(2026, 1, 2, 3, 4, 5, 600000), 12, 6))),
-		oneColumn("JSON", "CAST(CAST('-01:02:03' AS TIME) AS JSON)", datum.NewJSON(value.JSONFromDuration(value.MakeDuration(true, 1, 2, 3, 0), 0))),
+		oneColumn("JSON", "CAST(CAST('-01:02:03' AS TIME) AS JSON)",
+			datum.NewJSON(value.JSONFromDuration(value.MakeDuration(true, 1, 2, 3, 0), 0))),
 		oneColumn("JSON", "CAST(1.50 AS JSON)", datum.NewJSON(value.JSONFromDecimal(decimal(t, "1.50").Decimal()))))
 }
 
-func (l logged) create() string { return "CREATE TABLE log.t (" + l.columns + ") COLLATE utf8mb4_bin" }
+func (l insertCase) create() string {
+	return "CREATE TABLE log.t (" + l.columns + ") COLLATE utf8mb4_bin"
+}
 
 // TestEvents compares the events of inserted rows, byte for byte, with those of MySQL 9.7.
 func TestEvents(t *testing.T) {
-	tables := loggedTables(t)
+	tables := insertCases(t)
 	if *record != "" {
 		recordEvents(t, tables)
 	}
@@ -155,10 +161,10 @@ func TestEvents(t *testing.T) {
 	require.False(t, lines.Scan())
 }
 
-// eventsOf are the bodies of the events for a row that is inserted into a table: its map, and the row.
-func eventsOf(t *testing.T, l logged) (events [][]byte) {
+// eventsOf returns the bodies of the TABLE_MAP and WRITE_ROWS events for the insert.
+func eventsOf(t *testing.T, l insertCase) (events [][]byte) {
 	w := Writer{}
-	tx := inserting(build(t, l.create()), l.row)
+	tx := insertTxn(buildTable(t, l.create()), l.row)
 	size, err := w.Size(t.Context(), tx)
 	require.NoError(t, err)
 	tx.End.Offset = size
@@ -170,10 +176,10 @@ func eventsOf(t *testing.T, l logged) (events [][]byte) {
 	return [][]byte{bodyOf(events[2]), bodyOf(events[3])}
 }
 
-// bodyOf is an event without its header, the table's number and the checksum.
+// bodyOf returns an event without its header, table ID and checksum.
 func bodyOf(event []byte) []byte { return event[headerSize+6 : len(event)-checksumSize] }
 
-func inserting(table *schema.Table, rows ...[]datum.Datum) *changes.Transaction {
+func insertTxn(table *schema.Table, rows ...[]datum.Datum) *changes.Transaction {
 	return &changes.Transaction{Seq: 1, Rows: func(context.Context) iter.Seq2[*changes.Row, error] {
 		return func(yield func(*changes.Row, error) bool) {
 			for _, row := range rows {
@@ -185,7 +191,7 @@ func inserting(table *schema.Table, rows ...[]datum.Datum) *changes.Transaction 
 	}}
 }
 
-func build(t *testing.T, create string) *schema.Table {
+func buildTable(t *testing.T, create string) *schema.Table {
 	stmt, err := parser.New().ParseOneStmt(create, "", "")
 	require.NoError(t, err)
 	db := &schema.Database{ID: 1, Name: "log", Charset: schema.DefaultCharset, Collate: schema.DefaultCollate}
@@ -194,8 +200,8 @@ func build(t *testing.T, create string) *schema.Table {
 	return table
 }
 
-// recordEvents has MySQL log the same rows.
-func recordEvents(t *testing.T, tables []logged) {
+// recordEvents inserts the same rows into MySQL and saves the events that it logs.
+func recordEvents(t *testing.T, tables []insertCase) {
 	c, err := client.Connect(*record, "root", "", "")
 	require.NoError(t, err)
 	run := func(sql string) {
@@ -203,7 +209,8 @@ func recordEvents(t *testing.T, tables []logged) {
 		require.NoErrorf(t, err, "%.200s", sql)
 	}
 	for _, sql := range []string{
-		"DROP DATABASE IF EXISTS log", "CREATE DATABASE log", "SET time_zone = '+00:00'", "SET foreign_key_checks = 0", "SET NAMES utf8mb4",
+		"DROP DATABASE IF EXISTS log", "CREATE DATABASE log", "SET time_zone = '+00:00'",
+		"SET foreign_key_checks = 0", "SET NAMES utf8mb4",
 		"FLUSH BINARY LOGS",
 	} {
 		run(sql)

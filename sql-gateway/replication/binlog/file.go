@@ -9,8 +9,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
-// Files begin with four bytes that say what they are, a FORMAT_DESCRIPTION event, and the transactions of the files before, as the GTIDs of a
-// PREVIOUS_GTIDS event.
+// A file starts with a four-byte magic number, a FORMAT_DESCRIPTION event, and a PREVIOUS_GTIDS event with the GTID set of all
+// earlier files.
 const (
 	magicSize         = 4
 	formatSize        = headerSize + 2 + versionSize + 4 + 1 + 42 + 1 + checksumSize
@@ -22,7 +22,7 @@ const (
 // Header implements changes.Sizer.
 func (w *Writer) Header() uint64 { return fileHeaderSize }
 
-// FileSize is the length of a file. All but the last one end with a ROTATE event.
+// FileSize returns the length of a file. Every file except the last ends with a ROTATE event.
 func FileSize(f changes.File, last bool) uint64 {
 	size := max(f.Size, fileHeaderSize)
 	if last {
@@ -31,29 +31,30 @@ func FileSize(f changes.File, last bool) uint64 {
 	return size + uint64(len(appendRotate(beginEvent(nil), changes.Position{File: f.Number + 1}))) + checksumSize
 }
 
-// BaseName is what the names of files begin with.
+// BaseName is the prefix of log file names.
 const BaseName = "binlog"
 
-// FileName is the name of a file of the log.
+// FileName returns the name of the log file with the given number.
 func FileName(number uint32) string { return fmt.Sprintf("%s.%06d", BaseName, number) }
 
-// FileNumber is the opposite of FileName; ok is false for other names.
+// FileNumber is the inverse of FileName. ok is false if name is not a log file name.
 func FileNumber(name string) (number uint32, ok bool) {
 	digits, ok := strings.CutPrefix(name, BaseName+".")
 	n, err := strconv.ParseUint(digits, 10, 32)
 	return uint32(n), ok && err == nil && FileName(uint32(n)) == name
 }
 
-const versionSize = 50 // of the server's version
+const versionSize = 50 // size of the server version field
 
-// postHeaders are the lengths of what is of a fixed length in the events of each type, from 1 on.
+// postHeaders holds the post-header length (the fixed-size part of the body) of each event type, starting with type 1.
 var postHeaders = []byte{
-	0, 13, 0, 8, 0, 0, 0, 0, 4, 0, 4, 0, 0, 0, 99, 0, 4, 26, 8, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 10, 10, 10, 42, 42, 0, 18, 52, 0, 10, 40, 0, 0,
+	0, 13, 0, 8, 0, 0, 0, 0, 4, 0, 4, 0, 0, 0, 99, 0, 4, 26, 8,
+	0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 10, 10, 10, 42, 42, 0, 18, 52, 0, 10, 40, 0, 0,
 }
 
 // appendFormat appends the body of a FORMAT_DESCRIPTION event:
 //
-//	4 u16 | version | seconds u32 | length of headers u8 | lengths of the events' fixed parts | 1: CRC32
+//	binlog version (4) u16 | server version | seconds u32 | header length u8 | post-header lengths | checksum type (1: CRC32)
 func (w *Writer) appendFormat(dst []byte, seconds uint32) []byte {
 	var version [versionSize]byte
 	copy(version[:versionSize-1], w.Version)
@@ -62,7 +63,9 @@ func (w *Writer) appendFormat(dst []byte, seconds uint32) []byte {
 	return append(append(dst, postHeaders...), 1)
 }
 
-// appendPreviousGTIDs appends that the log has all transactions up to one: number of UUIDs u64, UUID, number of intervals u64, from u64, before u64.
+// appendPreviousGTIDs appends the GTID set 1..last, which is empty if last is 0:
+//
+//	UUID count u64 | UUID | interval count u64 | start u64 | end (exclusive) u64
 func (w *Writer) appendPreviousGTIDs(dst []byte, last uint64) []byte {
 	if last == 0 {
 		return binary.LittleEndian.AppendUint64(dst, 0)

@@ -8,19 +8,19 @@ import (
 	"slices"
 )
 
-// Numbers are the transactions of one log, as its readers have them: intervals in order.
+// Numbers is a GTID set for a single source UUID: sorted intervals of transaction numbers.
 type Numbers []Interval
 
-// Interval is from its first number on, and without its second one.
+// Interval is the half-open range [First, End).
 type Interval struct{ First, End uint64 }
 
-// Has reports whether a number is among them.
+// Has reports whether n is in the set.
 func (s Numbers) Has(n uint64) bool {
 	i, found := slices.BinarySearchFunc(s, n, func(in Interval, n uint64) int { return cmp.Compare(in.First, n) })
 	return found || i > 0 && n < s[i-1].End
 }
 
-// Missing is the first number from 1 on that is not among them.
+// Missing returns the smallest positive number that is not in the set.
 func (s Numbers) Missing() uint64 {
 	next := uint64(1)
 	for _, in := range s {
@@ -32,7 +32,7 @@ func (s Numbers) Missing() uint64 {
 	return next
 }
 
-// Last is the greatest number, 0 for none.
+// Last returns the largest number in the set, or 0 if it is empty.
 func (s Numbers) Last() uint64 {
 	last := uint64(0)
 	for _, in := range s {
@@ -43,14 +43,16 @@ func (s Numbers) Last() uint64 {
 
 const errGTIDs = Error("malformed set of GTIDs")
 
-// mostIntervals bounds what a reader may send: a replica has one interval, and a few more if somebody skipped transactions.
-const mostIntervals = 1 << 20
+// maxIntervals bounds the intervals per UUID in a reader's GTID set. A replica normally has one, and a few more if transactions
+// were skipped.
+const maxIntervals = 1 << 20
 
-// ReadGTIDs reads the set of transactions that a replica has, and returns those of one server.
+// ReadGTIDs decodes a replica's GTID set and returns the untagged transactions of the source uuid.
 //
-//	number of UUIDs u64 | for each: UUID, number of intervals u64, for each of them: from u64, before u64
+//	UUID count u64 | per UUID: UUID, interval count u64, per interval: start u64, end (exclusive) u64
 //
-// Where there are GTIDs with tags, the number takes the middle six bytes, the first and the last one are 1, and behind each UUID is a tag.
+// In the format with tagged GTIDs, the UUID count uses the middle six bytes, its first and last bytes are 1, and a tag follows each
+// UUID.
 func ReadGTIDs(b []byte, uuid [16]byte) (Numbers, error) {
 	in := reader{b}
 	count := in.uint64()
@@ -60,14 +62,14 @@ func ReadGTIDs(b []byte, uuid [16]byte) (Numbers, error) {
 	}
 	var set Numbers
 	for ; count > 0 && !in.failed(); count-- {
-		id, tag := in.take(16), []byte(nil)
+		id, tag := in.readBytes(16), []byte(nil)
 		if tagged {
-			if size := in.take(1); size != nil {
-				tag = in.take(int(size[0] >> 1))
+			if size := in.readBytes(1); size != nil {
+				tag = in.readBytes(int(size[0] >> 1))
 			}
 		}
 		n := in.uint64()
-		if n > mostIntervals {
+		if n > maxIntervals {
 			return nil, errGTIDs
 		}
 		for ; n > 0 && !in.failed(); n-- {
@@ -87,10 +89,10 @@ func ReadGTIDs(b []byte, uuid [16]byte) (Numbers, error) {
 	return set, nil
 }
 
-// reader cuts fields off bytes. After a field that is not there all others are nothing.
+// reader consumes fields from a byte slice. After a read past the end, failed reports true and all reads return nil or 0.
 type reader struct{ b []byte }
 
-func (r *reader) take(n int) []byte {
+func (r *reader) readBytes(n int) []byte {
 	if r.failed() || n > len(r.b) {
 		r.b = nil
 		return nil
@@ -101,7 +103,7 @@ func (r *reader) take(n int) []byte {
 }
 
 func (r *reader) uint64() uint64 {
-	b := r.take(8)
+	b := r.readBytes(8)
 	if b == nil {
 		return 0
 	}
@@ -110,13 +112,13 @@ func (r *reader) uint64() uint64 {
 
 func (r *reader) failed() bool { return r.b == nil }
 
-// UUIDText is a UUID as people write it.
+// UUIDText formats a UUID in the usual hexadecimal form with hyphens.
 func UUIDText(id [16]byte) string {
 	s := hex.EncodeToString(id[:])
 	return s[:8] + "-" + s[8:12] + "-" + s[12:16] + "-" + s[16:20] + "-" + s[20:]
 }
 
-// GTIDs are the transactions from one up to another one as @@gtid_executed shows them; empty for none.
+// GTIDs formats the transactions first..last as @@gtid_executed does. It returns "" for an empty range.
 func GTIDs(uuid [16]byte, first, last uint64) string {
 	switch {
 	case last < first:

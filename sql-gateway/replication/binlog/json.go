@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// The type bytes of MySQL's binary JSON. Containers are small where all offsets fit 16 bits.
+// Type bytes of MySQL's binary JSON. A container is small if all its offsets fit in 16 bits.
 const (
 	jsonSmallObject = 0x00
 	jsonLargeObject = 0x01
@@ -30,14 +30,15 @@ const (
 	jsonOpaque      = 0x0f
 )
 
-var errJSON = errors.New("corrupt binary JSON in the log of changes")
+var errJSON = errors.New("corrupt binary JSON in the change log")
 
-// appendJSON appends a document as MySQL stores it, with its length before.
+// appendJSON appends a document in MySQL's binary format, preceded by its length.
 //
 //	document   type u8, value
-//	container  count, size, keys' entries (offset, length u16), values' entries (type u8, offset or the value itself), keys, values
+//	container  count, size, key entries (offset, length u16), value entries (type u8, offset or inlined value), keys, values
 //
-// Counts, sizes and offsets take 2 bytes in small containers and 4 in large ones; offsets begin at the count. Keys are in the order of their lengths first.
+// Counts, sizes and offsets take 2 bytes in small containers and 4 in large ones. Offsets are relative to the count. Keys are
+// sorted by length, then by bytes.
 func appendJSON(dst, doc []byte) ([]byte, error) {
 	at := len(dst)
 	root, err := value.OpenJSON(doc)
@@ -53,7 +54,7 @@ func appendJSON(dst, doc []byte) ([]byte, error) {
 	return dst, nil
 }
 
-// appendJSONValue appends a value without its type, which it returns.
+// appendJSONValue appends a value without its type byte, and returns that byte.
 func appendJSONValue(dst []byte, v value.JSONCursor) ([]byte, byte, error) {
 	if !v.IsContainer() {
 		return appendJSONScalar(dst, v)
@@ -80,21 +81,21 @@ func appendJSONValue(dst []byte, v value.JSONCursor) ([]byte, byte, error) {
 		c.width = 4
 	}
 	end := len(dst)
-	dst = c.append(dst, elems) // behind the elements, whose place it then takes
+	dst = c.append(dst, elems) // built after the elements, then moved over them
 	return dst[:start+copy(dst[start:], dst[end:])], c.typ(), nil
 }
 
-// jsonElement is an element of a container, whose value has been appended already.
+// jsonElement is a container element whose value is already encoded at dst[start:end].
 type jsonElement struct {
 	key        []byte
 	typ        byte
 	start, end int
 }
 
-// jsonContainer is the form of a container.
+// jsonContainer describes the layout of an object or array.
 type jsonContainer struct {
 	object bool
-	width  int // of counts and offsets
+	width  int // size in bytes of counts and offsets
 }
 
 func (c jsonContainer) typ() byte {
@@ -108,8 +109,8 @@ func (c jsonContainer) typ() byte {
 	return typ
 }
 
-// header is the length of count, size and entries.
-func (c jsonContainer) header(elems []jsonElement) int {
+// headerSize returns the total length of the count, the size and the entries.
+func (c jsonContainer) headerSize(elems []jsonElement) int {
 	entry := 1 + c.width
 	if c.object {
 		entry += c.width + 2
@@ -118,7 +119,7 @@ func (c jsonContainer) header(elems []jsonElement) int {
 }
 
 func (c jsonContainer) size(elems []jsonElement) int {
-	n := c.header(elems)
+	n := c.headerSize(elems)
 	for _, e := range elems {
 		n += len(e.key)
 		if !c.inlines(e.typ) {
@@ -128,14 +129,14 @@ func (c jsonContainer) size(elems []jsonElement) int {
 	return n
 }
 
-// inlines reports whether an entry has a value of a type in place of its offset.
+// inlines reports whether values of type typ are stored in their entry instead of at an offset.
 func (c jsonContainer) inlines(typ byte) bool {
 	return typ == jsonLiteral || typ == jsonInt16 || typ == jsonUint16 || c.width == 4 && (typ == jsonInt32 || typ == jsonUint32)
 }
 
-// append appends a container of elements that are in dst.
+// append appends a container of elems, whose values are already in dst.
 func (c jsonContainer) append(dst []byte, elems []jsonElement) []byte {
-	at := c.header(elems)
+	at := c.headerSize(elems)
 	dst = appendLittle(dst, uint64(len(elems)), c.width)
 	dst = appendLittle(dst, uint64(c.size(elems)), c.width)
 	if c.object {
@@ -164,7 +165,7 @@ func (c jsonContainer) append(dst []byte, elems []jsonElement) []byte {
 	return dst
 }
 
-// inlined is a value as an entry has it: numbers with their signs.
+// inlined returns an encoded value as its entry stores it. A 16-bit signed integer is sign-extended.
 func inlined(typ byte, b []byte) uint64 {
 	var v uint64
 	for i, c := range b {
@@ -193,7 +194,7 @@ func appendJSONScalar(dst []byte, v value.JSONCursor) ([]byte, byte, error) {
 		}
 		return append(dst, b[0]), jsonLiteral, nil
 	case value.JSONString:
-		return append(dst, b...), jsonString, nil // both have a length of seven bits a byte before
+		return append(dst, b...), jsonString, nil // both formats prefix the string with a varint length
 	case value.JSONOpaque:
 		return append(dst, b...), jsonOpaque, nil
 	}
@@ -213,7 +214,9 @@ func appendJSONScalar(dst []byte, v value.JSONCursor) ([]byte, byte, error) {
 	case value.JSONDuration:
 		return appendPacked(dst, column.TypeDuration, packDuration(value.Duration(n))), jsonOpaque, nil
 	case value.JSONDate, value.JSONDatetime, value.JSONTimestamp:
-		kind := map[byte]byte{value.JSONDate: column.TypeDate, value.JSONDatetime: column.TypeDatetime, value.JSONTimestamp: column.TypeTimestamp}[typ]
+		kind := map[byte]byte{
+			value.JSONDate: column.TypeDate, value.JSONDatetime: column.TypeDatetime, value.JSONTimestamp: column.TypeTimestamp,
+		}[typ]
 		return appendPacked(dst, kind, int64(value.TimeFromChunk(n))), jsonOpaque, nil
 	}
 	return nil, 0, errJSON
@@ -241,7 +244,7 @@ func appendJSONUint(dst []byte, n uint64) ([]byte, byte) {
 	}
 }
 
-// appendPacked appends a time, which MySQL keeps as a number in an opaque value.
+// appendPacked appends a temporal value, which MySQL stores as a packed integer inside an opaque value.
 func appendPacked(dst []byte, typ byte, packed int64) []byte {
 	return appendOpaque(dst, typ, binary.LittleEndian.AppendUint64(nil, uint64(packed)))
 }

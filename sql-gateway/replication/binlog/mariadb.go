@@ -8,13 +8,19 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// MariaDB's replicas take MySQL's events, with these differences. They skip GTIDs, and so get none. JSON is text there, and collations that came with
-// MySQL 8 are unknown to some releases. Accounts have plugins that MariaDB lacks: it gets statements of the same length that do nothing. They go by positions: to that of an event if it is beyond the lengths of those that they got.
+// MariaDB replicas accept MySQL's events, with these differences:
+//
+//   - They ignore MySQL's GTID events, so none are sent.
+//   - They store JSON as text.
+//   - Some releases do not know the collations added in MySQL 8.
+//   - They lack MySQL's authentication plugins, so account statements are replaced by no-op statements of the same length.
+//   - They replicate by position. They advance by the lengths of the events received, or to an event's end position if that is
+//     greater.
 
-// nothing is a statement without effect.
-const nothing = "DO 0"
+// noopStatement is a statement without effect.
+const noopStatement = "DO 0"
 
-// forMariaDB is a field as MariaDB's replicas can read it.
+// forMariaDB returns f with an encoding that MariaDB replicas can read.
 func (f field) forMariaDB() field {
 	if f.ft.Tp == column.TypeJSON {
 		f.typ, f.textJSON = column.TypeBlob, true
@@ -30,24 +36,24 @@ func appendJSONText(dst, doc []byte) ([]byte, error) {
 	return append(binary.LittleEndian.AppendUint32(dst, uint32(len(text))), text...), nil
 }
 
-// writeMariaDB is Write for MariaDB.
+// writeMariaDB implements Write for a MariaDB replica.
 func (tx *transaction) writeMariaDB(ctx context.Context) error {
 	tx.at += tx.gtidSize(tx.End.Offset - tx.Start.Offset)
-	if err := tx.content(ctx); err != nil || tx.longest <= tx.End.Offset {
+	if err := tx.writeBody(ctx); err != nil || tx.actualEnd <= tx.End.Offset {
 		return err
 	}
-	// The replica has counted beyond the transaction, as text was longer than binary JSON.
+	// JSON text was longer than binary JSON, so the replica's position is past the end of the transaction. Reset it.
 	return tx.emit(tx.rotateTo(tx.End))
 }
 
-// Collations that all releases of MariaDB know stand for those that begin with MySQL 8.
+// Collations added in MySQL 8 are replaced by one that every MariaDB release knows.
 const (
-	firstOfMySQL8  = 255
-	utf8mb4Unicode = 246 // utf8mb4_unicode_520_ci
+	firstMySQL8Collation = 255
+	utf8mb4Unicode       = 246 // utf8mb4_unicode_520_ci
 )
 
-func forMariaDB(collation uint16) uint16 {
-	if collation >= firstOfMySQL8 {
+func collationForMariaDB(collation uint16) uint16 {
+	if collation >= firstMySQL8Collation {
 		return utf8mb4Unicode
 	}
 	return collation

@@ -15,7 +15,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
-// What a QUERY event says of its session. Readers skip the rest after one that they do not know, and so their order is that of their numbers.
+// Status variables of a QUERY event, which describe the statement's session. A reader skips all variables after one that it does
+// not know, so newer variables must follow older ones.
 const (
 	queryFlags            = 0
 	querySQLMode          = 1
@@ -30,27 +31,29 @@ const (
 
 const noForeignKeyChecks = 1 << 26 // in queryFlags
 
-// defaultSQLMode has the modes of MySQL's default.
+// defaultSQLMode is the bit set of MySQL's default sql_mode.
 const defaultSQLMode = 0x45a00020
 
-// Collations by their numbers.
+// Collation IDs.
 const (
 	utf8mb4Bin     = 46
 	utf8mb4Default = 255 // utf8mb4_0900_ai_ci
 )
 
-// sqlModes are the bits of sql_mode.
+// sqlModes maps the names in sql_mode to their bits.
 var sqlModes = map[string]uint64{
 	"REAL_AS_FLOAT": 1, "PIPES_AS_CONCAT": 1 << 1, "ANSI_QUOTES": 1 << 2, "IGNORE_SPACE": 1 << 3, "ONLY_FULL_GROUP_BY": 1 << 5,
-	"NO_UNSIGNED_SUBTRACTION": 1 << 6, "NO_DIR_IN_CREATE": 1 << 7, "ANSI": 1 << 18, "NO_AUTO_VALUE_ON_ZERO": 1 << 19, "NO_BACKSLASH_ESCAPES": 1 << 20,
-	"STRICT_TRANS_TABLES": 1 << 21, "STRICT_ALL_TABLES": 1 << 22, "NO_ZERO_IN_DATE": 1 << 23, "NO_ZERO_DATE": 1 << 24, "ALLOW_INVALID_DATES": 1 << 25,
+	"NO_UNSIGNED_SUBTRACTION": 1 << 6, "NO_DIR_IN_CREATE": 1 << 7, "ANSI": 1 << 18,
+	"NO_AUTO_VALUE_ON_ZERO": 1 << 19, "NO_BACKSLASH_ESCAPES": 1 << 20,
+	"STRICT_TRANS_TABLES": 1 << 21, "STRICT_ALL_TABLES": 1 << 22, "NO_ZERO_IN_DATE": 1 << 23,
+	"NO_ZERO_DATE": 1 << 24, "ALLOW_INVALID_DATES": 1 << 25,
 	"ERROR_FOR_DIVISION_BY_ZERO": 1 << 26, "TRADITIONAL": 1 << 27, "HIGH_NOT_PRECEDENCE": 1 << 29, "NO_ENGINE_SUBSTITUTION": 1 << 30,
 	"PAD_CHAR_TO_FULL_LENGTH": 1 << 31, "TIME_TRUNCATE_FRACTIONAL": 1 << 32,
 }
 
 // appendQuery appends the body of a QUERY event:
 //
-//	thread u32 | seconds it took u32 | length of the database u8 | error u16 | length of the status u16 | status | database, 0 | text
+//	thread ID u32 | execution time u32 | database length u8 | error code u16 | status length u16 | status | database, 0 | text
 func appendQuery(dst []byte, db string, status []byte, text string) []byte {
 	dst = append(dst, make([]byte, 8)...)
 	dst = append(dst, byte(len(db)), 0, 0)
@@ -59,7 +62,7 @@ func appendQuery(dst []byte, db string, status []byte, text string) []byte {
 	return append(append(dst, 0), text...)
 }
 
-// beginStatus is what BEGIN says: row events depend on nothing of it.
+// beginStatus holds the status variables of BEGIN. They are constant because row events do not depend on them.
 var beginStatus = appendStatus(nil, 0, defaultSQLMode, [3]uint16{utf8mb4Bin, utf8mb4Bin, utf8mb4Bin}, "")
 
 func appendStatus(dst []byte, flags uint32, mode uint64, charset [3]uint16, zone string) []byte {
@@ -76,7 +79,8 @@ func appendStatus(dst []byte, flags uint32, mode uint64, charset [3]uint16, zone
 	return dst
 }
 
-// statementStatus is what the statement depends on. Its text is UTF-8, whatever the client sent.
+// statementStatus returns the status variables of a DDL or account statement. The statement text is always UTF-8, whatever
+// character set the client used.
 func statementStatus(t *changes.Transaction, mariaDB bool) ([]byte, error) {
 	s := t.Statement
 	zone, err := zoneOffset(s.TimeZone, tso.Time(t.CommitTS))
@@ -89,7 +93,7 @@ func statementStatus(t *changes.Transaction, mariaDB bool) ([]byte, error) {
 	}
 	connection, server := collationID(s.Collation, utf8mb4Bin), collationID(s.ServerCollation, utf8mb4Bin)
 	if mariaDB {
-		connection, server = forMariaDB(connection), forMariaDB(server)
+		connection, server = collationForMariaDB(connection), collationForMariaDB(server)
 	}
 	status := appendStatus(nil, flags, modeBits(s.SQLMode), [3]uint16{utf8mb4Bin, connection, server}, zone)
 	if s.User != "" || s.Host != "" {
@@ -98,12 +102,13 @@ func statementStatus(t *changes.Transaction, mariaDB bool) ([]byte, error) {
 	}
 	status = append(status, queryExplicitDefaults, 1)
 	status = binary.LittleEndian.AppendUint64(append(status, queryXID), t.Seq)
-	return binary.LittleEndian.AppendUint16(append(status, queryUTF8MB4Collation), collationID(s.UTF8MB4Collation, utf8mb4Default)), nil
+	utf8mb4 := collationID(s.UTF8MB4Collation, utf8mb4Default)
+	return binary.LittleEndian.AppendUint16(append(status, queryUTF8MB4Collation), utf8mb4), nil
 }
 
-// modeBits is sql_mode as replicas take it. Modes that MySQL has given up mean nothing here either.
+// modeBits converts sql_mode to MySQL's bit set. It ignores modes that MySQL has removed, which have no effect in Scree either.
 func modeBits(mode string) (bits uint64) {
-	if names, _, err := sysvar.ParseSQLMode(mode); err == nil { // it may be a number
+	if names, _, err := sysvar.ParseSQLMode(mode); err == nil { // mode may be a number
 		mode = names
 	}
 	for name := range strings.SplitSeq(mode, ",") {
@@ -112,18 +117,18 @@ func modeBits(mode string) (bits uint64) {
 	return bits
 }
 
-func collationID(name string, otherwise uint16) uint16 {
+func collationID(name string, fallback uint16) uint16 {
 	if name == "" {
-		return otherwise
+		return fallback
 	}
 	c, err := value.CollationByName(name)
 	if err != nil {
-		return otherwise
+		return fallback
 	}
 	return uint16(max(c.ID, -c.ID))
 }
 
-// zoneOffset is a time zone as an offset, which replicas without tables of time zones know, too.
+// zoneOffset returns the UTC offset of a time zone at a given time. An offset also works on replicas without time zone tables.
 func zoneOffset(name string, at time.Time) (string, error) {
 	if name == "" {
 		return "", nil
@@ -135,13 +140,16 @@ func zoneOffset(name string, at time.Time) (string, error) {
 	return at.In(loc).Format("-07:00"), nil
 }
 
-// makesDatabase reports whether a statement creates or drops its database, which then cannot be selected before.
-func makesDatabase(s *changes.Statement) bool {
+// createsOrDropsDatabase reports whether s is CREATE DATABASE or DROP DATABASE. A replica must not select the database before it
+// runs such a statement.
+func createsOrDropsDatabase(s *changes.Statement) bool {
 	tokens := syntax.Parts(s.Text, 0)
-	return len(tokens) > 1 && (tokens[0].Word == "create" || tokens[0].Word == "drop") && (tokens[1].Word == "database" || tokens[1].Word == "schema")
+	return len(tokens) > 1 && (tokens[0].Word == "create" || tokens[0].Word == "drop") &&
+		(tokens[1].Word == "database" || tokens[1].Word == "schema")
 }
 
-// withDefiner names the definer of a view or program whose statement does not: replicas refuse triggers without one.
+// withDefiner returns the text of s. It adds a DEFINER clause if s creates a view or stored program without one, because replicas
+// reject triggers that have no definer.
 func withDefiner(s *changes.Statement) string {
 	if s.User == "" && s.Host == "" {
 		return s.Text

@@ -10,13 +10,16 @@ import (
 
 func TestWithDefiner(t *testing.T) {
 	for text, want := range map[string]string{
-		"CREATE TRIGGER t BEFORE INSERT ON a FOR EACH ROW SET @a = 1":    "CREATE DEFINER=`ro``ot`@`%` TRIGGER t BEFORE INSERT ON a FOR EACH ROW SET @a = 1",
-		"/* x */ create or replace view v as select 1":                   "/* x */ create or replace DEFINER=`ro``ot`@`%` view v as select 1",
-		"create algorithm=merge sql security invoker view v as select 1": "create algorithm=merge DEFINER=`ro``ot`@`%` sql security invoker view v as select 1",
-		"CREATE DEFINER=a@b PROCEDURE p() SELECT 1":                      "",
-		"CREATE TABLE view (a INT)":                                      "",
-		"DROP VIEW v":                                                    "",
-		"":                                                               "",
+		"CREATE TRIGGER t BEFORE INSERT ON a FOR EACH ROW SET @a = 1": "CREATE DEFINER=`ro``ot`@`%` " +
+			"TRIGGER t BEFORE INSERT ON a FOR EACH ROW SET @a = 1",
+		"/* x */ create or replace view v as select 1": "/* x */ create or replace " +
+			"DEFINER=`ro``ot`@`%` view v as select 1",
+		"create algorithm=merge sql security invoker view v as select 1": "create algorithm=merge " +
+			"DEFINER=`ro``ot`@`%` sql security invoker view v as select 1",
+		"CREATE DEFINER=a@b PROCEDURE p() SELECT 1": "",
+		"CREATE TABLE view (a INT)":                 "",
+		"DROP VIEW v":                               "",
+		"":                                          "",
 	} {
 		if want == "" {
 			want = text
@@ -25,7 +28,8 @@ func TestWithDefiner(t *testing.T) {
 	}
 }
 
-// Modes of clients for MySQL 5.7 and of other servers do not keep a statement out of the log.
+// modeBits accepts numeric modes, and ignores those that only MySQL 5.7 or other servers have. Such modes must not prevent logging
+// a statement.
 func TestModeBits(t *testing.T) {
 	for mode, want := range map[string]uint64{
 		"":                                      0,

@@ -10,40 +10,41 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
-// Flags of row events.
+// Row event flags.
 const (
-	rowsEndStatement = 0x01 // the last event of a statement
-	// rowsNoForeignKeys has replicas neither check foreign keys nor cascade: rows that were changed so are in the log. The second flag is that of
-	// MySQL from 9.6 on.
+	rowsEndStatement = 0x01 // last event of a statement
+	// rowsNoForeignKeys disables foreign key checks and cascades on the replica, because the log already contains the cascaded
+	// changes. MySQL 9.6 and later use the second bit.
 	rowsNoForeignKeys = 0x02 | 0x10
 )
 
-// rowsEventSize is from which size on a row event gets no more rows, as binlog_row_event_max_size is by default.
+// rowsEventSize is the size at which a row event is closed. It equals the default of binlog_row_event_max_size.
 const rowsEventSize = 8192
 
-// rowEvents are the row events of a transaction on their way. The rows of one kind are gathered by their tables, so that tables that
-// take turns do not each need an event for every row. An event waits until it is known whether it ends its statement.
+// rowEvents builds the row events of a transaction. Consecutive changes of one kind (insert, update or delete) are grouped by
+// table, so that interleaved tables do not need an event per row. A complete event stays pending until it is known whether it is
+// the last of its statement.
 type rowEvents struct {
-	forms   map[*schema.Table]*tableForm
-	mariaDB bool
-	emit    func(typ byte, body []byte) error
+	tableMaps map[*schema.Table]*tableMap
+	mariaDB   bool
+	emit      func(typ byte, body []byte) error
 
-	kind   byte
-	open   []*rowsEvent // of that kind, by the order in which their tables came
-	waits  *rowsEvent
-	mapped *tableForm // the table whose statement is open
-	free   []*rowsEvent
+	kind    byte
+	open    []*rowsEvent // open events of that kind, in order of their table's first row
+	pending *rowsEvent
+	mapped  *tableMap // table whose TABLE_MAP was sent for the current statement
+	free    []*rowsEvent
 }
 
-// rowsEvent gathers rows of a table.
+// rowsEvent accumulates the rows of one table.
 type rowsEvent struct {
-	typ  byte
-	form *tableForm
-	body []byte
+	typ      byte
+	tableMap *tableMap
+	body     []byte
 }
 
-// flagsAt is where the flags of a row event are.
-const flagsAt = 6
+// flagsOffset is the offset of the flags in the body of a row event.
+const flagsOffset = 6
 
 func (r *rowEvents) add(row *changes.Row) error {
 	typ := byte(eventUpdateRows)
@@ -72,55 +73,56 @@ func (r *rowEvents) add(row *changes.Row) error {
 		return nil
 	}
 	r.open = slices.DeleteFunc(r.open, func(o *rowsEvent) bool { return o == e })
-	return r.wait(e)
+	return r.enqueue(e)
 }
 
-// eventOf is the event that gathers rows of a table.
+// eventOf returns the open event for t, starting one if necessary.
 func (r *rowEvents) eventOf(t *schema.Table) *rowsEvent {
 	for _, e := range r.open {
-		if e.form.table == t {
+		if e.tableMap.table == t {
 			return e
 		}
 	}
-	form := r.forms[t]
-	if form == nil {
-		form = newTableForm(t, r.mariaDB)
-		r.forms[t] = form
+	m := r.tableMaps[t]
+	if m == nil {
+		m = newTableMap(t, r.mariaDB)
+		r.tableMaps[t] = m
 	}
 	e := new(rowsEvent)
 	if n := len(r.free); n > 0 {
 		e, r.free = r.free[n-1], r.free[:n-1]
 	}
-	e.begin(r.kind, form)
+	e.begin(r.kind, m)
 	r.open = append(r.open, e)
 	return e
 }
 
-// begin begins the body:
+// begin writes the start of the body, up to the rows:
 //
-//	table u48 | flags u16 | length of extra data, of itself only, u16 | number of columns | which of them the images have | rows
-func (e *rowsEvent) begin(typ byte, form *tableForm) {
-	e.typ, e.form = typ, form
-	e.body = appendLittle(e.body[:0], uint64(form.table.ID), 6)
+//	table ID u48 | flags u16 | extra data length (2: none) u16 | column count | present-columns bitmap per image | rows
+func (e *rowsEvent) begin(typ byte, m *tableMap) {
+	e.typ, e.tableMap = typ, m
+	e.body = appendLittle(e.body[:0], uint64(m.table.ID), 6)
 	e.body = append(e.body, 0, 0, 2, 0)
-	e.body = appendLength(e.body, uint64(len(form.fields)))
+	e.body = appendLength(e.body, uint64(len(m.fields)))
 	images := 1
 	if typ == eventUpdateRows {
 		images = 2
 	}
-	for range images { // the bits that are left over are set, too
-		for range (len(form.fields) + 7) / 8 {
+	for range images { // the padding bits are set too
+		for range (len(m.fields) + 7) / 8 {
 			e.body = append(e.body, 0xff)
 		}
 	}
 }
 
-// appendImage appends which values are NULL, and the others.
+// appendImage appends a row image: the NULL bitmap and the values that are not NULL.
 func (e *rowsEvent) appendImage(image []datum.Datum) (err error) {
-	if len(image) != len(e.form.table.Columns) {
-		return fmt.Errorf("a change of %s.%s has %d of %d columns", e.form.table.DB, e.form.table.Name, len(image), len(e.form.table.Columns))
+	if len(image) != len(e.tableMap.table.Columns) {
+		return fmt.Errorf("row change of %s.%s has %d of %d columns",
+			e.tableMap.table.DB, e.tableMap.table.Name, len(image), len(e.tableMap.table.Columns))
 	}
-	fields := e.form.fields
+	fields := e.tableMap.fields
 	e.body = appendBits(e.body, len(fields), func(i int) bool { return image[fields[i].offset].IsNull() })
 	for i := range fields {
 		d := image[fields[i].offset]
@@ -128,16 +130,17 @@ func (e *rowsEvent) appendImage(image []datum.Datum) (err error) {
 			continue
 		}
 		if e.body, err = fields[i].append(e.body, d); err != nil {
-			return fmt.Errorf("%s.%s.%s: %w", e.form.table.DB, e.form.table.Name, e.form.table.Columns[fields[i].offset].Name, err)
+			t := e.tableMap.table
+			return fmt.Errorf("%s.%s.%s: %w", t.DB, t.Name, t.Columns[fields[i].offset].Name, err)
 		}
 	}
 	return nil
 }
 
-// flush has the gathered events go.
+// flush completes all open events.
 func (r *rowEvents) flush() error {
 	for _, e := range r.open {
-		if err := r.wait(e); err != nil {
+		if err := r.enqueue(e); err != nil {
 			return err
 		}
 	}
@@ -145,41 +148,42 @@ func (r *rowEvents) flush() error {
 	return nil
 }
 
-// wait lets the event before e go, and keeps e.
-func (r *rowEvents) wait(e *rowsEvent) error {
-	if err := r.release(r.waits != nil && r.waits.form != e.form); err != nil {
+// enqueue sends the pending event and makes e pending.
+func (r *rowEvents) enqueue(e *rowsEvent) error {
+	if err := r.sendPending(r.pending != nil && r.pending.tableMap != e.tableMap); err != nil {
 		return err
 	}
-	r.waits = e
+	r.pending = e
 	return nil
 }
 
-// finish lets the last event go.
+// finish sends all remaining events.
 func (r *rowEvents) finish() error {
 	if err := r.flush(); err != nil {
 		return err
 	}
-	return r.release(true)
+	return r.sendPending(true)
 }
 
-// release sends the event that waits, behind the map of its table at the beginning of a statement.
-func (r *rowEvents) release(ends bool) error {
-	e := r.waits
+// sendPending sends the pending event, preceded by its TABLE_MAP if it starts a statement. ends marks it as the last event of the
+// statement.
+func (r *rowEvents) sendPending(ends bool) error {
+	e := r.pending
 	if e == nil {
 		return nil
 	}
-	if r.mapped != e.form {
-		if err := r.emit(eventTableMap, e.form.body); err != nil {
+	if r.mapped != e.tableMap {
+		if err := r.emit(eventTableMap, e.tableMap.body); err != nil {
 			return err
 		}
 	}
-	r.mapped = e.form
+	r.mapped = e.tableMap
 	flags := uint16(rowsNoForeignKeys)
 	if ends {
 		flags |= rowsEndStatement
 		r.mapped = nil
 	}
-	binary.LittleEndian.PutUint16(e.body[flagsAt:], flags)
-	r.waits, r.free = nil, append(r.free, e)
+	binary.LittleEndian.PutUint16(e.body[flagsOffset:], flags)
+	r.pending, r.free = nil, append(r.free, e)
 	return r.emit(e.typ, e.body)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// The kinds of optional metadata that TABLE_MAP has: type u8, length, value.
+// Types of optional TABLE_MAP metadata. Each field is encoded as type u8, length, value.
 const (
 	metaSignedness         = 1
 	metaDefaultCollation   = 2
@@ -19,22 +19,22 @@ const (
 	metaEnumElements       = 6
 	metaPrimaryKey         = 8
 	metaPrimaryKeyPrefixes = 9
-	metaListCollation      = 10 // the same as 2 and 3 for ENUM and SET
+	metaListCollation      = 10 // 10 and 11 correspond to 2 and 3, for ENUM and SET
 	metaListCollations     = 11
 	metaVisibility         = 12
 )
 
-// tableForm is how the log describes a table, and encodes its rows.
-type tableForm struct {
+// tableMap holds the TABLE_MAP event of a table and the encodings of its columns.
+type tableMap struct {
 	table  *schema.Table
 	fields []field
-	// body is that of the TABLE_MAP event.
+	// body is the body of the TABLE_MAP event.
 	body []byte
 }
 
-// newTableForm leaves out columns that stand for the expression of an index: no statement can name them.
-func newTableForm(t *schema.Table, mariaDB bool) *tableForm {
-	form := &tableForm{table: t}
+// newTableMap returns the tableMap of t. It omits the hidden columns of expression indexes, which no statement can reference.
+func newTableMap(t *schema.Table, mariaDB bool) *tableMap {
+	m := &tableMap{table: t}
 	for i, c := range t.Columns {
 		if c.Hidden {
 			continue
@@ -43,19 +43,19 @@ func newTableForm(t *schema.Table, mariaDB bool) *tableForm {
 		if mariaDB {
 			f = f.forMariaDB()
 		}
-		form.fields = append(form.fields, f)
+		m.fields = append(m.fields, f)
 	}
-	form.body = form.appendMap(nil)
-	return form
+	m.body = m.appendMap(nil)
+	return m
 }
 
-// tableMapFlags tell that metadata have exact lengths of BIT columns.
+// tableMapFlags indicates that the metadata has the exact lengths of BIT columns.
 const tableMapFlags = 1
 
-// appendMap appends
+// appendMap appends the body of a TABLE_MAP event:
 //
-//	id u48 | flags u16 | database | table | types | metadata of types | which columns take NULL | optional metadata
-func (f *tableForm) appendMap(dst []byte) []byte {
+//	table ID u48 | flags u16 | database | table | column types | type metadata | nullability bitmap | optional metadata
+func (f *tableMap) appendMap(dst []byte) []byte {
 	dst = appendLittle(dst, uint64(f.table.ID), 6)
 	dst = binary.LittleEndian.AppendUint16(dst, tableMapFlags)
 	for _, name := range []string{f.table.DB, f.table.Name} {
@@ -72,7 +72,7 @@ func (f *tableForm) appendMap(dst []byte) []byte {
 	return f.appendOptional(dst)
 }
 
-// appendBits appends a bit for each of n things, the first one lowest.
+// appendBits appends a bitmap of n bits, least significant bit first.
 func appendBits(dst []byte, n int, bit func(int) bool) []byte {
 	at := len(dst)
 	dst = append(dst, make([]byte, (n+7)/8)...)
@@ -84,8 +84,8 @@ func appendBits(dst []byte, n int, bit func(int) bool) []byte {
 	return dst
 }
 
-// appendBitsDown is appendBits with the first bit highest, as optional metadata have them.
-func appendBitsDown(dst []byte, n int, bit func(int) bool) []byte {
+// appendBitsMSBFirst appends a bitmap of n bits, most significant bit first, as optional metadata requires.
+func appendBitsMSBFirst(dst []byte, n int, bit func(int) bool) []byte {
 	at := len(dst)
 	dst = append(dst, make([]byte, (n+7)/8)...)
 	for i := range n {
@@ -96,29 +96,29 @@ func appendBitsDown(dst []byte, n int, bit func(int) bool) []byte {
 	return dst
 }
 
-func (f *tableForm) appendOptional(dst []byte) []byte {
-	if numbers := f.choose(isNumber); len(numbers) > 0 {
-		dst = appendMeta(dst, metaSignedness, appendBitsDown(nil, len(numbers), func(i int) bool {
+func (f *tableMap) appendOptional(dst []byte) []byte {
+	if numbers := f.filterFields(isNumber); len(numbers) > 0 {
+		dst = appendMeta(dst, metaSignedness, appendBitsMSBFirst(nil, len(numbers), func(i int) bool {
 			return numbers[i].ft.Flag&column.FlagUnsigned != 0 || numbers[i].ft.Tp == column.TypeYear
 		}))
 	}
-	dst = appendCollations(dst, f.choose(isText), metaDefaultCollation, metaCollations)
+	dst = appendCollations(dst, f.filterFields(isText), metaDefaultCollation, metaCollations)
 	var names []byte
 	for _, c := range f.fields {
 		names = appendString(names, f.table.Columns[c.offset].Name)
 	}
 	dst = appendMeta(dst, metaNames, names)
-	lists := f.choose(func(c field) bool { return c.ft.Tp == column.TypeEnum || c.ft.Tp == column.TypeSet })
+	lists := f.filterFields(func(c field) bool { return c.ft.Tp == column.TypeEnum || c.ft.Tp == column.TypeSet })
 	dst = appendCollations(dst, lists, metaListCollation, metaListCollations)
-	dst = appendElements(dst, metaSetElements, f.choose(func(c field) bool { return c.ft.Tp == column.TypeSet }))
-	dst = appendElements(dst, metaEnumElements, f.choose(func(c field) bool { return c.ft.Tp == column.TypeEnum }))
+	dst = appendElements(dst, metaSetElements, f.filterFields(func(c field) bool { return c.ft.Tp == column.TypeSet }))
+	dst = appendElements(dst, metaEnumElements, f.filterFields(func(c field) bool { return c.ft.Tp == column.TypeEnum }))
 	dst = f.appendPrimaryKey(dst)
-	return appendMeta(dst, metaVisibility, appendBitsDown(nil, len(f.fields), func(i int) bool {
+	return appendMeta(dst, metaVisibility, appendBitsMSBFirst(nil, len(f.fields), func(i int) bool {
 		return !f.table.Columns[f.fields[i].offset].Invisible
 	}))
 }
 
-func (f *tableForm) choose(which func(field) bool) (out []field) {
+func (f *tableMap) filterFields(which func(field) bool) (out []field) {
 	for _, c := range f.fields {
 		if which(c) {
 			out = append(out, c)
@@ -128,7 +128,8 @@ func (f *tableForm) choose(which func(field) bool) (out []field) {
 }
 
 func isNumber(c field) bool {
-	return integerSize[c.ft.Tp] > 0 || c.ft.Tp == column.TypeYear || c.ft.Tp == column.TypeDecimal || c.ft.Tp == column.TypeFloat || c.ft.Tp == column.TypeDouble
+	return integerSize[c.ft.Tp] > 0 || c.ft.Tp == column.TypeYear || c.ft.Tp == column.TypeDecimal ||
+		c.ft.Tp == column.TypeFloat || c.ft.Tp == column.TypeDouble
 }
 
 func isText(c field) bool {
@@ -161,7 +162,8 @@ func appendElements(dst []byte, kind byte, lists []field) []byte {
 	return appendMeta(dst, kind, b)
 }
 
-// appendCollations appends the collations of columns: one and the exceptions from it where that is shorter, else all.
+// appendCollations appends the collations of cols in the shorter of two forms: a default with exceptions (type common), or one per
+// column (type each).
 func appendCollations(dst []byte, cols []field, common, each byte) []byte {
 	if len(cols) == 0 {
 		return dst
@@ -189,10 +191,10 @@ func appendCollations(dst []byte, cols []field, common, each byte) []byte {
 	return appendMeta(dst, common, b)
 }
 
-// collation is the collation's id, which is negative in types that compare as it says.
+// collation returns the collation ID. Field types store it negated if comparisons use the collation.
 func (f field) collation() uint64 { return uint64(max(f.ft.Collate, -f.ft.Collate)) }
 
-func (f *tableForm) appendPrimaryKey(dst []byte) []byte {
+func (f *tableMap) appendPrimaryKey(dst []byte) []byte {
 	at := slices.IndexFunc(f.table.Indexes, func(ix *schema.Index) bool { return ix.Primary })
 	if at < 0 {
 		return dst

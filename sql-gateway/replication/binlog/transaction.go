@@ -10,72 +10,72 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
-// Source is who writes a log, as its events name it.
+// Source identifies the server in the events of a log.
 type Source struct {
 	UUID    [16]byte
-	Server  uint32 // server_id. Replicas skip events with their own
+	Server  uint32 // server_id; a replica skips events that carry its own ID
 	Version string // such as 8.0.11-Scree
 }
 
-// Writer makes events of transactions. One goroutine.
+// Writer encodes transactions as events. It is not safe for concurrent use.
 type Writer struct {
 	Source
-	// MariaDB makes events for its replicas; see mariadb.go.
+	// MariaDB selects the encoding for MariaDB replicas; see mariadb.go.
 	MariaDB bool
-	// First is the sequence number that the file of the transactions begins with.
+	// First is the sequence number of the first transaction in the current file.
 	First uint64
 
-	forms   map[*schema.Table]*tableForm
-	buf     []byte
-	depends dependencies
-	held    []byte
+	tableMaps map[*schema.Table]*tableMap
+	buf       []byte
+	depends   dependencies
+	buffered  []byte
 }
 
-// keptForms bounds how many tables a Writer remembers.
-const keptForms = 1000
+// maxTableMaps bounds the table maps that a Writer caches.
+const maxTableMaps = 1000
 
-// transaction is one whose events are made.
+// transaction is the state of encoding one transaction.
 type transaction struct {
 	*Writer
 	*changes.Transaction
-	at   uint64             // position behind the last event
-	emit func([]byte) error // nil: only at is asked for
-	// longest is where the last event would end by the lengths of all.
-	longest uint64
-	// holds: events are held back, as the first one tells what the replica learns from the others.
-	holds bool
+	at   uint64             // end position of the last event
+	emit func([]byte) error // nil if only the size is computed
+	// actualEnd is the end position according to the actual event lengths. It can differ from End.Offset.
+	actualEnd uint64
+	// buffering is set while events are buffered. The GTID event comes first, but its dependency is computed from the rows.
+	buffering bool
 }
 
-// heldMax is how much of a transaction is held back at most, in bytes.
-const heldMax = 1 << 20
+// bufferedMax is the maximum number of bytes buffered for one transaction.
+const bufferedMax = 1 << 20
 
-// Write gives the events of a transaction to emit, which must not keep them.
+// Write calls emit for each event of a transaction. emit must not retain the slice.
 func (w *Writer) Write(ctx context.Context, t *changes.Transaction, emit func([]byte) error) error {
 	tx := &transaction{Writer: w, Transaction: t, at: t.Start.Offset, emit: emit}
 	if w.MariaDB {
 		return tx.writeMariaDB(ctx)
 	}
 	w.depends.begin()
-	w.held, tx.holds = w.held[:0], true
+	w.buffered, tx.buffering = w.buffered[:0], true
 	tx.at += tx.gtidSize(t.End.Offset - t.Start.Offset)
-	if err := tx.content(ctx); err != nil {
+	if err := tx.writeBody(ctx); err != nil {
 		return err
 	}
-	return tx.release()
+	return tx.flushBuffered()
 }
 
-// release lets the events go that are held back, behind the GTID.
-func (tx *transaction) release() error {
-	if !tx.holds {
+// flushBuffered sends the GTID event, followed by the buffered events.
+func (tx *transaction) flushBuffered() error {
+	if !tx.buffering {
 		return nil
 	}
-	tx.holds = false
+	tx.buffering = false
 	size := tx.End.Offset - tx.Start.Offset
 	gtid := event{typ: eventGTID, seconds: seconds(tx.Transaction), end: tx.Start.Offset + tx.gtidSize(size)}
 	if err := tx.emit(gtid.finish(tx.appendGTID(beginEvent(nil), size, tx.depends.end(tx.Seq)), tx.Server)); err != nil {
 		return err
 	}
-	for b := tx.held; len(b) > 0; {
+	for b := tx.buffered; len(b) > 0; {
 		n := eventSize(b)
 		if err := tx.emit(b[:n:n]); err != nil {
 			return err
@@ -88,54 +88,54 @@ func (tx *transaction) release() error {
 // Size implements changes.Sizer.
 func (w *Writer) Size(ctx context.Context, t *changes.Transaction) (uint64, error) {
 	tx := &transaction{Writer: w, Transaction: t}
-	if err := tx.content(ctx); err != nil {
+	if err := tx.writeBody(ctx); err != nil {
 		return 0, err
 	}
-	// The GTID event tells the length of all, in one to nine bytes that are part of it.
+	// The GTID event stores the total length, which includes the 1 to 9 bytes of that length field.
 	size := tx.at + tx.gtidSize(0) - lengthSize(0)
 	return size + lengthSize(size+lengthSize(size)), nil
 }
 
-// gtidSize is the length of the GTID event of a transaction of a size.
+// gtidSize returns the length of the GTID event for a transaction of the given size.
 func (tx *transaction) gtidSize(size uint64) uint64 {
 	return headerSize + uint64(len(tx.appendGTID(nil, size, 0))) + checksumSize
 }
 
-// content is what follows the GTID.
-func (tx *transaction) content(ctx context.Context) error {
+// writeBody writes the events that follow the GTID event.
+func (tx *transaction) writeBody(ctx context.Context) error {
 	if s := tx.Statement; s != nil {
 		status, err := statementStatus(tx.Transaction, tx.MariaDB)
 		if err != nil {
 			return err
 		}
-		tx.depends.alone = true
+		tx.depends.serial = true
 		text := withDefiner(s)
 		if tx.MariaDB && s.Accounts {
-			text = nothing + strings.Repeat(" ", max(0, len(text)-len(nothing)))
+			text = noopStatement + strings.Repeat(" ", max(0, len(text)-len(noopStatement)))
 		}
 		flags := uint16(0)
-		if makesDatabase(s) {
+		if createsOrDropsDatabase(s) {
 			flags = flagSuppressUse
 		}
-		return tx.last(eventQuery, flags, func(b []byte) []byte { return appendQuery(b, s.DB, status, text) })
+		return tx.writeLastEvent(eventQuery, flags, func(b []byte) []byte { return appendQuery(b, s.DB, status, text) })
 	}
-	err := tx.event(eventQuery, flagSuppressUse, func(b []byte) []byte { return appendQuery(b, "", beginStatus, "BEGIN") })
+	err := tx.writeEvent(eventQuery, flagSuppressUse, func(b []byte) []byte { return appendQuery(b, "", beginStatus, "BEGIN") })
 	if err != nil {
 		return err
 	}
-	return tx.rows(ctx)
+	return tx.writeRows(ctx)
 }
 
-// rows are the row events, and the one that commits them.
-func (tx *transaction) rows(ctx context.Context) error {
-	if tx.forms == nil || len(tx.forms) > keptForms {
-		tx.forms = make(map[*schema.Table]*tableForm)
+// writeRows writes the row events and the XID event that commits them.
+func (tx *transaction) writeRows(ctx context.Context) error {
+	if tx.tableMaps == nil || len(tx.tableMaps) > maxTableMaps {
+		tx.tableMaps = make(map[*schema.Table]*tableMap)
 	}
-	events := rowEvents{forms: tx.forms, mariaDB: tx.MariaDB, emit: func(typ byte, body []byte) error {
-		return tx.event(typ, 0, func(b []byte) []byte { return append(b, body...) })
+	events := rowEvents{tableMaps: tx.tableMaps, mariaDB: tx.MariaDB, emit: func(typ byte, body []byte) error {
+		return tx.writeEvent(typ, 0, func(b []byte) []byte { return append(b, body...) })
 	}}
 	for row, err := range tx.Rows(ctx) {
-		if err == nil && tx.holds {
+		if err == nil && tx.buffering {
 			err = tx.depends.add(row)
 		}
 		if err == nil {
@@ -148,11 +148,11 @@ func (tx *transaction) rows(ctx context.Context) error {
 	if err := events.finish(); err != nil {
 		return err
 	}
-	return tx.last(eventXID, 0, func(b []byte) []byte { return binary.LittleEndian.AppendUint64(b, tx.Seq) })
+	return tx.writeLastEvent(eventXID, 0, func(b []byte) []byte { return binary.LittleEndian.AppendUint64(b, tx.Seq) })
 }
 
-// event makes an event of the body that is appended.
-func (tx *transaction) event(typ byte, flags uint16, body func([]byte) []byte) error {
+// writeEvent writes an event whose body is appended by the function body.
+func (tx *transaction) writeEvent(typ byte, flags uint16, body func([]byte) []byte) error {
 	tx.buf = body(beginEvent(tx.buf[:0]))
 	tx.at += uint64(len(tx.buf)) + checksumSize
 	if tx.emit == nil {
@@ -160,41 +160,44 @@ func (tx *transaction) event(typ byte, flags uint16, body func([]byte) []byte) e
 	}
 	e := event{typ: typ, flags: flags, seconds: seconds(tx.Transaction), end: min(tx.at, tx.End.Offset)}
 	tx.buf = e.finish(tx.buf, tx.Server)
-	if !tx.holds {
+	if !tx.buffering {
 		return tx.emit(tx.buf)
 	}
-	if tx.held = append(tx.held, tx.buf...); len(tx.held) < heldMax {
+	if tx.buffered = append(tx.buffered, tx.buf...); len(tx.buffered) < bufferedMax {
 		return nil
 	}
-	tx.depends.alone = true // the rest is not known yet
-	return tx.release()
+	tx.depends.serial = true // the rest of the write set is not known yet
+	return tx.flushBuffered()
 }
 
-// last is the last event of a transaction. It ends where the log says, even if its writer made events of other lengths.
-func (tx *transaction) last(typ byte, flags uint16, body func([]byte) []byte) error {
+// writeLastEvent writes the last event of a transaction. The event ends at the position recorded in the log, even if that position
+// was computed from different event lengths.
+func (tx *transaction) writeLastEvent(typ byte, flags uint16, body func([]byte) []byte) error {
 	if tx.emit != nil {
 		tx.buf = body(beginEvent(tx.buf[:0]))
 		size := uint64(len(tx.buf)) + checksumSize
-		tx.longest, tx.at = tx.at+size, tx.End.Offset-size
+		tx.actualEnd, tx.at = tx.at+size, tx.End.Offset-size
 	}
-	return tx.event(typ, flags, body)
+	return tx.writeEvent(typ, flags, body)
 }
 
 func seconds(t *changes.Transaction) uint32 { return uint32(tso.Physical(t.CommitTS) / 1000) }
 
-// gtidStatement: the transaction is not made of rows.
+// gtidStatement is the GTID flag of a transaction that is logged as a statement instead of rows.
 const gtidStatement = 1
 
-// gtidClock announces two numbers by which replicas know what they may apply at the same time.
+// gtidClock is the type code of the logical clock: the two numbers from which replicas determine what they may apply in parallel.
 const gtidClock = 2
 
-// serverVersion is that of MySQL whose events these are, as a number.
+// serverVersion is the MySQL version whose event format is used, as a number.
 const serverVersion = 90704
 
 // appendGTID appends the body of a GTID event:
 //
-//	flags u8 | UUID | number u64 | 2 | the one that must be committed before, and its own, as counted in the file, u64 |
-//	microseconds of the commit u56 | length of the transaction | version of the server u32
+//	flags u8 | UUID | number u64 | gtidClock u8 | last_committed u64 | sequence_number u64 |
+//	commit time in microseconds u56 | transaction length | server version u32
+//
+// last_committed is the transaction that must commit before this one. It and sequence_number count from the start of the file.
 func (tx *transaction) appendGTID(dst []byte, size, after uint64) []byte {
 	flags := byte(0)
 	if tx.Statement != nil {

@@ -7,30 +7,31 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
-// Moment is where a log was at a timestamp.
+// Moment is the position of the log at a timestamp.
 type Moment struct {
-	changes.Position        // behind the last transaction
-	Last             uint64 // its sequence number, 0 for none
+	changes.Position        // end of the last transaction
+	Last             uint64 // sequence number of that transaction, or 0
 }
 
-// waitStep is between looks at whether a log has got as far as a timestamp. It lags behind by some milliseconds.
-const waitStep = 5 * time.Millisecond
+// pollInterval is how often At checks whether the log has reached a timestamp. The log lags commits by a few milliseconds.
+const pollInterval = 5 * time.Millisecond
 
-// At finds the transactions that a snapshot at a timestamp sees. It waits until the log has all of them.
+// At returns the position after the last transaction that a snapshot at ts sees. It waits until the log has reached ts.
 func At(ctx context.Context, log changes.Log, ts uint64) (Moment, error) {
 	state, err := log.State(ctx)
 	for err == nil && state.CommitTS < ts {
 		select {
 		case <-ctx.Done():
 			return Moment{}, context.Cause(ctx)
-		case <-time.After(waitStep):
+		case <-time.After(pollInterval):
 			state, err = log.State(ctx)
 		}
 	}
 	if err != nil {
 		return Moment{}, err
 	}
-	// The first transaction that the snapshot does not see is the last one, or behind it, unless the snapshot is older than others.
+	// Binary search for the first transaction that the snapshot does not see. Probe the last transaction first, because a recent
+	// snapshot usually sees all of them.
 	low, high, out := state.Oldest, state.Next, Moment{state.End, state.Next - 1}
 	for next := high - 1; low < high; next = low + (high-low)/2 {
 		t, err := transactionAt(ctx, log, next)
