@@ -13,66 +13,76 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// KV is the transaction that changes are written in.
+// KV is the key-value transaction in which changes are applied.
 type KV interface {
 	Get(ctx context.Context, key []byte) ([]byte, error)
 	Set(key, val []byte) error
 }
 
-// Record writes into a transaction what has been applied with it. It may be called more than once.
+// Record writes a worker's progress record into the transaction that applies the changes. It may be called more than once.
 type Record func(ctx context.Context, txn KV) error
 
-// Session changes rows and the schema. One worker uses it.
+// Session applies row changes and statements to the cluster. Each worker has its own.
 type Session interface {
-	// Apply applies the changes of rows, and the record, in one transaction.
+	// Apply applies the row changes of t and writes record, in one transaction.
 	Apply(ctx context.Context, t *Transaction, record Record) error
-	// Execute runs a statement, and writes the record with what it changes of the schema. It does nothing if the filter leaves out what it is about.
+	// Execute runs a statement and writes record atomically with its schema change. It does nothing if f excludes the objects of
+	// the statement.
 	Execute(ctx context.Context, s *Statement, f *Filter, record Record) error
-	// Await waits for the end of a schema change that the cluster has taken on. done is false if it was undone, and has to be executed again.
+	// Await waits for a DDL job that the cluster has already accepted for s. done is false if the job was rolled back and the
+	// statement must be executed again.
 	Await(ctx context.Context, s *Statement) (done bool, err error)
 	Close()
 }
 
-// ErrTakenOver says that another gateway runs the channel, or that it was stopped.
-var ErrTakenOver = errors.New("the replication channel was stopped, or runs elsewhere")
+// ErrTakenOver means that the channel was stopped or that another gateway has taken it over.
+var ErrTakenOver = errors.New("the replication channel was stopped or taken over by another gateway")
 
 const (
-	// aheadMax is how many transactions may be applied or wait for that, and aheadBytes how large they are together.
-	aheadMax   = 512
-	aheadBytes = 64 << 20
+	// inFlightMax and inFlightBytes bound the number and the total size of the transactions beyond the low-water mark.
+	inFlightMax   = 512
+	inFlightBytes = 64 << 20
 )
 
-// applier applies the transactions of a channel.
+// applier schedules the transactions of a channel on parallel workers and tracks the low-water mark, before which every transaction
+// is applied.
+//
+// The channel's goroutine owns the applier and submits transactions in source order. It uses workers[0] directly for statements,
+// parts and saves, but only while nothing is in flight. mu guards the fields below it and the scheduling state of the jobs.
+// inFlight is in source order, and its first job is never finished.
 type applier struct {
-	ch      *Channel
-	table   func(db, name string) *schema.Table
-	passing func(ctx context.Context, err error) bool
-	workers []*worker
-	ended   sync.WaitGroup
-	cancel  context.CancelCauseFunc
+	ch          *Channel
+	table       func(db, name string) *schema.Table
+	isTransient func(ctx context.Context, err error) bool
+	workers     []*worker
+	wg          sync.WaitGroup
+	cancel      context.CancelCauseFunc
 
-	mu    sync.Mutex
-	moved *sync.Cond // when a transaction is done
-	queue queue
-	low   Position
-	gtids binlog.GTIDSet
-	// ahead are the transactions beyond low in their order, and bytes their size.
-	ahead  []*job
-	bytes  int
-	skip   map[string]bool // by ID: they are applied
-	seq    uint64
-	failed error
-	last   time.Time // of the source, when the last transaction was applied
+	mu         sync.Mutex
+	progressed *sync.Cond // broadcast when a transaction finishes, on failure and on close
+	queue      queue
+	low        Position
+	gtids      binlog.GTIDSet
+	// inFlight holds the transactions beyond low, in source order. bytes is their total size.
+	inFlight []*job
+	bytes    int
+	skip     map[string]bool // IDs of transactions beyond low that an earlier run has applied
+	seq      uint64
+	failed   error
+	last     time.Time // source time of the last transaction before low
 }
 
-// startApplier takes over a channel with a session for each worker.
-func startApplier(ctx context.Context, edit func(func(*Edit) error) error, ch *Channel, o *Options, sessions []Session) (*applier, progress, error) {
-	a := &applier{ch: ch, table: o.Table, passing: o.Passing, skip: make(map[string]bool)}
-	a.moved = sync.NewCond(&a.mu)
+// startApplier takes over a channel, fencing its previous owner, and starts one worker per session. It also returns the merged
+// progress of the previous workers.
+func startApplier(
+	ctx context.Context, edit func(func(*Edit) error) error, ch *Channel, o *Options, sessions []Session,
+) (*applier, progress, error) {
+	a := &applier{ch: ch, table: o.Table, isTransient: o.Passing, skip: make(map[string]bool)}
+	a.progressed = sync.NewCond(&a.mu)
 	a.queue.init(&a.mu)
 	var p progress
 	err := edit(func(e *Edit) (err error) {
-		if p, err = e.seize(ch.Name); err != nil {
+		if p, err = e.fence(ch.Name); err != nil {
 			return err
 		}
 		for i := 1; i < len(sessions); i++ {
@@ -103,12 +113,12 @@ func startApplier(ctx context.Context, edit func(func(*Edit) error) error, ch *C
 			return nil, p, err
 		}
 		a.workers = append(a.workers, w)
-		a.ended.Go(func() { w.run(ctx) })
+		a.wg.Go(func() { w.run(ctx) })
 	}
 	return a, p, nil
 }
 
-// parseGTIDs reads a set; nil if there is none yet.
+// parseGTIDs parses a MySQL or MariaDB GTID set. It returns nil for an empty text.
 func parseGTIDs(text string) (binlog.GTIDSet, error) {
 	switch {
 	case text == "":
@@ -119,17 +129,18 @@ func parseGTIDs(text string) (binlog.GTIDSet, error) {
 	return binlog.ParseMariadbGTIDSet(text)
 }
 
-// close ends the workers. What they have not committed is applied by whoever goes on.
+// close stops the workers. The next applier of the channel applies what they have not committed.
 func (a *applier) close() {
 	a.cancel(ErrTakenOver)
 	a.mu.Lock()
-	a.moved.Broadcast()
+	a.progressed.Broadcast()
 	a.queue.close()
 	a.mu.Unlock()
-	a.ended.Wait()
+	a.wg.Wait()
 }
 
-// add applies a transaction when those before it allow it. It returns before that, unless too many are on their way.
+// add submits a transaction. It normally returns before the transaction is applied, and blocks only while too much is in flight. A
+// statement, or a transaction that must run serially, is applied before add returns.
 func (a *applier) add(ctx context.Context, t *Transaction) error {
 	j := &job{Transaction: t}
 	a.mu.Lock()
@@ -140,36 +151,37 @@ func (a *applier) add(ctx context.Context, t *Transaction) error {
 	a.mu.Unlock()
 	switch {
 	case known, t.Statement == nil && len(t.Changes) == 0:
-		return a.finish(ctx, j)
+		return a.addNoop(ctx, j)
 	case t.Statement != nil:
-		if err := a.wait(ctx, func() bool { return len(a.ahead) == 0 }); err != nil {
+		if err := a.wait(ctx, func() bool { return len(a.inFlight) == 0 }); err != nil {
 			return err
 		}
 		return a.runStatement(ctx, j)
 	}
-	keys, alone := keysOf(t, a.table)
-	room := func() bool { return len(a.ahead) < aheadMax && a.bytes < aheadBytes }
-	if alone {
-		room = func() bool { return len(a.ahead) == 0 }
+	keys, serial := conflictKeys(t, a.table)
+	room := func() bool { return len(a.inFlight) < inFlightMax && a.bytes < inFlightBytes }
+	if serial {
+		room = func() bool { return len(a.inFlight) == 0 }
 	}
 	if err := a.wait(ctx, room); err != nil {
 		return err
 	}
 	a.schedule(j, keys)
-	if alone {
-		return a.wait(ctx, func() bool { return len(a.ahead) == 0 })
+	if serial {
+		return a.wait(ctx, func() bool { return len(a.inFlight) == 0 })
 	}
 	return nil
 }
 
-// addPart applies a part of a transaction when everything before is applied, and stores with it how much of the transaction is there.
+// addPart waits until nothing is in flight and then applies one part of a large transaction. The same commit records how many of
+// its rows are applied.
 func (a *applier) addPart(ctx context.Context, t *Transaction) error {
-	if err := a.drained(ctx); err != nil {
+	if err := a.drain(ctx); err != nil {
 		return err
 	}
 	w := a.workers[0]
 	if err := w.session.Apply(ctx, t, w.record(func(p *progress) { p.Low.Rows = t.End.Rows })); err != nil {
-		return w.explain(ctx, err)
+		return w.diagnose(ctx, err)
 	}
 	w.stored = w.written
 	a.mu.Lock()
@@ -178,47 +190,47 @@ func (a *applier) addPart(ctx context.Context, t *Transaction) error {
 	return nil
 }
 
-// has reports whether a transaction that comes next was applied before the channel was started.
-func (a *applier) has(t *Transaction) bool {
+// alreadyApplied reports whether an earlier run of the channel applied the upcoming transaction t.
+func (a *applier) alreadyApplied(t *Transaction) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.skip[t.ID]
 }
 
-// schedule hands a transaction to the workers.
+// schedule queues a transaction for the workers.
 func (a *applier) schedule(j *job, keys []uint64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.ahead = append(a.ahead, j)
+	a.inFlight = append(a.inFlight, j)
 	a.bytes += j.size
 	a.queue.add(j, keys)
 }
 
-// finish notes a transaction that there is nothing to do for.
-func (a *applier) finish(ctx context.Context, j *job) error {
-	if err := a.wait(ctx, func() bool { return len(a.ahead) < aheadMax }); err != nil {
+// addNoop records a transaction that needs no work, so that the low-water mark can pass it.
+func (a *applier) addNoop(ctx context.Context, j *job) error {
+	if err := a.wait(ctx, func() bool { return len(a.inFlight) < inFlightMax }); err != nil {
 		return err
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.ahead = append(a.ahead, j)
+	a.inFlight = append(a.inFlight, j)
 	a.bytes += j.size
-	a.end(j)
+	a.markApplied(j)
 	return nil
 }
 
-// wait returns when a condition holds, or a worker has failed.
+// wait blocks until the condition holds, a worker fails or ctx is done. It calls until with mu held.
 func (a *applier) wait(ctx context.Context, until func() bool) error {
 	stop := context.AfterFunc(ctx, func() {
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		a.moved.Broadcast()
+		a.progressed.Broadcast()
 	})
 	defer stop()
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for a.failed == nil && ctx.Err() == nil && !until() {
-		a.moved.Wait()
+		a.progressed.Wait()
 	}
 	if a.failed != nil {
 		return a.failed
@@ -226,54 +238,54 @@ func (a *applier) wait(ctx context.Context, until func() bool) error {
 	return context.Cause(ctx)
 }
 
-// drained waits until all is applied.
-func (a *applier) drained(ctx context.Context) error {
-	return a.wait(ctx, func() bool { return len(a.ahead) == 0 })
+// drain waits until all submitted transactions are applied.
+func (a *applier) drain(ctx context.Context) error {
+	return a.wait(ctx, func() bool { return len(a.inFlight) == 0 })
 }
 
-// end notes that a transaction is applied. The caller holds mu.
-func (a *applier) end(j *job) {
-	a.queue.end(j)
-	for len(a.ahead) > 0 && a.ahead[0].ended {
-		first := a.ahead[0]
-		a.ahead = a.ahead[1:]
+// markApplied records that j is applied and advances the low-water mark. The caller holds mu.
+func (a *applier) markApplied(j *job) {
+	a.queue.finish(j)
+	for len(a.inFlight) > 0 && a.inFlight[0].finished {
+		first := a.inFlight[0]
+		a.inFlight = a.inFlight[1:]
 		a.bytes -= first.size
 		a.low.Seq, a.low.File, a.low.Pos, a.low.Rows, a.last = first.End.Seq, first.End.File, first.End.Pos, 0, first.Time
-		a.count(first.GTID)
+		a.addGTID(first.GTID)
 	}
-	a.moved.Broadcast()
+	a.progressed.Broadcast()
 }
 
-// count adds a GTID to those that are applied.
-func (a *applier) count(gtid string) {
+// addGTID adds gtid to the applied set. The caller holds mu.
+func (a *applier) addGTID(gtid string) {
 	if gtid == "" {
 		return
 	}
 	if a.gtids == nil {
-		a.gtids, _ = parseGTIDs(gtid) // it was made of a number here
+		a.gtids, _ = parseGTIDs(gtid) // cannot fail: the assembler formatted it
 	} else if err := a.gtids.Update(gtid); err != nil {
 		a.failed = err
 	}
 	a.low.GTIDs = ""
 }
 
-// position is how far everything is applied, and the time of the last transaction.
+// position returns the low-water mark, the source time of the last transaction before it, and the number of transactions in flight.
 func (a *applier) position() (Position, time.Time, int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.low.GTIDs == "" && a.gtids != nil {
 		a.low.GTIDs = a.gtids.String()
 	}
-	return a.low, a.last, len(a.ahead)
+	return a.low, a.last, len(a.inFlight)
 }
 
-// fail ends the applier with the first error.
+// fail stops the applier. Only the first error is kept.
 func (a *applier) fail(err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.failed == nil {
 		a.failed = err
 	}
-	a.moved.Broadcast()
+	a.progressed.Broadcast()
 	a.cancel(err)
 }

@@ -15,29 +15,30 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// Flags of row events.
+// noForeignKeyChecks is a row event flag.
 const noForeignKeyChecks = 2
 
-// assembler makes transactions of the events of a log.
+// assembler assembles binary log events into transactions.
 type assembler struct {
 	filter *Filter
-	ignore []uint32 // servers
+	ignore []uint32 // server IDs whose events are ignored
 
 	file string
 	open *Transaction
-	// inside: a BEGIN has come, or a row. Statements belong to the transaction then.
-	inside bool
-	maria  bool
-	// partBytes is from when on a transaction is given in parts, and parts are those that nobody has got yet.
+	// inTxn is set after a BEGIN or a row event. A statement then belongs to the open transaction.
+	inTxn bool
+	maria bool
+	// A transaction is split into parts when it reaches partBytes. parts holds those that the caller has not collected yet.
 	partBytes int
 	parts     []*Transaction
-	// rowsRead counts the changes of the open transaction. The first ones of the first transaction that has any are applied.
+	// rowsRead counts the row changes of the open transaction. applied is the number of changes to skip in the first transaction
+	// that has any, because an earlier run applied them.
 	rowsRead, applied int
-	split             bool // a part of the open transaction was given, or is applied
+	split             bool // a part of the open transaction was emitted or already applied
 	tables            map[*replication.TableMapEvent]*target
 }
 
-// target is a table of the log as it is here.
+// target is the local table that a source table maps to.
 type target struct {
 	db, table string
 	wanted    bool
@@ -45,10 +46,13 @@ type target struct {
 }
 
 func newAssembler(f *Filter, ignore []uint32, from Position, partBytes int) *assembler {
-	return &assembler{filter: f, ignore: ignore, file: from.File, applied: from.Rows, partBytes: partBytes, tables: make(map[*replication.TableMapEvent]*target)}
+	return &assembler{
+		filter: f, ignore: ignore, file: from.File, applied: from.Rows, partBytes: partBytes,
+		tables: make(map[*replication.TableMapEvent]*target),
+	}
 }
 
-// add takes an event, and returns the transaction that ends with it; else nil.
+// add processes an event. It returns the transaction that the event completes, or nil.
 func (a *assembler) add(e *replication.BinlogEvent) (*Transaction, error) {
 	h := e.Header
 	switch ev := e.Event.(type) {
@@ -57,15 +61,15 @@ func (a *assembler) add(e *replication.BinlogEvent) (*Transaction, error) {
 	case *replication.GTIDEvent:
 		id := ""
 		if h.EventType != replication.ANONYMOUS_GTID_EVENT {
-			id = gtid(ev.SID, "", ev.GNO)
+			id = formatGTID(ev.SID, "", ev.GNO)
 		}
 		a.begin(h, id)
 	case *replication.GtidTaggedLogEvent:
-		a.begin(h, gtid(ev.SID, ev.Tag.String(), ev.GNO))
+		a.begin(h, formatGTID(ev.SID, ev.Tag.String(), ev.GNO))
 	case *replication.MariadbGTIDEvent:
 		a.maria = true
 		a.begin(h, fmt.Sprintf("%d-%d-%d", ev.GTID.DomainID, ev.GTID.ServerID, ev.GTID.SequenceNumber))
-		a.inside = !ev.IsStandalone()
+		a.inTxn = !ev.IsStandalone()
 	case *replication.TransactionPayloadEvent:
 		var done *Transaction
 		for _, inner := range ev.Events {
@@ -86,13 +90,13 @@ func (a *assembler) add(e *replication.BinlogEvent) (*Transaction, error) {
 	case *replication.XIDEvent:
 		return a.end(h), nil
 	default:
-		return nil, a.other(h)
+		return nil, a.checkUnsupported(h)
 	}
 	return nil, nil
 }
 
-// gtid is a GTID as MySQL writes it.
-func gtid(sid []byte, tag string, number int64) string {
+// formatGTID formats a GTID in MySQL's notation.
+func formatGTID(sid []byte, tag string, number int64) string {
 	id, err := uuid.FromBytes(sid)
 	if err != nil {
 		return ""
@@ -103,31 +107,38 @@ func gtid(sid []byte, tag string, number int64) string {
 	return id.String() + ":" + strconv.FormatInt(number, 10)
 }
 
-// other are events that are no part of transactions in row format.
-func (a *assembler) other(h *replication.EventHeader) error {
+// checkUnsupported returns an error for events that cannot be applied as row-based transactions. Other events are ignored.
+func (a *assembler) checkUnsupported(h *replication.EventHeader) error {
 	switch h.EventType {
 	case replication.BEGIN_LOAD_QUERY_EVENT, replication.EXECUTE_LOAD_QUERY_EVENT, replication.LOAD_EVENT, replication.NEW_LOAD_EVENT:
 		return errStatementFormat("LOAD DATA")
 	case replication.XA_PREPARE_LOG_EVENT:
 		return sqlerr.NotSupported("XA transactions of a replication source")
 	case replication.INCIDENT_EVENT:
-		return &sqlerr.Error{Code: mysql.ErrSlaveIncident, Message: "The incident LOST_EVENTS occurred on the source: its log lacks changes, so that the data have to be copied anew"}
+		return &sqlerr.Error{
+			Code:    mysql.ErrSlaveIncident,
+			Message: "The incident LOST_EVENTS occurred on the source: its binary log is missing changes, so the data must be copied again",
+		}
 	}
 	return nil
 }
 
 func errStatementFormat(what string) error {
-	return &sqlerr.Error{Code: mysql.ErrNotSupportedYet, Message: "The source has logged a change of rows as a statement, which may do something else here. " +
-		"Set its binlog_format to ROW, and copy the data anew. The statement: " + what}
+	return &sqlerr.Error{
+		Code: mysql.ErrNotSupportedYet,
+		Message: "The source has logged a row change as a statement, which may have a different effect on the replica. " +
+			"Set its binlog_format to ROW, and copy the data again. The statement: " + what,
+	}
 }
 
-// begin begins a transaction.
+// begin opens a transaction with the GTID id, which may be empty.
 func (a *assembler) begin(h *replication.EventHeader, id string) {
 	a.open = &Transaction{GTID: id, Time: time.Unix(int64(h.Timestamp), 0)}
-	a.inside = false
+	a.inTxn = false
 }
 
-// current is the open transaction: sources without GTIDs do not say where one begins.
+// current returns the open transaction. It opens one if necessary, because sources without GTIDs send no event that starts a
+// transaction.
 func (a *assembler) current(h *replication.EventHeader) *Transaction {
 	if a.open == nil {
 		a.begin(h, "")
@@ -135,10 +146,10 @@ func (a *assembler) current(h *replication.EventHeader) *Transaction {
 	return a.open
 }
 
-// end ends the open transaction.
+// end closes the open transaction and returns it.
 func (a *assembler) end(h *replication.EventHeader) *Transaction {
 	t := a.current(h)
-	a.open, a.inside, a.split = nil, false, false
+	a.open, a.inTxn, a.split = nil, false, false
 	if a.rowsRead > 0 {
 		a.rowsRead, a.applied = 0, 0
 	}
@@ -150,23 +161,25 @@ func (a *assembler) end(h *replication.EventHeader) *Transaction {
 	return t
 }
 
-// query takes an event with a text: the bounds of a transaction, or a statement.
+// query processes a QUERY event, which is either transaction control or a statement.
 func (a *assembler) query(h *replication.EventHeader, ev *replication.QueryEvent) (*Transaction, error) {
 	text := string(ev.Query)
 	t := a.current(h)
 	first, _, _ := strings.Cut(strings.ToUpper(text), " ")
 	switch first {
 	case "BEGIN":
-		a.inside = true
+		a.inTxn = true
 		return nil, nil
 	case "COMMIT":
 		return a.end(h), nil
 	case "ROLLBACK":
 		if strings.Contains(strings.ToUpper(text), " TO ") {
-			return nil, sqlerr.NotSupported("ROLLBACK TO SAVEPOINT in the log of a replication source, which is about tables without transactions")
+			return nil, sqlerr.NotSupported(
+				"ROLLBACK TO SAVEPOINT in the log of a replication source, caused by non-transactional tables")
 		}
 		if a.split {
-			return nil, sqlerr.NotSupported("ROLLBACK in the log of a replication source, of a transaction that is so large that it is applied in parts")
+			return nil, sqlerr.NotSupported(
+				"ROLLBACK in the log of a replication source, for a large transaction that is applied in parts")
 		}
 		t.Changes, t.Statement = nil, nil
 		return a.end(h), nil
@@ -176,27 +189,28 @@ func (a *assembler) query(h *replication.EventHeader, ev *replication.QueryEvent
 		return nil, sqlerr.NotSupported("XA transactions of a replication source")
 	}
 	if slices.Contains(a.ignore, h.ServerID) {
-		return a.endOrGoOn(h), nil
+		return a.endIfStandalone(h), nil
 	}
 	create, rows := strings.CutSuffix(text, " START TRANSACTION")
-	if a.inside { // CREATE TABLE ... SELECT: the rows follow
+	if a.inTxn { // CREATE TABLE ... SELECT: the rows follow
 		rows = first == "CREATE" && t.Statement == nil && len(t.Changes) == 0
 	}
-	if a.inside && !rows {
+	if a.inTxn && !rows {
 		return nil, errStatementFormat(text)
 	}
 	t.Statement = &Statement{Text: create, DB: a.filter.Database(string(ev.Schema)), Variables: readVariables(ev.StatusVars)}
 	t.Statement.Time, t.Statement.MariaDB = time.Unix(int64(h.Timestamp), 0), a.maria
 	if rows {
-		a.inside = true
+		a.inTxn = true
 		return nil, nil
 	}
 	return a.end(h), nil
 }
 
-// endOrGoOn ends a transaction that is a statement by itself.
-func (a *assembler) endOrGoOn(h *replication.EventHeader) *Transaction {
-	if a.inside {
+// endIfStandalone closes and returns the open transaction if the statement is not inside BEGIN and COMMIT. Otherwise it returns
+// nil.
+func (a *assembler) endIfStandalone(h *replication.EventHeader) *Transaction {
+	if a.inTxn {
 		return nil
 	}
 	return a.end(h)
@@ -212,21 +226,21 @@ func (a *assembler) target(t *replication.TableMapEvent) *target {
 	return known
 }
 
-// isSystem reports whether a database is the server's own: its tables describe the source, and not its data.
+// isSystem reports whether db is a system database. Its tables describe the source server and are not replicated.
 func isSystem(db string) bool {
 	return slices.Contains([]string{"mysql", "sys", "information_schema", "performance_schema"}, strings.ToLower(db))
 }
 
-// rows takes the changed rows of an event.
+// rows adds the row changes of an event to the open transaction.
 func (a *assembler) rows(h *replication.EventHeader, ev *replication.RowsEvent) error {
 	t := a.current(h)
-	a.inside = true
+	a.inTxn = true
 	step := 1
 	if ev.Type() == replication.EnumRowsEventTypeUpdate {
 		step = 2
 	}
 	if len(ev.Rows)%step != 0 {
-		return fmt.Errorf("an update of %s.%s without a new row", ev.Table.Schema, ev.Table.Table)
+		return fmt.Errorf("update event for %s.%s has no after image", ev.Table.Schema, ev.Table.Table)
 	}
 	first := min(max(a.applied-a.rowsRead, 0), len(ev.Rows)/step)
 	a.rowsRead += len(ev.Rows) / step
@@ -259,7 +273,9 @@ func (a *assembler) rows(h *replication.EventHeader, ev *replication.RowsEvent) 
 		t.Changes = append(t.Changes, c)
 	}
 	if t.size >= a.partBytes && t.Statement == nil {
-		a.parts = append(a.parts, &Transaction{GTID: t.GTID, Time: t.Time, End: Position{Rows: a.rowsRead}, Changes: t.Changes, Part: true, size: t.size})
+		a.parts = append(a.parts, &Transaction{
+			GTID: t.GTID, Time: t.Time, End: Position{Rows: a.rowsRead}, Changes: t.Changes, Part: true, size: t.size,
+		})
 		t.Changes, t.size, a.split = nil, 0, true
 	}
 	return nil

@@ -9,14 +9,14 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Prefixes of the records. A channel's name follows.
+// Key prefixes of a channel's records. The channel name follows the prefix.
 const (
 	channelPrefix  = "m_wc"
-	progressPrefix = "m_wp" // then a zero byte and the worker's number
+	progressPrefix = "m_wp" // the name is followed by a zero byte and the worker number
 	statePrefix    = "m_ws"
 )
 
-// Channel is a source that the cluster replicates from.
+// Channel is the stored configuration for replicating from one source.
 type Channel struct {
 	Name string `json:"name"`
 
@@ -24,39 +24,41 @@ type Channel struct {
 	Port     uint16 `json:"port"`
 	User     string `json:"user"`
 	Password string `json:"password,omitempty"`
-	// TLS encrypts the connection, and VerifyCert checks who answers.
+	// TLS encrypts the connection. VerifyCert verifies the source's certificate.
 	TLS        bool `json:"tls,omitempty"`
 	VerifyCert bool `json:"verify_cert,omitempty"`
 
-	// AutoPosition has the source find where to go on by the GTIDs of what is applied.
+	// AutoPosition enables GTID auto-positioning: the source derives the start position from the applied GTID set.
 	AutoPosition bool `json:"auto_position,omitempty"`
-	// ConnectRetry is the pause between attempts to connect, in seconds, and RetryCount how many there are; 0 is no bound.
+	// ConnectRetry is the delay between connection attempts, in seconds. RetryCount limits the attempts; 0 means no limit.
 	ConnectRetry int `json:"connect_retry"`
 	RetryCount   int `json:"retry_count"`
-	// Heartbeat is how often an idle source reports that it is alive, in seconds.
+	// Heartbeat is the interval in seconds at which an idle source sends heartbeats.
 	Heartbeat float64 `json:"heartbeat"`
-	// IgnoreServers are the ids of servers whose changes are left out.
+	// IgnoreServers lists the server IDs whose changes are ignored.
 	IgnoreServers []uint32 `json:"ignore_servers,omitempty"`
-	// ServerID is what the channel is to its source.
+	// ServerID is the server_id with which the channel registers at its source.
 	ServerID uint32 `json:"server_id"`
 
 	Filter Filter `json:"filter"`
 
-	// Run: the channel is to be run. Generation counts how often that was said: a channel that has failed stays as it is until it is started again.
+	// Run is set if the channel should be running. Generation increases with each start. A failure applies to one generation, so a
+	// failed channel stays stopped until it is started again.
 	Run        bool `json:"run"`
 	Generation int  `json:"generation"`
-	// Skip is how many transactions are left out when the channel goes on.
+	// Skip is the number of transactions to skip when the channel resumes.
 	Skip int `json:"skip,omitempty"`
-	// Until is where the channel stops by itself; nil: it goes on.
+	// Until is the condition at which the channel stops, or nil.
 	Until *Until `json:"until,omitempty"`
-	// Cluster is the cluster that the channel was started in: in one restored from a backup it waits to be started again.
+	// Cluster is the ID of the cluster in which the channel was started. In a cluster restored from a backup, the channel does not
+	// run until it is started again.
 	Cluster uint64 `json:"cluster,omitempty"`
 }
 
-// Addr is where the source listens.
+// Addr returns the address of the source.
 func (c *Channel) Addr() string { return fmt.Sprintf("%s:%d", c.Host, c.Port) }
 
-// ErrNoChannel says that there is no channel of a name.
+// ErrNoChannel means that no channel has the given name.
 var ErrNoChannel = errors.New("channel does not exist")
 
 func channelKey(name string) []byte { return []byte(channelPrefix + name) }
@@ -70,7 +72,7 @@ func progressKeys(name string) kvclient.KeyRange {
 	return kvclient.KeyRange{Start: []byte(progressPrefix + name + "\x00"), End: []byte(progressPrefix + name + "\x01")}
 }
 
-// Channels reads all channels, by name.
+// Channels returns all channels, sorted by name.
 func Channels(ctx context.Context, c *kvclient.Client) ([]*Channel, error) {
 	txn, err := c.Begin(ctx)
 	if err != nil {
@@ -78,7 +80,8 @@ func Channels(ctx context.Context, c *kvclient.Client) ([]*Channel, error) {
 	}
 	defer txn.Rollback()
 	var out []*Channel
-	err = scan(ctx, txn, kvclient.KeyRange{Start: []byte(channelPrefix), End: []byte(channelPrefix + "\xff")}, func(_, val []byte) error {
+	keys := kvclient.KeyRange{Start: []byte(channelPrefix), End: []byte(channelPrefix + "\xff")}
+	err = scan(ctx, txn, keys, func(_, val []byte) error {
 		ch := new(Channel)
 		out = append(out, ch)
 		return json.Unmarshal(val, ch)
@@ -86,7 +89,7 @@ func Channels(ctx context.Context, c *kvclient.Client) ([]*Channel, error) {
 	return out, err
 }
 
-// EditChannels changes channels in one transaction, which is repeated if another one was faster.
+// EditChannels runs do in a transaction, and retries it after a write conflict.
 func EditChannels(ctx context.Context, c *kvclient.Client, do func(*Edit) error) error {
 	for {
 		txn, err := c.Begin(ctx)
@@ -97,13 +100,13 @@ func EditChannels(ctx context.Context, c *kvclient.Client, do func(*Edit) error)
 			err = txn.Commit(ctx)
 		}
 		txn.Rollback()
-		if !isRace(err) || ctx.Err() != nil {
+		if !isConflict(err) || ctx.Err() != nil {
 			return err
 		}
 	}
 }
 
-func isRace(err error) bool {
+func isConflict(err error) bool {
 	var (
 		conflict *kvclient.WriteConflictError
 		locked   *kvclient.LockTimeoutError
@@ -111,13 +114,13 @@ func isRace(err error) bool {
 	return errors.As(err, &conflict) || errors.As(err, &locked) || errors.Is(err, kvclient.ErrRolledBack)
 }
 
-// Edit is a change of channels under way.
+// Edit is a transaction that changes channels.
 type Edit struct {
 	ctx context.Context
 	txn *kvclient.Txn
 }
 
-// Get reads a channel; the error is ErrNoChannel if there is none.
+// Get returns the named channel, or ErrNoChannel.
 func (e *Edit) Get(name string) (*Channel, error) {
 	ch := new(Channel)
 	found, err := getJSON(e.ctx, e.txn, channelKey(name), ch)
@@ -130,52 +133,55 @@ func (e *Edit) Get(name string) (*Channel, error) {
 // Put stores a channel.
 func (e *Edit) Put(ch *Channel) error { return setJSON(e.txn, channelKey(ch.Name), ch) }
 
-// Drop removes a channel and all that is known of it.
+// Drop deletes a channel with its progress and state.
 func (e *Edit) Drop(name string) error {
-	if _, err := e.takeProgress(name); err != nil {
+	if _, err := e.removeProgress(name); err != nil {
 		return err
 	}
 	return errors.Join(e.txn.Delete(channelKey(name)), e.txn.Delete(stateKey(name)))
 }
 
-// SetPosition has a channel go on at a position, whatever it has applied so far.
+// SetPosition discards the progress and state of a channel, so that it resumes at the given position.
 func (e *Edit) SetPosition(name string, at Position) error {
 	if err := e.txn.Delete(stateKey(name)); err != nil {
 		return err
 	}
-	if _, err := e.takeProgress(name); err != nil {
+	if _, err := e.removeProgress(name); err != nil {
 		return err
 	}
 	at.Rows = 0
-	return e.put(name, progress{Low: at, Epoch: e.txn.StartTS()})
+	return e.putProgress(name, progress{Low: at, Epoch: e.txn.StartTS()})
 }
 
-// Position is how far a channel is.
+// Position returns the stored low-water mark of a channel.
 func (e *Edit) Position(name string) (Position, error) {
 	p, err := readProgress(e.ctx, e.txn, name)
 	return p.Low, err
 }
 
-// Stop keeps whoever runs the channel from committing anything more.
+// Stop fences the gateway that runs the channel, so that its workers cannot commit anything more.
 func (e *Edit) Stop(name string) error {
-	_, err := e.seize(name)
+	_, err := e.fence(name)
 	return err
 }
 
-// seize takes over from whoever has run the channel until now.
-func (e *Edit) seize(name string) (progress, error) {
-	p, err := e.takeProgress(name)
+// fence replaces the progress records of all workers by one merged record with a new epoch, and returns it. The workers of the
+// previous owner can no longer commit.
+func (e *Edit) fence(name string) (progress, error) {
+	p, err := e.removeProgress(name)
 	if err != nil {
 		return p, err
 	}
 	p.Epoch = e.txn.StartTS()
-	return p, e.put(name, p)
+	return p, e.putProgress(name, p)
 }
 
-func (e *Edit) put(name string, p progress) error { return setJSON(e.txn, progressKey(name, 0), p) }
+func (e *Edit) putProgress(name string, p progress) error {
+	return setJSON(e.txn, progressKey(name, 0), p)
+}
 
-// takeProgress puts the records of all workers together, and removes them.
-func (e *Edit) takeProgress(name string) (progress, error) {
+// removeProgress deletes the progress records of all workers and returns their merged contents.
+func (e *Edit) removeProgress(name string) (progress, error) {
 	p, err := readProgress(e.ctx, e.txn, name)
 	for _, key := range p.keys {
 		err = errors.Join(err, e.txn.Delete(key))
@@ -189,7 +195,7 @@ func getJSON(ctx context.Context, txn *kvclient.Txn, key []byte, into any) (foun
 		return false, err
 	}
 	if err := json.Unmarshal(val, into); err != nil {
-		return false, fmt.Errorf("record of a replication channel: %w", err)
+		return false, fmt.Errorf("decode replication channel record: %w", err)
 	}
 	return true, nil
 }
@@ -211,28 +217,29 @@ func scan(ctx context.Context, txn *kvclient.Txn, r kvclient.KeyRange, do func(k
 			return err
 		}
 		if err := do(key, val); err != nil {
-			return fmt.Errorf("record of a replication channel: %w", err)
+			return fmt.Errorf("decode replication channel record: %w", err)
 		}
 	}
 }
 
-// Names lists the channels.
+// Names returns the names of all channels.
 func (e *Edit) Names() (names []string, err error) {
-	err = scan(e.ctx, e.txn, kvclient.KeyRange{Start: []byte(channelPrefix), End: []byte(channelPrefix + "\xff")}, func(key, _ []byte) error {
+	keys := kvclient.KeyRange{Start: []byte(channelPrefix), End: []byte(channelPrefix + "\xff")}
+	err = scan(e.ctx, e.txn, keys, func(key, _ []byte) error {
 		names = append(names, string(key[len(channelPrefix):]))
 		return nil
 	})
 	return names, err
 }
 
-// Failed reports whether a channel that is to run has stopped with an error.
+// Failed reports whether a channel has stopped with an error since it was last started.
 func (e *Edit) Failed(ch *Channel) (bool, error) {
 	var s State
 	_, err := getJSON(e.ctx, e.txn, stateKey(ch.Name), &s)
 	return (&Status{Channel: ch, State: s}).HasFailed(), err
 }
 
-// CheckGTIDs returns an error if a text is no set of GTIDs.
+// CheckGTIDs returns an error if text is not a valid GTID set.
 func CheckGTIDs(text string) error {
 	_, err := parseGTIDs(text)
 	return err

@@ -10,18 +10,18 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// keysOf are hashes of what a transaction has to itself: two with a common one run in the order of the source. They stand for the unique keys of the
-// rows as they were and as they are, and for the parents that rows refer to. alone says that the transaction may touch rows that its changes do not
-// name, so that it has to run by itself.
-func keysOf(t *Transaction, table func(db, name string) *schema.Table) (keys []uint64, alone bool) {
-	k := &keyFinder{table: table, kept: make(map[[2]string]*keyedTable)}
+// conflictKeys returns the write set of a transaction as hashes. Transactions that share a hash must be applied in source order.
+// The hashes cover the unique keys of the before and after images, and the parent keys that foreign keys reference. serial is set
+// if the transaction may affect rows that its changes do not list, so that it must run alone.
+func conflictKeys(t *Transaction, table func(db, name string) *schema.Table) (keys []uint64, serial bool) {
+	k := &keyFinder{table: table, cache: make(map[[2]string]*keyedTable)}
 	for i := range t.Changes {
 		c := &t.Changes[i]
-		to := k.of(c.DB, c.Table)
+		to := k.lookupTable(c.DB, c.Table)
 		if to == nil {
-			return nil, true // its session says what is wrong
+			return nil, true // unknown table: applying the transaction reports the error
 		}
-		alone = alone || to.cascades && c.Kind != Insert
+		serial = serial || to.cascades && c.Kind != Insert
 		for _, row := range []*Row{c.Before, c.After} {
 			if row != nil {
 				k.add(to, row)
@@ -29,41 +29,41 @@ func keysOf(t *Transaction, table func(db, name string) *schema.Table) (keys []u
 		}
 	}
 	slices.Sort(k.keys)
-	return slices.Compact(k.keys), alone
+	return slices.Compact(k.keys), serial
 }
 
 type keyFinder struct {
 	table func(db, name string) *schema.Table
-	kept  map[[2]string]*keyedTable
+	cache map[[2]string]*keyedTable
 	keys  []uint64
 	buf   []byte
 }
 
-// keyedTable is a table with its unique and foreign keys.
+// keyedTable is a table with the unique and foreign keys that can cause conflicts.
 type keyedTable struct {
 	*schema.Table
 	logged []*schema.Column
 	keys   []rowKey
-	// cascades: a change of a row may change rows of other tables, whose rows have children, too.
+	// cascades is set if a row change can cascade to a child table that has children of its own.
 	cascades bool
 }
 
-// rowKey is a key that no two transactions at a time may have the same value of.
+// rowKey is a conflict key: transactions with the same value for it must not run concurrently.
 type rowKey struct {
 	name    string
-	columns []int // positions in the log
+	columns []int // positions in the logged row
 }
 
-func (k *keyFinder) of(db, name string) *keyedTable {
+func (k *keyFinder) lookupTable(db, name string) *keyedTable {
 	at := [2]string{db, name}
-	if known, ok := k.kept[at]; ok {
+	if known, ok := k.cache[at]; ok {
 		return known
 	}
 	var found *keyedTable
 	if t := k.table(db, name); t != nil && t.View == nil {
 		found = newKeyedTable(t, k.table)
 	}
-	k.kept[at] = found
+	k.cache[at] = found
 	return found
 }
 
@@ -80,7 +80,7 @@ func newKeyedTable(t *schema.Table, table func(db, name string) *schema.Table) *
 		if ix.Unique {
 			var offsets []int
 			for _, c := range ix.Columns {
-				if c.Length < 0 { // the values of two rows may agree in a prefix
+				if c.Length < 0 { // omit prefix columns: different values can share a prefix
 					offsets = append(offsets, c.Offset)
 				}
 			}
@@ -88,7 +88,7 @@ func newKeyedTable(t *schema.Table, table func(db, name string) *schema.Table) *
 		}
 	}
 	if len(k.keys) == 0 {
-		add(fmt.Sprintf("%d", t.ID), nil) // equal rows cannot be told from each other
+		add(fmt.Sprintf("%d", t.ID), nil) // no unique key: all changes of the table conflict
 	}
 	for _, f := range t.ForeignKeys {
 		if parent := table(f.RefDB, f.RefTable); parent != nil {
@@ -110,7 +110,7 @@ func parentKey(parent *schema.Table, f *schema.ForeignKey) string {
 	return fmt.Sprintf("%d<%v", parent.ID, f.RefColumns)
 }
 
-// Logged are the columns of a table in the order in which a source logs them.
+// Logged returns the columns of a table in the order in which a source logs them.
 func Logged(t *schema.Table) []*schema.Column { return t.Named() }
 
 func (k *keyFinder) add(t *keyedTable, row *Row) {
@@ -119,7 +119,7 @@ func (k *keyFinder) add(t *keyedTable, row *Row) {
 		null := false
 		for _, i := range key.columns {
 			if i < 0 || i >= row.Len() || !row.Has(i) {
-				k.buf = append(k.buf[:0], key.name...) // any value
+				k.buf = append(k.buf[:0], key.name...) // column not logged: use the key name without a value
 				null = false
 				break
 			}
@@ -132,7 +132,7 @@ func (k *keyFinder) add(t *keyedTable, row *Row) {
 	}
 }
 
-// appendKey appends a value, such that equal ones have equal bytes.
+// appendKey appends an encoding of v under which values that compare equal have the same bytes.
 func appendKey(dst []byte, v any, c *schema.Column) []byte {
 	var text []byte
 	switch v := v.(type) {

@@ -1,15 +1,16 @@
 // Package replica applies the binary logs of MySQL and MariaDB servers to the cluster.
 //
-// A Channel says which source is replicated, and with which filter. Channels are records of the cluster; each is run by one gateway at a time, and by
-// another one when that gateway is gone. A Manager decides which of them run here.
+// A Channel configures one source and its filter. Channels are stored in the cluster. Each runs on one gateway at a time and fails
+// over to another when that gateway dies. A Manager decides which channels run on its gateway.
 //
 //	source ── Stream ──► Transaction ── applier ──► Session, one for each worker
 //
-// A Stream puts the events of the log together to transactions. The applier hands them to its workers. One that has rows in common with an earlier one
-// waits for it, the others run side by side, and a statement that changes the schema runs alone. What waits for the same rows is committed together. A large
-// transaction comes in parts, each of which is committed before the next one is read.
+// A Stream assembles the events of the log into transactions. The applier distributes them to its workers. A transaction waits for
+// earlier ones whose write set overlaps its own; independent transactions run in parallel. A DDL statement runs alone. Transactions
+// that wait for each other are batched into one commit. A large transaction is split into parts, which are committed one at a time.
 //
-// Each transaction also writes the record of its worker (progress): the position up to which everything is applied, and which transactions beyond it
-// the worker has applied. The records of all workers together say exactly what is there, whenever the gateway dies. A gateway that takes over
-// writes all of them anew, and what the one before still tries to commit fails, because it has read another record.
+// Each commit also writes the worker's progress record. The record has the low-water mark, before which every transaction is
+// applied, and the transactions beyond it that the worker has applied. Whenever the gateway dies, the records of all workers
+// together identify exactly the applied transactions. A gateway that takes over rewrites all records. This fences the previous
+// owner: its workers find their records changed, and their commits fail.
 package replica

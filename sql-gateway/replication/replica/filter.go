@@ -5,20 +5,21 @@ import (
 	"strings"
 )
 
-// Filter says which tables are replicated, as MySQL's filters do, but by the database of each table, never by the current one. Names are in lower case.
+// Filter selects the tables that are replicated. It works like MySQL's replication filters, except that it always uses the database
+// of the table, never the statement's default database. Names are in lower case.
 type Filter struct {
 	DoDB     []string `json:"do_db,omitempty"`
 	IgnoreDB []string `json:"ignore_db,omitempty"`
-	// Tables are as in "db.table"; in patterns, % and _ are as in LIKE.
+	// Tables have the form "db.table". In the Wild patterns, % and _ are LIKE wildcards.
 	DoTable         []string `json:"do_table,omitempty"`
 	IgnoreTable     []string `json:"ignore_table,omitempty"`
 	WildDoTable     []string `json:"wild_do_table,omitempty"`
 	WildIgnoreTable []string `json:"wild_ignore_table,omitempty"`
-	// RewriteDB are pairs: the database of the source, and the one that its tables are in here. The other filters see the latter.
+	// RewriteDB lists pairs of a source database and its local name. The other filters apply to the local name.
 	RewriteDB [][2]string `json:"rewrite_db,omitempty"`
 }
 
-// Database is the name that a database of the source has here.
+// Database returns the local name of a source database.
 func (f *Filter) Database(name string) string {
 	for _, pair := range f.RewriteDB {
 		if strings.EqualFold(pair[0], name) {
@@ -28,7 +29,7 @@ func (f *Filter) Database(name string) string {
 	return name
 }
 
-// HasDatabase reports whether a database is replicated, under the name that it has here.
+// HasDatabase reports whether the database with the local name db is replicated.
 func (f *Filter) HasDatabase(db string) bool {
 	db = strings.ToLower(db)
 	if len(f.DoDB) > 0 {
@@ -37,13 +38,13 @@ func (f *Filter) HasDatabase(db string) bool {
 	return !slices.Contains(f.IgnoreDB, db)
 }
 
-// HasTable reports whether a table is replicated, under the name that it has here.
+// HasTable reports whether a table is replicated. db is the local database name.
 func (f *Filter) HasTable(db, table string) bool {
 	if !f.HasDatabase(db) {
 		return false
 	}
 	name := strings.ToLower(db + "." + table)
-	matches := func(pattern string) bool { return isLike(name, pattern) }
+	matches := func(pattern string) bool { return matchLike(name, pattern) }
 	switch {
 	case slices.Contains(f.DoTable, name):
 		return true
@@ -57,15 +58,15 @@ func (f *Filter) HasTable(db, table string) bool {
 	return len(f.DoTable)+len(f.WildDoTable) == 0
 }
 
-// isLike matches a text with a pattern of LIKE.
-func isLike(text, pattern string) bool {
+// matchLike reports whether text matches a LIKE pattern.
+func matchLike(text, pattern string) bool {
 	for pattern != "" {
 		c := pattern[0]
 		pattern = pattern[1:]
 		switch {
 		case c == '%':
 			for i := 0; i <= len(text); i++ {
-				if isLike(text[i:], pattern) {
+				if matchLike(text[i:], pattern) {
 					return true
 				}
 			}

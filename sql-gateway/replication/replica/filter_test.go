@@ -7,7 +7,10 @@ import (
 )
 
 func TestFilter(t *testing.T) {
-	f := Filter{DoDB: []string{"shop"}, IgnoreTable: []string{"shop.log"}, WildIgnoreTable: []string{`shop.tmp\_%`}, RewriteDB: [][2]string{{"Shop_1", "shop"}}}
+	f := Filter{
+		DoDB: []string{"shop"}, IgnoreTable: []string{"shop.log"}, WildIgnoreTable: []string{`shop.tmp\_%`},
+		RewriteDB: [][2]string{{"Shop_1", "shop"}},
+	}
 	require.Equal(t, "shop", f.Database("shop_1"))
 	require.Equal(t, "other", f.Database("other"))
 	for name, want := range map[string]bool{"item": true, "LOG": false, "tmp_1": false, "tmpx": true} {
@@ -16,7 +19,9 @@ func TestFilter(t *testing.T) {
 	require.False(t, f.HasTable("other", "item"))
 
 	f = Filter{IgnoreDB: []string{"test"}, DoTable: []string{"a.x"}, WildDoTable: []string{"b.%_z"}}
-	for name, want := range map[[2]string]bool{{"a", "x"}: true, {"a", "y"}: false, {"b", "yz"}: true, {"b", "z"}: false, {"test", "x"}: false} {
+	for name, want := range map[[2]string]bool{
+		{"a", "x"}: true, {"a", "y"}: false, {"b", "yz"}: true, {"b", "z"}: false, {"test", "x"}: false,
+	} {
 		require.Equal(t, want, f.HasTable(name[0], name[1]), name)
 	}
 	require.True(t, (&Filter{}).HasTable("any", "table"))

@@ -9,46 +9,48 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Options of a Manager. All are needed.
+// Options configures a Manager. All fields are required.
 type Options struct {
-	// ID tells this gateway from others, and Cluster the cluster from others.
+	// ID identifies this gateway. Cluster returns the cluster ID.
 	ID      string
 	Cluster func(ctx context.Context) (uint64, error)
 	Client  *kvclient.Client
-	// Lead reports whether this gateway is the one that runs a channel, and makes it so if no other is. Leave ends that.
+	// Lead reports whether this gateway is the leader that runs a channel. It acquires the leadership if there is no leader. Leave
+	// resigns it.
 	Lead  func(ctx context.Context, channel string) (bool, error)
 	Leave func(ctx context.Context, channel string)
 	Dial  Dial
-	// Session makes a session for a worker; Workers is how many a channel has that starts now.
+	// Session creates a session for a worker. Workers returns the number of workers for a channel that starts now.
 	Session func() Session
 	Workers func() int
-	// Table finds a table; nil: there is none.
+	// Table returns the named table, or nil.
 	Table func(db, name string) *schema.Table
-	// Failure gives an error the code and text that clients see.
+	// Failure converts an error to the code and message that clients see.
 	Failure func(ctx context.Context, err error) (code uint16, message string)
-	// Passing reports whether an error is one of the cluster's, and has nothing to do with what is applied.
+	// Passing reports whether an error is a transient failure of the cluster, unrelated to the transaction being applied.
 	Passing func(ctx context.Context, err error) bool
 	Now     func() time.Time
 	Logger  *slog.Logger
 }
 
-// Manager runs channels in a gateway.
+// Manager runs the replication channels that this gateway leads. The goroutine that calls Run owns running and cluster. Other
+// goroutines may only call Wake. Each running channel has its own goroutine.
 type Manager struct {
 	o       Options
 	wake    chan struct{}
-	running map[string]*run
-	cluster uint64 // 0: not known yet
+	running map[string]*runner
+	cluster uint64 // cluster ID; 0 until it is known
 }
 
-// NewManager makes a Manager; Run is its life.
+// NewManager returns a Manager. Call Run to start it.
 func NewManager(o Options) *Manager {
-	return &Manager{o: o, wake: make(chan struct{}, 1), running: make(map[string]*run)}
+	return &Manager{o: o, wake: make(chan struct{}, 1), running: make(map[string]*runner)}
 }
 
-// lookEvery is how often the channels are looked at.
-const lookEvery = time.Second
+// reconcileInterval is how often the manager reads the stored channels.
+const reconcileInterval = time.Second
 
-// Wake has the manager look at the channels now.
+// Wake makes the manager read the stored channels without waiting for the next interval.
 func (m *Manager) Wake() {
 	select {
 	case m.wake <- struct{}{}:
@@ -56,9 +58,9 @@ func (m *Manager) Wake() {
 	}
 }
 
-// Run runs channels until ctx ends.
+// Run runs channels until ctx is done.
 func (m *Manager) Run(ctx context.Context) {
-	tick := time.NewTicker(lookEvery)
+	tick := time.NewTicker(reconcileInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -70,14 +72,14 @@ func (m *Manager) Run(ctx context.Context) {
 		case <-tick.C:
 		case <-m.wake:
 		}
-		if err := m.look(ctx); err != nil && ctx.Err() == nil {
-			m.o.Logger.Warn("cannot look at the replication channels", "err", err)
+		if err := m.reconcile(ctx); err != nil && ctx.Err() == nil {
+			m.o.Logger.Warn("cannot reconcile replication channels", "err", err)
 		}
 	}
 }
 
-// look starts the channels that are to run here, and ends the others.
-func (m *Manager) look(ctx context.Context) error {
+// reconcile starts the channels that should run on this gateway and stops the others.
+func (m *Manager) reconcile(ctx context.Context) error {
 	list, err := Statuses(ctx, m.o.Client)
 	if err != nil || len(list)+len(m.running) == 0 {
 		return err
@@ -89,7 +91,7 @@ func (m *Manager) look(ctx context.Context) error {
 	}
 	wanted := make(map[string]*Status, len(list))
 	for i := range list {
-		if s := &list[i]; s.goesOn(m.cluster) {
+		if s := &list[i]; s.shouldRun(m.cluster) {
 			wanted[s.Channel.Name] = s
 		}
 	}
@@ -120,7 +122,7 @@ func (m *Manager) look(ctx context.Context) error {
 }
 
 func (m *Manager) start(ctx context.Context, ch *Channel) {
-	r := &run{m: m, ch: ch, ended: make(chan struct{})}
+	r := &runner{m: m, ch: ch, ended: make(chan struct{})}
 	ctx, r.cancel = context.WithCancelCause(ctx)
 	m.running[ch.Name] = r
 	go r.loop(ctx)

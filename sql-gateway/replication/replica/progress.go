@@ -8,40 +8,40 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Position is a place between two transactions of a source.
+// Position is a position in the source's log, between two transactions.
 type Position struct {
-	// Seq counts the transactions before it, since the channel was set up.
+	// Seq is the number of transactions before the position, counted since the channel was set up.
 	Seq uint64 `json:"seq"`
-	// File and Pos are the source's.
+	// File and Pos are the source's binary log coordinates.
 	File string `json:"file,omitempty"`
 	Pos  uint32 `json:"pos,omitempty"`
-	// GTIDs are those of all transactions before it, in the form of the source.
+	// GTIDs is the set of all transactions before the position, in the source's notation.
 	GTIDs string `json:"gtids,omitempty"`
-	// Rows are the changes of the next transaction that are before it, too: a large one is applied in parts.
+	// Rows is the number of applied row changes of the next transaction. A large transaction is applied in parts.
 	Rows int `json:"rows,omitempty"`
 }
 
-// progress is the record of a worker: which transactions are applied.
+// progress is a worker's stored record of which transactions are applied.
 type progress struct {
-	// Epoch tells the records of one run of the channel from those of the next.
+	// Epoch distinguishes the records of one run of the channel from those of the next.
 	Epoch uint64 `json:"epoch"`
-	// Low is the position before which everything was applied when the record was written.
+	// Low is the low-water mark when the record was written: all transactions before it were applied.
 	Low Position `json:"low"`
-	// Done are the transactions beyond Low that the worker has applied.
-	Done []applied `json:"done,omitempty"`
-	// Accepted is the schema change that the cluster has taken on. It may be under way.
+	// Done lists the transactions beyond Low that the worker has applied.
+	Done []appliedTxn `json:"done,omitempty"`
+	// Accepted is the ID of a transaction whose DDL statement the cluster has accepted. The DDL job may still be running.
 	Accepted string `json:"accepted,omitempty"`
 
-	keys [][]byte // of the records that it was read from
+	keys [][]byte // keys of the records that were merged into this one
 }
 
-// applied names a transaction.
-type applied struct {
+// appliedTxn identifies an applied transaction.
+type appliedTxn struct {
 	Seq uint64 `json:"seq"`
 	ID  string `json:"id"`
 }
 
-// readProgress puts the records of all workers of a channel together.
+// readProgress merges the progress records of all workers of a channel.
 func readProgress(ctx context.Context, txn *kvclient.Txn, name string) (progress, error) {
 	var all progress
 	err := scan(ctx, txn, progressKeys(name), func(key, val []byte) error {
@@ -60,13 +60,13 @@ func readProgress(ctx context.Context, txn *kvclient.Txn, name string) (progress
 		all.keys = append(all.keys, append([]byte(nil), key...))
 		return nil
 	})
-	all.Done = beyond(all.Done, all.Low.Seq)
+	all.Done = appliedAfter(all.Done, all.Low.Seq)
 	return all, err
 }
 
-// beyond leaves out what was applied up to a position.
-func beyond(list []applied, seq uint64) []applied {
-	var out []applied
+// appliedAfter returns the elements of list with a sequence number above seq.
+func appliedAfter(list []appliedTxn, seq uint64) []appliedTxn {
+	var out []appliedTxn
 	for _, a := range list {
 		if a.Seq > seq {
 			out = append(out, a)

@@ -7,48 +7,49 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// State is what is known of a channel that runs, or has run. The gateway that runs it stores it every second if it has changed.
+// State is the runtime state of a channel that is running or has run. The gateway that runs the channel stores it every second if
+// it has changed.
 type State struct {
 	Gateway string `json:"gateway"`
-	// Generation is that of the channel when it was started.
+	// Generation is the channel's generation when this run started.
 	Generation int       `json:"generation"`
 	Updated    time.Time `json:"updated"`
 
-	// Connected: the source sends its log. Applying: what it sends is applied.
+	// Connected is set while the source sends its log. Applying is set while the received transactions are applied.
 	Connected bool `json:"connected"`
 	Applying  bool `json:"applying"`
-	// ServerID and ServerUUID are the source's.
+	// ServerID and ServerUUID identify the source.
 	ServerID   uint32 `json:"server_id,omitempty"`
 	ServerUUID string `json:"server_uuid,omitempty"`
-	// Read is how far the log has been read.
+	// Read is the position up to which the log has been read.
 	Read Position `json:"read"`
-	// Applied is how far everything was applied when the state was stored.
+	// Applied is the low-water mark when the state was stored.
 	Applied Position `json:"applied"`
-	// Behind is how old the transactions are that are being applied; 0 when all are.
+	// Behind is the replication lag: the age of the last applied transaction, or 0 if nothing is in flight.
 	Behind time.Duration `json:"behind"`
 
-	// Failed: the channel does not go on until it is started again.
+	// Failed is set if the channel has stopped with an error. It stays stopped until it is started again.
 	Failed   bool     `json:"failed,omitempty"`
 	IOError  *Failure `json:"io_error,omitempty"`
 	SQLError *Failure `json:"sql_error,omitempty"`
 }
 
-// Failure is the last error of its kind.
+// Failure is the last I/O or SQL error of a channel.
 type Failure struct {
 	Code    uint16    `json:"code"`
 	Message string    `json:"message"`
 	Time    time.Time `json:"time"`
 }
 
-// Status is all that SHOW REPLICA STATUS tells of a channel.
+// Status holds what SHOW REPLICA STATUS reports about a channel.
 type Status struct {
 	Channel *Channel
 	State   State
-	// Applied is how far everything is applied, as of the last report.
+	// Applied is the low-water mark, from the last report or from the progress records if they are newer.
 	Applied Position
 }
 
-// Statuses reads those of all channels, by name.
+// Statuses returns the status of every channel, sorted by name.
 func Statuses(ctx context.Context, c *kvclient.Client) ([]Status, error) {
 	channels, err := Channels(ctx, c)
 	if err != nil || len(channels) == 0 {
@@ -81,7 +82,7 @@ func (s *Status) HasFailed() bool {
 	return s.State.Failed && s.State.Generation == s.Channel.Generation
 }
 
-// goesOn reports whether a channel is to run: it was started in this cluster, and has not failed since.
-func (s *Status) goesOn(cluster uint64) bool {
+// shouldRun reports whether the channel was started in this cluster and has not been stopped or failed since.
+func (s *Status) shouldRun(cluster uint64) bool {
 	return s.Channel.Run && s.Channel.Cluster == cluster && !s.HasFailed()
 }

@@ -2,7 +2,8 @@ package replica
 
 import "context"
 
-// runStatement runs a statement of the source, and then the changes of rows that came with it. Nothing else is under way.
+// runStatement executes a statement from the source, followed by the row changes of the same transaction. Nothing else may be in
+// flight. If an earlier run has already submitted the DDL job, runStatement waits for that job instead.
 func (a *applier) runStatement(ctx context.Context, j *job) error {
 	w := a.workers[0]
 	accepted := w.accepted == j.ID
@@ -21,16 +22,16 @@ func (a *applier) runStatement(ctx context.Context, j *job) error {
 		w.stored = w.written
 	}
 	if len(j.Changes) == 0 {
-		return a.finish(ctx, j)
+		return a.addNoop(ctx, j)
 	}
 	a.schedule(j, nil)
-	return a.drained(ctx)
+	return a.drain(ctx)
 }
 
-// save stores how far everything is applied. Nothing may be under way.
+// save stores the low-water mark. Nothing may be in flight.
 func (a *applier) save(ctx context.Context, edit func(func(*Edit) error) error) error {
 	w := a.workers[0]
-	err := edit(func(e *Edit) error { return w.record(done(nil))(ctx, e.txn) })
+	err := edit(func(e *Edit) error { return w.record(markDone(nil))(ctx, e.txn) })
 	if err == nil {
 		w.stored = w.written
 	}

@@ -16,63 +16,69 @@ import (
 	"github.com/shopspring/decimal"
 )
 
-func init() { decimal.MarshalJSONWithoutQuotes = true } // go-mysql writes decimals in JSON documents with it
+func init() { decimal.MarshalJSONWithoutQuotes = true } // affects how go-mysql formats decimals in JSON documents
 
-// Stream gives the transactions of a source in their order.
+// Stream yields the transactions of a source in order.
 type Stream interface {
-	// Next waits for the next transaction, or a part of it. One that is empty tells how far the log goes.
+	// Next waits for the next transaction or part of a transaction. An empty transaction only advances the position.
 	Next(ctx context.Context) (*Transaction, error)
-	// Read is how far the log has been read.
+	// Read returns the position up to which the log has been read.
 	Read() Position
-	// Server names the source: its server_id, and its server_uuid if it has one.
+	// Server returns the source's server_id, and its server_uuid if it has one.
 	Server() (id uint32, uuid string)
 	Close()
 }
 
-// Dial connects to a channel's source, and reads on from a position.
+// Dial connects to a channel's source and starts reading at a position.
 type Dial func(ctx context.Context, ch *Channel, from Position) (Stream, error)
 
-// eventsAhead is how many events are read ahead.
+// eventsAhead is the number of events that are read ahead.
 const eventsAhead = 256
 
-// logStream is the Stream of a real source.
+// logStream is the Stream of a MySQL or MariaDB server. One goroutine calls Next and owns the assembler, delivered and ready. mu
+// guards read, so that other goroutines may call Read.
 type logStream struct {
 	syncer *replication.BinlogSyncer
 	events *replication.BinlogStreamer
 	assembler
-	server server
+	server sourceInfo
 
-	mu   sync.Mutex
-	read Position
-	told Position // in the last transaction
+	mu        sync.Mutex
+	read      Position
+	delivered Position // position at the end of the last transaction
 
-	ready []*Transaction // that Next gives next
+	ready []*Transaction // complete, but not yet returned by Next
 }
 
-// server is what a source says of itself.
-type server struct {
+// sourceInfo holds the identity of a source.
+type sourceInfo struct {
 	id    uint32
 	uuid  string
 	maria bool
 }
 
-// DialSource is the Dial for servers. Transactions that are larger than partBytes in the log come in parts.
+// DialSource returns the Dial for MySQL and MariaDB servers. Transactions that exceed partBytes in the log are split into parts.
 func DialSource(log *slog.Logger, partBytes int) Dial {
 	return func(ctx context.Context, ch *Channel, from Position) (Stream, error) {
-		server, from, err := examine(ctx, ch, from)
+		server, from, err := inspectSource(ctx, ch, from)
 		if err != nil {
 			return nil, err
 		}
 		cfg := replication.BinlogSyncerConfig{
-			ServerID: ch.ServerID, Flavor: binlog.MySQLFlavor, Host: ch.Host, Port: ch.Port, User: ch.User, Password: ch.Password, TLSConfig: tlsOf(ch),
-			TimestampStringLocation: time.UTC, UseDecimal: true, UseFloatWithTrailingZero: true, VerifyChecksum: true, DisableRetrySync: true, DiscardGTIDSet: true,
+			ServerID: ch.ServerID, Flavor: binlog.MySQLFlavor, Host: ch.Host, Port: ch.Port,
+			User: ch.User, Password: ch.Password, TLSConfig: tlsOf(ch),
+			TimestampStringLocation: time.UTC, UseDecimal: true, UseFloatWithTrailingZero: true,
+			VerifyChecksum: true, DisableRetrySync: true, DiscardGTIDSet: true,
 			HeartbeatPeriod: time.Duration(ch.Heartbeat * float64(time.Second)), ReadTimeout: readTimeout(ch), EventCacheCount: eventsAhead,
-			Logger: slog.New(quietly{log.Handler()}),
+			Logger: slog.New(quietHandler{log.Handler()}),
 		}
 		if server.maria {
 			cfg.Flavor, cfg.FillZeroLogPos = binlog.MariaDBFlavor, true
 		}
-		s := &logStream{syncer: replication.NewBinlogSyncer(cfg), assembler: *newAssembler(&ch.Filter, ch.IgnoreServers, from, partBytes), server: server, read: from, told: from}
+		s := &logStream{
+			syncer: replication.NewBinlogSyncer(cfg), assembler: *newAssembler(&ch.Filter, ch.IgnoreServers, from, partBytes),
+			server: server, read: from, delivered: from,
+		}
 		if server.maria && from.GTIDs != "" || ch.AutoPosition {
 			var set binlog.GTIDSet
 			if set, err = binlog.ParseGTIDSet(cfg.Flavor, from.GTIDs); err == nil {
@@ -89,7 +95,7 @@ func DialSource(log *slog.Logger, partBytes int) Dial {
 	}
 }
 
-// readTimeout is the silence after which a source is taken for dead.
+// readTimeout returns how long a source may be silent before it is considered dead.
 func readTimeout(ch *Channel) time.Duration {
 	return max(time.Duration(3*ch.Heartbeat*float64(time.Second)), 10*time.Second)
 }
@@ -101,45 +107,46 @@ func tlsOf(ch *Channel) *tls.Config {
 	return &tls.Config{ServerName: ch.Host, InsecureSkipVerify: !ch.VerifyCert, MinVersion: tls.VersionTLS12}
 }
 
-// examine asks a source who it is, and whether its log will do. MariaDB's logs are read by GTIDs: it knows those of a position.
-func examine(ctx context.Context, ch *Channel, from Position) (is server, _ Position, err error) {
+// inspectSource queries the identity of the source and checks its binlog_format. MariaDB logs are read by GTID, so for MariaDB it
+// also converts a file position in from to a GTID set.
+func inspectSource(ctx context.Context, ch *Channel, from Position) (info sourceInfo, _ Position, err error) {
 	conn, err := client.ConnectWithContext(ctx, ch.Addr(), ch.User, ch.Password, "", connectTimeout, func(c *client.Conn) error {
 		c.SetTLSConfig(tlsOf(ch))
 		return nil
 	})
 	if err != nil {
-		return is, from, err
+		return info, from, err
 	}
 	defer conn.Close()
-	is.maria = strings.Contains(conn.GetServerVersion(), "MariaDB")
-	format, err := ask(conn, "SELECT @@global.binlog_format")
+	info.maria = strings.Contains(conn.GetServerVersion(), "MariaDB")
+	format, err := queryString(conn, "SELECT @@global.binlog_format")
 	if err != nil {
-		return is, from, err
+		return info, from, err
 	}
 	if format == "STATEMENT" {
-		return is, from, errStatementFormat("none yet, binlog_format is STATEMENT")
+		return info, from, errStatementFormat("none yet; binlog_format is STATEMENT")
 	}
-	id, err := ask(conn, "SELECT @@global.server_id")
+	id, err := queryString(conn, "SELECT @@global.server_id")
 	if err != nil {
-		return is, from, err
+		return info, from, err
 	}
 	number, err := strconv.ParseUint(id, 10, 32)
 	if err != nil {
-		return is, from, fmt.Errorf("server_id of the source: %w", err)
+		return info, from, fmt.Errorf("server_id of the source: %w", err)
 	}
-	is.id = uint32(number)
+	info.id = uint32(number)
 	switch {
-	case !is.maria:
-		is.uuid, err = ask(conn, "SELECT @@global.server_uuid")
+	case !info.maria:
+		info.uuid, err = queryString(conn, "SELECT @@global.server_uuid")
 	case from.GTIDs == "" && from.File != "" && !ch.AutoPosition:
-		from.GTIDs, err = ask(conn, fmt.Sprintf("SELECT BINLOG_GTID_POS('%s', %d)", binlog.Escape(from.File), from.Pos))
+		from.GTIDs, err = queryString(conn, fmt.Sprintf("SELECT BINLOG_GTID_POS('%s', %d)", binlog.Escape(from.File), from.Pos))
 	}
-	return is, from, err
+	return info, from, err
 }
 
 const connectTimeout = 10 * time.Second
 
-func ask(conn *client.Conn, query string) (string, error) {
+func queryString(conn *client.Conn, query string) (string, error) {
 	res, err := conn.Execute(query)
 	if err != nil {
 		return "", err
@@ -161,8 +168,8 @@ func (s *logStream) Next(ctx context.Context) (*Transaction, error) {
 			return nil, err
 		}
 		if _, idle := e.Event.(*replication.HeartbeatEvent); idle {
-			if at := s.Read(); at != s.told { // such as that of a new file
-				s.told = at
+			if at := s.Read(); at != s.delivered { // for example, after a rotation to a new file
+				s.delivered = at
 				return s.end(&replication.EventHeader{LogPos: at.Pos}), nil
 			}
 			continue
@@ -175,7 +182,7 @@ func (s *logStream) Next(ctx context.Context) (*Transaction, error) {
 			s.read.Pos = e.Header.LogPos
 		}
 		if t != nil {
-			s.told = s.read
+			s.delivered = s.read
 		}
 		s.mu.Unlock()
 		if err != nil {
@@ -200,8 +207,8 @@ func (s *logStream) Server() (id uint32, uuid string) { return s.server.id, s.se
 // Close implements Stream.
 func (s *logStream) Close() { s.syncer.Close() }
 
-// quietly leaves out what the library reports of its work. Errors come back from its functions, too.
-type quietly struct{ slog.Handler }
+// quietHandler drops the log output of go-mysql. Its functions also return the errors that it logs.
+type quietHandler struct{ slog.Handler }
 
 // Enabled implements slog.Handler.
-func (quietly) Enabled(_ context.Context, level slog.Level) bool { return level > slog.LevelError }
+func (quietHandler) Enabled(_ context.Context, level slog.Level) bool { return level > slog.LevelError }

@@ -14,10 +14,11 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/replica/replicatest"
 )
 
-// The events of both servers' logs become the same transactions.
-func TestStream(t *testing.T) {
+// The MySQL log and the MariaDB log yield the same transactions.
+func TestStreamAssemblesTransactions(t *testing.T) {
 	want := []string{
-		"DROP DATABASE", "CREATE DATABASE", "CREATE TABLE", "+2", "~1", "CREATE TABLE", "+3 +1 -1", "ALTER TABLE", "+1", "CREATE TABLE +2", "CREATE TABLE", "DROP TABLE", "-1",
+		"DROP DATABASE", "CREATE DATABASE", "CREATE TABLE", "+2", "~1", "CREATE TABLE", "+3 +1 -1",
+		"ALTER TABLE", "+1", "CREATE TABLE +2", "CREATE TABLE", "DROP TABLE", "-1",
 	}
 	for name, log := range map[string]replicatest.Log{"mysql": replicatest.MySQL, "mariadb": replicatest.MariaDB} {
 		t.Run(name, func(t *testing.T) {
@@ -25,7 +26,8 @@ func TestStream(t *testing.T) {
 			port, err := strconv.ParseUint(s.Port, 10, 16)
 			require.NoError(t, err)
 			ch := &replica.Channel{Host: "127.0.0.1", Port: uint16(port), User: "repl", Password: "secret", ServerID: 5, Heartbeat: 30}
-			stream, err := replica.DialSource(slog.New(slog.DiscardHandler), 1<<20)(t.Context(), ch, replica.Position{File: replicatest.File, Pos: 4})
+			from := replica.Position{File: replicatest.File, Pos: 4}
+			stream, err := replica.DialSource(slog.New(slog.DiscardHandler), 1<<20)(t.Context(), ch, from)
 			require.NoError(t, err)
 			defer stream.Close()
 			var got []string
@@ -40,8 +42,8 @@ func TestStream(t *testing.T) {
 	}
 }
 
-// A large transaction comes in parts, and goes on behind those that are applied.
-func TestStreamInParts(t *testing.T) {
+// A large transaction is split into parts. A stream resumes after the rows that are already applied.
+func TestStreamSplitsLargeTransactions(t *testing.T) {
 	s := replicatest.Start(t, replicatest.MySQL)
 	port, err := strconv.ParseUint(s.Port, 10, 16)
 	require.NoError(t, err)
@@ -66,7 +68,8 @@ func TestStreamInParts(t *testing.T) {
 		require.NoError(t, err)
 		require.NotNil(t, next.Statement)
 		stream.Close()
-		require.Equal(t, map[int][]string{0: {"+3 to 3", "+1 to 4", "-1 to 5"}, 1: {"+2 to 3", "+1 to 4", "-1 to 5"}, 4: {"-1 to 5"}, 5: nil}[applied], got)
+		want := map[int][]string{0: {"+3 to 3", "+1 to 4", "-1 to 5"}, 1: {"+2 to 3", "+1 to 4", "-1 to 5"}, 4: {"-1 to 5"}, 5: nil}
+		require.Equal(t, want[applied], got)
 	}
 }
 

@@ -7,46 +7,46 @@ import (
 	"github.com/go-mysql-org/go-mysql/replication"
 )
 
-// Transaction is one of the source's. It is empty if the filter has left out all that it does.
+// Transaction is a transaction of the source. It is empty if the filter has excluded all its changes.
 type Transaction struct {
-	// ID is its GTID, or the end of its events in the log of a source without GTIDs.
+	// ID is the GTID or, for a source without GTIDs, the end position in the log.
 	ID   string
 	GTID string
-	// End is where it ends in the log; its Seq counts it, too.
+	// End is the position after the transaction. End.Seq includes the transaction itself.
 	End  Position
 	Time time.Time
-	// Statement changes the schema or accounts; nil: the transaction changes rows alone. Changes come after it.
+	// Statement is a DDL or account statement, or nil if the transaction only changes rows. Changes are applied after it.
 	Statement *Statement
 	Changes   []Change
-	// Part: more of the transaction follows. Only End.Rows is known of the end, and ID is not.
+	// Part is set if more of the transaction follows. ID is then empty, and End has only Rows.
 	Part bool
 	size int
 }
 
-// Statement is one that the source has logged as a text.
+// Statement is a statement that the source has logged as text.
 type Statement struct {
 	Text string
-	// DB is the current database, under the name that it has here.
+	// DB is the local name of the default database.
 	DB string
-	// MariaDB: the source is one, where JSON is another word for LONGTEXT.
+	// MariaDB is set if the source is MariaDB, where JSON is an alias for LONGTEXT.
 	MariaDB bool
 	Variables
 }
 
-// Variables are those of the source's session that a statement depends on.
+// Variables holds the session variables of the source that a statement depends on.
 type Variables struct {
 	SQLMode  uint64
 	TimeZone string
-	// Numbers of collations; 0 where the source does not say.
+	// Collation IDs; 0 if the source did not log them.
 	Client, Connection, Server, Database uint16
-	// UTF8MB4 is the default collation of that character set.
+	// UTF8MB4 is the default collation for utf8mb4.
 	UTF8MB4 uint16
-	// ForeignKeyChecks is the variable of that name.
+	// ForeignKeyChecks is the value of foreign_key_checks.
 	ForeignKeyChecks bool
 	Time             time.Time
 }
 
-// ChangeKind says what a Change does with a row.
+// ChangeKind is the operation of a Change.
 type ChangeKind uint8
 
 // The kinds of changes.
@@ -56,35 +56,35 @@ const (
 	Delete
 )
 
-// String names the event of the log, as MySQL's errors do.
+// String returns the name of the row event, as MySQL's error messages use it.
 func (k ChangeKind) String() string {
 	return [...]string{"Write_rows", "Update_rows", "Delete_rows"}[k]
 }
 
-// Change is the change of a row.
+// Change is the insert, update or delete of one row.
 type Change struct {
 	Kind ChangeKind
-	// DB and Table are the names that the table has here.
+	// DB and Table are the local names of the table.
 	DB, Table string
-	// Before is the row as it was, and After as it is. They are nil where there is none.
+	// Before and After are the row images. Before is nil for an insert, and After for a delete.
 	Before, After *Row
-	// ForeignKeyChecks: the source has checked the foreign keys, and carried out what they say of children, without logging that.
+	// ForeignKeyChecks is set if the source checked foreign keys. It then also ran their cascading actions, without logging them.
 	ForeignKeyChecks bool
 }
 
-// Row has the values of a row in the order of the source's columns.
+// Row is a row image. Values are in the order of the source's columns.
 type Row struct {
 	Values []any
-	// missing are the columns that the source has left out; nil: none.
+	// missing lists the columns that the source omitted from the image.
 	missing []int
-	// columns are what the log says of them; nil: they are as here.
+	// columns is the column metadata from the log. If it is nil, the local column definitions apply.
 	columns *columns
 }
 
-// Len is the number of the source's columns.
+// Len returns the number of columns at the source.
 func (r *Row) Len() int { return len(r.Values) }
 
-// Has reports whether the source has logged the column at i.
+// Has reports whether the source has logged column i.
 func (r *Row) Has(i int) bool {
 	for _, m := range r.missing {
 		if m == i {
@@ -94,10 +94,11 @@ func (r *Row) Has(i int) bool {
 	return true
 }
 
-// columns are those of a source's table, as far as the log describes them.
+// columns is the column metadata of a source table, from its TABLE_MAP event.
 type columns struct {
 	event *replication.TableMapEvent
-	// collations are the numbers of those of text columns, unsigned the integers without a sign; nil where the log does not say.
+	// collations has the collation IDs of the text columns, and unsigned the signedness of the numeric columns. Each is nil if the
+	// log does not have that metadata.
 	collations map[int]uint64
 	unsigned   map[int]bool
 }
@@ -110,7 +111,7 @@ func columnsOf(t *replication.TableMapEvent) *columns {
 	return c
 }
 
-// Missing tells rows that lack different columns from each other.
+// Missing returns a key that is equal for rows that omit the same columns. It is empty for a full row image.
 func (r *Row) Missing() string {
 	if r.missing == nil {
 		return ""

@@ -9,28 +9,30 @@ import (
 	binlog "github.com/go-mysql-org/go-mysql/mysql"
 )
 
-// Until is where a channel stops by itself, as START REPLICA UNTIL says. One of its parts is set.
+// Until is the stop condition of START REPLICA UNTIL. Only one of the position, Before and After is set.
 type Until struct {
-	// File and Pos are a place in the source's log: the channel stops when everything before it is applied, and what goes on beyond it.
+	// File and Pos are a position in the source's log. The channel stops when everything before it is applied, including a
+	// transaction that spans it.
 	File string `json:"file,omitempty"`
 	Pos  uint32 `json:"pos,omitempty"`
-	// Before are GTIDs, at the first of which the channel stops without applying it, and After those that are to be applied all.
+	// Before and After are GTID sets. The channel stops before the first transaction in Before, or when all transactions in After
+	// are applied.
 	Before string `json:"before,omitempty"`
 	After  string `json:"after,omitempty"`
 }
 
-// goal watches for the end. A nil one never comes.
-type goal struct {
+// stopCondition evaluates an Until. A nil stopCondition is never met.
+type stopCondition struct {
 	*Until
 	before, after binlog.GTIDSet
-	applied       binlog.GTIDSet // what is, or is about to be
+	applied       binlog.GTIDSet // applied or submitted to the applier
 }
 
-func newGoal(u *Until, at Position) (*goal, error) {
+func newStopCondition(u *Until, at Position) (*stopCondition, error) {
 	if u == nil {
 		return nil, nil
 	}
-	g := &goal{Until: u}
+	g := &stopCondition{Until: u}
 	var errs [3]error
 	g.before, errs[0] = parseGTIDs(u.Before)
 	g.after, errs[1] = parseGTIDs(u.After)
@@ -38,8 +40,8 @@ func newGoal(u *Until, at Position) (*goal, error) {
 	return g, errors.Join(errs[:]...)
 }
 
-// excludes reports whether the channel stops before a transaction.
-func (g *goal) excludes(t *Transaction) bool {
+// stopsBefore reports whether the channel must stop without applying t.
+func (g *stopCondition) stopsBefore(t *Transaction) bool {
 	if g == nil || g.before == nil || t.GTID == "" {
 		return false
 	}
@@ -47,8 +49,8 @@ func (g *goal) excludes(t *Transaction) bool {
 	return err == nil && g.before.Contain(own)
 }
 
-// pass notes a transaction.
-func (g *goal) pass(t *Transaction) (err error) {
+// observe records that t was submitted.
+func (g *stopCondition) observe(t *Transaction) (err error) {
 	switch {
 	case g == nil || t.GTID == "":
 		return nil
@@ -59,8 +61,8 @@ func (g *goal) pass(t *Transaction) (err error) {
 	return g.applied.Update(t.GTID)
 }
 
-// reachedAt reports whether the channel stops at a position, with what has passed.
-func (g *goal) reachedAt(at Position) bool {
+// reachedAt reports whether the channel must stop at a position, given the transactions observed so far.
+func (g *stopCondition) reachedAt(at Position) bool {
 	switch {
 	case g == nil:
 		return false
@@ -70,16 +72,17 @@ func (g *goal) reachedAt(at Position) bool {
 	return g.after != nil && g.applied != nil && g.applied.Contain(g.after)
 }
 
-// compareFiles puts the files of a log in order, whose numbers get longer.
+// compareFiles orders log file names by their numeric suffix, which can grow in length.
 func compareFiles(a, b string) int {
 	number := func(name string) string { return strings.TrimLeft(name[strings.LastIndexByte(name, '.')+1:], "0") }
 	x, y := number(a), number(b)
 	return cmp.Or(cmp.Compare(len(x), len(y)), cmp.Compare(x, y))
 }
 
-// arrive stops the channel when everything that it was given is applied.
-func (r *run) arrive(ctx context.Context, a *applier) error {
-	if err := a.drained(ctx); err != nil {
+// stopAtUntil waits until all submitted transactions are applied and then stops the channel. On success it returns ErrTakenOver,
+// which ends the runner.
+func (r *runner) stopAtUntil(ctx context.Context, a *applier) error {
+	if err := a.drain(ctx); err != nil {
 		return err
 	}
 	err := a.save(ctx, func(do func(*Edit) error) error {
@@ -93,7 +96,7 @@ func (r *run) arrive(ctx context.Context, a *applier) error {
 		})
 	})
 	if err == nil {
-		r.m.o.Logger.Info("replication has come to where it was to end", "channel", r.ch.Name)
+		r.m.o.Logger.Info("replication reached its UNTIL condition", "channel", r.ch.Name)
 		err = ErrTakenOver
 	}
 	return err

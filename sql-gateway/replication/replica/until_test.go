@@ -8,38 +8,38 @@ import (
 
 const serverID = "3e11fa47-71ca-11e1-9e33-c80aa9429562"
 
-// Each end is met by the transactions that come before it, and by no more.
-func TestUntil(t *testing.T) {
+// Each kind of UNTIL condition stops the channel after exactly the expected transactions.
+func TestUntilStopsAtCondition(t *testing.T) {
 	for name, c := range map[string]struct {
 		until   Until
 		from    Position
 		id      func(n string) string
-		applied int // of five transactions
+		applied int // out of five transactions
 	}{
-		"place":                 {until: Until{File: "bin.000010", Pos: 300}, applied: 3},
-		"inside a transaction":  {until: Until{File: "bin.000010", Pos: 250}, applied: 3},
-		"earlier file":          {until: Until{File: "bin.000009", Pos: 300}, applied: 0},
-		"later file":            {until: Until{File: "bin.000011", Pos: 4}, applied: 5},
-		"before":                {until: Until{Before: serverID + ":3-9"}, applied: 2},
-		"after":                 {until: Until{After: serverID + ":2-4"}, applied: 4},
-		"after, some are there": {until: Until{After: serverID + ":1-12"}, from: Position{GTIDs: serverID + ":4-12"}, applied: 3},
-		"after, all are there":  {until: Until{After: serverID + ":1-2"}, from: Position{GTIDs: serverID + ":1-2"}, applied: 0},
-		"MariaDB's":             {until: Until{After: "0-1-4"}, id: func(n string) string { return "0-1-" + n }, applied: 4},
+		"position":             {until: Until{File: "bin.000010", Pos: 300}, applied: 3},
+		"inside a transaction": {until: Until{File: "bin.000010", Pos: 250}, applied: 3},
+		"earlier file":         {until: Until{File: "bin.000009", Pos: 300}, applied: 0},
+		"later file":           {until: Until{File: "bin.000011", Pos: 4}, applied: 5},
+		"before":               {until: Until{Before: serverID + ":3-9"}, applied: 2},
+		"after":                {until: Until{After: serverID + ":2-4"}, applied: 4},
+		"after, some applied":  {until: Until{After: serverID + ":1-12"}, from: Position{GTIDs: serverID + ":4-12"}, applied: 3},
+		"after, all applied":   {until: Until{After: serverID + ":1-2"}, from: Position{GTIDs: serverID + ":1-2"}, applied: 0},
+		"MariaDB":              {until: Until{After: "0-1-4"}, id: func(n string) string { return "0-1-" + n }, applied: 4},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.from.File, c.from.Pos = "bin.000010", 4
 			if c.id == nil {
 				c.id = func(n string) string { return serverID + ":" + n }
 			}
-			g, err := newGoal(&c.until, c.from)
+			g, err := newStopCondition(&c.until, c.from)
 			require.NoError(t, err)
 			applied, at := 0, c.from
 			for _, n := range []string{"1", "2", "3", "4", "5"} {
 				next := &Transaction{GTID: c.id(n), End: Position{File: "bin.000010", Pos: uint32(n[0]-'0') * 100}}
-				if g.reachedAt(at) || g.excludes(next) {
+				if g.reachedAt(at) || g.stopsBefore(next) {
 					break
 				}
-				require.NoError(t, g.pass(next))
+				require.NoError(t, g.observe(next))
 				at = next.End
 				applied++
 			}

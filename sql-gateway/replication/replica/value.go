@@ -14,21 +14,26 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Types of the values that a row has. They are never changed.
+// Field types of row values. They are shared and must not be modified.
 var (
 	nullType     = &tipb.FieldType{Tp: column.TypeNull}
 	signedType   = numberType(column.TypeLongLong, column.FlagBinary)
 	unsignedType = numberType(column.TypeLongLong, column.FlagBinary|column.FlagUnsigned)
 	doubleType   = numberType(column.TypeDouble, column.FlagBinary)
-	bytesType    = &tipb.FieldType{Tp: column.TypeVarString, Flen: math.MaxInt32, Decimal: column.UnspecifiedLength, Charset: "binary", Collate: -63, Flag: column.FlagBinary}
-	textType     = &tipb.FieldType{Tp: column.TypeVarString, Flen: math.MaxInt32, Decimal: column.UnspecifiedLength, Charset: "utf8mb4", Collate: -46}
+	bytesType    = &tipb.FieldType{
+		Tp: column.TypeVarString, Flen: math.MaxInt32, Decimal: column.UnspecifiedLength,
+		Charset: "binary", Collate: -63, Flag: column.FlagBinary,
+	}
+	textType = &tipb.FieldType{
+		Tp: column.TypeVarString, Flen: math.MaxInt32, Decimal: column.UnspecifiedLength, Charset: "utf8mb4", Collate: -46,
+	}
 )
 
 func numberType(tp int32, flag uint32) *tipb.FieldType {
 	return &tipb.FieldType{Tp: tp, Flen: 20, Flag: flag, Charset: "binary", Collate: -63}
 }
 
-// Value is the value of a row's column at i, for a column of a table here.
+// Value returns the value of column i and its type, interpreted for the local column c.
 func (r *Row) Value(i int, c *schema.Column) (datum.Datum, *tipb.FieldType, error) {
 	switch v := r.Values[i].(type) {
 	case nil:
@@ -64,17 +69,20 @@ func (r *Row) Value(i int, c *schema.Column) (datum.Datum, *tipb.FieldType, erro
 		if err != nil || !whole {
 			return datum.Datum{}, nil, fmt.Errorf("column %s: decimal %s: %w", c.Name, v, err)
 		}
-		return datum.NewDecimal(d), &tipb.FieldType{Tp: column.TypeDecimal, Flen: column.MaxPrecision, Decimal: d.Scale, Flag: column.FlagBinary, Charset: "binary", Collate: -63}, nil
+		return datum.NewDecimal(d), &tipb.FieldType{
+			Tp: column.TypeDecimal, Flen: column.MaxPrecision, Decimal: d.Scale, Flag: column.FlagBinary, Charset: "binary", Collate: -63,
+		}, nil
 	case string:
 		return r.text(i, []byte(v), c)
 	case []byte:
 		return r.text(i, v, c)
 	default:
-		return datum.Datum{}, nil, fmt.Errorf("column %s: a value of the source of type %T", c.Name, v)
+		return datum.Datum{}, nil, fmt.Errorf("column %s: unsupported source value type %T", c.Name, v)
 	}
 }
 
-// integer is a value that the log has as a signed number of some size, 0 for 64 bits. The logs of MariaDB do not say that a column has no signs.
+// integer converts a value that was decoded as signed. size is 2 to the power of its bit width, or 0 for 64 bits. MariaDB's logs
+// have no signedness metadata, so the local column then decides whether the value is unsigned.
 func (r *Row) integer(i int, v int64, size uint64, c *schema.Column) (datum.Datum, *tipb.FieldType, error) {
 	bits := c.Type.Tp == column.TypeBit || c.Type.Tp == column.TypeSet
 	if v >= 0 || !bits && (r.columns != nil && r.columns.unsigned != nil || c.Type.Flag&column.FlagUnsigned == 0) {
@@ -83,10 +91,11 @@ func (r *Row) integer(i int, v int64, size uint64, c *schema.Column) (datum.Datu
 	return datum.NewUint64(uint64(v) + size), unsignedType, nil
 }
 
-// text is a string, or a value that is logged as one. Text is UTF-8 here, whatever the column's character set.
+// text converts a value that is logged as a string. It converts text to UTF-8, the internal encoding for every character set.
 func (r *Row) text(i int, v []byte, c *schema.Column) (datum.Datum, *tipb.FieldType, error) {
 	switch c.Type.Tp {
-	case column.TypeVarchar, column.TypeVarString, column.TypeString, column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob:
+	case column.TypeVarchar, column.TypeVarString, column.TypeString,
+		column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob:
 	default:
 		return datum.NewBytes(v), textType, nil
 	}
@@ -103,7 +112,7 @@ func (r *Row) text(i int, v []byte, c *schema.Column) (datum.Datum, *tipb.FieldT
 	}
 	out, ok := set.AppendDecoded(nil, v)
 	if !ok {
-		return datum.Datum{}, nil, fmt.Errorf("column %s: %q is no text in the character set %s", c.Name, v, name)
+		return datum.Datum{}, nil, fmt.Errorf("column %s: %q is not valid in character set %s", c.Name, v, name)
 	}
 	return datum.NewBytes(out), textType, nil
 }

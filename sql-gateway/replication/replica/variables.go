@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 )
 
-// Codes of the variables in a query event, and the length of each; -1: a byte says it.
+// Codes of the status variables in a QUERY event.
 const (
 	flagsCode           = 0
 	sqlModeCode         = 1
@@ -17,14 +17,17 @@ const (
 	utf8mb4Code         = 18
 )
 
+// variableLength is the length of each status variable, by code. -1 means that a length byte precedes the value.
 var variableLength = map[byte]int{
-	flagsCode: 4, sqlModeCode: 8, 3: 4, charsetCode: 6, timeZoneCode: -1, 6: -1, 7: 2, databaseCharsetCode: 2, 9: 8, 10: 4, 13: 3, 16: 1, 17: 8, utf8mb4Code: 2,
+	flagsCode: 4, sqlModeCode: 8, 3: 4, charsetCode: 6, timeZoneCode: -1, 6: -1, 7: 2, databaseCharsetCode: 2,
+	9: 8, 10: 4, 13: 3, 16: 1, 17: 8, utf8mb4Code: 2,
 }
 
-// optionNoForeignKeyChecks is a bit of the flags.
+// optionNoForeignKeyChecks is a bit in the flagsCode variable.
 const optionNoForeignKeyChecks = 1 << 26
 
-// readVariables reads the variables of a query event. They are in the order of their codes; those behind the ones that matter here are left alone.
+// readVariables decodes the status variables of a QUERY event. It stops at the first unknown code. Sources write newer variables
+// last, so the ones needed here come before it.
 func readVariables(b []byte) Variables {
 	v := Variables{ForeignKeyChecks: true}
 	for len(b) > 0 {
@@ -52,7 +55,9 @@ func readVariables(b []byte) Variables {
 		case sqlModeCode:
 			v.SQLMode = binary.LittleEndian.Uint64(val)
 		case charsetCode:
-			v.Client, v.Connection, v.Server = binary.LittleEndian.Uint16(val), binary.LittleEndian.Uint16(val[2:]), binary.LittleEndian.Uint16(val[4:])
+			v.Client = binary.LittleEndian.Uint16(val)
+			v.Connection = binary.LittleEndian.Uint16(val[2:])
+			v.Server = binary.LittleEndian.Uint16(val[4:])
 		case timeZoneCode:
 			v.TimeZone = string(val)
 		case databaseCharsetCode:
@@ -64,10 +69,10 @@ func readVariables(b []byte) Variables {
 	return v
 }
 
-// tooManyDatabases stands in place of their names.
+// tooManyDatabases is the count that a source writes when it omits the database names.
 const tooManyDatabases = 254
 
-// skipNames leaves out an account, or the databases that a statement changes.
+// skipNames skips the value of invokerCode (a user and a host) or of databasesCode (the databases that a statement changes).
 func skipNames(code byte, b []byte) []byte {
 	if code == invokerCode {
 		for range 2 {

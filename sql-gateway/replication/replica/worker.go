@@ -9,58 +9,60 @@ import (
 	"github.com/scree-db/scree/executor"
 )
 
-// worker applies one transaction at a time, or several as one.
+// worker applies one transaction or one batch at a time. Its goroutine owns its fields, except that the channel's goroutine uses
+// the first worker while nothing is in flight.
 type worker struct {
 	a       *applier
 	session Session
 	key     []byte
 	epoch   uint64
-	// stored is the worker's record as it is in the cluster, and written what the transaction under way puts in its place.
+	// stored is the worker's committed progress record. written is the record that the current transaction writes.
 	stored, written []byte
-	done            []applied
-	// accepted is the statement that the cluster had taken on when the channel was started.
+	done            []appliedTxn
+	// accepted is progress.Accepted as of the start of the channel.
 	accepted string
 }
 
-// run applies transactions until the applier ends.
+// run applies transactions until the applier stops.
 func (w *worker) run(ctx context.Context) {
 	for {
 		w.a.mu.Lock()
-		list := w.a.queue.take()
+		list := w.a.queue.nextBatch()
 		w.a.mu.Unlock()
 		if list == nil || ctx.Err() != nil {
 			return
 		}
-		if err := executor.Guarded(func() error { return w.applyAll(ctx, list) }); err != nil {
+		if err := executor.Guarded(func() error { return w.applyBatch(ctx, list) }); err != nil {
 			w.a.fail(err)
 			return
 		}
 	}
 }
 
-// applyAll applies transactions as one. If that fails for a reason of theirs, it applies one after the other, which tells whose it is.
-func (w *worker) applyAll(ctx context.Context, list []*job) error {
+// applyBatch applies transactions in one commit. If their contents make it fail, it applies them one by one to find the transaction
+// at fault.
+func (w *worker) applyBatch(ctx context.Context, list []*job) error {
 	if len(list) > 1 {
-		err := w.session.Apply(ctx, joined(list), w.record(done(list)))
+		err := w.session.Apply(ctx, mergeJobs(list), w.record(markDone(list)))
 		if err == nil {
 			w.committed(list)
 			return nil
 		}
-		if ctx.Err() != nil || errors.Is(err, ErrTakenOver) || w.a.passing(ctx, err) {
+		if ctx.Err() != nil || errors.Is(err, ErrTakenOver) || w.a.isTransient(ctx, err) {
 			return err
 		}
 	}
 	for i, j := range list {
-		if err := w.session.Apply(ctx, j.Transaction, w.record(done(list[i:i+1]))); err != nil {
-			return w.explain(ctx, err)
+		if err := w.session.Apply(ctx, j.Transaction, w.record(markDone(list[i:i+1]))); err != nil {
+			return w.diagnose(ctx, err)
 		}
 		w.committed(list[i : i+1])
 	}
 	return nil
 }
 
-// joined is a transaction that does what several do.
-func joined(list []*job) *Transaction {
+// mergeJobs returns one transaction with the changes of all jobs in list.
+func mergeJobs(list []*job) *Transaction {
 	last := list[len(list)-1]
 	t := &Transaction{ID: last.ID, GTID: last.GTID, End: last.End, Time: last.Time}
 	for _, j := range list {
@@ -69,19 +71,20 @@ func joined(list []*job) *Transaction {
 	return t
 }
 
-// explain returns the reason for an error. Rows may not be as the source's log says because another gateway has taken over, and applied the transaction.
-func (w *worker) explain(ctx context.Context, err error) error {
-	if ctx.Err() != nil || errors.Is(err, ErrTakenOver) || w.a.passing(ctx, err) {
+// diagnose returns the real cause of an apply error. Rows can differ from the source's log because another gateway has taken over
+// and applied the transaction. diagnose detects that by committing an empty transaction.
+func (w *worker) diagnose(ctx context.Context, err error) error {
+	if ctx.Err() != nil || errors.Is(err, ErrTakenOver) || w.a.isTransient(ctx, err) {
 		return err
 	}
-	if lost := w.session.Apply(ctx, new(Transaction), w.record(done(nil))); lost != nil {
+	if lost := w.session.Apply(ctx, new(Transaction), w.record(markDone(nil))); lost != nil {
 		return lost
 	}
 	return err
 }
 
-// record is what the worker writes with transactions: how far all is applied, and what a function adds to that. It fails if somebody else has written the
-// worker's record since.
+// record returns the Record that writes the worker's progress: the low-water mark, the transactions applied beyond it, and the
+// changes made by add. The Record fails with ErrTakenOver if another process has changed the stored record.
 func (w *worker) record(add func(*progress)) Record {
 	return func(ctx context.Context, txn KV) error {
 		now, err := txn.Get(ctx, w.key)
@@ -89,9 +92,9 @@ func (w *worker) record(add func(*progress)) Record {
 			return err
 		}
 		low, _, _ := w.a.position()
-		p := progress{Epoch: w.epoch, Low: low, Done: beyond(w.done, low.Seq)}
+		p := progress{Epoch: w.epoch, Low: low, Done: appliedAfter(w.done, low.Seq)}
 		add(&p)
-		again := p.Accepted != "" && bytes.Equal(now, w.written) // a statement may change the schema in several steps
+		again := p.Accepted != "" && bytes.Equal(now, w.written) // a DDL statement can commit in several steps
 		if !bytes.Equal(now, w.stored) && !again {
 			return ErrTakenOver
 		}
@@ -102,27 +105,27 @@ func (w *worker) record(add func(*progress)) Record {
 	}
 }
 
-// done adds transactions to a record.
-func done(list []*job) func(*progress) {
-	return func(p *progress) { p.Done = append(p.Done, named(list)...) }
+// markDone returns a function that adds the jobs in list to a progress record.
+func markDone(list []*job) func(*progress) {
+	return func(p *progress) { p.Done = append(p.Done, toAppliedTxns(list)...) }
 }
 
-func named(list []*job) []applied {
-	out := make([]applied, len(list))
+func toAppliedTxns(list []*job) []appliedTxn {
+	out := make([]appliedTxn, len(list))
 	for i, j := range list {
-		out[i] = applied{j.End.Seq, j.ID}
+		out[i] = appliedTxn{j.End.Seq, j.ID}
 	}
 	return out
 }
 
-// committed notes that transactions are applied, and the record of that is written.
+// committed updates the worker and the applier after the jobs in list and their progress record have committed.
 func (w *worker) committed(list []*job) {
 	w.stored = w.written
 	low, _, _ := w.a.position()
-	w.done = append(beyond(w.done, low.Seq), named(list)...)
+	w.done = append(appliedAfter(w.done, low.Seq), toAppliedTxns(list)...)
 	w.a.mu.Lock()
 	defer w.a.mu.Unlock()
 	for _, j := range list {
-		w.a.end(j)
+		w.a.markApplied(j)
 	}
 }

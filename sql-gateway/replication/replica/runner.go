@@ -13,37 +13,38 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// run is a channel that runs here.
-type run struct {
+// runner runs one channel on this gateway. The goroutine in loop owns its mutable state. The Manager only reads ch.Generation,
+// calls cancel, and waits for ended to be closed.
+type runner struct {
 	m      *Manager
 	ch     *Channel
 	cancel context.CancelCauseFunc
 	ended  chan struct{}
 
 	state State
-	// reported is the state that was stored last, at the time of reportedAt.
+	// reported is the state that was last stored, and reportedAt the time of that.
 	reported   State
 	reportedAt time.Time
-	// saved is the position that is stored, at the time of savedAt.
+	// saved is the sequence number of the position that was last stored, and savedAt the time of that.
 	saved   uint64
 	savedAt time.Time
-	// leavesOut: parts of the transaction that comes were skipped.
-	leavesOut bool
+	// skippedParts is set if parts of the incoming transaction were skipped.
+	skippedParts bool
 }
 
 const (
-	// reportEvery is how often the state of a channel is stored.
-	reportEvery = time.Second
-	// idleReportEvery is the same for a state that has not changed: it also tells that the gateway is alive.
-	idleReportEvery = 4 * time.Second
-	// saveEvery is how often the position of a channel is stored that has nothing to apply.
-	saveEvery = 5 * time.Second
-	// lastWords bounds the time for that when the channel ends.
-	lastWords = 2 * time.Second
+	// reportInterval is how often a changed state is stored.
+	reportInterval = time.Second
+	// idleReportInterval is how often an unchanged state is stored, as a heartbeat of the gateway.
+	idleReportInterval = 4 * time.Second
+	// saveInterval is how often the position is stored while nothing is in flight.
+	saveInterval = 5 * time.Second
+	// finalReportTimeout bounds storing the final state when the channel stops.
+	finalReportTimeout = 2 * time.Second
 )
 
-// loop runs the channel until ctx ends or it cannot go on. A lost source is connected to again.
-func (r *run) loop(ctx context.Context) {
+// loop runs the channel until ctx is done or a permanent error occurs. It reconnects if the connection to the source is lost.
+func (r *runner) loop(ctx context.Context) {
 	defer close(r.ended)
 	log := r.m.o.Logger.With("channel", r.ch.Name, "source", r.ch.Addr())
 	r.state = State{Gateway: r.m.o.ID, Generation: r.ch.Generation}
@@ -51,7 +52,7 @@ func (r *run) loop(ctx context.Context) {
 	for attempt := 0; ctx.Err() == nil; attempt++ {
 		connected := false
 		err := executor.Guarded(func() (err error) {
-			connected, err = r.once(ctx)
+			connected, err = r.runOnce(ctx)
 			return err
 		})
 		if connected {
@@ -61,10 +62,10 @@ func (r *run) loop(ctx context.Context) {
 			break
 		}
 		r.state.Connected, r.state.Applying = false, false
-		var lost *sourceError
-		if !errors.As(err, &lost) {
+		var srcErr *sourceError
+		if !errors.As(err, &srcErr) {
 			if r.m.o.Passing(ctx, err) {
-				log.Warn("replication starts over", "err", err)
+				log.Warn("restarting replication after a transient error", "err", err)
 				_ = clock.Sleep(ctx, restartPause) // the loop checks ctx
 				continue
 			}
@@ -72,9 +73,9 @@ func (r *run) loop(ctx context.Context) {
 			log.Error("replication stopped", "err", err)
 			break
 		}
-		r.state.IOError = sourceFailure(lost.cause, r.m.o.Now())
-		log.Warn("cannot read from the replication source", "err", lost.cause)
-		if lost.final() || r.ch.RetryCount > 0 && attempt+1 >= r.ch.RetryCount {
+		r.state.IOError = sourceFailure(srcErr.cause, r.m.o.Now())
+		log.Warn("cannot read from the replication source", "err", srcErr.cause)
+		if srcErr.isPermanent() || r.ch.RetryCount > 0 && attempt+1 >= r.ch.RetryCount {
 			r.state.Failed = true
 			break
 		}
@@ -82,28 +83,29 @@ func (r *run) loop(ctx context.Context) {
 		_ = clock.Sleep(ctx, time.Duration(r.ch.ConnectRetry)*time.Second) // the loop checks ctx
 	}
 	r.state.Connected, r.state.Applying = false, false
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastWords)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalReportTimeout)
 	defer cancel()
 	r.report(ctx)
 	log.Info("replication ended")
 }
 
-// restartPause is between attempts to apply what failed for a passing reason.
+// restartPause is the delay before a restart after a transient error.
 const restartPause = 500 * time.Millisecond
 
-// sourceError is one of the source or the way to it.
+// sourceError is an error from the source or from the connection to it.
 type sourceError struct{ cause error }
 
 func (e *sourceError) Error() string { return e.cause.Error() }
 func (e *sourceError) Unwrap() error { return e.cause }
 
-// final reports whether trying again is of no use: the source has no such log any more, or refuses the user.
-func (e *sourceError) final() bool {
+// isPermanent reports whether retrying is useless. That is the case for error 1236, with which the source rejects the dump, for
+// example because it has purged the log.
+func (e *sourceError) isPermanent() bool {
 	var answer *binlog.MyError
 	return errors.As(e.cause, &answer) && answer.Code == binlog.ER_MASTER_FATAL_ERROR_READING_BINLOG
 }
 
-// codeConnect is MySQL's error of a replica that cannot connect: CR_CONN_HOST_ERROR.
+// codeConnect is MySQL's CR_CONN_HOST_ERROR, which a replica reports when it cannot connect.
 const codeConnect = 2003
 
 func sourceFailure(err error, now time.Time) *Failure {
@@ -114,8 +116,8 @@ func sourceFailure(err error, now time.Time) *Failure {
 	return &Failure{Code: codeConnect, Message: err.Error(), Time: now}
 }
 
-// once takes the channel over, connects to the source and applies what it sends. It ends with an error.
-func (r *run) once(ctx context.Context) (connected bool, err error) {
+// runOnce takes over the channel, connects to the source and applies its transactions. It always returns an error.
+func (r *runner) runOnce(ctx context.Context) (connected bool, err error) {
 	sessions := make([]Session, r.m.o.Workers())
 	for i := range sessions {
 		sessions[i] = r.m.o.Session()
@@ -138,21 +140,21 @@ func (r *run) once(ctx context.Context) (connected bool, err error) {
 	r.state.Connected, r.state.Applying, r.state.IOError = true, true, nil
 	r.state.ServerID, r.state.ServerUUID = stream.Server()
 	r.saved, r.savedAt = p.Low.Seq, r.m.o.Now()
-	return true, r.follow(ctx, a, stream, p.Low)
+	return true, r.applyStream(ctx, a, stream, p.Low)
 }
 
-func (r *run) edit(ctx context.Context) func(func(*Edit) error) error {
+func (r *runner) edit(ctx context.Context) func(func(*Edit) error) error {
 	return func(do func(*Edit) error) error { return EditChannels(ctx, r.m.o.Client, do) }
 }
 
-// follow applies the transactions of a stream that begins at a position, and reports now and then.
-func (r *run) follow(ctx context.Context, a *applier, stream Stream, from Position) error {
-	end, err := newGoal(r.ch.Until, from)
+// applyStream applies the transactions of a stream that starts at from, and stores the channel's state periodically.
+func (r *runner) applyStream(ctx context.Context, a *applier, stream Stream, from Position) error {
+	stop, err := newStopCondition(r.ch.Until, from)
 	if err != nil {
 		return err
 	}
-	if end.reachedAt(from) {
-		return r.arrive(ctx, a)
+	if stop.reachedAt(from) {
+		return r.stopAtUntil(ctx, a)
 	}
 	type next struct {
 		t   *Transaction
@@ -178,7 +180,7 @@ func (r *run) follow(ctx context.Context, a *applier, stream Stream, from Positi
 			}
 		}
 	}()
-	tick := time.NewTicker(reportEvery)
+	tick := time.NewTicker(reportInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -190,18 +192,18 @@ func (r *run) follow(ctx context.Context, a *applier, stream Stream, from Positi
 			}
 		case n := <-incoming:
 			if n.err != nil {
-				return r.lost(ctx, a, n.err)
+				return r.handleStreamError(ctx, a, n.err)
 			}
-			if end.excludes(n.t) {
-				return r.arrive(ctx, a)
+			if stop.stopsBefore(n.t) {
+				return r.stopAtUntil(ctx, a)
 			}
 			at := n.t.End
-			err := r.take(ctx, a, n.t)
+			err := r.applyOrSkip(ctx, a, n.t)
 			if err == nil && !n.t.Part {
-				err = end.pass(n.t)
+				err = stop.observe(n.t)
 			}
-			if err == nil && !n.t.Part && end.reachedAt(at) {
-				err = r.arrive(ctx, a)
+			if err == nil && !n.t.Part && stop.reachedAt(at) {
+				err = r.stopAtUntil(ctx, a)
 			}
 			if err != nil {
 				return err
@@ -210,43 +212,43 @@ func (r *run) follow(ctx context.Context, a *applier, stream Stream, from Positi
 	}
 }
 
-// take applies a transaction, or leaves it out.
-func (r *run) take(ctx context.Context, a *applier, t *Transaction) error {
+// applyOrSkip applies a transaction or a part of one, unless Channel.Skip requires skipping it.
+func (r *runner) applyOrSkip(ctx context.Context, a *applier, t *Transaction) error {
 	switch {
 	case t.Part && r.ch.Skip > 0:
-		r.leavesOut = true
+		r.skippedParts = true
 		return nil
 	case t.Part:
 		return a.addPart(ctx, t)
-	case r.ch.Skip > 0 && (r.leavesOut || t.Statement != nil || len(t.Changes) > 0) && !a.has(t):
-		r.leavesOut = false
+	case r.ch.Skip > 0 && (r.skippedParts || t.Statement != nil || len(t.Changes) > 0) && !a.alreadyApplied(t):
+		r.skippedParts = false
 		return r.skip(ctx, a, t)
 	}
 	return a.add(ctx, t)
 }
 
-// lost ends the channel after an error of the stream. What has come before it is applied first.
-func (r *run) lost(ctx context.Context, a *applier, err error) error {
-	if derr := a.drained(ctx); derr != nil {
+// handleStreamError applies the transactions received before a stream error, and then classifies the error.
+func (r *runner) handleStreamError(ctx context.Context, a *applier, err error) error {
+	if derr := a.drain(ctx); derr != nil {
 		return derr
 	}
 	var (
 		refused *sqlerr.Error
 		bug     *executor.PanicError
 	)
-	if errors.As(err, &refused) || errors.As(err, &bug) { // what it has sent, not the way to it
+	if errors.As(err, &refused) || errors.As(err, &bug) { // caused by the log's contents, not by the connection
 		return err
 	}
 	return &sourceError{err}
 }
 
-// skip leaves a transaction out, and stores that together with the position behind it.
-func (r *run) skip(ctx context.Context, a *applier, t *Transaction) error {
+// skip skips a transaction. It stores the decremented Channel.Skip atomically with the position after the transaction.
+func (r *runner) skip(ctx context.Context, a *applier, t *Transaction) error {
 	t.Changes, t.Statement = nil, nil
 	if err := a.add(ctx, t); err != nil {
 		return err
 	}
-	if err := a.drained(ctx); err != nil {
+	if err := a.drain(ctx); err != nil {
 		return err
 	}
 	err := a.save(ctx, func(do func(*Edit) error) error {
@@ -265,16 +267,16 @@ func (r *run) skip(ctx context.Context, a *applier, t *Transaction) error {
 	return err
 }
 
-// tick reports, and stores the position of a channel that has nothing to apply.
-func (r *run) tick(ctx context.Context, a *applier, stream Stream) error {
-	low, last, ahead := a.position()
+// tick updates and stores the state. It also stores the position if nothing is in flight. It returns the applier's error, if any.
+func (r *runner) tick(ctx context.Context, a *applier, stream Stream) error {
+	low, last, inFlight := a.position()
 	now := r.m.o.Now()
 	r.state.Read, r.state.Applied, r.state.Behind = stream.Read(), low, 0
-	if ahead > 0 && !last.IsZero() {
+	if inFlight > 0 && !last.IsZero() {
 		r.state.Behind = max(now.Sub(last), 0)
 	}
-	if ahead == 0 && low.Seq > r.saved && now.Sub(r.savedAt) > saveEvery {
-		if err := a.drained(ctx); err != nil {
+	if inFlight == 0 && low.Seq > r.saved && now.Sub(r.savedAt) > saveInterval {
+		if err := a.drain(ctx); err != nil {
 			return err
 		}
 		if err := a.save(ctx, r.edit(ctx)); err != nil {
@@ -282,7 +284,7 @@ func (r *run) tick(ctx context.Context, a *applier, stream Stream) error {
 		}
 		r.saved, r.savedAt = low.Seq, now
 	}
-	if now.Sub(r.reportedAt) > idleReportEvery || !reflect.DeepEqual(r.reported, r.state) {
+	if now.Sub(r.reportedAt) > idleReportInterval || !reflect.DeepEqual(r.reported, r.state) {
 		r.report(ctx)
 	}
 	a.mu.Lock()
@@ -290,8 +292,8 @@ func (r *run) tick(ctx context.Context, a *applier, stream Stream) error {
 	return a.failed
 }
 
-// report stores the state. That it could not be is no reason to stop.
-func (r *run) report(ctx context.Context) {
+// report stores the state. A failure is logged and does not stop the channel.
+func (r *runner) report(ctx context.Context) {
 	r.reported, r.reportedAt = r.state, r.m.o.Now()
 	r.state.Updated = r.reportedAt
 	defer func() { r.state.Updated = time.Time{} }()

@@ -1,0 +1,88 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// fakeSession records which rows are committed together. It blocks the first transaction until resume is closed, and fails the
+// commits for which rejects returns true.
+type fakeSession struct {
+	started, resume chan struct{}
+	rejects         func(rows []any) bool
+	written         [][]any
+}
+
+func (c *fakeSession) Apply(_ context.Context, t *Transaction, _ Record) error {
+	if len(t.Changes) == 0 { // the worker's check for a takeover
+		return nil
+	}
+	var rows []any
+	for i := range t.Changes {
+		rows = append(rows, t.Changes[i].After.Values[0])
+	}
+	if slices.Equal(rows, []any{0}) {
+		close(c.started)
+		<-c.resume
+	}
+	if c.rejects(rows) {
+		return errors.New("refused")
+	}
+	c.written = append(c.written, rows)
+	return nil
+}
+
+func (*fakeSession) Execute(context.Context, *Statement, *Filter, Record) error { return nil }
+func (*fakeSession) Await(context.Context, *Statement) (bool, error)            { return true, nil }
+func (*fakeSession) Close()                                                     {}
+
+// applyRows applies one single-row transaction per element of keys. The first transaction blocks until all others are queued.
+func applyRows(t *testing.T, s *fakeSession, keys [][]uint64) (*applier, error) {
+	s.started, s.resume = make(chan struct{}), make(chan struct{})
+	a := &applier{isTransient: func(context.Context, error) bool { return false }}
+	a.progressed = sync.NewCond(&a.mu)
+	a.queue.init(&a.mu)
+	ctx, cancel := context.WithCancelCause(t.Context())
+	a.cancel = cancel
+	w := &worker{a: a, session: s}
+	a.wg.Go(func() { w.run(ctx) })
+	defer a.close()
+	for i := range keys {
+		c := Change{Kind: Insert, After: &Row{Values: []any{i}}}
+		a.schedule(&job{Transaction: &Transaction{End: Position{Seq: uint64(i + 1)}, Changes: []Change{c}}}, keys[i])
+		if i == 0 {
+			<-s.started
+		}
+	}
+	close(s.resume)
+	return a, a.drain(t.Context())
+}
+
+// Dependent transactions are committed as one batch, in source order. Independent transactions are not part of that batch.
+func TestDependentTransactionsAreBatched(t *testing.T) {
+	s := &fakeSession{rejects: func([]any) bool { return false }}
+	a, err := applyRows(t, s, [][]uint64{{1}, {1, 2}, {5}, {2, 3}, {3}, {5}, {1, 3}})
+	require.NoError(t, err)
+	require.Equal(t, [][]any{{0}, {1, 3, 4, 6}, {2, 5}}, s.written)
+	require.Equal(t, uint64(7), a.low.Seq)
+}
+
+// If a batch fails, its transactions are applied one by one, up to the one that fails.
+func TestFailedBatchIsRetriedOneByOne(t *testing.T) {
+	s := &fakeSession{rejects: func(rows []any) bool { return len(rows) > 1 }}
+	a, err := applyRows(t, s, [][]uint64{{1}, {1}, {1}, {1}})
+	require.NoError(t, err)
+	require.Equal(t, [][]any{{0}, {1}, {2}, {3}}, s.written)
+	require.Equal(t, uint64(4), a.low.Seq)
+
+	s = &fakeSession{rejects: func(rows []any) bool { return slices.Contains(rows, any(2)) }}
+	a, err = applyRows(t, s, [][]uint64{{1}, {1}, {1}, {1}})
+	require.EqualError(t, err, "refused")
+	require.Equal(t, [][]any{{0}, {1}}, s.written)
+	require.Equal(t, uint64(2), a.low.Seq)
+}
