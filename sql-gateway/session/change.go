@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/exec/load"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -147,8 +148,7 @@ func (c change) load(stmt *ast.LoadDataStmt) (*dml.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.env.Staging = c.staging()
-	res, err := dml.LoadData(c.ctx, c.env, stmt, file)
+	res, err := load.Run(c.ctx, c.env, stmt, file, load.Options{Staging: c.staging()})
 	if cerr := file.Close(); cerr != nil {
 		return nil, cerr // the stream is broken: nothing else matters
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/scree-db/scree/sql-gateway/exec/backfill"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -12,7 +13,7 @@ import (
 // copier gives rows their new form for a DDL job, in a session of the server's own. The session's transaction keeps the versions that
 // the job reads.
 type copier struct {
-	*dml.Copier
+	*backfill.Copier
 	ses *Session
 	e   *execution
 	job *catalog.Job
@@ -32,7 +33,7 @@ func (s *Server) newCopier(ctx context.Context, job *catalog.Job) (catalog.Copie
 	if err == nil {
 		c.e.txn = ses.txn.Current()
 		space := dml.SortSpace{Memory: c.e.env.Memory, Spill: c.e.env.Spill}
-		c.Copier, err = dml.NewCopier(newEnv(c.e), s.client, s.catalog.Current().ByID(job.OldID), job, space)
+		c.Copier, err = backfill.NewCopier(newEnv(c.e), s.client, s.catalog.Current().ByID(job.OldID), job, space)
 		c.Yield = ses.groups.running.Load().Yield
 	}
 	if err != nil {

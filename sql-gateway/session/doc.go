@@ -10,7 +10,7 @@
 //	source        SHOW and information_schema
 //	schemaChange  ddl: plans, values and rows of statements that change the schema
 //
-// The work itself is done elsewhere: privilege has the rules of who may run what; planner plans and opens operators; record reads and locks records by their keys; dml encodes changed rows; package transaction begins and ends
+// The work itself is done elsewhere: privilege has the rules of who may run what; planner plans and opens operators; record reads and locks records by their keys; dml encodes changed rows; load runs LOAD DATA; package transaction begins and ends
 // transactions; ddl changes the schema; show and infoschema answer questions about the schema; sysvar has the system variables.
 //
 // A statement that fails undoes its own writes. One outside of a transaction is optimistic at first; if it is in others' way, it runs

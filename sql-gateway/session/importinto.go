@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/internal/files/tabular"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/exec/load"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -114,7 +115,6 @@ func (c change) serverFile(stmt *ast.LoadDataStmt) (res *dml.Result, err error) 
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, done()) }()
-	c.env.Staging = c.staging()
 	if c.importing != nil {
 		return c.importFiles(stmt, files)
 	}
@@ -125,7 +125,7 @@ func (c change) serverFile(stmt *ast.LoadDataStmt) (res *dml.Result, err error) 
 	if err != nil {
 		return nil, err
 	}
-	res, err = dml.LoadData(c.ctx, c.env, stmt, in)
+	res, err = load.Run(c.ctx, c.env, stmt, in, load.Options{Staging: c.staging()})
 	return res, errors.Join(err, in.Close())
 }
 
@@ -178,7 +178,7 @@ func (c change) pipe(stmt *ast.LoadDataStmt, from *tabular.Table) (*dml.Result, 
 		out.CloseWithError(err) // nil is the end of the file
 		written <- err
 	}()
-	res, err := dml.LoadData(c.ctx, c.env, stmt, in)
+	res, err := load.Run(c.ctx, c.env, stmt, in, load.Options{Staging: c.staging()})
 	cancel()
 	in.CloseWithError(io.ErrClosedPipe)
 	if werr := <-written; err == nil && werr != nil {

@@ -5,7 +5,6 @@ import (
 	"go/parser"
 	"go/token"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -26,13 +25,16 @@ func TestOnePipeline(t *testing.T) {
 	}
 }
 
-// callersOf lists the files of packages session and dml in which something is called that has a name.
+// callersOf lists the files of package session and the packages that write rows in which something is called that has a name.
 func callersOf(t *testing.T, name string) (callers []string) {
 	files, err := filepath.Glob("*.go")
 	require.NoError(t, err)
-	below, err := filepath.Glob("../exec/dml/*.go")
-	require.NoError(t, err)
-	for _, path := range slices.Concat(files, below) {
+	for _, dir := range []string{"dml", "convert", "load", "backfill"} {
+		below, err := filepath.Glob("../exec/" + dir + "/*.go")
+		require.NoError(t, err)
+		files = append(files, below...)
+	}
+	for _, path := range files {
 		if strings.HasSuffix(path, "_test.go") {
 			continue
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
@@ -219,7 +219,7 @@ func (h *programHost) Convert(_ context.Context, to *program.Variable, v program
 	if v.Kind() == datum.Int64 && to.Type.Tp == column.TypeLongLong && to.Type.Flag&column.FlagUnsigned == 0 {
 		return program.Value{Datum: v.Datum, Type: to.Type}, nil
 	}
-	d, err := dml.ConvertVariable(h.plan, h.s.parser.mode.HasStrictMode(), to.Name, to.Type, v.Datum, v.Type)
+	d, err := convert.Variable(convert.New(h.plan.Expr, h.plan.Vars, h.s.parser.mode.HasStrictMode()), to.Name, to.Type, v.Datum, v.Type)
 	h.idle.collectWarnings()
 	return program.Value{Datum: d, Type: to.Type}, err
 }

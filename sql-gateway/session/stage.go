@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/exec/load"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -17,11 +18,11 @@ type stage struct {
 }
 
 // staging is how the statement fills an empty table.
-func (e *execution) staging() *dml.Staging {
-	return &dml.Staging{Client: e.s.srv.client, Space: dml.SortSpace{Memory: e.env.Memory, Spill: e.env.Spill}, Begin: e.beginStage}
+func (e *execution) staging() *load.Staging {
+	return &load.Staging{Client: e.s.srv.client, Space: dml.SortSpace{Memory: e.env.Memory, Spill: e.env.Spill}, Begin: e.beginStage}
 }
 
-func (e *execution) beginStage(ctx context.Context, t *schema.Table) (dml.Stage, error) {
+func (e *execution) beginStage(ctx context.Context, t *schema.Table) (load.Stage, error) {
 	can, err := e.s.srv.client.CanIngest(ctx)
 	if err != nil || !can {
 		return nil, err
@@ -33,7 +34,7 @@ func (e *execution) beginStage(ctx context.Context, t *schema.Table) (dml.Stage,
 	return &stage{Stage: s, e: e, table: t}, nil
 }
 
-// Publish implements dml.Stage. The statement's own transaction is in the way, and is begun anew by who goes on with it.
+// Publish implements load.Stage. The statement's own transaction is in the way, and is begun anew by who goes on with it.
 func (s *stage) Publish(ctx context.Context, rows int64) (bool, error) {
 	txn := s.e.s.txn
 	txn.Rollback()

@@ -44,7 +44,7 @@ func startLoad(t *testing.T, c *client, into string) (*bufio.Writer, io.Closer, 
 	return bufio.NewWriterSize(w, 1<<16), w, failed
 }
 
-func load(t *testing.T, c *client, into string, rows []string) {
+func loadRows(t *testing.T, c *client, into string, rows []string) {
 	w, end, failed := startLoad(t, c, into)
 	for _, r := range rows {
 		_, err := w.WriteString(r)
@@ -76,10 +76,10 @@ func TestStagedLoad(t *testing.T) {
 			createStaged(t, c, "plain")
 			c.exec(t, "insert into plain values (-1, 'there', 0)")
 			before := testFlushes.ingested.Load()
-			load(t, c, "t", file)
+			loadRows(t, c, "t", file)
 			require.Greater(t, testFlushes.ingested.Load(), before)
 			staged := testFlushes.ingested.Load()
-			load(t, c, "plain", file)
+			loadRows(t, c, "plain", file)
 			require.Equal(t, staged, testFlushes.ingested.Load())
 			requireChecked(t, c)
 			want := c.ask(t, "select count(*) - 1 from plain")
@@ -120,7 +120,7 @@ func TestStagedLoadComputes(t *testing.T) {
 		rows[i] = fmt.Sprintf("%d\tm%d\t%s\n", i, i, []string{"", `\N`, "7"}[i%3])
 	}
 	before := testFlushes.ingested.Load()
-	load(t, c, `t (id, @mail, @k) set mail = upper(@mail), k = nullif(@k, ""), note = concat(@mail, ifnull(@k, "-"))`, rows)
+	loadRows(t, c, `t (id, @mail, @k) set mail = upper(@mail), k = nullif(@k, ""), note = concat(@mail, ifnull(@k, "-"))`, rows)
 	require.Greater(t, testFlushes.ingested.Load(), before)
 	requireChecked(t, c)
 	require.Equal(t, int64(stagedRows), c.ask(t, "select count(*) from t"))
@@ -184,7 +184,7 @@ func TestStagedLoadsOfOneTable(t *testing.T) {
 	for i := range more {
 		more[i] = stagedRow(stagedRows + i + 1)
 	}
-	load(t, other, "t", more)
+	loadRows(t, other, "t", more)
 	require.NoError(t, w.Flush())
 	require.NoError(t, end.Close())
 	require.NoError(t, <-failed)

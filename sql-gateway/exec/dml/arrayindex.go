@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -45,7 +46,7 @@ func newArrayIndex(env *Env, t *schema.Table, ix *schema.Index) (*arrayIndex, er
 }
 
 // appendElements encodes the entries that a row has in all multi-valued indexes, and sorts the whole list.
-func (tg *target) appendElements(list []entry, r []datum.Datum, handle []byte) ([]entry, error) {
+func (tg *target) appendElements(list []Entry, r []datum.Datum, handle []byte) ([]Entry, error) {
 	for _, ix := range tg.arrays {
 		elements, err := ix.elements(tg.env, r[ix.array])
 		if err != nil {
@@ -65,8 +66,8 @@ func (tg *target) appendElements(list []entry, r []datum.Datum, handle []byte) (
 			list = append(list, e)
 		}
 	}
-	slices.SortFunc(list, func(a, b entry) int { return bytes.Compare(a.key, b.key) })
-	return slices.CompactFunc(list, func(a, b entry) bool { return bytes.Equal(a.key, b.key) }), nil
+	slices.SortFunc(list, func(a, b Entry) int { return bytes.Compare(a.Key, b.Key) })
+	return slices.CompactFunc(list, func(a, b Entry) bool { return bytes.Equal(a.Key, b.Key) }), nil
 }
 
 // elements converts those of a JSON array. Any other scalar is one element; NULL and an empty array have none.
@@ -100,19 +101,19 @@ func (ix *arrayIndex) elements(env *Env, array datum.Datum) ([]datum.Datum, erro
 	return out, nil
 }
 
-func (ix *arrayIndex) convert(conv *converter, element []byte) (datum.Datum, error) {
+func (ix *arrayIndex) convert(conv *convert.Converter, element []byte) (datum.Datum, error) {
 	d := datum.NewJSON(element)
 	if kind, err := value.JSONTypeName(element); err != nil || kind == "NULL" {
 		return d, value.Errorf(codeInvalidElement, "null")
 	}
-	if ix.element.coll != nil {
+	if ix.element.Collator != nil {
 		text, err := value.UnquoteJSON(nil, element)
 		if err != nil {
 			return d, err
 		}
 		d = datum.NewBytes(text)
 	}
-	return conv.convert(ix.element, d, nil)
+	return conv.Convert(&ix.element.Field, d, nil)
 }
 
 // elementError says of an index what is wrong with a value for a column.
@@ -153,8 +154,8 @@ func (tg *target) arrayAt(key []byte) int {
 }
 
 // movesElement reports whether a changed row has an entry in a unique multi-valued index that it had not before.
-func movesElement(old, now []entry) bool {
-	return slices.ContainsFunc(now, func(x entry) bool {
-		return x.distinct && !slices.ContainsFunc(old, func(o entry) bool { return bytes.Equal(o.key, x.key) })
+func movesElement(old, now []Entry) bool {
+	return slices.ContainsFunc(now, func(x Entry) bool {
+		return x.Unique && !slices.ContainsFunc(old, func(o Entry) bool { return bytes.Equal(o.Key, x.Key) })
 	})
 }

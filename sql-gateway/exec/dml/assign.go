@@ -5,6 +5,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
@@ -12,7 +13,7 @@ import (
 // those before it: a user variable that one sets has its value in the next.
 type assignments struct {
 	tg   *target
-	conv *converter
+	conv *convert.Converter
 	list []assignment
 	// touched are the columns that are assigned.
 	touched []bool
@@ -80,7 +81,7 @@ func (as *assignments) apply(now []datum.Datum, place int, columns columnReader)
 			d = was // expressions see only the wall clock: ts = ts must not move a TIMESTAMP in the repeated hour
 		}
 		if err == nil {
-			now[a.column], err = as.conv.assign(as.tg.fields[a.column], d, ft)
+			now[a.column], err = as.conv.Assign(&as.tg.fields[a.column].Field, d, ft)
 		}
 		if err != nil {
 			return err

@@ -28,7 +28,7 @@ func (tg *target) scatter(rows [][]datum.Datum, first, last uint64) (uint64, err
 	}
 	shard := random() & (1<<a.Shard - 1) << bits
 	for _, r := range rows {
-		r[tg.autoInc] = autoIncDatum(f, numberIn(r[tg.autoInc])|shard)
+		r[tg.autoInc] = autoIncDatum(f, AutoIncrementValue(r[tg.autoInc])|shard)
 	}
 	return first | shard, nil
 }

@@ -38,7 +38,7 @@ func CheckInverted(ctx context.Context, env *Env, t *schema.Table) (wrong []Entr
 	if len(names) == 0 {
 		return nil, nil
 	}
-	want, err := wantedEntries(ctx, env.in(time.UTC), t)
+	want, err := wantedEntries(ctx, env.InZone(time.UTC), t)
 	if err != nil {
 		return nil, err
 	}
@@ -79,12 +79,12 @@ func wantedEntries(ctx context.Context, env *Env, t *schema.Table) (map[int64]ta
 			return err
 		}
 		for _, x := range entries {
-			k, err := tablekey.Decode(x.key)
+			k, err := tablekey.Decode(x.Key)
 			if err != nil {
 				return err
 			}
 			sum := want[k.IndexID]
-			sum.add(x.key, x.val)
+			sum.add(x.Key, x.Value)
 			want[k.IndexID] = sum
 		}
 		return nil

@@ -13,6 +13,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/exec/dml/dmltest"
 	_ "github.com/scree-db/scree/tests/seeded"
 )
 
@@ -35,8 +36,8 @@ func TestRowsAndEntriesAgree(t *testing.T) {
 }
 
 func checkAgainstModel(t *testing.T, rt *rapid.T, pk string) {
-	w := newWorld(t)
-	w.create("CREATE TABLE m (a INT NOT NULL, b INT, c VARCHAR(4) COLLATE utf8mb4_general_ci NOT NULL, " + pk + ", UNIQUE KEY ub (b), UNIQUE KEY uc (c), KEY kbc (b, c), KEY kp (c(1)))")
+	w := newFixture(t)
+	w.Create("CREATE TABLE m (a INT NOT NULL, b INT, c VARCHAR(4) COLLATE utf8mb4_general_ci NOT NULL, " + pk + ", UNIQUE KEY ub (b), UNIQUE KEY uc (c), KEY kbc (b, c), KEY kp (c(1)))")
 	uniqueA := pk != "PRIMARY KEY (c, a)"
 	var model []modelRow
 	for range rapid.IntRange(1, 6).Draw(rt, "statements") {
@@ -49,7 +50,7 @@ func checkAgainstModel(t *testing.T, rt *rapid.T, pk string) {
 		}
 		out := w.run(func(ctx context.Context, env *Env) (*Result, error) {
 			env.CheckNow = true
-			return Insert(ctx, env, parse(t, verb+" INTO m VALUES "+strings.Join(list, ", ")).(*ast.InsertStmt), nil)
+			return Insert(ctx, env, dmltest.Parse(t, verb+" INTO m VALUES "+strings.Join(list, ", ")).(*ast.InsertStmt), nil)
 		})
 		require.Equal(rt, ok, !strings.HasPrefix(out, "error"), out)
 		if ok {
@@ -89,8 +90,8 @@ func applyModel(model []modelRow, verb string, rows []modelRow, uniqueA bool) ([
 }
 
 // modelRows reads the table and checks that its keys are those of its rows.
-func (w *world) modelRows(t *rapid.T) (out []modelRow) {
-	tg, err := newTarget(w.env(context.Background()), w.tables["m"])
+func (w *fixture) modelRows(t *rapid.T) (out []modelRow) {
+	tg, err := newTarget(w.env(context.Background()), w.Tables["m"])
 	require.NoError(t, err)
 	want := map[string]string{}
 	w.each(func(k tablekey.Key, key, val []byte) {
@@ -101,8 +102,8 @@ func (w *world) modelRows(t *rapid.T) (out []modelRow) {
 		require.NoError(t, err)
 		e, err := tg.encode(r, rowIDOf(tg, k.Rest))
 		require.NoError(t, err)
-		for _, x := range append(e.indexes, e.record) {
-			want[string(x.key)] = string(x.val)
+		for _, x := range append(e.Indexes, e.Record) {
+			want[string(x.Key)] = string(x.Value)
 		}
 		text := func(d datum.Datum) string {
 			if d.IsNull() {
@@ -113,7 +114,7 @@ func (w *world) modelRows(t *rapid.T) (out []modelRow) {
 		out = append(out, modelRow{text(r[0]), text(r[1]), string(r[2].Bytes())})
 	})
 	got := map[string]string{}
-	for k, v := range w.store.data {
+	for k, v := range w.Store.Data {
 		got[k] = string(v)
 	}
 	require.Equal(t, want, got)

@@ -13,7 +13,7 @@ import (
 func Delete(ctx context.Context, env *Env, stmt *ast.DeleteStmt, plan *planner.Plan) (*Result, error) {
 	env.cascade = nil // that of an earlier attempt
 	if stmt.IgnoreErr {
-		env.relax()
+		env.Relax()
 	}
 	res := newResult()
 	tables, err := deletedTables(env, plan.Tables, res, stmt.IsMultiTable)
@@ -47,7 +47,7 @@ func deletedTables(env *Env, list []planner.DMLTable, res *Result, several bool)
 
 // remove deletes rows.
 func (tr *tableRows) remove(ctx context.Context, rows []foundRow, res *Result) error {
-	was, doomed := make([][]datum.Datum, len(rows)), make([]encoded, len(rows))
+	was, doomed := make([][]datum.Datum, len(rows)), make([]EncodedRow, len(rows))
 	for i, r := range rows {
 		err := tr.tg.readVirtual(r.row)
 		if err == nil {

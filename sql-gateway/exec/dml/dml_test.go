@@ -15,6 +15,8 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/exec/dml/dmltest"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -28,24 +30,24 @@ import (
 //	entries             all index entries, decoded by the reader of index scans
 func TestStatements(t *testing.T) {
 	datadriven.Walk(t, "testdata/statements", func(t *testing.T, path string) {
-		w := newWorld(t)
+		w := newFixture(t)
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
-			w.t, w.strict = t, !d.HasArg("lax")
+			w.T, w.Strict = t, !d.HasArg("lax")
 			if d.HasArg("zone") {
 				var hours int
 				d.ScanArgs(t, "zone", &hours)
-				w.zone = time.FixedZone("test", hours*3600)
+				w.Zone = time.FixedZone("test", hours*3600)
 			}
 			switch d.Cmd {
 			case "create":
-				w.create(d.Input)
+				w.Create(d.Input)
 				return ""
 			case "exec":
 				return w.exec(strings.Split(d.Input, "\n"), d.HasArg("now"))
 			case "load":
 				sql, data, _ := strings.Cut(d.Input, "\n---\n")
 				return w.run(func(ctx context.Context, env *Env) (*Result, error) {
-					return LoadData(ctx, env, parse(t, sql).(*ast.LoadDataStmt), strings.NewReader(data))
+					return RunLoad(ctx, env, dmltest.Parse(t, sql).(*ast.LoadDataStmt), strings.NewReader(data))
 				})
 			case "rows":
 				return w.dumpRows()
@@ -58,19 +60,19 @@ func TestStatements(t *testing.T) {
 	})
 }
 
-func (w *world) exec(lines []string, now bool) string {
+func (w *fixture) exec(lines []string, now bool) string {
 	var out strings.Builder
 	for _, sql := range lines {
 		out.WriteString(w.run(func(ctx context.Context, env *Env) (*Result, error) {
 			env.CheckNow = now
-			return w.change(ctx, env, parse(w.t, sql))
+			return w.change(ctx, env, dmltest.Parse(w.T, sql))
 		}))
 	}
 	return out.String()
 }
 
 // change plans and runs a statement.
-func (w *world) change(ctx context.Context, env *Env, stmt ast.StmtNode) (*Result, error) {
+func (w *fixture) change(ctx context.Context, env *Env, stmt ast.StmtNode) (*Result, error) {
 	var plan *planner.Plan
 	if in, ok := stmt.(*ast.InsertStmt); !ok || in.Select != nil {
 		var err error
@@ -89,7 +91,7 @@ func (w *world) change(ctx context.Context, env *Env, stmt ast.StmtNode) (*Resul
 }
 
 // run runs and commits one statement, checking must-not-exist as a store does.
-func (w *world) run(f func(context.Context, *Env) (*Result, error)) string {
+func (w *fixture) run(f func(context.Context, *Env) (*Result, error)) string {
 	ctx := context.Background()
 	env := w.env(ctx)
 	res, err := f(ctx, env)
@@ -97,7 +99,7 @@ func (w *world) run(f func(context.Context, *Env) (*Result, error)) string {
 	if err != nil {
 		fmt.Fprintf(&out, "error: %v\n", err)
 	} else {
-		w.commit(ctx, env.Txn)
+		w.Commit(ctx, env.Txn)
 		fmt.Fprintf(&out, "affected %d", res.Affected)
 		if res.LastInsertID != 0 {
 			fmt.Fprintf(&out, ", last id %d", res.LastInsertID)
@@ -107,26 +109,26 @@ func (w *world) run(f func(context.Context, *Env) (*Result, error)) string {
 		}
 		out.WriteString("\n")
 	}
-	for _, warning := range w.warnings.List {
+	for _, warning := range w.Warnings.List {
 		fmt.Fprintf(&out, "warning: %s (%d)\n", warning.Msg, warning.Code)
 	}
 	return out.String()
 }
 
-func (w *world) dumpRows() string {
+func (w *fixture) dumpRows() string {
 	var out strings.Builder
 	w.each(func(k tablekey.Key, key, val []byte) {
 		if k.Index {
 			return
 		}
-		for _, t := range w.tables {
+		for _, t := range w.Tables {
 			if t.ID != k.TableID {
 				continue
 			}
 			tg, err := newTarget(w.env(context.Background()), t)
-			require.NoError(w.t, err)
+			require.NoError(w.T, err)
 			r, err := tg.read(k.Rest, val)
-			require.NoError(w.t, err)
+			require.NoError(w.T, err)
 			fmt.Fprintf(&out, "%s:", t.Name)
 			for i, d := range r {
 				fmt.Fprintf(&out, " %s", show(d, tg.fields[i]))
@@ -141,7 +143,7 @@ func show(d datum.Datum, f *field) string {
 	switch {
 	case d.IsNull():
 		return "NULL"
-	case d.Kind() == datum.Bytes && f.isBinary():
+	case d.Kind() == datum.Bytes && f.IsBinary():
 		return "x" + hex.EncodeToString(d.Bytes())
 	case d.Kind() == datum.Bytes || d.Kind() == datum.JSON:
 		return fmt.Sprintf("'%s'", d.AppendText(nil, f.ft))
@@ -149,13 +151,13 @@ func show(d datum.Datum, f *field) string {
 	return string(d.AppendText(nil, f.ft))
 }
 
-func (w *world) dumpEntries() string {
+func (w *fixture) dumpEntries() string {
 	var out strings.Builder
 	w.each(func(k tablekey.Key, key, val []byte) {
 		if !k.Index {
 			return
 		}
-		for _, t := range w.tables {
+		for _, t := range w.Tables {
 			if t.ID != k.TableID {
 				continue
 			}
@@ -173,14 +175,16 @@ func (w *world) dumpEntries() string {
 			} else {
 				cols = append(cols, row.Column{ID: row.ColumnHandle, Type: handleType})
 			}
-			dec, err := row.NewIndexDecoder(cols, ids, w.zone)
-			require.NoError(w.t, err)
+			dec, err := row.NewIndexDecoder(cols, ids, w.Zone)
+			require.NoError(w.T, err)
 			b := builders(cols)
-			require.NoError(w.t, dec.Decode(key, val, b))
+			require.NoError(w.T, dec.Decode(key, val, b))
 			fmt.Fprintf(&out, "%s.%s:", t.Name, ix.Name)
 			for i, c := range cols {
 				d := datum.FromColumn(b[i].Array(), 0, c.Type)
-				fmt.Fprintf(&out, " %s", show(d, &field{ft: c.Type}))
+				f, err := newField(&schema.Column{Type: c.Type}, true)
+				require.NoError(w.T, err)
+				fmt.Fprintf(&out, " %s", show(d, f))
 			}
 			fmt.Fprintf(&out, " [%x]\n", val)
 		}
@@ -190,21 +194,21 @@ func (w *world) dumpEntries() string {
 
 var handleType = &fieldType{Tp: 8}
 
-func (w *world) each(f func(k tablekey.Key, key, val []byte)) {
-	for _, key := range w.store.keys() {
+func (w *fixture) each(f func(k tablekey.Key, key, val []byte)) {
+	for _, key := range w.Store.Keys() {
 		k, err := tablekey.Decode([]byte(key))
-		require.NoError(w.t, err)
-		f(k, []byte(key), w.store.data[key])
+		require.NoError(w.T, err)
+		f(k, []byte(key), w.Store.Data[key])
 	}
 }
 
 // A duplicate that only the store can find is told in the words of the statement that caused it.
 func TestDuplicateErrorOfKey(t *testing.T) {
-	w := newWorld(t)
-	tbl := w.create("CREATE TABLE d (a VARCHAR(20) COLLATE utf8mb4_general_ci, b INT, c DATE, PRIMARY KEY (a, b), UNIQUE KEY uc (c))")
+	w := newFixture(t)
+	tbl := w.Create("CREATE TABLE d (a VARCHAR(20) COLLATE utf8mb4_general_ci, b INT, c DATE, PRIMARY KEY (a, b), UNIQUE KEY uc (c))")
 	ctx := context.Background()
 	env := w.env(ctx)
-	_, err := Insert(ctx, env, parse(t, "INSERT INTO d VALUES ('Ab', 7, '2024-01-02')").(*ast.InsertStmt), nil)
+	_, err := Insert(ctx, env, dmltest.Parse(t, "INSERT INTO d VALUES ('Ab', 7, '2024-01-02')").(*ast.InsertStmt), nil)
 	require.NoError(t, err)
 	var got []string
 	it := env.Txn.Scan(ctx, kvclient.KeyRange{}, false)
@@ -224,8 +228,8 @@ func TestDuplicateErrorOfKey(t *testing.T) {
 
 // Conflicts of a chunk are looked up with one request, and with a look at the range alone where nothing is in it.
 func TestLookupsAreBatched(t *testing.T) {
-	w := newWorld(t)
-	w.create("CREATE TABLE n (a INT PRIMARY KEY)")
+	w := newFixture(t)
+	w.Create("CREATE TABLE n (a INT PRIMARY KEY)")
 	values := func(from, to int) string {
 		var b strings.Builder
 		for i := from; i < to; i++ {
@@ -234,7 +238,7 @@ func TestLookupsAreBatched(t *testing.T) {
 		return "INSERT IGNORE INTO n VALUES " + b.String()[1:]
 	}
 	require.Equal(t, "affected 500, Records: 500  Duplicates: 0  Warnings: 0\n", w.exec([]string{values(0, 500)}, false))
-	require.Zero(t, w.store.gets)
+	require.Zero(t, w.Store.Gets)
 	require.Contains(t, w.exec([]string{values(400, 600)}, false), "affected 100, Records: 200  Duplicates: 100  Warnings: 100\n")
-	require.Equal(t, 1, w.store.gets)
+	require.Equal(t, 1, w.Store.Gets)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -49,13 +50,13 @@ func duplicateError(t *schema.Table, ix *schema.Index, text []byte) *value.Error
 func DuplicateError(t *schema.Table, key, val []byte) *value.Error {
 	k, err := tablekey.Decode(key)
 	if err != nil {
-		return duplicateError(t, nil, printable(key))
+		return duplicateError(t, nil, convert.Printable(key))
 	}
 	if !k.Index {
 		ix := clusteredIndex(t)
 		text, err := recordText(t, k.Rest, val)
 		if err != nil {
-			text = printable(k.Rest)
+			text = convert.Printable(k.Rest)
 		}
 		return duplicateError(t, ix, text)
 	}
@@ -70,11 +71,11 @@ func DuplicateError(t *schema.Table, key, val []byte) *value.Error {
 		}
 		text, err := indexText(of, entries, key, val)
 		if err != nil {
-			text = printable(k.Rest)
+			text = convert.Printable(k.Rest)
 		}
 		return duplicateError(t, ix, text)
 	}
-	return duplicateError(t, nil, printable(key))
+	return duplicateError(t, nil, convert.Printable(key))
 }
 
 func clusteredIndex(t *schema.Table) *schema.Index {

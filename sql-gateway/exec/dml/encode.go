@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"slices"
 	"time"
-	"unicode/utf8"
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/memcmp"
@@ -15,10 +14,10 @@ import (
 
 var utcZone = time.UTC
 
-// entry is a key to write with its value. distinct: at most one row can have the key.
-type entry struct {
-	key, val []byte
-	distinct bool
+// Entry is a key to write with its value. Unique: at most one row can have the key.
+type Entry struct {
+	Key, Value []byte
+	Unique     bool
 }
 
 // handleOf encodes the handle of a row; rowID is the hidden one of tables without a clustered key. Keys are those of the row's partition from
@@ -60,25 +59,9 @@ func (tg *target) appendKeyPart(b []byte, r []datum.Datum, part schema.IndexColu
 		return nil, err
 	}
 	if part.Length >= 0 && d.Kind() == datum.Bytes {
-		d = datum.NewBytes(f.cutPrefix(d.Bytes(), part.Length))
+		d = datum.NewBytes(f.Prefix(d.Bytes(), part.Length))
 	}
 	return datum.AppendKey(b, d, f.ft)
-}
-
-// cutPrefix is the first n characters of text, or bytes of a binary string.
-func (f *field) cutPrefix(s []byte, n int) []byte {
-	if len(s) <= n {
-		return s
-	}
-	if f.isBinary() {
-		return s[:n]
-	}
-	at := 0
-	for ; n > 0 && at < len(s); n-- {
-		_, size := utf8.DecodeRune(s[at:])
-		at += size
-	}
-	return s[:at]
 }
 
 func (tg *target) recordKey(handle []byte) []byte {
@@ -134,8 +117,8 @@ func (tg *target) indexKey(ix *index, r []datum.Datum, handle []byte) (key []byt
 }
 
 // indexEntry encodes the row's entry of an index.
-func (tg *target) indexEntry(ix *index, r []datum.Datum, handle []byte) (e entry, err error) {
-	if e.key, e.distinct, err = tg.indexKey(ix, r, handle); err != nil {
+func (tg *target) indexEntry(ix *index, r []datum.Datum, handle []byte) (e Entry, err error) {
+	if e.Key, e.Unique, err = tg.indexKey(ix, r, handle); err != nil {
 		return e, err
 	}
 	restored, err := tg.restoredData(ix, r)
@@ -144,18 +127,18 @@ func (tg *target) indexEntry(ix *index, r []datum.Datum, handle []byte) (e entry
 	}
 	b := tg.mem.take()
 	if !tg.table.CommonHandle {
-		e.val = tg.mem.keep(row.AppendIndexValue(b, e.distinct, intHandle(handle), restored))
+		e.Value = tg.mem.keep(row.AppendIndexValue(b, e.Unique, intHandle(handle), restored))
 		return e, nil
 	}
 	inValue := handle
-	if !e.distinct {
+	if !e.Unique {
 		inValue = nil
 	}
 	b, err = row.AppendCommonIndexValue(b, inValue, restored)
 	if err != nil {
 		return e, err
 	}
-	e.val = tg.mem.keep(b)
+	e.Value = tg.mem.keep(b)
 	return e, nil
 }
 
@@ -190,7 +173,7 @@ func (tg *target) restoredData(ix *index, r []datum.Datum) ([]byte, error) {
 
 // restore adds what a sort key loses of a value to the restored data, and reports whether that is anything.
 func (tg *target) restore(f *field, d datum.Datum) bool {
-	return f.coll != nil && !f.isNumber() && !d.IsNull() && tg.scratch.AppendRestored(f.ID, d.Bytes(), f.coll, tg.table.CommonHandle)
+	return f.Collator != nil && !f.isNumber() && !d.IsNull() && tg.scratch.AppendRestored(f.ID, d.Bytes(), f.Collator, tg.table.CommonHandle)
 }
 
 func intHandle(handle []byte) int64 {

@@ -1,5 +1,5 @@
-// Package dml turns changed rows into record and index keys in a transaction's buffer: INSERT, REPLACE, UPDATE, DELETE,
-// LOAD DATA, and what ALTER TABLE makes of rows (Copier).
+// Package dml turns changed rows into record and index keys in a transaction's buffer: INSERT, REPLACE, UPDATE and
+// DELETE. Packages load (LOAD DATA) and backfill (ALTER TABLE) build on it through Table, RowBuilder and Inserter.
 //
 // A statement compiles its table to a target, which knows how each column converts values, how rows are encoded and which
 // entries the indexes have. Rows then pass through in chunks: values are converted to the columns' types, row ids
@@ -18,8 +18,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/dag"
-	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -47,8 +47,6 @@ type Env struct {
 	// it writes, and has to keep away from its keys, until Settle has waited for it and put a newer transaction in Txn; what
 	// Txn had buffered must have been flushed before. The next Flush or Settle returns the error of the commit.
 	Settle func(ctx context.Context) error
-	// Staging, when not nil, lets LOAD DATA fill an empty table out of sight.
-	Staging *Staging
 	// Guard keeps others from changing keys until the transaction ends, and tells which of them exist: those of parents that rows are about to refer to. It waits for
 	// transactions that change them. nil: nobody does, or COMMIT finds out.
 	Guard func(ctx context.Context, keys [][]byte) (exist map[string]bool, err error)
@@ -63,8 +61,6 @@ type Env struct {
 	cascade     *cascade // of the statement; nil: it has not met any foreign key
 	// ignores: the statement says IGNORE, or works as if it did.
 	ignores bool
-	// batchRows are after how many rows LOAD DATA flushes; 0: flushRows.
-	batchRows uint64
 }
 
 // IDs allocates row numbers; the catalog implements it with cached ranges that are persistent before use.
@@ -91,7 +87,8 @@ type Result struct {
 
 func newResult() *Result { return &Result{RowDelta: map[int64]int64{}} }
 
-func (env *Env) location() *time.Location {
+// Location returns the session's time zone.
+func (env *Env) Location() *time.Location {
 	if loc := env.Plan.Expr.Location; loc != nil {
 		return loc
 	}
@@ -100,27 +97,27 @@ func (env *Env) location() *time.Location {
 
 func (env *Env) mode(bit mysql.SQLMode) bool { return env.Plan.Expr.SQLMode&uint64(bit) != 0 }
 
-func (env *Env) timeMode() value.TimeMode {
-	return value.TimeMode{
-		NoZeroInDate:      env.mode(dag.ModeNoZeroInDate),
-		NoZeroDate:        env.mode(dag.ModeNoZeroDate),
-		AllowInvalidDates: env.mode(dag.ModeAllowInvalidDates),
-	}
-}
-
-// relax makes what expressions lose on conversion a warning, for statements with IGNORE.
-func (env *Env) relax() {
+// Relax makes what expressions lose on conversion a warning, for statements with IGNORE.
+func (env *Env) Relax() {
 	plan, e := *env.Plan, *env.Plan.Expr
 	e.Flags |= dag.FlagTruncateAsWarning | dag.FlagOverflowAsWarning | dag.FlagDivideByZeroAsWarning
 	plan.Expr = &e
 	env.Plan, env.ignores = &plan, true
 }
 
-// in is env with another time zone.
-func (env *Env) in(zone *time.Location) *Env {
+// InZone is env with another time zone.
+func (env *Env) InZone(zone *time.Location) *Env {
 	out, plan, e := *env, *env.Plan, *env.Plan.Expr
 	e.Location = zone
 	plan.Expr, out.Plan = &e, &plan
+	return &out
+}
+
+// Fork returns a copy of env that collects its own warnings and has not met any foreign key, for another goroutine of the statement.
+func (env *Env) Fork(warnings *expr.Warnings) *Env {
+	out, plan, e := *env, *env.Plan, *env.Plan.Expr
+	e.Warnings = warnings
+	plan.Expr, out.Plan, out.cascade = &e, &plan, nil
 	return &out
 }
 
@@ -131,8 +128,8 @@ func (env *Env) found(key []byte) {
 	}
 }
 
-// warnings is the number of warnings so far.
-func (env *Env) warnings() uint64 {
+// WarningCount is the number of warnings so far.
+func (env *Env) WarningCount() uint64 {
 	if w := env.Plan.Expr.Warnings; w != nil {
 		return w.Count
 	}
@@ -178,4 +175,9 @@ func (env *Env) flushNow(ctx context.Context) error {
 		return err
 	}
 	return env.Settle(ctx)
+}
+
+// newConverter returns a converter with the settings of the statement.
+func newConverter(env *Env, strict bool) *convert.Converter {
+	return convert.New(env.Plan.Expr, env.Plan.Vars, strict)
 }

@@ -64,7 +64,7 @@ func (c *cascade) open(name schema.TableName) (*target, error) {
 }
 
 // removed deals with the children of a row whose entry of an index was removed or changed. is is the row as it becomes; nil: it is deleted.
-func (k *foreignKeys) removed(ctx context.Context, index int, old, is *encoded) error {
+func (k *foreignKeys) removed(ctx context.Context, index int, old, is *EncodedRow) error {
 	if k == nil || len(k.children) == 0 {
 		return nil
 	}
@@ -150,7 +150,7 @@ func (c *cascade) follow(ctx context.Context, ref *reference, p pair, parent []d
 	if err != nil || old == nil {
 		return err // it is being deleted already
 	}
-	c.changed[string(old.record.key)] = true
+	c.changed[string(old.Record.Key)] = true
 	if next.deletes {
 		c.rows[next.table]--
 		return tg.remove(ctx, old)
@@ -179,7 +179,7 @@ func (c *cascade) follow(ctx context.Context, ref *reference, p pair, parent []d
 const codeForeignKeyDepth = 3008
 
 // row reads a row as it is now; nil if it does not exist.
-func (c *cascade) row(ctx context.Context, tg *target, handle []byte) (*encoded, error) {
+func (c *cascade) row(ctx context.Context, tg *target, handle []byte) (*EncodedRow, error) {
 	record, err := c.view.get(ctx, tg.recordKey(handle))
 	if err != nil || record == nil {
 		return nil, err
@@ -196,10 +196,10 @@ func (c *cascade) row(ctx context.Context, tg *target, handle []byte) (*encoded,
 func (f *field) holds(d datum.Datum) bool {
 	switch {
 	case d.IsNull():
-		return !f.notNull
+		return !f.NotNull
 	case d.Kind() != datum.Bytes || f.ft.Flen < 0:
 		return true
-	case f.isBinary():
+	case f.IsBinary():
 		return len(d.Bytes()) <= int(f.ft.Flen)
 	default:
 		return utf8.RuneCount(d.Bytes()) <= int(f.ft.Flen)
@@ -207,7 +207,7 @@ func (f *field) holds(d datum.Datum) bool {
 }
 
 // duplicate is the error of a change that a parent has brought about, where another row is in the way.
-func (k *foreignKeys) duplicate(index int, now *encoded, cause *schema.ForeignKey) error {
+func (k *foreignKeys) duplicate(index int, now *EncodedRow, cause *schema.ForeignKey) error {
 	ix := k.tg.primary
 	if index != clustered {
 		ix = k.tg.indexes[index].Index

@@ -25,7 +25,7 @@ func CheckForeignKeys(ctx context.Context, env *Env, t *schema.Table, keys []*sc
 	rng := tablekey.RecordRange(t.ID)
 	it := env.Txn.Snapshot().Scan(ctx, kvclient.KeyRange{Start: rng.Start, End: rng.End}, false)
 	defer it.Close()
-	rows := make([][]datum.Datum, 0, chunkRows)
+	rows := make([][]datum.Datum, 0, ChunkRows)
 	for {
 		key, val, ok, err := it.Next()
 		if err != nil {
@@ -38,7 +38,7 @@ func CheckForeignKeys(ctx context.Context, env *Env, t *schema.Table, keys []*sc
 			}
 			rows = append(rows, r)
 		}
-		if len(rows) == chunkRows || !ok {
+		if len(rows) == ChunkRows || !ok {
 			if err := tg.checkRows(ctx, rows); err != nil || !ok {
 				return err
 			}

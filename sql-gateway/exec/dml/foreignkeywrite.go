@@ -13,7 +13,7 @@ import (
 
 // checkNew looks for the parents of a row whose entry of an index is about to be written. cause is the foreign key whose parent has changed, if
 // that is why the row does.
-func (k *foreignKeys) checkNew(ctx context.Context, index int, e *encoded, cause *schema.ForeignKey) error {
+func (k *foreignKeys) checkNew(ctx context.Context, index int, e *EncodedRow, cause *schema.ForeignKey) error {
 	if k == nil {
 		return nil
 	}
@@ -21,8 +21,8 @@ func (k *foreignKeys) checkNew(ctx context.Context, index int, e *encoded, cause
 		return err
 	}
 	x := e.entryAt(index)
-	if cause != nil && x.distinct { // the statement has looked for duplicates of its own rows
-		taken, err := k.c.view.get(ctx, x.key)
+	if cause != nil && x.Unique { // the statement has looked for duplicates of its own rows
+		taken, err := k.c.view.get(ctx, x.Key)
 		if err != nil {
 			return err
 		}
@@ -30,7 +30,7 @@ func (k *foreignKeys) checkNew(ctx context.Context, index int, e *encoded, cause
 			return k.duplicate(index, e, cause)
 		}
 	}
-	k.c.view.wrote(x.key)
+	k.c.view.wrote(x.Key)
 	return nil
 }
 
@@ -71,7 +71,7 @@ func forbidden(err error) *value.Error {
 
 // refusedBefore returns the error of a foreign key which a change of a row, or a new row if old is nil, meets before it comes to the entry at
 // which another row is in its way. Nothing is written.
-func (tg *target) refusedBefore(ctx context.Context, old, now *encoded, index int) (*value.Error, error) {
+func (tg *target) refusedBefore(ctx context.Context, old, now *EncodedRow, index int) (*value.Error, error) {
 	if tg.keys == nil {
 		return nil, nil
 	}
@@ -92,7 +92,7 @@ func (tg *target) refusedBefore(ctx context.Context, old, now *encoded, index in
 }
 
 // refuse is the error of a change that would take the key of another row.
-func (tg *target) refuse(ctx context.Context, old, now *encoded, hit *conflict) error {
+func (tg *target) refuse(ctx context.Context, old, now *EncodedRow, hit *conflict) error {
 	refused, err := tg.refusedBefore(ctx, old, now, hit.index)
 	if refused == nil && err == nil {
 		refused = tg.duplicate(hit.index, now.row)
@@ -113,8 +113,8 @@ func (tg *target) warn(refused *value.Error, err error) error {
 }
 
 // current returns the row of e as it is now, if it has changed as a consequence of another change; nil if it is gone.
-func (tg *target) current(ctx context.Context, e *encoded) (*encoded, error) {
-	if tg.keys == nil || !tg.keys.c.changed[string(e.record.key)] {
+func (tg *target) current(ctx context.Context, e *EncodedRow) (*EncodedRow, error) {
+	if tg.keys == nil || !tg.keys.c.changed[string(e.Record.Key)] {
 		return e, nil
 	}
 	return tg.keys.c.row(ctx, tg, e.handle)

@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
@@ -24,8 +25,8 @@ const (
 	dupUpdate
 )
 
-// chunkRows is the number of rows that are numbered, looked up and written together.
-const chunkRows = 1024
+// ChunkRows is the number of rows that are numbered, looked up and written together.
+const ChunkRows = 1024
 
 // inserter writes rows of a statement chunk by chunk.
 type inserter struct {
@@ -39,20 +40,21 @@ type inserter struct {
 	rows     [][]datum.Datum // of the chunk
 	source   [][]datum.Datum // for update: what it reads of the rows of a SELECT, for each of rows
 	slab     []datum.Datum
-	numbered []bool      // which of rows got their AUTO_INCREMENT value here
-	encoded  []encoded   // of writeChecked, and of what may move to a stage
-	ahead    []encoded   // the keys of rows, if they were made before
-	staged   *stagedLoad // nil: rows go to the transaction
-	together bool        // rows have met others of the statement: it goes on without commits under way
-	seen     uint64      // rows so far
-	copies   uint64      // rows that met a duplicate
-	gone     uint64      // rows that REPLACE deleted
+	numbered []bool                 // which of rows got their AUTO_INCREMENT value here
+	encoded  []EncodedRow           // of writeChecked, and of what may move to a stage
+	ahead    []EncodedRow           // the keys of rows, if they were made before
+	sink     func(EncodedRow) error // nil: rows go to the transaction
+	retain   bool                   // writePlain fills encoded, too
+	together bool                   // rows have met others of the statement: it goes on without commits under way
+	seen     uint64                 // rows so far
+	copies   uint64                 // rows that met a duplicate
+	gone     uint64                 // rows that REPLACE deleted
 }
 
 // newInserter expects about rows rows, 0 if that is not known.
 func newInserter(env *Env, tg *target, maker *rowMaker, dup onDuplicate, rows int) *inserter {
-	if rows == 0 || rows > chunkRows {
-		rows = chunkRows
+	if rows == 0 || rows > ChunkRows {
+		rows = ChunkRows
 	}
 	slab := make([]datum.Datum, 0, rows*len(tg.fields))
 	in := &inserter{env: env, tg: tg, maker: maker, dup: dup, res: newResult(), slab: slab}
@@ -71,7 +73,7 @@ func (in *inserter) next() []datum.Datum {
 
 // full reports that the chunk has to be written before the next row.
 func (in *inserter) full() bool {
-	return len(in.rows) == chunkRows || (in.tg.triggers != nil || in.maker.rowByRow) && len(in.rows) > 0
+	return len(in.rows) == ChunkRows || (in.tg.triggers != nil || in.maker.rowByRow) && len(in.rows) > 0
 }
 
 // write numbers, encodes and writes the chunk and empties it.
@@ -116,8 +118,8 @@ func (in *inserter) writeRows(ctx context.Context) error {
 			return err
 		}
 	}
-	if in.staged != nil {
-		return in.stageRows(rowID)
+	if in.sink != nil {
+		return in.writeToSink(rowID)
 	}
 	if err := in.tg.readAhead(ctx, nil, in.rows); err != nil {
 		return err
@@ -138,7 +140,7 @@ func (in *inserter) writePlain(ctx context.Context, rowID int64) error {
 		if err != nil {
 			return err
 		}
-		if in.env.Staging != nil { // the first rows of a load move there
+		if in.retain { // the first rows of a load move there
 			in.encoded = append(in.encoded, e)
 		}
 		if err := in.tg.insert(ctx, &e); forbidden(err) != nil {
@@ -154,7 +156,7 @@ func (in *inserter) writePlain(ctx context.Context, rowID int64) error {
 }
 
 // encode makes the keys of row i, unless they are there.
-func (in *inserter) encode(i int, rowID int64) (encoded, error) {
+func (in *inserter) encode(i int, rowID int64) (EncodedRow, error) {
 	if len(in.ahead) > 0 {
 		return in.ahead[i], nil
 	}
@@ -166,15 +168,15 @@ func (in *inserter) wrote(r []datum.Datum, generated bool) {
 	if in.tg.autoInc < 0 {
 		return
 	}
-	id := numberIn(r[in.tg.autoInc])
+	id := AutoIncrementValue(r[in.tg.autoInc])
 	in.res.LastNumber = id
 	if generated && in.res.LastInsertID == 0 {
 		in.res.LastInsertID = id
 	}
 }
 
-// numberIn is the value of an AUTO_INCREMENT column in the 64 bits that clients are told.
-func numberIn(d datum.Datum) uint64 {
+// AutoIncrementValue is the value of an AUTO_INCREMENT column in the 64 bits that clients are told.
+func AutoIncrementValue(d datum.Datum) uint64 {
 	switch d.Kind() {
 	case datum.Float64:
 		return uint64(int64(d.Float64()))
@@ -328,7 +330,7 @@ func InsertBulk(ctx context.Context, env *Env, stmt *BulkInsert) (*Result, error
 func insert(ctx context.Context, env *Env, stmt *ast.InsertStmt, plan *planner.Plan, values *ValueList) (*Result, error) {
 	env.cascade = nil // that of an earlier attempt
 	if stmt.IgnoreErr {
-		env.relax()
+		env.Relax()
 	}
 	tg, own, err := insertTarget(env, stmt)
 	if err != nil {
@@ -346,7 +348,7 @@ func insert(ctx context.Context, env *Env, stmt *ast.InsertStmt, plan *planner.P
 		rows = values.rows
 	}
 	conv := newConverter(env, env.Strict && !stmt.IgnoreErr)
-	conv.single = rows == 1 && plan == nil && !stmt.IgnoreErr
+	conv.SingleRow = rows == 1 && plan == nil && !stmt.IgnoreErr
 	maker, err := newRowMaker(ctx, tg, tg.inserted(conv), columns)
 	if err != nil {
 		return nil, err
@@ -373,7 +375,7 @@ func insert(ctx context.Context, env *Env, stmt *ast.InsertStmt, plan *planner.P
 		return nil, err
 	}
 	if plan != nil || rows > 1 {
-		in.res.Info = fmt.Sprintf("Records: %d  Duplicates: %d  Warnings: %d", in.seen, in.copies, env.warnings())
+		in.res.Info = fmt.Sprintf("Records: %d  Duplicates: %d  Warnings: %d", in.seen, in.copies, env.WarningCount())
 	}
 	return in.res, nil
 }
@@ -466,15 +468,15 @@ func (in *inserter) fromPlan(ctx context.Context, stmt *ast.InsertStmt, plan *pl
 		return err
 	}
 	types := src.types
-	in.maker.conv.row = 0
+	in.maker.conv.Row = 0
 	return src.each(ctx, func(b rowBatch) error {
 		for i := range b.rows {
 			r := in.next()
-			in.maker.conv.row++
+			in.maker.conv.Row++
 			for j, col := range in.maker.columns {
 				d, ft := b.datum(i, j), types[j]
-				if plan.Fields[j].Hex && !d.IsNull() && in.tg.fields[col].takesNumbers() {
-					if n, fits := bigEndian(d.Bytes()); fits {
+				if plan.Fields[j].Hex && !d.IsNull() && in.tg.fields[col].IsNumeric() {
+					if n, fits := convert.BigEndian(d.Bytes()); fits {
 						d, ft = datum.NewUint64(n), nil
 					}
 				}

@@ -1,7 +1,6 @@
 package dml
 
 import (
-	"math"
 	"sync"
 	"time"
 
@@ -9,7 +8,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/tablekey"
-	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -26,18 +25,12 @@ type layout struct {
 	readers   sync.Pool // of *rowReader, for any time zone
 }
 
-// field is a column with what conversion and encoding ask for row by row.
+// field is a column with the properties that conversion and encoding need for every row.
 type field struct {
-	*schema.Column
-	ft      *tipb.FieldType
-	coll    value.Collator // of text; nil for others
-	notNull bool
-	inRow   bool // stored in the row's value and not in its key alone
-	toUTC   bool // a TIMESTAMP of a session elsewhere
-	// unsignedZero stores -0 as 0. The two have different keys, so a unique index would accept both.
-	unsignedZero bool
-	lo, hi       int64
-	uhi          uint64 // greatest value of an unsigned integer
+	convert.Field
+	ft    *tipb.FieldType
+	inRow bool // stored in the row's value and not in its key alone
+	toUTC bool // a TIMESTAMP of a session whose time zone is not UTC
 }
 
 // index is an index that has entries of its own.
@@ -80,7 +73,7 @@ func newLayout(t *schema.Table, utc bool) (*layout, error) {
 		for _, part := range ix.Columns {
 			// The entries of a virtual column are deleted by recomputing its value, which must not change.
 			if f := l.fields[part.Offset]; (ix.Unique || ix.Primary) && !f.IsVirtual() {
-				f.unsignedZero = true
+				f.UnsignedZero = true
 			}
 		}
 		if !ix.Clustered && !(ix.Primary && t.IntHandle >= 0) {
@@ -91,37 +84,17 @@ func newLayout(t *schema.Table, utc bool) (*layout, error) {
 }
 
 func newField(c *schema.Column, utc bool) (*field, error) {
-	f := &field{Column: c, ft: c.Type, notNull: c.Type.Flag&column.FlagNotNull != 0, inRow: !c.IsVirtual()}
-	f.toUTC = c.Type.Tp == column.TypeTimestamp && !utc
-	if column.KindOf(c.Type) == column.Bytes && c.Type.Tp != column.TypeJSON || c.Type.Tp == column.TypeEnum || c.Type.Tp == column.TypeSet {
-		coll, err := value.CollatorByID(c.Type.Collate)
-		if err != nil {
-			return nil, err
-		}
-		f.coll = coll
+	f, err := convert.NewField(c)
+	if err != nil {
+		return nil, err
 	}
-	bits := 64
-	switch c.Type.Tp {
-	case column.TypeTiny:
-		bits = 8
-	case column.TypeShort:
-		bits = 16
-	case column.TypeInt24:
-		bits = 24
-	case column.TypeLong:
-		bits = 32
-	}
-	f.lo, f.hi, f.uhi = -1<<(bits-1), 1<<(bits-1)-1, math.MaxUint64>>(64-bits)
-	return f, nil
-}
-
-// isBinary reports whether a string column holds bytes and not text.
-func (f *field) isBinary() bool {
-	return f.ft.Charset == "binary" || f.ft.Collate == -63 || f.ft.Collate == 63
+	return &field{Field: f, ft: c.Type, inRow: !c.IsVirtual(), toUTC: c.Type.Tp == column.TypeTimestamp && !utc}, nil
 }
 
 // keyIsValue reports whether the value can be read back from its form in a key.
-func (f *field) keyIsValue() bool { return f.coll == nil || f.isNumber() || f.coll.KeyIsIdentity() }
+func (f *field) keyIsValue() bool {
+	return f.Collator == nil || f.isNumber() || f.Collator.KeyIsIdentity()
+}
 
 func (f *field) isNumber() bool { return column.KindOf(f.ft) != column.Bytes }
 
@@ -136,7 +109,7 @@ func (l *layout) markKeyColumns(t *schema.Table) {
 	}
 	for _, part := range l.primary.Columns {
 		f := l.fields[part.Offset]
-		f.inRow = part.Length >= 0 && f.coll != nil || !f.keyIsValue()
+		f.inRow = part.Length >= 0 && f.Collator != nil || !f.keyIsValue()
 	}
 }
 

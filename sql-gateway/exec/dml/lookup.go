@@ -28,7 +28,7 @@ var errUnsettled = errors.New("commits are under way")
 
 // newLookup reads the distinct keys of rows, and then the records that index entries lead to: those of a few rows all at once, those of many by
 // their kinds, of which one may go where no rows are.
-func newLookup(ctx context.Context, tg *target, rows []encoded) (*lookup, error) {
+func newLookup(ctx context.Context, tg *target, rows []EncodedRow) (*lookup, error) {
 	l := &lookup{tg: tg, fresh: true}
 	records, entries := l.distinctKeys(rows)
 	if len(rows) < scanWorthIt {
@@ -53,23 +53,23 @@ func newLookup(ctx context.Context, tg *target, rows []encoded) (*lookup, error)
 }
 
 // distinctKeys are those that no two rows may have: of records, of each index, and behind these, of elements of arrays.
-func (l *lookup) distinctKeys(rows []encoded) (records [][]byte, entries [][][]byte) {
+func (l *lookup) distinctKeys(rows []EncodedRow) (records [][]byte, entries [][][]byte) {
 	if len(l.tg.handles) > 0 {
 		records = make([][]byte, len(rows))
 		for i := range rows {
-			records[i] = rows[i].record.key
+			records[i] = rows[i].Record.Key
 		}
 	}
 	entries = make([][][]byte, len(l.tg.indexes)+1)
 	for _, r := range rows {
-		for i, x := range r.indexes {
-			if x.distinct {
-				entries[i] = append(entries[i], x.key)
+		for i, x := range r.Indexes {
+			if x.Unique {
+				entries[i] = append(entries[i], x.Key)
 			}
 		}
-		for _, x := range r.postings {
-			if x.distinct {
-				entries[len(l.tg.indexes)] = append(entries[len(l.tg.indexes)], x.key)
+		for _, x := range r.Postings {
+			if x.Unique {
+				entries[len(l.tg.indexes)] = append(entries[len(l.tg.indexes)], x.Key)
 			}
 		}
 	}
@@ -168,21 +168,21 @@ type conflict struct {
 }
 
 // find returns the first conflict of a row. not is the key of a record that does not count: the row itself before a change.
-func (l *lookup) find(e *encoded, not []byte) (*conflict, error) {
+func (l *lookup) find(e *EncodedRow, not []byte) (*conflict, error) {
 	if l.fresh {
 		return nil, nil
 	}
-	if e.record.distinct && !bytes.Equal(e.record.key, not) {
-		if val := l.value(e.record.key); val != nil {
-			return &conflict{-1, e.handle, e.record.key, val}, nil
+	if e.Record.Unique && !bytes.Equal(e.Record.Key, not) {
+		if val := l.value(e.Record.Key); val != nil {
+			return &conflict{-1, e.handle, e.Record.Key, val}, nil
 		}
 	}
-	for i, x := range e.indexes {
+	for i, x := range e.Indexes {
 		if hit, err := l.taken(x, i, not); hit != nil || err != nil {
 			return hit, err
 		}
 	}
-	for _, x := range e.postings {
+	for _, x := range e.Postings {
 		if hit, err := l.taken(x, posting, not); hit != nil || err != nil {
 			return hit, err
 		}
@@ -191,21 +191,21 @@ func (l *lookup) find(e *encoded, not []byte) (*conflict, error) {
 }
 
 // taken is the row that has the key of a distinct entry; nil if there is none, or it is the one that does not count.
-func (l *lookup) taken(x entry, index int, not []byte) (*conflict, error) {
-	val := l.value(x.key)
-	if !x.distinct || val == nil {
+func (l *lookup) taken(x Entry, index int, not []byte) (*conflict, error) {
+	val := l.value(x.Key)
+	if !x.Unique || val == nil {
 		return nil, nil
 	}
 	handle, ok := l.tg.handleOfEntry(val)
 	if !ok {
 		return nil, errCorruptEntry
 	}
-	key := l.tg.besideEntry(x.key, handle)
+	key := l.tg.besideEntry(x.Key, handle)
 	if bytes.Equal(key, not) {
 		return nil, nil
 	}
 	if index == posting {
-		index = l.tg.arrayAt(x.key)
+		index = l.tg.arrayAt(x.Key)
 	}
 	return &conflict{index, handle, key, l.value(key)}, nil
 }
@@ -221,23 +221,23 @@ func (l *lookup) value(key []byte) []byte {
 }
 
 // write and forget keep the state in step with what is written.
-func (l *lookup) write(e *encoded) {
-	l.note(e.record.key, e.record.val)
-	for _, list := range [][]entry{e.indexes, e.postings} {
+func (l *lookup) write(e *EncodedRow) {
+	l.note(e.Record.Key, e.Record.Value)
+	for _, list := range [][]Entry{e.Indexes, e.Postings} {
 		for _, x := range list {
-			if x.distinct {
-				l.note(x.key, x.val)
+			if x.Unique {
+				l.note(x.Key, x.Value)
 			}
 		}
 	}
 }
 
-func (l *lookup) forget(e *encoded) {
-	l.note(e.record.key, nil)
-	for _, list := range [][]entry{e.indexes, e.postings} {
+func (l *lookup) forget(e *EncodedRow) {
+	l.note(e.Record.Key, nil)
+	for _, list := range [][]Entry{e.Indexes, e.Postings} {
 		for _, x := range list {
-			if x.distinct {
-				l.note(x.key, nil)
+			if x.Unique {
+				l.note(x.Key, nil)
 			}
 		}
 	}
@@ -254,13 +254,13 @@ func (l *lookup) note(key, val []byte) {
 }
 
 // row decodes the row in the way and encodes it again, to have its entries.
-func (l *lookup) row(c *conflict) ([]datum.Datum, encoded, error) {
+func (l *lookup) row(c *conflict) ([]datum.Datum, EncodedRow, error) {
 	if c.record == nil {
-		return nil, encoded{}, errCorruptEntry
+		return nil, EncodedRow{}, errCorruptEntry
 	}
 	r, err := l.tg.read(c.handle, c.record)
 	if err != nil {
-		return nil, encoded{}, err
+		return nil, EncodedRow{}, err
 	}
 	var rowID int64
 	if !l.tg.table.CommonHandle {

@@ -40,7 +40,7 @@ func (tg *target) restoreMoments(ctx context.Context, r []datum.Datum, rowID int
 func (tg *target) keysOfMoments(r []datum.Datum, rowID int64) ([][]byte, error) {
 	rows := [][]datum.Datum{r}
 	for _, c := range tg.handles {
-		if !tg.fields[c].toUTC || !r[c].Time().ComesTwice(tg.env.location()) {
+		if !tg.fields[c].toUTC || !r[c].Time().ComesTwice(tg.env.Location()) {
 			continue
 		}
 		for _, first := range rows {
@@ -77,7 +77,7 @@ func (tg *target) looksSame(stored, r []datum.Datum) bool {
 // comesTwice reports whether a TIMESTAMP of r may be one of two moments.
 func (tg *target) comesTwice(r []datum.Datum) bool {
 	for i, f := range tg.fields {
-		if f.toUTC && !r[i].IsNull() && r[i].Time().ComesTwice(tg.env.location()) {
+		if f.toUTC && !r[i].IsNull() && r[i].Time().ComesTwice(tg.env.Location()) {
 			return true
 		}
 	}

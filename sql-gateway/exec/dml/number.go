@@ -108,11 +108,7 @@ func (tg *target) generate(ctx context.Context, rows [][]datum.Datum) (uint64, e
 		return 0, err
 	}
 	last := first + (n-1)*step
-	most := uint64(f.hi)
-	if column.IsUnsigned(f.ft) {
-		most = f.uhi
-	}
-	if column.KindOf(f.ft) != column.Float64 && last > most {
+	if column.KindOf(f.ft) != column.Float64 && last > f.MaxInteger() {
 		return 0, errorf(mysql.ErrAutoincReadFailed)
 	}
 	for i, r := range rows {

@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
@@ -40,7 +41,7 @@ func newDupUpdater(ctx context.Context, in *inserter, list []*ast.Assignment, so
 		}
 		to := assignment{column: col, isDefault: true}
 		if d, ok := a.Expr.(*ast.DefaultExpr); !ok || d.Name != nil {
-			e, err := u.eval.compile(assignedExpr(in.tg.fields[col], a.Expr))
+			e, err := u.eval.compile(convert.AssignedExpr(&in.tg.fields[col].Field, a.Expr))
 			if err != nil {
 				return nil, err
 			}
@@ -71,7 +72,7 @@ func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, s
 		return err
 	}
 	if tg.sameRow(was, now) {
-		tg.env.found(old.record.key)
+		tg.env.found(old.Record.Key)
 		return tg.triggers.run(ctx, schema.After, schema.OnUpdate, was, now)
 	}
 	if holds, err := tg.completeRow(now, u.in.maker.conv, touched); !holds || err != nil {
@@ -109,8 +110,8 @@ func rowIDOf(tg *target, handle []byte) int64 {
 }
 
 // findMoved returns the row that has a key which a changed row wants.
-func findMoved(ctx context.Context, known *lookup, old, now *encoded) (*conflict, error) {
-	more, err := newLookup(ctx, known.tg, []encoded{*now})
+func findMoved(ctx context.Context, known *lookup, old, now *EncodedRow) (*conflict, error) {
+	more, err := newLookup(ctx, known.tg, []EncodedRow{*now})
 	if err != nil {
 		return nil, err
 	}
@@ -119,5 +120,5 @@ func findMoved(ctx context.Context, known *lookup, old, now *encoded) (*conflict
 			known.state[k] = v
 		}
 	}
-	return known.find(now, old.record.key)
+	return known.find(now, old.Record.Key)
 }

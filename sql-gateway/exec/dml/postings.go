@@ -27,7 +27,7 @@ func newInverted(env *Env, t *schema.Table, ix *schema.FulltextIndex) (*inverted
 }
 
 // appendInverted encodes the entries that a row has in its FULLTEXT and multi-valued indexes, in the order of their keys.
-func (tg *target) appendInverted(r []datum.Datum, handle []byte) ([]entry, error) {
+func (tg *target) appendInverted(r []datum.Datum, handle []byte) ([]Entry, error) {
 	list, err := tg.appendPostings(nil, r, handle)
 	if err != nil || len(tg.arrays) == 0 {
 		return list, err
@@ -36,7 +36,7 @@ func (tg *target) appendInverted(r []datum.Datum, handle []byte) ([]entry, error
 }
 
 // appendPostings encodes the entries that a row has in all FULLTEXT indexes, in the order of their keys within each.
-func (tg *target) appendPostings(list []entry, r []datum.Datum, handle []byte) ([]entry, error) {
+func (tg *target) appendPostings(list []Entry, r []datum.Datum, handle []byte) ([]Entry, error) {
 	for _, ix := range tg.inverted {
 		counts := make(map[string]int)
 		for _, col := range ix.Columns {
@@ -63,24 +63,24 @@ func (tg *target) appendPostings(list []entry, r []datum.Datum, handle []byte) (
 }
 
 // replacePostings removes the postings that a changed row no longer has, and writes the new ones.
-func (tg *target) replacePostings(old, now []entry) error {
+func (tg *target) replacePostings(old, now []Entry) error {
 	before := make(map[string][]byte, len(old))
 	for _, x := range old {
-		before[string(x.key)] = x.val
+		before[string(x.Key)] = x.Value
 	}
 	for _, x := range now {
-		val, had := before[string(x.key)]
-		delete(before, string(x.key))
-		if had && bytes.Equal(val, x.val) { // a unique entry has the row's handle in its value
+		val, had := before[string(x.Key)]
+		delete(before, string(x.Key))
+		if had && bytes.Equal(val, x.Value) { // a unique entry has the row's handle in its value
 			continue
 		}
-		if err := tg.env.Txn.Set(x.key, x.val); err != nil {
+		if err := tg.env.Txn.Set(x.Key, x.Value); err != nil {
 			return err
 		}
 	}
 	for _, x := range old {
-		if _, gone := before[string(x.key)]; gone {
-			if err := tg.env.Txn.Delete(x.key); err != nil {
+		if _, gone := before[string(x.Key)]; gone {
+			if err := tg.env.Txn.Delete(x.Key); err != nil {
 				return err
 			}
 		}
@@ -88,9 +88,9 @@ func (tg *target) replacePostings(old, now []entry) error {
 	return nil
 }
 
-func (tg *target) deletePostings(list []entry) error {
+func (tg *target) deletePostings(list []Entry) error {
 	for _, x := range list {
-		if err := tg.env.Txn.Delete(x.key); err != nil {
+		if err := tg.env.Txn.Delete(x.Key); err != nil {
 			return err
 		}
 	}

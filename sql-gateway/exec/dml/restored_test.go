@@ -30,9 +30,9 @@ func TestEntriesHaveColumns(t *testing.T) {
 	for _, c := range value.Collations() {
 		for _, primary := range []string{"KEY (n)", "PRIMARY KEY (n)", "PRIMARY KEY (v, n)", "PRIMARY KEY (c, n)"} {
 			t.Run(c.Name+" "+primary, func(t *testing.T) {
-				w := newWorld(t)
-				w.strict = false // what a character set lacks becomes question marks
-				table := w.create(fmt.Sprintf("CREATE TABLE t (n INT NOT NULL, v VARCHAR(9) COLLATE %[1]s, c CHAR(9) COLLATE %[1]s, %s, "+
+				w := newFixture(t)
+				w.Strict = false // what a character set lacks becomes question marks
+				table := w.Create(fmt.Sprintf("CREATE TABLE t (n INT NOT NULL, v VARCHAR(9) COLLATE %[1]s, c CHAR(9) COLLATE %[1]s, %s, "+
 					"KEY v (v), UNIQUE KEY cv (c, v), KEY part (v(1), c))", c.Name, primary))
 				rows := make([]string, 16)
 				for n := range rows {
@@ -48,9 +48,9 @@ func TestEntriesHaveColumns(t *testing.T) {
 var chars = []string{"a", "A", "B", "ß", "é", "e", "Ä", "中", "か", "カ", "я", "ł", "😀", "%", "\t", " ", "  "}
 
 // requireColumns compares each index entry of a table with the row that it leads to.
-func (w *world) requireColumns(table *schema.Table) {
+func (w *fixture) requireColumns(table *schema.Table) {
 	tg, err := newTarget(w.env(context.Background()), table)
-	require.NoError(w.t, err)
+	require.NoError(w.T, err)
 	w.each(func(k tablekey.Key, key, val []byte) {
 		if !k.Index {
 			return
@@ -58,21 +58,21 @@ func (w *world) requireColumns(table *schema.Table) {
 		ix := table.Indexes[k.IndexID-1]
 		entry := w.decodeEntry(table, ix, key, val)
 		handle, err := tg.encodeHandle(entry, entry[len(table.Columns)].Int64())
-		require.NoError(w.t, err)
-		record, ok := w.store.data[string(tg.recordKey(handle))]
-		require.True(w.t, ok, "entry %x leads to no row", key)
+		require.NoError(w.T, err)
+		record, ok := w.Store.Data[string(tg.recordKey(handle))]
+		require.True(w.T, ok, "entry %x leads to no row", key)
 		r, err := tg.read(handle, record)
-		require.NoError(w.t, err)
+		require.NoError(w.T, err)
 		for i, f := range tg.fields {
 			if ix.HasWhole(i) || slices.Contains(tg.handles, i) {
-				require.Equal(w.t, show(r[i], f), show(entry[i], f), "%s in %s", f.Name, ix.Name)
+				require.Equal(w.T, show(r[i], f), show(entry[i], f), "%s in %s", f.Name, ix.Name)
 			}
 		}
 	})
 }
 
 // decodeEntry gives the columns of a table that an entry has, at their places, and behind them a hidden row id.
-func (w *world) decodeEntry(table *schema.Table, ix *schema.Index, key, val []byte) []datum.Datum {
+func (w *fixture) decodeEntry(table *schema.Table, ix *schema.Index, key, val []byte) []datum.Datum {
 	var cols []row.Column
 	var at []int
 	var primary []int64
@@ -93,9 +93,9 @@ func (w *world) decodeEntry(table *schema.Table, ix *schema.Index, key, val []by
 		cols, at = append(cols, row.Column{ID: row.ColumnHandle, Type: handleType}), append(at, len(table.Columns))
 	}
 	dec, err := row.NewIndexDecoder(cols, primary, nil)
-	require.NoError(w.t, err)
+	require.NoError(w.T, err)
 	out := builders(cols)
-	require.NoError(w.t, dec.Decode(key, val, out))
+	require.NoError(w.T, dec.Decode(key, val, out))
 	columns := make([]datum.Datum, len(table.Columns)+1)
 	for i, c := range cols {
 		columns[at[i]] = datum.FromColumn(out[i].Array(), 0, c.Type)

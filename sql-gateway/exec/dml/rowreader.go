@@ -52,7 +52,7 @@ func (tg *target) rowReader() (*rowReader, error) {
 	if tg.reader != nil {
 		return tg.reader, nil
 	}
-	zone := tg.env.location()
+	zone := tg.env.Location()
 	if rr, _ := tg.readers.Get().(*rowReader); rr != nil && rr.zone == zone {
 		tg.reader = rr
 		return rr, nil

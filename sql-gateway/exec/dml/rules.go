@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
@@ -57,7 +58,7 @@ func newRules(tg *target) (*rules, error) {
 		r := &rule{RowExpr: exprs.Generated[i], column: i, ctx: ctx}
 		ru.computed = append(ru.computed, r)
 		if f.IsVirtual() {
-			r.zoned = tg.env.location() != time.UTC && (r.Typed.DependsOnZone() || ru.readsZoned(r))
+			r.zoned = tg.env.Location() != time.UTC && (r.Typed.DependsOnZone() || ru.readsZoned(r))
 			ru.virtual = append(ru.virtual, &rule{RowExpr: exprs.Generated[i], column: i, ctx: same, utc: true})
 			ru.indexed = ru.indexed || tg.table.IsKeyPart(i)
 		}
@@ -128,7 +129,7 @@ func (ru *rules) compile(r *rule) (err error) {
 }
 
 // fill stores what a rule gives in its column.
-func (ru *rules) fill(r *rule, rows [][]datum.Datum, conv *converter) error {
+func (ru *rules) fill(r *rule, rows [][]datum.Datum, conv *convert.Converter) error {
 	if len(rows) == 0 {
 		return nil
 	}
@@ -136,11 +137,11 @@ func (ru *rules) fill(r *rule, rows [][]datum.Datum, conv *converter) error {
 	if err != nil {
 		return err
 	}
-	ft, first := r.compiled.Type(), conv.row
-	defer func() { conv.row = first }()
+	ft, first := r.compiled.Type(), conv.Row
+	defer func() { conv.Row = first }()
 	for i, row := range rows {
-		conv.row = max(first-len(rows)+1, 1) + i
-		if row[r.column], err = conv.convert(ru.tg.fields[r.column], datum.FromColumn(values, i, ft), ft); err != nil {
+		conv.Row = max(first-len(rows)+1, 1) + i
+		if row[r.column], err = conv.Convert(&ru.tg.fields[r.column].Field, datum.FromColumn(values, i, ft), ft); err != nil {
 			return err
 		}
 		row[r.column] = row[r.column].Clone()
@@ -154,7 +155,7 @@ func (ru *rules) ruleFor(column int) *rule {
 }
 
 // setDefault gives a column of a row its default. A computed one sees the row as it is by now.
-func (tg *target) setDefault(r []datum.Datum, column int, conv *converter) (err error) {
+func (tg *target) setDefault(r []datum.Datum, column int, conv *convert.Converter) (err error) {
 	f := tg.fields[column]
 	if f.DefaultGenerated != "" {
 		return tg.rules.fill(tg.rules.ruleFor(column), [][]datum.Datum{r}, conv)
@@ -165,7 +166,7 @@ func (tg *target) setDefault(r []datum.Datum, column int, conv *converter) (err 
 
 // complete fills in the generated columns of rows. Of rows that were there, touched are the columns that have been changed, and what does not
 // depend on them stays as it is; new rows, for which it is nil, get their defaults. conv.row is the number of the last row.
-func (ru *rules) complete(rows [][]datum.Datum, conv *converter, touched []bool) error {
+func (ru *rules) complete(rows [][]datum.Datum, conv *convert.Converter, touched []bool) error {
 	changed := slices.Clone(touched)
 	for _, r := range ru.computed {
 		generated := ru.tg.fields[r.column].Generated != nil
@@ -188,7 +189,7 @@ func (ru *rules) readsChanged(r *rule, changed []bool) bool {
 }
 
 // apply computes and checks new or changed rows before they are encoded. It lists those that IGNORE leaves out.
-func (ru *rules) apply(rows [][]datum.Datum, conv *converter, touched []bool) (bad []int, err error) {
+func (ru *rules) apply(rows [][]datum.Datum, conv *convert.Converter, touched []bool) (bad []int, err error) {
 	if err := ru.complete(rows, conv, touched); err != nil {
 		return nil, err
 	}
@@ -205,7 +206,7 @@ func (tg *target) readVirtual(rows ...[]datum.Datum) error {
 		return nil
 	}
 	conv := newConverter(tg.env, false)
-	conv.warn, conv.mode, conv.loc = nil, value.TimeMode{}, time.UTC
+	conv.Warnings, conv.Mode, conv.Location = nil, value.TimeMode{}, time.UTC
 	for _, r := range tg.rules.virtual {
 		if err := tg.rules.fill(r, rows, conv); err != nil {
 			return err
@@ -289,7 +290,7 @@ func (tg *target) recompute(rows ...[]datum.Datum) error {
 }
 
 // completeChanges computes and checks the rows of an UPDATE. It returns the changes that are to be made.
-func (tg *target) completeChanges(changes []change, conv *converter, touched []bool) ([]change, error) {
+func (tg *target) completeChanges(changes []change, conv *convert.Converter, touched []bool) ([]change, error) {
 	if tg.rules == nil || len(changes) == 0 {
 		return changes, nil
 	}
@@ -319,7 +320,7 @@ func dropAt[T any](list []T, places []int) []T {
 }
 
 // completeRow computes a changed row; holds is false if it breaks a constraint and IGNORE leaves it as it was.
-func (tg *target) completeRow(r []datum.Datum, conv *converter, touched []bool) (holds bool, err error) {
+func (tg *target) completeRow(r []datum.Datum, conv *convert.Converter, touched []bool) (holds bool, err error) {
 	if tg.rules == nil {
 		return true, nil
 	}
@@ -351,7 +352,7 @@ func (m *rowMaker) startWithDefaults() error {
 		return nil
 	}
 	lenient := *m.conv
-	lenient.strict, lenient.warn = false, nil
+	lenient.Strict, lenient.Warnings = false, nil
 	for i, f := range m.tg.fields {
 		if !m.isNamed[i] {
 			continue

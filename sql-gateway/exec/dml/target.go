@@ -40,7 +40,7 @@ type target struct {
 }
 
 func newTarget(env *Env, t *schema.Table) (*target, error) {
-	l, err := layoutOf(t, env.location())
+	l, err := layoutOf(t, env.Location())
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +88,7 @@ func (tg *target) stored(f *field, d datum.Datum) (datum.Datum, error) {
 	if !f.toUTC || d.IsNull() {
 		return d, nil
 	}
-	utc, err := d.Time().UTC(tg.env.location(), d.ComesAgain())
+	utc, err := d.Time().UTC(tg.env.Location(), d.ComesAgain())
 	return datum.NewTime(utc), err
 }
 

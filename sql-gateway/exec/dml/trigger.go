@@ -7,7 +7,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -78,12 +78,12 @@ func (in *inserter) beforeInsert(ctx context.Context) (touched []bool, err error
 	for _, r := range in.rows {
 		generates := in.tg.autoInc >= 0 && r[in.tg.autoInc].IsNull()
 		if generates {
-			r[in.tg.autoInc] = implicitDefault(in.tg.fields[in.tg.autoInc])
+			r[in.tg.autoInc] = convert.ImplicitDefault(&in.tg.fields[in.tg.autoInc].Field)
 		}
 		if err := tr.run(ctx, schema.Before, schema.OnInsert, nil, r); err != nil {
 			return nil, err
 		}
-		if generates && numberIn(r[in.tg.autoInc]) == 0 {
+		if generates && AutoIncrementValue(r[in.tg.autoInc]) == 0 {
 			r[in.tg.autoInc] = datum.Datum{}
 		}
 		if err := in.tg.fillNulls(r, in.maker.conv, in.maker.isNamed); err != nil {
@@ -94,26 +94,26 @@ func (in *inserter) beforeInsert(ctx context.Context) (touched []bool, err error
 }
 
 // inserted has a converter of new rows leave NULLs to BEFORE triggers.
-func (tg *target) inserted(conv *converter) *converter {
-	conv.nulls = tg.triggers.fires(schema.Before, schema.OnInsert)
+func (tg *target) inserted(conv *convert.Converter) *convert.Converter {
+	conv.AllowNull = tg.triggers.fires(schema.Before, schema.OnInsert)
 	return conv
 }
 
 // fillNulls refuses the NULLs that BEFORE triggers have left in columns that take none. named are the columns that the statement gives values for.
-func (tg *target) fillNulls(r []datum.Datum, conv *converter, named []bool) error {
+func (tg *target) fillNulls(r []datum.Datum, conv *convert.Converter, named []bool) error {
 	for i, f := range tg.fields {
-		if !r[i].IsNull() || !f.notNull || f.Generated != nil || f.ft.Flag&column.FlagAutoIncr != 0 {
+		if !r[i].IsNull() || !f.NotNull || f.Generated != nil || f.ft.Flag&column.FlagAutoIncr != 0 {
 			continue
 		}
-		r[i] = implicitDefault(f)
+		r[i] = convert.ImplicitDefault(&f.Field)
 		var err error
 		switch {
 		case named[i] && !tg.env.ignores:
-			return columnError(value.CodeBadNull, f, conv.row) // in every mode
+			return errorf(mysql.ErrBadNull, f.Name) // in every mode
 		case named[i]:
-			err = conv.badNull(f)
+			err = conv.ReportNull(&f.Field)
 		default:
-			err = conv.bad(errorf(mysql.ErrNoDefaultForField, f.Name))
+			err = conv.Report(errorf(mysql.ErrNoDefaultForField, f.Name))
 		}
 		if err != nil {
 			return err
@@ -146,9 +146,9 @@ func (u *updater) updateRow(ctx context.Context, c change) error {
 }
 
 // beforeUpdate runs the triggers of a changed row, and gives the columns that are to be taken for changed afterwards.
-func (tr *triggers) beforeUpdate(ctx context.Context, was, now []datum.Datum, conv *converter, touched []bool) ([]bool, error) {
+func (tr *triggers) beforeUpdate(ctx context.Context, was, now []datum.Datum, conv *convert.Converter, touched []bool) ([]bool, error) {
 	if !tr.fires(schema.Before, schema.OnUpdate) {
-		if conv.nulls { // of an INSERT whose row exists
+		if conv.AllowNull { // of an INSERT whose row exists
 			return touched, tr.tg.fillNulls(now, conv, tr.everything)
 		}
 		return touched, nil
@@ -168,7 +168,7 @@ func (tr *triggers) beforeUpdate(ctx context.Context, was, now []datum.Datum, co
 }
 
 // removeTriggered is remove of a row that the statement deletes, with its triggers.
-func (tg *target) removeTriggered(ctx context.Context, e *encoded) error {
+func (tg *target) removeTriggered(ctx context.Context, e *EncodedRow) error {
 	if err := tg.triggers.run(ctx, schema.Before, schema.OnDelete, e.row, nil); err != nil {
 		return err
 	}

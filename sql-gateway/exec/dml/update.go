@@ -28,14 +28,14 @@ type updater struct {
 // Update runs UPDATE on the rows of its plan.
 func Update(ctx context.Context, env *Env, stmt *ast.UpdateStmt, plan *planner.Plan) (*Result, error) {
 	if stmt.IgnoreErr {
-		env.relax()
+		env.Relax()
 	}
 	env.cascade = nil // that of an earlier attempt
 	if err := checkTwice(plan.Tables); err != nil {
 		return nil, err
 	}
 	res := newResult()
-	before := env.warnings()
+	before := env.WarningCount()
 	tables, rows := make([]updater, len(plan.Tables)), make([]*tableRows, len(plan.Tables))
 	defer func() {
 		for i := range tables {
@@ -52,7 +52,7 @@ func Update(ctx context.Context, env *Env, stmt *ast.UpdateStmt, plan *planner.P
 	if err != nil {
 		return nil, err
 	}
-	return res.updated(env.warnings() - before), nil
+	return res.updated(env.WarningCount() - before), nil
 }
 
 // updated completes the result of an UPDATE.
@@ -98,7 +98,7 @@ func (u *updater) begin(env *Env, t *planner.DMLTable, res *Result, ignore, seve
 	u.set = assignments{
 		tg: tg, conv: newConverter(env, env.Strict && !ignore), touched: make([]bool, len(tg.fields)), list: make([]assignment, 0, len(t.Assign)),
 	}
-	u.set.conv.row, u.set.conv.nulls = 0, tg.triggers.fires(schema.Before, schema.OnUpdate)
+	u.set.conv.Row, u.set.conv.AllowNull = 0, tg.triggers.fires(schema.Before, schema.OnUpdate)
 	if err := tg.changedThrough(t.View); err != nil {
 		return err
 	}
@@ -128,7 +128,7 @@ func (u *updater) done() {
 type change struct {
 	was, now []datum.Datum
 	rowID    int64
-	old, new encoded
+	old, new EncodedRow
 }
 
 // change makes the changes of a chunk of rows.
@@ -166,7 +166,7 @@ func (u *updater) change(ctx context.Context, rows []foundRow, from rowBatch) er
 // assigned gives a row as the statement changes it.
 func (u *updater) assigned(r foundRow) ([]datum.Datum, error) {
 	u.changing, u.now = r, slices.Clone(r.row)
-	u.set.conv.row++
+	u.set.conv.Row++
 	return u.now, u.set.apply(u.now, r.place, u.columns)
 }
 
@@ -245,7 +245,7 @@ func (u *updater) write(ctx context.Context, changes []change) error {
 			continue
 		}
 		if known != nil {
-			hit, err := known.find(&c.new, c.old.record.key)
+			hit, err := known.find(&c.new, c.old.Record.Key)
 			if err != nil {
 				return err
 			}
@@ -296,7 +296,7 @@ func (u *updater) current(ctx context.Context, c *change) (there bool, err error
 
 // lookup reads the keys that rows move to; nil if no distinct key changes.
 func (u *updater) lookup(ctx context.Context, changes []change) (*lookup, error) {
-	var moved []encoded
+	var moved []EncodedRow
 	for i := range changes {
 		if movesKey(&changes[i]) {
 			moved = append(moved, changes[i].new)
@@ -309,13 +309,13 @@ func (u *updater) lookup(ctx context.Context, changes []change) (*lookup, error)
 }
 
 func movesKey(c *change) bool {
-	if string(c.old.record.key) != string(c.new.record.key) {
+	if string(c.old.Record.Key) != string(c.new.Record.Key) {
 		return true
 	}
-	for i, x := range c.new.indexes {
-		if x.distinct && string(x.key) != string(c.old.indexes[i].key) {
+	for i, x := range c.new.Indexes {
+		if x.Unique && string(x.Key) != string(c.old.Indexes[i].Key) {
 			return true
 		}
 	}
-	return movesElement(c.old.postings, c.new.postings)
+	return movesElement(c.old.Postings, c.new.Postings)
 }

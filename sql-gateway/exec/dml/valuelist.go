@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
@@ -214,7 +215,7 @@ func (in *inserter) fromText(ctx context.Context, values ValueList) error {
 
 // textRow fills a row from one parenthesis. The comma behind it is passed, too.
 func (m *rowMaker) textRow(r []datum.Datum, s *valueScanner, values ValueList, row int) error {
-	m.conv.row = row
+	m.conv.Row = row
 	s.next()
 	for i := 0; ; i++ {
 		if i == len(m.columns) {
@@ -242,7 +243,7 @@ func (m *rowMaker) setText(r []datum.Datum, col int, text []byte, kind literalKi
 	case nullLiteral:
 		return m.assign(r, col, datum.Datum{}, nil)
 	case intLiteral, decimalLiteral:
-		if f.takesNumber(kind) && f.quick(&r[col], text) {
+		if f.takesNumber(kind) && f.ParseFast(&r[col], text) {
 			return nil
 		}
 		d, err := numberLiteral(text, kind)
@@ -253,7 +254,7 @@ func (m *rowMaker) setText(r []datum.Datum, col int, text []byte, kind literalKi
 	case escapedLiteral:
 		text = syntax.AppendValue(make([]byte, 0, len(text)), text, '\'', mode)
 	}
-	if f.quick(&r[col], text) {
+	if f.ParseFast(&r[col], text) {
 		return nil
 	}
 	return m.assign(r, col, datum.NewBytes(text), nil)
@@ -271,7 +272,7 @@ func (f *field) takesNumber(kind literalKind) bool {
 
 func numberLiteral(text []byte, kind literalKind) (datum.Datum, error) {
 	if kind == intLiteral {
-		n, _ := parseInt(text) // of at most 18 digits
+		n, _ := convert.ParseInt(text) // of at most 18 digits
 		return datum.NewInt64(n), nil
 	}
 	d, _, err := value.ParseDecimal(text)

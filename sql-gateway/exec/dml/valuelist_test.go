@@ -47,9 +47,9 @@ func TestCutValuesAgreeWithTheParser(t *testing.T) {
 		whole, err := parseMode(text, mode)
 		require.NoError(rt, err, "%s", text)
 		run := func(insert func(context.Context, *Env) (*Result, error)) string {
-			w := newWorld(t)
-			w.strict = strict
-			w.create(manyTypes)
+			w := newFixture(t)
+			w.Strict = strict
+			w.Create(manyTypes)
 			return w.run(insert) + w.dumpRows()
 		}
 		cut := run(func(ctx context.Context, env *Env) (*Result, error) { return InsertBulk(ctx, env, bulk) })

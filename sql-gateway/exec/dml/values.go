@@ -9,13 +9,14 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/exec/convert"
 )
 
 // rowMaker makes complete rows of the values that a statement gives for some of the columns.
 type rowMaker struct {
 	ctx      context.Context // of the statement
 	tg       *target
-	conv     *converter
+	conv     *convert.Converter
 	columns  []int         // that the statement names, in its order
 	defaults []datum.Datum // of the others
 	isNamed  []bool
@@ -25,7 +26,7 @@ type rowMaker struct {
 }
 
 // newRowMaker checks the column list; names nil stands for all columns.
-func newRowMaker(ctx context.Context, tg *target, conv *converter, columns []int) (*rowMaker, error) {
+func newRowMaker(ctx context.Context, tg *target, conv *convert.Converter, columns []int) (*rowMaker, error) {
 	m := &rowMaker{ctx: ctx, tg: tg, conv: conv, columns: columns, isNamed: make([]bool, len(tg.fields)), defaults: make([]datum.Datum, len(tg.fields))}
 	for _, c := range columns {
 		if m.isNamed[c] {
@@ -74,7 +75,7 @@ func (m *rowMaker) list(r []datum.Datum, exprs []ast.ExprNode, row int) error {
 	if len(exprs) != len(m.columns) {
 		return errorf(mysql.ErrWrongValueCountOnRow, row)
 	}
-	m.conv.row = row
+	m.conv.Row = row
 	for i, e := range exprs {
 		if err := m.set(r, m.columns[i], e); err != nil {
 			return err
@@ -98,7 +99,7 @@ func (m *rowMaker) set(r []datum.Datum, col int, e ast.ExprNode) error {
 	if f.Generated != nil {
 		return m.tg.onlyDefault(f, e)
 	}
-	d, ok := literal(f, e)
+	d, ok := convert.Literal(&f.Field, e)
 	if ok {
 		return m.assign(r, col, d, nil)
 	}
@@ -161,6 +162,6 @@ func (m *rowMaker) assign(r []datum.Datum, col int, d datum.Datum, src *fieldTyp
 		r[col] = d
 		return nil
 	}
-	r[col], err = m.conv.assign(f, d, src)
+	r[col], err = m.conv.Assign(&f.Field, d, src)
 	return err
 }

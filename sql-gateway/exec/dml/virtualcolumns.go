@@ -11,7 +11,7 @@ import (
 
 // VirtualColumns returns what computes the virtual columns of stored rows, for who reads these without a session. One goroutine.
 func VirtualColumns(t *schema.Table) (func(rows ...[]datum.Datum) error, error) {
-	env := (&Env{Plan: &planner.Context{Expr: new(expr.Context)}}).in(time.UTC)
+	env := (&Env{Plan: &planner.Context{Expr: new(expr.Context)}}).InZone(time.UTC)
 	l, err := layoutOf(t, time.UTC)
 	if err != nil {
 		return nil, err

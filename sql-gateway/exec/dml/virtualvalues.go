@@ -51,7 +51,7 @@ func AnalyzeSubject(ctx *planner.Context, t *schema.Table) (*statistics.Subject,
 
 // virtualValues computes columns for rows of a sample.
 func virtualValues(ctx *planner.Context, t *schema.Table, s *statistics.Subject, computed []int) (func([][]datum.Datum) ([][]datum.Datum, error), error) {
-	env := (&Env{Plan: ctx}).in(time.UTC)
+	env := (&Env{Plan: ctx}).InZone(time.UTC)
 	l, err := layoutOf(t, time.UTC)
 	if err != nil {
 		return nil, err

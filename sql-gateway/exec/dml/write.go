@@ -10,14 +10,14 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// encoded is a row ready to be written: its record, and an entry for each of the target's indexes.
-type encoded struct {
+// EncodedRow is a row ready to be written: its record, and an entry for each of the target's indexes.
+type EncodedRow struct {
 	row     []datum.Datum
 	handle  []byte
-	record  entry
-	indexes []entry
-	// postings are the entries in FULLTEXT and multi-valued indexes.
-	postings []entry
+	Record  Entry
+	Indexes []Entry
+	// Postings are the entries in FULLTEXT and multi-valued indexes.
+	Postings []Entry
 }
 
 // clustered stands for a row's record where other numbers are positions in encoded.indexes.
@@ -27,35 +27,35 @@ const clustered = -1
 const posting = -2
 
 // entryAt is the row's record, or its entry of an index.
-func (e *encoded) entryAt(index int) entry {
+func (e *EncodedRow) entryAt(index int) Entry {
 	if index == clustered {
-		return e.record
+		return e.Record
 	}
-	return e.indexes[index]
+	return e.Indexes[index]
 }
 
 // encode makes all keys and values of a row.
-func (tg *target) encode(r []datum.Datum, rowID int64) (e encoded, err error) {
+func (tg *target) encode(r []datum.Datum, rowID int64) (e EncodedRow, err error) {
 	e.row = r
 	if e.handle, err = tg.handleOf(r, rowID); err != nil {
 		return e, err
 	}
-	e.record.key = tg.recordKey(e.handle)
-	e.record.distinct = len(tg.handles) > 0 // hidden row ids are new by themselves
-	if e.record.val, err = tg.record(r); err != nil {
+	e.Record.Key = tg.recordKey(e.handle)
+	e.Record.Unique = len(tg.handles) > 0 // hidden row ids are new by themselves
+	if e.Record.Value, err = tg.record(r); err != nil {
 		return e, err
 	}
 	if tg.inverted != nil || tg.arrays != nil {
-		if e.postings, err = tg.appendInverted(r, e.handle); err != nil {
+		if e.Postings, err = tg.appendInverted(r, e.handle); err != nil {
 			return e, err
 		}
 	}
 	if len(tg.indexes) == 0 {
 		return e, nil
 	}
-	e.indexes = make([]entry, len(tg.indexes))
+	e.Indexes = make([]Entry, len(tg.indexes))
 	for i, ix := range tg.indexes {
-		if e.indexes[i], err = tg.indexEntry(ix, r, e.handle); err != nil {
+		if e.Indexes[i], err = tg.indexEntry(ix, r, e.handle); err != nil {
 			return e, err
 		}
 	}
@@ -64,23 +64,23 @@ func (tg *target) encode(r []datum.Datum, rowID int64) (e encoded, err error) {
 
 // insert writes a new row. The store is asked to check, at COMMIT, that distinct keys are free; one that this
 // transaction wrote itself is found here.
-func (tg *target) insert(ctx context.Context, e *encoded) error {
-	return tg.write(ctx, e, func(x entry, index int) error { return tg.insertEntry(x, index, e.row) })
+func (tg *target) insert(ctx context.Context, e *EncodedRow) error {
+	return tg.write(ctx, e, func(x Entry, index int) error { return tg.insertEntry(x, index, e.row) })
 }
 
 // put writes a new row whose distinct keys are known to be free.
-func (tg *target) put(ctx context.Context, e *encoded) error {
-	return tg.write(ctx, e, func(x entry, _ int) error { return tg.env.Txn.Set(x.key, x.val) })
+func (tg *target) put(ctx context.Context, e *EncodedRow) error {
+	return tg.write(ctx, e, func(x Entry, _ int) error { return tg.env.Txn.Set(x.Key, x.Value) })
 }
 
 // write writes a new row, each of its entries with set.
-func (tg *target) write(ctx context.Context, e *encoded, set func(x entry, index int) error) error {
-	for _, x := range e.postings {
+func (tg *target) write(ctx context.Context, e *EncodedRow, set func(x Entry, index int) error) error {
+	for _, x := range e.Postings {
 		if err := set(x, posting); err != nil {
 			return err
 		}
 	}
-	for i := clustered; i < len(e.indexes); i++ {
+	for i := clustered; i < len(e.Indexes); i++ {
 		if err := tg.keys.checkNew(ctx, i, e, nil); err != nil {
 			return err
 		}
@@ -88,18 +88,18 @@ func (tg *target) write(ctx context.Context, e *encoded, set func(x entry, index
 			return err
 		}
 	}
-	tg.partitions.count(e.record.key, 1)
-	return tg.logChange(e.record.key)
+	tg.partitions.count(e.Record.Key, 1)
+	return tg.logChange(e.Record.Key)
 }
 
-func (tg *target) insertEntry(x entry, index int, r []datum.Datum) error {
-	if !x.distinct {
-		return tg.env.Txn.Set(x.key, x.val)
+func (tg *target) insertEntry(x Entry, index int, r []datum.Datum) error {
+	if !x.Unique {
+		return tg.env.Txn.Set(x.Key, x.Value)
 	}
-	err := tg.env.Txn.Insert(x.key, x.val)
+	err := tg.env.Txn.Insert(x.Key, x.Value)
 	if exists := (*kvclient.KeyExistsError)(nil); errors.As(err, &exists) {
 		if index == posting {
-			index = tg.arrayAt(x.key)
+			index = tg.arrayAt(x.Key)
 		}
 		return tg.duplicate(index, r)
 	}
@@ -107,31 +107,31 @@ func (tg *target) insertEntry(x entry, index int, r []datum.Datum) error {
 }
 
 // remove deletes a row and its entries.
-func (tg *target) remove(ctx context.Context, e *encoded) error {
-	if err := tg.deletePostings(e.postings); err != nil {
+func (tg *target) remove(ctx context.Context, e *EncodedRow) error {
+	if err := tg.deletePostings(e.Postings); err != nil {
 		return err
 	}
 	defer tg.keys.enter(true)()
-	for i := clustered; i < len(e.indexes); i++ {
-		if err := tg.env.Txn.Delete(e.entryAt(i).key); err != nil {
+	for i := clustered; i < len(e.Indexes); i++ {
+		if err := tg.env.Txn.Delete(e.entryAt(i).Key); err != nil {
 			return err
 		}
 		if err := tg.keys.removed(ctx, i, e, nil); err != nil {
 			return err
 		}
 	}
-	tg.partitions.count(e.record.key, -1)
-	return tg.logChange(e.record.key)
+	tg.partitions.count(e.Record.Key, -1)
+	return tg.logChange(e.Record.Key)
 }
 
 // replace changes a row: keys that stay are overwritten where the value differs, others deleted and written anew. cause is the foreign key
 // whose parent has changed, if that is why.
-func (tg *target) replace(ctx context.Context, old, now *encoded, cause *schema.ForeignKey) error {
-	if err := tg.replacePostings(old.postings, now.postings); err != nil {
+func (tg *target) replace(ctx context.Context, old, now *EncodedRow, cause *schema.ForeignKey) error {
+	if err := tg.replacePostings(old.Postings, now.Postings); err != nil {
 		return err
 	}
 	defer tg.keys.enter(false)()
-	for i := clustered; i < len(now.indexes); i++ {
+	for i := clustered; i < len(now.Indexes); i++ {
 		if err := tg.replaceEntry(ctx, i, old, now, cause); err != nil || tg.keys.endsAt(i) {
 			return err
 		}
@@ -139,19 +139,19 @@ func (tg *target) replace(ctx context.Context, old, now *encoded, cause *schema.
 	if err := tg.advanceAutoInc(ctx, old.row, now.row); err != nil {
 		return err
 	}
-	if err := tg.logChange(old.record.key); err != nil || bytes.Equal(old.record.key, now.record.key) {
+	if err := tg.logChange(old.Record.Key); err != nil || bytes.Equal(old.Record.Key, now.Record.Key) {
 		return err
 	}
-	tg.partitions.count(old.record.key, -1)
-	tg.partitions.count(now.record.key, 1)
-	return tg.logChange(now.record.key)
+	tg.partitions.count(old.Record.Key, -1)
+	tg.partitions.count(now.Record.Key, 1)
+	return tg.logChange(now.Record.Key)
 }
 
-func (tg *target) replaceEntry(ctx context.Context, index int, old, now *encoded, cause *schema.ForeignKey) error {
+func (tg *target) replaceEntry(ctx context.Context, index int, old, now *EncodedRow, cause *schema.ForeignKey) error {
 	was, is := old.entryAt(index), now.entryAt(index)
-	moved := !bytes.Equal(was.key, is.key)
+	moved := !bytes.Equal(was.Key, is.Key)
 	if moved {
-		if err := tg.env.Txn.Delete(was.key); err != nil {
+		if err := tg.env.Txn.Delete(was.Key); err != nil {
 			return err
 		}
 	}
@@ -162,10 +162,10 @@ func (tg *target) replaceEntry(ctx context.Context, index int, old, now *encoded
 		if err := tg.keys.checkNew(ctx, index, now, cause); err != nil {
 			return err
 		}
-	} else if bytes.Equal(was.val, is.val) {
+	} else if bytes.Equal(was.Value, is.Value) {
 		return nil
 	}
-	return tg.env.Txn.Set(is.key, is.val)
+	return tg.env.Txn.Set(is.Key, is.Value)
 }
 
 // sameRow compares two rows value by value; text by bytes, so that a change of case is a change. Virtual columns are

@@ -1,0 +1,70 @@
+package backfill
+
+import (
+	"slices"
+
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/exec/convert"
+)
+
+// keepStoredValues removes the rules of stored generated columns whose expression and inputs do not change. Their values may
+// depend on the session that wrote the row, and new index entries have to match them.
+func (c *rowCopier) keepStoredValues() {
+	if !c.local.HasExpressions {
+		return
+	}
+	changed := make([]bool, len(c.columns))
+	for i, col := range c.columns {
+		if col.from < 0 {
+			changed[i] = true
+			continue
+		}
+		was, f := c.old.Fields[col.from], c.new.Fields[i]
+		sameExpr := f.Generated == nil || was.Generated != nil && was.Generated.Expr == f.Generated.Expr
+		changed[i] = !col.same || col.numbered || !sameExpr || was.Type.Collate != f.Type.Collate || was.IsVirtual() != f.IsVirtual()
+	}
+	c.local.ExcludeGenerated(func(column int, reads []int) bool {
+		changed[column] = changed[column] || slices.ContainsFunc(reads, func(col int) bool { return changed[col] })
+		return !c.new.Fields[column].IsVirtual() && (!changed[column] || !c.rewrites)
+	})
+}
+
+// compute fills in computed columns and checks constraints in the statement's zone. TIMESTAMPs are in UTC before and after.
+func (c *rowCopier) compute(rows [][]datum.Datum) error {
+	if !c.local.HasExpressions {
+		return nil
+	}
+	if err := c.convertTimestamps(rows, c.toLocal); err != nil {
+		return err
+	}
+	if err := c.local.Compute(rows); err != nil {
+		return err
+	}
+	if err := c.convertTimestamps(rows, c.toUTC); err != nil || !c.local.HasVirtualKey {
+		return err
+	}
+	return c.new.ComputeVirtual(rows)
+}
+
+// convertTimestamps applies change to the stored TIMESTAMP values of rows, unless the statement's zone is UTC.
+func (c *rowCopier) convertTimestamps(
+	rows [][]datum.Datum, change func(*convert.Field, datum.Datum) (datum.Datum, error),
+) (err error) {
+	for _, i := range c.local.LocalTimestamps {
+		for _, r := range rows {
+			if r[i], err = change(c.local.Fields[i], r[i]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// toLocal is the inverse of toUTC for a TIMESTAMP column.
+func (c *rowCopier) toLocal(_ *convert.Field, d datum.Datum) (datum.Datum, error) {
+	if d.IsNull() {
+		return d, nil
+	}
+	t, again, err := d.Time().Local(c.zone)
+	return datum.NewLocalTime(t, again), err
+}

@@ -1,0 +1,78 @@
+package backfill
+
+import (
+	"time"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/exec/convert"
+)
+
+// value is that of column j of the new table. ALTER TABLE converts as INSERT does, with some exceptions that are MySQL's.
+func (c *rowCopier) value(j int, r storedRow) (datum.Datum, error) {
+	col, f := &c.columns[j], c.new.Fields[j]
+	switch {
+	case col.unused:
+		return datum.Datum{}, nil
+	case col.numbered && (col.from < 0 || lacksNumber(r.vals[col.from])):
+		return numberFor(f, r.number), nil
+	case col.from < 0:
+		return col.value, nil
+	case col.same:
+		return r.vals[col.from], nil
+	}
+	d, was := r.vals[col.from], c.old.Fields[col.from]
+	if d.IsNull() {
+		return c.null(j)
+	}
+	if was.Type.Tp == column.TypeTimestamp {
+		if f.Type.Tp == column.TypeTimestamp { // other fraction digits
+			t, _ := d.Time().Rounded(max(int(f.Type.Decimal), 0))
+			return datum.NewTime(t), nil
+		}
+		t, err := d.Time().In(time.UTC, c.zone)
+		if err != nil {
+			return d, err
+		}
+		d = datum.NewTime(t)
+	}
+	fit, err := c.conv.Alter(was, f, d)
+	if err != nil {
+		return fit, err
+	}
+	return c.toUTC(f, fit)
+}
+
+// null is what a NULL becomes in column j.
+func (c *rowCopier) null(j int) (datum.Datum, error) {
+	f := c.new.Fields[j]
+	switch {
+	case !f.NotNull:
+		return datum.Datum{}, nil
+	case !c.retyped:
+		return convert.ImplicitDefault(f), c.conv.Report(convert.NewError(mysql.ErrInvalidUseOfNull))
+	case f.Type.Tp == column.TypeTimestamp:
+		return c.new.Now(j), nil
+	default:
+		return convert.ImplicitDefault(f), c.conv.ReportTruncated(f)
+	}
+}
+
+// lacksNumber reports whether a value becomes the next AUTO_INCREMENT value.
+func lacksNumber(d datum.Datum) bool {
+	return d.IsNull() || (d.Kind() == datum.Int64 || d.Kind() == datum.Uint64) && d.Uint64() == 0
+}
+
+// numberFor is an AUTO_INCREMENT value in the form of its column.
+func numberFor(f *convert.Field, n int64) datum.Datum {
+	switch column.KindOf(f.Type) {
+	case column.Uint64:
+		return datum.NewUint64(uint64(n))
+	case column.Float64:
+		return datum.NewFloat64(float64(n))
+	default:
+		return datum.NewInt64(n)
+	}
+}

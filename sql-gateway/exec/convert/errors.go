@@ -1,0 +1,64 @@
+package convert
+
+import (
+	"fmt"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/codec/value"
+)
+
+// columnError is an error about a value of a column; row counts from 1.
+func columnError(code uint16, f *Field, row int) *value.Error {
+	switch code {
+	case value.CodeDataOutOfRangeCol:
+		return value.Errorf(code, "Out of range value for column '%s' at row %d", f.Name, row)
+	case value.CodeDataTooLong:
+		return value.Errorf(code, "Data too long for column '%s' at row %d", f.Name, row)
+	case value.CodeBadNull:
+		return value.Errorf(code, "Column '%s' cannot be null", f.Name)
+	default:
+		return value.Errorf(value.CodeDataTruncatedCol, "Data truncated for column '%s' at row %d", f.Name, row)
+	}
+}
+
+// incorrectValue is 1366 or, for dates and times, 1292.
+func incorrectValue(code uint16, kind string, text []byte, f *Field, row int) *value.Error {
+	const most = 64
+	if len(text) > most {
+		text = append(append([]byte{}, text[:most]...), "..."...)
+	}
+	return value.Errorf(code, "Incorrect %s value: '%s' for column '%s' at row %d", kind, Printable(text), f.Name, row)
+}
+
+// Printable shows bytes that are no ASCII text as \xNN.
+func Printable(s []byte) []byte {
+	var out []byte
+	for _, c := range s {
+		if c < ' ' || c >= 0x80 {
+			out = fmt.Appendf(out, `\x%02X`, c)
+		} else {
+			out = append(out, c)
+		}
+	}
+	return out
+}
+
+// NewError returns the error with a MySQL error code and MySQL's message for it.
+func NewError(code uint16, args ...any) *value.Error {
+	msg, ok := mysql.MySQLErrName[code]
+	if !ok {
+		return value.Errorf(code, "error %d %v", code, args)
+	}
+	return value.Errorf(code, msg.Raw, args...)
+}
+
+// ReportTruncated reports that a value of column f was truncated (error 1265).
+func (c *Converter) ReportTruncated(f *Field) error {
+	return c.Report(columnError(value.CodeDataTruncatedCol, f, c.Row))
+}
+
+// ReportInvalidString reports that s is not valid text for column f (error 1366).
+func (c *Converter) ReportInvalidString(f *Field, s []byte) error {
+	return c.Report(incorrectValue(value.CodeWrongValueForField, "string", s, f, c.Row))
+}

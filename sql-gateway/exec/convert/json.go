@@ -1,0 +1,35 @@
+package convert
+
+import (
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/value"
+)
+
+// codeInvalidJSONCast is ER_INVALID_JSON_VALUE_FOR_CAST.
+const codeInvalidJSONCast = 3156
+
+// scalarOf is the text or number in a JSON value, for a column that is neither JSON nor text. Arrays, objects and null have none.
+func (c *Converter) scalarOf(f *Field, d datum.Datum) (datum.Datum, error) {
+	kind, err := value.JSONTypeName(d.Bytes())
+	if err != nil {
+		return d, err
+	}
+	text, err := value.UnquoteJSON(nil, d.Bytes())
+	switch {
+	case err != nil:
+		return d, err
+	case kind == "NULL" || kind == "ARRAY" || kind == "OBJECT":
+		return ImplicitDefault(f), c.Report(value.Errorf(codeInvalidJSONCast, "Invalid JSON value for CAST to column %s at row %d", f.Name, c.Row))
+	case string(text) == "true" && kind == "BOOLEAN":
+		return datum.NewInt64(1), nil
+	case kind == "BOOLEAN":
+		return datum.NewInt64(0), nil
+	}
+	return datum.NewBytes(text), nil
+}
+
+// takesJSON reports whether a column stores JSON values as they are, or their text.
+func (f *Field) takesJSON() bool {
+	return f.ft.Tp == column.TypeJSON || column.KindOf(f.ft) == column.Bytes || f.ft.Tp == column.TypeEnum || f.ft.Tp == column.TypeSet
+}

@@ -1,0 +1,94 @@
+package convert
+
+import (
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/opcode"
+	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/value"
+)
+
+// Literal reads a value that needs no evaluation: a constant of the statement's text, with a sign perhaps. Strings alias the
+// statement. A hexadecimal or bit literal is a number to columns of numbers, and bytes to all others.
+func Literal(f *Field, node ast.ExprNode) (d datum.Datum, ok bool) {
+	switch n := node.(type) {
+	case *driver.ValueExpr:
+		if f.recodes(n) {
+			return d, false
+		}
+		return literalValue(f, n)
+	case *ast.ParenthesesExpr:
+		if v, isValue := n.Expr.(*driver.ValueExpr); isValue { // the binder limits deeper nesting
+			return Literal(f, v)
+		}
+	case *ast.UnaryOperationExpr:
+		if n.Op != opcode.Minus {
+			return d, false
+		}
+		if v, isValue := n.V.(*driver.ValueExpr); isValue {
+			return negative(v)
+		}
+	}
+	return d, false
+}
+
+func literalValue(f *Field, v *driver.ValueExpr) (d datum.Datum, ok bool) {
+	switch v.Kind() {
+	case driver.KindNull:
+		return datum.Datum{}, true
+	case driver.KindInt64:
+		return datum.NewInt64(v.GetInt64()), true
+	case driver.KindUint64:
+		return datum.NewUint64(v.GetUint64()), true
+	case driver.KindFloat32, driver.KindFloat64:
+		return datum.NewFloat64(v.GetFloat64()), true
+	case driver.KindString, driver.KindBytes:
+		return datum.NewBytes(v.GetBytes()), true
+	case driver.KindMysqlDecimal:
+		dec, _, err := value.ParseDecimal(v.GetMysqlDecimal().ToString())
+		return datum.NewDecimal(dec), err == nil
+	case driver.KindBinaryLiteral:
+		raw := v.GetBytes()
+		if f.IsNumeric() {
+			n, fits := BigEndian(raw)
+			return datum.NewUint64(n), fits
+		}
+		return datum.NewBytes(raw), true
+	}
+	return d, false
+}
+
+// AssignedExpr replaces a hexadecimal or bit literal that is assigned to a numeric column with its number.
+func AssignedExpr(f *Field, node ast.ExprNode) ast.ExprNode {
+	if d, ok := Literal(f, node); ok && d.Kind() == datum.Uint64 {
+		return ast.NewValueExpr(d.Uint64(), "", "")
+	}
+	return node
+}
+
+// IsNumeric reports whether a column holds numbers in a wide sense, BIT and YEAR among them.
+func (f *Field) IsNumeric() bool {
+	switch f.ft.Tp {
+	case column.TypeDate, column.TypeNewDate, column.TypeDatetime, column.TypeTimestamp, column.TypeDuration, column.TypeJSON:
+		return false
+	}
+	return f.Collator == nil
+}
+
+func negative(v *driver.ValueExpr) (d datum.Datum, ok bool) {
+	switch v.Kind() {
+	case driver.KindInt64:
+		n := v.GetInt64()
+		return datum.NewInt64(-n), n > 0
+	case driver.KindUint64: // beyond BIGINT, or its least value
+		return datum.NewDecimal(value.DecimalFromUint64(v.GetUint64()).Neg()), true
+	case driver.KindFloat32, driver.KindFloat64:
+		return datum.NewFloat64(-v.GetFloat64()), true
+	case driver.KindMysqlDecimal:
+		dec, _, err := value.ParseDecimal(v.GetMysqlDecimal().ToString())
+		return datum.NewDecimal(dec.Neg()), err == nil
+	}
+	return d, false
+}

@@ -1,0 +1,209 @@
+package load
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/exec/convert"
+	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/planner"
+)
+
+// loadAssigner runs the SET clause of LOAD DATA. The variables that fields go to are columns behind those of the table, so that
+// its expressions are translated once and not for each record.
+type loadAssigner struct {
+	builder *dml.RowBuilder
+	table   *dml.Table
+	vars    []datum.Datum
+	names   []string // of vars
+	set     []loadAssignment
+	group   loadGroup
+}
+
+// loadVariable is the type of the variables.
+var loadVariable = &tipb.FieldType{Tp: int32(column.TypeVarString), Flen: -1, Decimal: -1, Collate: -46, Charset: "utf8mb4"}
+
+type loadAssignment struct {
+	column int
+	def    *ast.DefaultExpr // instead of value
+	value  *dml.Expr
+	// copied is the variable whose text the column gets, -1 for other values. emptied: it gets NULL where that is empty.
+	copied  int
+	emptied bool
+	// grouped: value is computed for many records at once, see loadGroup. values are those of the group at hand, nil if it has to be done record by record.
+	grouped bool
+	values  arrow.Array
+	isText  bool // of the session's character set
+}
+
+// variable is the place of a user variable among those that fields go to.
+func (a *loadAssigner) variable(name string) int {
+	name = "@" + strings.ToLower(name)
+	for i, n := range a.names {
+		if n == name {
+			return i
+		}
+	}
+	a.names, a.vars = append(a.names, name), append(a.vars, datum.Datum{})
+	return len(a.names) - 1
+}
+
+// compile translates the clause, of which columns are the targets.
+func (a *loadAssigner) compile(table *dml.Table, builder *dml.RowBuilder, clause []*ast.Assignment, columns []int) error {
+	if len(clause) == 0 {
+		return nil
+	}
+	a.table, a.builder = table, builder
+	var variables []planner.Field
+	for _, name := range a.names {
+		variables = append(variables, planner.Field{Name: name, Type: loadVariable})
+	}
+	for i, item := range clause {
+		next := loadAssignment{column: columns[i], copied: a.copyOf(item.Expr)}
+		if next.copied < 0 {
+			next.copied = a.emptyAsNull(item.Expr)
+			next.emptied = next.copied >= 0
+		}
+		f := table.Fields[next.column]
+		if f.Generated != nil {
+			if err := builder.CheckGenerated(next.column, item.Expr); err != nil {
+				return err
+			}
+			continue
+		}
+		if def, ok := item.Expr.(*ast.DefaultExpr); ok {
+			next.def = def
+		} else {
+			node, _ := item.Expr.Accept(a)
+			var err error
+			if next.value, err = builder.Compile(convert.AssignedExpr(f, node.(ast.ExprNode)), variables); err != nil {
+				return err
+			}
+			ft := next.value.Type
+			next.isText = ft.Tp == column.TypeVarString && ft.Charset == "utf8mb4"
+			next.grouped = next.copied < 0 && a.group.reads(next.value, len(table.Fields))
+		}
+		a.set = append(a.set, next)
+	}
+	return nil
+}
+
+// Enter implements ast.Visitor.
+func (a *loadAssigner) Enter(n ast.Node) (ast.Node, bool) { return n, false }
+
+// Leave implements ast.Visitor: a variable that a field goes to becomes its column.
+func (a *loadAssigner) Leave(n ast.Node) (ast.Node, bool) {
+	v, ok := n.(*ast.VariableExpr)
+	if !ok || v.IsSystem || v.Value != nil {
+		return n, true
+	}
+	for _, name := range a.names {
+		if name == "@"+strings.ToLower(v.Name) {
+			return &ast.ColumnNameExpr{Name: &ast.ColumnName{Name: ast.NewCIStr(name)}}, true
+		}
+	}
+	return n, true
+}
+
+// emptyAsNull is the place of the variable that NULLIF compares with an empty text, as files without a word for NULL are loaded column by column; -1
+// for other expressions.
+func (a *loadAssigner) emptyAsNull(e ast.ExprNode) int {
+	call, ok := e.(*ast.FuncCallExpr)
+	if !ok || call.FnName.L != ast.Nullif || len(call.Args) != 2 {
+		return -1
+	}
+	empty, ok := call.Args[1].(ast.ValueExpr)
+	if !ok {
+		return -1
+	}
+	if text, ok := empty.GetValue().(string); !ok || text != "" {
+		return -1
+	}
+	return a.copyOf(call.Args[0])
+}
+
+// copyOf is the place of the variable that an expression consists of, -1 for others.
+func (a *loadAssigner) copyOf(e ast.ExprNode) int {
+	switch v := e.(type) {
+	case *ast.VariableExpr:
+		if !v.IsSystem && v.Value == nil {
+			return slices.Index(a.names, "@"+strings.ToLower(v.Name))
+		}
+	case *ast.ColumnNameExpr: // the loader of another part has been here, see Leave
+		return slices.Index(a.names, v.Name.Name.L)
+	}
+	return -1
+}
+
+// copyText assigns the text of a variable, without an expression. It reports false for text that some collation may take for an empty one, such as spaces.
+func (a *loadAssigner) copyText(r []datum.Datum, s *loadAssignment) (done bool, err error) {
+	if s.copied < 0 {
+		return false, nil
+	}
+	from := a.vars[s.copied]
+	if from.IsNull() || s.emptied && len(from.Bytes()) == 0 {
+		return true, a.builder.Assign(r, s.column, datum.Datum{}, s.value.Type)
+	}
+	if s.emptied && !hasLetter(from.Bytes()) {
+		return false, nil
+	}
+	return true, a.assign(r, s, from)
+}
+
+// assign brings a value to the column.
+func (a *loadAssigner) assign(r []datum.Datum, s *loadAssignment, d datum.Datum) error {
+	if s.isText && d.Kind() == datum.Bytes && a.table.Fields[s.column].ParseFast(&r[s.column], d.Bytes()) {
+		return nil
+	}
+	return a.builder.Assign(r, s.column, d, s.value.Type)
+}
+
+// hasLetter tells text with an ASCII letter or digit: no collation ignores these.
+func hasLetter(text []byte) bool {
+	return slices.ContainsFunc(text, func(c byte) bool { return c-'0' <= 9 || c|0x20-'a' < 26 })
+}
+
+// independent reports whether the rows of a part of the file can be made without those before them.
+func (a *loadAssigner) independent() bool {
+	return !slices.ContainsFunc(a.set, func(s loadAssignment) bool {
+		return s.copied < 0 && s.def == nil && !isOwn(s.value)
+	})
+}
+
+// run assigns to a record's row. Expressions see what those before them have assigned.
+func (a *loadAssigner) run(r []datum.Datum) error {
+	for i := range a.set {
+		if err := a.runOne(r, &a.set[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (a *loadAssigner) runOne(r []datum.Datum, s *loadAssignment) error {
+	if done, err := a.copyText(r, s); done || err != nil {
+		return err
+	}
+	if s.def != nil {
+		return a.builder.AssignDefault(r, s.column, s.def)
+	}
+	if s.values != nil {
+		return a.assign(r, s, a.group.value(s))
+	}
+	d, err := s.value.Eval(r, a.vars)
+	if err != nil {
+		return err
+	}
+	return a.assign(r, s, d)
+}
+
+// isOwn reports whether the value depends on the row alone.
+func isOwn(e *dml.Expr) bool {
+	return e.Plain != nil && (e.Plain.IsConstant() || e.Plain.IsFunctionOf(func(int) bool { return true }))
+}

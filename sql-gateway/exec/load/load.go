@@ -1,0 +1,388 @@
+package load
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/exec/convert"
+	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// A transaction of LOAD DATA ends with the chunk that brings it to so many rows or bytes: few enough bytes that one more
+// chunk of usual rows leaves it within one request. In two phases the same rows cost about half as much again, and the
+// commits, late by then, make the tables that were flushed meanwhile overlap.
+const (
+	flushRows  = 60_000
+	flushBytes = kvclient.PrewriteBytesMax - 1<<20
+)
+
+// Options adjust how a load writes its rows.
+type Options struct {
+	// Staging, when not nil, lets the load fill an empty table out of sight.
+	Staging *Staging
+	// batchRows are after how many rows the load commits; 0: flushRows.
+	batchRows uint64
+}
+
+// loader runs one LOAD DATA statement.
+type loader struct {
+	env      *dml.Env
+	opts     Options
+	table    *dml.Table
+	builder  *dml.RowBuilder
+	inserter *dml.Inserter   // nil in the loader of a part
+	rows     [][]datum.Datum // of the chunk
+	slab     []datum.Datum   // memory of rows
+	seen     uint64          // records before the chunk
+	staged   *stagedLoad     // nil: rows go to the transaction
+	scan     *loadScanner
+	text     loadText
+	into     []loadColumn // by field
+	assign   loadAssigner
+	pending  uint64 // rows since the last flush
+	// early are the rows up to the first flush: they may move to a stage then. decided: they have, or stay.
+	early   []dml.EncodedRow
+	decided bool
+}
+
+// loadColumn is where a field goes: a column or, if that is -1, a user variable.
+type loadColumn struct{ column, variable int }
+
+// Run reads r by the statement's FIELDS and LINES clauses. LOCAL works as IGNORE does: the sender cannot be asked again, so bad
+// values and duplicates are warnings. With env.Flush the rows go in transactions of some 60,000 rows or 7 MiB: after an
+// error those before it are committed, all of them up to some batch. But with opts.Staging an empty table gets all rows of a large file
+// at once, or none.
+func Run(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, r io.Reader, opts Options) (*dml.Result, error) {
+	own := *env // before newLoader adapts it: the loaders of parts do so, too
+	l, err := newLoader(ctx, env, stmt, r)
+	if err != nil {
+		return nil, err
+	}
+	handling := loadHandling(stmt)
+	l.opts, l.inserter = opts, dml.NewInserter(l.builder, handling, opts.Staging != nil)
+	before := env.WarningCount()
+	if stmt.IgnoreLines != nil {
+		if err := l.scan.skip(*stmt.IgnoreLines); err != nil {
+			return nil, err
+		}
+	}
+	if err := l.run(ctx, &own, stmt); err != nil {
+		return nil, l.abandon(ctx, err)
+	}
+	res, counts, skipped := l.inserter.Result(), l.inserter.Counts(), uint64(0)
+	if handling == ast.OnDuplicateKeyHandlingIgnore {
+		skipped = counts.Duplicates
+	}
+	res.Info = fmt.Sprintf("Records: %d  Deleted: %d  Skipped: %d  Warnings: %d",
+		counts.Rows, counts.Deleted, skipped, env.WarningCount()-before)
+	return res, nil
+}
+
+func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, r io.Reader) (*loader, error) {
+	if stmt.Format != nil && !strings.EqualFold(*stmt.Format, "delimited data") {
+		return nil, notSupported("LOAD DATA ... FORMAT " + *stmt.Format)
+	}
+	if len(stmt.Options) > 0 {
+		return nil, notSupported("LOAD DATA ... WITH")
+	}
+	table, stmt, err := dml.OpenLoadTable(env, stmt)
+	if err != nil {
+		return nil, err
+	}
+	lenient := loadHandling(stmt) == ast.OnDuplicateKeyHandlingIgnore || stmt.FileLocRef == ast.FileLocClient
+	if lenient {
+		env.Relax()
+	}
+	l := &loader{env: env, table: table, slab: make([]datum.Datum, 0, dml.ChunkRows*len(table.Fields))}
+	columns, assigned, err := l.columns(table, stmt)
+	if err != nil {
+		return nil, err
+	}
+	if l.builder, err = dml.NewRowBuilder(ctx, table, columns, env.Strict && !lenient); err != nil {
+		return nil, err
+	}
+	if err := l.assign.compile(table, l.builder, stmt.ColumnAssignments, assigned); err != nil {
+		return nil, err
+	}
+	format, err := loadFormatOf(stmt.FieldsInfo, stmt.LinesInfo, len(l.into))
+	if err != nil {
+		return nil, err
+	}
+	if l.text, err = newLoadText(r, stmt.Charset); err != nil {
+		return nil, err
+	}
+	l.scan = newLoadScanner(l.text, format)
+	return l, nil
+}
+
+func loadHandling(stmt *ast.LoadDataStmt) ast.OnDuplicateKeyHandlingType {
+	switch {
+	case stmt.OnDuplicate == ast.OnDuplicateKeyHandlingReplace:
+		return ast.OnDuplicateKeyHandlingReplace
+	case stmt.OnDuplicate == ast.OnDuplicateKeyHandlingIgnore || stmt.FileLocRef == ast.FileLocClient:
+		return ast.OnDuplicateKeyHandlingIgnore
+	}
+	return ast.OnDuplicateKeyHandlingError
+}
+
+func notSupported(what string) error {
+	return value.Errorf(value.CodeNotSupported, "This version of Scree doesn't yet support '%s'", what)
+}
+
+// columns resolves the list of columns and variables, and those that SET names. It returns all columns that get values, and those
+// of SET by themselves.
+func (l *loader) columns(table *dml.Table, stmt *ast.LoadDataStmt) (named, assigned []int, err error) {
+	find := func(name string) (int, error) {
+		if i := table.ColumnByName(name); i >= 0 {
+			return i, nil
+		}
+		return -1, convert.NewError(mysql.ErrBadField, name, "field list")
+	}
+	for _, c := range stmt.ColumnsAndUserVars {
+		if c.ColumnName == nil {
+			l.into = append(l.into, loadColumn{-1, l.assign.variable(c.UserVar.Name)})
+			continue
+		}
+		i, err := find(c.ColumnName.Name.O)
+		if err != nil {
+			return nil, nil, err
+		}
+		l.into, named = append(l.into, loadColumn{column: i}), append(named, i)
+	}
+	if len(l.into) == 0 {
+		for _, i := range table.Schema.Listed() {
+			l.into, named = append(l.into, loadColumn{column: i}), append(named, i)
+		}
+	}
+	l.ignoreGenerated(table)
+	for _, a := range stmt.ColumnAssignments {
+		i, err := find(a.Column.Name.O)
+		if err != nil {
+			return nil, nil, err
+		}
+		named, assigned = appendNew(named, i), append(assigned, i)
+	}
+	return named, assigned, nil
+}
+
+// ignoreGenerated lets the fields for generated columns pass, as MySQL does: files that SELECT ... INTO OUTFILE has written have them.
+func (l *loader) ignoreGenerated(table *dml.Table) {
+	for i, to := range l.into {
+		if to.column >= 0 && table.Fields[to.column].Generated != nil {
+			l.into[i] = loadColumn{-1, l.assign.variable("generated column")}
+		}
+	}
+}
+
+func appendNew(list []int, v int) []int {
+	for _, x := range list {
+		if x == v {
+			return list
+		}
+	}
+	return append(list, v)
+}
+
+// run loads the file: the first chunk here, and the rest in parts where that can be done. own and stmt are for the loaders of those.
+func (l *loader) run(ctx context.Context, own *dml.Env, stmt *ast.LoadDataStmt) error {
+	for {
+		fields, err := l.scan.next()
+		if errors.Is(err, io.EOF) {
+			return l.flush(ctx, true)
+		}
+		if err != nil {
+			return err
+		}
+		if err := l.record(fields); err != nil {
+			return err
+		}
+		if !l.full() {
+			continue
+		}
+		if err := l.flush(ctx, false); err != nil {
+			return err
+		}
+		l.scan.release()
+		if l.divisible() {
+			return l.runParts(ctx, own, stmt)
+		}
+	}
+}
+
+// abandon waits for the commit under way, so that nothing is written behind the back of the caller. It returns err, or the
+// commit's error, which is about rows before those of err. Rows that are in a stage are gone.
+func (l *loader) abandon(ctx context.Context, err error) error {
+	if l.staged != nil {
+		if failed := l.staged.close(ctx, false); failed != nil {
+			return errors.Join(err, failed)
+		}
+		return err
+	}
+	return l.inserter.Abort(ctx, err)
+}
+
+// next starts a row of the chunk, with defaults in it.
+func (l *loader) next() []datum.Datum {
+	from := len(l.slab)
+	l.slab = l.builder.AppendRow(l.slab)
+	r := l.slab[from:len(l.slab):len(l.slab)]
+	l.rows = append(l.rows, r)
+	return r
+}
+
+// full reports whether the chunk has to be written before the next row.
+func (l *loader) full() bool {
+	return len(l.rows) == dml.ChunkRows || l.table.HasTriggers && len(l.rows) > 0
+}
+
+// flush writes the loader's own chunk and empties it.
+func (l *loader) flush(ctx context.Context, end bool) error {
+	rows := l.rows
+	l.rows, l.slab = l.rows[:0], l.slab[:0]
+	return l.write(ctx, rows, nil, end)
+}
+
+// write writes a chunk, and commits if it is time to or at the end. keys is empty, or has the encoded form of rows.
+func (l *loader) write(ctx context.Context, rows [][]datum.Datum, keys []dml.EncodedRow, end bool) error {
+	l.pending += uint64(len(rows))
+	l.seen += uint64(len(rows))
+	if err := l.inserter.Write(ctx, rows, keys); err != nil {
+		return err
+	}
+	if l.staged != nil {
+		if end {
+			return l.publish(ctx)
+		}
+		return ctx.Err()
+	}
+	if l.opts.Staging != nil && !l.decided {
+		l.early = append(l.early, l.inserter.Encoded()...)
+	}
+	if l.env.Flush == nil || !end && l.pending < cmp.Or(l.opts.batchRows, flushRows) && l.env.Txn.Bytes() < flushBytes {
+		return ctx.Err()
+	}
+	l.pending = 0
+	if !end && !l.decided {
+		if err := l.startStage(ctx); err != nil || l.staged != nil {
+			return err
+		}
+	}
+	if err := l.inserter.Commit(ctx); err != nil || !end {
+		return err
+	}
+	return l.inserter.Wait(ctx)
+}
+
+// record makes a row of a record.
+func (l *loader) record(fields []loadField) error {
+	conv := l.builder.Converter
+	conv.Row = int(l.seen) + len(l.rows) + 1
+	if conv.Row == 1 {
+		l.checkReturn(fields)
+	}
+	r := l.next()
+	for i, to := range l.into {
+		if i >= len(fields) {
+			if err := l.missing(r, l.into[i:]); err != nil {
+				return err
+			}
+			break
+		}
+		if to.column >= 0 && quickField(l.table.Fields[to.column], &r[to.column], &fields[i]) {
+			continue
+		}
+		if err := l.field(r, to, fields[i]); err != nil {
+			return err
+		}
+	}
+	if more := fields[min(len(l.into), len(fields)):]; len(more) > 1 || len(more) == 1 && (more[0].null || len(more[0].text) > 0) { // a separator may end the line
+		if err := conv.Report(convert.NewError(mysql.ErrWarnTooManyRecords, conv.Row)); err != nil {
+			return err
+		}
+	}
+	return l.assign.run(r)
+}
+
+// quickField is Field.ParseFast for a field, which may be NULL.
+func quickField(f *convert.Field, dst *datum.Datum, from *loadField) bool {
+	if !from.null {
+		return f.ParseFast(dst, from.text)
+	}
+	*dst = datum.Datum{}
+	return !f.NotNull
+}
+
+// field converts what is not converted quickly.
+func (l *loader) field(r []datum.Datum, to loadColumn, from loadField) (err error) {
+	switch {
+	case to.column < 0 && from.null:
+		l.assign.vars[to.variable] = datum.Datum{}
+		return nil
+	case to.column < 0:
+		l.assign.vars[to.variable] = datum.NewBytes(from.text)
+		return nil
+	case from.null:
+		return l.builder.Assign(r, to.column, datum.Datum{}, nil)
+	}
+	if from.text, err = l.text.field(l.builder.Converter, l.table.Fields[to.column], from.text); err != nil {
+		return err
+	}
+	return l.builder.Assign(r, to.column, datum.NewBytes(from.text), nil)
+}
+
+// checkReturn warns of a file whose lines end with \r\n where the statement has them end with \n. As in MySQL the \r belongs to
+// the last field then, and text keeps it.
+func (l *loader) checkReturn(fields []loadField) {
+	last := len(fields) - 1
+	if last >= len(l.into) || string(l.scan.lineEnd) != "\n" || !bytes.HasSuffix(fields[last].text, []byte("\r")) {
+		return
+	}
+	if to := l.into[last].column; to < 0 || l.table.Fields[to].Collator != nil {
+		l.builder.Converter.Warnings.Add(value.Errorf(mysql.ErrUnknown,
+			`The file's lines end with \r\n, and the last column keeps the \r: LINES TERMINATED BY '\r\n' leaves it out`))
+	}
+}
+
+// missing fills the columns for which a record has no fields.
+func (l *loader) missing(r []datum.Datum, rest []loadColumn) error {
+	conv := l.builder.Converter
+	for _, to := range rest {
+		if to.column < 0 {
+			l.assign.vars[to.variable] = datum.Datum{}
+			continue
+		}
+		if err := conv.Report(convert.NewError(mysql.ErrWarnTooFewRecords, conv.Row)); err != nil {
+			return err
+		}
+		r[to.column] = l.missingValue(to.column)
+	}
+	return nil
+}
+
+// missingValue is the value of a column for which a record has no field. As in MySQL it is not the DEFAULT, but the zero of the
+// type, or NULL in a nullable column without a constant default.
+func (l *loader) missingValue(offset int) datum.Datum {
+	f := l.table.Fields[offset]
+	constant := f.HasDefault && !f.DefaultNull && f.DefaultExpr == "" && f.DefaultGenerated == ""
+	switch {
+	case f.Type.Flag&column.FlagAutoIncr != 0 || !f.NotNull && !constant:
+		return datum.Datum{}
+	case f.Type.Tp == column.TypeTimestamp && f.NotNull:
+		return l.table.Now(offset)
+	case f.Type.Tp == column.TypeEnum:
+		return datum.NewUint64(0)
+	}
+	return convert.ImplicitDefault(f)
+}
