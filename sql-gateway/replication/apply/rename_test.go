@@ -1,17 +1,19 @@
-package session
+package apply
 
 import (
 	"testing"
 
+	"github.com/pingcap/tidb/pkg/parser"
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	_ "github.com/pingcap/tidb/pkg/parser/test_driver" // literals of the parser
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/sql-gateway/exec/program"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
 // A statement names databases in its text as the filter does, and nothing else is touched that is called the same.
 func TestDatabaseNames(t *testing.T) {
-	ses := testServer.newReplicaSession().(*replicaSession).ses
-	defer ses.Close()
 	f := &replica.Filter{RewriteDB: [][2]string{{"shop", "my shop"}}}
 	for text, want := range map[string]string{
 		"CREATE DATABASE IF NOT EXISTS shop /* shop */ CHARACTER SET utf8mb4": "CREATE DATABASE IF NOT EXISTS `my shop` /* shop */ CHARACTER SET utf8mb4",
@@ -23,10 +25,19 @@ func TestDatabaseNames(t *testing.T) {
 		"RENAME TABLE shop.a TO other.a":                                                "RENAME TABLE `my shop`.a TO other.a",
 		"DROP TABLE a":                                                                  "DROP TABLE a",
 	} {
-		nodes, err := ses.syntax(text)
-		require.NoError(t, err, text)
 		names := &databaseNames{filter: f}
-		require.True(t, isReplicated(nodes[0], "shop", names), text)
-		require.Equal(t, want, names.in(text, ses.parser.mode))
+		require.True(t, isReplicated(parse(t, text), ChangesSchema, "shop", names), text)
+		require.Equal(t, want, names.in(text, 0))
 	}
+}
+
+func parse(t *testing.T, text string) ast.StmtNode {
+	if program.KindOf(text, 0) != "" {
+		stmt, _, err := program.Read(text, program.Options{})
+		require.NoError(t, err, text)
+		return stmt
+	}
+	stmt, err := parser.New().ParseOneStmt(text, "", "")
+	require.NoError(t, err, text)
+	return stmt
 }

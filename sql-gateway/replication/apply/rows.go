@@ -1,4 +1,4 @@
-package session
+package apply
 
 import (
 	"context"
@@ -19,15 +19,6 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// replicaSession applies what a replication source has done. Rows are changed by prepared statements that name them by their keys.
-type replicaSession struct {
-	ses        *Session
-	statements map[rowsKey]*rowsStatement
-	checks     bool // foreign_key_checks
-}
-
-var _ replica.Session = (*replicaSession)(nil)
-
 // rowsKey is what the text of a statement depends on.
 type rowsKey struct {
 	kind      replica.ChangeKind
@@ -36,44 +27,30 @@ type rowsKey struct {
 	missing   string // columns that the log lacks
 }
 
-// newReplicaSession makes a session that writes while super_read_only is on, as MySQL's replicas do.
-func (s *Server) newReplicaSession() replica.Session {
-	txns := *s.txns
-	txns.ReadOnly = func() bool { return false }
-	r := &replicaSession{ses: newSessionIn(s, &txns, nil), statements: make(map[rowsKey]*rowsStatement), checks: true}
-	r.ses.replicates, r.ses.quiet = true, true
-	r.setForRows()
-	return r
-}
-
 // setForRows has values be taken as they are, and refused if they do not fit.
-func (r *replicaSession) setForRows() {
-	for name, val := range map[string]string{
-		"sql_mode": "STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES", "time_zone": "+00:00", "foreign_key_checks": onIf(r.checks), "autocommit": "ON",
+func (a *Applier) setForRows() {
+	a.ses.Configure(map[string]string{
+		"sql_mode": "STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES", "time_zone": "+00:00", "foreign_key_checks": onOff(a.checks), "autocommit": "ON",
 		"sql_safe_updates": "OFF", "tidb_dml_type": "standard", "timestamp": "0", "transaction_read_only": "OFF", "sql_require_primary_key": "OFF",
-	} {
-		r.ses.vars.Set(name, val)
-	}
-	r.ses.setMode(r.ses.vars.Text("sql_mode"))
-	r.ses.location = time.UTC
+	}, time.UTC)
 }
 
-// Close implements replica.Session.
-func (r *replicaSession) Close() { r.ses.Close() }
+// maxAttempts is how often a transaction is tried that others are in the way of, as replica_transaction_retries says in MySQL.
+const maxAttempts = 10
 
-// replicaAttempts is how often a transaction is tried that others are in the way of, as replica_transaction_retries says in MySQL.
-const replicaAttempts = 10
+// retryPause is the base of the exponential backoff between attempts.
+const retryPause = 2 * time.Millisecond
 
 // Apply implements replica.Session. It waits for the locks of others once they were in its way.
-func (r *replicaSession) Apply(ctx context.Context, t *replica.Transaction, record replica.Record) error {
+func (a *Applier) Apply(ctx context.Context, t *replica.Transaction, record replica.Record) error {
 	mode := transaction.Optimistic
 	for attempt := 1; ; attempt++ {
-		err := r.apply(ctx, t, record, mode)
+		err := a.apply(ctx, t, record, mode)
 		if err == nil {
 			return nil
 		}
-		r.ses.txn.Rollback()
-		if attempt == replicaAttempts || !retryable(err) || ctx.Err() != nil {
+		a.ses.Txn().Rollback()
+		if attempt == maxAttempts || !a.ses.Retryable(err) || ctx.Err() != nil {
 			return err
 		}
 		mode = transaction.Pessimistic
@@ -86,15 +63,15 @@ func (r *replicaSession) Apply(ctx context.Context, t *replica.Transaction, reco
 	}
 }
 
-func (r *replicaSession) apply(ctx context.Context, t *replica.Transaction, record replica.Record, mode transaction.Mode) error {
-	txn := r.ses.txn
+func (a *Applier) apply(ctx context.Context, t *replica.Transaction, record replica.Record, mode transaction.Mode) error {
+	txn := a.ses.Txn()
 	if err := txn.Begin(ctx, mode, "OFF"); err != nil {
 		return err
 	}
 	for rest := t.Changes; len(rest) > 0; {
 		n := together(rest)
-		if err := r.change(ctx, rest[:n]); err != nil {
-			return describeRowError(ctx, t, &rest[0], err)
+		if err := a.change(ctx, rest[:n]); err != nil {
+			return a.describeRowError(ctx, t, &rest[0], err)
 		}
 		rest = rest[n:]
 	}
@@ -107,7 +84,7 @@ func (r *replicaSession) apply(ctx context.Context, t *replica.Transaction, reco
 	}
 	if err := txn.Commit(ctx); err != nil {
 		if len(t.Changes) > 0 {
-			return describeRowError(ctx, t, &t.Changes[0], err)
+			return a.describeRowError(ctx, t, &t.Changes[0], err)
 		}
 		return err
 	}
@@ -154,13 +131,13 @@ func isLike(a, b *replica.Change) bool {
 }
 
 // change makes changes of one kind.
-func (r *replicaSession) change(ctx context.Context, changes []replica.Change) error {
+func (a *Applier) change(ctx context.Context, changes []replica.Change) error {
 	first := &changes[0]
-	if r.checks != first.ForeignKeyChecks {
-		r.checks = first.ForeignKeyChecks
-		r.ses.vars.Set("foreign_key_checks", onIf(r.checks))
+	if a.checks != first.ForeignKeyChecks {
+		a.checks = first.ForeignKeyChecks
+		a.ses.Configure(map[string]string{"foreign_key_checks": onOff(a.checks)}, time.UTC)
 	}
-	st, err := r.statement(first, len(changes))
+	st, err := a.statement(first, len(changes))
 	if err != nil {
 		return err
 	}
@@ -170,9 +147,7 @@ func (r *replicaSession) change(ctx context.Context, changes []replica.Change) e
 			return err
 		}
 	}
-	own := ownStatement{r.ses, st.prepared.with(nil)}
-	own.effect = writesRows
-	_, affected, err := own.run(ctx, params...)
+	affected, err := st.prepared(ctx, params)
 	if err == nil && affected == 0 && first.Kind != replica.Insert {
 		err = sqlerr.New(mysql.ErrKeyNotFound, first.Table)
 	}
@@ -180,11 +155,11 @@ func (r *replicaSession) change(ctx context.Context, changes []replica.Change) e
 }
 
 // describeRowError says where in the source's log the change is that failed, as MySQL does.
-func describeRowError(ctx context.Context, t *replica.Transaction, c *replica.Change, err error) error {
-	if retryable(err) || isUndetermined(err) || ctx.Err() != nil {
+func (a *Applier) describeRowError(ctx context.Context, t *replica.Transaction, c *replica.Change, err error) error {
+	if a.ses.Retryable(err) || isUndetermined(err) || ctx.Err() != nil {
 		return err
 	}
-	e := toSQLError(ctx, err)
+	e := a.ses.SQLError(ctx, err)
 	return errors.Join(sqlError(e.Code, "Could not execute %s event on table %s.%s; %s, Error_code: %d; the event's source log %s, end_log_pos %d",
 		c.Kind, c.DB, c.Table, e.Message, e.Code, t.End.File, t.End.Pos), err)
 }
@@ -193,7 +168,7 @@ func describeRowError(ctx context.Context, t *replica.Transaction, c *replica.Ch
 type rowsStatement struct {
 	table    *schema.Table
 	logged   []*schema.Column
-	prepared *prepared
+	prepared Prepared
 	// after are the columns that are written, before those that a row is found by.
 	after, before []int
 	// twice: the columns of before whose value is asked for a second time.
@@ -201,18 +176,18 @@ type rowsStatement struct {
 }
 
 // statement gives the statement for a change, which is made again when the table was altered.
-func (r *replicaSession) statement(c *replica.Change, rows int) (*rowsStatement, error) {
+func (a *Applier) statement(c *replica.Change, rows int) (*rowsStatement, error) {
 	key := rowsKey{c.Kind, c.DB, c.Table, rows, ""}
 	for _, row := range []*replica.Row{c.Before, c.After} {
 		if row != nil {
 			key.missing += row.Missing() + ";"
 		}
 	}
-	t, err := r.ses.srv.catalog.Current().BaseTable(c.DB, c.Table)
+	t, err := a.catalog.Current().BaseTable(c.DB, c.Table)
 	if err != nil {
 		return nil, err
 	}
-	if have := r.statements[key]; have != nil && have.table == t {
+	if have := a.statements[key]; have != nil && have.table == t {
 		return have, nil
 	}
 	st := &rowsStatement{table: t, logged: replica.Logged(t), twice: make(map[int]bool)}
@@ -220,14 +195,10 @@ func (r *replicaSession) statement(c *replica.Change, rows int) (*rowsStatement,
 	if err != nil {
 		return nil, err
 	}
-	nodes, err := r.ses.syntax(text)
-	if err != nil {
+	if st.prepared, err = a.ses.Prepare(text); err != nil {
 		return nil, fmt.Errorf("%s: %w", text, err)
 	}
-	st.prepared = &prepared{s: r.ses, node: nodes[0], text: text, digest: r.ses.srv.insight.Digest(text, r.ses.parser.mode)}
-	st.prepared.markers = numberMarkers(nodes[0])
-	st.prepared.kept.key = planKey{text, r.ses.reading()}
-	r.statements[key] = st
+	a.statements[key] = st
 	return st, nil
 }
 

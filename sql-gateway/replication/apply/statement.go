@@ -1,10 +1,9 @@
-package session
+package apply
 
 import (
 	"cmp"
 	"context"
 	"errors"
-	"reflect"
 	"strconv"
 	"strings"
 	"time"
@@ -21,58 +20,55 @@ import (
 )
 
 // Execute implements replica.Session.
-func (r *replicaSession) Execute(ctx context.Context, st *replica.Statement, f *replica.Filter, record replica.Record) error {
-	r.setFor(st)
-	defer r.setForRows()
-	nodes, err := r.ses.syntax(st.Text)
-	if err != nil || len(nodes) != 1 {
-		return describeStatementError(ctx, st, st.Text, err)
+func (a *Applier) Execute(ctx context.Context, st *replica.Statement, f *replica.Filter, record replica.Record) error {
+	a.setFor(st)
+	defer a.setForRows()
+	s, err := a.ses.Parse(st.Text)
+	if err != nil || s == nil {
+		return a.describeStatementError(ctx, st, st.Text, err)
 	}
-	s, names := newStatement(nodes[0]), &databaseNames{filter: f}
-	s.effect = effects[reflect.TypeOf(s.node)]
-	s.text = st.Text
+	node, kind, names := s.Node(), s.Kind(), &databaseNames{filter: f}
 	switch {
-	case s.effect == writesRows:
+	case kind == ChangesRows:
 		return sqlError(mysql.ErrNotSupportedYet, "The source has logged a change of rows as a statement: set its binlog_format to ROW, and copy the data anew. The statement: %s", st.Text)
-	case s.effect != definesSchema && !changesAccounts(s.node), isTemporaryDDL(s.node), !isReplicated(s.node, st.DB, names):
+	case kind == Other, isTemporaryDDL(node), !isReplicated(node, kind, st.DB, names):
 		return nil // ANALYZE, FLUSH and the like are the source's own affairs
 	}
-	s.text = names.in(st.Text, r.ses.parser.mode)
-	if create, ok := s.node.(*program.CreateStmt); ok && create.Kind == program.Event && create.Status != "DISABLED" && (!create.Alters || create.Status != "") {
+	_, mode := a.ses.SQLMode()
+	text := names.in(st.Text, mode)
+	if create, ok := node.(*program.CreateStmt); ok && create.Kind == program.Event && create.Status != "DISABLED" && (!create.Alters || create.Status != "") {
 		create.Status = "SLAVESIDE_DISABLED" // what the event does comes from the source
 	}
 	if st.MariaDB {
-		keepDocumentsAsText(s.node)
+		keepDocumentsAsText(node)
 	}
 	ctx = catalog.WithRecord(ctx, func(ctx context.Context, txn catalog.Txn) error { return record(ctx, txn) })
 	for attempt := 1; ; attempt++ {
-		_, _, err = (&ownStatement{r.ses, s}).run(ctx)
+		err = s.Run(ctx, text)
 		if err == nil {
 			return nil
 		}
-		r.ses.txn.Rollback()
-		if attempt == replicaAttempts || toSQLError(ctx, err).Code != mysql.ErrLockWaitTimeout || ctx.Err() != nil {
-			hideSecrets(s, r.ses.parser.mode)
-			return describeStatementError(ctx, st, s.text, err)
+		a.ses.Txn().Rollback()
+		if attempt == maxAttempts || a.ses.SQLError(ctx, err).Code != mysql.ErrLockWaitTimeout || ctx.Err() != nil {
+			return a.describeStatementError(ctx, st, s.Redacted(), err)
 		}
 	}
 }
 
 // describeStatementError names the statement, as MySQL does.
-func describeStatementError(ctx context.Context, st *replica.Statement, text string, err error) error {
+func (a *Applier) describeStatementError(ctx context.Context, st *replica.Statement, text string, err error) error {
 	if err == nil {
 		return sqlError(mysql.ErrParse, "the source has logged several statements as one: %s", text)
 	}
 	if ctx.Err() != nil || isUndetermined(err) || errors.Is(err, replica.ErrTakenOver) {
 		return err
 	}
-	e := toSQLError(ctx, err)
+	e := a.ses.SQLError(ctx, err)
 	return sqlError(e.Code, "Error '%s' on query. Default database: '%s'. Query: '%s'", e.Message, st.DB, text)
 }
 
 // setFor gives the session the variables that the statement ran with.
-func (r *replicaSession) setFor(st *replica.Statement) {
-	s := r.ses
+func (a *Applier) setFor(st *replica.Statement) {
 	collation := func(id uint16) (name, charset string) {
 		if c, ok := value.CollationByID(int32(id)); ok && id != 0 {
 			return c.Name, c.Charset
@@ -87,21 +83,21 @@ func (r *replicaSession) setFor(st *replica.Statement) {
 	}
 	mode, _, err := sysvar.ParseSQLMode(strconv.FormatUint(st.SQLMode, 10))
 	if err != nil {
-		mode = s.vars.Text("sql_mode")
+		mode, _ = a.ses.SQLMode()
 	}
 	vars := map[string]string{
-		"sql_mode": mode, "time_zone": zone, "foreign_key_checks": onIf(st.ForeignKeyChecks), "timestamp": strconv.FormatInt(st.Time.Unix(), 10),
+		"sql_mode": mode, "time_zone": zone, "foreign_key_checks": onOff(st.ForeignKeyChecks), "timestamp": strconv.FormatInt(st.Time.Unix(), 10),
 		"character_set_connection": set, "collation_connection": connection, "character_set_server": serverSet, "collation_server": server,
 	}
 	if st.UTF8MB4 != 0 {
 		vars["default_collation_for_utf8mb4"], _ = collation(st.UTF8MB4)
 	}
-	for name, val := range vars {
-		s.vars.Set(name, val)
+	location, err := sysvar.ParseZone(zone)
+	if err != nil {
+		location = value.SystemZone()
 	}
-	s.setMode(s.vars.Text("sql_mode"))
-	s.location = zoneOf(zone)
-	s.setDB(st.DB)
+	a.ses.Configure(vars, location)
+	a.ses.SetDatabase(st.DB)
 }
 
 // keepDocumentsAsText has new columns be what JSON means to MariaDB, whose documents keep their spaces.
@@ -135,7 +131,7 @@ func isTemporaryDDL(node ast.StmtNode) bool {
 }
 
 // isReplicated reports whether the filter lets a statement pass, and has it name databases as they are called here. Accounts are in the database mysql.
-func isReplicated(node ast.StmtNode, db string, to *databaseNames) bool {
+func isReplicated(node ast.StmtNode, kind Kind, db string, to *databaseNames) bool {
 	f := to.filter
 	switch n := node.(type) {
 	case *ast.CreateDatabaseStmt:
@@ -157,11 +153,11 @@ func isReplicated(node ast.StmtNode, db string, to *databaseNames) bool {
 		}
 		return f.HasDatabase(cmp.Or(n.Name.DB, n.Table.DB, db))
 	}
-	if changesAccounts(node) {
+	if kind == ChangesAccounts {
 		return f.HasDatabase("mysql")
 	}
 	passes, found := false, false
-	names(node, func(name *ast.TableName) bool {
+	node.Accept(tableVisitor(func(name *ast.TableName) {
 		if name.Schema.O != "" {
 			name.Schema = ast.NewCIStr(to.here(name.Schema.O, name.Name.O))
 		}
@@ -169,18 +165,31 @@ func isReplicated(node ast.StmtNode, db string, to *databaseNames) bool {
 			passes = passes || f.HasTable(cmp.Or(name.Schema.O, db), name.Name.O)
 		}
 		found = true
-		return false
-	})
+	}))
 	return passes || !found && f.HasDatabase(db)
 }
+
+// tableVisitor is called for each table name in a syntax tree.
+type tableVisitor func(*ast.TableName)
+
+// Enter implements ast.Visitor.
+func (v tableVisitor) Enter(n ast.Node) (ast.Node, bool) {
+	if name, ok := n.(*ast.TableName); ok {
+		v(name)
+	}
+	return n, false
+}
+
+// Leave implements ast.Visitor.
+func (v tableVisitor) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 // ddlPoll is how often a schema change is looked at that was accepted before the channel was started.
 const ddlPoll = 100 * time.Millisecond
 
 // Await implements replica.Session.
-func (r *replicaSession) Await(ctx context.Context, st *replica.Statement) (done bool, err error) {
+func (a *Applier) Await(ctx context.Context, st *replica.Statement) (done bool, err error) {
 	for {
-		jobs, err := r.ses.srv.catalog.Jobs(ctx)
+		jobs, err := a.catalog.Jobs(ctx)
 		if err != nil {
 			return false, err
 		}

@@ -1,0 +1,124 @@
+package session
+
+import (
+	"context"
+	"reflect"
+	"time"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/replication/apply"
+	"github.com/scree-db/scree/sql-gateway/replication/replica"
+)
+
+// replicaSession adapts a Session for package apply.
+type replicaSession struct{ s *Session }
+
+var _ apply.Session = replicaSession{}
+
+// newReplicaSession returns a session for a worker of a replication channel. It writes while super_read_only is on, as MySQL's
+// replicas do.
+func (s *Server) newReplicaSession() replica.Session {
+	txns := *s.txns
+	txns.ReadOnly = func() bool { return false }
+	ses := newSessionIn(s, &txns, nil)
+	ses.replicates, ses.quiet = true, true
+	return apply.New(replicaSession{ses}, s.catalog)
+}
+
+// Txn implements apply.Session.
+func (r replicaSession) Txn() *transaction.State { return r.s.txn }
+
+// SQLMode implements apply.Session.
+func (r replicaSession) SQLMode() (string, mysql.SQLMode) {
+	return r.s.vars.Text("sql_mode"), r.s.parser.mode
+}
+
+// Configure implements apply.Session.
+func (r replicaSession) Configure(vars map[string]string, zone *time.Location) {
+	for name, val := range vars {
+		r.s.vars.Set(name, val)
+	}
+	if _, changed := vars["sql_mode"]; changed {
+		r.s.setMode(r.s.vars.Text("sql_mode"))
+	}
+	r.s.location = zone
+}
+
+// SetDatabase implements apply.Session.
+func (r replicaSession) SetDatabase(name string) { r.s.setDB(name) }
+
+// Prepare implements apply.Session.
+func (r replicaSession) Prepare(text string) (apply.Prepared, error) {
+	s := r.s
+	nodes, err := s.syntax(text)
+	if err != nil {
+		return nil, err
+	}
+	p := &prepared{s: s, node: nodes[0], text: text, digest: s.srv.insight.Digest(text, s.parser.mode)}
+	p.markers = numberMarkers(nodes[0])
+	p.kept.key = planKey{text, s.reading()}
+	return func(ctx context.Context, params []wire.Param) (uint64, error) {
+		own := ownStatement{s, p.with(nil)}
+		own.effect = writesRows
+		_, affected, err := own.run(ctx, params...)
+		return affected, err
+	}, nil
+}
+
+// Parse implements apply.Session.
+func (r replicaSession) Parse(text string) (apply.Statement, error) {
+	nodes, err := r.s.syntax(text)
+	if err != nil || len(nodes) != 1 {
+		return nil, err
+	}
+	st := newStatement(nodes[0])
+	st.effect = effects[reflect.TypeOf(st.node)]
+	return replicaStatement{&ownStatement{r.s, st}}, nil
+}
+
+// SQLError implements apply.Session.
+func (replicaSession) SQLError(ctx context.Context, err error) *mysql.SQLError {
+	return toSQLError(ctx, err)
+}
+
+// Retryable implements apply.Session.
+func (replicaSession) Retryable(err error) bool { return retryable(err) }
+
+// Close implements apply.Session.
+func (r replicaSession) Close() { r.s.Close() }
+
+// replicaStatement is a statement from the source's binary log.
+type replicaStatement struct{ own *ownStatement }
+
+// Node implements apply.Statement.
+func (r replicaStatement) Node() ast.StmtNode { return r.own.node }
+
+// Kind implements apply.Statement.
+func (r replicaStatement) Kind() apply.Kind {
+	switch {
+	case r.own.effect == writesRows:
+		return apply.ChangesRows
+	case changesAccounts(r.own.node):
+		return apply.ChangesAccounts
+	case r.own.effect == definesSchema:
+		return apply.ChangesSchema
+	}
+	return apply.Other
+}
+
+// Run implements apply.Statement.
+func (r replicaStatement) Run(ctx context.Context, text string) error {
+	r.own.text = text
+	_, _, err := r.own.run(ctx)
+	return err
+}
+
+// Redacted implements apply.Statement.
+func (r replicaStatement) Redacted() string {
+	hideSecrets(r.own.statement, r.own.s.parser.mode)
+	return r.own.text
+}
