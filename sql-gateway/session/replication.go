@@ -8,12 +8,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
@@ -27,9 +25,13 @@ const replicaPartBytes = 16 << 20
 
 // newReplication makes what runs the channels of this gateway.
 func (s *Server) newReplication() *replica.Manager {
-	leases := replicaLeases{member: s.member, held: make(map[string]*coordination.Locks)}
+	election := s.member.NewLockElection()
 	return replica.NewManager(replica.Options{
-		ID: s.cfg.GatewayID, Cluster: s.member.Cluster, Client: s.client, Lead: leases.take, Leave: leases.release, Dial: replica.DialSource(s.log, replicaPartBytes),
+		ID: s.cfg.GatewayID, Cluster: s.member.Cluster, Client: s.client, Dial: replica.DialSource(s.log, replicaPartBytes),
+		Lead: func(ctx context.Context, channel string) (bool, error) {
+			return election.Campaign(ctx, replicaLock+channel)
+		},
+		Leave:   func(_ context.Context, channel string) { election.Resign(replicaLock + channel) },
 		Session: s.newReplicaSession, Workers: func() int { return int(max(s.globals.Int("replica_parallel_workers"), 1)) }, Now: time.Now, Logger: s.log,
 		Table: s.replicaTable,
 		Failure: func(ctx context.Context, err error) (uint16, string) {
@@ -58,33 +60,6 @@ func (s *Server) replicaTable(db, name string) *schema.Table {
 		return nil
 	}
 	return t
-}
-
-// replicaLeases are the locks of the channels that run here.
-type replicaLeases struct {
-	member *coordination.Member
-	mu     sync.Mutex
-	held   map[string]*coordination.Locks
-}
-
-func (l *replicaLeases) take(ctx context.Context, channel string) (bool, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	locks := l.member.Locks(0)
-	got, err := locks.Get(ctx, replicaLock+channel, 0)
-	if got {
-		l.held[channel] = locks
-	}
-	return got, err
-}
-
-func (l *replicaLeases) release(_ context.Context, channel string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if locks := l.held[channel]; locks != nil {
-		locks.ReleaseAll()
-		delete(l.held, channel)
-	}
 }
 
 // channelControl are the statements about channels.

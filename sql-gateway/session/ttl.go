@@ -14,7 +14,6 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/internal/ratelimit"
 	"github.com/scree-db/scree/internal/sqlquote"
-	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/cluster/ttlworker"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -28,23 +27,11 @@ const ttlLock = "TTL"
 func (s *Server) runTTL(ctx context.Context) { ttlworker.New(s.ttlOptions(time.Now)).Run(ctx) }
 
 func (s *Server) ttlOptions(now func() time.Time) ttlworker.Options {
-	var locks *coordination.Locks
+	election := s.member.NewLockElection()
 	var deletes ratelimit.Bucket // shared by all jobs of the gateway
 	return ttlworker.Options{
 		ID: s.cfg.GatewayID, Client: s.client, Now: now, Logger: s.log, Tables: s.expiringTables, Settings: s.ttlSettings,
-		Leads: func(ctx context.Context) (bool, error) {
-			if s.member == nil { // there is no other gateway
-				return true, nil
-			}
-			if locks == nil {
-				locks = s.member.Locks(0)
-			}
-			leads, err := locks.Get(ctx, ttlLock, 0)
-			if err != nil {
-				locks = nil // its lease may be over
-			}
-			return leads, err
-		},
+		Leads: func(ctx context.Context) (bool, error) { return election.Campaign(ctx, ttlLock) },
 		Delete: func(ctx context.Context, t ttlworker.Table, job ttlworker.Progress) error {
 			table := s.catalog.Current().ByID(t.ID)
 			if table == nil || table.TTL == nil {

@@ -12,4 +12,6 @@
 // Gateways and locks are attached to the lease of a Member: they expire soon after its process has died, and go at once when it
 // shuts down or is started again. (A pessimistic lock on a key would not do for a user-level lock: the crash of a store drops it.)
 // Variables stay.
+//
+// Election and LockElection choose the gateway that runs a background job.
 package coordination

@@ -9,7 +9,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
-	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -27,23 +27,19 @@ type state struct {
 	SafePoint uint64 `json:"safe_point"` // of the last run
 }
 
-// errNotLeader ends an update of the state.
-var errNotLeader = errors.New("another gateway holds the lease")
+// election elects the gateway that collects garbage.
+func (w *Worker) election() *coordination.Election[state] {
+	return &coordination.Election[state]{
+		ID: w.o.ID, TTL: leaseTime, RenewWithin: leaseTime / 2, Modify: w.update,
+		Lease: func(s *state) (*string, *uint64) { return &s.Leader, &s.Expires },
+	}
+}
 
 // lead takes or renews the lease if it can be had.
-func (w *Worker) lead(ctx context.Context, now uint64) (s state, leads bool, err error) {
-	s, err = w.update(ctx, func(s *state) (write bool, err error) {
-		switch mine := s.Leader == w.o.ID; {
-		case !mine && s.Expires > now:
-			return false, errNotLeader
-		case mine && tso.Sub(s.Expires, leaseTime/2) > now:
-			return false, nil
-		}
-		s.Leader, s.Expires = w.o.ID, tso.Add(now, leaseTime)
-		return true, nil
-	})
+func (w *Worker) lead(ctx context.Context, now uint64) (s *state, leads bool, err error) {
+	s, _, err = w.election().Campaign(ctx, now)
 	var conflict *kvclient.WriteConflictError
-	if errors.Is(err, errNotLeader) || errors.As(err, &conflict) {
+	if errors.Is(err, coordination.ErrNotLeader) || errors.As(err, &conflict) {
 		return s, false, nil
 	}
 	return s, err == nil, err
@@ -51,45 +47,33 @@ func (w *Worker) lead(ctx context.Context, now uint64) (s state, leads bool, err
 
 // ran notes a run.
 func (w *Worker) ran(ctx context.Context, now, safePoint uint64) error {
-	_, err := w.update(ctx, func(s *state) (bool, error) {
-		if s.Leader != w.o.ID {
-			return false, errNotLeader
-		}
-		s.LastRun, s.SafePoint = now, safePoint
-		return true, nil
+	_, err := w.election().Update(ctx, func(_ *kvclient.Txn, s *state) (*state, error) {
+		next := *s
+		next.LastRun, next.SafePoint = now, safePoint
+		return &next, nil
 	})
 	return err
 }
 
-// resign lets another gateway have the lease at once.
-func (w *Worker) resign(ctx context.Context) error {
-	_, err := w.update(ctx, func(s *state) (bool, error) {
-		if s.Leader != w.o.ID {
-			return false, nil
-		}
-		s.Expires = 0
-		return true, nil
-	})
-	return err
-}
-
-// update changes the state in a transaction.
-func (w *Worker) update(ctx context.Context, change func(*state) (write bool, err error)) (s state, err error) {
-	err = inTxn(ctx, w.o.Client, leaseKey, func(old []byte) ([]byte, error) {
-		if err := decode(old, &s); err != nil {
+// update changes the state in a transaction. A missing record counts as the zero state.
+func (w *Worker) update(ctx context.Context, change coordination.Change[state]) (*state, error) {
+	s := new(state)
+	err := inTxn(ctx, w.o.Client, leaseKey, func(txn *kvclient.Txn, old []byte) ([]byte, error) {
+		if err := decode(old, s); err != nil {
 			return nil, err
 		}
-		write, err := change(&s)
-		if err != nil || !write {
+		next, err := change(txn, s)
+		if err != nil || next == nil {
 			return nil, err
 		}
+		s = next
 		return json.Marshal(s)
 	})
 	return s, err
 }
 
 // inTxn reads a key and writes what change makes of it, unless that is nil.
-func inTxn(ctx context.Context, c *kvclient.Client, key []byte, change func(old []byte) ([]byte, error)) error {
+func inTxn(ctx context.Context, c *kvclient.Client, key []byte, change func(txn *kvclient.Txn, old []byte) ([]byte, error)) error {
 	txn, err := c.Begin(ctx)
 	if err != nil {
 		return err
@@ -100,7 +84,7 @@ func inTxn(ctx context.Context, c *kvclient.Client, key []byte, change func(old 
 	if err != nil {
 		return err
 	}
-	val, err := change(old)
+	val, err := change(txn, old)
 	if err != nil || val == nil {
 		return err
 	}

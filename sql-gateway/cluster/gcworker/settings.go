@@ -30,14 +30,14 @@ func DefaultSettings() Settings {
 // LoadSettings reads the cluster's settings.
 func LoadSettings(ctx context.Context, c *kvclient.Client) (Settings, error) {
 	s := DefaultSettings()
-	err := inTxn(ctx, c, settingsKey, func(old []byte) ([]byte, error) { return nil, decode(old, &s) })
+	err := inTxn(ctx, c, settingsKey, func(_ *kvclient.Txn, old []byte) ([]byte, error) { return nil, decode(old, &s) })
 	return s, err
 }
 
 // ChangeSettings changes the cluster's settings and returns them.
 func ChangeSettings(ctx context.Context, c *kvclient.Client, change func(*Settings)) (Settings, error) {
 	s := DefaultSettings()
-	err := inTxn(ctx, c, settingsKey, func(old []byte) ([]byte, error) {
+	err := inTxn(ctx, c, settingsKey, func(_ *kvclient.Txn, old []byte) ([]byte, error) {
 		if err := decode(old, &s); err != nil {
 			return nil, err
 		}

@@ -222,7 +222,7 @@ const leaveMax = 2 * time.Second
 func (w *Worker) leave(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, leaveMax)
 	defer cancel()
-	if err := errors.Join(w.letGo(ctx), w.resign(ctx)); err != nil {
+	if err := errors.Join(w.letGo(ctx), w.election().Resign(ctx)); err != nil {
 		w.o.Logger.Debug("garbage collection lease not released; it will expire", "err", err)
 	}
 }

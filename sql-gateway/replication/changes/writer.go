@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -51,9 +52,6 @@ func (w *writer) pause() time.Duration {
 	return min(max(tick, time.Duration(float64(w.reading)/readShare)), tickMax)
 }
 
-// errNotWriter says that another gateway writes the log.
-var errNotWriter = errors.New("another gateway writes the binary log")
-
 // errFlashback says that the log cannot go on with the schema that there is now.
 var errFlashback = errors.New("FLASHBACK CLUSTER has taken back changes of the schema")
 
@@ -88,7 +86,7 @@ func (s *Store) Run(ctx context.Context) {
 			err = w.advance(ctx)
 		}
 		switch {
-		case errors.Is(err, errNotWriter):
+		case errors.Is(err, coordination.ErrNotLeader):
 			w, wait = nil, leaseTime/5
 		case errors.Is(err, errMoved):
 			w, wait = nil, 0
@@ -100,7 +98,7 @@ func (s *Store) Run(ctx context.Context) {
 			}
 			w, wait = nil, time.Second
 		}
-		failed = err != nil && !errors.Is(err, errNotWriter) && !errors.Is(err, errMoved)
+		failed = err != nil && !errors.Is(err, coordination.ErrNotLeader) && !errors.Is(err, errMoved)
 		select {
 		case <-ctx.Done():
 		case <-time.After(wait - time.Since(begin)):
@@ -111,26 +109,27 @@ func (s *Store) Run(ctx context.Context) {
 	}
 }
 
+// election elects the writer. The lease is part of the checkpoint, so every write to the log is fenced.
+func (s *Store) election() *coordination.Election[checkpoint] {
+	return &coordination.Election[checkpoint]{
+		ID: s.ID, TTL: leaseTime, Prepare: setUrgent,
+		Lease: func(c *checkpoint) (*string, *uint64) { return &c.Writer, &c.Expires },
+		Modify: func(ctx context.Context, change coordination.Change[checkpoint]) (*checkpoint, error) {
+			return changeCheckpoint(ctx, s.Client, change)
+		},
+	}
+}
+
 // lead takes the lease if it can be had.
 func (s *Store) lead(ctx context.Context) (*writer, error) {
 	now, err := s.Client.TS(ctx)
 	if err != nil {
 		return nil, err
 	}
-	before := ""
-	c, err := changeCheckpoint(ctx, s.Client, func(txn *kvclient.Txn, c *checkpoint) (*checkpoint, error) {
-		setUrgent(txn)
-		if c == nil {
-			return nil, ErrOff
-		}
-		if c.Writer != s.ID && c.Expires > now {
-			return nil, errNotWriter
-		}
-		before = c.Writer
-		next := *c
-		next.Writer, next.Expires = s.ID, tso.Add(now, leaseTime)
-		return &next, nil
-	})
+	c, before, err := s.election().Campaign(ctx, now)
+	if errors.Is(err, coordination.ErrNoRecord) {
+		return nil, ErrOff
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -163,7 +162,7 @@ func (s *Store) begin(ctx context.Context, txn *kvclient.Txn, lastFile uint32) (
 	if err != nil {
 		return nil, err
 	}
-	c := &checkpoint{UUID: id, Oldest: 1, TS: ts, Writer: s.ID, Expires: tso.Add(ts, leaseTime), Position: Position{File: lastFile}}
+	c := s.election().Grant(checkpoint{UUID: id, Oldest: 1, TS: ts, Position: Position{File: lastFile}}, ts)
 	if now.SomeTable(func(*schema.Table) bool { return true }) {
 		c.Oldest = 2
 	}
@@ -200,15 +199,7 @@ func (s *Store) restart(ctx context.Context, cause error) error {
 func (s *Store) resign(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	_, err := changeCheckpoint(ctx, s.Client, func(_ *kvclient.Txn, c *checkpoint) (*checkpoint, error) {
-		if c == nil || c.Writer != s.ID {
-			return nil, nil
-		}
-		next := *c
-		next.Expires = 0
-		return &next, nil
-	})
-	if err != nil {
+	if err := s.election().Resign(ctx); err != nil {
 		s.Logger.Debug("lease of the binary log not released; it will expire", "err", err)
 	}
 }
@@ -284,7 +275,10 @@ func (w *writer) clean(ctx context.Context) error {
 
 // append adds all transactions up to a timestamp.
 func (w *writer) append(ctx context.Context, to uint64) (err error) {
-	defer w.keepLease(ctx)()
+	// A window of large transactions can take longer than the lease. Without renewal, gateways on a busy machine would take the log
+	// from each other, and each would begin the window again.
+	stop := w.election().KeepAlive(ctx, func(err error) { w.Logger.Debug("lease of the binary log not renewed", "err", err) })
+	defer stop()
 	begin := time.Now()
 	win, err := w.openWindow(ctx, w.cp.TS, to, w.cp.Last)
 	w.reading = time.Since(begin)
@@ -314,55 +308,16 @@ func (w *writer) append(ctx context.Context, to uint64) (err error) {
 	return nil
 }
 
-// keepLease renews the lease until stop. A window of large transactions can take longer than the lease: without, gateways on a busy machine would take the
-// log from each other, and each begin the window again.
-func (w *writer) keepLease(ctx context.Context) (stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(leaseTime / 5):
-			}
-			if err := w.renew(ctx); err != nil && ctx.Err() == nil {
-				w.Logger.Debug("lease of the binary log not renewed", "err", err)
-			}
-		}
-	}()
-	return func() { cancel(); <-done }
-}
-
-// renew writes the checkpoint that there is with a later end of the lease. Whoever has lost it learns that from commit.
-func (w *writer) renew(ctx context.Context) error {
-	_, err := changeCheckpoint(ctx, w.Client, func(txn *kvclient.Txn, c *checkpoint) (*checkpoint, error) {
-		setUrgent(txn)
-		if c == nil || c.Writer != w.ID || c.Expires == 0 {
-			return nil, nil
-		}
-		next := *c
-		next.Expires = tso.Add(txn.StartTS(), leaseTime)
-		return &next, nil
-	})
-	return err
-}
-
 // commit writes a checkpoint with what belongs to it.
 func (w *writer) commit(ctx context.Context, next checkpoint, put func(*kvclient.Txn, *checkpoint) error) error {
-	c, err := changeCheckpoint(ctx, w.Client, func(txn *kvclient.Txn, now *checkpoint) (*checkpoint, error) {
-		setUrgent(txn)
-		switch {
-		case now == nil || now.Writer != w.ID || now.Expires == 0:
-			return nil, errNotWriter
-		case now.Next != w.cp.Next || now.Position != w.cp.Position:
+	election := w.election()
+	c, err := election.Update(ctx, func(txn *kvclient.Txn, now *checkpoint) (*checkpoint, error) {
+		if now.Next != w.cp.Next || now.Position != w.cp.Position {
 			return nil, errMoved
 		}
-		c := next
+		c := election.Grant(next, txn.StartTS())
 		c.Oldest, c.Revision = now.Oldest, now.Revision
-		c.Expires = tso.Add(txn.StartTS(), leaseTime)
-		return &c, put(txn, &c)
+		return c, put(txn, c)
 	})
 	if err != nil {
 		return err
