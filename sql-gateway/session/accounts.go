@@ -114,7 +114,7 @@ func (s *Session) accountContext(now time.Time) *account.Context {
 		return val
 	}
 	return &account.Context{
-		Now: now, User: s.account, DB: s.db, Plugin: text("default_authentication_plugin"), Mandatory: s.srv.mandatoryRoles(),
+		Now: now, User: s.account, DB: s.db, Plugin: text("default_authentication_plugin"), Mandatory: s.srv.auth.mandatoryRoles(),
 		History: g.Int("password_history"), ReuseDays: g.Int("password_reuse_interval"),
 		Rules: account.PasswordRules{
 			Enabled: g.On("validate_password.enable"), CheckUserName: g.On("validate_password.check_user_name"), Policy: text("validate_password.policy"),

@@ -115,7 +115,7 @@ func TestIngestionSurvivesGateway(t *testing.T) {
 		}
 		testFlushes.afterIngest.Store(nil)
 		close(arrived)
-		<-other.ctx.Done()
+		<-other.tasks.ctx.Done()
 		return errors.New("the answer is lost")
 	}
 	testFlushes.afterIngest.Store(&lost)

@@ -12,20 +12,15 @@ import (
 )
 
 // auditLogin writes down the outcome of a login. Left out are those of the console that looks on every few seconds, and of other gateways.
-func (s *Server) auditLogin(ctx context.Context, l *wire.Login, err error) {
-	if err == nil {
-		s.mu.Lock()
-		_, quiet := s.quiet[l.Connection]
-		s.mu.Unlock()
-		if quiet || l.Account.User == peerUser {
-			return
-		}
+func (au *authenticator) auditLogin(ctx context.Context, l *wire.Login, err error) {
+	if err == nil && (au.conns.isQuiet(l.Connection) || l.Account.User == peerUser) {
+		return
 	}
 	e := &audit.Event{Time: time.Now(), Kind: audit.Login, Connection: l.Connection, User: l.User, Client: l.Addr.String(), TLS: l.TLS != nil, Error: codeOf(ctx, err)}
 	if l.Account.User != "" {
 		e.Account = l.Account.User + "@" + l.Account.Host
 	}
-	s.cfg.Audit.Write(e)
+	au.audit.Write(e)
 }
 
 func codeOf(ctx context.Context, err error) uint16 {
@@ -92,7 +87,7 @@ func (s *Session) withoutLiterals(st *statement) string {
 	if _, kill := st.node.(*ast.KillStmt); kill || changesAccounts(st.node) {
 		return st.text
 	}
-	return s.srv.insight.Digest(st.digestible(), s.parser.mode).Text
+	return s.srv.stats.insight.Digest(st.digestible(), s.parser.mode).Text
 }
 
 // isRefusal reports whether an error says that the user lacks privileges.

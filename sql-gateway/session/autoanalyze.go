@@ -3,9 +3,12 @@ package session
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"time"
 
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
 const (
@@ -17,9 +20,17 @@ const (
 
 var errAnalyzeTime = errors.New("it took longer than tidb_max_auto_analyze_time")
 
-// autoAnalyze analyzes tables that changed much, one after another, until ctx ends. A table for which it fails waits for
+// autoAnalyzer refreshes the statistics of tables in the background.
+type autoAnalyzer struct {
+	catalog    *catalog.Catalog
+	globals    *sysvar.Globals
+	log        *slog.Logger
+	newSession func() *Session
+}
+
+// run analyzes tables that changed much, one after another, until ctx ends. A table for which it fails waits for
 // its next write.
-func (s *Server) autoAnalyze(ctx context.Context) {
+func (a *autoAnalyzer) run(ctx context.Context) {
 	tick := time.NewTicker(analyzeTick)
 	defer tick.Stop()
 	for {
@@ -28,27 +39,27 @@ func (s *Server) autoAnalyze(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		s.analyzeStale(ctx, time.Now())
+		a.analyzeStale(ctx, time.Now())
 	}
 }
 
 // analyzeStale analyzes the tables whose statistics are stale, if the variables allow it at this time of day.
-func (s *Server) analyzeStale(ctx context.Context, now time.Time) {
-	vars := s.globals.Values()
+func (a *autoAnalyzer) analyzeStale(ctx context.Context, now time.Time) {
+	vars := a.globals.Values()
 	if !vars.On("tidb_enable_auto_analyze") || !vars.InWindow(now, "tidb_auto_analyze_start_time", "tidb_auto_analyze_end_time") {
 		return
 	}
-	for _, t := range s.catalog.Stale(analyzeQuiet, vars.Decimal("tidb_auto_analyze_ratio")) {
-		if err := s.analyzeQuietly(ctx, t); err != nil && ctx.Err() == nil {
-			s.log.Warn("cannot analyze table", "db", t.DB, "table", t.Name, "err", err)
+	for _, t := range a.catalog.Stale(analyzeQuiet, vars.Decimal("tidb_auto_analyze_ratio")) {
+		if err := a.analyzeQuietly(ctx, t); err != nil && ctx.Err() == nil {
+			a.log.Warn("cannot analyze table", "db", t.DB, "table", t.Name, "err", err)
 		}
 	}
 }
 
 // analyzeQuietly analyzes a table in a session of the server's own, with one request to the stores at a time, so that
 // most of the machine is left to the clients.
-func (s *Server) analyzeQuietly(ctx context.Context, t *schema.Table) error {
-	ses := newSession(s, nil)
+func (a *autoAnalyzer) analyzeQuietly(ctx context.Context, t *schema.Table) error {
+	ses := a.newSession()
 	defer ses.Close()
 	ses.inBackground(schema.TaskStats)
 	defer ses.endBackground()
@@ -62,7 +73,7 @@ func (s *Server) analyzeQuietly(ctx context.Context, t *schema.Table) error {
 	if err := ses.background(ctx).analyzeTable(t); err != nil {
 		return errors.Join(context.Cause(ctx), err)
 	}
-	st, _ := s.catalog.Stats(t.ID)
-	s.log.Info("table analyzed", "db", t.DB, "table", t.Name, "rows", st.Rows, "took", time.Since(start))
+	st, _ := a.catalog.Stats(t.ID)
+	a.log.Info("table analyzed", "db", t.DB, "table", t.Name, "rows", st.Rows, "took", time.Since(start))
 	return nil
 }

@@ -24,7 +24,7 @@ func TestAutoAnalyze(t *testing.T) {
 	table, err := testServer.catalog.Current().Table(name, "t")
 	require.NoError(t, err)
 	require.Equal(t, 10.0, testServer.catalog.RowCount(table), "counted as they were written")
-	require.NoError(t, testServer.analyzeQuietly(ctx, table))
+	require.NoError(t, testServer.jobs.analyze.analyzeQuietly(ctx, table))
 	require.Equal(t, 10.0, testServer.catalog.RowCount(table))
 	st, _ := testServer.catalog.Stats(table.ID)
 	b := st.Values.Column(table.Columns[1].ID)
@@ -57,7 +57,7 @@ func TestAutoAnalyzeVariables(t *testing.T) {
 	table, err := testServer.catalog.Current().Table(name, "t")
 	require.NoError(t, err)
 	changed := func(at time.Time) int64 {
-		testServer.analyzeStale(ctx, at)
+		testServer.jobs.analyze.analyzeStale(ctx, at)
 		st, _ := testServer.catalog.Stats(table.ID)
 		return st.Changed
 	}

@@ -30,7 +30,7 @@ func (s *Session) DumpBinaryLog(ctx context.Context, req *wire.DumpRequest, w *w
 	if !s.access().Has(account.ReplicationSlave) {
 		return privilege.Lacks("REPLICATION SLAVE")
 	}
-	log := s.srv.changes
+	log := s.srv.replication.changes
 	if log == nil {
 		return dumpError(binlog.Error("Binary log is not open: " + changes.ErrOff.Error()))
 	}
@@ -44,7 +44,7 @@ func (s *Session) DumpBinaryLog(ctx context.Context, req *wire.DumpRequest, w *w
 	}
 	ctx = s.process.startDump(ctx, command)
 	defer s.process.end()
-	err = binlog.Serve(ctx, log, s.srv.logSource(), wanted, w)
+	err = binlog.Serve(ctx, log, s.srv.replication.logSource(), wanted, w)
 	if cause := context.Cause(ctx); cause != nil {
 		return errors.Join(cause, wire.ErrNoAnswer) // the reader comes again, here or at another gateway
 	}
@@ -61,9 +61,9 @@ func dumpError(err error) error {
 }
 
 // logSource is who the events of the log come from.
-func (s *Server) logSource() binlog.Source {
-	out := binlog.Source{Server: uint32(s.globals.Int("server_id")), Version: s.Version()}
-	if log := s.changes; log != nil {
+func (r *replication) logSource() binlog.Source {
+	out := binlog.Source{Server: uint32(r.globals.Int("server_id")), Version: r.version}
+	if log := r.changes; log != nil {
 		out.UUID = log.UUID()
 	}
 	return out
@@ -126,14 +126,14 @@ func (src source) LogMoment(ctx context.Context) (binlog.Moment, error) {
 }
 
 // Changes implements show.Source.
-func (src source) Changes() changes.Log { return src.e.s.srv.changes }
+func (src source) Changes() changes.Log { return src.e.s.srv.replication.changes }
 
 // LogWriter implements show.Source.
-func (src source) LogWriter() binlog.Source { return src.e.s.srv.logSource() }
+func (src source) LogWriter() binlog.Source { return src.e.s.srv.replication.logSource() }
 
 // Replicas implements show.Source.
 func (src source) Replicas() (out []binlog.Replica) {
-	for _, s := range src.e.s.srv.all() {
+	for _, s := range src.e.s.srv.conns.all() {
 		if r := s.process.reader(); r != nil {
 			out = append(out, *r)
 		}

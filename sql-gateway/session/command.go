@@ -47,8 +47,8 @@ func (e command) run() error {
 	case *ast.UnlockTablesStmt:
 		return e.unlockTables()
 	case *ast.BeginStmt:
-		if !e.s.srv.lockers.hasFlushed(e.s.id) {
-			if err := e.s.srv.unlockTables(e.ctx, e.s.id); err != nil {
+		if !e.s.srv.tableLocks.hasFlushed(e.s.id) {
+			if err := e.s.srv.tableLocks.unlock(e.ctx, e.s.id); err != nil {
 				return err
 			}
 		}
@@ -97,7 +97,7 @@ func (e command) flush(stmt *ast.FlushStmt) error {
 	case stmt.Tp == ast.FlushTiDBPlugin:
 		return errNotSupported("FLUSH TIDB PLUGINS")
 	case stmt.Tp == ast.FlushPrivileges:
-		e.s.srv.quotas.reset()
+		e.s.srv.auth.quotas.reset()
 	case stmt.Tp == ast.FlushLogs:
 		return e.rotateLog(stmt)
 	case stmt.Tp == ast.FlushStatsDelta:

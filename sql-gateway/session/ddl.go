@@ -28,7 +28,7 @@ func (c schemaChange) run() (wire.OK, error) {
 		Session: c, Node: c.node, Text: c.text, Catalog: s.srv.catalog, Txn: s.txn, Temporary: &s.temporary, Vars: s.vars, Mode: s.parser.mode,
 		DB: s.db, Now: c.now, Conn: s.id, User: s.account, Log: s.srv.log,
 	}
-	if err := s.srv.checkPlacement(c.ctx, c.node); err != nil {
+	if err := s.srv.jobs.placement.checkSupported(c.ctx, c.node); err != nil {
 		return wire.OK{}, err
 	}
 	ok, err := stmt.Run(c.ctx)

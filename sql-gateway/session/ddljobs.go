@@ -19,9 +19,12 @@ type copier struct {
 	job *catalog.Job
 }
 
+// ddlRunner does the work on rows that the catalog's DDL jobs need, in internal sessions.
+type ddlRunner struct{ newSession func() *Session }
+
 // newCopier is catalog.Options.Copier.
-func (s *Server) newCopier(ctx context.Context, job *catalog.Job) (catalog.Copier, error) {
-	ses := newSession(s, nil)
+func (r *ddlRunner) newCopier(ctx context.Context, job *catalog.Job) (catalog.Copier, error) {
+	ses := r.newSession()
 	ses.vars.Set("sql_mode", job.Settings.SQLMode)
 	ses.setMode(job.Settings.SQLMode)
 	ses.vars.Set("time_zone", job.Settings.TimeZone)
@@ -33,7 +36,7 @@ func (s *Server) newCopier(ctx context.Context, job *catalog.Job) (catalog.Copie
 	if err == nil {
 		c.e.txn = ses.txn.Current()
 		space := dml.SortSpace{Memory: c.e.env.Memory, Spill: c.e.env.Spill}
-		c.Copier, err = backfill.NewCopier(newEnv(c.e), s.client, s.catalog.Current().ByID(job.OldID), job, space)
+		c.Copier, err = backfill.NewCopier(newEnv(c.e), ses.srv.client, ses.srv.catalog.Current().ByID(job.OldID), job, space)
 		c.Yield = ses.groups.running.Load().Yield
 	}
 	if err != nil {
@@ -75,18 +78,18 @@ func (c *copier) Close() {
 }
 
 // checkForeignKeys is catalog.Options.CheckRows.
-func (s *Server) checkForeignKeys(ctx context.Context, t *schema.Table, keys []*schema.ForeignKey, parents []*schema.Table) error {
-	return s.checkRows(ctx, func(env *dml.Env) error { return dml.CheckForeignKeys(ctx, env, t, keys, parents) })
+func (r *ddlRunner) checkForeignKeys(ctx context.Context, t *schema.Table, keys []*schema.ForeignKey, parents []*schema.Table) error {
+	return r.checkRows(ctx, func(env *dml.Env) error { return dml.CheckForeignKeys(ctx, env, t, keys, parents) })
 }
 
 // checkPartitionRows is catalog.Options.CheckPartition.
-func (s *Server) checkPartitionRows(ctx context.Context, t *schema.Table, partition int, rows *schema.Table) error {
-	return s.checkRows(ctx, func(env *dml.Env) error { return dml.CheckPartition(ctx, env, t, partition, rows) })
+func (r *ddlRunner) checkPartitionRows(ctx context.Context, t *schema.Table, partition int, rows *schema.Table) error {
+	return r.checkRows(ctx, func(env *dml.Env) error { return dml.CheckPartition(ctx, env, t, partition, rows) })
 }
 
 // checkRows looks at rows in a session of the server's own.
-func (s *Server) checkRows(ctx context.Context, check func(*dml.Env) error) error {
-	ses := newSession(s, nil)
+func (r *ddlRunner) checkRows(ctx context.Context, check func(*dml.Env) error) error {
+	ses := r.newSession()
 	defer ses.Close()
 	e := ses.background(ctx)
 	if err := e.open(); err != nil {

@@ -21,19 +21,18 @@ type deadlocks struct {
 	list []infoschema.Deadlock
 }
 
-// noteDeadlock remembers the deadlock that err tells of, if it does.
-func (s *Server) noteDeadlock(err error) {
+// record remembers err if it is a deadlock, with the statements that the transactions in conns are running.
+func (l *deadlocks) record(err error, conns *connRegistry) {
 	var found *kvclient.DeadlockError
 	if !errors.As(err, &found) {
 		return
 	}
 	d := infoschema.Deadlock{Time: time.Now(), Chain: found.Deadlock.GetWaitChain(), Digests: make(map[uint64]*insight.Digest)}
-	for _, ses := range s.all() {
+	for _, ses := range conns.all() {
 		if p := ses.line(); p.StartTS != 0 {
 			d.Digests[p.StartTS] = p.Digest
 		}
 	}
-	l := &s.deadlocks
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.last++
@@ -44,7 +43,7 @@ func (s *Server) noteDeadlock(err error) {
 
 // Deadlocks implements infoschema.Activity.
 func (s source) Deadlocks() []infoschema.Deadlock {
-	l := &s.e.s.srv.deadlocks
+	l := &s.e.s.srv.stats.deadlocks
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clone(l.list)

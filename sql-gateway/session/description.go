@@ -50,7 +50,7 @@ func (p *prepared) share(by allowed, plan *planner.Reusable) {
 		return
 	}
 	d := &description{into: p.into, markers: p.markers, limits: p.limits, digest: p.digest, columns: p.columns, plan: plan, allowed: by}
-	p.s.srv.descriptions.update(p.kept.key, func(*description) *description { return d })
+	p.s.srv.caches.descriptions.update(p.kept.key, func(*description) *description { return d })
 }
 
 // holds reports whether a session would learn the same about the text.

@@ -11,9 +11,9 @@ import (
 
 // descriptionsOf are those that sessions share of a text, one for each way to read it.
 func descriptionsOf(text string) (out []*description) {
-	testServer.descriptions.mu.RLock()
-	defer testServer.descriptions.mu.RUnlock()
-	for key, d := range testServer.descriptions.byText {
+	testServer.caches.descriptions.mu.RLock()
+	defer testServer.caches.descriptions.mu.RUnlock()
+	for key, d := range testServer.caches.descriptions.byText {
 		if key.text == text {
 			out = append(out, d)
 		}

@@ -1,7 +1,9 @@
 // Package session executes statements: it is the gateway behind the MySQL protocol.
 //
-// A Server listens, keeps the registry of connections and what they share (catalog, transaction client, global
-// variables). Each connection has a Session. Its statements, wherever they come from, take one way: pipeline.go shows it on one screen, and
+// A Server assembles the parts that connections share: listeners, connRegistry, authenticator, statementCaches, statementStats,
+// membership, replication and backgroundJobs, over the catalog, the transaction client and the global variables.
+//
+// Each connection has a Session. Its statements, wherever they come from, take one way: pipeline.go shows it on one screen, and
 // has a file for each step. One attempt to run a statement is an execution. What is asked of it on the way has a type for each who asks:
 //
 //	tables        the planner: which tables there are

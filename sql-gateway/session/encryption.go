@@ -27,5 +27,5 @@ func (s *Server) checkGlobal(name, val string) error {
 	if name == "require_secure_transport" && val == "ON" && s.cfg.TLS == nil {
 		return sqlError(codeNoSecureTransport, "No secure transports (SSL or Shared Memory) are configured, unable to set --require_secure_transport=ON.")
 	}
-	return s.checkLogSetting(name, val)
+	return s.replication.checkLogSetting(name, val)
 }

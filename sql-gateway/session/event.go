@@ -2,18 +2,31 @@ package session
 
 import (
 	"context"
+	"log/slog"
 	"time"
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
 // eventTick is how often the server looks for events that are due: their times are whole seconds.
 const eventTick = time.Second
 
-// runEvents runs events at their times until ctx ends.
-func (s *Server) runEvents(ctx context.Context) {
+// eventScheduler runs the events of CREATE EVENT.
+type eventScheduler struct {
+	catalog         *catalog.Catalog
+	globals         *sysvar.Globals
+	log             *slog.Logger
+	tasks           *taskGroup
+	newSession      func() *Session
+	skipGrantTables bool
+}
+
+// run runs events at their times until ctx ends.
+func (e *eventScheduler) run(ctx context.Context) {
 	tick := time.NewTicker(eventTick)
 	defer tick.Stop()
 	since := time.Now()
@@ -24,16 +37,16 @@ func (s *Server) runEvents(ctx context.Context) {
 		case <-tick.C:
 		}
 		now := time.Now()
-		if s.globals.On("event_scheduler") {
-			s.runDue(ctx, since, now)
+		if e.globals.On("event_scheduler") {
+			e.runDue(ctx, since, now)
 		}
 		since = now
 	}
 }
 
 // runDue runs the events that were due after since and not after now. Each runs by itself, in the gateway that claims the run first.
-func (s *Server) runDue(ctx context.Context, since, now time.Time) {
-	for _, r := range s.catalog.Current().Events() {
+func (e *eventScheduler) runDue(ctx context.Context, since, now time.Time) {
+	for _, r := range e.catalog.Current().Events() {
 		if r.Schedule.Status != "ENABLED" {
 			continue
 		}
@@ -41,33 +54,31 @@ func (s *Server) runDue(ctx context.Context, since, now time.Time) {
 		if !ok || due.After(now) {
 			continue
 		}
-		claimed, err := s.catalog.ClaimRun(ctx, r, due)
+		claimed, err := e.catalog.ClaimRun(ctx, r, due)
 		if err != nil {
-			s.log.Warn("cannot run event", "db", r.DB, "event", r.Name, "err", err)
+			e.log.Warn("cannot run event", "db", r.DB, "event", r.Name, "err", err)
 		}
 		if !claimed {
 			continue
 		}
-		s.wg.Add(1)
-		go func() {
-			defer s.wg.Done()
-			if err := executor.Guarded(func() error { return s.runEvent(ctx, r, due) }); err != nil && ctx.Err() == nil {
-				s.log.Warn("event failed", "db", r.DB, "event", r.Name, "err", err)
+		e.tasks.Go(func() {
+			if err := executor.Guarded(func() error { return e.runEvent(ctx, r, due) }); err != nil && ctx.Err() == nil {
+				e.log.Warn("event failed", "db", r.DB, "event", r.Name, "err", err)
 			}
-		}()
+		})
 	}
 }
 
 // runEvent runs an event as its definer, and drops it if that was its last run.
-func (s *Server) runEvent(ctx context.Context, r *schema.Routine, due time.Time) error {
+func (e *eventScheduler) runEvent(ctx context.Context, r *schema.Routine, due time.Time) error {
 	if _, again := r.Schedule.Next(due, zoneOf(r.Schedule.TimeZone)); !again {
-		if err := s.endEvent(ctx, r); err != nil {
+		if err := e.endEvent(ctx, r); err != nil {
 			return err
 		}
 	}
-	ses := newSession(s, nil)
+	ses := e.newSession()
 	defer ses.Close()
-	ses.everything = s.cfg.SkipGrantTables
+	ses.everything = e.skipGrantTables
 	ses.vars.Set("time_zone", r.Schedule.TimeZone)
 	ses.location = zoneOf(r.Schedule.TimeZone)
 	p, err := program.Compile(routineHeader(r), ses.programOptions(&r.Origin))
@@ -81,11 +92,11 @@ func (s *Server) runEvent(ctx context.Context, r *schema.Routine, due time.Time)
 }
 
 // endEvent removes an event that will not run again, or disables it if it is to be preserved.
-func (s *Server) endEvent(ctx context.Context, r *schema.Routine) error {
+func (e *eventScheduler) endEvent(ctx context.Context, r *schema.Routine) error {
 	if !r.Schedule.Preserve {
-		return s.catalog.DropRoutine(ctx, r.Kind, r.DB, r.Name)
+		return e.catalog.DropRoutine(ctx, r.Kind, r.DB, r.Name)
 	}
-	return s.catalog.AlterRoutine(ctx, r, func(now *schema.Routine) {
+	return e.catalog.AlterRoutine(ctx, r, func(now *schema.Routine) {
 		done := *now.Schedule
 		done.Status = "DISABLED"
 		now.Schedule = &done

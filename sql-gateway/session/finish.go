@@ -126,7 +126,7 @@ func (s *Session) report(ctx context.Context, err error) error {
 	s.rowCount = -1
 	e := toSQLError(ctx, err)
 	s.warn("Error", e.Code, e.Message)
-	s.srv.log.Log(ctx, failureLevel(e), "statement failed", "connection", s.id, "code", e.Code, "err", s.srv.loggable(err))
+	s.srv.log.Log(ctx, failureLevel(e), "statement failed", "connection", s.id, "code", e.Code, "err", s.srv.stats.loggable(err))
 	if bug := new(executor.PanicError); errors.As(err, &bug) {
 		s.srv.log.Error("panic in a statement", "connection", s.id, "stack", string(bug.Stack))
 	}

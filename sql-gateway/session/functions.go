@@ -34,7 +34,7 @@ func (f functions) SysVar(name string, global bool) (string, bool) {
 	if name == sysvar.ExchangeStores {
 		return f.exchangeStores(), true
 	}
-	if f.e.s.srv.isLogVar(name) {
+	if f.e.s.srv.replication.isLogVar(name) {
 		val, err := source(f).logVar(f.e.ctx, name)
 		if err != nil {
 			f.e.s.warn("Error", mysql.ErrUnknown, err.Error())

@@ -63,15 +63,15 @@ func TestSetGlobal(t *testing.T) {
 // The slow log's threshold follows SET GLOBAL in all gateways, under both of its names, and returns to the configuration's.
 func TestSetGlobalThreshold(t *testing.T) {
 	other := secondGateway(t)
-	configured := other.insight.SlowAfter()
+	configured := other.stats.insight.SlowAfter()
 	resetLater(t, "long_query_time")
 	a := connect(t, testServer)
 	for text, want := range map[string]time.Duration{
 		"set global long_query_time = 0.0025": 2500 * time.Microsecond, "set global tidb_slow_log_threshold = 7000": 7 * time.Second,
 	} {
 		a.exec(t, text)
-		require.Eventually(t, func() bool { return other.insight.SlowAfter() == want }, time.Minute, time.Millisecond, text)
+		require.Eventually(t, func() bool { return other.stats.insight.SlowAfter() == want }, time.Minute, time.Millisecond, text)
 	}
 	a.exec(t, "set global long_query_time = default")
-	require.Eventually(t, func() bool { return other.insight.SlowAfter() == configured }, time.Minute, time.Millisecond)
+	require.Eventually(t, func() bool { return other.stats.insight.SlowAfter() == configured }, time.Minute, time.Millisecond)
 }

@@ -42,7 +42,7 @@ func (s *Session) identify() {
 	if s.srv.globals.On("activate_all_roles_on_login") {
 		opt = ast.SetRoleAll
 	}
-	s.roles, _ = set.ActiveRoles(s.account, s.srv.mandatoryRoles(), &ast.SetRoleStmt{SetRoleOpt: opt}) // fails for single roles only
+	s.roles, _ = set.ActiveRoles(s.account, s.srv.auth.mandatoryRoles(), &ast.SetRoleStmt{SetRoleOpt: opt}) // fails for single roles only
 	if found := set.Get(s.account); found != nil {
 		s.expired = found.PasswordExpired(time.Now(), s.srv.globals.Int("default_password_lifetime"))
 	}
@@ -55,15 +55,15 @@ func (s *Session) access() *account.Access {
 		if s.everything {
 			s.known = account.Everything(s.account, set.Version)
 		} else {
-			s.known = set.Access(s.account, set.Granted(s.account, s.srv.mandatoryRoles(), s.roles))
+			s.known = set.Access(s.account, set.Granted(s.account, s.srv.auth.mandatoryRoles(), s.roles))
 		}
 	}
 	return s.known
 }
 
 // mandatoryRoles are those that all accounts may take.
-func (s *Server) mandatoryRoles() []account.Name {
-	text, _ := s.globals.Get("mandatory_roles")
+func (au *authenticator) mandatoryRoles() []account.Name {
+	text, _ := au.globals.Get("mandatory_roles")
 	return account.ParseRoles(text)
 }
 
@@ -84,7 +84,7 @@ func (s *Session) currentRole() string {
 
 // setRole is SET ROLE.
 func (s *Session) setRole(stmt *ast.SetRoleStmt) error {
-	roles, err := s.srv.catalog.Accounts().ActiveRoles(s.account, s.srv.mandatoryRoles(), stmt)
+	roles, err := s.srv.catalog.Accounts().ActiveRoles(s.account, s.srv.auth.mandatoryRoles(), stmt)
 	if err == nil {
 		s.roles, s.known = roles, nil
 	}

@@ -10,15 +10,30 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
+// wireBackend is the Server as package wire sees it.
+type wireBackend struct {
+	*authenticator
+	srv *Server
+}
+
+// Version implements wire.Backend.
+func (b wireBackend) Version() string { return b.srv.Version() }
+
 // Open implements wire.Backend. What init_connect says is done before the client's first statement.
-func (s *Server) Open(ctx context.Context, c *wire.Conn) (wire.Session, error) {
-	ses, err := s.open(ctx, c)
-	if err != nil {
+func (b wireBackend) Open(ctx context.Context, c *wire.Conn) (wire.Session, error) {
+	b.conns.pending.remove(c.ID())
+	ses := newSession(b.srv, c)
+	if c.DB() != "" {
+		if err := ses.Use(ctx, c.DB()); err != nil {
+			return nil, err
+		}
+	}
+	if err := b.conns.admit(ses, b.globals); err != nil {
 		return nil, err
 	}
 	if err := ses.initConnect(ctx); err != nil {
 		ses.Close()
-		s.log.Warn("init_connect failed", "connection", c.ID(), "user", ses.user(), "err", err)
+		b.srv.log.Warn("init_connect failed", "connection", c.ID(), "user", ses.user(), "err", err)
 		db := "unconnected"
 		if ses.db != "" {
 			db = ses.db

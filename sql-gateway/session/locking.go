@@ -39,7 +39,7 @@ func (e *execution) guard(env *dml.Env) func(context.Context, [][]byte) (map[str
 		exist, err = env.Txn.Guard(ctx, keys, e.s.vars.At(sysvar.InnodbLockWaitTimeout).Seconds())
 		e.s.process.setWaitingForLocks(false)
 		if _, load := e.node.(*ast.LoadDataStmt); load || !e.txn.Pessimistic { // else lockRows does so
-			e.s.srv.noteDeadlock(err)
+			e.s.srv.stats.deadlocks.record(err, e.s.srv.conns)
 			err = e.s.txn.LockError(ctx, err)
 		}
 		return exist, err
@@ -54,7 +54,7 @@ func (e *execution) lockRows(lock record.Lock, q *planner.Query, try func() (key
 		st.Query = q
 	}
 	err := st.Run(e.ctx, try)
-	e.s.srv.noteDeadlock(err)
+	e.s.srv.stats.deadlocks.record(err, e.s.srv.conns)
 	return e.s.txn.LockError(e.ctx, err)
 }
 

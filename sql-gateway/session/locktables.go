@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -21,6 +22,10 @@ import (
 
 // tableLockers are the connections of this gateway that have locked tables.
 type tableLockers struct {
+	catalog *catalog.Catalog
+	tasks   *taskGroup
+	log     *slog.Logger
+
 	n     atomic.Int64
 	conns sync.Map // of uint64 to bool: the locks are those of FLUSH TABLES WITH READ LOCK
 }
@@ -107,41 +112,41 @@ func (e command) giveUpLocks() error {
 	if err := e.s.txn.Commit(e.ctx); err != nil {
 		return err
 	}
-	return e.s.srv.unlockTables(e.ctx, e.s.id)
+	return e.s.srv.tableLocks.unlock(e.ctx, e.s.id)
 }
 
 func (e command) lock(wanted []catalog.WantedLock, flushed bool) error {
 	s := e.s
 	s.txn.Rollback() // it has looked at tables
-	s.srv.lockers.add(s.id, flushed)
+	s.srv.tableLocks.add(s.id, flushed)
 	ctx := catalog.WithLockWait(e.ctx, s.id, s.vars.At(sysvar.LockWaitTimeout).Seconds())
 	if err := s.srv.catalog.LockTables(ctx, s.id, wanted); err != nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(e.ctx), unlockTimeout)
 		defer cancel()
-		return errors.Join(err, s.srv.unlockTables(ctx, s.id)) // the tables may be locked all the same
+		return errors.Join(err, s.srv.tableLocks.unlock(ctx, s.id)) // the tables may be locked all the same
 	}
 	return nil
 }
 
 // unlockTables is UNLOCK TABLES. It ends the transaction if there were locks.
 func (e command) unlockTables() error {
-	if !e.s.srv.lockers.has(e.s.id) {
+	if !e.s.srv.tableLocks.has(e.s.id) {
 		return nil
 	}
-	if e.s.srv.lockers.hasFlushed(e.s.id) {
-		return e.s.srv.unlockTables(e.ctx, e.s.id)
+	if e.s.srv.tableLocks.hasFlushed(e.s.id) {
+		return e.s.srv.tableLocks.unlock(e.ctx, e.s.id)
 	}
 	return e.giveUpLocks()
 }
 
-// unlockTables gives up the table locks of a connection.
-func (s *Server) unlockTables(ctx context.Context, conn uint64) error {
-	if !s.lockers.has(conn) {
+// unlock gives up the table locks of a connection.
+func (l *tableLockers) unlock(ctx context.Context, conn uint64) error {
+	if !l.has(conn) {
 		return nil
 	}
-	err := s.catalog.UnlockTables(ctx, func(l schema.TableLock) bool { return l.Conn == conn })
+	err := l.catalog.UnlockTables(ctx, func(lock schema.TableLock) bool { return lock.Conn == conn })
 	if err == nil {
-		s.lockers.remove(conn)
+		l.remove(conn)
 	}
 	return err
 }
@@ -152,33 +157,31 @@ const (
 	unlockRetry   = time.Second
 )
 
-// forgetLocks gives up the table locks of a connection that has ended. Nobody else would: if that fails, it is tried until the server stops.
-func (s *Server) forgetLocks(conn uint64) {
-	if !s.lockers.has(conn) {
+// unlockClosed gives up the table locks of a connection that has ended. Nobody else would: if that fails, it is tried until the server stops.
+func (l *tableLockers) unlockClosed(conn uint64) {
+	if !l.has(conn) {
 		return
 	}
 	unlock := func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, unlockTimeout)
 		defer cancel()
-		return s.unlockTables(ctx, conn)
+		return l.unlock(ctx, conn)
 	}
 	err := unlock(context.Background())
 	if err == nil {
 		return
 	}
-	s.log.Warn("cannot give up the table locks of a connection; retrying", "connection", conn, "err", err)
-	s.wg.Add(1)
-	go func() {
-		defer s.wg.Done()
+	l.log.Warn("cannot give up the table locks of a connection; retrying", "connection", conn, "err", err)
+	l.tasks.Go(func() {
 		for err != nil {
 			select {
-			case <-s.ctx.Done():
+			case <-l.tasks.ctx.Done():
 				return
 			case <-time.After(unlockRetry):
-				err = unlock(s.ctx)
+				err = unlock(l.tasks.ctx)
 			}
 		}
-	}()
+	})
 }
 
 // tablesBehind are the table of a name, or those that a view reads.
@@ -217,7 +220,7 @@ func (u *usedTables) Table(db, name string) (*schema.Table, error) {
 // checkLocks waits for the locks that other connections have of a table. One that has locked tables itself may use these alone.
 func (t tables) checkLocks(def *schema.Table) error {
 	s := t.e.s
-	locked := s.srv.lockers.has(s.id)
+	locked := s.srv.tableLocks.has(s.id)
 	if len(def.Locks) == 0 && !locked || def.View != nil {
 		return nil
 	}

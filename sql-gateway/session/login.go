@@ -10,6 +10,9 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/observe/audit"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
@@ -22,18 +25,31 @@ const (
 	skipGrantTablesHint = "the gateway runs with --skip-grant-tables, and serves its own machine alone"
 )
 
+// authenticator decides which clients may log in, and counts their hourly quotas. It is safe for concurrent use.
+type authenticator struct {
+	ctx             context.Context // ends when the server closes
+	tls             *tls.Config
+	skipGrantTables bool
+	catalog         *catalog.Catalog
+	globals         *sysvar.Globals
+	cluster         *membership
+	conns           *connRegistry
+	audit           *audit.Log
+	quotas          quotas
+}
+
 // TLS implements wire.Backend.
-func (s *Server) TLS() *tls.Config { return s.cfg.TLS }
+func (au *authenticator) TLS() *tls.Config { return au.tls }
 
 // Account implements wire.Backend.
-func (s *Server) Account(user, host string) (wire.Account, bool) {
+func (au *authenticator) Account(user, host string) (wire.Account, bool) {
 	if user == peerUser {
-		return s.peerAccount(s.ctx), true
+		return au.cluster.peerAccount(au.ctx), true
 	}
-	if s.cfg.SkipGrantTables {
+	if au.skipGrantTables {
 		return wire.Account{User: user, Host: account.AnyHost, Open: true}, true
 	}
-	a := s.catalog.Accounts().Match(user, host)
+	a := au.catalog.Accounts().Match(user, host)
 	if a == nil {
 		return wire.Account{}, false
 	}
@@ -41,63 +57,63 @@ func (s *Server) Account(user, host string) (wire.Account, bool) {
 }
 
 // ConnectTimeout implements wire.Backend.
-func (s *Server) ConnectTimeout() time.Duration {
-	return time.Duration(s.globals.Int("connect_timeout")) * time.Second
+func (au *authenticator) ConnectTimeout() time.Duration {
+	return time.Duration(au.globals.Int("connect_timeout")) * time.Second
 }
 
 // Login implements wire.Backend: it refuses clients whose password is right, too, if their account asks for more.
-func (s *Server) Login(ctx context.Context, l *wire.Login) error {
-	err := s.login(ctx, l)
+func (au *authenticator) Login(ctx context.Context, l *wire.Login) error {
+	err := au.login(ctx, l)
 	if err == nil && !l.OK {
 		err = l.Denied()
 	}
-	s.auditLogin(ctx, l, err)
+	au.auditLogin(ctx, l, err)
 	return err
 }
 
-func (s *Server) login(ctx context.Context, l *wire.Login) error {
+func (au *authenticator) login(ctx context.Context, l *wire.Login) error {
 	_, network := l.Addr.(*net.TCPAddr)
 	switch {
 	case l.Account.User == peerUser:
 		return nil
-	case s.cfg.SkipGrantTables:
+	case au.skipGrantTables:
 		if !isLocal(l.Addr) {
 			return sqlError(mysql.ErrAccessDenied, "Access denied for user '%s'@'%s': %s", l.User, l.Host, skipGrantTablesHint)
 		}
 		return nil
-	case network && l.TLS == nil && s.globals.On("require_secure_transport"):
+	case network && l.TLS == nil && au.globals.On("require_secure_transport"):
 		return sqlError(codeInsecure, "Connections using insecure transport are prohibited while --require_secure_transport=ON.")
 	}
-	a := s.catalog.Accounts().Get(account.Name{User: l.Account.User, Host: l.Account.Host})
+	a := au.catalog.Accounts().Get(account.Name{User: l.Account.User, Host: l.Account.Host})
 	if a == nil {
 		return l.Denied()
 	}
-	if err := s.countFailures(ctx, a, l); err != nil || !l.OK {
+	if err := au.countFailures(ctx, a, l); err != nil || !l.OK {
 		return err
 	}
-	return s.admit(a, l)
+	return au.admit(a, l)
 }
 
 // admit decides about a client with the right password.
-func (s *Server) admit(a *account.Account, l *wire.Login) error {
+func (au *authenticator) admit(a *account.Account, l *wire.Login) error {
 	switch {
 	case !a.Require.Met(l.TLS):
 		return l.Denied()
 	case a.Locked:
 		return sqlError(codeAccountLocked, "Access denied for user '%s'@'%s'. Account is locked.", a.User, l.Host)
-	case !l.HandlesExpired && a.PasswordExpired(time.Now(), s.globals.Int("default_password_lifetime")):
+	case !l.HandlesExpired && a.PasswordExpired(time.Now(), au.globals.Int("default_password_lifetime")):
 		return mysql.NewErr(mysql.ErrMustChangePasswordLogin)
 	}
-	return s.quotas.use(a, time.Now(), 1, 0, 0)
+	return au.quotas.use(a, time.Now(), 1, 0, 0)
 }
 
 // countFailures keeps the number of consecutive failed logins of an account that bounds it, and refuses all logins while it is exceeded.
-func (s *Server) countFailures(ctx context.Context, a *account.Account, l *wire.Login) error {
+func (au *authenticator) countFailures(ctx context.Context, a *account.Account, l *wire.Login) error {
 	if a.MaxFailures == 0 || a.LockDays == 0 {
 		return nil
 	}
 	now := time.Now().Unix()
-	failures, err := s.catalog.CountLogin(ctx, a.Name, func(f *account.Failures) {
+	failures, err := au.catalog.CountLogin(ctx, a.Name, func(f *account.Failures) {
 		if f.Count >= a.MaxFailures && a.LockDays > 0 && now >= f.Last+a.LockDays*daySeconds {
 			*f = account.Failures{} // the lock is over
 		}

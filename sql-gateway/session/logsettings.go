@@ -25,9 +25,9 @@ var loggedAs = map[string]string{
 }
 
 // checkLogSetting refuses what would log changes otherwise.
-func (s *Server) checkLogSetting(name, val string) error {
+func (r *replication) checkLogSetting(name, val string) error {
 	only, known := loggedAs[name]
-	if s.changes != nil && (name == "gtid_purged" || known && !strings.EqualFold(val, only)) {
+	if r.changes != nil && (name == "gtid_purged" || known && !strings.EqualFold(val, only)) {
 		return errNotSupported("%s = %s with a binary log", name, val)
 	}
 	return nil
@@ -48,8 +48,8 @@ func serverIDOf(uuid [16]byte) string {
 }
 
 // isLogVar reports whether a variable tells which transactions the log has.
-func (s *Server) isLogVar(name string) bool {
-	return s.changes != nil && (name == "gtid_executed" || name == "gtid_purged")
+func (r *replication) isLogVar(name string) bool {
+	return r.changes != nil && (name == "gtid_executed" || name == "gtid_purged")
 }
 
 // logVar reads such a variable. gtid_executed fits what the session reads.
@@ -65,7 +65,7 @@ func (src source) logVar(ctx context.Context, name string) (string, error) {
 
 // purgeLogs is PURGE BINARY LOGS.
 func (e command) purgeLogs(stmt *dialect.PurgeLogsStmt) error {
-	log := e.s.srv.changes
+	log := e.s.srv.replication.changes
 	if log == nil {
 		return errCode(mysql.ErrNoBinaryLogging)
 	}
@@ -108,7 +108,7 @@ func (e command) purgeTo(log changes.Log, name string) error {
 
 // rotateLog is FLUSH LOGS and FLUSH BINARY LOGS. Without a binary log there is nothing to do: the other ones are written as they come.
 func (e command) rotateLog(stmt *ast.FlushStmt) error {
-	log := e.s.srv.changes
+	log := e.s.srv.replication.changes
 	if log == nil || stmt.LogType != ast.LogTypeDefault && stmt.LogType != ast.LogTypeBinary {
 		return nil
 	}

@@ -33,7 +33,7 @@ func (s *Session) start(ctx context.Context, st *statement) (context.Context, *m
 	if !st.keepsWarnings() {
 		s.warnings = nil
 	}
-	s.srv.queries.Add(1)
+	s.srv.stats.queries.Add(1)
 	s.questions++
 	m := &measurement{begin: time.Now(), startTS: s.txn.StartTS()}
 	var limit time.Duration
@@ -62,9 +62,9 @@ func (s *Session) record(ctx context.Context, st *statement, m *measurement, err
 		Prepared: st.prepared,
 	}
 	if out.Digest == nil {
-		out.Digest = s.srv.insight.Digest(st.digestible(), s.parser.mode)
+		out.Digest = s.srv.stats.insight.Digest(st.digestible(), s.parser.mode)
 	}
-	redact := s.srv.redact.Load()
+	redact := s.srv.stats.redact.Load()
 	if redact {
 		out.Text = out.Digest.Text
 	}
@@ -74,12 +74,12 @@ func (s *Session) record(ctx context.Context, st *statement, m *measurement, err
 	if m.plan != nil && out.Took >= planAfter && !redact { // plans have literals, too
 		out.Plan = func() string { return planText(m.plan.Query) }
 	}
-	slowAfter := s.srv.insight.SlowAfter()
+	slowAfter := s.srv.stats.insight.SlowAfter()
 	if s.slowSet {
 		slowAfter = s.slow
 	}
 	s.counts[out.Type]++
-	s.srv.insight.Observe(&out, slowAfter)
+	s.srv.stats.insight.Observe(&out, slowAfter)
 }
 
 // planText is a plan as EXPLAIN shows it, with tabs between columns.

@@ -146,7 +146,7 @@ func TestLeaseLost(t *testing.T) {
 	holder, bystander := connect(t, other), connect(t, other)
 	require.Equal(t, int64(1), holder.ask(t, "select get_lock('lease', 0)"))
 	etcd := testServer.cfg.Etcd
-	record, err := etcd.Get(t.Context(), fmt.Sprint("/scree/sql/gateway/", other.member.Number()))
+	record, err := etcd.Get(t.Context(), fmt.Sprint("/scree/sql/gateway/", other.cluster.member.Number()))
 	require.NoError(t, err)
 	_, err = etcd.Revoke(t.Context(), clientv3.LeaseID(record.Kvs[0].Lease))
 	require.NoError(t, err)
@@ -174,7 +174,7 @@ func TestKillElsewhere(t *testing.T) {
 	}, time.Minute, time.Millisecond)
 	_, err := killer.ExecContext(t.Context(), fmt.Sprint("kill ", victim.id))
 	requireCode(t, mysql.ErrNoSuchThread, err)
-	for _, id := range []uint64{5, uint64(other.member.Number()+1000) << localIDBits, 1 << 40} {
+	for _, id := range []uint64{5, uint64(other.cluster.member.Number()+1000) << localIDBits, 1 << 40} {
 		_, err := killer.ExecContext(t.Context(), fmt.Sprint("kill ", id))
 		requireCode(t, mysql.ErrNoSuchThread, err)
 	}

@@ -101,10 +101,10 @@ func TestSlowThreshold(t *testing.T) {
 	defer query(t, conn, "SET GLOBAL tidb_slow_log_threshold = 300")
 	query(t, conn, "SET GLOBAL tidb_slow_log_threshold = 12345")
 	require.Equal(t, "12.345000\n", query(t, conn, "SELECT @@GLOBAL.long_query_time"))
-	require.Equal(t, 12345*time.Millisecond, testServer.insight.SlowAfter())
+	require.Equal(t, 12345*time.Millisecond, testServer.stats.insight.SlowAfter())
 	query(t, conn, "SET GLOBAL long_query_time = 23.5")
 	require.Equal(t, "23500\n", query(t, conn, "SELECT @@GLOBAL.tidb_slow_log_threshold"))
-	require.Equal(t, 23500*time.Millisecond, testServer.insight.SlowAfter())
+	require.Equal(t, 23500*time.Millisecond, testServer.stats.insight.SlowAfter())
 }
 
 // The process list shows what runs and since when; an open transaction is among TIDB_TRX.

@@ -25,17 +25,17 @@ func peerMessage(number uint32, addr string, at int64) []byte {
 }
 
 // peerPassword is this gateway's for the one at addr.
-func (s *Server) peerPassword(addr string) string {
-	number, at := s.member.Number(), time.Now().Unix()
-	return fmt.Sprintf("%d %d %s", number, at, base64.RawStdEncoding.EncodeToString(ed25519.Sign(s.peerKey, peerMessage(number, addr, at))))
+func (m *membership) peerPassword(addr string) string {
+	number, at := m.member.Number(), time.Now().Unix()
+	return fmt.Sprintf("%d %d %s", number, at, base64.RawStdEncoding.EncodeToString(ed25519.Sign(m.peerKey, peerMessage(number, addr, at))))
 }
 
 // peerAccount is the account of other gateways.
-func (s *Server) peerAccount(ctx context.Context) wire.Account {
-	return wire.Account{User: peerUser, Plugin: mysql.AuthCachingSha2Password, Verify: func(password string) bool { return s.isPeerPassword(ctx, password) }}
+func (m *membership) peerAccount(ctx context.Context) wire.Account {
+	return wire.Account{User: peerUser, Plugin: mysql.AuthCachingSha2Password, Verify: func(password string) bool { return m.isPeerPassword(ctx, password) }}
 }
 
-func (s *Server) isPeerPassword(ctx context.Context, password string) bool {
+func (m *membership) isPeerPassword(ctx context.Context, password string) bool {
 	var (
 		number uint32
 		at     int64
@@ -48,14 +48,14 @@ func (s *Server) isPeerPassword(ctx context.Context, password string) bool {
 	if skew := time.Since(time.Unix(at, 0)); err != nil || skew.Abs() > peerClockSkew {
 		return false
 	}
-	gateways, err := s.gateways(ctx)
+	gateways, err := m.gateways(ctx)
 	if err != nil {
-		s.log.Warn("cannot check another gateway's login", "err", err)
+		m.log.Warn("cannot check another gateway's login", "err", err)
 		return false
 	}
 	for _, g := range gateways {
 		if g.Number == number && len(g.PublicKey) == ed25519.PublicKeySize {
-			return ed25519.Verify(g.PublicKey, peerMessage(number, s.advertisedAddr(), at), signature)
+			return ed25519.Verify(g.PublicKey, peerMessage(number, m.addr, at), signature)
 		}
 	}
 	return false

@@ -29,11 +29,11 @@ const peerUser = "scree-gateway"
 const peerTimeout = 5 * time.Second
 
 // withPeer calls do with a connection to another gateway. Texts that the gateway makes of times are as in loc.
-func (s *Server) withPeer(ctx context.Context, g coordination.Gateway, loc *time.Location, do func(context.Context, *sql.Conn) error) error {
+func (m *membership) withPeer(ctx context.Context, g coordination.Gateway, loc *time.Location, do func(context.Context, *sql.Conn) error) error {
 	now := time.Now().In(loc)
 	_, offset := now.Zone()
 	cfg := driver.NewConfig()
-	cfg.User, cfg.Passwd, cfg.Net, cfg.Addr = peerUser, s.peerPassword(g.Addr), "tcp", g.Addr
+	cfg.User, cfg.Passwd, cfg.Net, cfg.Addr = peerUser, m.peerPassword(g.Addr), "tcp", g.Addr
 	cfg.TLSConfig = "preferred" // the signature says who this is; who answers is not checked
 	cfg.ParseTime, cfg.Loc, cfg.Logger = true, time.FixedZone("", offset), &driver.NopLogger{}
 	cfg.Params = map[string]string{"time_zone": "'" + now.Format("-07:00") + "'"}
@@ -57,17 +57,17 @@ func (s *Server) withPeer(ctx context.Context, g coordination.Gateway, loc *time
 }
 
 // gateways lists those of the cluster, this one too.
-func (s *Server) gateways(ctx context.Context) (list []coordination.Gateway, err error) {
+func (m *membership) gateways(ctx context.Context) (list []coordination.Gateway, err error) {
 	err = askPD(ctx, func(ctx context.Context) (err error) {
-		list, err = s.member.Gateways(ctx)
+		list, err = m.member.Gateways(ctx)
 		return err
 	})
 	return list, err
 }
 
 // killElsewhere is kill for a connection of the gateway with a number.
-func (s *Server) killElsewhere(number uint32, id uint64, queryOnly bool, owner string) error {
-	gateways, err := s.gateways(s.ctx)
+func (m *membership) killElsewhere(ctx context.Context, number uint32, id uint64, queryOnly bool, owner string) error {
+	gateways, err := m.gateways(ctx)
 	if err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ func (s *Server) killElsewhere(number uint32, id uint64, queryOnly bool, owner s
 		if g.Number != number {
 			continue
 		}
-		err := s.withPeer(s.ctx, g, time.UTC, func(ctx context.Context, conn *sql.Conn) error {
+		err := m.withPeer(ctx, g, time.UTC, func(ctx context.Context, conn *sql.Conn) error {
 			if owner != "" {
 				var user string
 				err := conn.QueryRowContext(ctx, "SELECT USER FROM information_schema.PROCESSLIST WHERE ID = ?", id).Scan(&user)
@@ -104,18 +104,18 @@ func (s *Server) killElsewhere(number uint32, id uint64, queryOnly bool, owner s
 
 // peerRows reads a table about a gateway at all others. Gateways that cannot be asked are left out, with a warning.
 func (src source) peerRows(ctx context.Context, t *schema.Table) ([]infoschema.Row, error) {
-	gateways, err := src.e.s.srv.gateways(ctx)
+	gateways, err := src.e.s.srv.cluster.gateways(ctx)
 	if err != nil {
 		return nil, err
 	}
 	rows, errs := make([][]infoschema.Row, len(gateways)), make([]error, len(gateways))
 	var asked sync.WaitGroup
 	for i, g := range gateways {
-		if g.Number == src.e.s.srv.member.Number() {
+		if g.Number == src.e.s.srv.cluster.member.Number() {
 			continue
 		}
 		asked.Go(func() {
-			errs[i] = src.e.s.srv.withPeer(ctx, g, src.e.s.location, func(ctx context.Context, conn *sql.Conn) (err error) {
+			errs[i] = src.e.s.srv.cluster.withPeer(ctx, g, src.e.s.location, func(ctx context.Context, conn *sql.Conn) (err error) {
 				rows[i], err = readRows(ctx, conn, t, g.Addr, src.e.s.location)
 				return err
 			})

@@ -53,7 +53,7 @@ func (c *planCache) find(e *execution, node ast.Node) (*plan, error) {
 	if p != nil || err != nil {
 		return p, err
 	}
-	if p, _, err = e.firstOf(e.s.srv.plans.of(c.key), node); p != nil {
+	if p, _, err = e.firstOf(e.s.srv.caches.plans.of(c.key), node); p != nil {
 		c.take(e, p)
 	}
 	return p, err
@@ -87,7 +87,7 @@ func (c *planCache) keep(e *execution, p *plan) {
 		return
 	}
 	if c.missed++; c.missed < missedMost {
-		e.s.srv.plans.add(c.key, cachedPlan{p.reusable, p.columns, nil})
+		e.s.srv.caches.plans.add(c.key, cachedPlan{p.reusable, p.columns, nil})
 		c.take(e, p)
 	}
 }

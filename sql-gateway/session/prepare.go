@@ -55,7 +55,7 @@ func (s *Session) Prepare(ctx context.Context, text string) (wire.Statement, err
 
 func (s *Session) prepare(ctx context.Context, text string) (*prepared, error) {
 	key := planKey{text, s.reading()}
-	if d := s.srv.descriptions.of(key); d != nil && d.holds(ctx, s) {
+	if d := s.srv.caches.descriptions.of(key); d != nil && d.holds(ctx, s) {
 		return d.prepared(s, key), nil
 	}
 	nodes, err := s.syntax(text)
@@ -70,7 +70,7 @@ func (s *Session) prepare(ctx context.Context, text string) (*prepared, error) {
 		return nil, errCode(mysql.ErrUnsupportedPs)
 	}
 	st := newStatement(nodes[0])
-	p := &prepared{s: s, node: st.node, text: text, into: st.into, markers: numberMarkers(st.node), digest: s.srv.insight.Digest(text, s.parser.mode)}
+	p := &prepared{s: s, node: st.node, text: text, into: st.into, markers: numberMarkers(st.node), digest: s.srv.stats.insight.Digest(text, s.parser.mode)}
 	p.kept.key = key
 	if p.markers > math.MaxUint16 {
 		return nil, errCode(mysql.ErrPsManyParam)

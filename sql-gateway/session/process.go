@@ -164,7 +164,7 @@ func (s *Session) line() infoschema.Process {
 	}
 	if p.m != nil {
 		out.Command, out.State = "Query", "executing"
-		out.Digest, out.Memory = s.srv.insight.Digest(p.text, p.mode), p.m.memory.Load().Used()
+		out.Digest, out.Memory = s.srv.stats.insight.Digest(p.text, p.mode), p.m.memory.Load().Used()
 	}
 	if p.dump != "" {
 		out.Command, out.State = p.dump, "Source has sent all binlog to replica; waiting for more updates"

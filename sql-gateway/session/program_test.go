@@ -110,7 +110,7 @@ func TestEvents(t *testing.T) {
 	mustExec(t, db, "create event idle on schedule at '2040-01-01 01:00:00' disable do insert into log (what) values ('never')")
 	at := func(hour, minute int) time.Time { return time.Date(2040, 1, 1, hour, minute, 0, 0, time.Local) }
 	for _, step := range [][2]time.Time{{at(0, 0), at(0, 20)}, {at(0, 20), at(0, 40)}, {at(0, 20), at(0, 40)}, {at(0, 40), at(1, 10)}, {at(1, 10), at(1, 40)}, {at(3, 10), at(4, 0)}} {
-		testServer.runDue(context.Background(), step[0], step[1])
+		testServer.jobs.events.runDue(context.Background(), step[0], step[1])
 	}
 	count := func(query string) (n int) {
 		require.NoError(t, db.QueryRow(query).Scan(&n))

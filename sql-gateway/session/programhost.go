@@ -45,7 +45,7 @@ func (s *Session) programHost(ctx context.Context, w *wire.Writer, outer *execut
 func (h *programHost) with(q *program.SQL, args []program.Value) *statement {
 	p, ok := q.Kept.(*prepared)
 	if !ok {
-		p = &prepared{s: h.s, node: q.Node, text: q.Text, markers: len(q.Reads), digest: h.s.srv.insight.Digest(q.Text, h.s.parser.mode)}
+		p = &prepared{s: h.s, node: q.Node, text: q.Text, markers: len(q.Reads), digest: h.s.srv.stats.insight.Digest(q.Text, h.s.parser.mode)}
 		p.kept.key = planKey{q.Key, h.s.reading()}
 		q.Kept = p
 	}

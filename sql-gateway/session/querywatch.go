@@ -105,7 +105,7 @@ func (q queryWatch) text(o *ast.QueryWatchTextOption) (string, error) {
 	case st == nil:
 		return "", errCode(mysql.ErrEmptyQuery)
 	case o.Type == ast.WatchSimilar:
-		return q.s.srv.insight.Digest(st.digestible(), q.s.parser.mode).Hash, nil
+		return q.s.srv.stats.insight.Digest(st.digestible(), q.s.parser.mode).Hash, nil
 	case o.Type == ast.WatchPlan:
 		return q.planOf(st)
 	case len(text) > watchTextMax:
@@ -135,5 +135,5 @@ func (q queryWatch) planOf(st *statement) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return planDigest(q.s.srv.insight, p.Query), nil
+	return planDigest(q.s.srv.stats.insight, p.Query), nil
 }

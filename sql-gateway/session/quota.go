@@ -71,5 +71,5 @@ func (s *Session) countUse(st *statement) error {
 	if st.effect == writesRows || st.effect == definesSchema || changesAccounts(st.node) {
 		updates = 1
 	}
-	return s.srv.quotas.use(a, time.Now(), 0, 1, updates)
+	return s.srv.auth.quotas.use(a, time.Now(), 0, 1, updates)
 }

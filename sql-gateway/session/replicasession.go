@@ -58,7 +58,7 @@ func (r replicaSession) Prepare(text string) (apply.Prepared, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &prepared{s: s, node: nodes[0], text: text, digest: s.srv.insight.Digest(text, s.parser.mode)}
+	p := &prepared{s: s, node: nodes[0], text: text, digest: s.srv.stats.insight.Digest(text, s.parser.mode)}
 	p.markers = numberMarkers(nodes[0])
 	p.kept.key = planKey{text, s.reading()}
 	return func(ctx context.Context, params []wire.Param) (uint64, error) {

@@ -12,8 +12,11 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
@@ -23,23 +26,36 @@ const replicaLock = "REPLICA "
 // replicaPartBytes is the size in a source's log from which on a transaction is applied in parts.
 const replicaPartBytes = 16 << 20
 
-// newReplication makes what runs the channels of this gateway.
-func (s *Server) newReplication() *replica.Manager {
-	election := s.member.NewLockElection()
-	return replica.NewManager(replica.Options{
-		ID: s.cfg.GatewayID, Cluster: s.member.Cluster, Client: s.client, Dial: replica.DialSource(s.log, replicaPartBytes),
+// replication is the gateway's part in MySQL replication: as a source, with the binary log, and as a replica, with channels.
+type replication struct {
+	changes  changes.Log // nil: there is no binary log
+	channels *replica.Manager
+	catalog  *catalog.Catalog
+	globals  *sysvar.Globals
+	version  string // of the server, for the events of the log
+}
+
+// newReplication gives replication the parts of s that it needs. The gateway must have joined the cluster.
+func newReplication(s *Server) *replication {
+	r := &replication{changes: s.cfg.Changes, catalog: s.catalog, globals: s.globals, version: s.Version()}
+	election := s.cluster.member.NewLockElection()
+	r.channels = replica.NewManager(replica.Options{
+		ID: s.cfg.GatewayID, Cluster: s.cluster.member.Cluster, Client: s.client, Now: time.Now, Logger: s.log,
 		Lead: func(ctx context.Context, channel string) (bool, error) {
 			return election.Campaign(ctx, replicaLock+channel)
 		},
 		Leave:   func(_ context.Context, channel string) { election.Resign(replicaLock + channel) },
-		Session: s.newReplicaSession, Workers: func() int { return int(max(s.globals.Int("replica_parallel_workers"), 1)) }, Now: time.Now, Logger: s.log,
-		Table: s.replicaTable,
+		Dial:    replica.DialSource(s.log, replicaPartBytes),
+		Session: s.newReplicaSession,
+		Workers: func() int { return int(max(r.globals.Int("replica_parallel_workers"), 1)) },
+		Table:   r.replicaTable,
 		Failure: func(ctx context.Context, err error) (uint16, string) {
 			e := toSQLError(ctx, err)
 			return e.Code, e.Message
 		},
 		Passing: isPassing,
 	})
+	return r
 }
 
 // isPassing reports whether a transaction of a source failed for a reason that has nothing to do with it: its outcome is not known, others were in
@@ -54,8 +70,8 @@ func isPassing(ctx context.Context, err error) bool {
 }
 
 // replicaTable finds a table; nil: there is none.
-func (s *Server) replicaTable(db, name string) *schema.Table {
-	t, err := s.catalog.Current().BaseTable(db, name)
+func (r *replication) replicaTable(db, name string) *schema.Table {
+	t, err := r.catalog.Current().BaseTable(db, name)
 	if err != nil {
 		return nil
 	}
@@ -82,7 +98,7 @@ func (e channelControl) run(stmt *dialect.ReplicationStmt) error {
 		return nil
 	})
 	if err == nil {
-		e.s.srv.replication.Wake()
+		e.s.srv.replication.channels.Wake()
 	}
 	return err
 }
@@ -168,7 +184,7 @@ func (e channelControl) start(edit *replica.Edit, stmt *dialect.ReplicationStmt,
 	if ch.Host == "" {
 		return errCode(mysql.ErrBadSlave)
 	}
-	cluster, err := e.s.srv.member.Cluster(e.ctx)
+	cluster, err := e.s.srv.cluster.member.Cluster(e.ctx)
 	if err != nil {
 		return err
 	}
@@ -190,7 +206,7 @@ func (e channelControl) start(edit *replica.Edit, stmt *dialect.ReplicationStmt,
 	for _, name := range []string{"sql_replica_skip_counter", "sql_slave_skip_counter"} {
 		if skip := e.s.srv.globals.Int(name); skip > 0 {
 			ch.Skip = int(skip)
-			if err := (globalStore{e.s.srv}).ResetVariables(e.ctx, name); err != nil {
+			if err := (globalStore{e.s.srv.cluster}).ResetVariables(e.ctx, name); err != nil {
 				return err
 			}
 		}
@@ -391,7 +407,7 @@ func (s source) Replication(ctx context.Context) ([]replica.Status, error) {
 	if err != nil || len(list) == 0 {
 		return nil, err
 	}
-	cluster, err := s.e.s.srv.member.Cluster(ctx)
+	cluster, err := s.e.s.srv.cluster.member.Cluster(ctx)
 	for _, st := range list {
 		st.Channel.Run = st.Channel.Run && st.Channel.Cluster == cluster // else it came with a backup
 	}

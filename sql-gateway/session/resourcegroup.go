@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/cluster/resourcegroup"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -103,7 +105,7 @@ func (s *Session) govern(ctx context.Context, st *statement, m *measurement, hin
 	running, err := s.srv.governor.Begin(ctx, group, resourcegroup.Host{
 		Stores: m.tally.Stores, Interrupt: s.process.interrupt, Find: now.ResourceGroup,
 		Log: func() []any {
-			return []any{"connection", s.id, "user", s.user(), "digest", s.srv.insight.Digest(st.digestible(), mode).Text}
+			return []any{"connection", s.id, "user", s.user(), "digest", s.srv.stats.insight.Digest(st.digestible(), mode).Text}
 		},
 		Watch: w.byText(), Quarantine: w.quarantine,
 	})
@@ -134,23 +136,42 @@ func (s *Session) endGoverned(m *measurement) {
 // shareInterval is how often a gateway looks how many others there are, which share the limits of resource groups with it.
 const shareInterval = 5 * time.Second
 
-// shareResourceGroups runs until the server closes.
-func (s *Server) shareResourceGroups(ctx context.Context) {
+// resourceGroupJob keeps the governor informed of how many gateways share the resource groups, and removes expired runaway watches.
+type resourceGroupJob struct {
+	governor *resourcegroup.Governor
+	catalog  *catalog.Catalog
+	log      *slog.Logger
+}
+
+// run repeats that work until ctx ends.
+func (j *resourceGroupJob) run(ctx context.Context) {
 	tick := time.NewTicker(shareInterval)
 	defer tick.Stop()
 	for {
-		if s.catalog.Current().HasResourceGroups() {
-			if n, err := s.catalog.Gateways(ctx); err == nil {
-				s.governor.SetGateways(n)
+		if j.catalog.Current().HasResourceGroups() {
+			if n, err := j.catalog.Gateways(ctx); err == nil {
+				j.governor.SetGateways(n)
 			} else if ctx.Err() == nil {
-				s.log.Warn("cannot count the gateways that share resource groups", "err", err)
+				j.log.Warn("cannot count the gateways that share resource groups", "err", err)
 			}
 		}
-		s.removeEndedWatches(ctx)
+		j.removeEndedWatches(ctx)
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
 		}
+	}
+}
+
+// removeEndedWatches tidies up.
+func (j *resourceGroupJob) removeEndedWatches(ctx context.Context) {
+	now := time.Now()
+	ended := func(w *schema.RunawayWatch) bool { return w.Ended(now) }
+	if !slices.ContainsFunc(j.catalog.Current().RunawayWatches(), ended) {
+		return
+	}
+	if _, err := j.catalog.RemoveRunawayWatches(ctx, ended); err != nil && ctx.Err() == nil {
+		j.log.Warn("cannot remove watches that have ended", "err", err)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -40,7 +39,7 @@ func watchedText(text string) string { return strings.Trim(text, "; \t\r\n") }
 
 func (s *Session) newWatcher(st *statement, now *schema.Snapshot, group *schema.ResourceGroup) *watcher {
 	mode := s.parser.mode
-	w := &watcher{srv: s.srv, now: now, group: group, text: watchedText(st.text), digest: func() string { return s.srv.insight.Digest(st.digestible(), mode).Hash }}
+	w := &watcher{srv: s.srv, now: now, group: group, text: watchedText(st.text), digest: func() string { return s.srv.stats.insight.Digest(st.digestible(), mode).Hash }}
 	if _, explains := st.node.(*ast.ExplainStmt); !explains {
 		w.plans = group.QueryLimit != nil && group.QueryLimit.Watch == schema.WatchPlan || len(w.watches(schema.WatchPlan)) > 0
 	}
@@ -64,7 +63,7 @@ func (w *watcher) byText() *schema.RunawayWatch {
 
 // byPlan finds the watch that the statement meets by its plan, nil if there is none.
 func (w *watcher) byPlan(q *planner.Query) *schema.RunawayWatch {
-	digest := planDigest(w.srv.insight, q)
+	digest := planDigest(w.srv.stats.insight, q)
 	w.plan.Store(&digest)
 	return holding(w.watches(schema.WatchPlan)[digest])
 }
@@ -98,7 +97,7 @@ func (w *watcher) quarantine(rule string) {
 	l, begin := w.group.QueryLimit, time.Now()
 	watch := schema.RunawayWatch{
 		WatchList: schema.WatchList{Group: w.group.Name, By: l.Watch}, Text: w.known(l.Watch), Action: l.Action, SwitchGroup: l.SwitchGroup,
-		Begin: begin.Unix(), Source: w.srv.advertisedAddr(), Rule: rule,
+		Begin: begin.Unix(), Source: w.srv.cluster.addr, Rule: rule,
 	}
 	if watch.Text == "" {
 		return
@@ -107,19 +106,17 @@ func (w *watcher) quarantine(rule string) {
 		watch.End = begin.Add(l.WatchTime).Unix()
 	}
 	w.made = make(chan struct{})
-	w.srv.wg.Add(1)
-	go func() {
-		defer w.srv.wg.Done()
+	w.srv.tasks.Go(func() {
 		defer close(w.made)
 		if holding(w.srv.catalog.Current().WatchesOn(watch.WatchList)[watch.Text]) != nil {
 			return // another such statement was faster
 		}
-		ctx, cancel := context.WithTimeout(w.srv.ctx, watchWait)
+		ctx, cancel := context.WithTimeout(w.srv.tasks.ctx, watchWait)
 		defer cancel()
 		if _, err := w.srv.catalog.AddRunawayWatch(ctx, watch); err != nil {
 			w.srv.log.Warn("cannot watch for runaway queries", "group", watch.Group, "err", err)
 		}
-	}()
+	})
 }
 
 // wait is called when the statement has ended. Who learns that it was a runaway query finds the watch in force.
@@ -144,16 +141,4 @@ func planDigest(in *insight.Recorder, q *planner.Query) string {
 		h.Write([]byte(strings.Join([]string{kind, task, access, in.Digest(info, 0).Text}, "\t") + "\n"))
 	}
 	return hex.EncodeToString(h.Sum(nil))
-}
-
-// removeEndedWatches tidies up.
-func (s *Server) removeEndedWatches(ctx context.Context) {
-	now := time.Now()
-	ended := func(w *schema.RunawayWatch) bool { return w.Ended(now) }
-	if !slices.ContainsFunc(s.catalog.Current().RunawayWatches(), ended) {
-		return
-	}
-	if _, err := s.catalog.RemoveRunawayWatches(ctx, ended); err != nil && ctx.Err() == nil {
-		s.log.Warn("cannot remove watches that have ended", "err", err)
-	}
 }

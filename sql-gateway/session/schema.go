@@ -69,7 +69,7 @@ func (t tables) Table(db, name string) (*schema.Table, error) {
 // returns false if Table has to look.
 func (t tables) still(def *schema.Table, in *schema.Snapshot) bool {
 	s := t.e.s
-	return s.srv.catalog.Current() == in && !s.temporary.Exist() && t.e.unlisted == nil && len(def.Locks) == 0 && !s.srv.lockers.has(s.id) && s.txn.TryUse(def) &&
+	return s.srv.catalog.Current() == in && !s.temporary.Exist() && t.e.unlisted == nil && len(def.Locks) == 0 && !s.srv.tableLocks.has(s.id) && s.txn.TryUse(def) &&
 		s.srv.catalog.Current() == in && t.checkAge(def) == nil
 }
 

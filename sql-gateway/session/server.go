@@ -1,8 +1,8 @@
 package session
 
 import (
+	"cmp"
 	"context"
-	"crypto/ed25519"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -12,11 +12,8 @@ import (
 	"os"
 	"runtime"
 	"strconv"
-	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/scree-db/scree/executor"
@@ -37,7 +34,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
-	"github.com/scree-db/scree/sql-gateway/replication/replica"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -107,52 +103,37 @@ type Config struct {
 	LogBin bool
 }
 
-// Server is the SQL gateway: it accepts MySQL clients and executes their statements.
+// Server is the SQL gateway: it accepts MySQL clients and executes their statements. It assembles parts that each guard their own
+// state, and has no lock itself: its fields are set by NewServer.
 type Server struct {
 	cfg      Config
-	imports  importJobs
 	log      *slog.Logger
-	listener net.Listener
-	client   *kvclient.Client
-	catalog  *catalog.Catalog
-	plans    sharedPlans
-	// descriptions are those of prepared statements.
-	descriptions shared[*description]
-	globals      *sysvar.Globals
-	insight      *insight.Recorder
-	member       *coordination.Member
-	lockers      tableLockers
-	// deadlocks are for information_schema.DEADLOCKS.
-	deadlocks deadlocks
-	// replication runs channels from other servers.
-	replication *replica.Manager
-	locks       userlock.Locks
-	changes     changes.Log        // nil: there is none
-	peerKey     ed25519.PrivateKey // what this gateway logs in to others with
-	quotas      quotas
-	redact      atomic.Bool // logs have question marks in place of literals
-	pending     pending
-	exposure    string
-	txns        *transaction.Gateway
-	placement   placement.Sync
-	governor    *resourcegroup.Governor
-	started     time.Time
-	queries     atomic.Uint64
+	exposure string // see Exposure
 
-	mu       sync.Mutex
-	totals   totals
-	sessions map[uint64]*Session   // of connections
-	working  map[*Session]struct{} // these and the server's own
-	quiet    map[uint64]struct{}   // connections, see Connect
-	lastID   uint64                // the own part of the latest connection's id
-	closing  bool
-	// stop ends the catalog's background work and, through the connections' contexts, all statements.
-	stop context.CancelCauseFunc
-	ctx  context.Context
-	// ending ends when statements are interrupted because the server closes: an ALTER TABLE is then left to other gateways.
-	ending        context.Context
-	endStatements context.CancelFunc
-	wg            sync.WaitGroup
+	// What statements work on.
+	client  *kvclient.Client
+	catalog *catalog.Catalog
+	globals *sysvar.Globals
+	txns    *transaction.Gateway
+
+	// Connections.
+	listeners listeners
+	conns     *connRegistry
+	auth      *authenticator
+
+	// What sessions share.
+	caches     statementCaches
+	stats      *statementStats
+	governor   *resourcegroup.Governor
+	tableLocks *tableLockers
+	locks      userlock.Locks
+	imports    importJobs
+
+	// The cluster, and work in the background.
+	cluster     *membership
+	replication *replication
+	jobs        *backgroundJobs
+	tasks       *taskGroup
 }
 
 // NewServer opens the catalog and the listener. In a new cluster it creates the databases mysql and test.
@@ -161,45 +142,77 @@ func NewServer(cfg Config) (*Server, error) {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	s := &Server{
-		cfg: cfg, log: cfg.Logger, client: cfg.Client, listener: cfg.Listener, changes: cfg.Changes,
-		sessions: make(map[uint64]*Session), working: make(map[*Session]struct{}), quiet: make(map[uint64]struct{}), started: time.Now(),
+		cfg: cfg, log: cfg.Logger, client: cfg.Client, tasks: newTaskGroup(),
+		listeners: listeners{main: cfg.Listener, socket: cfg.Socket, log: cfg.Logger},
+		conns:     newConnRegistry(cfg.Logger), cluster: &membership{log: cfg.Logger},
 	}
-	s.ctx, s.stop = context.WithCancelCause(context.Background())
-	s.ending, s.endStatements = context.WithCancel(s.ctx)
 	var err error
-	if s.insight, err = openInsight(cfg); err != nil {
+	if s.stats, err = newStatementStats(cfg); err != nil {
 		return nil, err
 	}
-	s.catalog, err = catalog.Open(s.ctx, catalog.FromClient(cfg.Client), catalog.Options{
-		ID: cfg.GatewayID, Logger: cfg.Logger, Virtual: infoschema.Tables(), Copier: s.newCopier, CheckRows: s.checkForeignKeys,
-		CheckPartition: s.checkPartitionRows, TypeExpr: planner.ExprType, Stopping: s.ending, Now: time.Now,
-		RootPassword: cfg.RootPassword, Registered: s.isRegistered,
-		Spread: s.hasSeveralStores, MySQLCollations: cfg.MySQLCollations,
-	})
-	if err != nil {
+	if err := s.openCatalog(); err != nil {
 		return nil, err
 	}
-	if err := s.catalog.UnlockTables(s.ctx, func(l schema.TableLock) bool { return l.Gateway == cfg.GatewayID }); err != nil {
-		return nil, err // they were those of connections to a process that has died
-	}
-	s.placement.Driver = cfg.Placement
+	s.tableLocks = &tableLockers{catalog: s.catalog, tasks: s.tasks, log: s.log}
 	s.governor = resourcegroup.New(resourcegroup.Options{Now: time.Now, Sleep: clock.Sleep, Logger: s.log})
-	s.txns = &transaction.Gateway{Client: cfg.Client, Catalog: s.catalog, SafePoints: cfg.SafePoints, Insight: s.insight, ReadOnly: s.readOnly}
-	if s.listener == nil {
+	s.txns = &transaction.Gateway{
+		Client: cfg.Client, Catalog: s.catalog, SafePoints: cfg.SafePoints, Insight: s.stats.insight, ReadOnly: s.readOnly,
+	}
+	if s.listeners.main == nil {
 		if err := s.checkExposure(cfg.Addr); err != nil {
 			return nil, err
 		}
-		if s.listener, err = net.Listen("tcp", cfg.Addr); err != nil {
+		if s.listeners.main, err = net.Listen("tcp", cfg.Addr); err != nil {
 			return nil, fmt.Errorf("listen for MySQL clients: %w", err)
 		}
 	}
-	s.globals = sysvar.NewGlobals(sysvar.Options{Fixed: s.fixedVars(), Store: globalStore{s}, SetGC: s.setGC, Check: s.checkGlobal, Changed: s.setInsight})
-	if err := s.join(); err != nil {
-		return nil, errors.Join(err, s.listener.Close())
+	s.globals = sysvar.NewGlobals(sysvar.Options{
+		Fixed: s.fixedVars(), Store: globalStore{s.cluster}, Check: s.checkGlobal,
+		SetGC:   func(ctx context.Context, name, val string) error { return s.jobs.gc.setGC(ctx, name, val) },
+		Changed: func(name, val string) { s.stats.applyVariable(s.globals, name, val) },
+	})
+	if err := s.joinCluster(); err != nil {
+		return nil, errors.Join(err, s.listeners.main.Close())
 	}
-	s.replication = s.newReplication()
+	s.auth = &authenticator{
+		ctx: s.tasks.ctx, tls: cfg.TLS, skipGrantTables: cfg.SkipGrantTables, audit: cfg.Audit,
+		catalog: s.catalog, globals: s.globals, cluster: s.cluster, conns: s.conns,
+	}
+	s.replication = newReplication(s)
+	s.jobs = newBackgroundJobs(s)
 	return s, nil
 }
+
+// openCatalog opens the catalog, and releases the table locks that an earlier process of this gateway has left.
+func (s *Server) openCatalog() (err error) {
+	ddl := &ddlRunner{newSession: s.newInternalSession}
+	s.catalog, err = catalog.Open(s.tasks.ctx, catalog.FromClient(s.client), catalog.Options{
+		ID: s.cfg.GatewayID, Logger: s.log, Virtual: infoschema.Tables(), Copier: ddl.newCopier, CheckRows: ddl.checkForeignKeys,
+		CheckPartition: ddl.checkPartitionRows, TypeExpr: planner.ExprType, Stopping: s.tasks.interrupted, Now: time.Now,
+		RootPassword: s.cfg.RootPassword, Registered: s.cluster.isRegistered,
+		Spread: s.hasSeveralStores, MySQLCollations: s.cfg.MySQLCollations,
+	})
+	if err != nil {
+		return err
+	}
+	return s.catalog.UnlockTables(s.tasks.ctx, func(l schema.TableLock) bool { return l.Gateway == s.cfg.GatewayID })
+}
+
+// joinCluster registers this gateway with the placement driver.
+func (s *Server) joinCluster() error {
+	return s.cluster.join(s.tasks.ctx, coordination.Options{
+		Etcd: s.cfg.Etcd, Logger: s.log,
+		Gateway: coordination.Gateway{
+			ID: s.cfg.GatewayID, Addr: cmp.Or(s.cfg.AdvertiseAddr, s.Addr().String()),
+			StatusAddr: s.cfg.StatusAddr, Version: s.Version(), Revision: s.cfg.Revision, Started: s.stats.started,
+		},
+		LocksLost:  func() { s.conns.closeAfterLeaseLoss(s.locks.Held) },
+		NumberLost: func() { s.conns.closeAfterLeaseLoss(func(uint64) bool { return true }) },
+	}, s.globals.Follow)
+}
+
+// newInternalSession returns a session for the server's own work.
+func (s *Server) newInternalSession() *Session { return newSession(s, nil) }
 
 // hasSeveralStores reports whether the cluster has more than one store, or may have.
 func (s *Server) hasSeveralStores(ctx context.Context) bool {
@@ -222,7 +235,7 @@ func (s *Server) fixedVars() map[string]string {
 		"version_compile_os": runtime.GOOS, "version_compile_machine": runtime.GOARCH, "server_id": "1",
 		"max_connections": strconv.Itoa(s.cfg.ConnectionsMax), "slow_query_log_file": s.cfg.SlowLog.Path,
 		"slow_query_log": onIf(s.cfg.SlowLog.Path != ""), "tidb_enable_slow_log": onIf(s.cfg.SlowLog.Path != ""),
-		"long_query_time": sysvar.FormatSeconds(s.insight.SlowAfter()), "tidb_slow_log_threshold": strconv.FormatInt(s.insight.SlowAfter().Milliseconds(), 10),
+		"long_query_time": sysvar.FormatSeconds(s.stats.insight.SlowAfter()), "tidb_slow_log_threshold": strconv.FormatInt(s.stats.insight.SlowAfter().Milliseconds(), 10),
 	}
 	if s.cfg.Files != nil {
 		vars["secure_file_priv"] = s.cfg.Files.Dir()
@@ -235,10 +248,10 @@ func (s *Server) fixedVars() map[string]string {
 	if s.cfg.TLS != nil {
 		vars["have_ssl"], vars["have_openssl"], vars["tls_version"] = "YES", "YES", "TLSv1.2,TLSv1.3"
 	}
-	if s.changes != nil {
-		maps.Copy(vars, logVars(s.changes))
+	if s.cfg.Changes != nil {
+		maps.Copy(vars, logVars(s.cfg.Changes))
 	}
-	if addr, ok := s.listener.Addr().(*net.TCPAddr); ok {
+	if addr, ok := s.listeners.main.Addr().(*net.TCPAddr); ok {
 		vars["port"] = strconv.Itoa(addr.Port)
 	}
 	if s.cfg.Socket != nil {
@@ -261,57 +274,21 @@ const mysqlVersion = "8.0.11"
 func (s *Server) Version() string { return mysqlVersion + "-Scree-" + s.cfg.Version }
 
 // Addr is where the server listens.
-func (s *Server) Addr() net.Addr { return s.listener.Addr() }
+func (s *Server) Addr() net.Addr { return s.listeners.main.Addr() }
+
+// TLS returns the configuration for encrypted client connections, or nil if there is none.
+func (s *Server) TLS() *tls.Config { return s.cfg.TLS }
 
 // Catalog is the server's catalog.
 func (s *Server) Catalog() *catalog.Catalog { return s.catalog }
 
 // Serve accepts connections until ctx ends or Close is called; it then returns nil.
 func (s *Server) Serve(ctx context.Context) error {
-	for _, work := range []func(context.Context){s.catalog.Run, s.autoAnalyze, s.runGC, s.runEvents, s.runTTL, s.replication.Run, s.keepPlacement, s.shareResourceGroups} {
-		s.wg.Add(1)
-		go func() {
-			defer s.wg.Done()
-			work(s.ctx)
-		}()
-	}
-	defer context.AfterFunc(ctx, func() { _ = s.closeListeners() })() // Close reports its error
-	if s.cfg.Socket != nil {
-		s.wg.Add(1)
-		go func() {
-			defer s.wg.Done()
-			s.accept(s.cfg.Socket, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}) // clients of a socket have no address
-		}()
-	}
-	s.accept(s.listener, nil)
+	s.tasks.start(s.catalog.Run, s.replication.channels.Run)
+	s.jobs.start(s.tasks)
+	defer context.AfterFunc(ctx, func() { _ = s.listeners.close() })() // Close reports its error
+	s.listeners.serve(s.tasks, func(nc net.Conn) { s.serveConn(nc, false, nil) })
 	return nil
-}
-
-// accept serves the clients of a listener until that is closed. They count as clients from an address, if there is one.
-func (s *Server) accept(l net.Listener, from net.Addr) {
-	for {
-		nc, err := l.Accept()
-		if errors.Is(err, net.ErrClosed) {
-			return
-		}
-		if err != nil {
-			s.log.Warn("accept failed", "err", err)
-			time.Sleep(acceptPause)
-			continue
-		}
-		if from != nil {
-			nc = &relayedConn{nc, from}
-		}
-		s.serveConn(nc, false, nil)
-	}
-}
-
-func (s *Server) closeListeners() error {
-	err := s.listener.Close()
-	if s.cfg.Socket != nil {
-		err = errors.Join(err, s.cfg.Socket.Close())
-	}
-	return err
 }
 
 // Connect makes a connection within the process, which speaks MySQL like one that comes over the network, and returns its id.
@@ -339,151 +316,33 @@ type relayedConn struct {
 // RemoteAddr implements net.Conn.
 func (c *relayedConn) RemoteAddr() net.Addr { return c.client }
 
-// acceptPause keeps a full file table from turning into a busy loop.
-const acceptPause = 10 * time.Millisecond
-
-func (s *Server) serveConn(nc net.Conn, quiet bool, relay *wire.Relay) (id uint64) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.closing {
-		nc.Close()
-		return 0
-	}
-	id = s.newConnID()
-	if quiet {
-		s.quiet[id] = struct{}{}
-	}
-	s.totals.connections.Add(1)
-	s.pending.add(id, nc)
-	conn := wire.NewConn(id, nc, s, s.log)
-	if relay != nil {
-		conn.Relay(relay)
-	}
-	s.wg.Add(1)
-	go func() {
-		defer s.wg.Done()
-		if err := conn.Serve(s.ctx); err != nil {
-			s.log.Info("connection ended", "id", conn.ID(), "client", nc.RemoteAddr(), "err", err)
+// serveConn serves a connection in a new goroutine, and returns its id, or 0 if the server is closing.
+func (s *Server) serveConn(nc net.Conn, quiet bool, relay *wire.Relay) uint64 {
+	return s.conns.accept(nc, s.cluster.member.Number(), quiet, func(id uint64) {
+		conn := wire.NewConn(id, nc, wireBackend{s.auth, s}, s.log)
+		if relay != nil {
+			conn.Relay(relay)
 		}
-		s.pending.remove(id)
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		delete(s.quiet, id)
-	}()
-	return id
-}
-
-// open enters a new session, if there is room for one.
-func (s *Server) open(ctx context.Context, c *wire.Conn) (*Session, error) {
-	s.pending.remove(c.ID())
-	ses := newSession(s, c)
-	if c.DB() != "" {
-		if err := ses.Use(ctx, c.DB()); err != nil {
-			return nil, err
-		}
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.closing {
-		return nil, mysql.NewErr(mysql.ErrServerShutdown)
-	}
-	if err := s.checkRoom(ses); err != nil {
-		return nil, err
-	}
-	_, ses.quiet = s.quiet[ses.id]
-	ses.quiet = ses.quiet || ses.isPeer()
-	s.sessions[ses.id] = ses
-	s.totals.mostConnected.Store(max(s.totals.mostConnected.Load(), uint64(len(s.sessions))))
-	return ses, nil
-}
-
-// checkRoom refuses a session beyond max_connections or max_user_connections. The caller holds s.mu.
-func (s *Server) checkRoom(ses *Session) error {
-	if ses.isPeer() {
-		return nil
-	}
-	if most := s.globals.Int("max_connections"); most > 0 && int64(len(s.sessions)) >= most {
-		return errTooManyConnections
-	}
-	most, own := s.globals.Int("max_user_connections"), int64(0)
-	if a := ses.access().Account; a != nil && a.MaxConnections > 0 {
-		most = a.MaxConnections
-	}
-	if most == 0 {
-		return nil
-	}
-	for _, other := range s.sessions {
-		if other.account == ses.account {
-			own++
-		}
-	}
-	if own >= most {
-		return errCode(mysql.ErrTooManyUserConnections, ses.user())
-	}
-	return nil
-}
-
-// enter and leave bracket the life of every session.
-func (s *Server) enter(ses *Session) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.working[ses] = struct{}{}
-}
-
-func (s *Server) leave(ses *Session) {
-	s.forgetLocks(ses.id)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	delete(s.working, ses)
-	if s.sessions[ses.id] == ses {
-		delete(s.sessions, ses.id)
-		received, sent := ses.conn.Traffic()
-		s.totals.received.Add(received)
-		s.totals.sent.Add(sent)
-	}
-}
-
-// all lists the sessions of the moment.
-func (s *Server) all() []*Session {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	out := make([]*Session, 0, len(s.sessions))
-	for _, ses := range s.sessions {
-		out = append(out, ses)
-	}
-	return out
+		s.tasks.Go(func() {
+			if err := conn.Serve(s.tasks.ctx); err != nil {
+				s.log.Info("connection ended", "id", conn.ID(), "client", nc.RemoteAddr(), "err", err)
+			}
+			s.conns.disconnected(id)
+		})
+	})
 }
 
 // Kill ends the statement that a connection runs; one that is gone is left in peace.
 func (s *Server) Kill(id uint64) {
-	s.mu.Lock()
-	ses := s.sessions[id]
-	s.mu.Unlock()
-	if ses != nil {
+	if ses := s.conns.find(id); ses != nil {
 		ses.process.interrupt(errKilled)
 	}
 }
 
 // kill ends a connection of any gateway, or only its statement. owner is whose it has to be, empty for anybody's.
 func (s *Server) kill(id uint64, queryOnly bool, owner string) error {
-	if number := id >> localIDBits; number != uint64(s.member.Number()) && number > 0 && number <= coordination.NumberMax {
-		return s.killElsewhere(uint32(number), id, queryOnly, owner)
+	if number := id >> localIDBits; number != uint64(s.cluster.member.Number()) && number > 0 && number <= coordination.NumberMax {
+		return s.cluster.killElsewhere(s.tasks.ctx, uint32(number), id, queryOnly, owner)
 	}
-	s.mu.Lock()
-	ses := s.sessions[id]
-	s.mu.Unlock()
-	if ses == nil {
-		return errNoSuchThread(id)
-	}
-	if err := mayKill(id, ses.user(), owner); err != nil {
-		return err
-	}
-	ses.process.interrupt(errKilled)
-	if queryOnly {
-		return nil
-	}
-	if err := ses.conn.Interrupt(); !errors.Is(err, net.ErrClosed) { // it may be about to end
-		return err
-	}
-	return nil
+	return s.conns.kill(id, queryOnly, owner)
 }

@@ -88,7 +88,7 @@ func newSessionIn(srv *Server, txns *transaction.Gateway, c *wire.Conn) *Session
 	s.process.since = time.Now()
 	s.identify()
 	s.setDefaults()
-	srv.enter(s)
+	srv.conns.enter(s)
 	return s
 }
 
@@ -183,10 +183,10 @@ func (s *Session) setDB(name string) {
 
 // Statistics implements wire.Session.
 func (s *Session) Statistics() string {
-	up := time.Since(s.srv.started)
-	n := s.srv.queries.Load()
+	up := time.Since(s.srv.stats.started)
+	n := s.srv.stats.queries.Load()
 	return fmt.Sprintf("Uptime: %d  Threads: %d  Questions: %d  Slow queries: %d  Opens: 0  Flush tables: 0  Open tables: 0  Queries per second avg: %.3f",
-		int(up.Seconds()), len(s.srv.all()), n, s.srv.insight.SlowCount(), float64(n)/max(up.Seconds(), 1))
+		int(up.Seconds()), len(s.srv.conns.all()), n, s.srv.stats.insight.SlowCount(), float64(n)/max(up.Seconds(), 1))
 }
 
 // Kill implements wire.Session.
@@ -203,7 +203,7 @@ func (s *Session) Reset(ctx context.Context) error {
 	s.srv.locks.ReleaseAll(s.id)
 	s.identify()
 	s.setDefaults()
-	return errors.Join(ctx.Err(), s.srv.unlockTables(ctx, s.id))
+	return errors.Join(ctx.Err(), s.srv.tableLocks.unlock(ctx, s.id))
 }
 
 // Status implements wire.Session.
@@ -246,5 +246,6 @@ func (s *Session) Close() {
 	s.txn.Rollback()
 	s.dropTemporary()
 	s.srv.locks.ReleaseAll(s.id)
-	s.srv.leave(s)
+	s.srv.tableLocks.unlockClosed(s.id)
+	s.srv.conns.leave(s)
 }

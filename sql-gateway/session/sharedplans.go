@@ -44,6 +44,12 @@ func (s *shared[T]) update(key planKey, change func(old T) T) {
 	s.byText[key] = change(have)
 }
 
+// statementCaches are the caches that all sessions of a gateway share.
+type statementCaches struct {
+	plans        sharedPlans
+	descriptions shared[*description] // of prepared statements
+}
+
 // sharedPlans has the plans of all sessions. Whether a plan holds for an execution it says itself (planner.Reusable).
 type sharedPlans struct{ shared[[]cachedPlan] }
 

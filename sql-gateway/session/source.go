@@ -46,7 +46,7 @@ func (src source) Processes() []infoschema.Process {
 		waiting[l.Conn] = waiting[l.Conn] || !l.Granted
 	}
 	var out []infoschema.Process
-	for _, s := range src.e.s.srv.all() {
+	for _, s := range src.e.s.srv.conns.all() {
 		if s.isPeer() || !src.sees(s.user()) {
 			continue
 		}
@@ -75,7 +75,7 @@ func (src source) Variables(global bool) [][2]string {
 
 // Statements implements infoschema.Activity.
 func (src source) Statements() []insight.Summary {
-	return slices.DeleteFunc(src.e.s.srv.insight.Summaries(), func(s insight.Summary) bool { return !src.sees(s.User) })
+	return slices.DeleteFunc(src.e.s.srv.stats.insight.Summaries(), func(s insight.Summary) bool { return !src.sees(s.User) })
 }
 
 // slowLogRead is how much of the slow log a query reads, from its end, in bytes.
@@ -83,7 +83,7 @@ const slowLogRead = 32 << 20
 
 // Slow implements infoschema.Activity.
 func (src source) Slow() ([]insight.SlowQuery, error) {
-	list, err := src.e.s.srv.insight.Slow(slowLogRead)
+	list, err := src.e.s.srv.stats.insight.Slow(slowLogRead)
 	return slices.DeleteFunc(list, func(q insight.SlowQuery) bool { return !src.sees(q.User) }), err
 }
 
@@ -111,14 +111,14 @@ func (src source) Locks(ctx context.Context) ([]*kvrpcpb.LockInfo, error) {
 func (src source) Gateway() infoschema.Gateway {
 	s := src.e.s.srv
 	return infoschema.Gateway{
-		Number: s.member.Number(), Addr: s.advertisedAddr(), StatusAddr: s.cfg.StatusAddr, Version: s.Version(), Revision: s.cfg.Revision, Started: s.started,
+		Number: s.cluster.member.Number(), Addr: s.cluster.addr, StatusAddr: s.cfg.StatusAddr, Version: s.Version(), Revision: s.cfg.Revision, Started: s.stats.started,
 		MemoryUsed: s.cfg.Memory.Used(), MemoryMax: s.cfg.Memory.Peak(), MemoryLimit: s.cfg.Memory.Limit(),
 	}
 }
 
 // Gateways implements infoschema.Source.
 func (src source) Gateways(ctx context.Context) ([]infoschema.Gateway, error) {
-	members, err := src.e.s.srv.gateways(ctx)
+	members, err := src.e.s.srv.cluster.gateways(ctx)
 	out := make([]infoschema.Gateway, len(members))
 	for i, g := range members {
 		out[i] = infoschema.Gateway{

@@ -6,26 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 )
-
-// totals are what the server has counted since its start.
-type totals struct {
-	connections, mostConnected atomic.Uint64
-	// received and sent are the bytes of connections that have ended.
-	received, sent atomic.Uint64
-}
-
-// traffic is the number of bytes that came from all clients, and went to them.
-func (s *Server) traffic() (received, sent uint64) {
-	received, sent = s.totals.received.Load(), s.totals.sent.Load()
-	for _, ses := range s.all() {
-		in, out := ses.conn.Traffic()
-		received, sent = received+in, sent+out
-	}
-	return received, sent
-}
 
 // commandNames are MySQL's names of statement types for the status variables Com_...: those that it has at all.
 var commandNames = map[string]string{
@@ -42,8 +24,8 @@ func (src source) Status(global bool) [][2]string {
 	s := src.e.s
 	srv := s.srv
 	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
-	received, sent := srv.traffic()
-	counts, questions := srv.insight.Counts(), srv.queries.Load()
+	received, sent := srv.conns.traffic()
+	counts, questions := srv.stats.insight.Counts(), srv.stats.queries.Load()
 	if !global {
 		counts, questions = s.counts, s.questions
 		if s.conn != nil {
@@ -52,24 +34,24 @@ func (src source) Status(global bool) [][2]string {
 	}
 	var mem runtime.MemStats
 	runtime.ReadMemStats(&mem)
-	connected, running := srv.load()
+	connected, running := srv.conns.load()
 	cipher, version := s.encryption()
 	vars := map[string]string{
 		"Bytes_received":       number(received),
 		"Bytes_sent":           number(sent),
 		"Compression":          onOff(s.conn.Compression() != ""),
-		"Connections":          number(srv.totals.connections.Load()),
-		"Max_used_connections": number(srv.totals.mostConnected.Load()),
+		"Connections":          number(srv.conns.totals.connections.Load()),
+		"Max_used_connections": number(srv.conns.totals.mostConnected.Load()),
 		"Memory_used":          number(mem.HeapInuse),
-		"Queries":              number(srv.queries.Load()),
+		"Queries":              number(srv.stats.queries.Load()),
 		"Questions":            number(questions),
-		"Slow_queries":         number(srv.insight.SlowCount()),
+		"Slow_queries":         number(srv.stats.insight.SlowCount()),
 		"Ssl_cipher":           cipher,
 		"Ssl_cipher_list":      "",
 		"Ssl_version":          version,
 		"Threads_connected":    strconv.Itoa(connected),
 		"Threads_running":      strconv.Itoa(running),
-		"Uptime":               strconv.Itoa(int(time.Since(srv.started).Seconds())),
+		"Uptime":               strconv.Itoa(int(time.Since(srv.stats.started).Seconds())),
 	}
 	vars["Compression_algorithm"] = s.conn.Compression()
 	for kind, name := range commandNames {

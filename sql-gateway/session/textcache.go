@@ -109,7 +109,7 @@ func (s *Session) prepareForm(form, text string, literals int) *prepared {
 	if st.into != nil || numberMarkers(st.node) != literals {
 		return refused
 	}
-	p := &prepared{s: s, node: st.node, text: form, markers: literals, digest: s.srv.insight.Digest(text, s.parser.mode)}
+	p := &prepared{s: s, node: st.node, text: form, markers: literals, digest: s.srv.stats.insight.Digest(text, s.parser.mode)}
 	p.kept.key = planKey{form, s.reading()}
 	return p
 }

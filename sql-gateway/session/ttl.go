@@ -3,6 +3,7 @@ package session
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 	"strconv"
@@ -14,32 +15,46 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/internal/ratelimit"
 	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/cluster/ttlworker"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // ttlLock is the lock of the gateway that deletes expired rows. The names of clients' locks have no capital letters.
 const ttlLock = "TTL"
 
-// runTTL deletes rows whose time to live is over until ctx ends.
-func (s *Server) runTTL(ctx context.Context) { ttlworker.New(s.ttlOptions(time.Now)).Run(ctx) }
+// ttlJob connects package ttlworker to the catalog and to sessions that delete the rows.
+type ttlJob struct {
+	gatewayID  string
+	client     *kvclient.Client
+	catalog    *catalog.Catalog
+	globals    *sysvar.Globals
+	log        *slog.Logger
+	election   *coordination.LockElection
+	newSession func() *Session
+}
 
-func (s *Server) ttlOptions(now func() time.Time) ttlworker.Options {
-	election := s.member.NewLockElection()
+// run deletes rows whose time to live is over until ctx ends.
+func (j *ttlJob) run(ctx context.Context) { ttlworker.New(j.options(time.Now)).Run(ctx) }
+
+func (j *ttlJob) options(now func() time.Time) ttlworker.Options {
 	var deletes ratelimit.Bucket // shared by all jobs of the gateway
 	return ttlworker.Options{
-		ID: s.cfg.GatewayID, Client: s.client, Now: now, Logger: s.log, Tables: s.expiringTables, Settings: s.ttlSettings,
-		Leads: func(ctx context.Context) (bool, error) { return election.Campaign(ctx, ttlLock) },
+		ID: j.gatewayID, Client: j.client, Now: now, Logger: j.log, Tables: j.expiringTables, Settings: j.settings,
+		Leads: func(ctx context.Context) (bool, error) { return j.election.Campaign(ctx, ttlLock) },
 		Delete: func(ctx context.Context, t ttlworker.Table, job ttlworker.Progress) error {
-			table := s.catalog.Current().ByID(t.ID)
+			table := j.catalog.Current().ByID(t.ID)
 			if table == nil || table.TTL == nil {
 				return nil
 			}
-			return s.deleteExpired(ctx, table, job, func(rows uint64) error {
+			return j.deleteExpired(ctx, table, job, func(rows uint64) error {
 				job.Deleted(rows)
-				rate := s.globals.Values().Int("tidb_ttl_delete_rate_limit")
+				rate := j.globals.Values().Int("tidb_ttl_delete_rate_limit")
 				if rate <= 0 || rows == 0 {
 					return ctx.Err()
 				}
@@ -50,8 +65,8 @@ func (s *Server) ttlOptions(now func() time.Time) ttlworker.Options {
 }
 
 // expiringTables lists the tables for which there are TTL jobs.
-func (s *Server) expiringTables() (out []ttlworker.Table) {
-	now := s.catalog.Current()
+func (j *ttlJob) expiringTables() (out []ttlworker.Table) {
+	now := j.catalog.Current()
 	for _, db := range now.Databases() {
 		for _, t := range now.Tables(db.Name) {
 			if t.TTL != nil && t.TTL.Enable {
@@ -62,8 +77,8 @@ func (s *Server) expiringTables() (out []ttlworker.Table) {
 	return out
 }
 
-func (s *Server) ttlSettings(now time.Time) ttlworker.Settings {
-	vars := s.globals.Values()
+func (j *ttlJob) settings(now time.Time) ttlworker.Settings {
+	vars := j.globals.Values()
 	return ttlworker.Settings{
 		Enable: vars.On("tidb_ttl_job_enable") && !vars.On("super_read_only") &&
 			vars.InWindow(now, "tidb_ttl_job_schedule_window_start_time", "tidb_ttl_job_schedule_window_end_time"),
@@ -72,8 +87,8 @@ func (s *Server) ttlSettings(now time.Time) ttlworker.Settings {
 }
 
 // deleteExpired deletes the rows of a table that had expired when the job began, and calls deleted after each transaction.
-func (s *Server) deleteExpired(ctx context.Context, t *schema.Table, job ttlworker.Progress, deleted func(rows uint64) error) error {
-	ses := newSession(s, nil)
+func (j *ttlJob) deleteExpired(ctx context.Context, t *schema.Table, job ttlworker.Progress, deleted func(rows uint64) error) error {
+	ses := j.newSession()
 	defer ses.Close()
 	ses.vars.Set("timestamp", strconv.FormatFloat(float64(job.Start.UnixMicro())/1e6, 'f', 6, 64))
 	for name, val := range map[string]string{"sql_safe_updates": "OFF", "autocommit": "ON", "tidb_dml_type": "standard", "sql_select_limit": strconv.Itoa(1<<63 - 1)} {

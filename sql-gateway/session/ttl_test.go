@@ -21,7 +21,7 @@ func expirer(t *testing.T, now *time.Time) *ttlworker.Worker {
 		mustExec(t, db, "SET GLOBAL tidb_ttl_job_enable = DEFAULT")
 		mustExec(t, db, "SET GLOBAL tidb_ttl_delete_batch_size = DEFAULT")
 	})
-	o := testServer.ttlOptions(func() time.Time { return *now })
+	o := testServer.jobs.ttl.options(func() time.Time { return *now })
 	o.Leads = func(context.Context) (bool, error) { return true, nil }
 	settings := o.Settings
 	o.Settings = func(now time.Time) ttlworker.Settings {

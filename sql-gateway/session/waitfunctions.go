@@ -17,7 +17,7 @@ func (f functions) userLock(name string, args []datum.Datum) (datum.Datum, error
 	if name == "release_all_locks" {
 		return datum.NewInt64(int64(s.srv.locks.ReleaseAll(s.id))), nil
 	}
-	locks := s.srv.locks.Of(s.srv.member, s.id)
+	locks := s.srv.locks.Of(s.srv.cluster.member, s.id)
 	switch name {
 	case "get_lock":
 		return locks.Get(ctx, args[0], secondsOf(args[1]))

@@ -55,7 +55,7 @@ func (t setTarget) SetNextTime(node ast.ExprNode) error { return txnControl{t.e}
 // Apply implements sysvar.Target.
 func (t setTarget) Apply(name, val string) error {
 	e, s := t.e, t.e.s
-	if err := s.srv.checkLogSetting(name, val); err != nil {
+	if err := s.srv.replication.checkLogSetting(name, val); err != nil {
 		return err
 	}
 	switch name {
@@ -140,16 +140,16 @@ func (s *Session) variables(global bool) [][2]string {
 }
 
 // globalStore keeps global variables in the placement driver's etcd.
-type globalStore struct{ srv *Server }
+type globalStore struct{ cluster *membership }
 
 // SetVariables implements sysvar.Store.
 func (g globalStore) SetVariables(ctx context.Context, values map[string]string) error {
-	return askPD(ctx, func(ctx context.Context) error { return g.srv.member.SetVariables(ctx, values) })
+	return askPD(ctx, func(ctx context.Context) error { return g.cluster.member.SetVariables(ctx, values) })
 }
 
 // ResetVariables implements sysvar.Store.
 func (g globalStore) ResetVariables(ctx context.Context, names ...string) error {
-	return askPD(ctx, func(ctx context.Context) error { return g.srv.member.ResetVariables(ctx, names...) })
+	return askPD(ctx, func(ctx context.Context) error { return g.cluster.member.ResetVariables(ctx, names...) })
 }
 
 // pdTimeout bounds the time for which a statement waits for the placement driver's etcd.

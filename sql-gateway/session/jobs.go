@@ -1,0 +1,42 @@
+package session
+
+import (
+	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
+	"github.com/scree-db/scree/sql-gateway/meta/placement"
+)
+
+// backgroundJobs are the periodic jobs of a gateway. Each runs in its own goroutine, from Server.Serve until Server.Close.
+type backgroundJobs struct {
+	analyze        autoAnalyzer
+	events         eventScheduler
+	gc             gcJob
+	placement      placementJob
+	resourceGroups resourceGroupJob
+	ttl            ttlJob
+}
+
+// newBackgroundJobs gives each job the parts of s that it needs. The gateway must have joined the cluster.
+func newBackgroundJobs(s *Server) *backgroundJobs {
+	return &backgroundJobs{
+		analyze: autoAnalyzer{catalog: s.catalog, globals: s.globals, log: s.log, newSession: s.newInternalSession},
+		events: eventScheduler{
+			catalog: s.catalog, globals: s.globals, log: s.log, tasks: s.tasks,
+			newSession: s.newInternalSession, skipGrantTables: s.cfg.SkipGrantTables,
+		},
+		gc: gcJob{globals: s.globals, options: gcworker.Options{
+			ID: s.cfg.GatewayID, Client: s.client, SafePoints: s.cfg.SafePoints,
+			OldestTS: s.conns.oldestTS, Purge: s.catalog.Purge, Logger: s.log, Tick: s.cfg.GCTick,
+		}},
+		placement:      placementJob{rules: placement.Sync{Driver: s.cfg.Placement}, catalog: s.catalog, log: s.log},
+		resourceGroups: resourceGroupJob{governor: s.governor, catalog: s.catalog, log: s.log},
+		ttl: ttlJob{
+			gatewayID: s.cfg.GatewayID, client: s.client, catalog: s.catalog, globals: s.globals, log: s.log,
+			election: s.cluster.member.NewLockElection(), newSession: s.newInternalSession,
+		},
+	}
+}
+
+// start starts all jobs.
+func (j *backgroundJobs) start(tasks *taskGroup) {
+	tasks.start(j.analyze.run, j.gc.run, j.events.run, j.ttl.run, j.placement.run, j.resourceGroups.run)
+}

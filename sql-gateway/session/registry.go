@@ -1,0 +1,249 @@
+package session
+
+import (
+	"errors"
+	"log/slog"
+	"net"
+	"sync"
+	"sync/atomic"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+)
+
+// connRegistry tracks the connections and sessions of a gateway. It is safe for concurrent use.
+//
+// A connection is pending from accept until admit, which follows its login. Every session, including internal ones, is in live from
+// its creation until its Close.
+type connRegistry struct {
+	log     *slog.Logger
+	pending pending
+	totals  totals
+
+	mu      sync.Mutex          // guards the fields below
+	clients map[uint64]*Session // admitted sessions, by connection id
+	live    map[*Session]struct{}
+	quiet   map[uint64]struct{} // connections whose statements are not recorded, see Server.Connect
+	lastID  uint64              // the local part of the latest connection id
+	closing bool                // no connection is accepted or admitted any more
+}
+
+// totals are the connection counters since the gateway started.
+type totals struct {
+	connections, mostConnected atomic.Uint64
+	// received and sent are the bytes of connections that have ended.
+	received, sent atomic.Uint64
+}
+
+func newConnRegistry(log *slog.Logger) *connRegistry {
+	return &connRegistry{
+		log: log, clients: make(map[uint64]*Session), live: make(map[*Session]struct{}), quiet: make(map[uint64]struct{}),
+	}
+}
+
+// accept registers a new connection of the gateway with the given number, and returns its id. It calls start under the lock, so
+// that no connection starts after beginClose has returned. Once the gateway is closing, it closes nc and returns 0.
+func (r *connRegistry) accept(nc net.Conn, gateway uint32, quiet bool, start func(id uint64)) uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.closing {
+		nc.Close()
+		return 0
+	}
+	id := r.newID(gateway)
+	if quiet {
+		r.quiet[id] = struct{}{}
+	}
+	r.totals.connections.Add(1)
+	r.pending.add(id, nc)
+	start(id)
+	return id
+}
+
+// newID returns an id that no other connection of the cluster has. The caller holds mu.
+func (r *connRegistry) newID(gateway uint32) uint64 {
+	for {
+		r.lastID = (r.lastID + 1) % (1 << localIDBits)
+		id := uint64(gateway)<<localIDBits | r.lastID
+		if _, used := r.clients[id]; !used {
+			return id
+		}
+	}
+}
+
+// disconnected undoes accept.
+func (r *connRegistry) disconnected(id uint64) {
+	r.pending.remove(id)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.quiet, id)
+}
+
+// isQuiet reports whether a connection was accepted as quiet.
+func (r *connRegistry) isQuiet(id uint64) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_, quiet := r.quiet[id]
+	return quiet
+}
+
+// admit registers the session of a client that has logged in, unless that exceeds a connection limit.
+func (r *connRegistry) admit(ses *Session, globals *sysvar.Globals) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.closing {
+		return mysql.NewErr(mysql.ErrServerShutdown)
+	}
+	if err := r.checkLimits(ses, globals); err != nil {
+		return err
+	}
+	_, ses.quiet = r.quiet[ses.id]
+	ses.quiet = ses.quiet || ses.isPeer()
+	r.clients[ses.id] = ses
+	r.totals.mostConnected.Store(max(r.totals.mostConnected.Load(), uint64(len(r.clients))))
+	return nil
+}
+
+// checkLimits refuses a session beyond max_connections or max_user_connections. The caller holds mu.
+func (r *connRegistry) checkLimits(ses *Session, globals *sysvar.Globals) error {
+	if ses.isPeer() {
+		return nil
+	}
+	if limit := globals.Int("max_connections"); limit > 0 && int64(len(r.clients)) >= limit {
+		return errTooManyConnections
+	}
+	limit, own := globals.Int("max_user_connections"), int64(0)
+	if a := ses.access().Account; a != nil && a.MaxConnections > 0 {
+		limit = a.MaxConnections
+	}
+	if limit == 0 {
+		return nil
+	}
+	for _, other := range r.clients {
+		if other.account == ses.account {
+			own++
+		}
+	}
+	if own >= limit {
+		return errCode(mysql.ErrTooManyUserConnections, ses.user())
+	}
+	return nil
+}
+
+// enter registers a new session.
+func (r *connRegistry) enter(ses *Session) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.live[ses] = struct{}{}
+}
+
+// leave undoes enter and admit.
+func (r *connRegistry) leave(ses *Session) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.live, ses)
+	if r.clients[ses.id] == ses {
+		delete(r.clients, ses.id)
+		received, sent := ses.conn.Traffic()
+		r.totals.received.Add(received)
+		r.totals.sent.Add(sent)
+	}
+}
+
+// find returns the session of a connection, or nil.
+func (r *connRegistry) find(id uint64) *Session {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.clients[id]
+}
+
+// all returns the sessions of all connected clients.
+func (r *connRegistry) all() []*Session {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	out := make([]*Session, 0, len(r.clients))
+	for _, ses := range r.clients {
+		out = append(out, ses)
+	}
+	return out
+}
+
+// oldestTS returns the least start timestamp at or above from of all open transactions, or 0 if there is none.
+func (r *connRegistry) oldestTS(from uint64) (oldest uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for ses := range r.live {
+		if ts := ses.txn.StartTS(); ts != 0 && ts >= from && (oldest == 0 || ts < oldest) {
+			oldest = ts
+		}
+	}
+	return oldest
+}
+
+// load returns the number of connected clients, and of those that are running a statement.
+func (r *connRegistry) load() (connected, running int) {
+	sessions := r.all()
+	for _, ses := range sessions {
+		if ses.process.busy() {
+			running++
+		}
+	}
+	return len(sessions), running
+}
+
+// traffic returns the bytes received from and sent to all clients since the gateway started.
+func (r *connRegistry) traffic() (received, sent uint64) {
+	received, sent = r.totals.received.Load(), r.totals.sent.Load()
+	for _, ses := range r.all() {
+		in, out := ses.conn.Traffic()
+		received, sent = received+in, sent+out
+	}
+	return received, sent
+}
+
+// kill ends a connection, or only its statement. If owner is not empty, the connection must belong to that user.
+func (r *connRegistry) kill(id uint64, queryOnly bool, owner string) error {
+	ses := r.find(id)
+	if ses == nil {
+		return errNoSuchThread(id)
+	}
+	if err := mayKill(id, ses.user(), owner); err != nil {
+		return err
+	}
+	ses.process.interrupt(errKilled)
+	if queryOnly {
+		return nil
+	}
+	if err := ses.conn.Interrupt(); !errors.Is(err, net.ErrClosed) { // it may be about to end
+		return err
+	}
+	return nil
+}
+
+// closeAfterLeaseLoss ends the connections for which affected returns true, and their statements.
+func (r *connRegistry) closeAfterLeaseLoss(affected func(id uint64) bool) {
+	for _, ses := range r.all() {
+		if affected(ses.id) {
+			ses.process.interrupt(coordination.ErrLeaseLost)
+			if err := ses.conn.Interrupt(); err != nil {
+				r.log.Debug("close a connection", "id", ses.id, "err", err)
+			}
+		}
+	}
+}
+
+// beginClose refuses all further connections and logins.
+func (r *connRegistry) beginClose() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.closing = true
+}
+
+// isClosing reports whether beginClose was called.
+func (r *connRegistry) isClosing() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.closing
+}

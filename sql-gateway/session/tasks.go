@@ -1,0 +1,38 @@
+package session
+
+import (
+	"context"
+	"sync"
+)
+
+// taskGroup tracks the goroutines of a Server, and holds the contexts that end them. It is safe for concurrent use.
+type taskGroup struct {
+	sync.WaitGroup
+	// ctx is the parent of the contexts of all connections and background jobs.
+	ctx    context.Context
+	cancel context.CancelCauseFunc
+	// interrupted ends earlier, when shutdown interrupts the remaining statements. A running ALTER TABLE is then left to other
+	// gateways.
+	interrupted context.Context
+	interrupt   context.CancelFunc
+}
+
+func newTaskGroup() *taskGroup {
+	t := new(taskGroup)
+	t.ctx, t.cancel = context.WithCancelCause(context.Background())
+	t.interrupted, t.interrupt = context.WithCancel(t.ctx)
+	return t
+}
+
+// start runs each loop in its own goroutine. A loop must return when its context ends.
+func (t *taskGroup) start(loops ...func(context.Context)) {
+	for _, loop := range loops {
+		t.Go(func() { loop(t.ctx) })
+	}
+}
+
+// stop cancels all tasks and waits for them.
+func (t *taskGroup) stop() {
+	t.cancel(errShutdown)
+	t.Wait()
+}
