@@ -1,6 +1,7 @@
 // Package backfill writes the keys that a DDL job needs for the existing rows of a table: the entries of new indexes, or a copy of
 // the whole table with another definition.
 //
-// A Copier scans a snapshot of the old table, converts and encodes each row, and commits or ingests the keys together with the job's
-// progress. It then catches up with concurrent writes by replaying the table's change log. Package catalog schedules the jobs.
+// A Copier scans a snapshot of the old table, converts and encodes each row, and commits or ingests the keys together with the
+// job's progress. It then catches up with concurrent writes by replaying the table's change log. Package catalog schedules the
+// jobs.
 package backfill

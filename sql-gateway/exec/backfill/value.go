@@ -45,7 +45,7 @@ func (c *rowCopier) value(j int, r storedRow) (datum.Datum, error) {
 	return c.toUTC(f, fit)
 }
 
-// null is what a NULL becomes in column j.
+// null returns the value that replaces a NULL in column j.
 func (c *rowCopier) null(j int) (datum.Datum, error) {
 	f := c.new.Fields[j]
 	switch {

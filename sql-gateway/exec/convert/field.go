@@ -28,7 +28,7 @@ type Field struct {
 // NewField returns the Field of a column. It fails if the column's collation is unknown.
 func NewField(c *schema.Column) (Field, error) {
 	f := Field{Column: c, ft: c.Type, NotNull: c.Type.Flag&column.FlagNotNull != 0}
-	if column.KindOf(c.Type) == column.Bytes && c.Type.Tp != column.TypeJSON || c.Type.Tp == column.TypeEnum || c.Type.Tp == column.TypeSet {
+	if column.KindOf(c.Type) == column.Bytes && c.Type.Tp != column.TypeJSON || isEnumSet(c.Type) {
 		coll, err := value.CollatorByID(c.Type.Collate)
 		if err != nil {
 			return Field{}, err

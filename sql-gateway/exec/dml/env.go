@@ -113,7 +113,7 @@ func (env *Env) InZone(zone *time.Location) *Env {
 	return &out
 }
 
-// Fork returns a copy of env that collects its own warnings and has not met any foreign key, for another goroutine of the statement.
+// Fork returns a copy of env for another goroutine of the statement. It has its own warnings and foreign key state.
 func (env *Env) Fork(warnings *expr.Warnings) *Env {
 	out, plan, e := *env, *env.Plan, *env.Plan.Expr
 	e.Warnings = warnings

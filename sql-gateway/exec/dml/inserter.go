@@ -8,7 +8,8 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 )
 
-// Inserter writes chunks of rows from a RowBuilder as INSERT does, in one or several transactions. It is not safe for concurrent use.
+// Inserter writes chunks of rows from a RowBuilder as INSERT does, in one or several transactions. It is not safe for concurrent
+// use.
 type Inserter struct{ in *inserter }
 
 // InsertCounts are the totals of an Inserter.

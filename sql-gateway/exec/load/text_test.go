@@ -16,8 +16,10 @@ func TestLoadText(t *testing.T) {
 		charset  *string
 		in, want string
 	}{
-		{nil, "né", "né"}, {nil, "", ""}, {nil, "\xEF\xBB\xBFné", "né"}, {name("latin1"), "\xEF\xBB\xBFné", "né"}, {nil, "\xFF\xFEn\x00\xE9\x00", "né"}, {nil, "\xFE\xFF\x00n\x00\xE9", "né"},
-		{name("Latin1"), "n\xE9 \x80\x81", "né €\u0081"}, {name("gbk"), "\xD6\xD0\x95\x5C", "中昞"}, {name("binary"), "\xEF\xBB\xBFn\xE9", "\xEF\xBB\xBFn\xE9"},
+		{nil, "né", "né"}, {nil, "", ""}, {nil, "\xEF\xBB\xBFné", "né"},
+		{name("latin1"), "\xEF\xBB\xBFné", "né"}, {nil, "\xFF\xFEn\x00\xE9\x00", "né"}, {nil, "\xFE\xFF\x00n\x00\xE9", "né"},
+		{name("Latin1"), "n\xE9 \x80\x81", "né €\u0081"}, {name("gbk"), "\xD6\xD0\x95\x5C", "中昞"},
+		{name("binary"), "\xEF\xBB\xBFn\xE9", "\xEF\xBB\xBFn\xE9"},
 	} {
 		text, err := newLoadText(bytes.NewReader([]byte(c.in)), c.charset)
 		require.NoError(t, err)
