@@ -221,10 +221,19 @@ func (s *clientStream) Context() context.Context { return s.ctx }
 // handshake issues a bearer token to an authenticated client.
 func (s *Service) handshake(stream flight.FlightService_HandshakeServer) error {
 	c := clientOf(stream.Context())
-	header := "Bearer " + s.logins.add(c.login.user, c.login.password)
+	l := c.currentLogin()
+	header := "Bearer " + s.logins.add(l.user, l.password)
 	conn := stream.Context().Value(connectionKey{}).(*connection)
 	conn.mu.Lock()
 	conn.clients[header] = c
 	conn.mu.Unlock()
 	return stream.SendHeader(metadata.Pairs(authorization, header))
+}
+
+// currentLogin returns the client's login. The caller may read it without the lock, because setDatabase replaces the login instead
+// of modifying it.
+func (c *client) currentLogin() *login {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.login
 }
