@@ -1,4 +1,4 @@
-// Package analytics asks what dashboards and reports ask, in all the ways that a query can be answered.
+// Package analytics runs typical dashboard and report queries through every execution path.
 package analytics
 
 import (
@@ -16,8 +16,8 @@ import (
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
-// TestAnalytics asks what dashboards and reports ask, of made-up rows with skew and NULLs. Each answer is the same from rows and from columns, with
-// operators in the stores and in the gateway, and with so little memory that some go to files.
+// TestAnalytics runs the queries on synthetic data with skew and NULLs. Results must be the same from rows and from columnar
+// replicas, with operators in the stores and in the gateway, and with so little memory that operators spill.
 func TestAnalytics(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{ColumnsRowsMin: 1, Memory: executor.NewMemory(1 << 30)})
 	conn, err := c.DB.Conn(t.Context())
@@ -68,7 +68,7 @@ func TestAnalytics(t *testing.T) {
 	exec("SET tidb_mem_quota_query = 1000000")
 	same("little memory")
 	exec("SET tidb_mem_quota_query = DEFAULT")
-	// What a transaction has changed it reads in the gateway.
+	// Tables with uncommitted writes are processed in the gateway.
 	exec("BEGIN")
 	for _, table := range rows.order {
 		exec("INSERT INTO " + table + " VALUES " + rows.extra[table])
@@ -78,7 +78,7 @@ func TestAnalytics(t *testing.T) {
 	exec("ROLLBACK")
 }
 
-// statements has the statements of a file.
+// statements returns the SQL statements of a file in testdata/analytics.
 func statements(t *testing.T, name string) (list []string) {
 	text, err := os.ReadFile("../../testdata/analytics/" + name)
 	require.NoError(t, err)
@@ -88,7 +88,8 @@ func statements(t *testing.T, name string) (list []string) {
 	return list
 }
 
-// shopRows are rows of tables as SQL, and for each table one more, with the condition that tells it.
+// shopRows holds the generated rows of each table as SQL. extra has one more row per table, and isExtra the predicate that selects
+// it.
 type shopRows struct {
 	order          []string
 	of             map[string][]string
@@ -100,7 +101,7 @@ func (r *shopRows) add(table, format string, values ...any) {
 	r.of[table] = append(r.of[table], fmt.Sprintf("("+format+")", values...))
 }
 
-// orNull is a value, or NULL in one of so many cases.
+// orNull returns NULL with probability 1/in, and otherwise v.
 func (r *shopRows) orNull(in int, v any) any {
 	if r.IntN(in) == 0 {
 		return "NULL"
@@ -108,17 +109,20 @@ func (r *shopRows) orNull(in int, v any) any {
 	return v
 }
 
-// some is a number below n, a small one more often.
-func (r *shopRows) some(n int) int { return r.IntN(1 + r.IntN(n)) }
+// skewed returns a random number below n, biased toward small values.
+func (r *shopRows) skewed(n int) int { return r.IntN(1 + r.IntN(n)) }
 
 func newShopRows() *shopRows {
 	r := &shopRows{
-		order: []string{"days", "items", "users", "visits", "sales", "returns"}, of: map[string][]string{}, Rand: rand.New(rand.NewPCG(7, 7)),
+		order: []string{"days", "items", "users", "visits", "sales", "returns"}, of: map[string][]string{},
+		Rand: rand.New(rand.NewPCG(7, 7)),
 		extra: map[string]string{
 			"days": "(-1, NULL, 1, 1, '')", "items": "(-1, '', '', '', 1)", "users": "(-1, '', '', '', NULL, NULL)",
 			"visits": "(-1, -1, NULL, 1, '', '', '', 1, NULL)", "sales": "(-1, -1, 1, 1, 1, 1)", "returns": "(-1, -1, 1)",
 		},
-		isExtra: map[string]string{"days": "id < 0", "items": "id < 0", "users": "id < 0", "visits": "shop < 0", "sales": "item < 0", "returns": "item < 0"},
+		isExtra: map[string]string{
+			"days": "id < 0", "items": "id < 0", "users": "id < 0", "visits": "shop < 0", "sales": "item < 0", "returns": "item < 0",
+		},
 	}
 	const days, items, users, visits, tickets = 730, 200, 800, 12_000, 2500
 	start := time.Date(2022, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -127,27 +131,33 @@ func newShopRows() *shopRows {
 		r.add("days", "%d, '%s', %d, %d, '%s'", i, d.Format(time.DateOnly), d.Year(), d.Month(), d.Weekday())
 	}
 	for i := range items {
-		r.add("items", "%d, 'item %d', 'brand %d', %v, %d.%02d", i, i, r.some(20), r.orNull(50, fmt.Sprintf("'%s'", []string{"books", "toys", "shoes"}[r.IntN(3)])), r.IntN(90), r.IntN(100))
+		r.add("items", "%d, 'item %d', 'brand %d', %v, %d.%02d", i, i, r.skewed(20),
+			r.orNull(50, fmt.Sprintf("'%s'", []string{"books", "toys", "shoes"}[r.IntN(3)])), r.IntN(90), r.IntN(100))
 	}
 	for i := range users {
 		created := start.Add(time.Duration(r.IntN(500*86400)) * time.Second)
-		r.add("users", "%d, 'u%d@example.org', '%s', '%s', '%s', %v", i, i, []string{"DE", "FR", "IN", "US"}[r.some(4)], []string{"free", "pro"}[r.some(2)],
+		r.add("users", "%d, 'u%d@example.org', '%s', '%s', '%s', %v", i, i, []string{"DE", "FR", "IN", "US"}[r.skewed(4)],
+			[]string{"free", "pro"}[r.skewed(2)],
 			created.Format(time.DateTime), r.orNull(2, r.IntN(i+1)))
 	}
 	for i := range visits {
 		at := start.AddDate(1, 0, 0).Add(time.Duration(i) * 10 * time.Minute)
 		phrase := ""
 		if r.IntN(5) == 0 {
-			phrase = fmt.Sprintf("wörter %d und mehr", r.some(500))
+			phrase = fmt.Sprintf("wörter %d und mehr", r.skewed(500))
 		}
-		r.add("visits", "%d, %d, '%s', %v, 'https://shop%d.example/%s/%d', '%s', '%s', %v, '{\"ab\": \"%c\", \"browser\": {\"name\": \"b%d\", \"version\": %d}}'", i, r.some(9),
-			at.Format(time.DateTime), r.orNull(10, r.some(users)), r.some(7), []string{"item", "cart", "blog"}[r.some(3)], r.some(300), phrase,
-			[]string{"phone", "Phone", "tablet", "desktop"}[r.some(4)], r.orNull(30, r.some(900)), 'A'+rune(r.IntN(2)), r.some(4), 90+r.IntN(20))
+		r.add("visits", "%d, %d, '%s', %v, 'https://shop%d.example/%s/%d', '%s', '%s', %v, '{\"ab\": \"%c\", "+
+			"\"browser\": {\"name\": \"b%d\", \"version\": %d}}'", i, r.skewed(9),
+			at.Format(time.DateTime), r.orNull(10, r.skewed(users)), r.skewed(7),
+			[]string{"item", "cart", "blog"}[r.skewed(3)], r.skewed(300), phrase,
+			[]string{"phone", "Phone", "tablet", "desktop"}[r.skewed(4)], r.orNull(30, r.skewed(900)), 'A'+rune(r.IntN(2)),
+			r.skewed(4), 90+r.IntN(20))
 	}
 	for ticket := range tickets {
-		day, user := r.orNull(30, r.IntN(days)), r.orNull(30, r.some(users))
+		day, user := r.orNull(30, r.IntN(days)), r.orNull(30, r.skewed(users))
 		for item := r.IntN(30); item < items; item += 1 + r.IntN(100) {
-			r.add("sales", "%d, %d, %v, %v, %v, %d.%02d", item, ticket, day, user, r.orNull(30, 1+r.some(9)), r.IntN(90), r.IntN(100))
+			r.add("sales", "%d, %d, %v, %v, %v, %d.%02d", item, ticket, day, user, r.orNull(30, 1+r.skewed(9)), r.IntN(90),
+				r.IntN(100))
 			if r.IntN(10) == 0 {
 				r.add("returns", "%d, %d, %d", item, ticket, 1)
 			}

@@ -18,82 +18,85 @@ import (
 	"github.com/scree-db/scree/internal/cli/tpch"
 )
 
-// analyticsOptions are the flags that -analytics and -mixed take beside those of the servers.
+// analyticsOptions are the flags of -analytics and -mixed.
 type analyticsOptions struct {
 	enabled, mixed bool
-	duckdb         string // the program of tools/duckdb
-	dir            string // where data is kept for another run; empty: nowhere
-	config         string // Scree's
+	duckdb         string // path of the program built from tools/duckdb
+	dir            string // directory that keeps data between runs; empty means temporary
+	config         string // Scree's configuration file
 	set, queries   string
-	tpcds          string // the directory of TPC-DS's kit
+	tpcds          string // directory of the TPC-DS kit
 }
 
 func (o *analyticsOptions) register(fs *flag.FlagSet) {
-	fs.BoolVar(&o.enabled, "analytics", false, "run the queries of -set on Scree and DuckDB in turn, and compare answers, times, CPU and memory")
-	fs.StringVar(&o.set, "set", "tpch", "for -analytics: tpch, reports (other queries over its tables), tpcds, ssb (Star Schema Benchmark) or hits (a wide table of web hits)")
+	fs.BoolVar(&o.enabled, "analytics", false,
+		"run the queries of -set on Scree and DuckDB in turn, and compare answers, times, CPU and memory")
+	fs.StringVar(&o.set, "set", "tpch", "for -analytics: tpch, reports (other queries over its tables), tpcds, "+
+		"ssb (Star Schema Benchmark) or hits (a wide table of web hits)")
 	fs.StringVar(&o.queries, "queries", "", "for -analytics: a pattern of the names of queries to run; empty: all")
 	fs.StringVar(&o.tpcds, "tpcds", "bin/tpcds-kit", "for -set tpcds: its generators, from `make tpcds`")
-	fs.BoolVar(&o.mixed, "mixed", false, "run the queries of TPC-H while TPC-C runs, and compare the speed of both with that of each alone")
+	fs.BoolVar(&o.mixed, "mixed", false, "run the queries of TPC-H while TPC-C runs, "+
+		"and compare the speed of both with that of each alone")
 	fs.StringVar(&o.duckdb, "duckdb", "bin/duckdb", "DuckDB for -analytics, from `make duckdb`; empty: none")
 	fs.StringVar(&o.dir, "dir", "", "directory that keeps the data of -analytics and -mixed for the next run")
 	fs.StringVar(&o.config, "config", "", "configuration file for Scree in -analytics and -mixed")
 }
 
-// analyst is a database that -analytics compares.
-type analyst interface {
+// sqlEngine is a database that -analytics measures.
+type sqlEngine interface {
 	name() string
 	start(ctx context.Context) error
 	stop() error
 	pid() int
-	// load brings the rows, unless they are there: then it returns false.
+	// load loads the rows and returns true, or returns false if they are already loaded.
 	load(ctx context.Context, s *querySet, rows func() (rowFiles, error)) (bool, error)
-	// query runs a query and reads its rows, and answer also returns them as tpch.Rows does.
+	// query runs a query and discards its rows. answer returns them in the format of tpch.Rows.
 	query(ctx context.Context, text string) error
 	answer(ctx context.Context, text string) ([]string, error)
 }
 
-// analysis is what was measured of an analyst.
-type analysis struct {
-	analyst
-	loading                             time.Duration // 0: the rows were there
+// engineStats holds the measurements of one engine.
+type engineStats struct {
+	sqlEngine
+	loading                             time.Duration // 0 if the rows were already loaded
 	peakLoading, peakQueries, restarted int64         // bytes
 	queries                             map[string]*timing
 }
 
-// timing is what was measured of a query.
+// timing holds the measurements of one query.
 type timing struct {
-	first, best, restart time.Duration // restart is the first run of a new process
-	wall, cpu            time.Duration // of all runs but the last
+	first, best, restart time.Duration // restart is the first run after a process restart
+	wall, cpu            time.Duration // totals of all runs before the restart
 }
 
 func (t *timing) cores() float64 { return t.cpu.Seconds() / t.wall.Seconds() }
 
-// measureAnalytics compares those that are installed.
+// measureAnalytics compares Scree with DuckDB, if that is installed.
 func measureAnalytics(ctx context.Context, o *options, w io.Writer, dir string) (err error) {
 	make, ok := querySets[o.analytics.set]
 	if !ok {
-		return fmt.Errorf("no set of queries is called %q", o.analytics.set)
+		return fmt.Errorf("unknown query set %q", o.analytics.set)
 	}
 	s, err := make(o)
 	if err != nil {
 		return err
 	}
-	if err := s.only(o.analytics.queries); err != nil {
+	if err := s.filter(o.analytics.queries); err != nil {
 		return err
 	}
-	scree, err := newScreeAnalyst(o, s.name, filepath.Join(dir, "scree"))
+	scree, err := newScreeEngine(o, s.name, filepath.Join(dir, "scree"))
 	if err != nil {
 		return err
 	}
-	all := []*analysis{{analyst: scree}}
+	all := []*engineStats{{sqlEngine: scree}}
 	switch _, err := os.Stat(o.analytics.duckdb); {
 	case o.analytics.duckdb == "":
 	case err != nil:
-		log.Printf("DuckDB is left out, as %s is not there: make duckdb builds it", o.analytics.duckdb)
+		log.Printf("skipping DuckDB: %s not found; run make duckdb", o.analytics.duckdb)
 	default:
-		all = append(all, &analysis{analyst: &duckDB{binary: o.analytics.duckdb, file: filepath.Join(dir, s.name+".db")}})
+		all = append(all, &engineStats{sqlEngine: &duckDB{binary: o.analytics.duckdb, file: filepath.Join(dir, s.name+".db")}})
 	}
-	rows := s.keptRows(filepath.Join(dir, "rows"))
+	rows := s.lazyRows(filepath.Join(dir, "rows"))
 	for _, a := range all {
 		if err := a.start(ctx); err != nil {
 			return err
@@ -106,13 +109,13 @@ func measureAnalytics(ctx context.Context, o *options, w io.Writer, dir string) 
 	if err := os.RemoveAll(filepath.Join(dir, "rows")); err != nil {
 		return err
 	}
-	if err := inTurns(ctx, o, s, all); err != nil {
+	if err := runInterleaved(ctx, o, s, all); err != nil {
 		return err
 	}
-	return errors.Join(reportAnalytics(w, o, s, all), sameAnswers(ctx, s, all))
+	return errors.Join(reportAnalytics(w, o, s, all), compareResults(ctx, s, all))
 }
 
-func (a *analysis) measureLoad(ctx context.Context, s *querySet, rows func() (rowFiles, error)) error {
+func (a *engineStats) measureLoad(ctx context.Context, s *querySet, rows func() (rowFiles, error)) error {
 	a.queries = map[string]*timing{}
 	begin := time.Now()
 	loaded, err := a.load(ctx, s, func() (rowFiles, error) {
@@ -129,10 +132,10 @@ func (a *analysis) measureLoad(ctx context.Context, s *querySet, rows func() (ro
 	return err
 }
 
-// inTurns runs each query on one after the other, and again in new processes.
-func inTurns(ctx context.Context, o *options, s *querySet, all []*analysis) error {
+// runInterleaved runs each query on the engines alternately, then once more after restarting them.
+func runInterleaved(ctx context.Context, o *options, s *querySet, all []*engineStats) error {
 	for _, a := range all {
-		if err := forgetPeak(a.pid()); err != nil {
+		if err := resetPeak(a.pid()); err != nil {
 			return err
 		}
 	}
@@ -149,7 +152,7 @@ func inTurns(ctx context.Context, o *options, s *querySet, all []*analysis) erro
 		return false
 	})
 	if len(refused) > 0 {
-		log.Printf("left out:\n%v", errors.Join(refused...))
+		log.Printf("skipped queries:\n%v", errors.Join(refused...))
 	}
 	for _, a := range all {
 		if err := a.runRestarted(ctx, s); err != nil {
@@ -159,7 +162,7 @@ func inTurns(ctx context.Context, o *options, s *querySet, all []*analysis) erro
 	return nil
 }
 
-func (a *analysis) run(ctx context.Context, q tpch.Query) error {
+func (a *engineStats) run(ctx context.Context, q tpch.Query) error {
 	_, before, err := usage(a.pid())
 	if err != nil {
 		return err
@@ -182,8 +185,8 @@ func (a *analysis) run(ctx context.Context, q tpch.Query) error {
 	return nil
 }
 
-// runRestarted notes the peak so far, and runs each query once in a new process over the same data.
-func (a *analysis) runRestarted(ctx context.Context, s *querySet) (err error) {
+// runRestarted records the peak memory so far, restarts the engine, and runs each query once.
+func (a *engineStats) runRestarted(ctx context.Context, s *querySet) (err error) {
 	if a.peakQueries, err = peakMemory(a.pid()); err != nil {
 		return err
 	}
@@ -204,10 +207,12 @@ func (a *analysis) runRestarted(ctx context.Context, s *querySet) (err error) {
 	return err
 }
 
-// reportAnalytics prints a line for each query, and below them sums and memory. A ratio is the first one's best time to the last one's.
-func reportAnalytics(w io.Writer, o *options, s *querySet, all []*analysis) error {
+// reportAnalytics prints a line per query, then totals and memory use. The ratio is the first engine's best time divided by the
+// last engine's.
+func reportAnalytics(w io.Writer, o *options, s *querySet, all []*engineStats) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s scale %s, %d cores, %s, best of %d runs, times in ms\n\n|", s.name, o.scale, runtime.NumCPU(), runtime.Version(), o.runs)
+	fmt.Fprintf(&b, "%s scale %s, %d cores, %s, best of %d runs, times in ms\n\n|", s.name, o.scale, runtime.NumCPU(),
+		runtime.Version(), o.runs)
 	for _, a := range all {
 		fmt.Fprintf(&b, " | %s | first | restarted | CPU | cores", a.name())
 	}
@@ -218,7 +223,8 @@ func reportAnalytics(w io.Writer, o *options, s *querySet, all []*analysis) erro
 		fmt.Fprintf(&b, "| %s", name)
 		for i := range all {
 			t := of(i)
-			fmt.Fprintf(&b, " | %s | %s | %s | %s | %.1f", ms(t.best), ms(t.first), ms(t.restart), ms(t.cpu/time.Duration(o.runs)), t.cores())
+			fmt.Fprintf(&b, " | %s | %s | %s | %s | %.1f", ms(t.best), ms(t.first), ms(t.restart),
+				ms(t.cpu/time.Duration(o.runs)), t.cores())
 		}
 		ratio = of(0).best.Seconds() / of(last).best.Seconds()
 		fmt.Fprintf(&b, " | %.2f |\n", ratio)
@@ -238,12 +244,12 @@ func reportAnalytics(w io.Writer, o *options, s *querySet, all []*analysis) erro
 	fmt.Fprintln(&b, "\n| ---"+strings.Repeat(" | ---:", len(all))+" |")
 	for _, row := range []struct {
 		label string
-		value func(*analysis) string
+		value func(*engineStats) string
 	}{
-		{"load", func(a *analysis) string { return seconds(a.loading) }},
-		{"peak memory of the load", func(a *analysis) string { return mib(a.peakLoading) }},
-		{"peak memory of the queries", func(a *analysis) string { return mib(a.peakQueries) }},
-		{"the same after a restart", func(a *analysis) string { return mib(a.restarted) }},
+		{"load", func(a *engineStats) string { return seconds(a.loading) }},
+		{"peak memory of the load", func(a *engineStats) string { return mib(a.peakLoading) }},
+		{"peak memory of the queries", func(a *engineStats) string { return mib(a.peakQueries) }},
+		{"the same after a restart", func(a *engineStats) string { return mib(a.restarted) }},
 	} {
 		fmt.Fprintf(&b, "| %s", row.label)
 		for _, a := range all {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// peakMemory is the most resident memory that a process has had since its start or forgetPeak, in bytes.
+// peakMemory returns the peak resident set size of a process in bytes, since its start or the last resetPeak.
 func peakMemory(pid int) (int64, error) {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
@@ -19,7 +19,7 @@ func peakMemory(pid int) (int64, error) {
 	return kib << 10, err
 }
 
-// forgetPeak has the peak of a process begin at what it holds now; see proc(5), clear_refs.
-func forgetPeak(pid int) error {
+// resetPeak resets the peak resident set size of a process to its current value; see clear_refs in proc(5).
+func resetPeak(pid int) error {
 	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0)
 }

@@ -12,17 +12,17 @@ import (
 	"github.com/scree-db/scree/internal/cli/tpch"
 )
 
-// mixedConnections is how many clients TPC-C has in -mixed; TPC-H has one.
+// mixedConnections is the number of TPC-C clients in -mixed. TPC-H has one.
 const mixedConnections = 8
 
-// measureMixed runs TPC-C alone, the queries of TPC-H alone, and both at the same time, on one playground: first with equal rights, then with TPC-H
-// in a resource group of low priority.
+// measureMixed runs TPC-C alone, TPC-H alone, and both concurrently on one playground: first with equal priority, then with TPC-H
+// in a low-priority resource group.
 func measureMixed(ctx context.Context, o *options, w io.Writer, dir string) (err error) {
 	h, err := newTPCH(o)
 	if err != nil {
 		return err
 	}
-	s, err := newScreeAnalyst(o, h.name, filepath.Join(dir, "scree"))
+	s, err := newScreeEngine(o, h.name, filepath.Join(dir, "scree"))
 	if err != nil {
 		return err
 	}
@@ -30,7 +30,7 @@ func measureMixed(ctx context.Context, o *options, w io.Writer, dir string) (err
 		return err
 	}
 	defer func() { err = errors.Join(err, s.stop()) }()
-	if _, err := s.load(ctx, h, h.keptRows(filepath.Join(dir, "rows"))); err != nil {
+	if _, err := s.load(ctx, h, h.lazyRows(filepath.Join(dir, "rows"))); err != nil {
 		return err
 	}
 	if _, err := s.db.ExecContext(ctx, "DROP DATABASE IF EXISTS oltp; CREATE DATABASE oltp"); err != nil {
@@ -39,23 +39,23 @@ func measureMixed(ctx context.Context, o *options, w io.Writer, dir string) (err
 	if err := prepareTPCC(ctx, o, s.server, o.oltp.warehouses[0]); err != nil {
 		return err
 	}
-	var m mixture
+	var m mixedResult
 	if err := m.measure(ctx, o, s); err != nil {
 		return err
 	}
 	return m.report(w, o)
 }
 
-// mixture is what was measured, in transactions a second, and in time that the queries take alone for each second.
-type mixture struct {
-	alone, together, ranked struct{ transactions, queries float64 }
-	times                   map[string]time.Duration // of each query alone
-	peak                    int64
+// mixedResult holds throughputs: transactions per second, and query speed relative to the queries' best standalone times.
+type mixedResult struct {
+	alone, together, prioritized struct{ transactions, queries float64 }
+	times                        map[string]time.Duration // best standalone time of each query
+	peak                         int64
 }
 
-func (m *mixture) measure(ctx context.Context, o *options, s *screeAnalyst) error {
+func (m *mixedResult) measure(ctx context.Context, o *options, s *screeEngine) error {
 	m.times = map[string]time.Duration{}
-	for i := range 1 + o.runs { // the first run is for what it leaves in memory
+	for i := range 1 + o.runs { // the first run warms the caches
 		for _, q := range tpch.Queries() {
 			begin := time.Now()
 			if err := s.query(ctx, q.Text); err != nil {
@@ -85,7 +85,7 @@ func (m *mixture) measure(ctx context.Context, o *options, s *screeAnalyst) erro
 			return err
 		}
 	}
-	if m.ranked.transactions, m.ranked.queries, err = m.runBoth(ctx, o, s); err != nil {
+	if m.prioritized.transactions, m.prioritized.queries, err = m.runBoth(ctx, o, s); err != nil {
 		return err
 	}
 	if err := checkTPCC(ctx, o, s.server, o.oltp.warehouses[0]); err != nil {
@@ -96,7 +96,7 @@ func (m *mixture) measure(ctx context.Context, o *options, s *screeAnalyst) erro
 }
 
 // runBoth runs TPC-C and the queries at the same time.
-func (m *mixture) runBoth(ctx context.Context, o *options, s *screeAnalyst) (transactions, queries float64, err error) {
+func (m *mixedResult) runBoth(ctx context.Context, o *options, s *screeEngine) (transactions, queries float64, err error) {
 	ended := make(chan time.Time)
 	var r result
 	go func() {
@@ -108,8 +108,8 @@ func (m *mixture) runBoth(ctx context.Context, o *options, s *screeAnalyst) (tra
 	return r.rate, queries, errors.Join(queryErr, err)
 }
 
-// queriesUntil runs the queries one after another until end, and returns the time that they take alone, by the time that they took.
-func (m *mixture) queriesUntil(ctx context.Context, s *screeAnalyst, end <-chan time.Time) (speed float64, err error) {
+// queriesUntil runs the queries in a loop until end fires. It returns their total standalone time divided by the elapsed time.
+func (m *mixedResult) queriesUntil(ctx context.Context, s *screeEngine, end <-chan time.Time) (speed float64, err error) {
 	begin, work := time.Now(), time.Duration(0)
 	for {
 		for _, q := range tpch.Queries() {
@@ -126,7 +126,7 @@ func (m *mixture) queriesUntil(ctx context.Context, s *screeAnalyst, end <-chan 
 	}
 }
 
-func (m *mixture) report(w io.Writer, o *options) error {
+func (m *mixedResult) report(w io.Writer, o *options) error {
 	_, err := fmt.Fprintf(w, `TPC-H scale %s by one client, TPC-C with %d warehouses by %d, %s each
 
 | | alone | together | ratio | TPC-H with low priority | ratio |
@@ -136,7 +136,9 @@ func (m *mixture) report(w io.Writer, o *options) error {
 
 peak memory: %s
 `, o.scale, o.oltp.warehouses[0], mixedConnections, o.oltp.length,
-		m.alone.transactions, m.together.transactions, m.together.transactions/m.alone.transactions, m.ranked.transactions, m.ranked.transactions/m.alone.transactions,
-		m.alone.queries, m.together.queries, m.together.queries/m.alone.queries, m.ranked.queries, m.ranked.queries/m.alone.queries, mib(m.peak))
+		m.alone.transactions, m.together.transactions, m.together.transactions/m.alone.transactions,
+		m.prioritized.transactions, m.prioritized.transactions/m.alone.transactions,
+		m.alone.queries, m.together.queries, m.together.queries/m.alone.queries, m.prioritized.queries,
+		m.prioritized.queries/m.alone.queries, mib(m.peak))
 	return err
 }

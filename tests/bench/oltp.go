@@ -17,10 +17,10 @@ import (
 	"time"
 )
 
-// oltpOptions are the flags that -oltp takes beside those of the servers.
+// oltpOptions are the flags of -oltp.
 type oltpOptions struct {
 	enabled     bool
-	logs        bool          // Scree with a binary log is measured, and Scree without is its peer
+	logs        bool          // compare Scree with and without a binary log
 	length      time.Duration // of a run
 	rows        []int         // in each of four tables
 	warehouses  []int
@@ -32,7 +32,8 @@ func (o *oltpOptions) register(fs *flag.FlagSet) {
 	fs.BoolVar(&o.enabled, "oltp", false, "run sysbench and TPC-C instead of TPC-H")
 	fs.BoolVar(&o.logs, "log-bin", false, "with -oltp, compare Scree that writes a binary log with Scree that does not")
 	fs.DurationVar(&o.length, "time", 4*time.Second, "length of a run of -oltp")
-	fs.StringVar(&o.only, "workloads", "", "run only those workloads of -oltp that match this regular expression, such as 'write|tpcc'")
+	fs.StringVar(&o.only, "workloads", "", "run only those workloads of -oltp that match this regular expression, "+
+		"such as 'write|tpcc'")
 	listVar(fs, &o.rows, "rows", []int{20_000, 100_000, 500_000}, "rows in each of sysbench's four tables")
 	listVar(fs, &o.warehouses, "warehouses", []int{1, 2, 10}, "warehouses of TPC-C; of -mixed the first counts")
 	listVar(fs, &o.connections, "connections", []int{1, 8, 64}, "connections of the runs of -oltp")
@@ -63,23 +64,23 @@ func (o *oltpOptions) validate() error {
 	return err
 }
 
-// suite is workloads that share tables, which are made in several sizes.
+// suite is a group of workloads that share tables, which are created in several sizes.
 type suite struct {
-	size    string // what sizes count
+	size    string // the unit of sizes
 	sizes   []int
 	unit    string
 	names   []string
 	prepare func(ctx context.Context, o *options, s server, size int) error
 	run     func(ctx context.Context, o *options, s server, size, connections int, name string) (result, error)
-	// check looks whether the transactions have left the server's data consistent; nil: there is nothing to look at.
+	// check verifies the consistency of the data after a run. It is nil if the suite has no such check.
 	check func(ctx context.Context, o *options, s server, size int) error
 }
 
-// result is what a run did.
+// result holds the measurements of one run.
 type result struct {
 	transactions  float64
-	rate          float64 // a second
-	p50, p95, p99 float64 // of the times that transactions took, in ms
+	rate          float64 // per second
+	p50, p95, p99 float64 // transaction latency in ms
 }
 
 func (o *options) suites() []suite {
@@ -92,10 +93,10 @@ func (o *options) suites() []suite {
 	return slices.DeleteFunc(all, func(s suite) bool { return len(s.names) == 0 })
 }
 
-// runMax is the time that a run may take beyond its length, and a preparation or a check may take at all.
+// runMax is the time by which a run may exceed its length. It is also the base timeout of preparations and checks.
 const runMax = 2 * time.Minute
 
-// measureOLTP runs each workload on the servers in turn, and prints rates, latencies, CPU time and ratios. Progress goes to the log.
+// measureOLTP runs each workload on each server and prints throughput, latency, CPU time and ratios. Progress is logged.
 func measureOLTP(ctx context.Context, o *options, w io.Writer, servers []server) (err error) {
 	for _, s := range servers {
 		if err := s.start(); err != nil {
@@ -103,7 +104,8 @@ func measureOLTP(ctx context.Context, o *options, w io.Writer, servers []server)
 		}
 		defer func() { err = errors.Join(err, s.stop()) }()
 	}
-	fmt.Fprintf(w, "%s a run; p50, p95 and p99 in ms; CPU is the server's time for a transaction in ms\n\n| | size | connections |", o.oltp.length)
+	fmt.Fprintf(w, "%s a run; p50, p95 and p99 in ms; CPU is the server's time for a transaction in ms\n\n| | size | "+
+		"connections |", o.oltp.length)
 	for _, s := range servers {
 		fmt.Fprintf(w, " %s | p50 | p95 | p99 | CPU |", s.name())
 	}
@@ -118,7 +120,7 @@ func measureOLTP(ctx context.Context, o *options, w io.Writer, servers []server)
 	return nil
 }
 
-// measure makes the tables in one size, runs the suite's workloads, and drops the tables.
+// measure creates the tables in one size, runs the suite's workloads, and drops the tables.
 func (l *suite) measure(ctx context.Context, o *options, w io.Writer, servers []server, size int) error {
 	for _, s := range servers {
 		begin := time.Now()
@@ -154,7 +156,8 @@ func execute(ctx context.Context, s server, statement string) error {
 	return errors.Join(err, db.Close())
 }
 
-// compare prints a line: what a run gave on each server, and how the first one's rate and p99 compare to the last one's.
+// compare runs a workload on each server and prints one line, with the ratios of the first server's throughput and p99 to the last
+// one's.
 func (l *suite) compare(ctx context.Context, o *options, w io.Writer, servers []server, name string, size, connections int) error {
 	fmt.Fprintf(w, "| %s, %s | %d | %d |", name, l.unit, size, connections)
 	var results []result
@@ -172,7 +175,8 @@ func (l *suite) compare(ctx context.Context, o *options, w io.Writer, servers []
 			return err
 		}
 		results = append(results, r)
-		fmt.Fprintf(w, " %.0f | %.2f | %.2f | %.2f | %.2f |", r.rate, r.p50, r.p95, r.p99, 1000*(after-before).Seconds()/r.transactions)
+		fmt.Fprintf(w, " %.0f | %.2f | %.2f | %.2f | %.2f |", r.rate, r.p50, r.p95, r.p99,
+			1000*(after-before).Seconds()/r.transactions)
 	}
 	first, last := results[0], results[len(results)-1]
 	fmt.Fprintf(w, " %.2f | %.2f |\n", first.rate/last.rate, first.p99/last.p99)
@@ -182,13 +186,13 @@ func (l *suite) compare(ctx context.Context, o *options, w io.Writer, servers []
 	return l.check(ctx, o, servers[0], size) // MariaDB takes minutes for TPC-C's checks
 }
 
-// command runs a program, which has limit to end.
+// command runs a program with a timeout and returns its output.
 func command(ctx context.Context, limit time.Duration, name string, args ...string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	out, err := exec.CommandContext(ctx, name, args...).CombinedOutput()
 	if ctx.Err() != nil {
-		err = fmt.Errorf("not done after %s", limit)
+		err = fmt.Errorf("timed out after %s", limit)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s %s: %w: %s", name, args[0], err, tail(out))
@@ -198,7 +202,7 @@ func command(ctx context.Context, limit time.Duration, name string, args ...stri
 
 func tail(out []byte) []byte { return bytes.TrimSpace(out[max(0, len(out)-500):]) }
 
-// find reads the numbers from a program's output that the groups of form match.
+// find parses the capture groups of form in a program's output as numbers.
 func find(form *regexp.Regexp, out []byte, numbers ...*float64) (err error) {
 	m := form.FindSubmatch(out)
 	if m == nil {

@@ -11,21 +11,21 @@ import (
 	"github.com/scree-db/scree/internal/cli/tpch"
 )
 
-// querySet is what -analytics runs: tables, their rows, and queries over them in words that both databases know.
+// querySet is a benchmark for -analytics: tables, their rows, and queries in SQL that both engines accept.
 type querySet struct {
 	name    string
 	schema  []string // CREATE TABLE statements
 	queries []tpch.Query
-	// write makes the rows, a file for each table: fields with | between them, NULL as \N.
+	// write generates one file per table, with fields separated by | and NULL as \N.
 	write func(files rowFiles) error
 }
 
 //go:embed sets
 var querySetFiles embed.FS
 
-// querySets are those that -set names.
+// querySets maps the values of -set to their constructors.
 var querySets = map[string]func(o *options) (*querySet, error){
-	"tpch": newTPCH, "reports": newReports, "tpcds": newTPCDS, "ssb": newStars, "hits": newHits,
+	"tpch": newTPCH, "reports": newReports, "tpcds": newTPCDS, "ssb": newSSB, "hits": newHits,
 }
 
 func newTPCH(o *options) (*querySet, error) {
@@ -33,28 +33,28 @@ func newTPCH(o *options) (*querySet, error) {
 		write: func(files rowFiles) error { return files.generate(o.scale) }}, nil
 }
 
-// newReports has other queries over the tables of TPC-H.
+// newReports returns additional queries over the TPC-H tables.
 func newReports(o *options) (s *querySet, err error) {
 	if s, err = newTPCH(o); err == nil {
-		s.queries, err = writtenQueries("reports")
+		s.queries, err = embeddedQueries("reports")
 	}
 	return s, err
 }
 
-// newWritten is a suite whose tables and queries are files of this package.
-func newWritten(name string, write func(files rowFiles) error) (*querySet, error) {
+// newEmbeddedSet returns a query set whose schema and queries are embedded files.
+func newEmbeddedSet(name string, write func(files rowFiles) error) (*querySet, error) {
 	s := &querySet{name: name, write: write}
 	schema, err := querySetFiles.ReadFile("sets/" + name + "-tables.sql")
 	if err != nil {
 		return nil, err
 	}
 	s.schema = statements(string(schema))
-	s.queries, err = writtenQueries(name)
+	s.queries, err = embeddedQueries(name)
 	return s, err
 }
 
-// writtenQueries are those of a file of this package.
-func writtenQueries(name string) (queries []tpch.Query, err error) {
+// embeddedQueries reads the queries of an embedded file.
+func embeddedQueries(name string) (queries []tpch.Query, err error) {
 	file, err := querySetFiles.ReadFile("sets/" + name + "-queries.sql")
 	for i, text := range statements(string(file)) {
 		queries = append(queries, tpch.Query{Name: fmt.Sprintf("q%02d", i+1), Text: text})
@@ -62,10 +62,10 @@ func writtenQueries(name string) (queries []tpch.Query, err error) {
 	return queries, err
 }
 
-// comment matches a line that is one.
+// comment matches a comment line.
 var comment = regexp.MustCompile(`(?m)^--.*\n`)
 
-// statements splits a text where a semicolon ends a line.
+// statements splits text at semicolons that end a line.
 func statements(text string) (list []string) {
 	for text := range strings.SplitSeq(comment.ReplaceAllString(text, ""), ";\n") {
 		if text = strings.TrimSpace(text); text != "" {
@@ -75,7 +75,7 @@ func statements(text string) (list []string) {
 	return list
 }
 
-// tables are the names of the tables.
+// tables returns the table names.
 func (s *querySet) tables() (names []string) {
 	for _, ddl := range s.schema {
 		names = append(names, strings.Fields(ddl)[2])
@@ -83,8 +83,8 @@ func (s *querySet) tables() (names []string) {
 	return names
 }
 
-// only leaves the queries whose names match.
-func (s *querySet) only(pattern string) error {
+// filter keeps the queries whose names match pattern.
+func (s *querySet) filter(pattern string) error {
 	names, err := regexp.Compile("^(?:" + pattern + ")$")
 	if err != nil || pattern == "" {
 		return err
@@ -97,13 +97,13 @@ func (s *querySet) only(pattern string) error {
 		}
 	}
 	if len(s.queries) == 0 {
-		return fmt.Errorf("no query of %s is called %s", s.name, pattern)
+		return fmt.Errorf("no query of %s matches %s", s.name, pattern)
 	}
 	return nil
 }
 
-// keptRows makes the files when they are first asked for.
-func (s *querySet) keptRows(dir string) func() (rowFiles, error) {
+// lazyRows returns a function that generates the row files on its first call.
+func (s *querySet) lazyRows(dir string) func() (rowFiles, error) {
 	var files rowFiles
 	return func() (rowFiles, error) {
 		if files != "" {

@@ -22,18 +22,17 @@ import (
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
-// manyCores is how many processors BenchmarkSerial asks about.
+// manyCores is the number of cores for which BenchmarkSerial predicts the speedup.
 const manyCores = 16
 
-// serialRuns is how many runs of a query BenchmarkSerial measures.
+// serialRuns is the number of measured runs of each query.
 const serialRuns = 7
 
-var serialStacks = flag.Bool("serial-stacks", false, "have BenchmarkSerial tell which functions run alone; its figures are higher then")
+var serialStacks = flag.Bool("serial-stacks", false, "make BenchmarkSerial list the functions in serial sections (inflates times)")
 
-// BenchmarkSerial tells how far more cores than this machine has would speed up the queries of TPC-H, from client to store. It divides the work as for
-// 16 and looks again and again at how many goroutines could run. Where they are fewer than 16, as many cores would do what these do now, no more.
-// Of the run in the middle it reports the CPU time, for how long there was but one goroutine, what the run would take on 16 cores, and how many
-// times as fast that is as one.
+// BenchmarkSerial predicts the end-to-end speedup of the TPC-H queries on more cores than this machine has. It sets GOMAXPROCS to
+// 16 and samples the number of runnable goroutines, which bounds the parallelism at each moment. For the median run it reports the
+// CPU time, the serial time (one runnable goroutine), the predicted time on 16 cores, and the speedup over one core.
 func BenchmarkSerial(b *testing.B) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(manyCores))
 	dir := *scanData
@@ -43,7 +42,8 @@ func BenchmarkSerial(b *testing.B) {
 	c := testcluster.Start(b, testcluster.Options{Dir: dir})
 	ctx := context.Background()
 	var tables int
-	require.NoError(b, c.DB.QueryRowContext(ctx, "SELECT COUNT(*) FROM information_schema.tables WHERE table_schema = 'tpch'").Scan(&tables))
+	require.NoError(b, c.DB.QueryRowContext(ctx,
+		"SELECT COUNT(*) FROM information_schema.tables WHERE table_schema = 'tpch'").Scan(&tables))
 	if tables == 0 {
 		scale, err := tpch.ParseScale(*scanScale)
 		require.NoError(b, err)
@@ -64,63 +64,63 @@ func BenchmarkSerial(b *testing.B) {
 	}
 	for _, q := range tpch.Queries() {
 		b.Run(q.Name, func(b *testing.B) {
-			for range 3 { // the first have columnar replicas made
+			for range 3 { // warm-up builds the columnar replicas
 				run(b, q.Text)
 			}
-			var runs []spread
+			var runs []parallelism
 			who := map[string]int{}
-			for range serialRuns { // not b.N: one has the collector's work of another
+			for range serialRuns { // not b.N: garbage collection work spills from one run into the next
 				start := cpuTime(b)
-				s := measureSpread(func() { run(b, q.Text) }, who)
-				s.settle(cpuTime(b) - start)
+				s := measureParallelism(func() { run(b, q.Text) }, who)
+				s.normalize(cpuTime(b) - start)
 				runs = append(runs, s)
 			}
-			slices.SortFunc(runs, func(x, y spread) int { return cmp.Compare(x.wall, y.wall) })
+			slices.SortFunc(runs, func(x, y parallelism) int { return cmp.Compare(x.wall, y.wall) })
 			m := runs[len(runs)/2]
 			b.ReportMetric(0, "ns/op")
 			b.ReportMetric(m.cpu.Seconds()*1000, "cpu-ms")
-			b.ReportMetric(m.alone.Seconds()*1000, "serial-ms")
+			b.ReportMetric(m.serial.Seconds()*1000, "serial-ms")
 			b.ReportMetric(m.wall.Seconds()*1000, "16-cores-ms")
 			b.ReportMetric(m.cpu.Seconds()/m.wall.Seconds(), "speedup")
 			if *serialStacks {
-				fmt.Fprintln(os.Stderr, mostOften(who))
+				fmt.Fprintln(os.Stderr, topFunctions(who))
 			}
 		})
 	}
 }
 
-// spread is how the work of a run is spread over goroutines.
-type spread struct {
-	cpu   time.Duration
-	alone time.Duration // while one goroutine could run
-	wall  time.Duration // that manyCores would need
-	could time.Duration // of CPU time that goroutines were ready for
+// parallelism describes how the work of a run is distributed over goroutines.
+type parallelism struct {
+	cpu    time.Duration
+	serial time.Duration // time with one runnable goroutine
+	wall   time.Duration // predicted time on manyCores
+	demand time.Duration // CPU time that the runnable goroutines could have used
 }
 
-// settle takes in the CPU time that the run had. If it was less than goroutines were ready for, others had the rest, and all took longer.
-func (s *spread) settle(cpu time.Duration) {
-	share := min(cpu.Seconds()/s.could.Seconds(), 1)
-	s.cpu, s.alone, s.wall = cpu, time.Duration(share*float64(s.alone)), time.Duration(share*float64(s.wall))
+// normalize scales the times by the share of the demanded CPU time that the run received, to discount other processes.
+func (s *parallelism) normalize(cpu time.Duration) {
+	share := min(cpu.Seconds()/s.demand.Seconds(), 1)
+	s.cpu, s.serial, s.wall = cpu, time.Duration(share*float64(s.serial)), time.Duration(share*float64(s.wall))
 }
 
-// measureSpread runs f. With -serial-stacks it counts the functions that run alone.
-func measureSpread(f func(), who map[string]int) spread {
+// measureParallelism runs f. With -serial-stacks it counts the functions in serial sections.
+func measureParallelism(f func(), who map[string]int) parallelism {
 	var done atomic.Bool
-	ended := make(chan spread)
+	ended := make(chan parallelism)
 	go func() {
 		ready := []metrics.Sample{{Name: "/sched/goroutines/running:goroutines"}, {Name: "/sched/goroutines/runnable:goroutines"}}
-		s, last := spread{}, time.Now()
+		s, last := parallelism{}, time.Now()
 		stacks := make([]byte, 1<<20)
 		for !done.Load() {
 			time.Sleep(20 * time.Microsecond)
 			metrics.Read(ready)
 			now := time.Now()
-			could := max(int(ready[0].Value.Uint64()+ready[1].Value.Uint64())-1, 1) // one of them is this one
+			could := max(int(ready[0].Value.Uint64()+ready[1].Value.Uint64())-1, 1) // excludes the sampler
 			did := min(could, runtime.NumCPU())
-			s.could += now.Sub(last) * time.Duration(did)
+			s.demand += now.Sub(last) * time.Duration(did)
 			s.wall += now.Sub(last) * time.Duration(did) / time.Duration(min(could, manyCores))
 			if could == 1 {
-				s.alone += now.Sub(last)
+				s.serial += now.Sub(last)
 				if *serialStacks {
 					countRunning(string(stacks[:runtime.Stack(stacks, true)]), who)
 					now = time.Now()
@@ -135,7 +135,7 @@ func measureSpread(f func(), who map[string]int) spread {
 	return <-ended
 }
 
-// countRunning counts the functions of this project on the stacks of the goroutines that could run, but for the first, which asks.
+// countRunning counts this project's functions on the stacks of runnable goroutines. It skips the first stack, the sampler's.
 func countRunning(stacks string, who map[string]int) {
 	for _, stack := range strings.Split(stacks, "\n\n")[1:] {
 		state, frames, _ := strings.Cut(stack, "\n")
@@ -153,8 +153,8 @@ func countRunning(stacks string, who map[string]int) {
 	}
 }
 
-// mostOften lists the functions that were counted most.
-func mostOften(who map[string]int) string {
+// topFunctions lists the most frequently counted functions.
+func topFunctions(who map[string]int) string {
 	names := slices.SortedFunc(maps.Keys(who), func(x, y string) int { return cmp.Or(who[y]-who[x], strings.Compare(x, y)) })
 	var b strings.Builder
 	for _, name := range names[:min(len(names), 40)] {

@@ -8,21 +8,24 @@ import (
 	"time"
 )
 
-// sysbench is scripts of Debian's package.
+// sysbench is the suite of OLTP scripts that come with Debian's sysbench package.
 var sysbench = suite{
 	size: "rows", unit: "tx/s", prepare: prepareSysbench, run: runSysbench,
-	names: []string{"oltp_point_select", "oltp_read_only", "oltp_read_write", "oltp_update_index", "oltp_write_only", "oltp_insert"},
+	names: []string{"oltp_point_select", "oltp_read_only", "oltp_read_write", "oltp_update_index", "oltp_write_only",
+		"oltp_insert"},
 }
 
 func sysbenchArgs(s server, rows, connections int, script, do string, more ...string) []string {
 	return append([]string{
-		script, do, "--db-driver=mysql", "--mysql-host=127.0.0.1", fmt.Sprintf("--mysql-port=%d", s.port()), "--mysql-user=root", "--mysql-db=oltp",
+		script, do, "--db-driver=mysql", "--mysql-host=127.0.0.1", fmt.Sprintf("--mysql-port=%d", s.port()),
+		"--mysql-user=root", "--mysql-db=oltp",
 		"--tables=4", fmt.Sprintf("--table-size=%d", rows), "--rand-type=uniform", fmt.Sprintf("--threads=%d", connections),
 	}, more...)
 }
 
 func prepareSysbench(ctx context.Context, _ *options, s server, rows int) error {
-	_, err := command(ctx, runMax+time.Duration(rows)*time.Millisecond, "sysbench", sysbenchArgs(s, rows, 1, "oltp_read_write", "prepare")...)
+	_, err := command(ctx, runMax+time.Duration(rows)*time.Millisecond, "sysbench",
+		sysbenchArgs(s, rows, 1, "oltp_read_write", "prepare")...)
 	return err
 }
 
@@ -41,10 +44,10 @@ func runSysbench(ctx context.Context, o *options, s server, rows, connections in
 	return r, err
 }
 
-// histogramLine has a latency in ms, a bar, and how many transactions took so long.
+// histogramLine matches a latency in ms, a bar, and a transaction count.
 var histogramLine = regexp.MustCompile(`(?m)^ *([0-9.]+) \|\** +([0-9]+)$`)
 
-// percentiles reads those of latency from sysbench's histogram.
+// percentiles computes latency percentiles from sysbench's histogram.
 func percentiles(out []byte) (p50, p95, p99 float64, err error) {
 	var latencies, counts []float64
 	total := 0.0

@@ -16,23 +16,25 @@ import (
 	"github.com/go-sql-driver/mysql"
 )
 
-// tpcc is run by go-tpc.
-var tpcc = suite{size: "warehouses", unit: "new orders/s", prepare: prepareTPCC, run: runTPCC, check: checkTPCC, names: []string{"tpcc"}}
+// tpcc is the TPC-C suite, run by go-tpc.
+var tpcc = suite{size: "warehouses", unit: "new orders/s", prepare: prepareTPCC, run: runTPCC, check: checkTPCC,
+	names: []string{"tpcc"}}
 
 func tpccArgs(s server, warehouses, threads int, do string, more ...string) []string {
 	return append([]string{"tpcc", do, "-H", "127.0.0.1", "-P", strconv.Itoa(s.port()), "-U", "root", "-D", "oltp",
 		"--warehouses", strconv.Itoa(warehouses), "-T", strconv.Itoa(threads)}, more...)
 }
 
-// prepareTPCC has go-tpc create the tables and write their rows to files, which LOAD DATA reads: its INSERT statements take
-// minutes.
+// prepareTPCC makes go-tpc create the tables and write their rows to CSV files, and loads those with LOAD DATA. go-tpc's own INSERT
+// statements take minutes.
 func prepareTPCC(ctx context.Context, o *options, s server, warehouses int) error {
 	dir, err := os.MkdirTemp("", "scree-bench-tpcc-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	if _, err := command(ctx, time.Duration(warehouses)*runMax, o.goTPC, tpccArgs(s, warehouses, 1, "prepare", "--output-type", "csv", "--output-dir", dir)...); err != nil {
+	if _, err := command(ctx, time.Duration(warehouses)*runMax, o.goTPC,
+		tpccArgs(s, warehouses, 1, "prepare", "--output-type", "csv", "--output-dir", dir)...); err != nil {
 		return err
 	}
 	files, err := filepath.Glob(filepath.Join(dir, "oltp.*.csv"))
@@ -47,7 +49,8 @@ func prepareTPCC(ctx context.Context, o *options, s server, warehouses int) erro
 	for _, file := range files {
 		mysql.RegisterLocalFile(file)
 		table := strings.Split(filepath.Base(file), ".")[1]
-		_, err := db.ExecContext(ctx, fmt.Sprintf("LOAD DATA LOCAL INFILE '%s' INTO TABLE oltp.%s FIELDS TERMINATED BY ',' OPTIONALLY ENCLOSED BY '\"'", file, table))
+		_, err := db.ExecContext(ctx, fmt.Sprintf("LOAD DATA LOCAL INFILE '%s' INTO TABLE oltp.%s FIELDS TERMINATED BY ',' "+
+			"OPTIONALLY ENCLOSED BY '\"'", file, table))
 		mysql.DeregisterLocalFile(file)
 		if err != nil {
 			return fmt.Errorf("load %s: %w", table, err)
@@ -56,12 +59,14 @@ func prepareTPCC(ctx context.Context, o *options, s server, warehouses int) erro
 	return nil
 }
 
-var tpccResult = regexp.MustCompile(`\[Summary\] NEW_ORDER - .*Count: ([0-9]+), TPM: ([0-9.]+), .*50th\(ms\): ([0-9.]+), .*95th\(ms\): ([0-9.]+), 99th\(ms\): ([0-9.]+),`)
+var tpccResult = regexp.MustCompile(`\[Summary\] NEW_ORDER - .*Count: ([0-9]+), TPM: ([0-9.]+), ` +
+	`.*50th\(ms\): ([0-9.]+), .*95th\(ms\): ([0-9.]+), 99th\(ms\): ([0-9.]+),`)
 
-// failed is in go-tpc's output for each transaction or check that failed. Its exit status does not tell.
+// failed marks a failed transaction or check in go-tpc's output. The exit status does not reflect failures.
 var failed = []byte(" failed, err ")
 
-// runTPCC runs TPC-C without think time. Transactions that fail, as in a deadlock, are not repeated. The result is about new orders.
+// runTPCC runs TPC-C without think time and returns the measurements of its new-order transactions. Failed transactions, such as
+// deadlock victims, are not retried.
 func runTPCC(ctx context.Context, o *options, s server, warehouses, connections int, _ string) (r result, err error) {
 	out, err := command(ctx, o.oltp.length+runMax, o.goTPC,
 		tpccArgs(s, warehouses, connections, "run", "--ignore-error", "--time", o.oltp.length.String())...)

@@ -18,24 +18,27 @@ import (
 	"github.com/scree-db/scree/internal/cli/tpch"
 )
 
-// dsKit is the TPC's kit for TPC-DS, whose generators are fetched and built for the run: `make tpcds`.
+// dsKit is the directory of the TPC-DS kit, which `make tpcds` fetches and builds.
 type dsKit string
 
-// dsSeed is the one of all parameters of queries.
+// dsSeed is the seed of all query parameters.
 const dsSeed = "42"
 
 func newTPCDS(o *options) (*querySet, error) {
 	kit := dsKit(o.analytics.tpcds)
 	schema, err := os.ReadFile(filepath.Join(string(kit), "tools", "tpcds.sql"))
 	if err != nil {
-		return nil, fmt.Errorf("TPC-DS's kit, which make tpcds fetches: %w", err)
+		return nil, fmt.Errorf("read the TPC-DS kit (run make tpcds): %w", err)
 	}
-	s := &querySet{name: "tpcds", schema: statements(string(schema)), write: func(files rowFiles) error { return kit.writeRows(files, o.scale.String()) }}
+	s := &querySet{
+		name: "tpcds", schema: statements(string(schema)),
+		write: func(files rowFiles) error { return kit.writeRows(files, o.scale.String()) },
+	}
 	s.queries, err = kit.queries(o.scale.String())
 	return s, err
 }
 
-// run runs one of the kit's programs, which look for files where they are.
+// run runs one of the kit's programs in its own directory, where it expects its data files.
 func (kit dsKit) run(program string, args ...string) ([]byte, error) {
 	cmd := exec.Command("./"+program, args...)
 	cmd.Dir = filepath.Join(string(kit), "tools")
@@ -48,7 +51,7 @@ func (kit dsKit) run(program string, args ...string) ([]byte, error) {
 	return out, nil
 }
 
-// queries fills in the templates. Two of them have two queries each, which are called a and b.
+// queries instantiates the query templates. If a template has two queries, their names get the suffixes a and b.
 func (kit dsKit) queries(scale string) (list []tpch.Query, err error) {
 	dir, err := os.MkdirTemp("", "scree-bench-")
 	if err != nil {
@@ -62,12 +65,13 @@ func (kit dsKit) queries(scale string) (list []tpch.Query, err error) {
 	if err != nil {
 		return nil, err
 	}
-	_, err = io.WriteString(dialect, "\ndefine _END = \"\";\n") // the templates want it, and the dialects have none
+	_, err = io.WriteString(dialect, "\ndefine _END = \"\";\n") // required by the templates, but missing from the dialect files
 	if err := errors.Join(err, dialect.Close()); err != nil {
 		return nil, err
 	}
 	for i := 1; i <= 99; i++ {
-		text, err := kit.run("dsqgen", "-DIRECTORY", dir, "-TEMPLATE", fmt.Sprintf("query%d.tpl", i), "-DIALECT", "netezza", "-SCALE", scale, "-FILTER", "Y", "-RNGSEED", dsSeed)
+		text, err := kit.run("dsqgen", "-DIRECTORY", dir, "-TEMPLATE", fmt.Sprintf("query%d.tpl", i), "-DIALECT", "netezza",
+			"-SCALE", scale, "-FILTER", "Y", "-RNGSEED", dsSeed)
 		if err != nil {
 			return nil, err
 		}
@@ -83,20 +87,20 @@ func (kit dsKit) queries(scale string) (list []tpch.Query, err error) {
 	return list, nil
 }
 
-// dsWords are what neither database takes as the templates have it.
-var dsWords = []struct {
+// dsRewrites adapt template syntax that the engines do not accept.
+var dsRewrites = []struct {
 	pattern *regexp.Regexp
 	by      string
 }{
 	{regexp.MustCompile(`([+-])\s*(\d+) days`), "$1 INTERVAL $2 DAY"},
-	{regexp.MustCompile(`\bc_last_review_date\b`), "c_last_review_date_sk"}, // so it is called in the kit's tables
+	{regexp.MustCompile(`\bc_last_review_date\b`), "c_last_review_date_sk"}, // the column's name in the kit's schema
 	{regexp.MustCompile(`d_date \+ 5\b`), "d_date + INTERVAL 5 DAY"},
 	{regexp.MustCompile(`\breturns\b`), `"returns"`},
 	{regexp.MustCompile(`\) at\b`), ") am"},
 }
 
 func dsText(text string) string {
-	for _, w := range dsWords {
+	for _, w := range dsRewrites {
 		text = w.pattern.ReplaceAllString(text, w.by)
 	}
 	return nameDerived(text)
@@ -108,7 +112,7 @@ var (
 	clauseBegin  = regexp.MustCompile(`(?i)^\s*(where|group|order|limit|union|intersect|except)\b`)
 )
 
-// nameDerived gives a name to each derived table that has none, as MySQL wants it.
+// nameDerived adds an alias to each derived table that has none, as MySQL requires.
 func nameDerived(text string) string {
 	for from, n := 0, 1; ; n++ {
 		at := derivedBegin.FindStringIndex(text[from:])
@@ -132,7 +136,7 @@ func nameDerived(text string) string {
 	}
 }
 
-// writeRows runs the generator, and writes its rows anew: it has NULL as nothing, and some letters in Latin-1.
+// writeRows runs dsdgen and converts its output, which has empty fields for NULL and is encoded in Latin-1.
 func (kit dsKit) writeRows(files rowFiles, scale string) error {
 	if _, err := kit.run("dsdgen", "-SCALE", scale, "-DIR", string(files), "-TERMINATE", "N", "-FORCE", "Y"); err != nil {
 		return err
@@ -153,7 +157,7 @@ func (kit dsKit) writeRows(files rowFiles, scale string) error {
 	return nil
 }
 
-// copyDat writes the rows of a file of dsdgen.
+// copyDat converts the rows of one dsdgen file.
 func (w *rowWriter) copyDat(name string) {
 	f, err := os.Open(name)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/scree-db/scree/tests/clientsuite"
 )
 
-// open opens the console in a browser of a width. $SCREE_CONSOLE is the address of a running one.
+// open opens the console in a browser window of the given size. $SCREE_CONSOLE selects a running console instead of a new cluster.
 func open(t *testing.T, width, height int64, dark bool) context.Context {
 	t.Helper()
 	address := os.Getenv("SCREE_CONSOLE")
@@ -38,7 +38,7 @@ func open(t *testing.T, width, height int64, dark bool) context.Context {
 	return ctx
 }
 
-// picture keeps what the page looks like in $PICTURES.
+// picture saves a screenshot in the directory $PICTURES, if that is set.
 func picture(t *testing.T, ctx context.Context, name string) {
 	dir := os.Getenv("PICTURES")
 	if dir == "" {
@@ -57,7 +57,7 @@ func value[T any](t *testing.T, ctx context.Context, expression string) T {
 	return v
 }
 
-// do does one thing after the other.
+// do runs browser actions in order.
 func do(t *testing.T, ctx context.Context, steps ...chromedp.Action[chromedp.Void]) {
 	t.Helper()
 	for _, s := range steps {
@@ -73,18 +73,18 @@ func until(t *testing.T, ctx context.Context, condition string) {
 	require.NoError(t, err, condition)
 }
 
-// run types statements into the editor and runs them by the keyboard.
+// run types statements into the editor and runs them with Ctrl+Enter.
 func run(t *testing.T, ctx context.Context, sql string) {
 	t.Helper()
 	do(t, ctx, chromedp.WaitVisible("textarea"), chromedp.SetValue("textarea", ""), chromedp.SendKeys("textarea", sql))
-	value[string](t, ctx, `document.querySelector(".bar [role=status]").textContent = ""`) // of the statements before
+	value[string](t, ctx, `document.querySelector(".bar [role=status]").textContent = ""`) // clears the previous status
 	do(t, ctx, chromedp.KeyEvent("\r", chromedp.KeyModifiers(chromedp.ModifierCtrl)))
 	until(t, ctx, `/^(done|ended) after/.test(document.querySelector(".bar [role=status]").textContent)`)
 }
 
 const cells = `[...document.querySelectorAll(".lines [role=row]")].map(r => [...r.children].map(c => c.textContent).join("|"))`
 
-// Several statements show a result each, and an error is marked where it is.
+// TestStatements checks that each statement shows its own result, and that an error is highlighted in the editor.
 func TestStatements(t *testing.T) {
 	ctx := open(t, 1280, 900, false)
 	navigate(t, ctx, "#sql")
@@ -101,7 +101,7 @@ func navigate(t *testing.T, ctx context.Context, hash string) {
 	value[string](t, ctx, `location.hash = "`+hash+`"`)
 }
 
-// Of ten thousand rows those in view are drawn; they are sorted by a click, and stay when another page is looked at.
+// TestRows checks that a large result renders only the visible rows, sorts on a click, and survives navigation.
 func TestRows(t *testing.T) {
 	ctx := open(t, 1280, 900, true)
 	navigate(t, ctx, "#sql")
@@ -119,35 +119,39 @@ func TestRows(t *testing.T) {
 }
 
 func quoted(s string) string {
-	b, _ := json.Marshal(s) // texts always can be
+	b, _ := json.Marshal(s) // cannot fail for a string
 	return string(b)
 }
 
-// One click makes a chart of a result.
+// TestChart checks that one click turns a result into a chart.
 func TestChart(t *testing.T) {
 	ctx := open(t, 1280, 900, false)
 	navigate(t, ctx, "#sql")
-	run(t, ctx, "SELECT o_orderdate, SUM(o_totalprice) total FROM tpch.orders GROUP BY o_orderdate; SELECT l_shipmode, COUNT(*) n, SUM(l_quantity) q FROM tpch.lineitem GROUP BY 1")
-	value[any](t, ctx, `[...document.querySelectorAll(".result .act")].filter(b => b.textContent === "Chart").forEach(b => b.click())`)
+	run(t, ctx, "SELECT o_orderdate, SUM(o_totalprice) total FROM tpch.orders GROUP BY o_orderdate; "+
+		"SELECT l_shipmode, COUNT(*) n, SUM(l_quantity) q FROM tpch.lineitem GROUP BY 1")
+	value[any](t, ctx, `[...document.querySelectorAll(".result .act")].filter(b => b.textContent === "Chart").forEach(b =>
+		b.click())`)
 	until(t, ctx, `document.querySelectorAll(".result svg text").length > 8`)
 	require.Equal(t, 14, value[int](t, ctx, `document.querySelectorAll(".result rect").length`))
 }
 
-// Tables are at the side, their rows a click away, and their columns are completed.
+// TestTables checks the table tree in the sidebar, its row preview, and column name completion.
 func TestTables(t *testing.T) {
 	ctx := open(t, 1280, 900, false)
 	navigate(t, ctx, "#sql")
-	do(t, ctx, chromedp.WaitVisible(`input[type=search]`), chromedp.SendKeys(`input[type=search]`, "nation"), chromedp.WaitVisible(`.tree .table summary`),
+	do(t, ctx, chromedp.WaitVisible(`input[type=search]`), chromedp.SendKeys(`input[type=search]`, "nation"),
+		chromedp.WaitVisible(`.tree .table summary`),
 		chromedp.Click(`.tree .table .act`))
 	until(t, ctx, `document.querySelectorAll(".lines [role=row]").length === 25`)
 	do(t, ctx, chromedp.SetValue("textarea", ""), chromedp.SendKeys("textarea", "SELECT x.n_n FROM nation x"))
 	value[any](t, ctx, `document.querySelector("textarea").setSelectionRange(12, 12)`)
-	until(t, ctx, `(document.querySelector("textarea").dispatchEvent(new InputEvent("input")), document.querySelector(".menu li")?.textContent.startsWith("n_nationkey"))`)
+	until(t, ctx, `(document.querySelector("textarea").dispatchEvent(new InputEvent("input")), `+
+		`document.querySelector(".menu li")?.textContent.startsWith("n_nationkey"))`)
 	do(t, ctx, chromedp.KeyEvent("\t"))
 	require.Equal(t, "SELECT x.n_nationkey FROM nation x", value[string](t, ctx, `document.querySelector("textarea").value`))
 }
 
-// A file shows what it holds, which can be changed, and then is a table with its first rows.
+// TestFile uploads a file, edits the inferred schema, imports it and checks the row preview.
 func TestFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "people.csv")
 	require.NoError(t, os.WriteFile(path, []byte("id,name,born\n1,Ann,31.12.1990\n2,Bob,\n"), 0o644))
@@ -155,11 +159,14 @@ func TestFile(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			ctx := open(t, width, 800, name == "phone")
 			navigate(t, ctx, "#sql")
-			do(t, ctx, chromedp.WaitReady(`input[type=file]`), chromedp.SetUploadFiles(`input[type=file]`, []string{path}), chromedp.WaitVisible(".guess"))
-			require.Equal(t, []string{"id", "INT", "name", "VARCHAR(255)", "born", "DATE"}, value[[]string](t, ctx, `[...document.querySelectorAll(".guess input")].map(i => i.value)`))
+			do(t, ctx, chromedp.WaitReady(`input[type=file]`), chromedp.SetUploadFiles(`input[type=file]`, []string{path}),
+				chromedp.WaitVisible(".guess"))
+			require.Equal(t, []string{"id", "INT", "name", "VARCHAR(255)", "born", "DATE"},
+				value[[]string](t, ctx, `[...document.querySelectorAll(".guess input")].map(i => i.value)`))
 			require.LessOrEqual(t, value[int64](t, ctx, `document.documentElement.scrollWidth`), width)
 			picture(t, ctx, "guess")
-			do(t, ctx, chromedp.SetValue(`.guess input[value="name"]`, "first_name"), chromedp.SetValue(`.incoming select[aria-label="If the table exists"]`, "replace it"),
+			do(t, ctx, chromedp.SetValue(`.guess input[value="name"]`, "first_name"),
+				chromedp.SetValue(`.incoming select[aria-label="If the table exists"]`, "replace it"),
 				chromedp.Click(".incoming .first"))
 			until(t, ctx, `document.querySelectorAll(".lines [role=row]").length === 2`)
 			require.Equal(t, []string{"1|Ann|1990-12-31", "2|Bob|NULL"}, value[[]string](t, ctx, cells))
@@ -168,24 +175,26 @@ func TestFile(t *testing.T) {
 	}
 }
 
-// Every page shows what it is for, without a sideways scroll, on a desktop and on a phone.
+// TestPages checks that every page renders without horizontal scrolling, on a desktop and on a phone.
 func TestPages(t *testing.T) {
 	for name, width := range map[string]int64{"desktop": 1280, "phone": 390} {
 		t.Run(name, func(t *testing.T) {
 			ctx := open(t, width, 800, name == "phone")
 			for _, page := range []string{"overview", "sql", "statements", "slow", "running", "jobs", "regions"} {
 				navigate(t, ctx, "#"+page)
-				until(t, ctx, `document.querySelector("nav [aria-current]")?.hash === "#`+page+`" && document.querySelector("main h1")`)
+				until(t, ctx, `document.querySelector("nav [aria-current]")?.hash === "#`+page+`" &&
+					document.querySelector("main h1")`)
 				require.LessOrEqual(t, value[int64](t, ctx, `document.documentElement.scrollWidth`), width, page)
 				require.False(t, value[bool](t, ctx, `document.querySelector("#state").classList.contains("bad")`), page)
-				until(t, ctx, `document.querySelector("nav [aria-current]").getBoundingClientRect().right <= innerWidth`) // also where the menu is wider
+				// The current menu item must be visible even if the menu is wider than the window.
+				until(t, ctx, `document.querySelector("nav [aria-current]").getBoundingClientRect().right <= innerWidth`)
 				picture(t, ctx, page)
 			}
 		})
 	}
 }
 
-// A link brings statements, which are not run by themselves.
+// TestLink checks that a link fills the editor without running its statements.
 func TestLink(t *testing.T) {
 	ctx := open(t, 1280, 900, false)
 	navigate(t, ctx, "#sql?db=tpch&q=SELECT+1")
@@ -193,7 +202,7 @@ func TestLink(t *testing.T) {
 	require.Empty(t, value[[]string](t, ctx, cells))
 }
 
-// The picture in the README: $PICTURE is its path.
+// TestPicture writes the README's screenshot to $PICTURE.
 func TestPicture(t *testing.T) {
 	path := os.Getenv("PICTURE")
 	if path == "" {

@@ -10,17 +10,17 @@ import (
 	"github.com/tikv/client-go/v2/tikvrpc"
 )
 
-// sharedPessimisticLock is Op_SharedPessimisticLock, which these clients do not know.
+// sharedPessimisticLock is Op_SharedPessimisticLock, which these client versions do not define.
 const sharedPessimisticLock kvrpcpb.Op = 8
 
-// sharedLocks: a client that knows no shared locks meets one whose holders are gone. It resolves the lock of one after the other.
+// sharedLocks checks that a client without support for shared locks resolves an expired one, holder by holder.
 func (s *suite) sharedLocks(t *testing.T) {
 	s.put(t, "shared/a", "1", "shared/b", "1")
 	for range 3 {
 		s.share(t, "shared/a")
 		s.share(t, "shared/b")
 	}
-	require.Equal(t, "1", s.get(t, "shared/a"), "the lock does not hold up reads")
+	require.Equal(t, "1", s.get(t, "shared/a"), "the lock must not block reads")
 	waiter := s.beginPessimistic(t)
 	values, err := s.lock(t, waiter, kv.LockAlwaysWait, "shared/a")
 	require.NoError(t, err)
@@ -32,7 +32,7 @@ func (s *suite) sharedLocks(t *testing.T) {
 	require.Equal(t, "2", s.get(t, "shared/b"))
 }
 
-// share takes a shared lock for a transaction whose client dies at once.
+// share acquires a shared lock that expires immediately, as if its client had crashed.
 func (s *suite) share(t *testing.T, key string) {
 	bo := tikv.NewBackofferWithVars(ctx, int(patience.Milliseconds()), nil)
 	region, err := s.txn.GetRegionCache().LocateKey(bo, []byte(key))

@@ -1,5 +1,5 @@
-// Package estimates checks what the planner expects of a query against what the query does: once ANALYZE has seen the tables, no
-// estimate may be far off, and no plan may do much more than another one that hints enforce.
+// Package estimates tests the planner's cardinality estimates and plan choices against actual execution. After ANALYZE, no estimate
+// may be far from the actual row count, and no chosen plan may do much more work than one forced by hints.
 package estimates
 
 import (
@@ -18,24 +18,25 @@ import (
 )
 
 const (
-	offMax   = 10 // times that an estimate may be too high or too low
-	worseMax = 2  // times the work of the best plan that a chosen one may do
+	maxQError    = 10 // maximum q-error: the factor between estimated and actual rows
+	maxWorkRatio = 2  // maximum ratio of the chosen plan's work to that of the best plan
 )
 
-// A district's orders, as in TPC-C; and sales whose columns depend on each other: a city is in one country, few products make most of
-// the sales, and ids grow with time. What events are found by is in no row, but computed of it.
+// schema has TPC-C-like orders, sales and events. Sales are correlated and skewed: a city determines its country, few products make
+// most of the sales, and IDs grow with time. Events are indexed by a virtual column and an expression.
 var schema = []string{
 	`CREATE TABLE orders (w INT, d INT, id INT, customer INT, carrier INT, PRIMARY KEY (w, d, id), KEY (w, d, customer, id))`,
 	`CREATE TABLE order_line (w INT, d INT, o INT, number INT, item INT, amount DECIMAL(6,2), PRIMARY KEY (w, d, o, number))`,
 	`CREATE TABLE stock (w INT, item INT, quantity INT, PRIMARY KEY (w, item))`,
 	`CREATE TABLE sale (id INT PRIMARY KEY, product INT, country INT, city INT, day DATE, state VARCHAR(10), note VARCHAR(60),
 		KEY (product), KEY (country, city), KEY (day), KEY (state))`,
-	`CREATE TABLE event (id INT PRIMARY KEY, kind VARCHAR(10), doc JSON, shop INT AS (doc->'$.shop'), KEY (shop), KEY ((LOWER(kind))))`,
+	`CREATE TABLE event (id INT PRIMARY KEY, kind VARCHAR(10), doc JSON, shop INT AS (doc->'$.shop'), KEY (shop),
+		KEY ((LOWER(kind))))`,
 }
 
 const (
 	districts = 10
-	orders    = 200 // of a district
+	orders    = 200 // per district
 	items     = 5000
 	sales     = 20_000
 	events    = 10_000
@@ -72,15 +73,16 @@ func load(t *testing.T, db *sql.DB) {
 	kinds := []string{"View", "View", "View", "VIEW", "Buy"}
 	for i := range events {
 		shop, kind := random.IntN(4), kinds[random.IntN(len(kinds))]
-		if i%500 == 0 { // often enough for the sample of computed columns to meet some
+		if i%500 == 0 { // frequent enough to occur in the sample of generated columns
 			shop, kind = 77, "Return"
 		}
 		event = append(event, fmt.Sprintf(`(%d,'%s','{"shop":%d}')`, i, kind, shop))
 	}
-	fill(t, db, map[string][]string{"orders": order, "order_line": line, "stock": stock, "sale": sale, "event (id, kind, doc)": event})
+	fill(t, db, map[string][]string{"orders": order, "order_line": line, "stock": stock, "sale": sale,
+		"event (id, kind, doc)": event})
 }
 
-// fill inserts rows by table, and analyzes the tables.
+// fill inserts rows into each table and analyzes it.
 func fill(t *testing.T, db *sql.DB, tables map[string][]string) {
 	t.Helper()
 	for table, rows := range tables {
@@ -98,13 +100,14 @@ func run(t *testing.T, db *sql.DB, text string) {
 	require.NoError(t, err)
 }
 
-// Each query is run as it is, and with /*ix*/ replaced by each of the alternatives.
+// queries are run as written, and with /*ix*/ replaced by each of the alternatives.
 var queries = []struct {
 	text         string
 	alternatives []string
 }{
 	{"SELECT COUNT(*) FROM order_line WHERE w = 1 AND d = 5 AND o >= 180 AND o < 200", nil},
-	{"SELECT COUNT(DISTINCT s.item) FROM order_line l JOIN stock s ON s.item = l.item AND s.w = l.w WHERE l.w = 1 AND l.d = 5 AND l.o >= 180 AND l.o < 200 AND s.quantity < 20", nil},
+	{"SELECT COUNT(DISTINCT s.item) FROM order_line l JOIN stock s ON s.item = l.item AND s.w = l.w " +
+		"WHERE l.w = 1 AND l.d = 5 AND l.o >= 180 AND l.o < 200 AND s.quantity < 20", nil},
 	{"SELECT * FROM orders /*ix*/ WHERE w = 1 AND d = 3 AND customer = 17", []string{"USE INDEX ()"}},
 	{"SELECT * FROM orders WHERE w = 1 AND d = 3 AND id = 17", nil},
 	{"SELECT * FROM stock WHERE (w, item) IN ((1, 5), (1, 7), (1, 9))", nil},
@@ -112,10 +115,12 @@ var queries = []struct {
 	{"SELECT * FROM sale /*ix*/ WHERE product = 1", []string{"USE INDEX ()", "FORCE INDEX (product)"}},
 	{"SELECT * FROM sale /*ix*/ WHERE product = 900", []string{"USE INDEX ()", "FORCE INDEX (product)"}},
 	{"SELECT * FROM sale /*ix*/ WHERE country = 3 AND city = 33", []string{"USE INDEX ()", "FORCE INDEX (country)"}},
-	{"SELECT * FROM sale /*ix*/ WHERE country = 3 AND city = 33 AND state = 'paid'", []string{"USE INDEX ()", "FORCE INDEX (country)", "FORCE INDEX (state)"}},
+	{"SELECT * FROM sale /*ix*/ WHERE country = 3 AND city = 33 AND state = 'paid'",
+		[]string{"USE INDEX ()", "FORCE INDEX (country)", "FORCE INDEX (state)"}},
 	{"SELECT * FROM sale /*ix*/ WHERE state = 'failed'", []string{"USE INDEX ()", "FORCE INDEX (state)"}},
 	{"SELECT * FROM sale /*ix*/ WHERE state = 'paid'", []string{"USE INDEX ()", "FORCE INDEX (state)"}},
-	{"SELECT * FROM sale /*ix*/ WHERE state <> 'paid' AND day BETWEEN '2024-03-01' AND '2024-03-04'", []string{"USE INDEX ()", "FORCE INDEX (day)", "FORCE INDEX (state)"}},
+	{"SELECT * FROM sale /*ix*/ WHERE state <> 'paid' AND day BETWEEN '2024-03-01' AND '2024-03-04'",
+		[]string{"USE INDEX ()", "FORCE INDEX (day)", "FORCE INDEX (state)"}},
 	{"SELECT * FROM sale /*ix*/ WHERE day >= '2024-03-01'", []string{"USE INDEX ()", "FORCE INDEX (day)"}},
 	{"SELECT * FROM sale WHERE note LIKE 'note k%'", nil},
 	{"SELECT * FROM sale WHERE note LIKE '%7'", nil},
@@ -137,7 +142,7 @@ func TestEstimates(t *testing.T) {
 		t.Run(q.text, func(t *testing.T) {
 			plan := explain(t, db, q.text)
 			for _, n := range plan {
-				require.LessOrEqual(t, n.off(), float64(offMax), "%s\n%s", n.id, text(plan))
+				require.LessOrEqual(t, n.qError(), float64(maxQError), "%s\n%s", n.id, text(plan))
 			}
 			var alternatives []string
 			for _, ix := range q.alternatives {
@@ -148,7 +153,7 @@ func TestEstimates(t *testing.T) {
 	}
 }
 
-// Rows that came after ANALYZE, with keys that it has not met, are expected as well.
+// TestGrownTable checks estimates for keys that were inserted after ANALYZE.
 func TestGrownTable(t *testing.T) {
 	db := testcluster.Start(t, testcluster.Options{}).DB
 	run(t, db, "CREATE TABLE customer (d INT, id INT, last VARCHAR(20), PRIMARY KEY (d, id), KEY last (d, last))")
@@ -166,13 +171,13 @@ func TestGrownTable(t *testing.T) {
 	insert(6)
 	for _, query := range []string{"SELECT * FROM customer WHERE d = 6", "SELECT * FROM customer WHERE d = 6 AND last = 'name 7'"} {
 		for _, n := range explain(t, db, query) {
-			require.LessOrEqual(t, n.off(), float64(offMax), "%s of %s", n.id, query)
+			require.LessOrEqual(t, n.qError(), float64(maxQError), "%s of %s", n.id, query)
 		}
 	}
 }
 
-// The newest rows of keys that only grow are looked for all the time, and ANALYZE has never seen them. How many there are is asked, also where a
-// subquery or a parameter says which they are.
+// TestNewestRows checks range queries for the newest values of ascending keys, which lie beyond the histogram. The planner counts
+// these rows in the store, also when the bound comes from a subquery.
 func TestNewestRows(t *testing.T) {
 	db := testcluster.Start(t, testcluster.Options{ColumnsRowsMin: math.MaxInt64}).DB
 	run(t, db, "SET GLOBAL tidb_enable_auto_analyze = OFF")
@@ -214,7 +219,8 @@ func TestNewestRows(t *testing.T) {
 		}
 	}
 
-	const low = "SELECT COUNT(DISTINCT stock.item) FROM line JOIN stock ON stock.item = line.item WHERE quantity < 20 AND line.d = 3 AND line.o "
+	const low = "SELECT COUNT(DISTINCT stock.item) FROM line JOIN stock ON stock.item = line.item " +
+		"WHERE quantity < 20 AND line.d = 3 AND line.o "
 	for query, most := range map[string]float64{
 		low + ">= 680":                100,
 		low + "BETWEEN 680 AND 699":   100,
@@ -222,11 +228,12 @@ func TestNewestRows(t *testing.T) {
 		low + ">= (SELECT next FROM district WHERE district.d = 3) - 20": 100,
 		"SELECT * FROM visit WHERE day >= '2024-10-26' AND page = 1":     100,
 		"SELECT * FROM visit WHERE id >= 29950 AND page = 1":             50,
-		// an index that only a few rows are right for
-		"SELECT COUNT(*), SUM(page) FROM visit WHERE day >= (SELECT MAX(day) FROM visit)":                                               100,
-		"SELECT * FROM visit WHERE day > (SELECT MAX(day) FROM visit) - INTERVAL 1 DAY AND page = 1":                                    100,
-		"SELECT * FROM visit WHERE day >= (SELECT day FROM visit WHERE id = 29950) AND id > 0":                                          100,
-		"SELECT COUNT(*) FROM visit JOIN stock ON stock.item = visit.id - 10000 WHERE day >= (SELECT MAX(day) FROM visit) AND page = 1": 100,
+		// selective predicates on an index
+		"SELECT COUNT(*), SUM(page) FROM visit WHERE day >= (SELECT MAX(day) FROM visit)":            100,
+		"SELECT * FROM visit WHERE day > (SELECT MAX(day) FROM visit) - INTERVAL 1 DAY AND page = 1": 100,
+		"SELECT * FROM visit WHERE day >= (SELECT day FROM visit WHERE id = 29950) AND id > 0":       100,
+		"SELECT COUNT(*) FROM visit JOIN stock ON stock.item = visit.id - 10000 " +
+			"WHERE day >= (SELECT MAX(day) FROM visit) AND page = 1": 100,
 	} {
 		plan := explain(t, db, query)
 		for _, n := range plan {
@@ -234,7 +241,7 @@ func TestNewestRows(t *testing.T) {
 				require.LessOrEqual(t, n.found, most, "%s\n%s", query, text(plan))
 			}
 			if !strings.Contains(query, "(SELECT") {
-				require.LessOrEqual(t, n.off(), float64(offMax), "%s of %s\n%s", n.id, query, text(plan))
+				require.LessOrEqual(t, n.qError(), float64(maxQError), "%s of %s\n%s", n.id, query, text(plan))
 			}
 		}
 	}
@@ -247,7 +254,7 @@ type node struct {
 	ran                         bool
 }
 
-func (n node) off() float64 {
+func (n node) qError() float64 {
 	expected, found := math.Max(n.expected, 1), math.Max(n.found, 1)
 	return math.Max(expected/found, found/expected)
 }

@@ -10,13 +10,16 @@ import (
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
-// What users of other databases report about plans: an index in the order of ORDER BY that finds its rows late, or is not used at all; values that
-// are much more frequent than others; columns that depend on each other; NULLs in an index; long lists.
+// reportedSchema reproduces plan problems that users of other databases report: an index that matches ORDER BY but finds rows late
+// or is ignored, skewed values, correlated columns, NULLs in an index, and long IN lists.
 var reportedSchema = []string{
-	`CREATE TABLE purchase (id BIGINT PRIMARY KEY, buyer INT, status TINYINT, created DATETIME, amount INT, city INT, country INT, coupon VARCHAR(20),
-		note VARCHAR(100), KEY buyer (buyer, status), KEY created (created), KEY status (status, created), KEY city (city), KEY amount (amount),
+	`CREATE TABLE purchase (id BIGINT PRIMARY KEY, buyer INT, status TINYINT, created DATETIME, amount INT, city INT,
+		country INT, coupon VARCHAR(20),
+		note VARCHAR(100), KEY buyer (buyer, status), KEY created (created), KEY status (status, created), KEY city (city),
+			KEY amount (amount),
 		KEY coupon (coupon))`,
-	`CREATE TABLE item (id BIGINT PRIMARY KEY, purchase BIGINT, product INT, quantity INT, KEY purchase (purchase), KEY product (product))`,
+	`CREATE TABLE item (id BIGINT PRIMARY KEY, purchase BIGINT, product INT, quantity INT, KEY purchase (purchase),
+		KEY product (product))`,
 	`CREATE TABLE buyer (id INT PRIMARY KEY, email VARCHAR(60), level INT, UNIQUE KEY email (email), KEY level (level))`,
 }
 
@@ -62,7 +65,7 @@ func reportedRows() map[string][]string {
 	return rows
 }
 
-// Each is compared with what hints enforce: no index, and each of those named.
+// reported are queries whose plans are compared with a table scan and with each of the named indexes forced.
 var reported = []struct {
 	text    string
 	indexes string
@@ -89,14 +92,18 @@ var reported = []struct {
 	{"SELECT buyer, COUNT(*) FROM purchase GROUP BY buyer HAVING COUNT(*) > 100", ""},
 	{"SELECT buyer, SUM(amount) FROM purchase GROUP BY buyer HAVING SUM(amount) > 1000000", ""},
 	{"SELECT buyer, MAX(amount) FROM purchase GROUP BY buyer HAVING MAX(amount) < 20000", ""},
-	{"SELECT * FROM purchase /*ix*/ LEFT JOIN buyer ON buyer.id = purchase.buyer ORDER BY purchase.created DESC LIMIT 10", "created"},
+	{"SELECT * FROM purchase /*ix*/ LEFT JOIN buyer ON buyer.id = purchase.buyer ORDER BY purchase.created DESC LIMIT 10",
+		"created"},
 	{"SELECT * FROM purchase /*ix*/ JOIN buyer ON buyer.id = purchase.buyer ORDER BY purchase.created DESC LIMIT 10", "created"},
 	{"SELECT * FROM purchase /*ix*/ JOIN buyer ON buyer.id = purchase.buyer WHERE buyer.email = 'b77@example.org'", "buyer"},
 	{"SELECT COUNT(note) FROM purchase /*ix*/ WHERE buyer IN (SELECT id FROM buyer WHERE level = 9)", "buyer"},
 	{"SELECT * FROM purchase /*ix*/ WHERE city = 7 OR amount = 55", "city amount"},
-	{"SELECT * FROM item /*ix*/ JOIN purchase ON item.purchase = purchase.id WHERE purchase.created BETWEEN '2024-01-05' AND '2024-01-05 00:10:00'", "purchase"},
-	{"SELECT * FROM item /*ix*/ JOIN purchase ON item.purchase = purchase.id WHERE item.product = 7 AND purchase.status = 3", "purchase product"},
-	{"SELECT purchase.id, SUM(quantity) FROM purchase JOIN item /*ix*/ ON item.purchase = purchase.id WHERE purchase.buyer = 77 GROUP BY purchase.id", "purchase"},
+	{"SELECT * FROM item /*ix*/ JOIN purchase ON item.purchase = purchase.id " +
+		"WHERE purchase.created BETWEEN '2024-01-05' AND '2024-01-05 00:10:00'", "purchase"},
+	{"SELECT * FROM item /*ix*/ JOIN purchase ON item.purchase = purchase.id WHERE item.product = 7 AND purchase.status = 3",
+		"purchase product"},
+	{"SELECT purchase.id, SUM(quantity) FROM purchase JOIN item /*ix*/ ON item.purchase = purchase.id " +
+		"WHERE purchase.buyer = 77 GROUP BY purchase.id", "purchase"},
 }
 
 func TestReportedPlans(t *testing.T) {

@@ -16,8 +16,9 @@ import (
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
-// The queries of TPC-H join up to eight tables, whose estimates multiply. No hint may lead to a plan that does much less, once there are columnar replicas:
-// as these are built in the background, rows are counted as if they came from there.
+// TestTPCH checks the TPC-H queries, which join up to eight tables, so that estimation errors multiply. No hint may produce a much
+// cheaper plan. Columnar replicas are built in the background, so the test disables them and weights large scans as if they were
+// used.
 func TestTPCH(t *testing.T) {
 	db := testcluster.Start(t, testcluster.Options{ColumnsRowsMin: math.MaxInt64}).DB
 	require.NoError(t, tpch.Load(context.Background(), db, "tpch", tpch.NewGenerator(0.01), nil))
@@ -33,25 +34,27 @@ func TestTPCH(t *testing.T) {
 	}
 }
 
-// few is a number of rows that take no time.
+// few is the row count below which estimation errors are ignored.
 const few = 20
 
-// checkEstimates fails for operators that had many more or fewer rows than expected.
+// checkEstimates fails the test for operators whose q-error exceeds maxQError.
 func checkEstimates(t *testing.T, plan []node) {
 	t.Helper()
 	for _, n := range plan {
-		if expected, found := max(n.expected, few), max(n.found, few); n.ran && (expected > offMax*found || found > offMax*expected) {
+		if expected, found := max(n.expected, few), max(n.found, few); n.ran &&
+			(expected > maxQError*found || found > maxQError*expected) {
 			t.Errorf("%s: expected %.0f rows, and found %.0f\n%s", n.id, n.expected, n.found, text(plan))
 		}
 	}
 }
 
-// compare fails where another statement with the same result does much less than a plan. A row that is scanned counts for scan.
+// compare fails the test if an equivalent query does much less work than plan. scan is the weight of a scanned row.
 func compare(t *testing.T, db *sql.DB, plan []node, scan float64, alternatives []string) {
 	t.Helper()
 	for _, query := range alternatives {
-		if other := explain(t, db, query); work(plan, scan) > worseMax*work(other, scan)+request {
-			t.Errorf("%s\nwould do %.0f instead of %.0f:\n%s\n%s", query, work(other, scan), work(plan, scan), text(other), text(plan))
+		if other := explain(t, db, query); work(plan, scan) > maxWorkRatio*work(other, scan)+request {
+			t.Errorf("%s\nwould do %.0f instead of %.0f:\n%s\n%s", query, work(other, scan), work(plan, scan), text(other),
+				text(plan))
 		}
 	}
 }
@@ -62,7 +65,8 @@ var (
 	firstWord = regexp.MustCompile(`(?i)^\s*SELECT`)
 )
 
-// hinted gives a query with hints that enforce other plans: each table joined by each method, and each pair of joined tables first.
+// hinted returns variants of a query with hints that force other plans: each join method for each table, and each joined pair of
+// tables first.
 func hinted(query string, plan []node) (list []string) {
 	var hints []string
 	add := func(format string, args ...any) {

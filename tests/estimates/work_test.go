@@ -6,24 +6,24 @@ import (
 	"strings"
 )
 
-// Weights of what a plan does, in rows that a scan reads.
+// Weights of a plan's operations, relative to one row read by a row scan.
 const (
 	scanned  = 1
 	columnar = 0.02 // a row from a columnar replica
-	lookup   = 12   // a row that is found by its key
+	lookup   = 12   // a row fetched by key
 	request  = 200  // a request to a store
-	send     = 0.5  // a row from a store
-	build    = 2    // a row in a hash table
-	probe    = 0.5  // a row that looks for partners in one, is sorted or grouped
+	send     = 0.5  // a row sent by a store
+	build    = 2    // a row inserted into a hash table
+	probe    = 0.5  // a row that probes a hash table, or is sorted or grouped
 
-	// replicated is how many rows a scan reads at least for stores to make a columnar replica.
+	// replicated is the minimum number of scanned rows for which stores build a columnar replica.
 	replicated = 16 << 10
 )
 
 var requests = regexp.MustCompile(`cop_task: \{num: (\d+)`)
 
-// work is what the operators of a plan did together, if a row that is scanned counts for scan. It is counted, not timed: equal plans over equal rows do
-// equal work.
+// work returns the weighted sum of the rows that a plan's operators processed; scan is the weight of a row in a large scan. Unlike
+// time, it is deterministic.
 func work(plan []node, scan float64) (sum float64) {
 	for i, n := range plan {
 		below := 0.0
@@ -62,7 +62,7 @@ func work(plan []node, scan float64) (sum float64) {
 	return sum
 }
 
-// byKeys reports whether the index join at the beginning of a plan has read its inner side by the keys of the other one, and not as a whole.
+// byKeys reports whether the index join at plan[0] looked up its inner side by the outer keys instead of scanning all of it.
 func byKeys(plan []node) bool {
 	depth, inner := depthOf(plan[0]), false
 	for _, n := range plan[1:] {
@@ -84,11 +84,11 @@ func number(of *regexp.Regexp, text string) float64 {
 	if m == nil {
 		return 0
 	}
-	v, _ := strconv.ParseFloat(m[1], 64) // digits
+	v, _ := strconv.ParseFloat(m[1], 64) // the pattern matches digits only
 	return v
 }
 
-// inputs are the nodes right below one. How far a line of EXPLAIN is indented says where it belongs.
+// inputs returns the children of plan[at], which it derives from the indentation of EXPLAIN's output.
 func inputs(plan []node, at int) (list []node) {
 	depth := depthOf(plan[at])
 	for _, n := range plan[at+1:] {

@@ -15,8 +15,8 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// TestCollators compares the order of random words in every collation that the judge has, too. MySQL as the judge knows those of
-// UCA 9.0.0.
+// TestCollators compares the sort order of random words with the oracle's, in every collation that both support. With MySQL as the
+// oracle this includes the UCA 9.0.0 collations.
 func TestCollators(t *testing.T) {
 	if *judgeDSN == "" {
 		t.Skip("needs -judge")
@@ -25,7 +25,7 @@ func TestCollators(t *testing.T) {
 	judge := open(t, "judge", *judgeDSN)
 	require.NoError(t, judge.exec(ctx, "SET NAMES utf8mb4", "CREATE DATABASE IF NOT EXISTS judge", "USE judge",
 		"CREATE TEMPORARY TABLE words(id INT PRIMARY KEY, s VARCHAR(9) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin)"))
-	known := judgeCollations(ctx, t, judge)
+	known := oracleCollations(ctx, t, judge)
 	compared := 0
 	for i, co := range value.Collations() {
 		name, ok := known[co.ID]
@@ -35,7 +35,7 @@ func TestCollators(t *testing.T) {
 		t.Run(co.Name, func(t *testing.T) {
 			words := collatorWords(rand.New(rand.NewPCG(*seed, uint64(i))), co.Charset)
 			require.NoError(t, judge.exec(ctx, "DELETE FROM words", "INSERT INTO words VALUES "+rowsOf(words)))
-			order, ranks := judgeOrder(ctx, t, judge, co.Charset, name)
+			order, ranks := oracleOrder(ctx, t, judge, co.Charset, name)
 			collator, err := value.CollatorByID(co.FieldTypeID())
 			require.NoError(t, err)
 			wrong := 0
@@ -56,11 +56,12 @@ func TestCollators(t *testing.T) {
 	t.Logf("%d words compared", compared)
 }
 
-// uncompared are collations of bytes, one that has the order of Unicode here, and two by which MySQL sorts otherwise than it compares.
+// uncompared are the excluded collations: binary, one that Scree orders by code point, and two in which MySQL's sort order
+// disagrees with its comparisons.
 var uncompared = []string{"binary", "latin1_bin", "big5_chinese_ci", "gb18030_chinese_ci"}
 
-// judgeCollations are the names of the judge's collations by id.
-func judgeCollations(ctx context.Context, t *testing.T, judge *server) map[int32]string {
+// oracleCollations returns the names of the oracle's collations by ID.
+func oracleCollations(ctx context.Context, t *testing.T, judge *server) map[int32]string {
 	out := make(map[int32]string)
 	list := func(query string) error {
 		rows, err := judge.conn.QueryContext(ctx, query)
@@ -79,11 +80,12 @@ func judgeCollations(ctx context.Context, t *testing.T, judge *server) map[int32
 	return out
 }
 
-func judgeOrder(ctx context.Context, t *testing.T, judge *server, set, collation string) (order, ranks []int) {
+func oracleOrder(ctx context.Context, t *testing.T, judge *server, set, collation string) (order, ranks []int) {
 	if set == "utf8" {
 		set = "utf8mb3"
 	}
-	rows, err := judge.conn.QueryContext(ctx, fmt.Sprintf("SELECT id, DENSE_RANK() OVER (ORDER BY CONVERT(s USING %s) COLLATE %s) r FROM words ORDER BY r, id", set, collation))
+	rows, err := judge.conn.QueryContext(ctx, fmt.Sprintf("SELECT id, DENSE_RANK() OVER (ORDER BY CONVERT(s USING %s) COLLATE "+
+		"%s) r FROM words ORDER BY r, id", set, collation))
 	require.NoError(t, err)
 	for rows.Next() {
 		var id, rank int
@@ -102,12 +104,14 @@ func rowsOf(words []string) string {
 	return strings.Join(rows, ",")
 }
 
-// collatorWords are words of letters that many collations treat in their own ways, and of any characters of the set.
+// collatorWords returns random words. They mix letters that many collations treat specially with arbitrary characters of the
+// character set.
 func collatorWords(rnd *rand.Rand, name string) []string {
 	set := charset.Find(name)
 	var letters, all []rune
 	for r := rune(' '); r < 0x1f700; r++ {
-		if r >= 0x7f && r < 0xa0 || r >= 0xd800 && r < 0xf900 || r > 0xfff0 && r < 0x10000 || !set.Has([]byte(string(r))) || set.MaxLen == 3 && r > 0xffff {
+		if r >= 0x7f && r < 0xa0 || r >= 0xd800 && r < 0xf900 || r > 0xfff0 && r < 0x10000 || !set.Has([]byte(string(r))) ||
+			set.MaxLen == 3 && r > 0xffff {
 			continue
 		}
 		all = append(all, r)
@@ -128,7 +132,7 @@ func collatorWords(rnd *rand.Rand, name string) []string {
 				w = append(w, []rune("aAcCsSzZhHlLnNdDjJgyßäÄöüéÉ")[rnd.IntN(20)])
 			}
 		}
-		// Not at the end of a word, where characters that weigh as much as a space, or less, are another matter.
+		// End with a plain letter: trailing characters that sort at or below a space are subject to padding rules.
 		words[i] = string(append(w, rune("abzs"[rnd.IntN(4)])))
 	}
 	return slices.Clip(words)

@@ -20,20 +20,21 @@ import (
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
-// Privileges: an account with some grants tries statements. What the judge refuses, and with which error, is recorded.
+// The privilege test runs statements as an account with various grants, and compares the access-denied errors with those recorded
+// from the oracle.
 
 const privilegesFile = "testdata/privileges.jsonl"
 
-// privilegeVerdict is a line of the file: for a statement the grants by what comes of it, the code of a refusal or 0.
+// privilegeVerdict is a line of privilegesFile. It groups the grants of one statement by outcome: an access-denied code, or 0.
 type privilegeVerdict struct {
 	SQL    string              `json:"sql"`
 	Grants map[uint16][]string `json:"grants"`
 }
 
-// refusals are the errors of somebody who may not do a thing. With others the statement was allowed.
-var refusals = []uint16{1044, 1045, 1142, 1143, 1227, 1345, 1356}
+// accessDeniedCodes are the errors of a failed privilege check. Any other error means that the statement was allowed.
+var accessDeniedCodes = []uint16{1044, 1045, 1142, 1143, 1227, 1345, 1356}
 
-// privilegeSetup makes what the statements are about.
+// privilegeSetup creates the objects that the statements refer to.
 var privilegeSetup = []string{
 	"DROP DATABASE IF EXISTS priv_d", "CREATE DATABASE priv_d",
 	"CREATE TABLE priv_d.t (a INT PRIMARY KEY, b INT)", "CREATE TABLE priv_d.t2 (a INT PRIMARY KEY, c INT)",
@@ -41,7 +42,7 @@ var privilegeSetup = []string{
 	"INSERT INTO priv_d.t VALUES (1, 1)", "DROP USER IF EXISTS priv_u, priv_v", "CREATE USER priv_u", "CREATE USER priv_v",
 }
 
-// privilegeStatements change nothing that the others need: they name what does not exist, or exists already.
+// privilegeStatements are independent of each other: those that would change the schema name missing or already existing objects.
 var privilegeStatements = strings.Split(strings.TrimSpace(`
 SELECT a FROM priv_d.t
 SELECT b FROM priv_d.t
@@ -129,12 +130,13 @@ SELECT COUNT(*) > 0 FROM information_schema.TABLES
 SELECT COUNT(*) FROM mysql.user
 `), "\n")
 
-// privilegeGrants are each privilege on each level, and some at once that depend on the seed.
+// privilegeGrants returns each privilege at each level, and some combinations that depend on the seed.
 func privilegeGrants(seed uint64) []string {
 	columns := []string{"SELECT", "INSERT", "UPDATE", "REFERENCES"}
 	tables := append([]string{"DELETE", "CREATE", "DROP", "INDEX", "ALTER", "CREATE VIEW", "SHOW VIEW", "TRIGGER"}, columns...)
 	databases := append([]string{"LOCK TABLES", "CREATE TEMPORARY TABLES", "EXECUTE", "EVENT"}, tables...)
-	global := append([]string{"RELOAD", "PROCESS", "FILE", "SHOW DATABASES", "SUPER", "CREATE USER", "REPLICATION SLAVE", "USAGE"}, databases...)
+	global := append([]string{"RELOAD", "PROCESS", "FILE", "SHOW DATABASES", "SUPER", "CREATE USER", "REPLICATION SLAVE",
+		"USAGE"}, databases...)
 	var out []string
 	for on, list := range map[string][]string{"*.*": global, "priv_d.*": databases, "priv_d.t": tables} {
 		for _, p := range list {
@@ -155,7 +157,7 @@ func privilegeGrants(seed uint64) []string {
 	return slices.Compact(out)
 }
 
-// tryPrivileges has the account try all statements with each of the grants.
+// tryPrivileges runs all statements with each of the grants.
 func tryPrivileges(t *testing.T, dsn string, seed uint64) []privilegeVerdict {
 	ctx := context.Background()
 	root := open(t, "root", dsn)
@@ -176,7 +178,7 @@ func tryPrivileges(t *testing.T, dsn string, seed uint64) []privilegeVerdict {
 			"GRANT INSERT ON priv_d.t TO priv_v", "CREATE TABLE IF NOT EXISTS priv_d.t2 (a INT PRIMARY KEY, c INT)"))
 		conn := open(t, "user", cfg.FormatDSN())
 		for i, text := range privilegeStatements {
-			code := refusal(ctx, t, conn.conn, text)
+			code := accessDeniedCode(ctx, t, conn.conn, text)
 			all[i].Grants[code] = append(all[i].Grants[code], grant)
 		}
 		require.NoError(t, conn.conn.Close())
@@ -185,8 +187,8 @@ func tryPrivileges(t *testing.T, dsn string, seed uint64) []privilegeVerdict {
 	return all
 }
 
-// refusal is the code with which a statement is refused, 0 if it is not.
-func refusal(ctx context.Context, t *testing.T, conn *sql.Conn, text string) uint16 {
+// accessDeniedCode runs a statement and returns its access-denied error code, or 0 if it was allowed.
+func accessDeniedCode(ctx context.Context, t *testing.T, conn *sql.Conn, text string) uint16 {
 	rows, err := conn.QueryContext(ctx, text)
 	if err == nil {
 		for rows.Next() {
@@ -194,17 +196,17 @@ func refusal(ctx context.Context, t *testing.T, conn *sql.Conn, text string) uin
 		err = errors.Join(rows.Err(), rows.Close())
 	}
 	var e *mysql.MySQLError
-	if err == nil || errors.As(err, &e) && !slices.Contains(refusals, e.Number) {
+	if err == nil || errors.As(err, &e) && !slices.Contains(accessDeniedCodes, e.Number) {
 		return 0
 	}
 	require.ErrorAs(t, err, &e, text)
 	return e.Number
 }
 
-// grantsSeed is that of the grants in the file.
+// grantsSeed is the seed of the grants in privilegesFile.
 const grantsSeed = 1
 
-// TestPrivileges compares what accounts may do with what MySQL let them do.
+// TestPrivileges compares Scree's privilege checks with MySQL's.
 func TestPrivileges(t *testing.T) {
 	if *record {
 		require.NotEmpty(t, *judgeDSN, "-record needs -judge")
@@ -236,7 +238,7 @@ func readVerdicts(t *testing.T) (want []privilegeVerdict) {
 }
 
 func compareVerdicts(t *testing.T, want, got []privilegeVerdict, known map[string]string) {
-	require.Len(t, got, len(want), "record the statements anew")
+	require.Len(t, got, len(want), "record the statements again with -record")
 	for i, v := range got {
 		for _, d := range differences(want[i], v) {
 			if _, ok := known[v.SQL]; !ok {
@@ -246,16 +248,17 @@ func compareVerdicts(t *testing.T, want, got []privilegeVerdict, known map[strin
 	}
 }
 
-// privilegeDifferences are statements whose answers are right though they are not the judge's.
+// privilegeDifferences are statements that intentionally differ from the oracle, with the reasons.
 var privilegeDifferences = map[string]string{
-	"UPDATE priv_d.t AS x JOIN priv_d.t2 AS y ON x.a = y.a SET x.b = 1": "it is refused, for the table where MySQL names its column",
-	"CREATE USER priv_v":                       "to write to the tables of the database mysql is no way to accounts here, so INSERT on them allows nothing",
-	"DROP USER priv_nobody":                    "nor does DELETE",
+	"UPDATE priv_d.t AS x JOIN priv_d.t2 AS y ON x.a = y.a SET x.b = 1": "the error names the table, MySQL's the column",
+
+	"CREATE USER priv_v":                       "INSERT on the mysql schema does not allow account management",
+	"DROP USER priv_nobody":                    "nor does DELETE on it",
 	"ALTER USER priv_nobody IDENTIFIED BY 'x'": "nor does UPDATE",
 	"RENAME USER priv_nobody TO priv_v":        "nor does UPDATE",
 }
 
-// differences says for which grants two servers disagree.
+// differences describes the grants for which two servers disagree.
 func differences(want, got privilegeVerdict) (out []string) {
 	codes := make(map[string]uint16)
 	for code, grants := range want.Grants {

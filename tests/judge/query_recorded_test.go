@@ -14,16 +14,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The sample of whole queries for which the judge's answers are kept.
+// The sample of queries whose oracle results are recorded.
 const (
 	recordedQueriesFile = "testdata/queries.jsonl"
 	recordedSchemas     = 6
-	recordedQueries     = 40 // of each schema
+	recordedQueries     = 40 // per schema
 	recordedSeed        = 42
 )
 
-// recordedQuery is a line of the file: the statements that make the tables of the lines below, or a query with what the judge said
-// to it.
+// recordedQuery is a line of recordedQueriesFile: either the statements that create the tables for the following lines, or a query
+// with the oracle's result.
 type recordedQuery struct {
 	Tables  []string `json:"tables,omitempty"`
 	Query   string   `json:"query,omitempty"`
@@ -43,8 +43,8 @@ func recordResult(query string, ordered bool, res result) recordedQuery {
 	return r
 }
 
-// TestRecordedQueries compares whole queries over random tables with what the judge said to them once. Each runs in both ways of
-// TestQueries.
+// TestRecordedQueries compares queries over random tables with the oracle's recorded results. Each query runs with and without
+// broadcast joins.
 func TestRecordedQueries(t *testing.T) {
 	ctx := context.Background()
 	if *record {
@@ -53,7 +53,7 @@ func TestRecordedQueries(t *testing.T) {
 	compareRecorded(ctx, t, func(statements []string) []string { return statements })
 }
 
-// TestRecordedQueriesPartitioned does the same over tables with partitions: the answers are those of tables without.
+// TestRecordedQueriesPartitioned does the same on partitioned tables, which must return the same results.
 func TestRecordedQueriesPartitioned(t *testing.T) {
 	compareRecorded(context.Background(), t, func(statements []string) []string {
 		out := slices.Clone(statements)
@@ -66,15 +66,15 @@ func TestRecordedQueriesPartitioned(t *testing.T) {
 	})
 }
 
-// partitionings divide tables by their unique column.
+// partitionings partition a table by its unique column.
 var partitionings = []string{
 	"RANGE (id) (PARTITION p0 VALUES LESS THAN (5), PARTITION p1 VALUES LESS THAN (20), PARTITION p2 VALUES LESS THAN MAXVALUE)",
 	"HASH (id) PARTITIONS 3",
 	"KEY (id) PARTITIONS 4",
 }
 
-// compareRecorded runs all recorded queries, over the tables that given makes of those recorded.
-func compareRecorded(ctx context.Context, t *testing.T, given func(statements []string) []string) {
+// compareRecorded runs all recorded queries. rewrite transforms the recorded statements that create the tables.
+func compareRecorded(ctx context.Context, t *testing.T, rewrite func(statements []string) []string) {
 	file, err := os.Open(recordedQueriesFile)
 	require.NoError(t, err)
 	defer file.Close()
@@ -86,7 +86,7 @@ func compareRecorded(ctx context.Context, t *testing.T, given func(statements []
 		var want recordedQuery
 		require.NoError(t, json.Unmarshal(lines.Bytes(), &want))
 		if want.Query == "" {
-			setup(ctx, t, ours, given(want.Tables))
+			setup(ctx, t, ours, rewrite(want.Tables))
 			require.NoError(t, ours.exec(ctx, queryMode))
 			continue
 		}

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// schema is a set of tables whose columns, keys and rows are drawn at random.
+// schema is a set of tables with random columns, keys and rows.
 type schema struct{ tables []schemaTable }
 
 type schemaTable struct {
@@ -25,7 +25,7 @@ type schemaColumn struct {
 	columnKind
 }
 
-// columnKind is a type and how a value of it is drawn.
+// columnKind is a column type and a generator of its values.
 type columnKind struct {
 	ddl   string
 	value func(r *rand.Rand) string
@@ -33,8 +33,8 @@ type columnKind struct {
 	unindexed bool
 }
 
-// canonicalWords differ from each other under every collation. Columns whose collation ignores case hold no others: which of
-// two equal texts stands for a group is the server's choice.
+// canonicalWords are distinct under every collation. Case-insensitive columns hold only these, because a server may choose any of
+// several equal strings to represent a group.
 var canonicalWords = []string{"", "a", "b", "ab", "abc", "z%", "x_y", "zebra", "apple", "10", "-3"}
 
 func integers(low, high int) func(*rand.Rand) string {
@@ -54,7 +54,8 @@ func decimals(scale int) func(*rand.Rand) string {
 
 func days(format string) func(*rand.Rand) string {
 	return func(r *rand.Rand) string {
-		return strings.NewReplacer("M", strconv.Itoa(1+r.IntN(3)), "D", strconv.Itoa(10+r.IntN(18)), "H", strconv.Itoa(10+r.IntN(3))).Replace(format)
+		return strings.NewReplacer("M", strconv.Itoa(1+r.IntN(3)), "D", strconv.Itoa(10+r.IntN(18)), "H",
+			strconv.Itoa(10+r.IntN(3))).Replace(format)
 	}
 }
 
@@ -65,23 +66,28 @@ var columnKinds = map[byte][]columnKind{
 		{ddl: "BIGINT", value: integers(0, 9)},
 	},
 	'd': {
-		{ddl: "DECIMAL(10,2)", value: decimals(2)}, {ddl: "DECIMAL(20,4)", value: decimals(4)}, {ddl: "DECIMAL(5,1)", value: decimals(1)},
+		{ddl: "DECIMAL(10,2)", value: decimals(2)}, {ddl: "DECIMAL(20,4)", value: decimals(4)},
+		{ddl: "DECIMAL(5,1)", value: decimals(1)},
 		{ddl: "DECIMAL(30,10)", value: decimals(3)}, {ddl: "DOUBLE", value: decimals(2)},
 	},
 	's': {
-		{ddl: "VARCHAR(20) COLLATE utf8mb4_bin", value: pickedFrom(someWords)}, {ddl: "VARCHAR(20) COLLATE utf8mb4_general_ci", value: pickedFrom(canonicalWords)},
-		{ddl: "CHAR(8) COLLATE utf8mb4_bin", value: pickedFrom(someWords)}, {ddl: "CHAR(8) COLLATE utf8mb4_general_ci", value: pickedFrom(canonicalWords)},
+		{ddl: "VARCHAR(20) COLLATE utf8mb4_bin", value: pickedFrom(someWords)},
+		{ddl: "VARCHAR(20) COLLATE utf8mb4_general_ci", value: pickedFrom(canonicalWords)},
+		{ddl: "CHAR(8) COLLATE utf8mb4_bin", value: pickedFrom(someWords)},
+		{ddl: "CHAR(8) COLLATE utf8mb4_general_ci", value: pickedFrom(canonicalWords)},
 		{ddl: "TEXT COLLATE utf8mb4_bin", value: pickedFrom(someWords), unindexed: true},
-		{ddl: "VARBINARY(20)", value: pickedFrom(someWords)}, {ddl: "SET('a','b','ab') COLLATE utf8mb4_bin", value: pickedFrom([]string{"", "a", "b", "a,b"})},
+		{ddl: "VARBINARY(20)", value: pickedFrom(someWords)},
+		{ddl: "SET('a','b','ab') COLLATE utf8mb4_bin", value: pickedFrom([]string{"", "a", "b", "a,b"})},
 		{ddl: "ENUM('zebra','a','b','apple') COLLATE utf8mb4_bin", value: pickedFrom([]string{"zebra", "a", "b", "apple"})},
 	},
 	't': {
-		{ddl: "DATE", value: days("'2024-0M-D'")}, {ddl: "DATETIME", value: days("'2024-0M-D H:00:00'")}, {ddl: "DATETIME(3)", value: days("'2024-0M-D H:00:00.250'")},
+		{ddl: "DATE", value: days("'2024-0M-D'")}, {ddl: "DATETIME", value: days("'2024-0M-D H:00:00'")},
+		{ddl: "DATETIME(3)", value: days("'2024-0M-D H:00:00.250'")},
 		{ddl: "TIMESTAMP", value: days("'2024-0M-D H:00:00'")},
 	},
 }
 
-// newSchema draws tables with rows of few values, so that joins and groups find partners.
+// newSchema generates tables with few distinct values, so that joins find matches and groups have several rows.
 func newSchema(r *rand.Rand, tables, rows int) schema {
 	var s schema
 	for i := range tables {
@@ -113,13 +119,14 @@ func newTable(r *rand.Rand, name string, rows int) schemaTable {
 	return t
 }
 
-// addKeys draws a primary key and others, and returns the name of a column that must not be NULL. Every table has a column id of
-// different numbers, which makes any key that has it unique.
+// addKeys adds random primary and secondary keys, and returns the name of a column that must not be NULL. Every table has a unique
+// column id, so any key that includes it is unique.
 func (t *schemaTable) addKeys(r *rand.Rand) (required string) {
 	var parts []string
 	for _, c := range t.columns {
 		part := c.name
-		if c.unindexed || c.class == 's' && !strings.HasPrefix(c.ddl, "ENUM") && !strings.HasPrefix(c.ddl, "SET") && r.IntN(3) == 0 {
+		if c.unindexed || c.class == 's' && !strings.HasPrefix(c.ddl, "ENUM") && !strings.HasPrefix(c.ddl, "SET") &&
+			r.IntN(3) == 0 {
 			part += "(2)"
 		}
 		parts = append(parts, part)
@@ -142,7 +149,7 @@ func (t *schemaTable) addKeys(r *rand.Rand) (required string) {
 	return required
 }
 
-// creations are the CREATE TABLE statements.
+// creations returns the CREATE TABLE statements.
 func (s schema) creations() (out []string) {
 	for _, t := range s.tables {
 		lines := []string{"id INT NOT NULL"}
@@ -155,7 +162,7 @@ func (s schema) creations() (out []string) {
 	return out
 }
 
-// statements make the tables and fill them.
+// statements returns the statements that create and fill the tables.
 func (s schema) statements() []string {
 	out := s.creations()
 	for _, t := range s.tables {
@@ -164,7 +171,7 @@ func (s schema) statements() []string {
 	return out
 }
 
-// analyze is the statement that gathers statistics of all tables.
+// analyze returns the statement that collects statistics for all tables.
 func (s schema) analyze() string {
 	names := make([]string, len(s.tables))
 	for i, t := range s.tables {
@@ -173,7 +180,7 @@ func (s schema) analyze() string {
 	return "ANALYZE TABLE " + strings.Join(names, ", ")
 }
 
-// relation is what the table offers under an alias, or without one.
+// relation returns the table's columns, qualified by alias if that is not empty.
 func (t schemaTable) relation(alias string) relation {
 	if alias != "" {
 		alias += "."

@@ -1,4 +1,4 @@
-// Package mariadbtest starts MariaDB's server for tests, where it is installed.
+// Package mariadbtest starts MariaDB servers for tests.
 package mariadbtest
 
 import (
@@ -16,7 +16,8 @@ import (
 	"github.com/scree-db/scree/tests/ports"
 )
 
-// Start starts a server with further options, which ends with the test, and returns its address. The test is skipped without MariaDB.
+// Start starts a server with additional options and returns its address. The server is killed when the test ends. The test is
+// skipped if MariaDB is not installed.
 func Start(t *testing.T, options ...string) string {
 	for _, name := range []string{"mariadbd", "mariadb-install-db"} {
 		if _, err := exec.LookPath(name); err != nil {
@@ -27,12 +28,14 @@ func Start(t *testing.T, options ...string) string {
 	require.NoError(t, err)
 	dir := t.TempDir()
 	data, socket := filepath.Join(dir, "data"), filepath.Join(dir, "s")
-	out, err := exec.Command("mariadb-install-db", "--no-defaults", "--user="+me.Username, "--datadir="+data, "--auth-root-authentication-method=normal", "--skip-test-db").CombinedOutput()
+	out, err := exec.Command("mariadb-install-db", "--no-defaults", "--user="+me.Username, "--datadir="+data,
+		"--auth-root-authentication-method=normal", "--skip-test-db").CombinedOutput()
 	require.NoError(t, err, string(out))
 	addr := ports.Addr(t)
 	_, port, err := net.SplitHostPort(addr)
 	require.NoError(t, err)
-	cmd := exec.Command("mariadbd", append([]string{"--no-defaults", "--user=" + me.Username, "--datadir=" + data, "--bind-address=127.0.0.1", "--port=" + port,
+	cmd := exec.Command("mariadbd", append([]string{"--no-defaults", "--user=" + me.Username, "--datadir=" + data,
+		"--bind-address=127.0.0.1", "--port=" + port,
 		"--socket=" + socket, "--innodb-flush-log-at-trx-commit=0", "--innodb-buffer-pool-size=32M"}, options...)...)
 	require.NoError(t, cmd.Start())
 	t.Cleanup(func() {
@@ -42,7 +45,7 @@ func Start(t *testing.T, options ...string) string {
 	return addr
 }
 
-// Connect connects to a server as soon as it answers.
+// Connect waits until a server accepts connections and returns a pool for it.
 func Connect(t *testing.T, addr string) *sql.DB {
 	cfg := mysql.NewConfig()
 	cfg.Net, cfg.Addr, cfg.User, cfg.Logger, cfg.MultiStatements = "tcp", addr, "root", &mysql.NopLogger{}, true

@@ -1,7 +1,7 @@
-// Package move moves databases of real servers to a cluster while they are written to.
+// Package move tests the online migration of databases from real servers to a cluster.
 //
-// MariaDB's server is started if it is installed. A MySQL server is used if SCREE_TEST_MYSQL has the address of one, as in 127.0.0.1:3306, whose user root
-// has no password.
+// MariaDB is started if it is installed. A MySQL server is used if SCREE_TEST_MYSQL is set to its address, such as 127.0.0.1:3306;
+// its root user must have no password.
 package move
 
 import (
@@ -24,16 +24,18 @@ import (
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
-// startMariaDB starts a server that can be a source.
+// startMariaDB starts a server that can be a replication source.
 func startMariaDB(t *testing.T) string {
 	return mariadbtest.Start(t, "--log-bin=bin", "--binlog-format=ROW", "--server-id=7")
 }
 
 const definitions = `
 DROP DATABASE IF EXISTS scree_move; CREATE DATABASE scree_move; USE scree_move;
-CREATE TABLE customer (id INT PRIMARY KEY AUTO_INCREMENT, name VARCHAR(40) UNIQUE, born DATE, photo BLOB, weight FLOAT, since YEAR DEFAULT 0, flags BIT(12) DEFAULT b'101');
+CREATE TABLE customer (id INT PRIMARY KEY AUTO_INCREMENT, name VARCHAR(40) UNIQUE, born DATE, photo BLOB, weight FLOAT,
+	since YEAR DEFAULT 0, flags BIT(12) DEFAULT b'101');
 INSERT INTO customer (id, name) VALUES (1000, 'first');
-CREATE TABLE purchase (id INT PRIMARY KEY AUTO_INCREMENT, customer INT, price DECIMAL(8, 2), note TEXT, at TIMESTAMP(3) DEFAULT CURRENT_TIMESTAMP(3),
+CREATE TABLE purchase (id INT PRIMARY KEY AUTO_INCREMENT, customer INT, price DECIMAL(8, 2), note TEXT,
+	at TIMESTAMP(3) DEFAULT CURRENT_TIMESTAMP(3),
   FOREIGN KEY (customer) REFERENCES customer (id) ON DELETE CASCADE);
 CREATE TABLE history (what VARCHAR(20), purchase INT);
 CREATE TRIGGER bought AFTER INSERT ON purchase FOR EACH ROW INSERT INTO history VALUES ('bought', NEW.id);
@@ -48,7 +50,8 @@ func write(ctx context.Context, db *sql.DB, seed uint64) error {
 	for n := 0; ctx.Err() == nil; n++ {
 		id := rnd.IntN(200)
 		statement := []string{
-			fmt.Sprintf("INSERT IGNORE INTO scree_move.customer (id, name, born, photo, weight) VALUES (%d, 'c%d ü', '2000-01-02', x'00ff%02x', %d.1)", id+1, id, id, id),
+			fmt.Sprintf("INSERT IGNORE INTO scree_move.customer (id, name, born, photo, weight) "+
+				"VALUES (%d, 'c%d ü', '2000-01-02', x'00ff%02x', %d.1)", id+1, id, id, id),
 			fmt.Sprintf("CALL scree_move.buy((SELECT id FROM scree_move.customer WHERE id >= %d LIMIT 1), %d.25)", id, n),
 			fmt.Sprintf("UPDATE scree_move.purchase SET price = price + 1, note = 'a\\tb\\n%d' WHERE customer = %d", n, id),
 			fmt.Sprintf("DELETE FROM scree_move.customer WHERE id = %d", id),
@@ -61,18 +64,18 @@ func write(ctx context.Context, db *sql.DB, seed uint64) error {
 	return nil
 }
 
-// isConflict reports whether another writer was in the way.
+// isConflict reports whether err is a deadlock or a lock wait timeout.
 func isConflict(err error) bool {
 	var e *mysql.MySQLError
 	return errors.As(err, &e) && (e.Number == 1213 || e.Number == 1205)
 }
 
-// A database is copied and followed while it is written to, is equal on both sides, and moves with a pause.
+// TestMove copies and replicates a database under concurrent writes, verifies that both sides are equal, and switches over.
 func TestMove(t *testing.T) {
 	for name, start := range map[string]func(*testing.T) string{"MariaDB": startMariaDB, "MySQL": func(t *testing.T) string {
 		addr := os.Getenv("SCREE_TEST_MYSQL")
 		if addr == "" {
-			t.Skip("SCREE_TEST_MYSQL names no server")
+			t.Skip("SCREE_TEST_MYSQL is not set")
 		}
 		return addr
 	}} {
@@ -100,7 +103,8 @@ func TestMove(t *testing.T) {
 			require.NoError(t, err)
 			require.Empty(t, r.Problems)
 			copied := count(t, cluster.DB, "history")
-			require.Eventually(t, func() bool { return count(t, cluster.DB, "history") > copied+50 }, time.Minute, 10*time.Millisecond)
+			require.Eventually(t, func() bool { return count(t, cluster.DB, "history") > copied+50 }, time.Minute,
+				10*time.Millisecond)
 			list, err := mysqlimport.Verify(t.Context(), o)
 			require.NoError(t, err)
 			require.Len(t, list, 3)
@@ -123,7 +127,8 @@ func TestMove(t *testing.T) {
 			require.NoError(t, err)
 			require.Equal(t, count(t, source, "history")+1, count(t, cluster.DB, "history"))
 			var status string
-			require.NoError(t, cluster.DB.QueryRow("SELECT status FROM information_schema.events WHERE event_name = 'often'").Scan(&status))
+			require.NoError(t, cluster.DB.QueryRow("SELECT status FROM information_schema.events "+
+				"WHERE event_name = 'often'").Scan(&status))
 			require.True(t, strings.EqualFold("ENABLED", status), status)
 		})
 	}

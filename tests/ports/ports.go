@@ -1,5 +1,5 @@
-// Package ports gives tests ports that have to be known before somebody listens, or that a server gives up and takes again.
-// They are below the range from which the system takes those of clients.
+// Package ports reserves ports for tests that must know a port before a server listens on it, or that restart a server on the same
+// port. The ports are below the kernel's ephemeral range.
 package ports
 
 import (
@@ -10,18 +10,18 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A slot is one offset: perSlot is their distance, enough for the stores to count up. Who has one listens on its port from
-// firstLock on, so that other test processes leave it alone.
+// Each slot is one port offset. Offsets are perSlot apart, which leaves room for the consecutive ports of several stores. The owner
+// of slot n listens on port firstLock+n, which acts as a lock between tests and test processes.
 const (
 	slots     = 200
 	perSlot   = 50
 	firstLock = 31000
 )
 
-// byDefault are the ports of a cluster without an offset.
-var byDefault = []int{2379, 2380, 4000, 8815, 10080, 12321, 20160, 20161, 20162, 20180, 20181, 20182}
+// defaultPorts are the ports of a cluster without an offset.
+var defaultPorts = []int{2379, 2380, 4000, 8815, 10080, 12321, 20160, 20161, 20162, 20180, 20181, 20182}
 
-// Offset is a --port-offset for one cluster. It is the test's own until it ends.
+// Offset reserves a --port-offset for one cluster until the test ends.
 func Offset(t testing.TB) int {
 	t.Helper()
 	for slot := range slots {
@@ -39,7 +39,7 @@ func Offset(t testing.TB) int {
 	return 0
 }
 
-// Addr is an address for one server. Nobody listens there until the test does.
+// Addr reserves an address for one server until the test ends.
 func Addr(t testing.TB) string {
 	t.Helper()
 	return addr(4000 + Offset(t))
@@ -47,7 +47,7 @@ func Addr(t testing.TB) string {
 
 func addr(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
 
-// listen returns nil if somebody has the port.
+// listen returns nil if the port is in use.
 func listen(port int) net.Listener {
 	l, err := net.Listen("tcp", addr(port))
 	if err != nil {
@@ -57,7 +57,7 @@ func listen(port int) net.Listener {
 }
 
 func free(offset int) bool {
-	for _, port := range byDefault {
+	for _, port := range defaultPorts {
 		l := listen(port + offset)
 		if l == nil || l.Close() != nil {
 			return false

@@ -7,12 +7,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Two clusters never share a port, nor do a cluster and somebody else's server.
+// TestOffset checks that two clusters never share a port, and that an offset with a port in use is not free.
 func TestOffset(t *testing.T) {
 	seen := make(map[int]int)
 	for i := range 5 {
 		offset := Offset(t)
-		for _, port := range byDefault {
+		for _, port := range defaultPorts {
 			other, taken := seen[port+offset]
 			require.Falsef(t, taken, "port %d is in offset %d and in that of cluster %d", port+offset, offset, other)
 			seen[port+offset] = i
@@ -24,8 +24,7 @@ func TestOffset(t *testing.T) {
 	require.False(t, free(l.Addr().(*net.TCPAddr).Port-4000))
 }
 
-// An offset is free again when its test is over.
-func TestOffsetIsGivenBack(t *testing.T) {
+func TestOffsetIsReleasedAfterTest(t *testing.T) {
 	var first int
 	t.Run("first", func(t *testing.T) { first = Offset(t) })
 	lock := listen(firstLock + first/perSlot)

@@ -12,9 +12,9 @@ import (
 	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
 )
 
-// TestBackup backs a cluster up, to a directory and to S3, while money moves between accounts, and restores it elsewhere: no transfer is there by half, and
-// definitions, users, numbers given out and global variables are those of the backup. Neither a cluster that has tables nor a damaged
-// backup is restored to, and gateways wait until a restore that was interrupted has been finished.
+// TestBackup backs up a cluster to a directory and to S3 during concurrent transfers, and restores it into a new cluster. Transfers
+// are atomic in the backup, and schemas, users, auto-increment counters and global variables are restored. A restore rejects a
+// non-empty cluster and a damaged backup, and gateways do not start until an interrupted restore has been completed.
 func TestBackup(t *testing.T) {
 	offset := freeOffset(t)
 	p := start(t, filepath.Join(t.TempDir(), "data"), "--port-offset", offset)
@@ -22,14 +22,18 @@ func TestBackup(t *testing.T) {
 	mustExec(t, db,
 		"CREATE TABLE accounts (id INT PRIMARY KEY, balance BIGINT)",
 		"INSERT INTO accounts WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000) SELECT i, 100 FROM n",
-		"CREATE TABLE notes (id INT AUTO_INCREMENT PRIMARY KEY, text VARCHAR(99) COLLATE utf8mb4_general_ci, at TIMESTAMP DEFAULT NOW(), UNIQUE (text))",
+		"CREATE TABLE notes (id INT AUTO_INCREMENT PRIMARY KEY, text VARCHAR(99) COLLATE utf8mb4_general_ci, "+
+			"at TIMESTAMP DEFAULT NOW(), UNIQUE (text))",
 		"INSERT INTO notes (text) VALUES ('é'), ('😀')",
 		"CREATE VIEW loud AS SELECT UPPER(text) AS text FROM notes",
 		"CREATE TABLE log (id INT)", "CREATE TRIGGER noted AFTER INSERT ON notes FOR EACH ROW INSERT INTO log VALUES (NEW.id)",
-		"CREATE FUNCTION twice (n INT) RETURNS INT DETERMINISTIC RETURN 2 * n", "CREATE EVENT nightly ON SCHEDULE EVERY 1 DAY STARTS '2040-01-01' DO DELETE FROM log",
-		"CREATE PLACEMENT POLICY near FOLLOWERS=2", "ALTER TABLE log PLACEMENT POLICY=near", "CREATE ROLE reader", "GRANT SELECT ON mysql.* TO reader",
-		"CREATE USER joe IDENTIFIED BY 'secret'", "GRANT reader TO joe", "GRANT SELECT ON test.* TO joe", "SET GLOBAL max_connections = 77")
-	stop := transfer(t, db)
+		"CREATE FUNCTION twice (n INT) RETURNS INT DETERMINISTIC RETURN 2 * n",
+		"CREATE EVENT nightly ON SCHEDULE EVERY 1 DAY STARTS '2040-01-01' DO DELETE FROM log",
+		"CREATE PLACEMENT POLICY near FOLLOWERS=2", "ALTER TABLE log PLACEMENT POLICY=near",
+		"CREATE ROLE reader", "GRANT SELECT ON mysql.* TO reader",
+		"CREATE USER joe IDENTIFIED BY 'secret'", "GRANT reader TO joe", "GRANT SELECT ON test.* TO joe",
+		"SET GLOBAL max_connections = 77")
+	stop := startTransfers(t, db)
 	bucket := objectstoretest.Start(t).URL("bucket/backups/monday")
 	_, stderr, code := scree(t, "backup", bucket, "--pd", p.pd)
 	require.Zero(t, code, stderr)
@@ -50,8 +54,8 @@ func TestBackup(t *testing.T) {
 	testInterruptedRestore(t, backup)
 }
 
-// transfer moves money until it is told to stop, and returns how often.
-func transfer(t *testing.T, db *sql.DB) (stop func() int) {
+// startTransfers moves money between accounts in the background. stop ends the transfers and returns their number.
+func startTransfers(t *testing.T, db *sql.DB) (stop func() int) {
 	done, moved := make(chan struct{}), make(chan int)
 	go func() {
 		for n := 0; ; n++ {
@@ -61,7 +65,8 @@ func transfer(t *testing.T, db *sql.DB) (stop func() int) {
 				return
 			default:
 			}
-			_, err := db.Exec("UPDATE accounts SET balance = balance + IF(id = ?, 1, -1) WHERE id IN (?, ?)", n%999+1, n%999+1, n%999+2)
+			_, err := db.Exec("UPDATE accounts SET balance = balance + IF(id = ?, 1, -1) WHERE id IN (?, ?)", n%999+1,
+				n%999+1, n%999+2)
 			if err != nil {
 				t.Error(err)
 			}
@@ -89,14 +94,14 @@ func checkRestored(t *testing.T, p *process) {
 		require.Equal(t, want, got, query)
 	}
 	mustExec(t, db, "INSERT INTO notes (text) VALUES ('new')", "ADMIN CHECK TABLE notes, accounts")
-	require.Equal(t, "1", ask(t, db, "SELECT COUNT(*) FROM log"), "the trigger has noted the new row alone")
+	require.Equal(t, "1", queryString(t, db, "SELECT COUNT(*) FROM log"), "the trigger must fire for the new row only")
 	joe, err := sql.Open("mysql", "joe:secret@tcp("+p.mysql+")/test")
 	require.NoError(t, err)
 	require.NoError(t, joe.Ping())
 	require.NoError(t, joe.Close())
 }
 
-// testInterruptedRestore has a restore fail because the last part of the backup is damaged. Once that is mended the restore goes on.
+// testInterruptedRestore makes a restore fail by truncating the last backup file, repairs the file, and resumes the restore.
 func testInterruptedRestore(t *testing.T, backup string) {
 	dir, offset := t.TempDir(), freeOffset(t)
 	pd := startRole(t, "pd", filepath.Join(dir, "pd"), "--port-offset", offset)

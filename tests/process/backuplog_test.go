@@ -18,14 +18,15 @@ import (
 	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
 )
 
-// moment is a time of a cluster, with what its tables had then.
-type moment struct{ at, want string }
+// restorePoint is a point in time and the checksum of the tables at that time.
+type restorePoint struct{ at, want string }
 
-const sumOfAll = "SELECT CONCAT_WS(' ', COUNT(*), SUM(balance), SUM(CRC32(CONCAT(id, ':', balance))), " +
+const checksumQuery = "SELECT CONCAT_WS(' ', COUNT(*), SUM(balance), SUM(CRC32(CONCAT(id, ':', balance))), " +
 	"(SELECT CONCAT(COUNT(*), ' ', SUM(CRC32(CONCAT(id, text)))) FROM journal)) FROM accounts"
 
-// TestRestoreToAnyTime writes a log of changes while money moves, rows come and go and tables change, and restores it to random times: the sums are those that the
-// cluster itself gives for these times. $RESTORES sets their number, and $SEED repeats a run's choice.
+// TestRestoreToAnyTime runs a log backup during DML and DDL, and restores it to random points in time. Each restored checksum must
+// equal that of a historical read of the source cluster. $RESTORES sets the number of restores, and $SEED reproduces the chosen
+// times.
 func TestRestoreToAnyTime(t *testing.T) {
 	p := start(t, filepath.Join(t.TempDir(), "data"), "--port-offset", freeOffset(t))
 	db := p.open(t)
@@ -35,75 +36,79 @@ func TestRestoreToAnyTime(t *testing.T) {
 		"CREATE TABLE journal (id INT AUTO_INCREMENT PRIMARY KEY, text VARCHAR(99))", "CREATE TABLE gone (id INT PRIMARY KEY)",
 		"CREATE TABLE steady (id INT PRIMARY KEY, text VARCHAR(99))", "INSERT INTO steady SELECT id, id FROM accounts")
 	server := objectstoretest.Start(t)
-	place := server.URL("bucket/shop")
-	log := startCommand(t, "backup", "log", place, "--pd", p.pd, "--every", "100ms")
+	location := server.URL("bucket/shop")
+	log := startCommand(t, "backup", "log", location, "--pd", p.pd, "--every", "100ms")
 	awaitLog(t, server, log)
 
-	stop := transfer(t, db)
-	from, to := changeAll(t, db)
+	stop := startTransfers(t, db)
+	from, to := runMixedChanges(t, db)
 	require.NotZero(t, stop())
-	moments := pick(t, db, from, to, setting(t, "RESTORES", 2))
+	points := randomRestorePoints(t, db, from, to, envInt(t, "RESTORES", 2))
 	require.Equal(t, 0, log.stop(t), log.stderr.String())
 	mustExec(t, db, "SET GLOBAL max_connections = 78")
-	out, stderr, code := scree(t, "backup", "log", place, "--pd", p.pd, "--once")
+	out, stderr, code := scree(t, "backup", "log", location, "--pd", p.pd, "--once")
 	require.Zero(t, code, stderr)
 	require.Contains(t, out, "has all changes up to")
-	last := moment{want: ask(t, db, sumOfAll)}
+	last := restorePoint{want: queryString(t, db, checksumQuery)}
 	require.Equal(t, 0, p.stop(t))
 
-	out, stderr, code = scree(t, "backup", "verify", place)
+	out, stderr, code = scree(t, "backup", "verify", location)
 	require.Zero(t, code, stderr)
 	require.Contains(t, out, "all files are complete and undamaged")
-	for _, m := range append(moments, last) {
-		restored := start(t, filepath.Join(t.TempDir(), "data"), "--port-offset", freeOffset(t), "--restore", place, "--restore-at", m.at)
+	for _, m := range append(points, last) {
+		restored := start(t, filepath.Join(t.TempDir(), "data"), "--port-offset", freeOffset(t), "--restore", location,
+			"--restore-at", m.at)
 		db := restored.open(t)
-		require.Equal(t, m.want, ask(t, db, sumOfAll), m.at)
+		require.Equal(t, m.want, queryString(t, db, checksumQuery), m.at)
 		require.True(t, strings.HasPrefix(m.want, "1000 100000 "), "money was lost: %s", m.want)
-		require.Equal(t, "1000 500500 500500", ask(t, db, "SELECT CONCAT_WS(' ', COUNT(*), SUM(id), ROUND(SUM(text))) FROM steady"), m.at)
+		require.Equal(t, "1000 500500 500500",
+			queryString(t, db, "SELECT CONCAT_WS(' ', COUNT(*), SUM(id), ROUND(SUM(text))) FROM steady"), m.at)
 		mustExec(t, db, "ADMIN CHECK TABLE accounts, journal, steady", "INSERT INTO journal (text) VALUES ('new')")
 		if m.at == "" {
-			require.Equal(t, "78", ask(t, db, "SELECT @@max_connections"))
+			require.Equal(t, "78", queryString(t, db, "SELECT @@max_connections"))
 		}
 		require.Equal(t, 0, restored.stop(t))
 	}
 }
 
-// setting reads a number from the environment.
-func setting(t *testing.T, name string, otherwise int64) int64 {
+// envInt returns the integer value of an environment variable, or fallback if it is not set.
+func envInt(t *testing.T, name string, fallback int64) int64 {
 	text, ok := os.LookupEnv(name)
 	if !ok {
-		return otherwise
+		return fallback
 	}
 	n, err := strconv.ParseInt(text, 10, 64)
 	require.NoError(t, err, name)
 	return n
 }
 
-// awaitLog waits until the log has its first segment, behind the full backup.
+// awaitLog waits for the first log segment, which is written after the full backup.
 func awaitLog(t *testing.T, server *objectstoretest.Server, log *process) {
 	begun := func(name string) bool { return strings.HasPrefix(name, "bucket/shop/log/") }
 	for begin := time.Now(); !slices.ContainsFunc(server.Objects(), begun); time.Sleep(10 * time.Millisecond) {
 		require.Less(t, time.Since(begin), patience)
 		select {
 		case <-log.exited:
-			require.FailNow(t, "the log has ended", log.stderr.String())
+			require.FailNow(t, "the log backup exited early", log.stderr.String())
 		default:
 		}
 	}
 }
 
-// changeAll runs statements of all kinds, and returns when it began and ended.
-func changeAll(t *testing.T, db *sql.DB) (from, to time.Time) {
+// runMixedChanges runs a mix of DML and DDL and returns its start and end times on the cluster's clock.
+func runMixedChanges(t *testing.T, db *sql.DB) (from, to time.Time) {
 	now := func() time.Time {
-		at, err := time.Parse(time.DateTime, ask(t, db, "SELECT CAST(UTC_TIMESTAMP(3) AS CHAR)"))
+		at, err := time.Parse(time.DateTime, queryString(t, db, "SELECT CAST(UTC_TIMESTAMP(3) AS CHAR)"))
 		require.NoError(t, err)
 		return at
 	}
 	from = now()
 	for i, change := range []string{
 		"ALTER TABLE accounts ADD INDEX (balance)", "DELETE FROM journal WHERE id % 7 = 0", "DROP TABLE gone",
-		"ALTER TABLE steady MODIFY text INT NOT NULL", "UPDATE journal SET text = UPPER(text)", "CREATE TABLE copy SELECT * FROM journal",
-		"TRUNCATE TABLE copy", "ALTER TABLE journal ADD UNIQUE (text)", "DELETE FROM journal WHERE id < 50", "CREATE VIEW v AS SELECT * FROM journal",
+		"ALTER TABLE steady MODIFY text INT NOT NULL", "UPDATE journal SET text = UPPER(text)",
+		"CREATE TABLE copy SELECT * FROM journal",
+		"TRUNCATE TABLE copy", "ALTER TABLE journal ADD UNIQUE (text)", "DELETE FROM journal WHERE id < 50",
+		"CREATE VIEW v AS SELECT * FROM journal",
 		"ALTER TABLE steady PARTITION BY HASH (id) PARTITIONS 4", "DROP TABLE copy",
 	} {
 		for n := range 20 {
@@ -114,9 +119,9 @@ func changeAll(t *testing.T, db *sql.DB) (from, to time.Time) {
 	return from, now()
 }
 
-// pick chooses n random times, and asks the cluster for its state then.
-func pick(t *testing.T, db *sql.DB, from, to time.Time, n int64) (moments []moment) {
-	seed := setting(t, "SEED", time.Now().UnixNano())
+// randomRestorePoints chooses n random times between from and to, and reads the checksum at each with a historical read.
+func randomRestorePoints(t *testing.T, db *sql.DB, from, to time.Time, n int64) (points []restorePoint) {
+	seed := envInt(t, "SEED", time.Now().UnixNano())
 	t.Log("SEED", seed)
 	rng := rand.New(rand.NewPCG(uint64(seed), 0))
 	conn, err := db.Conn(t.Context())
@@ -124,18 +129,19 @@ func pick(t *testing.T, db *sql.DB, from, to time.Time, n int64) (moments []mome
 	_, err = conn.ExecContext(t.Context(), "SET time_zone = '+00:00'")
 	require.NoError(t, err)
 	for range n {
-		m := moment{at: from.Add(time.Duration(rng.Int64N(to.Sub(from).Milliseconds()+1)) * time.Millisecond).Format("2006-01-02 15:04:05.000")}
+		at := from.Add(time.Duration(rng.Int64N(to.Sub(from).Milliseconds()+1)) * time.Millisecond)
+		m := restorePoint{at: at.Format("2006-01-02 15:04:05.000")}
 		_, err := conn.ExecContext(t.Context(), "SET tidb_snapshot = '"+m.at+"'")
 		require.NoError(t, err)
-		require.NoError(t, conn.QueryRowContext(t.Context(), sumOfAll).Scan(&m.want))
-		moments = append(moments, m)
+		require.NoError(t, conn.QueryRowContext(t.Context(), checksumQuery).Scan(&m.want))
+		points = append(points, m)
 	}
 	_, err = conn.ExecContext(t.Context(), "SET tidb_snapshot = ''")
 	require.NoError(t, errors.Join(err, conn.Close()))
-	return moments
+	return points
 }
 
-func ask(t *testing.T, db *sql.DB, query string) (answer string) {
+func queryString(t *testing.T, db *sql.DB, query string) (answer string) {
 	t.Helper()
 	require.NoError(t, db.QueryRow(query).Scan(&answer), query)
 	return answer

@@ -12,8 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The gateway that writes the binary log is killed. Another one goes on, and a reader there gets each transaction once, in order.
-func TestBinaryLogOutlivesItsWriter(t *testing.T) {
+// TestBinaryLogWriterFailover kills the gateway that writes the binary log. Another gateway takes over, and a reader connected to
+// it receives each transaction exactly once and in order.
+func TestBinaryLogWriterFailover(t *testing.T) {
 	port, err := strconv.Atoi(freeOffset(t))
 	require.NoError(t, err)
 	dir := t.TempDir()
@@ -38,7 +39,9 @@ func TestBinaryLogOutlivesItsWriter(t *testing.T) {
 	require.NoError(t, err)
 	at, err := strconv.ParseUint(portText, 10, 16)
 	require.NoError(t, err)
-	syncer := replication.NewBinlogSyncer(replication.BinlogSyncerConfig{ServerID: 77, Flavor: "mysql", Host: host, Port: uint16(at), User: "root"})
+	syncer := replication.NewBinlogSyncer(replication.BinlogSyncerConfig{
+		ServerID: 77, Flavor: "mysql", Host: host, Port: uint16(at), User: "root",
+	})
 	defer syncer.Close()
 	events, err := syncer.StartSync(mysql.Position{Name: "binlog.000001", Pos: 4})
 	require.NoError(t, err)

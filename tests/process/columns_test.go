@@ -11,8 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Columnar replicas are there after a kill, also with encryption at rest, and together with the rows that have changed since they give what the rows give.
-func TestColumnsOutliveKill(t *testing.T) {
+// TestColumnarReplicasSurviveKill checks that encrypted columnar replicas are used right after a crash. Merged with the rows
+// changed since they were built, they return the same result as a row scan.
+func TestColumnarReplicasSurviveKill(t *testing.T) {
 	key, config := filepath.Join(t.TempDir(), "master.key"), filepath.Join(t.TempDir(), "scree.toml")
 	_, stderr, code := scree(t, "encrypt", "key", key)
 	require.Zero(t, code, stderr)
@@ -31,7 +32,7 @@ func TestColumnsOutliveKill(t *testing.T) {
 		lists, err := filepath.Glob(filepath.Join(dir, "store-*", "columns", "segments.col*"))
 		require.NoError(t, err)
 		return len(lists) > 0
-	}, patience, 10*time.Millisecond, "no list of columnar replicas")
+	}, patience, 10*time.Millisecond, "the segment manifest was not written")
 	mustExec(t, db, "UPDATE t SET v = -5 WHERE id = 300", "DELETE FROM t WHERE id = 50000")
 	want := sums(t, db)
 	require.NotEqual(t, before, want)
@@ -42,7 +43,7 @@ func TestColumnsOutliveKill(t *testing.T) {
 	require.Equal(t, want, sums(t, db))
 	var text string
 	require.NoError(t, db.QueryRow("EXPLAIN ANALYZE FORMAT = 'tidb_json' "+sumsQuery).Scan(&text))
-	require.Regexp(t, `columns:\{rows:[0-9]{5}`, text, "the first queries read columns")
+	require.Regexp(t, `columns:\{rows:[0-9]{5}`, text, "the first queries must use the columnar replica")
 	p.kill(t)
 	require.Equal(t, want, sums(t, start(t, dir, append(flags, "--columnar=false")...).open(t)), "rows")
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// encryptedConfig makes a configuration file with small regions, little memory for queries and a slow log of everything. The master key
-// is in a file beside it.
+// encryptedConfig generates a master key and writes a configuration file that uses it. The configuration has small regions, a low
+// query memory limit, and a slow-query threshold that logs nearly every statement.
 func encryptedConfig(t *testing.T, method string) (config string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -28,7 +28,8 @@ func encryptedConfig(t *testing.T, method string) (config string) {
 func encryptedConfigWith(t *testing.T, method, key, previous string) (config string) {
 	t.Helper()
 	config = filepath.Join(t.TempDir(), "scree.toml")
-	text := "query-memory-limit = \"16MiB\"\n[log]\nslow-threshold = \"1ms\"\n[raft]\nregion-split-size = \"1MiB\"\nregion-max-size = \"1MiB\"\n"
+	text := "query-memory-limit = \"16MiB\"\n[log]\nslow-threshold = \"1ms\"\n" +
+		"[raft]\nregion-split-size = \"1MiB\"\nregion-max-size = \"1MiB\"\n"
 	text += fmt.Sprintf("[security.encryption]\ndata-encryption-method = %q\n", method)
 	text += fmt.Sprintf("[security.encryption.master-key]\ntype = \"file\"\npath = %q\n", key)
 	if previous != "" {
@@ -38,13 +39,13 @@ func encryptedConfigWith(t *testing.T, method, key, previous string) (config str
 	return config
 }
 
-// What must not be found in files. A bound is the key as it is encoded in the bounds of regions.
+// secrets are the strings that must not occur in any file. "bound" is the key in the memcomparable encoding of region boundaries.
 var secrets = map[string]string{
 	"table": "kestrels", "column": "plumages", "key": "osprey17", "bound": "ospr\xffey17", "row": "merlin42",
 	"user": "falconer", "password": "gyrfalco",
 }
 
-// findSecrets returns which secrets are in files below dir, and where.
+// findSecrets returns, for each kind of secret, the files under dir that contain it.
 func findSecrets(t *testing.T, dir string) (found map[string][]string) {
 	t.Helper()
 	found = map[string][]string{}
@@ -63,8 +64,8 @@ func findSecrets(t *testing.T, dir string) (found map[string][]string) {
 	return found
 }
 
-// TestEncryptionHidesData looks for values, keys, names and passwords in all files of a cluster: while a query has spilled, after the
-// process was killed then, and after a restart. Without encryption they are found, so the search is a good one.
+// TestEncryptionHidesData searches all files of a cluster for values, keys, names and passwords: after a kill while a query has
+// spilled, and after a restart and clean shutdown. The plaintext run is the control: it shows that the search finds them.
 func TestEncryptionHidesData(t *testing.T) {
 	for _, method := range []string{"plaintext", "aes256-gcm"} {
 		t.Run(method, func(t *testing.T) {
@@ -85,7 +86,8 @@ func TestEncryptionHidesData(t *testing.T) {
 			var n int
 			require.NoError(t, p.open(t).QueryRow("SELECT COUNT(*) FROM kestrels WHERE plumages LIKE 'merlin42%'").Scan(&n))
 			require.Equal(t, secretRows, n)
-			require.NoError(t, p.open(t).QueryRow("SELECT COUNT(*) FROM information_schema.slow_query WHERE query LIKE '%kestrels%'").Scan(&n))
+			const logged = "SELECT COUNT(*) FROM information_schema.slow_query WHERE query LIKE '%kestrels%'"
+			require.NoError(t, p.open(t).QueryRow(logged).Scan(&n))
 			require.Positive(t, n)
 			require.Equal(t, 0, p.stop(t))
 			stopped := findSecrets(t, dir)
@@ -96,12 +98,12 @@ func TestEncryptionHidesData(t *testing.T) {
 				return
 			}
 			for kind := range secrets {
-				if kind != "password" { // it is in no file in any case
+				if kind != "password" { // passwords are never stored in plaintext
 					require.NotEmpty(t, killed[kind], kind)
 					require.NotEmpty(t, stopped[kind], kind)
 				}
 			}
-			// The placement driver writes new bounds every now and then, and when it stops.
+			// The placement driver persists region boundaries periodically and at shutdown.
 			require.Contains(t, strings.Join(stopped["bound"], " "), "/pd/")
 			require.Contains(t, strings.Join(killed["row"], " "), "/spill/")
 		})
@@ -116,7 +118,7 @@ func loadSecrets(t *testing.T, p *process) {
 	mustExec(t, db, "CREATE USER falconer IDENTIFIED BY 'gyrfalco'",
 		"CREATE TABLE kestrels (id VARCHAR(40) PRIMARY KEY CLUSTERED, plumages VARCHAR(2000))")
 	const atOnce = 1024
-	rng := rand.NewChaCha8([32]byte{}) // regions split by the size of their files, which are compressed
+	rng := rand.NewChaCha8([32]byte{}) // incompressible, because regions split by compressed size
 	filler := make([]byte, 500)
 	for from := 0; from < secretRows; from += atOnce {
 		values := make([]string, atOnce)
@@ -138,7 +140,7 @@ func loadSecrets(t *testing.T, p *process) {
 	}, patience, 50*time.Millisecond)
 }
 
-// storeFiles counts the encrypted and the plain files of the engines, but for their locks.
+// storeFiles counts the encrypted and plaintext files of the storage engines, ignoring LOCK files.
 func storeFiles(t *testing.T, dir string) (encrypted, plain int) {
 	t.Helper()
 	for _, part := range []string{"data", "raft"} {
@@ -156,8 +158,8 @@ func storeFiles(t *testing.T, dir string) (encrypted, plain int) {
 	return encrypted, plain
 }
 
-// TestSwitchEncryption switches encryption on for a cluster with data, changes the master key, and switches it off. The data is there all
-// the time. A wrong key, or none, is refused before anything is written.
+// TestSwitchEncryption enables encryption on a cluster with data, rotates the master key, and disables encryption. The data stays
+// readable throughout. A wrong or missing key is rejected before any file is modified.
 func TestSwitchEncryption(t *testing.T) {
 	dir, offset := t.TempDir(), freeOffset(t)
 	check := func(p *process) {
@@ -218,7 +220,7 @@ func TestSwitchEncryption(t *testing.T) {
 	require.Equal(t, 0, p.stop(t))
 }
 
-// listing has all files with their sizes and times of change.
+// listing returns the path, size and modification time of every file under dir.
 func listing(t *testing.T, dir string) (files []string) {
 	t.Helper()
 	require.NoError(t, filepath.WalkDir(dir, func(path string, d os.DirEntry, err error) error {

@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestGracefulStop tells a gateway to stop while clients are connected. One in a transaction goes on to its COMMIT. All others are gone before, new
-// ones are refused, and the status says so.
+// TestGracefulStop sends SIGTERM to a gateway with connected clients. An open transaction can continue until it commits. Meanwhile
+// idle connections are closed, new ones are refused, and /status returns 503.
 func TestGracefulStop(t *testing.T) {
 	dir, flags := t.TempDir(), []string{"--port-offset", freeOffset(t), "--graceful-wait-before-shutdown", "1m"}
 	p := start(t, dir, flags...)
@@ -41,7 +41,7 @@ func TestGracefulStop(t *testing.T) {
 	require.Equal(t, int64(4), askInt(t, connect(t, start(t, dir, flags...)), "SELECT COUNT(*) FROM t"))
 }
 
-// health is what a load balancer looks at.
+// health returns the HTTP status code of /status, which load balancers poll.
 func (p *process) health(t *testing.T) int {
 	t.Helper()
 	resp, err := http.Get(p.console + "status")
@@ -50,8 +50,9 @@ func (p *process) health(t *testing.T) int {
 	return resp.StatusCode
 }
 
-// Transactions and statements that do not end in time end with error 1053. Nothing of them is left.
-func TestGracefulStopIsOver(t *testing.T) {
+// TestGracefulStopTimeout checks that statements still running after the grace period fail with error 1053, and that open
+// transactions are rolled back.
+func TestGracefulStopTimeout(t *testing.T) {
 	dir, flags := t.TempDir(), []string{"--port-offset", freeOffset(t), "--graceful-wait-before-shutdown", "10ms"}
 	p := start(t, dir, flags...)
 	mustExec(t, p.open(t), "CREATE TABLE t (id INT PRIMARY KEY)")
@@ -61,7 +62,7 @@ func TestGracefulStopIsOver(t *testing.T) {
 	require.NoError(t, err)
 	asleep := make(chan error, 1)
 	sleeper := connect(t, p)
-	go func() { asleep <- onlyExec(sleeper, "DO SLEEP(600)") }()
+	go func() { asleep <- execOn(sleeper, "DO SLEEP(600)") }()
 	watcher := connect(t, p)
 	require.Eventually(t, func() bool {
 		return askInt(t, watcher, "SELECT COUNT(*) FROM information_schema.processlist WHERE info = 'DO SLEEP(600)'") == 1
@@ -73,11 +74,11 @@ func TestGracefulStopIsOver(t *testing.T) {
 	require.Equal(t, uint16(1053), e.Number)
 	_, err = waiting.Exec("INSERT INTO t VALUES (2)")
 	require.Error(t, err)
-	require.False(t, errors.Is(err, driver.ErrBadConn), "the driver would begin anew without the first row")
+	require.False(t, errors.Is(err, driver.ErrBadConn), "ErrBadConn would make the driver retry outside the transaction")
 	require.Equal(t, int64(0), askInt(t, connect(t, start(t, dir, flags...)), "SELECT COUNT(*) FROM t"))
 }
 
-func onlyExec(conn *sql.Conn, text string) error {
+func execOn(conn *sql.Conn, text string) error {
 	_, err := conn.ExecContext(context.Background(), text)
 	if err != nil {
 		return fmt.Errorf("%s: %w", text, err)

@@ -14,7 +14,8 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// A file becomes a table without a word about its form; one that is there is only touched if that is asked for, and a failure leaves nothing.
+// TestImport checks that scree import infers the format and schema of a file. An existing table is changed only with --append or
+// --replace, and a failed import leaves nothing behind.
 func TestImport(t *testing.T) {
 	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))
 	file := filepath.Join(t.TempDir(), "Staff 2026.csv")
@@ -30,7 +31,8 @@ func TestImport(t *testing.T) {
 	write("\xef\xbb\xbfid;name;born;pay\r\n1;\"Ann\tMüller\";31.12.1990;1.234,50\r\n2;C:\\new;28.2.1985;-7,25\r\n")
 	stderr, code := load()
 	require.Zero(t, code, stderr)
-	require.Equal(t, "id\tname\tborn\tpay\n1\tAnn\\tMüller\t1990-12-31\t1234.50\n2\tC:\\\\new\t1985-02-28\t-7.25\n", queryShell(t, p, query))
+	require.Equal(t, "id\tname\tborn\tpay\n1\tAnn\\tMüller\t1990-12-31\t1234.50\n2\tC:\\\\new\t1985-02-28\t-7.25\n",
+		queryShell(t, p, query))
 
 	stderr, code = load()
 	require.NotZero(t, code)
@@ -41,7 +43,8 @@ func TestImport(t *testing.T) {
 	write("born,id,name\n1970-01-01,3,Eve\n")
 	stderr, code = load("--append")
 	require.Zero(t, code, stderr)
-	require.Equal(t, "id\tname\n1\tAnn\\tMüller\n2\tC:\\\\new\n3\tEve\n", queryShell(t, p, "SELECT id, name FROM firm.staff_2026 ORDER BY id"))
+	require.Equal(t, "id\tname\n1\tAnn\\tMüller\n2\tC:\\\\new\n3\tEve\n",
+		queryShell(t, p, "SELECT id, name FROM firm.staff_2026 ORDER BY id"))
 
 	write("id,born,name,pay\n4,03/04/2026,Dan,0\n")
 	stderr, code = load("--replace")

@@ -13,19 +13,19 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A batch is large enough for the stores to make a table of it.
+// batchRows is large enough for the stores to ingest a batch as an SST file.
 const batchRows = 8000
 
 func insertBatch(db *sql.DB, batch int) error {
-	_, err := db.Exec(fmt.Sprintf(`SET cte_max_recursion_depth = 100000; INSERT INTO t WITH RECURSIVE n (i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < %d)
+	_, err := db.Exec(fmt.Sprintf(`SET cte_max_recursion_depth = 100000;
+		INSERT INTO t WITH RECURSIVE n (i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < %d)
 		SELECT %d + i, %d, i * 7919 %% 8009, REPEAT(i, 40) FROM n`, batchRows-1, batch*batchRows, batch))
 	return err
 }
 
-// TestKillBesideTables kills a process that writes large transactions, and then builds indexes: both go to the stores as finished
-// tables. Each acknowledged transaction is there in whole, any other in whole or not at all; and the indexes are built in the
-// end, whenever the process was killed.
-func TestKillBesideTables(t *testing.T) {
+// TestKillDuringIngest kills a process during large transactions and during an index build, both of which the stores ingest as SST
+// files. Acknowledged transactions are durable, all others are atomic, and the index build completes after the restart.
+func TestKillDuringIngest(t *testing.T) {
 	for _, stores := range []int{1, 3} {
 		t.Run(fmt.Sprintf("%d stores", stores), func(t *testing.T) {
 			seed := rand.Int63()
@@ -33,7 +33,8 @@ func TestKillBesideTables(t *testing.T) {
 			rng := rand.New(rand.NewSource(seed))
 			dir := t.TempDir()
 			config := filepath.Join(t.TempDir(), "scree.toml")
-			require.NoError(t, os.WriteFile(config, []byte("[raft]\nregion-split-size = \"4MiB\"\nregion-max-size = \"4MiB\"\n"), 0o644))
+			require.NoError(t, os.WriteFile(config,
+				[]byte("[raft]\nregion-split-size = \"4MiB\"\nregion-max-size = \"4MiB\"\n"), 0o644))
 			flags := []string{"--config", config, "--port-offset", freeOffset(t), "--stores", fmt.Sprint(stores)}
 
 			p := start(t, dir, flags...)
@@ -62,7 +63,8 @@ func (p *process) openMulti(t *testing.T) *sql.DB {
 	return db
 }
 
-// insertUntilKilled inserts batches until some more are acknowledged, and kills the process while it inserts the next.
+// insertUntilKilled inserts more batches, then kills the process during the next one. It returns the number of acknowledged
+// batches.
 func insertUntilKilled(t *testing.T, p *process, db *sql.DB, acked, more int) int {
 	for range more {
 		require.NoError(t, insertBatch(db, acked))
@@ -98,20 +100,21 @@ func nextBatch(t *testing.T, db *sql.DB) (n int) {
 	return n
 }
 
-// killIndexBuild kills the process a moment after an index build has begun.
+// killIndexBuild starts an index build and kills the process the given time after the job appears.
 func killIndexBuild(t *testing.T, p *process, db *sql.DB, after time.Duration) {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		_, _ = db.ExecContext(context.Background(), "ALTER TABLE t ADD INDEX (a), ADD UNIQUE INDEX (pad, id)") // killed, or done before
+		// fails with the kill, unless it has finished
+		_, _ = db.ExecContext(context.Background(), "ALTER TABLE t ADD INDEX (a), ADD UNIQUE INDEX (pad, id)")
 	}()
 	require.Eventually(t, func() bool { return jobState(t, db) != "" }, patience, time.Millisecond)
-	time.Sleep(after) // whatever the job is at then
+	time.Sleep(after) // the job may be in any phase by then
 	p.kill(t)
 	<-ended
 }
 
-// jobState is that of the latest DDL job, "" for none.
+// jobState returns the state of the latest DDL job, or "" if there is none.
 func jobState(t *testing.T, db *sql.DB) string {
 	rows, err := db.Query("ADMIN SHOW DDL JOBS 1")
 	require.NoError(t, err)
@@ -138,6 +141,7 @@ func checkIndexes(t *testing.T, db *sql.DB) {
 	require.NoError(t, db.QueryRow("CHECK TABLE t").Scan(&name, &op, &kind, &text))
 	require.Equal(t, "OK", text)
 	var indexes int
-	require.NoError(t, db.QueryRow("SELECT COUNT(DISTINCT index_name) FROM information_schema.statistics WHERE table_name = 't'").Scan(&indexes))
+	const count = "SELECT COUNT(DISTINCT index_name) FROM information_schema.statistics WHERE table_name = 't'"
+	require.NoError(t, db.QueryRow(count).Scan(&indexes))
 	require.Equal(t, 3, indexes)
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// waits are statements that need the placement driver or the store. before is run while all is well.
-var waits = []struct{ before, text string }{
+// blockingStatements need the placement driver or the store. before runs while the cluster is still healthy.
+var blockingStatements = []struct{ before, text string }{
 	{"DO 0", "SELECT SUM(v) FROM t"},
 	{"DO 0", "INSERT INTO t VALUES (NULL, 3)"},
 	{"DO 0", "UPDATE t SET v = v + 1"},
@@ -32,7 +32,7 @@ var waits = []struct{ before, text string }{
 	{"DO 0", "DROP TABLE u2"},
 	{"DO 0", "LOCK TABLES u3 WRITE"},
 	{"LOCK TABLES u4 WRITE", "UNLOCK TABLES"},
-	{"DO 0", "CREATE USER somebody"},
+	{"DO 0", "CREATE USER visitor"},
 	{"DO 0", "ANALYZE TABLE t"},
 	{"DO 0", "ADMIN CHECK TABLE t"},
 	{"DO 0", "ADMIN SHOW DDL JOBS"},
@@ -40,10 +40,11 @@ var waits = []struct{ before, text string }{
 	{"DO 0", "SPLIT TABLE t BETWEEN (0) AND (1000) REGIONS 4"},
 }
 
-// killedWithin is less than a statement waits by itself: 20 s for a read, or for the renewal of a lease, and 40 s for a write.
+// killedWithin is shorter than a statement's own timeouts: 20 s for a read or a lease renewal, and 40 s for a write.
 const killedWithin = 15 * time.Second
 
-// TestKillEndsEveryWait has the placement driver hang, and then the store, and kills the statements that wait for them.
+// TestKillEndsEveryWait suspends the placement driver, and then the store, and checks that KILL QUERY interrupts the statements
+// that are blocked on them.
 func TestKillEndsEveryWait(t *testing.T) {
 	dir, offset := t.TempDir(), freeOffset(t)
 	pd := startRole(t, "pd", filepath.Join(dir, "pd"), "--port-offset", offset)
@@ -54,17 +55,17 @@ func TestKillEndsEveryWait(t *testing.T) {
 	defer db.Close()
 	mustExec(t, db, "CREATE TABLE t (id INT PRIMARY KEY AUTO_INCREMENT, v INT)", "INSERT INTO t (v) VALUES (1), (2), (3), (4)",
 		"CREATE TABLE u1 (v INT)", "CREATE TABLE u2 (v INT)", "CREATE TABLE u3 (v INT)", "CREATE TABLE u4 (v INT)")
-	t.Run("placement driver", func(t *testing.T) { killWaits(t, db, pd) })
-	t.Run("store", func(t *testing.T) { killWaits(t, db, store) })
+	t.Run("placement driver", func(t *testing.T) { killBlockedStatements(t, db, pd) })
+	t.Run("store", func(t *testing.T) { killBlockedStatements(t, db, store) })
 }
 
-// killWaits runs all waits while a process hangs, and kills them.
-func killWaits(t *testing.T, db *sql.DB, hanging *process) {
+// killBlockedStatements suspends a process, then starts and kills each of blockingStatements.
+func killBlockedStatements(t *testing.T, db *sql.DB, hanging *process) {
 	killer, err := db.Conn(t.Context())
 	require.NoError(t, err)
 	defer killer.Close()
-	ids, conns := make([]int64, len(waits)), make([]*sql.Conn, len(waits))
-	for i, w := range waits {
+	ids, conns := make([]int64, len(blockingStatements)), make([]*sql.Conn, len(blockingStatements))
+	for i, w := range blockingStatements {
 		conns[i], err = db.Conn(t.Context())
 		require.NoError(t, err)
 		defer conns[i].Close()
@@ -74,7 +75,7 @@ func killWaits(t *testing.T, db *sql.DB, hanging *process) {
 	}
 	require.NoError(t, hanging.cmd.Process.Signal(syscall.SIGSTOP))
 	defer func() { require.NoError(t, hanging.cmd.Process.Signal(syscall.SIGCONT)) }()
-	for i, w := range waits {
+	for i, w := range blockingStatements {
 		ended := make(chan error, 1)
 		go func() {
 			_, err := conns[i].ExecContext(context.Background(), w.text)
@@ -82,7 +83,8 @@ func killWaits(t *testing.T, db *sql.DB, hanging *process) {
 		}()
 		require.Eventually(t, func() bool {
 			var running int
-			err := killer.QueryRowContext(t.Context(), "SELECT COUNT(*) FROM information_schema.processlist WHERE id = ? AND command = 'Query'", ids[i]).Scan(&running)
+			const query = "SELECT COUNT(*) FROM information_schema.processlist WHERE id = ? AND command = 'Query'"
+			err := killer.QueryRowContext(t.Context(), query, ids[i]).Scan(&running)
 			return err == nil && running == 1 || len(ended) > 0
 		}, patience, time.Millisecond, w.text)
 		_, err := killer.ExecContext(t.Context(), fmt.Sprint("KILL QUERY ", ids[i]))
@@ -91,7 +93,7 @@ func killWaits(t *testing.T, db *sql.DB, hanging *process) {
 		case err := <-ended:
 			t.Log(w.text, "=>", err)
 		case <-time.After(killedWithin):
-			require.Fail(t, "a killed statement waits on", w.text)
+			require.Fail(t, "the statement is still blocked after KILL QUERY", w.text)
 		}
 	}
 }

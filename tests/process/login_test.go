@@ -10,7 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// When root has a password, commands take it from the environment, and say so where it is missing. It is in no log.
+// TestPasswordFromEnvironment checks that commands read root's password from MYSQL_PWD, mention that variable when a login fails,
+// and never log the password.
 func TestPasswordFromEnvironment(t *testing.T) {
 	const password = "kingfisher-17"
 	dir, offset := t.TempDir(), freeOffset(t)
@@ -47,7 +48,8 @@ func TestPasswordFromEnvironment(t *testing.T) {
 	}
 }
 
-// A mode in which SHA-1 ends the process is refused before the first login does so; the one that allows it works.
+// TestFIPS checks that GODEBUG=fips140=only, in which the SHA-1 of a login would crash the process, is rejected at startup, and
+// that fips140=on works.
 func TestFIPS(t *testing.T) {
 	dir, offset := t.TempDir(), freeOffset(t)
 	playground := func(mode string) (string, error) {

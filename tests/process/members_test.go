@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestPlacementDriversFail has the leader of three placement drivers die, hang and stop while clients write into a cluster of three
-// stores. No statement fails. A member that was removed does not come back with its old data.
+// TestPlacementDriversFail kills, suspends and stops the leader of three placement drivers while clients write to three stores. No
+// statement may fail. A removed member cannot rejoin with its old data.
 func TestPlacementDriversFail(t *testing.T) {
 	m := startMembers(t)
 	c := &faultCluster{pd: m.drivers[0]}
@@ -22,7 +22,7 @@ func TestPlacementDriversFail(t *testing.T) {
 	load := startWriters(t, c, db)
 	for _, fault := range []struct {
 		name   string
-		inject func(i int) (mend func())
+		inject func(i int) (heal func())
 	}{
 		{"is killed", func(i int) func() { m.drivers[i].kill(t); return func() { m.start(i) } }},
 		{"hangs", func(i int) func() {
@@ -33,10 +33,10 @@ func TestPlacementDriversFail(t *testing.T) {
 	} {
 		load.awaitAll(t)
 		load.worstPause()
-		mend := fault.inject(m.leader(t))
+		heal := fault.inject(m.leader(t))
 		load.awaitAll(t)
 		t.Logf("the leading placement driver %s: no writes for %v", fault.name, load.worstPause().Round(10*time.Millisecond))
-		mend()
+		heal()
 	}
 	load.awaitAll(t)
 	load.stop()
@@ -46,7 +46,7 @@ func TestPlacementDriversFail(t *testing.T) {
 	m.remove(t, m.leader(t))
 }
 
-// memberCluster is three placement drivers.
+// memberCluster is a group of placement drivers, each in its own process.
 type memberCluster struct {
 	t       *testing.T
 	dir     string
@@ -62,7 +62,7 @@ func startMembers(t *testing.T) *memberCluster {
 	return m
 }
 
-// add starts one more.
+// add starts an additional member.
 func (m *memberCluster) add() {
 	offset, err := strconv.Atoi(freeOffset(m.t))
 	require.NoError(m.t, err)
@@ -70,7 +70,7 @@ func (m *memberCluster) add() {
 	m.start(len(m.drivers) - 1)
 }
 
-// start starts a placement driver, again or for the first time.
+// start starts or restarts member i.
 func (m *memberCluster) start(i int) {
 	var join []string
 	if i > 0 {
@@ -81,17 +81,18 @@ func (m *memberCluster) start(i int) {
 
 func (m *memberCluster) dirOf(i int) string { return filepath.Join(m.dir, "pd"+strconv.Itoa(i)) }
 
-// role starts another part of the cluster.
+// role starts a store or a gateway.
 func (m *memberCluster) role(name string, i int, flags ...string) *process {
-	return startRole(m.t, name, filepath.Join(m.dir, name+strconv.Itoa(i)), append(flags, "--port-offset", strconv.Itoa(m.offsets[0]+i))...)
+	return startRole(m.t, name, filepath.Join(m.dir, name+strconv.Itoa(i)),
+		append(flags, "--port-offset", strconv.Itoa(m.offsets[0]+i))...)
 }
 
-// addrs are those of all, as clients are told.
+// addrs returns the addresses of the three members in the format of --pd.
 func (m *memberCluster) addrs() string {
 	return m.drivers[0].pd + "," + m.drivers[1].pd + "," + m.drivers[2].pd
 }
 
-// leader waits until a placement driver that runs is the leader, and returns its number.
+// leader waits until a member is the leader and returns its index.
 func (m *memberCluster) leader(t *testing.T) (leader int) {
 	require.Eventually(t, func() bool {
 		for _, row := range ctl(t, &process{pd: m.addrs()}, "members") {
@@ -107,10 +108,10 @@ func (m *memberCluster) leader(t *testing.T) (leader int) {
 	return leader
 }
 
-// remove takes a member out while it runs. It ends, and is not let in with its data.
+// remove removes a running member. It must exit, and must fail to restart with its old data.
 func (m *memberCluster) remove(t *testing.T, i int) {
 	removed := m.drivers[i]
-	require.Eventually(t, func() bool { // the others have to have been well for some seconds
+	require.Eventually(t, func() bool { // removal requires the other members to have been healthy for some seconds
 		_, _, code := scree(t, "ctl", "remove-member", removed.pd, "--pd", m.addrs())
 		return code == 0
 	}, patience, 500*time.Millisecond)
@@ -123,8 +124,8 @@ func (m *memberCluster) remove(t *testing.T, i int) {
 	require.Contains(t, stderr, "removed from the cluster")
 }
 
-// TestFirstPlacementDriverStops has a gateway that was told of one placement driver alone, to which others came later. All that gateways share
-// goes on when that one stops: user-level locks, global variables, connection ids.
+// TestFirstPlacementDriverStops configures gateways with a single placement driver, adds two more members, and stops the first.
+// State shared between gateways (user-level locks, global variables, connection IDs) must stay available.
 func TestFirstPlacementDriverStops(t *testing.T) {
 	m := &memberCluster{t: t, dir: t.TempDir()}
 	m.add()
@@ -134,8 +135,9 @@ func TestFirstPlacementDriverStops(t *testing.T) {
 	require.Equal(t, int64(1), askInt(t, held, "SELECT GET_LOCK('before', 0)"))
 	m.add()
 	m.add()
-	for _, gateway := range []*process{first, second} { // which then knows them, too
-		require.Equal(t, int64(3), askInt(t, connect(t, gateway), "SELECT COUNT(*) FROM information_schema.cluster_info WHERE type = 'pd'"))
+	for _, gateway := range []*process{first, second} { // the query also makes the gateway discover the new members
+		const members = "SELECT COUNT(*) FROM information_schema.cluster_info WHERE type = 'pd'"
+		require.Equal(t, int64(3), askInt(t, connect(t, gateway), members))
 	}
 
 	require.Equal(t, 0, m.drivers[0].stop(t))
@@ -145,7 +147,8 @@ func TestFirstPlacementDriverStops(t *testing.T) {
 	require.Equal(t, int64(0), askInt(t, b, "SELECT GET_LOCK('after', 0)"))
 	_, err := a.ExecContext(t.Context(), "SET GLOBAL wait_timeout = 4321")
 	require.NoError(t, err)
-	require.Eventually(t, func() bool { return askInt(t, connect(t, second), "SELECT @@wait_timeout") == 4321 }, patience, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return askInt(t, connect(t, second), "SELECT @@wait_timeout") == 4321 },
+		patience, 10*time.Millisecond)
 	_, err = b.ExecContext(t.Context(), "CREATE TABLE t (id INT PRIMARY KEY)")
 	require.NoError(t, err)
 	require.Equal(t, int64(1), askInt(t, held, "SELECT RELEASE_LOCK('before')"))

@@ -11,15 +11,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A table with a placement policy gets its replicas and its leader where that wants them, among stores with other labels. The policy is
-// there at another gateway, and in a restored backup.
+// TestPlacementPolicy checks that a table's replicas and leader move to the stores whose labels match its placement policy. The
+// policy is visible at another gateway and in a restored backup.
 func TestPlacementPolicy(t *testing.T) {
 	dir, offset := t.TempDir(), freeOffset(t)
 	port, err := strconv.Atoi(offset)
 	require.NoError(t, err)
 	pd := startRole(t, "pd", filepath.Join(dir, "pd"), "--port-offset", offset)
 	for i, labels := range []string{"disk=ssd,region=a", "disk=ssd,region=a", "disk=ssd,region=b", "disk=hdd,region=b"} {
-		startRole(t, "store", filepath.Join(dir, strconv.Itoa(i)), "--pd", pd.pd, "--port-offset", strconv.Itoa(port+i), "--labels", labels)
+		startRole(t, "store", filepath.Join(dir, strconv.Itoa(i)), "--pd", pd.pd, "--port-offset", strconv.Itoa(port+i),
+			"--labels", labels)
 	}
 	gateway := func(name string, offset int) *process {
 		return startRole(t, "gateway", filepath.Join(dir, name), "--pd", pd.pd, "--port-offset", strconv.Itoa(offset))

@@ -36,7 +36,7 @@ import (
 	"github.com/scree-db/scree/internal/net/channel"
 )
 
-const rules = `
+const securityConfig = `
 [security]
 cluster-ssl-ca = "%[1]s/ca.pem"
 cluster-ssl-cert = "%[1]s/node.pem"
@@ -63,22 +63,24 @@ token-sha256 = "%[2]x"
 read = ["raw:shop/"]
 `
 
-// token is that of the client report.
+// token is the bearer token of the client named report.
 const token = "4f1c0bd98e"
 
-// secured is a cluster of a process for each role, with certificates and rules.
-type secured struct {
+// secureCluster is a cluster of one process per role, with mutual TLS and access rules.
+type secureCluster struct {
 	pd, store, gateway *process
-	certs, foreign     string // directories
+	certs, foreign     string // certificate directories of the cluster's CA and of an untrusted CA
 	offset             int
 	header             *pdpb.RequestHeader
 	region             *kvrpcpb.Context
 }
 
-func startSecured(t *testing.T) *secured {
-	s := &secured{certs: t.TempDir(), foreign: t.TempDir()}
+func startSecureCluster(t *testing.T) *secureCluster {
+	s := &secureCluster{certs: t.TempDir(), foreign: t.TempDir()}
 	now := time.Now()
-	for dir, names := range map[string][]string{s.certs: {"node", "shop", "operator", "prometheus", "nobody", "expired"}, s.foreign: {"node"}} {
+	namesByDir := map[string][]string{s.certs: {"node", "shop", "operator", "prometheus", "unlisted", "expired"},
+		s.foreign: {"node"}}
+	for dir, names := range namesByDir {
 		ca, _, err := certificate.OpenAuthority(dir, 100*time.Hour, now.Add(-10*time.Hour))
 		require.NoError(t, err)
 		for _, name := range names {
@@ -91,7 +93,7 @@ func startSecured(t *testing.T) *secured {
 		}
 	}
 	file, offset := filepath.Join(s.certs, "scree.toml"), freeOffset(t)
-	require.NoError(t, os.WriteFile(file, fmt.Appendf(nil, rules, s.certs, sha256.Sum256([]byte(token))), 0o600))
+	require.NoError(t, os.WriteFile(file, fmt.Appendf(nil, securityConfig, s.certs, sha256.Sum256([]byte(token))), 0o600))
 	var err error
 	s.offset, err = strconv.Atoi(offset)
 	require.NoError(t, err)
@@ -105,8 +107,8 @@ func startSecured(t *testing.T) *secured {
 	return s
 }
 
-// config is what a client with a certificate has; nil for one without TLS.
-func (s *secured) config(t *testing.T, who string) *tls.Config {
+// config returns the TLS configuration of the named client, or nil for the client without TLS.
+func (s *secureCluster) config(t *testing.T, who string) *tls.Config {
 	dir, name := s.certs, who
 	switch who {
 	case "no TLS":
@@ -116,7 +118,7 @@ func (s *secured) config(t *testing.T, who string) *tls.Config {
 	case "expired":
 		name = "shop-expired"
 	case "token":
-		name = "nobody"
+		name = "unlisted"
 	}
 	ca, err := os.ReadFile(filepath.Join(s.certs, "ca.pem"))
 	require.NoError(t, err)
@@ -130,7 +132,7 @@ func (s *secured) config(t *testing.T, who string) *tls.Config {
 	return c
 }
 
-func (s *secured) dial(t *testing.T, who string, port int) *grpc.ClientConn {
+func (s *secureCluster) dial(t *testing.T, who string, port int) *grpc.ClientConn {
 	secure := insecure.NewCredentials()
 	if c := s.config(t, who); c != nil {
 		secure = credentials.NewTLS(c)
@@ -142,8 +144,8 @@ func (s *secured) dial(t *testing.T, who string, port int) *grpc.ClientConn {
 	return conn
 }
 
-// findRegion learns the first region, which has the keys of this test.
-func (s *secured) findRegion(t *testing.T) {
+// findRegion looks up the region that contains the test's keys.
+func (s *secureCluster) findRegion(t *testing.T) {
 	pd := pdpb.NewPDClient(s.dial(t, "node", 2379))
 	members, err := pd.GetMembers(t.Context(), &pdpb.GetMembersRequest{})
 	require.NoError(t, err)
@@ -153,7 +155,8 @@ func (s *secured) findRegion(t *testing.T) {
 	s.region = &kvrpcpb.Context{RegionId: found.Region.Id, RegionEpoch: found.Region.RegionEpoch, Peer: found.Leader}
 }
 
-// outcome of a call: ok, denied to a known client, unknown client, or no connection.
+// outcome classifies the result of a call as "ok", "denied" (not authorized), "unknown" (not authenticated) or "closed" (no
+// connection).
 func outcome(t *testing.T, err error, problem string) string {
 	switch {
 	case strings.Contains(problem, "permission denied"), status.Code(err) == codes.PermissionDenied:
@@ -169,9 +172,9 @@ func outcome(t *testing.T, err error, problem string) string {
 	return err.Error()
 }
 
-// TestPorts tries each port of each role with each kind of credential.
+// TestPorts calls each port of each role with each kind of credential.
 func TestPorts(t *testing.T) {
-	s := startSecured(t)
+	s := startSecureCluster(t)
 	type conns struct{ pd, store *grpc.ClientConn }
 	calls := map[string]func(ctx context.Context, c conns) (refused string, err error){
 		"pd members": func(ctx context.Context, c conns) (string, error) {
@@ -187,7 +190,8 @@ func TestPorts(t *testing.T) {
 			return "", err
 		},
 		"pd safe point": func(ctx context.Context, c conns) (string, error) {
-			_, err := etcdserverpb.NewKVClient(c.pd).Range(ctx, &etcdserverpb.RangeRequest{Key: []byte("/tidb/store/gcworker/saved_safe_point")})
+			req := &etcdserverpb.RangeRequest{Key: []byte("/tidb/store/gcworker/saved_safe_point")}
+			_, err := etcdserverpb.NewKVClient(c.pd).Range(ctx, req)
 			return "", err
 		},
 		"store own get": func(ctx context.Context, c conns) (string, error) {
@@ -195,11 +199,13 @@ func TestPorts(t *testing.T) {
 			return resp.GetError(), err
 		},
 		"store own put": func(ctx context.Context, c conns) (string, error) {
-			resp, err := tikvpb.NewTikvClient(c.store).RawPut(ctx, &kvrpcpb.RawPutRequest{Context: s.region, Key: []byte("shop/1"), Value: []byte("v")})
+			req := &kvrpcpb.RawPutRequest{Context: s.region, Key: []byte("shop/1"), Value: []byte("v")}
+			resp, err := tikvpb.NewTikvClient(c.store).RawPut(ctx, req)
 			return resp.GetError(), err
 		},
 		"store other put": func(ctx context.Context, c conns) (string, error) {
-			resp, err := tikvpb.NewTikvClient(c.store).RawPut(ctx, &kvrpcpb.RawPutRequest{Context: s.region, Key: []byte("other"), Value: []byte("v")})
+			req := &kvrpcpb.RawPutRequest{Context: s.region, Key: []byte("other"), Value: []byte("v")}
+			resp, err := tikvpb.NewTikvClient(c.store).RawPut(ctx, req)
 			return resp.GetError(), err
 		},
 		"store batch": func(ctx context.Context, c conns) (string, error) {
@@ -207,8 +213,11 @@ func TestPorts(t *testing.T) {
 			if err != nil {
 				return "", err
 			}
-			cmd := &tikvpb.BatchCommandsRequest_Request_RawScan{RawScan: &kvrpcpb.RawScanRequest{Context: s.region, StartKey: []byte("shop/"), Limit: 1}}
-			if err := stream.Send(&tikvpb.BatchCommandsRequest{RequestIds: []uint64{1}, Requests: []*tikvpb.BatchCommandsRequest_Request{{Cmd: cmd}}}); err != nil && !errors.Is(err, io.EOF) {
+			scan := &kvrpcpb.RawScanRequest{Context: s.region, StartKey: []byte("shop/"), Limit: 1}
+			cmd := &tikvpb.BatchCommandsRequest_Request_RawScan{RawScan: scan}
+			req := &tikvpb.BatchCommandsRequest{RequestIds: []uint64{1},
+				Requests: []*tikvpb.BatchCommandsRequest_Request{{Cmd: cmd}}}
+			if err := stream.Send(req); err != nil && !errors.Is(err, io.EOF) {
 				return "", err
 			}
 			resp, err := stream.Recv()
@@ -238,7 +247,7 @@ func TestPorts(t *testing.T) {
 			return "", err
 		},
 	}
-	clients := []string{"node", "shop", "operator", "prometheus", "token", "nobody", "foreign", "expired", "none", "no TLS"}
+	clients := []string{"node", "shop", "operator", "prometheus", "token", "unlisted", "foreign", "expired", "none", "no TLS"}
 	closed := " closed closed closed closed"
 	for name, want := range map[string]string{
 		"pd members":      "ok ok ok ok ok unknown" + closed,
@@ -248,7 +257,7 @@ func TestPorts(t *testing.T) {
 		"store own get":   "ok ok ok denied ok unknown" + closed,
 		"store own put":   "ok ok denied denied denied unknown" + closed,
 		"store other put": "ok denied denied denied denied unknown" + closed,
-		"store batch":     "ok denied ok denied denied unknown" + closed, // a scan without an end
+		"store batch":     "ok denied ok denied denied unknown" + closed, // a scan without an end key
 		"store debug":     "ok denied ok denied denied unknown" + closed,
 		"store deadlocks": "ok denied denied denied denied unknown" + closed,
 	} {
@@ -264,15 +273,15 @@ func TestPorts(t *testing.T) {
 		}
 		require.Equal(t, want, strings.Join(got, " "), "%s by %v", name, clients)
 	}
-	s.tryPages(t, clients)
-	s.tryMySQL(t)
+	s.checkHTTP(t, clients)
+	s.checkMySQL(t)
 	for _, p := range []*process{s.gateway, s.store, s.pd} {
 		require.Equal(t, 0, p.stop(t), p.stderr.String())
 	}
 }
 
-// tryPages reads the HTTP ports.
-func (s *secured) tryPages(t *testing.T, clients []string) {
+// checkHTTP requests pages from the HTTP ports as each client.
+func (s *secureCluster) checkHTTP(t *testing.T, clients []string) {
 	closed := " closed closed closed closed"
 	for _, c := range []struct {
 		port       int
@@ -291,7 +300,8 @@ func (s *secured) tryPages(t *testing.T, clients []string) {
 			if config == nil {
 				scheme = "http"
 			}
-			req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, fmt.Sprintf("%s://127.0.0.1:%d%s", scheme, c.port+s.offset, c.path), nil)
+			url := fmt.Sprintf("%s://127.0.0.1:%d%s", scheme, c.port+s.offset, c.path)
+			req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
 			require.NoError(t, err)
 			if who == "token" {
 				req.Header.Set("Authorization", "Bearer "+token)
@@ -310,8 +320,8 @@ func (s *secured) tryPages(t *testing.T, clients []string) {
 	}
 }
 
-// tryMySQL logs in with the right, a wrong, an expired and no password, with and without TLS.
-func (s *secured) tryMySQL(t *testing.T) {
+// checkMySQL logs in with a correct, a wrong, an expired and an empty password, with and without TLS.
+func (s *secureCluster) checkMySQL(t *testing.T) {
 	code := func(user, password, secure string) uint16 {
 		db, err := sql.Open("mysql", fmt.Sprintf("%s:%s@tcp(%s)/?tls=%s", user, password, s.gateway.mysql, secure))
 		require.NoError(t, err)
@@ -323,12 +333,13 @@ func (s *secured) tryMySQL(t *testing.T) {
 		}
 		return answer.Number
 	}
-	mustExec(t, s.gateway.open(t), "CREATE USER shop IDENTIFIED BY 'right'", "CREATE USER late IDENTIFIED BY 'right' PASSWORD EXPIRE")
+	mustExec(t, s.gateway.open(t), "CREATE USER shop IDENTIFIED BY 'right'",
+		"CREATE USER late IDENTIFIED BY 'right' PASSWORD EXPIRE")
 	for _, secure := range []string{"false", "skip-verify"} {
 		require.Zero(t, code("shop", "right", secure))
 		require.EqualValues(t, 1045, code("shop", "wrong", secure))
 		require.EqualValues(t, 1045, code("shop", "", secure))
-		require.EqualValues(t, 1045, code("nobody", "right", secure))
+		require.EqualValues(t, 1045, code("unlisted", "right", secure))
 		require.EqualValues(t, 1862, code("late", "right", secure))
 	}
 	mustExec(t, s.gateway.open(t), "SET GLOBAL require_secure_transport = ON")

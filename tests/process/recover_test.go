@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestPlacementDriversLost has two of three placement drivers die for good. The third goes on alone: the cluster has its data, timestamps and ids
-// go on, and others can join again.
+// TestPlacementDriversLost permanently loses two of three placement drivers and recovers from the third. Data is preserved,
+// timestamps and IDs keep increasing, and new members can join.
 func TestPlacementDriversLost(t *testing.T) {
 	m := startMembers(t)
 	m.role("store", 0, "--pd", m.addrs())
@@ -43,12 +43,12 @@ func TestPlacementDriversLost(t *testing.T) {
 	require.Equal(t, int64(2), askInt(t, connect(t, gateway), "SELECT COUNT(*) FROM t"))
 	require.Greater(t, timestamp(t, gateway), before)
 
-	m.drivers[0] = m.drivers[2] // to join
+	m.drivers[0] = m.drivers[2] // add joins through drivers[0]
 	m.add()
 	require.Len(t, ctl(t, m.drivers[2], "members"), 2)
 }
 
-// timestamp is that of a new transaction.
+// timestamp returns the start timestamp of a new transaction.
 func timestamp(t *testing.T, gateway *process) int64 {
 	c := connect(t, gateway)
 	_, err := c.ExecContext(t.Context(), "BEGIN")
@@ -56,8 +56,8 @@ func timestamp(t *testing.T, gateway *process) int64 {
 	return askInt(t, c, "SELECT @@tidb_current_ts")
 }
 
-// TestStoresLost has two of three stores die for good. The third goes on with its replicas, which have all rows, and takes writes. The state from before
-// the loss can be backed up, and new stores get replicas.
+// TestStoresLost permanently loses two of three stores and runs unsafe recovery. The surviving store has all rows and accepts
+// writes. The state before the loss can be backed up, and a new store receives replicas.
 func TestStoresLost(t *testing.T) {
 	dir, offset := t.TempDir(), freeOffset(t)
 	port, err := strconv.Atoi(offset)
@@ -72,7 +72,7 @@ func TestStoresLost(t *testing.T) {
 	db := gateway.open(t)
 	mustExec(t, db, "CREATE TABLE t (id INT PRIMARY KEY)", "INSERT INTO t VALUES (1), (2), (3)")
 	lost := []string{storeAt(t, pd, port+20160), storeAt(t, pd, port+20161)}
-	awaitSafe(t, port+20182, uint64(timestamp(t, gateway)))
+	awaitSafeTS(t, port+20182, uint64(timestamp(t, gateway)))
 
 	_, stderr, code := scree(t, "ctl", "recover", "stores", lost[0], lost[1], "--pd", pd.pd)
 	require.Equal(t, 1, code)
@@ -80,7 +80,7 @@ func TestStoresLost(t *testing.T) {
 	stores[0].kill(t)
 	stores[1].kill(t)
 	var stdout string
-	require.Eventually(t, func() bool { // the death of a store that led nothing shows after 20 seconds
+	require.Eventually(t, func() bool { // a store that led no region is reported down only after 20 seconds
 		stdout, stderr, code = scree(t, "ctl", "recover", "stores", lost[0], lost[1], "--pd", pd.pd)
 		return !strings.Contains(stderr, "may still run")
 	}, 2*patience, time.Second)
@@ -103,8 +103,8 @@ func TestStoresLost(t *testing.T) {
 	require.Contains(t, stderr, "has been removed from the cluster")
 }
 
-// awaitSafe waits until a store knows that it has all that was committed up to a timestamp.
-func awaitSafe(t *testing.T, statusPort int, ts uint64) {
+// awaitSafeTS waits until the safe timestamp of every region on a store has reached ts.
+func awaitSafeTS(t *testing.T, statusPort int, ts uint64) {
 	require.Eventually(t, func() bool {
 		resp, err := http.Get("http://127.0.0.1:" + strconv.Itoa(statusPort) + "/status")
 		require.NoError(t, err)
@@ -118,7 +118,7 @@ func awaitSafe(t *testing.T, statusPort int, ts uint64) {
 	}, patience, 100*time.Millisecond)
 }
 
-// onTwoStores reports whether two stores have all regions.
+// onTwoStores reports whether every region has exactly two replicas.
 func onTwoStores(t *testing.T, pd *process) bool {
 	regions := ctl(t, pd, "regions")
 	for _, r := range regions {

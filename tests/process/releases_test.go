@@ -18,16 +18,18 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// buildRelease builds the binary of an earlier release from the history: testdata/releases has their commits, in their order.
+// buildRelease builds the binary of an earlier release from the git history. testdata/releases lists the release commits, oldest
+// first.
 func buildRelease(t *testing.T, commit string) string {
 	t.Helper()
 	const root = "../.."
 	if err := exec.Command("git", "-C", root, "rev-parse", "-q", "--verify", commit+"^{commit}").Run(); err != nil {
-		t.Skipf("release %.12s is not in the history here: it takes a complete clone", commit)
+		t.Skipf("release %.12s is not in the git history: a full clone is required", commit)
 	}
 	dir := t.TempDir()
 	out := filepath.Join(dir, "scree")
-	build := exec.Command("sh", "-c", `git -C "$1" archive "$2" | tar -x -C "$3" && cd "$3" && exec go build -trimpath -o "$4" ./cmd/scree`,
+	build := exec.Command("sh", "-c",
+		`git -C "$1" archive "$2" | tar -x -C "$3" && cd "$3" && exec go build -trimpath -o "$4" ./cmd/scree`,
 		"sh", root, commit, dir, out)
 	build.Env = append(os.Environ(), "GOWORK=off")
 	text, err := build.CombinedOutput()
@@ -35,8 +37,8 @@ func buildRelease(t *testing.T, commit string) string {
 	return out
 }
 
-// TestReleases replaces a cluster of the last release process by process, as docs/install.md says, while clients change rows and tables at
-// both gateways. SCREE_ALL_RELEASES=1 does the same for all earlier ones.
+// TestReleases performs the rolling upgrade of docs/install.md from the last release, with DML and DDL at both gateways after each
+// step. SCREE_ALL_RELEASES=1 does so from every release.
 func TestReleases(t *testing.T) {
 	text, err := os.ReadFile("testdata/releases")
 	require.NoError(t, err)
@@ -52,24 +54,24 @@ func TestReleases(t *testing.T) {
 	}
 }
 
-// tick is how often a test looks for what it waits for.
+// tick is the polling interval of tests.
 const tick = 20 * time.Millisecond
 
-// upgrade is a cluster on its way from one release to another.
+// upgrade is a cluster during a rolling upgrade.
 type upgrade struct {
 	t     *testing.T
 	old   string
-	first bool // old is the first release, which knows few statements
+	first bool // old is the first release, which lacks many statements
 
 	dir      string
 	port     int
 	pd       *process
 	stores   []*process
 	gateways []*process
-	isNew    []bool // of the gateways
+	isNew    []bool // by gateway
 
-	phase int
-	kept  []string // queries that have to work at the end
+	phase        int
+	finalQueries []string // queries that must succeed after the upgrade
 }
 
 func (u *upgrade) start(release, role string, i int) *process {
@@ -100,11 +102,12 @@ func (u *upgrade) run() {
 		u.gateways = append(u.gateways, u.start(u.old, "gateway", i))
 	}
 	awaitReplicas(t, u.pd)
-	mustExec(t, u.gateways[0].open(t), "CREATE TABLE account (id INT PRIMARY KEY, v INT NOT NULL)", "INSERT INTO account VALUES (1, 1000), (2, 1000)")
+	mustExec(t, u.gateways[0].open(t), "CREATE TABLE account (id INT PRIMARY KEY, v INT NOT NULL)",
+		"INSERT INTO account VALUES (1, 1000), (2, 1000)")
 
-	u.work("all processes are old")
+	u.runWorkload("all processes are old")
 	u.replace(&u.pd, "pd", 0)
-	u.work("the placement driver is new")
+	u.runWorkload("the placement driver is new")
 	for i := range u.stores {
 		u.replace(&u.stores[i], "store", i)
 		require.Eventually(t, func() bool {
@@ -112,22 +115,22 @@ func (u *upgrade) run() {
 		}, patience, tick)
 		u.transfer()
 	}
-	u.work("the stores are new")
+	u.runWorkload("the stores are new")
 	for i := range u.gateways {
 		u.replace(&u.gateways[i], "gateway", i)
 		u.isNew[i] = true
-		u.work(fmt.Sprintf("%d gateways are new", i+1))
+		u.runWorkload(fmt.Sprintf("%d gateways are new", i+1))
 	}
 	for _, g := range u.gateways {
 		db := g.open(t)
-		for _, query := range u.kept {
+		for _, query := range u.finalQueries {
 			requireRows(t, db, query)
 		}
 		checkTables(t, db)
 	}
 }
 
-// transfer moves something from one row to the other, at each gateway.
+// transfer runs a transfer between two accounts at each gateway and checks the total.
 func (u *upgrade) transfer() {
 	u.t.Helper()
 	for _, g := range u.gateways {
@@ -144,13 +147,14 @@ func (u *upgrade) transfer() {
 	}
 }
 
-// definition is a statement, and a query that works at all gateways once the statement has.
+// definition is a statement and a query that must work at all gateways once the statement has succeeded.
 type definition struct{ text, query string }
 
-// definitions are of all kinds; # is a number.
+// definitions covers all kinds of DDL. # is replaced by a unique number.
 var definitions = []definition{
 	{"CREATE TABLE t# (id INT PRIMARY KEY, v INT, s VARCHAR(20))", "SELECT * FROM t#"},
-	{"INSERT INTO t# WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 120) SELECT a.i * 1000 + b.i, b.i, 'x' FROM n a, n b", ""},
+	{"INSERT INTO t# WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 120) " +
+		"SELECT a.i * 1000 + b.i, b.i, 'x' FROM n a, n b", ""},
 	{"ALTER TABLE t# ADD INDEX by_v (v)", "SELECT COUNT(*) FROM t# FORCE INDEX (by_v) WHERE v = 5"},
 	{"ALTER TABLE t# ADD COLUMN w INT DEFAULT 4, ADD UNIQUE (s, id)", "SELECT w FROM t#"},
 	{"ALTER TABLE t# MODIFY v BIGINT", "SELECT v FROM t#"},
@@ -158,7 +162,8 @@ var definitions = []definition{
 	{"CREATE TABLE child# (id INT PRIMARY KEY, parent INT, FOREIGN KEY (parent) REFERENCES t# (id))", "SELECT * FROM child#"},
 	{"CREATE TABLE checked# (id INT PRIMARY KEY, twice INT AS (id * 2) STORED, CHECK (id > 0))", "SELECT * FROM checked#"},
 	{"CREATE TABLE doc# (id INT PRIMARY KEY, d JSON)", "SELECT * FROM doc#"},
-	{"INSERT INTO doc# VALUES (1, JSON_OBJECT('price', CAST('1.23456789012345678901' AS DECIMAL(30, 20))))", "SELECT d->'$.price' + 1 FROM doc#"},
+	{"INSERT INTO doc# VALUES (1, JSON_OBJECT('price', CAST('1.23456789012345678901' AS DECIMAL(30, 20))))",
+		"SELECT d->'$.price' + 1 FROM doc#"},
 	{"CREATE VIEW view# AS SELECT id FROM t#", "SELECT * FROM view#"},
 	{"CREATE TRIGGER trigger# BEFORE INSERT ON checked# FOR EACH ROW SET NEW.id = NEW.id + 1", ""},
 	{"CREATE TABLE gone# (id INT PRIMARY KEY)", ""},
@@ -169,16 +174,16 @@ var definitions = []definition{
 	{"SET GLOBAL wait_timeout = 28000", ""},
 }
 
-// routines are kept since the release after bcf81b7.
+// routines are persisted only by releases after bcf81b7.
 var routines = []definition{
 	{"CREATE PROCEDURE procedure#() SELECT 7", "CALL procedure#()"},
 	{"CREATE FUNCTION function#() RETURNS INT DETERMINISTIC RETURN 7", "SELECT function#()"},
 	{"CREATE EVENT event# ON SCHEDULE EVERY 1 DAY DO SELECT 1", "SHOW CREATE EVENT event#"},
 }
 
-// work runs statements of all kinds at each gateway. What works there works at the other one. Where it does not, the gateway knows no such
-// statement, or says which other one does not. Whatever was refused, transactions go on at both.
-func (u *upgrade) work(phase string) {
+// runWorkload runs all definitions at each gateway. An object created at one gateway must be usable at the other. A statement may
+// fail only because a gateway is too old for it, and transactions must keep working at both.
+func (u *upgrade) runWorkload(phase string) {
 	u.t.Log(phase)
 	for i, g := range u.gateways {
 		u.phase++
@@ -194,13 +199,13 @@ func (u *upgrade) work(phase string) {
 			_, err := db.ExecContext(ctx, text)
 			cancel()
 			if err != nil {
-				u.requireRefusal(i, text, err)
+				u.requireVersionError(i, text, err)
 				continue
 			}
 			if query == "" {
 				continue
 			}
-			u.kept = append(u.kept, query)
+			u.finalQueries = append(u.finalQueries, query)
 			for j, other := range u.gateways {
 				if u.isNew[j] || !u.first {
 					requireRows(u.t, other.open(u.t), query)
@@ -208,15 +213,15 @@ func (u *upgrade) work(phase string) {
 			}
 		}
 		u.transfer()
-		if u.isNew[i] || !u.first { // that one does not notice when clients leave
-			u.interrupt(db, u.gateways[1-i].open(u.t), number)
+		if u.isNew[i] || !u.first { // the first release does not detect client disconnects
+			u.cancelBlockedDDL(db, u.gateways[1-i].open(u.t), number)
 		}
 	}
 }
 
-// requireRefusal allows the errors of a gateway of the first release, which does not know a statement or what it is about, and of a gateway
-// beside one.
-func (u *upgrade) requireRefusal(gateway int, text string, err error) {
+// requireVersionError accepts only errors caused by the first release: an old gateway does not know the statement or its object, or
+// a new gateway refuses it because an old one is still running.
+func (u *upgrade) requireVersionError(gateway int, text string, err error) {
 	u.t.Helper()
 	var e *mysql.MySQLError
 	require.ErrorAs(u.t, err, &e, text)
@@ -225,13 +230,14 @@ func (u *upgrade) requireRefusal(gateway int, text string, err error) {
 		return
 	}
 	require.NotEqual(u.t, []bool{true, true}, u.isNew, "%s: %v", text, err)
-	if e.Number != 1146 && e.Number != 1410 { // of a table or user that was refused before
+	if e.Number != 1146 && e.Number != 1410 { // these refer to a table or user whose creation was refused
 		require.Contains(u.t, e.Message, "runs an older release", text)
 	}
 }
 
-// interrupt has a change of a table wait for a transaction at the other gateway, and ends it there. Nothing is left of it.
-func (u *upgrade) interrupt(db, other *sql.DB, number string) {
+// cancelBlockedDDL starts an ALTER TABLE that waits for a transaction at the other gateway, cancels it by disconnecting, and checks
+// that it is rolled back.
+func (u *upgrade) cancelBlockedDDL(db, other *sql.DB, number string) {
 	u.t.Helper()
 	txn, err := other.Begin()
 	require.NoError(u.t, err)
@@ -271,7 +277,8 @@ func requireRows(t *testing.T, db *sql.DB, query string) {
 // checkTables compares the indexes of all tables with their rows.
 func checkTables(t *testing.T, db *sql.DB) {
 	t.Helper()
-	rows, err := db.Query("SELECT table_name FROM information_schema.tables WHERE table_schema = 'test' AND table_type = 'BASE TABLE'")
+	rows, err := db.Query("SELECT table_name FROM information_schema.tables " +
+		"WHERE table_schema = 'test' AND table_type = 'BASE TABLE'")
 	require.NoError(t, err)
 	var names []string
 	for rows.Next() {

@@ -23,57 +23,66 @@ import (
 
 const (
 	accounts = 40
-	// transfersBetween is how many transactions the cluster commits between two faults.
+	// transfersBetween is the number of transactions that the cluster commits between two faults.
 	transfersBetween = 30
 )
 
-// ledger creates a database whose transactions leave the sum of all balances as it is.
+// ledger creates a database of accounts. Transfers keep the total balance constant.
 const ledger = `CREATE DATABASE %[1]s;
 CREATE TABLE %[1]s.account (id INT PRIMARY KEY, balance DECIMAL(10,2), changed TIMESTAMP(3) NULL, KEY (balance));
-CREATE TABLE %[1]s.transfer (id BIGINT PRIMARY KEY AUTO_INCREMENT, source INT, target INT, amount DECIMAL(10,2), FOREIGN KEY (source) REFERENCES %[1]s.account (id))`
+CREATE TABLE %[1]s.transfer (id BIGINT PRIMARY KEY AUTO_INCREMENT, source INT, target INT, amount DECIMAL(10,2),
+	FOREIGN KEY (source) REFERENCES %[1]s.account (id))`
 
-// ledgerRows are the queries whose answers are the same at a server and its replica.
-var ledgerRows = []string{"SELECT id, balance, UNIX_TIMESTAMP(changed) FROM %s.account ORDER BY id", "SELECT * FROM %s.transfer ORDER BY id"}
+// ledgerRows are queries that must return the same rows at a source and its replica.
+var ledgerRows = []string{
+	"SELECT id, balance, UNIX_TIMESTAMP(changed) FROM %s.account ORDER BY id",
+	"SELECT * FROM %s.transfer ORDER BY id",
+}
 
-// A cluster and a server replicate to each other, the changes of one database in either direction, while each store and gateway of the cluster is killed
-// once. Both servers have the same rows in the end.
+// TestReplicationSurvivesFaults replicates one database in each direction between a cluster and an external server, while each
+// store and gateway is killed once. Both sides must converge.
 //
-// The server is MariaDB's, and that at SCREE_TEST_MYSQL, if it is set: a MySQL server with gtid_mode = ON, whose user root has no password.
-func TestReplicationOutlivesFaults(t *testing.T) {
+// The external server is MariaDB, and also the one at SCREE_TEST_MYSQL if that is set: a MySQL server with gtid_mode = ON and no
+// root password.
+func TestReplicationSurvivesFaults(t *testing.T) {
 	t.Run("MariaDB", func(t *testing.T) {
 		addr := mariadbtest.Start(t, "--server-id=7", "--log-bin=bin", "--binlog-format=ROW")
 		peer := mariadbtest.Connect(t, addr)
 		replicateThroughFaults(t, peer, addr, func(host, port string) {
-			mustExec(t, peer, "SET GLOBAL replicate_wild_do_table = 'scree_out.%'", "CHANGE MASTER TO master_host = '"+host+"', master_port = "+port+
-				", master_user = 'root', master_connect_retry = 1, master_log_file = 'binlog.000001', master_log_pos = 4, master_use_gtid = no", "START SLAVE")
+			mustExec(t, peer, "SET GLOBAL replicate_wild_do_table = 'scree_out.%'",
+				"CHANGE MASTER TO master_host = '"+host+"', master_port = "+port+
+					", master_user = 'root', master_connect_retry = 1, master_log_file = 'binlog.000001', master_log_pos = 4, "+
+					"master_use_gtid = no", "START SLAVE")
 		})
 	})
 	t.Run("MySQL", func(t *testing.T) {
 		addr := os.Getenv("SCREE_TEST_MYSQL")
 		if addr == "" {
-			t.Skip("SCREE_TEST_MYSQL names no server")
+			t.Skip("SCREE_TEST_MYSQL is not set")
 		}
 		peer := mariadbtest.Connect(t, addr)
-		defer forgetReplication(t, peer)()
+		defer resetReplication(t, peer)()
 		replicateThroughFaults(t, peer, addr, func(host, port string) { followCluster(t, peer, host, port, "scree_out") })
 	})
 }
 
-// forgetReplication makes a MySQL server one that has neither replicated anything nor the databases of these tests, now and at the end.
-func forgetReplication(t *testing.T, peer *sql.DB) (atEnd func()) {
-	forget := []string{"STOP REPLICA", "RESET REPLICA ALL", "DROP DATABASE IF EXISTS scree_in", "DROP DATABASE IF EXISTS scree_out"}
-	mustExec(t, peer, append(forget, "RESET BINARY LOGS AND GTIDS")...)
-	return func() { mustExec(t, peer, forget...) }
+// resetReplication clears the replication state and test databases of a MySQL server. The returned function does so again.
+func resetReplication(t *testing.T, peer *sql.DB) (atEnd func()) {
+	reset := []string{"STOP REPLICA", "RESET REPLICA ALL", "DROP DATABASE IF EXISTS scree_in", "DROP DATABASE IF EXISTS scree_out"}
+	mustExec(t, peer, append(reset, "RESET BINARY LOGS AND GTIDS")...)
+	return func() { mustExec(t, peer, reset...) }
 }
 
-// followCluster has a MySQL server replicate one database of the cluster, from the beginning.
+// followCluster makes a MySQL server replicate one database of the cluster from the start of its binary log.
 func followCluster(t *testing.T, peer *sql.DB, host, port, name string) {
-	mustExec(t, peer, "CHANGE REPLICATION FILTER REPLICATE_WILD_DO_TABLE = ('"+name+".%')", "CHANGE REPLICATION SOURCE TO source_host = '"+host+"', source_port = "+port+
-		", source_user = 'root', source_connect_retry = 1, source_retry_count = 0, source_auto_position = 1, get_source_public_key = 1, source_ssl = 0", "START REPLICA")
+	mustExec(t, peer, "CHANGE REPLICATION FILTER REPLICATE_WILD_DO_TABLE = ('"+name+".%')",
+		"CHANGE REPLICATION SOURCE TO source_host = '"+host+"', source_port = "+port+
+			", source_user = 'root', source_connect_retry = 1, source_retry_count = 0, source_auto_position = 1, "+
+			"get_source_public_key = 1, source_ssl = 0", "START REPLICA")
 }
 
 func replicateThroughFaults(t *testing.T, peer *sql.DB, addr string, follow func(host, port string)) {
-	c := startLogging(t)
+	c := startBinlogCluster(t)
 	clusters := []*sql.DB{c.gateways[0].open(t), c.gateways[1].open(t)}
 	host, at, err := net.SplitHostPort(c.gateways[0].mysql)
 	require.NoError(t, err)
@@ -104,17 +113,17 @@ func replicateThroughFaults(t *testing.T, peer *sql.DB, addr string, follow func
 	requireSameLedger(t, peer, clusters[1], "scree_in")
 }
 
-// logging is a cluster of three stores and two gateways that write a binary log, each a process.
-type logging struct {
+// binlogCluster is a cluster of three stores and two gateways with --log-bin, each in its own process.
+type binlogCluster struct {
 	stores, gateways []*process
 	start            func(name string, i int) *process
 }
 
-func startLogging(t *testing.T) *logging {
+func startBinlogCluster(t *testing.T) *binlogCluster {
 	port, err := strconv.Atoi(freeOffset(t))
 	require.NoError(t, err)
 	dir, pd := t.TempDir(), ""
-	c := &logging{start: func(name string, i int) *process {
+	c := &binlogCluster{start: func(name string, i int) *process {
 		flags := []string{"--port-offset", strconv.Itoa(port + i)}
 		if name != "pd" {
 			flags = append(flags, "--pd", pd)
@@ -136,33 +145,35 @@ func startLogging(t *testing.T) *logging {
 	return c
 }
 
-// killEach kills each store and gateway once, and starts it again. goOn waits until clients have got on.
-func (c *logging) killEach(t *testing.T, goOn func()) {
+// killEach kills and restarts each store and gateway once. It calls awaitProgress between the steps.
+func (c *binlogCluster) killEach(t *testing.T, awaitProgress func()) {
 	for i := range c.stores {
-		goOn()
+		awaitProgress()
 		c.stores[i].kill(t)
-		goOn()
+		awaitProgress()
 		c.stores[i] = c.start("store", i)
 		if i < len(c.gateways) {
-			goOn()
+			awaitProgress()
 			c.gateways[i].kill(t)
-			goOn()
+			awaitProgress()
 			c.gateways[i] = c.start("gateway", i)
 		}
 	}
-	goOn()
+	awaitProgress()
 }
 
-// followPeer has the cluster replicate one database of a server from now on.
+// followPeer makes the cluster replicate one database of a server from its current binary log position.
 func followPeer(t *testing.T, cluster, peer *sql.DB, addr, name string) {
 	host, at, err := net.SplitHostPort(addr)
 	require.NoError(t, err)
 	var file, position string
-	logs := lines(t, peer, "SHOW BINARY LOGS")
+	logs := queryRows(t, peer, "SHOW BINARY LOGS")
 	_, err = fmt.Sscanf(logs[len(logs)-1], "[{%s true} {%s true}", &file, &position)
 	require.NoError(t, err, logs)
-	mustExec(t, cluster, fmt.Sprintf("CHANGE REPLICATION SOURCE TO source_host = '%s', source_port = %s, source_user = 'root', source_connect_retry = 1, "+
-		"source_log_file = '%s', source_log_pos = %s", host, at, file, position), "CHANGE REPLICATION FILTER REPLICATE_DO_DB = ("+name+")", "START REPLICA")
+	mustExec(t, cluster, fmt.Sprintf("CHANGE REPLICATION SOURCE TO source_host = '%s', source_port = %s, source_user = 'root', "+
+		"source_connect_retry = 1, "+
+		"source_log_file = '%s', source_log_pos = %s", host, at, file, position),
+		"CHANGE REPLICATION FILTER REPLICATE_DO_DB = ("+name+")", "START REPLICA")
 }
 
 func openLedger(t *testing.T, db *sql.DB, name string) {
@@ -174,14 +185,14 @@ func openLedger(t *testing.T, db *sql.DB, name string) {
 	}
 }
 
-// moveMoney moves money between accounts until ctx ends, by turns in the cluster and at its peer, and counts what the cluster has committed. A transaction that
-// fails is given up: its gateway may be dead.
+// moveMoney runs transfers alternately in the cluster and at its peer until ctx ends, and counts the cluster's commits. Failed
+// transactions are not retried, because their gateway may be down.
 func moveMoney(ctx context.Context, clusters []*sql.DB, peer *sql.DB, seed uint64, committed *atomic.Int64) {
 	rnd := rand.New(rand.NewPCG(seed, 0))
 	for ctx.Err() == nil {
 		if moveOnce(ctx, clusters[rnd.IntN(len(clusters))], "scree_out", rnd) == nil {
 			committed.Add(1)
-			_ = moveOnce(ctx, peer, "scree_in", rnd) // given up, too, after a deadlock
+			_ = moveOnce(ctx, peer, "scree_in", rnd) // may fail with a deadlock
 		}
 	}
 }
@@ -191,7 +202,7 @@ func moveOnce(ctx context.Context, db *sql.DB, name string, rnd *rand.Rand) erro
 	if err != nil {
 		return err
 	}
-	defer func() { _ = txn.Rollback() }() // which a committed one refuses
+	defer func() { _ = txn.Rollback() }() // fails harmlessly after a commit
 	from, to, amount := rnd.IntN(accounts), rnd.IntN(accounts), rnd.IntN(100)
 	for _, statement := range []string{
 		fmt.Sprintf("UPDATE %s.account SET balance = balance - %d, changed = NOW(3) WHERE id = %d", name, amount, from),
@@ -206,15 +217,17 @@ func moveOnce(ctx context.Context, db *sql.DB, name string, rnd *rand.Rand) erro
 	return txn.Commit()
 }
 
-// requireSameLedger waits until a replica has what its source has.
+// requireSameLedger waits until a replica has the same rows as its source.
 func requireSameLedger(t *testing.T, source, replica *sql.DB, name string) {
 	t.Helper()
-	require.Equal(t, []string{fmt.Sprintf("[{%d.00 true}]", accounts*1000)}, lines(t, source, "SELECT SUM(balance) FROM "+name+".account"))
+	total := queryRows(t, source, "SELECT SUM(balance) FROM "+name+".account")
+	require.Equal(t, []string{fmt.Sprintf("[{%d.00 true}]", accounts*1000)}, total)
 	for _, query := range ledgerRows {
 		query = fmt.Sprintf(query, name)
-		want := lines(t, source, query)
-		if !assert.Eventually(t, func() bool { return slices.Equal(want, lines(t, replica, query)) }, patience, 100*time.Millisecond) {
-			require.Equal(t, want, lines(t, replica, query), strings.Join(lines(t, replica, "SHOW REPLICA STATUS"), "\n"))
+		want := queryRows(t, source, query)
+		if !assert.Eventually(t, func() bool { return slices.Equal(want, queryRows(t, replica, query)) }, patience,
+			100*time.Millisecond) {
+			require.Equal(t, want, queryRows(t, replica, query), strings.Join(queryRows(t, replica, "SHOW REPLICA STATUS"), "\n"))
 		}
 	}
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestGatewayStartsDuringRestore has a service start its gateway again and again while a backup is being restored, as service managers do. None
-// gets in the way: the next tables are new ones, and dropping them takes no rows from others. A second restore waits for the end of the first one,
-// also after that was killed.
+// TestGatewayStartsDuringRestore repeatedly starts a gateway during a restore, as a service manager would. The starts must not
+// disturb the restore: tables created afterwards get unused IDs, so dropping them deletes no restored rows. A second restore is
+// refused while the first holds its lease, even after the first was killed.
 func TestGatewayStartsDuringRestore(t *testing.T) {
 	backup := makeBackup(t)
 	dir, offset := t.TempDir(), freeOffset(t)
@@ -41,7 +41,7 @@ func TestGatewayStartsDuringRestore(t *testing.T) {
 	require.NoError(t, slow.pipe.Close())
 	refused()
 
-	for restoring = nil; restoring == nil; { // until the first one is forgotten
+	for restoring = nil; restoring == nil; { // until the lease of the killed restore expires
 		if next := startCommand(t, "restore", backup, "--pd", pd.pd); slow.awaitReader(t, next) {
 			restoring = next
 		}
@@ -52,7 +52,8 @@ func TestGatewayStartsDuringRestore(t *testing.T) {
 
 	db := startRole(t, "gateway", filepath.Join(dir, "gateway"), gateway...).open(t)
 	for i := range 10 {
-		mustExec(t, db, fmt.Sprintf("CREATE TABLE fresh%d (id INT PRIMARY KEY, v VARCHAR(20)) PARTITION BY HASH (id) PARTITIONS 3", i))
+		mustExec(t, db, fmt.Sprintf("CREATE TABLE fresh%d (id INT "+
+			"PRIMARY KEY, v VARCHAR(20)) PARTITION BY HASH (id) PARTITIONS 3", i))
 		var rows int
 		require.NoError(t, db.QueryRow(fmt.Sprintf("SELECT COUNT(*) FROM fresh%d", i)).Scan(&rows))
 		require.Zero(t, rows)
@@ -67,13 +68,14 @@ func TestGatewayStartsDuringRestore(t *testing.T) {
 
 const backupTables = 20
 
-// makeBackup backs up tables t0, t1 ... with 100 rows each.
+// makeBackup returns a backup of the tables t0, t1, ..., which have 100 rows each.
 func makeBackup(t *testing.T) string {
 	p := start(t, filepath.Join(t.TempDir(), "data"), "--port-offset", freeOffset(t))
 	db := p.open(t)
 	for i := range backupTables {
 		mustExec(t, db, fmt.Sprintf("CREATE TABLE t%d (id INT PRIMARY KEY, v INT)", i),
-			fmt.Sprintf("INSERT INTO t%d WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 100) SELECT i, %d FROM n", i, i))
+			fmt.Sprintf("INSERT INTO t%d WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 100) "+
+				"SELECT i, %d FROM n", i, i))
 	}
 	backup := filepath.Join(t.TempDir(), "backup")
 	_, stderr, code := scree(t, "backup", backup, "--pd", p.pd)
@@ -82,14 +84,14 @@ func makeBackup(t *testing.T) string {
 	return backup
 }
 
-// heldFile is a file that is read from a pipe, as slowly as a test wants.
+// heldFile is a file replaced by a named pipe, so that the test controls when its reader proceeds.
 type heldFile struct {
 	path    string
 	content []byte
-	pipe    *os.File // once somebody reads
+	pipe    *os.File // the write end; set once a reader has opened the pipe
 }
 
-// holdLastFile puts a pipe in the place of a backup's last file.
+// holdLastFile replaces the last file of a backup with a named pipe.
 func holdLastFile(t *testing.T, backup string) *heldFile {
 	files, err := filepath.Glob(filepath.Join(backup, "*.zst"))
 	require.NoError(t, err)
@@ -101,7 +103,7 @@ func holdLastFile(t *testing.T, backup string) *heldFile {
 	return h
 }
 
-// awaitReader waits until a process reads the file. It returns false if the process has ended.
+// awaitReader waits until p opens the file. It returns false if p exits first.
 func (h *heldFile) awaitReader(t *testing.T, p *process) bool {
 	t.Helper()
 	for begin := time.Now(); ; time.Sleep(time.Millisecond) {
@@ -120,7 +122,7 @@ func (h *heldFile) awaitReader(t *testing.T, p *process) bool {
 	}
 }
 
-// release lets the reader have the file.
+// release writes the file's content to the pipe and closes it.
 func (h *heldFile) release(t *testing.T) {
 	t.Helper()
 	_, err := h.pipe.Write(h.content)

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// screen is a terminal with a program in it.
+// screen is an emulated terminal that runs a program.
 type screen struct {
 	t        *testing.T
 	file     *os.File
@@ -25,7 +25,7 @@ func openScreen(t *testing.T, cmd *exec.Cmd) *screen {
 	const columns, lines = 80, 24
 	file, err := pty.StartWithSize(cmd, &pty.Winsize{Cols: columns, Rows: lines})
 	require.NoError(t, err)
-	timeout := time.AfterFunc(patience, func() { _ = cmd.Process.Kill() }) // which ends reading
+	timeout := time.AfterFunc(patience, func() { _ = cmd.Process.Kill() }) // unblocks reads from the terminal
 	t.Cleanup(func() {
 		timeout.Stop()
 		require.NoError(t, file.Close())
@@ -33,7 +33,7 @@ func openScreen(t *testing.T, cmd *exec.Cmd) *screen {
 	return &screen{t, file, vt10x.New(vt10x.WithSize(columns, lines))}
 }
 
-// enter types a text, and reads until the screen has what is wanted.
+// enter types text and reads output until the screen shows all of wants.
 func (s *screen) enter(text string, wants ...string) {
 	s.t.Helper()
 	_, err := s.file.WriteString(text)
@@ -48,13 +48,13 @@ func (s *screen) enter(text string, wants ...string) {
 	}
 }
 
-// clean empties the screen, so that what is wanted next can only come from what is typed next.
+// clean clears the screen, so that later expectations cannot match earlier output.
 func (s *screen) clean() {
 	_, err := s.emulator.Write([]byte("\x1b[2J\x1b[H"))
 	require.NoError(s.t, err)
 }
 
-// TestShellOnTerminal types as people do who know MySQL's client.
+// TestShellOnTerminal drives the interactive shell with the keys and commands of MySQL's client.
 func TestShellOnTerminal(t *testing.T) {
 	home := t.TempDir()
 	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))
@@ -72,7 +72,7 @@ func TestShellOnTerminal(t *testing.T) {
 	s.enter(" from peo\t", "from people")
 	s.enter("\rwhere id = 2;\r", "| Kurt ", "1 row in set")
 	s.clean()
-	s.enter("\x1b[A", "select surname from people", "where id = 2;") // both lines come back
+	s.enter("\x1b[A", "select surname from people", "where id = 2;") // the history entry has both lines
 	s.clean()
 	s.enter("\x03", "scree:test> ")
 	s.enter("select 7 * 6 as answer\\G\r", "answer: 42")

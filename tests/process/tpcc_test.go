@@ -22,16 +22,16 @@ import (
 	"github.com/scree-db/scree/tests/mariadbtest"
 )
 
-// TestTPCCThroughFaults runs TPC-C on a cluster with a MySQL server as its replica, and at the same time on that server with the cluster as its replica, while each
-// store and gateway is killed once. All tables have equal sums in the end, and both are consistent. `make replication` runs it.
+// TestTPCCThroughFaults runs TPC-C on a cluster and on a MySQL server that replicate to each other, while each store and gateway is
+// killed once. In the end all table checksums must match and TPC-C's consistency checks must pass. `make replication` runs it.
 func TestTPCCThroughFaults(t *testing.T) {
 	addr, tpc := os.Getenv("SCREE_TEST_MYSQL"), os.Getenv("GO_TPC")
 	if addr == "" || tpc == "" {
-		t.Skip("SCREE_TEST_MYSQL names no server, or GO_TPC no program")
+		t.Skip("SCREE_TEST_MYSQL or GO_TPC is not set")
 	}
 	peer := mariadbtest.Connect(t, addr)
-	defer forgetReplication(t, peer)()
-	c := startLogging(t)
+	defer resetReplication(t, peer)()
+	c := startBinlogCluster(t)
 	cluster := []*sql.DB{c.gateways[0].open(t), c.gateways[1].open(t)}
 	host, port, err := net.SplitHostPort(c.gateways[0].mysql)
 	require.NoError(t, err)
@@ -49,12 +49,12 @@ func TestTPCCThroughFaults(t *testing.T) {
 	requireSameTables(t, in.db, peer, cluster[1])
 	running.Go(func() { out.run(ctx) })
 	running.Go(func() { in.run(ctx) })
-	c.killEach(t, func() { out.getOn(t); in.getOn(t) })
+	c.killEach(t, func() { out.awaitProgress(t); in.awaitProgress(t) })
 	cancel()
 	running.Wait()
 	requireSameTables(t, out.db, cluster[1], peer)
 	requireSameTables(t, in.db, peer, cluster[1])
-	for _, db := range []string{out.db, in.db} { // the server has the same rows, and takes many minutes to look at them
+	for _, db := range []string{out.db, in.db} { // check the cluster only: MySQL has the same rows and takes many minutes
 		text, err := (&tpcc{program: tpc, db: db}).command(t.Context(), c.gateways[0].mysql, "check").CombinedOutput()
 		require.NoError(t, err, "%s", text)
 		require.NotContains(t, string(text), " failed, err ", db)
@@ -62,7 +62,7 @@ func TestTPCCThroughFaults(t *testing.T) {
 	t.Log("orders on the cluster and the server:", out.orders(), in.orders())
 }
 
-// tpcc is TPC-C in a database of one server, or of several gateways.
+// tpcc is a TPC-C workload on one database, served by one server or several gateways.
 type tpcc struct {
 	program     string // go-tpc
 	db          string
@@ -72,7 +72,8 @@ type tpcc struct {
 
 func (w *tpcc) command(ctx context.Context, server, do string, more ...string) *exec.Cmd {
 	host, port, _ := strings.Cut(server, ":")
-	return exec.CommandContext(ctx, w.program, append([]string{"tpcc", do, "-H", host, "-P", port, "-U", "root", "-D", w.db, "--warehouses", "1", "-T", "4"}, more...)...)
+	args := []string{"tpcc", do, "-H", host, "-P", port, "-U", "root", "-D", w.db, "--warehouses", "1", "-T", "4"}
+	return exec.CommandContext(ctx, w.program, append(args, more...)...)
 }
 
 // prepare loads one warehouse.
@@ -87,12 +88,14 @@ func (w *tpcc) prepare(t *testing.T) {
 	for _, file := range files {
 		mysql.RegisterLocalFile(file)
 		table := strings.Split(filepath.Base(file), ".")[1]
-		mustExec(t, db, fmt.Sprintf("LOAD DATA LOCAL INFILE '%s' INTO TABLE %s.%s FIELDS TERMINATED BY ',' OPTIONALLY ENCLOSED BY '\"'", file, w.db, table))
+		mustExec(t, db, fmt.Sprintf("LOAD DATA LOCAL INFILE '%s' INTO TABLE %s.%s FIELDS TERMINATED BY ',' OPTIONALLY "+
+			"ENCLOSED BY '\"'",
+			file, w.db, table))
 		mysql.DeregisterLocalFile(file)
 	}
 }
 
-// run runs transactions until ctx ends, by turns on each server. One that is dead refuses them.
+// run runs transactions on each server in rotation until ctx ends. Errors from a killed server are ignored.
 func (w *tpcc) run(ctx context.Context) {
 	for i := 0; ctx.Err() == nil; i++ {
 		_ = w.command(ctx, w.servers[i%len(w.servers)], "run", "--ignore-error", "--silence", "--time", "5s").Run()
@@ -103,7 +106,7 @@ func (w *tpcc) run(ctx context.Context) {
 	}
 }
 
-// orders counts the orders so far; 0: no server answers.
+// orders returns the number of orders so far, or 0 if no server responds.
 func (w *tpcc) orders() (n int) {
 	for _, db := range w.connections {
 		if err := db.QueryRow("SELECT SUM(d_next_o_id) FROM " + w.db + ".district").Scan(&n); err == nil {
@@ -113,13 +116,13 @@ func (w *tpcc) orders() (n int) {
 	return 0
 }
 
-// ordersBetween is how many orders there are between two faults.
+// ordersBetween is the number of new orders between two faults.
 const ordersBetween = 50
 
-// tpccPatience is for machines that have a lot else to do: a warehouse has half a million rows.
+// tpccPatience allows for busy machines: a warehouse has half a million rows.
 const tpccPatience = 5 * patience
 
-func (w *tpcc) getOn(t *testing.T) {
+func (w *tpcc) awaitProgress(t *testing.T) {
 	want := 0
 	require.Eventually(t, func() bool {
 		now := w.orders()
@@ -127,39 +130,41 @@ func (w *tpcc) getOn(t *testing.T) {
 			want = now + ordersBetween
 		}
 		return want > 0 && now >= want
-	}, tpccPatience, 100*time.Millisecond, "TPC-C stands still in "+w.db)
+	}, tpccPatience, 100*time.Millisecond, "TPC-C makes no progress in "+w.db)
 }
 
 // requireSameTables waits until all tables of a database have the same rows at a source and its replica.
 func requireSameTables(t *testing.T, name string, source, replica *sql.DB) {
 	t.Helper()
-	want, err := sumsOf(source, name)
+	want, err := tableChecksums(source, name)
 	require.NoError(t, err)
 	require.Len(t, want, 9)
 	t.Log(name, want)
-	end, err := lastOf(source, name)
+	end, err := progressMarker(source, name)
 	require.NoError(t, err)
 	var got []string
 	if !assert.Eventually(t, func() bool {
-		if last, err := lastOf(replica, name); err != nil || last != end {
+		if last, err := progressMarker(replica, name); err != nil || last != end {
 			return false
 		}
-		got, err = sumsOf(replica, name)
+		got, err = tableChecksums(replica, name)
 		return err == nil && assert.ObjectsAreEqual(want, got)
 	}, tpccPatience, time.Second) {
-		require.Equal(t, want, got, "%v\n%s", err, strings.Join(lines(t, replica, "SHOW REPLICA STATUS"), "\n"))
+		require.Equal(t, want, got, "%v\n%s", err, strings.Join(queryRows(t, replica, "SHOW REPLICA STATUS"), "\n"))
 	}
 }
 
-// lastOf is different before the last transactions have come; it costs little.
-func lastOf(db *sql.DB, name string) (last string, err error) {
-	err = db.QueryRow(fmt.Sprintf("SELECT CONCAT_WS(' ', (SELECT SUM(d_next_o_id) FROM %[1]s.district), (SELECT COUNT(*) FROM %[1]s.history), (SELECT COUNT(*) FROM %[1]s.stock))", name)).Scan(&last)
+// progressMarker returns a cheap value that differs between source and replica until the last transactions have been applied.
+func progressMarker(db *sql.DB, name string) (last string, err error) {
+	err = db.QueryRow(fmt.Sprintf("SELECT CONCAT_WS(' ', (SELECT SUM(d_next_o_id) FROM %[1]s.district), "+
+		"(SELECT COUNT(*) FROM %[1]s.history), (SELECT COUNT(*) FROM %[1]s.stock))", name)).Scan(&last)
 	return last, err
 }
 
-// sumsOf gives the number of rows of each table, and a sum that depends on all their values but not on their order.
-func sumsOf(db *sql.DB, name string) (sums []string, err error) {
-	rows, err := db.Query("SELECT table_name, GROUP_CONCAT(CONCAT('IFNULL(`', column_name, '`, ''NULL'')') ORDER BY ordinal_position) FROM information_schema.columns "+
+// tableChecksums returns the row count and an order-independent checksum of each table.
+func tableChecksums(db *sql.DB, name string) (sums []string, err error) {
+	rows, err := db.Query("SELECT table_name, GROUP_CONCAT(CONCAT('IFNULL(`', column_name, '`, ''NULL'')') "+
+		"ORDER BY ordinal_position) FROM information_schema.columns "+
 		"WHERE table_schema = ? GROUP BY table_name", name)
 	if err != nil {
 		return nil, err
@@ -170,11 +175,12 @@ func sumsOf(db *sql.DB, name string) (sums []string, err error) {
 		if err := rows.Scan(&table, &columns); err != nil {
 			return nil, err
 		}
-		if err := db.QueryRow("SELECT CONCAT(COUNT(*), ' ', SUM(CRC32(CONCAT_WS('|', " + columns + ")))) FROM " + name + "." + table).Scan(&sum); err != nil {
+		query := "SELECT CONCAT(COUNT(*), ' ', SUM(CRC32(CONCAT_WS('|', " + columns + ")))) FROM " + name + "." + table
+		if err := db.QueryRow(query).Scan(&sum); err != nil {
 			return nil, err
 		}
 		sums = append(sums, table+" "+sum)
 	}
-	slices.Sort(sums) // by bytes: servers differ in how they order names
+	slices.Sort(sums) // bytewise, because servers collate names differently
 	return sums, errors.Join(rows.Err(), rows.Close())
 }

@@ -13,32 +13,32 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// changed collects the rows that a canal reports, up to a number of them.
-type changed struct {
+// rowCollector sends the rows that a canal reports to a channel.
+type rowCollector struct {
 	canal.DummyEventHandler
 	rows chan string
 }
 
-func (c *changed) OnRow(e *canal.RowsEvent) error {
+func (c *rowCollector) OnRow(e *canal.RowsEvent) error {
 	for _, row := range e.Rows {
 		c.rows <- fmt.Sprintf("%s %s.%s %v", e.Action, e.Table.Schema, e.Table.Name, row)
 	}
 	return nil
 }
 
-// TestCanal follows the log with go-mysql's canal: first by position, then by GTIDs from where the first one stopped.
+// TestCanal reads the binary log with go-mysql's canal: first by position, then by GTID from where the first reader stopped.
 func TestCanal(t *testing.T) {
-	l := startLogged(t)
+	l := startBinlogFixture(t)
 	l.define("test", "CREATE TABLE t (id INT UNSIGNED PRIMARY KEY, name VARCHAR(10), doc JSON)")
 	l.insert("t", datum.NewUint64(4_000_000_000), datum.NewString("ä"), datum.Datum{})
-	l.settle()
+	l.resolve()
 	follow := func(run func(*canal.Canal) error, want string) {
 		cfg := canal.NewDefaultConfig()
 		cfg.Addr, cfg.User, cfg.Password, cfg.Logger = l.Gateway.Addr().String(), "root", "", slog.New(slog.DiscardHandler)
 		cfg.Dump.ExecutionPath = ""
 		c, err := canal.NewCanal(cfg)
 		require.NoError(t, err)
-		got := &changed{rows: make(chan string, 10)}
+		got := &rowCollector{rows: make(chan string, 10)}
 		c.SetEventHandler(got)
 		ended := make(chan error, 1)
 		go func() { ended <- run(c) }()
@@ -50,7 +50,8 @@ func TestCanal(t *testing.T) {
 		}
 		c.Close()
 	}
-	follow(func(c *canal.Canal) error { return c.RunFrom(mysql.Position{Name: "binlog.000001", Pos: 4}) }, "insert test.t [4000000000 ä <nil>]")
+	follow(func(c *canal.Canal) error { return c.RunFrom(mysql.Position{Name: "binlog.000001", Pos: 4}) },
+		"insert test.t [4000000000 ä <nil>]")
 
 	doc, err := value.ParseJSON([]byte(`{"a":[1,"x"]}`))
 	require.NoError(t, err)

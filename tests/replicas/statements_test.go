@@ -1,4 +1,4 @@
-// Package replicas has readers of the binary log: replicas, and libraries that follow one.
+// Package replicas tests the binary log from the side of its readers: replicas and change-data-capture libraries.
 package replicas
 
 import (
@@ -22,35 +22,35 @@ var logID = [16]byte{0xa, 1, 2, 3, 4}
 
 const gtidPrefix = "0a010203-0400-0000-0000-000000000000:"
 
-// logged is a cluster whose log the test writes.
-type logged struct {
+// binlogFixture is a cluster whose binary log is written by the test.
+type binlogFixture struct {
 	*testcluster.Cluster
 	t   *testing.T
 	log *changestest.Log
 }
 
-func startLogged(t *testing.T) *logged {
+func startBinlogFixture(t *testing.T) *binlogFixture {
 	log := changestest.New(logID, &binlog.Writer{Source: binlog.Source{UUID: logID}})
-	l := &logged{testcluster.Start(t, testcluster.Options{Changes: log}), t, log}
+	l := &binlogFixture{testcluster.Start(t, testcluster.Options{Changes: log}), t, log}
 	l.DB.SetMaxOpenConns(1)
 	return l
 }
 
-// define changes the schema, and logs it.
-func (l *logged) define(db, text string) {
+// define runs a DDL statement and logs it.
+func (l *binlogFixture) define(db, text string) {
 	l.exec("USE " + db)
 	l.exec(text)
 	l.append(changes.Transaction{Statement: &changes.Statement{DB: db, Text: text}})
 }
 
-// insert logs a row that is inserted into a table.
-func (l *logged) insert(table string, row ...datum.Datum) {
+// insert logs the insertion of a row.
+func (l *binlogFixture) insert(table string, row ...datum.Datum) {
 	t, err := l.Gateway.Catalog().Current().Table("test", table)
 	require.NoError(l.t, err)
 	l.append(changes.Transaction{Rows: changestest.Rows(changes.Row{Table: t, After: row})})
 }
 
-func (l *logged) append(t changes.Transaction) {
+func (l *binlogFixture) append(t changes.Transaction) {
 	var err error
 	t.CommitTS, err = l.Client.TS(l.t.Context())
 	require.NoError(l.t, err)
@@ -58,16 +58,16 @@ func (l *logged) append(t changes.Transaction) {
 	require.NoError(l.t, err)
 }
 
-// settle says that the log has all that was committed before a while from now.
-func (l *logged) settle() { l.log.Resolve(tso.At(time.Now().Add(time.Hour))) }
+// resolve advances the log's resolved timestamp to one hour from now.
+func (l *binlogFixture) resolve() { l.log.Resolve(tso.At(time.Now().Add(time.Hour))) }
 
-func (l *logged) exec(text string) {
+func (l *binlogFixture) exec(text string) {
 	l.t.Helper()
 	_, err := l.DB.Exec(text)
 	require.NoError(l.t, err, text)
 }
 
-// rows answers a query with a line for each row.
+// rows returns the result of a query, one line per row.
 func rows(t *testing.T, db interface {
 	Query(string, ...any) (*sql.Rows, error)
 }, query string,
@@ -95,12 +95,12 @@ func rows(t *testing.T, db interface {
 	return strings.Join(out, "\n")
 }
 
-// TestStatements has the statements and variables about the log.
+// TestStatements checks the SQL statements and variables that concern the binary log.
 func TestStatements(t *testing.T) {
-	l := startLogged(t)
+	l := startBinlogFixture(t)
 	l.define("test", "CREATE TABLE t (id INT PRIMARY KEY)")
 	l.insert("t", datum.NewInt64(1))
-	l.settle()
+	l.resolve()
 	ask := func(query string) string { return rows(t, l.DB, query) }
 
 	status := ask("SHOW BINARY LOG STATUS")
@@ -108,14 +108,15 @@ func TestStatements(t *testing.T) {
 	require.Equal(t, status, ask("SHOW MASTER STATUS"))
 	require.Equal(t, gtidPrefix+"1-2|", ask("SELECT @@GLOBAL.gtid_executed, @@gtid_purged"))
 	require.Equal(t, "1|ON|ROW|FULL|FULL|CRC32|"+strings.TrimSuffix(gtidPrefix, ":"),
-		ask("SELECT @@log_bin, @@gtid_mode, @@binlog_format, @@binlog_row_image, @@binlog_row_metadata, @@binlog_checksum, @@server_uuid"))
+		ask("SELECT @@log_bin, @@gtid_mode, @@binlog_format, @@binlog_row_image, @@binlog_row_metadata, @@binlog_checksum, "+
+			"@@server_uuid"))
 
-	// What a copy of a snapshot needs is the place that belongs to the snapshot.
+	// Inside a consistent snapshot, the reported log position is that of the snapshot. Dump tools rely on it.
 	l.exec("FLUSH TABLES WITH READ LOCK")
 	l.exec("START TRANSACTION WITH CONSISTENT SNAPSHOT")
 	l.exec("UNLOCK TABLES")
 	l.insert("t", datum.NewInt64(2))
-	l.settle()
+	l.resolve()
 	require.Equal(t, status, ask("SHOW MASTER STATUS"))
 	require.Equal(t, gtidPrefix+"1-2", ask("SELECT @@gtid_executed"))
 	l.exec("COMMIT")
@@ -123,7 +124,7 @@ func TestStatements(t *testing.T) {
 
 	l.exec("FLUSH BINARY LOGS")
 	l.insert("t", datum.NewInt64(3))
-	l.settle()
+	l.resolve()
 	require.Regexp(t, `^binlog\.000001\|\d+\|No\nbinlog\.000002\|\d+\|No$`, ask("SHOW BINARY LOGS"))
 	events := ask("SHOW BINLOG EVENTS IN 'binlog.000002' FROM 4 LIMIT 2, 2")
 	require.Contains(t, events, "|Gtid|")
@@ -145,10 +146,10 @@ func TestStatements(t *testing.T) {
 	l.exec("PURGE BINARY LOGS BEFORE NOW()")
 }
 
-// TestPrivileges: readers need REPLICATION SLAVE, and those who ask for the position REPLICATION CLIENT.
+// TestPrivileges checks that reading the log requires REPLICATION SLAVE, and querying its position REPLICATION CLIENT.
 func TestPrivileges(t *testing.T) {
-	l := startLogged(t)
-	l.settle()
+	l := startBinlogFixture(t)
+	l.resolve()
 	l.exec("CREATE USER reader")
 	db, err := sql.Open("mysql", fmt.Sprintf("reader@tcp(%s)/", l.Gateway.Addr()))
 	require.NoError(t, err)

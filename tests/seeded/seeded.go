@@ -1,5 +1,5 @@
-// Package seeded has the property tests of a package that imports it draw the same cases in each run, so that a change fails
-// for what it changes. With -rapid.seed=0 they draw others; `make explore` does that at length.
+// Package seeded fixes the seed of the property tests in any package that imports it, so that failures are reproducible and caused
+// by the change under test. -rapid.seed=0 selects a random seed; `make explore` runs many such cases.
 package seeded
 
 import (

@@ -12,7 +12,7 @@ import (
 
 const families = 3
 
-// family changes one of the families, whose children must never be without their parent: that is what kvclient.Reference is for.
+// family changes a random parent key or its children. kvclient.Reference must ensure that no child exists without its parent.
 func (wl *workload) family(cl *client, rng *rand.Rand) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
@@ -33,12 +33,12 @@ func (wl *workload) family(cl *client, rng *rand.Rand) {
 	}
 }
 
-// orphanError says that a snapshot shows a child without its parent.
+// orphanError reports a child without its parent in a snapshot.
 type orphanError struct{ child string }
 
 func (e *orphanError) Error() string { return e.child + " has no parent" }
 
-// changeFamily adds the parent, or a child to it, or removes it with all children that the transaction sees.
+// changeFamily inserts the parent, adds a child, or deletes the parent with all children that the transaction sees.
 func changeFamily(ctx context.Context, txn *kvclient.Txn, i int, rng *rand.Rand) error {
 	parent, children := fmt.Appendf(nil, "parent%02d", i), fmt.Appendf(nil, "child%02d/", i)
 	there, err := txn.Get(ctx, parent)

@@ -23,20 +23,20 @@ import (
 	"github.com/scree-db/scree/tests/listappend"
 )
 
-// TestSeedsLog runs seeds in which gateways write the log of changes while clients write rows, and die like them. The log has every committed transaction once, whole and
-// in order, and a reader that has followed it from the beginning has seen the same.
+// TestSeedsLog simulates gateways that write the change log while clients write rows; both crash at random. The log must contain
+// every committed transaction exactly once, complete and in order, and a reader that tails it from the start must see the same.
 func TestSeedsLog(t *testing.T) {
 	defer func(all uint64) { *seeds = all }(*seeds)
-	*seeds = (*seeds + 3) / 4 // they take longer than others
+	*seeds = (*seeds + 3) / 4 // these seeds are slower
 	eachSeed(t, runLog)
 }
 
 const (
-	shared       = 8    // rows that transactions change beside their own
-	ownRows      = 1000 // the transaction n has inserted the row ownRows + n
+	shared       = 8    // number of rows that all transactions contend for
+	ownRows      = 1000 // transaction n inserts row ownRows + n
 	logWriters   = 3
 	gateways     = 2
-	gatewayLives = 400 // requests until a gateway dies, at most
+	gatewayLives = 400 // maximum number of requests before a gateway crashes
 )
 
 func runLog(w *raftsim.World) error {
@@ -44,7 +44,7 @@ func runLog(w *raftsim.World) error {
 	if err != nil {
 		return err
 	}
-	l := &logged{c: c, wl: newWorkload(c)}
+	l := &logSim{c: c, wl: newWorkload(c)}
 	var end context.CancelFunc
 	l.ctx, end = context.WithCancel(context.Background())
 	l.begin()
@@ -53,40 +53,40 @@ func runLog(w *raftsim.World) error {
 	return errors.Join(err, l.wl.quit())
 }
 
-// logged is a cluster with a log, and what clients have written.
-type logged struct {
-	ctx               context.Context // until the end of the run
-	whole             bool            // the first region has had all replicas
+// logSim is a simulated cluster with a change log, and the history of its clients. Only the simulation's tasks access it.
+type logSim struct {
+	ctx               context.Context // canceled at the end of the run
+	replicated        bool            // the first region has been fully replicated
 	c                 *cluster
 	wl                *workload
-	history           []*logTxn // by their numbers
-	on                bool      // there is a log
-	read              []changed // what the follower has
-	follows           *client
+	history           []*logTxn  // indexed by transaction number - 1
+	started           bool       // the log has been started
+	read              []logEntry // entries that the follower has read
+	follower          *client
 	checking, checked bool
 }
 
-// logTxn is a transaction that changes rows of the table. Each sets its number, so that no two write the same.
+// logTxn is a client transaction. It writes its own number into the rows that it changes, so every write is unique.
 type logTxn struct {
 	begin, end int // in ticks of the workload's clock
 	status     listappend.Status
-	rows       map[int64]int64 // number by row; 0: deleted
+	rows       map[int64]int64 // written value by row ID; 0 means deleted
 }
 
-// changed is a transaction of the log.
-type changed struct {
+// logEntry is a transaction as read from the log.
+type logEntry struct {
 	seq    uint64
 	before map[int64]int64
 	after  map[int64]int64
 }
 
-func (l *logged) begin() {
-	l.follows = l.wl.client("follower", nil, -1)
+func (l *logSim) begin() {
+	l.follower = l.wl.client("follower", nil, -1)
 	l.wl.task(func() {
-		l.c.w.Fail(l.open(l.follows).Start(context.Background()))
-		l.on = true
+		l.c.w.Fail(l.open(l.follower).Start(context.Background()))
+		l.started = true
 	})
-	on := func() bool { return l.on }
+	on := func() bool { return l.started }
 	for id := range logWriters {
 		rng := l.c.w.Fork()
 		l.wl.task(func() {
@@ -109,11 +109,11 @@ func (l *logged) begin() {
 	l.c.w.Every(func() time.Duration { return time.Duration(rng.Int64N(int64(3 * time.Second))) }, func() { l.split(rng) })
 }
 
-// split has a region split between rows, or in the log.
-func (l *logged) split(rng *rand.Rand) {
+// split splits a region at a key of the table or of the log.
+func (l *logSim) split(rng *rand.Rand) {
 	led := l.c.Led()
-	l.whole = l.whole || len(led) == 1 && len(led[0].Region.Peers) == l.c.replicas
-	if !l.whole || len(led) == 0 || len(led) >= l.c.regions || l.wl.stop {
+	l.replicated = l.replicated || len(led) == 1 && len(led[0].Region.Peers) == l.c.replicas
+	if !l.replicated || len(led) == 0 || len(led) >= l.c.regions || l.wl.stop {
 		return
 	}
 	key := rowKey(rng.Int64N(shared))
@@ -132,8 +132,8 @@ func (l *logged) split(rng *rand.Rand) {
 	})
 }
 
-// gateway runs the log's writer of one gateway after the other. Those that die leave everything as it is.
-func (l *logged) gateway(id int, rng *rand.Rand) {
+// gateway runs the log writer in successive incarnations of a gateway. A crashed incarnation does not clean up.
+func (l *logSim) gateway(id int, rng *rand.Rand) {
 	for life := 0; !l.checked && l.ctx.Err() == nil; life++ {
 		left := rng.IntN(gatewayLives)
 		if l.wl.stop {
@@ -150,16 +150,16 @@ func (l *logged) gateway(id int, rng *rand.Rand) {
 	}
 }
 
-func (l *logged) open(cl *client) *changes.Store {
+func (l *logSim) open(cl *client) *changes.Store {
 	return changes.Open(changes.Options{
 		ID: cl.name, Client: cl.Client, Sizer: rowSizer{}, Logger: quiet,
 		Schema:   func(context.Context, uint64) (*schema.Snapshot, error) { return logSchema(), nil },
-		Barrier:  func(context.Context, uint64) error { return nil }, // nothing is collected
+		Barrier:  func(context.Context, uint64) error { return nil }, // the simulation has no garbage collection
 		Settings: func() changes.Settings { return changes.Settings{FileBytes: 100} },
 	})
 }
 
-// rowSizer has each row take one byte.
+// rowSizer counts one byte per row.
 type rowSizer struct{}
 
 func (rowSizer) Header() uint64 { return 4 }
@@ -176,11 +176,12 @@ func (rowSizer) Size(ctx context.Context, t *changes.Transaction) (n uint64, err
 
 const logTable = 100
 
-// logSchema has the table t (id BIGINT PRIMARY KEY, n BIGINT).
+// logSchema returns a schema with the table t (id BIGINT PRIMARY KEY, n BIGINT).
 func logSchema() *schema.Snapshot {
 	t := &schema.Table{ID: logTable, DBID: 1, DB: "log", Name: "t"}
 	for i, name := range []string{"id", "n"} {
-		t.Columns = append(t.Columns, &schema.Column{ID: int64(i + 1), Name: name, Offset: i, Type: &tipb.FieldType{Tp: column.TypeLongLong, Flag: column.FlagNotNull}})
+		t.Columns = append(t.Columns, &schema.Column{ID: int64(i + 1), Name: name, Offset: i,
+			Type: &tipb.FieldType{Tp: column.TypeLongLong, Flag: column.FlagNotNull}})
 	}
 	s := schema.NewSnapshot()
 	s.PutDatabase(&schema.Database{ID: 1, Name: "log"})
@@ -199,7 +200,7 @@ func rowValue(n int64) ([]byte, error) {
 	return e.Encode(nil)
 }
 
-func (l *logged) write(id int, rng *rand.Rand) {
+func (l *logSim) write(id int, rng *rand.Rand) {
 	var cl *client
 	for life := 0; !l.wl.stop; {
 		if cl == nil || cl.dead {
@@ -217,8 +218,8 @@ func (l *logged) write(id int, rng *rand.Rand) {
 	}
 }
 
-// change runs a transaction that inserts a row of its own, and changes some that all share.
-func (l *logged) change(cl *client, rng *rand.Rand, n int64, out *logTxn) error {
+// change runs a transaction that inserts its own row and changes some shared rows.
+func (l *logSim) change(cl *client, rng *rand.Rand, n int64, out *logTxn) error {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	txn, pessimistic, err := begin(ctx, cl, rng)
@@ -254,15 +255,15 @@ func (l *logged) change(cl *client, rng *rand.Rand, n int64, out *logTxn) error 
 	return err
 }
 
-// follow reads the log as it grows.
-func (l *logged) follow() {
+// follow tails the log.
+func (l *logSim) follow() {
 	ctx := l.ctx
-	log := l.open(l.follows)
+	log := l.open(l.follower)
 	for next := uint64(0); !l.checked && l.ctx.Err() == nil; {
 		r, err := l.reader(ctx, log, next)
 		for err == nil && !l.checked {
 			var t *changes.Transaction
-			var c changed
+			var c logEntry
 			if t, err = r.Next(ctx); err == nil {
 				c, err = decode(ctx, t)
 			}
@@ -270,15 +271,15 @@ func (l *logged) follow() {
 				l.read, next = append(l.read, c), t.Seq+1
 			}
 		}
-		l.c.w.Note("follower: goes on with %d after %v", next, err)
-		if l.follows.sleep(ctx, time.Second) != nil {
+		l.c.w.Note("follower: resumes at %d after %v", next, err)
+		if l.follower.sleep(ctx, time.Second) != nil {
 			return
 		}
 	}
 }
 
-// reader begins with a transaction, or with the oldest for 0.
-func (l *logged) reader(ctx context.Context, log *changes.Store, next uint64) (changes.Reader, error) {
+// reader returns a reader that starts at sequence number next, or at the oldest transaction if next is 0.
+func (l *logSim) reader(ctx context.Context, log *changes.Store, next uint64) (changes.Reader, error) {
 	if next == 0 {
 		files, err := log.Files(ctx)
 		if err != nil {
@@ -289,8 +290,8 @@ func (l *logged) reader(ctx context.Context, log *changes.Store, next uint64) (c
 	return log.Read(ctx, next)
 }
 
-func decode(ctx context.Context, t *changes.Transaction) (changed, error) {
-	c := changed{seq: t.Seq, before: map[int64]int64{}, after: map[int64]int64{}}
+func decode(ctx context.Context, t *changes.Transaction) (logEntry, error) {
+	c := logEntry{seq: t.Seq, before: map[int64]int64{}, after: map[int64]int64{}}
 	for r, err := range t.Rows(ctx) {
 		if err != nil {
 			return c, err

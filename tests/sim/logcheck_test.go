@@ -16,8 +16,8 @@ import (
 
 var errNotChecked = errors.New("the log is not checked yet")
 
-// finished has the log checked when the writers are done, and tells whether it is.
-func (l *logged) finished() error {
+// finished starts the check of the log once the writers are done. It returns nil after the check has passed.
+func (l *logSim) finished() error {
 	if l.checked {
 		return nil
 	}
@@ -32,12 +32,12 @@ func (l *logged) finished() error {
 	return errNotChecked
 }
 
-// check reads the whole log, and holds it against what the clients know, the rows that there are, and what the follower has read.
-func (l *logged) check(ctx context.Context) error {
+// check compares the whole log with the clients' history, the table's rows, and the entries that the follower has read.
+func (l *logSim) check(ctx context.Context) error {
 	cl := l.wl.client("check", nil, -1)
 	log := l.open(cl)
 	state, err := log.State(ctx)
-	for err != nil { // no gateway writes it at the moment
+	for err != nil { // no gateway is writing the log at the moment
 		if err := cl.sleep(ctx, time.Second); err != nil {
 			return err
 		}
@@ -47,7 +47,7 @@ func (l *logged) check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var all []changed
+	var all []logEntry
 	for next := state.Oldest; next < state.Next; next++ {
 		t, err := r.Next(ctx)
 		if err != nil {
@@ -58,7 +58,7 @@ func (l *logged) check(ctx context.Context) error {
 			return err
 		}
 		if c.seq != next {
-			return fmt.Errorf("transaction %d of the log comes in the place of %d", c.seq, next)
+			return fmt.Errorf("log entry has sequence number %d, want %d", c.seq, next)
 		}
 		all = append(all, c)
 	}
@@ -75,44 +75,45 @@ func (l *logged) check(ctx context.Context) error {
 		}
 	}
 	if !reflect.DeepEqual(l.read, all) {
-		return errors.New("the follower has read another log than there is")
+		return errors.New("the follower's entries differ from the log")
 	}
 	l.c.w.Note("the log has %d transactions in %d files", len(all), state.End.File)
 	return nil
 }
 
-// replay applies the log, and returns the rows that this makes. Each transaction has to be one of the clients', and to find the rows as it says.
-func (l *logged) replay(log []changed) (rows map[int64]int64, err error) {
+// replay applies the log and returns the resulting rows. Each entry must match a client transaction, and its before-images must
+// match the rows so far.
+func (l *logSim) replay(log []logEntry) (rows map[int64]int64, err error) {
 	rows = map[int64]int64{}
 	seen, latest := map[int64]bool{}, 0
 	for _, c := range log {
 		n := int64(0)
 		for _, n = range c.after {
-			break // they are all the same
+			break // all values are the transaction's number
 		}
 		if n < 1 || n > int64(len(l.history)) || seen[n] {
-			return nil, fmt.Errorf("transaction %d of the log, %v, is of nobody, or there twice", c.seq, c)
+			return nil, fmt.Errorf("log entry %d (%v) is duplicated or matches no client transaction", c.seq, c)
 		}
 		seen[n] = true
 		t := l.history[n-1]
 		if err := t.apply(c, rows); err != nil {
-			return nil, fmt.Errorf("transaction %d of the log, number %d of the clients: %w", c.seq, n, err)
+			return nil, fmt.Errorf("log entry %d (client transaction %d): %w", c.seq, n, err)
 		}
 		if t.status == listappend.Committed && t.end < latest {
-			return nil, fmt.Errorf("transaction %d of the log, number %d of the clients, was committed before one that the log has earlier had begun", c.seq, n)
+			return nil, fmt.Errorf("log entry %d (client transaction %d) committed before an earlier entry began", c.seq, n)
 		}
 		latest = max(latest, t.begin)
 	}
 	for i, t := range l.history {
 		if t.status == listappend.Committed && !seen[int64(i+1)] {
-			return nil, fmt.Errorf("the log does not have transaction %d of the clients, %v", i+1, t.rows)
+			return nil, fmt.Errorf("client transaction %d (%v) is missing from the log", i+1, t.rows)
 		}
 	}
 	return rows, nil
 }
 
-// apply changes rows as the log says, if that is what the transaction did.
-func (t *logTxn) apply(c changed, rows map[int64]int64) error {
+// apply checks that a log entry matches the transaction, and applies it to rows.
+func (t *logTxn) apply(c logEntry, rows map[int64]int64) error {
 	if t.status == listappend.Aborted {
 		return errors.New("it was rolled back")
 	}
@@ -126,7 +127,7 @@ func (t *logTxn) apply(c changed, rows map[int64]int64) error {
 		}
 	}
 	if !maps.Equal(before, c.before) || !maps.Equal(after, c.after) {
-		return fmt.Errorf("the log has %v and %v, which should be %v and %v", c.before, c.after, before, after)
+		return fmt.Errorf("before and after images are %v and %v, want %v and %v", c.before, c.after, before, after)
 	}
 	for id := range before {
 		delete(rows, id)
@@ -135,8 +136,8 @@ func (t *logTxn) apply(c changed, rows map[int64]int64) error {
 	return nil
 }
 
-// compare holds rows against those of the table.
-func (l *logged) compare(ctx context.Context, cl *client, rows map[int64]int64) error {
+// compare checks that the table contains the given rows.
+func (l *logSim) compare(ctx context.Context, cl *client, rows map[int64]int64) error {
 	ts, err := cl.TS(ctx)
 	if err != nil {
 		return err
@@ -165,7 +166,7 @@ func (l *logged) compare(ctx context.Context, cl *client, rows map[int64]int64) 
 		}
 	}
 	if !maps.Equal(found, rows) {
-		return fmt.Errorf("the log makes the rows %v, of which the table has %v", rows, found)
+		return fmt.Errorf("replaying the log yields rows %v, of which the table has %v", rows, found)
 	}
 	return nil
 }

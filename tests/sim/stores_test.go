@@ -11,14 +11,14 @@ import (
 	"github.com/scree-db/scree/raftstore/raftsim"
 )
 
-// TestStores runs seeds in which stores join and leave, fill up, and die for a moment or for longer than is waited for, while the same
-// clients write. Nothing gets lost, and soon after the last change the stores that are to stay have the same number of replicas.
+// TestStores simulates stores that join, leave and crash, briefly or for longer than the down-store timeout, while clients write.
+// No data may be lost, and soon after the last change the replicas must be balanced across the remaining stores.
 func TestStores(t *testing.T) {
 	eachSeed(t, runStores)
 }
 
 const (
-	stores     = 7 // of which three are there at the beginning
+	stores     = 7 // three of them are members at the start
 	storeDown  = 8 * time.Second
 	evenWithin = 2 * time.Minute
 )
@@ -28,14 +28,14 @@ func runStores(w *raftsim.World) error {
 	if err != nil {
 		return err
 	}
-	return runChaos(c, c.changeStores(), c.uneven)
+	return runChaos(c, c.changeStores(), c.checkBalance)
 }
 
-// changeStores has stores come and go until the end is called.
+// changeStores adds, removes and crashes stores at random until end is called.
 func (c *cluster) changeStores() (end func()) {
 	over := false
 	rng := c.w.Fork()
-	acts := []func(id uint64){c.join, c.join, c.leave, c.leave, c.stay, c.die, c.die}
+	acts := []func(id uint64){c.join, c.join, c.leave, c.leave, c.stay, c.crash, c.crash}
 	c.w.Every(func() time.Duration { return time.Duration(rng.Int64N(int64(3 * time.Second))) }, func() {
 		if over || c.silent {
 			return
@@ -45,7 +45,7 @@ func (c *cluster) changeStores() (end func()) {
 	return func() { over = true }
 }
 
-// join has the next store join, if there is one left.
+// join adds the next store, if any is left.
 func (c *cluster) join(uint64) {
 	if id := uint64(len(c.joined) + 1); id <= stores {
 		c.w.Note("store %d: joins", id)
@@ -54,30 +54,30 @@ func (c *cluster) join(uint64) {
 	}
 }
 
-// leave has a store removed, unless too few would be left.
+// leave starts removing a store, unless too few would remain.
 func (c *cluster) leave(id uint64) {
 	c.w.Note("store %d: leaves: %v", id, c.pd.RemoveStore(context.Background(), id))
 }
 
-// stay takes that back, unless the store is out.
+// stay cancels the removal of a store, unless it is already a tombstone.
 func (c *cluster) stay(id uint64) {
 	c.w.Note("store %d: stays: %v", id, c.pd.KeepStore(context.Background(), id))
 }
 
-// die has a store lose its power, perhaps for so long that its replicas are replaced.
-func (c *cluster) die(id uint64) {
+// crash powers a store off, possibly for so long that its replicas are replaced.
+func (c *cluster) crash(id uint64) {
 	if m := c.Machines()[id-1]; m.Up() {
 		m.CrashFor(time.Duration(c.w.Rand().Int64N(int64(2 * storeDown))))
 	}
 }
 
-// uneven tells what is wrong with the places of replicas: nil if each region has all, on stores that are to stay, and those have the same
-// number, give or take one.
-func (c *cluster) uneven() error {
+// checkBalance returns nil if every region is fully replicated on stores that are up, and the replica counts of those stores differ
+// by at most two.
+func (c *cluster) checkBalance() error {
 	held := map[uint64]int{}
 	for _, r := range c.Led() {
 		if len(r.Region.Peers) != c.replicas {
-			return fmt.Errorf("region %v has not %d replicas", r.Region, c.replicas)
+			return fmt.Errorf("region %v does not have %d replicas", r.Region, c.replicas)
 		}
 		for _, p := range r.Region.Peers {
 			held[p.StoreId]++
@@ -96,7 +96,7 @@ func (c *cluster) uneven() error {
 			return fmt.Errorf("store %d is still leaving with %d replicas", s.Id, n)
 		default:
 			if n > 0 {
-				return fmt.Errorf("store %d is out, but has %d replicas", s.Id, n)
+				return fmt.Errorf("store %d is a tombstone but has %d replicas", s.Id, n)
 			}
 		}
 	}

@@ -114,7 +114,7 @@ func (wl *workload) writer(id int, rng *rand.Rand) {
 		case 1:
 			wl.family(cl, rng)
 		case 2:
-			wl.duty(cl, rng)
+			wl.onCall(cl, rng)
 		default:
 			wl.append(cl, rng)
 		}

@@ -21,8 +21,8 @@ import (
 
 var alterTables = flag.Int("altered", 30, "how many random tables TestAlter changes")
 
-// TestAlter makes random tables, and changes them by random ALTER TABLEs. Each has the outcome that inserting the rows into a table of the new
-// form has. With -judge, another server runs the same, and rows, columns and errors are compared with its own.
+// TestAlter applies random ALTER TABLE statements to random tables and checks the indexes after each. With -judge, a reference
+// server runs the same statements, and rows, columns and errors must match.
 func TestAlter(t *testing.T) {
 	cluster := testcluster.Start(t, testcluster.Options{})
 	for i := range *alterTables {
@@ -41,7 +41,8 @@ func connectAltered(t *testing.T, db *sql.DB) *sql.Conn {
 	conn, err := db.Conn(t.Context())
 	require.NoError(t, err)
 	t.Cleanup(func() { conn.Close() })
-	for _, stmt := range []string{"DROP DATABASE IF EXISTS altered", "CREATE DATABASE altered DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin", "USE altered"} {
+	for _, stmt := range []string{"DROP DATABASE IF EXISTS altered",
+		"CREATE DATABASE altered DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin", "USE altered"} {
 		_, err := conn.ExecContext(t.Context(), stmt)
 		require.NoError(t, err)
 	}
@@ -53,15 +54,18 @@ type alterTest struct {
 	r               *rand.Rand
 	ours, reference *sql.Conn
 	columns         []string
-	last            int // number of the last column that was added
+	last            int // number of the most recently added column
 	log             []string
 }
 
-// Types, and values of which each type takes some as they are, some adjusted, and some not at all.
+// Column types and values. Each type accepts some of the values unchanged, converts some, and rejects others.
 var (
-	alterTypes = strings.Split(`tinyint|smallint unsigned|int|bigint|bigint unsigned|decimal(5,2)|decimal(12,4)|double|char(4)|varchar(3)|varchar(20)|`+
-		`varchar(20) collate utf8mb4_general_ci|text|varbinary(12)|date|datetime|datetime(3)|timestamp null|time|year|enum('a','b','12')|enum('12','a','x')|set('a','b')`, "|")
-	alterValues = strings.Split(`NULL|NULL|0|1|7|12|-5|300|70000|5000000000|1.5|2.345|''|'a'|'b'|'A'|'abc'|'12'|' 7 '|'1.5x'|'2020-01-02'|'2020-01-02 03:04:05.678'|`+
+	alterTypes = strings.Split(`tinyint|smallint unsigned|int|bigint|bigint unsigned|decimal(5,2)|decimal(12,4)|double|char(4)|`+
+		`varchar(3)|varchar(20)|`+
+		`varchar(20) collate utf8mb4_general_ci|text|varbinary(12)|date|datetime|datetime(3)|timestamp null|time|year|`+
+		`enum('a','b','12')|enum('12','a','x')|set('a','b')`, "|")
+	alterValues = strings.Split(`NULL|NULL|0|1|7|12|-5|300|70000|5000000000|1.5|2.345|''|'a'|'b'|'A'|'abc'|'12'|' 7 '|'1.5x'|`+
+		`'2020-01-02'|'2020-01-02 03:04:05.678'|`+
 		`'10:11:12'|'some longer text'|'a '|'x'|2021|20240131`, "|")
 )
 
@@ -90,7 +94,7 @@ func (a *alterTest) run() {
 		a.both("INSERT INTO t VALUES (" + strings.Join(vals, ", ") + ")")
 	}
 	for range 8 {
-		// Not NO_ZERO_DATE: with it MySQL refuses to copy a table for zero dates in columns that stay as they are.
+		// NO_ZERO_DATE is omitted: it makes MySQL refuse to copy a table that has zero dates in unchanged columns.
 		mode := a.pick([]string{"", "STRICT_TRANS_TABLES"})
 		a.both("SET sql_mode = '" + mode + "'")
 		columns := slices.Clone(a.columns)
@@ -100,7 +104,8 @@ func (a *alterTest) run() {
 			clauses[i] = a.clause(columns[i], i)
 		}
 		if a.both("ALTER TABLE t "+strings.Join(clauses, ", ")) == "" {
-			a.columns = slices.DeleteFunc(a.columns, func(name string) bool { return slices.Contains(clauses, "drop column "+name) })
+			a.columns = slices.DeleteFunc(a.columns,
+				func(name string) bool { return slices.Contains(clauses, "drop column "+name) })
 		}
 		if len(a.columns) < 2 {
 			return
@@ -109,8 +114,8 @@ func (a *alterTest) run() {
 	}
 }
 
-// clause is a random one about a column, which may not be there any more.
-func (a *alterTest) clause(col string, place int) string {
+// clause returns a random ALTER TABLE clause for col, which may no longer exist. position is the clause's index in the statement.
+func (a *alterTest) clause(col string, position int) string {
 	null := a.pick([]string{"", "", " not null", " null"})
 	switch a.r.IntN(14) {
 	case 0:
@@ -126,14 +131,17 @@ func (a *alterTest) clause(col string, place int) string {
 	case 5:
 		a.last++
 		name := fmt.Sprintf("n%d", a.last)
-		return "add column " + name + " " + a.pick([]string{"int auto_increment unique", "varchar(5) not null default 'x'", "int", "datetime default '2020-01-01'", "int not null"}) + a.pick([]string{"", " first", " after id"})
+		typ := a.pick([]string{
+			"int auto_increment unique", "varchar(5) not null default 'x'", "int", "datetime default '2020-01-01'", "int not null",
+		})
+		return "add column " + name + " " + typ + a.pick([]string{"", " first", " after id"})
 	case 6:
-		if place > 0 {
-			return "add index (id)" // MySQL chooses the length of a TEXT by the type that it had before the other clause
+		if position > 0 {
+			return "add index (id)" // not CONVERT: MySQL would size a TEXT column by its type before the first clause
 		}
 		return "convert to character set utf8mb4 collate " + a.pick([]string{"utf8mb4_general_ci", "utf8mb4_bin"})
 	case 7:
-		if place == 0 {
+		if position == 0 {
 			return "modify id int not null auto_increment"
 		}
 		fallthrough
@@ -146,7 +154,7 @@ func (a *alterTest) clause(col string, place int) string {
 	}
 }
 
-// both runs a statement here and with the reference, and compares errors.
+// both runs a statement on Scree and on the reference server, compares the errors, and returns Scree's.
 func (a *alterTest) both(stmt string) string {
 	a.Helper()
 	got := a.outcome(a.ours, stmt)
@@ -170,7 +178,8 @@ func (a *alterTest) outcome(conn *sql.Conn, stmt string) string {
 
 var kindOfValue = regexp.MustCompile(`Incorrect \w+ value`)
 
-// comparableError leaves out of an error what servers say differently: the kind of a value that is none, and the first of several duplicates.
+// comparableError removes the parts of an error that differ between servers: the type name in "Incorrect ... value", and which of
+// several duplicates is reported.
 func comparableError(outcome string) string {
 	if strings.HasPrefix(outcome, "1062 ") {
 		return "1062"
@@ -180,7 +189,7 @@ func comparableError(outcome string) string {
 
 var displayWidth = regexp.MustCompile(`(int|year)\(\d+\)`)
 
-// compare checks the table's indexes against its rows, and both against the reference.
+// compare checks the table's indexes against its rows, and its rows and columns against the reference server.
 func (a *alterTest) compare() {
 	a.Helper()
 	for _, query := range []string{"SELECT * FROM t ORDER BY id", "SHOW COLUMNS FROM t"} {

@@ -12,18 +12,20 @@ import (
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
-// TestCheckTableComparesStrings has an index entry give a string with a space at its end that the row does not have. Its key, which lacks such
-// spaces, stays right: only the value tells.
+// TestCheckTableComparesStrings corrupts an index entry so that its restored string has a trailing space that the row lacks. Index
+// keys omit trailing spaces, so only the entry's value reveals the corruption.
 func TestCheckTableComparesStrings(t *testing.T) {
 	ctx := context.Background()
 	cluster := testcluster.Start(t, testcluster.Options{})
 	conn := connect(t, cluster.DB, "CREATE DATABASE script")
-	for _, stmt := range []string{"CREATE TABLE t (id INT PRIMARY KEY, b VARCHAR(9), KEY b (b))", "INSERT INTO t VALUES (1, 'x'), (2, 'y ')", "ADMIN CHECK TABLE t"} {
+	for _, stmt := range []string{"CREATE TABLE t (id INT PRIMARY KEY, b VARCHAR(9), KEY b (b))",
+		"INSERT INTO t VALUES (1, 'x'), (2, 'y ')", "ADMIN CHECK TABLE t"} {
 		_, err := conn.ExecContext(ctx, stmt)
 		require.NoError(t, err, stmt)
 	}
 	var table int64
-	require.NoError(t, conn.QueryRowContext(ctx, "SELECT tidb_table_id FROM information_schema.tables WHERE table_name = 't'").Scan(&table))
+	require.NoError(t, conn.QueryRowContext(ctx,
+		"SELECT tidb_table_id FROM information_schema.tables WHERE table_name = 't'").Scan(&table))
 	txn, err := cluster.Client.Begin(ctx)
 	require.NoError(t, err)
 	entries := txn.Scan(ctx, kvclient.KeyRange{Start: tablekey.IndexPrefix(table, 0), End: tablekey.RecordPrefix(table)}, false)

@@ -17,9 +17,9 @@ import (
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
-// TestComputed makes tables with random generated columns, indexes on them and on expressions, and a CHECK constraint, and changes their
-// rows. A plain table gets the same changes, and queries compute there what the other table has by itself: the answers are the same,
-// whichever index leads to them. With -judge the plain table is another server's.
+// TestComputed runs random DML on tables with random generated columns, indexes on them, expression indexes and a CHECK constraint.
+// A plain table receives the same DML, and queries on it inline the generation expressions. Results must match whichever index is
+// used. With -judge the plain table is on the reference server.
 func TestComputed(t *testing.T) {
 	cluster := testcluster.Start(t, testcluster.Options{})
 	for i := range *keysTables {
@@ -36,7 +36,7 @@ func TestComputed(t *testing.T) {
 	}
 }
 
-// formula is an expression with the type that a generated column of it has. cast, where not empty, makes it that type in a query.
+// formula is a generation expression and its column type. cast, if set, converts the expression to that type in a query.
 type formula struct{ columnType, text, cast string }
 
 var formulas = []formula{
@@ -76,12 +76,12 @@ func (c *computedTest) run() {
 		c.change()
 		c.compare(c.condition())
 	}
-	for i := range c.generated { // all entries of each index
+	for i := range c.generated { // covers all entries of each index
 		c.compare(fmt.Sprintf("(%s IS NULL OR %[1]s IS NOT NULL)", c.column(i)))
 	}
 }
 
-// create draws a table. Generated columns may build upon the one before.
+// create generates a random table definition. A generated column may refer to the previous one.
 func (c *computedTest) create() {
 	def := []string{"id INT PRIMARY KEY", "a INT", "b INT", "s VARCHAR(20)", "d DATE", "j JSON"}
 	var keys []string
@@ -106,12 +106,13 @@ func (c *computedTest) create() {
 	}
 	keys = append(keys, "KEY e1 ((a * 2), b)", "KEY e2 ((UPPER(s)))")
 	c.check = []string{"a < 9", "a + b < 17", "s <> 'zz'", "g0 IS NULL OR a <> 8"}[c.r.IntN(4)]
-	c.definition = "CREATE TABLE computed (" + strings.Join(slices.Concat(def, keys), ", ") + ", CONSTRAINT ck CHECK (" + c.check + "))"
+	c.definition = "CREATE TABLE computed (" + strings.Join(slices.Concat(def, keys),
+		", ") + ", CONSTRAINT ck CHECK (" + c.check + "))"
 }
 
 func (c *computedTest) column(i int) string { return fmt.Sprintf("g%d", i) }
 
-// plain puts an expression over the table in terms of the plain one.
+// plain rewrites SQL text for the plain table by inlining the generation expressions.
 func (c *computedTest) plain(text string) string {
 	for i, expr := range c.generated {
 		text = strings.ReplaceAll(text, c.column(i), expr)
@@ -135,7 +136,7 @@ func (c *computedTest) value(column string) string {
 	}
 }
 
-// condition draws one over a generated column, an expression in an index, or a base column.
+// condition returns a random predicate on a generated column, an indexed expression or a base column.
 func (c *computedTest) condition() string {
 	op := []string{"=", "<", ">=", "<>"}[c.r.IntN(4)]
 	switch n := c.r.IntN(8); {
@@ -155,7 +156,7 @@ func (c *computedTest) condition() string {
 	}
 }
 
-// change runs a statement on both tables. One that breaks the constraint fails, and changes nothing.
+// change runs a random DML statement on both tables. A statement that violates the constraint must fail without effect.
 func (c *computedTest) change() {
 	var stmt string
 	switch c.r.IntN(6) {
@@ -168,7 +169,8 @@ func (c *computedTest) change() {
 		rows := make([]string, 1+c.r.IntN(3))
 		for i := range rows {
 			c.id++
-			rows[i] = fmt.Sprintf("(%d, %s, %s, %s, %s, %s)", c.id, c.value("a"), c.value("b"), c.value("s"), c.value("d"), c.value("j"))
+			rows[i] = fmt.Sprintf("(%d, %s, %s, %s, %s, %s)", c.id, c.value("a"), c.value("b"), c.value("s"), c.value("d"),
+				c.value("j"))
 		}
 		stmt = "INSERT INTO computed (id, a, b, s, d, j) VALUES " + strings.Join(rows, ", ")
 	}
@@ -187,7 +189,7 @@ func (c *computedTest) change() {
 	require.NoError(c, exec(c.reference, "ROLLBACK"))
 }
 
-// compare has a condition find the same rows in both tables.
+// compare checks that a predicate selects the same rows in both tables.
 func (c *computedTest) compare(where string) {
 	query := "SELECT id, a, b, s, d, g0, g1, g2, g3, g4 FROM %s WHERE " + where
 	got := c.rows(c.ours, fmt.Sprintf(query, "computed"))
@@ -208,10 +210,11 @@ func exec(conn *sql.Conn, stmt string) error {
 	return err
 }
 
-// TestExpressionsFindIndexes: a condition on an expression reads the range of the index that has it.
+// TestExpressionsFindIndexes checks that a predicate on an indexed expression becomes an index range scan.
 func TestExpressionsFindIndexes(t *testing.T) {
 	conn := connectKeyed(t, testcluster.Start(t, testcluster.Options{}).DB)
-	require.NoError(t, exec(conn, "CREATE TABLE t (id INT PRIMARY KEY, a INT, s VARCHAR(20), j JSON, v INT AS (a * 2), KEY kv (v), KEY ks ((LOWER(s))), KEY kj ((CAST(j->>'$.n' AS UNSIGNED))))"))
+	require.NoError(t, exec(conn, "CREATE TABLE t (id INT PRIMARY KEY, a INT, s VARCHAR(20), j JSON, v INT AS (a * 2), "+
+		"KEY kv (v), KEY ks ((LOWER(s))), KEY kj ((CAST(j->>'$.n' AS UNSIGNED))))"))
 	for condition, index := range map[string]string{
 		"v = 40":         "kv",
 		"a * 2 < 40":     "kv",

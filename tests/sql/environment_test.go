@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// systemZone is the time zone of the process in all tests of this package. Its daylight saving time is half an hour.
+// systemZone is the process's time zone in all tests of this package. Its daylight saving shift is half an hour.
 const systemZone = "Australia/Lord_Howe"
 
 // environment is the default collation and time zone that a script starts with.
@@ -32,9 +32,9 @@ var (
 	}
 )
 
-// TestScriptsInOtherEnvironments runs the scripts with case-insensitive collations, in zones with daylight saving time. A block
-// has its usual answer, unless testdata/sql/environments has another one for it. To record those, let MySQL answer the blocks
-// that it can, and Scree the rest:
+// TestScriptsInOtherEnvironments runs the scripts with case-insensitive collations, in time zones with daylight saving time. A
+// block must return its usual result unless testdata/sql/environments overrides it. To record the overrides, run MySQL for the
+// blocks that it supports, then Scree for the rest:
 //
 //	go test ./tests/sql -run OtherEnvironments -rewrite -judge 'root@tcp(127.0.0.1:3306)/'
 //	go test ./tests/sql -run OtherEnvironments -rewrite
@@ -52,14 +52,14 @@ func TestScriptsInOtherEnvironments(t *testing.T) {
 	}
 }
 
-// block is a block of a script, with the answer that it got.
+// block is a block of a script with its expected and actual results.
 type block struct {
 	key, pos      string // the key survives changes to other blocks
 	ours          bool
 	expected, got string
 }
 
-// override is the answer of a block in another environment.
+// override is the expected result of a block in another environment.
 type override struct {
 	From  string   `json:"from"` // "judge" or "ours"
 	Lines []string `json:"lines"`
@@ -101,7 +101,7 @@ func record(t *testing.T, db *sql.DB, path string, blocks []block, overrides map
 	for i, plain := range plainEnvironment.run(t, db, path) {
 		if b := blocks[i]; b.got != plain.got && plain.got == plain.expected {
 			overrides[b.key] = override{"judge", lines(b)}
-		} else if b.got != plain.got { // the script has this answer from another server
+		} else if b.got != plain.got { // the script's expected result is not the oracle's
 			overrides[b.key] = override{From: "ours"}
 		}
 	}

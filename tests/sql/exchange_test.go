@@ -18,10 +18,11 @@ import (
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
-// exchangeColumns are those of both tables of newExchange, with a type for each way in which keys are hashed.
-var exchangeColumns = []string{"i INT", "u BIGINT UNSIGNED", "d DECIMAL(9,2)", "w DECIMAL(30,4)", "f DOUBLE", "s VARCHAR(8) COLLATE utf8mb4_general_ci", "t DATE"}
+// exchangeColumns are the columns of both tables of newExchange. There is one type for each method of hashing keys.
+var exchangeColumns = []string{"i INT", "u BIGINT UNSIGNED", "d DECIMAL(9,2)", "w DECIMAL(30,4)", "f DOUBLE",
+	"s VARCHAR(8) COLLATE utf8mb4_general_ci", "t DATE"}
 
-// newExchange starts three stores with the tables l and r, whose regions all of them lead, and connects as a gateway in another process does.
+// newExchange starts three stores, creates the tables l and r with six regions each, and connects through a remote gateway.
 func newExchange(t *testing.T, o testcluster.Options) *sql.Conn {
 	o.Stores = 3
 	c := testcluster.Start(t, o)
@@ -30,7 +31,8 @@ func newExchange(t *testing.T, o testcluster.Options) *sql.Conn {
 		insertMany(c, table, exchangeRows[table], func(i int) string {
 			x := (i*7919 + n*13) % 211
 			texts := []string{"a", "A", "b ", "b", "ä", "Ab", "aB", ""}
-			return fmt.Sprintf("(%d, NULLIF(%d, 3), NULLIF(%d, 5), NULLIF(%d, 7) / 4, %d / 4, NULLIF(%d, 9) / 4, NULLIF('%s%d', 'a1'), '2024-01-01' + INTERVAL %d DAY)",
+			return fmt.Sprintf("(%d, NULLIF(%d, 3), NULLIF(%d, 5), NULLIF(%d, 7) / 4, %d / 4, NULLIF(%d, 9) / 4, "+
+				"NULLIF('%s%d', 'a1'), '2024-01-01' + INTERVAL %d DAY)",
 				i, x-20, x, x, x, x, texts[x%len(texts)], x%20, x)
 		})
 		c.Exec(fmt.Sprintf("SPLIT TABLE %s BETWEEN (0) AND (%d) REGIONS 6", table, exchangeRows[table]))
@@ -42,7 +44,7 @@ func newExchange(t *testing.T, o testcluster.Options) *sql.Conn {
 	return conn
 }
 
-// exchangeRows are how many rows the tables have: of l enough for a broadcast join.
+// exchangeRows has the row count of each table. l is large enough for a broadcast join.
 var exchangeRows = map[string]int{"l": 5000, "r": 1200}
 
 const (
@@ -50,7 +52,7 @@ const (
 	atGateway = "SET tidb_allow_mpp = OFF"
 )
 
-// Joins of two tables whose stores exchange rows give what they give in the gateway.
+// TestExchangedJoins checks that MPP joins and aggregations return the same rows as those in the gateway.
 func TestExchangedJoins(t *testing.T) {
 	conn := newExchange(t, testcluster.Options{})
 	t.Run("each store has a part", func(t *testing.T) { testExchangeShares(t, conn) })
@@ -59,19 +61,20 @@ func TestExchangedJoins(t *testing.T) {
 	t.Run("own writes", func(t *testing.T) { testExchangeOwnWrites(t, conn) })
 }
 
-// Stores that have certificates show them to each other, too.
+// TestExchangeWithTLS checks that exchanges between stores work with mutual TLS.
 func TestExchangeWithTLS(t *testing.T) {
 	dir, now := t.TempDir(), time.Now()
 	ca, _, err := certificate.OpenAuthority(dir, time.Hour, now)
 	require.NoError(t, err)
 	cert, key, err := ca.Make(dir, "node", []string{"127.0.0.1"}, time.Hour, now)
 	require.NoError(t, err)
-	secure, err := certificate.OpenMutual(certificate.Files{CA: dir + "/ca.pem", Cert: cert, Key: key}, slog.New(slog.DiscardHandler))
+	secure, err := certificate.OpenMutual(certificate.Files{CA: dir + "/ca.pem", Cert: cert, Key: key},
+		slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	testExchangeShares(t, newExchange(t, testcluster.Options{TLS: secure}))
 }
 
-// Where memory is short, what stores get from others goes to files, or the gateway joins.
+// TestExchangeWithLittleMemory checks that under memory pressure stores spill received rows, or the join falls back to the gateway.
 func TestExchangeWithLittleMemory(t *testing.T) {
 	conn := newExchange(t, testcluster.Options{StoreMemory: executor.NewMemory(256 << 10)})
 	for _, query := range []string{
@@ -83,20 +86,22 @@ func TestExchangeWithLittleMemory(t *testing.T) {
 	}
 }
 
-// testExchangeShares waits until stores read parts of the tables, send each other rows, and join parts. Leaders spread by and by.
+// testExchangeShares waits until several stores each scan, send and join a partition of the rows. Leaders take time to balance.
 func testExchangeShares(t *testing.T, conn *sql.Conn) {
 	const query = "SELECT COUNT(*), SUM(r.i) FROM l JOIN r ON l.id = r.id"
 	require.Equal(t, answers(t, conn, atGateway, []string{query}), answers(t, conn, exchanged, []string{query}))
-	awaitPlan(t, conn, "EXPLAIN "+query, `ExchangeSender_\d+\(Build\)\t\S+\tcop\[scree\]\t\tExchangeType: HashPartition, Hash Cols: \[`)
+	awaitPlan(t, conn, "EXPLAIN "+query,
+		`ExchangeSender_\d+\(Build\)\t\S+\tcop\[scree\]\t\tExchangeType: HashPartition, Hash Cols: \[`)
 	joined := regexp.MustCompile(`HashJoin_\d+\t\S+\t1200\t.*stores:\{\d+: [1-9]\d* rows(; \d+: [1-9]\d* rows)+\}`)
 	sent := regexp.MustCompile(`ExchangeSender_\d+\S+\t\S+\t[1-9]\d*\t.*stores:\{\d+: [1-9]\d* rows, \S+ KB sent`)
 	require.Eventually(t, func() bool {
 		text := strings.Join(answers(t, conn, exchanged, []string{"EXPLAIN ANALYZE " + query})[0], "\n")
 		return joined.MatchString(text) && len(sent.FindAllString(text, -1)) == 2
-	}, 2*time.Minute, 20*time.Millisecond, "several stores have parts")
+	}, 2*time.Minute, 20*time.Millisecond, "several stores must take part in the join")
 }
 
-// awaitPlan waits for a plan, or for what it does: on a busy machine the gateway may not hear of the stores in time, or have to do their work.
+// awaitPlan retries an EXPLAIN until its output matches want. On a busy machine the gateway may learn of the stores late, or fall
+// back to local execution.
 func awaitPlan(t *testing.T, conn *sql.Conn, explain, want string) {
 	t.Helper()
 	pattern := regexp.MustCompile(want)
@@ -105,7 +110,7 @@ func awaitPlan(t *testing.T, conn *sql.Conn, explain, want string) {
 	}, 2*time.Minute, 20*time.Millisecond, "%s is not like %s", explain, want)
 }
 
-// exchangeQuery draws a query over the tables of newExchange.
+// exchangeQuery generates a query over the tables of newExchange.
 var exchangeQuery = rapid.Custom(func(t *rapid.T) string {
 	numbers := []string{"i", "u", "d", "w", "f", "id"}
 	var on []string
@@ -130,7 +135,7 @@ var exchangeQuery = rapid.Custom(func(t *rapid.T) string {
 	}).Draw(t, "query"), strings.Join(on, " AND "))
 })
 
-// testExchangedKeys compares both ways for keys of all types.
+// testExchangedKeys compares MPP joins with gateway joins for keys of all types.
 func testExchangedKeys(t *testing.T, conn *sql.Conn) {
 	const queries = 40
 	shared, joined := 0, regexp.MustCompile(`HashJoin\S*\t.*stores:\{`)
@@ -142,24 +147,25 @@ func testExchangedKeys(t *testing.T, conn *sql.Conn) {
 			shared++
 		}
 	}
-	require.Positive(t, shared, "stores have joined")
+	require.Positive(t, shared, "no join ran in the stores")
 }
 
-// testExchangedGroups has stores group rows, each a part of the groups.
+// testExchangedGroups checks hash-partitioned aggregation in the stores.
 func testExchangedGroups(t *testing.T, conn *sql.Conn) {
 	for _, query := range []string{
 		"SELECT u, COUNT(*), SUM(i), AVG(d), MIN(t) FROM l GROUP BY u ORDER BY u",
 		"SELECT COUNT(*) c, COUNT(DISTINCT i), MIN(id) FROM l GROUP BY s HAVING c > 250 ORDER BY c DESC, MIN(id) LIMIT 4",
 		"SELECT d, f, t, SUM(id) x FROM l WHERE i > 0 GROUP BY d, f, t ORDER BY x LIMIT 20",
 		"SELECT COUNT(*) FROM (SELECT DISTINCT w, s FROM l) x",
-		"SELECT few.n, l.w, COUNT(*) FROM l STRAIGHT_JOIN few ON l.u BETWEEN few.n AND few.n + 9 GROUP BY few.n, l.w ORDER BY few.n, l.w",
+		"SELECT few.n, l.w, COUNT(*) FROM l STRAIGHT_JOIN few ON l.u BETWEEN few.n AND few.n + 9 GROUP BY few.n, l.w " +
+			"ORDER BY few.n, l.w",
 	} {
 		require.Equal(t, answers(t, conn, atGateway, []string{query}), answers(t, conn, exchanged, []string{query}), query)
 		awaitPlan(t, conn, "EXPLAIN ANALYZE "+query, `HashAgg\S*\t\S+\t[1-9]\d*\tcop\[scree\]\t\t.*stores:\{`)
 	}
 }
 
-// testExchangeOwnWrites joins rows that only the transaction has.
+// testExchangeOwnWrites checks that a join sees the transaction's uncommitted writes.
 func testExchangeOwnWrites(t *testing.T, conn *sql.Conn) {
 	queries := []string{"SELECT COUNT(*), SUM(r.i) FROM l JOIN r ON l.id = r.id"}
 	before := answers(t, conn, exchanged, queries)

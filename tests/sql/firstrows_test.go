@@ -13,17 +13,19 @@ import (
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
-// Queries for the first rows of an order, for the least and greatest values and with OR give the same through indexes as without any, also from
-// partitions and with changes of the transaction's own.
+// TestFirstRows checks that ORDER BY ... LIMIT, MIN/MAX and OR queries return the same rows with and without indexes, also on
+// partitioned tables and with uncommitted writes.
 func TestFirstRows(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{})
-	c.Exec(`CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT, c VARCHAR(10) COLLATE utf8mb4_general_ci, s TIMESTAMP NULL, n VARCHAR(10),
+	c.Exec(`CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT, c VARCHAR(10) COLLATE utf8mb4_general_ci, s TIMESTAMP NULL,
+		n VARCHAR(10),
 			KEY (a), KEY (b, a), KEY (c), KEY (s), KEY (n(2)))`,
-		`CREATE TABLE p (id INT, a INT, b INT, c VARCHAR(10) COLLATE utf8mb4_general_ci, s TIMESTAMP NULL, n VARCHAR(10), PRIMARY KEY (id), KEY (a), KEY (b, a), KEY (c), KEY (s))
+		`CREATE TABLE p (id INT, a INT, b INT, c VARCHAR(10) COLLATE utf8mb4_general_ci, s TIMESTAMP NULL, n VARCHAR(10),
+			PRIMARY KEY (id), KEY (a), KEY (b, a), KEY (c), KEY (s))
 			PARTITION BY HASH (id) PARTITIONS 3`,
 		"CREATE TABLE u (id INT PRIMARY KEY, t INT, x INT, KEY (t))")
 	random := rand.New(rand.NewPCG(1, 1))
-	row := func(i int) string { // no clock change of systemZone skips a quarter to the hour
+	row := func(i int) string { // no DST transition of systemZone skips minute 45
 		return fmt.Sprintf("(%d, NULLIF(%d, 3), %d, '%c%d', '2024-01-01 00:45' + INTERVAL %d HOUR, NULLIF('n%d', 'n5'))",
 			i, random.IntN(500), random.IntN(5), "aAbBcC"[random.IntN(6)], random.IntN(50), random.IntN(9000), random.IntN(20))
 	}
@@ -51,7 +53,8 @@ func TestFirstRows(t *testing.T) {
 		}
 	}
 	compare(150)
-	for _, stmt := range []string{"BEGIN", "DELETE FROM t WHERE id % 7 = 0", "UPDATE t SET a = a + 100 WHERE b = 2", "INSERT INTO t VALUES (9000, -1, 1, 'a', NULL, 'x')",
+	for _, stmt := range []string{"BEGIN", "DELETE FROM t WHERE id % 7 = 0", "UPDATE t SET a = a + 100 WHERE b = 2",
+		"INSERT INTO t VALUES (9000, -1, 1, 'a', NULL, 'x')",
 		"DELETE FROM p WHERE id % 5 = 0", "UPDATE u SET t = 9000 WHERE x = 7"} {
 		_, err := conn.ExecContext(ctx, stmt)
 		require.NoError(t, err, stmt)
@@ -62,7 +65,8 @@ func TestFirstRows(t *testing.T) {
 func randomFirstRows(random *rand.Rand) string {
 	pick := func(list ...string) string { return list[random.IntN(len(list))] }
 	table := pick("t", "t", "p")
-	where := pick("1 = 1", "b = 2", "a > 400", "a IS NOT NULL", "c > 'b3'", "b = 1 AND a < 100", "n LIKE 'n1%'", "a = 7 OR c = 'b7'", "a = 7 OR b = 3 AND a > 450",
+	where := pick("1 = 1", "b = 2", "a > 400", "a IS NOT NULL", "c > 'b3'", "b = 1 AND a < 100", "n LIKE 'n1%'",
+		"a = 7 OR c = 'b7'", "a = 7 OR b = 3 AND a > 450",
 		"(b, a) > (2, 250)", "s >= '2024-06-01'", "id > 1500", "n = 'n7' AND b = 0")
 	if random.IntN(5) == 0 {
 		return fmt.Sprintf("SELECT MIN(a), MAX(a), MAX(s), MIN(id) FROM %s /*ix*/ WHERE %s", table, where)
@@ -72,18 +76,22 @@ func randomFirstRows(random *rand.Rand) string {
 	for _, column := range strings.Split(pick("a", "b,a", "a,b", "c", "s", "id", "n,a"), ",") {
 		order = append(order, table+"."+column+direction)
 	}
-	if order[0] != table+".id"+direction { // which row is the last must be the same each time
+	if order[0] != table+".id"+direction { // a total order makes the result deterministic
 		order = append(order, table+".id"+pick(direction, direction, " DESC"))
 	}
 	limit := pick("1", "5", "3, 4", "40", "100, 20")
 	where = strings.NewReplacer("id >", table+".id >").Replace(where)
 	switch random.IntN(4) {
 	case 0:
-		return fmt.Sprintf("SELECT %[1]s.id, a, x, u.id FROM %[1]s /*ix*/ JOIN u /*ix*/ ON u.t = %[1]s.id WHERE %[2]s ORDER BY %[3]s, u.id LIMIT %[4]s", table, where, strings.Join(order, ", "), limit)
+		return fmt.Sprintf("SELECT %[1]s.id, a, x, u.id FROM %[1]s /*ix*/ JOIN u /*ix*/ ON u.t = %[1]s.id WHERE %[2]s "+
+			"ORDER BY %[3]s, u.id LIMIT %[4]s", table, where, strings.Join(order, ", "), limit)
 	case 1:
-		return fmt.Sprintf("SELECT %[1]s.id, a, u.x FROM %[1]s /*ix*/ LEFT JOIN u /*ix*/ ON u.id = %[1]s.a AND u.x > 10 WHERE %[2]s ORDER BY %[3]s LIMIT %[4]s", table, where, strings.Join(order, ", "), limit)
+		return fmt.Sprintf("SELECT %[1]s.id, a, u.x FROM %[1]s /*ix*/ LEFT JOIN u /*ix*/ ON u.id = %[1]s.a AND u.x > 10 "+
+			"WHERE %[2]s ORDER BY %[3]s LIMIT %[4]s", table, where, strings.Join(order, ", "), limit)
 	case 2:
-		return fmt.Sprintf("SELECT %[1]s.id, a, u.x FROM %[1]s /*ix*/ JOIN u /*ix*/ ON u.id = %[1]s.a WHERE %[2]s ORDER BY %[3]s LIMIT %[4]s", table, where, strings.Join(order, ", "), limit)
+		return fmt.Sprintf("SELECT %[1]s.id, a, u.x FROM %[1]s /*ix*/ JOIN u /*ix*/ ON u.id = %[1]s.a WHERE %[2]s "+
+			"ORDER BY %[3]s LIMIT %[4]s", table, where, strings.Join(order, ", "), limit)
 	}
-	return fmt.Sprintf("SELECT id, a, b, c, s, n FROM %s /*ix*/ WHERE %s ORDER BY %s LIMIT %s", table, where, strings.Join(order, ", "), limit)
+	return fmt.Sprintf("SELECT id, a, b, c, s, n FROM %s /*ix*/ WHERE %s ORDER BY %s LIMIT %s", table, where,
+		strings.Join(order, ", "), limit)
 }

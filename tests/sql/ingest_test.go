@@ -11,7 +11,7 @@ import (
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
-// Indexes are built by a gateway in another process, on several stores, while their regions are split.
+// TestIndexBuildAcrossSplits builds indexes from a remote gateway on several stores while their regions split.
 func TestIndexBuildAcrossSplits(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{Stores: 3, Raft: raftstore.Config{
 		SplitBytes: 256 << 10, MaxBytes: 384 << 10, HousekeepInterval: 10 * time.Millisecond,
@@ -19,7 +19,8 @@ func TestIndexBuildAcrossSplits(t *testing.T) {
 	const rows = 40000
 	c.Exec("create table t (id int primary key, a int, b varchar(600))")
 	for from := 0; from < rows; from += 10000 {
-		c.Exec(fmt.Sprintf("set cte_max_recursion_depth = 100000; insert into t with recursive n (i) as (select %d union all select i + 1 from n where i < %d) "+
+		c.Exec(fmt.Sprintf("set cte_max_recursion_depth = 100000; insert into t with recursive n (i) as (select %d union all "+
+			"select i + 1 from n where i < %d) "+
 			"select i, i * 7919 %% %d, repeat(i, i %% 100) from n", from+1, from+10000, rows))
 	}
 	other := c.Remote()

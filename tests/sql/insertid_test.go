@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestInsertIDs runs changes and shows what drivers read from the OK packet, the number of rows and the insert id, and what LAST_INSERT_ID()
-// says afterwards. Frameworks write the insert id into their objects. The answers of testdata/insertid are MariaDB's.
+// TestInsertIDs checks the affected-row count and insert ID in the OK packet of DML statements, and LAST_INSERT_ID() afterwards.
+// ORMs copy the insert ID into their objects. The expected results in testdata/insertid were recorded from MariaDB.
 func TestInsertIDs(t *testing.T) {
 	db := server(t)
 	datadriven.RunTest(t, "../../testdata/insertid", func(t *testing.T, d *datadriven.TestData) string {

@@ -15,8 +15,8 @@ import (
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
-// requireAsScanned checks that a query, in which %s stands for a hint about the index k, gives the same rows with the index and without. It
-// returns how the look-up ran.
+// requireAsScanned checks that a query returns the same rows with and without index k; %s in the query is replaced by the index
+// hint. It returns the EXPLAIN ANALYZE output of the index lookup.
 func requireAsScanned(t *testing.T, conn *sql.Conn, query string) (plan string) {
 	t.Helper()
 	byIndex := fmt.Sprintf(query, "FORCE INDEX (k)")
@@ -28,7 +28,8 @@ func requireAsScanned(t *testing.T, conn *sql.Conn, query string) (plan string) 
 	return strings.Join(got[2], "\n")
 }
 
-// The store of an index looks up the records that it has too, in whichever region, and leaves the others to the gateway.
+// TestLookUpInStore checks index lookup pushdown: the index's store fetches the rows that it holds, in any region, and the gateway
+// fetches the rest.
 func TestLookUpInStore(t *testing.T) {
 	t.Run("one store", func(t *testing.T) { testLookUpInStore(t, 1) })
 	t.Run("three stores", func(t *testing.T) { testLookUpInStore(t, 3) })
@@ -55,58 +56,72 @@ func testLookUpInStore(t *testing.T, stores int) {
 	answers(t, conn, "BEGIN; UPDATE t SET v = 'mine' WHERE id = 507", nil)
 	require.NotContains(t, requireAsScanned(t, conn, "SELECT * FROM t %s WHERE k = 7"), "in_store")
 	answers(t, conn, "ROLLBACK; UPDATE t SET k = 7 WHERE id % 2 = 0", nil)
-	require.NotContains(t, requireAsScanned(t, conn, "SELECT * FROM t %s WHERE k = 7"), "in_store", "many more entries than expected")
+	require.NotContains(t, requireAsScanned(t, conn, "SELECT * FROM t %s WHERE k = 7"), "in_store",
+		"many more entries than expected")
 }
 
-// Stores make the keys of records as the gateway does.
+// TestLookUpInStoreByAllKeys checks that stores encode row keys like the gateway, for all primary key types.
 func TestLookUpInStoreByAllKeys(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{})
 	conn, err := c.DB.Conn(context.Background())
 	require.NoError(t, err)
 	defer conn.Close()
 	for kind, id := range map[string]string{
-		"BIGINT UNSIGNED": "18446744073709551615", "INT": "-5", "VARCHAR(9)": "'Äb '", "CHAR(4) COLLATE utf8mb4_bin": "'aB'", "BINARY(3)": "'a'",
+		"BIGINT UNSIGNED": "18446744073709551615", "INT": "-5", "VARCHAR(9)": "'Äb '", "CHAR(4) COLLATE utf8mb4_bin": "'aB'",
+		"BINARY(3)":    "'a'",
 		"DECIMAL(9,3)": "-1.5", "DOUBLE": "0.1", "FLOAT": "0.1", "DATE": "'2020-02-03'", "TIMESTAMP(3)": "'2020-02-03 04:05:06.789'",
 		"TIME(2)": "'-1:02:03.04'", "YEAR": "2020", "BIT(9)": "257", "ENUM('b', 'a')": "'a'", "SET('b', 'a')": "'a,b'",
 	} {
 		for _, key := range []string{"PRIMARY KEY (id)", "PRIMARY KEY (n, id)", "UNIQUE KEY (id)"} {
-			answers(t, conn, "SET time_zone = '+05:00'; DROP TABLE IF EXISTS t; CREATE TABLE t (id "+kind+", n INT, k INT, v INT, "+key+", KEY (k)); "+
+			answers(t, conn, "SET time_zone = '+05:00'; DROP TABLE IF EXISTS t; "+
+				"CREATE TABLE t (id "+kind+", n INT, k INT, v INT, "+key+", KEY (k)); "+
 				"INSERT INTO t VALUES ("+id+", 1, 2, 3)", nil)
 			require.Contains(t, requireAsScanned(t, conn, "SELECT * FROM t %s WHERE k = 2"), "in_store:1", "%s, %s", kind, key)
 		}
 	}
 }
 
-// A TIMESTAMP in the primary key leads to its row in any zone, also in the hour that comes twice.
+// TestLookUpByTimestamp checks index lookups with a TIMESTAMP primary key, including the repeated hour at the end of daylight
+// saving time.
 func TestLookUpByTimestamp(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{})
 	conn, err := c.DB.Conn(context.Background())
 	require.NoError(t, err)
 	defer conn.Close()
 	for _, index := range []string{"(k)", "(k, at)"} {
-		answers(t, conn, "SET time_zone = '+00:00'; DROP TABLE IF EXISTS t; CREATE TABLE t (at TIMESTAMP PRIMARY KEY, k INT, j INT, v INT, KEY k "+index+", KEY (j)); "+
-			"INSERT INTO t VALUES ('2024-10-27 00:30', 1, 5, 1), ('2024-10-27 01:30', 2, 6, 2), ('2024-10-28 00:00', 2, 7, 3); SET time_zone = 'Europe/Berlin'", nil)
+		answers(t, conn, "SET time_zone = '+00:00'; DROP TABLE IF EXISTS t; CREATE TABLE t (at TIMESTAMP "+
+			"PRIMARY KEY, k INT, j INT, v INT, KEY k "+index+", KEY (j)); "+
+			"INSERT INTO t VALUES ('2024-10-27 00:30', 1, 5, 1), ('2024-10-27 01:30', 2, 6, 2), "+
+			"('2024-10-28 00:00', 2, 7, 3); SET time_zone = 'Europe/Berlin'", nil)
 		for _, query := range []string{
-			"SELECT * FROM t %s WHERE k = 1", "SELECT * FROM t %s WHERE k = 2", "SELECT v FROM t %s WHERE k = 2 AND at > '2024-10-28 00:30'",
-			"SELECT * FROM t %s WHERE k = 2 ORDER BY at DESC LIMIT 1", "SELECT * FROM t %s WHERE k > 0 AND HOUR(at) = 2 ORDER BY k LIMIT 2",
+			"SELECT * FROM t %s WHERE k = 1", "SELECT * FROM t %s WHERE k = 2",
+			"SELECT v FROM t %s WHERE k = 2 AND at > '2024-10-28 00:30'",
+			"SELECT * FROM t %s WHERE k = 2 ORDER BY at DESC LIMIT 1",
+			"SELECT * FROM t %s WHERE k > 0 AND HOUR(at) = 2 ORDER BY k LIMIT 2",
 			"SELECT * FROM t %s WHERE k > 0 ORDER BY at DESC LIMIT 1",
 		} {
 			requireAsScanned(t, conn, query)
 		}
-		require.Equal(t, [][]string{{"1", "2"}}, answers(t, conn, "DO 1", []string{"SELECT /*+ USE_INDEX_MERGE(t) */ v FROM t WHERE k = 1 OR j = 6 ORDER BY v"}))
-		require.Equal(t, [][]string{{"1", "12", "13"}}, answers(t, conn, "UPDATE t FORCE INDEX (k) SET v = v + 10 WHERE k = 2", []string{"SELECT v FROM t ORDER BY v"}))
+		require.Equal(t, [][]string{{"1", "2"}},
+			answers(t, conn, "DO 1", []string{"SELECT /*+ USE_INDEX_MERGE(t) */ v FROM t WHERE k = 1 OR j = 6 ORDER BY v"}))
+		require.Equal(t, [][]string{{"1", "12", "13"}},
+			answers(t, conn, "UPDATE t FORCE INDEX (k) SET v = v + 10 WHERE k = 2", []string{"SELECT v FROM t ORDER BY v"}))
 		require.Equal(t, [][]string{{"1"}}, answers(t, conn, "DELETE FROM t WHERE k = 2", []string{"SELECT v FROM t"}))
 	}
-	answers(t, conn, "SET time_zone = '+00:00'; INSERT INTO t VALUES ('2024-10-27 01:30', 1, 5, 1); SET time_zone = 'Europe/Berlin'", nil)
+	answers(t, conn, "SET time_zone = '+00:00'; INSERT INTO t VALUES ('2024-10-27 01:30', 1, 5, 1); "+
+		"SET time_zone = 'Europe/Berlin'", nil)
 	_, err = conn.ExecContext(context.Background(), "UPDATE t SET v = 0")
-	require.ErrorContains(t, err, "1235", "the rows look the same")
-	require.Equal(t, [][]string{{"0", "0"}}, answers(t, conn, "SET time_zone = '+00:00'; UPDATE t SET v = 0", []string{"SELECT v FROM t"}))
+	require.ErrorContains(t, err, "1235", "both primary keys have the same local time")
+	require.Equal(t, [][]string{{"0", "0"}}, answers(t, conn, "SET time_zone = '+00:00'; UPDATE t SET v = 0",
+		[]string{"SELECT v FROM t"}))
 }
 
-// Entries and records of several regions are of one moment, whatever is being committed.
-func TestLookUpInStoreBesideWrites(t *testing.T) {
+// TestLookUpInStoreDuringWrites checks that index entries and rows in several regions are read from one snapshot during concurrent
+// commits.
+func TestLookUpInStoreDuringWrites(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{Stores: 3})
-	c.Exec("CREATE TABLE t (id INT PRIMARY KEY, k INT, v INT, KEY (k))", "INSERT INTO t VALUES (1, 1, 0), (101, 1, 0), (201, 2, 0), (301, 2, 0)",
+	c.Exec("CREATE TABLE t (id INT PRIMARY KEY, k INT, v INT, KEY (k))",
+		"INSERT INTO t VALUES (1, 1, 0), (101, 1, 0), (201, 2, 0), (301, 2, 0)",
 		"SPLIT TABLE t BETWEEN (0) AND (400) REGIONS 4")
 	var written atomic.Bool
 	var writer errgroup.Group
@@ -121,7 +136,8 @@ func TestLookUpInStoreBesideWrites(t *testing.T) {
 	})
 	for !written.Load() {
 		var rows, versions, keys int
-		require.NoError(t, c.DB.QueryRow("SELECT COUNT(*), COUNT(DISTINCT v), SUM(k + 0 * v) FROM t FORCE INDEX (k) WHERE k = 1").Scan(&rows, &versions, &keys))
+		require.NoError(t, c.DB.QueryRow("SELECT COUNT(*), COUNT(DISTINCT v), SUM(k + 0 * v) FROM t FORCE INDEX (k) "+
+			"WHERE k = 1").Scan(&rows, &versions, &keys))
 		require.Equal(t, []int{2, 1, 2}, []int{rows, versions, keys})
 	}
 	require.NoError(t, writer.Wait())

@@ -11,7 +11,7 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Estimates count keys over regions, up to a limit, and wait for no locks.
+// TestCount checks that Count estimates the number of keys across regions, up to a limit.
 func TestCount(t *testing.T) {
 	ctx, c := context.Background(), start(t, 1)
 	txn := begin(t, c)

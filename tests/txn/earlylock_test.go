@@ -12,8 +12,8 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// TestEarlyLocks: transactions take the lock of a counter over from one another while the commits before are under way. No increment is
-// lost, and what transactions have seen that end otherwise is confirmed.
+// TestEarlyLocks checks early lock release: transactions acquire a counter's lock while the previous commit is still in flight. No
+// increment is lost, and a transaction that does not commit can confirm that the value it read is durable.
 func TestEarlyLocks(t *testing.T) {
 	ctx, c := context.Background(), start(t, 1)
 	put(t, c, "n", "0")
@@ -28,7 +28,7 @@ func TestEarlyLocks(t *testing.T) {
 		require.NoError(t, err)
 		if !commit {
 			require.NoError(t, txn.Confirm(ctx))
-			require.Equal(t, string(val), get(t, c, "n"), "it is durable, and locked")
+			require.Equal(t, string(val), get(t, c, "n"), "the confirmed value must be durable and still locked")
 			txn.Rollback()
 			return
 		}

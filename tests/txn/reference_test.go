@@ -18,8 +18,8 @@ func reference(parent string) kvclient.Reference {
 	return kvclient.Reference{Child: []byte("child/" + parent + "/"), Parent: []byte("parent/" + parent), Exact: true}
 }
 
-// TestReferenceSkew: of a transaction that adds a child and one that removes its parent, neither of which sees the other, one fails, whichever
-// commits first. Two that add children do not meet.
+// TestReferenceSkew checks that write skew cannot break a foreign key: of two concurrent transactions, one adding a child and one
+// deleting its parent, the second to commit fails. Two transactions that add children do not conflict.
 func TestReferenceSkew(t *testing.T) {
 	ctx, c := context.Background(), start(t, 1)
 	require.NoError(t, c.Split(ctx, keys("parent/")))
@@ -39,13 +39,13 @@ func TestReferenceSkew(t *testing.T) {
 		var conflict *kvclient.WriteConflictError
 		require.NoError(t, order[0].Commit(ctx))
 		if childFirst {
-			require.NoError(t, order[1].Commit(ctx), "children do not stand in each other's way")
+			require.NoError(t, order[1].Commit(ctx), "inserts of children must not conflict")
 		} else {
 			require.ErrorAs(t, order[1].Commit(ctx), &conflict)
 		}
 		require.ErrorAs(t, order[2].Commit(ctx), &conflict)
 
-		both := begin(t, c) // its own writes count
+		both := begin(t, c) // the check includes the transaction's own writes
 		for _, key := range []string{"child/p/1", "child/p/2", "parent/p"} {
 			require.NoError(t, both.Delete([]byte(key)))
 		}
@@ -55,8 +55,8 @@ func TestReferenceSkew(t *testing.T) {
 	}
 }
 
-// TestReferencesHold has clients add and remove children and parents at random, optimistically and with locks, while regions split: no
-// snapshot ever shows a child without its parent.
+// TestReferencesHold adds and removes children and parents at random, in optimistic and pessimistic transactions, while regions
+// split. No snapshot may contain a child without its parent.
 func TestReferencesHold(t *testing.T) {
 	ctx, c := context.Background(), start(t, 1)
 	var wg sync.WaitGroup
@@ -80,7 +80,7 @@ func TestReferencesHold(t *testing.T) {
 	checkFamilies(t, c)
 }
 
-// changeFamily does what a statement with a foreign key does: it changes rows if its snapshot lets it.
+// changeFamily imitates a statement under a foreign key: it makes a change that is valid in its snapshot.
 func changeFamily(t require.TestingT, c *kvclient.Client, r *rand.Rand) {
 	ctx, parent := context.Background(), fmt.Sprint(r.IntN(4))
 	txn := begin(t, c)

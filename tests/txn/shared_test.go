@@ -16,7 +16,8 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// TestSharedLocks: transactions lock keys of two regions side by side, and commit their writes elsewhere; one that wants to write the keys waits for all of them.
+// TestSharedLocks checks that several transactions can hold shared locks on keys of two regions while they write other keys, and
+// that an exclusive lock waits for all of them.
 func TestSharedLocks(t *testing.T) {
 	ctx, c := context.Background(), start(t, 1)
 	put(t, c, "a", "1", "b", "1")
@@ -42,13 +43,13 @@ func TestSharedLocks(t *testing.T) {
 	for _, txn := range readers {
 		select {
 		case err := <-waited:
-			require.Fail(t, "there are others", "%v", err)
+			require.Fail(t, "the exclusive lock was granted while shared locks were held", "%v", err)
 		default:
 		}
 		require.NoError(t, txn.Commit(ctx))
 	}
 	var conflict *kvclient.WriteConflictError
-	require.ErrorAs(t, <-waited, &conflict, "others have written by what the keys had")
+	require.ErrorAs(t, <-waited, &conflict, "the holders committed writes that depend on the keys")
 	require.NoError(t, writer.ReadNewest(ctx))
 	require.NoError(t, writer.Lock(ctx, keys("a", "b"), time.Minute))
 	require.NoError(t, writer.Set([]byte("a"), []byte("2")))
@@ -56,7 +57,7 @@ func TestSharedLocks(t *testing.T) {
 	require.Equal(t, "2", get(t, c, "a"))
 }
 
-// TestSharedLockIsUpgraded: a call that fails to have a lock alone keeps the shared one.
+// TestSharedLockIsUpgraded checks that a failed upgrade to an exclusive lock keeps the shared lock.
 func TestSharedLockIsUpgraded(t *testing.T) {
 	ctx, c := context.Background(), start(t, 1)
 	put(t, c, "a", "1")
@@ -65,7 +66,7 @@ func TestSharedLockIsUpgraded(t *testing.T) {
 	require.NoError(t, y.LockReadShared(ctx, keys("a"), kvclient.NoWait))
 	require.ErrorIs(t, x.Lock(ctx, keys("a"), kvclient.NoWait), kvclient.ErrLockNoWait)
 	y.Rollback()
-	require.ErrorIs(t, z.Lock(ctx, keys("a"), kvclient.NoWait), kvclient.ErrLockNoWait, "x has its lock still")
+	require.ErrorIs(t, z.Lock(ctx, keys("a"), kvclient.NoWait), kvclient.ErrLockNoWait, "x still holds its shared lock")
 	require.NoError(t, x.Lock(ctx, keys("a"), kvclient.NoWait))
 	require.ErrorIs(t, z.LockShared(ctx, keys("a"), kvclient.NoWait), kvclient.ErrLockNoWait)
 	require.NoError(t, x.Set([]byte("a"), []byte("2")))
@@ -74,7 +75,8 @@ func TestSharedLockIsUpgraded(t *testing.T) {
 	z.Rollback()
 }
 
-// TestGuard: keys that exist are kept as they are until the transaction ends, whatever its kind. The first key of the call need not exist.
+// TestGuard checks that Guard protects existing keys from changes until the transaction ends, whether it is optimistic or
+// pessimistic. The first key of the call need not exist.
 func TestGuard(t *testing.T) {
 	ctx, c := context.Background(), start(t, 1)
 	put(t, c, "b", "1", "c", "1")
@@ -95,7 +97,7 @@ func TestGuard(t *testing.T) {
 	require.NoError(t, optimistic.Set([]byte("x"), []byte("1")))
 	require.NoError(t, optimistic.Commit(ctx))
 	require.ErrorIs(t, writer.Lock(ctx, keys("b"), kvclient.NoWait), kvclient.ErrLockNoWait)
-	require.NoError(t, pessimistic.Lock(ctx, keys("b"), kvclient.NoWait), "nobody else guards it")
+	require.NoError(t, pessimistic.Lock(ctx, keys("b"), kvclient.NoWait), "no other transaction guards the key")
 	pessimistic.Rollback()
 	require.NoError(t, writer.ReadNewest(ctx))
 	require.NoError(t, writer.Lock(ctx, keys("b", "d"), kvclient.NoWait))
@@ -119,7 +121,7 @@ func TestGuard(t *testing.T) {
 	third.Rollback()
 }
 
-// TestLostSharedLock: a transaction that has shared a lock and wants it alone finds out that the lock was lost meanwhile, if that matters.
+// TestLostSharedLock checks that upgrading a lost shared lock fails if, and only if, the key was written in the meantime.
 func TestLostSharedLock(t *testing.T) {
 	ctx, cluster := context.Background(), startCluster(t, 1)
 	c := connect(t, cluster)
@@ -145,7 +147,7 @@ func TestLostSharedLock(t *testing.T) {
 	}
 }
 
-// loseLock takes a lock away from a transaction, as a crash of the store does.
+// loseLock removes a transaction's pessimistic lock, as a store crash would.
 func loseLock(t *testing.T, c *node.Cluster, txn *kvclient.Txn, key string) {
 	ctx := context.Background()
 	region, leader, err := c.Placement().Region(ctx, memcmp.AppendBytes(nil, []byte(key)))

@@ -1,6 +1,6 @@
-// Command duckdb is DuckDB as a process that benchmarks drive: it runs each line of its input as a SQL statement, reads all rows of the
-// answer, and prints a line: "ok" with their number, or "error" with what was wrong. If the line begins with "rows", the rows come first, each as
-// "row" and its fields, with tabs between them and NULL as \N.
+// Command duckdb wraps DuckDB in a process that benchmarks drive. It runs each input line as a SQL statement, reads the whole
+// result, and prints "ok" with the row count, or "error" with the message. If the line starts with "rows ", each row is printed
+// first, as "row" followed by its tab-separated fields, with NULL as \N.
 package main
 
 import (
@@ -19,7 +19,7 @@ import (
 	"github.com/duckdb/duckdb-go/v2"
 )
 
-// lineMax bounds a statement.
+// lineMax is the maximum length of a statement.
 const lineMax = 1 << 20
 
 func main() {
@@ -36,7 +36,7 @@ func run(file string, in io.Reader, out io.Writer) error {
 		return err
 	}
 	defer db.Close()
-	conn, err := db.Conn(context.Background()) // of which settings hold for all statements
+	conn, err := db.Conn(context.Background()) // one connection, so that settings persist
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func run(file string, in io.Reader, out io.Writer) error {
 			show = out
 		}
 		answer := "error"
-		if n, err := answerTo(conn, text, show); err != nil {
+		if n, err := runStatement(conn, text, show); err != nil {
 			answer += " " + strings.ReplaceAll(err.Error(), "\n", " ")
 		} else {
 			answer = fmt.Sprintf("ok %d", n)
@@ -62,8 +62,8 @@ func run(file string, in io.Reader, out io.Writer) error {
 	return lines.Err()
 }
 
-// answerTo runs a statement, reads its rows, and writes them unless out is io.Discard.
-func answerTo(conn *sql.Conn, text string, out io.Writer) (n int, err error) {
+// runStatement runs a statement, reads its rows, and writes them unless out is io.Discard.
+func runStatement(conn *sql.Conn, text string, out io.Writer) (n int, err error) {
 	rows, err := conn.QueryContext(context.Background(), text)
 	if err != nil {
 		return 0, err

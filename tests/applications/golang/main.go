@@ -1,5 +1,5 @@
-// Command golang runs migrations of golang-migrate forwards, backwards and forwards again, then GORM's automatic ones with some of its
-// queries. Usage: golang PORT DATABASE
+// Command golang runs golang-migrate migrations up, down and up again, then GORM's automatic migrations and some GORM queries.
+// Usage: golang PORT DATABASE
 package main
 
 import (
@@ -27,7 +27,8 @@ func main() {
 	if err := migrateFiles(address); err != nil {
 		log.Fatalf("golang-migrate: %v", err)
 	}
-	db, err := gorm.Open(mysql.Open(address+"?parseTime=true&loc=UTC"), &gorm.Config{Logger: logger.Default.LogMode(logger.Silent), TranslateError: true})
+	db, err := gorm.Open(mysql.Open(address+"?parseTime=true&loc=UTC"),
+		&gorm.Config{Logger: logger.Default.LogMode(logger.Silent), TranslateError: true})
 	if err == nil {
 		err = models(db)
 	}
@@ -56,7 +57,7 @@ func migrateFiles(address string) error {
 	return nil
 }
 
-// Company, Pet and User are models; LaterUser is the same table after some development.
+// Company, Pet and User are GORM models. LaterUser is a later version of User.
 type (
 	Company struct {
 		ID   uint
@@ -82,7 +83,7 @@ type (
 	}
 	LaterUser struct {
 		gorm.Model
-		Name    string  `gorm:"size:120;not null;check:named,name <> 'nobody'"`
+		Name    string  `gorm:"size:120;not null;check:named,name <> 'unknown'"`
 		Age     uint16  `gorm:"default:21"`
 		Email   *string `gorm:"type:varchar(200);uniqueIndex"`
 		Score   float64 `gorm:"type:decimal(10,3)"`
@@ -94,7 +95,7 @@ type (
 func (LaterUser) TableName() string { return "users" }
 
 func models(db *gorm.DB) error {
-	for range 2 { // the second time there is nothing to do
+	for range 2 { // the second run must be a no-op
 		if err := db.AutoMigrate(&Company{}, &User{}, &Pet{}); err != nil {
 			return err
 		}
@@ -111,11 +112,14 @@ func models(db *gorm.DB) error {
 		return err
 	}
 	var found User
-	err := db.Preload(clause.Associations).Joins("Company").Where("users.age BETWEEN ? AND ?", 1, 20).Order("users.id").First(&found).Error
-	fmt.Println(found.Name, found.Age, found.Birthday, found.Active, found.Company.Name, len(found.Pets), found.Friends[0].Name, err)
+	err := db.Preload(clause.Associations).Joins("Company").Where("users.age BETWEEN ? AND ?", 1,
+		20).Order("users.id").First(&found).Error
+	fmt.Println(found.Name, found.Age, found.Birthday, found.Active, found.Company.Name, len(found.Pets),
+		found.Friends[0].Name, err)
 
 	upsert := clause.OnConflict{Columns: []clause.Column{{Name: "name"}}, DoUpdates: clause.AssignmentColumns([]string{"name"})}
-	fmt.Println(db.Clauses(upsert).Create(&Company{Name: "ACME"}).Error, errors.Is(db.Create(&Company{Name: "acme"}).Error, gorm.ErrDuplicatedKey))
+	fmt.Println(db.Clauses(upsert).Create(&Company{Name: "ACME"}).Error,
+		errors.Is(db.Create(&Company{Name: "acme"}).Error, gorm.ErrDuplicatedKey))
 	err = db.Transaction(func(tx *gorm.DB) error {
 		if err := tx.Clauses(clause.Locking{Strength: "UPDATE"}).Find(&users).Error; err != nil {
 			return err
@@ -129,7 +133,8 @@ func models(db *gorm.DB) error {
 		Name string
 		Pets int
 	}
-	err = db.Model(&User{}).Select("users.name, COUNT(pets.id) AS pets").Joins("LEFT JOIN pets ON pets.user_id = users.id").Group("users.id").Order("pets DESC").Scan(&sums).Error
+	err = db.Model(&User{}).Select("users.name, COUNT(pets.id) AS pets").Joins("LEFT JOIN pets ON pets.user_id = " +
+		"users.id").Group("users.id").Order("pets DESC").Scan(&sums).Error
 	fmt.Println(sums, err)
 
 	for range 2 {
@@ -138,7 +143,8 @@ func models(db *gorm.DB) error {
 		}
 	}
 	m := db.Migrator()
-	fmt.Println(m.RenameColumn(&LaterUser{}, "score", "points"), m.DropIndex(&User{}, "idx_name_age"), m.HasConstraint(&LaterUser{}, "named"))
+	fmt.Println(m.RenameColumn(&LaterUser{}, "score", "points"), m.DropIndex(&User{}, "idx_name_age"),
+		m.HasConstraint(&LaterUser{}, "named"))
 	columns, err := m.ColumnTypes(&LaterUser{})
 	for _, c := range columns {
 		full, _ := c.ColumnType()

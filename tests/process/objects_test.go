@@ -11,13 +11,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Whatever users create is the same at every gateway, also after all background work has passed over it, after changes elsewhere, after a
-// restart of all processes, and in a restored backup. testdata/objects.sql makes one of each kind; objects.queries look at them and use them.
-func TestObjectsAreKept(t *testing.T) {
+// TestSchemaObjectsPersist checks that schema objects are the same at every gateway: after background cleanup, after DDL at another
+// gateway, after a restart of all processes, and in a restored backup. testdata/objects.sql creates one object of each kind, and
+// objects.queries inspects and uses them.
+func TestSchemaObjectsPersist(t *testing.T) {
 	pair := startPair(t)
 	first, second := pair.first.open(t), pair.second.open(t)
 	makeObjects(t, first)
-	requireObjects(t, first, "where they were made")
+	requireObjects(t, first, "at the creating gateway")
 	awaitSweep(t, first, second)
 	requireObjects(t, second, "at the other gateway")
 	mustExec(t, second, "CREATE TABLE kept.later (id INT PRIMARY KEY)", "DROP TABLE kept.later")
@@ -35,8 +36,9 @@ func TestObjectsAreKept(t *testing.T) {
 	requireObjects(t, restored.open(t), "restored")
 }
 
-// Routines and events that the release of commit bcf81b7 had stored are found, beside its reservations of temporary tables, and stay. The
-// archive was made by running format-1.sql and objects.sql on that release, which was killed within the three seconds after which it deletes routines.
+// TestObjectsOfEarlierRelease checks that routines and events stored by release bcf81b7, next to its temporary-table reservations,
+// are found and survive cleanup. The archive was made by running format-1.sql and objects.sql on that release and killing it within
+// three seconds, before it deleted the routines.
 func TestObjectsOfEarlierRelease(t *testing.T) {
 	dir, flags := t.TempDir(), []string{"--port-offset", freeOffset(t)}
 	unpack(t, "testdata/format-5.tar.zst", dir)
@@ -50,7 +52,7 @@ func TestObjectsOfEarlierRelease(t *testing.T) {
 	requireObjectsWith(t, start(t, dir, flags...).open(t), "utf8mb4_bin", "after the sweep and a restart")
 }
 
-// makeObjects runs objects.sql, a statement a line.
+// makeObjects runs objects.sql, which has one statement per line.
 func makeObjects(t *testing.T, db *sql.DB) {
 	t.Helper()
 	text, err := os.ReadFile("testdata/objects.sql")
@@ -63,16 +65,18 @@ func requireObjects(t *testing.T, db *sql.DB, when string) {
 	requireObjectsWith(t, db, "utf8mb4_general_ci", when)
 }
 
-// requireObjectsWith takes the collation of the views: that of the connection that created them, or utf8mb4_bin if a release did not record it.
+// requireObjectsWith compares the results of objects.queries with objects.expected. viewCollation is the collation of the
+// connection that created the views, or utf8mb4_bin for releases that did not record it.
 func requireObjectsWith(t *testing.T, db *sql.DB, viewCollation, when string) {
 	t.Helper()
 	want, err := os.ReadFile("testdata/objects.expected")
 	require.NoError(t, err)
-	require.Equal(t, strings.ReplaceAll(string(want), "{view collation}", viewCollation), answers(t, db, "testdata/objects.queries"), when)
+	require.Equal(t, strings.ReplaceAll(string(want), "{view collation}", viewCollation),
+		answers(t, db, "testdata/objects.queries"), when)
 }
 
-// awaitSweep waits until a gateway has looked for what is abandoned. It does so each time after it has saved the row counts that it knows:
-// when a second count is there the work behind the first one is done.
+// awaitSweep waits until a gateway has run its cleanup of abandoned objects. The cleanup follows each flush of row counts, so a
+// second flushed count shows that the cleanup after the first has finished.
 func awaitSweep(t *testing.T, gateway, watcher *sql.DB) {
 	t.Helper()
 	mustExec(t, gateway, "CREATE TABLE test.counted (id INT AUTO_INCREMENT PRIMARY KEY)")

@@ -19,24 +19,24 @@ import (
 	"github.com/scree-db/scree/internal/cli/tpch"
 )
 
-// screeAnalyst is a playground, asked over one connection.
-type screeAnalyst struct {
+// screeEngine is a Scree playground that is queried over one connection.
+type screeEngine struct {
 	server
 	database string
 	db       *sql.DB
 	conn     *sql.Conn
 }
 
-func newScreeAnalyst(o *options, database, dir string) (*screeAnalyst, error) {
+func newScreeEngine(o *options, database, dir string) (*screeEngine, error) {
 	var more []string
 	if o.analytics.config != "" {
 		more = []string{"--config", o.analytics.config}
 	}
 	s, err := newScree(o.scree, dir, more...)
-	return &screeAnalyst{server: s, database: database}, err
+	return &screeEngine{server: s, database: database}, err
 }
 
-func (s *screeAnalyst) start(ctx context.Context) (err error) {
+func (s *screeEngine) start(ctx context.Context) (err error) {
 	if err := s.server.start(); err != nil {
 		return err
 	}
@@ -46,8 +46,9 @@ func (s *screeAnalyst) start(ctx context.Context) (err error) {
 	if s.conn, err = s.db.Conn(ctx); err != nil {
 		return err
 	}
-	// Names are quoted and texts are joined as in standard SQL, and functions may have a space before their arguments.
-	for _, text := range []string{"CREATE DATABASE IF NOT EXISTS " + s.database, "USE " + s.database, "SET sql_mode = 'ANSI_QUOTES,PIPES_AS_CONCAT,IGNORE_SPACE'"} {
+	// Use standard SQL quoting and concatenation, and allow a space after function names.
+	for _, text := range []string{"CREATE DATABASE IF NOT EXISTS " + s.database, "USE " + s.database,
+		"SET sql_mode = 'ANSI_QUOTES,PIPES_AS_CONCAT,IGNORE_SPACE'"} {
 		if _, err := s.conn.ExecContext(ctx, text); err != nil {
 			return err
 		}
@@ -55,11 +56,11 @@ func (s *screeAnalyst) start(ctx context.Context) (err error) {
 	return nil
 }
 
-func (s *screeAnalyst) stop() error {
+func (s *screeEngine) stop() error {
 	return errors.Join(s.conn.Close(), s.db.Close(), s.server.stop())
 }
 
-func (s *screeAnalyst) load(ctx context.Context, of *querySet, rows func() (rowFiles, error)) (bool, error) {
+func (s *screeEngine) load(ctx context.Context, of *querySet, rows func() (rowFiles, error)) (bool, error) {
 	if _, err := s.conn.ExecContext(ctx, "SELECT 1 FROM loaded"); err == nil {
 		return false, nil
 	}
@@ -67,7 +68,8 @@ func (s *screeAnalyst) load(ctx context.Context, of *querySet, rows func() (rowF
 	if err != nil {
 		return false, err
 	}
-	for _, text := range append([]string{"DROP DATABASE " + s.database, "CREATE DATABASE " + s.database, "USE " + s.database}, of.schema...) {
+	for _, text := range append([]string{"DROP DATABASE " + s.database, "CREATE DATABASE " + s.database,
+		"USE " + s.database}, of.schema...) {
 		if _, err := s.conn.ExecContext(ctx, text); err != nil {
 			return false, fmt.Errorf("%s: %w", text, err)
 		}
@@ -84,11 +86,12 @@ func (s *screeAnalyst) load(ctx context.Context, of *querySet, rows func() (rowF
 	return true, err
 }
 
-func (s *screeAnalyst) loadTable(ctx context.Context, table, file string) error {
+func (s *screeEngine) loadTable(ctx context.Context, table, file string) error {
 	mysql.RegisterLocalFile(file)
 	defer mysql.DeregisterLocalFile(file)
 	name := s.database + "." + table
-	if _, err := s.db.ExecContext(ctx, fmt.Sprintf(`LOAD DATA LOCAL INFILE '%s' INTO TABLE %s FIELDS TERMINATED BY '|'`, file, name)); err != nil {
+	if _, err := s.db.ExecContext(ctx, fmt.Sprintf(`LOAD DATA LOCAL INFILE '%s' INTO TABLE %s FIELDS TERMINATED BY '|'`,
+		file, name)); err != nil {
 		return fmt.Errorf("load %s: %w", table, err)
 	}
 	if _, err := s.db.ExecContext(ctx, "ANALYZE TABLE "+name); err != nil {
@@ -97,16 +100,16 @@ func (s *screeAnalyst) loadTable(ctx context.Context, table, file string) error 
 	return nil
 }
 
-func (s *screeAnalyst) query(ctx context.Context, text string) error {
+func (s *screeEngine) query(ctx context.Context, text string) error {
 	_, err := s.answer(ctx, text)
 	return err
 }
 
-func (s *screeAnalyst) answer(ctx context.Context, text string) ([]string, error) {
+func (s *screeEngine) answer(ctx context.Context, text string) ([]string, error) {
 	return tpch.Rows(ctx, s.conn, text)
 }
 
-// duckDB is the program of tools/duckdb.
+// duckDB drives the program in tools/duckdb.
 type duckDB struct {
 	binary, file string
 	cmd          *exec.Cmd
@@ -131,12 +134,13 @@ func (d *duckDB) start(ctx context.Context) (err error) {
 	if err := d.cmd.Start(); err != nil {
 		return err
 	}
-	return errors.Join(d.query(ctx, fmt.Sprintf("SET threads = %d", runtime.NumCPU())), d.query(ctx, "SET default_null_order = 'nulls_first_on_asc_last_on_desc'"))
+	return errors.Join(d.query(ctx, fmt.Sprintf("SET threads = %d", runtime.NumCPU())),
+		d.query(ctx, "SET default_null_order = 'nulls_first_on_asc_last_on_desc'"))
 }
 
 func (d *duckDB) stop() error { return errors.Join(d.in.Close(), d.cmd.Wait()) }
 
-// primaryKey matches those of schemas. DuckDB would make indexes for them, which its own TPC-H does without.
+// primaryKey matches primary key clauses. They are removed for DuckDB, which would index them; its own TPC-H schema has none.
 var primaryKey = regexp.MustCompile(`(?i),\s*PRIMARY KEY \([^)]*\)| PRIMARY KEY`)
 
 func (d *duckDB) load(ctx context.Context, s *querySet, rows func() (rowFiles, error)) (bool, error) {
@@ -152,7 +156,8 @@ func (d *duckDB) load(ctx context.Context, s *querySet, rows func() (rowFiles, e
 		statements = append(statements, primaryKey.ReplaceAllString(ddl, ""))
 	}
 	for _, table := range s.tables() {
-		statements = append(statements, fmt.Sprintf("COPY %s FROM '%s' (FORMAT csv, DELIMITER '|', HEADER false, QUOTE '', ESCAPE '', NULL '\\N')", table, files.path(table)))
+		statements = append(statements, fmt.Sprintf("COPY %s FROM '%s' (FORMAT csv, DELIMITER '|', HEADER false, QUOTE '', "+
+			"ESCAPE '', NULL '\\N')", table, files.path(table)))
 	}
 	for _, text := range append(statements, "CHECKPOINT", "CREATE TABLE loaded (version INT)") {
 		if err := d.query(ctx, text); err != nil {
@@ -162,25 +167,25 @@ func (d *duckDB) load(ctx context.Context, s *querySet, rows func() (rowFiles, e
 	return true, nil
 }
 
-// dateSum is MySQL's arithmetic of dates in the queries of TPC-H.
+// dateSum matches MySQL's date arithmetic in the TPC-H queries.
 var dateSum = regexp.MustCompile(`DATE_(ADD|SUB)\(('[^']*'), (INTERVAL \d+ \w+)\)`)
 
 func (d *duckDB) query(_ context.Context, text string) error {
-	_, err := d.ask("", text)
+	_, err := d.send("", text)
 	return err
 }
 
 func (d *duckDB) answer(_ context.Context, text string) ([]string, error) {
-	return d.ask("rows ", text)
+	return d.send("rows ", text)
 }
 
-// ask has the program run a statement on one line, and reads the rows if it is asked for them.
-func (d *duckDB) ask(how, text string) ([]string, error) {
+// send writes a statement to the process as one line and reads the reply. The prefix "rows " requests the result rows.
+func (d *duckDB) send(prefix, text string) ([]string, error) {
 	text = dateSum.ReplaceAllStringFunc(text, func(call string) string {
 		m := dateSum.FindStringSubmatch(call)
 		return "(DATE " + m[2] + map[string]string{"ADD": " + ", "SUB": " - "}[m[1]] + m[3] + ")"
 	})
-	if _, err := fmt.Fprintln(d.in, how+strings.Join(strings.Fields(text), " ")); err != nil {
+	if _, err := fmt.Fprintln(d.in, prefix+strings.Join(strings.Fields(text), " ")); err != nil {
 		return nil, err
 	}
 	var rows []string

@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// sameAnswers compares the answers of all with the first one's, whatever the order of rows that are equal for the query, and logs what differs.
-func sameAnswers(ctx context.Context, s *querySet, all []*analysis) error {
+// compareResults compares each engine's query results with the first engine's, ignoring row order, and logs the differences.
+func compareResults(ctx context.Context, s *querySet, all []*engineStats) error {
 	var differ []string
 	for _, q := range s.queries {
 		var want []string
@@ -51,7 +51,7 @@ func differentRows(a, b []string) string {
 	return ""
 }
 
-// sameValue lets numbers differ by what one database rounds and the other does not.
+// sameValue compares two fields, tolerating rounding differences in numbers and spacing in JSON.
 func sameValue(a, b string) bool {
 	if a == b || strings.HasPrefix(a, "{") && strings.ReplaceAll(a, " ", "") == strings.ReplaceAll(b, " ", "") { // a JSON document
 		return true

@@ -14,32 +14,32 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// secondPhases counts the requests of a client's second phases.
-type secondPhases struct {
+// commitCounter is a dialer that counts a client's commit requests, the second phase of two-phase commit.
+type commitCounter struct {
 	kvclient.Dialer
 	n atomic.Int64
 }
 
-type watchedStore struct {
+type countingStore struct {
 	kvclient.Store
 	n *atomic.Int64
 }
 
-func (d *secondPhases) Dial(ctx context.Context, addr string) (kvclient.Store, error) {
+func (d *commitCounter) Dial(ctx context.Context, addr string) (kvclient.Store, error) {
 	s, err := d.Dialer.Dial(ctx, addr)
-	return watchedStore{s, &d.n}, err
+	return countingStore{s, &d.n}, err
 }
 
-func (s watchedStore) KvCommit(ctx context.Context, req *kvrpcpb.CommitRequest) (*kvrpcpb.CommitResponse, error) {
+func (s countingStore) KvCommit(ctx context.Context, req *kvrpcpb.CommitRequest) (*kvrpcpb.CommitResponse, error) {
 	s.n.Add(1)
 	return s.Store.KvCommit(ctx, req)
 }
 
-// TestOnePhaseOverRegions: transactions over regions that one store has to itself need no second phase. They take the locks of counters over
-// from one another, and readers see the counters change together.
+// TestOnePhaseOverRegions checks that transactions commit in one phase across regions whose only replica is on the same store. The
+// transactions use early lock release, and readers must see all counters change atomically.
 func TestOnePhaseOverRegions(t *testing.T) {
 	ctx, cluster := context.Background(), startCluster(t, 1)
-	dialer := &secondPhases{Dialer: cluster.Dialer()}
+	dialer := &commitCounter{Dialer: cluster.Dialer()}
 	c := kvclient.New(cluster.Placement(), dialer, kvclient.Options{})
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
 	counters := []string{"a", "h", "p"}

@@ -14,14 +14,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestUpkeep has a process under a service manager, which hears when it serves and when it stops. SIGHUP opens the log again after it was moved. That
-// nobody reads the output any more does not keep the process from an orderly end.
-func TestUpkeep(t *testing.T) {
+// TestServiceManager checks that a process reports readiness and shutdown through sd_notify, reopens its rotated log on SIGHUP, and
+// shuts down cleanly after its standard output was closed.
+func TestServiceManager(t *testing.T) {
 	dir := t.TempDir()
 	manager, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(dir, "notify"), Net: "unixgram"})
 	require.NoError(t, err)
 	defer manager.Close()
-	hear := func() string {
+	receive := func() string {
 		require.NoError(t, manager.SetReadDeadline(time.Now().Add(patience)))
 		text := make([]byte, 100)
 		n, err := manager.Read(text)
@@ -41,7 +41,7 @@ func TestUpkeep(t *testing.T) {
 	})
 	for lines := bufio.NewScanner(out); lines.Scan() && !strings.HasPrefix(lines.Text(), "ready in"); {
 	}
-	require.Equal(t, "READY=1", hear())
+	require.Equal(t, "READY=1", receive())
 
 	log := filepath.Join(data, "scree.log")
 	require.NoError(t, os.Rename(log, log+".moved"))
@@ -53,6 +53,6 @@ func TestUpkeep(t *testing.T) {
 
 	require.NoError(t, out.Close())
 	require.NoError(t, cmd.Process.Signal(os.Interrupt))
-	require.Equal(t, "STOPPING=1", hear())
+	require.Equal(t, "STOPPING=1", receive())
 	require.NoError(t, cmd.Wait())
 }
