@@ -5,6 +5,7 @@ package ports
 import (
 	"net"
 	"strconv"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -56,7 +57,11 @@ func listen(port int) net.Listener {
 	return l
 }
 
+// free reports whether all ports of an offset can be bound.
 func free(offset int) bool {
+	// A child forked by a parallel test would hold the probing sockets open until it calls exec.
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
 	for _, port := range defaultPorts {
 		l := listen(port + offset)
 		if l == nil || l.Close() != nil {

@@ -16,6 +16,7 @@ import (
 // are atomic in the backup, and schemas, users, auto-increment counters and global variables are restored. A restore rejects a
 // non-empty cluster and a damaged backup, and gateways do not start until an interrupted restore has been completed.
 func TestBackup(t *testing.T) {
+	parallel(t, light, 5)
 	offset := freeOffset(t)
 	p := start(t, filepath.Join(t.TempDir(), "data"), "--port-offset", offset)
 	db := p.open(t)

@@ -28,6 +28,7 @@ const checksumQuery = "SELECT CONCAT_WS(' ', COUNT(*), SUM(balance), SUM(CRC32(C
 // equal that of a historical read of the source cluster. $RESTORES sets the number of restores, and $SEED reproduces the chosen
 // times.
 func TestRestoreToAnyTime(t *testing.T) {
+	parallel(t, heavy, 4)
 	p := start(t, filepath.Join(t.TempDir(), "data"), "--port-offset", freeOffset(t))
 	db := p.open(t)
 	mustExec(t, db,

@@ -10,6 +10,7 @@ import (
 
 // `scree bench` runs each of its workloads, and says so when an answer is wrong.
 func TestBench(t *testing.T) {
+	parallel(t, heavy, 4)
 	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))
 	host, port, err := net.SplitHostPort(p.mysql)
 	require.NoError(t, err)
@@ -44,6 +45,7 @@ func TestBench(t *testing.T) {
 
 // The queries of TPC-H run over rows that are loaded first, and their answers are held against the recorded ones.
 func TestBenchTPCH(t *testing.T) {
+	parallel(t, heavy, 5)
 	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))
 	host, port, err := net.SplitHostPort(p.mysql)
 	require.NoError(t, err)

@@ -15,6 +15,7 @@ import (
 // TestBinaryLogWriterFailover kills the gateway that writes the binary log. Another gateway takes over, and a reader connected to
 // it receives each transaction exactly once and in order.
 func TestBinaryLogWriterFailover(t *testing.T) {
+	parallel(t, light, 8)
 	port, err := strconv.Atoi(freeOffset(t))
 	require.NoError(t, err)
 	dir := t.TempDir()

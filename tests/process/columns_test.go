@@ -14,6 +14,7 @@ import (
 // TestColumnarReplicasSurviveKill checks that encrypted columnar replicas are used right after a crash. Merged with the rows
 // changed since they were built, they return the same result as a row scan.
 func TestColumnarReplicasSurviveKill(t *testing.T) {
+	parallel(t, light, 4)
 	key, config := filepath.Join(t.TempDir(), "master.key"), filepath.Join(t.TempDir(), "scree.toml")
 	_, stderr, code := scree(t, "encrypt", "key", key)
 	require.Zero(t, code, stderr)

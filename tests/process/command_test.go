@@ -7,15 +7,17 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/ports"
 )
 
 // A data directory has one process; SIGTERM ends that with code 0, and the next one finds the data.
 func TestStopAndStartAgain(t *testing.T) {
+	parallel(t, light, 1)
 	dir, offset := t.TempDir(), freeOffset(t)
 	first := start(t, dir, "--port-offset", offset)
 	db := first.open(t)
@@ -55,6 +57,7 @@ func queryShell(t *testing.T, p *process, statement string) string {
 }
 
 func TestShell(t *testing.T) {
+	parallel(t, light, 1)
 	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))
 	out, stderr, code := scree(t, shellArgs(t, p, "-e", "SELECT 1 AS one, NULL AS nothing; SELECT 'two'")...)
 	require.Equal(t, 0, code, stderr)
@@ -74,13 +77,15 @@ func TestShell(t *testing.T) {
 	require.Contains(t, stderr, "ERROR 1146 (42S02)")
 	require.Equal(t, "2\n2\n", out)
 
-	_, stderr, code = scree(t, "sql", "--port", strconv.Itoa(1), "-e", "SELECT 1")
+	unused := &process{mysql: ports.Addr(t)}
+	_, stderr, code = scree(t, shellArgs(t, unused, "-e", "SELECT 1")...)
 	require.NotZero(t, code)
-	require.Contains(t, stderr, "127.0.0.1:1")
+	require.Contains(t, stderr, unused.mysql)
 }
 
 // The template starts a cluster; what a configuration says wrong is refused by its name.
 func TestConfiguration(t *testing.T) {
+	parallel(t, light, 1)
 	template, err := filepath.Abs("../../etc/scree.toml")
 	require.NoError(t, err)
 	p := start(t, t.TempDir(), "--config", template, "--port-offset", freeOffset(t))
@@ -112,6 +117,7 @@ const pricing = `SELECT l_returnflag, COUNT(*), SUM(l_extendedprice * (1 - l_dis
 
 // TestDAG explains an aggregate as the DAG that the gateway pushes, and sends that by hand, in every encoding and format.
 func TestDAG(t *testing.T) {
+	parallel(t, light, 1)
 	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))
 	mustExec(t, p.open(t),
 		`CREATE TABLE lineitem (l_orderkey BIGINT, l_linenumber INT, l_quantity DECIMAL(15,2), l_extendedprice DECIMAL(15,2), l_discount DECIMAL(15,2),

@@ -26,6 +26,7 @@ const (
 // TestKill kills a loading process again and again, at a random number of acknowledged statements. After each restart
 // every acknowledged row is there once, and of a statement that was not acknowledged all rows or none.
 func TestKill(t *testing.T) {
+	parallel(t, heavy, 20)
 	for _, stores := range []int{1, 3} {
 		t.Run(fmt.Sprintf("%d stores", stores), func(t *testing.T) {
 			seed := rand.Int63()

@@ -32,6 +32,7 @@ func column(rows []map[string]any, name string) (cells []any) {
 }
 
 func TestCtl(t *testing.T) {
+	parallel(t, light, 1)
 	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))
 	db := p.open(t)
 	mustExec(t, db, "CREATE TABLE t (a INT PRIMARY KEY, b VARCHAR(40), long_text TEXT, KEY by_b (b))",
@@ -88,6 +89,7 @@ func TestCtl(t *testing.T) {
 
 // A command says soon that there is no cluster where it looks for one.
 func TestCtlWithoutCluster(t *testing.T) {
+	parallel(t, light, 5)
 	offset, err := strconv.Atoi(freeOffset(t))
 	require.NoError(t, err)
 	addr := fmt.Sprint("127.0.0.1:", 2379+offset)

@@ -125,11 +125,13 @@ func (d *disk) damage(t *testing.T, pattern string) {
 // The disk of a single store is full: new data is refused at once, with MySQL's error for that. What is there can be read and
 // deleted, also after a restart, and that makes room again.
 func TestFullDisk(t *testing.T) {
+	parallel(t, heavy, 15)
 	dir := filepath.Join(t.TempDir(), "data")
 	if mountDisk(t, dir) == nil {
 		t.Skip("takes root and loop devices")
 	}
-	p := start(t, dir)
+	offset := freeOffset(t)
+	p := start(t, dir, "--port-offset", offset)
 	db := p.open(t)
 	mustExec(t, db, "CREATE TABLE small (id BIGINT PRIMARY KEY, v INT)", "INSERT INTO small VALUES (1, 1), (2, 2), (3, 3)",
 		"CREATE TABLE large (id BIGINT PRIMARY KEY, v LONGBLOB)")
@@ -137,7 +139,7 @@ func TestFullDisk(t *testing.T) {
 
 	mustExec(t, db, "DELETE FROM small WHERE id = 1")
 	require.Equal(t, 0, p.stop(t))
-	p = start(t, dir)
+	p = start(t, dir, "--port-offset", offset)
 	db = p.open(t)
 	fillTable(t, db, diskBytes>>20) // the start has made some room
 	mustExec(t, db, "DELETE FROM small WHERE id = 2", "DROP TABLE large")

@@ -2,7 +2,6 @@ package process
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -23,6 +22,7 @@ func codeBlock(t *testing.T, page, language string) string {
 
 // docs/dag.md tells the truth: its request and its program give what it says.
 func TestDAGPage(t *testing.T) {
+	parallel(t, light, 1)
 	text, err := os.ReadFile("../../docs/dag.md")
 	require.NoError(t, err)
 	page := string(text)
@@ -45,7 +45,7 @@ func TestDAGPage(t *testing.T) {
 
 	program := filepath.Join(t.TempDir(), "main.go")
 	require.NoError(t, os.WriteFile(program, []byte(codeBlock(t, page, "go")), 0o644))
-	run := exec.Command("go", "run", program, p.pd, strconv.FormatInt(table, 10), "15")
+	run := goCommand("run", program, p.pd, strconv.FormatInt(table, 10), "15")
 	answer, err := run.CombinedOutput()
 	require.NoError(t, err, string(answer))
 	require.Equal(t, "2\n", string(answer))

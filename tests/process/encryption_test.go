@@ -67,6 +67,7 @@ func findSecrets(t *testing.T, dir string) (found map[string][]string) {
 // TestEncryptionHidesData searches all files of a cluster for values, keys, names and passwords: after a kill while a query has
 // spilled, and after a restart and clean shutdown. The plaintext run is the control: it shows that the search finds them.
 func TestEncryptionHidesData(t *testing.T) {
+	parallel(t, heavy, 5)
 	for _, method := range []string{"plaintext", "aes256-gcm"} {
 		t.Run(method, func(t *testing.T) {
 			dir, flags := t.TempDir(), []string{"--config", encryptedConfig(t, method), "--port-offset", freeOffset(t)}
@@ -161,6 +162,7 @@ func storeFiles(t *testing.T, dir string) (encrypted, plain int) {
 // TestSwitchEncryption enables encryption on a cluster with data, rotates the master key, and disables encryption. The data stays
 // readable throughout. A wrong or missing key is rejected before any file is modified.
 func TestSwitchEncryption(t *testing.T) {
+	parallel(t, heavy, 5)
 	dir, offset := t.TempDir(), freeOffset(t)
 	check := func(p *process) {
 		t.Helper()

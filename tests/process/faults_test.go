@@ -96,6 +96,7 @@ var faults = []struct {
 // a client got nothing through. Writes go on while the fault holds; afterwards every acknowledged row is there, and none
 // whose statement was answered with an error.
 func TestFaults(t *testing.T) {
+	parallel(t, heavy, 30)
 	c := startFaultCluster(t)
 	db := c.gateway.open(t)
 	load := startWriters(t, c, db)
@@ -119,6 +120,7 @@ func TestFaults(t *testing.T) {
 
 // TestRollingRestart stops and starts one store after the other while clients write and read. No statement fails.
 func TestRollingRestart(t *testing.T) {
+	parallel(t, heavy, 15)
 	c := startFaultCluster(t)
 	db := c.gateway.open(t)
 	load := startWriters(t, c, db)

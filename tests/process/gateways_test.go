@@ -55,6 +55,7 @@ func askInt(t *testing.T, conn *sql.Conn, query string, args ...any) (n int64) {
 // Two gateways are one MySQL server to their clients: for user-level locks, which are freed when their gateway is killed, for KILL,
 // and for global variables, which outlive all processes.
 func TestGateways(t *testing.T) {
+	parallel(t, light, 20)
 	pair := startPair(t)
 	a, b := connect(t, pair.first), connect(t, pair.second)
 	id := askInt(t, a, "SELECT CONNECTION_ID()")

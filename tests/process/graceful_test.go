@@ -17,6 +17,7 @@ import (
 // TestGracefulStop sends SIGTERM to a gateway with connected clients. An open transaction can continue until it commits. Meanwhile
 // idle connections are closed, new ones are refused, and /status returns 503.
 func TestGracefulStop(t *testing.T) {
+	parallel(t, light, 1)
 	dir, flags := t.TempDir(), []string{"--port-offset", freeOffset(t), "--graceful-wait-before-shutdown", "1m"}
 	p := start(t, dir, flags...)
 	db := p.open(t)
@@ -53,6 +54,7 @@ func (p *process) health(t *testing.T) int {
 // TestGracefulStopTimeout checks that statements still running after the grace period fail with error 1053, and that open
 // transactions are rolled back.
 func TestGracefulStopTimeout(t *testing.T) {
+	parallel(t, light, 1)
 	dir, flags := t.TempDir(), []string{"--port-offset", freeOffset(t), "--graceful-wait-before-shutdown", "10ms"}
 	p := start(t, dir, flags...)
 	mustExec(t, p.open(t), "CREATE TABLE t (id INT PRIMARY KEY)")

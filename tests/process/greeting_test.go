@@ -16,6 +16,7 @@ import (
 
 // A playground tells how to use it, in an order that people rely on; with --sql it is a shell, whose end is its own.
 func TestGreetingAndShell(t *testing.T) {
+	parallel(t, light, 1)
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, binary, "playground", "--sql", "--data-dir", t.TempDir(), "--port-offset", freeOffset(t))
@@ -37,6 +38,7 @@ func TestGreetingAndShell(t *testing.T) {
 
 // The console is where the playground says, beside the status pages, and both are at TiDB's status port, too; the slow log is among the data.
 func TestConsoleIsThere(t *testing.T) {
+	parallel(t, light, 1)
 	dir, offset := t.TempDir(), freeOffset(t)
 	p := start(t, dir, "--port-offset", offset)
 	require.Contains(t, p.console, "http://")

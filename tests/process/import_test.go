@@ -17,6 +17,7 @@ import (
 // TestImport checks that scree import infers the format and schema of a file. An existing table is changed only with --append or
 // --replace, and a failed import leaves nothing behind.
 func TestImport(t *testing.T) {
+	parallel(t, light, 1)
 	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))
 	file := filepath.Join(t.TempDir(), "Staff 2026.csv")
 	write := func(text string) { require.NoError(t, os.WriteFile(file, []byte(text), 0o600)) }
@@ -64,6 +65,7 @@ func TestImport(t *testing.T) {
 
 // TestImportDump loads a compressed dump in UTF-16, with a trigger.
 func TestImportDump(t *testing.T) {
+	parallel(t, light, 1)
 	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))
 	const dump = "DROP TABLE IF EXISTS `t`;\nCREATE TABLE t (v VARCHAR(20));\nDELIMITER ;;\n" +
 		"/*!50003 CREATE TRIGGER tr BEFORE INSERT ON t FOR EACH ROW BEGIN SET NEW.v = CONCAT(NEW.v, ';'); END */;;\nDELIMITER ;\n" +

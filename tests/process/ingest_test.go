@@ -26,6 +26,7 @@ func insertBatch(db *sql.DB, batch int) error {
 // TestKillDuringIngest kills a process during large transactions and during an index build, both of which the stores ingest as SST
 // files. Acknowledged transactions are durable, all others are atomic, and the index build completes after the restart.
 func TestKillDuringIngest(t *testing.T) {
+	parallel(t, heavy, 12)
 	for _, stores := range []int{1, 3} {
 		t.Run(fmt.Sprintf("%d stores", stores), func(t *testing.T) {
 			seed := rand.Int63()

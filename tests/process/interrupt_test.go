@@ -46,6 +46,7 @@ const killedWithin = 15 * time.Second
 // TestKillEndsEveryWait suspends the placement driver, and then the store, and checks that KILL QUERY interrupts the statements
 // that are blocked on them.
 func TestKillEndsEveryWait(t *testing.T) {
+	parallel(t, light, 35)
 	dir, offset := t.TempDir(), freeOffset(t)
 	pd := startRole(t, "pd", filepath.Join(dir, "pd"), "--port-offset", offset)
 	store := startRole(t, "store", filepath.Join(dir, "store"), "--pd", pd.pd, "--port-offset", offset)

@@ -13,6 +13,7 @@ import (
 // TestPasswordFromEnvironment checks that commands read root's password from MYSQL_PWD, mention that variable when a login fails,
 // and never log the password.
 func TestPasswordFromEnvironment(t *testing.T) {
+	parallel(t, light, 4)
 	const password = "kingfisher-17"
 	dir, offset := t.TempDir(), freeOffset(t)
 	p := start(t, dir, "--port-offset", offset)
@@ -51,6 +52,7 @@ func TestPasswordFromEnvironment(t *testing.T) {
 // TestFIPS checks that GODEBUG=fips140=only, in which the SHA-1 of a login would crash the process, is rejected at startup, and
 // that fips140=on works.
 func TestFIPS(t *testing.T) {
+	parallel(t, light, 1)
 	dir, offset := t.TempDir(), freeOffset(t)
 	playground := func(mode string) (string, error) {
 		cmd := exec.Command(binary, "playground", "--sql", "--data-dir", dir, "--port-offset", offset)

@@ -13,6 +13,7 @@ import (
 // TestPlacementDriversFail kills, suspends and stops the leader of three placement drivers while clients write to three stores. No
 // statement may fail. A removed member cannot rejoin with its old data.
 func TestPlacementDriversFail(t *testing.T) {
+	parallel(t, heavy, 25)
 	m := startMembers(t)
 	c := &faultCluster{pd: m.drivers[0]}
 	for i := range 3 {
@@ -104,7 +105,7 @@ func (m *memberCluster) leader(t *testing.T) (leader int) {
 			}
 		}
 		return false
-	}, patience, 50*time.Millisecond)
+	}, patience, commandTick)
 	return leader
 }
 
@@ -114,7 +115,7 @@ func (m *memberCluster) remove(t *testing.T, i int) {
 	require.Eventually(t, func() bool { // removal requires the other members to have been healthy for some seconds
 		_, _, code := scree(t, "ctl", "remove-member", removed.pd, "--pd", m.addrs())
 		return code == 0
-	}, patience, 500*time.Millisecond)
+	}, patience, commandTick)
 	require.Equal(t, 1, removed.wait(t))
 	m.leader(t)
 	require.Len(t, ctl(t, m.drivers[(i+1)%3], "members"), 2)
@@ -127,6 +128,7 @@ func (m *memberCluster) remove(t *testing.T, i int) {
 // TestFirstPlacementDriverStops configures gateways with a single placement driver, adds two more members, and stops the first.
 // State shared between gateways (user-level locks, global variables, connection IDs) must stay available.
 func TestFirstPlacementDriverStops(t *testing.T) {
+	parallel(t, light, 15)
 	m := &memberCluster{t: t, dir: t.TempDir()}
 	m.add()
 	m.role("store", 0, "--pd", m.drivers[0].pd)

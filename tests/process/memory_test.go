@@ -17,6 +17,7 @@ import (
 // the same time, each of which would like to hold some 10 MiB: they share a quarter of the limit and put the rest into files.
 // Their answers are right, and the process never has more than the container.
 func TestManyLargeQueries(t *testing.T) {
+	// Not parallel: peak memory depends on the garbage collector getting enough CPU time.
 	if runtime.GOOS != "linux" {
 		t.Skip("reads /proc")
 	}
@@ -63,6 +64,7 @@ func TestManyLargeQueries(t *testing.T) {
 // A process keeps within its memory limit while it takes many rows, analyzes them, and groups and joins them: what is written, read and computed
 // shares the limit.
 func TestMemoryLimit(t *testing.T) {
+	// Not parallel, like TestManyLargeQueries.
 	if runtime.GOOS != "linux" {
 		t.Skip("reads /proc")
 	}

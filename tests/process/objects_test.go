@@ -15,6 +15,7 @@ import (
 // gateway, after a restart of all processes, and in a restored backup. testdata/objects.sql creates one object of each kind, and
 // objects.queries inspects and uses them.
 func TestSchemaObjectsPersist(t *testing.T) {
+	parallel(t, light, 15)
 	pair := startPair(t)
 	first, second := pair.first.open(t), pair.second.open(t)
 	makeObjects(t, first)
@@ -40,6 +41,7 @@ func TestSchemaObjectsPersist(t *testing.T) {
 // are found and survive cleanup. The archive was made by running format-1.sql and objects.sql on that release and killing it within
 // three seconds, before it deleted the routines.
 func TestObjectsOfEarlierRelease(t *testing.T) {
+	parallel(t, light, 8)
 	dir, flags := t.TempDir(), []string{"--port-offset", freeOffset(t)}
 	unpack(t, "testdata/format-5.tar.zst", dir)
 	p := start(t, dir, flags...)

@@ -14,6 +14,7 @@ import (
 // TestPlacementPolicy checks that a table's replicas and leader move to the stores whose labels match its placement policy. The
 // policy is visible at another gateway and in a restored backup.
 func TestPlacementPolicy(t *testing.T) {
+	parallel(t, light, 15)
 	dir, offset := t.TempDir(), freeOffset(t)
 	port, err := strconv.Atoi(offset)
 	require.NoError(t, err)

@@ -174,6 +174,7 @@ func outcome(t *testing.T, err error, problem string) string {
 
 // TestPorts calls each port of each role with each kind of credential.
 func TestPorts(t *testing.T) {
+	parallel(t, light, 1)
 	s := startSecureCluster(t)
 	type conns struct{ pd, store *grpc.ClientConn }
 	calls := map[string]func(ctx context.Context, c conns) (refused string, err error){

@@ -50,7 +50,11 @@ func run(m *testing.M) int {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
-	build := exec.Command("go", "build", "-o", binary, "../../cmd/scree")
+	if err := initScheduler(); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
+	build := goCommand("build", "-o", binary, "../../cmd/scree")
 	build.Stderr = os.Stderr
 	if err := build.Run(); err != nil {
 		fmt.Fprintln(os.Stderr, "build:", err)
@@ -62,6 +66,14 @@ func run(m *testing.M) int {
 		return 1
 	}
 	return m.Run()
+}
+
+// goCommand returns a go build or go run command with the compiler flags of `make build`, so that both share the build cache.
+// Omitting DWARF shortens linking.
+func goCommand(verb string, args ...string) *exec.Cmd {
+	cmd := exec.Command("go", append([]string{verb, "-trimpath", "-ldflags=-w"}, args...)...)
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	return cmd
 }
 
 // noteSources lists the directories of the source. go test keeps results as long as what a test has looked at is the same,

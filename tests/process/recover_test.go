@@ -16,6 +16,7 @@ import (
 // TestPlacementDriversLost permanently loses two of three placement drivers and recovers from the third. Data is preserved,
 // timestamps and IDs keep increasing, and new members can join.
 func TestPlacementDriversLost(t *testing.T) {
+	parallel(t, light, 20)
 	m := startMembers(t)
 	m.role("store", 0, "--pd", m.addrs())
 	gateway := m.role("gateway", 0, "--pd", m.addrs())
@@ -59,6 +60,7 @@ func timestamp(t *testing.T, gateway *process) int64 {
 // TestStoresLost permanently loses two of three stores and runs unsafe recovery. The surviving store has all rows and accepts
 // writes. The state before the loss can be backed up, and a new store receives replicas.
 func TestStoresLost(t *testing.T) {
+	parallel(t, light, 25)
 	dir, offset := t.TempDir(), freeOffset(t)
 	port, err := strconv.Atoi(offset)
 	require.NoError(t, err)
@@ -97,7 +99,7 @@ func TestStoresLost(t *testing.T) {
 	require.Equal(t, 0, code, stderr)
 
 	start(3)
-	require.Eventually(t, func() bool { return onTwoStores(t, pd) }, patience, 200*time.Millisecond)
+	require.Eventually(t, func() bool { return onTwoStores(t, pd) }, patience, commandTick)
 	_, stderr, code = scree(t, "store", "--data-dir", filepath.Join(dir, "0"), "--pd", pd.pd, "--port-offset", offset)
 	require.Equal(t, 1, code)
 	require.Contains(t, stderr, "has been removed from the cluster")

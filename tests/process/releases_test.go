@@ -28,11 +28,11 @@ func buildRelease(t *testing.T, commit string) string {
 	}
 	dir := t.TempDir()
 	out := filepath.Join(dir, "scree")
-	build := exec.Command("sh", "-c",
-		`git -C "$1" archive "$2" | tar -x -C "$3" && cd "$3" && exec go build -trimpath -o "$4" ./cmd/scree`,
-		"sh", root, commit, dir, out)
-	build.Env = append(os.Environ(), "GOWORK=off")
-	text, err := build.CombinedOutput()
+	text, err := exec.Command("sh", "-c", `git -C "$1" archive "$2" | tar -x -C "$3"`, "sh", root, commit, dir).CombinedOutput()
+	require.NoError(t, err, "%s", text)
+	build := goCommand("build", "-o", out, "./cmd/scree")
+	build.Dir, build.Env = dir, append(build.Env, "GOWORK=off")
+	text, err = build.CombinedOutput()
 	require.NoError(t, err, "%s", text)
 	return out
 }
@@ -40,6 +40,7 @@ func buildRelease(t *testing.T, commit string) string {
 // TestReleases performs the rolling upgrade of docs/install.md from the last release, with DML and DDL at both gateways after each
 // step. SCREE_ALL_RELEASES=1 does so from every release.
 func TestReleases(t *testing.T) {
+	parallel(t, heavy, 60)
 	text, err := os.ReadFile("testdata/releases")
 	require.NoError(t, err)
 	commits := strings.Fields(string(text))
@@ -56,6 +57,9 @@ func TestReleases(t *testing.T) {
 
 // tick is the polling interval of tests.
 const tick = 20 * time.Millisecond
+
+// commandTick is the polling interval for conditions that run the binary, whose start costs about 0.1 s of CPU time.
+const commandTick = 400 * time.Millisecond
 
 // upgrade is a cluster during a rolling upgrade.
 type upgrade struct {
@@ -112,7 +116,7 @@ func (u *upgrade) run() {
 		u.replace(&u.stores[i], "store", i)
 		require.Eventually(t, func() bool {
 			return !slices.ContainsFunc(ctl(t, u.pd, "stores"), func(s map[string]any) bool { return s["state"] != "Up" })
-		}, patience, tick)
+		}, patience, commandTick)
 		u.transfer()
 	}
 	u.runWorkload("the stores are new")

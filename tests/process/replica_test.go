@@ -24,6 +24,7 @@ CREATE TRIGGER bought AFTER INSERT ON purchase FOR EACH ROW INSERT INTO history 
 
 // TestMariaDBReplica replicates the binary log to MariaDB. The replica must converge although its source is killed and restarted.
 func TestMariaDBReplica(t *testing.T) {
+	parallel(t, light, 8)
 	replica := mariadbtest.Connect(t, mariadbtest.Start(t, "--server-id=77"))
 	dir, flags := t.TempDir(), []string{"--port-offset", freeOffset(t), "--log-bin"}
 	p := start(t, dir, flags...)

@@ -45,6 +45,7 @@ var ledgerRows = []string{
 // The external server is MariaDB, and also the one at SCREE_TEST_MYSQL if that is set: a MySQL server with gtid_mode = ON and no
 // root password.
 func TestReplicationSurvivesFaults(t *testing.T) {
+	parallel(t, heavy, 30)
 	t.Run("MariaDB", func(t *testing.T) {
 		addr := mariadbtest.Start(t, "--server-id=7", "--log-bin=bin", "--binlog-format=ROW")
 		peer := mariadbtest.Connect(t, addr)

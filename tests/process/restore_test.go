@@ -16,6 +16,7 @@ import (
 // disturb the restore: tables created afterwards get unused IDs, so dropping them deletes no restored rows. A second restore is
 // refused while the first holds its lease, even after the first was killed.
 func TestGatewayStartsDuringRestore(t *testing.T) {
+	parallel(t, light, 20)
 	backup := makeBackup(t)
 	dir, offset := t.TempDir(), freeOffset(t)
 	pd := startRole(t, "pd", filepath.Join(dir, "pd"), "--port-offset", offset)
@@ -42,6 +43,7 @@ func TestGatewayStartsDuringRestore(t *testing.T) {
 	refused()
 
 	for restoring = nil; restoring == nil; { // until the lease of the killed restore expires
+		time.Sleep(commandTick)
 		if next := startCommand(t, "restore", backup, "--pd", pd.pd); slow.awaitReader(t, next) {
 			restoring = next
 		}

@@ -13,6 +13,7 @@ import (
 // TestRoles runs a cluster of a process for each role: a placement driver, three stores, two gateways. What one gateway writes
 // the other reads, while a store is dead, and after the placement driver and all stores were killed.
 func TestRoles(t *testing.T) {
+	parallel(t, light, 20)
 	dir, offset := t.TempDir(), freeOffset(t)
 	port, err := strconv.Atoi(offset)
 	require.NoError(t, err)
@@ -104,6 +105,7 @@ func indexMeanwhile(t *testing.T, ddl, dml *sql.DB) {
 
 // A role says what it lacks.
 func TestRoleRefusals(t *testing.T) {
+	parallel(t, light, 1)
 	_, stderr, code := scree(t, "store", "--data-dir", t.TempDir(), "--pd", "nowhere")
 	require.Equal(t, 1, code)
 	require.Contains(t, stderr, "pd.endpoints")

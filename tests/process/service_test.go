@@ -17,6 +17,7 @@ import (
 // TestServiceManager checks that a process reports readiness and shutdown through sd_notify, reopens its rotated log on SIGHUP, and
 // shuts down cleanly after its standard output was closed.
 func TestServiceManager(t *testing.T) {
+	parallel(t, light, 1)
 	dir := t.TempDir()
 	manager, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(dir, "notify"), Net: "unixgram"})
 	require.NoError(t, err)

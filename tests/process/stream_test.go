@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -20,12 +19,13 @@ func awaitReplicas(t *testing.T, pd *process) {
 			}
 		}
 		return true
-	}, patience, 100*time.Millisecond)
+	}, patience, commandTick)
 }
 
 // A gateway is reading a table over a store when that store is killed. The table is larger than what can be on its way, so the
 // store has not sent all. The query goes on at another replica, and every row comes once, in the order that was asked for.
 func TestStoreDiesInTheMiddleOfAStream(t *testing.T) {
+	parallel(t, heavy, 10)
 	dir, offset := t.TempDir(), freeOffset(t)
 	port, err := strconv.Atoi(offset)
 	require.NoError(t, err)

@@ -56,6 +56,7 @@ func (s *screen) clean() {
 
 // TestShellOnTerminal drives the interactive shell with the keys and commands of MySQL's client.
 func TestShellOnTerminal(t *testing.T) {
+	parallel(t, light, 4)
 	home := t.TempDir()
 	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))
 	script := filepath.Join(home, "people.sql")

@@ -25,6 +25,7 @@ import (
 // TestTPCCThroughFaults runs TPC-C on a cluster and on a MySQL server that replicate to each other, while each store and gateway is
 // killed once. In the end all table checksums must match and TPC-C's consistency checks must pass. `make replication` runs it.
 func TestTPCCThroughFaults(t *testing.T) {
+	parallel(t, heavy, 600)
 	addr, tpc := os.Getenv("SCREE_TEST_MYSQL"), os.Getenv("GO_TPC")
 	if addr == "" || tpc == "" {
 		t.Skip("SCREE_TEST_MYSQL or GO_TPC is not set")

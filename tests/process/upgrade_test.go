@@ -19,6 +19,7 @@ import (
 // released storage format has one: testdata/format-N.tar.zst, made by running format-N.sql on that release. All answers are
 // those that the release gave (format.expected), and the data can be changed, and opened again.
 func TestUpgrade(t *testing.T) {
+	parallel(t, light, 8)
 	archives, err := filepath.Glob("testdata/format-*.tar.zst")
 	require.NoError(t, err)
 	require.NotEmpty(t, archives)
