@@ -19,6 +19,9 @@ import (
 // TestAnalytics runs the queries on synthetic data with skew and NULLs. Results must be the same from rows and from columnar
 // replicas, with operators in the stores and in the gateway, and with so little memory that operators spill.
 func TestAnalytics(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	c := testcluster.Start(t, testcluster.Options{ColumnsRowsMin: 1, Memory: executor.NewMemory(1 << 30)})
 	conn, err := c.DB.Conn(t.Context())
 	require.NoError(t, err)

@@ -138,6 +138,9 @@ func TestStreams(t *testing.T) {
 // Statements that nest, as deep as programs and attackers write them. MySQL's error is 1436, TiDB's and ours for too many
 // query blocks 1235.
 func TestNesting(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	cluster := testcluster.Start(t, testcluster.Options{})
 	cluster.Exec("CREATE TABLE t (a INT PRIMARY KEY, b INT)", "INSERT INTO t VALUES (1, 2), (2, 3)")
 	c := connect(t, cluster)

@@ -8,9 +8,11 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -66,8 +68,8 @@ func load(t *testing.T, db *sql.DB) {
 		if i%5000 == 0 {
 			state = "failed"
 		}
-		sale = append(sale, fmt.Sprintf("(%d,%d,%d,%d,'2024-01-01' + INTERVAL %d DAY,'%s','note %c %d')",
-			i, product, city/10, city, i/50, state, 'a'+rune(random.IntN(26)), random.IntN(1000)))
+		sale = append(sale, fmt.Sprintf("(%d,%d,%d,%d,%s,'%s','note %c %d')",
+			i, product, city/10, city, date(i/50), state, 'a'+rune(random.IntN(26)), random.IntN(1000)))
 	}
 	var event []string
 	kinds := []string{"View", "View", "View", "VIEW", "Buy"}
@@ -80,6 +82,17 @@ func load(t *testing.T, db *sql.DB) {
 	}
 	fill(t, db, map[string][]string{"orders": order, "order_line": line, "stock": stock, "sale": sale,
 		"event (id, kind, doc)": event})
+}
+
+// epoch is the first day of the generated rows. Dates are inserted as literals, which is much faster than date arithmetic in SQL.
+var epoch = time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// date returns the SQL literal of the date that is the given number of days after epoch.
+func date(days int) string { return epoch.AddDate(0, 0, days).Format("'2006-01-02'") }
+
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(300) // the heap is small, so the default would collect very often
+	m.Run()
 }
 
 // fill inserts rows into each table and analyzes it.
@@ -136,6 +149,7 @@ var queries = []struct {
 }
 
 func TestEstimates(t *testing.T) {
+	t.Parallel()
 	db := testcluster.Start(t, testcluster.Options{ColumnsRowsMin: math.MaxInt64}).DB
 	load(t, db)
 	for _, q := range queries {
@@ -155,6 +169,7 @@ func TestEstimates(t *testing.T) {
 
 // TestGrownTable checks estimates for keys that were inserted after ANALYZE.
 func TestGrownTable(t *testing.T) {
+	t.Parallel()
 	db := testcluster.Start(t, testcluster.Options{}).DB
 	run(t, db, "CREATE TABLE customer (d INT, id INT, last VARCHAR(20), PRIMARY KEY (d, id), KEY last (d, last))")
 	insert := func(d int) {
@@ -179,6 +194,10 @@ func TestGrownTable(t *testing.T) {
 // TestNewestRows checks range queries for the newest values of ascending keys, which lie beyond the histogram. The planner counts
 // these rows in the store, also when the bound comes from a subquery.
 func TestNewestRows(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	t.Parallel()
 	db := testcluster.Start(t, testcluster.Options{ColumnsRowsMin: math.MaxInt64}).DB
 	run(t, db, "SET GLOBAL tidb_enable_auto_analyze = OFF")
 	for _, ddl := range []string{
@@ -201,7 +220,7 @@ func TestNewestRows(t *testing.T) {
 	}
 	visits := func(from, to int) (rows []string) {
 		for id := from; id < to; id++ {
-			rows = append(rows, fmt.Sprintf("(%d,'2024-01-01' + INTERVAL %d DAY,%d)", id, id/100, id%4))
+			rows = append(rows, fmt.Sprintf("(%d,%s,%d)", id, date(id/100), id%4))
 		}
 		return rows
 	}

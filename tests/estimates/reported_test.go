@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/scree-db/scree/tests/testcluster"
 )
@@ -47,8 +48,9 @@ func reportedRows() map[string][]string {
 		if i%50 == 0 {
 			coupon = fmt.Sprintf("'c%d'", i)
 		}
-		rows["purchase"] = append(rows["purchase"], fmt.Sprintf("(%d,%d,%d,'2024-01-01' + INTERVAL %d MINUTE,%d,%d,%d,%s,'%s')",
-			i, buyer, status, i, random.IntN(100_000), city, city/10, coupon, strings.Repeat("x", 60)))
+		created := epoch.Add(time.Duration(i) * time.Minute).Format(time.DateTime)
+		rows["purchase"] = append(rows["purchase"], fmt.Sprintf("(%d,%d,%d,'%s',%d,%d,%d,%s,'%s')",
+			i, buyer, status, created, random.IntN(100_000), city, city/10, coupon, strings.Repeat("x", 60)))
 		product := 7 // of every second purchase
 		if i%2 == 0 {
 			product = random.IntN(3000)
@@ -107,6 +109,10 @@ var reported = []struct {
 }
 
 func TestReportedPlans(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	t.Parallel()
 	c := testcluster.Start(t, testcluster.Options{ColumnsRowsMin: math.MaxInt64})
 	for _, ddl := range reportedSchema {
 		run(t, c.DB, ddl)

@@ -112,6 +112,10 @@ var tpccStatements = []struct {
 }
 
 func TestTPCC(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	t.Parallel()
 	c := testcluster.Start(t, testcluster.Options{ColumnsRowsMin: math.MaxInt64})
 	for _, ddl := range tpccSchema {
 		run(t, c.DB, ddl)

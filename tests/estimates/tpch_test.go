@@ -20,6 +20,10 @@ import (
 // cheaper plan. Columnar replicas are built in the background, so the test disables them and weights large scans as if they were
 // used.
 func TestTPCH(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	t.Parallel()
 	db := testcluster.Start(t, testcluster.Options{ColumnsRowsMin: math.MaxInt64}).DB
 	require.NoError(t, tpch.Load(context.Background(), db, "tpch", tpch.NewGenerator(0.01), nil))
 	require.NoError(t, tpch.Analyze(context.Background(), db, "tpch"))

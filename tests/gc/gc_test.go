@@ -102,6 +102,7 @@ func values(from, to int, format string) string {
 // TestOldVersionsGo: what is overwritten goes, what is deleted goes wholly; a transaction keeps its snapshot for as long as
 // it runs.
 func TestOldVersionsGo(t *testing.T) {
+	t.Parallel()
 	c := start(t, 1)
 	const rows = 200
 	c.Exec("CREATE TABLE t (id BIGINT PRIMARY KEY, v INT, KEY (v))",
@@ -138,6 +139,7 @@ func TestOldVersionsGo(t *testing.T) {
 
 // TestReadsBelowTheSafePoint are refused, by every way of reading, with the error that clients of TiDB know; so are commits.
 func TestReadsBelowTheSafePoint(t *testing.T) {
+	t.Parallel()
 	c := start(t, 1)
 	ctx := context.Background()
 	c.Exec("CREATE TABLE t (id BIGINT PRIMARY KEY, v INT)", "INSERT INTO t VALUES (1, 1), (2, 2)")
@@ -176,6 +178,7 @@ func TestReadsBelowTheSafePoint(t *testing.T) {
 // TestReadsOfThePast: a transaction that began at a time of the past keeps the versions of then; once they are gone, all ways
 // there are closed.
 func TestReadsOfThePast(t *testing.T) {
+	t.Parallel()
 	c := start(t, 1)
 	const rows = 200
 	set(t, c, func(s *gcworker.Settings) { s.LifeTime = time.Hour })
@@ -231,6 +234,10 @@ func moment(t testing.TB, c *testcluster.Cluster) string {
 
 // TestSpaceComesBack on every replica: of rows that are deleted, and of a table that is dropped.
 func TestSpaceComesBack(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	t.Parallel()
 	dir := t.TempDir()
 	c := startIn(t, dir, 3)
 	table := "CREATE TABLE big (id BIGINT PRIMARY KEY, v VARBINARY(1000))"

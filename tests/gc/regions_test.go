@@ -34,6 +34,10 @@ func account(i int) []byte { return fmt.Appendf(nil, "account%03d", i) }
 // versions are collected all the time. Whatever a read at a timestamp has seen, another sees as long as it is not refused; the
 // sum stays the same; and in the end the replicas hold the same records, few of them old.
 func TestReadsWhileRegionsChange(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	t.Parallel()
 	dir := t.TempDir()
 	c := startIn(t, dir, 3)
 	bank := &bank{t: t, c: c, stop: make(chan struct{})}

@@ -208,6 +208,9 @@ const grantsSeed = 1
 
 // TestPrivileges compares Scree's privilege checks with MySQL's.
 func TestPrivileges(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	if *record {
 		require.NotEmpty(t, *judgeDSN, "-record needs -judge")
 		writeVerdicts(t, tryPrivileges(t, *judgeDSN, grantsSeed))

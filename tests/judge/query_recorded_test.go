@@ -55,6 +55,9 @@ func TestRecordedQueries(t *testing.T) {
 
 // TestRecordedQueriesPartitioned does the same on partitioned tables, which must return the same results.
 func TestRecordedQueriesPartitioned(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	compareRecorded(context.Background(), t, func(statements []string) []string {
 		out := slices.Clone(statements)
 		for i, s := range out {

@@ -35,10 +35,18 @@ type api interface {
 }
 
 func TestRawCompareAndSwap(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	t.Parallel()
 	run(t, kvrpcpb.APIVersion_V2, func(c *kvclient.Client) api { return rawAPI{c} })
 }
 
 func TestTransactions(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	t.Parallel()
 	run(t, kvrpcpb.APIVersion_V1, func(c *kvclient.Client) api { return txnAPI{c} })
 }
 

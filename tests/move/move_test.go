@@ -72,6 +72,9 @@ func isConflict(err error) bool {
 
 // TestMove copies and replicates a database under concurrent writes, verifies that both sides are equal, and switches over.
 func TestMove(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for name, start := range map[string]func(*testing.T) string{"MariaDB": startMariaDB, "MySQL": func(t *testing.T) string {
 		addr := os.Getenv("SCREE_TEST_MYSQL")
 		if addr == "" {

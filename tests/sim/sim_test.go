@@ -49,13 +49,20 @@ func eachSeed(t *testing.T, run func(*raftsim.World) error) {
 		runSeed(t, *seed, run)
 		return
 	}
-	for n := range *seeds {
+	count := *seeds
+	if testing.Short() {
+		count = min(count, 1)
+	}
+	for n := range count {
 		t.Run(fmt.Sprint(*first+n), func(t *testing.T) { runSeed(t, *first+n, run) })
 	}
 }
 
 // TestSameSeedSameRun shows that seeds replay. As the scheduler may preempt, not each attempt has to succeed.
 func TestSameSeedSameRun(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	const attempts = 5
 	for n := range *same {
 		n += 1_000_000 // seeds that the other test does not have

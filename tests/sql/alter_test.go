@@ -24,6 +24,7 @@ var alterTables = flag.Int("altered", 30, "how many random tables TestAlter chan
 // TestAlter applies random ALTER TABLE statements to random tables and checks the indexes after each. With -judge, a reference
 // server runs the same statements, and rows, columns and errors must match.
 func TestAlter(t *testing.T) {
+	parallel(t)
 	cluster := testcluster.Start(t, testcluster.Options{})
 	for i := range *alterTables {
 		seed := *keysSeed + uint64(i)

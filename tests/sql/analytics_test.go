@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -13,18 +14,24 @@ import (
 
 // TestPlansByStatistics checks that plans chosen after ANALYZE have the expected shape and return the same rows as before it.
 func TestPlansByStatistics(t *testing.T) {
+	parallelSlow(t)
 	c := testcluster.Start(t, testcluster.Options{})
 	c.Exec("SET GLOBAL tidb_enable_auto_analyze = OFF")
 	c.Exec("CREATE TABLE sale (item INT, n INT, day DATE, mode CHAR(4) COLLATE utf8mb4_bin, price DECIMAL(8,2), " +
 		"PRIMARY KEY (item, n))")
 	c.Exec("CREATE TABLE item (id INT PRIMARY KEY, kind INT, since DATE)")
+	date := func(days int) string { return time.Date(2020, 1, 1+days, 0, 0, 0, 0, time.UTC).Format("'2006-01-02'") }
 	insertMany(c, "sale", 80_000, func(i int) string {
-		return fmt.Sprintf("(%d, %d, DATE '2020-01-01' + INTERVAL NULLIF(%d, 7) DAY, '%s', NULLIF(%d.25, 3.25))", i/10, i,
-			i%100, []string{"air", "AIR", "rail"}[i%3], i%50)
+		day, price := date(i%100), fmt.Sprintf("%d.25", i%50)
+		if i%100 == 7 {
+			day = "NULL"
+		}
+		if i%50 == 3 {
+			price = "NULL"
+		}
+		return fmt.Sprintf("(%d, %d, %s, '%s', %s)", i/10, i, day, []string{"air", "AIR", "rail"}[i%3], price)
 	})
-	insertMany(c, "item", 8000, func(i int) string {
-		return fmt.Sprintf("(%d, %d, DATE '2020-01-01' + INTERVAL %d DAY)", i, i%8, i%90)
-	})
+	insertMany(c, "item", 8000, func(i int) string { return fmt.Sprintf("(%d, %d, %s)", i, i%8, date(i%90)) })
 	conn, err := c.DB.Conn(context.Background())
 	require.NoError(t, err)
 	defer conn.Close()

@@ -18,6 +18,7 @@ import (
 // Joins with a small side run on the stores, region by region, and give what they give at the root; so do those whose small
 // side proves to be too large, and those over rows that only the transaction has.
 func TestBroadcastJoins(t *testing.T) {
+	parallel(t)
 	c := testcluster.Start(t, testcluster.Options{})
 	c.Exec("CREATE TABLE f (id INT PRIMARY KEY, a INT, b INT)")
 	c.Exec("CREATE TABLE d (x INT PRIMARY KEY, y VARCHAR(10))")
@@ -72,6 +73,7 @@ func TestBroadcastJoins(t *testing.T) {
 // Stores of another process that have no room for a build side leave the join to the gateway, which says nothing of it but the
 // same answers.
 func TestBroadcastWithoutRoom(t *testing.T) {
+	parallel(t)
 	c := testcluster.Start(t, testcluster.Options{StoreMemory: executor.NewMemory(256 << 10)})
 	c.Exec("CREATE TABLE f (id INT PRIMARY KEY, a INT, b INT)", "CREATE TABLE d (x INT PRIMARY KEY, y VARCHAR(200))")
 	const facts, names = 6000, 500

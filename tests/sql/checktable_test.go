@@ -15,6 +15,7 @@ import (
 // TestCheckTableComparesStrings corrupts an index entry so that its restored string has a trailing space that the row lacks. Index
 // keys omit trailing spaces, so only the entry's value reveals the corruption.
 func TestCheckTableComparesStrings(t *testing.T) {
+	parallel(t)
 	ctx := context.Background()
 	cluster := testcluster.Start(t, testcluster.Options{})
 	conn := connect(t, cluster.DB, "CREATE DATABASE script")

@@ -23,6 +23,7 @@ import (
 // TestScriptsOverColumns runs the scripts with every query asked twice: when it comes again, what it reads has been copied by
 // columns, as far as it can be. Both answers are as expected.
 func TestScriptsOverColumns(t *testing.T) {
+	parallelSlow(t)
 	if *judge != "" {
 		t.Skip("the judge has no columns to wait for")
 	}
@@ -54,6 +55,7 @@ func TestScriptsOverColumns(t *testing.T) {
 // TestColumnsAndTransfers moves money between accounts, opens and closes some, and splits regions, while queries sum up all
 // of it, from columns where they can: what they see is a moment between transactions.
 func TestColumnsAndTransfers(t *testing.T) {
+	parallelSlow(t)
 	const accounts, balance, workers, transfers = 20_000, 100, 3, 60
 	c := testcluster.Start(t, testcluster.Options{Stores: 3, ColumnsRowsMin: 50, Raft: raftstore.Config{SplitBytes: 512 << 10, MaxBytes: 768 << 10}})
 	c.Exec("CREATE DATABASE bank", "CREATE TABLE bank.accounts (id INT PRIMARY KEY, balance INT, note VARCHAR(60))")

@@ -21,6 +21,7 @@ import (
 // A plain table receives the same DML, and queries on it inline the generation expressions. Results must match whichever index is
 // used. With -judge the plain table is on the reference server.
 func TestComputed(t *testing.T) {
+	parallelSlow(t)
 	cluster := testcluster.Start(t, testcluster.Options{})
 	for i := range *keysTables {
 		seed := *keysSeed + uint64(i)
@@ -212,6 +213,7 @@ func exec(conn *sql.Conn, stmt string) error {
 
 // TestExpressionsFindIndexes checks that a predicate on an indexed expression becomes an index range scan.
 func TestExpressionsFindIndexes(t *testing.T) {
+	parallel(t)
 	conn := connectKeyed(t, testcluster.Start(t, testcluster.Options{}).DB)
 	require.NoError(t, exec(conn, "CREATE TABLE t (id INT PRIMARY KEY, a INT, s VARCHAR(20), j JSON, v INT AS (a * 2), "+
 		"KEY kv (v), KEY ks ((LOWER(s))), KEY kj ((CAST(j->>'$.n' AS UNSIGNED))))"))

@@ -16,6 +16,7 @@ import (
 // a, "start a" starts one and tells whether it "waits" for a lock or is done, "join a" tells what came of it. Sessions
 // come with their first block. The judge is not asked about blocks with "ours" behind the name.
 func TestConcurrency(t *testing.T) {
+	parallel(t)
 	db := server(t)
 	paths, err := filepath.Glob("../../testdata/sql/concurrency/*.sql")
 	require.NoError(t, err)

@@ -22,6 +22,7 @@ const copyTables = 60
 // print the same, be the same to information_schema, and fill rows with the defaults that the original statements name. Views must
 // read the tables beside them.
 func TestCopies(t *testing.T) {
+	parallelSlow(t)
 	conn := connect(t, server(t), "DROP DATABASE IF EXISTS script", "DROP DATABASE IF EXISTS copy",
 		"CREATE DATABASE script DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin",
 		"CREATE DATABASE copy DEFAULT CHARACTER SET latin1 COLLATE latin1_bin")

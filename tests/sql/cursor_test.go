@@ -109,6 +109,7 @@ const largeResult = "SELECT id, REPEAT('x', 1000) FROM t ORDER BY id"
 // TestCursorFetchesAll: a large result waits for its client in a file, and comes complete, in order, and as it was when the statement
 // was executed.
 func TestCursorFetchesAll(t *testing.T) {
+	parallel(t)
 	c := startWithRows(t)
 	conn := newCursorClient(t, c)
 	id := conn.prepare(largeResult)
@@ -132,6 +133,7 @@ func TestCursorFetchesAll(t *testing.T) {
 
 // TestCursorFilesGo: however a cursor ends, its file goes.
 func TestCursorFilesGo(t *testing.T) {
+	parallel(t)
 	c := startWithRows(t)
 	spill := c.Nodes.Spill()
 	for name, end := range map[string]func(conn *cursorClient, id uint32){
@@ -158,6 +160,7 @@ func TestCursorFilesGo(t *testing.T) {
 
 // TestCursorErrors: a query that fails after thousands of rows has no result, and its connection goes on.
 func TestCursorErrors(t *testing.T) {
+	parallel(t)
 	c := startWithRows(t)
 	conn := newCursorClient(t, c)
 	id := conn.prepare("SELECT id, EXP(id / 10) FROM t ORDER BY id") // more than a DOUBLE holds from row 7098 on

@@ -16,6 +16,7 @@ import (
 // TestConcurrentDDL runs what test suites do, from eight connections of two gateways at once, each in its own database and all in a
 // shared table: whatever the others change, nothing fails.
 func TestConcurrentDDL(t *testing.T) {
+	parallelSlow(t)
 	c := testcluster.Start(t, testcluster.Options{})
 	c.Exec("CREATE TABLE test.shared (a INT PRIMARY KEY)")
 	gateways := []*sql.DB{c.DB, c.Remote()}

@@ -15,6 +15,7 @@ import (
 
 // TestDisconnect: whatever a statement does or waits for, it ends when its client closes the connection, and gives up what it held.
 func TestDisconnect(t *testing.T) {
+	parallel(t)
 	c := testcluster.Start(t, testcluster.Options{})
 	ctx := context.Background()
 	for _, text := range []string{"CREATE TABLE t (id INT PRIMARY KEY, v INT)", "INSERT INTO t VALUES (1, 0)"} {

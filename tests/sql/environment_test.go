@@ -39,6 +39,7 @@ var (
 //	go test ./tests/sql -run OtherEnvironments -rewrite -judge 'root@tcp(127.0.0.1:3306)/'
 //	go test ./tests/sql -run OtherEnvironments -rewrite
 func TestScriptsInOtherEnvironments(t *testing.T) {
+	parallelSlow(t)
 	db := server(t)
 	db.SetMaxIdleConns(0) // a reused connection would keep its temporary tables
 	paths, err := filepath.Glob("../../testdata/sql/*.sql")

@@ -31,9 +31,17 @@ func newExchange(t *testing.T, o testcluster.Options) *sql.Conn {
 		insertMany(c, table, exchangeRows[table], func(i int) string {
 			x := (i*7919 + n*13) % 211
 			texts := []string{"a", "A", "b ", "b", "ä", "Ab", "aB", ""}
-			return fmt.Sprintf("(%d, NULLIF(%d, 3), NULLIF(%d, 5), NULLIF(%d, 7) / 4, %d / 4, NULLIF(%d, 9) / 4, "+
-				"NULLIF('%s%d', 'a1'), '2024-01-01' + INTERVAL %d DAY)",
-				i, x-20, x, x, x, x, texts[x%len(texts)], x%20, x)
+			// Literals, because evaluating expressions would take longer than the tests. Most columns have one value replaced by NULL.
+			nullIf := func(null bool, v any) any {
+				if null {
+					return "NULL"
+				}
+				return v
+			}
+			quarter, text := float64(x)/4, fmt.Sprintf("'%s%d'", texts[x%len(texts)], x%20)
+			return fmt.Sprintf("(%d, %v, %v, %v, %v, %v, %v, %s)", i, nullIf(x == 23, x-20), nullIf(x == 5, x), nullIf(x == 7, quarter),
+				quarter, nullIf(x == 9, quarter), nullIf(strings.EqualFold(text, "'a1'"), text),
+				time.Date(2024, 1, 1+x, 0, 0, 0, 0, time.UTC).Format("'2006-01-02'"))
 		})
 		c.Exec(fmt.Sprintf("SPLIT TABLE %s BETWEEN (0) AND (%d) REGIONS 6", table, exchangeRows[table]))
 	}
@@ -54,6 +62,7 @@ const (
 
 // TestExchangedJoins checks that MPP joins and aggregations return the same rows as those in the gateway.
 func TestExchangedJoins(t *testing.T) {
+	parallelSlow(t)
 	conn := newExchange(t, testcluster.Options{})
 	t.Run("each store has a part", func(t *testing.T) { testExchangeShares(t, conn) })
 	t.Run("keys of all types", func(t *testing.T) { testExchangedKeys(t, conn) })
@@ -63,6 +72,7 @@ func TestExchangedJoins(t *testing.T) {
 
 // TestExchangeWithTLS checks that exchanges between stores work with mutual TLS.
 func TestExchangeWithTLS(t *testing.T) {
+	parallelSlow(t)
 	dir, now := t.TempDir(), time.Now()
 	ca, _, err := certificate.OpenAuthority(dir, time.Hour, now)
 	require.NoError(t, err)
@@ -76,6 +86,7 @@ func TestExchangeWithTLS(t *testing.T) {
 
 // TestExchangeWithLittleMemory checks that under memory pressure stores spill received rows, or the join falls back to the gateway.
 func TestExchangeWithLittleMemory(t *testing.T) {
+	parallelSlow(t)
 	conn := newExchange(t, testcluster.Options{StoreMemory: executor.NewMemory(256 << 10)})
 	for _, query := range []string{
 		"SELECT COUNT(*), SUM(r.i), MAX(l.s), MIN(r.w) FROM l JOIN r ON l.id = r.id",

@@ -16,6 +16,7 @@ import (
 // TestFirstRows checks that ORDER BY ... LIMIT, MIN/MAX and OR queries return the same rows with and without indexes, also on
 // partitioned tables and with uncommitted writes.
 func TestFirstRows(t *testing.T) {
+	parallelSlow(t)
 	c := testcluster.Start(t, testcluster.Options{})
 	c.Exec(`CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT, c VARCHAR(10) COLLATE utf8mb4_general_ci, s TIMESTAMP NULL,
 		n VARCHAR(10),

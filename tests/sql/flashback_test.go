@@ -61,6 +61,7 @@ func balances(t *testing.T, db *sql.DB) string {
 
 // The whole cluster goes back in time while two gateways write, and forth again: rows, indexes and definitions.
 func TestFlashbackCluster(t *testing.T) {
+	parallel(t)
 	c := testcluster.Start(t, testcluster.Options{})
 	other := secondGateway(t, c)
 	c.Exec("CREATE TABLE accounts (id INT PRIMARY KEY, balance INT, KEY by_balance (balance))")
@@ -111,6 +112,7 @@ func TestFlashbackCluster(t *testing.T) {
 
 // What cannot be brought back is refused, before anything has changed.
 func TestFlashbackRefusals(t *testing.T) {
+	parallel(t)
 	c := testcluster.Start(t, testcluster.Options{})
 	c.DB.SetMaxOpenConns(1)
 	c.Exec("CREATE TABLE gone (id INT PRIMARY KEY)", "CREATE TABLE t (id INT PRIMARY KEY, a INT, KEY by_a (a))", "INSERT INTO t VALUES (1, 1)")
@@ -140,6 +142,7 @@ func TestFlashbackRefusals(t *testing.T) {
 
 // A flashback that cannot close all regions opens those that it has closed.
 func TestFlashbackIsCalledOff(t *testing.T) {
+	parallel(t)
 	ctx := context.Background()
 	c := testcluster.Start(t, testcluster.Options{})
 	c.Exec("CREATE TABLE t (id INT PRIMARY KEY)", "INSERT INTO t VALUES (1)")
@@ -159,6 +162,7 @@ func TestFlashbackIsCalledOff(t *testing.T) {
 
 // Regions that a flashback has left closed are opened by another one, and by nothing less.
 func TestFlashbackIsResumed(t *testing.T) {
+	parallel(t)
 	ctx := context.Background()
 	c := testcluster.Start(t, testcluster.Options{})
 	c.Exec("CREATE TABLE t (id INT PRIMARY KEY)", "INSERT INTO t VALUES (1)")

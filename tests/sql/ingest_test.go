@@ -13,6 +13,7 @@ import (
 
 // TestIndexBuildAcrossSplits builds indexes from a remote gateway on several stores while their regions split.
 func TestIndexBuildAcrossSplits(t *testing.T) {
+	parallelSlow(t)
 	c := testcluster.Start(t, testcluster.Options{Stores: 3, Raft: raftstore.Config{
 		SplitBytes: 256 << 10, MaxBytes: 384 << 10, HousekeepInterval: 10 * time.Millisecond,
 	}})

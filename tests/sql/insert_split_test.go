@@ -16,6 +16,7 @@ import (
 // TestInsertsWhileRegionsSplit runs multi-row INSERTs of interleaved keys from several connections into regions that
 // split by size all the while. None may fail, and every row that was acknowledged must be there.
 func TestInsertsWhileRegionsSplit(t *testing.T) {
+	parallelSlow(t)
 	c := testcluster.Start(t, testcluster.Options{Raft: raftstore.Config{SplitBytes: 256 << 10, MaxBytes: 384 << 10}})
 	c.Exec("CREATE TABLE s (id BIGINT PRIMARY KEY, pad VARCHAR(200) NOT NULL)")
 	const writers, statements, rows = 4, 150, 1024

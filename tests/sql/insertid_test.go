@@ -13,6 +13,7 @@ import (
 // TestInsertIDs checks the affected-row count and insert ID in the OK packet of DML statements, and LAST_INSERT_ID() afterwards.
 // ORMs copy the insert ID into their objects. The expected results in testdata/insertid were recorded from MariaDB.
 func TestInsertIDs(t *testing.T) {
+	parallel(t)
 	db := server(t)
 	datadriven.RunTest(t, "../../testdata/insertid", func(t *testing.T, d *datadriven.TestData) string {
 		conn := connect(t, db, "DROP DATABASE IF EXISTS script", "CREATE DATABASE script")

@@ -27,6 +27,7 @@ var (
 // find in a table of the same rows without keys: whichever key leads to the rows, they are the same. With -judge, the table
 // without keys is another server's.
 func TestKeys(t *testing.T) {
+	parallelSlow(t)
 	cluster := testcluster.Start(t, testcluster.Options{})
 	for i := range *keysTables {
 		seed := *keysSeed + uint64(i)
@@ -56,6 +57,7 @@ type keysTest struct {
 	*testing.T
 	*keyedTable
 	ours, reference *sql.Conn
+	expected        map[string][]string // sorted results of reference queries since the last exec
 }
 
 func (k *keysTest) run(cluster *testcluster.Cluster) {
@@ -126,6 +128,7 @@ func (k *keysTest) both(statements ...string) {
 
 func (k *keysTest) exec(conn *sql.Conn, stmt string) int64 {
 	k.Helper()
+	k.expected = map[string][]string{}
 	res, err := conn.ExecContext(context.Background(), stmt)
 	require.NoError(k, err, "%s\n%s", k.create("keyed", true), stmt)
 	n, err := res.RowsAffected()
@@ -143,9 +146,14 @@ func (k *keysTest) rows(conn *sql.Conn, query string) []string {
 // compare has a query of ours give the rows of one of the reference, in any order.
 func (k *keysTest) compare(query, reference string) {
 	k.Helper()
-	got, want := k.rows(k.ours, query), k.rows(k.reference, reference)
+	got := k.rows(k.ours, query)
 	slices.Sort(got)
-	slices.Sort(want)
+	want, cached := k.expected[reference]
+	if !cached {
+		want = k.rows(k.reference, reference)
+		slices.Sort(want)
+		k.expected[reference] = want
+	}
 	require.Equal(k, want, got, "%s\n%s", k.create("keyed", true), query)
 }
 

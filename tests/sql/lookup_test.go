@@ -31,6 +31,7 @@ func requireAsScanned(t *testing.T, conn *sql.Conn, query string) (plan string) 
 // TestLookUpInStore checks index lookup pushdown: the index's store fetches the rows that it holds, in any region, and the gateway
 // fetches the rest.
 func TestLookUpInStore(t *testing.T) {
+	parallelSlow(t)
 	t.Run("one store", func(t *testing.T) { testLookUpInStore(t, 1) })
 	t.Run("three stores", func(t *testing.T) { testLookUpInStore(t, 3) })
 }
@@ -62,6 +63,7 @@ func testLookUpInStore(t *testing.T, stores int) {
 
 // TestLookUpInStoreByAllKeys checks that stores encode row keys like the gateway, for all primary key types.
 func TestLookUpInStoreByAllKeys(t *testing.T) {
+	parallel(t)
 	c := testcluster.Start(t, testcluster.Options{})
 	conn, err := c.DB.Conn(context.Background())
 	require.NoError(t, err)
@@ -84,6 +86,7 @@ func TestLookUpInStoreByAllKeys(t *testing.T) {
 // TestLookUpByTimestamp checks index lookups with a TIMESTAMP primary key, including the repeated hour at the end of daylight
 // saving time.
 func TestLookUpByTimestamp(t *testing.T) {
+	parallel(t)
 	c := testcluster.Start(t, testcluster.Options{})
 	conn, err := c.DB.Conn(context.Background())
 	require.NoError(t, err)
@@ -119,6 +122,7 @@ func TestLookUpByTimestamp(t *testing.T) {
 // TestLookUpInStoreDuringWrites checks that index entries and rows in several regions are read from one snapshot during concurrent
 // commits.
 func TestLookUpInStoreDuringWrites(t *testing.T) {
+	parallelSlow(t)
 	c := testcluster.Start(t, testcluster.Options{Stores: 3})
 	c.Exec("CREATE TABLE t (id INT PRIMARY KEY, k INT, v INT, KEY (k))",
 		"INSERT INTO t VALUES (1, 1, 0), (101, 1, 0), (201, 2, 0), (301, 2, 0)",

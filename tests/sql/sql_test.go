@@ -17,6 +17,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"testing"
 	"time"
@@ -32,6 +33,7 @@ import (
 var judge = flag.String("judge", "", "DSN of the server that answers instead of ours")
 
 func TestScripts(t *testing.T) {
+	parallel(t)
 	open := opener(t)
 	paths, err := filepath.Glob("../../testdata/sql/*.sql")
 	require.NoError(t, err)
@@ -148,5 +150,6 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 	time.Local = zone
+	debug.SetGCPercent(300) // the heap is small, and the default spends a sixth of the CPU time on collections
 	os.Exit(m.Run())
 }

@@ -45,6 +45,7 @@ func unlocked(t *testing.T, c *kvclient.Client) {
 // TestBulk writes over ten regions and several generations, some keys again and some no more; reads its own in each state
 // of a flush, and is seen by others all at once.
 func TestBulk(t *testing.T) {
+	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)
 	regionsOfTen(t, c)
 	const n = 5000
@@ -85,6 +86,7 @@ func TestBulk(t *testing.T) {
 
 // TestBulkRollback: nothing stays of what was flushed, nor of what was on its way.
 func TestBulkRollback(t *testing.T) {
+	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)
 	regionsOfTen(t, c)
 	put(t, c, bulkKey(3), "old")
@@ -103,6 +105,7 @@ func TestBulkRollback(t *testing.T) {
 
 // TestBulkConflicts: what others have committed since fails a flush, and what was flushed fails others.
 func TestBulkConflicts(t *testing.T) {
+	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)
 	regionsOfTen(t, c)
 	loser := beginBulk(t, c)
@@ -126,6 +129,7 @@ func TestBulkConflicts(t *testing.T) {
 // TestBulkInserts: keys to insert that are taken, in the store, or by what was flushed before and is under way; not those
 // that the transaction has deleted.
 func TestBulkInserts(t *testing.T) {
+	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)
 	regionsOfTen(t, c)
 	put(t, c, "1", "old", "2", "old")
@@ -170,6 +174,7 @@ func TestBulkInserts(t *testing.T) {
 // TestBulkClientDies flushes by hand and goes away, before its commit or after: whoever meets a lock, in whatever region,
 // learns from the primary what became of it, and readers do not wait for the rest to be resolved.
 func TestBulkClientDies(t *testing.T) {
+	t.Parallel()
 	for _, committed := range []bool{false, true} {
 		t.Run(fmt.Sprintf("primary committed %v", committed), func(t *testing.T) {
 			ctx, c := context.Background(), start(t, 1)
@@ -214,6 +219,7 @@ func TestBulkClientDies(t *testing.T) {
 
 // TestBulkSplits has regions split between the flushes, the commit and the resolution of the rest.
 func TestBulkSplits(t *testing.T) {
+	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)
 	for _, commits := range []bool{true, false} {
 		txn := beginBulk(t, c)

@@ -13,6 +13,7 @@ import (
 
 // TestCount checks that Count estimates the number of keys across regions, up to a limit.
 func TestCount(t *testing.T) {
+	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)
 	txn := begin(t, c)
 	for i := range 1000 {

@@ -15,6 +15,7 @@ import (
 // TestEarlyLocks checks early lock release: transactions acquire a counter's lock while the previous commit is still in flight. No
 // increment is lost, and a transaction that does not commit can confirm that the value it read is durable.
 func TestEarlyLocks(t *testing.T) {
+	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)
 	put(t, c, "n", "0")
 	const workers, rounds = 8, 40

@@ -14,6 +14,7 @@ import (
 // A transaction that would commit above its fence, or whose fence refuses, writes nothing, whatever way it commits: in one
 // phase, by async commit, in two phases, or in bulk.
 func TestFenced(t *testing.T) {
+	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)
 	regionsOfTen(t, c)
 	refused := errors.New("refused")

@@ -29,6 +29,10 @@ func list(i int) string { return fmt.Sprintf("list%02d", i) }
 // split and leaders move, messages get lost, and clients die at every step of the protocols. What they have seen must be
 // possible under snapshot isolation.
 func TestHistories(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	t.Parallel()
 	ctx := context.Background()
 	c := startCluster(t, 3)
 	h := &historian{cluster: c, steps: map[string]int{}}

@@ -38,6 +38,7 @@ func (s countingStore) KvCommit(ctx context.Context, req *kvrpcpb.CommitRequest)
 // TestOnePhaseOverRegions checks that transactions commit in one phase across regions whose only replica is on the same store. The
 // transactions use early lock release, and readers must see all counters change atomically.
 func TestOnePhaseOverRegions(t *testing.T) {
+	t.Parallel()
 	ctx, cluster := context.Background(), startCluster(t, 1)
 	dialer := &commitCounter{Dialer: cluster.Dialer()}
 	c := kvclient.New(cluster.Placement(), dialer, kvclient.Options{})

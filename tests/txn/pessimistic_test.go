@@ -25,6 +25,7 @@ func keys(list ...string) (out [][]byte) {
 
 // TestPessimisticLocks follows one lock from hand to hand, with keys in three regions.
 func TestPessimisticLocks(t *testing.T) {
+	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)
 	put(t, c, "a", "1", "b", "1", "c", "1")
 	require.NoError(t, c.Split(ctx, keys("b", "c")))
@@ -66,6 +67,7 @@ func TestPessimisticLocks(t *testing.T) {
 // TestInsertUnderLock: that a key is free is checked with its lock, after its holder is gone, and also where the lock is
 // held already.
 func TestInsertUnderLock(t *testing.T) {
+	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)
 	put(t, c, "k", "1", "l", "1")
 	holder := beginPessimistic(t, c)
@@ -99,6 +101,7 @@ func TestInsertUnderLock(t *testing.T) {
 
 // TestDeadlock: of two transactions that wait for each other one is told, and the other goes on when that one gives way.
 func TestDeadlock(t *testing.T) {
+	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)
 	txns := []*kvclient.Txn{beginPessimistic(t, c), beginPessimistic(t, c)}
 	names := []string{"a", "b"}
@@ -125,6 +128,7 @@ func TestDeadlock(t *testing.T) {
 
 // TestOptimisticLock: a key that was only locked conflicts with its writer at Commit.
 func TestOptimisticLock(t *testing.T) {
+	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)
 	put(t, c, "guard", "1")
 	txn := begin(t, c)

@@ -21,6 +21,7 @@ func reference(parent string) kvclient.Reference {
 // TestReferenceSkew checks that write skew cannot break a foreign key: of two concurrent transactions, one adding a child and one
 // deleting its parent, the second to commit fails. Two transactions that add children do not conflict.
 func TestReferenceSkew(t *testing.T) {
+	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)
 	require.NoError(t, c.Split(ctx, keys("parent/")))
 	put(t, c, "parent/p", "1")
@@ -58,6 +59,10 @@ func TestReferenceSkew(t *testing.T) {
 // TestReferencesHold adds and removes children and parents at random, in optimistic and pessimistic transactions, while regions
 // split. No snapshot may contain a child without its parent.
 func TestReferencesHold(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)
 	var wg sync.WaitGroup
 	for client := range 6 {

@@ -43,6 +43,10 @@ func (s countedStore) KvGet(ctx context.Context, req *kvrpcpb.GetRequest) (*kvrp
 
 // TestReplicaReads: followers serve reads that are as fresh as the leader's, and stale reads what was there at their time.
 func TestReplicaReads(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	t.Parallel()
 	ctx, cluster := context.Background(), startCluster(t, 3)
 	c := &counter{Dialer: cluster.Dialer()}
 	client := kvclient.New(cluster.Placement(), c, kvclient.Options{})
@@ -83,6 +87,10 @@ func TestReplicaReads(t *testing.T) {
 
 // TestLearnerReads: a copy that no write waits for is as fresh as the leader.
 func TestLearnerReads(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	t.Parallel()
 	ctx, cluster := context.Background(), startCluster(t, 3)
 	c := &counter{Dialer: cluster.Dialer()}
 	client := kvclient.New(cluster.Placement(), c, kvclient.Options{})

@@ -19,6 +19,7 @@ import (
 // TestSharedLocks checks that several transactions can hold shared locks on keys of two regions while they write other keys, and
 // that an exclusive lock waits for all of them.
 func TestSharedLocks(t *testing.T) {
+	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)
 	put(t, c, "a", "1", "b", "1")
 	require.NoError(t, c.Split(ctx, keys("b")))
@@ -59,6 +60,7 @@ func TestSharedLocks(t *testing.T) {
 
 // TestSharedLockIsUpgraded checks that a failed upgrade to an exclusive lock keeps the shared lock.
 func TestSharedLockIsUpgraded(t *testing.T) {
+	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)
 	put(t, c, "a", "1")
 	x, y, z := beginPessimistic(t, c), beginPessimistic(t, c), beginPessimistic(t, c)
@@ -78,6 +80,7 @@ func TestSharedLockIsUpgraded(t *testing.T) {
 // TestGuard checks that Guard protects existing keys from changes until the transaction ends, whether it is optimistic or
 // pessimistic. The first key of the call need not exist.
 func TestGuard(t *testing.T) {
+	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)
 	put(t, c, "b", "1", "c", "1")
 	optimistic, err := c.Begin(ctx)
@@ -123,6 +126,7 @@ func TestGuard(t *testing.T) {
 
 // TestLostSharedLock checks that upgrading a lost shared lock fails if, and only if, the key was written in the meantime.
 func TestLostSharedLock(t *testing.T) {
+	t.Parallel()
 	ctx, cluster := context.Background(), startCluster(t, 1)
 	c := connect(t, cluster)
 	for _, other := range []struct {

@@ -69,6 +69,7 @@ func scan(t require.TestingT, txn *kvclient.Txn, start, end string, reverse bool
 }
 
 func TestReadYourCommits(t *testing.T) {
+	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)
 	put(t, c, "a", "1", "b", "2", "c", "3") // one phase
 	require.NoError(t, c.Split(ctx, [][]byte{[]byte("b"), []byte("c")}))
@@ -88,6 +89,7 @@ func TestReadYourCommits(t *testing.T) {
 }
 
 func TestConflicts(t *testing.T) {
+	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)
 	put(t, c, "k", "0")
 	first, second := begin(t, c), begin(t, c)
@@ -110,6 +112,7 @@ func TestConflicts(t *testing.T) {
 // TestClientDies prewrites by hand and goes away: whoever meets the locks rolls the transaction back if its primary was
 // not committed, and commits it if it was.
 func TestClientDies(t *testing.T) {
+	t.Parallel()
 	for _, committed := range []bool{false, true} {
 		t.Run(fmt.Sprintf("primary committed %v", committed), func(t *testing.T) {
 			ctx, c := context.Background(), start(t, 1)
@@ -148,6 +151,7 @@ func TestClientDies(t *testing.T) {
 
 // TestBank moves money between accounts in concurrent transactions while regions split; every snapshot sees the same sum.
 func TestBank(t *testing.T) {
+	t.Parallel()
 	for _, stores := range []int{1, 3} {
 		t.Run(fmt.Sprintf("%d stores", stores), func(t *testing.T) { bank(t, start(t, stores)) })
 	}
@@ -231,6 +235,10 @@ func tryTransfer(ctx context.Context, c *kvclient.Client, from, to int) error {
 
 // TestBankOfMortals: the sum stays the same while clients die in the middle of transfers.
 func TestBankOfMortals(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	t.Parallel()
 	cluster := startCluster(t, 3)
 	c := connect(t, cluster)
 	var pairs []string
