@@ -13,7 +13,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Errors of MySQL for values that a multi-valued index cannot have.
+// MySQL's error codes for values that a multi-valued index cannot store.
 const (
 	codeElementTruncated  = 3751
 	codeElementOutOfRange = 3752
@@ -22,13 +22,13 @@ const (
 	codeNestedElement     = 3908
 )
 
-// arrayIndex is a multi-valued index compiled for writing. It has an entry for each element of a row's array.
+// arrayIndex is a multi-valued index compiled for writing. It has one entry for each element of a row's JSON array.
 type arrayIndex struct {
 	*schema.Index
-	array   int     // the column with the array
-	element *field  // what its elements are converted to
-	entries *target // the index as a table of its own, whose rows are the entries
-	columns []int   // of the row, for each column of entries
+	array   int     // offset of the array column
+	element *field  // the type that elements are converted to
+	entries *target // the index modeled as a table with one row per entry
+	columns []int   // the offset in the table's row of each column of entries
 }
 
 func newArrayIndex(env *Env, t *schema.Table, ix *schema.Index) (*arrayIndex, error) {
@@ -45,7 +45,8 @@ func newArrayIndex(env *Env, t *schema.Table, ix *schema.Index) (*arrayIndex, er
 	return a, err
 }
 
-// appendElements encodes the entries that a row has in all multi-valued indexes, and sorts the whole list.
+// appendElements appends the entries of r in all multi-valued indexes to list. It sorts the whole list by key and removes
+// duplicates.
 func (tg *target) appendElements(list []Entry, r []datum.Datum, handle []byte) ([]Entry, error) {
 	for _, ix := range tg.arrays {
 		elements, err := ix.elements(tg.env, r[ix.array])
@@ -70,7 +71,8 @@ func (tg *target) appendElements(list []Entry, r []datum.Datum, handle []byte) (
 	return slices.CompactFunc(list, func(a, b Entry) bool { return bytes.Equal(a.Key, b.Key) }), nil
 }
 
-// elements converts those of a JSON array. Any other scalar is one element; NULL and an empty array have none.
+// elements converts the elements of a JSON array to the index's type. A JSON scalar counts as one element. NULL and an empty array
+// have no elements.
 func (ix *arrayIndex) elements(env *Env, array datum.Datum) ([]datum.Datum, error) {
 	if array.IsNull() {
 		return nil, nil
@@ -86,11 +88,12 @@ func (ix *arrayIndex) elements(env *Env, array datum.Datum) ([]datum.Datum, erro
 			return nil, err
 		}
 	}
-	conv := newConverter(env, true) // whatever the mode: an index has all elements, or there is no row
+	conv := newConverter(env, true) // strict in every sql_mode: a row is rejected unless all of its elements can be indexed
 	out := make([]datum.Datum, len(list))
 	for i, m := range list {
 		if m.Value[0] == value.JSONObject || m.Value[0] == value.JSONArray {
-			return nil, value.Errorf(codeNestedElement, "Cannot store an array or an object in a scalar key part of the index '%s'.", ix.Name)
+			return nil, value.Errorf(codeNestedElement,
+				"Cannot store an array or an object in a scalar key part of the index '%s'.", ix.Name)
 		}
 		d, err := ix.convert(conv, m.Value)
 		if err != nil {
@@ -116,7 +119,7 @@ func (ix *arrayIndex) convert(conv *convert.Converter, element []byte) (datum.Da
 	return conv.Convert(&ix.element.Field, d, nil)
 }
 
-// elementError says of an index what is wrong with a value for a column.
+// elementError translates a column conversion error into the corresponding functional index error.
 func (ix *arrayIndex) elementError(err error) error {
 	var bad *value.Error
 	if !errors.As(err, &bad) {
@@ -135,7 +138,8 @@ func (ix *arrayIndex) elementError(err error) error {
 	return value.Errorf(codeInvalidElement, "Invalid JSON value for CAST for functional index '%s'.", ix.Name)
 }
 
-// indexAt is the index that a conflict is about: a position in target.indexes or, behind those, in target.arrays.
+// indexAt returns the index at a conflict's position. Positions number target.indexes first and target.arrays after them; clustered
+// stands for the primary key.
 func (tg *target) indexAt(at int) *schema.Index {
 	switch {
 	case at == clustered:
@@ -146,15 +150,15 @@ func (tg *target) indexAt(at int) *schema.Index {
 	return tg.arrays[at-len(tg.indexes)].Index
 }
 
-// arrayAt is the position, as indexAt takes it, of the multi-valued index with a key.
+// arrayAt returns the position, as defined by indexAt, of the multi-valued index that key belongs to.
 func (tg *target) arrayAt(key []byte) int {
 	return len(tg.indexes) + slices.IndexFunc(tg.arrays, func(ix *arrayIndex) bool {
 		return bytes.HasPrefix(key, tablekey.IndexPrefix(tg.table.ID, ix.ID))
 	})
 }
 
-// movesElement reports whether a changed row has an entry in a unique multi-valued index that it had not before.
-func movesElement(old, now []Entry) bool {
+// addsUniqueElement reports whether an update gives a row a new entry in a unique multi-valued index.
+func addsUniqueElement(old, now []Entry) bool {
 	return slices.ContainsFunc(now, func(x Entry) bool {
 		return x.Unique && !slices.ContainsFunc(old, func(o Entry) bool { return bytes.Equal(o.Key, x.Key) })
 	})

@@ -9,65 +9,67 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
-// assignments are what an UPDATE, or ON DUPLICATE KEY UPDATE, says of the columns of a table. They are made row by row, each assignment seeing
-// those before it: a user variable that one sets has its value in the next.
+// assignments is the SET list of an UPDATE or of ON DUPLICATE KEY UPDATE for one table. It is applied row by row, from left to
+// right. Each assignment sees the effects of the earlier ones, including the user variables that they set.
 type assignments struct {
 	tg   *target
 	conv *convert.Converter
 	list []assignment
-	// touched are the columns that are assigned.
+	// touched marks the assigned columns.
 	touched []bool
 }
 
-// assignment gives a column a constant, what an expression computes of the row, or its DEFAULT.
+// assignment sets a column to a constant, to an expression over the row, or to its DEFAULT.
 type assignment struct {
 	column       int
 	isDefault    bool
 	constant     datum.Datum
-	constantType *fieldType // nil: it is not a constant
+	constantType *fieldType // nil unless the value is a constant
 	counter      planner.Counter
-	counts       bool // the value is that of counter, unless it is out of range
+	isCounter    bool // counter yields the value (SET n = n + 1), unless the sum is out of range
 	expr         *rowExpr
-	planned      *planner.Assignment // what expr is made of; nil: it was compiled before
-	// early: expr depends on nothing that the statement changes. ahead are its values for a chunk of rows then, if they were computed at once.
-	early bool
-	ahead arrow.Array
+	planned      *planner.Assignment // the source of expr; nil if the caller compiled expr
+	// batchable is set if expr is deterministic and reads no column that an earlier assignment sets. precomputed then holds its
+	// values for the current chunk, or is nil if they are computed row by row.
+	batchable   bool
+	precomputed arrow.Array
 }
 
-// columnReader gives the columns that expressions read, by their places.
-type columnReader func(place int) datum.Datum
+// columnReader returns the value of an expression's input column, by offset.
+type columnReader func(offset int) datum.Datum
 
-// add takes over an assignment. first is the place of the table's first column among those that expressions read.
+// add appends an assignment. first is the offset of the table's first column in the input of the expressions.
 func (as *assignments) add(a assignment, first int) {
 	if a.planned != nil && a.expr != nil {
-		a.early = a.expr.plain.IsFunctionOf(func(place int) bool {
-			own := place - first
+		a.batchable = a.expr.plain.IsFunctionOf(func(offset int) bool {
+			own := offset - first
 			return own < 0 || own >= len(as.touched) || !as.touched[own]
 		})
 	}
 	as.list, as.touched[a.column] = append(as.list, a), true
 }
 
-// aheadLeast is the number of rows for which it is worth to compute values at once.
-const aheadLeast = 4
+// precomputeMinRows is the smallest chunk for which vectorized evaluation pays off.
+const precomputeMinRows = 4
 
-// computeAhead computes values for a chunk of rows at once, where nothing shows the difference. An expression that fails or warns does so again in its
-// turn: clients see the first error, and the warnings row by row.
-func (as *assignments) computeAhead(rows rowBatch) {
+// precompute evaluates the batchable expressions for a whole chunk. It discards the result of an expression that fails or warns.
+// apply then evaluates that expression row by row, so that the client sees the first error, and the warnings in row order.
+func (as *assignments) precompute(rows rowBatch) {
 	for k := range as.list {
 		a := &as.list[k]
-		if a.ahead = nil; !a.early || rows.rows < aheadLeast {
+		if a.precomputed = nil; !a.batchable || rows.rows < precomputeMinRows {
 			continue
 		}
 		as.tg.env.withoutComplaint(func() (err error) {
-			a.ahead, err = a.expr.plain.Batch(rows.Batch)
+			a.precomputed, err = a.expr.plain.Batch(rows.Batch)
 			return err
-		}, func() { a.ahead = nil })
+		}, func() { a.precomputed = nil })
 	}
 }
 
-// apply changes the row in some place of the chunk. columns gives its columns as they are by now, and what else expressions read.
-func (as *assignments) apply(now []datum.Datum, place int, columns columnReader) error {
+// apply runs the assignments on now, which is row rowIdx of the chunk. columns returns the inputs of the expressions, and reflects
+// the assignments made so far.
+func (as *assignments) apply(now []datum.Datum, rowIdx int, columns columnReader) error {
 	for k := range as.list {
 		a := &as.list[k]
 		if a.isDefault {
@@ -76,7 +78,7 @@ func (as *assignments) apply(now []datum.Datum, place int, columns columnReader)
 			}
 			continue
 		}
-		d, ft, err := a.compute(as.tg.env, place, columns)
+		d, ft, err := a.compute(as.tg.env, rowIdx, columns)
 		if was := now[a.column]; err == nil && d.Kind() == datum.Time && was.Kind() == datum.Time && d.Time() == was.Time() {
 			d = was // expressions see only the wall clock: ts = ts must not move a TIMESTAMP in the repeated hour
 		}
@@ -90,7 +92,7 @@ func (as *assignments) apply(now []datum.Datum, place int, columns columnReader)
 	return nil
 }
 
-// plannedAssignment readies an item of SET as the planner has left it.
+// plannedAssignment prepares a SET item from the planner for execution.
 func plannedAssignment(env *Env, p *planner.Assignment) (assignment, error) {
 	a := assignment{column: p.Column, isDefault: p.Default, planned: p}
 	if a.isDefault {
@@ -100,7 +102,7 @@ func plannedAssignment(env *Env, p *planner.Assignment) (assignment, error) {
 		a.constant, a.constantType = d, ft
 		return a, nil
 	}
-	if a.counter, a.counts = p.Counter(); a.counts {
+	if a.counter, a.isCounter = p.Counter(); a.isCounter {
 		return a, nil
 	}
 	return a, a.compile(env)
@@ -114,16 +116,16 @@ func (a *assignment) compile(env *Env) error {
 	return err
 }
 
-// compute gives the value for one row. It is good for as long as the chunk is.
-func (a *assignment) compute(env *Env, place int, columns columnReader) (datum.Datum, *fieldType, error) {
+// compute returns the assigned value for one row. The value is valid as long as the chunk is.
+func (a *assignment) compute(env *Env, rowIdx int, columns columnReader) (datum.Datum, *fieldType, error) {
 	switch {
 	case a.constantType != nil:
 		return a.constant, a.constantType, nil
-	case a.ahead != nil:
-		return datum.FromColumn(a.ahead, place, a.expr.ft), a.expr.ft, nil
+	case a.precomputed != nil:
+		return datum.FromColumn(a.precomputed, rowIdx, a.expr.ft), a.expr.ft, nil
 	}
-	if a.counts {
-		if d, ok := count(a.counter, columns(a.counter.Column)); ok {
+	if a.isCounter {
+		if d, ok := addCounter(a.counter, columns(a.counter.Column)); ok {
 			return d, a.counter.Type, nil
 		}
 	}
@@ -136,8 +138,9 @@ func (a *assignment) compute(env *Env, place int, columns columnReader) (datum.D
 	return d, a.expr.ft, err
 }
 
-// count adds to a number. ok is false for sums out of range, of which expressions tell the client.
-func count(c planner.Counter, was datum.Datum) (sum datum.Datum, ok bool) {
+// addCounter is the fast path for SET n = n + constant. ok is false if the sum is out of range. The caller then evaluates the
+// expression, which reports the error.
+func addCounter(c planner.Counter, was datum.Datum) (sum datum.Datum, ok bool) {
 	switch was.Kind() {
 	case datum.Null:
 		return was, true
@@ -152,7 +155,7 @@ func count(c planner.Counter, was datum.Datum) (sum datum.Datum, ok bool) {
 	}
 }
 
-// end lets later executions have what was compiled for planned assignments.
+// end releases the compiled expressions of planned assignments for reuse by later executions.
 func (as *assignments) end() {
 	for _, a := range as.list {
 		if a.planned != nil && a.expr != nil {

@@ -10,9 +10,10 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// scatter puts random bits above the numbers of rows that are inserted together, if the column is AUTO_RANDOM. last is the greatest of the
-// numbers.
-func (tg *target) scatter(rows [][]datum.Datum, first, last uint64) (uint64, error) {
+// addShardBits sets the shard bits in the generated values of an AUTO_RANDOM column, and returns the first row's value. All rows
+// get the same random shard. first and last are the smallest and the largest generated value. Plain AUTO_INCREMENT values are left
+// unchanged.
+func (tg *target) addShardBits(rows [][]datum.Datum, first, last uint64) (uint64, error) {
 	f := tg.fields[tg.autoInc]
 	a := f.AutoRandom
 	if a == nil {
@@ -33,8 +34,8 @@ func (tg *target) scatter(rows [][]datum.Datum, first, last uint64) (uint64, err
 	return first | shard, nil
 }
 
-// checkExplicit refuses a value that a statement gives for an AUTO_RANDOM column, unless the session allows it. It returns the number in
-// it, which later ones have to exceed.
+// checkExplicit rejects an explicit value for an AUTO_RANDOM column unless the session allows it. It returns the value without its
+// shard bits; values generated later must exceed that.
 func (tg *target) checkExplicit(v uint64) (uint64, error) {
 	f := tg.fields[tg.autoInc]
 	if f.AutoRandom == nil {
@@ -42,7 +43,8 @@ func (tg *target) checkExplicit(v uint64) (uint64, error) {
 	}
 	if vars := tg.env.Plan.Vars; vars != nil {
 		if allowed, _ := vars.SysVar("allow_auto_random_explicit_insert", false); allowed != "ON" {
-			return 0, schema.ErrAutoRandom("Explicit insertion on auto_random column is disabled. Try to set @@allow_auto_random_explicit_insert = true.")
+			return 0, schema.ErrAutoRandom(
+				"Explicit insertion on auto_random column is disabled. Try to set @@allow_auto_random_explicit_insert = true.")
 		}
 	}
 	return v & (1<<f.AutoRandom.NumberBits(column.IsUnsigned(f.ft)) - 1), nil

@@ -2,18 +2,19 @@ package dml
 
 import "github.com/scree-db/scree/codec/tablekey"
 
-// changed is the value of a key in a change log, where the keys say all.
-var changed = []byte{1}
+// changeLogValue is the placeholder value of change log entries. The key carries all information.
+var changeLogValue = []byte{1}
 
-// logChange notes for the DDL job that reads the table, if there is one, that the row with a record key was written.
+// logChange adds the row with the given record key to the table's change log, if a DDL job is backfilling the table.
 func (tg *target) logChange(record []byte) error {
 	if tg.changeLog == nil {
 		return nil
 	}
-	return tg.env.Txn.Set(tg.mem.keep(tg.appendRowName(append(tg.mem.take(), tg.changeLog...), record)), changed)
+	return tg.env.Txn.Set(tg.mem.keep(tg.appendRowName(append(tg.mem.take(), tg.changeLog...), record)), changeLogValue)
 }
 
-// appendRowName appends what tells a row from all others of the table: its handle, behind the physical table id where there are several.
+// appendRowName appends the name that identifies a row within its table: the handle, preceded by the partition's id if the table is
+// partitioned.
 func (tg *target) appendRowName(dst, record []byte) []byte {
 	if tg.partitions != nil {
 		dst = append(dst, record[1:tablekey.TablePrefixLen]...)
@@ -21,8 +22,8 @@ func (tg *target) appendRowName(dst, record []byte) []byte {
 	return append(dst, record[tablekey.RecordPrefixLen:]...)
 }
 
-// namedRecord is the record key of a row by its name.
-func (tg *target) namedRecord(name []byte) []byte {
+// recordKeyOfName is the inverse of appendRowName.
+func (tg *target) recordKeyOfName(name []byte) []byte {
 	if tg.partitions == nil {
 		return tg.recordKey(name)
 	}

@@ -10,23 +10,23 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// EntryCount is how many entries an inverted index has, and how many the rows want it to have.
+// EntryCount is the actual and the expected number of entries in a FULLTEXT or multi-valued index.
 type EntryCount struct {
 	Index       string
 	Found, Want uint64
 }
 
-// tally is the number of entries, and the sum of their checksums, which does not depend on their order.
-type tally struct{ count, sum uint64 }
+// entryDigest is the number of entries and the sum of their checksums. It does not depend on the order of the entries.
+type entryDigest struct{ count, sum uint64 }
 
 var crcTable = crc64.MakeTable(crc64.ECMA)
 
-func (t *tally) add(key, val []byte) {
+func (t *entryDigest) add(key, val []byte) {
 	t.count++
 	t.sum += crc64.Update(crc64.Checksum(key, crcTable), crcTable, val)
 }
 
-// CheckInverted compares the FULLTEXT and the multi-valued indexes of a table with its rows. It returns those that do not match.
+// CheckInverted compares the FULLTEXT and multi-valued indexes of a table with its rows, and returns the inconsistent ones.
 func CheckInverted(ctx context.Context, env *Env, t *schema.Table) (wrong []EntryCount, err error) {
 	names := make(map[int64]string)
 	for _, ix := range t.Fulltext {
@@ -38,12 +38,12 @@ func CheckInverted(ctx context.Context, env *Env, t *schema.Table) (wrong []Entr
 	if len(names) == 0 {
 		return nil, nil
 	}
-	want, err := wantedEntries(ctx, env.InZone(time.UTC), t)
+	want, err := expectedEntries(ctx, env.InZone(time.UTC), t)
 	if err != nil {
 		return nil, err
 	}
 	for id, name := range names {
-		var found tally
+		var found entryDigest
 		err := eachPair(ctx, env.Txn, tablekey.IndexRange(t.ID, id), func(key, val []byte) error {
 			found.add(key, val)
 			return nil
@@ -58,13 +58,13 @@ func CheckInverted(ctx context.Context, env *Env, t *schema.Table) (wrong []Entr
 	return wrong, nil
 }
 
-// wantedEntries are those that the rows of a table have, by index.
-func wantedEntries(ctx context.Context, env *Env, t *schema.Table) (map[int64]tally, error) {
+// expectedEntries computes from the rows of t the digest that each FULLTEXT and multi-valued index should have, by index id.
+func expectedEntries(ctx context.Context, env *Env, t *schema.Table) (map[int64]entryDigest, error) {
 	tg, err := newTarget(env, t)
 	if err != nil {
 		return nil, err
 	}
-	want := make(map[int64]tally)
+	want := make(map[int64]entryDigest)
 	return want, eachPair(ctx, env.Txn, tablekey.RecordRange(t.ID), func(key, val []byte) error {
 		handle, err := tablekey.RecordHandle(key)
 		if err != nil {

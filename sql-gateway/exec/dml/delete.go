@@ -25,7 +25,7 @@ func Delete(ctx context.Context, env *Env, stmt *ast.DeleteStmt, plan *planner.P
 			t.done()
 		}
 	}()
-	return res, eachChunk(ctx, env, plan, tables, func(table int, rows []foundRow, _ rowBatch) error { return tables[table].remove(ctx, rows, res) })
+	return res, eachChunk(ctx, env, plan, tables, func(table int, rows []matchedRow, _ rowBatch) error { return tables[table].remove(ctx, rows, res) })
 }
 
 // deletedTables finds the tables' rows in the output of a plan. A table may be named twice: its rows are deleted once.
@@ -46,10 +46,10 @@ func deletedTables(env *Env, list []planner.DMLTable, res *Result, several bool)
 }
 
 // remove deletes rows.
-func (tr *tableRows) remove(ctx context.Context, rows []foundRow, res *Result) error {
+func (tr *tableRows) remove(ctx context.Context, rows []matchedRow, res *Result) error {
 	was, doomed := make([][]datum.Datum, len(rows)), make([]EncodedRow, len(rows))
 	for i, r := range rows {
-		err := tr.tg.readVirtual(r.row)
+		err := tr.tg.computeVirtual(r.row)
 		if err == nil {
 			was[i] = r.row
 			doomed[i], err = tr.tg.encode(r.row, r.rowID)
@@ -58,7 +58,7 @@ func (tr *tableRows) remove(ctx context.Context, rows []foundRow, res *Result) e
 			return err
 		}
 	}
-	if err := tr.tg.readAhead(ctx, was, nil); err != nil {
+	if err := tr.tg.prefetchReferences(ctx, was, nil); err != nil {
 		return err
 	}
 	for i := range doomed {
@@ -69,7 +69,7 @@ func (tr *tableRows) remove(ctx context.Context, rows []foundRow, res *Result) e
 		if e == nil {
 			continue
 		}
-		done, err := tr.tg.attempt(func() error { return tr.tg.removeTriggered(ctx, e) })
+		done, err := tr.tg.tryChange(func() error { return tr.tg.removeWithTriggers(ctx, e) })
 		if err != nil {
 			return err
 		}

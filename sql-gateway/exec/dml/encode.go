@@ -24,7 +24,7 @@ type Entry struct {
 // now on.
 func (tg *target) handleOf(r []datum.Datum, rowID int64) ([]byte, error) {
 	if tg.partitions != nil {
-		if err := tg.partitions.enter(r); err != nil {
+		if err := tg.partitions.route(r); err != nil {
 			return nil, err
 		}
 	}

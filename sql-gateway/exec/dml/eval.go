@@ -49,7 +49,7 @@ func (ev *evaluator) describe() {
 		}
 		ev.fields = append(ev.fields, planner.Field{Name: name, OrigName: f.Name, Table: ev.tg.table.Name, OrigTable: ev.tg.table.Name, DB: ev.tg.table.DB, Type: f.ft})
 	}
-	ev.alias.name(ev)
+	ev.alias.bind(ev)
 	ev.fields = append(ev.fields, ev.more...)
 }
 

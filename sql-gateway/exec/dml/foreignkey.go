@@ -14,37 +14,41 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// foreignKeys are those that a table takes part in, for writing its rows.
+// foreignKeys enforces the foreign keys in which a target's table is the child or the parent.
 //
-// A row is written entry by entry: its record first, then those of its indexes. Before an entry is written, parents are looked for by the
-// foreign keys that use its index. After one is removed, children are looked for by the keys that refer to its index, and forbid that or
-// change with it. This is InnoDB's order. It shows where rows refer to each other, and decides which of several errors a statement gets.
+// A row is written entry by entry: first its record, then its index entries. Before an entry is written, the foreign keys that use
+// its index check that the parent exists. After an entry is removed, the foreign keys that reference its index find the child rows,
+// and either reject the change or cascade it. This is InnoDB's order. It matters when rows reference each other, and it decides
+// which of several errors a statement reports.
 //
-// Parents are guarded until the transaction ends (Env.Guard): others can refer to them, too, but a transaction that changes or removes one waits. So does a row for the
-// transaction that changes its parent. COMMIT looks again, as guards may get lost with a store, and optimistic transactions have none: see kvclient.Reference.
+// Parent rows are guarded until the transaction ends (Env.Guard). A guard acts as a shared lock: other transactions can reference
+// the parent too, but one that updates or deletes it waits. Likewise, writing a child waits for a transaction that is changing its
+// parent. COMMIT checks the references again, because guards can be lost when a store fails, and explicit optimistic transactions
+// take none. See kvclient.Reference.
 type foreignKeys struct {
 	tg       *target
 	c        *cascade
-	parents  []*reference // of keys of the table
-	children []*reference // of keys that refer to the table
+	parents  []*reference // the table's own foreign keys
+	children []*reference // the foreign keys that reference the table
 }
 
-// reference leads from rows of a table to the rows of another with the same values in the columns of a foreign key.
+// reference is one direction of a foreign key. It leads from a row of this table to the matching rows of the other table, which is
+// the parent or the child.
 type reference struct {
 	*schema.ForeignKey
-	name  schema.TableName // of the other table
-	index int              // whose entries the reference is about: a position in target.indexes, or clustered
-	from  []int            // columns of the table
+	name  schema.TableName // the other table
+	index int              // this table's index on from: a position in target.indexes, or clustered
+	from  []int            // the key's columns in this table
 
-	// The other table is looked at when a row needs it.
+	// The fields below describe the other table. They are set when a row first needs them.
 	opened  bool
-	other   *target // nil: the parent does not exist, or has no index for the key
-	otherIx int     // its index that begins with to
+	other   *target // nil if the table does not exist, or is a parent without an index for the key
+	otherIx int     // the other table's index that starts with the columns in to
 	to      []int
-	unique  bool // of a reference to a parent: at most one row has the values
+	unique  bool // for a reference to a parent: at most one row can match
 }
 
-// useForeignKeys has writes to the table obey foreign keys, if there are any and the session wants it.
+// useForeignKeys makes writes to the table enforce foreign keys, if it is part of any and foreign_key_checks is on.
 func (tg *target) useForeignKeys() {
 	if !tg.env.ForeignKeyChecks || !tg.table.InForeignKey() {
 		return
@@ -70,14 +74,14 @@ func newForeignKeys(c *cascade, tg *target) *foreignKeys {
 	return k
 }
 
-// indexFor is the position of the index by which rows are found that have given values in columns.
+// indexFor returns the position of the index that is used to find rows by the given columns.
 func (tg *target) indexFor(columns []int) int {
 	ix := tg.table.KeyIndex(columns)
 	return slices.IndexFunc(tg.indexes, func(x *index) bool { return x.Index == ix }) // -1 is clustered
 }
 
-// parent opens a reference to a parent.
-func (c *cascade) parent(r *reference) error {
+// openParent resolves the parent table and index of r on first use.
+func (c *cascade) openParent(r *reference) error {
 	if r.opened {
 		return nil
 	}
@@ -96,8 +100,8 @@ func (c *cascade) parent(r *reference) error {
 	return nil
 }
 
-// child opens a reference to a child.
-func (c *cascade) child(r *reference) error {
+// openChild resolves the child table and index of r on first use.
+func (c *cascade) openChild(r *reference) error {
 	if r.opened {
 		return nil
 	}
@@ -113,12 +117,13 @@ func (c *cascade) child(r *reference) error {
 	return nil
 }
 
-// prefix is how the index keys begin of the rows that r leads to from a row, which has no NULL among the values.
+// prefix returns the key prefix of the entries in the other table that match row. The foreign key columns of row must not be NULL.
 func (r *reference) prefix(row []datum.Datum) ([]byte, error) {
 	return r.other.keyPrefix(r.otherIx, r.to, row, r.from)
 }
 
-// keyPrefix is how keys of an index begin, or of records, where columns have the values that others, from, have in a row.
+// keyPrefix returns the prefix of the index keys, or of the record keys if index is clustered, in which each columns[i] equals
+// row[from[i]].
 func (tg *target) keyPrefix(index int, columns []int, row []datum.Datum, from []int) (key []byte, err error) {
 	key = slices.Clip(tg.prefix)
 	if index != clustered {
@@ -139,8 +144,8 @@ func (tg *target) keyPrefix(index int, columns []int, row []datum.Datum, from []
 	return key, nil
 }
 
-// checkParents looks for the parents of a row whose entry of an index is about to be written. except is a key that needs no look, because
-// its parent is what changes the row.
+// checkParents checks that the parents of r exist, before its entry in the given index is written. It skips the foreign key except,
+// whose cascade is causing the change.
 func (k *foreignKeys) checkParents(ctx context.Context, index int, r []datum.Datum, except *schema.ForeignKey) error {
 	for _, ref := range k.parents {
 		if ref.index != index || ref.ForeignKey == except || hasNull(r, ref.from) {
@@ -151,7 +156,7 @@ func (k *foreignKeys) checkParents(ctx context.Context, index int, r []datum.Dat
 			return err
 		}
 		if !found {
-			return errorf(mysql.ErrNoReferencedRow2, definition(k.tg.table, ref.ForeignKey))
+			return errorf(mysql.ErrNoReferencedRow2, describeForeignKey(k.tg.table, ref.ForeignKey))
 		}
 	}
 	return nil
@@ -161,9 +166,10 @@ func hasNull(r []datum.Datum, columns []int) bool {
 	return slices.ContainsFunc(columns, func(c int) bool { return r[c].IsNull() })
 }
 
-// findParent looks for the parent of a row. COMMIT will look again.
+// findParent reports whether the parent of r exists. If so, it guards the parent and registers the reference for the check at
+// COMMIT.
 func (k *foreignKeys) findParent(ctx context.Context, ref *reference, r []datum.Datum) (found bool, err error) {
-	if err := k.c.parent(ref); err != nil || ref.other == nil {
+	if err := k.c.openParent(ref); err != nil || ref.other == nil {
 		return false, err
 	}
 	parent, err := ref.prefix(r)
@@ -171,7 +177,7 @@ func (k *foreignKeys) findParent(ctx context.Context, ref *reference, r []datum.
 		return false, err
 	}
 	if ref.unique {
-		found, err = k.c.view.guard(ctx, parent)
+		found, err = k.c.cache.guard(ctx, parent)
 	} else {
 		found, err = k.c.guardOne(ctx, ref, parent)
 	}
@@ -185,7 +191,7 @@ func (k *foreignKeys) findParent(ctx context.Context, ref *reference, r []datum.
 	return err == nil, err
 }
 
-// definition is a foreign key as errors show it.
-func definition(child *schema.Table, f *schema.ForeignKey) string {
+// describeForeignKey formats a foreign key for error messages.
+func describeForeignKey(child *schema.Table, f *schema.ForeignKey) string {
 	return sqlquote.Identifier(child.DB) + "." + sqlquote.Identifier(child.Name) + ", " + child.Definition(f)
 }

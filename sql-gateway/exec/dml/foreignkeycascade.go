@@ -15,30 +15,31 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// cascade is what the tables share that a statement writes and looks at because of foreign keys. It carries the changes of parents to
-// their children, depth first.
+// cascade is the foreign key state of one statement, shared by all tables that it checks or writes. It propagates changes from
+// parents to children, depth first.
 type cascade struct {
-	env     *Env
-	view    view
-	targets map[int64]*target // by table id
-	rows    map[int64]int64   // changes of row counts by table id, beside those of the statement's own rows
-	steps   []step            // the change under way: the statement's own first, then what follows from it
-	changed map[string]bool   // records that changed as a consequence of others
-	end     lastEntry
+	env       *Env
+	cache     readCache
+	targets   map[int64]*target // by table id
+	rowDelta  map[int64]int64   // row count deltas by table id, excluding the statement's own rows
+	steps     []cascadeStep     // the stack of row changes in progress; the statement's own is first
+	changed   map[string]bool   // the record keys of rows changed by a cascade
+	dryRunEnd lastEntry
 }
 
-// step is one change of a row among those that lead to each other.
-type step struct {
+// cascadeStep is one row change in a chain of cascading changes.
+type cascadeStep struct {
 	table   int64
 	deletes bool
 }
 
-// cascadeStepsMax bounds the steps, as InnoDB does.
-const cascadeStepsMax = 15
+// maxCascadeDepth is InnoDB's limit on the length of a chain of cascading changes.
+const maxCascadeDepth = 15
 
 func newCascade(env *Env) *cascade {
 	return &cascade{
-		env: env, view: view{env: env}, targets: make(map[int64]*target), rows: make(map[int64]int64), changed: make(map[string]bool),
+		env: env, cache: readCache{env: env}, targets: make(map[int64]*target),
+		rowDelta: make(map[int64]int64), changed: make(map[string]bool),
 	}
 }
 
@@ -47,7 +48,7 @@ func (c *cascade) add(tg *target) {
 	tg.keys = newForeignKeys(c, tg)
 }
 
-// open finds a table by name, and keeps DDL away from it; nil if there is none.
+// open returns the target for a table, or nil if the table does not exist. The lookup takes the table's metadata lock.
 func (c *cascade) open(name schema.TableName) (*target, error) {
 	t, err := c.env.table(name.DB, name.Name)
 	var missing *planner.Error
@@ -60,23 +61,24 @@ func (c *cascade) open(name schema.TableName) (*target, error) {
 	if tg := c.targets[t.ID]; tg != nil {
 		return tg, nil
 	}
-	return newTarget(c.env, t) // calls add
+	return newTarget(c.env, t) // registers the target with add
 }
 
-// removed deals with the children of a row whose entry of an index was removed or changed. is is the row as it becomes; nil: it is deleted.
-func (k *foreignKeys) removed(ctx context.Context, index int, old, is *EncodedRow) error {
+// applyToChildren applies the referential actions to the children of a row whose entry in the given index was deleted or updated.
+// updated is the new row, or nil for a delete.
+func (k *foreignKeys) applyToChildren(ctx context.Context, index int, old, updated *EncodedRow) error {
 	if k == nil || len(k.children) == 0 {
 		return nil
 	}
 	c, was, now := k.c, old.row, []datum.Datum(nil)
-	if is != nil {
-		now = is.row
+	if updated != nil {
+		now = updated.row
 	}
 	for _, ref := range k.children {
 		if ref.index != index || hasNull(was, ref.from) || now != nil && sameKey(k.tg, ref, was, now) {
 			continue
 		}
-		if err := c.child(ref); err != nil {
+		if err := c.openChild(ref); err != nil {
 			return err
 		}
 		if ref.other == nil {
@@ -84,17 +86,17 @@ func (k *foreignKeys) removed(ctx context.Context, index int, old, is *EncodedRo
 		}
 		prefix, err := ref.prefix(was)
 		if err == nil {
-			err = k.keepReference(ref, was, prefix)
+			err = k.checkRemovalAtCommit(ref, was, prefix)
 		}
 		if err != nil {
 			return err
 		}
-		pairs, err := c.view.scan(ctx, prefix)
+		pairs, err := c.cache.scan(ctx, prefix)
 		if err != nil {
 			return err
 		}
 		for _, p := range pairs {
-			if err := c.follow(ctx, ref, p, now); err != nil {
+			if err := c.applyAction(ctx, ref, p, now); err != nil {
 				return err
 			}
 		}
@@ -102,8 +104,8 @@ func (k *foreignKeys) removed(ctx context.Context, index int, old, is *EncodedRo
 	return nil
 }
 
-// keepReference has COMMIT look for children that others add to a parent which is removed.
-func (k *foreignKeys) keepReference(ref *reference, was []datum.Datum, child []byte) error {
+// checkRemovalAtCommit makes COMMIT fail if another transaction has added a child to the parent that is being removed.
+func (k *foreignKeys) checkRemovalAtCommit(ref *reference, was []datum.Datum, child []byte) error {
 	own, err := k.tg.keyPrefix(ref.index, ref.from, was, ref.from)
 	if err != nil {
 		return err
@@ -114,7 +116,7 @@ func (k *foreignKeys) keepReference(ref *reference, was []datum.Datum, child []b
 	return nil
 }
 
-// sameKey reports whether a changed row has the same values for the key as before.
+// sameKey reports whether an update leaves the foreign key columns of a row unchanged.
 func sameKey(tg *target, ref *reference, was, now []datum.Datum) bool {
 	for _, col := range ref.from {
 		if !sameDatum(tg.fields[col], was[col], now[col]) {
@@ -124,10 +126,11 @@ func sameKey(tg *target, ref *reference, was, now []datum.Datum) bool {
 	return true
 }
 
-// follow deals with one child, found by an index entry.
-func (c *cascade) follow(ctx context.Context, ref *reference, p pair, parent []datum.Datum) error {
+// applyAction applies the referential action of ref to the child with the entry p. parent is the updated parent row, or nil if it
+// is deleted.
+func (c *cascade) applyAction(ctx context.Context, ref *reference, p pair, parent []datum.Datum) error {
 	tg := ref.other
-	refused := errorf(mysql.ErrRowIsReferenced2, definition(tg.table, ref.ForeignKey))
+	refused := errorf(mysql.ErrRowIsReferenced2, describeForeignKey(tg.table, ref.ForeignKey))
 	action := ref.OnDelete
 	if parent != nil {
 		action = ref.OnUpdate
@@ -135,24 +138,24 @@ func (c *cascade) follow(ctx context.Context, ref *reference, p pair, parent []d
 	if action != schema.Cascade && action != schema.SetNull {
 		return refused
 	}
-	next := step{table: tg.table.ID, deletes: parent == nil && action == schema.Cascade}
-	if !next.deletes && slices.Contains(c.steps, step{table: next.table}) {
-		return refused // as InnoDB: it might never end
+	next := cascadeStep{table: tg.table.ID, deletes: parent == nil && action == schema.Cascade}
+	if !next.deletes && slices.Contains(c.steps, cascadeStep{table: next.table}) {
+		return refused // as in InnoDB: updating a table twice in one chain might not terminate
 	}
-	if len(c.steps) >= cascadeStepsMax {
-		return value.Errorf(codeForeignKeyDepth, "Foreign key cascade delete/update exceeds max depth of %d.", cascadeStepsMax)
+	if len(c.steps) >= maxCascadeDepth {
+		return value.Errorf(codeForeignKeyDepth, "Foreign key cascade delete/update exceeds max depth of %d.", maxCascadeDepth)
 	}
 	handle, err := tg.handleOfPair(ref.otherIx, p)
 	if err != nil {
 		return err
 	}
-	old, err := c.row(ctx, tg, handle)
+	old, err := c.currentRow(ctx, tg, handle)
 	if err != nil || old == nil {
-		return err // it is being deleted already
+		return err // a nil row is already being deleted
 	}
 	c.changed[string(old.Record.Key)] = true
 	if next.deletes {
-		c.rows[next.table]--
+		c.rowDelta[next.table]--
 		return tg.remove(ctx, old)
 	}
 	row := slices.Clone(old.row)
@@ -161,7 +164,7 @@ func (c *cascade) follow(ctx context.Context, ref *reference, p pair, parent []d
 		if action == schema.Cascade {
 			row[col] = parent[ref.from[i]]
 		}
-		if !tg.fields[col].holds(row[col]) {
+		if !tg.fields[col].accepts(row[col]) {
 			return refused
 		}
 	}
@@ -178,9 +181,9 @@ func (c *cascade) follow(ctx context.Context, ref *reference, p pair, parent []d
 // codeForeignKeyDepth is MySQL's ER_FK_DEPTH_EXCEEDED.
 const codeForeignKeyDepth = 3008
 
-// row reads a row as it is now; nil if it does not exist.
-func (c *cascade) row(ctx context.Context, tg *target, handle []byte) (*EncodedRow, error) {
-	record, err := c.view.get(ctx, tg.recordKey(handle))
+// currentRow reads the current version of a row. It returns nil if the row does not exist.
+func (c *cascade) currentRow(ctx context.Context, tg *target, handle []byte) (*EncodedRow, error) {
+	record, err := c.cache.get(ctx, tg.recordKey(handle))
 	if err != nil || record == nil {
 		return nil, err
 	}
@@ -192,8 +195,8 @@ func (c *cascade) row(ctx context.Context, tg *target, handle []byte) (*EncodedR
 	return &e, err
 }
 
-// holds reports whether a value of a column of the same kind is one of this column, too.
-func (f *field) holds(d datum.Datum) bool {
+// accepts reports whether d, a value of a compatible column, satisfies the NOT NULL constraint and the length of f.
+func (f *field) accepts(d datum.Datum) bool {
 	switch {
 	case d.IsNull():
 		return !f.NotNull
@@ -206,7 +209,7 @@ func (f *field) holds(d datum.Datum) bool {
 	}
 }
 
-// duplicate is the error of a change that a parent has brought about, where another row is in the way.
+// duplicate returns the error for a cascaded update that causes a duplicate key.
 func (k *foreignKeys) duplicate(index int, now *EncodedRow, cause *schema.ForeignKey) error {
 	ix := k.tg.primary
 	if index != clustered {
@@ -222,10 +225,10 @@ func (k *foreignKeys) duplicate(index int, now *EncodedRow, cause *schema.Foreig
 	return errorf(mysql.ErrForeignDuplicateKeyWithChildInfo, cause.RefTable, text, k.tg.table.Name, ix.Name)
 }
 
-// CascadedRows are the changes of row counts by table id that the statement has brought about in other rows than its own.
+// CascadedRows returns the row count deltas, by table id, that the statement's cascades have caused.
 func (env *Env) CascadedRows() map[int64]int64 {
 	if env.cascade == nil {
 		return nil
 	}
-	return env.cascade.rows
+	return env.cascade.rowDelta
 }

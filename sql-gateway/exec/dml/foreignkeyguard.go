@@ -4,9 +4,10 @@ import (
 	"context"
 )
 
-// guardOne reports whether a reference whose values several parents can have leads to one, and guards that one's record: which is what others lock to change it.
+// guardOne reports whether a parent exists for a foreign key that references a non-unique key. It guards the record of one matching
+// parent, because that is the key which other transactions lock to change the row.
 func (c *cascade) guardOne(ctx context.Context, ref *reference, prefix []byte) (found bool, err error) {
-	pairs, err := c.view.scan(ctx, prefix)
+	pairs, err := c.cache.scan(ctx, prefix)
 	if err != nil || c.env.Guard == nil {
 		return len(pairs) > 0, err
 	}
@@ -15,7 +16,7 @@ func (c *cascade) guardOne(ctx context.Context, ref *reference, prefix []byte) (
 		if err != nil {
 			return false, err
 		}
-		if found, err := c.view.guard(ctx, ref.other.recordKey(handle)); found || err != nil {
+		if found, err := c.cache.guard(ctx, ref.other.recordKey(handle)); found || err != nil {
 			return found, err
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// checkNew looks for the parents of a row whose entry of an index is about to be written. cause is the foreign key whose parent has changed, if
-// that is why the row does.
+// checkNew runs the foreign key checks that precede writing e's entry in the given index. cause is the foreign key whose cascade
+// changes the row, or nil.
 func (k *foreignKeys) checkNew(ctx context.Context, index int, e *EncodedRow, cause *schema.ForeignKey) error {
 	if k == nil {
 		return nil
@@ -21,8 +21,8 @@ func (k *foreignKeys) checkNew(ctx context.Context, index int, e *EncodedRow, ca
 		return err
 	}
 	x := e.entryAt(index)
-	if cause != nil && x.Unique { // the statement has looked for duplicates of its own rows
-		taken, err := k.c.view.get(ctx, x.Key)
+	if cause != nil && x.Unique { // the statement checks only its own rows for duplicates
+		taken, err := k.c.cache.get(ctx, x.Key)
 		if err != nil {
 			return err
 		}
@@ -30,28 +30,29 @@ func (k *foreignKeys) checkNew(ctx context.Context, index int, e *EncodedRow, ca
 			return k.duplicate(index, e, cause)
 		}
 	}
-	k.c.view.wrote(x.Key)
+	k.c.cache.recordWrite(x.Key)
 	return nil
 }
 
-// enter begins the change of a row; what it returns ends it.
-func (k *foreignKeys) enter(deletes bool) (leave func()) {
+// pushStep records the start of a row change, and returns a function that records its end.
+func (k *foreignKeys) pushStep(deletes bool) (pop func()) {
 	if k == nil {
 		return func() {}
 	}
-	k.c.steps = append(k.c.steps, step{k.tg.table.ID, deletes})
+	k.c.steps = append(k.c.steps, cascadeStep{k.tg.table.ID, deletes})
 	return func() { k.c.steps = k.c.steps[:len(k.c.steps)-1] }
 }
 
-// attempt makes the change of one row. With IGNORE, one that a foreign key forbids is undone and becomes a warning: done is false then.
-func (tg *target) attempt(change func() error) (done bool, err error) {
+// tryChange runs the change of one row. With IGNORE, a change that violates a foreign key is rolled back and becomes a warning, and
+// done is false.
+func (tg *target) tryChange(change func() error) (done bool, err error) {
 	if tg.keys == nil || !tg.env.ignores {
 		err = change()
 		return err == nil, err
 	}
 	undo := tg.keys.c.savepoint()
 	err = change()
-	refused := forbidden(err)
+	refused := foreignKeyViolation(err)
 	if refused == nil {
 		return err == nil, err
 	}
@@ -60,8 +61,8 @@ func (tg *target) attempt(change func() error) (done bool, err error) {
 	return false, nil
 }
 
-// forbidden is err, if that is the error of a foreign key which IGNORE makes a warning.
-func forbidden(err error) *value.Error {
+// foreignKeyViolation returns err if it is a foreign key violation that IGNORE turns into a warning, and otherwise nil.
+func foreignKeyViolation(err error) *value.Error {
 	var e *value.Error
 	if errors.As(err, &e) && (e.Code == mysql.ErrRowIsReferenced2 || e.Code == mysql.ErrNoReferencedRow2) {
 		return e
@@ -69,74 +70,75 @@ func forbidden(err error) *value.Error {
 	return nil
 }
 
-// refusedBefore returns the error of a foreign key which a change of a row, or a new row if old is nil, meets before it comes to the entry at
-// which another row is in its way. Nothing is written.
-func (tg *target) refusedBefore(ctx context.Context, old, now *EncodedRow, index int) (*value.Error, error) {
+// violationBefore returns the foreign key violation, if any, that writing a row would hit before its duplicate key in the given
+// index is detected. old is nil for an insert. It is a dry run: all writes are rolled back.
+func (tg *target) violationBefore(ctx context.Context, old, now *EncodedRow, index int) (*value.Error, error) {
 	if tg.keys == nil {
 		return nil, nil
 	}
 	c := tg.keys.c
 	defer c.savepoint()()
-	c.end = lastEntry{tg.keys, index}
-	defer func() { c.end = lastEntry{} }()
+	c.dryRunEnd = lastEntry{tg.keys, index}
+	defer func() { c.dryRunEnd = lastEntry{} }()
 	var err error
 	if old != nil {
 		err = tg.replace(ctx, old, now, nil)
 	} else {
 		err = tg.put(ctx, now)
 	}
-	if refused := forbidden(err); refused != nil {
+	if refused := foreignKeyViolation(err); refused != nil {
 		return refused, nil
 	}
 	return nil, err
 }
 
-// refuse is the error of a change that would take the key of another row.
-func (tg *target) refuse(ctx context.Context, old, now *EncodedRow, hit *conflict) error {
-	refused, err := tg.refusedBefore(ctx, old, now, hit.index)
+// reportDuplicate reports an update that would cause a duplicate key. A foreign key violation that InnoDB would detect first takes
+// precedence.
+func (tg *target) reportDuplicate(ctx context.Context, old, now *EncodedRow, hit *conflict) error {
+	refused, err := tg.violationBefore(ctx, old, now, hit.index)
 	if refused == nil && err == nil {
 		refused = tg.duplicate(hit.index, now.row)
 	}
-	return tg.warn(refused, err)
+	return tg.errorOrWarn(refused, err)
 }
 
-// warn makes the reason why a row is not written a warning if the statement says IGNORE. err is another error.
-func (tg *target) warn(refused *value.Error, err error) error {
+// errorOrWarn returns violation, or adds it as a warning if the statement has IGNORE. If err is not nil, it returns err instead.
+func (tg *target) errorOrWarn(violation *value.Error, err error) error {
 	if err != nil {
 		return err
 	}
 	if !tg.env.ignores {
-		return refused
+		return violation
 	}
-	tg.env.Plan.Expr.Warnings.Add(refused)
+	tg.env.Plan.Expr.Warnings.Add(violation)
 	return nil
 }
 
-// current returns the row of e as it is now, if it has changed as a consequence of another change; nil if it is gone.
+// current returns e, or the row's current version if a cascade has changed it. It returns nil if a cascade has deleted the row.
 func (tg *target) current(ctx context.Context, e *EncodedRow) (*EncodedRow, error) {
 	if tg.keys == nil || !tg.keys.c.changed[string(e.Record.Key)] {
 		return e, nil
 	}
-	return tg.keys.c.row(ctx, tg, e.handle)
+	return tg.keys.c.currentRow(ctx, tg, e.handle)
 }
 
-// lastEntry is the entry after which a change that is only tried ends.
+// lastEntry identifies the entry after which the dry run of violationBefore stops.
 type lastEntry struct {
 	keys  *foreignKeys
 	index int
 }
 
-func (k *foreignKeys) endsAt(index int) bool { return k != nil && k.c.end == lastEntry{k, index} }
+func (k *foreignKeys) endsAt(index int) bool { return k != nil && k.c.dryRunEnd == lastEntry{k, index} }
 
-// savepoint returns what undoes the writes that follow.
+// savepoint returns a function that rolls back all later writes.
 func (c *cascade) savepoint() (undo func()) {
-	at, rows := c.env.Txn.Savepoint(), maps.Clone(c.rows)
-	c.view.late = c.view.late[:0]
+	at, rows := c.env.Txn.Savepoint(), maps.Clone(c.rowDelta)
+	c.cache.onDemand = c.cache.onDemand[:0]
 	return func() {
 		c.env.Txn.RollbackTo(at)
-		c.rows = rows
-		for _, prefix := range c.view.late { // read without what is there again
-			delete(c.view.runs, prefix)
+		c.rowDelta = rows
+		for _, prefix := range c.cache.onDemand { // these scans lack the rows that the rollback restores
+			delete(c.cache.scans, prefix)
 		}
 	}
 }

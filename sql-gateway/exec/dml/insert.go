@@ -58,7 +58,7 @@ func newInserter(env *Env, tg *target, maker *rowMaker, dup onDuplicate, rows in
 	}
 	slab := make([]datum.Datum, 0, rows*len(tg.fields))
 	in := &inserter{env: env, tg: tg, maker: maker, dup: dup, res: newResult(), slab: slab}
-	tg.countIn(in.res)
+	tg.trackPartitionDeltas(in.res)
 	return in
 }
 
@@ -108,7 +108,7 @@ func (in *inserter) writeRows(ctx context.Context) error {
 	if _, err := in.tg.numberRows(ctx, in.rows); err != nil {
 		return err
 	}
-	if err := in.dropMisplaced(); err != nil {
+	if err := in.dropUnroutable(); err != nil {
 		return err
 	}
 	rowID := int64(0)
@@ -121,7 +121,7 @@ func (in *inserter) writeRows(ctx context.Context) error {
 	if in.sink != nil {
 		return in.writeToSink(rowID)
 	}
-	if err := in.tg.readAhead(ctx, nil, in.rows); err != nil {
+	if err := in.tg.prefetchReferences(ctx, nil, in.rows); err != nil {
 		return err
 	}
 	if in.dup == dupError && !in.env.CheckNow && in.tg.triggers == nil {
@@ -143,7 +143,7 @@ func (in *inserter) writePlain(ctx context.Context, rowID int64) error {
 		if in.retain { // the first rows of a load move there
 			in.encoded = append(in.encoded, e)
 		}
-		if err := in.tg.insert(ctx, &e); forbidden(err) != nil {
+		if err := in.tg.insert(ctx, &e); foreignKeyViolation(err) != nil {
 			in.env.Txn.RollbackTo(start)
 			return in.writeChecked(ctx, rowID)
 		} else if err != nil {
@@ -270,8 +270,8 @@ func (in *inserter) writeRow(ctx context.Context, known *lookup, i int) error {
 		if c == nil {
 			break
 		}
-		if refused, err := in.tg.refusedBefore(ctx, nil, e, c.index); refused != nil || err != nil {
-			return in.tg.warn(refused, err)
+		if refused, err := in.tg.violationBefore(ctx, nil, e, c.index); refused != nil || err != nil {
+			return in.tg.errorOrWarn(refused, err)
 		}
 		switch in.dup {
 		case dupError:
@@ -294,13 +294,13 @@ func (in *inserter) writeRow(ctx context.Context, known *lookup, i int) error {
 			return err
 		}
 		unchanged = in.tg.replacesInPlace() && in.tg.sameRow(was, r)
-		if err := in.tg.removeTriggered(ctx, &old); err != nil {
+		if err := in.tg.removeWithTriggers(ctx, &old); err != nil {
 			return err
 		}
 		known.forget(&old)
 		deleted++
 	}
-	done, err := in.tg.attempt(func() error { return in.tg.put(ctx, e) })
+	done, err := in.tg.tryChange(func() error { return in.tg.put(ctx, e) })
 	if err != nil || !done {
 		return err
 	}
@@ -349,7 +349,7 @@ func insert(ctx context.Context, env *Env, stmt *ast.InsertStmt, plan *planner.P
 	}
 	conv := newConverter(env, env.Strict && !stmt.IgnoreErr)
 	conv.SingleRow = rows == 1 && plan == nil && !stmt.IgnoreErr
-	maker, err := newRowMaker(ctx, tg, tg.inserted(conv), columns)
+	maker, err := newRowMaker(ctx, tg, tg.deferNullChecks(conv), columns)
 	if err != nil {
 		return nil, err
 	}
@@ -420,18 +420,18 @@ func insertTarget(env *Env, stmt *ast.InsertStmt) (*target, *ast.InsertStmt, err
 	case t.View != nil && len(stmt.PartitionNames) > 0:
 		return nil, nil, errorf(mysql.ErrPartitionClauseOnNonpartitioned)
 	case t.View != nil:
-		return insertThrough(env, t, stmt)
+		return insertThroughView(env, t, stmt)
 	case t.Virtual:
 		return nil, nil, errorf(mysql.ErrNonUpdatableTable, name.Name.O, "INSERT")
 	}
-	if err := env.mayWrite(t); err != nil {
+	if err := env.checkWritable(t); err != nil {
 		return nil, nil, err
 	}
 	tg, err := newTarget(env, t)
 	if err != nil {
 		return nil, nil, err
 	}
-	return tg, stmt, tg.choose(stmt.PartitionNames)
+	return tg, stmt, tg.selectPartitions(stmt.PartitionNames)
 }
 
 func (in *inserter) fromValues(ctx context.Context, lists [][]ast.ExprNode) error {
@@ -464,7 +464,7 @@ func (in *inserter) fromPlan(ctx context.Context, stmt *ast.InsertStmt, plan *pl
 		return err
 	}
 	defer func() { err = errors.Join(err, src.close()) }()
-	if err := in.tg.refuseGenerated(in.maker.columns...); err != nil {
+	if err := in.tg.rejectGenerated(in.maker.columns...); err != nil {
 		return err
 	}
 	types := src.types

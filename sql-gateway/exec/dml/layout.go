@@ -12,35 +12,36 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// layout is how the rows of a table are written, as far as no statement changes that. It is made once for a definition, and shared.
+// layout is the statement-independent description of how a table's rows are encoded. It is built once per table definition and
+// shared between sessions. Apart from readers, it is immutable.
 type layout struct {
 	fields  []*field
-	handles []int // columns of the handle; none: a hidden row id
+	handles []int // the columns of the handle; empty if rows have a hidden row id
 	indexes []*index
-	primary *schema.Index // nil: there is none
-	autoInc int           // column, or -1
-	prefix  []byte        // of record keys
-	// changeLog is what a DDL job on the table wants to have noted, see logChange.
+	primary *schema.Index // nil if there is no primary key
+	autoInc int           // offset of the AUTO_INCREMENT column, or -1
+	prefix  []byte        // prefix of the record keys
+	// changeLog is the key prefix of the change log if a DDL job is backfilling the table, and otherwise nil. See logChange.
 	changeLog []byte
-	readers   sync.Pool // of *rowReader, for any time zone
+	readers   sync.Pool // holds *rowReader, for any time zone
 }
 
 // field is a column with the properties that conversion and encoding need for every row.
 type field struct {
 	convert.Field
 	ft    *tipb.FieldType
-	inRow bool // stored in the row's value and not in its key alone
-	toUTC bool // a TIMESTAMP of a session whose time zone is not UTC
+	inRow bool // stored in the row's value, not only in its key
+	toUTC bool // the column is a TIMESTAMP and the session's time zone is not UTC
 }
 
 // index is an index that has entries of its own.
 type index struct {
 	*schema.Index
 	prefix   []byte
-	restored bool // some value may not be read back from its sort key
+	restored bool // entries need restored data: some value cannot be decoded from its sort key
 }
 
-// layoutOf gives the layout for a session's time zone.
+// layoutOf returns the layout of t for sessions in the given time zone.
 func layoutOf(t *schema.Table, zone *time.Location) (*layout, error) {
 	utc := zone == time.UTC || zone.String() == "UTC"
 	made := t.Layout(utc, func() any {
@@ -57,7 +58,10 @@ func layoutOf(t *schema.Table, zone *time.Location) (*layout, error) {
 }
 
 func newLayout(t *schema.Table, utc bool) (*layout, error) {
-	l := &layout{primary: primaryOf(t), handles: t.HandleColumns(), autoInc: -1, prefix: tablekey.RecordPrefix(t.ID), changeLog: t.ChangeLogPrefix()}
+	l := &layout{
+		primary: primaryOf(t), handles: t.HandleColumns(), autoInc: -1,
+		prefix: tablekey.RecordPrefix(t.ID), changeLog: t.ChangeLogPrefix(),
+	}
 	for i, c := range t.Columns {
 		f, err := newField(c, utc)
 		if err != nil {
@@ -91,14 +95,14 @@ func newField(c *schema.Column, utc bool) (*field, error) {
 	return &field{Field: f, ft: c.Type, inRow: !c.IsVirtual(), toUTC: c.Type.Tp == column.TypeTimestamp && !utc}, nil
 }
 
-// keyIsValue reports whether the value can be read back from its form in a key.
-func (f *field) keyIsValue() bool {
+// decodableFromKey reports whether the column's value can be recovered from its key encoding.
+func (f *field) decodableFromKey() bool {
 	return f.Collator == nil || f.isNumber() || f.Collator.KeyIsIdentity()
 }
 
 func (f *field) isNumber() bool { return column.KindOf(f.ft) != column.Bytes }
 
-// markKeyColumns leaves the columns that the key gives back out of the row's value.
+// markKeyColumns excludes from the row's value the columns that can be recovered from the handle.
 func (l *layout) markKeyColumns(t *schema.Table) {
 	if t.IntHandle >= 0 {
 		l.fields[t.IntHandle].inRow = false
@@ -109,7 +113,7 @@ func (l *layout) markKeyColumns(t *schema.Table) {
 	}
 	for _, part := range l.primary.Columns {
 		f := l.fields[part.Offset]
-		f.inRow = part.Length >= 0 && f.Collator != nil || !f.keyIsValue()
+		f.inRow = part.Length >= 0 && f.Collator != nil || !f.decodableFromKey()
 	}
 }
 
@@ -125,11 +129,11 @@ func primaryOf(t *schema.Table) *schema.Index {
 func (l *layout) newIndex(t *schema.Table, ix *schema.Index) *index {
 	out := &index{Index: ix, prefix: tablekey.IndexPrefix(t.ID, ix.ID)}
 	for _, part := range ix.Columns {
-		out.restored = out.restored || part.Length < 0 && !l.fields[part.Offset].keyIsValue()
+		out.restored = out.restored || part.Length < 0 && !l.fields[part.Offset].decodableFromKey()
 	}
 	if t.CommonHandle {
 		for _, c := range l.handles {
-			out.restored = out.restored || !l.fields[c].keyIsValue()
+			out.restored = out.restored || !l.fields[c].decodableFromKey()
 		}
 	}
 	return out

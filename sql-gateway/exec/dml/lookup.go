@@ -104,7 +104,7 @@ func (l *lookup) recordsOf(keys [][]byte) (records [][]byte) {
 	for _, k := range keys {
 		if val := l.value(k); val != nil {
 			if handle, ok := l.tg.handleOfEntry(val); ok {
-				records = append(records, l.tg.besideEntry(k, handle))
+				records = append(records, l.tg.recordKeyForEntry(k, handle))
 			}
 		}
 	}
@@ -200,7 +200,7 @@ func (l *lookup) taken(x Entry, index int, not []byte) (*conflict, error) {
 	if !ok {
 		return nil, errCorruptEntry
 	}
-	key := l.tg.besideEntry(x.Key, handle)
+	key := l.tg.recordKeyForEntry(x.Key, handle)
 	if bytes.Equal(key, not) {
 		return nil, nil
 	}

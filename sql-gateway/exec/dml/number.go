@@ -91,7 +91,7 @@ func positive(f *field, d datum.Datum) uint64 {
 func (tg *target) generate(ctx context.Context, rows [][]datum.Datum) (uint64, error) {
 	f := tg.fields[tg.autoInc]
 	if tg.numbers == nil {
-		tg.numbers = numberingOf(tg.env.Plan.Vars)
+		tg.numbers = readAutoIncSettings(tg.env.Plan.Vars)
 	}
 	if given := tg.numbers.next; given != 0 {
 		tg.numbers.next = 0
@@ -103,7 +103,7 @@ func (tg *target) generate(ctx context.Context, rows [][]datum.Datum) (uint64, e
 		return given, err
 	}
 	n := uint64(len(rows))
-	first, step, err := tg.nextNumbers(ctx, n)
+	first, step, err := tg.allocAutoInc(ctx, n)
 	if err != nil {
 		return 0, err
 	}
@@ -114,7 +114,7 @@ func (tg *target) generate(ctx context.Context, rows [][]datum.Datum) (uint64, e
 	for i, r := range rows {
 		r[tg.autoInc] = autoIncDatum(f, first+uint64(i)*step)
 	}
-	return tg.scatter(rows, first, last)
+	return tg.addShardBits(rows, first, last)
 }
 
 func autoIncDatum(f *field, v uint64) datum.Datum {

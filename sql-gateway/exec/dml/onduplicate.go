@@ -34,7 +34,7 @@ func newDupUpdater(ctx context.Context, in *inserter, list []*ast.Assignment, so
 			return nil, errorf(mysql.ErrBadField, a.Column.Name.O, "field list")
 		}
 		if f := in.tg.fields[col]; f.Generated != nil {
-			if err := in.tg.onlyDefault(f, a.Expr); err != nil {
+			if err := in.tg.requireDefault(f, a.Expr); err != nil {
 				return nil, err
 			}
 			continue
@@ -87,9 +87,9 @@ func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, s
 		return err
 	}
 	if hit != nil {
-		return tg.refuse(ctx, &old, &e, hit)
+		return tg.reportDuplicate(ctx, &old, &e, hit)
 	}
-	done, err := tg.attempt(func() error { return tg.replace(ctx, &old, &e, nil) })
+	done, err := tg.tryChange(func() error { return tg.replace(ctx, &old, &e, nil) })
 	if err != nil || !done {
 		return err
 	}

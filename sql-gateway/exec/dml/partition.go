@@ -12,36 +12,39 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
-// partitions finds the partition of each row of a target. The target makes keys for one partition at a time: that of the row whose handle
-// was encoded last.
-type partitions struct {
+// partitionRouter maps the rows of a target to their partitions. The target encodes keys for one partition at a time: the partition
+// of the row whose handle was encoded last.
+type partitionRouter struct {
 	tg       *target
 	columns  []int
-	virtual  bool  // rows do not have all of them
-	function *rule // nil: the columns decide
-	rules    rules // that evaluate it
+	virtual  bool       // some partitioning column is virtual
+	function *tableExpr // the partitioning expression; nil if the columns are used directly
+	exprs    tableExprs // evaluates function
 	values   []datum.Datum
 	key      []byte
-	// selected are those that the statement's PARTITION clause names; nil: all.
+	// selected marks the partitions named in the statement's PARTITION clause. nil selects all.
 	selected []bool
-	at       int // of the present partition, -1: none yet
+	current  int // index of the current partition, or -1 before the first row
 	prefixes []keyPrefixes
-	// delta counts the rows of partitions; nil: nobody wants to know.
+	// delta receives the row count deltas by partition id, if it is not nil.
 	delta map[int64]int64
 }
 
-// keyPrefixes are what the keys of a partition begin with.
+// keyPrefixes holds the record and index key prefixes of a partition.
 type keyPrefixes struct {
 	record  []byte
 	indexes [][]byte
 }
 
-func newPartitions(tg *target) (*partitions, error) {
+func newPartitionRouter(tg *target) (*partitionRouter, error) {
 	if tg.table.Partitioning == nil {
 		return nil, nil
 	}
-	tg.indexes = ownIndexes(tg.indexes) // whose prefixes change from row to row
-	p := &partitions{tg: tg, columns: tg.table.PartitionColumns(), at: -1, prefixes: make([]keyPrefixes, len(tg.table.Partitioning.Partitions))}
+	tg.indexes = cloneIndexes(tg.indexes) // switchTo modifies their prefixes
+	p := &partitionRouter{
+		tg: tg, columns: tg.table.PartitionColumns(), current: -1,
+		prefixes: make([]keyPrefixes, len(tg.table.Partitioning.Partitions)),
+	}
 	for _, c := range p.columns {
 		p.virtual = p.virtual || tg.fields[c].IsVirtual()
 	}
@@ -49,11 +52,11 @@ func newPartitions(tg *target) (*partitions, error) {
 	if err != nil || f == nil {
 		return p, err
 	}
-	p.function, p.rules.tg = &rule{RowExpr: f, ctx: everySession(tg.env.Plan.Expr), utc: true}, tg
+	p.function, p.exprs.tg = &tableExpr{RowExpr: f, ctx: sessionIndependent(tg.env.Plan.Expr), utc: true}, tg
 	return p, nil
 }
 
-func ownIndexes(shared []*index) []*index {
+func cloneIndexes(shared []*index) []*index {
 	own := make([]*index, len(shared))
 	for i, ix := range shared {
 		c := *ix
@@ -62,8 +65,8 @@ func ownIndexes(shared []*index) []*index {
 	return own
 }
 
-// choose restricts a statement to the partitions that it names.
-func (tg *target) choose(names []ast.CIStr) (err error) {
+// selectPartitions restricts the statement to the partitions in its PARTITION clause.
+func (tg *target) selectPartitions(names []ast.CIStr) (err error) {
 	if len(names) == 0 {
 		return nil
 	}
@@ -74,8 +77,9 @@ func (tg *target) choose(names []ast.CIStr) (err error) {
 	return err
 }
 
-// misplaced is the error of a row that belongs to none of the partitions, which IGNORE makes a warning; nil for others.
-func misplaced(err error) *value.Error {
+// noPartitionError returns err if it means that a row belongs to none of the selected partitions, and otherwise nil. IGNORE turns
+// these errors into warnings.
+func noPartitionError(err error) *value.Error {
 	var e *value.Error
 	if errors.As(err, &e) && (e.Code == mysql.ErrNoPartitionForGivenValue || e.Code == mysql.ErrRowDoesNotMatchGivenPartitionSet) {
 		return e
@@ -83,8 +87,8 @@ func misplaced(err error) *value.Error {
 	return nil
 }
 
-// enter has the target make keys for the partition of a row.
-func (p *partitions) enter(r []datum.Datum) error {
+// route makes the target encode keys for the partition of r.
+func (p *partitionRouter) route(r []datum.Datum) error {
 	at, err := p.locate(r)
 	if err != nil {
 		return err
@@ -92,15 +96,15 @@ func (p *partitions) enter(r []datum.Datum) error {
 	if p.selected != nil && !p.selected[at] {
 		return value.Errorf(mysql.ErrRowDoesNotMatchGivenPartitionSet, "Found a row not matching the given partition set")
 	}
-	p.goTo(at)
+	p.switchTo(at)
 	return nil
 }
 
-func (p *partitions) goTo(at int) {
-	if at == p.at {
+func (p *partitionRouter) switchTo(at int) {
+	if at == p.current {
 		return
 	}
-	p.at = at
+	p.current = at
 	pre := &p.prefixes[at]
 	if pre.record == nil {
 		id := p.tg.table.Partitioning.Partitions[at].ID
@@ -115,10 +119,10 @@ func (p *partitions) goTo(at int) {
 	}
 }
 
-// locate is the place of a row's partition.
-func (p *partitions) locate(r []datum.Datum) (at int, err error) {
+// locate returns the index of the partition that r belongs to.
+func (p *partitionRouter) locate(r []datum.Datum) (at int, err error) {
 	if p.virtual {
-		if err := p.tg.readVirtual(r); err != nil {
+		if err := p.tg.computeVirtual(r); err != nil {
 			return 0, err
 		}
 	}
@@ -146,9 +150,9 @@ func (p *partitions) locate(r []datum.Datum) (at int, err error) {
 	return at, nil
 }
 
-// evaluate computes the function of a row.
-func (p *partitions) evaluate(r []datum.Datum) error {
-	arr, err := p.rules.eval(p.function, [][]datum.Datum{r})
+// evaluate appends the value of the partitioning expression for r to p.values.
+func (p *partitionRouter) evaluate(r []datum.Datum) error {
+	arr, err := p.exprs.eval(p.function, [][]datum.Datum{r})
 	if err != nil {
 		return err
 	}
@@ -156,8 +160,8 @@ func (p *partitions) evaluate(r []datum.Datum) error {
 	return nil
 }
 
-// noPartition is error 1526 for the values looked for last.
-func (p *partitions) noPartition() error {
+// noPartition returns error 1526 for the values of the last call to locate.
+func (p *partitionRouter) noPartition() error {
 	text := "from column_list"
 	if len(p.values) == 1 && !p.tg.table.Partitioning.Method.ByColumns() {
 		text = string(appendEntryText(nil, p.values[0], p.tg.fields[p.columns[0]].ft))
@@ -168,15 +172,15 @@ func (p *partitions) noPartition() error {
 	return value.Errorf(mysql.ErrNoPartitionForGivenValue, "Table has no partition for value %s", text)
 }
 
-// dropMisplaced leaves out the rows of an INSERT IGNORE that have no partition.
-func (in *inserter) dropMisplaced() error {
+// dropUnroutable removes the rows of an INSERT IGNORE that belong to no selected partition, with a warning for each.
+func (in *inserter) dropUnroutable() error {
 	if in.tg.partitions == nil || !in.env.ignores {
 		return nil
 	}
 	var bad []int
 	for i, r := range in.rows {
-		if err := in.tg.partitions.enter(r); err != nil {
-			e := misplaced(err)
+		if err := in.tg.partitions.route(r); err != nil {
+			e := noPartitionError(err)
 			if e == nil {
 				return err
 			}
@@ -192,15 +196,16 @@ func (in *inserter) dropMisplaced() error {
 	return nil
 }
 
-// staying are the changes of an UPDATE IGNORE but for those whose new rows have no partition.
-func (tg *target) staying(changes []change) ([]change, error) {
+// dropUnroutableChanges removes the changes of an UPDATE IGNORE whose new rows belong to no selected partition, with a warning for
+// each.
+func (tg *target) dropUnroutableChanges(changes []change) ([]change, error) {
 	if tg.partitions == nil || !tg.env.ignores {
 		return changes, nil
 	}
 	var bad []int
 	for i := range changes {
-		if err := tg.partitions.enter(changes[i].now); err != nil {
-			e := misplaced(err)
+		if err := tg.partitions.route(changes[i].now); err != nil {
+			e := noPartitionError(err)
 			if e == nil {
 				return nil, err
 			}
@@ -211,8 +216,8 @@ func (tg *target) staying(changes []change) ([]change, error) {
 	return dropAt(changes, bad), nil
 }
 
-// count notes that a partition has n rows more, by the record key of one.
-func (p *partitions) count(record []byte, n int64) {
+// addDelta adds n to the row count delta of the partition that a record key belongs to.
+func (p *partitionRouter) addDelta(record []byte, n int64) {
 	if p == nil || p.delta == nil {
 		return
 	}
@@ -221,15 +226,15 @@ func (p *partitions) count(record []byte, n int64) {
 	}
 }
 
-// countIn has a statement's result tell how many rows each partition has gained.
-func (tg *target) countIn(res *Result) {
+// trackPartitionDeltas makes the target record the row count delta of each partition in res.
+func (tg *target) trackPartitionDeltas(res *Result) {
 	if tg.partitions != nil {
 		tg.partitions.delta = res.RowDelta
 	}
 }
 
-// besideEntry is the key of the record that an index entry leads to: both are in one partition.
-func (tg *target) besideEntry(entry, handle []byte) []byte {
+// recordKeyForEntry returns the key of the record that an index entry points to. The record is in the same partition as the entry.
+func (tg *target) recordKeyForEntry(entry, handle []byte) []byte {
 	b := append(tg.mem.take(), entry[:tablekey.TablePrefixLen]...)
 	return tg.mem.keep(append(append(b, tg.prefix[tablekey.TablePrefixLen:]...), handle...))
 }

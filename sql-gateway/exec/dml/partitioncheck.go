@@ -10,7 +10,8 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// CheckPartition fails with error 1737 if a row of another table, which has the same columns, does not belong to a partition of t.
+// CheckPartition validates EXCHANGE PARTITION. It fails with error 1737 if a row of the table rows does not belong to the given
+// partition of t. Both tables must have the same columns.
 func CheckPartition(ctx context.Context, env *Env, t *schema.Table, partition int, rows *schema.Table) error {
 	tg, err := newTarget(env, t)
 	if err != nil {
@@ -35,7 +36,7 @@ func CheckPartition(ctx context.Context, env *Env, t *schema.Table, partition in
 		if err != nil {
 			return err
 		}
-		if at, err := tg.partitions.locate(r); err != nil && misplaced(err) == nil {
+		if at, err := tg.partitions.locate(r); err != nil && noPartitionError(err) == nil {
 			return err
 		} else if err != nil || at != partition {
 			return errorf(mysql.ErrRowDoesNotMatchPartition)

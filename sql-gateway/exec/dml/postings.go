@@ -10,23 +10,23 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// inverted is a FULLTEXT index compiled for writing. It has an entry for each word of a row.
-type inverted struct {
+// fulltextIndex is a FULLTEXT index compiled for writing. It has one entry, a posting, for each distinct word of a row.
+type fulltextIndex struct {
 	*schema.FulltextIndex
 	tokens   *fulltext.Tokenizer
-	postings *target // the index as a table of its own, whose rows are the postings
+	postings *target // the index modeled as a table with one row per posting
 }
 
-func newInverted(env *Env, t *schema.Table, ix *schema.FulltextIndex) (*inverted, error) {
+func newFulltextIndex(env *Env, t *schema.Table, ix *schema.FulltextIndex) (*fulltextIndex, error) {
 	tokens, err := fulltext.NewTokenizer(ix.Collate(t), ix.Parser)
 	if err != nil {
 		return nil, err
 	}
 	postings, err := newTarget(env, t.Postings(ix))
-	return &inverted{ix, tokens, postings}, err
+	return &fulltextIndex{ix, tokens, postings}, err
 }
 
-// appendInverted encodes the entries that a row has in its FULLTEXT and multi-valued indexes, in the order of their keys.
+// appendInverted returns the entries of r in the FULLTEXT and multi-valued indexes, in key order.
 func (tg *target) appendInverted(r []datum.Datum, handle []byte) ([]Entry, error) {
 	list, err := tg.appendPostings(nil, r, handle)
 	if err != nil || len(tg.arrays) == 0 {
@@ -35,7 +35,7 @@ func (tg *target) appendInverted(r []datum.Datum, handle []byte) ([]Entry, error
 	return tg.appendElements(list, r, handle)
 }
 
-// appendPostings encodes the entries that a row has in all FULLTEXT indexes, in the order of their keys within each.
+// appendPostings appends the entries of r in all FULLTEXT indexes to list. The entries of each index are in key order.
 func (tg *target) appendPostings(list []Entry, r []datum.Datum, handle []byte) ([]Entry, error) {
 	for _, ix := range tg.inverted {
 		counts := make(map[string]int)
@@ -62,7 +62,7 @@ func (tg *target) appendPostings(list []Entry, r []datum.Datum, handle []byte) (
 	return list, nil
 }
 
-// replacePostings removes the postings that a changed row no longer has, and writes the new ones.
+// replacePostings deletes the postings that an updated row no longer has, and writes the new and changed ones.
 func (tg *target) replacePostings(old, now []Entry) error {
 	before := make(map[string][]byte, len(old))
 	for _, x := range old {

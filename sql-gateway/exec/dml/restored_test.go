@@ -17,8 +17,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Entries of indexes give back the columns of their rows, and the handle, in all collations.
-func TestEntriesHaveColumns(t *testing.T) {
+// The indexed columns and the handle can be decoded from an index entry in every collation.
+func TestIndexEntriesRestoreColumnValues(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 0))
 	text := func() string {
 		var b strings.Builder
@@ -31,7 +31,7 @@ func TestEntriesHaveColumns(t *testing.T) {
 		for _, primary := range []string{"KEY (n)", "PRIMARY KEY (n)", "PRIMARY KEY (v, n)", "PRIMARY KEY (c, n)"} {
 			t.Run(c.Name+" "+primary, func(t *testing.T) {
 				w := newFixture(t)
-				w.Strict = false // what a character set lacks becomes question marks
+				w.Strict = false // characters outside the character set become question marks
 				table := w.Create(fmt.Sprintf("CREATE TABLE t (n INT NOT NULL, v VARCHAR(9) COLLATE %[1]s, c CHAR(9) COLLATE %[1]s, %s, "+
 					"KEY v (v), UNIQUE KEY cv (c, v), KEY part (v(1), c))", c.Name, primary))
 				rows := make([]string, 16)
@@ -47,7 +47,7 @@ func TestEntriesHaveColumns(t *testing.T) {
 
 var chars = []string{"a", "A", "B", "ß", "é", "e", "Ä", "中", "か", "カ", "я", "ł", "😀", "%", "\t", " ", "  "}
 
-// requireColumns compares each index entry of a table with the row that it leads to.
+// requireColumns compares each index entry of a table with the row that it points to.
 func (w *fixture) requireColumns(table *schema.Table) {
 	tg, err := newTarget(w.env(context.Background()), table)
 	require.NoError(w.T, err)
@@ -60,7 +60,7 @@ func (w *fixture) requireColumns(table *schema.Table) {
 		handle, err := tg.encodeHandle(entry, entry[len(table.Columns)].Int64())
 		require.NoError(w.T, err)
 		record, ok := w.Store.Data[string(tg.recordKey(handle))]
-		require.True(w.T, ok, "entry %x leads to no row", key)
+		require.True(w.T, ok, "entry %x points to no row", key)
 		r, err := tg.read(handle, record)
 		require.NoError(w.T, err)
 		for i, f := range tg.fields {
@@ -71,7 +71,7 @@ func (w *fixture) requireColumns(table *schema.Table) {
 	})
 }
 
-// decodeEntry gives the columns of a table that an entry has, at their places, and behind them a hidden row id.
+// decodeEntry returns the columns stored in an index entry at their table offsets, followed by the hidden row id.
 func (w *fixture) decodeEntry(table *schema.Table, ix *schema.Index, key, val []byte) []datum.Datum {
 	var cols []row.Column
 	var at []int

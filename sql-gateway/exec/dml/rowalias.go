@@ -7,13 +7,14 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 )
 
-// rowAlias is the name of the rows of INSERT ... VALUES ... AS name (columns), by which ON DUPLICATE KEY UPDATE reads them.
+// rowAlias is the alias in INSERT ... VALUES ... AS name (columns). ON DUPLICATE KEY UPDATE reads the new row through it.
 type rowAlias struct {
 	table string
-	names map[int]string // by the offset of the column
+	names map[int]string // column aliases by column offset
 }
 
-// rowAliasOf reads the alias, which the statement has as that of its table. columns are those that get values.
+// rowAliasOf returns the statement's row alias, or nil. The syntax tree stores it as the table's alias. columns are the columns
+// that the statement supplies values for.
 func rowAliasOf(tg *target, stmt *ast.InsertStmt, columns []int) (*rowAlias, error) {
 	src, ok := stmt.Table.TableRefs.Left.(*ast.TableSource)
 	if !ok || src.AsName.L == "" {
@@ -41,8 +42,8 @@ func rowAliasOf(tg *target, stmt *ast.InsertStmt, columns []int) (*rowAlias, err
 	return a, nil
 }
 
-// name gives the new row's columns in an evaluator their names.
-func (a *rowAlias) name(ev *evaluator) {
+// bind makes the new row's columns visible in ev under their aliases.
+func (a *rowAlias) bind(ev *evaluator) {
 	if a == nil {
 		return
 	}

@@ -22,7 +22,7 @@ type RowBuilder struct {
 
 // NewRowBuilder returns a builder for rows that get values for the given columns, and defaults for the others.
 func NewRowBuilder(ctx context.Context, t *Table, columns []int, strict bool) (*RowBuilder, error) {
-	maker, err := newRowMaker(ctx, t.tg, t.tg.inserted(newConverter(t.tg.env, strict)), columns)
+	maker, err := newRowMaker(ctx, t.tg, t.tg.deferNullChecks(newConverter(t.tg.env, strict)), columns)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func (b *RowBuilder) AssignDefault(r []datum.Datum, column int, e *ast.DefaultEx
 // CheckGenerated checks the assignment of e to a generated column. Anything but DEFAULT is an error, or a warning outside of strict
 // mode.
 func (b *RowBuilder) CheckGenerated(column int, e ast.ExprNode) error {
-	return b.maker.tg.onlyDefault(b.maker.tg.fields[column], e)
+	return b.maker.tg.requireDefault(b.maker.tg.fields[column], e)
 }
 
 // Compile compiles an expression over the table's columns followed by the extra ones, which must be the same in every call.

@@ -74,7 +74,7 @@ func (tg *target) read(handle, val []byte) ([]datum.Datum, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r, tg.readVirtual(r)
+	return r, tg.computeVirtual(r)
 }
 
 // done lets later statements have what this one does not need any more.

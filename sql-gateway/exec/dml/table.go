@@ -107,7 +107,7 @@ func (t *Table) Encode(r []datum.Datum, rowID int64) (EncodedRow, error) {
 // EncodeIndexes returns the entries in Indexes of the row with the given handle.
 func (t *Table) EncodeIndexes(r []datum.Datum, handle []byte) (_ []Entry, err error) {
 	if t.HasPartitions {
-		if err := t.tg.partitions.enter(r); err != nil {
+		if err := t.tg.partitions.route(r); err != nil {
 			return nil, err
 		}
 	}
@@ -138,23 +138,23 @@ func (t *Table) AppendRowName(dst, recordKey []byte) []byte {
 }
 
 // RecordKey is the inverse of AppendRowName.
-func (t *Table) RecordKey(name []byte) []byte { return t.tg.namedRecord(name) }
+func (t *Table) RecordKey(name []byte) []byte { return t.tg.recordKeyOfName(name) }
 
 // Compute fills in the generated columns of rows and checks the constraints. It requires HasExpressions.
 func (t *Table) Compute(rows [][]datum.Datum) error {
 	env := t.tg.env
-	if err := t.tg.rules.complete(rows, newConverter(env, env.Strict), nil); err != nil {
+	if err := t.tg.rules.computeColumns(rows, newConverter(env, env.Strict), nil); err != nil {
 		return err
 	}
-	_, err := t.tg.rules.broken(rows)
+	_, err := t.tg.rules.checkConstraints(rows)
 	return err
 }
 
 // ComputeVirtual sets the virtual columns of rows to the values that indexes store, which do not depend on the session.
-func (t *Table) ComputeVirtual(rows [][]datum.Datum) error { return t.tg.readVirtual(rows...) }
+func (t *Table) ComputeVirtual(rows [][]datum.Datum) error { return t.tg.computeVirtual(rows...) }
 
 // IncludeDefault makes Compute also fill in a column whose default is an expression.
-func (t *Table) IncludeDefault(column int) { t.tg.rules.ruleFor(column).everywhere = true }
+func (t *Table) IncludeDefault(column int) { t.tg.rules.exprFor(column).allRows = true }
 
 // ExcludeGenerated makes Compute skip the generated columns for which skip returns true. It calls skip once for each of them, in
 // the table's order, with the columns that its expression reads.
@@ -162,7 +162,7 @@ func (t *Table) ExcludeGenerated(skip func(column int, reads []int) bool) {
 	if !t.HasExpressions {
 		return
 	}
-	var kept []*rule
+	var kept []*tableExpr
 	for _, r := range t.tg.rules.computed {
 		if t.Fields[r.column].Generated == nil || !skip(r.column, r.Reads) {
 			kept = append(kept, r)

@@ -14,23 +14,23 @@ type target struct {
 	*layout
 	env        *Env
 	table      *schema.Table
-	indexes    []*index   // the layout's, or with partitions, ones for the partition that keys are made for
-	numbers    *numbering // of autoInc, once it is needed
-	mem        arena      // of what is written
-	texts      arena      // of what is read
+	indexes    []*index         // the layout's, or with partitions, ones for the partition that keys are made for
+	numbers    *autoIncSettings // of autoInc, once it is needed
+	mem        arena            // of what is written
+	texts      arena            // of what is read
 	enc        row.Encoder
-	scratch    row.Encoder // for restored data
-	prefix     []byte      // of record keys there
-	partitions *partitions // nil: all keys have the table's id
+	scratch    row.Encoder      // for restored data
+	prefix     []byte           // of record keys there
+	partitions *partitionRouter // nil: all keys have the table's id
 	reader     *rowReader
 	keys       *foreignKeys // nil: there are none to obey
-	rules      *rules       // nil: rows are written as they are given
+	rules      *tableExprs  // nil: rows are written as they are given
 	// alone: the transaction had no writes when the statement began.
 	alone bool
 	// unsettled: commits of rows of this statement may be under way, and Txn does not see them; see Env.Settle.
 	unsettled bool
 	// inverted are the FULLTEXT indexes.
-	inverted []*inverted
+	inverted []*fulltextIndex
 	// arrays are the multi-valued indexes.
 	arrays []*arrayIndex
 	// written has the greatest key that the statement may have written among records and, behind it, in each index.
@@ -46,7 +46,7 @@ func newTarget(env *Env, t *schema.Table) (*target, error) {
 	}
 	tg := &target{layout: l, env: env, table: t, indexes: l.indexes, prefix: l.prefix, alone: env.Txn.Len() == 0}
 	for _, ix := range t.Fulltext {
-		inv, err := newInverted(env, t, ix)
+		inv, err := newFulltextIndex(env, t, ix)
 		if err != nil {
 			return nil, err
 		}
@@ -59,12 +59,12 @@ func newTarget(env *Env, t *schema.Table) (*target, error) {
 		}
 		tg.arrays = append(tg.arrays, a)
 	}
-	if tg.partitions, err = newPartitions(tg); err != nil {
+	if tg.partitions, err = newPartitionRouter(tg); err != nil {
 		return nil, err
 	}
 	tg.written = make([][]byte, 1+len(tg.indexes))
 	if t.Computes() {
-		if tg.rules, err = newRules(tg); err != nil {
+		if tg.rules, err = newTableExprs(tg); err != nil {
 			return nil, err
 		}
 	}

@@ -13,36 +13,37 @@ import (
 
 // Triggers runs the triggers of tables.
 type Triggers interface {
-	// Run runs those of one timing and event for a row: old is nil for INSERT, now for DELETE. Those BEFORE may change now.
+	// Run runs the triggers with the given timing and event for one row. old is nil for INSERT, and now is nil for DELETE. BEFORE
+	// triggers may modify now.
 	Run(ctx context.Context, t *schema.Table, timing, event string, old, now []datum.Datum) error
-	// Writes refuses a table that the statement cannot change as it runs inside of others.
+	// Writes returns an error if the statement may not write t because an enclosing statement uses it.
 	Writes(t *schema.Table) error
 }
 
-// mayWrite asks whether the statement can change a table.
-func (env *Env) mayWrite(t *schema.Table) error {
+// checkWritable returns an error if an enclosing statement keeps this one from writing t.
+func (env *Env) checkWritable(t *schema.Table) error {
 	if env.Triggers == nil {
 		return nil
 	}
 	return env.Triggers.Writes(t)
 }
 
-// triggers are those of a target. With them the statement writes row by row, as each row's triggers may read what was done for those before. What
-// triggers write belongs to the transaction of the statement, which therefore cannot be committed in parts.
+// triggers runs the triggers of a target. A statement with triggers writes row by row, because each row's triggers may read the
+// effects of earlier rows. Triggers write in the statement's transaction, so the statement cannot commit in batches.
 type triggers struct {
 	tg *target
-	// everything stands for the columns that BEFORE triggers may have changed.
-	everything []bool
+	// allColumns marks every column as touched, since BEFORE triggers may change any of them.
+	allColumns []bool
 }
 
-// useTriggers is called when the target is made.
+// useTriggers enables the table's triggers, if it has any, for a new target. That disables batched commits.
 func (tg *target) useTriggers() {
 	if len(tg.table.Triggers) == 0 || tg.env.Triggers == nil {
 		return
 	}
-	tg.triggers = &triggers{tg: tg, everything: make([]bool, len(tg.fields))}
+	tg.triggers = &triggers{tg: tg, allColumns: make([]bool, len(tg.fields))}
 	for i := range tg.fields {
-		tg.triggers.everything[i] = true
+		tg.triggers.allColumns[i] = true
 	}
 	tg.env.Flush, tg.env.Settle = nil, nil
 }
@@ -56,22 +57,23 @@ func (tr *triggers) run(ctx context.Context, timing, event string, old, now []da
 		return nil
 	}
 	if old != nil {
-		if err := tr.tg.readVirtual(old); err != nil {
+		if err := tr.tg.computeVirtual(old); err != nil {
 			return err
 		}
 	}
 	return tr.tg.env.Triggers.Run(ctx, tr.tg.table, timing, event, old, now)
 }
 
-// beforeInsert runs the triggers of a new row. They see 0 for a number that is to be generated, and NULL where the statement gives no value that the
-// column takes. touched are the columns to take for changed afterwards, nil without triggers.
+// beforeInsert runs the BEFORE INSERT triggers for the chunk. They see 0 for an AUTO_INCREMENT value that is yet to be generated,
+// and NULL in a NOT NULL column that has no value yet. touched marks the columns to treat as changed, and is nil if there are no
+// such triggers.
 func (in *inserter) beforeInsert(ctx context.Context) (touched []bool, err error) {
 	tr := in.tg.triggers
 	if !tr.fires(schema.Before, schema.OnInsert) || len(in.rows) == 0 {
 		return nil, nil
 	}
-	if in.tg.rules != nil { // for defaults and generated columns, which triggers may read
-		if err := in.tg.rules.complete(in.rows, in.maker.conv, nil); err != nil {
+	if in.tg.rules != nil { // triggers may read expression defaults and generated columns
+		if err := in.tg.rules.computeColumns(in.rows, in.maker.conv, nil); err != nil {
 			return nil, err
 		}
 	}
@@ -90,16 +92,17 @@ func (in *inserter) beforeInsert(ctx context.Context) (touched []bool, err error
 			return nil, err
 		}
 	}
-	return tr.everything, nil
+	return tr.allColumns, nil
 }
 
-// inserted has a converter of new rows leave NULLs to BEFORE triggers.
-func (tg *target) inserted(conv *convert.Converter) *convert.Converter {
+// deferNullChecks makes conv accept NULL for NOT NULL columns if BEFORE INSERT triggers can still replace it. It returns conv.
+func (tg *target) deferNullChecks(conv *convert.Converter) *convert.Converter {
 	conv.AllowNull = tg.triggers.fires(schema.Before, schema.OnInsert)
 	return conv
 }
 
-// fillNulls refuses the NULLs that BEFORE triggers have left in columns that take none. named are the columns that the statement gives values for.
+// fillNulls handles the NULLs that remain in NOT NULL columns after the BEFORE triggers. Each is an error, or becomes the implicit
+// default with a warning. named marks the columns that the statement supplies values for.
 func (tg *target) fillNulls(r []datum.Datum, conv *convert.Converter, named []bool) error {
 	for i, f := range tg.fields {
 		if !r[i].IsNull() || !f.NotNull || f.Generated != nil || f.ft.Flag&column.FlagAutoIncr != 0 {
@@ -109,7 +112,7 @@ func (tg *target) fillNulls(r []datum.Datum, conv *convert.Converter, named []bo
 		var err error
 		switch {
 		case named[i] && !tg.env.ignores:
-			return errorf(mysql.ErrBadNull, f.Name) // in every mode
+			return errorf(mysql.ErrBadNull, f.Name) // in every sql_mode
 		case named[i]:
 			err = conv.ReportNull(&f.Field)
 		default:
@@ -122,7 +125,7 @@ func (tg *target) fillNulls(r []datum.Datum, conv *convert.Converter, named []bo
 	return nil
 }
 
-// updateRow changes a row of a table with triggers for UPDATE. They run for rows that stay as they are, too.
+// updateRow updates one row and runs its triggers. They also run for a row whose values do not change.
 func (u *updater) updateRow(ctx context.Context, c change) error {
 	tr := u.tg.triggers
 	if !u.tg.sameRow(c.was, c.now) {
@@ -145,30 +148,32 @@ func (u *updater) updateRow(ctx context.Context, c change) error {
 	return tr.run(ctx, schema.After, schema.OnUpdate, c.was, c.now)
 }
 
-// beforeUpdate runs the triggers of a changed row, and gives the columns that are to be taken for changed afterwards.
-func (tr *triggers) beforeUpdate(ctx context.Context, was, now []datum.Datum, conv *convert.Converter, touched []bool) ([]bool, error) {
+// beforeUpdate runs the BEFORE UPDATE triggers for a row, and returns the columns to treat as changed.
+func (tr *triggers) beforeUpdate(
+	ctx context.Context, was, now []datum.Datum, conv *convert.Converter, touched []bool,
+) ([]bool, error) {
 	if !tr.fires(schema.Before, schema.OnUpdate) {
-		if conv.AllowNull { // of an INSERT whose row exists
-			return touched, tr.tg.fillNulls(now, conv, tr.everything)
+		if conv.AllowNull { // ON DUPLICATE KEY UPDATE of an INSERT that deferred its NULL checks
+			return touched, tr.tg.fillNulls(now, conv, tr.allColumns)
 		}
 		return touched, nil
 	}
 	if tr.tg.rules != nil {
-		if err := tr.tg.readVirtual(now); err != nil {
+		if err := tr.tg.computeVirtual(now); err != nil {
 			return nil, err
 		}
-		if err := tr.tg.rules.complete([][]datum.Datum{now}, conv, touched); err != nil {
+		if err := tr.tg.rules.computeColumns([][]datum.Datum{now}, conv, touched); err != nil {
 			return nil, err
 		}
 	}
 	if err := tr.run(ctx, schema.Before, schema.OnUpdate, was, now); err != nil {
 		return nil, err
 	}
-	return tr.everything, tr.tg.fillNulls(now, conv, tr.everything)
+	return tr.allColumns, tr.tg.fillNulls(now, conv, tr.allColumns)
 }
 
-// removeTriggered is remove of a row that the statement deletes, with its triggers.
-func (tg *target) removeTriggered(ctx context.Context, e *EncodedRow) error {
+// removeWithTriggers deletes a row and runs its DELETE triggers.
+func (tg *target) removeWithTriggers(ctx context.Context, e *EncodedRow) error {
 	if err := tg.triggers.run(ctx, schema.Before, schema.OnDelete, e.row, nil); err != nil {
 		return err
 	}

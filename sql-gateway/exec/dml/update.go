@@ -19,7 +19,7 @@ type updater struct {
 	set assignments
 	res *Result
 	// changing is the row that assignments are made to, now as it is by then, and from are the plan's rows of the chunk.
-	changing foundRow
+	changing matchedRow
 	now      []datum.Datum
 	from     rowBatch
 	columns  columnReader // of changing
@@ -48,7 +48,7 @@ func Update(ctx context.Context, env *Env, stmt *ast.UpdateStmt, plan *planner.P
 		}
 		rows[i] = &tables[i].tableRows
 	}
-	err := eachChunk(ctx, env, plan, rows, func(table int, rows []foundRow, from rowBatch) error { return tables[table].change(ctx, rows, from) })
+	err := eachChunk(ctx, env, plan, rows, func(table int, rows []matchedRow, from rowBatch) error { return tables[table].change(ctx, rows, from) })
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func (u *updater) begin(env *Env, t *planner.DMLTable, res *Result, ignore, seve
 		tg: tg, conv: newConverter(env, env.Strict && !ignore), touched: make([]bool, len(tg.fields)), list: make([]assignment, 0, len(t.Assign)),
 	}
 	u.set.conv.Row, u.set.conv.AllowNull = 0, tg.triggers.fires(schema.Before, schema.OnUpdate)
-	if err := tg.changedThrough(t.View); err != nil {
+	if err := tg.updateThroughView(t.View); err != nil {
 		return err
 	}
 	for i := range t.Assign {
@@ -132,9 +132,9 @@ type change struct {
 }
 
 // change makes the changes of a chunk of rows.
-func (u *updater) change(ctx context.Context, rows []foundRow, from rowBatch) error {
+func (u *updater) change(ctx context.Context, rows []matchedRow, from rowBatch) error {
 	u.from = from
-	u.set.computeAhead(from)
+	u.set.precompute(from)
 	byRow := u.tg.triggers.fires(schema.Before, schema.OnUpdate) || u.tg.triggers.fires(schema.After, schema.OnUpdate) ||
 		slices.ContainsFunc(u.set.list, func(a assignment) bool { return a.expr.callsStoredFunction() })
 	changes := make([]change, 0, len(rows))
@@ -164,10 +164,10 @@ func (u *updater) change(ctx context.Context, rows []foundRow, from rowBatch) er
 }
 
 // assigned gives a row as the statement changes it.
-func (u *updater) assigned(r foundRow) ([]datum.Datum, error) {
+func (u *updater) assigned(r matchedRow) ([]datum.Datum, error) {
 	u.changing, u.now = r, slices.Clone(r.row)
 	u.set.conv.Row++
-	return u.now, u.set.apply(u.now, r.place, u.columns)
+	return u.now, u.set.apply(u.now, r.batchIdx, u.columns)
 }
 
 // column is what an expression reads: a column of the row, its hidden id behind these, or one of another table.
@@ -178,7 +178,7 @@ func (u *updater) column(place int) datum.Datum {
 	case own == len(u.now) && len(u.tg.handles) == 0:
 		return datum.NewInt64(u.changing.rowID)
 	default:
-		return u.from.datum(u.changing.place, place)
+		return u.from.datum(u.changing.batchIdx, place)
 	}
 }
 
@@ -187,7 +187,7 @@ func (u *updater) writeAll(ctx context.Context, changes []change, touched []bool
 	if changes, err = u.tg.completeChanges(changes, u.set.conv, touched); err != nil {
 		return err
 	}
-	if changes, err = u.tg.staying(changes); err != nil {
+	if changes, err = u.tg.dropUnroutableChanges(changes); err != nil {
 		return err
 	}
 	for i := range changes {
@@ -233,7 +233,7 @@ func (u *updater) write(ctx context.Context, changes []change) error {
 		for i := range changes {
 			was[i], now[i] = changes[i].was, changes[i].now
 		}
-		if err := u.tg.readAhead(ctx, was, now); err != nil {
+		if err := u.tg.prefetchReferences(ctx, was, now); err != nil {
 			return err
 		}
 	}
@@ -250,13 +250,13 @@ func (u *updater) write(ctx context.Context, changes []change) error {
 				return err
 			}
 			if hit != nil {
-				if err := u.tg.refuse(ctx, &c.old, &c.new, hit); err != nil {
+				if err := u.tg.reportDuplicate(ctx, &c.old, &c.new, hit); err != nil {
 					return err
 				}
 				continue
 			}
 		}
-		done, err := u.tg.attempt(func() error { return u.tg.replace(ctx, &c.old, &c.new, nil) })
+		done, err := u.tg.tryChange(func() error { return u.tg.replace(ctx, &c.old, &c.new, nil) })
 		if err != nil {
 			return err
 		}
@@ -317,5 +317,5 @@ func movesKey(c *change) bool {
 			return true
 		}
 	}
-	return movesElement(c.old.Postings, c.new.Postings)
+	return addsUniqueElement(c.old.Postings, c.new.Postings)
 }

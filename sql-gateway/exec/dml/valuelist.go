@@ -196,7 +196,7 @@ func numberKind(text string) literalKind {
 
 // fromText inserts the rows of a ValueList.
 func (in *inserter) fromText(ctx context.Context, values ValueList) error {
-	if err := in.tg.refuseGenerated(in.maker.columns...); err != nil {
+	if err := in.tg.rejectGenerated(in.maker.columns...); err != nil {
 		return err
 	}
 	s := valueScanner{syntax.New(values.text, values.mode), values.text}

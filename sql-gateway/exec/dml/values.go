@@ -39,7 +39,7 @@ func newRowMaker(ctx context.Context, tg *target, conv *convert.Converter, colum
 			continue
 		}
 		if f.DefaultGenerated != "" {
-			tg.rules.ruleFor(i).everywhere = true
+			tg.rules.exprFor(i).allRows = true
 			continue
 		}
 		var err error
@@ -97,7 +97,7 @@ func (m *rowMaker) allDefaults(r []datum.Datum) error {
 func (m *rowMaker) set(r []datum.Datum, col int, e ast.ExprNode) error {
 	f := m.tg.fields[col]
 	if f.Generated != nil {
-		return m.tg.onlyDefault(f, e)
+		return m.tg.requireDefault(f, e)
 	}
 	d, ok := convert.Literal(&f.Field, e)
 	if ok {

@@ -10,29 +10,30 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
-// viewRule is the CHECK OPTION of a view that rows are written through.
-type viewRule struct {
-	*rule
+// viewCheck is the CHECK OPTION of a view that rows are written through.
+type viewCheck struct {
+	*tableExpr
 	view *schema.Table
 }
 
-// insertThrough gives an INSERT into a view as one into the table behind it.
-func insertThrough(env *Env, view *schema.Table, stmt *ast.InsertStmt) (*target, *ast.InsertStmt, error) {
-	behind, err := planner.FindInsertTarget(env.Plan, view, stmt)
+// insertThroughView rewrites an INSERT into a view as an INSERT into its base table.
+func insertThroughView(env *Env, view *schema.Table, stmt *ast.InsertStmt) (*target, *ast.InsertStmt, error) {
+	base, err := planner.FindInsertTarget(env.Plan, view, stmt)
 	if err != nil {
 		return nil, nil, err
 	}
-	if stmt, err = behind.Insert(stmt); err != nil {
+	if stmt, err = base.Insert(stmt); err != nil {
 		return nil, nil, err
 	}
-	tg, err := newTarget(env, behind.Table)
+	tg, err := newTarget(env, base.Table)
 	if err != nil {
 		return nil, nil, err
 	}
-	return tg, stmt, tg.checkView(behind)
+	return tg, stmt, tg.addViewCheck(base)
 }
 
-// loadTarget finds the table that gets the rows of a file. The statement that it returns names that table's columns, and not those of a view.
+// loadTarget returns the target of a LOAD DATA statement. If stmt names a view, the returned statement names the columns of the
+// base table.
 func loadTarget(env *Env, stmt *ast.LoadDataStmt) (*target, *ast.LoadDataStmt, error) {
 	t, err := env.find(stmt.Table.Schema.O, stmt.Table.Name.O)
 	switch {
@@ -44,55 +45,56 @@ func loadTarget(env *Env, stmt *ast.LoadDataStmt) (*target, *ast.LoadDataStmt, e
 		tg, err := newTarget(env, t)
 		return tg, stmt, err
 	}
-	behind, err := planner.FindViewTarget(env.Plan, t, "LOAD")
+	base, err := planner.FindViewTarget(env.Plan, t, "LOAD")
 	if err != nil {
 		return nil, nil, err
 	}
-	if stmt, err = behind.Load(stmt); err != nil {
+	if stmt, err = base.Load(stmt); err != nil {
 		return nil, nil, err
 	}
-	tg, err := newTarget(env, behind.Table)
+	tg, err := newTarget(env, base.Table)
 	if err != nil {
 		return nil, nil, err
 	}
-	return tg, stmt, tg.checkView(behind)
+	return tg, stmt, tg.addViewCheck(base)
 }
 
-// checkView has rows meet the CHECK OPTION of a view.
-func (tg *target) checkView(behind *planner.ViewTarget) error {
-	check, err := behind.Check(tg.env.Plan)
+// addViewCheck makes the target enforce a view's CHECK OPTION, if it has one.
+func (tg *target) addViewCheck(base *planner.ViewTarget) error {
+	check, err := base.Check(tg.env.Plan)
 	if check == nil || err != nil {
 		return err
 	}
 	if tg.rules == nil {
-		tg.rules = &rules{tg: tg}
+		tg.rules = &tableExprs{tg: tg}
 	}
-	tg.rules.views = append(tg.rules.views, &viewRule{&rule{RowExpr: check.RowExpr, ctx: tg.env.Plan.Expr}, check.View})
+	tg.rules.views = append(tg.rules.views, &viewCheck{&tableExpr{RowExpr: check.RowExpr, ctx: tg.env.Plan.Expr}, check.View})
 	return nil
 }
 
-// changedThrough finds the CHECK OPTION for the rows of an UPDATE.
-func (tg *target) changedThrough(view *schema.Table) error {
+// updateThroughView makes the target enforce the CHECK OPTION of the view that an UPDATE names. view may be nil.
+func (tg *target) updateThroughView(view *schema.Table) error {
 	if view == nil {
 		return nil
 	}
-	behind, err := planner.FindViewTarget(tg.env.Plan, view, "UPDATE")
+	base, err := planner.FindViewTarget(tg.env.Plan, view, "UPDATE")
 	switch {
 	case err == nil:
-		return tg.checkView(behind)
+		return tg.addViewCheck(base)
 	case planner.ChecksRows(tg.env.Plan, view):
 		return notSupported("UPDATE through a view of several tables WITH CHECK OPTION")
 	}
-	return nil // a join
+	return nil // a join view without CHECK OPTION
 }
 
-// outsideViews adds the rows to bad that a view's CHECK OPTION does not allow. Without IGNORE the first one ends the statement.
-func (ru *rules) outsideViews(rows [][]datum.Datum, bad []int) ([]int, error) {
-	for _, v := range ru.views {
+// checkViews appends to bad the positions of the rows that violate a view's CHECK OPTION. Without IGNORE, the first violation is an
+// error.
+func (te *tableExprs) checkViews(rows [][]datum.Datum, bad []int) ([]int, error) {
+	for _, v := range te.views {
 		if len(rows) == 0 {
 			break
 		}
-		holds, err := ru.eval(v.rule, rows)
+		holds, err := te.eval(v.tableExpr, rows)
 		if err != nil {
 			return nil, err
 		}
@@ -102,17 +104,17 @@ func (ru *rules) outsideViews(rows [][]datum.Datum, bad []int) ([]int, error) {
 				continue
 			}
 			failed := value.Errorf(mysql.ErrViewCheckFailed, "CHECK OPTION failed '%s.%s'", v.view.DB, v.view.Name)
-			if !ru.tg.env.ignores {
+			if !te.tg.env.ignores {
 				return nil, failed
 			}
-			ru.tg.env.Plan.Expr.Warnings.Add(failed)
+			te.tg.env.Plan.Expr.Warnings.Add(failed)
 			bad = append(bad, k)
 		}
 	}
 	return bad, nil
 }
 
-// isTrue reports whether a condition's value, which may be a number of any kind, is not 0.
+// isTrue reports whether the value of a condition, which may have any numeric type, is not 0.
 func isTrue(d datum.Datum) bool {
 	switch d.Kind() {
 	case datum.Int64:

@@ -9,7 +9,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
-// VirtualColumns returns what computes the virtual columns of stored rows, for who reads these without a session. One goroutine.
+// VirtualColumns returns a function that computes the virtual columns of stored rows, for callers that have no session. The
+// function is not safe for concurrent use.
 func VirtualColumns(t *schema.Table) (func(rows ...[]datum.Datum) error, error) {
 	env := (&Env{Plan: &planner.Context{Expr: new(expr.Context)}}).InZone(time.UTC)
 	l, err := layoutOf(t, time.UTC)
@@ -17,8 +18,8 @@ func VirtualColumns(t *schema.Table) (func(rows ...[]datum.Datum) error, error) 
 		return nil, err
 	}
 	tg := &target{layout: l, env: env, table: t}
-	if tg.rules, err = newRules(tg); err != nil {
+	if tg.rules, err = newTableExprs(tg); err != nil {
 		return nil, err
 	}
-	return tg.readVirtual, nil
+	return tg.computeVirtual, nil
 }

@@ -88,7 +88,7 @@ func (tg *target) write(ctx context.Context, e *EncodedRow, set func(x Entry, in
 			return err
 		}
 	}
-	tg.partitions.count(e.Record.Key, 1)
+	tg.partitions.addDelta(e.Record.Key, 1)
 	return tg.logChange(e.Record.Key)
 }
 
@@ -111,16 +111,16 @@ func (tg *target) remove(ctx context.Context, e *EncodedRow) error {
 	if err := tg.deletePostings(e.Postings); err != nil {
 		return err
 	}
-	defer tg.keys.enter(true)()
+	defer tg.keys.pushStep(true)()
 	for i := clustered; i < len(e.Indexes); i++ {
 		if err := tg.env.Txn.Delete(e.entryAt(i).Key); err != nil {
 			return err
 		}
-		if err := tg.keys.removed(ctx, i, e, nil); err != nil {
+		if err := tg.keys.applyToChildren(ctx, i, e, nil); err != nil {
 			return err
 		}
 	}
-	tg.partitions.count(e.Record.Key, -1)
+	tg.partitions.addDelta(e.Record.Key, -1)
 	return tg.logChange(e.Record.Key)
 }
 
@@ -130,7 +130,7 @@ func (tg *target) replace(ctx context.Context, old, now *EncodedRow, cause *sche
 	if err := tg.replacePostings(old.Postings, now.Postings); err != nil {
 		return err
 	}
-	defer tg.keys.enter(false)()
+	defer tg.keys.pushStep(false)()
 	for i := clustered; i < len(now.Indexes); i++ {
 		if err := tg.replaceEntry(ctx, i, old, now, cause); err != nil || tg.keys.endsAt(i) {
 			return err
@@ -142,8 +142,8 @@ func (tg *target) replace(ctx context.Context, old, now *EncodedRow, cause *sche
 	if err := tg.logChange(old.Record.Key); err != nil || bytes.Equal(old.Record.Key, now.Record.Key) {
 		return err
 	}
-	tg.partitions.count(old.Record.Key, -1)
-	tg.partitions.count(now.Record.Key, 1)
+	tg.partitions.addDelta(old.Record.Key, -1)
+	tg.partitions.addDelta(now.Record.Key, 1)
 	return tg.logChange(now.Record.Key)
 }
 
@@ -155,7 +155,7 @@ func (tg *target) replaceEntry(ctx context.Context, index int, old, now *Encoded
 			return err
 		}
 	}
-	if err := tg.keys.removed(ctx, index, old, now); err != nil { // texts may differ where their keys do not
+	if err := tg.keys.applyToChildren(ctx, index, old, now); err != nil { // texts may differ where their keys do not
 		return err
 	}
 	if moved {

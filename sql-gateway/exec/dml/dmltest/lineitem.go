@@ -15,7 +15,7 @@ const Lineitem = `CREATE TABLE lineitem (l_orderkey BIGINT NOT NULL, l_partkey B
 	l_shipinstruct CHAR(25) NOT NULL, l_shipmode CHAR(10) NOT NULL, l_comment VARCHAR(44) NOT NULL,
 	PRIMARY KEY (l_orderkey, l_linenumber))`
 
-// Lineitems returns n rows of Lineitem, one a line, with sep between the fields and quote around strings.
+// Lineitems returns n rows of Lineitem, one per line, with sep between the fields and quote around strings.
 func Lineitems(sep, quote string, n int) string {
 	var b strings.Builder
 	for i := range n {

@@ -10,8 +10,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
-// AnalyzeSubject is what ANALYZE looks at of a table, with the columns that rows do not have: virtual ones, those of expressions in indexes among
-// them, are computed for the rows of the sample.
+// AnalyzeSubject describes the columns and indexes of t for ANALYZE. It includes the virtual columns, among them the hidden ones of
+// expression indexes. Their values are computed from the sampled rows.
 func AnalyzeSubject(ctx *planner.Context, t *schema.Table) (*statistics.Subject, error) {
 	if !t.HasVirtual() {
 		return t.AnalyzeSubject(nil), nil
@@ -49,30 +49,32 @@ func AnalyzeSubject(ctx *planner.Context, t *schema.Table) (*statistics.Subject,
 	return s, nil
 }
 
-// virtualValues computes columns for rows of a sample.
-func virtualValues(ctx *planner.Context, t *schema.Table, s *statistics.Subject, computed []int) (func([][]datum.Datum) ([][]datum.Datum, error), error) {
+// virtualValues returns a function that evaluates the columns in computed for sampled rows.
+func virtualValues(
+	ctx *planner.Context, t *schema.Table, s *statistics.Subject, computed []int,
+) (func([][]datum.Datum) ([][]datum.Datum, error), error) {
 	env := (&Env{Plan: ctx}).InZone(time.UTC)
 	l, err := layoutOf(t, time.UTC)
 	if err != nil {
 		return nil, err
 	}
 	tg := &target{layout: l, env: env, table: t}
-	if tg.rules, err = newRules(tg); err != nil {
+	if tg.rules, err = newTableExprs(tg); err != nil {
 		return nil, err
 	}
-	places := make([]int, len(s.Columns))
+	offsets := make([]int, len(s.Columns))
 	for i, c := range s.Columns {
-		places[i] = slices.IndexFunc(t.Columns, func(col *schema.Column) bool { return col.ID == c.ColumnId })
+		offsets[i] = slices.IndexFunc(t.Columns, func(col *schema.Column) bool { return col.ID == c.ColumnId })
 	}
 	return func(sample [][]datum.Datum) ([][]datum.Datum, error) {
 		rows, out := make([][]datum.Datum, len(sample)), make([][]datum.Datum, len(sample))
 		for i, from := range sample {
 			rows[i] = make([]datum.Datum, len(t.Columns))
-			for k, at := range places {
+			for k, at := range offsets {
 				rows[i][at] = from[k]
 			}
 		}
-		if err := tg.readVirtual(rows...); err != nil {
+		if err := tg.computeVirtual(rows...); err != nil {
 			return nil, err
 		}
 		for i, r := range rows {

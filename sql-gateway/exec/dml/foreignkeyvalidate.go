@@ -11,12 +11,13 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// CheckForeignKeys looks for the parents of all rows of t by keys, which it is about to get. The caller keeps others from t and the parents.
+// CheckForeignKeys checks that all existing rows of t satisfy the foreign keys that are being added to it. The caller must hold the
+// metadata locks of t and the parents.
 func CheckForeignKeys(ctx context.Context, env *Env, t *schema.Table, keys []*schema.ForeignKey, parents []*schema.Table) error {
 	checked := *t
 	checked.ForeignKeys, checked.ReferencedBy = keys, nil
 	plan := *env.Plan
-	plan.Schema = heldTables{plan.Schema, parents}
+	plan.Schema = lockedTables{plan.Schema, parents}
 	env.Plan, env.ForeignKeyChecks, env.Guard = &plan, true, nil
 	tg, err := newTarget(env, &checked)
 	if err != nil {
@@ -47,14 +48,15 @@ func CheckForeignKeys(ctx context.Context, env *Env, t *schema.Table, keys []*sc
 	}
 }
 
-// heldTables are tables that the schema would wait for, because the caller has them.
-type heldTables struct {
+// lockedTables is a schema that returns the tables locked by the caller directly. Looking them up would wait for the caller's own
+// locks.
+type lockedTables struct {
 	planner.Schema
 	tables []*schema.Table
 }
 
 // Table implements planner.Schema.
-func (h heldTables) Table(db, name string) (*schema.Table, error) {
+func (h lockedTables) Table(db, name string) (*schema.Table, error) {
 	for _, t := range h.tables {
 		if strings.EqualFold(t.DB, db) && strings.EqualFold(t.Name, name) {
 			return t, nil
@@ -71,9 +73,9 @@ func (tg *target) readRecord(key, val []byte) ([]datum.Datum, error) {
 	return tg.read(handle, val)
 }
 
-// checkRows looks for the parents of rows that are there.
+// checkRows checks that the parents of existing rows exist.
 func (tg *target) checkRows(ctx context.Context, rows [][]datum.Datum) error {
-	if err := tg.readAhead(ctx, nil, rows); err != nil {
+	if err := tg.prefetchReferences(ctx, nil, rows); err != nil {
 		return err
 	}
 	for _, r := range rows {

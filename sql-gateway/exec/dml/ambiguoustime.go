@@ -8,13 +8,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// restoreMoments completes a row of a plan. Columns have TIMESTAMPs as wall clocks of the session's zone, of which some come twice, when clocks
-// are set back: the stored row tells which one it is.
-func (tg *target) restoreMoments(ctx context.Context, r []datum.Datum, rowID int64) error {
-	if !tg.comesTwice(r) {
+// resolveAmbiguousTimes disambiguates the TIMESTAMPs in a row from a plan. Plans return TIMESTAMPs as wall-clock times in the
+// session's zone, and a wall-clock time occurs twice when the clocks are set back. The stored row determines which instant is
+// meant.
+func (tg *target) resolveAmbiguousTimes(ctx context.Context, r []datum.Datum, rowID int64) error {
+	if !tg.hasAmbiguousTime(r) {
 		return nil
 	}
-	keys, err := tg.keysOfMoments(r, rowID)
+	keys, err := tg.candidateKeys(r, rowID)
 	if err != nil {
 		return err
 	}
@@ -23,8 +24,9 @@ func (tg *target) restoreMoments(ctx context.Context, r []datum.Datum, rowID int
 		return err
 	}
 	if len(found) > 1 {
-		if found = slices.DeleteFunc(found, func(f foundRow) bool { return !tg.looksSame(f.row, r) }); len(found) != 1 {
-			return schema.NotSupported("changing rows that differ only in a TIMESTAMP that this time zone shows alike; SET time_zone = '+00:00'")
+		if found = slices.DeleteFunc(found, func(f matchedRow) bool { return !tg.equalByWallClock(f.row, r) }); len(found) != 1 {
+			return schema.NotSupported(
+				"changing rows that differ only in a TIMESTAMP that is ambiguous in this time zone; SET time_zone = '+00:00'")
 		}
 	}
 	stored := found[0].row
@@ -36,8 +38,9 @@ func (tg *target) restoreMoments(ctx context.Context, r []datum.Datum, rowID int
 	return nil
 }
 
-// keysOfMoments are the keys that the record of r may have: more than one where the primary key has a wall clock that comes twice.
-func (tg *target) keysOfMoments(r []datum.Datum, rowID int64) ([][]byte, error) {
+// candidateKeys returns the record keys that r may have. There are several if its primary key contains an ambiguous wall-clock
+// time.
+func (tg *target) candidateKeys(r []datum.Datum, rowID int64) ([][]byte, error) {
 	rows := [][]datum.Datum{r}
 	for _, c := range tg.handles {
 		if !tg.fields[c].toUTC || !r[c].Time().ComesTwice(tg.env.Location()) {
@@ -60,8 +63,8 @@ func (tg *target) keysOfMoments(r []datum.Datum, rowID int64) ([][]byte, error) 
 	return keys, nil
 }
 
-// looksSame reports whether a stored row has the values of a plan's row, whichever moments its wall clocks are.
-func (tg *target) looksSame(stored, r []datum.Datum) bool {
+// equalByWallClock reports whether a stored row equals a row from a plan, comparing TIMESTAMPs by their wall-clock time only.
+func (tg *target) equalByWallClock(stored, r []datum.Datum) bool {
 	for i, f := range tg.fields {
 		d := stored[i]
 		if d.ComesAgain() {
@@ -74,8 +77,8 @@ func (tg *target) looksSame(stored, r []datum.Datum) bool {
 	return true
 }
 
-// comesTwice reports whether a TIMESTAMP of r may be one of two moments.
-func (tg *target) comesTwice(r []datum.Datum) bool {
+// hasAmbiguousTime reports whether a TIMESTAMP in r may denote two instants.
+func (tg *target) hasAmbiguousTime(r []datum.Datum) bool {
 	for i, f := range tg.fields {
 		if f.toUTC && !r[i].IsNull() && r[i].Time().ComesTwice(tg.env.Location()) {
 			return true

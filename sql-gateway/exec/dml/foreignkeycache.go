@@ -1,0 +1,187 @@
+package dml
+
+import (
+	"bytes"
+	"context"
+	"slices"
+
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/kv/record"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// readCache serves the reads of foreign key checks, which must see each of the statement's own changes. It holds values and scans
+// that were prefetched in batches for a chunk of rows, and overlays them with the transaction's writes.
+type readCache struct {
+	env *Env
+	// vals holds the values of keys at the time they were read.
+	vals record.Known
+	// guarded records whether each key passed to Env.Guard exists. Other transactions cannot change the keys that do.
+	guarded map[string]bool
+	// scans holds the pairs under each scanned prefix at the time they were read.
+	scans map[string][]pair
+	// added holds the keys written since the last reset, grouped by indexPrefix.
+	added map[string][][]byte
+	// onDemand lists the prefixes that were scanned without having been prefetched.
+	onDemand []string
+}
+
+type pair struct{ key, val []byte }
+
+// reset empties the cache.
+func (v *readCache) reset() { *v = readCache{env: v.env} }
+
+// get returns nil for a key that does not exist.
+func (v *readCache) get(ctx context.Context, key []byte) ([]byte, error) {
+	if val, written := v.env.Txn.Written(key); written {
+		return val, nil
+	}
+	if val, ok := v.vals[string(key)]; ok {
+		return val, nil
+	}
+	return v.env.Txn.Get(ctx, key)
+}
+
+// prefetch reads the values of keys in one batch.
+func (v *readCache) prefetch(ctx context.Context, keys [][]byte) error {
+	return v.vals.Read(ctx, v.env.Txn, keys)
+}
+
+// guard reports whether a key exists, and if so keeps other transactions from changing it. Keys that this transaction has written
+// need no guard: they are locked already, or will be.
+func (v *readCache) guard(ctx context.Context, key []byte) (found bool, err error) {
+	if v.env.Guard == nil {
+		val, err := v.get(ctx, key)
+		return val != nil, err
+	}
+	if val, written := v.env.Txn.Written(key); written {
+		return val != nil, nil
+	}
+	if _, asked := v.guarded[string(key)]; !asked {
+		if err := v.guardBatch(ctx, [][]byte{key}); err != nil {
+			return false, err
+		}
+	}
+	return v.guarded[string(key)], nil
+}
+
+// guardBatch guards keys in one batch, and caches the results for guard.
+func (v *readCache) guardBatch(ctx context.Context, keys [][]byte) error {
+	if v.env.Guard == nil {
+		return v.prefetch(ctx, keys)
+	}
+	fresh := slices.DeleteFunc(slices.Clone(keys), func(k []byte) bool {
+		_, written := v.env.Txn.Written(k)
+		_, asked := v.guarded[string(k)]
+		return written || asked
+	})
+	if len(fresh) == 0 {
+		return nil
+	}
+	exist, err := v.env.Guard(ctx, fresh)
+	if err != nil {
+		return err
+	}
+	if v.guarded == nil {
+		v.guarded = make(map[string]bool, len(fresh))
+	}
+	for _, k := range fresh {
+		v.guarded[string(k)] = exist[string(k)]
+	}
+	return nil
+}
+
+// scan returns the pairs under prefix in key order, including the transaction's writes.
+func (v *readCache) scan(ctx context.Context, prefix []byte) (out []pair, err error) {
+	if _, ok := v.scans[string(prefix)]; !ok {
+		if err := v.prefetchScans(ctx, [][]byte{prefix}); err != nil {
+			return nil, err
+		}
+		v.onDemand = append(v.onDemand, string(prefix))
+	}
+	for _, p := range v.scans[string(prefix)] {
+		if val, written := v.env.Txn.Written(p.key); !written {
+			out = append(out, p)
+		} else if val != nil {
+			out = append(out, pair{p.key, val})
+		}
+	}
+	found := len(out)
+	for _, key := range v.added[indexPrefix(prefix)] {
+		if !bytes.HasPrefix(key, prefix) || slices.ContainsFunc(out, func(p pair) bool { return bytes.Equal(p.key, key) }) {
+			continue
+		}
+		if val, _ := v.env.Txn.Written(key); val != nil {
+			out = append(out, pair{key, val})
+		}
+	}
+	if len(out) > found {
+		slices.SortFunc(out, comparePairs)
+	}
+	return out, nil
+}
+
+func comparePairs(a, b pair) int { return bytes.Compare(a.key, b.key) }
+
+// recordWrite records a written key that the cached scans may lack.
+func (v *readCache) recordWrite(key []byte) {
+	if v.added == nil {
+		v.added = make(map[string][][]byte)
+	}
+	v.added[indexPrefix(key)] = append(v.added[indexPrefix(key)], key)
+}
+
+// indexPrefix returns the prefix shared by all entries of the key's index, or by all records of its table.
+func indexPrefix(key []byte) string {
+	if key[tablekey.RecordPrefixLen-1] == 'r' {
+		return string(key[:tablekey.RecordPrefixLen])
+	}
+	return string(key[:tablekey.IndexPrefixLen])
+}
+
+// uncached returns the prefixes that have not been scanned.
+func (v *readCache) uncached(prefixes [][]byte) [][]byte {
+	return slices.DeleteFunc(slices.Clone(prefixes), func(p []byte) bool { _, ok := v.scans[string(p)]; return ok })
+}
+
+// prefetchScans scans and caches the pairs under prefixes, which must all belong to one index.
+func (v *readCache) prefetchScans(ctx context.Context, prefixes [][]byte) error {
+	prefixes = v.uncached(prefixes)
+	if v.scans == nil {
+		v.scans = make(map[string][]pair, len(prefixes))
+	}
+	for _, p := range prefixes {
+		v.scans[string(p)] = nil
+	}
+	scan := func(r kvclient.KeyRange) kvclient.Iterator { return v.env.Txn.Scan(ctx, r, false) }
+	return kvclient.ScanPrefixes(scan, prefixes, func(prefix, key, val []byte) bool {
+		v.scans[string(prefix)] = append(v.scans[string(prefix)], pair{bytes.Clone(key), bytes.Clone(val)})
+		return true
+	})
+}
+
+// handleOfPair returns the row handle of an index entry or a record.
+func (tg *target) handleOfPair(index int, p pair) ([]byte, error) {
+	if index == clustered {
+		return p.key[len(tg.prefix):], nil
+	}
+	ix := tg.indexes[index]
+	rest, err := p.key[len(ix.prefix):], error(nil)
+	for range ix.Columns {
+		if rest, err = datum.Skip(rest); err != nil {
+			return nil, err
+		}
+	}
+	switch {
+	case len(rest) == 0: // a distinct entry has the handle in its value
+		if handle, ok := tg.handleOfEntry(p.val); ok {
+			return handle, nil
+		}
+		return nil, errCorruptEntry
+	case tg.table.CommonHandle:
+		return rest, nil
+	default:
+		return rest[1:], nil // skip the flag byte
+	}
+}

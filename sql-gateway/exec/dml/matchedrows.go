@@ -1,0 +1,175 @@
+package dml
+
+import (
+	"context"
+	"errors"
+
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/kv/record"
+	"github.com/scree-db/scree/sql-gateway/planner"
+)
+
+// matchedRow is a row that an UPDATE or DELETE has matched.
+type matchedRow struct {
+	row      []datum.Datum
+	rowID    int64 // the hidden row id, if the table has one
+	batchIdx int   // position in the batch of the plan's output
+}
+
+// tableRows extracts the rows of one table from the output of a plan. The table's columns start at offset first.
+type tableRows struct {
+	tg    *target
+	first int
+	// seen holds the record keys of the rows so far. It is nil if the plan cannot return a row twice.
+	seen map[string]struct{}
+}
+
+func newTableRows(env *Env, t *planner.DMLTable, res *Result, multiTable bool) (tr tableRows, err error) {
+	if err := env.checkWritable(t.Table); err != nil {
+		return tr, err
+	}
+	tg, err := newTarget(env, t.Table)
+	if err != nil {
+		return tr, err
+	}
+	tg.trackPartitionDeltas(res)
+	tr = tableRows{tg: tg, first: t.First}
+	if t.Partitions != nil {
+		tg.partitions.selected = t.Partitions
+	}
+	if multiTable {
+		tr.seen = map[string]struct{}{}
+	}
+	return tr, nil
+}
+
+// done releases pooled resources for reuse by later statements.
+func (tr *tableRows) done() {
+	if tr.tg != nil {
+		tr.tg.done()
+	}
+}
+
+// eachChunk finds the rows that an UPDATE or DELETE matches, and calls do with each chunk of each table. from is the batch of the
+// plan's output that the rows come from.
+//
+// Most OLTP statements change a few rows whose record keys the plan knows. Those rows are read by point gets, because running the
+// operators would take longer than the rest of the statement. from is then empty, since there are no columns besides the table's.
+func eachChunk(
+	ctx context.Context, env *Env, plan *planner.Plan, tables []*tableRows,
+	do func(table int, rows []matchedRow, from rowBatch) error,
+) (err error) {
+	if keys := pointKeys(env, plan); keys != nil {
+		rows, err := tables[0].tg.readRecords(ctx, keys)
+		if err != nil {
+			return err
+		}
+		return do(0, rows, rowBatch{})
+	}
+	src, err := openPlan(ctx, env, plan.Query)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, src.close()) }()
+	return src.each(ctx, func(b rowBatch) error {
+		for i, t := range tables {
+			rows, err := t.extract(ctx, b)
+			if err == nil {
+				err = do(i, rows, b)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return env.Txn.Relieve(ctx)
+	})
+}
+
+// pointKeys returns the record keys of exactly the rows that a plan returns. It returns nil if the keys are unknown or may include
+// other rows, or if the write needs the rows in the form in which the plan returns them.
+func pointKeys(env *Env, plan *planner.Plan) [][]byte {
+	if env.Txn.Bulk() || len(plan.Tables) != 1 || !plan.TakesKeyOrder() {
+		return nil
+	}
+	t := &plan.Tables[0]
+	if t.First != 0 || t.View != nil || t.Partitions != nil || t.Table.Computes() || len(t.Table.Triggers) > 0 {
+		return nil
+	}
+	return plan.Records()
+}
+
+// readRecords reads the rows with the given record keys, and skips those that do not exist.
+func (tg *target) readRecords(ctx context.Context, keys [][]byte) (rows []matchedRow, err error) {
+	rows = make([]matchedRow, 0, len(keys))
+	for it := record.Read(ctx, tg.env.Txn, keys, false); ; {
+		key, val, ok, err := it.Next()
+		if err != nil || !ok {
+			return rows, err
+		}
+		handle, err := tablekey.RecordHandle(key)
+		if err != nil {
+			return nil, err
+		}
+		r := matchedRow{}
+		if r.row, err = tg.read(handle, val); err != nil {
+			return nil, err
+		}
+		if len(tg.handles) == 0 {
+			r.rowID = intHandle(handle)
+		}
+		rows = append(rows, r)
+	}
+}
+
+// extract returns the table's rows in a batch. They alias the batch.
+func (tr *tableRows) extract(ctx context.Context, b rowBatch) ([]matchedRow, error) {
+	rows, width := make([]matchedRow, 0, b.rows), len(tr.tg.fields)
+	values := make([]datum.Datum, b.rows*width)
+	for i := range b.rows {
+		r := matchedRow{row: values[i*width : (i+1)*width : (i+1)*width], batchIdx: i}
+		if tr.isNullExtended(b, i) {
+			continue
+		}
+		for k := range r.row {
+			r.row[k] = b.datum(i, tr.first+k)
+		}
+		if len(tr.tg.handles) == 0 {
+			r.rowID = b.datum(i, tr.first+width).Int64()
+		}
+		if err := tr.tg.resolveAmbiguousTimes(ctx, r.row, r.rowID); err != nil {
+			return nil, err
+		}
+		if again, err := tr.markSeen(r); err != nil {
+			return nil, err
+		} else if !again {
+			rows = append(rows, r)
+		}
+	}
+	return rows, nil
+}
+
+// isNullExtended reports whether row i of an outer join has no match in this table.
+func (tr *tableRows) isNullExtended(b rowBatch, i int) bool {
+	for _, c := range tr.tg.handles {
+		if b.Cols[tr.first+c].IsNull(i) {
+			return true
+		}
+	}
+	return len(tr.tg.handles) == 0 && b.Cols[tr.first+len(tr.tg.fields)].IsNull(i)
+}
+
+// markSeen adds a row to seen, and reports whether it was there already.
+func (tr *tableRows) markSeen(r matchedRow) (bool, error) {
+	if tr.seen == nil {
+		return false, nil
+	}
+	handle, err := tr.tg.handleOf(r.row, r.rowID)
+	if err != nil {
+		return false, err
+	}
+	key := string(tr.tg.recordKey(handle))
+	_, again := tr.seen[key]
+	tr.seen[key] = struct{}{}
+	return again, nil
+}
