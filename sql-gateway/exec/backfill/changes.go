@@ -12,13 +12,14 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// applyRows is the number of changed rows that are brought up to date together.
+// applyRows is the number of changed rows that are applied in one batch.
 const applyRows = 2048
 
-// Apply implements catalog.Copier. What a row had in the new form, and has to have, follows from the row as it was at the one time and at the
-// other. All keys that rows do not keep are deleted before others are written: a unique key may have gone from one row to another.
+// Apply implements catalog.Copier. It encodes each changed row as of the old and the new timestamp, and writes the difference. All
+// deletions precede all writes, because a unique key may have moved from one row to another.
 //
-// One batch is one transaction. Several are not: the job cannot be resumed while they are under way.
+// A single batch is applied in one transaction. Several batches are not atomic, so the job is marked as not resumable until they
+// are all applied.
 func (c *Copier) Apply(ctx context.Context, segment int64, to uint64) error {
 	changes := c.client.Snapshot(to).Scan(ctx, catalog.ChangeLogRange(c.job.OldID, segment), false)
 	defer changes.Close()
@@ -27,22 +28,22 @@ func (c *Copier) Apply(ctx context.Context, segment int64, to uint64) error {
 		return err
 	}
 	if len(handles) < applyRows {
-		return c.applyBatch(ctx, handles, to, true, true, func() { c.reached(to) })
+		return c.applyBatch(ctx, handles, to, true, true, func() { c.markApplied(to) })
 	}
 	changes.Close()
 	if err := c.save(ctx, func() { c.job.Resumable = false }); err != nil {
 		return err
 	}
 	for _, deletes := range []bool{true, false} {
-		if err := c.pass(ctx, segment, to, deletes); err != nil {
+		if err := c.applyPass(ctx, segment, to, deletes); err != nil {
 			return err
 		}
 	}
-	return c.save(ctx, func() { c.reached(to) })
+	return c.save(ctx, func() { c.markApplied(to) })
 }
 
-// pass deletes or writes the keys of all rows that a segment names.
-func (c *Copier) pass(ctx context.Context, segment int64, to uint64, deletes bool) error {
+// applyPass either deletes the obsolete keys or writes the new keys of all rows in a change log segment.
+func (c *Copier) applyPass(ctx context.Context, segment int64, to uint64, deletes bool) error {
 	changes := c.client.Snapshot(to).Scan(ctx, catalog.ChangeLogRange(c.job.OldID, segment), false)
 	defer changes.Close()
 	for {
@@ -56,8 +57,8 @@ func (c *Copier) pass(ctx context.Context, segment int64, to uint64, deletes boo
 	}
 }
 
-// reached notes that the copy is the table as of a timestamp.
-func (c *Copier) reached(to uint64) {
+// markApplied records that the copy reflects the table as of the timestamp to.
+func (c *Copier) markApplied(to uint64) {
 	c.job.AsOf, c.job.Closed, c.job.ClosedAt, c.job.Resumable = to, 0, 0, true
 }
 
@@ -65,7 +66,7 @@ func (c *Copier) save(ctx context.Context, change func()) error {
 	return c.commit(ctx, true, func(*kvclient.Txn) error { change(); return nil })
 }
 
-// nextHandles reads up to applyRows handles of copied rows from a change log.
+// nextHandles reads up to applyRows row names from a change log. It stops at the first row that has not been copied yet.
 func (c *Copier) nextHandles(it kvclient.Iterator) (handles [][]byte, err error) {
 	for len(handles) < applyRows {
 		key, _, ok, err := it.Next()
@@ -77,17 +78,17 @@ func (c *Copier) nextHandles(it kvclient.Iterator) (handles [][]byte, err error)
 			return nil, err
 		}
 		if !c.job.Copied && bytes.Compare(c.rows.old.RecordKey(k.Rest), c.job.Position) >= 0 {
-			return handles, nil // as are all that follow
+			return handles, nil // the remaining rows have not been copied either
 		}
 		handles = append(handles, bytes.Clone(k.Rest))
 	}
 	return handles, nil
 }
 
-// applyBatch brings rows up to date: it deletes the keys that they lose, writes those that they get, or both. then is called before the
-// progress is saved; nil: it is not.
-func (c *Copier) applyBatch(ctx context.Context, handles [][]byte, to uint64, deletes, writes bool, then func()) error {
-	numbers, err := c.numbers(ctx, handles)
+// applyBatch applies the changes of some rows in one transaction: it deletes their obsolete keys, writes their new keys, or both.
+// If updateJob is not nil, it is called and the job is saved in the same transaction.
+func (c *Copier) applyBatch(ctx context.Context, handles [][]byte, to uint64, deletes, writes bool, updateJob func()) error {
+	numbers, err := c.readNumbers(ctx, handles)
 	if err != nil {
 		return err
 	}
@@ -103,12 +104,12 @@ func (c *Copier) applyBatch(ctx context.Context, handles [][]byte, to uint64, de
 	if err != nil {
 		return err
 	}
-	return c.commit(ctx, then != nil, func(txn *kvclient.Txn) error {
-		if then != nil {
-			then()
+	return c.commit(ctx, updateJob != nil, func(txn *kvclient.Txn) error {
+		if updateJob != nil {
+			updateJob()
 		}
 		if deletes {
-			if err := c.deleteLost(txn, was, now); err != nil {
+			if err := c.deleteObsolete(txn, was, now); err != nil {
 				return err
 			}
 		}
@@ -124,8 +125,8 @@ func (c *Copier) applyBatch(ctx context.Context, handles [][]byte, to uint64, de
 	})
 }
 
-// deleteLost deletes the keys that rows have no more.
-func (c *Copier) deleteLost(txn *kvclient.Txn, was, now [][]dml.Entry) error {
+// deleteObsolete deletes the keys that are in was but not in now.
+func (c *Copier) deleteObsolete(txn *kvclient.Txn, was, now [][]dml.Entry) error {
 	for i := range was {
 		for j, x := range was[i] {
 			if c.rows.find(now[i], j, x.Key) != nil {
@@ -139,7 +140,7 @@ func (c *Copier) deleteLost(txn *kvclient.Txn, was, now [][]dml.Entry) error {
 	return nil
 }
 
-// writeNew writes the keys that rows have not had, or with other values.
+// writeNew writes the keys in now that are missing from was or have another value there.
 func (c *Copier) writeNew(txn *kvclient.Txn, was, now [][]dml.Entry) error {
 	for i := range now {
 		for j, x := range now[i] {
@@ -159,9 +160,11 @@ func (c *Copier) writeNew(txn *kvclient.Txn, was, now [][]dml.Entry) error {
 	return nil
 }
 
-// entriesAt makes the keys in the new form of rows as they are at a timestamp, nil for those that are not there. Rows without a number get
-// one, which is added to numbers and added, where added is not nil.
-func (c *Copier) entriesAt(ctx context.Context, handles [][]byte, ts uint64, numbers map[string]int64, added *[]dml.Entry) ([][]dml.Entry, error) {
+// entriesAt returns the new keys of each row as of ts, or nil for a row that does not exist then. numbers holds the numbers
+// assigned so far. If added is not nil, rows that need a number and have none get one, and its entry is appended to added.
+func (c *Copier) entriesAt(
+	ctx context.Context, handles [][]byte, ts uint64, numbers map[string]int64, added *[]dml.Entry,
+) ([][]dml.Entry, error) {
 	keys := make([][]byte, len(handles))
 	for i, h := range handles {
 		keys[i] = c.rows.old.RecordKey(h)
@@ -170,16 +173,16 @@ func (c *Copier) entriesAt(ctx context.Context, handles [][]byte, ts uint64, num
 	if err != nil {
 		return nil, err
 	}
-	var places []int
+	var positions []int
 	for i, key := range keys {
-		if val := stored[string(key)]; val != nil && c.reads(key) {
+		if val := stored[string(key)]; val != nil && c.inSource(key) {
 			if err := c.rows.reader.add(key, val); err != nil {
 				return nil, err
 			}
-			places = append(places, i)
+			positions = append(positions, i)
 		}
 	}
-	rows, err := c.rows.reader.take()
+	rows, err := c.rows.reader.finishBatch()
 	if err != nil {
 		return nil, err
 	}
@@ -193,16 +196,17 @@ func (c *Copier) entriesAt(ctx context.Context, handles [][]byte, ts uint64, num
 		return nil, err
 	}
 	out := make([][]dml.Entry, len(handles))
-	for i, at := range places {
+	for i, at := range positions {
 		out[at] = entries[i]
 	}
 	return out, nil
 }
 
-// findNumber sets the number that a row has, or a new one if it needs one and added takes it.
+// findNumber sets r.number to the number assigned earlier. If there is none, r needs one and added is not nil, it assigns the next
+// one.
 func (c *Copier) findNumber(r *storedRow, numbers map[string]int64, added *[]dml.Entry) {
-	needs, given := c.rows.needsNumber(*r)
-	c.job.Number = max(c.job.Number, given)
+	needs, existing := c.rows.needsNumber(*r)
+	c.job.Number = max(c.job.Number, existing)
 	if r.number = numbers[string(r.name)]; r.number == 0 && needs && added != nil {
 		c.job.Number++
 		r.number = c.job.Number
@@ -210,11 +214,11 @@ func (c *Copier) findNumber(r *storedRow, numbers map[string]int64, added *[]dml
 	}
 }
 
-var errNumber = errors.New("the number that a DDL job has given to a row is damaged")
+var errCorruptNumber = errors.New("corrupt row number in DDL job data")
 
-// numbers are those that the job has given to rows; nil if it gives none.
-func (c *Copier) numbers(ctx context.Context, handles [][]byte) (map[string]int64, error) {
-	if !c.rows.numbersRows() {
+// readNumbers returns the numbers that the job has assigned to the given rows, or nil if the job assigns no numbers.
+func (c *Copier) readNumbers(ctx context.Context, handles [][]byte) (map[string]int64, error) {
+	if !c.rows.assignsNumbers() {
 		return nil, nil
 	}
 	keys := make([][]byte, len(handles))
@@ -237,7 +241,7 @@ func (c *Copier) numbers(ctx context.Context, handles [][]byte) (map[string]int6
 		}
 		n, rest, err := memcmp.DecodeInt64(val)
 		if err != nil || len(rest) > 0 {
-			return nil, errNumber
+			return nil, errCorruptNumber
 		}
 		out[string(h)] = n
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 )
 
-// keepStoredValues removes the rules of stored generated columns whose expression and inputs do not change. Their values may
+// keepStoredValues skips the recomputation of stored generated columns whose expression and inputs do not change. Their values may
 // depend on the session that wrote the row, and new index entries have to match them.
 func (c *rowCopier) keepStoredValues() {
 	if !c.local.HasExpressions {

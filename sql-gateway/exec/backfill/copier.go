@@ -15,15 +15,16 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Copier gives the rows of a table the form that a DDL job says: it implements catalog.Copier, but for the rows' safety from garbage
-// collection. Nobody else writes to where it writes.
+// Copier backfills the rows or index entries of a DDL job. It implements the Copy and Apply methods of catalog.Copier; the caller
+// must protect the snapshot at Job.AsOf from GC. A Copier is the only writer of its destination keys, and is not safe for
+// concurrent use.
 //
-// The first batch of rows, which is all of a small table, goes through a transaction. The others are sorted and ingested, see
-// sorted.go, if the stores can do that.
+// The first batch of rows, which covers a small table entirely, is written in a transaction. The remaining rows are sorted and
+// ingested (see sorted.go) if the stores support that.
 //
-// Memory: three batches of rows, and what SortSpace allows.
+// It holds three batches of rows in memory, plus what SortSpace allows.
 type Copier struct {
-	// Yield is called every yieldRows rows. It may pause, for others to go first.
+	// Yield is called every yieldRows rows. It may block to give priority to other work.
 	Yield func(ctx context.Context) error
 
 	client *kvclient.Client
@@ -36,22 +37,24 @@ const (
 	copyRows  = 8192
 	copyBytes = 2 << 20
 	yieldRows = 256
-	// numbersIndex is the id of an index of the new table that has, by the handles that rows had before, the numbers that they were given.
+	// numbersIndex is the id of a pseudo-index of the new table. It maps the old name of each row to the number that the job
+	// assigned to it, which is an AUTO_INCREMENT value or a hidden row id.
 	numbersIndex = 0
 )
 
-// NewCopier makes the Copier of a job. env gives the settings of the session that asked for the job, and any transaction.
+// NewCopier returns the Copier for a job. env supplies the settings of the session that started the job; its transaction may be
+// any.
 func NewCopier(env *dml.Env, client *kvclient.Client, old *schema.Table, job *catalog.Job, space dml.SortSpace) (*Copier, error) {
 	rows, err := newRowCopier(env, old, job)
 	return &Copier{client: client, job: job, rows: rows, space: space}, err
 }
 
-// copyBatch are encoded rows.
+// copyBatch is a batch of encoded rows.
 type copyBatch struct {
 	entries [][]dml.Entry
 	numbers []dml.Entry // see numbersIndex
-	number  int64       // the last one given
-	end     []byte      // behind the last row's record key
+	number  int64       // the last number assigned
+	end     []byte      // the key after the last row's record key
 	last    bool
 }
 
@@ -71,8 +74,11 @@ func (c *Copier) Copy(ctx context.Context, batches int) (done bool, err error) {
 	return c.job.Copied, err
 }
 
-// eachBatch reads and encodes batches of up to so many rows, and has do take them, while the next is made.
-func (c *Copier) eachBatch(ctx context.Context, it kvclient.Iterator, batches, rows int, do func(context.Context, *copyBatch) error) error {
+// eachBatch reads and encodes up to the given number of batches of at most rows rows, and calls do for each. One goroutine produces
+// the next batch while another runs do.
+func (c *Copier) eachBatch(
+	ctx context.Context, it kvclient.Iterator, batches, rows int, do func(context.Context, *copyBatch) error,
+) error {
 	defer it.Close()
 	g, ctx := errgroup.WithContext(ctx)
 	ready := make(chan *copyBatch, 1)
@@ -108,10 +114,10 @@ func (c *Copier) eachBatch(ctx context.Context, it kvclient.Iterator, batches, r
 	return g.Wait()
 }
 
-// read makes the next batch, of up to most rows. number is the last one that was given to a row.
-func (c *Copier) read(ctx context.Context, it kvclient.Iterator, most int, number int64) (*copyBatch, error) {
+// read reads and encodes the next batch of at most limit rows. number is the last number assigned to a row.
+func (c *Copier) read(ctx context.Context, it kvclient.Iterator, limit int, number int64) (*copyBatch, error) {
 	b := &copyBatch{number: number}
-	for n, size := 0, 0; n < most && size < copyBytes; n++ {
+	for n, size := 0, 0; n < limit && size < copyBytes; n++ {
 		if n%yieldRows == 0 {
 			if err := c.Yield(ctx); err != nil {
 				return nil, err
@@ -131,23 +137,23 @@ func (c *Copier) read(ctx context.Context, it kvclient.Iterator, most int, numbe
 		size += len(key) + len(val)
 		b.end = append(append(b.end[:0], key...), 0)
 	}
-	rows, err := c.rows.reader.take()
+	rows, err := c.rows.reader.finishBatch()
 	if err != nil {
 		return nil, err
 	}
-	if c.rows.numbersRows() {
+	if c.rows.assignsNumbers() {
 		for i := range rows {
-			b.giveNumber(c, &rows[i])
+			b.assignNumber(c, &rows[i])
 		}
 	}
 	b.entries, err = c.rows.entries(rows)
 	return b, err
 }
 
-// giveNumber gives a row the next number if it needs one.
-func (b *copyBatch) giveNumber(c *Copier, r *storedRow) {
-	needs, given := c.rows.needsNumber(*r)
-	if b.number = max(b.number, given); needs {
+// assignNumber assigns the next number to r if it needs one.
+func (b *copyBatch) assignNumber(c *Copier, r *storedRow) {
+	needs, existing := c.rows.needsNumber(*r)
+	if b.number = max(b.number, existing); needs {
 		b.number++
 		r.number = b.number
 		b.numbers = append(b.numbers, c.numberEntry(*r))
@@ -162,11 +168,11 @@ func (c *Copier) numberEntry(r storedRow) dml.Entry {
 	return dml.Entry{Key: c.numberKey(r.name), Value: memcmp.AppendInt64(nil, r.number)}
 }
 
-// write commits a batch together with the progress.
+// write commits a batch together with the job's progress.
 func (c *Copier) write(ctx context.Context, b *copyBatch) error {
 	c.job.Rows += int64(len(b.entries))
 	c.count(b.entries)
-	c.reachedRow(b.number, b.end, b.last)
+	c.markCopied(b.number, b.end, b.last)
 	return c.commit(ctx, true, func(txn *kvclient.Txn) error {
 		for _, x := range b.numbers {
 			if err := txn.Set(x.Key, x.Value); err != nil {
@@ -184,15 +190,15 @@ func (c *Copier) write(ctx context.Context, b *copyBatch) error {
 	})
 }
 
-// reachedRow notes that all rows up to a record key have been copied. end is nil if there were none.
-func (c *Copier) reachedRow(number int64, end []byte, last bool) {
+// markCopied records that all rows before the record key end have been copied. end is nil if the batch was empty.
+func (c *Copier) markCopied(number int64, end []byte, last bool) {
 	c.job.Number, c.job.Copied, c.job.Resumable = number, last, true
 	if end != nil {
 		c.job.Position = end
 	}
 }
 
-// insert writes a key that the row has not had so far.
+// insert writes a key that is new for its row. A unique key must not exist yet.
 func (c *Copier) insert(txn *kvclient.Txn, x dml.Entry) error {
 	if !x.Unique {
 		return txn.Set(x.Key, x.Value)
@@ -204,7 +210,7 @@ func (c *Copier) insert(txn *kvclient.Txn, x dml.Entry) error {
 	return err
 }
 
-// commit runs a transaction of the job.
+// commit runs write in a transaction and commits it. With save, the transaction also stores the job.
 func (c *Copier) commit(ctx context.Context, save bool, write func(*kvclient.Txn) error) error {
 	txn, err := c.client.Begin(ctx)
 	if err != nil {
@@ -226,7 +232,7 @@ func (c *Copier) commit(ctx context.Context, save bool, write func(*kvclient.Txn
 	if exists := (*kvclient.KeyExistsError)(nil); errors.As(err, &exists) {
 		val, getErr := txn.Get(ctx, exists.Key)
 		if getErr != nil {
-			val = nil // the message shows the key's bytes then
+			val = nil // the message then shows the raw key
 		}
 		return c.rows.duplicate(dml.Entry{Key: exists.Key, Value: val})
 	}

@@ -7,20 +7,21 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// scanAhead reads pairs in the background, while those before them are converted.
-type scanAhead struct {
-	cancel context.CancelFunc
-	full   chan *kvbatch.Pairs // closed at the end
-	free   chan *kvbatch.Pairs
-	err    error // of the scan, once full is closed
-	now    *kvbatch.Pairs
-	at     int // the next pair of now
+// prefetcher is an iterator that scans in a background goroutine while the caller converts earlier pairs. Batches circulate through
+// the channels free and full, and belong to the goroutine that received them last. Next and Close must not be called concurrently.
+type prefetcher struct {
+	cancel  context.CancelFunc
+	full    chan *kvbatch.Pairs // closed when the scan ends
+	free    chan *kvbatch.Pairs
+	err     error // the scan's error; valid once full is closed
+	current *kvbatch.Pairs
+	at      int // the next pair in current
 }
 
-// newScanAhead iterates what open returns, from two batches of pairs in memory.
-func newScanAhead(ctx context.Context, open func(context.Context) kvclient.Iterator) *scanAhead {
+// newPrefetcher starts scanning the iterator that open returns. It reads up to two batches ahead.
+func newPrefetcher(ctx context.Context, open func(context.Context) kvclient.Iterator) *prefetcher {
 	ctx, cancel := context.WithCancel(ctx)
-	s := &scanAhead{cancel: cancel, full: make(chan *kvbatch.Pairs, 1), free: make(chan *kvbatch.Pairs, 3)}
+	s := &prefetcher{cancel: cancel, full: make(chan *kvbatch.Pairs, 1), free: make(chan *kvbatch.Pairs, 3)}
 	for range cap(s.free) {
 		s.free <- new(kvbatch.Pairs)
 	}
@@ -33,7 +34,7 @@ func newScanAhead(ctx context.Context, open func(context.Context) kvclient.Itera
 	return s
 }
 
-func (s *scanAhead) fill(ctx context.Context, it kvclient.Iterator) error {
+func (s *prefetcher) fill(ctx context.Context, it kvclient.Iterator) error {
 	for more := true; more; {
 		var b *kvbatch.Pairs
 		select {
@@ -61,24 +62,24 @@ func (s *scanAhead) fill(ctx context.Context, it kvclient.Iterator) error {
 }
 
 // Next implements kvclient.Iterator.
-func (s *scanAhead) Next() (key, val []byte, ok bool, err error) {
-	for s.now == nil || s.at == s.now.Len() {
-		if s.now != nil {
-			s.free <- s.now
+func (s *prefetcher) Next() (key, val []byte, ok bool, err error) {
+	for s.current == nil || s.at == s.current.Len() {
+		if s.current != nil {
+			s.free <- s.current
 		}
-		if s.now, ok = <-s.full; !ok {
+		if s.current, ok = <-s.full; !ok {
 			return nil, nil, false, s.err
 		}
 		s.at = 0
 	}
-	key, val = s.now.Keys.At(s.at), s.now.Values.At(s.at)
+	key, val = s.current.Keys.At(s.at), s.current.Values.At(s.at)
 	s.at++
 	return key, val, true, nil
 }
 
 // Close implements kvclient.Iterator.
-func (s *scanAhead) Close() {
+func (s *prefetcher) Close() {
 	s.cancel()
-	for range s.full { // until the scan is closed
+	for range s.full { // wait until the goroutine has closed the scan
 	}
 }

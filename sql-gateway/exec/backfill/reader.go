@@ -13,17 +13,17 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// batchReader decodes rows of a table column by column, into memory that they share.
+// batchReader decodes records into columns, and returns them as rows that share one buffer.
 type batchReader struct {
 	table *dml.Table
 	dec   *row.Decoder
-	skip  []bool // columns that rows are read without: they are NULL
+	skip  []bool // columns that are not decoded and read as NULL
 	build []*column.Builder
-	rows  []storedRow // without values
+	rows  []storedRow // vals is not set until finishBatch
 	slab  []datum.Datum
 }
 
-// newBatchReader reads the columns that needed chooses, with TIMESTAMPs in UTC. Virtual ones are computed.
+// newBatchReader returns a reader for the columns that satisfy needed. It returns TIMESTAMPs in UTC, and computes virtual columns.
 func newBatchReader(table *dml.Table, needed func(offset int) bool) (*batchReader, error) {
 	b := &batchReader{table: table}
 	var cols []row.Column
@@ -53,8 +53,8 @@ func (b *batchReader) add(key, val []byte) error {
 	return b.dec.Decode(handle, val, b.build)
 }
 
-// take returns the rows so far. Their values are valid until the next call.
-func (b *batchReader) take() ([]storedRow, error) {
+// finishBatch returns the rows added since the last call. Their values are valid until the next call.
+func (b *batchReader) finishBatch() ([]storedRow, error) {
 	rows, width := b.rows, len(b.build)
 	vals := make([][]datum.Datum, len(rows))
 	slab := slices.Grow(b.slab[:0], len(rows)*width)[:len(rows)*width]
@@ -77,7 +77,7 @@ func (b *batchReader) take() ([]storedRow, error) {
 	return rows, b.table.ComputeVirtual(vals)
 }
 
-// needs reports whether a column of the old table has a part in what is written.
+// needs reports whether a column of the old table contributes to the keys that are written.
 func (c *rowCopier) needs(offset int) bool {
 	if c.rewrites || c.new.HasExpressions || c.new.HasPostings || c.new.HasPartitions || slices.Contains(c.old.HandleColumns, offset) {
 		return true

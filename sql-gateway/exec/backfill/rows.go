@@ -15,38 +15,38 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// rowCopier makes the keys that rows of a table have in the form that a DDL job gives them. One goroutine.
+// rowCopier converts rows of the old table to the keys of the new definition. It is not safe for concurrent use.
 //
-// Rows pass with their TIMESTAMPs in UTC, as not all times of a zone are the only ones with their text.
+// TIMESTAMPs stay in UTC throughout, because wall-clock times in other zones can be ambiguous.
 type rowCopier struct {
 	old, new *dml.Table
-	local    *dml.Table   // new in the statement's time zone: it computes defaults, generated columns and constraints
-	reader   *batchReader // of old
-	// indexes are those that get entries; with rewrites, so do the rows.
+	local    *dml.Table   // new in the statement's time zone, for defaults, generated columns and constraints
+	reader   *batchReader // reads old
+	// rewrites is set if the job writes records as well as index entries.
 	rewrites bool
 	conv     *convert.Converter
 	zone     *time.Location
-	columns  []copiedColumn // for each of new
-	slab     []datum.Datum  // memory for convert
-	// retyped: some column gets another type. MySQL has another error then for a NULL that may not be one.
+	columns  []copiedColumn // one per column of new
+	slab     []datum.Datum  // reusable buffer for convert
+	// retyped is set if some column changes its type. MySQL then reports a different error for NULL in a NOT NULL column.
 	retyped bool
 }
 
-// copiedColumn says where the values of a column come from.
+// copiedColumn describes the source of a column's values.
 type copiedColumn struct {
-	from     int  // column of the old table, -1: it is new
-	same     bool // the value fits as it is
-	unused   bool // nothing that is written has it
+	from     int  // offset in the old table, or -1 for a new column
+	same     bool // the value needs no conversion
+	unused   bool // no written key contains the column
 	value    datum.Datum
-	numbered bool // rows get the next AUTO_INCREMENT value: all of a new column, and those without a number of one that was there
+	numbered bool // the column becomes AUTO_INCREMENT: rows without a value get a generated one
 }
 
-// storedRow is a row as it was read.
+// storedRow is a decoded row of the old table.
 type storedRow struct {
 	name   []byte // see dml.Table.AppendRowName
 	handle []byte
 	vals   []datum.Datum
-	number int64 // what the job has given it, 0: nothing
+	number int64 // the number that the job has assigned, or 0
 }
 
 func newRowCopier(env *dml.Env, old *schema.Table, job *catalog.Job) (*rowCopier, error) {
@@ -94,7 +94,7 @@ func newRowCopier(env *dml.Env, old *schema.Table, job *catalog.Job) (*rowCopier
 	return c, err
 }
 
-// sameType reports whether values of one column are values of the other as they are, but for NULL.
+// sameType reports whether the non-NULL values of column o are valid in column f without conversion.
 func sameType(o, f *convert.Field) bool {
 	const matters = column.FlagUnsigned
 	a, b := o.Type, f.Type
@@ -102,7 +102,7 @@ func sameType(o, f *convert.Field) bool {
 		slices.Equal(a.Elems, b.Elems)
 }
 
-// initial is the value that a new column has in rows that are there.
+// initial returns the value of a new column in existing rows.
 func (c *rowCopier) initial(offset int) (datum.Datum, error) {
 	f := c.local.Fields[offset]
 	if f.DefaultExpr != "" || f.HasDefault {
@@ -126,14 +126,15 @@ func (c *rowCopier) toUTC(f *convert.Field, d datum.Datum) (datum.Datum, error) 
 	return datum.NewTime(t), err
 }
 
-// numbersRows reports whether rows get numbers that they have not had: of a new AUTO_INCREMENT column, or as hidden row ids.
-func (c *rowCopier) numbersRows() bool {
+// assignsNumbers reports whether the job generates a number for rows: a value for a new AUTO_INCREMENT column, or a hidden row id.
+func (c *rowCopier) assignsNumbers() bool {
 	return c.rewrites && (len(c.new.HandleColumns) == 0 && len(c.old.HandleColumns) > 0 ||
 		slices.ContainsFunc(c.columns, func(col copiedColumn) bool { return col.numbered }))
 }
 
-// needsNumber reports whether a row gets a number. given is the number that it has already, 0 for none: later ones are greater.
-func (c *rowCopier) needsNumber(r storedRow) (needs bool, given int64) {
+// needsNumber reports whether r needs a generated number. If not, existing is its AUTO_INCREMENT value, or 0. Numbers generated
+// later must be greater.
+func (c *rowCopier) needsNumber(r storedRow) (needs bool, existing int64) {
 	if len(c.new.HandleColumns) == 0 && len(c.old.HandleColumns) > 0 {
 		return true, 0
 	}
@@ -142,13 +143,13 @@ func (c *rowCopier) needsNumber(r storedRow) (needs bool, given int64) {
 			return true, 0
 		}
 		if col.numbered {
-			given = max(int64(dml.AutoIncrementValue(r.vals[col.from])), 0)
+			existing = max(int64(dml.AutoIncrementValue(r.vals[col.from])), 0)
 		}
 	}
-	return false, given
+	return false, existing
 }
 
-// convert gives rows the columns of the new table. They are valid until the next call.
+// convert converts rows to the columns of the new table. The result is valid until the next call.
 func (c *rowCopier) convert(rows []storedRow) ([][]datum.Datum, error) {
 	out := make([][]datum.Datum, len(rows))
 	slab := slices.Grow(c.slab[:0], len(rows)*len(c.columns))[:len(rows)*len(c.columns)]
@@ -166,7 +167,7 @@ func (c *rowCopier) convert(rows []storedRow) ([][]datum.Datum, error) {
 	return out, c.compute(out)
 }
 
-// entries encodes rows: for each the keys that it has in the new form.
+// entries returns the keys of each row under the new definition.
 func (c *rowCopier) entries(rows []storedRow) ([][]dml.Entry, error) {
 	fresh, err := c.convert(rows)
 	if err != nil {
@@ -199,7 +200,8 @@ func (c *rowCopier) encode(r []datum.Datum, was storedRow) ([]dml.Entry, error) 
 	return append(append(e.Indexes, e.Record), e.Postings...), nil
 }
 
-// find is the entry with a key among those of a row, nil if there is none. at is its place if it is no posting; those are in order.
+// find returns the entry with the given key among a row's entries, or nil. A record or ordinary index entry can only be at position
+// at. Postings follow those, sorted by key.
 func (c *rowCopier) find(entries []dml.Entry, at int, key []byte) *dml.Entry {
 	if at < len(entries) && bytes.Equal(entries[at].Key, key) {
 		return &entries[at]
@@ -215,7 +217,7 @@ func (c *rowCopier) find(entries []dml.Entry, at int, key []byte) *dml.Entry {
 	return &entries[first+i]
 }
 
-// duplicate is error 1062 for a key that another row has.
+// duplicate returns error 1062 for a duplicate key.
 func (c *rowCopier) duplicate(x dml.Entry) *value.Error {
 	return dml.DuplicateError(c.new.Schema, x.Key, x.Value)
 }

@@ -13,27 +13,28 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Most of a large table is copied in parts of millions of rows. The keys of a part are sorted, for each index by itself, and ingested with
-// one timestamp:
+// Most of a large table is copied in parts of millions of rows. The keys of a part are sorted per index and ingested at one
+// timestamp:
 //
-//	read       rows become keys, which go to the sorters
-//	announce   the job's record gets the end of the part and the timestamp
-//	ingest     in the order of keys. Unique ones are compared with each other, and with those of earlier parts
-//	advance    the job's record has the new position
+//	read       encode the rows and add their keys to the sorters
+//	announce   store the part's end key and the timestamp in the job
+//	ingest     write in key order; check unique keys against each other and against earlier parts
+//	advance    store the new position in the job
 //
-// A gateway that goes on with the job after the announcement reads the same rows again, as of the same time, and ingests the same keys
-// with the same timestamp.
+// The steps after the announcement are idempotent. A gateway that resumes the job reads the same rows from the same snapshot, and
+// ingests the same keys at the same timestamp.
 
-// sortRows are read at a time: few enough that their values stay in a core's cache until they are encoded.
+// sortRows is the number of rows read at a time. It is small enough for their values to stay in the CPU cache until they are
+// encoded.
 const sortRows = 1024
 
-// sortedBytesMax bounds the keys of a part, which may all have to be in temporary files.
+// sortedBytesMax bounds the size of a part's keys, all of which may be spilled to disk.
 const sortedBytesMax = 16 << 30
 
-// sortedPart is a part of the copy.
+// sortedPart is a range of rows whose keys are sorted and ingested together.
 type sortedPart struct {
 	c       *Copier
-	sorters []*pairsort.Sorter // of indexes, records, postings and numbers
+	sorters []*pairsort.Sorter // one per index, then one each for records, postings and numbers
 	bytes   int
 	rows    int64
 	counts  map[int64]int64
@@ -42,7 +43,7 @@ type sortedPart struct {
 	last    bool
 }
 
-// copySorted copies the next part, of some batches, or the one that was announced.
+// copySorted copies the announced part if there is one, and otherwise a new part of up to the given number of batches.
 func (c *Copier) copySorted(ctx context.Context, batches int) (err error) {
 	p := &sortedPart{c: c, number: c.job.Number, end: c.job.Position, counts: map[int64]int64{}}
 	defer func() { err = errors.Join(err, p.close()) }()
@@ -68,7 +69,7 @@ func (c *Copier) copySorted(ctx context.Context, batches int) (err error) {
 	return c.save(ctx, func() {
 		c.job.Rows, c.job.Reading, c.job.Ingest = c.job.Rows+p.rows, 0, nil
 		c.addCounts(p.counts)
-		c.reachedRow(p.number, p.end, announced.Last)
+		c.markCopied(p.number, p.end, announced.Last)
 	})
 }
 
@@ -79,15 +80,16 @@ func (p *sortedPart) close() (err error) {
 	return err
 }
 
-// errPartFull ends a part before it has all its batches.
+// errPartFull ends a part early, when it reaches sortedBytesMax.
 var errPartFull = errors.New("the part is full")
 
-// read takes the rows of the part: up to where it was announced to end, or of some batches.
+// read sorts the keys of the part's rows. It reads up to the announced end key if there is one, and otherwise the given number of
+// batches.
 func (p *sortedPart) read(ctx context.Context, announced *catalog.Ingestion, batches int) error {
 	batches *= copyRows / sortRows
-	var it kvclient.Iterator = newScanAhead(ctx, p.c.scanSource)
+	var it kvclient.Iterator = newPrefetcher(ctx, p.c.scanSource)
 	if announced != nil {
-		it, batches = &endingScan{Iterator: it, end: announced.End}, math.MaxInt
+		it, batches = &boundedScan{Iterator: it, end: announced.End}, math.MaxInt
 	}
 	err := p.c.eachBatch(ctx, it, batches, sortRows, func(ctx context.Context, b *copyBatch) error {
 		if err := p.add(b); err != nil {
@@ -96,7 +98,7 @@ func (p *sortedPart) read(ctx context.Context, announced *catalog.Ingestion, bat
 		if announced == nil && p.bytes >= sortedBytesMax {
 			return errPartFull
 		}
-		return p.tell(ctx)
+		return p.reportProgress(ctx)
 	})
 	if errors.Is(err, errPartFull) {
 		return nil
@@ -104,18 +106,18 @@ func (p *sortedPart) read(ctx context.Context, announced *catalog.Ingestion, bat
 	return err
 }
 
-// tellRows is after how many rows the job's record gets the number.
-const tellRows = 1 << 20
+// progressRows is the number of rows between two progress reports.
+const progressRows = 1 << 20
 
-// tell shows in the job's record how far the part is.
-func (p *sortedPart) tell(ctx context.Context) error {
-	if p.rows-p.c.job.Reading < tellRows {
+// reportProgress stores the number of rows read so far in the job, every progressRows rows.
+func (p *sortedPart) reportProgress(ctx context.Context) error {
+	if p.rows-p.c.job.Reading < progressRows {
 		return nil
 	}
 	return p.c.save(ctx, func() { p.c.job.Reading = p.rows })
 }
 
-// add has the keys of a batch sorted.
+// add adds the keys of a batch to the sorters.
 func (p *sortedPart) add(b *copyBatch) error {
 	p.rows += int64(len(b.entries))
 	p.c.countRows(b.entries, p.counts)
@@ -146,14 +148,14 @@ func (p *sortedPart) sort(kind int, x dml.Entry) error {
 	return p.sorters[kind].Add(x.Key, x.Value, x.Unique)
 }
 
-// ingest writes the keys of a sorter.
+// ingest ingests the keys of a sorter at ts, and checks that the unique ones have no duplicates.
 func (c *Copier) ingest(ctx context.Context, s *pairsort.Sorter, ts uint64) (err error) {
 	sorted, err := s.Sorted()
 	if err != nil {
 		return err
 	}
 	var stored func(from []byte) kvclient.Iterator
-	if c.job.Position != nil { // there are keys of earlier parts
+	if c.job.Position != nil { // earlier parts have written keys
 		stored = func(from []byte) kvclient.Iterator {
 			return c.client.Snapshot(ts-1).Scan(ctx, kvclient.KeyRange{Start: from, End: append(s.Greatest(), 0)}, false)
 		}
@@ -161,8 +163,8 @@ func (c *Copier) ingest(ctx context.Context, s *pairsort.Sorter, ts uint64) (err
 	fresh := dml.CheckUnique(sorted, stored)
 	defer func() { fresh.Close(); err = errors.Join(err, sorted.Close(), s.Close()) }()
 	err = c.client.Ingest(ctx, ts, fresh)
-	if twice := (*pairsort.DuplicateError)(nil); errors.As(err, &twice) {
-		return c.rows.duplicate(dml.Entry{Key: twice.Key, Value: twice.Value})
+	if dup := (*pairsort.DuplicateError)(nil); errors.As(err, &dup) {
+		return c.rows.duplicate(dml.Entry{Key: dup.Key, Value: dup.Value})
 	}
 	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -173,14 +175,14 @@ func (c *Copier) ingest(ctx context.Context, s *pairsort.Sorter, ts uint64) (err
 	return nil
 }
 
-// endingScan ends before a key.
-type endingScan struct {
+// boundedScan is an iterator that stops before the key end.
+type boundedScan struct {
 	kvclient.Iterator
 	end []byte
 }
 
 // Next implements kvclient.Iterator.
-func (s *endingScan) Next() (key, val []byte, ok bool, err error) {
+func (s *boundedScan) Next() (key, val []byte, ok bool, err error) {
 	key, val, ok, err = s.Iterator.Next()
 	return key, val, ok && bytes.Compare(key, s.end) < 0, err
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// scanSource iterates over the rows that are yet to be copied, partition after partition.
+// scanSource iterates over the rows that remain to be copied, one partition after another.
 func (c *Copier) scanSource(ctx context.Context) kvclient.Iterator {
 	s := &sourceScan{open: func(r kvclient.KeyRange) kvclient.Iterator { return c.client.Snapshot(c.job.AsOf).Scan(ctx, r, false) }}
 	for _, id := range c.job.Source() {
@@ -26,23 +26,23 @@ func (c *Copier) scanSource(ctx context.Context) kvclient.Iterator {
 	return s
 }
 
-// sourceScan iterates over ranges one after another.
+// sourceScan concatenates the scans of several ranges.
 type sourceScan struct {
-	open   func(kvclient.KeyRange) kvclient.Iterator
-	ranges []kvclient.KeyRange
-	now    kvclient.Iterator
+	open    func(kvclient.KeyRange) kvclient.Iterator
+	ranges  []kvclient.KeyRange
+	current kvclient.Iterator
 }
 
 // Next implements kvclient.Iterator.
 func (s *sourceScan) Next() (key, val []byte, ok bool, err error) {
 	for {
-		if s.now == nil {
+		if s.current == nil {
 			if len(s.ranges) == 0 {
 				return nil, nil, false, nil
 			}
-			s.now, s.ranges = s.open(s.ranges[0]), s.ranges[1:]
+			s.current, s.ranges = s.open(s.ranges[0]), s.ranges[1:]
 		}
-		if key, val, ok, err = s.now.Next(); ok || err != nil {
+		if key, val, ok, err = s.current.Next(); ok || err != nil {
 			return key, val, ok, err
 		}
 		s.Close()
@@ -51,19 +51,19 @@ func (s *sourceScan) Next() (key, val []byte, ok bool, err error) {
 
 // Close implements kvclient.Iterator.
 func (s *sourceScan) Close() {
-	if s.now != nil {
-		s.now.Close()
-		s.now = nil
+	if s.current != nil {
+		s.current.Close()
+		s.current = nil
 	}
 }
 
-// reads reports whether the job copies the row with a record key: it may leave partitions as they are.
-func (c *Copier) reads(key []byte) bool {
+// inSource reports whether the job copies the row with the given record key. A job may copy only some partitions.
+func (c *Copier) inSource(key []byte) bool {
 	id, err := tablekey.DecodeIntHandle(key[1:tablekey.TablePrefixLen])
 	return err == nil && slices.Contains(c.job.Source(), id)
 }
 
-// count adds rows to those of their partitions.
+// count adds rows to the job's per-partition row counts.
 func (c *Copier) count(rows [][]dml.Entry) {
 	counts := map[int64]int64{}
 	c.countRows(rows, counts)
@@ -79,7 +79,7 @@ func (c *Copier) addCounts(counts map[int64]int64) {
 	}
 }
 
-// countRows adds rows to those of their partitions, where the table has some.
+// countRows adds rows to counts by partition id, if the job writes records to a partitioned table.
 func (c *Copier) countRows(rows [][]dml.Entry, counts map[int64]int64) {
 	if !c.rows.rewrites || !c.rows.new.HasPartitions {
 		return

@@ -10,14 +10,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 )
 
-// value is that of column j of the new table. ALTER TABLE converts as INSERT does, with some exceptions that are MySQL's.
+// value returns the value of column j of the new table for r. ALTER TABLE converts as INSERT does, with MySQL's exceptions.
 func (c *rowCopier) value(j int, r storedRow) (datum.Datum, error) {
 	col, f := &c.columns[j], c.new.Fields[j]
 	switch {
 	case col.unused:
 		return datum.Datum{}, nil
 	case col.numbered && (col.from < 0 || lacksNumber(r.vals[col.from])):
-		return numberFor(f, r.number), nil
+		return autoIncDatum(f, r.number), nil
 	case col.from < 0:
 		return col.value, nil
 	case col.same:
@@ -28,7 +28,7 @@ func (c *rowCopier) value(j int, r storedRow) (datum.Datum, error) {
 		return c.null(j)
 	}
 	if was.Type.Tp == column.TypeTimestamp {
-		if f.Type.Tp == column.TypeTimestamp { // other fraction digits
+		if f.Type.Tp == column.TypeTimestamp { // only the fractional precision changes
 			t, _ := d.Time().Rounded(max(int(f.Type.Decimal), 0))
 			return datum.NewTime(t), nil
 		}
@@ -60,13 +60,13 @@ func (c *rowCopier) null(j int) (datum.Datum, error) {
 	}
 }
 
-// lacksNumber reports whether a value becomes the next AUTO_INCREMENT value.
+// lacksNumber reports whether d is NULL or an integer 0, which AUTO_INCREMENT replaces with a generated value.
 func lacksNumber(d datum.Datum) bool {
 	return d.IsNull() || (d.Kind() == datum.Int64 || d.Kind() == datum.Uint64) && d.Uint64() == 0
 }
 
-// numberFor is an AUTO_INCREMENT value in the form of its column.
-func numberFor(f *convert.Field, n int64) datum.Datum {
+// autoIncDatum returns n as a value of the AUTO_INCREMENT column f.
+func autoIncDatum(f *convert.Field, n int64) datum.Datum {
 	switch column.KindOf(f.Type) {
 	case column.Uint64:
 		return datum.NewUint64(uint64(n))

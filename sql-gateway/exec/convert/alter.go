@@ -44,7 +44,7 @@ func (c *Converter) alterSource(was, f *Field, d datum.Datum) (_ datum.Datum, _ 
 	return d, was.ft, nil
 }
 
-// rounded rounds a number or a TIME to a whole number. Other values stay as they are.
+// rounded rounds a number or a TIME to an integer, and returns other values unchanged.
 func rounded(d datum.Datum) datum.Datum {
 	switch d.Kind() {
 	case datum.Float64:
@@ -57,7 +57,7 @@ func rounded(d datum.Datum) datum.Datum {
 	return d
 }
 
-// integerOf returns the integer that a value stands for. Strings are read as digits, where INSERT takes their bytes.
+// integerOf converts a value to an integer for a BIT column. It parses strings as numbers, whereas INSERT stores their bytes.
 func (c *Converter) integerOf(was, f *Field, d datum.Datum) (datum.Datum, error) {
 	switch d.Kind() {
 	case datum.Time:

@@ -9,8 +9,9 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// otherSet is the character set of a type whose text is not held as its clients may see it: in another form than UTF-8.
-func otherSet(ft *tipb.FieldType) *charset.Charset {
+// nonUTF8Charset returns the character set of a type if its encoding differs from UTF-8, in which all text is stored. Otherwise it
+// returns nil.
+func nonUTF8Charset(ft *tipb.FieldType) *charset.Charset {
 	if ft == nil || ft.Charset == "utf8mb4" || ft.Charset == "binary" || ft.Charset == "" {
 		return nil
 	}
@@ -20,17 +21,17 @@ func otherSet(ft *tipb.FieldType) *charset.Charset {
 	return nil
 }
 
-// recode brings a string to the character set of its column. Bytes that text has there go into a column of bytes, and bytes are read as text
-// of the column's set.
+// recode converts a string of type src to the character set of column f. A binary column receives the text encoded in the source's
+// character set. A binary string is decoded as text in the column's character set.
 func (c *Converter) recode(f *Field, s []byte, src *tipb.FieldType) ([]byte, error) {
-	from, to := otherSet(src), otherSet(f.ft)
+	from, to := nonUTF8Charset(src), nonUTF8Charset(f.ft)
 	switch {
 	case from == nil && to == nil && f.ft.Charset != "utf8":
 		return s, nil
 	case f.IsBinary():
 		s, _ = from.AppendEncoded(nil, s)
 		return s, nil
-	case to != nil && isBytes(src):
+	case to != nil && isBinaryString(src):
 		text, ok := to.AppendDecoded(nil, s)
 		if !ok {
 			return text, c.ReportInvalidString(f, s)
@@ -40,23 +41,26 @@ func (c *Converter) recode(f *Field, s []byte, src *tipb.FieldType) ([]byte, err
 	return c.checkCharacters(f, s)
 }
 
-// recodes reports whether a literal is text of another character set than UTF-8, as its introducer or the column says.
-func (f *Field) recodes(v *driver.ValueExpr) bool {
+// needsRecode reports whether a literal for column f involves a character set other than UTF-8, through its introducer or the
+// column.
+func (f *Field) needsRecode(v *driver.ValueExpr) bool {
 	introduced := v.Type.GetFlag()&mysql.UnderScoreCharsetFlag != 0
 	if introduced || f.IsBinary() {
 		if set := charset.Find(v.Type.GetCharset()); set != nil && !set.Native() {
 			return true
 		}
 	}
-	return (introduced || v.Kind() == driver.KindBinaryLiteral) && otherSet(f.ft) != nil
+	return (introduced || v.Kind() == driver.KindBinaryLiteral) && nonUTF8Charset(f.ft) != nil
 }
 
-func isBytes(ft *tipb.FieldType) bool {
-	return ft != nil && ft.Charset == "binary" && (ft.Tp == column.TypeVarString || ft.Tp == column.TypeVarchar || ft.Tp == column.TypeString ||
-		ft.Tp >= column.TypeTinyBlob && ft.Tp <= column.TypeBlob)
+func isBinaryString(ft *tipb.FieldType) bool {
+	return ft != nil && ft.Charset == "binary" &&
+		(ft.Tp == column.TypeVarString || ft.Tp == column.TypeVarchar || ft.Tp == column.TypeString ||
+			ft.Tp >= column.TypeTinyBlob && ft.Tp <= column.TypeBlob)
 }
 
-// checkCharacters makes question marks of characters that the column's set lacks.
+// checkCharacters replaces the characters that the column's character set lacks with question marks, and reports error 1366 for
+// them.
 func (c *Converter) checkCharacters(f *Field, s []byte) ([]byte, error) {
 	set := charset.Find(f.ft.Charset)
 	if set == nil || set.Has(s) {

@@ -63,7 +63,7 @@ func (c *Converter) Convert(f *Field, d datum.Datum, src *tipb.FieldType) (datum
 	if d.IsNull() {
 		return c.null(f)
 	}
-	if d.Kind() == datum.JSON && !f.takesJSON() {
+	if d.Kind() == datum.JSON && !f.acceptsJSON() {
 		var err error
 		if d, err = c.scalarOf(f, d); err != nil || d.Kind() != datum.Bytes && d.Kind() != datum.Int64 {
 			return d, err

@@ -8,7 +8,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// columnError is an error about a value of a column; row counts from 1.
+// columnError returns the error with the given code for a value of column f. row starts at 1.
 func columnError(code uint16, f *Field, row int) *value.Error {
 	switch code {
 	case value.CodeDataOutOfRangeCol:
@@ -22,16 +22,16 @@ func columnError(code uint16, f *Field, row int) *value.Error {
 	}
 }
 
-// incorrectValue is 1366 or, for dates and times, 1292.
+// incorrectValue returns an "Incorrect ... value" error. code is 1366, or 1292 for dates and times.
 func incorrectValue(code uint16, kind string, text []byte, f *Field, row int) *value.Error {
-	const most = 64
-	if len(text) > most {
-		text = append(append([]byte{}, text[:most]...), "..."...)
+	const maxLen = 64
+	if len(text) > maxLen {
+		text = append(append([]byte{}, text[:maxLen]...), "..."...)
 	}
 	return value.Errorf(code, "Incorrect %s value: '%s' for column '%s' at row %d", kind, Printable(text), f.Name, row)
 }
 
-// Printable shows bytes that are no ASCII text as \xNN.
+// Printable escapes control characters and non-ASCII bytes as \xNN.
 func Printable(s []byte) []byte {
 	var out []byte
 	for _, c := range s {

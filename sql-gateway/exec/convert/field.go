@@ -63,7 +63,7 @@ func (f *Field) IsBinary() bool {
 	return f.ft.Charset == "binary" || f.ft.Collate == -63 || f.ft.Collate == 63
 }
 
-// Prefix is the first n characters of text, or bytes of a binary string.
+// Prefix returns the first n characters of s, or the first n bytes if the column is binary.
 func (f *Field) Prefix(s []byte, n int) []byte {
 	if len(s) <= n {
 		return s

@@ -9,7 +9,8 @@ import (
 // codeInvalidJSONCast is ER_INVALID_JSON_VALUE_FOR_CAST.
 const codeInvalidJSONCast = 3156
 
-// scalarOf is the text or number in a JSON value, for a column that is neither JSON nor text. Arrays, objects and null have none.
+// scalarOf returns the text or number in a JSON scalar, for a column that is neither JSON nor a string. Arrays, objects and null
+// are reported as invalid.
 func (c *Converter) scalarOf(f *Field, d datum.Datum) (datum.Datum, error) {
 	kind, err := value.JSONTypeName(d.Bytes())
 	if err != nil {
@@ -20,7 +21,8 @@ func (c *Converter) scalarOf(f *Field, d datum.Datum) (datum.Datum, error) {
 	case err != nil:
 		return d, err
 	case kind == "NULL" || kind == "ARRAY" || kind == "OBJECT":
-		return ImplicitDefault(f), c.Report(value.Errorf(codeInvalidJSONCast, "Invalid JSON value for CAST to column %s at row %d", f.Name, c.Row))
+		err := value.Errorf(codeInvalidJSONCast, "Invalid JSON value for CAST to column %s at row %d", f.Name, c.Row)
+		return ImplicitDefault(f), c.Report(err)
 	case string(text) == "true" && kind == "BOOLEAN":
 		return datum.NewInt64(1), nil
 	case kind == "BOOLEAN":
@@ -29,7 +31,7 @@ func (c *Converter) scalarOf(f *Field, d datum.Datum) (datum.Datum, error) {
 	return datum.NewBytes(text), nil
 }
 
-// takesJSON reports whether a column stores JSON values as they are, or their text.
-func (f *Field) takesJSON() bool {
+// acceptsJSON reports whether a column stores JSON values directly or as their text.
+func (f *Field) acceptsJSON() bool {
 	return f.ft.Tp == column.TypeJSON || column.KindOf(f.ft) == column.Bytes || f.ft.Tp == column.TypeEnum || f.ft.Tp == column.TypeSet
 }

@@ -15,7 +15,7 @@ import (
 func Literal(f *Field, node ast.ExprNode) (d datum.Datum, ok bool) {
 	switch n := node.(type) {
 	case *driver.ValueExpr:
-		if f.recodes(n) {
+		if f.needsRecode(n) {
 			return d, false
 		}
 		return literalValue(f, n)

@@ -87,7 +87,7 @@ func (a *loadAssigner) compile(table *dml.Table, builder *dml.RowBuilder, clause
 			}
 			ft := next.value.Type
 			next.isText = ft.Tp == column.TypeVarString && ft.Charset == "utf8mb4"
-			next.grouped = next.copied < 0 && a.group.reads(next.value, len(table.Fields))
+			next.grouped = next.copied < 0 && a.group.addInputs(next.value, len(table.Fields))
 		}
 		a.set = append(a.set, next)
 	}

@@ -11,67 +11,70 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 )
 
-// groupRows are few enough for the fields of wide records to stay in a core's cache, and enough for an expression to cost what its values do.
+// groupRows is the number of records in a loadGroup. It is small enough for the fields of wide records to stay in the CPU cache,
+// and large enough to amortize the per-batch cost of an expression.
 const groupRows = 128
 
-// loadGroup is some records of a part of the file, for which assignments are computed by column: those that depend on nothing but the variables
-// that fields go to.
+// loadGroup buffers records of a part for vectorized evaluation of the SET clause. Only assignments that depend on nothing but the
+// user variables of the field list are evaluated this way.
 type loadGroup struct {
-	inputs []groupInput
-	fields []loadField // of all records
-	ends   []int       // of the records in fields
-	at     int         // the record whose row is being made
-	// stays: rows outlive the group.
-	stays bool
+	inputs  []groupInput
+	fields  []loadField // the fields of all records
+	ends    []int       // the end offset of each record in fields
+	current int         // the record whose row is being built
+	// rowsRetained is set if rows outlive the group, so that computed values must be copied.
+	rowsRetained bool
 }
 
-// groupInput is a variable that expressions read.
+// groupInput is a user variable that the expressions read.
 type groupInput struct {
-	place  int // among the columns that expressions know
-	field  int // -1: no field goes there
+	offset int // offset among the input columns of the expressions
+	field  int // the field that is assigned to it, or -1
 	values *column.Builder
 }
 
-// reads notes the variables of an expression. It reports false for one that depends on something else; the table has so many columns.
-func (g *loadGroup) reads(e *dml.Expr, columns int) bool {
-	var places []int
-	if e.Plain == nil || !e.Plain.IsFunctionOf(func(place int) bool { places = append(places, place); return place >= columns }) {
+// addInputs registers the variables that e reads. It returns false if e depends on anything else. columns is the number of the
+// table's columns, which precede the variables.
+func (g *loadGroup) addInputs(e *dml.Expr, columns int) bool {
+	var offsets []int
+	if e.Plain == nil || !e.Plain.IsFunctionOf(func(offset int) bool { offsets = append(offsets, offset); return offset >= columns }) {
 		return false
 	}
-	for _, place := range places {
-		if !slices.ContainsFunc(g.inputs, func(in groupInput) bool { return in.place == place }) {
-			g.inputs = append(g.inputs, groupInput{place: place, field: -1})
+	for _, offset := range offsets {
+		if !slices.ContainsFunc(g.inputs, func(in groupInput) bool { return in.offset == offset }) {
+			g.inputs = append(g.inputs, groupInput{offset: offset, field: -1})
 		}
 	}
 	return true
 }
 
-// begin readies a group for records whose fields go to the given places, behind so many columns of the table.
-func (g *loadGroup) begin(into []loadColumn, columns int) {
+// bindFields maps each input to its field. into holds the destination of each field, and columns is the number of the table's
+// columns.
+func (g *loadGroup) bindFields(into []loadColumn, columns int) {
 	for i := range g.inputs {
 		in := &g.inputs[i]
 		in.values = column.NewBuilder(loadVariable, groupRows)
 		for f, to := range into {
-			if to.column < 0 && columns+to.variable == in.place {
+			if to.column < 0 && columns+to.variable == in.offset {
 				in.field = f
 			}
 		}
 	}
 }
 
-// add takes a record, whose text stays as it is.
+// add appends a record, whose text must remain unchanged until drain. It reports whether the group is full.
 func (g *loadGroup) add(fields []loadField) (full bool) {
 	g.fields = append(g.fields, fields...)
 	g.ends = append(g.ends, len(g.fields))
 	return len(g.ends) == groupRows
 }
 
-// each makes the row of each record with the values that belong to it, and forgets the records.
-func (g *loadGroup) each(make func(fields []loadField) error) error {
+// drain calls build for each record in order, and empties the group. During each call, value refers to that record.
+func (g *loadGroup) drain(build func(fields []loadField) error) error {
 	from := 0
 	for i, end := range g.ends {
-		g.at = i
-		if err := make(g.fields[from:end]); err != nil {
+		g.current = i
+		if err := build(g.fields[from:end]); err != nil {
 			return err
 		}
 		from = end
@@ -80,16 +83,16 @@ func (g *loadGroup) each(make func(fields []loadField) error) error {
 	return nil
 }
 
-// value is that of an assignment for the record at hand.
+// value returns the precomputed value of an assignment for the current record.
 func (g *loadGroup) value(s *loadAssignment) datum.Datum {
-	d := datum.FromColumn(s.values, g.at, s.value.Type)
-	if g.stays {
+	d := datum.FromColumn(s.values, g.current, s.value.Type)
+	if g.rowsRetained {
 		return d.Clone()
 	}
 	return d
 }
 
-// batch has the variables of all records in their places.
+// batch returns the variables of all records as columns, at their input offsets.
 func (g *loadGroup) batch() column.Batch {
 	b := column.Batch{Rows: len(g.ends)}
 	for i := range g.inputs {
@@ -103,15 +106,15 @@ func (g *loadGroup) batch() column.Batch {
 			}
 			from = end
 		}
-		b.Cols = append(b.Cols, make([]arrow.Array, max(in.place+1-len(b.Cols), 0))...)
-		b.Cols[in.place] = in.values.Array()
+		b.Cols = append(b.Cols, make([]arrow.Array, max(in.offset+1-len(b.Cols), 0))...)
+		b.Cols[in.offset] = in.values.Array()
 	}
 	return b
 }
 
-// compute evaluates assignments for the group's records. If any has an error or a warning, all are left to be done record by record: messages
-// are in the order of the file, and after an error none come.
-func (a *loadAssigner) compute(warnings *expr.Warnings) {
+// precompute evaluates the vectorized assignments for the group. If one fails or warns, it discards all results, and the
+// assignments are evaluated record by record. That keeps the messages in file order, with none after an error.
+func (a *loadAssigner) precompute(warnings *expr.Warnings) {
 	b, before := a.group.batch(), *warnings
 	for i := range a.set {
 		s := &a.set[i]

@@ -215,7 +215,7 @@ func (l *loader) run(ctx context.Context, own *dml.Env, stmt *ast.LoadDataStmt) 
 			return err
 		}
 		l.scan.release()
-		if l.divisible() {
+		if l.canLoadInParts() {
 			return l.runParts(ctx, own, stmt)
 		}
 	}

@@ -14,35 +14,38 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 )
 
-// A large file is loaded in parts, on all cores: each part is a chunk of records, whose rows a loader of its own makes, while the statement's
-// goroutine writes the rows of the parts before it.
+// loadPart is one chunk of records of a large file, with its own loader. Parts are converted to rows on all cores, while the
+// statement's goroutine writes the rows of earlier parts.
 //
-//	read ──► text of a part ──► make (several at a time) ──► rows and their keys ──► write, in the order of the file
+//	read ──► text of a part ──► build (in parallel) ──► rows and their keys ──► write, in file order
+//
+// One goroutine owns a part at a time. readParts takes it from the free list and passes it to a goroutine that runs build. Once
+// built is closed, it belongs to the statement's goroutine, which writes it and returns it to the free list.
 type loadPart struct {
 	*loader
-	text     []byte // of the records; rows refer to it
-	warnings *expr.Warnings
-	rowID    int64 // hidden row id of the first row
-	encodes  bool
-	passes   bool             // rows are wanted no more once they are encoded: all use the same memory
-	encoding bool             // of the part at hand: all rows have the numbers that they need
-	keys     []dml.EncodedRow // of the rows, if encoding
-	end      error            // of the file, behind the part
-	made     chan struct{}
-	err      error // once it is made
-	panicked any
+	text      []byte // the raw records; rows alias it
+	warnings  *expr.Warnings
+	rowID     int64 // hidden row id of the first row
+	canEncode bool
+	reuseRow  bool             // rows are not needed once encoded, so they all share one buffer
+	encoding  bool             // still encoding this chunk: no row so far needs an AUTO_INCREMENT value
+	keys      []dml.EncodedRow // the encoded rows, if encoding is set
+	readErr   error            // the error that follows the part's text: io.EOF, a read error, or nil
+	built     chan struct{}
+	err       error // valid once built is closed, like panicked
+	panicked  any
 }
 
-// loadPartsMost bounds the parts that are under way, whatever the number of cores.
-const loadPartsMost = 32
+// maxPartsInFlight bounds the number of parts, regardless of the number of cores.
+const maxPartsInFlight = 32
 
-// divisible reports whether rows can be made without those before them.
-func (l *loader) divisible() bool {
+// canLoadInParts reports whether rows can be built independently of earlier rows, and whether doing so pays off.
+func (l *loader) canLoadInParts() bool {
 	return l.scan.byLine && !l.text.decoded && l.assign.independent() && !l.table.HasExpressions && !l.table.HasTriggers &&
 		(runtime.GOMAXPROCS(0) > 1 || len(l.assign.group.inputs) > 0)
 }
 
-// newPart makes room for a part. env and stmt are the statement's own.
+// newPart allocates a reusable part. env and stmt are the originals, before newLoader adapted them.
 func (l *loader) newPart(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt) (*loadPart, error) {
 	p := &loadPart{warnings: &expr.Warnings{}}
 	if w := env.Plan.Expr.Warnings; w != nil {
@@ -54,14 +57,14 @@ func (l *loader) newPart(ctx context.Context, env *dml.Env, stmt *ast.LoadDataSt
 	if p.loader, err = newLoader(ctx, own, stmt, strings.NewReader("")); err != nil {
 		return nil, err
 	}
-	p.assign.group.begin(p.into, len(p.table.Fields))
-	p.encodes = !l.table.HasPartitions && !l.table.HasForeignKeys && !l.table.HasPostings
+	p.assign.group.bindFields(p.into, len(p.table.Fields))
+	p.canEncode = !l.table.HasPartitions && !l.table.HasForeignKeys && !l.table.HasPostings
 	return p, nil
 }
 
-// runParts loads the rest of the file.
+// runParts loads the rest of the file in parts.
 func (l *loader) runParts(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt) error {
-	n := min(2*runtime.GOMAXPROCS(0), loadPartsMost)
+	n := min(2*runtime.GOMAXPROCS(0), maxPartsInFlight)
 	free, parts, stop := make(chan *loadPart, n), make(chan *loadPart, n), make(chan struct{})
 	for range n {
 		p, err := l.newPart(ctx, env, stmt)
@@ -72,14 +75,14 @@ func (l *loader) runParts(ctx context.Context, env *dml.Env, stmt *ast.LoadDataS
 	}
 	var staged atomic.Bool
 	go l.readParts(ctx, free, parts, stop, &staged)
-	defer func() { // nothing is left that reads the file
+	defer func() { // wait until no goroutine reads the file
 		close(stop)
 		for p := range parts {
-			<-p.made
+			<-p.built
 		}
 	}()
 	for p := range parts {
-		<-p.made
+		<-p.built
 		if p.panicked != nil {
 			panic(p.panicked)
 		}
@@ -90,7 +93,7 @@ func (l *loader) runParts(ctx context.Context, env *dml.Env, stmt *ast.LoadDataS
 		if err := l.write(ctx, p.rows, p.keys, false); err != nil {
 			return err
 		}
-		if l.staged != nil { // which has copied all rows so far
+		if l.staged != nil { // the stage has copied all rows so far
 			p.table.ResetBuffer()
 			staged.Store(true)
 		}
@@ -99,8 +102,11 @@ func (l *loader) runParts(ctx context.Context, env *dml.Env, stmt *ast.LoadDataS
 	return l.flush(ctx, true)
 }
 
-// readParts cuts the file into parts and has them made, until the file ends or stop is closed. staged tells that rows go to a stage from now on.
-func (l *loader) readParts(ctx context.Context, free <-chan *loadPart, parts chan<- *loadPart, stop <-chan struct{}, staged *atomic.Bool) {
+// readParts splits the file into parts and starts building each, until the file ends or stop is closed. staged is set once rows go
+// to a stage.
+func (l *loader) readParts(
+	ctx context.Context, free <-chan *loadPart, parts chan<- *loadPart, stop <-chan struct{}, staged *atomic.Bool,
+) {
 	defer close(parts)
 	for seen, more := l.seen, true; more; {
 		var p *loadPart
@@ -109,11 +115,11 @@ func (l *loader) readParts(ctx context.Context, free <-chan *loadPart, parts cha
 			return
 		case p = <-free:
 		}
-		p.made, p.passes = make(chan struct{}), p.encodes && !l.table.HasAutoIncrement && staged.Load()
-		p.guard(func() error {
+		p.built, p.reuseRow = make(chan struct{}), p.canEncode && !l.table.HasAutoIncrement && staged.Load()
+		p.capture(func() error {
 			records := 0
-			p.text, records, p.end = l.scan.cut(p.text[:0], dml.ChunkRows)
-			p.seen, more = seen, p.end == nil
+			p.text, records, p.readErr = l.scan.cut(p.text[:0], dml.ChunkRows)
+			p.seen, more = seen, p.readErr == nil
 			seen += uint64(records)
 			var err error
 			p.rowID, err = l.table.AllocRowIDs(ctx, records)
@@ -121,31 +127,31 @@ func (l *loader) readParts(ctx context.Context, free <-chan *loadPart, parts cha
 		})
 		more = more && p.err == nil && p.panicked == nil
 		parts <- p
-		go p.make()
+		go p.build()
 	}
 }
 
-// guard runs a step in the background. What goes wrong is for the statement's goroutine.
-func (p *loadPart) guard(step func() error) {
+// capture runs step, and saves its error or panic for the statement's goroutine.
+func (p *loadPart) capture(step func() error) {
 	defer func() { p.panicked = recover() }()
 	p.err = step()
 }
 
-// make makes the rows, and encodes them.
-func (p *loadPart) make() {
-	defer close(p.made)
+// build converts the part's records to rows, and encodes them if possible.
+func (p *loadPart) build() {
+	defer close(p.built)
 	if p.err != nil || p.panicked != nil {
 		return
 	}
 	p.warnings.List, p.warnings.Count = nil, 0
 	p.rows, p.slab, p.keys = p.rows[:0], p.slab[:0], p.keys[:0]
 	p.scan.open(p.text)
-	p.guard(func() error {
+	p.capture(func() error {
 		if err := p.convert(); err != nil {
 			return err
 		}
-		if !errors.Is(p.end, io.EOF) {
-			return p.end
+		if !errors.Is(p.readErr, io.EOF) {
+			return p.readErr
 		}
 		return nil
 	})
@@ -153,7 +159,7 @@ func (p *loadPart) make() {
 
 func (p *loadPart) convert() error {
 	group := &p.assign.group
-	p.encoding, group.stays = p.encodes, !p.passes
+	p.encoding, group.rowsRetained = p.canEncode, !p.reuseRow
 	for {
 		fields, err := p.scan.next()
 		if errors.Is(err, io.EOF) {
@@ -173,18 +179,18 @@ func (p *loadPart) convert() error {
 	}
 }
 
-// addGroup makes the rows of the records that have gathered.
+// addGroup builds the rows of the buffered records.
 func (p *loadPart) addGroup() error {
 	if len(p.assign.group.ends) == 0 {
 		return nil
 	}
-	p.assign.compute(p.warnings)
-	return p.assign.group.each(p.add)
+	p.assign.precompute(p.warnings)
+	return p.assign.group.drain(p.add)
 }
 
-// add makes a row, and encodes it.
+// add builds the row of one record, and encodes it if possible.
 func (p *loadPart) add(fields []loadField) error {
-	if p.passes {
+	if p.reuseRow {
 		p.slab = p.slab[:0]
 	}
 	if err := p.record(fields); err != nil {
@@ -192,7 +198,7 @@ func (p *loadPart) add(fields []loadField) error {
 	}
 	i := len(p.rows) - 1
 	if p.encoding && p.table.NeedsAutoIncrement(p.rows[i]) {
-		p.encoding, p.keys = false, p.keys[:0] // once the rows have their numbers
+		p.encoding, p.keys = false, p.keys[:0] // the inserter encodes the rows after it has generated the values
 	}
 	if !p.encoding {
 		return nil

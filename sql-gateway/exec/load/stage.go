@@ -13,26 +13,27 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// The rows of a large file for an empty table gather under an id of their own, where nobody looks for them. Their keys are written as
-// finished tables of the storage engine: those of records as they come, if that is their order, and those of indexes once they are sorted.
-// Then all take the place of the empty table at once. If they cannot, as two of them have the same key or the table has got rows
-// meanwhile, they are written to the table like others, in the order of the file.
+// A large file for an empty table is loaded into a stage: a temporary table id that no query reads. The keys are ingested as SST
+// files. Records are ingested as they arrive while their keys ascend; other records and all index entries are sorted first. The
+// stage then replaces the empty table atomically. If it cannot, because of a duplicate key or because the table is no longer empty,
+// the rows are inserted into the table normally, in file order.
 
-// Staging is how LOAD DATA fills an empty table out of sight.
+// Staging provides what LOAD DATA needs to fill an empty table through a Stage.
 type Staging struct {
 	Client *kvclient.Client
 	Space  dml.SortSpace
-	// Begin returns nil for a table that cannot be filled so.
+	// Begin creates a stage for t. It returns nil if t cannot be loaded through one.
 	Begin func(ctx context.Context, t *schema.Table) (Stage, error)
 }
 
-// Stage is a place for the rows of a table.
+// Stage holds the rows of a table, invisible to queries, until they are published.
 type Stage interface {
-	// ID is the id that keys have there instead of the table's.
+	// ID returns the table id of the staged keys.
 	ID() int64
-	// Publish puts the rows in the place of the table. It returns false if the table has rows now, or is in use. It ends Env.Txn.
+	// Publish replaces the table's data with the stage. It returns false if the table is no longer empty, or is in use. It ends
+	// Env.Txn.
 	Publish(ctx context.Context, rows int64) (bool, error)
-	// Discard removes the rows, if they were not published.
+	// Discard deletes the staged rows unless they were published.
 	Discard(ctx context.Context)
 }
 
@@ -42,32 +43,33 @@ type stagedLoad struct {
 	stage Stage
 	ts    uint64
 	rows  int64
-	key   []byte // memory for one
-	// records takes those of the first rows, as long as their keys ascend; last is the greatest.
+	key   []byte // reusable buffer
+	// records ingests the records for as long as their keys ascend. last is the greatest key that it has received.
 	records *kvclient.Ingestion
 	last    []byte
-	// late has the records from the first one on that was out of order. Their values are behind the numbers of their rows.
-	late    *pairsort.Sorter
-	val     []byte // memory for one
-	indexes []*pairsort.Sorter
-	// byNumber has the late records in the order of the file, if they are needed so.
+	// unordered sorts all records from the first out-of-order one on. Each value is prefixed with its row number.
+	unordered *pairsort.Sorter
+	val       []byte // reusable buffer
+	indexes   []*pairsort.Sorter
+	// byNumber sorts the unordered records back into file order, if unstage needs them.
 	byNumber *pairsort.Sorter
-	// complete: no two rows have the same key, and the stage has them all.
+	// complete is set once there are known to be no duplicate keys, and all records are ingested.
 	complete bool
 }
 
-// stages reports whether the rows so far can go to a stage. They are in the transaction's buffer, and no two had the same key.
-func (l *loader) stages() bool {
+// canStage reports whether the load can switch to a stage. The rows so far must be in the transaction's buffer, without duplicate
+// keys.
+func (l *loader) canStage() bool {
 	t, counts := l.table, l.inserter.Counts()
 	plain := !t.HasExpressions && !t.HasPartitions && !t.HasForeignKeys && !t.HasTriggers && !t.HasPostings
 	return plain && l.opts.Staging != nil && l.env.Settle != nil && counts.Duplicates+counts.Deleted == 0
 }
 
-// startStage moves the rows so far from the transaction to a stage, if there can be one.
+// startStage creates a stage, if possible, and moves the rows so far from the transaction into it.
 func (l *loader) startStage(ctx context.Context) error {
 	early := l.early
 	l.early, l.decided = nil, true
-	if !l.stages() {
+	if !l.canStage() {
 		return nil
 	}
 	stage, err := l.opts.Staging.Begin(ctx, l.table.Schema)
@@ -95,44 +97,44 @@ func (l *loader) startStage(ctx context.Context) error {
 	return l.env.Settle(ctx)
 }
 
-// add writes a row.
+// add writes a row to the stage.
 func (s *stagedLoad) add(e dml.EncodedRow) error {
 	s.rows++
-	if err := s.addRecord(s.staged(e.Record.Key), e.Record.Value); err != nil {
+	if err := s.addRecord(s.stageKey(e.Record.Key), e.Record.Value); err != nil {
 		return err
 	}
 	for i, x := range e.Indexes {
-		if err := s.indexes[i].Add(s.staged(x.Key), x.Value, x.Unique); err != nil {
+		if err := s.indexes[i].Add(s.stageKey(x.Key), x.Value, x.Unique); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// staged is a key of the table as it is in the stage, valid until the next call.
-func (s *stagedLoad) staged(key []byte) []byte {
+// stageKey returns key with the table id replaced by the stage's. The result is valid until the next call.
+func (s *stagedLoad) stageKey(key []byte) []byte {
 	s.key = append(tablekey.AppendTablePrefix(s.key[:0], s.stage.ID()), key[tablekey.TablePrefixLen:]...)
 	return s.key
 }
 
 func (s *stagedLoad) addRecord(key, val []byte) error {
-	if s.late == nil && bytes.Compare(key, s.last) > 0 {
+	if s.unordered == nil && bytes.Compare(key, s.last) > 0 {
 		s.last = append(s.last[:0], key...)
 		return s.records.Add(key, val)
 	}
-	if s.late == nil {
-		s.late = pairsort.New(s.Space.Memory, s.Space.Spill)
+	if s.unordered == nil {
+		s.unordered = pairsort.New(s.Space.Memory, s.Space.Spill)
 	}
 	s.val = append(binary.BigEndian.AppendUint64(s.val[:0], uint64(s.rows)), val...)
-	return s.late.Add(key, s.val, true)
+	return s.unordered.Add(key, s.val, true)
 }
 
-// numberBytes is the length of the number in front of a late record's value.
+// numberBytes is the length of the row number that precedes the value of an unordered record.
 const numberBytes = 8
 
-// end writes what has been sorted. The error is a *pairsort.DuplicateError if two rows have the same key: then the stage has the
-// records that are not late, and no others.
-func (s *stagedLoad) end(ctx context.Context) error {
+// finish ingests the sorted index entries and records. It returns a *pairsort.DuplicateError for a duplicate key. The stage then
+// holds only the records that arrived in order.
+func (s *stagedLoad) finish(ctx context.Context) error {
 	records := s.records
 	s.records = nil
 	if err := records.End(nil); err != nil {
@@ -143,14 +145,14 @@ func (s *stagedLoad) end(ctx context.Context) error {
 			return err
 		}
 	}
-	if s.late == nil {
+	if s.unordered == nil {
 		return nil
 	}
-	if err := s.checkLate(ctx); err != nil {
+	if err := s.checkUnordered(ctx); err != nil {
 		return err
 	}
 	s.complete = true
-	return s.ingest(ctx, s.late, func(p *pairsort.Iterator) kvclient.Iterator { return numberedPairs{sortedPairs{p}} })
+	return s.ingest(ctx, s.unordered, func(p *pairsort.Iterator) kvclient.Iterator { return numberedPairs{sortedPairs{p}} })
 }
 
 func (s *stagedLoad) ingest(ctx context.Context, from *pairsort.Sorter, pairs func(*pairsort.Iterator) kvclient.Iterator) error {
@@ -161,9 +163,9 @@ func (s *stagedLoad) ingest(ctx context.Context, from *pairsort.Sorter, pairs fu
 	return errors.Join(s.Client.Ingest(ctx, s.ts, pairs(sorted)), sorted.Close())
 }
 
-// checkLate looks for keys that late records have in common, with each other or with those before.
-func (s *stagedLoad) checkLate(ctx context.Context) error {
-	sorted, err := s.late.Sorted()
+// checkUnordered checks the unordered records for duplicate keys, among themselves and against the records already ingested.
+func (s *stagedLoad) checkUnordered(ctx context.Context) error {
+	sorted, err := s.unordered.Sorted()
 	if err != nil {
 		return err
 	}
@@ -177,13 +179,13 @@ func (s *stagedLoad) checkLate(ctx context.Context) error {
 	return errors.Join(err, sorted.Close())
 }
 
-// sortedPairs gives a pairsort.Iterator as one of the client's.
+// sortedPairs adapts a pairsort.Iterator to kvclient.Iterator.
 type sortedPairs struct{ *pairsort.Iterator }
 
-// Close implements kvclient.Iterator: who made the iterator closes it.
+// Close implements kvclient.Iterator. It does nothing: the creator of the underlying iterator closes it.
 func (sortedPairs) Close() {}
 
-// numberedPairs are pairs without the numbers in front of their values.
+// numberedPairs strips the row numbers from the values of unordered records.
 type numberedPairs struct{ sortedPairs }
 
 // Next implements kvclient.Iterator.
@@ -195,7 +197,7 @@ func (p numberedPairs) Next() (key, val []byte, ok bool, err error) {
 	return key, val, ok, err
 }
 
-// close gives back what the load has. A stage that was not published is emptied.
+// close releases the load's resources, and discards the stage unless it was published.
 func (s *stagedLoad) close(ctx context.Context, published bool) (err error) {
 	if s.records != nil {
 		err = s.records.End(errAbandoned)
@@ -203,7 +205,7 @@ func (s *stagedLoad) close(ctx context.Context, published bool) (err error) {
 			err = nil
 		}
 	}
-	for _, x := range append(s.indexes, s.late, s.byNumber) {
+	for _, x := range append(s.indexes, s.unordered, s.byNumber) {
 		if x != nil {
 			err = errors.Join(err, x.Close())
 		}
@@ -214,19 +216,19 @@ func (s *stagedLoad) close(ctx context.Context, published bool) (err error) {
 	return err
 }
 
-// errAbandoned ends an ingestion that is of no use any more.
-var errAbandoned = errors.New("the load has ended")
+// errAbandoned cancels an ingestion that is no longer needed.
+var errAbandoned = errors.New("load aborted")
 
-// publish ends a load that has a stage: it makes the rows visible, or writes them to the table one by one.
+// publish completes a staged load. It publishes the stage, or else inserts the staged rows into the table.
 func (l *loader) publish(ctx context.Context) error {
 	s, published := l.staged, false
-	err := s.end(ctx)
+	err := s.finish(ctx)
 	if err == nil {
 		if published, err = s.stage.Publish(ctx, s.rows); err == nil {
 			err = l.env.Settle(ctx)
 		}
 	}
-	if twice := (*pairsort.DuplicateError)(nil); err != nil && !errors.As(err, &twice) {
+	if dup := (*pairsort.DuplicateError)(nil); err != nil && !errors.As(err, &dup) {
 		return err
 	}
 	l.staged = nil

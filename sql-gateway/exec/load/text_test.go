@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A file is text whatever it was saved in, and columns of bytes have its bytes.
-func TestLoadText(t *testing.T) {
+// A file is decoded to UTF-8 according to its byte order mark or its declared character set. A binary file is left unchanged.
+func TestLoadTextDecodesToUTF8(t *testing.T) {
 	name := func(s string) *string { return &s }
 	for _, c := range []struct {
 		charset  *string
@@ -32,7 +32,7 @@ func TestLoadText(t *testing.T) {
 func FuzzLoadText(f *testing.F) {
 	f.Add([]byte("\x80\x81\xFF,a"))
 	f.Fuzz(func(t *testing.T, in []byte) {
-		in = append([]byte("a,b"), in...) // so that it has no mark
+		in = append([]byte("a,b"), in...) // rule out a byte order mark
 		charset := "latin1"
 		text, err := newLoadText(iotest.OneByteReader(bytes.NewReader(in)), &charset)
 		require.NoError(t, err)

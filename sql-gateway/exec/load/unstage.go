@@ -11,24 +11,25 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// unstage writes the rows of a stage to the table. They come in the order of the file, unless that makes no difference.
+// unstage inserts the rows of a stage into the table. It keeps the file order if that can matter, which is when there may be
+// duplicate keys.
 func (l *loader) unstage(ctx context.Context, s *stagedLoad) error {
 	if err := l.insertStored(ctx, &stagedRecords{ctx: ctx, s: s}); err != nil {
 		return err
 	}
-	if s.late != nil && !s.complete {
-		late, err := s.lateInOrder()
+	if s.unordered != nil && !s.complete {
+		rest, err := s.unorderedInFileOrder()
 		if err != nil {
 			return err
 		}
-		if err := l.insertStored(ctx, late); err != nil {
+		if err := l.insertStored(ctx, rest); err != nil {
 			return err
 		}
 	}
 	return l.flush(ctx, true)
 }
 
-// insertStored writes rows that were encoded before.
+// insertStored decodes records and inserts their rows.
 func (l *loader) insertStored(ctx context.Context, records kvclient.Iterator) error {
 	defer records.Close()
 	for {
@@ -54,16 +55,17 @@ func (l *loader) insertStored(ctx context.Context, records kvclient.Iterator) er
 	}
 }
 
-// stagedRecords reads the records of a stage from a key on, nil for all.
+// stagedRecords scans the records of a stage from the key next on, or from the start if next is nil.
 type stagedRecords struct {
 	ctx  context.Context
 	s    *stagedLoad
 	next []byte
-	scan kvclient.Iterator // nil: to be opened
-	rows int               // of scan so far
+	scan kvclient.Iterator // nil until opened
+	rows int               // rows returned by the current scan
 }
 
-// scanRows are read as of one time: garbage collection does not wait for a longer scan, and it makes no difference.
+// scanRows is the number of rows read at one timestamp. GC does not wait for a long scan, so it is reopened at a new timestamp. The
+// result is the same, because the staged records do not change.
 const scanRows = 1 << 20
 
 // Next implements kvclient.Iterator.
@@ -97,9 +99,9 @@ func (r *stagedRecords) Close() {
 	r.scan, r.rows = nil, 0
 }
 
-// lateInOrder sorts the late records of a load by the numbers of their rows. Some of them may have the same key.
-func (s *stagedLoad) lateInOrder() (_ kvclient.Iterator, err error) {
-	byKey, err := s.late.Sorted()
+// unorderedInFileOrder returns the unordered records sorted by row number. They may include duplicate keys.
+func (s *stagedLoad) unorderedInFileOrder() (_ kvclient.Iterator, err error) {
+	byKey, err := s.unordered.Sorted()
 	if err != nil {
 		return nil, err
 	}
@@ -107,8 +109,8 @@ func (s *stagedLoad) lateInOrder() (_ kvclient.Iterator, err error) {
 	s.byNumber = pairsort.New(s.Space.Memory, s.Space.Spill)
 	for {
 		key, val, ok, err := byKey.Next()
-		if twice := (*pairsort.DuplicateError)(nil); errors.As(err, &twice) {
-			key, val, ok, err = twice.Key, twice.Value, true, nil
+		if dup := (*pairsort.DuplicateError)(nil); errors.As(err, &dup) {
+			key, val, ok, err = dup.Key, dup.Value, true, nil
 		}
 		if err != nil {
 			return nil, err
@@ -125,7 +127,7 @@ func (s *stagedLoad) lateInOrder() (_ kvclient.Iterator, err error) {
 	return rowOrder{rows}, err
 }
 
-// rowOrder gives the records that lateInOrder has sorted.
+// rowOrder decodes the records that unorderedInFileOrder has sorted.
 type rowOrder struct{ *pairsort.Iterator }
 
 // Next implements kvclient.Iterator.
@@ -140,4 +142,4 @@ func (o rowOrder) Next() (key, val []byte, ok bool, err error) {
 }
 
 // Close implements kvclient.Iterator.
-func (o rowOrder) Close() { _ = o.Iterator.Close() } // of files that have been read
+func (o rowOrder) Close() { _ = o.Iterator.Close() } // the files were only read
