@@ -79,7 +79,7 @@ var _ replica.Session = (*Applier)(nil)
 // New returns an Applier, which takes ownership of ses.
 func New(ses Session, c *catalog.Catalog) *Applier {
 	a := &Applier{ses: ses, catalog: c, statements: make(map[rowsKey]*rowsStatement), checks: true}
-	a.setForRows()
+	a.configureForRows()
 	return a
 }
 

@@ -11,15 +11,17 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
-// databaseNames gives the databases in a statement of a source the names that they have here.
+// databaseNames rewrites the database names in a source's statement according to the filter (replicate-rewrite-db).
 type databaseNames struct {
 	filter *replica.Filter
-	// changed are the new names, by tables and programs in lower case; without a name, that of the database that the statement is about.
+	// changed maps the lower-case qualified names of tables and programs to their new database names. A key with an empty Name is
+	// the database that a statement such as DROP DATABASE names.
 	changed map[schema.TableName]string
 }
 
-// here is the name of a database before the name of something, which is empty in a statement about the database.
-func (n *databaseNames) here(db, name string) string {
+// rewrite returns the local name of db, and records it for rewriteText if it differs. name is the object that db qualifies, or
+// empty if the statement is about the database itself.
+func (n *databaseNames) rewrite(db, name string) string {
 	now := n.filter.Database(db)
 	if db != "" && now != db {
 		if n.changed == nil {
@@ -30,11 +32,11 @@ func (n *databaseNames) here(db, name string) string {
 	return now
 }
 
-// firstName is how many words stand before the name in a statement about a database, such as DROP DATABASE.
+// firstName is the index of the first token that can be a database name, as in DROP DATABASE name.
 const firstName = 2
 
-// in is the statement's text with the new names, as this cluster's own log has it.
-func (n *databaseNames) in(text string, mode mysql.SQLMode) string {
+// rewriteText returns text with the recorded database names replaced. The result goes to this cluster's binary log.
+func (n *databaseNames) rewriteText(text string, mode mysql.SQLMode) string {
 	if len(n.changed) == 0 {
 		return text
 	}

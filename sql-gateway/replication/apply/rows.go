@@ -19,29 +19,31 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// rowsKey is what the text of a statement depends on.
+// rowsKey is the cache key of a prepared statement. It holds everything that the statement's text depends on.
 type rowsKey struct {
 	kind      replica.ChangeKind
 	db, table string
 	rows      int
-	missing   string // columns that the log lacks
+	missing   string // the columns that the row images omit
 }
 
-// setForRows has values be taken as they are, and refused if they do not fit.
-func (a *Applier) setForRows() {
+// configureForRows sets the session variables for row events: values are stored unchanged, and rejected if they do not fit.
+func (a *Applier) configureForRows() {
 	a.ses.Configure(map[string]string{
-		"sql_mode": "STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES", "time_zone": "+00:00", "foreign_key_checks": onOff(a.checks), "autocommit": "ON",
-		"sql_safe_updates": "OFF", "tidb_dml_type": "standard", "timestamp": "0", "transaction_read_only": "OFF", "sql_require_primary_key": "OFF",
+		"sql_mode":  "STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES",
+		"time_zone": "+00:00", "foreign_key_checks": onOff(a.checks), "autocommit": "ON",
+		"sql_safe_updates": "OFF", "tidb_dml_type": "standard", "timestamp": "0",
+		"transaction_read_only": "OFF", "sql_require_primary_key": "OFF",
 	}, time.UTC)
 }
 
-// maxAttempts is how often a transaction is tried that others are in the way of, as replica_transaction_retries says in MySQL.
+// maxAttempts bounds the attempts at a transaction that conflicts with others, like replica_transaction_retries in MySQL.
 const maxAttempts = 10
 
 // retryPause is the base of the exponential backoff between attempts.
 const retryPause = 2 * time.Millisecond
 
-// Apply implements replica.Session. It waits for the locks of others once they were in its way.
+// Apply implements replica.Session. The first attempt is optimistic. Retries are pessimistic, and wait for conflicting locks.
 func (a *Applier) Apply(ctx context.Context, t *replica.Transaction, record replica.Record) error {
 	mode := transaction.Optimistic
 	for attempt := 1; ; attempt++ {
@@ -69,8 +71,8 @@ func (a *Applier) apply(ctx context.Context, t *replica.Transaction, record repl
 		return err
 	}
 	for rest := t.Changes; len(rest) > 0; {
-		n := together(rest)
-		if err := a.change(ctx, rest[:n]); err != nil {
+		n := batchSize(rest)
+		if err := a.applyBatch(ctx, rest[:n]); err != nil {
 			return a.describeRowError(ctx, t, &rest[0], err)
 		}
 		rest = rest[n:]
@@ -91,10 +93,11 @@ func (a *Applier) apply(ctx context.Context, t *replica.Transaction, record repl
 	return nil
 }
 
-// lockedRecord locks a key before it is read: a pessimistic transaction that commits checks no others, and another gateway may have taken over meanwhile.
+// lockedRecord locks the channel's progress record before reading it. A pessimistic transaction does not check unlocked keys for
+// conflicts at commit, so it would miss a takeover by another gateway.
 type lockedRecord struct{ *kvclient.Txn }
 
-// recordWait bounds the wait for that lock, which a gateway holds as long as it commits.
+// recordWait bounds the wait for the lock on the progress record, which a gateway holds while it commits.
 const recordWait = 10 * time.Second
 
 // Get implements replica.KV.
@@ -105,18 +108,18 @@ func (r lockedRecord) Get(ctx context.Context, key []byte) ([]byte, error) {
 	return r.Txn.Get(ctx, key)
 }
 
-// insertedTogether are the numbers of rows that one statement inserts, so that few texts do for all.
-var insertedTogether = []int{128, 16}
+// insertBatchSizes are the row counts of multi-row INSERTs. Fixed sizes keep the number of prepared statements small.
+var insertBatchSizes = []int{128, 16}
 
-// together is how many of the first changes one statement makes.
-func together(changes []replica.Change) int {
+// batchSize returns how many of the leading changes one statement can apply.
+func batchSize(changes []replica.Change) int {
 	first := &changes[0]
-	for _, n := range insertedTogether {
+	for _, n := range insertBatchSizes {
 		if first.Kind != replica.Insert || len(changes) < n {
 			continue
 		}
 		same := 1
-		for same < n && isLike(first, &changes[same]) {
+		for same < n && sameShape(first, &changes[same]) {
 			same++
 		}
 		if same == n {
@@ -126,12 +129,13 @@ func together(changes []replica.Change) int {
 	return 1
 }
 
-func isLike(a, b *replica.Change) bool {
-	return a.Kind == b.Kind && a.Table == b.Table && a.DB == b.DB && a.ForeignKeyChecks == b.ForeignKeyChecks && a.After.Missing() == b.After.Missing()
+func sameShape(a, b *replica.Change) bool {
+	return a.Kind == b.Kind && a.Table == b.Table && a.DB == b.DB &&
+		a.ForeignKeyChecks == b.ForeignKeyChecks && a.After.Missing() == b.After.Missing()
 }
 
-// change makes changes of one kind.
-func (a *Applier) change(ctx context.Context, changes []replica.Change) error {
+// applyBatch applies changes of the same shape with one statement.
+func (a *Applier) applyBatch(ctx context.Context, changes []replica.Change) error {
 	first := &changes[0]
 	if a.checks != first.ForeignKeyChecks {
 		a.checks = first.ForeignKeyChecks
@@ -154,28 +158,29 @@ func (a *Applier) change(ctx context.Context, changes []replica.Change) error {
 	return err
 }
 
-// describeRowError says where in the source's log the change is that failed, as MySQL does.
+// describeRowError adds the failed change's position in the source's log to err, as MySQL does.
 func (a *Applier) describeRowError(ctx context.Context, t *replica.Transaction, c *replica.Change, err error) error {
 	if a.ses.Retryable(err) || isUndetermined(err) || ctx.Err() != nil {
 		return err
 	}
 	e := a.ses.SQLError(ctx, err)
-	return errors.Join(sqlError(e.Code, "Could not execute %s event on table %s.%s; %s, Error_code: %d; the event's source log %s, end_log_pos %d",
+	return errors.Join(sqlError(e.Code,
+		"Could not execute %s event on table %s.%s; %s, Error_code: %d; the event's source log %s, end_log_pos %d",
 		c.Kind, c.DB, c.Table, e.Message, e.Code, t.End.File, t.End.Pos), err)
 }
 
-// rowsStatement changes rows of a table by their values in the source's log.
+// rowsStatement is a prepared statement that applies row events to one table.
 type rowsStatement struct {
 	table    *schema.Table
 	logged   []*schema.Column
 	prepared Prepared
-	// after are the columns that are written, before those that a row is found by.
+	// after lists the columns that are written, and before the columns that identify the row. Both are positions in logged.
 	after, before []int
-	// twice: the columns of before whose value is asked for a second time.
+	// twice marks the columns of before that have two placeholders in the WHERE clause.
 	twice map[int]bool
 }
 
-// statement gives the statement for a change, which is made again when the table was altered.
+// statement returns the cached statement for a change. It prepares a new one if there is none or the table has been altered.
 func (a *Applier) statement(c *replica.Change, rows int) (*rowsStatement, error) {
 	key := rowsKey{c.Kind, c.DB, c.Table, rows, ""}
 	for _, row := range []*replica.Row{c.Before, c.After} {
@@ -191,7 +196,7 @@ func (a *Applier) statement(c *replica.Change, rows int) (*rowsStatement, error)
 		return have, nil
 	}
 	st := &rowsStatement{table: t, logged: replica.Logged(t), twice: make(map[int]bool)}
-	text, err := st.text(c, rows)
+	text, err := st.buildText(c, rows)
 	if err != nil {
 		return nil, err
 	}
@@ -202,17 +207,19 @@ func (a *Applier) statement(c *replica.Change, rows int) (*rowsStatement, error)
 	return st, nil
 }
 
-// codeTableMismatch is MySQL's error of a source whose table has other columns: ER_BINLOG_ROW_WRONG_TABLE_DEF.
+// codeTableMismatch is MySQL's ER_BINLOG_ROW_WRONG_TABLE_DEF: the source's table has different columns.
 const codeTableMismatch = 1535
 
-// text makes the statement's text, and finds out which values it takes.
-func (st *rowsStatement) text(c *replica.Change, rows int) (string, error) {
+// buildText returns the statement's SQL, and records which columns its placeholders stand for.
+func (st *rowsStatement) buildText(c *replica.Change, rows int) (string, error) {
 	for _, row := range []*replica.Row{c.Before, c.After} {
 		if row == nil {
 			continue
 		}
 		if row.Len() > len(st.logged) {
-			return "", sqlError(codeTableMismatch, "Table definition on source and replica does not match: %s.%s has %d columns there, and %d here", c.DB, c.Table, row.Len(), len(st.logged))
+			return "", sqlError(codeTableMismatch,
+				"Table definition on source and replica does not match: %s.%s has %d columns on the source and %d on the replica",
+				c.DB, c.Table, row.Len(), len(st.logged))
 		}
 	}
 	if c.After != nil {
@@ -242,7 +249,7 @@ func (st *rowsStatement) names(columns []int, suffix, between string) string {
 	return strings.Join(list, between)
 }
 
-// where finds a row by a key whose values are unique and known, else by all of its values.
+// where returns a WHERE clause that finds the row by a unique key in its before image, or else by all of its logged columns.
 func (st *rowsStatement) where(row *replica.Row) string {
 	if st.before = st.uniqueKey(row); st.before != nil {
 		return " WHERE " + st.names(st.before, " = ?", " AND ")
@@ -267,16 +274,18 @@ func (st *rowsStatement) where(row *replica.Row) string {
 	return " WHERE " + strings.Join(conds, " AND ") + " LIMIT 1"
 }
 
-// isText reports whether different values of a column may be equal.
+// isText reports whether a column has a collation, under which different values may compare equal.
 func isText(c *schema.Column) bool {
 	switch c.Type.Tp {
-	case column.TypeVarchar, column.TypeVarString, column.TypeString, column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob:
+	case column.TypeVarchar, column.TypeVarString, column.TypeString,
+		column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob:
 		return c.Type.Charset != "binary"
 	}
 	return false
 }
 
-// uniqueKey has the columns of the primary key, or of a unique key without NULLs; nil if there is none whose values the log has.
+// uniqueKey returns the columns of the primary key, or else of a unique key on NOT NULL columns. The key must be complete in row,
+// and have no prefix or generated column. It returns nil if there is no such key.
 func (st *rowsStatement) uniqueKey(row *replica.Row) []int {
 	var found []int
 	for _, ix := range st.table.Indexes {
@@ -286,7 +295,8 @@ func (st *rowsStatement) uniqueKey(row *replica.Row) []int {
 		var columns []int
 		for _, part := range ix.Columns {
 			at := st.position(st.table.Columns[part.Offset])
-			if at < 0 || at >= row.Len() || !row.Has(at) || part.Length >= 0 || st.logged[at].Type.Flag&column.FlagNotNull == 0 || st.logged[at].Generated != nil {
+			if at < 0 || at >= row.Len() || !row.Has(at) || part.Length >= 0 ||
+				st.logged[at].Type.Flag&column.FlagNotNull == 0 || st.logged[at].Generated != nil {
 				columns = nil
 				break
 			}
@@ -308,7 +318,7 @@ func (st *rowsStatement) position(c *schema.Column) int {
 	return -1
 }
 
-// params appends the values of a change.
+// params appends the parameter values for a change.
 func (st *rowsStatement) params(to []wire.Param, c *replica.Change) ([]wire.Param, error) {
 	add := func(row *replica.Row, i int) error {
 		val, ft, err := row.Value(i, st.logged[i])

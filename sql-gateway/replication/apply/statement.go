@@ -21,8 +21,8 @@ import (
 
 // Execute implements replica.Session.
 func (a *Applier) Execute(ctx context.Context, st *replica.Statement, f *replica.Filter, record replica.Record) error {
-	a.setFor(st)
-	defer a.setForRows()
+	a.configureForStatement(st)
+	defer a.configureForRows()
 	s, err := a.ses.Parse(st.Text)
 	if err != nil || s == nil {
 		return a.describeStatementError(ctx, st, st.Text, err)
@@ -30,17 +30,19 @@ func (a *Applier) Execute(ctx context.Context, st *replica.Statement, f *replica
 	node, kind, names := s.Node(), s.Kind(), &databaseNames{filter: f}
 	switch {
 	case kind == ChangesRows:
-		return sqlError(mysql.ErrNotSupportedYet, "The source has logged a change of rows as a statement: set its binlog_format to ROW, and copy the data anew. The statement: %s", st.Text)
+		return sqlError(mysql.ErrNotSupportedYet, "The source has logged a row change as a statement: "+
+			"set its binlog_format to ROW, and copy the data again. The statement: %s", st.Text)
 	case kind == Other, isTemporaryDDL(node), !isReplicated(node, kind, st.DB, names):
-		return nil // ANALYZE, FLUSH and the like are the source's own affairs
+		return nil // ANALYZE, FLUSH and the like are local to the source
 	}
 	_, mode := a.ses.SQLMode()
-	text := names.in(st.Text, mode)
-	if create, ok := node.(*program.CreateStmt); ok && create.Kind == program.Event && create.Status != "DISABLED" && (!create.Alters || create.Status != "") {
-		create.Status = "SLAVESIDE_DISABLED" // what the event does comes from the source
+	text := names.rewriteText(st.Text, mode)
+	if create, ok := node.(*program.CreateStmt); ok && create.Kind == program.Event && create.Status != "DISABLED" &&
+		(!create.Alters || create.Status != "") {
+		create.Status = "SLAVESIDE_DISABLED" // the event's effects are replicated from the source
 	}
 	if st.MariaDB {
-		keepDocumentsAsText(node)
+		convertMariaDBJSON(node)
 	}
 	ctx = catalog.WithRecord(ctx, func(ctx context.Context, txn catalog.Txn) error { return record(ctx, txn) })
 	for attempt := 1; ; attempt++ {
@@ -55,7 +57,8 @@ func (a *Applier) Execute(ctx context.Context, st *replica.Statement, f *replica
 	}
 }
 
-// describeStatementError names the statement, as MySQL does.
+// describeStatementError adds the statement's text to err, as MySQL does. A nil err means that the text is not exactly one
+// statement.
 func (a *Applier) describeStatementError(ctx context.Context, st *replica.Statement, text string, err error) error {
 	if err == nil {
 		return sqlError(mysql.ErrParse, "the source has logged several statements as one: %s", text)
@@ -67,8 +70,8 @@ func (a *Applier) describeStatementError(ctx context.Context, st *replica.Statem
 	return sqlError(e.Code, "Error '%s' on query. Default database: '%s'. Query: '%s'", e.Message, st.DB, text)
 }
 
-// setFor gives the session the variables that the statement ran with.
-func (a *Applier) setFor(st *replica.Statement) {
+// configureForStatement sets the session variables that the statement ran with on the source.
+func (a *Applier) configureForStatement(st *replica.Statement) {
 	collation := func(id uint16) (name, charset string) {
 		if c, ok := value.CollationByID(int32(id)); ok && id != 0 {
 			return c.Name, c.Charset
@@ -86,8 +89,10 @@ func (a *Applier) setFor(st *replica.Statement) {
 		mode, _ = a.ses.SQLMode()
 	}
 	vars := map[string]string{
-		"sql_mode": mode, "time_zone": zone, "foreign_key_checks": onOff(st.ForeignKeyChecks), "timestamp": strconv.FormatInt(st.Time.Unix(), 10),
-		"character_set_connection": set, "collation_connection": connection, "character_set_server": serverSet, "collation_server": server,
+		"sql_mode": mode, "time_zone": zone, "foreign_key_checks": onOff(st.ForeignKeyChecks),
+		"timestamp":                strconv.FormatInt(st.Time.Unix(), 10),
+		"character_set_connection": set, "collation_connection": connection,
+		"character_set_server": serverSet, "collation_server": server,
 	}
 	if st.UTF8MB4 != 0 {
 		vars["default_collation_for_utf8mb4"], _ = collation(st.UTF8MB4)
@@ -100,8 +105,9 @@ func (a *Applier) setFor(st *replica.Statement) {
 	a.ses.SetDatabase(st.DB)
 }
 
-// keepDocumentsAsText has new columns be what JSON means to MariaDB, whose documents keep their spaces.
-func keepDocumentsAsText(node ast.StmtNode) {
+// convertMariaDBJSON changes new JSON columns to LONGTEXT. In MariaDB, JSON is an alias of that type, and documents keep their
+// whitespace.
+func convertMariaDBJSON(node ast.StmtNode) {
 	var columns []*ast.ColumnDef
 	switch n := node.(type) {
 	case *ast.CreateTableStmt:
@@ -130,26 +136,27 @@ func isTemporaryDDL(node ast.StmtNode) bool {
 	return false
 }
 
-// isReplicated reports whether the filter lets a statement pass, and has it name databases as they are called here. Accounts are in the database mysql.
+// isReplicated reports whether a statement passes the filter, and rewrites the database names in its syntax tree. Account
+// statements are filtered as changes to the database mysql.
 func isReplicated(node ast.StmtNode, kind Kind, db string, to *databaseNames) bool {
 	f := to.filter
 	switch n := node.(type) {
 	case *ast.CreateDatabaseStmt:
-		n.Name = ast.NewCIStr(to.here(n.Name.O, ""))
+		n.Name = ast.NewCIStr(to.rewrite(n.Name.O, ""))
 		return f.HasDatabase(n.Name.O)
 	case *ast.AlterDatabaseStmt:
-		n.Name = ast.NewCIStr(cmp.Or(to.here(n.Name.O, ""), db))
+		n.Name = ast.NewCIStr(cmp.Or(to.rewrite(n.Name.O, ""), db))
 		n.AlterDefaultDatabase = false
 		return f.HasDatabase(n.Name.O)
 	case *ast.DropDatabaseStmt:
-		n.Name = ast.NewCIStr(to.here(n.Name.O, ""))
+		n.Name = ast.NewCIStr(to.rewrite(n.Name.O, ""))
 		return f.HasDatabase(n.Name.O)
 	case *program.CreateStmt:
 		if n.Name.DB != "" {
-			n.Name.DB = to.here(n.Name.DB, n.Name.Name)
+			n.Name.DB = to.rewrite(n.Name.DB, n.Name.Name)
 		}
 		if n.Table.DB != "" {
-			n.Table.DB = to.here(n.Table.DB, n.Table.Name)
+			n.Table.DB = to.rewrite(n.Table.DB, n.Table.Name)
 		}
 		return f.HasDatabase(cmp.Or(n.Name.DB, n.Table.DB, db))
 	}
@@ -159,9 +166,9 @@ func isReplicated(node ast.StmtNode, kind Kind, db string, to *databaseNames) bo
 	passes, found := false, false
 	node.Accept(tableVisitor(func(name *ast.TableName) {
 		if name.Schema.O != "" {
-			name.Schema = ast.NewCIStr(to.here(name.Schema.O, name.Name.O))
+			name.Schema = ast.NewCIStr(to.rewrite(name.Schema.O, name.Name.O))
 		}
-		if _, view := node.(*ast.CreateViewStmt); !found || !view { // whose own name comes first
+		if _, view := node.(*ast.CreateViewStmt); !found || !view { // for a view, only its own name counts, which comes first
 			passes = passes || f.HasTable(cmp.Or(name.Schema.O, db), name.Name.O)
 		}
 		found = true
@@ -183,7 +190,7 @@ func (v tableVisitor) Enter(n ast.Node) (ast.Node, bool) {
 // Leave implements ast.Visitor.
 func (v tableVisitor) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
-// ddlPoll is how often a schema change is looked at that was accepted before the channel was started.
+// ddlPoll is the polling interval for a DDL job that was accepted before the channel started.
 const ddlPoll = 100 * time.Millisecond
 
 // Await implements replica.Session.

@@ -10,35 +10,37 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// checkpoint says how far the log is. Whatever is written to the log is so in one transaction with it, by whoever holds the lease in it: two writers cannot
-// both go on from the same one. Segments behind Next are left-overs of a writer that has ended, and overwritten by the next.
+// checkpoint records the extent of the log and the writer's lease. Every write to the log updates the checkpoint in the same
+// transaction, and only the lease holder appends. Two writers therefore cannot both continue from the same checkpoint. Segments at
+// or after Next were left by a failed writer, and the next writer overwrites them.
 type checkpoint struct {
 	UUID   []byte `json:"uuid"`
 	Oldest uint64 `json:"oldest"`
 	Next   uint64 `json:"next"`
 	Position
-	// TS is the timestamp up to which everything is in the log. Above it are the transactions up to Last.
-	TS   uint64 `json:"ts"`
-	Last place  `json:"last"`
+	// TS is the resolved timestamp: the log is complete up to it. Of the later transactions, the log has those up to Last.
+	TS   uint64   `json:"ts"`
+	Last txnOrder `json:"last"`
 
-	Writer  string `json:"writer"`  // the gateway that writes
-	Expires uint64 `json:"expires"` // timestamp until which it is waited for
-	// Revision counts the changes: it tells whether one whose outcome was not known is there.
+	Writer  string `json:"writer"`  // the gateway that holds the lease
+	Expires uint64 `json:"expires"` // the timestamp at which the lease expires
+	// Revision is incremented by every write. It identifies a write whose commit outcome was undetermined.
 	Revision uint64 `json:"revision"`
 }
 
-// place is that of a transaction in the order of the log: by commit timestamps, and where these are the same, by start timestamps. A change of the schema
-// may be followed by rows that it has brought.
-type place struct {
+// txnOrder is the sort key of a transaction in the log: its commit timestamp, then its start timestamp. Rows is set for the rows
+// that a schema change published, which follow its statement.
+type txnOrder struct {
 	Commit uint64 `json:"commit"`
 	Start  uint64 `json:"start"`
 	Rows   bool   `json:"rows,omitempty"`
 }
 
-func (p place) before(o place) bool {
+func (p txnOrder) before(o txnOrder) bool {
 	switch {
 	case p.Commit != o.Commit:
 		return p.Commit < o.Commit
@@ -62,32 +64,34 @@ func newUUID() ([]byte, error) {
 	if _, err := rand.Read(id); err != nil {
 		return nil, err
 	}
-	id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80 // version 4 of RFC 9562
+	id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80 // UUID version 4, see RFC 9562
 	return id, nil
 }
 
-// reader is a transaction or snapshot.
-type reader interface {
+// kvReader is a transaction or a snapshot.
+type kvReader interface {
 	Get(ctx context.Context, key []byte) ([]byte, error)
 }
 
-// readCheckpoint returns nil if there is no log.
-func readCheckpoint(ctx context.Context, r reader) (*checkpoint, error) {
+// readCheckpoint reads the checkpoint. It returns nil if the cluster has no log.
+func readCheckpoint(ctx context.Context, r kvReader) (*checkpoint, error) {
 	b, err := r.Get(ctx, checkpointKey)
 	if err != nil || b == nil {
 		return nil, err
 	}
 	c := new(checkpoint)
 	if err := json.Unmarshal(b, c); err != nil {
-		return nil, fmt.Errorf("checkpoint of the binary log: %w", err)
+		return nil, fmt.Errorf("decode binary log checkpoint: %w", err)
 	}
 	return c, nil
 }
 
-// changeCheckpoint runs change in a transaction that writes the checkpoint, which is nil in a cluster without log. It begins anew where others were faster.
-func changeCheckpoint(ctx context.Context, c *kvclient.Client, change func(*kvclient.Txn, *checkpoint) (*checkpoint, error)) (*checkpoint, error) {
+// updateCheckpoint passes the stored checkpoint to change and writes the result, in one transaction. It retries after write
+// conflicts. The stored checkpoint is nil if the cluster has no log. If change returns nil, nothing is written and the stored
+// checkpoint is returned.
+func updateCheckpoint(ctx context.Context, c *kvclient.Client, change coordination.Change[checkpoint]) (*checkpoint, error) {
 	for {
-		next, err := tryChange(ctx, c, change)
+		next, err := tryUpdateCheckpoint(ctx, c, change)
 		var conflict *kvclient.WriteConflictError
 		if !errors.As(err, &conflict) && !errors.Is(err, kvclient.ErrRolledBack) {
 			return next, err
@@ -98,7 +102,7 @@ func changeCheckpoint(ctx context.Context, c *kvclient.Client, change func(*kvcl
 	}
 }
 
-func tryChange(ctx context.Context, c *kvclient.Client, change func(*kvclient.Txn, *checkpoint) (*checkpoint, error)) (*checkpoint, error) {
+func tryUpdateCheckpoint(ctx context.Context, c *kvclient.Client, change coordination.Change[checkpoint]) (*checkpoint, error) {
 	txn, err := c.Begin(ctx)
 	if err != nil {
 		return nil, err
@@ -125,13 +129,14 @@ func tryChange(ctx context.Context, c *kvclient.Client, change func(*kvclient.Tx
 	err = txn.Commit(ctx)
 	var unknown *kvclient.UndeterminedError
 	if errors.As(err, &unknown) {
-		err = confirm(ctx, c, val, err)
+		err = confirmCommit(ctx, c, val, err)
 	}
 	return next, err
 }
 
-// confirm finds out whether a commit of unknown outcome has happened, as long as nobody has written a later checkpoint.
-func confirm(ctx context.Context, c *kvclient.Client, val []byte, unknown error) error {
+// confirmCommit resolves an undetermined commit. It returns nil if the stored checkpoint is val, and otherwise the error unknown.
+// It cannot confirm the commit once a later checkpoint has been written.
+func confirmCommit(ctx context.Context, c *kvclient.Client, val []byte, unknown error) error {
 	ts, err := c.TS(ctx)
 	if err != nil {
 		return unknown
@@ -143,7 +148,8 @@ func confirm(ctx context.Context, c *kvclient.Client, val []byte, unknown error)
 	return nil
 }
 
-// setUrgent has a transaction go on where disks are nearly full, and before others: it is small, and much waits for it.
+// setUrgent gives a transaction high priority and lets it write to nearly full disks. Checkpoint transactions are small, and much
+// depends on them.
 func setUrgent(txn *kvclient.Txn) {
 	txn.SetDiskFullOpt(kvrpcpb.DiskFullOpt_AllowedOnAlmostFull)
 	txn.SetPriority(kvrpcpb.CommandPri_High)

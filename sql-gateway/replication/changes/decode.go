@@ -10,31 +10,31 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Compute fills the virtual columns of rows of a table.
+// Compute fills in the virtual columns of a table's rows.
 type Compute func(rows ...[]datum.Datum) error
 
-// decoder makes rows of what the stores have. One goroutine.
+// decoder decodes stored records into Rows. It is not safe for concurrent use.
 type decoder struct {
-	// virtual gives the Compute of a table with virtual columns.
+	// virtual returns the Compute for a table with virtual columns.
 	virtual func(t *schema.Table) (Compute, error)
 	tables  map[*schema.Table]*tableDecoder
 }
 
 type tableDecoder struct {
 	dec           *row.Decoder
-	compute       Compute // nil: nothing is virtual
+	compute       Compute // nil if the table has no virtual columns
 	before, after []datum.Datum
-	held          [2][]*column.Builder
+	builders      [2][]*column.Builder
 }
 
 func newDecoder(virtual func(*schema.Table) (Compute, error)) *decoder {
 	return &decoder{virtual: virtual, tables: make(map[*schema.Table]*tableDecoder)}
 }
 
-// tablesMax bounds the tables whose decoders are kept.
+// tablesMax bounds the number of cached table decoders.
 const tablesMax = 256
 
-func (d *decoder) of(t *schema.Table) (*tableDecoder, error) {
+func (d *decoder) forTable(t *schema.Table) (*tableDecoder, error) {
 	if td := d.tables[t]; td != nil {
 		return td, nil
 	}
@@ -46,9 +46,9 @@ func (d *decoder) of(t *schema.Table) (*tableDecoder, error) {
 		isVirtual = isVirtual || skip
 		columns = append(columns, row.Column{ID: c.ID, Type: c.Type, Default: c.OrigDefault, PKHandle: i == t.IntHandle, Skip: skip})
 	}
-	for k := range td.held {
+	for k := range td.builders {
 		for _, c := range t.Columns {
-			td.held[k] = append(td.held[k], column.NewBuilder(c.Type, 1))
+			td.builders[k] = append(td.builders[k], column.NewBuilder(c.Type, 1))
 		}
 	}
 	var err error
@@ -68,9 +68,9 @@ func (d *decoder) of(t *schema.Table) (*tableDecoder, error) {
 	return td, nil
 }
 
-// decode makes out of a row, which is good until the next one.
+// decode decodes r into out, which is valid until the next call.
 func (d *decoder) decode(r *rawRow, out *Row) error {
-	td, err := d.of(r.table)
+	td, err := d.forTable(r.table)
 	if err != nil {
 		return err
 	}
@@ -80,13 +80,13 @@ func (d *decoder) decode(r *rawRow, out *Row) error {
 	}
 	*out = Row{Table: r.table}
 	if r.before != nil {
-		if err := td.values(handle, r.before, td.held[0], td.before); err != nil {
+		if err := td.values(handle, r.before, td.builders[0], td.before); err != nil {
 			return err
 		}
 		out.Before = td.before
 	}
 	if r.after != nil {
-		if err := td.values(handle, r.after, td.held[1], td.after); err != nil {
+		if err := td.values(handle, r.after, td.builders[1], td.after); err != nil {
 			return err
 		}
 		out.After = td.after
@@ -102,7 +102,7 @@ func (td *tableDecoder) values(handle, val []byte, to []*column.Builder, out []d
 		return err
 	}
 	for i, b := range to {
-		if b.Len() == 0 { // virtual
+		if b.Len() == 0 { // a virtual column
 			out[i] = datum.Datum{}
 			continue
 		}

@@ -8,14 +8,15 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// The log lies in the cluster's meta key space, under m_y:
+// The log is stored in the cluster's meta key space, under m_y:
 //
 //	m_yc               checkpoint as JSON
-//	m_yd               the last change of the schema, SchemaChange as JSON
+//	m_yd               the latest schema change, SchemaChange as JSON
 //	m_yf number        File as JSON
 //	m_ys first, chunk  segment, see segment.go
 //
-// where number, first and chunk are i64cmp. first is the sequence number of the segment's first transaction; chunks above 0 have the rest of a large one.
+// number, first and chunk are memcomparable int64s (i64cmp). first is the sequence number of the segment's first transaction.
+// Chunks above 0 hold the remainder of a large transaction.
 var (
 	checkpointKey   = []byte("m_yc")
 	schemaChangeKey = []byte("m_yd")
@@ -26,7 +27,7 @@ const (
 	segmentPrefix = "m_ys"
 )
 
-// Keys are those of the log. They belong to a cluster, not to its data: backups leave them out.
+// Keys returns the key range of the log. Backups exclude it, because the log belongs to the cluster and not to its data.
 func Keys() kvclient.KeyRange {
 	prefix := slices.Clone(checkpointKey[:len(checkpointKey)-1])
 	return kvclient.KeyRange{Start: prefix, End: tablekey.PrefixNext(prefix)}
@@ -38,7 +39,7 @@ func segmentKey(first uint64, chunk int) []byte {
 	return memcmp.AppendInt64(memcmp.AppendInt64([]byte(segmentPrefix), int64(first)), int64(chunk))
 }
 
-// prefixRange has the keys behind a prefix whose numbers are positive.
+// prefixRange returns the range of the keys in which prefix is followed by a non-negative number.
 func prefixRange(prefix string) kvclient.KeyRange {
 	return kvclient.KeyRange{Start: []byte(prefix + "\x80"), End: []byte(prefix + "\x81")}
 }

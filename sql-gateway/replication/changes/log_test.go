@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// plainSizer has each row take one byte, and a statement its text.
+// plainSizer counts one byte for each row, and the length of the text for a statement.
 type plainSizer struct{}
 
 func (plainSizer) Header() uint64 { return 4 }
@@ -52,8 +52,8 @@ func (plainSizer) Size(ctx context.Context, t *changes.Transaction) (n uint64, e
 	return n, nil
 }
 
-// rig is a cluster with a gateway and its log.
-type rig struct {
+// fixture is a cluster with one gateway and its change log.
+type fixture struct {
 	*testing.T
 	cluster *node.Cluster
 	client  *kvclient.Client
@@ -65,13 +65,13 @@ type rig struct {
 	readSchema func()
 }
 
-func newRig(t *testing.T, stores int) *rig {
+func newFixture(t *testing.T, stores int) *fixture {
 	ctx := context.Background()
 	cluster, err := node.StartCluster(ctx, node.ClusterOptions{Dir: t.TempDir(), Stores: stores})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, cluster.Close()) })
 	require.NoError(t, cluster.WaitReady(ctx))
-	r := &rig{T: t, cluster: cluster, set: changes.Settings{FileBytes: 1 << 20}}
+	r := &fixture{T: t, cluster: cluster, set: changes.Settings{FileBytes: 1 << 20}}
 	r.client = kvclient.New(cluster.Placement(), cluster.Dialer(), kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
 	t.Cleanup(func() { require.NoError(t, r.client.Close()) })
 	r.log = r.open("writer")
@@ -80,7 +80,8 @@ func newRig(t *testing.T, stores int) *rig {
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, etcd.Close()) })
 	server, err := session.NewServer(session.Config{
-		Addr: "127.0.0.1:0", Client: r.client, Version: "test", SafePoints: cluster.PD(), Etcd: etcd, GatewayID: "test", Spill: cluster.Spill(),
+		Addr: "127.0.0.1:0", Client: r.client, Version: "test",
+		SafePoints: cluster.PD(), Etcd: etcd, GatewayID: "test", Spill: cluster.Spill(),
 	})
 	require.NoError(t, err)
 	served := make(chan error, 1)
@@ -94,7 +95,7 @@ func newRig(t *testing.T, stores int) *rig {
 	return r
 }
 
-func (r *rig) open(id string) *changes.Store {
+func (r *fixture) open(id string) *changes.Store {
 	return changes.Open(changes.Options{
 		ID: id, Client: r.client, Sizer: plainSizer{}, Settings: func() changes.Settings { return r.set },
 		Schema: func(ctx context.Context, ts uint64) (*schema.Snapshot, error) {
@@ -111,15 +112,15 @@ func (r *rig) open(id string) *changes.Store {
 	})
 }
 
-// write runs a Store until the function is called that it returns.
-func (r *rig) write(s *changes.Store) (stop func()) {
+// startWriter runs s in the background until stop is called.
+func (r *fixture) startWriter(s *changes.Store) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() { s.Run(ctx); close(done) }()
 	return func() { cancel(); <-done }
 }
 
-func (r *rig) exec(statements ...string) {
+func (r *fixture) exec(statements ...string) {
 	r.Helper()
 	for _, s := range statements {
 		_, err := r.db.Exec(s)
@@ -142,8 +143,8 @@ func text(t *schema.Table, vals []datum.Datum) string {
 	return strings.Join(out, ",")
 }
 
-// next prints the next transaction.
-func (r *rig) next() string {
+// next reads the next transaction and formats it as text.
+func (r *fixture) next() string {
 	r.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -160,9 +161,9 @@ func (r *rig) next() string {
 	return strings.Join(rows, "; ")
 }
 
-func TestLog(t *testing.T) {
-	r := newRig(t, 1)
-	defer r.write(r.log)()
+func TestLogRecordsRowsAndSchemaChanges(t *testing.T) {
+	r := newFixture(t, 1)
+	defer r.startWriter(r.log)()
 	r.exec("CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE, v VARCHAR(10), d INT AS (u * 2) VIRTUAL)",
 		"INSERT INTO t (id, u, v) VALUES (1, 10, 'a'), (2, 20, 'b')",
 		"UPDATE t SET v = 'c' WHERE id = 1",
@@ -184,7 +185,8 @@ func TestLog(t *testing.T) {
 		"test: ALTER TABLE t ADD COLUMN n INT DEFAULT 7",
 		"t 1,20,c,40,7>1,20,d,40,7",
 		"test: ALTER TABLE t MODIFY v TEXT, DROP COLUMN d",
-		"test: CREATE TABLE `s` (\n  `b` varchar(5) DEFAULT NULL,\n  `id` int(11) NOT NULL\n) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin",
+		"test: CREATE TABLE `s` (\n  `b` varchar(5) DEFAULT NULL,\n  `id` int(11) NOT NULL\n) " +
+			"ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin",
 		"s ->NULL,0; s ->NULL,1",
 		"test: TRUNCATE TABLE t",
 		"test: DROP TABLE t, s",
@@ -193,12 +195,13 @@ func TestLog(t *testing.T) {
 	}
 }
 
-// TestLargeTransactions: what does not fit in a segment is read in parts. LOAD DATA comes as the rows that it has brought.
-func TestLargeTransactions(t *testing.T) {
-	r := newRig(t, 1)
-	defer r.write(r.log)()
+// A transaction that does not fit in one segment is read back from several chunks.
+func TestLargeTransactionSpansChunks(t *testing.T) {
+	r := newFixture(t, 1)
+	defer r.startWriter(r.log)()
 	r.exec("CREATE TABLE t (id INT PRIMARY KEY, v VARCHAR(1000)); CREATE TABLE s LIKE t",
-		"SET cte_max_recursion_depth = 5000; INSERT INTO t WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 3000) SELECT i, REPEAT(MD5(i), 31) FROM n",
+		"SET cte_max_recursion_depth = 5000; INSERT INTO t "+
+			"WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 3000) SELECT i, REPEAT(MD5(i), 31) FROM n",
 		"INSERT INTO s SELECT * FROM t", "UPDATE s SET v = '' WHERE id > 10")
 	for range 3 {
 		r.next()
@@ -207,7 +210,7 @@ func TestLargeTransactions(t *testing.T) {
 		ctx := context.Background()
 		tx, err := r.reader.Next(ctx)
 		require.NoError(t, err)
-		for range 2 { // as often as one likes
+		for range 2 { // Rows can be iterated repeatedly
 			n, last := 0, ""
 			for row, err := range tx.Rows(ctx) {
 				require.NoError(t, err)
@@ -221,10 +224,9 @@ func TestLargeTransactions(t *testing.T) {
 	}
 }
 
-// TestFiles rotates and purges, and finds transactions by positions.
-func TestFiles(t *testing.T) {
-	r := newRig(t, 1)
-	stop := r.write(r.log)
+func TestRotatePurgeAndReadAtPosition(t *testing.T) {
+	r := newFixture(t, 1)
+	stop := r.startWriter(r.log)
 	defer func() { stop() }()
 	ctx := context.Background()
 	r.exec("CREATE TABLE t (id INT PRIMARY KEY)")
@@ -274,10 +276,10 @@ func TestFiles(t *testing.T) {
 	_, err = r.log.Read(ctx, state.Next+1)
 	require.ErrorAs(t, err, &ahead)
 
-	// A file that is full, or too old, goes by itself.
+	// The writer rotates a full file, and purges the files that exceed the size limit.
 	stop()
 	r.set = changes.Settings{FileBytes: 1, BytesMax: 1}
-	stop = r.write(r.log)
+	stop = r.startWriter(r.log)
 	r.exec("INSERT INTO t VALUES (1000)")
 	require.Eventually(t, func() bool {
 		state, err := r.log.State(ctx)
@@ -285,17 +287,18 @@ func TestFiles(t *testing.T) {
 	}, time.Minute, 50*time.Millisecond)
 }
 
-// TestWriters has two gateways write in turns, and one that believes that it still does, while clients go on. Each transaction comes once, whole, and in order.
-func TestWriters(t *testing.T) {
-	r := newRig(t, 3)
-	r.exec("CREATE TABLE t (id INT PRIMARY KEY, n INT)", "INSERT INTO t VALUES (0, 0), (1, 0), (2, 0), (3, 0)", "SPLIT TABLE t BY (1), (2), (3)")
+// Two gateways take turns as the writer while a client commits. Each transaction is logged once, complete and in order.
+func TestWriterFailoverLogsEachTransactionOnce(t *testing.T) {
+	r := newFixture(t, 3)
+	r.exec("CREATE TABLE t (id INT PRIMARY KEY, n INT)", "INSERT INTO t VALUES (0, 0), (1, 0), (2, 0), (3, 0)",
+		"SPLIT TABLE t BY (1), (2), (3)")
 	other := r.open("other")
 	writing := make(chan struct{})
 	go func() {
 		defer close(writing)
 		for n := range 6 {
-			stop := r.write([]*changes.Store{r.log, other}[n%2])
-			time.Sleep(400 * time.Millisecond) // as long as a gateway lives
+			stop := r.startWriter([]*changes.Store{r.log, other}[n%2])
+			time.Sleep(400 * time.Millisecond) // the lifetime of each writer
 			stop()
 		}
 	}()
@@ -308,7 +311,7 @@ func TestWriters(t *testing.T) {
 		}
 		r.exec("BEGIN; UPDATE t SET n = n + 1; COMMIT")
 	}
-	defer r.write(other)()
+	defer r.startWriter(other)()
 	for range 3 {
 		r.next()
 	}
@@ -321,9 +324,9 @@ func TestWriters(t *testing.T) {
 	require.EqualValues(t, 4+committed, state.Next)
 }
 
-// TestLeaseIsKept: a writer that takes long for a window stays the writer.
-func TestLeaseIsKept(t *testing.T) {
-	r := newRig(t, 1)
+// A writer renews its lease while it reads a slow window.
+func TestWriterRenewsLeaseDuringSlowWindow(t *testing.T) {
+	r := newFixture(t, 1)
 	r.exec("CREATE TABLE t (id INT PRIMARY KEY)")
 	expires := func() (lease struct{ Expires uint64 }) {
 		ts, err := r.client.TS(context.Background())
@@ -335,43 +338,43 @@ func TestLeaseIsKept(t *testing.T) {
 	}
 	var reads atomic.Int32
 	r.readSchema = func() {
-		if reads.Add(1) != 2 { // the first is that of a new writer, and the second that of its window
+		if reads.Add(1) != 2 { // the first read is in campaign, and the second is in the first window
 			return
 		}
 		first := expires()
 		require.NotZero(t, first.Expires)
 		assert.Eventually(t, func() bool { return expires() != first }, time.Minute, 10*time.Millisecond)
 	}
-	defer r.write(r.log)()
+	defer r.startWriter(r.log)()
 	for range 2 {
 		r.next()
 	}
 	require.Greater(t, reads.Load(), int32(1))
 }
 
-// TestFlashback: rows that go back are in the log. Where changes of the schema go back, the log begins anew, and readers are told.
-func TestFlashback(t *testing.T) {
-	r := newRig(t, 1)
+// FLASHBACK CLUSTER logs the rows that it restores. If it reverts a schema change, the log is reset and readers get an error.
+func TestFlashbackLogsRowsOrResetsLog(t *testing.T) {
+	r := newFixture(t, 1)
 	ctx := context.Background()
-	defer r.write(r.log)()
+	defer r.startWriter(r.log)()
 	r.exec("CREATE TABLE t (id INT PRIMARY KEY, n INT)", "INSERT INTO t VALUES (1, 1), (2, 2)")
 	for range 3 {
 		r.next()
 	}
-	past, err := r.client.TS(ctx)
+	flashbackTS, err := r.client.TS(ctx)
 	require.NoError(t, err)
 	r.exec("UPDATE t SET n = 7 WHERE id = 1", "DELETE FROM t WHERE id = 2")
 	require.Equal(t, "t 1,1>1,7", r.next())
 	require.Equal(t, "t 2,2>-", r.next())
-	r.exec(fmt.Sprintf("FLASHBACK CLUSTER TO TSO %d", past))
+	r.exec(fmt.Sprintf("FLASHBACK CLUSTER TO TSO %d", flashbackTS))
 	require.Equal(t, "t 1,7>1,1; t ->2,2", r.next())
 
-	past, err = r.client.TS(ctx)
+	flashbackTS, err = r.client.TS(ctx)
 	require.NoError(t, err)
 	r.exec("ALTER TABLE t ADD m INT")
 	require.Equal(t, "test: ALTER TABLE t ADD m INT", r.next())
 	before := r.log.UUID()
-	r.exec(fmt.Sprintf("FLASHBACK CLUSTER TO TSO %d", past))
+	r.exec(fmt.Sprintf("FLASHBACK CLUSTER TO TSO %d", flashbackTS))
 	var gone *changes.GoneError
 	_, err = r.reader.Next(ctx)
 	require.ErrorAs(t, err, &gone)
@@ -383,13 +386,14 @@ func TestFlashback(t *testing.T) {
 	require.Equal(t, "t 1,1>1,8", r.next())
 }
 
-// TestAccounts: statements about accounts are in the log with hashes, and without what stops replicas of MySQL.
-func TestAccounts(t *testing.T) {
-	r := newRig(t, 1)
-	defer r.write(r.log)()
+// Account statements are logged with password hashes, and without the clauses that would stop a MySQL replica.
+func TestAccountStatementsAreLoggedWithHashes(t *testing.T) {
+	r := newFixture(t, 1)
+	defer r.startWriter(r.log)()
 	r.exec("CREATE USER joe IDENTIFIED BY 'secret', ann@localhost PASSWORD EXPIRE NEVER RESOURCE GROUP `default`",
 		"ALTER USER joe IDENTIFIED BY 'secret2'", "SET PASSWORD FOR joe = 'secret3'", "ALTER USER joe ACCOUNT LOCK", "CREATE ROLE reader",
-		"GRANT SELECT, INSERT ON test.* TO reader", "GRANT RESTORE_ADMIN ON *.* TO joe", "GRANT BACKUP_ADMIN, RESTORE_ADMIN ON *.* TO joe WITH GRANT OPTION",
+		"GRANT SELECT, INSERT ON test.* TO reader", "GRANT RESTORE_ADMIN ON *.* TO joe",
+		"GRANT BACKUP_ADMIN, RESTORE_ADMIN ON *.* TO joe WITH GRANT OPTION",
 		"GRANT reader TO joe WITH ADMIN OPTION", "SET DEFAULT ROLE reader TO joe", "REVOKE INSERT ON test.* FROM reader",
 		"REVOKE ALL PRIVILEGES, GRANT OPTION FROM joe", "RENAME USER joe TO jim", "DROP USER jim, ann@localhost")
 	r.next()
@@ -398,7 +402,8 @@ func TestAccounts(t *testing.T) {
 	for _, want := range []string{
 		"CREATE USER `joe`@`%` " + plugin + " <hash>, `ann`@`localhost` " + plugin + " PASSWORD EXPIRE NEVER",
 		"ALTER USER `joe`@`%` " + plugin + " <hash>", "ALTER USER `joe`@`%` " + plugin + " <hash>", "ALTER USER `joe`@`%` ACCOUNT LOCK",
-		"CREATE ROLE `reader`@`%`", "GRANT SELECT, INSERT ON `test`.* TO `reader`@`%`", "GRANT BACKUP_ADMIN ON *.* TO `joe`@`%` WITH GRANT OPTION",
+		"CREATE ROLE `reader`@`%`", "GRANT SELECT, INSERT ON `test`.* TO `reader`@`%`",
+		"GRANT BACKUP_ADMIN ON *.* TO `joe`@`%` WITH GRANT OPTION",
 		"GRANT reader TO joe WITH ADMIN OPTION", "SET DEFAULT ROLE reader TO joe", "REVOKE INSERT ON test.* FROM reader",
 		"REVOKE ALL PRIVILEGES, GRANT OPTION FROM joe",
 		"RENAME USER joe TO jim", "DROP USER jim, ann@localhost",
@@ -407,11 +412,11 @@ func TestAccounts(t *testing.T) {
 	}
 }
 
-// TestLogBeginsAnew: a log that nobody wrote until garbage collection had passed its end says so by another UUID.
-func TestLogBeginsAnew(t *testing.T) {
-	r := newRig(t, 1)
+// If GC passes the end of the log while there is no writer, the log is reset with a new UUID.
+func TestLogResetsAfterGCPassesIt(t *testing.T) {
+	r := newFixture(t, 1)
 	ctx := context.Background()
-	stop := r.write(r.log)
+	stop := r.startWriter(r.log)
 	r.exec("CREATE TABLE t (id INT PRIMARY KEY)")
 	r.next()
 	r.next()
@@ -429,7 +434,7 @@ func TestLogBeginsAnew(t *testing.T) {
 		var old *kvclient.GCTooEarlyError
 		return errors.As(err, &old)
 	}, time.Minute, 10*time.Millisecond)
-	defer r.write(r.log)()
+	defer r.startWriter(r.log)()
 	require.Eventually(t, func() bool { return r.log.UUID() != before }, time.Minute, 10*time.Millisecond)
 	state, err := r.log.State(ctx)
 	require.NoError(t, err)

@@ -9,8 +9,8 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// segment reads one by its key. The error is a *GoneError if it has been purged.
-func (s *Store) segment(ctx context.Context, first uint64, chunk int) (*segment, error) {
+// readSegment reads the segment with the given key. It returns a *GoneError if the segment has been purged.
+func (s *Store) readSegment(ctx context.Context, first uint64, chunk int) (*segment, error) {
 	ts, err := s.Client.TS(ctx)
 	if err != nil {
 		return nil, err
@@ -20,13 +20,13 @@ func (s *Store) segment(ctx context.Context, first uint64, chunk int) (*segment,
 		return nil, err
 	}
 	if val == nil {
-		return nil, s.gone(ctx, first)
+		return nil, s.goneError(ctx, first)
 	}
 	return decodeSegment(val, s.define)
 }
 
-// gone is the error of a transaction that is not there.
-func (s *Store) gone(ctx context.Context, seq uint64) error {
+// goneError returns the error for a transaction that is no longer in the log.
+func (s *Store) goneError(ctx context.Context, seq uint64) error {
 	c, _, err := s.latest(ctx, 0)
 	if err != nil {
 		return err
@@ -34,8 +34,8 @@ func (s *Store) gone(ctx context.Context, seq uint64) error {
 	return &GoneError{Seq: seq, Oldest: c.Oldest}
 }
 
-// find reads the segment that a transaction is in, and the sequence number of its first one.
-func (s *Store) find(ctx context.Context, seq uint64) (*segment, uint64, error) {
+// findSegment returns the segment that contains transaction seq, and the sequence number of its first transaction.
+func (s *Store) findSegment(ctx context.Context, seq uint64) (*segment, uint64, error) {
 	ts, err := s.Client.TS(ctx)
 	if err != nil {
 		return nil, 0, err
@@ -46,23 +46,23 @@ func (s *Store) find(ctx context.Context, seq uint64) (*segment, uint64, error) 
 		return nil, 0, err
 	}
 	if key == nil {
-		return nil, 0, s.gone(ctx, seq)
+		return nil, 0, s.goneError(ctx, seq)
 	}
 	first, rest, err := memcmp.DecodeInt64(key[len(segmentPrefix):])
 	if err != nil {
 		return nil, 0, err
 	}
-	if chunk, _, err := memcmp.DecodeInt64(rest); err != nil || chunk > 0 { // of a large transaction, or left over
+	if chunk, _, err := memcmp.DecodeInt64(rest); err != nil || chunk > 0 { // a later chunk of a large transaction, or a leftover
 		if val, err = snap.Get(ctx, segmentKey(uint64(first), 0)); err != nil {
 			return nil, 0, err
 		}
 	}
 	if val == nil {
-		return nil, 0, s.gone(ctx, seq)
+		return nil, 0, s.goneError(ctx, seq)
 	}
 	seg, err := decodeSegment(val, s.define)
 	if err == nil && seq >= uint64(first)+uint64(len(seg.txns)) {
-		err = s.gone(ctx, seq)
+		err = s.goneError(ctx, seq)
 	}
 	return seg, uint64(first), err
 }
@@ -102,13 +102,13 @@ func (s *Store) ReadAt(ctx context.Context, at Position) (Reader, error) {
 	if at.Offset == files[i].Size {
 		return s.Read(ctx, end)
 	}
-	// The last transaction of the file that does not begin behind the position.
+	// Find the last transaction of the file that starts at or before the position.
 	var failed error
 	n := sort.Search(int(end-files[i].First), func(n int) bool {
 		if failed != nil {
 			return true
 		}
-		seg, first, err := s.find(ctx, files[i].First+uint64(n))
+		seg, first, err := s.findSegment(ctx, files[i].First+uint64(n))
 		if err != nil {
 			failed = err
 			return true
@@ -121,7 +121,7 @@ func (s *Store) ReadAt(ctx context.Context, at Position) (Reader, error) {
 	return s.Read(ctx, files[i].First+uint64(max(n, 1))-1)
 }
 
-// start is the offset of the n-th transaction.
+// start returns the offset of the segment's n-th transaction.
 func (s *segment) start(n uint64) uint64 {
 	at := s.Offset
 	for _, t := range s.txns[:n] {
@@ -134,10 +134,10 @@ func (s *segment) start(n uint64) uint64 {
 type logReader struct {
 	s     *Store
 	dec   *decoder
-	uuid  []byte // of the log. One that has begun anew has other transactions with the same numbers
+	uuid  []byte // the log's UUID; after a reset, the same sequence numbers denote other transactions
 	next  uint64
-	seg   *segment // that next is in; nil: not read yet
-	first uint64   // sequence number of its first transaction
+	seg   *segment // the segment read last; nil before the first read
+	first uint64   // sequence number of the first transaction in seg
 }
 
 // Next implements Reader.
@@ -147,8 +147,8 @@ func (r *logReader) Next(ctx context.Context) (*Transaction, error) {
 		if err != nil {
 			return nil, err
 		}
-		if anew := !bytes.Equal(c.UUID, r.uuid); anew || r.next < c.Oldest {
-			return nil, &GoneError{Seq: r.next, Oldest: c.Oldest, Anew: anew}
+		if wasReset := !bytes.Equal(c.UUID, r.uuid); wasReset || r.next < c.Oldest {
+			return nil, &GoneError{Seq: r.next, Oldest: c.Oldest, Anew: wasReset}
 		}
 		seg, first, err := r.load(ctx)
 		if err != nil {
@@ -157,7 +157,7 @@ func (r *logReader) Next(ctx context.Context) (*Transaction, error) {
 		r.seg, r.first = seg, first
 	}
 	n := r.next - r.first
-	t := &stored{log: r.s, dec: r.dec, seg: r.seg, txn: &r.seg.txns[n], seq: r.next}
+	t := &storedTxn{log: r.s, dec: r.dec, seg: r.seg, txn: &r.seg.txns[n], seq: r.next}
 	out, err := t.transaction(Position{File: r.seg.File, Offset: r.seg.start(n)})
 	if err == nil {
 		r.next++
@@ -165,12 +165,12 @@ func (r *logReader) Next(ctx context.Context) (*Transaction, error) {
 	return out, err
 }
 
-// load reads the segment of the next transaction, which begins with it unless the reader has just begun.
+// load reads the segment of the next transaction. Except on the first read, that transaction is the first in its segment.
 func (r *logReader) load(ctx context.Context) (*segment, uint64, error) {
 	if r.seg == nil {
-		return r.s.find(ctx, r.next)
+		return r.s.findSegment(ctx, r.next)
 	}
-	seg, err := r.s.segment(ctx, r.next, 0)
+	seg, err := r.s.readSegment(ctx, r.next, 0)
 	return seg, r.next, err
 }
 

@@ -11,21 +11,22 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// A segment is a value in the log: whole transactions, or a part of a large one. It has the definitions of all tables whose rows are in it, so that it can be read by
-// itself:
+// segment is one stored value of the log. It holds whole transactions, or one chunk of a large transaction. It includes the
+// definitions of all tables that its rows belong to, so it can be decoded on its own. The format is:
 //
-//	format, s2 block of:
+//	format byte, then an s2 block of:
 //	  position of the first transaction: file, offset
 //	  number of further chunks
-//	  tables      number, then the JSON of each (schema.TableRecord)
-//	  transactions, each: kind, commit_ts, start_ts, size, length, contents
+//	  tables: count, then the JSON of each (schema.TableRecord)
+//	  transactions: count, then for each: kind, commit_ts, start_ts, size, contents
 //
-// Numbers are uvarints, and what has a length is behind it. The contents of a transaction are rows, or the JSON of a Statement. A row is
+// Numbers are uvarints, and byte strings are prefixed with their length. The contents of a transaction are rows, or the JSON of a
+// Statement. A row is:
 //
-//	number of its table << 2 | has a value after << 1 | has one before, record key, value before, value after
+//	table number << 2 | has after value << 1 | has before value, record key, before value, after value
 type segment struct {
 	Position // of the first transaction
-	// more is the number of further chunks that the last transaction has.
+	// more is the number of further chunks of the last transaction.
 	more   uint64
 	tables []*schema.Table
 	txns   []segmentTxn
@@ -35,7 +36,7 @@ type segmentTxn struct {
 	kind     byte
 	commitTS uint64
 	startTS  uint64
-	size     uint64 // in MySQL's format
+	size     uint64 // size in MySQL's format
 	contents []byte
 }
 
@@ -48,7 +49,7 @@ const (
 
 var errSegment = errors.New("corrupt segment of the binary log")
 
-// tableSet numbers the definitions of a segment.
+// tableSet assigns numbers to the table definitions of a segment.
 type tableSet struct {
 	list []*schema.Table
 	at   map[*schema.Table]uint64
@@ -70,11 +71,11 @@ func appendBytes(dst, b []byte) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(b))), b...)
 }
 
-// rawRow is a row as the stores have it.
+// rawRow is a changed row in its stored encoding.
 type rawRow struct {
 	table         *schema.Table
 	key           []byte
-	before, after []byte // nil: there is none
+	before, after []byte // nil for an insert or a delete, respectively
 }
 
 func (s *tableSet) appendRow(dst []byte, r *rawRow) []byte {
@@ -95,7 +96,7 @@ func (s *tableSet) appendRow(dst []byte, r *rawRow) []byte {
 	return dst
 }
 
-// encode returns the value of a segment.
+// encode returns the stored form of the segment.
 func (s *segment) encode() ([]byte, error) {
 	var b []byte
 	b = binary.AppendUvarint(b, uint64(s.File))
@@ -121,13 +122,13 @@ func (s *segment) encode() ([]byte, error) {
 	return append([]byte{segmentFormat}, s2.Encode(nil, b)...), nil
 }
 
-// input takes numbers and bytes from the front of a text. What is missing is noted.
-type input struct {
+// byteReader consumes numbers and byte strings from a buffer. It sets bad if the buffer is truncated or malformed.
+type byteReader struct {
 	b   []byte
 	bad bool
 }
 
-func (in *input) uvarint() uint64 {
+func (in *byteReader) uvarint() uint64 {
 	v, n := binary.Uvarint(in.b)
 	if n <= 0 {
 		in.bad, in.b = true, nil
@@ -137,7 +138,7 @@ func (in *input) uvarint() uint64 {
 	return v
 }
 
-func (in *input) bytes() []byte {
+func (in *byteReader) bytes() []byte {
 	n := in.uvarint()
 	if n > uint64(len(in.b)) {
 		in.bad, in.b = true, nil
@@ -148,7 +149,7 @@ func (in *input) bytes() []byte {
 	return b
 }
 
-func (in *input) byte() byte {
+func (in *byteReader) byte() byte {
 	if len(in.b) == 0 {
 		in.bad = true
 		return 0
@@ -158,16 +159,16 @@ func (in *input) byte() byte {
 	return b
 }
 
-// decodeSegment reads a segment. define makes the tables of their records.
+// decodeSegment decodes a segment. define converts a table's JSON record to its definition.
 func decodeSegment(val []byte, define func(record []byte) (*schema.Table, error)) (*segment, error) {
 	if len(val) == 0 || val[0] != segmentFormat {
-		return nil, fmt.Errorf("%w: its format is not known", errSegment)
+		return nil, fmt.Errorf("%w: unknown format", errSegment)
 	}
 	raw, err := s2.Decode(nil, val[1:])
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errSegment, err)
 	}
-	in := &input{b: raw}
+	in := &byteReader{b: raw}
 	s := &segment{Position: Position{File: uint32(in.uvarint()), Offset: in.uvarint()}, more: in.uvarint()}
 	for n := in.uvarint(); n > 0 && !in.bad; n-- {
 		t, err := define(in.bytes())
@@ -187,9 +188,9 @@ func decodeSegment(val []byte, define func(record []byte) (*schema.Table, error)
 	return s, nil
 }
 
-// eachRow yields the rows in contents. They alias it.
+// eachRow yields the rows encoded in contents. They alias contents.
 func (s *segment) eachRow(contents []byte, yield func(*rawRow) error) error {
-	in := &input{b: contents}
+	in := &byteReader{b: contents}
 	for len(in.b) > 0 {
 		head := in.uvarint()
 		r := rawRow{key: in.bytes()}

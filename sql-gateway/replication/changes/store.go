@@ -16,61 +16,65 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Options of a Store.
+// Options configures a Store.
 type Options struct {
-	// ID tells this gateway from others.
+	// ID identifies this gateway.
 	ID     string
 	Client *kvclient.Client
-	// Schema is the schema as it was at a timestamp.
+	// Schema returns the schema as of a timestamp.
 	Schema func(ctx context.Context, ts uint64) (*schema.Snapshot, error)
-	// Virtual gives what fills the virtual columns of a table that has some.
+	// Virtual returns the Compute for a table with virtual columns.
 	Virtual func(t *schema.Table) (Compute, error)
 	Sizer   Sizer
-	// Barrier keeps garbage collection from what was committed above a timestamp.
+	// Barrier sets a GC barrier, which keeps the versions committed after ts.
 	Barrier func(ctx context.Context, ts uint64) error
-	// Settings are asked for again and again.
+	// Settings returns the current settings. It is called repeatedly, so they may change.
 	Settings func() Settings
-	// Memory and Spill are for transactions that are being sorted; nil: they have to fit in memory.
+	// Memory and Spill are used to sort changed rows. If they are nil, the rows must fit in memory.
 	Memory *executor.Memory
 	Spill  *spill.Dir
-	Logger *slog.Logger // nil: discard
+	Logger *slog.Logger // nil discards messages
 }
 
-// Settings say how much of the log is kept.
+// Settings controls the rotation and retention of the log.
 type Settings struct {
-	// FileBytes is when a file is full. A transaction is in one file.
+	// FileBytes is the size at which a file is rotated. A transaction never spans files.
 	FileBytes uint64
-	// Expire is for how long files are kept at least after their last transaction, and BytesMax how much of the log is kept at most; 0: all.
+	// Expire is how long a file is retained after its last transaction. BytesMax bounds the total size of the log. 0 disables
+	// either limit.
 	Expire   time.Duration
 	BytesMax uint64
 }
 
-// Store is the log in the cluster. Its Run writes it.
+// Store implements Log on the cluster's key-value store. Every gateway can read the log, and one of those that call Run writes it.
+//
+// A Store is safe for concurrent use. mu guards the fields below it. known is not modified once it is published, and never moves
+// backwards while the UUID stays the same.
 type Store struct {
 	Options
 
 	mu      sync.Mutex
 	uuid    [16]byte
-	known   *checkpoint // the latest that was read or written here
+	known   *checkpoint // the latest checkpoint that this gateway has read or written
 	knownAt time.Time
-	news    chan struct{} // closed when known changes
+	updated chan struct{} // closed and replaced when known changes
 	defined map[string]*schema.Table
 }
 
 var _ Log = (*Store)(nil)
 
-// Open returns the log of a cluster. The error is ErrOff if there is none.
+// Open returns the Store of a cluster. It does no I/O. If the cluster has no log, reads fail with ErrOff.
 func Open(o Options) *Store {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &Store{Options: o, news: make(chan struct{}), defined: make(map[string]*schema.Table)}
+	return &Store{Options: o, updated: make(chan struct{}), defined: make(map[string]*schema.Table)}
 }
 
-// definedMax bounds the definitions that are kept.
+// definedMax bounds the number of cached table definitions.
 const definedMax = 4096
 
-// define makes a table of its record. The same record gives the same table.
+// define decodes a table's JSON record. Equal records return the same pointer while it is cached.
 func (s *Store) define(record []byte) (*schema.Table, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -81,10 +85,10 @@ func (s *Store) define(record []byte) (*schema.Table, error) {
 	if err := json.Unmarshal(record, &r); err != nil {
 		return nil, err
 	}
-	alone := schema.NewSnapshot() // which readies the table for use
-	alone.PutDatabase(&schema.Database{ID: r.DBID, Name: r.DB})
-	alone.PutTable(r.Table)
-	alone.Publish()
+	snap := schema.NewSnapshot() // publishing a snapshot initializes the table
+	snap.PutDatabase(&schema.Database{ID: r.DBID, Name: r.DB})
+	snap.PutTable(r.Table)
+	snap.Publish()
 	if len(s.defined) >= definedMax {
 		clear(s.defined)
 	}
@@ -92,8 +96,8 @@ func (s *Store) define(record []byte) (*schema.Table, error) {
 	return r.Table, nil
 }
 
-// learn takes in a checkpoint.
-func (s *Store) learn(c *checkpoint) {
+// observe caches c and wakes waiting readers, unless the cached checkpoint is at least as new.
+func (s *Store) observe(c *checkpoint) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.knownAt = time.Now()
@@ -102,20 +106,21 @@ func (s *Store) learn(c *checkpoint) {
 	}
 	s.known = c
 	copy(s.uuid[:], c.UUID)
-	close(s.news)
-	s.news = make(chan struct{})
+	close(s.updated)
+	s.updated = make(chan struct{})
 }
 
-// pollEvery is how often readers that wait look at the checkpoint, where another gateway writes.
+// pollEvery is how often waiting readers poll the checkpoint, which is needed if another gateway is the writer.
 const pollEvery = 50 * time.Millisecond
 
-// latest reads the checkpoint, unless it was read a moment ago.
+// latest returns the checkpoint, and a channel that is closed when a newer one is observed. It uses the cached checkpoint if that
+// was refreshed less than age ago.
 func (s *Store) latest(ctx context.Context, age time.Duration) (*checkpoint, <-chan struct{}, error) {
 	s.mu.Lock()
-	c, news, fresh := s.known, s.news, time.Since(s.knownAt) < age
+	c, updated, fresh := s.known, s.updated, time.Since(s.knownAt) < age
 	s.mu.Unlock()
 	if c != nil && fresh {
-		return c, news, nil
+		return c, updated, nil
 	}
 	ts, err := s.Client.TS(ctx)
 	if err != nil {
@@ -127,23 +132,23 @@ func (s *Store) latest(ctx context.Context, age time.Duration) (*checkpoint, <-c
 	if c == nil {
 		return nil, nil, ErrOff
 	}
-	s.learn(c)
+	s.observe(c)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.known, s.news, nil
+	return s.known, s.updated, nil
 }
 
 // await returns the first checkpoint that satisfies ready.
 func (s *Store) await(ctx context.Context, ready func(*checkpoint) bool) (*checkpoint, error) {
 	for {
-		c, news, err := s.latest(ctx, pollEvery)
+		c, updated, err := s.latest(ctx, pollEvery)
 		if err != nil || ready(c) {
 			return c, err
 		}
 		select {
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
-		case <-news:
+		case <-updated:
 		case <-time.After(pollEvery):
 		}
 	}
@@ -156,10 +161,10 @@ func (s *Store) UUID() [16]byte {
 	return s.uuid
 }
 
-// stateWait bounds how long State waits for what was committed before.
+// stateWait bounds how long State waits for earlier commits to reach the log.
 const stateWait = 10 * time.Second
 
-// errBehind is the cause of its end.
+// errBehind is the error of State after stateWait.
 var errBehind = errors.New("the binary log is behind: no gateway with --log-bin writes it, or it cannot keep up")
 
 // State implements Log.
@@ -186,7 +191,8 @@ func (s *Store) Files(ctx context.Context) ([]File, error) {
 	return s.filesAt(ctx, c)
 }
 
-// filesAt lists the files of the log as a checkpoint knows it. The records of files have their final sizes; the last one is still growing.
+// filesAt lists the files of the log as of a checkpoint. The stored records of closed files have their final sizes. The size of the
+// current file comes from the checkpoint.
 func (s *Store) filesAt(ctx context.Context, c *checkpoint) (files []File, err error) {
 	ts, err := s.Client.TS(ctx)
 	if err != nil {
@@ -201,7 +207,7 @@ func (s *Store) filesAt(ctx context.Context, c *checkpoint) (files []File, err e
 		}
 		var f File
 		if err := json.Unmarshal(val, &f); err != nil {
-			return nil, fmt.Errorf("file of the binary log: %w", err)
+			return nil, fmt.Errorf("decode binary log file record: %w", err)
 		}
 		if f.Number == c.File {
 			f.Size = c.Offset
@@ -214,7 +220,7 @@ func (s *Store) filesAt(ctx context.Context, c *checkpoint) (files []File, err e
 
 // Rotate implements Log.
 func (s *Store) Rotate(ctx context.Context) error {
-	next, err := changeCheckpoint(ctx, s.Client, func(txn *kvclient.Txn, c *checkpoint) (*checkpoint, error) {
+	next, err := updateCheckpoint(ctx, s.Client, func(txn *kvclient.Txn, c *checkpoint) (*checkpoint, error) {
 		if c == nil {
 			return nil, ErrOff
 		}
@@ -222,12 +228,12 @@ func (s *Store) Rotate(ctx context.Context) error {
 		return &next, s.rotate(ctx, txn, &next)
 	})
 	if err == nil {
-		s.learn(next)
+		s.observe(next)
 	}
 	return err
 }
 
-// rotate begins a new file.
+// rotate closes the current file and starts a new one in txn. It updates the position in c.
 func (s *Store) rotate(ctx context.Context, txn *kvclient.Txn, c *checkpoint) error {
 	key := fileKey(c.File)
 	val, err := txn.Get(ctx, key)
@@ -266,25 +272,25 @@ func (s *Store) Purge(ctx context.Context, before uint32) error {
 	if err != nil {
 		return err
 	}
-	var gone []File
+	var purged []File
 	oldest := c.Oldest
 	for _, f := range files {
 		if f.Number >= min(before, c.File) {
 			oldest = f.First
 			break
 		}
-		gone = append(gone, f)
+		purged = append(purged, f)
 	}
-	if len(gone) == 0 {
+	if len(purged) == 0 {
 		return nil
 	}
-	next, err := changeCheckpoint(ctx, s.Client, func(txn *kvclient.Txn, c *checkpoint) (*checkpoint, error) {
+	next, err := updateCheckpoint(ctx, s.Client, func(txn *kvclient.Txn, c *checkpoint) (*checkpoint, error) {
 		if c == nil {
 			return nil, ErrOff
 		}
 		next := *c
 		next.Oldest = max(c.Oldest, oldest)
-		for _, f := range gone {
+		for _, f := range purged {
 			if err := txn.Delete(fileKey(f.Number)); err != nil {
 				return nil, err
 			}
@@ -294,6 +300,6 @@ func (s *Store) Purge(ctx context.Context, before uint32) error {
 	if err != nil {
 		return err
 	}
-	s.learn(next)
+	s.observe(next)
 	return s.Client.DeleteRange(ctx, kvclient.KeyRange{Start: prefixRange(segmentPrefix).Start, End: segmentKey(oldest, 0)})
 }

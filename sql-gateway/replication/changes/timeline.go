@@ -15,29 +15,31 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// SchemaChange goes with a change of the schema that replicas have to make, too.
+// SchemaChange describes a schema change that replicas must also apply.
 type SchemaChange struct {
 	Statement *Statement `json:"statement,omitempty"`
-	// Filled is the id of a table that has got its rows out of sight; 0: none has.
+	// Filled is the id of a table whose rows were written before the change made them visible, or 0. Those rows are logged as
+	// inserts.
 	Filled int64 `json:"filled,omitempty"`
-	// Restart: no statement has the same effect at a replica. The log begins anew, so that readers need a new copy.
+	// Restart is set if no statement can reproduce the change on a replica. The log is then reset, and consumers need a new copy of
+	// the data.
 	Restart bool `json:"restart,omitempty"`
 }
 
 type changeKey struct{}
 
-// WithChange has the next change of the schema under ctx go to the log. Without, a change is nobody's business.
+// WithChange returns a context under which the next schema change is logged as c. Schema changes without one are not logged.
 func WithChange(ctx context.Context, c *SchemaChange) context.Context {
 	return context.WithValue(ctx, changeKey{}, c)
 }
 
-// ChangeOf is what WithChange was given last, nil for nothing.
+// ChangeOf returns the change that WithChange attached to ctx, or nil.
 func ChangeOf(ctx context.Context) *SchemaChange {
 	c, _ := ctx.Value(changeKey{}).(*SchemaChange)
 	return c
 }
 
-// Note writes a change to the transaction that changes the schema, if the cluster has a log.
+// Note records c in the transaction that changes the schema. It does nothing if c is nil or the cluster has no log.
 func Note(ctx context.Context, txn interface {
 	Get(ctx context.Context, key []byte) ([]byte, error)
 	Set(key, val []byte) error
@@ -56,22 +58,22 @@ func Note(ctx context.Context, txn interface {
 	return txn.Set(schemaChangeKey, val)
 }
 
-// schemaVersionKey changes with each change of the schema; package catalog writes it.
+// schemaVersionKey is written by package catalog on every schema change.
 var schemaVersionKey = []byte("m_v")
 
-// timeline is the schema in a time of the log: as it was at first, and its changes in order.
+// timeline is the history of the schema during a window: the initial schema, and its changes in commit order.
 type timeline struct {
 	first *schema.Snapshot
 	steps []schemaStep
 }
 
 type schemaStep struct {
-	place
+	txnOrder
 	schema *schema.Snapshot
-	change *SchemaChange // nil: nothing for replicas
+	change *SchemaChange // nil if the change is not logged
 }
 
-// at is the schema that a transaction has seen.
+// at returns the schema of a transaction that committed at commitTS.
 func (t *timeline) at(commitTS uint64) *schema.Snapshot {
 	n := sort.Search(len(t.steps), func(i int) bool { return t.steps[i].Commit >= commitTS })
 	if n == 0 {
@@ -87,25 +89,26 @@ func (t *timeline) last() *schema.Snapshot {
 	return t.first
 }
 
-// readTimeline reads the changes of the schema between two timestamps.
+// readTimeline reads the schema changes in (from, to].
 func (w *writer) readTimeline(ctx context.Context, from, to uint64) (*timeline, error) {
 	t := &timeline{first: w.schema}
 	single := func(key []byte) kvclient.KeyRange {
 		return kvclient.KeyRange{Start: key, End: append(slices.Clone(key), 0)}
 	}
-	found := make(map[place]*schemaStep)
-	err := w.Client.Changes(ctx, []kvclient.KeyRange{single(schemaVersionKey), single(schemaChangeKey)}, from, to, func(rows []*cdcpb.Event_Row) error {
+	found := make(map[txnOrder]*schemaStep)
+	ranges := []kvclient.KeyRange{single(schemaVersionKey), single(schemaChangeKey)}
+	err := w.Client.Changes(ctx, ranges, from, to, func(rows []*cdcpb.Event_Row) error {
 		for _, r := range rows {
-			at := place{Commit: r.CommitTs, Start: r.StartTs}
+			at := txnOrder{Commit: r.CommitTs, Start: r.StartTs}
 			if found[at] == nil {
-				found[at] = &schemaStep{place: at}
+				found[at] = &schemaStep{txnOrder: at}
 			}
 			if string(r.Key) != string(schemaChangeKey) || r.Value == nil {
 				continue
 			}
 			found[at].change = new(SchemaChange)
 			if err := json.Unmarshal(r.Value, found[at].change); err != nil {
-				return fmt.Errorf("change of the schema at %d: %w", r.CommitTs, err)
+				return fmt.Errorf("decode schema change at %d: %w", r.CommitTs, err)
 			}
 		}
 		return nil
@@ -128,7 +131,7 @@ func (w *writer) readTimeline(ctx context.Context, from, to uint64) (*timeline, 
 	return t, nil
 }
 
-// tableOf finds the table of a record key, nil for one that is in no schema: its rows are nobody's yet, or of a session alone.
+// tableOf returns the table of a record key. It returns nil for a temporary table, and for a table id that is not published in s.
 func tableOf(s *schema.Snapshot, key []byte) (*schema.Table, error) {
 	k, err := tablekey.Decode(key)
 	if err != nil || schema.IsTemporary(k.TableID) {

@@ -8,8 +8,8 @@ import (
 	"iter"
 )
 
-// stored is a transaction in a segment.
-type stored struct {
+// storedTxn is a transaction in a segment, with what is needed to decode its rows.
+type storedTxn struct {
 	log *Store
 	dec *decoder
 	seg *segment
@@ -17,9 +17,12 @@ type stored struct {
 	seq uint64
 }
 
-// transaction makes of it what readers get.
-func (s *stored) transaction(start Position) (*Transaction, error) {
-	t := &Transaction{Seq: s.seq, CommitTS: s.txn.commitTS, Start: start, End: Position{File: start.File, Offset: start.Offset + s.txn.size}}
+// transaction returns the Transaction that readers see.
+func (s *storedTxn) transaction(start Position) (*Transaction, error) {
+	t := &Transaction{
+		Seq: s.seq, CommitTS: s.txn.commitTS,
+		Start: start, End: Position{File: start.File, Offset: start.Offset + s.txn.size},
+	}
 	if s.txn.kind == kindStatement {
 		t.Statement = new(Statement)
 		if err := json.Unmarshal(s.txn.contents, t.Statement); err != nil {
@@ -30,7 +33,7 @@ func (s *stored) transaction(start Position) (*Transaction, error) {
 	}
 	t.Rows = func(ctx context.Context) iter.Seq2[*Row, error] {
 		return func(yield func(*Row, error) bool) {
-			if err := s.eachRow(ctx, yield); err != nil && !errors.Is(err, errEnough) {
+			if err := s.eachRow(ctx, yield); err != nil && !errors.Is(err, errStopIteration) {
 				yield(nil, err)
 			}
 		}
@@ -38,17 +41,17 @@ func (s *stored) transaction(start Position) (*Transaction, error) {
 	return t, nil
 }
 
-// errEnough ends a loop over rows whose caller wants no more.
-var errEnough = errors.New("enough rows")
+// errStopIteration ends the iteration over rows when the caller breaks out of its loop.
+var errStopIteration = errors.New("iteration stopped")
 
-func (s *stored) eachRow(ctx context.Context, yield func(*Row, error) bool) error {
+func (s *storedTxn) eachRow(ctx context.Context, yield func(*Row, error) bool) error {
 	out := new(Row)
 	each := func(r *rawRow) error {
 		if err := s.dec.decode(r, out); err != nil {
 			return fmt.Errorf("transaction %d of the binary log, table %s.%s: %w", s.seq, r.table.DB, r.table.Name, err)
 		}
 		if !yield(out, nil) {
-			return errEnough
+			return errStopIteration
 		}
 		return nil
 	}
@@ -59,7 +62,7 @@ func (s *stored) eachRow(ctx context.Context, yield func(*Row, error) bool) erro
 		return nil
 	}
 	for chunk := 1; chunk <= int(s.seg.more); chunk++ {
-		seg, err := s.log.segment(ctx, s.seq, chunk)
+		seg, err := s.log.readSegment(ctx, s.seq, chunk)
 		if err != nil {
 			return err
 		}

@@ -15,23 +15,23 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// window has what was committed between two timestamps: rows sorted by their place in the log, and the changes of the schema.
+// window holds the changes committed between two timestamps: the rows, sorted in log order, and the schema changes.
 type window struct {
 	w      *writer
 	schema *timeline
 	sorter *pairsort.Sorter
-	after  place // what is in the log already
+	after  txnOrder // the transactions up to this one are already in the log
 }
 
-// The rows of a transaction are in the order of their phases, see the package's comment.
+// The rows of a transaction are sorted by these phases. See "Order" in the package comment.
 const (
 	phaseDelete = iota
 	phaseUpdate
 	phaseInsert
 )
 
-// openWindow reads everything in (from, to]. Close it.
-func (w *writer) openWindow(ctx context.Context, from, to uint64, after place) (*window, error) {
+// openWindow reads all changes in (from, to]. The caller must close the window.
+func (w *writer) openWindow(ctx context.Context, from, to uint64, after txnOrder) (*window, error) {
 	s, err := w.readTimeline(ctx, from, to)
 	if err != nil {
 		return nil, err
@@ -53,9 +53,9 @@ func (w *writer) openWindow(ctx context.Context, from, to uint64, after place) (
 
 func (win *window) close() error { return win.sorter.Close() }
 
-// add takes in a changed row.
+// add adds a changed row to the window. It splits an update of a unique key into a delete and an insert.
 func (win *window) add(r *cdcpb.Event_Row) error {
-	at := place{Commit: r.CommitTs, Start: r.StartTs}
+	at := txnOrder{Commit: r.CommitTs, Start: r.StartTs}
 	if !win.after.before(at) {
 		return nil
 	}
@@ -71,7 +71,7 @@ func (win *window) add(r *cdcpb.Event_Row) error {
 	}
 	switch {
 	case row.before == nil && row.after == nil, bytes.Equal(row.before, row.after) && row.before != nil && row.after != nil:
-		return nil // deleted in the transaction that has inserted it, or rewritten as it was
+		return nil // inserted and deleted by the same transaction, or rewritten unchanged
 	case row.before == nil:
 		return win.put(at, phaseInsert, false, &row)
 	case row.after == nil:
@@ -81,12 +81,12 @@ func (win *window) add(r *cdcpb.Event_Row) error {
 	if err != nil || !moves {
 		return errors.Join(err, win.put(at, phaseUpdate, false, &row))
 	}
-	gone, come := row, row
-	gone.after, come.before = nil, nil
-	return errors.Join(win.put(at, phaseDelete, true, &gone), win.put(at, phaseInsert, true, &come))
+	deleted, inserted := row, row
+	deleted.after, inserted.before = nil, nil
+	return errors.Join(win.put(at, phaseDelete, true, &deleted), win.put(at, phaseInsert, true, &inserted))
 }
 
-// changesUniqueKey reports whether an update changes the entry of the row in a unique index.
+// changesUniqueKey reports whether an update changes the row's entry in a unique secondary index.
 func (w *writer) changesUniqueKey(r *rawRow) (bool, error) {
 	var row *Row
 	for _, ix := range r.table.Indexes {
@@ -118,8 +118,8 @@ func sameValue(a, b datum.Datum, c *schema.Column) (bool, error) {
 	return bytes.Equal(x, y), err
 }
 
-// put sorts a row in. half: it is one of the two halves of an update.
-func (win *window) put(at place, phase byte, half bool, r *rawRow) error {
+// put adds a row to the sorter. half marks the delete and the insert of a split update.
+func (win *window) put(at txnOrder, phase byte, half bool, r *rawRow) error {
 	key := make([]byte, 0, 17+len(r.key))
 	key = binary.BigEndian.AppendUint64(key, at.Commit)
 	key = binary.BigEndian.AppendUint64(key, at.Start)
@@ -139,11 +139,11 @@ func (win *window) put(at place, phase byte, half bool, r *rawRow) error {
 	return win.sorter.Add(key, append(val, r.after...), false)
 }
 
-// sortedRows gives the rows of a window, transaction by transaction.
+// sortedRows iterates over the rows of a window, one transaction at a time.
 type sortedRows struct {
 	win  *window
 	it   *pairsort.Iterator
-	at   place // of the row at hand
+	at   txnOrder // the transaction of the current row
 	row  rawRow
 	half bool
 	ok   bool
@@ -158,14 +158,14 @@ func (win *window) rows() (*sortedRows, error) {
 	return s, s.next()
 }
 
-// next goes on to the next row, whose slices are its own.
+// next advances to the next row, and copies its key and values.
 func (s *sortedRows) next() error {
 	key, val, ok, err := s.it.Next()
 	if s.ok = ok; err != nil || !ok {
 		return err
 	}
-	s.at = place{Commit: binary.BigEndian.Uint64(key), Start: binary.BigEndian.Uint64(key[8:])}
-	in := &input{b: bytes.Clone(val)}
+	s.at = txnOrder{Commit: binary.BigEndian.Uint64(key), Start: binary.BigEndian.Uint64(key[8:])}
+	in := &byteReader{b: bytes.Clone(val)}
 	head := in.byte()
 	before := in.bytes()
 	s.half = head&4 != 0
@@ -180,7 +180,8 @@ func (s *sortedRows) next() error {
 	return err
 }
 
-// transaction yields the rows of the transaction at hand, and goes on to the next one. An update that is in two halves, and is all that the transaction did, is one again.
+// transaction yields the rows of the current transaction, and advances to the next one. If a split update is the transaction's only
+// change, its halves are merged again.
 func (s *sortedRows) transaction(yield func(*rawRow) error) error {
 	at := s.at
 	first, half := s.row, s.half
@@ -213,7 +214,7 @@ func (s *sortedRows) transaction(yield func(*rawRow) error) error {
 	return nil
 }
 
-// filledRows yields the rows that a table has got out of sight, as of the change that shows them.
+// filledRows yields all rows of t as inserts, as of ts, the timestamp of the schema change that published them.
 func (w *writer) filledRows(ctx context.Context, t *schema.Table, ts uint64, yield func(*rawRow) error) error {
 	for _, id := range t.PhysicalIDs() {
 		it := w.Client.Snapshot(ts).Scan(ctx, kvclient.TableRange(id), false)

@@ -13,74 +13,75 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Of the gateways that run a Store one writes the log: it holds the lease in the checkpoint. Every tick it reads what was committed since, puts it in order, and appends
-// it. Nothing depends on its memory: another one goes on from the checkpoint with the same transactions in the same order.
+// Among the gateways that run a Store, the one that holds the lease in the checkpoint writes the log. On every tick it reads the
+// changes committed since the last one (a window), sorts them and appends them. It has no state that must survive: another gateway
+// continues from the checkpoint, and gets the same transactions in the same order.
 const (
 	tick = 200 * time.Millisecond
-	// readShare is the part of the time that reading changes takes at most, up to a pause of tickMax: it costs stores what has changed, and a look at all that is
-	// in their memory.
+	// readShare is the largest fraction of time spent reading changes, as long as the interval stays within tickMax. Each read
+	// costs the stores a scan of all their in-memory data, in addition to the changes themselves.
 	readShare = 0.1
 	tickMax   = time.Second
-	// lag is how long ago the last transactions of a window were committed at least. Hardly any of them has locks by then.
+	// lag is how far the end of a window trails the current time. Hardly any transaction of that age still holds locks.
 	lag = 100 * time.Millisecond
-	// idleWrite is how often the checkpoint is written when nothing happens.
+	// idleWrite is the interval between checkpoint writes when there are no changes.
 	idleWrite = time.Second
-	// leaseTime is how long a writer is waited for that is not heard of.
+	// leaseTime is the duration of the writer's lease.
 	leaseTime = 5 * time.Second
-	// barrierEvery is how often garbage collection is told.
+	// barrierEvery is the interval between updates of the GC barrier.
 	barrierEvery = 10 * time.Second
-	// cleanEvery is how often old files are looked for.
-	cleanEvery = 10 * time.Second
-	// windowMax bounds the time whose changes are read at once by a writer that is behind.
+	// purgeEvery is the interval between checks for files to purge.
+	purgeEvery = 10 * time.Second
+	// windowMax bounds the duration of one window while the writer catches up.
 	windowMax = 10 * time.Second
 )
 
-// writer is what the gateway that holds the lease knows.
+// writer is the state of the gateway that holds the lease. It is owned by the goroutine of Run.
 type writer struct {
 	*Store
-	cp      *checkpoint
-	schema  *schema.Snapshot // at cp.TS
-	dec     *decoder
-	written time.Time // when the checkpoint was written last
-	barrier time.Time
-	cleaned time.Time
-	reading time.Duration // that of the last window
+	cp        *checkpoint
+	schema    *schema.Snapshot // as of cp.TS
+	dec       *decoder
+	writtenAt time.Time // when the checkpoint was last written
+	barrierAt time.Time
+	purgedAt  time.Time
+	readTime  time.Duration // how long the last window took to read
 }
 
-// pause is how long after a window the next one is read.
-func (w *writer) pause() time.Duration {
-	return min(max(tick, time.Duration(float64(w.reading)/readShare)), tickMax)
+// interval returns the time from the start of one window's read to the next.
+func (w *writer) interval() time.Duration {
+	return min(max(tick, time.Duration(float64(w.readTime)/readShare)), tickMax)
 }
 
-// errFlashback says that the log cannot go on with the schema that there is now.
-var errFlashback = errors.New("FLASHBACK CLUSTER has taken back changes of the schema")
+// errFlashback means that the log cannot continue, because the schema has been reverted.
+var errFlashback = errors.New("FLASHBACK CLUSTER has reverted schema changes")
 
-// errMoved says that the end of the log is not where the writer has left it.
+// errMoved means that the end of the log has moved since the writer's last write, because of a rotation or a reset.
 var errMoved = errors.New("the binary log has been rotated")
 
-// Start begins a log in a cluster that has none, and learns of the one that there is.
+// Start creates the log if the cluster has none, and loads the checkpoint.
 func (s *Store) Start(ctx context.Context) error {
-	c, err := changeCheckpoint(ctx, s.Client, func(txn *kvclient.Txn, c *checkpoint) (*checkpoint, error) {
+	c, err := updateCheckpoint(ctx, s.Client, func(txn *kvclient.Txn, c *checkpoint) (*checkpoint, error) {
 		if c != nil {
 			return nil, nil
 		}
-		return s.begin(ctx, txn, 0)
+		return s.create(ctx, txn, 0)
 	})
 	if err != nil {
-		return fmt.Errorf("begin the binary log: %w", err)
+		return fmt.Errorf("start the binary log: %w", err)
 	}
-	s.learn(c)
+	s.observe(c)
 	return nil
 }
 
-// Run writes the log whenever no other gateway does, until ctx ends.
+// Run campaigns for the lease, and writes the log while it holds it. It returns when ctx is done.
 func (s *Store) Run(ctx context.Context) {
 	var w *writer
 	for failed := false; ctx.Err() == nil; {
 		begin, wait := time.Now(), time.Duration(0)
 		var err error
 		if w == nil {
-			w, err = s.lead(ctx)
+			w, err = s.campaign(ctx)
 		}
 		if err == nil {
 			err = w.advance(ctx)
@@ -91,7 +92,7 @@ func (s *Store) Run(ctx context.Context) {
 		case errors.Is(err, errMoved):
 			w, wait = nil, 0
 		case err == nil:
-			wait = w.pause()
+			wait = w.interval()
 		case ctx.Err() == nil:
 			if !failed {
 				s.Logger.Warn("cannot write the binary log; retrying", "err", err)
@@ -115,13 +116,13 @@ func (s *Store) election() *coordination.Election[checkpoint] {
 		ID: s.ID, TTL: leaseTime, Prepare: setUrgent,
 		Lease: func(c *checkpoint) (*string, *uint64) { return &c.Writer, &c.Expires },
 		Modify: func(ctx context.Context, change coordination.Change[checkpoint]) (*checkpoint, error) {
-			return changeCheckpoint(ctx, s.Client, change)
+			return updateCheckpoint(ctx, s.Client, change)
 		},
 	}
 }
 
-// lead takes the lease if it can be had.
-func (s *Store) lead(ctx context.Context) (*writer, error) {
+// campaign tries to acquire the lease, and returns a writer that continues from the checkpoint.
+func (s *Store) campaign(ctx context.Context) (*writer, error) {
 	now, err := s.Client.TS(ctx)
 	if err != nil {
 		return nil, err
@@ -133,15 +134,15 @@ func (s *Store) lead(ctx context.Context) (*writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &writer{Store: s, cp: c, dec: newDecoder(s.Virtual), written: time.Now()}
-	s.learn(c)
-	held := w.hold(ctx) // refused for a time that garbage collection has passed
+	w := &writer{Store: s, cp: c, dec: newDecoder(s.Virtual), writtenAt: time.Now()}
+	s.observe(c)
+	barrierErr := w.updateBarrier(ctx) // fails if GC has already passed the checkpoint
 	w.schema, err = s.Schema(ctx, c.TS)
 	var old *kvclient.GCTooEarlyError
 	if errors.As(err, &old) {
-		return nil, s.restart(ctx, err)
+		return nil, s.reset(ctx, err)
 	}
-	if err := errors.Join(held, err); err != nil {
+	if err := errors.Join(barrierErr, err); err != nil {
 		return nil, err
 	}
 	if before != s.ID {
@@ -150,9 +151,10 @@ func (s *Store) lead(ctx context.Context) (*writer, error) {
 	return w, nil
 }
 
-// begin makes a log that has what is committed from now on. Where there are tables already its first transaction is one that nobody can read: replicas that know nothing of
-// the cluster cannot begin here, as after a purge.
-func (s *Store) begin(ctx context.Context, txn *kvclient.Txn, lastFile uint32) (*checkpoint, error) {
+// create creates a log of the transactions committed from now on. If the cluster already has tables, the log starts at sequence
+// number 2, as if the first transaction had been purged. That keeps a replica without a copy of the data from starting at the
+// beginning.
+func (s *Store) create(ctx context.Context, txn *kvclient.Txn, lastFile uint32) (*checkpoint, error) {
 	id, err := newUUID()
 	if err != nil {
 		return nil, err
@@ -170,10 +172,11 @@ func (s *Store) begin(ctx context.Context, txn *kvclient.Txn, lastFile uint32) (
 	return c, s.rotate(ctx, txn, c)
 }
 
-// restart begins a log anew that cannot be continued: its writers were away for so long that changes are missing, or the schema has gone back.
-func (s *Store) restart(ctx context.Context, cause error) error {
-	s.Logger.Error("the binary log begins anew: replicas need new copies", "err", cause)
-	next, err := changeCheckpoint(ctx, s.Client, func(txn *kvclient.Txn, c *checkpoint) (*checkpoint, error) {
+// reset replaces a log that cannot be continued with a new one. That happens if GC has removed changes while there was no writer,
+// or if the schema has been reverted. It returns errMoved on success.
+func (s *Store) reset(ctx context.Context, cause error) error {
+	s.Logger.Error("resetting the binary log: replicas need a new copy of the data", "err", cause)
+	next, err := updateCheckpoint(ctx, s.Client, func(txn *kvclient.Txn, c *checkpoint) (*checkpoint, error) {
 		files, err := s.filesAt(ctx, c)
 		if err != nil {
 			return nil, err
@@ -183,28 +186,28 @@ func (s *Store) restart(ctx context.Context, cause error) error {
 				return nil, err
 			}
 		}
-		return s.begin(ctx, txn, c.File)
+		return s.create(ctx, txn, c.File)
 	})
 	if err != nil {
 		return err
 	}
-	s.learn(next)
+	s.observe(next)
 	if err := s.Client.DeleteRange(ctx, prefixRange(segmentPrefix)); err != nil {
 		return err
 	}
 	return errMoved
 }
 
-// resign lets another gateway go on at once.
+// resign releases the lease, so that another gateway can take over at once.
 func (s *Store) resign(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	if err := s.election().Resign(ctx); err != nil {
-		s.Logger.Debug("lease of the binary log not released; it will expire", "err", err)
+		s.Logger.Debug("binary log lease not released; it will expire", "err", err)
 	}
 }
 
-// advance appends what was committed since the last time.
+// advance appends the transactions committed since the last call, window by window.
 func (w *writer) advance(ctx context.Context) error {
 	for {
 		now, err := w.Client.TS(ctx)
@@ -227,28 +230,28 @@ func (w *writer) advance(ctx context.Context) error {
 	}
 }
 
-// maintain does what is due now and then.
+// maintain updates the GC barrier and purges old files when these are due.
 func (w *writer) maintain(ctx context.Context) error {
-	if time.Since(w.barrier) > barrierEvery {
-		if err := w.hold(ctx); err != nil {
+	if time.Since(w.barrierAt) > barrierEvery {
+		if err := w.updateBarrier(ctx); err != nil {
 			return err
 		}
 	}
-	if time.Since(w.cleaned) > cleanEvery {
-		w.cleaned = time.Now()
-		return w.clean(ctx)
+	if time.Since(w.purgedAt) > purgeEvery {
+		w.purgedAt = time.Now()
+		return w.purgeOldFiles(ctx)
 	}
 	return nil
 }
 
-// hold keeps garbage collection away from what is not in the log yet.
-func (w *writer) hold(ctx context.Context) error {
-	w.barrier = time.Now()
+// updateBarrier moves the GC barrier to the checkpoint, which protects the changes that are not logged yet.
+func (w *writer) updateBarrier(ctx context.Context) error {
+	w.barrierAt = time.Now()
 	return w.Barrier(ctx, w.cp.TS)
 }
 
-// clean purges files that are too old, or too much.
-func (w *writer) clean(ctx context.Context) error {
+// purgeOldFiles purges the files that have expired or exceed the size limit. It keeps the current file.
+func (w *writer) purgeOldFiles(ctx context.Context) error {
 	files, err := w.filesAt(ctx, w.cp)
 	if err != nil {
 		return err
@@ -273,32 +276,32 @@ func (w *writer) clean(ctx context.Context) error {
 	return w.Purge(ctx, before)
 }
 
-// append adds all transactions up to a timestamp.
+// append appends all transactions that committed up to the timestamp to.
 func (w *writer) append(ctx context.Context, to uint64) (err error) {
-	// A window of large transactions can take longer than the lease. Without renewal, gateways on a busy machine would take the log
-	// from each other, and each would begin the window again.
-	stop := w.election().KeepAlive(ctx, func(err error) { w.Logger.Debug("lease of the binary log not renewed", "err", err) })
+	// A window of large transactions can take longer than the lease. Without renewal, gateways on a busy machine would take the
+	// lease from each other, and each would restart the window.
+	stop := w.election().KeepAlive(ctx, func(err error) { w.Logger.Debug("binary log lease not renewed", "err", err) })
 	defer stop()
 	begin := time.Now()
 	win, err := w.openWindow(ctx, w.cp.TS, to, w.cp.Last)
-	w.reading = time.Since(begin)
+	w.readTime = time.Since(begin)
 	if errors.Is(err, errFlashback) {
-		return w.restart(ctx, err)
+		return w.reset(ctx, err)
 	}
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, win.close()) }()
 	a := &appender{w: w, next: *w.cp}
-	if err := a.all(ctx, win); err != nil {
+	if err := a.addWindow(ctx, win); err != nil {
 		return err
 	}
-	a.next.TS, a.next.Last = to, place{}
-	if len(a.txns) == 0 && len(win.schema.steps) == 0 && time.Since(w.written) < idleWrite {
-		idle := *w.cp // the next one that is written will say so
+	a.next.TS, a.next.Last = to, txnOrder{}
+	if len(a.txns) == 0 && len(win.schema.steps) == 0 && time.Since(w.writtenAt) < idleWrite {
+		idle := *w.cp // advance in memory only; the next write persists it
 		idle.TS = to
 		w.cp = &idle
-		w.learn(w.cp)
+		w.observe(w.cp)
 		return nil
 	}
 	if err := a.flush(ctx); err != nil {
@@ -308,7 +311,7 @@ func (w *writer) append(ctx context.Context, to uint64) (err error) {
 	return nil
 }
 
-// commit writes a checkpoint with what belongs to it.
+// commit writes the checkpoint next, and whatever put writes, in one fenced transaction. It also renews the lease.
 func (w *writer) commit(ctx context.Context, next checkpoint, put func(*kvclient.Txn, *checkpoint) error) error {
 	election := w.election()
 	c, err := election.Update(ctx, func(txn *kvclient.Txn, now *checkpoint) (*checkpoint, error) {
@@ -322,25 +325,25 @@ func (w *writer) commit(ctx context.Context, next checkpoint, put func(*kvclient
 	if err != nil {
 		return err
 	}
-	w.cp, w.written = c, time.Now()
-	w.learn(c)
+	w.cp, w.writtenAt = c, time.Now()
+	w.observe(c)
 	return nil
 }
 
-// appender makes segments of transactions.
+// appender packs transactions into segments, and writes them.
 type appender struct {
 	w    *writer
-	next checkpoint // behind the transactions so far
+	next checkpoint // the checkpoint after the transactions added so far
 	segment
 	set   tableSet
 	bytes int
 }
 
-// segmentBytes is when a segment is full.
+// segmentBytes is the target size of a segment before compression.
 const segmentBytes = 512 << 10
 
-// all appends the transactions of a window in their order.
-func (a *appender) all(ctx context.Context, win *window) (err error) {
+// addWindow appends the transactions and schema changes of a window in log order.
+func (a *appender) addWindow(ctx context.Context, win *window) (err error) {
 	rows, err := win.rows()
 	if err != nil {
 		return err
@@ -348,7 +351,7 @@ func (a *appender) all(ctx context.Context, win *window) (err error) {
 	defer func() { err = errors.Join(err, rows.it.Close()) }()
 	steps := win.schema.steps
 	for rows.ok || len(steps) > 0 {
-		if len(steps) > 0 && (!rows.ok || !rows.at.before(steps[0].place)) {
+		if len(steps) > 0 && (!rows.ok || !rows.at.before(steps[0].txnOrder)) {
 			if err := a.addStep(ctx, &steps[0], win.after); err != nil {
 				return err
 			}
@@ -362,21 +365,21 @@ func (a *appender) all(ctx context.Context, win *window) (err error) {
 	return nil
 }
 
-// addStep appends a change of the schema, and the rows that came with it.
-func (a *appender) addStep(ctx context.Context, s *schemaStep, after place) error {
+// addStep appends a schema change, followed by the rows that it published.
+func (a *appender) addStep(ctx context.Context, s *schemaStep, after txnOrder) error {
 	if s.change == nil {
 		return nil
 	}
-	if s.change.Statement != nil && after.before(s.place) {
+	if s.change.Statement != nil && after.before(s.txnOrder) {
 		contents, err := json.Marshal(s.change.Statement)
 		if err != nil {
 			return err
 		}
-		if err := a.add(ctx, s.place, segmentTxn{kind: kindStatement, contents: contents}); err != nil {
+		if err := a.add(ctx, s.txnOrder, segmentTxn{kind: kindStatement, contents: contents}); err != nil {
 			return err
 		}
 	}
-	at := s.place
+	at := s.txnOrder
 	at.Rows = true
 	t := s.schema.ByID(s.change.Filled)
 	if t == nil || !after.before(at) {
@@ -385,8 +388,9 @@ func (a *appender) addStep(ctx context.Context, s *schemaStep, after place) erro
 	return a.addRows(ctx, at, func(yield func(*rawRow) error) error { return a.w.filledRows(ctx, t, s.Commit, yield) })
 }
 
-// addRows appends a transaction. What does not fit in a segment is written ahead, in chunks that nobody reads before the first one is there.
-func (a *appender) addRows(ctx context.Context, at place, each func(func(*rawRow) error) error) error {
+// addRows appends the transaction whose rows each yields. If they exceed one segment, the later chunks are written first. Readers
+// do not see those until chunk 0 is committed.
+func (a *appender) addRows(ctx context.Context, at txnOrder, each func(func(*rawRow) error) error) error {
 	var set tableSet
 	var first, contents []byte
 	chunks := 0
@@ -395,7 +399,7 @@ func (a *appender) addRows(ctx context.Context, at place, each func(func(*rawRow
 		if len(contents) < segmentBytes {
 			return nil
 		}
-		if chunks == 0 { // it gets a segment of its own
+		if chunks == 0 { // a large transaction starts its own segment
 			if err := a.flush(ctx); err != nil {
 				return err
 			}
@@ -426,8 +430,9 @@ func (a *appender) addRows(ctx context.Context, at place, each func(func(*rawRow
 	return a.flush(ctx)
 }
 
-// addSmall puts a transaction behind others, whose tables may have other numbers.
-func (a *appender) addSmall(ctx context.Context, at place, set tableSet, contents []byte) error {
+// addSmall appends a transaction that fits in one segment. If the current segment is not empty, it renumbers the transaction's
+// tables to match.
+func (a *appender) addSmall(ctx context.Context, at txnOrder, set tableSet, contents []byte) error {
 	if a.bytes > 0 && a.bytes+len(contents) > segmentBytes {
 		if err := a.flush(ctx); err != nil {
 			return err
@@ -449,25 +454,27 @@ func (a *appender) addSmall(ctx context.Context, at place, set tableSet, content
 	return a.add(ctx, at, segmentTxn{kind: kindRows, contents: moved})
 }
 
-// putChunk writes a further part of the transaction that will be next.
+// putChunk writes a later chunk of the transaction that will be appended next.
 func (a *appender) putChunk(ctx context.Context, chunk int, set tableSet, contents []byte) error {
 	seg := segment{tables: set.list, txns: []segmentTxn{{kind: kindRows, contents: contents}}}
 	val, err := seg.encode()
 	if err != nil {
 		return err
 	}
-	return a.w.commit(ctx, *a.w.cp, func(txn *kvclient.Txn, _ *checkpoint) error { return txn.Set(segmentKey(a.next.Next, chunk), val) })
+	return a.w.commit(ctx, *a.w.cp, func(txn *kvclient.Txn, _ *checkpoint) error {
+		return txn.Set(segmentKey(a.next.Next, chunk), val)
+	})
 }
 
-// add appends a transaction to the segment.
-func (a *appender) add(ctx context.Context, at place, t segmentTxn) error {
+// add appends a transaction to the current segment, and assigns its sequence number and positions.
+func (a *appender) add(ctx context.Context, at txnOrder, t segmentTxn) error {
 	t.commitTS, t.startTS = at.Commit, at.Start
 	if len(a.txns) == 0 {
 		a.Position = a.next.Position
 	}
 	a.tables = a.set.list
 	a.txns = append(a.txns, t)
-	s := &stored{log: a.w.Store, dec: a.w.dec, seg: &a.segment, txn: &a.txns[len(a.txns)-1], seq: a.next.Next}
+	s := &storedTxn{log: a.w.Store, dec: a.w.dec, seg: &a.segment, txn: &a.txns[len(a.txns)-1], seq: a.next.Next}
 	out, err := s.transaction(a.next.Position)
 	if err != nil {
 		return err
@@ -484,7 +491,7 @@ func (a *appender) add(ctx context.Context, at place, t segmentTxn) error {
 	return nil
 }
 
-// flush writes the segment, and the checkpoint behind it. A file that is full ends with it.
+// flush commits the current segment together with the checkpoint after it. It rotates the file if that is full.
 func (a *appender) flush(ctx context.Context) error {
 	full := a.next.Offset >= a.w.Settings().FileBytes && len(a.txns) > 0
 	var val []byte
@@ -510,7 +517,7 @@ func (a *appender) flush(ctx context.Context) error {
 		return err
 	}
 	if full {
-		a.w.cleaned = time.Time{}
+		a.w.purgedAt = time.Time{}
 	}
 	a.next = *a.w.cp
 	a.segment, a.set, a.bytes = segment{}, tableSet{}, 0

@@ -1,4 +1,4 @@
-// Package changestest has a log of changes in memory, for tests of what reads one.
+// Package changestest provides an in-memory change log for testing log consumers.
 package changestest
 
 import (
@@ -11,27 +11,30 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
-// Log implements changes.Log. Tests append to it.
+// Log is an in-memory changes.Log that tests append to. It is safe for concurrent use: mu guards the fields below it.
 type Log struct {
 	id    [16]byte
 	sizer changes.Sizer
 
-	mu    sync.Mutex
-	more  chan struct{} // closed at the next change
-	txns  []*changes.Transaction
-	first uint64 // sequence number of txns[0]
-	files []changes.File
-	upTo  uint64
+	mu         sync.Mutex
+	more       chan struct{} // closed and replaced by each Append
+	txns       []*changes.Transaction
+	first      uint64 // sequence number of txns[0]
+	files      []changes.File
+	resolvedTS uint64
 }
 
 var _ changes.Log = (*Log)(nil)
 
-// New makes an empty log.
+// New returns an empty log.
 func New(id [16]byte, sizer changes.Sizer) *Log {
-	return &Log{id: id, sizer: sizer, more: make(chan struct{}), first: 1, files: []changes.File{{Number: 1, First: 1, Size: sizer.Header()}}}
+	return &Log{
+		id: id, sizer: sizer, more: make(chan struct{}), first: 1,
+		files: []changes.File{{Number: 1, First: 1, Size: sizer.Header()}},
+	}
 }
 
-// Append gives a transaction its place. Its CommitTS must be set.
+// Append assigns a sequence number and positions to t, and appends it. t.CommitTS must be set.
 func (l *Log) Append(t changes.Transaction) (*changes.Transaction, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -47,21 +50,21 @@ func (l *Log) Append(t changes.Transaction) (*changes.Transaction, error) {
 	t.Start = changes.Position{File: f.Number, Offset: f.Size}
 	f.Size += size
 	t.End = changes.Position{File: f.Number, Offset: f.Size}
-	l.txns, l.upTo = append(l.txns, &t), max(l.upTo, t.CommitTS)
-	l.changed()
+	l.txns, l.resolvedTS = append(l.txns, &t), max(l.resolvedTS, t.CommitTS)
+	l.notifyReaders()
 	return &t, nil
 }
 
-// Resolve says that the log has all transactions up to a timestamp.
+// Resolve sets the resolved timestamp: the log has all transactions up to ts.
 func (l *Log) Resolve(ts uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.upTo = ts
+	l.resolvedTS = ts
 }
 
 func (l *Log) next() uint64 { return l.first + uint64(len(l.txns)) }
 
-func (l *Log) changed() {
+func (l *Log) notifyReaders() {
 	close(l.more)
 	l.more = make(chan struct{})
 }
@@ -74,7 +77,8 @@ func (l *Log) State(context.Context) (changes.State, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	f := l.files[len(l.files)-1]
-	return changes.State{Oldest: l.first, Next: l.next(), End: changes.Position{File: f.Number, Offset: f.Size}, CommitTS: l.upTo}, nil
+	end := changes.Position{File: f.Number, Offset: f.Size}
+	return changes.State{Oldest: l.first, Next: l.next(), End: end, CommitTS: l.resolvedTS}, nil
 }
 
 // Files implements changes.Log.
@@ -120,7 +124,7 @@ func (l *Log) ReadAt(_ context.Context, at changes.Position) (changes.Reader, er
 	defer l.mu.Unlock()
 	i, _ := slices.BinarySearchFunc(l.txns, at, func(t *changes.Transaction, at changes.Position) int {
 		if t.End.File == at.File && t.End.Offset == at.Offset {
-			return -1 // the place belongs to the next one
+			return -1 // the position belongs to the next transaction
 		}
 		return cmp.Or(cmp.Compare(t.End.File, at.File), cmp.Compare(t.End.Offset, at.Offset))
 	})
@@ -162,7 +166,7 @@ func (r *reader) Next(ctx context.Context) (*changes.Transaction, error) {
 // Close implements changes.Reader.
 func (*reader) Close() {}
 
-// Rows gives rows as those of a transaction.
+// Rows returns a Transaction.Rows function that yields rows.
 func Rows(rows ...changes.Row) func(context.Context) iter.Seq2[*changes.Row, error] {
 	return func(context.Context) iter.Seq2[*changes.Row, error] {
 		return func(yield func(*changes.Row, error) bool) {
