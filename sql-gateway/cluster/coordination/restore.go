@@ -12,34 +12,37 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// Restore is the record of a backup that is being written into the cluster. While it is there no gateway joins.
+// Restore is the marker of a restore in progress. No gateway can join the cluster while it exists.
 type Restore struct {
-	ClusterID uint64 `json:"cluster_id"` // of the backup
-	Backup    uint64 `json:"backup"`     // its timestamp
-	TS        uint64 `json:"ts"`         // what it is written at
-	// Closes: the schema is closed before anything is written. Releases up to commit bcf81b7 do not do so.
+	ClusterID uint64 `json:"cluster_id"` // the cluster that was backed up
+	Backup    uint64 `json:"backup"`     // the backup's timestamp
+	TS        uint64 `json:"ts"`         // the timestamp at which the data is written
+	// Closes is set if the restore closes the schema (catalog.CloseSchema) before it writes any data. Releases up to commit bcf81b7
+	// do not.
 	Closes bool `json:"closes,omitempty"`
 }
 
-// ErrRestoring is what a gateway meets that starts too early.
+// ErrRestoring is returned to a gateway that starts before a restore has completed.
 var ErrRestoring = errors.New("a backup is being restored, or was not restored to its end: wait, or run scree restore again")
 
-// ErrRestoreRuns is what a restore meets that begins beside another one.
-var ErrRestoreRuns = errors.New("another scree restore is at work: wait for its end. If it has died it is forgotten within some seconds")
+// ErrRestoreRuns means that another restore is running.
+var ErrRestoreRuns = errors.New("another scree restore is running: wait for it to finish. " +
+	"If it has crashed, its lock expires within seconds")
 
-// restorerTime is for how long a restore may be out of touch with the placement driver.
-const restorerTime = 10 * time.Second
+// restoreLockTTL is how long a restore keeps its lock without contact to the placement driver.
+const restoreLockTTL = 10 * time.Second
 
-// HoldRestore keeps other restores away until release. The context that it returns ends when that is no longer sure.
+// HoldRestore acquires the lock that excludes other restores, until release is called. The returned context is cancelled if the
+// lock may have been lost.
 func HoldRestore(ctx context.Context, etcd *clientv3.Client) (_ context.Context, release func(), err error) {
-	grant, err := etcd.Grant(ctx, int64(restorerTime.Seconds()))
+	grant, err := etcd.Grant(ctx, int64(restoreLockTTL.Seconds()))
 	if err != nil {
 		return nil, nil, err
 	}
 	revoke := func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveMax)
 		defer cancel()
-		_, _ = etcd.Revoke(ctx, grant.ID) // else it expires
+		_, _ = etcd.Revoke(ctx, grant.ID) // on failure, the lease expires
 	}
 	resp, err := etcd.Txn(ctx).If(absent(restorerKey)).Then(clientv3.OpPut(restorerKey, "", clientv3.WithLease(grant.ID))).Commit()
 	if err == nil && !resp.Succeeded {
@@ -58,14 +61,14 @@ func HoldRestore(ctx context.Context, etcd *clientv3.Client) (_ context.Context,
 	}
 	go func() {
 		for range alive {
-			continue // until the lease has expired, or ctx has ended
+			continue // until the lease expires or ctx is done
 		}
 		cancel(errors.New("placement driver unreachable: run scree restore again"))
 	}()
 	return ctx, func() { cancel(nil); revoke() }, nil
 }
 
-// FindRestore returns the restore under way, nil if there is none.
+// FindRestore returns the marker of the restore in progress, or nil.
 func FindRestore(ctx context.Context, etcd *clientv3.Client) (*Restore, error) {
 	resp, err := etcd.Get(ctx, restoreKey)
 	if err != nil || len(resp.Kvs) == 0 {
@@ -78,7 +81,8 @@ func FindRestore(ctx context.Context, etcd *clientv3.Client) (*Restore, error) {
 	return r, nil
 }
 
-// BeginRestore keeps gateways away until EndRestore, if there is none and no other restore has begun.
+// BeginRestore stores the marker, which keeps gateways from joining until EndRestore. It fails if a gateway is running or a marker
+// exists.
 func BeginRestore(ctx context.Context, etcd *clientv3.Client, r Restore) error {
 	text, err := json.Marshal(r)
 	if err != nil {
@@ -92,13 +96,13 @@ func BeginRestore(ctx context.Context, etcd *clientv3.Client, r Restore) error {
 	return err
 }
 
-// EndRestore sets the global variables of the backup, and lets gateways join.
+// EndRestore stores the backup's global variables and deletes the marker, so that gateways can join.
 func EndRestore(ctx context.Context, etcd *clientv3.Client, variables map[string]string) error {
 	ops := []clientv3.Op{clientv3.OpDelete(restoreKey)}
 	for name, value := range variables {
 		ops = append(ops, clientv3.OpPut(variableKey(name), value))
 	}
-	for len(ops) > opsMax { // the first one comes last
+	for len(ops) > opsMax { // from the end, so that the marker is deleted last
 		if _, err := etcd.Txn(ctx).Then(ops[len(ops)-opsMax:]...).Commit(); err != nil {
 			return err
 		}
@@ -108,7 +112,7 @@ func EndRestore(ctx context.Context, etcd *clientv3.Client, variables map[string
 	return err
 }
 
-// Variables reads the stored variables.
+// Variables returns the stored global variables.
 func Variables(ctx context.Context, etcd *clientv3.Client) (map[string]string, error) {
 	resp, err := etcd.Get(ctx, variablePrefix, clientv3.WithPrefix())
 	if err != nil {
@@ -116,7 +120,8 @@ func Variables(ctx context.Context, etcd *clientv3.Client) (map[string]string, e
 	}
 	out := make(map[string]string, len(resp.Kvs))
 	for _, kv := range resp.Kvs {
-		if name, err := url.PathUnescape(strings.TrimPrefix(string(kv.Key), variablePrefix)); err == nil { // else it is not a variable of ours
+		// A key that does not unescape is not a variable.
+		if name, err := url.PathUnescape(strings.TrimPrefix(string(kv.Key), variablePrefix)); err == nil {
 			out[name] = string(kv.Value)
 		}
 	}
