@@ -14,47 +14,48 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
-// Statements about accounts.
-
+// changesAccounts reports whether node is an account management statement, such as CREATE USER or GRANT.
 func changesAccounts(node ast.StmtNode) bool {
 	switch node.(type) {
-	case *ast.CreateUserStmt, *ast.AlterUserStmt, *ast.DropUserStmt, *ast.RenameUserStmt, *ast.SetPwdStmt, *ast.GrantStmt, *ast.RevokeStmt,
-		*ast.GrantRoleStmt, *dialect.AdminGrantStmt, *ast.RevokeRoleStmt, *ast.SetDefaultRoleStmt:
+	case *ast.CreateUserStmt, *ast.AlterUserStmt, *ast.DropUserStmt, *ast.RenameUserStmt, *ast.SetPwdStmt,
+		*ast.GrantStmt, *ast.RevokeStmt, *ast.GrantRoleStmt, *dialect.AdminGrantStmt, *ast.RevokeRoleStmt, *ast.SetDefaultRoleStmt:
 		return true
 	}
 	return false
 }
 
-// changeAccounts commits the open transaction, then changes accounts.
+// changeAccounts executes an account management statement. It commits the open transaction first.
 func (e command) changeAccounts() error {
 	s := e.s
 	if err := s.txn.Commit(e.ctx); err != nil {
 		return err
 	}
 	logged := new(changes.SchemaChange)
-	warnings, err := s.srv.catalog.ChangeAccounts(changes.WithChange(e.ctx, logged), s.accountContext(e.now), func(d *account.Draft) (err error) {
-		if err := editAccounts(d, e.node); err != nil {
-			return err
-		}
-		if logged.Statement, err = e.loggedAccounts(d); err != nil {
-			return err
-		}
-		return d.CheckSystemUsers(s.access())
-	})
+	warnings, err := s.srv.catalog.ChangeAccounts(
+		changes.WithChange(e.ctx, logged), s.accountContext(e.now),
+		func(d *account.Draft) (err error) {
+			if err := editAccounts(d, e.node); err != nil {
+				return err
+			}
+			if logged.Statement, err = e.binlogStatement(d); err != nil {
+				return err
+			}
+			return d.CheckSystemUsers(s.access())
+		})
 	if err != nil {
 		return err
 	}
 	for _, w := range warnings {
 		s.warnOf(schema.Warning(w))
 	}
-	if a := s.srv.catalog.Accounts().Get(s.account); a != nil && s.expired {
-		s.expired = a.PasswordExpired(e.now, s.srv.globals.Int("default_password_lifetime"))
+	if a := s.srv.catalog.Accounts().Get(s.account); a != nil && s.passwordExpired {
+		s.passwordExpired = a.PasswordExpired(e.now, s.srv.globals.Int("default_password_lifetime"))
 	}
 	return nil
 }
 
-// loggedAccounts is what replicas get of the statement; nil: nothing.
-func (e command) loggedAccounts(d *account.Draft) (*changes.Statement, error) {
+// binlogStatement returns the account statement as it is written to the binary log, or nil if nothing is logged.
+func (e command) binlogStatement(d *account.Draft) (*changes.Statement, error) {
 	node := d.Logged(e.node)
 	if node == nil {
 		return nil, nil
@@ -72,12 +73,13 @@ func (e command) loggedAccounts(d *account.Draft) (*changes.Statement, error) {
 		text = b.String()
 	}
 	return &changes.Statement{
-		DB: e.s.db, Text: text, User: e.s.account.User, Host: e.s.account.Host, SQLMode: e.s.vars.Text("sql_mode"), TimeZone: e.s.vars.Text("time_zone"),
+		DB: e.s.db, Text: text, User: e.s.account.User, Host: e.s.account.Host,
+		SQLMode: e.s.vars.Text("sql_mode"), TimeZone: e.s.vars.Text("time_zone"),
 		Collation: e.s.vars.Text("collation_connection"), ServerCollation: e.s.vars.Text("collation_server"), Accounts: true,
 	}, nil
 }
 
-// editAccounts runs a statement on a draft.
+// editAccounts applies an account management statement to a draft of the accounts.
 func editAccounts(d *account.Draft, node ast.StmtNode) error {
 	switch n := node.(type) {
 	case *ast.CreateUserStmt:
@@ -103,10 +105,10 @@ func editAccounts(d *account.Draft, node ast.StmtNode) error {
 	case *ast.SetDefaultRoleStmt:
 		return d.SetDefaultRoles(n)
 	}
-	return errNotSupported("this statement about accounts")
+	return errNotSupported("this account management statement")
 }
 
-// accountContext is what statements about accounts depend on.
+// accountContext returns the settings and schema lookups that account management statements depend on.
 func (s *Session) accountContext(now time.Time) *account.Context {
 	g := s.srv.globals
 	text := func(name string) string {
@@ -117,8 +119,9 @@ func (s *Session) accountContext(now time.Time) *account.Context {
 		Now: now, User: s.account, DB: s.db, Plugin: text("default_authentication_plugin"), Mandatory: s.srv.auth.mandatoryRoles(),
 		History: g.Int("password_history"), ReuseDays: g.Int("password_reuse_interval"),
 		Rules: account.PasswordRules{
-			Enabled: g.On("validate_password.enable"), CheckUserName: g.On("validate_password.check_user_name"), Policy: text("validate_password.policy"),
-			Length: g.Int("validate_password.length"), MixedCase: g.Int("validate_password.mixed_case_count"), Numbers: g.Int("validate_password.number_count"),
+			Enabled: g.On("validate_password.enable"), CheckUserName: g.On("validate_password.check_user_name"),
+			Policy: text("validate_password.policy"), Length: g.Int("validate_password.length"),
+			MixedCase: g.Int("validate_password.mixed_case_count"), Numbers: g.Int("validate_password.number_count"),
 			SpecialChar: g.Int("validate_password.special_char_count"), Dictionary: strings.Split(text("validate_password.dictionary"), ";"),
 		},
 		HasRoutine: func(kind, db, name string) bool { return s.srv.catalog.Current().Routine(kind, db, name) != nil },
@@ -141,12 +144,12 @@ func (s *Session) accountContext(now time.Time) *account.Context {
 	}
 }
 
-// checkVisible refuses a database that the session's account may see nothing of.
+// checkVisible returns an error if the session's account has no privilege that lets it see db.
 func (s *Session) checkVisible(db string) error {
 	return s.checker(nil).Visible(db)
 }
 
-// kill ends a connection, or only its statement. Those of others are for administrators.
+// kill ends a connection, or only its running statement. Killing another user's connection requires SUPER or CONNECTION_ADMIN.
 func (s *Session) kill(id uint64, queryOnly bool) error {
 	owner := ""
 	if !s.access().Has(account.Super, account.ConnectionAdmin) {
@@ -155,8 +158,9 @@ func (s *Session) kill(id uint64, queryOnly bool) error {
 	return s.srv.kill(id, queryOnly, owner)
 }
 
-// mayKill refuses to end a connection of user to somebody else; owner is empty for administrators.
-func mayKill(id uint64, user, owner string) error {
+// checkKillOwner returns an error unless owner may kill connection id, which belongs to user. An empty owner is an administrator,
+// who may kill any connection.
+func checkKillOwner(id uint64, user, owner string) error {
 	if owner != "" && owner != user {
 		return sqlError(mysql.ErrKillDenied, "You are not owner of thread %d", id)
 	}

@@ -340,7 +340,7 @@ func TestFreeStatements(t *testing.T) {
 		require.NoError(t, try(t, conn, text), text)
 	}
 	require.Equal(t, "information_schema,performance_schema", ask(t, conn, "select group_concat(schema_name) from information_schema.schemata"))
-	s := &Session{srv: testServer, identity: identity{actor: actor{account: testServer.catalog.Accounts().Match("nothing", "127.0.0.1").Name}}}
+	s := &Session{srv: testServer, identity: identity{principal: principal{account: testServer.catalog.Accounts().Match("nothing", "127.0.0.1").Name}}}
 	c := s.checker(testServer.catalog.Current())
 	for _, node := range []ast.StmtNode{&ast.AdminStmt{}, &ast.BRIEStmt{}, &ast.CreateResourceGroupStmt{}, &ast.ShutdownStmt{}, &ast.FlushStmt{}} {
 		requireRefused(t, c.Check(node))
@@ -363,8 +363,8 @@ func TestCheckIsFree(t *testing.T) {
 	nodes, err := newParser(slog.New(slog.DiscardHandler)).parse("select a from t where a = ?", "utf8mb4", "")
 	require.NoError(t, err)
 	for _, user := range []string{"root", "reader"} {
-		s := &Session{srv: testServer, db: name, identity: identity{actor: actor{account: testServer.catalog.Accounts().Match(user, "127.0.0.1").Name}}}
-		st := &statement{node: nodes[0], kept: &planCache{}}
+		s := &Session{srv: testServer, db: name, identity: identity{principal: principal{account: testServer.catalog.Accounts().Match(user, "127.0.0.1").Name}}}
+		st := &statement{node: nodes[0], cache: &planCache{}}
 		require.NoError(t, s.checkPrivileges(st))
 		require.Zero(t, testing.AllocsPerRun(100, func() {
 			if s.checkPrivileges(st) != nil {

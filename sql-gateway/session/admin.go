@@ -9,11 +9,11 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// codeInconsistent is TiDB's error of ADMIN CHECK TABLE.
+// codeInconsistent is TiDB's error code for a failed ADMIN CHECK TABLE.
 const codeInconsistent = 8223
 
-// administer runs the ADMIN statements: those about DDL jobs, and ADMIN CHECK TABLE.
-func (e *execution) administer(stmt *ast.AdminStmt) (*result, error) {
+// runAdmin runs the supported ADMIN statements: those that show or cancel DDL jobs, and ADMIN CHECK TABLE.
+func (e *execution) runAdmin(stmt *ast.AdminStmt) (*result, error) {
 	c := e.s.srv.catalog
 	switch stmt.Tp {
 	case ast.AdminCheckTable:
@@ -40,9 +40,9 @@ func (e *execution) administer(stmt *ast.AdminStmt) (*result, error) {
 	return memoryResult(show.DDLJobs(e.planContext(), stmt, jobs, rows))
 }
 
-// adminCheck is ADMIN CHECK TABLE: CHECK TABLE with an error for what does not match.
+// adminCheck runs ADMIN CHECK TABLE. It performs the checks of CHECK TABLE, but reports an inconsistency as an error.
 func (e *execution) adminCheck(stmt *ast.AdminStmt) (*result, error) {
-	problem, err := maintenance.Inconsistency(e.ctx, upkeep{e}, stmt.Tables)
+	problem, err := maintenance.Inconsistency(e.ctx, tableMaintenance{e}, stmt.Tables)
 	if err == nil && problem != "" {
 		err = sqlError(codeInconsistent, "data inconsistency: %s", problem)
 	}

@@ -11,18 +11,23 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// auditLogin writes down the outcome of a login. Left out are those of the console that looks on every few seconds, and of other gateways.
+// auditLogin records the outcome of a login in the audit log. It omits successful logins of other gateways and of quiet
+// connections, such as the web console's, which polls every few seconds.
 func (au *authenticator) auditLogin(ctx context.Context, l *wire.Login, err error) {
 	if err == nil && (au.conns.isQuiet(l.Connection) || l.Account.User == peerUser) {
 		return
 	}
-	e := &audit.Event{Time: time.Now(), Kind: audit.Login, Connection: l.Connection, User: l.User, Client: l.Addr.String(), TLS: l.TLS != nil, Error: codeOf(ctx, err)}
+	e := &audit.Event{
+		Time: time.Now(), Kind: audit.Login, Connection: l.Connection, User: l.User, Client: l.Addr.String(),
+		TLS: l.TLS != nil, Error: codeOf(ctx, err),
+	}
 	if l.Account.User != "" {
 		e.Account = l.Account.User + "@" + l.Account.Host
 	}
 	au.audit.Write(e)
 }
 
+// codeOf returns the MySQL error code of err, or 0 if err is nil.
 func codeOf(ctx context.Context, err error) uint16 {
 	if err == nil {
 		return 0
@@ -30,36 +35,37 @@ func codeOf(ctx context.Context, err error) uint16 {
 	return toSQLError(ctx, err).Code
 }
 
-// audit writes down a statement that has ended with err, if it is of the kinds that count.
+// audit records a statement that ended with err in the audit log, if its kind is audited or it was denied.
 func (s *Session) audit(ctx context.Context, st *statement, err error) {
 	if s.srv.cfg.Audit == nil || s.conn == nil || s.isPeer() {
 		return
 	}
-	kind, code := kindOf(st), codeOf(ctx, err)
-	if kind == "" && isRefusal(code) {
+	kind, code := auditKind(st), codeOf(ctx, err)
+	if kind == "" && isAccessDenied(code) {
 		kind = audit.Refused
 	}
 	if kind != "" {
-		s.srv.cfg.Audit.Write(s.event(kind, s.withoutLiterals(st), code))
+		s.srv.cfg.Audit.Write(s.auditEvent(kind, s.auditText(st), code))
 	}
 }
 
-// auditCommand is audit for a command of the protocol, which has no text.
+// auditCommand records a protocol command in the audit log. The command has no SQL text, so text describes it.
 func (s *Session) auditCommand(ctx context.Context, kind audit.Kind, text string, err error) {
 	if s.srv.cfg.Audit != nil && s.conn != nil && !s.isPeer() {
-		s.srv.cfg.Audit.Write(s.event(kind, text, codeOf(ctx, err)))
+		s.srv.cfg.Audit.Write(s.auditEvent(kind, text, codeOf(ctx, err)))
 	}
 }
 
-func (s *Session) event(kind audit.Kind, text string, code uint16) *audit.Event {
+func (s *Session) auditEvent(kind audit.Kind, text string, code uint16) *audit.Event {
 	return &audit.Event{
-		Time: time.Now(), Kind: kind, Connection: s.id, User: s.user(), Account: s.account.User + "@" + s.account.Host, Client: s.conn.RemoteAddr(), TLS: s.conn.TLS() != nil,
+		Time: time.Now(), Kind: kind, Connection: s.id, User: s.user(),
+		Account: s.account.User + "@" + s.account.Host, Client: s.conn.RemoteAddr(), TLS: s.conn.TLS() != nil,
 		DB: s.db, Statement: text, Error: code,
 	}
 }
 
-// kindOf is what a statement counts as, whether or not it succeeds; empty for most.
-func kindOf(st *statement) audit.Kind {
+// auditKind returns the kind under which a statement is audited, whether or not it succeeds. It is empty for most statements.
+func auditKind(st *statement) audit.Kind {
 	switch n := st.node.(type) {
 	case *ast.KillStmt:
 		return audit.Kill
@@ -82,18 +88,21 @@ func kindOf(st *statement) audit.Kind {
 	return ""
 }
 
-// withoutLiterals is the text of a statement with question marks for literals. Those about accounts keep the names of these, and have no secrets.
-func (s *Session) withoutLiterals(st *statement) string {
+// auditText returns the statement's text with ? in place of literals. KILL and account statements keep their literals, which
+// identify the target; hideSecrets has already removed any passwords.
+func (s *Session) auditText(st *statement) string {
 	if _, kill := st.node.(*ast.KillStmt); kill || changesAccounts(st.node) {
 		return st.text
 	}
-	return s.srv.stats.insight.Digest(st.digestible(), s.parser.mode).Text
+	return s.srv.stats.insight.Digest(st.digestText(), s.parser.mode).Text
 }
 
-// isRefusal reports whether an error says that the user lacks privileges.
-func isRefusal(code uint16) bool {
+// isAccessDenied reports whether code means that the user lacks a privilege, must change the password, or has exceeded an account
+// limit.
+func isAccessDenied(code uint16) bool {
 	switch code {
-	case mysql.ErrDBaccessDenied, mysql.ErrAccessDenied, mysql.ErrTableaccessDenied, mysql.ErrColumnaccessDenied, mysql.ErrSpecificAccessDenied,
+	case mysql.ErrDBaccessDenied, mysql.ErrAccessDenied, mysql.ErrTableaccessDenied, mysql.ErrColumnaccessDenied,
+		mysql.ErrSpecificAccessDenied,
 		mysql.ErrKillDenied, mysql.ErrMustChangePassword, mysql.ErrProcaccessDenied, mysql.ErrUserLimitReached:
 		return true
 	}

@@ -11,33 +11,34 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// effect is what a statement does, as far as it matters for who may run it, and in what transaction.
+// effect classifies a statement by what it does. The class affects authorization and the transaction in which the statement runs.
 type effect uint8
 
 const (
-	// controlsSession: its transaction, variables and prepared statements.
+	// controlsSession statements manage the session's transaction, variables and prepared statements.
 	controlsSession effect = iota + 1
-	// readsRows, or asks about the schema and the server.
+	// readsRows statements read rows, or information about the schema and the server.
 	readsRows
-	// writesRows is a data change.
+	// writesRows statements are DML: they insert, update or delete rows.
 	writesRows
-	// definesSchema changes databases, tables and views. It commits the open transaction first.
+	// definesSchema statements are DDL. They commit the open transaction first.
 	definesSchema
-	// administers users, the server or the cluster.
+	// administers statements manage users, the server or the cluster.
 	administers
 )
 
-// effects has every statement that the parser knows, whether or not this version can run it.
+// effects classifies every statement type that the parser can produce, including unsupported ones.
 var effects = effectsOf(map[effect][]ast.StmtNode{
 	controlsSession: {
 		&ast.BeginStmt{}, &ast.CommitStmt{}, &ast.RollbackStmt{}, &ast.SavepointStmt{}, &ast.ReleaseSavepointStmt{},
 		&ast.SetStmt{}, &ast.SetRoleStmt{}, &ast.SetResourceGroupStmt{}, &ast.SetSessionStatesStmt{}, &ast.UseStmt{},
 		&ast.PrepareStmt{}, &ast.ExecuteStmt{}, &ast.DeallocateStmt{}, &ast.LockTablesStmt{}, &ast.UnlockTablesStmt{},
 		&program.ConditionStmt{},
-		&ast.CallStmt{}, // whose statements are authorized one by one
+		&ast.CallStmt{}, // the procedure's statements are authorized individually
 	},
 	readsRows: {
-		&ast.SelectStmt{}, &ast.SetOprStmt{}, &ast.DoStmt{}, &ast.ExplainStmt{}, &ast.ExplainForStmt{}, &ast.TraceStmt{}, &ast.ShowStmt{}, &ast.HelpStmt{},
+		&ast.SelectStmt{}, &ast.SetOprStmt{}, &ast.DoStmt{}, &ast.ExplainStmt{},
+		&ast.ExplainForStmt{}, &ast.TraceStmt{}, &ast.ShowStmt{}, &ast.HelpStmt{},
 	},
 	writesRows: {
 		&ast.InsertStmt{}, &dml.BulkInsert{}, &ast.UpdateStmt{}, &ast.DeleteStmt{}, &ast.LoadDataStmt{}, &ast.ImportIntoStmt{},
@@ -48,21 +49,27 @@ var effects = effectsOf(map[effect][]ast.StmtNode{
 		&ast.CreateTableStmt{}, &ast.AlterTableStmt{}, &ast.RenameTableStmt{}, &ast.TruncateTableStmt{}, &ast.DropTableStmt{},
 		&ast.RecoverTableStmt{}, &ast.FlashBackTableStmt{}, &ast.RepairTableStmt{}, &ast.CleanupTableLockStmt{},
 		&ast.CreateIndexStmt{}, &ast.DropIndexStmt{}, &ast.CreateViewStmt{}, &dialect.AlterViewStmt{},
-		&ast.CreateSequenceStmt{}, &ast.AlterSequenceStmt{}, &ast.DropSequenceStmt{}, &ast.ProcedureInfo{}, &ast.DropProcedureStmt{}, &dialect.DropRoutineStmt{}, &dialect.AlterRoutineStmt{}, &program.CreateStmt{},
+		&ast.CreateSequenceStmt{}, &ast.AlterSequenceStmt{}, &ast.DropSequenceStmt{}, &ast.ProcedureInfo{}, &ast.DropProcedureStmt{},
+		&dialect.DropRoutineStmt{}, &dialect.AlterRoutineStmt{}, &program.CreateStmt{},
 		&ast.CreatePlacementPolicyStmt{}, &ast.AlterPlacementPolicyStmt{}, &ast.DropPlacementPolicyStmt{}, &ast.AlterRangeStmt{},
 		&ast.CreateResourceGroupStmt{}, &ast.AlterResourceGroupStmt{}, &ast.DropResourceGroupStmt{}, &ast.CreateMaskingPolicyStmt{},
 		&ast.FlashBackToTimestampStmt{},
 	},
 	administers: {
-		&ast.CreateUserStmt{}, &ast.AlterUserStmt{}, &ast.RenameUserStmt{}, &ast.DropUserStmt{}, &ast.SetPwdStmt{}, &ast.SetDefaultRoleStmt{},
-		&ast.GrantStmt{}, &ast.GrantProxyStmt{}, &ast.GrantRoleStmt{}, &dialect.AdminGrantStmt{}, &ast.RevokeStmt{}, &ast.RevokeRoleStmt{},
-		&ast.KillStmt{}, &ast.FlushStmt{}, &dialect.PurgeLogsStmt{}, &ast.AdminStmt{}, &ast.SetConfigStmt{}, &ast.AlterInstanceStmt{}, &ast.ShutdownStmt{}, &ast.RestartStmt{},
-		&ast.AnalyzeTableStmt{}, &ast.OptimizeTableStmt{}, &dialect.TableStmt{}, &ast.CreateStatisticsStmt{}, &ast.DropStatisticsStmt{}, &ast.DropStatsStmt{}, &ast.LoadStatsStmt{},
+		&ast.CreateUserStmt{}, &ast.AlterUserStmt{}, &ast.RenameUserStmt{}, &ast.DropUserStmt{},
+		&ast.SetPwdStmt{}, &ast.SetDefaultRoleStmt{},
+		&ast.GrantStmt{}, &ast.GrantProxyStmt{}, &ast.GrantRoleStmt{}, &dialect.AdminGrantStmt{},
+		&ast.RevokeStmt{}, &ast.RevokeRoleStmt{},
+		&ast.KillStmt{}, &ast.FlushStmt{}, &dialect.PurgeLogsStmt{}, &ast.AdminStmt{},
+		&ast.SetConfigStmt{}, &ast.AlterInstanceStmt{}, &ast.ShutdownStmt{}, &ast.RestartStmt{},
+		&ast.AnalyzeTableStmt{}, &ast.OptimizeTableStmt{}, &dialect.TableStmt{},
+		&ast.CreateStatisticsStmt{}, &ast.DropStatisticsStmt{}, &ast.DropStatsStmt{}, &ast.LoadStatsStmt{},
 		&ast.LockStatsStmt{}, &ast.UnlockStatsStmt{}, &ast.RefreshStatsStmt{},
 		&ast.SplitRegionStmt{}, &ast.CompactTableStmt{}, &ast.DistributeTableStmt{}, &ast.CancelDistributionJobStmt{},
 		&ast.CreateBindingStmt{}, &ast.DropBindingStmt{}, &ast.SetBindingStmt{}, &ast.RecommendIndexStmt{}, &ast.PlanReplayerStmt{},
 		&ast.CalibrateResourceStmt{}, &ast.AddQueryWatchStmt{}, &ast.DropQueryWatchStmt{},
-		&ast.BRIEStmt{}, &dialect.RestoreStmt{}, &ast.ImportIntoActionStmt{}, &ast.TrafficStmt{}, &ast.BinlogStmt{}, &dialect.ReplicationStmt{},
+		&ast.BRIEStmt{}, &dialect.RestoreStmt{}, &ast.ImportIntoActionStmt{}, &ast.TrafficStmt{},
+		&ast.BinlogStmt{}, &dialect.ReplicationStmt{},
 	},
 })
 
@@ -76,14 +83,14 @@ func effectsOf(lists map[effect][]ast.StmtNode) map[reflect.Type]effect {
 	return byType
 }
 
-// authorize decides whether the session's user may execute a statement. It is the only way into the pipeline, also for a prepared statement
-// that runs again: privileges, audit and limits belong here.
+// authorize sets st.effect and returns an error if the session's user may not execute the statement. Every client statement passes
+// through it, including each execution of a prepared statement, so checks of privileges, auditing and limits belong here.
 func (s *Session) authorize(st *statement) error {
 	st.effect = effects[reflect.TypeOf(st.node)]
 	if st.effect == 0 {
 		return sqlerr.StatementNotSupported(st.text)
 	}
-	if err := s.countUse(st); err != nil {
+	if err := s.countStatement(st); err != nil {
 		return err
 	}
 	if err := s.checkPrivileges(st); err != nil {

@@ -61,7 +61,7 @@ func (a *autoAnalyzer) analyzeStale(ctx context.Context, now time.Time) {
 func (a *autoAnalyzer) analyzeQuietly(ctx context.Context, t *schema.Table) error {
 	ses := a.newSession()
 	defer ses.Close()
-	ses.inBackground(schema.TaskStats)
+	ses.beginBackground(schema.TaskStats)
 	defer ses.endBackground()
 	ses.vars.Set("tidb_distsql_scan_concurrency", "1")
 	if most := ses.vars.Seconds("tidb_max_auto_analyze_time"); most > 0 {
@@ -70,7 +70,7 @@ func (a *autoAnalyzer) analyzeQuietly(ctx context.Context, t *schema.Table) erro
 		defer cancel()
 	}
 	start := time.Now()
-	if err := ses.background(ctx).analyzeTable(t); err != nil {
+	if err := ses.internalExecution(ctx).analyzeTable(t); err != nil {
 		return errors.Join(context.Cause(ctx), err)
 	}
 	st, _ := a.catalog.Stats(t.ID)

@@ -16,7 +16,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// backUpOrRestore runs BACKUP and RESTORE. as has the names that the tables or databases of a RESTORE get.
+// backUpOrRestore runs BACKUP and RESTORE. For RESTORE, as holds the new names of the tables or databases.
 func (e *execution) backUpOrRestore(stmt, as *ast.BRIEStmt) (*result, error) {
 	if stmt.Kind != ast.BRIEKindBackup && stmt.Kind != ast.BRIEKindRestore {
 		return nil, sqlerr.StatementNotSupported(e.text)
@@ -24,7 +24,7 @@ func (e *execution) backUpOrRestore(stmt, as *ast.BRIEStmt) (*result, error) {
 	if e.s.srv.cfg.SafePoints == nil || e.s.srv.cfg.Etcd == nil {
 		return nil, errNotSupported("%s without a placement driver", stmt.Kind)
 	}
-	place, at, err := e.backupPlace(stmt)
+	location, at, err := e.backupLocation(stmt)
 	if err != nil {
 		return nil, err
 	}
@@ -36,27 +36,27 @@ func (e *execution) backUpOrRestore(stmt, as *ast.BRIEStmt) (*result, error) {
 		return nil, err
 	}
 	if running := e.s.groups.running.Load(); running != nil {
-		place = objectstore.Paced(place, running.Yield)
+		location = objectstore.Paced(location, running.Yield)
 	}
 	res, begin := show.BackupResult(stmt.Kind), time.Now().In(e.s.location)
 	if stmt.Kind == ast.BRIEKindBackup {
-		m, err := e.backUp(place, at, names)
+		m, err := e.backUp(location, at, names)
 		if err != nil {
 			return nil, err
 		}
 		_, size := m.Size()
-		res.Add(place.String(), size, int64(m.TS), begin, begin)
+		res.Add(location.String(), size, int64(m.TS), begin, begin)
 		return memoryResult(res)
 	}
 	to, err := e.backupNames(as)
 	if err != nil {
 		return nil, err
 	}
-	done, err := e.restoreTables(place, at, names, to)
+	done, err := e.restoreTables(location, at, names, to)
 	if err != nil {
 		return nil, err
 	}
-	res.Add(place.String(), done.Bytes, int64(done.BackupTS), int64(done.ClusterTS), begin, begin)
+	res.Add(location.String(), done.Bytes, int64(done.BackupTS), int64(done.ClusterTS), begin, begin)
 	return memoryResult(res)
 }
 
@@ -66,7 +66,8 @@ func (e *execution) backUp(to objectstore.Store, at uint64, names []schema.Table
 		return nil, err
 	}
 	return backup.Write(e.ctx, e.s.srv.client, backup.Options{
-		To: to, SafePoints: e.s.srv.cfg.SafePoints, Keyspaces: e.s.srv.cfg.Keyspaces, Logger: e.s.srv.log, Names: names, Control: e.s.resourceControl,
+		To: to, SafePoints: e.s.srv.cfg.SafePoints, Keyspaces: e.s.srv.cfg.Keyspaces, Logger: e.s.srv.log,
+		Names: names, Control: e.s.resourceControl,
 		Manifest: backup.Manifest{TS: at, ClusterID: e.s.srv.cfg.ClusterID, Release: e.s.srv.cfg.Version, Variables: variables},
 	})
 }
@@ -82,7 +83,7 @@ func (e *execution) restoreTables(from objectstore.Store, at uint64, names, to [
 	})
 }
 
-// backupNames are the tables or databases of the statement, nil for all.
+// backupNames returns the tables or databases that stmt lists, or nil if it covers all of them.
 func (e *execution) backupNames(stmt *ast.BRIEStmt) (names []schema.TableName, err error) {
 	for _, db := range stmt.Schemas {
 		names = append(names, schema.TableName{DB: db})
@@ -97,16 +98,17 @@ func (e *execution) backupNames(stmt *ast.BRIEStmt) (names []schema.TableName, e
 	return names, nil
 }
 
-// backupPlace opens the place of the statement as its options say, and gives the timestamp of the state; 0 is the newest.
-func (e *execution) backupPlace(stmt *ast.BRIEStmt) (place objectstore.Store, at uint64, err error) {
+// backupLocation opens the statement's backup location and applies its options. It also returns the timestamp to back up or
+// restore; 0 means the latest.
+func (e *execution) backupLocation(stmt *ast.BRIEStmt) (location objectstore.Store, at uint64, err error) {
 	storage := stmt.Storage
 	if !objectstore.IsURL(storage) {
 		storage = e.serverPath(storage)
 	}
-	if place, err = objectstore.Open(storage); err != nil {
+	if location, err = objectstore.Open(storage); err != nil {
 		return nil, 0, err
 	}
-	if dir := place.String(); !objectstore.IsURL(dir) {
+	if dir := location.String(); !objectstore.IsURL(dir) {
 		if err := e.checkServerPath(dir); err != nil {
 			return nil, 0, err
 		}
@@ -115,11 +117,11 @@ func (e *execution) backupPlace(stmt *ast.BRIEStmt) (place objectstore.Store, at
 		restores := stmt.Kind == ast.BRIEKindRestore
 		switch {
 		case o.Tp == ast.BRIEOptionRateLimit && o.UintValue > 0:
-			place = objectstore.Limited(place, int64(o.UintValue))
+			location = objectstore.Limited(location, int64(o.UintValue))
 		case o.Tp == ast.BRIEOptionEncryptionKeyFile:
 			file := e.serverPath(o.StrValue)
 			if err = e.checkServerPath(file); err == nil {
-				place, err = objectstore.EncryptedWith(place, file)
+				location, err = objectstore.EncryptedWith(location, file)
 			}
 			if err != nil {
 				return nil, 0, err
@@ -138,10 +140,10 @@ func (e *execution) backupPlace(stmt *ast.BRIEStmt) (place objectstore.Store, at
 			return nil, 0, errNotSupported("%s with %s", stmt.Kind, o.Tp)
 		}
 	}
-	return place, at, nil
+	return location, at, nil
 }
 
-// serverPath is a path on this machine. One that is not absolute begins in the directory of secure-file-priv.
+// serverPath resolves a path on the gateway's machine. A relative path is relative to the secure-file-priv directory.
 func (e *execution) serverPath(path string) string {
 	if files := e.s.srv.cfg.Files; files != nil && !filepath.IsAbs(path) {
 		return filepath.Join(files.Dir(), path)
@@ -149,7 +151,7 @@ func (e *execution) serverPath(path string) string {
 	return path
 }
 
-// checkServerPath refuses a path that is not below the directory of secure-file-priv.
+// checkServerPath returns an error if path is outside the secure-file-priv directory.
 func (e *execution) checkServerPath(path string) error {
 	if files := e.s.srv.cfg.Files; files != nil {
 		if inside, err := filepath.Rel(files.Dir(), path); err == nil && filepath.IsLocal(inside) {

@@ -19,14 +19,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// Codes of TiDB for statements that are run in batches.
 const (
+	// codeBatchContext is TiDB's error code for non-transactional DML that cannot run as requested.
 	codeBatchContext = 8143
 	batchStatement   = "BATCH ... LIMIT"
 )
 
-// batchDML is BATCH ON column LIMIT n: a change that is made in one transaction after another, each of the rows between two values of the column,
-// about n of them. What is done when one fails stays done.
+// batchDML runs non-transactional DML (BATCH ON column LIMIT n). It divides the rows into ranges of about n rows by the shard
+// column, and runs the statement on each range in its own transaction. If a batch fails, the earlier batches stay committed.
 type batchDML struct{ *execution }
 
 func (e batchDML) run(stmt *ast.NonTransactionalDMLStmt) (*result, error) {
@@ -41,21 +41,21 @@ func (e batchDML) run(stmt *ast.NonTransactionalDMLStmt) (*result, error) {
 	case len(e.params) > 0:
 		return nil, errNotSupported(batchStatement + " with parameters")
 	}
-	s.txn.Rollback() // the one of the statement itself
+	s.txn.Rollback() // the transaction that begin opened for the BATCH statement
 	e.txn = nil
-	key, ft, err := e.column(stmt)
+	key, ft, err := e.shardColumn(stmt)
 	if err != nil {
 		return nil, err
 	}
 	jobs, affected := 0, uint64(0)
 	job := func(bounds string, params ...wire.Param) error {
-		change, err := e.between(stmt.DMLStmt, bounds)
+		change, err := e.restrict(stmt.DMLStmt, bounds)
 		if err != nil {
 			return err
 		}
-		_, n, err := e.s.runOwn(e.ctx, change, params...)
+		_, n, err := e.s.runInternal(e.ctx, change, params...)
 		if err != nil {
-			return fmt.Errorf("job %d, after %d rows of others: %w", jobs+1, affected, err)
+			return fmt.Errorf("job %d failed after earlier jobs affected %d rows: %w", jobs+1, affected, err)
 		}
 		jobs, affected = jobs+1, affected+n
 		return nil
@@ -67,7 +67,7 @@ func (e batchDML) run(stmt *ast.NonTransactionalDMLStmt) (*result, error) {
 	}
 	above, from := key+" IS NOT NULL", []wire.Param(nil)
 	for {
-		end, err := e.end(stmt, key, above, from)
+		end, err := e.batchEnd(stmt, key, above, from)
 		if err != nil {
 			return nil, err
 		}
@@ -91,8 +91,9 @@ func (e batchDML) run(stmt *ast.NonTransactionalDMLStmt) (*result, error) {
 	return memoryResult(t)
 }
 
-// column is what the rows are told apart by: that which the statement names, else the first of their keys.
-func (e batchDML) column(stmt *ast.NonTransactionalDMLStmt) (name string, ft *tipb.FieldType, err error) {
+// shardColumn returns the qualified name and the type of the column that divides the rows into batches. It is the column that the
+// statement names, or else the first column of the record key.
+func (e batchDML) shardColumn(stmt *ast.NonTransactionalDMLStmt) (name string, ft *tipb.FieldType, err error) {
 	refs, ok := stmt.DMLStmt.TableRefsJoin()
 	if !ok || refs.Right != nil {
 		return "", nil, errNotSupported(batchStatement + " with several tables")
@@ -119,53 +120,57 @@ func (e batchDML) column(stmt *ast.NonTransactionalDMLStmt) (name string, ft *ti
 	case len(handles) > 0:
 		col = def.Columns[handles[0]]
 	default:
-		return sqlquote.Identifier(alias) + "." + planner.RowIDName, &tipb.FieldType{Tp: column.TypeLongLong, Flag: column.FlagNotNull}, nil
+		rowID := &tipb.FieldType{Tp: column.TypeLongLong, Flag: column.FlagNotNull}
+		return sqlquote.Identifier(alias) + "." + planner.RowIDName, rowID, nil
 	}
 	return sqlquote.Identifier(alias) + "." + sqlquote.Identifier(col.Name), col.Type, nil
 }
 
-// end is the value up to which there are as many rows as a batch has; nil: there are fewer.
-func (e batchDML) end(stmt *ast.NonTransactionalDMLStmt, key, above string, from []wire.Param) (*datum.Datum, error) {
-	find, err := e.s.prepareOwn(fmt.Sprintf("SELECT %s FROM DUAL WHERE %s ORDER BY %s LIMIT %d, 1", key, above, key, stmt.Limit-1))
+// batchEnd returns the inclusive upper bound of the next batch, whose lower bound is the condition above with the parameters from.
+// It returns nil if the remaining rows do not fill a batch.
+func (e batchDML) batchEnd(stmt *ast.NonTransactionalDMLStmt, key, above string, from []wire.Param) (*datum.Datum, error) {
+	text := fmt.Sprintf("SELECT %s FROM DUAL WHERE %s ORDER BY %s LIMIT %d, 1", key, above, key, stmt.Limit-1)
+	find, err := e.s.prepareInternal(text)
 	if err != nil {
 		return nil, err
 	}
 	refs, _ := stmt.DMLStmt.TableRefsJoin()
 	query := *find.node.(*ast.SelectStmt)
 	query.From = &ast.TableRefsClause{TableRefs: refs}
-	query.Where = bothHold(stmt.DMLStmt.WhereExpr(), query.Where)
+	query.Where = andExpr(stmt.DMLStmt.WhereExpr(), query.Where)
 	find.node = &query
-	rows, _, err := e.s.runOwn(e.ctx, find, from...)
+	rows, _, err := e.s.runInternal(e.ctx, find, from...)
 	if err != nil || len(rows) == 0 {
 		return nil, err
 	}
 	return &rows[0][0], nil
 }
 
-// between is the change for the rows for which a condition holds, too.
-func (e batchDML) between(dml ast.StmtNode, bounds string) (*ownStatement, error) {
-	cond, err := e.s.prepareOwn("SELECT 1 FROM DUAL WHERE " + bounds)
+// restrict returns a copy of dml with the condition bounds added to its WHERE clause.
+func (e batchDML) restrict(dml ast.StmtNode, bounds string) (*internalStatement, error) {
+	cond, err := e.s.prepareInternal("SELECT 1 FROM DUAL WHERE " + bounds)
 	if err != nil {
 		return nil, err
 	}
 	where := cond.node.(*ast.SelectStmt).Where
-	switch stmt := dml.(type) { // the tree is the statement's, which may be run again
+	switch stmt := dml.(type) { // copy the nodes: the original tree may be executed again
 	case *ast.DeleteStmt:
 		c := *stmt
-		c.Where, dml = bothHold(c.Where, where), &c
+		c.Where, dml = andExpr(c.Where, where), &c
 	case *ast.UpdateStmt:
 		c := *stmt
-		c.Where, dml = bothHold(c.Where, where), &c
+		c.Where, dml = andExpr(c.Where, where), &c
 	case *ast.InsertStmt:
 		c := *stmt
-		query := *c.Select.(*ast.SelectStmt) // as TableRefsJoin has checked
-		query.Where = bothHold(query.Where, where)
+		query := *c.Select.(*ast.SelectStmt) // TableRefsJoin has checked the type
+		query.Where = andExpr(query.Where, where)
 		c.Select, dml = &query, &c
 	}
-	return &ownStatement{e.s, &statement{node: dml, text: e.text}}, nil
+	return &internalStatement{e.s, &statement{node: dml, text: e.text}}, nil
 }
 
-func bothHold(a, b ast.ExprNode) ast.ExprNode {
+// andExpr returns a AND b, or b if a is nil.
+func andExpr(a, b ast.ExprNode) ast.ExprNode {
 	if a == nil {
 		return b
 	}

@@ -8,11 +8,11 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
-// begin prepares the transaction for the statement. One that writes rows gets it opened. For others that happens when the first row
-// is read, and not at all where one record is all that they read; but if they read the past, it is opened at that time.
+// begin prepares the transaction for the statement. It opens the transaction for DML, and for a historical read at that read's
+// timestamp. Other statements open it lazily when they read their first row, or not at all if they read only one record.
 func (e *execution) begin() error {
 	txn := e.s.txn
-	e.fresh, e.repeatable = txn.Current() == nil, e.isRepeatable()
+	e.fresh, e.rerunnable = txn.Current() == nil, e.isRerunnable()
 	switch e.effect {
 	case writesRows:
 		if err := txn.CheckWrite(); err != nil {
@@ -29,19 +29,20 @@ func (e *execution) begin() error {
 	return (staleRead{e}).open()
 }
 
-// open opens the transaction and marks where the statement begins in it.
+// open opens the transaction and sets the savepoint to which a failed statement rolls back.
 func (e *execution) open() (err error) {
 	if e.txn, err = e.transaction(e.ctx); err != nil {
 		return err
 	}
 	e.undoTo = e.txn.Savepoint()
-	if e.repeatable && !e.txn.Pessimistic {
+	if e.rerunnable && !e.txn.Pessimistic {
 		e.txn.Impatient()
 	}
 	return nil
 }
 
-// writeMode is how a change runs that is a transaction by itself: optimistically at first, and with locks once it has met others.
+// writeMode returns the transaction mode for autocommit DML. The first attempt is optimistic or a bulk write. Retries after a
+// conflict are pessimistic.
 func (e *execution) writeMode() transaction.Mode {
 	switch {
 	case e.attempt > 1:
@@ -53,8 +54,9 @@ func (e *execution) writeMode() transaction.Mode {
 	}
 }
 
-// wantsBulk reports whether a change is to be a bulk write, as tidb_dml_type says: one whose rows do not have to fit in
-// memory, see kvclient.Client.BeginBulk. One that cannot be says so with a warning, and runs as usual.
+// wantsBulk reports whether the statement runs as a bulk write (pipelined DML), as tidb_dml_type requests. The rows of a bulk write
+// need not fit in memory; see kvclient.Client.BeginBulk. If the statement is not eligible, wantsBulk adds a warning and the
+// statement runs normally.
 func (e *execution) wantsBulk() bool {
 	if e.s.vars.At(sysvar.TiDBDMLType).Text != "bulk" {
 		return false
@@ -62,11 +64,11 @@ func (e *execution) wantsBulk() bool {
 	why := ""
 	switch {
 	case e.s.txn.MultiStatement():
-		why = "a statement of a transaction"
+		why = "a statement inside a transaction"
 	case dml.Joins(e.node):
-		why = "an UPDATE or DELETE with several tables" // it keeps the keys of all rows that it has met
-	case e.obeysForeignKeys():
-		why = "a table with foreign keys" // rows are looked up that the statement itself has written
+		why = "an UPDATE or DELETE with several tables" // it holds the keys of all visited rows in memory
+	case e.checksForeignKeys():
+		why = "a table with foreign keys" // the checks read rows that the statement itself has written
 	case e.hasTriggers():
 		why = "a table with triggers"
 	default:

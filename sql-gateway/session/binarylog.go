@@ -21,7 +21,9 @@ func (s *Session) RegisterReplica(_ context.Context, r wire.Replica) error {
 	if !s.access().Has(account.ReplicationSlave) {
 		return privilege.Lacks("REPLICATION SLAVE")
 	}
-	s.process.setReplica(&binlog.Replica{Server: r.Server, Host: r.Host, Port: r.Port, UUID: s.replicaVar("replica_uuid", "slave_uuid")})
+	s.process.setReplica(&binlog.Replica{
+		Server: r.Server, Host: r.Host, Port: r.Port, UUID: s.replicaVar("replica_uuid", "slave_uuid"),
+	})
 	return nil
 }
 
@@ -46,12 +48,13 @@ func (s *Session) DumpBinaryLog(ctx context.Context, req *wire.DumpRequest, w *w
 	defer s.process.end()
 	err = binlog.Serve(ctx, log, s.srv.replication.logSource(), wanted, w)
 	if cause := context.Cause(ctx); cause != nil {
-		return errors.Join(cause, wire.ErrNoAnswer) // the reader comes again, here or at another gateway
+		return errors.Join(cause, wire.ErrNoAnswer) // the replica reconnects, to this gateway or another
 	}
 	return dumpError(err)
 }
 
-// dumpError is the error that readers know for all that is wrong with what they ask for. They ask again after others.
+// dumpError converts a binlog.Error, which means an invalid dump request, to the error that replicas treat as fatal. Other errors
+// are returned unchanged; replicas retry after those.
 func dumpError(err error) error {
 	var refused binlog.Error
 	if !errors.As(err, &refused) {
@@ -60,7 +63,7 @@ func dumpError(err error) error {
 	return &mysql.SQLError{Code: mysql.ErrMasterFatalErrorReadingBinlog, State: mysql.DefaultMySQLState, Message: refused.Error()}
 }
 
-// logSource is who the events of the log come from.
+// logSource returns the server identity that binary log events carry.
 func (r *replication) logSource() binlog.Source {
 	out := binlog.Source{Server: uint32(r.globals.Int("server_id")), Version: r.version}
 	if log := r.changes; log != nil {
@@ -69,7 +72,8 @@ func (r *replication) logSource() binlog.Source {
 	return out
 }
 
-// replicaVar is a user variable by which replicas tell something, under its name of today or the older one; empty without either.
+// replicaVar returns the value of the first of the named user variables that is set, or "" if none is. Replicas pass options in
+// such variables, under a current or a legacy name.
 func (s *Session) replicaVar(names ...string) string {
 	for _, name := range names {
 		if v, ok := s.userVars[name]; ok && !v.val.IsNull() {
@@ -79,7 +83,7 @@ func (s *Session) replicaVar(names ...string) string {
 	return ""
 }
 
-// dumpRequest is what a reader wants, of which user variables tell a part.
+// dumpRequest builds a binary log request from the dump command and the user variables that the replica has set.
 func (s *Session) dumpRequest(req *wire.DumpRequest, log changes.Log) (*binlog.Request, error) {
 	out := &binlog.Request{
 		ByGTID: req.GTIDs != nil, File: req.File, Offset: req.Position,
@@ -92,7 +96,7 @@ func (s *Session) dumpRequest(req *wire.DumpRequest, log changes.Log) (*binlog.R
 	switch strings.ToUpper(s.replicaVar("source_binlog_checksum", "master_binlog_checksum")) {
 	case "CRC32":
 		out.Checksum = true
-	case "NONE": // it knows of checksums, and that the first event has none
+	case "NONE": // the replica supports checksums and expects none on the first event
 	default:
 		return nil, binlog.Error("Replica can not handle replication events with the checksum that source is configured to log")
 	}
@@ -104,7 +108,8 @@ func (s *Session) dumpRequest(req *wire.DumpRequest, log changes.Log) (*binlog.R
 	return out, err
 }
 
-// LogMoment implements show.Source: copies are made in a transaction, and what has to follow is the log from the transaction's snapshot on.
+// LogMoment implements show.Source. Inside a transaction it returns the log position of the transaction's snapshot, because a dump
+// taken in that transaction must be followed by the log from that position.
 func (src source) LogMoment(ctx context.Context) (binlog.Moment, error) {
 	e, log := src.e, src.Changes()
 	if !e.s.txn.Underway() {
@@ -114,7 +119,7 @@ func (src source) LogMoment(ctx context.Context) (binlog.Moment, error) {
 		}
 		return binlog.At(ctx, log, now)
 	}
-	txn, err := e.transaction(ctx) // BEGIN has left it to the first read
+	txn, err := e.transaction(ctx) // BEGIN defers opening the transaction to the first read
 	if err != nil {
 		return binlog.Moment{}, err
 	}
@@ -134,7 +139,7 @@ func (src source) LogWriter() binlog.Source { return src.e.s.srv.replication.log
 // Replicas implements show.Source.
 func (src source) Replicas() (out []binlog.Replica) {
 	for _, s := range src.e.s.srv.conns.all() {
-		if r := s.process.reader(); r != nil {
+		if r := s.process.dumpingReplica(); r != nil {
 			out = append(out, *r)
 		}
 	}

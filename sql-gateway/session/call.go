@@ -16,7 +16,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// call is CALL of a client. User variables take what the procedure gives back.
+// call runs a client's CALL statement. The values of OUT and INOUT parameters are assigned to user variables, or sent to the client
+// if the argument is a parameter marker.
 func (e *execution) call(stmt *ast.CallStmt) (*result, error) {
 	name := program.Name{DB: stmt.Procedure.Schema.O, Name: stmt.Procedure.FnName.O}
 	args := make([]program.Value, len(stmt.Procedure.Args))
@@ -32,7 +33,7 @@ func (e *execution) call(stmt *ast.CallStmt) (*result, error) {
 		}
 		_, sent[i] = x.(ast.ParamMarkerExpr)
 	}
-	if !e.s.txn.MultiStatement() && e.s.txn.Current() != nil { // arguments may have read rows
+	if !e.s.txn.MultiStatement() && e.s.txn.Current() != nil { // evaluating the arguments may have opened a transaction
 		if err := e.s.txn.Commit(e.ctx); err != nil {
 			return nil, err
 		}
@@ -53,7 +54,7 @@ func (e *execution) call(stmt *ast.CallStmt) (*result, error) {
 	return &result{ok: wire.OK{Affected: uint64(max(e.s.rowCount, 0))}}, nil
 }
 
-// sendParams sends the values of OUT parameters for which a prepared CALL has question marks.
+// sendParams sends the values of the OUT parameters that a prepared CALL passed as parameter markers.
 func (e *execution) sendParams(stmt *ast.CallStmt, out []*program.Value) error {
 	var cols []wire.Column
 	b := column.Batch{Rows: 1}
@@ -66,12 +67,13 @@ func (e *execution) sendParams(stmt *ast.CallStmt, out []*program.Value) error {
 			return err
 		}
 		r := e.s.srv.catalog.Current().Routine(schema.ProcedureKind, cmp.Or(stmt.Procedure.Schema.O, e.s.db), stmt.Procedure.FnName.O)
-		if r == nil || i >= len(r.Params) { // dropped while it ran
+		if r == nil || i >= len(r.Params) { // the procedure was dropped while it ran
 			return nil
 		}
-		cols, b.Cols = append(cols, wire.Column{Name: r.Params[i].Name, OrigName: r.Params[i].Name, Type: v.Type}), append(b.Cols, build.Array())
+		cols = append(cols, wire.Column{Name: r.Params[i].Name, OrigName: r.Params[i].Name, Type: v.Type})
+		b.Cols = append(b.Cols, build.Array())
 	}
-	if cols == nil || !e.s.conn.Has(mysql.ClientPSMultiResults) { // other clients do not expect them
+	if cols == nil || !e.s.conn.Has(mysql.ClientPSMultiResults) { // only clients with this capability expect the values
 		return nil
 	}
 	return e.w.OutParams(cols, b)
@@ -82,9 +84,11 @@ func (h *programHost) Call(ctx context.Context, c *program.Call, args []program.
 	return h.s.callProcedure(ctx, c.Name, args, func(i int) bool { return c.Out[i] != nil }, h.w)
 }
 
-// callProcedure runs a procedure. assignable reports whether the caller can take back the value of a parameter. It returns the values of OUT and INOUT
-// parameters, and nil for others.
-func (s *Session) callProcedure(ctx context.Context, name program.Name, args []program.Value, assignable func(int) bool, w *wire.Writer) ([]*program.Value, error) {
+// callProcedure runs a stored procedure. assignable reports whether the argument at an index can receive a value. The result has
+// one element per parameter: the value for OUT and INOUT parameters, nil for the others.
+func (s *Session) callProcedure(
+	ctx context.Context, name program.Name, args []program.Value, assignable func(int) bool, w *wire.Writer,
+) ([]*program.Value, error) {
 	r, p, err := s.findRoutine(schema.ProcedureKind, name)
 	if err != nil {
 		return nil, err
@@ -128,7 +132,7 @@ func (s *Session) callProcedure(ctx context.Context, name program.Name, args []p
 	return out, nil
 }
 
-// findRoutine finds a routine that the session's account may execute, compiled.
+// findRoutine returns a stored routine and its compiled program. It fails if the session's account may not execute the routine.
 func (s *Session) findRoutine(kind string, name program.Name) (*schema.Routine, *program.Program, error) {
 	db := cmp.Or(name.DB, s.db)
 	if db == "" {
@@ -146,23 +150,28 @@ func (s *Session) findRoutine(kind string, name program.Name) (*schema.Routine, 
 	}
 	p, err := program.Compile(routineHeader(r), s.programOptions(&r.Origin))
 	if err == nil {
-		s.programs.keep(r, compiledProgram{Program: p})
+		s.programs.add(r, compiledProgram{Program: p})
 	}
 	return r, p, err
 }
 
 func routineHeader(r *schema.Routine) *program.Header {
-	return &program.Header{Kind: program.Kind(r.Kind), Name: program.Name{DB: r.DB, Name: r.Name}, Params: r.ParamText, Returns: r.ReturnText, Body: r.Body}
+	return &program.Header{
+		Kind: program.Kind(r.Kind), Name: program.Name{DB: r.DB, Name: r.Name},
+		Params: r.ParamText, Returns: r.ReturnText, Body: r.Body,
+	}
 }
 
-// enterRoutine bounds the recursion of procedures as max_sp_recursion_depth says. Functions must not be recursive.
+// enterRoutine records a call of r, and enforces max_sp_recursion_depth for procedures. Functions must not be recursive. After a
+// successful call, the caller must call leaveRoutine.
 func (s *Session) enterRoutine(r *schema.Routine) error {
 	depth := s.programs.running[r.ID]
-	switch most := s.vars.Int("max_sp_recursion_depth"); {
+	switch limit := s.vars.Int("max_sp_recursion_depth"); {
 	case depth > 0 && r.Kind == schema.FunctionKind:
 		return errCode(mysql.ErrSpNoRecursion)
-	case int64(depth) > most:
-		return sqlError(mysql.ErrSpRecursionLimit, "Recursive limit %d (as set by the max_sp_recursion_depth variable) was exceeded for routine %s", most, r.Name)
+	case int64(depth) > limit:
+		return sqlError(mysql.ErrSpRecursionLimit,
+			"Recursive limit %d (as set by the max_sp_recursion_depth variable) was exceeded for routine %s", limit, r.Name)
 	}
 	if s.programs.running == nil {
 		s.programs.running = make(map[int64]int)

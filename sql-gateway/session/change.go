@@ -78,11 +78,11 @@ func newEnv(e *execution) *dml.Env {
 	if !e.s.replicates {
 		env.Triggers = triggerRunner{e}
 	}
-	if e.keepsPlans() {
-		if e.kept.exprs == nil {
-			e.kept.exprs = new(dml.KeptExprs)
+	if e.cachesPlans() {
+		if e.cache.exprs == nil {
+			e.cache.exprs = new(dml.KeptExprs)
 		}
-		env.Kept = e.kept.exprs
+		env.Kept = e.cache.exprs
 	}
 	env.Guard = e.guard(env)
 	if alone && e.mode != transaction.Bulk {

@@ -11,9 +11,11 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// Text is UTF-8 everywhere but on its way from and to clients of another character set.
+// The gateway uses UTF-8 internally. Text is converted only when it is received from or sent to a client that uses another
+// character set.
 
-// useHandshakeCharset sets the character set of the client's handshake as SET NAMES does. One that no client can speak leaves the server's.
+// useHandshakeCharset applies the character set from the client's handshake, like SET NAMES. If that character set is not valid for
+// clients, the server's default stays in effect.
 func (s *Session) useHandshakeCharset() {
 	if s.conn == nil {
 		return
@@ -28,12 +30,12 @@ func (s *Session) useHandshakeCharset() {
 	s.vars.Set("collation_connection", co.Name)
 }
 
-// knownCharsets is what variables about text have meant when they were looked at last: every statement asks.
-type knownCharsets struct {
+// charsetCache caches the lookups for the session's character set variables, which every statement needs.
+type charsetCache struct {
 	client              string
 	clientSet           *charset.Charset
 	results, connection string
-	collation           uint16 // 0: results and connection are not known
+	collation           uint16 // 0 if nothing is cached for results and connection
 }
 
 // ResultCollation implements wire.Session.
@@ -56,8 +58,8 @@ func (s *Session) ResultCollation() uint16 {
 	return uint16(co.ID)
 }
 
-// clientSet is the client's character set, nil where it is UTF-8.
-func (s *Session) clientSet() *charset.Charset {
+// clientCharset returns the client's character set, or nil if its text needs no conversion to UTF-8.
+func (s *Session) clientCharset() *charset.Charset {
 	name := s.vars.At(sysvar.CharacterSetClient).Text
 	if s.charsets.client != name {
 		s.charsets.client, s.charsets.clientSet = name, charset.Find(name)
@@ -68,17 +70,18 @@ func (s *Session) clientSet() *charset.Charset {
 	return s.charsets.clientSet
 }
 
-// fromClient gives a statement's text as UTF-8.
+// fromClient converts statement text from the client's character set to UTF-8.
 func (s *Session) fromClient(text string) string {
-	if set := s.clientSet(); set != nil {
+	if set := s.clientCharset(); set != nil {
 		return dialect.Decode(text, set, s.parser.mode)
 	}
 	return text
 }
 
-// paramsFromClient gives the parameters of a prepared statement that are text as UTF-8, of the type that literals have.
+// paramsFromClient converts the text parameters of a prepared statement to UTF-8, in place. It assigns them the connection's
+// collation, as string literals have.
 func (s *Session) paramsFromClient(params []wire.Param) {
-	set := s.clientSet()
+	set := s.clientCharset()
 	if set == nil {
 		return
 	}
@@ -96,9 +99,9 @@ func (s *Session) paramsFromClient(params []wire.Param) {
 	}
 }
 
-// nameFromClient is fromClient for a name.
+// nameFromClient converts an identifier from the client's character set to UTF-8.
 func (s *Session) nameFromClient(name string) string {
-	if set := s.clientSet(); set != nil {
+	if set := s.clientCharset(); set != nil {
 		text, _ := set.AppendDecoded(nil, []byte(name))
 		return string(text)
 	}

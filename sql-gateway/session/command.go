@@ -10,7 +10,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
-// command is a statement about the session or the server, which is answered with an OK.
+// command runs statements that control the session or the server. They have no result set and are answered with an OK packet.
 type command struct{ *execution }
 
 func (e command) run() error {
@@ -47,7 +47,7 @@ func (e command) run() error {
 	case *ast.UnlockTablesStmt:
 		return e.unlockTables()
 	case *ast.BeginStmt:
-		if !e.s.srv.tableLocks.hasFlushed(e.s.id) {
+		if !e.s.srv.tableLocks.hasGlobalReadLock(e.s.id) {
 			if err := e.s.srv.tableLocks.unlock(e.ctx, e.s.id); err != nil {
 				return err
 			}
@@ -61,7 +61,7 @@ func (e command) run() error {
 	}
 }
 
-// prepare is PREPARE. A statement that had the name before is gone, even if this one fails.
+// prepare runs PREPARE. An existing statement of the same name is deallocated even if the new one fails to prepare.
 func (e command) prepare(stmt *ast.PrepareStmt) error {
 	s, text := e.s, stmt.SQLText
 	if stmt.SQLVar != nil {
@@ -80,7 +80,7 @@ func (e command) prepare(stmt *ast.PrepareStmt) error {
 	return err
 }
 
-// deallocate is DEALLOCATE PREPARE.
+// deallocate runs DEALLOCATE PREPARE.
 func (e command) deallocate(stmt *ast.DeallocateStmt) error {
 	if _, err := e.s.findPrepared(stmt.Name, "DEALLOCATE PREPARE"); err != nil {
 		return err
@@ -89,11 +89,12 @@ func (e command) deallocate(stmt *ast.DeallocateStmt) error {
 	return nil
 }
 
-// flush is FLUSH. Most of it has nothing to do: no tables are held open, and logs and privileges are up to date.
+// flush runs FLUSH. Most variants are no-ops, because the gateway holds no tables open and its logs and privileges are always
+// current.
 func (e command) flush(stmt *ast.FlushStmt) error {
 	switch {
 	case stmt.ReadLock:
-		return e.lockForReading(stmt)
+		return e.flushWithReadLock(stmt)
 	case stmt.Tp == ast.FlushTiDBPlugin:
 		return errNotSupported("FLUSH TIDB PLUGINS")
 	case stmt.Tp == ast.FlushPrivileges:

@@ -10,8 +10,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// copier gives rows their new form for a DDL job, in a session of the server's own. The session's transaction keeps the versions that
-// the job reads.
+// copier converts rows to a table's new definition for a DDL job, in an internal session. The session's transaction protects the
+// versions that the job reads from garbage collection.
 type copier struct {
 	*backfill.Copier
 	ses *Session
@@ -19,20 +19,20 @@ type copier struct {
 	job *catalog.Job
 }
 
-// ddlRunner does the work on rows that the catalog's DDL jobs need, in internal sessions.
+// ddlRunner copies and validates rows for the catalog's DDL jobs, in internal sessions.
 type ddlRunner struct{ newSession func() *Session }
 
-// newCopier is catalog.Options.Copier.
+// newCopier implements catalog.Options.Copier.
 func (r *ddlRunner) newCopier(ctx context.Context, job *catalog.Job) (catalog.Copier, error) {
 	ses := r.newSession()
 	ses.vars.Set("sql_mode", job.Settings.SQLMode)
 	ses.setMode(job.Settings.SQLMode)
 	ses.vars.Set("time_zone", job.Settings.TimeZone)
 	ses.location = zoneOf(job.Settings.TimeZone)
-	ses.inBackground(schema.TaskDDL)
-	c := &copier{ses: ses, e: ses.background(ctx), job: job}
+	ses.beginBackground(schema.TaskDDL)
+	c := &copier{ses: ses, e: ses.internalExecution(ctx), job: job}
 	c.e.now = time.UnixMicro(job.Settings.Now).In(ses.location)
-	err := c.keepVersions(ctx)
+	err := c.pinSnapshot(ctx)
 	if err == nil {
 		c.e.txn = ses.txn.Current()
 		space := dml.SortSpace{Memory: c.e.env.Memory, Spill: c.e.env.Spill}
@@ -46,8 +46,8 @@ func (r *ddlRunner) newCopier(ctx context.Context, job *catalog.Job) (catalog.Co
 	return c, nil
 }
 
-// keepVersions keeps garbage collection from what the job reads.
-func (c *copier) keepVersions(ctx context.Context) error {
+// pinSnapshot reopens the session's transaction at the job's read timestamp, which holds back garbage collection.
+func (c *copier) pinSnapshot(ctx context.Context) error {
 	c.ses.txn.Rollback()
 	_, err := c.ses.txn.OpenAt(ctx, c.job.AsOf)
 	return err
@@ -58,7 +58,7 @@ func (c *copier) Apply(ctx context.Context, segment int64, to uint64) error {
 	if err := c.Copier.Apply(ctx, segment, to); err != nil {
 		return err
 	}
-	return c.keepVersions(ctx)
+	return c.pinSnapshot(ctx)
 }
 
 // Warnings implements catalog.Copier.
@@ -77,21 +77,23 @@ func (c *copier) Close() {
 	c.ses.Close()
 }
 
-// checkForeignKeys is catalog.Options.CheckRows.
-func (r *ddlRunner) checkForeignKeys(ctx context.Context, t *schema.Table, keys []*schema.ForeignKey, parents []*schema.Table) error {
+// checkForeignKeys implements catalog.Options.CheckRows.
+func (r *ddlRunner) checkForeignKeys(
+	ctx context.Context, t *schema.Table, keys []*schema.ForeignKey, parents []*schema.Table,
+) error {
 	return r.checkRows(ctx, func(env *dml.Env) error { return dml.CheckForeignKeys(ctx, env, t, keys, parents) })
 }
 
-// checkPartitionRows is catalog.Options.CheckPartition.
+// checkPartitionRows implements catalog.Options.CheckPartition.
 func (r *ddlRunner) checkPartitionRows(ctx context.Context, t *schema.Table, partition int, rows *schema.Table) error {
 	return r.checkRows(ctx, func(env *dml.Env) error { return dml.CheckPartition(ctx, env, t, partition, rows) })
 }
 
-// checkRows looks at rows in a session of the server's own.
+// checkRows runs check in a transaction of a new internal session.
 func (r *ddlRunner) checkRows(ctx context.Context, check func(*dml.Env) error) error {
 	ses := r.newSession()
 	defer ses.Close()
-	e := ses.background(ctx)
+	e := ses.internalExecution(ctx)
 	if err := e.open(); err != nil {
 		return err
 	}

@@ -11,25 +11,27 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// deadlocksMax is how many deadlocks are remembered, as in TiDB.
+// deadlocksMax is the capacity of the deadlock history, as in TiDB.
 const deadlocksMax = 10
 
-// deadlocks are the last that statements of this gateway have failed of.
-type deadlocks struct {
+// deadlockHistory holds the most recent deadlocks that failed statements on this gateway, oldest first. All sessions share it; mu
+// guards the other fields.
+type deadlockHistory struct {
 	mu   sync.Mutex
-	last int64
+	last int64 // the id of the latest deadlock
 	list []infoschema.Deadlock
 }
 
-// record remembers err if it is a deadlock, with the statements that the transactions in conns are running.
-func (l *deadlocks) record(err error, conns *connRegistry) {
+// record adds err to the history if it is a deadlock, along with the digests of the statements that the transactions in conns are
+// running.
+func (l *deadlockHistory) record(err error, conns *connRegistry) {
 	var found *kvclient.DeadlockError
 	if !errors.As(err, &found) {
 		return
 	}
 	d := infoschema.Deadlock{Time: time.Now(), Chain: found.Deadlock.GetWaitChain(), Digests: make(map[uint64]*insight.Digest)}
 	for _, ses := range conns.all() {
-		if p := ses.line(); p.StartTS != 0 {
+		if p := ses.processInfo(); p.StartTS != 0 {
 			d.Digests[p.StartTS] = p.Digest
 		}
 	}

@@ -13,71 +13,78 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// description is what a client learns by preparing a query or a data change. Sessions that prepare the same text share it: connection pools
-// prepare the same statements on each connection, and execute few of them there.
+// description is the result of preparing a query or a DML statement. Sessions that prepare the same text share one description,
+// because connection pools prepare the same statements on every connection but execute few of them on each. It is immutable once
+// shared, except for trees, which is safe for concurrent use.
 type description struct {
-	// trees are for executions, one for each at a time, because visitors write to syntax trees: *syntaxTree.
+	// trees pools *syntaxTree values. Each execution needs a tree to itself, because AST visitors modify the nodes.
 	trees   sync.Pool
 	into    []string
 	markers int
 	limits  []int
 	digest  *insight.Digest
 	columns []wire.Column
-	// plan has the columns, with placeholders for the parameters; nil: the statement has no result.
+	// plan is the plan from which columns was derived, built with placeholder parameters. It is nil if the statement has no result
+	// set.
 	plan *planner.Reusable
-	// allowed is for whom the statement was found right.
-	allowed allowed
+	// authorized is the context in which the statement passed the privilege check.
+	authorized authContext
 }
 
-// syntaxTree is that of a statement, with the expressions that were compiled of it.
+// syntaxTree is a statement's AST together with the expressions that were compiled from it.
 type syntaxTree struct {
 	node  ast.StmtNode
 	exprs *dml.KeptExprs
 }
 
-// share lets other sessions use what p has learned about its text. plan is that of its columns.
-func (p *prepared) share(by allowed, plan *planner.Reusable) {
+// share publishes p's description to other sessions. plan is the plan from which p's columns were derived, and by is the context in
+// which p was authorized.
+func (p *prepared) share(by authContext, plan *planner.Reusable) {
 	switch p.node.(type) {
 	case *ast.SelectStmt, *ast.SetOprStmt:
 		if plan == nil {
-			return // it is for this session alone
+			return // the plan is specific to this session
 		}
 	case *ast.InsertStmt, *ast.UpdateStmt, *ast.DeleteStmt:
 	default:
 		return
 	}
-	if p.s.temporary.Exist() || p.s.expired || len(p.s.parser.remarks) > 0 {
+	if p.s.temporary.Exist() || p.s.passwordExpired || len(p.s.parser.warnings) > 0 {
 		return
 	}
-	d := &description{into: p.into, markers: p.markers, limits: p.limits, digest: p.digest, columns: p.columns, plan: plan, allowed: by}
+	d := &description{
+		into: p.into, markers: p.markers, limits: p.limits, digest: p.digest, columns: p.columns, plan: plan, authorized: by,
+	}
 	p.s.srv.caches.descriptions.update(p.kept.key, func(*description) *description { return d })
 }
 
-// holds reports whether a session would learn the same about the text.
-func (d *description) holds(ctx context.Context, s *Session) bool {
-	if s.temporary.Exist() || s.expired || !d.allowed.same(s.rights()) {
+// validFor reports whether s would get the same description by preparing the text itself.
+func (d *description) validFor(ctx context.Context, s *Session) bool {
+	if s.temporary.Exist() || s.passwordExpired || !d.authorized.equivalent(s.authContext()) {
 		return false
 	}
 	if d.plan == nil {
 		return true
 	}
 	st := &statement{params: placeholders(d.markers, d.limits)}
-	p, _, err := s.newExecution(ctx, st, new(measurement), nil, 1).firstOf([]cachedPlan{{Reusable: d.plan}}, nil)
+	p, _, err := s.newExecution(ctx, st, new(measurement), nil, 1).firstValidPlan([]cachedPlan{{Reusable: d.plan}}, nil)
 	if !s.txn.Underway() {
 		s.txn.Rollback()
 	}
 	return err == nil && p != nil
 }
 
-// prepared is a session's statement with the text of key.
+// prepared returns a new prepared statement of s that is based on d. It has no syntax tree until parse is called.
 func (d *description) prepared(s *Session, key planKey) *prepared {
-	p := &prepared{s: s, from: d, text: key.text, into: d.into, markers: d.markers, limits: d.limits, columns: d.columns, digest: d.digest}
-	p.kept.key, p.kept.allowed = key, s.rights()
+	p := &prepared{
+		s: s, from: d, text: key.text, into: d.into, markers: d.markers, limits: d.limits, columns: d.columns, digest: d.digest,
+	}
+	p.kept.key, p.kept.authorized = key, s.authContext()
 	return p
 }
 
-// parse gives a statement that has none a syntax tree: one that another execution is done with, or a new one, as the text was to be read when it
-// was prepared.
+// parse ensures that p has a syntax tree. It takes one from the description's pool, or parses the text with the settings that were
+// in effect when the statement was prepared.
 func (p *prepared) parse() error {
 	if p.node != nil {
 		return nil
@@ -86,28 +93,29 @@ func (p *prepared) parse() error {
 		p.node, p.kept.exprs = t.node, t.exprs
 		return nil
 	}
-	s, reads := p.s, p.kept.key.reading
-	now := s.parser.mode
-	s.parser.setMode(reads.mode)
-	defer s.parser.setMode(now)
-	nodes, err := s.parser.parse(p.text, charsetOf(reads.collation), reads.collation)
+	s, settings := p.s, p.kept.key.parseSettings
+	current := s.parser.mode
+	s.parser.setMode(settings.mode)
+	defer s.parser.setMode(current)
+	nodes, err := s.parser.parse(p.text, charsetOf(settings.collation), settings.collation)
 	if err != nil {
 		return err
 	}
-	p.node = newStatement(nodes[0]).node // one, or it would not have been prepared
+	p.node = newStatement(nodes[0]).node // a prepared text has exactly one statement
 	numberMarkers(p.node)
 	return nil
 }
 
-// lend lets other executions have the syntax tree, unless it is the session's own.
-func (p *prepared) lend() {
+// releaseTree returns the syntax tree to the description's pool. It does nothing if the session prepared the text itself and so
+// owns the tree.
+func (p *prepared) releaseTree() {
 	if p.from != nil && p.node != nil {
 		p.from.trees.Put(&syntaxTree{p.node, p.kept.exprs})
 		p.node, p.kept.exprs = nil, nil
 	}
 }
 
-// charsetOf is the character set of a collation that a variable has.
+// charsetOf returns the character set of a collation, or "" if the collation is unknown.
 func charsetOf(collation string) string {
 	if co, err := value.CollationByName(collation); err == nil {
 		return co.Charset

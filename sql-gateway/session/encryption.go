@@ -6,7 +6,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 )
 
-// encryption is that of the client's connection, as the status variables Ssl_cipher and Ssl_version have it; both are empty without.
+// encryption returns the values of the status variables Ssl_cipher and Ssl_version. Both are empty if the connection does not use
+// TLS.
 func (s *Session) encryption() (cipher, version string) {
 	if s.conn == nil {
 		return "", ""
@@ -22,10 +23,12 @@ func (s *Session) encryption() (cipher, version string) {
 // codeNoSecureTransport is ER_NO_SECURE_TRANSPORTS_CONFIGURED.
 const codeNoSecureTransport = 3160
 
-// checkGlobal refuses what this server cannot have. If it asked for encryption where there is none, nobody could connect any more.
+// checkGlobal rejects values of global variables that this server cannot support. For example, require_secure_transport without TLS
+// would lock out all clients.
 func (s *Server) checkGlobal(name, val string) error {
 	if name == "require_secure_transport" && val == "ON" && s.cfg.TLS == nil {
-		return sqlError(codeNoSecureTransport, "No secure transports (SSL or Shared Memory) are configured, unable to set --require_secure_transport=ON.")
+		return sqlError(codeNoSecureTransport,
+			"No secure transports (SSL or Shared Memory) are configured, unable to set --require_secure_transport=ON.")
 	}
 	return s.replication.checkLogSetting(name, val)
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
-// evaluator computes expressions that stand outside of queries: those of SET, DO, KILL and AS OF TIMESTAMP.
+// evaluator evaluates expressions outside of queries, such as those of SET, DO, KILL and AS OF TIMESTAMP.
 type evaluator struct{ *execution }
 
-// value computes an expression without columns.
+// value evaluates an expression that references no columns.
 func (e evaluator) value(node ast.ExprNode) (userVar, error) {
 	if planner.HasSubquery(node) {
 		return e.query(node)
@@ -37,7 +37,7 @@ func (e evaluator) value(node ast.ExprNode) (userVar, error) {
 	return varFromColumn(arr, 0, ft), nil
 }
 
-// valueText computes an expression to text.
+// valueText evaluates an expression and formats the result as text.
 func (e evaluator) valueText(node ast.ExprNode) (text string, null bool, err error) {
 	v, err := e.value(node)
 	if err != nil || v.val.IsNull() {
@@ -46,7 +46,7 @@ func (e evaluator) valueText(node ast.ExprNode) (text string, null bool, err err
 	return string(v.val.AppendText(nil, v.ft)), false, nil
 }
 
-// do evaluates expressions for their effects.
+// do runs DO: it evaluates expressions for their side effects.
 func (e evaluator) do(stmt *ast.DoStmt) error {
 	for _, x := range stmt.Exprs {
 		if _, err := e.value(x); err != nil {
@@ -56,9 +56,12 @@ func (e evaluator) do(stmt *ast.DoStmt) error {
 	return nil
 }
 
-// query computes an expression with subqueries: SET @n = (SELECT ...).
+// query evaluates an expression that contains subqueries, as in SET @n = (SELECT ...), by running it as a SELECT.
 func (e evaluator) query(node ast.ExprNode) (_ userVar, err error) {
-	stmt := &ast.SelectStmt{Kind: ast.SelectStmtKindSelect, SelectStmtOpts: &ast.SelectStmtOpts{}, Fields: &ast.FieldList{Fields: []*ast.SelectField{{Expr: node}}}}
+	stmt := &ast.SelectStmt{
+		Kind: ast.SelectStmtKindSelect, SelectStmtOpts: &ast.SelectStmtOpts{},
+		Fields: &ast.FieldList{Fields: []*ast.SelectField{{Expr: node}}},
+	}
 	c := e.planContext()
 	c.Stored = true
 	p, err := e.optimize(c, stmt)
@@ -73,7 +76,7 @@ func (e evaluator) query(node ast.ExprNode) (_ userVar, err error) {
 	for {
 		b, err := op.Next(e.ctx)
 		if err != nil {
-			return userVar{}, err // there is always one row
+			return userVar{}, err // not io.EOF: the query always returns one row
 		}
 		if b.Len() > 0 {
 			return varFromColumn(b.Cols[0], b.Row(0), p.columns[0].Type), nil
@@ -81,7 +84,7 @@ func (e evaluator) query(node ast.ExprNode) (_ userVar, err error) {
 	}
 }
 
-// timestamp evaluates the time of an AS OF clause.
+// timestamp evaluates the expression of an AS OF clause and converts it to a TSO timestamp.
 func (e evaluator) timestamp(node ast.ExprNode) (uint64, error) {
 	ft := parsertypes.NewFieldType(mysql.TypeDatetime)
 	ft.SetDecimal(maxFsp)

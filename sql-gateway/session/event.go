@@ -12,10 +12,10 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
-// eventTick is how often the server looks for events that are due: their times are whole seconds.
+// eventTick is the interval at which the scheduler checks for due events. Event times have a resolution of one second.
 const eventTick = time.Second
 
-// eventScheduler runs the events of CREATE EVENT.
+// eventScheduler runs the events defined by CREATE EVENT. Every gateway has one.
 type eventScheduler struct {
 	catalog         *catalog.Catalog
 	globals         *sysvar.Globals
@@ -25,7 +25,7 @@ type eventScheduler struct {
 	skipGrantTables bool
 }
 
-// run runs events at their times until ctx ends.
+// run executes events on schedule until ctx ends.
 func (e *eventScheduler) run(ctx context.Context) {
 	tick := time.NewTicker(eventTick)
 	defer tick.Stop()
@@ -44,7 +44,8 @@ func (e *eventScheduler) run(ctx context.Context) {
 	}
 }
 
-// runDue runs the events that were due after since and not after now. Each runs by itself, in the gateway that claims the run first.
+// runDue starts the events that became due in the interval (since, now]. Each run gets its own goroutine, on the gateway that
+// claims it first.
 func (e *eventScheduler) runDue(ctx context.Context, since, now time.Time) {
 	for _, r := range e.catalog.Current().Events() {
 		if r.Schedule.Status != "ENABLED" {
@@ -69,7 +70,7 @@ func (e *eventScheduler) runDue(ctx context.Context, since, now time.Time) {
 	}
 }
 
-// runEvent runs an event as its definer, and drops it if that was its last run.
+// runEvent runs an event with its definer's privileges. If this is the last run, it first drops or disables the event.
 func (e *eventScheduler) runEvent(ctx context.Context, r *schema.Routine, due time.Time) error {
 	if _, again := r.Schedule.Next(due, zoneOf(r.Schedule.TimeZone)); !again {
 		if err := e.endEvent(ctx, r); err != nil {
@@ -78,7 +79,7 @@ func (e *eventScheduler) runEvent(ctx context.Context, r *schema.Routine, due ti
 	}
 	ses := e.newSession()
 	defer ses.Close()
-	ses.everything = e.skipGrantTables
+	ses.unrestricted = e.skipGrantTables
 	ses.vars.Set("time_zone", r.Schedule.TimeZone)
 	ses.location = zoneOf(r.Schedule.TimeZone)
 	p, err := program.Compile(routineHeader(r), ses.programOptions(&r.Origin))
@@ -91,7 +92,7 @@ func (e *eventScheduler) runEvent(ctx context.Context, r *schema.Routine, due ti
 	})
 }
 
-// endEvent removes an event that will not run again, or disables it if it is to be preserved.
+// endEvent drops an event that will not run again, or disables it if it has ON COMPLETION PRESERVE.
 func (e *eventScheduler) endEvent(ctx context.Context, r *schema.Routine) error {
 	if !r.Schedule.Preserve {
 		return e.catalog.DropRoutine(ctx, r.Kind, r.DB, r.Name)

@@ -11,19 +11,20 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// errOwnWrites says that the stores do not have all rows that a statement sees.
+// errOwnWrites means that an exchange cannot run, because the stores do not have the transaction's buffered writes.
 var errOwnWrites = errors.New("the transaction has changed rows that the stores would exchange")
 
-// enforcesExchange reports whether stores are to exchange rows even where that does not pay.
+// enforcesExchange reports whether tidb_enforce_mpp forces an exchange between stores regardless of its cost.
 func (e *execution) enforcesExchange() bool {
 	value, _ := e.s.sysVar("tidb_enforce_mpp", false)
 	return value == "ON" || value == "1"
 }
 
-// exchangeStores is the number of stores that may exchange the rows of a statement. Stores that share the gateway's processors do so only if that is enforced.
+// exchangeStores returns, as text, the number of stores that may take part in an exchange. If all stores run in the gateway's
+// process and so share its CPUs, the number is 0 unless the exchange is enforced.
 func (f functions) exchangeStores() string {
-	n, apart := f.e.s.srv.client.ExchangeStores(f.e.ctx)
-	if !apart && !f.e.enforcesExchange() {
+	n, remote := f.e.s.srv.client.ExchangeStores(f.e.ctx)
+	if !remote && !f.e.enforcesExchange() {
 		n = 0
 	}
 	return strconv.Itoa(n)
@@ -40,7 +41,7 @@ func (r reader) Exchange(ctx context.Context, req *planner.ExchangeRequest) (exe
 	out := &distsql.ExchangeRequest{Request: *m.request(r, txn.Txn, whole), Order: req.Order}
 	out.OneStore = r.e.enforcesExchange()
 	for _, in := range req.Inputs {
-		if err := tables(r).checkAge(in.Table); err != nil {
+		if err := tables(r).checkSchemaTS(in.Table); err != nil {
 			return nil, err
 		}
 		for _, kr := range in.Ranges {
@@ -49,14 +50,15 @@ func (r reader) Exchange(ctx context.Context, req *planner.ExchangeRequest) (exe
 			}
 		}
 		read := m.request(r, txn.Txn, in.ReadRequest)
-		read.Env = nil // joins with rows that a store has no room for are not made up for here
+		read.Env = nil // no gateway fallback for joins that exceed a store's memory
 		out.Inputs = append(out.Inputs, distsql.ExchangeInput{Request: *read, Keys: in.Keys, Types: in.Types})
 	}
 	m.Operator, err = distsql.Exchange(ctx, r.e.s.srv.client, out)
 	return m, err
 }
 
-// measuredExchange hands the statistics of an exchange, and of its inputs, to EXPLAIN ANALYZE when it is over.
+// measuredExchange wraps an exchange operator. On Close it adds the statistics of the exchange and its inputs to those of EXPLAIN
+// ANALYZE.
 type measuredExchange struct {
 	executor.Operator
 	from []*distsql.Stats

@@ -25,53 +25,56 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// execution is one attempt to run a statement.
+// execution is one attempt to run a statement. It belongs to the session's goroutine; goroutines that read from the stores write
+// only to storeWarnings and to the counters in m.
 type execution struct {
 	*statement
 	s   *Session
 	ctx context.Context
-	// w answers the client. It is nil where a statement is only planned, and for work of the server's own.
+	// w writes the response to the client. It is nil if the statement is only planned, and for internal work.
 	w       *wire.Writer
 	m       *measurement
-	attempt int // from 1
+	attempt int // starts at 1
 
-	// values and types are the statement's parameters, once parameters has been called.
+	// values and types hold the statement's parameters after the first call of parameters.
 	values []datum.Datum
 	types  []*tipb.FieldType
 
 	now      time.Time
-	env      executor.Env // what operators run in; its Expr is expr
+	env      executor.Env // the operators' environment; its Expr points to expr
 	expr     expr.Context
 	warnings expr.Warnings
-	// remote are the stores' warnings. Requests that nobody waits for any more still add to them.
-	remote struct {
+	// storeWarnings holds the warnings that the stores returned. It has a mutex because requests, including abandoned ones, append
+	// to it concurrently.
+	storeWarnings struct {
 		sync.Mutex
 		list []*tipb.Error
 	}
 
-	// mode is that of the statement's transaction, if it is one by itself.
+	// mode is the transaction mode that is used if the statement runs in autocommit mode.
 	mode transaction.Mode
-	// locks: the plan locks rows, see logical.Lock.
+	// locks is true if the plan locks rows; see logical.Lock.
 	locks bool
-	// views is how many views the planner is in: they do not see temporary tables.
-	views int
-	// unlisted is a table that is in no schema, for statements that are part of DDL; nil: there is none.
+	// viewDepth is the number of views that the planner is currently expanding. Views do not see temporary tables.
+	viewDepth int
+	// unlisted is a table that is not in the schema but visible to this statement, which runs as part of DDL. It is usually nil.
 	unlisted *schema.Table
-	// undoTo is where the transaction was before the statement; txn is nil if the statement writes nothing.
+	// txn is the transaction that open has opened, or nil if the statement writes nothing. undoTo is its savepoint at the start of
+	// the statement.
 	txn    *transaction.Transaction
 	undoTo int
-	// lastInsertID is what LAST_INSERT_ID() returns from now on; nil: what it did before.
+	// lastInsertID is the new value of LAST_INSERT_ID(), or nil if the statement does not change it.
 	lastInsertID *uint64
-	// warned are the warnings as they were before the statement locked rows: it may have to begin again from there.
-	warned expr.Warnings
-	// userVars are the session's variables as they were before the statement assigned one.
-	userVars map[string]userVar
-	// fresh: the transaction began with this statement, and its snapshot is new enough.
+	// savedWarnings holds the warnings from before the statement began to lock rows. Restart restores them.
+	savedWarnings expr.Warnings
+	// savedUserVars holds the session's user variables from before the statement's first assignment, or nil.
+	savedUserVars map[string]userVar
+	// fresh is true if the transaction began with this statement, so that its snapshot is recent enough.
 	fresh bool
-	// importing has the options of an IMPORT INTO; nil: it is none.
+	// importing holds the options of IMPORT INTO. It is nil for other statements.
 	importing *importOptions
-	// repeatable: the statement may be run again, see isRepeatable.
-	repeatable bool
+	// rerunnable caches the result of isRerunnable.
+	rerunnable bool
 }
 
 func (s *Session) newExecution(ctx context.Context, st *statement, m *measurement, w *wire.Writer, attempt int) *execution {
@@ -97,18 +100,18 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 	return e
 }
 
-// background is an execution without a statement, for the server's own work.
-func (s *Session) background(ctx context.Context) *execution {
+// internalExecution returns an execution without a statement, for the server's internal work.
+func (s *Session) internalExecution(ctx context.Context) *execution {
 	return s.newExecution(ctx, &statement{}, new(measurement), nil, 1)
 }
 
-// memory is the account that a statement's operators share, bounded by tidb_mem_quota_query and by what all statements have
-// together.
+// memory returns a new memory account for the operators of one statement. It is limited by tidb_mem_quota_query and by the limit
+// that all statements share.
 func (s *Session) memory() *executor.Memory {
 	return s.srv.cfg.Memory.Query(s.vars.At(sysvar.TiDBMemQuotaQuery).Int)
 }
 
-// clock is the statement's time: SET timestamp stops it.
+// clock returns the current time for a statement, or the time that SET timestamp has fixed.
 func (s *Session) clock() time.Time {
 	if s.vars.At(sysvar.Timestamp).Text == "0" {
 		return time.Now().In(s.location)
@@ -119,7 +122,7 @@ func (s *Session) clock() time.Time {
 	return time.Now().In(s.location)
 }
 
-// transaction is the one that the statement runs in. It is opened by the first read or write that needs one.
+// transaction returns the statement's transaction. The first read or write that needs it opens it.
 func (e *execution) transaction(ctx context.Context) (*transaction.Transaction, error) {
 	txn, err := e.s.txn.Open(ctx, e.mode)
 	if err == nil {
@@ -128,7 +131,7 @@ func (e *execution) transaction(ctx context.Context) (*transaction.Transaction, 
 	return txn, err
 }
 
-// planContext is what the planner needs of the session.
+// planContext returns the session state that the planner needs.
 func (e *execution) planContext() *planner.Context {
 	c := &planner.Context{
 		Schema: tables{e}, DB: e.s.db, Vars: functions{e}, Expr: &e.expr,
@@ -143,7 +146,7 @@ func (e *execution) planContext() *planner.Context {
 	return c
 }
 
-// parameters are the statement's as the planner takes them.
+// parameters returns the values and types of the statement's parameters as separate slices, for the planner.
 func (e *execution) parameters() (values []datum.Datum, types []*tipb.FieldType) {
 	if len(e.values) == len(e.params) {
 		return e.values, e.types
@@ -155,7 +158,8 @@ func (e *execution) parameters() (values []datum.Datum, types []*tipb.FieldType)
 	return e.values, e.types
 }
 
-// exprFlags says what expressions do about values that do not fit: SELECT warns, strict changes fail.
+// exprFlags returns the flags that decide how expressions handle truncation, overflow and division by zero. Queries and LOAD DATA
+// warn. Other DML fails in strict mode unless it has IGNORE.
 func exprFlags(stmt ast.StmtNode, mode mysql.SQLMode) uint64 {
 	var flags uint64
 	ignore := false
@@ -169,7 +173,8 @@ func exprFlags(stmt ast.StmtNode, mode mysql.SQLMode) uint64 {
 	case *ast.DeleteStmt:
 		flags, ignore = dag.FlagInUpdateOrDelete, n.IgnoreErr
 	case *ast.LoadDataStmt:
-		return dag.FlagInLoadData | dag.FlagInInsert | dag.FlagTruncateAsWarning | dag.FlagOverflowAsWarning | dag.FlagDivideByZeroAsWarning
+		return dag.FlagInLoadData | dag.FlagInInsert |
+			dag.FlagTruncateAsWarning | dag.FlagOverflowAsWarning | dag.FlagDivideByZeroAsWarning
 	default:
 		return dag.FlagInSelect | dag.FlagTruncateAsWarning | dag.FlagOverflowAsWarning | dag.FlagDivideByZeroAsWarning
 	}
@@ -182,7 +187,8 @@ func exprFlags(stmt ast.StmtNode, mode mysql.SQLMode) uint64 {
 	return flags
 }
 
-// exprMode gives the parser's modes as requests have them: the bits agree but for ALLOW_INVALID_DATES.
+// exprMode converts the parser's SQL mode to the representation in DAG requests. The bits are the same except for
+// ALLOW_INVALID_DATES.
 func exprMode(mode mysql.SQLMode) uint64 {
 	bits := uint64(mode) & (1<<32 - 1)
 	if mode.HasAllowInvalidDatesMode() {

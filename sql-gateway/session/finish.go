@@ -12,19 +12,20 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// deliver takes the rows of a result to where they belong, while the transaction that they are read in is open.
+// deliver passes the rows of a result to their destination: user variables, the statement's row sink or the client. It runs while
+// the transaction that reads the rows is still open.
 func (e *execution) deliver(res *result) error {
 	switch {
 	case e.into != nil:
 		return e.assignRow(res)
-	case e.statement.rows != nil:
-		return e.statement.rows(res)
+	case e.statement.rowSink != nil:
+		return e.statement.rowSink(res)
 	}
 	return e.send(res)
 }
 
-// answer ends an attempt that has succeeded so far. A statement that is a transaction by itself is committed before its client is told.
-func (e *execution) answer(res *result) error {
+// commitAndReply completes a successful attempt. An autocommit statement commits before the client receives its OK packet.
+func (e *execution) commitAndReply(res *result) error {
 	s := e.s
 	e.collectWarnings()
 	e.txn.EndStatement()
@@ -47,7 +48,8 @@ func (e *execution) answer(res *result) error {
 	return nil
 }
 
-// usesNoTransaction reports whether what SET TRANSACTION has said is for a statement after this one.
+// usesNoTransaction reports whether n does not count as a transaction, so that the characteristics set by SET TRANSACTION carry
+// over to the next statement.
 func usesNoTransaction(n ast.Node) bool {
 	switch stmt := n.(type) {
 	case *ast.SetStmt:
@@ -58,7 +60,8 @@ func usesNoTransaction(n ast.Node) bool {
 	return false
 }
 
-// send sends a result. The first batch is there before the head of the result goes out, so that most errors come in its place.
+// send writes a result set to the client. It reads the first batch before it sends the column definitions, so that most errors
+// replace the result set instead of interrupting it.
 func (e *execution) send(res *result) (err error) {
 	defer func() { err = errors.Join(err, res.rows.Close()) }()
 	b, err := res.rows.Next(e.ctx)
@@ -76,8 +79,8 @@ func (e *execution) send(res *result) (err error) {
 	if !errors.Is(err, io.EOF) {
 		return err
 	}
-	if !e.keepsWarnings() { // nor what else the statement before has left
-		e.s.foundRows = res.plan.found(e.w.Sent)
+	if !e.keepsWarnings() { // such statements also preserve FOUND_ROWS()
+		e.s.foundRows = res.plan.foundRows(e.w.Sent)
 	}
 	e.s.rowCount = -1
 	e.m.rows = e.w.Sent
@@ -85,7 +88,8 @@ func (e *execution) send(res *result) (err error) {
 	return e.w.End(e.s.warningCount())
 }
 
-// undo ends an attempt that has failed with err: the statement's own writes are undone, and outside of a transaction so is everything.
+// undo ends an attempt that failed with err, and returns err. Inside a multi-statement transaction it rolls back the statement's
+// writes. Otherwise it rolls back the whole transaction.
 func (e *execution) undo(err error) error {
 	e.collectWarnings()
 	e.txn.EndStatement()
@@ -99,17 +103,17 @@ func (e *execution) undo(err error) error {
 	return err
 }
 
-// collectWarnings takes over what evaluation warned of, here and on the stores.
+// collectWarnings moves the evaluation warnings from the gateway and the stores to the session's diagnostics.
 func (e *execution) collectWarnings() {
-	e.remote.Lock()
-	defer e.remote.Unlock()
-	for _, w := range slices.Concat(e.remote.list, e.warnings.List) {
+	e.storeWarnings.Lock()
+	defer e.storeWarnings.Unlock()
+	for _, w := range slices.Concat(e.storeWarnings.list, e.warnings.List) {
 		e.s.warn("Warning", uint16(w.Code), w.Msg)
 	}
-	e.remote.list, e.warnings.List = nil, nil
+	e.storeWarnings.list, e.warnings.List = nil, nil
 }
 
-// finish ends a statement after its last attempt: its error becomes what the client sees, and what it took is recorded.
+// finish ends a statement after its last attempt. It records the statement's statistics and returns the error for the client.
 func (s *Session) finish(ctx context.Context, st *statement, m *measurement, err error) error {
 	if err != nil {
 		err = s.report(ctx, err)
@@ -121,7 +125,7 @@ func (s *Session) finish(ctx context.Context, st *statement, m *measurement, err
 	return err
 }
 
-// report notes an error for SHOW WARNINGS and the log, and gives it MySQL's code.
+// report records err for SHOW WARNINGS, logs it, and returns it joined with the corresponding MySQL error.
 func (s *Session) report(ctx context.Context, err error) error {
 	s.rowCount = -1
 	e := toSQLError(ctx, err)
@@ -133,6 +137,6 @@ func (s *Session) report(ctx context.Context, err error) error {
 	if isUndetermined(err) {
 		return errors.Join(wire.ErrNoAnswer, err)
 	}
-	// The cause stays in the chain: the protocol tells failures of the stream by it.
+	// Keep the cause in the chain: package wire uses it to detect a broken connection.
 	return errors.Join(e, err)
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
-// obeysForeignKeys reports whether the statement names a table that foreign keys connect with others or with itself.
-func (e *execution) obeysForeignKeys() bool {
+// checksForeignKeys reports whether foreign_key_checks is on and the statement references a table that is the parent or child of a
+// foreign key.
+func (e *execution) checksForeignKeys() bool {
 	if !e.s.vars.At(sysvar.ForeignKeyChecks).On {
 		return false
 	}

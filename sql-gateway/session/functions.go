@@ -14,7 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
-// functions are what expressions ask of the session: its variables, the clock, and functions about the session itself.
+// functions gives expressions access to the session: its variables, its clock, and information functions such as USER().
 type functions struct{ e *execution }
 
 var (
@@ -27,7 +27,7 @@ var (
 func (f functions) SysVar(name string, global bool) (string, bool) {
 	name = strings.ToLower(name)
 	if name == "tidb_current_ts" && f.e.s.txn.Underway() {
-		if _, err := f.e.transaction(f.e.ctx); err != nil { // BEGIN has left it to the first read
+		if _, err := f.e.transaction(f.e.ctx); err != nil { // BEGIN defers opening the transaction to the first read
 			return "", false
 		}
 	}
@@ -52,21 +52,21 @@ func (f functions) UserVar(name string) (datum.Datum, *tipb.FieldType) {
 
 // SetUserVar implements expr.Session.
 func (f functions) SetUserVar(name string, val datum.Datum, ft *tipb.FieldType) {
-	f.e.keepVars()
+	f.e.saveUserVars()
 	f.e.s.userVars[name] = newUserVar(val, ft)
 }
 
-// keepVars keeps the user variables as they are, for another attempt to begin with them.
-func (e *execution) keepVars() {
-	if e.userVars == nil {
-		e.userVars, e.s.userVars = e.s.userVars, maps.Clone(e.s.userVars)
+// saveUserVars saves the user variables before the statement first changes them, so that a retry can start from the same values.
+func (e *execution) saveUserVars() {
+	if e.savedUserVars == nil {
+		e.savedUserVars, e.s.userVars = e.s.userVars, maps.Clone(e.s.userVars)
 	}
 }
 
-// restoreVars gives the session the user variables that it had before the statement.
-func (e *execution) restoreVars() {
-	if e.userVars != nil {
-		e.s.userVars, e.userVars = e.userVars, nil
+// restoreUserVars resets the user variables to their values from before the statement.
+func (e *execution) restoreUserVars() {
+	if e.savedUserVars != nil {
+		e.s.userVars, e.savedUserVars = e.savedUserVars, nil
 	}
 }
 
@@ -107,7 +107,7 @@ func (f functions) Info(name string) (datum.Datum, bool) {
 	}
 }
 
-// setInsertID is LAST_INSERT_ID(id).
+// setInsertID implements LAST_INSERT_ID(id).
 func (f functions) setInsertID(id datum.Datum) datum.Datum {
 	var v uint64 // 0 for NULL
 	switch id.Kind() {
@@ -127,7 +127,7 @@ func (f functions) Call(name string, args []datum.Datum) (datum.Datum, error) {
 		return staleRead{f.e}.boundedStaleness(args[0], args[1])
 	case "last_insert_id":
 		return f.setInsertID(args[0]), nil
-	case "ps_thread_id": // each connection is a thread of performance_schema
+	case "ps_thread_id": // a connection's performance_schema thread id is its connection id
 		return args[0], nil
 	case "validate_password_strength":
 		if args[0].IsNull() {

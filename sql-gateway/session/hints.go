@@ -12,39 +12,41 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/hint"
 )
 
-// assumed is a session with variables that a statement's hints have set for its time.
-type assumed struct {
+// hintScope holds the effects of a statement's SET_VAR and RESOURCE_GROUP hints, and the session state to restore when the
+// statement ends.
+type hintScope struct {
 	s        *Session
 	warnings []warning
-	changed  bool
-	vars     sysvar.Values // before the statement
+	changed  bool // a variable was set, and vars, mode and location hold the previous state
+	vars     sysvar.Values
 	mode     mysql.SQLMode
 	location *time.Location
-	// resourceGroup is the one that a hint names; empty: none does.
+	// resourceGroup is the group that a hint names, or empty.
 	resourceGroup string
 }
 
-// MySQL's codes for variables of SET_VAR that there are not, and that it cannot set.
+// MySQL's codes for a SET_VAR hint with an unknown variable, and with a variable that a hint cannot set.
 const (
 	codeUnresolvedHintName = 3128
 	codeNotHintUpdatable   = 3637
 )
 
-// notHintable are variables whose change does more than to set them.
+// notHintable lists the variables that SET_VAR cannot set, because setting them has side effects.
 var notHintable = map[string]bool{
 	"autocommit": true, "last_insert_id": true, "identity": true, "long_query_time": true, "tidb_snapshot": true,
 	"transaction_isolation": true, "tx_isolation": true, "transaction_read_only": true, "tx_read_only": true,
 }
 
-// assume sets the variables that the statement's hints want, until end is called.
-func (s *Session) assume(ctx context.Context, st *statement) assumed {
-	a := assumed{s: s}
-	for _, err := range st.remarks {
+// applyHints sets the variables that the statement's hints name. The caller must call restore on the result when the statement
+// ends.
+func (s *Session) applyHints(ctx context.Context, st *statement) hintScope {
+	a := hintScope{s: s}
+	for _, err := range st.parseWarnings {
 		var known *terror.Error
 		if errors.As(err, &known) {
 			err = terror.ToSQLError(known)
 		}
-		a.refuse(ctx, err)
+		a.addWarning(ctx, err)
 	}
 	hints := hint.OfStatement(st.node)
 	for _, w := range hints.Warnings {
@@ -52,12 +54,12 @@ func (s *Session) assume(ctx context.Context, st *statement) assumed {
 	}
 	for _, v := range hints.Variables() {
 		if err := a.set(v); err != nil {
-			a.refuse(ctx, err)
+			a.addWarning(ctx, err)
 		}
 	}
 	if name := hints.ResourceGroup; name != "" {
 		if err := s.checkResourceGroup(name); err != nil {
-			a.refuse(ctx, err)
+			a.addWarning(ctx, err)
 		} else {
 			a.resourceGroup = name
 		}
@@ -65,7 +67,7 @@ func (s *Session) assume(ctx context.Context, st *statement) assumed {
 	return a
 }
 
-func (a *assumed) set(v hint.SetVar) error {
+func (a *hintScope) set(v hint.SetVar) error {
 	def, known := sysvar.Lookup(v.Name)
 	switch {
 	case !known:
@@ -92,21 +94,21 @@ func (a *assumed) set(v hint.SetVar) error {
 	return nil
 }
 
-// refuse makes a warning of why a hint has no effect.
-func (a *assumed) refuse(ctx context.Context, err error) {
+// addWarning records err as the reason why a hint is ignored.
+func (a *hintScope) addWarning(ctx context.Context, err error) {
 	e := toSQLError(ctx, err)
 	a.warnings = append(a.warnings, warning{level: "Warning", code: e.Code, message: e.Message})
 }
 
-// warn tells the client of hints that have no effect.
-func (a *assumed) warn() {
+// reportWarnings adds the warnings about ignored hints to the session's diagnostics.
+func (a *hintScope) reportWarnings() {
 	for _, w := range a.warnings {
 		a.s.warn(w.level, w.code, w.message)
 	}
 }
 
-// end gives the session its variables back.
-func (a *assumed) end() {
+// restore undoes the changes to the session's variables.
+func (a *hintScope) restore() {
 	if a.changed {
 		a.s.vars, a.s.location = a.vars, a.location
 		a.s.parser.setMode(a.mode)

@@ -9,65 +9,70 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 )
 
-// identity is who a session works for, and with which privileges.
+// identity is the account that a session runs as, with caches that depend on its privileges. It belongs to the session's goroutine.
+// visible is atomic because the operators of a running statement may also update it.
 type identity struct {
-	actor
+	principal
 	visible atomic.Pointer[visibleSchema]
 	views   viewQueries
 }
 
-// actor is whose privileges count. Stored programs run as those of their definers.
-type actor struct {
-	// account is the one that the client has logged in to: its host may be a pattern.
+// principal is the account whose privileges are checked. While a stored program runs with its definer's privileges, it is the
+// definer.
+type principal struct {
+	// account is the account that the login matched. Its host may be a pattern.
 	account account.Name
-	// everything: no privileges are asked for. So it is for the server's own work, for other gateways, and with --skip-grant-tables.
-	everything bool
-	// roles are the active ones; those that were revoked since do not count.
+	// unrestricted disables privilege checks. It is set for internal sessions, for other gateways, and with --skip-grant-tables.
+	unrestricted bool
+	// roles are the active roles. Any that have been revoked since their activation are ignored.
 	roles []account.Name
-	// expired: the password has to be changed first.
-	expired bool
-	known   *account.Access
+	// passwordExpired restricts the session to changing its password.
+	passwordExpired bool
+	// cachedAccess is the last result of access, or nil.
+	cachedAccess *account.Access
 }
 
-// identify takes over who has logged in.
-func (s *Session) identify() {
+// initIdentity sets the session's principal and active roles from the connection's login.
+func (s *Session) initIdentity() {
 	if s.conn == nil || s.isPeer() || s.srv.cfg.SkipGrantTables {
-		s.account, s.everything, s.known = account.NewName(s.user(), ""), true, nil
+		s.account, s.unrestricted, s.cachedAccess = account.NewName(s.user(), ""), true, nil
 		return
 	}
 	a := s.conn.Account()
-	s.account, s.everything, s.expired, s.known = account.Name{User: a.User, Host: a.Host}, false, false, nil
+	s.account, s.unrestricted, s.passwordExpired, s.cachedAccess = account.Name{User: a.User, Host: a.Host}, false, false, nil
 	set := s.srv.catalog.Accounts()
 	opt := ast.SetRoleDefault
 	if s.srv.globals.On("activate_all_roles_on_login") {
 		opt = ast.SetRoleAll
 	}
-	s.roles, _ = set.ActiveRoles(s.account, s.srv.auth.mandatoryRoles(), &ast.SetRoleStmt{SetRoleOpt: opt}) // fails for single roles only
+	// ActiveRoles fails only for explicitly named roles.
+	s.roles, _ = set.ActiveRoles(s.account, s.srv.auth.mandatoryRoles(), &ast.SetRoleStmt{SetRoleOpt: opt})
 	if found := set.Get(s.account); found != nil {
-		s.expired = found.PasswordExpired(time.Now(), s.srv.globals.Int("default_password_lifetime"))
+		s.passwordExpired = found.PasswordExpired(time.Now(), s.srv.globals.Int("default_password_lifetime"))
 	}
 }
 
-// access gives the session's privileges as they are now. It belongs to the session's goroutine; what statements do beside it reads known.
+// access returns the session's current privileges. Only the session's goroutine may call it. Other goroutines of a running
+// statement read cachedAccess instead.
 func (s *Session) access() *account.Access {
 	set := s.srv.catalog.Accounts()
-	if s.known == nil || s.known.Version != set.Version {
-		if s.everything {
-			s.known = account.Everything(s.account, set.Version)
+	if s.cachedAccess == nil || s.cachedAccess.Version != set.Version {
+		if s.unrestricted {
+			s.cachedAccess = account.Everything(s.account, set.Version)
 		} else {
-			s.known = set.Access(s.account, set.Granted(s.account, s.srv.auth.mandatoryRoles(), s.roles))
+			s.cachedAccess = set.Access(s.account, set.Granted(s.account, s.srv.auth.mandatoryRoles(), s.roles))
 		}
 	}
-	return s.known
+	return s.cachedAccess
 }
 
-// mandatoryRoles are those that all accounts may take.
+// mandatoryRoles returns the roles in mandatory_roles, which are granted to all accounts.
 func (au *authenticator) mandatoryRoles() []account.Name {
 	text, _ := au.globals.Get("mandatory_roles")
 	return account.ParseRoles(text)
 }
 
-// currentRole is CURRENT_ROLE().
+// currentRole implements CURRENT_ROLE().
 func (s *Session) currentRole() string {
 	out := ""
 	for _, r := range s.access().Roles {
@@ -82,11 +87,11 @@ func (s *Session) currentRole() string {
 	return out
 }
 
-// setRole is SET ROLE.
+// setRole runs SET ROLE.
 func (s *Session) setRole(stmt *ast.SetRoleStmt) error {
 	roles, err := s.srv.catalog.Accounts().ActiveRoles(s.account, s.srv.auth.mandatoryRoles(), stmt)
 	if err == nil {
-		s.roles, s.known = roles, nil
+		s.roles, s.cachedAccess = roles, nil
 	}
 	return err
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/internal/files/tabular"
 )
 
-// findFiles finds the files that a path or URL names. done is called when they have been read.
+// findFiles returns the files that match a path or URL. The caller must call done after it has read them.
 func (c change) findFiles(path string) (files []tabular.File, done func() error, err error) {
 	if objectstore.IsURL(path) {
 		return c.fetchObjects(path)
@@ -24,24 +24,25 @@ func (c change) findFiles(path string) (files []tabular.File, done func() error,
 	return files, func() error { return nil }, err
 }
 
-// shownPath is a path or URL for messages: without parameters, which may be secrets.
-func shownPath(path string) string {
+// redactedPath returns a path or URL for use in messages. It removes a URL's query parameters, which may contain credentials.
+func redactedPath(path string) string {
 	if !objectstore.IsURL(path) {
 		return path
 	}
-	place, name := objectstore.Split(path)
-	place, _, _ = strings.Cut(place, "?")
-	return strings.TrimSuffix(place, "/") + "/" + name
+	location, name := objectstore.Split(path)
+	location, _, _ = strings.Cut(location, "?")
+	return strings.TrimSuffix(location, "/") + "/" + name
 }
 
-// fetchObjects copies the objects that a URL names to temporary files: a file is read more than once, and Parquet not from front to back.
+// fetchObjects downloads the objects that match a URL to temporary files. Local copies are needed because each file is read more
+// than once, and Parquet needs random access.
 func (c change) fetchObjects(url string) (files []tabular.File, done func() error, err error) {
 	dir := c.s.srv.cfg.Spill
 	if dir == nil {
 		return nil, nil, errNotSupported("reading objects without a directory for temporary files")
 	}
-	place, name := objectstore.Split(url)
-	store, err := objectstore.Open(place)
+	location, name := objectstore.Split(url)
+	store, err := objectstore.Open(location)
 	if err != nil {
 		return nil, nil, sqlError(mysql.ErrWrongArguments, "%s", err)
 	}
@@ -66,7 +67,7 @@ func (c change) fetchObjects(url string) (files []tabular.File, done func() erro
 		if err != nil {
 			return nil, nil, err
 		}
-		file, err := keep(dir, in)
+		file, err := copyToTemp(dir, in)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -76,8 +77,8 @@ func (c change) fetchObjects(url string) (files []tabular.File, done func() erro
 	return files, remove, nil
 }
 
-// keep copies all of in to a file, and closes it.
-func keep(dir *spill.Dir, in io.ReadCloser) (*spill.File, error) {
+// copyToTemp copies in to a temporary file and closes in.
+func copyToTemp(dir *spill.Dir, in io.ReadCloser) (*spill.File, error) {
 	file, err := dir.Keep(in)
 	if cerr := in.Close(); cerr != nil && err == nil {
 		return nil, errors.Join(cerr, file.Remove())

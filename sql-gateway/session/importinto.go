@@ -19,18 +19,18 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// IMPORT INTO fills an empty table. FROM SELECT it is an INSERT; from files it is a LOAD DATA whose rows come from package tabular, the reader of
-// `scree import`, in the form that LOAD DATA takes without options.
+// IMPORT INTO fills an empty table. IMPORT INTO ... FROM SELECT runs as an INSERT. An import from files runs as a LOAD DATA:
+// package tabular, which `scree import` also uses, reads the files and converts them to the default format of LOAD DATA.
 
-// ServerFiles are the files that statements may read on this machine.
+// ServerFiles provides the files on the gateway's machine that statements may read.
 type ServerFiles interface {
-	// Find gives the files that a path with wildcards in its last part names, in order.
+	// Find returns, in order, the files that match path. The last element of path may contain wildcards.
 	Find(path string) ([]tabular.File, error)
-	// Dir is the directory that they are below; empty: there are none.
+	// Dir returns the directory that contains the files, or "" if no files may be read.
 	Dir() string
 }
 
-// importStatement gives the statement that does the work of an IMPORT INTO.
+// importStatement returns the LOAD DATA or INSERT statement that implements an IMPORT INTO.
 func importStatement(stmt *ast.ImportIntoStmt) ast.StmtNode {
 	if stmt.Select == nil {
 		return &ast.LoadDataStmt{
@@ -38,7 +38,10 @@ func importStatement(stmt *ast.ImportIntoStmt) ast.StmtNode {
 			ColumnsAndUserVars: stmt.ColumnsAndUserVars, ColumnAssignments: stmt.ColumnAssignments,
 		}
 	}
-	insert := &ast.InsertStmt{Table: &ast.TableRefsClause{TableRefs: &ast.Join{Left: &ast.TableSource{Source: stmt.Table}}}, Select: stmt.Select}
+	insert := &ast.InsertStmt{
+		Table:  &ast.TableRefsClause{TableRefs: &ast.Join{Left: &ast.TableSource{Source: stmt.Table}}},
+		Select: stmt.Select,
+	}
 	for _, c := range stmt.ColumnsAndUserVars {
 		insert.Columns = append(insert.Columns, c.ColumnName)
 	}
@@ -56,8 +59,8 @@ func (e importInto) run(p *plan) (*result, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range options.idle {
-		e.s.warn("Note", mysql.ErrUnknown, "The option "+name+" has no effect: Scree decides that by itself")
+	for _, name := range options.ignored {
+		e.s.warn("Note", mysql.ErrUnknown, "The option "+name+" has no effect: Scree chooses this setting automatically")
 	}
 	if err := e.checkEmpty(e.imports.Table); err != nil {
 		return nil, err
@@ -77,7 +80,7 @@ func (e importInto) run(p *plan) (*result, error) {
 	return memoryResult(importJobRows(e.s, job.ID))
 }
 
-// checkEmpty refuses a table that has rows.
+// checkEmpty returns an error if the table has rows.
 func (e importInto) checkEmpty(name *ast.TableName) error {
 	t, err := tables{e.execution}.Table(name.Schema.L, name.Name.L)
 	if err != nil {
@@ -105,11 +108,11 @@ func (e importInto) checkEmpty(name *ast.TableName) error {
 // codePrecheck is TiDB's ErrLoadDataPreCheckFailed.
 const codePrecheck = 8173
 
-// serverFile runs a LOAD DATA of files that the gateway reads itself.
+// serverFile runs LOAD DATA without LOCAL, or IMPORT INTO from files. The gateway reads the files itself.
 func (c change) serverFile(stmt *ast.LoadDataStmt) (res *dml.Result, err error) {
 	files, done, err := c.findFiles(stmt.Path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, errNoFile(shownPath(stmt.Path))
+		return nil, errNoFile(redactedPath(stmt.Path))
 	}
 	if err != nil {
 		return nil, err
@@ -119,7 +122,7 @@ func (c change) serverFile(stmt *ast.LoadDataStmt) (res *dml.Result, err error) 
 		return c.importFiles(stmt, files)
 	}
 	if len(files) != 1 {
-		return nil, errNoFile(shownPath(stmt.Path))
+		return nil, errNoFile(redactedPath(stmt.Path))
 	}
 	in, err := files[0].Open()
 	if err != nil {
@@ -133,22 +136,23 @@ func errNoFile(path string) error {
 	return sqlError(mysql.ErrFileNotFound, "File '%s' not found", path)
 }
 
-var errNoServerFiles = sqlError(mysql.ErrOptionPreventsStatement, "The server reads no files of its own, as secure-file-priv names no directory: "+
-	"LOAD DATA LOCAL and `scree import` read the client's")
+var errNoServerFiles = sqlError(mysql.ErrOptionPreventsStatement,
+	"Reading server files is disabled because secure-file-priv is not set: "+
+		"use LOAD DATA LOCAL or `scree import` to read client files")
 
-// importFiles finds out what the files hold, and loads that.
+// importFiles detects the format and columns of the files, and loads their rows.
 func (c change) importFiles(stmt *ast.LoadDataStmt, files []tabular.File) (*dml.Result, error) {
 	t, err := tables{c.execution}.Table(stmt.Table.Schema.L, stmt.Table.Name.L)
 	if err != nil {
 		return nil, err
 	}
-	target, places := importTarget(t, stmt.ColumnsAndUserVars)
-	o := c.importing.reading
+	target, destinations := importTarget(t, stmt.ColumnsAndUserVars)
+	o := c.importing.readOptions
 	target.Skip, target.Escapes = o.Target.Skip, o.Target.Escapes
 	running := c.s.groups.running.Load()
 	o.Target, o.Read = target, func(n int) {
 		c.importing.job.read(n)
-		_ = running.Yield(c.ctx) // it fails with the context, as reading will
+		_ = running.Yield(c.ctx) // Yield fails only if the context ends, which also fails the read
 	}
 	found, err := tabular.Survey(c.ctx, files, o)
 	if err != nil {
@@ -157,25 +161,25 @@ func (c change) importFiles(stmt *ast.LoadDataStmt, files []tabular.File) (*dml.
 	own := *stmt
 	own.ColumnsAndUserVars = nil
 	for _, column := range found.Columns {
-		place := places[strings.ToLower(column.Name)]
-		if place == nil { // a Parquet file or JSON has names of its own
-			place = &ast.ColumnNameOrUserVar{ColumnName: &ast.ColumnName{Name: ast.NewCIStr(column.Name)}}
+		dest := destinations[strings.ToLower(column.Name)]
+		if dest == nil { // Parquet and JSON files supply their own column names
+			dest = &ast.ColumnNameOrUserVar{ColumnName: &ast.ColumnName{Name: ast.NewCIStr(column.Name)}}
 		}
-		own.ColumnsAndUserVars = append(own.ColumnsAndUserVars, place)
+		own.ColumnsAndUserVars = append(own.ColumnsAndUserVars, dest)
 	}
 	utf8 := "utf8mb4"
 	own.Charset = &utf8
-	return c.pipe(&own, found)
+	return c.loadThroughPipe(&own, found)
 }
 
-// pipe loads the rows while they are read.
-func (c change) pipe(stmt *ast.LoadDataStmt, from *tabular.Table) (*dml.Result, error) {
+// loadThroughPipe runs LOAD DATA on the rows of from, which another goroutine converts and writes to a pipe.
+func (c change) loadThroughPipe(stmt *ast.LoadDataStmt, from *tabular.Table) (*dml.Result, error) {
 	in, out := io.Pipe()
 	ctx, cancel := context.WithCancel(c.ctx)
 	written := make(chan error, 1)
 	go func() {
 		err := from.Write(ctx, out, nil)
-		out.CloseWithError(err) // nil is the end of the file
+		out.CloseWithError(err) // a nil error signals EOF
 		written <- err
 	}()
 	res, err := load.Run(c.ctx, c.env, stmt, in, load.Options{Staging: c.staging()})
@@ -187,9 +191,10 @@ func (c change) pipe(stmt *ast.LoadDataStmt, from *tabular.Table) (*dml.Result, 
 	return res, err
 }
 
-// importTarget says which columns the cells of a record are for, and what LOAD DATA calls them by their names there.
+// importTarget returns the target columns for the fields of an input record. It also returns a map from each lower-case target name
+// to the corresponding column or user variable of LOAD DATA.
 func importTarget(t *schema.Table, list []*ast.ColumnNameOrUserVar) (*tabular.Target, map[string]*ast.ColumnNameOrUserVar) {
-	target, places := new(tabular.Target), make(map[string]*ast.ColumnNameOrUserVar)
+	target, destinations := new(tabular.Target), make(map[string]*ast.ColumnNameOrUserVar)
 	if len(list) == 0 {
 		for _, i := range t.Listed() {
 			if c := t.Columns[i]; c.Generated == nil {
@@ -197,12 +202,12 @@ func importTarget(t *schema.Table, list []*ast.ColumnNameOrUserVar) (*tabular.Ta
 			}
 		}
 	}
-	for i, place := range list {
+	for i, dest := range list {
 		name, text := "", true
-		if place.ColumnName == nil {
+		if dest.ColumnName == nil {
 			name = fmt.Sprintf("@%d", i+1)
 		} else {
-			name = place.ColumnName.Name.O
+			name = dest.ColumnName.Name.O
 			for _, c := range t.Named() {
 				if strings.EqualFold(c.Name, name) {
 					text = c.IsString()
@@ -210,7 +215,7 @@ func importTarget(t *schema.Table, list []*ast.ColumnNameOrUserVar) (*tabular.Ta
 			}
 		}
 		target.Columns = append(target.Columns, tabular.TargetColumn{Name: name, Text: text})
-		places[strings.ToLower(name)] = place
+		destinations[strings.ToLower(name)] = dest
 	}
-	return target, places
+	return target, destinations
 }

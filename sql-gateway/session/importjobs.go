@@ -14,22 +14,24 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 )
 
-// importJobsMax is how many jobs a gateway remembers.
+// importJobsMax is the number of import jobs that a gateway retains.
 const importJobsMax = 100
 
-// importJob is an IMPORT INTO of files, under way or ended.
+// importJob is a running or finished IMPORT INTO from files. importJobs.mu guards the embedded ImportJob. The goroutines that read
+// the files update bytes without the lock.
 type importJob struct {
 	show.ImportJob
 	bytes atomic.Int64
 }
 
-// read counts what was read of the files.
+// read adds n to the number of bytes read from the files.
 func (j *importJob) read(n int) { j.bytes.Add(int64(n)) }
 
-// importJobs are those of this gateway since it started.
+// importJobs holds this gateway's most recent import jobs in memory, oldest first. All sessions share it; mu guards the other
+// fields.
 type importJobs struct {
 	mu   sync.Mutex
-	last int64
+	last int64 // the id of the latest job
 	list []*importJob
 }
 
@@ -46,7 +48,8 @@ func (i *importJobs) begin(s *Session, stmt *ast.ImportIntoStmt) *importJob {
 	}
 	i.last++
 	j := &importJob{ImportJob: show.ImportJob{
-		ID: i.last, Source: source, Table: fmt.Sprintf("`%s`.`%s`", db, stmt.Table.Name.O), Status: "running", Begun: time.Now(), User: s.account.User + "@" + s.account.Host,
+		ID: i.last, Source: source, Table: fmt.Sprintf("`%s`.`%s`", db, stmt.Table.Name.O),
+		Status: "running", Begun: time.Now(), User: s.account.User + "@" + s.account.Host,
 	}}
 	if t, err := s.srv.catalog.Current().Table(db, stmt.Table.Name.L); err == nil {
 		j.TableID = t.ID
@@ -66,7 +69,7 @@ func (i *importJobs) end(j *importJob, rows uint64, err error) {
 	}
 }
 
-// jobs are those that a session may see: all for SUPER, and otherwise its user's own.
+// jobs returns the jobs that s may see: all of them with the SUPER privilege, otherwise those of its own account.
 func (i *importJobs) jobs(s *Session) []show.ImportJob {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -82,7 +85,7 @@ func (i *importJobs) jobs(s *Session) []show.ImportJob {
 	return out
 }
 
-// importJobRows is what IMPORT INTO answers.
+// importJobRows returns the result set of IMPORT INTO, which describes the job.
 func importJobRows(s *Session, id int64) *show.Result {
 	return show.ImportJobs(s.srv.imports.jobs(s), &id, s.location)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// wireBackend is the Server as package wire sees it.
+// wireBackend adapts Server to wire.Backend.
 type wireBackend struct {
 	*authenticator
 	srv *Server
@@ -19,7 +19,7 @@ type wireBackend struct {
 // Version implements wire.Backend.
 func (b wireBackend) Version() string { return b.srv.Version() }
 
-// Open implements wire.Backend. What init_connect says is done before the client's first statement.
+// Open implements wire.Backend. It runs init_connect before the client's first statement.
 func (b wireBackend) Open(ctx context.Context, c *wire.Conn) (wire.Session, error) {
 	b.conns.pending.remove(c.ID())
 	ses := newSession(b.srv, c)
@@ -38,28 +38,30 @@ func (b wireBackend) Open(ctx context.Context, c *wire.Conn) (wire.Session, erro
 		if ses.db != "" {
 			db = ses.db
 		}
-		return nil, sqlError(mysql.ErrNewAbortingConnection, "Aborted connection %d to db: '%s' user: '%s' host: '%s' (init_connect command failed)",
+		return nil, sqlError(mysql.ErrNewAbortingConnection,
+			"Aborted connection %d to db: '%s' user: '%s' host: '%s' (init_connect command failed)",
 			c.ID(), db, ses.user(), ses.addr)
 	}
 	return ses, nil
 }
 
-// initConnect runs the statements of init_connect, with what the client's account may do. Administrators do without, so that they can mend them.
+// initConnect runs the statements in init_connect with the privileges of the client's account. It is skipped for administrators, so
+// that they can fix a broken value, and for other gateways and accounts with an expired password.
 func (s *Session) initConnect(ctx context.Context) error {
 	text, _ := s.srv.globals.Get("init_connect")
-	if text == "" || s.isPeer() || s.expired || s.access().Has(account.Super, account.ConnectionAdmin) {
+	if text == "" || s.isPeer() || s.passwordExpired || s.access().Has(account.Super, account.ConnectionAdmin) {
 		return nil
 	}
 	for rest := text; rest != ""; {
 		text, rest = program.Cut(rest, s.parser.mode)
-		st, err := s.prepareOwn(text)
+		st, err := s.prepareInternal(text)
 		if err != nil {
 			return err
 		}
 		if st == nil {
-			continue // a comment
+			continue // only a comment
 		}
-		if _, _, err := s.runOwn(ctx, st); err != nil {
+		if _, _, err := s.runInternal(ctx, st); err != nil {
 			return err
 		}
 	}

@@ -15,7 +15,7 @@ type backgroundJobs struct {
 	ttl            ttlJob
 }
 
-// newBackgroundJobs gives each job the parts of s that it needs. The gateway must have joined the cluster.
+// newBackgroundJobs creates the jobs from the parts of s that each one needs. The gateway must have joined the cluster.
 func newBackgroundJobs(s *Server) *backgroundJobs {
 	return &backgroundJobs{
 		analyze: autoAnalyzer{catalog: s.catalog, globals: s.globals, log: s.log, newSession: s.newInternalSession},

@@ -10,7 +10,7 @@ import (
 // listeners are the sockets on which a gateway accepts clients.
 type listeners struct {
 	main   net.Listener
-	socket net.Listener // at a Unix socket; nil if there is none
+	socket net.Listener // a Unix socket, or nil
 	log    *slog.Logger
 }
 
@@ -20,7 +20,7 @@ const acceptPause = 10 * time.Millisecond
 // serve passes new connections to handle, and returns when the main listener is closed.
 func (l *listeners) serve(tasks *taskGroup, handle func(net.Conn)) {
 	if l.socket != nil {
-		local := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} // clients of a socket have no address
+		local := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} // Unix socket clients have no address
 		tasks.Go(func() { l.accept(l.socket, func(nc net.Conn) { handle(&relayedConn{nc, local}) }) })
 	}
 	l.accept(l.main, handle)

@@ -12,14 +12,14 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// pairs are what a scan in the gateway reads.
-type pairs interface {
+// pairIterator iterates over the key-value pairs that a scan in the gateway reads.
+type pairIterator interface {
 	executor.KVIterator
 	Close()
 }
 
-// readHere runs a pushed DAG in the gateway.
-func (r reader) readHere(req *planner.ReadRequest, open func(desc bool) pairs) (executor.Operator, error) {
+// readLocally runs a pushed-down DAG in the gateway instead of on the stores. open returns the input of the DAG's scan.
+func (r reader) readLocally(req *planner.ReadRequest, open func(desc bool) pairIterator) (executor.Operator, error) {
 	root := req.DAG.RootExecutor
 	if root == nil {
 		var err error
@@ -28,16 +28,17 @@ func (r reader) readHere(req *planner.ReadRequest, open func(desc bool) pairs) (
 		}
 	}
 	env := r.e.env
-	env.Partial = true // what the operators above expect of a store
-	leaf := executor.WithGiven(req.Given, func(scan *tipb.Executor) (executor.Operator, error) { return r.leaf(scan, open) })
+	env.Partial = true // the parent operators expect partial aggregates, as from a store
+	leaf := executor.WithGiven(req.Given, func(scan *tipb.Executor) (executor.Operator, error) { return r.localScan(scan, open) })
 	op, err := executor.BuildOutput(root, req.DAG.OutputOffsets, leaf, &env)
 	if err != nil {
 		return nil, err
 	}
-	return pick(op, req.DAG.OutputOffsets, req.Fields), nil
+	return selectColumns(op, req.DAG.OutputOffsets, req.Fields), nil
 }
 
-func (r reader) leaf(scan *tipb.Executor, open func(desc bool) pairs) (executor.Operator, error) {
+// localScan builds the table scan or index scan at the leaf of a DAG.
+func (r reader) localScan(scan *tipb.Executor, open func(desc bool) pairIterator) (executor.Operator, error) {
 	switch {
 	case scan.TblScan != nil:
 		kv := open(scan.TblScan.Desc)
@@ -52,8 +53,8 @@ func (r reader) leaf(scan *tipb.Executor, open func(desc bool) pairs) (executor.
 	}
 }
 
-// chain iterates over ranges one after another.
-type chain struct {
+// rangeIterator scans a list of key ranges in sequence, through the transaction's view of the data.
+type rangeIterator struct {
 	ctx    context.Context
 	txn    *kvclient.Txn
 	ranges []kvclient.KeyRange
@@ -62,7 +63,7 @@ type chain struct {
 }
 
 // Next implements executor.KVIterator.
-func (c *chain) Next() (key, val []byte, ok bool, err error) {
+func (c *rangeIterator) Next() (key, val []byte, ok bool, err error) {
 	for {
 		if c.cur == nil {
 			if len(c.ranges) == 0 {
@@ -77,7 +78,8 @@ func (c *chain) Next() (key, val []byte, ok bool, err error) {
 	}
 }
 
-func (c *chain) pop() (r kvclient.KeyRange) {
+// pop removes and returns the next range in scan order.
+func (c *rangeIterator) pop() (r kvclient.KeyRange) {
 	if c.desc {
 		last := len(c.ranges) - 1
 		r, c.ranges = c.ranges[last], c.ranges[:last]
@@ -87,47 +89,47 @@ func (c *chain) pop() (r kvclient.KeyRange) {
 	return r
 }
 
-// Close ends the scan under way.
-func (c *chain) Close() {
+// Close closes the scan of the current range.
+func (c *rangeIterator) Close() {
 	if c.cur != nil {
 		c.cur.Close()
 		c.cur = nil
 	}
 }
 
-// closeWith has an operator close something else with itself; op may be nil.
+// closeWith wraps op so that closing it also calls the function also. It returns nil if op is nil.
 func closeWith(op executor.Operator, also func()) executor.Operator {
 	if op == nil {
 		return nil
 	}
-	return &closing{op, also}
+	return &closeHook{op, also}
 }
 
-type closing struct {
+type closeHook struct {
 	executor.Operator
 	also func()
 }
 
-func (c *closing) Close() error {
+func (c *closeHook) Close() error {
 	c.also()
 	return c.Operator.Close()
 }
 
-// pick applies a DAG's output offsets.
-func pick(op executor.Operator, offsets []uint32, fields []*tipb.FieldType) executor.Operator {
-	return &picker{Operator: op, offsets: offsets, fields: fields}
+// selectColumns wraps op so that it returns only the columns at a DAG's output offsets.
+func selectColumns(op executor.Operator, offsets []uint32, fields []*tipb.FieldType) executor.Operator {
+	return &columnSelector{Operator: op, offsets: offsets, fields: fields}
 }
 
-type picker struct {
+type columnSelector struct {
 	executor.Operator
 	offsets []uint32
 	fields  []*tipb.FieldType
 	cols    []arrow.Array
 }
 
-func (p *picker) Fields() []*tipb.FieldType { return p.fields }
+func (p *columnSelector) Fields() []*tipb.FieldType { return p.fields }
 
-func (p *picker) Next(ctx context.Context) (executor.Batch, error) {
+func (p *columnSelector) Next(ctx context.Context) (executor.Batch, error) {
 	b, err := p.Operator.Next(ctx)
 	if err != nil {
 		return b, err

@@ -48,7 +48,7 @@ func (e *execution) guard(env *dml.Env) func(context.Context, [][]byte) (map[str
 
 // lockRows runs a statement that locks rows, see record.Statement. q, which may be nil, is the query that reads them.
 func (e *execution) lockRows(lock record.Lock, q *planner.Query, try func() (keys [][]byte, err error)) error {
-	e.warned = e.warnings
+	e.savedWarnings = e.warnings
 	st := record.Statement{Txn: e.txn.Txn, Pessimistic: e.txn.Pessimistic, Lock: lock, Fresh: e.fresh, UndoTo: e.undoTo, Session: e}
 	if q != nil {
 		st.Query = q
@@ -81,9 +81,9 @@ func (e *execution) InsertsOnly() bool {
 
 // Restart implements record.Session.
 func (e *execution) Restart() {
-	list := e.warned.List
-	e.warnings.List, e.warnings.Count = list[:len(list):len(list)], e.warned.Count
-	e.restoreVars()
+	list := e.savedWarnings.List
+	e.warnings.List, e.warnings.Count = list[:len(list):len(list)], e.savedWarnings.Count
+	e.restoreUserVars()
 }
 
 // SetWaiting implements record.Session: the process list shows it.
@@ -116,7 +116,7 @@ func (e *execution) lockingRead(p *plan) (*result, error) {
 	}
 	var rows executor.Operator
 	err := e.lockRows(locks, p.Query, func() (_ [][]byte, err error) {
-		if records := p.records(); records != nil && e.txn.Pessimistic { // they are locked
+		if records := p.recordKeys(); records != nil && e.txn.Pessimistic { // they are locked
 			rows, err = p.stored.open(e, records)
 			return nil, err
 		}

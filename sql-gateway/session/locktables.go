@@ -20,29 +20,31 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
-// tableLockers are the connections of this gateway that have locked tables.
+// tableLockers tracks the connections of this gateway that hold table locks. All sessions share it, and it is safe for concurrent
+// use. n is the number of entries in conns; it lets statements skip the lookup when no connection holds locks.
 type tableLockers struct {
 	catalog *catalog.Catalog
 	tasks   *taskGroup
 	log     *slog.Logger
 
 	n     atomic.Int64
-	conns sync.Map // of uint64 to bool: the locks are those of FLUSH TABLES WITH READ LOCK
+	conns sync.Map // connection id to bool, which is true for FLUSH TABLES WITH READ LOCK
 }
 
-func (l *tableLockers) add(conn uint64, flushed bool) {
-	if _, again := l.conns.Swap(conn, flushed); !again {
+func (l *tableLockers) add(conn uint64, global bool) {
+	if _, again := l.conns.Swap(conn, global); !again {
 		l.n.Add(1)
 	}
 }
 
-// hasFlushed reports whether a connection has locked tables with FLUSH TABLES. Transactions neither end such locks nor end with them.
-func (l *tableLockers) hasFlushed(conn uint64) bool {
+// hasGlobalReadLock reports whether a connection holds the locks of FLUSH TABLES WITH READ LOCK. BEGIN does not release these
+// locks, and UNLOCK TABLES releases them without a commit.
+func (l *tableLockers) hasGlobalReadLock(conn uint64) bool {
 	if l.n.Load() == 0 {
 		return false
 	}
-	flushed, _ := l.conns.Load(conn)
-	return flushed == true
+	global, _ := l.conns.Load(conn)
+	return global == true
 }
 
 func (l *tableLockers) remove(conn uint64) {
@@ -59,10 +61,10 @@ func (l *tableLockers) has(conn uint64) bool {
 	return ok
 }
 
-// lockTables is LOCK TABLES. It ends the transaction, and gives up the locks that the connection had.
+// lockTables runs LOCK TABLES. It first commits the open transaction and releases the connection's previous table locks.
 func (e command) lockTables(stmt *ast.LockTablesStmt) error {
 	s := e.s
-	if err := e.giveUpLocks(); err != nil {
+	if err := e.commitAndUnlock(); err != nil {
 		return err
 	}
 	var wanted []catalog.WantedLock
@@ -72,29 +74,31 @@ func (e command) lockTables(stmt *ast.LockTablesStmt) error {
 			if err != nil {
 				return err
 			}
-			continue // nobody else sees it
+			continue // temporary tables are private to the session and need no lock
 		}
-		tables, err := e.tablesBehind(db, l.Table)
+		tables, err := e.baseTables(db, l.Table)
 		if err != nil {
 			return err
 		}
 		for _, t := range tables {
-			wanted = append(wanted, catalog.WantedLock{DB: t.DB, Name: t.Name, Write: l.Type == ast.TableLockWrite || l.Type == ast.TableLockWriteLocal})
+			write := l.Type == ast.TableLockWrite || l.Type == ast.TableLockWriteLocal
+			wanted = append(wanted, catalog.WantedLock{DB: t.DB, Name: t.Name, Write: write})
 		}
 	}
 	return e.lock(wanted, false)
 }
 
-// lockForReading is FLUSH TABLES WITH READ LOCK: nobody writes until the connection unlocks the tables or ends.
-func (e command) lockForReading(stmt *ast.FlushStmt) error {
-	if len(stmt.Tables) > 0 { // in MySQL, too, this is LOCK TABLES
+// flushWithReadLock runs FLUSH TABLES WITH READ LOCK. It blocks writes to all existing tables until the connection unlocks them or
+// closes.
+func (e command) flushWithReadLock(stmt *ast.FlushStmt) error {
+	if len(stmt.Tables) > 0 { // with a table list this is LOCK TABLES, as in MySQL
 		locks := &ast.LockTablesStmt{}
 		for _, t := range stmt.Tables {
 			locks.TableLocks = append(locks.TableLocks, ast.TableLock{Table: t, Type: ast.TableLockRead})
 		}
 		return e.lockTables(locks)
 	}
-	if err := e.giveUpLocks(); err != nil {
+	if err := e.commitAndUnlock(); err != nil {
 		return err
 	}
 	var wanted []catalog.WantedLock
@@ -107,39 +111,39 @@ func (e command) lockForReading(stmt *ast.FlushStmt) error {
 	return e.lock(wanted, true)
 }
 
-// giveUpLocks ends the transaction, and unlocks the tables that the connection has locked.
-func (e command) giveUpLocks() error {
+// commitAndUnlock commits the open transaction and releases the connection's table locks.
+func (e command) commitAndUnlock() error {
 	if err := e.s.txn.Commit(e.ctx); err != nil {
 		return err
 	}
 	return e.s.srv.tableLocks.unlock(e.ctx, e.s.id)
 }
 
-func (e command) lock(wanted []catalog.WantedLock, flushed bool) error {
+func (e command) lock(wanted []catalog.WantedLock, global bool) error {
 	s := e.s
-	s.txn.Rollback() // it has looked at tables
-	s.srv.tableLocks.add(s.id, flushed)
+	s.txn.Rollback() // release the metadata locks taken while resolving the tables
+	s.srv.tableLocks.add(s.id, global)
 	ctx := catalog.WithLockWait(e.ctx, s.id, s.vars.At(sysvar.LockWaitTimeout).Seconds())
 	if err := s.srv.catalog.LockTables(ctx, s.id, wanted); err != nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(e.ctx), unlockTimeout)
 		defer cancel()
-		return errors.Join(err, s.srv.tableLocks.unlock(ctx, s.id)) // the tables may be locked all the same
+		return errors.Join(err, s.srv.tableLocks.unlock(ctx, s.id)) // the tables may be locked despite the error
 	}
 	return nil
 }
 
-// unlockTables is UNLOCK TABLES. It ends the transaction if there were locks.
+// unlockTables runs UNLOCK TABLES. If the connection holds locks from LOCK TABLES, it also commits the open transaction.
 func (e command) unlockTables() error {
 	if !e.s.srv.tableLocks.has(e.s.id) {
 		return nil
 	}
-	if e.s.srv.tableLocks.hasFlushed(e.s.id) {
+	if e.s.srv.tableLocks.hasGlobalReadLock(e.s.id) {
 		return e.s.srv.tableLocks.unlock(e.ctx, e.s.id)
 	}
-	return e.giveUpLocks()
+	return e.commitAndUnlock()
 }
 
-// unlock gives up the table locks of a connection.
+// unlock releases the table locks of a connection.
 func (l *tableLockers) unlock(ctx context.Context, conn uint64) error {
 	if !l.has(conn) {
 		return nil
@@ -152,12 +156,13 @@ func (l *tableLockers) unlock(ctx context.Context, conn uint64) error {
 }
 
 const (
-	// unlockTimeout bounds the time for giving up locks that their client does not wait for.
+	// unlockTimeout limits an attempt to release table locks after a failure or a disconnect.
 	unlockTimeout = 5 * time.Second
 	unlockRetry   = time.Second
 )
 
-// unlockClosed gives up the table locks of a connection that has ended. Nobody else would: if that fails, it is tried until the server stops.
+// unlockClosed releases the table locks of a closed connection. Nothing else would release them, so after a failure it retries in
+// the background until the server stops.
 func (l *tableLockers) unlockClosed(conn uint64) {
 	if !l.has(conn) {
 		return
@@ -171,7 +176,7 @@ func (l *tableLockers) unlockClosed(conn uint64) {
 	if err == nil {
 		return
 	}
-	l.log.Warn("cannot give up the table locks of a connection; retrying", "connection", conn, "err", err)
+	l.log.Warn("cannot release the table locks of a connection; retrying", "connection", conn, "err", err)
 	l.tasks.Go(func() {
 		for err != nil {
 			select {
@@ -184,8 +189,8 @@ func (l *tableLockers) unlockClosed(conn uint64) {
 	})
 }
 
-// tablesBehind are the table of a name, or those that a view reads.
-func (e command) tablesBehind(db string, name *ast.TableName) ([]*schema.Table, error) {
+// baseTables returns the stored tables behind a name: the table itself, or the tables that a view reads.
+func (e command) baseTables(db string, name *ast.TableName) ([]*schema.Table, error) {
 	t, err := e.s.srv.catalog.Current().Table(db, name.Name.O)
 	switch {
 	case err != nil:
@@ -196,20 +201,23 @@ func (e command) tablesBehind(db string, name *ast.TableName) ([]*schema.Table, 
 		return []*schema.Table{t}, nil
 	}
 	c := e.planContext()
-	found := &usedTables{Schema: c.Schema}
+	found := &tableRecorder{Schema: c.Schema}
 	c.Schema = found
-	_, err = e.optimize(c, &ast.SelectStmt{SelectStmtOpts: &ast.SelectStmtOpts{}, Kind: ast.SelectStmtKindTable, From: &ast.TableRefsClause{TableRefs: &ast.Join{Left: &ast.TableSource{Source: name}}},
-		Fields: &ast.FieldList{Fields: []*ast.SelectField{{WildCard: &ast.WildCardField{}}}}})
+	_, err = e.optimize(c, &ast.SelectStmt{
+		SelectStmtOpts: &ast.SelectStmtOpts{}, Kind: ast.SelectStmtKindTable,
+		From:   &ast.TableRefsClause{TableRefs: &ast.Join{Left: &ast.TableSource{Source: name}}},
+		Fields: &ast.FieldList{Fields: []*ast.SelectField{{WildCard: &ast.WildCardField{}}}},
+	})
 	return found.tables, err
 }
 
-// usedTables notes the stored tables that the planner asks for.
-type usedTables struct {
+// tableRecorder is a planner.Schema that records the stored, non-temporary tables that the planner looks up.
+type tableRecorder struct {
 	planner.Schema
 	tables []*schema.Table
 }
 
-func (u *usedTables) Table(db, name string) (*schema.Table, error) {
+func (u *tableRecorder) Table(db, name string) (*schema.Table, error) {
 	t, err := u.Schema.Table(db, name)
 	if err == nil && t.View == nil && !t.Virtual && !schema.IsTemporary(t.ID) {
 		u.tables = append(u.tables, t)
@@ -217,7 +225,8 @@ func (u *usedTables) Table(db, name string) (*schema.Table, error) {
 	return t, err
 }
 
-// checkLocks waits for the locks that other connections have of a table. One that has locked tables itself may use these alone.
+// checkLocks waits until the table locks of other connections allow the statement to use def. A connection that holds table locks
+// itself does not wait, and may use only the tables that it has locked.
 func (t tables) checkLocks(def *schema.Table) error {
 	s := t.e.s
 	locked := s.srv.tableLocks.has(s.id)
@@ -235,12 +244,13 @@ func (t tables) checkLocks(def *schema.Table) error {
 	return s.srv.catalog.AwaitTableLock(ctx, def.ID, s.id, writes)
 }
 
-// writes reports whether a statement that uses a table may change it. One that names a view may change any that the view reads.
+// writes reports whether the statement may modify def, which is one of the tables that it uses. If the statement targets a view,
+// every table counts as modified.
 func (e *execution) writes(def *schema.Table) bool {
 	if e.effect != writesRows {
 		return false
 	}
-	names := &namedTables{}
+	names := &fromTables{}
 	switch stmt := e.node.(type) {
 	case *ast.InsertStmt:
 		stmt.Table.Accept(names)
@@ -252,7 +262,7 @@ func (e *execution) writes(def *schema.Table) bool {
 		stmt.TableRefs.Accept(names)
 	case *ast.DeleteStmt:
 		if stmt.TableRefs.Accept(names); stmt.IsMultiTable && stmt.Tables != nil && !names.aliases {
-			names = &namedTables{}
+			names = &fromTables{}
 			stmt.Tables.Accept(names)
 		}
 	}
@@ -268,14 +278,14 @@ func (e *execution) writes(def *schema.Table) bool {
 	return false
 }
 
-// namedTables lists the tables of a FROM clause, but for those in its subqueries.
-type namedTables struct {
+// fromTables is an ast.Visitor that collects the tables of a FROM clause, excluding those in subqueries.
+type fromTables struct {
 	list    []*ast.TableName
 	aliases bool
 }
 
 // Enter implements ast.Visitor.
-func (v *namedTables) Enter(n ast.Node) (ast.Node, bool) {
+func (v *fromTables) Enter(n ast.Node) (ast.Node, bool) {
 	switch n := n.(type) {
 	case *ast.TableSource:
 		v.aliases = v.aliases || n.AsName.L != ""
@@ -288,4 +298,4 @@ func (v *namedTables) Enter(n ast.Node) (ast.Node, bool) {
 }
 
 // Leave implements ast.Visitor.
-func (v *namedTables) Leave(n ast.Node) (ast.Node, bool) { return n, true }
+func (v *fromTables) Leave(n ast.Node) (ast.Node, bool) { return n, true }

@@ -16,18 +16,18 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// Codes of refused logins that parser/mysql does not name.
+// Constants for rejected logins. The codes are MySQL's; package parser/mysql does not define them.
 const (
 	codeAccountLocked   = 3118
 	codeInsecure        = 3159
 	codeAccountBlocked  = 3955
 	daySeconds          = 24 * 60 * 60
-	skipGrantTablesHint = "the gateway runs with --skip-grant-tables, and serves its own machine alone"
+	skipGrantTablesHint = "the gateway runs with --skip-grant-tables and accepts only local connections"
 )
 
 // authenticator decides which clients may log in, and counts their hourly quotas. It is safe for concurrent use.
 type authenticator struct {
-	ctx             context.Context // ends when the server closes
+	ctx             context.Context // cancelled when the server closes
 	tls             *tls.Config
 	skipGrantTables bool
 	catalog         *catalog.Catalog
@@ -61,7 +61,8 @@ func (au *authenticator) ConnectTimeout() time.Duration {
 	return time.Duration(au.globals.Int("connect_timeout")) * time.Second
 }
 
-// Login implements wire.Backend: it refuses clients whose password is right, too, if their account asks for more.
+// Login implements wire.Backend. It can reject a client with a correct password, for example if the account is locked or requires
+// TLS.
 func (au *authenticator) Login(ctx context.Context, l *wire.Login) error {
 	err := au.login(ctx, l)
 	if err == nil && !l.OK {
@@ -91,11 +92,12 @@ func (au *authenticator) login(ctx context.Context, l *wire.Login) error {
 	if err := au.countFailures(ctx, a, l); err != nil || !l.OK {
 		return err
 	}
-	return au.admit(a, l)
+	return au.checkAccount(a, l)
 }
 
-// admit decides about a client with the right password.
-func (au *authenticator) admit(a *account.Account, l *wire.Login) error {
+// checkAccount checks the account of a client whose password is correct: TLS requirements, account lock, password expiry and the
+// hourly connection quota.
+func (au *authenticator) checkAccount(a *account.Account, l *wire.Login) error {
 	switch {
 	case !a.Require.Met(l.TLS):
 		return l.Denied()
@@ -107,7 +109,8 @@ func (au *authenticator) admit(a *account.Account, l *wire.Login) error {
 	return au.quotas.use(a, time.Now(), 1, 0, 0)
 }
 
-// countFailures keeps the number of consecutive failed logins of an account that bounds it, and refuses all logins while it is exceeded.
+// countFailures implements FAILED_LOGIN_ATTEMPTS and PASSWORD_LOCK_TIME. It counts an account's consecutive failed logins, and
+// rejects all logins while the account is blocked.
 func (au *authenticator) countFailures(ctx context.Context, a *account.Account, l *wire.Login) error {
 	if a.MaxFailures == 0 || a.LockDays == 0 {
 		return nil
@@ -115,10 +118,10 @@ func (au *authenticator) countFailures(ctx context.Context, a *account.Account, 
 	now := time.Now().Unix()
 	failures, err := au.catalog.CountLogin(ctx, a.Name, func(f *account.Failures) {
 		if f.Count >= a.MaxFailures && a.LockDays > 0 && now >= f.Last+a.LockDays*daySeconds {
-			*f = account.Failures{} // the lock is over
+			*f = account.Failures{} // the block has expired
 		}
 		switch {
-		case f.Count >= a.MaxFailures: // stays as it is
+		case f.Count >= a.MaxFailures: // still blocked: leave the record unchanged
 		case l.OK:
 			*f = account.Failures{}
 		default:
@@ -136,7 +139,8 @@ func (au *authenticator) countFailures(ctx context.Context, a *account.Account, 
 		days = strconv.FormatInt(a.LockDays, 10)
 		left = strconv.FormatInt((failures.Last+a.LockDays*daySeconds-now+daySeconds-1)/daySeconds, 10)
 	}
-	return sqlError(codeAccountBlocked, "Access denied for user '%s'@'%s'. Account is blocked for %s day(s) (%s day(s) remaining) due to %d consecutive failed logins.",
+	return sqlError(codeAccountBlocked,
+		"Access denied for user '%s'@'%s'. Account is blocked for %s day(s) (%s day(s) remaining) due to %d consecutive failed logins.",
 		a.User, l.Host, days, left, failures.Count)
 }
 

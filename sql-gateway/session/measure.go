@@ -13,22 +13,23 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
-// measurement is what is counted of a statement under way, for package insight.
+// measurement collects the statistics of a running statement for package insight. It belongs to the session's goroutine, except
+// that store requests update tally and other sessions read memory.
 type measurement struct {
 	begin   time.Time
 	compile time.Duration
 	startTS uint64
 	tally   distsql.Tally
-	memory  atomic.Pointer[executor.Memory] // of the last attempt; others may look at it
+	memory  atomic.Pointer[executor.Memory] // of the latest attempt; read for the process list
 	plan    *planner.Plan
-	cached  bool // the plan was that of an earlier execution
-	// watchPlan looks whether the plan is that of runaway queries; nil: no watch knows any by their plans.
+	cached  bool // the plan came from the plan cache
+	// watchPlan checks a plan against the runaway query watches. It is nil if no watch needs the plan digest.
 	watchPlan func(*planner.Query) error
-	// rows were returned, affected changed.
+	// rows counts the rows returned, and affected the rows changed.
 	rows, affected uint64
 }
 
-// start shows a statement in the process list and begins to measure it. max_execution_time bounds queries only, as in MySQL.
+// start adds a statement to the process list and begins to measure it. As in MySQL, max_execution_time applies only to queries.
 func (s *Session) start(ctx context.Context, st *statement) (context.Context, *measurement) {
 	if !st.keepsWarnings() {
 		s.warnings = nil
@@ -43,13 +44,14 @@ func (s *Session) start(ctx context.Context, st *statement) (context.Context, *m
 	return s.process.start(ctx, st.text, s.parser.mode, m, limit), m
 }
 
-// planned notes the plan.
-func (m *measurement) planned(p *planner.Plan) { m.plan, m.compile = p, time.Since(m.begin) }
+// setPlan records the statement's plan and the time taken to produce it.
+func (m *measurement) setPlan(p *planner.Plan) { m.plan, m.compile = p, time.Since(m.begin) }
 
-// planAfter: what is quicker is neither slow nor worth the look at its plan.
-const planAfter = time.Millisecond
+// planRecordThreshold is the minimum duration of a statement whose plan is recorded. Faster statements are not worth the cost of
+// formatting it.
+const planRecordThreshold = time.Millisecond
 
-// record tells insight of a statement that has ended with err.
+// record passes a statement that ended with err to the audit log and to package insight.
 func (s *Session) record(ctx context.Context, st *statement, m *measurement, err error) {
 	s.audit(ctx, st, err)
 	if s.quiet {
@@ -57,12 +59,12 @@ func (s *Session) record(ctx context.Context, st *statement, m *measurement, err
 	}
 	out := insight.Statement{
 		Type: st.label(), Text: st.text, Digest: st.digest, DB: s.db, User: s.user(), Host: s.addr, Connection: s.id, StartTS: m.startTS,
-		Begin: m.begin.Add(-st.parsing), Took: time.Since(m.begin) + st.parsing, Parse: st.parsing, Compile: m.compile,
+		Begin: m.begin.Add(-st.parseTime), Took: time.Since(m.begin) + st.parseTime, Parse: st.parseTime, Compile: m.compile,
 		Stores: m.tally.Stores(), MemoryMax: m.memory.Load().Peak(), Rows: m.rows, Affected: m.affected, Warnings: len(s.warnings),
 		Prepared: st.prepared,
 	}
 	if out.Digest == nil {
-		out.Digest = s.srv.stats.insight.Digest(st.digestible(), s.parser.mode)
+		out.Digest = s.srv.stats.insight.Digest(st.digestText(), s.parser.mode)
 	}
 	redact := s.srv.stats.redact.Load()
 	if redact {
@@ -71,7 +73,7 @@ func (s *Session) record(ctx context.Context, st *statement, m *measurement, err
 	if err != nil {
 		out.Code = toSQLError(ctx, err).Code
 	}
-	if m.plan != nil && out.Took >= planAfter && !redact { // plans have literals, too
+	if m.plan != nil && out.Took >= planRecordThreshold && !redact { // plans contain literals, too
 		out.Plan = func() string { return planText(m.plan.Query) }
 	}
 	slowAfter := s.srv.stats.insight.SlowAfter()
@@ -82,7 +84,7 @@ func (s *Session) record(ctx context.Context, st *statement, m *measurement, err
 	s.srv.stats.insight.Observe(&out, slowAfter)
 }
 
-// planText is a plan as EXPLAIN shows it, with tabs between columns.
+// planText formats a plan like EXPLAIN, with tabs between the columns.
 func planText(q *planner.Query) string {
 	header, rows := q.ExplainRows(nil)
 	var b strings.Builder

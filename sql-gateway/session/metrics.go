@@ -7,10 +7,12 @@ import (
 )
 
 var (
-	connectionsDesc = prometheus.NewDesc("tidb_server_connections", "Clients that are connected.", nil, nil)
-	runningDesc     = prometheus.NewDesc("scree_gateway_running_statements", "Statements under way.", nil, nil)
-	memoryDesc      = prometheus.NewDesc("scree_query_memory_bytes", "Memory that operators hold, and what they may hold.", []string{"type"}, nil)
-	uptimeDesc      = prometheus.NewDesc("scree_gateway_start_time_seconds", "When the gateway started, in seconds since 1970.", nil, nil)
+	connectionsDesc = prometheus.NewDesc("tidb_server_connections", "Number of connected clients.", nil, nil)
+	runningDesc     = prometheus.NewDesc("scree_gateway_running_statements", "Number of running statements.", nil, nil)
+	memoryDesc      = prometheus.NewDesc("scree_query_memory_bytes",
+		"Memory used by query operators, and its limit.", []string{"type"}, nil)
+	uptimeDesc = prometheus.NewDesc("scree_gateway_start_time_seconds",
+		"Start time of the gateway in seconds since the Unix epoch.", nil, nil)
 )
 
 var _ prometheus.Collector = (*Server)(nil)
@@ -37,7 +39,8 @@ func (s *Server) Collect(ch chan<- prometheus.Metric) {
 	gauge(uptimeDesc, float64(s.stats.started.Unix()))
 }
 
-// Load is what the server has executed so far, and how many clients are connected and run a statement now.
+// Load returns the server's cumulative statement statistics, the number of connected clients, and the number of those that are
+// running a statement.
 func (s *Server) Load() (done insight.Load, connected, running int) {
 	connected, running = s.conns.load()
 	return s.stats.insight.Load(), connected, running

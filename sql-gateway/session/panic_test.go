@@ -23,7 +23,7 @@ func TestPanicFailsStatement(t *testing.T) {
 	run := func(text string, rows func(*result) error) error {
 		st, err := ses.parse(text)
 		require.NoError(t, err)
-		st.rows = rows
+		st.rowSink = rows
 		return ses.execute(ctx, st, wire.Inner(nil))
 	}
 	require.NoError(t, run("begin", nil))

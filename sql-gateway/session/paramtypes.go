@@ -10,11 +10,12 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// ParamTypes implements wire.Statement. Drivers of other protocols convert values to these types; the statement itself takes any.
+// ParamTypes implements wire.Statement. It infers each parameter's type from the column that the parameter is compared with or
+// assigned to. Drivers of other protocols convert their values to these types; the statement itself accepts any type.
 func (p *prepared) ParamTypes() []*tipb.FieldType {
 	types := make([]*tipb.FieldType, p.markers)
 	if p.markers == 0 || p.parse() != nil {
-		return types // execution fails the same way
+		return types // execution reports the parse error
 	}
 	in := &statementTables{s: p.s}
 	p.node.Accept(in)
@@ -25,14 +26,14 @@ func (p *prepared) ParamTypes() []*tipb.FieldType {
 	return types
 }
 
-// statementTables are those that a statement names anywhere.
+// statementTables is an ast.Visitor that collects all tables that a statement references.
 type statementTables struct {
 	s    *Session
 	list []namedTable
 }
 
 type namedTable struct {
-	name string // or alias, in lower case
+	name string // the table's name or alias, in lower case
 	*schema.Table
 }
 
@@ -66,7 +67,7 @@ func (v *statementTables) Enter(n ast.Node) (ast.Node, bool) {
 // Leave implements ast.Visitor.
 func (v *statementTables) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
-// typeOf is the type of a column; nil: it is none of a table.
+// typeOf returns the type of a column, or nil if none of the tables has it.
 func (v *statementTables) typeOf(c *ast.ColumnName) *tipb.FieldType {
 	for _, t := range v.list {
 		if c.Table.L != "" && c.Table.L != t.name {
@@ -81,7 +82,7 @@ func (v *statementTables) typeOf(c *ast.ColumnName) *tipb.FieldType {
 	return nil
 }
 
-// paramColumns finds the columns that parameters meet.
+// paramColumns is an ast.Visitor that infers the types of parameters from the columns that they are used with.
 type paramColumns struct {
 	tables *statementTables
 	types  []*tipb.FieldType
@@ -91,14 +92,14 @@ type paramColumns struct {
 func (v *paramColumns) Enter(n ast.Node) (ast.Node, bool) {
 	switch n := n.(type) {
 	case *ast.BinaryOperationExpr:
-		v.meet(n.L, n.R)
-		v.meet(n.R, n.L)
+		v.inferFromOperand(n.L, n.R)
+		v.inferFromOperand(n.R, n.L)
 	case *ast.BetweenExpr:
-		v.meet(n.Expr, n.Left, n.Right)
+		v.inferFromOperand(n.Expr, n.Left, n.Right)
 	case *ast.PatternInExpr:
-		v.meet(n.Expr, n.List...)
+		v.inferFromOperand(n.Expr, n.List...)
 	case *ast.Assignment:
-		v.become(n.Column, n.Expr)
+		v.inferFromColumn(n.Column, n.Expr)
 	case *ast.InsertStmt:
 		v.insert(n)
 	}
@@ -108,16 +109,17 @@ func (v *paramColumns) Enter(n ast.Node) (ast.Node, bool) {
 // Leave implements ast.Visitor.
 func (v *paramColumns) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
-// meet is for values that are compared with an expression.
-func (v *paramColumns) meet(with ast.ExprNode, values ...ast.ExprNode) {
+// inferFromOperand infers the types of the parameters among values, if with, the other operand, is a column.
+func (v *paramColumns) inferFromOperand(with ast.ExprNode, values ...ast.ExprNode) {
 	if c, ok := with.(*ast.ColumnNameExpr); ok {
 		for _, x := range values {
-			v.become(c.Name, x)
+			v.inferFromColumn(c.Name, x)
 		}
 	}
 }
 
-func (v *paramColumns) become(c *ast.ColumnName, x ast.ExprNode) {
+// inferFromColumn assigns the type of column c to x, if x is a parameter that has no type yet.
+func (v *paramColumns) inferFromColumn(c *ast.ColumnName, x ast.ExprNode) {
 	if m, ok := x.(*driver.ParamMarkerExpr); ok && v.types[m.Order] == nil {
 		v.types[m.Order] = v.tables.typeOf(c)
 	}
@@ -133,7 +135,7 @@ func (v *paramColumns) insert(stmt *ast.InsertStmt) {
 	}
 	for _, row := range stmt.Lists {
 		for i, x := range row[:min(len(row), len(columns))] {
-			v.become(columns[i], x)
+			v.inferFromColumn(columns[i], x)
 		}
 	}
 }

@@ -24,16 +24,17 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// parse turns a text into a statement, nil if there is nothing in it but comments.
+// parse parses text as a single statement, using the session's text cache if possible. It returns nil if text contains only
+// comments.
 func (s *Session) parse(text string) (*statement, error) {
-	if st := s.recall(text); st != nil {
+	if st := s.cachedStatement(text); st != nil {
 		return st, nil
 	}
-	if node := s.texts.ends[text]; node != nil {
+	if node := s.texts.txnStmts[text]; node != nil {
 		return newStatement(node), nil
 	}
 	begin := time.Now()
-	nodes, err := s.syntax(text)
+	nodes, err := s.parseNodes(text)
 	switch {
 	case err != nil:
 		return nil, err
@@ -48,29 +49,29 @@ func (s *Session) parse(text string) (*statement, error) {
 	if _, cut := st.node.(*dml.BulkInsert); cut {
 		st.text = text
 	}
-	st.parsing, st.remarks = time.Since(begin), s.parser.remarks
-	s.texts.keepEnd(text, st.node)
+	st.parseTime, st.parseWarnings = time.Since(begin), s.parser.warnings
+	s.texts.addTxnStmt(text, st.node)
 	return st, nil
 }
 
-// isComment reports whether a text begins with a comment. Without any statement it is no error then.
+// isComment reports whether text begins with a comment. Such a text is not an error if it contains no statement.
 func (p *sqlParser) isComment(text string) bool {
 	s := syntax.New(text, p.mode)
 	kind := s.Scan().Kind
 	return kind == syntax.Comment || kind == syntax.Mark
 }
 
-// syntax gives the syntax trees of a text. The list is good until the next text is parsed.
-func (s *Session) syntax(text string) ([]ast.StmtNode, error) {
+// parseNodes returns the syntax trees of text, using the session's character set. The slice is valid until the next parse.
+func (s *Session) parseNodes(text string) ([]ast.StmtNode, error) {
 	return s.parser.parse(text, s.vars.Text("character_set_connection"), s.vars.At(sysvar.CollationConnection).Text)
 }
 
-// sqlParser is a session's parser.
+// sqlParser wraps TiDB's parser and adds the MySQL syntax that it lacks. It is not safe for concurrent use.
 type sqlParser struct {
 	*parser.Parser
-	mode    mysql.SQLMode
-	log     *slog.Logger
-	remarks []error // of the last text
+	mode     mysql.SQLMode
+	log      *slog.Logger
+	warnings []error // from the last parse
 }
 
 func newParser(log *slog.Logger) *sqlParser { return &sqlParser{Parser: parser.New(), log: log} }
@@ -80,7 +81,7 @@ func (p *sqlParser) setMode(mode mysql.SQLMode) {
 	p.SetSQLMode(mode)
 }
 
-// parse gives the syntax trees of a text, and errors of its syntax MySQL's codes.
+// parse returns the syntax trees of text. Syntax errors carry MySQL's error codes.
 func (p *sqlParser) parse(text, charset, collation string) ([]ast.StmtNode, error) {
 	if program.KindOf(text, p.mode) != "" {
 		return p.parseProgram(text)
@@ -95,9 +96,9 @@ func (p *sqlParser) parse(text, charset, collation string) ([]ast.StmtNode, erro
 	return nodes, err
 }
 
-// parsePlain is parse for a text that is no stored program, and in which nothing depends on the server's version.
+// parsePlain parses a text that does not define a stored program and whose versioned comments have been resolved.
 func (p *sqlParser) parsePlain(text, charset, collation string) ([]ast.StmtNode, error) {
-	if strings.HasPrefix(charset, "utf8") { // else literals have other bytes than the text
+	if strings.HasPrefix(charset, "utf8") { // in other character sets a literal's bytes differ from the text
 		if stmt, ok := p.parseBulk(text, charset, collation); ok {
 			return []ast.StmtNode{stmt}, nil
 		}
@@ -106,7 +107,9 @@ func (p *sqlParser) parsePlain(text, charset, collation string) ([]ast.StmtNode,
 	if err == nil {
 		return nodes, nil
 	}
-	extended := dialect.Statement(text, p.mode, func(text string) ([]ast.StmtNode, error) { return p.parseSafely(text, charset, collation) })
+	extended := dialect.Statement(text, p.mode, func(text string) ([]ast.StmtNode, error) {
+		return p.parseSafely(text, charset, collation)
+	})
 	if extended != nil {
 		return []ast.StmtNode{extended}, nil
 	}
@@ -117,7 +120,7 @@ func (p *sqlParser) parsePlain(text, charset, collation string) ([]ast.StmtNode,
 		return stmt, failure
 	}
 	if strings.TrimSpace(text) == "select $$" {
-		// mysql's shell asks this to learn whether $$ is a column name, and wants this error.
+		// The mysql client sends this query to detect whether $$ is a column name, and expects this error.
 		return nil, errCode(mysql.ErrBadField, "$$", "field list")
 	}
 	var (
@@ -131,12 +134,12 @@ func (p *sqlParser) parsePlain(text, charset, collation string) ([]ast.StmtNode,
 	if errors.As(err, &known) && known.Code() != mysql.ErrParse && known.Code() != mysql.ErrUnknown {
 		return nil, terror.ToSQLError(known)
 	}
-	return nil, sqlError(mysql.ErrParse, "%s", syntax.Unexpected(text, errorPlace(text, err.Error()), p.mode))
+	return nil, sqlError(mysql.ErrParse, "%s", syntax.Unexpected(text, errorOffset(text, err.Error()), p.mode))
 }
 
-// errorPlace finds the token of a text that an error of the parser is about: its message ends with the rest of the text from there on, or with the
-// length of that if it is long.
-func errorPlace(text, message string) int {
+// errorOffset returns the offset in text of the token that a parser error refers to. The error message ends with the text from that
+// token on, or with its length if it is long.
+func errorOffset(text, message string) int {
 	_, near, _ := strings.Cut(message, `near "`)
 	end := strings.LastIndexByte(near, '"')
 	if end < 0 {
@@ -147,25 +150,26 @@ func errorPlace(text, message string) int {
 		if n, err := strconv.Atoi(strings.TrimRight(total, ") ")); err == nil {
 			rest = n
 		}
-	} else if !strings.HasSuffix(text, near[:end]) { // the parser has read another form of the statement
+	} else if !strings.HasSuffix(text, near[:end]) { // the parser saw a rewritten text
 		return max(strings.Index(text, near[:end]), 0)
 	}
 	return max(len(text)-rest, 0)
 }
 
-// parseProgram parses the CREATE of a stored program. Its body is looked at when the database is known that it is for.
+// parseProgram parses the CREATE statement of a stored program. The body is checked later, when the program's database is known.
 func (p *sqlParser) parseProgram(text string) ([]ast.StmtNode, error) {
 	stmt, rest, err := program.Read(text, program.Options{Mode: p.mode})
 	if err != nil {
 		return nil, err
 	}
 	if rest != "" {
-		return []ast.StmtNode{stmt, stmt}, nil // more than one, which the caller refuses
+		return []ast.StmtNode{stmt, stmt}, nil // signals multiple statements, which the caller rejects
 	}
 	return []ast.StmtNode{stmt}, nil
 }
 
-// parseCondition parses SIGNAL, RESIGNAL and GET DIAGNOSTICS, which the parser does not know. It returns nothing for other statements.
+// parseCondition parses SIGNAL, RESIGNAL and GET DIAGNOSTICS, which TiDB's parser does not support. It returns nil, nil for other
+// statements.
 func (p *sqlParser) parseCondition(text, charset, collation string) ([]ast.StmtNode, error) {
 	stmt, err := program.ReadCondition(text, program.Options{Mode: p.mode, Parse: func(text string) (ast.StmtNode, error) {
 		nodes, err := p.parse(text, charset, collation)
@@ -180,7 +184,8 @@ func (p *sqlParser) parseCondition(text, charset, collation string) ([]ast.StmtN
 	return []ast.StmtNode{stmt}, nil
 }
 
-// parseBulk parses an INSERT of many rows by its first row. Whatever is unusual about a text is left to parse.
+// parseBulk is the fast path for a multi-row INSERT: it runs the parser on the first row only. It returns false for any unusual
+// text, which then takes the regular path.
 func (p *sqlParser) parseBulk(text, charset, collation string) (*dml.BulkInsert, bool) {
 	head, values, width, ok := dml.CutValues(text, p.mode)
 	if !ok {
@@ -197,12 +202,13 @@ func (p *sqlParser) parseBulk(text, charset, collation string) (*dml.BulkInsert,
 	return &dml.BulkInsert{InsertStmt: stmt, Values: values}, true
 }
 
-// parserError is a panic of the parser: it has some for literals out of its range, such as decimals of 100 digits.
+// parserError wraps a panic of the parser, which panics on some out-of-range literals such as decimals with 100 digits.
 type parserError struct{ cause any }
 
 func (e *parserError) Error() string { return fmt.Sprintf("near a literal: %v", e.cause) }
 
-// parseSafely runs the parser where the depth of the tree is bounded. After a panic it starts over with a new one.
+// parseSafely runs the parser after checking that the text is not nested too deeply. If the parser panics, parseSafely returns an
+// error and replaces the parser.
 func (p *sqlParser) parseSafely(text, charset, collation string) (nodes []ast.StmtNode, err error) {
 	if err := checkNesting(text, p.mode); err != nil {
 		return nil, err
@@ -216,17 +222,17 @@ func (p *sqlParser) parseSafely(text, charset, collation string) (nodes []ast.St
 		}
 	}()
 	if !dialect.Misread(text, p.mode) {
-		if nodes, p.remarks, err = p.Parse(text, charset, collation); err == nil {
+		if nodes, p.warnings, err = p.Parse(text, charset, collation); err == nil {
 			return nodes, nil
 		}
 	}
 	return p.parseRewritten(text, charset, collation, err)
 }
 
-// parseRewritten parses a text that the parser refuses, or would read otherwise than MySQL, with its special forms rewritten. failure is
-// the parser's error, nil if it has not seen the text.
+// parseRewritten parses a text that TiDB's parser rejects, or would interpret differently from MySQL, after rewriting the offending
+// syntax. failure is the parser's error for the original text, or nil if that was not parsed.
 func (p *sqlParser) parseRewritten(text, charset, collation string, failure error) ([]ast.StmtNode, error) {
-	p.remarks = nil
+	p.warnings = nil
 	other, changed, refused := dialect.Rewrite(text, p.mode)
 	if changed {
 		if nodes, _, err := p.Parse(other.SQL, charset, collation); err == nil {

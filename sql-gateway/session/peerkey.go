@@ -13,28 +13,34 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// Gateways log in to each other with a signature in place of a password: of who they are, whom they call, and when. Their records at the placement
-// driver have the public keys, so that whoever reads those cannot log in.
+// Gateways authenticate to each other with a signature instead of a password. The signature covers the caller's number, the address
+// that it connects to, and the time. The placement driver stores only the public keys, so reading its records is not enough to log
+// in.
 
-// peerClockSkew is how much the clocks of two gateways may differ.
+// peerClockSkew is the maximum tolerated clock difference between two gateways.
 const peerClockSkew = 10 * time.Minute
 
-// peerMessage is what a gateway signs to log in to the one at addr.
+// peerMessage returns the message that a gateway signs to log in to the gateway at addr.
 func peerMessage(number uint32, addr string, at int64) []byte {
 	return fmt.Appendf(nil, "scree gateway %d logs in to %s at %d", number, addr, at)
 }
 
-// peerPassword is this gateway's for the one at addr.
+// peerPassword returns the password with which this gateway logs in to the gateway at addr.
 func (m *membership) peerPassword(addr string) string {
 	number, at := m.member.Number(), time.Now().Unix()
-	return fmt.Sprintf("%d %d %s", number, at, base64.RawStdEncoding.EncodeToString(ed25519.Sign(m.peerKey, peerMessage(number, addr, at))))
+	signature := ed25519.Sign(m.peerKey, peerMessage(number, addr, at))
+	return fmt.Sprintf("%d %d %s", number, at, base64.RawStdEncoding.EncodeToString(signature))
 }
 
-// peerAccount is the account of other gateways.
+// peerAccount returns the account that other gateways log in to.
 func (m *membership) peerAccount(ctx context.Context) wire.Account {
-	return wire.Account{User: peerUser, Plugin: mysql.AuthCachingSha2Password, Verify: func(password string) bool { return m.isPeerPassword(ctx, password) }}
+	return wire.Account{
+		User: peerUser, Plugin: mysql.AuthCachingSha2Password,
+		Verify: func(password string) bool { return m.isPeerPassword(ctx, password) },
+	}
 }
 
+// isPeerPassword reports whether password is a recent, valid signature of a registered gateway for this gateway's address.
 func (m *membership) isPeerPassword(ctx context.Context, password string) bool {
 	var (
 		number uint32

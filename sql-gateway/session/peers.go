@@ -58,7 +58,7 @@ func (m *membership) withPeer(ctx context.Context, g coordination.Gateway, loc *
 
 // gateways lists those of the cluster, this one too.
 func (m *membership) gateways(ctx context.Context) (list []coordination.Gateway, err error) {
-	err = askPD(ctx, func(ctx context.Context) (err error) {
+	err = callPD(ctx, func(ctx context.Context) (err error) {
 		list, err = m.member.Gateways(ctx)
 		return err
 	})
@@ -86,7 +86,7 @@ func (m *membership) killElsewhere(ctx context.Context, number uint32, id uint64
 				if errors.Is(err, sql.ErrNoRows) {
 					return errNoSuchThread(id)
 				}
-				if err := cmp.Or(err, mayKill(id, user, owner)); err != nil {
+				if err := cmp.Or(err, checkKillOwner(id, user, owner)); err != nil {
 					return err
 				}
 			}
@@ -122,7 +122,7 @@ func (src source) peerRows(ctx context.Context, t *schema.Table) ([]infoschema.R
 		})
 	}
 	asked.Wait()
-	visible := src.ownRows(t)
+	visible := src.visibleRows(t)
 	var out []infoschema.Row
 	for i, err := range errs {
 		if err != nil {

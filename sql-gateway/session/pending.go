@@ -6,12 +6,14 @@ import (
 	"sync"
 )
 
-// pending are the connections whose clients have not logged in yet. There may be so many: a further one ends the oldest, so that clients that only
-// connect cannot keep others out. connect_timeout ends each of them.
-type pending struct {
+// pendingConns tracks the connections whose clients have not logged in yet. Beyond pendingMax, a new connection evicts the oldest
+// one, so that clients that never log in cannot lock others out. connect_timeout also closes them.
+//
+// It is safe for concurrent use. mu guards byID and all, which contain the same connections.
+type pendingConns struct {
 	mu   sync.Mutex
 	byID map[uint64]*list.Element
-	all  list.List // of pendingConn, the oldest first
+	all  list.List // of pendingConn, oldest first
 }
 
 type pendingConn struct {
@@ -21,8 +23,8 @@ type pendingConn struct {
 
 const pendingMax = 1024
 
-// add takes in a connection, and closes another one if there are too many.
-func (p *pending) add(id uint64, conn net.Conn) {
+// add registers a connection, and closes the oldest one if there are too many.
+func (p *pendingConns) add(id uint64, conn net.Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.byID == nil {
@@ -32,12 +34,12 @@ func (p *pending) add(id uint64, conn net.Conn) {
 	if p.all.Len() > pendingMax {
 		oldest := p.all.Remove(p.all.Front()).(pendingConn)
 		delete(p.byID, oldest.id)
-		oldest.Close() // its own goroutine finds it closed
+		oldest.Close() // the connection's goroutine notices and cleans up
 	}
 }
 
-// remove is called when the client has logged in, or is gone.
-func (p *pending) remove(id uint64) {
+// remove unregisters a connection whose client has logged in or disconnected.
+func (p *pendingConns) remove(id uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if at := p.byID[id]; at != nil {

@@ -12,11 +12,12 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// Query implements wire.Session: it executes the statements of a text, one after the other. Each is parsed when those before it have run.
+// Query implements wire.Session. It executes the statements in text in order. Each statement is parsed only after the previous ones
+// have run.
 func (s *Session) Query(ctx context.Context, text string, w *wire.Writer) error {
 	decoded := false
 	for rest := ""; ; text = rest {
-		if !decoded && s.clientSet() != nil { // since before the text, or since a statement of it
+		if !decoded && s.clientCharset() != nil { // an earlier statement of the text may have changed the character set
 			text, decoded = s.fromClient(text), true
 		}
 		if s.conn.Has(mysql.ClientMultiStatements) {
@@ -29,14 +30,14 @@ func (s *Session) Query(ctx context.Context, text string, w *wire.Writer) error 
 	}
 }
 
-// queryOne executes a text of one statement.
+// queryOne executes a text that contains one statement.
 func (s *Session) queryOne(ctx context.Context, text string, w *wire.Writer) error {
 	st, err := s.parse(text)
 	switch {
 	case err != nil:
 		return s.refuse(ctx, err)
 	case st == nil:
-		w.OK(wire.OK{}) // nothing but comments
+		w.OK(wire.OK{}) // the text contains only comments
 	default:
 		if err := s.execute(ctx, st, w); err != nil {
 			return err
@@ -45,21 +46,21 @@ func (s *Session) queryOne(ctx context.Context, text string, w *wire.Writer) err
 	return w.Finish()
 }
 
-// execute takes a statement from its syntax tree to the client's answer. These are the steps, each in a file of its own:
+// execute runs a parsed statement and responds to the client. The pipeline has these steps, each in its own file:
 //
-//	parse      a text becomes statements; a prepared one comes with values for its parameters
-//	authorize  what the statement does, and whether its user may
-//	begin      the transaction that it runs in, and the time that it reads
-//	plan       operators, or the plan that was kept of an earlier execution
-//	run        the operators are opened: rows, or what a change has done
-//	finish     rows are sent, the transaction committed or the statement undone, the outcome recorded
+//	parse      turn text into statements, or bind the parameters of a prepared statement
+//	authorize  classify the statement and check the user's privileges
+//	begin      choose the transaction and the read timestamp
+//	plan       build a plan, or reuse one from the plan cache
+//	run        open the operators of a query, or apply a change
+//	finish     send the rows, commit or undo the statement, and record the outcome
 //
-// A change outside of a transaction that met the writes of others takes the steps from begin on again.
+// Autocommit DML that conflicts with another transaction is retried from begin.
 func (s *Session) execute(ctx context.Context, st *statement, w *wire.Writer) error {
 	st, err := s.resolve(st)
 	hideSecrets(st, s.parser.mode)
-	h := s.assume(ctx, st) // how long it may take is among them
-	defer h.end()
+	h := s.applyHints(ctx, st) // before start, because a hint may set max_execution_time
+	defer h.restore()
 	ctx, m := s.start(ctx, st)
 	if err == nil {
 		err = s.authorize(st)
@@ -69,27 +70,27 @@ func (s *Session) execute(ctx context.Context, st *statement, w *wire.Writer) er
 	}
 	again := err == nil
 	for attempt := 1; again; attempt++ {
-		h.warn()
+		h.reportWarnings()
 		e := s.newExecution(ctx, st, m, w, attempt)
-		err = e.once()
+		err = e.runAttempt()
 		again = e.retry(err)
 	}
 	return s.finish(ctx, st, m, err)
 }
 
-// once takes the steps that may have to be taken again.
-func (e *execution) once() error {
-	res, err := e.perform()
+// runAttempt runs the steps that a retry repeats.
+func (e *execution) runAttempt() error {
+	res, err := e.runOrUndo()
 	if err != nil {
 		return err
 	}
-	return e.answer(res)
+	return e.commitAndReply(res)
 }
 
-// perform runs the statement up to its last row, or undoes it. A panic fails the statement alone.
-func (e *execution) perform() (res *result, err error) {
+// runOrUndo runs the statement through its last row, and undoes it if it fails. A panic fails only the statement.
+func (e *execution) runOrUndo() (res *result, err error) {
 	err = executor.Guarded(func() (err error) {
-		res, err = e.steps()
+		res, err = e.runSteps()
 		return err
 	})
 	if err != nil {
@@ -98,7 +99,7 @@ func (e *execution) perform() (res *result, err error) {
 	return res, nil
 }
 
-func (e *execution) steps() (*result, error) {
+func (e *execution) runSteps() (*result, error) {
 	if err := e.begin(); err != nil {
 		return nil, err
 	}
@@ -113,14 +114,15 @@ func (e *execution) steps() (*result, error) {
 	return res, err
 }
 
-// runInner takes a statement of a program through the steps of execute. To others it is part of the statement that runs the program.
-func (s *Session) runInner(ctx context.Context, st *statement, w *wire.Writer) error {
+// runProgramStatement runs a statement of a stored program through the steps of execute. In the process list and the statistics, it
+// is part of the statement that invoked the program.
+func (s *Session) runProgramStatement(ctx context.Context, st *statement, w *wire.Writer) error {
 	st, err := s.resolve(st)
 	if err != nil {
 		return err
 	}
-	h := s.assume(ctx, st)
-	defer h.end()
+	h := s.applyHints(ctx, st)
+	defer h.restore()
 	if !st.keepsWarnings() {
 		s.warnings = nil
 	}
@@ -132,16 +134,18 @@ func (s *Session) runInner(ctx context.Context, st *statement, w *wire.Writer) e
 	}
 	m := &measurement{begin: time.Now()}
 	for attempt := 1; ; attempt++ {
-		h.warn()
+		h.reportWarnings()
 		e := s.newExecution(ctx, st, m, w, attempt)
-		if err = e.once(); !e.retry(err) {
+		if err = e.runAttempt(); !e.retry(err) {
 			return err
 		}
 	}
 }
 
-// runOwn runs a statement for the server, if the session's user may do what it does.
-func (s *Session) runOwn(ctx context.Context, o *ownStatement, params ...wire.Param) (rows [][]datum.Datum, affected uint64, err error) {
+// runInternal authorizes an internal statement as the session's user, and runs it.
+func (s *Session) runInternal(
+	ctx context.Context, o *internalStatement, params ...wire.Param,
+) (rows [][]datum.Datum, affected uint64, err error) {
 	if err := s.authorize(o.statement); err != nil {
 		return nil, 0, err
 	}

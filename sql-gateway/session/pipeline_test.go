@@ -16,8 +16,8 @@ func TestOnePipeline(t *testing.T) {
 	for method, callers := range map[string][]string{
 		"execute":          {"pipeline.go", "prepare.go"}, // of texts, and of prepared statements
 		"authorize":        {"pipeline.go"},
-		"once":             {"pipeline.go"},
-		"answer":           {"pipeline.go"},
+		"runAttempt":       {"pipeline.go"},
+		"commitAndReply":   {"pipeline.go"},
 		"finish":           {"pipeline.go"},
 		"OptimizeReusable": {"plan.go"},
 	} {

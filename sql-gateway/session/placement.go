@@ -13,10 +13,11 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// placementCheck is how often a gateway compares the placement driver's rules with the schema: another gateway may have died between the two.
-const placementCheck = 30 * time.Second
+// placementCheckInterval is how often a gateway compares the placement driver's rules with the schema. They can differ if a gateway
+// crashed after it changed the schema but before it sent the rules.
+const placementCheckInterval = 30 * time.Second
 
-// placementJob keeps the placement driver's rules in line with the schema.
+// placementJob keeps the placement driver's rules consistent with the schema.
 type placementJob struct {
 	rules   placement.Sync // Driver is nil without a placement driver
 	catalog *catalog.Catalog
@@ -28,7 +29,7 @@ func (j *placementJob) run(ctx context.Context) {
 	if j.rules.Driver == nil {
 		return
 	}
-	tick := time.NewTicker(placementCheck)
+	tick := time.NewTicker(placementCheckInterval)
 	defer tick.Stop()
 	for {
 		if err := j.rules.Check(ctx, j.catalog.Current()); err != nil && ctx.Err() == nil {
@@ -42,7 +43,7 @@ func (j *placementJob) run(ctx context.Context) {
 	}
 }
 
-// checkSupported refuses placement policies where the placement driver does not know them.
+// checkSupported rejects statements that define placement policies if the placement driver does not support them.
 func (j *placementJob) checkSupported(ctx context.Context, node ast.StmtNode) error {
 	switch node.(type) {
 	case *ast.CreatePlacementPolicyStmt, *ast.AlterPlacementPolicyStmt:
@@ -58,7 +59,8 @@ func (j *placementJob) checkSupported(ctx context.Context, node ast.StmtNode) er
 	return nil
 }
 
-// syncPlacement sends the rules that follow from a change of the schema. What fails is done later, by placementJob.run.
+// syncPlacement sends the placement rules to the placement driver after a schema change. If that fails, placementJob.run sends them
+// later.
 func (c schemaChange) syncPlacement() {
 	j := &c.s.srv.jobs.placement
 	if j.rules.Driver == nil {

@@ -14,25 +14,26 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// plan is what of a statement can run: the planner's work, or a read of one record that a prepared statement has kept.
+// plan is the executable form of a statement: a plan from the planner, or a cached point get (see pointPlan).
 type plan struct {
-	*planner.Plan // nil for a kept read
+	*planner.Plan // nil for a cached point get
 	columns       []wire.Column
-	reusable      *planner.Reusable // for later executions; nil: the plan is for this one
-	stored        *storedRows       // nil: operators give the rows
-	keys          [][]byte          // of the records of a kept read
+	reusable      *planner.Reusable // the form for the plan cache; nil if the plan is not cacheable
+	stored        *storedRows       // reads records without operators; nil if operators are needed
+	keys          [][]byte          // the record keys of a cached point get
 }
 
-// open makes the operators that give the plan's rows.
+// open returns the operator that produces the plan's rows.
 func (p *plan) open(e *execution) (executor.Operator, error) {
-	if keys := p.records(); keys != nil && !p.locks() {
+	if keys := p.recordKeys(); keys != nil && !p.locks() {
 		return p.stored.open(e, keys)
 	}
 	return p.Open(e.ctx, reader{e})
 }
 
-// records are the keys of the records that give the plan's rows as they are stored; nil: operators have to find the rows.
-func (p *plan) records() [][]byte {
+// recordKeys returns the keys of the records whose stored columns form the plan's result. It returns nil if the plan needs
+// operators.
+func (p *plan) recordKeys() [][]byte {
 	switch {
 	case p.stored == nil:
 		return nil
@@ -43,11 +44,12 @@ func (p *plan) records() [][]byte {
 	}
 }
 
-// locks reports whether the plan locks rows beside those that the statement changes.
+// locks reports whether the plan locks rows other than those that the statement modifies.
 func (p *plan) locks() bool { return p.Plan != nil && p.Locks }
 
-// found is what FOUND_ROWS() is after a query that has sent some rows: these, or with SQL_CALC_FOUND_ROWS all that it had without LIMIT.
-func (p *plan) found(sent uint64) uint64 {
+// foundRows returns the value of FOUND_ROWS() after a query. It is the number of rows sent or, with SQL_CALC_FOUND_ROWS, the number
+// of rows before LIMIT.
+func (p *plan) foundRows(sent uint64) uint64 {
 	if p != nil && p.Plan != nil {
 		if n, counted := p.FoundRows(); counted {
 			return n
@@ -56,15 +58,16 @@ func (p *plan) found(sent uint64) uint64 {
 	return sent
 }
 
-// plan gives the statement's plan: the kept one, if it suits this execution. It is nil for statements that read no tables.
+// plan returns the statement's plan, from the plan cache if a cached plan is valid for this execution. It returns nil for
+// statements that need no plan.
 func (e *execution) plan() (*plan, error) {
-	node, err := e.planned()
+	node, err := e.nodeToPlan()
 	if node == nil || err != nil {
 		return nil, err
 	}
 	cache := e.planCache(node)
 	if e.m.watchPlan != nil {
-		cache = nil // of a read that was kept there is no plan
+		cache = nil // the watch needs a full plan, which a cached point get lacks
 	}
 	p, err := cache.find(e, node)
 	if e.m.cached = p != nil; err != nil || p != nil {
@@ -73,17 +76,17 @@ func (e *execution) plan() (*plan, error) {
 	if p, err = e.optimize(e.planContext(), node); err != nil {
 		return nil, err
 	}
-	e.m.planned(p.Plan)
+	e.m.setPlan(p.Plan)
 	if watch := e.m.watchPlan; watch != nil {
 		if err := watch(p.Query); err != nil {
 			return nil, err
 		}
 	}
-	cache.keep(e, p)
+	cache.add(e, p)
 	return p, nil
 }
 
-// optimize has the planner plan a query, or the rows of a change. There is no other way to the planner.
+// optimize plans a query, or the reads of a DML statement. It is the session's only entry point to the optimizer.
 func (e *execution) optimize(c *planner.Context, node ast.Node) (*plan, error) {
 	p, reusable, err := planner.OptimizeReusable(c, node, e.trial())
 	if err != nil {
@@ -96,16 +99,16 @@ func (e *execution) optimize(c *planner.Context, node ast.Node) (*plan, error) {
 	return &plan{Plan: p, columns: wireColumns(p.Fields), reusable: reusable}, nil
 }
 
-// planned is the part of the statement that the planner has to see, nil if there is none.
-func (e *execution) planned() (ast.Node, error) {
+// nodeToPlan returns the part of the statement that must be planned, or nil if there is none.
+func (e *execution) nodeToPlan() (ast.Node, error) {
 	switch stmt := e.node.(type) {
 	case *ast.SelectStmt:
 		if stmt.SelectIntoOpt != nil {
 			return nil, dialect.ErrServerFile
 		}
-		return limited(stmt, e.s.vars.At(sysvar.SQLSelectLimit).Int), nil
+		return withSelectLimit(stmt, e.s.vars.At(sysvar.SQLSelectLimit).Int), nil
 	case *ast.SetOprStmt:
-		return limited(stmt, e.s.vars.At(sysvar.SQLSelectLimit).Int), nil
+		return withSelectLimit(stmt, e.s.vars.At(sysvar.SQLSelectLimit).Int), nil
 	case *ast.InsertStmt:
 		if stmt.Select == nil {
 			return nil, nil
@@ -120,8 +123,8 @@ func (e *execution) planned() (ast.Node, error) {
 	}
 }
 
-// limited is a query without a LIMIT of its own with one: sql_select_limit.
-func limited(node ast.Node, limit int64) ast.Node {
+// withSelectLimit applies sql_select_limit: it returns a copy of the query with a LIMIT clause, unless the query already has one.
+func withSelectLimit(node ast.Node, limit int64) ast.Node {
 	if limit == math.MaxInt64 {
 		return node
 	}
@@ -143,8 +146,8 @@ func limited(node ast.Node, limit int64) ast.Node {
 	return node
 }
 
-// nameLikeMySQL gives columns of information_schema that were selected without an alias the upper-case names that they
-// have, however the statement wrote them. Programs that read results by name rely on it.
+// nameLikeMySQL renames information_schema columns that are selected without an alias to their upper-case names, regardless of the
+// spelling in the statement. Clients that read results by column name rely on this.
 func nameLikeMySQL(fields []planner.Field, node ast.Node) {
 	stmt, ok := node.(*ast.SelectStmt)
 	if !ok || stmt.Fields == nil || len(stmt.Fields.Fields) != len(fields) {

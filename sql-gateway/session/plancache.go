@@ -11,62 +11,64 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// planCache has the plans of one statement. A statement may want several: for a parameter that is NULL, a text instead of a number, or whose
-// range is much larger.
+// planCache holds one session's cached plans for one statement. A statement may need several plans, for example when a parameter is
+// NULL, is a string instead of a number, or selects a much larger range.
 type planCache struct {
-	allowed allowed // for whom the statement was found right
-	point   keptPlan
-	plans   []cachedPlan // the last used first
-	exprs   *dml.KeptExprs
-	key     planKey // of the statement, among the plans of all sessions
-	// missed counts executions for which no plan held, since one did.
-	missed int
+	authorized authContext // the context in which the statement last passed the privilege check
+	point      pointPlan
+	plans      []cachedPlan // most recently used first
+	exprs      *dml.KeptExprs
+	key        planKey // the statement's key in the shared caches
+	// misses counts the cacheable plans that were built since the last hit in plans.
+	misses int
 }
 
 type cachedPlan struct {
 	*planner.Reusable
 	columns []wire.Column
-	stored  *storedRows // of one session; nil for queries of other kinds, and among the plans of all sessions
+	stored  *storedRows // nil in the shared cache, and for plans that need operators
 }
 
 const (
-	// plansMost bounds the plans of one statement.
-	plansMost = 8
-	// missedMost is how often a statement is planned to be kept in a row without any use of it. Its plans depend on the values of its parameters.
-	missedMost = 64
+	// plansMax is the maximum number of cached plans for one statement.
+	plansMax = 8
+	// missesMax is the number of consecutive misses at which new plans of a statement are no longer cached. The plans of such a
+	// statement depend on its parameter values.
+	missesMax = 64
 )
 
-// find gives the plan for an execution, nil if the statement has to be planned.
+// find returns a cached plan that is valid for e, or nil if the statement must be planned. It tries the point plan, then the
+// session's plans, then the shared plans. c may be nil.
 func (c *planCache) find(e *execution, node ast.Node) (*plan, error) {
 	if c == nil {
 		return nil, nil
 	}
-	if p := c.point.plan(e); p != nil {
+	if p := c.point.bind(e); p != nil {
 		return p, nil
 	}
-	p, i, err := e.firstOf(c.plans, node)
+	p, i, err := e.firstValidPlan(c.plans, node)
 	if p != nil {
-		have := c.plans[i]
+		hit := c.plans[i]
 		copy(c.plans[1:i+1], c.plans[:i])
-		c.plans[0], c.missed = have, 0
+		c.plans[0], c.misses = hit, 0
 	}
 	if p != nil || err != nil {
 		return p, err
 	}
-	if p, _, err = e.firstOf(e.s.srv.caches.plans.of(c.key), node); p != nil {
-		c.take(e, p)
+	if p, _, err = e.firstValidPlan(e.s.srv.caches.plans.get(c.key), node); p != nil {
+		c.addToSession(e, p)
 	}
 	return p, err
 }
 
-// firstOf gives the first of some plans that holds for the execution, and its place.
-func (e *execution) firstOf(list []cachedPlan, node ast.Node) (*plan, int, error) {
+// firstValidPlan returns the first plan in list that is valid for this execution, and its index. It returns nil if there is none.
+func (e *execution) firstValidPlan(list []cachedPlan, node ast.Node) (*plan, int, error) {
 	if len(list) == 0 {
 		return nil, 0, nil
 	}
 	ctx := e.planContext()
-	for i, have := range list {
-		p, err := have.For(ctx)
+	for i, cached := range list {
+		p, err := cached.For(ctx)
 		if err == nil && p != nil {
 			err = e.checkPlan(node, p)
 		}
@@ -74,44 +76,44 @@ func (e *execution) firstOf(list []cachedPlan, node ast.Node) (*plan, int, error
 			return nil, 0, err
 		}
 		if p != nil {
-			e.m.planned(p)
-			return &plan{Plan: p, columns: have.columns, reusable: have.Reusable, stored: have.stored}, i, nil
+			e.m.setPlan(p)
+			return &plan{Plan: p, columns: cached.columns, reusable: cached.Reusable, stored: cached.stored}, i, nil
 		}
 	}
 	return nil, 0, nil
 }
 
-// keep takes over what of a plan can be used again.
-func (c *planCache) keep(e *execution, p *plan) {
+// add stores a new plan in the session's cache and the shared cache, if the plan is cacheable. c may be nil.
+func (c *planCache) add(e *execution, p *plan) {
 	if c == nil || p.reusable == nil {
 		return
 	}
-	if c.missed++; c.missed < missedMost {
+	if c.misses++; c.misses < missesMax {
 		e.s.srv.caches.plans.add(c.key, cachedPlan{p.reusable, p.columns, nil})
-		c.take(e, p)
+		c.addToSession(e, p)
 	}
 }
 
-// take keeps a plan for this session.
-func (c *planCache) take(e *execution, p *plan) {
-	if _, query := e.node.(*ast.SelectStmt); !query || p.locks() || !c.point.keep(e, p) {
-		c.plans = slices.Insert(c.plans[:min(len(c.plans), plansMost-1)], 0, cachedPlan{p.reusable, p.columns, newStoredRows(p)})
+// addToSession stores a plan in the session's cache only.
+func (c *planCache) addToSession(e *execution, p *plan) {
+	if _, query := e.node.(*ast.SelectStmt); !query || p.locks() || !c.point.store(e, p) {
+		c.plans = slices.Insert(c.plans[:min(len(c.plans), plansMax-1)], 0, cachedPlan{p.reusable, p.columns, newStoredRows(p)})
 	}
 }
 
-// keepsPlans reports whether later executions of the statement may use what is made for this one.
-func (e *execution) keepsPlans() bool {
-	return e.kept != nil && (!e.prepared || e.s.vars.At(sysvar.TiDBEnablePreparedPlanCache).On) && e.s.txn.Snapshot() == nil
+// cachesPlans reports whether this execution may cache plans and compiled expressions for later executions.
+func (e *execution) cachesPlans() bool {
+	return e.cache != nil && (!e.prepared || e.s.vars.At(sysvar.TiDBEnablePreparedPlanCache).On) && e.s.txn.Snapshot() == nil
 }
 
-// planCache is where the plan of the statement may be kept; nil: it is for this execution alone.
+// planCache returns the cache for the plan of node, or nil if that plan must not be cached.
 func (e *execution) planCache(node ast.Node) *planCache {
-	if !e.keepsPlans() || node != ast.Node(e.node) {
+	if !e.cachesPlans() || node != ast.Node(e.node) {
 		return nil
 	}
 	switch node.(type) {
 	case *ast.SelectStmt, *ast.SetOprStmt, *ast.UpdateStmt, *ast.DeleteStmt, *ast.InsertStmt:
-		return e.kept
+		return e.cache
 	default:
 		return nil
 	}

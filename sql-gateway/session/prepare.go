@@ -54,11 +54,11 @@ func (s *Session) Prepare(ctx context.Context, text string) (wire.Statement, err
 }
 
 func (s *Session) prepare(ctx context.Context, text string) (*prepared, error) {
-	key := planKey{text, s.reading()}
-	if d := s.srv.caches.descriptions.of(key); d != nil && d.holds(ctx, s) {
+	key := planKey{text, s.parseSettings()}
+	if d := s.srv.caches.descriptions.get(key); d != nil && d.validFor(ctx, s) {
 		return d.prepared(s, key), nil
 	}
-	nodes, err := s.syntax(text)
+	nodes, err := s.parseNodes(text)
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +104,7 @@ func (v *markers) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 // describe finds the columns of the statement's result, with NULLs for the parameters. What cannot be planned so is described at execution;
 // what names unknown tables or columns fails now.
 func (p *prepared) describe(ctx context.Context) error {
-	st, by := p.with(placeholders(p.markers, p.limits)), p.s.rights()
+	st, by := p.with(placeholders(p.markers, p.limits)), p.s.authContext()
 	if err := p.s.checkPrivileges(st); err != nil { // columns are described to whoever may read them
 		return err
 	}
@@ -131,7 +131,7 @@ func (p *prepared) describe(ctx context.Context) error {
 // other sessions can use it.
 func (e *execution) describe() ([]wire.Column, *planner.Reusable, error) {
 	c := e.planContext()
-	c.AsOf = c.AsOf || maySayAsOf(e.text) // what time that is shows at execution; until then the present has to do
+	c.AsOf = c.AsOf || mayContainAsOf(e.text) // what time that is shows at execution; until then the present has to do
 	var (
 		columns []wire.Column
 		err     error
@@ -152,7 +152,7 @@ func (e *execution) describe() ([]wire.Column, *planner.Reusable, error) {
 	case *ast.AdminStmt:
 		columns = wireColumns(show.AdminFields(stmt))
 	case *ast.AddQueryWatchStmt:
-		columns = wireColumns(watchAdded().Fields)
+		columns = wireColumns(watchAddResult().Fields)
 	case *ast.BRIEStmt:
 		columns = wireColumns(show.BackupResult(stmt.Kind).Fields)
 	case *dialect.RestoreStmt:
@@ -206,7 +206,7 @@ func (v *limitMarkers) Enter(n ast.Node) (ast.Node, bool) {
 
 // with is the statement with values for its markers.
 func (p *prepared) with(params []wire.Param) *statement {
-	return &statement{node: p.node, text: p.text, into: p.into, params: params, digest: p.digest, kept: &p.kept, prepared: true}
+	return &statement{node: p.node, text: p.text, into: p.into, params: params, digest: p.digest, cache: &p.kept, prepared: true}
 }
 
 // NumParams implements wire.Statement.
@@ -230,7 +230,7 @@ func (p *prepared) Execute(ctx context.Context, params []wire.Param, w *wire.Wri
 		return p.s.refuse(ctx, err)
 	}
 	err := p.s.execute(ctx, p.with(params), w)
-	p.lend()
+	p.releaseTree()
 	return err
 }
 

@@ -9,61 +9,66 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// allowed is what a prepared statement was last allowed for. As long as all of it is the same, it need not be checked again.
-type allowed struct {
+// authContext holds the inputs of a privilege check. A prepared statement that passed the check need not be checked again while the
+// context is unchanged.
+type authContext struct {
 	access *account.Access
 	schema *schema.Snapshot
 	db     string
 }
 
-// rights are what the session's statements are allowed for at present.
-func (s *Session) rights() allowed { return allowed{s.access(), s.srv.catalog.Current(), s.db} }
+// authContext returns the session's current context for privilege checks.
+func (s *Session) authContext() authContext {
+	return authContext{s.access(), s.srv.catalog.Current(), s.db}
+}
 
-// same reports whether what is right for a is right for b, which may be another session's.
-func (a allowed) same(b allowed) bool {
+// equivalent reports whether privilege checks have the same outcome in a and b, which may belong to different sessions.
+func (a authContext) equivalent(b authContext) bool {
 	return a.schema == b.schema && a.db == b.db && a.access.Same(b.access)
 }
 
-// checkPrivileges refuses what the session's account may not do.
+// checkPrivileges returns an error if the session's account lacks a privilege that the statement requires.
 func (s *Session) checkPrivileges(st *statement) error {
 	access := s.access()
-	if s.everything {
+	if s.unrestricted {
 		return nil
 	}
-	if s.expired && !privilege.ChangesPassword(s.account, st.node) {
-		return sqlError(mysql.ErrMustChangePassword, "You must reset your password using ALTER USER statement before executing this statement.")
+	if s.passwordExpired && !privilege.ChangesPassword(s.account, st.node) {
+		return sqlError(mysql.ErrMustChangePassword,
+			"You must reset your password using ALTER USER statement before executing this statement.")
 	}
-	if sel, ok := st.node.(*ast.SelectStmt); ok && sel.LockInfo == nil && sel.SelectIntoOpt == nil && access.Global()&account.Select != 0 {
-		return nil // may read everything, which is the most frequent case
+	sel, ok := st.node.(*ast.SelectStmt)
+	if ok && sel.LockInfo == nil && sel.SelectIntoOpt == nil && access.Global()&account.Select != 0 {
+		return nil // fast path for the most common case: a plain query with the global SELECT privilege
 	}
-	now := s.rights()
-	again := st.kept != nil && !s.temporary.Exist() // a temporary table may hide another one, and go
-	if again && st.kept.allowed == now {
+	current := s.authContext()
+	cacheable := st.cache != nil && !s.temporary.Exist() // dropping a temporary table may expose a table of the same name
+	if cacheable && st.cache.authorized == current {
 		return nil
 	}
-	if err := s.checker(now.schema).Check(st.node); err != nil {
+	if err := s.checker(current.schema).Check(st.node); err != nil {
 		return err
 	}
-	if again {
-		st.kept.allowed = now
+	if cacheable {
+		st.cache.authorized = current
 	}
 	return nil
 }
 
-// checker has the rules for the session's account.
+// checker returns a privilege checker for the session's account.
 func (s *Session) checker(schema *schema.Snapshot) *privilege.Checker {
-	return privilege.NewChecker(checked{s}, s.access(), schema, s.db)
+	return privilege.NewChecker(privilegeClient{s}, s.access(), schema, s.db)
 }
 
-// checked implements privilege.Client.
-type checked struct{ s *Session }
+// privilegeClient implements privilege.Client.
+type privilegeClient struct{ s *Session }
 
-func (c checked) Account() account.Name              { return c.s.account }
-func (c checked) Host() string                       { return c.s.addr }
-func (c checked) Accounts() *account.Set             { return c.s.srv.catalog.Accounts() }
-func (c checked) ViewQuery(text string) ast.StmtNode { return c.s.views.parse(c.s, text) }
+func (c privilegeClient) Account() account.Name              { return c.s.account }
+func (c privilegeClient) Host() string                       { return c.s.addr }
+func (c privilegeClient) Accounts() *account.Set             { return c.s.srv.catalog.Accounts() }
+func (c privilegeClient) ViewQuery(text string) ast.StmtNode { return c.s.views.parse(c.s, text) }
 
-func (c checked) HasTemporary(db, name string) bool {
+func (c privilegeClient) HasTemporary(db, name string) bool {
 	t, err := c.s.temporaryTable(db, name)
 	return t != nil || err != nil
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
 )
 
-// process is what other connections see of a session, and how they interrupt it. Any goroutine may use it.
+// process is the part of a session that other connections can inspect and interrupt. It is safe for concurrent use: mu guards all
+// fields.
 type process struct {
 	mu      sync.Mutex
 	db      string
@@ -20,16 +21,16 @@ type process struct {
 	mode    mysql.SQLMode
 	since   time.Time
 	m       *measurement            // of the running statement
-	waiting string                  // what it may wait for, as State shows it; empty: nothing
-	cancel  context.CancelCauseFunc // ends it; nil if there is none
-	timer   *time.Timer             // of max_execution_time, or nil
-	ctx     *statementContext       // of the last statement that began
-	replica *binlog.Replica         // who reads the binary log here; nil: nobody has said so
-	dump    string                  // the command by which it is being read, or empty
+	waiting string                  // the State to show while the statement may be blocked, or empty
+	cancel  context.CancelCauseFunc // cancels the running statement or dump; nil while idle
+	timer   *time.Timer             // enforces max_execution_time; may be nil
+	ctx     *statementContext       // of the most recently started statement
+	replica *binlog.Replica         // the replica that registered on this connection, or nil
+	dump    string                  // the name of the running binary log dump command, or empty
 }
 
-// statementContext is the context of a statement. If nothing has waited for its end, nothing is left to end with the statement, and the next one
-// has the same.
+// statementContext is the context of a statement. If Done was never called, no goroutine needs the cancellation at the end of the
+// statement, and the next statement reuses the context. awaited is atomic because any goroutine may call Done.
 type statementContext struct {
 	context.Context
 	parent  context.Context
@@ -48,28 +49,28 @@ func (c *statementContext) Done() <-chan struct{} {
 	return c.Context.Done()
 }
 
-// serves reports whether the context is good for another statement.
-func (c *statementContext) serves(parent context.Context) bool {
+// reusableFor reports whether another statement with the given parent context can reuse c, which may be nil.
+func (c *statementContext) reusableFor(parent context.Context) bool {
 	return c != nil && c.parent == parent && !c.awaited.Load() && c.Err() == nil
 }
 
-// start gives the context of a statement that begins, bounded by limit unless that is 0.
+// start registers a new statement and returns its context. If limit is positive, the context is cancelled after that duration.
 func (p *process) start(ctx context.Context, text string, mode mysql.SQLMode, m *measurement, limit time.Duration) context.Context {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.ctx.serves(ctx) {
+	if !p.ctx.reusableFor(ctx) {
 		p.ctx = newStatementContext(ctx)
 	}
 	cancel := p.ctx.cancel
 	p.text, p.mode, p.since, p.m, p.cancel = text, mode, m.begin, m, cancel
 	if limit > 0 {
-		p.ctx.awaited.Store(true) // the timer may fire when the statement is over
+		p.ctx.awaited.Store(true) // prevent reuse: the timer may fire after the statement has ended
 		p.timer = time.AfterFunc(limit, func() { cancel(errTimeout) })
 	}
 	return p.ctx
 }
 
-// end is called when the statement is over.
+// end marks the session as idle after a statement or dump.
 func (p *process) end() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -88,7 +89,7 @@ func (p *process) setReplica(r *binlog.Replica) {
 	p.replica = r
 }
 
-// startDump gives the context of a reader of the binary log.
+// startDump registers a binary log dump and returns its context.
 func (p *process) startDump(ctx context.Context, command string) context.Context {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -97,7 +98,7 @@ func (p *process) startDump(ctx context.Context, command string) context.Context
 	return ctx
 }
 
-// endDump ends the reading of the binary log, as that has no end of its own.
+// endDump cancels the binary log dump, if one is running. A dump does not end by itself.
 func (p *process) endDump(cause error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -106,8 +107,8 @@ func (p *process) endDump(cause error) {
 	}
 }
 
-// reader is who reads the binary log; nil: nobody does.
-func (p *process) reader() *binlog.Replica {
+// dumpingReplica returns the registered replica while it is reading the binary log, and nil otherwise.
+func (p *process) dumpingReplica() *binlog.Replica {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.dump == "" {
@@ -116,7 +117,7 @@ func (p *process) reader() *binlog.Replica {
 	return p.replica
 }
 
-// interrupt ends the running statement.
+// interrupt cancels the running statement, if any.
 func (p *process) interrupt(cause error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -125,7 +126,7 @@ func (p *process) interrupt(cause error) {
 	}
 }
 
-// busy reports whether a statement runs.
+// busy reports whether a statement or dump is running.
 func (p *process) busy() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -138,7 +139,7 @@ func (p *process) setWaiting(state string) {
 	p.waiting = state
 }
 
-// setWaitingForLocks says whether the statement may be waiting for row locks.
+// setWaitingForLocks records whether the statement may be waiting for row locks.
 func (p *process) setWaitingForLocks(waits bool) {
 	if waits {
 		p.setWaiting(infoschema.LockingState)
@@ -153,12 +154,14 @@ func (p *process) setDB(name string) {
 	p.db = name
 }
 
-// line is the session's line in the process list.
-func (s *Session) line() infoschema.Process {
+// processInfo returns the session's entry in the process list.
+func (s *Session) processInfo() infoschema.Process {
 	p := &s.process
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	out := infoschema.Process{ID: s.id, User: s.user(), DB: p.db, Command: "Sleep", Info: p.text, Since: p.since, StartTS: s.txn.StartTS()}
+	out := infoschema.Process{
+		ID: s.id, User: s.user(), DB: p.db, Command: "Sleep", Info: p.text, Since: p.since, StartTS: s.txn.StartTS(),
+	}
 	if s.conn != nil {
 		out.Host = s.conn.RemoteAddr()
 	}

@@ -12,52 +12,52 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
-// programs are the stored programs that a session has run.
+// programs is a session's state for stored programs: the compiled programs and the active calls.
 type programs struct {
-	parser   *sqlParser // of its own: the session's has the statement that runs
+	parser   *sqlParser // separate from the session's parser, which holds the running statement
 	compiled map[any]compiledProgram
-	// around are the statements whose triggers and functions run, the outermost first.
-	around []surrounding
-	inside string // what the innermost of them runs: trigger or function
-	// running counts the calls of routines that are under way, by their ids.
+	// enclosing is the stack of statements whose triggers or functions are running, outermost first.
+	enclosing     []enclosingStatement
+	innermostKind string // what the innermost enclosing statement is running: "trigger" or "function"
+	// running counts the active calls of each routine, by routine id.
 	running map[int64]int
 }
 
-// surrounding is a statement whose triggers or functions run, with the database that was the current one.
-type surrounding struct {
+// enclosingStatement is a statement whose triggers or functions are running, with its current database.
+type enclosingStatement struct {
 	*execution
 	db string
 }
 
 type compiledProgram struct {
 	*program.Program
-	of *schema.Table // a trigger's, as it was then
+	table *schema.Table // for a trigger, the table definition that it was compiled against
 }
 
-// programsMost bounds how many compiled programs a session keeps.
-const programsMost = 256
+// programsMax is the maximum number of compiled programs that a session caches.
+const programsMax = 256
 
-// keep remembers a program by its definition.
-func (p *programs) keep(key any, c compiledProgram) {
-	if p.compiled == nil || len(p.compiled) >= programsMost {
+// add caches a compiled program under its definition. It clears the cache if that is full.
+func (p *programs) add(key any, c compiledProgram) {
+	if p.compiled == nil || len(p.compiled) >= programsMax {
 		p.compiled = make(map[any]compiledProgram)
 	}
 	p.compiled[key] = c
 }
 
-// compiledTrigger gives the program of a trigger.
+// compiledTrigger returns the compiled program of a trigger.
 func (s *Session) compiledTrigger(t *schema.Table, tr *schema.Trigger) (*program.Program, error) {
-	if c, ok := s.programs.compiled[tr]; ok && c.of == t {
+	if c, ok := s.programs.compiled[tr]; ok && c.table == t {
 		return c.Program, nil
 	}
 	p, err := program.CompileTrigger(t, tr, s.programOptions(&tr.Origin))
 	if err == nil {
-		s.programs.keep(tr, compiledProgram{p, t})
+		s.programs.add(tr, compiledProgram{p, t})
 	}
 	return p, err
 }
 
-// programOptions have a text read as it was when the program was created.
+// programOptions returns the options that parse a program with the settings that were in effect when it was created.
 func (s *Session) programOptions(o *schema.Origin) program.Options {
 	if s.programs.parser == nil {
 		s.programs.parser = newParser(s.srv.log)
@@ -80,12 +80,12 @@ func (s *Session) programOptions(o *schema.Origin) program.Options {
 	}
 }
 
-// runAs runs a stored program of a database with the sql_mode and the connection collation of its creation and, if definer is
-// set, the privileges of its definer.
+// runAs calls run with db as the current database, and with the sql_mode and connection collation that a stored program was created
+// with. If definer is true, it also switches to the privileges of the program's definer.
 func (s *Session) runAs(o *schema.Origin, db string, definer bool, run func() error) error {
-	who, database, mode := s.actor, s.db, s.vars.Text("sql_mode")
+	invoker, database, mode := s.principal, s.db, s.vars.Text("sql_mode")
 	defer func() {
-		s.actor, s.db = who, database
+		s.principal, s.db = invoker, database
 		if s.vars.Text("sql_mode") != mode {
 			s.vars.Set("sql_mode", mode)
 			s.setMode(mode)
@@ -108,19 +108,19 @@ func (s *Session) runAs(o *schema.Origin, db string, definer bool, run func() er
 	return run()
 }
 
-// actAs gives the session the privileges of a definer.
+// actAs switches the session to the privileges of a definer.
 func (s *Session) actAs(definer string) error {
 	at := strings.LastIndexByte(definer, '@')
 	name := account.NewName(definer[:max(at, 0)], definer[at+1:])
 	if name == s.account {
 		return nil
 	}
-	if !s.everything {
+	if !s.unrestricted {
 		found := s.srv.catalog.Accounts().Definer(name)
 		if found == nil {
 			return errCode(mysql.ErrNoSuchUser, name.User, name.Host)
 		}
-		s.actor, name = actor{roles: found.DefaultRoles}, found.Name
+		s.principal, name = principal{roles: found.DefaultRoles}, found.Name
 	}
 	s.account = name
 	return nil

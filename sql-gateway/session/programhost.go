@@ -21,32 +21,35 @@ import (
 // programHost runs the statements of stored programs in the session.
 type programHost struct {
 	s *Session
-	// w takes the results of a procedure's queries; nil: there is nobody for them.
+	// w receives the result sets of a procedure's queries. It is nil if there is no client to receive them.
 	w       *wire.Writer
-	routine string // that runs
-	// outer is the statement whose rows a trigger is about; nil: the program runs by itself.
+	routine string // the qualified name of the running procedure
+	// outer is the statement that invoked the trigger or function. It is nil for procedures and events.
 	outer *execution
-	// idle and calc are executions without a statement: idle converts values as an INSERT does, calc computes as a query does.
-	idle, calc *execution
-	plan       *planner.Context // of idle
+	// convertExec and evalExec are executions that run no statement. convertExec converts values by the rules of INSERT, and
+	// evalExec evaluates expressions by the rules of a query.
+	convertExec, evalExec *execution
+	plan                  *planner.Context // of convertExec
 }
 
 var _ program.Host = (*programHost)(nil)
 
 func (s *Session) programHost(ctx context.Context, w *wire.Writer, outer *execution) *programHost {
 	h := &programHost{s: s, w: w, outer: outer}
-	h.idle = s.newExecution(ctx, &statement{node: &ast.InsertStmt{}}, new(measurement), nil, 1)
-	h.calc = s.newExecution(ctx, &statement{node: &ast.DoStmt{}}, new(measurement), nil, 1)
-	h.plan = h.idle.planContext()
+	h.convertExec = s.newExecution(ctx, &statement{node: &ast.InsertStmt{}}, new(measurement), nil, 1)
+	h.evalExec = s.newExecution(ctx, &statement{node: &ast.DoStmt{}}, new(measurement), nil, 1)
+	h.plan = h.convertExec.planContext()
 	return h
 }
 
-// with is a statement with the values that it reads. It is prepared when it runs for the first time.
-func (h *programHost) with(q *program.SQL, args []program.Value) *statement {
+// bind returns the statement for q, with the values of the variables that it reads as parameters. It prepares q on first use.
+func (h *programHost) bind(q *program.SQL, args []program.Value) *statement {
 	p, ok := q.Kept.(*prepared)
 	if !ok {
-		p = &prepared{s: h.s, node: q.Node, text: q.Text, markers: len(q.Reads), digest: h.s.srv.stats.insight.Digest(q.Text, h.s.parser.mode)}
-		p.kept.key = planKey{q.Key, h.s.reading()}
+		p = &prepared{
+			s: h.s, node: q.Node, text: q.Text, markers: len(q.Reads), digest: h.s.srv.stats.insight.Digest(q.Text, h.s.parser.mode),
+		}
+		p.kept.key = planKey{q.Key, h.s.parseSettings()}
 		q.Kept = p
 	}
 	st := p.with(programParams(args))
@@ -67,36 +70,37 @@ func programParams(args []program.Value) []wire.Param {
 
 // Run implements program.Host.
 func (h *programHost) Run(ctx context.Context, q *program.SQL, args []program.Value) error {
-	st := h.with(q, args)
+	st := h.bind(q, args)
 	if h.w == nil {
-		st.rows = func(res *result) error { return h.discard(ctx, res) }
-		return h.s.runInner(ctx, st, wire.Inner(h.s.conn))
+		st.rowSink = func(res *result) error { return h.discard(ctx, res) }
+		return h.s.runProgramStatement(ctx, st, wire.Inner(h.s.conn))
 	}
 	if !h.s.conn.Has(mysql.ClientMultiResults) {
-		st.rows = func(res *result) error {
+		st.rowSink = func(res *result) error {
 			return errors.Join(errCode(mysql.ErrSpBadselect, h.routine), res.rows.Close())
 		}
 	}
 	more := h.w.More
 	h.w.More = true
 	defer func() { h.w.More = more }()
-	if err := h.s.runInner(ctx, st, h.w); err != nil {
+	if err := h.s.runProgramStatement(ctx, st, h.w); err != nil {
 		return err
 	}
 	h.w.Drop()
 	return h.w.Finish()
 }
 
-// discard is for rows that nobody gets: those of events. Functions and triggers must have none.
+// discard reads and drops a result set that has no recipient, as in an event. In a function or trigger, a result set is an error.
 func (h *programHost) discard(ctx context.Context, res *result) error {
 	if h.s.txn.Inner() {
-		return errors.Join(errCode(mysql.ErrSpNoRetset, h.s.programs.inside), res.rows.Close())
+		return errors.Join(errCode(mysql.ErrSpNoRetset, h.s.programs.innermostKind), res.rows.Close())
 	}
 	rows := &programRows{}
-	return errors.Join(rows.take(ctx, h.s, res), rows.buffer.Close())
+	return errors.Join(rows.fill(ctx, h.s, res), rows.buffer.Close())
 }
 
-// endsTransaction reports whether a statement commits or rolls back, as procedures may that were not called inside of another statement.
+// endsTransaction reports whether a statement commits or rolls back, explicitly or implicitly. Such statements are forbidden inside
+// triggers and functions.
 func endsTransaction(st *statement) bool {
 	switch n := st.node.(type) {
 	case *ast.BeginStmt, *ast.CommitStmt:
@@ -113,10 +117,10 @@ func endsTransaction(st *statement) bool {
 
 // Query implements program.Host.
 func (h *programHost) Query(ctx context.Context, q *program.SQL, args []program.Value) (program.Rows, error) {
-	st := h.with(q, args)
+	st := h.bind(q, args)
 	rows := &programRows{}
-	st.rows = func(res *result) error { return rows.take(ctx, h.s, res) }
-	if err := h.s.runInner(ctx, st, wire.Inner(h.s.conn)); err != nil {
+	st.rowSink = func(res *result) error { return rows.fill(ctx, h.s, res) }
+	if err := h.s.runProgramStatement(ctx, st, wire.Inner(h.s.conn)); err != nil {
 		if rows.buffer != nil {
 			err = errors.Join(err, rows.buffer.Close())
 		}
@@ -125,7 +129,7 @@ func (h *programHost) Query(ctx context.Context, q *program.SQL, args []program.
 	return rows, nil
 }
 
-// programRows are the rows of a query that a program reads one by one.
+// programRows buffers the result of a query that a stored program reads row by row.
 type programRows struct {
 	buffer *executor.RowBuffer
 	types  []*tipb.FieldType
@@ -133,10 +137,10 @@ type programRows struct {
 	next   int
 }
 
-// take reads all rows of a result.
-func (r *programRows) take(ctx context.Context, s *Session, res *result) (err error) {
+// fill reads all rows of a result into the buffer and closes the result.
+func (r *programRows) fill(ctx context.Context, s *Session, res *result) (err error) {
 	rows := res.rows
-	res.rows = nil // the statement is answered with an OK, which nobody hears
+	res.rows = nil // the statement now ends with an OK, which is discarded
 	defer func() { err = errors.Join(err, rows.Close()) }()
 	for _, c := range res.columns {
 		r.types = append(r.types, c.Type)
@@ -188,7 +192,7 @@ func (h *programHost) Evaluate(ctx context.Context, q *program.SQL, args []progr
 	s := h.s
 	if q.Pure {
 		s.warnings = nil
-		return h.pure(q, args)
+		return h.evalPure(q, args)
 	}
 	st := &statement{node: doStmt(q.Expr), text: q.Text, params: programParams(args), inProgram: true}
 	s.warnings = nil
@@ -219,8 +223,9 @@ func (h *programHost) Convert(_ context.Context, to *program.Variable, v program
 	if v.Kind() == datum.Int64 && to.Type.Tp == column.TypeLongLong && to.Type.Flag&column.FlagUnsigned == 0 {
 		return program.Value{Datum: v.Datum, Type: to.Type}, nil
 	}
-	d, err := convert.Variable(convert.New(h.plan.Expr, h.plan.Vars, h.s.parser.mode.HasStrictMode()), to.Name, to.Type, v.Datum, v.Type)
-	h.idle.collectWarnings()
+	converter := convert.New(h.plan.Expr, h.plan.Vars, h.s.parser.mode.HasStrictMode())
+	d, err := convert.Variable(converter, to.Name, to.Type, v.Datum, v.Type)
+	h.convertExec.collectWarnings()
 	return program.Value{Datum: d, Type: to.Type}, err
 }
 
@@ -232,14 +237,15 @@ func (h *programHost) UserVar(name string) program.Value {
 
 // SetUserVar implements program.Host.
 func (h *programHost) SetUserVar(name string, v program.Value) {
-	if h.outer != nil { // may run again
+	if h.outer != nil { // the outer statement may be retried, which must undo the assignment
 		functions{h.outer}.SetUserVar(name, v.Datum, v.Type)
 		return
 	}
 	h.s.userVars[name] = newUserVar(v.Datum, v.Type)
 }
 
-// Diagnose implements program.Host. Handlers do not see what ends the whole statement, or the connection.
+// Diagnose implements program.Host. It returns false for errors that condition handlers must not catch, because they end the whole
+// statement or the connection.
 func (h *programHost) Diagnose(ctx context.Context, err error) (program.Diagnostic, bool) {
 	if raised := (*program.Raised)(nil); errors.As(err, &raised) {
 		return raised.Diagnostic, true

@@ -16,7 +16,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// What the protocol asks of a session besides statements.
+// This file implements wire.Session methods that do not execute statements, mainly COM_FIELD_LIST.
 
 // Location implements wire.Session.
 func (s *Session) Location() *time.Location { return s.location }
@@ -52,18 +52,20 @@ func (s *Session) Columns(ctx context.Context, table, pattern string) ([]wire.Co
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, wire.Column{DB: t.DB, Table: t.Name, OrigTable: t.Name, Name: c.Name, OrigName: c.Name, Type: c.Type, Default: def})
+		out = append(out, wire.Column{
+			DB: t.DB, Table: t.Name, OrigTable: t.Name, Name: c.Name, OrigName: c.Name, Type: c.Type, Default: def,
+		})
 	}
 	return out, nil
 }
 
-// columnsLike finds the columns that SHOW COLUMNS ... LIKE shows.
+// columnsLike returns a predicate for the names of the columns that SHOW COLUMNS ... LIKE pattern lists.
 func (s *Session) columnsLike(ctx context.Context, t *schema.Table, pattern string) (func(string) bool, error) {
 	stmt := &ast.ShowStmt{
 		Tp: ast.ShowColumns, Table: &ast.TableName{Schema: ast.NewCIStr(t.DB), Name: ast.NewCIStr(t.Name)},
 		Pattern: &ast.PatternLikeOrIlikeExpr{Pattern: ast.NewValueExpr(pattern, "", ""), IsLike: true, Escape: '\\'},
 	}
-	res, err := show.Run(ctx, source{s.background(ctx)}, stmt)
+	res, err := show.Run(ctx, source{s.internalExecution(ctx)}, stmt)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +88,8 @@ func (s *Session) columnsLike(ctx context.Context, t *schema.Table, pattern stri
 	}
 }
 
-// protocolDefault is a column's default as COM_FIELD_LIST sends it: what a row gets that does not name the column, nil for NULL.
+// protocolDefault returns a column's default as COM_FIELD_LIST sends it: the value that a row gets if it omits the column, or nil
+// for NULL.
 func protocolDefault(c *schema.Column, zone *time.Location) ([]byte, error) {
 	c, err := c.InZone(zone)
 	if err != nil {

@@ -16,8 +16,8 @@ import (
 // queryWatch runs QUERY WATCH.
 type queryWatch struct{ *execution }
 
-// watchAdded is the head of what QUERY WATCH ADD answers.
-func watchAdded() *show.Result { return show.NewResult("#WATCH_ID") }
+// watchAddResult returns an empty result with the columns of QUERY WATCH ADD.
+func watchAddResult() *show.Result { return show.NewResult("#WATCH_ID") }
 
 func (q queryWatch) add(stmt *ast.AddQueryWatchStmt) (*result, error) {
 	group, err := q.group(ast.NewCIStr(schema.DefaultResourceGroup), nil)
@@ -33,7 +33,7 @@ func (q queryWatch) add(stmt *ast.AddQueryWatchStmt) (*result, error) {
 			w.Action, w.SwitchGroup = o.ActionOption.Type.String(), o.ActionOption.SwitchGroupName.O
 		case ast.QueryWatchType:
 			w.By = o.TextOption.Type.String()
-			w.Text, err = q.text(o.TextOption)
+			w.Text, err = q.watchKey(o.TextOption)
 		}
 	}
 	switch {
@@ -42,7 +42,8 @@ func (q queryWatch) add(stmt *ast.AddQueryWatchStmt) (*result, error) {
 	case w.By == "":
 		return nil, sqlError(mysql.ErrUnknown, "QUERY WATCH ADD needs one of SQL TEXT, SQL DIGEST and PLAN DIGEST")
 	case w.Action == "" && group.QueryLimit == nil:
-		return nil, sqlError(mysql.ErrUnknown, "QUERY WATCH ADD needs an ACTION, as the resource group `%s` has no QUERY_LIMIT", group.Name)
+		return nil, sqlError(mysql.ErrUnknown,
+			"QUERY WATCH ADD needs an ACTION, as the resource group `%s` has no QUERY_LIMIT", group.Name)
 	case w.Action == "":
 		w.Action, w.SwitchGroup = group.QueryLimit.Action, group.QueryLimit.SwitchGroup
 	}
@@ -51,7 +52,7 @@ func (q queryWatch) add(stmt *ast.AddQueryWatchStmt) (*result, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := watchAdded()
+	t := watchAddResult()
 	t.Add(id)
 	return memoryResult(t)
 }
@@ -71,7 +72,7 @@ func (q queryWatch) remove(stmt *ast.DropQueryWatchStmt) error {
 	return err
 }
 
-// group finds the resource group that a statement names, or that a variable of the user names.
+// group returns the resource group that the expression by evaluates to or, if by is nil, the named group.
 func (q queryWatch) group(named ast.CIStr, by ast.ExprNode) (*schema.ResourceGroup, error) {
 	name := named.O
 	if by != nil {
@@ -86,15 +87,15 @@ func (q queryWatch) group(named ast.CIStr, by ast.ExprNode) (*schema.ResourceGro
 	return nil, schema.NoSuchResourceGroup(name)
 }
 
-// text is what the watch knows statements by.
-func (q queryWatch) text(o *ast.QueryWatchTextOption) (string, error) {
+// watchKey returns the key by which the watch matches statements: a text, a SQL digest or a plan digest.
+func (q queryWatch) watchKey(o *ast.QueryWatchTextOption) (string, error) {
 	text, _, err := evaluator(q).valueText(o.PatternExpr)
 	if err != nil {
 		return "", err
 	}
 	if !o.TypeSpecified {
 		if digest, err := hex.DecodeString(text); err != nil || len(digest) != 32 {
-			return "", sqlError(mysql.ErrUnknown, "'%s' is no digest, which has 64 hexadecimal digits", text)
+			return "", sqlError(mysql.ErrUnknown, "'%s' is not a digest: expected 64 hexadecimal digits", text)
 		}
 		return strings.ToLower(text), nil
 	}
@@ -105,26 +106,27 @@ func (q queryWatch) text(o *ast.QueryWatchTextOption) (string, error) {
 	case st == nil:
 		return "", errCode(mysql.ErrEmptyQuery)
 	case o.Type == ast.WatchSimilar:
-		return q.s.srv.stats.insight.Digest(st.digestible(), q.s.parser.mode).Hash, nil
+		return q.s.srv.stats.insight.Digest(st.digestText(), q.s.parser.mode).Hash, nil
 	case o.Type == ast.WatchPlan:
-		return q.planOf(st)
+		return q.planDigestOf(st)
 	case len(text) > watchTextMax:
-		return "", sqlError(mysql.ErrUnknown, "the text has more than %d bytes: watch for its digest, with SIMILAR", watchTextMax)
+		return "", sqlError(mysql.ErrUnknown,
+			"the text is longer than %d bytes: use SIMILAR to watch its digest", watchTextMax)
 	}
-	return watchedText(st.text), nil
+	return normalizeWatchText(st.text), nil
 }
 
-// planOf plans a statement for the digest of its plan.
-func (q queryWatch) planOf(st *statement) (string, error) {
-	if len(st.params) == 0 && numberMarkers(st.node) > 0 { // what stands for literals has its values
-		return "", errNotSupported("a plan for a text with parameters")
+// planDigestOf plans a statement and returns its plan digest.
+func (q queryWatch) planDigestOf(st *statement) (string, error) {
+	if len(st.params) == 0 && numberMarkers(st.node) > 0 { // markers that replace literals already have values in params
+		return "", errNotSupported("watching the plan of a statement with parameters")
 	}
 	if err := q.s.checkPrivileges(st); err != nil {
 		return "", err
 	}
 	st.effect = effects[reflect.TypeOf(st.node)]
 	e := q.s.newExecution(q.ctx, st, new(measurement), nil, 1)
-	node, err := e.planned()
+	node, err := e.nodeToPlan()
 	if err != nil {
 		return "", err
 	}

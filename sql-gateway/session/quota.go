@@ -9,20 +9,21 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 )
 
-// quotas counts what accounts with limits by the hour do at this gateway: MAX_CONNECTIONS_PER_HOUR, MAX_QUERIES_PER_HOUR, MAX_UPDATES_PER_HOUR.
+// quotas enforces MAX_CONNECTIONS_PER_HOUR, MAX_QUERIES_PER_HOUR and MAX_UPDATES_PER_HOUR. Each gateway counts separately. It is
+// safe for concurrent use: mu guards byName and the usage values in it.
 type quotas struct {
 	mu     sync.Mutex
 	byName map[account.Name]*usage
 }
 
-// usage is what an account has done in the hour that began with since. New limits begin it anew.
+// usage holds an account's counters for the hour that began at since. A change of the limits starts a new hour.
 type usage struct {
 	since  time.Time
 	limits account.HourlyLimits
-	done   account.HourlyLimits
+	used   account.HourlyLimits
 }
 
-// use counts for an account, and refuses what is over one of its limits.
+// use adds to an account's counters. It returns an error if that would exceed one of the account's limits.
 func (q *quotas) use(a *account.Account, now time.Time, connections, queries, updates int64) error {
 	if a.Hourly == (account.HourlyLimits{}) {
 		return nil
@@ -42,9 +43,9 @@ func (q *quotas) use(a *account.Account, now time.Time, connections, queries, up
 		more, limit int64
 		done        *int64
 	}{
-		{"max_connections_per_hour", connections, a.Hourly.Connections, &u.done.Connections},
-		{"max_questions", queries, a.Hourly.Queries, &u.done.Queries},
-		{"max_updates", updates, a.Hourly.Updates, &u.done.Updates},
+		{"max_connections_per_hour", connections, a.Hourly.Connections, &u.used.Connections},
+		{"max_questions", queries, a.Hourly.Queries, &u.used.Queries},
+		{"max_updates", updates, a.Hourly.Updates, &u.used.Updates},
 	} {
 		if c.limit > 0 && c.more > 0 && *c.done >= c.limit {
 			return mysql.NewErr(mysql.ErrUserLimitReached, a.User, c.name, c.limit)
@@ -54,17 +55,17 @@ func (q *quotas) use(a *account.Account, now time.Time, connections, queries, up
 	return nil
 }
 
-// reset begins all hours anew: FLUSH PRIVILEGES.
+// reset clears all counters, for FLUSH PRIVILEGES.
 func (q *quotas) reset() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	clear(q.byName)
 }
 
-// countUse counts a statement for the session's account.
-func (s *Session) countUse(st *statement) error {
+// countStatement charges a statement to the hourly quotas of the session's account.
+func (s *Session) countStatement(st *statement) error {
 	a := s.access().Account
-	if a == nil || a.Hourly == (account.HourlyLimits{}) || s.everything {
+	if a == nil || a.Hourly == (account.HourlyLimits{}) || s.unrestricted {
 		return nil
 	}
 	updates := int64(0)

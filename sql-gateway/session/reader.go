@@ -20,7 +20,7 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// reader is where the operators of a plan get rows from: the stores, the transaction's own writes, and information_schema.
+// reader supplies rows to a plan's operators from the stores, the transaction's buffered writes, and information_schema.
 type reader struct{ e *execution }
 
 var _ planner.Runtime = reader{}
@@ -28,27 +28,30 @@ var _ planner.Runtime = reader{}
 // Env implements planner.Runtime.
 func (r reader) Env() *executor.Env { return &r.e.env }
 
-// Read implements planner.Runtime. The DAG goes to the stores unless the transaction has written in the ranges: then
-// the very same DAG runs here, over the transaction's merged view. So does that of a single record, which a get reads.
+// Read implements planner.Runtime. It normally pushes the DAG down to the stores. If the transaction has buffered writes in the
+// ranges, the same DAG runs in the gateway over the merged view of buffer and snapshot. It also runs in the gateway if it reads
+// individual records, which are fetched with point gets.
 func (r reader) Read(ctx context.Context, req *planner.ReadRequest) (executor.Operator, error) {
-	if err := tables(r).checkAge(req.Table); err != nil {
+	if err := tables(r).checkSchemaTS(req.Table); err != nil {
 		return nil, err
 	}
 	if len(req.Records) > 0 && req.Stats == nil {
-		from, err := r.records(ctx, req.Alone && len(req.Records) == 1)
+		from, err := r.recordGetter(ctx, req.Alone && len(req.Records) == 1)
 		if err != nil {
 			return nil, err
 		}
-		return r.readHere(req, func(desc bool) pairs { return record.Read(ctx, from, req.Records, desc) })
+		return r.readLocally(req, func(desc bool) pairIterator { return record.Read(ctx, from, req.Records, desc) })
 	}
 	txn, err := r.e.transaction(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if slices.ContainsFunc(req.Ranges, txn.HasWrites) {
-		return r.readHere(req, func(desc bool) pairs { return &chain{ctx: ctx, txn: txn.Txn, ranges: req.Ranges, desc: desc} })
+		return r.readLocally(req, func(desc bool) pairIterator {
+			return &rangeIterator{ctx: ctx, txn: txn.Txn, ranges: req.Ranges, desc: desc}
+		})
 	}
-	dreq := r.governed(txn.Txn, req)
+	dreq := r.governedRequest(txn.Txn, req)
 	if req.Stats == nil {
 		return distsql.Select(ctx, r.e.s.srv.client, dreq)
 	}
@@ -57,12 +60,12 @@ func (r reader) Read(ctx context.Context, req *planner.ReadRequest) (executor.Op
 	if err != nil {
 		return nil, err
 	}
-	return &measured{op, dreq.Stats, req.Stats}, nil
+	return &measuredOperator{op, dreq.Stats, req.Stats}, nil
 }
 
 // Find implements exec.Finder.
 func (r reader) Find(ctx context.Context, req *planner.FindRequest) (*distsql.Found, error) {
-	if err := tables(r).checkAge(req.Table); err != nil {
+	if err := tables(r).checkSchemaTS(req.Table); err != nil {
 		return nil, err
 	}
 	txn, err := r.e.transaction(ctx)
@@ -73,7 +76,7 @@ func (r reader) Find(ctx context.Context, req *planner.FindRequest) (*distsql.Fo
 	if txn.HasWrites(kvclient.KeyRange{Start: records.Start, End: records.End}) || slices.ContainsFunc(req.Ranges, txn.HasWrites) {
 		return nil, nil
 	}
-	dreq := r.governed(txn.Txn, &req.ReadRequest)
+	dreq := r.governedRequest(txn.Txn, &req.ReadRequest)
 	if req.Stats != nil {
 		dreq.Stats = new(distsql.Stats)
 		defer addStats(req.Stats, dreq.Stats)
@@ -81,8 +84,8 @@ func (r reader) Find(ctx context.Context, req *planner.FindRequest) (*distsql.Fo
 	return distsql.LookUp(ctx, r.e.s.srv.client, dreq, req.Entries)
 }
 
-// governed is a request within the limits of the session's resource group.
-func (r reader) governed(txn *kvclient.Txn, req *planner.ReadRequest) *distsql.Request {
+// governedRequest builds a request that is subject to the limits of the statement's resource group.
+func (r reader) governedRequest(txn *kvclient.Txn, req *planner.ReadRequest) *distsql.Request {
 	dreq := r.request(txn, req)
 	if g := r.e.s.groups.running.Load(); g != nil {
 		dreq.Governor = g
@@ -90,12 +93,12 @@ func (r reader) governed(txn *kvclient.Txn, req *planner.ReadRequest) *distsql.R
 	return dreq
 }
 
-// fewRows is how many rows are read before the first is used.
+// fewRows is the estimated row count up to which a request is marked as small; see distsql.Request.Few.
 const fewRows = 2000
 
 func (r reader) request(txn *kvclient.Txn, req *planner.ReadRequest) *distsql.Request {
 	return &distsql.Request{
-		DAG: req.DAG, Given: req.Given, Fields: req.Fields, Ranges: req.Ranges, TS: txn.ReadTS(), From: r.replicas(resultSize(req)),
+		DAG: req.DAG, Given: req.Given, Fields: req.Fields, Ranges: req.Ranges, TS: txn.ReadTS(), From: r.readFrom(resultSize(req)),
 		KeepOrder: req.KeepOrder, Desc: req.Desc, Few: req.Rows <= fewRows,
 		Concurrency: int(r.e.s.vars.At(sysvar.TiDBDistSQLScanConcurrency).Int),
 		Memory:      r.e.env.Memory,
@@ -105,16 +108,16 @@ func (r reader) request(txn *kvclient.Txn, req *planner.ReadRequest) *distsql.Re
 	}
 }
 
-// warn may be called by several goroutines.
+// warn records warnings from the stores. It is safe for concurrent use.
 func (r reader) warn(list []*tipb.Error) {
-	remote := &r.e.remote
-	remote.Lock()
-	defer remote.Unlock()
-	room := maxWarnings - len(remote.list)
-	remote.list = append(remote.list, list[:min(len(list), room)]...)
+	stored := &r.e.storeWarnings
+	stored.Lock()
+	defer stored.Unlock()
+	room := maxWarnings - len(stored.list)
+	stored.list = append(stored.list, list[:min(len(list), room)]...)
 }
 
-// resultSize estimates the bytes that the stores give.
+// resultSize estimates the size in bytes of the stores' response.
 func resultSize(req *planner.ReadRequest) float64 {
 	var width uint64
 	for _, ft := range req.Fields {
@@ -123,8 +126,9 @@ func resultSize(req *planner.ReadRequest) float64 {
 	return req.Rows * float64(width)
 }
 
-// replicas says whom the statement reads so many bytes from, as tidb_replica_read wants it. What changes or locks rows asks leaders.
-func (r reader) replicas(size float64) kvclient.ReadFrom {
+// readFrom chooses the replicas for a read of size bytes, according to tidb_replica_read. Statements that modify or lock rows
+// always read from leaders.
+func (r reader) readFrom(size float64) kvclient.ReadFrom {
 	if r.e.s.txn.Historical() {
 		return kvclient.FromAnyStale
 	}
@@ -153,20 +157,20 @@ func (r reader) replicas(size float64) kvclient.ReadFrom {
 	}
 }
 
-// measured hands the statistics of a request to EXPLAIN ANALYZE when the request is over.
-type measured struct {
+// measuredOperator wraps the operator of a store request. On Close it adds the request's statistics to those of EXPLAIN ANALYZE.
+type measuredOperator struct {
 	executor.Operator
 	from *distsql.Stats
 	to   *planner.ReaderStats
 }
 
-func (m *measured) Close() error {
+func (m *measuredOperator) Close() error {
 	err := m.Operator.Close()
 	addStats(m.to, m.from)
 	return err
 }
 
-// addStats adds what the stores did for one request.
+// addStats adds the execution statistics of one request to a reader's statistics.
 func addStats(to *planner.ReaderStats, from *distsql.Stats) {
 	to.Tasks += from.Tasks
 	to.Add(from.Executors)

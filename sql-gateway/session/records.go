@@ -16,14 +16,14 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// storedRows gives columns of records as they are stored, if a kept plan knows the keys: no operators are needed then.
+// storedRows decodes stored columns directly from records, without operators. It serves cached plans that know their record keys.
 type storedRows struct {
 	table   *schema.Table
 	columns []row.Column
-	decoder *record.Decoder // nil: there was no execution yet
+	decoder *record.Decoder // created on first use
 }
 
-// newStoredRows gives nil for plans of other queries.
+// newStoredRows returns a storedRows for p, or nil if p needs operators.
 func newStoredRows(p *plan) *storedRows {
 	if p.Plan == nil || len(p.Tables) > 0 || len(p.Source) > 0 {
 		return nil
@@ -34,7 +34,7 @@ func newStoredRows(p *plan) *storedRows {
 	return nil
 }
 
-// open gives the records of some keys, as far as they exist, as an operator.
+// open returns an operator over the records with the given keys. It skips records that do not exist.
 func (s *storedRows) open(e *execution, keys [][]byte) (executor.Operator, error) {
 	b, err := s.read(e, keys)
 	if err != nil || b.Rows == 0 {
@@ -44,7 +44,7 @@ func (s *storedRows) open(e *execution, keys [][]byte) (executor.Operator, error
 }
 
 func (s *storedRows) read(e *execution, keys [][]byte) (b column.Batch, err error) {
-	if err := (tables{e}).checkAge(s.table); err != nil {
+	if err := (tables{e}).checkSchemaTS(s.table); err != nil {
 		return b, err
 	}
 	if s.decoder == nil || s.decoder.Zone() != e.s.location {
@@ -52,23 +52,25 @@ func (s *storedRows) read(e *execution, keys [][]byte) (b column.Batch, err erro
 			return b, err
 		}
 	}
-	from, err := reader{e}.records(e.ctx, len(keys) == 1)
+	from, err := reader{e}.recordGetter(e.ctx, len(keys) == 1)
 	if err != nil {
 		return b, err
 	}
-	return s.decoder.Batch(record.Read(e.ctx, from, keys, false), e.keepsRows())
+	return s.decoder.Batch(record.Read(e.ctx, from, keys, false), e.retainsRows())
 }
 
-// keepsRows reports whether rows may be needed when the statement is over: a client takes them before, unless it has a cursor.
-func (e *execution) keepsRows() bool {
-	return e.w == nil || e.w.HasCursor() || e.into != nil || e.statement.rows != nil
+// retainsRows reports whether the result rows may be needed after the statement ends. Rows that are sent to a client are consumed
+// earlier, unless the client uses a cursor.
+func (e *execution) retainsRows() bool {
+	return e.w == nil || e.w.HasCursor() || e.into != nil || e.statement.rowSink != nil
 }
 
-// records is where single records are read. A statement outside of a transaction that reads one record and nothing else, which alone says, asks
-// for the newest version there is, and so needs no timestamp: one value is a snapshot by itself.
-func (r reader) records(ctx context.Context, alone bool) (record.Getter, error) {
+// recordGetter returns the source for point gets. alone means that the statement reads one record and nothing else. In autocommit
+// mode such a statement reads the latest version without fetching a timestamp, because a single value is always a consistent
+// snapshot.
+func (r reader) recordGetter(ctx context.Context, alone bool) (record.Getter, error) {
 	if txn := r.e.s.txn; alone && txn.Current() == nil && !txn.MultiStatement() {
-		return r.e.s.srv.client.Snapshot(math.MaxUint64).From(r.replicas(0)), nil
+		return r.e.s.srv.client.Snapshot(math.MaxUint64).From(r.readFrom(0)), nil
 	}
 	txn, err := r.e.transaction(ctx)
 	if err != nil {
@@ -77,7 +79,7 @@ func (r reader) records(ctx context.Context, alone bool) (record.Getter, error) 
 	return txn.Txn, nil
 }
 
-// sampledRecords reads columns of some records for the planner, see planner.Context.
+// sampledRecords reads columns of the given records for the planner; see planner.Context.
 func (e *execution) sampledRecords(t *schema.Table, keys [][]byte, columns []int) ([]column.Batch, error) {
 	stored := &storedRows{table: t, columns: make([]row.Column, len(columns))}
 	for i, off := range columns {
@@ -90,13 +92,15 @@ func (e *execution) sampledRecords(t *schema.Table, keys [][]byte, columns []int
 	return []column.Batch{b}, nil
 }
 
-// countKeys counts the newest keys in ranges for the planner, see planner.Context. If they cannot be read now, the statement itself will tell.
-func (e *execution) countKeys(ranges []kvclient.KeyRange, most int) (n int, ok bool) {
-	n, err := e.s.srv.client.Snapshot(math.MaxUint64).Count(e.ctx, ranges, most)
+// countKeys counts the keys in ranges at the latest version, up to limit, for the planner; see planner.Context. If the read fails
+// it returns false, and leaves it to the execution to report the error.
+func (e *execution) countKeys(ranges []kvclient.KeyRange, limit int) (n int, ok bool) {
+	n, err := e.s.srv.client.Snapshot(math.MaxUint64).Count(e.ctx, ranges, limit)
 	return n, err == nil
 }
 
-// trial runs subqueries for the planner, see planner.Trial. It is nil for statements that do not run their plan, or whose transaction begins later.
+// trial returns the function with which the planner runs subqueries during planning; see planner.Trial. It returns nil for
+// statements that do not run their plan, or whose transaction begins later.
 func (e *execution) trial() planner.Trial {
 	if e.w == nil {
 		return nil
@@ -107,8 +111,8 @@ func (e *execution) trial() planner.Trial {
 		return nil
 	}
 	return func(q *planner.Query, limit int) ([][]datum.Datum, error) {
-		aside := e.s.newExecution(e.ctx, e.statement, new(measurement), nil, e.attempt) // its warnings are not the statement's
-		aside.now, aside.mode, aside.locks = e.now, e.mode, e.locks
-		return q.First(e.ctx, reader{aside}, limit)
+		sub := e.s.newExecution(e.ctx, e.statement, new(measurement), nil, e.attempt) // discard its warnings
+		sub.now, sub.mode, sub.locks = e.now, e.mode, e.locks
+		return q.First(e.ctx, reader{sub}, limit)
 	}
 }

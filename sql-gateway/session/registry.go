@@ -19,7 +19,7 @@ import (
 // its creation until its Close.
 type connRegistry struct {
 	log     *slog.Logger
-	pending pending
+	pending pendingConns
 	totals  totals
 
 	mu      sync.Mutex          // guards the fields below
@@ -27,13 +27,13 @@ type connRegistry struct {
 	live    map[*Session]struct{}
 	quiet   map[uint64]struct{} // connections whose statements are not recorded, see Server.Connect
 	lastID  uint64              // the local part of the latest connection id
-	closing bool                // no connection is accepted or admitted any more
+	closing bool                // new connections and logins are rejected
 }
 
-// totals are the connection counters since the gateway started.
+// totals are the connection counters since the gateway started. They are updated under connRegistry.mu and read without it.
 type totals struct {
-	connections, mostConnected atomic.Uint64
-	// received and sent are the bytes of connections that have ended.
+	connections, maxConnected atomic.Uint64
+	// received and sent count the bytes of closed connections.
 	received, sent atomic.Uint64
 }
 
@@ -102,11 +102,11 @@ func (r *connRegistry) admit(ses *Session, globals *sysvar.Globals) error {
 	_, ses.quiet = r.quiet[ses.id]
 	ses.quiet = ses.quiet || ses.isPeer()
 	r.clients[ses.id] = ses
-	r.totals.mostConnected.Store(max(r.totals.mostConnected.Load(), uint64(len(r.clients))))
+	r.totals.maxConnected.Store(max(r.totals.maxConnected.Load(), uint64(len(r.clients))))
 	return nil
 }
 
-// checkLimits refuses a session beyond max_connections or max_user_connections. The caller holds mu.
+// checkLimits rejects a session that would exceed max_connections or max_user_connections. The caller holds mu.
 func (r *connRegistry) checkLimits(ses *Session, globals *sysvar.Globals) error {
 	if ses.isPeer() {
 		return nil
@@ -132,15 +132,15 @@ func (r *connRegistry) checkLimits(ses *Session, globals *sysvar.Globals) error 
 	return nil
 }
 
-// enter registers a new session.
-func (r *connRegistry) enter(ses *Session) {
+// register adds a new session to live.
+func (r *connRegistry) register(ses *Session) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.live[ses] = struct{}{}
 }
 
-// leave undoes enter and admit.
-func (r *connRegistry) leave(ses *Session) {
+// unregister undoes register and admit.
+func (r *connRegistry) unregister(ses *Session) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.live, ses)
@@ -170,7 +170,7 @@ func (r *connRegistry) all() []*Session {
 	return out
 }
 
-// oldestTS returns the least start timestamp at or above from of all open transactions, or 0 if there is none.
+// oldestTS returns the smallest start timestamp of an open transaction that is at least from, or 0 if there is none.
 func (r *connRegistry) oldestTS(from uint64) (oldest uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -209,14 +209,14 @@ func (r *connRegistry) kill(id uint64, queryOnly bool, owner string) error {
 	if ses == nil {
 		return errNoSuchThread(id)
 	}
-	if err := mayKill(id, ses.user(), owner); err != nil {
+	if err := checkKillOwner(id, ses.user(), owner); err != nil {
 		return err
 	}
 	ses.process.interrupt(errKilled)
 	if queryOnly {
 		return nil
 	}
-	if err := ses.conn.Interrupt(); !errors.Is(err, net.ErrClosed) { // it may be about to end
+	if err := ses.conn.Interrupt(); !errors.Is(err, net.ErrClosed) { // the connection may already be closing
 		return err
 	}
 	return nil
@@ -228,13 +228,13 @@ func (r *connRegistry) closeAfterLeaseLoss(affected func(id uint64) bool) {
 		if affected(ses.id) {
 			ses.process.interrupt(coordination.ErrLeaseLost)
 			if err := ses.conn.Interrupt(); err != nil {
-				r.log.Debug("close a connection", "id", ses.id, "err", err)
+				r.log.Debug("cannot close connection", "id", ses.id, "err", err)
 			}
 		}
 	}
 }
 
-// beginClose refuses all further connections and logins.
+// beginClose makes the registry reject all further connections and logins.
 func (r *connRegistry) beginClose() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -213,7 +213,7 @@ func TestReplicaTakenOver(t *testing.T) {
 					return moves[n][0], moves[n][1], [2]int{moves[n][2], moves[n][3]}
 				}}, nil
 			},
-			Table: testServer.replication.replicaTable, Failure: func(_ context.Context, err error) (uint16, string) { return 1, err.Error() }, Passing: isPassing, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
+			Table: testServer.replication.replicaTable, Failure: func(_ context.Context, err error) (uint16, string) { return 1, err.Error() }, Passing: isTransient, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
 		})
 		ended.Go(func() { m.Run(ctx) })
 		m.Wake()

@@ -54,15 +54,15 @@ func (r replicaSession) SetDatabase(name string) { r.s.setDB(name) }
 // Prepare implements apply.Session.
 func (r replicaSession) Prepare(text string) (apply.Prepared, error) {
 	s := r.s
-	nodes, err := s.syntax(text)
+	nodes, err := s.parseNodes(text)
 	if err != nil {
 		return nil, err
 	}
 	p := &prepared{s: s, node: nodes[0], text: text, digest: s.srv.stats.insight.Digest(text, s.parser.mode)}
 	p.markers = numberMarkers(nodes[0])
-	p.kept.key = planKey{text, s.reading()}
+	p.kept.key = planKey{text, s.parseSettings()}
 	return func(ctx context.Context, params []wire.Param) (uint64, error) {
-		own := ownStatement{s, p.with(nil)}
+		own := internalStatement{s, p.with(nil)}
 		own.effect = writesRows
 		_, affected, err := own.run(ctx, params...)
 		return affected, err
@@ -71,13 +71,13 @@ func (r replicaSession) Prepare(text string) (apply.Prepared, error) {
 
 // Parse implements apply.Session.
 func (r replicaSession) Parse(text string) (apply.Statement, error) {
-	nodes, err := r.s.syntax(text)
+	nodes, err := r.s.parseNodes(text)
 	if err != nil || len(nodes) != 1 {
 		return nil, err
 	}
 	st := newStatement(nodes[0])
 	st.effect = effects[reflect.TypeOf(st.node)]
-	return replicaStatement{&ownStatement{r.s, st}}, nil
+	return replicaStatement{&internalStatement{r.s, st}}, nil
 }
 
 // SQLError implements apply.Session.
@@ -92,7 +92,7 @@ func (replicaSession) Retryable(err error) bool { return retryable(err) }
 func (r replicaSession) Close() { r.s.Close() }
 
 // replicaStatement is a statement from the source's binary log.
-type replicaStatement struct{ own *ownStatement }
+type replicaStatement struct{ own *internalStatement }
 
 // Node implements apply.Statement.
 func (r replicaStatement) Node() ast.StmtNode { return r.own.node }

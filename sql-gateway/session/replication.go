@@ -20,22 +20,23 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
-// replicaLock begins the name of the lock of the gateway that runs a channel. The names of clients' locks have no capital letters.
+// replicaLock is the name prefix of the lock that elects the gateway that runs a channel. It cannot collide with user-level locks,
+// whose names are lower case.
 const replicaLock = "REPLICA "
 
-// replicaPartBytes is the size in a source's log from which on a transaction is applied in parts.
+// replicaPartBytes is the size in the source's binary log at which a transaction is applied in several parts.
 const replicaPartBytes = 16 << 20
 
 // replication is the gateway's part in MySQL replication: as a source, with the binary log, and as a replica, with channels.
 type replication struct {
-	changes  changes.Log // nil: there is no binary log
+	changes  changes.Log // nil if the binary log is disabled
 	channels *replica.Manager
 	catalog  *catalog.Catalog
 	globals  *sysvar.Globals
-	version  string // of the server, for the events of the log
+	version  string // the server version in binary log events
 }
 
-// newReplication gives replication the parts of s that it needs. The gateway must have joined the cluster.
+// newReplication creates the replication state from the parts of s that it needs. The gateway must have joined the cluster.
 func newReplication(s *Server) *replication {
 	r := &replication{changes: s.cfg.Changes, catalog: s.catalog, globals: s.globals, version: s.Version()}
 	election := s.cluster.member.NewLockElection()
@@ -53,14 +54,14 @@ func newReplication(s *Server) *replication {
 			e := toSQLError(ctx, err)
 			return e.Code, e.Message
 		},
-		Passing: isPassing,
+		Passing: isTransient,
 	})
 	return r
 }
 
-// isPassing reports whether a transaction of a source failed for a reason that has nothing to do with it: its outcome is not known, others were in
-// its way for long, or stores do not answer.
-func isPassing(ctx context.Context, err error) bool {
+// isTransient reports whether a replicated transaction failed for a reason unrelated to its contents: an undetermined commit, a
+// conflict, a concurrent schema change, or an unavailable store or placement driver.
+func isTransient(ctx context.Context, err error) bool {
 	switch code := toSQLError(ctx, err).Code; code {
 	case codeSchemaOutOfDate, codeTableDefChanged, mysql.ErrLockWaitTimeout, mysql.ErrLockDeadlock:
 		return true
@@ -69,7 +70,7 @@ func isPassing(ctx context.Context, err error) bool {
 	}
 }
 
-// replicaTable finds a table; nil: there is none.
+// replicaTable returns the base table with the given name, or nil if there is none.
 func (r *replication) replicaTable(db, name string) *schema.Table {
 	t, err := r.catalog.Current().BaseTable(db, name)
 	if err != nil {
@@ -78,7 +79,7 @@ func (r *replication) replicaTable(db, name string) *schema.Table {
 	return t
 }
 
-// channelControl are the statements about channels.
+// channelControl runs the statements that manage replication channels, such as START REPLICA.
 type channelControl struct{ *execution }
 
 func (e channelControl) run(stmt *dialect.ReplicationStmt) error {
@@ -103,7 +104,7 @@ func (e channelControl) run(stmt *dialect.ReplicationStmt) error {
 	return err
 }
 
-// channels are those that a statement is about: all, unless it names one.
+// channels returns the channels that stmt applies to: the one that it names, or else all of them.
 func (e channelControl) channels(edit *replica.Edit, stmt *dialect.ReplicationStmt) ([]string, error) {
 	list, err := edit.Names()
 	switch {
@@ -119,17 +120,18 @@ func (e channelControl) channels(edit *replica.Edit, stmt *dialect.ReplicationSt
 	return list, nil
 }
 
-// Codes of MySQL that parser/mysql does not name.
+// MySQL error codes that package parser/mysql does not define.
 const (
 	codeNoChannel       = 3074 // ER_REPLICA_CHANNEL_DOES_NOT_EXIST
 	codeChannelMustStop = 3081 // ER_REPLICA_CHANNEL_MUST_STOP
 )
 
-func errRuns(name string) error {
-	return sqlError(codeChannelMustStop, "This operation cannot be performed with running replication threads; run STOP REPLICA FOR CHANNEL '%s' first", name)
+func errChannelRunning(name string) error {
+	return sqlError(codeChannelMustStop,
+		"This operation cannot be performed with running replication threads; run STOP REPLICA FOR CHANNEL '%s' first", name)
 }
 
-// change runs a statement for a channel that there is.
+// change applies stmt to an existing channel.
 func (e channelControl) change(edit *replica.Edit, stmt *dialect.ReplicationStmt, name string) error {
 	ch, err := edit.Get(name)
 	if err != nil {
@@ -150,7 +152,7 @@ func (e channelControl) change(edit *replica.Edit, stmt *dialect.ReplicationStmt
 		return errors.Join(edit.Put(ch), edit.Stop(name))
 	}
 	if ch.Run {
-		return errRuns(name)
+		return errChannelRunning(name)
 	}
 	if stmt.Op == dialect.ResetReplica {
 		if stmt.All {
@@ -164,7 +166,8 @@ func (e channelControl) change(edit *replica.Edit, stmt *dialect.ReplicationStmt
 	return edit.Put(ch)
 }
 
-// checkThreads refuses to start or stop one of MySQL's threads alone: here, what is read is applied at once.
+// checkThreads rejects starting or stopping only one of MySQL's I/O and SQL threads. There is no relay log: events are applied as
+// they are read.
 func checkThreads(stmt *dialect.ReplicationStmt) error {
 	var words []string
 	for _, o := range stmt.Options {
@@ -214,7 +217,7 @@ func (e channelControl) start(edit *replica.Edit, stmt *dialect.ReplicationStmt,
 	return edit.Put(ch)
 }
 
-// untilOf is the end that START REPLICA UNTIL names, nil for none.
+// untilOf returns the stop condition of START REPLICA UNTIL, or nil if there is none.
 func untilOf(options []dialect.ReplicationOption) (*replica.Until, error) {
 	if len(options) == 0 {
 		return nil, nil
@@ -233,20 +236,20 @@ func untilOf(options []dialect.ReplicationOption) (*replica.Until, error) {
 			u.Pos = uint32(pos)
 		case "sql_before_gtids":
 			u.Before = strings.Join(strings.Fields(text), "")
-		case "sql_after_gtids", "gtid_pos": // that of MariaDB
+		case "sql_after_gtids", "gtid_pos": // gtid_pos is MariaDB's name
 			u.After = strings.Join(strings.Fields(text), "")
 		default:
 			return nil, errNotSupported("START REPLICA UNTIL %s", strings.ToUpper(o.Name))
 		}
 	}
-	place := u.File != "" && u.Pos > 0
-	if place && len(options) != 2 || !place && (len(options) != 1 || u.Before+u.After == "") {
+	hasPosition := u.File != "" && u.Pos > 0
+	if hasPosition && len(options) != 2 || !hasPosition && (len(options) != 1 || u.Before+u.After == "") {
 		return nil, errCode(mysql.ErrBadSlaveUntilCond)
 	}
 	return u, errors.Join(replica.CheckGTIDs(u.Before), replica.CheckGTIDs(u.After))
 }
 
-// changeSource is CHANGE REPLICATION SOURCE. A new host or place in the log forgets what was applied of the one before.
+// changeSource runs CHANGE REPLICATION SOURCE. A new host or log position replaces the stored replication position.
 func (e channelControl) changeSource(edit *replica.Edit, stmt *dialect.ReplicationStmt) error {
 	ch, err := edit.Get(stmt.Channel)
 	if errors.Is(err, replica.ErrNoChannel) {
@@ -255,15 +258,15 @@ func (e channelControl) changeSource(edit *replica.Edit, stmt *dialect.Replicati
 		return err
 	}
 	if ch.Run {
-		return errRuns(ch.Name)
+		return errChannelRunning(ch.Name)
 	}
 	at, err := edit.Position(ch.Name)
 	if err != nil {
 		return err
 	}
-	before, set := at, sourceSetting{ch: ch, at: &at, host: ch.Host, port: ch.Port}
+	before, set := at, sourceOptions{ch: ch, at: &at, host: ch.Host, port: ch.Port}
 	for _, o := range stmt.Options {
-		if err := set.take(o); err != nil {
+		if err := set.apply(o); err != nil {
 			return err
 		}
 	}
@@ -278,23 +281,23 @@ func (e channelControl) changeSource(edit *replica.Edit, stmt *dialect.Replicati
 	return edit.Put(ch)
 }
 
-// sourceSetting takes the options of CHANGE REPLICATION SOURCE.
-type sourceSetting struct {
+// sourceOptions applies the options of CHANGE REPLICATION SOURCE to a channel and its position.
+type sourceOptions struct {
 	ch         *replica.Channel
 	at         *replica.Position
-	host       string // as they were
+	host       string // host and port are the values from before the statement
 	port       uint16
-	positioned bool
+	positioned bool // the statement sets a log file or position
 }
 
-func (s *sourceSetting) take(o dialect.ReplicationOption) (err error) {
+func (s *sourceOptions) apply(o dialect.ReplicationOption) (err error) {
 	text := ""
 	if len(o.Values) == 1 {
 		text = o.Values[0]
 	}
-	number := func(most uint64) uint64 {
+	number := func(limit uint64) uint64 {
 		n, nerr := strconv.ParseUint(text, 10, 64)
-		if nerr != nil || n > most {
+		if nerr != nil || n > limit {
 			err = errCode(mysql.ErrWrongArguments, "SOURCE_"+strings.ToUpper(o.Name))
 		}
 		return n
@@ -345,11 +348,13 @@ func (s *sourceSetting) take(o dialect.ReplicationOption) (err error) {
 	return err
 }
 
-// otherSourceOption accepts options that say what is so in any case.
+// otherSourceOption accepts options that are not implemented, if their value matches the gateway's fixed behaviour.
 func otherSourceOption(name, text string) error {
 	always := map[string][]string{
-		"get_source_public_key": {"0", "1"}, "get_master_public_key": {"0", "1"}, "require_row_format": {"0", "1"}, "delay": {"0"}, "compression_algorithms": {"uncompressed", ""},
-		"privilege_checks_user": {"null"}, "assign_gtids_to_anonymous_transactions": {"off"}, "bind": {""}, "network_namespace": {""}, "gtid_only": {"0", "1"},
+		"get_source_public_key": {"0", "1"}, "get_master_public_key": {"0", "1"}, "require_row_format": {"0", "1"},
+		"delay": {"0"}, "compression_algorithms": {"uncompressed", ""},
+		"privilege_checks_user": {"null"}, "assign_gtids_to_anonymous_transactions": {"off"},
+		"bind": {""}, "network_namespace": {""}, "gtid_only": {"0", "1"},
 	}
 	if slices.Contains(always[name], strings.ToLower(text)) {
 		return nil
@@ -357,11 +362,13 @@ func otherSourceOption(name, text string) error {
 	return errNotSupported("CHANGE REPLICATION SOURCE TO SOURCE_%s = %s", strings.ToUpper(name), text)
 }
 
-// check looks at the options together. A new source begins with its first log, unless the statement says otherwise.
-func (s *sourceSetting) check() error {
+// check validates the combination of options. For a new source, it resets the position to the start of the log unless the statement
+// specifies a position or auto-positioning.
+func (s *sourceOptions) check() error {
 	ch := s.ch
 	if ch.AutoPosition && s.positioned {
-		return sqlError(1776, "Parameters SOURCE_LOG_FILE, SOURCE_LOG_POS, RELAY_LOG_FILE and RELAY_LOG_POS cannot be set when SOURCE_AUTO_POSITION is active.")
+		return sqlError(1776, "Parameters SOURCE_LOG_FILE, SOURCE_LOG_POS, RELAY_LOG_FILE and RELAY_LOG_POS "+
+			"cannot be set when SOURCE_AUTO_POSITION is active.")
 	}
 	if (ch.Host != s.host || ch.Port != s.port) && !s.positioned && !ch.AutoPosition {
 		*s.at = replica.Position{Seq: s.at.Seq, Pos: 4}
@@ -369,10 +376,11 @@ func (s *sourceSetting) check() error {
 	return nil
 }
 
-// setFilter is CHANGE REPLICATION FILTER: each rule takes the place of the one that there was.
+// setFilter runs CHANGE REPLICATION FILTER. Each option replaces the existing rule of its kind.
 func setFilter(f *replica.Filter, options []dialect.ReplicationOption) error {
 	lists := map[string]*[]string{
-		"replicate_do_db": &f.DoDB, "replicate_ignore_db": &f.IgnoreDB, "replicate_do_table": &f.DoTable, "replicate_ignore_table": &f.IgnoreTable,
+		"replicate_do_db": &f.DoDB, "replicate_ignore_db": &f.IgnoreDB,
+		"replicate_do_table": &f.DoTable, "replicate_ignore_table": &f.IgnoreTable,
 		"replicate_wild_do_table": &f.WildDoTable, "replicate_wild_ignore_table": &f.WildIgnoreTable,
 	}
 	for _, o := range options {
@@ -409,7 +417,7 @@ func (s source) Replication(ctx context.Context) ([]replica.Status, error) {
 	}
 	cluster, err := s.e.s.srv.cluster.member.Cluster(ctx)
 	for _, st := range list {
-		st.Channel.Run = st.Channel.Run && st.Channel.Cluster == cluster // else it came with a backup
+		st.Channel.Run = st.Channel.Run && st.Channel.Cluster == cluster // a channel restored from another cluster's backup does not run
 	}
 	return list, err
 }

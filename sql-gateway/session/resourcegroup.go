@@ -19,14 +19,15 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
-// resourceGroups are those of a session.
+// resourceGroups is a session's resource control state. Any goroutine may load running; the other fields belong to the session's
+// goroutine.
 type resourceGroups struct {
-	name    string                                  // by SET RESOURCE GROUP; empty: that of the account
-	running atomic.Pointer[resourcegroup.Statement] // the statement under way; nil: it has no limits
-	watcher *watcher                                // of that statement; nil: it is a background task
+	name    string                                  // set by SET RESOURCE GROUP; empty for the account's group
+	running atomic.Pointer[resourcegroup.Statement] // the running statement; nil if it has no limits
+	watcher *runawayWatcher                         // of the running statement; nil for a background task
 }
 
-// resourceGroup is CURRENT_RESOURCE_GROUP().
+// resourceGroup implements CURRENT_RESOURCE_GROUP().
 func (s *Session) resourceGroup() string {
 	if s.groups.name != "" {
 		return s.groups.name
@@ -37,7 +38,7 @@ func (s *Session) resourceGroup() string {
 	return schema.DefaultResourceGroup
 }
 
-// setResourceGroup is SET RESOURCE GROUP. An empty name is the default group.
+// setResourceGroup runs SET RESOURCE GROUP. An empty name selects the default group.
 func (s *Session) setResourceGroup(name string) error {
 	if name == "" {
 		name = schema.DefaultResourceGroup
@@ -49,9 +50,10 @@ func (s *Session) setResourceGroup(name string) error {
 	return nil
 }
 
-// checkResourceGroup refuses a group that there is not, or that the session may not choose.
+// checkResourceGroup returns an error if the group does not exist or the session may not select it.
 func (s *Session) checkResourceGroup(name string) error {
-	if !s.access().Has(account.Super, "RESOURCE_GROUP_ADMIN", "RESOURCE_GROUP_USER") && s.srv.globals.On("tidb_resource_control_strict_mode") {
+	if !s.access().Has(account.Super, "RESOURCE_GROUP_ADMIN", "RESOURCE_GROUP_USER") &&
+		s.srv.globals.On("tidb_resource_control_strict_mode") {
 		return privilege.Lacks("SUPER or RESOURCE_GROUP_ADMIN or RESOURCE_GROUP_USER")
 	}
 	if s.srv.catalog.Current().ResourceGroup(name) == nil {
@@ -60,12 +62,12 @@ func (s *Session) checkResourceGroup(name string) error {
 	return nil
 }
 
-// resourceControl says which group requests to stores belong to. Any goroutine may ask.
+// resourceControl returns the resource control context for the session's store requests. It is safe to call from any goroutine.
 func (s *Session) resourceControl() *kvrpcpb.ResourceControlContext {
 	return s.groups.running.Load().Control()
 }
 
-// backgroundTask is the kind of background task that a statement can be, empty for most.
+// backgroundTask returns the statement's background task type. It is empty for all statements except backups, restores and imports.
 func (st *statement) backgroundTask() string {
 	switch st.node.(type) {
 	case *ast.BRIEStmt, *dialect.RestoreStmt:
@@ -77,8 +79,8 @@ func (st *statement) backgroundTask() string {
 	return ""
 }
 
-// govern puts a statement that reads or changes rows under the limits of its group: the one of its hint, or that of the session. If it is a
-// background task there, it makes room for all others instead.
+// govern subjects a statement that reads or writes rows to the limits of its resource group, which is the hinted group or else the
+// session's. If the group lists the statement's type as a background task, the statement runs at low priority instead.
 func (s *Session) govern(ctx context.Context, st *statement, m *measurement, hinted string) error {
 	now, task := s.srv.catalog.Current(), st.backgroundTask()
 	limited := st.effect == readsRows || st.effect == writesRows
@@ -90,7 +92,7 @@ func (s *Session) govern(ctx context.Context, st *statement, m *measurement, hin
 		name = s.resourceGroup()
 	}
 	group := now.ResourceGroup(name)
-	if group == nil { // dropped since
+	if group == nil { // the group has been dropped
 		group = now.ResourceGroup(schema.DefaultResourceGroup)
 	}
 	if slices.Contains(group.Background, task) {
@@ -105,20 +107,21 @@ func (s *Session) govern(ctx context.Context, st *statement, m *measurement, hin
 	running, err := s.srv.governor.Begin(ctx, group, resourcegroup.Host{
 		Stores: m.tally.Stores, Interrupt: s.process.interrupt, Find: now.ResourceGroup,
 		Log: func() []any {
-			return []any{"connection", s.id, "user", s.user(), "digest", s.srv.stats.insight.Digest(st.digestible(), mode).Text}
+			return []any{"connection", s.id, "user", s.user(), "digest", s.srv.stats.insight.Digest(st.digestText(), mode).Text}
 		},
 		Watch: w.byText(), Quarantine: w.quarantine,
 	})
 	s.groups.running.Store(running)
 	s.groups.watcher = w
-	if err == nil && w.plans {
+	if err == nil && w.needsPlan {
 		m.watchPlan = func(q *planner.Query) error { return running.Meet(w.byPlan(q)) }
 	}
 	return err
 }
 
-// inBackground has the session, which works for the server itself, make room for all statements, if the default group says so of its kind of task.
-func (s *Session) inBackground(task string) {
+// beginBackground runs an internal session at low priority if the default group lists task as a background task. The caller must
+// call endBackground.
+func (s *Session) beginBackground(task string) {
 	if slices.Contains(s.srv.catalog.Current().ResourceGroup(schema.DefaultResourceGroup).Background, task) {
 		s.groups.running.Store(s.srv.governor.Background())
 	}
@@ -126,6 +129,7 @@ func (s *Session) inBackground(task string) {
 
 func (s *Session) endBackground() { s.groups.running.Swap(nil).End(0) }
 
+// endGoverned undoes govern at the end of a statement.
 func (s *Session) endGoverned(m *measurement) {
 	if running := s.groups.running.Swap(nil); running != nil {
 		running.End(m.affected)
@@ -133,7 +137,7 @@ func (s *Session) endGoverned(m *measurement) {
 	}
 }
 
-// shareInterval is how often a gateway looks how many others there are, which share the limits of resource groups with it.
+// shareInterval is how often a gateway counts the gateways among which the limits of resource groups are divided.
 const shareInterval = 5 * time.Second
 
 // resourceGroupJob keeps the governor informed of how many gateways share the resource groups, and removes expired runaway watches.
@@ -143,7 +147,7 @@ type resourceGroupJob struct {
 	log      *slog.Logger
 }
 
-// run repeats that work until ctx ends.
+// run performs the job every shareInterval until ctx ends.
 func (j *resourceGroupJob) run(ctx context.Context) {
 	tick := time.NewTicker(shareInterval)
 	defer tick.Stop()
@@ -164,7 +168,7 @@ func (j *resourceGroupJob) run(ctx context.Context) {
 	}
 }
 
-// removeEndedWatches tidies up.
+// removeEndedWatches deletes expired runaway watches from the catalog.
 func (j *resourceGroupJob) removeEndedWatches(ctx context.Context) {
 	now := time.Now()
 	ended := func(w *schema.RunawayWatch) bool { return w.Ended(now) }
@@ -172,6 +176,6 @@ func (j *resourceGroupJob) removeEndedWatches(ctx context.Context) {
 		return
 	}
 	if _, err := j.catalog.RemoveRunawayWatches(ctx, ended); err != nil && ctx.Err() == nil {
-		j.log.Warn("cannot remove watches that have ended", "err", err)
+		j.log.Warn("cannot remove expired runaway watches", "err", err)
 	}
 }

@@ -9,23 +9,24 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// A change that is a transaction by itself is run again after others were in its way: the pause doubles from one attempt to the next.
+// Autocommit DML is retried after a conflict, with exponential backoff.
 const (
 	attemptsMax = 10
 	retryPause  = 2 * time.Millisecond
 )
 
-// isRepeatable reports whether the statement that begins is a change which may be run again. LOAD DATA cannot be, because the client sends
-// its file once, nor one of several in a transaction: a deadlock ends that, and what others of its statements did is lost.
-func (e *execution) isRepeatable() bool {
+// isRerunnable reports whether the statement is DML that may be retried. LOAD DATA may not, because the client sends the file only
+// once. Neither may a statement of a multi-statement transaction, because a deadlock aborts that transaction and loses the work of
+// its earlier statements.
+func (e *execution) isRerunnable() bool {
 	_, once := e.node.(*ast.LoadDataStmt)
 	return e.effect == writesRows && !once && !e.s.txn.MultiStatement()
 }
 
-// retry reports, after a pause, whether another attempt may succeed where this one ended with err. A bulk write that has sent
-// rows is not run again: all of them would have to be sent again.
+// retry reports whether the statement should be retried after this attempt ended with err. If so, it first backs off and resets the
+// warnings and user variables. A bulk write that has flushed rows is not retried, because all rows would have to be sent again.
 func (e *execution) retry(err error) bool {
-	if err == nil || e.attempt == attemptsMax || !e.repeatable || !retryable(err) || e.txn != nil && e.txn.Flushed() {
+	if err == nil || e.attempt == attemptsMax || !e.rerunnable || !retryable(err) || e.txn != nil && e.txn.Flushed() {
 		return false
 	}
 	timer := time.NewTimer(retryPause << min(e.attempt, 6))
@@ -33,7 +34,7 @@ func (e *execution) retry(err error) bool {
 	select {
 	case <-timer.C:
 		e.s.warnings = nil
-		e.restoreVars()
+		e.restoreUserVars()
 		return true
 	case <-e.ctx.Done():
 		return false
@@ -43,5 +44,6 @@ func (e *execution) retry(err error) bool {
 // retryable reports whether running the whole transaction again may succeed.
 func retryable(err error) bool {
 	var locked *kvclient.LockTimeoutError
-	return isConflict(err) || errors.As(err, &locked) || errors.Is(err, kvclient.ErrRolledBack) || isDeadlock(err) || isSchemaChange(err)
+	return isConflict(err) || errors.As(err, &locked) || errors.Is(err, kvclient.ErrRolledBack) ||
+		isDeadlock(err) || isSchemaChange(err)
 }

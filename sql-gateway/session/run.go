@@ -31,9 +31,9 @@ func (e *execution) run(p *plan) (*result, error) {
 	case *ast.ExplainStmt:
 		return explanation{e, p}.run(stmt)
 	case *ast.OptimizeTableStmt, *dialect.TableStmt, *ast.AnalyzeTableStmt:
-		return upkeep{e}.run()
+		return tableMaintenance{e}.run()
 	case *ast.AdminStmt:
-		return e.administer(stmt)
+		return e.runAdmin(stmt)
 	case *ast.AddQueryWatchStmt:
 		return queryWatch{e}.add(stmt)
 	case *ast.BRIEStmt:

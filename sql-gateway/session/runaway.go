@@ -15,68 +15,76 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
-// watcher finds the watch that a statement meets, and makes one for others like it if it is a runaway query itself.
-type watcher struct {
-	srv    *Server
-	now    *schema.Snapshot
-	group  *schema.ResourceGroup
-	text   string
-	digest func() string
-	plans  bool                   // the digest of the plan matters
-	plan   atomic.Pointer[string] // that digest, once it is known
-	made   chan struct{}          // closed when the watch holds, or cannot be made; nil: none is being made
+// runawayWatcher matches one statement against the runaway query watches of its resource group. If the statement exceeds the
+// group's limits, it adds a watch for similar statements.
+//
+// The session's goroutine creates it. The governor may call quarantine from another goroutine while the statement runs, which is
+// why plan is atomic. wait is called only after the statement has ended.
+type runawayWatcher struct {
+	srv       *Server
+	snapshot  *schema.Snapshot
+	group     *schema.ResourceGroup
+	text      string
+	digest    func() string
+	needsPlan bool                   // a watch needs the plan digest
+	plan      atomic.Pointer[string] // the plan digest, once it is known
+	added     chan struct{}          // closed when adding a watch has succeeded or failed; nil if none is added
 }
 
 const (
-	// watchTextMax bounds the texts that watches know statements by, in bytes: all gateways have them in memory.
+	// watchTextMax is the maximum length in bytes of the text of a watch. Every gateway holds these texts in memory.
 	watchTextMax = 64 << 10
-	// watchWait bounds how long a runaway query waits until all gateways watch for others like it.
+	// watchWait limits how long a runaway query waits for its watch to take effect on all gateways.
 	watchWait = time.Minute
 )
 
-// watchedText is what of a text has to be the same.
-func watchedText(text string) string { return strings.Trim(text, "; \t\r\n") }
+// normalizeWatchText returns the part of a statement's text that an EXACT watch compares.
+func normalizeWatchText(text string) string { return strings.Trim(text, "; \t\r\n") }
 
-func (s *Session) newWatcher(st *statement, now *schema.Snapshot, group *schema.ResourceGroup) *watcher {
+func (s *Session) newWatcher(st *statement, snapshot *schema.Snapshot, group *schema.ResourceGroup) *runawayWatcher {
 	mode := s.parser.mode
-	w := &watcher{srv: s.srv, now: now, group: group, text: watchedText(st.text), digest: func() string { return s.srv.stats.insight.Digest(st.digestible(), mode).Hash }}
+	w := &runawayWatcher{
+		srv: s.srv, snapshot: snapshot, group: group, text: normalizeWatchText(st.text),
+		digest: func() string { return s.srv.stats.insight.Digest(st.digestText(), mode).Hash },
+	}
 	if _, explains := st.node.(*ast.ExplainStmt); !explains {
-		w.plans = group.QueryLimit != nil && group.QueryLimit.Watch == schema.WatchPlan || len(w.watches(schema.WatchPlan)) > 0
+		w.needsPlan = group.QueryLimit != nil && group.QueryLimit.Watch == schema.WatchPlan || len(w.watches(schema.WatchPlan)) > 0
 	}
 	return w
 }
 
-func (w *watcher) watches(by string) map[string]*schema.RunawayWatch {
-	return w.now.WatchesOn(schema.WatchList{Group: w.group.Name, By: by})
+func (w *runawayWatcher) watches(by string) map[string]*schema.RunawayWatch {
+	return w.snapshot.WatchesOn(schema.WatchList{Group: w.group.Name, By: by})
 }
 
-// byText finds the watch that the statement meets before it is planned, nil if there is none.
-func (w *watcher) byText() *schema.RunawayWatch {
-	if found := holding(w.watches(schema.WatchExact)[w.text]); found != nil {
+// byText returns the watch that matches the statement's text or SQL digest, or nil. It needs no plan.
+func (w *runawayWatcher) byText() *schema.RunawayWatch {
+	if found := activeWatch(w.watches(schema.WatchExact)[w.text]); found != nil {
 		return found
 	}
 	if similar := w.watches(schema.WatchSimilar); len(similar) > 0 {
-		return holding(similar[w.digest()])
+		return activeWatch(similar[w.digest()])
 	}
 	return nil
 }
 
-// byPlan finds the watch that the statement meets by its plan, nil if there is none.
-func (w *watcher) byPlan(q *planner.Query) *schema.RunawayWatch {
+// byPlan returns the watch that matches the statement's plan digest, or nil.
+func (w *runawayWatcher) byPlan(q *planner.Query) *schema.RunawayWatch {
 	digest := planDigest(w.srv.stats.insight, q)
 	w.plan.Store(&digest)
-	return holding(w.watches(schema.WatchPlan)[digest])
+	return activeWatch(w.watches(schema.WatchPlan)[digest])
 }
 
-func holding(w *schema.RunawayWatch) *schema.RunawayWatch {
+// activeWatch returns w, or nil if w is nil or has expired.
+func activeWatch(w *schema.RunawayWatch) *schema.RunawayWatch {
 	if w == nil || w.Ended(time.Now()) {
 		return nil
 	}
 	return w
 }
 
-// known is what watches of a kind know the statement by, empty if there is nothing.
-func (w *watcher) known(by string) string {
+// watchKey returns the key by which a watch of the given kind would match the statement, or "" if there is none.
+func (w *runawayWatcher) watchKey(by string) string {
 	switch by {
 	case schema.WatchSimilar:
 		return w.digest()
@@ -92,11 +100,13 @@ func (w *watcher) known(by string) string {
 	return w.text
 }
 
-// quarantine begins to make a watch as the group wants it, because the statement has exceeded the bound that rule tells.
-func (w *watcher) quarantine(rule string) {
+// quarantine adds, in the background, the watch that the group's QUERY_LIMIT specifies. rule describes the limit that the statement
+// exceeded.
+func (w *runawayWatcher) quarantine(rule string) {
 	l, begin := w.group.QueryLimit, time.Now()
 	watch := schema.RunawayWatch{
-		WatchList: schema.WatchList{Group: w.group.Name, By: l.Watch}, Text: w.known(l.Watch), Action: l.Action, SwitchGroup: l.SwitchGroup,
+		WatchList: schema.WatchList{Group: w.group.Name, By: l.Watch}, Text: w.watchKey(l.Watch),
+		Action: l.Action, SwitchGroup: l.SwitchGroup,
 		Begin: begin.Unix(), Source: w.srv.cluster.addr, Rule: rule,
 	}
 	if watch.Text == "" {
@@ -105,34 +115,35 @@ func (w *watcher) quarantine(rule string) {
 	if l.WatchTime > 0 {
 		watch.End = begin.Add(l.WatchTime).Unix()
 	}
-	w.made = make(chan struct{})
+	w.added = make(chan struct{})
 	w.srv.tasks.Go(func() {
-		defer close(w.made)
-		if holding(w.srv.catalog.Current().WatchesOn(watch.WatchList)[watch.Text]) != nil {
-			return // another such statement was faster
+		defer close(w.added)
+		if activeWatch(w.srv.catalog.Current().WatchesOn(watch.WatchList)[watch.Text]) != nil {
+			return // another statement has already added the watch
 		}
 		ctx, cancel := context.WithTimeout(w.srv.tasks.ctx, watchWait)
 		defer cancel()
 		if _, err := w.srv.catalog.AddRunawayWatch(ctx, watch); err != nil {
-			w.srv.log.Warn("cannot watch for runaway queries", "group", watch.Group, "err", err)
+			w.srv.log.Warn("cannot add runaway watch", "group", watch.Group, "err", err)
 		}
 	})
 }
 
-// wait is called when the statement has ended. Who learns that it was a runaway query finds the watch in force.
-func (w *watcher) wait() {
-	if w != nil && w.made != nil {
-		<-w.made
+// wait blocks until the watch that quarantine is adding is in effect, so that it is active by the time the client learns of the
+// runaway query. w may be nil.
+func (w *runawayWatcher) wait() {
+	if w != nil && w.added != nil {
+		<-w.added
 	}
 }
 
-// planDigest is the same for all plans that differ in literals and estimates alone.
+// planDigest returns a hash that is equal for plans that differ only in literals and estimates.
 func planDigest(in *insight.Recorder, q *planner.Query) string {
 	_, rows := q.ExplainRows(nil)
 	h := sha256.New()
 	for _, row := range rows {
 		id, task, access, info := row[0], row[2], row[3], row[4]
-		kind := strings.Map(func(r rune) rune { // without the operator's number
+		kind := strings.Map(func(r rune) rune { // strip the operator's number
 			if r >= '0' && r <= '9' {
 				return -1
 			}

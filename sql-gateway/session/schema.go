@@ -12,12 +12,13 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
-// tables are those that a statement names: the planner finds them here.
+// tables resolves a statement's table names for the planner.
 type tables struct{ e *execution }
 
 var _ planner.Schema = tables{}
 
-// Table implements planner.Schema. DDL on a table or view waits from now on until the transaction ends.
+// Table implements planner.Schema. It takes a shared metadata lock, which blocks DDL on the table or view until the transaction
+// ends.
 func (t tables) Table(db, name string) (*schema.Table, error) {
 	s := t.e.s
 	if db == "" {
@@ -31,15 +32,15 @@ func (t tables) Table(db, name string) (*schema.Table, error) {
 	}
 	if own, err := t.temporary(db, name); own != nil || err != nil {
 		if err == nil && s.txn.Snapshot() != nil {
-			err = errAsOf("temporary tables have no past")
+			err = errAsOf("temporary tables do not support historical reads")
 		}
 		if err != nil {
 			return nil, planError(err)
 		}
-		return own, t.checkAge(own)
+		return own, t.checkSchemaTS(own)
 	}
-	if past := s.txn.Snapshot(); past != nil {
-		return t.pastTable(past.Schema, db, name)
+	if historical := s.txn.Snapshot(); historical != nil {
+		return t.historicalTable(historical.Schema, db, name)
 	}
 	for {
 		in := s.srv.catalog.Current()
@@ -61,20 +62,21 @@ func (t tables) Table(db, name string) (*schema.Table, error) {
 				continue
 			}
 		}
-		return def, t.checkAge(def)
+		return def, t.checkSchemaTS(def)
 	}
 }
 
-// still is Table for a statement whose table stood in a schema that may be the present one: then it does not have to be found by its name. It
-// returns false if Table has to look.
-func (t tables) still(def *schema.Table, in *schema.Snapshot) bool {
+// useUnchanged is the fast path of Table for a definition that was found in the schema snapshot in. If that snapshot is still
+// current, it takes the metadata lock without a lookup by name. It returns false if the caller must call Table.
+func (t tables) useUnchanged(def *schema.Table, in *schema.Snapshot) bool {
 	s := t.e.s
-	return s.srv.catalog.Current() == in && !s.temporary.Exist() && t.e.unlisted == nil && len(def.Locks) == 0 && !s.srv.tableLocks.has(s.id) && s.txn.TryUse(def) &&
-		s.srv.catalog.Current() == in && t.checkAge(def) == nil
+	return s.srv.catalog.Current() == in && !s.temporary.Exist() && t.e.unlisted == nil &&
+		len(def.Locks) == 0 && !s.srv.tableLocks.has(s.id) && s.txn.TryUse(def) &&
+		s.srv.catalog.Current() == in && t.checkSchemaTS(def) == nil
 }
 
-// pastTable finds a table in the schema of the time that is read.
-func (t tables) pastTable(schema *schema.Snapshot, db, name string) (*schema.Table, error) {
+// historicalTable resolves a table name in the schema of a historical read.
+func (t tables) historicalTable(schema *schema.Snapshot, db, name string) (*schema.Table, error) {
 	def, err := schema.Table(db, name)
 	if err != nil {
 		return nil, planError(err)
@@ -89,21 +91,22 @@ func (t tables) pastTable(schema *schema.Snapshot, db, name string) (*schema.Tab
 	return def, planError(err)
 }
 
+// use takes a shared metadata lock on def, and waits for it up to lock_wait_timeout.
 func (t tables) use(def *schema.Table) error {
 	wait := t.e.s.vars.At(sysvar.LockWaitTimeout).Seconds()
 	return planError(t.e.s.txn.Use(t.e.ctx, def, wait))
 }
 
-// checkAge refuses a table that was changed after the transaction's snapshot was taken in a way that the snapshot does
-// not show.
-func (t tables) checkAge(def *schema.Table) error {
+// checkSchemaTS returns an error if DDL changed the table after the transaction's snapshot was taken, so that the snapshot's data
+// does not match the definition.
+func (t tables) checkSchemaTS(def *schema.Table) error {
 	if txn := t.e.s.txn.Current(); txn != nil && txn.StartTS() < def.SchemaTS {
 		return &planner.Error{Code: codeTableDefChanged, Message: "Table definition has changed, please retry transaction"}
 	}
 	return nil
 }
 
-// planError gives the catalog's errors the type that the planner promises.
+// planError converts a catalog error to a *planner.Error, the error type that the planner's callers expect.
 func planError(err error) error {
 	var e *mysql.SQLError
 	if errors.As(err, &e) {
@@ -121,9 +124,10 @@ func (t tables) Analyzed(def *schema.Table) bool {
 	return st.Analyzed > 0
 }
 
-// temporary finds a temporary table, unless the name is one in a view.
+// temporary returns the session's temporary table with the given name, or nil. Names inside views never resolve to temporary
+// tables.
 func (t tables) temporary(db, name string) (*schema.Table, error) {
-	if t.e.views > 0 {
+	if t.e.viewDepth > 0 {
 		return nil, nil
 	}
 	return t.e.s.temporaryTable(db, name)

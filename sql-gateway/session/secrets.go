@@ -12,28 +12,28 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// secret takes the place of passwords and their hashes in what others may read: the process list, logs, statistics.
+// secret replaces passwords and password hashes wherever others can read a statement: in the process list, logs and statistics.
 const secret = "<secret>"
 
-// hideSecrets gives a statement about passwords a text without them. What it executes stays as it is.
+// hideSecrets redacts passwords and other credentials in st.text. It does not modify the syntax tree that is executed.
 func hideSecrets(st *statement, mode mysql.SQLMode) {
 	var shown ast.Node
 	switch n := st.node.(type) {
 	case *ast.CreateUserStmt:
 		c := *n
-		c.Specs, c.CommentOrAttributeOption, shown = withoutSecrets(n.Specs), withoutText(n.CommentOrAttributeOption), &c
+		c.Specs, c.CommentOrAttributeOption, shown = withoutSecrets(n.Specs), withoutComment(n.CommentOrAttributeOption), &c
 	case *ast.AlterUserStmt:
 		c := *n
 		c.Specs, c.CurrentAuth, shown = withoutSecrets(n.Specs), withoutSecret(n.CurrentAuth), &c
-		c.CommentOrAttributeOption = withoutText(n.CommentOrAttributeOption)
+		c.CommentOrAttributeOption = withoutComment(n.CommentOrAttributeOption)
 	case *ast.GrantStmt:
 		c := *n
 		c.Users, shown = withoutSecrets(n.Users), &c
 	case *ast.SetPwdStmt:
 		c := *n
 		c.Password, shown = secret, &c
-	case *ast.SetStmt: // a variable may take a statement about a password
-		if namesSecret(st.text, mode) {
+	case *ast.SetStmt: // a user variable may hold the text of a statement with a password
+		if mentionsSecret(st.text, mode) {
 			st.text = replaceStrings(st.text, mode, func(syntax.Token) string { return "'" + secret + "'" })
 		}
 		return
@@ -44,7 +44,7 @@ func hideSecrets(st *statement, mode mysql.SQLMode) {
 		st.text = replaceStrings(st.text, mode, hideStorageKeys)
 		return
 	case *ast.PrepareStmt:
-		if namesSecret(n.SQLText, mode) {
+		if mentionsSecret(n.SQLText, mode) {
 			st.text = "PREPARE " + n.Name + " FROM '" + secret + "'"
 		}
 		return
@@ -69,8 +69,8 @@ func withoutSecrets(specs []*ast.UserSpec) []*ast.UserSpec {
 	return out
 }
 
-// withoutText leaves out what is written about an account.
-func withoutText(o *ast.CommentOrAttributeOption) *ast.CommentOrAttributeOption {
+// withoutComment returns a copy of an account's COMMENT or ATTRIBUTE option with the value redacted.
+func withoutComment(o *ast.CommentOrAttributeOption) *ast.CommentOrAttributeOption {
 	if o == nil {
 		return nil
 	}
@@ -93,7 +93,7 @@ func withoutSecret(o *ast.AuthOption) *ast.AuthOption {
 	return &c
 }
 
-// replaceStrings gives a statement without comments, and with other strings.
+// replaceStrings returns text with its comments removed and each string literal replaced by the result of with.
 func replaceStrings(text string, mode mysql.SQLMode, with func(t syntax.Token) string) string {
 	var out strings.Builder
 	end := 0
@@ -116,9 +116,9 @@ func replaceStrings(text string, mode mysql.SQLMode, with func(t syntax.Token) s
 	}
 }
 
-// namesSecret reports whether a text has the words that are in every statement with a password. A string may be such a statement, too: PREPARE takes
-// them from variables.
-func namesSecret(text string, mode mysql.SQLMode) bool {
+// mentionsSecret reports whether text contains IDENTIFIED or SET PASSWORD, one of which occurs in every statement that sets a
+// password. It also searches string literals, because PREPARE can take its text from a variable.
+func mentionsSecret(text string, mode mysql.SQLMode) bool {
 	var before syntax.Token
 	s := syntax.New(text, mode)
 	for {
@@ -128,14 +128,14 @@ func namesSecret(text string, mode mysql.SQLMode) bool {
 			return false
 		case t.Is("identified"), t.Is("password") && before.Is("set"):
 			return true
-		case t.Kind == syntax.String && namesSecret(t.Value(mode), mode):
+		case t.Kind == syntax.String && mentionsSecret(t.Value(mode), mode):
 			return true
 		}
 		before = t
 	}
 }
 
-// withoutPassword hides the value of SOURCE_PASSWORD.
+// withoutPassword redacts the values of SOURCE_PASSWORD and MASTER_PASSWORD.
 func withoutPassword(text string, mode mysql.SQLMode) string {
 	var before [2]syntax.Token
 	s := syntax.New(text, mode)
@@ -148,10 +148,10 @@ func withoutPassword(text string, mode mysql.SQLMode) string {
 	return text
 }
 
-// storageKeys are the parameters in the address of an object store that are credentials.
+// storageKeys are the parameters of an object store URL that hold credentials.
 var storageKeys = []string{"secret-access-key", "access-key", "account-key", "session-token", "sas-token", "encryption-key"}
 
-// hideStorageKeys hides the credentials in an address. Other strings stay.
+// hideStorageKeys redacts the credentials in a string literal that holds an object store URL. It returns other strings unchanged.
 func hideStorageKeys(t syntax.Token) string {
 	if t.Form == syntax.Open {
 		return t.Text

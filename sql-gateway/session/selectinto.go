@@ -10,8 +10,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// assignRow is send for SELECT ... INTO: the one row goes to user variables, and the client gets an OK. A second row is an error that
-// comes after the first has been assigned, as in MySQL.
+// assignRow replaces send for SELECT ... INTO. It assigns the single row to user variables, and the client receives an OK packet.
+// As in MySQL, a second row raises an error after the first has been assigned.
 func (e *execution) assignRow(res *result) (err error) {
 	rows := res.rows
 	res.rows = nil
@@ -43,7 +43,7 @@ func (e *execution) assignRow(res *result) (err error) {
 	return nil
 }
 
-// setVariables assigns the first row of a batch.
+// setVariables assigns the first row of b to the INTO variables.
 func (e *execution) setVariables(b column.Batch, columns []wire.Column) {
 	for i, name := range e.into {
 		v := varFromColumn(b.Cols[i], b.Row(0), columns[i].Type)

@@ -35,7 +35,7 @@ type Session struct {
 	prepared map[string]*prepared // by PREPARE, lower-case name
 	programs programs
 	texts    textCache
-	charsets knownCharsets
+	charsets charsetCache
 	released bool          // COMMIT RELEASE: the connection ends
 	slow     time.Duration // long_query_time, if slowSet
 	slowSet  bool
@@ -86,9 +86,9 @@ func newSessionIn(srv *Server, txns *transaction.Gateway, c *wire.Conn) *Session
 	s.txn.Control = s.resourceControl
 	s.temporary = ddl.TemporaryTables{Shared: srv.catalog, Txn: s.txn}
 	s.process.since = time.Now()
-	s.identify()
+	s.initIdentity()
 	s.setDefaults()
-	srv.conns.enter(s)
+	srv.conns.register(s)
 	return s
 }
 
@@ -156,7 +156,7 @@ func (s *Session) refuse(ctx context.Context, err error) error {
 // Use implements wire.Session.
 func (s *Session) Use(ctx context.Context, db string) error {
 	err := s.use(s.nameFromClient(db))
-	if isRefusal(codeOf(ctx, err)) {
+	if isAccessDenied(codeOf(ctx, err)) {
 		s.auditCommand(ctx, audit.Refused, "use", err)
 	}
 	return err
@@ -201,7 +201,7 @@ func (s *Session) Reset(ctx context.Context) error {
 	s.txn.Reset()
 	s.dropTemporary()
 	s.srv.locks.ReleaseAll(s.id)
-	s.identify()
+	s.initIdentity()
 	s.setDefaults()
 	return errors.Join(ctx.Err(), s.srv.tableLocks.unlock(ctx, s.id))
 }
@@ -247,5 +247,5 @@ func (s *Session) Close() {
 	s.dropTemporary()
 	s.srv.locks.ReleaseAll(s.id)
 	s.srv.tableLocks.unlockClosed(s.id)
-	s.srv.conns.leave(s)
+	s.srv.conns.unregister(s)
 }

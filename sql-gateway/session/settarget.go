@@ -15,7 +15,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
-// setTarget is the session of a SET statement.
+// setTarget adapts the session to sysvar.Target for a SET statement.
 type setTarget struct{ e *execution }
 
 var _ sysvar.Target = setTarget{}
@@ -91,7 +91,7 @@ func (t setTarget) Apply(name, val string) error {
 	return nil
 }
 
-// sysVar reads a system variable; ok is false for an unknown one.
+// sysVar returns the value of a system variable, and false if the variable is unknown.
 func (s *Session) sysVar(name string, global bool) (string, bool) {
 	def, known := sysvar.Lookup(name)
 	if !known {
@@ -125,7 +125,7 @@ func (s *Session) sysVar(name string, global bool) (string, bool) {
 	return s.vars.Text(name), true
 }
 
-// variables lists all variables, by name.
+// variables returns the names and values of all system variables, sorted by name.
 func (s *Session) variables(global bool) [][2]string {
 	vals := s.srv.globals.All()
 	if !global {
@@ -139,24 +139,25 @@ func (s *Session) variables(global bool) [][2]string {
 	return out
 }
 
-// globalStore keeps global variables in the placement driver's etcd.
+// globalStore stores global variables in the placement driver's etcd.
 type globalStore struct{ cluster *membership }
 
 // SetVariables implements sysvar.Store.
 func (g globalStore) SetVariables(ctx context.Context, values map[string]string) error {
-	return askPD(ctx, func(ctx context.Context) error { return g.cluster.member.SetVariables(ctx, values) })
+	return callPD(ctx, func(ctx context.Context) error { return g.cluster.member.SetVariables(ctx, values) })
 }
 
 // ResetVariables implements sysvar.Store.
 func (g globalStore) ResetVariables(ctx context.Context, names ...string) error {
-	return askPD(ctx, func(ctx context.Context) error { return g.cluster.member.ResetVariables(ctx, names...) })
+	return callPD(ctx, func(ctx context.Context) error { return g.cluster.member.ResetVariables(ctx, names...) })
 }
 
-// pdTimeout bounds the time for which a statement waits for the placement driver's etcd.
+// pdTimeout limits how long a statement waits for the placement driver's etcd.
 const pdTimeout = 10 * time.Second
 
-// askPD runs a request to the placement driver's etcd for a statement, and gives its failure a code.
-func askPD(ctx context.Context, do func(context.Context) error) error {
+// callPD runs a statement's request to the placement driver's etcd with pdTimeout. It reports any failure as a PD timeout, unless
+// ctx has ended.
+func callPD(ctx context.Context, do func(context.Context) error) error {
 	bound, cancel := context.WithTimeout(ctx, pdTimeout)
 	defer cancel()
 	err := do(bound)

@@ -5,30 +5,32 @@ import (
 	"sync"
 )
 
-// shared has something for the statements of all sessions, by their text: what hundreds of connections ask for is made once. Safe for
-// concurrent use.
-type shared[T any] struct {
+// sharedCache is a per-statement cache that all sessions of a gateway share, so that work needed by hundreds of connections is done
+// once. It is safe for concurrent use: mu guards byText, and update replaces values instead of modifying them.
+type sharedCache[T any] struct {
 	mu     sync.RWMutex
 	byText map[planKey]T
 }
 
+// planKey identifies a statement by its text and the settings that it was parsed with.
 type planKey struct {
 	text string
-	reading
+	parseSettings
 }
 
-// sharedMax bounds the statements of which something is shared. Beyond it, others are forgotten.
+// sharedMax is the maximum number of statements in a sharedCache. A new statement evicts an arbitrary other one.
 const sharedMax = 1000
 
-// of gives what there is for a statement, or the zero value.
-func (s *shared[T]) of(key planKey) T {
+// get returns the value for a statement, or the zero value.
+func (s *sharedCache[T]) get(key planKey) T {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.byText[key]
 }
 
-// update replaces what there is for a statement. Readers may still have the old value, so change makes another one.
-func (s *shared[T]) update(key planKey, change func(old T) T) {
+// update replaces the value for a statement with the result of change. change must not modify the old value, which readers may
+// still hold.
+func (s *sharedCache[T]) update(key planKey, change func(old T) T) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.byText == nil {
@@ -47,15 +49,15 @@ func (s *shared[T]) update(key planKey, change func(old T) T) {
 // statementCaches are the caches that all sessions of a gateway share.
 type statementCaches struct {
 	plans        sharedPlans
-	descriptions shared[*description] // of prepared statements
+	descriptions sharedCache[*description] // of prepared statements
 }
 
-// sharedPlans has the plans of all sessions. Whether a plan holds for an execution it says itself (planner.Reusable).
-type sharedPlans struct{ shared[[]cachedPlan] }
+// sharedPlans is the plan cache that all sessions share. Each plan checks its own validity for an execution; see planner.Reusable.
+type sharedPlans struct{ sharedCache[[]cachedPlan] }
 
-// add puts a plan in front of the others of a statement.
+// add inserts a plan at the front of a statement's list, and drops the oldest plan if the list is full.
 func (s *sharedPlans) add(key planKey, p cachedPlan) {
 	s.update(key, func(have []cachedPlan) []cachedPlan {
-		return slices.Concat([]cachedPlan{p}, have[:min(len(have), plansMost-1)])
+		return slices.Concat([]cachedPlan{p}, have[:min(len(have), plansMax-1)])
 	})
 }

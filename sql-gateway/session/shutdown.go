@@ -7,14 +7,15 @@ import (
 	"time"
 )
 
-// stopWait is how long Close lets statements finish that run when the time of their transactions is over.
+// stopWait is how long Close waits in each phase after the graceful wait, such as for statements that are still running.
 const stopWait = 3 * time.Second
 
-// Stopping reports whether Close was called: new clients have to go elsewhere.
+// Stopping reports whether Close was called. New clients must then connect to another gateway.
 func (s *Server) Stopping() bool { return s.conns.isClosing() }
 
-// Close stops accepting clients, and returns when all connections are gone and the row counts are saved. Clients without a transaction are
-// disconnected when their statement is done; the others have Config.GracefulWait to end theirs. What is left then gets error 1053.
+// Close stops accepting clients, and returns when all connections have closed and the row counts are saved. Clients outside a
+// transaction are disconnected after their current statement. The others have Config.GracefulWait to end their transaction.
+// Statements that are still running after that fail with error 1053.
 func (s *Server) Close() error {
 	s.conns.beginClose()
 	err := s.listeners.close()
@@ -29,7 +30,8 @@ func (s *Server) Close() error {
 	return errors.Join(err, s.catalog.Close(ctx), s.stats.insight.Close(), s.cfg.Audit.Close())
 }
 
-// drain ends all sessions, in three steps of which each is less patient.
+// drain closes all sessions in three phases. It first disconnects sessions once they are idle outside a transaction, then once they
+// are idle at all, and finally interrupts their statements.
 func (r *connRegistry) drain(gracefulWait time.Duration, beforeInterrupt func()) {
 	for _, step := range []struct {
 		end  func(*Session)

@@ -50,7 +50,7 @@ func (src source) Processes() []infoschema.Process {
 		if s.isPeer() || !src.sees(s.user()) {
 			continue
 		}
-		p := s.line()
+		p := s.processInfo()
 		if waiting[p.ID] {
 			p.State = infoschema.MetadataLockState
 		}

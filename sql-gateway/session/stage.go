@@ -10,18 +10,20 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
-// stage is where LOAD DATA gathers the rows of an empty table.
+// stage implements load.Stage. It is the staging area in which LOAD DATA collects the rows for an empty table before it publishes
+// them.
 type stage struct {
 	*catalog.Stage
 	e     *execution
 	table *schema.Table
 }
 
-// staging is how the statement fills an empty table.
+// staging returns the options that let LOAD DATA fill an empty table through a stage.
 func (e *execution) staging() *load.Staging {
 	return &load.Staging{Client: e.s.srv.client, Space: dml.SortSpace{Memory: e.env.Memory, Spill: e.env.Spill}, Begin: e.beginStage}
 }
 
+// beginStage creates a stage for t. It returns nil if the stores cannot ingest or t is not eligible.
 func (e *execution) beginStage(ctx context.Context, t *schema.Table) (load.Stage, error) {
 	can, err := e.s.srv.client.CanIngest(ctx)
 	if err != nil || !can {
@@ -34,7 +36,8 @@ func (e *execution) beginStage(ctx context.Context, t *schema.Table) (load.Stage
 	return &stage{Stage: s, e: e, table: t}, nil
 }
 
-// Publish implements load.Stage. The statement's own transaction is in the way, and is begun anew by who goes on with it.
+// Publish implements load.Stage. It rolls back the statement's transaction, whose metadata lock would block the replacement of the
+// table. If the rows are not published, it takes the lock again, and the caller continues in a new transaction.
 func (s *stage) Publish(ctx context.Context, rows int64) (bool, error) {
 	txn := s.e.s.txn
 	txn.Rollback()

@@ -12,16 +12,17 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
-// staleRead is a query that may read the past. transaction.Snapshot has the ways to say so.
+// staleRead determines whether a query is a historical read, and at which timestamp. transaction.Snapshot lists the ways to request
+// one.
 type staleRead struct{ *execution }
 
-// open opens the transaction at the time that the query reads, unless that is the present.
+// open opens the transaction at the query's historical timestamp. It does nothing if the query reads current data.
 func (e staleRead) open() error {
 	node := e.node
 	if x, ok := node.(*ast.ExplainStmt); ok {
 		node = x.Stmt
 	}
-	if node == nil || !isQuery(node) || !e.expected() && !maySayAsOf(e.text) {
+	if node == nil || !isQuery(node) || !e.enabledBySession() && !mayContainAsOf(e.text) {
 		return nil
 	}
 	var refs tableRefs
@@ -37,13 +38,14 @@ func (e staleRead) open() error {
 	return err
 }
 
-// expected reports whether queries that say nothing themselves may read the past.
-func (e staleRead) expected() bool {
+// enabledBySession reports whether session settings can make a query without AS OF a historical read.
+func (e staleRead) enabledBySession() bool {
 	return e.s.txn.ReadsNext() || e.s.txn.CheckSnapshot() != nil || e.s.vars.At(sysvar.TiDBReadStaleness).Int != 0
 }
 
-// maySayAsOf spares most queries a walk through their tree: AS OF TIMESTAMP contains OF.
-func maySayAsOf(text string) bool {
+// mayContainAsOf reports whether text contains "of" in any case. It saves most queries the AST walk that searches for AS OF
+// TIMESTAMP.
+func mayContainAsOf(text string) bool {
 	for i := 1; i < len(text); i++ {
 		if text[i]|0x20 == 'f' && text[i-1]|0x20 == 'o' {
 			return true
@@ -52,7 +54,7 @@ func maySayAsOf(text string) bool {
 	return false
 }
 
-// readTS is the time that a query reads, 0 for the present, or for what the open transaction sees.
+// readTS returns the query's historical timestamp, or 0 if the query reads current data or the open transaction's snapshot.
 func (e staleRead) readTS(refs *tableRefs) (uint64, error) {
 	txn := e.s.txn
 	switch {
@@ -71,7 +73,7 @@ func (e staleRead) readTS(refs *tableRefs) (uint64, error) {
 	return ts, nil
 }
 
-// asOfTS is the one time that all tables of a query name.
+// asOfTS returns the timestamp of the query's AS OF clauses. Every table must have one, and all must agree.
 func (e staleRead) asOfTS(refs *tableRefs) (ts uint64, err error) {
 	if e.s.txn.ReadsNext() {
 		e.s.txn.TakeReadTS()
@@ -93,11 +95,11 @@ func (e staleRead) asOfTS(refs *tableRefs) (ts uint64, err error) {
 	return ts, nil
 }
 
-// tableRefs collects what a query says of its tables: the times of those with AS OF, and how many others there are.
+// tableRefs is an ast.Visitor that collects a query's AS OF expressions and counts the table references without one.
 type tableRefs struct {
 	asOf  []ast.ExprNode
 	plain int
-	ctes  map[string]bool // names that are no tables
+	ctes  map[string]bool // CTE names, which do not count as tables
 }
 
 // Enter implements ast.Visitor.
@@ -124,15 +126,17 @@ func (v *tableRefs) Enter(n ast.Node) (ast.Node, bool) {
 // Leave implements ast.Visitor.
 func (v *tableRefs) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
-// maxFsp is the precision of the finest DATETIME. Timestamps know milliseconds: what is finer is cut off.
+// maxFsp is the maximum fractional seconds precision of DATETIME. TSO timestamps have millisecond resolution, so finer digits are
+// truncated.
 const maxFsp = 6
 
-// safeTS is the newest timestamp from low to high at which replicas need not ask their leaders; low if there is none.
+// safeTS returns the latest timestamp between low and high that replicas can serve without contacting their leaders, or low if
+// there is none.
 func (e staleRead) safeTS(low, high time.Time) uint64 {
 	return max(tso.At(low), min(e.s.srv.client.SafeTS(e.ctx), tso.At(high)))
 }
 
-// boundedStaleness is TIDB_BOUNDED_STALENESS.
+// boundedStaleness implements TIDB_BOUNDED_STALENESS.
 func (e staleRead) boundedStaleness(low, high datum.Datum) (datum.Datum, error) {
 	if low.IsNull() || high.IsNull() || low.Time() > high.Time() {
 		return datum.Datum{}, nil
@@ -146,10 +150,10 @@ func (e staleRead) boundedStaleness(low, high datum.Datum) (datum.Datum, error) 
 	return datum.NewTime(value.FromGoTime(safe, maxFsp)), nil
 }
 
-// errAsOf is TiDB's error 8135.
+// errAsOf returns TiDB's error 8135.
 func errAsOf(cause string) error {
 	return sqlError(codeAsOf, "invalid as of timestamp: %s", cause)
 }
 
-// errStaleLock has no code of its own in TiDB either.
+// errStaleLock rejects a locking read at a historical timestamp. TiDB has no specific code for it either.
 var errStaleLock = sqlError(mysql.ErrUnknown, "select lock hasn't been supported in stale read yet")

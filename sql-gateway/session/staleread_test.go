@@ -119,7 +119,7 @@ func TestPastReadsFromReplicas(t *testing.T) {
 	now, err := testServer.client.TS(ctx)
 	require.NoError(t, err)
 	replicas := func() kvclient.ReadFrom {
-		return reader{s.newExecution(ctx, &statement{node: &ast.SelectStmt{}}, new(measurement), nil, 1)}.replicas(4096)
+		return reader{s.newExecution(ctx, &statement{node: &ast.SelectStmt{}}, new(measurement), nil, 1)}.readFrom(4096)
 	}
 	for text, want := range map[string]kvclient.ReadFrom{
 		"closest-adaptive": kvclient.FromClosest, "prefer-leader": kvclient.PreferLeader, "learner": kvclient.FromLearner, "leader": kvclient.FromLeader,

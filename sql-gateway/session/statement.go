@@ -13,35 +13,36 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// statement is what a client wants to be executed. It comes of a text, of COM_STMT_EXECUTE or of EXECUTE, alike.
+// statement is a parsed statement that is ready to execute. Text queries, COM_STMT_EXECUTE and EXECUTE all produce one.
 type statement struct {
 	node ast.StmtNode
 	text string
-	// effect is known once the statement is authorized.
+	// effect is set by authorize.
 	effect effect
 	// params are the values of the ? markers.
 	params []wire.Param
-	// inProgram: the params are variables of a stored program.
+	// inProgram is true if params are the variables of a stored program.
 	inProgram bool
-	// remarks are the parser's warnings, about hints that it does not know.
-	remarks []error
-	// parsing is the time that the parser took.
-	parsing time.Duration
-	// digest is that of a prepared statement. Others get theirs when they have ended.
+	// parseWarnings are the parser's warnings about unknown hints.
+	parseWarnings []error
+	// parseTime is the time spent on parsing.
+	parseTime time.Duration
+	// digest is set for prepared and cached statements. The digest of other statements is computed when they end.
 	digest *insight.Digest
-	// into are the user variables that take the one row of a query; nil: the client does.
+	// into lists the user variables that receive the row of SELECT ... INTO. It is nil for other statements.
 	into []string
-	// rows, if not nil, takes the rows of a query in place of the client.
-	rows func(*result) error
-	// imports is the IMPORT INTO that node stands for; nil: it is none.
+	// rowSink, if not nil, receives the rows of a query instead of the client.
+	rowSink func(*result) error
+	// imports is the IMPORT INTO statement that node implements, or nil.
 	imports *ast.ImportIntoStmt
-	// kept is what a prepared statement keeps of its executions; nil: it is not prepared.
-	kept *planCache
-	// prepared: it was prepared by its client.
+	// cache is the plan cache of a prepared or cached statement. It is nil for other statements.
+	cache *planCache
+	// prepared is true if the client prepared the statement.
 	prepared bool
 }
 
-// newStatement takes over what the parser's tree has no place for.
+// newStatement wraps a syntax tree. It converts SELECT ... INTO, IMPORT INTO and partition maintenance to the nodes that execute
+// them.
 func newStatement(node ast.StmtNode) *statement {
 	st := &statement{node: dialect.Upkeep(node), text: node.Text()}
 	if into, ok := node.(*dialect.SelectInto); ok {
@@ -53,7 +54,7 @@ func newStatement(node ast.StmtNode) *statement {
 	return st
 }
 
-// isQuery reports whether the statement is a query: max_execution_time and historical reads are for them alone.
+// isQuery reports whether node is a query. max_execution_time and historical reads apply only to queries.
 func isQuery(node ast.StmtNode) bool {
 	switch node.(type) {
 	case *ast.SelectStmt, *ast.SetOprStmt:
@@ -63,7 +64,7 @@ func isQuery(node ast.StmtNode) bool {
 	}
 }
 
-// keepsWarnings reports whether the statement asks about the warnings of those before it.
+// keepsWarnings reports whether the statement reads the previous statement's warnings, and so must not clear them.
 func (st *statement) keepsWarnings() bool {
 	switch stmt := st.node.(type) {
 	case *program.ConditionStmt:
@@ -79,15 +80,15 @@ func (st *statement) keepsWarnings() bool {
 	return false
 }
 
-// digestible is the part of the text that its digest is made of: an INSERT of many rows is known by its first.
-func (st *statement) digestible() string {
+// digestText returns the text from which the statement's digest is computed. For a bulk INSERT, it includes only the first row.
+func (st *statement) digestText() string {
 	if bulk, ok := st.node.(*dml.BulkInsert); ok {
 		return bulk.Text()
 	}
 	return st.text
 }
 
-// label is TiDB's name for what kind of statement it is.
+// label returns TiDB's name for the statement's type.
 func (st *statement) label() string {
 	if bulk, ok := st.node.(*dml.BulkInsert); ok {
 		return ast.GetStmtLabel(bulk.InsertStmt)

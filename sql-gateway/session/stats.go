@@ -8,13 +8,13 @@ import (
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
-// statementStats records what the statements of a gateway have done. It is safe for concurrent use.
+// statementStats records the statement statistics of a gateway. It is safe for concurrent use.
 type statementStats struct {
 	started   time.Time
 	insight   *insight.Recorder // statement summaries, metrics and the slow log
 	queries   atomic.Uint64
-	deadlocks deadlocks
-	redact    atomic.Bool // tidb_redact_log: logs have question marks in place of literals
+	deadlocks deadlockHistory
+	redact    atomic.Bool // tidb_redact_log: logs show ? in place of literals
 }
 
 // newStatementStats starts recording, and opens the slow log.
@@ -28,19 +28,20 @@ func newStatementStats(cfg Config) (*statementStats, error) {
 	return st, err
 }
 
-// loggable is an error as the log may have it: its text can have values of rows and literals.
+// loggable returns err for logging, or a placeholder if tidb_redact_log is on. Error texts can contain row values and literals.
 func (st *statementStats) loggable(err error) any {
 	if st.redact.Load() {
-		return "left out, see tidb_redact_log"
+		return "redacted, see tidb_redact_log"
 	}
 	return err
 }
 
-// applyVariable lets global variables take effect on what is recorded. Their other names are linked with them.
+// applyVariable applies a change of a global variable that controls recording. Aliases need no case, because they are linked to
+// these variables.
 func (st *statementStats) applyVariable(globals *sysvar.Globals, name, val string) {
 	switch name {
 	case "long_query_time":
-		if d, err := sysvar.ParseSeconds(val); err == nil { // was checked
+		if d, err := sysvar.ParseSeconds(val); err == nil { // SET has validated the value
 			st.insight.SetSlowAfter(d)
 		}
 	case "slow_query_log":

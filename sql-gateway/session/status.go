@@ -9,17 +9,21 @@ import (
 	"time"
 )
 
-// commandNames are MySQL's names of statement types for the status variables Com_...: those that it has at all.
+// commandNames maps statement labels to the suffixes of MySQL's Com_* status variables. Labels without such a variable are omitted.
 var commandNames = map[string]string{
 	"AlterTable": "alter_table", "AnalyzeTable": "analyze", "Begin": "begin", "Commit": "commit", "CreateDatabase": "create_db",
-	"CreateIndex": "create_index", "CreateTable": "create_table", "CreateUser": "create_user", "CreateView": "create_view", "Deallocate": "dealloc_sql",
-	"Delete": "delete", "DropDatabase": "drop_db", "DropIndex": "drop_index", "DropTable": "drop_table", "DropView": "drop_view",
-	"Execute": "execute_sql", "Grant": "grant", "Insert": "insert", "LoadData": "load", "Optimize": "optimize", "Prepare": "prepare_sql",
-	"Replace": "replace", "Revoke": "revoke", "Rollback": "rollback", "Savepoint": "savepoint", "Select": "select", "Set": "set_option",
+	"CreateIndex": "create_index", "CreateTable": "create_table", "CreateUser": "create_user", "CreateView": "create_view",
+	"Deallocate": "dealloc_sql",
+	"Delete":     "delete", "DropDatabase": "drop_db", "DropIndex": "drop_index", "DropTable": "drop_table", "DropView": "drop_view",
+	"Execute": "execute_sql", "Grant": "grant", "Insert": "insert", "LoadData": "load", "Optimize": "optimize",
+	"Prepare": "prepare_sql",
+	"Replace": "replace", "Revoke": "revoke", "Rollback": "rollback", "Savepoint": "savepoint", "Select": "select",
+	"Set":           "set_option",
 	"TruncateTable": "truncate", "Update": "update", "Use": "change_db",
 }
 
-// Status implements infoschema.Source. It has what is counted here, and no names of MySQL for things that do not exist.
+// Status implements infoschema.Source. It returns only the status variables that the gateway tracks, and omits MySQL's variables
+// for features that do not exist here.
 func (src source) Status(global bool) [][2]string {
 	s := src.e.s
 	srv := s.srv
@@ -41,7 +45,7 @@ func (src source) Status(global bool) [][2]string {
 		"Bytes_sent":           number(sent),
 		"Compression":          onOff(s.conn.Compression() != ""),
 		"Connections":          number(srv.conns.totals.connections.Load()),
-		"Max_used_connections": number(srv.conns.totals.mostConnected.Load()),
+		"Max_used_connections": number(srv.conns.totals.maxConnected.Load()),
 		"Memory_used":          number(mem.HeapInuse),
 		"Queries":              number(srv.stats.queries.Load()),
 		"Questions":            number(questions),
@@ -58,7 +62,8 @@ func (src source) Status(global bool) [][2]string {
 		vars["Com_"+name] = number(counts[kind])
 	}
 	out := make([][2]string, 0, len(vars))
-	for _, name := range slices.SortedFunc(maps.Keys(vars), func(a, b string) int { return strings.Compare(strings.ToLower(a), strings.ToLower(b)) }) {
+	ignoringCase := func(a, b string) int { return strings.Compare(strings.ToLower(a), strings.ToLower(b)) }
+	for _, name := range slices.SortedFunc(maps.Keys(vars), ignoringCase) {
 		out = append(out, [2]string{name, vars[name]})
 	}
 	return out

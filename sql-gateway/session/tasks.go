@@ -11,8 +11,8 @@ type taskGroup struct {
 	// ctx is the parent of the contexts of all connections and background jobs.
 	ctx    context.Context
 	cancel context.CancelCauseFunc
-	// interrupted ends earlier, when shutdown interrupts the remaining statements. A running ALTER TABLE is then left to other
-	// gateways.
+	// interrupted is cancelled before ctx, when shutdown interrupts the remaining statements. Another gateway then takes over a
+	// running ALTER TABLE.
 	interrupted context.Context
 	interrupt   context.CancelFunc
 }

@@ -9,25 +9,27 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// temporaryTable finds a temporary table of the session, which hides others of its name. It is nil if there is none.
+// temporaryTable returns the session's temporary table with the given name, or nil. A temporary table hides a permanent table of
+// the same name.
 func (s *Session) temporaryTable(db, name string) (*schema.Table, error) {
 	return s.temporary.Find(cmp.Or(db, s.db), name)
 }
 
-// isTemporary reports whether a name is that of a temporary table.
+// isTemporary reports whether name refers to a temporary table.
 func (s *Session) isTemporary(name *ast.TableName) bool {
 	t, err := s.temporaryTable(name.Schema.O, name.Name.O)
 	return t != nil || err != nil
 }
 
-// dropTemporary ends the session's temporary tables.
+// dropTemporary drops the session's temporary tables.
 func (s *Session) dropTemporary() {
 	if err := s.temporary.Drop(); err != nil {
 		s.srv.log.Warn("cannot remove the rows of temporary tables; retrying after a restart", "connection", s.id, "err", err)
 	}
 }
 
-// schema is the one that statements see. SHOW finds a temporary table by its name, and lists none.
+// schema returns the schema that the statement sees. It includes a temporary table only for a SHOW statement that names the table,
+// so temporary tables never appear in listings.
 func (e *execution) schema() *schema.Snapshot {
 	now := e.s.txn.Schema()
 	if stmt, ok := e.node.(*ast.ShowStmt); ok && stmt.Table != nil {
@@ -38,7 +40,7 @@ func (e *execution) schema() *schema.Snapshot {
 	return now
 }
 
-// writesTemporary reports whether a statement changes rows of one temporary table, which a READ ONLY transaction may do.
+// writesTemporary reports whether a statement modifies only a single temporary table, which a READ ONLY transaction allows.
 func (s *Session) writesTemporary(node ast.StmtNode) bool {
 	if !s.temporary.Exist() {
 		return false
@@ -65,8 +67,8 @@ func (s *Session) writesTemporary(node ast.StmtNode) bool {
 	return ok && s.isTemporary(name)
 }
 
-// inView hides the session's temporary tables until the function is called that it returns.
+// inView hides the session's temporary tables from the planner until leave is called.
 func (e *execution) inView() (leave func()) {
-	e.views++
-	return func() { e.views-- }
+	e.viewDepth++
+	return func() { e.viewDepth-- }
 }

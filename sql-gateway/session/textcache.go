@@ -15,44 +15,45 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// textCache has what statements that come as text were parsed to, by their form: with parameters in the place of literals. A text whose form is
-// known is neither parsed nor, if its plan holds, planned.
+// textCache is a session's non-prepared plan cache. It is keyed by a statement's form, which is its text with parameter markers in
+// place of literals. A text with a cached form is not parsed, and it is not planned if a cached plan is valid.
 type textCache struct {
-	reads  reading
-	byForm map[string]*prepared // nil: the form came once, or cannot be prepared
-	lifted dialect.Lifted       // the last text's
-	// ends has the trees of texts that begin and end transactions, which have no literals.
-	ends map[string]ast.StmtNode
+	settings parseSettings
+	byForm   map[string]*prepared // the value is nil for a form that was seen only once
+	lifted   dialect.Lifted       // the form and literals of the last text
+	// txnStmts caches the syntax trees of BEGIN, COMMIT and ROLLBACK by their text, because they have no literals to parameterize.
+	txnStmts map[string]ast.StmtNode
 }
 
-// endsMost bounds the texts that begin and end transactions: COMMIT may be written in many ways, but is not.
-const endsMost = 16
+// txnStmtsMax is the capacity of textCache.txnStmts. Clients use only a few spellings of these statements.
+const txnStmtsMax = 16
 
-// keepEnd keeps the tree of a text that begins or ends a transaction.
-func (c *textCache) keepEnd(text string, node ast.StmtNode) {
+// addTxnStmt caches node if it is BEGIN, COMMIT or ROLLBACK.
+func (c *textCache) addTxnStmt(text string, node ast.StmtNode) {
 	switch node.(type) {
 	case *ast.BeginStmt, *ast.CommitStmt, *ast.RollbackStmt:
-		if c.ends == nil {
-			c.ends = make(map[string]ast.StmtNode)
+		if c.txnStmts == nil {
+			c.txnStmts = make(map[string]ast.StmtNode)
 		}
-		if len(c.ends) < endsMost {
-			c.ends[text] = node
+		if len(c.txnStmts) < txnStmtsMax {
+			c.txnStmts[text] = node
 		}
 	}
 }
 
-// reading is what the meaning of a text depends on.
-type reading struct {
+// parseSettings are the session settings that affect how a text is parsed.
+type parseSettings struct {
 	mode               mysql.SQLMode
 	charset, collation string
 }
 
-func (s *Session) reading() reading {
-	return reading{s.parser.mode, s.vars.At(sysvar.CharacterSetClient).Text, s.vars.At(sysvar.CollationConnection).Text}
+func (s *Session) parseSettings() parseSettings {
+	return parseSettings{s.parser.mode, s.vars.At(sysvar.CharacterSetClient).Text, s.vars.At(sysvar.CollationConnection).Text}
 }
 
-// recall gives the statement of a text whose form is known; nil: it has to be parsed. A form is prepared when it comes for the second time.
-func (s *Session) recall(text string) *statement {
+// cachedStatement returns the statement for a text whose form is cached, or nil if the text must be parsed. A form is prepared when
+// it is seen for the second time.
+func (s *Session) cachedStatement(text string) *statement {
 	c, begin := &s.texts, time.Now()
 	if !s.vars.At(sysvar.TiDBEnableNonPreparedPlanCache).On {
 		return nil
@@ -61,13 +62,13 @@ func (s *Session) recall(text string) *statement {
 		return nil
 	}
 	form, literals := c.lifted.Form, c.lifted.Literals
-	reads := s.reading()
-	if c.reads != reads || c.byForm == nil {
-		c.reads, c.byForm = reads, make(map[string]*prepared)
+	settings := s.parseSettings()
+	if c.settings != settings || c.byForm == nil {
+		c.settings, c.byForm = settings, make(map[string]*prepared)
 	}
 	p, seen := c.byForm[string(form)]
 	if !seen {
-		c.remember(string(form), nil, int(s.vars.Int("tidb_session_plan_cache_size")))
+		c.add(string(form), nil, int(s.vars.Int("tidb_session_plan_cache_size")))
 		return nil
 	}
 	if p == nil {
@@ -80,14 +81,14 @@ func (s *Session) recall(text string) *statement {
 		return nil
 	}
 	st := p.with(literalParams(literals))
-	st.text, st.parsing, st.prepared = text, time.Since(begin), false
+	st.text, st.parseTime, st.prepared = text, time.Since(begin), false
 	return st
 }
 
-// remember makes room for a form by forgetting another one.
-func (c *textCache) remember(form string, p *prepared, most int) {
+// add caches a form. It evicts arbitrary other forms to stay within limit.
+func (c *textCache) add(form string, p *prepared, limit int) {
 	for other := range c.byForm {
-		if len(c.byForm) < max(most, 1) {
+		if len(c.byForm) < max(limit, 1) {
 			break
 		}
 		delete(c.byForm, other)
@@ -95,26 +96,28 @@ func (c *textCache) remember(form string, p *prepared, most int) {
 	c.byForm[form] = p
 }
 
-// prepareForm parses a form. One that the parser refuses, or warns of, or that has other markers than those of literals, is noted as one that has none.
+// prepareForm parses a form as a prepared statement. If the form is not cacheable, it returns a placeholder with markers set to -1.
+// That is the case if the parser fails or warns, or if the number of markers differs from the number of literals.
 func (s *Session) prepareForm(form, text string, literals int) *prepared {
-	refused := &prepared{markers: -1}
+	uncacheable := &prepared{markers: -1}
 	if !strings.HasPrefix(s.vars.At(sysvar.CharacterSetClient).Text, "utf8") {
-		return refused
+		return uncacheable
 	}
-	nodes, err := s.syntax(form)
-	if err != nil || len(nodes) != 1 || len(s.parser.remarks) > 0 {
-		return refused
+	nodes, err := s.parseNodes(form)
+	if err != nil || len(nodes) != 1 || len(s.parser.warnings) > 0 {
+		return uncacheable
 	}
 	st := newStatement(nodes[0])
 	if st.into != nil || numberMarkers(st.node) != literals {
-		return refused
+		return uncacheable
 	}
 	p := &prepared{s: s, node: st.node, text: form, markers: literals, digest: s.srv.stats.insight.Digest(text, s.parser.mode)}
-	p.kept.key = planKey{form, s.reading()}
+	p.kept.key = planKey{form, s.parseSettings()}
 	return p
 }
 
-// literalParams are literals as parameters. They have no type of their own: it comes of the value, as the parser's does.
+// literalParams converts literals to parameters. It leaves their types nil, so that they are derived from the values as for parsed
+// literals.
 func literalParams(literals []dialect.Literal) []wire.Param {
 	params := make([]wire.Param, len(literals))
 	for i, lit := range literals {
@@ -133,6 +136,6 @@ func literalValue(lit dialect.Literal) datum.Datum {
 	if n, err := strconv.ParseUint(lit.Text, 10, 64); err == nil {
 		return datum.NewUint64(n)
 	}
-	d, _, _ := value.ParseDecimal([]byte(lit.Text)) // digits alone
+	d, _, _ := value.ParseDecimal([]byte(lit.Text)) // cannot fail: the text is a numeric literal
 	return datum.NewDecimal(d)
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// triggerRunner runs the triggers of a statement's rows.
+// triggerRunner runs the triggers for the rows that a statement modifies.
 type triggerRunner struct{ e *execution }
 
 var _ dml.Triggers = triggerRunner{}
@@ -43,24 +43,24 @@ func (t triggerRunner) Run(ctx context.Context, table *schema.Table, timing, eve
 	return nil
 }
 
-// enter begins to run programs inside of the statement, until the function is called that it returns. What the statement has left for later ones to ask
-// stays as it is.
+// enter sets up the session to run triggers or functions inside the statement, until leave is called. leave restores the
+// diagnostics, such as ROW_COUNT() and LAST_INSERT_ID(), but keeps new warnings.
 func (t triggerRunner) enter(kind string) (leave func()) {
 	s := t.e.s
-	t.e.keepVars()
-	before, leaveTxn, outer := s.diagnostics, s.txn.Enter(), s.programs.inside
-	s.programs.around, s.programs.inside = append(s.programs.around, surrounding{t.e, s.db}), kind
+	t.e.saveUserVars()
+	before, leaveTxn, outer := s.diagnostics, s.txn.Enter(), s.programs.innermostKind
+	s.programs.enclosing, s.programs.innermostKind = append(s.programs.enclosing, enclosingStatement{t.e, s.db}), kind
 	return func() {
 		before.warnings = append(before.warnings, s.warnings...)
 		s.diagnostics = before
-		s.programs.around, s.programs.inside = s.programs.around[:len(s.programs.around)-1], outer
+		s.programs.enclosing, s.programs.innermostKind = s.programs.enclosing[:len(s.programs.enclosing)-1], outer
 		leaveTxn()
 	}
 }
 
-// Writes implements dml.Triggers. A trigger cannot change what the statements around it use.
+// Writes implements dml.Triggers. A trigger or function must not modify a table that an enclosing statement uses.
 func (t triggerRunner) Writes(table *schema.Table) error {
-	for _, other := range t.e.s.programs.around {
+	for _, other := range t.e.s.programs.enclosing {
 		if other.execution != t.e && other.uses(table) {
 			return errCode(mysql.ErrCantUpdateUsedTableInSfOrTrg, table.Name)
 		}
@@ -68,25 +68,25 @@ func (t triggerRunner) Writes(table *schema.Table) error {
 	return nil
 }
 
-// uses reports whether the statement names a table.
-func (s surrounding) uses(table *schema.Table) bool {
-	return names(s.node, func(name *ast.TableName) bool {
+// uses reports whether the statement references table.
+func (s enclosingStatement) uses(table *schema.Table) bool {
+	return referencesTable(s.node, func(name *ast.TableName) bool {
 		return strings.EqualFold(name.Name.O, table.Name) && strings.EqualFold(cmp.Or(name.Schema.O, s.db), table.DB)
 	})
 }
 
-// hasTriggers reports whether the statement names a table with triggers.
+// hasTriggers reports whether the statement references a table that has triggers.
 func (e *execution) hasTriggers() bool {
 	now := e.s.srv.catalog.Current()
-	return names(e.node, func(name *ast.TableName) bool {
+	return referencesTable(e.node, func(name *ast.TableName) bool {
 		t, err := now.Table(cmp.Or(name.Schema.O, e.s.db), name.Name.O)
 		return err == nil && len(t.Triggers) > 0
 	})
 }
 
-// names reports whether a statement names a table for which a condition holds.
-func names(node ast.Node, holds func(*ast.TableName) bool) bool {
-	v := &tableFinder{holds: holds}
+// referencesTable reports whether node references a table for which match returns true.
+func referencesTable(node ast.Node, match func(*ast.TableName) bool) bool {
+	v := &tableFinder{match: match}
 	if bulk, ok := node.(*dml.BulkInsert); ok {
 		node = bulk.InsertStmt
 	}
@@ -95,14 +95,14 @@ func names(node ast.Node, holds func(*ast.TableName) bool) bool {
 }
 
 type tableFinder struct {
-	holds func(*ast.TableName) bool
+	match func(*ast.TableName) bool
 	found bool
 }
 
 // Enter implements ast.Visitor.
 func (v *tableFinder) Enter(n ast.Node) (ast.Node, bool) {
 	if name, ok := n.(*ast.TableName); ok {
-		v.found = v.found || v.holds(name)
+		v.found = v.found || v.match(name)
 	}
 	return n, v.found
 }

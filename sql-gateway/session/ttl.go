@@ -25,7 +25,8 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// ttlLock is the lock of the gateway that deletes expired rows. The names of clients' locks have no capital letters.
+// ttlLock is the name of the lock that elects the gateway that deletes expired rows. It cannot collide with user-level locks, whose
+// names are lower case.
 const ttlLock = "TTL"
 
 // ttlJob connects package ttlworker to the catalog and to sessions that delete the rows.
@@ -39,7 +40,7 @@ type ttlJob struct {
 	newSession func() *Session
 }
 
-// run deletes rows whose time to live is over until ctx ends.
+// run deletes expired rows periodically until ctx ends.
 func (j *ttlJob) run(ctx context.Context) { ttlworker.New(j.options(time.Now)).Run(ctx) }
 
 func (j *ttlJob) options(now func() time.Time) ttlworker.Options {
@@ -64,7 +65,7 @@ func (j *ttlJob) options(now func() time.Time) ttlworker.Options {
 	}
 }
 
-// expiringTables lists the tables for which there are TTL jobs.
+// expiringTables returns the tables that have TTL enabled.
 func (j *ttlJob) expiringTables() (out []ttlworker.Table) {
 	now := j.catalog.Current()
 	for _, db := range now.Databases() {
@@ -86,16 +87,20 @@ func (j *ttlJob) settings(now time.Time) ttlworker.Settings {
 	}
 }
 
-// deleteExpired deletes the rows of a table that had expired when the job began, and calls deleted after each transaction.
-func (j *ttlJob) deleteExpired(ctx context.Context, t *schema.Table, job ttlworker.Progress, deleted func(rows uint64) error) error {
+// deleteExpired deletes the rows of a table that had expired when the job began. It calls deleted after each transaction.
+func (j *ttlJob) deleteExpired(
+	ctx context.Context, t *schema.Table, job ttlworker.Progress, deleted func(rows uint64) error,
+) error {
 	ses := j.newSession()
 	defer ses.Close()
 	ses.vars.Set("timestamp", strconv.FormatFloat(float64(job.Start.UnixMicro())/1e6, 'f', 6, 64))
-	for name, val := range map[string]string{"sql_safe_updates": "OFF", "autocommit": "ON", "tidb_dml_type": "standard", "sql_select_limit": strconv.Itoa(1<<63 - 1)} {
+	for name, val := range map[string]string{
+		"sql_safe_updates": "OFF", "autocommit": "ON", "tidb_dml_type": "standard", "sql_select_limit": strconv.Itoa(1<<63 - 1),
+	} {
 		ses.vars.Set(name, val)
 	}
 	expire := fmt.Sprintf("NOW(6) - INTERVAL %s %s", t.TTL.Interval, t.TTL.Unit)
-	st, err := ses.prepareOwn("SELECT UNIX_TIMESTAMP(" + expire + ")")
+	st, err := ses.prepareInternal("SELECT UNIX_TIMESTAMP(" + expire + ")")
 	if err != nil {
 		return err
 	}
@@ -112,40 +117,43 @@ func (j *ttlJob) deleteExpired(ctx context.Context, t *schema.Table, job ttlwork
 		}
 	}
 	for _, partition := range from {
-		if err := newExpiry(ses, t, partition, expire).run(ctx, deleted); err != nil {
+		if err := newTTLDeleter(ses, t, partition, expire).run(ctx, deleted); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// expiry deletes the expired rows of a table or partition in the order of its records: it finds the key up to which there is a batch of
-// them, and deletes those that have expired between this and the last one. A row that was changed meanwhile stays.
-type expiry struct {
+// ttlDeleter deletes the expired rows of a table or partition in batches, in record key order. It selects the key that ends the
+// next batch, and deletes the expired rows between the previous key and that one. The DELETE repeats the expiry condition, so a row
+// whose time was updated meanwhile is not deleted.
+type ttlDeleter struct {
 	ses            *Session
 	table, expired string
-	// key is the first column of the records' keys, and several says that rows may have the same.
-	key     string
-	keyType *tipb.FieldType
-	several bool
-	batch   uint64
+	// key is the first column of the record key. composite is true if the record key has more columns, so that rows may share a
+	// value of key.
+	key       string
+	keyType   *tipb.FieldType
+	composite bool
+	batch     uint64
 }
 
-func newExpiry(ses *Session, t *schema.Table, partition, expire string) *expiry {
-	x := &expiry{
-		ses: ses, table: sqlquote.Identifier(t.DB) + "." + sqlquote.Identifier(t.Name) + partition, batch: uint64(ses.vars.Int("tidb_ttl_delete_batch_size")),
+func newTTLDeleter(ses *Session, t *schema.Table, partition, expire string) *ttlDeleter {
+	x := &ttlDeleter{
+		ses: ses, table: sqlquote.Identifier(t.DB) + "." + sqlquote.Identifier(t.Name) + partition,
+		batch:   uint64(ses.vars.Int("tidb_ttl_delete_batch_size")),
 		expired: sqlquote.Identifier(t.TTLColumn().Name) + " < " + expire,
 		key:     planner.RowIDName, keyType: &tipb.FieldType{Tp: column.TypeLongLong},
 	}
 	if handles := t.HandleColumns(); len(handles) > 0 {
 		first := t.Columns[handles[0]]
-		x.key, x.keyType, x.several = sqlquote.Identifier(first.Name), first.Type, len(handles) > 1
+		x.key, x.keyType, x.composite = sqlquote.Identifier(first.Name), first.Type, len(handles) > 1
 	}
 	return x
 }
 
-func (x *expiry) run(ctx context.Context, deleted func(rows uint64) error) error {
-	var from, to *wire.Param // nil: no bound
+func (x *ttlDeleter) run(ctx context.Context, deleted func(rows uint64) error) error {
+	var from, to *wire.Param // nil means unbounded
 	for last := false; !last; from = to {
 		rows, _, err := x.statement(ctx, "SELECT "+x.key+" FROM", fmt.Sprintf("ORDER BY %s LIMIT %d, 1", x.key, x.batch-1), from, nil)
 		if err != nil {
@@ -161,16 +169,16 @@ func (x *expiry) run(ctx context.Context, deleted func(rows uint64) error) error
 			if err := deleted(n); err != nil {
 				return err
 			}
-			if !last && !x.several {
-				break // there are no more
+			if !last && !x.composite {
+				break // the range cannot contain more expired rows
 			}
 		}
 	}
 	return nil
 }
 
-// statement runs a statement over the expired rows from one key to another.
-func (x *expiry) statement(ctx context.Context, verb, end string, from, to *wire.Param) ([][]datum.Datum, uint64, error) {
+// statement runs a SELECT or DELETE over the expired rows whose key is between from and to, inclusive.
+func (x *ttlDeleter) statement(ctx context.Context, verb, end string, from, to *wire.Param) ([][]datum.Datum, uint64, error) {
 	text, params := fmt.Sprintf("%s %s WHERE %s", verb, x.table, x.expired), []wire.Param(nil)
 	if from != nil {
 		text, params = text+" AND "+x.key+" >= ?", append(params, *from)
@@ -178,7 +186,7 @@ func (x *expiry) statement(ctx context.Context, verb, end string, from, to *wire
 	if to != nil {
 		text, params = text+" AND "+x.key+" <= ?", append(params, *to)
 	}
-	st, err := x.ses.prepareOwn(text + " " + end)
+	st, err := x.ses.prepareInternal(text + " " + end)
 	if err != nil {
 		return nil, 0, err
 	}

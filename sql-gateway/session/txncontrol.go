@@ -10,10 +10,10 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// txnControl are the statements that begin and end transactions, and say how the next ones run.
+// txnControl runs the statements that begin and end transactions, manage savepoints, and configure later transactions.
 type txnControl struct{ *execution }
 
-// run executes any of them but SET TRANSACTION.
+// run executes BEGIN, COMMIT, ROLLBACK and the savepoint statements.
 func (e txnControl) run() error {
 	txn := e.s.txn
 	switch stmt := e.node.(type) {
@@ -51,22 +51,23 @@ func (e txnControl) run() error {
 	}
 }
 
-// complete is what COMMIT and ROLLBACK do beside ending the transaction: AND CHAIN begins another one like it, RELEASE ends the connection.
-// completion_type says it where the statement does not.
+// complete applies the completion type of COMMIT or ROLLBACK. AND CHAIN begins a transaction with the same characteristics, and
+// RELEASE closes the connection. The variable completion_type provides the default.
 func (e txnControl) complete(how ast.CompletionType) {
-	word := e.s.vars.Text("completion_type")
-	if e.says("no", "chain") || e.says("no", "release") {
-		word = ""
+	setting := e.s.vars.Text("completion_type")
+	if e.hasWords("no", "chain") || e.hasWords("no", "release") {
+		setting = ""
 	}
 	switch {
-	case how == ast.CompletionTypeChain || how == ast.CompletionTypeDefault && word == "CHAIN":
+	case how == ast.CompletionTypeChain || how == ast.CompletionTypeDefault && setting == "CHAIN":
 		e.s.txn.Chain()
-	case how == ast.CompletionTypeRelease || how == ast.CompletionTypeDefault && word == "RELEASE":
+	case how == ast.CompletionTypeRelease || how == ast.CompletionTypeDefault && setting == "RELEASE":
 		e.s.released = true
 	}
 }
 
-// begin is BEGIN and START TRANSACTION. The transaction is opened by the next statement, or now if a snapshot is wanted.
+// begin runs BEGIN and START TRANSACTION. It opens the transaction immediately if a snapshot is requested. Otherwise the next
+// statement opens it.
 func (e txnControl) begin(stmt *ast.BeginStmt) error {
 	txn := e.s.txn
 	if stmt.AsOf != nil {
@@ -90,22 +91,22 @@ func (e txnControl) begin(stmt *ast.BeginStmt) error {
 	switch {
 	case stmt.ReadOnly:
 		access = "ON"
-	case e.says("read", "write"):
+	case e.hasWords("read", "write"):
 		access = "OFF"
 	}
 	if err := txn.Begin(e.ctx, mode, access); err != nil {
 		return err
 	}
-	if !txn.ReadsNext() && !e.says("consistent", "snapshot") {
+	if !txn.ReadsNext() && !e.hasWords("consistent", "snapshot") {
 		return nil
 	}
 	_, err := txn.Open(e.ctx, mode)
 	return err
 }
 
-// says reports whether the statement has some words one behind the other: the parser drops AND NO CHAIN, NO RELEASE, WITH CONSISTENT SNAPSHOT and
-// READ WRITE.
-func (e txnControl) says(words ...string) bool {
+// hasWords reports whether the statement's text contains words as consecutive tokens. It is needed because the parser drops AND NO
+// CHAIN, NO RELEASE, WITH CONSISTENT SNAPSHOT and READ WRITE.
+func (e txnControl) hasWords(words ...string) bool {
 	found := 0
 	s := syntax.New(e.text, e.s.parser.mode)
 	for found < len(words) {
@@ -124,7 +125,7 @@ func (e txnControl) says(words ...string) bool {
 	return true
 }
 
-// setNextReadTS is SET TRANSACTION READ ONLY AS OF TIMESTAMP; an empty text takes it back.
+// setNextReadTS runs SET TRANSACTION READ ONLY AS OF TIMESTAMP. An empty string clears the timestamp.
 func (e txnControl) setNextReadTS(node ast.ExprNode) error {
 	var ts uint64
 	if v, ok := node.(*driver.ValueExpr); !ok || v.Kind() != driver.KindString || v.GetString() != "" {
@@ -140,7 +141,7 @@ func (e txnControl) setNextReadTS(node ast.ExprNode) error {
 	return err
 }
 
-// setSnapshot is SET tidb_snapshot: a time, a timestamp as a number, or an empty text for the present.
+// setSnapshot runs SET tidb_snapshot. val is a datetime, a numeric TSO timestamp, or empty to read current data.
 func (e txnControl) setSnapshot(val string) error {
 	if val == "" {
 		return e.s.txn.SetSnapshot(e.ctx, 0)

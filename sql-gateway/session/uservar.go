@@ -11,13 +11,14 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 )
 
-// userVar is the value of a user variable, or of an expression outside of any query.
+// userVar is the typed value of a user variable, or of an expression that is evaluated outside a query.
 type userVar struct {
 	val datum.Datum
 	ft  *tipb.FieldType
 }
 
-// Types of values that a user variable holds as text. MySQL has latin1_swedish_ci for times, which ignores case, too.
+// The types of JSON and temporal values, which a user variable stores as text. For temporal values MySQL uses latin1_swedish_ci,
+// which is also case-insensitive.
 var (
 	jsonTextType = &tipb.FieldType{Tp: column.TypeLongBlob, Flen: column.UnspecifiedLength, Charset: "utf8mb4", Collate: -46}
 	timeTextType = &tipb.FieldType{Tp: column.TypeVarString, Flen: column.UnspecifiedLength, Charset: "utf8mb4", Collate: -45}
@@ -41,7 +42,7 @@ func newUserVar(val datum.Datum, ft *tipb.FieldType) userVar {
 	return userVar{datum.NewBytes(val.AppendText(nil, ft)), text}
 }
 
-// varFromColumn takes a row of a result out of the memory of whoever computed it.
+// varFromColumn copies one value out of a result column, so that it does not alias the operator's memory.
 func varFromColumn(arr arrow.Array, row int, ft *tipb.FieldType) userVar {
 	d := datum.FromColumn(arr, row, ft)
 	switch d.Kind() {

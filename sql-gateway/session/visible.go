@@ -12,23 +12,24 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// What SHOW and information_schema show of the cluster to an account without all privileges.
+// This file restricts what SHOW and information_schema reveal to accounts with limited privileges.
 
-// visibleSchema is a schema as an account sees it. The last one is kept: statements about the schema come one after the other.
+// visibleSchema is the part of the schema snapshot full that is visible with the privileges access. The session caches the last
+// one, because schema queries tend to come in series.
 type visibleSchema struct {
 	access *account.Access
-	of     *schema.Snapshot
+	full   *schema.Snapshot
 	schema *schema.Snapshot
 }
 
-// visibleSchema leaves out databases and tables that the session's account has no privileges on. It is called while statements run, and takes
-// the privileges that they were authorized with.
+// visibleSchema returns all without the databases and tables on which the session's account has no privileges. It is called during
+// execution, and uses the privileges with which the statement was authorized.
 func (s *Session) visibleSchema(all *schema.Snapshot) *schema.Snapshot {
-	access := s.known
-	if s.everything || access == nil || access.Global()&account.OnTable != 0 {
+	access := s.cachedAccess
+	if s.unrestricted || access == nil || access.Global()&account.OnTable != 0 {
 		return all
 	}
-	if v := s.visible.Load(); v != nil && v.access == access && v.of == all {
+	if v := s.visible.Load(); v != nil && v.access == access && v.full == all {
 		return v.schema
 	}
 	seen := all.Restrict(func(db string) bool { return privilege.IsSystemDB(db) || access.Sees(db) }, func(t *schema.Table) bool {
@@ -39,37 +40,40 @@ func (s *Session) visibleSchema(all *schema.Snapshot) *schema.Snapshot {
 	return seen
 }
 
-// seesColumn reports whether the session's account has a privilege on a column, so that an error may name it.
+// seesColumn reports whether the session's account has any privilege on a column, so that an error message may name it.
 func (s *Session) seesColumn(db, table, column string) bool {
-	return s.everything || s.known == nil || privilege.IsSystemDB(db) ||
-		s.known.Column(strings.ToLower(db), strings.ToLower(table), strings.ToLower(column))&account.OnTable != 0
+	return s.unrestricted || s.cachedAccess == nil || privilege.IsSystemDB(db) ||
+		s.cachedAccess.Column(strings.ToLower(db), strings.ToLower(table), strings.ToLower(column))&account.OnTable != 0
 }
 
-// sees reports whether what a user does is shown to the session's account.
+// sees reports whether the session's account may see the activity of user.
 func (src source) sees(user string) bool {
 	s := src.e.s
-	return s.everything || s.known != nil && s.known.Has(account.Process) || user == s.user()
+	return s.unrestricted || s.cachedAccess != nil && s.cachedAccess.Has(account.Process) || user == s.user()
 }
 
-// ownRows gives a condition for the rows that other gateways have sent of a table: what other users do is for those with PROCESS.
-func (src source) ownRows(t *schema.Table) func(infoschema.Row) bool {
+// visibleRows returns a filter for the rows of t that other gateways have sent. Rows about other users require the PROCESS
+// privilege.
+func (src source) visibleRows(t *schema.Table) func(infoschema.Row) bool {
 	at := slices.IndexFunc(t.Columns, func(c *schema.Column) bool { return c.Name == "USER" || c.Name == "SAMPLE_USER" })
 	return func(row infoschema.Row) bool {
 		if at < 0 {
-			return true // PROCESS was asked for
+			return true // checkProcess has already required PROCESS
 		}
 		user, _ := row[at].(string)
 		return src.sees(user)
 	}
 }
 
-// needProcess are the tables of information_schema about the cluster and all of its users.
+// needProcess lists the information_schema tables that require the PROCESS privilege, because they describe the cluster and all its
+// users.
 var needProcess = map[string]bool{
 	"metadata_locks": true, "cluster_metadata_locks": true, "memory_usage": true, "cluster_memory_usage": true, "cluster_info": true,
-	"tikv_store_status": true, "tikv_region_status": true, "tikv_region_peers": true, "tidb_hot_regions": true, "data_lock_waits": true,
+	"tikv_store_status": true, "tikv_region_status": true, "tikv_region_peers": true,
+	"tidb_hot_regions": true, "data_lock_waits": true,
 }
 
-// checkProcess refuses such a table to an account without the privilege PROCESS.
+// checkProcess returns an error if t requires the PROCESS privilege and the account lacks it.
 func (src source) checkProcess(t *schema.Table) error {
 	if t.DB != infoschema.Name || !needProcess[strings.ToLower(t.Name)] || src.Access().Has(account.Process) {
 		return nil
@@ -79,7 +83,7 @@ func (src source) checkProcess(t *schema.Table) error {
 
 // Access implements infoschema.Source.
 func (src source) Access() *account.Access {
-	if known := src.e.s.known; known != nil { // of the statement that asks
+	if known := src.e.s.cachedAccess; known != nil { // the privileges with which the statement was authorized
 		return known
 	}
 	return src.e.s.access()
@@ -88,16 +92,16 @@ func (src source) Access() *account.Access {
 // AllAccounts implements infoschema.Source.
 func (src source) AllAccounts() *account.Set { return src.e.s.srv.catalog.Accounts() }
 
-// viewQueries are the queries of views that were checked last, by their text.
+// viewQueries caches the parsed queries of views for privilege checks, by their text.
 type viewQueries struct {
-	parser *sqlParser // of its own: the session's still has the statements that run
+	parser *sqlParser // separate from the session's parser, which holds the running statement
 	nodes  map[string]ast.StmtNode
 }
 
-// viewQueriesMax bounds how many are kept.
+// viewQueriesMax is the number of cached queries at which the cache is cleared.
 const viewQueriesMax = 64
 
-// parse gives the syntax tree of a view's query, nil if it does not parse, which the planner says.
+// parse returns the syntax tree of a view's query. It returns nil if the text does not parse; the planner reports that error.
 func (q *viewQueries) parse(s *Session, text string) ast.StmtNode {
 	if node, ok := q.nodes[text]; ok {
 		return node

@@ -11,7 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// userLock calls a function of user-level locks.
+// userLock calls a user-level lock function, such as GET_LOCK.
 func (f functions) userLock(name string, args []datum.Datum) (datum.Datum, error) {
 	s, ctx := f.e.s, f.e.ctx
 	if name == "release_all_locks" {
@@ -32,10 +32,10 @@ func (f functions) userLock(name string, args []datum.Datum) (datum.Datum, error
 	}
 }
 
-// secondsMax keeps the nanoseconds of a duration from overflowing.
+// secondsMax caps a number of seconds so that it fits in a time.Duration.
 const secondsMax = 1e9
 
-// secondsOf reads a number of seconds. NULL, and text that does not begin with a number, is 0.
+// secondsOf converts d to a number of seconds. It returns 0 for NULL and for text that does not begin with a number.
 func secondsOf(d datum.Datum) float64 {
 	var f float64
 	switch d.Kind() {

@@ -18,14 +18,15 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// Variables can forbid statements that a user may otherwise execute: all writes, changes of a whole table by mistake, and queries that read
-// more than expected.
+// This file implements the system variables that forbid otherwise authorized statements: read-only modes, sql_require_primary_key,
+// sql_safe_updates and max_join_size.
 
 const (
-	codePrimaryKeyRequired = 3750 // MySQL's
+	codePrimaryKeyRequired = 3750 // MySQL's code
 )
 
-// checkWrite refuses statements that write where nothing may be written.
+// checkWrite rejects a writing statement if the server or the transaction is read-only, or if the statement violates
+// sql_require_primary_key.
 func (s *Session) checkWrite(st *statement) error {
 	accounts := changesAccounts(st.node)
 	switch st.effect {
@@ -48,20 +49,22 @@ func (s *Session) checkWrite(st *statement) error {
 	case readOnly && !s.writesTemporary(st.node):
 		return errCode(mysql.ErrCantExecuteInReadOnlyTransaction)
 	case s.vars.At(sysvar.SQLRequirePrimaryKey).On && s.losesPrimaryKey(st.node):
-		return sqlError(codePrimaryKeyRequired, "Unable to create or change a table without a primary key, when the system variable 'sql_require_primary_key' is set. "+
+		return sqlError(codePrimaryKeyRequired, "Unable to create or change a table without a primary key, "+
+			"when the system variable 'sql_require_primary_key' is set. "+
 			"Add a primary key to the table or unset this variable to avoid this message")
 	}
 	return nil
 }
 
-// readOnly reports whether no client may write. read_only is for those without the privilege SUPER or CONNECTION_ADMIN.
+// readOnly reports whether super_read_only forbids writes for all clients. By contrast, read_only exempts accounts with SUPER or
+// CONNECTION_ADMIN.
 func (s *Server) readOnly() bool { return s.globals.On("super_read_only") }
 
-// losesPrimaryKey reports whether DDL leaves a table without a primary key.
+// losesPrimaryKey reports whether DDL creates a table without a primary key, or drops a primary key without adding another.
 func (s *Session) losesPrimaryKey(node ast.StmtNode) bool {
 	switch stmt := node.(type) {
 	case *ast.CreateTableStmt:
-		if stmt.ReferTable != nil { // LIKE
+		if stmt.ReferTable != nil { // CREATE TABLE ... LIKE
 			db := stmt.ReferTable.Schema.O
 			if db == "" {
 				db = s.db
@@ -99,7 +102,7 @@ func addsPrimaryKey(list []*ast.Constraint) bool {
 	return false
 }
 
-// checkPlan refuses plans that sql_safe_updates and max_join_size do not allow.
+// checkPlan rejects a plan that violates sql_safe_updates or max_join_size.
 func (e *execution) checkPlan(node ast.Node, p *planner.Plan) error {
 	vars := e.s.vars
 	if !vars.At(sysvar.SQLBigSelects).On && examinedRows(p.Root) > float64(vars.Int("max_join_size")) {
@@ -117,7 +120,7 @@ func (e *execution) checkPlan(node ast.Node, p *planner.Plan) error {
 	return nil
 }
 
-// examinedRows is the most rows, or combinations of rows, that a step of a plan is expected to see.
+// examinedRows returns the largest estimated row count of any node in a plan.
 func examinedRows(n physical.Node) float64 {
 	rows := n.Basics().Rows
 	for _, in := range n.Inputs() {
@@ -137,7 +140,7 @@ func hasLimit(node ast.Node) bool {
 	}
 }
 
-// usesKey reports whether each scan of the table has a condition on one of its keys.
+// usesKey reports whether every scan of t in a plan has a condition on one of t's keys.
 func usesKey(n physical.Node, t *schema.Table) bool {
 	switch n := n.(type) {
 	case *physical.Scan:
@@ -159,14 +162,16 @@ func usesKey(n physical.Node, t *schema.Table) bool {
 	return true
 }
 
-// hasKeyCondition reports whether conditions restrict the first column of a key. Alternatives may restrict those of different keys.
+// hasKeyCondition reports whether the scan's conditions restrict the first column of a key. The branches of an OR may restrict
+// different keys.
 func hasKeyCondition(s *logical.Scan) bool {
 	if restrictsKey(s, s.Conds) {
 		return true
 	}
 	return slices.ContainsFunc(s.Conds, func(c *scalar.Expr) bool {
 		alternatives := scalar.SplitOr(nil, c)
-		return len(alternatives) > 1 && !slices.ContainsFunc(alternatives, func(a *scalar.Expr) bool { return !restrictsKey(s, scalar.SplitAnd(nil, a)) })
+		return len(alternatives) > 1 &&
+			!slices.ContainsFunc(alternatives, func(a *scalar.Expr) bool { return !restrictsKey(s, scalar.SplitAnd(nil, a)) })
 	})
 }
 

@@ -16,43 +16,46 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
-// Variables and statements that are about the binary log itself.
+// This file implements the variables and statements that manage the binary log.
 
-// loggedAs is how changes are logged. Where there is a log, the variables can have no other values.
-var loggedAs = map[string]string{
-	"binlog_checksum": "CRC32", "binlog_format": "ROW", "binlog_row_image": "FULL", "binlog_row_metadata": "FULL", "binlog_row_value_options": "",
+// fixedBinlogVars describes the format of the binary log. If the log is enabled, these variables can have no other values.
+var fixedBinlogVars = map[string]string{
+	"binlog_checksum": "CRC32", "binlog_format": "ROW", "binlog_row_image": "FULL", "binlog_row_metadata": "FULL",
+	"binlog_row_value_options":     "",
 	"binlog_rows_query_log_events": "OFF", "binlog_transaction_compression": "OFF", "gtid_next": "AUTOMATIC", "sql_log_bin": "ON",
 }
 
-// checkLogSetting refuses what would log changes otherwise.
+// checkLogSetting rejects a variable assignment that would change how the binary log is written.
 func (r *replication) checkLogSetting(name, val string) error {
-	only, known := loggedAs[name]
+	only, known := fixedBinlogVars[name]
 	if r.changes != nil && (name == "gtid_purged" || known && !strings.EqualFold(val, only)) {
 		return errNotSupported("%s = %s with a binary log", name, val)
 	}
 	return nil
 }
 
-// logVars are the variables whose values follow from the log.
+// logVars returns the variables whose values are determined by the binary log.
 func logVars(log changes.Log) map[string]string {
 	uuid := log.UUID()
 	return map[string]string{
-		"log_bin": "ON", "log_bin_basename": binlog.BaseName, "binlog_row_metadata": "FULL", "gtid_mode": "ON", "enforce_gtid_consistency": "ON",
+		"log_bin": "ON", "log_bin_basename": binlog.BaseName, "binlog_row_metadata": "FULL",
+		"gtid_mode": "ON", "enforce_gtid_consistency": "ON",
 		"server_uuid": binlog.UUIDText(uuid), "server_id": serverIDOf(uuid),
 	}
 }
 
-// serverIDOf makes a number of the log's UUID that other servers hardly have: replicas refuse a source that has theirs.
+// serverIDOf derives a server_id from the log's UUID. It must be unlikely to collide, because replicas reject a source that has
+// their own server_id.
 func serverIDOf(uuid [16]byte) string {
 	return strconv.FormatUint(uint64(binary.LittleEndian.Uint32(uuid[:])&math.MaxInt32|1), 10)
 }
 
-// isLogVar reports whether a variable tells which transactions the log has.
+// isLogVar reports whether name is a GTID set variable whose value is read from the binary log.
 func (r *replication) isLogVar(name string) bool {
 	return r.changes != nil && (name == "gtid_executed" || name == "gtid_purged")
 }
 
-// logVar reads such a variable. gtid_executed fits what the session reads.
+// logVar returns the value of gtid_purged or gtid_executed. gtid_executed is consistent with the session's snapshot.
 func (src source) logVar(ctx context.Context, name string) (string, error) {
 	log := src.Changes()
 	if name == "gtid_purged" {
@@ -63,7 +66,7 @@ func (src source) logVar(ctx context.Context, name string) (string, error) {
 	return binlog.GTIDs(log.UUID(), 1, at.Last), err
 }
 
-// purgeLogs is PURGE BINARY LOGS.
+// purgeLogs runs PURGE BINARY LOGS.
 func (e command) purgeLogs(stmt *dialect.PurgeLogsStmt) error {
 	log := e.s.srv.replication.changes
 	if log == nil {
@@ -84,7 +87,7 @@ func (e command) purgeLogs(stmt *dialect.PurgeLogsStmt) error {
 	if err != nil || len(files) == 0 {
 		return err
 	}
-	// A file is older than a time if the next one has begun by then.
+	// A file is entirely older than the given time if the next file began at or before that time.
 	keep := files[0].Number
 	for _, f := range files[1:] {
 		if f.CommitTS != 0 && f.CommitTS <= before {
@@ -106,7 +109,7 @@ func (e command) purgeTo(log changes.Log, name string) error {
 	return log.Purge(e.ctx, number)
 }
 
-// rotateLog is FLUSH LOGS and FLUSH BINARY LOGS. Without a binary log there is nothing to do: the other ones are written as they come.
+// rotateLog runs FLUSH LOGS and FLUSH BINARY LOGS. It does nothing without a binary log, because the other logs are not buffered.
 func (e command) rotateLog(stmt *ast.FlushStmt) error {
 	log := e.s.srv.replication.changes
 	if log == nil || stmt.LogType != ast.LogTypeDefault && stmt.LogType != ast.LogTypeBinary {

@@ -14,13 +14,13 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
-// upkeep runs ANALYZE, CHECK, CHECKSUM, OPTIMIZE and REPAIR TABLE.
-type upkeep struct{ *execution }
+// tableMaintenance runs ANALYZE, CHECK, CHECKSUM, OPTIMIZE and REPAIR TABLE.
+type tableMaintenance struct{ *execution }
 
-var _ maintenance.Session = upkeep{}
+var _ maintenance.Session = tableMaintenance{}
 
-// run commits what went before, as MySQL does, but for CHECKSUM.
-func (e upkeep) run() (*result, error) {
+// run executes the statement. As in MySQL, all of them except CHECKSUM TABLE commit the open transaction first.
+func (e tableMaintenance) run() (*result, error) {
 	if stmt, ok := e.node.(*ast.AnalyzeTableStmt); ok {
 		if err := e.checkAnalyze(stmt); err != nil {
 			return nil, err
@@ -39,13 +39,13 @@ func (e upkeep) run() (*result, error) {
 }
 
 // Table implements maintenance.Session.
-func (e upkeep) Table(db, name string) (*schema.Table, error) {
+func (e tableMaintenance) Table(db, name string) (*schema.Table, error) {
 	return tables{e.execution}.Table(db, name)
 }
 
 // Row implements maintenance.Session.
-func (e upkeep) Row(ctx context.Context, query string) (_ []string, err error) {
-	nodes, err := e.s.syntax(query)
+func (e tableMaintenance) Row(ctx context.Context, query string) (_ []string, err error) {
+	nodes, err := e.s.parseNodes(query)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ func (e upkeep) Row(ctx context.Context, query string) (_ []string, err error) {
 	for {
 		b, err := op.Next(ctx)
 		if err != nil {
-			return nil, fmt.Errorf("a query of one row: %w", err)
+			return nil, fmt.Errorf("read single-row query: %w", err)
 		}
 		if b.Len() == 0 {
 			continue
@@ -76,7 +76,7 @@ func (e upkeep) Row(ctx context.Context, query string) (_ []string, err error) {
 }
 
 // CheckInverted implements maintenance.Session.
-func (e upkeep) CheckInverted(ctx context.Context, t *schema.Table) ([]string, error) {
+func (e tableMaintenance) CheckInverted(ctx context.Context, t *schema.Table) ([]string, error) {
 	txn, err := e.transaction(ctx)
 	if err != nil {
 		return nil, err
@@ -91,10 +91,10 @@ func (e upkeep) CheckInverted(ctx context.Context, t *schema.Table) ([]string, e
 }
 
 // Analyze implements maintenance.Session.
-func (e upkeep) Analyze(_ context.Context, t *schema.Table) error { return e.analyzeTable(t) }
+func (e tableMaintenance) Analyze(_ context.Context, t *schema.Table) error { return e.analyzeTable(t) }
 
 // Warn implements maintenance.Session.
-func (e upkeep) Warn(err error) {
+func (e tableMaintenance) Warn(err error) {
 	known := toSQLError(e.ctx, err)
 	e.s.warn("Error", known.Code, known.Message)
 }

@@ -6,7 +6,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
-// LogSettings say how much is kept of the binary log: binlog_expire_logs_seconds, max_binlog_size, and MariaDB's max_binlog_total_size.
+// LogSettings returns the retention settings of the binary log: binlog_expire_logs_seconds, max_binlog_size, and MariaDB's
+// max_binlog_total_size.
 func (s *Server) LogSettings() changes.Settings {
 	return changes.Settings{
 		FileBytes: uint64(s.globals.Int("max_binlog_size")),

@@ -1,0 +1,80 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"io"
+	"reflect"
+
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+)
+
+// internalStatement is a statement that the server issues itself. Its result goes to the caller instead of a client.
+type internalStatement struct {
+	s *Session
+	*statement
+}
+
+// prepareInternal parses text, which may contain ? markers, as an internal statement. It returns nil if text contains only
+// comments.
+func (s *Session) prepareInternal(text string) (*internalStatement, error) {
+	st, err := s.parse(text)
+	if err != nil || st == nil {
+		return nil, err
+	}
+	numberMarkers(st.node)
+	st.effect = effects[reflect.TypeOf(st.node)]
+	return &internalStatement{s, st}, nil
+}
+
+// run executes the statement and retries it after conflicts. It returns the rows of a query, or the number of rows that DML
+// affected. It does not check privileges; see Session.runInternal.
+func (o *internalStatement) run(ctx context.Context, params ...wire.Param) (rows [][]datum.Datum, affected uint64, err error) {
+	st := *o.statement
+	st.params = params
+	for attempt := 1; ; attempt++ {
+		e := o.s.newExecution(ctx, &st, new(measurement), nil, attempt)
+		if rows, affected, err = e.runInternalAttempt(); !e.retry(err) {
+			return rows, affected, err
+		}
+	}
+}
+
+// runInternalAttempt makes one attempt to run an internal statement, and commits it in autocommit mode.
+func (e *execution) runInternalAttempt() (rows [][]datum.Datum, affected uint64, err error) {
+	e.rowSink = func(res *result) (err error) {
+		rows, err = e.collectRows(res)
+		return err
+	}
+	res, err := e.runOrUndo()
+	if err != nil {
+		return nil, 0, err
+	}
+	e.txn.EndStatement()
+	if !e.s.txn.MultiStatement() {
+		err = e.s.txn.Commit(e.ctx)
+	}
+	return rows, res.ok.Affected, err
+}
+
+// collectRows reads all rows of a result into memory and closes it.
+func (e *execution) collectRows(res *result) (rows [][]datum.Datum, err error) {
+	defer func() { err = errors.Join(err, res.rows.Close()) }()
+	for {
+		b, err := res.rows.Next(e.ctx)
+		if errors.Is(err, io.EOF) {
+			return rows, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		for i := range b.Len() {
+			row := make([]datum.Datum, len(b.Cols))
+			for k, c := range b.Cols {
+				row[k] = datum.FromColumn(c, b.Row(i), res.columns[k].Type).Clone()
+			}
+			rows = append(rows, row)
+		}
+	}
+}

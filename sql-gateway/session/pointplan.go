@@ -1,0 +1,51 @@
+package session
+
+import (
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+)
+
+// pointPlan is the cached plan of a prepared point get: a query that reads columns of one record by its key. Most statements of
+// many applications have this form, and planning and building operators would dominate their cost. The zero value holds no plan.
+type pointPlan struct {
+	point   *planner.PointPlan // nil if the statement must be planned
+	db      string             // the current database at planning time, which resolves unqualified names
+	columns []wire.Column
+	schema  *schema.Snapshot // the last schema known to contain the plan's table
+	rows    storedRows
+	keys    [1][]byte // the record key of the current execution
+}
+
+// store caches p if it is a point get, and reports whether it is. Any previous plan is discarded.
+func (k *pointPlan) store(e *execution, p *plan) bool {
+	*k = pointPlan{point: p.Point(), db: e.s.db}
+	if k.point != nil {
+		k.columns, k.rows = p.columns, storedRows{table: k.point.Table, columns: k.point.Columns()}
+	}
+	return k.point != nil
+}
+
+// bind returns the cached plan for the parameters of e, or nil if the statement must be planned.
+func (k *pointPlan) bind(e *execution) *plan {
+	if k.point == nil || k.db != e.s.db || e.s.txn.Snapshot() != nil {
+		return nil
+	}
+	key, ok := k.point.Key(len(e.params), func(i int) (datum.Datum, *tipb.FieldType) { return e.params[i].Value, e.params[i].Type })
+	if !ok {
+		return nil
+	}
+	t := k.point.Table
+	if !(tables{e}).useUnchanged(t, k.schema) {
+		k.schema = e.s.srv.catalog.Current()
+		if now, err := (tables{e}).Table(t.DB, t.Name); err != nil || now != t {
+			k.point = nil
+			return nil // the planner reports the error, if any
+		}
+	}
+	k.keys[0] = key
+	return &plan{columns: k.columns, stored: &k.rows, keys: k.keys[:]}
+}

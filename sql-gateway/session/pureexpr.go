@@ -1,0 +1,102 @@
+package session
+
+import (
+	"time"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/planner"
+)
+
+// pureExpr is a compiled expression of a stored program that depends only on the program's variables. It is compiled on first use
+// and cached, because expressions such as loop conditions are evaluated many times.
+type pureExpr struct {
+	settings exprSettings
+	types    []*tipb.FieldType
+	ctx      expr.Context
+	warnings expr.Warnings
+	compiled expr.Expr
+	builders []*column.Builder
+}
+
+// exprSettings are the session settings that affect the result of a pureExpr.
+type exprSettings struct {
+	parseSettings
+	zone        *time.Location
+	div, packet int64
+}
+
+// evalPure evaluates a pure expression. It recompiles the expression if the settings or the argument types have changed.
+func (h *programHost) evalPure(q *program.SQL, args []program.Value) (program.Value, error) {
+	s := h.s
+	settings := exprSettings{
+		s.parseSettings(), s.location, s.vars.At(sysvar.DivPrecisionIncrement).Int, s.vars.At(sysvar.MaxAllowedPacket).Int,
+	}
+	for i := range args {
+		if args[i].Type == nil || args[i].Type.Tp == column.TypeNull {
+			args[i].Type = nullArgType
+		}
+	}
+	k, ok := q.Kept.(*pureExpr)
+	if !ok || !k.validFor(settings, args) {
+		var err error
+		if k, err = h.compile(q, settings, args); err != nil {
+			return program.Value{}, err
+		}
+		q.Kept = k
+	}
+	b := column.Batch{Rows: 1, Cols: make([]arrow.Array, len(args))}
+	for i, v := range args {
+		k.builders[i].Reset()
+		if err := v.AppendTo(k.builders[i]); err != nil {
+			return program.Value{}, err
+		}
+		b.Cols[i] = k.builders[i].Array()
+	}
+	arr, err := k.compiled.Eval(b)
+	if err != nil {
+		return program.Value{}, err
+	}
+	for _, w := range k.warnings.List {
+		s.warn("Warning", uint16(w.Code), w.Msg)
+	}
+	k.warnings = expr.Warnings{Limit: maxWarnings}
+	return program.Value{Datum: datum.FromColumn(arr, 0, k.compiled.Type()).Clone(), Type: k.compiled.Type()}, nil
+}
+
+// nullArgType is the type assigned to an untyped NULL argument.
+var nullArgType = &tipb.FieldType{Tp: column.TypeLongLong, Flag: column.FlagBinary, Charset: "binary", Collate: -63}
+
+// validFor reports whether k was compiled for these settings and argument types.
+func (k *pureExpr) validFor(settings exprSettings, args []program.Value) bool {
+	if k.settings != settings {
+		return false
+	}
+	for i, v := range args {
+		if v.Type != k.types[i] {
+			return false
+		}
+	}
+	return true
+}
+
+func (h *programHost) compile(q *program.SQL, settings exprSettings, args []program.Value) (*pureExpr, error) {
+	k := &pureExpr{settings: settings, ctx: h.evalExec.expr, warnings: expr.Warnings{Limit: maxWarnings}}
+	k.ctx.Warnings, k.ctx.Err = &k.warnings, nil
+	fields := make([]planner.Field, len(args))
+	for i, v := range args {
+		fields[i] = planner.Field{Name: program.ArgumentName(i), Type: v.Type}
+		k.types, k.builders = append(k.types, v.Type), append(k.builders, column.NewBuilder(v.Type, 1))
+	}
+	e, err := planner.BuildScalar(h.evalExec.planContext(), q.Expr, fields, nil)
+	if err == nil {
+		k.compiled, err = expr.Compile(e, k.types, &k.ctx)
+	}
+	return k, err
+}
