@@ -37,6 +37,9 @@ func LoadZone(name string) (*time.Location, error) {
 	if !ok {
 		return nil, fmt.Errorf("unknown time zone %q", name)
 	}
+	if loc, ok := zones.Load(known); ok {
+		return loc.(*time.Location), nil
+	}
 	loc, err := time.LoadLocation(known)
 	if err != nil {
 		return nil, fmt.Errorf("unknown time zone %q: %w", name, err)

@@ -27,10 +27,12 @@ func (e *PathError) Error() string { return fmt.Sprintf("XPATH syntax error: '%s
 func Compile(src string) (_ *Path, err error) {
 	p := &parser{src: src}
 	defer func() {
-		if bad, ok := recover().(*PathError); ok { // raised by parser.fail
-			err = bad
-		} else if bad != nil {
-			panic(bad)
+		switch raised := recover().(type) {
+		case nil:
+		case *PathError: // raised by parser.fail
+			err = raised
+		default:
+			panic(raised)
 		}
 	}()
 	e := p.binary(0)
