@@ -63,7 +63,7 @@ func (c *Core) GiveUpStores(ctx context.Context, ids []uint64) ([]pdhttp.RegionI
 // request that would leave no store.
 func (c *Core) checkFailedStores(ids []uint64) (metas []*metapb.Store, err error) {
 	v, left := c.view(), c.serving()
-	for _, id := range ids {
+	for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
 		s, err := c.member(id)
 		if err != nil {
 			return nil, err
