@@ -100,7 +100,7 @@ func (m *migrateFlags) compare(cmd *cobra.Command, o mysqlimport.Options) error 
 	for _, c := range list {
 		if c.Source != c.Here {
 			different++
-			fmt.Fprintf(out, "%s differs: %d rows with checksum %016x at the source, %d with %016x here\n",
+			fmt.Fprintf(out, "%s differs: %d rows with sum %016x at the source, %d with %016x here\n",
 				c.Table, c.Source.Rows, c.Source.Hash, c.Here.Rows, c.Here.Hash)
 		}
 	}

@@ -61,8 +61,8 @@ func printStoreRecovery(out io.Writer, r ctl.Recovery) {
 	default:
 		at := ctl.FormatTS(r.Complete)
 		fmt.Fprintf(out, "%d regions have lost the majority of their replicas. "+
-			"The recovered regions are complete up to %s UTC.\n"+
-			"Within a day, back up all tables as of that time with: scree backup DIRECTORY --at '%s'\n", r.Regions, at, at)
+			"Nothing from before %s UTC is missing in those that are kept.\n"+
+			"For a day, this has all tables as they were then: scree backup DIRECTORY --at '%s'\n", r.Regions, at, at)
 	}
 }
 

@@ -71,7 +71,7 @@ func waitRemoved(ctx context.Context, a *ctl.Admin, id uint64, progress io.Write
 	case errors.Is(err, context.Canceled):
 		return nil, fmt.Errorf("removal of store %d continues; to stop it, run: scree ctl remove-store %d --cancel", id, id)
 	case err == nil:
-		fmt.Fprintf(progress, "store %d is removed: stop its process if it is running, and delete its directory\n", id)
+		fmt.Fprintf(progress, "store %d is out: stop its process, if it runs, and delete its directory\n", id)
 	}
 	return t, err
 }
