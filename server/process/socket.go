@@ -22,6 +22,9 @@ func openSocket(path string) (net.Listener, error) {
 		inUse := fmt.Errorf("socket %s is in use by another server; choose another path with --socket", path)
 		return nil, errors.Join(inUse, other.Close())
 	case errors.Is(err, syscall.ECONNREFUSED):
+		if info, err := os.Lstat(path); err == nil && info.Mode().Type() != os.ModeSocket {
+			return nil, fmt.Errorf("%s exists and is not a socket; choose another path with --socket", path)
+		}
 		if err := os.Remove(path); err != nil {
 			return nil, err
 		}

@@ -2,6 +2,7 @@ package process
 
 import (
 	"net"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -21,4 +22,12 @@ func TestOpenSocketReplacesOnlyStaleSocket(t *testing.T) {
 	require.ErrorContains(t, err, path+" is in use")
 	require.NoError(t, own.Close())
 	require.NoFileExists(t, path)
+}
+
+func TestOpenSocketKeepsRegularFile(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "s")
+	require.NoError(t, os.WriteFile(path, []byte("data"), 0o600))
+	_, err := openSocket(path)
+	require.Error(t, err)
+	require.FileExists(t, path)
 }
