@@ -15,6 +15,8 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/channel"
@@ -150,7 +152,7 @@ func (s *Server) updateMembership(ctx context.Context) error {
 	}
 	peer := s.url(s.o.AdvertisePeerAddr)
 	if want := []string{peer.String()}; !slices.Equal(self.PeerURLs, want) {
-		if _, err := s.client.MemberUpdate(ctx, uint64(id), want); err != nil {
+		if err := s.updatePeerURLs(ctx, uint64(id), want); err != nil {
 			return fmt.Errorf("update the peer address to %s: %w", want[0], err)
 		}
 	}
@@ -167,4 +169,23 @@ func (s *Server) updateMembership(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// memberUpdateTimeout bounds one attempt of updatePeerURLs.
+const memberUpdateTimeout = 2 * time.Second
+
+// updatePeerURLs retries the update until ctx ends. Raft silently drops a configuration change while an earlier one may be
+// unapplied, which happens just after a start.
+func (s *Server) updatePeerURLs(ctx context.Context, id uint64, urls []string) error {
+	for {
+		attempt, cancel := context.WithTimeout(ctx, memberUpdateTimeout)
+		_, err := s.client.MemberUpdate(attempt, id, urls)
+		deadline, _ := attempt.Deadline() // the server can notice it first, and reports that with several codes
+		timedOut := time.Until(deadline) < memberRetry || errors.Is(err, rpctypes.ErrTimeout) ||
+			status.Code(err) == codes.DeadlineExceeded
+		cancel()
+		if err == nil || !timedOut || ctx.Err() != nil {
+			return err
+		}
+	}
 }
