@@ -31,5 +31,6 @@ func parseAlterDefaultRole(s *source, parse Parser) (ast.StmtNode, error) {
 	if i < 3 || i+2 >= len(s.tokens) || s.tokens[i+1].Word != "role" {
 		return nil, nil
 	}
-	return parse.one("SET DEFAULT ROLE " + s.text[s.tokens[i+2].From:] + " TO " + s.text[s.tokens[2].From:s.tokens[i].From])
+	roles, user := s.text[s.tokens[i+2].From:s.tokens[len(s.tokens)-1].To()], s.text[s.tokens[2].From:s.tokens[i].From]
+	return parse.one("SET DEFAULT ROLE " + roles + " TO " + user)
 }

@@ -23,6 +23,9 @@ func (r *rewriter) fullJoin(i int) {
 	case "on":
 		r.replace(r.tokens[k].To(), r.tokens[k].To(), " "+fullJoinMarker+"() OR")
 	case "using":
+		if k+1 == len(r.tokens) {
+			return
+		}
 		r.replace(r.tokens[k+1].To(), r.tokens[k+1].To(), fullJoinMarker+", ")
 	default:
 		return

@@ -26,6 +26,7 @@ func TestStatement(t *testing.T) {
 		"start transaction with consistent snapshot, /* , */ read only;": "START TRANSACTION READ ONLY",
 		"START TRANSACTION READ WRITE, WITH CONSISTENT SNAPSHOT":         "START TRANSACTION",
 		"set local /* x */ transaction read only":                        "SET @@SESSION.`tx_read_only`=_UTF8MB4'1'",
+		"alter user u default role none; -- c":                           "SET DEFAULT ROLE NONE TO `u`@`%`",
 		"rollback work to savepoint s":                                   "ROLLBACK TO s",
 		"DESCRIBE t 'a%'":                                                "SHOW COLUMNS IN `t` LIKE _UTF8MB4'a%'",
 		"/* app */ desc `d`.`t t` \"it's\" ; ":                           "SHOW COLUMNS IN `d`.`t t` LIKE _UTF8MB4'it''s'",
