@@ -112,3 +112,12 @@ v7	id
 OK, 0 rows affected
 1	10	100
 OK, 0 rows affected
+
+ours
+CREATE EVENT unmoved ON SCHEDULE EVERY 1 DAY DISABLE DO SELECT 1;
+ALTER EVENT unmoved RENAME TO mysql.moved;
+DROP EVENT unmoved;
+----
+OK, 0 rows affected
+ERROR 1235
+OK, 0 rows affected

@@ -3,6 +3,7 @@ package ddl
 import (
 	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/exec/program"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // createEvent executes CREATE EVENT.
@@ -130,6 +132,9 @@ func (s *Statement) alterEvent(ctx context.Context, h *program.Header) error {
 	old := s.Catalog.Current().Routine(schema.EventKind, db, h.Name.Name)
 	if old == nil {
 		return schema.NewError(mysql.ErrEventDoesNotExist, h.Name.Name)
+	}
+	if to := h.RenameTo.DB; to != "" && !strings.EqualFold(to, db) {
+		return sqlerr.NotSupported("ALTER EVENT ... RENAME TO another database")
 	}
 	schedule := *old.Schedule
 	if h.Status != "" {

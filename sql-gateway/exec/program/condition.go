@@ -20,7 +20,7 @@ func (p *parser) conditionValue() Condition {
 			return c
 		}
 		if len(c.State) != 5 || c.State[:2] == "00" ||
-			strings.ContainsFunc(c.State, func(r rune) bool { return !isDigit(byte(r)) && (r < 'A' || r > 'Z') }) {
+			strings.ContainsFunc(c.State, func(r rune) bool { return (r < '0' || r > '9') && (r < 'A' || r > 'Z') }) {
 			p.fail(sqlerr.New(mysql.ErrSpBadSQLstate, c.State))
 		}
 		return c
