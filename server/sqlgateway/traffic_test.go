@@ -39,6 +39,6 @@ func TestTrafficIsCountedByTable(t *testing.T) {
 		{Region: 7, Table: 1}: {Written: 200},
 		{Region: 7, Table: 2}: {Read: int64(len(key(2)) + 10), Written: 100},
 	}
-	require.Equal(t, want, traffic.Take())
-	require.Empty(t, traffic.Take())
+	require.Equal(t, want, traffic.Drain())
+	require.Empty(t, traffic.Drain())
 }

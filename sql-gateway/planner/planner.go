@@ -5,7 +5,7 @@
 //	physical   operators, and where they run
 //	exec       the plan runs, and says what it did
 //
-// All of them speak of expressions (scalar), of logical nodes (logical), of estimates (stats) and of ways to read a table (access).
+// All of them speak of expressions (scalar), of logical nodes (logical), of estimates (cost) and of ways to read a table (access).
 //
 // Optimize plans a statement, Query.Open runs the plan. BuildScalar translates single expressions. Errors that a client should see are
 // *Error with MySQL's code.

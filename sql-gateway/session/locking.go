@@ -25,7 +25,7 @@ func (r reader) Lock(l *planner.RowLock, rows executor.Operator) (executor.Opera
 		}
 		r.e.s.process.setWaitingForLocks(true)
 		defer r.e.s.process.setWaitingForLocks(false)
-		return locks.Take(ctx, r.e.txn.Txn, keys)
+		return locks.Acquire(ctx, r.e.txn.Txn, keys)
 	})
 }
 

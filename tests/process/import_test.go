@@ -91,5 +91,5 @@ func TestImportDump(t *testing.T) {
 	require.Equal(t, "v\nü;\n", queryShell(t, p, "SELECT v FROM old.t"))
 	_, stderr, code = scree(t, "import", "--port", port, "--append", path)
 	require.NotZero(t, code)
-	require.Contains(t, stderr, "--append is for files with a table")
+	require.Contains(t, stderr, "--append applies to data files")
 }

@@ -37,7 +37,7 @@ func TestGatewayStartsDuringRestore(t *testing.T) {
 	}
 	_, stderr, code := scree(t, "restore", backup, "--pd", pd.pd)
 	require.Equal(t, 1, code)
-	require.Contains(t, stderr, "another scree restore is at work")
+	require.Contains(t, stderr, "another scree restore is running")
 	restoring.kill(t)
 	require.NoError(t, slow.pipe.Close())
 	refused()

@@ -11,9 +11,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestStoresJoinAndLeave has two stores join three, one removed, one replaced by an empty disk, and one removed after its death, while
-// clients write. No statement fails, each time the stores are even afterwards, and the longest pause of a client is printed.
+// TestStoresJoinAndLeave adds two stores to three, removes one, replaces the disk of one, and removes a dead one, while clients
+// write. No statement may fail, and the stores must be balanced after each step. The test logs the longest pause of a client.
 func TestStoresJoinAndLeave(t *testing.T) {
+	parallel(t, heavy, 90)
 	dir, offset := t.TempDir(), freeOffset(t)
 	port, err := strconv.Atoi(offset)
 	require.NoError(t, err)
@@ -35,7 +36,8 @@ func TestStoresJoinAndLeave(t *testing.T) {
 		change()
 		require.Eventually(t, func() bool { return evenStores(t, c.pd, stores) }, 3*time.Minute, 500*time.Millisecond, what)
 		load.awaitAll(t)
-		t.Logf("%-30s even after %-6v no writes for %v", what, time.Since(begin).Round(100*time.Millisecond), load.worstPause().Round(10*time.Millisecond))
+		t.Logf("%-30s even after %-6v no writes for %v", what,
+			time.Since(begin).Round(100*time.Millisecond), load.worstPause().Round(10*time.Millisecond))
 	}
 	var joined []*process
 	during("two stores join", 5, func() { joined = append(joined, start(3), start(4)) })
@@ -69,8 +71,8 @@ func storeAt(t *testing.T, pd *process, port int) string {
 	return ""
 }
 
-// evenStores reports whether there are so many stores, all up, whose regions differ by a fifth of the mean, or two, at most, each region
-// having three replicas.
+// evenStores reports whether the cluster has the given number of stores, all up, whose region counts differ by at most two or a
+// fifth of the mean, and whether each region has three replicas.
 func evenStores(t *testing.T, pd *process, stores int) bool {
 	t.Helper()
 	rows := ctl(t, pd, "stores")

@@ -40,8 +40,8 @@ func ExclusiveLock(vars sysvar.Values) Lock {
 	return Lock{Wait: vars.At(sysvar.InnodbLockWaitTimeout).Seconds()}
 }
 
-// Take locks keys.
-func (l Lock) Take(ctx context.Context, txn *kvclient.Txn, keys [][]byte) error {
+// Acquire locks keys.
+func (l Lock) Acquire(ctx context.Context, txn *kvclient.Txn, keys [][]byte) error {
 	if l.Shared {
 		return txn.LockShared(ctx, keys, l.Wait)
 	}

@@ -91,7 +91,7 @@ func (s *Statement) attempt(ctx context.Context, try func() ([][]byte, error)) e
 	}
 	if len(keys) > 0 {
 		s.SetWaiting(true)
-		err = s.Lock.Take(ctx, s.Txn, keys)
+		err = s.Lock.Acquire(ctx, s.Txn, keys)
 		s.SetWaiting(false)
 	}
 	if err != nil {

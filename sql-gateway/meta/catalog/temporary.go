@@ -39,7 +39,7 @@ type temporaryRegistry struct {
 }
 
 // NewTemporary returns a catalog for a session's temporary tables. The rows of a dropped table are deleted immediately, unless
-// usedPhysicalIDs reports that a transaction may still write to it. Collect deletes them in that case.
+// inUse reports that a transaction may still write to it. Collect deletes them in that case.
 func (c *Catalog) NewTemporary(inUse func() bool) *Catalog {
 	opts := c.opts
 	opts.ID, opts.Virtual = "", nil

@@ -18,8 +18,8 @@ type Flow struct{ Read, Written int64 }
 // Traffic counts the bytes that the gateway reads from and writes to the stores, per region and table. The zero value is ready to
 // use.
 //
-// The gateway owns it. Requests add to it concurrently, and the console's heat map drains it with Take. mu guards the map; the
-// counters are atomic and are updated without the lock, so an update that races with Take may be lost.
+// The gateway owns it. Requests add to it concurrently, and the console's heat map drains it with Drain. mu guards the map; the
+// counters are atomic and are updated without the lock, so an update that races with Drain may be lost.
 type Traffic struct {
 	mu       sync.RWMutex
 	counters map[Place]*flowCounters
@@ -53,8 +53,8 @@ func (t *Traffic) Read(p Place, bytes int) { t.countersFor(p).read.Add(int64(byt
 // Wrote counts bytes sent to a store for writing.
 func (t *Traffic) Wrote(p Place, bytes int) { t.countersFor(p).written.Add(int64(bytes)) }
 
-// Take returns the counts since the previous call and resets them. Places without traffic in that interval are omitted.
-func (t *Traffic) Take() map[Place]Flow {
+// Drain returns the counts since the previous call and resets them. Places without traffic in that interval are omitted.
+func (t *Traffic) Drain() map[Place]Flow {
 	t.mu.Lock()
 	counters := t.counters
 	t.counters = make(map[Place]*flowCounters, len(counters))

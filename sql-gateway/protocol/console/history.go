@@ -74,7 +74,7 @@ func (h *history) run() {
 			next := mark{now, done}
 			h.add(&h.list, historyMax, newPoint(last, next, connected, running))
 			if h.traffic != nil && n%heatTicks == 0 {
-				h.heat.add(now, h.traffic.Take())
+				h.heat.add(now, h.traffic.Drain())
 			}
 			if last = next; n%minute == 0 {
 				h.add(&h.day, dayMax, newPoint(begun, next, connected, running))

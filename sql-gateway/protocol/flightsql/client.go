@@ -21,7 +21,7 @@ const resultsMax = 100
 // client is one authenticated user on one gRPC connection. Its statements share a session, so that variables and temporary tables
 // persist. A transaction occupies a session until it ends; statements outside it use another.
 //
-// The connection owns the client, and concurrent calls share it. mu guards the fields below it and changes of login. Every session
+// The connection owns the client, and concurrent calls share it. mu guards the fields below it and login. Every session
 // in txns is also in sessions.
 type client struct {
 	gateway Gateway

@@ -139,12 +139,12 @@ var ErrOff = errors.New("the binary log is off: start the gateways with --log-bi
 // GoneError means that a transaction is no longer in the log.
 type GoneError struct {
 	Seq, Oldest uint64
-	// Anew is set if the log has been reset, so that the same sequence numbers now denote other transactions.
-	Anew bool
+	// Reset is set if the log has been reset, so that the same sequence numbers now denote other transactions.
+	Reset bool
 }
 
 func (e *GoneError) Error() string {
-	if e.Anew {
+	if e.Reset {
 		return "the binary log has been reset: make a new copy of the databases, and resume from that copy"
 	}
 	return fmt.Sprintf("transaction %d was purged from the binary log, which begins with %d", e.Seq, e.Oldest)

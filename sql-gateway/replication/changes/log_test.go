@@ -378,7 +378,7 @@ func TestFlashbackLogsRowsOrResetsLog(t *testing.T) {
 	var gone *changes.GoneError
 	_, err = r.reader.Next(ctx)
 	require.ErrorAs(t, err, &gone)
-	require.True(t, gone.Anew)
+	require.True(t, gone.Reset)
 	require.NotEqual(t, before, r.log.UUID())
 	r.reader, err = r.log.Read(ctx, 2)
 	require.NoError(t, err)

@@ -148,7 +148,7 @@ func (r *logReader) Next(ctx context.Context) (*Transaction, error) {
 			return nil, err
 		}
 		if wasReset := !bytes.Equal(c.UUID, r.uuid); wasReset || r.next < c.Oldest {
-			return nil, &GoneError{Seq: r.next, Oldest: c.Oldest, Anew: wasReset}
+			return nil, &GoneError{Seq: r.next, Oldest: c.Oldest, Reset: wasReset}
 		}
 		seg, first, err := r.load(ctx)
 		if err != nil {
