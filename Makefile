@@ -18,7 +18,12 @@ REGIONS  ?= 1000000
 TPCDS_KIT ?= https://github.com/gregrahn/tpcds-kit
 # Code that is older than the linters, which the first release has, is left as it is.
 LINTED_SINCE = $(firstword $(shell cat tests/process/testdata/releases))
-SIM       = $(GO) test -count 1 -timeout 24h -run TestSeeds $(if $(SEED),-v)
+# The Go API, as docs/go-client.md lists it, and the last release, with which it must stay compatible.
+API       = storage/kvclient server/embedded server/flight executor/dagjson codec/column codec/datum codec/value codec/memcmp sql-gateway/kvclient
+RELEASE   = $(lastword $(shell cat tests/process/testdata/releases))
+# Tests and simulations run with the assertions of internal/invariants.
+TEST      = $(GO) test -tags invariants
+SIM       = $(TEST) -count 1 -timeout 24h -run TestSeeds $(if $(SEED),-v)
 SIMARGS   = -args -first $(FIRST) -seeds $(SEEDS) $(if $(SEED),-seed $(SEED))
 
 export CGO_ENABLED ?= 0
@@ -26,7 +31,7 @@ export CGO_ENABLED ?= 0
 export GOFLAGS += -trimpath
 
 .DEFAULT_GOAL := help
-.PHONY: help build release package image run dev fmt lint test releases sim sim-txn differential scale-pd explore race check bench judge fuzz audit clean tools clients browser drivers replication applications ycsb juicefs kernels duckdb tpcds
+.PHONY: help build release package image run dev fmt lint api test test-short releases sim sim-txn differential scale-pd explore race check bench judge fuzz audit clean tools clients browser drivers replication applications ycsb juicefs kernels duckdb tpcds
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -51,12 +56,12 @@ image: ## build a container image, named IMAGE (needs docker)
 run: build ## build, then start a cluster with TPC-H sample data
 	./bin/scree playground --load tpch:0.01
 
-dev: fmt lint test ## what to run before a commit
+dev: fmt lint test-short ## what to run before a commit
 
 fmt: ## format the code
 	@gofmt -l -w $$(git ls-files '*.go')
 
-lint: bin/golangci-lint ## formatting, vet, linters for new code, import layers
+lint: bin/golangci-lint ## formatting, vet, linters for new code, style, import layers
 	@out=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$out" ]; then echo "gofmt would change:"; echo "$$out"; exit 1; fi
 	$(GO) vet $(PKGS)
 	@if git rev-parse -q --verify $(LINTED_SINCE)^{commit} >/dev/null; then ./bin/golangci-lint run --new-from-rev $(LINTED_SINCE); \
@@ -66,8 +71,19 @@ lint: bin/golangci-lint ## formatting, vet, linters for new code, import layers
 bin/golangci-lint: tools/lint/go.mod
 	cd tools/lint && $(GO) build -o ../../bin/golangci-lint github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 
+api: bin/apicheck ## apidiff: the Go API is compatible with the last release (needs the history)
+	@if git rev-parse -q --verify $(RELEASE)^{commit} >/dev/null; then \
+		rm -rf bin/.release && mkdir bin/.release && git archive $(RELEASE) | tar -x -C bin/.release && ./bin/apicheck bin/.release . $(API); \
+	else echo "apicheck: skipped, the last release is not in this clone's history"; fi
+
+bin/apicheck: tools/lint/go.mod tools/lint/apicheck/main.go
+	cd tools/lint && $(GO) build -o ../../bin/apicheck ./apicheck
+
 test: ## all tests
-	$(GO) test -timeout 20m $(PKGS)
+	$(TEST) -timeout 20m $(PKGS)
+
+test-short: ## tests without clusters of processes and long random runs
+	$(TEST) -short $(PKGS)
 
 releases: ## clusters of all earlier releases are replaced process by process (needs the history)
 	SCREE_ALL_RELEASES=1 $(GO) test -count 1 -timeout 1h -v -run TestReleases ./tests/process
@@ -79,7 +95,7 @@ sim-txn: ## whole clusters with transactions in a seeded simulation, with the sa
 	$(SIM) ./tests/sim $(SIMARGS)
 
 differential: ## generated statements with and without optimizations: make differential SEEDS=20 STATEMENTS=2000, or SEED=7; JUDGE adds MySQL
-	$(GO) test -count 1 -timeout 24h -v ./tests/differential -args -first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS)) \
+	$(TEST) -count 1 -timeout 24h -v ./tests/differential -args -first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS)) \
 		-statements $(STATEMENTS) -judge '$(JUDGE)'
 
 scale-pd: ## the placement driver alone with STORES and REGIONS: the costs of heartbeats and patrols, and its memory
@@ -94,7 +110,7 @@ explore: ## property tests with new cases, CHECKS of each: make explore CHECKS=2
 race: ## tests of concurrent packages under the race detector (needs cgo)
 	CGO_ENABLED=1 $(GO) test -race ./storage/... ./raftstore/... ./server/... ./sql-gateway/... ./coprocessor/... ./executor/...
 
-check: lint test ## what CI runs
+check: lint api test ## what CI runs
 
 bench: release tools ## benchmarks; docs/performance.md has figures of a named machine
 	$(GO) test -run '^$$' -bench . -benchtime 1s ./codec/... ./executor/... ./storage/... ./raftstore/... ./coprocessor/...

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"go/build"
 	"io/fs"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,7 +19,7 @@ const module = "github.com/scree-db/scree/"
 // layers lists the packages from the bottom up. A package imports only from lower layers. "dir/*" stands for the packages below
 // dir; "sql-gateway/" is abbreviated to "@".
 var layers = []string{
-	"internal/spelling internal/yield internal/logfile internal/clock internal/sqlquote",
+	"internal/invariants internal/spelling internal/yield internal/logfile internal/clock internal/sqlquote",
 	"codec/* executor/optimization internal/ratelimit",
 	"internal/net/certificate internal/net/zaplog internal/files/objectstore",
 	"internal/net/channel internal/files/objectstore/objectstoretest server/certificate",
@@ -47,7 +48,7 @@ var layers = []string{
 	"@planner/physical @planner/rewrite",
 	"@planner/exec",
 	"@planner",
-	"@exec/dml @exec/show",
+	"@exec/dml @exec/dml/dmltest @exec/show",
 	"@exec/load @exec/backfill",
 	"@exec/maintenance @meta/privilege @kv/transaction @protocol/console @protocol/flightsql",
 	"@exec/ddl @replication/apply",
@@ -130,25 +131,34 @@ func TestSQLIsNotParsedWithRegexp(t *testing.T) {
 	}
 }
 
+// TestDocumentedTreeMatchesPackages compares the packages with the tree in docs/architecture.md, where indentation shows nesting.
+func TestDocumentedTreeMatchesPackages(t *testing.T) {
+	_, tree, _ := strings.Cut(readFile(t, "docs/architecture.md"), "## Packages")
+	tree = strings.Split(tree, "```\n")[1]
+	var documented, parents []string
+	for line := range strings.Lines(tree) {
+		depth := (len(line) - len(strings.TrimLeft(line, " "))) / 2
+		name, isGroup := strings.CutSuffix(strings.TrimSuffix(strings.Fields(line)[0], "*"), "/")
+		if parents = append(parents[:depth], name); !isGroup {
+			documented = append(documented, strings.Join(parents, "/"))
+		}
+	}
+	require.ElementsMatch(t, slices.Collect(maps.Keys(productionImports(t))), documented)
+}
+
 // productionImports maps each package outside tests/ and tools/ to the imports of its non-test files.
 func productionImports(t *testing.T) map[string][]string {
 	imports := map[string][]string{}
-	err := filepath.WalkDir("..", func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || !entry.IsDir() || path == ".." {
-			return err
+	walkSource(t, func(pkg string, entry fs.DirEntry) {
+		if !entry.IsDir() || within(pkg, "tests") || within(pkg, "tools") {
+			return
 		}
-		pkg := strings.TrimPrefix(filepath.ToSlash(path), "../")
-		if strings.HasPrefix(entry.Name(), ".") || entry.Name() == "testdata" || slices.Contains([]string{"tests", "tools", "bin"}, pkg) {
-			return fs.SkipDir
+		p, err := build.ImportDir(filepath.Join("..", pkg), 0)
+		if _, empty := errors.AsType[*build.NoGoError](err); !empty {
+			require.NoError(t, err)
+			imports[pkg] = p.Imports
 		}
-		p, err := build.ImportDir(path, 0)
-		if _, empty := errors.AsType[*build.NoGoError](err); empty {
-			return nil
-		}
-		imports[pkg] = p.Imports
-		return err
 	})
-	require.NoError(t, err)
 	require.Greater(t, len(imports), 20, "the walk must find the packages")
 	return imports
 }

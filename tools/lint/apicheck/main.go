@@ -1,0 +1,180 @@
+// Command apicheck runs apidiff on Scree's Go API and fails if a change is incompatible.
+//
+//	apicheck OLD-TREE NEW-TREE PACKAGE...
+//
+// It compares the named packages in full. Of the module's other packages, it compares the types that can be reached through them.
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"go/types"
+	"log"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"golang.org/x/exp/apidiff"
+	"golang.org/x/tools/go/packages"
+)
+
+const module = "github.com/scree-db/scree/"
+
+func main() {
+	log.SetFlags(0)
+	if len(os.Args) < 4 {
+		log.Fatal("usage: apicheck OLD-TREE NEW-TREE PACKAGE...")
+	}
+	changes, err := incompatibleChanges(os.Args[1], os.Args[2], os.Args[3:])
+	if err != nil {
+		log.Fatal(err)
+	}
+	if len(changes) > 0 {
+		log.Fatalf("incompatible changes of the Go API:\n%s", strings.Join(changes, "\n"))
+	}
+}
+
+// subject matches the top-level name with which a message of apidiff begins, as in "(*Client).Close: removed".
+var subject = regexp.MustCompile(`\w+`)
+
+func incompatibleChanges(oldTree, newTree string, api []string) ([]string, error) {
+	old, err := load(oldTree, api)
+	if err != nil {
+		return nil, err
+	}
+	reached := reachable{}
+	for _, pkg := range old {
+		for _, name := range pkg.Scope().Names() {
+			if object := pkg.Scope().Lookup(name); object.Exported() {
+				reached.walk(object.Type())
+				reached.add(object)
+			}
+		}
+	}
+	paths := slices.Sorted(maps.Keys(reached))
+	if old, err = load(oldTree, paths); err != nil {
+		return nil, err
+	}
+	current, err := load(newTree, paths)
+	if err != nil {
+		return nil, err
+	}
+	var changes []string
+	for _, path := range paths {
+		for _, change := range apidiff.Changes(old[path], current[path]).Changes {
+			public := slices.Contains(api, path) || reached[path][subject.FindString(change.Message)]
+			if public && !change.Compatible && !isMove(change.Message, path, old, current) {
+				changes = append(changes, path+": "+change.Message)
+			}
+		}
+	}
+	return changes, nil
+}
+
+// typeChange matches the message of apidiff for a name whose type is now another named type.
+var typeChange = regexp.MustCompile(`changed from (?:` + module + `(\S+)\.)?(\w+) to (\S+)$`)
+
+// isMove reports whether a message is about a type that has moved unchanged and left an alias. Programs still compile after such a
+// move, but apidiff does not follow aliases across packages.
+func isMove(message, path string, old, current map[string]*types.Package) bool {
+	m := typeChange.FindStringSubmatch(message)
+	if m == nil {
+		return false
+	}
+	home := cmp.Or(m[1], path)
+	if old[home] == nil {
+		return false
+	}
+	before, after := old[home].Scope().Lookup(m[2]), current[home].Scope().Lookup(m[2])
+	if before == nil || after == nil {
+		return false
+	}
+	moved := types.Unalias(after.Type())
+	return moved.String() == m[3] && types.Identical(before.Type().Underlying(), moved.Underlying()) &&
+		types.NewMethodSet(types.NewPointer(before.Type())).Len() == 0
+}
+
+// load returns the types of packages by their paths within the module.
+func load(tree string, paths []string) (map[string]*types.Package, error) {
+	var patterns []string
+	for _, path := range paths {
+		patterns = append(patterns, module+path)
+	}
+	loaded, err := packages.Load(&packages.Config{Dir: tree, Mode: packages.NeedName | packages.NeedTypes}, patterns...)
+	if err != nil {
+		return nil, fmt.Errorf("load %s: %w", tree, err)
+	}
+	if packages.PrintErrors(loaded) > 0 {
+		return nil, errors.New("cannot load the API of " + tree)
+	}
+	byPath := map[string]*types.Package{}
+	for _, pkg := range loaded {
+		byPath[strings.TrimPrefix(pkg.PkgPath, module)] = pkg.Types
+	}
+	return byPath, nil
+}
+
+// reachable holds, by package, the names that a user of the API can refer to.
+type reachable map[string]map[string]bool
+
+// add records an object of this module and reports whether it is new.
+func (r reachable) add(object types.Object) bool {
+	if object.Pkg() == nil {
+		return false
+	}
+	path, ours := strings.CutPrefix(object.Pkg().Path(), module)
+	if !ours || r[path][object.Name()] {
+		return false
+	}
+	if r[path] == nil {
+		r[path] = map[string]bool{}
+	}
+	r[path][object.Name()] = true
+	return true
+}
+
+// walk adds the named types that a value of type t exposes.
+func (r reachable) walk(t types.Type) {
+	switch t := types.Unalias(t).(type) {
+	case *types.Named:
+		for argument := range t.TypeArgs().Types() {
+			r.walk(argument)
+		}
+		if r.add(t.Obj()) {
+			r.walk(t.Underlying())
+			for method := range t.Methods() {
+				r.walkMember(method)
+			}
+		}
+	case *types.Struct:
+		for field := range t.Fields() {
+			r.walkMember(field)
+		}
+	case *types.Interface:
+		for method := range t.Methods() {
+			r.walkMember(method)
+		}
+	case *types.Signature:
+		r.walk(t.Params())
+		r.walk(t.Results())
+	case *types.Tuple:
+		for variable := range t.Variables() {
+			r.walk(variable.Type())
+		}
+	case *types.Map:
+		r.walk(t.Key())
+		r.walk(t.Elem())
+	case interface{ Elem() types.Type }:
+		r.walk(t.Elem())
+	}
+}
+
+// walkMember walks a field or method that is exported, or may promote exported members.
+func (r reachable) walkMember(member types.Object) {
+	if field, ok := member.(*types.Var); member.Exported() || ok && field.Embedded() {
+		r.walk(member.Type())
+	}
+}
