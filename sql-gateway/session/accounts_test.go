@@ -21,7 +21,7 @@ import (
 	"github.com/scree-db/scree/internal/net/certificate"
 )
 
-// login opens one connection of a user; params begin with a question mark.
+// login opens one connection as user. params holds DSN parameters, including the leading question mark.
 func login(t *testing.T, s *Server, user, password, db, params string) (*sql.Conn, error) {
 	t.Helper()
 	pool, err := sql.Open("mysql", fmt.Sprintf("%s:%s@tcp(%s)/%s%s", user, password, s.Addr(), db, params))
@@ -29,7 +29,7 @@ func login(t *testing.T, s *Server, user, password, db, params string) (*sql.Con
 	conn, err := pool.Conn(t.Context())
 	t.Cleanup(func() {
 		if conn != nil {
-			conn.Close() // a test may have killed it
+			conn.Close() // the test may have killed it
 		}
 		require.NoError(t, pool.Close())
 	})
@@ -43,8 +43,8 @@ func mustLogin(t *testing.T, s *Server, user, password, db string) *sql.Conn {
 	return conn
 }
 
-// admin is root with a database of the test's own, and users that are dropped at its end.
-func admin(t *testing.T, users ...string) *sql.DB {
+// openAdmin connects as root to the test's database. It drops the given users before and after the test.
+func openAdmin(t *testing.T, users ...string) *sql.DB {
 	db := open(t, "")
 	list := strings.Join(users, ", ")
 	mustExec(t, db, "drop user if exists "+list)
@@ -57,22 +57,24 @@ func admin(t *testing.T, users ...string) *sql.DB {
 	return db
 }
 
-func try(t *testing.T, conn *sql.Conn, text string, args ...any) error {
+func tryExec(t *testing.T, conn *sql.Conn, text string, args ...any) error {
 	t.Helper()
 	_, err := conn.ExecContext(t.Context(), text, args...)
 	return err
 }
 
-func ask(t *testing.T, conn *sql.Conn, text string) (out string) {
+func queryString(t *testing.T, conn *sql.Conn, text string) (out string) {
 	t.Helper()
 	require.NoError(t, conn.QueryRowContext(t.Context(), text).Scan(&out), text)
 	return out
 }
 
-// TestLogins tries each way in: with both plugins, the right, a wrong and no password; locked, expired, unknown.
+// TestLogins logs in with both authentication plugins, with a correct, wrong and empty password, and to locked, expired and unknown
+// accounts.
 func TestLogins(t *testing.T) {
-	db := admin(t, "sha2", "native", "open", "locked", "expired", "few")
-	mustExec(t, db, "create user sha2 identified with caching_sha2_password by 'secret', native identified with mysql_native_password by 'secret', open")
+	db := openAdmin(t, "sha2", "native", "open", "locked", "expired", "few")
+	mustExec(t, db, "create user sha2 identified with caching_sha2_password by 'secret', "+
+		"native identified with mysql_native_password by 'secret', open")
 	mustExec(t, db, "create user locked identified by 'secret' account lock")
 	mustExec(t, db, "create user expired identified by 'secret' password expire")
 	mustExec(t, db, "create user few identified by 'secret' with max_user_connections 1")
@@ -82,7 +84,7 @@ func TestLogins(t *testing.T) {
 	}{
 		{"sha2", "secret", 0}, {"sha2", "secret", 0}, {"sha2", "wrong", 1045}, {"sha2", "", 1045},
 		{"native", "secret", 0}, {"native", "wrong", 1045}, {"native", "", 1045},
-		{"open", "", 0}, {"open", "any", 1045}, {"nobody", "", 1045}, {"nobody", "secret", 1045},
+		{"open", "", 0}, {"open", "any", 1045}, {"missing", "", 1045}, {"missing", "secret", 1045},
 		{"locked", "secret", 3118}, {"locked", "wrong", 1045}, {"expired", "secret", 1862}, {"expired", "wrong", 1045},
 	} {
 		_, err := login(t, testServer, c.user, c.password, "", "")
@@ -100,12 +102,12 @@ func TestLogins(t *testing.T) {
 	mustExec(t, db, "set password for locked = 'new'")
 	_, err = login(t, testServer, "locked", "secret", "", "")
 	requireCode(t, 1045, err)
-	require.Equal(t, "locked@%", ask(t, mustLogin(t, testServer, "locked", "new", ""), "select current_user()"))
+	require.Equal(t, "locked@%", queryString(t, mustLogin(t, testServer, "locked", "new", ""), "select current_user()"))
 }
 
-// TestFailedLogins: after some failures in a row the right password is refused, too, at every gateway.
-func TestFailedLogins(t *testing.T) {
-	db, other := admin(t, "guessed"), secondGateway(t)
+// After enough consecutive failed logins, every gateway rejects even the correct password.
+func TestFailedLoginsBlockAccount(t *testing.T) {
+	db, other := openAdmin(t, "guessed"), secondGateway(t)
 	mustExec(t, db, "create user guessed identified by 'secret' failed_login_attempts 3 password_lock_time 2")
 	wrong := func(s *Server, code uint16) {
 		_, err := login(t, s, "guessed", "wrong", "", "")
@@ -124,10 +126,9 @@ func TestFailedLogins(t *testing.T) {
 	mustLogin(t, other, "guessed", "secret", "")
 }
 
-// TestRevokeTakesEffect: what a connection may do changes with its account, at all gateways, also for statements that are prepared and for
-// views.
+// GRANT and REVOKE affect open connections on all gateways, including their prepared statements and views.
 func TestRevokeTakesEffect(t *testing.T) {
-	db, other := admin(t, "worker"), secondGateway(t)
+	db, other := openAdmin(t, "worker"), secondGateway(t)
 	mustExec(t, db, "create table t (a int primary key, b int)")
 	mustExec(t, db, "insert into t values (1, 2)")
 	mustExec(t, db, "create view v as select a from t")
@@ -146,12 +147,12 @@ func TestRevokeTakesEffect(t *testing.T) {
 		}
 		require.NoError(t, read())
 		require.NoError(t, read())
-		require.Equal(t, "1", ask(t, conn, "select a from v"))
-		require.NoError(t, try(t, conn, "prepare p from 'insert into t values (5, 5)'"))
+		require.Equal(t, "1", queryString(t, conn, "select a from v"))
+		require.NoError(t, tryExec(t, conn, "prepare p from 'insert into t values (5, 5)'"))
 		mustExec(t, db, "revoke select, insert on "+name+".* from worker")
 		requireCode(t, 1142, read())
-		requireCode(t, 1142, try(t, conn, "execute p"))
-		requireCode(t, 1044, try(t, conn, "use "+name))
+		requireCode(t, 1142, tryExec(t, conn, "execute p"))
+		requireCode(t, 1044, tryExec(t, conn, "use "+name))
 		mustExec(t, db, "grant select, insert on "+name+".* to worker")
 		require.NoError(t, read())
 	}
@@ -159,43 +160,44 @@ func TestRevokeTakesEffect(t *testing.T) {
 	requireCode(t, 1044, err)
 }
 
-// TestOwnConnections: the process list, statistics and KILL are about a user's own connections, unless he has the privilege for others'.
-func TestOwnConnections(t *testing.T) {
-	db, other := admin(t, "one", "two"), secondGateway(t)
+// The process list and KILL cover only a user's own connections, unless the user has PROCESS or CONNECTION_ADMIN.
+func TestUsersSeeAndKillOnlyOwnConnections(t *testing.T) {
+	db, other := openAdmin(t, "one", "two"), secondGateway(t)
 	mustExec(t, db, "create user one, two")
-	one, two, far := mustLogin(t, testServer, "one", "", ""), mustLogin(t, testServer, "two", "", ""), mustLogin(t, other, "two", "", "")
-	require.Equal(t, "one", ask(t, one, "select group_concat(distinct user) from information_schema.processlist"))
-	require.Equal(t, "one", ask(t, one, "select group_concat(distinct user) from information_schema.cluster_processlist"))
-	requireCode(t, 1095, try(t, one, "kill "+ask(t, two, "select connection_id()")))
-	requireCode(t, 1095, try(t, one, "kill "+ask(t, far, "select connection_id()")))
-	requireCode(t, 1227, try(t, one, "select * from information_schema.cluster_info"))
+	one, two := mustLogin(t, testServer, "one", "", ""), mustLogin(t, testServer, "two", "", "")
+	far := mustLogin(t, other, "two", "", "")
+	require.Equal(t, "one", queryString(t, one, "select group_concat(distinct user) from information_schema.processlist"))
+	require.Equal(t, "one", queryString(t, one, "select group_concat(distinct user) from information_schema.cluster_processlist"))
+	requireCode(t, 1095, tryExec(t, one, "kill "+queryString(t, two, "select connection_id()")))
+	requireCode(t, 1095, tryExec(t, one, "kill "+queryString(t, far, "select connection_id()")))
+	requireCode(t, 1227, tryExec(t, one, "select * from information_schema.cluster_info"))
 	mustExec(t, db, "grant process, connection_admin on *.* to one")
-	require.Contains(t, ask(t, one, "select group_concat(distinct user) from information_schema.cluster_processlist"), "two")
-	require.NoError(t, try(t, one, "kill query "+ask(t, far, "select connection_id()")))
+	require.Contains(t, queryString(t, one, "select group_concat(distinct user) from information_schema.cluster_processlist"), "two")
+	require.NoError(t, tryExec(t, one, "kill query "+queryString(t, far, "select connection_id()")))
 }
 
-// TestReadOnly: read_only is for users without SUPER and CONNECTION_ADMIN, super_read_only for all.
+// read_only applies to users without SUPER or CONNECTION_ADMIN, and super_read_only to all users.
 func TestReadOnly(t *testing.T) {
-	db := admin(t, "writer")
+	db := openAdmin(t, "writer")
 	mustExec(t, db, "create table t (a int)")
 	mustExec(t, db, "create user writer")
 	mustExec(t, db, "grant all on `"+"db\\_%"+"`.* to writer")
 	var name string
 	require.NoError(t, db.QueryRow("select database()").Scan(&name))
 	writer := mustLogin(t, testServer, "writer", "", name)
-	require.NoError(t, try(t, writer, "insert into t values (1)"))
+	require.NoError(t, tryExec(t, writer, "insert into t values (1)"))
 	mustExec(t, db, "set global read_only = on")
 	defer mustExec(t, db, "set global read_only = off")
-	requireCode(t, 1290, try(t, writer, "insert into t values (1)"))
+	requireCode(t, 1290, tryExec(t, writer, "insert into t values (1)"))
 	mustExec(t, db, "insert into t values (1)")
 	mustExec(t, db, "set global super_read_only = on")
 	_, err := db.Exec("create user two")
 	requireCode(t, 1290, err)
 }
 
-// TestSecrets: no password and no hash of one gets into what others can read.
-func TestSecrets(t *testing.T) {
-	db := admin(t, "kept")
+// Passwords and their hashes do not appear in statement summaries, the slow log or the process list.
+func TestPasswordsAreRedacted(t *testing.T) {
+	db := openAdmin(t, "kept")
 	hash := auth.EncodePassword("hunter2")
 	for _, text := range []string{
 		"create user kept identified by 'hunter2'", "alter user kept identified with mysql_native_password as '" + hash + "'",
@@ -232,15 +234,15 @@ func TestSecrets(t *testing.T) {
 	}
 }
 
-// TestEncryption: connections are encrypted for clients that want it, and REQUIRE and require_secure_transport ask it of them. A certificate that
-// is replaced serves new connections while the old ones go on.
+// Clients may use TLS. An account's REQUIRE clause and require_secure_transport make it mandatory.
 func TestEncryption(t *testing.T) {
 	dir, now := t.TempDir(), time.Now()
 	ca, _, err := certificate.OpenAuthority(dir, time.Hour, now)
 	require.NoError(t, err)
 	cert, key, err := ca.Make(dir, "gateway", []string{"127.0.0.1"}, time.Hour, now)
 	require.NoError(t, err)
-	source, err := certificate.Open(certificate.Files{CA: filepath.Join(dir, "ca.pem"), Cert: cert, Key: key}, slog.New(slog.DiscardHandler))
+	files := certificate.Files{CA: filepath.Join(dir, "ca.pem"), Cert: cert, Key: key}
+	source, err := certificate.Open(files, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	cfg := testServer.cfg
 	cfg.GatewayID, cfg.SlowLog.Path, cfg.TLS = t.Name(), "", source.Config()
@@ -259,7 +261,7 @@ func TestEncryption(t *testing.T) {
 		require.NoError(t, driver.RegisterTLSConfig(name, &tls.Config{RootCAs: pool, Certificates: []tls.Certificate{pair}}))
 	}
 
-	db := admin(t, "plain", "crypt", "x509", "alice")
+	db := openAdmin(t, "plain", "crypt", "x509", "alice")
 	mustExec(t, db, "create user plain identified by 'secret'")
 	mustExec(t, db, "create user crypt identified by 'secret' require ssl")
 	mustExec(t, db, "create user x509 identified by 'secret' require x509")
@@ -290,9 +292,9 @@ func TestEncryption(t *testing.T) {
 	requireCode(t, codeNoSecureTransport, err) // this gateway has no certificate
 	root, err := login(t, srv, "root", "", "", "?tls=server")
 	require.NoError(t, err)
-	require.NoError(t, try(t, root, "set global require_secure_transport = on"))
+	require.NoError(t, tryExec(t, root, "set global require_secure_transport = on"))
 	defer func() {
-		require.NoError(t, try(t, root, "set global require_secure_transport = off"))
+		require.NoError(t, tryExec(t, root, "set global require_secure_transport = off"))
 		require.Eventually(t, func() bool { return !testServer.globals.On("require_secure_transport") }, time.Minute, time.Millisecond)
 	}()
 	_, err = login(t, srv, "plain", "secret", "", "")
@@ -301,20 +303,20 @@ func TestEncryption(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// TestSkipGrantTables: everybody on this machine may do everything, and set a new password.
+// With --skip-grant-tables, any local client has all privileges and can reset a password.
 func TestSkipGrantTables(t *testing.T) {
-	db := admin(t, "lost")
+	db := openAdmin(t, "lost")
 	mustExec(t, db, "create user lost identified by 'forgotten'")
 	cfg := testServer.cfg
 	cfg.GatewayID, cfg.SlowLog.Path, cfg.SkipGrantTables = t.Name(), "", true
 	srv := startGateway(t, cfg)
 	conn := mustLogin(t, srv, "anybody", "wrong", "mysql")
-	require.NoError(t, try(t, conn, "alter user lost identified by 'found'"))
+	require.NoError(t, tryExec(t, conn, "alter user lost identified by 'found'"))
 	mustLogin(t, testServer, "lost", "found", "")
 }
 
-// TestExposure: with users without a password a gateway listens to other machines only if it is told to.
-func TestExposure(t *testing.T) {
+// If accounts without a password exist, Config.InsecureListen decides whether a gateway may listen on a non-loopback address.
+func TestInsecureListenPolicy(t *testing.T) {
 	cfg := testServer.cfg
 	cfg.GatewayID, cfg.SlowLog.Path, cfg.InsecureListen = t.Name(), "", ListenRefuse
 	s := &Server{cfg: cfg, catalog: testServer.catalog, log: slog.New(slog.DiscardHandler)}
@@ -330,31 +332,38 @@ func TestExposure(t *testing.T) {
 	}
 }
 
-// TestEveryStatementHasARule: whatever the parser knows is refused to an account without privileges, but for what is in this list.
-func TestFreeStatements(t *testing.T) {
-	db := admin(t, "nothing")
+// An account without privileges may run the listed statements, but no administrative ones.
+func TestStatementsWithoutPrivileges(t *testing.T) {
+	db := openAdmin(t, "nothing")
 	mustExec(t, db, "create user nothing")
 	conn := mustLogin(t, testServer, "nothing", "", "")
-	for _, text := range []string{"select 1", "set @a = 1", "begin", "commit", "show variables", "show grants", "set role none", "do 1", "show databases",
-		"select * from information_schema.tables", "select current_role()", "show warnings", "set names utf8mb4", "show processlist", "alter user user() identified by 'x'"} {
-		require.NoError(t, try(t, conn, text), text)
+	for _, text := range []string{
+		"select 1", "set @a = 1", "begin", "commit", "show variables", "show grants", "set role none", "do 1", "show databases",
+		"select * from information_schema.tables", "select current_role()", "show warnings", "set names utf8mb4",
+		"show processlist", "alter user user() identified by 'x'",
+	} {
+		require.NoError(t, tryExec(t, conn, text), text)
 	}
-	require.Equal(t, "information_schema,performance_schema", ask(t, conn, "select group_concat(schema_name) from information_schema.schemata"))
-	s := &Session{srv: testServer, identity: identity{principal: principal{account: testServer.catalog.Accounts().Match("nothing", "127.0.0.1").Name}}}
+	require.Equal(t, "information_schema,performance_schema",
+		queryString(t, conn, "select group_concat(schema_name) from information_schema.schemata"))
+	name := testServer.catalog.Accounts().Match("nothing", "127.0.0.1").Name
+	s := &Session{srv: testServer, identity: identity{principal: principal{account: name}}}
 	c := s.checker(testServer.catalog.Current())
-	for _, node := range []ast.StmtNode{&ast.AdminStmt{}, &ast.BRIEStmt{}, &ast.CreateResourceGroupStmt{}, &ast.ShutdownStmt{}, &ast.FlushStmt{}} {
-		requireRefused(t, c.Check(node))
+	for _, node := range []ast.StmtNode{
+		&ast.AdminStmt{}, &ast.BRIEStmt{}, &ast.CreateResourceGroupStmt{}, &ast.ShutdownStmt{}, &ast.FlushStmt{},
+	} {
+		requireAccessDenied(t, c.Check(node))
 	}
 }
 
-func requireRefused(t *testing.T, err error) {
+func requireAccessDenied(t *testing.T, err error) {
 	t.Helper()
 	require.Equal(t, uint16(1227), toSQLError(context.Background(), err).Code)
 }
 
-// TestCheckIsFree: to allow a prepared statement again costs no memory, for administrators and others.
-func TestCheckIsFree(t *testing.T) {
-	db := admin(t, "reader")
+// Checking the privileges of a prepared statement again does not allocate, for administrators or other users.
+func TestPrivilegeRecheckDoesNotAllocate(t *testing.T) {
+	db := openAdmin(t, "reader")
 	mustExec(t, db, "create table t (a int primary key)")
 	mustExec(t, db, "create user reader")
 	var name string
@@ -363,20 +372,21 @@ func TestCheckIsFree(t *testing.T) {
 	nodes, err := newParser(slog.New(slog.DiscardHandler)).parse("select a from t where a = ?", "utf8mb4", "")
 	require.NoError(t, err)
 	for _, user := range []string{"root", "reader"} {
-		s := &Session{srv: testServer, db: name, identity: identity{principal: principal{account: testServer.catalog.Accounts().Match(user, "127.0.0.1").Name}}}
+		matched := testServer.catalog.Accounts().Match(user, "127.0.0.1").Name
+		s := &Session{srv: testServer, db: name, identity: identity{principal: principal{account: matched}}}
 		st := &statement{node: nodes[0], cache: &planCache{}}
 		require.NoError(t, s.checkPrivileges(st))
 		require.Zero(t, testing.AllocsPerRun(100, func() {
 			if s.checkPrivileges(st) != nil {
-				panic("refused")
+				panic("privilege check failed")
 			}
 		}), user)
 	}
 }
 
-// TestNoWayAround tries ways to columns that were not granted.
-func TestNoWayAround(t *testing.T) {
-	db := admin(t, "curious")
+// No form of statement can read a column that was not granted.
+func TestColumnPrivilegesCannotBeBypassed(t *testing.T) {
+	db := openAdmin(t, "curious")
 	mustExec(t, db, "create table s (a int primary key, secret int)")
 	mustExec(t, db, "create table mine (a int primary key, b int)")
 	mustExec(t, db, "insert into s values (1, 42)")
@@ -400,25 +410,26 @@ func TestNoWayAround(t *testing.T) {
 		"show tables where (select secret from s) = 42",
 		"table s",
 	} {
-		err := try(t, conn, text)
+		err := tryExec(t, conn, text)
 		var e *driver.MySQLError
 		require.ErrorAs(t, err, &e, text)
 		require.Contains(t, []uint16{1142, 1143}, e.Number, "%s: %s", text, e.Message)
 	}
 	_, err := conn.PrepareContext(t.Context(), "select secret from s")
 	requireCode(t, 1143, err)
-	require.EqualError(t, try(t, conn, "select sekret from s"), "Error 1054 (42S22): Unknown column 'sekret' in 'field list'", "nor does an error tell the name")
-	require.NoError(t, try(t, conn, "select a as secret from s order by secret"))
+	require.EqualError(t, tryExec(t, conn, "select sekret from s"), "Error 1054 (42S22): Unknown column 'sekret' in 'field list'",
+		"the error must not suggest the hidden column's name")
+	require.NoError(t, tryExec(t, conn, "select a as secret from s order by secret"))
 
-	// A temporary table hides another one from its owner as long as it is there.
-	require.NoError(t, try(t, conn, "create temporary table s (a int primary key, secret int)"))
-	require.NoError(t, try(t, conn, "prepare p from 'select secret from s'"))
-	require.NoError(t, try(t, conn, "execute p"))
-	require.NoError(t, try(t, conn, "drop temporary table s"))
-	requireCode(t, 1143, try(t, conn, "execute p"))
+	// A temporary table hides a permanent one only while it exists. After the drop, privileges are checked again.
+	require.NoError(t, tryExec(t, conn, "create temporary table s (a int primary key, secret int)"))
+	require.NoError(t, tryExec(t, conn, "prepare p from 'select secret from s'"))
+	require.NoError(t, tryExec(t, conn, "execute p"))
+	require.NoError(t, tryExec(t, conn, "drop temporary table s"))
+	requireCode(t, 1143, tryExec(t, conn, "execute p"))
 }
 
-// init_connect is for those who cannot mend it. Where it fails, there is no connection.
+// init_connect runs for all users except administrators. If it fails, the connection is rejected.
 func TestInitConnect(t *testing.T) {
 	db := open(t, "")
 	mustExec(t, db, "create user initiated")
@@ -427,22 +438,22 @@ func TestInitConnect(t *testing.T) {
 		mustExec(t, db, "set global init_connect = default")
 		mustExec(t, db, "drop user initiated")
 	})
-	ask := func(user string) (a sql.NullInt64, err error) {
+	connectAs := func(user string) (a sql.NullInt64, err error) {
 		t.Helper()
 		conn, err := sql.Open("mysql", fmt.Sprintf("%s@tcp(%s)/", user, testServer.Addr()))
 		require.NoError(t, err)
 		defer conn.Close()
 		return a, conn.QueryRowContext(context.Background(), "select @a * @@sql_safe_updates").Scan(&a)
 	}
-	a, err := ask("initiated")
+	a, err := connectAs("initiated")
 	require.NoError(t, err)
 	require.Equal(t, int64(5), a.Int64)
-	a, err = ask("root")
+	a, err = connectAs("root")
 	require.NoError(t, err)
 	require.False(t, a.Valid)
 	mustExec(t, db, "set global init_connect = 'set @a = 5; select * from mysql.user'")
-	_, err = ask("initiated")
+	_, err = connectAs("initiated")
 	require.ErrorContains(t, err, "init_connect command failed")
-	_, err = ask("root")
+	_, err = connectAs("root")
 	require.NoError(t, err)
 }

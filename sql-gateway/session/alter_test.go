@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// alterWriter changes rows of t(id, a, b, c) that no other writer has, and knows what they are.
+// alterWriter modifies its own disjoint set of rows in t(id, a, b, c), and tracks their expected values.
 type alterWriter struct {
 	conn *sql.Conn
 	rng  *rand.Rand
@@ -23,7 +23,7 @@ type alterWriter struct {
 	rows map[int]string
 }
 
-// write changes, deletes or inserts one row.
+// write updates, deletes or inserts one row.
 func (w *alterWriter) write(ctx context.Context) error {
 	i := w.rng.IntN(len(w.ids))
 	id, a, text := w.ids[i], w.rng.IntN(1000), ""
@@ -45,7 +45,8 @@ func (w *alterWriter) write(ctx context.Context) error {
 	return err
 }
 
-// TestAlterUnderWrites changes a table of several batches in all ways while others write to it at two gateways. No write fails, and no row is lost or wrong.
+// TestAlterUnderWrites runs many kinds of ALTER TABLE on a table of several backfill batches, while clients of two gateways write
+// to it. No write may fail, and no row may be lost or corrupted.
 func TestAlterUnderWrites(t *testing.T) {
 	const writers, rows = 3, 20000
 	db := open(t, "")
@@ -57,7 +58,9 @@ func TestAlterUnderWrites(t *testing.T) {
 	for n := range writers {
 		c := connect(t, gateways[n%2])
 		c.exec(t, "use "+schema)
-		list = append(list, &alterWriter{conn: c.Conn, rng: rand.New(rand.NewPCG(1, uint64(n))), step: writers, next: rows + n, rows: map[int]string{}})
+		list = append(list, &alterWriter{
+			conn: c.Conn, rng: rand.New(rand.NewPCG(1, uint64(n))), step: writers, next: rows + n, rows: map[int]string{},
+		})
 	}
 	for first := 0; first < rows; first += 5000 {
 		values := make([]string, 5000)

@@ -17,10 +17,10 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// A table whose copy takes more than the first batch has the rest ingested.
+// ingestedRows exceeds the first backfill batch, so that the remaining rows are ingested.
 const ingestedRows = 20000
 
-// inDatabase connects with a database of the test's own.
+// inDatabase returns a connection that uses a database specific to the test.
 func inDatabase(t *testing.T) *client {
 	c := connect(t, testServer)
 	db := databaseOf(t)
@@ -40,16 +40,17 @@ func fillIngested(t *testing.T, c *client) {
 		"select i, %d - i, repeat(i, i %% 70) from n", ingestedRows, ingestedRows))
 }
 
-func requireChecked(t *testing.T, c *client) {
+func requireTableConsistent(t *testing.T, c *client) {
 	var name, op, kind, text string
 	require.NoError(t, c.QueryRowContext(t.Context(), "check table t").Scan(&name, &op, &kind, &text))
 	require.Equal(t, "OK", text)
 }
 
-// The entries of new indexes are those of the rows, also of rows that others write meanwhile.
-func TestAlterIngestsBesideWriters(t *testing.T) {
+// New indexes match the table's rows, including rows that are written concurrently.
+func TestAlterIngestsDuringWrites(t *testing.T) {
 	for name, clause := range map[string]string{
-		"indexes": "add index (a), add unique index (b(300), id)", "rewrite": "drop primary key, add primary key (a, id), add index (b(30))",
+		"indexes": "add index (a), add unique index (b(300), id)",
+		"rewrite": "drop primary key, add primary key (a, id), add index (b(30))",
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := inDatabase(t)
@@ -70,14 +71,14 @@ func TestAlterIngestsBesideWriters(t *testing.T) {
 				}
 			}
 			require.Greater(t, testFlushes.ingested.Load(), before)
-			requireChecked(t, writer)
+			requireTableConsistent(t, writer)
 			require.Equal(t, int64(n), writer.ask(t, fmt.Sprintf("select count(*) from t where id > %d", ingestedRows)))
 		})
 	}
 }
 
-// Rows with the same unique key are found in one part of the copy and in different ones, and leave the table as it was.
-func TestAlterIngestsDuplicates(t *testing.T) {
+// Duplicate unique keys are detected within one part of the backfill and across parts. The failed ALTER leaves the table unchanged.
+func TestAlterIngestDetectsDuplicates(t *testing.T) {
 	c := inDatabase(t)
 	fillIngested(t, c)
 	for _, ids := range [][2]int{{19000, 19001}, {5, 19500}} {
@@ -87,15 +88,15 @@ func TestAlterIngestsDuplicates(t *testing.T) {
 			requireCode(t, mysql.ErrDupEntry, err)
 			require.ErrorContains(t, err, "'7000000'")
 		}
-		requireChecked(t, c)
+		requireTableConsistent(t, c)
 		c.exec(t, "update t set a = -id where a = 7000000")
 	}
 	c.exec(t, "alter table t add unique index u (a)")
-	requireChecked(t, c)
+	requireTableConsistent(t, c)
 }
 
-// A gateway that stops while it ingests leaves a part of the keys. Another one completes them.
-func TestIngestionSurvivesGateway(t *testing.T) {
+// If a gateway stops after it has ingested some of the keys, another gateway completes the job.
+func TestIngestionSurvivesGatewayShutdown(t *testing.T) {
 	cfg := testServer.cfg
 	cfg.GatewayID, cfg.SlowLog.Path = t.Name(), ""
 	other, err := NewServer(cfg)
@@ -116,7 +117,7 @@ func TestIngestionSurvivesGateway(t *testing.T) {
 		testFlushes.afterIngest.Store(nil)
 		close(arrived)
 		<-other.tasks.ctx.Done()
-		return errors.New("the answer is lost")
+		return errors.New("response lost")
 	}
 	testFlushes.afterIngest.Store(&lost)
 	d := connect(t, other)
@@ -128,14 +129,15 @@ func TestIngestionSurvivesGateway(t *testing.T) {
 	require.NoError(t, <-served)
 	require.Error(t, <-failed)
 	require.Eventually(t, func() bool { return latestJob(t, db).State == catalog.JobSynced }, 5*time.Minute, 10*time.Millisecond)
-	requireChecked(t, c)
-	require.Equal(t, int64(2), c.ask(t, "select count(*) from information_schema.statistics where table_schema = database() and index_name <> 'PRIMARY'"))
+	requireTableConsistent(t, c)
+	require.Equal(t, int64(2),
+		c.ask(t, "select count(*) from information_schema.statistics where table_schema = database() and index_name <> 'PRIMARY'"))
 }
 
-// olderPlacement does not know the releases of the stores.
+// olderPlacement simulates a placement driver that does not report the stores' versions.
 type olderPlacement struct{ kvclient.Placement }
 
-// Beside stores that do not know ingestions, the copy goes through transactions.
+// If the stores may not support ingestion, the backfill uses transactions.
 func TestAlterWithoutIngestion(t *testing.T) {
 	cfg := testServer.cfg
 	cfg.GatewayID, cfg.SlowLog.Path = t.Name(), ""
@@ -151,7 +153,7 @@ func TestAlterWithoutIngestion(t *testing.T) {
 	before := testFlushes.ingested.Load()
 	d.exec(t, "alter table t add index (a), add index (b(30))")
 	require.Equal(t, before, testFlushes.ingested.Load())
-	requireChecked(t, c)
+	requireTableConsistent(t, c)
 	require.NoError(t, other.Close())
 	require.NoError(t, <-served)
 	require.NoError(t, cfg.Client.Close())

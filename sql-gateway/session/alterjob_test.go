@@ -15,14 +15,15 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// jobTest has an ALTER TABLE under way that cannot end before release: a transaction uses the table.
+// jobTest is a running ALTER TABLE that cannot finish while the transaction of holder uses the table.
 type jobTest struct {
 	holder *client
 	job    *catalog.Job
-	failed <-chan error // of the statement
+	failed <-chan error // the result of the ALTER TABLE statement
 }
 
-// startJob changes a table of several batches through a connection. The job cannot end before the holder's transaction does.
+// startJob starts an ALTER TABLE on c, for a table of several backfill batches. The job cannot finish until the holder's
+// transaction ends.
 func startJob(t *testing.T, c *client, clause string) *jobTest {
 	for {
 		j, held := tryJob(t, c, clause)
@@ -30,18 +31,21 @@ func startJob(t *testing.T, c *client, clause string) *jobTest {
 			return j
 		}
 		j.holder.exec(t, "rollback")
-		t.Log("the job was faster; again:", <-j.failed)
+		t.Log("the job finished too early; retrying:", <-j.failed)
 	}
 }
 
-// tryJob reports whether the holder's transaction has the table, which it does not if the job ended after the transaction had begun.
+// tryJob is one attempt of startJob. held reports whether the holder's transaction uses the table. It is false if the job finished
+// after that transaction began but before its first write.
 func tryJob(t *testing.T, c *client, clause string) (j *jobTest, held bool) {
 	j = &jobTest{holder: connect(t, testServer)}
 	db := "job_" + strings.ToLower(strings.ReplaceAll(t.Name(), "/", "_"))
 	before := latestJob(t, db)
-	for _, text := range []string{"drop database if exists " + db, "create database " + db, "use " + db, "set cte_max_recursion_depth = 20000",
+	for _, text := range []string{
+		"drop database if exists " + db, "create database " + db, "use " + db, "set cte_max_recursion_depth = 20000",
 		"create table t (id int primary key, a int, b varchar(20))",
-		"insert into t with recursive n (i) as (select 1 union all select i + 1 from n where i < 12000) select i, i, 'x' from n"} {
+		"insert into t with recursive n (i) as (select 1 union all select i + 1 from n where i < 12000) select i, i, 'x' from n",
+	} {
 		j.holder.exec(t, text)
 	}
 	c.exec(t, "use "+db)
@@ -69,19 +73,22 @@ func latestJob(t *testing.T, db string) *catalog.Job {
 	return nil
 }
 
-// await waits for the end of the job, and checks that it has left nothing behind.
+// await waits until the job ends in the given state, and checks that it left no keys behind.
 func (j *jobTest) await(t *testing.T, state catalog.JobState) {
 	require.Eventually(t, func() bool {
 		job := latestJob(t, j.job.Table.DB)
 		return job.ID == j.job.ID && job.Ended != 0 && job.State == state
 	}, time.Minute, time.Millisecond)
-	require.Eventually(t, func() bool { // the gateway hears of the table after the job has ended
+	require.Eventually(t, func() bool { // the gateway loads the new schema after the job ends
 		now, err := testServer.catalog.Current().Table(j.job.Table.DB, "t")
 		return err == nil && now.JobID == 0
 	}, time.Minute, time.Millisecond)
-	unused := []kvclient.KeyRange{kvclient.KeyRange(tablekey.TableRange(j.job.Table.ID)), catalog.ChangeLogRange(j.job.OldID, 1), catalog.ChangeLogRange(j.job.OldID, 2)}
+	unused := []kvclient.KeyRange{
+		kvclient.KeyRange(tablekey.TableRange(j.job.Table.ID)),
+		catalog.ChangeLogRange(j.job.OldID, 1), catalog.ChangeLogRange(j.job.OldID, 2),
+	}
 	if state == catalog.JobSynced {
-		unused = unused[1:] // the rows of the old form stay until garbage collection
+		unused = unused[1:] // the new rows are in use; the old ones remain until garbage collection
 	}
 	require.Eventually(t, func() bool {
 		ts, err := testServer.client.TS(t.Context())
@@ -103,8 +110,8 @@ func (j *jobTest) await(t *testing.T, state catalog.JobState) {
 	require.Equal(t, int64(12001), j.holder.ask(t, "select count(*) from t"))
 }
 
-// The change of a table goes on when the gateway stops that runs it.
-func TestAlterSurvivesGateway(t *testing.T) {
+// An ALTER TABLE continues after the gateway that runs it stops.
+func TestAlterSurvivesGatewayShutdown(t *testing.T) {
 	cfg := testServer.cfg
 	cfg.GatewayID, cfg.SlowLog.Path = t.Name(), ""
 	other, err := NewServer(cfg)
@@ -120,7 +127,7 @@ func TestAlterSurvivesGateway(t *testing.T) {
 	require.Equal(t, int64(1), j.holder.ask(t, "select count(*) from t where a = '77'"))
 }
 
-// KILL of the statement and ADMIN CANCEL DDL JOBS end the change.
+// KILL QUERY and ADMIN CANCEL DDL JOBS cancel an ALTER TABLE.
 func TestAlterCancelled(t *testing.T) {
 	for name, test := range map[string]struct {
 		end  func(*client, *jobTest) string
@@ -138,13 +145,14 @@ func TestAlterCancelled(t *testing.T) {
 			requireCode(t, test.code, <-j.failed)
 			j.holder.exec(t, "commit")
 			j.await(t, catalog.JobCancelled)
-			require.Equal(t, int64(1), j.holder.ask(t, "select count(*) from information_schema.columns where table_schema = database() and column_key = 'PRI'"))
+			require.Equal(t, int64(1),
+				j.holder.ask(t, "select count(*) from information_schema.columns where table_schema = database() and column_key = 'PRI'"))
 		})
 	}
 }
 
-// Other DDL on the table waits for a change that is under way, or gives up. ADMIN SHOW DDL JOBS has them all.
-func TestAlterKeepsOthersOff(t *testing.T) {
+// Other DDL on the table waits for a running ALTER TABLE, or times out. ADMIN SHOW DDL JOBS lists the job.
+func TestAlterBlocksOtherDDL(t *testing.T) {
 	c := connect(t, testServer)
 	j := startJob(t, c, "modify b varchar(10) not null")
 	d := connect(t, testServer)
@@ -164,6 +172,7 @@ func TestAlterKeepsOthersOff(t *testing.T) {
 	var end sql.NullString
 	require.NoError(t, d.QueryRowContext(t.Context(), fmt.Sprintf("admin show ddl jobs 50 where job_id = %d", j.job.ID)).Scan(
 		&id, &db, &table, &kind, &schema, &ignored, &ignored, &ignored, &ignored, &ignored, &end, &state, &comments))
-	require.Equal(t, []string{j.job.Table.DB, "t", "alter table", "public", "synced", ""}, []string{db, table, kind, schema, state, comments})
+	require.Equal(t, []string{j.job.Table.DB, "t", "alter table", "public", "synced", ""},
+		[]string{db, table, kind, schema, state, comments})
 	require.True(t, end.Valid)
 }

@@ -16,7 +16,8 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// TestCheckInvertedIndexes takes an entry of a FULLTEXT and of a multi-valued index away, behind the back of SQL: CHECK TABLE names both.
+// TestCheckInvertedIndexes deletes one entry each of a FULLTEXT index and a multi-valued index directly in the store. CHECK TABLE
+// must report both indexes.
 func TestCheckInvertedIndexes(t *testing.T) {
 	db := open(t, "")
 	for _, stmt := range []string{
@@ -25,7 +26,7 @@ func TestCheckInvertedIndexes(t *testing.T) {
 	} {
 		mustExec(t, db, stmt)
 	}
-	require.Equal(t, []string{"status: OK"}, messages(t, db, "check table t"))
+	require.Equal(t, []string{"status: OK"}, checkMessages(t, db, "check table t"))
 
 	var name string
 	require.NoError(t, db.QueryRow("select database()").Scan(&name))
@@ -47,12 +48,12 @@ func TestCheckInvertedIndexes(t *testing.T) {
 	require.ElementsMatch(t, []string{
 		"error: Index 'a' does not match the table's rows: 2 entries, not 3",
 		"error: Index 'f' does not match the table's rows: 3 entries, not 4", "error: Corrupt",
-	}, messages(t, db, "check table t"))
+	}, checkMessages(t, db, "check table t"))
 	_, err = db.Exec("admin check table t")
 	requireCode(t, codeInconsistent, err)
 }
 
-// arrayRows makes statements about rows with an array of the numbers from 1 to 8.
+// arrayRows generates random statements for rows that hold a JSON array of numbers from 1 to 8.
 type arrayRows struct{ *rand.Rand }
 
 func (r arrayRows) array() string {
@@ -82,12 +83,13 @@ func (r arrayRows) change() string {
 	return fmt.Sprintf("delete from t where %d member of (j)", 1+r.IntN(8))
 }
 
-// After any changes, queries find the same rows with a multi-valued index and without it, and its entries are those of the rows.
+// After random changes, queries return the same rows with and without a multi-valued index, and the index matches the table.
 func TestArrayIndexAgreesWithRows(t *testing.T) {
 	db := open(t, "")
 	db.SetMaxOpenConns(1)
 	for seed, index := range []string{
-		"key k ((cast(j as unsigned array)))", "unique key k ((cast(j as unsigned array)))", "unique key k ((cast(j as unsigned array)), a)",
+		"key k ((cast(j as unsigned array)))", "unique key k ((cast(j as unsigned array)))",
+		"unique key k ((cast(j as unsigned array)), a)",
 		"unique key k ((cast(j as char(3) array)), id)", "unique key k (a, (cast(j as decimal(5, 2) array)))",
 	} {
 		for _, key := range []string{"id int primary key", "id varchar(5) primary key", "id int not null unique"} {
@@ -102,10 +104,11 @@ func TestArrayIndexAgreesWithRows(t *testing.T) {
 				}
 				for _, cond := range []string{"%d member of (j)", "json_contains(j, '%d')", "json_overlaps(j, '[%d, 3]')"} {
 					query := "select id from t %s where " + fmt.Sprintf(cond, 1+r.IntN(8)) + " order by id"
-					require.Equal(t, partitionLines(t, db, fmt.Sprintf(query, "ignore index (k)")), partitionLines(t, db, fmt.Sprintf(query, "")), "%s, %s: %s", index, change, query)
+					require.Equal(t, partitionLines(t, db, fmt.Sprintf(query, "ignore index (k)")),
+						partitionLines(t, db, fmt.Sprintf(query, "")), "%s, %s: %s", index, change, query)
 				}
 			}
-			require.Equal(t, []string{"status: OK"}, messages(t, db, "check table t"), index)
+			require.Equal(t, []string{"status: OK"}, checkMessages(t, db, "check table t"), index)
 		}
 	}
 }

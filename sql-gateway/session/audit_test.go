@@ -21,32 +21,32 @@ import (
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
 
-// written is a log in memory.
-type written struct {
+// memoryLog is an in-memory log. It is safe for concurrent use: mu guards text.
+type memoryLog struct {
 	mu   sync.Mutex
 	text bytes.Buffer
 }
 
-func (w *written) Append(line []byte) error { _, err := w.Write(line); return err }
+func (w *memoryLog) Append(line []byte) error { _, err := w.Write(line); return err }
 
-func (w *written) Write(p []byte) (int, error) {
+func (w *memoryLog) Write(p []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.text.Write(p)
 }
 
-func (w *written) Close() error { return nil }
+func (w *memoryLog) Close() error { return nil }
 
-func (w *written) String() string {
+func (w *memoryLog) String() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.text.String()
 }
 
-// observed is a gateway all of whose logs are kept.
-func observed(t *testing.T) (srv *Server, audited, logged *written, slow string) {
+// startLoggingGateway starts a gateway and captures its audit log, its server log and the path of its slow log.
+func startLoggingGateway(t *testing.T) (srv *Server, audited, logged *memoryLog, slow string) {
 	t.Helper()
-	audited, logged, slow = new(written), new(written), filepath.Join(t.TempDir(), "slow.log")
+	audited, logged, slow = new(memoryLog), new(memoryLog), filepath.Join(t.TempDir(), "slow.log")
 	cfg := testServer.cfg
 	cfg.GatewayID, cfg.Audit = t.Name(), audit.New(audited, func(error) {})
 	cfg.Logger = slog.New(slog.NewTextHandler(logged, &slog.HandlerOptions{Level: slog.LevelDebug}))
@@ -54,28 +54,32 @@ func observed(t *testing.T) (srv *Server, audited, logged *written, slow string)
 	return startGateway(t, cfg), audited, logged, slow
 }
 
-// TestAudit: who did what, from where, and what came of it.
+// The audit log records the account, client address, statement and outcome.
 func TestAudit(t *testing.T) {
-	admin(t, "clerk")
-	srv, audited, _, _ := observed(t)
+	openAdmin(t, "clerk")
+	srv, audited, _, _ := startLoggingGateway(t)
 	root, err := login(t, srv, "root", "", "", "")
 	require.NoError(t, err)
 	for _, text := range []string{
-		"create user clerk identified by 'right' comment 'about him'", "create database if not exists audited", "create table audited.t (a int default 42)",
-		"select 1", "insert into audited.t values (7)", "set @a = 1", "set global max_connections = 0", "grant select (a) on audited.t to clerk",
+		"create user clerk identified by 'right' comment 'about him'", "create database if not exists audited",
+		"create table audited.t (a int default 42)",
+		"select 1", "insert into audited.t values (7)", "set @a = 1", "set global max_connections = 0",
+		"grant select (a) on audited.t to clerk",
 	} {
-		require.NoError(t, try(t, root, text), text)
+		require.NoError(t, tryExec(t, root, text), text)
 	}
 	_, err = login(t, srv, "clerk", "wrong", "", "")
 	require.Error(t, err)
 	clerk, err := login(t, srv, "clerk", "right", "audited", "")
 	require.NoError(t, err)
-	for _, text := range []string{"insert into t values (8)", "drop table t", "set global max_connections = 5", "kill 1", "select a from t"} {
-		if try(t, clerk, text) == nil {
+	for _, text := range []string{
+		"insert into t values (8)", "drop table t", "set global max_connections = 5", "kill 1", "select a from t",
+	} {
+		if tryExec(t, clerk, text) == nil {
 			require.Equal(t, "select a from t", text)
 		}
 	}
-	require.NoError(t, try(t, root, "drop database audited"))
+	require.NoError(t, tryExec(t, root, "drop database audited"))
 	var got []string
 	for _, line := range strings.Split(strings.TrimSpace(audited.String()), "\n") {
 		var e audit.Event
@@ -102,11 +106,11 @@ func TestAudit(t *testing.T) {
 	}, got)
 }
 
-// TestSecretsStaySecret sends known passwords and credentials through every statement that takes one, and looks for them in all that a gateway writes
-// down or tells others.
-func TestSecretsStaySecret(t *testing.T) {
-	db := admin(t, "holder", "other", "third")
-	srv, audited, logged, slow := observed(t)
+// TestSecretsNeverReachLogs passes a known password through every statement that accepts credentials. It then searches for the
+// password in everything that a gateway logs or exposes.
+func TestSecretsNeverReachLogs(t *testing.T) {
+	db := openAdmin(t, "holder", "other", "third")
+	srv, audited, logged, slow := startLoggingGateway(t)
 	mustExec(t, db, "create user holder, other")
 	conn, err := login(t, srv, "root", "", "", "?multiStatements=true")
 	require.NoError(t, err)
@@ -117,15 +121,16 @@ func TestSecretsStaySecret(t *testing.T) {
 		"ALTER USER holder /* %[1]s */ IDENTIFIED BY '%[1]s'",
 		"set password for holder = '%s'",
 		"create user third identified by '%s'",
-		"create user third identified by '%s'", // exists
+		"create user third identified by '%s'", // the user exists now
 		"create user if not exists third identified by '%s'",
-		"alter user nobody identified by '%s'",
+		"alter user missing identified by '%s'",
 		"alter user holder identified with caching_sha2_password as '%s'",
 		"grant select on *.* to holder identified by '%s'",
 		"do 1; alter user holder identified by '%s'; do 2",
 		"prepare p from 'alter user holder identified by ''%s'''", "execute p",
 		"set @text = \"alter user holder identified by '%s'\"", "prepare p from @text", "execute p",
-		"alter user holder identified by '%s' bogus", "alter usr holder identified by '%s'", "explain alter user holder identified by '%s'",
+		"alter user holder identified by '%s' bogus", "alter usr holder identified by '%s'",
+		"explain alter user holder identified by '%s'",
 		"backup database * to 's3://bucket/x?access-key=%[1]s&secret-access-key=%[1]s'",
 		"import into t from 's3://bucket/x?secret-access-key=%s'",
 	}
@@ -133,7 +138,7 @@ func TestSecretsStaySecret(t *testing.T) {
 		if strings.Contains(text, "%") {
 			text = fmt.Sprintf(text, password)
 		}
-		_ = try(t, conn, text) // some fail, which must not tell either
+		_ = tryExec(t, conn, text) // some of them fail, which must not leak the password either
 	}
 	stmt, err := conn.PrepareContext(t.Context(), "alter user holder identified by '"+password+"'")
 	require.NoError(t, err)
@@ -144,43 +149,45 @@ func TestSecretsStaySecret(t *testing.T) {
 	_, err = login(t, srv, "other", password, "", "")
 	require.Error(t, err)
 
-	// Other literals are left out where the cluster wants it.
-	require.NoError(t, try(t, conn, "set global tidb_redact_log = on"))
+	// With tidb_redact_log, other literals are redacted too.
+	require.NoError(t, tryExec(t, conn, "set global tidb_redact_log = on"))
 	t.Cleanup(func() { mustExec(t, db, "set global tidb_redact_log = default") })
-	require.NoError(t, try(t, conn, "do aes_encrypt('text', '"+password+"')"))
+	require.NoError(t, tryExec(t, conn, "do aes_encrypt('text', '"+password+"')"))
 
-	require.Error(t, try(t, conn, "select cast('"+password+"' as json)"))
+	require.Error(t, tryExec(t, conn, "select cast('"+password+"' as json)"))
 
 	slowText, err := os.ReadFile(slow)
 	require.NoError(t, err)
-	places := map[string]string{"audit log": audited.String(), "log": logged.String(), "slow log": string(slowText)}
+	outputs := map[string]string{"audit log": audited.String(), "log": logged.String(), "slow log": string(slowText)}
 	other := asRoot(t, db)
-	for _, table := range []string{"information_schema.statements_summary", "information_schema.cluster_processlist", "information_schema.slow_query", "mysql.user"} {
+	for _, table := range []string{
+		"information_schema.statements_summary", "information_schema.cluster_processlist", "information_schema.slow_query", "mysql.user",
+	} {
 		if rows, err := other.QueryContext(t.Context(), "select * from "+table); err == nil {
 			require.NoError(t, rows.Close())
-			places[table] = query(t, other, "select * from "+table)
+			outputs[table] = query(t, other, "select * from "+table)
 		}
 		if rows, err := conn.QueryContext(t.Context(), "select * from "+table); err == nil {
 			require.NoError(t, rows.Close())
-			places[table+" here"] = query(t, conn, "select * from "+table)
+			outputs[table+" here"] = query(t, conn, "select * from "+table)
 		}
 	}
 	records, err := srv.cfg.Etcd.Get(context.Background(), "\x00", clientv3.WithFromKey())
 	require.NoError(t, err)
 	for _, kv := range records.Kvs {
-		places["etcd "+string(kv.Key)] = string(kv.Value)
+		outputs["etcd "+string(kv.Key)] = string(kv.Value)
 	}
-	require.Greater(t, len(places), 8)
-	require.Contains(t, places["slow log"], "IDENTIFIED BY '<secret>'")
-	require.NotContains(t, places["etcd /scree/sql/gateway/1"], "password")
-	for place, text := range places {
-		require.NotContains(t, text, password, place)
+	require.Greater(t, len(outputs), 8)
+	require.Contains(t, outputs["slow log"], "IDENTIFIED BY '<secret>'")
+	require.NotContains(t, outputs["etcd /scree/sql/gateway/1"], "password")
+	for source, text := range outputs {
+		require.NotContains(t, text, password, source)
 	}
 }
 
-// TestHourlyLimits: accounts with limits by the hour.
+// An account's hourly limits on queries, updates and connections are enforced.
 func TestHourlyLimits(t *testing.T) {
-	db := admin(t, "counted")
+	db := openAdmin(t, "counted")
 	mustExec(t, db, "create table t (a int)")
 	mustExec(t, db, "create user counted with max_queries_per_hour 5 max_updates_per_hour 2 max_connections_per_hour 2")
 	var name, text string
@@ -196,17 +203,17 @@ func TestHourlyLimits(t *testing.T) {
 		require.Contains(t, answer.Message, "has exceeded the '"+resource+"' resource")
 	}
 	conn := mustLogin(t, testServer, "counted", "", name)
-	require.NoError(t, try(t, conn, "insert into t values (1)"))
-	require.NoError(t, try(t, conn, "create table u (a int)"))
-	exceeded(try(t, conn, "insert into t values (1)"), "max_updates")
-	require.NoError(t, try(t, conn, "do 1"))
-	require.NoError(t, try(t, conn, "do 1"))
-	exceeded(try(t, conn, "do 1"), "max_questions")
+	require.NoError(t, tryExec(t, conn, "insert into t values (1)"))
+	require.NoError(t, tryExec(t, conn, "create table u (a int)"))
+	exceeded(tryExec(t, conn, "insert into t values (1)"), "max_updates")
+	require.NoError(t, tryExec(t, conn, "do 1"))
+	require.NoError(t, tryExec(t, conn, "do 1"))
+	exceeded(tryExec(t, conn, "do 1"), "max_questions")
 	mustLogin(t, testServer, "counted", "", "")
 	_, err := login(t, testServer, "counted", "", "", "")
 	exceeded(err, "max_connections_per_hour")
 	mustExec(t, db, "alter user counted with max_queries_per_hour 0")
-	require.NoError(t, try(t, conn, "do 1"))
+	require.NoError(t, tryExec(t, conn, "do 1"))
 	mustExec(t, db, "flush privileges")
 	mustLogin(t, testServer, "counted", "", "")
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Every statement that the parser can make has an entry in effects: a new one of a later parser has to be given one.
+// Every statement type of the parser has an entry in effects. The test fails if a parser upgrade adds a type.
 func TestEffectsOfAllStatements(t *testing.T) {
 	known := make(map[string]bool)
 	for typ := range effects {
@@ -25,8 +25,8 @@ func TestEffectsOfAllStatements(t *testing.T) {
 	}
 }
 
-// parserStatements are the statements of the parser's package ast: the types with a method SEMCommand, but for those that occur in the bodies of
-// procedures alone.
+// parserStatements returns the names of the statement types in the parser's package ast. These are the types with a SEMCommand
+// method, except those that occur only in procedure bodies.
 func parserStatements(t *testing.T) (names []string) {
 	dir, err := exec.Command("go", "list", "-f", "{{.Dir}}", "github.com/pingcap/tidb/pkg/parser/ast").Output()
 	require.NoError(t, err)
@@ -41,7 +41,8 @@ func parserStatements(t *testing.T) (names []string) {
 				continue
 			}
 			name := f.Recv.List[0].Type.(*ast.StarExpr).X.(*ast.Ident).Name
-			inner := strings.HasPrefix(name, "Procedure") && name != "ProcedureInfo" || strings.HasSuffix(name, "CaseStmt") || strings.HasSuffix(name, "ThenStmt")
+			inner := strings.HasPrefix(name, "Procedure") && name != "ProcedureInfo" ||
+				strings.HasSuffix(name, "CaseStmt") || strings.HasSuffix(name, "ThenStmt")
 			if !inner {
 				names = append(names, name)
 			}

@@ -9,15 +9,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Each batch is a transaction of its own; together they do what the statement alone would.
+// Each batch is a separate transaction, and together the batches have the effect of the plain statement.
 func TestBatchDML(t *testing.T) {
 	c := sessions(t, 1)[0]
-	do(t, c, "create table b (id int primary key, g int, n int default 0, key g (g))", "create table hidden (a int)", "create table copied like b",
+	do(t, c, "create table b (id int primary key, g int, n int default 0, key g (g))",
+		"create table hidden (a int)", "create table copied like b",
 		"insert into b (id, g) values "+numberPairs(20), "insert into b (id) values (100)", "insert into hidden select id from b")
 	require.Equal(t, []string{"5|all succeeded"}, lines(t, c, "batch limit 5 update b set n = n + 1 where id <> 3 or id > 50"))
 	require.Equal(t, []string{"20|1"}, lines(t, c, "select sum(n), max(n) from b"))
 	lines(t, c, "batch on g limit 4 insert into copied select * from b where id > 2")
-	require.Equal(t, []string{"19"}, lines(t, c, "select count(*) from copied"), "NULL among them")
+	require.Equal(t, []string{"19"}, lines(t, c, "select count(*) from copied"), "the row with a NULL shard column is included")
 	lines(t, c, "batch on b.g limit 2 delete from b where g < 5 or g is null")
 	require.Equal(t, []string{"16|16"}, lines(t, c, "select count(*), count(g) from b"))
 	lines(t, c, "batch limit 3 delete from hidden where a % 2 = 0")
@@ -28,7 +29,7 @@ func TestBatchDML(t *testing.T) {
 	do(t, c, "rollback")
 }
 
-// numberPairs is "(1, 1), (2, 2), ..." with n pairs.
+// numberPairs returns "(1, 1), (2, 2), ..." with n pairs.
 func numberPairs(n int) string {
 	list := make([]string, n)
 	for i := range list {

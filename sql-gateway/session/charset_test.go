@@ -8,11 +8,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Clients of other character sets send and get text in theirs, names, parameters and bytes included.
+// Clients with other character sets send and receive text in their own encoding, including names, parameters and binary data.
 func TestClientCharsets(t *testing.T) {
 	for _, c := range []struct{ set, text, utf8 string }{
 		{"latin1", "caf\xe9\x80", "café€"},
-		{"gbk", "\xd6\xd0\xbf\\", "中縗"}, // the second character ends like an escape
+		{"gbk", "\xd6\xd0\xbf\\", "中縗"}, // the second character ends in a backslash byte
 		{"sjis", "\x83\\\xb1", "ソｱ"},
 		{"cp1251", "\xdf", "Я"},
 	} {
@@ -28,7 +28,8 @@ func TestClientCharsets(t *testing.T) {
 			exec("set names " + c.set)
 			exec("insert into t values ('"+c.text+"', '"+c.text+"'), (?, ?)", c.text, c.text)
 			exec("insert into t values ('" + c.text + "', _binary'" + c.text + "')")
-			rows, err := conn.QueryContext(context.Background(), "select s, b, hex(s), '"+c.text+"' as `"+c.text+"` from t where s = '"+c.text+"'")
+			rows, err := conn.QueryContext(context.Background(),
+				"select s, b, hex(s), '"+c.text+"' as `"+c.text+"` from t where s = '"+c.text+"'")
 			require.NoError(t, err)
 			names, err := rows.Columns()
 			require.NoError(t, err)
@@ -51,8 +52,8 @@ func TestClientCharsets(t *testing.T) {
 	}
 }
 
-// What is no text in the client's set reaches columns of bytes as it is, and columns of text not at all.
-func TestBytesOfClientCharset(t *testing.T) {
+// Bytes that are invalid in the client's character set are stored unchanged in binary columns, and rejected by text columns.
+func TestInvalidBytesInClientCharset(t *testing.T) {
 	conn, err := open(t, "").Conn(context.Background())
 	require.NoError(t, err)
 	defer conn.Close()

@@ -15,7 +15,8 @@ func definitionOf(t *testing.T, c *client) (text string) {
 }
 
 func activeKeys(t *testing.T, c *client) int64 {
-	return c.ask(t, "select count(distinct index_name) from information_schema.statistics where table_schema = database() and table_name = 't'")
+	return c.ask(t, "select count(distinct index_name) from information_schema.statistics "+
+		"where table_schema = database() and table_name = 't'")
 }
 
 func createKeyed(t *testing.T, c *client) {
@@ -24,10 +25,11 @@ func createKeyed(t *testing.T, c *client) {
 
 func fillKeyed(t *testing.T, c *client) {
 	c.exec(t, "set cte_max_recursion_depth = 100000")
-	c.exec(t, "insert into t with recursive n (i) as (select 1 union all select i + 1 from n where i < 5000) select i, -i, i % 90, i % 7 from n")
+	c.exec(t, "insert into t with recursive n (i) as (select 1 union all select i + 1 from n where i < 5000) "+
+		"select i, -i, i % 90, i % 7 from n")
 }
 
-// A dump has DISABLE KEYS and ENABLE KEYS around the rows of a table: in between it does without the indexes that are not unique.
+// Dumps wrap a table's rows in DISABLE KEYS and ENABLE KEYS. In between, the non-unique indexes are not maintained.
 func TestDisabledKeys(t *testing.T) {
 	c := inDatabase(t)
 	createKeyed(t, c)
@@ -44,12 +46,12 @@ func TestDisabledKeys(t *testing.T) {
 	c.exec(t, "unlock tables")
 	require.Equal(t, int64(4), activeKeys(t, c))
 	require.Equal(t, whole, definitionOf(t, c))
-	requireChecked(t, c)
+	requireTableConsistent(t, c)
 	require.Equal(t, int64(55), c.ask(t, "select count(*) from t force index (b) where b = '80'"))
 }
 
-// Indexes come back with other changes of the table, and when the lock has gone before ENABLE KEYS.
-func TestDisabledKeysComeBack(t *testing.T) {
+// Disabled indexes are rebuilt by another ALTER TABLE, and when the table lock is released before ENABLE KEYS.
+func TestDisabledKeysAreRebuilt(t *testing.T) {
 	for name, end := range map[string]func(c, other *client){
 		"altered":  func(c, _ *client) { c.exec(t, "alter table t drop column c, add key (a, b)") },
 		"unlocked": func(c, _ *client) { c.exec(t, "unlock tables") },
@@ -66,12 +68,12 @@ func TestDisabledKeysComeBack(t *testing.T) {
 				c.exec(t, "unlock tables")
 			}
 			require.Eventually(t, func() bool { return activeKeys(t, other) >= 4 }, time.Minute, 10*time.Millisecond)
-			requireChecked(t, other)
+			requireTableConsistent(t, other)
 		})
 	}
 }
 
-// Tables that others may use, or that have rows, keep their indexes.
+// DISABLE KEYS has no effect on a table that is not locked or not empty.
 func TestKeysStayEnabled(t *testing.T) {
 	c := inDatabase(t)
 	createKeyed(t, c)

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// descriptionsOf are those that sessions share of a text, one for each way to read it.
+// descriptionsOf returns the shared descriptions of a text, one for each combination of parse settings.
 func descriptionsOf(text string) (out []*description) {
 	testServer.caches.descriptions.mu.RLock()
 	defer testServer.caches.descriptions.mu.RUnlock()
@@ -21,8 +21,8 @@ func descriptionsOf(text string) (out []*description) {
 	return out
 }
 
-// A session that prepares the text of another one learns the same without planning, and gets its own rows. What makes the answer another one
-// has it plan: the table's columns, the SQL mode, the user.
+// A session that prepares the same text as another one reuses the description without planning, and still gets its own rows.
+// Different table columns, a different SQL mode or a different user prevent the reuse.
 func TestSharedDescription(t *testing.T) {
 	ctx := context.Background()
 	db := open(t, "")
@@ -45,20 +45,21 @@ func TestSharedDescription(t *testing.T) {
 	require.Len(t, shared, 1)
 	conn, other, err := prepare(db, "", text)
 	require.NoError(t, err)
-	require.Equal(t, "[id a a]\n[{1 true} {10 true} {a true}]\n<nil>", answerOf(one.Query(1, 5)))
-	_, err = conn.ExecContext(ctx, "SET sql_mode = 'ANSI'") // the tree is made later, but read as before
+	require.Equal(t, "[id a a]\n[{1 true} {10 true} {a true}]\n<nil>", formatResult(one.Query(1, 5)))
+	// The tree is parsed later, but with the earlier mode.
+	_, err = conn.ExecContext(ctx, "SET sql_mode = 'ANSI'")
 	require.NoError(t, err)
-	require.Equal(t, "[id a a]\n[{2 true} {20 true} {a true}]\n<nil>", answerOf(other.Query(2, 5)))
+	require.Equal(t, "[id a a]\n[{2 true} {20 true} {a true}]\n<nil>", formatResult(other.Query(2, 5)))
 	require.Same(t, shared[0], descriptionsOf(text)[0], "the second session planned the statement")
 
 	_, ansi, err := prepare(db, "ANSI", text)
 	require.NoError(t, err)
-	require.Equal(t, "[id a a]\n[{1 true} {10 true} {10 true}]\n<nil>", answerOf(ansi.Query(1, 5)))
+	require.Equal(t, "[id a a]\n[{1 true} {10 true} {10 true}]\n<nil>", formatResult(ansi.Query(1, 5)))
 
 	mustExec(t, db, "ALTER TABLE d ADD COLUMN b INT DEFAULT 7")
 	_, later, err := prepare(db, "", text)
 	require.NoError(t, err)
-	require.Equal(t, "[id a b a]\n[{1 true} {10 true} {7 true} {a true}]\n<nil>", answerOf(later.Query(1, 5)))
+	require.Equal(t, "[id a b a]\n[{1 true} {10 true} {7 true} {a true}]\n<nil>", formatResult(later.Query(1, 5)))
 
 	const change = "UPDATE d SET a = a + ? WHERE id = ?"
 	for range 2 {
@@ -67,7 +68,7 @@ func TestSharedDescription(t *testing.T) {
 		_, err = stmt.Exec(1, 1)
 		require.NoError(t, err)
 	}
-	require.Equal(t, "[a]\n[{12 true}]\n<nil>", answerOf(db.Query("SELECT a FROM d WHERE id = 1")))
+	require.Equal(t, "[a]\n[{12 true}]\n<nil>", formatResult(db.Query("SELECT a FROM d WHERE id = 1")))
 	mustExec(t, db, "CREATE USER describer")
 	mustExec(t, db, "GRANT SELECT ON db_testshareddescription.* TO describer")
 	limited, err := sql.Open("mysql", fmt.Sprintf("describer@tcp(%s)/db_testshareddescription", testServer.Addr()))

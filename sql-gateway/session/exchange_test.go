@@ -19,30 +19,33 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// dyingStores dials stores whose part in exchanges breaks off.
-type dyingStores struct {
+// failingStores is a dialer whose stores fail during an exchange. The test sets the faults while requests run, so the fields are
+// atomic.
+type failingStores struct {
 	kvclient.Dialer
-	sends     atomic.Bool  // with the answer to the first rows that are sent
-	taskBytes atomic.Int64 // or after so many bytes of the tasks' results
-	bytes     atomic.Int64 // so far
+	sends     atomic.Bool  // fail the response to SendRows
+	taskBytes atomic.Int64 // fail a task once bytes exceeds this limit
+	bytes     atomic.Int64 // result bytes of all tasks so far
 	broken    atomic.Int64
 }
 
-func (d *dyingStores) Dial(ctx context.Context, addr string) (kvclient.Store, error) {
+func (d *failingStores) Dial(ctx context.Context, addr string) (kvclient.Store, error) {
 	st, err := d.Dialer.Dial(ctx, addr)
 	if err != nil {
 		return nil, err
 	}
-	return dyingStore{st.(distsql.Store), d}, nil
+	return failingStore{st.(distsql.Store), d}, nil
 }
 
-type dyingStore struct {
+type failingStore struct {
 	distsql.Store
-	d *dyingStores
+	d *failingStores
 }
 
-func (s dyingStore) SendRows(ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast) (*coprocessor.Response, error) {
-	resp, err := s.Store.SendRows(ctx, req, given)
+func (s failingStore) SendRows(
+	ctx context.Context, req *coprocessor.Request, broadcasts []*executor.Broadcast,
+) (*coprocessor.Response, error) {
+	resp, err := s.Store.SendRows(ctx, req, broadcasts)
 	if err == nil && s.d.sends.Load() {
 		s.d.broken.Add(1)
 		return nil, errLostMessage
@@ -50,7 +53,9 @@ func (s dyingStore) SendRows(ctx context.Context, req *coprocessor.Request, give
 	return resp, err
 }
 
-func (s dyingStore) RunTask(ctx context.Context, req *coprocessor.Request, ready func(int64), complete <-chan int, sink func(executor.Batch) error) (*coprocessor.Response, error) {
+func (s failingStore) RunTask(
+	ctx context.Context, req *coprocessor.Request, ready func(int64), complete <-chan int, sink func(executor.Batch) error,
+) (*coprocessor.Response, error) {
 	return s.Store.RunTask(ctx, req, ready, complete, func(b executor.Batch) error {
 		if s.d.bytes.Add(column.Size(b)) > s.d.taskBytes.Load() {
 			s.d.broken.Add(1)
@@ -60,10 +65,10 @@ func (s dyingStore) RunTask(ctx context.Context, req *coprocessor.Request, ready
 	})
 }
 
-// A store that dies in the middle of an exchange costs nothing but time, as the gateway joins the tables then. Once rows of the result are out the
-// statement fails: there are never too few or too many.
+// If a store fails during an exchange, the gateway falls back to joining the tables itself. If result rows have already been sent,
+// the statement fails instead. It never returns too few or too many rows.
 func TestStoreDiesDuringExchange(t *testing.T) {
-	stores := &dyingStores{Dialer: testFlushes.Dialer}
+	stores := &failingStores{Dialer: testFlushes.Dialer}
 	stores.taskBytes.Store(math.MaxInt64)
 	client := kvclient.New(testPlacement, stores, kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
 	t.Cleanup(func() { require.NoError(t, client.Close()) })
@@ -74,16 +79,20 @@ func TestStoreDiesDuringExchange(t *testing.T) {
 	db := open(t, "")
 	mustExec(t, db, "create table l (id int primary key, v mediumtext)")
 	mustExec(t, db, "create table r (id int primary key, x int)")
-	mustExec(t, db, "insert into r with recursive s(i) as (select 1 union all select i + 1 from s where i < 200) select i, i % 7 from s")
+	mustExec(t, db,
+		"insert into r with recursive s(i) as (select 1 union all select i + 1 from s where i < 200) select i, i % 7 from s")
 	mustExec(t, db, "insert into l select id, repeat('x', 65000) from r")
 	mustExec(t, db, "split table l between (0) and (200) regions 3")
 	conn := connect(t, gateway)
 	conn.exec(t, "use db_teststorediesduringexchange")
 	conn.exec(t, "set tidb_enforce_mpp = on")
 
-	const sum, rows = "select count(*) + sum(r.x) + sum(length(l.v)) from l join r on l.id = r.id", "select l.v, r.x from l join r on l.id = r.id"
+	const (
+		sum  = "select count(*) + sum(r.x) + sum(length(l.v)) from l join r on l.id = r.id"
+		rows = "select l.v, r.x from l join r on l.id = r.id"
+	)
 	want := conn.ask(t, sum)
-	// until waits for the fault: on a busy machine the gateway may not exchange rows at once.
+	// until repeats a query until the fault triggers. On a busy machine the gateway may not use an exchange at first.
 	until := func(broken func() bool) {
 		t.Helper()
 		require.Eventually(t, func() bool {
@@ -101,7 +110,7 @@ func TestStoreDiesDuringExchange(t *testing.T) {
 	stores.taskBytes.Store(0)
 	until(same)
 
-	stores.taskBytes.Store(11 << 20) // some 8 MiB are held back, and 12 come
+	stores.taskBytes.Store(11 << 20) // the result has 12 MiB, of which about 8 MiB are buffered first
 	until(func() bool {
 		got, err := countRows(conn, rows)
 		require.True(t, err != nil && got < 200 || err == nil && got == 200, "%d rows, %v", got, err)
@@ -109,7 +118,7 @@ func TestStoreDiesDuringExchange(t *testing.T) {
 	})
 }
 
-// countRows reads a result as far as it comes.
+// countRows counts the rows of a query up to the end of the result or the first error.
 func countRows(conn *client, query string) (n int, err error) {
 	result, err := conn.QueryContext(context.Background(), query)
 	if err != nil {

@@ -8,29 +8,32 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// shape is what EXPLAIN FORMAT=JSON says of a plan, without estimates: members in order, tables as name:access_type:key.
-func shape(t *testing.T, v any) string {
+// planShape summarizes the output of EXPLAIN FORMAT=JSON without its estimates. Members appear in a fixed order, and tables as
+// name:access_type:key.
+func planShape(t *testing.T, v any) string {
 	t.Helper()
 	switch v := v.(type) {
 	case []any:
 		parts := make([]string, len(v))
 		for i, e := range v {
-			parts[i] = shape(t, e)
+			parts[i] = planShape(t, e)
 		}
 		return "[" + strings.Join(parts, " ") + "]"
 	case map[string]any:
 		var parts []string
-		for _, name := range []string{"insert_from", "ordering_operation", "grouping_operation", "duplicates_removal", "windowing", "union_result",
-			"query_specifications", "nested_loop", "materialized_from_subquery", "optimized_away_subqueries", "query_block"} {
+		for _, name := range []string{
+			"insert_from", "ordering_operation", "grouping_operation", "duplicates_removal", "windowing", "union_result",
+			"query_specifications", "nested_loop", "materialized_from_subquery", "optimized_away_subqueries", "query_block",
+		} {
 			if v[name] != nil {
-				parts = append(parts, name+shape(t, v[name]))
+				parts = append(parts, name+planShape(t, v[name]))
 			}
 		}
 		if table, ok := v["table"].(map[string]any); ok {
 			key, _ := table["key"].(string)
 			text := table["table_name"].(string) + ":" + table["access_type"].(string) + ":" + key
 			if from := table["materialized_from_subquery"]; from != nil {
-				text += shape(t, from)
+				text += planShape(t, from)
 			}
 			parts = append([]string{text}, parts...)
 		}
@@ -39,11 +42,11 @@ func shape(t *testing.T, v any) string {
 		}
 		return "(" + strings.Join(parts, " ") + ")"
 	}
-	t.Fatalf("no shape of %T", v)
+	t.Fatalf("unexpected JSON value of type %T", v)
 	return ""
 }
 
-// The layout is that of MySQL 9.7 with explain_json_format_version = 1.
+// The output has the layout of MySQL 9.7 with explain_json_format_version = 1.
 func TestExplainJSON(t *testing.T) {
 	c := sessions(t, 1)[0]
 	do(t, c, "create table p (id int primary key, a int, key a (a))", "create table c (id int primary key, pid int, key pid (pid))")
@@ -53,7 +56,8 @@ func TestExplainJSON(t *testing.T) {
 		"select a from p where a > 1 order by id":            "(ordering_operation(p:range:a))",
 		"select a, count(*) from p group by a order by 2":    "(ordering_operation(grouping_operation(p:ALL:)))",
 		"select * from p join c on c.pid = p.id where p.a=1": "(nested_loop[(p:ref:a) (c:ref:pid)])",
-		"select id from p union all select id from c":        "(union_result(query_specifications[(query_block(p:ALL:)) (query_block(c:ALL:))]))",
+		"select id from p union all select id from c": "(union_result(query_specifications[" +
+			"(query_block(p:ALL:)) (query_block(c:ALL:))]))",
 		"select 1": "(No tables used)",
 		"select id, rank() over (order by a) from p":         "(windowing(ordering_operation(p:ALL:)))",
 		"select a from p where id = (select max(id) from c)": "(p:const:PRIMARY optimized_away_subqueries[(query_block(c:ALL:))])",
@@ -63,10 +67,11 @@ func TestExplainJSON(t *testing.T) {
 	} {
 		var plan map[string]any
 		require.NoError(t, json.Unmarshal([]byte(lines(t, c, "explain format = json "+query)[0]), &plan), query)
-		require.Equal(t, want, shape(t, plan["query_block"]), query)
+		require.Equal(t, want, planShape(t, plan["query_block"]), query)
 	}
 	block := map[string]any{}
-	require.NoError(t, json.Unmarshal([]byte(lines(t, c, "explain format = json select a from p where a + 1 = 5 and id <> 3")[0]), &block))
+	text := lines(t, c, "explain format = json select a from p where a + 1 = 5 and id <> 3")[0]
+	require.NoError(t, json.Unmarshal([]byte(text), &block))
 	table := block["query_block"].(map[string]any)["table"].(map[string]any)
 	require.Equal(t, "(((`p`.`a` + 1) = 5) and (`p`.`id` <> 3))", table["attached_condition"])
 	for _, name := range []string{"rows_examined_per_scan", "rows_produced_per_join", "filtered", "cost_info", "used_columns"} {

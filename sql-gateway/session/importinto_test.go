@@ -15,7 +15,7 @@ import (
 	"github.com/scree-db/scree/internal/files/tabular"
 )
 
-// testFiles are the server's files, by their paths; lists of them have spaces between.
+// testFiles implements ServerFiles with a map from path to contents. Find accepts a space-separated list of paths.
 type testFiles map[string]string
 
 func (f testFiles) Find(path string) (files []tabular.File, err error) {
@@ -23,7 +23,8 @@ func (f testFiles) Find(path string) (files []tabular.File, err error) {
 		if _, ok := f[name]; !ok {
 			return nil, fs.ErrNotExist
 		}
-		files = append(files, tabular.File{Name: name, Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(f[name])), nil }})
+		openFile := func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(f[name])), nil }
+		files = append(files, tabular.File{Name: name, Open: openFile})
 	}
 	return files, nil
 }
@@ -38,7 +39,7 @@ var serverFiles = testFiles{
 	"many":  manyRows(),
 }
 
-// manyRows are enough for a stage.
+// manyRows returns enough rows to trigger a staged load.
 func manyRows() string {
 	var all strings.Builder
 	for i := range stagedRows {
@@ -47,7 +48,7 @@ func manyRows() string {
 	return all.String()
 }
 
-// TestImportInto: files fill an empty table, by position or by the names in them, wholly or not at all. Their jobs are listed.
+// IMPORT INTO fills an empty table atomically. It maps fields by position or by the names in the file, and its job is listed.
 func TestImportInto(t *testing.T) {
 	c := sessions(t, 1)[0]
 	do(t, c, "create table p (id int primary key, name varchar(9) not null, born date)", "create table q like p")
@@ -68,17 +69,20 @@ func TestImportInto(t *testing.T) {
 	refused(t, c, mysql.ErrDupEntry, "", "import into q from 'twice'")
 	refused(t, c, mysql.ErrTruncatedWrongValueForField, "'x'", "import into q from 'bad'")
 	require.Empty(t, lines(t, c, "select * from q"))
-	lines(t, c, "import into q (id, @name, @2) set name = upper(@name) from 'twice' with skip_rows = 1, fields_terminated_by = ',', thread = 4")
+	lines(t, c, "import into q (id, @name, @2) set name = upper(@name) from 'twice' "+
+		"with skip_rows = 1, fields_terminated_by = ',', thread = 4")
 	require.Equal(t, []string{"5|B|NULL"}, lines(t, c, "select id, name, ifnull(born, 'NULL') from q"))
 	lines(t, c, "load data infile 'plain' ignore into table q fields terminated by ','")
 	require.Equal(t, []string{"3"}, lines(t, c, "select count(*) from q"))
 }
 
-// What would change nothing, or is not there, is told by its name.
-func TestImportIntoRefuses(t *testing.T) {
+// Unsupported options, missing files and open transactions are rejected.
+func TestImportIntoErrors(t *testing.T) {
 	c := sessions(t, 1)[0]
 	do(t, c, "create table p (id int)")
-	for _, text := range []string{"format 'sql'", "with detached", "with max_write_speed = '1MB'", "with fields_enclosed_by = 'x'", "with skip_rows = -1"} {
+	for _, text := range []string{
+		"format 'sql'", "with detached", "with max_write_speed = '1MB'", "with fields_enclosed_by = 'x'", "with skip_rows = -1",
+	} {
 		refused(t, c, mysql.ErrNotSupportedYet, "", "import into p from 'plain' "+text)
 	}
 	refused(t, c, mysql.ErrFileNotFound, "'x' not found", "import into p from 'x'")
@@ -86,7 +90,7 @@ func TestImportIntoRefuses(t *testing.T) {
 	refused(t, c, mysql.ErrNotSupportedYet, "in a transaction", "import into p from 'plain'")
 }
 
-// Objects are read as files are, with credentials of the URL that no message repeats.
+// S3 objects are imported like files. Error messages do not reveal the credentials in the URL.
 func TestImportIntoFromS3(t *testing.T) {
 	server := objectstoretest.Start(t)
 	store, err := objectstore.Open(server.URL("data/year"))
@@ -104,6 +108,7 @@ func TestImportIntoFromS3(t *testing.T) {
 	require.Len(t, lines(t, c, "import into p from '"+server.URL("data/year/*.csv")+"'"), 1)
 	require.Equal(t, []string{"1|a", "2|b"}, lines(t, c, "select * from p order by id"))
 	do(t, c, "truncate p")
-	refused(t, c, mysql.ErrFileNotFound, "File 's3://data/year/3.csv' not found", "import into p from '"+server.URL("data/year/3.csv")+"'")
+	refused(t, c, mysql.ErrFileNotFound, "File 's3://data/year/3.csv' not found",
+		"import into p from '"+server.URL("data/year/3.csv")+"'")
 	refused(t, c, mysql.ErrWrongArguments, "gs", "import into p from 'gs://bucket/x.csv'")
 }

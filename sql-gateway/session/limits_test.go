@@ -11,10 +11,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// max_connections and max_user_connections bound who may connect, from SET GLOBAL on.
+// max_connections and max_user_connections limit new connections as soon as they are set globally.
 func TestConnectionLimits(t *testing.T) {
 	c := connect(t, testServer)
-	for name, code := range map[string]uint16{"max_connections": mysql.ErrConCount, "max_user_connections": mysql.ErrTooManyUserConnections} {
+	for name, code := range map[string]uint16{
+		"max_connections": mysql.ErrConCount, "max_user_connections": mysql.ErrTooManyUserConnections,
+	} {
 		c.exec(t, fmt.Sprintf("set global %s = 1", name))
 		db, err := sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/", testServer.Addr()))
 		require.NoError(t, err)
@@ -25,8 +27,8 @@ func TestConnectionLimits(t *testing.T) {
 	}
 }
 
-// A connection ends when its open transaction has been idle for too long, and after COMMIT RELEASE.
-func TestConnectionEnds(t *testing.T) {
+// A connection is closed when its open transaction has been idle for too long, and after COMMIT RELEASE.
+func TestIdleTimeoutAndReleaseCloseConnection(t *testing.T) {
 	for _, last := range []string{"set tidb_idle_transaction_timeout = 1", "commit release"} {
 		c := connect(t, testServer)
 		id := c.ask(t, "select connection_id()")

@@ -10,13 +10,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// freeIDs are the rows of a table that nobody has locked, as a second session finds them.
-func freeIDs(t *testing.T, c *sql.Conn, table string) []string {
+// unlockedIDs returns the ids of the rows of a table that no other session has locked.
+func unlockedIDs(t *testing.T, c *sql.Conn, table string) []string {
 	t.Helper()
 	return lines(t, c, "select id from "+table+" order by id for update skip locked")
 }
 
-// A locking clause locks the rows of its own query block, wherever that stands; free is what MySQL 9.7 leaves to others.
+// A locking clause locks the rows of its own query block, wherever that block is. The expected unlocked rows are those of MySQL
+// 9.7.
 func TestLockingClauseOfEachQueryBlock(t *testing.T) {
 	c := sessions(t, 2)
 	do(t, c[0], "create table p (id int primary key, a int, key (a))", "insert into p values (1, 1), (2, 2), (3, 3)",
@@ -44,7 +45,7 @@ func TestLockingClauseOfEachQueryBlock(t *testing.T) {
 		{"insert into c select id, a from p where id = 2 for update", []string{"1", "3"}, []string{"10", "20", "30"}},
 		{"insert into c select id, a from p where id = 2", nil, []string{"10", "20", "30"}},
 		{"delete from c where pid = (select a from p where id = 3 for update)", []string{"1", "2"}, []string{"10", "20"}},
-		// The clause of a query does not reach into its subqueries and derived tables, but into views that show rows of tables.
+		// A query's locking clause does not extend to its subqueries and derived tables, but it does extend to mergeable views.
 		{"select * from (select * from p where id = 1) x for update", nil, nil},
 		{"with x as (select * from p where id = 1) select * from x for update", nil, nil},
 		{"select * from p where id = (select min(pid) from c) for update", []string{"2", "3"}, nil},
@@ -64,27 +65,29 @@ func TestLockingClauseOfEachQueryBlock(t *testing.T) {
 			tc.c = []string{"10", "20", "30"}
 		}
 		do(t, c[0], "begin", tc.query)
-		require.Equal(t, tc.p, freeIDs(t, c[1], "p"), tc.query)
-		require.Equal(t, tc.c, freeIDs(t, c[1], "c"), tc.query)
+		require.Equal(t, tc.p, unlockedIDs(t, c[1], "p"), tc.query)
+		require.Equal(t, tc.c, unlockedIDs(t, c[1], "c"), tc.query)
 		do(t, c[0], "rollback")
 	}
 }
 
-// Workers take jobs off a queue by an UPDATE with SKIP LOCKED in its derived table, in a transaction and without.
-func TestTakingJobsInOneStatement(t *testing.T) {
+// Workers claim jobs from a queue with one UPDATE that has SKIP LOCKED in a derived table, both in a transaction and in autocommit
+// mode.
+func TestClaimJobsInOneStatement(t *testing.T) {
 	c := sessions(t, 3)
 	do(t, c[0], "create table jobs (id int primary key, worker int)", "insert into jobs (id) values (1), (2), (3)", "begin")
-	const take = "update jobs set worker = %d where id in (select id from (select id from jobs where worker is null order by id limit 1 for update skip locked) x)"
-	do(t, c[0], fmt.Sprintf(take, 10))
-	do(t, c[1], "begin", fmt.Sprintf(take, 11))
-	do(t, c[2], fmt.Sprintf(take, 12))
+	const claim = "update jobs set worker = %d where id in " +
+		"(select id from (select id from jobs where worker is null order by id limit 1 for update skip locked) x)"
+	do(t, c[0], fmt.Sprintf(claim, 10))
+	do(t, c[1], "begin", fmt.Sprintf(claim, 11))
+	do(t, c[2], fmt.Sprintf(claim, 12))
 	do(t, c[1], "commit")
 	do(t, c[0], "commit")
 	require.Equal(t, []string{"1|10", "2|11", "3|12"}, lines(t, c[0], "select id, worker from jobs order by id"))
 }
 
-// A subquery that locks reads what others have committed last, after it has waited for them.
-func TestInnerLockReadsNewestRows(t *testing.T) {
+// A locking subquery waits for other transactions and then reads the latest committed rows.
+func TestLockingSubqueryReadsLatestRows(t *testing.T) {
 	c := sessions(t, 2)
 	do(t, c[0], "create table n (id int primary key, v int)", "insert into n values (1, 1)", "begin", "update n set v = 2")
 	do(t, c[1], "begin")
@@ -103,8 +106,8 @@ func TestInnerLockReadsNewestRows(t *testing.T) {
 	do(t, c[1], "rollback")
 }
 
-// An optimistic transaction takes the locks of its reads when it commits, also if their plans are those of earlier executions.
-func TestOptimisticLocksOfKeptPlans(t *testing.T) {
+// An optimistic transaction checks the locks of its locking reads at commit, even if their plans came from the plan cache.
+func TestOptimisticLocksWithCachedPlans(t *testing.T) {
 	c := sessions(t, 2)
 	do(t, c[0], "create table o (id int primary key, v int)", "insert into o values (1, 1), (2, 1)")
 	for range 3 {
@@ -117,19 +120,20 @@ func TestOptimisticLocksOfKeptPlans(t *testing.T) {
 	require.Equal(t, []string{"1|4", "2|1"}, lines(t, c[0], "select * from o"))
 }
 
-// Queries and changes that find rows by a unique key lock those that have it when they get the lock.
+// Statements that find rows by a unique key lock the rows that have that key when the lock is granted.
 func TestLocksByUniqueKey(t *testing.T) {
 	const swap = "update p set u = -u where id in (1, 3); update p set u = 40 + u where id in (1, 3)"
 	r := rowLockTest{T: t, db: open(t, ""), conns: make(map[string]*rowLockConn)}
 	for _, tc := range []struct{ change, waits, want, after string }{
 		{"update p set u = 11 where id = 1", "select id from p where u = 10 for update", "rows", "1|1|11 2|2|20 3|3|30"},
-		{"update p set u = id + 9 where id < 3 order by id desc", "select id from p where u = 10 for update", "rows 1", "1|1|10 2|2|11 3|3|30"},
+		{"update p set u = id + 9 where id < 3 order by id desc", "select id from p where u = 10 for update",
+			"rows 1", "1|1|10 2|2|11 3|3|30"},
 		{swap, "select id from p where u = 10 for update", "rows 3", "1|1|30 2|2|20 3|3|10"},
 		{swap, "update p set v = 7 where u = 10", "ok 1", "1|1|30 2|2|20 3|7|10"},
 		{swap, "delete from p where u in (10, 20)", "ok 2", "1|1|30"},
 		{"delete from p where id = 1", "update p set v = 7 where u = 10", "ok 0", "2|2|20 3|3|30"},
 	} {
-		for range 3 { // the later ones have kept plans
+		for range 3 { // the later iterations use cached plans
 			for _, statement := range rowLockTables {
 				mustExec(t, r.db, statement)
 			}

@@ -6,13 +6,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestSerializable looks at what the queries of a SERIALIZABLE transaction have locked from another connection.
+// TestSerializable checks from a second connection which rows the queries of a SERIALIZABLE transaction have locked.
 func TestSerializable(t *testing.T) {
 	c := sessions(t, 2)
 	const free = "select * from q order by id for update skip locked"
-	do(t, c[0], "create table q (id int primary key)", "insert into q values "+rowsFrom(1, 7, 1), "set session transaction isolation level serializable")
+	do(t, c[0], "create table q (id int primary key)", "insert into q values "+rowsFrom(1, 7, 1),
+		"set session transaction isolation level serializable")
 	lines(t, c[0], "select * from q")
-	require.Len(t, lines(t, c[1], free), 6, "a query by itself locks nothing")
+	require.Len(t, lines(t, c[1], free), 6, "an autocommit query locks nothing")
 
 	do(t, c[0], "begin")
 	require.Equal(t, []string{"1"}, lines(t, c[0], "select * from q where id = 1"))
@@ -27,19 +28,19 @@ func TestSerializable(t *testing.T) {
 	require.Len(t, lines(t, c[1], free), 6)
 	do(t, c[0], "rollback", "set session transaction isolation level repeatable read", "begin")
 	lines(t, c[0], "select * from q")
-	require.Len(t, lines(t, c[1], free), 6, "a plan of before is not used")
+	require.Len(t, lines(t, c[1], free), 6, "the plan cached under SERIALIZABLE is not reused")
 	do(t, c[0], "rollback", "set tidb_skip_isolation_level_check = off", "set transaction isolation level serializable")
 	lines(t, c[0], "select @@version")
 	do(t, c[0], "begin")
 	lines(t, c[0], "select * from q")
-	require.Empty(t, lines(t, c[1], free), "a query without tables is no transaction")
+	require.Empty(t, lines(t, c[1], free), "a query without tables does not consume SET TRANSACTION")
 	do(t, c[0], "rollback", "begin")
 	lines(t, c[0], "select * from q")
 	require.Len(t, lines(t, c[1], free), 6)
 	do(t, c[0], "rollback")
 }
 
-// TestNoWait: a query by itself fails, too, if others hold its rows.
+// With NOWAIT, an autocommit query also fails if another transaction has locked its rows.
 func TestNoWait(t *testing.T) {
 	c := sessions(t, 2)
 	do(t, c[0], "create table q (id int primary key)", "insert into q values "+rowsFrom(1, 4, 1), "begin")

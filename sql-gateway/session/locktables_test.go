@@ -7,7 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A table locked to read can be read by all, and one locked to write by its connection alone, at all gateways.
+// All connections can read a table with a READ lock. Only the holder can use a table with a WRITE lock. This applies on all
+// gateways.
 func TestLockTables(t *testing.T) {
 	other := secondGateway(t)
 	a, b, c := connect(t, testServer), connect(t, testServer), connect(t, other)
@@ -35,7 +36,7 @@ func TestLockTables(t *testing.T) {
 		refused(t, x.Conn, mysql.ErrLockWaitTimeout, "the table is locked by connection", "alter table r add a int")
 		x.exec(t, "set lock_wait_timeout = default")
 	}
-	b.exec(t, "lock tables r read") // beside the other one
+	b.exec(t, "lock tables r read") // READ locks are shared
 	b.exec(t, "unlock tables")
 
 	inserted, counted := b.start(t, "insert into r values (1)"), c.start(t, "select count(*) from w")
@@ -46,8 +47,8 @@ func TestLockTables(t *testing.T) {
 	require.Equal(t, int64(1), a.ask(t, "select count(*) from r, w"))
 }
 
-// Locks end with the next LOCK TABLES, START TRANSACTION, COM_RESET_CONNECTION and the connection.
-func TestTableLocksEnd(t *testing.T) {
+// Table locks are released by the next LOCK TABLES, by UNLOCK TABLES, by START TRANSACTION, and when the connection closes.
+func TestTableLocksAreReleased(t *testing.T) {
 	a, b := connect(t, testServer), connect(t, testServer)
 	a.exec(t, "create database ended")
 	defer b.exec(t, "drop database ended")
@@ -66,7 +67,7 @@ func TestTableLocksEnd(t *testing.T) {
 	require.NoError(t, <-waits)
 }
 
-// What mysqldump writes around the rows of a table.
+// TestLockTablesOfDumps runs the statements that mysqldump writes around a table's rows.
 func TestLockTablesOfDumps(t *testing.T) {
 	c := sessions(t, 1)[0]
 	do(t, c, "create table p (id int primary key)", "create table t (id int primary key, p int, foreign key (p) references p (id))",

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Readers and writers pass an ALTER that waits for a transaction; the process list, METADATA_LOCKS and the error say who is in
-// its way.
+// An ALTER TABLE that waits for a transaction does not block readers and writers. The process list, METADATA_LOCKS and the timeout
+// error show the wait and the blocking connection.
 func TestAlterWaitsForTransaction(t *testing.T) {
 	db, ctx := open(t, ""), context.Background()
 	conn := func() (c *sql.Conn, id uint64) {
@@ -39,7 +39,8 @@ func TestAlterWaitsForTransaction(t *testing.T) {
 		done <- err
 	}()
 	locks := func() (out []string) {
-		rows, err := other.QueryContext(ctx, `SELECT CONCAT_WS(' ', LOCK_TYPE, LOCK_STATUS, SESSION_ID) FROM information_schema.METADATA_LOCKS
+		rows, err := other.QueryContext(ctx,
+			`SELECT CONCAT_WS(' ', LOCK_TYPE, LOCK_STATUS, SESSION_ID) FROM information_schema.METADATA_LOCKS
 			WHERE OBJECT_NAME = 'busy' ORDER BY 1`)
 		require.NoError(t, err)
 		for rows.Next() {
@@ -54,11 +55,12 @@ func TestAlterWaitsForTransaction(t *testing.T) {
 	require.Eventually(t, func() bool { return len(locks()) == 2 }, time.Minute, time.Millisecond)
 	require.Equal(t, want, locks())
 	var state string
-	require.NoError(t, other.QueryRowContext(ctx, "SELECT STATE FROM information_schema.PROCESSLIST WHERE ID = ?", alterID).Scan(&state))
+	require.NoError(t, other.QueryRowContext(ctx,
+		"SELECT STATE FROM information_schema.PROCESSLIST WHERE ID = ?", alterID).Scan(&state))
 	require.Equal(t, "Waiting for table metadata lock", state)
 	exec(other, "SET lock_wait_timeout = 1")
 	exec(other, "INSERT INTO busy VALUES (2)")
-	require.Equal(t, want, locks(), "the change still waits")
+	require.Equal(t, want, locks(), "the ALTER TABLE is still waiting")
 
 	var e *mysql.MySQLError
 	require.ErrorAs(t, <-done, &e)

@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// TestPanicFailsStatement: a bug that panics undoes its statement, and the session goes on with its transaction.
+// A panic fails and undoes only its statement. The session continues with its transaction.
 func TestPanicFailsStatement(t *testing.T) {
 	db := open(t, "")
 	_, err := db.Exec("create table t (id int primary key)")

@@ -10,26 +10,32 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// partitionings are those of the tables in TestPartitionedLikePlain. They have a partition for every row.
+// partitionings are the partitioning schemes of TestPartitionedMatchesUnpartitioned. Each has a partition for every possible row.
 var partitionings = []struct {
 	by      string
-	columns string // that unique keys must have
+	columns string // the columns that every unique key must include
 }{
 	{"RANGE (k) (PARTITION p0 VALUES LESS THAN (0), PARTITION p1 VALUES LESS THAN (40), PARTITION p2 VALUES LESS THAN MAXVALUE)", "k"},
-	{"RANGE (a) (PARTITION p0 VALUES LESS THAN (10), PARTITION p1 VALUES LESS THAN (11), PARTITION p2 VALUES LESS THAN MAXVALUE)", "a"},
-	{"RANGE (YEAR(d)) (PARTITION p0 VALUES LESS THAN (2001), PARTITION p1 VALUES LESS THAN (2003), PARTITION p2 VALUES LESS THAN MAXVALUE)", "d"},
+	{"RANGE (a) (PARTITION p0 VALUES LESS THAN (10), PARTITION p1 VALUES LESS THAN (11), " +
+		"PARTITION p2 VALUES LESS THAN MAXVALUE)", "a"},
+	{"RANGE (YEAR(d)) (PARTITION p0 VALUES LESS THAN (2001), PARTITION p1 VALUES LESS THAN (2003), " +
+		"PARTITION p2 VALUES LESS THAN MAXVALUE)", "d"},
 	{"RANGE (TO_DAYS(d)) (PARTITION p0 VALUES LESS THAN (TO_DAYS('2001-05-01')), PARTITION p1 VALUES LESS THAN MAXVALUE)", "d"},
-	{"RANGE (UNIX_TIMESTAMP(t)) (PARTITION p0 VALUES LESS THAN (UNIX_TIMESTAMP('2001-07-01')), PARTITION p1 VALUES LESS THAN MAXVALUE)", "t"},
-	{"RANGE COLUMNS (d) (PARTITION p0 VALUES LESS THAN ('2001-05-01'), PARTITION p1 VALUES LESS THAN ('2003-01-01'), PARTITION p2 VALUES LESS THAN (MAXVALUE))", "d"},
-	{"RANGE COLUMNS (a, s) (PARTITION p0 VALUES LESS THAN (20, 'c'), PARTITION p1 VALUES LESS THAN (20, MAXVALUE), PARTITION p2 VALUES LESS THAN (MAXVALUE, MAXVALUE))", "a, s"},
+	{"RANGE (UNIX_TIMESTAMP(t)) (PARTITION p0 VALUES LESS THAN (UNIX_TIMESTAMP('2001-07-01')), " +
+		"PARTITION p1 VALUES LESS THAN MAXVALUE)", "t"},
+	{"RANGE COLUMNS (d) (PARTITION p0 VALUES LESS THAN ('2001-05-01'), PARTITION p1 VALUES LESS THAN ('2003-01-01'), " +
+		"PARTITION p2 VALUES LESS THAN (MAXVALUE))", "d"},
+	{"RANGE COLUMNS (a, s) (PARTITION p0 VALUES LESS THAN (20, 'c'), PARTITION p1 VALUES LESS THAN (20, MAXVALUE), " +
+		"PARTITION p2 VALUES LESS THAN (MAXVALUE, MAXVALUE))", "a, s"},
 	{"LIST (a % 3) (PARTITION p0 VALUES IN (0, NULL), PARTITION p1 VALUES IN (1, -1), PARTITION p2 VALUES IN (2, -2))", "a"},
-	{"LIST COLUMNS (s) (PARTITION p0 VALUES IN ('a', 'b', NULL), PARTITION p1 VALUES IN ('c', 'd'), PARTITION p2 VALUES IN ('e'))", "s"},
+	{"LIST COLUMNS (s) (PARTITION p0 VALUES IN ('a', 'b', NULL), PARTITION p1 VALUES IN ('c', 'd'), " +
+		"PARTITION p2 VALUES IN ('e'))", "s"},
 	{"HASH (k) PARTITIONS 5", "k"},
 	{"HASH (a + k) PARTITIONS 4", "a, k"},
 	{"KEY (s, k) PARTITIONS 3", "s, k"},
 }
 
-// partitionedRows makes random statements about a table.
+// partitionedRows generates random statements for the test table.
 type partitionedRows struct{ *rand.Rand }
 
 func (r partitionedRows) value(col byte) string {
@@ -52,7 +58,7 @@ func (r partitionedRows) condition() string {
 	switch r.IntN(8) {
 	case 7:
 		n := r.IntN(40)
-		return fmt.Sprintf("k IN (%d, %d, %d)", n, n+1, n+2) // neighbours in key order
+		return fmt.Sprintf("k IN (%d, %d, %d)", n, n+1, n+2) // adjacent in key order
 	case 0:
 		return fmt.Sprintf("%c IN (%s, %s, %s)", col, v(), v(), v())
 	case 1:
@@ -81,7 +87,7 @@ func (r partitionedRows) rows(n int) string {
 	return strings.Join(rows, ", ")
 }
 
-// change is a statement about %s that does not depend on the order of rows.
+// change returns a DML statement with %s for the table name. Its effect does not depend on the order of rows.
 func (r partitionedRows) change() string {
 	switch r.IntN(6) {
 	case 0:
@@ -112,14 +118,18 @@ func (r partitionedRows) query() string {
 	return "SELECT k, a, d, t, s FROM %s WHERE " + r.condition() + " ORDER BY k, a, d, t, s"
 }
 
-// A table with partitions has the same rows after the same changes, and gives the same answers, as one without.
-func TestPartitionedLikePlain(t *testing.T) {
+// After the same changes, a partitioned table has the same rows and returns the same results as an unpartitioned one.
+func TestPartitionedMatchesUnpartitioned(t *testing.T) {
 	db := open(t, "")
 	db.SetMaxOpenConns(1)
 	for i, p := range partitionings {
 		r := partitionedRows{rand.New(rand.NewPCG(uint64(i), 7))}
 		name := fmt.Sprintf("by%d", i)
-		key := []string{"", ", PRIMARY KEY (k" + otherColumns(p.columns, "k") + ")", ", UNIQUE KEY (a" + otherColumns(p.columns, "a") + "), KEY (k, s)"}[r.IntN(3)]
+		key := []string{
+			"",
+			", PRIMARY KEY (k" + otherColumns(p.columns, "k") + ")",
+			", UNIQUE KEY (a" + otherColumns(p.columns, "a") + "), KEY (k, s)",
+		}[r.IntN(3)]
 		if strings.Contains(key, "PRIMARY") {
 			key = strings.ReplaceAll(key, "PRIMARY", "UNIQUE") // columns may be NULL
 		}
@@ -131,7 +141,8 @@ func TestPartitionedLikePlain(t *testing.T) {
 			_, want := db.Exec(fmt.Sprintf(change, "plain_"+name))
 			_, got := db.Exec(fmt.Sprintf(change, name))
 			require.Equal(t, want == nil, got == nil, "%s by %s: %v, %v", change, p.by, want, got)
-			require.Equal(t, partitionLines(t, db, fmt.Sprintf(query, "plain_"+name)), partitionLines(t, db, fmt.Sprintf(query, name)), "%s by %s", query, p.by)
+			require.Equal(t, partitionLines(t, db, fmt.Sprintf(query, "plain_"+name)),
+				partitionLines(t, db, fmt.Sprintf(query, name)), "%s by %s", query, p.by)
 		}
 		all := "SELECT k, a, d, t, s FROM %s ORDER BY k, a, d, t, s"
 		rows := partitionLines(t, db, fmt.Sprintf(all, "plain_"+name))
@@ -144,17 +155,17 @@ func TestPartitionedLikePlain(t *testing.T) {
 	}
 }
 
-// otherColumns lists the columns of a list but for one.
-func otherColumns(list, but string) (out string) {
+// otherColumns returns the columns of a comma-separated list except one, each preceded by a comma.
+func otherColumns(list, except string) (out string) {
 	for _, c := range strings.Split(list, ", ") {
-		if c != but {
+		if c != except {
 			out += ", " + c
 		}
 	}
 	return out
 }
 
-// partitionLines is a query's result, a line for each row.
+// partitionLines returns a query's result with one line per row.
 func partitionLines(t *testing.T, db *sql.DB, query string) (lines []string) {
 	rows, err := db.Query(query)
 	require.NoError(t, err, query)

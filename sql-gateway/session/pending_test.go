@@ -10,14 +10,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestHalfOpenConnections: clients that connect and do not log in keep nobody out, and are not waited for longer than connect_timeout.
+// Clients that connect but never log in do not lock others out, and are disconnected after connect_timeout.
 func TestHalfOpenConnections(t *testing.T) {
 	db := open(t, "")
 	dial := func() net.Conn {
 		conn, err := net.Dial("tcp", testServer.Addr().String())
 		require.NoError(t, err)
 		t.Cleanup(func() { conn.Close() })
-		_, err = conn.Read(make([]byte, 1)) // the greeting: the server has it
+		_, err = conn.Read(make([]byte, 1)) // the greeting shows that the server has accepted the connection
 		require.NoError(t, err)
 		return conn
 	}
@@ -25,7 +25,7 @@ func TestHalfOpenConnections(t *testing.T) {
 		require.NoError(t, conn.SetReadDeadline(time.Now().Add(time.Minute)))
 		_, err := io.Copy(io.Discard, conn)
 		var timeout net.Error
-		require.False(t, err != nil && errors.As(err, &timeout) && timeout.Timeout(), "the connection stays open")
+		require.False(t, err != nil && errors.As(err, &timeout) && timeout.Timeout(), "the connection was not closed")
 	}
 	first := dial()
 	for range pendingMax {

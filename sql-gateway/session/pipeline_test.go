@@ -11,10 +11,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// There is one way for all statements: each step of the pipeline is called in one place, and so is the planner.
+// All statements go through one pipeline: each step, and the optimizer, is called only from the expected files.
 func TestOnePipeline(t *testing.T) {
 	for method, callers := range map[string][]string{
-		"execute":          {"pipeline.go", "prepare.go"}, // of texts, and of prepared statements
+		"execute":          {"pipeline.go", "prepare.go"}, // for text queries and prepared statements
 		"authorize":        {"pipeline.go"},
 		"runAttempt":       {"pipeline.go"},
 		"commitAndReply":   {"pipeline.go"},
@@ -25,7 +25,8 @@ func TestOnePipeline(t *testing.T) {
 	}
 }
 
-// callersOf lists the files of package session and the packages that write rows in which something is called that has a name.
+// callersOf returns the non-test files that call a method or qualified function with the given name. It searches package session
+// and the packages that write rows.
 func callersOf(t *testing.T, name string) (callers []string) {
 	files, err := filepath.Glob("*.go")
 	require.NoError(t, err)

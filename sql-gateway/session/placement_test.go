@@ -8,14 +8,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Policies are created, named by databases and tables, shown as TiDB shows them, and kept as long as something uses them. One that no store
-// fulfils is pending.
+// Placement policies can be created, assigned to databases and tables, and shown in TiDB's format. A policy in use cannot be
+// dropped. A policy that no store satisfies is PENDING.
 func TestPlacementPolicies(t *testing.T) {
 	conn := asRoot(t, open(t, ""))
 	query(t, conn, "CREATE PLACEMENT POLICY pp FOLLOWERS=2 CONSTRAINTS='[+disk=ssd]'")
 	query(t, conn, "CREATE PLACEMENT POLICY IF NOT EXISTS pp FOLLOWERS=1")
 	query(t, conn, "CREATE PLACEMENT POLICY one CONSTRAINTS='[-disk=tape]'")
-	require.Equal(t, "pp|CREATE PLACEMENT POLICY `pp` CONSTRAINTS=\"[+disk=ssd]\" FOLLOWERS=2\n", query(t, conn, "SHOW CREATE PLACEMENT POLICY pp"))
+	require.Equal(t, "pp|CREATE PLACEMENT POLICY `pp` CONSTRAINTS=\"[+disk=ssd]\" FOLLOWERS=2\n",
+		query(t, conn, "SHOW CREATE PLACEMENT POLICY pp"))
 	query(t, conn, "CREATE TABLE placed (a INT PRIMARY KEY) PLACEMENT POLICY=pp")
 	require.Contains(t, query(t, conn, "SHOW CREATE TABLE placed"), " /*T![placement] PLACEMENT POLICY=`pp` */")
 	require.Contains(t, query(t, conn, "SHOW PLACEMENT FOR TABLE placed"), "|PENDING\n")
@@ -40,11 +41,14 @@ func TestPlacementPolicies(t *testing.T) {
 		_, err := conn.ExecContext(context.Background(), text)
 		requireCode(t, code, err)
 	}
-	query(t, conn, "CREATE PLACEMENT POLICY copied VOTERS=5 LEARNERS=1 LEARNER_CONSTRAINTS='[+disk=hdd]' SURVIVAL_PREFERENCES='[zone]'")
-	require.Equal(t, "copied|CREATE PLACEMENT POLICY `copied` LEARNER_CONSTRAINTS=\"[+disk=hdd]\" FOLLOWERS=4 LEARNERS=1 SURVIVAL_PREFERENCES=\"[zone]\"\n",
+	query(t, conn, "CREATE PLACEMENT POLICY copied VOTERS=5 LEARNERS=1 LEARNER_CONSTRAINTS='[+disk=hdd]' "+
+		"SURVIVAL_PREFERENCES='[zone]'")
+	require.Equal(t, "copied|CREATE PLACEMENT POLICY `copied` LEARNER_CONSTRAINTS=\"[+disk=hdd]\" "+
+		"FOLLOWERS=4 LEARNERS=1 SURVIVAL_PREFERENCES=\"[zone]\"\n",
 		query(t, conn, "SHOW CREATE PLACEMENT POLICY copied"))
 	require.Equal(t, "[+disk=hdd]|4|1\n",
-		query(t, conn, "SELECT learner_constraints, followers, learners FROM information_schema.placement_policies WHERE policy_name = 'copied'"))
+		query(t, conn, "SELECT learner_constraints, followers, learners FROM information_schema.placement_policies "+
+			"WHERE policy_name = 'copied'"))
 	query(t, conn, "DROP PLACEMENT POLICY copied")
 	query(t, conn, "ALTER TABLE placed PLACEMENT POLICY=default")
 	require.NotContains(t, query(t, conn, "SHOW CREATE TABLE placed"), "PLACEMENT")
@@ -61,19 +65,22 @@ func TestPlacementPolicies(t *testing.T) {
 	query(t, conn, "DROP PLACEMENT POLICY one")
 }
 
-// Partitions have policies of their own, or that of their table. What SHOW CREATE TABLE prints makes the same table again.
+// A partition has its own policy or inherits the table's. The output of SHOW CREATE TABLE recreates the same placement.
 func TestPlacementOfPartitions(t *testing.T) {
 	conn := asRoot(t, open(t, ""))
 	query(t, conn, "CREATE PLACEMENT POLICY far CONSTRAINTS='[+zone=far]'")
 	query(t, conn, "CREATE PLACEMENT POLICY near CONSTRAINTS='[-zone=far]'")
 	query(t, conn, "CREATE TABLE parted (a INT) PLACEMENT POLICY=near PARTITION BY RANGE (a) "+
-		"(PARTITION old VALUES LESS THAN (10) COMMENT 'x' PLACEMENT POLICY=far, PARTITION new VALUES LESS THAN (20), PARTITION rest VALUES LESS THAN MAXVALUE)")
+		"(PARTITION old VALUES LESS THAN (10) COMMENT 'x' PLACEMENT POLICY=far, "+
+		"PARTITION new VALUES LESS THAN (20), PARTITION rest VALUES LESS THAN MAXVALUE)")
 	policies := func(table string) string {
-		return query(t, conn, "SELECT partition_name, tidb_placement_policy_name FROM information_schema.partitions WHERE table_name = '"+table+"' ORDER BY partition_ordinal_position")
+		return query(t, conn, "SELECT partition_name, tidb_placement_policy_name FROM information_schema.partitions "+
+			"WHERE table_name = '"+table+"' ORDER BY partition_ordinal_position")
 	}
 	require.Equal(t, "old|far\nnew|near\nrest|near\n", policies("parted"))
 	require.Contains(t, query(t, conn, "SHOW PLACEMENT FOR TABLE parted"), "PARTITION `old`|CONSTRAINTS=\"[+zone=far]\"|PENDING\n")
-	require.Contains(t, query(t, conn, "SHOW PLACEMENT FOR TABLE parted PARTITION new"), "PARTITION `new`|CONSTRAINTS=\"[-zone=far]\"|")
+	require.Contains(t, query(t, conn, "SHOW PLACEMENT FOR TABLE parted PARTITION new"),
+		"PARTITION `new`|CONSTRAINTS=\"[-zone=far]\"|")
 
 	var name, text string
 	require.NoError(t, conn.QueryRowContext(t.Context(), "SHOW CREATE TABLE parted").Scan(&name, &text))

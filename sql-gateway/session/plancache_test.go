@@ -11,14 +11,18 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// cacheSteps are run by two connections, one of which plans every execution anew. Lines beginning with a bar prepare a statement; the values
-// behind the next ones are its parameters.
+// cacheSteps is a script that runs once with the plan cache and once without. A string that begins with | prepares a statement, and
+// each slice that follows it holds the parameters of one execution.
 var cacheSteps = []any{
 	"CREATE TABLE pc (id BIGINT PRIMARY KEY, k INT, c VARCHAR(20), d DECIMAL(8,2), u INT UNIQUE, KEY (k))",
-	"INSERT INTO pc VALUES (1, 10, 'a', 1.5, 1), (2, 20, 'b', 2.5, 2), (3, 20, 'c', 3.5, 3), (4, NULL, NULL, NULL, NULL), (500, 7, 'B', 0, 500)",
-	"|SELECT c FROM pc WHERE id = ?", []any{1}, []any{2}, []any{"3"}, []any{nil}, []any{"x"}, []any{4.0}, []any{uint64(1 << 63)}, []any{500},
-	"|SELECT * FROM pc WHERE k = ? AND id < ? ORDER BY id", []any{20, 100}, []any{10, 2}, []any{nil, 5}, []any{"20", "100"}, []any{20, 3},
-	"|SELECT c, COUNT(*) FROM pc WHERE id BETWEEN ? AND ? GROUP BY c ORDER BY c", []any{1, 3}, []any{3, 1}, []any{0, 1000}, []any{-5, "2"},
+	"INSERT INTO pc VALUES (1, 10, 'a', 1.5, 1), (2, 20, 'b', 2.5, 2), (3, 20, 'c', 3.5, 3), " +
+		"(4, NULL, NULL, NULL, NULL), (500, 7, 'B', 0, 500)",
+	"|SELECT c FROM pc WHERE id = ?",
+	[]any{1}, []any{2}, []any{"3"}, []any{nil}, []any{"x"}, []any{4.0}, []any{uint64(1 << 63)}, []any{500},
+	"|SELECT * FROM pc WHERE k = ? AND id < ? ORDER BY id",
+	[]any{20, 100}, []any{10, 2}, []any{nil, 5}, []any{"20", "100"}, []any{20, 3},
+	"|SELECT c, COUNT(*) FROM pc WHERE id BETWEEN ? AND ? GROUP BY c ORDER BY c",
+	[]any{1, 3}, []any{3, 1}, []any{0, 1000}, []any{-5, "2"},
 	"|SELECT id FROM pc WHERE d > ? ORDER BY id", []any{"1.5"}, []any{2}, []any{"1.505"}, []any{1.5}, []any{1e300},
 	"|SELECT id FROM pc WHERE c = ? ORDER BY id", []any{"b"}, []any{"B"}, []any{"b "}, []any{1},
 	"|UPDATE pc SET k = k + ?, c = ? WHERE id = ?", []any{1, "z", 1}, []any{100, nil, 2}, []any{2, "y", "1"}, []any{1, "w", 99},
@@ -27,7 +31,7 @@ var cacheSteps = []any{
 	"|SELECT * FROM pc WHERE id IN (?, ?, ?) ORDER BY id", []any{1, 2, 500}, []any{1, 1, nil},
 	"ALTER TABLE pc ADD COLUMN extra INT DEFAULT 5",
 	"|SELECT * FROM pc WHERE id = ?", []any{1}, []any{2},
-	"again", // all statements prepared so far, with their values
+	"again", // repeats all previous executions of prepared statements
 	"ALTER TABLE pc DROP INDEX k",
 	"again",
 	"SET sql_mode = 'ANSI,NO_UNSIGNED_SUBTRACTION'",
@@ -48,7 +52,7 @@ type preparedStep struct {
 	values [][]any
 }
 
-// cacheRun has a connection take the steps, and gives what it answered.
+// cacheRun runs cacheSteps with the prepared plan cache set to cache. It returns the results and the number of cache hits.
 func cacheRun(t *testing.T, db *sql.DB, cache string) (out []string, hits int) {
 	ctx := context.Background()
 	conn, err := db.Conn(ctx)
@@ -102,10 +106,10 @@ func runPrepared(p *preparedStep, values []any) string {
 		n, _ := res.RowsAffected()
 		return fmt.Sprint(n)
 	}
-	return answerOf(p.stmt.Query(values...))
+	return formatResult(p.stmt.Query(values...))
 }
 
-func answerOf(rows *sql.Rows, err error) string {
+func formatResult(rows *sql.Rows, err error) string {
 	if err != nil {
 		return err.Error()
 	}
@@ -126,19 +130,20 @@ func answerOf(rows *sql.Rows, err error) string {
 	return out + fmt.Sprint(rows.Err())
 }
 
-// A statement answers the same whether its plan is kept or not: for parameters of all kinds, and after changes of the schema and the session.
+// A prepared statement returns the same results with and without the plan cache, for parameters of all types and after changes to
+// the schema and the session.
 func TestPlanCache(t *testing.T) {
 	db := open(t, "")
 	planned, none := cacheRun(t, db, "OFF")
 	mustExec(t, db, "DROP TABLE pc")
-	kept, hits := cacheRun(t, db, "ON")
-	require.Equal(t, planned, kept)
+	cached, hits := cacheRun(t, db, "ON")
+	require.Equal(t, planned, cached)
 	require.Zero(t, none)
-	require.Greater(t, hits, len(kept)/3)
+	require.Greater(t, hits, len(cached)/3)
 }
 
-// inText is a statement with its values as literals.
-func inText(text string, values []any) string {
+// withLiterals returns text with its parameter markers replaced by literals.
+func withLiterals(text string, values []any) string {
 	for _, v := range values {
 		lit := fmt.Sprint(v)
 		switch v := v.(type) {
@@ -152,7 +157,8 @@ func inText(text string, values []any) string {
 	return text
 }
 
-// textRun has a connection take the steps with literals, each three times: a form is prepared when it comes again.
+// textRun is like cacheRun for the non-prepared plan cache. It inlines the parameters as literals and runs each text three times,
+// because a form is cached only when it recurs.
 func textRun(t *testing.T, db *sql.DB, cache string) (out []string, hits int) {
 	ctx := context.Background()
 	conn, err := db.Conn(ctx)
@@ -163,7 +169,7 @@ func textRun(t *testing.T, db *sql.DB, cache string) (out []string, hits int) {
 	var texts []string
 	run := func(text string) {
 		rows, err := conn.QueryContext(ctx, text)
-		out = append(out, text+" -> "+answerOf(rows, err))
+		out = append(out, text+" -> "+formatResult(rows, err))
 		var hit int
 		require.NoError(t, conn.QueryRowContext(ctx, "SELECT @@last_plan_from_cache").Scan(&hit))
 		hits += hit
@@ -171,7 +177,7 @@ func textRun(t *testing.T, db *sql.DB, cache string) (out []string, hits int) {
 	last := ""
 	for _, step := range cacheSteps {
 		if values, ok := step.([]any); ok {
-			text := inText(last, values)
+			text := withLiterals(last, values)
 			texts = append(texts, text)
 			run(text)
 			run(text)
@@ -194,18 +200,18 @@ func textRun(t *testing.T, db *sql.DB, cache string) (out []string, hits int) {
 	return out, hits
 }
 
-// A text answers the same whether its literals became parameters or not.
+// A text query returns the same results whether or not its literals are parameterized.
 func TestTextPlanCache(t *testing.T) {
 	db := open(t, "")
 	planned, none := textRun(t, db, "OFF")
 	mustExec(t, db, "DROP TABLE pc")
-	kept, hits := textRun(t, db, "ON")
-	require.Equal(t, planned, kept)
+	cached, hits := textRun(t, db, "ON")
+	require.Equal(t, planned, cached)
 	require.Zero(t, none)
-	require.Greater(t, hits, len(kept)/4)
+	require.Greater(t, hits, len(cached)/4)
 }
 
-// Sessions that execute the same statements at the same time take turns with their syntax trees and expressions.
+// Sessions that execute the same statements concurrently share pooled syntax trees and expressions without interfering.
 func TestSharedStatements(t *testing.T) {
 	ctx := context.Background()
 	db := open(t, "")
@@ -220,7 +226,8 @@ func TestSharedStatements(t *testing.T) {
 				return err
 			}
 			defer conn.Close()
-			insert, err := conn.PrepareContext(ctx, "INSERT INTO t VALUES (?, ? + 1, CONCAT('a', ?)) ON DUPLICATE KEY UPDATE n = n + VALUES(n), s = CONCAT(s, ?)")
+			insert, err := conn.PrepareContext(ctx,
+				"INSERT INTO t VALUES (?, ? + 1, CONCAT('a', ?)) ON DUPLICATE KEY UPDATE n = n + VALUES(n), s = CONCAT(s, ?)")
 			if err != nil {
 				return err
 			}
@@ -241,7 +248,8 @@ func TestSharedStatements(t *testing.T) {
 	}
 	require.NoError(t, all.Wait())
 	var n, cs, ds int
-	require.NoError(t, db.QueryRowContext(ctx, "SELECT n, CHAR_LENGTH(s) - CHAR_LENGTH(REPLACE(s, 'c', '')), CHAR_LENGTH(s) - CHAR_LENGTH(REPLACE(s, 'd', '')) FROM t").Scan(&n, &cs, &ds))
+	require.NoError(t, db.QueryRowContext(ctx, "SELECT n, CHAR_LENGTH(s) - CHAR_LENGTH(REPLACE(s, 'c', '')), "+
+		"CHAR_LENGTH(s) - CHAR_LENGTH(REPLACE(s, 'd', '')) FROM t").Scan(&n, &cs, &ds))
 	require.Equal(t, each*(sessions*(sessions+1)/2), n)
 	require.Equal(t, sessions*each-1, cs)
 	require.Equal(t, sessions*each, ds)

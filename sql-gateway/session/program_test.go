@@ -10,11 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// KILL QUERY ends a procedure that would never end, whatever handlers it has.
+// KILL QUERY stops a procedure in an infinite loop, even if the procedure has a handler for all errors.
 func TestKillProcedure(t *testing.T) {
 	db := open(t, "")
 	ctx := context.Background()
-	mustExec(t, db, "create procedure forever() begin declare continue handler for sqlexception begin end; loop set @a = 1; end loop; end")
+	mustExec(t, db, "create procedure forever() begin declare continue handler for sqlexception begin end; "+
+		"loop set @a = 1; end loop; end")
 	victim, err := db.Conn(ctx)
 	require.NoError(t, err)
 	defer victim.Close()
@@ -36,10 +37,11 @@ func TestKillProcedure(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// Rows that many connections insert at once are all counted by a trigger, in transactions of either kind.
+// A trigger counts all rows that are inserted concurrently, in autocommit mode and in explicit transactions.
 func TestConcurrentTriggers(t *testing.T) {
 	db := open(t, "")
-	execAll(t, db, "create table t (id int auto_increment primary key, n int)", "create table counts (id int primary key, n int)", "insert into counts values (1, 0)",
+	execAll(t, db, "create table t (id int auto_increment primary key, n int)",
+		"create table counts (id int primary key, n int)", "insert into counts values (1, 0)",
 		"create trigger tr after insert on t for each row update counts set n = n + new.n where id = 1")
 	const workers, each = 4, 10
 	done := make(chan error)
@@ -77,11 +79,12 @@ func TestConcurrentTriggers(t *testing.T) {
 	require.Equal(t, sum, n)
 }
 
-// Triggers and routines run with the privileges of their definers; who calls a routine needs EXECUTE.
+// Triggers and routines run with their definer's privileges. Calling a routine requires EXECUTE.
 func TestProgramPrivileges(t *testing.T) {
 	db := open(t, "")
 	name := "db_testprogramprivileges"
-	execAll(t, db, "create table t (a int)", "create table secret (a int)", "create trigger tr after insert on t for each row insert into secret values (new.a)",
+	execAll(t, db, "create table t (a int)", "create table secret (a int)",
+		"create trigger tr after insert on t for each row insert into secret values (new.a)",
 		"create procedure d() select count(*) from secret", "create procedure i() sql security invoker select count(*) from secret",
 		"create user programs_user", "grant insert on "+name+".t to programs_user")
 	t.Cleanup(func() { mustExec(t, db, "drop user programs_user") })
@@ -101,15 +104,20 @@ func TestProgramPrivileges(t *testing.T) {
 	requireCode(t, mysql.ErrDBaccessDenied, do("create procedure mine() select 1"))
 }
 
-// An event runs when it is due, once, and is gone if that was the last time.
+// An event runs exactly once when it is due, and is dropped after its last run.
 func TestEvents(t *testing.T) {
 	db := open(t, "")
 	mustExec(t, db, "create table log (n int auto_increment primary key, what varchar(20))")
-	mustExec(t, db, "create event every_hour on schedule every 1 hour starts '2040-01-01 00:30:00' ends '2040-01-01 03:00:00' do insert into log (what) values ('hour')")
-	mustExec(t, db, "create event once on schedule at '2040-01-01 01:00:00' do begin insert into log (what) values ('once'); select 1; end")
+	mustExec(t, db, "create event every_hour on schedule every 1 hour starts '2040-01-01 00:30:00' ends '2040-01-01 03:00:00' "+
+		"do insert into log (what) values ('hour')")
+	mustExec(t, db, "create event once on schedule at '2040-01-01 01:00:00' "+
+		"do begin insert into log (what) values ('once'); select 1; end")
 	mustExec(t, db, "create event idle on schedule at '2040-01-01 01:00:00' disable do insert into log (what) values ('never')")
 	at := func(hour, minute int) time.Time { return time.Date(2040, 1, 1, hour, minute, 0, 0, time.Local) }
-	for _, step := range [][2]time.Time{{at(0, 0), at(0, 20)}, {at(0, 20), at(0, 40)}, {at(0, 20), at(0, 40)}, {at(0, 40), at(1, 10)}, {at(1, 10), at(1, 40)}, {at(3, 10), at(4, 0)}} {
+	for _, step := range [][2]time.Time{
+		{at(0, 0), at(0, 20)}, {at(0, 20), at(0, 40)}, {at(0, 20), at(0, 40)},
+		{at(0, 40), at(1, 10)}, {at(1, 10), at(1, 40)}, {at(3, 10), at(4, 0)},
+	} {
 		testServer.jobs.events.runDue(context.Background(), step[0], step[1])
 	}
 	count := func(query string) (n int) {
@@ -120,9 +128,10 @@ func TestEvents(t *testing.T) {
 	require.Equal(t, 2, count("select count(*) from log where what = 'hour'"))
 	require.Equal(t, 2, count("select count(*) from information_schema.events where event_schema = database()"))
 	mustExec(t, db, "alter event every_hour disable rename to other")
-	require.Equal(t, 1, count("select count(*) from information_schema.events where event_schema = database() and event_name = 'other' and status = 'DISABLED'"))
+	require.Equal(t, 1, count("select count(*) from information_schema.events "+
+		"where event_schema = database() and event_name = 'other' and status = 'DISABLED'"))
 
-	// The text of an interval stays in its quotes, also in dumps.
+	// SHOW CREATE EVENT escapes the interval string, so that it cannot inject SQL into a dump.
 	mustExec(t, db, "create event odd on schedule every '1'' do drop table log; -- 2' hour_minute disable do select 1")
 	var text string
 	var ignored any
@@ -130,10 +139,12 @@ func TestEvents(t *testing.T) {
 	require.Contains(t, text, "EVERY '1'' do drop table log; -- 2' HOUR_MINUTE")
 }
 
-// A prepared CALL takes question marks for OUT parameters. Clients that do not say that they know of these get the results alone.
+// A prepared CALL accepts parameter markers for OUT parameters. A client without CLIENT_PS_MULTI_RESULTS receives only the result
+// sets.
 func TestOutParameters(t *testing.T) {
 	db := open(t, "")
-	mustExec(t, db, "create procedure p(in a int, out b varchar(10), inout c int) begin select a, c; set b = concat('<', a, '>'), c = c + a; end")
+	mustExec(t, db, "create procedure p(in a int, out b varchar(10), inout c int) "+
+		"begin select a, c; set b = concat('<', a, '>'), c = c + a; end")
 	rows, err := db.Query("call p(?, ?, ?)", 5, nil, 7)
 	require.NoError(t, err)
 	defer rows.Close()

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestPreparedColumns: PREPARE tells the columns of whatever has a result, as clients lay out their memory by them.
+// Preparing a statement with a result set returns its columns, because clients allocate their buffers from them.
 func TestPreparedColumns(t *testing.T) {
 	db := open(t, "")
 	for _, stmt := range []string{"create table t (id int primary key, a varchar(9))", "create view v as select id from t"} {
@@ -57,7 +57,7 @@ func TestPreparedColumns(t *testing.T) {
 	}
 }
 
-// TestHandshakeCharset: the character set of the handshake counts as that of SET NAMES does.
+// The character set of the handshake has the same effect as SET NAMES.
 func TestHandshakeCharset(t *testing.T) {
 	for _, c := range []struct{ collation, want string }{
 		{"utf8mb4_unicode_ci", "utf8mb4 utf8mb4 utf8mb4 utf8mb4_unicode_ci"},
@@ -66,16 +66,19 @@ func TestHandshakeCharset(t *testing.T) {
 	} {
 		var client, results, connection, collation string
 		require.NoError(t, open(t, "?collation="+c.collation).QueryRow(
-			"select @@character_set_client, @@character_set_results, @@character_set_connection, @@collation_connection").Scan(&client, &results, &connection, &collation))
+			"select @@character_set_client, @@character_set_results, @@character_set_connection, @@collation_connection",
+		).Scan(&client, &results, &connection, &collation))
 		require.Equal(t, c.want, fmt.Sprint(client, " ", results, " ", connection, " ", collation))
 	}
 }
 
-// TestFieldList has the defaults that MariaDB sends for the same columns.
+// COM_FIELD_LIST returns the same defaults as MariaDB does for these columns.
 func TestFieldList(t *testing.T) {
 	db := open(t, "")
-	_, err := db.Exec(`create table t (i int not null primary key, j int default 5, v varchar(10) not null default 'x', n varchar(10), z varchar(10) not null,
-		d datetime default current_timestamp, dd date default '2020-01-02', dc decimal(10,2) default 1.5, e enum('a','b') default 'b', f double default 1.25)`)
+	_, err := db.Exec(`create table t (i int not null primary key, j int default 5, v varchar(10) not null default 'x', ` +
+		`n varchar(10), z varchar(10) not null,
+		d datetime default current_timestamp, dd date default '2020-01-02', dc decimal(10,2) default 1.5, ` +
+		`e enum('a','b') default 'b', f double default 1.25)`)
 	require.NoError(t, err)
 	var name string
 	require.NoError(t, db.QueryRow("select database()").Scan(&name))

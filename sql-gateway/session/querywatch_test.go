@@ -8,10 +8,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// codeQuarantined is TiDB's error of statements that are watched for.
+// codeQuarantined is TiDB's error code for a statement that matches a runaway watch.
 const codeQuarantined = 8254
 
-// Watches hold at all gateways, also at those that start later, until they are removed.
+// A watch applies on all gateways, including those that start later, until it is removed.
 func TestQueryWatch(t *testing.T) {
 	a, b := connect(t, testServer), connect(t, secondGateway(t))
 	a.exec(t, "create database pasture")
@@ -25,7 +25,9 @@ func TestQueryWatch(t *testing.T) {
 		x.exec(t, "set resource group pasture")
 	}
 	const query = "select milk from cow where id = 1"
-	for _, text := range []string{"exact to '" + query + "'", "similar to 'select milk from cow where id = 3'", "plan to 'select milk from cow where id = 5'"} {
+	for _, text := range []string{
+		"exact to '" + query + "'", "similar to 'select milk from cow where id = 3'", "plan to 'select milk from cow where id = 5'",
+	} {
 		id := b.ask(t, "query watch add resource group pasture action kill sql text "+text)
 		for _, x := range []*client{a, b} {
 			refused(t, x.Conn, codeQuarantined, "Quarantined and interrupted because of being in runaway watch list", query)
@@ -45,7 +47,7 @@ func TestQueryWatch(t *testing.T) {
 	}
 }
 
-// A prepared statement that keeps its plan, or the key of what it reads, meets watches all the same.
+// Watches also match a prepared statement that has a cached plan or a cached point get.
 func TestPreparedQueryWatch(t *testing.T) {
 	a := connect(t, testServer)
 	a.exec(t, "create database barn")
@@ -71,8 +73,8 @@ func TestPreparedQueryWatch(t *testing.T) {
 	}
 }
 
-// A watch ends by itself.
-func TestQueryWatchEnds(t *testing.T) {
+// A watch expires after its duration.
+func TestQueryWatchExpires(t *testing.T) {
 	a := connect(t, testServer)
 	a.exec(t, "create database meadow")
 	defer a.exec(t, "drop database meadow")

@@ -18,7 +18,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/replica/replicatest"
 )
 
-// replicaStatus is a column of SHOW REPLICA STATUS.
+// replicaStatus returns one column of SHOW REPLICA STATUS for a channel.
 func replicaStatus(t *testing.T, db *sql.DB, channel, column string) string {
 	t.Helper()
 	rows, err := db.Query("show replica status for channel '" + channel + "'")
@@ -46,7 +46,7 @@ func awaitReplica(t *testing.T, db *sql.DB, channel, column, want string) {
 	require.Eventually(t, func() bool {
 		got := replicaStatus(t, db, channel, column)
 		if text := replicaStatus(t, db, channel, "Last_SQL_Error"); text != "" && got != want {
-			require.Failf(t, "replication has stopped", "%s is %s, and not %s: %s", column, got, want, text)
+			require.Failf(t, "replication has stopped", "%s is %s, want %s: %s", column, got, want, text)
 		}
 		return got == want
 	}, time.Minute, 20*time.Millisecond)
@@ -66,7 +66,7 @@ func rowsOf(t *testing.T, db *sql.DB, query string) (out []string) {
 	return out
 }
 
-// Recorded logs are applied with all that a table can hold: rows, statements, and tables that are made of queries.
+// A replica applies recorded binary logs that contain row events for many column types, DDL, and CREATE TABLE ... SELECT.
 func TestReplicaAppliesLogs(t *testing.T) {
 	for name, log := range map[string]replicatest.Log{"mysql": replicatest.MySQL, "mariadb": replicatest.MariaDB} {
 		t.Run(name, func(t *testing.T) {
@@ -74,7 +74,8 @@ func TestReplicaAppliesLogs(t *testing.T) {
 			db := open(t, "")
 			to := "db_" + strings.ToLower(strings.ReplaceAll(t.Name(), "/", "_"))
 			channel := " for channel '" + name + "'"
-			mustExec(t, db, "change replication source to source_host='127.0.0.1', source_port="+s.Port+", source_user='repl', source_password='secret', source_log_file='"+
+			mustExec(t, db, "change replication source to source_host='127.0.0.1', source_port="+s.Port+
+				", source_user='repl', source_password='secret', source_log_file='"+
 				replicatest.File+"', source_log_pos=4"+channel)
 			mustExec(t, db, "change replication filter replicate_rewrite_db=((rec, `"+to+"`)), replicate_do_db=(`"+to+"`)"+channel)
 			mustExec(t, db, "start replica"+channel)
@@ -82,22 +83,26 @@ func TestReplicaAppliesLogs(t *testing.T) {
 			require.Equal(t, []string{
 				"4000000000,Äpfel,2.50,2026-01-02 03:04:05.678,2026-01-02,new,old,b,grün,00FF20,513,5.00,7",
 				"4000000001,Nüsse,-,-,-,-,a,-,-,-,-,7", "4000000002,Pflaumen,-,-,-,-,a,-,-,-,-,8",
-			}, rowsOf(t, db, "select concat_ws(',', id, name, ifnull(price, '-'), ifnull(made, '-'), ifnull(date(seen), '-'), ifnull(tags, '-'), kind, ifnull(word, '-'), ifnull(hex(data), '-'), "+
+			}, rowsOf(t, db, "select concat_ws(',', id, name, ifnull(price, '-'), ifnull(made, '-'), ifnull(date(seen), '-'), "+
+				"ifnull(tags, '-'), kind, ifnull(word, '-'), ifnull(hex(data), '-'), "+
 				"ifnull(bits + 0, '-'), ifnull(total, '-'), extra) from `"+to+"`.item order by id"))
-			require.Equal(t, []string{"1,A", "2,-"}, rowsOf(t, db, "select concat(at, ',', ifnull(what, '-')) from `"+to+"`.copied order by at"))
+			require.Equal(t, []string{"1,A", "2,-"},
+				rowsOf(t, db, "select concat(at, ',', ifnull(what, '-')) from `"+to+"`.copied order by at"))
 			mustExec(t, db, "stop replica"+channel)
 			mustExec(t, db, "reset replica all"+channel)
 		})
 	}
 }
 
-// A channel stops where START REPLICA UNTIL says, and goes on from there.
+// A channel stops at the position given by START REPLICA UNTIL, and later resumes from there.
 func TestReplicaUntil(t *testing.T) {
 	s := replicatest.Start(t, replicatest.MySQL)
 	db := open(t, "")
-	mustExec(t, db, "change replication source to source_host='127.0.0.1', source_port="+s.Port+", source_user='repl', source_password='secret', source_log_file='"+
+	mustExec(t, db, "change replication source to source_host='127.0.0.1', source_port="+s.Port+
+		", source_user='repl', source_password='secret', source_log_file='"+
 		replicatest.File+"', source_log_pos=4 for channel 'until'")
-	mustExec(t, db, "change replication filter replicate_rewrite_db=((rec, db_testreplicauntil)), replicate_do_db=(db_testreplicauntil) for channel 'until'")
+	mustExec(t, db, "change replication filter replicate_rewrite_db=((rec, db_testreplicauntil)), "+
+		"replicate_do_db=(db_testreplicauntil) for channel 'until'")
 	_, err := db.Exec("start replica until source_log_file='f' for channel 'until'")
 	requireCode(t, mysql.ErrBadSlaveUntilCond, err)
 	_, err = db.Exec("start replica until sql_after_mts_gaps = 1 for channel 'until'")
@@ -116,14 +121,16 @@ func TestReplicaUntil(t *testing.T) {
 	mustExec(t, db, "reset replica all for channel 'until'")
 }
 
-// What does not fit stops the channel with MySQL's code, and can be skipped.
+// A transaction that cannot be applied stops the channel with MySQL's error code, and can be skipped.
 func TestReplicaStops(t *testing.T) {
 	s := replicatest.Start(t, replicatest.MySQL)
 	db := open(t, "")
-	source := "change replication source to source_host='127.0.0.1', source_port=" + s.Port + ", source_user='repl', source_password='secret', source_log_file='" + replicatest.File +
+	source := "change replication source to source_host='127.0.0.1', source_port=" + s.Port +
+		", source_user='repl', source_password='secret', source_log_file='" + replicatest.File +
 		"', source_log_pos=%d for channel 'stops'"
 	mustExec(t, db, fmt.Sprintf(source, 4))
-	mustExec(t, db, "change replication filter replicate_rewrite_db=((rec, db_testreplicastops)), replicate_do_db=(db_testreplicastops) for channel 'stops'")
+	mustExec(t, db, "change replication filter replicate_rewrite_db=((rec, db_testreplicastops)), "+
+		"replicate_do_db=(db_testreplicastops) for channel 'stops'")
 	mustExec(t, db, "start replica for channel 'stops'")
 	end := s.End()
 	awaitReplica(t, db, "stops", "Exec_Source_Log_Pos", end)
@@ -132,31 +139,35 @@ func TestReplicaStops(t *testing.T) {
 
 	mustExec(t, db, "stop replica for channel 'stops'")
 	mustExec(t, db, fmt.Sprintf(source, s.Transaction("Pflaumen")))
-	for _, code := range []string{"1062", "1050"} { // the row is there, and so is the next table
+	for _, code := range []string{"1062", "1050"} { // the row already exists, and then the next table does
 		mustExec(t, db, "start replica for channel 'stops'")
-		require.Eventually(t, func() bool { return replicaStatus(t, db, "stops", "Last_SQL_Errno") == code }, time.Minute, 20*time.Millisecond)
+		require.Eventually(t, func() bool { return replicaStatus(t, db, "stops", "Last_SQL_Errno") == code },
+			time.Minute, 20*time.Millisecond)
 		require.Equal(t, "No", replicaStatus(t, db, "stops", "Replica_SQL_Running"))
 		mustExec(t, db, "set global sql_replica_skip_counter = 1")
 	}
 	mustExec(t, db, "start replica for channel 'stops'")
-	require.Eventually(t, func() bool { return replicaStatus(t, db, "stops", "Last_SQL_Errno") == "1032" }, time.Minute, 20*time.Millisecond)
-	require.Contains(t, replicaStatus(t, db, "stops", "Last_SQL_Error"), "Could not execute Delete_rows event on table db_testreplicastops.item; Can't find record in 'item'")
+	require.Eventually(t, func() bool { return replicaStatus(t, db, "stops", "Last_SQL_Errno") == "1032" },
+		time.Minute, 20*time.Millisecond)
+	require.Contains(t, replicaStatus(t, db, "stops", "Last_SQL_Error"),
+		"Could not execute Delete_rows event on table db_testreplicastops.item; Can't find record in 'item'")
 	mustExec(t, db, "stop replica for channel 'stops'")
 	mustExec(t, db, "reset replica all for channel 'stops'")
 	_, err = db.Exec("start replica for channel 'stops'")
 	requireCode(t, codeNoChannel, err)
 }
 
-// transfers is a source whose transactions each move something between two of few rows, and write a row of their own. Some come in parts.
-type transfers struct {
+// transferStream is a replication source whose transactions each transfer one unit between two of a few accounts and insert a
+// journal row. Every 20th transaction arrives in parts.
+type transferStream struct {
 	db    string
 	count int
 	next  int
-	rows  int // of the next one that have been
+	rows  int // the number of rows of the next transaction that were already returned
 	model func(n int) (from, to int, before [2]int)
 }
 
-func (s *transfers) Next(ctx context.Context) (*replica.Transaction, error) {
+func (s *transferStream) Next(ctx context.Context) (*replica.Transaction, error) {
 	if s.next == s.count {
 		<-ctx.Done()
 		return nil, ctx.Err()
@@ -165,22 +176,31 @@ func (s *transfers) Next(ctx context.Context) (*replica.Transaction, error) {
 	from, to, before := s.model(n)
 	row := func(values ...any) *replica.Row { return &replica.Row{Values: values} }
 	update := func(id, before, after int) replica.Change {
-		return replica.Change{Kind: replica.Update, DB: s.db, Table: "account", Before: row(int32(id), int32(before)), After: row(int32(id), int32(after))}
+		return replica.Change{
+			Kind: replica.Update, DB: s.db, Table: "account", Before: row(int32(id), int32(before)), After: row(int32(id), int32(after)),
+		}
 	}
-	changes := []replica.Change{update(from, before[0], before[0]-1), update(to, before[1], before[1]+1), {Kind: replica.Insert, DB: s.db, Table: "journal", After: row(int32(n))}}
+	changes := []replica.Change{
+		update(from, before[0], before[0]-1), update(to, before[1], before[1]+1),
+		{Kind: replica.Insert, DB: s.db, Table: "journal", After: row(int32(n))},
+	}
 	if changes = changes[s.rows:]; n%20 == 0 && len(changes) > 1 {
 		s.rows++
 		return &replica.Transaction{Time: time.Now(), End: replica.Position{Rows: s.rows}, Changes: changes[:1], Part: true}, nil
 	}
 	s.next, s.rows = n+1, 0
-	return &replica.Transaction{ID: fmt.Sprint(n), Time: time.Now(), End: replica.Position{File: "f", Pos: uint32(s.next)}, Changes: changes}, nil
+	end := replica.Position{File: "f", Pos: uint32(s.next)}
+	return &replica.Transaction{ID: fmt.Sprint(n), Time: time.Now(), End: end, Changes: changes}, nil
 }
 
-func (s *transfers) Read() replica.Position   { return replica.Position{File: "f", Pos: uint32(s.count)} }
-func (s *transfers) Server() (uint32, string) { return 1, "" }
-func (s *transfers) Close()                   {}
+func (s *transferStream) Read() replica.Position {
+	return replica.Position{File: "f", Pos: uint32(s.count)}
+}
+func (s *transferStream) Server() (uint32, string) { return 1, "" }
+func (s *transferStream) Close()                   {}
 
-// A channel that changes from gateway to gateway, while the ones before still work, applies each transaction once.
+// A channel applies each transaction exactly once when other gateways take it over, even while its previous owners are still
+// running.
 func TestReplicaTakenOver(t *testing.T) {
 	const count, accounts = 3000, 40
 	db := open(t, "")
@@ -206,14 +226,19 @@ func TestReplicaTakenOver(t *testing.T) {
 	start := func(id string) (stop context.CancelFunc) {
 		ctx, cancel := context.WithCancel(t.Context())
 		m := replica.NewManager(replica.Options{
-			ID: id, Cluster: func(context.Context) (uint64, error) { return 5, nil }, Client: testServer.client, Session: testServer.newReplicaSession,
-			Lead: func(context.Context, string) (bool, error) { return true, nil }, Leave: func(context.Context, string) {}, Workers: func() int { return 6 },
+			ID: id, Cluster: func(context.Context) (uint64, error) { return 5, nil },
+			Client: testServer.client, Session: testServer.newReplicaSession,
+			Lead: func(context.Context, string) (bool, error) { return true, nil }, Leave: func(context.Context, string) {},
+			Workers: func() int { return 6 },
 			Dial: func(_ context.Context, _ *replica.Channel, from replica.Position) (replica.Stream, error) {
-				return &transfers{db: "db_testreplicatakenover", count: count, next: int(from.Pos), rows: from.Rows, model: func(n int) (int, int, [2]int) {
+				model := func(n int) (int, int, [2]int) {
 					return moves[n][0], moves[n][1], [2]int{moves[n][2], moves[n][3]}
-				}}, nil
+				}
+				return &transferStream{db: "db_testreplicatakenover", count: count, next: int(from.Pos), rows: from.Rows, model: model}, nil
 			},
-			Table: testServer.replication.replicaTable, Failure: func(_ context.Context, err error) (uint16, string) { return 1, err.Error() }, Passing: isTransient, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
+			Table:   testServer.replication.replicaTable,
+			Failure: func(_ context.Context, err error) (uint16, string) { return 1, err.Error() },
+			Passing: isTransient, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
 		})
 		ended.Go(func() { m.Run(ctx) })
 		m.Wake()
@@ -229,7 +254,7 @@ func TestReplicaTakenOver(t *testing.T) {
 		if i%2 == 0 {
 			stop()
 		} else {
-			defer stop() // it goes on until it finds that another one has taken over
+			defer stop() // it keeps running until it detects the takeover
 		}
 	}
 	defer start("last")()

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Statements of the kinds that the default group names make room for all others; the rest stays in its group.
+// Statements whose type the default group lists as a background task run at low priority. Others keep their group's priority.
 func TestBackgroundStatements(t *testing.T) {
 	c := sessions(t, 1)[0]
 	do(t, c, "alter resource group `default` background = (task_types = 'br, lightning')")

@@ -21,9 +21,10 @@ func grantsOf(t *testing.T, conn *sql.Conn) (lines []string) {
 	return lines
 }
 
-// Privileges on single routines, as MySQL 9.7 gives and shows them. Who creates a routine has them, and they go with it.
+// Privileges on individual routines are granted and shown as in MySQL 9.7. A routine's creator receives them automatically, and
+// dropping the routine revokes them.
 func TestRoutineGrants(t *testing.T) {
-	db := admin(t, "caller", "maker", "may_call")
+	db := openAdmin(t, "caller", "maker", "may_call")
 	var name string
 	require.NoError(t, db.QueryRow("select database()").Scan(&name))
 	for _, stmt := range []string{
@@ -40,34 +41,35 @@ func TestRoutineGrants(t *testing.T) {
 		"GRANT EXECUTE ON PROCEDURE `" + name + "`.`p` TO `caller`@`%`",
 		"GRANT EXECUTE, ALTER ROUTINE ON FUNCTION `" + name + "`.`f` TO `caller`@`%` WITH GRANT OPTION",
 	}, grantsOf(t, caller))
-	require.NoError(t, try(t, caller, "call p()"))
-	require.Equal(t, "3", ask(t, caller, "select f()"))
-	requireCode(t, 1370, try(t, caller, "call q()"))
-	requireCode(t, 1370, try(t, caller, "drop procedure p"))
-	require.NoError(t, try(t, caller, "grant execute on function f to maker"))
-	requireCode(t, 1370, try(t, maker, "call p()"))
-	require.Equal(t, "3", ask(t, maker, "select f()"))
+	require.NoError(t, tryExec(t, caller, "call p()"))
+	require.Equal(t, "3", queryString(t, caller, "select f()"))
+	requireCode(t, 1370, tryExec(t, caller, "call q()"))
+	requireCode(t, 1370, tryExec(t, caller, "drop procedure p"))
+	require.NoError(t, tryExec(t, caller, "grant execute on function f to maker"))
+	requireCode(t, 1370, tryExec(t, maker, "call p()"))
+	require.Equal(t, "3", queryString(t, maker, "select f()"))
 
 	for stmt, code := range map[string]uint16{
-		"grant select on procedure p to caller": 1144, "grant execute on procedure nope to caller": 1305, "grant execute on function p to caller": 1305,
+		"grant select on procedure p to caller": 1144, "grant execute on procedure nope to caller": 1305,
+		"grant execute on function p to caller":  1305,
 		"grant execute on procedure * to caller": 1144, "revoke alter routine on procedure p from caller": 1403,
 	} {
 		_, err := db.Exec(stmt)
 		requireCode(t, code, err)
 	}
 
-	require.NoError(t, try(t, maker, "create procedure own() select 4"))
+	require.NoError(t, tryExec(t, maker, "create procedure own() select 4"))
 	require.Contains(t, grantsOf(t, maker), "GRANT EXECUTE, ALTER ROUTINE ON PROCEDURE `"+name+"`.`own` TO `maker`@`%`")
-	require.NoError(t, try(t, maker, "call own()"))
-	require.NoError(t, try(t, maker, "drop procedure own"))
+	require.NoError(t, tryExec(t, maker, "call own()"))
+	require.NoError(t, tryExec(t, maker, "drop procedure own"))
 	require.Len(t, grantsOf(t, maker), 3)
 
 	mustExec(t, db, "grant execute on procedure q to may_call")
 	mustExec(t, db, "grant may_call to caller")
-	require.NoError(t, try(t, caller, "set role may_call"))
-	require.NoError(t, try(t, caller, "call q()"))
+	require.NoError(t, tryExec(t, caller, "set role may_call"))
+	require.NoError(t, tryExec(t, caller, "call q()"))
 	mustExec(t, db, "revoke execute on procedure p from caller")
-	requireCode(t, 1370, try(t, caller, "call p()"))
+	requireCode(t, 1370, tryExec(t, caller, "call p()"))
 	mustExec(t, db, "drop function f")
 	mustExec(t, db, "create function f() returns int deterministic return 5")
 	requireCode(t, 1370, caller.QueryRowContext(t.Context(), "select f()").Scan(new(string)))

@@ -16,8 +16,10 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Connections lock rows of p, and rows of c and d that refer to them. Each line is a connection, its statement, and after => what comes of it: rows, "ok" and the affected
-// ones, an error, or that it waits, for the first line without a statement to say how it ends. The answers are MySQL 9.7's.
+// rowLockCases are scripts in which connections lock rows of the parent table p and of its child tables c and d. Each line has a
+// connection name, a statement and, after =>, the expected outcome: "rows" with their values, "ok" with the affected row count, an
+// error code, or "waits". The outcome of a waiting statement is on that connection's next line, which has no statement. The
+// expected outcomes are those of MySQL 9.7.
 const rowLockCases = `
 # children and removal
 a begin
@@ -197,7 +199,8 @@ func TestRowLocks(t *testing.T) {
 	}
 }
 
-// Two transactions each have what the other one waits for. One of them is told, whichever closes the circle, and the other goes on.
+// Two transactions each hold a lock that the other waits for. Whichever of them closes the cycle, one receives a deadlock error and
+// the other continues.
 func TestDeadlocksOfSharedRowLocks(t *testing.T) {
 	db := open(t, "")
 	defer mustExec(t, db, rowLockTables[0])
@@ -223,9 +226,9 @@ func TestDeadlocksOfSharedRowLocks(t *testing.T) {
 				require.Regexp(t, "^(ok|rows) 1$", c.run(tc.has[i]))
 			}
 			for i, c := range pair {
-				go func() { c.answer <- c.run(tc.wants[i]) }()
+				go func() { c.outcome <- c.run(tc.wants[i]) }()
 			}
-			require.ElementsMatch(t, []string{"1213", "ok 1"}, []string{<-pair[0].answer, <-pair[1].answer})
+			require.ElementsMatch(t, []string{"1213", "ok 1"}, []string{<-pair[0].outcome, <-pair[1].outcome})
 			for _, c := range pair {
 				require.Equal(t, "ok 0", c.run("rollback"))
 			}
@@ -239,31 +242,31 @@ type rowLockTest struct {
 	conns map[string]*rowLockConn
 }
 
-// rowLockConn is a connection and the answer to its statement.
+// rowLockConn is a connection with a channel for the outcome of its running statement.
 type rowLockConn struct {
 	*sql.Conn
-	answer chan string
-	waits  bool
+	outcome chan string
+	waits   bool
 }
 
 func (r rowLockTest) conn(name string) *rowLockConn {
 	if r.conns[name] == nil {
 		conn, err := r.db.Conn(context.Background())
 		require.NoError(r, err)
-		r.Cleanup(func() { // its settings are not for others
+		r.Cleanup(func() { // discard the connection, so that its settings do not return to the pool
 			_ = conn.Raw(func(any) error { return sqldriver.ErrBadConn })
 		})
-		r.conns[name] = &rowLockConn{Conn: conn, answer: make(chan string, 1)}
+		r.conns[name] = &rowLockConn{Conn: conn, outcome: make(chan string, 1)}
 	}
 	return r.conns[name]
 }
 
-const rowLockPatience = time.Minute
+const rowLockTimeout = time.Minute
 
-// step runs a statement, or waits for the end of the one before.
+// step runs a statement and checks its outcome. If statement is empty, it checks the outcome of the connection's waiting statement.
 func (r rowLockTest) step(c *rowLockConn, statement, want string) {
 	if statement != "" {
-		go func() { c.answer <- c.run(statement) }()
+		go func() { c.outcome <- c.run(statement) }()
 	}
 	c.waits = want == "waits"
 	if c.waits {
@@ -271,18 +274,18 @@ func (r rowLockTest) step(c *rowLockConn, statement, want string) {
 		return
 	}
 	select {
-	case got := <-c.answer:
+	case got := <-c.outcome:
 		if want != "" {
 			require.Equal(r, want, got, statement)
 		} else {
 			require.Regexp(r, "^ok", got, statement)
 		}
-	case <-time.After(rowLockPatience):
-		require.Fail(r, "no answer", statement)
+	case <-time.After(rowLockTimeout):
+		require.Fail(r, "the statement did not finish", statement)
 	}
 }
 
-// awaitWaits returns once as many transactions wait for locks as are expected to.
+// awaitWaits returns when the expected number of transactions are waiting for locks.
 func (r rowLockTest) awaitWaits(c *rowLockConn, statement string) {
 	want := 0
 	for _, conn := range r.conns {
@@ -290,18 +293,18 @@ func (r rowLockTest) awaitWaits(c *rowLockConn, statement string) {
 			want++
 		}
 	}
-	for deadline := time.Now().Add(rowLockPatience); ; {
+	for deadline := time.Now().Add(rowLockTimeout); ; {
 		var n int
 		require.NoError(r, r.db.QueryRow("select count(distinct trx_id) from information_schema.data_lock_waits").Scan(&n))
 		if n == want {
 			return
 		}
 		select {
-		case got := <-c.answer:
-			require.Fail(r, "it should wait", "%s: %s", statement, got)
+		case got := <-c.outcome:
+			require.Fail(r, "the statement finished instead of waiting", "%s: %s", statement, got)
 		case <-time.After(time.Millisecond):
 		}
-		require.True(r, time.Now().Before(deadline), "%s: %d transactions wait, not %d", statement, n, want)
+		require.True(r, time.Now().Before(deadline), "%s: %d transactions are waiting, want %d", statement, n, want)
 	}
 }
 
@@ -341,7 +344,7 @@ func rowLockError(err error) string {
 	return err.Error()
 }
 
-// TestDataLocks looks at locks as MySQL's tools do.
+// TestDataLocks inspects locks through performance_schema, as MySQL's tools do.
 func TestDataLocks(t *testing.T) {
 	r := rowLockTest{T: t, db: open(t, ""), conns: make(map[string]*rowLockConn)}
 	for _, statement := range rowLockTables {
@@ -354,10 +357,12 @@ func TestDataLocks(t *testing.T) {
 	r.step(r.conn("x"), "delete from p where id = 1", "waits")
 	r.await([]string{
 		"c|PRIMARY|X,REC_NOT_GAP|GRANTED|1", "c|PRIMARY|X,REC_NOT_GAP|GRANTED|2", "d|PRIMARY|X,REC_NOT_GAP|GRANTED|1",
-		"p|PRIMARY||WAITING|1", "p|PRIMARY|S,REC_NOT_GAP|GRANTED|1", "p|PRIMARY|S,REC_NOT_GAP|GRANTED|1", "p|u|S,REC_NOT_GAP|GRANTED|038000000000000014",
+		"p|PRIMARY||WAITING|1", "p|PRIMARY|S,REC_NOT_GAP|GRANTED|1", "p|PRIMARY|S,REC_NOT_GAP|GRANTED|1",
+		"p|u|S,REC_NOT_GAP|GRANTED|038000000000000014",
 	}, `select object_name, index_name, lock_mode, lock_status, lock_data from performance_schema.data_locks
 		where object_schema = database() order by 1, 2, 3, 5`)
-	r.await([]string{"S,REC_NOT_GAP|1|1", "S,REC_NOT_GAP|1|1"}, `select b.lock_mode, b.thread_id = w.blocking_thread_id, r.thread_id = w.requesting_thread_id
+	r.await([]string{"S,REC_NOT_GAP|1|1", "S,REC_NOT_GAP|1|1"},
+		`select b.lock_mode, b.thread_id = w.blocking_thread_id, r.thread_id = w.requesting_thread_id
 		from performance_schema.data_lock_waits w join performance_schema.data_locks b on b.engine_lock_id = w.blocking_engine_lock_id
 		join performance_schema.data_locks r on r.engine_lock_id = w.requesting_engine_lock_id`)
 	do(t, r.conn("a").Conn, "rollback")
@@ -366,10 +371,10 @@ func TestDataLocks(t *testing.T) {
 	mustExec(t, r.db, rowLockTables[0])
 }
 
-// await repeats a query until it has the rows: a request that waits for a lock is sent anew now and then.
+// await repeats a query until it returns want. A waiting lock request is resent periodically, so it may be missing from one result.
 func (r rowLockTest) await(want []string, query string) {
 	var got []string
-	for deadline := time.Now().Add(rowLockPatience); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(rowLockTimeout); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
 		if got = lines(r.T, r.conn("y").Conn, query); slices.Equal(want, got) {
 			return
 		}
@@ -377,8 +382,8 @@ func (r rowLockTest) await(want []string, query string) {
 	require.Equal(r, want, got, query)
 }
 
-// Upserts of the same rows by several transactions at a time add up, whatever the order is in which they name them.
-func TestUpsertsAddUp(t *testing.T) {
+// Concurrent upserts of the same rows lose no updates, regardless of the order in which they list the rows.
+func TestConcurrentUpsertsLoseNoUpdates(t *testing.T) {
 	ctx := context.Background()
 	db := open(t, "")
 	_, err := db.ExecContext(ctx, "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, a INT UNIQUE, n INT)")

@@ -20,7 +20,7 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// stagedRows are enough for the rows of an empty table to gather in a stage.
+// stagedRows is enough rows for a load into an empty table to use a stage.
 const stagedRows = 70_000
 
 func stagedRow(id int) string { return fmt.Sprintf("%d\tm%d\t%d\n", id, id, id%100) }
@@ -29,7 +29,7 @@ func createStaged(t *testing.T, c *client, name string) {
 	c.exec(t, "create table "+name+" (id int primary key auto_increment, mail varchar(20), k int, unique (mail), index (k, mail))")
 }
 
-// startLoad loads what is written to the pipe.
+// startLoad starts a LOAD DATA LOCAL that reads from the returned writer.
 func startLoad(t *testing.T, c *client, into string) (*bufio.Writer, io.Closer, <-chan error) {
 	r, w := io.Pipe()
 	name := fmt.Sprint(databaseOf(t), into, c.id)
@@ -55,8 +55,8 @@ func loadRows(t *testing.T, c *client, into string, rows []string) {
 	require.NoError(t, <-failed)
 }
 
-// The rows of an empty table are the same as those that are written to a table with rows, whatever their order, and if some have the same
-// keys: the first one in the file stays.
+// A staged load into an empty table produces the same rows as a regular load into a non-empty table, for any input order. Of rows
+// with duplicate keys, the first one in the file is kept.
 func TestStagedLoad(t *testing.T) {
 	rows := make([]string, stagedRows)
 	for i := range rows {
@@ -65,10 +65,11 @@ func TestStagedLoad(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	mixed := slices.Clone(rows)
 	random.Shuffle(len(mixed), func(i, j int) { mixed[i], mixed[j] = mixed[j], mixed[i] })
-	twins := []string{"5\tnew\t1\n", "900000\tm77\t1\n", "900001\tfresh\t1\n", "900001\tlater\t2\n"}
+	duplicates := []string{"5\tnew\t1\n", "900000\tm77\t1\n", "900001\tfresh\t1\n", "900001\tlater\t2\n"}
 	for name, file := range map[string][]string{
 		"sorted": rows, "mixed": mixed, "late": append(rows[stagedRows/2:len(rows):len(rows)], rows[:stagedRows/2]...),
-		"twins_behind": append(rows[:len(rows):len(rows)], twins...), "twins_mixed": append(mixed[:len(rows):len(rows)], twins...),
+		"dups_at_end": append(rows[:len(rows):len(rows)], duplicates...),
+		"dups_mixed":  append(mixed[:len(rows):len(rows)], duplicates...),
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := inDatabase(t)
@@ -81,19 +82,20 @@ func TestStagedLoad(t *testing.T) {
 			staged := testFlushes.ingested.Load()
 			loadRows(t, c, "plain", file)
 			require.Equal(t, staged, testFlushes.ingested.Load())
-			requireChecked(t, c)
+			requireTableConsistent(t, c)
 			want := c.ask(t, "select count(*) - 1 from plain")
 			require.GreaterOrEqual(t, want, int64(stagedRows))
 			require.Equal(t, want, c.ask(t, "select count(*) from t"))
 			require.Equal(t, want, c.ask(t, "select count(*) from t natural join plain"))
 			c.exec(t, "insert into t (mail) values ('next')")
 			require.Equal(t, c.ask(t, "select max(id) from t"), c.ask(t, "select id from t where mail = 'next'"))
-			require.Equal(t, want+1, c.ask(t, "select table_rows from information_schema.tables where table_schema = database() and table_name = 't'"))
+			require.Equal(t, want+1,
+				c.ask(t, "select table_rows from information_schema.tables where table_schema = database() and table_name = 't'"))
 		})
 	}
 }
 
-// The rows of the server's own files go to the stage from the first one on, also where duplicates are errors.
+// A load from server files is staged from the first row, including when duplicates are errors.
 func TestStagedServerFile(t *testing.T) {
 	for name, statement := range map[string]string{
 		"load": "load data infile 'many' into table t", "import": `import into t from 'many' with fields_terminated_by='\t'`,
@@ -104,15 +106,15 @@ func TestStagedServerFile(t *testing.T) {
 			before := testFlushes.ingested.Load()
 			c.exec(t, statement)
 			require.Greater(t, testFlushes.ingested.Load(), before)
-			requireChecked(t, c)
+			requireTableConsistent(t, c)
 			require.Equal(t, int64(stagedRows), c.ask(t, "select count(*) from t"))
 			require.Equal(t, int64(1), c.ask(t, "select min(id) from t"))
 		})
 	}
 }
 
-// What is computed of fields is so for the rows of a stage, too.
-func TestStagedLoadComputes(t *testing.T) {
+// A staged load evaluates SET expressions.
+func TestStagedLoadEvaluatesSet(t *testing.T) {
 	c := inDatabase(t)
 	c.exec(t, "create table t (id int primary key, mail varchar(20), k int, note text)")
 	rows := make([]string, stagedRows)
@@ -122,13 +124,13 @@ func TestStagedLoadComputes(t *testing.T) {
 	before := testFlushes.ingested.Load()
 	loadRows(t, c, `t (id, @mail, @k) set mail = upper(@mail), k = nullif(@k, ""), note = concat(@mail, ifnull(@k, "-"))`, rows)
 	require.Greater(t, testFlushes.ingested.Load(), before)
-	requireChecked(t, c)
+	requireTableConsistent(t, c)
 	require.Equal(t, int64(stagedRows), c.ask(t, "select count(*) from t"))
 	require.Zero(t, c.ask(t, `select count(*) from t where not (binary mail = concat('M', id) and k <=> if(id % 3 = 2, 7, null)
 		and note = concat('m', id, elt(id % 3 + 1, '', '-', '7')))`))
 }
 
-// startStaged writes enough rows for a stage, and waits until there is one.
+// startStaged starts a load, writes enough rows for it to be staged, and waits until the stage exists.
 func startStaged(t *testing.T, c *client) (w *bufio.Writer, end io.Closer, failed <-chan error, job *catalog.Job) {
 	createStaged(t, c, "t")
 	w, end, failed = startLoad(t, c, "t")
@@ -144,8 +146,8 @@ func startStaged(t *testing.T, c *client) (w *bufio.Writer, end io.Closer, faile
 	return w, end, failed, job
 }
 
-// requireNothingLeft waits until the keys of a stage are gone.
-func requireNothingLeft(t *testing.T, job *catalog.Job) {
+// requireStageDiscarded waits until the stage's keys are deleted and its job is cancelled.
+func requireStageDiscarded(t *testing.T, job *catalog.Job) {
 	require.Eventually(t, func() bool {
 		txn, err := testServer.client.Begin(t.Context())
 		require.NoError(t, err)
@@ -158,8 +160,8 @@ func requireNothingLeft(t *testing.T, job *catalog.Job) {
 	}, time.Minute, 10*time.Millisecond)
 }
 
-// Nobody sees a part of the rows. Those that others write to the table meanwhile stay, and the load's join them.
-func TestStagedLoadBesideWriters(t *testing.T) {
+// Other sessions never see a partial load. Rows that they write during the load are kept, and the loaded rows are added to them.
+func TestStagedLoadDuringWrites(t *testing.T) {
 	c, other := inDatabase(t), inDatabase(t)
 	w, end, failed, job := startStaged(t, c)
 	require.Zero(t, other.ask(t, "select count(*) from t"))
@@ -170,13 +172,13 @@ func TestStagedLoadBesideWriters(t *testing.T) {
 	require.Equal(t, int64(1), other.ask(t, "select count(*) from t"))
 	require.NoError(t, end.Close())
 	require.NoError(t, <-failed)
-	requireChecked(t, c)
+	requireTableConsistent(t, c)
 	require.Equal(t, int64(stagedRows+1), c.ask(t, "select count(*) from t"))
 	require.Equal(t, int64(5), c.ask(t, "select id from t where mail = 'mine'"))
-	requireNothingLeft(t, job)
+	requireStageDiscarded(t, job)
 }
 
-// Several loads fill a table side by side.
+// Several loads can fill one table concurrently.
 func TestStagedLoadsOfOneTable(t *testing.T) {
 	c, other := inDatabase(t), inDatabase(t)
 	w, end, failed, _ := startStaged(t, c)
@@ -188,29 +190,29 @@ func TestStagedLoadsOfOneTable(t *testing.T) {
 	require.NoError(t, w.Flush())
 	require.NoError(t, end.Close())
 	require.NoError(t, <-failed)
-	requireChecked(t, c)
+	requireTableConsistent(t, c)
 	require.Equal(t, int64(2*stagedRows), c.ask(t, "select count(*) from t"))
 }
 
-// A load that ends in the middle leaves the table empty, and nothing beside it.
-func TestStagedLoadFails(t *testing.T) {
+// A load that is killed leaves the table empty and no staged keys behind.
+func TestStagedLoadKilled(t *testing.T) {
 	for _, kill := range []string{"kill query", "kill connection"} {
 		t.Run(strings.ReplaceAll(kill, " ", "_"), func(t *testing.T) {
 			c, other := inDatabase(t), inDatabase(t)
 			w, end, failed, job := startStaged(t, c)
 			other.exec(t, fmt.Sprintf("%s %d", kill, c.id))
 			_, _ = w.WriteString(stagedRow(stagedRows + 1))
-			_ = w.Flush() // nobody may read it any more
+			_ = w.Flush() // the reader may be gone
 			require.NoError(t, end.Close())
 			require.Error(t, <-failed)
 			require.Zero(t, other.ask(t, "select count(*) from t"))
-			requireNothingLeft(t, job)
+			requireStageDiscarded(t, job)
 			other.exec(t, "drop table t")
 		})
 	}
 }
 
-// A load that does not fit on the disk says so, and leaves nothing.
+// A load onto a full disk reports that error and leaves nothing behind.
 func TestStagedLoadOnFullDisk(t *testing.T) {
 	c := inDatabase(t)
 	full := func(*kvbatch.Pairs) error { return kvclient.Permanent(&kvclient.DiskFullError{Stores: []uint64{1}}) }
@@ -220,11 +222,11 @@ func TestStagedLoadOnFullDisk(t *testing.T) {
 	require.NoError(t, end.Close())
 	requireCode(t, mysql.ErrDiskFull, <-failed)
 	require.Zero(t, c.ask(t, "select count(*) from t"))
-	requireNothingLeft(t, job)
+	requireStageDiscarded(t, job)
 }
 
-// The rows of a gateway that ends in the middle of a load are removed by another one.
-func TestStagedLoadLosesGateway(t *testing.T) {
+// If a gateway stops during a load, another gateway removes the staged rows.
+func TestStagedLoadGatewayShutdown(t *testing.T) {
 	cfg := testServer.cfg
 	cfg.GatewayID, cfg.SlowLog.Path = t.Name(), ""
 	gateway, err := NewServer(cfg)
@@ -239,5 +241,5 @@ func TestStagedLoadLosesGateway(t *testing.T) {
 	require.NoError(t, end.Close())
 	require.Error(t, <-failed)
 	require.Zero(t, other.ask(t, "select count(*) from t"))
-	requireNothingLeft(t, job)
+	requireStageDiscarded(t, job)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A temporary table is its session's alone, and ends with it.
+// A temporary table is visible only to the session that created it.
 func TestTemporaryTablesBelongToASession(t *testing.T) {
 	ctx := context.Background()
 	db := open(t, "")
@@ -18,7 +18,9 @@ func TestTemporaryTablesBelongToASession(t *testing.T) {
 	b, err := db.Conn(ctx)
 	require.NoError(t, err)
 	defer b.Close()
-	for _, text := range []string{"create temporary table t (id int primary key)", "insert into t values (1), (2)", "begin", "insert into t values (3)"} {
+	for _, text := range []string{
+		"create temporary table t (id int primary key)", "insert into t values (1), (2)", "begin", "insert into t values (3)",
+	} {
 		_, err := a.ExecContext(ctx, text)
 		require.NoError(t, err)
 	}

@@ -12,18 +12,19 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// countingPlacement counts the timestamps that a gateway asks for.
+// countingPlacement counts a gateway's timestamp requests.
 type countingPlacement struct {
 	kvclient.Placement
-	asked atomic.Int64
+	requests atomic.Int64
 }
 
 func (p *countingPlacement) TS(ctx context.Context) (uint64, error) {
-	p.asked.Add(1)
+	p.requests.Add(1)
 	return p.Placement.TS(ctx)
 }
 
-// A statement of a transaction that reads by keys what it locks sees the newest rows without a timestamp of its own. Others need one.
+// In a transaction, a statement that locks rows by key sees their latest versions without fetching a timestamp. Other locking
+// statements need one.
 func TestLocksNeedNoTimestamps(t *testing.T) {
 	placement := &countingPlacement{Placement: testPlacement}
 	client := kvclient.New(placement, &testFlushes, kvclient.Options{})
@@ -35,7 +36,8 @@ func TestLocksNeedNoTimestamps(t *testing.T) {
 	defer other.exec(t, "drop database stamps")
 	for _, text := range []string{
 		"create table stamps.t (id int primary key, v int, unique (v))", "insert into stamps.t values (1, 10), (2, 20), (3, 30), (4, 40)",
-		"create table stamps.p (id int primary key)", "create table stamps.c (id int primary key, p int, foreign key (p) references stamps.p (id))",
+		"create table stamps.p (id int primary key)",
+		"create table stamps.c (id int primary key, p int, foreign key (p) references stamps.p (id))",
 		"insert into stamps.p values (1), (2)", "insert into stamps.c values (1, 1)",
 	} {
 		c.exec(t, text)
@@ -45,15 +47,16 @@ func TestLocksNeedNoTimestamps(t *testing.T) {
 	c.exec(t, "begin")
 	require.Equal(t, int64(10), c.ask(t, "select v from stamps.t where id = 1"))
 	for _, text := range []string{
-		"update stamps.t set v = v + 1 where id = 1", "select * from stamps.t where id = 1 for update", "insert into stamps.t values (N, N)",
+		"update stamps.t set v = v + 1 where id = 1", "select * from stamps.t where id = 1 for update",
+		"insert into stamps.t values (N, N)",
 	} {
-		once := false // the gateway's own work asks for some, too
-		for n := 100; n < 200 && !once; n++ {
-			asked := placement.asked.Load()
+		noRequest := false // retry, because background work also fetches timestamps
+		for n := 100; n < 200 && !noRequest; n++ {
+			before := placement.requests.Load()
 			c.exec(t, strings.ReplaceAll(text, "N", fmt.Sprint(n)))
-			once = placement.asked.Load() == asked
+			noRequest = placement.requests.Load() == before
 		}
-		require.True(t, once, text)
+		require.True(t, noRequest, text)
 	}
 	c.exec(t, "delete from stamps.t where id >= 100")
 	c.exec(t, "update stamps.t set v = 11 where id = 1")

@@ -11,8 +11,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/cluster/ttlworker"
 )
 
-// expirer deletes expired rows by a clock of its own, while the server's worker stands still.
-func expirer(t *testing.T, now *time.Time) *ttlworker.Worker {
+// newTTLWorker returns a TTL worker that uses *now as its clock. It disables the server's own worker during the test.
+func newTTLWorker(t *testing.T, now *time.Time) *ttlworker.Worker {
 	t.Helper()
 	db := open(t, "")
 	mustExec(t, db, "SET GLOBAL tidb_ttl_job_enable = OFF")
@@ -32,7 +32,7 @@ func expirer(t *testing.T, now *time.Time) *ttlworker.Worker {
 	return ttlworker.New(o)
 }
 
-// Expired rows go, whatever key a table has, in batches of three; others stay.
+// Expired rows are deleted in batches of three, for every kind of record key. Other rows remain.
 func TestTTL(t *testing.T) {
 	c := sessions(t, 1)[0]
 	now := time.Date(2030, 1, 31, 12, 0, 0, 0, time.Local)
@@ -52,10 +52,10 @@ func TestTTL(t *testing.T) {
 		do(t, c, "create table "+name+" ("+columns+") ttl = at + interval 1 week ttl_job_interval = '2h'"+end,
 			"insert into "+name+" (at) values "+old+","+young+","+old+","+old+","+old+","+young+","+old+","+old+","+old+","+old+", (null)")
 	}
-	w := expirer(t, &now)
+	w := newTTLWorker(t, &now)
 	step := func() {
 		t.Helper()
-		for range 2 { // more tables than jobs may run at a time
+		for range 2 { // there are more tables than concurrent jobs
 			require.NoError(t, w.Step(context.Background()))
 			w.Wait()
 		}
@@ -63,7 +63,8 @@ func TestTTL(t *testing.T) {
 	step()
 	for name := range tables {
 		require.Equal(t, []string{"3|2"}, lines(t, c, "select count(*), count(at) from "+name), name)
-		require.Equal(t, []string{"finished|8|2030-01-24 12:00:00"}, lines(t, c, `select status, deleted_rows, date_format(ttl_expire, '%Y-%m-%d %H:%i:%s')
+		require.Equal(t, []string{"finished|8|2030-01-24 12:00:00"}, lines(t, c,
+			`select status, deleted_rows, date_format(ttl_expire, '%Y-%m-%d %H:%i:%s')
 			from mysql.tidb_ttl_job_history where table_schema = database() and table_name = ?`, name))
 	}
 	do(t, c, "insert into number (at) values "+old)
@@ -77,7 +78,8 @@ func TestTTL(t *testing.T) {
 	now = now.Add(24 * time.Hour)
 	step()
 	require.Equal(t, []string{"4"}, lines(t, c, "select count(*) from number"))
-	require.Equal(t, []string{"2"}, lines(t, c, "select count(*) from mysql.tidb_ttl_job_history where table_schema = database() and table_name = 'number'"))
+	require.Equal(t, []string{"2"},
+		lines(t, c, "select count(*) from mysql.tidb_ttl_job_history where table_schema = database() and table_name = 'number'"))
 }
 
 func TestTTLDefinitions(t *testing.T) {
@@ -88,15 +90,19 @@ func TestTTLDefinitions(t *testing.T) {
 		return text
 	}
 	do(t, c, "create table r (id int primary key, `At` datetime, n int) ttl = at + interval 3 month ttl_enable = 'OFF'")
-	require.Equal(t, " /*T![ttl] TTL=`At` + INTERVAL 3 MONTH */ /*T![ttl] TTL_ENABLE='OFF' */ /*T![ttl] TTL_JOB_INTERVAL='1h' */", definition())
-	do(t, c, "alter table r rename column at to made, ttl_job_interval = '1d'", "alter table r ttl = made + interval 1 day", "alter table r add x int first")
-	require.Equal(t, " /*T![ttl] TTL=`made` + INTERVAL 1 DAY */ /*T![ttl] TTL_ENABLE='OFF' */ /*T![ttl] TTL_JOB_INTERVAL='1d' */", definition())
+	require.Equal(t, " /*T![ttl] TTL=`At` + INTERVAL 3 MONTH */ /*T![ttl] TTL_ENABLE='OFF' */ /*T![ttl] TTL_JOB_INTERVAL='1h' */",
+		definition())
+	do(t, c, "alter table r rename column at to made, ttl_job_interval = '1d'",
+		"alter table r ttl = made + interval 1 day", "alter table r add x int first")
+	require.Equal(t, " /*T![ttl] TTL=`made` + INTERVAL 1 DAY */ /*T![ttl] TTL_ENABLE='OFF' */ /*T![ttl] TTL_JOB_INTERVAL='1d' */",
+		definition())
 	do(t, c, `alter table r ttl = made + interval '1\\''x' day`)
-	require.Contains(t, definition(), `+ INTERVAL '1\\''x' DAY */`, "what is in a string stays there")
+	require.Contains(t, definition(), `+ INTERVAL '1\\''x' DAY */`, "the interval string stays escaped")
 	refused(t, c, 8149, "needed by TTL config", "alter table r drop column made")
 	refused(t, c, 8148, "not supported type", "alter table r modify made int")
 	refused(t, c, 8148, "'n'", "alter table r ttl = n + interval 1 day")
-	refused(t, c, 8152, "referenced by foreign key", "create table child (id int primary key, r int, foreign key (r) references r (id))")
+	refused(t, c, 8152, "referenced by foreign key",
+		"create table child (id int primary key, r int, foreign key (r) references r (id))")
 	do(t, c, "alter table r remove ttl", "create table child (id int primary key, r int, foreign key (r) references r (id))")
 	require.Empty(t, definition())
 	defer do(t, c, "drop table child")

@@ -7,8 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Statements of one text run one by one: those before a syntax error have run, and each is read as those before it have set.
-func TestSeveralStatements(t *testing.T) {
+// The statements of a multi-statement text run one at a time. Those before a syntax error take effect, and each is parsed with the
+// settings that the previous ones left.
+func TestMultiStatements(t *testing.T) {
 	db := open(t, "?multiStatements=true")
 	mustExec(t, db, "create table t (id int primary key); insert into t values (1); insert into t values (2)")
 	_, err := db.Exec("insert into t values (3); insert into t valeus (4); insert into t values (5)")
@@ -17,7 +18,8 @@ func TestSeveralStatements(t *testing.T) {
 	require.NoError(t, db.QueryRow("select count(*) from t").Scan(&n))
 	require.Equal(t, 3, n)
 
-	rows, err := db.Query(`set sql_mode = 'ANSI_QUOTES'; select "id" from t where id = 2; set sql_mode = default; select "id"; -- the end`)
+	rows, err := db.Query(
+		`set sql_mode = 'ANSI_QUOTES'; select "id" from t where id = 2; set sql_mode = default; select "id"; -- the end`)
 	require.NoError(t, err)
 	defer rows.Close()
 	var got []string

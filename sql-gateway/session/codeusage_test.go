@@ -24,23 +24,24 @@ import (
 )
 
 const (
-	treePath    = "github.com/pingcap/tidb/pkg/parser/ast"
+	astPath     = "github.com/pingcap/tidb/pkg/parser/ast"
 	gatewayPath = "github.com/scree-db/scree/sql-gateway/"
 )
 
-// codeReads is what the gateway's code, type-checked, reads of the parser's syntax tree, and which texts are in it.
-type codeReads struct {
+// codeUsage records which parts of the parser's AST package the gateway's code uses, and which string constants the code contains.
+type codeUsage struct {
 	tree *types.Package
-	// fields of the tree are those whose values the code takes, names its types and constants that the code mentions.
+	// fields holds the struct fields that the code reads. names holds all objects that it references, such as types and constants.
 	fields map[*types.Var]bool
 	names  map[types.Object]bool
-	// texts are the constant strings, but for those of package sysvar, and the names of its numbered variables.
+	// texts holds the string constants and the names of the sysvar.Frequent constants that are used outside package sysvar.
 	texts map[string]bool
 }
 
-// readGateway checks the packages of the gateway. What they import comes from the build cache.
-func readGateway(t *testing.T) *codeReads {
-	list := exec.Command("go", "list", "-export", "-deps", "-f", `{{.ImportPath}} {{.Export}} {{.Dir}} {{range .GoFiles}}{{.}},{{end}}`, "../...")
+// analyzeGateway type-checks the gateway's packages. It loads their imports from the build cache.
+func analyzeGateway(t *testing.T) *codeUsage {
+	list := exec.Command("go", "list", "-export", "-deps", "-f",
+		`{{.ImportPath}} {{.Export}} {{.Dir}} {{range .GoFiles}}{{.}},{{end}}`, "../...")
 	var failure bytes.Buffer
 	list.Stderr = &failure
 	out, err := list.Output()
@@ -58,12 +59,12 @@ func readGateway(t *testing.T) *codeReads {
 	fset := token.NewFileSet()
 	imports := importer.ForCompiler(fset, "gc", func(path string) (io.ReadCloser, error) {
 		if exports[path] == "" {
-			return nil, errors.New("no export data of " + path)
+			return nil, errors.New("no export data for " + path)
 		}
 		return os.Open(exports[path])
 	})
-	r := &codeReads{fields: map[*types.Var]bool{}, names: map[types.Object]bool{}, texts: map[string]bool{}}
-	r.tree, err = imports.Import(treePath)
+	r := &codeUsage{fields: map[*types.Var]bool{}, names: map[types.Object]bool{}, texts: map[string]bool{}}
+	r.tree, err = imports.Import(astPath)
 	require.NoError(t, err)
 	for path, names := range files {
 		r.check(t, fset, imports, path, names)
@@ -71,14 +72,18 @@ func readGateway(t *testing.T) *codeReads {
 	return r
 }
 
-func (r *codeReads) check(t *testing.T, fset *token.FileSet, imports types.Importer, path string, names []string) {
+func (r *codeUsage) check(t *testing.T, fset *token.FileSet, imports types.Importer, path string, names []string) {
 	var parsed []*ast.File
 	for _, name := range names {
 		f, err := parser.ParseFile(fset, name, nil, parser.SkipObjectResolution)
 		require.NoError(t, err)
 		parsed = append(parsed, f)
 	}
-	info := &types.Info{Selections: map[*ast.SelectorExpr]*types.Selection{}, Uses: map[*ast.Ident]types.Object{}, Types: map[ast.Expr]types.TypeAndValue{}}
+	info := &types.Info{
+		Selections: map[*ast.SelectorExpr]*types.Selection{},
+		Uses:       map[*ast.Ident]types.Object{},
+		Types:      map[ast.Expr]types.TypeAndValue{},
+	}
 	_, err := (&types.Config{Importer: imports}).Check(path, fset, parsed, info)
 	require.NoError(t, err)
 	for _, obj := range info.Uses {
@@ -116,9 +121,9 @@ func (r *codeReads) check(t *testing.T, fset *token.FileSet, imports types.Impor
 	}
 }
 
-// unread lists the exported fields, as Type.Field, that the code does not read of the nodes that it deals with: those of which it reads
-// some field. Of statements that it does not look into at all it gives the type's name.
-func (r *codeReads) unread() (list []string) {
+// unread returns, as Type.Field, the unread exported fields of AST nodes of which the code reads at least one field. For a
+// statement with no field read at all, it returns the type's name.
+func (r *codeUsage) unread() (list []string) {
 	for _, name := range r.tree.Scope().Names() {
 		obj, ok := r.tree.Scope().Lookup(name).(*types.TypeName)
 		if !ok {
@@ -149,8 +154,8 @@ func (r *codeReads) unread() (list []string) {
 	return list
 }
 
-// options lists the constants of some enumerations of the tree that the code does not name, as Type.Constant.
-func (r *codeReads) options(of ...string) (list []string) {
+// options returns, as Type.Constant, the constants of the given AST enums that the code does not reference.
+func (r *codeUsage) options(of ...string) (list []string) {
 	for _, name := range r.tree.Scope().Names() {
 		c, ok := r.tree.Scope().Lookup(name).(*types.Const)
 		if !ok || r.names[c] {

@@ -11,24 +11,28 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// byRecord are conditions that lead to records by their keys, and after each the same one in a form that only operators can decide.
-var byRecord = [][2]string{
+// pointConditions holds pairs of equivalent conditions. The first of each pair resolves to record keys, and the second needs
+// operators.
+var pointConditions = [][2]string{
 	{"a = %[1]d and b = '%[2]s'", "a + 0 = %[1]d and concat(b) = '%[2]s'"},
-	{"(a, b) in ((%[1]d, '%[2]s'), (%[3]d, 'y'), (2, '%[2]s'))", "(a + 0, concat(b)) in ((%[1]d, '%[2]s'), (%[3]d, 'y'), (2, '%[2]s'))"},
+	{
+		"(a, b) in ((%[1]d, '%[2]s'), (%[3]d, 'y'), (2, '%[2]s'))",
+		"(a + 0, concat(b)) in ((%[1]d, '%[2]s'), (%[3]d, 'y'), (2, '%[2]s'))",
+	},
 	{"a in (%[1]d, %[3]d) and b = '%[2]s'", "a + 0 in (%[1]d, %[3]d) and concat(b) = '%[2]s'"},
 	{"c = %[1]d7", "c + 0 = %[1]d7"}, // a unique key
 	{"c in (%[3]d7, %[1]d4, null, %[1]d7)", "c + 0 in (%[3]d7, %[1]d4, null, %[1]d7)"},
 }
 
-var changesOfRecords = []string{
+var pointStatements = []string{
 	"update %s set c = c + 10 where %s",
 	"update %s set c = c - 3, d = d + 1.125 where %s",
 	"update %s set c = c + 9223372036854775807, d = d - 1 where %s",
 	"update %s set d = d + 99999999.5 where %s",
 	"update %s set d = d * 1.5, e = 'as it was' where %s",
 	"update %s set e = concat(e, c), c = default where %s",
-	"update %s set c = %[3]d where %[2]s", // may be taken
-	"update %s set b = 'y' where %s",      // moves rows, perhaps to a place that is taken
+	"update %s set c = %[3]d where %[2]s", // may cause a duplicate key
+	"update %s set b = 'y' where %s",      // changes the primary key, possibly to a duplicate
 	"update %s set f = '2024-02-30' where %s",
 	"update %s set e = null, c = e where %s",
 	"update ignore %s set d = 'twelve', c = 1 where %s",
@@ -37,23 +41,24 @@ var changesOfRecords = []string{
 	"select d, a from %s where %s for update",
 }
 
-// TestByRecord makes the same changes to two tables, to one by the keys of its records and to the other through operators, in and outside of
-// transactions: rows, counts, warnings and errors are the same.
-func TestByRecord(t *testing.T) {
+// TestPointAccessMatchesOperators is a differential test. It runs the same statements on two tables, on one by record key and on
+// the other through operators, inside and outside transactions. Rows, counts, warnings and errors must be equal.
+func TestPointAccessMatchesOperators(t *testing.T) {
 	conn := sessions(t, 1)[0]
 	for _, table := range []string{"fast", "slow"} {
 		do(t, conn, "create table "+table+` (a int, b varchar(5), c int default 7, d decimal(10, 2), e varchar(40) not null, f datetime,
 			seen timestamp default '2024-01-01 00:00:00', primary key (a, b), unique key c (c), key (d))`)
 	}
 	random := rand.New(rand.NewPCG(5, 5))
-	in := false
+	inTxn := false
 	for i := range 600 {
 		a, b, other := random.IntN(5), []string{"x", "Y", "y", "z "}[random.IntN(4)], random.IntN(5)
-		where, change := byRecord[random.IntN(len(byRecord))], changesOfRecords[random.IntN(len(changesOfRecords))]
+		where, change := pointConditions[random.IntN(len(pointConditions))], pointStatements[random.IntN(len(pointStatements))]
 		steps := [2]string{}
 		for k, table := range []string{"fast", "slow"} {
 			if i%3 == 0 {
-				steps[k] = fmt.Sprintf("insert into %s (a, b, c, d, e, f) values (%d, '%s', %d, %d.25, 'é', '2024-05-05 05:05:05')", table, a, b, random.IntN(100), a)
+				steps[k] = fmt.Sprintf("insert into %s (a, b, c, d, e, f) values (%d, '%s', %d, %d.25, 'é', '2024-05-05 05:05:05')",
+					table, a, b, random.IntN(100), a)
 				continue
 			}
 			cond := fmt.Sprintf(where[k], a, b, other)
@@ -67,17 +72,18 @@ func TestByRecord(t *testing.T) {
 			steps[1] = strings.Replace(steps[0], "fast", "slow", 1)
 		}
 		if random.IntN(8) == 0 {
-			do(t, conn, map[bool]string{false: "begin", true: "commit"}[in])
-			in = !in
+			do(t, conn, map[bool]string{false: "begin", true: "commit"}[inTxn])
+			inTxn = !inTxn
 		}
 		fast, slow := outcome(t, conn, steps[0]), outcome(t, conn, steps[1])
 		require.Equal(t, slow, strings.ReplaceAll(fast, "fast", "slow"), steps[0])
 	}
-	require.Equal(t, lines(t, conn, "select a, b, c, d, e from slow order by a, b"), lines(t, conn, "select a, b, c, d, e from fast order by a, b"))
+	require.Equal(t, lines(t, conn, "select a, b, c, d, e from slow order by a, b"),
+		lines(t, conn, "select a, b, c, d, e from fast order by a, b"))
 	do(t, conn, "commit", "admin check table fast")
 }
 
-// outcome is all that a client learns of a statement.
+// outcome runs a statement and returns everything that the client observes, as text.
 func outcome(t *testing.T, conn *sql.Conn, text string) string {
 	t.Helper()
 	if strings.HasPrefix(text, "select") {
@@ -86,9 +92,9 @@ func outcome(t *testing.T, conn *sql.Conn, text string) string {
 	}
 	res, err := conn.ExecContext(context.Background(), text)
 	if err != nil && strings.Contains(err.Error(), "Duplicate entry") {
-		return "duplicate" // of several keys that are taken, a statement by itself may meet any first
+		return "duplicate" // with several duplicates, an autocommit statement may report any one
 	} else if err != nil && strings.Contains(strings.ToLower(err.Error()), "out of range") {
-		return "out of range" // operators compute a value for all rows before they store the first
+		return "out of range" // operators evaluate a value for all rows before they store the first
 	} else if err != nil {
 		return err.Error()
 	}
@@ -97,8 +103,8 @@ func outcome(t *testing.T, conn *sql.Conn, text string) string {
 	return fmt.Sprint(n, lines(t, conn, "show warnings"))
 }
 
-// Changes by record keys are made in the order that the statement says: unique keys move to places that others have just left.
-func TestByRecordInOrder(t *testing.T) {
+// Updates by record key follow ORDER BY, so that a row can take the unique key that another row has just vacated.
+func TestPointUpdatesFollowOrderBy(t *testing.T) {
 	conn := sessions(t, 1)[0]
 	do(t, conn, "create table moved (id int primary key, u int, unique key (u))", "insert into moved values (1, 1), (2, 2), (3, 3)")
 	for range 2 {
@@ -111,8 +117,8 @@ func TestByRecordInOrder(t *testing.T) {
 	refused(t, conn, 1062, "Duplicate entry", "update moved set id = id + 1 where id in (1, 2, 3) order by id")
 }
 
-// The assignments of an UPDATE are made row by row, each seeing those before it, by whichever way the rows are found. What goes wrong is told in that
-// order, too. The values are MySQL's.
+// UPDATE evaluates its assignments row by row, and each assignment sees the earlier ones, whichever access path finds the rows.
+// Warnings come in the same order. The expected values are MySQL's.
 func TestAssignmentsInOrder(t *testing.T) {
 	conn := sessions(t, 1)[0]
 	do(t, conn, "create table marks (id int primary key, a int, b int, c varchar(3) default '')")

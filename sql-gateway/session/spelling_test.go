@@ -16,8 +16,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/syntax/syntaxtest"
 )
 
-// meanings are statements that are rewritten, translated or taken apart somewhere.
-var meanings = []string{
+// rewrittenStatements are statements that some part of the gateway rewrites, translates or splits.
+var rewrittenStatements = []string{
 	"select a, `b``c` from t where d = 'it''s; /* x */' and e in (1, 2.5, x'1f')",
 	"select /*+ JOIN_ORDER(a, b) INDEX(a i) */ 1 from a join b",
 	"select N'x', _utf8mb4 'a\\\\b', 'c' 'd', 1 - -1 from t",
@@ -26,7 +26,8 @@ var meanings = []string{
 	"insert into t (a, b) values (1, '\\\\'), (2, 'b;') as n on duplicate key update a = n.a",
 	"update t set a = 1 where b = '/*+ INDEX(x) */' order by 1 limit 5",
 	"set global a = 1, b = concat(',', 'x'), session c = 2, @d = 3, e = 4",
-	"set transaction read only", "set session transaction isolation level read committed, read only", "set persist a = 1, persist b = 'persist c'",
+	"set transaction read only", "set session transaction isolation level read committed, read only",
+	"set persist a = 1, persist b = 'persist c'",
 	"start transaction with consistent snapshot, read only", "commit and no chain", "rollback work",
 	"create or replace view v as select a from t where a > 1 with check option",
 	"create table t (a int default (1 + 2), b varchar(9) default ';' comment 'it''s')",
@@ -34,7 +35,8 @@ var meanings = []string{
 	"show create function f", "check table t, u quick", "explain format = tree select 1", "select 1 into @a, @b",
 }
 
-func meaningOf(t *rapid.T, p *sqlParser, text string) (string, ast.StmtNode) {
+// canonicalForm parses text and returns its restored SQL, which does not depend on the spelling, and its syntax tree.
+func canonicalForm(t *rapid.T, p *sqlParser, text string) (string, ast.StmtNode) {
 	nodes, err := p.parse(text, "utf8mb4", "utf8mb4_bin")
 	require.NoError(t, err, "%q", text)
 	require.Len(t, nodes, 1, "%q", text)
@@ -48,8 +50,9 @@ func meaningOf(t *rapid.T, p *sqlParser, text string) (string, ast.StmtNode) {
 	return out.String(), nodes[0]
 }
 
-// However a statement is written, and in whatever mode, it means the same: to the parser, in a text of several, to statistics, and to transactions.
-func TestMeaningStays(t *testing.T) {
+// The spelling of a statement and the SQL mode do not affect its syntax tree, its boundaries in a multi-statement text, or its
+// digest.
+func TestSpellingDoesNotAffectParsing(t *testing.T) {
 	rec, err := insight.New(insight.Options{})
 	require.NoError(t, err)
 	rapid.Check(t, func(t *rapid.T) {
@@ -61,17 +64,17 @@ func TestMeaningStays(t *testing.T) {
 			}
 		}
 		p.setMode(mode)
-		texts := rapid.SliceOfN(rapid.SampledFrom(meanings), 1, 3).Draw(t, "texts")
-		several := ""
+		texts := rapid.SliceOfN(rapid.SampledFrom(rewrittenStatements), 1, 3).Draw(t, "texts")
+		script := ""
 		for _, text := range texts {
-			several += syntaxtest.Variant(t, text, mode) + ";"
+			script += syntaxtest.Variant(t, text, mode) + ";"
 		}
 		for i, text := range texts {
 			var first string
-			first, several = program.Cut(several, p.mode)
-			require.Equal(t, i == len(texts)-1, several == "", "%q", first)
-			want, _ := meaningOf(t, plain, text)
-			got, node := meaningOf(t, p, first)
+			first, script = program.Cut(script, p.mode)
+			require.Equal(t, i == len(texts)-1, script == "", "%q", first)
+			want, _ := canonicalForm(t, plain, text)
+			got, node := canonicalForm(t, p, first)
 			require.Equal(t, want, got, "%q", first)
 			require.Equal(t, first, node.Text())
 			require.Equal(t, rec.Digest(text+";", 0).Text, rec.Digest(first, mode).Text, "%q", first)
@@ -79,8 +82,8 @@ func TestMeaningStays(t *testing.T) {
 	})
 }
 
-// No password is shown, however the statement is written that has it.
-func TestSecretsStayHidden(t *testing.T) {
+// A password is redacted regardless of how its statement is spelled.
+func TestSpellingDoesNotAffectRedaction(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := newParser(slog.New(slog.DiscardHandler))
 		mode := rapid.SampledFrom([]mysql.SQLMode{0, mysql.ModeNoBackslashEscapes, mysql.ModeANSIQuotes}).Draw(t, "mode")
@@ -90,7 +93,7 @@ func TestSecretsStayHidden(t *testing.T) {
 			"set @a = 'x\\\\', @b = 'set password = ''hunter2'''", "prepare s from 'alter user u identified by ''hunter2'''",
 			"import into t from 's3://b/f?a=1&secret-access-key=hunter2&b=2'",
 		}).Draw(t, "text"), mode)
-		_, node := meaningOf(t, p, text)
+		_, node := canonicalForm(t, p, text)
 		st := &statement{node: node, text: text}
 		hideSecrets(st, mode)
 		require.NotContains(t, st.text, "hunter2", "%q", text)

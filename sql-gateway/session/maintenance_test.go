@@ -13,8 +13,8 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// messages are what CHECK TABLE says of a table.
-func messages(t *testing.T, db *sql.DB, query string) (out []string) {
+// checkMessages runs a CHECK TABLE statement and returns its messages as "type: text".
+func checkMessages(t *testing.T, db *sql.DB, query string) (out []string) {
 	rows, err := db.Query(query)
 	require.NoError(t, err)
 	defer rows.Close()
@@ -27,15 +27,18 @@ func messages(t *testing.T, db *sql.DB, query string) (out []string) {
 	return out
 }
 
-// TestCheckTableFindsDamage takes one index entry away, behind the back of SQL: CHECK TABLE names the index, and is content again when the index is
-// built anew.
+// TestCheckTableFindsDamage deletes one index entry directly in the store. CHECK TABLE must report the index, and pass again after
+// the index is rebuilt.
 func TestCheckTableFindsDamage(t *testing.T) {
 	db := open(t, "")
-	for _, stmt := range []string{"create table t (id int primary key, a int, b varchar(9), key ka (a), key kb (b))", "insert into t values (1,1,'x'),(2,2,'y'),(3,null,null)"} {
+	for _, stmt := range []string{
+		"create table t (id int primary key, a int, b varchar(9), key ka (a), key kb (b))",
+		"insert into t values (1,1,'x'),(2,2,'y'),(3,null,null)",
+	} {
 		_, err := db.Exec(stmt)
 		require.NoError(t, err)
 	}
-	require.Equal(t, []string{"status: OK"}, messages(t, db, "check table t"))
+	require.Equal(t, []string{"status: OK"}, checkMessages(t, db, "check table t"))
 
 	var name string
 	require.NoError(t, db.QueryRow("select database()").Scan(&name))
@@ -52,10 +55,11 @@ func TestCheckTableFindsDamage(t *testing.T) {
 	entries.Close()
 	require.NoError(t, txn.Commit(ctx))
 
-	require.Equal(t, []string{fmt.Sprintf("error: Index '%s' does not match the table's rows: 2 of 3", tbl.Indexes[1].Name), "error: Corrupt"}, messages(t, db, "check table t"))
+	mismatch := fmt.Sprintf("error: Index '%s' does not match the table's rows: 2 of 3", tbl.Indexes[1].Name)
+	require.Equal(t, []string{mismatch, "error: Corrupt"}, checkMessages(t, db, "check table t"))
 	_, err = db.Exec("alter table t drop key ka, add key ka (a)")
 	require.NoError(t, err)
-	require.Equal(t, []string{"status: OK"}, messages(t, db, "check table t"))
+	require.Equal(t, []string{"status: OK"}, checkMessages(t, db, "check table t"))
 }
 
 // TestStatusCounts runs statements and compares SHOW STATUS before and after.
@@ -78,15 +82,20 @@ func TestStatusCounts(t *testing.T) {
 			before[scope+name] = read(scope, name)
 		}
 	}
-	for _, stmt := range []string{"create table t (a varchar(1000))", "insert into t values (repeat('x', 1000))", "select * from t", "select 1", "select 2"} {
+	for _, stmt := range []string{
+		"create table t (a varchar(1000))", "insert into t values (repeat('x', 1000))", "select * from t", "select 1", "select 2",
+	} {
 		_, err := conn.ExecContext(ctx, stmt)
 		require.NoError(t, err)
 	}
 	for _, c := range []struct {
 		name  string
 		grown int
-		exact bool // within the session
-	}{{"Com_select", 3, true}, {"Com_insert", 1, true}, {"Com_create_table", 1, true}, {"Questions", 5, false}, {"Bytes_sent", 1000, false}, {"Bytes_received", 100, false}} {
+		exact bool // the session's counter grows by exactly this amount
+	}{
+		{"Com_select", 3, true}, {"Com_insert", 1, true}, {"Com_create_table", 1, true},
+		{"Questions", 5, false}, {"Bytes_sent", 1000, false}, {"Bytes_received", 100, false},
+	} {
 		grown := read("session", c.name) - before["session"+c.name]
 		if c.exact {
 			require.Equal(t, c.grown, grown, c.name)

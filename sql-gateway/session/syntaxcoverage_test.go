@@ -15,12 +15,12 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
-// Whatever parses either works or says so. These tests compare what the parser's syntax tree can hold, and which variables there are, with
-// what the gateway's code reads.
+// Any syntax that the parser accepts must either take effect or produce an error or a warning. These tests compare the fields of
+// the parser's AST, and the list of system variables, with what the gateway's code reads.
 
-// idle are fields and options of the syntax tree that no code reads, by the reason why a statement that has them is right all the same.
-var idle = map[string]string{
-	"the parser keeps it for itself, or says it a second time in another field": `
+// harmlessSyntax lists the AST fields and options that no code reads, grouped by the reason why ignoring them is correct.
+var harmlessSyntax = map[string]string{
+	"internal to the parser, or duplicated in another field": `
 		AlterDatabaseStmt.AlterDefaultDatabase ByItem.NullOrder ColumnOptionType.ColumnOptionNoOption
 		CommonTableExpression.ConsumerCount CommonTableExpression.IsRecursive
 		Constraint.IsEmptyIndex ConstraintType.ConstraintNoConstraint
@@ -38,11 +38,11 @@ var idle = map[string]string{
 		SubqueryExpr.MultiRows TableName.IsAlias TableOptionType.TableOptionNone UpdateStmt.MultipleTable
 		UserSpec.IsRole VariableExpr.ExplicitScope VariableExpr.IsInstance
 	`,
-	"no statement waits behind others by priority": `
+	"statements are not queued by priority": `
 		DeleteStmt.Priority InsertStmt.Priority LoadDataStmt.LowPriority SelectStmtOpts.Priority
 		UpdateStmt.Priority
 	`,
-	"it asks for a way to get the same rows": `
+	"it selects an execution strategy and does not change the result": `
 		AlterTableSpec.LockType AlterTableSpec.OrderByList
 		CreateIndexStmt.LockAlg DeleteStmt.Quick DropIndexStmt.LockAlg
 		SelectStmtOpts.SQLBigResult SelectStmtOpts.SQLBufferResult
@@ -52,17 +52,17 @@ var idle = map[string]string{
 		AlterTableSpec.NoWriteToBinlog AnalyzeTableStmt.NoWriteToBinLog FlushStmt.NoWriteToBinLog
 		OptimizeTableStmt.NoWriteToBinLog
 	`,
-	"there is nothing to flush: tables are not held open, logs and privileges are up to date": `
+	"there is nothing to flush: tables are not held open, and logs and privileges are always current": `
 		FlushStmt.FlushObjects FlushStmt.IsCluster FlushStmt.Plugins
 		FlushStmtType.FlushClientErrorsSummary FlushStmtType.FlushHosts
 	`,
-	"the parser says CASCADED where the statement says nothing: dialect.CheckOption reads the text": `
+	"the parser reports CASCADED if the clause is absent: dialect.CheckOption reads the text": `
 		CreateViewStmt.CheckOption
 	`,
-	"MySQL ignores REFERENCES behind a column, too; a warning says so": `
+	"MySQL also ignores REFERENCES in a column definition; a warning is issued": `
 		ColumnOption.Refer
 	`,
-	"it says how an engine of MySQL's keeps rows and indexes": `
+	"it is an option of MySQL's storage engines": `
 		ColumnOption.SecondaryEngineAttr ColumnOptionType.ColumnOptionColumnFormat
 		ColumnOptionType.ColumnOptionStorage
 		IndexOption.KeyBlockSize IndexOption.SecondaryEngineAttr
@@ -78,26 +78,26 @@ var idle = map[string]string{
 		TableOptionType.TableOptionStorageMedia TableOptionType.TableOptionTableCheckSum
 		TableOptionType.TableOptionTransactional
 	`,
-	"a transaction has all guarantees in any case": `
+	"transactions always provide the stronger guarantee": `
 		BeginStmt.CausalConsistencyOnly
 	`,
-	"it has nothing to say but its name": `
+	"the statement has no options": `
 		UnlockTablesStmt
 	`,
-	"package program reads the bodies of stored programs": `
+	"package program parses the bodies of stored programs": `
 		ProcedureRepeatStmt ProcedureWhileStmt SearchCaseStmt SearchWhenThenStmt SimpleCaseStmt SimpleWhenThenStmt
 	`,
-	"an index serves all partitions of a table": `
+	"an index covers all partitions of a table": `
 		HintTable.PartitionList
 	`,
-	"a hint looks for its tables by name in the block that it is for, and warns if there are none": `
+	"a hint resolves its tables by name in its query block, and warns if it finds none": `
 		HintTable.QBName
 	`,
 }
 
-// refusedExamples has an example of each statement, field or option that is refused or warned of. A type's name stands for a statement that is
-// not supported at all, the name of an enumeration for all of its constants that the code does not name.
-var refusedExamples = map[string]string{
+// rejectedExamples has an example for each statement, field or option that produces an error or a warning. A type name stands for a
+// statement that is entirely unsupported. An enum name stands for all of its constants that the code does not reference.
+var rejectedExamples = map[string]string{
 	"AdminStmt":                 "ADMIN RECOVER INDEX t i",
 	"AlterInstanceStmt":         "ALTER INSTANCE RELOAD TLS",
 	"AlterRangeStmt":            "ALTER RANGE global PLACEMENT POLICY p",
@@ -152,31 +152,35 @@ var refusedExamples = map[string]string{
 	"IndexOption":               "CREATE TABLE r (a TEXT, FULLTEXT KEY (a) WITH PARSER mecab)",
 	"LoadDataOpt":               "LOAD DATA LOCAL INFILE 'Reader::refused' INTO TABLE t WITH detached",
 	"MatchAgainst":              "SELECT MATCH (a) AGAINST ('x') FROM t",
-	"PartitionMethod":           "CREATE TABLE r (a INT) PARTITION BY SYSTEM_TIME LIMIT 9 (PARTITION p0 HISTORY, PARTITION p1 CURRENT)",
-	"PartitionOptions":          "CREATE TABLE r (a INT, b INT) PARTITION BY RANGE (a) SUBPARTITION BY HASH (b) (PARTITION p VALUES LESS THAN (1))",
-	"SelectIntoOption":          "SELECT * FROM t INTO OUTFILE '/t.csv'",
-	"ShowStmt":                  "SHOW BINDINGS",
-	"TableOption":               "CREATE TABLE r (a INT) UNION = (t)",
-	"TableSample":               "SELECT * FROM t TABLESAMPLE REGIONS()",
+	"PartitionMethod": "CREATE TABLE r (a INT) PARTITION BY SYSTEM_TIME LIMIT 9 " +
+		"(PARTITION p0 HISTORY, PARTITION p1 CURRENT)",
+	"PartitionOptions": "CREATE TABLE r (a INT, b INT) PARTITION BY RANGE (a) " +
+		"SUBPARTITION BY HASH (b) (PARTITION p VALUES LESS THAN (1))",
+	"SelectIntoOption": "SELECT * FROM t INTO OUTFILE '/t.csv'",
+	"ShowStmt":         "SHOW BINDINGS",
+	"TableOption":      "CREATE TABLE r (a INT) UNION = (t)",
+	"TableSample":      "SELECT * FROM t TABLESAMPLE REGIONS()",
 
 	"ResourceGroupBackgroundOption": "ALTER RESOURCE GROUP `default` BACKGROUND = (UTILIZATION_LIMIT = 30)",
 }
 
-// checkedOptions are the enumerations whose constants say what a statement asks for.
-var checkedOptions = []string{"AlterTableType", "ColumnOptionType", "ConstraintType", "DatabaseOptionType", "FlushStmtType", "IndexKeyType", "TableOptionType"}
+// checkedOptions lists the AST enums whose constants select a statement's behaviour.
+var checkedOptions = []string{
+	"AlterTableType", "ColumnOptionType", "ConstraintType", "DatabaseOptionType", "FlushStmtType", "IndexKeyType", "TableOptionType",
+}
 
-func TestNothingIsIgnored(t *testing.T) {
+func TestNoSyntaxIsSilentlyIgnored(t *testing.T) {
 	known := map[string]bool{}
-	for reason, names := range idle {
+	for reason, names := range harmlessSyntax {
 		for _, name := range strings.Fields(names) {
-			require.False(t, known[name], "%s stands twice in idle: %s", name, reason)
+			require.False(t, known[name], "%s is listed twice in harmlessSyntax: %s", name, reason)
 			known[name] = true
 		}
 	}
-	for name := range refusedExamples {
+	for name := range rejectedExamples {
 		known[name] = true
 	}
-	r := readGateway(t)
+	r := analyzeGateway(t)
 	ignored := slices.Concat(r.unread(), r.options(checkedOptions...))
 	var unknown, read []string
 	for _, name := range ignored {
@@ -189,12 +193,13 @@ func TestNothingIsIgnored(t *testing.T) {
 			read = append(read, name)
 		}
 	}
-	require.Empty(t, unknown, "These parse, and no code of sql-gateway reads them. For each, either read it; or refuse statements that have it, or warn of them, "+
-		"and enter an example into refusedExamples; or enter it into idle with the reason why nothing depends on it.")
-	require.Empty(t, read, "These are read by now: delete their entries in idle or refusedExamples.")
+	require.Empty(t, unknown, "The parser accepts these, but no code in sql-gateway reads them. For each one, either implement it; "+
+		"or reject it or warn about it, and add an example to rejectedExamples; "+
+		"or add it to harmlessSyntax with the reason why it can be ignored.")
+	require.Empty(t, read, "The code now reads these: remove them from harmlessSyntax or rejectedExamples.")
 }
 
-func TestRefused(t *testing.T) {
+func TestUnsupportedSyntaxFailsOrWarns(t *testing.T) {
 	conn, err := open(t, "").Conn(context.Background())
 	require.NoError(t, err)
 	defer conn.Close()
@@ -202,7 +207,7 @@ func TestRefused(t *testing.T) {
 	require.NoError(t, err)
 	driver.RegisterReaderHandler("refused", func() io.Reader { return strings.NewReader("") })
 	defer driver.DeregisterReaderHandler("refused")
-	for name, text := range refusedExamples {
+	for name, text := range rejectedExamples {
 		_, err := conn.ExecContext(context.Background(), text)
 		var e *driver.MySQLError
 		if err != nil {
@@ -212,49 +217,51 @@ func TestRefused(t *testing.T) {
 		}
 		var warnings int
 		require.NoError(t, conn.QueryRowContext(context.Background(), "select @@warning_count").Scan(&warnings))
-		assert.Positivef(t, warnings, "%s is accepted and ignored in: %s", name, text)
+		assert.Positivef(t, warnings, "%s is silently ignored in: %s", name, text)
 	}
 }
 
-// readOtherwise are variables whose names the code does not show to have an effect, or none, and why that is right.
-var readOtherwise = map[string]string{
-	"binlog_format":                   "what the code names is that of a replication source",
-	"require_row_format":              "what the code names is an option of CHANGE REPLICATION SOURCE",
-	"server_uuid":                     "what the code names is that of a replication source",
-	"character_set_connection":        "collation_connection follows from it",
-	"character_set_results":           "results are UTF-8, which has the characters of all sets that it can be",
-	"character_set_server":            "collation_server follows from it",
+// variableExceptions lists the variables for which a mention of the name in the code does not indicate whether the variable has an
+// effect, each with the reason.
+var variableExceptions = map[string]string{
+	"binlog_format":                   "the code refers to the variable of a replication source",
+	"require_row_format":              "the code refers to an option of CHANGE REPLICATION SOURCE",
+	"server_uuid":                     "the code refers to the variable of a replication source",
+	"character_set_connection":        "collation_connection is derived from it",
+	"character_set_results":           "results are UTF-8, which covers all character sets that it can be set to",
+	"character_set_server":            "collation_server is derived from it",
 	"offline_mode":                    "it can only be OFF",
-	"optimizer_switch":                "of its switches only use_invisible_indexes is read: results are the same with any plan",
-	"performance_schema":              "what the code names is the database",
+	"optimizer_switch":                "only use_invisible_indexes is read; the other switches do not affect results",
+	"performance_schema":              "the code refers to the database",
 	"pseudo_thread_id":                "it shows the connection's id",
 	"sql_auto_is_null":                "it can only be OFF",
-	"gtid_next":                       "the code says who may set it",
+	"gtid_next":                       "the code only restricts setting it",
 	"have_openssl":                    "it shows whether the gateway has a certificate",
 	"have_ssl":                        "it shows whether the gateway has a certificate",
-	"sql_log_bin":                     "the code says who may set it",
-	"ssl_cipher":                      "what the code names is a column of mysql.user",
+	"sql_log_bin":                     "the code only restricts setting it",
+	"ssl_cipher":                      "the code refers to a column of mysql.user",
 	"tls_version":                     "it shows whether the gateway has a certificate",
 	"tidb_enable_foreign_key":         "it can only be ON",
 	"tidb_enable_noop_functions":      "package sysvar reads it for sql_auto_is_null",
 	"tidb_skip_isolation_level_check": "package transaction reads it",
-	"tidb_super_read_only":            "it is another name of super_read_only",
-	"tx_isolation":                    "it is another name of transaction_isolation",
+	"tidb_super_read_only":            "it is an alias of super_read_only",
+	"tx_isolation":                    "it is an alias of transaction_isolation",
 }
 
 func TestVariablesHaveEffect(t *testing.T) {
-	r := readGateway(t)
-	var idle, used []string
+	r := analyzeGateway(t)
+	var unread, used []string
 	for _, name := range sysvar.Names() {
 		d, _ := sysvar.Lookup(name)
 		switch {
-		case readOtherwise[name] != "" || r.texts[name] != d.NoEffect():
+		case variableExceptions[name] != "" || r.texts[name] != d.NoEffect():
 		case d.NoEffect():
 			used = append(used, name)
 		default:
-			idle = append(idle, name)
+			unread = append(unread, name)
 		}
 	}
-	require.Empty(t, idle, "No code reads these variables. Read them; or move them to a list of variables without effect (sysvar/*.cnf), which warns who sets them.")
-	require.Empty(t, used, "Code names these variables, and the lists of variables without effect have them: define them in sysvar/table.go.")
+	require.Empty(t, unread, "No code reads these variables. Implement them, or move them to a list of no-op variables "+
+		"(sysvar/*.cnf), so that setting them produces a warning.")
+	require.Empty(t, used, "The code references these variables, but they are listed as no-ops: define them in sysvar/table.go.")
 }
