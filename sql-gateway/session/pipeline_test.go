@@ -31,6 +31,9 @@ func callersOf(t *testing.T, name string) (callers []string) {
 	files, err := filepath.Glob("*.go")
 	require.NoError(t, err)
 	for _, dir := range []string{"dml", "convert", "load", "backfill"} {
+		if !token.IsExported(name) {
+			break // in another package, an unexported name denotes another method
+		}
 		below, err := filepath.Glob("../exec/" + dir + "/*.go")
 		require.NoError(t, err)
 		files = append(files, below...)
