@@ -53,6 +53,9 @@ func (c *columnTable) totals(cop *coprocessor.Endpoint, dag *tipb.DAGRequest) ma
 
 // Several workers aggregate the blocks of one region and the changed rows between them. Their merged results equal a row scan's.
 func TestParallelScanAggregates(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	const rows = 40*column.BatchSize + 100
 	c := newColumnTable(t, rows, 5000)
 	c.warm(scan(false))
@@ -94,6 +97,9 @@ func TestParallelScanReturnsRows(t *testing.T) {
 
 // An error in a worker fails the request.
 func TestParallelScanReportsWorkerError(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	const rows = 40 * column.BatchSize
 	c := newColumnTable(t, rows, 5000)
 	c.warm(scan(false))

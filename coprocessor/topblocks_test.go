@@ -12,6 +12,9 @@ import (
 
 // A TopN reads only the blocks that may contain its rows, and the changed rows between blocks. It returns the result of a row scan.
 func TestTopNSkipsBlocks(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	const rows = 40 * column.BatchSize
 	c := newColumnTable(t, rows, 5000)
 	c.warm(scan(false))

@@ -189,6 +189,9 @@ func drawZoneBlocks(t *rapid.T) (blocks [][]arrow.Array) {
 
 // A block that is passed over has no row that the selection keeps, whatever the types, signs, scales, collations and NULLs.
 func TestZonesKeepEveryRow(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs the full number of random cases")
+	}
 	store := storagetest.New(t)
 	skipped := 0
 	rapid.Check(t, func(t *rapid.T) {

@@ -16,6 +16,9 @@ import (
 // Rows that grouping does not reduce bypass the table as partial results. Merging them gives the result of a single-phase
 // aggregation, even if the key distribution changes later.
 func TestBypassMatchesSinglePhaseAggregation(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	fields, sum := types(bigint, varchar, bigint), decimalType(41, 0)
 	const rows, late = 2*bypassSampleRows + bypassRows, 100
 	for name, key := range map[string]func(i int) int{

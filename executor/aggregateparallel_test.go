@@ -15,6 +15,9 @@ import (
 // A partitioned aggregation returns the rows of a serial one, even if it spills midway. Their order does not depend on the number
 // of workers.
 func TestPartitionedAggregationMatchesSerial(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	in := randomTable(3, aggSampleRows+5000, aggSampleRows)
 	root := aggOf(leaf(0), exprs(col(0, bigint), col(1, folded)),
 		fn(tipb.ExprType_Count, bigint, col(4, bigint)), fn(tipb.ExprType_Sum, decimalType(40, 0), col(4, bigint)),

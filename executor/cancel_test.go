@@ -30,6 +30,9 @@ func (c cancelling) Next(ctx context.Context) (Batch, error) {
 
 // Sorts, hash tables and windows that take long notice that their query has ended.
 func TestCancelledWork(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	fields := types(bigint, varchar)
 	in := benchBatches(fields, 1<<20, func(i int, out []*column.Builder) {
 		out[0].AppendInt64(int64(i) * 1_000_003 % (1 << 40))

@@ -10,6 +10,9 @@ import (
 
 // A parallel probe returns the rows of a serial one in the same order, for every join type.
 func TestParallelProbeMatchesSerial(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	probe, build := randomTable(7, parallelMinRows+5000, 5000), randomTable(8, 3000, 5000)
 	greater := exprs(call(tipb.ScalarFuncSig_GTInt, col(4, bigint), col(9, bigint)))
 	for _, c := range []struct {

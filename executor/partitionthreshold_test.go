@@ -13,6 +13,9 @@ import (
 
 // A sort with a rank limit drops many rows, but none within the limit.
 func TestRankLimitedSortMatchesFullSort(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	const rows = 3 * partitionThresholdSample
 	rng := rand.New(rand.NewPCG(7, 8))
 	fields := types(bigint, bigint, bigint)

@@ -12,6 +12,9 @@ import (
 
 // A cascading rollup returns the same groups as expanding every row to every level.
 func TestRollupMatchesExpand(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	total := decimalType(41, 0)
 	state := types(bigint, total, bigint, bigint, folded) // a count, a sum, and three keys
 	in := randomTable(5, 30_000, 60)

@@ -33,6 +33,9 @@ func formatAll(batches []Batch) (rows []string) {
 // TestRowBuffer: rows come back in their order, from memory and from a file, and nothing is left behind, also when a reader stops
 // half-way.
 func TestRowBuffer(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	for name, rows := range map[string]int{"empty": 0, "in memory": 300, "in a file": 80_000} {
 		for _, stopAfter := range []int{0, 1, 1 << 30} {
 			fs, memory := &spill.MemFS{}, NewMemory(0)

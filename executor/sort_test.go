@@ -69,6 +69,9 @@ func formatInput(t *testing.T, in table, i int) string {
 
 // Large inputs, which take the radix path and cut TopN's buffer, against the standard library.
 func TestSortLarge(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	rng := rand.New(rand.NewPCG(1, 2))
 	fields := types(bigint, varchar)
 	type pair struct {

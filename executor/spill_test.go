@@ -163,6 +163,9 @@ func TestNoSpillDirectory(t *testing.T) {
 
 // Aggregates that have partial state and do not round, by random keys.
 func TestAggregationSpills(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	wide := decimalType(40, 2)
 	avg := fn(tipb.ExprType_Avg, decimalType(40, 6), col(2, spillFields[2]))
 	concat := fn(tipb.ExprType_GroupConcat, varchar, col(1, folded), strConst("; "))
@@ -185,6 +188,9 @@ func TestAggregationSpills(t *testing.T) {
 
 // Aggregates that need all rows of a group together: groups that come late wait in files. Keys with NULLs are no exception.
 func TestAggregationWholeSpills(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	ordered := fn(tipb.ExprType_GroupConcat, varchar, col(1, folded), strConst("; "))
 	ordered.OrderBy = []*tipb.ByItem{by(true, col(4, bigint))}
 	funcs := exprs(distinct(fn(tipb.ExprType_Count, bigint, col(3, double))), ordered, fn(tipb.ExprType_Max, bigint, col(4, bigint)))
@@ -201,6 +207,9 @@ func TestAggregationWholeSpills(t *testing.T) {
 // One group, or none to group by, with more distinct values than fit: they wait in files. Some rows have NULLs, strings differ
 // in case, and values that are there already when memory gets tight come again.
 func TestDistinctSpills(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	wide := decimalType(40, 2)
 	falling := call(tipb.ScalarFuncSig_UnaryMinusInt, col(4, bigint)) // what rises takes less memory
 	funcs := exprs(distinct(fn(tipb.ExprType_Count, bigint, col(1, folded))), distinct(fn(tipb.ExprType_Sum, wide, col(2, spillFields[2]))),
@@ -221,6 +230,9 @@ func TestDistinctSpills(t *testing.T) {
 
 // Values that do not fit are split again, as often as it takes.
 func TestDistinctSplitsAgain(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	root := aggOf(leaf(0), nil, distinct(fn(tipb.ExprType_Count, bigint, col(4, bigint))))
 	sameSpilled(t, 500_000, false, root, randomTable(1, 200_000, 1000))
 }

@@ -265,6 +265,9 @@ func TestWindowNaive(t *testing.T) {
 
 // Large partitions, whose frames have folds, with and without files.
 func TestWindowLarge(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	rapid.Check(t, func(rt *rapid.T) {
 		c := drawWindow(rt, 2500)
 		want := c.naive()

@@ -14,6 +14,9 @@ import (
 // A parallel window returns the rows of a serial one in the same order. The cases cover small partitions, a partition too large for
 // a worker, too little memory for the workers, and a reader that stops early.
 func TestParallelWindowMatchesSerial(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	const rows = 4 * parallelMinRows
 	in := benchBatches(spillFields, rows, func(i int, out []*column.Builder) {
 		partition := i % 5003

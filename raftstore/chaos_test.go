@@ -69,6 +69,9 @@ type chaos struct {
 // Clients on any store, while stores are cut off, lose power, regions split, leaders and members change: every answer
 // fits one order of events.
 func TestLinearizableUnderChaos(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes seconds")
+	}
 	c := &chaos{cluster: replicated(t, raftstore.Config{LogKeepBytes: 4 << 10, LogBytesMax: 16 << 10}), began: time.Now(), stop: make(chan struct{})}
 	var clients sync.WaitGroup
 	for id := range 6 {

@@ -19,6 +19,9 @@ import (
 // The leader's data is in a damaged table: reads are told to try again, another replica leads, the store reports the region, and a
 // new replica on the same store has all of the data.
 func TestDamagedReplica(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes seconds")
+	}
 	c := replicated(t, raftstore.Config{})
 	rng := rand.New(rand.NewPCG(1, 2))
 	value := make([]byte, 1000)

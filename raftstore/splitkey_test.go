@@ -18,6 +18,9 @@ import (
 // Split keys cut a region into parts of like size, whether its data are in tables or in memory, and however its keys are
 // spread.
 func TestEvenKeys(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes seconds")
+	}
 	const rows, parts = 20_000, 4
 	rng := rand.New(rand.NewPCG(1, 2))
 	spreads := map[string]func(i int) string{

@@ -15,6 +15,9 @@ import (
 
 // Parallel duplicate elimination yields the same counts and sums as a map, also if the set is spilled in between.
 func TestParallelDistinctMatchesMap(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	const rows, groups, values = 6 * stageRows, 7, 20_000
 	for _, drainAt := range []int{-1, rows / 2, rows} {
 		for _, text := range []bool{false, true} {

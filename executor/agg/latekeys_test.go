@@ -13,6 +13,9 @@ import (
 
 // Late-materialized string keys yield the same groups and key values as copied strings, also if one batch has copies.
 func TestLateKeysMatchCopiedKeys(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	folded := &tipb.FieldType{Tp: column.TypeVarchar, Flen: 100, Collate: -45}
 	padded := &tipb.FieldType{Tp: column.TypeVarchar, Flen: 100, Collate: -46}
 	number := &tipb.FieldType{Tp: column.TypeLongLong, Flen: 20}

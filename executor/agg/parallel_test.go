@@ -14,6 +14,9 @@ import (
 
 // A parallel build assigns the same key numbers as a serial one, for sparse and dense keys, with few and with many duplicates.
 func TestParallelIndexMatchesSerial(t *testing.T) {
+	if testing.Short() {
+		t.Skip("large input")
+	}
 	for _, keys := range []struct {
 		name  string
 		width uint64 // size of the range that keys are drawn from

@@ -27,5 +27,7 @@ func TestLiteralPrefilterExcludesNoMatch(t *testing.T) {
 			}
 		}
 	})
-	require.Positive(t, excluded)
+	if !testing.Short() { // fewer random cases may miss the path
+		require.Positive(t, excluded)
+	}
 }

@@ -60,5 +60,7 @@ func TestTupleSetMatchesComparisons(t *testing.T) {
 			hashed++
 		}
 	})
-	require.Positive(t, hashed)
+	if !testing.Short() { // fewer random cases may miss the path
+		require.Positive(t, hashed)
+	}
 }

@@ -17,6 +17,9 @@ import (
 // A store that crashes at any point of a merge still ends up with the merged region, even if the other stores truncate their logs
 // as early as possible.
 func TestCrashDuringMerge(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long simulation")
+	}
 	cfg := raftstore.Config{
 		TickInterval: 100 * time.Millisecond, HousekeepInterval: 200 * time.Millisecond, LogKeepBytes: 1, LogBytesMax: 2,
 	}

@@ -57,7 +57,11 @@ func runSeeds(t *testing.T, s size) {
 		runSeed(t, *seed, s)
 		return
 	}
-	for n := range *seeds {
+	count := *seeds
+	if testing.Short() {
+		count = min(count, 2)
+	}
+	for n := range count {
 		t.Run(fmt.Sprint(*first+n), func(t *testing.T) { runSeed(t, *first+n, s) })
 	}
 }
@@ -65,6 +69,9 @@ func runSeeds(t *testing.T, s size) {
 // TestSameSeedSameRun shows that a seed is all that chance depends on. As the scheduler may preempt the database's own goroutines, not
 // each attempt has to succeed.
 func TestSameSeedSameRun(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long simulation")
+	}
 	s := size{machines: 4, replicas: replicas}
 	for n := range *same {
 		var difference string

@@ -106,6 +106,9 @@ type version struct {
 // Reads at followers, at fresh timestamps, while one-phase commits choose theirs at the leader: every read finds what was
 // committed at or below its timestamp, so no commit got one below a read that did not see it.
 func TestFollowerReadsBind(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for background work of a cluster")
+	}
 	c := startCluster(t, t.TempDir(), 3)
 	defer func() { require.NoError(t, c.Close()) }()
 	r := awaitReplicas(t, c)
@@ -118,6 +121,9 @@ func TestFollowerReadsBind(t *testing.T) {
 
 // The same for stale reads, at the timestamps that a store says are safe.
 func TestStaleReads(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for background work of a cluster")
+	}
 	c := startCluster(t, t.TempDir(), 3)
 	defer func() { require.NoError(t, c.Close()) }()
 	r := awaitReplicas(t, c)

@@ -15,6 +15,9 @@ import (
 
 // Regions that a split has left small become one again by themselves, replicated ones too, while rows are written and read.
 func TestSmallRegionsMerge(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for background work of a cluster")
+	}
 	for _, stores := range []int{1, 3} {
 		t.Run(fmt.Sprint(stores, " stores"), func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(context.Background(), time.Minute)

@@ -18,6 +18,9 @@ import (
 // Raw pairs of API V1 get regions of their own size, found by their keys as they are, and transactions run beside them and
 // between them.
 func TestRawPairsSplit(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for background work of a cluster")
+	}
 	ctx := context.Background()
 	c, err := node.StartCluster(testContext(t), node.ClusterOptions{
 		Dir: t.TempDir(), CacheBytes: 8 << 20,

@@ -86,6 +86,9 @@ func TestClusterWithTLS(t *testing.T) {
 
 // The CA can be rotated while the cluster runs. The CA file holds both CAs during the transition.
 func TestCARotation(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for background work of a cluster")
+	}
 	dir, next := t.TempDir(), t.TempDir()
 	files := certificates(t, dir)
 	secure, err := certificate.OpenMutual(files, slog.New(slog.DiscardHandler))

@@ -47,6 +47,9 @@ func leaderOf(t *testing.T, servers []*pd.Server) int {
 // One of three members is the leader, and the followers report it. When it stops, another member takes over with the same cluster
 // state. Every timestamp is greater than all those issued before it was requested.
 func TestLeaderFailover(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for elections")
+	}
 	servers := startMembers(t, 3)
 	first := leaderOf(t, servers)
 	ctx := context.Background()

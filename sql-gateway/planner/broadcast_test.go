@@ -81,6 +81,9 @@ func drawStarQuery(t *rapid.T) string {
 // A query gives the same rows with its joins at the root, on the stores, and planned for the stores but at the root because a
 // build side is too large.
 func TestBroadcastJoins(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs the full number of random cases")
+	}
 	pushed := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		facts := drawRows(rt, "f", 2, 20, true)

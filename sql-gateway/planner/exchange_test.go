@@ -37,7 +37,9 @@ func TestExchangePlansRunInGateway(t *testing.T) {
 		slices.Sort(got)
 		require.Equal(rt, want, got, query)
 	})
-	require.Positive(t, exchanges)
+	if !testing.Short() { // fewer random cases may miss the path
+		require.Positive(t, exchanges)
+	}
 }
 
 // The planner chooses an exchange join if both inputs are large and more than one store can take part.

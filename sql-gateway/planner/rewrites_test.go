@@ -52,7 +52,9 @@ func TestEarlyProjectionPreservesResults(t *testing.T) {
 			moved++
 		}
 	})
-	require.Positive(t, moved)
+	if !testing.Short() { // fewer random cases may miss the path
+		require.Positive(t, moved)
+	}
 }
 
 // Sum factoring derives SUM(a + 1), SUM(a - 7) and so on from one sum. Each result equals that of the aggregate queried alone.
@@ -128,5 +130,7 @@ func TestSemiJoinReductionPreservesResults(t *testing.T) {
 			reduced++
 		}
 	})
-	require.Positive(t, reduced)
+	if !testing.Short() { // fewer random cases may miss the path
+		require.Positive(t, reduced)
+	}
 }

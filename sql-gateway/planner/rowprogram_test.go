@@ -141,5 +141,7 @@ func TestCachedRowProgramsMatchFreshExpressions(t *testing.T) {
 			evaluate(rt)
 		}
 	})
-	require.Greater(t, len(used), len(rowExpressions)/2)
+	if !testing.Short() { // fewer random cases may miss the path
+		require.Greater(t, len(used), len(rowExpressions)/2)
+	}
 }

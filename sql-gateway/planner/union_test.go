@@ -86,5 +86,7 @@ func TestPushdownBelowUnionPreservesResults(t *testing.T) {
 		pushed += w.given
 		require.Equal(rt, run("both_of"), got, sql)
 	})
-	require.Positive(t, pushed, "no join ran on the stores")
+	if !testing.Short() { // fewer random cases may miss the path
+		require.Positive(t, pushed, "no join ran on the stores")
+	}
 }

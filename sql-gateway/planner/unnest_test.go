@@ -85,5 +85,7 @@ func TestUnnestedSubqueriesMatchApply(t *testing.T) {
 			}
 		}
 	})
-	require.Greater(t, unnested, 50)
+	if !testing.Short() { // fewer random cases may miss the path
+		require.Greater(t, unnested, 50)
+	}
 }

@@ -48,6 +48,9 @@ func (w *alterWriter) write(ctx context.Context) error {
 // TestAlterUnderWrites runs many kinds of ALTER TABLE on a table of several backfill batches, while clients of two gateways write
 // to it. No write may fail, and no row may be lost or corrupted.
 func TestAlterUnderWrites(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fills large tables")
+	}
 	const writers, rows = 3, 20000
 	db := open(t, "")
 	mustExec(t, db, "create table t (id int primary key, a int, b varchar(30), c int, key (a))")

@@ -48,6 +48,9 @@ func requireTableConsistent(t *testing.T, c *client) {
 
 // New indexes match the table's rows, including rows that are written concurrently.
 func TestAlterIngestsDuringWrites(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fills large tables")
+	}
 	for name, clause := range map[string]string{
 		"indexes": "add index (a), add unique index (b(300), id)",
 		"rewrite": "drop primary key, add primary key (a, id), add index (b(30))",
@@ -79,6 +82,9 @@ func TestAlterIngestsDuringWrites(t *testing.T) {
 
 // Duplicate unique keys are detected within one part of the backfill and across parts. The failed ALTER leaves the table unchanged.
 func TestAlterIngestDetectsDuplicates(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fills large tables")
+	}
 	c := inDatabase(t)
 	fillIngested(t, c)
 	for _, ids := range [][2]int{{19000, 19001}, {5, 19500}} {
@@ -97,6 +103,9 @@ func TestAlterIngestDetectsDuplicates(t *testing.T) {
 
 // If a gateway stops after it has ingested some of the keys, another gateway completes the job.
 func TestIngestionSurvivesGatewayShutdown(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for another gateway to take over")
+	}
 	cfg := testServer.cfg
 	cfg.GatewayID, cfg.SlowLog.Path = t.Name(), ""
 	other, err := NewServer(cfg)
@@ -139,6 +148,9 @@ type olderPlacement struct{ kvclient.Placement }
 
 // If the stores may not support ingestion, the backfill uses transactions.
 func TestAlterWithoutIngestion(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fills large tables")
+	}
 	cfg := testServer.cfg
 	cfg.GatewayID, cfg.SlowLog.Path = t.Name(), ""
 	cfg.Client = kvclient.New(olderPlacement{testPlacement}, &testFlushes, kvclient.Options{})

@@ -112,6 +112,9 @@ func (j *jobTest) await(t *testing.T, state catalog.JobState) {
 
 // An ALTER TABLE continues after the gateway that runs it stops.
 func TestAlterSurvivesGatewayShutdown(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for another gateway to take over")
+	}
 	cfg := testServer.cfg
 	cfg.GatewayID, cfg.SlowLog.Path = t.Name(), ""
 	other, err := NewServer(cfg)
@@ -129,6 +132,9 @@ func TestAlterSurvivesGatewayShutdown(t *testing.T) {
 
 // KILL QUERY and ADMIN CANCEL DDL JOBS cancel an ALTER TABLE.
 func TestAlterCancelled(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fills large tables")
+	}
 	for name, test := range map[string]struct {
 		end  func(*client, *jobTest) string
 		code uint16

@@ -85,6 +85,9 @@ func (r arrayRows) change() string {
 
 // After random changes, queries return the same rows with and without a multi-valued index, and the index matches the table.
 func TestArrayIndexAgreesWithRows(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long random run")
+	}
 	db := open(t, "")
 	db.SetMaxOpenConns(1)
 	for seed, index := range []string{

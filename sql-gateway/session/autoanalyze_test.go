@@ -35,6 +35,9 @@ func TestAutoAnalyze(t *testing.T) {
 
 // The variables tidb_auto_analyze_... say when the server analyzes tables, and which.
 func TestAutoAnalyzeVariables(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for timers")
+	}
 	ctx := context.Background()
 	db := open(t, "")
 	exec := func(text string) {

@@ -154,6 +154,9 @@ func (p *bulkPair) content(name string) (out []string) {
 // TestBulk runs large changes of all kinds as bulk writes and as usual: they do the same, also where they fail half-way, which
 // leaves nothing behind.
 func TestBulk(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fills large tables")
+	}
 	p := newBulkPair(t)
 	var values []string
 	for i := range 1000 {

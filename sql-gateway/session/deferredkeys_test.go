@@ -52,6 +52,9 @@ func TestDisabledKeys(t *testing.T) {
 
 // Disabled indexes are rebuilt by another ALTER TABLE, and when the table lock is released before ENABLE KEYS.
 func TestDisabledKeysAreRebuilt(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fills large tables")
+	}
 	for name, end := range map[string]func(c, other *client){
 		"altered":  func(c, _ *client) { c.exec(t, "alter table t drop column c, add key (a, b)") },
 		"unlocked": func(c, _ *client) { c.exec(t, "unlock tables") },

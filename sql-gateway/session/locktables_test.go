@@ -10,6 +10,9 @@ import (
 // All connections can read a table with a READ lock. Only the holder can use a table with a WRITE lock. This applies on all
 // gateways.
 func TestLockTables(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for timers")
+	}
 	other := secondGateway(t)
 	a, b, c := connect(t, testServer), connect(t, testServer), connect(t, other)
 	a.exec(t, "create database locked")

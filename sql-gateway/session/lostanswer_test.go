@@ -109,6 +109,9 @@ var writes = []write{
 // A statement whose commit is not answered succeeds if it was carried out, fails if it was not, and is not answered either, by
 // the end of the connection, if that cannot be learned: whatever a client is told is true, and it may run again what has failed.
 func TestCommitWithoutAnswer(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for timers")
+	}
 	stores := &faultyStores{Dialer: testFlushes.Dialer}
 	client := kvclient.New(testPlacement, stores, kvclient.Options{
 		FlushBytes: 32 << 10, ReadBudget: 10 * time.Second, WriteBudget: 5 * time.Second, Sleep: briefly, Logger: slog.New(slog.DiscardHandler),

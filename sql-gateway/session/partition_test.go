@@ -120,6 +120,9 @@ func (r partitionedRows) query() string {
 
 // After the same changes, a partitioned table has the same rows and returns the same results as an unpartitioned one.
 func TestPartitionedMatchesUnpartitioned(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long random run")
+	}
 	db := open(t, "")
 	db.SetMaxOpenConns(1)
 	for i, p := range partitionings {

@@ -75,6 +75,9 @@ func TestPreparedQueryWatch(t *testing.T) {
 
 // A watch expires after its duration.
 func TestQueryWatchExpires(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for timers")
+	}
 	a := connect(t, testServer)
 	a.exec(t, "create database meadow")
 	defer a.exec(t, "drop database meadow")

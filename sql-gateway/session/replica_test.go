@@ -202,6 +202,9 @@ func (s *transferStream) Close()                   {}
 // A channel applies each transaction exactly once when other gateways take it over, even while its previous owners are still
 // running.
 func TestReplicaTakenOver(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for another gateway to take over")
+	}
 	const count, accounts = 3000, 40
 	db := open(t, "")
 	mustExec(t, db, "create table account (id int primary key, n int)")

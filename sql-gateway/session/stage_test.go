@@ -58,6 +58,9 @@ func loadRows(t *testing.T, c *client, into string, rows []string) {
 // A staged load into an empty table produces the same rows as a regular load into a non-empty table, for any input order. Of rows
 // with duplicate keys, the first one in the file is kept.
 func TestStagedLoad(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fills large tables")
+	}
 	rows := make([]string, stagedRows)
 	for i := range rows {
 		rows[i] = stagedRow(i + 1)
@@ -162,6 +165,9 @@ func requireStageDiscarded(t *testing.T, job *catalog.Job) {
 
 // Other sessions never see a partial load. Rows that they write during the load are kept, and the loaded rows are added to them.
 func TestStagedLoadDuringWrites(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fills large tables")
+	}
 	c, other := inDatabase(t), inDatabase(t)
 	w, end, failed, job := startStaged(t, c)
 	require.Zero(t, other.ask(t, "select count(*) from t"))
@@ -180,6 +186,9 @@ func TestStagedLoadDuringWrites(t *testing.T) {
 
 // Several loads can fill one table concurrently.
 func TestStagedLoadsOfOneTable(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fills large tables")
+	}
 	c, other := inDatabase(t), inDatabase(t)
 	w, end, failed, _ := startStaged(t, c)
 	more := make([]string, stagedRows)
@@ -196,6 +205,9 @@ func TestStagedLoadsOfOneTable(t *testing.T) {
 
 // A load that is killed leaves the table empty and no staged keys behind.
 func TestStagedLoadKilled(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fills large tables")
+	}
 	for _, kill := range []string{"kill query", "kill connection"} {
 		t.Run(strings.ReplaceAll(kill, " ", "_"), func(t *testing.T) {
 			c, other := inDatabase(t), inDatabase(t)
@@ -227,6 +239,9 @@ func TestStagedLoadOnFullDisk(t *testing.T) {
 
 // If a gateway stops during a load, another gateway removes the staged rows.
 func TestStagedLoadGatewayShutdown(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for another gateway to take over")
+	}
 	cfg := testServer.cfg
 	cfg.GatewayID, cfg.SlowLog.Path = t.Name(), ""
 	gateway, err := NewServer(cfg)

@@ -170,6 +170,9 @@ var checkedOptions = []string{
 }
 
 func TestNoSyntaxIsSilentlyIgnored(t *testing.T) {
+	if testing.Short() {
+		t.Skip("type-checks the gateway's packages")
+	}
 	known := map[string]bool{}
 	for reason, names := range harmlessSyntax {
 		for _, name := range strings.Fields(names) {
@@ -249,6 +252,9 @@ var variableExceptions = map[string]string{
 }
 
 func TestVariablesHaveEffect(t *testing.T) {
+	if testing.Short() {
+		t.Skip("type-checks the gateway's packages")
+	}
 	r := analyzeGateway(t)
 	var unread, used []string
 	for _, name := range sysvar.Names() {

@@ -82,6 +82,9 @@ func TestAbsent(t *testing.T) {
 
 // A snapshot reads the locks that it has, also those that are gone or came since, and while the keys are surveyed.
 func TestLocksOfSnapshots(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs the full number of random cases")
+	}
 	keys := []string{"a", "b", "c"}
 	skipped := 0
 	rapid.Check(t, func(t *rapid.T) {

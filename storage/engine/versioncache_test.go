@@ -103,7 +103,9 @@ func TestVersionCacheAgreesWithScans(t *testing.T) {
 		}
 		require.NoError(t, e.Close())
 	})
-	require.NotZero(t, hits)
+	if !testing.Short() { // fewer random cases may miss the path
+		require.NotZero(t, hits)
+	}
 }
 
 // An ingested table invalidates the cached versions between its first and last key, and no others.

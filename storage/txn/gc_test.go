@@ -199,6 +199,9 @@ func TestGCOfManyVersions(t *testing.T) {
 
 // TestGCBesideWriters collects again and again while transactions of all fates go on above the safe point.
 func TestGCBesideWriters(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long concurrent run")
+	}
 	store, m := newManager(t)
 	shared := model{t: t, store: store, m: m, tso: new(atomic.Uint64), mu: new(sync.Mutex), txns: new([]*modelTxn), reads: new([]modelRead)}
 	shared.tso.Store(1000 << 18)

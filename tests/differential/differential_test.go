@@ -43,7 +43,7 @@ func TestOptimizationsPreserveResults(t *testing.T) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { f.run(t, seed) })
 	}
 	t.Logf("%d statements in %d executions; %d returned rows", f.compared, f.executions, f.nonEmpty)
-	if *screeDSN != "" || *onlyShape != "" {
+	if *screeDSN != "" || *onlyShape != "" || testing.Short() {
 		return // the counts are in another process, or incomplete
 	}
 	require.Greater(t, 2*f.nonEmpty, f.compared, "most generated statements should return rows")
@@ -107,8 +107,11 @@ func (f *fixture) run(t *testing.T, seed uint64) {
 	f.remote.mustExec(t, "USE differential")
 
 	subsets := rand.New(rand.NewPCG(seed, 2)) // a separate stream, so that a new optimization does not change the statements
-	failed := 0
-	for i := 0; i < *statements && failed < *maxFailed; i++ {
+	count, failed := *statements, 0
+	if testing.Short() {
+		count = min(count, 70)
+	}
+	for i := 0; i < count && failed < *maxFailed; i++ {
 		if i%100 == 99 { // make the columnar replicas and the statistics stale
 			f.execEverywhere(t, g.smallUpdate())
 		}

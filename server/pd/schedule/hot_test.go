@@ -96,6 +96,9 @@ func (c *workload) requireEvenLoad(slack float64) {
 // Hot regions spread over the stores, including stores that had no replica of them, and then stay in place although loads
 // fluctuate. When other regions become hot, those spread too.
 func TestHotRegionsSpread(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long simulation")
+	}
 	eachSeed(t, func(m *model) {
 		for id := range uint64(5) {
 			m.join(id+1, 100*gibibyte)

@@ -40,6 +40,9 @@ func (m *model) requireLearners(learners int) {
 // Permanent learners are created on the stores that the rules require, and balanced across them. They are replaced when a store is
 // removed or dies, also by a newly elected placement driver. They are never promoted.
 func TestPermanentLearnersFollowRules(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long simulation")
+	}
 	eachSeed(t, func(m *model) {
 		for id := range uint64(10) {
 			m.join(id+1, 100*gibibyte)

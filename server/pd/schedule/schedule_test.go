@@ -366,6 +366,9 @@ func TestRebalancesWhenStoresJoinAndLeave(t *testing.T) {
 
 // Disks of different sizes are used in proportion to their space. Replicas move off a disk that other files fill.
 func TestUnevenDisks(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long simulation")
+	}
 	eachSeed(t, func(m *model) {
 		const regions, size = 200, 100 * mebibyte
 		for id := range uint64(6) {
@@ -402,6 +405,9 @@ func TestBalanceConvergesWithOneLargeRegion(t *testing.T) {
 
 // Small adjacent regions are merged even if balancing has put their replicas on different stores, and the result is balanced.
 func TestNeighboursOnDifferentStoresMerge(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long simulation")
+	}
 	eachSeed(t, func(m *model) {
 		for id := range uint64(6) {
 			m.join(id+1, 100*gibibyte)

@@ -148,6 +148,10 @@ func (r *fixture) readAll(it kvclient.Iterator) map[string]string {
 // The log contains the rows and index entries that DDL backfilled, although their timestamps precede the last segment. It does not
 // contain the leftovers of a failed DDL statement that used the same ID.
 func TestLogHasBackfilledData(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fills large tables")
+	}
+	t.Parallel()
 	r := newFixture(t)
 	r.exec("CREATE TABLE t (id INT PRIMARY KEY, v INT, w INT)", // more rows than one backfill batch
 		"INSERT INTO t WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 20) "+
@@ -169,6 +173,7 @@ func TestLogHasBackfilledData(t *testing.T) {
 
 // The log contains accounts, privileges and the writes of FLASHBACK CLUSTER.
 func TestLogHasAccountsAndFlashbacks(t *testing.T) {
+	t.Parallel()
 	r := newFixture(t)
 	r.exec("CREATE TABLE t (id INT PRIMARY KEY)", "INSERT INTO t VALUES (1), (2)", "CREATE USER joe IDENTIFIED BY 'old'")
 	r.flushLog()
@@ -190,6 +195,7 @@ func TestLogHasAccountsAndFlashbacks(t *testing.T) {
 // The log contains the entries of FULLTEXT and multi-valued indexes. The test counts them, because CHECK TABLE does not detect
 // missing ones.
 func TestLogHasInvertedIndexes(t *testing.T) {
+	t.Parallel()
 	r := newFixture(t)
 	r.exec("CREATE TABLE t (id INT PRIMARY KEY, text TEXT, tags JSON, FULLTEXT (text), INDEX ((CAST(tags AS CHAR(9) ARRAY))))")
 	r.flushLog()
@@ -211,6 +217,10 @@ func TestLogHasInvertedIndexes(t *testing.T) {
 
 // A log backup restarts with a full backup if garbage collection has passed its checkpoint.
 func TestLogRestartsAfterGC(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits until the store learns the GC safe point")
+	}
+	t.Parallel()
 	r := newFixture(t)
 	ctx := context.Background()
 	r.exec("CREATE TABLE t (id INT PRIMARY KEY)")

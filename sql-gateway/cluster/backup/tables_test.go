@@ -29,6 +29,7 @@ func (r *fixture) row(query string) string {
 // A database can be restored under a new name next to the original, with its rows, indexes, auto-increment counters, partitions,
 // foreign keys, triggers, views and routines.
 func TestRestoreUnderNewNames(t *testing.T) {
+	t.Parallel()
 	r := newFixture(t)
 	location := filepath.Join(filepath.Dir(r.location.String()), "b")
 	r.exec("CREATE DATABASE shop DEFAULT CHARSET latin1",
@@ -92,6 +93,7 @@ func TestRestoreUnderNewNames(t *testing.T) {
 
 // A restore that fails late removes everything that it added, and nothing that existed before.
 func TestFailedRestoreIsUndone(t *testing.T) {
+	t.Parallel()
 	r := newFixture(t)
 	r.exec("CREATE DATABASE shop", "CREATE TABLE shop.a (id INT PRIMARY KEY)",
 		"CREATE TABLE shop.b (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES shop.a (id))",
@@ -112,6 +114,7 @@ func TestFailedRestoreIsUndone(t *testing.T) {
 
 // Tables can be restored to a point in time from a log, and from an encrypted backup. BACKUP and RESTORE require privileges.
 func TestRestoreTableToTime(t *testing.T) {
+	t.Parallel()
 	r := newFixture(t)
 	r.exec("CREATE TABLE t (id INT PRIMARY KEY)", "INSERT INTO t VALUES (1)", "CREATE USER joe", "GRANT ALL ON test.* TO joe")
 	r.flushLog()

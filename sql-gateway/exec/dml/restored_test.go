@@ -19,6 +19,9 @@ import (
 
 // The indexed columns and the handle can be decoded from an index entry in every collation.
 func TestIndexEntriesRestoreColumnValues(t *testing.T) {
+	if testing.Short() {
+		t.Skip("tries every collation with every kind of key")
+	}
 	r := rand.New(rand.NewPCG(1, 0))
 	text := func() string {
 		var b strings.Builder

@@ -19,6 +19,9 @@ import (
 // Vectorized assignments produce the same rows, warnings and errors as evaluation record by record. The UTF-16 copy of each file
 // serves as the reference, because transcoded files are not vectorized.
 func TestVectorizedSetMatchesRowByRow(t *testing.T) {
+	if testing.Short() {
+		t.Skip("loads many large files")
+	}
 	const ddl = "CREATE TABLE t (a INT NOT NULL PRIMARY KEY, b VARCHAR(9), c DECIMAL(8,2), d DATETIME, e INT DEFAULT 3, f JSON)"
 	sets := map[string]string{
 		"copies":        "b = @b, c = @c",

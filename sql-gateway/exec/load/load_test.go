@@ -274,6 +274,9 @@ func lagging(w *fixture, env *dml.Env) {
 
 // Whatever the order of the rows, and whichever of them collide: commits in the background change nothing.
 func TestLoadWithCommitsUnderWay(t *testing.T) {
+	if testing.Short() {
+		t.Skip("loads many large files")
+	}
 	const rows = 24_000 // the second batch begins with row 20,480
 	orders := map[string]func(i int) (id, code int){
 		"ascending":           func(i int) (int, int) { return i, i },

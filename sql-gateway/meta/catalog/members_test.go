@@ -286,6 +286,9 @@ func TestLeftOverExclusion(t *testing.T) {
 
 // Clients of several gateways that change the same table at the same time wait for each other, and none for ever.
 func TestChangesFromEverywhere(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long concurrent run")
+	}
 	gateways := newGateways(t, 3)
 	var done sync.WaitGroup
 	for i, f := range gateways {

@@ -162,6 +162,7 @@ func (r *fixture) next() string {
 }
 
 func TestLogRecordsRowsAndSchemaChanges(t *testing.T) {
+	t.Parallel()
 	r := newFixture(t, 1)
 	defer r.startWriter(r.log)()
 	r.exec("CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE, v VARCHAR(10), d INT AS (u * 2) VIRTUAL)",
@@ -197,6 +198,7 @@ func TestLogRecordsRowsAndSchemaChanges(t *testing.T) {
 
 // A transaction that does not fit in one segment is read back from several chunks.
 func TestLargeTransactionSpansChunks(t *testing.T) {
+	t.Parallel()
 	r := newFixture(t, 1)
 	defer r.startWriter(r.log)()
 	r.exec("CREATE TABLE t (id INT PRIMARY KEY, v VARCHAR(1000)); CREATE TABLE s LIKE t",
@@ -225,6 +227,7 @@ func TestLargeTransactionSpansChunks(t *testing.T) {
 }
 
 func TestRotatePurgeAndReadAtPosition(t *testing.T) {
+	t.Parallel()
 	r := newFixture(t, 1)
 	stop := r.startWriter(r.log)
 	defer func() { stop() }()
@@ -354,6 +357,7 @@ func TestWriterRenewsLeaseDuringSlowWindow(t *testing.T) {
 
 // FLASHBACK CLUSTER logs the rows that it restores. If it reverts a schema change, the log is reset and readers get an error.
 func TestFlashbackLogsRowsOrResetsLog(t *testing.T) {
+	t.Parallel()
 	r := newFixture(t, 1)
 	ctx := context.Background()
 	defer r.startWriter(r.log)()
@@ -388,6 +392,7 @@ func TestFlashbackLogsRowsOrResetsLog(t *testing.T) {
 
 // Account statements are logged with password hashes, and without the clauses that would stop a MySQL replica.
 func TestAccountStatementsAreLoggedWithHashes(t *testing.T) {
+	t.Parallel()
 	r := newFixture(t, 1)
 	defer r.startWriter(r.log)()
 	r.exec("CREATE USER joe IDENTIFIED BY 'secret', ann@localhost PASSWORD EXPIRE NEVER RESOURCE GROUP `default`",
@@ -414,6 +419,10 @@ func TestAccountStatementsAreLoggedWithHashes(t *testing.T) {
 
 // If GC passes the end of the log while there is no writer, the log is reset with a new UUID.
 func TestLogResetsAfterGCPassesIt(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits until the store learns the GC safe point")
+	}
+	t.Parallel()
 	r := newFixture(t, 1)
 	ctx := context.Background()
 	stop := r.startWriter(r.log)
