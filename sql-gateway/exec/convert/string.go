@@ -74,6 +74,7 @@ func (c *Converter) checkText(f *Field, s []byte) ([]byte, error) {
 	return s[:at], c.ReportInvalidString(f, s[at:])
 }
 
+// IsASCII reports whether s has only 7-bit characters.
 func IsASCII(s []byte) bool {
 	for len(s) >= 8 {
 		if binary.LittleEndian.Uint64(s)&0x8080808080808080 != 0 {

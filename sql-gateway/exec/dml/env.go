@@ -169,14 +169,6 @@ func (env *Env) find(db, name string) (*schema.Table, error) {
 	return env.Plan.Schema.Table(db, name)
 }
 
-// flushNow is Flush, done when it returns.
-func (env *Env) flushNow(ctx context.Context) error {
-	if err := env.Flush(ctx); err != nil || env.Settle == nil {
-		return err
-	}
-	return env.Settle(ctx)
-}
-
 // newConverter returns a converter with the settings of the statement.
 func newConverter(env *Env, strict bool) *convert.Converter {
 	return convert.New(env.Plan.Expr, env.Plan.Vars, strict)

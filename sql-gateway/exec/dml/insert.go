@@ -203,7 +203,7 @@ func (in *inserter) writeChecked(ctx context.Context, rowID int64) error {
 		}
 	}
 	known, err := newLookup(ctx, in.tg, rows)
-	if err == errUnsettled {
+	if errors.Is(err, errUnsettled) {
 		if err = in.settle(ctx); err == nil {
 			known, err = newLookup(ctx, in.tg, rows)
 		}

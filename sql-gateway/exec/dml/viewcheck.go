@@ -1,6 +1,8 @@
 package dml
 
 import (
+	"slices"
+
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
@@ -100,7 +102,7 @@ func (te *tableExprs) checkViews(rows [][]datum.Datum, bad []int) ([]int, error)
 		}
 		ft := v.compiled.Type()
 		for k := range rows {
-			if d := datum.FromColumn(holds, k, ft); !d.IsNull() && isTrue(d) {
+			if d := datum.FromColumn(holds, k, ft); !d.IsNull() && isTrue(d) || slices.Contains(bad, k) {
 				continue
 			}
 			failed := value.Errorf(mysql.ErrViewCheckFailed, "CHECK OPTION failed '%s.%s'", v.view.DB, v.view.Name)

@@ -355,7 +355,7 @@ func pause(ctx context.Context, d time.Duration) error {
 
 // waitError is why a wait for others' transactions has ended.
 func waitError(ctx context.Context) error {
-	if context.Cause(ctx) == context.DeadlineExceeded {
+	if errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
 		return schema.NewError(mysql.ErrLockWaitTimeout)
 	}
 	return context.Cause(ctx)
