@@ -25,10 +25,12 @@ func (b wireBackend) Open(ctx context.Context, c *wire.Conn) (wire.Session, erro
 	ses := newSession(b.srv, c)
 	if c.DB() != "" {
 		if err := ses.Use(ctx, c.DB()); err != nil {
+			ses.Close()
 			return nil, err
 		}
 	}
 	if err := b.conns.admit(ses, b.globals); err != nil {
+		ses.Close()
 		return nil, err
 	}
 	if err := ses.initConnect(ctx); err != nil {

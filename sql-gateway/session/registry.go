@@ -101,6 +101,7 @@ func (r *connRegistry) admit(ses *Session, globals *sysvar.Globals) error {
 	}
 	_, ses.quiet = r.quiet[ses.id]
 	ses.quiet = ses.quiet || ses.isPeer()
+	ses.admittedAs = ses.account
 	r.clients[ses.id] = ses
 	r.totals.maxConnected.Store(max(r.totals.maxConnected.Load(), uint64(len(r.clients))))
 	return nil
@@ -122,7 +123,7 @@ func (r *connRegistry) checkLimits(ses *Session, globals *sysvar.Globals) error 
 		return nil
 	}
 	for _, other := range r.clients {
-		if other.account == ses.account {
+		if other.admittedAs == ses.account {
 			own++
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/exec/ddl"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/observe/audit"
@@ -19,6 +20,9 @@ import (
 
 // Session is the state of one connection. All of it but process belongs to the connection's goroutine.
 type Session struct {
+	// admittedAs is the account that logged in, which stored programs do not change. connRegistry.mu guards it.
+	admittedAs account.Name
+
 	clientInfo
 	identity
 	srv *Server

@@ -80,6 +80,9 @@ func (p *parser) eventHeader(h *Header) {
 
 // ReadAlterEvent parses ALTER EVENT, whose Body may be empty. It returns nil if text is another statement.
 func ReadAlterEvent(text string, o Options) (*CreateStmt, error) {
+	if s := syntax.New(text, o.Mode); !s.Next().Is("alter") {
+		return nil, nil
+	}
 	p := newParser(text, o)
 	i := slices.IndexFunc(p.parts[:min(len(p.parts), 12)], func(part syntax.Part) bool { return part.Word == "event" })
 	if !p.is("alter", "event") && !p.is("alter", "definer") || i < 0 {

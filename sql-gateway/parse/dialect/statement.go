@@ -114,6 +114,11 @@ type Parser func(text string) ([]ast.StmtNode, error)
 // Statement parses a single statement that parse has rejected. It typically rewrites the text to a statement that the parser
 // accepts, and adjusts the resulting AST. It returns nil if it does not recognize the statement either.
 func Statement(text string, mode mysql.SQLMode, parse Parser) ast.StmtNode {
+	scanner := syntax.New(text, mode)
+	first := strings.ToLower(scanner.Next().Text)
+	if !slices.ContainsFunc(statementForms, func(f statementForm) bool { return strings.HasPrefix(f.words, first) }) {
+		return nil // without tokenizing the text, which may be large
+	}
 	s := &source{text, syntax.Parts(text, mode)}
 	for len(s.tokens) > 0 && s.tokens[len(s.tokens)-1].Word == ";" {
 		s.tokens = s.tokens[:len(s.tokens)-1]
