@@ -89,7 +89,11 @@ func (t *jsonTableBuilder) column(c dialect.JSONColumn) (*logical.JSONColumn, er
 	ft := scalar.IntType()
 	if c.Type != nil {
 		var err error
-		if ft, err = schema.FieldTypeOf(c.Name, c.Type, mysql.DefaultCharset, mysql.DefaultCollationName); err != nil {
+		collation := mysql.DefaultCollationName
+		if conn := t.b.ConnType; conn.Charset == mysql.DefaultCharset {
+			collation = schema.CollationName(conn)
+		}
+		if ft, err = schema.FieldTypeOf(c.Name, c.Type, mysql.DefaultCharset, collation); err != nil {
 			return nil, err
 		}
 	}

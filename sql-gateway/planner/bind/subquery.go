@@ -471,5 +471,11 @@ func (b *builder) quantified(cmp, rows, values *scalar.Expr, all bool) (*scalar.
 		return nil, err
 	}
 	outcome := map[bool]*scalar.Expr{true: scalar.IntConst(0), false: scalar.IntConst(1)}[all]
-	return b.CaseOf([]*scalar.Expr{empty, verdict, decided, outcome, nulls, scalar.NullConst(), cmp})
+	result, err := b.CaseOf([]*scalar.Expr{empty, verdict, decided, outcome, nulls, scalar.NullConst(), cmp})
+	if err != nil {
+		return nil, err
+	}
+	boolean := *result
+	boolean.Type = scalar.WithFlag(result.Type, column.FlagIsBoolean, 0)
+	return &boolean, nil
 }

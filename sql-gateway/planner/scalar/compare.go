@@ -291,7 +291,10 @@ func (b *Builder) AsComparedWith(e, other *Expr) (*Expr, error) {
 		return e, nil
 	}
 	e, _, err := b.comparePair(e, other, et)
-	return e, err
+	if err != nil {
+		return nil, err
+	}
+	return WithCollation(e), nil
 }
 
 // namesBeside makes text of an ENUM or SET beside a value that other numbers stand for.

@@ -30,11 +30,11 @@ func jsonFunctions() map[string]fnDef {
 		"json_schema_validation_report": fixed("jj", expr.SigJSONSchemaReport, JSONType),
 		"json_value":                    {"xs?xxxxx", jsonPathValue},
 		"json_keys":                     byCount("j?s", 1, typed(JSONType), tipb.ScalarFuncSig_JsonKeysSig, tipb.ScalarFuncSig_JsonKeys2ArgsSig),
-		"json_quote":                    textual("s", tipb.ScalarFuncSig_JsonQuoteSig, lenEscaped(6)),
+		"json_quote":                    jsonText("s", tipb.ScalarFuncSig_JsonQuoteSig, lenEscaped(6)),
 		"json_array_insert":             {"jsx*", jsonModify(tipb.ScalarFuncSig_JsonArrayInsertSig)},
 		"json_search":                   fixed("jss?ss*", tipb.ScalarFuncSig_JsonSearchSig, JSONType),
 		"json_contains_path":            fixed("jss*", tipb.ScalarFuncSig_JsonContainsPathSig, IntType),
-		"json_pretty":                   textual("j", tipb.ScalarFuncSig_JsonPrettySig, lenUnknown),
+		"json_pretty":                   jsonText("j", tipb.ScalarFuncSig_JsonPrettySig, lenUnknown),
 		"json_storage_size":             fixed("j", tipb.ScalarFuncSig_JsonStorageSizeSig, IntType),
 		"json_storage_free":             fixed("j", tipb.ScalarFuncSig_JsonStorageFreeSig, IntType),
 		"json_array":                    {"?x*", jsonList(tipb.ScalarFuncSig_JsonArraySig, false)},
@@ -60,7 +60,24 @@ func jsonUnquote(b *Builder, name string, a []*Expr) (*Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return b.Call(tipb.ScalarFuncSig_JsonUnquoteSig, name, StringType(DisplayLen(e.Type), b.ConnType), e)
+	return b.callJSONText(tipb.ScalarFuncSig_JsonUnquoteSig, name, DisplayLen(e.Type), e)
+}
+
+// jsonText defines a function of one argument that returns JSON as text.
+func jsonText(arg string, sig tipb.ScalarFuncSig, length func(a []*Expr) int) fnDef {
+	return fnDef{arg, func(b *Builder, name string, a []*Expr) (*Expr, error) {
+		return b.callJSONText(sig, name, length(a), a[0])
+	}}
+}
+
+// callJSONText makes a call whose result is utf8mb4_bin with the coercibility of a literal: it decides a comparison with a literal,
+// and yields to a column.
+func (b *Builder) callJSONText(sig tipb.ScalarFuncSig, name string, length int, arg *Expr) (*Expr, error) {
+	text, err := b.Call(sig, name, utf8Type(length), arg)
+	if err != nil || text.IsNull() {
+		return text, err
+	}
+	return WithCoercion(text, 4), nil
 }
 
 // JSONValue makes a JSON value of an argument as it is: a string becomes a JSON string and is not parsed.
@@ -158,7 +175,9 @@ func jsonPathValue(b *Builder, name string, a []*Expr) (*Expr, error) {
 			return nil, sqlerr.New(mysql.ErrWrongParamcountToNativeFct, name)
 		}
 		if a[2].Type.Tp != column.TypeNull {
-			ft = Nullable(a[2].Type)
+			if ft = Nullable(a[2].Type); EvalOf(ft) == EvalString && ft.Charset == "utf8mb4" {
+				ft.Collate = -collateUTF8
+			}
 		}
 		for k, bit := range []int64{expr.JSONValueFailEmpty, expr.JSONValueFailError} {
 			switch ConstText(a[3+2*k]) {

@@ -184,6 +184,13 @@ func (b *Builder) Cast(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 	if from == EvalDuration && to == EvalTime {
 		return b.today(e, ft)
 	}
+	if to == EvalJSON && e.Type.Flag&column.FlagIsBoolean != 0 && (e.IsCol() || e.Name == "case") {
+		// Rewrites may replace the result of a subquery by a plain integer. A comparison remains a boolean.
+		var err error
+		if e, err = b.Compare(CmpNE, e, WithNotNull(IntConst(0))); err != nil {
+			return nil, err
+		}
+	}
 	return b.Call(castSigs[from][to], "cast", ft, e)
 }
 
@@ -253,6 +260,13 @@ func (b *Builder) As(e *Expr, to EvalType) (*Expr, error) {
 	}
 	if e.IsConst() && to == EvalDecimal && e.val.Kind() == datum.Bytes {
 		return b.stringToDecimal(e)
+	}
+	if EvalOf(e.Type) == EvalJSON && to == EvalString { // JSON text is utf8mb4_bin, whatever the connection's collation
+		text, err := b.CastTo(e, utf8Type(int(b.naturalType(e, to).Flen)))
+		if err != nil || text.IsNull() {
+			return text, err
+		}
+		return WithCoercion(text, 2), nil
 	}
 	return b.CastTo(e, b.naturalType(e, to))
 }
