@@ -3,7 +3,7 @@ GO       ?= go
 # Empty without a tag: cmd/scree/version.go names such builds.
 VERSION  ?= $(shell git describe --tags --match 'v[0-9]*' --dirty 2>/dev/null)
 COMMIT   ?= $(shell git describe --always --abbrev=12 --exclude '*' --dirty=.dirty 2>/dev/null)
-# CPU profile of sysbench's write_only and TPC-C, by which the compiler optimizes what is shipped. Such builds compile all packages anew.
+# CPU profile of sysbench's write_only and TPC-C, by which the compiler optimizes what is shipped. Such builds compile all packages again.
 PGO       = -pgo=cmd/scree/oltp.pgo
 LDFLAGS   = -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 PKGS      = ./...
@@ -31,7 +31,7 @@ export CGO_ENABLED ?= 0
 export GOFLAGS += -trimpath
 
 .DEFAULT_GOAL := help
-.PHONY: help build release package image run dev fmt lint api test test-short releases sim sim-txn differential scale-pd explore race check bench judge fuzz audit clean tools clients browser drivers replication applications ycsb juicefs kernels duckdb tpcds
+.PHONY: help build release package image run dev fmt lint api test test-short releases sim sim-txn differential scale-pd explore race check bench pgo judge fuzz audit clean tools clients browser drivers replication applications ycsb juicefs kernels duckdb tpcds
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -127,6 +127,9 @@ bench: release tools ## benchmarks; docs/performance.md has figures of a named m
 	$(GO) run ./tests/bench -analytics -set ssb -scale 1 -runs 3
 	$(GO) run ./tests/bench -analytics -set hits -scale 1 -runs 3
 	$(GO) run ./tests/bench -mixed -scale 1 -time 30s
+
+pgo: build tools ## record the CPU profile by which releases are optimized (needs sysbench)
+	tools/pgo.sh
 
 duckdb: ## build bin/duckdb, which `make bench` compares with (needs a C compiler)
 	cd tools/duckdb && CGO_ENABLED=1 $(GO) build -o ../../bin/duckdb .
