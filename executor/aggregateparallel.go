@@ -47,8 +47,8 @@ const (
 	aggSampleRows  = 32 << 10
 	aggSampleRatio = 8
 	aggSampleBytes = 16 << 20
-	// aggSampleBytesMin is the smallest memory share that allows a sample. The sample is not charged to the query's memory, so with
-	// a smaller share the aggregation stays serial and spills in time.
+	// aggSampleBytesMin is the smallest memory allowance that permits a sample, which is not charged to the query. Below it, the
+	// aggregation stays serial, so that spilling starts before the limit is exceeded.
 	aggSampleBytesMin = 4 << 20
 )
 

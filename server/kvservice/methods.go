@@ -10,8 +10,8 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// This file implements the unary methods of tikvpb.TikvServer and kvclient.Store. Each one runs the entry of commands for its
-// request type.
+// This file implements the unary methods of tikvpb.TikvServer and kvclient.Store. Each one looks up its request type in the
+// commands table and runs that handler.
 
 // KvGet implements tikvpb.TikvServer.
 func (s *Service) KvGet(ctx context.Context, req *kvrpcpb.GetRequest) (*kvrpcpb.GetResponse, error) {

@@ -10,7 +10,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 )
 
-// command runs statements that control the session or the server. They have no result set and are answered with an OK packet.
+// command runs session, server, account and transaction-control statements. They have no result set and are answered with an OK
+// packet.
 type command struct{ *execution }
 
 func (e command) run() error {
@@ -61,7 +62,8 @@ func (e command) run() error {
 	}
 }
 
-// prepare runs PREPARE. An existing statement of the same name is deallocated even if the new one fails to prepare.
+// prepare runs PREPARE. Unless the new text is NULL, an existing statement of the same name is deallocated even if the new one
+// fails to prepare.
 func (e command) prepare(stmt *ast.PrepareStmt) error {
 	s, text := e.s, stmt.SQLText
 	if stmt.SQLVar != nil {
@@ -89,8 +91,8 @@ func (e command) deallocate(stmt *ast.DeallocateStmt) error {
 	return nil
 }
 
-// flush runs FLUSH. Most variants are no-ops, because the gateway holds no tables open and its logs and privileges are always
-// current.
+// flush runs FLUSH. READ LOCK locks, LOGS rotates the binary log, PRIVILEGES resets account quotas and STATS_DELTA saves
+// statistics. Most other variants are no-ops, because the gateway holds no tables open.
 func (e command) flush(stmt *ast.FlushStmt) error {
 	switch {
 	case stmt.ReadLock:

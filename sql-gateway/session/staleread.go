@@ -43,7 +43,7 @@ func (e staleRead) enabledBySession() bool {
 	return e.s.txn.ReadsNext() || e.s.txn.CheckSnapshot() != nil || e.s.vars.At(sysvar.TiDBReadStaleness).Int != 0
 }
 
-// mayContainAsOf reports whether text contains "of" in any case. It saves most queries the AST walk that searches for AS OF
+// mayContainAsOf reports whether text contains "of" in any case. This cheap filter lets most queries skip the AST search for AS OF
 // TIMESTAMP.
 func mayContainAsOf(text string) bool {
 	for i := 1; i < len(text); i++ {

@@ -109,8 +109,8 @@ func (c *copier) plan(ctx context.Context) (err error) {
 	return nil
 }
 
-// run copies table definitions, then rows, then stored programs. Indexes and keys therefore exist before the rows are loaded, and
-// triggers do not fire on them.
+// run takes a snapshot of the source, which briefly blocks its writes, and copies table definitions, rows, accounts and stored
+// programs. Triggers are created after the rows, so that loading does not fire them.
 func (c *copier) run(ctx context.Context) error {
 	target, err := c.targetConn(ctx)
 	if err != nil {

@@ -51,7 +51,8 @@ func (l *tsvPrinter) row(cells []sql.RawBytes) error {
 
 func (l *tsvPrinter) end() error { return nil }
 
-// csvPrinter prints RFC 4180 CSV. NULL is an empty cell, an empty string is a pair of quotes, and binary values are hexadecimal.
+// csvPrinter prints CSV with RFC 4180 quoting and LF line ends. NULL is an empty cell, an empty string is a pair of quotes, BIT is
+// an integer, and other binary values are hexadecimal.
 type csvPrinter struct {
 	out     io.Writer
 	noNames bool

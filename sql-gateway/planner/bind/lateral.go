@@ -16,7 +16,7 @@ type operand struct {
 }
 
 // joinOperands builds the left and the right operand of a join. Lateral tables in the right operand can refer to the left one. In a
-// RIGHT JOIN the roles are reversed.
+// RIGHT JOIN the roles are reversed, unless full marks it as a FULL JOIN.
 func (b *builder) joinOperands(j *ast.Join, full bool, sc *scope) (sides [2]operand, err error) {
 	refs, first := [2]ast.ResultSetNode{j.Left, j.Right}, 0
 	mirrored := j.Tp == ast.RightJoin && !full

@@ -27,7 +27,8 @@ type FindRequest struct {
 	Entries []*tipb.FieldType
 }
 
-// canPushLookup reports whether p meets the precondition of pushToStore.
+// canPushLookup reports whether p meets the precondition of pushToStore, except that pushToStore itself checks for broadcast
+// inputs.
 func canPushLookup(p *physical.Lookup) bool {
 	path := p.Index.Scan.Path
 	return p.Merged == nil && p.Order == nil && p.Index.Order == nil && path.First == 0 && path.Table.Partitioning == nil &&

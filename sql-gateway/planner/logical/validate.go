@@ -29,7 +29,7 @@ type Contract struct {
 	types  []*tipb.FieldType
 }
 
-// Begin checks a bound plan that has to produce output, and returns the contract that rewrites must keep.
+// Begin checks the bound plan n, whose result columns are output, and returns the contract that rewrites must keep.
 func (v *Validator) Begin(n Node, output []*scalar.Column) *Contract {
 	if v == nil {
 		return nil
@@ -174,7 +174,8 @@ func checkAssignment(cols []*scalar.Column, exprs []*scalar.Expr) error {
 	return nil
 }
 
-// storedAlike reports whether two types have the same evaluation class, signedness and scale.
+// storedAlike reports whether two types have the same evaluation class, and the same signedness (integers) or scale (decimals). The
+// NULL type matches any type.
 func storedAlike(a, b *tipb.FieldType) bool {
 	if a.Tp == column.TypeNull || b.Tp == column.TypeNull {
 		return true

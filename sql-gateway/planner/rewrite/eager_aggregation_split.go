@@ -20,7 +20,8 @@ type aggregateSplit struct {
 }
 
 // splitAggregate splits f between the sides of a join. other contains the columns of the side that is joined after the partial
-// aggregation. It returns nil if f references other anywhere but in the conditions of SUM(CASE ...) or SUM(IF(...)).
+// aggregation. If f references other, it must be a numeric SUM of a CASE or IF whose conditions use only other and cannot fail, and
+// whose results do not use other. Otherwise splitAggregate returns nil.
 func (r *Rewriter) splitAggregate(f *logical.AggFunc, other scalar.ColumnSet) *aggregateSplit {
 	touched := false
 	for _, arg := range f.Args {

@@ -61,8 +61,8 @@ func (u *unnesting) source(n logical.Node, cols scalar.ColumnSet) logical.Node {
 	return copyOf(n)
 }
 
-// supersetSource is source for a node whose rows are a superset of those that reach the left side. It returns nil if the domain
-// must be exact.
+// supersetSource calls source on n, the input of a dropped filter or join, so the domain may gain extra values. It returns nil if
+// the domain must be exact.
 func (u *unnesting) supersetSource(n logical.Node, cols scalar.ColumnSet) logical.Node {
 	if u.exact || !covers(n, cols) {
 		return nil
@@ -87,8 +87,9 @@ func (u *unnesting) sourceOfJoin(n *logical.Join, cols scalar.ColumnSet) logical
 	return u.supersetSource(n.Left, cols)
 }
 
-// sourceOfGroups is source for an aggregation. It keeps the aggregation only if cols contains results of its functions. Those
-// functions must return the same result on every evaluation, which excludes floating-point sums.
+// sourceOfGroups implements source for an aggregation. It keeps the aggregation only if cols contains results of its functions.
+// Those must return the same result on every evaluation: only SUM, COUNT, MIN and MAX without DISTINCT or floating-point results
+// qualify.
 func (u *unnesting) sourceOfGroups(n *logical.Aggregate, cols scalar.ColumnSet) logical.Node {
 	out, read := &logical.Aggregate{Keys: slices.Clone(n.Keys), KeyCols: slices.Clone(n.KeyCols)}, slices.Clone(n.Keys)
 	for _, f := range n.Aggs {
@@ -109,7 +110,7 @@ func (u *unnesting) sourceOfGroups(n *logical.Aggregate, cols scalar.ColumnSet) 
 	return out
 }
 
-// sourceOfProjection is source for the columns out, which exprs compute from child.
+// sourceOfProjection implements source for the columns out, which exprs compute from child.
 func (u *unnesting) sourceOfProjection(
 	child logical.Node, exprs []*scalar.Expr, out []*scalar.Column, cols scalar.ColumnSet,
 ) logical.Node {
