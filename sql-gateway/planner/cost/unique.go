@@ -1,8 +1,11 @@
 package cost
 
 import (
+	"maps"
 	"math"
+	"time"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -22,6 +25,18 @@ func CoversUnique(t *schema.Table, have map[int]bool) bool {
 		}
 	}
 	return false
+}
+
+// IsKey is CoversUnique for rules whose correctness depends on it. Queries compare TIMESTAMPs by wall-clock time, so two values of
+// a unique key can be equal in a time zone whose clocks are set back.
+func (est *Estimator) IsKey(t *schema.Table, have map[int]bool) bool {
+	if est.expr != nil && est.expr.Location != nil {
+		if _, transition := time.Unix(0, 0).In(est.expr.Location).ZoneBounds(); !transition.IsZero() {
+			have = maps.Clone(have)
+			maps.DeleteFunc(have, func(offset int, _ bool) bool { return offset >= 0 && t.Columns[offset].Type.Tp == column.TypeTimestamp })
+		}
+	}
+	return CoversUnique(t, have)
 }
 
 func indexCovered(t *schema.Table, ix *schema.Index, have map[int]bool) bool {

@@ -5,7 +5,6 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -19,7 +18,7 @@ import (
 //
 // It returns nil if the rule does not apply.
 func (r *Rewriter) eliminateAggregation(a *logical.Aggregate) logical.Node {
-	if !groupsByUniqueKey(a) {
+	if !r.groupsByUniqueKey(a) {
 		return nil
 	}
 	p := &logical.Project{Child: a.Child}
@@ -34,7 +33,7 @@ func (r *Rewriter) eliminateAggregation(a *logical.Aggregate) logical.Node {
 	return p
 }
 
-func groupsByUniqueKey(a *logical.Aggregate) bool {
+func (r *Rewriter) groupsByUniqueKey(a *logical.Aggregate) bool {
 	n := a.Child
 	if s, ok := n.(*logical.Select); ok {
 		n = s.Child
@@ -54,7 +53,7 @@ func groupsByUniqueKey(a *logical.Aggregate) bool {
 			have[s.Offsets[i]] = true
 		}
 	}
-	return cost.CoversUnique(s.Table, have)
+	return r.IsKey(s.Table, have)
 }
 
 // singleRowResult returns the result of f for a group of one row, or nil if it has no expression for that.

@@ -310,7 +310,7 @@ func (r *Rewriter) unnestRow(a *logical.Apply, outer scalar.ColumnSet) (logical.
 		}
 	}
 	right, conds, ok := r.pull(a.Right, outer)
-	if !ok || a.Single && !uniqueOn(right, conds) {
+	if !ok || a.Single && !r.uniqueOn(right, conds) {
 		return a, nil
 	}
 	j := a.Join
@@ -328,7 +328,7 @@ func projected(n logical.Node) []*scalar.Expr {
 
 // uniqueOn reports whether at most one row of n satisfies the equalities among conds for any values of their other
 // sides: n is one table, filtered and projected, and they cover a unique key.
-func uniqueOn(n logical.Node, conds []*scalar.Expr) bool {
+func (r *Rewriter) uniqueOn(n logical.Node, conds []*scalar.Expr) bool {
 	for {
 		switch x := n.(type) {
 		case *logical.Project:
@@ -340,7 +340,7 @@ func uniqueOn(n logical.Node, conds []*scalar.Expr) bool {
 			continue
 		case *logical.Scan:
 			conds = append(conds[:len(conds):len(conds)], x.Conds...)
-			return cost.CoversUnique(x.Table, cost.EquatedOffsets(x, conds))
+			return r.IsKey(x.Table, cost.EquatedOffsets(x, conds))
 		}
 		return false
 	}

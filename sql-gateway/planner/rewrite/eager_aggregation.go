@@ -51,7 +51,7 @@ func (r *Rewriter) aggregateEagerly(a *logical.Aggregate) logical.Node {
 		}
 		partial := late.buildPartial(r, a)
 		groups := r.Estimate(partial.Aggregate)
-		if joint := r.GroupsOf(determiningColumns(partial.Aggregate), r.Estimate(a.Child)); joint > 0 {
+		if joint := r.GroupsOf(r.determiningColumns(partial.Aggregate), r.Estimate(a.Child)); joint > 0 {
 			groups.Rows = min(groups.Rows, joint)
 		}
 		if groups.Rows*eagerReduction > rows {
@@ -104,11 +104,11 @@ func (l *postponedJoin) hasStringKeys(a *logical.Aggregate) bool {
 //
 // If the columns belong to one table, its sample gives their joint number of distinct values. That can be far below the product of
 // the individual numbers: ten purchases of one customer on one day form one group.
-func determiningColumns(a *logical.Aggregate) (cols []*scalar.Column) {
+func (r *Rewriter) determiningColumns(a *logical.Aggregate) (cols []*scalar.Column) {
 	for _, k := range a.Keys {
 		used := scalar.ColumnSet{}
 		used.AddColumns(k)
-		refs := foreignKeyTo(a.Child, used)
+		refs := r.foreignKeyTo(a.Child, used)
 		if refs == nil && !k.IsCol() {
 			return nil
 		}
@@ -126,7 +126,7 @@ func determiningColumns(a *logical.Aggregate) (cols []*scalar.Column) {
 
 // foreignKeyTo returns the columns by which the rows of inner join n find their only match in the input that produces the used
 // columns. It returns nil if there are none.
-func foreignKeyTo(n logical.Node, used scalar.ColumnSet) []*scalar.Column {
+func (r *Rewriter) foreignKeyTo(n logical.Node, used scalar.ColumnSet) []*scalar.Column {
 	j, ok := n.(*logical.Join)
 	if !ok || j.Kind != logical.JoinInner {
 		return nil
@@ -135,10 +135,10 @@ func foreignKeyTo(n logical.Node, used scalar.ColumnSet) []*scalar.Column {
 		if !covers(side[1], used) {
 			continue
 		}
-		if l := newPostponedJoin(j, side[0], side[1], nil); l != nil {
+		if l := r.newPostponedJoin(j, side[0], side[1], nil); l != nil {
 			return l.joinKeys
 		}
-		return foreignKeyTo(side[1], used)
+		return r.foreignKeyTo(side[1], used)
 	}
 	return nil
 }
@@ -174,7 +174,7 @@ func (r *Rewriter) postponableJoins(a *logical.Aggregate) (list []*postponedJoin
 			break
 		}
 		for _, side := range [2][2]logical.Node{{j.Left, j.Right}, {j.Right, j.Left}} {
-			late := newPostponedJoin(j, side[0], side[1], used)
+			late := r.newPostponedJoin(j, side[0], side[1], used)
 			if late == nil || !late.splitAggregates(r, a) {
 				continue
 			}
@@ -194,7 +194,7 @@ func (r *Rewriter) postponableJoins(a *logical.Aggregate) (list []*postponedJoin
 
 // newPostponedJoin describes j as a join of rest with table. It returns nil unless j only equates columns, each row of rest has at
 // most one match, and used, the columns that the joins above need, contains no column of table.
-func newPostponedJoin(j *logical.Join, rest, table logical.Node, used scalar.ColumnSet) *postponedJoin {
+func (r *Rewriter) newPostponedJoin(j *logical.Join, rest, table logical.Node, used scalar.ColumnSet) *postponedJoin {
 	out := &postponedJoin{table: table, on: j.On}
 	have, own := scalar.SetOf(rest.Columns()), scalar.SetOf(table.Columns())
 	for c := range used {
@@ -209,7 +209,7 @@ func newPostponedJoin(j *logical.Join, rest, table logical.Node, used scalar.Col
 		}
 		out.joinKeys = append(out.joinKeys, l.Col)
 	}
-	if len(out.joinKeys) == 0 || !uniqueUnder(table, j.On) {
+	if len(out.joinKeys) == 0 || !r.uniqueUnder(table, j.On) {
 		return nil
 	}
 	return out

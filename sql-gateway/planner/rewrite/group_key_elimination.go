@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/executor/optimization"
-	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -41,7 +40,7 @@ func (r *Rewriter) eliminateGroupKeys(n *logical.Aggregate, needed scalar.Column
 		for i, c := range s.Cols {
 			have[s.Offsets[i]] = have[s.Offsets[i]] || known[c]
 		}
-		if !cost.CoversUnique(s.Table, have) {
+		if !r.IsKey(s.Table, have) {
 			continue
 		}
 		own := scalar.SetOf(s.Cols)

@@ -382,22 +382,22 @@ func (r *Rewriter) uniqueMatch(n *logical.Join) bool {
 			}
 		}
 	}
-	return uniqueUnder(n.Right, eqs)
+	return r.uniqueUnder(n.Right, eqs)
 }
 
 // uniqueUnder reports whether equalities select at most one row of n.
-func uniqueUnder(n logical.Node, eqs []*scalar.Expr) bool {
+func (r *Rewriter) uniqueUnder(n logical.Node, eqs []*scalar.Expr) bool {
 	switch n := n.(type) {
 	case *logical.Scan:
-		return cost.CoversUnique(n.Table, cost.EquatedOffsets(n, eqs))
+		return r.IsKey(n.Table, cost.EquatedOffsets(n, eqs))
 	case *logical.Select:
-		return uniqueUnder(n.Child, eqs)
+		return r.uniqueUnder(n.Child, eqs)
 	case *logical.Project:
-		return uniqueUnder(n.Child, eqs)
+		return r.uniqueUnder(n.Child, eqs)
 	case *logical.Aggregate:
 		return cost.CoversGroup(n, eqs)
 	case *logical.Join:
-		return n.Kind == logical.JoinInner && uniqueUnder(n.Left, eqs) && uniqueUnder(n.Right, eqs)
+		return n.Kind == logical.JoinInner && r.uniqueUnder(n.Left, eqs) && r.uniqueUnder(n.Right, eqs)
 	}
 	return false
 }
