@@ -23,6 +23,9 @@ API       = storage/kvclient server/embedded server/flight executor/dagjson code
 RELEASE   = $(lastword $(shell cat tests/process/testdata/releases))
 # Tests and simulations run with the assertions of internal/invariants.
 TEST      = $(GO) test -tags invariants
+# Many tests wait for leases and elections, so one more package than cores runs at a time, the slowest first. make lint runs vet.
+SUITE     = -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout 20m
+SLOWEST   = $(if $(filter ./...,$(PKGS)),./tests/process ./sql-gateway/session ./tests/sql ./raftstore/raftsim)
 SIM       = $(TEST) -count 1 -timeout 24h -run TestSeeds $(if $(SEED),-v)
 SIMARGS   = -args -first $(FIRST) -seeds $(SEEDS) $(if $(SEED),-seed $(SEED))
 
@@ -80,10 +83,10 @@ bin/apicheck: tools/lint/go.mod tools/lint/apicheck/main.go
 	cd tools/lint && $(GO) build -o ../../bin/apicheck ./apicheck
 
 test: ## all tests
-	$(TEST) -timeout 20m $(PKGS)
+	$(TEST) $(SUITE) $(SLOWEST) $(PKGS)
 
 test-short: ## tests without clusters of processes and long random runs
-	$(TEST) -short $(PKGS)
+	$(TEST) $(SUITE) -short $(SLOWEST) $(PKGS)
 
 releases: ## clusters of all earlier releases are replaced process by process (needs the history)
 	SCREE_ALL_RELEASES=1 $(GO) test -count 1 -timeout 1h -v -run TestReleases ./tests/process
