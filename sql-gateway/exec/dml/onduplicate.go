@@ -52,6 +52,25 @@ func newDupUpdater(ctx context.Context, in *inserter, list []*ast.Assignment, so
 	return u, nil
 }
 
+// assign returns the existing row was after the assignments. r is the row that could not be inserted.
+func (u *dupUpdater) assign(was, r, source []datum.Datum) ([]datum.Datum, error) {
+	tg := u.in.tg
+	now, err := tg.inSessionZone(slices.Clone(was))
+	if err == nil {
+		r, err = tg.inSessionZone(r)
+	}
+	if err == nil {
+		err = u.set.apply(now, 0, columnsOf(now, r, source))
+	}
+	if err != nil || tg.rules == nil {
+		return now, err
+	}
+	for _, v := range tg.rules.virtual { // back to the values that indexes store
+		now[v.column] = was[v.column]
+	}
+	return now, nil
+}
+
 // apply changes the row in the way of r, for which a SELECT has read source.
 func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, source []datum.Datum) error {
 	tg := u.in.tg
@@ -59,8 +78,8 @@ func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, s
 	if err != nil {
 		return err
 	}
-	now := slices.Clone(was)
-	if err := u.set.apply(now, 0, columnsOf(now, r, source)); err != nil {
+	now, err := u.assign(was, r, source)
+	if err != nil {
 		return err
 	}
 	u.in.res.Matched++

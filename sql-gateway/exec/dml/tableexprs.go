@@ -201,6 +201,24 @@ func (te *tableExprs) apply(rows [][]datum.Datum, conv *convert.Converter, touch
 	return bad, te.tg.computeVirtual(rows...)
 }
 
+// inSessionZone returns row as expressions and triggers must see it: with its virtual columns computed in the session's time zone
+// instead of UTC. It returns a copy if any column depends on the zone.
+func (tg *target) inSessionZone(row []datum.Datum) ([]datum.Datum, error) {
+	if row == nil || tg.rules == nil || !slices.ContainsFunc(tg.rules.computed, func(r *tableExpr) bool { return r.zoned }) {
+		return row, nil
+	}
+	rows, conv := [][]datum.Datum{slices.Clone(row)}, newConverter(tg.env, false)
+	conv.Warnings = nil
+	for _, r := range tg.rules.computed {
+		if r.zoned {
+			if err := tg.rules.fill(r, rows, conv); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return rows[0], nil
+}
+
 // computeVirtual sets the virtual columns of rows to the values that indexes store. These do not depend on the session's time zone
 // or sql_mode, so that any session can find a row's index entries.
 func (tg *target) computeVirtual(rows ...[]datum.Datum) error {

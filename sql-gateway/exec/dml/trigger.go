@@ -61,6 +61,13 @@ func (tr *triggers) run(ctx context.Context, timing, event string, old, now []da
 			return err
 		}
 	}
+	old, err := tr.tg.inSessionZone(old)
+	if err == nil && timing == schema.After { // BEFORE triggers modify now, which the caller has computed for them
+		now, err = tr.tg.inSessionZone(now)
+	}
+	if err != nil {
+		return err
+	}
 	return tr.tg.env.Triggers.Run(ctx, tr.tg.table, timing, event, old, now)
 }
 
