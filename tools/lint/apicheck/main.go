@@ -92,9 +92,13 @@ func isMove(message, path string, old, current map[string]*types.Package) bool {
 	if before == nil || after == nil {
 		return false
 	}
+	for method := range types.NewMethodSet(types.NewPointer(before.Type())).Methods() {
+		if method.Obj().Exported() {
+			return false // methods of moved types are not compared
+		}
+	}
 	moved := types.Unalias(after.Type())
-	return moved.String() == m[3] && types.Identical(before.Type().Underlying(), moved.Underlying()) &&
-		types.NewMethodSet(types.NewPointer(before.Type())).Len() == 0
+	return moved.String() == m[3] && types.Identical(before.Type().Underlying(), moved.Underlying())
 }
 
 // load returns the types of packages by their paths within the module.
