@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"database/sql/driver"
 	"errors"
+	"io"
 	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow/flight"
@@ -180,6 +181,12 @@ func (s *Service) DoPutPreparedStatementUpdate(
 		return 0, err
 	}
 	if p.params == 0 {
+		// Clients still send an empty batch. If the call ended before that, their write would fail although the statement has run.
+		for r.Next() {
+		}
+		if err := r.Err(); err != nil && !errors.Is(err, io.EOF) {
+			return 0, err
+		}
 		return c.executePrepared(ctx, p, func(do func([]any) error) error { return do(nil) })
 	}
 	return c.executePrepared(ctx, p, func(do func([]any) error) error { return eachRow(r, do) })
