@@ -14,6 +14,8 @@ type Summary struct {
 	MemoryMax     int64
 	// FromColumns are rows that a scan on a store has read from columns, Skipped ones that it need not look at there.
 	FromColumns, Skipped uint64
+	// FromDeltas and FromRows are the rows that such a scan has read from the deltas of columns and from the row store.
+	FromDeltas, FromRows uint64
 }
 
 // Add adds up what an executor did in several places.
@@ -24,6 +26,8 @@ func (s *Summary) Add(o Summary) {
 	s.MemoryMax = max(s.MemoryMax, o.MemoryMax)
 	s.FromColumns += o.FromColumns
 	s.Skipped += o.Skipped
+	s.FromDeltas += o.FromDeltas
+	s.FromRows += o.FromRows
 }
 
 // Stats maps executors to what they did. One goroutine at a time. A nil Stats collects nothing.

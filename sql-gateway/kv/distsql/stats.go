@@ -30,9 +30,7 @@ func (s *Stats) addBelow(below *Stats, n int) {
 		s.Executors = make([]executor.Summary, n)
 	}
 	for i, x := range below.Executors {
-		s.Executors[i].Rows += x.Rows
-		s.Executors[i].Batches += x.Batches
-		s.Executors[i].Time += x.Time
+		s.Executors[i].Add(x)
 	}
 	if s.Tasks == 0 || below.TaskMin < s.TaskMin {
 		s.TaskMin = below.TaskMin
@@ -53,11 +51,7 @@ func (s *Stats) add(resp *tipb.SelectResponse, details *kvrpcpb.ExecDetailsV2) {
 		if i >= len(s.Executors) {
 			break
 		}
-		columns := e.GetTiflashScanContext()
-		s.Executors[i].Add(executor.Summary{
-			Rows: e.GetNumProducedRows(), Batches: e.GetNumIterations(), Time: time.Duration(e.GetTimeProcessedNs()),
-			FromColumns: columns.GetDmfileDataScannedRows(), Skipped: columns.GetDmfileDataSkippedRows(),
-		})
+		s.Executors[i].Add(summaryOf(e))
 		task = max(task, time.Duration(e.GetTimeProcessedNs()))
 	}
 	if s.Tasks == 0 || task < s.TaskMin {
@@ -70,6 +64,18 @@ func (s *Stats) add(resp *tipb.SelectResponse, details *kvrpcpb.ExecDetailsV2) {
 		s.ProcessedKeys += d.ProcessedVersions
 		s.TotalKeys += d.TotalVersions
 	}
+}
+
+// summaryOf converts the summary of one executor in one task. The rows that came from neither columns nor deltas came from the
+// row store. They are counted per task, because a scan that ends early may have read more rows than it produced.
+func summaryOf(e *tipb.ExecutorExecutionSummary) executor.Summary {
+	scan := e.GetTiflashScanContext()
+	s := executor.Summary{
+		Rows: e.GetNumProducedRows(), Batches: e.GetNumIterations(), Time: time.Duration(e.GetTimeProcessedNs()),
+		FromColumns: scan.GetDmfileDataScannedRows(), Skipped: scan.GetDmfileDataSkippedRows(), FromDeltas: scan.GetDeltaRows(),
+	}
+	s.FromRows = s.Rows - min(s.Rows, s.FromColumns+s.FromDeltas)
+	return s
 }
 
 // Tally sums up what stores do for a statement, whatever the number of its requests. A nil Tally counts nothing. Safe for

@@ -337,8 +337,9 @@ func (x *explainer) execution(p physical.Node, where *site) string {
 			tasks = r.Tasks
 		}
 		info := fmt.Sprintf("scree_task:{proc:%s, iters:%d, tasks:%d}", FormatTime(sum.Time), sum.Batches, tasks)
-		if sum.FromColumns+sum.Skipped > 0 {
-			info += fmt.Sprintf(", columns:{rows:%d, skipped:%d}", sum.FromColumns, sum.Skipped)
+		if sum.FromColumns+sum.Skipped+sum.FromDeltas > 0 {
+			info += fmt.Sprintf(", columns:{rows:%d, skipped:%d}, delta:{rows:%d}, row_store:{rows:%d}",
+				sum.FromColumns, sum.Skipped, sum.FromDeltas, sum.FromRows)
 		}
 		return info + x.stats.readers[where.reader].perStoreText(where.at)
 	}
