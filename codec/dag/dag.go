@@ -7,7 +7,14 @@ const (
 	RequestAnalyze  = 104 // a tipb.AnalyzeReq
 	RequestChecksum = 105 // a tipb.ChecksumRequest
 	RequestChanges  = 901 // a cdcpb.ChangeDataRequest; Scree's own
+	// RequestColumns announces a large table, so that the store builds its columnar replica in the background. It is a
+	// tipb.DAGRequest with one scan of all stored columns, and its response is empty. Scree's own.
+	RequestColumns = 902
 )
+
+// TableColumnarReplicas names the list of a store's columnar replicas in a kvrpcpb.TiFlashSystemTableRequest. The response is a
+// JSON array.
+const TableColumnarReplicas = "columnar_replicas"
 
 // AnalyzeHalves is the version of an analyze request whose sender accepts a row sample split into two halves. The response then
 // holds the sketches of the first half, followed by those of the second.

@@ -271,6 +271,13 @@ func (s *Service) GetLockWaitInfo(
 	return call[kvrpcpb.GetLockWaitInfoResponse](ctx, s, req)
 }
 
+// GetTiFlashSystemTable implements tikvpb.TikvServer.
+func (s *Service) GetTiFlashSystemTable(
+	ctx context.Context, req *kvrpcpb.TiFlashSystemTableRequest,
+) (*kvrpcpb.TiFlashSystemTableResponse, error) {
+	return call[kvrpcpb.TiFlashSystemTableResponse](ctx, s, req)
+}
+
 // GetHealthFeedback implements tikvpb.TikvServer.
 func (s *Service) GetHealthFeedback(
 	ctx context.Context, req *kvrpcpb.GetHealthFeedbackRequest,

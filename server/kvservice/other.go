@@ -2,12 +2,14 @@ package kvservice
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/storage/txn"
 )
@@ -84,6 +86,17 @@ func (s *Service) checkLeader(_ context.Context, req *kvrpcpb.CheckLeaderRequest
 // getLockWaitInfo serves GetLockWaitInfo: the pessimistic lock requests that wait on this store.
 func (s *Service) getLockWaitInfo(context.Context, *kvrpcpb.GetLockWaitInfoRequest) (*kvrpcpb.GetLockWaitInfoResponse, error) {
 	return &kvrpcpb.GetLockWaitInfoResponse{Entries: s.d.Txn.LockWaits()}, nil
+}
+
+// getSystemTable serves GetTiFlashSystemTable, for gateways. The request has the name of a table in place of SQL.
+func (s *Service) getSystemTable(
+	_ context.Context, req *kvrpcpb.TiFlashSystemTableRequest,
+) (*kvrpcpb.TiFlashSystemTableResponse, error) {
+	if req.Sql != dag.TableColumnarReplicas {
+		return nil, status.Errorf(codes.Unimplemented, "system table %.64q is not supported", req.Sql)
+	}
+	data, err := json.Marshal(s.d.Coprocessor.ColumnarReplicas())
+	return &kvrpcpb.TiFlashSystemTableResponse{Data: data}, err
 }
 
 // getHealthFeedback serves GetHealthFeedback: the store is as fast as it can be.

@@ -85,6 +85,7 @@ var commands = []*command{
 	serviceCommand("GetStoreSafeTS", "get_store_safe_ts", reads, (*Service).getStoreSafeTS),
 	serviceCommand("CheckLeader", "check_leader", reads, (*Service).checkLeader),
 	serviceCommand("GetLockWaitInfo", "get_lock_wait_info", reads, (*Service).getLockWaitInfo),
+	serviceCommand("GetTiFlashSystemTable", "get_system_table", reads, (*Service).getSystemTable),
 	serviceCommand("GetHealthFeedback", "get_health_feedback", reads, (*Service).getHealthFeedback),
 	emptyCommand,
 }

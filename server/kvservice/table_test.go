@@ -19,7 +19,7 @@ var (
 		"KvImport", "KvGC", "BatchCoprocessor", "DelegateCoprocessor", "TabletSnapshot", "Compact", "GetLockWaitHistory",
 	}
 	tiflashOnly = []string{
-		"DispatchMPPTask", "CancelMPPTask", "EstablishMPPConnection", "IsAlive", "ReportMPPTaskStatus", "GetTiFlashSystemTable",
+		"DispatchMPPTask", "CancelMPPTask", "EstablishMPPConnection", "IsAlive", "ReportMPPTaskStatus",
 		"GetEstimateTiCICount", "TryAddLock", "TryMarkDelete", "EstablishDisaggTask", "CancelDisaggTask",
 		"FetchDisaggPages", "GetDisaggConfig",
 	}

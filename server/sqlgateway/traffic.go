@@ -33,6 +33,7 @@ type store interface {
 	distsql.Store
 	kvclient.Importer
 	GetLockWaitInfo(context.Context, *kvrpcpb.GetLockWaitInfoRequest) (*kvrpcpb.GetLockWaitInfoResponse, error)
+	GetTiFlashSystemTable(context.Context, *kvrpcpb.TiFlashSystemTableRequest) (*kvrpcpb.TiFlashSystemTableResponse, error)
 }
 
 // Dial implements kvclient.Dialer.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/deadlock"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -92,6 +93,14 @@ func (src source) Location() *time.Location { return src.e.s.location }
 
 // Cluster implements infoschema.Source.
 func (src source) Cluster() infoschema.Cluster { return src.e.s.srv.cfg.Cluster }
+
+// StoreTable implements infoschema.Source.
+func (src source) StoreTable(ctx context.Context, store uint64, name string) ([]byte, error) {
+	return src.e.s.srv.client.SystemTable(ctx, store, name)
+}
+
+// WarnIncomplete implements infoschema.Source.
+func (src source) WarnIncomplete(err error) { src.e.s.warn("Warning", mysql.ErrUnknown, err.Error()) }
 
 // LockWaits implements infoschema.Source.
 func (src source) LockWaits(ctx context.Context) ([]*deadlock.WaitForEntry, error) {

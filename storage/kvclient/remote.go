@@ -116,6 +116,13 @@ func (r Remote) GetLockWaitInfo(
 	return r.rpc.GetLockWaitInfo(ctx, req)
 }
 
+// GetTiFlashSystemTable returns a system table of the store. Client.SystemTable uses it.
+func (r Remote) GetTiFlashSystemTable(
+	ctx context.Context, req *kvrpcpb.TiFlashSystemTableRequest,
+) (*kvrpcpb.TiFlashSystemTableResponse, error) {
+	return r.rpc.GetTiFlashSystemTable(ctx, req)
+}
+
 // KvDeleteRange implements Store.
 func (r Remote) KvDeleteRange(ctx context.Context, req *kvrpcpb.DeleteRangeRequest) (*kvrpcpb.DeleteRangeResponse, error) {
 	return r.rpc.KvDeleteRange(ctx, req)

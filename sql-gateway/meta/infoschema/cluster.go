@@ -91,6 +91,7 @@ type span struct {
 	start, end []byte // encoded
 	table      *schema.Table
 	index      *schema.Index // nil: the rows
+	physical   int64         // the ID of the table or partition
 }
 
 // spans lists the parts of all tables in key order. They do not overlap.
@@ -109,15 +110,15 @@ func spans(schema *schema.Snapshot) []span {
 
 // tableSpans lists the parts of a table.
 func tableSpans(t *schema.Table) []span {
-	encoded := func(r tablekey.Range, ix *schema.Index) span {
-		return span{memcmp.AppendBytes(nil, r.Start), memcmp.AppendBytes(nil, r.End), t, ix}
+	encoded := func(id int64, r tablekey.Range, ix *schema.Index) span {
+		return span{memcmp.AppendBytes(nil, r.Start), memcmp.AppendBytes(nil, r.End), t, ix, id}
 	}
 	var out []span
 	for _, id := range t.PhysicalIDs() {
-		out = append(out, encoded(tablekey.RecordRange(id), nil))
+		out = append(out, encoded(id, tablekey.RecordRange(id), nil))
 		for _, ix := range t.Indexes {
 			if !ix.Clustered {
-				out = append(out, encoded(tablekey.IndexRange(id, ix.ID), ix))
+				out = append(out, encoded(id, tablekey.IndexRange(id, ix.ID), ix))
 			}
 		}
 	}

@@ -35,6 +35,10 @@ type Source interface {
 	Locks(ctx context.Context) ([]*kvrpcpb.LockInfo, error)
 	// Cluster is nil where nobody knows of stores and regions: their tables are empty then.
 	Cluster() Cluster
+	// StoreTable reads a system table of one store, as JSON.
+	StoreTable(ctx context.Context, store uint64, name string) ([]byte, error)
+	// WarnIncomplete adds a warning to the statement that rows are missing because of err.
+	WarnIncomplete(err error)
 	// Variables lists the system variables, by name.
 	Variables(global bool) [][2]string
 	// Status lists the status variables, of the server or of the session alone, by name.
@@ -66,6 +70,9 @@ func Rows(ctx context.Context, t *schema.Table, src Source, names Names) ([]Row,
 	}
 	if t.Name == "TABLES" {
 		return tables(ctx, &scope{src, names})
+	}
+	if t.Name == "COLUMNAR_REPLICAS" {
+		return columnarReplicas(ctx, &scope{src, names})
 	}
 	if producer := schemaProducers[t.Name]; producer != nil {
 		return producer(&scope{src, names}), nil
