@@ -193,13 +193,14 @@ func TestScript(t *testing.T) {
 // Every part of the page gets what it asks for, and what the page asks does not count as work.
 func TestViews(t *testing.T) {
 	run(t, "SELECT 'counts'", 0)
-	for _, view := range []string{"cluster", "stores", "memory", "databases", "tables", "statements", "slow", "running", "jobs", "regions", "names"} {
+	for _, view := range []string{"cluster", "stores", "memory", "databases", "tables", "statements", "slow", "running", "jobs", "regions", "names",
+		"columnar"} {
 		status, answer := ask(t, open, "/api/"+view, "", nil)
 		require.Equal(t, http.StatusOK, status, answer)
 		var r result
 		require.NoError(t, json.Unmarshal([]byte(answer), &r))
 		require.NotEmpty(t, r.Columns, view)
-		if view != "slow" && view != "running" && view != "jobs" {
+		if view != "slow" && view != "running" && view != "jobs" && view != "columnar" {
 			require.NotEmpty(t, r.Rows, view)
 		}
 	}

@@ -104,6 +104,8 @@ type question struct {
 	SQL   string `json:"sql"`
 	DB    string `json:"db"`
 	Limit int    `json:"limit"`
+	// withWarnings adds the statement's warnings to the answer.
+	withWarnings bool
 }
 
 // answer is a result. Values are text, or null; those that are no text are written as 0x1F.
@@ -111,9 +113,10 @@ type answer struct {
 	Columns []column    `json:"columns"`
 	Rows    [][]*string `json:"rows"`
 	// Affected is set where there are no columns.
-	Affected  *int64  `json:"affected,omitempty"`
-	Truncated bool    `json:"truncated,omitempty"`
-	Elapsed   float64 `json:"elapsed_ms"`
+	Affected  *int64    `json:"affected,omitempty"`
+	Truncated bool      `json:"truncated,omitempty"`
+	Elapsed   float64   `json:"elapsed_ms"`
+	Warnings  []warning `json:"warnings,omitempty"`
 }
 
 type column struct {
@@ -157,6 +160,12 @@ func (c *Console) run(w http.ResponseWriter, r *http.Request, q question, quiet 
 		return
 	}
 	a.Elapsed = float64(time.Since(begin).Microseconds()) / 1000
+	if q.withWarnings {
+		if a.Warnings, err = ses.warnings(r.Context()); err != nil {
+			c.fail(w, err)
+			return
+		}
+	}
 	c.reply(w, http.StatusOK, a)
 }
 

@@ -17,8 +17,7 @@ import (
 type statementResult struct {
 	SQL string `json:"sql"`
 	*answer
-	Warnings []warning `json:"warnings,omitempty"`
-	Error    *problem  `json:"error,omitempty"`
+	Error *problem `json:"error,omitempty"`
 }
 
 type warning struct {

@@ -24,14 +24,21 @@ var views = map[string]string{
 	"jobs": `ADMIN SHOW DDL JOBS 100`,
 	"regions": `SELECT REGION_ID, DB_NAME, TABLE_NAME, INDEX_NAME, LEADER_STORE_ID, APPROXIMATE_SIZE, APPROXIMATE_KEYS, START_KEY, END_KEY
 		FROM information_schema.TIKV_REGION_STATUS ORDER BY DB_NAME, TABLE_NAME, START_KEY LIMIT 10000`,
+	"columnar": `SELECT TABLE_SCHEMA, TABLE_NAME, INDEX_NAME, STORE_ID, SUM(REGION_COUNT) AS REGION_COUNT,
+		SUM(COVERED_REGION_COUNT) AS COVERED_REGION_COUNT, SUM(LEADER_COUNT) AS LEADER_COUNT,
+		SUM(COVERED_LEADER_COUNT) AS COVERED_LEADER_COUNT, MAX(COLUMN_COUNT) AS COLUMN_COUNT, SUM(SEGMENT_ROWS) AS SEGMENT_ROWS,
+		SUM(SEGMENT_BYTES) AS SEGMENT_BYTES, SUM(DELTA_ROWS) AS DELTA_ROWS, SUM(DELTA_BYTES) AS DELTA_BYTES
+		FROM information_schema.COLUMNAR_REPLICAS GROUP BY TABLE_SCHEMA, TABLE_NAME, INDEX_NAME, STORE_ID
+		ORDER BY TABLE_SCHEMA, TABLE_NAME, INDEX_NAME, STORE_ID LIMIT 10000`,
 }
 
 // view answers with what one of the queries returns.
 func (c *Console) view(w http.ResponseWriter, r *http.Request) {
-	text, known := views[r.PathValue("view")]
+	name := r.PathValue("view")
+	text, known := views[name]
 	if !known {
 		http.NotFound(w, r)
 		return
 	}
-	c.run(w, r, question{SQL: text, Limit: rowsMax}, true)
+	c.run(w, r, question{SQL: text, Limit: rowsMax, withWarnings: name == "columnar"}, true)
 }

@@ -23,11 +23,11 @@ export const get = async (path) => answer(await fetch(`/api/${path}`, { headers 
 export const post = async (path, body, signal) =>
   answer(await fetch(`/api/${path}`, { method: "POST", headers: { ...headers, "Content-Type": "application/json" }, body: JSON.stringify(body), signal }));
 
+// objects converts the rows of a result to objects.
+export const objects = ({ columns, rows }) => rows.map((row) => Object.fromEntries(row.map((v, i) => [columns[i].name, v])));
+
 // view gives the rows of a fixed query as objects.
-export async function view(name) {
-  const { columns, rows } = await get(name);
-  return rows.map((row) => Object.fromEntries(row.map((v, i) => [columns[i].name, v])));
-}
+export const view = async (name) => objects(await get(name));
 
 // lines yields the documents of an answer that has one on each line, as they come.
 export async function* lines(path, body, signal) {

@@ -4,6 +4,7 @@ import { overview } from "./overview.js";
 import { editor } from "./editor.js";
 import { statements, slow, running, jobs } from "./lists.js";
 import { regions } from "./regions.js";
+import { columnar } from "./columnar.js";
 
 // A part builds its elements and has them filled by refresh, every so many seconds; 0 is once. One that is kept stays as it was left.
 const parts = {
@@ -14,6 +15,7 @@ const parts = {
   running: { make: running, every: 2 },
   jobs: { make: jobs, every: 2 },
   regions: { make: regions, every: 5 },
+  columnar: { make: columnar, every: 0 },
 };
 
 const page = document.getElementById("page");
