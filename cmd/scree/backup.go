@@ -149,6 +149,9 @@ func restore(
 	if err == nil && done.RawPairs > 0 {
 		_, err = fmt.Fprintf(out, "%d of them are raw keys, as they were at %s\n", done.RawPairs, done.RawTime.Format(time.RFC3339Nano))
 	}
+	if err == nil && done.AnnounceErr != nil {
+		_, err = fmt.Fprintf(out, "warning: columnar replicas are not built until tables are scanned: %v\n", done.AnnounceErr)
+	}
 	return err
 }
 

@@ -8,6 +8,7 @@ import (
 // backgroundJobs are the periodic jobs of a gateway. Each runs in its own goroutine, from Server.Serve until Server.Close.
 type backgroundJobs struct {
 	analyze        autoAnalyzer
+	announce       announcer
 	events         eventScheduler
 	gc             gcJob
 	placement      placementJob
@@ -19,6 +20,10 @@ type backgroundJobs struct {
 func newBackgroundJobs(s *Server) *backgroundJobs {
 	return &backgroundJobs{
 		analyze: autoAnalyzer{catalog: s.catalog, globals: s.globals, log: s.log, newSession: s.newInternalSession},
+		announce: announcer{
+			catalog: s.catalog, client: s.client, globals: s.globals, log: s.log,
+			schema: s.catalog.Current(), tables: make(map[int64]*growth),
+		},
 		events: eventScheduler{
 			catalog: s.catalog, globals: s.globals, log: s.log, tasks: s.tasks,
 			newSession: s.newInternalSession, skipGrantTables: s.cfg.SkipGrantTables,
@@ -38,5 +43,5 @@ func newBackgroundJobs(s *Server) *backgroundJobs {
 
 // start starts all jobs.
 func (j *backgroundJobs) start(tasks *taskGroup) {
-	tasks.start(j.analyze.run, j.gc.run, j.events.run, j.ttl.run, j.placement.run, j.resourceGroups.run)
+	tasks.start(j.analyze.run, j.announce.run, j.gc.run, j.events.run, j.ttl.run, j.placement.run, j.resourceGroups.run)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
+	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -37,6 +38,8 @@ type Restored struct {
 	// RawPairs is the number of raw keys included in Pairs. RawTime is the time at which they were backed up.
 	RawPairs int64
 	RawTime  time.Time
+	// AnnounceErr is why large tables could not be announced to the stores. They get their columnar replicas from scans then.
+	AnnounceErr error
 }
 
 // Restore restores a backup into a cluster that has no tables and no gateway yet. After an error, repeating the call resumes the
@@ -104,7 +107,21 @@ func restore(
 	if err = errors.Join(err, log.close()); err != nil {
 		return nil, err
 	}
-	return raw.result(all), coordination.EndRestore(ctx, etcd, s.variablesOf(log))
+	if err := coordination.EndRestore(ctx, etcd, s.variablesOf(log)); err != nil {
+		return nil, err
+	}
+	done := raw.result(all)
+	done.AnnounceErr = announceTables(ctx, c)
+	return done, nil
+}
+
+// announceTables has the stores build the columnar replicas of the large tables. No gateway has seen their rows arrive.
+func announceTables(ctx context.Context, c *kvclient.Client) error {
+	tables, err := catalog.ReadLargeTables(ctx, catalog.FromClient(c), distsql.AnnounceRows)
+	for _, t := range tables {
+		err = errors.Join(err, distsql.Announce(ctx, c, t.StoredScans()))
+	}
+	return err
 }
 
 // write ingests the transactional pairs at ts, restores the raw keys, and then allows gateways to start.

@@ -38,51 +38,23 @@ func Analyze(ctx context.Context, c *kvclient.Client, req *AnalyzeRequest, colle
 	if err != nil {
 		return fmt.Errorf("encode analyze request: %w", err)
 	}
-	a := &analyzer{client: c, snap: c.Snapshot(req.TS).InGroup(req.Control), data: data, collect: collect}
+	a := &analyzer{collect: collect}
+	r := &regionRequest{
+		client: c, snap: c.Snapshot(req.TS).InGroup(req.Control), tp: dag.RequestAnalyze, data: data,
+		call: callCoprocessor, handle: a.handleResponse,
+	}
 	workers, ctx := errgroup.WithContext(ctx)
 	workers.SetLimit(cmp.Or(req.Concurrency, c.Concurrency()))
 	for _, t := range tasks {
-		workers.Go(func() error { return executor.Guarded(func() error { return a.run(ctx, t) }) })
+		workers.Go(func() error { return executor.Guarded(func() error { return r.run(ctx, t) }) })
 	}
 	return workers.Wait()
 }
 
-// analyzer is the state that the workers of one Analyze call share. Its fields are read-only, and mu serializes the calls of
-// collect.
+// analyzer serializes the calls of collect by the workers of one Analyze call.
 type analyzer struct {
-	client *kvclient.Client
-	snap   *kvclient.Snapshot
-	data   []byte
-
 	mu      sync.Mutex
 	collect func(*tipb.RowSampleCollector) error
-}
-
-// run sends requests until all ranges of t are covered. If a region has changed, it splits the remaining ranges into new tasks.
-func (a *analyzer) run(ctx context.Context, t kvclient.Task) error {
-	bo := a.client.NewBackoff()
-	for todo := []kvclient.Task{t}; len(todo) > 0; {
-		if err := context.Cause(ctx); err != nil {
-			return err
-		}
-		resp, rest, err := a.snap.Query(ctx, bo, todo[0], &coprocessor.Request{Tp: dag.RequestAnalyze, Data: a.data}, callCoprocessor)
-		if err != nil {
-			return err
-		}
-		todo = todo[1:]
-		if len(rest) > 0 {
-			fresh, err := a.client.Tasks(ctx, bo, rest)
-			if err != nil {
-				return err
-			}
-			todo = append(fresh, todo...)
-			continue
-		}
-		if err := a.handleResponse(resp); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 func (a *analyzer) handleResponse(resp *coprocessor.Response) error {
@@ -93,9 +65,4 @@ func (a *analyzer) handleResponse(resp *coprocessor.Response) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.collect(out.RowCollector)
-}
-
-func callCoprocessor(ctx context.Context, st kvclient.Store, req *coprocessor.Request) (*coprocessor.Response, bool, error) {
-	resp, err := st.Coprocessor(ctx, req)
-	return resp, false, err
 }

@@ -54,7 +54,8 @@ type statsCache struct {
 	tables  map[int64]*TableStats
 	counted map[int64]rowCounts // not in the cluster's records yet
 	written map[int64]writes
-	follows bool // another gateway has tables analyzed
+	added   map[int64]int64 // rows that tables have gained through this gateway since TakeAdded
+	follows bool            // another gateway has tables analyzed
 }
 
 // writes are when a table was written to since Stale has looked at it.
@@ -71,6 +72,7 @@ func newStatsCache(store Store, opts Options, schemas *schemaCache, cacheOf func
 		tables:   make(map[int64]*TableStats),
 		counted:  make(map[int64]rowCounts),
 		written:  make(map[int64]writes),
+		added:    make(map[int64]int64),
 	}
 }
 
@@ -112,7 +114,35 @@ func (s *statsCache) AddRows(delta map[int64]int64) {
 		sum := s.counted[id]
 		s.counted[id] = rowCounts{sum.rows + one.rows, sum.changed + one.changed}
 		s.wrote(id, n, now)
+		if n > 0 {
+			s.added[id] += n
+		}
 	}
+}
+
+// TakeAdded returns the rows that tables and partitions have gained through this gateway since the last call, by ID. Temporary
+// tables are not included.
+func (s *statsCache) TakeAdded() map[int64]int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.added) == 0 {
+		return nil
+	}
+	added := s.added
+	s.added = make(map[int64]int64)
+	return added
+}
+
+// LargeTables returns the IDs of the tables and partitions that have at least the given number of rows.
+func (s *statsCache) LargeTables(rows int64) (ids []int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for id, st := range s.tables {
+		if st.Rows >= rows {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 const (
@@ -179,6 +209,7 @@ func (s *statsCache) dropStats(table int64) {
 	delete(s.tables, table)
 	delete(s.counted, table)
 	delete(s.written, table)
+	delete(s.added, table)
 }
 
 // statsInterval is how often counted rows are added to the cluster's records. A crash loses at most that much of them; ANALYZE
@@ -382,6 +413,23 @@ func (s *statsCache) learn(ctx context.Context, txn Txn, st *TableStats) error {
 		s.wrote(st.TableID, 0, s.now())
 	}
 	return nil
+}
+
+// ReadLargeTables reads the tables that have at least the given number of rows, for a caller that has no Catalog.
+func ReadLargeTables(ctx context.Context, store Store, rows int64) (tables []*schema.Table, err error) {
+	err = inTxn(ctx, store, func(txn Txn) error {
+		s, err := readFrom(ctx, txn, nil)
+		if err != nil {
+			return err
+		}
+		tables = nil
+		return scanJSON(ctx, txn, statsPrefix, func(st *TableStats) {
+			if t := s.ByID(st.TableID); t != nil && t.ID == st.TableID && st.Rows >= rows {
+				tables = append(tables, t)
+			}
+		})
+	})
+	return tables, err
 }
 
 func readValues(ctx context.Context, txn Txn, id int64) (*statistics.Table, error) {

@@ -48,6 +48,21 @@ func (t *Table) PrimaryIDs() []int64 {
 	return ids
 }
 
+// StoredScans returns a scan of all stored columns for each physical table of t. The scans share their column lists.
+func (t *Table) StoredScans() []*tipb.TableScan {
+	var columns []*tipb.ColumnInfo
+	for off, c := range t.Columns {
+		if !c.IsVirtual() {
+			columns = append(columns, t.ColumnInfo(off))
+		}
+	}
+	var scans []*tipb.TableScan
+	for _, id := range t.PhysicalIDs() {
+		scans = append(scans, &tipb.TableScan{TableId: id, Columns: columns, PrimaryColumnIds: t.PrimaryIDs()})
+	}
+	return scans
+}
+
 // AnalyzeSubject returns what ANALYZE collects statistics on: all stored columns except long ones (see IsLong), and the
 // multi-column indexes. inputs are the offsets of the columns that generated columns are computed from. Long columns among them are
 // read too, and come after the others.

@@ -1,0 +1,67 @@
+package distsql
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/pingcap/kvproto/pkg/coprocessor"
+	"github.com/pingcap/tipb/go-tipb"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/scree-db/scree/codec/dag"
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// AnnounceRows is the size from which a table is announced. Smaller tables are about as fast to scan as rows.
+const AnnounceRows = 32 << 10
+
+// Announce sends each scan to the leaders of all regions of its physical table, so that they build the columnar replicas of its
+// columns. It does not wait for the builds. A region that fails does not stop the others.
+func Announce(ctx context.Context, c *kvclient.Client, scans []*tipb.TableScan) error {
+	ts, err := c.TS(ctx)
+	if err != nil {
+		return err
+	}
+	var workers errgroup.Group
+	workers.SetLimit(c.Concurrency())
+	for _, scan := range scans {
+		data, err := scanPlan(scan).Marshal()
+		if err != nil {
+			return errors.Join(fmt.Errorf("encode DAG: %w", err), workers.Wait())
+		}
+		tasks, err := c.Tasks(ctx, c.NewBackoff(), []kvclient.KeyRange{kvclient.KeyRange(tablekey.RecordRange(scan.TableId))})
+		if err != nil {
+			return errors.Join(err, workers.Wait())
+		}
+		r := &regionRequest{
+			client: c, snap: c.Snapshot(ts), tp: dag.RequestColumns, data: data,
+			call: callIfSupported, handle: func(*coprocessor.Response) error { return nil },
+		}
+		for _, t := range tasks {
+			workers.Go(func() error { return executor.Guarded(func() error { return r.run(ctx, t) }) })
+		}
+	}
+	return workers.Wait()
+}
+
+// scanPlan returns a plan that outputs all columns of scan.
+func scanPlan(scan *tipb.TableScan) *tipb.DAGRequest {
+	plan := &tipb.DAGRequest{Executors: []*tipb.Executor{{Tp: tipb.ExecType_TypeTableScan, TblScan: scan}}}
+	for i := range scan.Columns {
+		plan.OutputOffsets = append(plan.OutputOffsets, uint32(i))
+	}
+	return plan
+}
+
+// callIfSupported is callCoprocessor for a hint. A store of an earlier release that rejects the request type counts as a success.
+func callIfSupported(ctx context.Context, st kvclient.Store, req *coprocessor.Request) (*coprocessor.Response, bool, error) {
+	resp, delivered, err := callCoprocessor(ctx, st, req)
+	if strings.HasPrefix(resp.GetOtherError(), "unsupported request type") {
+		resp = new(coprocessor.Response)
+	}
+	return resp, delivered, err
+}
