@@ -25,6 +25,7 @@ type dagRun struct {
 	req      *coprocessor.Request
 	dag      *tipb.DAGRequest
 	view     *view
+	writes   []mvcc.Mutation // uncommitted writes of the reading transaction in the request's ranges, ascending
 	env      *executor.Env
 	root     *tipb.Executor
 	scans    int                   // that the request's ranges are for
@@ -46,11 +47,14 @@ type dagRun struct {
 
 // runDAG executes a DAG request, given the rows of its receivers or not. Rows go to sink, or into the response where that is nil.
 func (e *Endpoint) runDAG(ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast, sink *batchSink) (*coprocessor.Response, error) {
-	dag, err := DecodeDAG(req.Data)
+	dag, err := DecodePlan(req)
 	if err != nil {
 		return nil, err
 	}
 	r := &dagRun{e: e, req: req, dag: dag, given: given, sink: sink, offsets: dag.OutputOffsets, begin: e.opts.Now()}
+	if r.writes, err = decodeWrites(req); err != nil {
+		return nil, err
+	}
 	view, err := e.open(ctx, req, dag.GetStartTsFallback(), recordRanges(dag)...)
 	if err != nil {
 		return nil, err
@@ -120,7 +124,9 @@ func (r *dagRun) unchanged() bool {
 }
 
 // isCacheable reports whether the client keeps answers, and this one depends on nothing but the request's region.
-func (r *dagRun) isCacheable() bool { return r.req.IsCacheEnabled && !looksUpInStore(r.dag) }
+func (r *dagRun) isCacheable() bool {
+	return r.req.IsCacheEnabled && !looksUpInStore(r.dag) && !r.hasWrites()
+}
 
 // isSmall reports whether the request reads so few keys that it need not queue.
 func (r *dagRun) isSmall() bool {

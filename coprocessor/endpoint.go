@@ -166,7 +166,7 @@ type batchSink struct {
 }
 
 func (e *Endpoint) stream(ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast, sink *batchSink) (*coprocessor.Response, error) {
-	if req.GetTp() != dag.RequestSelect {
+	if req.GetTp() != dag.RequestSelect && req.GetTp() != dag.RequestSelectWithWrites {
 		return &coprocessor.Response{OtherError: fmt.Sprintf("request type %d has no batches", req.GetTp())}, nil
 	}
 	if len(req.Tasks) > 0 {
@@ -182,7 +182,7 @@ func (e *Endpoint) Running() int { return int(e.running.Load()) }
 func (e *Endpoint) run(ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast, sink *batchSink) (*coprocessor.Response, error) {
 	return e.answer(ctx, req, func(ctx context.Context) (*coprocessor.Response, error) {
 		switch req.GetTp() {
-		case dag.RequestSelect:
+		case dag.RequestSelect, dag.RequestSelectWithWrites:
 			return e.runDAG(ctx, req, given, sink)
 		case dag.RequestChecksum:
 			return e.checksum(ctx, req)

@@ -55,8 +55,8 @@ func (e *Endpoint) StreamPartitioned(
 		return nil, false, err
 	}
 	own := *req
-	if own.Data, err = below.Marshal(); err != nil {
-		return nil, false, fmt.Errorf("encode DAG: %w", err)
+	if own.Data, err = replacePlan(req, below); err != nil {
+		return nil, false, err
 	}
 	var mu sync.Mutex
 	resp, err = e.Stream(ctx, &own, broadcasts, func(b executor.Batch) error {
@@ -100,7 +100,7 @@ func (e *Endpoint) RunTask(
 type exchangeTask struct{ dagRun }
 
 func (e *Endpoint) newTask(ctx context.Context, req *coprocessor.Request, sink func(executor.Batch) error) (*exchangeTask, error) {
-	d, err := DecodeDAG(req.Data)
+	d, err := DecodePlan(req)
 	if err != nil {
 		return nil, err
 	}

@@ -32,6 +32,9 @@ type rangeReader struct {
 	keysMax, bytesMax uint64
 	// tracked also notes where reading has come to.
 	tracked bool
+	// writes are uncommitted writes, in key order, that replace the snapshot's pairs. Those outside the ranges are ignored.
+	writes []mvcc.Mutation
+	merger writeMerger // for the open range
 
 	next int // index of the range to open next
 	// until is the index of the range to stop before, for now; without columns in between, there is none.
@@ -69,7 +72,11 @@ func (r *rangeReader) Next() (key, val []byte, ok bool, err error) {
 	}
 	for {
 		if r.open {
-			key, val, ok, err = r.scan.Next()
+			if r.merger.active() {
+				key, val, ok, err = r.merger.next(r.scan, 1)
+			} else {
+				key, val, ok, err = r.scan.Next()
+			}
 			if ok {
 				r.note(key, val)
 			}
@@ -99,7 +106,11 @@ func (r *rangeReader) NextBatch(b *kvbatch.Pairs, rows int) (more bool, err erro
 			continue
 		}
 		count, bytes := b.Len(), b.Bytes()
-		more, err := r.scan.NextBatch(b, rows)
+		if r.merger.active() {
+			more, err = r.merger.nextBatch(r.scan, b, rows)
+		} else {
+			more, err = r.scan.NextBatch(b, rows)
+		}
 		r.noteBatch(b, b.Len()-count, b.Bytes()-bytes)
 		if err != nil {
 			return false, err
@@ -150,6 +161,9 @@ func (r *rangeReader) openRange() (key, val []byte, opened bool, err error) {
 	if isPoint(kr, r.keyLen) {
 		val, err = r.point(kr.Start)
 		return kr.Start, val, true, err
+	}
+	if len(r.writes) > 0 {
+		r.merger.reset(writesWithin(r.writes, kr), r.opts.Desc)
 	}
 	err = r.openScan(kr)
 	r.open = err == nil
@@ -204,11 +218,15 @@ func (r *rangeReader) noteLast(key []byte, count, bytes int) {
 	}
 }
 
-func (r *rangeReader) point(key []byte) ([]byte, error) {
-	if r.get == nil {
-		r.get = mvcc.NewPointReader(r.snap, r.opts)
+func (r *rangeReader) point(key []byte) (val []byte, err error) {
+	if i, written := searchWrites(r.writes, key); written {
+		val = r.writes[i].Value
+	} else {
+		if r.get == nil {
+			r.get = mvcc.NewPointReader(r.snap, r.opts)
+		}
+		val, _, err = r.get.Get(key)
 	}
-	val, _, err := r.get.Get(key)
 	r.stats.TotalKeys++
 	r.stats.MetNewer = true // a point reader does not tell: such an answer is cheap, and not worth caching
 	r.reachEnd()

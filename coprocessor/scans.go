@@ -48,6 +48,9 @@ func scansOf(root *tipb.Executor) int {
 func (r *dagRun) leaf(e *tipb.Executor) (executor.Operator, error) {
 	switch e.GetTp() {
 	case tipb.ExecType_TypeIndexLookUp:
+		if r.hasWrites() {
+			return nil, errLookUpWithWrites
+		}
 		return newLookUp(e, r)
 	case tipb.ExecType_TypeExchangeReceiver:
 		return r.receiver(e.ExchangeReceiver)
@@ -60,13 +63,18 @@ func (r *dagRun) leaf(e *tipb.Executor) (executor.Operator, error) {
 		}
 	}
 	reader := r.view.newReader(e, ranges)
+	reader.writes = r.writes
 	if r.scans == 1 {
 		reader.keysMax, reader.bytesMax = r.req.MaxKeysRead, r.req.PagingSizeBytes
 		reader.paged = r.req.PagingSize > 0 || r.req.MaxKeysRead > 0 || r.req.PagingSizeBytes > 0
 		reader.tracked = r.tracks()
 	}
 	r.readers = append(r.readers, reader)
-	op, err := r.newColumnScan(e, reader)
+	var op executor.Scan
+	var err error
+	if len(r.writes) == 0 {
+		op, err = r.newColumnScan(e, reader)
+	}
 	if op != nil {
 		reader.opts.NoFillCache = true // many rows, which a copy will have next time
 	}

@@ -1,4 +1,5 @@
-// Package dag defines the numeric constants of coprocessor requests that the protobuf definitions leave unnamed.
+// Package dag defines the numeric constants of coprocessor requests that the protobuf definitions leave unnamed, and the
+// encoding of a request that carries a transaction's writes.
 package dag
 
 // The request types (coprocessor.Request.tp).
@@ -10,6 +11,8 @@ const (
 	// RequestColumns announces a large table, so that the store builds its columnar replica in the background. It is a
 	// tipb.DAGRequest with one scan of all stored columns, and its response is empty. Scree's own.
 	RequestColumns = 902
+	// RequestSelectWithWrites is a tipb.DAGRequest and uncommitted writes that its scans see; Scree's own. See EncodeWithWrites.
+	RequestSelectWithWrites = 903
 )
 
 // TableColumnarReplicas names the list of a store's columnar replicas in a kvrpcpb.TiFlashSystemTableRequest. The response is a

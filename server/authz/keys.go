@@ -205,10 +205,10 @@ func (r *rights) checkCoprocessor(req *coprocessor.Request) string {
 			read(shard.GetRanges())
 		}
 	}
-	if u.problem != "" || req.Tp != dag.RequestSelect {
+	if u.problem != "" || req.Tp != dag.RequestSelect && req.Tp != dag.RequestSelectWithWrites {
 		return u.problem
 	}
-	plan, err := endpoint.DecodeDAG(req.Data) // checks the nesting depth before it decodes
+	plan, err := endpoint.DecodePlan(req) // checks the nesting depth before it decodes
 	if err != nil {
 		return "" // the coprocessor rejects the request for the same reason
 	}

@@ -180,6 +180,9 @@ func TestIndexLookUpRequiresRowAccess(t *testing.T) {
 	r := rightsOf(t, []string{index}, nil)
 	require.Empty(t, r.violation(plan(false)))
 	require.Contains(t, r.violation(plan(true)), "read keys from")
+	withWrites := plan(true)
+	withWrites.Tp, withWrites.Data = dag.RequestSelectWithWrites, dag.EncodeWithWrites(withWrites.Data, nil)
+	require.Contains(t, r.violation(withWrites), "read keys from")
 	require.Empty(t, rightsOf(t, []string{index, "txn:hex:74800000000000000b"}, nil).violation(plan(true)))
 
 	// The decoder is recursive. The coprocessor rejects a plan that nests too deeply, so the guard must not decode it either.

@@ -49,7 +49,7 @@ func (c *Client) Query(ctx context.Context, req *copb.Request, given []*executor
 		if err != nil {
 			return nil, err
 		}
-		resp, err := c.get(ctx, ticket, sides, sink)
+		resp, err := c.get(ctx, req.Tp, ticket, sides, sink)
 		if status.Code(err) != codes.NotFound || try == putsMax {
 			return resp, err
 		}
@@ -60,12 +60,14 @@ func (c *Client) Query(ctx context.Context, req *copb.Request, given []*executor
 }
 
 // get sends one request and reads its answer.
-func (c *Client) get(ctx context.Context, ticket []byte, sides []*remoteSide, sink func(executor.Batch) error) (*copb.Response, error) {
+func (c *Client) get(
+	ctx context.Context, tp int64, ticket []byte, sides []*remoteSide, sink func(executor.Batch) error,
+) (*copb.Response, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // ends a stream that is not read to its end
 	ctx = metadata.AppendToOutgoingContext(ctx, ColumnsHeader, Physical)
 	for _, s := range sides {
-		ctx = metadata.AppendToOutgoingContext(ctx, GivenHeader, s.id)
+		ctx = metadata.AppendToOutgoingContext(ctx, givenHeaderFor(tp), s.id)
 	}
 	stream, err := c.rpc.DoGet(ctx, &flight.Ticket{Ticket: ticket})
 	if err != nil {

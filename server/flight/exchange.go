@@ -31,7 +31,7 @@ func (s *Service) sendRows(req *copb.Request, broadcasts []*executor.Broadcast, 
 	if s.d.Peer == nil {
 		return status.Error(codes.Unimplemented, "row exchange is not enabled on this store")
 	}
-	d, err := coprocessor.DecodeDAG(req.Data)
+	d, err := coprocessor.DecodePlan(req)
 	if err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}

@@ -9,9 +9,12 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/flight"
 	"github.com/apache/arrow/go/v17/arrow/ipc"
 	copb "github.com/pingcap/kvproto/pkg/coprocessor"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor"
 )
 
@@ -22,9 +25,20 @@ const (
 	Physical      = "physical"
 	// GivenHeader, once for each receiver of the plan in its order, is what DoPut answered to its rows.
 	GivenHeader = "scree-given"
+	// givenWithWritesHeader replaces GivenHeader in a request with writes. A store that predates such requests must not see the
+	// names: it would bind the rows to the data of the request that it refuses, and then reject the plan's other requests.
+	givenWithWritesHeader = "scree-given-with-writes"
 	// ExchangeHeader, with any value, says that the plan ends with an ExchangeSender: the rows go to tasks on other stores.
 	ExchangeHeader = "scree-exchange"
 )
+
+// givenHeaderFor returns the header that names the receivers' rows in a request of type tp.
+func givenHeaderFor(tp int64) string {
+	if tp == dag.RequestSelectWithWrites {
+		return givenWithWritesHeader
+	}
+	return GivenHeader
+}
 
 func wantsPhysical(h metadata.MD) bool {
 	v := h.Get(ColumnsHeader)
@@ -42,7 +56,11 @@ func (s *Service) getPhysical(h metadata.MD, ticket []byte, stream flight.Flight
 	if err != nil {
 		return err
 	}
-	given, err := s.sides.take(h.Get(GivenHeader), req.Data)
+	plan, _, err := dag.SplitWrites(req.Tp, req.Data)
+	if err != nil {
+		return status.Error(codes.InvalidArgument, err.Error())
+	}
+	given, err := s.sides.take(h.Get(givenHeaderFor(req.Tp)), plan)
 	if err != nil {
 		return err
 	}

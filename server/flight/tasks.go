@@ -95,7 +95,7 @@ func (s *Service) DoExchange(stream flight.FlightService_DoExchangeServer) error
 	if err != nil {
 		return err
 	}
-	d, err := coprocessor.DecodeDAG(req.Data)
+	d, err := coprocessor.DecodePlan(req)
 	if err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
