@@ -77,6 +77,7 @@ const (
 	LimitPushdown
 	TopNPushdown
 	TopNBelowJoin
+	OwnWritesPushdown
 )
 
 var ruleNames = [...]string{
@@ -141,4 +142,5 @@ var ruleNames = [...]string{
 	LimitPushdown:               "limit_pushdown",
 	TopNPushdown:                "top_n_pushdown",
 	TopNBelowJoin:               "top_n_below_join",
+	OwnWritesPushdown:           "own_writes_pushdown",
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// errOwnWrites means that an exchange cannot run, because the stores do not have the transaction's buffered writes.
+// errOwnWrites means that an exchange cannot run, because the transaction's buffered writes are not sent to the stores.
 var errOwnWrites = errors.New("the transaction has changed rows that the stores would exchange")
 
 // enforcesExchange reports whether tidb_enforce_mpp forces an exchange between stores regardless of its cost.
@@ -44,12 +44,14 @@ func (r reader) Exchange(ctx context.Context, req *planner.ExchangeRequest) (exe
 		if err := tables(r).checkSchemaTS(in.Table); err != nil {
 			return nil, err
 		}
-		for _, kr := range in.Ranges {
-			if txn.HasWrites(kr) {
-				return nil, errOwnWrites
-			}
+		writes, ok := r.writesToSend(txn.Txn, in.ReadRequest)
+		if !ok {
+			return nil, errOwnWrites
 		}
 		read := m.request(r, txn.Txn, in.ReadRequest)
+		if len(writes) > 0 { // only the leaders' stores run tasks, which shows that they accept writes
+			read.Writes, read.From = writes, kvclient.FromLeader
+		}
 		read.Env = nil // no gateway fallback for joins that exceed a store's memory
 		out.Inputs = append(out.Inputs, distsql.ExchangeInput{Request: *read, Keys: in.Keys, Types: in.Types})
 	}

@@ -28,9 +28,9 @@ var _ planner.Runtime = reader{}
 // Env implements planner.Runtime.
 func (r reader) Env() *executor.Env { return &r.e.env }
 
-// Read implements planner.Runtime. It normally pushes the DAG down to the stores. If the transaction has buffered writes in the
-// ranges, the same DAG runs in the gateway over the merged view of buffer and snapshot. It also runs in the gateway if it reads
-// individual records, which are fetched with point gets.
+// Read implements planner.Runtime. It normally pushes the DAG down to the stores. The transaction's buffered writes in the
+// ranges are sent with it. Where that does not pay, the same DAG runs in the gateway over the merged view of buffer and snapshot.
+// It also runs in the gateway if it reads individual records, which are fetched with point gets.
 func (r reader) Read(ctx context.Context, req *planner.ReadRequest) (executor.Operator, error) {
 	if err := tables(r).checkSchemaTS(req.Table); err != nil {
 		return nil, err
@@ -46,12 +46,14 @@ func (r reader) Read(ctx context.Context, req *planner.ReadRequest) (executor.Op
 	if err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(req.Ranges, txn.HasWrites) {
+	writes, ok := r.writesToSend(txn.Txn, req)
+	if !ok {
 		return r.readLocally(req, func(desc bool) pairIterator {
 			return &rangeIterator{ctx: ctx, txn: txn.Txn, ranges: req.Ranges, desc: desc}
 		})
 	}
 	dreq := r.governedRequest(txn.Txn, req)
+	dreq.Writes = writes
 	if req.Stats == nil {
 		return distsql.Select(ctx, r.e.s.srv.client, dreq)
 	}

@@ -2,6 +2,7 @@ package kvclient
 
 import (
 	"context"
+	"iter"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
@@ -225,6 +226,21 @@ func (t *Txn) HasWrites(r KeyRange) bool {
 		}
 	}
 	return false
+}
+
+// Writes iterates over the buffered writes in r in key order. A nil value is a deletion. The caller may retain keys and values
+// but must not modify them, and the transaction must not write during the iteration. Like HasWrites, it finds none in a bulk write.
+func (t *Txn) Writes(r KeyRange) iter.Seq2[[]byte, []byte] {
+	return func(yield func(key, val []byte) bool) {
+		if len(t.buf.entries) == 0 || t.bulk != nil {
+			return
+		}
+		for _, i := range t.buf.within(r) {
+			if e := &t.buf.entries[i]; e.op != absent && !yield(e.key, e.val) {
+				return
+			}
+		}
+	}
 }
 
 // Savepoint marks the present state of the buffer for RollbackTo.

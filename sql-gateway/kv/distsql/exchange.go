@@ -164,6 +164,10 @@ func (x *exchange) start() {
 
 func (x *exchange) runTask(t *storeTask, out *stream) error {
 	req := &coprocessor.Request{Tp: dag.RequestSelect, Data: x.data, StartTs: x.req.TS, Context: new(kvrpcpb.Context)}
+	if slices.ContainsFunc(x.req.Inputs, func(in ExchangeInput) bool { return len(in.Writes) > 0 }) {
+		// A store that would refuse the writes refuses this task, and so fails the exchange before it has produced rows.
+		req.Tp, req.Data = dag.RequestSelectWithWrites, dag.EncodeWithWrites(x.data, nil)
+	}
 	if g := x.req.Governor; g != nil {
 		req.Context.ResourceControlContext = g.Control()
 	}

@@ -16,15 +16,30 @@ import (
 
 // joinHere answers a task whose store has no room for the rows that are given: the store is asked for what is below the joins, and
 // the rest of the task's plan runs here.
-func (s *selector) joinHere(t kvclient.Task, out *stream) (err error) {
+func (s *selector) joinHere(t kvclient.Task, out *stream) error {
 	below, above := splitBelowJoins(s.req.DAG.Executors)
-	env := &executor.Env{Partial: true, Memory: s.req.Env.Memory, Spill: s.req.Env.Spill, Expr: s.taskExpr()}
-	root, err := executor.Tree(above)
+	x, stats := s.taskExpr(), new(Stats)
+	leaf := func(*tipb.Executor) (executor.Operator, error) { return s.selectBelow(t, below, x, stats) }
+	if err := s.runLocally(above, x, out, leaf); err != nil {
+		return err
+	}
+	if s.req.Stats != nil {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.req.Stats.addBelow(stats, len(s.req.DAG.Executors))
+	}
+	return nil
+}
+
+// runLocally runs a task's executors in the gateway and delivers their rows. leaf builds the scan.
+func (s *selector) runLocally(
+	list []*tipb.Executor, x *expr.Context, out *stream, leaf func(*tipb.Executor) (executor.Operator, error),
+) (err error) {
+	root, err := executor.Tree(list)
 	if err != nil {
 		return err
 	}
-	stats := new(Stats)
-	leaf := func(*tipb.Executor) (executor.Operator, error) { return s.selectBelow(t, below, env.Expr, stats) }
+	env := &executor.Env{Partial: true, Memory: s.req.Env.Memory, Spill: s.req.Env.Spill, Expr: x}
 	op, err := executor.BuildOutput(root, s.req.DAG.OutputOffsets, executor.WithGiven(s.req.Given, leaf), env)
 	if err != nil {
 		return err
@@ -33,12 +48,7 @@ func (s *selector) joinHere(t kvclient.Task, out *stream) (err error) {
 	if err := s.deliverAll(op, out); err != nil {
 		return err
 	}
-	s.warn(env.Expr.Warnings.List)
-	if s.req.Stats != nil {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.req.Stats.addBelow(stats, len(s.req.DAG.Executors))
-	}
+	s.warn(x.Warnings.List)
 	return nil
 }
 

@@ -32,6 +32,9 @@ type Request struct {
 	// Ranges are ascending and disjoint.
 	Ranges []kvclient.KeyRange
 	TS     uint64
+	// Writes are the uncommitted writes that the scan sees, in key order. All lie in Ranges, and they do not exceed the limits of
+	// package dag. Select needs Env with them.
+	Writes []dag.Write
 	// From are the replicas to ask.
 	From kvclient.ReadFrom
 	// KeepOrder delivers region after region in key order (Desc: backwards); else batches come as they are ready.
@@ -275,7 +278,10 @@ func (s *selector) ask(bo *kvclient.Backoff, t kvclient.Task, out *stream) (rest
 		}
 	}
 	copReq := &coprocessor.Request{Tp: dag.RequestSelect, Data: s.data}
-	resp, rest, err := s.snap.Query(s.ctx, bo, t, copReq, s.call(out))
+	resp, rest, err := s.snap.Query(s.ctx, bo, t, copReq, s.withWrites(s.call(out)))
+	if errors.Is(err, errWritesRefused) && s.req.Env != nil {
+		return nil, s.mergeLocally(copReq.Ranges, out) // without the ranges that another store has already answered
+	}
 	if errors.Is(err, executor.ErrNoRoom) && s.req.Env != nil {
 		return nil, s.joinHere(t, out)
 	}

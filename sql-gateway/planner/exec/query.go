@@ -171,14 +171,16 @@ type ReadRequest struct {
 	Desc      bool
 	// Rows is how many rows the stores probably give.
 	Rows float64
+	// Scanned is the estimated number of rows that the scan reads.
+	Scanned float64
 	// Alone: the plan reads nothing else.
 	Alone bool
 	// Stats, when not nil, is to be filled for EXPLAIN ANALYZE.
 	Stats *ReaderStats
 }
 
-// Runtime is what a plan needs to run. The session implements it over distsql, or, where the transaction has writes of
-// its own in the ranges, by running the same DAG here over the transaction's merged view.
+// Runtime is what a plan needs to run. The session implements it over distsql, or, for small reads of the transaction's
+// own writes, by running the same DAG here over the transaction's merged view.
 type Runtime interface {
 	Read(ctx context.Context, req *ReadRequest) (executor.Operator, error)
 	// Virtual gives the rows of an information_schema table, but perhaps for those that have other strings in the named columns.

@@ -51,7 +51,7 @@ func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.
 	}
 	req := &ReadRequest{
 		Table: path.Table, Index: path.Index, DAG: o.dagRequest(list, placesOf(cols, plan)), Fields: physical.TypesOf(cols), Ranges: ranges,
-		Stats: o.stats.reader(p), Alone: o.alone, Rows: plan.Basics().Rows,
+		Stats: o.stats.reader(p), Alone: o.alone, Rows: plan.Basics().Rows, Scanned: scannedRows(p.Scan, plan),
 	}
 	if req.Given = o.filterBroadcasts(plan); len(req.Given) > 0 {
 		req.DAG.Flags |= executor.FlagWholePlans
@@ -72,6 +72,23 @@ func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.
 		req.KeepOrder, req.Desc = true, p.Order.Desc
 	}
 	return req, nil
+}
+
+// scannedRows estimates how many rows scan reads for a pushed plan. A limit above selections and projections stops it early.
+func scannedRows(scan *physical.Scan, plan physical.Node) float64 {
+	share := 1.0
+	for {
+		switch p := plan.(type) {
+		case *physical.Scan:
+			return scan.Rows * share
+		case *physical.Limit:
+			share = min(1, p.Rows/max(p.Child.Basics().Rows, 1))
+		case *physical.Select, *physical.Project:
+		default:
+			return scan.Rows
+		}
+		plan = plan.Inputs()[0]
+	}
 }
 
 // isAlone reports whether a plan reads from tables once only.

@@ -1,0 +1,59 @@
+package session
+
+import (
+	"slices"
+
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/dag"
+	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+const (
+	// A scan of at most localScanRows rows in at most localScanRanges ranges merges buffered writes in the gateway, which takes a
+	// request or two for each range.
+	localScanRows   = 256
+	localScanRanges = 4
+	// writeBytesPerRow bounds the writes that are sent for each row that a scan is expected to read. It keeps a scan that stops
+	// early from sending all writes of a large transaction.
+	writeBytesPerRow = 4 << 10
+)
+
+// writesToSend returns the transaction's buffered writes in the ranges of req, in key order, for the stores to merge into their
+// scans. ok is false if there are writes and the gateway has to merge them. Later changes to the buffer do not affect the result.
+func (r reader) writesToSend(txn *kvclient.Txn, req *planner.ReadRequest) (writes []dag.Write, ok bool) {
+	budget, size := r.writeBudget(req), 0
+	for _, kr := range req.Ranges {
+		for key, val := range txn.Writes(kr) {
+			if size += len(key) + len(val); size > budget || len(writes) == dag.MaxWrites {
+				return nil, false
+			}
+			writes = append(writes, dag.Write{Key: key, Value: val})
+		}
+	}
+	if len(writes) > 0 {
+		optimization.OwnWritesPushdown.Applied()
+	}
+	return writes, true
+}
+
+// writeBudget returns how many bytes of writes may be sent with req.
+func (r reader) writeBudget(req *planner.ReadRequest) int {
+	switch {
+	case !r.e.expr.Enabled(optimization.OwnWritesPushdown):
+		return 0
+	case !r.e.expr.Enabled(optimization.SizeThresholds) || len(req.Ranges) > localScanRanges:
+		return dag.MaxWriteBytes
+	case req.Scanned <= localScanRows && !filtersBelowLimit(req.DAG):
+		return 0
+	}
+	return int(min(max(req.Scanned, localScanRows)*writeBytesPerRow, dag.MaxWriteBytes))
+}
+
+// filtersBelowLimit reports whether a plan scans until enough rows have passed a filter, which may take many more than estimated.
+func filtersBelowLimit(plan *tipb.DAGRequest) bool {
+	return plan.Executors[len(plan.Executors)-1].Limit != nil &&
+		slices.ContainsFunc(plan.Executors, func(e *tipb.Executor) bool { return e.Selection != nil })
+}

@@ -1,0 +1,286 @@
+package sql
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	copb "github.com/pingcap/kvproto/pkg/coprocessor"
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/codec/dag"
+	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/server/node"
+	"github.com/scree-db/scree/sql-gateway/kv/distsql"
+	"github.com/scree-db/scree/sql-gateway/session"
+	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/testcluster"
+)
+
+// writeObserver dials stores that count the requests with writes, and optionally disturb them.
+type writeObserver struct {
+	kvclient.Dialer
+	refuse    atomic.Bool // answer every second request like a store that predates them
+	interrupt atomic.Bool // break plain scans once they have returned the rows before the first write
+
+	requests, joins, sends, refused, interrupted atomic.Int64
+}
+
+func (d *writeObserver) Dial(ctx context.Context, addr string) (kvclient.Store, error) {
+	st, err := d.Dialer.Dial(ctx, addr)
+	if err != nil {
+		return nil, err
+	}
+	return observedStore{st.(distsql.Store), d}, nil
+}
+
+type observedStore struct {
+	distsql.Store
+	d *writeObserver
+}
+
+func (s observedStore) Query(
+	ctx context.Context, req *copb.Request, given []*executor.Broadcast, sink func(executor.Batch) error,
+) (*copb.Response, error) {
+	if req.Tp != dag.RequestSelectWithWrites {
+		return s.Store.Query(ctx, req, given, sink)
+	}
+	if len(given) > 0 {
+		s.d.joins.Add(1)
+	}
+	if s.d.requests.Add(1)%2 == 0 && s.d.refuse.Load() {
+		s.d.refused.Add(1)
+		return &copb.Response{OtherError: "request type 903 has no batches"}, nil
+	}
+	if s.d.interrupt.Load() {
+		return s.interrupted(ctx, req, sink)
+	}
+	return s.Store.Query(ctx, req, given, sink)
+}
+
+// interrupted answers an ascending scan of one range up to and including its first write, and then fails if more writes follow.
+func (s observedStore) interrupted(ctx context.Context, req *copb.Request, sink func(executor.Batch) error) (*copb.Response, error) {
+	plan, data, splitErr := dag.SplitWrites(req.Tp, req.Data)
+	writes, err := dag.DecodeWrites[dag.Write](data)
+	if err := errors.Join(splitErr, err); err != nil {
+		return nil, kvclient.Permanent(err)
+	}
+	if len(writes) == 1 {
+		return s.Store.Query(ctx, req, nil, sink)
+	}
+	head, done := *req, &copb.KeyRange{Start: req.Ranges[0].Start, End: []byte(string(writes[0].Key) + "\x00")}
+	head.Ranges, head.Data = []*copb.KeyRange{done}, dag.EncodeWithWrites(plan, writes[:1])
+	resp, err := s.Store.Query(ctx, &head, nil, sink)
+	if err != nil || resp.RegionError != nil || resp.Locked != nil || resp.OtherError != "" {
+		return resp, err
+	}
+	s.d.interrupted.Add(1)
+	return &copb.Response{Range: done}, errors.New("the connection broke")
+}
+
+func (s observedStore) SendRows(ctx context.Context, req *copb.Request, given []*executor.Broadcast) (*copb.Response, error) {
+	resp, err := s.Store.SendRows(ctx, req, given)
+	if req.Tp == dag.RequestSelectWithWrites && err == nil && resp.OtherError == "" {
+		s.d.sends.Add(1)
+	}
+	return resp, err
+}
+
+// observedGateway starts a gateway that reaches the stores over Arrow Flight, through a writeObserver.
+func observedGateway(t *testing.T, c *testcluster.Cluster) (*sql.DB, *writeObserver) {
+	dialer, pd := node.NewDialer(), c.Nodes.PD()
+	stores := &writeObserver{Dialer: dialer}
+	client := kvclient.New(c.Nodes.Placement(), stores, kvclient.Options{})
+	gateway, err := session.NewServer(session.Config{
+		Addr: "127.0.0.1:0", Client: client, Version: "test", SafePoints: pd, Placement: pd, Cluster: pd, Etcd: c.Etcd, GatewayID: "observed",
+	})
+	require.NoError(t, err)
+	served := make(chan error, 1)
+	go func() { served <- gateway.Serve(context.Background()) }()
+	db, err := sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/test", gateway.Addr()))
+	require.NoError(t, err)
+	t.Cleanup(func() {
+		require.NoError(t, errors.Join(db.Close(), gateway.Close(), <-served, client.Close(), dialer.Close()))
+	})
+	return db, stores
+}
+
+const ownRows = 3000
+
+// Scans with the transaction's writes return the same rows in the stores as in the gateway.
+func TestOwnWritesPushdown(t *testing.T) {
+	parallelSlow(t)
+	c := testcluster.Start(t, testcluster.Options{Stores: 2})
+	c.Exec("CREATE TABLE o (id INT PRIMARY KEY, k INT, u INT, s TEXT, KEY (k), UNIQUE KEY (u))",
+		"CREATE TABLE named (name VARCHAR(20) PRIMARY KEY CLUSTERED, n INT)",
+		"CREATE TABLE parts (id INT PRIMARY KEY, n INT) PARTITION BY HASH (id) PARTITIONS 3",
+		"CREATE TABLE few (n INT PRIMARY KEY, label INT)", "INSERT INTO few VALUES (3, 1), (50, 2), (51, 1)")
+	insertMany(c, "o", ownRows, func(i int) string { return fmt.Sprintf("(%d, %d, %d, 'row %d')", 2*i, i%97, 2*i, i) })
+	c.Exec("INSERT INTO named SELECT id, k FROM o WHERE id < 800", "INSERT INTO parts SELECT id, k FROM o WHERE id < 800",
+		fmt.Sprintf("SPLIT TABLE o BETWEEN (0) AND (%d) REGIONS 4", 2*ownRows), "ANALYZE TABLE o, named, parts, few")
+	db, stores := observedGateway(t, c)
+	remote := connectWith(t, db)
+
+	t.Run("in process", func(t *testing.T) { compareOwnWrites(t, connectWith(t, c.DB), 1) })
+	t.Run("over Flight", func(t *testing.T) {
+		compareOwnWrites(t, remote, 2)
+		require.Positive(t, stores.joins.Load())
+	})
+	t.Run("exchange", func(t *testing.T) {
+		compareOwnWrites(t, connectWith(t, db, exchanged), 3)
+		require.Positive(t, stores.sends.Load())
+	})
+	t.Run("refused", func(t *testing.T) {
+		stores.refuse.Store(true)
+		defer stores.refuse.Store(false)
+		compareOwnWrites(t, remote, 4)
+		require.Positive(t, stores.refused.Load())
+	})
+	t.Run("interrupted and split", func(t *testing.T) {
+		const query = "SELECT id, k FROM o IGNORE INDEX (k) ORDER BY id"
+		beginWith(t, remote, "UPDATE o SET k = -1 WHERE id % 500 = 10")
+		want := rowsWithout(t, remote, "own_writes_pushdown", query)
+		splitTable(t, c, connectWith(t, c.DB), "o", 700, 3300) // the observed gateway still has the old regions
+		require.Equal(t, want, rowsWithout(t, remote, "", query))
+		stores.interrupt.Store(true)
+		defer stores.interrupt.Store(false)
+		require.Equal(t, want, rowsWithout(t, remote, "", query))
+		require.Positive(t, stores.interrupted.Load())
+		stores.refuse.Store(true)
+		defer stores.refuse.Store(false)
+		require.Equal(t, want, rowsWithout(t, remote, "", query))
+	})
+	t.Run("small reads stay in the gateway", func(t *testing.T) {
+		beginWith(t, remote, "UPDATE o SET s = 'own' WHERE id = 10")
+		for query, pushed := range map[string]bool{
+			"SELECT s FROM o WHERE id = 10":                       false,
+			"SELECT s FROM o WHERE id BETWEEN 5 AND 50":           false,
+			"SELECT s FROM o ORDER BY id LIMIT 10":                false,
+			"SELECT s FROM o WHERE s <> 'x' ORDER BY id LIMIT 10": true,
+			"SELECT MAX(s) FROM o":                                true,
+		} {
+			before := stores.requests.Load()
+			rowsWithout(t, remote, "", query)
+			require.Equal(t, pushed, stores.requests.Load() > before, query)
+		}
+	})
+	t.Run("large writes stay in the gateway", func(t *testing.T) {
+		beginWith(t, remote, "UPDATE o SET s = REPEAT('x', 60000) WHERE id < 2400")
+		before := stores.requests.Load()
+		require.Equal(t, []string{"1200"}, rowsWithout(t, remote, "size_thresholds", "SELECT COUNT(*) FROM o WHERE LENGTH(s) = 60000"))
+		require.Equal(t, before, stores.requests.Load())
+	})
+	t.Run("timestamps", func(t *testing.T) {
+		const count = "SELECT COUNT(*) FROM o WHERE s = 'new'"
+		beginWith(t, remote, "UPDATE o SET s = 'new' WHERE id = 10")
+		c.Exec("UPDATE o SET s = 'new' WHERE id = 12")
+		require.Equal(t, []string{"1"}, rowsWithout(t, remote, "", count))
+		require.Equal(t, []string{"2"}, rowsWithout(t, remote, "", count+" FOR UPDATE"))
+		require.NoError(t, exec(remote, "ROLLBACK"))
+		require.NoError(t, exec(remote, "SET TRANSACTION ISOLATION LEVEL READ COMMITTED"))
+		beginWith(t, remote, "UPDATE o SET s = 'new' WHERE id = 10")
+		c.Exec("UPDATE o SET s = 'new' WHERE id = 14")
+		require.Equal(t, []string{"3"}, rowsWithout(t, remote, "", count))
+	})
+}
+
+// beginWith starts a transaction, which is rolled back when the test ends, and runs a statement in it.
+func beginWith(t *testing.T, conn *sql.Conn, stmt string) {
+	require.NoError(t, exec(conn, "BEGIN"))
+	t.Cleanup(func() { require.NoError(t, exec(conn, "ROLLBACK")) })
+	require.NoError(t, exec(conn, stmt))
+}
+
+// rowsWithout runs a statement without some optimizations, and returns its rows.
+func rowsWithout(t *testing.T, conn *sql.Conn, disabled, query string) (lines []string) {
+	t.Helper()
+	require.NoError(t, exec(conn, "SET scree_disabled_optimizations = '"+disabled+"'"))
+	rows, err := conn.QueryContext(t.Context(), query)
+	require.NoError(t, err, query)
+	defer rows.Close()
+	columns, err := rows.Columns()
+	require.NoError(t, err)
+	fields, into := make([]string, len(columns)), make([]any, len(columns))
+	for i := range fields {
+		into[i] = &fields[i]
+	}
+	for rows.Next() {
+		require.NoError(t, rows.Scan(into...), query)
+		lines = append(lines, strings.Join(fields, "|"))
+	}
+	require.NoError(t, rows.Err(), query)
+	return lines
+}
+
+// compareOwnWrites runs the same random transactions with and without the pushdown.
+func compareOwnWrites(t *testing.T, conn *sql.Conn, seed uint64) {
+	rng := rand.New(rand.NewPCG(seed, 0))
+	for round, mode := range []string{"PESSIMISTIC", "OPTIMISTIC"} {
+		script := []string{"BEGIN " + mode, "SAVEPOINT p"}
+		for range 3 {
+			for range 5 {
+				script = append(script, randomOwnWrite(rng))
+			}
+			script = append(script, ownReads(rng)...)
+		}
+		script = append(script, "ROLLBACK")
+		var want [][]string
+		for _, stmt := range script {
+			want = append(want, rowsWithout(t, conn, "own_writes_pushdown", stmt))
+		}
+		for i, stmt := range script {
+			got := rowsWithout(t, conn, []string{"", "size_thresholds"}[(round+int(seed))%2], stmt)
+			require.Equal(t, want[i], got, strings.Join(script[:i+1], ";\n"))
+		}
+	}
+}
+
+func randomOwnWrite(rng *rand.Rand) string {
+	id, k := rng.IntN(2*ownRows), rng.IntN(97)
+	return pickOf(rng,
+		fmt.Sprintf("UPDATE o SET k = k + 1 WHERE k BETWEEN %d AND %d", k, k+2),
+		fmt.Sprintf("UPDATE o SET s = REPEAT('long', %d) WHERE id %% 211 = %d", 50*k, k),
+		fmt.Sprintf("DELETE FROM o WHERE id BETWEEN %d AND %d", id, id+5*k),
+		fmt.Sprintf("DELETE FROM o WHERE id %% 97 = %d OR id < 3", k),
+		fmt.Sprintf("REPLACE INTO o VALUES (%d, %d, %[1]d, 'replaced'), (0, 3, 0, 'first'), (-1, 50, -1, 'before')", id, k),
+		fmt.Sprintf("INSERT IGNORE INTO o SELECT id + 1, k, id + 1, s FROM o WHERE k = %d", k),
+		fmt.Sprintf("REPLACE INTO named SELECT id + 1, k FROM o WHERE id %% 31 = %d AND id < 900", k%31),
+		fmt.Sprintf("DELETE FROM named WHERE n = %d", k),
+		fmt.Sprintf("UPDATE parts SET n = 50 WHERE id %% 30 = %d", k%15*2),
+		fmt.Sprintf("SELECT id FROM o WHERE k = %d ORDER BY id FOR UPDATE", k),
+		pickOf(rng, "SAVEPOINT p", "ROLLBACK TO p"))
+}
+
+func ownReads(rng *rand.Rand) []string {
+	id, k, order := rng.IntN(2*ownRows), rng.IntN(97), pickOf(rng, "ASC", "DESC")
+	return []string{
+		"SELECT COUNT(*), SUM(k), SUM(CRC32(CONCAT(id, s))) FROM o",
+		"SELECT id, k, LENGTH(s) FROM o ORDER BY id " + order,
+		"SELECT k, COUNT(*), MAX(id) FROM o GROUP BY k ORDER BY k",
+		fmt.Sprintf("SELECT id FROM o WHERE id <= %d ORDER BY id DESC LIMIT %d", id, 5*k),
+		fmt.Sprintf("SELECT k, id FROM o FORCE INDEX (k) WHERE k >= %d ORDER BY k %s, id %[2]s LIMIT 400", k, order),
+		fmt.Sprintf("SELECT id, LENGTH(s) FROM o FORCE INDEX (k) WHERE k IN (3, 50, %d, %d) ORDER BY id", k, k+1),
+		fmt.Sprintf("SELECT u FROM o WHERE u IN (-1, 0, 2, 4, %d, %d) OR u > 5900 ORDER BY u %s", id, id+1, order),
+		"SELECT id FROM o ORDER BY LENGTH(s) DESC, id LIMIT 20",
+		"SELECT name, n FROM named ORDER BY name " + order,
+		"SELECT label, COUNT(*), SUM(LENGTH(s)) FROM o IGNORE INDEX (k) JOIN few ON k = n GROUP BY label ORDER BY label",
+		"SELECT COUNT(*), SUM(LENGTH(a.s) + b.k) FROM o a JOIN o b ON a.u + 0 = b.id + b.k",
+		"SELECT id, parts.n FROM parts JOIN few USING (n) ORDER BY id",
+	}
+}
+
+// connectWith opens a connection for the duration of the test, and runs the statements on it.
+func connectWith(t *testing.T, db *sql.DB, statements ...string) *sql.Conn {
+	conn, err := db.Conn(t.Context())
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, conn.Close()) })
+	for _, stmt := range statements {
+		require.NoError(t, exec(conn, stmt))
+	}
+	return conn
+}
