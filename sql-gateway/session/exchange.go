@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strconv"
 
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -44,7 +45,7 @@ func (r reader) Exchange(ctx context.Context, req *planner.ExchangeRequest) (exe
 		if err := tables(r).checkSchemaTS(in.Table); err != nil {
 			return nil, err
 		}
-		writes, ok := r.writesToSend(txn.Txn, in.ReadRequest)
+		writes, ok := r.writesToSend(txn.Txn, in.Ranges, dag.MaxWriteBytes)
 		if !ok {
 			return nil, errOwnWrites
 		}

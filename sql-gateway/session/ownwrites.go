@@ -21,11 +21,15 @@ const (
 	writeBytesPerRow = 4 << 10
 )
 
-// writesToSend returns the transaction's buffered writes in the ranges of req, in key order, for the stores to merge into their
-// scans. ok is false if there are writes and the gateway has to merge them. Later changes to the buffer do not affect the result.
-func (r reader) writesToSend(txn *kvclient.Txn, req *planner.ReadRequest) (writes []dag.Write, ok bool) {
-	budget, size := r.writeBudget(req), 0
-	for _, kr := range req.Ranges {
+// writesToSend returns the transaction's buffered writes in ranges, in key order, for the stores to merge into their
+// scans. ok is false if the gateway has to merge them, because they exceed budget bytes or the optimization is disabled. Later
+// changes to the buffer do not affect the result.
+func (r reader) writesToSend(txn *kvclient.Txn, ranges []kvclient.KeyRange, budget int) (writes []dag.Write, ok bool) {
+	if !r.e.expr.Enabled(optimization.OwnWritesPushdown) {
+		budget = 0
+	}
+	size := 0
+	for _, kr := range ranges {
 		for key, val := range txn.Writes(kr) {
 			if size += len(key) + len(val); size > budget || len(writes) == dag.MaxWrites {
 				return nil, false
@@ -39,11 +43,9 @@ func (r reader) writesToSend(txn *kvclient.Txn, req *planner.ReadRequest) (write
 	return writes, true
 }
 
-// writeBudget returns how many bytes of writes may be sent with req.
+// writeBudget returns how many bytes of writes are worth sending with req.
 func (r reader) writeBudget(req *planner.ReadRequest) int {
 	switch {
-	case !r.e.expr.Enabled(optimization.OwnWritesPushdown):
-		return 0
 	case !r.e.expr.Enabled(optimization.SizeThresholds) || len(req.Ranges) > localScanRanges:
 		return dag.MaxWriteBytes
 	case req.Scanned <= localScanRows && !filtersBelowLimit(req.DAG):

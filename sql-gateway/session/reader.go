@@ -46,7 +46,7 @@ func (r reader) Read(ctx context.Context, req *planner.ReadRequest) (executor.Op
 	if err != nil {
 		return nil, err
 	}
-	writes, ok := r.writesToSend(txn.Txn, req)
+	writes, ok := r.writesToSend(txn.Txn, req.Ranges, r.writeBudget(req))
 	if !ok {
 		return r.readLocally(req, func(desc bool) pairIterator {
 			return &rangeIterator{ctx: ctx, txn: txn.Txn, ranges: req.Ranges, desc: desc}

@@ -64,7 +64,9 @@ func (s observedStore) Query(
 }
 
 // interrupted answers an ascending scan of one range up to and including its first write, and then fails if more writes follow.
-func (s observedStore) interrupted(ctx context.Context, req *copb.Request, sink func(executor.Batch) error) (*copb.Response, error) {
+func (s observedStore) interrupted(
+	ctx context.Context, req *copb.Request, sink func(executor.Batch) error,
+) (*copb.Response, error) {
 	plan, data, splitErr := dag.SplitWrites(req.Tp, req.Data)
 	writes, err := dag.DecodeWrites[dag.Write](data)
 	if err := errors.Join(splitErr, err); err != nil {
@@ -91,13 +93,24 @@ func (s observedStore) SendRows(ctx context.Context, req *copb.Request, given []
 	return resp, err
 }
 
+func (s observedStore) RunTask(
+	ctx context.Context, req *copb.Request, ready func(int64), complete <-chan int, sink func(executor.Batch) error,
+) (*copb.Response, error) {
+	if s.d.refuse.Load() { // an older store decodes the data as a plan, whatever the type
+		old := *req
+		old.Tp, req = dag.RequestSelect, &old
+	}
+	return s.Store.RunTask(ctx, req, ready, complete, sink)
+}
+
 // observedGateway starts a gateway that reaches the stores over Arrow Flight, through a writeObserver.
 func observedGateway(t *testing.T, c *testcluster.Cluster) (*sql.DB, *writeObserver) {
 	dialer, pd := node.NewDialer(), c.Nodes.PD()
 	stores := &writeObserver{Dialer: dialer}
 	client := kvclient.New(c.Nodes.Placement(), stores, kvclient.Options{})
 	gateway, err := session.NewServer(session.Config{
-		Addr: "127.0.0.1:0", Client: client, Version: "test", SafePoints: pd, Placement: pd, Cluster: pd, Etcd: c.Etcd, GatewayID: "observed",
+		Addr: "127.0.0.1:0", Client: client, Version: "test", SafePoints: pd, Placement: pd, Cluster: pd,
+		Etcd: c.Etcd, GatewayID: "observed",
 	})
 	require.NoError(t, err)
 	served := make(chan error, 1)
@@ -140,6 +153,9 @@ func TestOwnWritesPushdown(t *testing.T) {
 		defer stores.refuse.Store(false)
 		compareOwnWrites(t, remote, 4)
 		require.Positive(t, stores.refused.Load())
+		before := stores.sends.Load()
+		compareOwnWrites(t, connectWith(t, db, exchanged), 5)
+		require.Equal(t, before, stores.sends.Load(), "the exchange must fail before it has sent rows")
 	})
 	t.Run("interrupted and split", func(t *testing.T) {
 		const query = "SELECT id, k FROM o IGNORE INDEX (k) ORDER BY id"
