@@ -36,6 +36,9 @@ func TestScanWithWrites(t *testing.T) {
 		bounds := rapid.SliceOfNDistinct(ids, 2, 12, rapid.ID).Draw(t, "bounds")
 		slices.Sort(bounds)
 		puts := rapid.MapOf(ids, rapid.Bool()).Draw(t, "puts")
+		if rapid.Bool().Draw(t, "first range is a written point") {
+			bounds[1], puts[bounds[0]] = bounds[0]+1, rapid.Bool().Draw(t, "put")
+		}
 		var ranges []*copb.KeyRange
 		var want []string
 		for i := 1; i < len(bounds); i += 2 {

@@ -140,9 +140,13 @@ func TestOwnWritesPushdown(t *testing.T) {
 	remote := connectWith(t, db)
 
 	t.Run("in process", func(t *testing.T) { compareOwnWrites(t, connectWith(t, c.DB), 1) })
-	t.Run("over Flight", func(t *testing.T) {
-		compareOwnWrites(t, remote, 2)
-		require.Positive(t, stores.joins.Load())
+	t.Run("over Flight", func(t *testing.T) { compareOwnWrites(t, remote, 2) })
+	t.Run("regions with different writes share a broadcast", func(t *testing.T) {
+		const query = "SELECT label, SUM(id * n) FROM o IGNORE INDEX (k) JOIN few ON k + 0 = n GROUP BY label ORDER BY label"
+		beginWith(t, remote, "UPDATE o SET k = 50 WHERE id IN (10, 2000, 3500)")
+		want, before := rowsWithout(t, remote, "own_writes_pushdown", query), stores.joins.Load()
+		require.Equal(t, want, rowsWithout(t, remote, "size_thresholds", query))
+		require.GreaterOrEqual(t, stores.joins.Load()-before, int64(3))
 	})
 	t.Run("exchange", func(t *testing.T) {
 		compareOwnWrites(t, connectWith(t, db, exchanged), 3)
@@ -236,6 +240,7 @@ func rowsWithout(t *testing.T, conn *sql.Conn, disabled, query string) (lines []
 // compareOwnWrites runs the same random transactions with and without the pushdown.
 func compareOwnWrites(t *testing.T, conn *sql.Conn, seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 0))
+	t.Cleanup(func() { require.NoError(t, exec(conn, "ROLLBACK")) })
 	for round, mode := range []string{"PESSIMISTIC", "OPTIMISTIC"} {
 		script := []string{"BEGIN " + mode, "SAVEPOINT p"}
 		for range 3 {
