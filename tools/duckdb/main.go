@@ -1,6 +1,7 @@
 // Command duckdb wraps DuckDB in a process that benchmarks drive. It runs each input line as a SQL statement, reads the whole
 // result, and prints "ok" with the row count, or "error" with the message. If the line starts with "rows ", each row is printed
-// first, as "row" followed by its tab-separated fields, with NULL as \N.
+// first, as "row" followed by its tab-separated fields, with NULL as \N. With -second, a second connection reads statements
+// from file descriptor 3 and replies on 4.
 package main
 
 import (
@@ -8,6 +9,7 @@ import (
 	"context"
 	"database/sql"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -24,18 +26,35 @@ const lineMax = 1 << 20
 
 func main() {
 	file := flag.String("file", "", "database file; empty: in memory")
+	second := flag.Bool("second", false, "serve a second connection on file descriptors 3 and 4")
 	flag.Parse()
-	if err := run(*file, os.Stdin, os.Stdout); err != nil {
+	if err := run(*file, *second); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func run(file string, in io.Reader, out io.Writer) error {
+func run(file string, second bool) error {
 	db, err := sql.Open("duckdb", file)
 	if err != nil {
 		return err
 	}
 	defer db.Close()
+	if !second {
+		return serve(db, os.Stdin, os.Stdout)
+	}
+	ended := make(chan error)
+	go func() {
+		out := os.NewFile(4, "replies")
+		ended <- errors.Join(serve(db, os.NewFile(3, "statements"), out), out.Close())
+	}()
+	if err := serve(db, os.Stdin, os.Stdout); err != nil {
+		return err
+	}
+	return <-ended
+}
+
+// serve runs the statements of in until its end.
+func serve(db *sql.DB, in io.Reader, out io.Writer) error {
 	conn, err := db.Conn(context.Background()) // one connection, so that settings persist
 	if err != nil {
 		return err
