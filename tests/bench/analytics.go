@@ -37,9 +37,29 @@ func (o *analyticsOptions) register(fs *flag.FlagSet) {
 	fs.StringVar(&o.tpcds, "tpcds", "bin/tpcds-kit", "for -set tpcds: its generators, from `make tpcds`")
 	fs.BoolVar(&o.mixed, "mixed", false, "run the queries of TPC-H while TPC-C runs, "+
 		"and compare the speed of both with that of each alone")
-	fs.StringVar(&o.duckdb, "duckdb", "bin/duckdb", "DuckDB for -analytics, from `make duckdb`; empty: none")
+	fs.StringVar(&o.duckdb, "duckdb", "bin/duckdb", "DuckDB for -analytics and -changing, from `make duckdb`; empty: none")
 	fs.StringVar(&o.dir, "dir", "", "directory that keeps the data of -analytics and -mixed for the next run")
-	fs.StringVar(&o.config, "config", "", "configuration file for Scree in -analytics and -mixed")
+	fs.StringVar(&o.config, "config", "", "configuration file for Scree in -analytics, -mixed, -changing and -ch")
+}
+
+// configArgs returns the arguments that pass -config to Scree.
+func (o *analyticsOptions) configArgs() []string {
+	if o.config == "" {
+		return nil
+	}
+	return []string{"--config", o.config}
+}
+
+// hasDuckDB reports whether DuckDB is wanted and installed.
+func (o *analyticsOptions) hasDuckDB() bool {
+	if o.duckdb == "" {
+		return false
+	}
+	_, err := os.Stat(o.duckdb)
+	if err != nil {
+		log.Printf("skipping DuckDB: %s not found; run make duckdb", o.duckdb)
+	}
+	return err == nil
 }
 
 // sqlEngine is a database that -analytics measures.
@@ -89,11 +109,7 @@ func measureAnalytics(ctx context.Context, o *options, w io.Writer, dir string) 
 		return err
 	}
 	all := []*engineStats{{sqlEngine: scree}}
-	switch _, err := os.Stat(o.analytics.duckdb); {
-	case o.analytics.duckdb == "":
-	case err != nil:
-		log.Printf("skipping DuckDB: %s not found; run make duckdb", o.analytics.duckdb)
-	default:
+	if o.analytics.hasDuckDB() {
 		all = append(all, &engineStats{sqlEngine: &duckDB{binary: o.analytics.duckdb, file: filepath.Join(dir, s.name+".db")}})
 	}
 	rows := s.lazyRows(filepath.Join(dir, "rows"))

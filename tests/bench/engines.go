@@ -19,7 +19,7 @@ import (
 	"github.com/scree-db/scree/internal/cli/tpch"
 )
 
-// screeEngine is a Scree playground that is queried over one connection.
+// screeEngine is a Scree cluster that is queried over one connection.
 type screeEngine struct {
 	server
 	database string
@@ -28,11 +28,7 @@ type screeEngine struct {
 }
 
 func newScreeEngine(o *options, database, dir string) (*screeEngine, error) {
-	var more []string
-	if o.analytics.config != "" {
-		more = []string{"--config", o.analytics.config}
-	}
-	s, err := newScree(o.scree, dir, more...)
+	s, err := newScree(o.scree, dir, o.analytics.configArgs()...)
 	return &screeEngine{server: s, database: database}, err
 }
 
@@ -115,6 +111,8 @@ type duckDB struct {
 	cmd          *exec.Cmd
 	in           io.WriteCloser
 	out          *bufio.Reader
+	// second, if set before start, becomes another connection to the same process. Only its query and answer methods are valid.
+	second *duckDB
 }
 
 func (d *duckDB) name() string { return "DuckDB" }
@@ -131,6 +129,20 @@ func (d *duckDB) start(ctx context.Context) (err error) {
 		return err
 	}
 	d.out = bufio.NewReader(out)
+	if d.second != nil {
+		statements, in, err := os.Pipe()
+		if err != nil {
+			return err
+		}
+		defer statements.Close()
+		out, replies, err := os.Pipe()
+		if err != nil {
+			return errors.Join(err, in.Close())
+		}
+		defer replies.Close()
+		d.second.in, d.second.out = in, bufio.NewReader(out)
+		d.cmd.Args, d.cmd.ExtraFiles = append(d.cmd.Args, "-second"), []*os.File{statements, replies}
+	}
 	if err := d.cmd.Start(); err != nil {
 		return err
 	}
@@ -138,10 +150,15 @@ func (d *duckDB) start(ctx context.Context) (err error) {
 		d.query(ctx, "SET default_null_order = 'nulls_first_on_asc_last_on_desc'"))
 }
 
-func (d *duckDB) stop() error { return errors.Join(d.in.Close(), d.cmd.Wait()) }
+func (d *duckDB) stop() (err error) {
+	if d.second != nil {
+		err = d.second.in.Close()
+	}
+	return errors.Join(err, d.in.Close(), d.cmd.Wait())
+}
 
-// primaryKey matches primary key clauses. They are removed for DuckDB, which would index them; its own TPC-H schema has none.
-var primaryKey = regexp.MustCompile(`(?i),\s*PRIMARY KEY \([^)]*\)| PRIMARY KEY`)
+// keyClause matches primary and secondary keys. They are removed for DuckDB, which would index them; its own TPC-H schema has none.
+var keyClause = regexp.MustCompile(`(?i),\s*(?:PRIMARY KEY|KEY \w+) \([^)]*\)| PRIMARY KEY`)
 
 func (d *duckDB) load(ctx context.Context, s *querySet, rows func() (rowFiles, error)) (bool, error) {
 	if err := d.query(ctx, "SELECT 1 FROM loaded"); err == nil {
@@ -153,7 +170,7 @@ func (d *duckDB) load(ctx context.Context, s *querySet, rows func() (rowFiles, e
 	}
 	var statements []string
 	for _, ddl := range s.schema {
-		statements = append(statements, primaryKey.ReplaceAllString(ddl, ""))
+		statements = append(statements, keyClause.ReplaceAllString(ddl, ""))
 	}
 	for _, table := range s.tables() {
 		statements = append(statements, fmt.Sprintf("COPY %s FROM '%s' (FORMAT csv, DELIMITER '|', HEADER false, QUOTE '', "+

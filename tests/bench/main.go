@@ -1,7 +1,8 @@
 // Command bench measures Scree and MariaDB side by side on the same rows and machine and prints a table in Markdown:
 // start, idle, bulk load, the 22 queries of TPC-H; with -oltp, sysbench and TPC-C. With -analytics it compares these and other sets of queries with
-// DuckDB, with -mixed it runs TPC-H while TPC-C runs. `make bench` runs it; docs/performance.md keeps the figures of a named machine. MariaDB (Debian: mariadb-server) and
-// DuckDB (`make duckdb`) are left out if they are not installed.
+// DuckDB, with -mixed it runs TPC-H while TPC-C runs. With -changing it measures queries over rows that are being changed, with -ch
+// the CH-benCHmark. `make bench` runs it; docs/performance.md keeps the figures of a named machine.
+// MariaDB (Debian: mariadb-server) and DuckDB (`make duckdb`) are left out if they are not installed.
 package main
 
 import (
@@ -29,17 +30,24 @@ type options struct {
 	inserts                bool
 	oltp                   oltpOptions
 	analytics              analyticsOptions
+	changing               changingOptions
+	ch                     bool
+	topology               topology
 }
 
 func main() {
 	var o options
 	flag.StringVar(&o.scree, "scree", "bin/scree", "binary to measure")
 	flag.StringVar(&o.mariadbd, "mariadbd", "mariadbd", "the peer; empty: none")
-	flag.StringVar(&o.goTPC, "go-tpc", "bin/go-tpc", "load generator for -inserts")
+	flag.StringVar(&o.goTPC, "go-tpc", "bin/go-tpc", "load generator for -inserts, -oltp, -mixed and -ch")
 	scale := flag.String("scale", "0.1", "TPC-H scale factor")
 	flag.IntVar(&o.runs, "runs", 2, "runs of each query, of which the fastest counts")
 	flag.DurationVar(&o.limit, "limit", time.Minute, "a query that takes longer is given up and counts as this long")
 	flag.BoolVar(&o.inserts, "inserts", false, "also load scale 1 by go-tpc's INSERT statements")
+	flag.BoolVar(&o.ch, "ch", false, "run the CH-benCHmark: transactions and queries over the same tables, alone and together")
+	o.topology = playground
+	flag.Var(&o.topology, "topology", "for -changing and -ch: playground, or production (placement driver, three stores and gateway)")
+	o.changing.register(flag.CommandLine)
 	o.oltp.register(flag.CommandLine)
 	o.analytics.register(flag.CommandLine)
 	flag.Parse()
@@ -70,6 +78,10 @@ func run(ctx context.Context, o *options) error {
 	switch {
 	case o.analytics.enabled:
 		return measureAnalytics(ctx, o, os.Stdout, dir)
+	case o.changing.enabled:
+		return measureChanging(ctx, o, os.Stdout, dir)
+	case o.ch:
+		return measureCH(ctx, o, os.Stdout, dir)
 	case o.analytics.mixed:
 		return measureMixed(ctx, o, os.Stdout, dir)
 	}

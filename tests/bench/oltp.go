@@ -31,11 +31,11 @@ type oltpOptions struct {
 func (o *oltpOptions) register(fs *flag.FlagSet) {
 	fs.BoolVar(&o.enabled, "oltp", false, "run sysbench and TPC-C instead of TPC-H")
 	fs.BoolVar(&o.logs, "log-bin", false, "with -oltp, compare Scree that writes a binary log with Scree that does not")
-	fs.DurationVar(&o.length, "time", 4*time.Second, "length of a run of -oltp")
+	fs.DurationVar(&o.length, "time", 4*time.Second, "length of a run of -oltp, -mixed, -ch and the scenario writes of -changing")
 	fs.StringVar(&o.only, "workloads", "", "run only those workloads of -oltp that match this regular expression, "+
 		"such as 'write|tpcc'")
 	listVar(fs, &o.rows, "rows", []int{20_000, 100_000, 500_000}, "rows in each of sysbench's four tables")
-	listVar(fs, &o.warehouses, "warehouses", []int{1, 2, 10}, "warehouses of TPC-C; of -mixed the first counts")
+	listVar(fs, &o.warehouses, "warehouses", []int{1, 2, 10}, "warehouses of TPC-C; of -mixed and -ch the first counts")
 	listVar(fs, &o.connections, "connections", []int{1, 8, 64}, "connections of the runs of -oltp")
 }
 

@@ -38,6 +38,7 @@ type process struct {
 	mysql   int
 	cmd     *exec.Cmd
 	args    []string
+	env     []string // added to the environment
 	binary  string
 	prepare func() error
 	logFile string
@@ -77,6 +78,7 @@ func (p *process) start() error {
 	p.cmd = exec.Command(p.binary, p.args...)
 	p.cmd.Stdout, p.cmd.Stderr = out, out
 	p.cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "GOGC=") }) // it may be meant for compilers
+	p.cmd.Env = append(p.cmd.Env, p.env...)
 	if err := p.cmd.Start(); err != nil {
 		return err
 	}
@@ -106,14 +108,14 @@ func newScree(binary, dir string, more ...string) (*process, error) {
 		args: append([]string{"playground", "--data-dir", dir, "--port-offset", strconv.Itoa(offset)}, more...)}, nil
 }
 
-// mysqlPort is a playground's own, and screePorts are all of one with a store.
+// mysqlPort is a playground's own, and screePorts are all of a cluster with three stores.
 const mysqlPort = 4000
 
-var screePorts = []int{2379, 2380, mysqlPort, 10080, 12321, 20160, 20180}
+var screePorts = []int{2379, 2380, mysqlPort, 8815, 10080, 12321, 20160, 20161, 20162, 20180, 20181, 20182}
 
 // freeOffset looks for a --port-offset from a random one on, as other benchmarks may look at the same time.
 func freeOffset() (int, error) {
-	const from, step, most = 1000, 50, 580
+	const from, step, most = 1000, 50, 230 // below the ephemeral ports, which could be taken while a server restarts
 	first := rand.N(most)
 	for i := range most {
 		offset := from + (first+i)%most*step

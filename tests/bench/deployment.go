@@ -1,0 +1,265 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+)
+
+// topology is the set of processes of a deployment. It implements flag.Value.
+type topology string
+
+const (
+	playground topology = "playground" // one process with one store
+	production topology = "production" // a placement driver, three stores and a gateway
+)
+
+func (t *topology) String() string { return string(*t) }
+
+func (t *topology) Set(text string) error {
+	if *t = topology(text); *t != playground && *t != production {
+		return fmt.Errorf("want %s or %s", playground, production)
+	}
+	return nil
+}
+
+const (
+	productionStores = 3
+	pdPort           = 2379
+	storeStatusPort  = 20180
+	// serverZone has daylight saving time, so that TIMESTAMP values need a real conversion.
+	serverZone = "Europe/Berlin"
+)
+
+// deployment is a throwaway Scree cluster. As a server it is the process that speaks SQL.
+type deployment struct {
+	*process
+	backend []*process // the placement driver, then the stores; empty in a playground
+	dir     string
+	offset  int
+}
+
+// newDeployment prepares a cluster in a new directory under parent. storeArgs are passed to the processes that hold data.
+func newDeployment(o *options, t topology, parent string, storeArgs ...string) (*deployment, error) {
+	offset, err := freeOffset()
+	if err != nil {
+		return nil, err
+	}
+	dir, err := os.MkdirTemp(parent, string(t)+"-")
+	if err != nil {
+		return nil, err
+	}
+	member := func(role, name string, offset int, more ...string) *process {
+		data := filepath.Join(dir, name)
+		args := []string{role, "--data-dir", data, "--port-offset", strconv.Itoa(offset)}
+		return &process{label: name, binary: o.scree, logFile: data + ".log", env: []string{"TZ=" + serverZone},
+			args: slices.Concat(args, o.analytics.configArgs(), more)}
+	}
+	d := &deployment{dir: dir, offset: offset}
+	const noWait = "--graceful-wait-before-shutdown=0s"
+	if t == playground {
+		d.process = member("playground", "Scree", offset, append([]string{noWait}, storeArgs...)...)
+	} else {
+		pd := "--pd=" + d.address(pdPort)
+		d.process = member("gateway", "Scree", offset, noWait, pd)
+		d.backend = []*process{member("pd", "pd", offset)}
+		for i := range productionStores {
+			name := fmt.Sprintf("store%d", i+1)
+			d.backend = append(d.backend, member("store", name, offset+i, append([]string{pd, "--labels=host=" + name}, storeArgs...)...))
+		}
+	}
+	d.mysql = mysqlPort + offset
+	return d, nil
+}
+
+func (d *deployment) address(defaultPort int) string {
+	return fmt.Sprintf("127.0.0.1:%d", defaultPort+d.offset)
+}
+
+// storeStatusAddresses returns the addresses at which the stores serve metrics and profiles.
+func (d *deployment) storeStatusAddresses() (addresses []string) {
+	for i := range max(1, len(d.backend)-1) {
+		addresses = append(addresses, d.address(storeStatusPort+i))
+	}
+	return addresses
+}
+
+func (d *deployment) processes() []*process { return append(slices.Clone(d.backend), d.process) }
+
+func (d *deployment) start() error {
+	for _, p := range d.backend {
+		if err := p.start(); err != nil {
+			return err
+		}
+	}
+	return d.process.start()
+}
+
+// stop ends the gateway, then all stores at once, then the placement driver.
+func (d *deployment) stop() error {
+	err := d.process.stop()
+	if len(d.backend) == 0 {
+		return err
+	}
+	var stores errgroup.Group
+	for _, p := range d.backend[1:] {
+		stores.Go(p.stop)
+	}
+	return errors.Join(err, stores.Wait(), d.backend[0].stop())
+}
+
+// kill ends all running processes with SIGKILL.
+func (d *deployment) kill() error {
+	started := slices.DeleteFunc(d.processes(), func(p *process) bool { return p.ended == nil || p.cmd.Process == nil })
+	for _, p := range started {
+		if err := p.cmd.Process.Kill(); err != nil && !errors.Is(err, os.ErrProcessDone) {
+			return err
+		}
+	}
+	for _, p := range started {
+		<-p.ended
+	}
+	return nil
+}
+
+// crashed returns an error for each process that has ended.
+func (d *deployment) crashed() (err error) {
+	for _, p := range d.processes() {
+		select {
+		case <-p.ended:
+			err = errors.Join(err, fmt.Errorf("%s has ended (%v): %s", p.name(), p.cmd.ProcessState, p.lastWords()))
+		default:
+		}
+	}
+	return err
+}
+
+// cpu returns the CPU time of all processes.
+func (d *deployment) cpu() (total time.Duration, err error) {
+	for _, p := range d.processes() {
+		_, used, err := usage(p.pid())
+		if err != nil {
+			return 0, err
+		}
+		total += used
+	}
+	return total, nil
+}
+
+// settle waits until background work, such as compactions and columnar builds, has ended, or a minute has passed.
+func (d *deployment) settle(ctx context.Context) error {
+	const window, idleShare = 500 * time.Millisecond, 0.15
+	for begin := time.Now(); time.Since(begin) < time.Minute; {
+		before, err := d.cpu()
+		if err != nil {
+			return err
+		}
+		time.Sleep(window)
+		after, err := d.cpu()
+		if err != nil {
+			return err
+		}
+		m, err := d.columnarMetrics(ctx)
+		if err != nil {
+			return err
+		}
+		if m[pendingMetric] == 0 && (after-before).Seconds() < idleShare*window.Seconds() {
+			return nil
+		}
+	}
+	log.Printf("Scree is still busy after a minute without statements")
+	return nil
+}
+
+// await polls until done reports true.
+func (d *deployment) await(what string, done func() (bool, error)) error {
+	for begin := time.Now(); time.Since(begin) < runMax; time.Sleep(100 * time.Millisecond) {
+		ok, err := done()
+		if err = errors.Join(err, d.crashed()); err != nil || ok {
+			return err
+		}
+	}
+	return fmt.Errorf("timed out after %s waiting for %s", runMax, what)
+}
+
+// ctlRow holds the fields that are used of the rows of `scree ctl stores` and `scree ctl regions`.
+type ctlRow struct {
+	ID     uint64 `json:"id"`
+	Labels string `json:"labels"`
+	Leader uint64 `json:"leader_store"`
+	Stores string `json:"stores"`
+}
+
+func (d *deployment) ctl(ctx context.Context, args ...string) (rows []ctlRow, err error) {
+	out, err := command(ctx, runMax, d.binary, append([]string{"ctl", "--format=json", "--pd=" + d.address(pdPort)}, args...)...)
+	if err != nil {
+		return nil, err
+	}
+	for line := range bytes.Lines(out) {
+		var row ctlRow
+		if err := json.Unmarshal(line, &row); err != nil {
+			return nil, fmt.Errorf("scree ctl printed %q: %w", line, err)
+		}
+		rows = append(rows, row)
+	}
+	return rows, nil
+}
+
+// awaitReplicas waits until every region has a leader, and a replica on each store.
+func (d *deployment) awaitReplicas(ctx context.Context) error {
+	if len(d.backend) == 0 {
+		return nil
+	}
+	return d.await("three replicas of every region", func() (bool, error) {
+		regions, err := d.ctl(ctx, "regions")
+		return !slices.ContainsFunc(regions, func(r ctlRow) bool {
+			return r.Leader == 0 || len(strings.Split(r.Stores, ",")) < productionStores
+		}), err
+	})
+}
+
+// deployedEngine is a deployment with a connection to it.
+type deployedEngine struct {
+	*screeEngine
+	cluster *deployment
+}
+
+// deploy starts a new cluster and connects to a database in it.
+func deploy(ctx context.Context, o *options, t topology, parent, database string, storeArgs ...string) (*deployedEngine, error) {
+	d, err := newDeployment(o, t, parent, storeArgs...)
+	if err != nil {
+		return nil, err
+	}
+	s := &deployedEngine{screeEngine: &screeEngine{server: d, database: database}, cluster: d}
+	if err = s.start(ctx); err == nil {
+		err = d.awaitReplicas(ctx)
+	}
+	if err != nil {
+		return nil, s.discard(err)
+	}
+	log.Printf("%s: SQL at %s, metrics and profiles at %s", t, d.address(mysqlPort), strings.Join(d.storeStatusAddresses(), ", "))
+	return s, nil
+}
+
+// discard ends the cluster and returns result with its own errors. Data and logs are removed unless there is an error.
+func (s *deployedEngine) discard(result error) error {
+	err := errors.Join(result, s.cluster.crashed())
+	if s.db != nil {
+		err = errors.Join(err, s.db.Close())
+	}
+	if err = errors.Join(err, s.cluster.kill()); err != nil {
+		return err
+	}
+	return os.RemoveAll(s.cluster.dir)
+}
