@@ -194,7 +194,7 @@ func (s *Snapshot) resolveFully(ctx context.Context, bo *Backoff, lock *kvrpcpb.
 	if err := s.Resolve(ctx, bo, lock); err != nil {
 		return err
 	}
-	if commitTS, known := s.c.resolver.outcome(lock.LockVersion); known && commitTS != 0 && lock.TxnSize == sizeUnknown {
+	if commitTS, known := s.c.resolver.outcome(lock.LockVersion); known && commitTS != 0 && lock.TxnSize >= hugeTxn {
 		return lockTimeout(bo.wait(ctx, backoffLock, &LockTimeoutError{Lock: lock}))
 	}
 	return nil

@@ -68,7 +68,7 @@ const (
 	// commits in one phase if it has no more.
 	PrewriteBytesMax = 8 << 20
 	// commitKeysMax bounds the keys of one commit or rollback request.
-	commitKeysMax = 8192
+	commitKeysMax = 2048
 	// asyncKeysMax and asyncBytesMax bound the keys of an async commit: the primary's lock holds them.
 	asyncKeysMax  = 256
 	asyncBytesMax = 4 << 10
@@ -250,10 +250,20 @@ func (cm *committer) commitLater(commitTS uint64, primary bool) {
 	if cm.locks == 1 && !primary {
 		return
 	}
+	priority := kvrpcpb.CommandPri_Normal
+	if len(cm.items) >= hugeTxn {
+		priority = kvrpcpb.CommandPri_Low
+	}
+	announced := priority == kvrpcpb.CommandPri_Low && cm.c.resolver.beginFinishing(cm.startTS)
 	cm.c.spawn(func(ctx context.Context) {
+		if announced {
+			defer cm.c.resolver.endFinishing(cm.startTS)
+		}
 		err := cm.eachLock(ctx, func(key []byte) bool { return primary || !bytes.Equal(key, cm.primary) },
 			func(ctx context.Context, st Store, r *Region, keys [][]byte) (*errorpb.Error, *kvrpcpb.KeyError, error) {
-				resp, err := st.KvCommit(ctx, &kvrpcpb.CommitRequest{Context: r.Context(), StartVersion: cm.startTS, Keys: keys, CommitVersion: commitTS})
+				req := &kvrpcpb.CommitRequest{Context: r.Context(), StartVersion: cm.startTS, Keys: keys, CommitVersion: commitTS}
+				req.Context.Priority = priority
+				resp, err := st.KvCommit(ctx, req)
 				return resp.GetRegionError(), resp.GetError(), err
 			})
 		if err != nil {
@@ -278,7 +288,7 @@ func (cm *committer) rollbackLater() {
 
 // eachLock runs do, by region, on the keys that hold locks and that keep accepts.
 func (cm *committer) eachLock(ctx context.Context, keep func([]byte) bool, do sendKeys) error {
-	const most = 16 * commitKeysMax // at a time, so that memory stays bounded
+	const most = 64 * commitKeysMax // at a time, so that memory stays bounded
 	for rest := cm.items; len(rest) > 0; {
 		n := min(len(rest), most)
 		keys := make([][]byte, 0, n)

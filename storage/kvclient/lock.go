@@ -24,7 +24,7 @@ type resolver struct {
 	// outcomes of finished transactions by start ts; outcomes never change, so the oldest just make room.
 	outcomes map[uint64]uint64
 	order    []uint64
-	// finishing are the bulk writes of which locks are being resolved in the background.
+	// finishing are the large transactions of which locks are being resolved in the background.
 	finishing map[uint64]bool
 }
 
@@ -67,7 +67,7 @@ func (r *resolver) resolve(ctx context.Context, bo *Backoff, callerTS uint64, lo
 		default:
 			pass.ignore = append(pass.ignore, l.LockVersion)
 		}
-		if !forWrite && l.TxnSize == sizeUnknown {
+		if !forWrite && l.TxnSize >= hugeTxn && l.LockType != kvrpcpb.Op_PessimisticLock {
 			r.finishLater(l, st.commitTS)
 			continue
 		}
@@ -85,8 +85,10 @@ func (r *resolver) resolve(ctx context.Context, bo *Backoff, callerTS uint64, lo
 const (
 	// bigTxn is the number of keys from which on all locks of a transaction in a region are resolved at once.
 	bigTxn = 16
-	// sizeUnknown is what locks of bulk writes say. There may be so many that a reader, who can pass them, does not wait until
-	// they are gone.
+	// hugeTxn is the number of keys from which a transaction's locks are resolved at low priority, and readers pass them without
+	// waiting for that.
+	hugeTxn = 4096
+	// sizeUnknown is the size in the locks of bulk writes.
 	sizeUnknown = math.MaxUint64
 )
 
@@ -221,27 +223,46 @@ func (r *resolver) finish(ctx context.Context, bo *Backoff, l *kvrpcpb.LockInfo,
 
 // finishLater is finish in the background, for one lock of a transaction at a time.
 func (r *resolver) finishLater(l *kvrpcpb.LockInfo, commitTS uint64) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.finishing[l.LockVersion] {
+	if !r.beginFinishing(l.LockVersion) {
 		return
 	}
-	r.finishing[l.LockVersion] = true
 	r.c.spawn(func(ctx context.Context) {
-		if err := r.finish(ctx, r.c.newBackoff(r.c.opts.WriteBudget), l, commitTS); err != nil {
-			r.c.opts.Logger.Warn("cannot resolve all locks of a bulk write; readers will", "start_ts", l.LockVersion, "commit_ts", commitTS, "err", err)
+		defer r.endFinishing(l.LockVersion)
+		req := &kvrpcpb.ResolveLockRequest{StartVersion: l.LockVersion, CommitVersion: commitTS}
+		if err := r.resolveLockAs(ctx, r.c.newBackoff(r.c.opts.WriteBudget), l.Key, req, kvrpcpb.CommandPri_Low); err != nil {
+			r.c.opts.Logger.Warn("cannot resolve all locks of a large transaction; readers will",
+				"start_ts", l.LockVersion, "commit_ts", commitTS, "err", err)
 		}
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		delete(r.finishing, l.LockVersion)
 	})
+}
+
+// beginFinishing records that this client resolves a transaction's locks in the background. It returns false if it already does.
+func (r *resolver) beginFinishing(startTS uint64) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	first := !r.finishing[startTS]
+	r.finishing[startTS] = true
+	return first
+}
+
+func (r *resolver) endFinishing(startTS uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.finishing, startTS)
 }
 
 // resolveLock sends a request to the region of a key.
 func (r *resolver) resolveLock(ctx context.Context, bo *Backoff, key []byte, req *kvrpcpb.ResolveLockRequest) error {
+	return r.resolveLockAs(ctx, bo, key, req, kvrpcpb.CommandPri_Normal)
+}
+
+func (r *resolver) resolveLockAs(
+	ctx context.Context, bo *Backoff, key []byte, req *kvrpcpb.ResolveLockRequest, priority kvrpcpb.CommandPri,
+) error {
 	var resp *kvrpcpb.ResolveLockResponse
 	err := r.c.send(ctx, bo, key, func(st Store, reg *Region) (*errorpb.Error, error) {
 		req.Context = reg.Context()
+		req.Context.Priority = priority
 		var err error
 		resp, err = st.KvResolveLock(ctx, req)
 		return resp.GetRegionError(), err

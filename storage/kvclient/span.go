@@ -78,7 +78,9 @@ func (c *Client) resolvePart(ctx context.Context, startTS, commitTS uint64, part
 		err := c.send(ctx, c.newBackoff(c.opts.WriteBudget), part.Start, func(st Store, r *Region) (*errorpb.Error, error) {
 			served = r.Range
 			var err error
-			resp, err = st.KvResolveLock(ctx, &kvrpcpb.ResolveLockRequest{Context: r.Context(), StartVersion: startTS, CommitVersion: commitTS})
+			req := &kvrpcpb.ResolveLockRequest{Context: r.Context(), StartVersion: startTS, CommitVersion: commitTS}
+			req.Context.Priority = kvrpcpb.CommandPri_Low
+			resp, err = st.KvResolveLock(ctx, req)
 			return resp.GetRegionError(), err
 		})
 		switch {

@@ -46,11 +46,21 @@ func encodeKeys(sorted [][]byte) []txnKey {
 	return keys
 }
 
+// largeWriteKeys is the size from which a write is subject to ManagerOptions.Defer and AfterLargeWrite.
+const largeWriteKeys = 256
+
 // writeKeys is write with the keys sorted and encoded. Without keys it does nothing. It is for what ends transactions, and what
 // keeps them alive until they end: that goes on when the disk is almost full.
 func (m *Manager) writeKeys(ctx context.Context, pb *kvrpcpb.Context, keys [][]byte, build func(c *command, keys []txnKey) error) error {
 	if len(keys) == 0 {
 		return nil
+	}
+	if len(keys) >= largeWriteKeys && pb.GetPriority() == kvrpcpb.CommandPri_Low && m.opts.Defer != nil {
+		done, err := m.opts.Defer(ctx)
+		if err != nil {
+			return err
+		}
+		defer done()
 	}
 	sorted := sortedKeys(keys)
 	return m.write(ctx, pb, sorted, func(c *command) error {

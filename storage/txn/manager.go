@@ -35,6 +35,11 @@ type ManagerOptions struct {
 	ResponseBytesMax int
 	// LongRecords tells whether all stores read write records with up to mvcc.RecordValueMax bytes of a value; nil: they do.
 	LongRecords func() bool
+	// Defer, if set, admits each large write of low priority that ends a transaction, such as a batch of its secondary keys. It may
+	// delay the write in favour of more urgent work. done is called after the write.
+	Defer func(ctx context.Context) (done func(), err error)
+	// AfterLargeWrite, if set, is called after a large prewrite or flush, before its response is sent.
+	AfterLargeWrite func()
 	// Logger is slog.Default() by default.
 	Logger *slog.Logger
 }

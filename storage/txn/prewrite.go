@@ -89,6 +89,9 @@ func (m *Manager) prewrite(ctx context.Context, req *kvrpcpb.PrewriteRequest, ge
 	if len(req.Mutations) == 0 {
 		return &kvrpcpb.PrewriteResponse{}, nil
 	}
+	if len(req.Mutations) >= largeWriteKeys && m.opts.AfterLargeWrite != nil {
+		defer m.opts.AfterLargeWrite()
+	}
 	p, err := newPrewrite(req, generation)
 	if err == nil && p.reads() {
 		m.conc.UpdateMaxTS(req.StartVersion)
