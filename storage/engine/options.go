@@ -30,6 +30,8 @@ type Options struct {
 	// LateCompactions has compactions wait for StartCompactions: what there is to do first after a start shall have the machine
 	// for itself.
 	LateCompactions bool
+	// Pace, if set, is called before each write of a flush or a compaction, and may pause it.
+	Pace func()
 	// Logger receives errors, stalls and, at debug level, flushes and compactions. slog.Default() by default.
 	Logger *slog.Logger
 }
@@ -73,7 +75,7 @@ func (o Options) withDefaults() Options {
 // pebbleOptions are the options of the database; the caller adds the directory lock.
 func (o Options) pebbleOptions() *pebble.Options {
 	po := &pebble.Options{
-		FS:                          frugalFS{o.FS},
+		FS:                          frugalFS{&pacedFS{o.FS, o.Pace}},
 		Comparer:                    mvccComparer,
 		DisableWAL:                  o.DisableWAL,
 		MaxOpenFiles:                o.OpenTables,
