@@ -22,7 +22,7 @@ type blockBatch struct {
 	fields  []*tipb.FieldType
 	block   *columnar.Block // the block of the current batch
 	cols    []arrow.Array
-	buffers []column.Buffer
+	buffers []columnar.Buffer
 	times   []*localTimes
 	counts  columnCounts
 	top     topBlocks
@@ -36,7 +36,7 @@ type blockBatch struct {
 func newBlockBatch(fields []*tipb.FieldType, x *expr.Context) blockBatch {
 	b := blockBatch{
 		x: x, fields: fields, cols: make([]arrow.Array, len(fields)),
-		buffers: make([]column.Buffer, len(fields)), times: make([]*localTimes, len(fields)),
+		buffers: make([]columnar.Buffer, len(fields)), times: make([]*localTimes, len(fields)),
 	}
 	for i, ft := range fields {
 		b.times[i] = newLocalTimes(ft, x.Location)
@@ -44,7 +44,7 @@ func newBlockBatch(fields []*tipb.FieldType, x *expr.Context) blockBatch {
 	return b
 }
 
-// open makes a block, or the part of it that the scan covers, the current batch. Its columns are loaded later.
+// open makes a block the current batch. Its columns are loaded later.
 func (b *blockBatch) open(block *columnar.Block) executor.Batch {
 	b.usage.Record(optimization.ColumnarReplica)
 	b.block = block
@@ -54,17 +54,14 @@ func (b *blockBatch) open(block *columnar.Block) executor.Batch {
 		return out
 	}
 	out = executor.Batch{Cols: b.cols, Rows: block.Rows()}
-	from, to := block.Part()
 	if b.descending {
-		from, to = out.Rows-to, out.Rows-from
 		b.order = b.order[:0]
 		for i := range out.Rows {
 			b.order = append(b.order, int32(out.Rows-1-i))
 		}
 	}
-	if b.counts.rows += int64(to - from); to-from < out.Rows {
-		out.Sel = column.Ascending(to)[from:]
-	}
+	b.counts.rows += int64(out.Rows)
+	b.counts.delta += int64(block.DeltaRows())
 	return out
 }
 
@@ -73,12 +70,12 @@ func (b *blockBatch) loadColumn(col int, sel []int32) error {
 	if b.isMinMax {
 		return nil
 	}
-	if b.times[col] != nil || b.descending {
-		sel = nil // conversion reads all rows, and reversal moves them
+	if b.descending {
+		sel = nil // reversal moves the rows
 	}
-	a, err := b.block.Column(col, &b.buffers[col])
+	a, err := b.block.Selected(col, sel, &b.buffers[col])
 	if err == nil {
-		a, err = b.times[col].convert(column.Plain(a, &b.buffers[col], sel))
+		a, err = b.times[col].convert(column.Plain(a, &b.buffers[col].Buffer, sel), sel)
 	}
 	if err == nil && b.descending {
 		a = column.Gather(a, b.order)
@@ -91,7 +88,7 @@ func (b *blockBatch) loadEncoded(col int, sel []int32) error {
 	if b.times[col] != nil || b.descending || b.isMinMax || !b.x.Enabled(optimization.EncodedExecution) {
 		return b.loadColumn(col, sel)
 	}
-	a, err := b.block.Column(col, &b.buffers[col])
+	a, err := b.block.Selected(col, sel, &b.buffers[col])
 	if column.IsEncoded(a) {
 		b.usage.Record(optimization.EncodedExecution)
 	}

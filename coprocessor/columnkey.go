@@ -2,6 +2,7 @@ package coprocessor
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/storage/columnar"
@@ -20,20 +22,37 @@ type keySpace struct {
 	index int64 // 0: the records
 }
 
-// spaceOf is the key space that all ranges are in; ok is false if there is none.
-func spaceOf(ranges []*coprocessor.KeyRange) (s keySpace, ok bool) {
-	first, err := tablekey.Decode(ranges[0].Start)
-	if err != nil || first.Index && first.IndexID == 0 {
+// spaceAt returns the key space that contains a key; ok is false if there is none.
+func spaceAt(key []byte) (s keySpace, ok bool) {
+	k, err := tablekey.Decode(key)
+	if err != nil || k.Index && k.IndexID == 0 {
 		return keySpace{}, false
 	}
-	s = keySpace{first.TableID, first.IndexID}
-	all := s.bounds()
+	return keySpace{k.TableID, k.IndexID}, true
+}
+
+// spacesOf returns the key space of each range; ok is false if a range is not within one. The partitions of a table are different
+// key spaces.
+func spacesOf(ranges []*coprocessor.KeyRange) (spaces []keySpace, ok bool) {
+	var space keySpace
+	var all tablekey.Range
 	for _, kr := range ranges {
-		if bytes.Compare(kr.Start, all.Start) < 0 || len(kr.End) == 0 || bytes.Compare(kr.End, all.End) > 0 {
-			return keySpace{}, false
+		if bytes.Compare(kr.Start, all.End) >= 0 || bytes.Compare(kr.Start, all.Start) < 0 {
+			if space, ok = spaceAt(kr.Start); !ok {
+				return nil, false
+			}
+			all = space.bounds()
 		}
+		if bytes.Compare(kr.Start, all.Start) < 0 || len(kr.End) == 0 || bytes.Compare(kr.End, all.End) > 0 {
+			return nil, false
+		}
+		spaces = append(spaces, space)
 	}
-	return s, true
+	return spaces, ok
+}
+
+func (s keySpace) compare(other keySpace) int {
+	return cmp.Or(cmp.Compare(s.table, other.table), cmp.Compare(s.index, other.index))
 }
 
 // bounds has all keys of the space.
@@ -75,13 +94,37 @@ func scannedColumns(e *tipb.Executor) []*tipb.ColumnInfo {
 func columnKey(e *tipb.Executor, i int) ([]byte, error) {
 	if e.IdxScan == nil {
 		ts := e.TblScan
-		one := tipb.TableScan{Columns: ts.Columns[i : i+1], PrimaryColumnIds: ts.PrimaryColumnIds, PrimaryPrefixColumnIds: ts.PrimaryPrefixColumnIds}
+		one := tipb.TableScan{Columns: withoutKeyFlags(ts.Columns[i : i+1]), PrimaryColumnIds: ts.PrimaryColumnIds, PrimaryPrefixColumnIds: ts.PrimaryPrefixColumnIds}
 		return one.Marshal()
 	}
 	is := e.IdxScan
 	handles := max(i+1-(len(is.Columns)-len(is.PrimaryColumnIds)), 0)
-	upTo := tipb.IndexScan{Columns: is.Columns[:i+1], PrimaryColumnIds: is.PrimaryColumnIds[:handles]}
+	upTo := tipb.IndexScan{Columns: withoutKeyFlags(is.Columns[:i+1]), PrimaryColumnIds: is.PrimaryColumnIds[:handles]}
 	return upTo.Marshal()
+}
+
+// withoutKeyFlags clears the flags that say which secondary indexes a column is in, so that ADD INDEX does not change its key.
+func withoutKeyFlags(columns []*tipb.ColumnInfo) []*tipb.ColumnInfo {
+	const flagMultipleKey, flagPartOfKey = 1 << 3, 1 << 14
+	out := make([]*tipb.ColumnInfo, len(columns))
+	for i, c := range columns {
+		cleared := *c
+		cleared.Flag &^= column.FlagUniqueKey | flagMultipleKey | flagPartOfKey
+		out[i] = &cleared
+	}
+	return out
+}
+
+// decodable reports whether one scan can decode all the columns.
+func decodable(s keySpace, keys []columnar.ColumnKey) bool {
+	_, kept, _, err := scanOf(s, keys)
+	return err == nil && len(kept) == len(keys)
+}
+
+// isRowID reports whether a key is that of a table's hidden row ID.
+func isRowID(s keySpace, key columnar.ColumnKey) bool {
+	scan, _, _, err := scanOf(s, []columnar.ColumnKey{key})
+	return err == nil && scan.TblScan != nil && scan.TblScan.Columns[0].ColumnId == row.ColumnHandle
 }
 
 // scanOf is a scan that gives columns by their keys: kept are those in its result, at the places given.

@@ -5,12 +5,13 @@ import "github.com/prometheus/client_golang/prometheus"
 // The metrics of columns are read when somebody asks.
 var (
 	columnSegments = prometheus.NewDesc("scree_columnar_segments", "Number of columnar segments.", nil, nil)
-	columnPending  = prometheus.NewDesc("scree_columnar_pending", "Number of columnar segments that are being built or queued.", nil, nil)
+	columnPending  = prometheus.NewDesc("scree_columnar_pending", "Number of tables and indexes whose segments are being built.", nil, nil)
 	columnBytes    = prometheus.NewDesc("scree_columnar_size_bytes", "Size of columnar segments in bytes.", []string{"where"}, nil)
 	columnCacheUse = prometheus.NewDesc("scree_columnar_cache_total", "Columnar cache hits and misses.", []string{"type"}, nil)
 	columnRows     = prometheus.NewDesc("scree_columnar_scan_rows_total", "Number of rows read by scans that may use columnar segments, by source.", []string{"from"}, nil)
-	columnEvents   = prometheus.NewDesc("scree_columnar_event_total", "Number of columnar segments by event: built, failed, dropped, evicted.",
-		[]string{"type"}, nil)
+	columnEvents   = prometheus.NewDesc("scree_columnar_event_total",
+		"Number of columnar segments by event: built, merged, attached, detached, failed, dropped, evicted.", []string{"type"}, nil)
+	columnMerged = prometheus.NewDesc("scree_columnar_merged_bytes_total", "Bytes written by merges of deltas.", nil, nil)
 )
 
 var _ prometheus.Collector = (*Endpoint)(nil)
@@ -18,7 +19,7 @@ var _ prometheus.Collector = (*Endpoint)(nil)
 // Describe implements prometheus.Collector.
 func (e *Endpoint) Describe(ch chan<- *prometheus.Desc) {
 	e.metrics.Describe(ch)
-	for _, d := range []*prometheus.Desc{columnSegments, columnPending, columnBytes, columnCacheUse, columnRows, columnEvents} {
+	for _, d := range []*prometheus.Desc{columnSegments, columnPending, columnBytes, columnCacheUse, columnRows, columnEvents, columnMerged} {
 		ch <- d
 	}
 }
@@ -37,12 +38,18 @@ func (e *Endpoint) Collect(ch chan<- prometheus.Metric) {
 	gauge(columnPending, int64(s.Pending))
 	gauge(columnBytes, s.DiskBytes, "disk")
 	gauge(columnBytes, s.CacheBytes, "cache")
+	gauge(columnBytes, s.DeltaBytes, "delta")
+	counter(columnMerged, s.MergedBytes)
 	counter(columnCacheUse, s.CacheHits, "hit")
 	counter(columnCacheUse, s.CacheMisses, "miss")
 	counter(columnRows, s.RowsFromColumns, "columns")
+	counter(columnRows, s.RowsFromDeltas, "delta")
 	counter(columnRows, s.RowsFromRows, "rows")
 	counter(columnRows, s.RowsSkipped, "skipped")
 	counter(columnEvents, s.Built, "built")
+	counter(columnEvents, s.Merged, "merged")
+	counter(columnEvents, s.Attached, "attached")
+	counter(columnEvents, s.Detached, "detached")
 	counter(columnEvents, s.BuildsFailed, "failed")
 	counter(columnEvents, s.Erased, "dropped")
 	counter(columnEvents, s.Evicted, "evicted")

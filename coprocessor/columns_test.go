@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	copb "github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/tipb/go-tipb"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
@@ -23,6 +25,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar"
+	"github.com/scree-db/scree/storage/mvcc"
 	"github.com/scree-db/scree/storage/storagetest"
 	"github.com/scree-db/scree/storage/txn"
 	_ "github.com/scree-db/scree/tests/seeded"
@@ -31,51 +34,87 @@ import (
 // columnTable is a table whose endpoint copies it by columns. rows is an endpoint over the same store that does not.
 type columnTable struct {
 	*table
-	rows *coprocessor.Endpoint
+	rows     *coprocessor.Endpoint
+	segments *columnar.Store
+	options  coprocessor.Options
 	// isolation is that of what answer asks.
 	isolation kvrpcpb.IsolationLevel
 }
 
-// erasing tells columns of removals, as a node does.
-type erasing struct {
+// observedStore reports writes and removals to the columnar segments, as a node does.
+type observedStore struct {
 	*storagetest.Store
 	columns *columnar.Store
+	mu      sync.Mutex // orders writes as a raft log does
+	newest  atomic.Uint64
 }
 
-func (s erasing) Write(ctx context.Context, at storage.Region, mods []storage.Modify, o storage.WriteOptions) error {
+func (s *observedStore) Write(ctx context.Context, at storage.Region, mods []storage.Modify, o storage.WriteOptions) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	var removals []storage.Modify
+	newest := s.newest.Load()
 	for _, m := range mods {
 		if m.CF == storage.CFWrite && m.Op != storage.OpPut {
 			removals = append(removals, m)
+		} else if _, ts, err := mvcc.SplitVersion(m.Key); m.CF == storage.CFWrite && err == nil {
+			newest = max(newest, ts)
 		}
 	}
-	if len(removals) > 0 {
-		defer s.columns.Erasing(removals)()
+	defer s.columns.Erasing(removals)()
+	if err := s.Store.Write(ctx, at, mods, o); err != nil {
+		return err
 	}
-	return s.Store.Write(ctx, at, mods, o)
+	s.columns.Applied(appliedWrite(mods))
+	s.newest.Store(newest)
+	return nil
 }
 
-func (s erasing) Submit(at storage.Region, mods []storage.Modify, o storage.WriteOptions) (<-chan error, error) {
+func (s *observedStore) Submit(at storage.Region, mods []storage.Modify, o storage.WriteOptions) (<-chan error, error) {
 	return storagetest.Begin(s, at, mods, o), nil
+}
+
+// timestamp is the timestamp oracle: it returns the timestamp of the newest version.
+func (s *observedStore) timestamp(context.Context) (uint64, error) { return s.newest.Load(), nil }
+
+type appliedWrite []storage.Modify
+
+func (appliedWrite) Region() *metapb.Region { return storagetest.Region() }
+func (appliedWrite) Ingested() bool         { return false }
+
+func (w appliedWrite) Each(visit func(storage.Modify)) error {
+	for _, m := range w {
+		visit(m)
+	}
+	return nil
 }
 
 // newColumnTable has rows [0, n); scans of rowsMin rows have it copied.
 func newColumnTable(t *testing.T, n, rowsMin int64, tune ...func(*coprocessor.Options)) *columnTable {
+	return newSizedColumnTable(t, columnar.Options{}, n, rowsMin, tune...)
+}
+
+// newSizedColumnTable is newColumnTable with the given sizes of blocks, segments and deltas.
+func newSizedColumnTable(t *testing.T, sizes columnar.Options, n, rowsMin int64, tune ...func(*coprocessor.Options)) *columnTable {
 	c := &columnTable{table: newTable(t, 0)}
-	columns, err := columnar.Open(columnar.Options{FS: vfs.NewMem(), Dir: "columns"})
+	sizes.FS, sizes.Dir, sizes.NewDecoder = vfs.NewMem(), "columns", coprocessor.NewColumnDecoder
+	var err error
+	c.segments, err = columnar.Open(sizes)
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, columns.Close()) })
-	store := erasing{c.store, columns}
+	t.Cleanup(func() { require.NoError(t, c.segments.Close()) })
+	store := &observedStore{Store: c.store, columns: c.segments}
 	c.txn = txn.NewManager(store, c.locks, txn.ManagerOptions{})
 	c.rows = c.cop
 	o := coprocessor.Options{
-		Columns: columns, ColumnsRowsMin: rowsMin, TS: func(context.Context) (uint64, error) { return c.ts, nil },
-		ColumnsIdle: time.Hour, // what scans have built is counted
+		Columns: c.segments, ColumnsRowsMin: rowsMin, TS: store.timestamp, ColumnsIdle: 50 * time.Millisecond,
+		Replicas: func(_, _ []byte) []coprocessor.Replica {
+			return []coprocessor.Replica{{Region: storagetest.Region(), IsLeader: true}}
+		},
 	}
 	for _, f := range tune {
 		f(&o)
 	}
-	c.cop = coprocessor.NewEndpoint(store, c.locks, o)
+	c.cop, c.options = coprocessor.NewEndpoint(store, c.locks, o), o
 	t.Cleanup(func() { require.NoError(t, c.cop.Close()) })
 	for from := int64(0); from < n; from += 1000 {
 		c.insert(from, min(from+1000, n))
@@ -312,7 +351,7 @@ func TestColumnsAndLocks(t *testing.T) {
 	require.Equal(t, rows-1, got)
 	require.Equal(t, c.answer(c.rows, scan(false), c.ts-1), c.answer(c.cop, scan(false), c.ts-1), "before the lock")
 
-	// No segment is built over a lock.
+	// A scan that may bypass the lock needs no new segment.
 	req := c.request(scan(false))
 	req.Context.ResolvedLocks = []uint64{c.ts}
 	built := c.cop.Columns().Built
@@ -394,7 +433,6 @@ func (c *columnTable) compare(t *rapid.T, rows int64) {
 	require.True(t, want == c.answer(c.cop, dag, ts, ranges...))
 	c.wait()
 	require.True(t, want == c.answer(c.cop, dag, ts, ranges...), "with new columns")
-	c.wait() // builds look at the clock that changes turn
 }
 
 // Groups and filters of columns that are stored as codes are those of rows, whatever has changed since.

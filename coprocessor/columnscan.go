@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 
@@ -20,26 +19,24 @@ import (
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
-// columnScan is the leaf of a scan, of records or of an index, that may find rows in columnar segments. A plan says which parts of the ranges come
-// from there: of those it hands out the blocks' columns as they are, and leaves the parts in between to the scan of rows.
-// Blocks that can have no row for the selection above are passed over.
-//
-// Where there is no segment, all is left to the scan of rows. When the scan is closed, the endpoint's segments learn what it
-// has read, and perhaps have a segment built for the next one.
+// columnScan is the leaf of a table or index scan that may find its rows in columnar segments. Its plans divide the ranges between
+// blocks and the row store. It returns the columns of blocks as they are, and skips blocks that cannot satisfy the selection above.
+// When it is closed, it reports what it has read to the endpoint's replicas, which may build segments for the next scan.
 type columnScan struct {
 	executor.ResumableScan // of the rows, through reader
 	blockBatch             // where that was the last; else its block is nil
 	run                    *dagRun
 	reader                 *rangeReader // of what is not in columns, once planned
 	scan                   *tipb.Executor
-	space                  keySpace // that the ranges are in: partitions have ids of their own
+	spaces                 []keySpace // of each range
 	keys                   []columnar.ColumnKey
 	zones                  *zoneFilter
+	served                 bool // segments serve a part of the ranges
 	planned                bool
-	plans                  []*columnar.Plan
-	pieces                 []piece // that are yet to be read
-	desc                   bool    // blocks and rows come from the last to the first
-	origin, blockEnd       []byte  // where the first range and the block begin and end in reading order; see scanned
+	plans                  []*columnar.Plan // of each range; nil until open
+	pieces                 []piece          // that are yet to be read
+	desc                   bool             // blocks and rows come from the last to the first
+	origin, blockEnd       []byte           // where the first range and the block begin and end in reading order; see scanned
 }
 
 var _ executor.Scan = (*columnScan)(nil)
@@ -47,28 +44,31 @@ var _ executor.Scan = (*columnScan)(nil)
 // piece is a part of what a scan reads: a block, or, where that is nil, the reader's ranges before the one numbered until.
 type piece struct {
 	block *columnar.Block
-	end   []byte // of the block in reading order, if the reader is tracked
+	end   []byte // of the block in reading order
 	until int
 }
 
-// columnCounts is what a scan has had from columns.
+// columnCounts counts what a scan has read from blocks.
 type columnCounts struct {
 	rows, skipped int64
+	delta         int64 // those of rows that came from deltas
 	bytes         uint64
 	metNewer      bool // see mvcc.ScanStats
-	ranges        int
-	unplanned     int // ranges without a segment that was worth the while
+}
+
+func (c *columnCounts) add(other columnCounts) {
+	c.rows, c.skipped, c.delta, c.bytes = c.rows+other.rows, c.skipped+other.skipped, c.delta+other.delta, c.bytes+other.bytes
 }
 
 // rangesMax bounds the ranges of a scan that looks for segments: where there are more, they are short.
-const rangesMax = 64
+const rangesMax = 256
 
 // newColumnScan makes the leaf of e over what reader would read; nil where columns are of no use.
 func (r *dagRun) newColumnScan(e *tipb.Executor, reader *rangeReader) (executor.Scan, error) {
-	if r.e.segments == nil || !r.env.Expr.Enabled(optimization.ColumnarReplica) || !r.readsMany(e, reader) {
+	if r.e.replicas == nil || !r.env.Expr.Enabled(optimization.ColumnarReplica) || !r.readsMany(e, reader) {
 		return nil, nil
 	}
-	space, ok := spaceOf(reader.ranges)
+	spaces, ok := spacesOf(reader.ranges)
 	if !ok {
 		return nil, nil
 	}
@@ -80,7 +80,7 @@ func (r *dagRun) newColumnScan(e *tipb.Executor, reader *rangeReader) (executor.
 	if err != nil {
 		return nil, err
 	}
-	s := &columnScan{ResumableScan: rows, run: r, reader: reader, scan: e, space: space, keys: keys,
+	s := &columnScan{ResumableScan: rows, run: r, reader: reader, scan: e, spaces: spaces, keys: keys,
 		blockBatch: newBlockBatch(rows.Fields(), r.env.Expr), desc: reader.opts.Desc, origin: reader.ranges[0].Start}
 	if s.desc {
 		s.origin, s.descending = reader.ranges[0].End, true
@@ -131,24 +131,60 @@ func parentOf(root, e *tipb.Executor) *tipb.Executor {
 	return nil
 }
 
-// plan divides the ranges into pieces, and leaves the reader those that are to be read as rows.
-func (s *columnScan) plan() error {
-	ranges := s.reader.ranges
-	s.planned, s.reader.ranges, s.counts.ranges = true, nil, len(ranges)
-	for _, kr := range ranges {
-		p, ok, err := s.run.e.segments.store.Plan(s.run.view.snap, kr.Start, kr.End, s.keys, s.reader.opts.TS)
+// openPlans divides each range between segments and the row store. It fails if a lock in a segment blocks the scan.
+func (s *columnScan) openPlans(ctx context.Context) error {
+	r, ranges := s.run.e.replicas, s.reader.ranges
+	for i, kr := range ranges {
+		scan := &columnar.Scan{
+			Start: kr.Start, End: kr.End, Columns: s.keys, Options: &s.reader.opts, Writes: s.reader.writes, Served: s.markServed,
+		}
+		p, err := r.store.Plan(scan)
 		if err != nil {
-			return fmt.Errorf("plan a scan of columns: %w", err)
-		}
-		if !ok {
-			s.counts.unplanned++
-			s.addRows(kr)
-			continue
-		}
-		if s.reader.opts.Isolation == kvrpcpb.IsolationLevel_SI { // others keep nobody from committing below their timestamp
-			p.Advance(s.run.view.horizon)
+			return err
 		}
 		s.plans = append(s.plans, p)
+		if !slices.ContainsFunc(p.Spans, func(span columnar.Span) bool { return span.FromRows }) {
+			continue
+		}
+		changed, err := r.prepareScan(ctx, s, s.spaces[i], kr, p)
+		if err == nil && (changed || p.Detached) { // another task may have attached the segments meanwhile
+			var better *columnar.Plan
+			if better, err = r.store.Plan(scan); err == nil {
+				p.Close()
+				s.plans[i] = better
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return s.run.e.locks.CheckSafePoint(s.reader.opts.TS)
+}
+
+func (s *columnScan) markServed() {
+	if !s.served {
+		s.served = true
+		s.run.e.opts.Scans.beginScan()
+	}
+}
+
+// servedSpans returns the spans that segments serve, in no particular order.
+func (s *columnScan) servedSpans() (spans []columnar.Span) {
+	for _, p := range s.plans {
+		for _, span := range p.Spans {
+			if !span.FromRows {
+				spans = append(spans, span)
+			}
+		}
+	}
+	return spans
+}
+
+// plan turns the plans into pieces, and leaves the reader the ranges that are to be read as rows. It runs before the first batch,
+// when runtime filters are known.
+func (s *columnScan) plan() error {
+	s.planned, s.reader.ranges = true, nil
+	for _, p := range s.plans {
 		s.counts.metNewer = s.counts.metNewer || p.MetNewer
 		if s.desc {
 			slices.Reverse(p.Spans)
@@ -165,8 +201,11 @@ func (s *columnScan) plan() error {
 }
 
 func (s *columnScan) addSpan(span columnar.Span) error {
-	if span.Blocks == nil {
+	if span.FromRows {
 		s.addRows(&coprocessor.KeyRange{Start: span.Start, End: span.End})
+		return nil
+	}
+	if len(span.Blocks) == 0 {
 		return nil
 	}
 	kept, err := s.zones.keep(span.Blocks)
@@ -186,14 +225,9 @@ func (s *columnScan) addSpan(span columnar.Span) error {
 	for _, b := range kept {
 		s.counts.skipped -= int64(b.Rows())
 		p := piece{block: b}
-		if s.reader.tracked {
-			start, end, err := b.Bounds()
-			if err != nil {
-				return err
-			}
-			if p.end = end; s.desc {
-				p.end = start
-			}
+		start, end := b.Bounds()
+		if p.end = end; s.desc {
+			p.end = start
 		}
 		s.pieces = append(s.pieces, p)
 	}
@@ -283,7 +317,10 @@ func (s *columnScan) Next(ctx context.Context) (executor.Batch, error) { return 
 
 // Close implements executor.Operator.
 func (s *columnScan) Close() error {
-	s.run.e.segments.note(s)
+	s.run.e.replicas.noteScan(s)
+	if s.served {
+		s.run.e.opts.Scans.endScan()
+	}
 	for _, p := range s.plans {
 		p.Close()
 	}
@@ -297,8 +334,8 @@ func (c *columnCounts) stats() mvcc.ScanStats {
 
 // summary is what EXPLAIN ANALYZE shows of the columns.
 func (c *columnCounts) summary() *tipb.ExecutorExecutionSummary_TiflashScanContext {
-	rows, skipped := uint64(c.rows), uint64(c.skipped)
+	rows, delta, skipped := uint64(c.rows-c.delta), uint64(c.delta), uint64(c.skipped)
 	return &tipb.ExecutorExecutionSummary_TiflashScanContext{TiflashScanContext: &tipb.TiFlashScanContext{
-		DmfileDataScannedRows: &rows, DmfileDataSkippedRows: &skipped,
+		DmfileDataScannedRows: &rows, DmfileDataSkippedRows: &skipped, DeltaRows: &delta,
 	}}
 }

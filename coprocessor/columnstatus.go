@@ -3,17 +3,54 @@ package coprocessor
 import (
 	"bytes"
 
-	"github.com/pingcap/kvproto/pkg/coprocessor"
-
-	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/storage/columnar"
+	"github.com/scree-db/scree/storage/mvcc"
 )
+
+// ColumnsStatus describes the columnar replicas of a store as a whole.
+type ColumnsStatus struct {
+	columnar.Stats
+	// Pending counts the tables and indexes whose segments are being built, or wait for it.
+	Pending int `json:"pending"`
+	scanCounts
+}
+
+// scanCounts sum up the scans that may use columnar replicas.
+type scanCounts struct {
+	RowsFromColumns uint64 `json:"rows_from_columns"`
+	RowsFromDeltas  uint64 `json:"rows_from_deltas"`
+	RowsSkipped     uint64 `json:"rows_skipped"` // by zone maps
+	RowsFromRows    uint64 `json:"rows_from_rows"`
+	BuildsFailed    uint64 `json:"builds_failed"`
+}
+
+// Columns returns the status of the columnar replicas.
+func (e *Endpoint) Columns() ColumnsStatus {
+	r := e.replicas
+	if r == nil {
+		return ColumnsStatus{}
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	pending := map[keySpace]bool{}
+	for space, s := range r.spaces {
+		if s.checked != s.version {
+			pending[space] = true
+		}
+	}
+	for id, p := range r.parts {
+		if p.running != nil && p.running.readTS != mvcc.TSMax {
+			pending[id.space] = true
+		}
+	}
+	return ColumnsStatus{Stats: r.store.Stats(), Pending: len(pending), scanCounts: r.counts}
+}
 
 // ReplicaStatus describes the columnar replica of one table or index on one store.
 type ReplicaStatus struct {
 	TableID int64 `json:"table_id"` // the physical table
 	IndexID int64 `json:"index_id"` // 0 for the records
-	// Regions are those on this store that overlap the table or index. Segments cover CoveredRegions of them completely.
+	// Regions are those on this store that overlap the table or index. Attached segments cover CoveredRegions of them completely.
 	Regions              int   `json:"regions"`
 	CoveredRegions       int   `json:"covered_regions"`
 	LeaderRegions        int   `json:"leader_regions"`
@@ -22,62 +59,58 @@ type ReplicaStatus struct {
 	Columns              int   `json:"columns"`
 	Rows                 int64 `json:"rows"`        // in segments
 	Bytes                int64 `json:"bytes"`       // on disk
-	DeltaRows            int64 `json:"delta_rows"`  // row versions that are not merged yet
+	DeltaRows            int64 `json:"delta_rows"`  // row versions that are not merged yet, including uncommitted ones
 	DeltaBytes           int64 `json:"delta_bytes"` // their memory
 }
 
 // ColumnarReplicas lists the tables and indexes that have segments on this store, in key order.
 func (e *Endpoint) ColumnarReplicas() []ReplicaStatus {
-	if e.segments == nil {
+	if e.replicas == nil {
 		return nil
 	}
 	var list []ReplicaStatus
-	for _, s := range e.segments.store.Segments(nil, nil) {
-		space, ok := spaceOf([]*coprocessor.KeyRange{{Start: s.Start, End: s.End}})
+	for _, g := range e.replicas.store.Segments(nil, nil) {
+		space, ok := spaceAt(g.Start)
 		if !ok {
 			continue
 		}
 		if n := len(list); n == 0 || list[n-1].TableID != space.table || list[n-1].IndexID != space.index {
-			list = append(list, ReplicaStatus{TableID: space.table, IndexID: space.index})
+			list = append(list, e.replicas.coverage(space))
 		}
-		r := &list[len(list)-1]
-		r.Segments++
-		r.Columns = max(r.Columns, len(s.Columns))
-		r.Rows += s.Rows
-		r.Bytes += s.Bytes
-	}
-	if raft, ok := e.store.(*raftstore.Store); ok {
-		regions := raft.Regions()
-		for i := range list {
-			list[i].countRegions(regions, e.segments.store)
-		}
+		s := &list[len(list)-1]
+		s.Segments++
+		s.Columns = max(s.Columns, len(g.Columns))
+		s.Rows, s.Bytes = s.Rows+g.Rows, s.Bytes+g.Bytes
+		s.DeltaRows, s.DeltaBytes = s.DeltaRows+g.DeltaRows+g.DeltaLocks, s.DeltaBytes+g.DeltaBytes
 	}
 	return list
 }
 
-func (r *ReplicaStatus) countRegions(regions []raftstore.RegionStatus, store *columnar.Store) {
-	for _, region := range regions {
-		if region.Region == nil {
-			continue
-		}
-		from, end := partBounds(region.Region, keySpace{r.TableID, r.IndexID})
-		if bytes.Compare(from, end) >= 0 {
-			continue
-		}
-		for _, s := range store.Segments(from, end) {
-			if bytes.Compare(s.Start, from) <= 0 {
-				from = s.End
+// coverage counts the regions of a key space. A part that was found to have no rows counts as covered.
+func (r *replicas) coverage(space keySpace) ReplicaStatus {
+	s := ReplicaStatus{TableID: space.table, IndexID: space.index}
+	for _, p := range r.partsOf(space) {
+		at, segments := p.start, r.store.Segments(p.start, p.end)
+		for _, g := range segments {
+			if g.Attached && bytes.Compare(g.Start, at) <= 0 {
+				at = g.End
 			}
 		}
 		covered := 0
-		if bytes.Compare(from, end) >= 0 {
+		if bytes.Compare(at, p.end) >= 0 || len(segments) == 0 && r.isEmpty(p.partID) {
 			covered = 1
 		}
-		r.Regions++
-		r.CoveredRegions += covered
-		if region.IsLeader {
-			r.LeaderRegions++
-			r.CoveredLeaderRegions += covered
+		s.Regions, s.CoveredRegions = s.Regions+1, s.CoveredRegions+covered
+		if p.isLeader {
+			s.LeaderRegions, s.CoveredLeaderRegions = s.LeaderRegions+1, s.CoveredLeaderRegions+covered
 		}
 	}
+	return s
+}
+
+func (r *replicas) isEmpty(id partID) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	p, s := r.parts[id], r.spaces[id.space]
+	return p != nil && s != nil && p.tooSmall == sizeCheck{s.version, 1}
 }

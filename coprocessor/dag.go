@@ -1,11 +1,13 @@
 package coprocessor
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
@@ -16,6 +18,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
@@ -85,11 +88,6 @@ func (r *dagRun) execute(ctx context.Context) (*coprocessor.Response, error) {
 	if err := r.build(ctx); err != nil {
 		return nil, err
 	}
-	for _, scan := range r.columns {
-		if err := r.e.segments.prepareScan(ctx, scan); err != nil {
-			return nil, err
-		}
-	}
 	if !r.isSmall() {
 		var err error
 		if r.slot, err = r.e.slots.queue(r.req.GetContext()); err != nil {
@@ -155,7 +153,24 @@ func (r *dagRun) checkLocks() error {
 		}
 	}
 	concerns := func(key []byte) bool { return covers(ranges, key) }
-	return mvcc.CheckLocks(r.view.snap, ranges[0].Start, ranges[len(ranges)-1].End, concerns, r.view.opts)
+	var served []columnar.Span // their locks were checked when they were planned
+	for _, scan := range r.columns {
+		served = append(served, scan.servedSpans()...)
+	}
+	slices.SortFunc(served, func(a, b columnar.Span) int { return bytes.Compare(a.Start, b.Start) })
+	start, end := ranges[0].Start, ranges[len(ranges)-1].End
+	for _, span := range served {
+		if bytes.Compare(start, span.Start) < 0 {
+			if err := mvcc.CheckLocks(r.view.snap, start, span.Start, concerns, r.view.opts); err != nil {
+				return err
+			}
+		}
+		start = maxKey(start, span.End)
+	}
+	if len(served) > 0 && bytes.Equal(start, end) {
+		return nil
+	}
+	return mvcc.CheckLocks(r.view.snap, start, end, concerns, r.view.opts)
 }
 
 // newEnv makes what the operators share.
@@ -208,7 +223,15 @@ func (r *dagRun) build(ctx context.Context) (err error) {
 	if r.op, err = executor.BuildOutput(r.root, r.offsets, executor.WithGiven(r.given, r.leaf), r.env); err != nil {
 		return err
 	}
-	return checkOffsets(r.offsets, len(r.op.Fields()))
+	if err := checkOffsets(r.offsets, len(r.op.Fields())); err != nil {
+		return err
+	}
+	for _, scan := range r.columns {
+		if err := scan.openPlans(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // merges tells whether partial results go to a gateway, which merges them. Clients that ask for messages may count on one row for each group
@@ -364,7 +387,7 @@ func (r *dagRun) summaries() []*tipb.ExecutorExecutionSummary {
 	list := r.env.Stats.Summaries(r.root)
 	for i, e := range executor.PostOrder(r.root) {
 		for _, s := range r.columns {
-			if s.scan == e && len(s.plans) > 0 {
+			if s.scan == e && s.served {
 				list[i].DetailInfo = s.counts.summary()
 			}
 		}

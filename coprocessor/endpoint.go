@@ -38,14 +38,22 @@ type Options struct {
 	Spill *spill.Dir
 	// ResponseMax bounds an encoded response, in bytes; default 512 MiB.
 	ResponseMax int
-	// Columns is where copies of tables by columns are kept for scans that read many rows; nil: there are none. The endpoint
-	// builds them, until it is closed.
+	// Columns holds the columnar replicas, which the endpoint maintains until it is closed; nil: there are none. It requires TS and
+	// Replicas, and must have been opened with NewColumnDecoder.
 	Columns *columnar.Store
-	// TS hands out the timestamps that Columns are built at; needed with these.
+	// TS allocates a timestamp.
 	TS func(ctx context.Context) (uint64, error)
-	// ColumnsRowsMin is how many rows a scan reads of a region for columns to be worth the while; default 4096.
+	// Replicas lists the store's regions that overlap a range of encoded keys, in key order.
+	Replicas func(start, end []byte) []Replica
+	// Announce sends a request to another store, for the followers of regions that the store with StoreID leads; nil: followers
+	// build no columnar replicas on behalf of this store.
+	Announce func(ctx context.Context, storeID uint64, req *coprocessor.Request) error
+	StoreID  uint64
+	// Scans is informed of columnar scans; by default one that no other work waits for.
+	Scans *ScanPriority
+	// ColumnsRowsMin is how many rows a scan must read in a region to have columns built; default 4096.
 	ColumnsRowsMin int64
-	// ColumnsIdle is how often the endpoint looks whether it has time to build columns that queries have not asked for yet; default 1 s.
+	// ColumnsIdle is the interval at which columnar replicas are checked for background work; default 1 s.
 	ColumnsIdle time.Duration
 	// Now is the clock of execution summaries; default time.Now.
 	Now func() time.Time
@@ -62,7 +70,7 @@ type Endpoint struct {
 	locks    *txn.Concurrency
 	opts     Options
 	slots    *slots
-	segments *segments // nil where there are no columns
+	replicas *replicas // nil where there are no columns
 	quiet    unchangedRegions
 	metrics
 
@@ -98,10 +106,13 @@ func NewEndpoint(store storage.Store, c *txn.Concurrency, o Options) *Endpoint {
 	if o.ColumnsIdle <= 0 {
 		o.ColumnsIdle = time.Second
 	}
+	if o.Scans == nil {
+		o.Scans = NewScanPriority(o.Concurrency, o.Now, o.Sleep)
+	}
 	e := &Endpoint{store: store, locks: c, opts: o, slots: newSlots(o.Concurrency, o.Now, o.Sleep)}
 	e.metrics = newMetrics(e.Running)
 	if o.Columns != nil {
-		e.segments = newSegments(e, o.Columns, o.ColumnsRowsMin)
+		e.replicas = newReplicas(e, o.Columns)
 	}
 	return e
 }
@@ -113,18 +124,10 @@ func (e *Endpoint) NoteRequest(pb *kvrpcpb.Context, now time.Time) {
 
 // Close ends the work in the background. It is called before the store of regions and that of columns are closed.
 func (e *Endpoint) Close() error {
-	if e.segments != nil {
-		e.segments.stop()
+	if e.replicas != nil {
+		e.replicas.stop()
 	}
 	return nil
-}
-
-// Columns tells what there is of columns.
-func (e *Endpoint) Columns() ColumnsStatus {
-	if e.segments == nil {
-		return ColumnsStatus{}
-	}
-	return e.segments.status()
 }
 
 // Handle answers a request, and the tasks that come with it, with one message. It never returns nil.
@@ -187,10 +190,12 @@ func (e *Endpoint) run(ctx context.Context, req *coprocessor.Request, given []*e
 		case dag.RequestChecksum:
 			return e.checksum(ctx, req)
 		case dag.RequestAnalyze:
-			if err := e.segments.prepareAnalysis(ctx, req); err != nil {
+			if err := e.replicas.prepareAnalysis(ctx, req); err != nil {
 				return nil, err
 			}
 			return e.analyze(ctx, req)
+		case dag.RequestColumns:
+			return e.replicas.announce(req)
 		case dag.RequestChanges:
 			return e.changes(ctx, req)
 		default:
@@ -256,9 +261,7 @@ func answerError(outer, inner context.Context, err error) (*coprocessor.Response
 type view struct {
 	snap storage.Snapshot
 	opts mvcc.ReadOptions
-	// horizon is columnar.Store.Horizon from before the snapshot, 0 without columns.
-	horizon uint64
-	wait    time.Duration // for the snapshot
+	wait time.Duration // for the snapshot
 }
 
 // open checks the locks in memory, of the request's ranges and of others, and takes the snapshot: in this order, so that a prewrite that is only in memory now
@@ -291,9 +294,6 @@ func (e *Endpoint) openAs(ctx context.Context, req *coprocessor.Request, ts uint
 	o, err := txn.ReadOptions(rc, ts, span)
 	if err != nil {
 		return nil, err
-	}
-	if e.segments != nil {
-		v.horizon = e.segments.store.Horizon()
 	}
 	o.Lazy = lazy
 	begin := e.opts.Now()

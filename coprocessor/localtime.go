@@ -1,6 +1,7 @@
 package coprocessor
 
 import (
+	"slices"
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -35,24 +36,27 @@ func newLocalTimes(ft *tipb.FieldType, loc *time.Location) *localTimes {
 // withinMinute masks the bits of a value.Time below the minute.
 const withinMinute = 1<<30 - 1
 
-// convert returns the column in the session's time zone. The result is valid until the next call.
-func (l *localTimes) convert(a arrow.Array) (arrow.Array, error) {
+// convert returns the column with the rows in sel, or all rows if sel is nil, in the session's time zone. The result is valid until
+// the next call.
+func (l *localTimes) convert(a arrow.Array, sel []int32) (arrow.Array, error) {
 	if l == nil {
 		return a, nil
 	}
-	valid := column.NullBits(a)
-	l.out = l.out[:0]
-	for i, v := range a.(*array.Uint64).Uint64Values() {
-		t := value.Time(v)
-		if !column.IsValid(valid, i) {
-			l.out = append(l.out, v)
+	if sel == nil {
+		sel = column.Ascending(a.Len())
+	}
+	valid, values := column.NullBits(a), a.(*array.Uint64).Uint64Values()
+	l.out = slices.Grow(l.out[:0], len(values))[:len(values)]
+	for _, row := range sel {
+		if !column.IsValid(valid, int(row)) {
+			l.out[row] = 0
 			continue
 		}
-		local, err := l.convertTime(t)
+		local, err := l.convertTime(value.Time(values[row]))
 		if err != nil {
 			return nil, err
 		}
-		l.out = append(l.out, uint64(local))
+		l.out[row] = uint64(local)
 	}
 	return column.Primitive(column.Uint64, a.Len(), arrow.Uint64Traits.CastToBytes(l.out), valid, a.NullN()), nil
 }

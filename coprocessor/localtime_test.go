@@ -36,7 +36,7 @@ func TestTimestampColumnConvertsLikeSingleValues(t *testing.T) {
 				want = append(want, uint64(local))
 				least, most = min(least, utc), max(most, utc)
 			}
-			got, err := times.convert(b.Array())
+			got, err := times.convert(b.Array(), nil)
 			require.NoError(t, err)
 			require.Equal(t, want, got.(*array.Uint64).Uint64Values())
 
@@ -51,4 +51,22 @@ func TestTimestampColumnConvertsLikeSingleValues(t *testing.T) {
 		})
 	}
 	require.Nil(t, newLocalTimes(ft, time.UTC))
+}
+
+// Late materialization leaves the rows that are not selected undefined. They may be invalid times, and must not be converted.
+func TestTimestampColumnConvertsSelectedRows(t *testing.T) {
+	ft := &tipb.FieldType{Tp: column.TypeTimestamp}
+	loc, err := value.LoadZone("Asia/Kathmandu")
+	require.NoError(t, err)
+	b := column.NewBuilder(ft, 0)
+	b.AppendUint64(uint64(value.MakeTime(2024, 2, 31, 0, 0, 0, 0)))
+	b.AppendUint64(uint64(value.MakeTime(2024, 2, 1, 12, 0, 0, 0)))
+	b.AppendNull()
+	times, stored := newLocalTimes(ft, loc), b.Array()
+	_, err = times.convert(stored, nil)
+	require.Error(t, err)
+	got, err := times.convert(stored, []int32{1, 2})
+	require.NoError(t, err)
+	require.EqualValues(t, value.MakeTime(2024, 2, 1, 17, 45, 0, 0), got.(*array.Uint64).Value(1))
+	require.True(t, got.IsNull(2))
 }

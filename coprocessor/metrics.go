@@ -45,7 +45,9 @@ func newMetrics(running func() int) metrics {
 		}, func() float64 { return float64(running()) }),
 		byType: make(map[int64]meter),
 	}
-	for tp, name := range map[int64]string{dag.RequestSelect: "select", dag.RequestAnalyze: "analyze", dag.RequestChecksum: "checksum"} {
+	for tp, name := range map[int64]string{
+		dag.RequestSelect: "select", dag.RequestAnalyze: "analyze", dag.RequestChecksum: "checksum", dag.RequestColumns: "columns",
+	} {
 		m.byType[tp] = m.meter(name)
 	}
 	m.byType[dag.RequestSelectWithWrites] = m.byType[dag.RequestSelect]

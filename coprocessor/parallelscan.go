@@ -235,9 +235,7 @@ func (c *parallelScan) runPlan(t *slot) (err error) {
 func (c *parallelScan) recordWorker(env *executor.Env, counts columnCounts) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.counts.rows += counts.rows
-	c.counts.skipped += counts.skipped
-	c.counts.bytes += counts.bytes
+	c.counts.add(counts)
 	c.envs = append(c.envs, env)
 }
 
@@ -249,10 +247,7 @@ func (c *parallelScan) finish() error {
 	}
 	c.run.slot.give()
 	c.done.Wait()
-	scan := c.run.columns[0]
-	scan.counts.rows += c.counts.rows
-	scan.counts.skipped += c.counts.skipped
-	scan.counts.bytes += c.counts.bytes
+	c.run.columns[0].counts.add(c.counts)
 	for _, env := range c.envs {
 		c.run.env.Stats.Merge(env.Stats)
 		c.run.env.Expr.Warnings.Merge(env.Expr.Warnings)

@@ -70,11 +70,7 @@ func (r *dagRun) leaf(e *tipb.Executor) (executor.Operator, error) {
 		reader.tracked = r.tracks()
 	}
 	r.readers = append(r.readers, reader)
-	var op executor.Scan
-	var err error
-	if len(r.writes) == 0 {
-		op, err = r.newColumnScan(e, reader)
-	}
+	op, err := r.newColumnScan(e, reader)
 	if op != nil {
 		reader.opts.NoFillCache = true // many rows, which a copy will have next time
 	}

@@ -85,6 +85,8 @@ type slot struct {
 	taken   time.Time
 	yielded time.Time // when the request last let network goroutines run
 	pacer   priority.Pacer
+	// background marks the slot of maintenance work, which paces itself and does not make the store look busy.
+	background bool
 }
 
 // freeBatches is how many batches a request may read before it needs a slot. Scans begin with small ones: a request of some hundred rows is over
@@ -125,7 +127,7 @@ func (t *slot) yield(ctx context.Context) error {
 		return t.take(ctx)
 	}
 	now := t.s.now()
-	if pause := t.pacer.Due(now); pause > 0 {
+	if pause := t.pauseDue(now); pause > 0 {
 		t.give()
 		if err := t.pacer.Pause(ctx, pause); err != nil {
 			return err
@@ -135,8 +137,8 @@ func (t *slot) yield(ctx context.Context) error {
 	if t.s.waiting.Load() == 0 {
 		t.taken = now // nobody has waited for this one so far
 		if now.Sub(t.yielded) >= yieldInterval {
-			t.yielded = now
 			yield.Now()
+			t.yielded = nextYieldBase(now, t.s.now())
 		}
 		return nil
 	}
@@ -144,5 +146,24 @@ func (t *slot) yield(ctx context.Context) error {
 	return t.take(ctx)
 }
 
+func (t *slot) pauseDue(now time.Time) time.Duration {
+	if t.background {
+		return 0
+	}
+	return t.pacer.Due(now)
+}
+
 // yieldInterval is how long a request computes before it lets goroutines run that wait for the network.
 const yieldInterval = 500 * time.Microsecond
+
+// timeSlice is how long the Go scheduler lets a goroutine run that does not block.
+const timeSlice = 10 * time.Millisecond
+
+// nextYieldBase returns the time from which yieldInterval counts, after a yield from begin to end. A long yield went to a goroutine
+// that never blocks, such as a compaction. The request then runs for as long, or it would get a twentieth of the CPU.
+func nextYieldBase(begin, end time.Time) time.Time {
+	if waited := end.Sub(begin); waited >= timeSlice/2 {
+		return end.Add(min(waited, timeSlice))
+	}
+	return begin
+}

@@ -45,3 +45,13 @@ func TestBusyThreshold(t *testing.T) {
 	require.Error(t, <-took)
 	require.Error(t, <-took)
 }
+
+// After a long yield a request runs for as long as it has waited, up to a time slice.
+func TestNextYieldBase(t *testing.T) {
+	begin := time.Unix(1000, 0)
+	for waited, want := range map[time.Duration]time.Duration{
+		0: 0, timeSlice/2 - 1: 0, timeSlice / 2: timeSlice, timeSlice: 2 * timeSlice, time.Second: time.Second + timeSlice,
+	} {
+		require.Equal(t, want, nextYieldBase(begin, begin.Add(waited)).Sub(begin), "after %v", waited)
+	}
+}

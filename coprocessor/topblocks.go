@@ -67,7 +67,6 @@ func (b *blockBatch) skips(block *columnar.Block) bool {
 		return false
 	}
 	b.usage.Record(optimization.TopNBlockSkipping)
-	from, to := block.Part()
-	b.counts.skipped += int64(to - from)
+	b.counts.skipped += int64(block.Rows())
 	return true
 }

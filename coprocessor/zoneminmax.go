@@ -43,9 +43,9 @@ func hasExactBounds(ft *tipb.FieldType) bool {
 }
 
 // openMinMax returns a batch of two rows: the minimum and the maximum of each column. ok is false if the fast path does not apply,
-// if the scan covers only part of the block, or if a column has no exact bounds.
+// if the block is not a whole stored block, or if a column has no exact bounds.
 func (b *blockBatch) openMinMax(block *columnar.Block) (out executor.Batch, ok bool) {
-	if from, to := block.Part(); !b.minMaxOnly || to-from < block.Rows() {
+	if !b.minMaxOnly || !block.IsStored() {
 		return out, false
 	}
 	for col, ft := range b.fields {

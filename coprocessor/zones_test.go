@@ -2,6 +2,7 @@ package coprocessor
 
 import (
 	"context"
+	"errors"
 	"math"
 	"testing"
 
@@ -12,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/kvbatch"
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/codec/value"
@@ -19,6 +21,7 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar"
+	"github.com/scree-db/scree/storage/mvcc"
 	"github.com/scree-db/scree/storage/storagetest"
 )
 
@@ -135,30 +138,69 @@ type zoneTable struct {
 	blocks []*columnar.Block
 }
 
-// newZoneTable keeps blocks of columns in a segment, and plans a read of them.
+// zoneDecoder decodes the rows of a zoneTable: a value is the number of a block and of a row in it.
+type zoneDecoder struct {
+	fields []*tipb.FieldType
+	blocks [][]arrow.Array
+}
+
+func (d zoneDecoder) Types() []*tipb.FieldType { return d.fields }
+
+func (d zoneDecoder) Decode(rows *kvbatch.Pairs, to []*column.Builder) error {
+	for i := range rows.Len() {
+		at := rows.Values.At(i)
+		for col, b := range to {
+			b.AppendRows(d.blocks[at[0]][col], []int32{int32(at[1])})
+		}
+	}
+	return nil
+}
+
+type unpaced struct{}
+
+func (unpaced) Yield(context.Context) error { return nil }
+func (unpaced) Spare() func()               { return nil }
+
+// newZoneTable builds a segment of each block, and plans a read of them.
 func newZoneTable(t require.TestingT, store storage.Store, blocks [][]arrow.Array) zoneTable {
-	segments, err := columnar.Open(columnar.Options{FS: vfs.NewMem(), Dir: "columns"})
-	require.NoError(t, err)
-	table := zoneTable{}
+	table, ctx, region := zoneTable{}, context.Background(), storage.Region{ID: storagetest.RegionID}
 	var keys []columnar.ColumnKey
 	for i, k := range zoneKinds {
 		table.fields = append(table.fields, k.ft)
 		keys = append(keys, columnar.ColumnKey(rune('a'+i)))
 	}
-	all := tablekey.RecordRange(1)
-	b := segments.Begin(all.Start, all.End, 10, keys, table.fields)
-	require.NotNil(t, b)
-	for i, cols := range blocks {
-		first := tablekey.AppendRecordKey(nil, 1, tablekey.IntHandle(int64(i*column.BatchSize)))
-		require.NoError(t, b.Add(first, cols, cols[0].Len()))
+	segments, err := columnar.Open(columnar.Options{
+		FS: vfs.NewMem(), Dir: "columns",
+		NewDecoder: func([]byte, []columnar.ColumnKey) (columnar.Decoder, error) {
+			return zoneDecoder{table.fields, blocks}, nil
+		},
+	})
+	require.NoError(t, err)
+	key := func(block, row int) []byte {
+		return tablekey.AppendRecordKey(nil, 1, tablekey.IntHandle(int64(block*column.BatchSize+row)))
 	}
-	require.NoError(t, b.Finish())
-	snap, err := store.Snapshot(context.Background(), storage.Region{ID: storagetest.RegionID}, storage.ReadOptions{})
+	for i, cols := range blocks {
+		var mods []storage.Modify
+		for row := range 10 { // the store may have rows of an earlier table
+			w := mvcc.Write{Type: mvcc.WriteDelete, StartTS: 4}
+			if row < cols[0].Len() {
+				w.Type, w.ShortValue = mvcc.WritePut, []byte{byte(i), byte(row)}
+			}
+			version := mvcc.VersionKey(mvcc.EncodeKey(key(i, row)), 5)
+			mods = append(mods, storage.Modify{Op: storage.OpPut, CF: storage.CFWrite, Key: version, Value: w.Append(nil)})
+		}
+		require.NoError(t, store.Write(ctx, region, mods, storage.WriteOptions{}))
+		b, err := segments.Begin(key(i, 0), key(i+1, 0), 10)
+		require.NoError(t, err)
+		snap, err := store.Snapshot(ctx, region, storage.ReadOptions{})
+		require.NoError(t, err)
+		_, err = b.Load(ctx, snap, columnar.LoadOptions{Columns: keys, Pacer: unpaced{}})
+		b.Close()
+		require.NoError(t, errors.Join(err, snap.Close()))
+	}
+	all := &columnar.Scan{Start: key(0, 0), End: key(len(blocks), 0), Columns: keys, Options: &mvcc.ReadOptions{TS: 20}}
+	plan, err := segments.Plan(all)
 	require.NoError(t, err)
-	plan, ok, err := segments.Plan(snap, all.Start, all.End, keys, 20)
-	require.NoError(t, err)
-	require.True(t, ok)
-	require.NoError(t, snap.Close())
 	for _, span := range plan.Spans {
 		table.blocks = append(table.blocks, span.Blocks...)
 	}

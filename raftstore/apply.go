@@ -92,6 +92,7 @@ func (l *applyLoop) applyEntry(a *applier, e *raftpb.Entry) (h header, outcome e
 	}
 	switch h.kind {
 	case kindWrite, kindFlashbackWrite:
+		l.noteApplied(a, nil, body)
 		return h, nil, nil, l.applyWrite(a, body)
 	case kindIngest:
 		return h, nil, nil, l.applyIngest(a, e.Index, body)

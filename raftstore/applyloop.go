@@ -27,6 +27,7 @@ type applyLoop struct {
 	created []*createdPeer   // by them
 	merges  []merged         // in the batch
 	erased  []storage.Modify // deletions in CFWrite in the batch
+	applied []appliedWrite   // in the batch
 	scratch []byte
 	shown   bool // the writes of this turn, to the observer
 	fencing bool // merger.endings is held until the batch is committed
@@ -251,6 +252,7 @@ func (l *applyLoop) commit() error {
 		return err
 	}
 	l.store.metrics.apply.Observe(l.store.clock.Now().Sub(begin).Seconds())
+	l.reportApplied()
 	clear(l.erased)
 	l.erased = l.erased[:0]
 	l.resetBatch()

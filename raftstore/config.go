@@ -188,6 +188,9 @@ type Observer interface {
 	// once all new snapshots do. A region whose data is replaced, or leaves the store, is a range. Neither may wait; removals
 	// are the caller's again after the second call.
 	OnErase(removals []storage.Modify) (erased func())
+	// OnApplied is called for each write that is applied here, in the order of the region's log: after snapshots have it, and before
+	// it is acknowledged or any read that must see it is served. It must not wait. w is valid only during the call.
+	OnApplied(w storage.AppliedWrite)
 	// OnLoss is called when this store does not lead a region any more, or after a split leads less of its keys: left is what
 	// it may lead still, nil for nothing. By then reads and writes of the rest are refused. It must not wait.
 	OnLoss(regionID uint64, left *metapb.Region)
@@ -260,6 +263,7 @@ func (noObserver) BeforeTransfer(*metapb.Region, uint64)          {}
 func (noObserver) OnSplit(Split)                                  {}
 func (noObserver) OnMerge(_, _ *metapb.Region)                    {}
 func (noObserver) OnErase([]storage.Modify) func()                { return nil }
+func (noObserver) OnApplied(storage.AppliedWrite)                 {}
 func (noObserver) OnLoss(uint64, *metapb.Region)                  {}
 func (noWrites) BeginApply() bool                                 { return false }
 func (noWrites) EndApply()                                        {}

@@ -260,6 +260,7 @@ func (l *applyLoop) applyIngest(a *applier, index uint64, body []byte) error {
 		return err
 	}
 	a.bytes += in.size
+	l.noteApplied(a, in.tables, in.changes)
 	return l.applyWrite(a, in.changes)
 }
 

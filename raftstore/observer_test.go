@@ -2,6 +2,7 @@ package raftstore_test
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/raftstore"
@@ -18,15 +20,16 @@ import (
 
 // witness is an observer that remembers.
 type witness struct {
-	mu      sync.Mutex
-	leaders map[leadership]int // calls of OnLeader
-	hold    chan struct{}      // not nil: what BeforeTransfer waits for
-	asked   chan uint64        // gets the term when it begins to wait
-	before  []uint64           // terms of BeforeTransfer
-	splits  []raftstore.Split
-	onSplit func(raftstore.Split)
-	onErase func([]storage.Modify) func()
-	onLoss  func(region uint64, left *metapb.Region)
+	mu        sync.Mutex
+	leaders   map[leadership]int // calls of OnLeader
+	hold      chan struct{}      // not nil: what BeforeTransfer waits for
+	asked     chan uint64        // gets the term when it begins to wait
+	before    []uint64           // terms of BeforeTransfer
+	splits    []raftstore.Split
+	onSplit   func(raftstore.Split)
+	onErase   func([]storage.Modify) func()
+	onApplied func(storage.AppliedWrite)
+	onLoss    func(region uint64, left *metapb.Region)
 }
 
 type leadership struct{ region, term uint64 }
@@ -35,6 +38,7 @@ func newWitness() *witness {
 	return &witness{
 		leaders: map[leadership]int{}, asked: make(chan uint64, 1), onSplit: func(raftstore.Split) {},
 		onErase: func([]storage.Modify) func() { return nil }, onLoss: func(uint64, *metapb.Region) {},
+		onApplied: func(storage.AppliedWrite) {},
 	}
 }
 
@@ -68,6 +72,12 @@ func (w *witness) OnErase(removals []storage.Modify) func() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.onErase(removals)
+}
+
+func (w *witness) OnApplied(write storage.AppliedWrite) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.onApplied(write)
 }
 
 func (w *witness) OnLoss(region uint64, left *metapb.Region) {
@@ -250,4 +260,58 @@ func TestErasureOfRegions(t *testing.T) {
 	require.Equal(t, storage.OpDeleteRange, m.Op)
 	require.Equal(t, storage.CFWrite, m.CF)
 	require.Equal(t, r.Region.StartKey, m.Key)
+}
+
+// Writes are reported in the order of the log, after the engine has them and before they are acknowledged. A report includes the
+// pairs of ingested SSTables.
+func TestAppliedWritesAreReported(t *testing.T) {
+	w := newWitness()
+	m := boot(t, vfs.NewMem(), raftstore.Config{StoreID: 1}, raftstore.Deps{Observer: w, Ingests: func() bool { return true }})
+	defer m.stop()
+	require.NoError(t, m.store.Bootstrap(firstRegion()))
+	require.NoError(t, m.store.Start())
+	awaitLeader(t, m.store, 1)
+	ctx, at := t.Context(), storage.Region{ID: 1}
+
+	var reported, want []string
+	entered, leave := make(chan struct{}), make(chan struct{})
+	w.onApplied = func(write storage.AppliedWrite) {
+		if len(reported) == 0 {
+			close(entered)
+			<-leave
+		}
+		assert.EqualValues(t, 1, write.Region().Id)
+		assert.NoError(t, write.Each(func(change storage.Modify) {
+			stored, err := m.data.Get(change.CF, change.Key)
+			assert.NoError(t, err)
+			reported = append(reported, fmt.Sprintf("%s=%s stored=%s ingested=%t", change.Key, change.Value, stored, write.Ingested()))
+		}))
+	}
+	var outcomes []<-chan error
+	for i := range 20 {
+		outcome, err := m.store.Submit(at, []storage.Modify{put(fmt.Sprint("k", 100-i), "v")}, storage.WriteOptions{})
+		require.NoError(t, err)
+		outcomes, want = append(outcomes, outcome), append(want, fmt.Sprintf("k%d=v stored=v ingested=false", 100-i))
+	}
+	<-entered
+	assert.Empty(t, outcomes[0], "acknowledged before it was reported")
+	close(leave)
+	for _, outcome := range outcomes {
+		require.NoError(t, <-outcome)
+	}
+
+	writer := m.store.NewTableWriter()
+	for _, key := range []string{"x", "y"} {
+		require.NoError(t, writer.Put(storage.CFRaw, []byte(key), []byte("t")))
+		want = append(want, key+"=t stored=t ingested=true")
+	}
+	tables, err := writer.Finish()
+	require.NoError(t, err)
+	require.NoError(t, m.store.Ingest(ctx, at, tables, storage.WriteOptions{}))
+	stale := storage.Region{ID: 1, Epoch: &metapb.RegionEpoch{Version: 99}}
+	require.Error(t, m.store.Write(ctx, stale, []storage.Modify{put("refused", "v")}, storage.WriteOptions{}))
+	require.NoError(t, m.store.Write(ctx, at, []storage.Modify{put("z", "v")}, storage.WriteOptions{}))
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	require.Equal(t, append(want, "z=v stored=v ingested=false"), reported)
 }

@@ -148,6 +148,22 @@ func (r *registry) at(key []byte) *metapb.Region {
 	return r.ranges[i]
 }
 
+// between returns the regions that overlap [start, end), in key order. An empty end is open.
+func (r *registry) between(start, end []byte) (out []*metapb.Region) {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	at, _ := r.search(start)
+	for _, region := range r.ranges[max(at-1, 0):] {
+		if len(end) > 0 && bytes.Compare(region.StartKey, end) >= 0 {
+			break
+		}
+		if overlap(region, start, end) {
+			out = append(out, region)
+		}
+	}
+	return out
+}
+
 // siblings returns region and up to n regions that end where it begins, the next to the left and so on: where a split
 // may have left keys that region had.
 func (r *registry) siblings(region *metapb.Region, n int) []*metapb.Region {

@@ -74,6 +74,16 @@ func (rt *router) RegionAt(key []byte) (RegionStatus, bool) {
 	return rt.Region(region.Id)
 }
 
+// RegionsBetween lists the store's regions that overlap the encoded range [start, end), in key order.
+func (rt *router) RegionsBetween(start, end []byte) (out []RegionStatus) {
+	for _, region := range rt.regions.between(start, end) {
+		if status, ok := rt.Region(region.Id); ok && status.Region != nil {
+			out = append(out, status)
+		}
+	}
+	return out
+}
+
 // Stats sums the store up.
 func (s *Store) Stats() StoreStats {
 	st := StoreStats{LogBytes: s.raftLog.Bytes(), PendingBytes: s.admission.pending.Load(), SnapshotsSent: len(s.snapshotter.sending)}

@@ -79,6 +79,16 @@ type Modify struct {
 	EndKey []byte
 }
 
+// AppliedWrite is a write that a store has applied to its replica of a region.
+type AppliedWrite interface {
+	// Region returns the region's descriptor at the time of the write. It is read-only.
+	Region() *metapb.Region
+	// Ingested reports whether the write includes SSTables.
+	Ingested() bool
+	// Each visits the changes in order. Their slices are valid only during the call.
+	Each(visit func(Modify)) error
+}
+
 // Store reads and writes regions. Safe for concurrent use.
 type Store interface {
 	// Snapshot returns a linearizable view of a region: everything acknowledged before the call is in it. The caller

@@ -15,6 +15,15 @@ const (
 	RequestSelectWithWrites = 903
 )
 
+// The flags of the plan in a RequestColumns, with which a leader passes announcements on to its followers.
+const (
+	ColumnsFromLeader = 1
+	// ColumnsInUse means that the scan has the columns that the leader keeps, rather than all of the table's.
+	ColumnsInUse = 2
+	// ColumnsScanned means that queries have scanned the columns recently.
+	ColumnsScanned = 4
+)
+
 // TableColumnarReplicas names the list of a store's columnar replicas in a kvrpcpb.TiFlashSystemTableRequest. The response is a
 // JSON array.
 const TableColumnarReplicas = "columnar_replicas"

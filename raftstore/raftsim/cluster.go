@@ -112,6 +112,7 @@ type Machine struct {
 	Raft  *raftstore.Store // while it is up
 	Data  *engine.Engine
 	Tasks *Tasks // of this life
+	FS    vfs.FS // of this life
 
 	c       *Cluster
 	disk    *Disk
@@ -148,14 +149,13 @@ var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
 func (m *Machine) boot(first *metapb.Region) (err error) {
 	m.life = &life{disk: m.disk}
 	m.Tasks = m.c.w.NewTasks(fmt.Sprintf("store %d", m.ID))
-	files, err := m.files()
-	if err != nil {
+	if m.FS, err = m.files(); err != nil {
 		return err
 	}
-	if m.Data, err = engine.Open("data", engine.Options{FS: files, CacheBytes: 1 << 20, DisableWAL: true, Logger: quiet}); err != nil {
+	if m.Data, err = engine.Open("data", engine.Options{FS: m.FS, CacheBytes: 1 << 20, DisableWAL: true, Logger: quiet}); err != nil {
 		return err
 	}
-	if m.log, err = engine.Open("log", engine.Options{FS: files, CacheBytes: 1 << 20, Logger: quiet}); err != nil {
+	if m.log, err = engine.Open("log", engine.Options{FS: m.FS, CacheBytes: 1 << 20, Logger: quiet}); err != nil {
 		return err
 	}
 	if err := m.open(first); err != nil {
@@ -284,6 +284,14 @@ func (m *Machine) CrashFor(d time.Duration) {
 	m.c.w.Fail(m.halt())
 	m.disk = next
 	m.c.w.Note("store %d: crashed", m.ID)
+	m.c.w.After(d, func() { m.c.w.Fail(m.boot(nil)) })
+}
+
+// RestartAfter shuts the machine down cleanly, and boots it after d.
+func (m *Machine) RestartAfter(d time.Duration) {
+	m.disk.Spare()
+	m.c.w.Fail(m.halt())
+	m.c.w.Note("store %d: shut down", m.ID)
 	m.c.w.After(d, func() { m.c.w.Fail(m.boot(nil)) })
 }
 

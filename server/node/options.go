@@ -61,8 +61,10 @@ type ClusterOptions struct {
 	// the start. With NoColumns there are none.
 	Columns   columnar.Options
 	NoColumns bool
-	GC        garbage.Options
-	API       APIOptions
+	// NoFollowerColumns is that of StoreOptions.
+	NoFollowerColumns bool
+	GC                garbage.Options
+	API               APIOptions
 	// ResolveInterval is how often stale reads at followers are let closer to the present, see resolvedts.
 	ResolveInterval time.Duration
 	// AheadMax is by how much timestamps of clients may be ahead of the placement driver's; 0: a minute.

@@ -93,7 +93,10 @@ func (o *observer) OnSplit(s raftstore.Split) {
 
 func (o *observer) OnMerge(_, target *metapb.Region) { o.locks.Extend(target.GetId()) }
 
-// OnErase drops the columnar segments that rely on what is removed.
+// OnApplied passes changes to the columnar segments.
+func (o *observer) OnApplied(w storage.AppliedWrite) { o.columns.Applied(w) }
+
+// OnErase reports removed records to the columnar segments.
 func (o *observer) OnErase(removals []storage.Modify) (erased func()) {
 	return o.columns.Erasing(removals)
 }

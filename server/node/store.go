@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -28,6 +29,7 @@ import (
 	"google.golang.org/grpc/health/grpc_health_v1"
 
 	"github.com/scree-db/scree/coprocessor"
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/internal/net/pdclient"
@@ -77,6 +79,8 @@ type StoreOptions struct {
 	// Columns bounds columnar segments; where they are is filled in. With NoColumns there are none.
 	Columns   columnar.Options
 	NoColumns bool
+	// NoFollowerColumns stops the store from having the followers of its regions build columnar replicas.
+	NoFollowerColumns bool
 	// GC tunes the collection of old versions.
 	GC  garbage.Options
 	API APIOptions
@@ -115,6 +119,7 @@ type Store struct {
 	columnFiles vfs.FS
 	data, logs  *engine.Engine
 	columns     *columnar.Store
+	scans       *coprocessor.ScanPriority
 	operators   func() int64 // memory of operators in the process that this store's caches make room for; nil: none
 	crowded     chan struct{}
 	locks       *txn.Concurrency
@@ -171,6 +176,7 @@ func prepareStore(ctx context.Context, o StoreOptions) (*Store, error) {
 	}
 	s := &Store{opts: o, log: o.Logger, inFlight: newInFlight(), crowded: make(chan struct{}, 1)}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.scans = coprocessor.NewScanPriority(runtime.GOMAXPROCS(0), time.Now, clock.Sleep)
 	for _, step := range []func(context.Context) error{s.listen, s.identify, s.openEngines, s.openColumns, s.openRaft, s.checkAPI} {
 		if err := step(ctx); err != nil {
 			return nil, errors.Join(explainDamage(err, o.Dir), s.Close())
@@ -247,7 +253,7 @@ func (s *Store) openEngines(context.Context) error {
 	memTable := s.opts.memTableSize()
 	s.data, err = engine.Open(filepath.Join(s.opts.Dir, "data"), engine.Options{
 		FS: s.files, CacheBytes: s.opts.CacheBytes, MemTableBytes: memTable, OpenTables: tableFiles(), DisableWAL: true, LateCompactions: true,
-		Logger: s.log,
+		Pace: s.scans.PauseEngine, Logger: s.log,
 	})
 	if err != nil {
 		return err
@@ -255,7 +261,7 @@ func (s *Store) openEngines(context.Context) error {
 	s.opened(s.data.Close)
 	s.logs, err = engine.Open(filepath.Join(s.opts.Dir, "raft"), engine.Options{
 		FS: s.files, CacheBytes: logCacheBytes, MemTableBytes: memTable, Uncompressed: true,
-		LateCompactions: true, Logger: s.log,
+		LateCompactions: true, Pace: s.scans.PauseEngine, Logger: s.log,
 	})
 	if err != nil {
 		return err
@@ -286,7 +292,7 @@ func (s *Store) openColumns(context.Context) error {
 	o := s.opts.Columns
 	s.columnFiles = s.opts.Keys.FS(s.opts.FS)
 	o.FS, o.Dir, o.Logger = s.columnFiles, filepath.Join(s.opts.Dir, "columns"), s.log
-	o.Allocated, o.Flush = s.opts.PD.LatestTS, s.data.AsyncFlush
+	o.NewDecoder, o.Flush = coprocessor.NewColumnDecoder, s.data.AsyncFlush
 	o.DiskReserve, o.Discard = columnsReserve*s.diskReserve(), s.opts.NoColumns
 	var err error
 	if s.columns, err = columnar.Open(o); err != nil {
@@ -325,15 +331,13 @@ func (s *Store) openRaft(context.Context) error {
 		StoreID: s.ident.StoreID, Roles: &detectorRoles{raft, s.opts.PD}, Dial: s.dial, Logger: s.log,
 	})
 	s.opened(s.deadlocks.Close)
-	s.manager = txn.NewManager(raft, s.locks, txn.ManagerOptions{Detector: s.deadlocks, LongRecords: s.upgraded.Load, Logger: s.log})
-	observer.txn = s.manager
-	cop := s.opts.Coprocessor
-	cop.Logger = s.log
-	if !s.opts.NoColumns {
-		cop.Columns, cop.TS = s.columns, s.opts.PD.TS
-	}
-	s.endpoint = coprocessor.NewEndpoint(raft, s.locks, cop)
+	s.endpoint = coprocessor.NewEndpoint(raft, s.locks, s.coprocessorOptions())
 	s.opened(s.endpoint.Close)
+	s.manager = txn.NewManager(raft, s.locks, txn.ManagerOptions{
+		Detector: s.deadlocks, LongRecords: s.upgraded.Load, Logger: s.log,
+		Defer: s.scans.AdmitCommit, AfterLargeWrite: s.endpoint.AfterLargeWrite,
+	})
+	observer.txn = s.manager
 	if s.guard, err = authz.New(s.opts.Access, s.opts.PD.Keyspace, s.log); err != nil {
 		return err
 	}

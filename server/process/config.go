@@ -152,6 +152,8 @@ type columnarConfig struct {
 	Disk  size `toml:"disk"`
 	// MinRows is what a scan reads of a region for columns to be worth the while.
 	MinRows int `toml:"min-rows"`
+	// Followers makes leaders have their followers build the same columns.
+	Followers bool `toml:"followers"`
 }
 
 // DefaultConfig is what holds where neither file nor flags say otherwise. Zeros are derived at start.
@@ -172,7 +174,7 @@ func DefaultConfig() Config {
 		},
 		Raft:        raftConfig{RegionSplitSize: 256 << 20, RegionMaxSize: 384 << 20, SplitQPSThreshold: hotspot.DefaultCostMax},
 		Coprocessor: coprocessorConfig{MemoryLimit: 1 << 30},
-		Columnar:    columnarConfig{Enabled: true, MinRows: 4 << 10},
+		Columnar:    columnarConfig{Enabled: true, MinRows: 4 << 10, Followers: true},
 	}
 }
 

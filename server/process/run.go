@@ -197,9 +197,9 @@ func (c *Config) cluster(p Roles, build Build, limit int64, log *slog.Logger) no
 			ColumnsRowsMin: int64(c.Columnar.MinRows),
 		},
 		Columns:   columnar.Options{CacheMax: memory.columns, DiskMax: int64(c.Columnar.Disk)},
-		NoColumns: !c.Columnar.Enabled,
-		Labels:    c.Server.Labels,
-		Release:   build.Version, Logger: log,
+		NoColumns: !c.Columnar.Enabled, NoFollowerColumns: !c.Columnar.Followers,
+		Labels:  c.Server.Labels,
+		Release: build.Version, Logger: log,
 	}
 	switch {
 	case !p.PD:

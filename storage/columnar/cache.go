@@ -14,6 +14,7 @@ import (
 type cache struct {
 	max          int64
 	hits, misses atomic.Uint64
+	deltas       atomic.Int64 // memory of deltas, which counts against max
 
 	mu      sync.Mutex
 	others  func() int64 // bytes that others use, to whom the cache gives way; nil: nobody
@@ -72,10 +73,11 @@ const cacheLeast = 8
 
 // limit is the budget of now.
 func (c *cache) limit() int64 {
-	if c.others == nil {
-		return c.max
+	limit := c.max - c.deltas.Load()
+	if c.others != nil {
+		limit -= c.others()
 	}
-	return max(c.max-c.others(), c.max/cacheLeast)
+	return max(limit, c.max/cacheLeast)
 }
 
 // shrink evicts entries until there are no more than so many bytes.

@@ -1,25 +1,29 @@
-// Package columnar keeps copies of tables by columns, for scans that read many rows of few columns.
+// Package columnar maintains columnar replicas: copies of key ranges in columnar form that follow the row store as it changes.
 //
-// A segment is a copy of the record keys in a range as of a timestamp, cut into blocks of column.BatchSize rows in key
-// order. It is derived data: built from an ordinary read, kept in files that outlive the process, and dropped at any time without
-// harm. What was written since stays where it is, in the row store: a read at a
-// later timestamp asks Plan, which finds the blocks whose key spans have seen no change and no lock. These come from
-// columns, and all that lies between is left to the caller's row scanner. Both are in key order, and nothing is merged.
+// A range is tiled by segments. A segment has an immutable base, which is the snapshot of its range at one timestamp in blocks of
+// up to column.BatchSize rows, and an in-memory delta with all later versions and all locks:
 //
-//	plan, ok, err := store.Plan(snap, start, end, cols, ts) // the snapshot is taken before
-//	for _, span := range plan.Spans { ... }                 // blocks, or a range to be read as rows
-//	plan.Close()
+//	raft apply ──Applied──► change log ──locate, decode──► delta ──┐
+//	                                                               ├──Plan──► patched blocks, in key order
+//	row store ──Build.Load──► base (files) ────────────────────────┘
+//	                           ▲───────────── Build.Merge ◄── base + delta
 //
-// # Why a plan is right
+// The delta is positional: each entry records the row of its base block that it replaces or precedes. A scan computes a patch for
+// each changed block from the entries that are visible to it, and applies the patch to the encoded columns that it loads. The
+// result is a dense block in key order, so that operators cannot distinguish it from an unchanged one. A merge writes the same
+// patched blocks to a new base.
 //
-// A segment at T holds all versions committed at or below T: it was read at T by a reader that raised the region's highest read
-// timestamp, so that none can be added. A plan at S ≥ T takes a block only if the snapshot has no record with a commit
-// timestamp in (T, S] in its span, hence the block's rows are those visible at S.
+// Replicas are derived data and may be dropped at any time. A plan leaves to the row store whatever no segment can serve.
 //
-// The search for such records cannot find what has been removed physically: garbage collection, for one, takes a delete
-// mark away together with what it deletes. Whoever removes records says so before the removal becomes visible, and the
-// segments that could need them are dropped; so are builds under way. A reader takes its snapshot first and looks for
-// segments then: if the snapshot lacks a record, the segment is gone. See Erasing. The reverse, a segment built without
-// records that an older snapshot has, makes no difference below the safe point. Who removes what can still be read, as
-// UnsafeDestroyRange does, sees to it that nobody reads it: an open read may have some of it and not the rest.
+// # Correctness
+//
+// The base at T has every version committed at or below T, because T was resolved when the base was written: a read at T had raised
+// the region's maximum read timestamp, and no lock that could commit at or below T was left. The delta has every later version and
+// every lock, because a build starts logging changes before it takes its snapshot, and applying a change twice has no effect. A
+// store calls Applied before it acknowledges a write, so a segment is at least as recent as any linearizable read that was opened
+// before Plan. Garbage collection does not affect it, since it keeps its own versions.
+//
+// A detached segment has no delta and serves no scans. Segments are detached after a restart, when they are cut at a region
+// boundary, and under memory pressure. Build.Load attaches them again by reading the newer versions from the row store, see
+// catchUp.
 package columnar

@@ -2,30 +2,43 @@ package columnar
 
 import (
 	"bytes"
-	"encoding/binary"
-	"math"
 	"slices"
 
+	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/storage"
+	"github.com/scree-db/scree/storage/mvcc"
 )
 
-// erasure is removals that some snapshots lack and some do not.
-type erasure struct{ removals []storage.Modify }
+// erasure is a removal that is in progress: some snapshots have its records and some do not.
+type erasure struct {
+	removals []storage.Modify
+	ranges   []*storage.Modify // the removals that are not garbage collection
+}
 
-// Erasing drops the segments that rely on records being removed from storage.CFWrite, and dooms such builds. removals are of
-// kind storage.OpDelete or storage.OpDeleteRange (an empty end is open). It is called before snapshots lack them; erased, once
-// all new ones do. removals may be reused after that.
+// Erasing announces the removal of records from storage.CFWrite, before any snapshot lacks them. The caller calls erased once all
+// new snapshots do, and may reuse removals afterwards.
 //
-// No build that relies on the records begins between the two, as its snapshot might have them or not.
+// Removing versions of a single key is garbage collection, which segments only record, see catchUp.readCollected. Removing a range
+// of keys (an empty end is open) drops the segments in it, and no build starts there until erased is called.
 func (s *Store) Erasing(removals []storage.Modify) (erased func()) {
-	e := &erasure{removals}
-	if s.eraseAll(e) {
-		s.list.writing.Lock()
-		defer s.list.writing.Unlock()
-		if err := s.removeList(); err != nil {
-			s.log.Error("cannot remove the list of columnar segments: remove it before the store is started again", "path", s.listPath(), "err", err)
+	e := &erasure{removals: removals}
+	defer func() {
+		if len(e.ranges) > 0 {
+			s.Save()
 		}
+	}()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for i := range removals {
+		m := &removals[i]
+		if ts, ok := newestOfKey(m); ok {
+			s.noteCollected(m.Key, ts)
+			continue
+		}
+		e.ranges = append(e.ranges, m)
+		s.eraseRange(withoutTimestamp(m.Key), erasedEnd(m))
 	}
+	s.erasing[e] = struct{}{}
 	return func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -33,82 +46,90 @@ func (s *Store) Erasing(removals []storage.Modify) (erased func()) {
 	}
 }
 
-// eraseAll tells whether the list on disk relies on what is removed.
-func (s *Store) eraseAll(e *erasure) (listed bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.erasing[e] = struct{}{}
-	if len(s.segments)+len(s.builds)+len(s.list.dependencies) == 0 {
-		return false
-	}
-	var r removed
-	for i := range e.removals {
-		r.set(&e.removals[i])
-		s.erase(&r)
-		listed = s.list.invalidate(&r) || listed
-	}
-	return listed
-}
-
-func (s *Store) erase(r *removed) {
-	for _, g := range slices.Clone(s.between(r.start, r.end)) {
-		if g.ts < r.ts {
-			s.drop(g)
-			s.stats.Erased++
-		}
+func (s *Store) noteCollected(key []byte, ts uint64) {
+	for _, g := range s.between(key, key) {
+		g.collectedTS = max(g.collectedTS, ts)
 	}
 	for b := range s.builds {
-		if b.ts < r.ts && overlaps(b.start, b.end, r.start, r.end) {
-			b.doomed.Store(true)
+		if b.contains(key) {
+			b.collectedTS = max(b.collectedTS, ts)
 		}
 	}
 }
 
-// erases tells whether what a build would rely on is being removed.
-func (s *Store) erases(b *Build) bool {
-	var r removed
+// collectingTS returns the highest timestamp of a record in r that garbage collection is removing, or 0.
+func (s *Store) collectingTS(r *keyRange) (highest uint64) {
 	for e := range s.erasing {
 		for i := range e.removals {
-			if r.set(&e.removals[i]); b.ts < r.ts && overlaps(b.start, b.end, r.start, r.end) {
-				return true
+			if ts, ok := newestOfKey(&e.removals[i]); ok && r.contains(e.removals[i].Key) {
+				highest = max(highest, ts)
 			}
+		}
+	}
+	return highest
+}
+
+// eraseRange drops what the store has of the encoded range [lower, upper).
+func (s *Store) eraseRange(lower, upper []byte) {
+	for b := range s.builds {
+		if b.overlaps(lower, upper) {
+			b.doom()
+		}
+	}
+	for _, g := range slices.Clone(s.retired) {
+		if g.overlaps(lower, upper) {
+			s.drop(g)
+		}
+	}
+	for _, g := range slices.Clone(s.between(lower, upper)) {
+		var rest []*segment
+		if start := memcmp.Ceil(lower); bytes.Compare(g.start, start) < 0 {
+			rest = append(rest, g.detached(newKeyRange(g.start, minKey(start, g.end))))
+		}
+		if end := memcmp.Ceil(upper); len(upper) > 0 && bytes.Compare(end, g.end) < 0 {
+			rest = append(rest, g.detached(newKeyRange(maxKey(end, g.start), g.end)))
+		}
+		s.replace(g, rest...)
+		s.stats.Erased++
+	}
+}
+
+// isErasing reports whether a removal that overlaps r is in progress.
+func (s *Store) isErasing(r *keyRange) bool {
+	for e := range s.erasing {
+		if slices.ContainsFunc(e.ranges, func(m *storage.Modify) bool { return r.overlaps(withoutTimestamp(m.Key), erasedEnd(m)) }) {
+			return true
 		}
 	}
 	return false
 }
 
-// removed is a removal in terms of user keys: what segments rely on it depends on their range, and on whether the newest
-// record that goes was committed after they were read.
-type removed struct {
-	start, end []byte // encoded; an empty end is open
-	ts         uint64 // no record that goes has a higher timestamp
-	scratch    []byte
-}
-
-// timestampBytes follow the encoded user key in a key of CFWrite. Encoded keys are multiples of groupBytes long, so that keys
-// with a timestamp can be told from those without: the bounds of a range may be either.
+// Encoded user keys are multiples of groupBytes long, so the length of a bound shows whether a timestamp follows.
 const (
 	timestampBytes = 8
 	groupBytes     = 9
 )
 
-func hasTimestamp(key []byte) bool {
-	return len(key)%groupBytes == timestampBytes && len(key) > timestampBytes
+func withoutTimestamp(key []byte) []byte {
+	if len(key)%groupBytes == timestampBytes && len(key) > timestampBytes {
+		return key[:len(key)-timestampBytes]
+	}
+	return key
 }
 
-// set makes r that of m. A key of another form, such as the bound of a region between raw keys, is taken for an encoded key,
-// or for what is in front of one.
-func (r *removed) set(m *storage.Modify) {
-	r.start, r.end, r.ts = m.Key, m.EndKey, math.MaxUint64
-	if hasTimestamp(m.Key) {
-		r.start = m.Key[:len(m.Key)-timestampBytes]
-	}
+func erasedEnd(m *storage.Modify) []byte {
 	if m.Op == storage.OpDelete {
-		r.scratch = append(append(r.scratch[:0], r.start...), 0)
-		r.end = r.scratch
+		return append(slices.Clip(m.Key), 0)
 	}
-	// The records of one user key, newest first.
-	if hasTimestamp(m.Key) && (m.Op == storage.OpDelete || bytes.HasPrefix(m.EndKey, r.start)) {
-		r.ts = ^binary.BigEndian.Uint64(m.Key[len(r.start):])
+	return m.EndKey
+}
+
+// newestOfKey returns the timestamp of the newest record that m removes. ok is false unless all are versions of one key.
+func newestOfKey(m *storage.Modify) (ts uint64, ok bool) {
+	key := withoutTimestamp(m.Key)
+	if len(key) == len(m.Key) || m.Op == storage.OpDeleteRange && !bytes.HasPrefix(m.EndKey, key) {
+		return 0, false
 	}
+	_, ts, err := mvcc.SplitVersion(m.Key)
+	return ts, err == nil
 }

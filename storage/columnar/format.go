@@ -9,8 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// A column of a segment is a file of its own: its blocks, one behind the other. Where each begins is known in memory, and
-// in the list of segmentlist.go. A block is, little-endian:
+// A column of a segment is a sequence of blocks, which the footer of their file locates (see file.go). A block is, little-endian:
 //
 //	 0  u32  CRC-32C of all bytes behind
 //	 4  u8   kind of the column, see column.Kind
@@ -107,6 +106,9 @@ func verify(block []byte) error {
 	}
 	return s.err
 }
+
+// blockKind returns the kind of a verified block.
+func blockKind(block []byte) column.Kind { return column.Kind(block[4]) }
 
 // parseHeader checks that no number of the header exceeds what the block can hold.
 func parseHeader(block []byte) (header, error) {

@@ -137,21 +137,21 @@ func TestZonesOfLongStrings(t *testing.T) {
 	b := column.NewBuilder(kindTypes[column.Bytes], 0)
 	b.AppendBytes([]byte("a prefix that goes on"))
 	b.AppendBytes([]byte("a prefix of this\xff\xff"))
-	z := zoneOf(b)
+	z := storedZone(b)
 	require.Equal(t, "a prefix of this", string(z.Min.Bytes))
 	require.Equal(t, "a prefix that gp", string(z.Max.Bytes))
 	b.AppendBytes(bytes.Repeat([]byte{0xff}, 20))
-	z = zoneOf(b)
+	z = storedZone(b)
 	require.True(t, z.Bounded)
 	require.Nil(t, z.Max.Bytes)
 	b.Reset()
 	b.AppendBytes(nil)
-	z = zoneOf(b)
+	z = storedZone(b)
 	require.NotNil(t, z.Max.Bytes)
 	require.Empty(t, z.Max.Bytes)
 }
 
-func zoneOf(b *column.Builder) Zone {
+func storedZone(b *column.Builder) Zone {
 	var e encoder
 	_, place := e.encode(column.Bytes, b.Array())
 	return place.zone.public(column.Bytes)

@@ -2,277 +2,204 @@ package columnar
 
 import (
 	"bytes"
-	"fmt"
+	"errors"
+	"slices"
+	"sort"
 
-	"github.com/apache/arrow/go/v17/arrow"
-
-	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
-// Plan says how to read a range: which part from columns, which part from rows. It holds on to its segments until Close.
-// One goroutine at a time, but its blocks may be read by several.
+// Scan describes a read of a key range. The caller has opened it in the order that txn.Concurrency requires, and checks the safe
+// point again after planning.
+type Scan struct {
+	Start, End []byte // user keys; not empty
+	Columns    []ColumnKey
+	// Options define the snapshot. The timestamp must not be mvcc.TSMax, and the isolation level not RCCheckTS.
+	Options *mvcc.ReadOptions
+	// Writes are the reader's own uncommitted writes, in key order. Those outside the range are ignored.
+	Writes []mvcc.Mutation
+	// Served, if set, is called once Plan has found segments for the scan, before it reads their deltas.
+	Served func()
+}
+
+// Plan divides the range of a scan between segments and the row store. It keeps the segments' files open until Close.
 type Plan struct {
 	// Spans cover the range in key order.
 	Spans []Span
-	// MetNewer tells that a later timestamp would not see the same in the blocks, see mvcc.ScanStats.
+	// MetNewer reports whether a later snapshot may see other rows in the blocks, see mvcc.ScanStats.
 	MetNewer bool
+	// Detached reports whether attaching segments would move rows from the row store to blocks.
+	Detached bool
 
 	s     *Store
-	ts    uint64
 	views []*view
 }
 
 // Span is a part of a plan's range.
 type Span struct {
-	Start, End []byte   // plain keys; an empty end is the one of the plan
-	Blocks     []*Block // all rows of the span, in key order; nil: they are to be read from the row store
+	Start, End []byte
+	// FromRows means that the caller reads the span from the row store, and checks its locks there.
+	FromRows bool
+	Blocks   []*Block // otherwise all rows of the span, in key order
 }
 
-// Block is up to column.BatchSize rows in key order, or a part of them. Columns are numbered as in the call of Plan. Safe for concurrent use.
-type Block struct {
-	v           *view
-	n           int // of the segment's
-	first, last int // marks of the part
-}
-
-// view is a segment as one plan uses it.
-type view struct {
-	s       *Store
-	g       *segment
-	columns []*columnFile // as asked for
-	ts      uint64        // of the segment, when the plan was begun
-
-	lower, upper []byte // the part of the segment that is asked for, encoded
-	from, to     int    // the marks whose spans are all in it
-	changed      []bool // of these
-	dirty        int    // number of changed ones
-}
-
-// Plan cuts [start, end), plain record keys, for a read of cols at ts in snap. An empty end is open. The read is one in
-// snapshot isolation, opened in the order that txn.Concurrency asks for: the highest timestamp read has been raised to ts,
-// locks in memory have been looked at, and then snap was taken. ok is false where it is not worth the while: no block has
-// all of cols, or most have changed. It also is for mvcc.TSMax, which means the latest of snap: segments may have later rows.
-func (s *Store) Plan(snap storage.Snapshot, start, end []byte, cols []ColumnKey, ts uint64) (p *Plan, ok bool, err error) {
-	lower, upper := encodeRange(start, end)
-	p = &Plan{s: s, ts: ts}
-	marks := 0
-	if ts != mvcc.TSMax {
-		marks = s.use(p, lower, upper, cols, ts)
+// Plan plans a scan. It returns a *mvcc.LockedError if a lock in a segment blocks the scan.
+func (s *Store) Plan(scan *Scan) (*Plan, error) {
+	p := &Plan{s: s}
+	if p.choose(scan); len(p.views) > 0 && scan.Served != nil {
+		scan.Served()
 	}
-	if marks == 0 {
-		p.Close()
-		return nil, false, nil
-	}
-	c := changes{snap: snap, ts: ts, left: marks / 2}
+	at := scan.Start
 	for _, v := range p.views {
-		if err := c.find(v); err != nil || c.left < 0 {
+		blocks, err := p.blocks(v, scan)
+		if locked := new(mvcc.LockedError); errors.As(err, &locked) {
 			p.Close()
-			return nil, false, err
+			return nil, err
 		}
+		if err != nil {
+			continue // the segment has been dropped or detached
+		}
+		p.addRows(at, v.start)
+		p.Spans, at = append(p.Spans, Span{Start: v.start, End: v.end, Blocks: blocks}), v.end
 	}
-	p.MetNewer = c.newer
-	if err := p.cut(start, end); err != nil {
-		p.Close()
-		return nil, false, err
+	if len(p.Spans) > 0 {
+		s.plans.Add(1)
 	}
-	s.plans.Add(1)
-	return p, true, nil
+	p.addRows(at, scan.End)
+	return p, nil
 }
 
-// use finds the segments of a plan and refers to them. It returns the number of their marks in the range.
-func (s *Store) use(p *Plan, lower, upper []byte, cols []ColumnKey, ts uint64) (marks int) {
+func (p *Plan) addRows(start, end []byte) {
+	if bytes.Compare(start, end) < 0 {
+		p.Spans = append(p.Spans, Span{Start: start, End: end, FromRows: true})
+	}
+}
+
+// choose selects and pins the segments that can serve the scan.
+func (p *Plan) choose(scan *Scan) {
+	s, ts := p.s, scan.Options.TS
+	lower, upper := mvcc.EncodeKey(scan.Start), mvcc.EncodeKey(scan.End)
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	var usable []*segment
+	tooNew := false
 	for _, g := range s.between(lower, upper) {
-		if g.builtAt > ts || !g.hasAll(cols) {
-			continue
+		switch {
+		case !g.hasAll(scan.Columns) || !g.isWorthReading(scan):
+		case g.ts > ts:
+			tooNew = true
+		case g.delta == nil:
+			p.Detached = true
+		default:
+			usable = append(usable, g)
 		}
-		v := newView(s, g, lower, upper)
-		if v.from >= v.to {
-			continue
-		}
-		v.ts = min(g.ts, ts)
-		for _, c := range cols {
-			v.columns = append(v.columns, g.columns[c])
-		}
-		g.refs++
-		s.uses++
-		g.used = s.uses
-		p.views = append(p.views, v)
-		marks += v.to - v.from
 	}
-	return marks
+	if tooNew {
+		for _, g := range s.retired {
+			if g.ts <= ts && ts <= g.until && g.overlaps(lower, upper) && g.hasAll(scan.Columns) {
+				usable = append(usable, g)
+			}
+		}
+		slices.SortStableFunc(usable, func(a, b *segment) int { return bytes.Compare(a.start, b.start) })
+	}
+	at := scan.Start
+	for _, g := range usable {
+		if start, end := maxKey(at, g.start), minKey(scan.End, g.end); bytes.Compare(start, end) < 0 {
+			v := s.newView(g, scan.Columns)
+			v.start, v.end, v.fillCache, at = start, end, true, end
+			s.uses++
+			g.used, p.views = s.uses, append(p.views, v)
+		}
+	}
 }
 
-// newView finds the marks of a segment whose spans are all in [lower, upper).
-func newView(s *Store, g *segment, lower, upper []byte) *view {
-	v := &view{s: s, g: g, lower: g.start, upper: g.end, to: g.rows.len()}
-	if bytes.Compare(lower, g.start) > 0 {
-		v.lower = lower
-		if v.from = g.rows.of(lower); bytes.Compare(g.rows.keys.At(v.from), lower) < 0 {
-			v.from++
-		}
+// isWorthReading reports whether the scan reads enough of the segment to justify loading whole blocks.
+func (g *segment) isWorthReading(scan *Scan) bool {
+	const marksMin = 2
+	if bytes.Compare(scan.Start, g.start) <= 0 && bytes.Compare(g.end, scan.End) <= 0 {
+		return true
 	}
-	if len(upper) > 0 && bytes.Compare(upper, g.end) < 0 {
-		v.upper = upper
-		v.to = g.rows.of(upper)
+	return g.blocks.marksBetween(scan.Start, scan.End) >= marksMin
+}
+
+// newView pins a segment. The caller holds s.mu.
+func (s *Store) newView(g *segment, columns []ColumnKey) *view {
+	v := &view{s: s, g: g, start: g.start, end: g.end, columns: make([]*storedColumn, len(columns))}
+	v.retired = g.state == segmentRetired
+	for i, c := range columns {
+		v.columns[i] = g.columns[c]
 	}
-	v.changed = make([]bool, max(v.to-v.from, 0))
+	s.pin(&g.base)
 	return v
 }
 
-// spanStart is where the span of a mark begins, inside the range asked for: what is in front of the first one belongs to it.
-func (v *view) spanStart(mark int) []byte {
-	if mark == 0 {
-		return v.lower
-	}
-	return v.g.rows.keys.At(mark)
-}
-
-// spanEnd is where the span of the last mark ends.
-func (v *view) spanEnd() []byte { return v.g.spanEnd(v.to - 1) }
-
-// isWhole tells whether all of the segment is asked for.
-func (v *view) isWhole() bool {
-	return bytes.Equal(v.lower, v.g.start) && bytes.Equal(v.upper, v.g.end)
-}
-
-// dirtied notes a change in the span of a mark. isNew is false if it was noted before.
-func (v *view) dirtied(mark int) (isNew bool) {
-	if v.changed[mark-v.from] {
-		return false
-	}
-	v.changed[mark-v.from] = true
-	v.dirty++
-	return true
-}
-
-// Advance lets segments that have been found unchanged be taken as right up to the plan's timestamp, but not beyond horizon:
-// the Horizon from before the plan's snapshot was taken. Later plans then search less.
-func (p *Plan) Advance(horizon uint64) {
-	ts := min(p.ts, horizon)
-	p.s.mu.Lock()
-	defer p.s.mu.Unlock()
-	for _, v := range p.views {
-		if v.dirty == 0 && v.isWhole() {
-			v.g.ts = max(v.g.ts, ts)
+func (p *Plan) blocks(v *view, scan *Scan) ([]*Block, error) {
+	writes := writesBetween(scan.Writes, v.start, v.end)
+	var private *delta
+	err := p.s.withDelta(v.g, func(d *delta) error {
+		if len(writes) == 0 {
+			v.state = d.state(scan.Columns)
+			return nil
+		}
+		schema, err := p.s.newSchema(v.g.start, scan.Columns)
+		if err == nil {
+			private = d.fork(schema)
+		}
+		return err
+	})
+	if err == nil && private != nil {
+		err = private.apply(overwrites(writes))
+		v.state = private.state(scan.Columns)
+		if errors.Is(err, ErrDamaged) {
+			p.s.fail(v.g, err)
 		}
 	}
+	if err != nil {
+		return nil, err
+	}
+	opts := scan.Options
+	if v.retired { // its snapshots are resolved, and its locks are never released
+		opts, p.MetNewer = committedAt(opts.TS), true
+	}
+	patcher := patcher{g: v.g, cache: p.s.cache, state: v.state, opts: opts}
+	patches, err := patcher.patches(v.start, v.end)
+	if errors.Is(err, ErrDamaged) {
+		p.s.fail(v.g, err)
+	}
+	p.MetNewer = p.MetNewer || patcher.metNewer
+	return v.blocks(patches), err
 }
 
-// cut makes the spans.
-func (p *Plan) cut(start, end []byte) error {
-	at := start // all before it is in spans
-	for _, v := range p.views {
-		for i := v.from; i < v.to; i++ {
-			if v.changed[i-v.from] {
-				continue
-			}
-			first := i
-			for i < v.to && !v.changed[i-v.from] {
-				i++
-			}
-			blocks := v.blocks(first, i)
-			from, to, err := decodeRange(v.spanStart(first), v.g.spanEnd(i-1))
-			if err != nil {
-				return fmt.Errorf("bounds of a columnar segment: %w", err)
-			}
-			p.rowsUpTo(at, from)
-			p.add(Span{from, to, blocks})
-			at = to
+func writesBetween(writes []mvcc.Mutation, start, end []byte) []mvcc.Mutation {
+	before := func(key []byte) int {
+		return sort.Search(len(writes), func(i int) bool { return bytes.Compare(writes[i].Key, key) >= 0 })
+	}
+	return writes[before(start):before(end)]
+}
+
+func overwrites(writes []mvcc.Mutation) []change {
+	changes := make([]change, len(writes))
+	for i, w := range writes {
+		if changes[i] = (change{key: w.Key, value: w.Value, kind: changeOverwrite, row: undecoded}); w.Value == nil {
+			changes[i].row = deleted
 		}
 	}
-	if len(end) == 0 || bytes.Compare(at, end) < 0 {
-		p.Spans = append(p.Spans, Span{Start: at, End: end})
-	}
-	return nil
+	return changes
 }
 
-// blocks are those of marks [from, to).
-func (v *view) blocks(from, to int) (list []*Block) {
-	for mark := from; mark < to; mark++ {
-		n := int(v.g.rows.block[mark])
-		if last := len(list) - 1; last >= 0 && list[last].n == n {
-			list[last].last = mark
-		} else {
-			list = append(list, &Block{v, n, mark, mark})
-		}
-	}
-	return list
-}
-
-func (p *Plan) rowsUpTo(start, end []byte) {
-	if bytes.Compare(start, end) < 0 {
-		p.Spans = append(p.Spans, Span{Start: start, End: end})
-	}
-}
-
-// add appends blocks, to the last span if that has some.
-func (p *Plan) add(s Span) {
-	if n := len(p.Spans); n > 0 && p.Spans[n-1].Blocks != nil {
-		last := &p.Spans[n-1]
-		last.End, last.Blocks = s.End, append(last.Blocks, s.Blocks...)
-		return
-	}
-	p.Spans = append(p.Spans, s)
-}
-
-// Close releases the segments. Arrays of columns must not be used after it.
+// Close releases the segments. The blocks' columns must not be used afterwards.
 func (p *Plan) Close() {
-	p.s.mu.Lock()
-	defer p.s.mu.Unlock()
-	for _, v := range p.views {
-		p.s.unref(v.g)
-	}
+	p.s.closeViews(p.views)
 	p.views = nil
 }
 
-// Rows is the number of rows that its columns have.
-func (b *Block) Rows() int { return int(b.v.g.rows.sizes[b.n]) }
-
-// Part tells which of them the block stands for: [from, to). Those around have changed, or are not asked for.
-func (b *Block) Part() (from, to int) {
-	r := &b.v.g.rows
-	start := int(r.first[b.n])
-	return (b.first - start) * MarkRows, (b.last-start)*MarkRows + int(r.rows[b.last])
-}
-
-// Bounds are the plain keys between which the block has all rows.
-func (b *Block) Bounds() (start, end []byte, err error) {
-	start, end, err = decodeRange(b.v.spanStart(b.first), b.v.g.spanEnd(b.last))
-	if err != nil {
-		return nil, nil, fmt.Errorf("bounds of a columnar segment: %w", err)
+func (s *Store) closeViews(views []*view) {
+	if len(views) == 0 {
+		return
 	}
-	return start, end, nil
-}
-
-// Zone describes the values of a column, also of rows that are not in the block's part.
-func (b *Block) Zone(col int) Zone {
-	f := b.v.columns[col]
-	z := f.blocks[b.n].zone.public(f.kind)
-	z.Rows = b.Rows()
-	return z
-}
-
-// Column returns a column, perhaps encoded: not to be changed. It may live in buf until that is used again; nil: it has memory of its own.
-// An error is ErrDamaged.
-func (b *Block) Column(col int, buf *column.Buffer) (arrow.Array, error) {
-	v, f := b.v, b.v.columns[col]
-	block := v.s.cache.get(&f.slots[b.n])
-	if block == nil {
-		var err error
-		if block, err = f.read(b.n); err != nil {
-			v.s.damaged(v.g, err)
-			return nil, err
-		}
-		v.s.cache.put(&f.slots[b.n], block)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, v := range views {
+		s.unpin(&v.g.base)
 	}
-	a, err := decode(block, f.kind, b.Rows(), buf)
-	if err != nil {
-		err = fmt.Errorf("%s at %d: %w", f.name, f.blocks[b.n].offset, err)
-		v.s.damaged(v.g, err)
-	}
-	return a, err
 }

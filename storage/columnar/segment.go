@@ -2,139 +2,168 @@ package columnar
 
 import (
 	"bytes"
-	"errors"
-	"fmt"
-	"io"
+	"maps"
+	"slices"
 	"sort"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
-	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/kvbatch"
+	"github.com/scree-db/scree/storage/mvcc"
 )
 
-// segment is a copy of a range by columns. Its blocks never change; what may is guarded by Store.mu.
+// keyRange is a non-empty range of user keys.
+type keyRange struct {
+	start, end   []byte
+	lower, upper []byte // the same bounds, encoded as in the row store
+}
+
+func newKeyRange(start, end []byte) keyRange {
+	return keyRange{bytes.Clone(start), bytes.Clone(end), mvcc.EncodeKey(start), mvcc.EncodeKey(end)}
+}
+
+// overlaps reports whether the range intersects the encoded range [lower, upper). An empty upper bound is open.
+func (r *keyRange) overlaps(lower, upper []byte) bool {
+	return (len(upper) == 0 || bytes.Compare(r.lower, upper) < 0) && bytes.Compare(lower, r.upper) < 0
+}
+
+// contains reports whether an encoded key, with or without a timestamp, is in the range.
+func (r *keyRange) contains(key []byte) bool {
+	return bytes.Compare(r.lower, key) <= 0 && bytes.Compare(key, r.upper) < 0
+}
+
+func (r *keyRange) equal(other *keyRange) bool {
+	return bytes.Equal(r.start, other.start) && bytes.Equal(r.end, other.end)
+}
+
+// base is the immutable, stored part of a segment. Several segments may share one.
+type base struct {
+	ts      uint64 // of the snapshot
+	blocks  *blockIndex
+	keys    *storedColumn
+	columns map[ColumnKey]*storedColumn
+	order   []ColumnKey // the keys of columns
+	files   []*segmentFile
+	// smallRows is the block size that LoadOptions.SmallBlocks asked for, or 0.
+	smallRows int
+}
+
+func (b *base) hasAll(columns []ColumnKey) bool {
+	return !slices.ContainsFunc(columns, func(c ColumnKey) bool { return b.columns[c] == nil })
+}
+
+// addFile adds the columns of a file. It does not modify what the base shares with its copies.
+func (b *base) addFile(f *segmentFile) {
+	columns := make(map[ColumnKey]*storedColumn, len(b.columns)+len(f.columns))
+	maps.Copy(columns, b.columns)
+	b.columns, b.files, b.order = columns, append(slices.Clip(b.files), f), slices.Clip(b.order)
+	for _, c := range f.columns {
+		if c.key == "" {
+			b.keys = c
+			continue
+		}
+		if b.columns[c.key] == nil {
+			b.order = append(b.order, c.key)
+		}
+		b.columns[c.key] = c
+	}
+}
+
+// removeColumn hides a column, which stays in its file. It does not modify what the base shares with its copies.
+func (b *base) removeColumn(key ColumnKey) {
+	b.columns, b.order = maps.Clone(b.columns), slices.DeleteFunc(slices.Clone(b.order), func(c ColumnKey) bool { return c == key })
+	delete(b.columns, key)
+}
+
+func (b *base) bytes() (n int64) {
+	for _, f := range b.files {
+		n += f.bytes
+	}
+	return n
+}
+
+// segment is the columnar copy of a key range. Attaching, detaching, cutting and merging replace it with another segment, so that
+// a plan that has chosen it is not affected.
 type segment struct {
-	from, to   []byte // plain keys
-	start, end []byte // the same, encoded
-	rows       rowBlocks
-	builtAt    uint64 // the timestamp that it was read at
+	keyRange
+	base
+	clipped bool   // the base may have rows outside the range
+	delta   *delta // nil: detached
 
 	// Guarded by Store.mu.
-	ts      uint64 // the segment is right at all timestamps from builtAt to ts: nothing was committed in between
-	columns map[ColumnKey]*columnFile
-	bytes   int64
-	refs    int // of plans, and one of the store until the segment is dropped
-	dropped bool
-	used    uint64 // by the store's count of uses
+	state   segmentState
+	log     changeLog
+	queued  bool      // in Store.dirty
+	size    deltaSize // when the log was last applied
+	charged int64     // the segment's share of Store.deltaBytes
+	// collectedTS is the highest timestamp of a record that has been removed from the row store. If it is above ts, the row store
+	// may have lost the evidence that a row of the base was deleted.
+	collectedTS uint64
+	until       uint64 // of a retired segment: the highest timestamp that it serves
+	used        uint64 // Store.uses at the last plan
 }
 
-// rowBlocks are the blocks that all columns of a segment share. They are divided by marks: what a change makes useless is the rows between two
-// of them, not the block. Large tables have hundreds of thousands of marks: their keys are in one piece of memory, which the garbage collector need not
-// look into.
-type rowBlocks struct {
-	keys  kvbatch.Strings // the encoded key of the row at each mark; ascending
-	rows  []int32         // from each on to the next
-	block []int32         // that each mark is in
-	first []int32         // mark of each block
-	sizes []int32         // rows of each block
-	total int64           // of rows
+type segmentState uint8
+
+const (
+	segmentDropped segmentState = iota // or not installed yet
+	segmentLive
+	// segmentRetired is a segment that a newer base has replaced. It receives no more changes, and serves older snapshots.
+	segmentRetired
+)
+
+// detached returns a detached copy of a part of the segment.
+func (g *segment) detached(r keyRange) *segment {
+	return &segment{keyRange: r, base: g.base, clipped: g.clipped || !r.equal(&g.keyRange), collectedTS: g.collectedTS, used: g.used}
 }
 
-// MarkRows is how many rows lie between two marks.
+// rows returns the number of base rows in the segment's range, which is an estimate if the segment is clipped.
+func (g *segment) rows() int64 {
+	if !g.clipped {
+		return g.blocks.total
+	}
+	return min(int64(g.blocks.marksBetween(g.start, g.end))*MarkRows, g.blocks.total)
+}
+
+// MarkRows is the distance between the keys of a block that are kept in memory.
 const MarkRows = 128
 
-// len is the number of marks.
-func (r *rowBlocks) len() int { return r.keys.Len() }
+// blockIndex is the sparse index of a base. The sampled keys (marks) share one allocation, which the garbage collector need not
+// scan. Its fields are exported for gob.
+type blockIndex struct {
+	Marks  kvbatch.Strings // every MarkRows-th key of each block, ascending
+	Blocks []blockInfo
+	total  int64 // rows
+}
 
-// add appends a block: keys are those at its marks.
-func (r *rowBlocks) add(rows int, keys ...[]byte) {
-	r.first, r.sizes, r.total = append(r.first, int32(r.len())), append(r.sizes, int32(rows)), r.total+int64(rows)
-	for i, key := range keys {
-		until := MarkRows * (i + 1)
-		if i == len(keys)-1 {
-			until = rows
-		}
-		r.keys.Append(key)
-		r.rows, r.block = append(r.rows, int32(until-MarkRows*i)), append(r.block, int32(len(r.sizes)-1))
+type blockInfo struct {
+	Mark   int32 // index of the block's first key in Marks
+	Rows   int32
+	Prefix int32 // length of the prefix that the key column omits
+}
+
+func (x *blockIndex) add(rows, prefix int, marks *kvbatch.Strings) {
+	x.Blocks = append(x.Blocks, blockInfo{Mark: int32(x.Marks.Len()), Rows: int32(rows), Prefix: int32(prefix)})
+	for i := range marks.Len() {
+		x.Marks.Append(marks.At(i))
 	}
+	x.total += int64(rows)
 }
 
-// has tells whether a block begins with the key and has so many rows.
-func (r *rowBlocks) has(block int, key []byte, rows int) bool {
-	return block < len(r.sizes) && bytes.Equal(r.keys.At(int(r.first[block])), key) && int(r.sizes[block]) == rows
+func (x *blockIndex) firstKey(block int) []byte { return x.Marks.At(int(x.Blocks[block].Mark)) }
+
+func (x *blockIndex) marks(block int) kvbatch.Strings {
+	b := x.Blocks[block]
+	return x.Marks.Slice(int(b.Mark), int(b.Mark+(b.Rows+MarkRows-1)/MarkRows))
 }
 
-// of is the mark whose span has the encoded key, or the first one if the key lies before that.
-func (r *rowBlocks) of(key []byte) int {
-	behind := sort.Search(r.len(), func(i int) bool { return bytes.Compare(r.keys.At(i), key) > 0 })
-	return max(behind-1, 0)
+// blocksBefore returns the number of blocks whose first key is less than key.
+func (x *blockIndex) blocksBefore(key []byte) int {
+	return sort.Search(len(x.Blocks), func(i int) bool { return bytes.Compare(x.firstKey(i), key) >= 0 })
 }
 
-// spanEnd is where a mark's span ends: at the next one, or at the end of the segment.
-func (g *segment) spanEnd(mark int) []byte {
-	if mark+1 < g.rows.len() {
-		return g.rows.keys.At(mark + 1)
+// marksBetween returns the number of marks in [start, end).
+func (x *blockIndex) marksBetween(start, end []byte) int {
+	before := func(key []byte) int {
+		return sort.Search(x.Marks.Len(), func(i int) bool { return bytes.Compare(x.Marks.At(i), key) >= 0 })
 	}
-	return g.end
-}
-
-// overlaps tells whether the segment has keys of [start, end), encoded; an empty end is open.
-func overlaps(aStart, aEnd, bStart, bEnd []byte) bool {
-	return (len(bEnd) == 0 || bytes.Compare(aStart, bEnd) < 0) && (len(aEnd) == 0 || bytes.Compare(bStart, aEnd) < 0)
-}
-
-// hasAll tells whether the segment has columns.
-func (g *segment) hasAll(cols []ColumnKey) bool {
-	for _, c := range cols {
-		if g.columns[c] == nil {
-			return false
-		}
-	}
-	return true
-}
-
-// columnFile is a column of a segment.
-type columnFile struct {
-	kind   column.Kind
-	name   string // path
-	file   vfs.File
-	blocks []blockPlace
-	slots  []slot // blocks in memory
-	bytes  int64
-	kept   bool // for the next store
-
-	pending []byte // of a build: not in the file yet
-}
-
-// blockPlace says where in the file a block is, and what is known of it.
-type blockPlace struct {
-	offset int64
-	length int32
-	zone   zone
-}
-
-// read returns a block as it was written.
-func (f *columnFile) read(block int) ([]byte, error) {
-	at := &f.blocks[block]
-	raw := make([]byte, at.length)
-	if n, err := f.file.ReadAt(raw, at.offset); err != nil && !(errors.Is(err, io.EOF) && n == len(raw)) {
-		return nil, fmt.Errorf("%w: read %s: %w", ErrDamaged, f.name, err)
-	}
-	if err := verify(raw); err != nil {
-		return nil, fmt.Errorf("%s at %d: %w", f.name, at.offset, err)
-	}
-	return raw, nil
-}
-
-// discard closes the file, and removes it unless it is kept.
-func (f *columnFile) discard(fs vfs.FS) error {
-	var err error
-	if f.file != nil {
-		err = f.file.Close()
-	}
-	if f.kept {
-		return err
-	}
-	return errors.Join(err, fs.Remove(f.name))
+	return before(end) - before(start)
 }

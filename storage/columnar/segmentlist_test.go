@@ -1,125 +1,134 @@
-package columnar_test
+package columnar
 
 import (
-	"slices"
+	"encoding/binary"
+	"hash/crc32"
+	"io"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/storage"
-	"github.com/scree-db/scree/storage/columnar"
-	"github.com/scree-db/scree/storage/mvcc"
+	"github.com/scree-db/scree/codec/column"
 )
 
-// reopen closes the columnar store and opens it again.
-func (w *world) reopen(t testing.TB, o columnar.Options) {
-	t.Helper()
-	require.NoError(t, w.columns.Close())
-	var err error
-	w.columns, err = columnar.Open(o)
+func TestSegmentsSurviveRestartAndCrash(t *testing.T) {
+	for name, reopen := range map[string]func(f *fixture){
+		"restart": (*fixture).restart,
+		"crash": func(f *fixture) {
+			f.s.Save()
+			require.NoError(t, f.crash(vfs.CrashCloneCfg{}).Close())
+		},
+	} {
+		f := newTable(t, 20, Options{BlockRows: 5})
+		f.loadAll("value")
+		f.loadAll("key")
+		f.put(6, 7, "second")
+		before := f.s.Stats().DiskBytes
+		reopen(f)
+		require.Equal(t, before, f.s.Stats().DiskBytes, name)
+		require.Equal(t, "r", f.shape("value"), name)
+		f.loadAll("value")
+		require.Equal(t, "BPBB", f.shape("key", "value"), name)
+		require.Equal(t, [2]uint64{1, 0}, [2]uint64{f.s.Stats().Attached, f.s.Stats().Built}, name)
+		require.NoError(t, f.merge(tableStart, tableEnd, f.clock))
+		require.Len(t, f.files(), 3, "%s: a new file gets an unused name", name)
+	}
+}
+
+func readFile(t require.TestingT, fs vfs.FS, path string) []byte {
+	file, err := fs.Open(path)
 	require.NoError(t, err)
+	raw, err := io.ReadAll(file)
+	require.NoError(t, err)
+	require.NoError(t, file.Close())
+	return raw
 }
 
-// Segments survive a clean restart and serve the same plans as before.
-func TestSegmentsSurviveRestart(t *testing.T) {
-	o := columnar.Options{FS: vfs.NewMem(), Dir: "columns"}
-	w := newTable(t, o)
-	require.NoError(t, w.segment(t, 0, worldKeys, columnKeys...))
-	shape, info := w.shape(t, columnKeys...), w.columns.Segments(nil, nil)
-	p, ok := w.plan(t, columnKeys...)
-	require.True(t, ok)
-	rows := readBlock(t, p.Spans[0].Blocks[0])
-	p.Close()
-
-	w.reopen(t, o)
-	require.Equal(t, shape, w.shape(t, columnKeys...))
-	require.Equal(t, info[0].Bytes, w.columns.Stats().DiskBytes)
-	p, ok = w.plan(t, columnKeys...)
-	require.True(t, ok)
-	require.Equal(t, rows, readBlock(t, p.Spans[0].Blocks[0]))
-	p.Close()
-	w.clock++
-	require.NoError(t, w.segment(t, 0, worldKeys, columnKeys...), "a new segment gets an unused file name")
-	require.Equal(t, shape, w.shape(t, columnKeys...))
+func writeFile(t require.TestingT, fs vfs.FS, path string, raw []byte) {
+	file, err := fs.Create(path, vfs.WriteCategoryUnspecified)
+	require.NoError(t, err)
+	_, err = file.Write(append([]byte{}, raw...))
+	require.NoError(t, err)
+	require.NoError(t, file.Close())
 }
 
-// Segments survive a crash, unless a record that they depend on has been removed. That also holds for a listed segment that has
-// already been replaced in memory by a newer one.
-func TestSegmentsSurviveCrash(t *testing.T) {
-	memory := vfs.NewCrashableMem()
-	require.NoError(t, makeDurable(memory, "columns"))
-	o := columnar.Options{FS: memory, Dir: "columns"}
-	w := newTable(t, o)
-	crash := func() {
-		o.FS = o.FS.(*vfs.MemFS).CrashClone(vfs.CrashCloneCfg{})
-		var err error
-		w.columns, err = columnar.Open(o)
-		require.NoError(t, err)
-	}
-	save := func() { w.columns.Save(); w.columns.Save() } // Save writes only if nothing has changed since its last call
-	require.NoError(t, w.segment(t, 0, worldKeys, "value"))
-	first := w.clock
-	save()
-	crash()
-	require.Equal(t, "BBBBBBB", w.shape(t, "value"))
-	require.NoError(t, w.segment(t, 0, worldKeys, "key"))
-	save()
-	crash()
-	require.Equal(t, "BBBBBBB", w.shape(t, columnKeys...), "columns were added")
-
-	w.clock += 5
-	require.NoError(t, w.segment(t, 0, worldKeys, columnKeys...))
-	removed := mvcc.VersionKey(mvcc.EncodeKey(key(3)), first+1)
-	w.columns.Erasing([]storage.Modify{{Op: storage.OpDelete, CF: storage.CFWrite, Key: removed}})()
-	require.Equal(t, "BBBBBBB", w.shape(t, columnKeys...), "the new segment does not depend on the record")
-	crash()
-	require.Equal(t, "rows", w.shape(t, columnKeys...), "the listed segment depended on the record")
+// withHeader returns a list or a footer with a valid checksum.
+func withHeader(format uint32, body []byte) []byte {
+	raw := append(binary.LittleEndian.AppendUint32(make([]byte, 4), format), body...)
+	binary.LittleEndian.PutUint32(raw, crc32.Checksum(raw[4:], castagnoli))
+	return raw
 }
 
-// Open drops the segment and deletes its files if the list is corrupt, a file is missing, or Discard is set.
 func TestOpenDropsUnusableSegments(t *testing.T) {
-	memory := vfs.NewMem()
-	o := columnar.Options{FS: memory, Dir: "columns"}
-	damage := map[string]func(w *world){
-		"damaged list": func(*world) {
-			f, err := memory.OpenReadWrite("columns/segments.col", vfs.WriteCategoryUnspecified)
-			require.NoError(t, err)
-			_, err = f.WriteAt([]byte{0xff}, 20)
-			require.NoError(t, err)
-			require.NoError(t, f.Close())
+	const list = testDir + "/" + listName
+	for name, spoil := range map[string]func(f *fixture, file *segmentFile){
+		"damaged list": func(f *fixture, _ *segmentFile) { f.damage(list, 20) },
+		"missing list": func(f *fixture, _ *segmentFile) { require.NoError(t, f.opts.FS.Remove(list)) },
+		"previous format": func(f *fixture, _ *segmentFile) {
+			writeFile(t, f.opts.FS, list, withHeader(3, readFile(t, f.opts.FS, list)[metaHeaderSize:]))
 		},
-		"discarded": func(w *world) {
-			without := o
-			without.Discard = true
-			var err error
-			w.columns, err = columnar.Open(without)
-			require.NoError(t, err)
-			require.NoError(t, w.columns.Close())
+		"Discard":        func(f *fixture, _ *segmentFile) { f.opts.Discard = true },
+		"missing file":   func(f *fixture, file *segmentFile) { require.NoError(t, f.opts.FS.Remove(file.name)) },
+		"damaged footer": func(f *fixture, file *segmentFile) { f.damage(file.name, file.bytes-1) },
+		"truncated file": func(f *fixture, file *segmentFile) {
+			writeFile(t, f.opts.FS, file.name, readFile(t, f.opts.FS, file.name)[:file.bytes-1])
 		},
-		"lost file": func(*world) {
-			names, err := memory.List("columns")
-			require.NoError(t, err)
-			for _, name := range names {
-				if name != "segments.col" {
-					require.NoError(t, memory.Remove("columns/"+name))
-					return
-				}
-			}
-		},
+	} {
+		f := newTable(t, 20, Options{BlockRows: 5})
+		f.loadAll("value")
+		f.loadAll("key")
+		file := f.s.segments[0].files[1]
+		f.close()
+		writeFile(t, f.opts.FS, testDir+"/other", nil)
+		writeFile(t, f.opts.FS, testDir+"/unlisted"+fileSuffix, nil)
+		spoil(f, file)
+		f.open()
+		require.Empty(t, f.s.Segments(nil, nil), name)
+		require.Equal(t, []string{"other"}, f.files(), name)
+		f.loadAll("value")
+		require.Equal(t, "BBBB", f.shape("value"), name)
 	}
-	for name, do := range damage {
-		w := newTable(t, o)
-		require.NoError(t, w.segment(t, 0, worldKeys, columnKeys...))
-		require.NoError(t, w.columns.Close())
-		do(w)
-		var err error
-		w.columns, err = columnar.Open(o)
+}
+
+// Whatever a list and a footer with valid checksums contain, Open succeeds, and the segments that it accepts can be read or are
+// reported as damaged.
+func FuzzOpen(f *testing.F) {
+	table := newTable(f, 20, Options{BlockRows: 5})
+	table.loadAll(testColumns...)
+	file := table.s.segments[0].files[0]
+	table.close()
+	content := readFile(f, table.opts.FS, file.name)
+	f.Add(readFile(f, table.opts.FS, testDir+"/"+listName)[metaHeaderSize:], content[file.footer+metaHeaderSize:])
+	f.Fuzz(func(t *testing.T, list, footer []byte) {
+		memory := vfs.NewMem()
+		require.NoError(t, memory.MkdirAll(testDir, 0o755))
+		writeFile(t, memory, testDir+"/"+listName, withHeader(fileFormat, list))
+		writeFile(t, memory, file.name, append(content[:file.footer:file.footer], withHeader(fileFormat, footer)...))
+		s, err := Open(Options{FS: memory, Dir: testDir, NewDecoder: newTestDecoder})
 		require.NoError(t, err)
-		require.Equal(t, "rows", w.shape(t, columnKeys...), name)
-		names, err := memory.List("columns")
-		require.NoError(t, err)
-		names = slices.DeleteFunc(names, func(name string) bool { return name == "segments.col" })
-		require.Empty(t, names, name)
+		require.Len(t, s.Segments(nil, nil), len(s.segments))
+		for _, g := range s.segments {
+			for block := range g.blocks.Blocks {
+				readStoredBlock(t, s, g, block)
+			}
+		}
+		require.NoError(t, s.Close())
+	})
+}
+
+func readStoredBlock(t *testing.T, s *Store, g *segment, block int) {
+	if _, err := g.position(s.cache, block, intKey(7)); err != nil {
+		require.ErrorIs(t, err, ErrDamaged)
+	}
+	for _, c := range g.columns {
+		c.blocks[block].zone.public(c.kind)
+		raw, err := c.load(s.cache, block, true)
+		if err == nil {
+			_, err = c.decode(raw, c.kind, g.blocks.Blocks[block].Rows, new(column.Buffer))
+		}
+		if err != nil {
+			require.ErrorIs(t, err, ErrDamaged)
+		}
 	}
 }

@@ -3,56 +3,63 @@ package columnar
 import (
 	"bytes"
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
-	"strconv"
+	"sort"
 	"sync"
 	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
-// ColumnKey identifies the contents of a column within a table: its id, type and default, and whatever else a decoder of rows
-// goes by. Whoever builds and reads segments makes it; equal keys must mean equal values.
-type ColumnKey string
-
-// Options say where segments are kept. Dir is required.
+// Options configure a Store. Dir and NewDecoder are required.
 type Options struct {
-	FS  vfs.FS // nil: the operating system's
-	Dir string // belongs to the store alone
-	// Discard has Open remove what an earlier store has left.
+	FS         vfs.FS // nil: the operating system's
+	Dir        string // belongs to the store alone
+	NewDecoder NewDecoder
+	// Discard makes Open delete the segments of an earlier process.
 	Discard bool
-	// DiskMax bounds all files together, in bytes; beyond it the segments used least recently go. 0: not bounded. Files that
-	// plans still read when their segment goes are not counted.
+	// DiskMax bounds the size of all files; beyond it the least recently used segments are evicted. 0 means no limit. Files of
+	// dropped segments that plans still read are not counted.
 	DiskMax int64
-	// DiskReserve is how many bytes of the disk are left free, but no more than a tenth of it: builds fail that would take
-	// more, and Relieve drops segments. Let it be more than the row store asks for before it refuses writes.
+	// DiskReserve is how many bytes of the disk are left free, up to a tenth of it: builds that would use them fail, and Relieve
+	// evicts segments. It should exceed what the row store requires to accept writes.
 	DiskReserve uint64
-	CacheMax    int64 // bytes of blocks in memory; default 64 MiB
-	// Allocated returns the greatest timestamp known to have been handed out, see Horizon. nil: clients make none up.
-	Allocated func() uint64
-	// Flush, if not nil, has the row store written out. It is called after a build: searches for changes can skip what
-	// is in files and older than the segment, but not what is in memory.
+	// CacheMax bounds the memory of cached blocks and deltas together; default 64 MiB. DeltaMax is the deltas' limit within it;
+	// default a quarter.
+	CacheMax, DeltaMax int64
+	// BlockRows and SegmentBlocks are the target sizes of blocks and segments; by default column.BatchSize and 64.
+	BlockRows, SegmentBlocks int
+	// Flush, if set, starts a flush of the row store. It is called when a base has been built from ingested SSTables, because
+	// replaying their raft entries after a crash would drop the segment.
 	Flush  func() error
 	Logger *slog.Logger // nil: discard
 }
 
-// Store has the segments of one storage node. Safe for concurrent use.
+// Store holds the segments of one storage node. It is safe for concurrent use.
 type Store struct {
-	opts  Options
-	log   *slog.Logger
-	cache *cache
+	opts    Options
+	log     *slog.Logger
+	cache   *cache
+	changed chan struct{}
 
-	mu       sync.Mutex
-	segments []*segment // ascending; they do not overlap
+	mu       sync.Mutex // acquired after delta.mu
+	segments []*segment // live; ascending and disjoint
+	retired  []*segment // oldest first
+	dirty    []*segment // have logged changes
+	backlog  int        // see Backlog
 	builds   map[*Build]struct{}
 	erasing  map[*erasure]struct{}
 	uses     uint64 // counts plans, for segment.used
 	disk     int64  // bytes of segments and builds
-	files    uint64 // counts names
+	files    uint64 // counts file names
+	ingested bool   // since the last call of Options.Flush
 	closed   bool
 	stats    Stats
 	list     listState
@@ -62,11 +69,12 @@ type Store struct {
 }
 
 const (
-	fileSuffix      = ".col"
-	cacheMaxDefault = 64 << 20
+	fileSuffix           = ".col"
+	cacheMaxDefault      = 64 << 20
+	segmentBlocksDefault = 64
 )
 
-// Open makes a store, with the segments that one before has left.
+// Open returns a store with the segments of an earlier process, which are detached.
 func Open(o Options) (*Store, error) {
 	if o.FS == nil {
 		o.FS = vfs.Default
@@ -74,15 +82,14 @@ func Open(o Options) (*Store, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	if o.Allocated == nil {
-		o.Allocated = func() uint64 { return mvcc.TSMax }
-	}
 	if o.Flush == nil {
 		o.Flush = func() error { return nil }
 	}
 	o.CacheMax = cmp.Or(o.CacheMax, cacheMaxDefault)
+	o.DeltaMax = cmp.Or(o.DeltaMax, o.CacheMax/4)
+	o.BlockRows, o.SegmentBlocks = cmp.Or(o.BlockRows, column.BatchSize), cmp.Or(o.SegmentBlocks, segmentBlocksDefault)
 	s := &Store{
-		opts: o, log: o.Logger, cache: &cache{max: o.CacheMax},
+		opts: o, log: o.Logger, cache: &cache{max: o.CacheMax}, changed: make(chan struct{}, 1),
 		builds: map[*Build]struct{}{}, erasing: map[*erasure]struct{}{},
 	}
 	err := o.FS.MkdirAll(o.Dir, 0o755)
@@ -95,12 +102,13 @@ func Open(o Options) (*Store, error) {
 	return s, nil
 }
 
-// Close leaves the segments to the next store, see segmentlist.go; files that plans still read are closed with the last of these.
+// Close saves the segment list for the next process. No writes may be applied afterwards. Files that plans still read are closed
+// with the last of these.
 func (s *Store) Close() error {
-	s.leave()
+	s.saveFinal()
 	s.mu.Lock()
-	for len(s.segments) > 0 {
-		s.drop(s.segments[0])
+	for _, g := range slices.Concat(s.segments, s.retired) {
+		s.drop(g)
 	}
 	for b := range s.builds {
 		b.doomed.Store(true)
@@ -110,233 +118,182 @@ func (s *Store) Close() error {
 	return nil
 }
 
-// leave writes the list a last time. The files that it names are not removed from now on.
-func (s *Store) leave() {
-	s.list.writing.Lock()
-	defer s.list.writing.Unlock()
-	s.mu.Lock()
-	if s.closed {
-		s.mu.Unlock()
-		return
+// SegmentRows returns the target number of rows of a segment.
+func (s *Store) SegmentRows() int64 { return int64(s.opts.BlockRows * s.opts.SegmentBlocks) }
+
+// between returns the live segments that overlap the encoded range [lower, upper). An empty upper bound is open.
+func (s *Store) between(lower, upper []byte) []*segment {
+	rest := s.segments[sort.Search(len(s.segments), func(i int) bool { return bytes.Compare(s.segments[i].upper, lower) > 0 }):]
+	if len(upper) == 0 {
+		return rest
 	}
-	s.closed = true
-	list, changes := s.captureList(), s.list.changes
-	for _, g := range s.segments {
-		for _, c := range g.columns {
-			c.kept = true
-		}
-	}
-	s.mu.Unlock()
-	if err := s.writeList(list, changes); err != nil {
-		s.log.Warn("cannot keep columnar segments", "err", err)
-	}
+	return rest[:sort.Search(len(rest), func(i int) bool { return bytes.Compare(rest[i].lower, upper) >= 0 })]
 }
 
-// Horizon is a timestamp that has been handed out. Clients may read at timestamps that have not, and transactions then
-// commit below what they have read: they see other rows when they read again. A segment would show everybody what one of
-// them saw. So whoever builds at a client's timestamp, or advances to it, goes no further than the horizon from before its
-// snapshot was taken.
-func (s *Store) Horizon() uint64 { return s.opts.Allocated() }
-
-// between are the segments that have keys of [start, end), encoded; an empty end is open.
-func (s *Store) between(start, end []byte) []*segment {
-	from, _ := slices.BinarySearchFunc(s.segments, start, func(g *segment, key []byte) int {
-		if bytes.Compare(g.end, key) <= 0 {
-			return -1
-		}
-		return 1
-	})
-	to := from
-	for to < len(s.segments) && (len(end) == 0 || bytes.Compare(s.segments[to].start, end) < 0) {
-		to++
-	}
-	return s.segments[from:to]
+func (s *Store) indexOf(g *segment) int {
+	return sort.Search(len(s.segments), func(i int) bool { return bytes.Compare(s.segments[i].lower, g.lower) >= 0 })
 }
 
-// insert adds a segment where no other is.
+// replace removes a live segment, and inserts others in its range. Files that they share stay open.
+func (s *Store) replace(old *segment, with ...*segment) {
+	s.pin(&old.base)
+	s.drop(old)
+	for _, g := range with {
+		s.insert(g)
+	}
+	s.unpin(&old.base)
+}
+
+// insert adds a segment in a range that has none.
 func (s *Store) insert(g *segment) {
-	at, _ := slices.BinarySearchFunc(s.segments, g.start, func(g *segment, key []byte) int { return bytes.Compare(g.start, key) })
-	s.segments = slices.Insert(s.segments, at, g)
+	s.segments, g.state = slices.Insert(s.segments, s.indexOf(g), g), segmentLive
+	s.list.changes++
+	s.pin(&g.base)
+	for _, f := range g.files {
+		if f.owners++; f.owners == 1 {
+			s.disk += f.bytes
+		}
+	}
 }
 
-// drop takes a segment out. Its files go when nobody reads them any more.
-func (s *Store) drop(g *segment) {
-	if g.dropped {
+// unlist removes a segment from the list of live or retired segments.
+func (s *Store) unlist(g *segment) {
+	if g.state == segmentRetired {
+		s.retired = slices.DeleteFunc(s.retired, func(other *segment) bool { return other == g })
 		return
 	}
-	at := slices.Index(s.segments, g)
+	at := s.indexOf(g)
 	s.segments = slices.Delete(s.segments, at, at+1)
 	s.list.changes++
-	g.dropped = true
-	s.disk -= g.bytes
-	s.unref(g)
 }
 
-// unref gives back a reference.
-func (s *Store) unref(g *segment) {
-	if g.refs--; g.refs > 0 {
+// drop removes a segment. Its files are deleted when they are no longer in use.
+func (s *Store) drop(g *segment) {
+	if g.state == segmentDropped {
 		return
 	}
-	files := make([]*columnFile, 0, len(g.columns))
-	for _, f := range g.columns {
-		files = append(files, f)
-	}
-	s.discard(files)
-}
-
-// discard removes files: in the background, as the caller may be in a hurry, until the store is closed.
-func (s *Store) discard(files []*columnFile) {
-	remove := func() {
-		for _, f := range files {
-			s.cache.drop(f.slots)
-			if err := f.discard(s.opts.FS); err != nil {
-				s.log.Warn("cannot remove a columnar segment file", "err", err)
-			}
+	s.unlist(g)
+	g.state = segmentDropped
+	s.charge(&g.charged, -g.charged)
+	for _, f := range g.files {
+		if f.owners--; f.owners == 0 {
+			s.disk -= f.bytes
 		}
 	}
-	if s.closed {
-		remove()
-		return
-	}
-	s.removing.Go(remove)
+	s.unpin(&g.base)
 }
 
-// reserve makes room for n bytes more, if need be by dropping the segments used least recently, but not keep.
-func (s *Store) reserve(n int64, keep *segment) error {
-	for s.opts.DiskMax > 0 && s.disk+n > s.opts.DiskMax {
-		g := s.oldest(keep)
-		if g == nil {
-			return fmt.Errorf("%w: %d bytes are the limit", ErrNoSpace, s.opts.DiskMax)
-		}
-		s.drop(g)
-		s.stats.Evicted++
-	}
-	s.disk += n
-	return nil
-}
-
-// oldest is the segment used least recently, but keep; nil if there is none.
-func (s *Store) oldest(keep *segment) (oldest *segment) {
-	for _, g := range s.segments {
-		if g != keep && (oldest == nil || g.used < oldest.used) {
-			oldest = g
+// retire keeps an attached segment for the snapshots up to until, which a newer base cannot serve.
+func (s *Store) retire(g *segment, until uint64) {
+	s.unlist(g)
+	g.state, g.until = segmentRetired, until
+	s.retired = append(s.retired, g)
+	for _, f := range g.files {
+		if f.owners == 1 {
+			s.uncache(f)
 		}
 	}
-	return oldest
 }
 
-// GiveWay has the blocks in memory take the less of their budget the more others use, down to an eighth of it.
-func (s *Store) GiveWay(others func() int64) {
-	s.cache.mu.Lock()
-	defer s.cache.mu.Unlock()
-	s.cache.others = others
-}
-
-// GiveBlocks has blocks in memory give way now; see GiveWay. It is to be called now and then, as others take memory without asking.
-func (s *Store) GiveBlocks() { s.cache.relieve() }
-
-// Relieve drops the segments used least recently while the disk has less space than is to be left free. It is to be called now and then: what fills a
-// disk is mostly others.
-func (s *Store) Relieve() {
-	missing, known := s.missingSpace()
-	if !known || missing <= 0 {
-		return
+// cut makes key a boundary between segments. A segment that contains it is replaced by two detached ones.
+func (s *Store) cut(key []byte) {
+	encoded := mvcc.EncodeKey(key)
+	for _, g := range slices.Clone(s.between(encoded, encoded)) {
+		s.replace(g, g.detached(newKeyRange(g.start, key)), g.detached(newKeyRange(key, g.end)))
 	}
+}
+
+// fail detaches a segment whose delta is incomplete, or drops it if attaching it again would not help.
+func (s *Store) fail(g *segment, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for freed := int64(0); freed < missing; {
-		g := s.oldest(nil)
-		if g == nil {
-			return
+	if g.state == segmentLive && (errors.Is(err, errMissingValue) || errors.Is(err, ErrNoMemory)) {
+		s.log.Debug("columnar segment detached", "err", err)
+		s.detach(g)
+		return
+	}
+	if invalid := new(ColumnError); g.state == segmentLive && errors.As(err, &invalid) {
+		s.log.Debug("column removed from a columnar segment", "err", err)
+		rest := g.detached(g.keyRange)
+		rest.removeColumn(invalid.Column)
+		s.replace(g, rest)
+		return
+	}
+	level := slog.LevelError
+	if errors.As(err, new(*decodeError)) {
+		level = slog.LevelInfo
+	}
+	for _, other := range slices.Concat(s.segments, s.retired) {
+		if other == g || errors.Is(err, ErrDamaged) && other.keys == g.keys {
+			s.log.Log(context.Background(), level, "columnar segment dropped", "start", fmt.Sprintf("%x", other.start), "err", err)
+			s.drop(other)
 		}
-		freed += g.bytes
-		s.drop(g)
-		s.stats.Evicted++
 	}
 }
 
-// missingSpace is how many bytes more should be free on the disk; below 0, how many there are to spare. Some file systems, as
-// those in memory, cannot tell.
-func (s *Store) missingSpace() (n int64, known bool) {
-	du, err := s.opts.FS.GetDiskUsage(s.opts.Dir)
-	if err != nil || du.TotalBytes == 0 {
-		return 0, false
-	}
-	const share = 10
-	return int64(min(s.opts.DiskReserve, du.TotalBytes/share)) - int64(du.AvailBytes), true
+func (s *Store) detach(g *segment) {
+	s.replace(g, g.detached(g.keyRange))
+	s.stats.Detached++
 }
 
-// damaged drops a segment that cannot be read back.
-func (s *Store) damaged(g *segment, err error) {
-	s.log.Error("columnar segment dropped", "err", err)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.drop(g)
-}
-
-func (s *Store) nextName() string {
-	s.files++
-	return s.opts.FS.PathJoin(s.opts.Dir, strconv.FormatUint(s.files, 36)+fileSuffix)
-}
-
-// SegmentInfo describes a segment.
+// SegmentInfo describes a live segment.
 type SegmentInfo struct {
-	Start, End []byte // plain keys; read only
-	// TS is up to when the segment is known to be right. A Begin with these three and other columns adds those to the segment.
-	TS      uint64
-	Columns []ColumnKey // in no order
-	Rows    int64
-	Bytes   int64 // on disk
+	Start, End []byte // user keys; read-only
+	TS         uint64 // of the base; the segment serves snapshots from it on
+	Columns    []ColumnKey
+	Attached   bool
+	// Clipped means that the files have rows outside the range, which a merge would discard.
+	Clipped bool
+	// Small means that the segment was built with LoadOptions.SmallBlocks.
+	Small       bool
+	Rows, Bytes int64 // of the base
+	// The delta has DeltaRows committed versions, DeltaLocks locks and DeltaValues decoded rows, of which some may have been rolled
+	// back. Changes counts the changes applied to it.
+	DeltaRows, DeltaLocks, DeltaValues, DeltaBytes int64
+	Changes                                        uint64
 }
 
-// Segments lists the segments that overlap [start, end), plain keys, in key order; an empty end is open.
+// Segments lists the live segments that overlap [start, end), in key order. An empty end is open.
 func (s *Store) Segments(start, end []byte) []SegmentInfo {
-	lower, upper := encodeRange(start, end)
+	var upper []byte
+	if len(end) > 0 {
+		upper = mvcc.EncodeKey(end)
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var list []SegmentInfo
-	for _, g := range s.between(lower, upper) {
-		info := SegmentInfo{Start: g.from, End: g.to, TS: g.ts, Rows: g.rows.total, Bytes: g.bytes}
-		for c := range g.columns {
-			info.Columns = append(info.Columns, c)
+	for _, g := range s.between(mvcc.EncodeKey(start), upper) {
+		info := SegmentInfo{
+			Start: g.start, End: g.end, TS: g.ts, Columns: g.order, Attached: g.delta != nil, Clipped: g.clipped, Small: g.smallRows > 0,
+			Rows: g.rows(), Bytes: g.bytes(), Changes: g.size.changes,
+			DeltaRows: g.size.versions, DeltaLocks: g.size.locks, DeltaValues: g.size.values, DeltaBytes: g.charged,
+		}
+		if g.clipped && g.blocks.total > 0 {
+			info.Bytes = info.Bytes * info.Rows / g.blocks.total
 		}
 		list = append(list, info)
 	}
 	return list
 }
 
-// encodeRange encodes bounds. An empty end, which is open, is kept.
-func encodeRange(start, end []byte) (lower, upper []byte) {
-	if lower = mvcc.EncodeKey(start); len(end) > 0 {
-		upper = mvcc.EncodeKey(end)
-	}
-	return lower, upper
-}
-
-func decodeRange(lower, upper []byte) (start, end []byte, err error) {
-	if start, err = mvcc.DecodeKey(nil, lower); err == nil {
-		end, err = mvcc.DecodeKey(nil, upper)
-	}
-	return start, end, err
-}
-
-// Stats counts what the store has and has done since Open.
+// Stats describes the store's present state and counts events since Open.
 type Stats struct {
-	Segments, Builds       int   // now
-	DiskBytes, CacheBytes  int64 // now
-	Plans                  uint64
-	CacheHits, CacheMisses uint64 // blocks of a column
-	// Of segments: Built counts those made or extended, Erased those dropped because versions were removed.
-	Built, Erased, Evicted uint64
+	Segments, Builds                  int
+	DiskBytes, CacheBytes, DeltaBytes int64
+	Plans                             uint64
+	CacheHits, CacheMisses            uint64 // blocks of a column
+	// Events of segments. Built: read from the row store, or extended by columns. Erased: dropped with their range.
+	Built, Merged, Attached, Detached, Erased, Evicted uint64
+	MergedBytes                                        uint64 // written by merges
 }
 
-// Stats returns the counts of now.
+// Stats returns the current statistics.
 func (s *Store) Stats() Stats {
 	s.mu.Lock()
 	st := s.stats
 	st.Segments, st.Builds, st.DiskBytes = len(s.segments), len(s.builds), s.disk
 	s.mu.Unlock()
-	st.CacheBytes, st.Plans = s.cache.size(), s.plans.Load()
+	st.CacheBytes, st.DeltaBytes, st.Plans = s.cache.size(), s.cache.deltas.Load(), s.plans.Load()
 	st.CacheHits, st.CacheMisses = s.cache.hits.Load(), s.cache.misses.Load()
 	return st
 }

@@ -1,214 +1,247 @@
-package columnar_test
+package columnar
 
 import (
-	"fmt"
-	"io/fs"
-	"sync"
+	"context"
 	"syscall"
 	"testing"
 
-	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/storage"
-	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
-// table is a world whose rows are all there, committed at its clock.
-func newTable(t testing.TB, o columnar.Options) *world {
-	w := newWorld(t)
-	if o.FS == nil {
-		o.FS = vfs.NewMem()
-	}
-	o.Dir = "columns"
-	var err error
-	w.columns, err = columnar.Open(o)
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, w.columns.Close()) })
-	for i := range worldKeys {
-		w.apply(t, record(i, w.clock, mvcc.Write{Type: mvcc.WritePut, StartTS: w.clock - 1, ShortValue: fmt.Appendf(nil, "value %d", i)}))
-	}
-	return w
-}
-
-// build makes a segment of the rows in [from, to) with some of the columns.
-func (w *world) segment(t testing.TB, from, to int, keys ...columnar.ColumnKey) error {
-	b := &building{keys: keys, ts: w.clock, from: key(from), to: key(to)}
-	b.b = w.columns.Begin(b.from, b.to, b.ts, b.keys, types[:len(keys)])
-	require.NotNil(t, b.b)
-	defer b.b.Abort()
-	b.snap = w.snapshot(t)
-	defer b.snap.Close()
-	return b.copy(3)
-}
-
-// plan plans a read of all rows as of now.
-func (w *world) plan(t testing.TB, keys ...columnar.ColumnKey) (*columnar.Plan, bool) {
-	snap := w.snapshot(t)
-	defer snap.Close()
-	p, ok, err := w.columns.Plan(snap, key(0), key(worldKeys), keys, w.clock)
-	require.NoError(t, err)
-	return p, ok
-}
-
-// shape is what a plan does: B for each block, r for a range of rows.
-func (w *world) shape(t testing.TB, keys ...columnar.ColumnKey) (s string) {
-	p, ok := w.plan(t, keys...)
-	if !ok {
-		return "rows"
-	}
-	defer p.Close()
-	for _, span := range p.Spans {
-		if span.Blocks == nil {
-			s += "r"
-		}
-		for range span.Blocks {
-			s += "B"
-		}
-	}
-	return s
+// loadKeys loads the range of some integer keys with the column "value".
+func (f *fixture) loadKeys(from, to int, evict bool) error {
+	return f.load(intKey(from), intKey(to), f.clock, LoadOptions{Columns: []ColumnKey{"value"}, Evict: evict})
 }
 
 func TestColumnsAreAdded(t *testing.T) {
-	w := newTable(t, columnar.Options{})
-	require.NoError(t, w.segment(t, 0, worldKeys, "value"))
-	require.Equal(t, "BBBBBBB", w.shape(t, "value"))
-	require.Equal(t, "rows", w.shape(t, columnKeys...))
-	p, _ := w.plan(t, "value")
-	require.NoError(t, w.segment(t, 0, worldKeys, "key"))
-	require.Equal(t, "BBBBBBB", w.shape(t, columnKeys...))
-	info := w.columns.Segments(nil, nil)
+	f := newTable(t, 20, Options{BlockRows: 5, CacheMax: 1, DeltaMax: 1 << 20})
+	f.loadAll("value")
+	baseTS := f.clock
+	f.put(6, 7, "second")
+	require.Equal(t, "BPBB", f.shape("value"))
+	require.Equal(t, "r", f.shape("value", "key"))
+	f.loadAll("key")
+	require.Len(t, f.files(), 2)
+	require.Equal(t, "BPBB", f.shape("value", "key"))
+	info := f.s.Segments(nil, nil)
 	require.Len(t, info, 1)
-	require.ElementsMatch(t, columnKeys, info[0].Columns)
-	require.EqualValues(t, worldKeys, info[0].Rows)
-	require.Equal(t, key(0), info[0].Start)
-	require.Equal(t, key(worldKeys), info[0].End)
-	require.Nil(t, w.columns.Begin(key(0), key(worldKeys), w.clock, columnKeys[:1], types[:1]), "the column is there")
-	p.Close()
-	require.Equal(t, info[0].Bytes, w.columns.Stats().DiskBytes)
+	require.Equal(t, []ColumnKey{"value", "key"}, info[0].Columns)
+	require.Equal(t, baseTS, info[0].TS)
+	require.Equal(t, [3]int64{20, 1, f.s.Stats().DiskBytes}, [3]int64{info[0].Rows, info[0].DeltaRows, info[0].Bytes})
 }
 
-// A segment that goes while columns are added to it takes these along.
-func TestColumnsAreAddedToNothing(t *testing.T) {
-	w := newTable(t, columnar.Options{})
-	require.NoError(t, w.segment(t, 0, worldKeys, "value"))
-	b := w.columns.Begin(key(0), key(worldKeys), w.clock, columnKeys[:1], types[:1])
-	w.columns.Erasing([]storage.Modify{{Op: storage.OpDeleteRange, CF: storage.CFWrite}})()
-	require.ErrorIs(t, b.Add(key(0), []arrow.Array{arrayOf("key", []pair{{"", ""}})}, 1), columnar.ErrDoomed)
-	b.Abort()
-	require.Equal(t, "rows", w.shape(t, "value"))
-	require.NoError(t, w.columns.Close())
-	require.Zero(t, w.columns.Stats().DiskBytes)
+func TestInvalidColumnIsRemoved(t *testing.T) {
+	f := newTable(t, 10, Options{BlockRows: 5})
+	f.loadAll("value", "strict")
+	f.put(0, 1, "!")
+	require.Equal(t, "r", f.shape("value"))
+	f.restart()
+	require.Equal(t, []ColumnKey{"value"}, f.s.Segments(nil, nil)[0].Columns)
+	f.loadAll("value")
+	require.Equal(t, "PB", f.shape("value"))
+	require.ErrorAs(t, f.load(tableStart, tableEnd, f.clock, LoadOptions{Columns: []ColumnKey{"strict"}}), new(*ColumnError))
+	require.Equal(t, "PB", f.shape("value"))
 }
 
-// Nothing may be built from a snapshot that could lack what is being removed, or not.
-func TestNoBuildAmidRemoval(t *testing.T) {
-	w := newTable(t, columnar.Options{})
-	begin := func(ts uint64) *columnar.Build {
-		return w.columns.Begin(key(0), key(5), ts, columnKeys, types)
-	}
-	removal := storage.Modify{Op: storage.OpDelete, CF: storage.CFWrite, Key: mvcc.VersionKey(mvcc.EncodeKey(key(3)), 7)}
-	over := w.columns.Erasing([]storage.Modify{removal})
-	require.Nil(t, begin(6))
-	b := begin(7)
-	require.NotNil(t, b, "it has the record in any case")
-	require.Nil(t, begin(8), "another build is under way")
-	b.Abort()
-	over()
-	b = begin(6)
-	require.NotNil(t, b)
-	w.columns.Erasing([]storage.Modify{removal})()
-	require.ErrorIs(t, b.Add(key(0), make([]arrow.Array, 2), 1), columnar.ErrDoomed)
-	b.Abort()
-}
+func TestBuildsExcludeEachOtherAndErasures(t *testing.T) {
+	f := newTable(t, 20, Options{})
+	removal := []storage.Modify{rangeMod(storage.CFWrite, intKey(3), intKey(4))}
+	erased := f.s.Erasing(removal)
+	require.ErrorIs(t, f.loadKeys(0, 5, false), ErrBusy)
+	require.NoError(t, f.loadKeys(4, 10, false))
+	erased()
 
-// After a split each part is built by itself, and plans of the whole put the parts together.
-func TestPartsOfATable(t *testing.T) {
-	w := newTable(t, columnar.Options{})
-	require.NoError(t, w.segment(t, 0, worldKeys, columnKeys...))
-	require.NoError(t, w.segment(t, 0, 6, columnKeys...))
-	require.Equal(t, "BBr", w.shape(t, columnKeys...), "a segment replaces all that it overlaps")
-	require.NoError(t, w.segment(t, 8, worldKeys, columnKeys...))
-	require.Equal(t, "BBrBBBB", w.shape(t, columnKeys...))
-	require.NoError(t, w.segment(t, 6, 8, columnKeys...))
-	require.Equal(t, "BBBBBBB", w.shape(t, columnKeys...))
-}
-
-// Where most blocks have changed a plan is not worth it.
-func TestManyChanges(t *testing.T) {
-	w := newTable(t, columnar.Options{})
-	require.NoError(t, w.segment(t, 0, worldKeys, columnKeys...))
-	w.clock++
-	for i, want := range []string{"rBBBBBB", "rBBBBB", "rBBBB", "rows"} {
-		w.apply(t, record(3*i, w.clock, mvcc.Write{Type: mvcc.WriteDelete, StartTS: w.clock}))
-		require.Equal(t, want, w.shape(t, columnKeys...))
-	}
-}
-
-// The segments used least recently make way for new ones; one that is larger than all may be is not built.
-func TestDiskBudget(t *testing.T) {
-	w := newTable(t, columnar.Options{})
-	require.NoError(t, w.segment(t, 0, 5, columnKeys...))
-	size := w.columns.Stats().DiskBytes
-	w = newTable(t, columnar.Options{DiskMax: 2*size + size/2})
-	require.NoError(t, w.segment(t, 0, 5, columnKeys...))
-	require.NoError(t, w.segment(t, 5, 10, columnKeys...))
-	snap := w.snapshot(t)
-	defer snap.Close()
-	p, ok, err := w.columns.Plan(snap, key(0), key(5), columnKeys, w.clock) // uses the first
+	b, err := f.s.Begin(intKey(0), intKey(4), f.clock)
 	require.NoError(t, err)
-	require.True(t, ok)
-	require.NoError(t, w.segment(t, 10, 15, columnKeys...))
-	require.Equal(t, "BBrBBr", w.shape(t, columnKeys...))
-	require.ErrorIs(t, w.segment(t, 0, worldKeys, columnKeys...), columnar.ErrNoSpace)
-	require.LessOrEqual(t, w.columns.Stats().DiskBytes, 2*size+size/2)
-	require.Len(t, readBlock(t, p.Spans[0].Blocks[0]), 3, "who reads a segment goes on reading it")
+	require.ErrorIs(t, f.loadKeys(3, 4, false), ErrBusy)
+	snap := f.snapshot()
+	defer snap.Close()
+	f.s.Erasing(removal)()
+	_, err = b.Load(context.Background(), snap, LoadOptions{Columns: testColumns, Pacer: testPacer{}})
+	require.ErrorIs(t, err, ErrBusy)
+	b.Close()
+	require.Len(t, f.files(), 1)
+}
+
+func TestPlansJoinSegmentsAndRows(t *testing.T) {
+	f := newTable(t, 20, Options{BlockRows: 3})
+	require.NoError(t, f.loadKeys(0, 6, false))
+	require.NoError(t, f.loadKeys(8, 20, false))
+	require.Equal(t, "rBBrBBBBr", f.shape("value"))
+	f.s.Detach(intKey(0), intKey(1))
+	p := f.plan(tableScan(f.clock, "value"))
+	require.True(t, p.Detached)
 	p.Close()
+	require.Equal(t, "rBBBBr", f.shape("value"))
+	f.loadAll("value")
+	require.Equal(t, "BBBBBBB", f.shape("value"))
 }
 
-// A full disk ends the build and nothing else, whichever call meets it.
-func TestFullDisk(t *testing.T) {
-	memory := vfs.NewMem()
-	full := &fillingFS{FS: memory}
-	w := newTable(t, columnar.Options{FS: full})
-	require.NoError(t, w.segment(t, 0, 10, columnKeys...))
-	for calls := 1; ; calls++ {
-		full.left = calls
-		err := w.segment(t, 10, worldKeys, columnKeys...)
-		full.left = 0
-		if err == nil {
-			require.Greater(t, calls, 4)
-			break
-		}
-		require.ErrorIs(t, err, syscall.ENOSPC)
-		require.Equal(t, "BBBBr", w.shape(t, columnKeys...))
+func TestMergeRetiresItsInputs(t *testing.T) {
+	f := newTable(t, 20, Options{BlockRows: 5})
+	f.loadAll("value")
+	old := tableScan(f.clock, "value")
+	f.put(6, 7, "second")
+	require.NoError(t, f.merge(tableStart, tableEnd, f.clock))
+	require.Equal(t, "BBBB", f.shape("value"))
+	require.Zero(t, f.s.Segments(nil, nil)[0].DeltaRows)
+	f.s.Expire(f.clock)
+	require.Equal(t, "BBBB", f.shapeOf(old))
+	f.s.Expire(f.clock + 1)
+	require.Equal(t, "r", f.shapeOf(old))
+	require.Len(t, f.files(), 1)
+	require.Equal(t, f.s.Segments(nil, nil)[0].DeltaBytes, f.s.Stats().DeltaBytes)
+}
+
+func TestMergeDropsItsInputs(t *testing.T) {
+	f := newTable(t, 20, Options{BlockRows: 5})
+	f.loadAll("value")
+	old := tableScan(f.clock, "value")
+	f.put(6, 7, "second")
+	open := f.plan(old)
+	b, err := f.s.Begin(tableStart, tableEnd, f.clock)
+	require.NoError(t, err)
+	require.NoError(t, b.Merge(t.Context(), MergeOptions{DropInputs: true, Pacer: testPacer{}}))
+	b.Close()
+	require.Equal(t, "BBBB", f.shape("value"))
+	require.Equal(t, "r", f.shapeOf(old))
+	f.checkPlan(open, old, f.expectedRows(old))
+	open.Close()
+	require.Len(t, f.files(), 1)
+	require.Equal(t, f.s.Segments(nil, nil)[0].DeltaBytes, f.s.Stats().DeltaBytes)
+}
+
+func TestDeltaBudget(t *testing.T) {
+	f := newTable(t, 200, Options{DeltaMax: 4000})
+	require.NoError(t, f.loadKeys(0, 100, false))
+	require.NoError(t, f.loadKeys(100, 200, false))
+	f.put(0, 1, "second")
+	f.put(100, 200, "second")
+	require.LessOrEqual(t, f.s.Stats().DeltaBytes, int64(4000))
+	require.Equal(t, "rPr", f.shape("value"), "only the largest delta is discarded")
+	require.NoError(t, f.loadKeys(100, 200, false))
+	require.Equal(t, "rPBr", f.shape("value"), "a new base replaces a delta that does not fit")
+}
+
+func TestLogOfBuildIsBounded(t *testing.T) {
+	f := newTable(t, 10, Options{DeltaMax: 4000})
+	b, err := f.s.Begin(tableStart, tableEnd, f.clock)
+	require.NoError(t, err)
+	defer b.Close()
+	snap := f.snapshot()
+	defer snap.Close()
+	f.put(0, 10, "second")
+	require.Positive(t, f.s.DeltaLoad())
+	f.put(0, 200, "third")
+	require.Zero(t, f.s.DeltaLoad())
+	_, err = b.Load(context.Background(), snap, LoadOptions{Columns: testColumns, Pacer: testPacer{}})
+	require.ErrorIs(t, err, ErrBusy)
+}
+
+// Rolled back values take memory until a merge discards them.
+func TestMergeDiscardsRolledBackValues(t *testing.T) {
+	f := newTable(t, 10, Options{})
+	f.loadAll("value")
+	key := mvcc.EncodeKey(intKey(1))
+	for range 100 {
+		lock := mvcc.Lock{Type: mvcc.LockPut, Primary: intKey(1), StartTS: f.tick(), ShortValue: []byte("second")}
+		f.write(&testWrite{mods: []storage.Modify{putMod(storage.CFLock, key, lock.Append(nil))}})
+		f.write(&testWrite{mods: []storage.Modify{deleteMod(storage.CFLock, key)}})
 	}
-	require.Equal(t, "BBBBBBBB", w.shape(t, columnKeys...))
+	<-f.s.Changed()
+	f.s.ApplyChanges()
+	require.EqualValues(t, 100, f.s.Segments(nil, nil)[0].DeltaValues)
+	require.NoError(t, f.merge(tableStart, tableEnd, f.clock))
+	require.Zero(t, f.s.Segments(nil, nil)[0].DeltaValues)
+	require.Equal(t, "B", f.shape("value"))
 }
 
-// Segments leave the disk to what cannot be made again.
+func TestCanceledBuildLeavesNothing(t *testing.T) {
+	f := newTable(t, 20, Options{BlockRows: 5})
+	b, err := f.s.Begin(tableStart, tableEnd, f.clock)
+	require.NoError(t, err)
+	snap := f.snapshot()
+	defer snap.Close()
+	ctx, cancel := context.WithCancel(context.Background())
+	cancel()
+	_, err = b.Load(ctx, snap, LoadOptions{Columns: testColumns, Pacer: testPacer{}})
+	require.ErrorIs(t, err, context.Canceled)
+	b.Close()
+	require.Empty(t, f.files())
+	require.Equal(t, Stats{}, f.s.Stats())
+}
+
+func TestDiskBudget(t *testing.T) {
+	f := newTable(t, 400, Options{})
+	require.NoError(t, f.loadKeys(100, 150, false))
+	limit := f.s.Stats().DiskBytes * 5 / 2
+	f = newTable(t, 400, Options{DiskMax: limit})
+	require.NoError(t, f.loadKeys(100, 150, true))
+	require.NoError(t, f.loadKeys(150, 200, true))
+	scan := &Scan{Start: intKey(100), End: intKey(150), Columns: []ColumnKey{"value"}, Options: &mvcc.ReadOptions{TS: f.clock}}
+	p := f.plan(scan)
+	defer p.Close()
+	require.ErrorIs(t, f.loadKeys(200, 250, false), ErrNoSpace)
+	require.NoError(t, f.loadKeys(200, 250, true))
+	require.Equal(t, "rBrBr", f.shape("value"), "the least recently used segment is evicted")
+	f.put(400, 1000, "second")
+	require.ErrorIs(t, f.loadKeys(250, 1000, true), ErrNoSpace)
+	require.Zero(t, f.s.Stats().DiskBytes)
+	f.checkPlan(p, scan, f.expectedRows(scan)) // an open plan keeps its files
+}
+
 func TestDiskReserve(t *testing.T) {
 	memory := vfs.NewMem()
-	free := func(n uint64) { memory.TestingSetDiskUsage(vfs.DiskUsage{TotalBytes: 100 << 30, AvailBytes: n}) }
-	free(50 << 30)
-	w := newTable(t, columnar.Options{FS: memory, DiskReserve: 1 << 30})
-	require.NoError(t, w.segment(t, 0, 10, columnKeys...))
-	require.NoError(t, w.segment(t, 10, 15, columnKeys...))
-	w.columns.Relieve()
-	require.Equal(t, "BBBBBBr", w.shape(t, columnKeys...))
-	free(1<<30 - 1)
-	require.ErrorIs(t, w.segment(t, 15, worldKeys, columnKeys...), columnar.ErrNoSpace)
-	w.columns.Relieve()
-	require.Equal(t, "rBBr", w.shape(t, columnKeys...))
-	free(1)
-	w.columns.Relieve()
-	require.Equal(t, "rows", w.shape(t, columnKeys...))
+	setFree := func(n uint64) { memory.TestingSetDiskUsage(vfs.DiskUsage{TotalBytes: 100 << 30, AvailBytes: n}) }
+	setFree(50 << 30)
+	f := newTable(t, 20, Options{FS: memory, DiskReserve: 1 << 30, BlockRows: 5})
+	require.NoError(t, f.loadKeys(0, 10, false))
+	require.NoError(t, f.loadKeys(10, 15, false))
+	f.s.Relieve()
+	require.Equal(t, "rBBBr", f.shape("value"))
+	setFree(1<<30 - 1)
+	require.ErrorIs(t, f.loadKeys(15, 20, true), ErrNoSpace)
+	f.s.Relieve()
+	require.Equal(t, "rBr", f.shape("value"))
+	setFree(1)
+	f.s.Relieve()
+	require.Equal(t, "r", f.shape("value"))
 }
 
-// fillingFS is full after so many calls that write, unless that is 0.
+// A full disk fails the build and leaves the segments as they were, whichever call meets it.
+func TestFullDisk(t *testing.T) {
+	for name, build := range map[string]func(f *fixture) error{
+		"load": func(f *fixture) error { return f.loadKeys(10, 20, false) },
+		"add": func(f *fixture) error {
+			return f.load(intKey(0), intKey(10), f.clock, LoadOptions{Columns: testColumns})
+		},
+		"merge": func(f *fixture) error { return f.merge(intKey(0), intKey(10), f.clock) },
+	} {
+		disk := &fillingFS{FS: vfs.NewMem()}
+		f := newTable(t, 20, Options{FS: disk, BlockRows: 5})
+		require.NoError(t, f.loadKeys(0, 10, false))
+		f.put(0, 1, "second")
+		before := f.s.Stats().DiskBytes
+		for calls := 1; ; calls++ {
+			disk.left = calls
+			err := build(f)
+			if disk.left = 0; err == nil {
+				require.Greater(t, calls, 4, name)
+				break
+			}
+			require.ErrorIs(t, err, syscall.ENOSPC, name)
+			require.Equal(t, "rPBr", f.shape("value"), name)
+			require.Equal(t, before, f.s.Stats().DiskBytes, name)
+			require.Len(t, f.files(), 1, name)
+		}
+	}
+}
+
+// fillingFS fails from the given call that writes on, unless left is 0.
 type fillingFS struct {
 	vfs.FS
 	left int
@@ -216,7 +249,7 @@ type fillingFS struct {
 
 func (f *fillingFS) use() error {
 	if f.left--; f.left == 0 {
-		f.left = 1 // and stays full
+		f.left = 1
 		return syscall.ENOSPC
 	}
 	return nil
@@ -242,126 +275,92 @@ func (f *fillingFile) Write(p []byte) (int, error) {
 	return f.File.Write(p)
 }
 
-// What cannot be read back is not read: the segment goes, and the rows are read instead.
-func TestDamagedFile(t *testing.T) {
-	memory := vfs.NewMem()
-	w := newTable(t, columnar.Options{FS: memory})
-	require.NoError(t, w.segment(t, 0, worldKeys, columnKeys...))
-	names, err := memory.List("columns")
-	require.NoError(t, err)
-	for _, name := range names {
-		f, err := memory.OpenReadWrite("columns/"+name, vfs.WriteCategoryUnspecified)
-		require.NoError(t, err)
-		_, err = f.WriteAt([]byte("damage"), 40)
-		require.NoError(t, err)
-		require.NoError(t, f.Close())
-	}
-	p, ok := w.plan(t, columnKeys...)
-	require.True(t, ok)
-	_, err = p.Spans[0].Blocks[0].Column(0, nil)
-	require.ErrorIs(t, err, columnar.ErrDamaged)
-	require.Equal(t, "rows", w.shape(t, columnKeys...))
+// damage changes a byte of a file.
+func (f *fixture) damage(path string, offset int64) {
+	file, err := f.opts.FS.OpenReadWrite(path, vfs.WriteCategoryUnspecified)
+	require.NoError(f.t, err)
+	b := make([]byte, 1)
+	_, err = file.ReadAt(b, offset)
+	require.NoError(f.t, err)
+	_, err = file.WriteAt([]byte{^b[0]}, offset)
+	require.NoError(f.t, err)
+	require.NoError(f.t, file.Close())
+}
+
+func (f *fixture) damageFirstBlock(c *storedColumn) {
+	f.damage(c.file.name, c.blocks[0].offset+headerBytes)
+}
+
+func TestDamagedColumnDropsSegment(t *testing.T) {
+	f := newTable(t, 20, Options{BlockRows: 5})
+	f.loadAll("value")
+	f.damageFirstBlock(f.s.segments[0].columns["value"])
+	p := f.plan(tableScan(f.clock, "value"))
+	_, err := p.Spans[0].Blocks[0].Column(0, nil)
+	require.ErrorIs(t, err, ErrDamaged)
+	require.Equal(t, "r", f.shape("value"))
 	_, err = p.Spans[0].Blocks[1].Column(0, nil)
-	require.NoError(t, err, "other blocks are as they were")
-	p.Close()
-}
-
-// Open removes what a process before has left, and nothing else.
-func TestOpenClears(t *testing.T) {
-	memory := vfs.NewMem()
-	require.NoError(t, memory.MkdirAll("columns", 0o755))
-	for _, name := range []string{"columns/1.col", "columns/other"} {
-		f, err := memory.Create(name, vfs.WriteCategoryUnspecified)
-		require.NoError(t, err)
-		require.NoError(t, f.Close())
-	}
-	newTable(t, columnar.Options{FS: memory})
-	_, err := memory.Stat("columns/1.col")
-	require.ErrorIs(t, err, fs.ErrNotExist)
-	_, err = memory.Stat("columns/other")
 	require.NoError(t, err)
-}
-
-// A closed store leaves its files to the plans that read them, and takes no builds.
-func TestCloseWhileReading(t *testing.T) {
-	memory := vfs.NewMem()
-	w := newTable(t, columnar.Options{FS: memory, CacheMax: 1})
-	require.NoError(t, w.segment(t, 0, worldKeys, columnKeys...))
-	p, ok := w.plan(t, columnKeys...)
-	require.True(t, ok)
-	require.NoError(t, w.columns.Close())
-	require.Len(t, readBlock(t, p.Spans[0].Blocks[0]), 3)
-	require.Nil(t, w.columns.Begin(key(0), key(1), w.clock, columnKeys, types))
-	require.Equal(t, "rows", w.shape(t, columnKeys...))
 	p.Close()
+	require.Empty(t, f.files())
 }
 
-// Builders, readers and those who remove meet anywhere: every plan gives the rows of its range, or none.
-func TestConcurrency(t *testing.T) {
-	w := newTable(t, columnar.Options{CacheMax: 1000, DiskMax: 1500})
-	snap := w.snapshot(t)
-	defer snap.Close()
-	var wg sync.WaitGroup
-	for range 2 {
-		wg.Go(func() { // builds: some fail for want of space, or because of the removals
-			for i := range 100 {
-				from := i % 4 * 5
-				b := &building{keys: columnKeys, ts: w.clock, from: key(from), to: key(from + 5), snap: snap}
-				if b.b = w.columns.Begin(b.from, b.to, b.ts, b.keys, types); b.b != nil {
-					_ = b.copy(2)
-					b.b.Abort()
-				}
-			}
-		})
-		wg.Go(func() { // reads
-			for range 200 {
-				p, ok, err := w.columns.Plan(snap, key(0), key(worldKeys), columnKeys, w.clock)
-				if err != nil || !ok {
-					continue
-				}
-				p.Advance(w.clock)
-				for _, s := range p.Spans {
-					for _, b := range s.Blocks {
-						a, err := plainColumn(b, 1)
-						if err != nil || a.(*array.Binary).ValueString(0)[:6] != "value " {
-							t.Errorf("column %v: %v", a, err)
-						}
-					}
-				}
-				p.Close()
-			}
-		})
+// Each operation that reads the key column gets rid of a segment in which it is damaged.
+func TestDamagedKeysDropSegment(t *testing.T) {
+	for name, use := range map[string]func(f *fixture){
+		"change": func(f *fixture) {
+			f.put(1, 2, "second")
+			require.Equal(t, "r", f.shape("value"))
+		},
+		"partial scan": func(f *fixture) {
+			scan := tableScan(f.clock, "value")
+			scan.Start = intKey(1)
+			require.Equal(t, "r", f.shapeOf(scan))
+		},
+		"own write": func(f *fixture) {
+			scan := tableScan(f.clock, "value")
+			scan.Writes = []mvcc.Mutation{{Key: intKey(1)}}
+			require.Equal(t, "r", f.shapeOf(scan))
+		},
+		"merge": func(f *fixture) { require.ErrorIs(t, f.merge(tableStart, tableEnd, f.clock), ErrDamaged) },
+		"attach": func(f *fixture) {
+			f.s.Detach(tableStart, tableEnd)
+			f.put(1, 2, "second")
+		},
+	} {
+		f := newTable(t, 20, Options{BlockRows: 5})
+		f.loadAll("value")
+		damaged := f.files()[0]
+		f.damageFirstBlock(f.s.segments[0].keys)
+		use(f)
+		f.loadAll("value")
+		require.Equal(t, "BBBB", f.shape("value"), name)
+		require.NotContains(t, f.files(), damaged, name)
 	}
-	wg.Go(func() {
-		for i := range 100 {
-			w.columns.Erasing([]storage.Modify{{
-				Op: storage.OpDelete, CF: storage.CFWrite, Key: mvcc.VersionKey(mvcc.EncodeKey(key(i%worldKeys)), w.clock+1),
-			}})()
-			w.columns.Stats()
-			w.columns.Segments(nil, nil)
-		}
-	})
-	wg.Wait()
-	require.NoError(t, w.columns.Close())
-	require.Zero(t, w.columns.Stats().DiskBytes)
-	require.Zero(t, w.columns.Stats().CacheBytes)
 }
 
-// The more memory others use, the less of the columns stays there.
-func TestGiveWay(t *testing.T) {
-	used := int64(0)
-	w := newTable(t, columnar.Options{CacheMax: 4000})
-	w.columns.GiveWay(func() int64 { return used })
-	require.NoError(t, w.segment(t, 0, worldKeys, columnKeys...))
-	p, ok := w.plan(t, columnKeys...)
-	require.True(t, ok)
+func TestCloseWhileReading(t *testing.T) {
+	f := newTable(t, 20, Options{BlockRows: 5})
+	f.loadAll("value")
+	f.put(0, 1, "second")
+	scan := tableScan(f.clock, "value")
+	p := f.plan(scan)
 	defer p.Close()
-	for _, b := range p.Spans[0].Blocks {
-		readBlock(t, b)
-	}
-	had := w.columns.Stats().CacheBytes
-	used = 4000 - had/2
-	w.columns.GiveBlocks()
-	require.LessOrEqual(t, w.columns.Stats().CacheBytes, max(had/2, 500))
-	require.Positive(t, w.columns.Stats().CacheBytes)
+	require.NoError(t, f.s.Close())
+	f.checkPlan(p, scan, f.expectedRows(scan))
+	require.ErrorIs(t, f.loadKeys(0, 1, false), ErrBusy)
+	require.Equal(t, "r", f.shape("value"))
+}
+
+func TestCacheGivesWay(t *testing.T) {
+	used := int64(0)
+	f := newTable(t, 100, Options{CacheMax: 4000, BlockRows: 5})
+	f.s.GiveWay(func() int64 { return used })
+	f.loadAll("value")
+	f.shape("value")
+	before := f.s.Stats().CacheBytes
+	used = 4000 - before/2
+	f.s.GiveBlocks()
+	require.LessOrEqual(t, f.s.Stats().CacheBytes, before/2)
+	require.Positive(t, f.s.Stats().CacheBytes)
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"math"
 
+	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/scree-db/scree/codec/column"
@@ -100,6 +101,49 @@ func (b *zoneBound) setAbove(v []byte) bool {
 		b.length--
 	}
 	return false
+}
+
+// zoneOf computes the zone of a plain column of kind k.
+func zoneOf(k column.Kind, a arrow.Array) Zone {
+	z, valid := zone{nulls: int32(a.NullN())}, column.NullBits(a)
+	switch a := a.(type) {
+	case *array.Int64:
+		if low, high, ok := bounds(a.Int64Values(), valid); ok {
+			z.bound(uint64(low), uint64(high))
+		}
+	case *array.Uint64:
+		if low, high, ok := bounds(a.Uint64Values(), valid); ok {
+			z.bound(low, high)
+		}
+	case *array.Float64:
+		z.boundFloats(a.Float64Values(), valid)
+	case *array.Binary:
+		z.boundStrings(a, valid)
+	}
+	out := z.public(k)
+	out.Rows = a.Len()
+	return out
+}
+
+// union returns the zone of the rows of both zones.
+func (z Zone) union(other Zone) Zone {
+	out := Zone{Kind: z.Kind, Rows: z.Rows + other.Rows, Nulls: z.Nulls + other.Nulls}
+	if z.Nulls == z.Rows {
+		z = other
+	} else if other.Nulls == other.Rows {
+		other = z
+	}
+	if out.Bounded = z.Bounded && other.Bounded; !out.Bounded {
+		return out
+	}
+	a, b := &z.Min, &other.Min
+	out.Min = Bound{min(a.Int64, b.Int64), min(a.Uint64, b.Uint64), min(a.Float64, b.Float64), minKey(a.Bytes, b.Bytes)}
+	a, b = &z.Max, &other.Max
+	out.Max = Bound{max(a.Int64, b.Int64), max(a.Uint64, b.Uint64), max(a.Float64, b.Float64), nil}
+	if a.Bytes != nil && b.Bytes != nil {
+		out.Max.Bytes = maxKey(a.Bytes, b.Bytes)
+	}
+	return out
 }
 
 // public is the zone of a column of kind k.

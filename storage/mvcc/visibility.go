@@ -83,6 +83,9 @@ func (o *ReadOptions) Check(l *Lock, userKey []byte) error {
 	return err
 }
 
+// ReadsThrough is Check that also reports whether the lock's change is visible, because its transaction is known to have committed.
+func (o *ReadOptions) ReadsThrough(l *Lock, userKey []byte) (bool, error) { return o.check(l, userKey) }
+
 func (o *ReadOptions) check(l *Lock, userKey []byte) (accessed bool, err error) {
 	switch o.Isolation {
 	case kvrpcpb.IsolationLevel_RC:

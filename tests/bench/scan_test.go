@@ -220,10 +220,11 @@ const columnsTS = 1 << 62
 
 // copyColumns has the endpoint copy tables by columns.
 func (s *scanStore) copyColumns(b *testing.B) {
-	columns, err := columnar.Open(columnar.Options{Dir: b.TempDir(), CacheMax: 2 << 30})
+	columns, err := columnar.Open(columnar.Options{Dir: b.TempDir(), CacheMax: 2 << 30, NewDecoder: cop.NewColumnDecoder})
 	require.NoError(b, err)
 	s.cop = cop.NewEndpoint(&storagetest.Store{Engine: s.engine}, txn.NewConcurrency(), cop.Options{
 		Columns: columns, TS: func(context.Context) (uint64, error) { return columnsTS, nil },
+		Replicas: func(_, _ []byte) []cop.Replica { return []cop.Replica{{Region: storagetest.Region(), IsLeader: true}} },
 	})
 	b.Cleanup(func() { require.NoError(b, errors.Join(s.cop.Close(), columns.Close())) })
 }

@@ -5,8 +5,6 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 	"github.com/stretchr/testify/require"
-
-	"github.com/scree-db/scree/storage/columnar"
 )
 
 // ANALYZE of a large table builds its columns first and reads them. The next query reads them too.
@@ -18,8 +16,8 @@ func TestAnalyzeBuildsColumns(t *testing.T) {
 	c.answer(c.cop, scan(false), c.ts)
 	st := c.cop.Columns()
 	require.Equal(t, 1, st.Segments)
-	require.EqualValues(t, 2*rows, st.RowsFromColumns+st.RowsFromRows)
-	require.Less(t, st.RowsFromRows, uint64(2*columnar.MarkRows), "only the ends of the range are read as rows")
+	require.EqualValues(t, 2*rows, st.RowsFromColumns)
+	require.Zero(t, st.RowsFromRows)
 }
 
 func TestAnalyzeOfFewRowsBuildsNone(t *testing.T) {

@@ -46,5 +46,5 @@ func TestSmallSegmentsAmongChanges(t *testing.T) {
 		require.Equal(rt, c.answer(c.rows, dag, ts), c.answer(c.cop, dag, ts))
 		c.compare(rt, rows)
 	})
-	require.Greater(t, c.cop.Columns().Built, uint64(1))
+	require.Positive(t, c.cop.Columns().RowsFromDeltas)
 }

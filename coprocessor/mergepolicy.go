@@ -1,0 +1,184 @@
+package coprocessor
+
+import (
+	"bytes"
+	"context"
+	"hash/crc32"
+	"math"
+	"time"
+
+	"github.com/scree-db/scree/internal/ratelimit"
+	"github.com/scree-db/scree/storage/columnar"
+	"github.com/scree-db/scree/storage/mvcc"
+)
+
+// A merge rewrites a whole segment, so its write amplification is the inverse of the share of rows that have changed. A segment is
+// merged by the first of these rules that applies:
+//
+//	rule     condition                                                        CPU while the store is busy
+//	urgent   deltas use half their memory; the largest go first               shareFull
+//	size     1/8 of its rows have changed, or 1/2 if it is not being scanned  shareScanned
+//	trickle  1/64 to 1/32 have changed, and it is being scanned               shareSpare
+//	idle     any have changed, none for quietTime, and the store is idle      shareSpare
+//
+// The trickle threshold differs between segments, so that a steady writer does not make all of them due at once. The idle rule also
+// discards rows and columns that are no longer needed, and joins small neighbours. Trickle and idle merges share optionalMerges.
+// Under memory pressure, a busy store detaches the segments that are not being scanned instead of merging them. An idle store does
+// not, because it attaches detached segments.
+const (
+	urgentLoad = 0.5
+
+	sizeShare          = 1.0 / 8
+	unscannedSizeShare = 1.0 / 2
+	trickleShare       = 1.0 / 64
+	// A segment counts as having at least 1/rowsMinDivisor of the target size, so that tiny ones are not merged all the time.
+	rowsMinDivisor = 8
+
+	quietTime = 3 * time.Second
+	// joinedBytesMax bounds the size of neighbours that are joined.
+	joinedBytesMax = 32 << 20
+)
+
+// optionalMerges limits the bytes that trickle and idle merges write.
+var optionalMerges = ratelimit.Limit{Rate: 4 << 20, Burst: 1 << 30}
+
+// segmentActivity records since when a delta has not changed.
+type segmentActivity struct {
+	ts, changes uint64
+	since       time.Time
+}
+
+// mergePolicy chooses the merges of one round.
+type mergePolicy struct {
+	r        *replicas
+	now      time.Time
+	urgent   bool // deltas are short of memory
+	optional bool // the budget allows optional merges
+	idle     bool
+	activity map[string]segmentActivity
+}
+
+// mergeJobs returns a job for each merge that is due.
+func (r *replicas) mergeJobs(spaces map[keySpace]*spaceState) (jobs []job) {
+	now := r.e.opts.Now()
+	p := mergePolicy{
+		r: r, now: now, urgent: r.store.DeltaLoad() > urgentLoad, optional: r.mergeBudget.Consume(now, optionalMerges, 0) == 0,
+		idle: !r.isBusy(), activity: map[string]segmentActivity{},
+	}
+	segments := r.store.Segments(nil, nil)
+	for i := 0; i < len(segments); i++ {
+		g := &segments[i]
+		space, ok := spaceAt(g.Start)
+		if !ok || !g.Attached {
+			continue
+		}
+		s := spaces[space]
+		rank, share, due := p.classify(g, s)
+		if due && rank == rankUrgentMerge && !s.isScanned(now) && !p.idle {
+			jobs = p.appendDetach(jobs, g, space)
+			continue
+		}
+		end := g.End
+		if i+1 < len(segments) && (!due || rank == rankOptionalMerge) && p.joins(g, &segments[i+1]) {
+			i++
+			rank, share, due, end = rankOptionalMerge, shareSpare, true, segments[i].End
+		}
+		if due {
+			jobs = p.appendMerge(jobs, job{rank: rank, weight: float64(g.DeltaBytes)}, g, end, space, share)
+		}
+	}
+	r.activity = p.activity
+	return jobs
+}
+
+// classify applies the rules to an attached segment.
+func (p *mergePolicy) classify(g *columnar.SegmentInfo, s *spaceState) (rank jobRank, share int, due bool) {
+	changed := max(g.DeltaRows, g.DeltaValues-g.DeltaLocks)
+	part := float64(changed) / float64(max(g.Rows, p.r.store.SegmentRows()/rowsMinDivisor, 1))
+	quiet, scanned := changed == 0 || p.isQuiet(g), s.isScanned(p.now)
+	stagger := 1 + float64(crc32.ChecksumIEEE(g.Start))/math.MaxUint32
+	switch {
+	case p.urgent && (changed > 0 || !scanned && !p.idle && g.DeltaLocks > 0):
+		return rankUrgentMerge, shareFull, true
+	case scanned && part >= sizeShare, part >= unscannedSizeShare:
+		return rankMerge, shareScanned, true
+	case scanned && part >= trickleShare*stagger:
+		return rankOptionalMerge, shareSpare, p.optional
+	}
+	outdated := changed > 0 || g.Clipped || s != nil && len(missing(g.Columns, s.columns)) > 0
+	return rankOptionalMerge, shareSpare, outdated && quiet && p.idle && p.optional && g.DeltaLocks == 0
+}
+
+func (p *mergePolicy) isQuiet(g *columnar.SegmentInfo) bool {
+	a, ok := p.r.activity[string(g.Start)]
+	if !ok || a.ts != g.TS || a.changes != g.Changes {
+		a = segmentActivity{ts: g.TS, changes: g.Changes, since: p.now}
+	}
+	p.activity[string(g.Start)] = a
+	return p.now.Sub(a.since) >= quietTime
+}
+
+// joins reports whether two segments should become one.
+func (p *mergePolicy) joins(a, b *columnar.SegmentInfo) bool {
+	small := a.Rows+b.Rows <= p.r.store.SegmentRows()/2 && a.Bytes+b.Bytes <= joinedBytesMax || a.Rows == 0 || b.Rows == 0
+	if !small || !p.optional || !b.Attached || !bytes.Equal(a.End, b.Start) || a.DeltaLocks+b.DeltaLocks > 0 ||
+		len(a.Columns) != len(b.Columns) || len(missing(a.Columns, b.Columns)) > 0 {
+		return false
+	}
+	return len(p.r.e.opts.Replicas(mvcc.EncodeKey(a.Start), mvcc.EncodeKey(b.End))) == 1
+}
+
+// partAt returns the part in which a segment starts. ok is false if the region is not on this store.
+func (p *mergePolicy) partAt(g *columnar.SegmentInfo, space keySpace) (_ partRange, ok bool) {
+	list := p.r.e.opts.Replicas(mvcc.EncodeKey(g.Start), mvcc.EncodeKey(g.End))
+	if len(list) == 0 {
+		return partRange{}, false
+	}
+	return newPartRange(list[0].Region, space), true
+}
+
+func (p *mergePolicy) appendDetach(jobs []job, g *columnar.SegmentInfo, space keySpace) []job {
+	part, ok := p.partAt(g, space)
+	if !ok {
+		return jobs
+	}
+	work := func(context.Context) error {
+		if p.r.store.DeltaLoad() > urgentLoad {
+			p.r.store.Detach(g.Start, g.End)
+		}
+		return nil
+	}
+	t := p.r.backgroundTask(part, nil, shareFull)
+	return append(jobs, job{task: t, rank: rankDetach, weight: float64(g.DeltaBytes), work: work})
+}
+
+// appendMerge completes the job that merges [g.Start, end). If a split has put a region boundary into the range, the job cuts the
+// segment there and attaches the first piece instead. A later round merges it.
+func (p *mergePolicy) appendMerge(jobs []job, j job, g *columnar.SegmentInfo, end []byte, space keySpace, share int) []job {
+	part, ok := p.partAt(g, space)
+	if !ok {
+		return jobs
+	}
+	t, r := p.r.backgroundTask(part, nil, share), p.r
+	j.task, j.work = t, func(ctx context.Context) error {
+		if start, until := maxKey(g.Start, part.start), minKey(end, part.end); !bytes.Equal(start, g.Start) || !bytes.Equal(until, end) {
+			_, err := t.loadSegment(ctx, start, until, 0)
+			return err
+		}
+		switch {
+		case j.rank == rankUrgentMerge && r.store.DeltaLoad() <= urgentLoad:
+			return nil
+		case j.rank == rankOptionalMerge:
+			r.mergeBudget.Consume(r.e.opts.Now(), optionalMerges, float64(g.Bytes))
+		}
+		r.mu.Lock()
+		s := r.spaces[space]
+		scanned := s.isScanned(r.e.opts.Now())
+		if s != nil { // scans may have added columns since the round began
+			t.columns = append([]columnar.ColumnKey{}, s.columns...) // nil would keep all
+		}
+		r.mu.Unlock()
+		return t.merge(ctx, g.Start, end, scanned)
+	}
+	return append(jobs, j)
+}

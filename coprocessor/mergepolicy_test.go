@@ -1,0 +1,66 @@
+package coprocessor
+
+import (
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/storage/columnar"
+)
+
+func TestMergeRules(t *testing.T) {
+	const rows = 6400
+	store, err := columnar.Open(columnar.Options{FS: vfs.NewMem(), Dir: "columns", BlockRows: rows / 64})
+	require.NoError(t, err)
+	defer func() { require.NoError(t, store.Close()) }()
+	type merge struct {
+		rank  jobRank
+		share int
+	}
+	urgent, optional := &merge{rankUrgentMerge, shareFull}, &merge{rankOptionalMerge, shareSpare}
+	type segment = columnar.SegmentInfo
+	for name, c := range map[string]struct {
+		g                                 segment
+		scanned, pressure, idle, noBudget bool
+		quiet                             time.Duration
+		want                              *merge
+	}{
+		"unchanged":               {scanned: true, idle: true, pressure: true, quiet: time.Hour},
+		"urgent":                  {g: segment{DeltaRows: 1}, scanned: true, pressure: true, noBudget: true, want: urgent},
+		"urgent, only locks":      {g: segment{DeltaLocks: 900, DeltaValues: 900}, scanned: true, pressure: true},
+		"size":                    {g: segment{DeltaRows: 800}, scanned: true, noBudget: true, want: &merge{rankMerge, shareScanned}},
+		"size, rolled back":       {g: segment{DeltaValues: 800}, scanned: true, want: &merge{rankMerge, shareScanned}},
+		"below size":              {g: segment{DeltaRows: 799}, scanned: true, noBudget: true},
+		"size, not scanned":       {g: segment{DeltaRows: rows / 2}, want: &merge{rankMerge, shareScanned}},
+		"below size, not scanned": {g: segment{DeltaRows: rows/2 - 1}},
+		"tiny segment":            {g: segment{Rows: 10, DeltaRows: 10}, scanned: true},
+		"trickle":                 {g: segment{DeltaRows: rows / 32}, scanned: true, want: optional},
+		"below trickle":           {g: segment{DeltaRows: rows/64 - 1}, scanned: true},
+		"idle":                    {g: segment{DeltaRows: 1}, idle: true, quiet: quietTime, want: optional},
+		"idle, changed recently":  {g: segment{DeltaRows: 1}, idle: true, quiet: quietTime - 1},
+		"idle, no budget":         {g: segment{DeltaRows: 1}, idle: true, quiet: quietTime, noBudget: true},
+		"idle, locked":            {g: segment{DeltaRows: 1, DeltaLocks: 1}, idle: true, quiet: quietTime},
+		"quiet, but busy":         {g: segment{DeltaRows: 1}, quiet: quietTime},
+		"idle, clipped":           {g: segment{Clipped: true}, idle: true, want: optional},
+		"idle, unused column":     {g: segment{Columns: []columnar.ColumnKey{"dropped"}}, idle: true, want: optional},
+	} {
+		now, s := time.Unix(1e9, 0), new(spaceState)
+		if c.scanned {
+			s.scanned = now
+		}
+		if c.g.Rows == 0 {
+			c.g.Rows = rows
+		}
+		p := mergePolicy{
+			r:   &replicas{store: store, activity: map[string]segmentActivity{"": {since: now.Add(-c.quiet)}}},
+			now: now, urgent: c.pressure, idle: c.idle, optional: !c.noBudget, activity: map[string]segmentActivity{},
+		}
+		var got *merge
+		if rank, share, due := p.classify(&c.g, s); due {
+			got = &merge{rank, share}
+		}
+		require.Equal(t, c.want, got, name)
+	}
+}

@@ -1,0 +1,51 @@
+package raftstore
+
+import (
+	"github.com/pingcap/kvproto/pkg/metapb"
+
+	"github.com/scree-db/scree/storage"
+	"github.com/scree-db/scree/storage/engine"
+)
+
+// appliedWrite implements storage.AppliedWrite. It aliases a log entry, and is decoded only if the observer needs its changes.
+type appliedWrite struct {
+	ingester *ingester
+	region   *metapb.Region
+	tables   []engine.Table
+	body     []byte
+}
+
+func (w *appliedWrite) Region() *metapb.Region { return w.region }
+func (w *appliedWrite) Ingested() bool         { return len(w.tables) > 0 }
+
+func (w *appliedWrite) Each(visit func(storage.Modify)) error {
+	if err := w.ingester.eachPut(w.tables, func(m storage.Modify) error { visit(m); return nil }); err != nil {
+		return err
+	}
+	for body := w.body; len(body) > 0; {
+		m, rest, err := nextModify(body)
+		if err != nil {
+			return err
+		}
+		if m.Op == storage.OpDeleteRange && len(m.EndKey) == 0 {
+			m.EndKey = w.region.EndKey
+		}
+		visit(m)
+		body = rest
+	}
+	return nil
+}
+
+// noteApplied records a write of the current batch for the observer.
+func (l *applyLoop) noteApplied(a *applier, tables []engine.Table, body []byte) {
+	l.applied = append(l.applied, appliedWrite{l.store.ingester, a.current, tables, body})
+}
+
+// reportApplied passes the writes of a committed batch to the observer, before the batch is published.
+func (l *applyLoop) reportApplied() {
+	for i := range l.applied {
+		l.store.observer.OnApplied(&l.applied[i])
+	}
+	clear(l.applied)
+	l.applied = l.applied[:0]
+}

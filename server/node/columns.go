@@ -1,0 +1,45 @@
+package node
+
+import (
+	"context"
+
+	copb "github.com/pingcap/kvproto/pkg/coprocessor"
+	"github.com/pingcap/kvproto/pkg/tikvpb"
+
+	"github.com/scree-db/scree/coprocessor"
+)
+
+// coprocessorOptions connects the coprocessor to the store's columnar segments, its regions and the other stores.
+func (s *Store) coprocessorOptions() coprocessor.Options {
+	o := s.opts.Coprocessor
+	o.Scans, o.Logger = s.scans, s.log
+	if s.opts.NoColumns {
+		return o
+	}
+	o.Columns, o.TS, o.Replicas, o.StoreID = s.columns, s.opts.PD.TS, s.replicas, s.ident.StoreID
+	if !s.opts.NoFollowerColumns {
+		o.Announce = s.announceColumns
+	}
+	return o
+}
+
+func (s *Store) replicas(start, end []byte) (list []coprocessor.Replica) {
+	for _, r := range s.raft.RegionsBetween(start, end) {
+		list = append(list, coprocessor.Replica{Region: r.Region, IsLeader: r.IsLeader})
+	}
+	return list
+}
+
+// announceColumns sends an announcement to another store. A store of an earlier release refuses it in its response, which needs no
+// retry.
+func (s *Store) announceColumns(ctx context.Context, storeID uint64, req *copb.Request) error {
+	conn, err := s.transport.Conn(ctx, storeID)
+	if err != nil {
+		return err
+	}
+	resp, err := tikvpb.NewTikvClient(conn).Coprocessor(ctx, req)
+	if refusal := resp.GetOtherError(); refusal != "" {
+		s.log.Debug("a store refused an announcement of columns", "to", storeID, "err", refusal)
+	}
+	return err
+}
