@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	_ "github.com/scree-db/scree/tests/seeded"
 )
@@ -173,5 +174,22 @@ func TestScanOrder(t *testing.T) {
 		docs, err := q.ExplainDAG()
 		require.NoError(t, err)
 		require.Contains(t, strings.ReplaceAll(docs[0], " ", ""), fmt.Sprintf(`"keepOrder":%t`, kept), sql)
+	}
+}
+
+// Columnar replicas follow changes, so changed rows are no reason to replace the scan of a large table by lookups.
+func TestBroadcastSurvivesChanges(t *testing.T) {
+	w := newStar(t, nil, nil, nil)
+	w.rows["d"] = 50_000
+	f, err := w.Table(w.db, "f")
+	require.NoError(t, err)
+	for _, changed := range []int64{0, 1000, 100_000} {
+		w.values[f.ID] = &statistics.Table{Rows: 1e6 - changed}
+		q, err := w.plan("SELECT SUM(f.b) FROM f JOIN d ON f.id = d.x")
+		require.NoError(t, err)
+		_, lines := q.ExplainRows(nil)
+		require.True(t, slices.ContainsFunc(lines, func(l []string) bool {
+			return strings.Contains(l[0], "HashJoin") && l[2] == "cop[scree]"
+		}), "%d changed rows: %v", changed, lines)
 	}
 }

@@ -29,20 +29,17 @@ const (
 const (
 	// columnRows is how many rows a scan reads at least for stores to keep a copy by columns.
 	columnRows = 16 << 10
-	// columnBlock is how many rows of such a copy a change makes useless.
-	columnBlock = 4096
+	// lockWaitCost is the wait for a commit in flight, which a scan of a table that is being changed may meet anywhere in it.
+	lockWaitCost = 5000
 )
 
-// ScanRows is the cost of reading so many rows of a table along its record keys. Stores copy tables by columns that are scanned; of
-// what has changed since, the rows are read. How much that is, follows from the changes since ANALYZE: it is too much rather than
-// too little, as copies are made anew.
+// ScanRows is the cost of reading so many rows of a table along its record keys. Large scans read a columnar replica, however much
+// of the table has changed.
 func (est *Estimator) ScanRows(t *schema.Table, rows float64) float64 {
-	st := est.statsOf(t)
 	if rows < columnRows || est.valuesOf(t) == nil {
 		return rows
 	}
-	changed := 1 - math.Exp(-columnBlock*float64(st.Changed)/float64(st.Rows))
-	return rows * (changed + (1-changed)*columnCost)
+	return rows*columnCost + math.Min(float64(est.statsOf(t).Changed), lockWaitCost)
 }
 
 // IndexCost is the cost of reading so many entries of an index, and the rows behind them unless it covers what is wanted.
