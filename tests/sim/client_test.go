@@ -30,6 +30,8 @@ type client struct {
 	left  int // requests to live; negative: for ever
 	lossy bool
 	dead  bool
+	// scanned is the context of the last row scan request, which lists the locks whose outcome the client knows.
+	scanned *kvrpcpb.Context
 }
 
 var (
@@ -183,6 +185,7 @@ func (r *remote) KvBatchGet(ctx context.Context, q *kvrpcpb.BatchGetRequest) (*k
 }
 
 func (r *remote) KvScan(ctx context.Context, q *kvrpcpb.ScanRequest) (*kvrpcpb.ScanResponse, error) {
+	r.cl.scanned = q.Context
 	return call(r, ctx, "scan", q, (*kvservice.Service).KvScan)
 }
 
@@ -232,4 +235,24 @@ func (r *remote) KvResolveLock(ctx context.Context, q *kvrpcpb.ResolveLockReques
 
 func (r *remote) Coprocessor(ctx context.Context, q *coprocessor.Request) (*coprocessor.Response, error) {
 	return call(r, ctx, "coprocessor", q, (*kvservice.Service).Coprocessor)
+}
+
+func (r *remote) KvScanLock(ctx context.Context, q *kvrpcpb.ScanLockRequest) (*kvrpcpb.ScanLockResponse, error) {
+	return call(r, ctx, "scan locks", q, (*kvservice.Service).KvScanLock)
+}
+
+func (r *remote) SplitRegion(ctx context.Context, q *kvrpcpb.SplitRegionRequest) (*kvrpcpb.SplitRegionResponse, error) {
+	return call(r, ctx, "split", q, (*kvservice.Service).SplitRegion)
+}
+
+func (r *remote) KvPrepareFlashbackToVersion(
+	ctx context.Context, q *kvrpcpb.PrepareFlashbackToVersionRequest,
+) (*kvrpcpb.PrepareFlashbackToVersionResponse, error) {
+	return call(r, ctx, "prepare flashback", q, (*kvservice.Service).KvPrepareFlashbackToVersion)
+}
+
+func (r *remote) KvFlashbackToVersion(
+	ctx context.Context, q *kvrpcpb.FlashbackToVersionRequest,
+) (*kvrpcpb.FlashbackToVersionResponse, error) {
+	return call(r, ctx, "flashback", q, (*kvservice.Service).KvFlashbackToVersion)
 }

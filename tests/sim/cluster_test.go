@@ -45,6 +45,7 @@ type node struct {
 	service *kvservice.Service
 	ctx     context.Context
 	cancel  context.CancelFunc
+	columns *columnNode // nil without columnar replicas
 }
 
 const machines = 4
@@ -56,6 +57,7 @@ type size struct {
 	replicas int           // of a region
 	regions  int           // at most
 	down     time.Duration // until a store is given up; 0: the usual time
+	columns  *columnSetup  // nil: stores have no columnar replicas
 }
 
 // newCluster starts machines, of which the first has the first region, and the placement driver that gives it replicas.
@@ -137,20 +139,32 @@ func (c *cluster) deps(m *raftsim.Machine) raftstore.Deps {
 	n := &node{c: c, m: m, locks: txn.NewConcurrency()}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	c.nodes[m.ID] = n
+	if c.columns != nil {
+		n.openColumns()
+	}
 	return raftstore.Deps{Placement: n, Observer: n, Guard: txn.NewReplicaGuard(n.locks), Ingests: func() bool { return true }}
 }
 
 func (c *cluster) booted(m *raftsim.Machine) {
 	n := c.nodes[m.ID]
-	n.manager = txn.NewManager(store{n.m.Raft, n.m.Tasks}, n.locks, txn.ManagerOptions{Logger: quiet})
+	options := txn.ManagerOptions{Logger: quiet}
+	endpoint := coprocessor.NewEndpoint(store{n.m.Raft, n.m.Tasks}, n.locks, coprocessor.Options{})
+	if n.columns != nil {
+		endpoint, options.LongRecords = n.startColumns(), func() bool { return c.columns.longRecords }
+		options.Defer, options.AfterLargeWrite = n.admitCommit, n.afterLargeWrite
+	}
+	n.manager = txn.NewManager(store{n.m.Raft, n.m.Tasks}, n.locks, options)
 	n.service = kvservice.New(kvservice.Deps{
 		ClusterID: c.pd.ClusterID(), StoreID: m.ID, API: kvrpcpb.APIVersion_V1, Txn: n.manager, Splitter: m.Raft, Logger: quiet,
-		Coprocessor: coprocessor.NewEndpoint(store{n.m.Raft, n.m.Tasks}, n.locks, coprocessor.Options{}),
+		Coprocessor: endpoint,
 	})
 }
 
 func (c *cluster) crashed(m *raftsim.Machine) {
-	c.nodes[m.ID].cancel()
+	n := c.nodes[m.ID]
+	if n.cancel(); n.columns != nil {
+		n.closeColumns()
+	}
 	delete(c.nodes, m.ID)
 }
 
@@ -222,9 +236,6 @@ func (n *node) BeforeTransfer(region *metapb.Region, term uint64) {
 func (n *node) OnSplit(s raftstore.Split) {
 	n.manager.Split(s.RegionID, s.Term, s.Regions, s.FirstTerm)
 }
-
-// OnErase implements raftstore.Observer. There are no columnar segments.
-func (n *node) OnErase([]storage.Modify) func() { return nil }
 
 // OnLoss implements raftstore.Observer.
 func (n *node) OnLoss(regionID uint64, left *metapb.Region) { n.manager.Lose(regionID, left) }

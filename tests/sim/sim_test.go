@@ -36,6 +36,8 @@ var (
 	first = flag.Uint64("first", 1, "the first seed")
 	seeds = flag.Uint64("seeds", 16, "how many seeds")
 	same  = flag.Uint64("same", 2, "how many seeds are run twice")
+
+	columnSeeds = flag.Uint64("column-seeds", 4, "how many seeds of TestColumns")
 )
 
 // TestSeeds runs seeds of chaos: what transactions have seen is possible under snapshot isolation, no money is lost, and in
@@ -44,12 +46,13 @@ func TestSeeds(t *testing.T) {
 	eachSeed(t, run)
 }
 
-func eachSeed(t *testing.T, run func(*raftsim.World) error) {
+func eachSeed(t *testing.T, run func(*raftsim.World) error) { eachOfSeeds(t, *seeds, run) }
+
+func eachOfSeeds(t *testing.T, count uint64, run func(*raftsim.World) error) {
 	if *seed != 0 {
 		runSeed(t, *seed, run)
 		return
 	}
-	count := *seeds
 	if testing.Short() {
 		count = min(count, 1)
 	}
