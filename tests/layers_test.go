@@ -87,8 +87,10 @@ var reservedLibraries = map[string]string{
 // sharedFileSystem is the part of Pebble that any package may import: the file system interface.
 const sharedFileSystem = "github.com/cockroachdb/pebble/v2/vfs"
 
-// mayUseRegexp lists the gateway's packages that match names and numbers with regular expressions.
-var mayUseRegexp = []string{"sql-gateway/exec/fulltext", "sql-gateway/planner/scalar", "sql-gateway/meta/schema"}
+// mayUseRegexp lists the packages that match names and numbers with regular expressions.
+var mayUseRegexp = []string{
+	"sql-gateway/exec/fulltext", "sql-gateway/planner/scalar", "sql-gateway/meta/schema", "internal/files/objectstore",
+}
 
 func TestImportLayers(t *testing.T) {
 	for pkg, imports := range productionImports(t) {

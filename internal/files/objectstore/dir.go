@@ -4,10 +4,12 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"iter"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,6 +21,8 @@ const (
 	dirMode  = 0o700
 	// partSuffix marks a file that is being written, or that a crashed process left incomplete.
 	partSuffix = ".part"
+	// lostAndFound is in the root of many file systems, and usually only the superuser can read it.
+	lostAndFound = "lost+found"
 )
 
 // dir is a Store in a local directory.
@@ -98,36 +102,56 @@ func (d *dir) List(ctx context.Context, prefix string) iter.Seq2[Object, error] 
 	}
 }
 
-func (d *dir) list(ctx context.Context, prefix string) (all []Object, err error) {
-	err = filepath.WalkDir(d.path, func(file string, e fs.DirEntry, err error) error {
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil // deleted concurrently, or the root does not exist yet
+func (d *dir) list(ctx context.Context, prefix string) ([]Object, error) {
+	w := &walk{dir: d, prefix: prefix}
+	err := w.visit(ctx, "", nil)
+	slices.SortFunc(w.found, func(a, b Object) int { return strings.Compare(a.Name, b.Name) })
+	return w.found, err
+}
+
+// walk collects the files whose names start with prefix. It follows symbolic links, as Get and Put do.
+type walk struct {
+	dir    *dir
+	prefix string
+	found  []Object
+}
+
+// visit adds the file or directory name, which is empty for the root. parents are the directories that lead to it.
+func (w *walk) visit(ctx context.Context, name string, parents []fs.FileInfo) error {
+	file := w.dir.file(name)
+	info, err := os.Stat(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		if target, err := os.Readlink(file); err == nil { // for example, to a disk that is not mounted
+			return fmt.Errorf("%s is a symbolic link to %s, which does not exist", file, target)
 		}
-		if err != nil || file == d.path {
-			return errors.Join(err, context.Cause(ctx))
+		return nil // deleted concurrently, or the root does not exist yet
+	}
+	if err != nil {
+		return err
+	}
+	if name != "" && !info.IsDir() {
+		if strings.HasPrefix(name, w.prefix) && !strings.HasSuffix(name, partSuffix) {
+			w.found = append(w.found, Object{Name: name, Size: info.Size()})
 		}
-		name, err := filepath.Rel(d.path, file)
-		if err != nil {
+		return nil
+	}
+	if slices.ContainsFunc(parents, func(p fs.FileInfo) bool { return os.SameFile(p, info) }) {
+		return nil // a cycle of links
+	}
+	entries, err := os.ReadDir(file)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	for _, e := range entries {
+		child := path.Join(name, e.Name())
+		if e.Name() == lostAndFound || !strings.HasPrefix(child, w.prefix) && !strings.HasPrefix(w.prefix, child+"/") {
+			continue
+		}
+		if err := w.visit(ctx, child, append(parents, info)); err != nil {
 			return err
 		}
-		name = filepath.ToSlash(name)
-		switch {
-		case e.IsDir() && !strings.HasPrefix(name+"/", prefix) && !strings.HasPrefix(prefix, name+"/"):
-			return fs.SkipDir
-		case e.IsDir() || !strings.HasPrefix(name, prefix) || strings.HasSuffix(name, partSuffix):
-			return nil
-		}
-		info, err := e.Info()
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		if err == nil {
-			all = append(all, Object{Name: name, Size: info.Size()})
-		}
-		return err
-	})
-	slices.SortFunc(all, func(a, b Object) int { return strings.Compare(a.Name, b.Name) })
-	return all, err
+	}
+	return context.Cause(ctx)
 }
 
 // Delete implements Store. It also removes directories that become empty.
@@ -139,7 +163,7 @@ func (d *dir) Delete(_ context.Context, name string) error {
 		return err
 	}
 	for parent := filepath.Dir(d.file(name)); len(parent) > len(d.path); parent = filepath.Dir(parent) {
-		if os.Remove(parent) != nil { // not empty
+		if info, err := os.Lstat(parent); err != nil || !info.IsDir() || os.Remove(parent) != nil { // a link, or not empty
 			break
 		}
 	}

@@ -58,6 +58,9 @@ const (
 	blockBytes  = 64 << 10
 )
 
+// IsEncrypted reports whether object was written through Encrypted.
+func IsEncrypted(object []byte) bool { return bytes.HasPrefix(object, []byte(sealedMagic)) }
+
 type encrypted struct {
 	Store
 	key []byte

@@ -17,14 +17,14 @@
 // parameters, which are named as in TiDB. Any other parameter is an error.
 //
 //	access-key, secret-access-key, session-token   credentials
-//	endpoint            URL of the service; default: $AWS_ENDPOINT_URL_S3, $AWS_ENDPOINT_URL, or AWS
-//	region              default: $AWS_REGION, $AWS_DEFAULT_REGION, or the bucket's region as reported by the service
+//	endpoint            URL of the service; default: $AWS_ENDPOINT_URL_S3, $AWS_ENDPOINT_URL, the profile, or AWS
+//	region              default: $AWS_REGION, $AWS_DEFAULT_REGION, the profile, or the region that the service reports
 //	force-path-style    false puts the bucket into the host name; default true, except for AWS
 //	storage-class, sse, sse-kms-key-id   apply to the objects that are written
 //
 // If the URL has no credentials, they come from $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY, or else from the profile
-// $AWS_PROFILE in the shared credentials file (~/.aws/credentials). Without credentials, requests are anonymous, which public
-// buckets accept. The instance metadata service is never queried.
+// $AWS_PROFILE in the shared files (~/.aws/credentials and config). Without credentials, requests are anonymous, which public
+// buckets accept. The instance metadata service is never queried. A server opens the URLs of its users through a Policy.
 package objectstore
 
 import (
@@ -45,9 +45,10 @@ type Store interface {
 	// Get opens an object for reading from the start. It returns fs.ErrNotExist if the object does not exist.
 	Get(ctx context.Context, name string) (io.ReadCloser, error)
 	// Put atomically creates or replaces an object with the output of write. The object is durable when Put returns. If write or
-	// the store fails, the previous object, if any, remains. write may run in another goroutine.
+	// the store fails, the previous object, if any, remains.
 	Put(ctx context.Context, name string, write func(w io.Writer) error) error
-	// List yields the objects whose names start with prefix, sorted by name. An error ends the sequence.
+	// List yields the objects whose names start with prefix, sorted by name. An error ends the sequence. Folder markers
+	// and lost+found directories are left out.
 	List(ctx context.Context, prefix string) iter.Seq2[Object, error]
 	// Delete removes an object. It is not an error if the object does not exist.
 	Delete(ctx context.Context, name string) error
@@ -62,7 +63,9 @@ type Object struct {
 }
 
 // Open returns the Store for a location without accessing it. A directory need not exist.
-func Open(location string) (Store, error) {
+func Open(location string) (Store, error) { return open(location, nil) }
+
+func open(location string, policy *Policy) (Store, error) {
 	if !IsURL(location) {
 		return openDir(location)
 	}
@@ -70,12 +73,12 @@ func Open(location string) (Store, error) {
 	scheme, rest, _ := strings.Cut(location, "://")
 	rest, query, _ := strings.Cut(rest, "?")
 	params, err := url.ParseQuery(strings.ReplaceAll(query, "+", "%2B")) // keep plus signs, which occur in secret keys
-	if err != nil {
-		return nil, fmt.Errorf("parameters of %s://%s: %w", scheme, rest, err)
+	if err != nil {                                                      // err may quote a part of a key
+		return nil, fmt.Errorf("invalid parameters in %s: separate them with &, and write %% as %%25", Redact(location))
 	}
 	switch scheme {
 	case "s3":
-		return openS3(rest, params)
+		return openS3(rest, params, policy)
 	case "file", "local":
 		if !filepath.IsAbs(rest) || len(params) > 0 {
 			return nil, fmt.Errorf("%s://%s: want %s:///DIRECTORY", scheme, rest, scheme)
@@ -88,6 +91,15 @@ func Open(location string) (Store, error) {
 
 // IsURL reports whether a location is a URL rather than a path.
 func IsURL(location string) bool { return strings.Contains(location, "://") }
+
+// LocalPath returns the path that location names on this machine, either directly or as a file:// or local:// URL.
+func LocalPath(location string) (_ string, ok bool) {
+	scheme, rest, isURL := strings.Cut(location, "://")
+	if !isURL {
+		return location, true
+	}
+	return rest, scheme == "file" || scheme == "local"
+}
 
 // Split splits the URL or path of an object into its location and its name within that location.
 func Split(object string) (location, name string) {

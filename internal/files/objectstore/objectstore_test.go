@@ -114,14 +114,8 @@ func TestLargeObjects(t *testing.T) {
 // Credentials come from the URL, the environment or the shared file. Missing or wrong credentials produce a permission error.
 func TestCredentials(t *testing.T) {
 	server := objectstoretest.Start(t)
-	home := t.TempDir()
-	t.Setenv("HOME", home)
-	for _, name := range []string{
-		"AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY", "AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY",
-		"AWS_SESSION_TOKEN", "AWS_PROFILE", "AWS_SHARED_CREDENTIALS_FILE", "AWS_CONFIG_FILE",
-	} {
-		t.Setenv(name, "")
-	}
+	server.Isolate(t)
+	home := os.Getenv("HOME")
 	place := "s3://bucket?endpoint=" + server.Endpoint()
 	read := func(place string) error {
 		s, err := Open(place)
@@ -147,23 +141,24 @@ func TestCredentials(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", objectstoretest.AccessKey)
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "x")
 	require.NoError(t, read(place))
-	t.Setenv("AWS_ENDPOINT_URL", server.Endpoint())
 	require.NoError(t, read("s3://bucket"))
 }
 
 // Open rejects an invalid URL before it sends any request, and the error does not reveal secrets.
 func TestOpenRejectsInvalidURLs(t *testing.T) {
+	objectstoretest.Start(t).Isolate(t)
 	for place, want := range map[string]string{
-		"":                              "the storage location is empty",
-		"gs://bucket":                   "unknown storage gs://: want a directory or s3://BUCKET/PREFIX",
-		"file://backups":                "want file:///DIRECTORY",
-		"s3://":                         "without a bucket",
-		"s3://b?access-key=k":           "need both access-key and secret-access-key",
-		"s3://b?colour=red":             `unknown parameter "colour"`,
-		"s3://b?region=a&region=b":      "duplicate storage parameter region",
-		"s3://b?sse=ROT13":              "want AES256",
-		"s3://b?endpoint=ftp://x":       "want a URL such as https://s3.example.com",
-		"s3://b?force-path-style=maybe": "want true or false",
+		"":                                   "the storage location is empty",
+		"gs://bucket":                        "unknown storage gs://: want a directory or s3://BUCKET/PREFIX",
+		"file://backups":                     "want file:///DIRECTORY",
+		"s3://":                              "without a bucket",
+		"s3://b?access-key=k":                "need both access-key and secret-access-key",
+		"s3://b?colour=red":                  `unknown parameter "colour"`,
+		"s3://b?region=a&region=b":           "duplicate storage parameter region",
+		"s3://b?secret-access-key=hidden%zz": "invalid parameters",
+		"s3://b?sse=ROT13":                   "want AES256",
+		"s3://b?endpoint=ftp://x":            "want a URL such as https://s3.example.com",
+		"s3://b?force-path-style=maybe":      "want true or false",
 		"s3://b?access-key=k&secret-access-key=hidden&endpoint=http://": "endpoint",
 	} {
 		_, err := Open(place)

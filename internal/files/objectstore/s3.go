@@ -1,27 +1,28 @@
 package objectstore
 
 import (
-	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"io/fs"
 	"iter"
+	"strings"
+	"sync/atomic"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-// partBytes is the part size of multipart uploads. Two parts are in memory at a time. S3 accepts at most 10,000 parts.
-const partBytes = 16 << 20
-
 // bucket is a Store under a prefix of an S3 bucket.
 type bucket struct {
-	core         minio.Core
-	creds        *credentials.Credentials
 	name, prefix string // the prefix is empty or ends in a slash
+	service      *service
+	creds        *credentials.Credentials
 	put          minio.PutObjectOptions
+	transport    *transport
+	backoff      backoff
+
+	client   atomic.Pointer[client] // replaced if the bucket is in another region
+	answered atomic.Bool            // the service has responded to a request
 }
 
 var _ Store = (*bucket)(nil)
@@ -38,7 +39,7 @@ func (b *bucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	return d, d.open()
 }
 
-// download reads an object and resumes after a broken connection.
+// download reads an object and resumes after a broken or stalled connection.
 type download struct {
 	ctx          context.Context
 	b            *bucket
@@ -59,14 +60,16 @@ func (d *download) open() error {
 			return err
 		}
 	}
-	body, info, _, err := d.b.core.GetObject(d.ctx, d.b.name, d.b.prefix+d.name, o)
-	if err != nil {
-		return d.b.wrapError("read", d.name, err)
-	}
-	if d.body = body; d.offset == 0 {
-		d.etag, d.size = info.ETag, info.Size
-	}
-	return nil
+	return d.b.do(d.ctx, "read", d.name, func(c *client) error {
+		body, info, _, err := c.GetObject(d.ctx, d.b.name, d.b.prefix+d.name, o)
+		if err != nil {
+			return err
+		}
+		if d.body = body; d.offset == 0 {
+			d.etag, d.size = info.ETag, info.Size
+		}
+		return nil
+	})
 }
 
 // Read implements io.Reader.
@@ -83,7 +86,7 @@ func (d *download) Read(p []byte) (int, error) {
 		case err == nil:
 			continue
 		case d.failures == failuresMax || d.ctx.Err() != nil:
-			return 0, d.b.wrapError("read", d.name, err)
+			return 0, d.b.wrapError(d.ctx, "read", d.name, err)
 		}
 		d.failures++
 		_ = d.body.Close() // already broken
@@ -96,58 +99,54 @@ func (d *download) Read(p []byte) (int, error) {
 // Close implements io.Closer.
 func (d *download) Close() error { return d.body.Close() }
 
-// Put implements Store.
-func (b *bucket) Put(ctx context.Context, name string, write func(w io.Writer) error) error {
-	if err := validName("create", name); err != nil {
-		return err
-	}
-	from, to := io.Pipe()
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		_ = to.CloseWithError(write(to)) // always returns nil
-	}()
-	err := b.upload(ctx, name, from)
-	_ = from.CloseWithError(errors.Join(err, io.ErrClosedPipe)) // always returns nil; unblocks the writer
-	<-done
-	return err
-}
-
-// upload writes an object: with one request if it is smaller than a part, and as a multipart upload otherwise.
-func (b *bucket) upload(ctx context.Context, name string, from io.Reader) error {
-	var first bytes.Buffer
-	size, err := io.CopyN(&first, from, partBytes)
-	var all io.Reader
-	switch {
-	case err == nil:
-		all, size = io.MultiReader(&first, from), -1
-	case !errors.Is(err, io.EOF):
-		return err
-	default:
-		all = bytes.NewReader(first.Bytes()) // seekable, so the request can be retried
-	}
-	_, err = b.core.Client.PutObject(ctx, b.name, b.prefix+name, all, size, b.put)
-	return b.wrapError("write", name, err)
-}
-
 // List implements Store.
 func (b *bucket) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) {
-		ctx, cancel := context.WithCancel(ctx)
-		defer cancel()
-		for o := range b.core.Client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix + prefix, Recursive: true}) {
-			if o.Err != nil {
-				yield(Object{}, b.wrapError("list", prefix, o.Err))
+		l := &listing{b: b, prefix: b.prefix + prefix, yield: yield}
+		for !l.done {
+			if err := b.do(ctx, "list", prefix, func(c *client) error { return l.resume(ctx, c) }); err != nil {
+				yield(Object{}, err)
 				return
 			}
-			if !yield(Object{Name: o.Key[len(b.prefix):], Size: o.Size}, nil) {
-				return
-			}
-		}
-		if err := context.Cause(ctx); err != nil {
-			yield(Object{}, err)
 		}
 	}
+}
+
+// listing is the state of a List call, which continues after a failed request.
+type listing struct {
+	b      *bucket
+	prefix string
+	yield  func(Object, error) bool
+	last   string // key
+	done   bool
+}
+
+// resume yields the objects after l.last. It returns nil for a transient failure that follows progress, so that the time for
+// retries starts again.
+func (l *listing) resume(ctx context.Context, c *client) error {
+	start := l.last
+	for o := range c.ListObjectsIter(ctx, l.b.name, minio.ListObjectsOptions{Prefix: l.prefix, StartAfter: start, Recursive: true}) {
+		switch {
+		case o.Err != nil && l.last != start && isTransient(o.Err):
+			return nil
+		case o.Err != nil:
+			return o.Err
+		case !strings.HasPrefix(o.Key, l.prefix):
+			return errNotS3
+		}
+		l.last = o.Key
+		if !isFolderMarker(o.Key, o.Size) && !l.yield(Object{Name: o.Key[len(l.b.prefix):], Size: o.Size}, nil) {
+			l.done = true
+			return nil
+		}
+	}
+	l.done = ctx.Err() == nil
+	return ctx.Err()
+}
+
+// isFolderMarker reports whether an object only represents a folder. Web consoles and Hadoop create such objects.
+func isFolderMarker(key string, size int64) bool {
+	return strings.HasSuffix(key, "/") || size == 0 && strings.HasSuffix(key, "_$folder$")
 }
 
 // Delete implements Store.
@@ -155,40 +154,7 @@ func (b *bucket) Delete(ctx context.Context, name string) error {
 	if err := validName("remove", name); err != nil {
 		return err
 	}
-	return b.wrapError("delete", name, b.core.Client.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{}))
+	return b.do(ctx, "delete", name, func(c *client) error {
+		return c.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{})
+	})
 }
-
-// wrapError adds the operation and the object to err, and maps S3 error codes to fs.ErrNotExist and fs.ErrPermission.
-func (b *bucket) wrapError(op, name string, err error) error {
-	if err == nil {
-		return nil
-	}
-	var answer minio.ErrorResponse
-	kind := error(nil)
-	if errors.As(err, &answer) {
-		switch answer.Code {
-		case minio.NoSuchKey:
-			kind = fs.ErrNotExist
-		case minio.AccessDenied:
-			kind = fs.ErrPermission
-		}
-	}
-	err = fmt.Errorf("%s %s%s: %w", op, b, name, err)
-	if kind == nil {
-		return err
-	}
-	creds, credsErr := b.creds.GetWithContext(nil)
-	if errors.Is(kind, fs.ErrPermission) && credsErr == nil && creds.SignerType.IsAnonymous() {
-		err = fmt.Errorf("%w (no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)", err)
-	}
-	return &kindError{err, kind}
-}
-
-// kindError is an error that also matches a sentinel error of package fs.
-type kindError struct {
-	error
-	kind error
-}
-
-// Unwrap lets errors.Is match both the error and its kind.
-func (e *kindError) Unwrap() []error { return []error{e.error, e.kind} }

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/md5" // S3's entity tags
+	"encoding/base64"
 	"encoding/hex"
 	"encoding/xml"
 	"fmt"
@@ -38,6 +39,7 @@ type Server struct {
 	uploads  map[string]map[int][]byte
 	breakAt  int64
 	requests map[string]int
+	hook     func(w http.ResponseWriter, r *http.Request) bool
 }
 
 // Start runs a server on 127.0.0.1 until the test ends.
@@ -61,6 +63,13 @@ func (s *Server) BreakDownloads(after int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.breakAt = after
+}
+
+// Intercept has hook called first for every request, possibly concurrently. If hook returns true, it has handled the request.
+func (s *Server) Intercept(hook func(w http.ResponseWriter, r *http.Request) bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.hook = hook
 }
 
 // Requests returns the number of requests received with the given HTTP method.
@@ -95,17 +104,25 @@ func (s *Server) Remove(name string) {
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := readBody(r)
 	if err != nil {
-		writeError(w, http.StatusBadRequest, "IncompleteBody")
+		WriteError(w, http.StatusBadRequest, "IncompleteBody")
+		return
+	}
+	s.mu.Lock()
+	s.requests[r.Method]++
+	hook := s.hook
+	s.mu.Unlock()
+	if hook != nil && hook(w, r) {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.requests[r.Method]++
 	name, q := strings.TrimPrefix(r.URL.Path, "/"), r.URL.Query()
 	bucket, key, _ := strings.Cut(name, "/")
 	switch {
 	case !strings.Contains(r.Header.Get("Authorization"), "Credential="+AccessKey+"/"):
-		writeError(w, http.StatusForbidden, "AccessDenied")
+		WriteError(w, http.StatusForbidden, "AccessDenied")
+	case r.Method == http.MethodPut && r.Header.Get("Content-Md5") != contentMD5(body): // required, as with Object Lock
+		WriteError(w, http.StatusBadRequest, "InvalidRequest")
 	case key == "" && q.Has("location"):
 		writeXML(w, struct {
 			XMLName xml.Name `xml:"LocationConstraint"`
@@ -130,12 +147,18 @@ func etag(b []byte) string {
 	return `"` + hex.EncodeToString(sum[:]) + `"`
 }
 
+func contentMD5(b []byte) string {
+	sum := md5.Sum(b)
+	return base64.StdEncoding.EncodeToString(sum[:])
+}
+
 func writeXML(w http.ResponseWriter, v any) {
 	w.Header().Set("Content-Type", "application/xml")
 	_ = xml.NewEncoder(w).Encode(v) // the client may have disconnected
 }
 
-func writeError(w http.ResponseWriter, status int, code string) {
+// WriteError responds with an S3 error document.
+func WriteError(w http.ResponseWriter, status int, code string) {
 	w.WriteHeader(status)
 	writeXML(w, struct {
 		XMLName xml.Name `xml:"Error"`
@@ -206,7 +229,7 @@ func (s *Server) list(w http.ResponseWriter, bucket string, q url.Values) {
 func (s *Server) get(w http.ResponseWriter, r *http.Request, name string) {
 	object, ok := s.objects[name]
 	if !ok {
-		writeError(w, http.StatusNotFound, "NoSuchKey")
+		WriteError(w, http.StatusNotFound, "NoSuchKey")
 		return
 	}
 	w.Header().Set("ETag", etag(object))
@@ -215,7 +238,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, name string) {
 	if text, ok := strings.CutPrefix(r.Header.Get("Range"), "bytes="); ok {
 		var err error
 		if from, err = strconv.Atoi(strings.TrimSuffix(text, "-")); err != nil || from >= len(object) {
-			writeError(w, http.StatusRequestedRangeNotSatisfiable, "InvalidRange")
+			WriteError(w, http.StatusRequestedRangeNotSatisfiable, "InvalidRange")
 			return
 		}
 		status = http.StatusPartialContent
@@ -246,7 +269,7 @@ func (s *Server) multipart(w http.ResponseWriter, method, name string, q url.Val
 	case method == http.MethodPut:
 		n, err := strconv.Atoi(q.Get("partNumber"))
 		if err != nil || s.uploads[id] == nil {
-			writeError(w, http.StatusNotFound, "NoSuchUpload")
+			WriteError(w, http.StatusNotFound, "NoSuchUpload")
 			return
 		}
 		s.uploads[id][n] = body
