@@ -74,7 +74,7 @@ var (
 	code       = regexp.MustCompile("(?s)\n```[a-z]*\n.*?\n```|`[^`\n]+`")
 	invocation = regexp.MustCompile(`(?m)(?:^|[\s/` + "`" + `])scree ([a-z][^|#>` + "`" + `\n]*)`)
 	flagName   = regexp.MustCompile(`(?:^|\s)--([a-z][a-z-]*)`)
-	configKey  = regexp.MustCompile("^`(log|security|pd|storage|raft|coprocessor|columnar)\\.([a-z-]+)")
+	configKey  = regexp.MustCompile("^`(log|security|pd|storage|raft|coprocessor|columnar)\\.([a-z0-9-]+)")
 	target     = regexp.MustCompile(`(?m)(?:^|[` + "`" + `])make ([a-z][a-z-]*)`)
 )
 

@@ -164,9 +164,12 @@ func DefaultConfig() Config {
 			Level: "info", SlowQueryFile: "scree-slow.log", SlowThreshold: Duration(insight.DefaultSlowAfter), SlowQueryFileSize: 64 << 20,
 			AuditFile: "scree-audit.log", AuditFileSize: 64 << 20, FileSize: 256 << 20,
 		},
-		Server:   serverConfig{Labels: map[string]string{}},
-		Security: securityConfig{CertAllowedCN: []string{}, Clients: []authz.Client{}, Encryption: defaultEncryption(), InsecureListen: session.ListenWarn},
-		Storage:  storageConfig{ReserveSpace: 1 << 30, APIVersion: 1, TTLCheckPollInterval: Duration(time.Hour), GCCPUPercent: 25},
+		Server: serverConfig{Labels: map[string]string{}},
+		Security: securityConfig{
+			CertAllowedCN: []string{}, Clients: []authz.Client{}, Encryption: defaultEncryption(), InsecureListen: session.ListenWarn,
+			S3Endpoints: []string{},
+		},
+		Storage: storageConfig{ReserveSpace: 1 << 30, APIVersion: 1, TTLCheckPollInterval: Duration(time.Hour), GCCPUPercent: 25},
 		PD: pdConfig{
 			Endpoints: []string{"127.0.0.1:2379"}, Join: []string{}, MaxReplicas: 3, MaxStoreDownTime: Duration(30 * time.Minute), Keyspaces: []string{},
 			MaxMergeRegionSize: 54 << 20, SplitMergeInterval: Duration(time.Hour), MergeScheduleLimit: 8,

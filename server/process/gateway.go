@@ -57,7 +57,7 @@ func startGateway(cluster *node.Cluster, c Config, build Build, secure *certific
 		StatusAddr: c.advertised(gatewayStatusPort), Revision: build.Revision,
 		MySQLCollations: c.DefaultCollations == mysqlCollations, TLS: encryption, SkipGrantTables: c.Security.SkipGrantTable, InsecureListen: c.Security.InsecureListen,
 		SlowLog: c.Log.slowLog(c.DataDir), SlowAfter: time.Duration(c.Log.SlowThreshold), Audit: audited,
-		GracefulWait: time.Duration(c.GracefulWait), LogBin: c.LogBin, Files: files, Socket: socket,
+		GracefulWait: time.Duration(c.GracefulWait), LogBin: c.LogBin, Files: files, Socket: socket, S3: c.Security.s3Policy(),
 	})
 	if err != nil {
 		if socket != nil {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/authz"
 	"github.com/scree-db/scree/sql-gateway/session"
@@ -34,6 +35,14 @@ type securityConfig struct {
 	SkipGrantTable bool `toml:"skip-grant-table"`
 	// InsecureListen is the policy when accounts without a password can connect from other hosts: refuse, warn or allow.
 	InsecureListen string `toml:"insecure-listen"`
+	// S3Endpoints lists the endpoints, besides the default one, to which statements may send the gateway's S3 credentials.
+	S3Endpoints []string `toml:"s3-endpoints"`
+	// S3RestrictEndpoints refuses all other endpoints, even in URLs that have their own keys.
+	S3RestrictEndpoints bool `toml:"s3-restrict-endpoints"`
+}
+
+func (c *securityConfig) s3Policy() objectstore.Policy {
+	return objectstore.Policy{Endpoints: c.S3Endpoints, Restrict: c.S3RestrictEndpoints}
 }
 
 // insecureListen lists the valid values of security.insecure-listen.
@@ -57,6 +66,9 @@ func (c *securityConfig) check() error {
 			errors.New("security.cluster-ssl-ca, security.cluster-ssl-cert and security.cluster-ssl-key must be set together"))
 	}
 	errs = append(errs, c.Encryption.check())
+	if err := c.s3Policy().Check(); err != nil {
+		errs = append(errs, fmt.Errorf("security.s3-endpoints: %w", err))
+	}
 	if len(c.CertAllowedCN)+len(c.Clients) > 0 && c.ClusterSSLCA == "" {
 		errs = append(errs, errors.New("security.cert-allowed-cn and security.clients need security.cluster-ssl-ca"))
 	}

@@ -56,7 +56,7 @@ func notifySystemd(state string, log *slog.Logger) {
 var startEnvironment = os.Environ()
 
 // IgnoreProxies sets NO_PROXY so that all connections are direct. Cluster traffic must not go through the HTTP proxies that the
-// environment configures.
+// environment configures. Package objectstore has read the original values by then, so S3 requests still use them.
 func IgnoreProxies() {
 	for _, name := range []string{"NO_PROXY", "no_proxy"} {
 		if err := os.Setenv(name, "*"); err != nil {

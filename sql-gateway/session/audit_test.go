@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
 	"github.com/scree-db/scree/sql-gateway/observe/audit"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 )
@@ -115,6 +116,7 @@ func TestSecretsNeverReachLogs(t *testing.T) {
 	conn, err := login(t, srv, "root", "", "", "?multiStatements=true")
 	require.NoError(t, err)
 	const password = "Kingfisher17"
+	endpoint := objectstoretest.Start(t).Endpoint()
 	statements := []string{
 		"alter user holder identified by '%s'",
 		"alter user holder identified with mysql_native_password by '%s'",
@@ -131,8 +133,8 @@ func TestSecretsNeverReachLogs(t *testing.T) {
 		"set @text = \"alter user holder identified by '%s'\"", "prepare p from @text", "execute p",
 		"alter user holder identified by '%s' bogus", "alter usr holder identified by '%s'",
 		"explain alter user holder identified by '%s'",
-		"backup database * to 's3://bucket/x?access-key=%[1]s&secret-access-key=%[1]s'",
-		"import into t from 's3://bucket/x?secret-access-key=%s'",
+		"backup database * to 's3://bucket/x=1?secret-access-key=%[1]s&access-key=%[1]s&endpoint=" + endpoint + "'",
+		"import into t from 's3://bucket/day=1/x?secret-access-key=%s&endpoint=" + endpoint + "'",
 	}
 	for _, text := range statements {
 		if strings.Contains(text, "%") {

@@ -2,6 +2,7 @@ package session
 
 import (
 	"path/filepath"
+	"strconv"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -105,7 +106,7 @@ func (e *execution) backupLocation(stmt *ast.BRIEStmt) (location objectstore.Sto
 	if !objectstore.IsURL(storage) {
 		storage = e.serverPath(storage)
 	}
-	if location, err = objectstore.Open(storage); err != nil {
+	if location, err = e.s.srv.openLocation(storage); err != nil {
 		return nil, 0, err
 	}
 	if dir := location.String(); !objectstore.IsURL(dir) {
@@ -131,6 +132,9 @@ func (e *execution) backupLocation(stmt *ast.BRIEStmt) (location objectstore.Sto
 		case o.Tp == ast.BRIEOptionBackupTSO && !restores:
 			at = o.UintValue
 		case o.Tp == ast.BRIEOptionBackupTS && !restores, o.Tp == ast.BRIEOptionRestoredTS && restores:
+			if at, err = strconv.ParseUint(o.StrValue, 10, 64); err == nil && at > 0 {
+				continue
+			}
 			t, err := time.ParseInLocation(time.DateTime, o.StrValue, e.s.location)
 			if err != nil {
 				return nil, 0, sqlError(mysql.ErrWrongValue, "Incorrect %s value: '%s'", o.Tp, o.StrValue)

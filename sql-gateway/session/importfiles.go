@@ -14,13 +14,14 @@ import (
 
 // findFiles returns the files that match a path or URL. The caller must call done after it has read them.
 func (c change) findFiles(path string) (files []tabular.File, done func() error, err error) {
-	if objectstore.IsURL(path) {
+	local, ok := objectstore.LocalPath(path)
+	if !ok {
 		return c.fetchObjects(path)
 	}
 	if c.s.srv.cfg.Files == nil {
 		return nil, nil, errNoServerFiles
 	}
-	files, err = c.s.srv.cfg.Files.Find(path)
+	files, err = c.s.srv.cfg.Files.Find(local)
 	return files, func() error { return nil }, err
 }
 
@@ -31,7 +32,20 @@ func redactedPath(path string) string {
 	}
 	location, name := objectstore.Split(path)
 	location, _, _ = strings.Cut(location, "?")
-	return strings.TrimSuffix(location, "/") + "/" + name
+	return objectstore.Redact(strings.TrimSuffix(location, "/") + "/" + name)
+}
+
+// openLocation opens a location that a statement names, subject to the gateway's policy for S3 endpoints.
+func (s *Server) openLocation(location string) (objectstore.Store, error) {
+	store, err := s.cfg.S3.Open(location)
+	if errors.Is(err, objectstore.ErrEndpoint) {
+		return nil, sqlError(mysql.ErrOptionPreventsStatement,
+			"S3 %s; to allow it, add it to security.s3-endpoints in the gateway's configuration", err)
+	}
+	if err != nil {
+		return nil, sqlError(mysql.ErrWrongArguments, "%s", err)
+	}
+	return store, nil
 }
 
 // fetchObjects downloads the objects that match a URL to temporary files. Local copies are needed because each file is read more
@@ -42,9 +56,9 @@ func (c change) fetchObjects(url string) (files []tabular.File, done func() erro
 		return nil, nil, errNotSupported("reading objects without a directory for temporary files")
 	}
 	location, name := objectstore.Split(url)
-	store, err := objectstore.Open(location)
+	store, err := c.s.srv.openLocation(location)
 	if err != nil {
-		return nil, nil, sqlError(mysql.ErrWrongArguments, "%s", err)
+		return nil, nil, err
 	}
 	var copies []*spill.File
 	remove := func() (err error) {

@@ -3,6 +3,9 @@ package session
 import (
 	"io"
 	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -111,4 +114,42 @@ func TestImportIntoFromS3(t *testing.T) {
 	refused(t, c, mysql.ErrFileNotFound, "File 's3://data/year/3.csv' not found",
 		"import into p from '"+server.URL("data/year/3.csv")+"'")
 	refused(t, c, mysql.ErrWrongArguments, "gs", "import into p from 'gs://bucket/x.csv'")
+}
+
+// Statements send the gateway's credentials to configured endpoints only, and do not read local files through a URL.
+func TestStatementsCannotRedirectCredentials(t *testing.T) {
+	own, listed, other := objectstoretest.Start(t), objectstoretest.Start(t), objectstoretest.Start(t)
+	own.Isolate(t)
+	objectstoretest.SetCredentials(t)
+	for _, s := range []*objectstoretest.Server{own, listed, other} {
+		s.Change("data/a.csv", func([]byte) []byte { return []byte("1\n") })
+	}
+	cfg := testServer.cfg
+	cfg.GatewayID, cfg.SlowLog.Path, cfg.Spill = t.Name(), "", spill.NewDir(new(spill.MemFS), "", 0)
+	cfg.Files, cfg.S3.Endpoints = nil, []string{listed.Endpoint()}
+	c := connect(t, startGateway(t, cfg)).Conn
+	do(t, c, "create database endpoints", "use endpoints", "create table p (id int)")
+	unlisted := "'s3://data/a.csv?endpoint=" + other.Endpoint() + "'"
+	for _, text := range []string{
+		"import into p from " + unlisted, "load data infile " + unlisted + " into table p",
+		"backup table p to " + unlisted, "restore table p as q from " + unlisted,
+	} {
+		refused(t, c, mysql.ErrOptionPreventsStatement, "security.s3-endpoints", text)
+	}
+	require.Zero(t, other.Requests(http.MethodGet))
+	for _, url := range []string{"s3://data/a.csv", "s3://data/a.csv?endpoint=" + listed.Endpoint(), other.URL("data/a.csv")} {
+		do(t, c, "load data infile '"+url+"' into table p")
+	}
+	require.Equal(t, []string{"3"}, lines(t, c, "select count(*) from p"))
+
+	file := filepath.Join(t.TempDir(), "private.csv")
+	require.NoError(t, os.WriteFile(file, []byte("4\n"), 0o600))
+	for _, scheme := range []string{"file://", "local://"} {
+		refused(t, c, mysql.ErrOptionPreventsStatement, "secure-file-priv", "load data infile '"+scheme+file+"' into table p")
+	}
+
+	do(t, c, "truncate p")
+	job := lines(t, c, "import into p from '"+other.URL("data/a.csv")+"&session-token=hunter2'")
+	require.Contains(t, job[0], "s3://data/a.csv?access-key=<secret>")
+	require.NotContains(t, job[0], "hunter2")
 }

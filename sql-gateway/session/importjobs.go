@@ -3,13 +3,13 @@ package session
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 )
@@ -43,8 +43,8 @@ func (i *importJobs) begin(s *Session, stmt *ast.ImportIntoStmt) *importJob {
 		db = s.db
 	}
 	source := stmt.Path
-	if strings.Contains(source, "://") {
-		source = ast.RedactURL(source)
+	if objectstore.IsURL(source) {
+		source = objectstore.Redact(source)
 	}
 	i.last++
 	j := &importJob{ImportJob: show.ImportJob{

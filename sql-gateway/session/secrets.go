@@ -1,13 +1,13 @@
 package session
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/format"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
@@ -40,15 +40,15 @@ func hideSecrets(st *statement, mode mysql.SQLMode) {
 	case *dialect.ReplicationStmt:
 		st.text = withoutPassword(st.text, mode)
 		return
-	case *ast.BRIEStmt, *dialect.RestoreStmt, *ast.ImportIntoStmt, *ast.LoadDataStmt:
-		st.text = replaceStrings(st.text, mode, hideStorageKeys)
-		return
 	case *ast.PrepareStmt:
 		if mentionsSecret(n.SQLText, mode) {
 			st.text = "PREPARE " + n.Name + " FROM '" + secret + "'"
 		}
 		return
 	default:
+		if takesStorageURL(n) {
+			st.text = replaceStrings(st.text, mode, func(t syntax.Token) string { return hideStorageKeys(t, mode) })
+		}
 		return
 	}
 	var b strings.Builder
@@ -117,7 +117,7 @@ func replaceStrings(text string, mode mysql.SQLMode, with func(t syntax.Token) s
 }
 
 // mentionsSecret reports whether text contains IDENTIFIED or SET PASSWORD, one of which occurs in every statement that sets a
-// password. It also searches string literals, because PREPARE can take its text from a variable.
+// password, or the credentials of a URL. It also searches string literals, because PREPARE can take its text from a variable.
 func mentionsSecret(text string, mode mysql.SQLMode) bool {
 	var before syntax.Token
 	s := syntax.New(text, mode)
@@ -128,7 +128,7 @@ func mentionsSecret(text string, mode mysql.SQLMode) bool {
 			return false
 		case t.Is("identified"), t.Is("password") && before.Is("set"):
 			return true
-		case t.Kind == syntax.String && mentionsSecret(t.Value(mode), mode):
+		case t.Kind == syntax.String && (objectstore.MentionsCredentials(t.Value(mode)) || mentionsSecret(t.Value(mode), mode)):
 			return true
 		}
 		before = t
@@ -148,22 +148,31 @@ func withoutPassword(text string, mode mysql.SQLMode) string {
 	return text
 }
 
-// storageKeys are the parameters of an object store URL that hold credentials.
-var storageKeys = []string{"secret-access-key", "access-key", "account-key", "session-token", "sas-token", "encryption-key"}
+// takesStorageURL reports whether a statement can contain an object store URL.
+func takesStorageURL(node ast.Node) bool {
+	switch n := node.(type) {
+	case *ast.BRIEStmt, *dialect.RestoreStmt, *ast.ImportIntoStmt, *ast.LoadDataStmt:
+		return true
+	case *ast.ExplainStmt:
+		return takesStorageURL(n.Stmt)
+	case *ast.TraceStmt:
+		return takesStorageURL(n.Stmt)
+	}
+	return false
+}
 
 // hideStorageKeys redacts the credentials in a string literal that holds an object store URL. It returns other strings unchanged.
-func hideStorageKeys(t syntax.Token) string {
-	if t.Form == syntax.Open {
+func hideStorageKeys(t syntax.Token, mode mysql.SQLMode) string {
+	value := t.Value(mode)
+	if !objectstore.IsURL(value) && !objectstore.MentionsCredentials(value) {
 		return t.Text
 	}
-	quote := t.Text[:1]
-	parts := strings.Split(t.Text[1:len(t.Text)-1], "&")
-	for i, part := range parts {
-		name, _, _ := strings.Cut(part, "=")
-		key := strings.ToLower(strings.ReplaceAll(name[strings.LastIndexByte(name, '?')+1:], "_", "-"))
-		if slices.Contains(storageKeys, key) {
-			parts[i] = name + "=" + secret
-		}
+	shown := objectstore.Redact(value)
+	if shown == value {
+		return t.Text
 	}
-	return quote + strings.Join(parts, "&") + quote
+	if !mode.HasNoBackslashEscapesMode() {
+		shown = strings.ReplaceAll(shown, `\`, `\\`)
+	}
+	return "'" + strings.ReplaceAll(shown, "'", "''") + "'"
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
 	"github.com/scree-db/scree/sql-gateway/cluster/resourcegroup"
@@ -95,6 +96,8 @@ type Config struct {
 	ConnectionsMax int
 	// Files are those that statements may read on this machine; nil: none.
 	Files ServerFiles
+	// S3 restricts the endpoints of the s3:// URLs in statements.
+	S3 objectstore.Policy
 	// Socket is a listener at a Unix socket, for clients that take localhost for one; nil: there is none. The server closes it.
 	Socket net.Listener
 	// Changes is the log of the cluster's changes, which readers of MySQL's binary log get; nil: there is none.

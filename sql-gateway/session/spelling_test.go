@@ -92,6 +92,14 @@ func TestSpellingDoesNotAffectRedaction(t *testing.T) {
 			"create user u identified by 'hunter2'", "set password for u = 'hunter2'", "set @a = 'alter user u identified by ''hunter2'''",
 			"set @a = 'x\\\\', @b = 'set password = ''hunter2'''", "prepare s from 'alter user u identified by ''hunter2'''",
 			"import into t from 's3://b/f?a=1&secret-access-key=hunter2&b=2'",
+			"import into t from 's3://b/day=1/f?secret-access-key=hunter2'",
+			"load data infile 's3://b/a=1?session_token=hunter2' into table t",
+			"explain import into t from 's3://b/f?secret-access-key=hunter2'",
+			"restore database a as b from 's3://b/x=1?access-key=hunter2'",
+			"prepare s from 'import into t from ''s3://b/f?secret-access-key=hunter2'''",
+			"set @a = concat('?secret-access-key=', 'hunter2')",
+			"backup database * to 's3://b/f?secret\\-access-key=hunter2'",
+			"trace load data infile 's3://b?access-key=hunter2' into table t",
 		}).Draw(t, "text"), mode)
 		_, node := canonicalForm(t, p, text)
 		st := &statement{node: node, text: text}
