@@ -49,6 +49,9 @@ func verify(ctx context.Context, store objectstore.Store, out io.Writer) error {
 			fmt.Fprintf(out, "any time from %s to %s can be restored\n", r.From.Format(time.RFC3339Nano), r.To.Format(time.RFC3339Nano))
 		}
 	}
+	for _, r := range c.Interruptions() {
+		fmt.Fprintf(out, "there is no log between %s and %s\n", r.From.Format(time.RFC3339Nano), r.To.Format(time.RFC3339Nano))
+	}
 	meter := newProgress("read")
 	err = c.Verify(ctx, meter.showKeys)
 	meter.end()

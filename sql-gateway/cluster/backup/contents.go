@@ -53,6 +53,7 @@ type segment struct {
 const (
 	logDir = "log/"
 	// logEnd is the name of the end marker. It holds, as JSON, a span after the last segment in which nothing was committed.
+	// The span may be empty. Either way, it reveals the loss of the last segments.
 	logEnd        = logDir + "end.json"
 	segmentSuffix = ".log.zst"
 )
@@ -72,6 +73,10 @@ func parseSegment(name string) (s segment, ok bool) {
 // Inspect lists the contents of a backup location.
 func Inspect(ctx context.Context, location objectstore.Store) (*Contents, error) {
 	c := &Contents{location: location}
+	// A running log writes the end marker after its segments. In this order, the marker is never ahead of the listing.
+	if err := c.readEndMarker(ctx); err != nil {
+		return nil, err
+	}
 	files, finished := make(map[string]bool), make(map[string]bool) // directories with data files, and with a manifest
 	for o, err := range location.List(ctx, "") {
 		if err != nil {
@@ -90,9 +95,6 @@ func Inspect(ctx context.Context, location objectstore.Store) (*Contents, error)
 		if err := c.readManifest(ctx, dir, name); err != nil {
 			return nil, err
 		}
-	}
-	if err := c.readEndMarker(ctx); err != nil {
-		return nil, err
 	}
 	for dir := range files {
 		if !finished[dir] {
@@ -126,17 +128,13 @@ func (c *Contents) readManifest(ctx context.Context, dir, name string) error {
 }
 
 func (c *Contents) readEndMarker(ctx context.Context) error {
-	r, err := c.location.Get(ctx, logEnd)
+	var s segment
+	err := readJSON(ctx, c.location, logEnd, &s.span)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
 		return err
-	}
-	var s segment
-	err = json.NewDecoder(r).Decode(&s.span)
-	if err = errors.Join(err, r.Close()); err != nil {
-		return fmt.Errorf("%s in %s: %w", logEnd, c.location, err)
 	}
 	c.log = append(c.log, s)
 	return nil
@@ -213,10 +211,10 @@ func (c *Contents) Ranges() (all []Range) {
 	for _, f := range c.wholeCluster() {
 		_, to := c.contiguousSegments(f.TS, latest)
 		if f.TS > reach || len(all) == 0 {
-			all = append(all, Range{From: tso.Time(f.TS).UTC()})
+			all = append(all, Range{From: utc(f.TS)})
 		}
 		reach = max(reach, to)
-		all[len(all)-1].To = tso.Time(reach).UTC()
+		all[len(all)-1].To = utc(reach)
 	}
 	return all
 }
@@ -224,49 +222,46 @@ func (c *Contents) Ranges() (all []Range) {
 // latest is the largest timestamp.
 const latest = 1<<64 - 1
 
-// Source returns the full backup and the log segments that restore timestamp at. Zero selects the newest restorable timestamp.
+// Source returns the full backup and the log segments that restore timestamp at. Zero selects the newest state. It is an
+// error if a gap in the log precedes that.
 func (c *Contents) Source(at uint64) (*Source, error) {
-	s, err := c.source(at)
-	if err == nil {
-		s.raw, s.rawTS = c.rawAt(&s.Full, s.At)
-	}
-	return s, err
-}
-
-func (c *Contents) source(at uint64) (*Source, error) {
 	if len(c.Full) == 0 {
 		return nil, fmt.Errorf("%s has no finished backup", c.location)
 	}
-	at = cmp.Or(at, latest)
 	full := c.wholeCluster()
 	if len(full) == 0 {
 		full = c.Full
 	}
 	i := len(full) - 1
-	for i >= 0 && full[i].TS > at {
+	for i >= 0 && full[i].TS > cmp.Or(at, latest) {
 		i--
 	}
 	if i < 0 {
 		return nil, fmt.Errorf("the oldest backup in %s was taken at %s", c.location, formatTS(full[0].TS))
 	}
-	s := &Source{Full: full[i], location: c.location, At: full[i].TS}
+	return c.sourceFrom(full[i], at)
+}
+
+// sourceFrom is like Source for a given full backup.
+func (c *Contents) sourceFrom(full Full, at uint64) (*Source, error) {
+	at = cmp.Or(at, latest)
+	s := &Source{Full: full, location: c.location, At: full.TS}
 	if !s.Part {
 		s.log, s.At = c.contiguousSegments(s.TS, at)
-	}
-	if at == latest || s.At >= at {
-		s.At = min(s.At, at)
-		return s, nil
-	}
-	for _, later := range c.log {
-		if later.From > s.At {
-			return nil, fmt.Errorf("the log in %s has a gap between %s and %s", c.location, formatTS(s.At), formatTS(later.From))
+		if g, ok := c.gapAfter(s.At); ok && s.At < at {
+			return nil, fmt.Errorf("%w: to restore the last state before it, use --at %d or RESTORED_TS = '%[2]d'", c.gapError(g), s.At)
 		}
 	}
-	return nil, fmt.Errorf("%s ends at %s: a later state cannot be restored", c.location, formatTS(s.At))
+	if at != latest && s.At < at {
+		return nil, fmt.Errorf("%s ends at %s: a later state cannot be restored", c.location, formatTS(s.At))
+	}
+	s.At = min(s.At, at)
+	s.raw, s.rawTS = c.rawAt(&s.Full, s.At)
+	return s, nil
 }
 
 // formatTS formats a timestamp for messages.
 func formatTS(ts uint64) string { return tso.Time(ts).UTC().Format("2006-01-02 15:04:05.000") + " UTC" }
 
 // Time returns s.At as a time in UTC.
-func (s *Source) Time() time.Time { return tso.Time(s.At).UTC() }
+func (s *Source) Time() time.Time { return utc(s.At) }

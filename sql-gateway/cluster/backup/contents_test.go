@@ -235,3 +235,52 @@ func FuzzSegment(f *testing.F) {
 		_, _ = readSegment(bytes.NewReader(text), s, func([]byte, uint64, []byte) error { return nil })
 	})
 }
+
+// A missing log file fails verification and the restore of the newest state. Gaps that the log or its pruning leave do not.
+func TestLogGaps(t *testing.T) {
+	for name, c := range map[string]struct {
+		full                  []int
+		segments              [][2]int
+		end                   int // of an empty end marker
+		missing, unrestorable bool
+		interruptions         int
+	}{
+		"complete":             {full: []int{10}, segments: [][2]int{{10, 20}, {20, 30}}, end: 30},
+		"first is missing":     {full: []int{10}, segments: [][2]int{{20, 30}}, missing: true, unrestorable: true},
+		"middle is missing":    {full: []int{10}, segments: [][2]int{{10, 20}, {30, 40}}, missing: true, unrestorable: true},
+		"last is missing":      {full: []int{10}, segments: [][2]int{{10, 20}}, end: 30, missing: true, unrestorable: true},
+		"missing before full":  {full: []int{10, 35}, segments: [][2]int{{10, 20}, {30, 40}}, missing: true},
+		"restarted":            {full: []int{10, 30}, segments: [][2]int{{10, 20}, {30, 40}}, interruptions: 1},
+		"log is pruned":        {full: []int{10, 35}, segments: [][2]int{{30, 40}}, interruptions: 1},
+		"pruned too far":       {full: []int{10, 25}, segments: [][2]int{{30, 40}}, missing: true, unrestorable: true},
+		"older full is pruned": {full: []int{35}, segments: [][2]int{{10, 20}, {30, 40}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newTestLocation(t)
+			for _, second := range c.full {
+				p.writeFull(fmt.Sprint(second, "/"), second, "a=1")
+			}
+			for _, s := range c.segments {
+				p.writeSegment(s[0], s[1])
+			}
+			if c.end != 0 {
+				require.NoError(t, writeEndMarker(t.Context(), p, span{at(c.end), at(c.end)}))
+			}
+			contents, err := Inspect(t.Context(), p)
+			require.NoError(t, err)
+			expectGap := func(want bool, err error) {
+				if want {
+					require.ErrorContains(t, err, "has a gap between")
+				} else {
+					require.NoError(t, err)
+				}
+			}
+			expectGap(c.missing, contents.Verify(t.Context(), nil))
+			_, _, err = p.restore(0)
+			expectGap(c.unrestorable, err)
+			require.Len(t, contents.Interruptions(), c.interruptions)
+			_, _, err = p.restore(at(c.full[0]))
+			require.NoError(t, err)
+		})
+	}
+}

@@ -12,7 +12,7 @@
 // statistics.
 //
 //	log/2026-12-22/101500_FROM_TO.log.zst   versions committed between two timestamps; see segment.go
-//	log/end.json                            end marker: a span after the last segment in which nothing was committed
+//	log/end.json                            end marker: a span after the last segment in which nothing was committed; may be empty
 //
 // A backup location can hold one log and several full backups, each in its own directory.
 //

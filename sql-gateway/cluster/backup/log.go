@@ -122,8 +122,8 @@ func isGCTooEarly(err error) bool {
 	return errors.As(err, &old)
 }
 
-// resume finds the checkpoint of the existing log and sets the GC barrier there. If there is no checkpoint, or garbage collection
-// has passed it, resume takes a full backup.
+// resume finds the checkpoint of the existing log and sets the GC barrier there. If there is no checkpoint, if it cannot be
+// restored, or if garbage collection has passed it, resume takes a full backup.
 func (l *logWriter) resume(ctx context.Context) error {
 	c, err := Inspect(ctx, l.To)
 	if err != nil {
@@ -134,6 +134,10 @@ func (l *logWriter) resume(ctx context.Context) error {
 	}
 	if whole := c.wholeCluster(); len(whole) > 0 {
 		l.raw, _ = c.rawAt(&whole[len(whole)-1], latest)
+	}
+	if g, ok := c.gapAfterNewestFull(); ok {
+		l.Logger.Error("files of the log backup are missing; restarting with a full backup", "err", c.gapError(g))
+		return l.takeBaseBackup(ctx)
 	}
 	for _, end := range c.resumePoints() {
 		l.segmentEnd, l.checkpoint = c.lastSegmentEnd(end), end
@@ -177,7 +181,7 @@ func (l *logWriter) takeBaseBackup(ctx context.Context) error {
 	if l.visible, err = catalog.VisibleAt(ctx, catalog.FromClient(l.c), ts); err != nil {
 		return err
 	}
-	dir := tso.Time(ts).UTC().Format("full/2006-01-02T150405Z/")
+	dir := tso.Time(ts).UTC().Format("full/2006-01-02T150405.000Z/")
 	_, err = Write(ctx, l.c, Options{
 		To: objectstore.Below(l.To, dir), SafePoints: l.SafePoints, Keyspaces: l.Keyspaces, Progress: l.Progress, Logger: l.Logger,
 		Manifest: Manifest{TS: ts, ClusterID: l.ClusterID, Release: l.Release, Variables: l.variables},
@@ -218,6 +222,11 @@ func (l *logWriter) flush(ctx context.Context) error {
 		return err
 	}
 	l.checkpoint, l.visible, l.variables = to, w.visible, variables
+	if l.segmentEnd == to {
+		if err := writeEndMarker(ctx, l.To, span{to, to}); err != nil {
+			return err
+		}
+	}
 	if l.Wrote != nil {
 		l.Wrote(to, w.changes)
 	}

@@ -32,11 +32,19 @@ type Manifest struct {
 	Release string    `json:"release"`
 	// Part is set if the backup contains only selected databases or tables.
 	Part bool `json:"part,omitempty"`
+	// Names lists what a partial backup was asked for. Earlier releases did not record it.
+	Names []Name `json:"names,omitempty"`
 	// Variables holds the values set with SET GLOBAL.
 	Variables map[string]string `json:"variables"`
 	Files     []File            `json:"files"`
 	// Raw describes the raw keys. It is nil if the backup has none.
 	Raw *RawKeys `json:"raw,omitempty"`
+}
+
+// Name identifies a table, or a whole database if Table is empty.
+type Name struct {
+	Database string `json:"database"`
+	Table    string `json:"table,omitempty"`
 }
 
 // File describes a data file. The files of a backup are in key order and do not overlap.
@@ -62,25 +70,37 @@ func (m *Manifest) Size() (pairs, bytes int64) {
 
 // Read reads the manifest of the backup in from.
 func Read(ctx context.Context, from objectstore.Store) (*Manifest, error) {
-	r, err := from.Get(ctx, manifestName)
+	m := new(Manifest)
+	err := readJSON(ctx, from, manifestName, m)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s has no finished backup: %w", from, err)
 	}
 	if err != nil {
 		return nil, err
 	}
-	text, err := io.ReadAll(r)
-	if err = errors.Join(err, r.Close()); err != nil {
-		return nil, err
-	}
-	m := new(Manifest)
-	if err := json.Unmarshal(text, m); err != nil {
-		return nil, fmt.Errorf("%s in %s: %w", manifestName, from, err)
-	}
 	if m.Format < 1 || m.Format > Format {
 		return nil, fmt.Errorf("backup in %s has format %d; this release reads formats up to %d", from, m.Format, Format)
 	}
 	return m, nil
+}
+
+// readJSON decodes an object into v.
+func readJSON(ctx context.Context, from objectstore.Store, name string, v any) error {
+	r, err := from.Get(ctx, name)
+	if err != nil {
+		return err
+	}
+	text, err := io.ReadAll(r)
+	if err = errors.Join(err, r.Close()); err != nil {
+		return err
+	}
+	if objectstore.IsEncrypted(text) {
+		return fmt.Errorf("%s in %s is encrypted: name its key with --key-file or ENCRYPTION_KEYFILE", name, from)
+	}
+	if err := json.Unmarshal(text, v); err != nil {
+		return fmt.Errorf("%s in %s: %w", name, from, err)
+	}
+	return nil
 }
 
 // write stores the manifest atomically.

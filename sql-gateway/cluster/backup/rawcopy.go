@@ -26,17 +26,12 @@ type rawCopy struct {
 }
 
 func readRawCopy(ctx context.Context, location objectstore.Store, name string) (*rawCopy, error) {
-	r, err := location.Get(ctx, name)
-	if err != nil {
+	c := new(rawCopy)
+	if err := readJSON(ctx, location, name, c); err != nil {
 		return nil, err
 	}
-	c := new(rawCopy)
-	err = json.NewDecoder(r).Decode(c)
-	if err == nil && (c.Format < 1 || c.Format > Format) {
-		err = fmt.Errorf("file has format %d; this release reads formats up to %d", c.Format, Format)
-	}
-	if err = errors.Join(err, r.Close()); err != nil {
-		return nil, fmt.Errorf("%s in %s: %w", name, location, err)
+	if c.Format < 1 || c.Format > Format {
+		return nil, fmt.Errorf("%s in %s has format %d; this release reads formats up to %d", name, location, c.Format, Format)
 	}
 	return c, nil
 }

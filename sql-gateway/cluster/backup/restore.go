@@ -21,7 +21,7 @@ import (
 // RestoreOptions configures Restore.
 type RestoreOptions struct {
 	From objectstore.Store
-	// At is the timestamp to restore to. Zero selects the newest restorable timestamp.
+	// At is the timestamp to restore to. Zero selects the newest state.
 	At uint64
 	// Spill receives the log changes that do not fit in memory.
 	Spill *spill.Dir

@@ -74,7 +74,7 @@ func RestoreTables(ctx context.Context, c *kvclient.Client, o TablesOptions) (*R
 	if err != nil {
 		return nil, err
 	}
-	s, err := contents.Source(o.At)
+	s, err := contents.sourceOfTables(ctx, &o)
 	if err != nil {
 		return nil, err
 	}
@@ -326,13 +326,28 @@ func (r *tablesRestore) publish(ctx context.Context) error {
 			continue
 		}
 		for _, p := range r.backup.Routines(n.From.DB) {
-			if err := r.Catalog.RestoreRoutine(ctx, p, n.To.DB); err != nil {
+			if err := r.Catalog.RestoreRoutine(ctx, r.disableCopiedEvent(p, n), n.To.DB); err != nil {
 				return err
 			}
 			r.added.add(p.Kind, schema.TableName{DB: n.To.DB, Name: p.Name}, 0)
 		}
 	}
 	return nil
+}
+
+// disableCopiedEvent returns p, disabled if it is an enabled event and its database gets a new name. Such an event would change the
+// copy, or run a second time against the tables that its body names with their database.
+func (r *tablesRestore) disableCopiedEvent(p *schema.Routine, n Renamed) *schema.Routine {
+	if p.Schedule == nil || p.Schedule.Status != "ENABLED" || strings.EqualFold(n.From.DB, n.To.DB) {
+		return p
+	}
+	event, schedule := *p, *p.Schedule
+	event.Schedule, schedule.Status = &schedule, "DISABLED"
+	r.Warn(schema.Warning{
+		Code:    mysql.ErrUnknown,
+		Message: fmt.Sprintf("Event '%s.%s' is disabled in the restored copy: ALTER EVENT ... ENABLE starts it", n.To.DB, p.Name),
+	})
+	return &event
 }
 
 // updateRowCounts adds the restored row counts of t to the table statistics.

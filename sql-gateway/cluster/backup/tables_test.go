@@ -1,6 +1,7 @@
 package backup_test
 
 import (
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"strings"
@@ -127,7 +128,7 @@ func TestRestoreTableToTime(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(r.location.String()), "key"), []byte(strings.Repeat("0f", 32)), 0o600))
 	r.row("BACKUP TABLE again TO 'sealed' ENCRYPTION_KEYFILE='key' RATE_LIMIT=100 MB/SECOND")
 	_, err = r.db.Exec("RESTORE TABLE again AS more FROM 'sealed'")
-	require.Error(t, err)
+	require.ErrorContains(t, err, "is encrypted: name its key")
 	r.row("RESTORE TABLE again AS more FROM 'sealed' ENCRYPTION_KEYFILE='key'")
 	require.Equal(t, "3", r.row("SELECT COUNT(*) FROM more"))
 	joe := r.connectAs("joe")
@@ -135,4 +136,117 @@ func TestRestoreTableToTime(t *testing.T) {
 	require.ErrorContains(t, err, "SUPER or RESTORE_ADMIN")
 	_, err = joe.Exec("BACKUP TABLE t TO '/nowhere'")
 	require.ErrorContains(t, err, "SUPER or BACKUP_ADMIN")
+}
+
+// warnings runs a statement and returns its warnings, one on each line.
+func (r *fixture) warnings(statement string) (all string) {
+	r.Helper()
+	conn, err := r.db.Conn(r.Context())
+	require.NoError(r, err)
+	defer conn.Close()
+	_, err = conn.ExecContext(r.Context(), statement)
+	require.NoError(r, err, statement)
+	rows, err := conn.QueryContext(r.Context(), "SHOW WARNINGS")
+	require.NoError(r, err)
+	defer rows.Close()
+	for rows.Next() {
+		var level, code, message string
+		require.NoError(r, rows.Scan(&level, &code, &message))
+		all += message + "\n"
+	}
+	require.NoError(r, rows.Err())
+	return all
+}
+
+// The events of a database that is restored under a new name do not run. Under its own name they do.
+func TestRestoreDisablesEventsOfCopy(t *testing.T) {
+	t.Parallel()
+	r := newFixture(t)
+	r.exec("CREATE DATABASE shop", "CREATE EVENT shop.nightly ON SCHEDULE EVERY 1 DAY STARTS '2040-01-01' DO DELETE FROM t",
+		"BACKUP DATABASE shop TO 'b'", "DROP DATABASE shop")
+	require.Contains(t, r.warnings("RESTORE DATABASE shop AS old FROM 'b'"), "Event 'old.nightly' is disabled")
+	require.Empty(t, r.warnings("RESTORE DATABASE shop FROM 'b'"))
+	require.Equal(t, "old DISABLED,shop ENABLED",
+		r.row("SELECT GROUP_CONCAT(event_schema, ' ', status ORDER BY event_schema) FROM information_schema.events"))
+}
+
+// RESTORE uses the newest backup that has everything requested, and names newer ones that have a part of it.
+func TestRestoreChoosesNewestBackup(t *testing.T) {
+	t.Parallel()
+	r := newFixture(t)
+	r.exec("CREATE DATABASE a", "CREATE DATABASE b", "CREATE TABLE a.t (day INT)", "CREATE TABLE a.u (day INT)",
+		"CREATE TABLE a.gone (day INT)", "CREATE TABLE b.t (day INT)",
+		"INSERT INTO a.t VALUES (1)", "INSERT INTO a.gone VALUES (1)", "INSERT INTO b.t VALUES (1)", "BACKUP DATABASE * TO 'w/1'",
+		"UPDATE a.t SET day = 2", "DROP TABLE a.gone", "BACKUP DATABASE a TO 'w/2'",
+		"UPDATE a.t SET day = 3", "BACKUP TABLE a.t TO 'w/3'", "BACKUP DATABASE test TO 'w/4'")
+	check := func(what, day, newer string) {
+		t.Helper()
+		warnings := r.warnings("RESTORE " + what + " FROM 'w'")
+		require.Equal(t, day, r.row("SELECT day FROM x.t"), what)
+		require.Equal(t, newer == "", warnings == "", "%s: %s", what, warnings)
+		require.Contains(t, warnings, newer, what)
+		r.exec("DROP DATABASE x", "DROP DATABASE IF EXISTS y")
+	}
+	check("DATABASE A AS x", "2", "w/3/")
+	check("DATABASE b AS x", "1", "")
+	check("DATABASE a AS x, b AS y", "1", "w/2/")
+	check("TABLE a.t AS x.t", "3", "")
+	check("TABLE a.t AS x.t, a.u AS x.u", "2", "w/3/")
+	check("TABLE a.gone AS x.t", "1", "")
+
+	dir := filepath.Join(filepath.Dir(r.location.String()), "w")
+	file := filepath.Join(dir, "3", "backup.json")
+	text, err := os.ReadFile(file)
+	require.NoError(t, err)
+	var manifest map[string]json.RawMessage
+	require.NoError(t, json.Unmarshal(text, &manifest))
+	delete(manifest, "names") // as earlier releases wrote it
+	earlier, err := json.Marshal(manifest)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(file, earlier, 0o600))
+	check("TABLE a.t AS x.t", "3", "")
+	_, err = r.db.Exec("RESTORE DATABASE a AS x FROM 'w'")
+	require.ErrorContains(t, err, "may have only some of its tables")
+
+	require.NoError(t, os.RemoveAll(filepath.Join(dir, "1")))
+	check("DATABASE a AS x", "3", "")
+	require.NoError(t, os.WriteFile(file, text, 0o600))
+	check("DATABASE a AS x", "2", "w/3/")
+	require.NoError(t, os.RemoveAll(filepath.Join(dir, "2")))
+	check("DATABASE a AS x", "3", "")
+}
+
+// After the loss of its last file, a log restores only to the timestamp that the error names, until it restarts with a full backup.
+func TestRestoreFromLogWithMissingFile(t *testing.T) {
+	t.Parallel()
+	r := newFixture(t)
+	r.exec("CREATE TABLE t (id INT PRIMARY KEY)", "INSERT INTO t VALUES (1)")
+	r.flushLog()
+	r.exec("INSERT INTO t VALUES (2)")
+	r.flushLog()
+	segments, err := filepath.Glob(filepath.Join(r.location.String(), "log", "*", "*.log.zst"))
+	require.NoError(t, err)
+	require.NoError(t, os.Remove(segments[len(segments)-1]))
+	_, err = r.db.Exec("RESTORE TABLE t AS u FROM 'location'")
+	require.ErrorContains(t, err, "has a gap between")
+	_, option, _ := strings.Cut(err.Error(), " or RESTORED_TS")
+	r.exec("RESTORE TABLE t AS u FROM 'location' RESTORED_TS" + option)
+	require.Equal(t, "1", r.row("SELECT COUNT(*) FROM u"))
+	r.flushLog()
+	r.exec("RESTORE TABLE t AS v FROM 'location'")
+	require.Equal(t, "2", r.row("SELECT COUNT(*) FROM v"))
+}
+
+// A second backup through a symbolic link does not overwrite the first.
+func TestBackupThroughLink(t *testing.T) {
+	t.Parallel()
+	r := newFixture(t)
+	dir := filepath.Dir(r.location.String())
+	require.NoError(t, os.MkdirAll(filepath.Join(dir, "disk", "lost+found", "#12"), 0o700))
+	require.NoError(t, os.Symlink("disk", filepath.Join(dir, "link")))
+	r.exec("CREATE TABLE t (id INT)", "INSERT INTO t VALUES (1)", "BACKUP TABLE t TO 'link'", "DELETE FROM t")
+	_, err := r.db.Exec("BACKUP TABLE t TO 'link'")
+	require.ErrorContains(t, err, "is not empty")
+	r.exec("RESTORE TABLE t AS u FROM 'link'")
+	require.Equal(t, "1", r.row("SELECT COUNT(*) FROM u"))
 }

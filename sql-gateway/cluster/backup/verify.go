@@ -11,11 +11,20 @@ import (
 	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
-// Verify reads every file in the backup location and returns all problems: damaged or missing files, and unfinished backups.
+// Verify reads every file in the backup location and returns all problems: damaged or missing files, gaps in the log, and
+// unfinished backups.
 func (c *Contents) Verify(ctx context.Context, progress func(pairs, bytes int64)) error {
 	v := &verification{location: c.location, progress: progress}
 	for _, dir := range c.unfinished {
 		v.add(fmt.Errorf("%s is incomplete: the backup was not finished", objectstore.Below(c.location, dir)))
+	}
+	if len(c.log) > 0 && len(c.wholeCluster()) == 0 {
+		v.add(fmt.Errorf("%s has a log, but no full backup that it continues", c.location))
+	}
+	for _, g := range c.gaps() {
+		if !g.expected {
+			v.add(fmt.Errorf("%w: files are missing", c.gapError(g.span)))
+		}
 	}
 	var g errgroup.Group
 	g.SetLimit(segmentsMax)

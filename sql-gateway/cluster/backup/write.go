@@ -102,6 +102,9 @@ func (b *copier) copySnapshot(ctx context.Context) (err error) {
 		if ranges, err = catalog.PartRanges(ctx, store, m.TS, b.o.Names); err != nil {
 			return err
 		}
+		for _, n := range b.o.Names {
+			m.Names = append(m.Names, Name{n.DB, n.Name})
+		}
 	}
 	tasks, err := b.c.Tasks(ctx, b.c.NewBackoff(), ranges)
 	if err != nil {
@@ -141,8 +144,8 @@ func (b *copier) copyRawKeys(ctx context.Context) error {
 }
 
 func requireEmpty(ctx context.Context, to objectstore.Store) error {
-	for _, err := range to.List(ctx, "") {
-		return cmp.Or(err, fmt.Errorf("%s is not empty", to))
+	for o, err := range to.List(ctx, "") {
+		return cmp.Or(err, fmt.Errorf("%s is not empty: it contains %s", to, o.Name))
 	}
 	return nil
 }
