@@ -1,6 +1,8 @@
 package main
 
 import (
+	"errors"
+
 	"github.com/spf13/cobra"
 
 	"github.com/scree-db/scree/server/process"
@@ -25,6 +27,10 @@ func newPlayground() *cobra.Command {
 	collationFlags(flags)
 	flags.StringVar(&do.restore, "restore", "", "directory or URL of a backup to restore first, into a new data directory")
 	flags.StringVar(&at, "restore-at", "", "time (UTC) or timestamp to restore, from a place with a log of changes")
+	do.access.add(flags)
+	for _, name := range []string{"key-file", "rate-limit"} {
+		flags.Lookup(name).Usage = "for --restore: " + flags.Lookup(name).Usage
+	}
 	flags.StringVar(&load, "load", "", "data set to load first: tpch:SCALE")
 	flags.BoolVar(&do.shell, "sql", false, "open a SQL shell; leaving it stops the playground")
 	flags.StringVarP(&do.user, "user", "u", "root", "for --load and --sql: "+userUsage)
@@ -33,6 +39,9 @@ func newPlayground() *cobra.Command {
 		c, err := configure(cmd, file)
 		if err != nil {
 			return err
+		}
+		if do.restore == "" && do.access != (locationFlags{}) {
+			return errors.New("--key-file and --rate-limit apply to a backup, and require --restore")
 		}
 		if do.at, err = parseAt(at); err != nil {
 			return err

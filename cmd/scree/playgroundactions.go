@@ -11,7 +11,6 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/scree-db/scree/internal/cli/shell"
-	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/process"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -19,11 +18,12 @@ import (
 
 // playgroundActions holds the flags of `scree playground` that request work after startup.
 type playgroundActions struct {
-	restore string    // backup location; empty to restore nothing
-	at      uint64    // timestamp to restore to; 0 for the latest
-	load    *loadSpec // data set; nil to load nothing
-	shell   bool      // run a SQL shell, and stop the playground when it exits
-	user    string    // account for the load and the shell
+	restore string        // backup location; empty to restore nothing
+	access  locationFlags // for the backup location
+	at      uint64        // timestamp to restore to; 0 for the latest
+	load    *loadSpec     // data set; nil to load nothing
+	shell   bool          // run a SQL shell, and stop the playground when it exits
+	user    string        // account for the load and the shell
 
 	server *mysql.Config // set by prepare
 }
@@ -44,7 +44,7 @@ func (a *playgroundActions) options(out io.Writer) process.Options {
 }
 
 func (a *playgroundActions) restoreBackup(ctx context.Context, cluster *node.Cluster, out io.Writer) (err error) {
-	from, err := objectstore.Open(a.restore)
+	from, err := a.access.open(a.restore)
 	if err != nil {
 		return err
 	}
