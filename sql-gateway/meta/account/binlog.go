@@ -18,14 +18,14 @@ func (d *Draft) Logged(stmt ast.StmtNode) ast.StmtNode {
 	switch n := stmt.(type) {
 	case *ast.CreateUserStmt:
 		c := *n
-		c.ResourceGroupNameOption = nil
+		c.ResourceGroupNameOption, c.PasswordOrLockOptions = nil, restorable(n.PasswordOrLockOptions)
 		if !n.IsCreateRole {
 			c.Specs = d.hashed(n.Specs, true)
 		}
 		return &c
 	case *ast.AlterUserStmt:
 		c := *n
-		c.ResourceGroupNameOption = nil
+		c.ResourceGroupNameOption, c.PasswordOrLockOptions = nil, restorable(n.PasswordOrLockOptions)
 		if c.CurrentAuth != nil {
 			c.Specs, c.CurrentAuth = []*ast.UserSpec{{User: identity(d.User), AuthOpt: n.CurrentAuth}}, nil
 		}
@@ -57,6 +57,13 @@ func (d *Draft) Logged(stmt ast.StmtNode) ast.StmtNode {
 		return &c
 	}
 	return stmt
+}
+
+// restorable removes PASSWORD REQUIRE CURRENT DEFAULT, which the parser cannot print. Every account has that setting.
+func restorable(options []*ast.PasswordOrLockOption) []*ast.PasswordOrLockOption {
+	return slices.DeleteFunc(slices.Clone(options), func(o *ast.PasswordOrLockOption) bool {
+		return o.Type == ast.PasswordRequireCurrentDefault
+	})
 }
 
 func identity(n Name) *auth.UserIdentity {

@@ -195,11 +195,11 @@ func (c *Checker) checkViews(uses []*tableUse) error {
 		if v.SecurityType() == "DEFINER" {
 			definer := definerOf(v)
 			set := c.client.Accounts()
-			found := set.Get(definer)
+			found := set.Definer(definer)
 			if found == nil {
 				return mysql.NewErr(mysql.ErrNoSuchUser, definer.User, definer.Host)
 			}
-			access = set.Access(definer, found.DefaultRoles)
+			access = set.Access(found.Name, found.DefaultRoles)
 		}
 		node := c.client.ViewQuery(v.Select)
 		if node == nil {
