@@ -24,6 +24,7 @@ type loadAssigner struct {
 	names   []string // of vars
 	set     []loadAssignment
 	group   loadGroup
+	kept    map[int]bool // stored generated columns that the statement supplies; see keepStored
 }
 
 // loadVariable is the type of the variables.
@@ -71,7 +72,7 @@ func (a *loadAssigner) compile(table *dml.Table, builder *dml.RowBuilder, clause
 			next.emptied = next.copied >= 0
 		}
 		f := table.Fields[next.column]
-		if f.Generated != nil {
+		if f.Generated != nil && !a.kept[next.column] {
 			if err := builder.CheckGenerated(next.column, item.Expr); err != nil {
 				return err
 			}

@@ -94,8 +94,9 @@ func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, r io.R
 	if stmt.Format != nil && !strings.EqualFold(*stmt.Format, "delimited data") {
 		return nil, notSupported("LOAD DATA ... FORMAT " + *stmt.Format)
 	}
-	if len(stmt.Options) > 0 {
-		return nil, notSupported("LOAD DATA ... WITH")
+	keep, err := keepsGenerated(stmt)
+	if err != nil {
+		return nil, err
 	}
 	table, stmt, err := dml.OpenLoadTable(env, stmt)
 	if err != nil {
@@ -110,6 +111,10 @@ func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, r io.R
 	if err != nil {
 		return nil, err
 	}
+	if keep {
+		l.keepStored(columns)
+	}
+	l.ignoreGenerated(table)
 	if l.builder, err = dml.NewRowBuilder(ctx, table, columns, env.Strict && !lenient); err != nil {
 		return nil, err
 	}
@@ -166,7 +171,6 @@ func (l *loader) columns(table *dml.Table, stmt *ast.LoadDataStmt) (named, assig
 			l.into, named = append(l.into, loadColumn{column: i}), append(named, i)
 		}
 	}
-	l.ignoreGenerated(table)
 	for _, a := range stmt.ColumnAssignments {
 		i, err := find(a.Column.Name.O)
 		if err != nil {
@@ -180,7 +184,7 @@ func (l *loader) columns(table *dml.Table, stmt *ast.LoadDataStmt) (named, assig
 // ignoreGenerated lets the fields for generated columns pass, as MySQL does: files that SELECT ... INTO OUTFILE has written have them.
 func (l *loader) ignoreGenerated(table *dml.Table) {
 	for i, to := range l.into {
-		if to.column >= 0 && table.Fields[to.column].Generated != nil {
+		if to.column >= 0 && table.Fields[to.column].Generated != nil && !l.assign.kept[to.column] {
 			l.into[i] = loadColumn{-1, l.assign.variable("generated column")}
 		}
 	}
