@@ -20,7 +20,7 @@ type migrateFlags struct {
 
 func (m *migrateFlags) add(f *pflag.FlagSet) {
 	f.BoolVar(&m.once, "once", false, "mysql://: copy the databases without replicating afterwards")
-	f.BoolVar(&m.verify, "verify", false, "mysql://: compare all rows of source and target instead of copying them")
+	f.BoolVar(&m.verify, "verify", false, "mysql://: compare the objects and rows of source and target instead of copying them")
 	f.BoolVar(&m.cutover, "switch", false, "mysql://: make the source read-only and stop replication once caught up")
 	f.BoolVar(&m.noUsers, "no-users", false, "mysql://: skip accounts and their privileges")
 	f.IntVar(&m.connections, "connections", 4, "mysql://: number of tables to copy concurrently")
@@ -51,12 +51,7 @@ func (m *migrateFlags) run(cmd *cobra.Command, to *login, args []string) error {
 	case m.verify:
 		return m.compare(cmd, o)
 	case m.cutover:
-		paused, err := mysqlimport.Switch(cmd.Context(), o)
-		if err == nil {
-			fmt.Fprintf(cmd.OutOrStdout(), "The cluster has caught up; writes were blocked for %s. The source stays read-only.\n",
-				paused.Round(time.Millisecond))
-		}
-		return explainLogin(err)
+		return m.switchOver(cmd, o)
 	}
 	return explainLogin(m.copy(cmd, o))
 }
@@ -68,45 +63,65 @@ func (m *migrateFlags) copy(cmd *cobra.Command, o mysqlimport.Options) error {
 	begin := time.Now()
 	r, err := mysqlimport.Copy(cmd.Context(), o)
 	copied.end()
-	if err != nil {
+	if r == nil {
 		return err
 	}
 	fmt.Fprintf(out, "Copied %d tables with %d rows of %s in %s.\n",
 		r.Tables, r.Rows, strings.Join(r.Databases, ", "), time.Since(begin).Round(time.Millisecond))
+	for _, note := range r.Notes {
+		fmt.Fprintln(out, note)
+	}
+	if err == nil && o.Follow {
+		err = m.follow(cmd, o, r.Channel)
+	}
 	for _, p := range r.Problems {
 		fmt.Fprintf(out, "Not copied: %s\n", p)
 	}
-	if !o.Follow {
-		return nil
+	if len(r.Problems) > 0 {
+		err = errors.Join(err, errors.New("the copy is incomplete: see the lines that begin with \"Not copied\""))
 	}
+	return err
+}
+
+func (m *migrateFlags) follow(cmd *cobra.Command, o mysqlimport.Options, channel string) error {
 	behind := newProgress("following:")
-	err = mysqlimport.CatchUp(cmd.Context(), o, r.Channel, func(l mysqlimport.Lag) {
+	err := mysqlimport.CatchUp(cmd.Context(), o, channel, func(l mysqlimport.Lag) {
 		behind.show(func() string { return l.Behind.String() + " behind" })
 	})
 	behind.end()
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintln(out, "The cluster follows the source. Compare both with --verify, and move the applications with --switch.")
+	_, err = fmt.Fprintln(cmd.OutOrStdout(),
+		"The cluster follows the source. Compare both with --verify, and move the applications with --switch.")
 	return err
 }
 
 func (m *migrateFlags) compare(cmd *cobra.Command, o mysqlimport.Options) error {
-	list, err := mysqlimport.Verify(cmd.Context(), o)
+	c, err := mysqlimport.Verify(cmd.Context(), o)
 	if err != nil {
 		return explainLogin(err)
 	}
-	out, different := cmd.OutOrStdout(), 0
-	for _, c := range list {
-		if c.Source != c.Here {
-			different++
-			fmt.Fprintf(out, "%s differs: %d rows with sum %016x at the source, %d with %016x here\n",
-				c.Table, c.Source.Rows, c.Source.Hash, c.Here.Rows, c.Here.Hash)
-		}
+	out := cmd.OutOrStdout()
+	for _, d := range c.Differences {
+		fmt.Fprintln(out, d)
 	}
-	if different > 0 {
-		return fmt.Errorf("%d of %d tables differ", different, len(list))
+	if len(c.Differences) > 0 {
+		return errors.New("the objects listed above differ or could not be compared")
 	}
-	_, err = fmt.Fprintf(out, "All %d tables are equal.\n", len(list))
+	_, err = fmt.Fprintf(out, "All %d tables are equal.\n", c.Tables)
+	return err
+}
+
+func (m *migrateFlags) switchOver(cmd *cobra.Command, o mysqlimport.Options) error {
+	c, err := mysqlimport.Switch(cmd.Context(), o)
+	if err != nil {
+		return explainLogin(err)
+	}
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "The cluster has caught up; writes were blocked for %s. The source stays read-only.\n",
+		c.Paused.Round(time.Millisecond))
+	if c.Warning != "" {
+		fmt.Fprintf(cmd.ErrOrStderr(), "Warning: %s.\n", c.Warning)
+	}
 	return err
 }

@@ -2,203 +2,210 @@ package mysqlimport
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
-	"strings"
 
 	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// definitions copies everything except rows: tables, stored programs, accounts and privileges.
-type definitions struct {
-	*copier
-	from, to *sql.Conn
+// definition is the statement that creates an object.
+type definition struct {
+	text string
+	// settings are the SET statements for the session variables that a program remembers.
+	settings []string
+	// unavailable is the reason why a program has no text.
+	unavailable string
 }
 
-// createTables creates the databases and tables. If the cluster rejects any table, it drops the databases again and returns the
-// errors of all failed tables together.
-func (d *definitions) createTables(ctx context.Context) error {
-	var failed []error
-	made := 0
-	for _, db := range d.result.Databases {
-		def, err := queryRow(ctx, d.from, "SHOW CREATE DATABASE "+sqlquote.Identifier(db))
+// definitionColumns maps a kind of object to the column of SHOW CREATE that holds its definition.
+var definitionColumns = map[string]string{
+	"table": "Create Table", "view": "Create View", "function": "Create Function", "procedure": "Create Procedure",
+	"trigger": "SQL Original Statement", "event": "Create Event",
+}
+
+// readDefinitions returns the definitions of all tables and programs.
+func readDefinitions(ctx context.Context, from querier, inv *inventory) (map[object]definition, error) {
+	out := map[object]definition{}
+	for _, t := range inv.tables {
+		row, err := queryRow(ctx, from, "SHOW CREATE TABLE "+t.quoted())
 		if err != nil {
-			return err
+			return nil, fmt.Errorf("%s: %w", t, err)
 		}
-		text := strings.Replace(def["Create Database"], "CREATE DATABASE ", "CREATE DATABASE IF NOT EXISTS ", 1)
-		if err := exec(ctx, d.to, text); err != nil {
-			return fmt.Errorf("database %s: %w", db, err)
-		}
+		out[t.object] = definition{text: row[definitionColumns["table"]]}
 	}
-	for _, t := range d.copier.tables {
-		def, err := queryRow(ctx, d.from, "SHOW CREATE TABLE "+t.quoted())
-		if err == nil {
-			err = exec(ctx, d.to, "USE "+sqlquote.Identifier(t.db), def["Create Table"])
-		}
-		if err != nil {
-			failed = append(failed, fmt.Errorf("table %s.%s: %w", t.db, t.name, err))
+	for _, p := range inv.programs {
+		if definitionColumns[p.kind] == "" {
+			out[p.object] = definition{unavailable: "not supported"}
 			continue
 		}
-		made++
-	}
-	if len(failed) == 0 {
-		return nil
-	}
-	for _, db := range d.result.Databases {
-		failed = append(failed, exec(ctx, d.to, "DROP DATABASE "+sqlquote.Identifier(db)))
-	}
-	return errors.Join(failed...)
-}
-
-// program is a definition that may depend on others: views read views, and triggers call functions.
-type program struct {
-	description, db string
-	settings        []string
-	text            string
-	err             error
-}
-
-// copyPrograms copies views, routines, triggers and events. To resolve dependencies, it retries the failed ones until a round makes
-// no progress.
-func (d *definitions) copyPrograms(ctx context.Context) error {
-	var list []*program
-	for _, db := range d.result.Databases {
-		for _, kind := range programKinds {
-			found, err := d.findPrograms(ctx, db, kind)
-			if err != nil {
-				return fmt.Errorf("source: %w", err)
-			}
-			list = append(list, found...)
-		}
-	}
-	for progress := true; progress && len(list) > 0; {
-		before := len(list)
-		list = slices.DeleteFunc(list, func(p *program) bool {
-			p.err = exec(ctx, d.to, append(slices.Clone(p.settings), "USE "+sqlquote.Identifier(p.db), p.text)...)
-			return p.err == nil
-		})
-		progress = len(list) < before
-	}
-	for _, p := range list {
-		d.result.Problems = append(d.result.Problems, fmt.Sprintf("%s: %v", p.description, p.err))
-	}
-	return errors.Join(ctx.Err(), exec(ctx, d.to, targetSettings...))
-}
-
-// programKind describes one kind of program: its keyword, the query prefix that lists the programs of a database, and the column of
-// SHOW CREATE that holds the definition.
-type programKind struct{ name, listQuery, textColumn string }
-
-var programKinds = []programKind{
-	{"VIEW", "SELECT table_name FROM information_schema.views WHERE table_schema = ", "Create View"},
-	{
-		"FUNCTION", "SELECT routine_name FROM information_schema.routines WHERE routine_type = 'FUNCTION' AND routine_schema = ",
-		"Create Function",
-	},
-	{
-		"PROCEDURE", "SELECT routine_name FROM information_schema.routines WHERE routine_type = 'PROCEDURE' AND routine_schema = ",
-		"Create Procedure",
-	},
-	{"TRIGGER", "SELECT trigger_name FROM information_schema.triggers WHERE trigger_schema = ", "SQL Original Statement"},
-	{"EVENT", "SELECT event_name FROM information_schema.events WHERE event_schema = ", "Create Event"},
-}
-
-func (d *definitions) findPrograms(ctx context.Context, db string, k programKind) ([]*program, error) {
-	names, err := queryStrings(ctx, d.from, k.listQuery+quoteText(db))
-	if err != nil {
-		return nil, err
-	}
-	var out []*program
-	for _, name := range names {
-		def, err := queryRow(ctx, d.from, "SHOW CREATE "+k.name+" "+sqlquote.Identifier(db)+"."+sqlquote.Identifier(name))
-		if err != nil {
+		row, err := queryRow(ctx, from, "SHOW CREATE "+p.kind+" "+p.quoted())
+		d := definition{text: row[definitionColumns[p.kind]], settings: []string{"SET sql_mode = " + quoteText(row["sql_mode"])}}
+		switch {
+		case isRefusal(err):
+			d.unavailable = err.Error()
+		case err != nil:
 			return nil, err
+		case d.text == "":
+			d.unavailable = "the source's user needs SHOW_ROUTINE (MariaDB: SELECT on mysql.proc) to read its definition"
 		}
-		p := &program{description: strings.ToLower(k.name) + " " + db + "." + name, db: db, text: def[k.textColumn]}
-		if k.name == "EVENT" && d.Follow { // the changes that events make are replicated from the source
-			p.text = disableOnReplica(p.text)
+		for _, name := range []string{"time_zone", "collation_connection"} {
+			if row[name] != "" {
+				d.settings = append(d.settings, "SET "+name+" = "+quoteText(row[name]))
+			}
 		}
-		p.settings = []string{"SET sql_mode = " + quoteText(def["sql_mode"])}
-		if zone := def["time_zone"]; zone != "" {
-			p.settings = append(p.settings, "SET time_zone = "+quoteText(zone))
-		}
-		if p.text == "" {
-			d.result.Problems = append(d.result.Problems, p.description+": the source does not show its definition to this user")
-			continue
-		}
-		out = append(out, p)
+		out[p.object] = d
 	}
 	return out, nil
 }
 
-// disableOnReplica rewrites the definition of an enabled event so that it does not run on a replica. In SHOW CREATE EVENT, ENABLE
-// precedes COMMENT and DO, so the first occurrence is the keyword.
-func disableOnReplica(text string) string {
-	return strings.Replace(text, " ENABLE", " DISABLE ON SLAVE", 1)
+// changedObjects returns the objects that were created, dropped or altered between two calls of readDefinitions.
+func changedObjects(before, after map[object]definition) (changed []string) {
+	all := maps.Clone(before)
+	maps.Copy(all, after)
+	for o := range all {
+		a, existed := before[o]
+		b, exists := after[o]
+		if existed != exists || a.text != b.text && (o.kind != "table" || withoutCounter(a.text) != withoutCounter(b.text)) {
+			changed = append(changed, o.String())
+		}
+	}
+	slices.Sort(changed)
+	return changed
 }
 
-// systemUsers are the accounts that servers are installed with. They are not copied.
-var systemUsers = []string{
-	"root", "mysql.sys", "mysql.session", "mysql.infoschema", "mariadb.sys", "mysql", "debian-sys-maint", "healthcheck", "",
+// withoutCounter removes the AUTO_INCREMENT option, which inserts change, from a table's definition.
+func withoutCounter(text string) string {
+	tokens := syntax.Parts(text, 0)
+	if i := findWords(tokens, "auto_increment", "="); i > 0 && i+2 < len(tokens) {
+		return text[:tokens[i-1].To()] + text[tokens[i+2].To():]
+	}
+	return text
 }
 
-// copyUsers copies accounts with their passwords and returns their GRANT statements. Accounts that already exist in the cluster are
-// not recreated.
-func (d *definitions) copyUsers(ctx context.Context) (grants []*program, err error) {
-	names, err := queryStrings(ctx, d.from, "SELECT CONCAT(user, '\\n', host) FROM mysql.user")
+// withCollations adds COLLATE where a table's definition names only a character set, because the cluster's default collation for
+// it may differ from the source's.
+func withCollations(text string, defaults map[string]string) string {
+	tokens := syntax.Parts(text, 0)
+	for i := len(tokens) - 1; i >= 2; i-- {
+		before := tokens[i-2].Word + " " + tokens[i-1].Word
+		names := before == "charset =" && tokens[i].Depth == 0 || before == "character set" && tokens[i].Depth == 1
+		if collation := defaults[tokens[i].Word]; names && collation != "" && (i+1 == len(tokens) || tokens[i+1].Word != "collate") {
+			text = text[:tokens[i].To()] + " COLLATE " + sqlquote.Identifier(collation) + text[tokens[i].To():]
+		}
+	}
+	return text
+}
+
+// createTables creates the missing databases and all tables. It returns the errors of all rejected tables together.
+func (c *copier) createTables(ctx context.Context) error {
+	for _, db := range c.result.Databases {
+		if err := c.createDatabase(ctx, db); err != nil {
+			return fmt.Errorf("database %s: %w", db, err)
+		}
+	}
+	sets, err := queryRows(ctx, c.from, "SELECT character_set_name, default_collate_name FROM information_schema.character_sets"+
+		" WHERE character_set_name <> 'binary'")
 	if err != nil {
-		d.result.Problems = append(d.result.Problems, fmt.Sprintf("users: %v", err))
-		return nil, ctx.Err()
+		return err
 	}
-	// MariaDB has neither this variable nor the binary password hashes that need it.
-	if err := exec(ctx, d.from, "SET print_identified_with_as_hex = 1"); err != nil && !isCode(err, codeUnknownVariable) {
-		return nil, err
+	defaults := map[string]string{}
+	for _, row := range sets {
+		defaults[row[0]] = row[1]
 	}
-	for _, name := range names {
-		user, host, _ := strings.Cut(name, "\n")
-		if slices.Contains(systemUsers, user) {
+	var failed []error
+	for _, t := range c.objects.tables {
+		err := exec(ctx, c.to, "USE "+sqlquote.Identifier(t.db), withCollations(c.definitions[t.object].text, defaults))
+		if err == nil {
+			c.undo = append(c.undo, "DROP TABLE IF EXISTS "+t.quoted())
 			continue
 		}
-		account := quoteText(user) + "@" + quoteText(host)
-		def, err := queryStrings(ctx, d.from, "SHOW CREATE USER "+account)
-		if err == nil && len(def) > 0 {
-			err = exec(ctx, d.to, strings.Replace(def[0], "CREATE USER ", "CREATE USER IF NOT EXISTS ", 1))
+		if failed = append(failed, fmt.Errorf("%s: %w", t, err)); !isRefusal(err) {
+			break
 		}
+	}
+	return errors.Join(failed...)
+}
+
+func (c *copier) createDatabase(ctx context.Context, db string) error {
+	row, err := queryRow(ctx, c.from, "SHOW CREATE DATABASE "+sqlquote.Identifier(db))
+	if err != nil {
+		return err
+	}
+	if err = exec(ctx, c.to, row["Create Database"]); err == nil {
+		c.undo = append(c.undo, "DROP DATABASE IF EXISTS "+sqlquote.Identifier(db))
+	} else if isCode(err, codeDatabaseExists) {
+		return nil
+	}
+	return err
+}
+
+// copyCollations sets the default collation of each database, also of those that existed. New tables and routines inherit it.
+func (c *copier) copyCollations(ctx context.Context) error {
+	for _, db := range c.result.Databases {
+		query := "SELECT default_collation_name AS name FROM information_schema.schemata WHERE schema_name = " + quoteText(db)
+		want, err := queryRow(ctx, c.from, query)
 		if err != nil {
-			d.result.Problems = append(d.result.Problems, fmt.Sprintf("user %s: %v", account, err))
-			continue
+			return err
 		}
-		list, err := queryStrings(ctx, d.from, "SHOW GRANTS FOR "+account)
-		if err != nil {
-			return nil, err
+		have, err := queryRow(ctx, c.to, query)
+		if err == nil && have["name"] != want["name"] {
+			err = exec(ctx, c.to, "ALTER DATABASE "+sqlquote.Identifier(db)+" COLLATE "+sqlquote.Identifier(want["name"]))
 		}
-		for _, text := range list {
-			grants = append(grants, &program{description: "privileges of " + account, text: withoutPassword(text)})
-		}
-	}
-	return grants, ctx.Err()
-}
-
-// withoutPassword removes the IDENTIFIED clause that MariaDB includes in the output of SHOW GRANTS.
-func withoutPassword(grant string) string {
-	before, after, found := strings.Cut(grant, " IDENTIFIED ")
-	if !found {
-		return grant
-	}
-	parts := strings.SplitN(after, "'", 3)
-	return before + parts[len(parts)-1]
-}
-
-// applyGrants executes the GRANT statements. The objects that they refer to must exist.
-func (d *definitions) applyGrants(ctx context.Context, grants []*program) error {
-	for _, g := range grants {
-		if err := exec(ctx, d.to, g.text); err != nil {
-			d.result.Problems = append(d.result.Problems, fmt.Sprintf("%s: %v", g.description, err))
+		if err := c.result.addRefusal("default collation of database "+db, err); err != nil {
+			return err
 		}
 	}
-	return ctx.Err()
+	return nil
 }
 
-const codeUnknownVariable = 1193
+// createPrograms creates the views, routines, triggers and events. Views depend on functions and on each other, so it retries the
+// rejected ones until a round makes no progress. Triggers fire in the order of their creation.
+func (c *copier) createPrograms(ctx context.Context) error {
+	conn, err := c.to.open(ctx)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	for todo := c.objects.programs; len(todo) > 0; {
+		var retry []program
+		var reasons []error
+		for _, p := range todo {
+			d := c.definitions[p.object]
+			if d.unavailable != "" {
+				c.result.addProblem("%s: %s", p, d.unavailable)
+				continue
+			}
+			if p.kind == "event" && c.Follow { // the changes that events make are replicated from the source
+				d.text = disableOnReplica(d.text)
+			}
+			err := exec(ctx, conn, slices.Concat([]string{"USE " + sqlquote.Identifier(p.db)}, d.settings, []string{d.text})...)
+			if p.kind == "view" && isRefusal(err) {
+				retry, reasons = append(retry, p), append(reasons, err)
+			} else if err := c.result.addRefusal(p.String(), err); err != nil {
+				return err
+			}
+		}
+		if len(retry) == len(todo) {
+			for i, p := range retry {
+				c.result.addProblem("%s: %v", p, reasons[i])
+			}
+			break
+		}
+		todo = retry
+	}
+	return nil
+}
+
+// disableOnReplica rewrites the output of SHOW CREATE EVENT so that an enabled event does not run on a replica. The status follows
+// ON COMPLETION [NOT] PRESERVE.
+func disableOnReplica(text string) string {
+	tokens := syntax.Parts(text, 0)
+	i := findWords(tokens, "preserve") + 1
+	if i == 0 || i == len(tokens) || tokens[i].Word != "enable" {
+		return text
+	}
+	return text[:tokens[i].From] + "DISABLE ON SLAVE" + text[tokens[i].To():]
+}

@@ -1,6 +1,8 @@
 // Package mysqlimport migrates databases from a running MySQL or MariaDB server to a cluster.
 //
-// Copy reads definitions and rows from a consistent snapshot that several connections share. It then makes the cluster replicate
-// the source's binary log from the snapshot's position (package replica). Verify compares both sides while the source is in use.
-// Switch performs the cutover, after which clients write to the cluster.
+// Copy lists the source's objects, reads rows from a consistent snapshot that several connections share, and compares each table
+// with its copy. It then makes the cluster replicate the source's binary log from the snapshot's position (package replica). Verify
+// compares both sides while the source is in use. Switch performs the cutover, after which clients write to the cluster.
+//
+// Nothing differs silently: an object is either copied, or named with a reason in an error, a problem or a note.
 package mysqlimport

@@ -2,7 +2,6 @@ package mysqlimport
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"net"
@@ -10,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
@@ -22,7 +22,7 @@ func ChannelOf(databases []string) string {
 const channelNameMax = 64
 
 // startReplication makes the cluster replicate from the source, starting at the position of the copied snapshot.
-func (c *copier) startReplication(ctx context.Context, to *sql.Conn, at Position) error {
+func (c *copier) startReplication(ctx context.Context, at position) error {
 	c.result.Channel = ChannelOf(c.result.Databases)
 	host, port, err := net.SplitHostPort(c.Source.Server.Addr)
 	if err != nil {
@@ -33,23 +33,28 @@ func (c *copier) startReplication(ctx context.Context, to *sql.Conn, at Position
 		"SOURCE_USER = " + quoteText(c.Source.Server.User), "SOURCE_PASSWORD = " + quoteText(c.Source.Server.Passwd),
 		"SOURCE_CONNECT_RETRY = 5", "SOURCE_HEARTBEAT_PERIOD = 2",
 	}
-	switch c.Source.Server.TLSConfig {
-	case "true":
+	// If TLS is only preferred, the channel must use it when the copy did.
+	cipher, err := queryRow(ctx, c.from, "SHOW SESSION STATUS LIKE 'Ssl_cipher'")
+	if err != nil {
+		return fmt.Errorf("source: %w", err)
+	}
+	switch mode := c.Source.Server.TLSConfig; {
+	case mode == "true":
 		options = append(options, "SOURCE_SSL = 1", "SOURCE_SSL_VERIFY_SERVER_CERT = 1")
-	case "skip-verify":
+	case mode == "skip-verify" || cipher["Value"] != "":
 		options = append(options, "SOURCE_SSL = 1")
 	}
-	if at.GTIDs != "" {
-		options = append(options, "SOURCE_AUTO_POSITION = 1", "SOURCE_GTID_SET = "+quoteText(at.GTIDs))
+	if at.gtids != "" {
+		options = append(options, "SOURCE_AUTO_POSITION = 1", "SOURCE_GTID_SET = "+quoteText(at.gtids))
 	} else {
-		options = append(options, "SOURCE_LOG_FILE = "+quoteText(at.File), "SOURCE_LOG_POS = "+strconv.FormatUint(at.Pos, 10))
+		options = append(options, "SOURCE_LOG_FILE = "+quoteText(at.file), "SOURCE_LOG_POS = "+strconv.FormatUint(at.offset, 10))
 	}
 	var replicated []string
 	for _, db := range c.result.Databases {
 		replicated = append(replicated, sqlquote.Identifier(db))
 	}
 	channel := " FOR CHANNEL " + quoteText(c.result.Channel)
-	return exec(ctx, to, "CHANGE REPLICATION SOURCE TO "+strings.Join(options, ", ")+channel,
+	return exec(ctx, c.to, "CHANGE REPLICATION SOURCE TO "+strings.Join(options, ", ")+channel,
 		"CHANGE REPLICATION FILTER REPLICATE_DO_DB = ("+strings.Join(replicated, ", ")+")"+channel, "START REPLICA"+channel)
 }
 
@@ -64,7 +69,7 @@ type Lag struct {
 var errNotFollowing = errors.New("the cluster does not follow this source")
 
 // replicationLag returns the lag of a channel and whether it has reached position at. It fails if replication has stopped.
-func replicationLag(ctx context.Context, from, to querier, channel string, at Position) (lag Lag, err error) {
+func replicationLag(ctx context.Context, from, to querier, channel string, at position) (lag Lag, err error) {
 	row, err := queryRow(ctx, to, "SHOW REPLICA STATUS FOR CHANNEL "+quoteText(channel))
 	if err != nil {
 		return lag, err
@@ -74,21 +79,23 @@ func replicationLag(ctx context.Context, from, to querier, channel string, at Po
 		return lag, errNotFollowing
 	case row["Last_SQL_Error"] != "":
 		return lag, fmt.Errorf("replication has stopped: %s", row["Last_SQL_Error"])
-	case row["Replica_IO_Running"] == "No" && row["Last_IO_Error"] != "":
+	case row["Replica_IO_Running"] != "Yes" && row["Last_IO_Error"] != "":
 		return lag, fmt.Errorf("the cluster cannot read the source's log: %s", row["Last_IO_Error"])
 	case row["Replica_IO_Running"] == "No":
 		return lag, errors.New("replication is stopped: START REPLICA FOR CHANNEL " + quoteText(channel))
 	}
 	seconds, _ := strconv.Atoi(row["Seconds_Behind_Source"]) // NULL until the channel has connected
 	lag.Behind = time.Duration(seconds) * time.Second
-	if at.GTIDs != "" {
-		subset, err := queryStrings(ctx, from, "SELECT GTID_SUBSET("+quoteText(at.GTIDs)+", "+quoteText(row["Executed_Gtid_Set"])+")")
+	if row["Replica_IO_Running"] != "Yes" { // a new channel is at its position before it has shown that it can read the log
+		return lag, nil
+	}
+	if at.gtids != "" {
+		subset, err := queryStrings(ctx, from, "SELECT GTID_SUBSET("+quoteText(at.gtids)+", "+quoteText(row["Executed_Gtid_Set"])+")")
 		lag.Reached = len(subset) > 0 && subset[0] == "1"
 		return lag, err
 	}
 	pos, err := strconv.ParseUint(row["Exec_Source_Log_Pos"], 10, 64)
-	file := row["Relay_Source_Log_File"]
-	lag.Reached = file > at.File || file == at.File && pos >= at.Pos
+	lag.Reached = position{file: row["Relay_Source_Log_File"], offset: pos}.compare(at) >= 0
 	return lag, err
 }
 
@@ -97,7 +104,7 @@ const pollInterval = 200 * time.Millisecond
 
 // awaitPosition waits until a channel has applied everything up to position at. progress, if not nil, receives the lag after each
 // poll.
-func awaitPosition(ctx context.Context, from, to querier, channel string, at Position, progress func(Lag)) error {
+func awaitPosition(ctx context.Context, from, to querier, channel string, at position, progress func(Lag)) error {
 	for {
 		lag, err := replicationLag(ctx, from, to, channel, at)
 		if err != nil || lag.Reached {
@@ -106,43 +113,32 @@ func awaitPosition(ctx context.Context, from, to querier, channel string, at Pos
 		if progress != nil {
 			progress(lag)
 		}
-		timer := time.NewTimer(pollInterval)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
-			return context.Cause(ctx)
+		if err := clock.Sleep(ctx, pollInterval); err != nil {
+			return err
 		}
 	}
 }
 
-// CatchUp waits until the cluster has applied everything that the source had committed at the time of the call.
-func CatchUp(ctx context.Context, o Options, channel string, progress func(Lag)) error {
-	from, to, err := o.open()
+// awaitLogEnd waits until a channel has applied everything that the source has committed so far. Without the channel it returns
+// errNotFollowing, and needs no binary log.
+func awaitLogEnd(ctx context.Context, from, to querier, channel string, progress func(Lag)) error {
+	if _, err := replicationLag(ctx, from, to, channel, position{}); err != nil {
+		return err
+	}
+	at, err := logEnd(ctx, from)
 	if err != nil {
 		return err
 	}
-	defer from.Close()
-	defer to.Close()
-	conn, err := from.Conn(ctx)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	at, err := position(ctx, conn)
-	if err != nil {
-		return err
-	}
-	return awaitPosition(ctx, conn, to, channel, at, progress)
+	return awaitPosition(ctx, from, to, channel, at, progress)
 }
 
-// open connects to the source and to the cluster.
-func (o *Options) open() (from, to *sql.DB, err error) {
-	if from, err = open(o.Source.Server); err != nil {
-		return nil, nil, err
+// CatchUp waits until the cluster has applied everything that the source had committed at the time of the call.
+func CatchUp(ctx context.Context, o Options, channel string, progress func(Lag)) error {
+	from, to, err := o.connect(ctx)
+	if err != nil {
+		return err
 	}
-	if to, err = open(o.Server); err != nil {
-		return nil, nil, errors.Join(err, from.Close())
-	}
-	return from, to, nil
+	defer from.close()
+	defer to.close()
+	return awaitLogEnd(ctx, from, to, channel, progress)
 }

@@ -2,105 +2,142 @@ package mysqlimport
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
-
-	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // switchTimeout bounds how long the source stays read-only while the cluster catches up.
 const switchTimeout = 30 * time.Second
 
-// Switch performs the cutover: it makes the source read-only, waits until the cluster has caught up, and stops replication. It
-// returns how long writes were unavailable. If it fails or times out, it makes the source writable again.
-func Switch(ctx context.Context, o Options) (paused time.Duration, err error) {
-	from, to, err := o.open()
+// Cutover is the result of Switch.
+type Cutover struct {
+	// Paused is how long writes were unavailable.
+	Paused time.Duration
+	// Warning names the accounts that can still write to the source. It is empty if none can.
+	Warning string
+}
+
+// Switch performs the cutover: it makes the source read-only, waits until the cluster has caught up, and stops replication. If it
+// fails or times out before that, it makes the source writable again.
+func Switch(ctx context.Context, o Options) (*Cutover, error) {
+	from, to, err := o.connect(ctx)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
-	defer from.Close()
-	defer to.Close()
+	defer from.close()
+	defer to.close()
 	databases, err := o.Source.databases(ctx, from)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	channel := ChannelOf(databases)
-	if _, err := replicationLag(ctx, from, to, channel, Position{}); err != nil {
-		return 0, err
+	if err := awaitLogEnd(ctx, from, to, channel, nil); err != nil { // while the source is still writable
+		return nil, err
 	}
-	conn, err := from.Conn(ctx)
+	state, err := readOnlyState(ctx, from)
 	if err != nil {
-		return 0, err
+		return nil, fmt.Errorf("source: %w", err)
 	}
-	defer conn.Close()
 	begin := time.Now()
-	release, err := makeReadOnly(ctx, conn)
-	if err == nil {
-		err = finishReplication(ctx, conn, to, channel, databases)
+	if err := drain(ctx, from, to, channel, state); err != nil {
+		return nil, errors.Join(fmt.Errorf("switch aborted; keep writing to the source: %w", err), from.undo(ctx, state.restore...))
 	}
-	if err != nil {
-		return 0, errors.Join(fmt.Errorf("switch aborted; keep writing to the source: %w", err), release())
+	if err := endReplication(ctx, from, to, channel, databases); err != nil {
+		return nil, fmt.Errorf("the cluster has all changes and the source stays read-only, but the switch is incomplete: %w", err)
 	}
-	return time.Since(begin), nil
+	return &Cutover{Paused: time.Since(begin), Warning: state.warning}, nil
 }
 
-// makeReadOnly makes the source reject all writes. release undoes that.
-func makeReadOnly(ctx context.Context, c *sql.Conn) (release func() error, err error) {
-	release = func() error { return nil }
-	variable := "super_read_only" // implies read_only
-	before, err := queryStrings(ctx, c, "SELECT @@global.super_read_only")
-	if isCode(err, codeUnknownVariable) { // MariaDB
-		variable = "read_only"
-		before, err = queryStrings(ctx, c, "SELECT @@global.read_only")
-	}
+// readOnly describes how to make the source read-only.
+type readOnly struct {
+	variable string
+	// restore has the statements that bring back the previous state.
+	restore []string
+	// warning names the accounts that the variable does not stop.
+	warning string
+}
+
+func readOnlyState(ctx context.Context, from querier) (state readOnly, err error) {
+	rows, err := queryRows(ctx, from, "SHOW GLOBAL VARIABLES WHERE variable_name IN ('read_only', 'super_read_only')")
 	if err != nil {
-		return release, err
+		return state, err
 	}
-	release = func() error {
-		if before[0] != "0" {
-			return nil
+	state.variable = "read_only"
+	for _, row := range rows {
+		if row[0] == "super_read_only" { // implies read_only
+			state.variable = row[0]
 		}
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), switchTimeout)
-		defer cancel()
-		return exec(ctx, c, "SET GLOBAL "+variable+" = 0", "SET GLOBAL read_only = 0")
+		if row[1] == "OFF" || row[1] == "0" {
+			state.restore = append(state.restore, "SET GLOBAL "+row[0]+" = 0")
+		}
 	}
-	return release, exec(ctx, c, "SET GLOBAL "+variable+" = 1")
+	if state.variable == "super_read_only" {
+		return state, nil
+	}
+	exempt, err := queryStrings(ctx, from, "SELECT DISTINCT grantee FROM information_schema.user_privileges"+
+		" WHERE privilege_type IN ('SUPER', 'READ_ONLY ADMIN') ORDER BY 1")
+	such := ""
+	if len(exempt) > 0 {
+		such = " (such as " + strings.Join(exempt, ", ") + ")"
+	}
+	state.warning = "the source has no super_read_only, so accounts" + such + " can still write to it if they have READ_ONLY ADMIN, " +
+		"or SUPER before MariaDB 10.11. Their writes do not reach the cluster: stop their applications, or revoke the privilege"
+	return state, err
 }
 
-// finishReplication waits for the last changes, stops replication, enables the events that were disabled for it, and removes the
-// channel.
-func finishReplication(ctx context.Context, from *sql.Conn, to *sql.DB, channel string, databases []string) error {
-	bounded, cancel := context.WithTimeoutCause(ctx, switchTimeout,
-		fmt.Errorf("the cluster did not catch up within %s", switchTimeout))
+// drain makes the source read-only and waits until the cluster has applied all of its log.
+func drain(ctx context.Context, from, to querier, channel string, state readOnly) error {
+	// The server waits for running writes, and new ones queue behind it.
+	if err := exec(ctx, from, "SET SESSION lock_wait_timeout = 5", "SET GLOBAL "+state.variable+" = 1"); err != nil {
+		return fmt.Errorf("cannot make the source read-only: %w", err)
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, switchTimeout, fmt.Errorf("the cluster did not catch up within %s", switchTimeout))
 	defer cancel()
-	at, err := position(bounded, from)
+	at, err := logEnd(ctx, from)
 	if err != nil {
 		return err
 	}
-	if err := awaitPosition(bounded, from, to, channel, at, nil); err != nil {
+	if err := awaitPosition(ctx, from, to, channel, at, nil); err != nil {
 		return err
 	}
-	conn, err := to.Conn(ctx)
+	after, err := logEnd(ctx, from)
+	if err != nil || after == at {
+		return err
+	}
+	if state.warning != "" {
+		return fmt.Errorf("the source's log has grown while it was read-only: %s", state.warning)
+	}
+	return errors.New("the source's log has grown while it was read-only: if it is a replica, stop its replication first")
+}
+
+// endReplication removes the channel, and enables the events that are enabled at the source.
+func endReplication(ctx context.Context, from, to querier, channel string, databases []string) error {
+	err := exec(ctx, to, "STOP REPLICA FOR CHANNEL "+quoteText(channel), "RESET REPLICA ALL FOR CHANNEL "+quoteText(channel))
 	if err != nil {
 		return err
 	}
-	defer conn.Close()
-	if err := exec(ctx, conn, "STOP REPLICA FOR CHANNEL "+quoteText(channel)); err != nil {
-		return err
-	}
+	var failed []error
 	for _, db := range databases {
-		events, err := queryStrings(ctx, conn,
-			"SELECT event_name FROM information_schema.events WHERE status = 'SLAVESIDE_DISABLED' AND event_schema = "+quoteText(db))
+		list := "SELECT event_name, definer FROM information_schema.events WHERE event_schema = " + quoteText(db) + " AND status = "
+		waiting, err := queryRows(ctx, to, list+"'SLAVESIDE_DISABLED'")
 		if err != nil {
 			return err
 		}
-		for _, name := range events {
-			if err := exec(ctx, conn, "ALTER EVENT "+sqlquote.Identifier(db)+"."+sqlquote.Identifier(name)+" ENABLE"); err != nil {
-				return err
+		for _, row := range waiting {
+			event := object{"event", db, row[0]}
+			enabled, err := queryRows(ctx, from, list+"'ENABLED' AND event_name = "+quoteText(event.name))
+			if len(enabled) > 0 {
+				// Without DEFINER, the event would run with the privileges of the user who altered it.
+				at := strings.LastIndexByte(row[1], '@')
+				definer := account{row[1][:max(at, 0)], row[1][at+1:]}
+				err = exec(ctx, to, "ALTER DEFINER = "+definer.String()+" EVENT "+event.quoted()+" ENABLE")
+			}
+			if err != nil {
+				failed = append(failed, fmt.Errorf("%s is not enabled: %w", event, err))
 			}
 		}
 	}
-	return exec(ctx, conn, "RESET REPLICA ALL FOR CHANNEL "+quoteText(channel))
+	return errors.Join(failed...)
 }

@@ -1,205 +1,164 @@
 package mysqlimport
 
 import (
-	"bytes"
 	"context"
 	"database/sql"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/zeebo/xxh3"
-	"golang.org/x/sync/errgroup"
 )
 
-// Sum is an order-independent checksum of the rows of a table.
-type Sum struct {
-	Rows uint64
-	Hash uint64
-}
-
-// Comparison holds the checksums of one table at the source and in the cluster.
+// Comparison is the result of Verify.
 type Comparison struct {
-	Table        string
-	Source, Here Sum
+	// Tables is the number of tables whose rows were compared.
+	Tables int
+	// Differences names each object that differs or could not be compared, with the reason.
+	Differences []string
 }
 
 // verifyTimeout bounds how long writes at the source are blocked while the cluster catches up.
-const verifyTimeout = 30 * time.Second
+const verifyTimeout = 10 * time.Second
 
-// Verify compares the rows of all tables by checksum. It blocks writes at the source until the cluster has caught up, and then
-// reads both sides from snapshots of that state.
-func Verify(ctx context.Context, o Options) ([]Comparison, error) {
-	from, to, err := o.open()
+// Verify compares the databases of the source with those of the cluster: which objects exist, the columns of tables, the order of
+// triggers, and all rows. It blocks writes at the source until the cluster has caught up, and then reads snapshots of both sides.
+func Verify(ctx context.Context, o Options) (*Comparison, error) {
+	from, to, err := o.connect(ctx)
 	if err != nil {
 		return nil, err
 	}
-	defer from.Close()
-	defer to.Close()
+	defer from.close()
+	defer to.close()
 	databases, err := o.Source.databases(ctx, from)
 	if err != nil {
 		return nil, err
 	}
-	var all []*table
+	catchUp := func(ctx context.Context) error {
+		if err := awaitLogEnd(ctx, from, to, ChannelOf(databases), nil); !errors.Is(err, errNotFollowing) {
+			return err
+		}
+		return nil
+	}
+	if err := catchUp(ctx); err != nil { // without blocking writes, so that little remains for later
+		return nil, err
+	}
+	result := new(Comparison)
+	if result.Differences, err = o.Source.hiddenObjects(ctx, from, databases); err != nil {
+		return nil, fmt.Errorf("source: %w", err)
+	}
+	source, err := listObjects(ctx, from, databases)
+	if err != nil {
+		return nil, fmt.Errorf("source: %w", err)
+	}
+	here, err := listObjects(ctx, to, databases)
+	if err != nil {
+		return nil, err
+	}
+	tables, differences := compareObjects(source, here)
+	existing, err := queryStrings(ctx, to, "SHOW DATABASES")
+	if err != nil {
+		return nil, err
+	}
 	for _, db := range databases {
-		list, err := tables(ctx, from, db)
+		if !slices.ContainsFunc(existing, func(name string) bool { return strings.EqualFold(name, db) }) {
+			differences = append(differences, "database "+db+" is missing in the cluster")
+		}
+	}
+	result.Tables, result.Differences = len(tables), append(result.Differences, differences...)
+
+	n := max(o.Connections, 1)
+	var conns []*sql.Conn // one for each reader of the source
+	defer func() { closeAll(conns) }()
+	for range n + 1 {
+		c, err := to.open(ctx, repeatableRead)
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, list...)
+		conns = append(conns, c)
 	}
-	here := new(snapshot)
-	defer func() { here.close() }()
-	n := max(o.Connections, 1)
-	source, err := takeSnapshot(ctx, from, all, n, func(at Position) error {
+	snap, err := takeSnapshot(ctx, from, tables, n, func() error {
 		bounded, cancel := context.WithTimeoutCause(ctx, verifyTimeout,
 			fmt.Errorf("the cluster did not catch up within %s; the source accepts writes again", verifyTimeout))
 		defer cancel()
-		err := awaitPosition(bounded, from, to, ChannelOf(databases), at, nil)
-		if err != nil && !errors.Is(err, errNotFollowing) {
-			return err
+		err := catchUp(bounded)
+		for _, c := range conns {
+			if err == nil {
+				err = exec(ctx, c, beginSnapshot)
+			}
 		}
-		return here.begin(ctx, to, n)
+		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	defer source.close()
-	return compare(ctx, all, source.conns, here.conns)
-}
-
-// begin opens n connections and starts a consistent-snapshot transaction on each.
-func (s *snapshot) begin(ctx context.Context, db *sql.DB, n int) error {
-	for range n {
-		c, err := db.Conn(ctx)
-		if err != nil {
-			return err
+	defer snap.close()
+	var mu sync.Mutex // guards result
+	err = snap.readTables(ctx, func(ctx context.Context, reader int, from *sql.Conn, t *table) error {
+		_, diff, err := compareRows(ctx, t, from, conns[reader])
+		if diff != nil {
+			mu.Lock()
+			defer mu.Unlock()
+			result.Differences = append(result.Differences, t.String()+" differs: "+diff.text)
 		}
-		s.conns = append(s.conns, c)
-		if err := exec(ctx, c, append(slices.Clone(sourceSettings), "START TRANSACTION WITH CONSISTENT SNAPSHOT")...); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func compare(ctx context.Context, list []*table, source, here []*sql.Conn) ([]Comparison, error) {
-	out := make([]Comparison, len(list))
-	todo := make(chan int, len(list))
-	for i := range list {
-		todo <- i
-	}
-	close(todo)
-	g, ctx := errgroup.WithContext(ctx)
-	for i := range source {
-		g.Go(func() error {
-			for at := range todo {
-				t := list[at]
-				out[at].Table = t.db + "." + t.name
-				var both sync.WaitGroup
-				var serr, herr error
-				both.Go(func() { out[at].Source, serr = t.checksum(ctx, source[i]) })
-				both.Go(func() { out[at].Here, herr = t.checksum(ctx, here[i]) })
-				both.Wait()
-				if err := errors.Join(serr, herr); err != nil {
-					return fmt.Errorf("table %s: %w", out[at].Table, err)
-				}
-			}
-			return nil
-		})
-	}
-	return out, g.Wait()
-}
-
-// checksum computes the checksum of a table. The server computes it unless the table has JSON columns, whose text form differs
-// between servers.
-func (t *table) checksum(ctx context.Context, c *sql.Conn) (s Sum, err error) {
-	if slices.ContainsFunc(t.columns, func(c column) bool { return c.kind == "json" }) {
-		return t.clientChecksum(ctx, c)
-	}
-	var list []string
-	for _, col := range t.storedColumns() {
-		value := col.selectExpr()
-		if col.isText() {
-			value = "CONVERT(" + value + " USING utf8mb4)"
-		}
-		list = append(list, "COALESCE(CONCAT('+', "+value+"), '-')")
-	}
-	hash := "CONV(LEFT(SHA2(CONCAT_WS(',', " + strings.Join(list, ", ") + "), 256), 16), 16, 10)"
-	err = c.QueryRowContext(ctx, "SELECT COUNT(*) AS n, COALESCE(BIT_XOR(CAST("+hash+" AS UNSIGNED)), 0) AS s FROM "+t.quoted()).
-		Scan(&s.Rows, &s.Hash)
-	return s, err
-}
-
-// clientChecksum reads all rows and computes the checksum in this process.
-func (t *table) clientChecksum(ctx context.Context, c *sql.Conn) (s Sum, err error) {
-	rows, err := c.QueryContext(ctx, t.selectStatement())
+		return err
+	})
 	if err != nil {
-		return s, err
-	}
-	defer rows.Close()
-	columns := t.storedColumns()
-	row, into := make([]sql.RawBytes, len(columns)), make([]any, len(columns))
-	for i := range row {
-		into[i] = &row[i]
-	}
-	var buf []byte
-	for rows.Next() {
-		if err := rows.Scan(into...); err != nil {
-			return s, err
-		}
-		buf = buf[:0]
-		for i, v := range row {
-			switch {
-			case v == nil:
-				buf = append(buf, '-')
-			case columns[i].kind == "json":
-				if buf, err = appendCanonicalJSON(append(buf, '+'), v); err != nil {
-					return s, fmt.Errorf("column %s: %w", columns[i].name, err)
-				}
-			default:
-				buf = append(append(buf, '+'), v...)
-			}
-			buf = append(buf, 0)
-		}
-		s.Rows++
-		s.Hash ^= xxh3.Hash(buf)
-	}
-	return s, rows.Err()
-}
-
-// appendCanonicalJSON appends a JSON document in a canonical form, so that equal documents have equal text.
-func appendCanonicalJSON(dst, text []byte) ([]byte, error) {
-	d := json.NewDecoder(bytes.NewReader(text))
-	d.UseNumber()
-	var v any
-	if err := d.Decode(&v); err != nil {
 		return nil, err
 	}
-	out, err := json.Marshal(normalizeNumbers(v)) // Marshal sorts the keys
-	return append(dst, out...), err
+	slices.Sort(result.Differences)
+	return result, nil
 }
 
-// normalizeNumbers gives equal numbers, such as 1.50 and 1.5, the same text.
-func normalizeNumbers(v any) any {
-	switch v := v.(type) {
-	case []any:
-		for i := range v {
-			v[i] = normalizeNumbers(v[i])
+// outline holds the properties of an object that Verify compares, apart from rows.
+type outline struct {
+	object
+	// detail is the column list of a table, or the place of a trigger.
+	detail string
+}
+
+// outlines returns the outlines of all objects by lower-case name, because the cluster ignores letter case.
+func (inv *inventory) outlines() map[string]outline {
+	out := map[string]outline{}
+	add := func(o object, detail string) { out[strings.ToLower(o.String())] = outline{o, detail} }
+	for _, t := range inv.tables {
+		names := make([]string, len(t.columns))
+		for i, c := range t.columns {
+			names[i] = c.name
 		}
-	case map[string]any:
-		for k := range v {
-			v[k] = normalizeNumbers(v[k])
-		}
-	case json.Number:
-		if f, err := v.Float64(); err == nil && strings.ContainsAny(v.String(), ".eE") {
-			return json.Number(strconv.FormatFloat(f, 'g', -1, 64))
+		add(t.object, "columns "+strings.Join(names, ", "))
+	}
+	for _, p := range inv.programs {
+		add(p.object, p.fires)
+	}
+	for _, o := range inv.unsupported {
+		add(o, "")
+	}
+	return out
+}
+
+// compareObjects describes how two inventories differ, and returns the source's tables whose rows can be compared.
+func compareObjects(source, cluster *inventory) (tables []*table, differences []string) {
+	there, here := source.outlines(), cluster.outlines()
+	for _, key := range slices.Sorted(maps.Keys(there)) {
+		if copied, ok := here[key]; !ok {
+			differences = append(differences, fmt.Sprintf("%s is missing in the cluster", there[key].object))
+		} else if !strings.EqualFold(copied.detail, there[key].detail) {
+			differences = append(differences,
+				fmt.Sprintf("%s differs: %s at the source, %s in the cluster", there[key].object, there[key].detail, copied.detail))
 		}
 	}
-	return v
+	for _, key := range slices.Sorted(maps.Keys(here)) {
+		if _, ok := there[key]; !ok {
+			differences = append(differences, fmt.Sprintf("%s is only in the cluster", here[key].object))
+		}
+	}
+	for _, t := range source.tables {
+		if key := strings.ToLower(t.String()); strings.EqualFold(here[key].detail, there[key].detail) {
+			tables = append(tables, t)
+		}
+	}
+	return tables, differences
 }

@@ -1,0 +1,113 @@
+package mysqlimport
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+)
+
+// account is the name of a user or role.
+type account struct{ user, host string }
+
+// String returns the name in SQL syntax.
+func (a account) String() string { return quoteText(a.user) + "@" + quoteText(a.host) }
+
+// grant is a line of SHOW GRANTS that begins with GRANT or REVOKE.
+type grant struct {
+	revoke bool // a partial revoke of MySQL
+	// privileges holds the text of each privilege, with its column list. A grant has either privileges or roles.
+	privileges []string
+	roles      []account
+	// on is the text of the object, such as PROCEDURE `shop`.`buy`.
+	on string
+	// db is the database or pattern of databases, and is empty for global privileges. inside is set for a table or routine in it.
+	db     string
+	inside bool
+	to     account
+	// option is WITH GRANT OPTION, or WITH ADMIN OPTION for roles.
+	option bool
+}
+
+// parseGrant parses a line of SHOW GRANTS. It ignores the account options that MariaDB and MySQL 5.6 append, such as the password.
+func parseGrant(text string) (g grant, ok bool) {
+	tokens := syntax.Parts(text, 0)
+	on, to := findWords(tokens, "on"), max(findWords(tokens, "to"), findWords(tokens, "from"))
+	if to < 2 || to+1 >= len(tokens) || on >= to-1 || tokens[0].Word != "grant" && tokens[0].Word != "revoke" {
+		return g, false
+	}
+	g.revoke, g.to = tokens[0].Word == "revoke", accountAt(tokens[to+1:])
+	g.option = findWords(tokens[to:], "grant", "option") >= 0 || findWords(tokens[to:], "admin", "option") >= 0
+	if on < 0 {
+		for _, item := range splitList(tokens[1:to]) {
+			g.roles = append(g.roles, accountAt(item))
+		}
+		return g, true
+	}
+	for _, item := range splitList(tokens[1:on]) {
+		g.privileges = append(g.privileges, text[item[0].From:item[len(item)-1].To()])
+	}
+	g.on = text[tokens[on+1].From:tokens[to-1].To()]
+	if tokens[to-2].Word == "." {
+		g.db, _ = tokens[to-3].Identifier() // empty for *
+		g.inside = tokens[to-1].Word != "*"
+	}
+	return g, true
+}
+
+// findWords returns the index of the first occurrence of a sequence of keywords outside parentheses, or -1.
+func findWords(tokens []syntax.Part, words ...string) int {
+	for i := 0; i+len(words) <= len(tokens); i++ {
+		if slices.EqualFunc(tokens[i:i+len(words)], words, func(t syntax.Part, w string) bool { return t.Word == w && t.Depth == 0 }) {
+			return i
+		}
+	}
+	return -1
+}
+
+// splitList splits tokens at the commas outside parentheses. No item is empty.
+func splitList(tokens []syntax.Part) (items [][]syntax.Part) {
+	for len(tokens) > 0 {
+		end := findWords(tokens, ",")
+		if end < 0 {
+			end = len(tokens)
+		}
+		if end > 0 {
+			items = append(items, tokens[:end])
+		}
+		tokens = tokens[min(end+1, len(tokens)):]
+	}
+	return items
+}
+
+// accountAt returns the account that tokens begin with. MariaDB's roles have no host; in the cluster it is %.
+func accountAt(tokens []syntax.Part) (a account) {
+	if a.user, _ = tokens[0].Identifier(); tokens[0].Kind == syntax.String {
+		a.user = tokens[0].Value(0)
+	}
+	if len(tokens) > 1 {
+		a.host, _ = tokens[1].UserVariable()
+	}
+	a.host = cmp.Or(a.host, "%")
+	return a
+}
+
+// matchesDatabase reports whether a database name matches the pattern of a grant, which has the wildcards of LIKE.
+func matchesDatabase(pattern, name []rune) bool {
+	switch {
+	case len(pattern) == 0:
+		return len(name) == 0
+	case pattern[0] == '%':
+		return matchesDatabase(pattern[1:], name) || len(name) > 0 && matchesDatabase(pattern, name[1:])
+	case len(name) == 0:
+		return false
+	case pattern[0] == '\\' && len(pattern) > 1:
+		return pattern[1] == name[0] && matchesDatabase(pattern[2:], name[1:])
+	}
+	return (pattern[0] == '_' || pattern[0] == name[0]) && matchesDatabase(pattern[1:], name[1:])
+}
+
+// coversDatabase reports whether the grant is for all of db, by name or pattern.
+func (g grant) coversDatabase(db string) bool {
+	return g.db != "" && !g.inside && matchesDatabase([]rune(g.db), []rune(db))
+}

@@ -1,0 +1,146 @@
+package mysqlimport
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/scree-db/scree/internal/sqlquote"
+)
+
+// object identifies something in a database.
+type object struct {
+	// kind is in lower case: table, view, function, procedure, trigger, event, or one that only the source has, such as sequence.
+	kind     string
+	db, name string
+}
+
+// String returns the name for messages, such as "view shop.totals".
+func (o object) String() string { return o.kind + " " + o.db + "." + o.name }
+
+func (o object) quoted() string { return sqlquote.Identifier(o.db) + "." + sqlquote.Identifier(o.name) }
+
+// table is a base table.
+type table struct {
+	object
+	columns       []column
+	engine        string
+	transactional bool
+	bytes         int64 // estimated data size
+}
+
+type column struct {
+	name              string
+	kind              string // DATA_TYPE, in lower case
+	charset           string
+	generated, stored bool
+}
+
+// program is a view, routine, trigger or event.
+type program struct {
+	object
+	// fires describes when a trigger runs, such as "2. BEFORE INSERT ON t".
+	fires string
+}
+
+// inventory lists the objects of some databases.
+type inventory struct {
+	tables []*table
+	// programs has the triggers of a table in the order in which they fire.
+	programs []program
+	// unsupported has the objects that hold data of a kind that the cluster cannot store.
+	unsupported []object
+}
+
+// listObjects returns everything in the databases that the connection's user can see. It works on the source and on the cluster.
+func listObjects(ctx context.Context, q querier, databases []string) (*inventory, error) {
+	engines, err := queryStrings(ctx, q, "SELECT engine FROM information_schema.engines WHERE transactions = 'YES'")
+	if err != nil {
+		return nil, err
+	}
+	transactional := map[string]bool{}
+	for _, name := range engines {
+		transactional[name] = true
+	}
+	inv := new(inventory)
+	for _, db := range databases {
+		if err := inv.addTables(ctx, q, db, transactional); err != nil {
+			return nil, err
+		}
+		if err := inv.addPrograms(ctx, q, db); err != nil {
+			return nil, err
+		}
+	}
+	return inv, nil
+}
+
+func (inv *inventory) addTables(ctx context.Context, q querier, db string, transactional map[string]bool) error {
+	rows, err := queryRows(ctx, q, "SELECT table_name, table_type, engine, COALESCE(data_length, 0) FROM information_schema.tables"+
+		" WHERE table_schema = "+quoteText(db)+" ORDER BY table_name")
+	if err != nil {
+		return err
+	}
+	byName := map[string]*table{}
+	for _, row := range rows {
+		switch name, kind := row[0], strings.ToLower(row[1]); kind {
+		case "base table":
+			t := &table{object: object{"table", db, name}, engine: row[2], transactional: transactional[row[2]]}
+			if t.bytes, err = strconv.ParseInt(row[3], 10, 64); err != nil {
+				return err
+			}
+			inv.tables, byName[name] = append(inv.tables, t), t
+		case "view":
+			inv.programs = append(inv.programs, program{object: object{kind, db, name}})
+		case "system versioned":
+			inv.unsupported = append(inv.unsupported, object{"system-versioned table", db, name})
+		default:
+			inv.unsupported = append(inv.unsupported, object{kind, db, name})
+		}
+	}
+	rows, err = queryRows(ctx, q, "SELECT table_name, column_name, data_type, character_set_name, extra"+
+		" FROM information_schema.columns WHERE table_schema = "+quoteText(db)+" ORDER BY table_name, ordinal_position")
+	for _, row := range rows {
+		c, extra := column{name: row[1], kind: strings.ToLower(row[2]), charset: row[3]}, strings.ToUpper(row[4])
+		c.stored = strings.Contains(extra, "STORED GENERATED") || extra == "PERSISTENT"
+		c.generated = c.stored || strings.Contains(extra, "VIRTUAL")
+		if t := byName[row[0]]; t != nil {
+			t.columns = append(t.columns, c)
+		}
+	}
+	return err
+}
+
+func (inv *inventory) addPrograms(ctx context.Context, q querier, db string) error {
+	for _, query := range []string{
+		"SELECT routine_type, routine_name FROM information_schema.routines WHERE routine_schema = ",
+		"SELECT 'event', event_name FROM information_schema.events WHERE event_schema = ",
+	} {
+		rows, err := queryRows(ctx, q, query+quoteText(db)+" ORDER BY 1, 2")
+		if err != nil {
+			return err
+		}
+		for _, row := range rows {
+			inv.programs = append(inv.programs, program{object: object{strings.ToLower(row[0]), db, row[1]}})
+		}
+	}
+	rows, err := queryRows(ctx, q, "SELECT trigger_name, action_timing, event_manipulation, event_object_table"+
+		" FROM information_schema.triggers WHERE trigger_schema = "+quoteText(db)+" ORDER BY 4, 3, 2, action_order")
+	count := map[string]int{}
+	for _, row := range rows {
+		when := row[1] + " " + row[2] + " ON " + row[3]
+		count[when]++
+		inv.programs = append(inv.programs, program{object{"trigger", db, row[0]}, fmt.Sprintf("%d. %s", count[when], when)})
+	}
+	return err
+}
+
+// checkSupported returns an error that names each object whose data the cluster cannot store.
+func (inv *inventory) checkSupported() error {
+	var errs []error
+	for _, o := range inv.unsupported {
+		errs = append(errs, fmt.Errorf("%s: not supported", o))
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,47 @@
+package mysqlimport
+
+import (
+	"database/sql"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestTypedJSON(t *testing.T) {
+	for _, c := range []struct{ text, strings, want string }{
+		{`[1.5, 100.0, 0.0, -0.0, 1e-30, 18446744073709551615, -9223372036854775808, "a:b:c", null]`, `"$[7]"`, ""},
+		{`{"a": {"b \"c": ["2020-01-02"]}, "d": "2020-01-02"}`, `["$.a.\"b \\\"c\"[0]", "$.d"]`, ""},
+		{`"2020-01-02"`, `"$"`, ""},
+		{`"2020-01-02"`, "", "CAST(CAST('2020-01-02' AS DATE) AS JSON)"},
+		{`-0.50`, "", "CAST(CAST('-0.50' AS DECIMAL(2,2)) AS JSON)"},
+		{`18446744073709551616`, "", "CAST(CAST('18446744073709551616' AS DECIMAL(20,0)) AS JSON)"},
+		{
+			`{"s": "2020-01-02", "t": ["-100:00:01.500000", true, 2]}`, `"$.s"`,
+			"CAST(JSON_OBJECT('s','2020-01-02','t',JSON_ARRAY(CAST('-100:00:01.500000' AS TIME(6))," +
+				"CAST('true' AS JSON),CAST('2' AS JSON))) AS JSON)",
+		},
+	} {
+		got, hasBinary, err := typedJSON([]byte(c.text), []sql.RawBytes{sql.RawBytes(c.strings)})
+		require.NoError(t, err, c.text)
+		require.Equal(t, c.want, got, c.text)
+		require.False(t, hasBinary, c.text)
+	}
+	_, hasBinary, err := typedJSON([]byte(`["base64:type15:AP8="]`), nil)
+	require.NoError(t, err)
+	require.True(t, hasBinary)
+	_, _, err = typedJSON([]byte(`{"a": 1}`), []sql.RawBytes{sql.RawBytes(`"$.b"`)})
+	require.ErrorContains(t, err, "$.b")
+}
+
+func TestCanonicalJSON(t *testing.T) {
+	canonical := func(text string) string {
+		out, err := canonicalJSON([]byte(text))
+		require.NoError(t, err)
+		return string(out)
+	}
+	require.Equal(t, canonical(`{"n": 1, "dd": [{"b": 1, "a": "ü"}]}`), canonical(`{"dd":[{"a":"\u00fc","b":1}],"n":1}`))
+	require.Equal(t, canonical(`{"a": ["base64:type15:eHh4\neA=="]}`), canonical(`{"a": ["base64:type15:eHh4eA=="]}`))
+	for a, b := range map[string]string{"1.50": "1.5", "1": "1.0", "0.12345678901234567891": "0.12345678901234568"} {
+		require.NotEqual(t, canonical(a), canonical(b))
+	}
+}

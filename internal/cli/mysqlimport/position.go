@@ -1,0 +1,68 @@
+package mysqlimport
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// position is a position in the source's binary log.
+type position struct {
+	file   string
+	offset uint64
+	// gtids is the executed GTID set. It is empty unless the source is MySQL with GTIDs enabled.
+	gtids string
+}
+
+// compare orders positions by file and offset. A file's number has at least six digits: bin.1000000 follows bin.999999.
+func (p position) compare(other position) int {
+	number := func(file string) string { return file[strings.LastIndexByte(file, '.')+1:] }
+	a, b := number(p.file), number(other.file)
+	return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b), cmp.Compare(p.offset, other.offset))
+}
+
+func logStatus(ctx context.Context, q querier) (map[string]string, error) {
+	row, err := queryRow(ctx, q, "SHOW BINARY LOG STATUS")
+	if isCode(err, codeParse) {
+		row, err = queryRow(ctx, q, "SHOW MASTER STATUS")
+	}
+	if err == nil && row["File"] == "" {
+		err = errors.New("the source has no binary log: start it with --log-bin, or use --once to skip replication")
+	}
+	return row, err
+}
+
+// logEnd returns the current end of the source's binary log.
+func logEnd(ctx context.Context, q querier) (position, error) {
+	row, err := logStatus(ctx, q)
+	if err != nil {
+		return position{}, err
+	}
+	p := position{file: row["File"], gtids: strings.Join(strings.Fields(row["Executed_Gtid_Set"]), "")}
+	p.offset, err = strconv.ParseUint(row["Position"], 10, 64)
+	return p, err
+}
+
+// checkLog returns an error unless the source logs the changed rows of all the databases.
+func checkLog(ctx context.Context, q querier, databases []string) error {
+	status, err := logStatus(ctx, q)
+	if err != nil {
+		return err
+	}
+	only, ignored := status["Binlog_Do_DB"], status["Binlog_Ignore_DB"]
+	for _, db := range databases {
+		listed := func(list string) bool { return slices.Contains(strings.Split(list, ","), db) }
+		if only != "" && !listed(only) || only == "" && listed(ignored) {
+			return fmt.Errorf("the source does not log changes of database %s: see its options binlog-do-db and binlog-ignore-db", db)
+		}
+	}
+	row, err := queryRow(ctx, q, "SELECT @@global.binlog_format AS format")
+	if err == nil && row["format"] != "ROW" {
+		err = fmt.Errorf("the source's binlog_format is %s: SET GLOBAL binlog_format = ROW, then reconnect its clients", row["format"])
+	}
+	return err
+}

@@ -1,0 +1,199 @@
+package mysqlimport
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-sql-driver/mysql"
+)
+
+// sessionSettings override the global variables that would change what a connection reads or writes.
+var sessionSettings = map[string]string{
+	"time_zone": "'+00:00'", "sql_mode": "''", "autocommit": "1", "sql_quote_show_create": "1",
+	"sql_select_limit":  "18446744073709551615",
+	"net_write_timeout": "3600", // the source waits while the cluster is slow to accept rows
+}
+
+// server is the source or the cluster.
+type server struct {
+	// Conn is for short statements that leave no lock or transaction behind.
+	*sql.Conn
+	// pool opens further connections. It keeps no idle ones, so closing a connection releases its locks and its transaction.
+	pool *sql.DB
+}
+
+func connect(ctx context.Context, config *mysql.Config) (*server, error) {
+	config = config.Clone()
+	if config.Params == nil {
+		config.Params = map[string]string{}
+	}
+	maps.Copy(config.Params, sessionSettings)
+	if err := config.Apply(mysql.Charset("utf8mb4", "")); err != nil {
+		return nil, err
+	}
+	connector, err := mysql.NewConnector(config)
+	if err != nil {
+		return nil, err
+	}
+	s := &server{pool: sql.OpenDB(connector)}
+	s.pool.SetMaxIdleConns(0)
+	if s.Conn, err = s.pool.Conn(ctx); err != nil {
+		return nil, errors.Join(err, s.pool.Close())
+	}
+	return s, nil
+}
+
+func (s *server) close() {
+	s.Close()
+	s.pool.Close()
+}
+
+// open returns a new connection that has executed the given statements.
+func (s *server) open(ctx context.Context, statements ...string) (*sql.Conn, error) {
+	conn, err := s.pool.Conn(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := exec(ctx, conn, statements...); err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return conn, nil
+}
+
+// undoTimeout bounds the statements that undo a failed or cancelled operation.
+const undoTimeout = time.Minute
+
+// undo executes statements even if ctx has ended. It uses a new connection, because cancellation breaks those in use.
+func (s *server) undo(ctx context.Context, statements ...string) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTimeout)
+	defer cancel()
+	conn, err := s.open(ctx, statements...)
+	if err != nil {
+		return err
+	}
+	return conn.Close()
+}
+
+// querier is a connection or a connection pool.
+type querier interface {
+	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
+	ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
+}
+
+func exec(ctx context.Context, q querier, statements ...string) error {
+	for _, s := range statements {
+		if _, err := q.ExecContext(ctx, s); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// scanRows calls visit for each row and closes rows. NULL is a nil slice. A row is valid only during the call.
+func scanRows(rows *sql.Rows, visit func(row []sql.RawBytes) error) error {
+	defer rows.Close()
+	names, err := rows.Columns()
+	if err != nil {
+		return err
+	}
+	row, into := make([]sql.RawBytes, len(names)), make([]any, len(names))
+	for i := range row {
+		into[i] = &row[i]
+	}
+	for rows.Next() {
+		if err := rows.Scan(into...); err != nil {
+			return err
+		}
+		if err := visit(row); err != nil {
+			return err
+		}
+	}
+	return rows.Err()
+}
+
+// queryTable returns the column names and rows of a small result. NULL is the empty string.
+func queryTable(ctx context.Context, q querier, query string) (names []string, out [][]string, err error) {
+	rows, err := q.QueryContext(ctx, query)
+	if err != nil {
+		return nil, nil, err
+	}
+	if names, err = rows.Columns(); err != nil {
+		return nil, nil, errors.Join(err, rows.Close())
+	}
+	err = scanRows(rows, func(row []sql.RawBytes) error {
+		texts := make([]string, len(row))
+		for i, v := range row {
+			texts[i] = string(v)
+		}
+		out = append(out, texts)
+		return nil
+	})
+	return names, out, err
+}
+
+// queryRows returns the rows of a small result.
+func queryRows(ctx context.Context, q querier, query string) ([][]string, error) {
+	_, rows, err := queryTable(ctx, q, query)
+	return rows, err
+}
+
+// queryStrings returns the first column of a small result.
+func queryStrings(ctx context.Context, q querier, query string) (out []string, err error) {
+	rows, err := queryRows(ctx, q, query)
+	for _, row := range rows {
+		out = append(out, row[0])
+	}
+	return out, err
+}
+
+// queryRow returns the first row of a result, keyed by column name. The map is empty if there are no rows.
+func queryRow(ctx context.Context, q querier, query string) (map[string]string, error) {
+	names, rows, err := queryTable(ctx, q, query)
+	out := map[string]string{}
+	if err != nil || len(rows) == 0 {
+		return out, err
+	}
+	for i, name := range names {
+		out[name] = rows[0][i]
+	}
+	return out, nil
+}
+
+// MySQL error codes.
+const (
+	codeDatabaseExists       = 1007
+	codeDatabaseAccessDenied = 1044
+	codeAccessDenied         = 1045
+	codeUnknownColumn        = 1054
+	codeParse                = 1064
+	codeNoSuchTable          = 1146
+	codeSyntax               = 1149
+	codeUnknownVariable      = 1193
+	codeLockWaitTimeout      = 1205
+	codeDeadlock             = 1213
+	codeSpecificAccessDenied = 1227
+	codeNotSupported         = 1235
+	codeNoSuchRoutine        = 1305
+	codeUnknownPrivilege     = 3929
+)
+
+func isCode(err error, codes ...uint16) bool {
+	var e *mysql.MySQLError
+	return errors.As(err, &e) && slices.Contains(codes, e.Number)
+}
+
+// isRefusal reports whether err is a server's answer to a statement, as opposed to a failure of the connection.
+func isRefusal(err error) bool {
+	var e *mysql.MySQLError
+	return errors.As(err, &e)
+}
+
+var textEscaper = strings.NewReplacer(`\`, `\\`, "'", "''", "\n", `\n`, "\x00", `\0`)
+
+func quoteText(text string) string { return "'" + textEscaper.Replace(text) + "'" }

@@ -1,0 +1,331 @@
+package mysqlimport
+
+import (
+	"bufio"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/go-sql-driver/mysql"
+
+	"github.com/scree-db/scree/internal/sqlquote"
+)
+
+// copyRows copies the rows of all tables, and compares each table with its copy.
+func (c *copier) copyRows(ctx context.Context, snap *snapshot) error {
+	var mu sync.Mutex // guards c.result
+	return snap.readTables(ctx, func(ctx context.Context, _ int, from *sql.Conn, t *table) error {
+		to, err := c.to.open(ctx, targetSettings...)
+		if err != nil {
+			return err
+		}
+		defer to.Close()
+		tc := &tableCopier{table: t, from: from, to: to, progress: c.reportProgress, binaryJSON: map[string]bool{}}
+		if err := tc.run(ctx); err != nil {
+			return err
+		}
+		rows, diff, err := compareRows(ctx, t, from, to)
+		if err != nil {
+			return err
+		}
+		problems, err := tc.explain(diff)
+		if err != nil {
+			return err
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		c.result.Tables, c.result.Rows = c.result.Tables+1, c.result.Rows+rows
+		c.result.Problems = append(c.result.Problems, problems...)
+		return nil
+	})
+}
+
+func (c *copier) reportProgress(n int64) {
+	done := c.done.Add(n)
+	if c.Progress != nil {
+		c.Progress(done, c.total)
+	}
+}
+
+// tableCopier copies the rows of one table with LOAD DATA. Rows with JSON values that text cannot express follow as INSERTs.
+//
+// Warnings do not decide whether the copy is exact. Some are about values that the source holds too, such as the error value of an
+// ENUM, and the source may change a value without any. The caller compares both sides instead.
+type tableCopier struct {
+	*table
+	from, to *sql.Conn
+	progress func(bytes int64)
+	// warning describes the first warning of the cluster, as a suffix for the message about a difference.
+	warning string
+	// binaryJSON has the JSON columns in which binary strings were found.
+	binaryJSON map[string]bool
+}
+
+func (c *tableCopier) run(ctx context.Context) error {
+	base := slices.DeleteFunc(slices.Clone(c.columns), func(col column) bool { return col.generated })
+	// A stored generated column may depend on the session that wrote the row, such as on its time zone, so its values are copied.
+	columns := slices.DeleteFunc(slices.Clone(c.columns), func(col column) bool {
+		return col.generated && (!col.stored || col.kind == "json")
+	})
+	if len(columns) > len(base) {
+		err := c.load(ctx, columns, func(io.Writer) error { return nil })
+		if isCode(err, codeNotSupported, codeSpecificAccessDenied) { // an older gateway, or a user without the privilege
+			columns = base
+		} else if err != nil {
+			return err
+		}
+	}
+	typed := false
+	err := c.load(ctx, columns, func(to io.Writer) (err error) {
+		typed, err = c.writeRows(ctx, columns, to)
+		return err
+	})
+	if err != nil || !typed {
+		return err
+	}
+	return c.insertTypedRows(ctx, base)
+}
+
+// explain returns a problem for each column that differs for a known reason that loses no data. Any other difference is an error.
+func (c *tableCopier) explain(diff *difference) (problems []string, err error) {
+	if diff == nil {
+		return nil, nil
+	}
+	for _, col := range diff.columns {
+		switch {
+		case col.generated:
+			problems = append(problems, fmt.Sprintf("%s: the cluster computes other values for the generated column %s", c.table, col.name))
+		case c.binaryJSON[col.name]:
+			problems = append(problems, fmt.Sprintf("%s: binary strings in the JSON column %s have become base64 text", c.table, col.name))
+		}
+	}
+	if len(problems) == 0 || len(problems) < len(diff.columns) {
+		return nil, fmt.Errorf("the cluster cannot store the rows exactly: %s%s", diff.text, c.warning)
+	}
+	return problems, nil
+}
+
+// load executes LOAD DATA with the input that write produces.
+func (c *tableCopier) load(ctx context.Context, columns []column, write func(io.Writer) error) error {
+	in, out := io.Pipe()
+	name := fmt.Sprintf("copy-%p", in)
+	mysql.RegisterReaderHandler(name, func() io.Reader { return in })
+	defer mysql.DeregisterReaderHandler(name)
+	written := make(chan error, 1)
+	go func() {
+		// The first line is skipped. Without it, a first value that begins like a byte order mark would be read as one.
+		_, err := io.WriteString(out, "rows\n")
+		if err == nil {
+			err = write(out)
+		}
+		out.CloseWithError(err) // a nil error signals EOF
+		written <- err
+	}()
+	err := exec(ctx, c.to, loadStatement(c.table, columns, name))
+	in.CloseWithError(io.ErrClosedPipe) // unblocks the writer if the cluster rejected the rows
+	if werr := <-written; werr != nil && !errors.Is(werr, io.ErrClosedPipe) {
+		return fmt.Errorf("source: %w", werr)
+	}
+	if err != nil {
+		return err
+	}
+	return c.noteWarning(ctx)
+}
+
+func (c *tableCopier) noteWarning(ctx context.Context) error {
+	row, err := queryRow(ctx, c.to, "SHOW WARNINGS")
+	if c.warning == "" && row["Message"] != "" {
+		c.warning = fmt.Sprintf("; first warning: %s (%s)", row["Message"], row["Code"])
+	}
+	return err
+}
+
+// readRows calls visit for each row of the source. typed has an expression for each JSON value that text cannot express, by column.
+// It is nil if the row has none.
+func (c *tableCopier) readRows(
+	ctx context.Context, columns []column, visit func(row []sql.RawBytes, typed map[int]string) error,
+) error {
+	var list, searches []string
+	var documents []int
+	for i, col := range columns {
+		list = append(list, col.selectExpr())
+		if col.kind == "json" {
+			documents, searches = append(documents, i), append(searches, stringSearches(sqlquote.Identifier(col.name))...)
+		}
+	}
+	rows, err := c.from.QueryContext(ctx, "SELECT "+strings.Join(append(list, searches...), ", ")+" FROM "+c.quoted())
+	if err != nil {
+		return err
+	}
+	return scanRows(rows, func(row []sql.RawBytes) error {
+		var typed map[int]string
+		for n, i := range documents {
+			if row[i] == nil {
+				continue
+			}
+			expr, hasBinary, err := typedJSON(row[i], row[len(columns)+n*len(stringPatterns):][:len(stringPatterns)])
+			if err != nil {
+				return fmt.Errorf("column %s: %w", columns[i].name, err)
+			}
+			if hasBinary {
+				c.binaryJSON[columns[i].name] = true
+			}
+			if expr != "" {
+				if typed == nil {
+					typed = map[int]string{}
+				}
+				typed[i] = expr
+			}
+		}
+		return visit(row[:len(columns)], typed)
+	})
+}
+
+// batchBytes is the size of an INSERT, and the interval of progress reports.
+const batchBytes = 1 << 20
+
+// writeRows writes rows in the input format of LOAD DATA. It reports whether it has skipped rows with typed JSON values.
+func (c *tableCopier) writeRows(ctx context.Context, columns []column, to io.Writer) (skipped bool, err error) {
+	w := bufio.NewWriterSize(to, 256<<10)
+	var buf []byte
+	var unreported int64
+	err = c.readRows(ctx, columns, func(row []sql.RawBytes, typed map[int]string) error {
+		if typed != nil {
+			skipped = true
+			return nil
+		}
+		buf = appendRow(buf[:0], row)
+		if unreported += int64(len(buf)); unreported > batchBytes {
+			c.progress(unreported)
+			unreported = 0
+		}
+		_, err := w.Write(buf)
+		return err
+	})
+	if err != nil {
+		return skipped, err
+	}
+	return skipped, w.Flush()
+}
+
+// insertTypedRows reads the table again, and inserts the rows that writeRows has skipped.
+func (c *tableCopier) insertTypedRows(ctx context.Context, columns []column) error {
+	names := make([]string, len(columns))
+	for i, col := range columns {
+		names[i] = sqlquote.Identifier(col.name)
+	}
+	var values []byte
+	flush := func() error {
+		if len(values) == 0 {
+			return nil
+		}
+		err := exec(ctx, c.to, "INSERT IGNORE INTO "+c.quoted()+" ("+strings.Join(names, ", ")+") VALUES "+string(values[1:]))
+		if err != nil {
+			return err
+		}
+		c.progress(int64(len(values)))
+		values = values[:0]
+		return c.noteWarning(ctx)
+	}
+	literals := make([]string, len(columns))
+	err := c.readRows(ctx, columns, func(row []sql.RawBytes, typed map[int]string) error {
+		if typed == nil {
+			return nil
+		}
+		for i, v := range row {
+			if literals[i] = typed[i]; literals[i] == "" {
+				literals[i] = columns[i].literal(v)
+			}
+		}
+		if values = append(values, ",("+strings.Join(literals, ",")+")"...); len(values) < batchBytes {
+			return nil
+		}
+		return flush()
+	})
+	if err != nil {
+		return err
+	}
+	return flush()
+}
+
+// selectExpr returns the expression that selects the column without loss. Strings are selected as they are: a function would return
+// NULL for a result that is larger than max_allowed_packet.
+func (c column) selectExpr() string {
+	name := sqlquote.Identifier(c.name)
+	switch {
+	case c.kind == "float": // the text of a FLOAT has only six digits
+		return name + " + 0e0"
+	case c.copiedAsNumber():
+		return "CAST(" + name + " AS UNSIGNED)"
+	case c.kind == "year": // the driver converts it to a number, and 0 would load as 2000
+		return "CAST(" + name + " AS CHAR)"
+	}
+	return name
+}
+
+// copiedAsNumber reports whether values are copied as numbers. As text, the error value of an ENUM is the same as an empty member.
+func (c column) copiedAsNumber() bool { return c.kind == "bit" || c.kind == "enum" || c.kind == "set" }
+
+// literal returns the SQL literal for a value of selectExpr.
+func (c column) literal(v []byte) string {
+	switch {
+	case v == nil:
+		return "NULL"
+	case c.copiedAsNumber():
+		return string(v)
+	case strings.HasSuffix(c.kind, "binary") || strings.HasSuffix(c.kind, "blob"):
+		return fmt.Sprintf("x'%x'", v)
+	}
+	return quoteText(string(v))
+}
+
+// loadStatement returns the LOAD DATA statement that reads the columns from the named reader handler.
+func loadStatement(t *table, columns []column, reader string) string {
+	var into, set []string
+	options := ""
+	for i, c := range columns {
+		name := sqlquote.Identifier(c.name)
+		if c.copiedAsNumber() {
+			set = append(set, fmt.Sprintf("%s = CAST(@v%d AS UNSIGNED)", name, i))
+			name = fmt.Sprintf("@v%d", i)
+		}
+		if into = append(into, name); c.generated {
+			options = " WITH keep_generated"
+		}
+	}
+	text := "LOAD DATA LOCAL INFILE 'Reader::" + reader + "' INTO TABLE " + t.quoted() +
+		" CHARACTER SET utf8mb4 IGNORE 1 LINES (" + strings.Join(into, ", ") + ")"
+	if len(set) > 0 {
+		text += " SET " + strings.Join(set, ", ")
+	}
+	return text + options
+}
+
+// appendRow appends a row in the default format of LOAD DATA.
+func appendRow(dst []byte, row []sql.RawBytes) []byte {
+	for i, v := range row {
+		if i > 0 {
+			dst = append(dst, '\t')
+		}
+		if v == nil {
+			dst = append(dst, `\N`...)
+			continue
+		}
+		for _, c := range v {
+			switch c {
+			case '\t', '\n', '\\':
+				dst = append(dst, '\\', c)
+			case 0:
+				dst = append(dst, '\\', '0')
+			default:
+				dst = append(dst, c)
+			}
+		}
+	}
+	return append(dst, '\n')
+}
