@@ -49,18 +49,18 @@ func write(ctx context.Context, db *sql.DB, seed uint64) error {
 			fmt.Sprintf("DELETE FROM scree_move.customer WHERE id = %d", id),
 			fmt.Sprintf("INSERT INTO scree_move.visit VALUES (%d)", id),
 		}[rnd.IntN(5)]
-		_, err := db.ExecContext(ctx, statement)
-		if err != nil && ctx.Err() == nil && !isConflict(err) {
+		_, err := db.Exec(statement) // not cancelled: it would go on at the source
+		if err != nil && !isConflict(err) {
 			return fmt.Errorf("%s: %w", statement, err)
 		}
 	}
 	return nil
 }
 
-// isConflict reports whether err is a deadlock or a lock wait timeout.
+// isConflict reports whether err is a deadlock, a lock wait timeout, or a reference to a row that was just deleted.
 func isConflict(err error) bool {
 	var e *mysql.MySQLError
-	return errors.As(err, &e) && (e.Number == 1213 || e.Number == 1205)
+	return errors.As(err, &e) && (e.Number == 1213 || e.Number == 1205 || e.Number == 1452)
 }
 
 // TestMove copies and replicates a database under concurrent writes, verifies that both sides are equal, and switches over.
