@@ -357,7 +357,7 @@ func opaqueName(v jsonValue) (string, error) {
 		return "", err
 	case typ == 16:
 		return "BIT", nil
-	case typ >= 0xf9:
+	case typ >= 0xf9, typ == 15: // BLOBs and strings, VARCHAR
 		return "BLOB", nil
 	}
 	return "OPAQUE", nil

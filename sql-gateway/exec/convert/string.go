@@ -10,6 +10,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
@@ -102,6 +103,8 @@ func (c *Converter) checkLength(f *Field, s []byte) ([]byte, error) {
 	case f.IsBinary():
 	case isChars:
 		cut = f.Prefix(s, limit)
+	case nonUTF8Charset(f.ft) != nil:
+		cut = encodedPrefix(nonUTF8Charset(f.ft), s, limit)
 	default:
 		for limit > 0 && !utf8.RuneStart(s[limit]) {
 			limit--
@@ -123,6 +126,20 @@ func (c *Converter) checkLength(f *Field, s []byte) ([]byte, error) {
 	return cut, c.Report(columnError(value.CodeDataTruncatedCol, f, c.Row))
 }
 
+// encodedPrefix returns the longest prefix of text that has at most limit bytes in the character set.
+func encodedPrefix(set *charset.Charset, text []byte, limit int) []byte {
+	var code []byte
+	for at := 0; at < len(text); {
+		_, size := utf8.DecodeRune(text[at:])
+		code, _ = set.AppendEncoded(code[:0], text[at:at+size])
+		if limit -= len(code); limit < 0 {
+			return text[:at]
+		}
+		at += size
+	}
+	return text
+}
+
 func (c *Converter) enumSet(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
 	isSet := f.ft.Tp == column.TypeSet
 	var n uint64
@@ -131,6 +148,8 @@ func (c *Converter) enumSet(f *Field, d datum.Datum, src *tipb.FieldType) (datum
 	case number && !named:
 		n = elementNumber(d)
 		ok = !isSet && n >= 1 && n <= uint64(len(f.ft.Elems)) || isSet && n&^value.SetMask(f.ft.Elems) == 0
+	case !isSet && number && src.Tp == column.TypeEnum && d.Uint64() == 0:
+		ok = true // the error value of an ENUM, which differs from an element that is the empty string
 	case isSet:
 		n, ok = value.ParseSet(f.ft.Elems, c.text(d, src), f.Collator)
 	default:
