@@ -19,6 +19,8 @@ import (
 //
 // TIMESTAMPs stay in UTC throughout, because wall-clock times in other zones can be ambiguous.
 type rowCopier struct {
+	truncatesFractions bool // see catalog.Settings
+
 	old, new *dml.Table
 	local    *dml.Table   // new in the statement's time zone, for defaults, generated columns and constraints
 	reader   *batchReader // reads old
@@ -51,7 +53,7 @@ type storedRow struct {
 
 func newRowCopier(env *dml.Env, old *schema.Table, job *catalog.Job) (*rowCopier, error) {
 	c := &rowCopier{rewrites: job.WritesRows(), conv: convert.New(env.Plan.Expr, env.Plan.Vars, env.Strict), zone: env.Location()}
-	c.conv.Row = 0
+	c.conv.Row, c.truncatesFractions = 0, job.Settings.TruncatesFractions
 	utc := env.InZone(time.UTC)
 	var err error
 	if c.old, err = dml.OpenTable(utc, old); err != nil {

@@ -1,12 +1,15 @@
 package backfill
 
 import (
+	"bytes"
+	"math"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 )
 
@@ -27,6 +30,9 @@ func (c *rowCopier) value(j int, r storedRow) (datum.Datum, error) {
 	if d.IsNull() {
 		return c.null(j)
 	}
+	if c.truncatesFractions {
+		d = truncateFraction(d, f)
+	}
 	if was.Type.Tp == column.TypeTimestamp {
 		if f.Type.Tp == column.TypeTimestamp { // only the fractional precision changes
 			t, _ := d.Time().Rounded(max(int(f.Type.Decimal), 0))
@@ -43,6 +49,31 @@ func (c *rowCopier) value(j int, r storedRow) (datum.Datum, error) {
 		return fit, err
 	}
 	return c.toUTC(f, fit)
+}
+
+// truncateFraction removes the fractional seconds that converting d to column f would round.
+func truncateFraction(d datum.Datum, f *convert.Field) datum.Datum {
+	to := column.EvalOf(f.Type)
+	temporal, digits := to == column.EvalTime || to == column.EvalDuration, min(max(int(f.Type.Decimal), 0), value.MaxFsp)
+	if !temporal && to != column.EvalInt {
+		return d
+	}
+	unit := int(math.Pow10(value.MaxFsp - digits)) // in microseconds
+	switch kind := d.Kind(); {
+	case kind == datum.Time:
+		return datum.NewTime(d.Time() - value.Time(d.Time().Micro()%unit))
+	case kind == datum.Duration:
+		return datum.NewDuration(d.Duration() - d.Duration()%value.Duration(time.Duration(unit)*time.Microsecond))
+	case kind == datum.Decimal && temporal:
+		return datum.NewDecimal(d.Decimal().Truncate(digits))
+	case kind == datum.Bytes && temporal:
+		text := d.Bytes()
+		seconds := bytes.TrimRight(text, "0123456789")
+		if bytes.HasSuffix(seconds, []byte(".")) && bytes.Count(seconds, []byte(":")) == 2 {
+			return datum.NewBytes(text[:min(len(seconds)+digits, len(text))])
+		}
+	}
+	return d
 }
 
 // null returns the value that replaces a NULL in column j.

@@ -121,7 +121,9 @@ func asAlterTable(node ast.StmtNode) (*ast.AlterTableStmt, error) {
 	default:
 		return nil, nil
 	}
-	return &ast.AlterTableStmt{Table: table, Specs: []*ast.AlterTableSpec{spec}}, nil
+	alter := &ast.AlterTableStmt{Table: table, Specs: []*ast.AlterTableSpec{spec}}
+	alter.SetText(nil, node.Text()) // for the DDL job
+	return alter, nil
 }
 
 // constraintOf returns the definition of the index that CREATE INDEX adds.

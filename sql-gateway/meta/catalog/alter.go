@@ -70,6 +70,7 @@ func (c *Catalog) AlterTable(ctx context.Context, db string, stmt *ast.AlterTabl
 	if rewrites || reads {
 		job := jobOf(ctx, a, old, db, rewrites)
 		job.Scope = held.request.ids
+		settings.TruncatesFractions = ctx.Value(truncatesFractionsKey{}) != nil
 		job.Renumber, job.Query, job.Settings = renumbered, stmt.Text(), settings
 		warnings, err := c.rebuild(ctx, held, job)
 		return append(a.Warnings, warnings...), err

@@ -77,6 +77,15 @@ type Settings struct {
 	SQLMode  string `json:"sql_mode"`
 	TimeZone string `json:"time_zone"`
 	Now      int64  `json:"now"` // CURRENT_TIMESTAMP in Unix microseconds
+	// TruncatesFractions cuts off fractional seconds that do not fit their column, instead of rounding them.
+	TruncatesFractions bool `json:"truncates_fractions,omitempty"`
+}
+
+type truncatesFractionsKey struct{}
+
+// WithTruncatedFractions returns a context under which ALTER TABLE sets Settings.TruncatesFractions.
+func WithTruncatedFractions(ctx context.Context) context.Context {
+	return context.WithValue(ctx, truncatesFractionsKey{}, true)
 }
 
 // Progress is the checkpoint of a job's backfill.
