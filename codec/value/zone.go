@@ -3,6 +3,8 @@ package value
 import (
 	_ "embed"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -23,6 +25,9 @@ var zoneNames = sync.OnceValue(func() map[string]string {
 	}
 	return names
 })
+
+// ZoneNames returns the names in the time zone database, sorted.
+func ZoneNames() []string { return slices.Sorted(maps.Values(zoneNames())) }
 
 // zones caches loaded zones by canonical name, so the size of the time zone database bounds it. Entries are immutable and never
 // removed.

@@ -1,10 +1,8 @@
 package value
 
 import (
-	"maps"
 	"math"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -27,7 +25,7 @@ func identifyZone(local *time.Location, likely ...string) *time.Location {
 		fixed = time.UTC
 	}
 	best, least := fixed, disagreement(local, fixed)
-	for _, name := range append(likely, slices.Sorted(maps.Values(zoneNames()))...) {
+	for _, name := range append(likely, ZoneNames()...) {
 		if least == 0 {
 			break
 		}

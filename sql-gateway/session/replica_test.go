@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
@@ -92,6 +93,103 @@ func TestReplicaAppliesLogs(t *testing.T) {
 			mustExec(t, db, "reset replica all"+channel)
 		})
 	}
+}
+
+// followRecorded starts a channel that replicates the database rec of a recorded log into the database of the test.
+func followRecorded(t *testing.T, db *sql.DB, s *replicatest.Source) (channel string) {
+	channel = rowsOf(t, db, "select database()")[0]
+	suffix := " for channel '" + channel + "'"
+	mustExec(t, db, "change replication source to source_host='127.0.0.1', source_port="+s.Port+
+		", source_user='repl', source_password='secret', source_log_file='"+replicatest.File+"', source_log_pos=4"+suffix)
+	mustExec(t, db, "change replication filter replicate_rewrite_db=((rec, "+channel+")), replicate_do_db=("+channel+")"+suffix)
+	t.Cleanup(func() {
+		mustExec(t, db, "stop replica"+suffix)
+		mustExec(t, db, "reset replica all"+suffix)
+	})
+	mustExec(t, db, "drop database "+channel) // the log creates it
+	mustExec(t, db, "start replica"+suffix)
+	return channel
+}
+
+// After the statements of edges.sql, a replica answers queries as its source did.
+func TestReplicaEqualsSource(t *testing.T) {
+	for name, log := range map[string]replicatest.Log{"mysql": replicatest.MySQLEdges, "mariadb": replicatest.MariaDBEdges} {
+		t.Run(name, func(t *testing.T) {
+			s := replicatest.Start(t, log)
+			db := open(t, "")
+			db.SetMaxOpenConns(1)
+			channel := followRecorded(t, db, s)
+			awaitReplica(t, db, channel, "Exec_Source_Log_Pos", s.End())
+			mustExec(t, db, "use "+channel)
+			queries, results := rowsOf(t, db, "select q from expected order by q"), rowsOf(t, db, "select result from expected order by q")
+			require.Greater(t, len(queries), 10)
+			for i, query := range queries {
+				assert.Equal(t, results[i:i+1], rowsOf(t, db, query), query)
+			}
+		})
+	}
+}
+
+// replicaStatementOf returns a statement as a source with default settings logs it.
+func replicaStatementOf(db, text string) *replica.Statement {
+	return &replica.Statement{Text: text, DB: db, Variables: replica.Variables{Time: time.Now()}}
+}
+
+func noRecord(context.Context, replica.KV) error { return nil }
+
+// After a takeover, a channel finds the DDL job of its statement, and learns that the job was rolled back.
+func TestReplicaFindsItsJob(t *testing.T) {
+	const to = "db_testreplicafindsitsjob"
+	db := open(t, "")
+	mustExec(t, db, "create table t (a int)")
+	mustExec(t, db, "insert into t values (1), (1)")
+	s := testServer.newReplicaSession()
+	defer s.Close()
+	f := &replica.Filter{RewriteDB: [][2]string{{"awaited", to}}}
+	for _, text := range []string{"alter table awaited.t add unique (a)", "create unique index i on awaited.t (a)"} {
+		st := replicaStatementOf("", text)
+		require.ErrorContains(t, s.Execute(t.Context(), st, f, noRecord), "Duplicate entry")
+		done, err := s.Await(t.Context(), st)
+		require.NoError(t, err)
+		assert.False(t, done, text)
+	}
+}
+
+// A statement whose effect cannot be repeated fails with the object and the reason.
+func TestReplicaRefusesStatements(t *testing.T) {
+	const name = "db_testreplicarefusesstatements"
+	db := open(t, "")
+	mustExec(t, db, "create table t (a int)")
+	mustExec(t, db, "create table ignored (a int)")
+	s := testServer.newReplicaSession()
+	defer s.Close()
+	f := &replica.Filter{IgnoreTable: []string{name + ".ignored"}}
+	execute := func(text string) error { return s.Execute(t.Context(), replicaStatementOf(name, text), f, noRecord) }
+	require.NoError(t, execute("alter table t add u char(36) default (uuid())"))
+	mustExec(t, db, "insert into t (a) values (1)")
+	require.ErrorContains(t, execute("alter table t add r double default (1 + rand())"), "column r of "+name+".t by RAND()")
+	for _, text := range []string{"rename table ignored to u", "alter table ignored rename u"} {
+		require.ErrorContains(t, execute(text), name+".u receives the rows of "+name+".ignored")
+	}
+	st := replicaStatementOf(name, "alter table t add d datetime default now()")
+	st.TimeZone = "Mars/Olympus"
+	require.ErrorContains(t, s.Execute(t.Context(), st, f, noRecord), "Mars/Olympus")
+	require.NoError(t, execute("drop table ignored, t"))
+	require.Equal(t, []string{"ignored"}, rowsOf(t, db, "show tables"))
+}
+
+// The skip counter is meant for one channel.
+func TestSkipCounterNeedsOneChannel(t *testing.T) {
+	db := open(t, "")
+	s := replicatest.Start(t, replicatest.MySQL)
+	for _, name := range []string{"skip1", "skip2"} {
+		mustExec(t, db, "change replication source to source_host='127.0.0.1', source_port="+s.Port+" for channel '"+name+"'")
+		defer mustExec(t, db, "reset replica all for channel '"+name+"'")
+	}
+	mustExec(t, db, "set global sql_replica_skip_counter = 1")
+	defer mustExec(t, db, "set global sql_replica_skip_counter = 0")
+	_, err := db.Exec("start replica")
+	requireCode(t, codeAmbiguousSkip, err)
 }
 
 // A channel stops at the position given by START REPLICA UNTIL, and later resumes from there.
@@ -197,6 +295,7 @@ func (s *transferStream) Read() replica.Position {
 	return replica.Position{File: "f", Pos: uint32(s.count)}
 }
 func (s *transferStream) Server() (uint32, string) { return 1, "" }
+func (s *transferStream) ExpiresRows() bool        { return false }
 func (s *transferStream) Close()                   {}
 
 // A channel applies each transaction exactly once when other gateways take it over, even while its previous owners are still

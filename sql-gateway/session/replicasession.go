@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/replication/apply"
@@ -78,6 +79,16 @@ func (r replicaSession) Parse(text string) (apply.Statement, error) {
 	st := newStatement(nodes[0])
 	st.effect = effects[reflect.TypeOf(st.node)]
 	return replicaStatement{&internalStatement{r.s, st}}, nil
+}
+
+// HasRows implements apply.Session.
+func (r replicaSession) HasRows(ctx context.Context, db, table string) (bool, error) {
+	query, err := r.s.prepareInternal("SELECT 1 FROM " + sqlquote.Identifier(db) + "." + sqlquote.Identifier(table) + " LIMIT 1")
+	if err != nil {
+		return false, err
+	}
+	rows, _, err := query.run(ctx)
+	return len(rows) > 0, err
 }
 
 // SQLError implements apply.Session.

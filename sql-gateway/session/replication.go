@@ -91,6 +91,11 @@ func (e channelControl) run(stmt *dialect.ReplicationStmt) error {
 		if err != nil {
 			return err
 		}
+		if stmt.Op == dialect.StartReplica {
+			if err := e.checkSkipCounter(edit, names); err != nil {
+				return err
+			}
+		}
 		for _, name := range names {
 			if err := e.change(edit, stmt, name); err != nil {
 				return err
@@ -124,7 +129,36 @@ func (e channelControl) channels(edit *replica.Edit, stmt *dialect.ReplicationSt
 const (
 	codeNoChannel       = 3074 // ER_REPLICA_CHANNEL_DOES_NOT_EXIST
 	codeChannelMustStop = 3081 // ER_REPLICA_CHANNEL_MUST_STOP
+	codeAmbiguousSkip   = 3086 // ER_REPLICA_CHANNEL_SQL_SKIP_COUNTER
 )
+
+var skipCounters = []string{"sql_replica_skip_counter", "sql_slave_skip_counter"}
+
+// checkSkipCounter rejects starting several channels while the skip counter is set, which is meant for only one of them.
+func (e channelControl) checkSkipCounter(edit *replica.Edit, names []string) error {
+	if !slices.ContainsFunc(skipCounters, func(name string) bool { return e.s.srv.globals.Int(name) > 0 }) {
+		return nil
+	}
+	stopped := 0
+	for _, name := range names {
+		ch, err := edit.Get(name)
+		if err != nil {
+			return err
+		}
+		failed, err := edit.Failed(ch)
+		if err != nil {
+			return err
+		}
+		if failed || !ch.Run {
+			stopped++
+		}
+	}
+	if stopped > 1 {
+		return sqlError(codeAmbiguousSkip,
+			"sql_replica_skip_counter is set and several channels are stopped; use START REPLICA FOR CHANNEL to choose one")
+	}
+	return nil
+}
 
 func errChannelRunning(name string) error {
 	return sqlError(codeChannelMustStop,
@@ -206,7 +240,7 @@ func (e channelControl) start(edit *replica.Edit, stmt *dialect.ReplicationStmt,
 	}
 	ch.Run, ch.Cluster = true, cluster
 	ch.Generation++
-	for _, name := range []string{"sql_replica_skip_counter", "sql_slave_skip_counter"} {
+	for _, name := range skipCounters {
 		if skip := e.s.srv.globals.Int(name); skip > 0 {
 			ch.Skip = int(skip)
 			if err := (globalStore{e.s.srv.cluster}).ResetVariables(e.ctx, name); err != nil {

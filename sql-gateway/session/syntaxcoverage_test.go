@@ -229,6 +229,7 @@ func TestUnsupportedSyntaxFailsOrWarns(t *testing.T) {
 var variableExceptions = map[string]string{
 	"binlog_format":                   "the code refers to the variable of a replication source",
 	"require_row_format":              "the code refers to an option of CHANGE REPLICATION SOURCE",
+	"flush":                           "the code refers to the FLUSH statement of a replication source",
 	"server_uuid":                     "the code refers to the variable of a replication source",
 	"character_set_connection":        "collation_connection is derived from it",
 	"character_set_results":           "results are UTF-8, which covers all character sets that it can be set to",

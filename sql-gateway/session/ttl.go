@@ -22,6 +22,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/replication/replica"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -52,6 +53,9 @@ func (j *ttlJob) options(now func() time.Time) ttlworker.Options {
 			table := j.catalog.Current().ByID(t.ID)
 			if table == nil || table.TTL == nil {
 				return nil
+			}
+			if replicated, err := replica.ExpiresAtSource(ctx, j.client, table.DB, table.Name); replicated || err != nil {
+				return err
 			}
 			return j.deleteExpired(ctx, table, job, func(rows uint64) error {
 				job.Deleted(rows)

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/sql-gateway/cluster/ttlworker"
+	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
 // newTTLWorker returns a TTL worker that uses *now as its clock. It disables the server's own worker during the test.
@@ -80,6 +81,32 @@ func TestTTL(t *testing.T) {
 	require.Equal(t, []string{"4"}, lines(t, c, "select count(*) from number"))
 	require.Equal(t, []string{"2"},
 		lines(t, c, "select count(*) from mysql.tidb_ttl_job_history where table_schema = database() and table_name = 'number'"))
+}
+
+// The rows of a table that is replicated from another cluster expire there, until the channel is removed.
+func TestTTLLeavesReplicatedRows(t *testing.T) {
+	c := sessions(t, 1)[0]
+	now := time.Date(2031, 1, 1, 0, 0, 0, 0, time.Local)
+	for _, name := range []string{"replicated", "own"} {
+		do(t, c, "create table "+name+" (at datetime) ttl = at + interval 1 day", "insert into "+name+" values ('2030-01-01')")
+	}
+	filter := replica.Filter{DoTable: []string{lines(t, c, "select database()")[0] + ".replicated"}}
+	require.NoError(t, replica.EditChannels(t.Context(), testServer.client, func(e *replica.Edit) error {
+		return e.Put(&replica.Channel{Name: "expires", Filter: filter, SourceExpiresRows: true})
+	}))
+	w := newTTLWorker(t, &now)
+	remaining := func() []string {
+		now = now.Add(24 * time.Hour)
+		for range testServer.jobs.ttl.expiringTables() { // each round starts at least one job
+			require.NoError(t, w.Step(t.Context()))
+			w.Wait()
+		}
+		return lines(t, c, "select (select count(*) from replicated), (select count(*) from own)")
+	}
+	require.Equal(t, []string{"1|0"}, remaining())
+	do(t, c, "reset replica all for channel 'expires'")
+	require.Equal(t, []string{"0|0"}, remaining())
+	do(t, c, "drop table replicated, own")
 }
 
 func TestTTLDefinitions(t *testing.T) {

@@ -2,6 +2,7 @@
 //
 // Row events become prepared statements that find rows by their keys (rows.go). Schema and account changes run as the source's
 // statements, with the source's session variables (statement.go) and with database names rewritten by the filter (rename.go).
+// Table definitions are adjusted to the meaning that they had at the source (definition.go).
 package apply
 
 import (
@@ -34,6 +35,8 @@ type Session interface {
 	Prepare(text string) (Prepared, error)
 	// Parse parses a statement. It returns nil if text does not hold exactly one.
 	Parse(text string) (Statement, error)
+	// HasRows reports whether a table is not empty.
+	HasRows(ctx context.Context, db, table string) (bool, error)
 	// SQLError returns err as clients would see it.
 	SQLError(ctx context.Context, err error) *mysql.SQLError
 	// Retryable reports whether a transaction failed only because of concurrent transactions or schema changes.
@@ -49,7 +52,7 @@ type Statement interface {
 	// Node returns the syntax tree, which the caller may modify before Run.
 	Node() ast.StmtNode
 	Kind() Kind
-	// Run executes the syntax tree. text is recorded for it in DDL jobs and in this cluster's binary log.
+	// Run executes the syntax tree. text is recorded for it in this cluster's binary log.
 	Run(ctx context.Context, text string) error
 	// Redacted returns the text of the last Run without passwords.
 	Redacted() string

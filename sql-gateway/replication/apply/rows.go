@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -174,10 +176,9 @@ type rowsStatement struct {
 	table    *schema.Table
 	logged   []*schema.Column
 	prepared Prepared
-	// after lists the columns that are written, and before the columns that identify the row. Both are positions in logged.
+	// after lists the columns that are written, and before the columns that identify the row. Both are positions in logged,
+	// one for each placeholder.
 	after, before []int
-	// twice marks the columns of before that have two placeholders in the WHERE clause.
-	twice map[int]bool
 }
 
 // statement returns the cached statement for a change. It prepares a new one if there is none or the table has been altered.
@@ -195,7 +196,7 @@ func (a *Applier) statement(c *replica.Change, rows int) (*rowsStatement, error)
 	if have := a.statements[key]; have != nil && have.table == t {
 		return have, nil
 	}
-	st := &rowsStatement{table: t, logged: replica.Logged(t), twice: make(map[int]bool)}
+	st := &rowsStatement{table: t, logged: replica.Logged(t)}
 	text, err := st.buildText(c, rows)
 	if err != nil {
 		return nil, err
@@ -235,7 +236,7 @@ func (st *rowsStatement) buildText(c *replica.Change, rows int) (string, error) 
 		row := ", (" + strings.TrimSuffix(strings.Repeat("?, ", len(st.after)), ", ") + ")"
 		return "INSERT INTO " + name + " (" + st.names(st.after, "", ", ") + ") VALUES " + strings.Repeat(row, rows)[2:], nil
 	case replica.Update:
-		return "UPDATE " + name + " SET " + st.names(st.after, " = ?", ", ") + st.where(c.Before), nil
+		return "UPDATE " + name + " SET " + st.assignments(c.After) + st.where(c.Before), nil
 	default:
 		return "DELETE FROM " + name + st.where(c.Before), nil
 	}
@@ -249,29 +250,52 @@ func (st *rowsStatement) names(columns []int, suffix, between string) string {
 	return strings.Join(list, between)
 }
 
+// assignments returns the SET clause of an UPDATE. Columns that the after image omits keep their values, also those with ON UPDATE.
+func (st *rowsStatement) assignments(after *replica.Row) string {
+	var list []string
+	for i, col := range st.logged[:after.Len()] {
+		switch name := sqlquote.Identifier(col.Name); {
+		case slices.Contains(st.after, i):
+			list = append(list, name+" = ?")
+		case col.Generated == nil && (col.OnUpdateNow || len(st.after) == 0):
+			list = append(list, name+" = "+name)
+		}
+	}
+	return strings.Join(list, ", ")
+}
+
 // where returns a WHERE clause that finds the row by a unique key in its before image, or else by all of its logged columns.
 func (st *rowsStatement) where(row *replica.Row) string {
 	if st.before = st.uniqueKey(row); st.before != nil {
 		return " WHERE " + st.names(st.before, " = ?", " AND ")
 	}
-	var conds []string
+	var conds, order []string
+	var ordered []int
 	for i, col := range st.logged[:row.Len()] {
-		if col.Generated != nil || !row.Has(i) {
+		if !row.Has(i) || col.Generated != nil && row.Missing() == "" { // in a partial image it may be part of the key
 			continue
 		}
 		name := sqlquote.Identifier(col.Name)
 		st.before = append(st.before, i)
 		switch {
 		case col.Type.Tp == column.TypeJSON:
-			conds = append(conds, name+" <=> CAST(? AS JSON)")
+			// A document that was copied as text has lost the types of its decimals and dates. And documents such as 1 and 1.0 are
+			// equal but not the same. The closest match comes first.
+			st.before, ordered = append(st.before, i), append(ordered, i, i)
+			conds = append(conds, "("+name+" <=> CAST(? AS JSON) OR "+name+" <=> CAST(CAST(? AS CHAR) AS JSON))")
+			order = append(order, name+" <=> CAST(? AS JSON) DESC", "CAST("+name+" AS BINARY) <=> CAST(CAST(? AS JSON) AS BINARY) DESC")
 		case isText(col):
-			st.twice[i] = true
-			conds = append(conds, name+" <=> ? AND CAST("+name+" AS BINARY) <=> CAST(? AS BINARY)")
+			st.before = append(st.before, i)
+			conds = append(conds, name+" <=> ? AND CAST(CONVERT("+name+" USING utf8mb4) AS BINARY) <=> CAST(? AS BINARY)")
 		default:
 			conds = append(conds, name+" <=> ?")
 		}
 	}
-	return " WHERE " + strings.Join(conds, " AND ") + " LIMIT 1"
+	clause := " WHERE " + strings.Join(conds, " AND ")
+	if st.before = append(st.before, ordered...); order != nil {
+		clause += " ORDER BY " + strings.Join(order, ", ")
+	}
+	return clause + " LIMIT 1"
 }
 
 // isText reports whether a column has a collation, under which different values may compare equal.
@@ -295,7 +319,7 @@ func (st *rowsStatement) uniqueKey(row *replica.Row) []int {
 		var columns []int
 		for _, part := range ix.Columns {
 			at := st.position(st.table.Columns[part.Offset])
-			if at < 0 || at >= row.Len() || !row.Has(at) || part.Length >= 0 ||
+			if !row.Has(at) || part.Length >= 0 ||
 				st.logged[at].Type.Flag&column.FlagNotNull == 0 || st.logged[at].Generated != nil {
 				columns = nil
 				break
@@ -329,13 +353,14 @@ func (st *rowsStatement) params(to []wire.Param, c *replica.Change) ([]wire.Para
 		if err := add(c.After, i); err != nil {
 			return nil, err
 		}
+		p, ft := &to[len(to)-1], st.logged[i].Type
+		if ft.Tp == column.TypeEnum && p.Value.Kind() == datum.Int64 && p.Value.Int64() == 0 {
+			*p = wire.Param{Value: datum.NewUint64(0), Type: ft} // the error value, which strict mode rejects as a number
+		}
 	}
 	for _, i := range st.before {
 		if err := add(c.Before, i); err != nil {
 			return nil, err
-		}
-		if st.twice[i] {
-			to = append(to, to[len(to)-1])
 		}
 	}
 	return to, nil

@@ -150,8 +150,13 @@ func (a *applier) add(ctx context.Context, t *Transaction) error {
 	delete(a.skip, t.ID)
 	a.mu.Unlock()
 	switch {
-	case known, t.Statement == nil && len(t.Changes) == 0:
+	case known, t.isEmpty():
 		return a.addNoop(ctx, j)
+	case t.Refused != nil:
+		if err := a.drain(ctx); err != nil {
+			return err
+		}
+		return a.workers[0].diagnose(ctx, t.Refused)
 	case t.Statement != nil:
 		if err := a.wait(ctx, func() bool { return len(a.inFlight) == 0 }); err != nil {
 			return err
@@ -198,7 +203,7 @@ func (a *applier) alreadyApplied(t *Transaction) bool {
 }
 
 // schedule queues a transaction for the workers.
-func (a *applier) schedule(j *job, keys []uint64) {
+func (a *applier) schedule(j *job, keys writeSet) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.inFlight = append(a.inFlight, j)
@@ -253,7 +258,26 @@ func (a *applier) markApplied(j *job) {
 		a.low.Seq, a.low.File, a.low.Pos, a.low.Rows, a.last = first.End.Seq, first.End.File, first.End.Pos, 0, first.Time
 		a.addGTID(first.GTID)
 	}
+	a.failAtLimit()
 	a.progressed.Broadcast()
+}
+
+// reject records that j cannot be applied. The applier stops once all earlier transactions are applied, so that the transaction
+// that it reports is the first one when the channel resumes, and the one that sql_replica_skip_counter skips.
+func (a *applier) reject(j *job, err error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if j.err = err; !a.queue.beyondLimit(j) {
+		a.queue.limit = j
+	}
+	a.failAtLimit()
+}
+
+// failAtLimit stops the applier if the oldest transaction in flight was rejected. The caller holds mu.
+func (a *applier) failAtLimit() {
+	if j := a.queue.limit; j != nil && j == a.inFlight[0] {
+		a.failLocked(j.err)
+	}
 }
 
 // addGTID adds gtid to the applied set. The caller holds mu.
@@ -283,6 +307,10 @@ func (a *applier) position() (Position, time.Time, int) {
 func (a *applier) fail(err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	a.failLocked(err)
+}
+
+func (a *applier) failLocked(err error) {
 	if a.failed == nil {
 		a.failed = err
 	}

@@ -15,8 +15,20 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// noForeignKeyChecks is a row event flag.
-const noForeignKeyChecks = 2
+// Flags of row events. MySQL 9.6 and later set cascadesLogged if the changes that foreign keys cascade to are in the log.
+const (
+	noForeignKeyChecks = 1 << 1
+	cascadesLogged     = 1 << 4
+)
+
+// referencedByForeignKey is a flag of MySQL's TABLE_MAP events.
+const referencedByForeignKey = 1 << 1
+
+// Flags of MariaDB's GTID events.
+const (
+	mariaTransactional = 1 << 2
+	mariaPreparedXA    = 1 << 6
+)
 
 // assembler assembles binary log events into transactions.
 type assembler struct {
@@ -27,14 +39,21 @@ type assembler struct {
 	open *Transaction
 	// inTxn is set after a BEGIN or a row event. A statement then belongs to the open transaction.
 	inTxn bool
-	maria bool
+	// innoDB is set if a flag shows that the open transaction may have changed InnoDB tables with foreign keys.
+	innoDB     bool
+	savepoints []savepoint
+	version    Version
+	// inXA is set in an XA transaction, whose ID is xid. excludedXA has the IDs of prepared ones without replicated changes.
+	inXA       bool
+	xid        string
+	excludedXA map[string]bool
 	// A transaction is split into parts when it reaches partBytes. parts holds those that the caller has not collected yet.
 	partBytes int
 	parts     []*Transaction
 	// rowsRead counts the row changes of the open transaction. applied is the number of changes to skip in the first transaction
 	// that has any, because an earlier run applied them.
 	rowsRead, applied int
-	split             bool // a part of the open transaction was emitted or already applied
+	emitted           int // the value of rowsRead when the last part of the open transaction was emitted
 	tables            map[*replication.TableMapEvent]*target
 }
 
@@ -48,12 +67,12 @@ type target struct {
 func newAssembler(f *Filter, ignore []uint32, from Position, partBytes int) *assembler {
 	return &assembler{
 		filter: f, ignore: ignore, file: from.File, applied: from.Rows, partBytes: partBytes,
-		tables: make(map[*replication.TableMapEvent]*target),
+		tables: make(map[*replication.TableMapEvent]*target), excludedXA: make(map[string]bool),
 	}
 }
 
 // add processes an event. It returns the transaction that the event completes, or nil.
-func (a *assembler) add(e *replication.BinlogEvent) (*Transaction, error) {
+func (a *assembler) add(e *replication.BinlogEvent) *Transaction {
 	h := e.Header
 	switch ev := e.Event.(type) {
 	case *replication.RotateEvent:
@@ -67,32 +86,29 @@ func (a *assembler) add(e *replication.BinlogEvent) (*Transaction, error) {
 	case *replication.GtidTaggedLogEvent:
 		a.begin(h, formatGTID(ev.SID, ev.Tag.String(), ev.GNO))
 	case *replication.MariadbGTIDEvent:
-		a.maria = true
 		a.begin(h, fmt.Sprintf("%d-%d-%d", ev.GTID.DomainID, ev.GTID.ServerID, ev.GTID.SequenceNumber))
-		a.inTxn = !ev.IsStandalone()
-	case *replication.TransactionPayloadEvent:
-		var done *Transaction
-		for _, inner := range ev.Events {
-			inner.Header.LogPos = h.LogPos
-			t, err := a.add(inner)
-			if err != nil {
-				return nil, err
-			}
-			if t != nil {
-				done = t
-			}
-		}
-		return done, nil
+		a.inTxn, a.innoDB, a.inXA = !ev.IsStandalone(), ev.Flags&mariaTransactional != 0, ev.Flags&mariaPreparedXA != 0
+	case *replication.FormatDescriptionEvent:
+		a.version = parseVersion(ev.ServerVersion)
 	case *replication.QueryEvent:
 		return a.query(h, ev)
 	case *replication.RowsEvent:
-		return nil, a.rows(h, ev)
+		if err := a.rows(h, ev); err != nil {
+			a.refuse(err)
+		}
+	case undecodedRows:
+		a.current(h)
+		a.inTxn = true
+		if to := a.target(ev.Table); to.wanted && !slices.Contains(a.ignore, h.ServerID) {
+			a.refuse(sqlerr.NotSupported("the values that the source logs for table %s.%s, of column types %d",
+				to.db, to.table, ev.Table.ColumnType))
+		}
 	case *replication.XIDEvent:
-		return a.end(h), nil
-	default:
-		return nil, a.checkUnsupported(h)
+		return a.end(h)
+	case *replication.GenericEvent:
+		return a.other(h, ev.Data)
 	}
-	return nil, nil
+	return nil
 }
 
 // formatGTID formats a GTID in MySQL's notation.
@@ -107,18 +123,21 @@ func formatGTID(sid []byte, tag string, number int64) string {
 	return id.String() + ":" + strconv.FormatInt(number, 10)
 }
 
-// checkUnsupported returns an error for events that cannot be applied as row-based transactions. Other events are ignored.
-func (a *assembler) checkUnsupported(h *replication.EventHeader) error {
+// other processes the events that need no decoding. It ignores those that do not affect the data.
+func (a *assembler) other(h *replication.EventHeader, body []byte) *Transaction {
 	switch h.EventType {
-	case replication.BEGIN_LOAD_QUERY_EVENT, replication.EXECUTE_LOAD_QUERY_EVENT, replication.LOAD_EVENT, replication.NEW_LOAD_EVENT:
-		return errStatementFormat("LOAD DATA")
+	case replication.LOAD_EVENT, replication.NEW_LOAD_EVENT:
+		a.current(h)
+		a.refuse(errStatementFormat("LOAD DATA"))
 	case replication.XA_PREPARE_LOG_EVENT:
-		return sqlerr.NotSupported("XA transactions of a replication source")
+		return a.prepareXA(h, body)
 	case replication.INCIDENT_EVENT:
-		return &sqlerr.Error{
+		a.current(h)
+		a.refuse(&sqlerr.Error{
 			Code:    mysql.ErrSlaveIncident,
 			Message: "The incident LOST_EVENTS occurred on the source: its binary log is missing changes, so the data must be copied again",
-		}
+		})
+		return a.end(h)
 	}
 	return nil
 }
@@ -149,7 +168,7 @@ func (a *assembler) current(h *replication.EventHeader) *Transaction {
 // end closes the open transaction and returns it.
 func (a *assembler) end(h *replication.EventHeader) *Transaction {
 	t := a.current(h)
-	a.open, a.inTxn, a.split = nil, false, false
+	a.open, a.inTxn, a.inXA, a.innoDB, a.savepoints, a.emitted = nil, false, false, false, nil, 0
 	if a.rowsRead > 0 {
 		a.rowsRead, a.applied = 0, 0
 	}
@@ -161,66 +180,19 @@ func (a *assembler) end(h *replication.EventHeader) *Transaction {
 	return t
 }
 
-// query processes a QUERY event, which is either transaction control or a statement.
-func (a *assembler) query(h *replication.EventHeader, ev *replication.QueryEvent) (*Transaction, error) {
-	text := string(ev.Query)
-	t := a.current(h)
-	first, _, _ := strings.Cut(strings.ToUpper(text), " ")
-	switch first {
-	case "BEGIN":
-		a.inTxn = true
-		return nil, nil
-	case "COMMIT":
-		return a.end(h), nil
-	case "ROLLBACK":
-		if strings.Contains(strings.ToUpper(text), " TO ") {
-			return nil, sqlerr.NotSupported(
-				"ROLLBACK TO SAVEPOINT in the log of a replication source, caused by non-transactional tables")
-		}
-		if a.split {
-			return nil, sqlerr.NotSupported(
-				"ROLLBACK in the log of a replication source, for a large transaction that is applied in parts")
-		}
-		t.Changes, t.Statement = nil, nil
-		return a.end(h), nil
-	case "SAVEPOINT":
-		return nil, nil
-	case "XA":
-		return nil, sqlerr.NotSupported("XA transactions of a replication source")
+// refuse marks the open transaction as one that cannot be applied. Its remaining events are still read, so that it can be skipped.
+func (a *assembler) refuse(reason error) {
+	if t := a.open; t.Refused == nil {
+		t.Refused, t.Changes, t.Statement, t.size = reason, nil, nil, 0
 	}
-	if slices.Contains(a.ignore, h.ServerID) {
-		return a.endIfStandalone(h), nil
-	}
-	create, rows := strings.CutSuffix(text, " START TRANSACTION")
-	if a.inTxn { // CREATE TABLE ... SELECT: the rows follow
-		rows = first == "CREATE" && t.Statement == nil && len(t.Changes) == 0
-	}
-	if a.inTxn && !rows {
-		return nil, errStatementFormat(text)
-	}
-	t.Statement = &Statement{Text: create, DB: a.filter.Database(string(ev.Schema)), Variables: readVariables(ev.StatusVars)}
-	t.Statement.Time, t.Statement.MariaDB = time.Unix(int64(h.Timestamp), 0), a.maria
-	if rows {
-		a.inTxn = true
-		return nil, nil
-	}
-	return a.end(h), nil
-}
-
-// endIfStandalone closes and returns the open transaction if the statement is not inside BEGIN and COMMIT. Otherwise it returns
-// nil.
-func (a *assembler) endIfStandalone(h *replication.EventHeader) *Transaction {
-	if a.inTxn {
-		return nil
-	}
-	return a.end(h)
 }
 
 func (a *assembler) target(t *replication.TableMapEvent) *target {
 	known := a.tables[t]
 	if known == nil {
 		known = &target{db: a.filter.Database(string(t.Schema)), table: string(t.Table), columns: columnsOf(t)}
-		known.wanted = !isSystem(string(t.Schema)) && a.filter.HasTable(known.db, known.table)
+		known.wanted = a.filter.includes(object{string(t.Schema), known.table})
+		a.innoDB = a.innoDB || !a.version.MariaDB && t.Flags&referencedByForeignKey != 0
 		a.tables[t] = known
 	}
 	return known
@@ -244,13 +216,15 @@ func (a *assembler) rows(h *replication.EventHeader, ev *replication.RowsEvent) 
 	}
 	first := min(max(a.applied-a.rowsRead, 0), len(ev.Rows)/step)
 	a.rowsRead += len(ev.Rows) / step
-	a.split = a.split || first > 0
 	to := a.target(ev.Table)
-	if !to.wanted || first*step == len(ev.Rows) || slices.Contains(a.ignore, h.ServerID) {
+	if !to.wanted || first*step == len(ev.Rows) || t.Refused != nil || slices.Contains(a.ignore, h.ServerID) {
 		return nil
 	}
+	if a.inXA {
+		return sqlerr.NotSupported("XA transactions of a replication source, for table %s.%s", to.db, to.table)
+	}
 	if h.EventType == replication.PARTIAL_UPDATE_ROWS_EVENT {
-		return sqlerr.NotSupported("PARTIAL_JSON in binlog_row_value_options of a replication source")
+		return sqlerr.NotSupported("PARTIAL_JSON in binlog_row_value_options of a replication source, for table %s.%s", to.db, to.table)
 	}
 	t.size += int(h.EventSize)
 	row := func(i int) *Row {
@@ -260,15 +234,16 @@ func (a *assembler) rows(h *replication.EventHeader, ev *replication.RowsEvent) 
 		}
 		return r
 	}
+	checks := ev.Flags&noForeignKeyChecks == 0 && (a.version.MariaDB || ev.Flags&cascadesLogged == 0)
 	for i := first * step; i < len(ev.Rows); i += step {
-		c := Change{DB: to.db, Table: to.table, ForeignKeyChecks: ev.Flags&noForeignKeyChecks == 0}
+		c := Change{DB: to.db, Table: to.table, ForeignKeyChecks: checks}
 		switch ev.Type() {
-		case replication.EnumRowsEventTypeInsert:
-			c.Kind, c.After = Insert, row(i)
+		case replication.EnumRowsEventTypeUpdate:
+			c.Kind, c.Before, c.After = Update, row(i), row(i+1)
 		case replication.EnumRowsEventTypeDelete:
 			c.Kind, c.Before = Delete, row(i)
 		default:
-			c.Kind, c.Before, c.After = Update, row(i), row(i+1)
+			c.Kind, c.After = Insert, row(i)
 		}
 		t.Changes = append(t.Changes, c)
 	}
@@ -276,7 +251,7 @@ func (a *assembler) rows(h *replication.EventHeader, ev *replication.RowsEvent) 
 		a.parts = append(a.parts, &Transaction{
 			GTID: t.GTID, Time: t.Time, End: Position{Rows: a.rowsRead}, Changes: t.Changes, Part: true, size: t.size,
 		})
-		t.Changes, t.size, a.split = nil, 0, true
+		t.Changes, t.size, a.emitted = nil, 0, a.rowsRead
 	}
 	return nil
 }

@@ -5,6 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -41,6 +45,8 @@ type Channel struct {
 	ServerID uint32 `json:"server_id"`
 
 	Filter Filter `json:"filter"`
+	// SourceExpiresRows is set if the source was a Scree cluster at the last connection. Its log has the deletions of its TTL jobs.
+	SourceExpiresRows bool `json:"source_expires_rows,omitempty"`
 
 	// Run is set if the channel should be running. Generation increases with each start. A failure applies to one generation, so a
 	// failed channel stays stopped until it is started again.
@@ -56,7 +62,10 @@ type Channel struct {
 }
 
 // Addr returns the address of the source.
-func (c *Channel) Addr() string { return fmt.Sprintf("%s:%d", c.Host, c.Port) }
+func (c *Channel) Addr() string { return net.JoinHostPort(c.hostname(), strconv.Itoa(int(c.Port))) }
+
+// hostname returns the host without the brackets that may enclose an IPv6 address.
+func (c *Channel) hostname() string { return strings.Trim(c.Host, "[]") }
 
 // ErrNoChannel means that no channel has the given name.
 var ErrNoChannel = errors.New("channel does not exist")
@@ -87,6 +96,13 @@ func Channels(ctx context.Context, c *kvclient.Client) ([]*Channel, error) {
 		return json.Unmarshal(val, ch)
 	})
 	return out, err
+}
+
+// ExpiresAtSource reports whether a channel, running or not, replicates a table from a source that deletes its expired rows. This
+// cluster must then leave those rows to the channel.
+func ExpiresAtSource(ctx context.Context, c *kvclient.Client, db, table string) (bool, error) {
+	channels, err := Channels(ctx, c)
+	return slices.ContainsFunc(channels, func(ch *Channel) bool { return ch.SourceExpiresRows && ch.Filter.HasTable(db, table) }), err
 }
 
 // EditChannels runs do in a transaction, and retries it after a write conflict.

@@ -2,41 +2,52 @@ package replica
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// conflictKeys returns the write set of a transaction as hashes. Transactions that share a hash must be applied in source order.
-// The hashes cover the unique keys of the before and after images, and the parent keys that foreign keys reference. serial is set
-// if the transaction may affect rows that its changes do not list, so that it must run alone.
-func conflictKeys(t *Transaction, table func(db, name string) *schema.Table) (keys []uint64, serial bool) {
-	k := &keyFinder{table: table, cache: make(map[[2]string]*keyedTable)}
+// writeSet holds the conflict keys of a transaction as hashes. Two transactions are applied in source order if they have a common
+// key that is exclusive in at least one of them.
+//
+// Each change has exclusive keys for the unique and foreign key values in its images, and a shared key for its table. The key of a
+// table is exclusive if the images do not identify everything that the change affects in that table.
+type writeSet struct{ exclusive, shared []uint64 }
+
+// conflictKeys returns the write set of a transaction. serial is set if it changes an unknown table, so that it must run alone.
+func conflictKeys(t *Transaction, table func(db, name string) *schema.Table) (_ writeSet, serial bool) {
+	k := &keyFinder{table: table, cache: make(map[[2]string]*keyedTable), tables: make(map[int64]bool)}
 	for i := range t.Changes {
 		c := &t.Changes[i]
 		to := k.lookupTable(c.DB, c.Table)
 		if to == nil {
-			return nil, true // unknown table: applying the transaction reports the error
+			return writeSet{}, true // applying the transaction reports the error
 		}
-		serial = serial || to.cascades && c.Kind != Insert
-		for _, row := range []*Row{c.Before, c.After} {
-			if row != nil {
-				k.add(to, row)
-			}
+		k.addChange(to, c)
+	}
+	var shared []uint64
+	for id, exclusive := range k.tables {
+		if exclusive {
+			k.keys = append(k.keys, uint64(id))
+		} else {
+			shared = append(shared, uint64(id))
 		}
 	}
 	slices.Sort(k.keys)
-	return slices.Compact(k.keys), serial
+	return writeSet{slices.Compact(k.keys), shared}, false
 }
 
 type keyFinder struct {
-	table func(db, name string) *schema.Table
-	cache map[[2]string]*keyedTable
-	keys  []uint64
-	buf   []byte
+	table  func(db, name string) *schema.Table
+	cache  map[[2]string]*keyedTable
+	keys   []uint64
+	tables map[int64]bool // by table ID: whether the table's key is exclusive
+	buf    []byte
 }
 
 // keyedTable is a table with the unique and foreign keys that can cause conflicts.
@@ -44,14 +55,16 @@ type keyedTable struct {
 	*schema.Table
 	logged []*schema.Column
 	keys   []rowKey
-	// cascades is set if a row change can cascade to a child table that has children of its own.
-	cascades bool
 }
 
 // rowKey is a conflict key: transactions with the same value for it must not run concurrently.
 type rowKey struct {
 	name    string
-	columns []int // positions in the logged row
+	columns []int // positions in the logged row; -1 for a hidden column
+	// foreign is nil for a unique key. Otherwise other is the table at its other end, and referenced is set if that is the child.
+	foreign    *schema.ForeignKey
+	other      *schema.Table
+	referenced bool
 }
 
 func (k *keyFinder) lookupTable(db, name string) *keyedTable {
@@ -69,14 +82,13 @@ func (k *keyFinder) lookupTable(db, name string) *keyedTable {
 
 func newKeyedTable(t *schema.Table, table func(db, name string) *schema.Table) *keyedTable {
 	k := &keyedTable{Table: t, logged: Logged(t)}
-	add := func(name string, offsets []int) {
-		key := rowKey{name: name}
+	add := func(key rowKey, offsets []int) {
 		for _, o := range offsets {
 			key.columns = append(key.columns, slices.Index(k.logged, t.Columns[o]))
 		}
 		k.keys = append(k.keys, key)
 	}
-	for _, ix := range t.Indexes {
+	for _, ix := range t.Keys() {
 		if ix.Unique {
 			var offsets []int
 			for _, c := range ix.Columns {
@@ -84,23 +96,17 @@ func newKeyedTable(t *schema.Table, table func(db, name string) *schema.Table) *
 					offsets = append(offsets, c.Offset)
 				}
 			}
-			add(fmt.Sprintf("%d/%d", t.ID, ix.ID), offsets)
+			add(rowKey{name: fmt.Sprintf("%d/%d", t.ID, ix.ID)}, offsets)
 		}
-	}
-	if len(k.keys) == 0 {
-		add(fmt.Sprintf("%d", t.ID), nil) // no unique key: all changes of the table conflict
 	}
 	for _, f := range t.ForeignKeys {
 		if parent := table(f.RefDB, f.RefTable); parent != nil {
-			add(parentKey(parent, f), t.ChildColumns(f))
+			add(rowKey{name: parentKey(parent, f), foreign: f, other: parent}, t.ChildColumns(f))
 		}
 	}
 	for _, r := range t.ReferencedBy {
-		add(parentKey(t, r.Key), t.ParentColumns(r.Key))
-		child := table(r.Child.DB, r.Child.Name)
-		changes := func(a schema.ReferentialAction) bool { return a != "" && a != schema.NoAction && a != schema.Restrict }
-		if (changes(r.Key.OnDelete) || changes(r.Key.OnUpdate)) && child != nil && len(child.ReferencedBy) > 0 {
-			k.cascades = true
+		if child := table(r.Child.DB, r.Child.Name); child != nil {
+			add(rowKey{name: parentKey(t, r.Key), foreign: r.Key, other: child, referenced: true}, t.ParentColumns(r.Key))
 		}
 	}
 	return k
@@ -113,39 +119,101 @@ func parentKey(parent *schema.Table, f *schema.ForeignKey) string {
 // Logged returns the columns of a table in the order in which a source logs them.
 func Logged(t *schema.Table) []*schema.Column { return t.Named() }
 
-func (k *keyFinder) add(t *keyedTable, row *Row) {
-	for _, key := range t.keys {
-		k.buf = append(append(k.buf[:0], key.name...), 0)
-		null := false
-		for _, i := range key.columns {
-			if i < 0 || i >= row.Len() || !row.Has(i) {
-				k.buf = append(k.buf[:0], key.name...) // column not logged: use the key name without a value
-				null = false
-				break
+func (k *keyFinder) addChange(t *keyedTable, c *Change) {
+	k.shareTable(t.ID)
+	identified := [2]bool{c.Before == nil, c.After == nil}
+	for i := range t.keys {
+		key := &t.keys[i]
+		changes := c.Kind != Update || t.mayChange(key, c)
+		for image, row := range [2]*Row{c.Before, c.After} {
+			if row == nil {
+				continue
 			}
-			null = null || row.Values[i] == nil
-			k.buf = appendKey(k.buf, row.Values[i], t.logged[i])
+			known, null := k.addValue(t, key, row, c.Before)
+			identified[image] = identified[image] || key.foreign == nil && known && !null
+			if !known && changes {
+				k.tables[t.ID] = true
+				if key.other != nil {
+					k.tables[key.other.ID] = true
+				}
+			}
 		}
-		if !null {
-			k.keys = append(k.keys, xxh3.Hash(k.buf))
+		if key.referenced && changes && c.Kind != Insert {
+			k.addChildren(key, c)
+		}
+	}
+	if !identified[0] || !identified[1] {
+		k.tables[t.ID] = true
+	}
+}
+
+func (k *keyFinder) shareTable(id int64) {
+	if _, ok := k.tables[id]; !ok {
+		k.tables[id] = false
+	}
+}
+
+// mayChange reports whether an update can change the value of a key.
+func (t *keyedTable) mayChange(key *rowKey, c *Change) bool {
+	return slices.ContainsFunc(key.columns, func(i int) bool {
+		if !c.After.Has(i) {
+			return i < 0 || t.logged[i].Generated != nil
+		}
+		return !c.Before.Has(i) || !reflect.DeepEqual(c.Before.Values[i], c.After.Values[i])
+	})
+}
+
+// addChildren adds the keys for a change that removes a referenced value. The rows that it cascades to are not in the log.
+func (k *keyFinder) addChildren(key *rowKey, c *Change) {
+	action := key.foreign.OnDelete
+	if c.Kind == Update {
+		action = key.foreign.OnUpdate
+	}
+	if !c.ForeignKeyChecks || action != schema.Cascade && action != schema.SetNull {
+		k.shareTable(key.other.ID)
+		return
+	}
+	reached := []*schema.Table{key.other}
+	for i := 0; i < len(reached); i++ {
+		k.tables[reached[i].ID] = true
+		for _, r := range reached[i].ReferencedBy {
+			child := k.lookupTable(r.Child.DB, r.Child.Name)
+			if child != nil && !slices.Contains(reached, child.Table) {
+				reached = append(reached, child.Table)
+			}
 		}
 	}
 }
 
-// appendKey appends an encoding of v under which values that compare equal have the same bytes.
-func appendKey(dst []byte, v any, c *schema.Column) []byte {
-	var text []byte
-	switch v := v.(type) {
-	case string:
-		text = appendText(dst, []byte(v), c)
-	case []byte:
-		text = appendText(dst, v, c)
-	default:
-		text = fmt.Append(dst, v)
+// addValue adds the value of a key in a row image, if it is known and has no NULL. Columns that an update omits from its after
+// image have their value from before.
+func (k *keyFinder) addValue(t *keyedTable, key *rowKey, row, before *Row) (known, null bool) {
+	k.buf = append(append(k.buf[:0], key.name...), 0)
+	for _, i := range key.columns {
+		from := row
+		if !row.Has(i) {
+			if from = before; from == nil || !from.Has(i) || t.logged[i].Generated != nil {
+				return false, false
+			}
+		}
+		d, ft, err := from.Value(i, t.logged[i])
+		switch {
+		case err != nil:
+			return false, false // applying the change reports the error
+		case d.IsNull():
+			return true, true
+		case d.Kind() == datum.Bytes:
+			k.buf = appendText(k.buf, d.Bytes(), t.logged[i])
+		case d.Kind() != datum.Float64 || d.Float64() != 0: // 0 and -0 are equal
+			k.buf = d.AppendText(k.buf, ft)
+		}
+		k.buf = append(k.buf, 0xff, 0)
 	}
-	return append(text, 0xff, 0)
+	k.keys = append(k.keys, xxh3.Hash(k.buf))
+	return true, false
 }
 
+// appendText appends an encoding of text under which values that compare equal in column c have the same bytes.
 func appendText(dst, text []byte, c *schema.Column) []byte {
 	collator, err := value.CollatorByID(c.Type.Collate)
 	if err != nil {

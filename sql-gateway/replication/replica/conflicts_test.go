@@ -1,68 +1,91 @@
 package replica
 
 import (
-	"slices"
+	"sync"
 	"testing"
 
 	"github.com/pingcap/tipb/go-tipb"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Transactions share a conflict key exactly if their order matters: they have an equal primary or unique key, or they change a
-// parent row and its child.
+// ordered reports whether the queue makes the second of two transactions wait for the first.
+func ordered(first, second writeSet) bool {
+	var q queue
+	q.init(new(sync.Mutex))
+	j := rowJob(1)
+	q.add(rowJob(0), first)
+	q.add(j, second)
+	return j.blockers > 0
+}
+
+// Transactions are ordered if they may change the same row or unique value, or a parent row and its child.
 func TestConflictKeys(t *testing.T) {
-	number, text := &tipb.FieldType{Tp: column.TypeLong}, &tipb.FieldType{Tp: column.TypeVarchar, Charset: "utf8mb4", Collate: -45}
+	number, text := &tipb.FieldType{Tp: column.TypeLong}, &tipb.FieldType{Tp: column.TypeVarchar, Charset: "latin1", Collate: -8}
 	unique := func(id int64, offset int) *schema.Index {
 		return &schema.Index{ID: id, Unique: true, Columns: []schema.IndexColumn{{Offset: offset, Length: -1}}}
 	}
-	key := &schema.ForeignKey{Columns: []int64{3}, RefDB: "d", RefTable: "parent", RefColumns: []string{"id"}}
-	parent := &schema.Table{
-		ID: 1, DB: "d", Name: "parent",
-		Columns:      []*schema.Column{{ID: 1, Name: "id", Type: number}, {ID: 2, Name: "name", Offset: 1, Type: text}},
-		Indexes:      []*schema.Index{unique(1, 0), unique(2, 1)},
-		ReferencedBy: []schema.Referrer{{Child: schema.TableName{DB: "d", Name: "child"}, Key: key}},
+	id, other := &schema.Column{ID: 1, Name: "id", Type: number}, &schema.Column{ID: 3, Name: "v", Offset: 1, Type: number}
+	key := &schema.ForeignKey{Columns: []int64{3}, RefTable: "parent", RefColumns: []string{"id"}, OnDelete: schema.Cascade}
+	tables := map[string]*schema.Table{
+		"parent": {
+			ID: 1, Columns: []*schema.Column{id, {ID: 2, Name: "name", Offset: 1, Type: text}},
+			Indexes:      []*schema.Index{unique(1, 0), unique(2, 1)},
+			ReferencedBy: []schema.Referrer{{Child: schema.TableName{DB: "d", Name: "child"}, Key: key}},
+		},
+		"child": {
+			ID: 2, Columns: []*schema.Column{id, other}, Indexes: []*schema.Index{unique(1, 0)}, ForeignKeys: []*schema.ForeignKey{key},
+		},
+		"keyless": {ID: 3, Columns: []*schema.Column{id}},
+		"unique":  {ID: 4, Columns: []*schema.Column{id, other}, Indexes: []*schema.Index{unique(1, 0)}},
 	}
-	child := &schema.Table{ID: 2, DB: "d", Name: "child",
-		Columns: []*schema.Column{{ID: 1, Name: "id", Type: number}, {ID: 3, Name: "parent", Offset: 1, Type: number}},
-		Indexes: []*schema.Index{unique(1, 0)}, ForeignKeys: []*schema.ForeignKey{key}}
-	keyless := &schema.Table{ID: 3, DB: "d", Name: "keyless", Columns: []*schema.Column{{ID: 1, Name: "a", Type: number}}}
-	tables := map[string]*schema.Table{"parent": parent, "child": child, "keyless": keyless}
-	change := func(table string, before, after []any) []uint64 {
-		c := Change{DB: "d", Table: table, Kind: Update}
-		if before != nil {
-			c.Before = &Row{Values: before}
+	find := func(_, name string) *schema.Table { return tables[name] }
+	type omitted struct{}
+	row := func(values ...any) *Row {
+		r := &Row{Values: values}
+		for i, v := range values {
+			if v == (omitted{}) {
+				r.Values[i], r.missing = nil, append(r.missing, i)
+			}
 		}
-		if after != nil {
-			c.After = &Row{Values: after}
-		}
-		keys, serial := conflictKeys(&Transaction{Changes: []Change{c}}, func(_, name string) *schema.Table { return tables[name] })
+		return r
+	}
+	change := func(kind ChangeKind, table string, before, after *Row) writeSet {
+		c := Change{DB: "d", Table: table, Kind: kind, Before: before, After: after, ForeignKeyChecks: true}
+		keys, serial := conflictKeys(&Transaction{Changes: []Change{c}}, find)
 		require.False(t, serial)
 		return keys
 	}
-	row := func(values ...any) []any { return values }
+	insert := func(table string, values ...any) writeSet { return change(Insert, table, nil, row(values...)) }
+	remove := func(table string, values ...any) writeSet { return change(Delete, table, row(values...), nil) }
+	update := func(table string, before, after *Row) writeSet { return change(Update, table, before, after) }
+	x := omitted{}
 	for _, c := range []struct {
 		name     string
-		a, b     []uint64
+		a, b     writeSet
 		conflict bool
 	}{
-		{"the same row", change("parent", row(int32(1), "a"), row(int32(1), "b")), change("parent", row(int32(1), "b"), nil), true},
-		{"other rows", change("parent", row(int32(1), "a"), row(int32(1), "b")), change("parent", row(int32(2), "c"), nil), false},
-		{
-			"a freed unique value, equal under the collation",
-			change("parent", row(int32(1), "X"), row(int32(1), "y")), change("parent", nil, row(int32(2), "x")), true,
-		},
-		{"NULL values", change("parent", nil, row(int32(1), nil)), change("parent", nil, row(int32(2), nil)), false},
-		{"a parent and its child", change("parent", nil, row(int32(7), "p")), change("child", nil, row(int32(1), int32(7))), true},
-		{"another parent", change("parent", nil, row(int32(8), "p")), change("child", nil, row(int32(1), int32(7))), false},
-		{"rows without keys", change("keyless", nil, row(int32(1))), change("keyless", nil, row(int32(2))), true},
+		{"the same row", update("parent", row(1, "a"), row(1, "b")), remove("parent", 1, "b"), true},
+		{"other rows", update("parent", row(1, "a"), row(1, "b")), insert("parent", 2, "c"), false},
+		{"a freed value, equal under the collation", update("parent", row(1, "\xc9"), row(1, "y")), insert("parent", 2, "\xe9"), true},
+		{"NULL values", insert("parent", 1, nil), insert("parent", 2, nil), false},
+		{"a parent and its child", insert("parent", 7, "p"), insert("child", 1, 7), true},
+		{"another parent", insert("parent", 8, "p"), insert("child", 1, 7), false},
+		{"a key that a cascade may free", remove("parent", 8, "p"), insert("child", 1, 7), true},
+		{"an update that does not cascade", update("parent", row(8, "p"), row(8, "q")), insert("child", 1, 7), false},
+		{"rows without keys", insert("keyless", 1), insert("keyless", 2), true},
+		{"a row whose only key is NULL", insert("unique", nil, 1), remove("unique", nil, 1), true},
+		{"minimal: the same row", insert("unique", 1, 1), update("unique", row(1, x), row(x, 2)), true},
+		{"minimal: other rows", update("unique", row(2, x), row(x, 2)), update("unique", row(1, x), row(x, 2)), false},
+		{"minimal: a freed value", update("parent", row(1, x), row(x, "b")), insert("parent", 2, "a"), true},
+		{"minimal: a child of any parent", remove("child", 1, x), update("parent", row(7, "p"), row(9, "p")), true},
 	} {
-		met := slices.ContainsFunc(c.a, func(k uint64) bool { return slices.Contains(c.b, k) })
-		require.Equal(t, c.conflict, met, c.name)
+		assert.Equal(t, c.conflict, ordered(c.a, c.b), c.name)
+		assert.Equal(t, c.conflict, ordered(c.b, c.a), c.name)
 	}
-	missing := &Transaction{Changes: []Change{{DB: "d", Table: "missing", After: &Row{}}}}
-	_, serial := conflictKeys(missing, func(_, name string) *schema.Table { return tables[name] })
+	_, serial := conflictKeys(&Transaction{Changes: []Change{{DB: "d", Table: "missing", After: &Row{}}}}, find)
 	require.True(t, serial)
 }

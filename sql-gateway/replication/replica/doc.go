@@ -5,9 +5,12 @@
 //
 //	source ── Stream ──► Transaction ── applier ──► Session, one for each worker
 //
-// A Stream assembles the events of the log into transactions. The applier distributes them to its workers. A transaction waits for
-// earlier ones whose write set overlaps its own; independent transactions run in parallel. A DDL statement runs alone. Transactions
-// that wait for each other are batched into one commit. A large transaction is split into parts, which are committed one at a time.
+// A Stream decodes the events of the log, applies the filter and assembles transactions.
+//
+// The applier distributes the transactions to its workers. A transaction waits for earlier ones whose write set overlaps its own;
+// independent transactions run in parallel. A DDL statement runs alone. Transactions that wait for each other are batched into one
+// commit. A large transaction is split into parts, which are committed one at a time. A transaction that cannot be applied stops
+// the channel after all earlier ones are applied.
 //
 // Each commit also writes the worker's progress record. The record has the low-water mark, before which every transaction is
 // applied, and the transactions beyond it that the worker has applied. Whenever the gateway dies, the records of all workers

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
 )
@@ -41,26 +42,56 @@ func (*fakeSession) Execute(context.Context, *Statement, *Filter, Record) error 
 func (*fakeSession) Await(context.Context, *Statement) (bool, error)            { return true, nil }
 func (*fakeSession) Close()                                                     {}
 
-// applyRows applies one single-row transaction per element of keys. The first transaction blocks until all others are queued.
-func applyRows(t *testing.T, s *fakeSession, keys [][]uint64) (*applier, error) {
-	s.started, s.resume = make(chan struct{}), make(chan struct{})
+func startWorkers(t *testing.T, sessions ...Session) *applier {
 	a := &applier{isTransient: func(context.Context, error) bool { return false }}
 	a.progressed = sync.NewCond(&a.mu)
 	a.queue.init(&a.mu)
 	ctx, cancel := context.WithCancelCause(t.Context())
 	a.cancel = cancel
-	w := &worker{a: a, session: s}
-	a.wg.Go(func() { w.run(ctx) })
-	defer a.close()
+	for _, s := range sessions {
+		w := &worker{a: a, session: s}
+		a.wg.Go(func() { w.run(ctx) })
+	}
+	t.Cleanup(a.close)
+	return a
+}
+
+// rowJob returns transaction number i, which inserts i.
+func rowJob(i int) *job {
+	c := Change{Kind: Insert, After: &Row{Values: []any{i}}}
+	return &job{Transaction: &Transaction{End: Position{Seq: uint64(i + 1)}, Changes: []Change{c}}}
+}
+
+// applyRows applies one single-row transaction per element of keys. The first transaction blocks until all others are queued.
+func applyRows(t *testing.T, s *fakeSession, keys [][]uint64) (*applier, error) {
+	s.started, s.resume = make(chan struct{}), make(chan struct{})
+	a := startWorkers(t, s)
 	for i := range keys {
-		c := Change{Kind: Insert, After: &Row{Values: []any{i}}}
-		a.schedule(&job{Transaction: &Transaction{End: Position{Seq: uint64(i + 1)}, Changes: []Change{c}}}, keys[i])
+		a.schedule(rowJob(i), writeSet{exclusive: keys[i]})
 		if i == 0 {
 			<-s.started
 		}
 	}
 	close(s.resume)
 	return a, a.drain(t.Context())
+}
+
+// A failure stops the applier only when all earlier transactions are applied, and later ones are not started. The skip counter
+// relies on that.
+func TestFailureWaitsForEarlierTransactions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &fakeSession{started: make(chan struct{}), resume: make(chan struct{})}
+		s.rejects = func(rows []any) bool { return slices.Contains(rows, any(2)) }
+		a := startWorkers(t, s, s)
+		for i, key := range []uint64{1, 1, 2, 3} {
+			a.schedule(rowJob(i), writeSet{exclusive: []uint64{key}})
+			synctest.Wait()
+		}
+		close(s.resume)
+		require.EqualError(t, a.drain(t.Context()), "refused")
+		require.Equal(t, [][]any{{0}, {1}}, s.written)
+		require.Equal(t, uint64(2), a.low.Seq)
+	})
 }
 
 // Dependent transactions are committed as one batch, in source order. Independent transactions are not part of that batch.

@@ -137,10 +137,25 @@ func (r *runner) runOnce(ctx context.Context) (connected bool, err error) {
 		return false, &sourceError{err}
 	}
 	defer stream.Close()
+	if err := r.storeExpiresRows(ctx, stream.ExpiresRows()); err != nil {
+		return true, err
+	}
 	r.state.Connected, r.state.Applying, r.state.IOError = true, true, nil
 	r.state.ServerID, r.state.ServerUUID = stream.Server()
 	r.saved, r.savedAt = p.Low.Seq, r.m.o.Now()
 	return true, r.applyStream(ctx, a, stream, p.Low)
+}
+
+// storeExpiresRows updates Channel.SourceExpiresRows.
+func (r *runner) storeExpiresRows(ctx context.Context, expires bool) error {
+	return r.edit(ctx)(func(e *Edit) error {
+		ch, err := e.Get(r.ch.Name)
+		if err != nil || ch.SourceExpiresRows == expires {
+			return err
+		}
+		ch.SourceExpiresRows = expires
+		return e.Put(ch)
+	})
 }
 
 func (r *runner) edit(ctx context.Context) func(func(*Edit) error) error {
@@ -220,7 +235,7 @@ func (r *runner) applyOrSkip(ctx context.Context, a *applier, t *Transaction) er
 		return nil
 	case t.Part:
 		return a.addPart(ctx, t)
-	case r.ch.Skip > 0 && (r.skippedParts || t.Statement != nil || len(t.Changes) > 0) && !a.alreadyApplied(t):
+	case r.ch.Skip > 0 && (r.skippedParts || !t.isEmpty()) && !a.alreadyApplied(t):
 		r.skippedParts = false
 		return r.skip(ctx, a, t)
 	}
@@ -244,7 +259,7 @@ func (r *runner) handleStreamError(ctx context.Context, a *applier, err error) e
 
 // skip skips a transaction. It stores the decremented Channel.Skip atomically with the position after the transaction.
 func (r *runner) skip(ctx context.Context, a *applier, t *Transaction) error {
-	t.Changes, t.Statement = nil, nil
+	t.Changes, t.Statement, t.Refused = nil, nil, nil
 	if err := a.add(ctx, t); err != nil {
 		return err
 	}

@@ -1,6 +1,9 @@
 package replica
 
-import "context"
+import (
+	"context"
+	"errors"
+)
 
 // runStatement executes a statement from the source, followed by the row changes of the same transaction. Nothing else may be in
 // flight. If an earlier run has already submitted the DDL job, runStatement waits for that job instead.
@@ -16,7 +19,15 @@ func (a *applier) runStatement(ctx context.Context, j *job) error {
 	}
 	if !accepted {
 		w.written = w.stored
-		if err := w.session.Execute(ctx, j.Statement, &a.ch.Filter, w.record(func(p *progress) { p.Accepted = j.ID })); err != nil {
+		recorded, record := false, w.record(func(p *progress) { p.Accepted = j.ID })
+		err := w.session.Execute(ctx, j.Statement, &a.ch.Filter, func(ctx context.Context, txn KV) error {
+			recorded = true
+			return record(ctx, txn)
+		})
+		if err != nil {
+			if stored := w.diagnose(ctx, err); !recorded || !errors.Is(stored, ErrTakenOver) { // else its own record is in the way
+				return stored
+			}
 			return err
 		}
 		w.stored = w.written
@@ -24,7 +35,7 @@ func (a *applier) runStatement(ctx context.Context, j *job) error {
 	if len(j.Changes) == 0 {
 		return a.addNoop(ctx, j)
 	}
-	a.schedule(j, nil)
+	a.schedule(j, writeSet{})
 	return a.drain(ctx)
 }
 

@@ -6,17 +6,16 @@ import (
 	"fmt"
 	"log/slog"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/go-mysql-org/go-mysql/client"
 	binlog "github.com/go-mysql-org/go-mysql/mysql"
 	"github.com/go-mysql-org/go-mysql/replication"
-	"github.com/shopspring/decimal"
-)
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-func init() { decimal.MarshalJSONWithoutQuotes = true } // affects how go-mysql formats decimals in JSON documents
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
 
 // Stream yields the transactions of a source in order.
 type Stream interface {
@@ -26,6 +25,8 @@ type Stream interface {
 	Read() Position
 	// Server returns the source's server_id, and its server_uuid if it has one.
 	Server() (id uint32, uuid string)
+	// ExpiresRows reports whether the source deletes the expired rows of tables with a TTL.
+	ExpiresRows() bool
 	Close()
 }
 
@@ -39,9 +40,11 @@ const eventsAhead = 256
 // guards read, so that other goroutines may call Read.
 type logStream struct {
 	syncer *replication.BinlogSyncer
-	events *replication.BinlogStreamer
+	events *decoder
 	assembler
-	server sourceInfo
+	ch         *Channel
+	server     sourceInfo
+	systemZone string // the time zone that corresponds to the source's SYSTEM; empty until a statement needs it
 
 	mu        sync.Mutex
 	read      Position
@@ -52,9 +55,9 @@ type logStream struct {
 
 // sourceInfo holds the identity of a source.
 type sourceInfo struct {
-	id    uint32
-	uuid  string
-	maria bool
+	id           uint32
+	uuid         string
+	maria, scree bool
 }
 
 // DialSource returns the Dial for MySQL and MariaDB servers. Transactions that exceed partBytes in the log are split into parts.
@@ -65,10 +68,9 @@ func DialSource(log *slog.Logger, partBytes int) Dial {
 			return nil, err
 		}
 		cfg := replication.BinlogSyncerConfig{
-			ServerID: ch.ServerID, Flavor: binlog.MySQLFlavor, Host: ch.Host, Port: ch.Port,
+			ServerID: ch.ServerID, Flavor: binlog.MySQLFlavor, Host: ch.hostname(), Port: ch.Port,
 			User: ch.User, Password: ch.Password, TLSConfig: tlsOf(ch),
-			TimestampStringLocation: time.UTC, UseDecimal: true, UseFloatWithTrailingZero: true,
-			VerifyChecksum: true, DisableRetrySync: true, DiscardGTIDSet: true,
+			RawModeEnabled: true, VerifyChecksum: true, DisableRetrySync: true, DiscardGTIDSet: true,
 			HeartbeatPeriod: time.Duration(ch.Heartbeat * float64(time.Second)), ReadTimeout: readTimeout(ch), EventCacheCount: eventsAhead,
 			Logger: slog.New(quietHandler{log.Handler()}),
 		}
@@ -77,20 +79,22 @@ func DialSource(log *slog.Logger, partBytes int) Dial {
 		}
 		s := &logStream{
 			syncer: replication.NewBinlogSyncer(cfg), assembler: *newAssembler(&ch.Filter, ch.IgnoreServers, from, partBytes),
-			server: server, read: from, delivered: from,
+			ch: ch, server: server, read: from, delivered: from,
 		}
+		var events *replication.BinlogStreamer
 		if server.maria && from.GTIDs != "" || ch.AutoPosition {
 			var set binlog.GTIDSet
 			if set, err = binlog.ParseGTIDSet(cfg.Flavor, from.GTIDs); err == nil {
-				s.events, err = s.syncer.StartSyncGTID(set)
+				events, err = s.syncer.StartSyncGTID(set)
 			}
 		} else {
-			s.events, err = s.syncer.StartSync(binlog.Position{Name: from.File, Pos: from.Pos})
+			events, err = s.syncer.StartSync(binlog.Position{Name: from.File, Pos: from.Pos})
 		}
 		if err != nil {
 			s.syncer.Close()
 			return nil, err
 		}
+		s.events = newDecoder(cfg.Flavor, events.GetEvent)
 		return s, nil
 	}
 }
@@ -104,21 +108,19 @@ func tlsOf(ch *Channel) *tls.Config {
 	if !ch.TLS {
 		return nil
 	}
-	return &tls.Config{ServerName: ch.Host, InsecureSkipVerify: !ch.VerifyCert, MinVersion: tls.VersionTLS12}
+	return &tls.Config{ServerName: ch.hostname(), InsecureSkipVerify: !ch.VerifyCert, MinVersion: tls.VersionTLS12}
 }
 
 // inspectSource queries the identity of the source and checks its binlog_format. MariaDB logs are read by GTID, so for MariaDB it
 // also converts a file position in from to a GTID set.
 func inspectSource(ctx context.Context, ch *Channel, from Position) (info sourceInfo, _ Position, err error) {
-	conn, err := client.ConnectWithContext(ctx, ch.Addr(), ch.User, ch.Password, "", connectTimeout, func(c *client.Conn) error {
-		c.SetTLSConfig(tlsOf(ch))
-		return nil
-	})
+	conn, err := connect(ctx, ch)
 	if err != nil {
 		return info, from, err
 	}
 	defer conn.Close()
-	info.maria = strings.Contains(conn.GetServerVersion(), "MariaDB")
+	version := parseVersion(conn.GetServerVersion())
+	info.maria, info.scree = version.MariaDB, version.Scree
 	format, err := queryString(conn, "SELECT @@global.binlog_format")
 	if err != nil {
 		return info, from, err
@@ -146,6 +148,15 @@ func inspectSource(ctx context.Context, ch *Channel, from Position) (info source
 
 const connectTimeout = 10 * time.Second
 
+// connect opens a connection for queries to the source.
+func connect(ctx context.Context, ch *Channel) (*client.Conn, error) {
+	return client.ConnectWithContext(ctx, ch.Addr(), ch.User, ch.Password, "", connectTimeout, func(c *client.Conn) error {
+		c.SetTLSConfig(tlsOf(ch))
+		c.ReadTimeout = readTimeout(ch)
+		return nil
+	})
+}
+
 func queryString(conn *client.Conn, query string) (string, error) {
 	res, err := conn.Execute(query)
 	if err != nil {
@@ -161,20 +172,20 @@ func (s *logStream) Next(ctx context.Context) (*Transaction, error) {
 		if len(s.ready) > 0 {
 			t := s.ready[0]
 			s.ready = s.ready[1:]
-			return t, nil
+			return t, s.resolveSystemZone(ctx, t)
 		}
-		e, err := s.events.GetEvent(ctx)
+		e, err := s.events.next(ctx)
 		if err != nil {
 			return nil, err
 		}
 		if _, idle := e.Event.(*replication.HeartbeatEvent); idle {
-			if at := s.Read(); at != s.delivered { // for example, after a rotation to a new file
+			if at := s.Read(); at != s.delivered && s.open == nil { // for example, after a rotation to a new file
 				s.delivered = at
 				return s.end(&replication.EventHeader{LogPos: at.Pos}), nil
 			}
 			continue
 		}
-		t, err := s.add(e)
+		t := s.add(e)
 		s.ready, s.parts = s.parts, nil
 		s.mu.Lock()
 		s.read.File = s.file
@@ -185,13 +196,31 @@ func (s *logStream) Next(ctx context.Context) (*Transaction, error) {
 			s.delivered = s.read
 		}
 		s.mu.Unlock()
-		if err != nil {
-			return nil, err
-		}
 		if t != nil {
 			s.ready = append(s.ready, t)
 		}
 	}
+}
+
+// resolveSystemZone replaces the time zone SYSTEM of a statement, because the gateway's system may have another zone than the
+// source's. The log has a time zone only for statements that have used it.
+func (s *logStream) resolveSystemZone(ctx context.Context, t *Transaction) (err error) {
+	st := t.Statement
+	if st == nil || st.TimeZone != "SYSTEM" {
+		return nil
+	}
+	if s.systemZone == "" {
+		if s.systemZone, err = systemZoneOf(ctx, s.ch, st.Time); err != nil {
+			return err
+		}
+	}
+	if st.TimeZone = s.systemZone; st.TimeZone == "" {
+		t.Refused = &sqlerr.Error{
+			Code:    mysql.ErrUnknownTimeZone,
+			Message: "The system time zone of the source matches no known zone, and a statement depends on it: " + st.Text,
+		}
+	}
+	return nil
 }
 
 // Read implements Stream.
@@ -203,6 +232,9 @@ func (s *logStream) Read() Position {
 
 // Server implements Stream.
 func (s *logStream) Server() (id uint32, uuid string) { return s.server.id, s.server.uuid }
+
+// ExpiresRows implements Stream.
+func (s *logStream) ExpiresRows() bool { return s.server.scree }
 
 // Close implements Stream.
 func (s *logStream) Close() { s.syncer.Close() }

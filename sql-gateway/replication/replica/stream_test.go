@@ -4,15 +4,47 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"os"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 	"github.com/scree-db/scree/sql-gateway/replication/replica/replicatest"
 )
+
+// TestMain selects a local time zone on which no value may depend.
+func TestMain(m *testing.M) {
+	time.Local = time.FixedZone("", 9*3600)
+	os.Exit(m.Run())
+}
+
+func TestCompressedTimestampsAreInUTC(t *testing.T) {
+	s := replicatest.Start(t, replicatest.MySQLEdges)
+	port, err := strconv.ParseUint(s.Port, 10, 16)
+	require.NoError(t, err)
+	ch := &replica.Channel{Host: "127.0.0.1", Port: uint16(port), User: "repl", Password: "secret", ServerID: 5, Heartbeat: 30}
+	stream, err := replica.DialSource(slog.New(slog.DiscardHandler), 1<<20)(t.Context(), ch, replica.Position{File: replicatest.File})
+	require.NoError(t, err)
+	defer stream.Close()
+	for {
+		tx, err := stream.Next(t.Context())
+		require.NoError(t, err)
+		if len(tx.Changes) == 2 && tx.Changes[0].Table == "doc" {
+			require.Equal(t, "2020-01-01 10:00:00", tx.Changes[0].After.Values[2])
+			return
+		}
+	}
+}
+
+func TestAddr(t *testing.T) {
+	for host, want := range map[string]string{"db": "db:3306", "::1": "[::1]:3306", "[::1]": "[::1]:3306"} {
+		require.Equal(t, want, (&replica.Channel{Host: host, Port: 3306}).Addr())
+	}
+}
 
 // The MySQL log and the MariaDB log yield the same transactions.
 func TestStreamAssemblesTransactions(t *testing.T) {

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/go-mysql-org/go-mysql/replication"
@@ -20,21 +21,28 @@ type Transaction struct {
 	Changes   []Change
 	// Part is set if more of the transaction follows. ID is then empty, and End has only Rows.
 	Part bool
-	size int
+	// Refused is the reason why the transaction cannot be applied, or nil. It stops the channel unless it is skipped.
+	Refused error
+	size    int
+}
+
+func (t *Transaction) isEmpty() bool {
+	return t.Statement == nil && len(t.Changes) == 0 && t.Refused == nil
 }
 
 // Statement is a statement that the source has logged as text.
 type Statement struct {
-	Text string
+	// Text is in UTF-8. Drop is a statement to run before it, with which CREATE OR REPLACE begins; it is usually empty.
+	Text, Drop string
 	// DB is the local name of the default database.
-	DB string
-	// MariaDB is set if the source is MariaDB, where JSON is an alias for LONGTEXT.
-	MariaDB bool
+	DB     string
+	Source Version
 	Variables
 }
 
 // Variables holds the session variables of the source that a statement depends on.
 type Variables struct {
+	// SQLMode has the bits of the parser's mysql.SQLMode.
 	SQLMode  uint64
 	TimeZone string
 	// Collation IDs; 0 if the source did not log them.
@@ -43,7 +51,17 @@ type Variables struct {
 	UTF8MB4 uint16
 	// ForeignKeyChecks is the value of foreign_key_checks.
 	ForeignKeyChecks bool
-	Time             time.Time
+	// ImplicitTimestamps is set if explicit_defaults_for_timestamp is off.
+	ImplicitTimestamps bool
+	// TruncatesFractions is set if fractional seconds that do not fit are cut off instead of rounded.
+	TruncatesFractions bool
+	// StepsAutoIncrement is set unless auto_increment_increment and auto_increment_offset are 1.
+	StepsAutoIncrement bool
+	Time               time.Time
+
+	micros int // the fraction of Time
+	// uncommitted marks the start or the rollback of an ALTER TABLE that MariaDB logs in two phases.
+	uncommitted bool
 }
 
 // ChangeKind is the operation of a Change.
@@ -68,7 +86,7 @@ type Change struct {
 	DB, Table string
 	// Before and After are the row images. Before is nil for an insert, and After for a delete.
 	Before, After *Row
-	// ForeignKeyChecks is set if the source checked foreign keys. It then also ran their cascading actions, without logging them.
+	// ForeignKeyChecks is set if the source checked foreign keys and ran their cascading actions without logging them.
 	ForeignKeyChecks bool
 }
 
@@ -86,12 +104,7 @@ func (r *Row) Len() int { return len(r.Values) }
 
 // Has reports whether the source has logged column i.
 func (r *Row) Has(i int) bool {
-	for _, m := range r.missing {
-		if m == i {
-			return false
-		}
-	}
-	return true
+	return i >= 0 && i < len(r.Values) && !slices.Contains(r.missing, i)
 }
 
 // columns is the column metadata of a source table, from its TABLE_MAP event.

@@ -3,6 +3,7 @@ package replica
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/pingcap/tipb/go-tipb"
 	"github.com/shopspring/decimal"
@@ -20,6 +21,7 @@ var (
 	signedType   = numberType(column.TypeLongLong, column.FlagBinary)
 	unsignedType = numberType(column.TypeLongLong, column.FlagBinary|column.FlagUnsigned)
 	doubleType   = numberType(column.TypeDouble, column.FlagBinary)
+	jsonType     = &tipb.FieldType{Tp: column.TypeJSON, Flen: math.MaxInt32, Charset: "binary", Collate: -63, Flag: column.FlagBinary}
 	bytesType    = &tipb.FieldType{
 		Tp: column.TypeVarString, Flen: math.MaxInt32, Decimal: column.UnspecifiedLength,
 		Charset: "binary", Collate: -63, Flag: column.FlagBinary,
@@ -75,7 +77,14 @@ func (r *Row) Value(i int, c *schema.Column) (datum.Datum, *tipb.FieldType, erro
 	case string:
 		return r.text(i, []byte(v), c)
 	case []byte:
-		return r.text(i, v, c)
+		if r.columns == nil || r.columns.event.ColumnType[i] != column.TypeJSON {
+			return r.text(i, v, c)
+		}
+		doc, err := convertJSON(v)
+		if err != nil {
+			return datum.Datum{}, nil, fmt.Errorf("column %s: %w", c.Name, err)
+		}
+		return datum.NewJSON(doc), jsonType, nil
 	default:
 		return datum.Datum{}, nil, fmt.Errorf("column %s: unsupported source value type %T", c.Name, v)
 	}
@@ -104,6 +113,9 @@ func (r *Row) text(i int, v []byte, c *schema.Column) (datum.Datum, *tipb.FieldT
 		name = value.CharsetOf(int32(r.columns.collations[i]))
 	}
 	if name == "binary" {
+		if missing := int(c.Type.Flen) - len(v); c.Type.Tp == column.TypeString && c.Type.Charset == "binary" && missing > 0 {
+			v = append(slices.Clip(v), make([]byte, missing)...) // the log omits the trailing zero bytes of BINARY(n)
+		}
 		return datum.NewBytes(v), bytesType, nil
 	}
 	set := charset.Find(name)

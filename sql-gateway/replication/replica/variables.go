@@ -3,33 +3,69 @@ package replica
 import (
 	"bytes"
 	"encoding/binary"
+	"math"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 )
 
 // Codes of the status variables in a QUERY event.
 const (
-	flagsCode           = 0
-	sqlModeCode         = 1
-	charsetCode         = 4
-	timeZoneCode        = 5
-	databaseCharsetCode = 8
-	invokerCode         = 11
-	databasesCode       = 12
-	utf8mb4Code         = 18
+	flagsCode            = 0
+	sqlModeCode          = 1
+	autoIncrementCode    = 3
+	charsetCode          = 4
+	timeZoneCode         = 5
+	databaseCharsetCode  = 8
+	invokerCode          = 11
+	databasesCode        = 12
+	microsCode           = 13
+	explicitDefaultsCode = 16
+	utf8mb4Code          = 18
+	// MariaDB's own codes.
+	mariaMicrosCode = 128
+	mariaXIDCode    = 129
+	mariaAlterCode  = 130
 )
 
 // variableLength is the length of each status variable, by code. -1 means that a length byte precedes the value.
 var variableLength = map[byte]int{
-	flagsCode: 4, sqlModeCode: 8, 3: 4, charsetCode: 6, timeZoneCode: -1, 6: -1, 7: 2, databaseCharsetCode: 2,
-	9: 8, 10: 4, 13: 3, 16: 1, 17: 8, utf8mb4Code: 2,
+	flagsCode: 4, sqlModeCode: 8, autoIncrementCode: 4, charsetCode: 6, timeZoneCode: -1, 6: -1, 7: 2, databaseCharsetCode: 2,
+	9: 8, 10: 4, microsCode: 3, explicitDefaultsCode: 1, 17: 8, utf8mb4Code: 2,
+	mariaMicrosCode: 3, mariaXIDCode: 8, mariaAlterCode: 1,
 }
 
-// optionNoForeignKeyChecks is a bit in the flagsCode variable.
-const optionNoForeignKeyChecks = 1 << 26
+// Bits in the flagsCode variable.
+const (
+	optionMariaExplicitDefaults = 1 << 24
+	optionNoForeignKeyChecks    = 1 << 26
+)
+
+// Bits in the mariaAlterCode variable.
+const alterStart, alterRollback = 2, 8
+
+// Bits of sql_mode that the parser lacks or numbers differently.
+const (
+	modeAllowInvalidDates      = 1 << 25
+	modeTimeTruncateFractional = 1 << 32 // MySQL
+	modeTimeRoundFractional    = 1 << 34 // MariaDB
+)
+
+func (v *Variables) setSQLMode(bits uint64, source Version) {
+	v.SQLMode = bits & math.MaxUint32 &^ (modeAllowInvalidDates | uint64(mysql.ModeNotUsed))
+	if bits&modeAllowInvalidDates != 0 {
+		v.SQLMode |= uint64(mysql.ModeAllowInvalidDates)
+	}
+	if source.MariaDB {
+		v.TruncatesFractions = bits&modeTimeRoundFractional == 0
+	} else {
+		v.TruncatesFractions = bits&modeTimeTruncateFractional != 0
+	}
+}
 
 // readVariables decodes the status variables of a QUERY event. It stops at the first unknown code. Sources write newer variables
 // last, so the ones needed here come before it.
-func readVariables(b []byte) Variables {
-	v := Variables{ForeignKeyChecks: true}
+func readVariables(b []byte, source Version) Variables {
+	v := Variables{ForeignKeyChecks: true, ImplicitTimestamps: source.Major == 5} // older releases do not log their default
 	for len(b) > 0 {
 		code := b[0]
 		b = b[1:]
@@ -51,9 +87,21 @@ func readVariables(b []byte) Variables {
 		b = b[n:]
 		switch code {
 		case flagsCode:
-			v.ForeignKeyChecks = binary.LittleEndian.Uint32(val)&optionNoForeignKeyChecks == 0
+			v.ForeignKeyChecks = littleEndian(val)&optionNoForeignKeyChecks == 0
+			if source.MariaDB {
+				v.ImplicitTimestamps = littleEndian(val)&optionMariaExplicitDefaults == 0
+			}
 		case sqlModeCode:
-			v.SQLMode = binary.LittleEndian.Uint64(val)
+			v.setSQLMode(littleEndian(val), source)
+		case autoIncrementCode:
+			v.StepsAutoIncrement = littleEndian(val[:2]) != 1 || littleEndian(val[2:]) != 1
+		case microsCode, mariaMicrosCode:
+			v.micros = int(littleEndian(val))
+		case explicitDefaultsCode:
+			v.ImplicitTimestamps = val[0] == 0
+		case mariaAlterCode:
+			v.uncommitted = val[0]&(alterStart|alterRollback) != 0
+			return v // a field of varying length follows
 		case charsetCode:
 			v.Client = binary.LittleEndian.Uint16(val)
 			v.Connection = binary.LittleEndian.Uint16(val[2:])

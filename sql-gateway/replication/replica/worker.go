@@ -40,7 +40,7 @@ func (w *worker) run(ctx context.Context) {
 }
 
 // applyBatch applies transactions in one commit. If their contents make it fail, it applies them one by one to find the transaction
-// at fault.
+// at fault, which it rejects.
 func (w *worker) applyBatch(ctx context.Context, list []*job) error {
 	if len(list) > 1 {
 		err := w.session.Apply(ctx, mergeJobs(list), w.record(markDone(list)))
@@ -48,17 +48,26 @@ func (w *worker) applyBatch(ctx context.Context, list []*job) error {
 			w.committed(list)
 			return nil
 		}
-		if ctx.Err() != nil || errors.Is(err, ErrTakenOver) || w.a.isTransient(ctx, err) {
+		if w.isInterruption(ctx, err) {
 			return err
 		}
 	}
 	for i, j := range list {
 		if err := w.session.Apply(ctx, j.Transaction, w.record(markDone(list[i:i+1]))); err != nil {
-			return w.diagnose(ctx, err)
+			if err = w.diagnose(ctx, err); w.isInterruption(ctx, err) {
+				return err
+			}
+			w.a.reject(j, err)
+			return nil
 		}
 		w.committed(list[i : i+1])
 	}
 	return nil
+}
+
+// isInterruption reports whether err is unrelated to the transaction that was being applied.
+func (w *worker) isInterruption(ctx context.Context, err error) bool {
+	return ctx.Err() != nil || errors.Is(err, ErrTakenOver) || w.a.isTransient(ctx, err)
 }
 
 // mergeJobs returns one transaction with the changes of all jobs in list.
@@ -72,14 +81,15 @@ func mergeJobs(list []*job) *Transaction {
 }
 
 // diagnose returns the real cause of an apply error. Rows can differ from the source's log because another gateway has taken over
-// and applied the transaction. diagnose detects that by committing an empty transaction.
+// and applied the transaction. diagnose detects that by committing an empty transaction, which also stores the low-water mark.
 func (w *worker) diagnose(ctx context.Context, err error) error {
-	if ctx.Err() != nil || errors.Is(err, ErrTakenOver) || w.a.isTransient(ctx, err) {
+	if w.isInterruption(ctx, err) {
 		return err
 	}
 	if lost := w.session.Apply(ctx, new(Transaction), w.record(markDone(nil))); lost != nil {
 		return lost
 	}
+	w.stored = w.written
 	return err
 }
 

@@ -1,6 +1,7 @@
 // Package replicatest provides fake replication sources for tests. Each serves a binary log recorded from MySQL or MariaDB.
 //
-// Both logs were produced by the statements in source.sql.
+// The logs MySQL and MariaDB were produced by the statements in source.sql. MySQLEdges and MariaDBEdges were produced by edges.sql,
+// on servers in UTC.
 package replicatest
 
 import (
@@ -31,10 +32,20 @@ var mysqlLog []byte
 //go:embed mariadb-10.11.binlog
 var mariadbLog []byte
 
+//go:embed mysql-9.7-edges.binlog
+var mysqlEdges []byte
+
+//go:embed mariadb-10.11-edges.binlog
+var mariadbEdges []byte
+
 // The recorded logs.
 var (
 	MySQL   = Log{"9.7.0", mysqlLog}
 	MariaDB = Log{"5.5.5-10.11.19-MariaDB", mariadbLog}
+
+	// These logs have a table rec.expected with queries and the source's results for them.
+	MySQLEdges   = Log{MySQL.version, mysqlEdges}
+	MariaDBEdges = Log{MariaDB.version, mariadbEdges}
 )
 
 // File is the file name under which a log is served.
@@ -96,7 +107,7 @@ func (s *Source) HandleQuery(query string) (*mysql.Result, error) {
 		return nil, nil
 	}
 	value := ""
-	for part, v := range map[string]string{"binlog_format": "ROW", "server_id": "9", "server_uuid": "u"} {
+	for part, v := range map[string]string{"binlog_format": "ROW", "server_id": "9", "server_uuid": "u", "time_zone": "UTC"} {
 		if strings.Contains(query, part) {
 			value = v
 		}

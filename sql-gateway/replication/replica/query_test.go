@@ -1,0 +1,49 @@
+package replica
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/go-mysql-org/go-mysql/replication"
+	"github.com/stretchr/testify/assert"
+)
+
+// assemble feeds a script to an assembler, and describes the parts and transactions that result. In the script, "+" inserts a row
+// of one byte. Everything else is the text of a QUERY event.
+func assemble(applied, partBytes int, script ...string) (out []string) {
+	a := newAssembler(&Filter{}, nil, Position{Rows: applied}, partBytes)
+	table := &replication.TableMapEvent{Schema: []byte("d"), Table: []byte("t")}
+	for _, step := range script {
+		e := &replication.BinlogEvent{Header: &replication.EventHeader{EventSize: 1}}
+		e.Event = &replication.QueryEvent{Schema: []byte("d"), Query: []byte(step)}
+		if step == "+" {
+			e.Event = &replication.RowsEvent{Table: table, Rows: [][]any{{1}}}
+		}
+		t := a.add(e)
+		for _, part := range a.parts {
+			out = append(out, fmt.Sprint("part ", len(part.Changes)))
+		}
+		if a.parts = nil; t != nil && t.Refused != nil {
+			out = append(out, "refused")
+		} else if t != nil {
+			out = append(out, fmt.Sprint(len(t.Changes)))
+		}
+	}
+	return out
+}
+
+func TestRollbacksInTheLog(t *testing.T) {
+	script := []string{"BEGIN", "+", "SAVEPOINT `a`", "+", "SAVEPOINT `b`", "+", "ROLLBACK TO `A`", "+", "+", "COMMIT"}
+	assert.Equal(t, []string{"3"}, assemble(0, 100, script...))
+	assert.Equal(t, []string{"part 2", "refused"}, assemble(0, 2, script...), "an applied part cannot be undone")
+	assert.Equal(t, []string{"refused"}, assemble(3, 100, script...), "nor after a restart")
+	assert.Equal(t, []string{"2"}, assemble(1, 100, script...), "resumed at the savepoint")
+	assert.Equal(t, []string{"1"}, assemble(4, 100, script...), "resumed after the rollback")
+	assert.Equal(t, []string{"0", "1"}, assemble(0, 100, "BEGIN", "+", "ROLLBACK", "BEGIN", "+", "COMMIT"))
+}
+
+// A refused transaction is read to its end, so that it can be skipped.
+func TestRefusedTransactionsEnd(t *testing.T) {
+	assert.Equal(t, []string{"refused", "1"}, assemble(0, 100, "BEGIN", "+", "DELETE FROM t", "+", "COMMIT", "BEGIN", "+", "COMMIT"))
+	assert.Equal(t, []string{"refused", "0"}, assemble(0, 100, "XA COMMIT X'78',X'',1", "XA ROLLBACK X'79',X'',1"))
+}
