@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -38,7 +39,7 @@ func findUsedIDs(ctx context.Context, txn Txn, s *schema.Snapshot) (*usedIDs, er
 		scanJSON(ctx, txn, jobPrefix, func(j *Job) { u.greatest = max(u.greatest, slices.Max(j.Table.PhysicalIDs())) }),
 	)
 	for _, k := range kinds {
-		if err == nil && k.form == byID {
+		if err == nil && k.form == byID && !isOfBinaryLog(k) {
 			var last int64
 			last, err = lastID(ctx, txn, k.name)
 			u.greatest = max(u.greatest, last)
@@ -46,6 +47,9 @@ func findUsedIDs(ctx context.Context, txn Txn, s *schema.Snapshot) (*usedIDs, er
 	}
 	return u, err
 }
+
+// isOfBinaryLog reports whether records belong to the binary log, which numbers its files and transactions by itself.
+func isOfBinaryLog(k kind) bool { return strings.HasPrefix(k.name, string(changes.Keys().Start)) }
 
 func (u *usedIDs) add(name string, t *schema.Table) {
 	for _, id := range t.PhysicalIDs() {
