@@ -1,12 +1,14 @@
 package binlog
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/scree-db/scree/codec/tso"
@@ -67,6 +69,7 @@ type dump struct {
 	fileTime uint32               // creation time of the current file, in Unix seconds
 	skip     uint64               // in the first transaction, events that end at or before this offset are skipped
 	known    uint64               // the log is known to have all transactions before this one
+	overflow string               // the name of the overflow file that a MariaDB replica is in, if any
 }
 
 // Serve runs a binlog dump: it sends the requested events to sink until ctx is done, or until a non-blocking dump reaches the end
@@ -101,10 +104,13 @@ func (d *dump) begin(ctx context.Context) error {
 	if len(files) == 0 {
 		return errNoFile
 	}
-	if d.req.ByGTID {
+	switch file, offset, inOverflow := strings.Cut(d.req.File, overflowSeparator); {
+	case d.req.ByGTID:
 		err = d.beginByGTID(ctx, state, files)
-	} else {
-		err = d.beginAt(ctx, state, files)
+	case inOverflow:
+		err = d.beginInOverflow(ctx, state, files, file, offset)
+	default:
+		err = d.beginAt(ctx, state, files, file, d.req.Offset)
 	}
 	if err != nil {
 		return err
@@ -154,35 +160,35 @@ func (d *dump) beginByGTID(ctx context.Context, state changes.State, files []cha
 	return d.readAhead(ctx)
 }
 
-func (d *dump) beginAt(ctx context.Context, state changes.State, files []changes.File) error {
+func (d *dump) beginAt(ctx context.Context, state changes.State, files []changes.File, file string, offset uint64) error {
 	i := 0
-	if d.req.File != "" {
-		number, ok := FileNumber(d.req.File)
+	if file != "" {
+		number, ok := FileNumber(file)
 		i = slices.IndexFunc(files, func(f changes.File) bool { return f.Number == number })
 		if !ok || i < 0 {
 			return errNoFile
 		}
 	}
-	d.setFile(files[i], d.req.Offset)
+	d.setFile(files[i], offset)
 	switch {
-	case d.req.Offset < magicSize:
+	case offset < magicSize:
 		return dumpErrorf("Client requested source to start replication from position < %d", magicSize)
-	case d.req.Offset == magicSize:
+	case offset == magicSize:
 		return d.openReader(ctx, files[i].First)
 	case d.at == state.End:
 		return d.openReader(ctx, state.Next)
-	case d.req.Offset == files[i].Size && i+1 < len(files):
+	case offset == files[i].Size && i+1 < len(files):
 		return d.openReader(ctx, files[i+1].First)
-	case d.req.Offset > files[i].Size:
+	case offset > files[i].Size:
 		return dumpErrorf("Client requested source to start replication from position > file size")
-	case d.req.Offset <= fileHeaderSize:
+	case offset <= fileHeaderSize:
 		return d.openReader(ctx, files[i].First)
 	}
 	var err error
 	if d.reader, err = d.log.ReadAt(ctx, d.at); err != nil {
 		return toDumpError(err)
 	}
-	d.skip = d.req.Offset
+	d.skip = offset
 	return d.readAhead(ctx)
 }
 
@@ -221,8 +227,13 @@ func toDumpError(err error) error {
 
 // beginFile sends an artificial ROTATE event with the current position, and the format description. At the start of a file it also
 // sends the PREVIOUS_GTIDS event.
-func (d *dump) beginFile(checksum bool) error {
-	rotate := d.rotateTo(d.at)
+func (d *dump) beginFile(checksum bool) error { return d.announce(flagArtificial, checksum) }
+
+// announce implements beginFile. flags are those of the ROTATE event.
+func (d *dump) announce(flags uint16, checksum bool) error {
+	rotate := binary.LittleEndian.AppendUint64(beginEvent(nil), d.at.Offset)
+	rotate = append(rotate, cmp.Or(d.overflow, FileName(d.at.File))...)
+	rotate = event{typ: eventRotate, flags: flags}.finish(rotate, d.Server)
 	if !checksum {
 		rotate = rotate[:len(rotate)-checksumSize]
 		binary.LittleEndian.PutUint32(rotate[9:], uint32(len(rotate)))
@@ -257,12 +268,6 @@ func (d *dump) sendPreviousGTIDs() error {
 }
 
 func (d *dump) send(e event, b []byte) error { return d.sink.Send(e.finish(b, d.Server)) }
-
-// rotateTo returns an artificial ROTATE event, which belongs to no file. It announces that the next events start at the position
-// at.
-func (w *Writer) rotateTo(at changes.Position) []byte {
-	return event{typ: eventRotate, flags: flagArtificial}.finish(appendRotate(beginEvent(nil), at), w.Server)
-}
 
 // appendRotate appends the body of a ROTATE event: offset u64, name.
 func appendRotate(dst []byte, at changes.Position) []byte {
@@ -327,6 +332,9 @@ func (d *dump) sendTransaction(ctx context.Context, t *changes.Transaction) erro
 	if d.req.Have.Has(t.Seq) {
 		return nil
 	}
+	if d.MariaDB {
+		return d.sendToMariaDB(ctx, t, skip)
+	}
 	if skip <= t.Start.Offset {
 		return d.Write(ctx, t, d.sink.Send)
 	}
@@ -334,7 +342,7 @@ func (d *dump) sendTransaction(ctx context.Context, t *changes.Transaction) erro
 		switch end := uint64(binary.LittleEndian.Uint32(b[13:])); {
 		case end <= skip&math.MaxUint32:
 			return nil
-		case end-uint64(len(b)) < skip&math.MaxUint32 && !d.MariaDB:
+		case end-uint64(len(b)) < skip&math.MaxUint32:
 			return dumpErrorf("no event begins at position %d of '%s'", skip, FileName(t.Start.File))
 		}
 		return d.sink.Send(b)

@@ -3,9 +3,11 @@ package binlog
 import (
 	"context"
 	"encoding/binary"
+	"strconv"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
 // MariaDB replicas accept MySQL's events, with these differences:
@@ -36,14 +38,55 @@ func appendJSONText(dst, doc []byte) ([]byte, error) {
 	return append(binary.LittleEndian.AppendUint32(dst, uint32(len(text))), text...), nil
 }
 
-// writeMariaDB implements Write for a MariaDB replica.
-func (tx *transaction) writeMariaDB(ctx context.Context) error {
-	tx.at += tx.gtidSize(tx.End.Offset - tx.Start.Offset)
-	if err := tx.writeBody(ctx); err != nil || tx.actualEnd <= tx.End.Offset {
+// A transaction can be longer for MariaDB than its place in the log, because JSON text can be longer than binary JSON. The
+// replica's position would then pass the end of the transaction, and it would lose events if it reconnected. Such a transaction
+// therefore continues in an overflow file, whose name includes the transaction's offset, and ends with a rotation back.
+// These ROTATE events are not artificial: at an artificial one with another name, MariaDB silently rolls back the transaction.
+
+// overflowSeparator separates the file name and the transaction's offset in the name of an overflow file.
+const overflowSeparator = "+"
+
+func overflowName(start changes.Position) string {
+	return FileName(start.File) + overflowSeparator + strconv.FormatUint(start.Offset, 10)
+}
+
+// beginInOverflow starts a dump in the overflow file of the transaction that begins at offset in file.
+func (d *dump) beginInOverflow(ctx context.Context, state changes.State, files []changes.File, file, offset string) error {
+	start, err := strconv.ParseUint(offset, 10, 64)
+	if err != nil || !d.MariaDB {
+		return errNoFile
+	}
+	if err := d.beginAt(ctx, state, files, file, start+1); err != nil { // any offset within the transaction finds it
 		return err
 	}
-	// JSON text was longer than binary JSON, so the replica's position is past the end of the transaction. Reset it.
-	return tx.emit(tx.rotateTo(tx.End))
+	if d.ahead == nil || d.ahead.Start.Offset != start {
+		return errNoFile
+	}
+	d.at.Offset, d.skip, d.overflow = d.req.Offset, d.req.Offset, d.req.File
+	return nil
+}
+
+// sendToMariaDB sends the events of t that end after the offset skip.
+func (d *dump) sendToMariaDB(ctx context.Context, t *changes.Transaction, skip uint64) error {
+	at := t.Start.Offset // the replica's position
+	err := d.Write(ctx, t, func(b []byte) error {
+		from, last := at, b[4] == eventXID || t.Statement != nil
+		if at = max(at+uint64(len(b)), uint64(binary.LittleEndian.Uint32(b[13:]))); at <= skip {
+			return nil
+		}
+		if d.overflow == "" && (at > t.End.Offset || at == t.End.Offset && !last) {
+			d.overflow, d.at.Offset = overflowName(t.Start), from
+			if err := d.announce(0, true); err != nil {
+				return err
+			}
+		}
+		return d.sink.Send(b)
+	})
+	if d.at = t.End; err != nil || d.overflow == "" {
+		return err
+	}
+	d.overflow = ""
+	return d.announce(0, true)
 }
 
 // Collations added in MySQL 8 are replaced by one that every MariaDB release knows.

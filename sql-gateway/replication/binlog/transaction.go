@@ -40,8 +40,6 @@ type transaction struct {
 	*changes.Transaction
 	at   uint64             // end position of the last event
 	emit func([]byte) error // nil if only the size is computed
-	// actualEnd is the end position according to the actual event lengths. It can differ from End.Offset.
-	actualEnd uint64
 	// buffering is set while events are buffered. The GTID event comes first, but its dependency is computed from the rows.
 	buffering bool
 }
@@ -52,12 +50,12 @@ const bufferedMax = 1 << 20
 // Write calls emit for each event of a transaction. emit must not retain the slice.
 func (w *Writer) Write(ctx context.Context, t *changes.Transaction, emit func([]byte) error) error {
 	tx := &transaction{Writer: w, Transaction: t, at: t.Start.Offset, emit: emit}
+	tx.at += tx.gtidSize(t.End.Offset - t.Start.Offset)
 	if w.MariaDB {
-		return tx.writeMariaDB(ctx)
+		return tx.writeBody(ctx)
 	}
 	w.depends.begin()
 	w.buffered, tx.buffering = w.buffered[:0], true
-	tx.at += tx.gtidSize(t.End.Offset - t.Start.Offset)
 	if err := tx.writeBody(ctx); err != nil {
 		return err
 	}
@@ -176,7 +174,7 @@ func (tx *transaction) writeLastEvent(typ byte, flags uint16, body func([]byte) 
 	if tx.emit != nil {
 		tx.buf = body(beginEvent(tx.buf[:0]))
 		size := uint64(len(tx.buf)) + checksumSize
-		tx.actualEnd, tx.at = tx.at+size, tx.End.Offset-size
+		tx.at = tx.End.Offset - size
 	}
 	return tx.writeEvent(typ, flags, body)
 }
