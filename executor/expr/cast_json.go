@@ -61,6 +61,8 @@ func castStringAsJSON(f *frame, i int) error {
 			return f.ctx.invalidArgument(err)
 		}
 		return f.put(i, doc)
+	case isBinaryType(f.args[0]) && f.args[0].Tp == column.TypeVarString: // in MySQL's JSON, that type code means text
+		return f.put(i, value.JSONFromOpaque(column.TypeVarchar, s))
 	case isBinaryType(f.args[0]):
 		return f.put(i, value.JSONFromOpaque(byte(f.args[0].Tp), s))
 	default:

@@ -196,6 +196,9 @@ func appendJSONScalar(dst []byte, v value.JSONCursor) ([]byte, byte, error) {
 	case value.JSONString:
 		return append(dst, b...), jsonString, nil // both formats prefix the string with a varint length
 	case value.JSONOpaque:
+		if len(b) > 0 && b[0] == column.TypeVarString { // MySQL would print the bytes as text; it uses VARCHAR for binary strings
+			dst, b = append(dst, column.TypeVarchar), b[1:]
+		}
 		return append(dst, b...), jsonOpaque, nil
 	}
 	if len(b) < 8 {
