@@ -83,12 +83,24 @@ func (s *Session) replicaVar(names ...string) string {
 	return ""
 }
 
+// isMariaDBServer reports whether a reader that announces MariaDB's capabilities is a MariaDB server. Libraries such as Canal and
+// python-mysql-replication announce them to every source. Unlike those, a server always registers, has no UUID, and connects
+// with MariaDB's own client.
+func (s *Session) isMariaDBServer() bool {
+	client := s.conn.Attributes()["_client_name"]
+	return s.process.isRegisteredReplica() && s.replicaVar("replica_uuid", "slave_uuid") == "" &&
+		(client == "" || client == "libmariadb" || client == "libmysql")
+}
+
 // dumpRequest builds a binary log request from the dump command and the user variables that the replica has set.
 func (s *Session) dumpRequest(req *wire.DumpRequest, log changes.Log) (*binlog.Request, error) {
 	out := &binlog.Request{
 		ByGTID: req.GTIDs != nil, File: req.File, Offset: req.Position,
-		MariaDB:     s.replicaVar("mariadb_slave_capability") != "",
 		NonBlocking: req.Flags&wire.DumpNonBlocking != 0, HeartbeatV2: req.Flags&wire.DumpHeartbeatV2 != 0,
+	}
+	if s.replicaVar("mariadb_slave_capability") != "" {
+		out.HeartbeatV2 = false // in MariaDB's protocol, the same flag asks for ANNOTATE_ROWS events
+		out.MariaDB = !out.ByGTID && s.isMariaDBServer()
 	}
 	if nanos, err := strconv.ParseFloat(s.replicaVar("source_heartbeat_period", "master_heartbeat_period"), 64); err == nil {
 		out.Heartbeat = time.Duration(nanos)

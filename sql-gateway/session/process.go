@@ -89,6 +89,12 @@ func (p *process) setReplica(r *binlog.Replica) {
 	p.replica = r
 }
 
+func (p *process) isRegisteredReplica() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.replica != nil
+}
+
 // startDump registers a binary log dump and returns its context.
 func (p *process) startDump(ctx context.Context, command string) context.Context {
 	p.mu.Lock()
