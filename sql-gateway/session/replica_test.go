@@ -178,6 +178,22 @@ func TestReplicaRefusesStatements(t *testing.T) {
 	require.Equal(t, []string{"ignored"}, rowsOf(t, db, "show tables"))
 }
 
+// TRUNCATE PARTITION removes the rows that the source has in a KEY partition. The expected rows are those of MySQL 9.7.
+func TestReplicaTruncatesKeyPartitions(t *testing.T) {
+	const name = "db_testreplicatruncateskeypartitions"
+	db := open(t, "")
+	mustExec(t, db, "create table t (a smallint not null) partition by key (a) partitions 3")
+	mustExec(t, db, "insert into t values (1), (2), (3), (4), (97), (98), (99), (-1), (-2), (8193), (8194), (8195), (8224), (288)")
+	mustExec(t, db, "create table s (a char(1)) partition by key (a) partitions 3")
+	s := testServer.newReplicaSession()
+	defer s.Close()
+	f := new(replica.Filter)
+	execute := func(text string) error { return s.Execute(t.Context(), replicaStatementOf(name, text), f, noRecord) }
+	require.NoError(t, execute("alter table t truncate partition p1"))
+	require.Equal(t, []string{"-2,-1,3,4,97,98,99,8193,8194,8195"}, rowsOf(t, db, "select group_concat(a order by a) from t"))
+	require.ErrorContains(t, execute("alter table s truncate partition p1"), "KEY partition of "+name+".s")
+}
+
 // The skip counter is meant for one channel.
 func TestSkipCounterNeedsOneChannel(t *testing.T) {
 	db := open(t, "")

@@ -35,7 +35,7 @@ func (a *Applier) configureForRows() {
 		"sql_mode":  "STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES",
 		"time_zone": "+00:00", "foreign_key_checks": onOff(a.checks), "autocommit": "ON",
 		"sql_safe_updates": "OFF", "tidb_dml_type": "standard", "timestamp": "0",
-		"transaction_read_only": "OFF", "sql_require_primary_key": "OFF",
+		"transaction_read_only": "OFF", "sql_require_primary_key": "OFF", "allow_auto_random_explicit_insert": "ON",
 	}, time.UTC)
 }
 

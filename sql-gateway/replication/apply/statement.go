@@ -27,6 +27,11 @@ func (a *Applier) Execute(ctx context.Context, st *replica.Statement, f *replica
 	if err != nil || s == nil {
 		return err
 	}
+	if done, err := a.truncateKeyPartitions(ctx, s.Node(), st, record); err != nil {
+		return a.describeStatementError(ctx, st, text, err)
+	} else if done {
+		return nil
+	}
 	if st.Drop != "" { // it needs no record: it is repeated if the gateway dies before the second statement commits
 		drop, text, err := a.translate(ctx, st, st.Drop, f)
 		if err == nil && drop != nil {
