@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -60,6 +61,7 @@ func (e command) binlogStatement(d *account.Draft) (*changes.Statement, error) {
 	if node == nil {
 		return nil, nil
 	}
+	node = withStoredNames(node, e.s.srv.catalog.Current(), e.s.db)
 	text := e.text
 	if node != e.node {
 		var b strings.Builder
@@ -77,6 +79,36 @@ func (e command) binlogStatement(d *account.Draft) (*changes.Statement, error) {
 		SQLMode: e.s.vars.Text("sql_mode"), TimeZone: e.s.vars.Text("time_zone"),
 		Collation: e.s.vars.Text("collation_connection"), ServerCollation: e.s.vars.Text("collation_server"), Accounts: true,
 	}, nil
+}
+
+// withStoredNames returns a GRANT or REVOKE with its database and table spelled as in s, because most replicas have case-sensitive
+// names. It returns node itself if nothing changes. current is the session's database.
+func withStoredNames(node ast.StmtNode, s *schema.Snapshot, current string) ast.StmtNode {
+	spell := func(level ast.GrantLevel) ast.GrantLevel {
+		name := cmp.Or(level.DBName, current)
+		if db, err := s.Database(name); err == nil && db.Name != name && level.Level != ast.GrantLevelGlobal {
+			level.DBName = db.Name
+		}
+		if t, err := s.Table(name, level.TableName); err == nil {
+			level.TableName = t.Name
+		}
+		return level
+	}
+	switch n := node.(type) {
+	case *ast.GrantStmt:
+		if level := spell(*n.Level); level != *n.Level {
+			c := *n
+			c.Level = &level
+			return &c
+		}
+	case *ast.RevokeStmt:
+		if level := spell(*n.Level); level != *n.Level {
+			c := *n
+			c.Level = &level
+			return &c
+		}
+	}
+	return node
 }
 
 // editAccounts applies an account management statement to a draft of the accounts.

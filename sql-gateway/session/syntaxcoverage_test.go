@@ -48,8 +48,8 @@ var harmlessSyntax = map[string]string{
 		SelectStmtOpts.SQLBigResult SelectStmtOpts.SQLBufferResult
 		SelectStmtOpts.SQLCache SelectStmtOpts.SQLSmallResult
 	`,
-	"there is no binary log": `
-		AlterTableSpec.NoWriteToBinlog AnalyzeTableStmt.NoWriteToBinLog FlushStmt.NoWriteToBinLog
+	"the statement is never written to the binary log": `
+		AnalyzeTableStmt.NoWriteToBinLog FlushStmt.NoWriteToBinLog
 		OptimizeTableStmt.NoWriteToBinLog
 	`,
 	"there is nothing to flush: tables are not held open, and logs and privileges are always current": `
@@ -59,16 +59,13 @@ var harmlessSyntax = map[string]string{
 	"the parser reports CASCADED if the clause is absent: dialect.CheckOption reads the text": `
 		CreateViewStmt.CheckOption
 	`,
-	"MySQL also ignores REFERENCES in a column definition; a warning is issued": `
-		ColumnOption.Refer
-	`,
 	"it is an option of MySQL's storage engines": `
 		ColumnOption.SecondaryEngineAttr ColumnOptionType.ColumnOptionColumnFormat
 		ColumnOptionType.ColumnOptionStorage
 		IndexOption.KeyBlockSize IndexOption.SecondaryEngineAttr
 		TableOptionType.TableOptionAutoextendSize
 		TableOptionType.TableOptionAvgRowLength TableOptionType.TableOptionCheckSum
-		TableOptionType.TableOptionDelayKeyWrite TableOptionType.TableOptionEngine
+		TableOptionType.TableOptionDelayKeyWrite
 		TableOptionType.TableOptionIetfQuotes TableOptionType.TableOptionKeyBlockSize
 		TableOptionType.TableOptionMaxRows TableOptionType.TableOptionMinRows TableOptionType.TableOptionPackKeys
 		TableOptionType.TableOptionPageChecksum TableOptionType.TableOptionPageCompressed

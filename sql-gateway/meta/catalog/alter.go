@@ -46,6 +46,9 @@ func (c *Catalog) AlterTable(ctx context.Context, db string, stmt *ast.AlterTabl
 		return nil, err
 	}
 	a.Warnings = append(a.Warnings, repeated...)
+	if ctx, err = withAlteration(ctx, c.Current(), db, stmt, old, a, settings.Now); err != nil {
+		return nil, err
+	}
 	renumbered := rebasesAutoInc(old, a.Table, stmt.Specs)
 	rewrites, err := a.Rewrites(old)
 	if err != nil {

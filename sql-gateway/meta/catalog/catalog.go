@@ -283,7 +283,12 @@ func isRace(err error) bool {
 func (e *edit) logTable(t *schema.Table) error {
 	text, err := schema.CreateTableTextIn(t, 0, time.UTC)
 	e.logged = &changes.SchemaChange{Statement: &changes.Statement{DB: t.DB, Text: text, TimeZone: "+00:00"}, Filled: t.ID}
-	return err
+	if err != nil {
+		return err
+	}
+	r := e.replay()
+	r.session.NoForeignKeyWork, r.Filled = true, []schema.TableName{t.TableName()}
+	return r.createTable(e.next, t, false)
 }
 
 func (e *edit) newID() (int64, error) {

@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -35,7 +36,9 @@ func (c *Catalog) CreateDatabase(ctx context.Context, stmt *ast.CreateDatabaseSt
 		if err := e.next.CheckPolicy(placement); err != nil {
 			return err
 		}
-		return e.putDatabase(&schema.Database{ID: id, Name: stmt.Name.O, Charset: cs, Collate: collate, Placement: placement})
+		db := &schema.Database{ID: id, Name: stmt.Name.O, Charset: cs, Collate: collate, Placement: placement}
+		e.replay().add(db.Name, "CREATE DATABASE "+optional("IF NOT EXISTS", stmt.IfNotExists)+schema.ReplicaDatabaseOptions(db))
+		return e.putDatabase(db)
 	})
 	return tolerate(err, stmt.IfNotExists, exists)
 }
@@ -92,6 +95,7 @@ func (c *Catalog) AlterDatabase(ctx context.Context, name string, stmt *ast.Alte
 		if err := e.next.CheckPolicy(db.Placement); err != nil {
 			return err
 		}
+		e.replay().add(db.Name, "ALTER DATABASE "+schema.ReplicaDatabaseOptions(&db))
 		return e.putDatabase(&db)
 	})
 }
@@ -125,6 +129,7 @@ func (c *Catalog) DropDatabase(ctx context.Context, stmt *ast.DropDatabaseStmt) 
 		if err := e.dropRoutines(e.next.Routines(db.Name)...); err != nil {
 			return err
 		}
+		e.replay().add(db.Name, "DROP DATABASE "+optional("IF EXISTS", stmt.IfExists)+sqlquote.Identifier(db.Name))
 		e.next.DropDatabase(db.Name)
 		return e.txn.Delete(metaKey(databasePrefix, db.ID))
 	})
@@ -194,7 +199,7 @@ func (c *Catalog) CreateTable(ctx context.Context, db string, stmt *ast.CreateTa
 			return err
 		}
 		table.Created = c.opts.Now().Unix()
-		return e.putTable(table)
+		return errors.Join(e.replay().createTable(e.next, table, stmt.IfNotExists), e.putTable(table))
 	})
 	if err != nil {
 		return tolerate(err, stmt.IfNotExists, exists)
@@ -244,6 +249,7 @@ func (c *Catalog) DropTables(ctx context.Context, db string, stmt *ast.DropTable
 	var dropped []*schema.Table
 	err := c.changeExclusive(ctx, find, func(e *edit, tables []*schema.Table) error {
 		dropped = tables
+		e.replay().dropTables(tables, stmt.IfExists)
 		for _, t := range tables {
 			if err := c.retireTable(e, t); err != nil {
 				return err
@@ -270,6 +276,7 @@ func (c *Catalog) Truncate(ctx context.Context, db string, name *ast.TableName) 
 	err := c.changeExclusive(ctx, find, func(e *edit, tables []*schema.Table) (err error) {
 		old = tables[0]
 		fresh = old.Clone()
+		e.replay().truncate(old)
 		if err := c.retireTable(e, old); err != nil {
 			return err
 		}
@@ -320,6 +327,9 @@ func (c *Catalog) RenameTables(ctx context.Context, db string, pairs []*ast.Tabl
 		return s.WithRelated(tables), err
 	}
 	return c.changeExclusive(ctx, find, func(e *edit, tables []*schema.Table) error {
+		if err := e.replay().renameTables(e.next, db, pairs); err != nil {
+			return err
+		}
 		if _, err := e.next.RenameAll(db, pairs); err != nil {
 			return err
 		}

@@ -41,7 +41,10 @@ func (c *Catalog) disableKeys(ctx context.Context, db string, t *schema.Table, s
 	if some, err := hasRows(ctx, c.store, t); err != nil || some || !defers(t) {
 		return err
 	}
-	return c.change(ctx, held, func(e *edit) error { return e.putTable(e.next.ByID(t.ID).DeferKeys()) })
+	return c.change(ctx, held, func(e *edit) error {
+		e.logged = nil // replicas keep their indexes
+		return e.putTable(e.next.ByID(t.ID).DeferKeys())
+	})
 }
 
 // buildDeferredIndexes builds, in the background, the deferred indexes of tables that were unlocked without ENABLE KEYS.

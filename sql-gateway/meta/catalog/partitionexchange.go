@@ -37,6 +37,7 @@ func (c *Catalog) exchangePartition(
 			}
 		}
 		before = tables[1]
+		e.replay().exchangePartition(t, other, at)
 		if err := alignRowFormat(e, t, other, at); err != nil {
 			return err
 		}

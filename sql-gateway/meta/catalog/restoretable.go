@@ -184,6 +184,7 @@ func (c *Catalog) RestoreDatabase(ctx context.Context, from *Backup, old *schema
 			return err
 		}
 		e.logStatement(name, schema.CreateDatabaseText(&db, false))
+		e.replay().add(name, "CREATE DATABASE "+schema.ReplicaDatabaseOptions(&db))
 		return e.putDatabase(&db)
 	})
 	return err == nil, err
@@ -214,6 +215,7 @@ func (c *Catalog) RestoreView(ctx context.Context, old *schema.Table, as schema.
 			return err
 		}
 		e.logStatement(d.Name, CreateViewText(v, ""))
+		e.replay().createView(e.next, v, nil, false)
 		return e.addValidated(v)
 	})
 }

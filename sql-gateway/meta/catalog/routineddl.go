@@ -41,16 +41,18 @@ func (c *Catalog) CreateRoutine(ctx context.Context, db string, r *schema.Routin
 		if err != nil {
 			return err
 		}
-		made := *r
+		made, replay := *r, e.replay()
 		made.DBID, made.DB = d.ID, d.Name
 		if old := e.next.Routine(r.Kind, db, r.Name); old != nil {
 			if !replace {
 				return schema.NewError(mysql.ErrSpAlreadyExists, r.Kind, r.Name)
 			}
 			made.ID = old.ID
+			replay.dropRoutine(old)
 		} else if made.ID, err = e.newID(); err != nil {
 			return err
 		}
+		replay.createRoutine(&made)
 		e.next.PutRoutine(&made)
 		return e.setJSON(metaKey(routinePrefix, made.ID), &made)
 	})
@@ -63,6 +65,7 @@ func (c *Catalog) DropRoutine(ctx context.Context, kind, db, name string) error 
 		if r == nil {
 			return schema.NewError(mysql.ErrSpDoesNotExist, kind, db+"."+name)
 		}
+		e.replay().dropRoutine(r)
 		return e.dropRoutines(r)
 	})
 }
@@ -81,6 +84,7 @@ func (c *Catalog) AlterRoutine(ctx context.Context, old *schema.Routine, change 
 				return schema.NewError(mysql.ErrEventAlreadyExists, made.Name)
 			}
 		}
+		e.replay().alterRoutine(now, &made)
 		e.next.DropRoutine(now) // from the snapshot only: its record and that of its last run remain
 		e.next.PutRoutine(&made)
 		return e.setJSON(metaKey(routinePrefix, made.ID), &made)

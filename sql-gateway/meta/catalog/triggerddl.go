@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -31,6 +32,7 @@ func (c *Catalog) CreateTrigger(ctx context.Context, db, table string, tr *schem
 				at++
 			}
 		}
+		e.replay().createTrigger(t, tr, order)
 		t.Triggers = slices.Insert(slices.Clone(t.Triggers), at, tr)
 		return e.putTable(t)
 	})
@@ -47,6 +49,7 @@ func (c *Catalog) DropTrigger(ctx context.Context, db, name string) error {
 	}
 	return c.changeExclusive(ctx, find, func(e *edit, tables []*schema.Table) error {
 		t := tables[0].Clone()
+		e.replay().add(t.DB, "DROP TRIGGER IF EXISTS "+sqlquote.Identifier(t.Triggers[t.TriggerIndex(name)].Name))
 		t.Triggers = slices.Delete(slices.Clone(t.Triggers), t.TriggerIndex(name), t.TriggerIndex(name)+1)
 		return e.putTable(t)
 	})

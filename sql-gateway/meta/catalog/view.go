@@ -56,6 +56,7 @@ func (c *Catalog) CreateView(ctx context.Context, db string, stmt *ast.CreateVie
 		if v.ID, err = e.newID(); err != nil {
 			return err
 		}
+		e.replay().createView(e.next, v, replaced, stmt.OrReplace)
 		return e.putTable(v)
 	})
 }

@@ -9,5 +9,6 @@
 //	alteration.go        Alteration: the draft of an ALTER TABLE, and the data changes that it requires
 //	names.go             resolution of database and table names; RENAME TABLE and CREATE TABLE ... LIKE
 //	print.go             SHOW CREATE
+//	replica*.go          the DDL with which replicas repeat a change
 //	record.go            the stored format, which older releases reject if a table uses features that they lack
 package schema

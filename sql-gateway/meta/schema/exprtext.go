@@ -425,10 +425,15 @@ func (c *Column) Reference() string {
 func checksText(t *Table) string {
 	var b strings.Builder
 	for _, c := range slices.SortedFunc(slices.Values(t.Checks), func(a, b *Check) int { return strings.Compare(a.Name, b.Name) }) {
-		fmt.Fprintf(&b, ",\n  CONSTRAINT %s CHECK (%s)", sqlquote.Identifier(c.Name), c.Expr)
-		if c.Idle {
-			b.WriteString(" /*!80016 NOT ENFORCED */")
-		}
+		b.WriteString(",\n  " + c.text())
 	}
 	return b.String()
+}
+
+func (c *Check) text() string {
+	text := fmt.Sprintf("CONSTRAINT %s CHECK (%s)", sqlquote.Identifier(c.Name), c.Expr)
+	if c.Idle {
+		text += " /*!80016 NOT ENFORCED */"
+	}
+	return text
 }

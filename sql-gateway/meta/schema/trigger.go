@@ -78,5 +78,5 @@ func CreateTriggerText(t *Table, tr *Trigger) string {
 // definerText returns the DEFINER clause of a CREATE statement.
 func (o *Origin) definerText() string {
 	at := max(strings.LastIndexByte(o.Definer, '@'), 0)
-	return "DEFINER=" + sqlquote.Identifier(o.Definer[:at]) + "@" + sqlquote.Identifier(o.Definer[at+1:])
+	return "DEFINER=" + sqlquote.Identifier(o.Definer[:at]) + "@" + sqlquote.Identifier(o.Definer[min(at+1, len(o.Definer)):])
 }

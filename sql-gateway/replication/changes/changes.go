@@ -9,10 +9,10 @@
 // Transactions are ordered by commit timestamp. Sequence numbers start at 1, have no gaps, and are never reassigned. They are the
 // transaction numbers of GTIDs, whose UUID is Log.UUID.
 //
-// Within a transaction, deletes come first, then updates, then inserts, so that applying them in order causes no duplicate key. An
-// update of a unique key is logged as a delete and an insert if the transaction also changed other rows. The rows of a table need
-// not be adjacent. The rows include the effects of foreign key cascades and triggers, so a consumer must not cascade, check foreign
-// keys or run triggers.
+// Within a transaction, deletes come first, then updates, then inserts, so that applying them in order causes no duplicate key.
+// Updates of unique keys are ordered to that end; where no order works, one of them is logged as a delete and an insert. The rows
+// of a table need not be adjacent. The rows include the effects of foreign key cascades and triggers, so a consumer must not
+// cascade, check foreign keys or run triggers.
 //
 // # Positions
 //

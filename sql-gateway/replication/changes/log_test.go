@@ -178,19 +178,21 @@ func TestLogRecordsRowsAndSchemaChanges(t *testing.T) {
 		"TRUNCATE TABLE t", "DROP TABLE t, s")
 	for _, want := range []string{
 		"test: CREATE DATABASE IF NOT EXISTS test",
-		"test: CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE, v VARCHAR(10), d INT AS (u * 2) VIRTUAL)",
+		"test: CREATE TABLE `t` (\n  `id` int(11) NOT NULL,\n  `u` int(11) DEFAULT NULL,\n  `v` varchar(10) DEFAULT NULL,\n" +
+			"  `d` int(11) GENERATED ALWAYS AS ((`u` * 2)) VIRTUAL,\n  PRIMARY KEY (`id`),\n  UNIQUE KEY `u` (`u`)\n) " +
+			"ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin",
 		"t ->1,10,a,20; t ->2,20,b,40",
 		"t 1,10,a,20>1,10,c,20",
 		"t 1,10,c,20>1,11,c,22",
-		"t 1,11,c,22>-; t 2,20,b,40>-; t ->0,11,NULL,22; t ->1,20,c,40",
-		"test: ALTER TABLE t ADD COLUMN n INT DEFAULT 7",
+		"t 2,20,b,40>-; t 1,11,c,22>1,20,c,40; t ->0,11,NULL,22",
+		"test: ALTER TABLE `t` ADD COLUMN `n` int(11) DEFAULT '7'",
 		"t 1,20,c,40,7>1,20,d,40,7",
-		"test: ALTER TABLE t MODIFY v TEXT, DROP COLUMN d",
+		"test: ALTER TABLE `t` DROP COLUMN `d`, CHANGE COLUMN `v` `v` text CHARACTER SET utf8mb4 COLLATE utf8mb4_bin",
 		"test: CREATE TABLE `s` (\n  `b` varchar(5) DEFAULT NULL,\n  `id` int(11) NOT NULL\n) " +
 			"ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin",
 		"s ->NULL,0; s ->NULL,1",
-		"test: TRUNCATE TABLE t",
-		"test: DROP TABLE t, s",
+		"test: TRUNCATE TABLE `t`",
+		"test: DROP TABLE `t`, `s`",
 	} {
 		require.Equal(t, want, r.next())
 	}
@@ -376,7 +378,7 @@ func TestFlashbackLogsRowsOrResetsLog(t *testing.T) {
 	flashbackTS, err = r.client.TS(ctx)
 	require.NoError(t, err)
 	r.exec("ALTER TABLE t ADD m INT")
-	require.Equal(t, "test: ALTER TABLE t ADD m INT", r.next())
+	require.Equal(t, "test: ALTER TABLE `t` ADD COLUMN `m` int(11) DEFAULT NULL", r.next())
 	before := r.log.UUID()
 	r.exec(fmt.Sprintf("FLASHBACK CLUSTER TO TSO %d", flashbackTS))
 	var gone *changes.GoneError
@@ -397,7 +399,7 @@ func TestAccountStatementsAreLoggedWithHashes(t *testing.T) {
 	defer r.startWriter(r.log)()
 	r.exec("CREATE USER joe IDENTIFIED BY 'secret', ann@localhost PASSWORD EXPIRE NEVER RESOURCE GROUP `default`",
 		"ALTER USER joe IDENTIFIED BY 'secret2'", "SET PASSWORD FOR joe = 'secret3'", "ALTER USER joe ACCOUNT LOCK", "CREATE ROLE reader",
-		"GRANT SELECT, INSERT ON test.* TO reader", "GRANT RESTORE_ADMIN ON *.* TO joe",
+		"GRANT SELECT, INSERT ON TEST.* TO reader", "GRANT RESTORE_ADMIN ON *.* TO joe",
 		"GRANT BACKUP_ADMIN, RESTORE_ADMIN ON *.* TO joe WITH GRANT OPTION",
 		"GRANT reader TO joe WITH ADMIN OPTION", "SET DEFAULT ROLE reader TO joe", "REVOKE INSERT ON test.* FROM reader",
 		"REVOKE ALL PRIVILEGES, GRANT OPTION FROM joe", "RENAME USER joe TO jim", "DROP USER jim, ann@localhost")

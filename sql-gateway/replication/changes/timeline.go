@@ -17,6 +17,8 @@ import (
 
 // SchemaChange describes a schema change that replicas must also apply.
 type SchemaChange struct {
+	// Replay, if not nil, is logged instead of Statement and Filled. Those remain for log writers of earlier releases.
+	Replay    *Replay    `json:"replay,omitempty"`
 	Statement *Statement `json:"statement,omitempty"`
 	// Filled is the id of a table whose rows were written before the change made them visible, or 0. Those rows are logged as
 	// inserts.
@@ -24,6 +26,30 @@ type SchemaChange struct {
 	// Restart is set if no statement can reproduce the change on a replica. The log is then reset, and consumers need a new copy of
 	// the data.
 	Restart bool `json:"restart,omitempty"`
+}
+
+// Replay is how replicas repeat a schema change: statements, followed by at most one transaction of rows.
+type Replay struct {
+	Statements []*Statement `json:"statements,omitempty"`
+	// Removed are the physical ids of the partitions that the change has emptied. Their rows are logged as deletes.
+	Removed []int64 `json:"removed,omitempty"`
+	// Filled names tables, as of after the change, whose rows are all logged as inserts.
+	Filled []schema.TableName `json:"filled,omitempty"`
+}
+
+// replay returns what is logged for the change. after is the schema that it leads to.
+func (c *SchemaChange) replay(after *schema.Snapshot) *Replay {
+	if c.Replay != nil {
+		return c.Replay
+	}
+	r := new(Replay)
+	if c.Statement != nil {
+		r.Statements = []*Statement{c.Statement}
+	}
+	if t := after.ByID(c.Filled); t != nil {
+		r.Filled = []schema.TableName{t.TableName()}
+	}
+	return r
 }
 
 type changeKey struct{}

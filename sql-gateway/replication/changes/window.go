@@ -9,9 +9,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/cdcpb"
 
-	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/internal/files/pairsort"
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -21,12 +19,15 @@ type window struct {
 	schema *timeline
 	sorter *pairsort.Sorter
 	after  txnOrder // the transactions up to this one are already in the log
+	// held counts, by hash, the unique key values that updates give up and that are not logged yet.
+	held map[uint64]int32
 }
 
 // The rows of a transaction are sorted by these phases. See "Order" in the package comment.
 const (
 	phaseDelete = iota
 	phaseUpdate
+	phaseKeyUpdate // see uniquekeys.go
 	phaseInsert
 )
 
@@ -36,7 +37,7 @@ func (w *writer) openWindow(ctx context.Context, from, to uint64, after txnOrder
 	if err != nil {
 		return nil, err
 	}
-	win := &window{w: w, schema: s, sorter: pairsort.New(w.Memory, w.Spill), after: after}
+	win := &window{w: w, schema: s, sorter: pairsort.New(w.Memory, w.Spill), after: after, held: make(map[uint64]int32)}
 	err = w.Client.RowChanges(ctx, from, to, func(rows []*cdcpb.Event_Row) error {
 		for _, r := range rows {
 			if err := win.add(r); err != nil {
@@ -53,7 +54,7 @@ func (w *writer) openWindow(ctx context.Context, from, to uint64, after txnOrder
 
 func (win *window) close() error { return win.sorter.Close() }
 
-// add adds a changed row to the window. It splits an update of a unique key into a delete and an insert.
+// add adds a changed row to the window.
 func (win *window) add(r *cdcpb.Event_Row) error {
 	at := txnOrder{Commit: r.CommitTs, Start: r.StartTs}
 	if !win.after.before(at) {
@@ -73,53 +74,29 @@ func (win *window) add(r *cdcpb.Event_Row) error {
 	case row.before == nil && row.after == nil, bytes.Equal(row.before, row.after) && row.before != nil && row.after != nil:
 		return nil // inserted and deleted by the same transaction, or rewritten unchanged
 	case row.before == nil:
-		return win.put(at, phaseInsert, false, &row)
+		return win.put(at, phaseInsert, &row)
 	case row.after == nil:
-		return win.put(at, phaseDelete, false, &row)
+		return win.put(at, phaseDelete, &row)
 	}
-	moves, err := win.w.changesUniqueKey(&row)
-	if err != nil || !moves {
-		return errors.Join(err, win.put(at, phaseUpdate, false, &row))
+	keys, err := win.w.changedKeys(at, &row)
+	switch {
+	case err != nil:
+		return err
+	case len(keys.takes) == 0: // it precedes all updates that take a key value
+		return win.put(at, phaseUpdate, &row)
+	case len(win.held) < heldMax:
+		for _, key := range keys.gives {
+			win.held[key]++
+		}
+		return win.put(at, phaseKeyUpdate, &row)
 	}
 	deleted, inserted := row, row
 	deleted.after, inserted.before = nil, nil
-	return errors.Join(win.put(at, phaseDelete, true, &deleted), win.put(at, phaseInsert, true, &inserted))
+	return errors.Join(win.put(at, phaseDelete, &deleted), win.put(at, phaseInsert, &inserted))
 }
 
-// changesUniqueKey reports whether an update changes the row's entry in a unique secondary index.
-func (w *writer) changesUniqueKey(r *rawRow) (bool, error) {
-	var row *Row
-	for _, ix := range r.table.Indexes {
-		if !ix.Unique || ix.Clustered {
-			continue
-		}
-		if row == nil {
-			row = new(Row)
-			if err := w.dec.decode(r, row); err != nil {
-				return false, err
-			}
-		}
-		for _, c := range ix.Columns {
-			same, err := sameValue(row.Before[c.Offset], row.After[c.Offset], r.table.Columns[c.Offset])
-			if !same || err != nil {
-				return true, err
-			}
-		}
-	}
-	return false, nil
-}
-
-func sameValue(a, b datum.Datum, c *schema.Column) (bool, error) {
-	x, err := datum.AppendValue(nil, a, c.Type)
-	if err != nil {
-		return false, err
-	}
-	y, err := datum.AppendValue(nil, b, c.Type)
-	return bytes.Equal(x, y), err
-}
-
-// put adds a row to the sorter. half marks the delete and the insert of a split update.
-func (win *window) put(at txnOrder, phase byte, half bool, r *rawRow) error {
+// put adds a row to the sorter.
+func (win *window) put(at txnOrder, phase byte, r *rawRow) error {
 	key := make([]byte, 0, 17+len(r.key))
 	key = binary.BigEndian.AppendUint64(key, at.Commit)
 	key = binary.BigEndian.AppendUint64(key, at.Start)
@@ -131,9 +108,6 @@ func (win *window) put(at txnOrder, phase byte, half bool, r *rawRow) error {
 	if r.after != nil {
 		head |= 2
 	}
-	if half {
-		head |= 4
-	}
 	val := make([]byte, 0, 1+binary.MaxVarintLen64+len(r.before)+len(r.after))
 	val = appendBytes(append(val, head), r.before)
 	return win.sorter.Add(key, append(val, r.after...), false)
@@ -141,12 +115,12 @@ func (win *window) put(at txnOrder, phase byte, half bool, r *rawRow) error {
 
 // sortedRows iterates over the rows of a window, one transaction at a time.
 type sortedRows struct {
-	win  *window
-	it   *pairsort.Iterator
-	at   txnOrder // the transaction of the current row
-	row  rawRow
-	half bool
-	ok   bool
+	win   *window
+	it    *pairsort.Iterator
+	at    txnOrder // the transaction of the current row
+	row   rawRow
+	phase byte
+	ok    bool
 }
 
 func (win *window) rows() (*sortedRows, error) {
@@ -168,7 +142,7 @@ func (s *sortedRows) next() error {
 	in := &byteReader{b: bytes.Clone(val)}
 	head := in.byte()
 	before := in.bytes()
-	s.half = head&4 != 0
+	s.phase = key[16]
 	s.row = rawRow{key: bytes.Clone(key[17:])}
 	if head&1 != 0 {
 		s.row.before = before
@@ -180,57 +154,69 @@ func (s *sortedRows) next() error {
 	return err
 }
 
-// transaction yields the rows of the current transaction, and advances to the next one. If a split update is the transaction's only
-// change, its halves are merged again.
-func (s *sortedRows) transaction(yield func(*rawRow) error) error {
+// transaction yields the rows of the current transaction, and advances to the next one.
+func (s *sortedRows) transaction(yield func(*rawRow) error) (err error) {
 	at := s.at
-	first, half := s.row, s.half
-	if err := s.next(); err != nil {
+	upTo := func(phase byte, each func(*rawRow) error) (err error) {
+		for err == nil && s.ok && s.at == at && s.phase <= phase {
+			if err = each(&s.row); err == nil {
+				err = s.next()
+			}
+		}
 		return err
 	}
-	if half && s.ok && s.at == at && s.half && bytes.Equal(first.key, s.row.key) {
-		second := s.row
-		if err := s.next(); err != nil {
-			return err
-		}
-		if !s.ok || s.at != at {
-			first.after = second.after
-			return yield(&first)
-		}
-		if err := errors.Join(yield(&first), yield(&second)); err != nil {
-			return err
-		}
-	} else if err := yield(&first); err != nil {
+	if err := upTo(phaseUpdate, yield); err != nil {
 		return err
 	}
-	for s.ok && s.at == at {
-		if err := yield(&s.row); err != nil {
+	updates := &keyUpdates{win: s.win, at: at, yield: yield}
+	defer func() { err = errors.Join(err, updates.close()) }()
+	if err := upTo(phaseKeyUpdate, updates.add); err != nil {
+		return err
+	}
+	if err := updates.finish(); err != nil {
+		return err
+	}
+	return upTo(phaseInsert, yield)
+}
+
+// replayedRows yields the rows that the schema change s has removed or published.
+func (win *window) replayedRows(ctx context.Context, s *schemaStep, r *Replay, yield func(*rawRow) error) error {
+	for _, id := range r.Removed {
+		t := win.schema.at(s.Commit).ByID(id)
+		if t == nil {
+			return fmt.Errorf("schema change at %d empties the unknown partition %d", s.Commit, id)
+		}
+		err := win.w.scan(ctx, id, s.Commit-1, func(key, val []byte) error { return yield(&rawRow{table: t, key: key, before: val}) })
+		if err != nil {
 			return err
 		}
-		if err := s.next(); err != nil {
+	}
+	for _, name := range r.Filled {
+		t, err := s.schema.Table(name.DB, name.Name)
+		if err != nil {
 			return err
+		}
+		for _, id := range t.PhysicalIDs() {
+			err := win.w.scan(ctx, id, s.Commit, func(key, val []byte) error { return yield(&rawRow{table: t, key: key, after: val}) })
+			if err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-// filledRows yields all rows of t as inserts, as of ts, the timestamp of the schema change that published them.
-func (w *writer) filledRows(ctx context.Context, t *schema.Table, ts uint64, yield func(*rawRow) error) error {
-	for _, id := range t.PhysicalIDs() {
-		it := w.Client.Snapshot(ts).Scan(ctx, kvclient.TableRange(id), false)
-		defer it.Close()
-		for {
-			key, val, ok, err := it.Next()
-			if err != nil {
-				return err
-			}
-			if !ok {
-				break
-			}
-			if err := yield(&rawRow{table: t, key: key, after: val}); err != nil {
-				return err
-			}
+// scan yields the records of a physical table as of ts.
+func (w *writer) scan(ctx context.Context, id int64, ts uint64, yield func(key, val []byte) error) error {
+	it := w.Client.Snapshot(ts).Scan(ctx, kvclient.TableRange(id), false)
+	defer it.Close()
+	for {
+		key, val, ok, err := it.Next()
+		if err != nil || !ok {
+			return err
+		}
+		if err := yield(key, val); err != nil {
+			return err
 		}
 	}
-	return nil
 }

@@ -337,7 +337,13 @@ type appender struct {
 	segment
 	set   tableSet
 	bytes int
+	// While undivided is set, a complete segment is not committed at once, but waits in sealed for the next commit.
+	undivided bool
+	sealed    []sealedSegment
 }
+
+// sealedSegment is the stored form of a segment.
+type sealedSegment struct{ key, val []byte }
 
 // segmentBytes is the target size of a segment before compression.
 const segmentBytes = 512 << 10
@@ -352,7 +358,7 @@ func (a *appender) addWindow(ctx context.Context, win *window) (err error) {
 	steps := win.schema.steps
 	for rows.ok || len(steps) > 0 {
 		if len(steps) > 0 && (!rows.ok || !rows.at.before(steps[0].txnOrder)) {
-			if err := a.addStep(ctx, &steps[0], win.after); err != nil {
+			if err := a.addStep(ctx, win, &steps[0]); err != nil {
 				return err
 			}
 			steps = steps[1:]
@@ -365,13 +371,19 @@ func (a *appender) addWindow(ctx context.Context, win *window) (err error) {
 	return nil
 }
 
-// addStep appends a schema change, followed by the rows that it published.
-func (a *appender) addStep(ctx context.Context, s *schemaStep, after txnOrder) error {
+// addStep appends the statements of a schema change, followed by its rows. They are committed together, because a writer of an
+// earlier release could not continue between them.
+func (a *appender) addStep(ctx context.Context, win *window, s *schemaStep) error {
 	if s.change == nil {
 		return nil
 	}
-	if s.change.Statement != nil && after.before(s.txnOrder) {
-		contents, err := json.Marshal(s.change.Statement)
+	r := s.change.replay(s.schema)
+	if !win.after.before(s.txnOrder) { // logged already, but a writer of an earlier release may have stopped before the rows
+		earlier := SchemaChange{Filled: s.change.Filled}
+		r = earlier.replay(s.schema)
+	}
+	for _, statement := range r.Statements {
+		contents, err := json.Marshal(statement)
 		if err != nil {
 			return err
 		}
@@ -381,11 +393,12 @@ func (a *appender) addStep(ctx context.Context, s *schemaStep, after txnOrder) e
 	}
 	at := s.txnOrder
 	at.Rows = true
-	t := s.schema.ByID(s.change.Filled)
-	if t == nil || !after.before(at) {
+	if !win.after.before(at) {
 		return nil
 	}
-	return a.addRows(ctx, at, func(yield func(*rawRow) error) error { return a.w.filledRows(ctx, t, s.Commit, yield) })
+	a.undivided = true
+	defer func() { a.undivided = false }()
+	return a.addRows(ctx, at, func(yield func(*rawRow) error) error { return win.replayedRows(ctx, s, r, yield) })
 }
 
 // addRows appends the transaction whose rows each yields. If they exceed one segment, the later chunks are written first. Readers
@@ -400,7 +413,7 @@ func (a *appender) addRows(ctx context.Context, at txnOrder, each func(func(*raw
 			return nil
 		}
 		if chunks == 0 { // a large transaction starts its own segment
-			if err := a.flush(ctx); err != nil {
+			if err := a.endSegment(ctx); err != nil {
 				return err
 			}
 			first, a.set = contents, set
@@ -434,7 +447,7 @@ func (a *appender) addRows(ctx context.Context, at txnOrder, each func(func(*raw
 // tables to match.
 func (a *appender) addSmall(ctx context.Context, at txnOrder, set tableSet, contents []byte) error {
 	if a.bytes > 0 && a.bytes+len(contents) > segmentBytes {
-		if err := a.flush(ctx); err != nil {
+		if err := a.endSegment(ctx); err != nil {
 			return err
 		}
 	}
@@ -491,20 +504,36 @@ func (a *appender) add(ctx context.Context, at txnOrder, t segmentTxn) error {
 	return nil
 }
 
-// flush commits the current segment together with the checkpoint after it. It rotates the file if that is full.
-func (a *appender) flush(ctx context.Context) error {
-	full := a.next.Offset >= a.w.Settings().FileBytes && len(a.txns) > 0
-	var val []byte
+// endSegment completes the current segment, so that the next transaction starts a new one.
+func (a *appender) endSegment(ctx context.Context) error {
+	if a.undivided {
+		return a.seal()
+	}
+	return a.flush(ctx)
+}
+
+// seal moves the current segment to sealed, unless it is empty.
+func (a *appender) seal() error {
 	if len(a.txns) > 0 {
-		var err error
-		if val, err = a.encode(); err != nil {
+		val, err := a.encode()
+		if err != nil {
 			return err
 		}
+		a.sealed = append(a.sealed, sealedSegment{segmentKey(a.next.Next-uint64(len(a.txns)), 0), val})
 	}
-	first := a.next.Next - uint64(len(a.txns))
+	a.segment, a.set, a.bytes = segment{}, tableSet{}, 0
+	return nil
+}
+
+// flush commits the pending segments together with the checkpoint after them. It rotates the file if that is full.
+func (a *appender) flush(ctx context.Context) error {
+	if err := a.seal(); err != nil {
+		return err
+	}
+	full := a.next.Offset >= a.w.Settings().FileBytes && len(a.sealed) > 0
 	err := a.w.commit(ctx, a.next, func(txn *kvclient.Txn, c *checkpoint) error {
-		if val != nil {
-			if err := txn.Set(segmentKey(first, 0), val); err != nil {
+		for _, s := range a.sealed {
+			if err := txn.Set(s.key, s.val); err != nil {
 				return err
 			}
 		}
@@ -519,7 +548,6 @@ func (a *appender) flush(ctx context.Context) error {
 	if full {
 		a.w.purgedAt = time.Time{}
 	}
-	a.next = *a.w.cp
-	a.segment, a.set, a.bytes = segment{}, tableSet{}, 0
+	a.next, a.sealed = *a.w.cp, nil
 	return nil
 }

@@ -1,0 +1,232 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/replication/changes"
+)
+
+// replay builds the changes.Replay of a schema change: statements that are generated from definitions, not from the client's text.
+// Each one has the database of its object as the current database, so replication filters treat it like the object's rows.
+type replay struct {
+	changes.Replay
+	session changes.Statement // the settings of the client's session
+}
+
+// newReplay returns an empty replay for c, and a copy of c that has it. If c is not logged, the copy is nil.
+func newReplay(c *changes.SchemaChange) (*replay, *changes.SchemaChange) {
+	if c == nil || c.Statement == nil {
+		return new(replay), nil
+	}
+	r, logged := &replay{session: *c.Statement}, *c
+	logged.Replay = &r.Replay
+	return r, &logged
+}
+
+// replay starts the replay of the edit.
+func (e *edit) replay() (r *replay) {
+	r, e.logged = newReplay(e.logged)
+	return r
+}
+
+// valueModes are the SQL modes that generated statements keep. The others change the meaning of the text, or reject definitions
+// that a table already has.
+var valueModes = []string{
+	"STRICT_TRANS_TABLES", "STRICT_ALL_TABLES", "ERROR_FOR_DIVISION_BY_ZERO", "NO_UNSIGNED_SUBTRACTION", "ALLOW_INVALID_DATES",
+	"NO_AUTO_VALUE_ON_ZERO", "PAD_CHAR_TO_FULL_LENGTH",
+}
+
+// add appends a statement, and returns it.
+func (r *replay) add(db, text string) *changes.Statement {
+	s := r.session
+	modes := slices.DeleteFunc(strings.Split(s.SQLMode, ","), func(m string) bool { return !slices.Contains(valueModes, m) })
+	s.DB, s.Text, s.SQLMode, s.TimeZone, s.Collation = db, text, strings.Join(modes, ","), "+00:00", schema.DefaultCollate
+	r.Statements = append(r.Statements, &s)
+	return &s
+}
+
+// addProgram appends a statement with the source text of a stored program.
+func (r *replay) addProgram(db, text string, o *schema.Origin) {
+	s := r.add(db, text)
+	s.SQLMode, s.Collation = o.SQLMode, o.Collate
+}
+
+// optional returns clause if the client's statement has it. Such a clause tolerates a replica that was prepared by hand.
+func optional(clause string, present bool) string {
+	if present {
+		return clause + " "
+	}
+	return ""
+}
+
+// nameFrom returns the name of a table as a statement in the database db refers to it.
+func nameFrom(db string, n schema.TableName) string {
+	if n.DB == db {
+		return sqlquote.Identifier(n.Name)
+	}
+	return sqlquote.Identifier(n.DB) + "." + sqlquote.Identifier(n.Name)
+}
+
+// createTable creates a table of s together with its triggers.
+func (r *replay) createTable(s *schema.Snapshot, t *schema.Table, ifNotExists bool) error {
+	text, err := s.ReplicaCreateTable(t)
+	if err != nil {
+		return err
+	}
+	r.add(t.DB, strings.Replace(text, "TABLE ", "TABLE "+optional("IF NOT EXISTS", ifNotExists), 1))
+	for _, tr := range t.Triggers {
+		r.createTrigger(t, tr, schema.TriggerOrder{})
+	}
+	return nil
+}
+
+// dropTables drops tables or views, with one statement for each database.
+func (r *replay) dropTables(tables []*schema.Table, ifExists bool) {
+	tables = slices.Clone(tables)
+	for several := false; len(tables) > 0; several = true {
+		db, kind := tables[0].DB, "TABLE"
+		if tables[0].View != nil {
+			kind = "VIEW"
+		}
+		var names []string
+		for _, t := range tables {
+			if t.DB == db {
+				names = append(names, sqlquote.Identifier(t.Name))
+			}
+		}
+		tables = slices.DeleteFunc(tables, func(t *schema.Table) bool { return t.DB == db })
+		s := r.add(db, "DROP "+kind+" "+optional("IF EXISTS", ifExists)+strings.Join(names, ", "))
+		s.NoForeignKeyWork = s.NoForeignKeyWork || several || len(tables) > 0 // a parent may be dropped before its child
+	}
+}
+
+func (r *replay) truncate(t *schema.Table) *changes.Statement {
+	return r.add(t.DB, "TRUNCATE TABLE "+sqlquote.Identifier(t.Name))
+}
+
+// reload empties a table, whose rows follow the last statement. name is its name by then.
+func (r *replay) reload(t *schema.Table, name schema.TableName) {
+	r.truncate(t).NoForeignKeyWork = true
+	r.Filled = append(r.Filled, name)
+}
+
+// renameTables renames tables of s, which it does not change. db is the client's current database.
+func (r *replay) renameTables(s *schema.Snapshot, db string, pairs []*ast.TableToTable) error {
+	s = s.Clone()
+	var list []string
+	first := ""
+	for _, p := range pairs {
+		toDB, to := schema.DatabaseOf(p.NewTable, db), p.NewTable.Name.O
+		old, err := s.Rename(schema.DatabaseOf(p.OldTable, db), p.OldTable.Name.O, toDB, to)
+		if err != nil {
+			return err
+		}
+		first = cmp.Or(first, old.DB)
+		list = append(list, nameFrom(first, old.TableName())+" TO "+nameFrom(first, s.ByID(old.ID).TableName()))
+	}
+	r.add(first, "RENAME TABLE "+strings.Join(list, ", "))
+	return nil
+}
+
+// withAlteration returns the context under which an ALTER TABLE is logged. db is the client's current database.
+func withAlteration(
+	ctx context.Context, s *schema.Snapshot, db string, stmt *ast.AlterTableStmt, old *schema.Table, a *schema.Alteration, now int64,
+) (context.Context, error) {
+	r, logged := newReplay(changes.ChangeOf(ctx))
+	if logged == nil || !slices.ContainsFunc(stmt.Specs, func(s *ast.AlterTableSpec) bool {
+		return !s.NoWriteToBinlog && !schema.IsIdle(s)
+	}) {
+		return changes.WithChange(ctx, nil), nil
+	}
+	change, err := a.ForReplica(s, old, time.UnixMicro(now), rebasesAutoInc(old, a.Table, stmt.Specs))
+	if err != nil {
+		return nil, err
+	}
+	name := old.TableName()
+	if a.Renames(old, db) {
+		to, err := s.RealDatabase(schema.DatabaseOf(a.Rename, db))
+		if err != nil {
+			return nil, err
+		}
+		name = schema.TableName{DB: to.Name, Name: a.Rename.Name.O}
+	}
+	if change.Reloads {
+		r.reload(old, name)
+	}
+	for _, text := range change.Statements {
+		r.add(old.DB, text)
+	}
+	if name != old.TableName() {
+		r.add(old.DB, "RENAME TABLE "+sqlquote.Identifier(old.Name)+" TO "+nameFrom(old.DB, name))
+	}
+	r.Removed = change.Removed
+	return changes.WithChange(ctx, logged), nil
+}
+
+// exchangePartition exchanges the rows of other and of partition at of t.
+func (r *replay) exchangePartition(t, other *schema.Table, at int) {
+	if t.Partitioning.Method == schema.PartitionByKey { // replicas use another hash function
+		r.reload(t, t.TableName())
+		r.reload(other, other.TableName())
+		return
+	}
+	r.add(t.DB, fmt.Sprintf("ALTER TABLE %s EXCHANGE PARTITION %s WITH TABLE %s /*!50705 WITHOUT VALIDATION */",
+		sqlquote.Identifier(t.Name), sqlquote.Identifier(t.Partitioning.Partitions[at].Name), nameFrom(t.DB, other.TableName())))
+}
+
+// createView creates a view of s, in place of the views in replaced.
+func (r *replay) createView(s *schema.Snapshot, v *schema.Table, replaced []*schema.Table, orReplace bool) {
+	if len(replaced) > 0 && replaced[0].Name != v.Name {
+		r.dropTables(replaced, false)
+	}
+	def := *v.View
+	def.Select = s.ReplicaSelect(def.Select)
+	v = v.Clone()
+	v.View = &def
+	for i, c := range v.Columns {
+		c.Name = schema.ReplicaViewColumn(c.Name, i+1)
+	}
+	text := strings.Replace(CreateViewText(v, v.DB), "CREATE ", "CREATE "+optional("OR REPLACE", orReplace), 1)
+	r.add(v.DB, text).Collation = def.Collate
+}
+
+func (r *replay) createTrigger(t *schema.Table, tr *schema.Trigger, order schema.TriggerOrder) {
+	placed := *tr
+	if order.Other != "" {
+		where := map[bool]string{true: "PRECEDES ", false: "FOLLOWS "}[order.Precedes]
+		placed.Body = where + sqlquote.Identifier(t.Triggers[t.TriggerIndex(order.Other)].Name) + " " + tr.Body
+	}
+	r.addProgram(t.DB, schema.CreateTriggerText(t, &placed), &tr.Origin)
+}
+
+func (r *replay) createRoutine(p *schema.Routine) {
+	if p.Schedule != nil {
+		r.addProgram(p.DB, schema.CreateEventText(p, time.UTC), &p.Origin)
+		return
+	}
+	r.addProgram(p.DB, schema.CreateRoutineText(p), &p.Origin)
+}
+
+// dropRoutine has IF EXISTS, because a replica does not create an event whose time has passed.
+func (r *replay) dropRoutine(p *schema.Routine) {
+	r.add(p.DB, "DROP "+p.Kind+" IF EXISTS "+sqlquote.Identifier(p.Name))
+}
+
+func (r *replay) alterRoutine(old, p *schema.Routine) {
+	if p.Schedule != nil {
+		r.dropRoutine(old)
+		r.createRoutine(p)
+		return
+	}
+	r.add(p.DB, fmt.Sprintf("ALTER %s %s %s SQL SECURITY %s COMMENT %s",
+		p.Kind, sqlquote.Identifier(p.Name), p.Access, cmp.Or(p.Security, "DEFINER"), schema.QuoteText(p.Comment)))
+}

@@ -1,0 +1,324 @@
+package schema
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/scree-db/scree/internal/sqlquote"
+)
+
+// ReplicaAlteration describes how a replica repeats an ALTER TABLE, apart from renaming the table.
+type ReplicaAlteration struct {
+	// Statements change the definition. There are none if it stays the same.
+	Statements []string
+	// Reloads is set if the replica could compute other values. It must empty the table before Statements, and receive all rows
+	// afterwards.
+	Reloads bool
+	// Removed are the physical IDs of emptied partitions that have other rows on the replica. It must receive their rows as deletes.
+	Removed []int64
+}
+
+// ForReplica derives the statements for a replica from the differences between old and the draft. s is the current schema, and now
+// the time of the statement. renumbered is set if the statement sets the AUTO_INCREMENT counter.
+func (a *Alteration) ForReplica(s *Snapshot, old *Table, now time.Time, renumbered bool) (*ReplicaAlteration, error) {
+	d := &tableDiff{ReplicaAlteration: ReplicaAlteration{Reloads: a.computesOwnValues(old)}}
+	d.now = now.In(cmp.Or(a.session.Zone, time.UTC))
+	var err error
+	if d.old, err = s.forReplica(old); err != nil {
+		return nil, err
+	}
+	if d.fresh, err = s.forReplica(a.Table); err != nil {
+		return nil, err
+	}
+	d.constraints()
+	d.dropIndexes()
+	d.columns()
+	d.addIndexes()
+	d.options(renumbered)
+	d.main = append(d.main, d.newConstraints...)
+	partitioning := d.partitions(&a.partitionChanges)
+	shared := []string{strings.Join(d.drops, ", "), strings.Join(d.main, ", ") + partitioning, strings.Join(d.defaults, ", ")}
+	for _, clauses := range slices.Concat(d.before, shared, d.after) {
+		if clauses = strings.TrimSpace(clauses); clauses != "" {
+			d.Statements = append(d.Statements, withMariaDBCollations("ALTER TABLE "+sqlquote.Identifier(old.Name)+" "+clauses))
+		}
+	}
+	return &d.ReplicaAlteration, nil
+}
+
+// tableDiff collects the clauses that change the definition old into fresh.
+type tableDiff struct {
+	ReplicaAlteration
+	old, fresh *Table
+	now        time.Time
+
+	// Each element of before and after is a statement of its own, because only some servers execute it.
+	before, after []string
+	// drops, main and defaults are the clauses of three consecutive statements. MySQL cannot drop and add a constraint of the same
+	// name in one statement.
+	drops, main, defaults []string
+	newConstraints        []string
+}
+
+func (t *Table) columnByID(id int64) *Column {
+	if i := slices.IndexFunc(t.Columns, func(c *Column) bool { return c.ID == id }); i >= 0 {
+		return t.Columns[i]
+	}
+	return nil
+}
+
+// explicitColumnText prints a column with its character set and collation, whatever the table's defaults are.
+func explicitColumnText(c *Column) string { return columnText(new(Table), c) }
+
+func (d *tableDiff) columns() {
+	var order []int64 // the replica's columns after the clauses so far
+	for _, c := range d.old.Named() {
+		if d.fresh.columnByID(c.ID) == nil {
+			d.main = append(d.main, "DROP COLUMN "+c.Reference())
+		} else {
+			order = append(order, c.ID)
+		}
+	}
+	named := d.fresh.Named()
+	for i, c := range named {
+		position := ""
+		if i < len(order) && order[i] != c.ID {
+			if position = " FIRST"; i > 0 {
+				position = " AFTER " + named[i-1].Reference()
+			}
+		}
+		order = slices.Insert(slices.DeleteFunc(order, func(id int64) bool { return id == c.ID }), i, c.ID)
+		switch was, text := d.old.columnByID(c.ID), explicitColumnText(c); {
+		case was == nil:
+			d.addColumn(c, position)
+		case position != "" || text != explicitColumnText(was):
+			d.main = append(d.main, "CHANGE COLUMN "+was.Reference()+" "+text+position)
+		}
+	}
+}
+
+// addColumn adds a column. If its default is computed, that is set afterwards: existing rows get the source's CURRENT_TIMESTAMP as
+// a constant, and MySQL refuses to add a column with a default such as UUID().
+func (d *tableDiff) addColumn(c *Column, position string) {
+	first := *c
+	if c.DefaultExpr != "" || c.hasComputedDefault() {
+		first.dropDefault()
+		d.defaults = append(d.defaults, "MODIFY COLUMN "+explicitColumnText(c))
+	}
+	if c.DefaultExpr != "" {
+		first.HasDefault, first.Default = true, c.currentTimestamp(d.now)
+	}
+	d.main = append(d.main, "ADD COLUMN "+explicitColumnText(&first)+position)
+}
+
+// replicaIndex is an index of any kind.
+type replicaIndex struct {
+	id                 int64
+	name, text         string
+	shape              string // identifies everything but the name and the visibility
+	primary, invisible bool
+}
+
+func (t *Table) replicaIndexes() (list []replicaIndex) {
+	part := func(offset int) string {
+		if c := t.Columns[offset]; c.Hidden {
+			return c.Reference()
+		}
+		return fmt.Sprint(t.Columns[offset].ID)
+	}
+	for _, ix := range slices.Concat(t.withDeferred(), t.Arrays) {
+		shape := QuoteText(ix.Comment)
+		for _, p := range ix.Columns {
+			shape += fmt.Sprintln(part(p.Offset), t.PrefixLength(p), p.Desc)
+		}
+		list = append(list, replicaIndex{ix.ID, ix.Name, indexText(t, ix), shape, ix.Primary, ix.Invisible})
+	}
+	for _, ix := range t.Fulltext {
+		shape := ""
+		for _, offset := range ix.Columns {
+			shape += fmt.Sprintln(part(offset))
+		}
+		list = append(list, replicaIndex{id: ix.ID, name: ix.Name, text: fulltextText(t, ix), shape: shape})
+	}
+	return list
+}
+
+func (ix replicaIndex) in(list []replicaIndex) *replicaIndex {
+	if i := slices.IndexFunc(list, func(o replicaIndex) bool { return o.id == ix.id && o.shape == ix.shape }); i >= 0 {
+		return &list[i]
+	}
+	return nil
+}
+
+func (d *tableDiff) dropIndexes() {
+	fresh := d.fresh.replicaIndexes()
+	for _, ix := range d.old.replicaIndexes() {
+		switch {
+		case ix.in(fresh) != nil:
+		case ix.primary:
+			d.main = append(d.main, "DROP PRIMARY KEY")
+		default:
+			d.main = append(d.main, "DROP KEY "+sqlquote.Identifier(ix.name))
+		}
+	}
+}
+
+func (d *tableDiff) addIndexes() {
+	old := d.old.replicaIndexes()
+	var added []string
+	for _, ix := range d.fresh.replicaIndexes() {
+		was, name := ix.in(old), sqlquote.Identifier(ix.name)
+		if was == nil {
+			added = append(added, "ADD "+ix.text)
+			continue
+		}
+		if was.name != ix.name {
+			d.main = append(d.main, "RENAME KEY "+sqlquote.Identifier(was.name)+" TO "+name)
+		}
+		if was.invisible != ix.invisible {
+			visibility := map[bool]string{true: "INVISIBLE", false: "VISIBLE"}[ix.invisible]
+			d.after = append(d.after, "/*!80000 ALTER INDEX "+name+" "+visibility+" */")
+		}
+	}
+	d.main = append(d.main, added...)
+}
+
+// constraints compares the foreign keys and the checks.
+func (d *tableDiff) constraints() {
+	same := func(f, g *ForeignKey) bool {
+		if g == nil || f.Parent() != g.Parent() || f.OnDelete != g.OnDelete || f.OnUpdate != g.OnUpdate {
+			return false
+		}
+		return slices.Equal(f.Columns, g.Columns) && slices.Equal(d.old.parentKey(f), d.fresh.parentKey(g))
+	}
+	for _, f := range d.old.ForeignKeys {
+		if !same(f, d.fresh.ForeignKey(f.Name)) {
+			d.drops = append(d.drops, "DROP FOREIGN KEY "+sqlquote.Identifier(f.Name))
+		}
+	}
+	for _, g := range d.fresh.ForeignKeys {
+		if f := d.old.ForeignKey(g.Name); f == nil || !same(f, g) {
+			d.newConstraints = append(d.newConstraints, "ADD "+d.fresh.Definition(g))
+		}
+	}
+	for _, c := range d.old.Checks {
+		if !d.fresh.hasCheck(c) {
+			kind := "CONSTRAINT" // MariaDB has no DROP CHECK
+			if d.old.hasIndexNamed(c.Name) || d.old.ForeignKey(c.Name) != nil {
+				kind = "CHECK"
+			}
+			d.drops = append(d.drops, "DROP "+kind+" "+sqlquote.Identifier(c.Name))
+		}
+	}
+	for _, c := range d.fresh.Checks {
+		if !d.old.hasCheck(c) {
+			d.newConstraints = append(d.newConstraints, "ADD "+c.text())
+		}
+	}
+}
+
+func (t *Table) hasCheck(c *Check) bool {
+	return slices.ContainsFunc(t.Checks, func(o *Check) bool { return o.text() == c.text() })
+}
+
+// parentKey identifies the columns that a foreign key of t references. If they belong to t, it does not depend on their names.
+func (t *Table) parentKey(f *ForeignKey) (key []string) {
+	for _, name := range f.RefColumns {
+		if c := t.Column(name); c != nil && f.RefersTo(t) {
+			name = fmt.Sprint(c.ID)
+		}
+		key = append(key, strings.ToLower(name))
+	}
+	return key
+}
+
+func (d *tableDiff) options(renumbered bool) {
+	old, fresh := d.old, d.fresh
+	if old.Collate != fresh.Collate {
+		d.main = append(d.main, "DEFAULT CHARSET="+fresh.Charset+" COLLATE="+fresh.Collate)
+	}
+	if old.Comment != fresh.Comment {
+		d.main = append(d.main, "COMMENT="+QuoteText(fresh.Comment))
+	}
+	if fresh.AutoColumn() != nil && (renumbered && !d.Reloads || d.Reloads && fresh.AutoIncStart > 1) {
+		d.after = append(d.after, fresh.nextNumberText(max(fresh.AutoIncStart, 1)))
+	}
+	if old.TTL != nil && (fresh.TTL == nil || fresh.TTL.Column != old.TTL.Column) {
+		d.before = append(d.before, "/*T![ttl] REMOVE TTL */")
+	}
+	if fresh.TTL != nil && (old.TTL == nil || *old.TTL != *fresh.TTL) {
+		d.after = append(d.after, fresh.ttlText())
+	}
+	if old.Placement != fresh.Placement {
+		d.after = append(d.after, cmp.Or(policyText(fresh.Placement), "/*T![placement] PLACEMENT POLICY=DEFAULT */"))
+	}
+}
+
+// partitions adds the statements that manage single partitions, or else returns the clause that redefines all of them.
+func (d *tableDiff) partitions(c *partitionChanges) string {
+	was, is := d.old.Partitioning, d.fresh.Partitioning
+	switch {
+	case was == nil && is == nil:
+		return ""
+	case is == nil:
+		d.Reloads = d.Reloads || len(c.Emptied) > 0
+		return " REMOVE PARTITIONING"
+	case was == nil:
+		return d.fresh.partitioningText()
+	}
+	oldTexts, freshTexts := d.old.partitionTexts(), d.fresh.partitionTexts()
+	sameMethod := was.MethodText() == is.MethodText() && d.old.PartitionExpression() == d.fresh.PartitionExpression()
+	if sameMethod && slices.Equal(oldTexts, freshTexts) && len(c.Emptied) == 0 {
+		return ""
+	}
+	names := func(ids []int64) (list string, kept int) {
+		var quoted []string
+		for _, p := range was.Partitions {
+			if slices.Contains(ids, p.ID) {
+				quoted = append(quoted, sqlquote.Identifier(p.Name))
+			}
+		}
+		return strings.Join(quoted, ", "), len(was.Partitions) - len(quoted)
+	}
+	var added []string
+	for i, p := range is.Partitions {
+		if p.ID == 0 {
+			added = append(added, freshTexts[i])
+		}
+	}
+	emptied, notEmptied := names(c.Emptied)
+	reorganized, _ := names(c.Reorganized)
+	switch alone := sameMethod && !c.Moves && len(d.main) == 0; {
+	case !alone, emptied != "" && reorganized != "":
+	case emptied != "" && slices.Equal(oldTexts, freshTexts) && is.Method == PartitionByKey: // replicas use another hash function
+		d.Removed = c.Emptied
+		return ""
+	case emptied != "" && slices.Equal(oldTexts, freshTexts):
+		return "TRUNCATE PARTITION " + emptied
+	case is.isHashed():
+	case emptied != "" && len(added) == 0:
+		return "DROP PARTITION " + emptied
+	case reorganized != "" && len(is.Partitions)-len(added) == len(was.Partitions)-len(c.Reorganized):
+		return "REORGANIZE PARTITION " + reorganized + " INTO (" + strings.Join(added, ", ") + ")"
+	case emptied == "" && reorganized == "" && len(is.Partitions) == notEmptied+len(added):
+		return "ADD PARTITION (" + strings.Join(added, ", ") + ")"
+	}
+	d.Reloads = d.Reloads || emptied != ""
+	return d.fresh.partitioningText()
+}
+
+// partitionTexts prints the partitions without their placement policies.
+func (t *Table) partitionTexts() (texts []string) {
+	plain := *t
+	plain.Partitioning = t.Partitioning.Clone()
+	for i, p := range t.Partitioning.Partitions {
+		unplaced := *p
+		unplaced.Placement = ""
+		plain.Partitioning.Partitions[i] = &unplaced
+		texts = append(texts, plain.partitionText(i))
+	}
+	return texts
+}
