@@ -13,6 +13,9 @@ func TestBinaryLogNumbersAreNotIDs(t *testing.T) {
 		for _, prefix := range []string{"m_ys", "m_yf"} {
 			require.NoError(t, txn.Set(metaKey(prefix, 5000), []byte("{}")))
 		}
+		return nil
+	}))
+	require.NoError(t, f.inTxn(ctx, func(txn Txn) error {
 		used, err := findUsedIDs(ctx, txn, f.Current())
 		require.Equal(t, table.ID, used.greatest)
 		return err
