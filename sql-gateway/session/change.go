@@ -75,7 +75,7 @@ func newEnv(e *execution) *dml.Env {
 		Plan: e.planContext(), Runtime: reader{e}, Txn: e.txn.Txn, IDs: e.s.srv.catalog, Strict: e.s.parser.mode.HasStrictMode(),
 		CheckNow: !alone && !e.txn.Pessimistic, ForeignKeyChecks: e.s.vars.At(sysvar.ForeignKeyChecks).On,
 	}
-	if !e.s.replicates {
+	if env.Replicates = e.s.replicates; !e.s.replicates {
 		env.Triggers = triggerRunner{e}
 	}
 	if e.cachesPlans() {

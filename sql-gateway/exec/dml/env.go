@@ -52,6 +52,9 @@ type Env struct {
 	Guard func(ctx context.Context, keys [][]byte) (exist map[string]bool, err error)
 	// ForeignKeyChecks is foreign_key_checks: writes obey foreign keys.
 	ForeignKeyChecks bool
+	// Replicates is set for rows from a replication source, whose session may have had another time zone and sql_mode. INSERT ...
+	// VALUES and UPDATE may then assign to stored generated columns, and the table's expressions are not evaluated strictly.
+	Replicates bool
 	// Triggers runs the triggers of tables that have some; nil: there are none to run.
 	Triggers Triggers
 	// Kept has the expressions of earlier executions of the statement; nil: there are none, or it is not prepared.

@@ -158,9 +158,9 @@ func (c *cascade) applyAction(ctx context.Context, ref *reference, p pair, paren
 		c.rowDelta[next.table]--
 		return tg.remove(ctx, old)
 	}
-	row := slices.Clone(old.row)
+	row, touched := slices.Clone(old.row), make([]bool, len(tg.fields))
 	for i, col := range ref.to {
-		row[col] = datum.Datum{}
+		row[col], touched[col] = datum.Datum{}, true
 		if action == schema.Cascade {
 			row[col] = parent[ref.from[i]]
 		}
@@ -168,7 +168,7 @@ func (c *cascade) applyAction(ctx context.Context, ref *reference, p pair, paren
 			return refused
 		}
 	}
-	if err := tg.recompute(row); err != nil {
+	if err := tg.recompute(row, touched); err != nil {
 		return err
 	}
 	now, err := tg.encode(row, rowIDOf(tg, old.handle))

@@ -51,6 +51,9 @@ func newTableExprs(tg *target) (*tableExprs, error) {
 	}
 	te := &tableExprs{tg: tg}
 	ctx, same := tg.env.Plan.Expr, sessionIndependent(tg.env.Plan.Expr)
+	if tg.env.Replicates {
+		ctx = same
+	}
 	for i, f := range tg.fields {
 		if f.Generated == nil && f.DefaultGenerated == "" {
 			continue
@@ -168,6 +171,10 @@ func (tg *target) setDefault(r []datum.Datum, column int, conv *convert.Converte
 // that do not depend on them are kept. For new rows touched is nil, and expression defaults are filled in too. conv.Row is the
 // number of the last row.
 func (te *tableExprs) computeColumns(rows [][]datum.Datum, conv *convert.Converter, touched []bool) error {
+	if te.tg.env.Replicates {
+		lenient := *conv
+		lenient.Strict, conv = false, &lenient
+	}
 	changed := slices.Clone(touched)
 	for _, r := range te.computed {
 		generated := te.tg.fields[r.column].Generated != nil
@@ -289,6 +296,15 @@ func (tg *target) rejectGenerated(columns ...int) error {
 	return nil
 }
 
+// overrideGenerated reports whether the statement may assign to the generated column f. If so, it no longer computes the column.
+func (tg *target) overrideGenerated(f *field) bool {
+	if !tg.env.Replicates || f.IsVirtual() {
+		return false
+	}
+	tg.rules.computed = slices.DeleteFunc(tg.rules.computed, func(r *tableExpr) bool { return r.column == f.Offset })
+	return true
+}
+
 // isComputed reports whether the column is generated or has an expression default.
 func (f *field) isComputed() bool { return f.Generated != nil || f.DefaultGenerated != "" }
 
@@ -300,13 +316,16 @@ func (tg *target) requireDefault(f *field, e ast.ExprNode) error {
 	return tg.rejectGenerated(f.Offset)
 }
 
-// recompute recomputes the generated columns of rows that a cascade has changed.
-func (tg *target) recompute(rows ...[]datum.Datum) error {
+// recompute recomputes the generated columns of a row that a cascade has changed. touched marks the assigned columns.
+func (tg *target) recompute(row []datum.Datum, touched []bool) error {
 	if tg.rules == nil {
 		return nil
 	}
-	conv := newConverter(tg.env, tg.env.Strict && !tg.env.ignores)
-	if err := tg.rules.computeColumns(rows, conv, nil); err != nil || !tg.rules.indexed {
+	rows, conv := [][]datum.Datum{row}, newConverter(tg.env, tg.env.Strict && !tg.env.ignores)
+	if err := tg.computeVirtual(row); err != nil { // stored columns may read them
+		return err
+	}
+	if err := tg.rules.computeColumns(rows, conv, touched); err != nil || !tg.rules.indexed {
 		return err
 	}
 	return tg.computeVirtual(rows...)

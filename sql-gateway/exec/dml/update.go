@@ -103,7 +103,7 @@ func (u *updater) begin(env *Env, t *planner.DMLTable, res *Result, ignore, seve
 		return err
 	}
 	for i := range t.Assign {
-		if f := tg.fields[t.Assign[i].Column]; f.Generated != nil {
+		if f := tg.fields[t.Assign[i].Column]; f.Generated != nil && !tg.overrideGenerated(f) {
 			if !t.Assign[i].Default {
 				return errorf(mysql.ErrBadGeneratedColumn, f.Name, tg.table.Name)
 			}
@@ -286,7 +286,7 @@ func (u *updater) current(ctx context.Context, c *change) (there bool, err error
 			now[col] = c.now[col]
 		}
 	}
-	if err := u.tg.recompute(now); err != nil {
+	if err := u.tg.recompute(now, u.set.touched); err != nil {
 		return false, err
 	}
 	c.now = now

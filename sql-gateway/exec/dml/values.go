@@ -96,7 +96,7 @@ func (m *rowMaker) allDefaults(r []datum.Datum) error {
 // set computes one column of a row.
 func (m *rowMaker) set(r []datum.Datum, col int, e ast.ExprNode) error {
 	f := m.tg.fields[col]
-	if f.Generated != nil {
+	if f.Generated != nil && !m.tg.overrideGenerated(f) {
 		return m.tg.requireDefault(f, e)
 	}
 	d, ok := convert.Literal(&f.Field, e)

@@ -225,7 +225,7 @@ func (st *rowsStatement) buildText(c *replica.Change, rows int) (string, error) 
 	}
 	if c.After != nil {
 		for i, col := range st.logged[:c.After.Len()] {
-			if col.Generated == nil && c.After.Has(i) {
+			if !col.IsVirtual() && c.After.Has(i) {
 				st.after = append(st.after, i)
 			}
 		}
@@ -257,7 +257,7 @@ func (st *rowsStatement) assignments(after *replica.Row) string {
 		switch name := sqlquote.Identifier(col.Name); {
 		case slices.Contains(st.after, i):
 			list = append(list, name+" = ?")
-		case col.Generated == nil && (col.OnUpdateNow || len(st.after) == 0):
+		case !col.IsVirtual() && (col.OnUpdateNow || col.Generated != nil || len(st.after) == 0):
 			list = append(list, name+" = "+name)
 		}
 	}
@@ -272,10 +272,16 @@ func (st *rowsStatement) where(row *replica.Row) string {
 	var conds, order []string
 	var ordered []int
 	for i, col := range st.logged[:row.Len()] {
-		if !row.Has(i) || col.Generated != nil && row.Missing() == "" { // in a partial image it may be part of the key
+		if !row.Has(i) {
 			continue
 		}
 		name := sqlquote.Identifier(col.Name)
+		if col.Generated != nil && row.Missing() == "" { // in a partial image it may be part of the key
+			if !col.IsVirtual() && col.Type.Tp != column.TypeJSON { // it may have been computed here, so a match is only preferred
+				ordered, order = append(ordered, i), append(order, name+" <=> ? DESC")
+			}
+			continue
+		}
 		st.before = append(st.before, i)
 		switch {
 		case col.Type.Tp == column.TypeJSON:
