@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"sync"
 	"unicode/utf8"
@@ -139,6 +140,10 @@ func (c column) hash(fields []sql.RawBytes) (_ uint64, err error) {
 		return 0, nil
 	case c.kind == "decimal": // ZEROFILL
 		v = bytes.TrimLeft(v, "0")
+	case c.kind == "double" && c.scale != "":
+		if v, err = roundToScale(v, c.scale); err != nil {
+			return 0, err
+		}
 	case c.kind == "json" && utf8.Valid(v):
 		if v, err = canonicalJSON(v); err != nil {
 			return 0, err
@@ -148,6 +153,20 @@ func (c column) hash(fields []sql.RawBytes) (_ uint64, err error) {
 		return xxh3.HashSeed(v, xxh3.Hash(fields[1])), nil
 	}
 	return xxh3.Hash(v), nil
+}
+
+// roundToScale returns the D decimals of a DOUBLE(M,D). The bits beyond them depend on how a server has rounded the value: MySQL
+// stores -0.009 as -0.009000000000000008.
+func roundToScale(text []byte, scale string) ([]byte, error) {
+	v, err := strconv.ParseFloat(string(text), 64)
+	if err != nil {
+		return nil, err
+	}
+	digits, err := strconv.Atoi(scale)
+	if v == 0 {
+		v = 0 // without a sign
+	}
+	return strconv.AppendFloat(nil, v, 'f', digits, 64), err
 }
 
 // canonicalJSON sorts the members of objects, whose order differs between servers. Numbers keep all their digits.

@@ -35,6 +35,7 @@ type column struct {
 	name              string
 	kind              string // DATA_TYPE, in lower case
 	charset           string
+	scale             string // NUMERIC_SCALE; empty for a DOUBLE without one
 	generated, stored bool
 }
 
@@ -99,10 +100,10 @@ func (inv *inventory) addTables(ctx context.Context, q querier, db string, trans
 			inv.unsupported = append(inv.unsupported, object{kind, db, name})
 		}
 	}
-	rows, err = queryRows(ctx, q, "SELECT table_name, column_name, data_type, character_set_name, extra"+
+	rows, err = queryRows(ctx, q, "SELECT table_name, column_name, data_type, character_set_name, extra, numeric_scale"+
 		" FROM information_schema.columns WHERE table_schema = "+quoteText(db)+" ORDER BY table_name, ordinal_position")
 	for _, row := range rows {
-		c, extra := column{name: row[1], kind: strings.ToLower(row[2]), charset: row[3]}, strings.ToUpper(row[4])
+		c, extra := column{name: row[1], kind: strings.ToLower(row[2]), charset: row[3], scale: row[5]}, strings.ToUpper(row[4])
 		c.stored = strings.Contains(extra, "STORED GENERATED") || extra == "PERSISTENT"
 		c.generated = c.stored || strings.Contains(extra, "VIRTUAL")
 		if t := byName[row[0]]; t != nil {

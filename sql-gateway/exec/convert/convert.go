@@ -369,12 +369,8 @@ func (c *Converter) float(f *Field, d datum.Datum, src *tipb.FieldType) (datum.D
 	if f.ft.Tp == column.TypeFloat {
 		limit = math.MaxFloat32
 	}
-	if f.ft.Decimal >= 0 && f.ft.Decimal <= column.MaxScale && f.ft.Flen > 0 {
-		unit := math.Pow10(int(f.ft.Decimal))
-		if r := math.Round(v*unit) / unit; !math.IsInf(r, 0) && !math.IsNaN(r) {
-			v = r
-		}
-		limit = min(limit, math.Pow10(int(f.ft.Flen-f.ft.Decimal))-1/unit)
+	if hasFloatScale(f.ft) {
+		v, limit = RoundFloat(f.ft, v), min(limit, math.Pow10(int(f.ft.Flen-f.ft.Decimal))-1/math.Pow10(int(f.ft.Decimal)))
 	}
 	fit := min(max(v, -limit), limit)
 	if column.IsUnsigned(f.ft) {
@@ -388,6 +384,24 @@ func (c *Converter) float(f *Field, d datum.Datum, src *tipb.FieldType) (datum.D
 		fit = 0
 	}
 	return c.settle(f, datum.NewFloat64(fit), fit == v, nil)
+}
+
+func hasFloatScale(ft *tipb.FieldType) bool {
+	return ft.Decimal >= 0 && ft.Decimal <= column.MaxScale && ft.Flen > 0
+}
+
+// RoundFloat rounds v to the scale of a FLOAT(M,D) or DOUBLE(M,D). The result is the double closest to the decimal number, from
+// which MySQL's may differ in the last bits.
+func RoundFloat(ft *tipb.FieldType, v float64) float64 {
+	if !hasFloatScale(ft) {
+		return v
+	}
+	unit := math.Pow10(int(ft.Decimal))
+	if math.Abs(v*unit) < 1<<51 {
+		return math.Round(v*unit) / unit
+	}
+	whole := math.Floor(v) // the product has too few bits for the last digit, so only the fraction is scaled, as in MySQL
+	return whole + math.RoundToEven((v-whole)*unit)/unit
 }
 
 // floatValue is d as a float, with what is wrong with it.
