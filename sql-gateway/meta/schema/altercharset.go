@@ -1,8 +1,7 @@
 package schema
 
 import (
-	"github.com/pingcap/tidb/pkg/parser/charset"
-
+	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
 )
 
@@ -18,13 +17,12 @@ func (a *Alteration) convertCharset() error {
 		if !HasCollation(ft) {
 			continue
 		}
-		wider := charBytes(ft)
+		wider := maxCharBytes(a.Table.Charset) > maxCharBytes(ft.Charset)
 		ft.Charset, ft.Collate = a.Table.Charset, id
-		wider = charBytes(ft) / wider
 		switch {
 		case ft.Tp == column.TypeVarchar:
 			err = checkVarchar(col.Name, ft)
-		case isBlob(ft) && wider > 1:
+		case isBlob(ft) && wider:
 			widenText(col)
 		case ft.Tp == column.TypeEnum || ft.Tp == column.TypeSet:
 			err = checkElems(col.Name, ft)
@@ -33,10 +31,18 @@ func (a *Alteration) convertCharset() error {
 			return err
 		}
 	}
-	if a.Table.Charset == charset.CharsetBin {
+	if a.Table.Charset == "binary" {
 		return NotSupported("CONVERT TO CHARACTER SET binary")
 	}
 	return nil
+}
+
+// maxCharBytes returns the size of the longest character of a character set, in its own encoding.
+func maxCharBytes(name string) int {
+	if set := charset.Find(name); set != nil {
+		return set.MaxLen
+	}
+	return 1
 }
 
 // widenText promotes a TEXT column to the next larger TEXT type.

@@ -1,0 +1,6 @@
+-- CONVERT TO CHARACTER SET promotes a TEXT column whose characters may become longer.
+CREATE TABLE t (a TEXT CHARSET utf8mb3, b TINYTEXT CHARSET ucs2, c TEXT CHARSET latin2, d TEXT CHARSET utf8mb4);
+ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
+INSERT INTO t (a) VALUES (REPEAT('x', 70000));
+CREATE TABLE narrow (a TEXT CHARSET latin1);
+ALTER TABLE narrow CONVERT TO CHARACTER SET latin2 COLLATE latin2_general_ci;
