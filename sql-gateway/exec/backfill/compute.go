@@ -5,6 +5,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 // keepStoredValues skips the recomputation of stored generated columns whose expression and inputs do not change. Their values may
@@ -20,7 +21,8 @@ func (c *rowCopier) keepStoredValues() {
 			continue
 		}
 		was, f := c.old.Fields[col.from], c.new.Fields[i]
-		sameExpr := f.Generated == nil || was.Generated != nil && was.Generated.Expr == f.Generated.Expr
+		sameExpr := f.Generated == nil ||
+			was.Generated != nil && schema.SameExpr(c.old.Schema, was.Generated.Expr, c.new.Schema, f.Generated.Expr)
 		changed[i] = !col.same || col.numbered || !sameExpr || was.Type.Collate != f.Type.Collate || was.IsVirtual() != f.IsVirtual()
 	}
 	c.local.ExcludeGenerated(func(column int, reads []int) bool {

@@ -27,7 +27,13 @@ func Alter(ctx context.Context, old *Table, specs []*ast.AlterTableSpec, typeOf 
 			return nil, err
 		}
 	}
-	if err := a.checkPartitionColumnChanges(old); err != nil {
+	followsRenames := ctx.Value(followsRenamesKey{}) != nil
+	if followsRenames {
+		if err := a.followRenames(); err != nil {
+			return nil, err
+		}
+	}
+	if err := a.checkPartitionColumnChanges(old, followsRenames); err != nil {
 		return nil, err
 	}
 	return a, a.finish()

@@ -46,7 +46,7 @@ func (a *Alteration) Rewrites(old *Table) (bool, error) {
 			continue
 		}
 		was := old.Columns[i]
-		if !sameEncoding(was, col) || !sameGeneration(was, col) ||
+		if !sameEncoding(was, col) || !sameGeneration(was, col) && !a.onlyRenamesInputs(was, col) ||
 			was.Type.Collate != col.Type.Collate && old.isIndexed(i) && isText(col.Type) {
 			return true, nil
 		}

@@ -50,7 +50,7 @@ func (b *tableBuilder) recordColumnCollations(col, was *Column) (err error) {
 		return nil
 	}
 	g := *col.Generated
-	if was.Generated != nil && was.Generated.Expr == g.Expr {
+	if was.Generated != nil && SameExpr(b.old, was.Generated.Expr, b.Table, g.Expr) {
 		g.Collation = was.Generated.Collation
 	} else if g.Collation, err = b.exprCollation(g.Expr); err != nil {
 		return err

@@ -287,7 +287,7 @@ func errPartitionDependency(name string) error {
 
 // checkPartitionColumnChanges rejects dropping or renaming a partitioning column, except with KEY (). It sets Moves if such a
 // column changes its collation, or if a column of KEY () is dropped.
-func (a *Alteration) checkPartitionColumnChanges(old *Table) error {
+func (a *Alteration) checkPartitionColumnChanges(old *Table, followsRenames bool) error {
 	was, is := old.Partitioning, a.Table.Partitioning
 	if was == nil || is == nil || a.Moves {
 		return nil
@@ -298,7 +298,7 @@ func (a *Alteration) checkPartitionColumnChanges(old *Table) error {
 		switch {
 		case is.Implicit:
 			a.Moves = a.Moves || i < 0
-		case i < 0 || a.Table.Columns[i].Name != col.Name:
+		case i < 0 || a.Table.Columns[i].Name != col.Name && !followsRenames:
 			return errPartitionDependency(col.Name)
 		}
 		a.Moves = a.Moves || i >= 0 && a.Table.Columns[i].Type.Collate != col.Type.Collate

@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/exec/program"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
@@ -40,6 +41,9 @@ func (a *Applier) Execute(ctx context.Context, st *replica.Statement, f *replica
 		if err != nil {
 			return err
 		}
+	}
+	if st.Source.MariaDB {
+		ctx = schema.WithFollowedRenames(ctx)
 	}
 	if st.TruncatesFractions {
 		ctx = catalog.WithTruncatedFractions(ctx)
