@@ -37,6 +37,7 @@ func (a *Applier) adjustCreate(n *ast.CreateTableStmt, st *replica.Statement) {
 			addTimestampDefaults(n.Cols, n.Cols[first], st)
 		}
 	}
+	dropNullAttributes(n.Cols, st)
 	n.Constraints = append(columnReferences(n.Cols, st), n.Constraints...)
 	for _, c := range n.Constraints {
 		a.completeReference(c, n.Table, st)
@@ -69,6 +70,16 @@ func (a *Applier) adjustAlter(n *ast.AlterTableStmt, t *schema.Table, st *replic
 	convertMariaDBJSON(columns, st)
 	if st.ImplicitTimestamps {
 		addTimestampDefaults(columns, firstTimestamp(t, n.Specs), st)
+	}
+	dropNullAttributes(columns, st)
+}
+
+// dropNullAttributes removes NULL where it only repeats the default. MariaDB ignores it in a primary key, and MySQL rejects it.
+func dropNullAttributes(columns []*ast.ColumnDef, st *replica.Statement) {
+	for _, c := range columns {
+		if st.Source.MariaDB && !hasOption(c, ast.ColumnOptionNotNull) {
+			c.Options = slices.DeleteFunc(c.Options, func(o *ast.ColumnOption) bool { return o.Tp == ast.ColumnOptionNull })
+		}
 	}
 }
 
