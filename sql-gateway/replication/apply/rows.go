@@ -226,7 +226,7 @@ func (st *rowsStatement) buildText(c *replica.Change, rows int) (string, error) 
 	}
 	if c.After != nil {
 		for i, col := range st.logged[:c.After.Len()] {
-			if !col.IsVirtual() && c.After.Has(i) {
+			if !col.IsVirtual() && (c.After.Has(i) || c.Kind == replica.Insert && hasImplicitDefault(col)) {
 				st.after = append(st.after, i)
 			}
 		}
@@ -241,6 +241,12 @@ func (st *rowsStatement) buildText(c *replica.Change, rows int) (string, error) 
 	default:
 		return "DELETE FROM " + name + st.where(c.Before), nil
 	}
+}
+
+// hasImplicitDefault reports whether an INSERT can omit a column only outside strict mode. A minimal row image then omits it too.
+func hasImplicitDefault(c *schema.Column) bool {
+	return c.Type.Flag&(column.FlagNotNull|column.FlagAutoIncr) == column.FlagNotNull && (!c.HasDefault || c.DefaultNull) &&
+		c.DefaultExpr == "" && c.DefaultGenerated == "" && c.Generated == nil
 }
 
 func (st *rowsStatement) names(columns []int, suffix, between string) string {
@@ -357,6 +363,14 @@ func (st *rowsStatement) params(to []wire.Param, c *replica.Change) ([]wire.Para
 		return err
 	}
 	for _, i := range st.after {
+		if !c.After.Has(i) {
+			implicit, err := st.logged[i].Initial()
+			if err != nil {
+				return nil, err
+			}
+			to = append(to, wire.Param{Value: implicit, Type: st.logged[i].Type})
+			continue
+		}
 		if err := add(c.After, i); err != nil {
 			return nil, err
 		}
