@@ -34,7 +34,7 @@ export CGO_ENABLED ?= 0
 export GOFLAGS += -trimpath
 
 .DEFAULT_GOAL := help
-.PHONY: help build release package image run dev fmt lint api test test-short releases sim sim-txn differential scale-pd explore race check bench pgo judge fuzz audit clean tools clients browser drivers replication applications ycsb juicefs kernels duckdb tpcds
+.PHONY: help build release package image run dev fmt lint api test test-short releases sim sim-txn differential copies scale-pd explore race check bench pgo judge fuzz audit clean tools clients browser drivers replication applications ycsb juicefs kernels duckdb tpcds
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -100,6 +100,10 @@ sim-txn: ## whole clusters with transactions in a seeded simulation, with the sa
 differential: ## generated statements with and without optimizations: make differential SEEDS=20 STATEMENTS=2000, or SEED=7; JUDGE adds MySQL
 	$(TEST) -count 1 -timeout 24h -v ./tests/differential -args -first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS)) \
 		-statements $(STATEMENTS) -judge '$(JUDGE)'
+
+copies: build ## random databases through replication, import and backup: make copies SEEDS=20, or SEED=7; MYSQL=127.0.0.1:3306 adds MySQL
+	SCREE_TEST_MYSQL=$(MYSQL) $(GO) test -count 1 -timeout 24h -v -artifacts -outputdir $(CURDIR)/bin ./tests/copies \
+		-args -scree $(CURDIR)/bin/scree -first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS))
 
 scale-pd: ## the placement driver alone with STORES and REGIONS: the costs of heartbeats and patrols, and its memory
 	$(GO) test -count 1 -timeout 1h -v -run TestScale ./server/pd -args -stores $(STORES) -regions $(REGIONS)
