@@ -274,7 +274,13 @@ func (st *rowsStatement) assignments(after *replica.Row) string {
 // where returns a WHERE clause that finds the row by a unique key in its before image, or else by all of its logged columns.
 func (st *rowsStatement) where(row *replica.Row) string {
 	if st.before = st.uniqueKey(row); st.before != nil {
-		return " WHERE " + st.names(st.before, " = ?", " AND ")
+		clause := " WHERE " + st.names(st.before, " = ?", " AND ")
+		for _, i := range st.before { // it does not visit the positions that it appends
+			if col := st.logged[i]; col.Type.Tp == column.TypeSet {
+				st.before, clause = append(st.before, i), clause+" AND "+exactSetCondition(col)
+			}
+		}
+		return clause
 	}
 	var conds, order []string
 	var ordered []int
@@ -297,6 +303,8 @@ func (st *rowsStatement) where(row *replica.Row) string {
 			st.before, ordered = append(st.before, i), append(ordered, i, i)
 			conds = append(conds, "("+name+" <=> CAST(? AS JSON) OR "+name+" <=> CAST(CAST(? AS CHAR) AS JSON))")
 			order = append(order, name+" <=> CAST(? AS JSON) DESC", "CAST("+name+" AS BINARY) <=> CAST(CAST(? AS JSON) AS BINARY) DESC")
+		case col.Type.Tp == column.TypeSet:
+			conds = append(conds, exactSetCondition(col))
 		case isText(col):
 			st.before = append(st.before, i)
 			conds = append(conds, name+" <=> ? AND CAST(CONVERT("+name+" USING utf8mb4) AS BINARY) <=> CAST(? AS BINARY)")
@@ -309,6 +317,11 @@ func (st *rowsStatement) where(row *replica.Row) string {
 		clause += " ORDER BY " + strings.Join(order, ", ")
 	}
 	return clause + " LIMIT 1"
+}
+
+// exactSetCondition compares all 64 bits of a SET. Without the cast, a SET and a number are compared as DOUBLE.
+func exactSetCondition(c *schema.Column) string {
+	return "CAST(" + sqlquote.Identifier(c.Name) + " AS UNSIGNED) <=> ?"
 }
 
 // isText reports whether a column has a collation, under which different values may compare equal.
