@@ -79,6 +79,21 @@ SELECT id FROM (SELECT id, stock - taken rest FROM move WHERE stock >= taken) m 
 ----
 1
 
+# An update from 0 to -0 is a change.
+sql
+CREATE TABLE signed_zero (id INT PRIMARY KEY, x DOUBLE, KEY (x));
+INSERT INTO signed_zero VALUES (1, 0), (2, -0e0);
+UPDATE signed_zero SET x = -0e0;
+SELECT x FROM signed_zero IGNORE INDEX (x) ORDER BY id;
+SELECT COUNT(*) FROM signed_zero FORCE INDEX (x) WHERE x = 0;
+----
+OK, 0 rows affected
+OK, 2 rows affected
+OK, 1 rows affected
+-0
+-0
+2
+
 # -0 equals 0, also in keys.
 sql
 CREATE TABLE z (id INT PRIMARY KEY, x DOUBLE, y INT, KEY (x, y));

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"math"
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -189,7 +190,7 @@ func sameDatum(f *field, a, b datum.Datum) bool {
 	case datum.Decimal:
 		return a.Decimal().Cmp(b.Decimal()) == 0
 	case datum.Float64:
-		return a.Float64() == b.Float64()
+		return math.Float64bits(a.Float64()) == math.Float64bits(b.Float64()) // a change from 0 to -0 is stored
 	default:
 		return a.Uint64() == b.Uint64() && a.ComesAgain() == b.ComesAgain()
 	}
