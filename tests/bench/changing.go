@@ -271,6 +271,14 @@ func (t *trial) compareChange(ctx context.Context, passes []pass, change func(e 
 	if err != nil {
 		return "", err
 	}
+	// The optimized top-N of DuckDB 1.5 can miss rows after a DELETE, as in random-key-delete-10.
+	if err := t.duck.query(ctx, "PRAGMA disable_optimizer"); err != nil {
+		return "", err
+	}
+	want, err := runPass(ctx, t.duck)
+	if err := errors.Join(err, t.duck.query(ctx, "PRAGMA enable_optimizer")); err != nil {
+		return "", err
+	}
 	return ms(t.duckUnchanged.total) + " / " + ms(duck[0].total) + " / " + ms(medianPass(duck[1:]).total),
-		checkPasses(passes, duck[0], "DuckDB")
+		checkPasses(passes, want, "DuckDB")
 }
