@@ -70,7 +70,7 @@ func restartAfter(end func(*deployment) error) func(*trial, context.Context) err
 			if err := e.start(ctx); err != nil {
 				return err
 			}
-			if err := t.scree.cluster.awaitReplicas(ctx); err != nil {
+			if err := errors.Join(t.scree.cluster.awaitStores(ctx), t.scree.cluster.awaitReplicas(ctx)); err != nil {
 				return err
 			}
 			const probes = 32

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -191,6 +192,17 @@ func (d *deployment) await(what string, done func() (bool, error)) error {
 		}
 	}
 	return fmt.Errorf("timed out after %s waiting for %s", runMax, what)
+}
+
+// awaitStores waits until every store listens. A gateway already answers when a majority does.
+func (d *deployment) awaitStores(ctx context.Context) error {
+	return d.await("the stores to start", func() (bool, error) {
+		_, err := d.columnarMetrics(ctx)
+		if errors.Is(err, syscall.ECONNREFUSED) {
+			return false, nil
+		}
+		return err == nil, err
+	})
 }
 
 // ctlRow holds the fields that are used of the rows of `scree ctl stores` and `scree ctl regions`.
