@@ -18,6 +18,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/mvcc"
 )
@@ -165,7 +166,7 @@ func (r *dagRun) checkLocks() error {
 				return err
 			}
 		}
-		start = maxKey(start, span.End)
+		start = storage.MaxKey(start, span.End)
 	}
 	if len(served) > 0 && bytes.Equal(start, end) {
 		return nil

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/internal/ratelimit"
+	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/mvcc"
 )
@@ -161,7 +162,8 @@ func (p *mergePolicy) appendMerge(jobs []job, j job, g *columnar.SegmentInfo, en
 	}
 	t, r := p.r.backgroundTask(part, nil, share), p.r
 	j.task, j.work = t, func(ctx context.Context) error {
-		if start, until := maxKey(g.Start, part.start), minKey(end, part.end); !bytes.Equal(start, g.Start) || !bytes.Equal(until, end) {
+		start, until := storage.MaxKey(g.Start, part.start), storage.MinKey(end, part.end)
+		if !bytes.Equal(start, g.Start) || !bytes.Equal(until, end) {
 			_, err := t.loadSegment(ctx, start, until, 0)
 			return err
 		}

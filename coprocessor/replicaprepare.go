@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar"
 )
 
@@ -118,7 +119,8 @@ func (r *replicas) prepareScan(
 	if len(segments) == 0 {
 		return false, nil
 	}
-	t.start, t.end, t.attachOnly = maxKey(t.start, segments[0].Start), minKey(t.end, segments[len(segments)-1].End), true
+	t.start, t.end = storage.MaxKey(t.start, segments[0].Start), storage.MinKey(t.end, segments[len(segments)-1].End)
+	t.attachOnly = true
 	return t.loadNow(ctx, run.view, 0)
 }
 

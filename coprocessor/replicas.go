@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/internal/ratelimit"
+	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/mvcc"
 )
@@ -177,8 +178,8 @@ type partRange struct {
 func newPartRange(region *metapb.Region, space keySpace) partRange {
 	all := space.bounds()
 	p := partRange{partID: partID{region.GetId(), space}, descriptor: region, start: all.Start, end: all.End}
-	if p.start = maxKey(p.start, memcmp.Ceil(region.StartKey)); len(region.EndKey) > 0 {
-		p.end = minKey(p.end, memcmp.Ceil(region.EndKey))
+	if p.start = storage.MaxKey(p.start, memcmp.Ceil(region.StartKey)); len(region.EndKey) > 0 {
+		p.end = storage.MinKey(p.end, memcmp.Ceil(region.EndKey))
 	}
 	return p
 }
@@ -191,18 +192,4 @@ func missing(keys, have []columnar.ColumnKey) (out []columnar.ColumnKey) {
 		}
 	}
 	return out
-}
-
-func minKey(a, b []byte) []byte {
-	if bytes.Compare(a, b) < 0 {
-		return a
-	}
-	return b
-}
-
-func maxKey(a, b []byte) []byte {
-	if bytes.Compare(a, b) > 0 {
-		return a
-	}
-	return b
 }

@@ -184,7 +184,7 @@ func (t *replicaTask) nextRange(from []byte) (start, end []byte, ok bool) {
 		}
 		lacks := len(missing(t.columns, g.Columns)) > 0
 		if g.TS <= t.readTS && (lacks && !t.attachOnly || !lacks && !g.Attached) {
-			return maxKey(from, g.Start), minKey(g.End, t.end), true
+			return storage.MaxKey(from, g.Start), storage.MinKey(g.End, t.end), true
 		}
 		from = g.End
 	}

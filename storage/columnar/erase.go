@@ -84,10 +84,10 @@ func (s *Store) eraseRange(lower, upper []byte) {
 	for _, g := range slices.Clone(s.between(lower, upper)) {
 		var rest []*segment
 		if start := memcmp.Ceil(lower); bytes.Compare(g.start, start) < 0 {
-			rest = append(rest, g.detached(newKeyRange(g.start, minKey(start, g.end))))
+			rest = append(rest, g.detached(newKeyRange(g.start, storage.MinKey(start, g.end))))
 		}
 		if end := memcmp.Ceil(upper); len(upper) > 0 && bytes.Compare(end, g.end) < 0 {
-			rest = append(rest, g.detached(newKeyRange(maxKey(end, g.start), g.end)))
+			rest = append(rest, g.detached(newKeyRange(storage.MaxKey(end, g.start), g.end)))
 		}
 		s.replace(g, rest...)
 		s.stats.Erased++

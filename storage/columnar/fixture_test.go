@@ -247,7 +247,7 @@ func (f *fixture) load(start, end []byte, ts uint64, o LoadOptions) error {
 		if list := f.s.Segments(start, end); len(list) > 0 && bytes.Compare(start, list[0].Start) < 0 {
 			until = list[0].Start
 		} else if len(list) > 0 {
-			until = minKey(end, list[0].End)
+			until = storage.MinKey(end, list[0].End)
 		}
 		b, err := f.s.Begin(start, until, ts)
 		if err != nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
@@ -57,7 +58,7 @@ func (p *patcher) patches(start, end []byte) ([]*patch, error) {
 		if bytes.Compare(start, runs[i].start) <= 0 && bytes.Compare(runEnd, end) <= 0 {
 			err = p.addRun(runs[i], runEnd)
 		} else {
-			err = p.addPart(runs[i], maxKey(start, runs[i].start), minKey(end, runEnd))
+			err = p.addPart(runs[i], storage.MaxKey(start, runs[i].start), storage.MinKey(end, runEnd))
 		}
 		if err != nil {
 			return nil, err
@@ -244,18 +245,4 @@ func (p *patch) walk(baseRows func(from, to int32), addedRow func(i int)) {
 	for ; next < len(p.at); next++ {
 		addedRow(next)
 	}
-}
-
-func minKey(a, b []byte) []byte {
-	if bytes.Compare(a, b) < 0 {
-		return a
-	}
-	return b
-}
-
-func maxKey(a, b []byte) []byte {
-	if bytes.Compare(a, b) > 0 {
-		return a
-	}
-	return b
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
@@ -104,7 +105,7 @@ func (p *Plan) choose(scan *Scan) {
 	}
 	at := scan.Start
 	for _, g := range usable {
-		if start, end := maxKey(at, g.start), minKey(scan.End, g.end); bytes.Compare(start, end) < 0 {
+		if start, end := storage.MaxKey(at, g.start), storage.MinKey(scan.End, g.end); bytes.Compare(start, end) < 0 {
 			v := s.newView(g, scan.Columns)
 			v.start, v.end, v.fillCache, at = start, end, true, end
 			s.uses++

@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/storage"
 )
 
 // Zone bounds the values of a column in a block.
@@ -137,11 +138,11 @@ func (z Zone) union(other Zone) Zone {
 		return out
 	}
 	a, b := &z.Min, &other.Min
-	out.Min = Bound{min(a.Int64, b.Int64), min(a.Uint64, b.Uint64), min(a.Float64, b.Float64), minKey(a.Bytes, b.Bytes)}
+	out.Min = Bound{min(a.Int64, b.Int64), min(a.Uint64, b.Uint64), min(a.Float64, b.Float64), storage.MinKey(a.Bytes, b.Bytes)}
 	a, b = &z.Max, &other.Max
 	out.Max = Bound{max(a.Int64, b.Int64), max(a.Uint64, b.Uint64), max(a.Float64, b.Float64), nil}
 	if a.Bytes != nil && b.Bytes != nil {
-		out.Max.Bytes = maxKey(a.Bytes, b.Bytes)
+		out.Max.Bytes = storage.MaxKey(a.Bytes, b.Bytes)
 	}
 	return out
 }

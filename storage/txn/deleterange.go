@@ -47,7 +47,7 @@ func (m *Manager) DeleteRange(ctx context.Context, req *kvrpcpb.DeleteRangeReque
 func clip(regionStart, regionEnd, start, end []byte) (encodedStart, encodedEnd []byte) {
 	encodedStart, encodedEnd = regionStart, regionEnd
 	if len(start) > 0 {
-		encodedStart = maxKey(regionStart, mvcc.EncodeKey(start))
+		encodedStart = storage.MaxKey(regionStart, mvcc.EncodeKey(start))
 	}
 	if len(end) > 0 {
 		encodedEnd = mvcc.EncodeKey(end)
@@ -56,11 +56,4 @@ func clip(regionStart, regionEnd, start, end []byte) (encodedStart, encodedEnd [
 		}
 	}
 	return encodedStart, encodedEnd
-}
-
-func maxKey(a, b []byte) []byte {
-	if bytes.Compare(a, b) > 0 {
-		return a
-	}
-	return b
 }
