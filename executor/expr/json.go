@@ -12,7 +12,7 @@ import (
 // jsonFunctions look into documents.
 func jsonFunctions() functions {
 	return functions{
-		tipb.ScalarFuncSig_JsonExtractSig:       {spec: "js*:j", row: jsonExtractRow},
+		tipb.ScalarFuncSig_JsonExtractSig:       {spec: "js*:j", build: newExtract},
 		tipb.ScalarFuncSig_JsonUnquoteSig:       {spec: "s:s", build: newUnquote},
 		tipb.ScalarFuncSig_JsonQuoteSig:         {spec: "s:s", row: jsonQuoteRow},
 		tipb.ScalarFuncSig_JsonTypeSig:          {spec: "j:s", row: jsonTypeRow},

@@ -38,15 +38,10 @@ func callOf(n node, sig tipb.ScalarFuncSig) *callNode {
 // other node.
 func singlePathExtract(n node) (doc node, path *value.JSONPath) {
 	extract := callOf(n, tipb.ScalarFuncSig_JsonExtractSig)
-	if extract == nil || len(extract.nums) != 2 {
+	if extract == nil {
 		return nil, nil
 	}
-	text, ok := extract.nums[1].(*constNode)
-	if !ok || text.out.null(0) {
-		return nil, nil
-	}
-	path, err := value.ParseJSONPath(text.out.str(0))
-	if err != nil || path.HasWildcard() { // JSON_EXTRACT reports an invalid path
+	if path = constantPath(extract.nums[1:]); path == nil || path.HasWildcard() {
 		return nil, nil
 	}
 	return extract.nums[0], path

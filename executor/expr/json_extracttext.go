@@ -1,0 +1,58 @@
+package expr
+
+import (
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/value"
+)
+
+// newExtract builds JSON_EXTRACT. If the document is parsed from text and the path is a constant list of member names, the two
+// operators are fused: only the value at the path is converted.
+func newExtract(s *callSite) (node, error) {
+	call, fn := *s, *s.fn
+	fn.build, fn.row = nil, jsonExtractRow
+	doc := s.args[0]
+	if d, ok := doc.(*dictionaryNode); ok { // the fused call is evaluated by dictionary in its place
+		doc = d.node
+	}
+	cast := callOf(doc, tipb.ScalarFuncSig_CastStringAsJson)
+	parses := cast != nil && cast.ft.Flag&column.FlagParseToJSON != 0
+	if path := constantPath(s.args[1:]); parses && path != nil && path.IsMembersOnly() {
+		fn.row, call.args = extractFromText(path), cast.nums
+	}
+	call.fn = &fn
+	return call.node()
+}
+
+// constantPath returns the path if args is one constant that is a valid path, and otherwise nil.
+func constantPath(args []node) *value.JSONPath {
+	if len(args) != 1 {
+		return nil
+	}
+	text, ok := args[0].(*constNode)
+	if !ok || text.out.null(0) {
+		return nil
+	}
+	path, err := value.ParseJSONPath(text.out.str(0))
+	if err != nil { // JSON_EXTRACT reports it for each row
+		return nil
+	}
+	return path
+}
+
+func extractFromText(path *value.JSONPath) rowFn {
+	return func(f *frame, i int) error {
+		data, ok, err := value.AppendJSONTextAt(f.out.data, f.a[0].str(i), path)
+		if err != nil {
+			return f.ctx.invalidArgument(err)
+		}
+		if !ok {
+			f.out.setNull(i)
+			return nil
+		}
+		f.out.data = data
+		f.out.end(i)
+		return nil
+	}
+}
