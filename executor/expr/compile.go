@@ -201,9 +201,9 @@ func coerce(n node, want etype) (node, error) {
 	case isEnum(ft) && want == etInt:
 		return asNumber(n), nil
 	case isEnum(ft):
-		return nil, fmt.Errorf("ENUM or SET where %c is wanted", want)
+		return nil, fmt.Errorf("fieldType is ENUM or SET, want %s", want.describe())
 	case have != want:
-		return nil, fmt.Errorf("type %d where %c is wanted", ft.Tp, want)
+		return nil, fmt.Errorf("fieldType.tp is %d, %s; want %s", ft.Tp, have.describe(), want.describe())
 	}
 	return n, nil
 }

@@ -64,6 +64,30 @@ const (
 	etAny      etype = 'x' // of an argument that the function itself looks at
 )
 
+// describe names the type in an error message.
+func (t etype) describe() string {
+	switch t {
+	case etInt:
+		return "an integer"
+	case etReal:
+		return "a floating-point number"
+	case etDecimal:
+		return "a decimal"
+	case etString:
+		return "a string"
+	case etTime:
+		return "a date or datetime"
+	case etDuration:
+		return "a time"
+	case etJSON:
+		return "JSON"
+	case etVector:
+		return "a vector"
+	default:
+		return "an unknown type"
+	}
+}
+
 // letter is the type of argument k of n; ok is false where the spec has no such argument.
 func (f *function) letter(k, n int) (_ etype, ok bool) {
 	args, _, _ := strings.Cut(f.spec, ":")
