@@ -100,6 +100,7 @@ func (r *dagRun) readsMany(e *tipb.Executor, reader *rangeReader) bool {
 	o := &reader.opts
 	switch {
 	case (e.GetTp() != tipb.ExecType_TypeTableScan || e.TblScan == nil) && (e.GetTp() != tipb.ExecType_TypeIndexScan || e.IdxScan == nil),
+		executor.IsKeyValueScan(e),
 		o.Isolation == kvrpcpb.IsolationLevel_RCCheckTS || o.TS == mvcc.TSMax,
 		reader.paged || r.dag.GetCollectRangeCounts(),
 		len(reader.ranges) > rangesMax || r.readsFew(e, reader):

@@ -8,6 +8,7 @@ import (
 	"io"
 	"math"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
@@ -47,6 +48,10 @@ type dagRun struct {
 	begin    time.Time
 	// rows that were output, of them the page counts.
 	rows uint64
+	// responseMemory is the charge of the encoded rows to env.Memory.
+	responseMemory int64
+	// withheld counts the operators that hold back scanned rows; see executor.Env.Withhold.
+	withheld atomic.Int32
 }
 
 // runDAG executes a DAG request, given the rows of its receivers or not. Rows go to sink, or into the response where that is nil.
@@ -59,11 +64,9 @@ func (e *Endpoint) runDAG(ctx context.Context, req *coprocessor.Request, given [
 	if r.writes, err = decodeWrites(req); err != nil {
 		return nil, err
 	}
-	view, err := e.open(ctx, req, dag.GetStartTsFallback(), recordRanges(dag)...)
-	if err != nil {
+	if r.view, err = e.openForDAG(ctx, req, dag); err != nil {
 		return nil, err
 	}
-	r.view = view
 	resp, err := r.execute(ctx)
 	return resp, errors.Join(err, r.close())
 }
@@ -79,7 +82,10 @@ func (r *dagRun) close() error {
 	for _, b := range r.received {
 		b.Close()
 	}
-	return errors.Join(err, r.closeReaders(), r.view.snap.Close())
+	if r.responseMemory > 0 {
+		r.env.Memory.Shrink(r.responseMemory)
+	}
+	return errors.Join(err, r.closeReaders(), r.view.close())
 }
 
 func (r *dagRun) execute(ctx context.Context) (*coprocessor.Response, error) {
@@ -124,7 +130,7 @@ func (r *dagRun) unchanged() bool {
 
 // isCacheable reports whether the client keeps answers, and this one depends on nothing but the request's region.
 func (r *dagRun) isCacheable() bool {
-	return r.req.IsCacheEnabled && !looksUpInStore(r.dag) && !r.hasWrites()
+	return r.req.IsCacheEnabled && !looksUpInStore(r.dag) && !r.hasWrites() && r.view.raw == nil // raw keys expire
 }
 
 // isSmall reports whether the request reads so few keys that it need not queue.
@@ -145,7 +151,7 @@ func (r *dagRun) isSmall() bool {
 // by a client that cannot ask for the same rows again. A small request gives all its rows at once.
 func (r *dagRun) checkLocks() error {
 	ranges := r.req.Ranges
-	if r.sink == nil || len(ranges) == 0 {
+	if r.sink == nil || len(ranges) == 0 || r.view.raw != nil {
 		return nil
 	}
 	for _, kr := range recordRanges(r.dag) {
@@ -182,7 +188,7 @@ func (r *dagRun) newEnv(ctx context.Context) error {
 	}
 	r.env = &executor.Env{
 		Partial: true, Repeats: r.merges(), Memory: r.e.opts.Memory.Query(r.e.opts.MemoryMax), Spill: r.e.opts.Spill,
-		Help: r.help,
+		Help: r.help, Withhold: func(delta int32) { r.withheld.Add(delta) },
 		Expr: &expr.Context{
 			Flags: r.dag.Flags, SQLMode: r.dag.GetSqlMode(), Location: location,
 			DivPrecisionIncrement: divPrecisionIncrement(r.dag), MaxAllowedPacket: r.dag.GetMaxAllowedPacket(),
@@ -251,6 +257,9 @@ func (r *dagRun) statementTime() time.Time {
 // warningsMax bounds the list of warnings that a client may ask for.
 const warningsMax = 65535
 
+// pageBytesMax is the size at which a page ends, however few rows it has.
+const pageBytesMax = 8 << 20
+
 // pull drains the operators into out. finished is false if a page ended first.
 func (r *dagRun) pull(ctx context.Context, out *output) (finished bool, err error) {
 	if err := r.slot.take(ctx); err != nil {
@@ -272,7 +281,8 @@ func (r *dagRun) pull(ctx context.Context, out *output) (finished bool, err erro
 		if err := out.add(ctx, b); err != nil {
 			return false, err
 		}
-		if r.rows >= limit || r.rows >= page {
+		pageIsFull := r.rows >= page || page != math.MaxUint64 && out.bytes >= pageBytesMax
+		if r.rows >= limit || pageIsFull && r.withheld.Load() == 0 {
 			return r.rows >= limit, out.flush(ctx)
 		}
 		if err := r.slot.yield(ctx); err != nil {
@@ -295,8 +305,11 @@ func (r *dagRun) tracks() bool {
 	return r.sink != nil && r.sink.tracks && r.scans == 1 && passesRows(r.root)
 }
 
-// scanned is what has been read so far by the only scan of a plan that tracks.
+// scanned is what has been read so far by the only scan of a plan that tracks. It is nil while some of that has not been output.
 func (r *dagRun) scanned() *coprocessor.KeyRange {
+	if r.withheld.Load() > 0 {
+		return nil
+	}
 	if len(r.columns) > 0 {
 		return r.columns[0].scanned()
 	}

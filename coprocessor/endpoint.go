@@ -23,6 +23,7 @@ import (
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/mvcc"
+	"github.com/scree-db/scree/storage/raw"
 	"github.com/scree-db/scree/storage/txn"
 )
 
@@ -41,6 +42,8 @@ type Options struct {
 	// Columns holds the columnar replicas, which the endpoint maintains until it is closed; nil: there are none. It requires TS and
 	// Replicas, and must have been opened with NewColumnDecoder.
 	Columns *columnar.Store
+	// Raw serves the raw keys of key-value scans; nil: such requests are refused.
+	Raw *raw.Service
 	// TS allocates a timestamp.
 	TS func(ctx context.Context) (uint64, error)
 	// Replicas lists the store's regions that overlap a range of encoded keys, in key order.
@@ -169,7 +172,7 @@ type batchSink struct {
 }
 
 func (e *Endpoint) stream(ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast, sink *batchSink) (*coprocessor.Response, error) {
-	if req.GetTp() != dag.RequestSelect && req.GetTp() != dag.RequestSelectWithWrites {
+	if req.GetTp() != dag.RequestSelect && req.GetTp() != dag.RequestSelectWithWrites && req.GetTp() != dag.RequestSelectRaw {
 		return &coprocessor.Response{OtherError: fmt.Sprintf("request type %d has no batches", req.GetTp())}, nil
 	}
 	if len(req.Tasks) > 0 {
@@ -185,7 +188,7 @@ func (e *Endpoint) Running() int { return int(e.running.Load()) }
 func (e *Endpoint) run(ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast, sink *batchSink) (*coprocessor.Response, error) {
 	return e.answer(ctx, req, func(ctx context.Context) (*coprocessor.Response, error) {
 		switch req.GetTp() {
-		case dag.RequestSelect, dag.RequestSelectWithWrites:
+		case dag.RequestSelect, dag.RequestSelectWithWrites, dag.RequestSelectRaw:
 			return e.runDAG(ctx, req, given, sink)
 		case dag.RequestChecksum:
 			return e.checksum(ctx, req)
@@ -262,6 +265,7 @@ type view struct {
 	snap storage.Snapshot
 	opts mvcc.ReadOptions
 	wait time.Duration // for the snapshot
+	raw  *raw.Reader   // of a request for raw keys; it owns snap
 }
 
 // open checks the locks in memory, of the request's ranges and of others, and takes the snapshot: in this order, so that a prewrite that is only in memory now

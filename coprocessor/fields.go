@@ -66,6 +66,8 @@ func (nothing) Next() (key, val []byte, ok bool, err error) { return nil, nil, f
 // newScan makes the operator of a leaf.
 func newScan(scan *tipb.Executor, kv executor.KVIterator, ctx *expr.Context) (executor.ResumableScan, error) {
 	switch {
+	case executor.IsKeyValueScan(scan):
+		return executor.NewKeyValueScan(scan.TblScan, kv, ctx)
 	case scan.GetTp() == tipb.ExecType_TypeTableScan && scan.TblScan != nil:
 		return executor.NewTableScan(scan.TblScan, kv, ctx)
 	case scan.GetTp() == tipb.ExecType_TypeIndexScan && scan.IdxScan != nil:

@@ -51,6 +51,7 @@ func newMetrics(running func() int) metrics {
 		m.byType[tp] = m.meter(name)
 	}
 	m.byType[dag.RequestSelectWithWrites] = m.byType[dag.RequestSelect]
+	m.byType[dag.RequestSelectRaw] = m.byType[dag.RequestSelect]
 	m.other = m.meter("other")
 	m.regionError, m.locked = m.errors.WithLabelValues("region_error"), m.errors.WithLabelValues("meet_lock")
 	m.otherError, m.cancelled = m.errors.WithLabelValues("other"), m.errors.WithLabelValues("cancelled")

@@ -9,7 +9,6 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/chunk"
-	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
 )
 
@@ -22,8 +21,9 @@ type output struct {
 	scanned  func() *coprocessor.KeyRange // what the rows so far are the answer to; nil: not known before the end
 	slot     *slot
 	small    *coalescer // nil: each batch goes out by itself
-	bytes    int
+	bytes    int        // encoded so far
 	max      int
+	run      *dagRun
 }
 
 // newOutput chooses the encoding: TypeDefault where TypeChunk is not asked for or not possible.
@@ -47,27 +47,13 @@ func (r *dagRun) newOutput() *output {
 
 // newChannel is an output without a sink.
 func (r *dagRun) newChannel(fields []*tipb.FieldType, offsets []uint32) *output {
-	o := &output{fields: fields, offsets: offsets, max: r.e.opts.ResponseMax}
+	o := &output{fields: fields, offsets: offsets, max: r.e.opts.ResponseMax, run: r}
 	o.response = &tipb.SelectResponse{EncodeType: r.dag.EncodeType}
-	if r.dag.EncodeType != tipb.EncodeType_TypeChunk || !o.chunkable() {
+	if r.dag.EncodeType != tipb.EncodeType_TypeChunk || !chunk.Supports(o.projectFields()) {
 		o.response.EncodeType = tipb.EncodeType_TypeDefault
 	}
 	return o
 }
-
-// chunkable reports whether all output types have a layout in TypeChunk.
-func (o *output) chunkable() bool {
-	for _, at := range o.offsets {
-		switch o.fields[at].GetTp() {
-		case column.TypeVector, typeGeometry:
-			return false
-		}
-	}
-	return true
-}
-
-// typeGeometry is MySQL's type of points and shapes.
-const typeGeometry = 0xff
 
 // add takes one batch. After the last one flush is to be called.
 func (o *output) add(ctx context.Context, b executor.Batch) error {
@@ -108,7 +94,13 @@ func (o *output) hand(ctx context.Context, b executor.Batch) error {
 	return o.slot.take(ctx)
 }
 
-// encode appends a batch to the response.
+// responseCopies is how many copies of a response's rows exist while it is sent: the chunks, the tipb.SelectResponse and the gRPC
+// message.
+const responseCopies = 3
+
+const pagingAdvice = "use paging (paging_size), or stream it with CoprocessorStream or Arrow Flight"
+
+// encode appends a batch to the response and charges it to the request's memory.
 func (o *output) encode(b executor.Batch) error {
 	var data []byte
 	var err error
@@ -121,8 +113,13 @@ func (o *output) encode(b executor.Batch) error {
 		return fmt.Errorf("encode rows: %w", err)
 	}
 	if o.bytes += len(data); o.bytes > o.max {
-		return fmt.Errorf("the response exceeds %d bytes: ask for pages, or for less", o.max)
+		return fmt.Errorf("the response exceeds %d bytes: %s", o.max, pagingAdvice)
 	}
+	charge := responseCopies * int64(len(data))
+	if o.run.env.Memory.Grow(charge) != nil {
+		return fmt.Errorf("the response exceeds the store's available memory at %d bytes: %s", o.bytes, pagingAdvice)
+	}
+	o.run.responseMemory += charge
 	o.response.Chunks = append(o.response.Chunks, tipb.Chunk{RowsData: data})
 	return nil
 }

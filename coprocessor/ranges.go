@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/mvcc"
+	"github.com/scree-db/scree/storage/raw"
 )
 
 // rangeReader gives the pairs of several key ranges one after another, as executor.KVIterator. Ranges are ascending;
@@ -35,6 +36,8 @@ type rangeReader struct {
 	// writes are uncommitted writes, in key order, that replace the snapshot's pairs. Those outside the ranges are ignored.
 	writes []mvcc.Mutation
 	merger writeMerger // for the open range
+	// raw, if not nil, reads the ranges instead of scan and get.
+	raw *raw.Reader
 
 	next int // index of the range to open next
 	// until is the index of the range to stop before, for now; without columns in between, there is none.
@@ -72,9 +75,12 @@ func (r *rangeReader) Next() (key, val []byte, ok bool, err error) {
 	}
 	for {
 		if r.open {
-			if r.merger.active() {
+			switch {
+			case r.raw != nil:
+				key, val, ok, err = r.raw.Next()
+			case r.merger.active():
 				key, val, ok, err = r.merger.next(r.scan, 1)
-			} else {
+			default:
 				key, val, ok, err = r.scan.Next()
 			}
 			if ok {
@@ -97,7 +103,7 @@ func (r *rangeReader) Next() (key, val []byte, ok bool, err error) {
 // NextBatch implements executor.BatchIterator. Pages that end at a number of keys or bytes are read pair by pair.
 func (r *rangeReader) NextBatch(b *kvbatch.Pairs, rows int) (more bool, err error) {
 	for b.Len() < rows && !b.Full() {
-		if !r.open || r.keysMax > 0 || r.bytesMax > 0 {
+		if !r.open || r.raw != nil || r.keysMax > 0 || r.bytesMax > 0 {
 			key, val, ok, err := r.Next()
 			if err != nil || !ok {
 				return false, err
@@ -158,6 +164,11 @@ func (r *rangeReader) openRange() (key, val []byte, opened bool, err error) {
 	}
 	kr := r.ranges[r.next]
 	r.next++
+	if r.raw != nil {
+		err = r.raw.Seek(kr.Start, kr.End, r.opts.Desc)
+		r.open = err == nil
+		return nil, nil, true, err
+	}
 	if isPoint(kr, r.keyLen) {
 		val, err = r.point(kr.Start)
 		return kr.Start, val, true, err
@@ -279,6 +290,9 @@ func (r *rangeReader) close() error {
 // Stats sums up everything read so far.
 func (r *rangeReader) Stats() mvcc.ScanStats {
 	out := r.stats
+	if r.raw != nil {
+		out.ProcessedKeys, out.TotalKeys = r.raw.Counts()
+	}
 	if r.scan != nil {
 		addStats(&out, r.scan.Stats())
 	}

@@ -2,6 +2,7 @@ package coprocessor
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,12 +56,19 @@ func (r *dagRun) leaf(e *tipb.Executor) (executor.Operator, error) {
 	case tipb.ExecType_TypeExchangeReceiver:
 		return r.receiver(e.ExchangeReceiver)
 	}
+	pairs := executor.IsKeyValueScan(e)
+	if pairs && r.scans > 1 {
+		return nil, errors.New("a key-value scan beside other scans is not supported")
+	}
 	ranges := r.req.Ranges
 	if r.scans > 1 {
 		var err error
 		if ranges, err = rangesWithin(ranges, e); err != nil {
 			return nil, err
 		}
+	}
+	if err := checkTableRanges(e, ranges); err != nil && !pairs {
+		return nil, err
 	}
 	reader := r.view.newReader(e, ranges)
 	reader.writes = r.writes
@@ -99,10 +107,34 @@ func (v *view) newReader(scan *tipb.Executor, ranges []*coprocessor.KeyRange) *r
 	o.Desc = scan.GetTblScan().GetDesc() || scan.GetIdxScan().GetDesc()
 	// Record keys of integer handles have one length; other keys may be prefixes of each other.
 	keyLen := 0
-	if scan.TblScan != nil && len(scan.TblScan.PrimaryColumnIds) == 0 {
+	if scan.TblScan != nil && len(scan.TblScan.PrimaryColumnIds) == 0 && !executor.IsKeyValueScan(scan) {
 		keyLen = intRecordKeyLen
 	}
-	return newRangeReader(v.snap, ranges, keyLen, o)
+	reader := newRangeReader(v.snap, ranges, keyLen, o)
+	reader.raw = v.raw
+	return reader
+}
+
+// checkTableRanges refuses a range that cannot contain any keys of a table or index scan. Such a range is usually one of raw keys,
+// which the scan does not see: it would silently return nothing.
+func checkTableRanges(scan *tipb.Executor, ranges []*coprocessor.KeyRange) error {
+	for i, kr := range ranges {
+		if isTableKey(kr.Start) {
+			continue
+		}
+		table := tablekey.TableRange(cmp.Or(scan.GetTblScan().GetTableId(), scan.GetIdxScan().GetTableId()))
+		if bytes.Compare(kr.Start, table.End) >= 0 || len(kr.End) > 0 && bytes.Compare(kr.End, table.Start) <= 0 {
+			return fmt.Errorf("key range %d, from %q to %q, is outside the scanned table: use a key-value scan for other keys",
+				i, kr.Start, kr.End)
+		}
+	}
+	return nil
+}
+
+// isTableKey reports whether key starts with the record or index prefix of some table.
+func isTableKey(key []byte) bool {
+	const at = len("t") + 8
+	return len(key) >= at+2 && key[0] == 't' && key[at] == '_'
 }
 
 // rangesWithin are the ranges that lie in what a scan reads. One that is only partly there is refused.

@@ -17,9 +17,17 @@ import (
 // be said. The last has warnings and execution details too. A region error or a lock comes alone, and before any rows; another
 // error is the last message. The error returned is that of send, or the context's.
 func (e *Endpoint) HandleStream(ctx context.Context, req *coprocessor.Request, send func(*coprocessor.Response) error) error {
+	return e.handleStream(ctx, req, &messages{send: send, encode: chunk.AppendDefault})
+}
+
+// HandleChunkStream is HandleStream with rows in the encoding TypeChunk.
+func (e *Endpoint) HandleChunkStream(ctx context.Context, req *coprocessor.Request, send func(*coprocessor.Response) error) error {
+	return e.handleStream(ctx, req, &messages{send: send, encode: chunk.AppendChunk})
+}
+
+func (e *Endpoint) handleStream(ctx context.Context, req *coprocessor.Request, m *messages) error {
 	whole := *req
 	whole.PagingSize = 0 // a stream needs no pages
-	m := messages{send: send}
 	resp, err := e.stream(ctx, &whole, nil, &batchSink{take: m.take, begin: m.begin, tracks: true})
 	if err != nil {
 		return err
@@ -30,6 +38,7 @@ func (e *Endpoint) HandleStream(ctx context.Context, req *coprocessor.Request, s
 // messages makes messages of batches. It keeps one back: the last has more to say.
 type messages struct {
 	send     func(*coprocessor.Response) error
+	encode   func(dst []byte, b executor.Batch, offsets []uint32, fields []*tipb.FieldType) ([]byte, error)
 	fields   []*tipb.FieldType
 	offsets  []uint32
 	last     *tipb.StreamResponse  // not sent yet
@@ -52,7 +61,7 @@ func (m *messages) take(b executor.Batch, scanned *coprocessor.KeyRange) error {
 	if err := m.flush(new(coprocessor.Response)); err != nil {
 		return err
 	}
-	rows, err := chunk.AppendDefault(nil, b, m.offsets, m.fields)
+	rows, err := m.encode(nil, b, m.offsets, m.fields)
 	if err != nil {
 		return fmt.Errorf("encode rows: %w", err)
 	}

@@ -109,7 +109,11 @@ func newProjection(e *tipb.Executor, inputs []Operator, env *Env) (Operator, err
 	if err != nil {
 		return nil, err
 	}
-	return &projection{in: inputs[0], exprs: exprs, fields: typesOf(exprs), cols: make([]arrow.Array, len(exprs))}, nil
+	p := &projection{in: inputs[0], exprs: exprs, fields: typesOf(exprs), cols: make([]arrow.Array, len(exprs))}
+	if wide := wideColumns(e.Projection.Exprs); len(wide) > 0 {
+		return &wideProjection{projection: p, wide: wide, step: wideStepFirst, withhold: env.Withhold}, nil
+	}
+	return p, nil
 }
 
 func (p *projection) Fields() []*tipb.FieldType { return p.fields }

@@ -22,6 +22,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -69,6 +70,14 @@ func formOf(ft *tipb.FieldType) cellForm {
 		return cell8
 	}
 	return cellBytes
+}
+
+// Supports reports whether all of the types have a layout in TypeChunk.
+func Supports(fields []*tipb.FieldType) bool {
+	const typeGeometry = 0xff
+	return !slices.ContainsFunc(fields, func(ft *tipb.FieldType) bool {
+		return ft.GetTp() == column.TypeVector || ft.GetTp() == typeGeometry
+	})
 }
 
 // AppendChunk appends the selected rows of b in TypeChunk: of its columns, whose types are fields, those at offsets.

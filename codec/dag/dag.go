@@ -13,6 +13,29 @@ const (
 	RequestColumns = 902
 	// RequestSelectWithWrites is a tipb.DAGRequest and uncommitted writes that its scans see; Scree's own. See EncodeWithWrites.
 	RequestSelectWithWrites = 903
+	// RequestSelectRaw is a tipb.DAGRequest with one key-value scan, whose ranges are of raw keys; Scree's own.
+	RequestSelectRaw = 904
+)
+
+// The column IDs of a key-value scan: a tipb.TableScan that yields pairs as they are instead of decoding rows. Its table ID is
+// ignored. Stores that predate these IDs refuse them.
+const (
+	ColumnKey   = -101
+	ColumnValue = -102
+	// ColumnKeyInKeyspace is the key without the mode and keyspace ID of API version 2.
+	ColumnKeyInKeyspace = -103
+	// ColumnValueLength is the length of the value in bytes.
+	ColumnValueLength = -104
+)
+
+// KeyspacePrefixLen is the length of the mode and keyspace ID with which keys of API version 2 begin.
+const KeyspacePrefixLen = 4
+
+// A client of CoprocessorStream sends the gRPC header EncodingHeader with the value EncodingChunk to get rows in the encoding
+// TypeChunk. A store that complies returns the same header; otherwise the rows are in TypeDefault, as TiKV streams them.
+const (
+	EncodingHeader = "scree-encoding"
+	EncodingChunk  = "chunk"
 )
 
 // The flags of the plan in a RequestColumns, with which a leader passes announcements on to its followers.

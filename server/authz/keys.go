@@ -184,6 +184,9 @@ func (r *rights) checkRaw(req any) *keyCheck {
 // tables that the plan scans.
 func (r *rights) checkCoprocessor(req *coprocessor.Request) string {
 	u := &keyCheck{verb: "read", allowed: r.read.txn}
+	if req.Tp == dag.RequestSelectRaw {
+		u.allowed = r.read.raw
+	}
 	read := func(ranges []*coprocessor.KeyRange) {
 		for _, kr := range ranges {
 			u.scan(kr.GetStart(), kr.GetEnd())

@@ -49,6 +49,9 @@ var methods = byMethod(map[string]map[Need]string{
 	},
 	"grpc.health.v1.Health": {Known: `Check Watch List`},
 
+	"grpc.reflection.v1.ServerReflection":      {Known: `ServerReflectionInfo`},
+	"grpc.reflection.v1alpha.ServerReflection": {Known: `ServerReflectionInfo`},
+
 	"pdpb.PD": {
 		Known: `GetClusterInfo GetMembers Tso GetMinTS GetDCLocationInfo IsBootstrapped IsSnapshotRecovering GetStore
 			GetAllStores GetRegion GetPrevRegion GetRegionByID QueryRegion ScanRegions BatchScanRegions GetClusterConfig

@@ -3,7 +3,10 @@ package kvservice
 import (
 	"fmt"
 
+	copb "github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+
+	"github.com/scree-db/scree/codec/dag"
 )
 
 // Who may ask a store of which API version for what, as TiKV has it:
@@ -24,6 +27,8 @@ const (
 func (s *Service) refused(req request) string {
 	asked := req.GetContext().GetApiVersion()
 	switch {
+	case isRawSelect(req): // storage/raw checks it
+		return ""
 	case s.d.API == kvrpcpb.APIVersion_V1 && asked == kvrpcpb.APIVersion_V1:
 		return ""
 	case s.d.API == kvrpcpb.APIVersion_V2 && asked == kvrpcpb.APIVersion_V1:
@@ -32,6 +37,12 @@ func (s *Service) refused(req request) string {
 		return s.wrongKey(req, txnMode)
 	}
 	return fmt.Sprintf("Api version in request does not match with TiKV storage, cmd: %T, storage: %s, request: %s", req, s.d.API, asked)
+}
+
+// isRawSelect reports whether req is a DAG request over raw keys.
+func isRawSelect(req any) bool {
+	r, ok := req.(*copb.Request)
+	return ok && r.Tp == dag.RequestSelectRaw
 }
 
 // wrongKey names a key of the request that does not begin with one of the modes; "" if there is none.
@@ -59,6 +70,8 @@ func (s *Service) wrongKey(req request, modes ...byte) string {
 		return wrongMutation(r.Mutations, mode, wrong)
 	case *kvrpcpb.ScanRequest:
 		return s.wrongRange(r, mode)
+	case *copb.Request:
+		return s.wrongSelectRange(r, mode)
 	}
 	return ""
 }
@@ -76,6 +89,17 @@ func wrongMutation(mutations []*kvrpcpb.Mutation, mode func([]byte) bool, wrong 
 	for _, m := range mutations {
 		if !mode(m.GetKey()) {
 			return wrong(m.GetKey())
+		}
+	}
+	return ""
+}
+
+// wrongSelectRange is wrongKey for a DAG request with a range of which neither bound is of the modes.
+func (s *Service) wrongSelectRange(r *copb.Request, mode func([]byte) bool) string {
+	for _, kr := range r.Ranges {
+		if r.Tp == dag.RequestSelect && !mode(kr.Start) && !mode(kr.End) {
+			return fmt.Sprintf("Key mode mismatched with the request mode, cmd: %T, storage: %s, range: %x..%x",
+				r, s.d.API, kr.Start, kr.End)
 		}
 	}
 	return ""

@@ -2,11 +2,14 @@ package kvservice
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	copb "github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/kvproto/pkg/tikvpb"
+	"google.golang.org/grpc/metadata"
 
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor"
 )
 
@@ -26,9 +29,19 @@ func (s *Service) CoprocessorStream(req *copb.Request, stream tikvpb.Tikv_Coproc
 	if text := s.refused(req); text != "" {
 		return stream.Send(&copb.Response{OtherError: text})
 	}
+	if err := s.checkFutureTS(stream.Context(), req); err != nil {
+		return stream.Send(&copb.Response{OtherError: err.Error()})
+	}
+	handle := s.d.Coprocessor.HandleStream
+	if slices.Contains(metadata.ValueFromIncomingContext(stream.Context(), dag.EncodingHeader), dag.EncodingChunk) {
+		if err := stream.SetHeader(metadata.Pairs(dag.EncodingHeader, dag.EncodingChunk)); err != nil {
+			return err
+		}
+		handle = s.d.Coprocessor.HandleChunkStream
+	}
 	begin, ok := time.Now(), true
 	var last *copb.Response // has the scan statistics
-	err := s.d.Coprocessor.HandleStream(stream.Context(), req, func(resp *copb.Response) error {
+	err := handle(stream.Context(), req, func(resp *copb.Response) error {
 		ok, last = ok && succeeded(resp), resp
 		return stream.Send(resp)
 	})

@@ -29,7 +29,7 @@ func (s *Service) recordLoad(c *command, req, resp any) {
 		return
 	}
 	encode := func(key []byte) []byte { return memcmp.AppendBytes(nil, key) }
-	if s.d.API == kvrpcpb.APIVersion_V1TTL || s.d.API == kvrpcpb.APIVersion_V1 && !c.transactional {
+	if s.d.API == kvrpcpb.APIVersion_V1TTL || s.d.API == kvrpcpb.APIVersion_V1 && (!c.transactional || isRawSelect(req)) {
 		encode = bytes.Clone
 	}
 	sample.First, sample.Last = encode(first), encode(last)

@@ -12,7 +12,7 @@ import (
 // coprocessorOptions connects the coprocessor to the store's columnar segments, its regions and the other stores.
 func (s *Store) coprocessorOptions() coprocessor.Options {
 	o := s.opts.Coprocessor
-	o.Scans, o.Logger = s.scans, s.log
+	o.Scans, o.Raw, o.Logger = s.scans, s.raw, s.log
 	if s.opts.NoColumns {
 		return o
 	}

@@ -29,11 +29,14 @@ func (f *inFlight) unary(ctx context.Context, req any, _ *grpc.UnaryServerInfo, 
 	return handle(ctx, req)
 }
 
-// flightService answers queries in streams.
-const flightService = "/arrow.flight.protocol.FlightService/"
+// The service and the method that answer queries in streams.
+const (
+	flightService     = "/arrow.flight.protocol.FlightService/"
+	coprocessorStream = "/tikvpb.Tikv/CoprocessorStream"
+)
 
 func (f *inFlight) stream(srv any, s grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
-	if strings.HasPrefix(info.FullMethod, flightService) && f.begin() {
+	if (strings.HasPrefix(info.FullMethod, flightService) || info.FullMethod == coprocessorStream) && f.begin() {
 		defer f.end()
 	}
 	return handle(srv, s)

@@ -27,6 +27,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/health"
 	"google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/reflection"
 
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/internal/clock"
@@ -331,6 +332,7 @@ func (s *Store) openRaft(context.Context) error {
 		StoreID: s.ident.StoreID, Roles: &detectorRoles{raft, s.opts.PD}, Dial: s.dial, Logger: s.log,
 	})
 	s.opened(s.deadlocks.Close)
+	s.raw = raw.New(s.raft, raw.Options{API: s.opts.API.Version, Now: time.Now})
 	s.endpoint = coprocessor.NewEndpoint(raft, s.locks, s.coprocessorOptions())
 	s.opened(s.endpoint.Close)
 	s.manager = txn.NewManager(raft, s.locks, txn.ManagerOptions{
@@ -347,7 +349,6 @@ func (s *Store) openRaft(context.Context) error {
 	})
 	s.peers.TLS = s.opts.TLS
 	s.opened(s.peers.Close)
-	s.raw = raw.New(s.raft, raw.Options{API: s.opts.API.Version, Now: time.Now})
 	s.safe = resolvedts.New(resolvedts.Deps{
 		StoreID: s.ident.StoreID, Regions: raft, Locks: s.locks, TS: s.opts.PD.TS, Tell: s.checkLeader,
 		Interval: s.opts.ResolveInterval, Logger: s.log,
@@ -444,6 +445,7 @@ func (s *Store) serve() error {
 	debugpb.RegisterDebugServer(s.grpc, &debugService{s: s})
 	deadlockpb.RegisterDeadlockServer(s.grpc, deadlock.NewService(s.deadlocks, s.manager.LockWaits))
 	arrowflight.RegisterFlightServiceServer(s.grpc, s.flight)
+	reflection.Register(s.grpc)
 	s.health = health.NewServer()
 	grpc_health_v1.RegisterHealthServer(s.grpc, s.health)
 	s.spawn(func() {
