@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
@@ -67,6 +68,10 @@ func (e explanation) run(stmt *ast.ExplainStmt) (*result, error) {
 	t, err := layout(e.of.Query, stats)
 	if err != nil {
 		return nil, err
+	}
+	if strings.EqualFold(stmt.Format, "dag") && !e.of.IsOneDAG() {
+		e.s.warn("Note", mysql.ErrUnknown, "The DAG requests are only a fragment of the query: "+
+			"the gateway merges their results and runs the operators that EXPLAIN shows with the task root")
 	}
 	return memoryResult(t)
 }

@@ -59,6 +59,12 @@ func (q *Query) Plans() []physical.Node {
 	return plans
 }
 
+// IsOneDAG reports whether the query's result is exactly the rows of one DAG request, concatenated over its regions.
+func (q *Query) IsOneDAG() bool {
+	r, ok := q.Root.(*physical.Reader)
+	return ok && len(q.Plans()) == 1 && len(r.Joins()) == 0 && r.Exchanges() == nil
+}
+
 // For is the query for an execution with other values of the ? markers; ok is false if its plan does not hold for them.
 func (q *Query) For(b *scalar.Builder, markers []datum.Datum, types []*tipb.FieldType) (_ *Query, ok bool) {
 	out := *q
