@@ -19,7 +19,8 @@ TPCDS_KIT ?= https://github.com/gregrahn/tpcds-kit
 # Code that is older than the linters, which the first release has, is left as it is.
 LINTED_SINCE = $(firstword $(shell cat tests/process/testdata/releases))
 # The Go API, as docs/go-client.md lists it, and the last release, with which it must stay compatible.
-API       = storage/kvclient server/embedded server/flight executor/dagjson codec/column codec/datum codec/value codec/memcmp sql-gateway/kvclient
+API       = storage/kvclient server/embedded server/flight executor/dagjson codec/column codec/datum codec/value codec/memcmp sql-gateway/kvclient \
+            sql-gateway/planclient
 RELEASE   = $(lastword $(shell cat tests/process/testdata/releases))
 # Tests and simulations run with the assertions of internal/invariants.
 TEST      = $(GO) test -tags invariants

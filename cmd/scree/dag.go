@@ -13,10 +13,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/scree-db/scree/coprocessor"
-	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/dagjson"
-	"github.com/scree-db/scree/server/node"
-	"github.com/scree-db/scree/sql-gateway/kv/distsql"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/directplan"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -25,103 +25,193 @@ type dagFlags struct {
 	file, format    string
 	ranges          []string
 	defaultEncoding bool
+	check, tipb     bool
 }
 
 func newDAG() *cobra.Command {
 	var f dagFlags
 	cmd := &cobra.Command{
 		Use:   "dag",
-		Short: "Send a DAG request to the coprocessors and print the rows",
-		Long: "Sends a DAG request to the leader of every region in its key ranges and prints the rows that they return.\n" +
-			"An aggregation returns one partial result for each region.\n\n" +
-			"The request is a JSON document as printed by EXPLAIN FORMAT='dag', or a binary tipb.DAGRequest with --range.",
-		Example: "  scree dag --pd 127.0.0.1:2379 -f q6.json --format csv",
+		Short: "Run a plan or a DAG request on the stores and print the rows",
+		Long: "Runs a plan on the stores, without a gateway, and prints the merged result. A plan is a JSON document with a table or a\n" +
+			"key range, and SQL expressions:\n\n" +
+			`  {"from": "shop.orders", "where": "amount > 10", "group_by": ["city"], "select": ["city", "COUNT(*) AS n"]}` + "\n\n" +
+			"The file may instead hold DAG requests as printed by EXPLAIN FORMAT='dag', or a binary tipb.DAGRequest with --range.\n" +
+			"Their results are printed region by region, so an aggregation returns one partial result for each region.",
+		Example: "  scree dag -f plan.json\n  scree dag -f plan.json --tipb\n  scree dag --pd 127.0.0.1:2379 -f q6.json --format csv",
 		Args:    cobra.NoArgs,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return runDAG(cmd.Context(), f, cmd.OutOrStdout()) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return runDAG(cmd.Context(), f, cmd.OutOrStdout(), cmd.ErrOrStderr())
+		},
 	}
 	f.cluster.add(cmd.Flags())
-	cmd.Flags().StringVarP(&f.file, "file", "f", "", "file with the request; - reads standard input")
+	cmd.Flags().StringVarP(&f.file, "file", "f", "", "file with the plan or request; - reads standard input")
 	cmd.Flags().StringVar(&f.format, "format", "table", "output format: table, csv or json")
 	cmd.Flags().StringArrayVar(&f.ranges, "range", nil, "key range START:END in hexadecimal for a binary request (repeatable)")
 	cmd.Flags().BoolVar(&f.defaultEncoding, "default-encoding", false, "request rows in the encoding TypeDefault instead of TypeChunk")
+	cmd.Flags().BoolVar(&f.check, "check", false, "check the plan or request against the schema instead of running it")
+	cmd.Flags().BoolVar(&f.tipb, "tipb", false, "print the DAG request in tipb's JSON form instead of running it")
+	cmd.MarkFlagsMutuallyExclusive("check", "tipb")
 	if err := cmd.MarkFlagRequired("file"); err != nil {
-		panic(err) // the flag is two lines above
+		panic(err) // the flag is defined above
 	}
 	return cmd
 }
 
-func runDAG(ctx context.Context, f dagFlags, out io.Writer) (err error) {
-	print, err := printer(f.format)
-	if err != nil {
-		return err
-	}
-	doc, err := readDAG(f)
-	if err != nil {
-		return err
-	}
-	fields, err := coprocessor.Fields(doc.DAG)
-	if err != nil {
-		return err
-	}
-	encode := tipb.EncodeType_TypeChunk
-	if f.defaultEncoding {
-		encode = tipb.EncodeType_TypeDefault
-	}
-	dialer := node.NewEncodedDialer(encode)
-	defer func() { err = errors.Join(err, dialer.Close()) }()
-	pd, err := f.cluster.connect(ctx, dialer)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, pd.Close()) }()
-	client := kvclient.New(pd, dialer, kvclient.Options{})
-	defer func() { err = errors.Join(err, client.Close()) }()
-	rows, err := selectDAG(ctx, client, doc, fields)
-	if err != nil {
-		return err
-	}
-	return errors.Join(print(ctx, out, rows), rows.Close())
+// dagCommand is one run of scree dag.
+type dagCommand struct {
+	dagFlags
+	client      *kvclient.Client
+	print       printFunc
+	out, errOut io.Writer
 }
 
-// selectDAG runs the request at a fresh timestamp, in key order.
-func selectDAG(ctx context.Context, client *kvclient.Client, doc *dagjson.Document, fields []*tipb.FieldType) (executor.Operator, error) {
-	ts, err := client.TS(ctx)
+func runDAG(ctx context.Context, f dagFlags, out, errOut io.Writer) (err error) {
+	c := &dagCommand{dagFlags: f, out: out, errOut: errOut}
+	if c.print, err = printer(f.format); err != nil {
+		return err
+	}
+	text, err := readDAGFile(f.file)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	req := &distsql.Request{DAG: doc.DAG, Fields: fields, TS: ts, KeepOrder: true}
-	for _, r := range doc.Ranges {
-		req.Ranges = append(req.Ranges, kvclient.KeyRange{Start: r.Start, End: r.End})
+	var docs []*dagjson.Document
+	switch {
+	case len(f.ranges) > 0:
+		docs, err = binaryDocument(text, f.ranges)
+	case !directplan.IsPlan(text):
+		docs, err = dagjson.UnmarshalAll(text)
+	case f.defaultEncoding:
+		err = errors.New("--default-encoding applies to DAG requests, not to plans")
 	}
-	for _, e := range doc.DAG.Executors {
-		req.Desc = req.Desc || e.GetTblScan().GetDesc() || e.GetIdxScan().GetDesc()
+	if err != nil {
+		return err
 	}
-	return distsql.Select(ctx, client, req)
+	fields := make([][]*tipb.FieldType, len(docs))
+	for i, doc := range docs {
+		if fields[i], err = coprocessor.Fields(doc.DAG); err != nil {
+			return err
+		}
+	}
+	return f.cluster.use(ctx, func(ctx context.Context, conn connection) error {
+		c.client = conn.kv
+		switch {
+		case docs == nil:
+			return c.runPlan(ctx, text)
+		case f.tipb:
+			return c.printDocuments(docs)
+		case f.check:
+			return c.checkDocuments(ctx, docs)
+		default:
+			return c.runDocuments(ctx, docs, fields)
+		}
+	})
 }
 
-// readDAG reads the request in either form.
-func readDAG(f dagFlags) (*dagjson.Document, error) {
+func (c *dagCommand) runPlan(ctx context.Context, text []byte) error {
+	q, err := directplan.Compile(ctx, c.client, text, directplan.Options{})
+	if err != nil {
+		return err
+	}
+	if c.check {
+		return c.reportProblems(nil)
+	}
+	if c.tipb {
+		docs, err := q.Documents()
+		if err != nil {
+			return err
+		}
+		return c.printDocuments(docs)
+	}
+	rows, err := q.Open(ctx)
+	if err != nil {
+		return err
+	}
+	names, _ := q.Columns()
+	if err := errors.Join(c.print(ctx, c.out, names, rows), rows.Close()); err != nil {
+		return err
+	}
+	if first, count := q.Warnings(); len(first) > 0 {
+		_, err = fmt.Fprintf(c.errOut, "%d warnings, the first: %q\n", count, first[0].Msg)
+	}
+	return err
+}
+
+// runDocuments runs DAG requests at one fresh timestamp, and prints the result of each.
+func (c *dagCommand) runDocuments(ctx context.Context, docs []*dagjson.Document, fields [][]*tipb.FieldType) error {
+	ts, err := c.client.TS(ctx)
+	if err != nil {
+		return err
+	}
+	for i, doc := range docs {
+		doc.DAG.EncodeType = tipb.EncodeType_TypeChunk
+		if c.defaultEncoding {
+			doc.DAG.EncodeType = tipb.EncodeType_TypeDefault
+		}
+		rows, err := directplan.OpenDocument(ctx, c.client, ts, doc, fields[i], new(expr.Warnings))
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(c.print(ctx, c.out, header(len(fields[i])), rows), rows.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *dagCommand) printDocuments(docs []*dagjson.Document) error {
+	for _, doc := range docs {
+		text, err := dagjson.Marshal(doc)
+		if err != nil {
+			return err
+		}
+		if _, err := fmt.Fprintf(c.out, "%s\n", text); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *dagCommand) checkDocuments(ctx context.Context, docs []*dagjson.Document) error {
+	tables, err := catalog.Read(ctx, catalog.FromClient(c.client))
+	if err != nil {
+		return err
+	}
+	var problems []string
+	for _, doc := range docs {
+		problems = append(problems, directplan.Check(tables, doc)...)
+	}
+	return c.reportProblems(problems)
+}
+
+func (c *dagCommand) reportProblems(problems []string) error {
+	if len(problems) > 0 {
+		return fmt.Errorf("the request does not match the schema:\n  %s", strings.Join(problems, "\n  "))
+	}
+	_, err := fmt.Fprintln(c.out, "ok")
+	return err
+}
+
+func readDAGFile(name string) ([]byte, error) {
 	in := io.Reader(os.Stdin)
-	if f.file != "-" {
-		file, err := os.Open(f.file)
+	if name != "-" {
+		file, err := os.Open(name)
 		if err != nil {
 			return nil, err
 		}
 		defer file.Close()
 		in = file
 	}
-	text, err := io.ReadAll(io.LimitReader(in, dagjson.MaxBytes+1))
-	if err != nil {
-		return nil, err
-	}
-	if len(f.ranges) == 0 {
-		return dagjson.Unmarshal(text)
-	}
+	return io.ReadAll(io.LimitReader(in, dagjson.MaxBytes+1))
+}
+
+// binaryDocument combines an encoded tipb.DAGRequest with the values of --range.
+func binaryDocument(text []byte, ranges []string) (_ []*dagjson.Document, err error) {
 	doc := &dagjson.Document{}
 	if doc.DAG, err = coprocessor.DecodeDAG(text); err != nil {
 		return nil, err
 	}
-	for _, r := range f.ranges {
+	for _, r := range ranges {
 		start, end, ok := strings.Cut(r, ":")
 		from, err1 := hex.DecodeString(start)
 		to, err2 := hex.DecodeString(end)
@@ -130,5 +220,5 @@ func readDAG(f dagFlags) (*dagjson.Document, error) {
 		}
 		doc.Ranges = append(doc.Ranges, dagjson.Range{Start: from, End: to})
 	}
-	return doc, nil
+	return []*dagjson.Document{doc}, nil
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/scree-db/scree/executor"
 )
 
-// printFunc writes all rows of an operator.
-type printFunc func(ctx context.Context, w io.Writer, rows executor.Operator) error
+// printFunc writes all rows of an operator, whose columns have the given names.
+type printFunc func(ctx context.Context, w io.Writer, names []string, rows executor.Operator) error
 
 // printer is the function for a format by its name.
 func printer(format string) (printFunc, error) {
@@ -71,13 +71,21 @@ func header(n int) []string {
 	return out
 }
 
-func printTable(ctx context.Context, w io.Writer, rows executor.Operator) error {
+// alignedBytes is how much of a table is buffered to align its columns. A longer table is aligned in sections.
+const alignedBytes = 8 << 20
+
+func printTable(ctx context.Context, w io.Writer, names []string, rows executor.Operator) error {
 	tw := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
+	buffered := 0
 	line := func(cells []string) error {
-		_, err := fmt.Fprintln(tw, strings.Join(cells, "\t"))
-		return err
+		n, err := fmt.Fprintln(tw, strings.Join(cells, "\t"))
+		if buffered += n; err != nil || buffered < alignedBytes {
+			return err
+		}
+		buffered = 0
+		return tw.Flush()
 	}
-	if err := line(header(len(rows.Fields()))); err != nil {
+	if err := line(names); err != nil {
 		return err
 	}
 	count := 0
@@ -103,9 +111,9 @@ func texts(row []*string) []string {
 	return out
 }
 
-func printCSV(ctx context.Context, w io.Writer, rows executor.Operator) error {
+func printCSV(ctx context.Context, w io.Writer, names []string, rows executor.Operator) error {
 	cw := csv.NewWriter(w)
-	if err := cw.Write(header(len(rows.Fields()))); err != nil {
+	if err := cw.Write(names); err != nil {
 		return err
 	}
 	err := eachRow(ctx, rows, func(row []*string) error { return cw.Write(texts(row)) })
@@ -114,7 +122,7 @@ func printCSV(ctx context.Context, w io.Writer, rows executor.Operator) error {
 }
 
 // printJSON writes one array of strings and nulls a line.
-func printJSON(ctx context.Context, w io.Writer, rows executor.Operator) error {
+func printJSON(ctx context.Context, w io.Writer, _ []string, rows executor.Operator) error {
 	bw := bufio.NewWriter(w)
 	enc := json.NewEncoder(bw)
 	err := eachRow(ctx, rows, func(row []*string) error { return enc.Encode(row) })

@@ -17,6 +17,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 
 	"github.com/gogo/protobuf/jsonpb"
 	"github.com/gogo/protobuf/proto"
@@ -45,6 +46,10 @@ type Document struct {
 	Ranges []Range
 	DAG    *tipb.DAGRequest
 	Fields []*tipb.FieldType
+	// Raw says that the ranges are of raw keys, not of transactional ones.
+	Raw bool
+	// Keyspaces says that the keys are those of API version 2, which begin with a mode and a keyspace ID.
+	Keyspaces bool
 }
 
 type rangeJSON struct {
@@ -53,10 +58,12 @@ type rangeJSON struct {
 }
 
 type documentJSON struct {
-	Table  string            `json:"table"`
-	Ranges []rangeJSON       `json:"ranges"`
-	DAG    json.RawMessage   `json:"dag"`
-	Fields []json.RawMessage `json:"fields,omitempty"`
+	Table     string            `json:"table"`
+	Ranges    []rangeJSON       `json:"ranges"`
+	DAG       json.RawMessage   `json:"dag"`
+	Fields    []json.RawMessage `json:"fields,omitempty"`
+	Raw       bool              `json:"raw,omitempty"`
+	Keyspaces bool              `json:"keyspaces,omitempty"`
 }
 
 // Marshal writes d, indented.
@@ -64,7 +71,7 @@ func Marshal(d *Document) ([]byte, error) {
 	if d.DAG == nil {
 		return nil, fmt.Errorf("%w: no DAG", ErrInvalid)
 	}
-	doc := documentJSON{Table: d.Table, Ranges: make([]rangeJSON, len(d.Ranges))}
+	doc := documentJSON{Table: d.Table, Ranges: make([]rangeJSON, len(d.Ranges)), Raw: d.Raw, Keyspaces: d.Keyspaces}
 	for i, r := range d.Ranges {
 		doc.Ranges[i] = rangeJSON{hex.EncodeToString(r.Start), hex.EncodeToString(r.End)}
 	}
@@ -82,25 +89,45 @@ func Marshal(d *Document) ([]byte, error) {
 	return json.MarshalIndent(doc, "", "  ")
 }
 
-// Unmarshal reads a document. Unknown members are errors: a misspelt one would silently change the plan.
+// Unmarshal reads exactly one document. Unknown members are errors: a misspelt one would silently change the plan.
 func Unmarshal(text []byte) (*Document, error) {
+	docs, err := UnmarshalAll(text)
+	if err != nil {
+		return nil, err
+	}
+	if len(docs) > 1 {
+		return nil, fmt.Errorf("%w: %d documents, want one", ErrInvalid, len(docs))
+	}
+	return docs[0], nil
+}
+
+// UnmarshalAll reads one or more consecutive documents, as EXPLAIN prints them for a query with several scans.
+func UnmarshalAll(text []byte) (docs []*Document, err error) {
 	if err := check(text); err != nil {
 		return nil, err
 	}
-	var doc documentJSON
 	dec := json.NewDecoder(bytes.NewReader(text))
 	dec.DisallowUnknownFields()
-	if err := dec.Decode(&doc); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
+	for {
+		var doc documentJSON
+		if err := dec.Decode(&doc); errors.Is(err, io.EOF) && len(docs) > 0 {
+			return docs, nil
+		} else if err != nil {
+			return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
+		}
+		if len(doc.Ranges) > MaxRanges {
+			return nil, fmt.Errorf("%w: %d ranges, at most %d", ErrTooLarge, len(doc.Ranges), MaxRanges)
+		}
+		d, err := doc.decode()
+		if err != nil {
+			return nil, err
+		}
+		docs = append(docs, d)
 	}
-	if len(doc.Ranges) > MaxRanges {
-		return nil, fmt.Errorf("%w: %d ranges, at most %d", ErrTooLarge, len(doc.Ranges), MaxRanges)
-	}
-	return doc.decode()
 }
 
 func (doc *documentJSON) decode() (*Document, error) {
-	d := &Document{Table: doc.Table, DAG: &tipb.DAGRequest{}}
+	d := &Document{Table: doc.Table, DAG: &tipb.DAGRequest{}, Raw: doc.Raw, Keyspaces: doc.Keyspaces}
 	if len(doc.DAG) == 0 {
 		return nil, fmt.Errorf("%w: no dag", ErrInvalid)
 	}

@@ -27,6 +27,9 @@ const (
 
 // GetFlightInfo implements flight.FlightServer. A request without a timestamp gets a new one, the same in all tickets.
 func (s *Service) GetFlightInfo(ctx context.Context, d *flight.FlightDescriptor) (*flight.FlightInfo, error) {
+	if isPlan(d.GetCmd()) {
+		return s.planInfo(ctx, d)
+	}
 	req, schema, err := s.command(ctx, d)
 	if err != nil {
 		return nil, err
@@ -65,6 +68,13 @@ func (s *Service) GetFlightInfo(ctx context.Context, d *flight.FlightDescriptor)
 
 // GetSchema implements flight.FlightServer.
 func (s *Service) GetSchema(ctx context.Context, d *flight.FlightDescriptor) (*flight.SchemaResult, error) {
+	if isPlan(d.GetCmd()) {
+		info, err := s.planInfo(ctx, d)
+		if err != nil {
+			return nil, err
+		}
+		return &flight.SchemaResult{Schema: info.Schema}, nil
+	}
 	_, schema, err := s.command(ctx, d)
 	if err != nil {
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strconv"
 	"sync"
+	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow/flight"
 	"github.com/apache/arrow/go/v17/arrow/ipc"
@@ -60,6 +61,8 @@ type Service struct {
 	d     Deps
 	sides *sides
 	tasks tasks
+	// compile is nil until ServePlans is called.
+	compile atomic.Pointer[PlanCompiler]
 }
 
 var _ flight.FlightServer = (*Service)(nil)
@@ -76,6 +79,9 @@ const WarningCount = "scree-warning-count"
 func (s *Service) DoGet(ticket *flight.Ticket, stream flight.FlightService_DoGetServer) error {
 	if h, _ := metadata.FromIncomingContext(stream.Context()); wantsPhysical(h) {
 		return s.getPhysical(h, ticket.GetTicket(), stream)
+	}
+	if isPlan(ticket.GetTicket()) {
+		return s.getPlan(ticket.GetTicket(), stream)
 	}
 	req, dag, err := s.decode(stream.Context(), ticket.GetTicket())
 	if err != nil {

@@ -38,6 +38,7 @@ type Cluster struct {
 	log    *slog.Logger
 	// stopRenewal ends the renewal of encryption keys.
 	stopRenewal func()
+	closePlans  func() error // nil if the stores serve no JSON plans
 }
 
 // StartCluster starts a new cluster in o.Dir, or the one that is there, or takes part in one that others run. It returns an
@@ -70,6 +71,7 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 	}
 	c.dialer = NewDialer(c.stores...)
 	c.dialer.UseTLS(o.TLS)
+	c.servePlans(o)
 	return c, nil
 }
 
@@ -264,6 +266,9 @@ func (c *Cluster) Close() error {
 		}
 	}
 	err = errors.Join(err, closing.Wait(), errors.Join(errs...))
+	if c.closePlans != nil {
+		err = errors.Join(err, c.closePlans())
+	}
 	if c.client != nil {
 		err = errors.Join(err, c.client.Close())
 	}

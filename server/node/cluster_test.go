@@ -193,25 +193,20 @@ func TestOneStore(t *testing.T) {
 	require.Len(t, c.Stores()[0].Status().Regions, 3)
 }
 
-// The same store over gRPC as other processes see it, streamed and in both encodings of TiKV, with timestamps over the network.
+// The same store over gRPC as other processes see it, with timestamps over the network.
 func TestOverTheWire(t *testing.T) {
 	c := startCluster(t, t.TempDir(), 1)
 	defer func() { require.NoError(t, c.Close()) }()
 	pd, err := pdclient.Connect(testContext(t), []string{c.PDAddr()}, pdclient.Options{})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, pd.Close()) }()
-	for i, dialer := range []*node.Dialer{
-		node.NewDialer(), node.NewEncodedDialer(tipb.EncodeType_TypeChunk), node.NewEncodedDialer(tipb.EncodeType_TypeDefault),
-	} {
-		client := kvclient.New(pd, dialer, kvclient.Options{})
-		insert(t, client, int64(i)*100, int64(i+1)*100)
-		require.Equal(t, wantRows(0, int64(i+1)*100), selectAll(t, client))
-		if i == 0 {
-			require.Equal(t, wantRows(17, 19), selectJoined(t, client, 18, 17, 1000))
-		}
-		require.NoError(t, client.Close())
-		require.NoError(t, dialer.Close())
-	}
+	dialer := node.NewDialer()
+	client := kvclient.New(pd, dialer, kvclient.Options{})
+	insert(t, client, 0, 100)
+	require.Equal(t, wantRows(0, 100), selectAll(t, client))
+	require.Equal(t, wantRows(17, 19), selectJoined(t, client, 18, 17, 1000))
+	require.NoError(t, client.Close())
+	require.NoError(t, dialer.Close())
 }
 
 // Three stores: the placement driver makes three replicas of the region, and every store ends up with the data.

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/pingcap/kvproto/pkg/debugpb"
-	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
@@ -15,9 +14,8 @@ import (
 
 // Dialer gives stores of this process by reference and dials others. Safe for concurrent use.
 type Dialer struct {
-	own    map[string]*Store
-	encode *tipb.EncodeType // of rows from others; nil: they are streamed
-	conns  channel.Pool
+	own   map[string]*Store
+	conns channel.Pool
 }
 
 var _ kvclient.Dialer = (*Dialer)(nil)
@@ -41,13 +39,6 @@ func NewDialer(own ...*Store) *Dialer {
 	return d
 }
 
-// NewEncodedDialer makes one that calls no store directly, and asks for rows as TiKV's clients do, in the encoding of theirs.
-func NewEncodedDialer(encode tipb.EncodeType) *Dialer {
-	d := NewDialer()
-	d.encode = &encode
-	return d
-}
-
 // Dial implements kvclient.Dialer.
 func (d *Dialer) Dial(_ context.Context, addr string) (kvclient.Store, error) {
 	conn, err := d.conns.Conn(addr)
@@ -57,11 +48,7 @@ func (d *Dialer) Dial(_ context.Context, addr string) (kvclient.Store, error) {
 	if s := d.own[addr]; s != nil {
 		return ownStore{s.Service(), s.importer, flight.NewExchanger(flight.NewClient(conn))}, nil
 	}
-	store := newRemote(conn)
-	if d.encode != nil {
-		return encoded{store, *d.encode}, nil
-	}
-	return store, nil
+	return newRemote(conn), nil
 }
 
 // Debug reaches a store's debugging interface.

@@ -16,11 +16,13 @@ import (
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/server/authz"
+	"github.com/scree-db/scree/server/flight"
 	"github.com/scree-db/scree/server/garbage"
 	"github.com/scree-db/scree/server/hotspot"
 	"github.com/scree-db/scree/server/pd"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/engine/encryption"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // ClusterOptions describe what of a cluster runs in one process: by default all that it needs, a placement driver and one
@@ -55,6 +57,8 @@ type ClusterOptions struct {
 	MemTableBytes int64
 	Raft          raftstore.Config
 	Coprocessor   coprocessor.Options
+	// Plans returns the compiler of the JSON plans that Flight clients send to the stores; nil: such plans are refused.
+	Plans func(*Cluster, *kvclient.Client) flight.PlanCompiler
 	// Load says when a region is split for its load.
 	Load hotspot.Options
 	// Columns bounds the columnar segments of all stores together. A DiskMax of 0 is a quarter of what is free on the disk at

@@ -28,6 +28,7 @@ import (
 	"github.com/scree-db/scree/server/hotspot"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/pd"
+	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/storage/columnar"
 )
 
@@ -64,7 +65,7 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 	if options.TLS, err = c.Security.mutual(log); err != nil {
 		return err
 	}
-	options.Access = c.Security.access()
+	options.Access, options.Plans = c.Security.access(), sqlgateway.CompilePlans
 	defer startMaintenance(options.TLS, log)()
 	cluster, err := startCluster(starting, options)
 	if err != nil {

@@ -25,8 +25,9 @@ func TestDAGPage(t *testing.T) {
 	parallel(t, light, 1)
 	text, err := os.ReadFile("../../docs/dag.md")
 	require.NoError(t, err)
-	page := string(text)
+	plans, page, _ := strings.Cut(string(text), "\n## DAG requests\n")
 	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))
+	testPlanExamples(t, p, plans)
 	mustExec(t, p.open(t), "CREATE TABLE orders (id BIGINT PRIMARY KEY, amount BIGINT)",
 		"INSERT INTO orders VALUES (1, 10), (2, 20), (3, 30), (4, NULL)")
 	out, stderr, code := scree(t, shellArgs(t, p, "-NB", "-e", "SELECT tidb_table_id FROM information_schema.tables WHERE table_schema = 'test' AND table_name = 'orders'")...)
@@ -42,6 +43,7 @@ func TestDAGPage(t *testing.T) {
 	out, stderr, code = scree(t, "dag", "--pd", p.pd, "-f", file)
 	require.Equal(t, 0, code, stderr)
 	require.Equal(t, "c0\n2\n(1 rows)\n", out)
+	testDocuments(t, p, document)
 
 	program := filepath.Join(t.TempDir(), "main.go")
 	require.NoError(t, os.WriteFile(program, []byte(codeBlock(t, page, "go")), 0o644))

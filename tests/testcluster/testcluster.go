@@ -21,8 +21,10 @@ import (
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/raftstore"
+	"github.com/scree-db/scree/server/authz"
 	"github.com/scree-db/scree/server/garbage"
 	"github.com/scree-db/scree/server/node"
+	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/sql-gateway/session"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -45,6 +47,8 @@ type Options struct {
 	Changes changes.Log
 	// TLS has the nodes prove who they are to each other.
 	TLS *certificate.Mutual
+	// Access has the rights of clients.
+	Access authz.Config
 }
 
 // The placement driver's client is talkative, and logs to the process's standard error otherwise.
@@ -71,6 +75,7 @@ func Start(t testing.TB, o Options) *Cluster {
 	}
 	ctx := context.Background()
 	nodes, err := node.StartCluster(ctx, node.ClusterOptions{Dir: o.Dir, Stores: max(1, o.Stores), Raft: o.Raft, GC: o.GC, TLS: o.TLS,
+		Access: o.Access, Plans: sqlgateway.CompilePlans,
 		Coprocessor: coprocessor.Options{Memory: cmp.Or(o.StoreMemory, o.Memory), ColumnsRowsMin: o.ColumnsRowsMin}})
 	require.NoError(t, err)
 	require.NoError(t, nodes.WaitReady(ctx))

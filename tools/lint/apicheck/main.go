@@ -13,6 +13,7 @@ import (
 	"log"
 	"maps"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -41,6 +42,10 @@ func main() {
 var subject = regexp.MustCompile(`\w+`)
 
 func incompatibleChanges(oldTree, newTree string, api []string) ([]string, error) {
+	api = slices.DeleteFunc(slices.Clone(api), func(pkg string) bool { // a package that is new has no promise to keep yet
+		_, err := os.Stat(filepath.Join(oldTree, pkg))
+		return errors.Is(err, os.ErrNotExist)
+	})
 	old, err := load(oldTree, api)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,182 @@
+package directplan
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser"
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+	"github.com/scree-db/scree/sql-gateway/planner"
+)
+
+// clause is the kind of SQL text that a field holds.
+type clause int
+
+const (
+	expression clause = iota
+	selectItem
+	orderItem
+)
+
+// checkFields parses each SQL text on its own, so that none can reach into the text after it, and errors name their field. It
+// quotes the column name key, which is a reserved word.
+func (p *plan) checkFields() error {
+	var first error
+	check := func(field string, text *string, kind clause) {
+		if p.keys != nil {
+			*text = quoteKey(*text)
+		}
+		if err := checkText(*text, kind, p.keys != nil); err != nil && first == nil {
+			first = &Error{field, err}
+		}
+	}
+	checkAll := func(field string, texts []string, kind clause) {
+		for i := range texts {
+			check(fmt.Sprintf("%s[%d]", field, i), &texts[i], kind)
+		}
+	}
+	if p.where != "" {
+		check("where", &p.where, expression)
+	}
+	checkAll("group_by", p.groupBy, expression)
+	checkAll("select", p.selects, selectItem)
+	if p.having != "" {
+		check("having", &p.having, expression)
+	}
+	checkAll("order_by", p.orderBy, orderItem)
+	return first
+}
+
+func quoteKey(text string) string {
+	var out strings.Builder
+	done := 0
+	scanner := syntax.New(text, 0)
+	for t := scanner.Next(); t.Kind != syntax.End; t = scanner.Next() {
+		if t.Is("key") {
+			out.WriteString(text[done:t.From] + "`" + t.Text + "`")
+			done = t.To()
+		}
+	}
+	return out.String() + text[done:]
+}
+
+// checkText verifies that text is exactly one item of its clause. The LIMIT behind it rejects most other clauses.
+func checkText(text string, kind clause, overKeys bool) error {
+	prefix, want := "SELECT ", "one SQL expression"
+	switch kind {
+	case selectItem:
+		want += " with an optional alias, or *"
+	case orderItem:
+		prefix, want = "SELECT 1 ORDER BY ", want+" with an optional ASC or DESC"
+	case expression:
+	}
+	stmt, err := parseSelect(prefix + text + "\nLIMIT 1")
+	if err != nil || !hasOneItem(stmt, kind) {
+		return fmt.Errorf("%q is not valid: want %s", text, want)
+	}
+	v := &restrictions{overKeys: overKeys}
+	stmt.Accept(v)
+	return v.err
+}
+
+func hasOneItem(s *ast.SelectStmt, kind clause) bool {
+	if s.From != nil || s.Where != nil || s.GroupBy != nil || s.Having != nil || len(s.WindowSpecs) > 0 || s.Distinct ||
+		s.SelectIntoOpt != nil || s.LockInfo != nil || s.CalcFoundRows || len(s.TableHints) > 0 || len(s.Fields.Fields) != 1 {
+		return false
+	}
+	if kind == orderItem {
+		return len(s.OrderBy.Items) == 1
+	}
+	field := s.Fields.Fields[0]
+	return s.OrderBy == nil && (kind == selectItem || field.WildCard == nil && field.AsName.O == "")
+}
+
+// restrictions finds the SQL that needs a session or another table.
+type restrictions struct {
+	overKeys bool
+	depth    int
+	err      error
+}
+
+func (r *restrictions) Enter(n ast.Node) (_ ast.Node, skip bool) {
+	switch n := n.(type) {
+	case *ast.ColumnName:
+		if r.overKeys && n.Name.L == planner.RowIDName {
+			r.err = errors.New("key-value pairs have no row ID")
+		}
+	case *ast.SubqueryExpr:
+		r.err = errors.New("subqueries are not supported: a plan reads one table")
+	case *ast.VariableExpr, ast.ParamMarkerExpr:
+		r.err = errors.New("variables and parameters are not supported")
+	}
+	if r.depth++; r.depth > expr.MaxDepth {
+		r.err = fmt.Errorf("the expression nests more than %d levels", expr.MaxDepth)
+	}
+	return n, r.err != nil
+}
+
+func (r *restrictions) Leave(n ast.Node) (_ ast.Node, ok bool) {
+	r.depth--
+	return n, r.err == nil
+}
+
+// parseTable splits the name of a table as SQL writes it.
+func parseTable(text string) (db, table string, err error) {
+	stmt, err := parseSelect("SELECT " + text + ".* LIMIT 1")
+	if err != nil || !hasOneItem(stmt, selectItem) || stmt.Limit == nil {
+		return "", "", errorf("from", `%q is not valid: want "database.table"`, text)
+	}
+	name := stmt.Fields.Fields[0].WildCard
+	if name == nil || name.Schema.O == "" {
+		return "", "", errorf("from", `%q has no database: want "database.table"`, text)
+	}
+	return name.Schema.O, name.Table.O, nil
+}
+
+// statement returns the plan as a SELECT from the given table reference. Line breaks end the fields' comments.
+func (p *plan) statement(from string) string {
+	var sql strings.Builder
+	add := func(keyword string, items ...string) {
+		if len(items) > 0 && items[0] != "" {
+			sql.WriteString(keyword + " " + strings.Join(items, "\n, ") + "\n")
+		}
+	}
+	add("SELECT", p.selects...)
+	add("FROM", from)
+	add("WHERE", p.where)
+	add("GROUP BY", p.groupBy...)
+	add("HAVING", p.having)
+	add("ORDER BY", p.orderBy...)
+	if p.limit != nil || p.offset > 0 {
+		add("LIMIT", fmt.Sprintf("%d OFFSET %d", *cmp.Or(p.limit, new(uint64(math.MaxUint64))), p.offset))
+	}
+	return sql.String()
+}
+
+// parseSelect parses one SELECT statement in the gateway's dialect.
+func parseSelect(text string) (*ast.SelectStmt, error) {
+	nodes, _, err := parser.New().Parse(text, "", "")
+	if err != nil || dialect.Misread(text, 0) {
+		if other, changed, _ := dialect.Rewrite(text, 0); changed { // if it is refused, the parser's verdict stands
+			if nodes, _, err = parser.New().Parse(other.SQL, "", ""); err == nil {
+				other.Restore(text, nodes)
+			}
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	if len(nodes) == 1 {
+		if stmt, ok := nodes[0].(*ast.SelectStmt); ok {
+			return stmt, nil
+		}
+	}
+	return nil, errors.New("not one SELECT statement")
+}

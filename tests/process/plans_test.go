@@ -1,0 +1,105 @@
+package process
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+func tempFile(t *testing.T, name, text string) string {
+	path := filepath.Join(t.TempDir(), name)
+	require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
+	return path
+}
+
+// runDAG runs scree dag, which must succeed.
+func runDAG(t *testing.T, p *process, text string, flags ...string) string {
+	t.Helper()
+	out, stderr, code := scree(t, append([]string{"dag", "--pd", p.pd, "-f", tempFile(t, "plan.json", text)}, flags...)...)
+	require.Equal(t, 0, code, stderr)
+	return out
+}
+
+// testPlanExamples runs the examples of the part of docs/dag.md that is about plans.
+func testPlanExamples(t *testing.T, p *process, page string) {
+	between := func(from, to string) string {
+		_, text, ok := strings.Cut(page, from)
+		require.True(t, ok, from)
+		text, _, _ = strings.Cut(text, to)
+		return text
+	}
+	queryShell(t, p, between(`scree sql -e "`, `"`))
+	plan := codeBlock(t, page, "json")
+	require.Equal(t, between("$ scree dag -f plan.json\n", "```"), runDAG(t, p, plan))
+	require.Equal(t, "ok\n", runDAG(t, p, runDAG(t, p, plan, "--tipb"), "--check"))
+
+	answer, err := goCommand("run", tempFile(t, "main.go", codeBlock(t, page, "go")), p.pd).Output()
+	require.NoError(t, err)
+	require.Equal(t, "n [3]\n", string(answer))
+
+	client, err := kvclient.Open(t.Context(), p.pd, kvclient.Options{})
+	require.NoError(t, err)
+	defer func() { require.NoError(t, client.Close()) }()
+	require.NoError(t, client.Update(t.Context(), func(txn *kvclient.Txn) error {
+		return txn.Set([]byte("order/1"), []byte(`{"city": "Oslo", "amount": 2.5}`))
+	}))
+	plan = codeBlock(t, between("### Your own keys", "| field"), "json")
+	require.Equal(t, "n,total\n1,2.5\n", runDAG(t, p, plan, "--format", "csv"))
+	require.Contains(t, runDAG(t, p, runDAG(t, p, plan, "--tipb"), "--format", "csv"), "2.5")
+}
+
+// testDocuments checks how scree dag treats several documents and wrong ones. document scans column 2 of test.orders.
+func testDocuments(t *testing.T, p *process, document string) {
+	const union = "EXPLAIN FORMAT='dag' SELECT amount FROM orders WHERE id < 2 " +
+		"UNION ALL SELECT amount FROM orders WHERE id BETWEEN 2 AND 3"
+	documents, stderr, code := scree(t, shellArgs(t, p, "-NBr", "-D", "test", "-e", union)...)
+	require.Equal(t, 0, code, stderr)
+	require.Equal(t, "c0\n10\nc0\n20\n30\n", runDAG(t, p, documents, "--format", "csv"))
+	require.Contains(t, queryShell(t, p, "USE test; "+union+"; SHOW WARNINGS"), "only a fragment")
+	require.NotContains(t, queryShell(t, p, "EXPLAIN FORMAT='dag' SELECT amount FROM test.orders; SHOW WARNINGS"), "only a fragment")
+
+	for wrong, want := range map[string]string{
+		`"columnId": "7", "tp": 8`:                   "columns[0].columnId: test.orders has no column 7; it has 1 (id), 2 (amount)",
+		`"columnId": "2", "tp": 8, "flag": 32`:       "columns[0].flag: got 32",
+		`"columnId": "2", "tp": 8, "pkHandle": true`: "columns[0].pkHandle: got true, want false for amount",
+	} {
+		file := tempFile(t, "q.json", strings.Replace(document, `"columnId": "2", "tp": 8`, wrong, 1))
+		_, stderr, code := scree(t, "dag", "--pd", p.pd, "-f", file, "--check")
+		require.Equal(t, 1, code)
+		require.Contains(t, stderr, want)
+	}
+}
+
+// byteCounter counts what is written to it.
+type byteCounter int64
+
+func (c *byteCounter) Write(p []byte) (int, error) {
+	*c += byteCounter(len(p))
+	return len(p), nil
+}
+
+// A result of twice the store's memory limit streams through the store and the command.
+func TestLargeDAGResultStreams(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("reads /proc")
+	}
+	parallel(t, heavy, 8)
+	const limit, rows, width = 320 << 20, 1 << 14, 40_000
+	p := start(t, t.TempDir(), "--config", tempFile(t, "scree.toml", `memory-limit = "320MiB"`), "--port-offset", freeOffset(t))
+	mustExec(t, p.open(t), "CREATE TABLE wide (k INT PRIMARY KEY)", "INSERT INTO wide WITH RECURSIVE n (i) AS "+
+		"(SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < 127) SELECT a.i * 128 + b.i FROM n a, n b")
+	plan := tempFile(t, "plan.json", runDAG(t, p, `{"from": "test.wide", "select": ["REPEAT('x', k % 2 + 40000)"]}`, "--tipb"))
+	var printed byteCounter
+	cmd := exec.CommandContext(t.Context(), binary, "dag", "--pd", p.pd, "-f", plan)
+	cmd.Stdout = &printed
+	require.NoError(t, cmd.Run())
+	require.Greater(t, int64(printed), int64(rows*width))
+	require.Less(t, peakMemory(t, p.cmd.Process.Pid), int64(limit))
+}
