@@ -89,3 +89,23 @@ func TestShellOnTerminal(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, string(history), "select surname from people\vwhere id = 2;\n")
 }
+
+// TestPagerOnTerminal quits less in the middle of a result that would take hours, and goes on in the same session.
+func TestPagerOnTerminal(t *testing.T) {
+	if _, err := exec.LookPath("less"); err != nil {
+		t.Skip("less is not installed")
+	}
+	parallel(t, light, 5)
+	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))
+	cmd := exec.Command(binary, shellArgs(t, p)...)
+	cmd.Env = append(os.Environ(), "HOME="+t.TempDir(), "TERM=xterm", "LESS=")
+	s := openScreen(t, cmd)
+	s.enter("", "scree> ")
+	s.enter("set @kept = 6 * 7;\r", "Query OK")
+	s.enter("with recursive d (n) as (select 1 union all select n + 1 from d where n < 200)\r"+
+		"select a.n, repeat('x', 100) as wide from d a, d b, d c, d e, d f;\r", "q quits")
+	s.enter("q", "because the pager was closed")
+	s.enter("select @kept;\r", "42 |", "1 row in set")
+	s.enter("\\q\r")
+	require.NoError(t, cmd.Wait())
+}

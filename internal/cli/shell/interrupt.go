@@ -14,6 +14,12 @@ import (
 // killWait bounds the connecting to a gateway to kill a statement.
 const killWait = 5 * time.Second
 
+// abandonAfter is how long a killed statement may go on before another Ctrl-C closes its connection.
+const abandonAfter = time.Second
+
+// errInterrupted matches the error of a killed statement.
+var errInterrupted = &mysql.MySQLError{Number: 1317}
+
 // backend is what a connection talks to. Connection ids are unique within a gateway, so a statement is killed only by way of a
 // connection to the same one, which a load balancer may not give.
 type backend struct {
@@ -34,8 +40,8 @@ func (s *shell) takeInterrupts() (stop func()) {
 	return func() { signal.Stop(s.interrupts) }
 }
 
-// interruptible returns a context for one statement, which Ctrl-C kills while the connection stays. Where it cannot be killed the
-// context ends, and with it the connection. done must be called after the statement.
+// interruptible returns a context for one statement, which Ctrl-C kills while the connection stays. Where it cannot be killed, or
+// is still running at a later Ctrl-C, the context ends, and with it the connection. done must be called after the statement.
 func (s *shell) interruptible(ctx context.Context) (_ context.Context, done func()) {
 	select {
 	case <-s.interrupts: // came too late for the statement before
@@ -45,11 +51,19 @@ func (s *shell) interruptible(ctx context.Context) (_ context.Context, done func
 	ended, idle := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(idle)
+		var killed time.Time
 		for {
 			select {
 			case <-ended:
 				return
 			case <-s.interrupts:
+			}
+			if killed.IsZero() {
+				killed = time.Now()
+			} else if time.Since(killed) > abandonAfter && !s.paging.Load() {
+				fmt.Fprintln(s.Out, "^C -- the query does not end, closing the connection")
+				cancel()
+				return
 			}
 			if err := s.killQuery(ctx); err != nil {
 				fmt.Fprintln(s.Out, "^C -- cannot kill the query, closing the connection:", err)

@@ -60,3 +60,17 @@ func TestConnectionLost(t *testing.T) {
 	require.NoError(t, s.runInteractive(ctx, statement{first: "SELECT", text: "SELECT 1"}))
 	require.Equal(t, "1\n", out.String())
 }
+
+// A statement that survives its kill does not hold the shell: a later Ctrl-C ends its context.
+func TestRepeatedInterrupt(t *testing.T) {
+	s, out := interactive(t, testcluster.Start(t, testcluster.Options{}))
+	ctx, done := s.interruptible(context.Background())
+	for ctx.Err() == nil {
+		select {
+		case s.interrupts <- os.Interrupt:
+		case <-ctx.Done():
+		}
+	}
+	done()
+	require.Contains(t, out.String(), "the query does not end")
+}

@@ -61,7 +61,9 @@ func (k *sink) start(line string) (err error) {
 	if k.s.out.tee != nil {
 		k.to = io.MultiWriter(k.s.out.tee, k.pipe)
 	}
-	return k.cmd.Start()
+	err = k.cmd.Start()
+	k.s.paging.Store(err == nil)
+	return err
 }
 
 // scrollSideways sends further output through less, which scrolls horizontally. It does nothing if a pager is running, paging is
@@ -84,6 +86,7 @@ func (k *sink) Close() error {
 	if !k.paging() {
 		return nil
 	}
+	defer k.s.paging.Store(false)
 	err := k.pipe.Close()
 	if errors.Is(err, syscall.EPIPE) || errors.Is(err, os.ErrClosed) {
 		err = nil

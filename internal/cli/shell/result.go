@@ -61,7 +61,7 @@ type printer interface {
 }
 
 // printRows prints one result set. shown is false if the result has no columns, like the final result of CALL.
-func (s *shell) printRows(ctx context.Context, rows *sql.Rows, vertical bool, start time.Time) (shown bool, err error) {
+func (s *shell) printRows(ctx context.Context, rows *sql.Rows, st statement, start time.Time) (shown bool, err error) {
 	columns, err := columnsOf(rows)
 	if err != nil || len(columns) == 0 {
 		return false, err
@@ -71,14 +71,16 @@ func (s *shell) printRows(ctx context.Context, rows *sql.Rows, vertical bool, st
 		return false, err
 	}
 	out := bufio.NewWriterSize(sink, 1<<16)
-	p, err := s.newPrinter(out, sink, vertical)
+	p, err := s.newPrinter(out, sink, st.vertical)
 	if err != nil {
 		return false, errors.Join(err, sink.Close())
 	}
 	n, err := s.copyRows(rows, columns, p, out)
-	took := time.Since(start)                           // excludes the wait for the pager to close
+	took, complete := time.Since(start), true           // excludes the wait for the pager to close
 	if errors.Is(err, syscall.EPIPE) && sink.paging() { // the user has quit the pager
-		err = s.killQuery(ctx)
+		var skipped int64
+		skipped, complete, err = s.skipRows(ctx, rows, st)
+		n += skipped
 	}
 	if ferr := out.Flush(); err == nil && !errors.Is(ferr, syscall.EPIPE) {
 		err = ferr
@@ -87,7 +89,10 @@ func (s *shell) printRows(ctx context.Context, rows *sql.Rows, vertical bool, st
 		return true, err
 	}
 	summary := plural(n) + " in set"
-	if n == 0 {
+	switch {
+	case !complete:
+		summary = "Query cancelled after " + plural(n) + " because the pager was closed"
+	case n == 0:
 		summary = "Empty set"
 	}
 	_, err = fmt.Fprintf(s.out, "%s (%.2f sec)\n\n", summary, took.Seconds())
@@ -108,19 +113,45 @@ func (s *shell) copyRows(rows *sql.Rows, columns []column, p printer, out *bufio
 		if err := rows.Scan(dest...); err != nil {
 			return n, err
 		}
+		n++
 		if err := p.row(cells); err != nil {
-			return n, fmt.Errorf("row %d: %w", n+1, err)
+			return n, fmt.Errorf("row %d: %w", n, err)
 		}
 		if _, err := out.Write(nil); err != nil { // an earlier write has failed
 			return n, err
 		}
-		n++
 	}
 	s.stopElapsed()
 	if err := rows.Err(); err != nil {
 		return n, err
 	}
 	return n, p.end()
+}
+
+// skipWait is how long the shell counts the remaining rows of a query after the user has quit the pager.
+const skipWait = 2 * time.Second
+
+// cancellable are the first words of statements that exist for their rows. Others, such as CALL, always run to their end.
+var cancellable = map[string]bool{"SELECT": true, "WITH": true, "TABLE": true, "VALUES": true, "SHOW": true}
+
+// skipRows counts the remaining rows of a result, and kills a query that does not end within s.skipWait. It must read the error of
+// the killed query itself: the driver does not remember an error that it meets while it discards rows, and waits for more.
+func (s *shell) skipRows(ctx context.Context, rows *sql.Rows, st statement) (n int64, complete bool, err error) {
+	killed := make(chan error, 1)
+	stop := func() bool { return true }
+	if cancellable[st.first] {
+		stop = time.AfterFunc(s.skipWait, func() { killed <- s.killQuery(ctx) }).Stop
+	}
+	for rows.Next() {
+		n++
+	}
+	if err = rows.Err(); stop() {
+		return n, err == nil, err
+	}
+	if killErr := <-killed; killErr == nil && errors.Is(err, errInterrupted) {
+		return n, false, nil
+	}
+	return n, err == nil, err
 }
 
 // cellStrings converts cells to strings. A nil cell becomes "NULL".

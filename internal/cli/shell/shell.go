@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-sql-driver/mysql"
@@ -81,6 +82,8 @@ type shell struct {
 	colors              bool
 	quiet               bool   // without warnings
 	elapsed             func() // ends the display of progress; nil: there is none
+	skipWait            time.Duration
+	paging              atomic.Bool // a pager has the terminal
 	// interrupts has Ctrl-C in an interactive session; nil otherwise: there it ends the context of Run.
 	interrupts chan os.Signal
 }
@@ -95,6 +98,7 @@ func connect(ctx context.Context, o Options) (*shell, error) {
 		return nil, err
 	}
 	s := &shell{Options: o, server: cfg, db: sql.OpenDB(connector), out: &output{terminal: o.Out}, sp: &splitter{}, format: o.Format}
+	s.skipWait = skipWait
 	if s.format == "" {
 		s.format = Table
 		if o.Batch {
@@ -299,11 +303,14 @@ func (s *shell) execute(ctx context.Context, st statement) error {
 	}
 	defer rows.Close()
 	for printed := false; ; start = time.Now() {
-		shown, err := s.printRows(ctx, rows, st.vertical, start)
+		shown, err := s.printRows(ctx, rows, st, start)
 		if err != nil {
 			return pretty(err)
 		}
 		printed = printed || shown
+		if errors.Is(rows.Err(), errInterrupted) { // by skipRows, which has reported it
+			return nil
+		}
 		if rows.NextResultSet() {
 			continue
 		}
