@@ -95,10 +95,27 @@ func commandByLetter(letter byte) *command {
 // runCommand runs a client-side command.
 func (s *shell) runCommand(ctx context.Context, st statement) error {
 	c := commandByName(st.command)
+	if c == nil {
+		return unknownCommandError(st.command)
+	}
 	if c.terminalOnly && !s.typing {
 		return fmt.Errorf("line %d: %s runs only when it is typed at the terminal, not in a file or script", st.line, c.name)
 	}
 	return c.run(s, ctx, st.text)
+}
+
+// psqlCommands maps commands of PostgreSQL's client to their counterparts.
+var psqlCommands = map[string]string{
+	`\dt`: "SHOW TABLES;", `\l`: "SHOW DATABASES;", `\dn`: "SHOW DATABASES;", `\di`: "SHOW INDEX FROM table;",
+	`\dv`: "SHOW FULL TABLES;", `\du`: "SELECT user, host FROM mysql.user;", `\connect`: "use DATABASE", `\i`: "source FILE",
+	`\x`: `\G instead of the semicolon`,
+}
+
+func unknownCommandError(name string) error {
+	if instead, ok := psqlCommands[name]; ok {
+		return fmt.Errorf("unknown command %s: try %s", name, instead)
+	}
+	return fmt.Errorf("unknown command %s: help lists the commands", name)
 }
 
 func (s *shell) help(_ context.Context, _ string) error {

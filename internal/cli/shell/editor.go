@@ -40,11 +40,15 @@ func (s *shell) newEditor() (*readline.Shell, error) {
 	return rl, err
 }
 
-// prompt returns the prompt, which shows the default database, or the continuation prompt within a statement.
+// prompt returns the prompt, which shows the default database and a star for an open transaction, or the continuation prompt
+// within a statement.
 func (s *shell) prompt() string {
 	name := "scree"
 	if s.database != "" {
 		name += ":" + s.database
+	}
+	if s.inTransaction {
+		name += "*"
 	}
 	if s.sp.pending() {
 		name = strings.Repeat(" ", max(displayWidth(name)-1, 0)) + "-"

@@ -82,6 +82,7 @@ type shell struct {
 	colors              bool
 	quiet               bool   // without warnings
 	elapsed             func() // ends the display of progress; nil: there is none
+	inTransaction       bool
 	skipWait            time.Duration
 	paging              atomic.Bool // a pager has the terminal
 	// interrupts has Ctrl-C in an interactive session; nil otherwise: there it ends the context of Run.
@@ -114,7 +115,7 @@ func connect(ctx context.Context, o Options) (*shell, error) {
 
 // open makes the connection that statements run on.
 func (s *shell) open(ctx context.Context) error {
-	s.conn = nil
+	s.conn, s.inTransaction = nil, false
 	conn, err := s.db.Conn(ctx)
 	if err != nil {
 		return fmt.Errorf("connect to %s: %w", s.server.Addr, err)
@@ -200,7 +201,11 @@ func (s *shell) greet(ctx context.Context) error {
 // drain runs the complete statements of an interactive session; it reports whether the user wants to leave.
 func (s *shell) drain(ctx context.Context, sp *splitter) (quit bool) {
 	for {
+		before := sp.endMark()
 		st, ok := sp.next(s.mode)
+		if sp.endMark() != before && sp.endMark() != ";" {
+			fmt.Fprintf(s.out, "Statements now end with %s (to undo: delimiter ;)\n", sp.endMark())
+		}
 		if !ok {
 			return false
 		}
@@ -237,6 +242,9 @@ func (s *shell) runInteractive(ctx context.Context, st statement) error {
 	statement, done := s.interruptible(ctx)
 	err := s.runStatement(statement, st)
 	done()
+	if !connectionLost(err) {
+		err = errors.Join(err, s.noteTransaction(ctx, err != nil))
+	}
 	if !connectionLost(err) || ctx.Err() != nil {
 		return err
 	}

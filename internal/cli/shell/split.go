@@ -2,6 +2,7 @@ package shell
 
 import (
 	"strings"
+	"unicode"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
@@ -90,6 +91,12 @@ func (s *splitter) next(mode sqlMode) (statement, bool) {
 			}
 			continue
 		}
+		if name := s.unknownCommand(t); name != "" {
+			line, _, _ := strings.Cut(s.text.String()[t.From:], "\n")
+			st := statement{command: name, line: s.lineOf(t.From)}
+			s.skipTo(t.From + len(line))
+			return st, true
+		}
 		if c, from, ok := s.findCommand(t); ok {
 			if st, ok := s.takeCommand(c, t, from); ok {
 				return st, true
@@ -120,6 +127,24 @@ func (s *splitter) findEnd(t syntax.Token) (at, n int) {
 		}
 	}
 	return 0, 0
+}
+
+// unknownCommand returns the backslash command that t begins if that is not one of the shell's, such as psql's \dt or \timing.
+// These must not be read as \d or \t with the other letters as a delimiter or a statement.
+func (s *splitter) unknownCommand(t syntax.Token) (name string) {
+	if !t.Is(`\`) || s.first.Kind != syntax.End {
+		return ""
+	}
+	rest := s.text.String()[t.To():]
+	word := rest[:len(rest)-len(strings.TrimLeftFunc(rest, unicode.IsLetter))]
+	if word == "" {
+		return ""
+	}
+	c := commandByLetter(word[0])
+	if c != nil && (len(word) == 1 || c.name == quitCommand || c.argument && c.name != delimiterCommand) {
+		return ""
+	}
+	return `\` + word
 }
 
 // findCommand recognizes a command: a backslash with a character, or a name where a statement would begin. from is where its argument does.

@@ -26,6 +26,8 @@ func TestSplit(t *testing.T) {
 		{"tab comment", "select 1 --\t;'\n;select 2--1;", []statement{{text: "select 1 --\t;'"}, {text: "select 2--1"}}},
 		{"long string", "select 'a;\n\\';\nb'';\n';select 2;", []statement{{text: "select 'a;\n\\';\nb'';\n'"}, {text: "select 2"}}},
 		{"delimiter", "delimiter //\nbegin; end//\nDELIMITER $$\nx; end$$ delimiter ;\nselect 1;", []statement{{text: "begin; end"}, {text: "x; end"}, {text: "select 1"}}},
+		{"psql", "\\dt+ a\n\\timing\n\\l\ndo 1;", []statement{{command: `\dt`}, {command: `\timing`}, {command: `\l`}, {text: "do 1"}}},
+		{"short delimiter", "\\d//\na; b//\n\\d go\nc; d go", []statement{{text: "a; b"}, {text: "c; d"}}},
 		{"cleared", "select 'a' \\c select 2;", []statement{{text: "select 2"}}},
 		{"empty ones", ";;select 1;;", []statement{{text: "select 1"}}},
 		{"lines", "select\n1\n;\n", []statement{{text: "select\n1"}}},
