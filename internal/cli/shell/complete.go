@@ -32,14 +32,16 @@ type candidate struct{ text, kind string }
 func (s *shell) completions(text string) readline.Completions {
 	word, found, err := s.candidates(text)
 	if err != nil {
-		return readline.CompleteMessage("%s", err.Error())
+		return readline.CompleteMessage("%s", visible(err.Error()))
 	}
 	// The editor replaces everything after the last space, which may be more than one word.
 	start := text[strings.LastIndexAny(text, " \t\n")+1:]
 	start = start[:max(len(start)-len(word), 0)]
 	out := make([]readline.Completion, 0, len(found))
 	for _, c := range found {
-		out = append(out, readline.Completion{Value: start + c.text, Display: c.text, Description: c.kind})
+		if visible(c.text) == c.text { // the editor would print control characters as they are
+			out = append(out, readline.Completion{Value: start + c.text, Display: c.text, Description: visible(c.kind)})
+		}
 	}
 	return readline.CompleteRaw(out).NoSort()
 }

@@ -45,7 +45,7 @@ func (s *shell) newEditor() (*readline.Shell, error) {
 func (s *shell) prompt() string {
 	name := "scree"
 	if s.database != "" {
-		name += ":" + s.database
+		name += ":" + visible(s.database)
 	}
 	if s.inTransaction {
 		name += "*"

@@ -30,10 +30,14 @@ func printed(t *testing.T, c *testcluster.Cluster, format Format, statement stri
 	return out.Bytes()
 }
 
-func printTo(out io.Writer, c *testcluster.Cluster, format Format, statement string) error {
+func serverOf(c *testcluster.Cluster) *mysql.Config {
 	server := mysql.NewConfig()
 	server.Net, server.Addr, server.User = "tcp", c.Gateway.Addr().String(), "root"
-	return Run(context.Background(), Options{Server: server, Format: format, Execute: statement, Out: out, Err: out})
+	return server
+}
+
+func printTo(out io.Writer, c *testcluster.Cluster, format Format, statement string) error {
+	return Run(context.Background(), Options{Server: serverOf(c), Format: format, Execute: statement, Out: out, Err: out})
 }
 
 // fullDisk is a writer that always fails with ENOSPC.

@@ -57,9 +57,9 @@ func (k *sink) start(line string) (err error) {
 	if k.pipe, err = k.cmd.StdinPipe(); err != nil {
 		return err
 	}
-	k.to = k.pipe
+	k.to = visibleAt(k.s.Out, k.pipe)
 	if k.s.out.tee != nil {
-		k.to = io.MultiWriter(k.s.out.tee, k.pipe)
+		k.to = io.MultiWriter(k.s.out.tee, k.to)
 	}
 	err = k.cmd.Start()
 	k.s.paging.Store(err == nil)

@@ -195,7 +195,7 @@ func (s *shell) newPrinter(out *bufio.Writer, sink *sink, vertical bool) (printe
 	case s.format == Table && s.interactive:
 		return &adaptivePrinter{out: out, sink: sink, s: s}, nil
 	case s.format == Table:
-		return &boxPrinter{out: out}, nil
+		return &boxPrinter{out: out, terminal: isTerminal(s.Out)}, nil
 	case s.format == TSV:
 		return &tsvPrinter{out: out, raw: s.Raw, noNames: s.NoNames}, nil
 	case s.format == CSV:

@@ -44,6 +44,17 @@ type Options struct {
 // Run executes statements until the input or ctx ends. In an interactive session errors of statements are only
 // printed, and Ctrl-C ends a statement or a line, not the session; otherwise the first error is also returned.
 func Run(ctx context.Context, o Options) error {
+	err := run(ctx, o)
+	if err != nil && isTerminal(o.Err) {
+		return visibleError{err}
+	}
+	return err
+}
+
+func run(ctx context.Context, o Options) error {
+	if o.Format == Parquet && isTerminal(o.Out) {
+		return errors.New("a terminal cannot show Parquet: redirect the output to a file")
+	}
 	s, err := connect(ctx, o)
 	if err != nil {
 		return err
@@ -98,8 +109,8 @@ func connect(ctx context.Context, o Options) (*shell, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &shell{Options: o, server: cfg, db: sql.OpenDB(connector), out: &output{terminal: o.Out}, sp: &splitter{}, format: o.Format}
-	s.skipWait = skipWait
+	s := &shell{Options: o, server: cfg, db: sql.OpenDB(connector), sp: &splitter{}, format: o.Format, skipWait: skipWait}
+	s.out = &output{terminal: visibleAt(o.Out, o.Out)}
 	if s.format == "" {
 		s.format = Table
 		if o.Batch {
@@ -225,6 +236,9 @@ func (s *shell) printError(err error) {
 	text := err.Error()
 	if s.out.tee != nil {
 		fmt.Fprintln(s.out.tee, text)
+	}
+	if isTerminal(s.Err) {
+		text = visible(text)
 	}
 	if s.colors {
 		text = errorColor + text + noColor

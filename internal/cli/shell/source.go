@@ -86,7 +86,7 @@ func (s *shell) runScript(ctx context.Context, sp *splitter) (quit bool, first e
 		if !s.Force {
 			return false, err
 		}
-		fmt.Fprintln(s.Err, err)
+		fmt.Fprintln(visibleAt(s.Err, s.Err), err)
 		if first == nil {
 			first = err
 		}

@@ -21,13 +21,19 @@ type boxPrinter struct {
 	out      io.Writer
 	columns  []column
 	hex      bool // print unprintable binary values in hexadecimal
+	terminal bool // control characters are printed as escapes, which count for the widths
 	buffered [][]string
 	widths   []int
 	opened   bool // the header is printed, so the widths are final and rows are no longer buffered
 }
 
 func (b *boxPrinter) head(columns []column) error {
-	b.columns = columns
+	b.columns = slices.Clone(columns)
+	if b.terminal {
+		for i, c := range columns {
+			b.columns[i].name = visible(c.name)
+		}
+	}
 	return nil
 }
 
@@ -35,6 +41,11 @@ func (b *boxPrinter) row(cells []sql.RawBytes) error {
 	row := cellStrings(cells)
 	if b.hex {
 		hexEncodeBinary(b.columns, row)
+	}
+	if b.terminal {
+		for i, cell := range row {
+			row[i] = visible(cell)
+		}
 	}
 	if b.opened {
 		b.line(row, true)
@@ -183,7 +194,7 @@ type adaptivePrinter struct {
 }
 
 func (f *adaptivePrinter) head(columns []column) error {
-	f.boxPrinter.out, f.boxPrinter.hex = f.out, true
+	f.boxPrinter.out, f.hex, f.terminal = f.out, true, isTerminal(f.s.Out)
 	return f.boxPrinter.head(columns)
 }
 
