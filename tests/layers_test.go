@@ -21,7 +21,7 @@ const module = "github.com/scree-db/scree/"
 var layers = []string{
 	"internal/invariants internal/spelling internal/yield internal/logfile internal/clock internal/sqlquote",
 	"codec/* executor/optimization internal/ratelimit",
-	"internal/net/certificate internal/net/zaplog internal/files/objectstore",
+	"internal/net/certificate internal/net/zaplog internal/files/objectstore internal/files/export",
 	"internal/net/channel internal/files/objectstore/objectstoretest server/certificate",
 	"internal/net/pdclient",
 

@@ -6,63 +6,15 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"strings"
 	"syscall"
 	"time"
+
+	"github.com/scree-db/scree/internal/files/export"
 )
-
-// column describes a column of a result.
-type column struct {
-	name string
-	kind string // the driver's type name without UNSIGNED, such as BIGINT or VARBINARY
-	// unsigned is valid only for integer types.
-	unsigned         bool
-	precision, scale int64 // for DECIMAL; time types also have a scale
-}
-
-func columnsOf(rows *sql.Rows) ([]column, error) {
-	types, err := rows.ColumnTypes()
-	if err != nil {
-		return nil, err
-	}
-	out := make([]column, len(types))
-	for i, t := range types {
-		out[i].name = t.Name()
-		out[i].kind, out[i].unsigned = strings.CutPrefix(t.DatabaseTypeName(), "UNSIGNED ")
-		out[i].precision, out[i].scale, _ = t.DecimalSize()
-	}
-	return out, nil
-}
-
-// numeric reports whether the column holds numbers, which are right-aligned.
-func (c column) numeric() bool {
-	switch c.kind {
-	case "TINYINT", "SMALLINT", "MEDIUMINT", "INT", "BIGINT", "DECIMAL", "FLOAT", "DOUBLE", "YEAR":
-		return true
-	}
-	return false
-}
-
-// binary reports whether the column holds binary data rather than text.
-func (c column) binary() bool {
-	switch c.kind {
-	case "BINARY", "VARBINARY", "TINYBLOB", "BLOB", "MEDIUMBLOB", "LONGBLOB", "GEOMETRY", "VECTOR":
-		return true
-	}
-	return false
-}
-
-// printer writes one result set. The cells of a row are valid until the next call, and a nil cell is NULL. A printer need not
-// return errors of the underlying writer before the end.
-type printer interface {
-	head(columns []column) error
-	row(cells []sql.RawBytes) error
-	end() error
-}
 
 // printRows prints one result set. shown is false if the result has no columns, like the final result of CALL.
 func (s *shell) printRows(ctx context.Context, rows *sql.Rows, st statement, start time.Time) (shown bool, err error) {
-	columns, err := columnsOf(rows)
+	columns, err := export.ColumnsOf(rows)
 	if err != nil || len(columns) == 0 {
 		return false, err
 	}
@@ -99,13 +51,13 @@ func (s *shell) printRows(ctx context.Context, rows *sql.Rows, st statement, sta
 	return true, err
 }
 
-func (s *shell) copyRows(rows *sql.Rows, columns []column, p printer, out *bufio.Writer) (n int64, err error) {
+func (s *shell) copyRows(rows *sql.Rows, columns []export.Column, p export.Writer, out *bufio.Writer) (n int64, err error) {
 	cells := make([]sql.RawBytes, len(columns))
 	dest := make([]any, len(columns))
 	for i := range cells {
 		dest[i] = &cells[i]
 	}
-	if err := p.head(columns); err != nil {
+	if err := p.Head(columns); err != nil {
 		return 0, err
 	}
 	for rows.Next() {
@@ -114,7 +66,7 @@ func (s *shell) copyRows(rows *sql.Rows, columns []column, p printer, out *bufio
 			return n, err
 		}
 		n++
-		if err := p.row(cells); err != nil {
+		if err := p.Row(cells); err != nil {
 			return n, fmt.Errorf("row %d: %w", n, err)
 		}
 		if _, err := out.Write(nil); err != nil { // an earlier write has failed
@@ -125,7 +77,7 @@ func (s *shell) copyRows(rows *sql.Rows, columns []column, p printer, out *bufio
 	if err := rows.Err(); err != nil {
 		return n, err
 	}
-	return n, p.end()
+	return n, p.End()
 }
 
 // skipWait is how long the shell counts the remaining rows of a query after the user has quit the pager.
@@ -154,19 +106,6 @@ func (s *shell) skipRows(ctx context.Context, rows *sql.Rows, st statement) (n i
 	return n, err == nil, err
 }
 
-// cellStrings converts cells to strings. A nil cell becomes "NULL".
-func cellStrings(cells []sql.RawBytes) []string {
-	out := make([]string, len(cells))
-	for i, b := range cells {
-		if b == nil {
-			out[i] = "NULL"
-		} else {
-			out[i] = string(b)
-		}
-	}
-	return out
-}
-
 // Format is an output format for results.
 type Format string
 
@@ -188,7 +127,7 @@ var Formats = []Format{Table, Vertical, TSV, CSV, JSON, JSONLines, Markdown, Par
 // machineReadable reports whether the format prints only results, without row counts, timings and warnings.
 func (f Format) machineReadable() bool { return f != Table && f != Vertical }
 
-func (s *shell) newPrinter(out *bufio.Writer, sink *sink, vertical bool) (printer, error) {
+func (s *shell) newPrinter(out *bufio.Writer, sink *sink, vertical bool) (export.Writer, error) {
 	switch {
 	case vertical && !s.format.machineReadable(), s.format == Vertical:
 		return &verticalPrinter{out: out, hex: s.interactive}, nil
@@ -197,20 +136,20 @@ func (s *shell) newPrinter(out *bufio.Writer, sink *sink, vertical bool) (printe
 	case s.format == Table:
 		return &boxPrinter{out: out, terminal: isTerminal(s.Out)}, nil
 	case s.format == TSV:
-		return &tsvPrinter{out: out, raw: s.Raw, noNames: s.NoNames}, nil
+		return export.NewTSV(out, s.Raw, s.NoNames), nil
 	case s.format == CSV:
-		return &csvPrinter{out: out, noNames: s.NoNames}, nil
+		return export.NewCSV(out, export.CSVOptions{NoNames: s.NoNames}), nil
 	case s.format == Markdown:
-		return &markdownPrinter{out: out}, nil
+		return export.NewMarkdown(out), nil
 	case s.format == JSON:
-		return &jsonPrinter{out: out, array: true}, nil
+		return export.NewJSON(out), nil
 	case s.format == JSONLines:
-		return &jsonPrinter{out: out}, nil
+		return export.NewJSONLines(out), nil
 	case s.format == Parquet:
 		if s.results++; s.results > 1 {
 			return nil, errors.New("a Parquet file holds one result: run one query")
 		}
-		return &parquetPrinter{out: out}, nil
+		return export.NewParquet(out), nil
 	}
 	return nil, fmt.Errorf("unknown format %q", s.format)
 }

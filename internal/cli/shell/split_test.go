@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/internal/files/export"
 )
 
 // TestSplit feeds texts in one piece and line by line: the statements must be the same.
@@ -86,10 +88,10 @@ func TestSplitModes(t *testing.T) {
 func TestBox(t *testing.T) {
 	var out bytes.Buffer
 	b := &boxPrinter{out: &out}
-	require.NoError(t, b.head([]column{{name: "n", kind: "INT"}, {name: "text", kind: "VARCHAR"}}))
-	require.NoError(t, b.row([]sql.RawBytes{[]byte("1"), []byte("日本")}))
-	require.NoError(t, b.row([]sql.RawBytes{[]byte("100"), []byte("abc")}))
-	require.NoError(t, b.end())
+	require.NoError(t, b.Head([]export.Column{{Name: "n", Kind: "INT"}, {Name: "text", Kind: "VARCHAR"}}))
+	require.NoError(t, b.Row([]sql.RawBytes{[]byte("1"), []byte("日本")}))
+	require.NoError(t, b.Row([]sql.RawBytes{[]byte("100"), []byte("abc")}))
+	require.NoError(t, b.End())
 	require.Equal(t, `+-----+------+
 | n   | text |
 +-----+------+

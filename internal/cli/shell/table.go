@@ -11,6 +11,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/text/width"
+
+	"github.com/scree-db/scree/internal/files/export"
 )
 
 // rowsForWidths is the number of rows that determine the column widths. Later rows may overflow their columns.
@@ -19,7 +21,7 @@ const rowsForWidths = 1000
 // boxPrinter prints a table with borders.
 type boxPrinter struct {
 	out      io.Writer
-	columns  []column
+	columns  []export.Column
 	hex      bool // print unprintable binary values in hexadecimal
 	terminal bool // control characters are printed as escapes, which count for the widths
 	buffered [][]string
@@ -27,18 +29,20 @@ type boxPrinter struct {
 	opened   bool // the header is printed, so the widths are final and rows are no longer buffered
 }
 
-func (b *boxPrinter) head(columns []column) error {
+// Head implements export.Writer.
+func (b *boxPrinter) Head(columns []export.Column) error {
 	b.columns = slices.Clone(columns)
 	if b.terminal {
 		for i, c := range columns {
-			b.columns[i].name = visible(c.name)
+			b.columns[i].Name = visible(c.Name)
 		}
 	}
 	return nil
 }
 
-func (b *boxPrinter) row(cells []sql.RawBytes) error {
-	row := cellStrings(cells)
+// Row implements export.Writer.
+func (b *boxPrinter) Row(cells []sql.RawBytes) error {
+	row := export.Strings(cells)
 	if b.hex {
 		hexEncodeBinary(b.columns, row)
 	}
@@ -58,7 +62,8 @@ func (b *boxPrinter) row(cells []sql.RawBytes) error {
 	return nil
 }
 
-func (b *boxPrinter) end() error {
+// End implements export.Writer.
+func (b *boxPrinter) End() error {
 	if !b.opened {
 		if len(b.buffered) == 0 {
 			return nil
@@ -73,7 +78,7 @@ func (b *boxPrinter) end() error {
 func (b *boxPrinter) measure() (total int) {
 	b.widths = make([]int, len(b.columns))
 	for i, c := range b.columns {
-		b.widths[i] = displayWidth(c.name)
+		b.widths[i] = displayWidth(c.Name)
 		for _, row := range b.buffered {
 			b.widths[i] = max(b.widths[i], displayWidth(row[i]))
 		}
@@ -89,7 +94,7 @@ func (b *boxPrinter) open() {
 	b.border()
 	names := make([]string, len(b.columns))
 	for i, c := range b.columns {
-		names[i] = c.name
+		names[i] = c.Name
 	}
 	b.line(names, false)
 	b.border()
@@ -109,7 +114,7 @@ func (b *boxPrinter) border() {
 func (b *boxPrinter) line(cells []string, aligned bool) {
 	for i, cell := range cells {
 		pad := strings.Repeat(" ", max(b.widths[i]-displayWidth(cell), 0))
-		if aligned && b.columns[i].numeric() {
+		if aligned && b.columns[i].Numeric() {
 			fmt.Fprint(b.out, "| ", pad, cell, " ")
 		} else {
 			fmt.Fprint(b.out, "| ", cell, pad, " ")
@@ -134,9 +139,9 @@ func displayWidth(s string) (n int) {
 }
 
 // hexEncodeBinary replaces BIT values and unprintable binary values in row with their hexadecimal form.
-func hexEncodeBinary(columns []column, row []string) {
+func hexEncodeBinary(columns []export.Column, row []string) {
 	for i, cell := range row {
-		if columns[i].kind == "BIT" && cell != "NULL" || columns[i].binary() && !printable(cell) {
+		if columns[i].Kind == "BIT" && cell != "NULL" || columns[i].Binary() && !printable(cell) {
 			row[i] = fmt.Sprintf("0x%X", cell)
 		}
 	}
@@ -150,21 +155,23 @@ func printable(s string) bool {
 type verticalPrinter struct {
 	out       io.Writer
 	hex       bool
-	columns   []column
+	columns   []export.Column
 	nameWidth int
 	n         int
 }
 
-func (c *verticalPrinter) head(columns []column) error {
+// Head implements export.Writer.
+func (c *verticalPrinter) Head(columns []export.Column) error {
 	c.columns = columns
 	for _, col := range columns {
-		c.nameWidth = max(c.nameWidth, displayWidth(col.name))
+		c.nameWidth = max(c.nameWidth, displayWidth(col.Name))
 	}
 	return nil
 }
 
-func (c *verticalPrinter) row(cells []sql.RawBytes) error {
-	row := cellStrings(cells)
+// Row implements export.Writer.
+func (c *verticalPrinter) Row(cells []sql.RawBytes) error {
+	row := export.Strings(cells)
 	if c.hex {
 		hexEncodeBinary(c.columns, row)
 	}
@@ -177,12 +184,13 @@ func (c *verticalPrinter) printRow(row []string) {
 	stars := strings.Repeat("*", 27)
 	fmt.Fprintf(c.out, "%s %d. row %s\n", stars, c.n, stars)
 	for i, cell := range row {
-		name := c.columns[i].name
+		name := c.columns[i].Name
 		fmt.Fprintf(c.out, "%s%s: %s\n", strings.Repeat(" ", c.nameWidth-displayWidth(name)), name, cell)
 	}
 }
 
-func (c *verticalPrinter) end() error { return nil }
+// End implements export.Writer.
+func (c *verticalPrinter) End() error { return nil }
 
 // adaptivePrinter prints a table for a terminal. A result that is too wide is printed vertically if it is short, and otherwise
 // through a pager that scrolls horizontally. A short result with multi-line values is also printed vertically.
@@ -193,18 +201,20 @@ type adaptivePrinter struct {
 	s    *shell
 }
 
-func (f *adaptivePrinter) head(columns []column) error {
+// Head implements export.Writer.
+func (f *adaptivePrinter) Head(columns []export.Column) error {
 	f.boxPrinter.out, f.hex, f.terminal = f.out, true, isTerminal(f.s.Out)
-	return f.boxPrinter.head(columns)
+	return f.boxPrinter.Head(columns)
 }
 
-func (f *adaptivePrinter) row(cells []sql.RawBytes) error {
+// Row implements export.Writer.
+func (f *adaptivePrinter) Row(cells []sql.RawBytes) error {
 	if !f.opened && len(f.buffered) == rowsForWidths-1 {
 		if err := f.pageIfTooWide(); err != nil {
 			return err
 		}
 	}
-	return f.boxPrinter.row(cells)
+	return f.boxPrinter.Row(cells)
 }
 
 // pageIfTooWide starts a pager if the table is wider than the terminal.
@@ -223,15 +233,16 @@ func (f *adaptivePrinter) hasMultilineValue() bool {
 	})
 }
 
-func (f *adaptivePrinter) end() error {
+// End implements export.Writer.
+func (f *adaptivePrinter) End() error {
 	if f.opened {
-		return f.boxPrinter.end()
+		return f.boxPrinter.End()
 	}
 	columns, height := f.s.screenSize()
 	fits := columns == 0 || f.measure() <= columns || f.sink.paging() || f.s.pager == asIs
 	if (!fits || f.hasMultilineValue()) && f.s.pager != asIs && len(f.buffered)*(len(f.columns)+1) < max(height, 24) {
 		c := verticalPrinter{out: f.out}
-		if err := c.head(f.columns); err != nil {
+		if err := c.Head(f.columns); err != nil {
 			return err
 		}
 		for _, row := range f.buffered {
@@ -244,5 +255,5 @@ func (f *adaptivePrinter) end() error {
 			return err
 		}
 	}
-	return f.boxPrinter.end()
+	return f.boxPrinter.End()
 }

@@ -1,4 +1,4 @@
-package shell
+package export
 
 import (
 	"bufio"
@@ -21,17 +21,21 @@ const (
 	groupBytesMax = 64 << 20
 )
 
-// parquetPrinter writes a Parquet file whose column types match those of the result.
-type parquetPrinter struct {
+// parquetWriter writes a Parquet file whose column types match those of the result.
+type parquetWriter struct {
 	out     *bufio.Writer
-	columns []column
+	columns []Column
 	values  []parquetColumn
 	file    *file.Writer
 	rows    int
 	bytes   int
 }
 
-func (p *parquetPrinter) head(columns []column) (err error) {
+// NewParquet returns a Writer of a Parquet file. Write errors are left in out.
+func NewParquet(out *bufio.Writer) Writer { return &parquetWriter{out: out} }
+
+// Head implements Writer.
+func (p *parquetWriter) Head(columns []Column) (err error) {
 	p.columns = columns
 	fields := make(schema.FieldList, len(columns))
 	for i, name := range uniqueNames(columns) {
@@ -61,10 +65,11 @@ func (u deferredErrorWriter) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func (p *parquetPrinter) row(cells []sql.RawBytes) error {
+// Row implements Writer.
+func (p *parquetWriter) Row(cells []sql.RawBytes) error {
 	for i, cell := range cells {
 		if err := p.values[i].add(cell); err != nil {
-			return fmt.Errorf("column %s: Parquet cannot represent %s: %w", p.columns[i].name, cell, err)
+			return fmt.Errorf("column %s: Parquet cannot represent %s: %w", p.columns[i].Name, cell, err)
 		}
 		p.bytes += len(cell)
 	}
@@ -74,7 +79,7 @@ func (p *parquetPrinter) row(cells []sql.RawBytes) error {
 	return nil
 }
 
-func (p *parquetPrinter) flush() error {
+func (p *parquetWriter) flush() error {
 	p.rows, p.bytes = 0, 0
 	group := p.file.AppendRowGroup()
 	for _, values := range p.values {
@@ -89,7 +94,8 @@ func (p *parquetPrinter) flush() error {
 	return group.Close()
 }
 
-func (p *parquetPrinter) end() error {
+// End implements Writer.
+func (p *parquetWriter) End() error {
 	if p.rows > 0 {
 		if err := p.flush(); err != nil {
 			return err

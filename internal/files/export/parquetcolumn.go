@@ -1,4 +1,4 @@
-package shell
+package export
 
 import (
 	"bytes"
@@ -64,18 +64,18 @@ func newColumn[T any](
 // integerBits maps integer types to their width. Types of up to 32 bits are stored as INT32.
 var integerBits = map[string]int8{"TINYINT": 8, "SMALLINT": 16, "MEDIUMINT": 32, "INT": 32, "BIGINT": 64, "YEAR": 16}
 
-func parquetType(c column) (parquetColumn, storageType) {
-	if bits, ok := integerBits[c.kind]; ok {
-		logical := schema.NewIntLogicalType(bits, !c.unsigned)
+func parquetType(c Column) (parquetColumn, storageType) {
+	if bits, ok := integerBits[c.Kind]; ok {
+		logical := schema.NewIntLogicalType(bits, !c.Unsigned)
 		if bits == 64 {
-			return newColumn(func(cell []byte) (int64, error) { return readInteger(cell, c.unsigned) }, parquet.Types.Int64, logical, 0)
+			return newColumn(func(cell []byte) (int64, error) { return readInteger(cell, c.Unsigned) }, parquet.Types.Int64, logical, 0)
 		}
 		return newColumn(func(cell []byte) (int32, error) {
-			n, err := readInteger(cell, c.unsigned)
+			n, err := readInteger(cell, c.Unsigned)
 			return int32(n), err
 		}, parquet.Types.Int32, logical, 0)
 	}
-	switch c.kind {
+	switch c.Kind {
 	case "BIT":
 		return newColumn(func(cell []byte) (int64, error) { return int64(bitValue(cell)), nil },
 			parquet.Types.Int64, schema.NewIntLogicalType(64, false), 0)
@@ -88,7 +88,7 @@ func parquetType(c column) (parquetColumn, storageType) {
 		return newColumn(func(cell []byte) (float64, error) { return strconv.ParseFloat(string(cell), 64) },
 			parquet.Types.Double, schema.NoLogicalType{}, 0)
 	case "DECIMAL":
-		return newDecimalColumn(int32(max(c.precision, c.scale, 1)), c.scale)
+		return newDecimalColumn(int32(max(c.Precision, c.Scale, 1)), c.Scale)
 	case "DATE":
 		return newColumn(func(cell []byte) (int32, error) {
 			t, err := time.Parse(time.DateOnly, string(cell))
@@ -104,7 +104,7 @@ func parquetType(c column) (parquetColumn, storageType) {
 		}, parquet.Types.Int64, schema.NewTimestampLogicalTypeForce(false, schema.TimeUnitMicros), 0)
 	}
 	text := func(cell []byte) (parquet.ByteArray, error) { return bytes.Clone(cell), nil }
-	if c.binary() {
+	if c.Binary() {
 		return newColumn(text, parquet.Types.ByteArray, schema.NoLogicalType{}, 0)
 	}
 	return newColumn(text, parquet.Types.ByteArray, schema.StringLogicalType{}, 0)

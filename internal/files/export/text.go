@@ -1,4 +1,4 @@
-package shell
+package export
 
 import (
 	"bytes"
@@ -13,14 +13,19 @@ import (
 	"strings"
 )
 
-// tsvPrinter prints tab-separated values.
-type tsvPrinter struct {
-	out io.Writer
-	// raw disables the escaping of tabs, newlines, NULs and backslashes. noNames omits the header line.
+// tsvWriter writes tab-separated values.
+type tsvWriter struct {
+	out          io.Writer
 	raw, noNames bool
 }
 
-func (l *tsvPrinter) head(columns []column) error {
+// NewTSV returns a Writer of tab-separated values. raw disables escapes, and noNames omits the header line.
+func NewTSV(out io.Writer, raw, noNames bool) Writer {
+	return &tsvWriter{out: out, raw: raw, noNames: noNames}
+}
+
+// Head implements Writer.
+func (l *tsvWriter) Head(columns []Column) error {
 	if !l.noNames {
 		_, err := fmt.Fprintln(l.out, strings.Join(columnNames(columns), "\t"))
 		return err
@@ -28,18 +33,19 @@ func (l *tsvPrinter) head(columns []column) error {
 	return nil
 }
 
-func columnNames(columns []column) []string {
+func columnNames(columns []Column) []string {
 	out := make([]string, len(columns))
 	for i, c := range columns {
-		out[i] = c.name
+		out[i] = c.Name
 	}
 	return out
 }
 
 var tsvEscapes = strings.NewReplacer("\\", "\\\\", "\t", "\\t", "\n", "\\n", "\x00", "\\0")
 
-func (l *tsvPrinter) row(cells []sql.RawBytes) error {
-	row := cellStrings(cells)
+// Row implements Writer.
+func (l *tsvWriter) Row(cells []sql.RawBytes) error {
+	row := Strings(cells)
 	if !l.raw {
 		for i := range row {
 			row[i] = tsvEscapes.Replace(row[i])
@@ -49,36 +55,48 @@ func (l *tsvPrinter) row(cells []sql.RawBytes) error {
 	return err
 }
 
-func (l *tsvPrinter) end() error { return nil }
+// End implements Writer.
+func (l *tsvWriter) End() error { return nil }
 
-// csvPrinter prints CSV with RFC 4180 quoting and LF line ends. NULL is an empty cell, an empty string is a pair of quotes, BIT is
+// csvWriter writes CSV with RFC 4180 quoting and LF line ends. NULL is an empty cell, an empty string is a pair of quotes, BIT is
 // an integer, and other binary values are hexadecimal.
-type csvPrinter struct {
+type csvWriter struct {
+	CSVOptions
 	out     io.Writer
-	noNames bool
-	columns []column
+	columns []Column
 	line    []byte
 }
 
-func (c *csvPrinter) head(columns []column) error {
+// CSVOptions configure NewCSV.
+type CSVOptions struct {
+	// NoNames omits the header line.
+	NoNames bool
+}
+
+// NewCSV returns a Writer of comma-separated values.
+func NewCSV(out io.Writer, o CSVOptions) Writer { return &csvWriter{CSVOptions: o, out: out} }
+
+// Head implements Writer.
+func (c *csvWriter) Head(columns []Column) error {
 	c.columns = columns
-	if c.noNames {
+	if c.NoNames {
 		return nil
 	}
 	for _, col := range columns {
-		c.add([]byte(col.name))
+		c.add([]byte(col.Name))
 	}
 	return c.write()
 }
 
-func (c *csvPrinter) row(cells []sql.RawBytes) error {
+// Row implements Writer.
+func (c *csvWriter) Row(cells []sql.RawBytes) error {
 	for i, cell := range cells {
 		switch col := c.columns[i]; {
 		case cell == nil:
 			c.line = append(c.line, ',')
-		case col.kind == "BIT":
+		case col.Kind == "BIT":
 			c.add(strconv.AppendUint(nil, bitValue(cell), 10))
-		case col.binary() && len(cell) > 0:
+		case col.Binary() && len(cell) > 0:
 			c.add(hex.AppendEncode([]byte("0x"), cell))
 		default:
 			c.add(cell)
@@ -87,7 +105,7 @@ func (c *csvPrinter) row(cells []sql.RawBytes) error {
 	return c.write()
 }
 
-func (c *csvPrinter) add(cell []byte) {
+func (c *csvWriter) add(cell []byte) {
 	if len(cell) > 0 && !bytes.ContainsAny(cell, ",\"\r\n") && cell[0] != ' ' && cell[len(cell)-1] != ' ' {
 		c.line = append(append(c.line, cell...), ',')
 		return
@@ -97,14 +115,15 @@ func (c *csvPrinter) add(cell []byte) {
 	c.line = append(c.line, `",`...)
 }
 
-func (c *csvPrinter) write() error {
+func (c *csvWriter) write() error {
 	c.line[len(c.line)-1] = '\n'
 	_, err := c.out.Write(c.line)
 	c.line = c.line[:0]
 	return err
 }
 
-func (c *csvPrinter) end() error { return nil }
+// End implements Writer.
+func (c *csvWriter) End() error { return nil }
 
 // bitValue decodes a BIT value as an integer.
 func bitValue(cell []byte) uint64 {
@@ -113,17 +132,21 @@ func bitValue(cell []byte) uint64 {
 	return binary.BigEndian.Uint64(b[:])
 }
 
-// markdownPrinter prints a GitHub-flavoured Markdown table.
-type markdownPrinter struct{ out io.Writer }
+// markdownWriter writes a GitHub-flavoured Markdown table.
+type markdownWriter struct{ out io.Writer }
+
+// NewMarkdown returns a Writer of a Markdown table.
+func NewMarkdown(out io.Writer) Writer { return &markdownWriter{out} }
 
 var markdownEscapes = strings.NewReplacer(
 	`\`, `\\`, "|", `\|`, "\r\n", "<br>", "\n", "<br>", "<", "&lt;", "*", `\*`, "_", `\_`, "`", "\\`",
 )
 
-func (m *markdownPrinter) head(columns []column) error {
+// Head implements Writer.
+func (m *markdownWriter) Head(columns []Column) error {
 	rule := ""
 	for _, c := range columns {
-		if c.numeric() {
+		if c.Numeric() {
 			rule += "| ---: "
 		} else {
 			rule += "| --- "
@@ -136,9 +159,10 @@ func (m *markdownPrinter) head(columns []column) error {
 	return err
 }
 
-func (m *markdownPrinter) row(cells []sql.RawBytes) error { return m.line(cellStrings(cells)) }
+// Row implements Writer.
+func (m *markdownWriter) Row(cells []sql.RawBytes) error { return m.line(Strings(cells)) }
 
-func (m *markdownPrinter) line(cells []string) error {
+func (m *markdownWriter) line(cells []string) error {
 	for i := range cells {
 		cells[i] = markdownEscapes.Replace(cells[i])
 	}
@@ -146,20 +170,28 @@ func (m *markdownPrinter) line(cells []string) error {
 	return err
 }
 
-func (m *markdownPrinter) end() error { return nil }
+// End implements Writer.
+func (m *markdownWriter) End() error { return nil }
 
-// jsonPrinter prints one JSON object per row, either as JSON Lines or in an array. Numbers keep all their digits, and binary values
+// jsonWriter writes one JSON object per row, either as JSON Lines or in an array. Numbers keep all their digits, and binary values
 // are base64.
-type jsonPrinter struct {
+type jsonWriter struct {
 	out     io.Writer
 	array   bool
-	columns []column
+	columns []Column
 	keys    [][]byte // encoded, including the quotes and the colon
 	line    []byte
 	n       int
 }
 
-func (o *jsonPrinter) head(columns []column) error {
+// NewJSON returns a Writer of a JSON array of objects.
+func NewJSON(out io.Writer) Writer { return &jsonWriter{out: out, array: true} }
+
+// NewJSONLines returns a Writer of one JSON object per line.
+func NewJSONLines(out io.Writer) Writer { return &jsonWriter{out: out} }
+
+// Head implements Writer.
+func (o *jsonWriter) Head(columns []Column) error {
 	o.columns = columns
 	for _, name := range uniqueNames(columns) {
 		key, err := jsonString([]byte(name))
@@ -171,7 +203,8 @@ func (o *jsonPrinter) head(columns []column) error {
 	return nil
 }
 
-func (o *jsonPrinter) row(cells []sql.RawBytes) error {
+// Row implements Writer.
+func (o *jsonWriter) Row(cells []sql.RawBytes) error {
 	switch {
 	case !o.array:
 		o.line = append(o.line[:0], '{')
@@ -187,7 +220,7 @@ func (o *jsonPrinter) row(cells []sql.RawBytes) error {
 		}
 		value, err := jsonValue(o.columns[i], cell)
 		if err != nil {
-			return fmt.Errorf("column %s: %w", o.columns[i].name, err)
+			return fmt.Errorf("column %s: %w", o.columns[i].Name, err)
 		}
 		o.line = append(append(o.line, o.keys[i]...), value...)
 	}
@@ -199,7 +232,8 @@ func (o *jsonPrinter) row(cells []sql.RawBytes) error {
 	return err
 }
 
-func (o *jsonPrinter) end() error {
+// End implements Writer.
+func (o *jsonWriter) End() error {
 	switch {
 	case !o.array:
 		return nil
@@ -212,7 +246,7 @@ func (o *jsonPrinter) end() error {
 }
 
 // uniqueNames returns the column names, with a numeric suffix on duplicates such as those that joins produce.
-func uniqueNames(columns []column) []string {
+func uniqueNames(columns []Column) []string {
 	taken := make(map[string]bool, len(columns))
 	out := columnNames(columns)
 	for i, name := range out {
@@ -224,17 +258,17 @@ func uniqueNames(columns []column) []string {
 	return out
 }
 
-func jsonValue(c column, cell []byte) ([]byte, error) {
+func jsonValue(c Column, cell []byte) ([]byte, error) {
 	switch {
 	case cell == nil:
 		return []byte("null"), nil
-	case c.kind == "BIT":
+	case c.Kind == "BIT":
 		return strconv.AppendUint(nil, bitValue(cell), 10), nil
-	case c.numeric():
+	case c.Numeric():
 		return jsonNumber(cell), nil
-	case c.kind == "JSON":
+	case c.Kind == "JSON":
 		return cell, nil
-	case c.binary():
+	case c.Binary():
 		return jsonString([]byte(base64.StdEncoding.EncodeToString(cell)))
 	}
 	return jsonString(cell)

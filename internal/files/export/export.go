@@ -1,0 +1,70 @@
+// Package export writes the results of a MySQL connection as CSV, TSV, JSON, Markdown or Parquet, row by row and in bounded memory.
+package export
+
+import (
+	"database/sql"
+	"strings"
+)
+
+// Writer writes one result set. The cells of a row are valid until the next call, and a nil cell is NULL. A Writer need not
+// return errors of the underlying writer before the end.
+type Writer interface {
+	Head(columns []Column) error
+	Row(cells []sql.RawBytes) error
+	End() error
+}
+
+// Column describes a column of a result.
+type Column struct {
+	Name string
+	Kind string // the driver's type name without UNSIGNED, such as BIGINT or VARBINARY
+	// Unsigned is valid only for integer types.
+	Unsigned         bool
+	Precision, Scale int64 // for DECIMAL; time types also have a scale
+}
+
+// ColumnsOf describes the columns of the current result set.
+func ColumnsOf(rows *sql.Rows) ([]Column, error) {
+	types, err := rows.ColumnTypes()
+	if err != nil {
+		return nil, err
+	}
+	out := make([]Column, len(types))
+	for i, t := range types {
+		out[i].Name = t.Name()
+		out[i].Kind, out[i].Unsigned = strings.CutPrefix(t.DatabaseTypeName(), "UNSIGNED ")
+		out[i].Precision, out[i].Scale, _ = t.DecimalSize()
+	}
+	return out, nil
+}
+
+// Numeric reports whether the column holds numbers, which are right-aligned.
+func (c Column) Numeric() bool {
+	switch c.Kind {
+	case "TINYINT", "SMALLINT", "MEDIUMINT", "INT", "BIGINT", "DECIMAL", "FLOAT", "DOUBLE", "YEAR":
+		return true
+	}
+	return false
+}
+
+// Binary reports whether the column holds binary data rather than text.
+func (c Column) Binary() bool {
+	switch c.Kind {
+	case "BINARY", "VARBINARY", "TINYBLOB", "BLOB", "MEDIUMBLOB", "LONGBLOB", "GEOMETRY", "VECTOR":
+		return true
+	}
+	return false
+}
+
+// Strings converts cells to strings. A nil cell becomes "NULL".
+func Strings(cells []sql.RawBytes) []string {
+	out := make([]string, len(cells))
+	for i, b := range cells {
+		if b == nil {
+			out[i] = "NULL"
+		} else {
+			out[i] = string(b)
+		}
+	}
+	return out
+}
