@@ -32,6 +32,12 @@ func newSQLCommand() *cobra.Command {
 			if o.Format = shell.Format(format); format != "" && !slices.Contains(shell.Formats, o.Format) {
 				return fmt.Errorf("unknown format %q: want %s", format, formatNames())
 			}
+			if o.Spreadsheet && o.Format != shell.CSV {
+				return errors.New("--spreadsheet needs --format csv")
+			}
+			if o.Decimal128 && o.Format != shell.Parquet {
+				return errors.New("--decimal128 needs --format parquet")
+			}
 			if o.Server, err = to.config(cmd.Context()); err != nil {
 				return err
 			}
@@ -47,6 +53,8 @@ func newSQLCommand() *cobra.Command {
 	f.BoolVarP(&o.Batch, "batch", "B", false, "print rows as tab-separated values")
 	f.BoolVarP(&o.Raw, "raw", "r", false, "with --batch, print values without escaping")
 	f.BoolVarP(&o.NoNames, "skip-column-names", "N", false, "with --batch, omit the column names")
+	f.BoolVar(&o.Spreadsheet, "spreadsheet", false, "with --format csv, put ' before text that begins with =, +, - or @")
+	f.BoolVar(&o.Decimal128, "decimal128", false, "with --format parquet, limit decimals to 38 digits, for Polars and DuckDB")
 	f.BoolVarP(&o.Force, "force", "f", false, "continue after a statement fails")
 	return cmd
 }

@@ -99,3 +99,35 @@ func TestParquet(t *testing.T) {
 		"4000000000", "-1234567.8", "2026-12-31 23:59:59.5Z", "12:30:00.000000", "AP8=", "a,\"b\"\n|", "", `{"a": [1]}`, "2",
 	}, values)
 }
+
+func TestSpreadsheet(t *testing.T) {
+	c := testcluster.Start(t, testcluster.Options{})
+	const query = `SELECT '=1+1' AS '=a', '+49' AS b, '-x' AS c, '@d' AS d, ' \t=e' AS e, 'f;=1' AS f, -1.5 AS g, 'a-b' AS h`
+	require.Equal(t, "=a,b,c,d,e,f,g,h\n=1+1,+49,-x,@d,\" \t=e\",f;=1,-1.5,a-b\n", string(printed(t, c, CSV, query)))
+	var out bytes.Buffer
+	o := Options{Server: serverOf(c), Format: CSV, Spreadsheet: true, Execute: query, Out: &out}
+	require.NoError(t, Run(context.Background(), o))
+	require.Equal(t, "'=a,b,c,d,e,f,g,h\n'=1+1,'+49,'-x,'@d,\"' \t=e\",\"f;=1\",-1.5,a-b\n", out.String())
+}
+
+func TestParquetDecimal128(t *testing.T) {
+	c := testcluster.Start(t, testcluster.Options{})
+	write := func(decimal128 bool, value string) (*file.Reader, error) {
+		var out bytes.Buffer
+		o := Options{Server: serverOf(c), Format: Parquet, Decimal128: decimal128, Out: &out}
+		o.Execute = "SELECT CAST('" + value + "' AS DECIMAL(50,2)) AS total"
+		if err := Run(context.Background(), o); err != nil {
+			return nil, err
+		}
+		return file.NewParquetReader(bytes.NewReader(out.Bytes()))
+	}
+	const most = "999999999999999999999999999999999999.99"
+	for decimal128, want := range map[bool]string{false: "Decimal(precision=50, scale=2)", true: "Decimal(precision=38, scale=2)"} {
+		r, err := write(decimal128, "-"+most)
+		require.NoError(t, err)
+		require.Equal(t, want, r.MetaData().Schema.Column(0).LogicalType().String())
+		require.NoError(t, r.Close())
+	}
+	_, err := write(true, "1"+most)
+	require.ErrorContains(t, err, "column total: Parquet cannot represent 1"+most+": more than 38 digits")
+}

@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"slices"
 	"syscall"
 	"time"
 
@@ -17,6 +18,10 @@ func (s *shell) printRows(ctx context.Context, rows *sql.Rows, st statement, sta
 	columns, err := export.ColumnsOf(rows)
 	if err != nil || len(columns) == 0 {
 		return false, err
+	}
+	if i := slices.IndexFunc(columns, export.Column.WideDecimal); i >= 0 && s.format == Parquet && !s.Decimal128 && isTerminal(s.Err) {
+		fmt.Fprintf(s.Err, "Note: column %s has more than %d digits. Use --decimal128 for Polars, DuckDB and Spark.\n",
+			visible(columns[i].Name), export.Decimal128Digits)
 	}
 	sink, err := s.openSink(ctx)
 	if err != nil {
@@ -138,7 +143,7 @@ func (s *shell) newPrinter(out *bufio.Writer, sink *sink, vertical bool) (export
 	case s.format == TSV:
 		return export.NewTSV(out, s.Raw, s.NoNames), nil
 	case s.format == CSV:
-		return export.NewCSV(out, export.CSVOptions{NoNames: s.NoNames}), nil
+		return export.NewCSV(out, export.CSVOptions{NoNames: s.NoNames, Spreadsheet: s.Spreadsheet}), nil
 	case s.format == Markdown:
 		return export.NewMarkdown(out), nil
 	case s.format == JSON:
@@ -149,7 +154,7 @@ func (s *shell) newPrinter(out *bufio.Writer, sink *sink, vertical bool) (export
 		if s.results++; s.results > 1 {
 			return nil, errors.New("a Parquet file holds one result: run one query")
 		}
-		return export.NewParquet(out), nil
+		return export.NewParquet(out, s.Decimal128), nil
 	}
 	return nil, fmt.Errorf("unknown format %q", s.format)
 }

@@ -32,6 +32,10 @@ type Options struct {
 	Batch bool
 	// Raw and NoNames change what TSV and CSV are: values as they are instead of with escapes, and no line of names.
 	Raw, NoNames bool
+	// Spreadsheet keeps text in CSV from being evaluated as formulas.
+	Spreadsheet bool
+	// Decimal128 limits decimals in Parquet to 38 digits. A value that needs more is an error.
+	Decimal128 bool
 	// Force goes on after a statement that failed.
 	Force bool
 	In    *os.File

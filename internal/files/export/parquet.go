@@ -23,23 +23,37 @@ const (
 
 // parquetWriter writes a Parquet file whose column types match those of the result.
 type parquetWriter struct {
-	out     *bufio.Writer
-	columns []Column
-	values  []parquetColumn
-	file    *file.Writer
-	rows    int
-	bytes   int
+	out        *bufio.Writer
+	decimal128 bool
+	columns    []Column
+	values     []parquetColumn
+	file       *file.Writer
+	rows       int
+	bytes      int
 }
 
-// NewParquet returns a Writer of a Parquet file. Write errors are left in out.
-func NewParquet(out *bufio.Writer) Writer { return &parquetWriter{out: out} }
+// NewParquet returns a Writer of a Parquet file. Write errors are left in out. With decimal128, wide decimals are declared with
+// Decimal128Digits, and a value that needs more is an error.
+func NewParquet(out *bufio.Writer, decimal128 bool) Writer {
+	return &parquetWriter{out: out, decimal128: decimal128}
+}
+
+// Decimal128Digits is the highest precision that Polars, DuckDB and Spark read as a decimal.
+const Decimal128Digits = 38
+
+// WideDecimal reports whether the column is a decimal of more than Decimal128Digits.
+func (c Column) WideDecimal() bool { return c.Kind == "DECIMAL" && c.Precision > Decimal128Digits }
 
 // Head implements Writer.
 func (p *parquetWriter) Head(columns []Column) (err error) {
 	p.columns = columns
 	fields := make(schema.FieldList, len(columns))
 	for i, name := range uniqueNames(columns) {
-		values, t := parquetType(columns[i])
+		c := columns[i]
+		if p.decimal128 && c.WideDecimal() {
+			c.Precision = Decimal128Digits
+		}
+		values, t := parquetType(c)
 		p.values = append(p.values, values)
 		fields[i], err = schema.NewPrimitiveNodeLogical(name, parquet.Repetitions.Optional, t.logical, t.physical, t.length, -1)
 		if err != nil {
@@ -117,7 +131,7 @@ func unscaled(text []byte, scale int64, precision int32) (*big.Int, error) {
 		return nil, errors.New("not a number")
 	}
 	if len(new(big.Int).Abs(n).String()) > int(precision) {
-		return nil, fmt.Errorf("more than %d digits: select it with CAST AS DECIMAL(p,s)", precision)
+		return nil, fmt.Errorf("more than %d digits: select it with CAST AS DECIMAL(p,s) or AS CHAR", precision)
 	}
 	return n, nil
 }

@@ -11,6 +11,7 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 // tsvWriter writes tab-separated values.
@@ -71,6 +72,8 @@ type csvWriter struct {
 type CSVOptions struct {
 	// NoNames omits the header line.
 	NoNames bool
+	// Spreadsheet puts an apostrophe before text that a spreadsheet would evaluate as a formula.
+	Spreadsheet bool
 }
 
 // NewCSV returns a Writer of comma-separated values.
@@ -83,7 +86,7 @@ func (c *csvWriter) Head(columns []Column) error {
 		return nil
 	}
 	for _, col := range columns {
-		c.add([]byte(col.Name))
+		c.addText([]byte(col.Name))
 	}
 	return c.write()
 }
@@ -98,18 +101,41 @@ func (c *csvWriter) Row(cells []sql.RawBytes) error {
 			c.add(strconv.AppendUint(nil, bitValue(cell), 10))
 		case col.Binary() && len(cell) > 0:
 			c.add(hex.AppendEncode([]byte("0x"), cell))
-		default:
+		case col.Numeric():
 			c.add(cell)
+		default:
+			c.addText(cell)
 		}
 	}
 	return c.write()
 }
 
+func (c *csvWriter) addText(cell []byte) {
+	if c.Spreadsheet && looksLikeFormula(cell) {
+		cell = append([]byte{'\''}, cell...)
+	}
+	if c.Spreadsheet && bytes.ContainsAny(cell, ";\t") { // spreadsheets may separate cells at these too
+		c.addQuoted(cell)
+	} else {
+		c.add(cell)
+	}
+}
+
+// looksLikeFormula reports whether text begins with =, +, - or @. Spreadsheets may skip white space before these.
+func looksLikeFormula(text []byte) bool {
+	text = bytes.TrimLeftFunc(text, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) })
+	return len(text) > 0 && strings.IndexByte("=+-@", text[0]) >= 0
+}
+
 func (c *csvWriter) add(cell []byte) {
 	if len(cell) > 0 && !bytes.ContainsAny(cell, ",\"\r\n") && cell[0] != ' ' && cell[len(cell)-1] != ' ' {
 		c.line = append(append(c.line, cell...), ',')
-		return
+	} else {
+		c.addQuoted(cell)
 	}
+}
+
+func (c *csvWriter) addQuoted(cell []byte) {
 	c.line = append(c.line, '"')
 	c.line = append(c.line, bytes.ReplaceAll(cell, []byte{'"'}, []byte(`""`))...)
 	c.line = append(c.line, `",`...)
