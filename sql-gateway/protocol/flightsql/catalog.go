@@ -2,6 +2,7 @@ package flightsql
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -126,15 +127,25 @@ func tablesSchema(q flightsql.GetTables) *arrow.Schema {
 	return schema_ref.Tables
 }
 
-// DoGetTables implements flightsql.Server.
+// The type of ordinary tables in information_schema, and the one that JDBC and ODBC programs ask for.
+const (
+	baseTable = "BASE TABLE"
+	jdbcTable = "TABLE"
+)
+
+// DoGetTables implements flightsql.Server. Ordinary tables have the type by which the client asked for them.
 func (s *Service) DoGetTables(ctx context.Context, q flightsql.GetTables) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	c := clientOf(ctx)
 	text := `SELECT table_catalog, table_schema, table_name, table_type FROM information_schema.tables` +
 		` WHERE table_schema LIKE ? AND table_name LIKE ?`
 	args := []any{pattern(q.GetDBSchemaFilterPattern()), pattern(q.GetTableNameFilterPattern())}
-	if types := q.GetTableTypes(); len(types) > 0 {
+	types := q.GetTableTypes()
+	if len(types) > 0 {
 		text += ` AND table_type IN (?` + strings.Repeat(", ?", len(types)-1) + `)`
 		for _, t := range types {
+			if strings.EqualFold(t, jdbcTable) {
+				t = baseTable
+			}
 			args = append(args, t)
 		}
 	}
@@ -149,7 +160,13 @@ func (s *Service) DoGetTables(ctx context.Context, q flightsql.GetTables) (*arro
 	schema := tablesSchema(q)
 	b := array.NewRecordBuilder(memory.DefaultAllocator, schema)
 	defer b.Release()
+	asksFor := func(name string) bool {
+		return slices.ContainsFunc(types, func(t string) bool { return strings.EqualFold(t, name) })
+	}
 	for _, row := range found {
+		if row[3] == baseTable && asksFor(jdbcTable) && !asksFor(baseTable) {
+			row[3] = jdbcTable
+		}
 		for i, value := range row {
 			b.Field(i).(*array.StringBuilder).Append(value)
 		}
@@ -175,7 +192,7 @@ func (s *Service) GetFlightInfoTableTypes(_ context.Context, d *flight.FlightDes
 // DoGetTableTypes implements flightsql.Server.
 func (s *Service) DoGetTableTypes(context.Context) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	return singleRecord(schema_ref.TableTypes, func(add func([]string) error) error {
-		for _, t := range []string{"BASE TABLE", "SYSTEM VIEW", "VIEW"} {
+		for _, t := range []string{baseTable, "SYSTEM VIEW", "VIEW"} {
 			if err := add([]string{t}); err != nil {
 				return err
 			}

@@ -8,6 +8,8 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/scree-db/scree/codec/arrowtype"
 )
 
 // statusCodes maps the MySQL errors that clients act on to gRPC codes. Other errors are mapped by their SQLSTATE class.
@@ -34,6 +36,9 @@ func statusOf(err error) error {
 	}
 	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		return status.FromContextError(err).Err()
+	}
+	if errors.Is(err, arrowtype.ErrDecimalTooWide) {
+		return status.Error(codes.OutOfRange, err.Error())
 	}
 	mysqlErr := new(mysql.MySQLError)
 	if !errors.As(err, &mysqlErr) {

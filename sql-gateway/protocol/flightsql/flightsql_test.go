@@ -428,6 +428,8 @@ func TestCatalog(t *testing.T) {
 	require.Equal(t, []string{"def|shop"}, c.rows(c.GetDBSchemas(c.ctx, &flightsql.GetDBSchemasOpts{DbSchemaFilterPattern: &shop})))
 	require.Equal(t, []string{"def|shop|buyer|BASE TABLE", "def|shop|deal|BASE TABLE", "def|shop|names|VIEW"},
 		c.rows(c.GetTables(c.ctx, &flightsql.GetTablesOpts{DbSchemaFilterPattern: &shop})))
+	require.Equal(t, []string{"def|shop|buyer|TABLE", "def|shop|deal|TABLE"},
+		c.rows(c.GetTables(c.ctx, &flightsql.GetTablesOpts{DbSchemaFilterPattern: &shop, TableTypes: []string{"TABLE"}})))
 	require.Contains(t, c.rows(c.GetTableTypes(c.ctx)), "VIEW")
 	require.Equal(t, []string{"def|shop|buyer|region|1|PRIMARY", "def|shop|buyer|id|2|PRIMARY"},
 		c.rows(c.GetPrimaryKeys(c.ctx, flightsql.TableRef{DBSchema: &shop, Table: "buyer"})))

@@ -1,6 +1,7 @@
 package flightsql
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -25,6 +26,8 @@ type result struct {
 	columns *arrowtype.Converter // nil: no result set
 	records chan arrow.Record    // closed when the statement has ended
 
+	decimal128 bool // the client cannot read decimal256
+
 	ctx       context.Context // cancelling it kills the statement
 	cancel    context.CancelFunc
 	contended <-chan struct{} // closed when another statement waits for the session
@@ -37,8 +40,8 @@ type result struct {
 	err      error
 }
 
-func newResult(ctx context.Context, contended <-chan struct{}) *result {
-	r := &result{begun: make(chan struct{}), records: make(chan arrow.Record, 1), contended: contended}
+func newResult(ctx context.Context, contended <-chan struct{}, decimal128 bool) *result {
+	r := &result{begun: make(chan struct{}), records: make(chan arrow.Record, 1), contended: contended, decimal128: decimal128}
 	r.ctx, r.cancel = context.WithCancel(ctx)
 	return r
 }
@@ -48,7 +51,7 @@ func (r *result) begin(cols []wire.Column, buffer func() wire.RowBuffer) error {
 	if r.columns != nil {
 		return errors.New("a statement with several result sets is not supported by Flight SQL")
 	}
-	r.columns, r.buffer = converterOf(cols), buffer
+	r.columns, r.buffer = converterOf(cols, r.decimal128), buffer
 	close(r.begun)
 	return nil
 }
@@ -59,6 +62,7 @@ func (r *result) add(b column.Batch) error {
 	}
 	records, err := r.columns.Records(column.Compact(b)) // compacted because the records outlive the call
 	if err != nil {
+		r.err = err
 		return err
 	}
 	for i, record := range records {
@@ -79,7 +83,7 @@ func (r *result) end(affected int64, err error) {
 	if r.rest != nil && err == nil {
 		err = r.rest.Finish()
 	}
-	r.affected, r.err = affected, err
+	r.affected, r.err = affected, cmp.Or(r.err, err) // the session reports an error of add without its type
 	if r.columns == nil {
 		close(r.begun)
 	}
@@ -143,12 +147,16 @@ func (r *result) schema() *arrow.Schema {
 	return r.columns.Schema()
 }
 
-func converterOf(cols []wire.Column) *arrowtype.Converter {
+func converterOf(cols []wire.Column, decimal128 bool) *arrowtype.Converter {
 	names, types := make([]string, len(cols)), typesOf(cols)
 	for i := range cols {
 		names[i] = cols[i].Name
 	}
-	return arrowtype.NewConverter(names, types)
+	c := arrowtype.NewConverter(names, types)
+	if decimal128 {
+		c.NarrowDecimals()
+	}
+	return c
 }
 
 var errTooManyResults = status.Errorf(codes.ResourceExhausted,

@@ -36,6 +36,7 @@ type description struct {
 	params     int
 	paramTypes []*tipb.FieldType // nil where the type cannot be inferred
 	columns    []wire.Column
+	decimal128 bool // the client cannot read decimal256
 }
 
 // openSession connects to the gateway and logs in.
@@ -96,11 +97,15 @@ func (s *session) acquire(ctx context.Context, txn string) (contended <-chan str
 // run starts a statement. It returns when the result columns are known or the statement has ended. Cancelling ctx kills the
 // statement until run returns; cancelling life kills it at any time.
 func (s *session) run(ctx, life context.Context, txn string, execute execution) (*result, error) {
+	decimal128, err := wantsDecimal128(ctx)
+	if err != nil {
+		return nil, err
+	}
 	contended, err := s.acquire(ctx, txn)
 	if err != nil {
 		return nil, err
 	}
-	r := newResult(life, contended)
+	r := newResult(life, contended, decimal128)
 	s.setCurrent(r)
 	defer context.AfterFunc(ctx, r.cancel)()
 	go func() {
@@ -150,11 +155,16 @@ func (s *session) exec(ctx context.Context, txn string, execute execution) (affe
 
 // prepare prepares a statement and returns its description.
 func (s *session) prepare(ctx context.Context, txn, text string) (*sql.Stmt, description, error) {
+	decimal128, err := wantsDecimal128(ctx)
+	if err != nil {
+		return nil, description{}, err
+	}
 	if _, err := s.acquire(ctx, txn); err != nil {
 		return nil, description{}, err
 	}
 	defer s.lock.release()
 	st, err := s.conn.PrepareContext(context.WithoutCancel(ctx), text)
+	s.described.decimal128 = decimal128
 	return st, s.described, err
 }
 
@@ -169,7 +179,7 @@ func (s *session) unprepare(ctx context.Context, st *sql.Stmt) error {
 
 // Prepared implements wire.Results.
 func (s *session) Prepared(cols []wire.Column, params []*tipb.FieldType) {
-	s.described = description{len(params), params, cols}
+	s.described = description{params: len(params), paramTypes: params, columns: cols}
 }
 
 // Columns implements wire.Results.
