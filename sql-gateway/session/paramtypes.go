@@ -1,18 +1,24 @@
 package session
 
 import (
+	"context"
+	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// ParamTypes implements wire.Statement. It infers each parameter's type from the column that the parameter is compared with or
-// assigned to. Drivers of other protocols convert their values to these types; the statement itself accepts any type.
-func (p *prepared) ParamTypes() []*tipb.FieldType {
+// ParamTypes implements wire.Statement. It infers each parameter's type from the column or expression that the parameter is
+// compared with or assigned to. Drivers of other protocols convert their values to these types; the statement accepts any type.
+func (p *prepared) ParamTypes(ctx context.Context) []*tipb.FieldType {
 	types := make([]*tipb.FieldType, p.markers)
 	if p.markers == 0 || p.parse() != nil {
 		return types // execution reports the parse error
@@ -22,6 +28,37 @@ func (p *prepared) ParamTypes() []*tipb.FieldType {
 	p.node.Accept(&paramColumns{tables: in, types: types})
 	for _, i := range p.limits {
 		types[i] = intParam(0).Type
+	}
+	if slices.Contains(types, nil) {
+		p.node.Accept(&paramColumns{tables: in, types: types, expressions: p.expressionTypes(ctx, types)})
+	}
+	return types
+}
+
+// expressionTypes plans the statement to find the types of its expressions. known are the types of the parameters so far. If
+// planning fails, the result is incomplete, and execution reports the error.
+func (p *prepared) expressionTypes(ctx context.Context, known []*tipb.FieldType) map[ast.ExprNode]*tipb.FieldType {
+	params := placeholders(p.markers, p.limits)
+	for i, ft := range known {
+		if ft != nil && scalar.EvalOf(ft) == scalar.EvalInt { // with NULL, a + ? would not be an integer
+			params[i] = intParam(1)
+		}
+	}
+	types := map[ast.ExprNode]*tipb.FieldType{}
+	c := p.s.newExecution(ctx, p.with(params), new(measurement), nil, 1).planContext()
+	c.AsOf = c.AsOf || mayContainAsOf(p.text)
+	c.Records, c.Count = nil, nil // the choice of a plan does not matter
+	c.Typed = func(n ast.ExprNode, ft *tipb.FieldType) {
+		if ft.Tp != column.TypeNull {
+			types[n] = ft
+		}
+	}
+	_ = executor.Guarded(func() error {
+		_, err := planner.Optimize(c, p.node)
+		return err
+	})
+	if !p.s.txn.Underway() {
+		p.s.txn.Rollback()
 	}
 	return types
 }
@@ -82,22 +119,26 @@ func (v *statementTables) typeOf(c *ast.ColumnName) *tipb.FieldType {
 	return nil
 }
 
-// paramColumns is an ast.Visitor that infers the types of parameters from the columns that they are used with.
+// paramColumns is an ast.Visitor that infers the types of parameters from the columns and expressions that they are used with.
 type paramColumns struct {
-	tables *statementTables
-	types  []*tipb.FieldType
+	tables      *statementTables
+	expressions map[ast.ExprNode]*tipb.FieldType
+	types       []*tipb.FieldType
 }
 
 // Enter implements ast.Visitor.
 func (v *paramColumns) Enter(n ast.Node) (ast.Node, bool) {
 	switch n := n.(type) {
 	case *ast.BinaryOperationExpr:
-		v.inferFromOperand(n.L, n.R)
-		v.inferFromOperand(n.R, n.L)
+		v.inferAmong(n.L, n.R)
 	case *ast.BetweenExpr:
-		v.inferFromOperand(n.Expr, n.Left, n.Right)
+		v.inferAmong(n.Expr, n.Left, n.Right)
 	case *ast.PatternInExpr:
-		v.inferFromOperand(n.Expr, n.List...)
+		v.inferAmong(n.Expr, n.List...)
+	case *ast.CaseExpr:
+		for _, when := range n.WhenClauses {
+			v.inferAmong(n.Value, when.Expr)
+		}
 	case *ast.Assignment:
 		v.inferFromColumn(n.Column, n.Expr)
 	case *ast.InsertStmt:
@@ -109,11 +150,31 @@ func (v *paramColumns) Enter(n ast.Node) (ast.Node, bool) {
 // Leave implements ast.Visitor.
 func (v *paramColumns) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
-// inferFromOperand infers the types of the parameters among values, if with, the other operand, is a column.
-func (v *paramColumns) inferFromOperand(with ast.ExprNode, values ...ast.ExprNode) {
-	if c, ok := with.(*ast.ColumnNameExpr); ok {
-		for _, x := range values {
+// inferAmong infers the types of the parameters among an operand and the others that it is combined with.
+func (v *paramColumns) inferAmong(operand ast.ExprNode, others ...ast.ExprNode) {
+	for _, other := range others {
+		v.inferFromOperand(operand, other)
+		v.inferFromOperand(other, operand)
+	}
+}
+
+// inferFromOperand assigns the type of the operand with to x, if x is a parameter that has no type yet.
+func (v *paramColumns) inferFromOperand(with, x ast.ExprNode) {
+	switch x := x.(type) {
+	case *ast.ParenthesesExpr:
+		v.inferFromOperand(with, x.Expr)
+	case *ast.RowExpr:
+		if row, ok := with.(*ast.RowExpr); ok && len(row.Values) == len(x.Values) {
+			for i, value := range x.Values {
+				v.inferFromOperand(row.Values[i], value)
+			}
+		}
+	case *driver.ParamMarkerExpr:
+		if c, ok := with.(*ast.ColumnNameExpr); ok {
 			v.inferFromColumn(c.Name, x)
+		}
+		if v.types[x.Order] == nil {
+			v.types[x.Order] = v.expressions[with]
 		}
 	}
 }

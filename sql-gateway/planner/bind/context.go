@@ -48,6 +48,8 @@ type Context struct {
 	Shows func(db, table, column string) bool
 	// Star, if not nil, is told which columns each star in a select list stands for.
 	Star func(*ast.WildCardField, []*ast.ColumnName)
+	// Typed, if not nil, is called with the type of each expression that has been bound.
+	Typed func(ast.ExprNode, *tipb.FieldType)
 }
 
 func (c *Context) shows(n *name) bool {

@@ -43,6 +43,14 @@ type clause struct {
 }
 
 func (c *clause) build(node ast.ExprNode) (*scalar.Expr, error) {
+	e, err := c.buildNode(node)
+	if typed := c.b.ctx.Typed; typed != nil && err == nil {
+		typed(node, e.Type)
+	}
+	return e, err
+}
+
+func (c *clause) buildNode(node ast.ExprNode) (*scalar.Expr, error) {
 	if c.b.depth++; c.b.depth > sqlerr.MaxDepth {
 		return nil, sqlerr.TooDeep()
 	}

@@ -479,3 +479,30 @@ func TestDatabaseSQL(t *testing.T) {
 	require.NoError(t, tx.Rollback())
 	require.NoError(t, db.QueryRow("SELECT name FROM people").Scan(&name))
 }
+
+// A parameter has the type of the expression that it is compared with.
+func TestParameterTypesOfExpressions(t *testing.T) {
+	c := connect(t)
+	c.exec("CREATE TABLE typed (a INT, d DATE, s VARCHAR(9), f DOUBLE)")
+	c.exec("CREATE VIEW typed_view AS SELECT a + 1 AS next FROM typed")
+	for text, want := range map[string]string{
+		"SELECT 1 FROM typed WHERE YEAR(d) = ? AND a + 1 > ? AND ? < f * 2":                 "int64 int64 float64",
+		"SELECT 1 FROM typed WHERE a + ? > (?) AND UPPER(s) = ? AND s LIKE ?":               "int64 int64 utf8 utf8",
+		"SELECT 1 FROM typed WHERE MONTH(d) IN (?, ?) AND ? BETWEEN d AND CURDATE()":        "int64 int64 date32",
+		"SELECT s, SUM(f) AS total FROM typed GROUP BY s HAVING COUNT(*) > ? AND total > ?": "int64 float64",
+		"SELECT 1 FROM typed_view WHERE next = ? AND (SELECT MAX(d) FROM typed) > ?":        "int64 date32",
+		"SELECT CASE DAY(d) WHEN ? THEN 1 END FROM typed WHERE (a, LENGTH(s)) = (?, ?)":     "int64 int64 int64",
+		"UPDATE typed SET s = ? WHERE YEAR(d) = ?":                                          "utf8 int64",
+		"DELETE FROM typed WHERE d + INTERVAL 1 DAY < ?":                                    "date32",
+		"SELECT ?, ? = ?": "utf8 utf8 utf8",
+	} {
+		st, err := c.Prepare(c.ctx, text)
+		require.NoError(t, err, text)
+		var types []string
+		for _, f := range st.ParameterSchema().Fields() {
+			types = append(types, f.Type.String())
+		}
+		require.Equal(t, want, strings.Join(types, " "), text)
+		require.NoError(t, st.Close(c.ctx))
+	}
+}

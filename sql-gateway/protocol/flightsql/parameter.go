@@ -16,9 +16,9 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// parameters returns a schema with one field for each parameter. A field has the type of the column that the parameter is compared
-// with or assigned to, and is a string if there is none. Drivers convert their values to these types, but other types are accepted
-// too.
+// parameters returns a schema with one field for each parameter. A field has the type of the column or expression that the
+// parameter is compared with or assigned to, and is a string if there is none. Drivers convert their values to these types, but
+// other types are accepted too.
 func (d description) parameters() *arrow.Schema {
 	fields := make([]arrow.Field, d.params)
 	for i, ft := range d.paramTypes {

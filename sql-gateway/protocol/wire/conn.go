@@ -73,8 +73,8 @@ type Session interface {
 // Statement is a prepared statement.
 type Statement interface {
 	NumParams() int
-	// ParamTypes are those of the columns that parameters are compared with or become; nil where there is none.
-	ParamTypes() []*tipb.FieldType
+	// ParamTypes are those of the columns or expressions that parameters are compared with or become; nil where there is none.
+	ParamTypes(context.Context) []*tipb.FieldType
 	// Columns describes the result set, if the statement has one and it is known; clients get them again at execution.
 	Columns() []Column
 	// Execute runs the statement. args live until it returns.

@@ -264,7 +264,9 @@ type fakeStatement struct {
 
 func (p *fakeStatement) NumParams() int { return p.res.params }
 
-func (p *fakeStatement) ParamTypes() []*tipb.FieldType { return make([]*tipb.FieldType, p.res.params) }
+func (p *fakeStatement) ParamTypes(context.Context) []*tipb.FieldType {
+	return make([]*tipb.FieldType, p.res.params)
+}
 
 func (p *fakeStatement) Columns() []Column { return p.res.cols }
 func (p *fakeStatement) Close()            {}

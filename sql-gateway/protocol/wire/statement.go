@@ -43,7 +43,7 @@ func (c *Conn) prepare(ctx context.Context, text string) error {
 		return err
 	}
 	if c.relay != nil {
-		c.relay.Results.Prepared(prepared.Columns(), prepared.ParamTypes())
+		c.relay.Results.Prepared(prepared.Columns(), prepared.ParamTypes(ctx))
 	}
 	c.nextID++
 	st := &statement{id: c.nextID, sql: prepared}
