@@ -12,6 +12,7 @@
 //	result.go     streaming of rows from a session to the client
 //	statement.go  queries and updates
 //	prepared.go   prepared statements; parameter.go converts their parameters
+//	ingest.go     bulk ingestion; ingestrows.go converts its columns and rows
 //	decimal.go    the header that limits decimals to 38 digits
 //	catalog.go    metadata: databases, tables, keys
 //	describe.go   server information and data types

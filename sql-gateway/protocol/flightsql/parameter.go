@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/big"
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -73,18 +74,17 @@ const (
 
 // valueOf converts an Arrow value to an argument for the MySQL driver.
 func valueOf(a arrow.Array, row int) (any, error) {
-	if a.IsNull(row) {
+	if a.IsNull(row) || a.DataType().ID() == arrow.NULL {
 		return nil, nil
 	}
 	switch a := a.(type) {
 	case *array.Boolean:
 		return a.Value(row), nil
-	case *array.Binary:
-		return a.Value(row), nil
-	case *array.LargeBinary:
-		return a.Value(row), nil
-	case *array.FixedSizeBinary:
-		return a.Value(row), nil
+	case interface{ Value(int) []byte }: // the binary types
+		if v := a.Value(row); v != nil {
+			return v, nil
+		}
+		return []byte{}, nil // the driver sends a nil slice as NULL
 	case *array.Date32:
 		return a.Value(row).ToTime().Format(dateLayout), nil
 	case *array.Date64:
@@ -100,7 +100,11 @@ func valueOf(a arrow.Array, row int) (any, error) {
 		}
 		return a.Value(row).ToTime(t.Unit).Format(layout), nil
 	case *array.Duration:
-		return formatDuration(time.Duration(a.Value(row)) * a.DataType().(*arrow.DurationType).Unit.Multiplier()), nil
+		n, unit := time.Duration(a.Value(row)), a.DataType().(*arrow.DurationType).Unit.Multiplier()
+		if n*unit/unit != n {
+			return nil, status.Errorf(codes.InvalidArgument, "the duration %s is out of range", a.ValueStr(row))
+		}
+		return formatDuration(n * unit), nil
 	case *array.Dictionary:
 		return valueOf(a.Dictionary(), a.GetValueIndex(row))
 	case array.Union:
@@ -127,14 +131,30 @@ func plainValue(a arrow.Array, row int) (any, error) {
 		return a.Value(row), nil
 	case *array.Float32:
 		return a.Value(row), nil
+	case *array.Float16:
+		return a.Value(row).Float32(), nil
 	case *array.String:
 		return a.Value(row), nil
 	case *array.LargeString:
 		return a.Value(row), nil
-	case *array.Decimal128, *array.Decimal256, *array.StringView:
-		return a.ValueStr(row), nil
+	case *array.StringView:
+		return a.Value(row), nil
+	case *array.Decimal128:
+		return decimalText(a.Value(row).BigInt(), a.DataType()), nil
+	case *array.Decimal256:
+		return decimalText(a.Value(row).BigInt(), a.DataType()), nil
 	}
 	return smallInteger(a, row)
+}
+
+// decimalText formats a decimal exactly. Arrow's own formatting goes through binary floating point.
+func decimalText(unscaled *big.Int, t arrow.DataType) string {
+	scale := int64(t.(arrow.DecimalType).GetScale())
+	unit := new(big.Int).Exp(big.NewInt(10), big.NewInt(max(scale, -scale)), nil)
+	if scale < 0 {
+		return unit.Mul(unit, unscaled).String()
+	}
+	return new(big.Rat).SetFrac(unscaled, unit).FloatString(int(scale))
 }
 
 func smallInteger(a arrow.Array, row int) (any, error) {

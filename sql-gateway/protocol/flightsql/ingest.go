@@ -1,0 +1,169 @@
+package flightsql
+
+import (
+	"context"
+	"crypto/rand"
+	"database/sql"
+	"errors"
+	"strings"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/flight"
+	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
+	"github.com/go-sql-driver/mysql"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/scree-db/scree/internal/sqlquote"
+)
+
+// These match MySQL errors by their codes.
+var (
+	errTableExists = &mysql.MySQLError{Number: 1050}
+	errNoSuchTable = &mysql.MySQLError{Number: 1146}
+)
+
+// ingestion is one bulk ingestion. Either all of its rows arrive, or the table stays as it was.
+type ingestion struct {
+	c         *client
+	txn       string
+	database  string // quoted and followed by a dot; empty for the default one
+	temporary bool
+	schema    *arrow.Schema
+	rows      flight.MessageReader
+}
+
+// DoPutCommandStatementIngest implements flightsql.Server.
+func (s *Service) DoPutCommandStatementIngest(
+	ctx context.Context, q flightsql.StatementIngest, r flight.MessageReader,
+) (int64, error) {
+	in := &ingestion{c: clientOf(ctx), txn: string(q.GetTransactionId()), temporary: q.GetTemporary(), schema: r.Schema(), rows: r}
+	switch {
+	case in.schema == nil || in.schema.NumFields() == 0:
+		return 0, status.Error(codes.InvalidArgument, "the data has no columns")
+	case q.GetCatalog() != "" && q.GetCatalog() != catalogName:
+		return 0, status.Errorf(codes.NotFound, "unknown catalog %s: the only one is %s", q.GetCatalog(), catalogName)
+	case len(q.GetOptions()) > 0:
+		return 0, status.Error(codes.Unimplemented, "options of bulk ingestion are not supported")
+	}
+	if q.GetSchema() != "" {
+		in.database = sqlquote.Identifier(q.GetSchema()) + "."
+	}
+	table, options := in.database+sqlquote.Identifier(q.GetTable()), q.GetTableDefinitionOptions()
+	exists, err := in.exists(ctx, table)
+	switch {
+	case err != nil:
+		return 0, err
+	case !exists && options.GetIfNotExist() == flightsql.TableDefinitionOptionsTableNotExistOptionCreate:
+		return in.create(ctx, table)
+	case !exists:
+		return 0, status.Errorf(codes.NotFound, "table %s does not exist", table)
+	case options.GetIfExists() == flightsql.TableDefinitionOptionsTableExistsOptionAppend:
+		return in.insert(ctx, table)
+	case options.GetIfExists() == flightsql.TableDefinitionOptionsTableExistsOptionReplace:
+		return in.replace(ctx, table)
+	}
+	return 0, status.Errorf(codes.AlreadyExists, "table %s already exists", table)
+}
+
+func (in *ingestion) exec(ctx context.Context, text string) error {
+	_, err := in.c.exec(ctx, in.txn, statement(text))
+	return err
+}
+
+// kind returns the keywords for the table in CREATE and DROP.
+func (in *ingestion) kind() string {
+	if in.temporary {
+		return "TEMPORARY TABLE "
+	}
+	return "TABLE "
+}
+
+// drop runs even after the client has cancelled the call.
+func (in *ingestion) drop(ctx context.Context, table string) error {
+	return in.exec(context.WithoutCancel(ctx), "DROP "+in.kind()+table)
+}
+
+// exists reports whether the table exists, without committing the client's transaction.
+func (in *ingestion) exists(ctx context.Context, table string) (bool, error) {
+	if in.temporary { // no statement lists these, and a permanent table of the same name does not count
+		err := in.exec(ctx, "CREATE TEMPORARY TABLE "+table+" (a INT PRIMARY KEY)")
+		if errors.Is(err, errTableExists) {
+			return true, nil
+		}
+		if err != nil {
+			return false, err
+		}
+		return false, in.drop(ctx, table)
+	}
+	err := in.exec(ctx, "SHOW COLUMNS FROM "+table)
+	if errors.Is(err, errNoSuchTable) {
+		return false, nil
+	}
+	return true, err
+}
+
+// create creates and fills a table, and drops it again if that fails.
+func (in *ingestion) create(ctx context.Context, table string) (int64, error) {
+	columns, err := columnDefinitions(in.schema)
+	if err != nil {
+		return 0, err
+	}
+	if err := in.exec(ctx, "CREATE "+in.kind()+table+" ("+columns+")"); err != nil {
+		return 0, err
+	}
+	n, err := in.insert(ctx, table)
+	if err != nil {
+		return 0, errors.Join(err, in.drop(ctx, table))
+	}
+	return n, nil
+}
+
+// replace fills a new table, which takes the place of the old one once it is complete.
+func (in *ingestion) replace(ctx context.Context, table string) (int64, error) {
+	name := in.database + "_ingest_" + strings.ToLower(rand.Text())
+	staged, old := name+"_new", name+"_old"
+	n, err := in.create(ctx, staged)
+	if err != nil {
+		return 0, err
+	}
+	if in.temporary { // RENAME TABLE does not apply to these
+		if err := in.drop(ctx, table); err != nil {
+			return 0, errors.Join(err, in.drop(ctx, staged))
+		}
+		return n, in.exec(context.WithoutCancel(ctx), "ALTER TABLE "+staged+" RENAME TO "+table)
+	}
+	if err := in.exec(ctx, "RENAME TABLE "+table+" TO "+old+", "+staged+" TO "+table); err != nil {
+		return 0, errors.Join(err, in.drop(ctx, staged))
+	}
+	if err := in.drop(ctx, old); err != nil { // for example because of a foreign key
+		if undone := in.exec(context.WithoutCancel(ctx), "RENAME TABLE "+table+" TO "+staged+", "+old+" TO "+table); undone != nil {
+			return 0, errors.Join(err, undone)
+		}
+		return 0, errors.Join(err, in.drop(ctx, staged))
+	}
+	return n, nil
+}
+
+// insert inserts all rows or none: in a transaction of their own, or after a savepoint in that of the client.
+func (in *ingestion) insert(ctx context.Context, table string) (n int64, err error) {
+	begin, commit, rollback := "START TRANSACTION", "COMMIT", "ROLLBACK"
+	if in.txn != "" {
+		begin, commit, rollback = "SAVEPOINT _ingest", "RELEASE SAVEPOINT _ingest", "ROLLBACK TO SAVEPOINT _ingest"
+	}
+	_, err = in.c.exec(ctx, in.txn, func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {
+		if _, err := conn.ExecContext(ctx, begin); err != nil {
+			return nil, err
+		}
+		if n, err = insertRows(ctx, conn, table, in.rows); err != nil {
+			_, undone := conn.ExecContext(ctx, rollback)
+			return nil, noRetry(errors.Join(err, undone))
+		}
+		_, err := conn.ExecContext(ctx, commit)
+		return nil, noRetry(err)
+	})
+	if err != nil {
+		return 0, err
+	}
+	return n, nil
+}
