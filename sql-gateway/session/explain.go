@@ -154,6 +154,9 @@ var explainLayouts = map[string]explainLayout{
 	"verbose": func(q *planner.Query, stats *planner.RunStats) (*show.Result, error) {
 		return explainTable(q.ExplainVerbose(stats)), nil
 	},
+	"named": func(q *planner.Query, stats *planner.RunStats) (*show.Result, error) {
+		return explainTable(q.ExplainNamed(stats)), nil
+	},
 	"dag": explainDAG,
 	"tidb_json": func(q *planner.Query, stats *planner.RunStats) (*show.Result, error) {
 		text, err := q.ExplainJSON(stats)

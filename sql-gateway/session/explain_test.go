@@ -78,3 +78,25 @@ func TestExplainJSON(t *testing.T) {
 		require.Contains(t, table, name)
 	}
 }
+
+// FORMAT='named' calls computed columns by their aliases or their expressions. Other formats keep the numbers.
+func TestExplainNamed(t *testing.T) {
+	c := sessions(t, 1)[0]
+	do(t, c, "create table t (id int primary key, a int, d date, s text)")
+	for query, want := range map[string]string{
+		"select year(d) y, sum(a) as `all a` from t group by 1 order by 2, 1":                  "`all a`, y",
+		"select year(d) from t group by 1 having avg(a) > 2":                                   "gt(avg(t.a), 2",
+		"select r from (select rank() over (order by a + 1) + 1 n, id r from t) x order by n":  "plus(rank(), 1)",
+		"select a + 1 from t union select id from t order by 1":                                "group by:union.column1",
+		"with recursive r (n) as (select 1 union all select n + 1 from r where n < 9) table r": "lt(r.column1, 9)",
+		"select year(d), count(*) from t group by year(d) with rollup order by 1":              "year(t.d)",
+		"select a from t where a in (select id + 1 from t) or id = 1":                          "or(",
+	} {
+		named := strings.Join(lines(t, c, "explain format = 'named' "+query), "\n")
+		require.Contains(t, named, want, query)
+		require.NotContains(t, named, "Column#", query)
+		require.Contains(t, strings.Join(lines(t, c, "explain "+query), "\n"), "Column#", query)
+	}
+	const constant = "select count(*) n from t where s in ('Column#5', 'Column#6')"
+	require.Contains(t, strings.Join(lines(t, c, "explain format = 'named' "+constant), "\n"), `"Column#5", "Column#6"`)
+}

@@ -38,6 +38,9 @@ func (p *Expand) Explain() Explain {
 	return p.line(text)
 }
 
+// KeyColumns returns the output columns that carry the keys.
+func (p *Expand) KeyColumns() []*scalar.Column { return p.keyCols }
+
 // isRollup reports whether each set has one key less than the one before, the last of them.
 func (p *Expand) isRollup() bool {
 	for i, set := range p.Sets {
