@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"sync"
 
 	"github.com/go-sql-driver/mysql"
 
@@ -45,6 +46,7 @@ type Console struct {
 	log     *slog.Logger
 	history *history
 	uploads *uploads
+	links   sync.Map // of downloads: ticket to chan receiver
 	mux     *http.ServeMux
 }
 
@@ -68,6 +70,8 @@ func New(o Options) (*Console, error) {
 	c.mux.HandleFunc("GET /api/{view}", c.view)
 	c.mux.HandleFunc("POST /api/query", c.query)
 	c.mux.HandleFunc("POST /api/script", c.script)
+	c.mux.HandleFunc("POST /api/download", c.download)
+	c.mux.HandleFunc("GET /download/{ticket}", c.receiveDownload)
 	c.mux.HandleFunc("POST /api/kill", c.kill)
 	c.mux.HandleFunc("POST /api/files", c.uploadFile)
 	c.mux.HandleFunc("POST /api/files/{id}/survey", c.surveyFile)

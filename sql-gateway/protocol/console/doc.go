@@ -7,6 +7,7 @@
 //	GET  /api/VIEW     a fixed query on information_schema, see views
 //	POST /api/query    {"sql", "db", "limit"}: runs one statement; it ends when the request does
 //	POST /api/script   the same with several statements in one session: a line of JSON for each, as soon as it is done
+//	POST /api/download starts the export of a whole result, and answers with a link below /download/; see download.go
 //	POST /api/kill     {"id"}: ends the statement of a connection
 //	POST /api/files    keeps a file and answers with its id; then, with /ID behind it:
 //	  /survey          finds out what is in it, or what it leaves open; the body says what the user knows better

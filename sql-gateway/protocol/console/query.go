@@ -25,6 +25,9 @@ type session struct {
 	conn   *sql.Conn
 	server Server
 	id     uint64
+	// detailed selects detailed answers, for which past follows the statements.
+	detailed bool
+	past     sessionPast
 }
 
 // open logs in as the request's user.
@@ -104,6 +107,8 @@ type question struct {
 	SQL   string `json:"sql"`
 	DB    string `json:"db"`
 	Limit int    `json:"limit"`
+	// Detailed asks /api/script for what the SQL page needs: the fields of answer and column that say so, and plans with names.
+	Detailed bool `json:"detailed"`
 	// withWarnings adds the statement's warnings to the answer.
 	withWarnings bool
 }
@@ -117,11 +122,18 @@ type answer struct {
 	Truncated bool      `json:"truncated,omitempty"`
 	Elapsed   float64   `json:"elapsed_ms"`
 	Warnings  []warning `json:"warnings,omitempty"`
+	// Inexact is set in a detailed answer if a value is cut or written in hexadecimal.
+	Inexact bool `json:"inexact,omitempty"`
+	// NotRepeatable says in a detailed answer why /api/download would not run the statement again.
+	NotRepeatable string `json:"not_repeatable,omitempty"`
 }
 
 type column struct {
 	Name string `json:"name"`
 	Type string `json:"type"`
+	// Precision and Scale are set for a DECIMAL in a detailed answer.
+	Precision int64 `json:"precision,omitempty"`
+	Scale     int64 `json:"scale,omitempty"`
 }
 
 func (c *Console) query(w http.ResponseWriter, r *http.Request) {
@@ -198,9 +210,14 @@ func (s *session) ask(ctx context.Context, text string, limit int) (*answer, err
 	}
 	a := &answer{Columns: make([]column, len(types)), Rows: [][]*string{}}
 	for i, t := range types {
-		a.Columns[i] = column{t.Name(), t.DatabaseTypeName()}
+		a.Columns[i] = column{Name: t.Name(), Type: t.DatabaseTypeName()}
+		if s.detailed && a.Columns[i].Type == "DECIMAL" {
+			a.Columns[i].Precision, a.Columns[i].Scale, _ = t.DecimalSize()
+		}
 	}
-	return a, a.read(rows, limit)
+	err = a.read(rows, limit)
+	a.Inexact = a.Inexact && s.detailed
+	return a, err
 }
 
 // changed tells how many rows the statement before changed.
@@ -233,6 +250,7 @@ func (a *answer) read(rows *sql.Rows, limit int) error {
 			if v != nil {
 				text := show(v)
 				row[i], size = &text, size+len(text)
+				a.Inexact = a.Inexact || text != string(v)
 			}
 		}
 		a.Rows = append(a.Rows, row)

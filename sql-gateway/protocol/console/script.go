@@ -4,13 +4,17 @@ import (
 	"context"
 	"database/sql"
 	"encoding/json"
+	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
+	driver "github.com/go-sql-driver/mysql"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // statementResult is the outcome of one statement of a script. Each is sent as one JSON line as soon as it is available.
@@ -43,6 +47,7 @@ func (c *Console) script(w http.ResponseWriter, r *http.Request) {
 	}
 	defer ses.close()
 	defer context.AfterFunc(r.Context(), func() { c.server.Kill(ses.id) })()
+	ses.detailed = q.Detailed
 	if q.Limit <= 0 {
 		q.Limit = rowsDefault
 	}
@@ -78,7 +83,11 @@ func (s *session) runNext(ctx context.Context, text string, limit int) (done sta
 	}
 	done.SQL, rest = program.Cut(text, mode)
 	begin := time.Now()
-	if done.answer, err = s.ask(ctx, done.SQL, limit); err != nil {
+	ask := s.ask
+	if s.detailed {
+		ask = s.askDetailed
+	}
+	if done.answer, err = ask(ctx, done.SQL, limit); err != nil {
 		return fail(err)
 	}
 	done.Elapsed = float64(time.Since(begin).Microseconds()) / 1000
@@ -86,6 +95,41 @@ func (s *session) runNext(ctx context.Context, text string, limit int) (done sta
 		return fail(err)
 	}
 	return done, rest
+}
+
+// askDetailed is ask for a detailed answer.
+func (s *session) askDetailed(ctx context.Context, text string, limit int) (*answer, error) {
+	named := withNamedPlan(text)
+	a, err := s.ask(ctx, named, limit)
+	if named != text && errors.Is(err, errSyntax) { // the message must name a position in the user's text
+		a, err = s.ask(ctx, text, limit)
+	}
+	if err != nil {
+		return a, err
+	}
+	if len(a.Columns) > 0 {
+		a.NotRepeatable = s.past.whyNotRepeatable(text)
+	}
+	s.past.add(text)
+	return a, nil
+}
+
+var errSyntax = &driver.MySQLError{Number: mysql.ErrParse}
+
+// withNamedPlan adds FORMAT='named' to an EXPLAIN that has no format. It returns other statements unchanged.
+func withNamedPlan(text string) string {
+	scan := syntax.New(text, 0)
+	if !scan.Next().Is("explain") {
+		return text
+	}
+	t := scan.Next()
+	if t.Is("analyze") {
+		t = scan.Next()
+	}
+	if !slices.ContainsFunc([]string{"select", "with", "(", "insert", "replace", "update", "delete"}, t.Is) {
+		return text
+	}
+	return text[:t.From] + " FORMAT='named' " + text[t.From:]
 }
 
 // sqlMode returns the session's SQL mode. It skips the query and returns 0 if text has no inner semicolon, because the mode then
