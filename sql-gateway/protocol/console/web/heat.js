@@ -92,9 +92,12 @@ function whole({ ends, rows }, intervals, step) {
   return { ends: [...before.map((_, i) => last - (intervals - 1 - i) * step), ...ends], rows: rows.map((r) => ({ ...r, read: [...before, ...r.read], written: [...before, ...r.written] })) };
 }
 
-// arrange orders rows by table, and puts the regions of a table together if there are too many.
+// arrange orders rows by table, and puts the regions of a table together if there are too many. Tables without a name, which have been
+// dropped or which the user may not see, share one row.
 function arrange({ ends, rows }, names, value) {
-  rows = rows.map((r) => ({ ...r, name: names.get(r.table) || `table ${r.table}` }));
+  const gone = rows.filter((r) => !names.has(r.table));
+  rows = rows.filter((r) => names.has(r.table)).map((r) => ({ ...r, name: names.get(r.table) }));
+  if (gone.length) rows.push({ ...sum(gone), region: 0, name: "(dropped or hidden)" });
   if (rows.length > rowsMax) rows = [...Map.groupBy(rows, (r) => r.name).values()].map(sum);
   rows = rows.map((r) => ({ ...r, values: ends.map((_, i) => value(r, i)) })).filter((r) => r.values.some(Boolean));
   rows.sort((a, b) => a.name.localeCompare(b.name) || a.region - b.region);

@@ -9,6 +9,9 @@ export function regions() {
   const out = el("div");
   const found = el("span.soft");
   const filter = el("input", { type: "search", placeholder: "Find a table or store", "aria-label": "Find a table or store", input: () => draw() });
+  const dropped = el("input", { type: "checkbox", change: () => draw() });
+  const droppedCount = el("span");
+  const droppedChoice = el("label.soft", { hidden: true }, dropped, droppedCount);
   const traffic = heat();
   let all = null;
   let sizes = new Map(); // by table
@@ -24,7 +27,11 @@ export function regions() {
   function draw() {
     drawKey();
     const wanted = filter.value.trim().toLowerCase();
-    const shown = all.filter((r) => !wanted || `store ${r.leader}` === wanted || r.tables.some((t) => t.toLowerCase().includes(wanted)));
+    const leftOver = all.filter(isLeftOver).length;
+    droppedChoice.hidden = !leftOver;
+    droppedCount.textContent = ` show ${count(leftOver)} of dropped tables`;
+    const listed = all.filter((r) => dropped.checked || !isLeftOver(r));
+    const shown = listed.filter((r) => !wanted || `store ${r.leader}` === wanted || r.tables.some((t) => t.toLowerCase().includes(wanted)));
     const hue = (r) => `hue${leaders().indexOf(r.leader) % 8}`;
     found.textContent = shown.length < all.length ? `${count(shown.length)} of ${several(all.length, "region")}` : several(all.length, "region");
     map.replaceChildren(...shown.slice(0, drawnMax).map((r) => el(`span.${hue(r)}.w${grade(r.size)}`, { title: `Region ${r.id} · ${bytes(r.size)} · ${inside(r)}`, "data-size": grade(r.size) })));
@@ -40,7 +47,7 @@ export function regions() {
     if (shown.length > drawnMax) out.append(el("p.soft", `The first ${count(drawnMax)} are shown: a filter finds others.`));
   }
   return {
-    nodes: [el("h1", "Regions"), traffic.node, el("section.card", el("div.bar.title", el("h2", "Regions by key"), found, el("span.push"), filter), map, key), el("section.card", out)],
+    nodes: [el("h1", "Regions"), traffic.node, el("section.card", el("div.bar.title", el("h2", "Regions by key"), found, el("span.push"), droppedChoice, filter), map, key), el("section.card", out)],
     // refresh reads the list once, and the traffic again and again.
     async refresh() {
       const first = !all;
@@ -73,6 +80,9 @@ function together(rows) {
   }
   return [...found.values()].sort((a, b) => (a.from < b.from ? -1 : 1));
 }
+
+// isLeftOver reports whether a region lies among the keys of tables, which begin with "t", but has no table any more.
+const isLeftOver = (r) => !r.tables.length && r.from.startsWith("74") && r.to.startsWith("74");
 
 const inside = (r) => (r.tables.length > 1 ? `${r.tables[0]} and ${count(r.tables.length - 1)} more` : r.tables[0] || "no table");
 
