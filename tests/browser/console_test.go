@@ -69,7 +69,7 @@ func do(t *testing.T, ctx context.Context, steps ...chromedp.Action[chromedp.Voi
 // until waits for a condition on the page.
 func until(t *testing.T, ctx context.Context, condition string) {
 	t.Helper()
-	_, err := chromedp.Run(ctx, chromedp.Poll[bool]("Boolean("+condition+")", chromedp.WithPollingTimeout(20*time.Second)))
+	_, err := chromedp.Run(ctx, chromedp.Poll[bool]("Boolean("+condition+")", chromedp.WithPollingTimeout(40*time.Second)))
 	require.NoError(t, err, condition)
 }
 
@@ -94,6 +94,26 @@ func TestStatements(t *testing.T) {
 	require.Equal(t, "nothing", value[string](t, ctx, `document.querySelector(".paint .wrong").textContent`))
 	run(t, ctx, "CREATE TABLE test.c (a INT); SET sql_mode = ''; INSERT INTO test.c VALUES ('x')")
 	require.Contains(t, value[string](t, ctx, `document.querySelector(".results").textContent`), "Incorrect integer value: 'x'")
+}
+
+// texts is an expression for the texts of the elements that match a selector.
+func texts(selector string) string {
+	return `[...document.querySelectorAll(` + quoted(selector) + `)].map(e => e.textContent)`
+}
+
+// press clicks the first button with the given text.
+func press(t *testing.T, ctx context.Context, text string) {
+	t.Helper()
+	value[any](t, ctx, `[...document.querySelectorAll("button")].find(b => b.textContent === `+quoted(text)+`).click()`)
+}
+
+// choose selects an option of the list with the given label.
+func choose(t *testing.T, ctx context.Context, label, option string) {
+	t.Helper()
+	value[any](t, ctx, `(list => {
+		[...list.options].find(o => o.text === `+quoted(option)+`).selected = true;
+		list.dispatchEvent(new Event("change"));
+	})(document.querySelector('select[aria-label="`+label+`"]'))`)
 }
 
 func navigate(t *testing.T, ctx context.Context, hash string) {
@@ -123,7 +143,7 @@ func quoted(s string) string {
 	return string(b)
 }
 
-// TestChart checks that one click turns a result into a chart.
+// TestChart checks that one click turns a result into a chart, whose kind and axes can be chosen.
 func TestChart(t *testing.T) {
 	ctx := open(t, 1280, 900, false)
 	navigate(t, ctx, "#sql")
@@ -133,6 +153,15 @@ func TestChart(t *testing.T) {
 		b.click())`)
 	until(t, ctx, `document.querySelectorAll(".result svg text").length > 8`)
 	require.Equal(t, 14, value[int](t, ctx, `document.querySelectorAll(".result rect").length`))
+
+	run(t, ctx, "SELECT 0 AS a, 5 AS b, 7 AS c UNION ALL SELECT 1, 10, 7 UNION ALL SELECT 10, 0, 7")
+	press(t, ctx, "Chart")
+	choose(t, ctx, "Kind of chart", "Points")
+	choose(t, ctx, "X axis", "b")
+	value[any](t, ctx, `document.querySelectorAll(".axes input").forEach((box, i) => box.checked !== (i === 0) && box.click())`)
+	until(t, ctx, `document.querySelectorAll(".result .dots").length === 1`)
+	require.Equal(t, "a", value[string](t, ctx, `document.querySelector(".result .canvas").ariaLabel`))
+	require.Regexp(t, `^0 .* 10$`, value[string](t, ctx, texts(".result .place")+`.join(" ")`))
 }
 
 // TestTables checks the table tree in the sidebar, its row preview, and column name completion.
@@ -170,7 +199,7 @@ func TestFile(t *testing.T) {
 				chromedp.Click(".incoming .first"))
 			until(t, ctx, `document.querySelectorAll(".lines [role=row]").length === 2`)
 			require.Equal(t, []string{"1|Ann|1990-12-31", "2|Bob|NULL"}, value[[]string](t, ctx, cells))
-			require.Equal(t, "first_name", value[string](t, ctx, `document.querySelectorAll(".titles button")[1].textContent`))
+			require.Equal(t, "first_name", value[string](t, ctx, `document.querySelectorAll(".titles span")[1].textContent`))
 		})
 	}
 }
@@ -192,6 +221,50 @@ func TestPages(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestEditorFitsText checks that the editor grows and shrinks with its text.
+func TestEditorFitsText(t *testing.T) {
+	ctx := open(t, 1280, 900, false)
+	height := func(lines int) int {
+		text := strings.Repeat("DO 1;\n", lines)
+		navigate(t, ctx, "#sql?"+url.Values{"q": {text}}.Encode())
+		until(t, ctx, `document.querySelector("textarea")?.value === `+quoted(text))
+		require.Zero(t, value[int](t, ctx, `(e => e.scrollHeight - e.clientHeight)(document.querySelector("textarea"))`))
+		return value[int](t, ctx, `document.querySelector("textarea").clientHeight`)
+	}
+	require.Greater(t, height(20), 3*height(1))
+}
+
+// TestDroppedTables checks that dropped tables share one row of the heat map, and that their regions are listed only on request.
+// It also checks the time axes of the overview, which needs as much history.
+func TestDroppedTables(t *testing.T) {
+	ctx := open(t, 1280, 900, false)
+	navigate(t, ctx, "#sql")
+	run(t, ctx, strings.Repeat("CREATE TABLE test.gone (a INT PRIMARY KEY); SPLIT TABLE test.gone BY (1), (2); "+
+		"INSERT INTO test.gone VALUES (1); DROP TABLE test.gone; ", 3))
+	value[any](t, ctx, `window.drawn = new Set(), CanvasRenderingContext2D.prototype.fillText = text => void drawn.add(text), 0`)
+	navigate(t, ctx, "#regions")
+	until(t, ctx, `drawn.has("(dropped or hidden)")`)
+	require.Empty(t, value[[]string](t, ctx, `[...drawn].filter(text => /^table \d/.test(text))`))
+	const listed = `document.querySelectorAll("tbody tr").length`
+	before := value[int](t, ctx, listed)
+	do(t, ctx, chromedp.Click("input[type=checkbox]"))
+	require.GreaterOrEqual(t, value[int](t, ctx, listed), before+3)
+
+	navigate(t, ctx, "#overview")
+	until(t, ctx, `new Set([...document.querySelectorAll(".card:first-child .place")].map(e => e.textContent)).size > 1`)
+}
+
+// TestColumnar checks that a table that has been scanned is listed with its rows, and unfolds to its stores.
+func TestColumnar(t *testing.T) {
+	ctx := open(t, 1280, 900, false)
+	navigate(t, ctx, "#sql")
+	run(t, ctx, "SELECT SUM(l_quantity) FROM tpch.lineitem")
+	navigate(t, ctx, "#columnar")
+	const line = `[...document.querySelectorAll("tr[data-more]")].find(r => /^tpch.lineitem.*60,175/.test(r.textContent))`
+	until(t, ctx, line+` || void [...document.querySelectorAll("button")].find(b => b.textContent === "Refresh")?.click()`)
+	require.Contains(t, value[string](t, ctx, line+`.click(), document.querySelector("tr.open table").textContent`), "60,175")
 }
 
 // TestLink checks that a link fills the editor without running its statements.
@@ -216,7 +289,7 @@ SELECT date_format(l_shipdate, '%Y-%m') month,
 FROM lineitem WHERE l_shipdate < '1998-01-01' GROUP BY 1 ORDER BY 1;`}}.Encode())
 	do(t, ctx, chromedp.WaitVisible("textarea"), chromedp.Click(".act.first"))
 	until(t, ctx, `document.querySelector(".result .act")`)
-	do(t, ctx, chromedp.Click(".result .act"))
+	press(t, ctx, "Chart")
 	until(t, ctx, `document.querySelector(".result svg path")`)
 	png, err := chromedp.Run(ctx, chromedp.CaptureScreenshot())
 	require.NoError(t, err)

@@ -4,8 +4,10 @@ import { el, svg, count, compact } from "./dom.js";
 const left = 52;
 const bottom = 20;
 
-// chart draws series over common places. x: {labels, show} names the places; series: [{name, values}]; bars draws bars instead of lines.
-export function chart({ labels, series, height = 110, format = count, bars = false }) {
+// chart draws series, [{name, values}], as lines, bars or points. labels name the values, which are evenly spaced unless places has
+// their ascending positions; axis then formats a position.
+export function chart({ labels, series, places, axis, height = 110, format = count, kind = "lines" }) {
+  const bars = kind === "bars";
   const readout = el("div.readout.soft", { "aria-live": "off" }, series.length > 1 && names(series));
   const canvas = el("div.canvas", { role: "img", "aria-label": series.map((s) => s.name).join(", ") });
   const node = el("div.chart", canvas, readout);
@@ -18,18 +20,18 @@ export function chart({ labels, series, height = 110, format = count, bars = fal
 
   const n = labels.length;
   const all = series.flatMap((s) => s.values).filter((v) => v != null);
-  const steps = ticks(Math.min(0, ...all), Math.max(0, ...all));
+  const steps = ticks(all.reduce((a, b) => Math.min(a, b), 0), all.reduce((a, b) => Math.max(a, b), 0));
   const [low, high] = [steps[0], steps.at(-1)];
   const y = (v) => 6 + (height - bottom - 6) * (1 - (v - low) / (high - low || 1));
   const slot = () => (width - left - 6) / Math.max(bars ? n : n - 1, 1);
-  const x = (i) => left + slot() * (bars ? i + 0.5 : i);
+  const span = places && places.at(-1) - places[0];
+  const x = (i) => (span ? left + ((width - left - 6) * (places[i] - places[0])) / span : left + slot() * (bars ? i + 0.5 : i));
 
   function draw() {
     const root = svg("svg", { width, height });
     for (const v of steps) root.append(svg("line", { class: "rule", x1: left, x2: width - 6, y1: y(v), y2: y(v) }), text(left - 7, y(v) + 4, format === count ? compact(v) : format(v), "end"));
-    const every = Math.max(1, Math.ceil(n / Math.max(1, Math.floor((width - left) / 110))));
-    for (let i = 0; i < n; i += every) root.append(text(x(i), height - 4, short(labels[i]), !bars && i === 0 ? "start" : !bars && i === n - 1 ? "end" : "middle"));
-    series.forEach((s, k) => root.append(bars ? columnsOf(s, k) : path(s, k)));
+    root.append(...(bars ? barLabels() : axisLabels()));
+    series.forEach((s, k) => root.append({ bars: columnsOf, lines: path, points: dots }[kind](s, k)));
     const line = svg("line", { class: "pointer", y1: 4, y2: height - bottom, visibility: "hidden" });
     root.append(line);
     root.addEventListener("pointermove", (e) => point(e, line));
@@ -38,6 +40,31 @@ export function chart({ labels, series, height = 110, format = count, bars = fal
       readout.replaceChildren(...(series.length > 1 ? names(series) : []));
     });
     canvas.replaceChildren(root);
+  }
+
+  const labelWidth = (texts) => 6.5 * texts.reduce((most, t) => Math.max(most, short(t).length), 1) + 10;
+
+  function barLabels() {
+    const every = Math.ceil(labelWidth(labels) / slot());
+    return labels.flatMap((label, i) => (i % every ? [] : text(x(i), height - 4, short(label), "middle")));
+  }
+
+  // axisLabels has both ends of the axis, and as many labels between them as fit.
+  function axisLabels() {
+    const room = width - left - 6;
+    const each = 1.4 * labelWidth(span ? [axis(places[0]), axis(places.at(-1))] : labels);
+    const gaps = Math.min(Math.max(1, Math.floor(room / each)), 8, span ? 8 : n - 1);
+    return Array.from({ length: gaps + 1 }, (_, k) => {
+      const share = gaps && k / gaps;
+      const i = Math.round(share * (n - 1));
+      const [at, label] = span ? [left + room * share, axis(places[0] + span * share)] : [x(i), short(labels[i])];
+      return text(at, height - 4, label, k === 0 ? "start" : k === gaps ? "end" : "middle", "place");
+    });
+  }
+
+  function dots(s, k) {
+    const d = s.values.map((v, i) => (v == null ? "" : `M${x(i).toFixed(1)} ${y(v).toFixed(1)}h0`)).join("");
+    return svg("path", { class: `line dots series${k % 6}`, d });
   }
 
   function path(s, k) {
@@ -52,8 +79,8 @@ export function chart({ labels, series, height = 110, format = count, bars = fal
   }
 
   function point(e, line) {
-    const at = (e.clientX - canvas.getBoundingClientRect().left - left) / slot();
-    const i = Math.max(0, Math.min(n - 1, bars ? Math.floor(at) : Math.round(at)));
+    const at = e.clientX - canvas.getBoundingClientRect().left;
+    const i = labels.reduce((best, _, k) => (Math.abs(x(k) - at) < Math.abs(x(best) - at) ? k : best), 0);
     line.setAttribute("x1", x(i));
     line.setAttribute("x2", x(i));
     line.setAttribute("visibility", "visible");
@@ -64,8 +91,8 @@ export function chart({ labels, series, height = 110, format = count, bars = fal
 
 const names = (series) => series.flatMap((s, k) => [el(`span.key.series${k % 6}`), s.name]);
 
-const text = (x, y, content, anchor) => svg("text", { x, y, "text-anchor": anchor }, String(content));
-const short = (label) => (String(label).length > 16 ? `${String(label).slice(0, 15)}…` : label);
+const text = (x, y, content, anchor, name) => svg("text", { x, y, "text-anchor": anchor, class: name }, String(content));
+const short = (label) => (String(label).length > 16 ? `${String(label).slice(0, 15)}…` : String(label));
 
 // ticks are round values that span a range: two to five steps.
 function ticks(low, high) {

@@ -4,7 +4,7 @@ import { tokens } from "./sql.js";
 
 // code makes the area. suggest(text, caret) gives {from, list} of what can stand at the caret; run is called on Ctrl+Enter.
 export function code({ label, placeholder, suggest, run, changed }) {
-  const text = el("textarea", { spellcheck: "false", autocapitalize: "off", "aria-label": label, placeholder, rows: 8, role: "combobox", "aria-expanded": "false", "aria-autocomplete": "list" });
+  const text = el("textarea", { spellcheck: "false", autocapitalize: "off", "aria-label": label, placeholder, role: "combobox", "aria-expanded": "false", "aria-autocomplete": "list" });
   const paint = el("pre.paint", { "aria-hidden": "true" });
   const menu = el("ul.menu", { role: "listbox", hidden: true });
   const box = el("div.code", paint, text, menu);

@@ -39,6 +39,19 @@ export function meter(share) {
   return el("div.meter", svg("svg", { viewBox: "0 0 100 6", preserveAspectRatio: "none" }, svg("rect", { width, height: 6 })));
 }
 
+// switcher shows one of several views, the first to begin with. views maps names to functions that build them when they are needed.
+export function switcher(views) {
+  const built = {};
+  const node = el("div");
+  const buttons = Object.keys(views).map((name) => el("button.act.small", { type: "button", click: () => show(name) }, name));
+  function show(name) {
+    node.replaceChildren((built[name] ||= views[name]()));
+    for (const b of buttons) b.setAttribute("aria-pressed", String(b.textContent === name));
+  }
+  show(buttons[0].textContent);
+  return { buttons: el("span.switcher", buttons), node };
+}
+
 // grid is a table of objects. columns: {name, get, num, clip, show}. more(row) gives what a click on a row unfolds.
 export function grid(rows, columns, more, order) {
   const body = el("tbody");

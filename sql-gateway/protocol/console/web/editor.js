@@ -48,8 +48,11 @@ export function editor() {
       out.append(node);
     };
     try {
-      for await (const r of lines("script", { sql: prefix + sql, db: db.value, limit: Number(limit.value) }, running.signal)) {
-        add(result(r));
+      const request = { sql: prefix + sql, db: db.value, limit: Number(limit.value), detailed: true };
+      const done = [];
+      for await (const r of lines("script", request, running.signal)) {
+        add(result(r, { db: request.db, earlier: r.columns?.length ? [...done] : [] }));
+        done.push(r.sql);
         if (r.error) {
           failed = true;
           mark(r, sql, from, prefix);

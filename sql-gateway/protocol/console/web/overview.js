@@ -27,9 +27,12 @@ export function overview() {
 function tiles(load, memory) {
   const last = load.at(-1) || { qps: 0, p50: 0, p95: 0, p99: 0, connected: 0, running: 0, errors: 0 };
   const labels = load.map((p) => new Date(p.at).toLocaleTimeString());
+  const places = load.map((p) => new Date(p.at).getTime());
+  const seconds = places.at(-1) - places[0] < 300e3 ? "2-digit" : undefined;
+  const axis = (at) => new Date(at).toLocaleTimeString([], { hour: "2-digit", minute: "2-digit", second: seconds, hourCycle: "h23" });
   const series = (name, key) => ({ name, values: load.map((p) => p[key]) });
   const tile = (title, big, small, format, ...drawn) =>
-    el("section.card", el("h2", title), el("div.big", big, small && el("small", small)), drawn.length ? (load.length > 1 ? chart({ labels, series: drawn, format }) : el("div.empty", "No past to show yet.")) : null);
+    el("section.card", el("h2", title), el("div.big", big, small && el("small", small)), drawn.length ? (load.length > 1 ? chart({ labels, places, axis, series: drawn, format }) : el("div.empty", "No past to show yet.")) : null);
   return [
     tile("Statements a second", count(last.qps), last.errors ? `${count(last.errors)} failed` : "", count, series("all", "qps"), series("failed", "errors")),
     tile("Latency", last.qps ? duration(last.p95) : "–", last.qps ? `p95 · p50 ${duration(last.p50)}` : "no statements now", duration, series("p95", "p95"), series("p50", "p50"), series("p99", "p99")),

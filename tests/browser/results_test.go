@@ -1,0 +1,66 @@
+package browser
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/browser"
+	"github.com/chromedp/chromedp"
+	"github.com/stretchr/testify/require"
+)
+
+// TestSummary checks the types in the header of a result, and the summary of its columns.
+func TestSummary(t *testing.T) {
+	ctx := open(t, 1280, 900, false)
+	navigate(t, ctx, "#sql")
+	run(t, ctx, "SELECT n_regionkey r, CAST(n_nationkey AS DECIMAL(5,1)) d, IF(n_regionkey, '<i>', NULL) s FROM tpch.nation")
+	require.Equal(t, []string{"bigint", "decimal(5,1)", "varchar"}, value[[]string](t, ctx, texts(".titles small")))
+	press(t, ctx, "Summary")
+	require.Equal(t, []string{"r", "bigint", "0", "5", "0", "4", "d", "decimal(5,1)", "0", "25", "0.0", "24.0",
+		"s", "varchar", "5 (20 %)", "1", "<i>", "<i>"}, value[[]string](t, ctx, texts(".summary td:not(:last-child)")))
+	require.Equal(t, "Histogram of r: 5, 5, 5, 5, 5", value[string](t, ctx, `document.querySelector(".histogram").ariaLabel`))
+	require.Equal(t, []string{"<i>", "20"}, value[[]string](t, ctx, texts(".frequent span")))
+}
+
+// TestDownload checks the files that the browser saves.
+func TestDownload(t *testing.T) {
+	ctx, dir := open(t, 1280, 900, false), t.TempDir()
+	do(t, ctx, chromedp.Func(func(ctx context.Context, _ *chromedp.Target) error {
+		_, err := chromedp.Call(ctx, browser.SetDownloadBehavior,
+			browser.SetDownloadBehaviorParams{Behavior: browser.SetDownloadBehaviorBehaviorAllow, DownloadPath: dir})
+		return err
+	}))
+	download := func(format, status string) {
+		press(t, ctx, format)
+		until(t, ctx, texts(".result [role=status]")+`.join().includes(`+quoted(status)+`)`)
+	}
+	saved := func(name string) string {
+		path := filepath.Join(dir, name)
+		exists := func() bool { s, err := os.Stat(path); return err == nil && s.Size() > 0 }
+		require.Eventually(t, exists, time.Minute, 10*time.Millisecond)
+		content, err := os.ReadFile(path)
+		require.NoError(t, err)
+		require.NoError(t, os.Remove(path))
+		return string(content)
+	}
+	navigate(t, ctx, "#sql")
+	run(t, ctx, "SELECT CAST('100:00:00' AS TIME) AS t")
+	download("Parquet", "The download failed: row 1: column t")
+
+	run(t, ctx, "SET @text = '=1+1'; SELECT @text AS a, -1 AS b FROM tpch.lineitem")
+	download("CSV", "Downloaded 60,175 rows")
+	require.True(t, saved("result.csv") == "a,b\n"+strings.Repeat("'=1+1,-1\n", 60175))
+
+	run(t, ctx, "SELECT UUID() AS id") // a complete result is not computed again
+	download("JSON", "Downloaded 1 row")
+	require.JSONEq(t, `[{"id": "`+value[[]string](t, ctx, cells)[0]+`"}]`, saved("result.json"))
+
+	run(t, ctx, "BEGIN; SELECT o_orderkey FROM tpch.orders")
+	download("Parquet", "Downloaded the shown 1,000 rows")
+	require.True(t, strings.HasSuffix(saved("result-first-1000-rows.parquet"), "PAR1"))
+	require.NoFileExists(t, filepath.Join(dir, "result.parquet"), "the download that failed")
+}
