@@ -187,7 +187,7 @@ func (r *dagRun) newEnv(ctx context.Context) error {
 		return err
 	}
 	r.env = &executor.Env{
-		Partial: true, Repeats: r.merges(), Memory: r.e.opts.Memory.Query(r.e.opts.MemoryMax), Spill: r.e.opts.Spill,
+		Partial: true, Repeats: r.merges(), Memory: r.e.opts.Memory.Query(r.e.memoryMax.Load()), Spill: r.e.opts.Spill,
 		Help: r.help, Withhold: func(delta int32) { r.withheld.Add(delta) },
 		Expr: &expr.Context{
 			Flags: r.dag.Flags, SQLMode: r.dag.GetSqlMode(), Location: location,

@@ -77,8 +77,12 @@ type Endpoint struct {
 	quiet    unchangedRegions
 	metrics
 
-	running atomic.Int64
+	running   atomic.Int64
+	memoryMax atomic.Int64 // the current Options.MemoryMax
 }
+
+// SetMemoryMax changes Options.MemoryMax for requests that start from now on.
+func (e *Endpoint) SetMemoryMax(bytes int64) { e.memoryMax.Store(bytes) }
 
 // NewEndpoint serves the regions of store; c has the locks that are only in memory.
 func NewEndpoint(store storage.Store, c *txn.Concurrency, o Options) *Endpoint {
@@ -114,6 +118,7 @@ func NewEndpoint(store storage.Store, c *txn.Concurrency, o Options) *Endpoint {
 	}
 	e := &Endpoint{store: store, locks: c, opts: o, slots: newSlots(o.Concurrency, o.Now, o.Sleep)}
 	e.metrics = newMetrics(e.Running)
+	e.SetMemoryMax(o.MemoryMax)
 	if o.Columns != nil {
 		e.replicas = newReplicas(e, o.Columns)
 	}

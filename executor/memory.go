@@ -11,7 +11,7 @@ import (
 // Memory is an account of memory. A process has one; each query has one that draws on it, and several operator trees of the
 // query may share that. A nil account is unbounded.
 type Memory struct {
-	limit  int64 // 0: none
+	limit  atomic.Int64 // 0: none
 	within *Memory
 	used   atomic.Int64
 	peak   atomic.Int64
@@ -19,11 +19,18 @@ type Memory struct {
 }
 
 // NewMemory makes an account of limit bytes; 0 or less is unbounded.
-func NewMemory(limit int64) *Memory { return &Memory{limit: limit} }
+func NewMemory(limit int64) *Memory { return (*Memory)(nil).Query(limit) }
 
 // Query makes an account that draws on m and has a limit of its own; 0 or less is none. There is nothing to close: what is
 // charged to it must be given back.
-func (m *Memory) Query(limit int64) *Memory { return &Memory{limit: limit, within: m} }
+func (m *Memory) Query(limit int64) *Memory {
+	q := &Memory{within: m}
+	q.limit.Store(limit)
+	return q
+}
+
+// SetLimit changes the limit. Memory that is already charged stays charged, even if it exceeds the new limit.
+func (m *Memory) SetLimit(limit int64) { m.limit.Store(limit) }
 
 // Grow charges n bytes. Beyond a limit it fails with MySQL error 8175 and charges nothing.
 func (m *Memory) Grow(n int64) error {
@@ -31,7 +38,7 @@ func (m *Memory) Grow(n int64) error {
 		return nil
 	}
 	used := m.charge(n)
-	if m.limit > 0 && used > m.limit && n > 0 {
+	if limit := m.limit.Load(); limit > 0 && used > limit && n > 0 {
 		m.charge(-n)
 		return m.exceeded()
 	}
@@ -50,7 +57,7 @@ func (m *Memory) GrowSpare(n int64) bool {
 		return true
 	}
 	used := m.charge(n)
-	if m.limit > 0 && used > m.limit/spillAbove || !m.within.GrowSpare(n) {
+	if limit := m.limit.Load(); limit > 0 && used > limit/spillAbove || !m.within.GrowSpare(n) {
 		m.charge(-n)
 		return false
 	}
@@ -83,10 +90,10 @@ func (m *Memory) notePeak(used int64) {
 func (m *Memory) exceeded() error {
 	if m.within == nil && m.active.Load() > 0 {
 		return value.Errorf(value.CodeMemoryQuota,
-			"Your query has been cancelled due to exceeding the allowed memory limit for all queries together: %d bytes", m.limit)
+			"Your query has been cancelled due to exceeding the allowed memory limit for all queries together: %d bytes", m.limit.Load())
 	}
 	return value.Errorf(value.CodeMemoryQuota,
-		"Your query has been cancelled due to exceeding the allowed memory limit for a single SQL query: %d bytes", m.limit)
+		"Your query has been cancelled due to exceeding the allowed memory limit for a single SQL query: %d bytes", m.limit.Load())
 }
 
 // Overdraw charges n bytes whatever the limits say: for what is there already, and little.
@@ -110,7 +117,7 @@ func (m *Memory) Limit() int64 {
 	if m == nil {
 		return 0
 	}
-	return m.limit
+	return m.limit.Load()
 }
 
 // Used is what is charged now.
@@ -148,16 +155,16 @@ func (m *Memory) tightWith(n, uncharged int64) bool {
 	if m == nil {
 		return false
 	}
-	if m.limit > 0 && n >= m.limit/spillShare && m.used.Load()+uncharged > m.limit/spillAbove {
+	if limit := m.limit.Load(); limit > 0 && n >= limit/spillShare && m.used.Load()+uncharged > limit/spillAbove {
 		return true
 	}
 	p := m.within
-	return p != nil && p.limit > 0 && n >= p.smallShare() && p.used.Load()+uncharged > p.limit/spillAbove
+	return p != nil && p.limit.Load() > 0 && n >= p.smallShare() && p.used.Load()+uncharged > p.limit.Load()/spillAbove
 }
 
 // smallShare is what an operator holds of the process's memory before it spills.
 func (m *Memory) smallShare() int64 {
-	return m.limit / (queryShare * max(m.active.Load(), spillShare/queryShare))
+	return m.limit.Load() / (queryShare * max(m.active.Load(), spillShare/queryShare))
 }
 
 // borrow charges n bytes to the reserve, for an operator that then holds no more than a small share of the process's memory.
@@ -166,7 +173,8 @@ func (m *Memory) borrow(n, held int64) bool {
 		return false
 	}
 	p := m.within
-	if held > p.smallShare() || m.limit > 0 && m.used.Load()+n > m.limit || p.used.Load()+n > p.limit+p.limit/reserveShare {
+	own, shared := m.limit.Load(), p.limit.Load()
+	if held > p.smallShare() || own > 0 && m.used.Load()+n > own || p.used.Load()+n > shared+shared/reserveShare {
 		return false
 	}
 	m.Overdraw(n)
@@ -178,12 +186,12 @@ func (m *Memory) bound() int64 {
 	if m == nil {
 		return 0
 	}
-	if p := m.within; p != nil && p.limit > 0 {
-		if even := p.limit / max(p.active.Load(), 1); m.limit <= 0 || even < m.limit {
+	if p := m.within; p != nil && p.limit.Load() > 0 {
+		if even := p.limit.Load() / max(p.active.Load(), 1); m.limit.Load() <= 0 || even < m.limit.Load() {
 			return even
 		}
 	}
-	return m.limit
+	return m.limit.Load()
 }
 
 // Share is the n-th part of what a query can hope for, at most max bytes.

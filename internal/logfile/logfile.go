@@ -108,7 +108,7 @@ func (l *Writer) Close() error {
 }
 
 // Handler returns a handler that writes records of at least the given level to l, in text format.
-func (l *Writer) Handler(level slog.Level) slog.Handler {
+func (l *Writer) Handler(level slog.Leveler) slog.Handler {
 	return logHandler{slog.NewTextHandler(l, &slog.HandlerOptions{Level: level}), l}
 }
 

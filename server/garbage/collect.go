@@ -65,7 +65,7 @@ func (c *Collector) collect(ctx context.Context, r *raftstore.RegionStatus, safe
 	stepped := begin
 	stats, err := c.d.Collect(ctx, contextOf(r), txn.GCOptions{SafePoint: safePoint, Pause: func(ctx context.Context, _ int) error {
 		worked := c.opts.Now().Sub(stepped)
-		err := c.opts.Sleep(ctx, time.Duration(float64(worked)*(1/c.opts.Share-1)))
+		err := c.opts.Sleep(ctx, time.Duration(float64(worked)*(1 / *c.share.Load() - 1)))
 		stepped = c.opts.Now()
 		return err
 	}})

@@ -83,8 +83,9 @@ func (o *Options) fill() {
 
 // Collector works for one store.
 type Collector struct {
-	d    Deps
-	opts Options
+	d     Deps
+	opts  Options
+	share atomic.Pointer[float64] // the current Options.Share
 
 	known uint64        // the safe point of the last poll
 	due   atomic.Uint64 // the one before
@@ -98,6 +99,9 @@ type Collector struct {
 	rewritten atomic.Int64
 }
 
+// SetShare changes Options.Share. It must be greater than 0 and at most 1.
+func (c *Collector) SetShare(share float64) { c.share.Store(&share) }
+
 // look is what a complete collection of a region has told.
 type look struct {
 	epoch, applied uint64 // as they were before it
@@ -110,7 +114,9 @@ func New(d Deps, o Options) *Collector {
 	if d.Logger == nil {
 		d.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &Collector{d: d, opts: o, looked: make(map[uint64]look), seen: make(map[uint64]uint64)}
+	c := &Collector{d: d, opts: o, looked: make(map[uint64]look), seen: make(map[uint64]uint64)}
+	c.SetShare(o.Share)
+	return c
 }
 
 // Status tells what a Collector has done since it began.

@@ -24,9 +24,8 @@ type Options struct {
 // counters, and take mu only to find or add a region. Counters never decrease, so Report and Splits each subtract the totals from
 // their own previous call.
 type Recorder struct {
-	o Options
-
-	mu      sync.RWMutex // guards regions, and the fields of region that Report and Splits use
+	mu      sync.RWMutex // guards o, regions, and the fields of region that Report and Splits use
+	o       Options
 	regions map[uint64]*region
 }
 
@@ -54,6 +53,14 @@ func (r *region) load() Load { return Load{r.read.load(), r.write.load()} }
 func New(o Options) *Recorder {
 	o.CostMax = cmp.Or(o.CostMax, DefaultCostMax)
 	return &Recorder{o: o, regions: make(map[uint64]*region)}
+}
+
+// SetOptions changes the options.
+func (r *Recorder) SetOptions(o Options) {
+	o.CostMax = cmp.Or(o.CostMax, DefaultCostMax)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.o = o
 }
 
 // Access describes one request to a region.
