@@ -42,7 +42,7 @@ type hotStore struct {
 // balanceLoad chooses new leader stores for hot regions. It records them as scatter targets, and scatterRegion carries out the
 // moves.
 func (p planner) balanceLoad() {
-	if p.Loads == nil || p.Now.Sub(p.hotAt) < hotInterval || !p.isPrepared() {
+	if p.Loads == nil || p.Now.Sub(p.hotAt) < hotInterval || !p.isPrepared() || p.isPaused(BalanceHotRegion) {
 		return
 	}
 	p.hotAt = p.Now
@@ -136,7 +136,7 @@ func (p planner) canLead(r *cluster.Region, store uint64) bool {
 
 // canMoveLeaderReplica reports whether the leader's replica can move to the store and lead the region there.
 func (p planner) canMoveLeaderReplica(r *cluster.Region, store uint64) bool {
-	if !p.canReceive(store, p.Stores[store], r) {
+	if !p.canReceive(store, p.Stores[store], r) || p.isEvicted(store) {
 		return false
 	}
 	stats, spec := p.stats(), p.Places.Of(r.Meta)

@@ -40,7 +40,7 @@ func (p planner) mergeRegion(r *cluster.Region) (op *operator, hasTarget bool) {
 
 // mergeTarget returns the adjacent region into which r should be merged, or nil if r should not be merged now.
 func (p planner) mergeTarget(r *cluster.Region) *cluster.Region {
-	if p.cfg.MergeScheduleLimit <= 0 || r.Size > p.cfg.MaxMergeRegionSize || !p.mayMerge(r) ||
+	if p.cfg.MergeScheduleLimit <= 0 || p.isPaused(MergeChecker) || r.Size > p.cfg.MaxMergeRegionSize || !p.mayMerge(r) ||
 		p.Now.Sub(r.BusyAt) < p.cfg.SplitMergeInterval {
 		return nil
 	}
@@ -78,7 +78,7 @@ func (p planner) colocate(r, t *cluster.Region) *operator {
 // yet.
 func (p planner) mayMerge(r *cluster.Region) bool {
 	if r.Leader == nil || len(r.Learners) > 0 || r.Size == 0 || len(r.Down) > 0 || r.Meta.IsInFlashback ||
-		p.Now.Sub(r.SplitAt) < p.cfg.SplitMergeInterval || p.isMergeTarget(r) {
+		p.Now.Sub(r.SplitAt) < p.cfg.SplitMergeInterval || p.isMergeTarget(r) || p.isEvicted(r.Leader.StoreId) {
 		return false
 	}
 	for _, m := range r.Meta.Peers {

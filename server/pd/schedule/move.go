@@ -17,11 +17,12 @@ import (
 // A newly elected placement driver can therefore complete the moves of its predecessor. The move itself only records which replica
 // to remove, and the influence to count until it has finished.
 type move struct {
-	from, to  uint64 // store IDs; from is 0 if a replica is only added
-	into      uint64 // the merge target that the move prepares for, or 0
-	isLearner bool   // the new replica is a permanent learner
-	since     time.Time
-	influence influence
+	desc, reason string // those of its first operator
+	from, to     uint64 // store IDs; from is 0 if a replica is only added
+	into         uint64 // the merge target that the move prepares for, or 0
+	isLearner    bool   // the new replica is a permanent learner
+	since        time.Time
+	influence    influence
 }
 
 // moveReplica returns the first step of a move: adding a learner on the new store.

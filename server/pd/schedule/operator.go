@@ -15,6 +15,7 @@ import (
 // execution.
 type operator struct {
 	desc      string
+	reason    string // see explain
 	confVer   uint64 // the region's conf version when the operator was created
 	leader    uint64 // the leader's peer ID at that time
 	to        uint64 // for a leader transfer: the target store

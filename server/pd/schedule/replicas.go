@@ -32,6 +32,9 @@ func (p planner) checkReplicas(r *cluster.Region) (op *operator, stable bool) {
 		}
 		return p.checkLearner(r, learner, voters >= want), false
 	}
+	if p.isPaused(ReplicaChecker) && (voters <= want || p.moves[r.Meta.Id] == nil) { // a running move is still completed
+		return nil, voters == want && !p.AnyLost(r)
+	}
 	switch {
 	case voters > want:
 		return p.removePeer(r), false

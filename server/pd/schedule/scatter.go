@@ -52,7 +52,7 @@ func (s *Scheduler) Scatter(v *cluster.View, r *cluster.Region, name string) (ok
 	}
 	for _, id := range t.stores {
 		isLess := g.led[id] < g.led[t.leader] || g.led[id] == g.led[t.leader] && id == r.Leader.StoreId
-		if p.mayLeadAmong(r, t.stores, id) && (t.leader == 0 || isLess) {
+		if p.mayLeadAmong(r, t.stores, id) && !p.isEvicted(id) && (t.leader == 0 || isLess) {
 			t.leader = id
 		}
 	}
@@ -111,7 +111,8 @@ func (p planner) scatterRegion(r *cluster.Region) (op *operator, mayBalance bool
 	switch {
 	case t == nil:
 		return nil, true
-	case p.Now.Sub(t.since) > scatterTimeout, t.isOver && len(p.Stores) != t.storeCount:
+	case p.Now.Sub(t.since) > scatterTimeout, t.isOver && len(p.Stores) != t.storeCount,
+		t.desc == hotDesc && !t.isOver && p.isPaused(BalanceHotRegion):
 		delete(p.scatters, r.Meta.Id)
 		return nil, true
 	case t.isOver:

@@ -31,6 +31,7 @@ type Config struct {
 // influences.
 type Scheduler struct {
 	cfg         Config
+	steering    Steering
 	operators   map[uint64]*operator      // by region ID
 	moves       map[uint64]*move          // by region ID
 	influence   map[uint64]storeInfluence // by store ID
@@ -103,10 +104,11 @@ func (s *Scheduler) Next(v *cluster.View, r *cluster.Region, newID NewID) (*pdpb
 		}
 	}
 	op.confVer, op.leader, op.since = r.Meta.GetRegionEpoch().GetConfVer(), r.Leader.Id, v.Now
-	op.sent, op.influence = op.since, op.pendingInfluence(r)
+	op.sent, op.influence, op.reason = op.since, op.pendingInfluence(r), p.explain(op, r)
 	s.operators[id] = op
 	s.addInfluence(op.influence, 1)
 	if op.move != nil {
+		op.move.desc, op.move.reason = op.desc, op.reason
 		s.startMove(op.move, r)
 	}
 	return address(op.command, r), nil
@@ -114,6 +116,7 @@ func (s *Scheduler) Next(v *cluster.View, r *cluster.Region, newID NewID) (*pdpb
 
 // check runs the checkers in order of priority and returns the first operator:
 //
+//	the leader's store is evicted                  -> transfer leadership
 //	a replica has damaged files                    -> remove it
 //	a temporary learner has caught up              -> promote it
 //	too many voters                                -> remove one
@@ -127,20 +130,26 @@ func (s *Scheduler) Next(v *cluster.View, r *cluster.Region, newID NewID) (*pdpb
 //	the region is small                            -> merge it into an adjacent region
 //	leaders or replicas are unbalanced             -> move one, except a hot region's leader (see balanceLoad)
 func (p planner) check(r *cluster.Region) *operator {
-	if op := p.removeDamaged(r); op != nil {
+	if op := p.leaveEvictedStore(r); op != nil {
+		return op
+	}
+	if op := p.unlessPaused(ReplicaChecker, p.removeDamaged, r); op != nil {
 		return op
 	}
 	if op, stable := p.checkReplicas(r); op != nil || !stable {
 		return op
 	}
-	if op := p.evictLeader(r); op != nil {
+	if op := p.unlessPaused(EvictSlowStore, p.evictLeader, r); op != nil {
 		return op
 	}
-	if op := p.relieveLowSpace(r); op != nil {
+	if op := p.unlessPaused(ReplicaChecker, p.relieveLowSpace, r); op != nil {
 		return op
 	}
-	for _, find := range []func(*cluster.Region) *operator{p.splitAtBounds, p.checkLearners, p.placeReplica, p.placeLeader} {
-		if op := find(r); op != nil {
+	if op := p.unlessPaused(SplitChecker, p.splitAtBounds, r); op != nil {
+		return op
+	}
+	for _, find := range []func(*cluster.Region) *operator{p.checkLearners, p.placeReplica, p.placeLeader} {
+		if op := p.unlessPaused(RuleChecker, find, r); op != nil {
 			return op
 		}
 	}
@@ -155,9 +164,12 @@ func (p planner) check(r *cluster.Region) *operator {
 	}
 	busy := p.Loads.Of(r.Meta.Id)
 	if busy == nil {
-		if op := p.balanceLeader(r); op != nil {
+		if op := p.unlessPaused(BalanceLeader, p.balanceLeader, r); op != nil {
 			return op
 		}
+	}
+	if p.isPaused(BalanceRegion) {
+		return nil
 	}
 	// Load is balanced by leaders, so the leader of a hot region stays. Its followers still count towards the size of their stores.
 	hot := p.isHeavy(busy)
@@ -188,6 +200,9 @@ func (p planner) isActive(r *cluster.Region) bool {
 
 // targetUnavailable reports whether the store that an operator makes the leader, or adds a replica to, has become unavailable.
 func (p planner) targetUnavailable(op *operator) bool {
+	if p.isEvicted(op.to) {
+		return true
+	}
 	to := op.to
 	if op.move != nil {
 		to = op.move.to
