@@ -37,6 +37,8 @@ type Config struct {
 	// Keyspaces are made at the start where they are missing, beside the default one. They stay when they are no longer
 	// named. See CheckKeyspaceName.
 	Keyspaces []string
+	// Process enables online configuration. It may be nil.
+	Process Process
 }
 
 // DefaultLocationLabels are those of TiDB's placement policies.
