@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/scree-db/scree/server/pd/cluster"
+	"github.com/scree-db/scree/server/pd/schedule"
 )
 
 // The figures of a Core, under PD's names where they mean the same. They are read when somebody asks.
@@ -15,6 +16,8 @@ var (
 	regionsStatus = prometheus.NewDesc("pd_regions_status", "Number of regions by problem, such as a missing replica.", []string{"type"}, nil)
 	storeStatus   = prometheus.NewDesc("pd_scheduler_store_status", "Status of each store: regions, leaders, disk space.", []string{"address", "store", "type"}, nil)
 	operatorCount = prometheus.NewDesc("pd_schedule_operators_count", "Number of running scheduling operators.", nil, nil)
+	pausedStatus  = prometheus.NewDesc("scree_pd_scheduler_paused", "1 if the scheduler or checker is paused.", []string{"name"}, nil)
+	evictedStores = prometheus.NewDesc("scree_pd_evicted_stores", "Number of stores whose leaders are evicted.", nil, nil)
 	tsoPhysical   = prometheus.NewDesc("pd_tso_tso", "Physical part of the last timestamp, in milliseconds.", []string{"type"}, nil)
 	tsoCount      = prometheus.NewDesc("scree_pd_timestamps_total", "Number of timestamps allocated since the start.", nil, nil)
 )
@@ -26,6 +29,8 @@ func (c *Core) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{clusterStatus, regionsStatus, storeStatus, operatorCount, tsoPhysical, tsoCount} {
 		ch <- d
 	}
+	ch <- pausedStatus
+	ch <- evictedStores
 }
 
 // Collect implements prometheus.Collector.
@@ -41,6 +46,11 @@ func (c *Core) Collect(ch chan<- prometheus.Metric) {
 	gauge(operatorCount, float64(c.scheduler.Len()))
 	c.collectStores(gauge)
 	c.collectRegions(gauge)
+	steering := c.currentSteering()
+	gauge(evictedStores, float64(len(steering.Evicted)))
+	for _, name := range append(steering.Schedulers(), schedule.Checkers()...) {
+		gauge(pausedStatus, oneIf(steering.IsPaused(name, c.now())), name)
+	}
 }
 
 type gaugeFunc func(d *prometheus.Desc, v float64, labels ...string)

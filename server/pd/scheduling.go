@@ -5,6 +5,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
+	"github.com/scree-db/scree/internal/setting"
 	"github.com/scree-db/scree/server/pd/cluster"
 	"github.com/scree-db/scree/server/pd/schedule"
 )
@@ -15,14 +16,19 @@ type scheduling struct {
 	*known
 	scheduler *schedule.Scheduler
 	cfg       Config
+	overrides setting.Overrides // see overrides.go
 	allocID   func(ctx context.Context, count uint32) (uint64, error)
 }
 
 func newScheduling(k *known, cfg Config, allocID func(context.Context, uint32) (uint64, error)) scheduling {
-	return scheduling{known: k, cfg: cfg, allocID: allocID, scheduler: schedule.New(schedule.Config{
-		MaxReplicas: cfg.MaxReplicas, OperatorTimeout: cfg.OperatorTimeout, SplitMergeInterval: cfg.SplitMergeInterval,
-		MaxMergeRegionSize: cfg.MaxMergeRegionSize, MergeScheduleLimit: cfg.MergeScheduleLimit,
-	})}
+	return scheduling{known: k, cfg: cfg, allocID: allocID, scheduler: schedule.New(cfg.scheduler())}
+}
+
+func (c Config) scheduler() schedule.Config {
+	return schedule.Config{
+		MaxReplicas: c.MaxReplicas, OperatorTimeout: c.OperatorTimeout, SplitMergeInterval: c.SplitMergeInterval,
+		MaxMergeRegionSize: c.MaxMergeRegionSize, MergeScheduleLimit: c.MergeScheduleLimit,
+	}
 }
 
 // view returns the current cluster state. It is valid only while the lock is held.
