@@ -117,6 +117,7 @@ func NewCore(ctx context.Context, cfg Config, state State, now func() time.Time,
 	for _, load := range []func(context.Context) error{
 		func(ctx context.Context) error { return c.loadClusterID(ctx, rng) },
 		c.loadAllocators, c.loadCluster, c.loadStores, c.loadRegions, c.loadGC, c.loadKeyspaces, c.loadPlacement,
+		c.loadSteering, c.loadOverrides,
 	} {
 		if err := load(ctx); err != nil {
 			return nil, fmt.Errorf("load the placement driver's state: %w", err)

@@ -62,7 +62,8 @@ func (s *Server) startEtcd(ctx context.Context, share bool) error {
 	s.mute = mute
 	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(logger)
 	cfg.ServiceRegister = s.register
-	cfg.UserHandlers = map[string]http.Handler{apiPrefix: s.api(o.Guard)}
+	api := s.api(o.Guard)
+	cfg.UserHandlers = map[string]http.Handler{apiPrefix: api, readyPath: api}
 	e, err := embed.StartEtcd(cfg)
 	if err != nil {
 		return fmt.Errorf("start etcd: %w", err)

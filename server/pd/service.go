@@ -104,7 +104,7 @@ func (s *Service) GetClusterConfig(_ context.Context, req *pdpb.GetClusterConfig
 	if !lead.IsBootstrapped() {
 		return &pdpb.GetClusterConfigResponse{Header: s.header(errNotBootstrapped)}, nil
 	}
-	cluster := &metapb.Cluster{Id: s.clusterID, MaxPeerCount: uint32(lead.cfg.MaxReplicas)}
+	cluster := &metapb.Cluster{Id: s.clusterID, MaxPeerCount: uint32(lead.Config().MaxReplicas)}
 	return &pdpb.GetClusterConfigResponse{Header: s.header(nil), Cluster: cluster}, nil
 }
 
