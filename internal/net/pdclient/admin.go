@@ -1,0 +1,58 @@
+package pdclient
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+
+	"github.com/scree-db/scree/internal/setting"
+)
+
+const apiPrefix = "/pd/api/v1/"
+
+// ErrOldRelease is returned if the placement driver that leads does not have a route.
+var ErrOldRelease = errors.New("not supported by the release of the placement driver that leads: upgrade it first")
+
+// exchange sends in, unless it is nil, to a path below apiPrefix at the leader. It decodes the answer into out, unless that is nil.
+func (c *Client) exchange(ctx context.Context, method, path string, query url.Values, in, out any) error {
+	var body []byte
+	if in != nil {
+		var err error
+		if body, err = json.Marshal(in); err != nil {
+			return err
+		}
+	}
+	resp, err := c.request(ctx, method, apiPrefix+path, query, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	switch err := responseError(resp, apiPrefix+path); {
+	case err != nil && resp.StatusCode == http.StatusNotFound && err.Error() == "404 page not found":
+		return fmt.Errorf("%s: %w", path, ErrOldRelease)
+	case err != nil || out == nil:
+		return err
+	}
+	return decodeAnswer(resp, apiPrefix+path, out)
+}
+
+// Overrides returns the cluster's configuration overrides.
+func (c *Client) Overrides(ctx context.Context) (list setting.Overrides, err error) {
+	err = c.exchange(ctx, http.MethodGet, "config/overrides", nil, nil, &list)
+	return list, err
+}
+
+// ChangeOverrides stores all of the changes, or none if one is invalid. It returns them in their canonical form.
+func (c *Client) ChangeOverrides(ctx context.Context, changes []setting.Override) (stored []setting.Override, err error) {
+	err = c.exchange(ctx, http.MethodPost, "config/overrides", nil, changes, &stored)
+	return stored, err
+}
+
+// GatewayRecords decodes the records of the registered gateways into the slice that list points to.
+func (c *Client) GatewayRecords(ctx context.Context, list any) error {
+	return c.exchange(ctx, http.MethodGet, "gateways", nil, nil, list)
+}
