@@ -15,7 +15,7 @@ func (s *Store) shrinkCaches(ctx context.Context) {
 	defer ticker.Stop()
 	for {
 		s.columns.GiveBlocks()
-		s.data.YieldCache(s.operators())
+		s.data.YieldCache(s.operators() + s.limits.blockCacheCut.Load())
 		select {
 		case <-ctx.Done():
 			return

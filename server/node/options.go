@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -68,6 +69,7 @@ type ClusterOptions struct {
 	// NoFollowerColumns is that of StoreOptions.
 	NoFollowerColumns bool
 	GC                garbage.Options
+	AdminPages        http.Handler // that of StoreOptions
 	API               APIOptions
 	// ResolveInterval is how often stale reads at followers are let closer to the present, see resolvedts.
 	ResolveInterval time.Duration

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net"
+	"net/http"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -89,6 +90,8 @@ type StoreOptions struct {
 	ResolveInterval time.Duration
 	// AheadMax is by how much timestamps of clients may be ahead of the placement driver's; 0: a minute.
 	AheadMax time.Duration
+	// AdminPages is status.Options.Admin.
+	AdminPages http.Handler
 	// Version is the wire version that the store claims, see wireVersion; Release is our own.
 	Release string
 	TLS     *certificate.Mutual // nil: plain text
@@ -145,6 +148,8 @@ type Store struct {
 	inFlight    *inFlight
 	health      *health.Server
 	status      *status.Server
+	limits      storeLimits
+	readiness   readiness
 
 	ctx     context.Context // done when the store begins to stop
 	cancel  context.CancelFunc
@@ -315,7 +320,7 @@ func (s *Store) openRaft(context.Context) error {
 	cfg.StoreID, cfg.ClusterID = s.ident.StoreID, s.ident.ClusterID
 	locks := txn.NewLockCollector(s.locks, s.data)
 	raft, err := raftstore.Open(cfg, raftstore.Deps{
-		Data: s.data, Log: raftlog.New(s.logs), Transport: s.transport,
+		Data: s.data, Log: raftlog.New(s.logs), Transport: s.paceSnapshots(s.transport),
 		Placement: &placement{s.opts.PD, s.beats, s.log},
 		Observer:  observer,
 		Guard:     txn.NewReplicaGuard(s.locks),
@@ -468,6 +473,7 @@ func (s *Store) serve() error {
 	var err error
 	s.status, err = status.Start(status.Options{
 		Addr: s.opts.StatusAddr, Status: func() any { return s.Status() }, TLS: s.opts.TLS, Guard: s.guard, Logger: s.log,
+		Ready: s.Ready, Admin: s.opts.AdminPages,
 		Metrics: []prometheus.Collector{s.service, s.endpoint, s.manager, s.raft, &engines{s.data, s.logs}, encryptionCollector{s}},
 	})
 	if err != nil {

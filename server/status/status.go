@@ -1,5 +1,5 @@
 // Package status serves what people and monitoring ask a process over HTTP: /status (JSON), /metrics (Prometheus),
-// /debug/pprof.
+// /ready, /config, /debug/log and /debug/pprof.
 package status
 
 import (
@@ -31,6 +31,11 @@ type Options struct {
 	Status func() any
 	// Stopping has /status answer with 503, for load balancers to send new clients elsewhere; nil: it never does.
 	Stopping func() bool
+	// Ready returns the reason why /ready must answer with 503, or nil if the process serves and has caught up. If Ready is nil,
+	// there is no such path.
+	Ready func(context.Context) error
+	// Admin serves /config, the paths below it and /debug/log to administrators. It may be nil.
+	Admin http.Handler
 	// Metrics are gathered for /metrics beside those of the Go runtime and the process.
 	Metrics []prometheus.Collector
 	// Registry has /metrics show what is in the process's registry, too: libraries' and the placement driver's.
@@ -121,10 +126,33 @@ func newMux(o Options) (*http.ServeMux, error) {
 	handle(authz.Admin, "GET /debug/pprof/profile", http.HandlerFunc(pprof.Profile))
 	handle(authz.Admin, "GET /debug/pprof/symbol", http.HandlerFunc(pprof.Symbol))
 	handle(authz.Admin, "GET /debug/pprof/trace", http.HandlerFunc(pprof.Trace))
+	if o.Ready != nil {
+		handle(authz.Known, "GET /ready", readyHandler(o.Ready))
+	}
+	if o.Admin != nil {
+		for _, pattern := range []string{"GET /config", "GET /config/items", "POST /config/reload", "GET /debug/log"} {
+			handle(authz.Admin, pattern, o.Admin)
+		}
+	}
 	for path, h := range o.Handlers {
 		handle(authz.Known, path, h)
 	}
 	return mux, nil
+}
+
+// readyTimeout bounds a readiness check.
+const readyTimeout = 2 * time.Second
+
+func readyHandler(check func(context.Context) error) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		ctx, cancel := context.WithTimeout(r.Context(), readyTimeout)
+		defer cancel()
+		if err := check(ctx); err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			return
+		}
+		fmt.Fprintln(w, "ready")
+	})
 }
 
 // metricsHandler gathers the collectors of this server, and on demand those of the process's registry.

@@ -1,0 +1,37 @@
+package node
+
+import (
+	"sync/atomic"
+
+	"github.com/scree-db/scree/server/hotspot"
+)
+
+// Limits are the settings of a process's stores that can change while they run.
+type Limits struct {
+	// SnapshotRate is how many bytes of snapshots each store may send per second. 0 is unlimited.
+	SnapshotRate int64
+	// GCShare is garbage.Options.Share.
+	GCShare float64
+	Load    hotspot.Options
+	// RequestMemory is coprocessor.Options.MemoryMax.
+	RequestMemory int64
+	// BlockCacheCut and ColumnCacheCut are how many bytes the caches of all stores together must stay below their initial sizes.
+	BlockCacheCut, ColumnCacheCut int64
+}
+
+// storeLimits holds the Limits that a Store applies itself.
+type storeLimits struct{ snapshotRate, blockCacheCut atomic.Int64 }
+
+// SetLimits changes the limits of the stores in this process.
+func (c *Cluster) SetLimits(l Limits) {
+	stores := int64(len(c.stores))
+	for _, s := range c.stores {
+		s.limits.snapshotRate.Store(l.SnapshotRate)
+		s.limits.blockCacheCut.Store(l.BlockCacheCut / stores)
+		s.columns.GiveWay(func() int64 { return s.operators() + l.ColumnCacheCut/stores })
+		s.collector.SetShare(l.GCShare)
+		s.load.SetOptions(l.Load)
+		s.endpoint.SetMemoryMax(l.RequestMemory)
+	}
+	c.MakeRoom()
+}
