@@ -34,8 +34,11 @@ type Gateway struct {
 }
 
 // Gateways lists the members.
-func (m *Member) Gateways(ctx context.Context) ([]Gateway, error) {
-	resp, err := m.etcd.Get(ctx, gatewayPrefix, clientv3.WithPrefix())
+func (m *Member) Gateways(ctx context.Context) ([]Gateway, error) { return ListGateways(ctx, m.etcd) }
+
+// ListGateways lists the members for a client that is not one of them.
+func ListGateways(ctx context.Context, etcd clientv3.KV) ([]Gateway, error) {
+	resp, err := etcd.Get(ctx, gatewayPrefix, clientv3.WithPrefix())
 	if err != nil {
 		return nil, err
 	}
