@@ -20,6 +20,8 @@ func (e command) run() error {
 		return e.s.use(stmt.DBName)
 	case *ast.SetStmt:
 		return e.s.srv.globals.Set(e.ctx, stmt, e.text, e.s.parser.mode, setTarget{e.execution})
+	case *ast.SetConfigStmt:
+		return e.setConfig(stmt)
 	case *ast.DoStmt:
 		return evaluator(e).do(stmt)
 	case *program.ConditionStmt:

@@ -22,6 +22,7 @@ import (
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
+	"github.com/scree-db/scree/sql-gateway/cluster/instances"
 	"github.com/scree-db/scree/sql-gateway/cluster/resourcegroup"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/kv/userlock"
@@ -81,6 +82,8 @@ type Config struct {
 	InsecureListen string
 	// Cluster knows of stores and regions, for the tables about them; nil: those are empty.
 	Cluster infoschema.Cluster
+	// Instances reaches the processes of the cluster. If it is nil, SHOW CONFIG and SET CONFIG are not supported.
+	Instances *instances.Client
 	// Placement moves regions and replicas to where they are to be; nil: they stay where they are.
 	Placement placement.Driver
 	// StatusAddr and Revision are shown as this gateway's.

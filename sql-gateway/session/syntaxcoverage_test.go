@@ -131,7 +131,6 @@ var rejectedExamples = map[string]string{
 	"RepairTableStmt":           "ADMIN REPAIR TABLE t CREATE TABLE t (a INT)",
 	"RestartStmt":               "RESTART",
 	"SetBindingStmt":            "SET BINDING DISABLED FOR SELECT * FROM t",
-	"SetConfigStmt":             "SET CONFIG tikv log.level = 'info'",
 	"SetSessionStatesStmt":      "SET SESSION_STATES '{}'",
 	"ShutdownStmt":              "SHUTDOWN",
 	"TraceStmt":                 "TRACE SELECT 1",

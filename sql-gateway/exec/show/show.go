@@ -13,6 +13,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/cluster/instances"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -37,6 +38,8 @@ type Source interface {
 	Replication(ctx context.Context) ([]replica.Status, error)
 	// ImportJobs returns the file import jobs that the user may see.
 	ImportJobs() []ImportJob
+	// Configs returns the configuration of every instance of the cluster.
+	Configs(ctx context.Context) ([]instances.Config, error)
 	// PlanContext returns the context for planning the LIKE and WHERE expressions.
 	PlanContext() *planner.Context
 }
@@ -92,6 +95,7 @@ func init() { // assigned here to avoid an initialization cycle
 
 		ast.ShowVariables:     {columns: []string{"Variable_name", "Value"}, rows: variables},
 		ast.ShowStatus:        {columns: []string{"Variable_name", "Value"}, rows: status},
+		ast.ShowConfig:        {columns: []string{"Type", "Instance", "Name", "Value"}, rows: config},
 		ast.ShowWarnings:      {header: warningsHeader, rows: warnings},
 		ast.ShowErrors:        {header: warningsHeader, rows: warnings},
 		ast.ShowEngines:       {columns: engineColumns, rows: infoschemaRows("ENGINES")},

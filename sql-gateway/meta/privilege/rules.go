@@ -226,6 +226,12 @@ func (c *Checker) restore() error {
 	return c.requireGlobal(account.Super, "SUPER or RESTORE_ADMIN", "RESTORE_ADMIN")
 }
 
+// configure checks SHOW CONFIG and SET CONFIG. TiDB's static privilege CONFIG does not exist here: earlier releases cannot read an
+// account that has it.
+func (c *Checker) configure() error {
+	return c.requireGlobal(account.Super, "SUPER or SYSTEM_VARIABLES_ADMIN", account.SystemVariablesAdmin)
+}
+
 // checkAdmin checks administrative statements and all others without a rule of their own.
 func (c *Checker) checkAdmin(node ast.StmtNode) error {
 	switch n := node.(type) {
@@ -258,6 +264,11 @@ func (c *Checker) checkAdmin(node ast.StmtNode) error {
 	case *ast.CreateResourceGroupStmt, *ast.AlterResourceGroupStmt, *ast.DropResourceGroupStmt,
 		*ast.AddQueryWatchStmt, *ast.DropQueryWatchStmt:
 		return c.requireGlobal(account.Super, "SUPER or RESOURCE_GROUP_ADMIN", "RESOURCE_GROUP_ADMIN")
+	case *ast.SetConfigStmt:
+		if err := c.configure(); err != nil {
+			return err
+		}
+		return c.checkTableUses(n.Value)
 	case *ast.ShutdownStmt, *ast.RestartStmt:
 		return c.requireGlobal(account.Shutdown, "SHUTDOWN")
 	case *ast.BRIEStmt:
@@ -301,6 +312,8 @@ func (c *Checker) show(n *ast.ShowStmt) error {
 		return c.requireGlobal(account.Super|account.ReplicationClient, "SUPER, REPLICATION CLIENT")
 	case dialect.ShowReplicas, dialect.ShowLogEvents:
 		return c.requireGlobal(account.ReplicationSlave, "REPLICATION SLAVE")
+	case ast.ShowConfig:
+		return c.configure()
 	case dialect.ShowEngineStatus:
 		return c.requireGlobal(account.Process, "PROCESS")
 	case ast.ShowRegions:
