@@ -34,6 +34,8 @@ type Options struct {
 	Hosts []string
 	// Files is where files are until they are tables; nil: they cannot be sent.
 	Files *spill.Dir
+	// Scheduling is nil if the page Scheduling is not supported.
+	Scheduling *Scheduling
 	// Traffic is what the gateway reads and writes; nil: there is no heat map.
 	Traffic *insight.Traffic
 	Logger  *slog.Logger // nil: discard
@@ -76,6 +78,7 @@ func New(o Options) (*Console, error) {
 	c.mux.HandleFunc("POST /api/files", c.uploadFile)
 	c.mux.HandleFunc("POST /api/files/{id}/survey", c.surveyFile)
 	c.mux.HandleFunc("POST /api/files/{id}/load", c.loadFile)
+	c.handleScheduling(o.Scheduling)
 	return c, nil
 }
 

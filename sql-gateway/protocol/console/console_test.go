@@ -76,7 +76,8 @@ func withConsoles(run func() int) (code int, err error) {
 		}
 		served := make(chan error, 1)
 		go func() { served <- server.Serve(ctx) }()
-		c, err := console.New(console.Options{Server: server, Hosts: []string{"db.example"}, Files: cluster.Spill()})
+		c, err := console.New(console.Options{Server: server, Hosts: []string{"db.example"}, Files: cluster.Spill(),
+			Scheduling: &console.Scheduling{PD: cluster.PD(), Administer: server.Administer}})
 		if err != nil {
 			return 1, err
 		}

@@ -24,7 +24,7 @@ func newGuard(hosts []string) guard {
 	g := guard{hosts: []string{"localhost"}}
 	for _, h := range hosts {
 		if h != "" {
-			g.hosts = append(g.hosts, strings.ToLower(h))
+			g.hosts = append(g.hosts, canonicalHost(h))
 		}
 	}
 	return g
@@ -33,7 +33,7 @@ func newGuard(hosts []string) guard {
 // refuses tells why a request is not served; empty: it is.
 func (g guard) refuses(r *http.Request) (status int, reason string) {
 	if !g.knows(r.Host) {
-		return http.StatusMisdirectedRequest, "the console is not known by the name of " + r.Host
+		return http.StatusMisdirectedRequest, "the console is not known by the name of " + r.Host + "; see the key console-hosts"
 	}
 	if !strings.HasPrefix(r.URL.Path, "/api/") {
 		return 0, ""
@@ -57,8 +57,11 @@ func (g guard) knows(hostPort string) bool {
 		host = h
 	}
 	host = strings.TrimSuffix(strings.TrimPrefix(host, "["), "]")
-	return net.ParseIP(host) != nil || slices.Contains(g.hosts, strings.ToLower(host))
+	return net.ParseIP(host) != nil || slices.Contains(g.hosts, canonicalHost(host))
 }
+
+// canonicalHost returns a name in lower case and without the final dot of a fully qualified name.
+func canonicalHost(name string) string { return strings.TrimSuffix(strings.ToLower(name), ".") }
 
 func sameHost(origin, host string) bool {
 	u, err := url.Parse(origin)

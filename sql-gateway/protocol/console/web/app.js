@@ -5,6 +5,7 @@ import { editor } from "./editor.js";
 import { statements, slow, running, jobs } from "./lists.js";
 import { regions } from "./regions.js";
 import { columnar } from "./columnar.js";
+import { scheduling } from "./scheduling.js";
 
 // A part builds its elements and has them filled by refresh, every so many seconds; 0 is once. One that is kept stays as it was left.
 const parts = {
@@ -16,6 +17,7 @@ const parts = {
   jobs: { make: jobs, every: 2 },
   regions: { make: regions, every: 5 },
   columnar: { make: columnar, every: 0 },
+  scheduling: { make: scheduling, every: 2 },
 };
 
 const page = document.getElementById("page");
