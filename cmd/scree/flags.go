@@ -29,6 +29,7 @@ func loginFlags(flags *pflag.FlagSet) {
 	flags.Bool("skip-grant-tables", false, "let everybody on this machine in without a password, and nobody else: for a lost password")
 	flags.Duration("graceful-wait-before-shutdown", time.Duration(process.DefaultConfig().GracefulWait), "how long clients may go on with their transactions when the process is told to stop")
 	flags.Bool("log-bin", false, "write a binary log of the cluster's changes, and serve it to MySQL's replicas")
+	flags.StringSlice("console-hosts", nil, "further host names under which the console may be opened, comma-separated")
 	flags.String("socket", "", "Unix socket for MySQL clients, such as /run/mysqld/mysqld.sock, where they look for localhost (default: none)")
 	flags.String("secure-file-priv", "", "directory of this machine whose files IMPORT INTO and LOAD DATA may read, and BACKUP and RESTORE use (default: none)")
 	flags.String("insecure-listen", process.DefaultConfig().Security.InsecureListen, "if users without a password can connect from other machines: refuse, warn or allow")
@@ -72,6 +73,7 @@ func configure(cmd *cobra.Command, file string) (c process.Config, err error) {
 		"enable-ttl":         func() (err error) { c.Storage.EnableTTL, err = flags.GetBool("enable-ttl"); return err },
 		"skip-grant-tables":  func() (err error) { c.Security.SkipGrantTable, err = flags.GetBool("skip-grant-tables"); return err },
 		"log-bin":            func() (err error) { c.LogBin, err = flags.GetBool("log-bin"); return err },
+		"console-hosts":      func() (err error) { c.ConsoleHosts, err = flags.GetStringSlice("console-hosts"); return err },
 		"socket":             func() (err error) { c.Socket, err = flags.GetString("socket"); return err },
 		"secure-file-priv":   func() (err error) { c.SecureFilePriv, err = flags.GetString("secure-file-priv"); return err },
 		"insecure-listen":    func() (err error) { c.Security.InsecureListen, err = flags.GetString("insecure-listen"); return err },

@@ -46,6 +46,8 @@ type Config struct {
 	SecureFilePriv string `toml:"secure-file-priv"`
 	// FlightSQL has a gateway serve Arrow Flight SQL.
 	FlightSQL bool `toml:"flight-sql"`
+	// ConsoleHosts are further host names under which the console may be opened.
+	ConsoleHosts []string `toml:"console-hosts"`
 
 	Server      serverConfig      `toml:"server"`
 	Log         logConfig         `toml:"log"`
@@ -61,6 +63,8 @@ type Config struct {
 type serverConfig struct {
 	// Labels tell where the process is: region, zone, rack, host, or others that placement policies name.
 	Labels map[string]string `toml:"labels"`
+	// SnapIOMaxBytesPerSec limits the snapshots that each store sends. 0 is unlimited.
+	SnapIOMaxBytesPerSec size `toml:"snap-io-max-bytes-per-sec"`
 }
 
 type logConfig struct {
@@ -164,7 +168,8 @@ func DefaultConfig() Config {
 			Level: "info", SlowQueryFile: "scree-slow.log", SlowThreshold: Duration(insight.DefaultSlowAfter), SlowQueryFileSize: 64 << 20,
 			AuditFile: "scree-audit.log", AuditFileSize: 64 << 20, FileSize: 256 << 20,
 		},
-		Server: serverConfig{Labels: map[string]string{}},
+		ConsoleHosts: []string{},
+		Server:       serverConfig{Labels: map[string]string{}, SnapIOMaxBytesPerSec: 100 << 20},
 		Security: securityConfig{
 			CertAllowedCN: []string{}, Clients: []authz.Client{}, Encryption: defaultEncryption(), InsecureListen: session.ListenWarn,
 			S3Endpoints: []string{},
@@ -234,7 +239,10 @@ func (c *Config) Check() error {
 			errs = append(errs, fmt.Errorf("pd.keyspaces: %w", err))
 		}
 	}
-	errs = append(errs, c.checkLabels())
+	errs = append(errs, c.checkLabels(), c.checkConsoleHosts())
+	if c.Server.SnapIOMaxBytesPerSec != 0 {
+		within(&errs, "server.snap-io-max-bytes-per-sec", c.Server.SnapIOMaxBytesPerSec, 1<<10, 1<<40)
+	}
 	within(&errs, "storage.reserve-space", c.Storage.ReserveSpace, 1<<20, 1<<40)
 	within(&errs, "raft.region-split-size", c.Raft.RegionSplitSize, regionSizeMin, 10<<30)
 	within(&errs, "raft.region-max-size", c.Raft.RegionMaxSize, c.Raft.RegionSplitSize, 20<<30)
@@ -292,6 +300,13 @@ func (c *pdConfig) driver(regionMaxSize size) pd.Config {
 	}
 	return o
 }
+
+// load returns the options of load-based splitting.
+func (c *raftConfig) load() hotspot.Options {
+	return hotspot.Options{CostMax: float64(c.SplitQPSThreshold), NoSplits: c.SplitQPSThreshold == 0}
+}
+
+func (s *storageConfig) gcShare() float64 { return float64(s.GCCPUPercent) / 100 }
 
 // api is the version that the stores speak.
 func (s *storageConfig) api() kvrpcpb.APIVersion {

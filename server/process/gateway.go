@@ -5,15 +5,18 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/http"
 	"os"
 	"strconv"
 	"time"
 
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/server/status"
+	"github.com/scree-db/scree/sql-gateway/cluster/instances"
 	"github.com/scree-db/scree/sql-gateway/protocol/console"
 	"github.com/scree-db/scree/sql-gateway/protocol/flightsql"
 	"github.com/scree-db/scree/sql-gateway/session"
@@ -23,6 +26,8 @@ import (
 type gateway struct {
 	*sqlgateway.Gateway
 	build   Build
+	admin   http.Handler // see adminPages
+	pd      *pdclient.Client
 	console *console.Console
 	pages   []*status.Server   // the status port first, then the console's
 	flight  *flightsql.Service // nil: it is switched off
@@ -35,7 +40,9 @@ const (
 )
 
 // startGateway serves MySQL and HTTP for a cluster.
-func startGateway(cluster *node.Cluster, c Config, build Build, secure *certificate.Mutual, log *slog.Logger) (*gateway, error) {
+func startGateway(
+	cluster *node.Cluster, c Config, build Build, admin http.Handler, secure *certificate.Mutual, log *slog.Logger,
+) (*gateway, error) {
 	encryption, err := c.Security.tls(log)
 	if err != nil {
 		return nil, err
@@ -54,7 +61,7 @@ func startGateway(cluster *node.Cluster, c Config, build Build, secure *certific
 	}
 	served, err := sqlgateway.Start(cluster, session.Config{
 		Addr: c.addr(MySQLPort), AdvertiseAddr: c.advertised(MySQLPort), Version: "v" + build.Version, Logger: log, GatewayID: c.gatewayID(),
-		StatusAddr: c.advertised(gatewayStatusPort), Revision: build.Revision,
+		StatusAddr: c.advertised(gatewayStatusPort), Revision: build.Revision, Instances: instances.New(cluster.PD(), secure),
 		MySQLCollations: c.DefaultCollations == mysqlCollations, TLS: encryption, SkipGrantTables: c.Security.SkipGrantTable, InsecureListen: c.Security.InsecureListen,
 		SlowLog: c.Log.slowLog(c.DataDir), SlowAfter: time.Duration(c.Log.SlowThreshold), Audit: audited,
 		GracefulWait: time.Duration(c.GracefulWait), LogBin: c.LogBin, Files: files, Socket: socket, S3: c.Security.s3Policy(),
@@ -65,7 +72,7 @@ func startGateway(cluster *node.Cluster, c Config, build Build, secure *certific
 		}
 		return nil, errors.Join(err, audited.Close())
 	}
-	g := &gateway{Gateway: served, build: build}
+	g := &gateway{Gateway: served, build: build, admin: admin, pd: cluster.PD()}
 	if err := g.startDoors(c, cluster.Spill(), secure, log); err != nil {
 		return nil, errors.Join(err, g.Close())
 	}

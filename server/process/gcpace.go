@@ -42,6 +42,7 @@ func paceGC(limit int64) *gcPacer {
 		},
 		fixedPercent: os.Getenv("GOGC") != "", fixedLimit: os.Getenv("GOMEMLIMIT") != "",
 	}
+	p.nextLimit.Store(limit)
 	if !p.fixedPercent || !p.fixedLimit {
 		p.afterGC(nil)
 	}
@@ -49,7 +50,7 @@ func paceGC(limit int64) *gcPacer {
 }
 
 // gcPacer holds the state of paceGC. Only afterGC modifies it, and calls of afterGC never overlap, because each one schedules the
-// next. pressure is the exception: any goroutine may set it.
+// next. pressure and nextLimit are the exceptions: any goroutine may set them.
 type gcPacer struct {
 	minGoal                  uint64
 	heap                     []metrics.Sample // live bytes, then the classes that sum to the heap's mapped memory
@@ -58,7 +59,11 @@ type gcPacer struct {
 	limit, runtimeLimit      int64            // memory limits of the process and of the runtime
 	fixedPercent, fixedLimit bool
 	pressure                 atomic.Pointer[func()] // see onPressure; may be nil
+	nextLimit                atomic.Int64           // see setLimit
 }
+
+// setLimit changes the memory limit of the process that the pacer works with, from the next collection on.
+func (p *gcPacer) setLimit(limit int64) { p.nextLimit.Store(limit) }
 
 // onPressure registers f to be called after each collection that ends under memory pressure.
 func (p *gcPacer) onPressure(f func()) { p.pressure.Store(&f) }
@@ -68,6 +73,9 @@ type gcSentinel struct{ pacer *gcPacer }
 
 // afterGC updates the runtime's settings and schedules itself to run after the next collection.
 func (p *gcPacer) afterGC(*gcSentinel) {
+	if limit := p.nextLimit.Load(); limit != p.limit {
+		p.limit, p.runtimeLimit, p.minGoal = limit, limit, uint64(min(minHeapGoal, limit/4))
+	}
 	metrics.Read(p.heap)
 	mapped := uint64(0)
 	for _, part := range p.heap[1:] {

@@ -22,7 +22,7 @@ func limitMemory(configured size, log *slog.Logger) int64 {
 		limit = availableMemory(log) / 10 * 7
 	}
 	if limit <= 0 {
-		return math.MaxInt64
+		limit = math.MaxInt64
 	}
 	debug.SetMemoryLimit(limit)
 	return limit

@@ -2,9 +2,11 @@ package process
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"os"
+	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -24,7 +26,10 @@ const (
 
 // startPages serves the console, the status and the metrics of a gateway. files is where the console keeps files until they are tables.
 func (g *gateway) startPages(c Config, files *spill.Dir, secure *certificate.Mutual, log *slog.Logger) (err error) {
-	g.console, err = console.New(console.Options{Server: g.SQL, Hosts: c.names(), Files: files, Traffic: g.Traffic, Logger: log})
+	g.console, err = console.New(console.Options{
+		Server: g.SQL, Hosts: c.names(), Files: files, Traffic: g.Traffic, Logger: log,
+		Scheduling: &console.Scheduling{PD: g.pd, Administer: g.SQL.Administer},
+	})
 	if err != nil {
 		return err
 	}
@@ -33,9 +38,13 @@ func (g *gateway) startPages(c Config, files *spill.Dir, secure *certificate.Mut
 		return err
 	}
 	for _, port := range []int{gatewayStatusPort, consolePort} {
+		var admin http.Handler
+		if port == gatewayStatusPort { // the console's port is opened to users, whom SQL privileges keep from configuration and log
+			admin = g.admin
+		}
 		s, err := status.Start(status.Options{
 			Addr: c.addr(port), TLS: secure, Guard: guard, Logger: log, Metrics: []prometheus.Collector{g.SQL, g.Client}, Registry: true,
-			Handlers: map[string]http.Handler{"/": g.console}, Stopping: g.SQL.Stopping,
+			Handlers: map[string]http.Handler{"/": g.console}, Stopping: g.SQL.Stopping, Ready: g.Ready, Admin: admin,
 			Status: func() any {
 				return map[string]string{"version": g.SQL.Version(), "git_hash": g.build.Revision, "address": g.SQL.Addr().String()}
 			},
@@ -59,9 +68,19 @@ func (g *gateway) closePages() error {
 	return errors.Join(errs...)
 }
 
+// checkConsoleHosts refuses entries that no request could match. There are no wildcards: they would admit DNS rebinding.
+func (c *Config) checkConsoleHosts() error {
+	for _, name := range c.ConsoleHosts {
+		if name == "" || strings.ContainsAny(name, "*:/ ") {
+			return fmt.Errorf("console-hosts: %q is not a host name; write it without scheme, port or wildcard", name)
+		}
+	}
+	return nil
+}
+
 // names are what this machine may be called by those who open the console.
 func (c *Config) names() []string {
-	names := []string{c.Host, c.AdvertiseHost}
+	names := append([]string{c.Host, c.AdvertiseHost}, c.ConsoleHosts...)
 	if host, err := os.Hostname(); err == nil {
 		names = append(names, host)
 	}

@@ -23,9 +23,9 @@ import (
 	"github.com/scree-db/scree/internal/logfile"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/zaplog"
+	"github.com/scree-db/scree/internal/setting"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/server/garbage"
-	"github.com/scree-db/scree/server/hotspot"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/pd"
 	"github.com/scree-db/scree/server/sqlgateway"
@@ -51,16 +51,17 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, dir.lock.Unlock()) }()
-	log, closeLog, err := openLog(c, dir, o.Build)
+	level := new(slog.LevelVar)
+	log, closeLog, err := openLog(c, dir, o.Build, level)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, closeLog()) }()
-	limit := limitMemory(c.MemoryLimit, log)
-	pacer := paceGC(limit)
+	settings := newOnline(c, level, log)
 	starting, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	options := c.cluster(o.Roles, o.Build, limit, log)
+	options := c.cluster(o.Roles, o.Build, settings.startLimit, log)
+	options.PD.Process, options.AdminPages = settings.pages(setting.PD), settings.pages(setting.Store)
 	options.Lock, options.Keys, options.MasterKey = dir.lock, dir.keys, c.Security.Encryption.MasterKey.load
 	if options.TLS, err = c.Security.mutual(log); err != nil {
 		return err
@@ -72,7 +73,8 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, cluster.Close()) }()
-	pacer.onPressure(cluster.MakeRoom)
+	settings.pacer.onPressure(cluster.MakeRoom)
+	defer settings.follow(cluster, o.Roles)()
 	var front *gateway
 	if o.Roles.Gateway && c.Storage.sql() {
 		if err := waitServing(starting, cluster); err != nil {
@@ -84,7 +86,7 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 			}
 		}
 		gracefulWait.Store(int64(c.GracefulWait))
-		if front, err = startGateway(cluster, c, o.Build, options.TLS, log); err != nil {
+		if front, err = startGateway(cluster, c, o.Build, settings.pages(setting.Gateway), options.TLS, log); err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, front.Close()) }()
@@ -191,8 +193,8 @@ func (c *Config) cluster(p Roles, build Build, limit int64, log *slog.Logger) no
 			SplitBytes: uint64(c.Raft.RegionSplitSize), MaxBytes: uint64(c.Raft.RegionMaxSize),
 			DiskReserveBytes: uint64(c.Storage.ReserveSpace),
 		},
-		Load: hotspot.Options{CostMax: float64(c.Raft.SplitQPSThreshold), NoSplits: c.Raft.SplitQPSThreshold == 0},
-		GC:   garbage.Options{Share: float64(c.Storage.GCCPUPercent) / 100},
+		Load: c.Raft.load(),
+		GC:   garbage.Options{Share: c.Storage.gcShare()},
 		Coprocessor: coprocessor.Options{
 			Concurrency: c.Coprocessor.Concurrency, MemoryMax: int64(c.Coprocessor.MemoryLimit), Memory: executor.NewMemory(memory.queries),
 			ColumnsRowsMin: int64(c.Columnar.MinRows),
@@ -213,11 +215,12 @@ func (c *Config) cluster(p Roles, build Build, limit int64, log *slog.Logger) no
 
 // openLog sends all logging of the process, libraries included, to the log file. The terminal stays clean, but for what
 // the Go runtime says when the process dies.
-func openLog(c Config, dir *dataDir, build Build) (*slog.Logger, func() error, error) {
-	level, err := c.Log.level()
+func openLog(c Config, dir *dataDir, build Build, level *slog.LevelVar) (*slog.Logger, func() error, error) {
+	initial, err := c.Log.level()
 	if err != nil {
 		return nil, nil, err
 	}
+	level.Set(initial)
 	f, err := dir.openLog(int64(c.Log.FileSize))
 	if err != nil {
 		return nil, nil, fmt.Errorf("log file: %w", err)

@@ -53,6 +53,24 @@ func Start(cluster *node.Cluster, c session.Config) (*Gateway, error) {
 	return g, nil
 }
 
+// schemaKey is a key in the region that holds the schema. It need not exist.
+var schemaKey = []byte("m")
+
+// Ready returns nil if the gateway accepts clients, gets timestamps and can read the schema, and otherwise the reason why not.
+func (g *Gateway) Ready(ctx context.Context) error {
+	if g.SQL.Stopping() {
+		return errors.New("the gateway is stopping")
+	}
+	ts, err := g.Client.TS(ctx)
+	if err != nil {
+		return fmt.Errorf("the gateway gets no timestamp: %w", err)
+	}
+	if _, err := g.Client.Snapshot(ts).Get(ctx, schemaKey); err != nil {
+		return fmt.Errorf("the gateway cannot read the schema: %w", err)
+	}
+	return nil
+}
+
 // Close waits for open transactions to end and stops the gateway. It calls the functions in between after the SQL server has
 // stopped and before it closes Client, so that they can stop other users of Client.
 func (g *Gateway) Close(between ...func() error) error {
