@@ -1,0 +1,136 @@
+# Alert rules for Scree. docs/monitoring.md has the scrape configuration, whose job must be named scree.
+groups:
+  - name: scree-availability
+    rules:
+      - alert: ScreeProcessDown
+        expr: up{job="scree"} == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer."
+          runbook: Start the process. If it exits, the reason is at the end of scree.log in its data directory.
+      - alert: ScreeProcessRestarts
+        expr: changes(process_start_time_seconds{job="scree"}[15m]) > 2
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has restarted {{ $value }} times in 15 minutes."
+          runbook: Read the end of scree.log. If the kernel has killed the process for memory, lower memory-limit.
+      - alert: ScreeNoPlacementDriverLeader
+        expr: absent(pd_cluster_status{job="scree"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: No placement driver leads, so no transaction can begin.
+          runbook: Start a majority of the placement drivers. If their data is gone, see "Lost majorities" in docs/operations.md.
+      - alert: ScreeStoreDisconnected
+        expr: pd_cluster_status{type="store_disconnected_count"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} stores send no heartbeats or are being removed."
+          runbook: Find them with `scree ctl stores`, and start them before pd.max-store-down-time has passed.
+      - alert: ScreeStoreDown
+        expr: pd_cluster_status{type="store_down_count"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} stores have been silent for longer than pd.max-store-down-time."
+          runbook: Start the store. If it is lost, start a new one and run `scree ctl remove-store ID`.
+      - alert: ScreeRegionsWithoutLeader
+        expr: pd_regions_status{type="no-leader-region-count"} > 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} regions have no leader and cannot be read or written."
+          runbook: Start the stores that are down. If they are lost, see "Lost majorities" in docs/operations.md.
+      - alert: ScreeReplicasMissing
+        expr: pd_regions_status{type=~"miss-peer-region-count|down-peer-region-count"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} regions have fewer working replicas than they should ({{ $labels.type }})."
+          runbook: Run `scree ctl operators`. If nothing is being repaired, check `scree ctl stores` and `scree ctl scheduler`.
+      - alert: ScreeReplicasLagging
+        expr: pd_regions_status{type="pending-peer-region-count"} > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Replicas have been waiting for snapshots for an hour, now in {{ $value }} regions."
+          runbook: Run `scree ctl operators`. If disks and network have room, raise server.snap-io-max-bytes-per-sec.
+      - alert: ScreeSchedulingPaused
+        expr: scree_pd_scheduler_paused == 1
+        for: 6h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.name }} has been paused for six hours."
+          runbook: When the maintenance is over, run `scree ctl scheduler resume NAME`.
+      - alert: ScreeLeadersEvicted
+        expr: scree_pd_evicted_stores > 0
+        for: 6h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} stores have had their leaders evicted for six hours."
+          runbook: Find them with `scree ctl scheduler`. When the maintenance is over, run `scree ctl evict-leaders ID --cancel`.
+
+  - name: scree-resources
+    rules:
+      - alert: ScreeDiskFillingUp
+        expr: tikv_store_size_bytes{type="available"} / ignoring(type) tikv_store_size_bytes{type="capacity"} < 0.2
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} free."
+          runbook: Add a store or enlarge the disk. `scree ctl gc` shows whether something keeps old versions.
+      - alert: ScreeDiskFull
+        expr: scree_raftstore_refuses_writes{reason="disk_full"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses new data because its disk is full."
+          runbook: Free space, add a store, or drop or truncate tables, which still works.
+      - alert: ScreeStoreOverloaded
+        expr: avg_over_time(scree_raftstore_refuses_writes{reason="busy"}[10m]) > 0.25
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} often refuses writes because it cannot keep up."
+          runbook: Slow down bulk writes. Check `scree ctl hot-regions` for a hot range, or add stores.
+      - alert: ScreeSlowDisk
+        expr: histogram_quantile(0.99, sum by (instance, le) (rate(tikv_raftstore_append_log_duration_seconds_bucket[5m]))) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Syncs of the raft log on {{ $labels.instance }} take {{ $value | humanizeDuration }}."
+          runbook: Run `scree ctl evict-leaders ID`, then check or replace the disk.
+      - alert: ScreeQueryMemoryExhausted
+        expr: scree_query_memory_bytes{type="used"} / ignoring(type) (scree_query_memory_bytes{type="limit"} > 0) > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Queries on {{ $labels.instance }} use {{ $value | humanizePercentage }} of their memory."
+          runbook: Find them by MEM in information_schema.CLUSTER_PROCESSLIST and kill them, or raise query-memory-limit.
+      - alert: ScreeFileDescriptorsExhausted
+        expr: process_open_fds{job="scree"} / process_max_fds{job="scree"} > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors."
+          runbook: Raise the limit of open files (LimitNOFILE) and restart the process, or lower max_connections.
+
+  - name: scree-statements
+    rules:
+      - alert: ScreeStatementsFailing
+        expr: |
+          sum by (instance) (rate(tidb_server_query_total{result="Error"}[5m]))
+            / (sum by (instance) (rate(tidb_server_query_total[5m])) > 1) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the statements on {{ $labels.instance }} fail."
+          runbook: See tidb_server_execute_error_total for the error codes, and the console's page Statements for the statements.
+      - alert: ScreeSlowTimestamps
+        expr: histogram_quantile(0.99, sum by (instance, le) (rate(tidb_tikvclient_ts_future_wait_seconds_bucket[5m]))) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} waits {{ $value | humanizeDuration }} for timestamps."
+          runbook: Check the CPU, disk and network of the placement driver that `scree ctl members` shows as the leader.
