@@ -40,13 +40,20 @@ spec:
     metadata: {labels: {app: scree, role: pd, member: first}}
     spec:
       securityContext: {runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - {weight: 100, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: scree, role: pd}}}}
+            - {weight: 50, podAffinityTerm: {topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: scree, role: pd}}}}
       containers:
         - name: scree
           image: scree
           args: ["pd", "--data-dir", "/data/pd", "--host", "0.0.0.0", "--advertise-host", "$(NAME).scree-pd"]
           env: [{name: NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
-          readinessProbe: {tcpSocket: {port: 2379}}
-          volumeMounts: [{name: data, mountPath: /data}]
+          resources: {requests: {cpu: "250m", memory: 1Gi}, limits: {memory: 1Gi}}
+          readinessProbe: {httpGet: {path: /pd/api/v2/ready, port: 2379}, periodSeconds: 5, timeoutSeconds: 3}
+          volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}]
+      volumes: [{name: tmp, emptyDir: {}}]
   volumeClaimTemplates:
     - metadata: {name: data}
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 5Gi}}}
@@ -57,18 +64,27 @@ metadata: {name: scree-pd-more}
 spec:
   serviceName: scree-pd
   replicas: 2
+  # A member is ready only with a majority, so none may wait for another to become ready.
+  podManagementPolicy: Parallel
   selector: {matchLabels: {app: scree, role: pd, member: more}}
   template:
     metadata: {labels: {app: scree, role: pd, member: more}}
     spec:
       securityContext: {runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - {weight: 100, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: scree, role: pd}}}}
+            - {weight: 50, podAffinityTerm: {topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: scree, role: pd}}}}
       containers:
         - name: scree
           image: scree
           args: ["pd", "--data-dir", "/data/pd", "--host", "0.0.0.0", "--advertise-host", "$(NAME).scree-pd", "--join", "scree-pd-0.scree-pd:2379"]
           env: [{name: NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
-          readinessProbe: {tcpSocket: {port: 2379}}
-          volumeMounts: [{name: data, mountPath: /data}]
+          resources: {requests: {cpu: "250m", memory: 1Gi}, limits: {memory: 1Gi}}
+          readinessProbe: {httpGet: {path: /pd/api/v2/ready, port: 2379}, periodSeconds: 5, timeoutSeconds: 3}
+          volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}]
+      volumes: [{name: tmp, emptyDir: {}}]
   volumeClaimTemplates:
     - metadata: {name: data}
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 5Gi}}}
@@ -91,6 +107,7 @@ spec:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
             - {weight: 100, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: scree, role: store}}}}
+            - {weight: 50, podAffinityTerm: {topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: scree, role: store}}}}
       containers:
         - name: scree
           image: scree
@@ -99,8 +116,10 @@ spec:
           env:
             - {name: NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
-          readinessProbe: {tcpSocket: {port: 20160}}
-          volumeMounts: [{name: data, mountPath: /data}]
+          resources: {requests: {cpu: "1", memory: 4Gi}, limits: {memory: 4Gi}}
+          readinessProbe: {httpGet: {path: /ready, port: 20180}, periodSeconds: 5, timeoutSeconds: 3}
+          volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}]
+      volumes: [{name: tmp, emptyDir: {}}]
   volumeClaimTemplates:
     - metadata: {name: data}
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 100Gi}}}
@@ -117,12 +136,43 @@ spec:
       securityContext: {runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
       # Clients get 15 seconds to end their transactions.
       terminationGracePeriodSeconds: 60
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - {weight: 100, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: scree, role: gateway}}}}
+            - {weight: 50, podAffinityTerm: {topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: scree, role: gateway}}}}
       containers:
         - name: scree
           image: scree
           args: ["gateway", "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "$(IP)",
+                 "--console-hosts", "scree,scree.$(NAMESPACE),scree.$(NAMESPACE).svc,scree.$(NAMESPACE).svc.cluster.local",
                  "--pd", "scree-pd-0.scree-pd:2379,scree-pd-more-0.scree-pd:2379,scree-pd-more-1.scree-pd:2379"]
-          env: [{name: IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}]
-          readinessProbe: {httpGet: {path: /status, port: 10080}}
-          volumeMounts: [{name: data, mountPath: /data}]
-      volumes: [{name: data, emptyDir: {}}]
+          env:
+            - {name: IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+          resources: {requests: {cpu: "500m", memory: 2Gi}, limits: {memory: 2Gi}}
+          readinessProbe: {httpGet: {path: /ready, port: 10080}, periodSeconds: 5, timeoutSeconds: 3}
+          volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}]
+      volumes: [{name: data, emptyDir: {}}, {name: tmp, emptyDir: {}}]
+---
+# A drain evicts one pod of a role at a time, and the next one only when its successor has caught up.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: scree-pd}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app: scree, role: pd}}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: scree-store}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app: scree, role: store}}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: scree-gateway}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app: scree, role: gateway}}

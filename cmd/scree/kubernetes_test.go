@@ -1,0 +1,92 @@
+package main
+
+import (
+	"errors"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/scree-db/scree/internal/setting"
+	"github.com/scree-db/scree/sql-gateway/cluster/instances"
+)
+
+// kubernetesObject has the fields of Services, workloads and disruption budgets that the test reads.
+type kubernetesObject struct {
+	Kind     string
+	Metadata struct{ Name string }
+	Spec     struct {
+		Replicas       int
+		PodManagement  string `yaml:"podManagementPolicy"`
+		MaxUnavailable int    `yaml:"maxUnavailable"`
+		PublishAll     bool   `yaml:"publishNotReadyAddresses"`
+		ServiceName    string `yaml:"serviceName"`
+		Selector       struct {
+			Labels map[string]string `yaml:"matchLabels"`
+		}
+		Template struct {
+			Spec struct {
+				Affinity   map[string]any
+				Containers []struct {
+					Args      []string
+					Resources struct{ Requests, Limits map[string]string }
+					Probe     struct {
+						Get struct {
+							Path string
+							Port int
+						} `yaml:"httpGet"`
+					} `yaml:"readinessProbe"`
+					Mounts []map[string]string `yaml:"volumeMounts"`
+				}
+			}
+		}
+	}
+}
+
+func TestKubernetesWorkloads(t *testing.T) {
+	f, err := os.Open("../../deploy/kubernetes.yaml")
+	require.NoError(t, err)
+	defer f.Close()
+	var workloads []kubernetesObject
+	budgets, publishesAll := map[string]int{}, map[string]bool{}
+	for dec := yaml.NewDecoder(f); ; {
+		var o kubernetesObject
+		err := dec.Decode(&o)
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		require.NoError(t, err)
+		switch o.Kind {
+		case "Service":
+			publishesAll[o.Metadata.Name] = o.Spec.PublishAll
+		case "PodDisruptionBudget":
+			budgets[o.Spec.Selector.Labels["role"]] = o.Spec.MaxUnavailable
+		default:
+			workloads = append(workloads, o)
+		}
+	}
+	require.Equal(t, map[string]int{"pd": 1, "store": 1, "gateway": 1}, budgets)
+	types := map[string]string{"pd": setting.PD, "store": setting.Store, "gateway": setting.Gateway}
+	ports := map[string]int{"pd": 2379, "store": 20180, "gateway": 10080}
+	require.GreaterOrEqual(t, len(workloads), len(ports))
+	for _, w := range workloads {
+		name, pod := w.Metadata.Name, w.Spec.Template.Spec
+		c, role := pod.Containers[0], w.Spec.Selector.Labels["role"]
+		require.Contains(t, pod.Affinity, "podAntiAffinity", name)
+		require.Contains(t, c.Resources.Requests, "cpu", name)
+		require.Contains(t, c.Resources.Limits, "memory", "%s would size itself by the node's memory", name)
+		require.Equal(t, instances.Instance{Type: types[role]}.Path("/ready"), c.Probe.Get.Path, name)
+		require.Equal(t, ports[role], c.Probe.Get.Port, name)
+		require.Contains(t, c.Mounts, map[string]string{"name": "tmp", "mountPath": "/tmp"}, name)
+		if w.Kind == "StatefulSet" { // members become ready together, so they must start and find each other while not ready
+			require.True(t, w.Spec.Replicas == 1 || w.Spec.PodManagement == "Parallel", name)
+			require.True(t, publishesAll[w.Spec.ServiceName], name)
+		} else {
+			require.Contains(t, strings.Split(c.Args[slices.Index(c.Args, "--console-hosts")+1], ","), "scree.$(NAMESPACE).svc")
+		}
+	}
+}
