@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+	"github.com/pingcap/kvproto/pkg/meta_storagepb"
 	"github.com/pingcap/tipb/go-tipb"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 
@@ -85,10 +86,9 @@ func (r *rights) violation(req any) string {
 	case *coprocessor.Request:
 		return r.checkCoprocessor(m)
 	case *etcdserverpb.RangeRequest:
-		if isSafePoint(m.Key, m.RangeEnd) {
-			return ""
-		}
-		return "read the placement driver's records"
+		return checkRecords(safePointPrefix, m.Key, m.RangeEnd)
+	case *meta_storagepb.GetRequest:
+		return checkRecords(discoveryPrefix, m.Key, m.RangeEnd)
 	}
 	return fmt.Sprintf("send a %T", req)
 }
@@ -235,8 +235,15 @@ func (r *rights) checkCoprocessor(req *coprocessor.Request) string {
 // safePointPrefix is the prefix of the etcd keys from which TiKV's clients read the GC safe point.
 const safePointPrefix = "/tidb/store/gcworker/"
 
-func isSafePoint(key, end []byte) bool {
-	return bytes.HasPrefix(key, []byte(safePointPrefix)) &&
-		(len(end) == 0 || contains([]Range{{[]byte(safePointPrefix), prefixEnd([]byte(safePointPrefix))}}, key, end) &&
-			!bytes.Equal(end, []byte{0}))
+// discoveryPrefix is the prefix of the etcd keys at which PD's client looks for microservices when it connects. Scree has none, but
+// the client retries a refused request for seconds.
+const discoveryPrefix = "/ms/"
+
+// checkRecords returns "" if a read of etcd stays below prefix, and otherwise describes it.
+func checkRecords(prefix string, key, end []byte) string {
+	allowed := []Range{{[]byte(prefix), prefixEnd([]byte(prefix))}}
+	if bytes.HasPrefix(key, []byte(prefix)) && (len(end) == 0 || contains(allowed, key, end) && !bytes.Equal(end, []byte{0})) {
+		return ""
+	}
+	return "read the placement driver's records"
 }

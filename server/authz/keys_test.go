@@ -8,6 +8,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+	"github.com/pingcap/kvproto/pkg/meta_storagepb"
 	"github.com/pingcap/kvproto/pkg/tikvpb"
 	"github.com/pingcap/tipb/go-tipb"
 	"github.com/stretchr/testify/require"
@@ -151,6 +152,11 @@ func TestRequestsAreCheckedAgainstRights(t *testing.T) {
 		{&etcdserverpb.RangeRequest{Key: []byte("/tidb/store/gcworker/"), RangeEnd: []byte("/tidb/store/gcworker0")}, ""},
 		{&etcdserverpb.RangeRequest{Key: []byte("/tidb/store/gcworker/"), RangeEnd: []byte{0}}, "read the placement driver's records"},
 		{&etcdserverpb.RangeRequest{Key: []byte("/scree/sql/gateway/1")}, "read the placement driver's records"},
+		// PD's client looks for microservices when it connects.
+		{&meta_storagepb.GetRequest{Key: []byte("/ms/1/router/registry/"), RangeEnd: []byte("/ms/1/router/registry0")}, ""},
+		{&meta_storagepb.GetRequest{Key: []byte("/ms/"), RangeEnd: []byte("/t")}, "read the placement driver's records"},
+		{&meta_storagepb.GetRequest{Key: []byte("/ms/"), RangeEnd: []byte{0}}, "read the placement driver's records"},
+		{&meta_storagepb.GetRequest{Key: []byte("/scree/pd/overrides")}, "read the placement driver's records"},
 	} {
 		require.Equal(t, c.what, r.violation(c.req), "%T %v", c.req, c.req)
 	}

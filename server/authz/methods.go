@@ -68,7 +68,7 @@ var methods = byMethod(map[string]map[Need]string{
 		Known: `LoadKeyspace LookupKeyspace LoadKeyspaceByID WatchKeyspaces GetAllKeyspaces`,
 		Admin: `UpdateKeyspaceState`,
 	},
-	"meta_storagepb.MetaStorage": {Member: `Watch Get Put Delete`},
+	"meta_storagepb.MetaStorage": {Keys: `Get`, Member: `Watch Put Delete`},
 
 	"etcdserverpb.KV":          {Keys: `Range`, Member: `Put DeleteRange Txn Compact`},
 	"etcdserverpb.Watch":       {Member: `Watch`},
