@@ -36,13 +36,20 @@ groups:
         annotations:
           summary: "{{ $value }} stores have been silent for longer than pd.max-store-down-time."
           runbook: Start the store. If it is lost, start a new one and run `scree ctl remove-store ID`.
+      - alert: ScreeRegionsWithoutQuorum
+        expr: scree_pd_regions_without_quorum > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} regions have the majority of their replicas on stores that are down."
+          runbook: Start the stores that are down. If they are lost, see "Lost majorities" in docs/operations.md.
       - alert: ScreeRegionsWithoutLeader
         expr: pd_regions_status{type="no-leader-region-count"} > 0
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} regions have no leader and cannot be read or written."
-          runbook: Start the stores that are down. If they are lost, see "Lost majorities" in docs/operations.md.
+          summary: "{{ $value }} regions have not reported a leader to the placement driver."
+          runbook: Check `scree ctl stores`. If all stores are up, check the network between them.
       - alert: ScreeReplicasMissing
         expr: pd_regions_status{type=~"miss-peer-region-count|down-peer-region-count"} > 0
         for: 15m

@@ -18,6 +18,7 @@ var (
 	operatorCount = prometheus.NewDesc("pd_schedule_operators_count", "Number of running scheduling operators.", nil, nil)
 	pausedStatus  = prometheus.NewDesc("scree_pd_scheduler_paused", "1 if the scheduler or checker is paused.", []string{"name"}, nil)
 	evictedStores = prometheus.NewDesc("scree_pd_evicted_stores", "Number of stores whose leaders are evicted.", nil, nil)
+	withoutQuorum = prometheus.NewDesc("scree_pd_regions_without_quorum", "Regions whose majority is on silent stores.", nil, nil)
 	tsoPhysical   = prometheus.NewDesc("pd_tso_tso", "Physical part of the last timestamp, in milliseconds.", []string{"type"}, nil)
 	tsoCount      = prometheus.NewDesc("scree_pd_timestamps_total", "Number of timestamps allocated since the start.", nil, nil)
 )
@@ -31,6 +32,7 @@ func (c *Core) Describe(ch chan<- *prometheus.Desc) {
 	}
 	ch <- pausedStatus
 	ch <- evictedStores
+	ch <- withoutQuorum
 }
 
 // Collect implements prometheus.Collector.
@@ -86,8 +88,9 @@ func (c *Core) collectStores(gauge gaugeFunc) {
 }
 
 func (c *Core) collectRegions(gauge gaugeFunc) {
-	var leaders, missing, down, pending, leaderless float64
-	want := c.scheduler.WantedReplicas(c.view())
+	var leaders, missing, down, pending, leaderless, lost float64
+	v := c.view()
+	want := c.scheduler.WantedReplicas(v)
 	c.regions.Ascend(nil, func(r *cluster.Region) bool {
 		if r.Leader == nil {
 			leaderless++
@@ -95,6 +98,7 @@ func (c *Core) collectRegions(gauge gaugeFunc) {
 			leaders++
 		}
 		missing += oneIf(len(r.Meta.Peers) < want)
+		lost += oneIf(!hasLiveMajority(v, r))
 		down += oneIf(len(r.Down) > 0)
 		pending += oneIf(len(r.Pending) > 0)
 		return true
@@ -105,6 +109,22 @@ func (c *Core) collectRegions(gauge gaugeFunc) {
 	gauge(regionsStatus, down, "down-peer-region-count")
 	gauge(regionsStatus, pending, "pending-peer-region-count")
 	gauge(regionsStatus, leaderless, "no-leader-region-count")
+	gauge(withoutQuorum, lost)
+}
+
+// hasLiveMajority reports whether most voters of a region are on stores that send heartbeats.
+func hasLiveMajority(v *cluster.View, r *cluster.Region) bool {
+	voters, live := 0, 0
+	for _, p := range r.Meta.Peers {
+		if p.Role == metapb.PeerRole_Learner {
+			continue
+		}
+		voters++
+		if s := v.Stores[p.StoreId]; s != nil && v.Reports(s) {
+			live++
+		}
+	}
+	return live > voters/2
 }
 
 func oneIf(yes bool) float64 {
