@@ -14,13 +14,15 @@ import (
 type Txn struct {
 	c       *Client
 	startTS uint64
-	began   time.Time
-	snap    *Snapshot // what reads see
-	first   Snapshot  // what they see first
-	buf     buffer
-	pess    *pessimism // nil: optimistic
-	bulk    *bulk      // nil: all writes are in buf
-	guard   *pessimism // has the locks of Guard; nil: there are none
+	// renewedTS is the timestamp of the last RenewSnapshot, or 0.
+	renewedTS uint64
+	began     time.Time
+	snap      *Snapshot // what reads see
+	first     Snapshot  // what they see first
+	buf       buffer
+	pess      *pessimism // nil: optimistic
+	bulk      *bulk      // nil: all writes are in buf
+	guard     *pessimism // has the locks of Guard; nil: there are none
 
 	references        map[string]Reference // those that Commit checks
 	removals          map[string]Reference // those that ConfirmRemovals checks
@@ -35,7 +37,7 @@ type Txn struct {
 // StartTS identifies the transaction.
 func (t *Txn) StartTS() uint64 { return t.startTS }
 
-// ReadTS is the timestamp that reads see: StartTS, or a later one between ReadNewest and ReadSnapshot.
+// ReadTS is the timestamp that reads see: SnapshotTS, or a later one between ReadNewest and ReadSnapshot.
 func (t *Txn) ReadTS() uint64 { return t.snap.ts }
 
 // ReadNewest makes reads see what has been committed by now, and Lock accept it. Statements that change or lock rows read
@@ -57,8 +59,8 @@ func (t *Txn) ReadSnapshot() {
 	if t.pess != nil {
 		t.pess.forUpdateTS = max(t.pess.forUpdateTS, t.pess.newestTS)
 	}
-	if t.snap.ts != t.startTS {
-		t.snap = t.c.Snapshot(t.startTS).InGroup(t.first.control)
+	if ts := t.SnapshotTS(); t.snap.ts != ts {
+		t.snap = t.c.Snapshot(ts).InGroup(t.first.control)
 	}
 }
 

@@ -1,0 +1,19 @@
+package kvclient
+
+import "context"
+
+// SnapshotTS returns the timestamp of the transaction's snapshot. It is StartTS unless RenewSnapshot has been called.
+func (t *Txn) SnapshotTS() uint64 { return max(t.startTS, t.renewedTS) }
+
+// RenewSnapshot moves the transaction's snapshot to the present. An optimistic transaction that has not written or locked anything
+// starts again with a new StartTS, so it must not rely on earlier reads. Others keep their StartTS, and detect conflicts as before.
+func (t *Txn) RenewSnapshot(ctx context.Context) error {
+	if err := t.ReadNewest(ctx); err != nil {
+		return err
+	}
+	t.renewedTS = t.snap.ts
+	if t.pess == nil && t.guard == nil && t.Len() == 0 && !t.Flushed() {
+		t.startTS, t.began = t.renewedTS, t.c.opts.Now()
+	}
+	return nil
+}
