@@ -26,8 +26,8 @@ type jobTest struct {
 // transaction ends.
 func startJob(t *testing.T, c *client, clause string) *jobTest {
 	for {
-		j, held := tryJob(t, c, clause)
-		if held && latestJob(t, j.job.Table.DB).Ended == 0 {
+		j := tryJob(t, c, clause)
+		if latestJob(t, j.job.Table.DB).Ended == 0 {
 			return j
 		}
 		j.holder.exec(t, "rollback")
@@ -35,10 +35,9 @@ func startJob(t *testing.T, c *client, clause string) *jobTest {
 	}
 }
 
-// tryJob is one attempt of startJob. held reports whether the holder's transaction uses the table. It is false if the job finished
-// after that transaction began but before its first write.
-func tryJob(t *testing.T, c *client, clause string) (j *jobTest, held bool) {
-	j = &jobTest{holder: connect(t, testServer)}
+// tryJob is one attempt of startJob.
+func tryJob(t *testing.T, c *client, clause string) *jobTest {
+	j := &jobTest{holder: connect(t, testServer)}
 	db := "job_" + strings.ToLower(strings.ReplaceAll(t.Name(), "/", "_"))
 	before := latestJob(t, db)
 	for _, text := range []string{
@@ -55,11 +54,8 @@ func tryJob(t *testing.T, c *client, clause string) (j *jobTest, held bool) {
 		return j.job != nil && (before == nil || j.job.ID != before.ID)
 	}, time.Minute, time.Millisecond)
 	j.holder.exec(t, "begin")
-	_, err := j.holder.ExecContext(t.Context(), "insert into t values (-1, 0, 'y')")
-	if err != nil {
-		requireCode(t, codeTableDefChanged, err)
-	}
-	return j, err == nil
+	j.holder.exec(t, "insert into t values (-1, 0, 'y')")
+	return j
 }
 
 func latestJob(t *testing.T, db string) *catalog.Job {

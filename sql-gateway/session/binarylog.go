@@ -135,7 +135,7 @@ func (src source) LogMoment(ctx context.Context) (binlog.Moment, error) {
 	if err != nil {
 		return binlog.Moment{}, err
 	}
-	ts := txn.StartTS()
+	ts := txn.SnapshotTS()
 	if txn.Snapshot != nil {
 		ts = txn.Snapshot.TS
 	}

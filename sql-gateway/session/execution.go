@@ -54,7 +54,8 @@ type execution struct {
 	// mode is the transaction mode that is used if the statement runs in autocommit mode.
 	mode transaction.Mode
 	// locks is true if the plan locks rows; see logical.Lock.
-	locks bool
+	locks       bool
+	definitions definitionUse
 	// viewDepth is the number of views that the planner is currently expanding. Views do not see temporary tables.
 	viewDepth int
 	// unlisted is a table that is not in the schema but visible to this statement, which runs as part of DDL. It is usually nil.
@@ -127,6 +128,9 @@ func (e *execution) transaction(ctx context.Context) (*transaction.Transaction, 
 	txn, err := e.s.txn.Open(ctx, e.mode)
 	if err == nil {
 		e.m.startTS = txn.StartTS()
+		if e.effect != writesRows && !e.locks {
+			txn.FixSnapshot()
+		}
 	}
 	return txn, err
 }

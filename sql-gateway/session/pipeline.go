@@ -107,6 +107,7 @@ func (e *execution) runSteps() (*result, error) {
 	if err != nil {
 		return nil, err
 	}
+	e.definitions.running = true
 	res, err := e.run(p)
 	if err == nil && res.rows != nil {
 		err = e.deliver(res)

@@ -73,7 +73,11 @@ func (e *execution) plan() (*plan, error) {
 	if e.m.cached = p != nil; err != nil || p != nil {
 		return p, err
 	}
-	if p, err = e.optimize(e.planContext(), node); err != nil {
+	if p, err = e.optimize(e.planContext(), node); e.definitions.outdated {
+		cache = nil
+		p, err = checkOutdatedPlan(p, err)
+	}
+	if err != nil {
 		return nil, err
 	}
 	e.m.setPlan(p.Plan)

@@ -37,7 +37,7 @@ func (t tables) Table(db, name string) (*schema.Table, error) {
 		if err != nil {
 			return nil, planError(err)
 		}
-		return own, t.checkSchemaTS(own)
+		return t.readable(own)
 	}
 	if historical := s.txn.Snapshot(); historical != nil {
 		return t.historicalTable(historical.Schema, db, name)
@@ -62,7 +62,7 @@ func (t tables) Table(db, name string) (*schema.Table, error) {
 				continue
 			}
 		}
-		return def, t.checkSchemaTS(def)
+		return t.readable(def)
 	}
 }
 
@@ -70,9 +70,10 @@ func (t tables) Table(db, name string) (*schema.Table, error) {
 // current, it takes the metadata lock without a lookup by name. It returns false if the caller must call Table.
 func (t tables) useUnchanged(def *schema.Table, in *schema.Snapshot) bool {
 	s := t.e.s
+	t.e.definitions.resolved = true
 	return s.srv.catalog.Current() == in && !s.temporary.Exist() && t.e.unlisted == nil &&
 		len(def.Locks) == 0 && !s.srv.tableLocks.has(s.id) && s.txn.TryUse(def) &&
-		s.srv.catalog.Current() == in && t.checkSchemaTS(def) == nil
+		s.srv.catalog.Current() == in && t.inSnapshot(def)
 }
 
 // historicalTable resolves a table name in the schema of a historical read.
@@ -95,15 +96,6 @@ func (t tables) historicalTable(schema *schema.Snapshot, db, name string) (*sche
 func (t tables) use(def *schema.Table) error {
 	wait := t.e.s.vars.At(sysvar.LockWaitTimeout).Seconds()
 	return planError(t.e.s.txn.Use(t.e.ctx, def, wait))
-}
-
-// checkSchemaTS returns an error if DDL changed the table after the transaction's snapshot was taken, so that the snapshot's data
-// does not match the definition.
-func (t tables) checkSchemaTS(def *schema.Table) error {
-	if txn := t.e.s.txn.Current(); txn != nil && txn.StartTS() < def.SchemaTS {
-		return &planner.Error{Code: codeTableDefChanged, Message: "Table definition has changed, please retry transaction"}
-	}
-	return nil
 }
 
 // planError converts a catalog error to a *planner.Error, the error type that the planner's callers expect.

@@ -411,24 +411,6 @@ func TestUniqueOverDuplicates(t *testing.T) {
 	requireCode(t, mysql.ErrDupEntry, err)
 }
 
-// TestOldSnapshot: a transaction whose snapshot is older than an index may not read the table through it.
-func TestOldSnapshot(t *testing.T) {
-	db := open(t, "")
-	mustExec(t, db, "create table t (a int)")
-	mustExec(t, db, "create table other (a int)")
-	ctx := context.Background()
-	conn, err := db.Conn(ctx)
-	require.NoError(t, err)
-	defer conn.Close()
-	_, err = conn.ExecContext(ctx, "start transaction with consistent snapshot")
-	require.NoError(t, err)
-	mustExec(t, db, "create index ia on t (a)")
-	_, err = conn.ExecContext(ctx, "select * from t")
-	requireCode(t, codeTableDefChanged, err)
-	_, err = conn.ExecContext(ctx, "select * from other")
-	require.NoError(t, err)
-}
-
 // TestReplicaRead: reads say whom they ask; without followers the leader answers. A transaction's own writes stay in sight.
 func TestReplicaRead(t *testing.T) {
 	db := open(t, "?tidb_replica_read='follower'")

@@ -100,7 +100,10 @@ func (e txnControl) begin(stmt *ast.BeginStmt) error {
 	if !txn.ReadsNext() && !e.hasWords("consistent", "snapshot") {
 		return nil
 	}
-	_, err := txn.Open(e.ctx, mode)
+	opened, err := txn.Open(e.ctx, mode)
+	if err == nil {
+		opened.FixSnapshot()
+	}
 	return err
 }
 

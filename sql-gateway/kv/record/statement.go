@@ -6,8 +6,11 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -47,6 +50,9 @@ type Session interface {
 	SetWaiting(waits bool)
 }
 
+// ErrOutdatedRead ends an attempt that needs a table whose definition is newer than the read timestamp. Run retries it.
+var ErrOutdatedRead = sqlerr.New(mysql.ErrTableDefChanged)
+
 // maxAttempts limits how often a statement runs when it meets write conflicts.
 const maxAttempts = 256
 
@@ -59,7 +65,8 @@ func (s *Statement) Run(ctx context.Context, try func() (keys [][]byte, err erro
 			return err
 		}
 		err := s.attempt(ctx, try)
-		if conflict := (*kvclient.WriteConflictError)(nil); !s.Pessimistic || !errors.As(err, &conflict) || attempt == maxAttempts {
+		outdated := errors.As(err, new(*kvclient.WriteConflictError)) || errors.Is(err, ErrOutdatedRead)
+		if !s.Pessimistic || !outdated || attempt == maxAttempts {
 			return err
 		}
 		s.Txn.RollbackTo(s.UndoTo)

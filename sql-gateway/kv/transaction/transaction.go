@@ -3,6 +3,7 @@ package transaction
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -35,6 +36,7 @@ type Transaction struct {
 	Pessimistic bool
 	// readCommitted is true if each statement reads the data committed when it starts. It is set only for pessimistic transactions.
 	readCommitted bool
+	fixed         atomic.Bool // see FixSnapshot
 	since         time.Time
 	savepoints    []savepoint
 	// rows holds the change in row count by table ID. It is added to the table statistics at commit.
@@ -45,6 +47,7 @@ type Transaction struct {
 // or lock rows read the latest data at any level.
 func (t *Transaction) BeginStatement(ctx context.Context) error {
 	if t == nil || !t.readCommitted {
+		t.EndStatement() // one that was only planned may have advanced the read timestamp
 		return nil
 	}
 	return t.ReadNewest(ctx)
@@ -52,7 +55,7 @@ func (t *Transaction) BeginStatement(ctx context.Context) error {
 
 // EndStatement returns to the transaction's snapshot after a statement that read the latest rows.
 func (t *Transaction) EndStatement() {
-	if t != nil && t.Pessimistic {
+	if t != nil {
 		t.ReadSnapshot()
 	}
 }

@@ -256,12 +256,15 @@ func (s *Snapshot) With(t *Table) *Snapshot {
 	return out
 }
 
-// WithIndexesOf is the table with those of its indexes that a later form of it still has.
-func (t *Table) WithIndexesOf(now *Table) *Table {
+// WithIndexesOf returns a copy of the table with only those indexes that another definition of it has, too.
+func (t *Table) WithIndexesOf(other *Table) *Table {
 	out := *t
 	out.memo = nil
-	out.Indexes = slices.DeleteFunc(slices.Clone(t.Indexes), func(ix *Index) bool {
-		return !slices.ContainsFunc(now.Indexes, func(n *Index) bool { return n.ID == ix.ID })
+	keys := other.Keys()
+	lacks := func(ix *Index) bool { return !slices.ContainsFunc(keys, func(o *Index) bool { return o.ID == ix.ID }) }
+	out.Indexes, out.Arrays = slices.DeleteFunc(slices.Clone(t.Indexes), lacks), slices.DeleteFunc(slices.Clone(t.Arrays), lacks)
+	out.Fulltext = slices.DeleteFunc(slices.Clone(t.Fulltext), func(ix *FulltextIndex) bool {
+		return !slices.ContainsFunc(other.Fulltext, func(o *FulltextIndex) bool { return o.ID == ix.ID })
 	})
 	return &out
 }

@@ -1,0 +1,131 @@
+package session
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/kv/record"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// DDL waits for the transactions that have used its table, but may finish between another transaction's snapshot and its first use
+// of the table. That snapshot lacks the entries of new indexes and the rows of a copied table (see schema.Table.SchemaTS), so
+// either the read timestamp or the definition has to give way:
+//
+//	no query has read the snapshot yet    the snapshot moves to the present; MySQL would not have taken one yet
+//	the statement changes or locks rows   it reads the latest rows
+//	any other query                       it reads the snapshot without the new indexes, or with the table's former definition
+
+// definitionUse records a statement's use of table definitions.
+type definitionUse struct {
+	resolved bool // a table has been resolved
+	running  bool // planning is over
+	outdated bool // a definition is not the current one
+}
+
+// underway reports whether the statement may have read rows, as when DML resolves the other table of a foreign key.
+func (u definitionUse) underway() bool { return u.running && u.resolved }
+
+func errDefinitionChanged() error { return sqlerr.New(mysql.ErrTableDefChanged) }
+
+// readable returns the definition with which the statement can read a table whose current definition is def.
+func (t tables) readable(def *schema.Table) (*schema.Table, error) {
+	e, state := t.e, t.e.s.txn
+	txn, underway := state.Current(), e.definitions.underway()
+	e.definitions.resolved = true
+	switch {
+	case t.inSnapshot(def):
+		return def, nil
+	case txn.Snapshot != nil:
+		return nil, errDefinitionChanged()
+	case !underway && state.CanRenewSnapshot():
+		return def, state.RenewSnapshot(e.ctx)
+	case !txn.ReadsCommitted() && !e.changesOrLocks():
+		return t.definitionInSnapshot(def)
+	case txn.ReadTS() >= def.SchemaTS:
+		return def, nil
+	case underway && txn.Pessimistic: // a later timestamp would hide conflicts on the rows that have been read
+		return nil, record.ErrOutdatedRead
+	default:
+		return def, txn.ReadNewest(e.ctx)
+	}
+}
+
+// inSnapshot reports whether the snapshot of the open transaction, if there is one, has the data that def describes.
+func (t tables) inSnapshot(def *schema.Table) bool {
+	txn := t.e.s.txn.Current()
+	return txn == nil || txn.SnapshotTS() >= def.SchemaTS
+}
+
+// definitionInSnapshot returns a definition that matches the data in the transaction's snapshot. Garbage collection keeps that data
+// while the transaction is open.
+func (t tables) definitionInSnapshot(def *schema.Table) (*schema.Table, error) {
+	txn := t.e.s.txn.Current()
+	past, err := t.e.s.srv.catalog.At(t.e.ctx, txn.SnapshotTS())
+	if err != nil {
+		return nil, err
+	}
+	old := past.ByID(def.ID)
+	if old == nil {
+		if old, err = past.BaseTable(def.DB, def.Name); err != nil {
+			return nil, errDefinitionChanged()
+		}
+	}
+	t.e.definitions.outdated = true
+	if slices.Equal(old.PhysicalIDs(), def.PhysicalIDs()) {
+		same := def.WithIndexesOf(old)
+		same.SchemaTS = old.SchemaTS
+		return same, nil
+	}
+	written := func(id int64) bool { return txn.HasWrites(kvclient.TableRange(id)) }
+	if old.Name != def.Name || old.DB != def.DB || slices.ContainsFunc(def.PhysicalIDs(), written) {
+		return nil, errDefinitionChanged()
+	}
+	return old, nil
+}
+
+// changesOrLocks reports whether the statement changes or locks rows. Unlike e.locks, it is known before planning.
+func (e *execution) changesOrLocks() bool {
+	if e.effect == writesRows || e.locks || e.s.txn.LocksReads() {
+		return true
+	}
+	var finder lockFinder
+	e.node.Accept(&finder)
+	return finder.found
+}
+
+// lockFinder is the AST visitor that finds a locking clause.
+type lockFinder struct{ found bool }
+
+func (f *lockFinder) Enter(n ast.Node) (ast.Node, bool) {
+	if s, ok := n.(*ast.SelectStmt); ok && s.LockInfo != nil && s.LockInfo.LockType != ast.SelectLockNone {
+		f.found = true
+	}
+	return n, f.found
+}
+
+func (f *lockFinder) Leave(n ast.Node) (ast.Node, bool) { return n, true }
+
+// checkOutdatedPlan converts the outcome of planning with outdated definitions. A statement that needs a new column or index gets
+// error 1412, as in MySQL. So does one that locks rows through a view.
+func checkOutdatedPlan(p *plan, err error) (*plan, error) {
+	var known *sqlerr.Error
+	lacking := []uint16{mysql.ErrBadField, mysql.ErrKeyDoesNotExist, mysql.ErrFtMatchingKeyNotFound, mysql.ErrUnknownPartition}
+	if err == nil && p.locks() || errors.As(err, &known) && slices.Contains(lacking, known.Code) {
+		return nil, errDefinitionChanged()
+	}
+	return p, err
+}
+
+// checkSchemaTS is the last check before a read: it fails if the data at the read timestamp does not match the definition.
+func (t tables) checkSchemaTS(def *schema.Table) error {
+	if txn := t.e.s.txn.Current(); txn != nil && txn.ReadTS() < def.SchemaTS {
+		return errDefinitionChanged()
+	}
+	return nil
+}
