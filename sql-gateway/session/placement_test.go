@@ -27,7 +27,7 @@ func TestPlacementPolicies(t *testing.T) {
 		"CREATE PLACEMENT POLICY pp FOLLOWERS=1":                        8238,
 		"CREATE PLACEMENT POLICY bad CONSTRAINTS='x'":                   8237,
 		"CREATE PLACEMENT POLICY bad VOTER_CONSTRAINTS='[+zone=a]'":     1235,
-		"CREATE PLACEMENT POLICY bad VOTERS=1":                          8237,
+		"CREATE PLACEMENT POLICY bad VOTERS=0":                          8237,
 		"CREATE PLACEMENT POLICY bad LEARNER_CONSTRAINTS='[+disk=hdd]'": 8237,
 		"CREATE PLACEMENT POLICY `default` FOLLOWERS=1":                 1382,
 		"CREATE TEMPORARY TABLE other (a INT) PLACEMENT POLICY=pp":      1235,
@@ -63,6 +63,20 @@ func TestPlacementPolicies(t *testing.T) {
 	query(t, conn, "DROP PLACEMENT POLICY pp")
 	require.Equal(t, "POLICY one|FOLLOWERS=1|\n", query(t, conn, "SHOW PLACEMENT"))
 	query(t, conn, "DROP PLACEMENT POLICY one")
+}
+
+func TestPolicyWithoutFollowers(t *testing.T) {
+	conn := asRoot(t, open(t, ""))
+	for _, options := range []string{"FOLLOWERS=0", "followers 00", "VOTERS=1", "FOLLOWERS=3, FOLLOWERS = 0 VOTERS=1"} {
+		query(t, conn, "CREATE OR REPLACE PLACEMENT POLICY alone "+options)
+		require.Equal(t, "alone|CREATE PLACEMENT POLICY `alone` FOLLOWERS=0\n", query(t, conn, "SHOW CREATE PLACEMENT POLICY alone"))
+	}
+	query(t, conn, "ALTER PLACEMENT POLICY alone FOLLOWERS=0 LEARNERS=1")
+	require.Equal(t, "alone|CREATE PLACEMENT POLICY `alone` FOLLOWERS=0 LEARNERS=1\n",
+		query(t, conn, "SHOW CREATE PLACEMENT POLICY alone"))
+	_, err := conn.ExecContext(context.Background(), "ALTER PLACEMENT POLICY alone FOLLOWERS=0 VOTERS=3")
+	requireCode(t, 8237, err)
+	query(t, conn, "DROP PLACEMENT POLICY alone")
 }
 
 // A partition has its own policy or inherits the table's. The output of SHOW CREATE TABLE recreates the same placement.

@@ -13,6 +13,9 @@ func readPolicies(ctx context.Context, txn Txn, s *schema.Snapshot) error {
 func (e *edit) putPolicy(p *schema.Policy) error {
 	e.logged = nil // not in the binary log: replicas have their own placement
 	e.next.PutPolicy(p)
+	if p.NoFollowers {
+		e.needs = append(e.needs, schema.NoFollowersProperty)
+	}
 	if err := e.storeTable(&schema.Table{ID: schema.PoliciesGuardID, Name: schema.PolicyProperty}); err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ func Rules(p *schema.Policy) ([]*pdhttp.Rule, error) {
 
 func rulesOf(p *schema.Policy) ([]*pdhttp.Rule, error) {
 	followers := int(min(p.Followers, followersMax+1))
-	if followers == 0 {
+	if !p.CountsFollowers() {
 		followers = followersDefault
 	}
 	if followers > followersMax {
@@ -120,6 +120,9 @@ func voterRules(p *schema.Policy, followers int, all []pdhttp.LabelConstraint) (
 	groups, err := parseReplicaConstraints(p.FollowerConstraints, followers)
 	if err != nil {
 		return nil, err
+	}
+	if len(groups) > 0 && p.NoFollowers {
+		return nil, schema.InvalidPolicy("FOLLOWER_CONSTRAINTS with FOLLOWERS=0")
 	}
 	if len(groups) == 0 && len(leader) == 0 {
 		return []*pdhttp.Rule{rule(pdhttp.Voter, followers+1, all...)}, nil

@@ -19,6 +19,10 @@ func TestPoliciesTranslateToRules(t *testing.T) {
 	}{
 		{schema.Policy{}, "voter 3"},
 		{schema.Policy{Followers: 4}, "voter 5"},
+		{schema.Policy{NoFollowers: true}, "voter 1"},
+		{schema.Policy{NoFollowers: true, LeaderConstraints: "[+zone=a]", Learners: 1}, "leader 1 zone in [a], learner 1"},
+		{schema.Policy{NoFollowers: true, PrimaryRegion: "a", Regions: "a,b"}, "leader 1 region in [a]"},
+		{schema.Policy{NoFollowers: true, FollowerConstraints: "[+zone=a]"}, ""},
 		{schema.Policy{PrimaryRegion: "a", Regions: "a,b"}, "leader 1 region in [a], voter 1 region in [a], voter 1 region in [b]"},
 		{
 			schema.Policy{PrimaryRegion: "a", Regions: "a, b, c", Followers: 4, Schedule: "MAJORITY_IN_PRIMARY"},

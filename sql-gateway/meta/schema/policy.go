@@ -23,7 +23,8 @@ type Policy struct {
 	Constraints         string `json:"constraints,omitempty"`
 	LeaderConstraints   string `json:"leader_constraints,omitempty"`
 	FollowerConstraints string `json:"follower_constraints,omitempty"`
-	Followers           uint64 `json:"followers,omitempty"` // 0 means the cluster's default
+	Followers           uint64 `json:"followers,omitempty"`    // 0 means the default, unless NoFollowers is set
+	NoFollowers         bool   `json:"no_followers,omitempty"` // the leader is the only voter
 	LearnerConstraints  string `json:"learner_constraints,omitempty"`
 	Learners            uint64 `json:"learners,omitempty"`
 	SurvivalPreferences string `json:"survival_preferences,omitempty"`
@@ -31,6 +32,9 @@ type Policy struct {
 
 // PolicyProperty is the name of the table property that a gateway must support to read placement policies.
 const PolicyProperty = "placement policies"
+
+// NoFollowersProperty is the name of the property that a gateway must support to apply Policy.NoFollowers.
+const NoFollowersProperty = "FOLLOWERS=0"
 
 // TiDB's error codes.
 const (
@@ -88,10 +92,10 @@ func NewPolicy(name string, options []*ast.PlacementOption) (*Policy, error) {
 		case ast.PlacementOptionFollowerConstraints:
 			p.FollowerConstraints = o.StrValue
 		case ast.PlacementOptionFollowerCount:
-			p.Followers = o.UintValue
+			p.Followers, p.NoFollowers = o.UintValue, o.UintValue == 0
 		case ast.PlacementOptionVoterCount:
-			if o.UintValue < 2 {
-				return nil, InvalidPolicy("VOTERS must be at least 2")
+			if o.UintValue == 0 {
+				return nil, InvalidPolicy("VOTERS must be at least 1")
 			}
 			voters = o.UintValue
 		case ast.PlacementOptionLearnerConstraints:
@@ -107,13 +111,16 @@ func NewPolicy(name string, options []*ast.PlacementOption) (*Policy, error) {
 		}
 	}
 	if voters > 0 { // VOTERS counts the leader and its followers
-		if p.Followers > 0 && p.Followers != voters-1 {
+		if p.CountsFollowers() && p.Followers != voters-1 {
 			return nil, InvalidPolicy("VOTERS and FOLLOWERS contradict each other")
 		}
-		p.Followers = voters - 1
+		p.Followers, p.NoFollowers = voters-1, voters == 1
 	}
 	return p, nil
 }
+
+// CountsFollowers reports whether the policy specifies the number of followers.
+func (p *Policy) CountsFollowers() bool { return p.Followers > 0 || p.NoFollowers }
 
 // Settings formats the policy's options for SHOW PLACEMENT.
 func (p *Policy) Settings() string {
@@ -130,7 +137,7 @@ func (p *Policy) Settings() string {
 	} {
 		text(o.name, o.value)
 	}
-	if p.Followers > 0 {
+	if p.CountsFollowers() {
 		out = append(out, fmt.Sprintf("FOLLOWERS=%d", p.Followers))
 	}
 	if p.Learners > 0 {

@@ -48,6 +48,7 @@ var properties = []property{
 	{name: PolicyProperty, has: func(t *Table) bool { return len(t.PolicyNames()) > 0 || t.ID == PoliciesGuardID }},
 	{name: "invisible columns", has: func(t *Table) bool { return t.anyColumn(func(c *Column) bool { return c.Invisible }) }},
 	{name: "collations of expressions", has: (*Table).hasExprCollation},
+	{name: NoFollowersProperty, has: func(*Table) bool { return false }, unguarded: true}, // of policies
 }
 
 // registeredPropertyCount is the number of properties supported by gateways that register in the cluster but do not advertise their

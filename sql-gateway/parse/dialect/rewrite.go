@@ -62,6 +62,9 @@ func Rewrite(text string, mode mysql.SQLMode) (_ Text, changed bool, err error) 
 	if r.definesTable() {
 		r.applyRules(map[string]func(i int){"default": r.defaultExpr, "visible": r.visibility, "invisible": r.visibility})
 	}
+	if r.definesPolicy() {
+		r.noFollowers()
+	}
 	if len(r.edits) == 0 {
 		return Text{}, false, nil
 	}
