@@ -37,7 +37,10 @@ func (l *applyLoop) applyEntries(a *applier, t *applyTask) error {
 		}
 		a.at = applied{e.Index, e.Term}
 		claimed = l.settle(claimed, e.Term, h, outcome, regions)
-		if l.fencing || l.batch.Len() > batchBytesMax && i+1 < len(t.entries) {
+		if outcome == nil && h.isCheckpoint() {
+			l.checkpoint = a.p
+		}
+		if l.fencing || l.checkpoint != nil || l.batch.Len() > batchBytesMax && i+1 < len(t.entries) {
 			if err := l.commit(); err != nil {
 				return err
 			}

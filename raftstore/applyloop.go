@@ -28,9 +28,11 @@ type applyLoop struct {
 	merges  []merged         // in the batch
 	erased  []storage.Modify // deletions in CFWrite in the batch
 	applied []appliedWrite   // in the batch
-	scratch []byte
-	shown   bool // the writes of this turn, to the observer
-	fencing bool // merger.endings is held until the batch is committed
+	// checkpoint is the region whose last entry in the batch is a checkpoint, or nil.
+	checkpoint *peer
+	scratch    []byte
+	shown      bool // the writes of this turn, to the observer
+	fencing    bool // merger.endings is held until the batch is committed
 }
 
 // applyTask is work for one region, in the order of its log.
@@ -252,6 +254,10 @@ func (l *applyLoop) commit() error {
 		return err
 	}
 	l.store.metrics.apply.Observe(l.store.clock.Now().Sub(begin).Seconds())
+	if l.checkpoint != nil {
+		l.store.checkpoints.capture(l.checkpoint)
+		l.checkpoint = nil
+	}
 	l.reportApplied()
 	clear(l.erased)
 	l.erased = l.erased[:0]

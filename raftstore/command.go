@@ -33,6 +33,8 @@ import (
 //	uvarint length of value, value       (put)
 //	uvarint length of end key, end key   (delete range)
 //
+// A write without changes may be a checkpoint of a consistency check, see checkpoint.go.
+//
 // Body of a split, n new regions left of the region that keeps its id:
 //
 //	uvarint n, then n times:

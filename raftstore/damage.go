@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 
@@ -29,6 +30,8 @@ type repairs struct {
 	data    *engine.Engine
 	sup     *supervisor
 	regions *registry
+	// discarded is set once a consistency check has marked a replica as damaged.
+	discarded atomic.Bool
 
 	mu      sync.Mutex // guards waiting; acquired before the lock of regions
 	waiting []repair
@@ -99,7 +102,7 @@ func (r *repairs) dropTable(t engine.DamagedTable) (dropped bool) {
 
 // damagedRegions lists the regions whose replicas are damaged, and have others.
 func (r *repairs) damagedRegions() (ids []uint64) {
-	if len(r.data.DamagedTables()) == 0 {
+	if len(r.data.DamagedTables()) == 0 && !r.discarded.Load() {
 		return nil
 	}
 	for _, p := range r.regions.all() {

@@ -56,6 +56,7 @@ type housekeeper struct {
 	sup      *supervisor
 	splitter *splitter
 	merger   *merger
+	views    *checkpoints
 
 	surveying atomic.Bool // a survey job is queued or running; the worker clears it
 
@@ -69,7 +70,7 @@ func newHousekeeper(s *Store) *housekeeper {
 	now := s.clock.Now()
 	h := &housekeeper{
 		cfg: &s.cfg, clock: s.clock, log: s.log, data: s.data, raftLog: s.raftLog, sup: s.sup, splitter: s.splitter, merger: s.merger,
-		peers: s.regions.all, beaten: now, surveyed: now,
+		views: s.checkpoints, peers: s.regions.all, beaten: now, surveyed: now,
 	}
 	if s.rand != nil { // stores that start together shall not report together
 		h.beaten = now.Add(-time.Duration(s.rand.Int64N(int64(s.cfg.PlacementInterval))))
@@ -98,6 +99,7 @@ func (h *housekeeper) turn() {
 		h.merger.hurrySource(m)
 	}
 	h.splitter.checkSizes(peers)
+	h.views.expire()
 	now := h.clock.Now()
 	if now.Sub(h.surveyed) >= surveyInterval {
 		h.surveyed = now

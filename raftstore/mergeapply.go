@@ -104,6 +104,7 @@ func (l *applyLoop) applyCommitMerge(a *applier, index uint64, body []byte) erro
 		return err
 	}
 	l.store.merger.end(p)
+	a.p.inheritDivergence(p)
 	l.batch.Put(cfLocal, regionStateKey(source.Id), raw)
 	if len(a.current.Peers) > 1 && a.barred == 0 {
 		l.setBarrier(a, index)

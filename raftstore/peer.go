@@ -66,6 +66,12 @@ type peer struct {
 	safe safeTS
 	// damaged: some of the data is in a table that cannot be read, see damage.go.
 	damaged atomic.Bool
+	// diverged: the data differs from that of the other replicas, see consistency.go. It implies damaged.
+	diverged atomic.Bool
+	// checkpoint is the index of the last checkpoint that was applied. Apply loop.
+	checkpoint atomic.Uint64
+	// replayEnd is the end of the log when the raft node was made. Write loop.
+	replayEnd atomic.Uint64
 	// hibernates: it has no ticks, see hibernate.go. Write loop.
 	hibernates atomic.Bool
 	// ended: the region's keys are another's, or about to be. Under merger.endings.
@@ -196,6 +202,7 @@ func (p *peer) initCore(log *raftlog.Storage) error {
 	p.term = log.HardState().Term
 	p.setSole()
 	p.publishLog()
+	p.replayEnd.Store(p.logEnd.Load())
 	return nil
 }
 

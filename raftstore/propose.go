@@ -29,6 +29,7 @@ type proposal struct {
 	kind    commandKind
 	version uint64 // of the epoch it was made for
 	wanted  uint64 // the term the caller believes in, 0: any
+	alone   bool   // it is not merged with other writes
 	change  *raftpb.ConfChangeV2
 	charged *admission // that of a write
 	size    int64      // bytes it counts for there
@@ -182,14 +183,14 @@ func (p *peer) propose() {
 func mergeable(queue []*proposal) int {
 	first := queue[0]
 	total := len(first.payload)
-	if first.kind != kindWrite || total > mergeBytesMax || len(first.after) > 0 {
+	if first.kind != kindWrite || first.alone || total > mergeBytesMax || len(first.after) > 0 {
 		return 1
 	}
 	n := 1
 	for ; n < len(queue); n++ {
 		q := queue[n]
 		total += len(q.payload)
-		if q.kind != kindWrite || q.version != first.version || q.wanted != first.wanted ||
+		if q.kind != kindWrite || q.alone || q.version != first.version || q.wanted != first.wanted ||
 			len(q.payload) > mergeBytesMax || total > entryBytesMax || len(q.after) > 0 {
 			break
 		}

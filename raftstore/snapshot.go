@@ -49,7 +49,7 @@ const outboundMax = 4
 
 // makeSnapshot answers raft: what is applied now. The view is kept until raft sends the message, in the same round.
 func (p *peer) makeSnapshot() (raftpb.Snapshot, error) {
-	if p.stopped || len(p.outbound) >= outboundMax {
+	if p.stopped || p.diverged.Load() && !p.onlyVoter() || len(p.outbound) >= outboundMax {
 		return raftpb.Snapshot{}, raft.ErrSnapshotTemporarilyUnavailable
 	}
 	view := p.store.data.NewSnapshot()

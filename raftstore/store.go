@@ -51,6 +51,7 @@ type Store struct {
 	*snapshotter // raft snapshots
 	*splitter    // size checks and splits
 	*merger      // merges
+	*checker     // consistency checks
 }
 
 var _ storage.Store = (*Store)(nil)
@@ -107,6 +108,10 @@ func assemble(config Config, d Deps) *Store {
 	s.merger = &merger{
 		cfg: cfg, log: log, data: d.Data, observer: d.Observer,
 		sup: s.sup, router: s.router, leaders: s.leaders, disk: s.disk,
+	}
+	s.checker = &checker{
+		log: log, sup: s.sup, router: s.router, reader: s.reader, repairs: s.repairs,
+		checkpoints: &checkpoints{clock: d.Clock, log: log, data: d.Data},
 	}
 	return s
 }
@@ -213,7 +218,7 @@ func (s *Store) Stop() error {
 			l.dropOutbound(p)
 		}
 	}
-	return errors.Join(s.sup.failure(), s.closeBatches())
+	return errors.Join(s.sup.failure(), s.closeBatches(), s.checkpoints.close())
 }
 
 func (s *Store) closeBatches() error {

@@ -44,6 +44,9 @@ func (rr *reader) regionFor(p *peer, at storage.Region, o storage.ReadOptions) (
 	if rr.router.regions.get(p.regionID) != p {
 		return nil, errRegionNotFound(p.regionID)
 	}
+	if p.diverged.Load() && !p.role.Load().always {
+		return nil, errDiverged
+	}
 	if p.merge.Load() != nil { // another region may have written its keys already: elsewhere, or before a crash
 		return nil, errMergingMode(region)
 	}
