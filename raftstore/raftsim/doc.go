@@ -39,4 +39,5 @@
 // (Machine.CutAtSync): what was sent earlier in that step is on its way. So code that acknowledges before it syncs is caught.
 //
 // Data files are damaged when the rest is well again (Cluster.Damage): replicas in them must be replaced while clients go on.
+// A replica is also corrupted silently (Audit): consistency checks must find it, and accuse no other one during the chaos.
 package raftsim

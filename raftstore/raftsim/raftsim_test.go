@@ -52,6 +52,15 @@ func TestEncryption(t *testing.T) {
 	runSeeds(t, size{machines: 4, replicas: replicas, encrypted: true})
 }
 
+// TestCorruptedReplica compares replicas throughout the chaos, which must raise no alarm. Afterwards one replica is corrupted, and
+// must be replaced.
+func TestCorruptedReplica(t *testing.T) {
+	t.Run("moves", func(t *testing.T) { runSeeds(t, size{machines: 4, replicas: replicas, ingests: true, audited: true}) })
+	t.Run("merges", func(t *testing.T) {
+		runSeeds(t, size{machines: 3, replicas: replicas, reshape: true, ingests: true, audited: true})
+	})
+}
+
 func runSeeds(t *testing.T, s size) {
 	if *seed != 0 {
 		runSeed(t, *seed, s)
@@ -132,6 +141,7 @@ type size struct {
 	// encrypted has the machines encrypt their files.
 	encrypted bool
 	ingests   bool // clients write some pairs as tables
+	audited   bool // replicas are compared all the time, and one is corrupted in the end
 }
 
 var keys = func() (keys []string) {
@@ -158,6 +168,10 @@ func run(w *raftsim.World, s size) (err error) {
 	mischief := raftsim.Mischief{Replicas: s.replicas, RegionsMax: 5, Pause: 500 * time.Millisecond, SplitKey: func(rng *rand.Rand) []byte {
 		return []byte(keys[rng.IntN(len(keys))])
 	}}
+	var audit *raftsim.Audit
+	if s.audited {
+		audit = c.Audit(200 * time.Millisecond)
+	}
 	end := c.Torment(mischief)
 	if s.reshape {
 		torment := end
@@ -170,6 +184,11 @@ func run(w *raftsim.World, s size) (err error) {
 	end()
 	if !s.reshape && !s.ingests {
 		if err := damage(w, c, mischief); err != nil {
+			return err
+		}
+	}
+	if s.audited {
+		if err := corrupt(w, c, audit, mischief); err != nil {
 			return err
 		}
 	}
@@ -197,6 +216,25 @@ func damage(w *raftsim.World, c *raftsim.Cluster, o raftsim.Mischief) error {
 		return err
 	}
 	return waitFor(w, "damaged replicas to be replaced", whole)
+}
+
+// corrupt changes the data of a replica while clients go on, and waits until a check has had it replaced.
+func corrupt(w *raftsim.World, c *raftsim.Cluster, audit *raftsim.Audit, o raftsim.Mischief) error {
+	defer audit.End()
+	whole, end := c.Restore(o)
+	defer end()
+	if err := waitFor(w, "all replicas", whole); err != nil {
+		return err
+	}
+	remains, err := audit.Corrupt()
+	if err != nil {
+		return err
+	}
+	if err := waitFor(w, "the corrupted replica to be replaced", func() error { return errors.Join(remains(), whole()) }); err != nil {
+		return err
+	}
+	w.Note("%d checks, %d replicas discarded", audit.Compared, audit.Discarded)
+	return nil
 }
 
 // waitFor runs the world until missing returns nil, and tells what it returned last if that takes too long.
