@@ -21,6 +21,8 @@ type Scan struct {
 	Writes []mvcc.Mutation
 	// Served, if set, is called once Plan has found segments for the scan, before it reads their deltas.
 	Served func()
+
+	verifies bool // see Store.Verify
 }
 
 // Plan divides the range of a scan between segments and the row store. It keeps the segments' files open until Close.
@@ -63,7 +65,7 @@ func (s *Store) Plan(scan *Scan) (*Plan, error) {
 		p.addRows(at, v.start)
 		p.Spans, at = append(p.Spans, Span{Start: v.start, End: v.end, Blocks: blocks}), v.end
 	}
-	if len(p.Spans) > 0 {
+	if len(p.Spans) > 0 && !scan.verifies {
 		s.plans.Add(1)
 	}
 	p.addRows(at, scan.End)
@@ -107,9 +109,11 @@ func (p *Plan) choose(scan *Scan) {
 	for _, g := range usable {
 		if start, end := storage.MaxKey(at, g.start), storage.MinKey(scan.End, g.end); bytes.Compare(start, end) < 0 {
 			v := s.newView(g, scan.Columns)
-			v.start, v.end, v.fillCache, at = start, end, true, end
-			s.uses++
-			g.used, p.views = s.uses, append(p.views, v)
+			v.start, v.end, v.fillCache, at = start, end, !scan.verifies, end
+			if p.views = append(p.views, v); !scan.verifies {
+				s.uses++
+				g.used = s.uses
+			}
 		}
 	}
 }
