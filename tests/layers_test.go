@@ -23,7 +23,7 @@ var layers = []string{
 	"codec/* executor/optimization internal/ratelimit",
 	"internal/net/certificate internal/net/zaplog internal/files/objectstore internal/files/export",
 	"internal/net/channel internal/files/objectstore/objectstoretest server/certificate",
-	"internal/net/pdclient",
+	"internal/net/pdclient internal/net/checkrpc",
 
 	"storage storage/engine/encryption executor/expr executor/spill executor/priority",
 	"executor/agg storage/engine",
@@ -33,7 +33,7 @@ var layers = []string{
 	"server/authz server/pd/cluster",
 	"server/pd/schedule",
 	"server/kvservice server/flight server/transport server/deadlock server/garbage server/importer server/pd",
-	"server/resolvedts server/status",
+	"server/resolvedts server/status server/consistency",
 	"server/node",
 
 	"@sqlerr @parse/syntax @kvclient @meta/account @meta/statistics @exec/fulltext @protocol/wire @cluster/coordination",

@@ -187,7 +187,7 @@ func (c *Cluster) storeOptions(o ClusterOptions, i int) StoreOptions {
 		Addr: o.addr(o.Ports.Store, i), StatusAddr: o.addr(o.Ports.StoreStatus, i), AdvertiseAddr: o.advertise(o.Ports.Store, i),
 		CacheBytes: o.CacheBytes / int64(o.Stores), MemTableBytes: o.MemTableBytes / int64(o.Stores), Raft: o.Raft, Coprocessor: o.Coprocessor,
 		NoColumns: o.NoColumns, NoFollowerColumns: o.NoFollowerColumns,
-		GC: o.GC, API: o.API, Load: o.Load, AdminPages: o.AdminPages,
+		GC: o.GC, API: o.API, Load: o.Load, AdminPages: o.AdminPages, Consistency: o.Consistency,
 		ResolveInterval: o.ResolveInterval, AheadMax: o.AheadMax, TLS: o.TLS, Access: o.Access,
 		Release: o.Release, Logger: o.Logger.With("role", "store"),
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/server/authz"
+	"github.com/scree-db/scree/server/consistency"
 	"github.com/scree-db/scree/server/flight"
 	"github.com/scree-db/scree/server/garbage"
 	"github.com/scree-db/scree/server/hotspot"
@@ -68,6 +69,7 @@ type ClusterOptions struct {
 	NoColumns bool
 	// NoFollowerColumns is that of StoreOptions.
 	NoFollowerColumns bool
+	Consistency       consistency.Options
 	GC                garbage.Options
 	AdminPages        http.Handler // that of StoreOptions
 	API               APIOptions

@@ -34,10 +34,12 @@ import (
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
+	"github.com/scree-db/scree/internal/net/checkrpc"
 	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/raftstore/raftlog"
 	"github.com/scree-db/scree/server/authz"
+	"github.com/scree-db/scree/server/consistency"
 	"github.com/scree-db/scree/server/deadlock"
 	"github.com/scree-db/scree/server/flight"
 	"github.com/scree-db/scree/server/garbage"
@@ -83,6 +85,8 @@ type StoreOptions struct {
 	NoColumns bool
 	// NoFollowerColumns stops the store from having the followers of its regions build columnar replicas.
 	NoFollowerColumns bool
+	// Consistency configures the comparison of replicas in the background.
+	Consistency consistency.Options
 	// GC tunes the collection of old versions.
 	GC  garbage.Options
 	API APIOptions
@@ -447,6 +451,8 @@ func (s *Store) serve() error {
 	s.grpc = grpc.NewServer(slices.Concat(channel.ServerOptions(), encryption, untilDone, s.guard.ServerOptions(), forwarder.ServerOptions(), s.inFlight.serverOptions())...)
 	tikvpb.RegisterTikvServer(s.grpc, s.service)
 	import_sstpb.RegisterImportSSTServer(s.grpc, s.importer)
+	checker := s.newChecker()
+	checkrpc.Register(s.grpc, checker)
 	debugpb.RegisterDebugServer(s.grpc, &debugService{s: s})
 	deadlockpb.RegisterDeadlockServer(s.grpc, deadlock.NewService(s.deadlocks, s.manager.LockWaits))
 	arrowflight.RegisterFlightServiceServer(s.grpc, s.flight)
@@ -464,6 +470,7 @@ func (s *Store) serve() error {
 	s.runOnData(s.maintainDisk)
 	s.runOnData(s.shrinkCaches)
 	s.runOnData(s.collector.Run)
+	s.runOnData(checker.Run)
 	s.runOnData(s.rewriteStale)
 	s.runOnData(s.splitHotRegions)
 	if s.opts.API.Version != kvrpcpb.APIVersion_V1 {
@@ -474,7 +481,9 @@ func (s *Store) serve() error {
 	s.status, err = status.Start(status.Options{
 		Addr: s.opts.StatusAddr, Status: func() any { return s.Status() }, TLS: s.opts.TLS, Guard: s.guard, Logger: s.log,
 		Ready: s.Ready, Admin: s.opts.AdminPages,
-		Metrics: []prometheus.Collector{s.service, s.endpoint, s.manager, s.raft, &engines{s.data, s.logs}, encryptionCollector{s}},
+		Metrics: []prometheus.Collector{
+			s.service, s.endpoint, s.manager, s.raft, &engines{s.data, s.logs}, encryptionCollector{s}, checker,
+		},
 	})
 	if err != nil {
 		return err
