@@ -127,6 +127,9 @@ type raftConfig struct {
 	RegionMaxSize   size `toml:"region-max-size"`
 	// SplitQPSThreshold is how many requests a second a region may have until it is split for its load; 0: any number.
 	SplitQPSThreshold int `toml:"split-qps-threshold"`
+	// In the background, each region is checked once in ConsistencyCheckInterval (0: never), at ConsistencyCheckRate bytes a second.
+	ConsistencyCheckInterval Duration `toml:"consistency-check-interval"`
+	ConsistencyCheckRate     size     `toml:"consistency-check-rate"`
 }
 
 // regionSizeMin is the smallest size that regions are split into.
@@ -180,7 +183,10 @@ func DefaultConfig() Config {
 			MaxMergeRegionSize: 54 << 20, SplitMergeInterval: Duration(time.Hour), MergeScheduleLimit: 8,
 			LocationLabels: pd.DefaultLocationLabels(),
 		},
-		Raft:        raftConfig{RegionSplitSize: 256 << 20, RegionMaxSize: 384 << 20, SplitQPSThreshold: hotspot.DefaultCostMax},
+		Raft: raftConfig{
+			RegionSplitSize: 256 << 20, RegionMaxSize: 384 << 20, SplitQPSThreshold: hotspot.DefaultCostMax,
+			ConsistencyCheckInterval: day, ConsistencyCheckRate: 4 << 20,
+		},
 		Coprocessor: coprocessorConfig{MemoryLimit: 1 << 30},
 		Columnar:    columnarConfig{Enabled: true, MinRows: 4 << 10, Followers: true},
 	}
@@ -247,6 +253,8 @@ func (c *Config) Check() error {
 	within(&errs, "raft.region-split-size", c.Raft.RegionSplitSize, regionSizeMin, 10<<30)
 	within(&errs, "raft.region-max-size", c.Raft.RegionMaxSize, c.Raft.RegionSplitSize, 20<<30)
 	within(&errs, "raft.split-qps-threshold", c.Raft.SplitQPSThreshold, 0, math.MaxInt32)
+	within(&errs, "raft.consistency-check-interval", c.Raft.ConsistencyCheckInterval, 0, 365*day)
+	within(&errs, "raft.consistency-check-rate", c.Raft.ConsistencyCheckRate, 64<<10, 1<<40)
 	within(&errs, "coprocessor.concurrency", c.Coprocessor.Concurrency, 0, 1024)
 	within(&errs, "coprocessor.memory-limit", c.Coprocessor.MemoryLimit, 1<<20, 1<<62)
 	within(&errs, "columnar.min-rows", c.Columnar.MinRows, 1, math.MaxInt32)

@@ -27,7 +27,7 @@ func loadChecked(file string) (Config, error) {
 
 // A file that names one size of regions alone gets another that goes with it.
 func TestConfigRegionSizes(t *testing.T) {
-	for text, want := range map[string]raftConfig{
+	for text, want := range map[string][3]size{
 		`region-split-size = "24MiB"`: {24 << 20, 36 << 20, 3000},
 		`region-split-size = "1GiB"`:  {1 << 30, 3 << 29, 3000},
 		`region-max-size = "200MiB"`:  {200 << 20, 200 << 20, 3000},
@@ -35,7 +35,7 @@ func TestConfigRegionSizes(t *testing.T) {
 	} {
 		c, err := loadChecked(writeConfig(t, "[raft]\n"+text))
 		require.NoError(t, err, text)
-		require.Equal(t, want, c.Raft, text)
+		require.Equal(t, want, [3]size{c.Raft.RegionSplitSize, c.Raft.RegionMaxSize, size(c.Raft.SplitQPSThreshold)}, text)
 	}
 }
 

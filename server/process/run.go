@@ -25,6 +25,7 @@ import (
 	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/internal/setting"
 	"github.com/scree-db/scree/raftstore"
+	"github.com/scree-db/scree/server/consistency"
 	"github.com/scree-db/scree/server/garbage"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/pd"
@@ -195,6 +196,9 @@ func (c *Config) cluster(p Roles, build Build, limit int64, log *slog.Logger) no
 		},
 		Load: c.Raft.load(),
 		GC:   garbage.Options{Share: c.Storage.gcShare()},
+		Consistency: consistency.Options{
+			Interval: time.Duration(c.Raft.ConsistencyCheckInterval), Rate: int64(c.Raft.ConsistencyCheckRate),
+		},
 		Coprocessor: coprocessor.Options{
 			Concurrency: c.Coprocessor.Concurrency, MemoryMax: int64(c.Coprocessor.MemoryLimit), Memory: executor.NewMemory(memory.queries),
 			ColumnsRowsMin: int64(c.Columnar.MinRows),
