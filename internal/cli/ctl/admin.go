@@ -15,6 +15,7 @@ import (
 	pdhttp "github.com/tikv/pd/client/http"
 
 	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/internal/net/checkrpc"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -50,6 +51,7 @@ type Placement interface {
 // Dialer reaches the stores' debugging interface by their addresses.
 type Dialer interface {
 	Debug(addr string) (debugpb.DebugClient, error)
+	Consistency(addr string) (checkrpc.Service, error)
 }
 
 // Admin works through a client of the cluster.
