@@ -50,6 +50,7 @@ func newCtl() *cobra.Command {
 			func(ctx context.Context, a *ctl.Admin, _ []string) (*ctl.Table, error) { return a.Stores(ctx) }),
 		f.removeStore(),
 		f.recover(),
+		f.check(),
 		f.config(), f.operators(), f.scheduler(), f.evictLeaders(), f.diagnose(), f.ready(),
 		f.command("label-store ID LABEL=VALUE...", "Set labels of a store, which tell where it is; LABEL= removes one", cobra.MinimumNArgs(2), labelStore),
 		f.ranged("regions [KEY]", "List the regions, or those of some keys", func(ctx context.Context, a *ctl.Admin, r kvclient.KeyRange) (*ctl.Table, error) {

@@ -1,0 +1,60 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/scree-db/scree/internal/cli/ctl"
+)
+
+// checkProgressEvery is the interval of the progress lines of `scree ctl check`.
+const checkProgressEvery = 10 * time.Second
+
+// check returns the command `scree ctl check`.
+func (f *ctlFlags) check() *cobra.Command {
+	const short = "Compare the replicas of all regions, or of some, and rebuild those that differ"
+	var region uint64
+	cmd := &cobra.Command{
+		Use: "check [KEY]", Short: short, Args: cobra.MaximumNArgs(1),
+		Long:    short + ".\nThe exit code is 1 if a difference is found or a replica cannot be checked.\n\n" + keyForms,
+		Example: "  scree ctl check\n  scree ctl check table:test.t\n  scree ctl check --region 42",
+	}
+	cmd.Flags().Uint64Var(&region, "region", 0, "id of the region to check, instead of KEY")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		byID := cmd.Flags().Changed("region")
+		if byID && len(args) > 0 {
+			return errors.New("give either KEY or --region")
+		}
+		var checks *ctl.Checks
+		err := f.run(cmd.Context(), cmd.OutOrStdout(), args, func(ctx context.Context, a *ctl.Admin, args []string) (*ctl.Table, error) {
+			keys, err := f.keys(ctx, a, args)
+			start, end := ctl.EncodedRange(keys)
+			if byID {
+				start, end, err = a.RegionRange(ctx, region)
+			}
+			if err != nil {
+				return nil, err
+			}
+			shown := time.Now()
+			checks, err = a.CheckRegions(ctx, start, end, func(done int) {
+				if time.Since(shown) >= checkProgressEvery {
+					fmt.Fprintf(cmd.ErrOrStderr(), "%d regions checked\n", done)
+					shown = time.Now()
+				}
+			})
+			if err != nil {
+				return nil, err
+			}
+			return checks.Table, nil
+		})
+		if err != nil {
+			return err
+		}
+		return checks.Err()
+	}
+	return cmd
+}
