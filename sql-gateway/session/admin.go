@@ -12,12 +12,16 @@ import (
 // codeInconsistent is TiDB's error code for a failed ADMIN CHECK TABLE.
 const codeInconsistent = 8223
 
-// runAdmin runs the supported ADMIN statements: those that show or cancel DDL jobs, and ADMIN CHECK TABLE.
+// runAdmin runs the supported ADMIN statements: those that show or cancel DDL jobs, and those that check or repair tables.
 func (e *execution) runAdmin(stmt *ast.AdminStmt) (*result, error) {
 	c := e.s.srv.catalog
 	switch stmt.Tp {
 	case ast.AdminCheckTable:
 		return e.adminCheck(stmt)
+	case ast.AdminRecoverIndex, ast.AdminCleanupIndex:
+		return tableMaintenance{e}.repairIndex(stmt)
+	case ast.AdminChecksumTable:
+		return tableMaintenance{e}.checksumKeys(stmt)
 	case ast.AdminCancelDDLJobs:
 		return memoryResult(show.DDLCancel(stmt.JobIDs, func(id int64) error { return c.CancelJob(e.ctx, id) }))
 	case ast.AdminShowDDLJobs, ast.AdminShowDDLJobQueries:

@@ -151,6 +151,9 @@ func (e *execution) describe() ([]wire.Column, *planner.Reusable, error) {
 		columns = wireColumns(maintenance.Fields(stmt))
 	case *ast.AdminStmt:
 		columns = wireColumns(show.AdminFields(stmt))
+		if res := maintenance.AdminResult(stmt); res != nil {
+			columns = wireColumns(res.Fields)
+		}
 	case *ast.AddQueryWatchStmt:
 		columns = wireColumns(watchAddResult().Fields)
 	case *ast.BRIEStmt:

@@ -95,7 +95,7 @@ var harmlessSyntax = map[string]string{
 // rejectedExamples has an example for each statement, field or option that produces an error or a warning. A type name stands for a
 // statement that is entirely unsupported. An enum name stands for all of its constants that the code does not reference.
 var rejectedExamples = map[string]string{
-	"AdminStmt":                 "ADMIN RECOVER INDEX t i",
+	"AdminStmt":                 "ADMIN SHOW SLOW RECENT 3",
 	"AlterInstanceStmt":         "ALTER INSTANCE RELOAD TLS",
 	"AlterRangeStmt":            "ALTER RANGE global PLACEMENT POLICY p",
 	"AlterSequenceStmt":         "ALTER SEQUENCE s CACHE 5",

@@ -172,6 +172,17 @@ func (s *State) start(ctx context.Context, mode Mode, readCommitted bool) (*Tran
 	return s.txn, nil
 }
 
+// BeginSeparate starts a pessimistic transaction that the caller ends. It relies on the session's metadata locks.
+func (s *State) BeginSeparate(ctx context.Context) (*kvclient.Txn, error) {
+	kv, err := s.gateway.Client.BeginPessimistic(ctx)
+	if err != nil {
+		return nil, err
+	}
+	kv.SetResourceControl(s.Control)
+	kv.SetFence(s.gateway.Catalog.Fence(s.tables))
+	return kv, nil
+}
+
 // Renew replaces a transaction that is being committed with a new one, for a statement that commits its writes in batches. The
 // statement keeps its metadata locks.
 func (s *State) Renew(ctx context.Context, mode Mode) (*Transaction, error) {
