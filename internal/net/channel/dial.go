@@ -3,6 +3,7 @@ package channel
 import (
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc"
@@ -53,9 +54,9 @@ func ServerKeepalive() []grpc.ServerOption {
 	}
 }
 
-// DialOptions are those of a connection to a store. No two connections may share them.
-func DialOptions() []grpc.DialOption {
-	return append(LivenessOptions(),
+// storeOptions returns the options of a connection to a store, except those for liveness.
+func storeOptions() []grpc.DialOption {
+	return []grpc.DialOption{
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithDefaultCallOptions(
 			grpc.ForceCodecV2(Codec()), grpc.MaxCallRecvMsgSize(messageMax), grpc.MaxCallSendMsgSize(messageMax),
@@ -65,7 +66,7 @@ func DialOptions() []grpc.DialOption {
 		grpc.WithReadBufferSize(bufferBytes),
 		grpc.WithWriteBufferSize(bufferBytes),
 		ConnectParams(),
-	)
+	}
 }
 
 // ConnectParams bound attempts to connect, and the pauses between them.
@@ -76,9 +77,13 @@ func ConnectParams() grpc.DialOption {
 	})
 }
 
-// Dial returns a connection to the store at addr, host:port. It connects with the first call on it. Options come on top of DialOptions.
+// Dial returns a connection to the store at addr, host:port. It connects with the first call on it. Options override the defaults.
 func Dial(addr string, options ...grpc.DialOption) (*grpc.ClientConn, error) {
-	conn, err := grpc.NewClient(passthrough+addr, append(DialOptions(), options...)...)
+	return newClient(addr, LivenessOptions(), options)
+}
+
+func newClient(addr string, liveness, options []grpc.DialOption) (*grpc.ClientConn, error) {
+	conn, err := grpc.NewClient(passthrough+addr, slices.Concat(liveness, storeOptions(), options)...)
 	if err != nil {
 		return nil, fmt.Errorf("dial store %s: %w", addr, err)
 	}

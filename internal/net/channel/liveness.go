@@ -1,6 +1,7 @@
 package channel
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -44,11 +45,17 @@ func LivenessOptions() []grpc.DialOption { return newLiveness(livenessTick).dial
 
 // liveness finds the peer of a connection by its address.
 type liveness struct {
-	tick  time.Duration
-	peers sync.Map // address to *livePeer
+	tick      time.Duration
+	connect   DialFunc
+	onSilence func(addr string) // called when a direct connection is given up, or ends before its first byte
+	peers     sync.Map          // address to *livePeer
+	// balanced is set for a ClientConn that spreads its calls over several addresses. Any call may then wait for any of the peers.
+	balanced *callCounts
 }
 
-func newLiveness(tick time.Duration) *liveness { return &liveness{tick: tick} }
+func newLiveness(tick time.Duration) *liveness {
+	return &liveness{tick: tick, connect: dialTCP, onSilence: func(string) {}}
+}
 
 func (l *liveness) dialOptions() []grpc.DialOption {
 	return []grpc.DialOption{
@@ -64,21 +71,37 @@ func (l *liveness) peer(target string) *livePeer {
 	if p, ok := l.peers.Load(addr); ok {
 		return p.(*livePeer)
 	}
-	p, _ := l.peers.LoadOrStore(addr, &livePeer{addr: addr, tick: l.tick, conns: map[*liveConn]bool{}})
+	p, _ := l.peers.LoadOrStore(addr, &livePeer{
+		liveness: l, addr: addr, callCounts: cmp.Or(l.balanced, new(callCounts)), conns: map[*liveConn]bool{},
+	})
 	return p.(*livePeer)
 }
 
+// callee returns the peer that admits the calls of cc. That of a balanced ClientConn has no connections, so it is never silent.
+func (l *liveness) callee(cc *grpc.ClientConn) *livePeer {
+	if l.balanced != nil {
+		return l.peer("")
+	}
+	return l.peer(cc.Target())
+}
+
 func (l *liveness) dial(ctx context.Context, addr string) (net.Conn, error) {
-	var d net.Dialer
-	conn, err := d.DialContext(ctx, "tcp", addr)
+	conn, err := l.connect(ctx, addr)
 	if err != nil {
 		return nil, err
 	}
-	return l.peer(addr).track(conn), nil
+	p := l.peer(addr)
+	if t, ok := conn.(*tunnel); ok {
+		go p.failBack(t)
+	}
+	if l.balanced != nil && p.calls.Load() > 0 {
+		p.startWatch()
+	}
+	return p.track(conn), nil
 }
 
 func (l *liveness) unary(ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
-	p := l.peer(cc.Target())
+	p := l.callee(cc)
 	if err := p.enter(ctx, cc); err != nil {
 		return err
 	}
@@ -87,16 +110,21 @@ func (l *liveness) unary(ctx context.Context, method string, req, reply any, cc 
 }
 
 func (l *liveness) stream(ctx context.Context, desc *grpc.StreamDesc, cc *grpc.ClientConn, method string, open grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
-	p := l.peer(cc.Target())
+	p := l.callee(cc)
 	if err := p.enter(ctx, cc); err != nil {
 		return nil, err
 	}
+	kind := &p.transfers
+	if isPermanent(method) {
+		kind = &p.permanent
+	}
+	kind.Add(1)
+	end := sync.OnceFunc(func() { kind.Add(-1); p.leave() })
 	s, err := open(ctx, desc, cc, method, opts...)
 	if err != nil {
-		p.leave()
+		end()
 		return nil, p.redial(cc, err)
 	}
-	end := sync.OnceFunc(p.leave)
 	stop := context.AfterFunc(ctx, end)
 	return &liveStream{ClientStream: s, oneReply: !desc.ServerStreams, end: func() { stop(); end() }}, nil
 }
@@ -116,17 +144,24 @@ func (s *liveStream) RecvMsg(m any) error {
 	return err
 }
 
+// callCounts describes the calls of a ClientConn.
+type callCounts struct {
+	conn  atomic.Pointer[grpc.ClientConn] // of the latest call
+	calls atomic.Int64                    // under way
+	// permanent and transfers count the streams among calls; see isPermanent.
+	permanent, transfers atomic.Int64
+}
+
 // livePeer is the other end of a ClientConn.
 type livePeer struct {
+	*liveness
+	*callCounts
 	addr string
-	tick time.Duration
 
-	conn     atomic.Pointer[grpc.ClientConn] // of the latest call
-	calls    atomic.Int64                    // under way
-	heard    atomic.Uint64                   // reads that brought something
-	watched  atomic.Bool                     // watch runs
-	silent   atomic.Bool                     // given up, and not heard since; changed under mu
-	redialed atomic.Int64                    // Unix nanoseconds
+	heard    atomic.Uint64 // reads that brought something
+	watched  atomic.Bool   // watch runs
+	silent   atomic.Bool   // given up, and not heard since; changed under mu
+	redialed atomic.Int64  // Unix nanoseconds
 
 	mu    sync.Mutex
 	conns map[*liveConn]bool
@@ -145,10 +180,20 @@ func (p *livePeer) enter(ctx context.Context, cc *grpc.ClientConn) error {
 		p.conn.Store(cc)
 	}
 	p.calls.Add(1)
+	if p.balanced == nil {
+		p.startWatch()
+		return nil
+	}
+	for _, other := range p.peers.Range {
+		other.(*livePeer).startWatch()
+	}
+	return nil
+}
+
+func (p *livePeer) startWatch() {
 	if !p.watched.Load() && p.watched.CompareAndSwap(false, true) {
 		go p.watch()
 	}
-	return nil
 }
 
 func (p *livePeer) leave() { p.calls.Add(-1) }
@@ -205,7 +250,9 @@ func (p *livePeer) watch() {
 		}
 		switch quiet++; quiet {
 		case probeTicks:
-			go p.probe()
+			for range p.probes() {
+				go p.probe()
+			}
 		case silentTicks:
 			p.giveUp()
 			quiet = 0
@@ -228,6 +275,22 @@ func (p *livePeer) idle() bool {
 	return p.calls.Load() == 0 || p.conn.Load().GetState() == connectivity.Shutdown
 }
 
+// probes returns how many calls it takes to reach the peer. A balanced ClientConn sends them to its peers in turn.
+func (p *livePeer) probes() (n int) {
+	if p.balanced == nil {
+		return 1
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.conns) == 0 {
+		return 0
+	}
+	for range p.peers.Range {
+		n++
+	}
+	return n
+}
+
 // probe makes the peer send something. What it answers does not matter.
 func (p *livePeer) probe() {
 	ctx, cancel := context.WithTimeout(context.Background(), (silentTicks-probeTicks)*p.tick)
@@ -247,9 +310,19 @@ func (p *livePeer) giveUp() {
 	}
 	p.silent.Store(true) // before the calls that end now are tried again
 	for c := range p.conns {
-		_ = c.Conn.Close() // its reader gets the error
+		c.reportSilence()
+		abort(c.Conn)
 	}
 	clear(p.conns)
+}
+
+// abort closes a connection and discards what it has not delivered. After an ordinary close the kernel keeps retransmitting, and a
+// request could arrive long after its retry: a lock request would then lock a key for a transaction that has ended.
+func abort(conn net.Conn) {
+	if tcp, ok := conn.(*net.TCPConn); ok {
+		_ = tcp.SetLinger(0) // fails only if the connection is closed already
+	}
+	_ = conn.Close() // its reader gets the error
 }
 
 func (p *livePeer) track(conn net.Conn) net.Conn {
@@ -280,8 +353,16 @@ type liveConn struct {
 	net.Conn
 	peer *livePeer
 
+	heard   atomic.Bool  // a byte has arrived
 	written atomic.Int64 // bytes
 	acked   int64        // of them, when progresses looked last
+}
+
+// reportSilence reports the link as suspect. A silent tunnel is no evidence about the direct link.
+func (c *liveConn) reportSilence() {
+	if _, relayed := c.Conn.(*tunnel); !relayed {
+		c.peer.onSilence(c.peer.addr)
+	}
 }
 
 func (c *liveConn) Write(b []byte) (int, error) {
@@ -308,12 +389,16 @@ func (c *liveConn) progresses() bool {
 func (c *liveConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if n > 0 {
+		c.heard.Store(true)
 		c.peer.hear(c)
 	}
 	return n, err
 }
 
 func (c *liveConn) Close() error {
+	if !c.heard.Load() {
+		c.reportSilence()
+	}
 	c.peer.mu.Lock()
 	delete(c.peer.conns, c)
 	c.peer.mu.Unlock()

@@ -14,6 +14,10 @@ import (
 type Pool struct {
 	// TLS provides the certificates; nil means plaintext. It must not change after the first call of Conn.
 	TLS *certificate.Mutual
+	// Router opens the network connections; nil means direct ones only. It must not change after the first call of Conn.
+	Router *Router
+
+	direct DialFunc // replaces TCP in a Router's own pool
 
 	mu    sync.Mutex
 	conns map[string]*grpc.ClientConn
@@ -26,7 +30,11 @@ func (p *Pool) Conn(addr string) (*grpc.ClientConn, error) {
 	if conn := p.conns[addr]; conn != nil {
 		return conn, nil
 	}
-	conn, err := Dial(addr, grpc.WithTransportCredentials(p.TLS.Credentials()))
+	l := p.Router.liveness()
+	if p.direct != nil {
+		l.connect = p.direct
+	}
+	conn, err := newClient(addr, l.dialOptions(), []grpc.DialOption{grpc.WithTransportCredentials(p.TLS.Credentials())})
 	if err != nil {
 		return nil, err
 	}
