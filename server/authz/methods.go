@@ -49,6 +49,7 @@ var methods = byMethod(map[string]map[Need]string{
 		Member: `DoPut DoAction DoExchange Handshake ListActions ListFlights PollFlightInfo`,
 	},
 	"grpc.health.v1.Health": {Known: `Check Watch List`},
+	"scree.Relay":           {Member: `Tunnel`},
 
 	"grpc.reflection.v1.ServerReflection":      {Known: `ServerReflectionInfo`},
 	"grpc.reflection.v1alpha.ServerReflection": {Known: `ServerReflectionInfo`},
