@@ -15,9 +15,11 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
+	"github.com/tikv/pd/client/clients/router"
 	"github.com/tikv/pd/client/errs"
 	"github.com/tikv/pd/client/opt"
 	"google.golang.org/grpc"
@@ -35,20 +37,28 @@ type Options struct {
 	TS     func(ctx context.Context) (ts uint64, ok bool, err error)
 	TLS    *certificate.Mutual // nil: plain text
 	Logger *slog.Logger        // nil: discard
+	Dial   channel.DialFunc    // opens direct connections to placement drivers and stores; nil: TCP
+	// Driver marks the client of a process that runs only a placement driver. See DriverHeader.
+	Driver bool
 }
 
 // Client is safe for concurrent use.
 type Client struct {
 	library   atomic.Pointer[library]
 	tls       *certificate.Mutual
+	router    *channel.Router
 	clusterID uint64
 	ts        func(ctx context.Context) (ts uint64, ok bool, err error) // nil: there is none in this process
 	dial      []grpc.DialOption
+	driver    bool
 	http      *http.Client
 	log       *slog.Logger
 	latest    atomic.Uint64 // the greatest timestamp returned
+	opened    time.Time
+	origin    atomic.Int64 // the placement driver's clock at opened, in milliseconds, as derived from latest
 	etcds     etcdClients
-	end       context.CancelFunc // of what runs in the background
+	running   context.Context // done when the client is closed
+	end       context.CancelFunc
 	wg        sync.WaitGroup
 
 	mu   sync.Mutex
@@ -61,18 +71,23 @@ func Connect(ctx context.Context, addrs []string, o Options) (*Client, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	c := &Client{tls: o.TLS, ts: o.TS, http: newHTTPClient(o.TLS), log: o.Logger}
+	links := channel.NewRouter(channel.RouterOptions{TLS: o.TLS, Dial: o.Dial, Logger: o.Logger})
+	links.SetDrivers(hosts(addrs))
+	c := &Client{
+		tls: o.TLS, router: links, ts: o.TS, driver: o.Driver, http: newHTTPClient(o.TLS, links), log: o.Logger, opened: time.Now(),
+	}
 	codec := grpc.WithDefaultCallOptions(grpc.ForceCodecV2(channel.Codec()))
 	c.dial = []grpc.DialOption{grpc.WithTransportCredentials(o.TLS.Credentials()), channel.ConnectParams(), codec}
-	lib, err := c.open(ctx, addrs)
+	lib, err := c.openPatiently(ctx, addrs)
 	if err != nil {
+		err = errors.Join(err, links.Close())
 		return nil, fmt.Errorf("connect to the placement driver at %s: %w", strings.Join(addrs, ", "), err)
 	}
 	c.library.Store(lib)
 	c.clusterID = lib.GetClusterID(ctx)
-	running, end := context.WithCancel(context.WithoutCancel(ctx))
-	c.end = end
-	c.wg.Go(func() { c.followMembers(running) })
+	c.running, c.end = context.WithCancel(context.Background())
+	c.wg.Go(func() { c.followMembers(c.running) })
+	c.wg.Go(func() { c.followStores(c.running) })
 	return c, nil
 }
 
@@ -84,11 +99,11 @@ func (c *Client) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.conn == nil {
-		return nil
+		return c.router.Close()
 	}
 	conn := c.conn
 	c.conn = nil
-	return conn.Close()
+	return errors.Join(conn.Close(), c.router.Close())
 }
 
 // ClusterID names the cluster.
@@ -103,11 +118,22 @@ func (c *Client) TS(ctx context.Context) (uint64, error) {
 	for latest := c.latest.Load(); latest < ts && !c.latest.CompareAndSwap(latest, ts); {
 		latest = c.latest.Load()
 	}
+	c.origin.Store(tso.Time(ts).UnixMilli() - time.Since(c.opened).Milliseconds())
 	return ts, nil
 }
 
 // LatestTS is the greatest timestamp that TS has returned; 0 before the first.
 func (c *Client) LatestTS() uint64 { return c.latest.Load() }
+
+// EstimateTS returns the last timestamp that TS has returned, advanced by the time since then; 0 before the first. It does not
+// depend on this machine's wall clock. The result is not a timestamp to read or write at.
+func (c *Client) EstimateTS() uint64 {
+	origin := c.origin.Load()
+	if origin == 0 {
+		return 0
+	}
+	return tso.Compose(origin+time.Since(c.opened).Milliseconds(), 0)
+}
 
 func (c *Client) newTS(ctx context.Context) (uint64, error) {
 	if c.ts != nil {
@@ -124,7 +150,7 @@ func (c *Client) newTS(ctx context.Context) (uint64, error) {
 
 // Region finds the region of an encoded key, with its leader (nil if unknown). Without a region it returns nil, nil, nil.
 func (c *Client) Region(ctx context.Context, encodedKey []byte) (*metapb.Region, *metapb.Peer, error) {
-	r, err := c.lib().GetRegion(ctx, encodedKey)
+	r, err := withLeader(ctx, c, 0, func() (*router.Region, error) { return c.lib().GetRegion(ctx, encodedKey) })
 	if err != nil || r == nil {
 		return nil, nil, err
 	}
@@ -144,7 +170,7 @@ func (c *Client) ScanRegions(ctx context.Context, start, end []byte, limit int) 
 
 // Store finds a store by id that has not been removed.
 func (c *Client) Store(ctx context.Context, id uint64) (*metapb.Store, error) {
-	store, err := c.lib().GetStore(ctx, id)
+	store, err := withLeader(ctx, c, 0, func() (*metapb.Store, error) { return c.lib().GetStore(ctx, id) })
 	if err == nil && store == nil {
 		err = fmt.Errorf("store %d has been removed from the cluster", id)
 	}
@@ -153,25 +179,44 @@ func (c *Client) Store(ctx context.Context, id uint64) (*metapb.Store, error) {
 
 // Stores lists all stores but the buried.
 func (c *Client) Stores(ctx context.Context) ([]*metapb.Store, error) {
-	return c.lib().GetAllStores(ctx, opt.WithExcludeTombstone())
+	stores, err := withLeader(ctx, c, c.failoverTime(), func() ([]*metapb.Store, error) {
+		return c.lib().GetAllStores(ctx, opt.WithExcludeTombstone())
+	})
+	if err == nil {
+		c.setRelays(stores)
+	}
+	return stores, err
 }
 
 // leader is pdpb.PD at the member that leads now.
 func (c *Client) leader() (pdpb.PDClient, error) {
+	conn, err := c.leaderConn()
+	if err != nil {
+		return nil, err
+	}
+	return pdpb.NewPDClient(conn), nil
+}
+
+// leaderConn returns the connection to the current leader.
+func (c *Client) leaderConn() (*grpc.ClientConn, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.running.Err() != nil {
+		return nil, errors.New("the client of the placement driver is closed")
+	}
 	url := c.lib().GetLeaderURL()
 	if url == "" {
 		return nil, errors.New("the placement driver has no leader")
 	}
 	if c.conn != nil && c.url == url {
-		return pdpb.NewPDClient(c.conn), nil
+		return c.conn, nil
 	}
 	_, addr, ok := strings.Cut(url, "://")
 	if !ok {
 		addr = url
 	}
-	conn, err := grpc.NewClient("passthrough:///"+addr, slices.Concat(channel.LivenessOptions(), c.dial)...)
+	retry := []grpc.DialOption{grpc.WithChainUnaryInterceptor(c.retryAtLeader)}
+	conn, err := grpc.NewClient("passthrough:///"+addr, slices.Concat(retry, c.router.LivenessOptions(), c.dial)...)
 	if err != nil {
 		return nil, fmt.Errorf("dial the placement driver: %w", err)
 	}
@@ -181,7 +226,7 @@ func (c *Client) leader() (pdpb.PDClient, error) {
 		}
 	}
 	c.conn, c.url = conn, url
-	return pdpb.NewPDClient(conn), nil
+	return conn, nil
 }
 
 func (c *Client) header() *pdpb.RequestHeader {

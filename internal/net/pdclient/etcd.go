@@ -9,7 +9,6 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/internal/net/zaplog"
 )
 
@@ -30,7 +29,7 @@ func (c *Client) urls() []string { return c.lib().GetServiceDiscovery().GetServi
 func (c *Client) etcdOf(urls []string) (*clientv3.Client, error) {
 	etcd, err := clientv3.New(clientv3.Config{
 		Endpoints:   urls,
-		DialOptions: slices.Concat(channel.LivenessOptions(), c.dial),
+		DialOptions: slices.Concat(c.router.BalancedLivenessOptions(), c.dial),
 		Logger:      zaplog.New(c.log),
 	})
 	if err != nil {

@@ -1,7 +1,9 @@
 package pdclient
 
 import (
+	"cmp"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,6 +17,7 @@ import (
 	pdhttp "github.com/tikv/pd/client/http"
 
 	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/net/channel"
 )
 
 // StoreInfos lists all stores but the buried, with what the placement driver knows of them, by id.
@@ -58,10 +61,27 @@ const (
 )
 
 // newHTTPClient gives one that makes a connection for each request: a kept one may have fallen silent meanwhile.
-func newHTTPClient(secure *certificate.Mutual) *http.Client {
+func newHTTPClient(secure *certificate.Mutual, router *channel.Router) *http.Client {
+	dial := func(ctx context.Context, _, addr string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+		defer cancel()
+		return router.Connect(ctx, addr)
+	}
+	dialTLS := func(ctx context.Context, network, addr string) (net.Conn, error) {
+		host, _, err := net.SplitHostPort(addr)
+		if err != nil {
+			return nil, err
+		}
+		conn, err := dial(ctx, network, addr)
+		if err != nil {
+			return nil, err
+		}
+		config := cmp.Or(secure.Client(), new(tls.Config))
+		config.ServerName = host
+		return tls.Client(conn, config), nil // the transport performs the handshake
+	}
 	return &http.Client{Transport: &http.Transport{
-		DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, DialTLSContext: secure.DialTLS,
-		ResponseHeaderTimeout: answerTimeout, DisableKeepAlives: true,
+		DialContext: dial, DialTLSContext: dialTLS, ResponseHeaderTimeout: answerTimeout, DisableKeepAlives: true,
 	}}
 }
 

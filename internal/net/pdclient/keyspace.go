@@ -38,10 +38,9 @@ func (c *Client) Keyspaces(ctx context.Context) (map[string]uint32, error) {
 
 // keyspaceClient returns a client of the keyspace service on the PD leader.
 func (c *Client) keyspaceClient() (keyspacepb.KeyspaceClient, error) {
-	if _, err := c.leader(); err != nil {
+	conn, err := c.leaderConn()
+	if err != nil {
 		return nil, err
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return keyspacepb.NewKeyspaceClient(c.conn), nil
+	return keyspacepb.NewKeyspaceClient(conn), nil
 }

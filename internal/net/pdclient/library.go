@@ -23,6 +23,20 @@ type library struct {
 
 func (c *Client) lib() pd.Client { return c.library.Load().Client }
 
+// openAttempts bounds openPatiently. A failed attempt takes at least a second.
+const openAttempts = 100
+
+// openPatiently repeats open. The library's own retries are not used: they keep asking the first leader that it has heard of,
+// even if that one has stopped and another one has been elected.
+func (c *Client) openPatiently(ctx context.Context, addrs []string) (*library, error) {
+	for attempt := 1; ; attempt++ {
+		l, err := c.open(ctx, addrs)
+		if err == nil || ctx.Err() != nil || attempt == openAttempts {
+			return l, err
+		}
+	}
+}
+
 // open connects to the cluster whose placement drivers are at addrs.
 func (c *Client) open(ctx context.Context, addrs []string) (*library, error) {
 	l := &library{authorities: c.tls.Authorities()}
@@ -32,11 +46,15 @@ func (c *Client) open(ctx context.Context, addrs []string) (*library, error) {
 	detach := context.AfterFunc(ctx, cancel)
 	// The library appends to the options from several goroutines, so the slice must have no spare capacity.
 	codec := grpc.WithDefaultCallOptions(grpc.ForceCodecV2(channel.Codec()))
-	dial := slices.Clip(append(channel.LivenessOptions(), codec))
+	dial := append(c.router.LivenessOptions(), codec)
+	if c.driver {
+		dial = append(dial, grpc.WithChainUnaryInterceptor(markDriver))
+	}
+	dial = slices.Clip(dial)
 	files := pd.SecurityOption{CAPath: c.tls.Files().CA, CertPath: c.tls.Files().Cert, KeyPath: c.tls.Files().Key}
 	var err error
 	l.Client, err = pd.NewClientWithContext(clientCtx, caller.Component("scree"), addrs, files,
-		opt.WithGRPCDialOptions(dial...), opt.WithEnableRouterClient(false), opt.WithInitMetricsOption(false))
+		opt.WithGRPCDialOptions(dial...), opt.WithEnableRouterClient(false), opt.WithInitMetricsOption(false), opt.WithMaxErrorRetry(1))
 	if err == nil && !detach() {
 		l.Close()
 		err = context.Cause(ctx)
@@ -71,7 +89,12 @@ func (c *Client) reconnectOnCAChange(ctx context.Context) {
 	c.log.Info("reconnected to the placement driver with the new certificate authority")
 }
 
-// watchMembers keeps the endpoints of the etcd clients in sync with the PD members that the library discovers.
+// watchMembers keeps the endpoints of the etcd clients, and the relays, in sync with the PD members that the library discovers.
 func (c *Client) watchMembers() {
-	c.lib().GetServiceDiscovery().AddMembersChangedCallback(func() { c.etcds.setEndpoints(c.urls()) })
+	update := func() {
+		c.etcds.setEndpoints(c.urls())
+		c.router.SetDrivers(hosts(c.urls()))
+	}
+	c.lib().GetServiceDiscovery().AddMembersChangedCallback(update)
+	update()
 }

@@ -91,11 +91,12 @@ func (c *Client) etcdMembers(ctx context.Context) ([]*etcdserverpb.Member, error
 	return list.Members, nil
 }
 
-// hosts returns the host:port of each URL.
+// hosts returns the host:port of each URL. The scheme is optional.
 func hosts(urls []string) []string {
 	out := make([]string, len(urls))
 	for i, text := range urls {
-		if u, err := url.Parse(text); err == nil {
+		out[i] = text
+		if u, err := url.Parse(text); err == nil && u.Host != "" {
 			out[i] = u.Host
 		}
 	}
