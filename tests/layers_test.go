@@ -77,7 +77,7 @@ var forbidden = []struct {
 // reservedLibraries maps a library to the parts of the project that may import it.
 var reservedLibraries = map[string]string{
 	"github.com/cockroachdb/pebble/v2":   "storage/engine",
-	"go.etcd.io/raft/v3":                 "raftstore",
+	"go.etcd.io/raft/v3":                 "raftstore server/pd",
 	"github.com/pingcap/tidb/pkg/parser": "sql-gateway internal/cli/shell",
 	"go.etcd.io/etcd/server/v3":          "server/pd",
 	"github.com/pingcap/go-tpc":          "internal/cli/tpch",

@@ -8,15 +8,22 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/keyspacepb"
 	"github.com/pingcap/kvproto/pkg/meta_storagepb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	"go.etcd.io/etcd/server/v3/embed"
+	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
+	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/internal/net/zaplog"
 )
 
@@ -34,20 +41,25 @@ func (s *Server) startEtcd(ctx context.Context, share bool) error {
 	cfg.ListenPeerUrls, cfg.AdvertisePeerUrls = []url.URL{peer}, []url.URL{s.url(o.AdvertisePeerAddr)}
 	cfg.InitialCluster = cfg.InitialClusterFromName(cfg.Name)
 	if len(o.Join) > 0 && !hasData(o.Dir) {
-		var err error
-		if cfg.InitialCluster, err = s.join(ctx); err != nil {
+		err := s.retryDuringElection(ctx, func() (err error) {
+			cfg.InitialCluster, err = s.join(ctx)
+			return err
+		})
+		if err != nil {
 			return fmt.Errorf("join the placement driver at %s: %w", o.Join, err)
 		}
 		cfg.ClusterState = embed.ClusterStateFlagExisting
 	}
-	// A single member elects itself after one to two election timeouts, which is most of the startup time.
-	cfg.TickMs, cfg.ElectionMs = 50, 250
+	cfg.TickMs, cfg.ElectionMs = uint(etcdTick.Milliseconds()), uint(o.Etcd.ElectionTimeout.Milliseconds())
+	cfg.QuotaBackendBytes = o.Etcd.QuotaBytes
 	cfg.AutoCompactionMode, cfg.AutoCompactionRetention = embed.CompactorModeRevision, "1000"
 	cfg.SnapshotCount = 10_000
 	cfg.EnableGRPCGateway = false
 	cfg.WarningUnaryRequestDuration = time.Second
 	cfg.GRPCKeepAliveMinTime = 5 * time.Second
-	cfg.GRPCAdditionalServerOptions = slices.Concat(o.ServerOptions, o.Guard.ServerOptions())
+	cfg.GRPCAdditionalServerOptions = slices.Concat(
+		o.ServerOptions, o.Guard.ServerOptions(), s.attachment.serverOptions(), []grpc.ServerOption{s.calls.serverOption()},
+	)
 	if f := o.TLS.Files(); f.Cert != "" {
 		// etcd reloads the certificate for each connection. A member may connect from any address, because its certificate
 		// authenticates it.
@@ -81,6 +93,7 @@ func (s *Server) register(g *grpc.Server) {
 		pdpb.RegisterPDServer(g, s.service)
 		meta_storagepb.RegisterMetaStorageServer(g, s.meta)
 		keyspacepb.RegisterKeyspaceServer(g, keyspaceService{s.service})
+		(&channel.Relay{Router: s.router, IsMember: s.isMember}).Register(g)
 	}
 	s.grpcMu.Lock()
 	s.grpc = g
@@ -92,6 +105,11 @@ var ErrRemoved = errors.New("this placement driver was removed from the cluster:
 
 // awaitEtcd waits until etcd can serve reads and writes.
 func (s *Server) awaitEtcd(ctx context.Context) error {
+	electing, stop := context.WithCancel(ctx)
+	var election sync.WaitGroup
+	defer election.Wait()
+	defer stop()
+	election.Go(func() { s.electSoleMember(electing) })
 	select {
 	case <-s.etcd.Server.ReadyNotify():
 		return nil
@@ -104,5 +122,39 @@ func (s *Server) awaitEtcd(ctx context.Context) error {
 		}
 	case <-ctx.Done():
 		return fmt.Errorf("wait for etcd: %w", ctx.Err())
+	}
+}
+
+// electSoleMember starts an election at once if this is the only member. Waiting for the election timeout would be most of the
+// startup time. Raft ignores the request until it has applied the membership in its log, so the request is repeated.
+func (s *Server) electSoleMember(ctx context.Context) {
+	etcd := s.etcd.Server
+	self := uint64(etcd.MemberID())
+	for etcd.Lead() == 0 && len(etcd.Cluster().Members()) <= 1 {
+		if err := etcd.Process(ctx, raftpb.Message{Type: raftpb.MsgTimeoutNow, From: self, To: self}); err != nil {
+			s.o.Logger.Debug("cannot start an early election", "err", err)
+			return
+		}
+		if clock.Sleep(ctx, etcdTick/5) != nil {
+			return
+		}
+	}
+}
+
+// retryDuringElection repeats a step of the startup while it fails because a leader is missing or changes.
+func (s *Server) retryDuringElection(ctx context.Context, step func() error) error {
+	for {
+		err := step()
+		code := status.Code(err)
+		if e, ok := errors.AsType[rpctypes.EtcdError](err); ok {
+			code = e.Code()
+		}
+		if code != codes.Unavailable {
+			return err
+		}
+		s.o.Logger.Info("waiting for an election among the placement drivers", "err", err)
+		if late := clock.Sleep(ctx, memberRetry); late != nil {
+			return errors.Join(err, late)
+		}
 	}
 }

@@ -21,10 +21,7 @@ import (
 // timestamps only while no other member can have taken over. This is safe because the leader measures the lease from when it
 // requested the renewal, and etcd from the later time at which it granted it.
 const (
-	// leaderTTL is how long the other members wait for an unresponsive leader. etcd adds up to a second: it checks for expired
-	// leases periodically, and extends all leases when its own leader changes.
-	leaderTTL = time.Second
-	// soleTTL replaces leaderTTL in a single-member cluster, where frequent renewals gain nothing.
+	// soleTTL replaces EtcdConfig.Lease in a single-member cluster, where frequent renewals gain nothing.
 	soleTTL = time.Hour
 	// renewalsPerTTL is how many times a lease is renewed per TTL.
 	renewalsPerTTL = 3
@@ -40,6 +37,7 @@ type elections struct {
 	member uint64
 	voters func() int
 	now    func() time.Time
+	config EtcdConfig
 	// leader is the ID of the last known leader, or 0 if there is none.
 	leader atomic.Uint64
 }
@@ -54,7 +52,9 @@ type leadership struct {
 	lease  lease
 	begin  time.Time
 	until  atomic.Int64  // nanoseconds after begin for which the lease is certain to be valid
-	lost   chan struct{} // capacity 1; signalled when a write finds that the record has changed
+	lost   chan struct{} // capacity 1; see signalLost
+	// yielded is set when the member gives up the leadership for another one's benefit.
+	yielded atomic.Bool
 }
 
 // lease is an etcd lease.
@@ -64,16 +64,13 @@ type lease struct {
 	requested time.Time // when the grant or the last renewal was requested; the TTL started later
 }
 
-// campaignTimeout bounds one attempt in a multi-member cluster, because a request to an etcd leader that has stopped is lost.
-const campaignTimeout = time.Second
-
 // campaign acquires leadership if there is no leader, or if the record is this member's from before a restart. It returns nil if
 // another member is the leader.
 func (e *elections) campaign(ctx context.Context) (*leadership, error) {
 	for {
 		attempt, cancel := ctx, func() {}
 		if e.voters() > 1 {
-			attempt, cancel = context.WithTimeout(ctx, campaignTimeout)
+			attempt, cancel = context.WithTimeout(ctx, e.config.attemptTimeout())
 		}
 		o, err := e.tryCampaign(attempt)
 		late := attempt.Err() != nil && ctx.Err() == nil
@@ -162,7 +159,7 @@ func (e *elections) awaitVacancy(ctx context.Context) error {
 // ttl returns the lease TTL for the current number of voters.
 func (e *elections) ttl() time.Duration {
 	if e.voters() > 1 {
-		return leaderTTL
+		return e.config.Lease
 	}
 	return soleTTL
 }
@@ -208,15 +205,20 @@ func (o *leadership) remaining() time.Duration {
 
 // keepAlive renews the lease until leadership is lost or ctx is done.
 func (o *leadership) keepAlive(ctx context.Context) error {
+	var err error
 	for {
+		pause := min(o.lease.ttl/renewalsPerTTL, time.Second)
+		if err != nil {
+			pause = memberRetry
+		}
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-o.lost:
 			return errNotLeader
-		case <-time.After(min(o.lease.ttl/renewalsPerTTL, time.Second)):
+		case <-time.After(pause):
 		}
-		err := o.renew(ctx)
+		err = o.renew(ctx)
 		if errors.Is(err, rpctypes.ErrLeaseNotFound) || errors.Is(err, errNotLeader) || !o.isValid() {
 			return errors.Join(errNotLeader, err)
 		}
@@ -225,7 +227,11 @@ func (o *leadership) keepAlive(ctx context.Context) error {
 
 // renew extends the lease once 1/renewalsPerTTL of its TTL has passed. It replaces the lease if the required TTL has changed.
 func (o *leadership) renew(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, max(o.remaining(), 0))
+	limit := max(o.remaining(), 0)
+	if o.voters() > 1 {
+		limit = min(limit, o.config.attemptTimeout())
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	l := o.lease
 	switch {
@@ -233,6 +239,10 @@ func (o *leadership) renew(ctx context.Context) error {
 		return o.replaceLease(ctx)
 	case o.remaining() > l.ttl-l.ttl/renewalsPerTTL:
 		return nil
+	}
+	// etcd renews leases outside raft. Without this read, a leader whose raft messages are lost would stay, unable to write.
+	if _, err := o.etcd.Get(ctx, keyLeader); err != nil {
+		return err
 	}
 	l.requested = o.now()
 	_, err := o.etcd.KeepAliveOnce(ctx, l.id)
@@ -259,6 +269,14 @@ func (o *leadership) replaceLease(ctx context.Context) error {
 	old := o.lease.id
 	o.setLease(l)
 	return o.revoke(ctx, old)
+}
+
+// signalLost ends keepAlive. It is called when a write finds that the record has changed, and for a handover.
+func (o *leadership) signalLost() {
+	select {
+	case o.lost <- struct{}{}:
+	default:
+	}
 }
 
 // leaderCmp returns the etcd condition that this member is still the leader. It fences writes.

@@ -20,6 +20,7 @@ import (
 
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/server/authz"
 	"github.com/scree-db/scree/storage/engine/encryption"
 )
@@ -27,6 +28,7 @@ import (
 // Options say where a member keeps its data and how it is reached.
 type Options struct {
 	Config
+	Etcd EtcdConfig
 	// Dir holds etcd's data.
 	Dir string
 	// ClientAddr serves pdpb and etcd, PeerAddr etcd's peers: host:port. Port 0 takes a free one.
@@ -39,6 +41,7 @@ type Options struct {
 	ServerOptions []grpc.ServerOption
 	TLS           *certificate.Mutual // nil: plain text
 	Guard         *authz.Guard        // nil: every client may do everything
+	Dial          channel.DialFunc    // opens the connections that this member relays; nil: TCP
 	// PeerNames are the common names of certificates that may speak for other members; none: all may.
 	PeerNames []string
 	Keys      *encryption.Keyring // for what of etcd's data is encrypted; nil: nothing
@@ -57,6 +60,7 @@ func (o *Options) setDefaults() {
 	if o.Rand == nil {
 		o.Rand = rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
 	}
+	o.Etcd = o.Etcd.withDefaults()
 	o.AdvertiseAddr = cmp.Or(o.AdvertiseAddr, o.ClientAddr)
 	o.AdvertisePeerAddr = cmp.Or(o.AdvertisePeerAddr, o.PeerAddr)
 }
@@ -76,6 +80,10 @@ type Server struct {
 	closing   sync.Once
 	closed    error // of the orderly end
 
+	attachment *attachment
+	calls      clientCalls
+	router     *channel.Router // of the relay service
+
 	// loaded is closed when service is set or will never be: etcd must not serve its port before.
 	loaded chan struct{}
 	grpcMu sync.Mutex
@@ -87,7 +95,8 @@ func listen(ctx context.Context, o Options) (*Server, error) {
 	var ports heldPorts
 	err := errors.Join(ports.choose(&o.ClientAddr), ports.choose(&o.PeerAddr))
 	o.setDefaults()
-	s := &Server{o: o, loaded: make(chan struct{})}
+	s := &Server{o: o, loaded: make(chan struct{}), attachment: newAttachment()}
+	s.router = channel.NewRouter(channel.RouterOptions{TLS: o.TLS, Dial: o.Dial}) // connects directly: nothing to close
 	if err == nil {
 		err = s.startEtcd(ctx, len(ports) > 0)
 	}
@@ -113,6 +122,9 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 	}
 	close(s.loaded)
 	s.done.Go(func() { s.closed = s.run(run, lead) })
+	for _, watch := range []func(context.Context){s.watchQuorum, s.watchClients, s.watchSpace} {
+		s.done.Go(func() { watch(run) })
+	}
 	return s, nil
 }
 
@@ -129,15 +141,33 @@ func (s *Server) load(ctx context.Context) (*leaderTerm, error) {
 		return nil, err
 	}
 	s.client = v3client.New(s.etcd.Server)
+	var lead *leaderTerm
+	err := s.retryDuringElection(ctx, func() (err error) {
+		lead, err = s.enter(ctx)
+		return err
+	})
+	return lead, err
+}
+
+// enter is one attempt of load.
+func (s *Server) enter(ctx context.Context) (*leaderTerm, error) {
 	if err := s.updateMembership(ctx); err != nil {
 		return nil, err
 	}
-	s.elections = &elections{etcd: s.client, member: uint64(s.etcd.Server.MemberID()), voters: s.voters, now: s.o.Now}
+	if len(s.measureSpace().alarms) > 0 { // the following steps write
+		if _, err := s.reclaimSpace(ctx); err != nil {
+			return nil, err
+		}
+	}
+	s.elections = &elections{
+		etcd: s.client, member: uint64(s.etcd.Server.MemberID()),
+		voters: s.voters, now: s.o.Now, config: s.o.Etcd,
+	}
 	id, err := clusterID(ctx, s.client, s.o.Now(), s.o.Rand)
 	if err != nil {
 		return nil, err
 	}
-	s.service = &Service{clusterID: id, members: s.listMembers}
+	s.service = &Service{clusterID: id, members: s.announcedMembers}
 	s.meta = &metaService{clusterID: id, etcd: s.client}
 	// etcd shows the process's registry at /metrics of the port that it serves. Several clusters may share a process.
 	labels := prometheus.Labels{"cluster_id": strconv.FormatUint(id, 10)}
@@ -173,6 +203,9 @@ func (s *Server) run(ctx context.Context, lead *leaderTerm) error {
 		if lead != nil {
 			if err := s.reign(ctx, lead); ctx.Err() != nil {
 				return err
+			}
+			if lead.leadership.yielded.Load() && clock.Sleep(ctx, s.o.Etcd.attemptTimeout()) != nil {
+				return nil
 			}
 			lead = nil
 		}

@@ -42,10 +42,7 @@ func (s etcdState) Save(ctx context.Context, pairs ...Pair) error {
 		return fmt.Errorf("write to etcd: %w", err)
 	}
 	if !resp.Succeeded {
-		select {
-		case s.lost <- struct{}{}:
-		default:
-		}
+		s.signalLost()
 		return errNotLeader
 	}
 	return nil
