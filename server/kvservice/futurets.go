@@ -21,6 +21,8 @@ type Oracle interface {
 	// LatestTS returns the greatest timestamp that this process has received. TS fetches a new one.
 	LatestTS() uint64
 	TS(ctx context.Context) (uint64, error)
+	// EstimateTS returns the last timestamp received, advanced by the time since then.
+	EstimateTS() uint64
 }
 
 // checkFutureTS rejects a request with a timestamp that the placement driver cannot have issued.
@@ -29,7 +31,8 @@ func (s *Service) checkFutureTS(ctx context.Context, req any) error {
 		return nil
 	}
 	ts := greatestTS(req)
-	if ts <= tso.Add(s.d.Oracle.LatestTS(), s.d.AheadMax) {
+	// The estimate keeps a store serving that cannot reach the placement driver.
+	if ts <= tso.Add(s.d.Oracle.LatestTS(), s.d.AheadMax) || ts <= tso.Add(s.d.Oracle.EstimateTS(), s.d.AheadMax) {
 		return nil
 	}
 	now, err := s.d.Oracle.TS(ctx)
