@@ -65,12 +65,13 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 	}
 	o.Coprocessor.Spill, c.memory = c.spill, o.Coprocessor.Memory
 	for _, step := range []func(context.Context, ClusterOptions) error{releaseReserves, c.startPD, c.connect, c.startStores} {
-		if err := step(ctx, o); err != nil {
+		if err := step(pdclient.WaitForLeader(ctx), o); err != nil {
 			return nil, errors.Join(err, c.Close())
 		}
 	}
 	c.dialer = NewDialer(c.stores...)
 	c.dialer.UseTLS(o.TLS)
+	c.dialer.UseRouter(c.client.Router())
 	c.servePlans(o)
 	return c, nil
 }
@@ -99,7 +100,7 @@ func (c *Cluster) startPD(ctx context.Context, o ClusterOptions) (err error) {
 		reserve = o.Dir
 	}
 	c.pd, err = startDriver(ctx, pd.Options{
-		Config: o.PD, Dir: filepath.Join(o.Dir, "pd"),
+		Config: o.PD, Etcd: o.Etcd, Dial: o.Dial, Dir: filepath.Join(o.Dir, "pd"),
 		ClientAddr: o.addr(o.Ports.PDClient, 0), PeerAddr: o.addr(o.Ports.PDPeer, 0),
 		AdvertiseAddr: o.advertise(o.Ports.PDClient, 0), AdvertisePeerAddr: o.advertise(o.Ports.PDPeer, 0),
 		Join:          o.JoinPD,
@@ -119,7 +120,7 @@ func (c *Cluster) startPD(ctx context.Context, o ClusterOptions) (err error) {
 
 // connect opens the client that all stores share. Timestamps of the own placement driver do not take the way over the network.
 func (c *Cluster) connect(ctx context.Context, o ClusterOptions) error {
-	opts := pdclient.Options{TLS: o.TLS, Logger: o.Logger.With("role", "pd-client")}
+	opts := pdclient.Options{TLS: o.TLS, Dial: o.Dial, Driver: c.pd != nil && o.NoStores, Logger: o.Logger.With("role", "pd-client")}
 	if c.pd != nil {
 		opts.TS = c.pd.TS
 	}

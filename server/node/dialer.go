@@ -63,5 +63,8 @@ func (d *Dialer) Debug(addr string) (debugpb.DebugClient, error) {
 // UseTLS has connections use certificates. Call it before there are any.
 func (d *Dialer) UseTLS(m *certificate.Mutual) { d.conns.TLS = m }
 
+// UseRouter lets connections bypass broken links. Call it before there are any.
+func (d *Dialer) UseRouter(r *channel.Router) { d.conns.Router = r }
+
 // Close closes connections.
 func (d *Dialer) Close() error { return d.conns.Close() }

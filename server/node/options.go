@@ -15,6 +15,7 @@ import (
 
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/server/authz"
 	"github.com/scree-db/scree/server/consistency"
@@ -51,6 +52,7 @@ type ClusterOptions struct {
 	Host, AdvertiseHost string
 	Ports               Ports
 	PD                  pd.Config
+	Etcd                pd.EtcdConfig
 	// FS is what the stores' databases are on; nil: the operating system's.
 	FS vfs.FS
 	// CacheBytes is shared by the stores' block caches; 0 leaves each with the engine's default.
@@ -80,6 +82,7 @@ type ClusterOptions struct {
 	Release  string
 	TLS      *certificate.Mutual // between the processes of the cluster; nil: plain text
 	Access   authz.Config        // which clients may do what; none: all of them everything
+	Dial     channel.DialFunc    // opens direct connections to stores and to the client ports of placement drivers; nil: TCP
 	Logger   *slog.Logger
 }
 

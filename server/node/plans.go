@@ -14,6 +14,7 @@ func (c *Cluster) servePlans(o ClusterOptions) {
 	}
 	dialer := NewDialer()
 	dialer.UseTLS(o.TLS)
+	dialer.UseRouter(c.client.Router())
 	client := kvclient.New(c.client, dialer, kvclient.Options{Logger: o.Logger, Zone: c.zone})
 	c.closePlans = func() error { return errors.Join(client.Close(), dialer.Close()) }
 	for _, s := range c.stores {

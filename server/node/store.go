@@ -317,7 +317,9 @@ func (s *Store) openRaft(context.Context) error {
 	s.locks = txn.NewConcurrency()
 	s.beats = s.opts.PD.Heartbeats(s.onOrder)
 	s.opened(func() error { s.beats.Close(); return nil })
-	s.transport = transport.New(s.resolve, transport.Options{ClusterID: s.ident.ClusterID, TLS: s.opts.TLS, Logger: s.log})
+	s.transport = transport.New(s.resolve, transport.Options{
+		ClusterID: s.ident.ClusterID, TLS: s.opts.TLS, Router: s.opts.PD.Router(), Logger: s.log,
+	})
 	s.opened(s.transport.Close)
 	observer := &observer{ctx: s.ctx, pd: s.opts.PD, locks: s.locks, columns: s.columns, log: s.log}
 	cfg := s.opts.Raft
@@ -356,7 +358,7 @@ func (s *Store) openRaft(context.Context) error {
 		ClusterID: s.ident.ClusterID, Coprocessor: s.endpoint, Placement: s.opts.PD, Sides: s.opts.Coprocessor.Memory.Query(sidesMax),
 		Guard: s.guard, TLS: s.opts.TLS != nil, StoreID: s.ident.StoreID, Peer: s.peer,
 	})
-	s.peers.TLS = s.opts.TLS
+	s.peers.TLS, s.peers.Router = s.opts.TLS, s.opts.PD.Router()
 	s.opened(s.peers.Close)
 	s.safe = resolvedts.New(resolvedts.Deps{
 		StoreID: s.ident.StoreID, Regions: raft, Locks: s.locks, TS: s.opts.PD.TS, Tell: s.checkLeader,
@@ -394,7 +396,7 @@ func (s *Store) dial(ctx context.Context, storeID uint64) (*grpc.ClientConn, err
 	if err != nil {
 		return nil, fmt.Errorf("address of store %d: %w", storeID, err)
 	}
-	return channel.Dial(addr, grpc.WithTransportCredentials(s.opts.TLS.Credentials()))
+	return s.opts.PD.Router().Dial(addr, grpc.WithTransportCredentials(s.opts.TLS.Credentials()))
 }
 
 // peer is the connection over which rows of exchanges go to another store. Replication has its own, which need not wait for them.
@@ -456,6 +458,7 @@ func (s *Store) serve() error {
 	debugpb.RegisterDebugServer(s.grpc, &debugService{s: s})
 	deadlockpb.RegisterDeadlockServer(s.grpc, deadlock.NewService(s.deadlocks, s.manager.LockWaits))
 	arrowflight.RegisterFlightServiceServer(s.grpc, s.flight)
+	(&channel.Relay{Router: s.opts.PD.Router(), IsMember: s.opts.PD.IsMember}).Register(s.grpc)
 	reflection.Register(s.grpc)
 	s.health = health.NewServer()
 	grpc_health_v1.RegisterHealthServer(s.grpc, s.health)
@@ -482,7 +485,7 @@ func (s *Store) serve() error {
 		Addr: s.opts.StatusAddr, Status: func() any { return s.Status() }, TLS: s.opts.TLS, Guard: s.guard, Logger: s.log,
 		Ready: s.Ready, Admin: s.opts.AdminPages,
 		Metrics: []prometheus.Collector{
-			s.service, s.endpoint, s.manager, s.raft, &engines{s.data, s.logs}, encryptionCollector{s}, checker,
+			s.service, s.endpoint, s.manager, s.raft, &engines{s.data, s.logs}, encryptionCollector{s}, checker, s.opts.PD.Router(),
 		},
 	})
 	if err != nil {

@@ -43,7 +43,8 @@ func (g *gateway) startPages(c Config, files *spill.Dir, secure *certificate.Mut
 			admin = g.admin
 		}
 		s, err := status.Start(status.Options{
-			Addr: c.addr(port), TLS: secure, Guard: guard, Logger: log, Metrics: []prometheus.Collector{g.SQL, g.Client}, Registry: true,
+			Addr: c.addr(port), TLS: secure, Guard: guard, Logger: log,
+			Metrics: []prometheus.Collector{g.SQL, g.Client, g.pd.Router()}, Registry: true,
 			Handlers: map[string]http.Handler{"/": g.console}, Stopping: g.SQL.Stopping, Ready: g.Ready, Admin: admin,
 			Status: func() any {
 				return map[string]string{"version": g.SQL.Version(), "git_hash": g.build.Revision, "address": g.SQL.Addr().String()}

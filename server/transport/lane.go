@@ -13,7 +13,6 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/scree-db/scree/internal/clock"
-	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/raftstore"
 )
 
@@ -166,7 +165,7 @@ func (l *lane) connect(ctx context.Context) (*grpc.ClientConn, error) {
 	if l.conn != nil && l.addr == addr {
 		return l.conn, nil
 	}
-	conn, err := channel.Dial(addr, grpc.WithTransportCredentials(l.t.opts.TLS.Credentials()))
+	conn, err := l.t.opts.Router.Dial(addr, grpc.WithTransportCredentials(l.t.opts.TLS.Credentials()))
 	if err != nil {
 		return nil, err
 	}

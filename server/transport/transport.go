@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/raftstore"
 )
 
@@ -27,6 +28,7 @@ type Resolver func(ctx context.Context, storeID uint64) (addr string, err error)
 // Options of a Transport. Zero values stand for the defaults named.
 type Options struct {
 	TLS           *certificate.Mutual // nil: plain text
+	Router        *channel.Router     // opens the connections; nil: direct ones only
 	ClusterID     uint64              // goes with all streams; those of other clusters are refused. 0: not checked
 	QueueMessages int                 // that wait for one store, 8192; more are dropped
 	QueueBytes    int                 // of them, 128 MiB

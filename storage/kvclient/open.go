@@ -28,7 +28,7 @@ func Open(ctx context.Context, pd string, o Options) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	stores := &remoteDialer{channel.Pool{TLS: secure}}
+	stores := &remoteDialer{channel.Pool{TLS: secure, Router: placement.Router()}}
 	c := New(placement, stores, o)
 	c.owned = []io.Closer{&stores.Pool, placement}
 	return c, nil
