@@ -108,6 +108,10 @@ type pdConfig struct {
 	MergeScheduleLimit int      `toml:"merge-schedule-limit"`
 	// Keyspaces are made at the start where they are missing; they are never removed.
 	Keyspaces []string `toml:"keyspaces"`
+	// These three are described in pd.EtcdConfig.
+	ElectionTimeout   Duration `toml:"election-timeout"`
+	Lease             Duration `toml:"lease"`
+	QuotaBackendBytes size     `toml:"quota-backend-bytes"`
 }
 
 type storageConfig struct {
@@ -181,7 +185,8 @@ func DefaultConfig() Config {
 		PD: pdConfig{
 			Endpoints: []string{"127.0.0.1:2379"}, Join: []string{}, MaxReplicas: 3, MaxStoreDownTime: Duration(30 * time.Minute), Keyspaces: []string{},
 			MaxMergeRegionSize: 54 << 20, SplitMergeInterval: Duration(time.Hour), MergeScheduleLimit: 8,
-			LocationLabels: pd.DefaultLocationLabels(),
+			LocationLabels:  pd.DefaultLocationLabels(),
+			ElectionTimeout: Duration(pd.DefaultElectionTimeout), Lease: Duration(pd.DefaultLease), QuotaBackendBytes: pd.DefaultQuotaBytes,
 		},
 		Raft: raftConfig{
 			RegionSplitSize: 256 << 20, RegionMaxSize: 384 << 20, SplitQPSThreshold: hotspot.DefaultCostMax,
@@ -237,6 +242,12 @@ func (c *Config) Check() error {
 	within(&errs, "pd.max-merge-region-size", c.PD.MaxMergeRegionSize, 1<<20, 10<<30)
 	within(&errs, "pd.split-merge-interval", c.PD.SplitMergeInterval, seconds(1), 365*day)
 	within(&errs, "pd.merge-schedule-limit", c.PD.MergeScheduleLimit, 0, 1024)
+	within(&errs, "pd.election-timeout", c.PD.ElectionTimeout, Duration(250*time.Millisecond), seconds(50))
+	within(&errs, "pd.lease", c.PD.Lease, max(seconds(1), 2*c.PD.ElectionTimeout), seconds(300))
+	if c.PD.Lease%seconds(1) != 0 {
+		errs = append(errs, fmt.Errorf("pd.lease = %v is not a whole number of seconds", c.PD.Lease))
+	}
+	within(&errs, "pd.quota-backend-bytes", c.PD.QuotaBackendBytes, 16<<20, 8<<30)
 	within(&errs, "storage.api-version", c.Storage.APIVersion, 1, 2)
 	within(&errs, "storage.ttl-check-poll-interval", c.Storage.TTLCheckPollInterval, Duration(10*time.Millisecond), 365*day)
 	within(&errs, "storage.gc-cpu-percent", c.Storage.GCCPUPercent, 1, 100)

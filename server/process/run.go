@@ -188,6 +188,10 @@ func (c *Config) cluster(p Roles, build Build, limit int64, log *slog.Logger) no
 	o := node.ClusterOptions{
 		Dir: c.DataDir, Stores: c.Stores, NoStores: !p.Stores, Host: c.Host, AdvertiseHost: c.AdvertiseHost, Ports: node.DefaultPorts(c.PortOffset),
 		PD: c.PD.driver(c.Raft.RegionMaxSize), JoinPD: c.PD.Join,
+		Etcd: pd.EtcdConfig{
+			ElectionTimeout: time.Duration(c.PD.ElectionTimeout), Lease: time.Duration(c.PD.Lease),
+			QuotaBytes: int64(c.PD.QuotaBackendBytes),
+		},
 		CacheBytes: memory.blocks, MemTableBytes: memory.memTables,
 		API: node.APIOptions{Version: c.Storage.api(), SweepEvery: time.Duration(c.Storage.TTLCheckPollInterval)},
 		Raft: raftstore.Config{
