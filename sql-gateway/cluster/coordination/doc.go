@@ -5,6 +5,7 @@
 //	/scree/sql/gateway/N      record of the gateway with the number N, as JSON
 //	/scree/sql/last           the number that was assigned last
 //	/scree/sql/lock/NAME/ID   entry in the queue for a user-level lock; the value is the connection's id
+//	/scree/sql/fence/NAME/ID  marks a removed entry that a delayed request must not create again
 //	/scree/sql/variable/NAME  value of a global variable
 //	/scree/sql/restore        the backup that is being restored
 //	/scree/sql/cluster        number that tells the cluster from others

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -38,7 +39,12 @@ type entry struct {
 	count int // how often the connection has taken the lock
 	// queued is set once the entry may be in etcd, and has to be deleted if the lock is not obtained.
 	queued bool
+	// unanswered is set if a request to create the entry got no response. The request may still arrive after the entry's removal.
+	unanswered bool
 }
+
+// fenceKey returns the key whose presence prevents the creation of the entry.
+func (e *entry) fenceKey() string { return fencePrefix + strings.TrimPrefix(e.key, lockPrefix) }
 
 // Locks returns the locks, none yet, of a connection.
 func (m *Member) Locks(conn uint64) *Locks { return &Locks{m: m, conn: conn} }
@@ -151,6 +157,7 @@ var (
 func (m *Member) enqueue(ctx context.Context, e *entry, name string, conn uint64, timeout time.Duration, holding bool) (bool, error) {
 	queue := queuePrefix(name)
 	put := clientv3.OpPut(e.key, strconv.FormatUint(conn, 10), clientv3.WithLease(e.lease.id))
+	put = clientv3.OpTxn([]clientv3.Cmp{absent(e.fenceKey())}, []clientv3.Op{put}, nil)
 	first, all := clientv3.OpGet(queue, oldest...), clientv3.OpGet(lockPrefix, clientv3.WithPrefix(), inOrder)
 	switch {
 	case timeout == 0:
@@ -195,7 +202,7 @@ func (m *Member) commit(ctx context.Context, e *entry, queue string, put clientv
 		if err == nil {
 			return resp, nil
 		}
-		e.queued = true
+		e.queued, e.unanswered = true, true
 		if errors.Is(err, rpctypes.ErrLeaseNotFound) {
 			m.leaseExpired()
 			return nil, ErrLeaseLost
@@ -250,7 +257,7 @@ const opsMax = 128
 
 // remove deletes entries, in the background if that takes long.
 func (m *Member) remove(entries ...*entry) {
-	for part := range slices.Chunk(entries, opsMax) {
+	for part := range slices.Chunk(entries, opsMax/2) { // an entry may need a fence
 		if m.tryRemove(part) {
 			continue
 		}
@@ -269,7 +276,10 @@ func (m *Member) tryRemove(entries []*entry) bool {
 	ops := make([]clientv3.Op, len(entries))
 	for i, e := range entries {
 		ops[i] = clientv3.OpDelete(e.key)
+		if e.unanswered {
+			ops = append(ops, clientv3.OpPut(e.fenceKey(), "", clientv3.WithLease(l.id)))
+		}
 	}
 	_, err := m.etcd.Txn(ctx).Then(ops...).Commit()
-	return err == nil || l.ctx.Err() != nil
+	return err == nil || l.ctx.Err() != nil || errors.Is(err, rpctypes.ErrLeaseNotFound)
 }

@@ -22,6 +22,7 @@ const (
 	gatewayPrefix = prefix + "gateway/"
 	lastKey       = prefix + "last"
 	lockPrefix    = prefix + "lock/"
+	fencePrefix   = prefix + "fence/"
 
 	variablePrefix = prefix + "variable/"
 	restoreKey     = prefix + "restore"
@@ -87,9 +88,15 @@ type lease struct {
 func Join(ctx context.Context, o Options) (*Member, error) {
 	m := &Member{o: o, etcd: o.Etcd, log: o.Logger, expired: make(chan struct{}, 1)}
 	m.ctx, m.stop = context.WithCancel(context.Background())
-	err := m.evict(ctx)
-	if err == nil {
-		err = m.register(ctx)
+	enter := func() error {
+		if err := m.evict(ctx); err != nil {
+			return err
+		}
+		return m.register(ctx)
+	}
+	err := enter()
+	for transient(err) && clock.Sleep(ctx, retryEvery) == nil { // such as during an election among the placement drivers
+		err = enter()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("register the gateway with the placement driver: %w", err)
