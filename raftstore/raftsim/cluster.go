@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -57,7 +58,8 @@ func NewCluster(w *World, o Options) *Cluster {
 	}
 	for id := range uint64(o.Machines) {
 		rate := 0.97 + 0.06*w.rng.Float64()
-		c.machines = append(c.machines, &Machine{ID: id + 1, c: c, disk: NewDisk(), clock: clock{w, w.began, rate}, planned: map[raftstore.Step]bool{}})
+		own := clock{w, w.began, rate, new(atomic.Int64)}
+		c.machines = append(c.machines, &Machine{ID: id + 1, c: c, disk: NewDisk(), clock: own, planned: map[raftstore.Step]bool{}})
 	}
 	w.watch(c)
 	return c
@@ -309,16 +311,17 @@ func (m *Machine) halt() error {
 
 // clock is time as a machine has it, which goes a little faster or slower than others'.
 type clock struct {
-	w     *World
-	began time.Time
-	rate  float64
+	w      *World
+	began  time.Time
+	rate   float64
+	jumped *atomic.Int64 // nanoseconds; see jumpClock
 }
 
 var _ raftstore.Clock = clock{}
 
 // Now implements raftstore.Clock.
 func (c clock) Now() time.Time {
-	return c.began.Add(time.Duration(float64(c.w.Now()) * c.rate))
+	return c.began.Add(time.Duration(float64(c.w.Now())*c.rate) + time.Duration(c.jumped.Load()))
 }
 
 // NewTicker implements raftstore.Clock. A store that is stepped has none.

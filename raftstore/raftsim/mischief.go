@@ -37,6 +37,7 @@ func (c *Cluster) Torment(o Mischief) (end func()) {
 		(*Cluster).stallOne, (*Cluster).flushOne, (*Cluster).moveLeader, (*Cluster).moveLeader, (*Cluster).split, (*Cluster).movePeer,
 		(*Cluster).movePeer, (*Cluster).replacePeer, (*Cluster).replacePeer, (*Cluster).merge, (*Cluster).changeWeather, (*Cluster).silencePlacement, (*Cluster).hangDisk, (*Cluster).fillDisk,
 	}
+	acts = append(acts, (*Cluster).cutPair, (*Cluster).jumpClock)
 	pause := func() time.Duration { return time.Duration(c.w.rng.Int64N(int64(o.Pause))) }
 	c.w.Every(pause, func() {
 		if !over {

@@ -161,6 +161,9 @@ func call[Q request, R any](r *remote, ctx context.Context, method string, req Q
 		return nil, err
 	}
 	f := r.cl.fate()
+	if f == through {
+		f = r.cl.c.links.clients[r.store]
+	}
 	n := r.cl.c.nodes[r.store]
 	if f == lostBefore || f == deadBefore || n == nil || !n.m.Up() {
 		return nil, errors.Join(errLost, r.cl.sleep(ctx, 100*time.Millisecond))

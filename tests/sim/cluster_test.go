@@ -34,6 +34,7 @@ type cluster struct {
 	size
 	joined map[uint64]bool // stores that the placement driver knows
 	silent bool            // nothing gets to the placement driver, and nothing from it
+	links  linkFaults
 }
 
 // node is what stands on a machine's store, from boot to crash.
@@ -64,7 +65,7 @@ type size struct {
 func newCluster(w *raftsim.World, sz size) (*cluster, error) {
 	c := &cluster{w: w, nodes: map[uint64]*node{}, size: sz, joined: map[uint64]bool{}}
 	var err error
-	ctx, now := context.Background(), func() time.Time { return epoch.Add(w.Now()) }
+	ctx, now := context.Background(), func() time.Time { return epoch.Add(w.Now() + c.links.skew) }
 	if c.pd, err = pd.NewCore(ctx, pd.Config{MaxReplicas: c.replicas, MaxStoreDownTime: sz.down}, pd.NewMemoryState(), now, w.Fork()); err != nil {
 		return nil, err
 	}
@@ -108,7 +109,7 @@ func (c *cluster) tick() {
 		return
 	}
 	for _, m := range c.Machines() {
-		if !m.Up() || !c.joined[m.ID] {
+		if !m.Up() || !c.joined[m.ID] || c.lacksDriver(m.ID) {
 			continue
 		}
 		health := m.Raft.Health()
@@ -125,7 +126,7 @@ func (c *cluster) tick() {
 }
 
 func (c *cluster) order(n *node, o *pdpb.RegionHeartbeatResponse) {
-	if n != nil && o != nil {
+	if n != nil && o != nil && !c.lacksDriver(n.m.ID) {
 		c.w.After(c.w.Delay(), func() {
 			if n.ctx.Err() == nil {
 				n.m.Raft.Operator(o)
@@ -171,7 +172,7 @@ func (c *cluster) crashed(m *raftsim.Machine) {
 // RegionHeartbeat implements raftstore.Placement.
 func (n *node) RegionHeartbeat(req *pdpb.RegionHeartbeatRequest) {
 	n.m.Tasks.Then(fmt.Sprintf("heartbeat of region %d", req.Region.Id), always, func() {
-		if n.c.silent {
+		if n.c.lacksDriver(n.m.ID) {
 			return
 		}
 		resp, err := n.c.pd.RegionHeartbeat(n.ctx, req)
@@ -185,7 +186,7 @@ func (n *node) RegionHeartbeat(req *pdpb.RegionHeartbeatRequest) {
 func (n *node) AskBatchSplit(ctx context.Context, region *metapb.Region, count int) ([]*pdpb.SplitID, error) {
 	ctx = raftsim.WithName(ctx, fmt.Sprintf("split of %d", region.Id))
 	n.m.Tasks.Await(ctx, always)
-	if n.c.silent {
+	if n.c.lacksDriver(n.m.ID) {
 		n.m.Tasks.Sleep(ctx, raftsim.SilentAfter)
 		return nil, errSilent
 	}
@@ -195,7 +196,7 @@ func (n *node) AskBatchSplit(ctx context.Context, region *metapb.Region, count i
 // RegionByID implements raftstore.Placement.
 func (n *node) RegionByID(ctx context.Context, id uint64) (*metapb.Region, error) {
 	n.m.Tasks.Await(raftsim.WithName(ctx, fmt.Sprintf("region %d", id)), always)
-	if n.c.silent {
+	if n.c.lacksDriver(n.m.ID) {
 		return nil, errSilent
 	}
 	r, err := n.c.pd.RegionByID(id)
@@ -204,7 +205,7 @@ func (n *node) RegionByID(ctx context.Context, id uint64) (*metapb.Region, error
 
 // ReportSplit implements raftstore.Placement.
 func (n *node) ReportSplit(_ context.Context, regions []*metapb.Region) {
-	if !n.c.silent { // else heartbeats will tell
+	if !n.c.lacksDriver(n.m.ID) { // else heartbeats will tell
 		n.c.w.Fail(n.c.pd.ReportSplit(regions))
 	}
 }
@@ -214,7 +215,7 @@ func (n *node) OnLeader(region *metapb.Region, term uint64) {
 	n.manager.Resume(region.Id, term)
 	ctx := raftsim.WithName(n.ctx, fmt.Sprintf("timestamp for region %d", region.Id))
 	n.m.Tasks.Await(ctx, always)
-	for n.c.silent && n.ctx.Err() == nil {
+	for n.c.lacksDriver(n.m.ID) && n.ctx.Err() == nil {
 		n.m.Tasks.Sleep(ctx, raftsim.SilentAfter)
 	}
 	if n.locks.Synced(region.Id, term) || n.ctx.Err() != nil {

@@ -144,11 +144,13 @@ func runChaos(c *cluster, calm func(), placed func() error) (err error) {
 		return err
 	}
 	wl.write()
+	repairLinks := c.breakLinks()
 	end, until := c.Torment(c.mischief()), w.Now()+chaos
 	if err := w.Run("the end of the chaos", 2*chaos, func() bool { return w.Now() > until }); err != nil {
 		return err
 	}
 	end()
+	repairLinks()
 	calm()
 	wl.stop = true
 	if err := w.Run("the writers", 5*time.Minute, wl.done); err != nil {
