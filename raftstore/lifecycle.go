@@ -112,6 +112,9 @@ func (s *Store) load(state regionState, log *raftlog.Storage) error {
 	if err := s.disk.initSplitLog(log, at); err != nil {
 		return err
 	}
+	if log.Truncated() > at.index {
+		return fmt.Errorf("%w: region %d: the data, at index %d, is older than the log", raftlog.ErrCorrupt, region.Id, at.index)
+	}
 	if err := p.initCore(log); err != nil {
 		return err
 	}
@@ -210,7 +213,7 @@ func (l *writeLoop) onMessage(msg *raft_serverpb.RaftMessage) {
 		return
 	}
 	m := fromWire(msg.Message)
-	if isVote(&m) && l.mayHavePromised() {
+	if isVote(&m) && l.mayHavePromised() || p.screenForAmnesia(&m) {
 		return
 	}
 	if m.Type == raftpb.MsgReadIndex {

@@ -2,6 +2,7 @@ package raftstore
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
@@ -27,6 +28,17 @@ func (s *Store) Orphans(lost []uint64) (orphans []*metapb.Region) {
 		}
 	}
 	return orphans
+}
+
+// CompleteTS returns the timestamp up to which this store's replicas of the regions have every commit. It is 0 if that is unknown
+// for one of them, as after a restart. It must be read before Forsake: the safe timestamps of a new leader ignore what was lost.
+func (s *Store) CompleteTS(regions []*metapb.Region) uint64 {
+	least := uint64(math.MaxUint64)
+	for _, r := range regions {
+		status, _ := s.Region(r.Id)
+		least = min(least, status.SafeTS)
+	}
+	return least
 }
 
 // LacksMajority reports whether a region has surviving voters, but too few to elect a leader. In a joint configuration an election
@@ -59,7 +71,7 @@ func (s *Store) Forsake(region uint64, lost []uint64) {
 		last, _ := p.log.LastIndex()
 		s.log.Warn("unsafe recovery: continuing without a majority of the region's replicas",
 			"region", region, "lost", lost, "applied", p.appliedIndex, "last", last)
-		p.forsaken = lost
+		p.forsaken, p.owed = lost, 0
 		p.dropLostPeers()
 		p.campaign()
 		l.touch(p)

@@ -408,7 +408,7 @@ func (p *peer) tick() {
 // send gives a message to the transport.
 func (p *peer) send(m *raftpb.Message) {
 	to := p.findPeer(m.To)
-	if to == nil || p.leavesElection(m) {
+	if to == nil || p.leavesElection(m) || m.Type == raftpb.MsgPreVote && p.hasAmnesia() {
 		return // raft will learn of it if to has left the group
 	}
 	msg := &raft_serverpb.RaftMessage{

@@ -17,6 +17,7 @@ import (
 const (
 	cfEntry storage.CF = 'g'
 	cfState storage.CF = 'h'
+	cfStamp storage.CF = 'i'
 	cfMark  storage.CF = 'p'
 	cfChunk storage.CF = 's'
 )
@@ -78,6 +79,16 @@ func (l *Log) Marks(fn func(region uint64, mark []byte) error) error {
 
 // Mark returns the mark of a region, nil if it has none.
 func (l *Log) Mark(region uint64) ([]byte, error) { return l.eng.Get(cfMark, regionKey(region)) }
+
+// Stamp returns what SetStamp has stored, or nil.
+func (l *Log) Stamp() ([]byte, error) { return l.eng.Get(cfStamp, regionKey(0)) }
+
+// SetStamp durably stores the one record that describes the log as a whole.
+func (l *Log) SetStamp(stamp []byte) error {
+	b := l.eng.NewBatch()
+	b.Put(cfStamp, regionKey(0), stamp)
+	return errors.Join(b.Commit(true), b.Close())
+}
 
 // PutChunk stores one chunk of a snapshot being received, durably with the next synced batch.
 func (l *Log) PutChunk(receipt, number uint64, data []byte) error {

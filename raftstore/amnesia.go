@@ -1,0 +1,44 @@
+package raftstore
+
+import (
+	"go.etcd.io/raft/v3/raftpb"
+)
+
+// A leader's heartbeat never has a commit index beyond what the follower has acknowledged. One that does proves that the follower
+// has lost entries: its store runs on an older copy of its directory. The placement driver refuses most such stores, but it cannot
+// recognize a copy from the last seconds. Raft would panic. Instead the peer:
+//
+//   - ends the leader's term, because only a new leader probes its log again and sends what is missing;
+//   - neither campaigns nor votes for a candidate that lacks those entries, until it has them again.
+
+// screenForAmnesia reports whether a message must not reach raft because the peer has lost entries.
+func (p *peer) screenForAmnesia(m *raftpb.Message) (drop bool) {
+	switch m.Type {
+	case raftpb.MsgVote, raftpb.MsgPreVote:
+		return m.Index < p.owed && p.hasAmnesia()
+	case raftpb.MsgHeartbeat:
+		last, _ := p.log.LastIndex()
+		if m.Commit <= last {
+			return false
+		}
+		if m.Commit > p.owed {
+			p.owed = m.Commit
+			p.store.log.Error("replica has lost acknowledged entries; the directory is an older copy. Fetching them again",
+				"region", p.regionID, "last", last, "acknowledged", m.Commit)
+		}
+		if m.Term < p.raftState().Term {
+			return false // raft answers with its own term, and ignores the index
+		}
+		p.step(raftpb.Message{Type: raftpb.MsgHeartbeat, From: m.From, To: m.To, Term: m.Term + 1})
+		p.step(raftpb.Message{Type: raftpb.MsgForgetLeader})
+		p.loop.touch(p)
+		return true
+	}
+	return false
+}
+
+// hasAmnesia reports whether the log still lacks entries that the peer is known to have acknowledged.
+func (p *peer) hasAmnesia() bool {
+	last, _ := p.log.LastIndex()
+	return last < p.owed
+}
