@@ -11,6 +11,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"golang.org/x/sync/semaphore"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -87,6 +88,7 @@ type lease struct {
 // Join makes a gateway a member until Close.
 func Join(ctx context.Context, o Options) (*Member, error) {
 	m := &Member{o: o, etcd: o.Etcd, log: o.Logger, expired: make(chan struct{}, 1)}
+	m.variables.reading = semaphore.NewWeighted(1)
 	m.ctx, m.stop = context.WithCancel(context.Background())
 	enter := func() error {
 		if err := m.evict(ctx); err != nil {

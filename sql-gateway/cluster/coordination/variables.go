@@ -2,11 +2,13 @@ package coordination
 
 import (
 	"context"
+	"maps"
 	"net/url"
 	"strings"
-	"sync"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/scree-db/scree/internal/clock"
 )
@@ -14,15 +16,16 @@ import (
 // Variable is the stored value of a global variable.
 type Variable struct {
 	Value string
-	// Revision grows with every assignment, also of the same value.
+	// Revision grows with every assignment, also of the same value. It falls if the placement driver returns to an older state.
 	Revision int64
 }
 
 // follower hands the stored variables to a gateway.
 type follower struct {
-	mu       sync.Mutex
-	apply    func(map[string]Variable)
-	revision int64 // as of which apply was called last
+	// reading is held from a read until it is applied. That orders the reads; revisions cannot, because they may fall.
+	reading *semaphore.Weighted
+	apply   func(map[string]Variable)
+	applied map[string]Variable // nil before the first call of apply
 }
 
 // FollowVariables calls apply with all stored variables: once before it returns, and after every change until the member is
@@ -65,8 +68,13 @@ func (m *Member) changeVariables(ctx context.Context, ops []clientv3.Op) error {
 	return err
 }
 
-// readVariables applies what is stored, unless something newer has been applied, and returns its revision.
+// readVariables applies what is stored, if it has changed, and returns its revision.
 func (m *Member) readVariables(ctx context.Context) (revision int64, err error) {
+	f := &m.variables
+	if err := f.reading.Acquire(ctx, 1); err != nil {
+		return 0, err
+	}
+	defer f.reading.Release(1)
 	resp, err := m.etcd.Get(ctx, variablePrefix, clientv3.WithPrefix())
 	if err != nil {
 		return 0, err
@@ -78,29 +86,47 @@ func (m *Member) readVariables(ctx context.Context) (revision int64, err error) 
 			vars[name] = Variable{string(kv.Value), kv.ModRevision}
 		}
 	}
-	f := &m.variables
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.revision < resp.Header.Revision {
-		f.revision = resp.Header.Revision
+	if f.applied == nil || !maps.Equal(f.applied, vars) {
+		f.applied = vars
 		f.apply(vars)
 	}
 	return resp.Header.Revision, nil
 }
 
-// watchVariables reads the variables again after each change since revision. A watch survives a restart of the placement driver,
-// but ends when the revision to go on from was compacted.
+// pollEvery is how often the variables are read although no change was announced.
+const pollEvery = 2 * time.Second
+
+// watchVariables reads the variables again after each change since revision, until the member is closed.
 func (m *Member) watchVariables(revision int64) {
 	for {
-		for resp := range m.etcd.Watch(m.ctx, variablePrefix, clientv3.WithPrefix(), clientv3.WithRev(revision+1)) {
-			if resp.Err() == nil {
-				m.rereadVariables()
-			}
-		}
+		m.watchFrom(revision)
 		if clock.Sleep(m.ctx, retryEvery) != nil {
 			return
 		}
 		revision = m.rereadVariables()
+	}
+}
+
+// watchFrom follows the variables until the watch ends or is of no use. A watch survives a restart of the placement driver. If that
+// has an older state afterwards, the watch silently waits for a revision of the future, which only polling reveals.
+func (m *Member) watchFrom(revision int64) {
+	ctx, cancel := context.WithCancel(m.ctx)
+	defer cancel()
+	changes := m.etcd.Watch(ctx, variablePrefix, clientv3.WithPrefix(), clientv3.WithRev(revision+1))
+	poll := time.NewTicker(pollEvery)
+	defer poll.Stop()
+	for {
+		select {
+		case _, open := <-changes:
+			if !open {
+				return
+			}
+		case <-poll.C:
+		}
+		before := revision
+		if revision = m.rereadVariables(); revision < before {
+			return
+		}
 	}
 }
 

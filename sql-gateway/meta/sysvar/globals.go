@@ -119,7 +119,7 @@ func (g *Globals) Follow(stored map[string]coordination.Variable) {
 			continue
 		}
 		now[name] = v
-		if g.stored[name].Revision != v.Revision {
+		if g.stored[name] != v {
 			changed[name] = val
 		}
 	}
