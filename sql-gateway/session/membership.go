@@ -10,6 +10,8 @@ import (
 	"slices"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 )
 
@@ -28,7 +30,7 @@ type membership struct {
 // join registers this gateway with the cluster's others, and passes the global variables to follow from now on.
 func (m *membership) join(ctx context.Context, o coordination.Options, follow func(map[string]coordination.Variable)) error {
 	if o.Etcd == nil {
-		return errors.New("session: Config.Etcd is missing")
+		return errNoEtcd
 	}
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
@@ -46,6 +48,18 @@ func (m *membership) join(ctx context.Context, o coordination.Options, follow fu
 		return fmt.Errorf("read global variables: %w", err)
 	}
 	return nil
+}
+
+var errNoEtcd = errors.New("session: Config.Etcd is missing")
+
+// hadGateway reports whether a gateway has ever joined the cluster.
+func hadGateway(ctx context.Context, etcd *clientv3.Client) (bool, error) {
+	if etcd == nil {
+		return false, errNoEtcd
+	}
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
+	defer cancel()
+	return coordination.HadGateway(ctx, etcd)
 }
 
 // isRegistered reports whether another gateway has registered with the placement driver.

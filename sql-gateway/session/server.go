@@ -191,11 +191,15 @@ func NewServer(cfg Config) (*Server, error) {
 
 // openCatalog opens the catalog, and releases the table locks that an earlier process of this gateway has left.
 func (s *Server) openCatalog() (err error) {
+	bootstrapped, err := hadGateway(s.tasks.ctx, s.cfg.Etcd)
+	if err != nil {
+		return err
+	}
 	ddl := &ddlRunner{newSession: s.newInternalSession}
 	s.catalog, err = catalog.Open(s.tasks.ctx, catalog.FromClient(s.client), catalog.Options{
 		ID: s.cfg.GatewayID, Logger: s.log, Virtual: infoschema.Tables(), Copier: ddl.newCopier, CheckRows: ddl.checkForeignKeys,
 		CheckPartition: ddl.checkPartitionRows, TypeExpr: planner.ExprType, Stopping: s.tasks.interrupted, Now: time.Now,
-		RootPassword: s.cfg.RootPassword, Registered: s.cluster.isRegistered,
+		RootPassword: s.cfg.RootPassword, Registered: s.cluster.isRegistered, Bootstrapped: bootstrapped,
 		Spread: s.hasSeveralStores, MySQLCollations: s.cfg.MySQLCollations,
 	})
 	if err != nil {

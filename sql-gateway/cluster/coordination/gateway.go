@@ -57,6 +57,16 @@ func ListGateways(ctx context.Context, etcd clientv3.KV) ([]Gateway, error) {
 	return out, nil
 }
 
+// HadGateway reports whether a gateway has ever joined the cluster. Gateways join after they have opened the catalog, so the
+// cluster has then been bootstrapped.
+func HadGateway(ctx context.Context, etcd *clientv3.Client) (bool, error) {
+	resp, err := etcd.Get(ctx, lastKey, clientv3.WithCountOnly())
+	if err != nil {
+		return false, fmt.Errorf("ask the placement driver for earlier gateways: %w", err)
+	}
+	return resp.Count > 0, nil
+}
+
 // evict ends a member that this process takes the place of, which releases its locks.
 func (m *Member) evict(ctx context.Context) error {
 	gateways, err := m.Gateways(ctx)

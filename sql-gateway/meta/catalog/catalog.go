@@ -42,6 +42,8 @@ type Options struct {
 	Now func() time.Time
 	// Registered reports whether a gateway has registered with the placement driver, which the first release does not; nil: none has.
 	Registered func(ctx context.Context, id string) (bool, error)
+	// Bootstrapped is set if the cluster is known, from before the call of Open, to have had a catalog.
+	Bootstrapped bool
 	// RootPassword is that of the user root as long as no account was changed; empty is none.
 	RootPassword string
 }
@@ -108,6 +110,9 @@ func Open(ctx context.Context, store Store, opts Options) (*Catalog, error) {
 		return nil, fmt.Errorf("load catalog: %w", err)
 	}
 	if c.Current().Version == 0 {
+		if opts.Bootstrapped {
+			return nil, ErrLost
+		}
 		if err := c.bootstrap(ctx); err != nil {
 			return nil, fmt.Errorf("bootstrap catalog: %w", err)
 		}

@@ -181,10 +181,14 @@ func nextRecord(it kvclient.Iterator) (key, val []byte, ok bool, err error) {
 	}
 }
 
-// parseNumber parses a decimal meta value. It returns coordination.ErrRestoring if the schema is closed.
+// parseNumber parses a decimal meta value. It returns coordination.ErrRestoring if the schema is closed, and ErrLost
+// after MarkLost.
 func parseNumber(key, val []byte) (int64, error) {
 	if bytes.Equal(val, closedVersion) {
 		return 0, coordination.ErrRestoring
+	}
+	if bytes.Equal(val, lostVersion) {
+		return 0, ErrLost
 	}
 	v, err := strconv.ParseInt(string(val), 10, 64)
 	if err != nil {

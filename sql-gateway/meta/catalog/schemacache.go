@@ -47,6 +47,9 @@ func (sc *schemaCache) resetSchema() { sc.current.Store(schema.NewSnapshot()) }
 // load reads the whole schema and the accounts, and makes them current.
 func (sc *schemaCache) load(ctx context.Context) error {
 	s, err := read(ctx, sc.store, sc.virtual)
+	if had := sc.Current(); err == nil && s.Version == 0 && had != nil && had.Version != 0 {
+		err = ErrLost
+	}
 	if err == nil {
 		err = sc.accounts.loadAccounts(ctx)
 	}
