@@ -152,7 +152,7 @@ func (p planner) candidates(stats *clusterStats, spec *cluster.Spec) *candidateS
 func (p planner) wantedVoters(r *cluster.Region) int {
 	spec := p.Places.Of(r.Meta)
 	if spec == nil {
-		return p.WantedReplicas(p.View)
+		return max(p.WantedReplicas(p.View), min(p.cfg.MaxReplicas, p.remainingVoters(r)))
 	}
 	want, voters := spec.Voters(), 0
 	for _, m := range r.Meta.Peers {
@@ -161,6 +161,16 @@ func (p planner) wantedVoters(r *cluster.Region) int {
 		}
 	}
 	return max(min(want, voters), p.candidates(p.stats(), spec).met, 1)
+}
+
+// remainingVoters counts the voters on stores that have not left the cluster. A region keeps them even if too few stores are Up.
+func (p planner) remainingVoters(r *cluster.Region) (n int) {
+	for _, m := range r.Meta.Peers {
+		if s := p.Stores[m.StoreId]; isVoter(m) && s != nil && s.Meta.State != metapb.StoreState_Tombstone {
+			n++
+		}
+	}
+	return n
 }
 
 // chooseStore returns the store for a new replica that replaces the one on from or, if from is 0, is added. It returns 0 if there
