@@ -19,7 +19,8 @@ const module = "github.com/scree-db/scree/"
 // layers lists the packages from the bottom up. A package imports only from lower layers. "dir/*" stands for the packages below
 // dir; "sql-gateway/" is abbreviated to "@".
 var layers = []string{
-	"internal/invariants internal/spelling internal/yield internal/logfile internal/clock internal/sqlquote internal/setting",
+	"internal/invariants internal/spelling internal/yield internal/logfile internal/clock internal/sqlquote",
+	"internal/setting internal/files/durable",
 	"codec/* executor/optimization internal/ratelimit",
 	"internal/net/certificate internal/net/zaplog internal/files/objectstore internal/files/export",
 	"internal/net/channel internal/files/objectstore/objectstoretest server/certificate",
@@ -30,7 +31,7 @@ var layers = []string{
 	"executor executor/dagjson storage/mvcc storage/storagetest raftstore/raftlog",
 	"storage/txn storage/raw storage/columnar raftstore storage/kvclient",
 	"coprocessor raftstore/raftsim server/hotspot internal/files/pairsort",
-	"server/authz server/pd/cluster",
+	"server/authz server/pd/cluster server/pd/claim",
 	"server/pd/schedule",
 	"server/kvservice server/flight server/transport server/deadlock server/garbage server/importer server/pd",
 	"server/resolvedts server/status server/consistency",

@@ -38,6 +38,13 @@ func (s *Store) bootstrap(ctx context.Context, meta *metapb.Store) error {
 	return s.raft.Unbootstrap()
 }
 
+// hasServed reports whether the store has been a member of a bootstrapped cluster. It must then not create a first region, even
+// for a placement driver that knows of none.
+func (s *Store) hasServed() bool {
+	c := s.directory.FullClaim()
+	return s.raft.Bootstrapped() == nil && (c.Stamp.Run != 0 || c.Inventory.MaxID != 0)
+}
+
 // firstRegion is the one that an interrupted bootstrap has left, or a new one.
 func (s *Store) firstRegion(ctx context.Context) (*metapb.Region, error) {
 	if left := s.raft.Bootstrapped(); left != nil {
@@ -52,34 +59,6 @@ func (s *Store) firstRegion(ctx context.Context) (*metapb.Region, error) {
 		Peers: []*metapb.Peer{{Id: id + 1, StoreId: s.ident.StoreID}},
 	}
 	return region, s.raft.Bootstrap(region)
-}
-
-const (
-	// addressWait is how long a store waits for an address that another one seems to have: the placement driver may not know yet that
-	// that one is dead.
-	addressWait  = 30 * time.Second
-	addressRetry = time.Second
-)
-
-// register makes the store known to the placement driver.
-func (s *Store) register(ctx context.Context, meta *metapb.Store) error {
-	for since := time.Now(); ; {
-		err := s.opts.PD.PutStore(ctx, meta)
-		switch {
-		case err == nil:
-			return nil
-		case pdclient.IsRemovedStore(err):
-			return fmt.Errorf("store %d has been removed from the cluster; delete %s to start a new store there", meta.Id, s.opts.Dir)
-		case !pdclient.IsDuplicatedAddress(err) || time.Since(since) > addressWait:
-			return fmt.Errorf("register store %d: %w", meta.Id, err)
-		}
-		s.log.Info("waiting for the address of the store", "err", err)
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("register store %d: %w", meta.Id, err)
-		case <-time.After(addressRetry):
-		}
-	}
 }
 
 const (
@@ -99,9 +78,7 @@ func (s *Store) heartbeats() {
 	for {
 		if now, health := time.Now(), s.raft.Health(); now.Sub(last) >= heartbeatEvery || health.Differs(told) || rescuing {
 			plan, err := s.heartbeat(s.ctx, health)
-			if pdclient.IsRemovedStore(err) {
-				s.log.Warn("this store has been removed from the cluster: stop the process and delete its directory", "directory", s.opts.Dir)
-				s.grpc.Stop() // others may go on with regions that it believes to lead
+			if s.stopIfRefused(err) {
 				return
 			}
 			if rescuing = plan != nil; rescuing {

@@ -39,6 +39,8 @@ type Cluster struct {
 	// stopRenewal ends the renewal of encryption keys.
 	stopRenewal func()
 	closePlans  func() error // nil if the stores serve no JSON plans
+	// refused receives the reason why this process is no longer a member. Its capacity is 1.
+	refused chan error
 }
 
 // StartCluster starts a new cluster in o.Dir, or the one that is there, or takes part in one that others run. It returns an
@@ -48,6 +50,7 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 		return nil, err
 	}
 	c := &Cluster{dir: o.Dir, lock: o.Lock, log: o.Logger, zone: o.Labels["zone"], stopRenewal: func() {}}
+	c.refused = make(chan error, 1)
 	var err error
 	if c.lock == nil {
 		if c.lock, err = LockDir(o.Dir); err != nil {
@@ -104,13 +107,14 @@ func (c *Cluster) startPD(ctx context.Context, o ClusterOptions) (err error) {
 		ClientAddr: o.addr(o.Ports.PDClient, 0), PeerAddr: o.addr(o.Ports.PDPeer, 0),
 		AdvertiseAddr: o.advertise(o.Ports.PDClient, 0), AdvertisePeerAddr: o.advertise(o.Ports.PDPeer, 0),
 		Join:          o.JoinPD,
+		SelfContained: !o.NoStores,
 		ServerOptions: append(channel.ServerKeepalive(), grpc.ForceServerCodecV2(channel.Codec())),
 		TLS:           o.TLS,
 		Guard:         guard,
 		PeerNames:     o.Access.AllowedCN,
 		Keys:          o.Keys,
 		Logger:        o.Logger.With("role", "pd"),
-	}, reserve)
+	}, reserve, c.refuse)
 	if err != nil {
 		return err
 	}
@@ -125,8 +129,11 @@ func (c *Cluster) connect(ctx context.Context, o ClusterOptions) error {
 		opts.TS = c.pd.TS
 	}
 	for {
-		var err error
-		if c.client, err = pdclient.Connect(ctx, strings.Split(c.pdAddr, ","), opts); err == nil {
+		addrs, err := chooseDrivers(ctx, o, strings.Split(c.pdAddr, ","))
+		if err != nil {
+			return err
+		}
+		if c.client, err = pdclient.Connect(ctx, addrs, opts); err == nil {
 			return nil
 		}
 		o.Logger.Info("waiting for the placement driver", "err", err)
@@ -157,6 +164,9 @@ func (c *Cluster) startStores(ctx context.Context, o ClusterOptions) error {
 		opening.Go(func() (err error) {
 			own := c.storeOptions(o, i)
 			own.Columns = columns
+			if own.Embedded = c.pd != nil; !own.Embedded { // a process with a placement driver goes on without the store
+				own.Refused = c.refuse
+			}
 			if c.stores[i], err = prepareStore(ctx, own); err != nil {
 				return err
 			}
@@ -280,12 +290,14 @@ func (c *Cluster) Close() error {
 	return errors.Join(err, c.lock.Unlock())
 }
 
-// PDRemoved is closed when the placement driver of this process has been removed from the cluster; nil where there is none.
-func (c *Cluster) PDRemoved() <-chan struct{} {
-	if c.pd == nil {
-		return nil
+// Refused delivers the reason when the placement driver or the store of this process is no longer a member of the cluster.
+func (c *Cluster) Refused() <-chan error { return c.refused }
+
+func (c *Cluster) refuse(reason error) {
+	select {
+	case c.refused <- reason:
+	default:
 	}
-	return c.pd.removed
 }
 
 // PDAddr is where TiKV clients connect: addresses with commas between them.

@@ -20,7 +20,7 @@ import (
 type driver struct {
 	tls     *certificate.Mutual
 	log     *slog.Logger
-	removed chan struct{} // closed when this member has been removed from the cluster
+	refused func(error) // called when this member can no longer serve its cluster
 	cancel  context.CancelFunc
 	done    sync.WaitGroup
 
@@ -42,8 +42,8 @@ const driverReserve = 256 << 20
 
 // startDriver starts a placement driver. dir is the directory in which it reserves disk space. It is empty if the stores of this
 // process maintain the reserve.
-func startDriver(ctx context.Context, o pd.Options, dir string) (*driver, error) {
-	d := &driver{tls: o.TLS, log: o.Logger, removed: make(chan struct{})}
+func startDriver(ctx context.Context, o pd.Options, dir string, refused func(error)) (*driver, error) {
+	d := &driver{tls: o.TLS, log: o.Logger, refused: refused}
 	var disk *engine.Disk
 	var err error
 	if dir != "" {
@@ -104,7 +104,10 @@ func (d *driver) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-d.current().Removed():
-			close(d.removed)
+			d.refused(pd.ErrRemoved)
+			return
+		case err := <-d.current().Mistaken():
+			d.refused(err)
 			return
 		case <-tick.C:
 		}

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+
+	"github.com/scree-db/scree/internal/files/durable"
 )
 
 // ident is who a store is, for as long as its directory lives.
@@ -19,6 +21,8 @@ type ident struct {
 	API kvrpcpb.APIVersion `json:"api_version"`
 	// Format is that of everything in the directory, see storageFormat; the first release did not write it.
 	Format int `json:"format"`
+	// AcceptOld is set from AcceptOldCopy until the next admission.
+	AcceptOld bool `json:"accept_old_copy,omitempty"`
 }
 
 // storageFormat is what this release writes; it opens all earlier ones. docs/storage-format.md lists them.
@@ -49,45 +53,20 @@ func (id ident) save(dir string) error {
 	if err != nil {
 		return err
 	}
-	if err := writeFileSync(filepath.Join(dir, "IDENT"), append(b, '\n')); err != nil {
+	if err := durable.WriteFile(filepath.Join(dir, "IDENT"), append(b, '\n')); err != nil {
 		return fmt.Errorf("store identity: %w", err)
 	}
 	return nil
 }
 
-// writeFileSync writes a whole file so that after a crash it is there completely or not at all.
-func writeFileSync(path string, data []byte) error {
-	tmp := path + ".tmp"
-	f, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
-	if err != nil {
-		return err
+// checkParts rejects a directory that has a raft log, but lacks what is created before it.
+func checkParts(dir string, id ident) error {
+	missing := func(name string) bool {
+		_, err := os.Stat(filepath.Join(dir, name))
+		return errors.Is(err, fs.ErrNotExist)
 	}
-	_, err = f.Write(data)
-	err = errors.Join(err, f.Sync(), f.Close())
-	if err != nil {
-		return err
-	}
-	if err := os.Rename(tmp, path); err != nil {
-		return err
-	}
-	return syncDir(filepath.Dir(path))
-}
-
-// makeDir creates a directory where absent, so that it is there after a crash too.
-func makeDir(dir string) error {
-	if _, err := os.Stat(dir); err == nil {
+	if missing("raft") || id.StoreID != 0 && !missing("data") {
 		return nil
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
-	return syncDir(filepath.Dir(dir))
-}
-
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
+	return fmt.Errorf("%s lacks IDENT or data: restore the whole directory, or use an empty one to start a new store", dir)
 }

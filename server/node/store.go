@@ -32,6 +32,7 @@ import (
 
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/files/durable"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/internal/net/checkrpc"
@@ -47,6 +48,7 @@ import (
 	"github.com/scree-db/scree/server/importer"
 	"github.com/scree-db/scree/server/kvservice"
 	"github.com/scree-db/scree/server/pd"
+	"github.com/scree-db/scree/server/pd/claim"
 	"github.com/scree-db/scree/server/resolvedts"
 	"github.com/scree-db/scree/server/status"
 	"github.com/scree-db/scree/server/transport"
@@ -62,6 +64,10 @@ type StoreOptions struct {
 	Dir string
 	// PD is shared with the owner, who closes it after the store.
 	PD *pdclient.Client
+	// Embedded is set if a placement driver runs in the same process.
+	Embedded bool
+	// Refused, if not nil, is called when the running store stops serving because it was removed or replaced. It must not block.
+	Refused func(error)
 	// Addr serves gRPC and StatusAddr HTTP: host:port, port 0 takes a free one.
 	Addr, StatusAddr string
 	Labels           map[string]string
@@ -119,6 +125,12 @@ type Store struct {
 	opts  StoreOptions
 	log   *slog.Logger
 	ident ident
+
+	directory   *claim.Directory
+	meta        *metapb.Store // as registered
+	claiming    sync.Mutex    // held while a claim is sent
+	reconnected chan struct{} // capacity 1; signalled when the heartbeat stream has been reopened
+	raftLog     *raftlog.Log
 
 	listener net.Listener
 	disk     *engine.Disk
@@ -185,6 +197,7 @@ func prepareStore(ctx context.Context, o StoreOptions) (*Store, error) {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	s := &Store{opts: o, log: o.Logger, inFlight: newInFlight(), crowded: make(chan struct{}, 1)}
+	s.reconnected = make(chan struct{}, 1)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.scans = coprocessor.NewScanPriority(runtime.GOMAXPROCS(0), time.Now, clock.Sleep)
 	for _, step := range []func(context.Context) error{s.listen, s.identify, s.openEngines, s.openColumns, s.openRaft, s.checkAPI} {
@@ -227,11 +240,14 @@ func (s *Store) listen(context.Context) error {
 
 // identify reads who the store is, or has an id allocated.
 func (s *Store) identify(ctx context.Context) error {
-	if err := makeDir(s.opts.Dir); err != nil {
+	if err := durable.MakeDir(s.opts.Dir); err != nil {
 		return fmt.Errorf("store directory: %w", err)
 	}
 	id, err := loadIdent(s.opts.Dir)
 	if err != nil {
+		return err
+	}
+	if err := checkParts(s.opts.Dir, id); err != nil {
 		return err
 	}
 	cluster := s.opts.PD.ClusterID()
@@ -245,7 +261,9 @@ func (s *Store) identify(ctx context.Context) error {
 		}
 	}
 	if id.ClusterID != cluster {
-		return fmt.Errorf("store in %s belongs to cluster %d, want %d", s.opts.Dir, id.ClusterID, cluster)
+		return fmt.Errorf("store in %s belongs to cluster %d, want %d: check --pd, and that the placement driver has its data. "+
+			"If all placement drivers are lost, stop this one and run: scree ctl recover pd NEW_DIRECTORY --cluster-id %[2]d",
+			s.opts.Dir, id.ClusterID, cluster)
 	}
 	s.ident = id
 	s.log = s.log.With("store", id.StoreID)
@@ -325,8 +343,9 @@ func (s *Store) openRaft(context.Context) error {
 	cfg := s.opts.Raft
 	cfg.StoreID, cfg.ClusterID = s.ident.StoreID, s.ident.ClusterID
 	locks := txn.NewLockCollector(s.locks, s.data)
+	s.raftLog = raftlog.New(s.logs)
 	raft, err := raftstore.Open(cfg, raftstore.Deps{
-		Data: s.data, Log: raftlog.New(s.logs), Transport: s.paceSnapshots(s.transport),
+		Data: s.data, Log: s.raftLog, Transport: s.paceSnapshots(s.transport),
 		Placement: &placement{s.opts.PD, s.beats, s.log},
 		Observer:  observer,
 		Guard:     txn.NewReplicaGuard(s.locks),
@@ -339,6 +358,9 @@ func (s *Store) openRaft(context.Context) error {
 	}
 	s.raft = raft
 	s.opened(raft.Stop)
+	if s.directory, err = claim.Open(raft); err != nil {
+		return err
+	}
 	s.deadlocks = deadlock.New(deadlock.Options{
 		StoreID: s.ident.StoreID, Roles: &detectorRoles{raft, s.opts.PD}, Dial: s.dial, Logger: s.log,
 	})
@@ -425,7 +447,7 @@ func (s *Store) join(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("check whether the cluster is bootstrapped: %w", err)
 	}
-	if !bootstrapped || s.raft.Bootstrapped() != nil {
+	if !bootstrapped && !s.hasServed() || s.raft.Bootstrapped() != nil {
 		if err := s.bootstrap(ctx, meta); err != nil {
 			return fmt.Errorf("bootstrap the cluster: %w", err)
 		}
@@ -446,7 +468,8 @@ func (s *Store) serve() error {
 	if err := s.raft.Start(); err != nil {
 		return fmt.Errorf("start store %d: %w", s.ident.StoreID, err)
 	}
-	s.beats.OnReopen(s.raft.ReportRegions)
+	s.beats.OnReopen(s.onReconnect)
+	s.announce()
 	forwarder := transport.NewForwarder(s.opts.AdvertiseAddr, newPeers(s.opts.PD, s.transport).conn)
 	encryption := []grpc.ServerOption{grpc.Creds(s.opts.TLS.Credentials())}
 	untilDone := []grpc.ServerOption{grpc.WaitForHandlers(true)} // the engines close afterwards
@@ -470,6 +493,7 @@ func (s *Store) serve() error {
 	s.opened(func() error { s.grpc.Stop(); return nil })
 	s.spawn(s.heartbeats)
 	s.spawn(s.awaitUpgrade)
+	s.runOnData(s.keepStamping)
 	s.runOnData(s.maintainDisk)
 	s.runOnData(s.shrinkCaches)
 	s.runOnData(s.collector.Run)

@@ -1,9 +1,13 @@
 package node
 
 import (
+	"context"
+
+	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
 	"github.com/scree-db/scree/raftstore"
+	"github.com/scree-db/scree/server/pd/claim"
 )
 
 // applyRecoveryPlan carries out the placement driver's unsafe recovery plan for regions that have lost their quorum. It skips a
@@ -11,6 +15,7 @@ import (
 // and will be removed.
 func (s *Store) applyRecoveryPlan(plan *pdpb.RecoveryPlan) {
 	lost := plan.GetForceLeader().GetFailedStores()
+	var orphans []*metapb.Region
 	for _, region := range s.raft.Orphans(lost) {
 		known, _, err := s.opts.PD.Region(s.ctx, region.StartKey)
 		if err != nil {
@@ -18,8 +23,11 @@ func (s *Store) applyRecoveryPlan(plan *pdpb.RecoveryPlan) {
 			return
 		}
 		if known == nil || raftstore.LacksMajority(known, lost) {
-			s.raft.Forsake(region.Id, lost)
+			orphans = append(orphans, region)
 		}
+	}
+	if err := s.forsake(orphans, lost); err != nil {
+		s.log.Warn("unsafe recovery: cannot report how complete the replicas are; retrying", "err", err)
 	}
 	for _, region := range plan.GetCreates() {
 		if err := s.raft.Create(region); err != nil {
@@ -28,4 +36,21 @@ func (s *Store) applyRecoveryPlan(plan *pdpb.RecoveryPlan) {
 		}
 		s.log.Warn("unsafe recovery: created an empty region to replace one that lost all replicas", "region", region.Id)
 	}
+}
+
+// forsake forces regions to go on without the lost stores, once the placement driver has recorded up to when they are complete.
+func (s *Store) forsake(regions []*metapb.Region, lost []uint64) error {
+	if len(regions) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(s.ctx, heartbeatTimeout)
+	defer cancel()
+	complete := s.raft.CompleteTS(regions)
+	if err := s.sendClaim(ctx, claim.Claim{Complete: &complete}); err != nil {
+		return err
+	}
+	for _, region := range regions {
+		s.raft.Forsake(region.Id, lost)
+	}
+	return nil
 }

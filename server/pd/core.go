@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"strconv"
 	"sync"
@@ -82,17 +83,25 @@ type Core struct {
 	gc        gcState
 	keyspaces keyspaces
 	rescue    unsafeRecovery
+	recovery  recoveryRecord
+	// affected holds the regions that lost their quorum in the recovery, if this leader began it.
+	affected []*cluster.Region
+	reports  pendingReports
+	// abandoned is set by preventBootstrap.
+	abandoned bool
 }
 
 // known is what the parts of a Core share.
 type known struct {
 	state State
 	now   func() time.Time
+	log   *slog.Logger
 
 	mu sync.Mutex // protects what follows
 	// cluster is nil until Bootstrap.
 	cluster *metapb.Cluster
 	stores  map[uint64]*cluster.Store
+	dirs    directories
 	regions *cluster.Regions
 	loads   *cluster.Loads
 	// placement are the rules for ranges of keys.
@@ -112,12 +121,14 @@ func (k *known) enter() error {
 // NewCore loads what state holds. rng gives a new cluster its id.
 func NewCore(ctx context.Context, cfg Config, state State, now func() time.Time, rng *rand.Rand) (*Core, error) {
 	k := &known{state: state, now: now, stores: make(map[uint64]*cluster.Store), regions: cluster.NewRegions(), loads: cluster.NewLoads()}
+	k.log = slog.New(slog.DiscardHandler)
 	c := &Core{known: k, storeRegistry: storeRegistry{k}, regionCache: newRegionCache(k), cfg: cfg.withDefaults()}
 	c.scheduling = newScheduling(k, c.cfg, c.AllocID)
 	for _, load := range []func(context.Context) error{
 		func(ctx context.Context) error { return c.loadClusterID(ctx, rng) },
 		c.loadAllocators, c.loadCluster, c.loadStores, c.loadRegions, c.loadGC, c.loadKeyspaces, c.loadPlacement,
 		c.loadSteering, c.loadOverrides,
+		c.loadDirectories, c.loadRecovery, c.expectReports,
 	} {
 		if err := load(ctx); err != nil {
 			return nil, fmt.Errorf("load the placement driver's state: %w", err)
@@ -199,6 +210,9 @@ func (c *Core) Bootstrap(ctx context.Context, store *metapb.Store, region *metap
 	if c.cluster != nil {
 		return refuse(pdpb.ErrorType_ALREADY_BOOTSTRAPPED, "cluster is already bootstrapped")
 	}
+	if c.abandoned {
+		return refuse(pdpb.ErrorType_UNKNOWN, "this placement driver has started without its data, and is stopping")
+	}
 	store = cloneStore(store)
 	store.State, store.NodeState = metapb.StoreState_Up, metapb.NodeState_Serving
 	described := &metapb.Cluster{Id: c.clusterID, MaxPeerCount: uint32(c.cfg.MaxReplicas)}
@@ -241,13 +255,14 @@ func (c *Core) Tick(ctx context.Context) error {
 	if err := c.oracle.refresh(ctx); err != nil {
 		return err
 	}
-	return errors.Join(c.updateStoreStates(ctx), c.replaceLostRegions(ctx), c.flushRegions(ctx))
+	c.tickReports()
+	return errors.Join(c.updateStoreStates(ctx), c.replaceLostRegions(ctx), c.flushRegions(ctx), c.flushDirectories(ctx))
 }
 
 // Close writes what Tick would have written later, and takes the bound of timestamps back to what was handed out, so
 // that after an orderly stop time does not stand still.
 func (c *Core) Close(ctx context.Context) error {
-	return errors.Join(c.flushRegions(ctx), c.oracle.release(ctx))
+	return errors.Join(c.flushRegions(ctx), c.flushDirectories(ctx), c.oracle.release(ctx))
 }
 
 type marshaler interface{ Marshal() ([]byte, error) }

@@ -2,6 +2,7 @@ package pd
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -40,6 +41,7 @@ func (s *Server) startEtcd(ctx context.Context, share bool) error {
 	cfg.ListenClientUrls, cfg.AdvertiseClientUrls = []url.URL{client}, []url.URL{s.url(o.AdvertiseAddr)}
 	cfg.ListenPeerUrls, cfg.AdvertisePeerUrls = []url.URL{peer}, []url.URL{s.url(o.AdvertisePeerAddr)}
 	cfg.InitialCluster = cfg.InitialClusterFromName(cfg.Name)
+	cfg.InitialClusterToken = rand.Text() // or a second cluster at the same address would have the same cluster and member ids
 	if len(o.Join) > 0 && !hasData(o.Dir) {
 		err := s.retryDuringElection(ctx, func() (err error) {
 			cfg.InitialCluster, err = s.join(ctx)
@@ -58,7 +60,8 @@ func (s *Server) startEtcd(ctx context.Context, share bool) error {
 	cfg.WarningUnaryRequestDuration = time.Second
 	cfg.GRPCKeepAliveMinTime = 5 * time.Second
 	cfg.GRPCAdditionalServerOptions = slices.Concat(
-		o.ServerOptions, o.Guard.ServerOptions(), s.attachment.serverOptions(), []grpc.ServerOption{s.calls.serverOption()},
+		o.ServerOptions, o.Guard.ServerOptions(), s.clusterCheck(), s.attachment.serverOptions(),
+		[]grpc.ServerOption{s.calls.serverOption()},
 	)
 	if f := o.TLS.Files(); f.Cert != "" {
 		// etcd reloads the certificate for each connection. A member may connect from any address, because its certificate

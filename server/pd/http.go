@@ -51,9 +51,11 @@ func (s *Server) api(guard *authz.Guard) http.Handler {
 		m := s.listMembers()
 		return map[string]any{"members": m.all, "leader": m.leader, "etcd_leader": m.etcdLeader}, nil
 	})
+	mux.Handle("POST "+apiPrefix+claimPath, guard.Handler(authz.Member, http.HandlerFunc(s.serveClaim)))
 	handle(authz.Known, "version", func(c *Core, _ *http.Request) (any, error) { return c.versionInfo(), nil })
 	handle(authz.Known, "stores", func(c *Core, _ *http.Request) (any, error) { return c.storesInfo(), nil })
 	handle(authz.Known, "store/{id}", func(c *Core, r *http.Request) (any, error) { return c.storeInfo(r.PathValue("id")) })
+	handle(authz.Known, "store/{id}/removal", removalStatus)
 	change := func(route, done string, do func(c *Core, r *http.Request) error) {
 		method, path, _ := strings.Cut(route, " ")
 		h := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -40,3 +40,17 @@ func (a *idAllocator) next(ctx context.Context, count uint32) (uint64, error) {
 	a.last = last
 	return last, nil
 }
+
+// skip continues at gap past an id that is in use, unless that id has been handed out. The gap covers ids that were not reported.
+func (a *idAllocator) skip(ctx context.Context, used, gap uint64) (skipped bool, err error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if used <= a.last {
+		return false, nil
+	}
+	if err := a.state.Save(ctx, Pair{keyIDs, strconv.AppendUint(nil, used+gap, 10)}); err != nil {
+		return false, fmt.Errorf("save the bound of ids: %w", err)
+	}
+	a.last, a.bound = used+gap, used+gap
+	return true, nil
+}

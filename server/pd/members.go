@@ -107,6 +107,10 @@ func (s *Server) join(ctx context.Context) (string, error) {
 		case !errors.Is(err, rpctypes.ErrTooManyLearners) && !errors.Is(err, rpctypes.ErrUnhealthy):
 			return "", err
 		}
+		// The member that is down may be this one, without its data. etcd does not get to check that while it is unhealthy.
+		if _, err := s.rejoin(ctx, etcd, peer.String()); err != nil {
+			return "", err
+		}
 		if late := clock.Sleep(ctx, joinRetry); late != nil {
 			return "", errors.Join(late, err)
 		}

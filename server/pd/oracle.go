@@ -92,6 +92,17 @@ func (o *Oracle) take(count uint32) (last Timestamp, ok bool, want int64) {
 	return o.last, true, 0
 }
 
+// skip continues at gap past a timestamp that is in use, unless a later one has been handed out. Next extends the bound.
+func (o *Oracle) skip(used Timestamp, gap time.Duration) (skipped bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if used <= o.last {
+		return false
+	}
+	o.last = Timestamp(used.Physical()+gap.Milliseconds()) << logicalBits
+	return true
+}
+
 // given is the last timestamp that was handed out, and how many were since the start.
 func (o *Oracle) given() (last Timestamp, count uint64) {
 	o.mu.Lock()

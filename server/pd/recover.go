@@ -2,6 +2,7 @@ package pd
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -11,6 +12,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/pingcap/kvproto/pkg/metapb"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/embed"
@@ -18,9 +20,9 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3client"
 	"go.etcd.io/etcd/server/v3/storage/backend"
 	"go.etcd.io/etcd/server/v3/storage/datadir"
+	"go.etcd.io/etcd/server/v3/storage/mvcc"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"go.etcd.io/etcd/server/v3/storage/wal"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/scree-db/scree/internal/net/zaplog"
 )
@@ -31,11 +33,12 @@ import (
 //
 //	timestamps       to recoverAhead past both the stored bound and the clock
 //	IDs              by recoverIDs
-//	etcd revisions   by recoverRevisions, because gateways resume watches from the last revision that they saw
+//	etcd revisions   by recoverRevisions, and at least to the clock's microseconds, because
+//	                 gateways resume watches from the last revision that they saw
 const (
 	recoverAhead     = 10 * time.Second // several timestamp allocation windows
 	recoverIDs       = 100_000_000
-	recoverRevisions = 1000
+	recoverRevisions = 1_000_000_000
 )
 
 // Recovery is the result of Recover.
@@ -54,13 +57,68 @@ func Recover(ctx context.Context, dir string, log *slog.Logger) (r Recovery, err
 	if r.Lost, err = lostMembers(ctx, dir, log); err != nil {
 		return r, err
 	}
-	etcd, err := startAlone(ctx, dir, log)
+	err = rewrite(ctx, dir, log, func(etcd *clientv3.Client) (err error) {
+		r.Known, err = advance(ctx, etcd, time.Now())
+		return err
+	})
 	if err != nil {
 		return r, err
 	}
-	defer etcd.Close()
-	r.Known, err = advance(ctx, v3client.New(etcd.Server), time.Now())
-	return r, err
+	f, err := loadMemberFile(dir, log)
+	if err != nil {
+		return r, err
+	}
+	f.Peers, f.Solitary = nil, ""
+	return r, f.save(dir)
+}
+
+// Recreate creates, in the empty directory dir, the only member of an existing cluster whose placement drivers are all lost. It
+// learns stores and regions from the stores; see catchup.go. Ids continue at the clock's milliseconds, which no cluster has
+// reached by counting, so they are safe before any store has reported.
+func Recreate(ctx context.Context, dir string, clusterID uint64, log *slog.Logger) error {
+	if hasData(dir) {
+		return fmt.Errorf("%s contains placement driver data: use an empty directory", dir)
+	}
+	described, err := (&metapb.Cluster{Id: clusterID}).Marshal()
+	if err != nil {
+		return err
+	}
+	now := time.Now()
+	return rewrite(ctx, dir, log, func(etcd *clientv3.Client) error {
+		_, err := etcd.Txn(ctx).Then(
+			clientv3.OpPut(keyClusterID, strconv.FormatUint(clusterID, 10)), clientv3.OpPut(keyCluster, string(described)),
+			clientv3.OpPut(keyIDs, strconv.FormatInt(now.UnixMilli(), 10)),
+			clientv3.OpPut(keyTSO, strconv.FormatInt(now.Add(recoverAhead).UnixMilli(), 10)),
+		).Commit()
+		return err
+	})
+}
+
+// rewrite makes dir the only member of its cluster, applies change, and advances etcd's revision.
+func rewrite(ctx context.Context, dir string, log *slog.Logger, change func(*clientv3.Client) error) error {
+	etcd, err := startAlone(ctx, dir, log)
+	if err != nil {
+		return err
+	}
+	err = change(v3client.New(etcd.Server))
+	revision := etcd.Server.KV().Rev()
+	etcd.Close()
+	if err != nil {
+		return err
+	}
+	return skipRevisions(dir, max(revision+recoverRevisions, time.Now().UnixMicro()), log)
+}
+
+// skipRevisions moves a stopped etcd to a revision and marks all earlier ones as compacted, which makes watchers read again.
+func skipRevisions(dir string, revision int64, log *slog.Logger) error {
+	be := backend.NewDefaultBackend(zaplog.New(log), datadir.ToBackendFileName(dir))
+	tx := be.BatchTx()
+	tx.LockOutsideApply()
+	tx.UnsafePut(schema.Key, mvcc.RevToBytes(mvcc.Revision{Main: revision}, mvcc.NewRevBytes()), []byte{})
+	mvcc.UnsafeSetScheduledCompact(tx, revision)
+	tx.Unlock()
+	be.ForceCommit()
+	return be.Close()
 }
 
 // lostMembers returns the addresses of the other members. It fails if one is reachable, because that member would continue
@@ -136,7 +194,7 @@ func isReachable(ctx context.Context, addr string) bool {
 // startAlone starts etcd as a new single-member cluster.
 func startAlone(ctx context.Context, dir string, log *slog.Logger) (*embed.Etcd, error) {
 	cfg := embed.NewConfig()
-	cfg.Dir, cfg.ForceNewCluster = dir, true
+	cfg.Dir, cfg.ForceNewCluster, cfg.InitialClusterToken = dir, hasData(dir), rand.Text()
 	cfg.ListenClientUrls, cfg.ListenPeerUrls = nil, nil
 	cfg.TickMs, cfg.ElectionMs = 50, 250
 	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(zaplog.New(log))
@@ -155,7 +213,7 @@ func startAlone(ctx context.Context, dir string, log *slog.Logger) (*embed.Etcd,
 	return nil, fmt.Errorf("etcd did not become ready: %w", err)
 }
 
-// advance advances timestamps, IDs and etcd revisions, and deletes the leader record so that this member can lead immediately. It
+// advance advances timestamps and IDs, and deletes the leader record so that this member can lead immediately. It
 // returns the previously stored timestamp bound.
 func advance(ctx context.Context, etcd *clientv3.Client, now time.Time) (known time.Time, err error) {
 	numbers := map[string]int64{keyTSO: 0, keyIDs: 0}
@@ -169,16 +227,6 @@ func advance(ctx context.Context, etcd *clientv3.Client, now time.Time) (known t
 				return known, fmt.Errorf("stored %s is not a number: %w", key, err)
 			}
 		}
-	}
-	var writes errgroup.Group
-	for range recoverRevisions {
-		writes.Go(func() error {
-			_, err := etcd.Put(ctx, keyRoot+"recovered", now.UTC().Format(time.RFC3339))
-			return err
-		})
-	}
-	if err := writes.Wait(); err != nil {
-		return known, err
 	}
 	bound := max(numbers[keyTSO], now.UnixMilli()) + recoverAhead.Milliseconds()
 	_, err = etcd.Txn(ctx).Then(

@@ -118,8 +118,13 @@ func (c regionCache) takeDirty() (pairs []Pair, ids []uint64, err error) {
 	return pairs, ids, nil
 }
 
-// RegionHeartbeat takes in what a leader says of its region and returns an order for it, or nil.
+// RegionHeartbeat takes in what a leader says of its region and returns an order for it, or nil. A request without a region
+// announces the leader's store.
 func (c *Core) RegionHeartbeat(ctx context.Context, req *pdpb.RegionHeartbeatRequest) (*pdpb.RegionHeartbeatResponse, error) {
+	if store := req.GetLeader().GetStoreId(); req.GetRegion() == nil && store != 0 {
+		c.storeConnected(store)
+		return nil, nil
+	}
 	if req.GetRegion().GetId() == 0 || req.GetLeader().GetId() == 0 {
 		return nil, refuse(pdpb.ErrorType_INVALID_VALUE, "invalid region heartbeat: %v", req)
 	}
@@ -134,11 +139,24 @@ func (c *Core) RegionHeartbeat(ctx context.Context, req *pdpb.RegionHeartbeatReq
 		return nil, err
 	}
 	defer c.mu.Unlock()
+	if c.isRemoved(req.Leader.StoreId) {
+		return nil, errTombstone
+	}
 	if err := c.stale(r); err != nil {
+		return nil, err
+	}
+	if err := c.noteRegion(ctx, r.Meta); err != nil {
 		return nil, err
 	}
 	c.forgetRegions(c.accept(r))
 	return c.schedule(ctx, r)
+}
+
+// dropRegion removes a region from the cache, until it is reported again.
+func (c *Core) dropRegion(id uint64) {
+	c.regions.Delete(id)
+	c.dirty[id] = struct{}{}
+	c.forgetRegions([]uint64{id})
 }
 
 // Region finds a region by a key in it. It returns nil, nil where no region is known.

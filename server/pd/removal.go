@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"time"
 
@@ -19,7 +20,7 @@ import (
 //	Up <---KeepStore--- Offline
 //
 // Live and dead stores follow the same steps. A new store that registers at the address of a dead one starts the removal of that
-// store.
+// store. It is cancelled if the displaced store returns in time: the new one may have started on a disk that was not mounted.
 
 // RemoveStore starts decommissioning a store.
 func (c *Core) RemoveStore(ctx context.Context, id uint64) error {
@@ -28,13 +29,26 @@ func (c *Core) RemoveStore(ctx context.Context, id uint64) error {
 	}
 	defer c.mu.Unlock()
 	s, err := c.member(id)
-	if err != nil || !s.Serving() {
+	if err != nil {
 		return err
 	}
-	if err := c.checkRemoval(id); err != nil {
+	if s.Serving() {
+		if err := c.checkRemoval(id); err != nil {
+			return err
+		}
+	}
+	if err := c.changeDirectory(ctx, id, func(d *directory) { d.Displaced = false }); err != nil || !s.Serving() {
 		return err
 	}
 	return c.setState(ctx, s, metapb.StoreState_Offline, metapb.NodeState_Removing)
+}
+
+// displace starts the removal of a dead store whose address another store has now.
+func (g storeRegistry) displace(ctx context.Context, s *cluster.Store) error {
+	if err := g.changeDirectory(ctx, s.Meta.Id, func(d *directory) { d.Displaced = true }); err != nil {
+		return err
+	}
+	return g.setState(ctx, s, metapb.StoreState_Offline, metapb.NodeState_Removing)
 }
 
 // KeepStore cancels RemoveStore, unless the store is already a tombstone.
@@ -48,9 +62,15 @@ func (c *Core) KeepStore(ctx context.Context, id uint64) error {
 		return err
 	}
 	for other, o := range c.stores {
-		if other != id && o.Serving() && o.Meta.Address == s.Meta.Address {
+		if other == id || !o.Serving() || !isRegistered(o) || o.Meta.Address != s.Meta.Address {
+			continue
+		}
+		if !c.isGone(o) {
 			return refuse(pdpb.ErrorType_INVALID_VALUE, "cannot cancel the removal of store %d: store %d has its address %s now",
 				id, other, o.Meta.Address)
+		}
+		if err := c.displace(ctx, o); err != nil {
+			return err
 		}
 	}
 	return c.setState(ctx, s, metapb.StoreState_Up, metapb.NodeState_Serving)
@@ -68,17 +88,21 @@ func (noStoreError) Is(target error) bool { return target == errNotFound }
 func (g storeRegistry) member(id uint64) (*cluster.Store, error) {
 	s := g.stores[id]
 	switch {
-	case s == nil:
-		return nil, noStoreError(fmt.Sprintf("the cluster has no store %d", id))
-	case s.Meta.State == metapb.StoreState_Tombstone:
+	case g.isRemoved(id):
 		return nil, noStoreError(
 			fmt.Sprintf("store %d has been removed; to use its machine again, start a store with an empty directory", id))
+	case s == nil:
+		return nil, noStoreError(fmt.Sprintf("the cluster has no store %d", id))
 	}
 	return s, nil
 }
 
-// checkRemoval rejects the removal of a store if the other stores are too few or too full for its replicas.
+// checkRemoval rejects the removal of a store if the other stores are too few or too full for its replicas, or if placement rules
+// need it. A dead store without replicas can always be removed.
 func (c *Core) checkRemoval(id uint64) error {
+	if c.regions.Held(id).Count == 0 && c.isGone(c.stores[id]) && c.regions.AllLed() {
+		return nil
+	}
 	others, free, v := 0, uint64(0), c.view()
 	for other, s := range c.stores {
 		if other != id && v.Connected(s) {
@@ -97,7 +121,58 @@ func (c *Core) checkRemoval(id uint64) error {
 			"store %d cannot be removed: it has %s of data, and other stores have only %s free; start another store first",
 			id, sizeText(held), sizeText(free))
 	}
+	if reason := c.placementObstacle(id); reason != "" {
+		return refuse(pdpb.ErrorType_INVALID_VALUE, "store %d cannot be removed: %s", id, reason)
+	}
 	return nil
+}
+
+// placementObstacle explains why placement rules keep a voter on a store. It returns "" if all voters can move.
+func (c *Core) placementObstacle(id uint64) (reason string) {
+	if len(c.placement.places) == 0 {
+		return ""
+	}
+	c.regions.Ascend(nil, func(r *cluster.Region) bool {
+		p, spec := r.PeerOn(id), c.placement.places.Of(r.Meta)
+		if p != nil && p.Role != metapb.PeerRole_Learner && spec != nil && !c.canReplace(r, id, spec) {
+			reason = fmt.Sprintf("no other store meets the placement policy of region %d; start or label a store that does, "+
+				"or change the policy (SHOW PLACEMENT)", r.Meta.Id)
+		}
+		return reason == ""
+	})
+	return reason
+}
+
+// canReplace reports whether a region can do without its voter on a store: it has enough others, or another store would satisfy a
+// further rule.
+func (c *Core) canReplace(r *cluster.Region, leaving uint64, spec *cluster.Spec) bool {
+	var staying []*cluster.Store
+	for _, p := range r.Meta.Peers {
+		if p.StoreId != leaving && p.Role != metapb.PeerRole_Learner {
+			staying = append(staying, c.stores[p.StoreId])
+		}
+	}
+	if len(staying) >= spec.Voters() {
+		return true
+	}
+	met := spec.Met(staying)
+	for id, s := range c.stores {
+		if id != leaving && s.Serving() && !slices.Contains(staying, s) && spec.Met(append(staying, s)) > met {
+			return true
+		}
+	}
+	return false
+}
+
+// removalStatus answers GET store/{id}/removal with the reason why the removal of a store cannot end, if there is one.
+func removalStatus(c *Core, r *http.Request) (any, error) {
+	id, err := parseID(r.PathValue("id"))
+	if err != nil {
+		return nil, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return map[string]string{"obstacle": c.placementObstacle(id)}, nil
 }
 
 // serving returns the number of stores in state Up, whether or not they are running.
@@ -169,43 +244,53 @@ func (c *Core) updateStoreStates(ctx context.Context) error {
 func (g storeRegistry) isOutdated(s *cluster.Store) bool {
 	own, err := cluster.ParseVersion(s.Meta.Version)
 	least := g.leastVersion(s.Meta.Id)
-	return err == nil && least != (cluster.Version{}) && own.Compare(least) < 0
+	return err == nil && isRegistered(s) && least != (cluster.Version{}) && own.Compare(least) < 0
 }
 
-// RemoveTombstones deletes the records of all tombstone stores.
-func (g storeRegistry) RemoveTombstones(ctx context.Context) error {
-	if err := g.enter(); err != nil {
+// RemoveTombstones deletes the records of tombstone stores, except those that an unsafe recovery still needs. Only their ids
+// remain, so that they cannot rejoin.
+func (c *Core) RemoveTombstones(ctx context.Context) error {
+	if err := c.enter(); err != nil {
 		return err
 	}
-	defer g.mu.Unlock()
-	for id, s := range g.stores {
-		if s.Meta.State != metapb.StoreState_Tombstone {
+	defer c.mu.Unlock()
+	needed := c.failedStores()
+	for id, s := range c.stores {
+		if s.Meta.State != metapb.StoreState_Tombstone || slices.Contains(needed, id) {
 			continue
 		}
-		if err := g.state.Save(ctx, Pair{Key: storeKey(id)}); err != nil {
+		if err := c.state.Save(ctx, Pair{Key: storeKey(id)}, Pair{Key: directoryKey(id)}, Pair{removedKey(id), []byte{}}); err != nil {
 			return err
 		}
-		delete(g.stores, id)
+		c.dirs.removed[id] = true
+		delete(c.stores, id)
+		delete(c.dirs.records, id)
+		delete(c.dirs.unsaved, id)
 	}
 	return nil
 }
 
-// predecessor returns the dead store whose address a new store reuses, or nil if there is none. It rejects an address that belongs
-// to a live store. A known store has no predecessor: its identity moves with its data directory, and it may have swapped addresses
-// with another store.
+// isGone reports whether a store's process has stopped or is silent.
+func (g storeRegistry) isGone(s *cluster.Store) bool {
+	return !g.liveness().Reports(s) || s.Heard && s.Stats.GetIsStopping()
+}
+
+// predecessor returns the dead store whose address a new or displaced store reuses, or nil if there is none. It rejects an address
+// that belongs to a live store. Other known stores have no predecessor: a store's identity moves with its data directory, and it
+// may have swapped addresses with another store.
 func (g storeRegistry) predecessor(store *metapb.Store) (*cluster.Store, error) {
-	v := &cluster.View{Now: g.now(), MaxStoreDownTime: time.Hour}
+	isNew := !isRegistered(g.stores[store.Id])
+	displaces := isNew || g.dirs.records[store.Id].Displaced
 	for _, id := range slices.Sorted(maps.Keys(g.stores)) {
 		other := g.stores[id]
 		if id == store.Id || other.Meta.Address != store.Address || other.Meta.State == metapb.StoreState_Tombstone {
 			continue
 		}
-		gone := !v.Reports(other) || other.Heard && other.Stats.GetIsStopping()
-		switch isNew := g.stores[store.Id] == nil; {
+		switch gone := g.isGone(other); {
 		case !gone && (other.Heard || isNew):
 			return nil, refuse(pdpb.ErrorType_DUPLICATED_ENTRY, "duplicated store address: id %d address %s, already registered by id %d, "+
-				"whose last heartbeat was %s ago", store.Id, store.Address, id, v.Now.Sub(other.LastHeartbeat).Truncate(time.Second))
-		case gone && isNew && other.Serving():
+				"whose last heartbeat was %s ago", store.Id, store.Address, id, g.now().Sub(other.LastHeartbeat).Truncate(time.Second))
+		case displaces && other.Serving():
 			return other, nil
 		}
 	}

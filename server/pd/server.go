@@ -37,6 +37,8 @@ type Options struct {
 	AdvertiseAddr, AdvertisePeerAddr string
 	// Join are addresses of members that run: this one joins them if Dir is new. None: it is the first.
 	Join []string
+	// SelfContained is set if the process also runs stores. A copy of its directory may then run beside the original.
+	SelfContained bool
 	// ServerOptions are gRPC's: the codec above all.
 	ServerOptions []grpc.ServerOption
 	TLS           *certificate.Mutual // nil: plain text
@@ -83,6 +85,10 @@ type Server struct {
 	attachment *attachment
 	calls      clientCalls
 	router     *channel.Router // of the relay service
+	fileMu     sync.Mutex      // guards file and refused once the member serves
+	refused    bool            // the file is final, and mistaken has the reason
+	file       memberFile
+	mistaken   chan error // capacity 1
 
 	// loaded is closed when service is set or will never be: etcd must not serve its port before.
 	loaded chan struct{}
@@ -95,8 +101,11 @@ func listen(ctx context.Context, o Options) (*Server, error) {
 	var ports heldPorts
 	err := errors.Join(ports.choose(&o.ClientAddr), ports.choose(&o.PeerAddr))
 	o.setDefaults()
-	s := &Server{o: o, loaded: make(chan struct{}), attachment: newAttachment()}
+	s := &Server{o: o, loaded: make(chan struct{}), attachment: newAttachment(), mistaken: make(chan error, 1)}
 	s.router = channel.NewRouter(channel.RouterOptions{TLS: o.TLS, Dial: o.Dial}) // connects directly: nothing to close
+	if err == nil {
+		err = s.checkOwnDirectory(ctx)
+	}
 	if err == nil {
 		err = s.startEtcd(ctx, len(ports) > 0)
 	}
@@ -122,7 +131,7 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 	}
 	close(s.loaded)
 	s.done.Go(func() { s.closed = s.run(run, lead) })
-	for _, watch := range []func(context.Context){s.watchQuorum, s.watchClients, s.watchSpace} {
+	for _, watch := range []func(context.Context){s.watchQuorum, s.watchClients, s.watchSpace, s.watchMembers} {
 		s.done.Go(func() { watch(run) })
 	}
 	return s, nil
@@ -172,6 +181,9 @@ func (s *Server) enter(ctx context.Context) (*leaderTerm, error) {
 	// etcd shows the process's registry at /metrics of the port that it serves. Several clusters may share a process.
 	labels := prometheus.Labels{"cluster_id": strconv.FormatUint(id, 10)}
 	s.metrics = prometheus.WrapRegistererWith(labels, prometheus.DefaultRegisterer)
+	if err := s.stamp(ctx); err != nil {
+		s.o.Logger.Warn("cannot stamp the placement driver's directory; retrying", "err", err)
+	}
 	return s.begin(ctx)
 }
 
@@ -191,6 +203,10 @@ func (s *Server) begin(ctx context.Context) (*leaderTerm, error) {
 	}
 	if err != nil {
 		return nil, errors.Join(err, office.resign(ctx))
+	}
+	core.log = s.o.Logger
+	if s.o.SelfContained { // its stores have the same directory, and new ones need their ids before any has reported
+		clear(core.reports.stores)
 	}
 	lead := newLeaderTerm(core, office)
 	s.service.lead.Store(lead)

@@ -8,6 +8,8 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/scree-db/scree/server/pd/claim"
 )
 
 // Service is a member behind pdpb.PD. It answers with what it knows while it leads; else clients are told to look for the member that
@@ -67,6 +69,9 @@ func (s *Service) AllocID(ctx context.Context, req *pdpb.AllocIDRequest) (*pdpb.
 	if err != nil {
 		return nil, err
 	}
+	if err := lead.awaitUsedIDs(ctx); err != nil {
+		return nil, err
+	}
 	count := max(req.Count, 1)
 	id, err := lead.AllocID(ctx, count)
 	return &pdpb.AllocIDResponse{Header: s.header(err), Id: id, Count: count}, nil
@@ -114,7 +119,11 @@ func (s *Service) PutStore(ctx context.Context, req *pdpb.PutStoreRequest) (*pdp
 	if err != nil {
 		return nil, err
 	}
-	return &pdpb.PutStoreResponse{Header: s.header(lead.PutStore(ctx, req.Store))}, nil
+	cl, err := claim.FromContext(ctx)
+	if err == nil {
+		err = lead.Admit(ctx, req.Store, cl)
+	}
+	return &pdpb.PutStoreResponse{Header: s.header(err)}, nil
 }
 
 // GetStore implements pdpb.PDServer. An unknown store is a gRPC error: clients look for its text.
@@ -156,12 +165,19 @@ func (s *Service) StoreHeartbeat(_ context.Context, req *pdpb.StoreHeartbeatRequ
 	return resp, nil
 }
 
-// ReportMinResolvedTS implements pdpb.PDServer; the value has no reader yet.
-func (s *Service) ReportMinResolvedTS(_ context.Context, req *pdpb.ReportMinResolvedTsRequest) (*pdpb.ReportMinResolvedTsResponse, error) {
-	if _, err := s.leading(req.GetHeader()); err != nil {
+// ReportMinResolvedTS implements pdpb.PDServer. The value has no reader yet; stores use the call to send their claims.
+func (s *Service) ReportMinResolvedTS(
+	ctx context.Context, req *pdpb.ReportMinResolvedTsRequest,
+) (*pdpb.ReportMinResolvedTsResponse, error) {
+	lead, err := s.leading(req.GetHeader())
+	if err != nil {
 		return nil, err
 	}
-	return &pdpb.ReportMinResolvedTsResponse{Header: s.header(nil)}, nil
+	cl, err := claim.FromContext(ctx)
+	if cl != nil {
+		err = lead.ReportClaim(ctx, req.StoreId, *cl)
+	}
+	return &pdpb.ReportMinResolvedTsResponse{Header: s.header(err)}, nil
 }
 
 // GetMinTS implements pdpb.PDServer.

@@ -137,6 +137,9 @@ func (s *Service) AskBatchSplit(ctx context.Context, req *pdpb.AskBatchSplitRequ
 	if err != nil {
 		return nil, err
 	}
+	if err := lead.awaitUsedIDs(ctx); err != nil {
+		return nil, err
+	}
 	ids, err := lead.AskBatchSplit(ctx, req.Region, int(req.SplitCount))
 	return &pdpb.AskBatchSplitResponse{Header: s.header(err), Ids: ids}, nil
 }
@@ -145,6 +148,9 @@ func (s *Service) AskBatchSplit(ctx context.Context, req *pdpb.AskBatchSplitRequ
 func (s *Service) AskSplit(ctx context.Context, req *pdpb.AskSplitRequest) (*pdpb.AskSplitResponse, error) {
 	lead, err := s.leading(req.GetHeader())
 	if err != nil {
+		return nil, err
+	}
+	if err := lead.awaitUsedIDs(ctx); err != nil {
 		return nil, err
 	}
 	ids, err := lead.AskBatchSplit(ctx, req.Region, 1)

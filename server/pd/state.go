@@ -78,6 +78,11 @@ const (
 	keyGC        = keyRoot + "gc/"        // safe points and barriers, see gc.go
 	keyPlacement = keyRoot + "placement/" // rules of ranges, see placement.go
 
+	keyDirectories = keyRoot + "directory/" // + store id: directory as JSON
+	keyRemoved     = keyRoot + "removed/"   // + store id, for stores whose tombstone was deleted
+	keyRecovery    = keyRoot + "recovery"   // recoveryRecord as JSON
+	keyMembers     = keyRoot + "member/"    // + member id: decimal, see memberFile.Stamp
+
 	keyPlacementVersion = keyPlacement + "version" // decimal: of the schema that the rules follow from
 	keyPlacementGroups  = keyPlacement + "group/"  // + id: pdhttp.GroupBundle as JSON
 )

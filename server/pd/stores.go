@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
+	"github.com/scree-db/scree/server/pd/claim"
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
@@ -25,47 +26,85 @@ func (g storeRegistry) loadStores(ctx context.Context) error {
 			return fmt.Errorf("stored %s: %w", p.Key, err)
 		}
 		// Nobody has spoken yet; counting from now gives every store its full time to come back.
-		g.stores[meta.Id] = &cluster.Store{Meta: meta, LastHeartbeat: g.now()}
+		g.stores[meta.Id] = &cluster.Store{Meta: meta, Expected: meta.Address == "", LastHeartbeat: g.now()}
 	}
 	return nil
 }
 
-// PutStore registers a store or changes its description.
-func (g storeRegistry) PutStore(ctx context.Context, store *metapb.Store) error {
+// PutStore registers a store that makes no claim, or changes its description.
+func (c *Core) PutStore(ctx context.Context, store *metapb.Store) error {
+	return c.Admit(ctx, store, nil)
+}
+
+// Admit registers a store if its directory is the current one. cl is nil for a store of an earlier release.
+func (c *Core) Admit(ctx context.Context, store *metapb.Store, cl *claim.Claim) error {
 	if store.GetId() == 0 {
 		return refuse(pdpb.ErrorType_INVALID_VALUE, "invalid put store %v", store)
 	}
 	if _, err := cluster.ParseVersion(store.Version); err != nil {
 		return refuse(pdpb.ErrorType_INVALID_VALUE, "store version: %v", err)
 	}
-	if err := g.enter(); err != nil {
+	if cl != nil {
+		if err := c.catchUp(ctx, store.Id, *cl); err != nil {
+			return err
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.cluster == nil {
+		if cl == nil {
+			return errNotBootstrapped
+		}
+		if err := c.adoptCluster(ctx); err != nil {
+			return err
+		}
+	}
+	if err := c.checkStore(store); err != nil {
 		return err
 	}
-	defer g.mu.Unlock()
-	if err := g.checkStore(store); err != nil {
+	if err := c.checkDirectory(store, cl); err != nil {
 		return err
 	}
+	if err := c.register(ctx, store, cl == nil); err != nil || cl == nil {
+		return err
+	}
+	if cl.AcceptOld {
+		if err := c.acceptOldDirectory(ctx, store.Id, cl.Stamp); err != nil {
+			return err
+		}
+	}
+	return c.noteInventory(ctx, store.Id, cl.Inventory)
+}
+
+// register saves a store, and starts the removal of the one that it displaces. A store that was itself displaced is Up again.
+func (g storeRegistry) register(ctx context.Context, store *metapb.Store, legacy bool) error {
 	dead, err := g.predecessor(store)
 	if err != nil {
 		return err
 	}
 	store = cloneStore(store)
+	store.State, store.NodeState = metapb.StoreState_Up, metapb.NodeState_Serving
 	if old := g.stores[store.Id]; old != nil {
-		store.State, store.NodeState = old.Meta.State, old.Meta.NodeState
 		store.Labels = mergeLabels(old.Meta.Labels, store.Labels)
-	} else {
-		store.State, store.NodeState = metapb.StoreState_Up, metapb.NodeState_Serving
+		if !g.dirs.records[store.Id].Displaced {
+			store.State, store.NodeState = old.Meta.State, old.Meta.NodeState
+		}
 	}
-	if err := g.saveStore(ctx, store); err != nil || dead == nil {
+	if dead != nil { // first, because a store that has been saved displaces no other when it retries
+		if err := g.displace(ctx, dead); err != nil {
+			return err
+		}
+	}
+	if err := g.saveStore(ctx, store); err != nil {
 		return err
 	}
-	return g.setState(ctx, dead, metapb.StoreState_Offline, metapb.NodeState_Removing)
+	return g.changeDirectory(ctx, store.Id, func(d *directory) { d.Displaced, d.Legacy = false, legacy })
 }
 
 // checkStore refuses stores that were removed, and versions older than the cluster's.
 func (g storeRegistry) checkStore(store *metapb.Store) error {
-	if old := g.stores[store.Id]; old != nil && old.Meta.State == metapb.StoreState_Tombstone {
-		return refuse(pdpb.ErrorType_STORE_TOMBSTONE, "store is tombstone")
+	if g.isRemoved(store.Id) {
+		return errTombstone
 	}
 	mine, err := cluster.ParseVersion(store.Version)
 	if err != nil {
@@ -92,7 +131,7 @@ func (g storeRegistry) saveStore(ctx context.Context, store *metapb.Store) error
 		return err
 	}
 	info := cluster.Store{LastHeartbeat: g.now()}
-	if old := g.stores[store.Id]; old != nil {
+	if old := g.stores[store.Id]; isRegistered(old) {
 		info = *old
 	}
 	info.Meta, info.Heard = store, true
@@ -107,7 +146,7 @@ func (g storeRegistry) clusterVersion() cluster.Version { return g.leastVersion(
 func (g storeRegistry) leastVersion(except uint64) (least cluster.Version) {
 	for id, s := range g.stores {
 		v, err := cluster.ParseVersion(s.Meta.Version)
-		if err != nil || id == except || s.Meta.State == metapb.StoreState_Tombstone || s.Meta.PhysicallyDestroyed {
+		if err != nil || id == except || !isRegistered(s) || s.Meta.State == metapb.StoreState_Tombstone || s.Meta.PhysicallyDestroyed {
 			continue
 		}
 		if least == (cluster.Version{}) || v.Compare(least) < 0 {
@@ -130,7 +169,7 @@ func (g storeRegistry) Store(id uint64) (*metapb.Store, *pdpb.StoreStats, error)
 	}
 	defer g.mu.Unlock()
 	s := g.stores[id]
-	if s == nil {
+	if !isRegistered(s) {
 		return nil, nil, refuse(pdpb.ErrorType_UNKNOWN, "invalid store ID %d, not found", id)
 	}
 	return s.Describe(), s.Stats, nil
@@ -144,7 +183,7 @@ func (g storeRegistry) Stores(excludeTombstone bool) ([]*metapb.Store, error) {
 	defer g.mu.Unlock()
 	var out []*metapb.Store
 	for _, s := range g.stores {
-		if !excludeTombstone || s.Meta.State != metapb.StoreState_Tombstone {
+		if isRegistered(s) && (!excludeTombstone || s.Meta.State != metapb.StoreState_Tombstone) {
 			out = append(out, s.Describe())
 		}
 	}
@@ -160,20 +199,28 @@ func (g storeRegistry) StoreHeartbeat(stats *pdpb.StoreStats) (*pdpb.StoreHeartb
 	defer g.mu.Unlock()
 	s := g.stores[stats.GetStoreId()]
 	switch {
-	case s == nil:
+	case g.isRemoved(stats.GetStoreId()):
+		return nil, errTombstone
+	case !isRegistered(s):
 		return nil, refuse(pdpb.ErrorType_UNKNOWN, "invalid store ID %d, not found", stats.GetStoreId())
-	case s.Meta.State == metapb.StoreState_Tombstone:
-		return nil, refuse(pdpb.ErrorType_STORE_TOMBSTONE, "store is tombstone")
 	}
 	g.stores[stats.StoreId] = s.Report(g.now(), stats, g.regions)
 	g.loads.Report(g.now(), stats, g.regions)
 	return &pdpb.StoreHeartbeatResponse{ClusterVersion: g.clusterVersionText(), State: s.Meta.NodeState}, nil
 }
 
+// storeConnected notes that a store's process has announced itself on its stream of region heartbeats.
+func (g storeRegistry) storeConnected(id uint64) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.dirs.connected[id] = true
+}
+
 // storeDisconnected notes that a store's stream of region heartbeats has ended.
 func (g storeRegistry) storeDisconnected(id uint64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	delete(g.dirs.connected, id)
 	if s := g.stores[id]; s != nil {
 		g.stores[id] = s.Disconnect()
 	}

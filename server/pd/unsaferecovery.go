@@ -1,6 +1,7 @@
 package pd
 
 import (
+	"bytes"
 	"context"
 	"slices"
 	"time"
@@ -43,20 +44,42 @@ const (
 
 // GiveUpStores starts an unsafe recovery: it removes dead stores immediately, without waiting for their replicas to be rebuilt. It
 // returns the regions that lost their quorum, each with its surviving replicas. A region without any has lost its data.
+//
+// Further stores extend a recovery that has not ended. If the latest recovery has given up all of the stores, the call only
+// returns its regions again, provided that this leader knows them.
 func (c *Core) GiveUpStores(ctx context.Context, ids []uint64) ([]pdhttp.RegionInfo, error) {
 	if err := c.enter(); err != nil {
 		return nil, err
 	}
 	defer c.mu.Unlock()
-	metas, err := c.checkFailedStores(ids)
+	pending := slices.DeleteFunc(slices.Clone(ids), func(id uint64) bool {
+		return c.isRemoved(id) && slices.Contains(c.recovery.Stores, id)
+	})
+	if len(pending) == 0 {
+		return survivors(c.affected, c.recovery.Stores), nil
+	}
+	metas, err := c.checkFailedStores(pending)
 	if err != nil {
+		return nil, err
+	}
+	record, before := c.recovery, c.affected
+	if record.Done {
+		record, before = recoveryRecord{}, nil
+	}
+	record.Stores = slices.Compact(slices.Sorted(slices.Values(slices.Concat(record.Stores, pending))))
+	record.Unknown = record.Unknown || !c.allReportComplete(pending)
+	affected := c.regionsWithoutQuorum(before, record.Stores)
+	list := survivors(affected, record.Stores)
+	record.Regions, record.Lost = max(record.Regions, len(list)), max(record.Lost, countLost(list))
+	if err := c.saveRecovery(ctx, record); err != nil {
 		return nil, err
 	}
 	if err := c.saveMeta(ctx, metas...); err != nil {
 		return nil, err
 	}
-	c.rescue = unsafeRecovery{since: c.now(), pending: map[uint64]*pendingRegion{}}
-	return c.dropRegionsWithoutQuorum(ids), nil
+	c.rescue, c.affected = unsafeRecovery{since: c.now(), pending: map[uint64]*pendingRegion{}}, affected
+	c.resetRegions(affected, record.Stores)
+	return list, nil
 }
 
 // checkFailedStores returns the tombstone metadata for the given stores. It rejects a store that may still be running, and a
@@ -68,7 +91,7 @@ func (c *Core) checkFailedStores(ids []uint64) (metas []*metapb.Store, err error
 		if err != nil {
 			return nil, err
 		}
-		if v.Reports(s) && !s.Stats.GetIsStopping() {
+		if v.Reports(s) && (!s.Stats.GetIsStopping() || c.dirs.connected[id]) {
 			return nil, refuse(pdpb.ErrorType_INVALID_VALUE,
 				"store %d may still run: its last heartbeat was %s ago. Stop it permanently, and try again after 20 seconds",
 				id, v.Now.Sub(s.LastHeartbeat).Truncate(time.Second))
@@ -86,30 +109,59 @@ func (c *Core) checkFailedStores(ids []uint64) (metas []*metapb.Store, err error
 	return metas, nil
 }
 
-// dropRegionsWithoutQuorum returns the regions that have no quorum without the given stores, and drops them from the cache, because
-// their surviving replicas may be older than the cached state. Regions without any surviving replica stay cached until they are
-// replaced.
-func (c *Core) dropRegionsWithoutQuorum(stores []uint64) (lost []pdhttp.RegionInfo) {
-	c.regions.Ascend(nil, func(r *cluster.Region) bool {
+// survivingVoters returns the voters of a region that are not on the lost stores, and whether they are a quorum.
+func survivingVoters(r *cluster.Region, lost []uint64) (left []pdhttp.RegionPeer, quorum bool) {
+	left = slices.DeleteFunc(regionInfo(r).Peers, func(p pdhttp.RegionPeer) bool { return p.IsLearner })
+	majority := len(left)/2 + 1
+	left = slices.DeleteFunc(left, func(p pdhttp.RegionPeer) bool { return slices.Contains(lost, uint64(p.StoreID)) })
+	return left, len(left) >= majority
+}
+
+// survivors describes regions with only their surviving voters.
+func survivors(regions []*cluster.Region, lost []uint64) (list []pdhttp.RegionInfo) {
+	for _, r := range regions {
 		info := regionInfo(r)
-		info.Peers = slices.DeleteFunc(info.Peers, func(p pdhttp.RegionPeer) bool { return p.IsLearner })
-		majority := len(info.Peers)/2 + 1
-		info.Peers = slices.DeleteFunc(info.Peers, func(p pdhttp.RegionPeer) bool { return slices.Contains(stores, uint64(p.StoreID)) })
-		if len(info.Peers) < majority {
-			lost = append(lost, info)
+		info.Peers, _ = survivingVoters(r, lost)
+		list = append(list, info)
+	}
+	return list
+}
+
+func countLost(regions []pdhttp.RegionInfo) (n int) {
+	for _, r := range regions {
+		if len(r.Peers) == 0 {
+			n++
+		}
+	}
+	return n
+}
+
+// regionsWithoutQuorum returns the cached regions that have no quorum without the lost stores, and the other regions of before, in
+// key order.
+func (c *Core) regionsWithoutQuorum(before []*cluster.Region, lost []uint64) (list []*cluster.Region) {
+	listed := map[uint64]bool{}
+	c.regions.Ascend(nil, func(r *cluster.Region) bool {
+		if _, quorum := survivingVoters(r, lost); !quorum {
+			list, listed[r.Meta.Id] = append(list, r), true
 		}
 		return true
 	})
-	for _, r := range lost {
-		if len(r.Peers) == 0 {
-			continue
+	list = append(list, slices.DeleteFunc(slices.Clone(before), func(r *cluster.Region) bool { return listed[r.Meta.Id] })...)
+	slices.SortStableFunc(list, func(a, b *cluster.Region) int { return bytes.Compare(a.Meta.StartKey, b.Meta.StartKey) })
+	return list
+}
+
+// resetRegions drops regions without a quorum from the cache, because their surviving replicas may be older than the cached state.
+// Regions without any surviving replica stay cached, or return to the cache, until they are replaced.
+func (c *Core) resetRegions(regions []*cluster.Region, lost []uint64) {
+	for _, r := range regions {
+		switch left, _ := survivingVoters(r, lost); {
+		case len(left) > 0 && c.regions.Get(r.Meta.Id) == r:
+			c.dropRegion(r.Meta.Id)
+		case len(left) == 0 && len(c.regions.Overlaps(r.Meta.StartKey, r.Meta.EndKey)) == 0:
+			c.accept(r)
 		}
-		id := uint64(r.ID)
-		c.regions.Delete(id)
-		c.dirty[id] = struct{}{}
-		c.forgetRegions([]uint64{id})
 	}
-	return lost
 }
 
 // failedStores returns the stores that GiveUpStores removed. It returns nil once no region has a replica on them and all regions
@@ -154,7 +206,7 @@ func (c *Core) replaceLostRegions(ctx context.Context) error {
 	switch {
 	case lost == nil:
 		c.rescue = unsafeRecovery{}
-		return nil
+		return c.endRecovery(ctx)
 	case c.rescue.since.IsZero():
 		c.rescue = unsafeRecovery{since: now, pending: map[uint64]*pendingRegion{}}
 	}
@@ -215,13 +267,22 @@ type Rescue struct {
 	Done bool `json:"done"`
 	// Missing lists the stores that send no heartbeats and may hold replicas of leaderless regions.
 	Missing []uint64 `json:"missing_stores"`
+	// Regions is the number of regions that lost their quorum, and Lost the number of those that lost all replicas.
+	Regions int `json:"regions"`
+	Lost    int `json:"lost_regions"`
+	// Complete is the timestamp up to which the other regions have every commit. It is 0 if unknown, and until Done.
+	Complete uint64 `json:"complete_ts"`
 }
 
 // RescueStatus returns the progress of the unsafe recovery.
 func (c *Core) RescueStatus() (status Rescue) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if status.Done = c.failedStores() == nil; status.Done {
+	status.Regions, status.Lost = c.recovery.Regions, c.recovery.Lost
+	if status.Done = c.recovery.Done || c.failedStores() == nil; status.Done {
+		if !c.recovery.Unknown {
+			status.Complete = c.recovery.Complete
+		}
 		return status
 	}
 	v := c.view()

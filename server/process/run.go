@@ -110,8 +110,11 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 	} else {
 		select {
 		case <-ctx.Done():
-		case <-cluster.PDRemoved():
-			err = pd.ErrRemoved
+		case err = <-cluster.Refused():
+			if errors.Is(err, node.ErrStoreRemoved) { // no failure: a service manager must not start it again
+				fmt.Fprintln(o.Out, err)
+				err = nil
+			}
 		}
 	}
 	log.Info("stopping")

@@ -43,7 +43,7 @@ func TestStoresJoinAndLeave(t *testing.T) {
 	during("two stores join", 5, func() { joined = append(joined, start(3), start(4)) })
 	during("a store is removed", 4, func() {
 		ctl(t, c.pd, "remove-store", storeAt(t, c.pd, port+20160+3))
-		require.Equal(t, 0, joined[0].stop(t))
+		require.Equal(t, 0, joined[0].wait(t), "a removed store exits by itself")
 	})
 	during("a lost disk is replaced", 4, func() {
 		joined[1].kill(t)

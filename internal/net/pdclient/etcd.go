@@ -29,7 +29,7 @@ func (c *Client) urls() []string { return c.lib().GetServiceDiscovery().GetServi
 func (c *Client) etcdOf(urls []string) (*clientv3.Client, error) {
 	etcd, err := clientv3.New(clientv3.Config{
 		Endpoints:   urls,
-		DialOptions: slices.Concat(c.router.BalancedLivenessOptions(), c.dial),
+		DialOptions: slices.Concat(c.router.BalancedLivenessOptions(), c.dial, c.clusterOptions()),
 		Logger:      zaplog.New(c.log),
 	})
 	if err != nil {

@@ -15,6 +15,8 @@ type Store struct {
 	LastHeartbeat time.Time
 	// Heard indicates that the store has registered or sent a heartbeat since this placement driver started.
 	Heard bool
+	// Expected indicates a store that is known only from the regions of other stores. It has no address.
+	Expected bool
 
 	Slow    bool     // see Report
 	Damaged []uint64 // peers whose files are damaged
@@ -85,8 +87,8 @@ func (s *Store) Describe() *metapb.Store {
 	return &m
 }
 
-// disconnectAfter is the time without a heartbeat after which a store receives no new replicas or leaders.
-const disconnectAfter = 20 * time.Second
+// DisconnectAfter is the time without a heartbeat after which a store receives no new replicas or leaders.
+const DisconnectAfter = 20 * time.Second
 
 // View is the state of a cluster at one moment. Its users must not modify it.
 type View struct {
@@ -107,7 +109,7 @@ func (v *View) DownTooLong(s *Store) bool { return v.Now.Sub(s.LastHeartbeat) > 
 
 // Reports reports whether the store has sent a heartbeat recently.
 func (v *View) Reports(s *Store) bool {
-	return v.Now.Sub(s.LastHeartbeat) <= disconnectAfter && !v.DownTooLong(s)
+	return v.Now.Sub(s.LastHeartbeat) <= DisconnectAfter && !v.DownTooLong(s)
 }
 
 // Connected reports whether the store is in state Up and has sent a heartbeat recently.

@@ -1,0 +1,82 @@
+package pd_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/internal/net/pdclient"
+	"github.com/scree-db/scree/server/pd"
+)
+
+func copyOf(t *testing.T, dir string) string {
+	to := filepath.Join(t.TempDir(), "copy")
+	require.NoError(t, os.CopyFS(to, os.DirFS(dir)))
+	return to
+}
+
+// The first of three members is started on a second copy of its directory, on older ones and on an empty one. Each is refused with
+// the next step, and after that step the member joins again with unchanged options.
+func TestMemberDirectories(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for members to join")
+	}
+	ctx := t.Context()
+	first := pd.Options{Dir: t.TempDir(), ClientAddr: "127.0.0.1:0", PeerAddr: "127.0.0.1:0"}
+	s, err := pd.Start(ctx, first)
+	require.NoError(t, err)
+	require.NoError(t, s.Close())
+	solitary := copyOf(t, first.Dir)
+	s, err = s.Restart(ctx)
+	require.NoError(t, err)
+	var others []string
+	for range 2 {
+		o, err := pd.Start(ctx, pd.Options{
+			Dir: t.TempDir(), ClientAddr: "127.0.0.1:0", PeerAddr: "127.0.0.1:0", Join: []string{s.Addr()},
+		})
+		require.NoError(t, err)
+		defer func() { require.NoError(t, o.Close()) }()
+		others = append(others, o.Addr())
+	}
+	client, err := pdclient.Connect(ctx, others, pdclient.Options{})
+	require.NoError(t, err)
+	defer func() { require.NoError(t, client.Close()) }()
+	all, _, err := client.Members(ctx)
+	require.NoError(t, err)
+	for _, m := range all {
+		if m.Name == s.Addr() {
+			first.ClientAddr, first.PeerAddr = s.Addr(), m.PeerUrls[0][len("http://"):]
+		}
+	}
+	s, err = s.Restart(ctx) // which records the other members
+	require.NoError(t, err)
+	require.NoError(t, s.Close())
+	old := copyOf(t, first.Dir)
+	s, err = pd.Start(ctx, first)
+	require.NoError(t, err)
+
+	_, err = pd.Start(ctx, pd.Options{Dir: copyOf(t, old), ClientAddr: "127.0.0.1:0", PeerAddr: "127.0.0.1:0"})
+	require.ErrorContains(t, err, "is running at "+s.Addr())
+	require.NoError(t, s.Close())
+	for _, first.Dir = range []string{old, solitary} {
+		_, err = pd.Start(ctx, first)
+		require.ErrorContains(t, err, "is an older copy")
+	}
+
+	first.Dir = t.TempDir()
+	s, err = pd.Start(ctx, first)
+	require.NoError(t, err)
+	require.ErrorContains(t, <-s.Mistaken(), "remove-member "+s.Addr())
+	require.NoError(t, s.Close())
+	_, err = pd.Start(ctx, first)
+	require.ErrorContains(t, err, "is already a member")
+	require.NoError(t, client.RemoveMember(ctx, first.ClientAddr))
+	s, err = pd.Start(ctx, first)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, s.Close()) }()
+	joined, err := pdclient.Identify(ctx, s.Addr(), nil)
+	require.NoError(t, err)
+	require.Equal(t, client.ClusterID(), joined.ClusterID)
+}
