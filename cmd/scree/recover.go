@@ -22,10 +22,10 @@ import (
 func (f *ctlFlags) recover() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "recover",
-		Short: "Recover from the permanent loss of a majority of placement drivers or stores (unsafe)",
+		Short: "Recover from the permanent loss of placement drivers, stores or directories (unsafe)",
 		Args:  cobra.NoArgs,
 	}
-	cmd.AddCommand(f.recoverPD(), f.recoverStores())
+	cmd.AddCommand(f.recoverPD(), f.recoverStores(), f.recoverOldCopy())
 	return cmd
 }
 
@@ -41,62 +41,119 @@ func (f *ctlFlags) recoverStores() *cobra.Command {
 					return nil, fmt.Errorf("invalid store %q: want an id listed by scree ctl stores", text)
 				}
 			}
-			return a.RecoverStores(ctx, ids, func(r ctl.Recovery) { printStoreRecovery(cmd.ErrOrStderr(), r) })
+			t, r, err := a.RecoverStores(ctx, ids, func(stores []uint64) {
+				fmt.Fprintf(cmd.ErrOrStderr(),
+					"waiting for stores %v, which may hold affected regions: start them, or list them as lost too\n", stores)
+			})
+			if err == nil {
+				printStoreRecovery(cmd.ErrOrStderr(), r)
+			}
+			return t, err
 		})
 	cmd.Long = "Removes permanently lost stores. Regions that had a majority of their replicas there continue from the surviving\n" +
 		"replicas. The most recent writes may be lost; the command prints the time up to which the data is complete.\n" +
-		"The lost stores must never be restarted with their data."
+		"Run it again to see that time again. The lost stores are not admitted again with their data."
 	cmd.Example = "  scree ctl recover stores 4 6"
 	return cmd
 }
 
 func printStoreRecovery(out io.Writer, r ctl.Recovery) {
-	switch {
-	case len(r.Missing) > 0:
-		fmt.Fprintf(out, "waiting for stores %v, which may hold affected regions: start them, or list them as lost too\n", r.Missing)
-	case r.Regions == 0:
+	if r.Regions == 0 && r.Complete == 0 {
 		fmt.Fprintln(out, "no region has lost the majority of its replicas")
+		return
+	}
+	fmt.Fprintf(out, "%d regions have lost the majority of their replicas.", r.Regions)
+	at := ctl.FormatTS(r.Complete)
+	switch {
+	case r.Regions == r.Lost && r.Complete == 0:
+		fmt.Fprintln(out)
 	case r.Complete == 0:
-		fmt.Fprintf(out, "%d regions have lost the majority of their replicas. The most recent writes may be missing\n", r.Regions)
+		fmt.Fprintln(out, " The time up to which those that are kept are complete is unknown: any write since a surviving store was "+
+			"last up to date may be missing.")
 	default:
-		at := ctl.FormatTS(r.Complete)
-		fmt.Fprintf(out, "%d regions have lost the majority of their replicas. "+
-			"Nothing from before %s UTC is missing in those that are kept.\n"+
-			"For a day, this has all tables as they were then: scree backup DIRECTORY --at '%s'\n", r.Regions, at, at)
+		fmt.Fprintf(out, " Nothing from before %s UTC is missing in those that are kept.\n", at)
+	}
+	if r.Lost > 0 {
+		fmt.Fprintf(out, "%d of them had no replica left, and are empty now.\n", r.Lost)
+	}
+	switch {
+	case r.SchemaLost:
+		fmt.Fprintln(out, "The schema and the accounts are lost. The remaining rows cannot be read, and no gateway serves this cluster "+
+			"again.\nRestore a backup into a new cluster: scree restore DIRECTORY")
+	case r.Lost > 0:
+		fmt.Fprintln(out, "Drop the tables concerned, and restore them from a backup.")
+	case r.Unreadable != nil:
+		fmt.Fprintf(out, "The tables cannot be read as they were then: %v\n", r.Unreadable)
+	case r.Complete > 0:
+		fmt.Fprintf(out, "For a day, this has all tables as they were then: scree backup DIRECTORY --at '%s'\n", at)
+	}
+}
+
+// offline returns the function of a command that changes the data directory in its argument while no process uses it.
+func (f *ctlFlags) offline(do func(ctx context.Context, dir string) (*ctl.Table, error)) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) (err error) {
+		print, err := tablePrinter(f.format)
+		if err != nil {
+			return err
+		}
+		lock, err := node.LockDir(args[0])
+		if err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, lock.Unlock()) }()
+		t, err := do(cmd.Context(), args[0])
+		if err != nil {
+			return err
+		}
+		return print(t, cmd.OutOrStdout())
 	}
 }
 
 // recoverPD returns the command `scree ctl recover pd`. It works offline on a data directory, because the placement driver has no
 // quorum.
 func (f *ctlFlags) recoverPD() *cobra.Command {
-	return &cobra.Command{
+	var clusterID uint64
+	cmd := &cobra.Command{
 		Use:   "pd DIRECTORY",
-		Short: "Make a stopped placement driver the only member after the loss of a majority",
+		Short: "Make a stopped placement driver the only member after the loss of a majority, or of all",
 		Long: "Makes the placement driver in a data directory the only member of its cluster. Its process must be stopped, and the\n" +
-			"other members must never be restarted with their data. Afterwards, start it as usual and let new members join it.",
-		Example: "  scree ctl recover pd /var/lib/scree/pd",
+			"other members must never be restarted with their data. Afterwards, start it as usual and let new members join it.\n" +
+			"If all placement drivers are lost, --cluster-id creates one in an empty directory; it learns the rest from the stores.",
+		Example: "  scree ctl recover pd /var/lib/scree/pd\n  scree ctl recover pd /var/lib/scree/pd --cluster-id 7723438861234567890",
 		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			print, err := tablePrinter(f.format)
-			if err != nil {
-				return err
-			}
-			lock, err := node.LockDir(args[0])
-			if err != nil {
-				return err
-			}
-			defer func() { err = errors.Join(err, lock.Unlock()) }()
-			r, err := pd.Recover(cmd.Context(), filepath.Join(args[0], "pd"), slog.Default())
-			if err != nil {
-				return err
-			}
-			return printPDRecovery(print, cmd.OutOrStdout(), r)
-		},
 	}
+	cmd.RunE = f.offline(func(ctx context.Context, dir string) (*ctl.Table, error) {
+		dir = filepath.Join(dir, "pd")
+		if !cmd.Flags().Changed("cluster-id") {
+			r, err := pd.Recover(ctx, dir, slog.Default())
+			row := []any{strings.Join(r.Lost, ","), r.Known.UTC().Format(time.DateTime)}
+			return &ctl.Table{Columns: []string{"removed", "records_until"}, Rows: [][]any{row}}, err
+		}
+		if clusterID == 0 {
+			return nil, errors.New("invalid cluster id 0: want the cluster_id in a store's file store-1/IDENT")
+		}
+		return &ctl.Table{Columns: []string{"cluster_id"}, Rows: [][]any{{clusterID}}}, pd.Recreate(ctx, dir, clusterID, slog.Default())
+	})
+	cmd.Flags().Uint64Var(&clusterID, "cluster-id", 0, "create a placement driver for this cluster; a store's IDENT has the id")
+	return cmd
 }
 
-func printPDRecovery(print func(*ctl.Table, io.Writer) error, out io.Writer, r pd.Recovery) error {
-	t := &ctl.Table{Columns: []string{"removed", "records_until"}}
-	t.Rows = append(t.Rows, []any{strings.Join(r.Lost, ","), r.Known.UTC().Format(time.DateTime)})
-	return print(t, out)
+// recoverOldCopy returns the command `scree ctl recover old-copy`.
+func (f *ctlFlags) recoverOldCopy() *cobra.Command {
+	return &cobra.Command{
+		Use:   "old-copy DIRECTORY",
+		Short: "Let a store start once on an older copy of its directory",
+		Long: "Declares an older copy of a store's data directory the current one. Writes since the copy are lost unless most of\n" +
+			"each region's replicas have them. If other stores have the data, start a new store on an empty directory instead.",
+		Example: "  scree ctl recover old-copy /var/lib/scree/store",
+		Args:    cobra.ExactArgs(1),
+		RunE: f.offline(func(_ context.Context, dir string) (*ctl.Table, error) {
+			stores, err := node.AcceptOldCopy(dir)
+			t := &ctl.Table{Columns: []string{"accepted_store"}}
+			for _, id := range stores {
+				t.Rows = append(t.Rows, []any{id})
+			}
+			return t, err
+		}),
+	}
 }

@@ -65,13 +65,16 @@ func waitRemoved(ctx context.Context, a *ctl.Admin, id uint64, progress io.Write
 		if r.Stuck > 0 {
 			hint = fmt.Sprintf("; %d have no leader because a majority of their replicas is down: start those stores", r.Stuck)
 		}
+		if r.Obstacle != "" {
+			hint += "; " + r.Obstacle
+		}
 		fmt.Fprintf(progress, "store %d has %d regions left, and leads %d%s\n", id, r.Regions, r.Leaders, hint)
 	})
 	switch {
 	case errors.Is(err, context.Canceled):
 		return nil, fmt.Errorf("removal of store %d continues; to stop it, run: scree ctl remove-store %d --cancel", id, id)
 	case err == nil:
-		fmt.Fprintf(progress, "store %d is out: stop its process, if it runs, and delete its directory\n", id)
+		fmt.Fprintf(progress, "store %d is out: its process exits, if it runs. Disable its service and delete its directory\n", id)
 	}
 	return t, err
 }

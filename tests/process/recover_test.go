@@ -82,7 +82,7 @@ func TestStoresLost(t *testing.T) {
 	stores[0].kill(t)
 	stores[1].kill(t)
 	var stdout string
-	require.Eventually(t, func() bool { // a store that led no region is reported down only after 20 seconds
+	require.Eventually(t, func() bool { // the placement driver has to notice that they are gone
 		stdout, stderr, code = scree(t, "ctl", "recover", "stores", lost[0], lost[1], "--pd", pd.pd)
 		return !strings.Contains(stderr, "may still run")
 	}, 2*patience, time.Second)
@@ -95,6 +95,10 @@ func TestStoresLost(t *testing.T) {
 	mustExec(t, db, "INSERT INTO t VALUES (4)", "CREATE TABLE u (id INT PRIMARY KEY)")
 	require.Equal(t, int64(4), askInt(t, connect(t, gateway), "SELECT COUNT(*) FROM t"))
 	at, _, _ = strings.Cut(at, "'")
+	again, stderr, code := scree(t, "ctl", "recover", "stores", lost[0], lost[1], "--pd", pd.pd)
+	require.Equal(t, 0, code, stderr)
+	require.Contains(t, stderr, "before "+at)
+	require.Equal(t, stdout, again)
 	_, stderr, code = scree(t, "backup", filepath.Join(dir, "backup"), "--at", at, "--pd", pd.pd)
 	require.Equal(t, 0, code, stderr)
 

@@ -13,9 +13,11 @@ import (
 	"github.com/pingcap/kvproto/pkg/debugpb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 	pdhttp "github.com/tikv/pd/client/http"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/internal/net/checkrpc"
+	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -36,7 +38,11 @@ type Placement interface {
 	// GiveUpStores takes dead stores out and returns the regions that have lost a majority, with what is left of them. RescueStatus tells
 	// whether these are back, and which stores are missing that may have some.
 	GiveUpStores(ctx context.Context, ids []uint64) ([]pdhttp.RegionInfo, error)
-	RescueStatus(ctx context.Context) (done bool, missing []uint64, err error)
+	RescueStatus(ctx context.Context) (pdclient.Rescue, error)
+	// RemovalObstacle returns the reason why the removal of a store cannot end, or "".
+	RemovalObstacle(ctx context.Context, store uint64) (string, error)
+	// Etcd connects to the placement driver's etcd. The caller closes the client.
+	Etcd() (*clientv3.Client, error)
 	// HotReads and HotWrites list the busiest regions by the store that leads them.
 	HotReads(ctx context.Context) (pdhttp.StoreHotPeersStat, error)
 	HotWrites(ctx context.Context) (pdhttp.StoreHotPeersStat, error)

@@ -1,13 +1,21 @@
 package ctl
 
 import (
+	"bytes"
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	pdhttp "github.com/tikv/pd/client/http"
+
+	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/net/pdclient"
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 const (
@@ -18,102 +26,117 @@ const (
 	recoveryPollInterval = 500 * time.Millisecond
 )
 
-// Recovery is the progress of an unsafe recovery, which restores regions that have lost a majority of their replicas.
+// Recovery is the outcome of an unsafe recovery, which restores regions that have lost a majority of their replicas.
 type Recovery struct {
+	// Regions is the number of those regions, and Lost the number of them that had no surviving replica.
+	Regions, Lost int
 	// Complete is the timestamp up to which no commit is missing in regions that have a surviving replica. It is 0 if unknown.
 	Complete uint64
-	Regions  int
-	// Missing lists the stores that have not reported and may hold replicas of the affected regions.
-	Missing []uint64
+	// Unreadable is the reason why the data cannot be read as of Complete, or nil.
+	Unreadable error
+	// SchemaLost is set if the catalog was in a lost region.
+	SchemaLost bool
 }
 
 // RecoverStores runs an unsafe recovery: it declares the given stores permanently lost and makes the other stores continue without
-// them. It returns when all regions are available again. progress is called once at the start, and again whenever Recovery.Missing
-// changes. The returned table lists the regions that had lost their quorum.
-func (a *Admin) RecoverStores(ctx context.Context, ids []uint64, progress func(Recovery)) (*Table, error) {
-	complete, err := a.minSafeTS(ctx, ids)
+// them. It returns when all regions are available again. waiting is called with the stores that have not reported and may hold
+// affected regions, whenever those change. The table lists the regions that had lost their quorum. A repeated call reports the same
+// recovery again; its table is empty if another placement driver leads by then.
+func (a *Admin) RecoverStores(ctx context.Context, ids []uint64, waiting func(stores []uint64)) (*Table, Recovery, error) {
+	regions, err := a.pd.GiveUpStores(ctx, ids)
 	if err != nil {
-		return nil, err
+		return nil, Recovery{}, err
 	}
-	lost, err := a.pd.GiveUpStores(ctx, ids)
+	status, err := a.awaitRecovery(ctx, waiting)
 	if err != nil {
-		return nil, err
+		return nil, Recovery{}, err
 	}
-	if complete > 0 {
-		// it may be older than the GC safe point
-		if err := a.pd.SetGCBarrier(ctx, recoveryBarrier, complete, recoveryBarrierTTL); err != nil {
-			complete = 0
-		}
+	lost := slices.DeleteFunc(slices.Clone(regions), func(r pdhttp.RegionInfo) bool { return len(r.Peers) > 0 })
+	r := Recovery{Regions: max(status.Regions, len(regions)), Lost: max(status.Lost, len(lost)), Complete: status.Complete}
+	if r.Complete > 0 {
+		r.Unreadable = a.pd.SetGCBarrier(ctx, recoveryBarrier, r.Complete, recoveryBarrierTTL)
 	}
-	reported := Recovery{Complete: complete, Regions: len(lost)}
-	progress(reported)
+	names, err := a.checkCatalog(ctx, lost)
+	if r.SchemaLost = errors.Is(err, catalog.ErrLost); r.SchemaLost {
+		names.schema, err = schema.NewSnapshot(), catalog.MarkLost(ctx, catalog.FromClient(a.kv))
+	}
+	if err != nil {
+		return nil, r, fmt.Errorf("regions recovered, but checking the schema failed; run the command again: %w", err)
+	}
+	t, err := regionsTable(regions, names)
+	return t, r, err
+}
+
+func (a *Admin) awaitRecovery(ctx context.Context, waiting func(stores []uint64)) (pdclient.Rescue, error) {
+	var missing []uint64
 	for {
-		done, missing, err := a.pd.RescueStatus(ctx)
-		if err != nil {
-			return nil, err
+		status, err := a.pd.RescueStatus(ctx)
+		if err != nil || status.Done {
+			return status, err
 		}
-		if done {
-			return a.lostTable(ctx, lost)
+		if len(status.Missing) > 0 && !slices.Equal(status.Missing, missing) {
+			waiting(status.Missing)
 		}
-		if !slices.Equal(missing, reported.Missing) {
-			reported.Missing = missing
-			progress(reported)
-		}
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-time.After(recoveryPollInterval):
+		missing = status.Missing
+		if err := clock.Sleep(ctx, recoveryPollInterval); err != nil {
+			return status, err
 		}
 	}
 }
 
-// minSafeTS returns the lowest safe timestamp of the surviving stores. Up to it, they have every commit of their regions. It
-// returns 0 if a store does not know its safe timestamp.
-func (a *Admin) minSafeTS(ctx context.Context, lost []uint64) (complete uint64, err error) {
-	stores, err := a.pd.StoreInfos(ctx)
+// checkCatalog returns the names of the tables. It fails with catalog.ErrLost if the cluster has had a catalog, and that is gone or
+// was partly in the lost regions.
+func (a *Admin) checkCatalog(ctx context.Context, lost []pdhttp.RegionInfo) (names, error) {
+	etcd, err := a.pd.Etcd()
 	if err != nil {
-		return 0, err
+		return names{}, err
 	}
-	for _, s := range stores {
-		id := uint64(s.Store.ID)
-		if slices.Contains(lost, id) || s.Store.StateName != "Up" || s.Status.RegionCount == 0 {
-			continue
-		}
-		ts, err := a.kv.StoreSafeTS(ctx, id)
+	defer etcd.Close()
+	had, err := coordination.HadGateway(ctx, etcd)
+	if err != nil {
+		return names{}, err
+	}
+	vital := catalog.VitalRange()
+	for _, r := range lost {
+		start, end, err := regionBounds(r)
 		if err != nil {
-			return 0, fmt.Errorf("store %d: %w", id, err)
+			return names{}, err
 		}
-		if ts == 0 {
-			return 0, nil
-		}
-		if complete == 0 || ts < complete {
-			complete = ts
+		if had && bytes.Compare(start, vital.End) < 0 && (len(end) == 0 || bytes.Compare(vital.Start, end) < 0) {
+			return names{}, catalog.ErrLost
 		}
 	}
-	return complete, nil
+	n, err := a.tableNames(ctx)
+	if err == nil && had && n.schema.Version == 0 {
+		err = catalog.ErrLost
+	}
+	return n, err
 }
 
-// lostTable lists the lost regions with the tables at their boundaries, and whether a replica survived.
-func (a *Admin) lostTable(ctx context.Context, lost []pdhttp.RegionInfo) (*Table, error) {
-	names, err := a.tableNames(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("regions recovered, but reading table names failed: %w", err)
+// regionBounds returns the decoded boundary keys of a region.
+func regionBounds(r pdhttp.RegionInfo) (start, end []byte, err error) {
+	if start, err = hex.DecodeString(r.StartKey); err == nil {
+		end, err = hex.DecodeString(r.EndKey)
 	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("boundary key of region %d: %w", r.ID, err)
+	}
+	return decodedBound(start), decodedBound(end), nil
+}
+
+// regionsTable lists regions with the tables at their boundaries, and whether a replica survived.
+func regionsTable(lost []pdhttp.RegionInfo, names names) (*Table, error) {
 	t := &Table{Columns: []string{"region", "from", "to", "data"}}
 	for _, r := range lost {
 		data := "kept"
 		if len(r.Peers) == 0 {
 			data = "lost"
 		}
-		var bounds []string
-		for _, text := range []string{r.StartKey, r.EndKey} {
-			encoded, err := hex.DecodeString(text)
-			if err != nil {
-				return nil, fmt.Errorf("boundary key of region %d: %w", r.ID, err)
-			}
-			bounds = append(bounds, names.place(decodedBound(encoded)))
+		start, end, err := regionBounds(r)
+		if err != nil {
+			return nil, err
 		}
-		t.add(uint64(r.ID), bounds[0], bounds[1], data)
+		t.add(uint64(r.ID), names.place(start), names.place(end), data)
 	}
 	return t, nil
 }

@@ -46,12 +46,14 @@ type Removal struct {
 	Regions, Leaders int // remaining on the store
 	// Stuck is the number of the store's regions that have no leader because a majority of their replicas is down.
 	Stuck int
+	// Obstacle is the reason why placement rules keep replicas on the store, if they do.
+	Obstacle string
 }
 
 const (
 	// removalPollInterval is how often RemoveStore checks the progress.
 	removalPollInterval = time.Second
-	// removalStallPolls is the number of polls without progress after which RemoveStore checks for leaderless regions.
+	// removalStallPolls is the number of polls without progress after which RemoveStore looks for the reason.
 	removalStallPolls = 10
 )
 
@@ -67,9 +69,11 @@ func (a *Admin) RemoveStore(ctx context.Context, id uint64, progress func(Remova
 		if left.Regions != reported.Regions {
 			idle = 0
 		} else if err == nil && !out && idle%removalStallPolls == removalStallPolls-1 {
-			left.Stuck, err = a.pd.LeaderlessRegions(ctx, id)
+			if left.Stuck, err = a.pd.LeaderlessRegions(ctx, id); err == nil {
+				left.Obstacle, err = a.pd.RemovalObstacle(ctx, id)
+			}
 		} else {
-			left.Stuck = reported.Stuck
+			left.Stuck, left.Obstacle = reported.Stuck, reported.Obstacle
 		}
 		switch {
 		case err != nil:

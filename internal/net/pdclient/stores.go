@@ -66,15 +66,43 @@ func (c *Client) GiveUpStores(ctx context.Context, ids []uint64) ([]pdhttp.Regio
 	return doc.Regions, err
 }
 
-// RescueStatus reports whether the unsafe recovery started by GiveUpStores has finished. missing lists the unavailable stores that
-// may hold replicas of the affected regions.
-func (c *Client) RescueStatus(ctx context.Context) (done bool, missing []uint64, err error) {
-	var doc struct {
-		Done    bool     `json:"done"`
-		Missing []uint64 `json:"missing_stores"`
+// Rescue is the state of the latest unsafe recovery. Placement drivers of earlier releases report only Done and Missing.
+type Rescue struct {
+	Done bool `json:"done"`
+	// Missing lists the unavailable stores that may hold replicas of the affected regions.
+	Missing []uint64 `json:"missing_stores"`
+	// Regions is the number of regions that lost their quorum, and Lost the number of those that lost all replicas.
+	Regions int `json:"regions"`
+	Lost    int `json:"lost_regions"`
+	// Complete is the timestamp up to which the other regions have every commit. It is 0 if unknown, and until Done.
+	Complete uint64 `json:"complete_ts"`
+}
+
+// RescueStatus returns the state of the unsafe recovery that GiveUpStores has started.
+func (c *Client) RescueStatus(ctx context.Context) (r Rescue, err error) {
+	err = c.getJSON(ctx, unsafeRecoveryPath+"/show", nil, &r)
+	return r, err
+}
+
+// RemovalObstacle returns the reason why the removal of a store cannot end, or "" if the placement driver names none.
+func (c *Client) RemovalObstacle(ctx context.Context, store uint64) (string, error) {
+	path := pdhttp.StoreByID(store) + "/removal"
+	resp, err := c.request(ctx, http.MethodGet, path, nil, nil)
+	if err != nil {
+		return "", err
 	}
-	err = c.getJSON(ctx, unsafeRecoveryPath+"/show", nil, &doc)
-	return doc.Done, doc.Missing, err
+	defer resp.Body.Close()
+	if resp.StatusCode == http.StatusNotFound { // an earlier release
+		return "", nil
+	}
+	if err := responseError(resp, path); err != nil {
+		return "", err
+	}
+	var doc struct {
+		Obstacle string `json:"obstacle"`
+	}
+	err = decodeAnswer(resp, path, &doc)
+	return doc.Obstacle, err
 }
 
 // update sends an HTTP request that changes state to the PD leader. doc is the JSON body, or nil for none. If PD rejects the
