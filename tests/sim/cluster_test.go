@@ -29,6 +29,7 @@ type cluster struct {
 	*raftsim.Cluster
 	w     *raftsim.World
 	pd    *pd.Core
+	state *pd.MemoryState
 	nodes map[uint64]*node // those that are up
 
 	size
@@ -59,14 +60,21 @@ type size struct {
 	regions  int           // at most
 	down     time.Duration // until a store is given up; 0: the usual time
 	columns  *columnSetup  // nil: stores have no columnar replicas
+	watcher  watcher       // may be nil
+}
+
+// watcher follows the lives of stores. booted is called before raft starts.
+type watcher interface {
+	booted(c *cluster, m *raftsim.Machine)
+	crashed(m *raftsim.Machine)
 }
 
 // newCluster starts machines, of which the first has the first region, and the placement driver that gives it replicas.
 func newCluster(w *raftsim.World, sz size) (*cluster, error) {
 	c := &cluster{w: w, nodes: map[uint64]*node{}, size: sz, joined: map[uint64]bool{}}
-	var err error
-	ctx, now := context.Background(), func() time.Time { return epoch.Add(w.Now() + c.links.skew) }
-	if c.pd, err = pd.NewCore(ctx, pd.Config{MaxReplicas: c.replicas, MaxStoreDownTime: sz.down}, pd.NewMemoryState(), now, w.Fork()); err != nil {
+	ctx := context.Background()
+	c.state = pd.NewMemoryState()
+	if err := c.startDriver(); err != nil {
 		return nil, err
 	}
 	first := &metapb.Region{Id: 1, RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1}, Peers: []*metapb.Peer{{Id: 2, StoreId: 1}}}
@@ -93,6 +101,14 @@ func newCluster(w *raftsim.World, sz size) (*cluster, error) {
 	every := func(d time.Duration) func() time.Duration { return func() time.Duration { return d } }
 	w.Every(every(time.Second), c.tick)
 	return c, c.Start(first)
+}
+
+// startDriver starts the placement driver on c.state.
+func (c *cluster) startDriver() (err error) {
+	now := func() time.Time { return epoch.Add(c.w.Now() + c.links.skew) }
+	cfg := pd.Config{MaxReplicas: c.replicas, MaxStoreDownTime: c.down}
+	c.pd, err = pd.NewCore(context.Background(), cfg, c.state, now, c.w.Fork())
+	return err
 }
 
 // epoch is the world's beginning as the placement driver has it.
@@ -159,6 +175,9 @@ func (c *cluster) booted(m *raftsim.Machine) {
 		ClusterID: c.pd.ClusterID(), StoreID: m.ID, API: kvrpcpb.APIVersion_V1, Txn: n.manager, Splitter: m.Raft, Logger: quiet,
 		Coprocessor: endpoint,
 	})
+	if c.watcher != nil {
+		c.watcher.booted(c, m)
+	}
 }
 
 func (c *cluster) crashed(m *raftsim.Machine) {
@@ -167,6 +186,9 @@ func (c *cluster) crashed(m *raftsim.Machine) {
 		n.closeColumns()
 	}
 	delete(c.nodes, m.ID)
+	if c.watcher != nil {
+		c.watcher.crashed(m)
+	}
 }
 
 // RegionHeartbeat implements raftstore.Placement.

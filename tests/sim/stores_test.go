@@ -56,7 +56,9 @@ func (c *cluster) join(uint64) {
 
 // leave starts removing a store, unless too few would remain.
 func (c *cluster) leave(id uint64) {
-	c.w.Note("store %d: leaves: %v", id, c.pd.RemoveStore(context.Background(), id))
+	if c.joined[id] {
+		c.w.Note("store %d: leaves: %v", id, c.pd.RemoveStore(context.Background(), id))
+	}
 }
 
 // stay cancels the removal of a store, unless it is already a tombstone.
