@@ -32,6 +32,7 @@ type Region struct {
 	// Leader is another replica, which is to serve a read; see ReadFrom. Regions in the cache are not such.
 	replicaRead, staleRead bool
 	since                  time.Time // when the cache learned of it
+	guesses                int       // calls of nextPeer since a store or the placement driver named the leader
 }
 
 // errNoKeys is for a region without keys of the form: its bounds cut other keys.
@@ -206,23 +207,26 @@ func (c *regionCache) drop(r *Region) {
 }
 
 // setLeader replaces r by one with another leader.
-func (c *regionCache) setLeader(r *Region, leader *metapb.Peer) {
+func (c *regionCache) setLeader(r *Region, leader *metapb.Peer) { c.guessLeader(r, leader, 0) }
+
+func (c *regionCache) guessLeader(r *Region, leader *metapb.Peer, guesses int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if i := c.find(r); i >= 0 {
-		c.sorted[i] = &Region{Meta: r.Meta, Leader: leader, Range: r.Range, since: r.since}
+		c.sorted[i] = &Region{Meta: r.Meta, Leader: leader, Range: r.Range, since: r.since, guesses: guesses}
 	}
 }
 
-// nextPeer guesses another leader where the present one cannot be reached.
+// nextPeer guesses another leader where the present one cannot be reached. After a full round it drops the region, whose
+// replicas may all have moved or been lost.
 func (c *regionCache) nextPeer(r *Region) {
 	peers := r.Meta.Peers
 	i := slices.IndexFunc(peers, func(p *metapb.Peer) bool { return p.Id == r.Leader.GetId() })
-	if len(peers) < 2 || i < 0 {
+	if len(peers) < 2 || i < 0 || r.guesses >= len(peers) {
 		c.drop(r)
 		return
 	}
-	c.setLeader(r, peers[(i+1)%len(peers)])
+	c.guessLeader(r, peers[(i+1)%len(peers)], r.guesses+1)
 }
 
 // prefix is the number of ascending keys, the first of which lies in r, before the first beyond it.

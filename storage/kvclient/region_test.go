@@ -83,6 +83,7 @@ func TestNextPeerGoesRound(t *testing.T) {
 		c.nextPeer(r)
 	}
 	require.Equal(t, []uint64{1, 2, 3, 1}, visited)
+	require.Nil(t, c.cached([]byte("k")), "no replica answers: the placement driver may know others")
 }
 
 func TestBelow(t *testing.T) {
