@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/scree-db/scree/server/pd"
+	"github.com/scree-db/scree/server/pd/claim"
 )
 
 func startServer(t *testing.T, dir string) *pd.Server {
@@ -58,6 +59,7 @@ func TestServerRestart(t *testing.T) {
 	boot, err := client.IsBootstrapped(ctx, &pdpb.IsBootstrappedRequest{Header: header})
 	require.NoError(t, err)
 	require.True(t, boot.Bootstrapped)
+	require.NoError(t, s.Core().ReportClaim(ctx, id-2, claim.Claim{Inventory: &claim.Inventory{MaxID: id}})) // ids wait for it
 	got, err := client.GetRegion(ctx, &pdpb.GetRegionRequest{Header: header, RegionKey: []byte("k")})
 	require.NoError(t, err)
 	require.Equal(t, id-1, got.Region.Id)
