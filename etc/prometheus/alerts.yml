@@ -21,7 +21,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: No placement driver leads, so no transaction can begin.
-          runbook: Start a majority of the placement drivers. If their data is gone, see "Lost majorities" in docs/operations.md.
+          runbook: Start a majority of the placement drivers. If their data is gone, see "Lost majorities" in docs/recovery.md.
       - alert: ScreeStoreDisconnected
         expr: pd_cluster_status{type="store_disconnected_count"} > 0
         for: 5m
@@ -42,7 +42,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} regions have the majority of their replicas on stores that are down."
-          runbook: Start the stores that are down. If they are lost, see "Lost majorities" in docs/operations.md.
+          runbook: Start the stores that are down. If they are lost, see "Lost majorities" in docs/recovery.md.
       - alert: ScreeRegionsWithoutLeader
         expr: pd_regions_status{type="no-leader-region-count"} > 0
         for: 3m
@@ -141,3 +141,52 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} waits {{ $value | humanizeDuration }} for timestamps."
           runbook: Check the CPU, disk and network of the placement driver that `scree ctl members` shows as the leader.
+
+  - name: scree-network
+    rules:
+      - alert: ScreeLinkBroken
+        expr: scree_relayed_connections > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reaches {{ $labels.target }} only through another member."
+          runbook: Repair the network between the two; see docs/network-faults.md.
+      - alert: ScreePlacementDriverDetached
+        expr: scree_pd_detached == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach the majority of the placement drivers."
+          runbook: Check the peer port (2380) in both directions; see docs/network-faults.md.
+
+  - name: scree-etcd
+    rules:
+      - alert: ScreeEtcdFillingUp
+        expr: scree_pd_etcd_quota_used_ratio > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "etcd on {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota."
+          runbook: Raise pd.quota-backend-bytes and restart the placement drivers one by one.
+      - alert: ScreeEtcdFull
+        expr: scree_pd_etcd_no_space == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "etcd on {{ $labels.instance }} refuses writes, so timestamps stop."
+          runbook: Raise pd.quota-backend-bytes on all placement drivers and restart them.
+
+  - name: scree-consistency
+    rules:
+      - alert: ScreeReplicaDiffered
+        expr: increase(scree_consistency_differences_total{kind!="no_majority"}[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A check led by {{ $labels.instance }} has found a copy that differs ({{ $labels.kind }})."
+          runbook: The copy is rebuilt. Find its store in scree.log of that instance, and check the disk and memory there.
+      - alert: ScreeReplicasDisagree
+        expr: increase(scree_consistency_differences_total{kind="no_majority"}[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A check led by {{ $labels.instance }} has found a region whose replicas have no majority that agrees."
+          runbook: Nothing is rebuilt. Run `scree ctl check`, and see docs/consistency-checks.md.

@@ -18,7 +18,7 @@ import (
 func TestAlertsNameExistingMetrics(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{})
 	have := map[string]bool{"up": true} // Prometheus adds it
-	for _, collector := range []prometheus.Collector{c.Gateway, c.Client} {
+	for _, collector := range []prometheus.Collector{c.Gateway, c.Client, c.Nodes.PD().Router()} {
 		described(collector, have)
 	}
 	listed(t, "http://"+c.Nodes.Stores()[0].StatusAddr()+"/metrics", have)
