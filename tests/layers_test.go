@@ -22,7 +22,7 @@ var layers = []string{
 	"internal/invariants internal/spelling internal/yield internal/logfile internal/clock internal/sqlquote",
 	"internal/setting internal/files/durable",
 	"codec/* executor/optimization internal/ratelimit",
-	"internal/net/certificate internal/net/zaplog internal/files/objectstore internal/files/export",
+	"internal/net/certificate internal/net/zaplog internal/files/objectstore internal/files/export internal/files/parquet",
 	"internal/net/channel internal/files/objectstore/objectstoretest server/certificate",
 	"internal/net/pdclient internal/net/checkrpc",
 

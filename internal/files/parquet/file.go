@@ -1,0 +1,183 @@
+package parquet
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/parquet-go/parquet-go/format"
+)
+
+// Magic begins and ends a Parquet file.
+const Magic = "PAR1"
+
+const (
+	footerMax = 128 << 20
+	// memoryMax bounds the pages and dictionaries that the columns of a row group hold together.
+	memoryMax = 1 << 30
+	depthMax  = 200
+)
+
+// ErrDamaged is the cause of errors about a file that violates the format.
+var ErrDamaged = errors.New("the Parquet file is damaged")
+
+func damaged(message string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrDamaged, fmt.Sprintf(message, args...))
+}
+
+// File is an open Parquet file.
+type File struct {
+	// Fields are the top-level columns.
+	Fields []*Node
+
+	r      io.ReaderAt
+	size   int64
+	groups []rowGroup
+	leaves []*Node
+}
+
+// Node is a column or a group of the schema.
+type Node struct {
+	*format.SchemaElement
+	Children []*Node
+	// Definition and Repetition are the highest levels of the node.
+	Definition, Repetition int
+	// First and End delimit the indexes of the leaf columns at or below the node.
+	First, End int
+}
+
+// Is reports whether the node has the given repetition type.
+func (n *Node) Is(t format.FieldRepetitionType) bool { return n.RepetitionType.V == t }
+
+// Open reads the metadata of a file.
+func Open(r io.ReaderAt, size int64) (*File, error) {
+	var tail [8]byte
+	if size < int64(len(tail)+len(Magic)) {
+		return nil, damaged("it is truncated")
+	}
+	if _, err := r.ReadAt(tail[:], size-int64(len(tail))); err != nil && !errors.Is(err, io.EOF) {
+		return nil, err
+	}
+	length := int64(binary.LittleEndian.Uint32(tail[:]))
+	if string(tail[4:]) != Magic || length > size-int64(len(tail)) {
+		return nil, damaged("it is truncated")
+	}
+	if length > footerMax {
+		return nil, fmt.Errorf("Parquet metadata of more than %d MiB is not supported", footerMax>>20)
+	}
+	footer := make([]byte, length)
+	if _, err := r.ReadAt(footer, size-int64(len(tail))-length); err != nil {
+		return nil, err
+	}
+	var meta fileMetadata
+	if err := decodeThrift(bytes.NewReader(footer), length, &meta); err != nil {
+		return nil, damaged("metadata: %v", err)
+	}
+	if meta.Encryption.Value != nil {
+		return nil, errors.New("encrypted Parquet files are not supported")
+	}
+	f := &File{r: r, size: size, groups: meta.RowGroups}
+	root, err := f.readNode(&meta.Schema, nil, 0)
+	if err != nil {
+		return nil, err
+	}
+	f.Fields = root.Children
+	return f, nil
+}
+
+// readNode removes a node and its descendants from the flattened schema.
+func (f *File) readNode(elements *[]format.SchemaElement, parent *Node, depth int) (*Node, error) {
+	if len(*elements) == 0 || depth > depthMax {
+		return nil, damaged("the schema is incomplete or too deep")
+	}
+	n := &Node{SchemaElement: &(*elements)[0], First: len(f.leaves)}
+	*elements = (*elements)[1:]
+	if parent != nil {
+		if n.Definition, n.Repetition = parent.Definition, parent.Repetition; !n.Is(format.Required) {
+			n.Definition++
+		}
+		if n.Is(format.Repeated) {
+			n.Repetition++
+		}
+	}
+	for range n.NumChildren.V {
+		child, err := f.readNode(elements, n, depth+1)
+		if err != nil {
+			return nil, err
+		}
+		n.Children = append(n.Children, child)
+	}
+	if parent != nil && len(n.Children) == 0 {
+		if !n.Type.Valid || n.width() < 0 {
+			return nil, damaged("column %q has no valid type", n.Name)
+		}
+		f.leaves = append(f.leaves, n)
+	}
+	n.End = len(f.leaves)
+	return n, nil
+}
+
+// width returns the size of a leaf's values in bytes: 0 if it varies, and a negative number if the type is invalid.
+func (n *Node) width() int {
+	switch n.Type.V {
+	case format.Boolean:
+		return 1
+	case format.Int32, format.Float:
+		return 4
+	case format.Int64, format.Double:
+		return 8
+	case format.Int96:
+		return 12
+	case format.ByteArray:
+		return 0
+	case format.FixedLenByteArray:
+		if n.TypeLength.V > 0 {
+			return int(n.TypeLength.V)
+		}
+	}
+	return -1
+}
+
+// Rows calls fn for each row. fn must advance every column past the row's values. The columns are in the order of the schema's
+// leaves.
+func (f *File) Rows(fn func(columns []*Column) error) error {
+	var codecs decompressor
+	defer codecs.close()
+	for _, group := range f.groups {
+		if len(group.Columns) != len(f.leaves) || group.NumRows < 0 {
+			return damaged("a row group does not match the schema")
+		}
+		if group.NumRows == 0 || len(f.leaves) == 0 {
+			continue
+		}
+		columns, memory := make([]*Column, len(f.leaves)), new(int)
+		for i := range columns {
+			var err error
+			if columns[i], err = f.openColumn(f.leaves[i], &group.Columns[i], &codecs, memory); err != nil {
+				return err
+			}
+		}
+		if err := eachRow(group.NumRows, columns, fn); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func eachRow(rows int64, columns []*Column, fn func([]*Column) error) error {
+	for ; ; rows-- {
+		for _, c := range columns {
+			if c.Done != (rows == 0) || c.Repetition != 0 {
+				return damaged("column %q does not have as many rows as its row group", c.node.Name)
+			}
+		}
+		if rows == 0 {
+			return nil
+		}
+		if err := fn(columns); err != nil {
+			return err
+		}
+	}
+}
