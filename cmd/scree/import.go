@@ -7,9 +7,11 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"golang.org/x/term"
 
 	"github.com/scree-db/scree/internal/cli/shell"
@@ -19,13 +21,26 @@ import (
 
 // importFlags holds the flags of `scree import`.
 type importFlags struct {
-	to                        login
-	database, table           string
-	add, replace, dryRun      bool
-	separator, order, decimal string
-	header                    string
-	survey                    tabular.Options
-	migrate                   migrateFlags
+	to                   login
+	database, table      string
+	add, replace, dryRun bool
+	types                []string
+	survey               tabular.Options
+	migrate              migrateFlags
+}
+
+// readFlags are the flags that tabular.Options.Set parses.
+var readFlags = []struct{ name, value, usage string }{
+	{"encoding", "", "encoding of the file, such as windows-1251 (default: detected)"},
+	{"separator", "", `field separator; "\t" is a tab (default: detected)`},
+	{"dialect", "", "quotes, backslashes and NULL: csv, escaped (INTO OUTFILE) or batch (scree sql -B) (default: detected)"},
+	{"header", "auto", "whether the file has a header row: auto, yes or no"},
+	{"skip-rows", "", "number of rows above the header (default: detected)"},
+	{"date-order", "", "how to read 03/04/26: dmy, mdy or ymd (default: detected)"},
+	{"first-year", "", "first of the hundred years that two-digit years stand for (default 1930)"},
+	{"decimal", "", "decimal separator: . or , (default: detected)"},
+	{"sheet", "", "name or number of the workbook's sheet (default: the only one)"},
+	{"member", "", "file within a zip archive; * and ? select several"},
 }
 
 // newImport returns the command `scree import`.
@@ -33,14 +48,16 @@ func newImport() *cobra.Command {
 	f := new(importFlags)
 	cmd := &cobra.Command{
 		Use:   "import FILE... | mysql://USER@HOST/DATABASE",
-		Short: "Import a CSV, JSON or Parquet file, an SQL dump, or a running MySQL database",
+		Short: "Import a CSV, JSON, xlsx or Parquet file, an SQL dump, or a running MySQL database",
 		Long: "Infers the schema of a data file, creates a table and loads the rows. Several files are loaded into one table. The\n" +
-			"separator, encoding, column names and types are detected from the whole file, which may be compressed with gzip or zstd.\n" +
+			"separator, encoding, column names and types are detected from the whole file, which may be compressed with gzip, zstd,\n" +
+			"bzip2 or xz. Every cell is in the table, or the output says what was left out and why.\n" +
 			"Files may be in S3-compatible storage; credentials come from the usual environment variables or from the URL.\n" +
-			"Files whose names end in .sql, .sql.gz or .sql.zst are executed as SQL statements.\n\n" +
+			"Files whose names end in .sql, or .sql.gz and the like, are executed as SQL statements.\n\n" +
 			"From a running MySQL or MariaDB server, a consistent snapshot of the databases is copied. The cluster then replicates\n" +
 			"from the server's binary log until --switch.",
 		Example: "  scree import people.csv\n  scree import --dry-run people.csv\n" +
+			"  scree import --type zip=TEXT --sheet Staff people.xlsx\n" +
 			"  curl -s http://127.0.0.1:8000/people.json | scree import --table people -\n" +
 			"  scree import -D shop --table sales sales-2025.csv.gz sales-2026.csv.gz\n" +
 			"  scree import 's3://bucket/sales/*.parquet'\n  scree import -D shop shop.sql.gz\n" +
@@ -61,17 +78,18 @@ func newImport() *cobra.Command {
 	flags.BoolVar(&f.add, "append", false, "append to an existing table, matching columns by name")
 	flags.BoolVar(&f.replace, "replace", false, "replace an existing table")
 	flags.BoolVar(&f.dryRun, "dry-run", false, "only print the CREATE TABLE statement and the detected file format")
-	flags.StringVar(&f.survey.Encoding, "encoding", "", "encoding of the file, such as windows-1251 (default: detected)")
-	flags.StringVar(&f.separator, "separator", "", `field separator; "\t" is a tab (default: detected)`)
-	flags.StringVar(&f.header, "header", "auto", "whether the file has a header row: auto, yes or no")
-	flags.StringVar(&f.order, "date-order", "", "how to read 03/04/2026: dmy or mdy (default: detected)")
-	flags.StringVar(&f.decimal, "decimal", "", "decimal separator: . or , (default: detected)")
+	flags.BoolVar(&f.survey.AllText, "all-text", false, "make every column text, with the cells as the file has them")
+	flags.StringArrayVar(&f.types, "type", nil, "type of one column, such as zip=TEXT; may be repeated")
+	flags.BoolVar(&f.survey.KeepRows, "keep-rows", false, "keep totals, notes and empty rows, and add columns for wider rows")
+	for _, flag := range readFlags {
+		flags.String(flag.name, flag.value, flag.usage)
+	}
 	return cmd
 }
 
 // options validates the flags and converts them to import options.
-func (f *importFlags) options() (o fileimport.Options, err error) {
-	o = fileimport.Options{Table: f.table, Survey: f.survey}
+func (f *importFlags) options(flags *pflag.FlagSet) (o fileimport.Options, err error) {
+	o = fileimport.Options{Database: f.database, Table: f.table, Survey: f.survey}
 	switch {
 	case f.add && f.replace:
 		return o, errors.New("--append and --replace are mutually exclusive")
@@ -80,42 +98,22 @@ func (f *importFlags) options() (o fileimport.Options, err error) {
 	case f.replace:
 		o.Mode = fileimport.Replace
 	}
-	switch separator := strings.ReplaceAll(f.separator, `\t`, "\t"); len(separator) {
-	case 0:
-	case 1:
-		o.Survey.Separator = separator[0]
-	default:
-		return o, fmt.Errorf("--separator %q: want one character", f.separator)
+	for _, flag := range readFlags {
+		if value := flags.Lookup(flag.name).Value.String(); value != "" {
+			err = errors.Join(err, o.Survey.Set(flag.name, value))
+		}
 	}
-	switch f.header {
-	case "auto":
-	case "yes":
-		o.Survey.Header = tabular.WithHeader
-	case "no":
-		o.Survey.Header = tabular.NoHeader
-	default:
-		return o, fmt.Errorf("unknown --header %q: want auto, yes or no", f.header)
+	for _, value := range f.types {
+		err = errors.Join(err, o.Survey.Set("type", value))
 	}
-	switch o.Survey.Order = tabular.Order(f.order); o.Survey.Order {
-	case "", tabular.DayFirst, tabular.MonthFirst:
-	default:
-		return o, fmt.Errorf("unknown --date-order %q: want dmy or mdy", f.order)
-	}
-	switch f.decimal {
-	case "":
-	case ".", ",":
-		o.Survey.Decimal = f.decimal[0]
-	default:
-		return o, fmt.Errorf("unknown --decimal %q: want . or ,", f.decimal)
-	}
-	return o, nil
+	return o, err
 }
 
 func (f *importFlags) run(cmd *cobra.Command, paths []string) (err error) {
 	if slices.ContainsFunc(paths, isDump) {
 		return f.runDumps(cmd, paths)
 	}
-	o, err := f.options()
+	o, err := f.options(cmd.Flags())
 	if err != nil {
 		return err
 	}
@@ -127,12 +125,18 @@ func (f *importFlags) run(cmd *cobra.Command, paths []string) (err error) {
 	for _, source := range sources.files {
 		o.Files = append(o.Files, source.File)
 	}
+	if !f.dryRun {
+		if o.Server, err = f.to.config(cmd.Context()); err != nil {
+			return err
+		}
+		o.Server.DBName = "" // the database may not exist yet
+	}
 	scanning, read := newBar("read", sources.size())
 	o.Survey.Read = read
 	r, err := planImport(cmd, &o)
 	scanning.end()
 	if err != nil {
-		return err
+		return explainLogin(err)
 	}
 	out := cmd.OutOrStdout()
 	if f.dryRun {
@@ -142,11 +146,6 @@ func (f *importFlags) run(cmd *cobra.Command, paths []string) (err error) {
 		_, err := fmt.Fprintf(out, "-- %d rows\n%s;\n", r.Rows, r.Statement)
 		return err
 	}
-	if o.Server, err = f.to.config(cmd.Context()); err != nil {
-		return err
-	}
-	o.Server.DBName = "" // the database may not exist yet
-	o.Database = f.database
 	loading, done := newBar("loaded", sources.size())
 	o.Loaded = done
 	err = errors.Join(r.Import(cmd.Context(), o), sources.close()) // clean up first: printing to a closed pipe ends the process
@@ -184,51 +183,39 @@ func bar(done, total int64) string {
 	return strings.Repeat("█", full) + strings.Repeat("░", width-full) + " " + formatSize(done) + " of " + formatSize(total)
 }
 
-// planImport infers the schema of the files. It prompts for ambiguous date and number formats if standard input is a terminal.
+// planImport infers the schema of the files. It asks about what is ambiguous if standard input is a terminal.
 func planImport(cmd *cobra.Command, o *fileimport.Options) (*fileimport.Result, error) {
+	answers := bufio.NewReader(os.Stdin)
 	for {
 		r, err := fileimport.Plan(cmd.Context(), *o)
 		var ambiguous *tabular.AmbiguousError
-		if !errors.As(err, &ambiguous) {
+		if !errors.As(err, &ambiguous) || !term.IsTerminal(int(os.Stdin.Fd())) {
 			return r, err
 		}
-		if !term.IsTerminal(int(os.Stdin.Fd())) {
-			return nil, fmt.Errorf("%w; %s", err, flagsFor(ambiguous))
+		chosen, answerErr := promptReading(os.Stderr, answers, ambiguous)
+		if answerErr != nil {
+			return nil, errors.Join(err, answerErr)
 		}
-		chosen, err := promptFormat(os.Stderr, bufio.NewReader(os.Stdin), ambiguous)
-		if err != nil {
+		if err := o.Survey.Set(ambiguous.Option, chosen.Value); err != nil {
 			return nil, err
 		}
-		if chosen.Decimal != 0 {
-			o.Survey.Decimal = chosen.Decimal
-		} else {
-			o.Survey.Order = chosen.Order
-		}
 	}
 }
 
-// flagsFor returns a hint with the flags that resolve an ambiguity.
-func flagsFor(ambiguous *tabular.AmbiguousError) string {
-	if a, b := ambiguous.Readings[0], ambiguous.Readings[1]; a.Decimal != 0 {
-		return fmt.Sprintf("--decimal %c or --decimal %c decides", a.Decimal, b.Decimal)
-	}
-	return fmt.Sprintf("--date-order %s or --date-order %s decides", ambiguous.Readings[0].Order, ambiguous.Readings[1].Order)
-}
-
-// promptFormat asks the user to choose between the two interpretations of an ambiguous value.
-func promptFormat(out io.Writer, in *bufio.Reader, ambiguous *tabular.AmbiguousError) (tabular.Reading, error) {
+// promptReading asks the user to choose one of the ways to read an ambiguous file.
+func promptReading(out io.Writer, in *bufio.Reader, ambiguous *tabular.AmbiguousError) (tabular.Reading, error) {
 	for {
-		fmt.Fprintf(out, "%s: what does %s in column %s mean?\n  1  %s\n  2  %s\n1 or 2: ",
-			ambiguous.File, ambiguous.Value, ambiguous.Column, ambiguous.Readings[0].Meaning, ambiguous.Readings[1].Meaning)
+		fmt.Fprintln(out, ambiguous.Question)
+		for i, r := range ambiguous.Readings {
+			fmt.Fprintf(out, "  %d  %s\n", i+1, r.Meaning)
+		}
+		fmt.Fprint(out, "Number: ")
 		answer, err := in.ReadString('\n')
 		if err != nil {
 			return tabular.Reading{}, err
 		}
-		switch strings.TrimSpace(answer) {
-		case "1":
-			return ambiguous.Readings[0], nil
-		case "2":
-			return ambiguous.Readings[1], nil
+		if n, err := strconv.Atoi(strings.TrimSpace(answer)); err == nil && n >= 1 && n <= len(ambiguous.Readings) {
+			return ambiguous.Readings[n-1], nil
 		}
 	}
 }

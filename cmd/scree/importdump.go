@@ -21,7 +21,7 @@ func isDump(path string) bool {
 		path, _, _ = strings.Cut(path, "?")
 	}
 	path = strings.ToLower(path)
-	for _, compressed := range []string{".gz", ".zst"} {
+	for _, compressed := range []string{".gz", ".zst", ".bz2", ".xz"} {
 		path = strings.TrimSuffix(path, compressed)
 	}
 	return strings.HasSuffix(path, ".sql")

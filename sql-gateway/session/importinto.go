@@ -148,7 +148,7 @@ func (c change) importFiles(stmt *ast.LoadDataStmt, files []tabular.File) (*dml.
 	}
 	target, destinations := importTarget(t, stmt.ColumnsAndUserVars)
 	o := c.importing.readOptions
-	target.Skip, target.Escapes = o.Target.Skip, o.Target.Escapes
+	target.EmptyIsNull = o.Target.EmptyIsNull
 	running := c.s.groups.running.Load()
 	o.Target, o.Read = target, func(n int) {
 		c.importing.job.read(n)
@@ -157,6 +157,9 @@ func (c change) importFiles(stmt *ast.LoadDataStmt, files []tabular.File) (*dml.
 	found, err := tabular.Survey(c.ctx, files, o)
 	if err != nil {
 		return nil, sqlError(mysql.ErrUnknown, "%s", err)
+	}
+	for _, finding := range found.Warnings() {
+		c.s.warn("Warning", mysql.ErrUnknown, finding)
 	}
 	own := *stmt
 	own.ColumnsAndUserVars = nil
@@ -203,19 +206,17 @@ func importTarget(t *schema.Table, list []*ast.ColumnNameOrUserVar) (*tabular.Ta
 		}
 	}
 	for i, dest := range list {
-		name, text := "", true
-		if dest.ColumnName == nil {
-			name = fmt.Sprintf("@%d", i+1)
-		} else {
-			name = dest.ColumnName.Name.O
+		to := tabular.TargetColumn{Name: fmt.Sprintf("@%d", i+1), Type: "TEXT"}
+		if dest.ColumnName != nil {
+			to.Name = dest.ColumnName.Name.O
 			for _, c := range t.Named() {
-				if strings.EqualFold(c.Name, name) {
-					text = c.IsString()
+				if strings.EqualFold(c.Name, to.Name) {
+					to.Type, to.NotNull = schema.TypeString(c.Type), mysql.HasNotNullFlag(uint(c.Type.Flag))
 				}
 			}
 		}
-		target.Columns = append(target.Columns, tabular.TargetColumn{Name: name, Text: text})
-		destinations[strings.ToLower(name)] = dest
+		target.Columns = append(target.Columns, to)
+		destinations[strings.ToLower(to.Name)] = dest
 	}
 	return target, destinations
 }

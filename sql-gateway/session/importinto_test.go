@@ -40,6 +40,8 @@ var serverFiles = testFiles{
 	"twice": "5,a,\n5,b,\n",
 	"bad":   "6,a,\nx,b,\n",
 	"many":  manyRows(),
+	"exact": "at,price,path,flags\n2026-03-01T10:00:00Z,1.255,C:\\new,5\n2026-03-01T10:00:00+02:00,n/a,\"\",\n,+2,,0\n",
+	"dates": "03/04/47\n",
 }
 
 // manyRows returns enough rows to trigger a staged load.
@@ -77,6 +79,23 @@ func TestImportInto(t *testing.T) {
 	require.Equal(t, []string{"5|B|NULL"}, lines(t, c, "select id, name, ifnull(born, 'NULL') from q"))
 	lines(t, c, "load data infile 'plain' ignore into table q fields terminated by ','")
 	require.Equal(t, []string{"3"}, lines(t, c, "select count(*) from q"))
+}
+
+// IMPORT INTO converts cells as `scree import` does, in any time zone, and warns about what it changes.
+func TestImportIntoReportsChanges(t *testing.T) {
+	c := sessions(t, 1)[0]
+	do(t, c, "set time_zone = '+05:00'", "create table p (at timestamp null, price decimal(5,2), path text, flags bit(8))",
+		"create table d (day date)")
+	lines(t, c, "import into p from 'exact'")
+	warnings := strings.Join(lines(t, c, "show warnings"), "\n")
+	require.Contains(t, warnings, "column price: 1 value such as n/a in line 3 became NULL")
+	require.Contains(t, warnings, "column price: values with 3 decimal places are rounded to fit decimal(5,2)")
+	require.Equal(t, []string{`2026-03-01 15:00:00|1.26|'C:\\new'|5`, "2026-03-01 13:00:00|-|''|-", "-|2.00|NULL|0"},
+		lines(t, c, "select ifnull(at, '-'), ifnull(price, '-'), quote(path), ifnull(flags + 0, '-') from p"))
+
+	refused(t, c, mysql.ErrUnknown, "WITH date_order='dmy' or WITH date_order='mdy' decides", "import into d from 'dates'")
+	lines(t, c, "import into d from 'dates' with date_order = 'mdy', first_year = 2000")
+	require.Equal(t, []string{"2047-03-04"}, lines(t, c, "select * from d"))
 }
 
 // Unsupported options, missing files and open transactions are rejected.

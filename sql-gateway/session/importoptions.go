@@ -1,12 +1,15 @@
 package session
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/internal/files/tabular"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // importOptions holds the WITH options of IMPORT INTO and the job that they belong to.
@@ -28,64 +31,68 @@ var ignoredImportOptions = []string{
 }
 
 func importOptionsOf(stmt *ast.ImportIntoStmt) (*importOptions, error) {
-	o := &importOptions{readOptions: tabular.Options{Target: &tabular.Target{Escapes: true}}}
-	if f := stmt.Format; f != nil && !slices.Contains([]string{"csv", "parquet"}, strings.ToLower(*f)) {
+	o := &importOptions{readOptions: tabular.Options{Target: new(tabular.Target), Spell: spellImportOption}}
+	if f := stmt.Format; f != nil && !slices.Contains([]string{"csv", "json", "parquet", "xlsx"}, strings.ToLower(*f)) {
 		return nil, errNotSupported("IMPORT INTO ... FORMAT '%s'", *f)
 	}
 	for _, option := range stmt.Options {
 		name, value := strings.ToLower(option.Name), ""
 		if v, ok := option.Value.(ast.ValueExpr); ok {
-			value = v.GetString()
+			if value = v.GetString(); v.GetValue() != nil && value == "" {
+				value = fmt.Sprint(v.GetValue())
+			}
 		}
 		if slices.Contains(ignoredImportOptions, name) {
 			o.ignored = append(o.ignored, name)
 			continue
 		}
-		if stmt.Select != nil || !o.set(name, value, option.Value) {
+		if stmt.Select != nil || !o.set(name, value) {
 			return nil, errNotSupported("IMPORT INTO ... WITH %s", strings.TrimSpace(name+" "+value))
 		}
 	}
 	return o, nil
 }
 
+// sharedImportOptions maps the options that `scree import` has too to their names in package tabular.
+var sharedImportOptions = map[string]string{
+	"skip_rows": "skip-rows", "fields_terminated_by": "separator", "character_set": "encoding", "date_order": "date-order",
+	"first_year": "first-year", "decimal": "decimal", "dialect": "dialect", "header": "header", "sheet": "sheet", "member": "member",
+}
+
+// spellImportOption implements tabular.Options.Spell.
+func spellImportOption(name, value string) string {
+	for own, shared := range sharedImportOptions {
+		if shared == name {
+			name = own
+		}
+	}
+	if value == "" {
+		return "WITH " + name
+	}
+	return "WITH " + name + "=" + syntax.Quote(value, 0)
+}
+
 // set applies a file format option. It returns false if the option or its value is not supported.
-func (o *importOptions) set(name, value string, valueNode ast.ExprNode) bool {
+func (o *importOptions) set(name, value string) bool {
 	switch name {
-	case "skip_rows":
-		v, ok := valueNode.(ast.ValueExpr)
-		if !ok {
-			return false
-		}
-		n, ok := v.GetValue().(int64)
-		o.readOptions.Target.Skip = int(n)
-		return ok && n >= 0
 	case "character_set":
-		o.readOptions.Encoding = importCharsets[strings.ToLower(value)]
-		return o.readOptions.Encoding != ""
-	case "fields_terminated_by":
-		if len(value) != 1 {
+		value = cmp.Or(importCharsets[strings.ToLower(value)], value)
+		if !tabular.IsEncoding(value) {
 			return false
 		}
-		o.readOptions.Separator = value[0]
 	case "fields_enclosed_by":
 		return value == `"`
 	case "fields_escaped_by":
-		o.readOptions.Target.Escapes = value == `\`
-		return value == `\` || value == ""
+		o.readOptions.Dialect = map[string]tabular.Dialect{`\`: tabular.Escaped, "": tabular.CSV}[value]
+		return o.readOptions.Dialect != ""
 	case "fields_defined_null_by":
-		return value == `\N`
+		o.readOptions.Target.EmptyIsNull = value == ""
+		return value == `\N` || value == ""
 	case "lines_terminated_by":
 		return value == "\n" || value == "\r\n" || value == "\r" // the reader detects the line ending from the file
-	case "date_order":
-		o.readOptions.Order = tabular.Order(strings.ToLower(value))
-		return o.readOptions.Order == tabular.DayFirst || o.readOptions.Order == tabular.MonthFirst
-	case "decimal":
-		if value != "." && value != "," {
-			return false
-		}
-		o.readOptions.Decimal = value[0]
-	default:
-		return false
+	case "date_order", "dialect", "header":
+		value = strings.ToLower(value)
 	}
-	return true
+	shared, known := sharedImportOptions[name]
+	return known && o.readOptions.Set(shared, value) == nil
 }

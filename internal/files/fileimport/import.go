@@ -1,12 +1,14 @@
 package fileimport
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -50,26 +52,81 @@ type Result struct {
 	Name, Statement string
 }
 
-// Plan infers the table from the files. It does not connect to a server.
+// Plan infers the table from the files. It connects to the server only to append: the columns then get the types that they have in
+// the existing table.
 func Plan(ctx context.Context, o Options) (*Result, error) {
+	name := cmp.Or(o.Table, TableName(o.Files[0].Name))
+	if o.Mode == Append && o.Server != nil {
+		var err error
+		if o.Survey.Existing, err = existingTypes(ctx, o, name); err != nil {
+			return nil, err
+		}
+	}
 	t, err := tabular.Survey(ctx, o.Files, o.Survey)
 	if err != nil {
 		return nil, err
 	}
-	name := o.Table
-	if name == "" {
-		name = TableName(o.Files[0].Name)
-	}
 	return newResult(name, t), nil
+}
+
+// existingTypes returns the types of a table's columns by their lower-case names. It is empty if there is no such table.
+func existingTypes(ctx context.Context, o Options, table string) (types map[string]string, err error) {
+	connector, err := mysql.NewConnector(o.Server)
+	if err != nil {
+		return nil, err
+	}
+	db := sql.OpenDB(connector)
+	defer func() { err = errors.Join(err, db.Close()) }()
+	rows, err := db.QueryContext(ctx, "SHOW COLUMNS FROM "+sqlquote.Identifier(o.Database)+"."+sqlquote.Identifier(table))
+	if isCode(err, codeNoSuchTable) || isCode(err, codeNoSuchDatabase) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, rows.Close()) }()
+	types = make(map[string]string)
+	for rows.Next() {
+		var name, sqlType string
+		var other any
+		if err := rows.Scan(&name, &sqlType, &other, &other, &other, &other); err != nil {
+			return nil, err
+		}
+		switch base, _, _ := strings.Cut(strings.ToLower(sqlType), "("); base {
+		case "enum", "set": // their members depend on the column's collation
+			sqlType = "TEXT"
+		case "bit":
+			sqlType = "BIGINT UNSIGNED"
+		}
+		types[strings.ToLower(name)] = sqlType
+	}
+	return types, rows.Err()
+}
+
+// ForAppend returns a copy of the plan whose columns have the types of the existing table, and findings about the changes.
+func (r *Result) ForAppend(ctx context.Context, o Options) (_ *Result, findings []string, err error) {
+	types, err := existingTypes(ctx, o, r.Name)
+	if err != nil {
+		return nil, nil, err
+	}
+	columns := slices.Clone(r.Columns)
+	for i, c := range columns {
+		columns[i].Type, columns[i].Key = cmp.Or(types[strings.ToLower(c.Name)], c.Type), false
+	}
+	return r.As(r.Name, columns)
 }
 
 func newResult(name string, t *tabular.Table) *Result {
 	return &Result{Table: t, Name: name, Statement: createTable(name, t)}
 }
 
-// As returns a copy of the plan with another table name and with the given column names and types.
-func (r *Result) As(name string, columns []tabular.Column) *Result {
-	return newResult(name, r.With(columns))
+// As returns a copy of the plan with another table name and with the given column names and types, and findings about the columns
+// whose type has changed.
+func (r *Result) As(name string, columns []tabular.Column) (_ *Result, findings []string, err error) {
+	t, findings, err := r.With(columns)
+	if err != nil {
+		return nil, nil, err
+	}
+	return newResult(name, t), findings, nil
 }
 
 // TableName derives a table name from a file name: its words in lower case, joined by underscores, without extensions.
@@ -83,8 +140,11 @@ func TableName(file string) string {
 	return string(name[:min(len(name), nameMax)])
 }
 
-// nameMax is MySQL's maximum length of a table name, in characters.
-const nameMax = 64
+// MySQL's maximum lengths of a table name and of a column's comment, in characters.
+const (
+	nameMax    = 64
+	commentMax = 1024
+)
 
 func quoteText(text string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, "'", "''", "\n", `\n`, "\x00", `\0`).Replace(text) + "'"
@@ -103,8 +163,8 @@ func createTable(name string, t *tabular.Table) string {
 			keyed = true
 			b.WriteString(" PRIMARY KEY")
 		}
-		if c.Unit != "" {
-			b.WriteString(" COMMENT " + quoteText(c.Unit))
+		if comment := []rune(strings.TrimSpace(c.FullName + " " + c.Unit)); len(comment) > 0 {
+			b.WriteString(" COMMENT " + quoteText(string(comment[:min(len(comment), commentMax)])))
 		}
 	}
 	b.WriteString("\n)")
@@ -210,7 +270,8 @@ func (l *loader) loadRows(ctx context.Context, table string) error {
 		w.CloseWithError(err) // a nil error signals EOF
 		written <- err
 	}()
-	err := l.exec(ctx, "LOAD DATA LOCAL INFILE 'Reader::"+name+"' INTO TABLE "+sqlquote.Identifier(table)+" CHARACTER SET utf8mb4")
+	result, err := l.conn.ExecContext(ctx,
+		"LOAD DATA LOCAL INFILE 'Reader::"+name+"' INTO TABLE "+sqlquote.Identifier(table)+" CHARACTER SET utf8mb4")
 	rows.CloseWithError(errors.Join(err, io.ErrClosedPipe)) // unblocks the writer if the server rejected the rows
 	if werr := <-written; werr != nil && !errors.Is(werr, io.ErrClosedPipe) {
 		return werr
@@ -218,7 +279,14 @@ func (l *loader) loadRows(ctx context.Context, table string) error {
 	if err != nil {
 		return err
 	}
-	return l.checkWarnings(ctx)
+	if err := l.checkWarnings(ctx); err != nil {
+		return err
+	}
+	loaded, err := result.RowsAffected()
+	if err == nil && loaded != l.plan.Rows {
+		err = fmt.Errorf("%d rows were loaded, but the files had %d when they were first read", loaded, l.plan.Rows)
+	}
+	return err
 }
 
 // checkWarnings fails a load in which the server changed a value. The survey has checked every value, so no warning is expected.
@@ -263,8 +331,9 @@ func isCode(err error, code uint16) bool {
 	return errors.As(err, &e) && e.Number == code
 }
 
-// ER_TABLE_EXISTS_ERROR and ER_NO_SUCH_TABLE.
+// ER_BAD_DB_ERROR, ER_TABLE_EXISTS_ERROR and ER_NO_SUCH_TABLE.
 const (
-	codeTableExists = 1050
-	codeNoSuchTable = 1146
+	codeNoSuchDatabase = 1049
+	codeTableExists    = 1050
+	codeNoSuchTable    = 1146
 )

@@ -2,7 +2,7 @@ package tabular
 
 import (
 	"bytes"
-	"fmt"
+	"cmp"
 	"strings"
 	"unicode/utf8"
 )
@@ -18,134 +18,141 @@ const (
 	boolean
 	nested // JSON
 	text
+	unchecked // a requested type that not all cells convert to; the server decides
 )
+
+// kinds is a set of kinds.
+type kinds uint8
+
+const (
+	numberKinds   kinds = 1<<pointNumber | 1<<commaNumber
+	temporalKinds kinds = 1<<dayMonth | 1<<monthDay
+	scalarKinds         = numberKinds | temporalKinds | 1<<boolean
+)
+
+// kindsOf has the kinds that a cell of each form can be.
+var kindsOf = [document + 1]kinds{
+	bare: scalarKinds, spaced: scalarKinds, quoted: scalarKinds, textual: temporalKinds,
+	numeric: 1 << pointNumber, dated: temporalKinds, truth: 1 << boolean, document: 1 << nested,
+}
 
 // column accumulates statistics about the cells of a column, from which its type is inferred.
 type column struct {
-	name string
-	unit string // from the row of units
-	// possible has a bit for each kind that is consistent with all cells so far.
-	possible uint8
-	values   int // number of cells that are neither empty nor missing
-	longest  int // length of the longest value, in characters
+	name     string
+	named    bool    // a file gives the name
+	unit     string  // from the row of units
+	declared string  // SQL type that all files declare, if they do
+	part     *layout // the last file that has the column
+	calendar calendar
+
+	// possible holds the kinds that are consistent with all cells so far.
+	possible  kinds
+	values    int   // number of cells that are neither empty nor missing
+	missing   tally // cells such as n/a and NaN
+	empty     tally // empty strings that the file distinguishes from NULL
+	trimmed   tally // cells with spaces that are padding
+	padded    tally // cells with spaces that are part of the value
+	notFinite bool  // a cell is NaN or infinite
+	binary    bool  // a cell is a binary string
+	longest   int   // length of the longest cell, in characters
+	digits    int   // number of values that begin and end with a digit
+	first     tally // the values, for the first of them
+	outlier   tally // the value that ruled out the last non-text kind
 
 	numbers   [2]numberRange   // indexed by pointNumber and commaNumber
 	temporals [2]temporalRange // for dayMonth and monthDay
-	missing   int              // number of cells such as n/a
-	first     cell             // the first ambiguous number or date
-	nested    bool             // all values are JSON arrays or objects
-	declared  string           // SQL type that the file declares; empty: inferred from the values
-	digits    int              // number of values that begin and end with a digit
-	outlier   cell             // the first value that ruled out every non-text kind, after others that fit one
-	exact     bool             // a text column whose cells are loaded verbatim
 	ascending bool             // the values are strictly increasing integers
 	previous  []byte
 	scratch   []byte
 }
 
-// cell is a value with its position, for messages.
-type cell struct {
-	file  string
-	line  int
-	value string
-}
-
+// numberRange summarizes the numbers of a column. See number for the meaning of the fields.
 type numberRange struct {
-	digits, scale    int
-	separated, zeros bool
-	negative         bool
-	greatest         []byte // the greatest integer part, as digits
-	unit             string
+	digits, scale, needed, significant int
+	negative, huge                     bool
+	inexact                            bool   // a DOUBLE would lose digits
+	greatest                           []byte // the greatest integer part, as digits
+	unit                               string
+	sum                                float64 // of the current file
+
+	separated, plus, exponent, grouped tally
+	marked, pointed, addresses         int
+	group                              byte
+	amount                             bool
+	// shortest is the smallest scale. paddedScale is the largest scale of a value that ends with a zero. leadingZero is true if a
+	// fraction of several digits begins with a zero.
+	shortest, paddedScale int
+	leadingZero           bool
 }
 
+// temporalRange summarizes the dates and times of a column. See temporal for the meaning of the fields.
 type temporalRange struct {
-	date, clock, both, zoned, ordered bool
-	fraction                          int
+	date, clock, daytime, padded bool
+	fraction, needed             int
+	zoned                        int
+	outside                      bool // an instant is outside the range of TIMESTAMP
+
+	ordered, shortYear, shifted, doubtful, precise tally
 }
 
-const allKinds = 1<<nested - 1
-
-func newColumn(name string) *column {
-	c := &column{name: name, possible: allKinds, ascending: true}
-	for i := range c.numbers {
-		c.numbers[i].zeros = true
-	}
-	return c
+func newColumn(name string, c calendar) *column {
+	return &column{name: name, calendar: c, possible: scalarKinds | 1<<nested, ascending: true}
 }
 
 func (c *column) may(k kind) bool { return c.possible&(1<<k) != 0 }
 
-func (c *column) exclude(k kind) { c.possible &^= 1 << k }
-
-// missingMarks are common markers for a missing value.
-var missingMarks = map[string]bool{
-	"n/a": true, "na": true, "#n/a": true, "null": true, "nan": true, "none": true,
-	"-": true, "–": true, "—": true, "?": true, ".": true,
-	"#div/0!": true, "#ref!": true, "#value!": true, "#name?": true, "#num!": true, "#null!": true,
-}
-
-func isMissing(value []byte) bool {
-	const longest = len("#div/0!")
-	if len(value) > longest || len(value) > 4 && value[0] != '#' {
-		return false
-	}
-	var room [longest]byte
-	return missingMarks[string(appendLower(room[:0], value))]
-}
-
-func appendLower(dst, s []byte) []byte {
-	for _, c := range s {
-		if c >= 'A' && c <= 'Z' {
-			c |= 0x20
-		}
-		dst = append(dst, c)
-	}
-	return dst
-}
-
 // add updates the statistics with a cell.
-func (c *column) add(value []byte, file string, line int) {
-	value = trim(value)
-	switch {
-	case len(value) == 0 || string(value) == nullMark:
+func (c *column) add(v cell, at *position) {
+	if v.form == absent {
 		return
-	case isMissing(value):
-		c.missing++
+	}
+	if len(v.text) > c.longest {
+		c.longest = max(c.longest, utf8.RuneCount(v.text))
+	}
+	if v.form == verbatim || v.form == octets {
+		c.values, c.possible, c.binary = c.values+1, 0, c.binary || v.form == octets
+		return
+	}
+	value, exact := trim(v.text), v.form == quoted || v.form == textual
+	switch {
+	case len(value) == len(v.text):
+	case v.form == bare:
+		c.trimmed.add(v.text, at)
+	case exact && !bytes.ContainsAny(value, ",;"): // otherwise the quotes may be for the separator
+		c.padded.add(v.text, at)
+	}
+	switch {
+	case len(value) == 0:
+		if exact {
+			c.empty.add(nil, at)
+		}
+	case v.form == notFinite || isMissing(value):
+		c.missing.add(value, at)
+		c.notFinite = c.notFinite || v.form == notFinite
 	default:
 		c.values++
+		c.first.add(value, at)
 		if isDigit(rune(value[0])) && isDigit(rune(value[len(value)-1])) {
 			c.digits++
 		}
-		before := c.possible
-		c.addTyped(value, file, line)
-		if before != 0 && c.possible == 0 && c.values > 1 {
-			c.outlier = cell{file, line, string(value)}
+		if c.possible != 0 {
+			if c.addTyped(value, v.form, at); c.possible == 0 && (c.values > 1 || c.digits == 0) {
+				c.outlier.add(value, at)
+			}
 		}
-	}
-	if len(value) > c.longest {
-		c.longest = max(c.longest, utf8.RuneCount(value))
 	}
 }
 
-func (c *column) addTyped(value []byte, file string, line int) {
-	if c.possible == 0 {
-		return
-	}
-	for _, k := range []kind{pointNumber, commaNumber} {
-		if c.may(k) && !c.addNumber(k, value) {
-			c.exclude(k)
+func (c *column) addTyped(value []byte, f form, at *position) {
+	c.possible &= kindsOf[f]
+	for k := pointNumber; k <= boolean; k++ {
+		if !c.may(k) {
+			continue
 		}
-	}
-	for _, k := range []kind{dayMonth, monthDay} {
-		if c.may(k) && !c.addTemporal(k, value) {
-			c.exclude(k)
+		if k <= commaNumber && !c.addNumber(k, value, at) || (k == dayMonth || k == monthDay) && !c.addTemporal(k, value, at) ||
+			k == boolean && !isBoolean(value) {
+			c.possible &^= 1 << k
 		}
-	}
-	if c.may(boolean) && !isBoolean(value) {
-		c.exclude(boolean)
-	}
-	if c.first.line == 0 && (c.may(pointNumber) && c.numbers[pointNumber].separated || c.may(dayMonth) && c.temporals[0].ordered) {
-		c.first = cell{file, line, string(value)}
 	}
 }
 
@@ -156,21 +163,29 @@ func decimalOf(k kind) byte {
 	return '.'
 }
 
-func (c *column) addNumber(k kind, value []byte) bool {
+func (c *column) addNumber(k kind, value []byte, at *position) bool {
 	out, n, ok := appendNumber(c.scratch[:0], value, decimalOf(k))
 	c.scratch = out
 	r := &c.numbers[k]
 	if !ok || c.values > 1 && n.unit != r.unit {
 		return false
 	}
-	r.unit = n.unit
-	r.digits, r.scale = max(r.digits, n.digits), max(r.scale, n.scale)
-	r.separated = r.separated || n.separated
-	r.zeros = r.zeros && n.zeros
-	r.negative = r.negative || out[0] == '-'
-	if whole, _, _ := bytes.Cut(bytes.TrimPrefix(out, []byte("-")), []byte(".")); lessNumber(r.greatest, whole) {
+	if c.values == 1 {
+		r.unit, r.shortest = n.unit, n.scale
+	}
+	r.digits, r.scale, r.needed = max(r.digits, n.digits), max(r.scale, n.scale), max(r.needed, n.needed)
+	r.significant, r.huge, r.negative = max(r.significant, n.significant), r.huge || n.huge, r.negative || out[0] == '-'
+	r.inexact = r.inexact || !n.fitsDouble(out)
+	r.sum += approximate(out)
+	whole, fraction, _ := bytes.Cut(bytes.TrimPrefix(out, []byte("-")), []byte("."))
+	if lessNumber(r.greatest, whole) {
 		r.greatest = append(r.greatest[:0], whole...)
 	}
+	r.shortest, r.leadingZero = min(r.shortest, n.scale), r.leadingZero || len(fraction) > 1 && fraction[0] == '0'
+	if n.needed < n.scale {
+		r.paddedScale = max(r.paddedScale, n.scale)
+	}
+	r.addNotation(&n, value, at)
 	if k == pointNumber {
 		c.ascending = c.ascending && n.scale == 0 && out[0] != '-' && lessNumber(c.previous, out)
 		c.previous = append(c.previous[:0], out...)
@@ -178,139 +193,62 @@ func (c *column) addNumber(k kind, value []byte) bool {
 	return true
 }
 
-// lessNumber reports whether a < b for unsigned integers given as digits.
-func lessNumber(a, b []byte) bool {
-	return len(a) < len(b) || len(a) == len(b) && bytes.Compare(a, b) < 0
+func (r *numberRange) addNotation(n *number, value []byte, at *position) {
+	if n.separated {
+		r.separated.add(value, at)
+	}
+	if n.plus {
+		r.plus.add(value, at)
+	}
+	if n.exponent {
+		r.exponent.add(value, at)
+	}
+	if n.group != 0 {
+		r.grouped.add(value, at)
+		r.group, r.amount = cmp.Or(r.group, n.group), r.amount || n.amount
+	}
+	if n.marked {
+		r.marked++
+	}
+	if n.pointed {
+		r.pointed++
+	}
+	if n.address {
+		r.addresses++
+	}
 }
 
-func (c *column) addTemporal(k kind, value []byte) bool {
-	out, m, ok := appendTemporal(c.scratch[:0], value, k == dayMonth)
+func (c *column) addTemporal(k kind, value []byte, at *position) bool {
+	out, m, ok := c.calendar.appendTemporal(c.scratch[:0], value, k == dayMonth)
 	c.scratch = out
 	r := &c.temporals[k-dayMonth]
 	if !ok || c.values > 1 && m.date != r.date {
 		return false // a column cannot mix dates with times that have no date
 	}
-	r.date, r.clock, r.both = m.date, r.clock || m.clock, r.both || m.clock && m.date
-	r.zoned, r.ordered, r.fraction = r.zoned || m.zoned, r.ordered || m.ordered, max(r.fraction, m.fraction)
+	r.date, r.clock, r.daytime, r.padded = m.date, r.clock || m.clock, r.daytime || m.daytime, r.padded || m.padded
+	r.fraction, r.needed = max(r.fraction, m.fraction), max(r.needed, m.needed)
+	if m.zoned {
+		r.zoned++
+		r.outside = r.outside || string(out) < "1970-01-01 00:00:01" || string(out) >= "2038-01-19 03:14:08"
+	}
+	if m.ordered {
+		r.ordered.add(value, at)
+	}
+	if m.shortYear {
+		r.shortYear.add(value, at)
+	}
+	if m.shifted {
+		r.shifted.add(value, at)
+	}
+	if m.doubtful {
+		r.doubtful.add(value, at)
+	}
+	if m.needed > fractionMax {
+		r.precise.add(value, at)
+	}
 	return true
 }
 
 func isBoolean(value []byte) bool {
 	return len(value) <= 5 && (strings.EqualFold(string(value), "true") || strings.EqualFold(string(value), "false"))
-}
-
-// trim removes surrounding white space, including no-break and zero-width spaces, and the trailing NULs that pad fixed-width
-// fields.
-func trim(value []byte) []byte {
-	value = bytes.TrimSpace(bytes.TrimRight(value, "\x00"))
-	if len(value) > 0 && (value[0] >= utf8.RuneSelf || value[len(value)-1] >= utf8.RuneSelf) {
-		value = bytes.Trim(value, "\u00a0\u202f\u200b\ufeff \t")
-	}
-	return value
-}
-
-// conventions resolves ambiguous numbers and dates. A zero field is unknown.
-type conventions struct {
-	decimal byte // '.' or ','
-	order   Order
-}
-
-// Order is the order of day and month in dates such as 03/04/2026.
-type Order string
-
-// The orders of day and month.
-const (
-	DayFirst   Order = "dmy"
-	MonthFirst Order = "mdy"
-)
-
-// inferConventions fills in the unknown conventions that the column's values determine unambiguously.
-func (c *column) inferConventions(have *conventions) {
-	if c.may(pointNumber) != c.may(commaNumber) && c.values > 0 && have.decimal == 0 {
-		k := pointNumber
-		if c.may(commaNumber) {
-			k = commaNumber
-		}
-		if c.numbers[k].separated {
-			have.decimal = decimalOf(k)
-		}
-	}
-	if c.may(dayMonth) != c.may(monthDay) && c.values > 0 && have.order == "" {
-		have.order = MonthFirst
-		if c.may(dayMonth) {
-			have.order = DayFirst
-		}
-	}
-}
-
-// AmbiguousError reports that all values of a column are valid under two interpretations.
-type AmbiguousError struct {
-	File, Column, Value string
-	Line                int
-	// Readings are the two interpretations, each with the option that selects it.
-	Readings [2]Reading
-}
-
-// Reading is one interpretation of an ambiguous value.
-type Reading struct {
-	Meaning string
-	Order   Order
-	Decimal byte
-}
-
-// Error implements error.
-func (e *AmbiguousError) Error() string {
-	return fmt.Sprintf("%s: line %d: %s in column %s can be %s or %s, and no other value resolves the ambiguity",
-		e.File, e.Line, e.Value, e.Column,
-		e.Readings[0].Meaning, e.Readings[1].Meaning)
-}
-
-// inferKind chooses the kind of the column. It returns an *AmbiguousError if two remain and the conventions do not decide.
-func (c *column) inferKind(have conventions) (kind, error) {
-	switch {
-	case c.values == 0 || c.declared != "":
-		return text, nil
-	case c.nested:
-		return nested, nil
-	case c.may(boolean):
-		return boolean, nil
-	case c.may(pointNumber) && c.may(commaNumber):
-		if !c.numbers[pointNumber].separated || have.decimal == '.' {
-			return pointNumber, nil
-		} else if have.decimal == ',' {
-			return commaNumber, nil
-		}
-		return 0, c.ambiguous(c.readAs(pointNumber, Reading{Decimal: '.'}), c.readAs(commaNumber, Reading{Decimal: ','}))
-	case c.may(pointNumber):
-		return pointNumber, nil
-	case c.may(commaNumber):
-		return commaNumber, nil
-	case c.may(dayMonth) && c.may(monthDay):
-		if !c.temporals[0].ordered || have.order == DayFirst {
-			return dayMonth, nil
-		} else if have.order == MonthFirst {
-			return monthDay, nil
-		}
-		return 0, c.ambiguous(c.readAs(dayMonth, Reading{Order: DayFirst}), c.readAs(monthDay, Reading{Order: MonthFirst}))
-	case c.may(dayMonth):
-		return dayMonth, nil
-	case c.may(monthDay):
-		return monthDay, nil
-	}
-	return text, nil
-}
-
-func (c *column) readAs(k kind, r Reading) Reading {
-	if k <= commaNumber {
-		out, _, _ := appendNumber(nil, []byte(c.first.value), decimalOf(k))
-		r.Meaning = string(out)
-	} else {
-		out, _, _ := appendTemporal(nil, []byte(c.first.value), k == dayMonth)
-		r.Meaning = string(out)
-	}
-	return r
-}
-
-func (c *column) ambiguous(a, b Reading) error {
-	return &AmbiguousError{File: c.first.file, Line: c.first.line, Column: c.name, Value: c.first.value, Readings: [2]Reading{a, b}}
 }

@@ -2,75 +2,245 @@ package tabular
 
 import (
 	"bytes"
+	"cmp"
+	"context"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 )
 
+// dialect holds the rules that split a text into records and cells.
+type dialect struct {
+	separator byte
+	// crEnds is true if a carriage return alone ends a line, as in classic Mac OS files. crIsText is true if it is part of a cell
+	// even before a line feed.
+	crEnds, crIsText bool
+	noQuotes         bool
+	// escapes is true if a backslash escapes the next character. The backslash of an unknown escape is kept unless allEscapes is true.
+	escapes, allEscapes bool
+	// null is the cell that stands for NULL. If it is set, an empty cell is an empty string.
+	null string
+	// keepSpaces is true if spaces around a cell without quotes are part of a text. keepControls is true if other white
+	// space is, such as a tab; writers quote cells with spaces at their ends, but not those.
+	keepSpaces, keepControls bool
+}
+
 // separators are the candidate cell separators, most likely first.
 var separators = []byte{',', ';', '\t', '|'}
 
-// detectDialect infers the dialect from a sample. Unless wanted or a "sep=" line specifies the separator, it chooses the one with
-// the highest score.
-func detectDialect(sample []byte, wanted byte) dialect {
-	end := byte('\n')
-	if bytes.IndexByte(sample, end) < 0 && bytes.IndexByte(sample, '\r') >= 0 {
-		end = '\r'
+// detectDialect infers the dialect from a sample, and reads the whole file for evidence of backslash escapes.
+func (l *layout) detectDialect(ctx context.Context, sample []byte) error {
+	o, d := l.options, &l.dialect
+	d.crEnds = o.Dialect != Batch && endsLinesWithCR(sample)
+	first := firstLine(sample)
+	d.separator = cmp.Or(o.Separator, declaredSeparator(first))
+	if d.separator == 0 && o.Dialect == Batch {
+		d.separator = '\t'
+	} else if d.separator == 0 {
+		d.separator = d.detectSeparator(sample, l.file.Name)
 	}
-	if line, _, _ := bytes.Cut(sample, []byte{end}); wanted == 0 {
-		// Excel writes and reads a first line such as "sep=;".
-		if sep, ok := strings.CutPrefix(strings.ToLower(strings.TrimSpace(string(line))), "sep="); ok && len(sep) == 1 {
-			wanted = sep[0]
-		} else if ok && sep == "" {
-			wanted = '\t'
+	tabs := d.separator == '\t'
+	d.keepSpaces = o.Dialect == Batch || tabs && !bytes.Contains(first, []byte(" \t")) && !bytes.Contains(first, []byte("\t ")) &&
+		!bytes.HasSuffix(first, []byte(" "))
+	l.plain = l.charset == charset{} && (tabs || d.separator == ',') && bytes.HasPrefix(sample[len(first):], []byte("\n"))
+	d.keepControls = l.plain
+	switch o.Dialect {
+	case CSV:
+		return nil
+	case Escaped:
+		d.escapes, d.allEscapes, d.null = true, true, `\N`
+		return nil
+	case Batch:
+		d.escapes, d.noQuotes, d.crIsText, d.null = true, true, !bytes.HasPrefix(sample[len(first):], []byte("\r\n")), "NULL"
+		return nil
+	}
+	e := evidence{separator: d.separator}
+	if err := e.read(ctx, l); err != nil {
+		return err
+	}
+	e.apply(d, o.Target != nil, l.plain)
+	return nil
+}
+
+func firstLine(text []byte) []byte {
+	if end := bytes.IndexAny(text, "\r\n"); end >= 0 {
+		return text[:end]
+	}
+	return text
+}
+
+// declaredSeparator returns the separator of a first line such as "sep=;", which Excel writes and reads, or 0.
+func declaredSeparator(line []byte) byte {
+	if sep, ok := strings.CutPrefix(strings.ToLower(strings.TrimRight(string(line), " ")), "sep="); ok && len(sep) == 1 {
+		return sep[0]
+	}
+	return 0
+}
+
+// endsLinesWithCR reports whether the first line ending outside quotes, or most of them, is a carriage return alone.
+func endsLinesWithCR(sample []byte) bool {
+	returns, feeds, inside := 0, 0, false
+	for i, c := range sample {
+		switch {
+		case c == '"':
+			inside = !inside
+		case inside:
+		case c == '\n':
+			feeds++
+		case c == '\r' && !bytes.HasPrefix(bytes.TrimLeft(sample[i:min(i+4, len(sample))], "\r"), []byte("\n")):
+			if returns++; feeds == 0 {
+				return true
+			}
 		}
 	}
-	if wanted != 0 {
-		return dialect{wanted, end, hasEscapes(sample, wanted)}
+	return returns > feeds && !bytes.Contains(sample, []byte("\t"))
+}
+
+// detectSeparator chooses the separator that gives the most records of one width.
+func (d dialect) detectSeparator(sample []byte, name string) byte {
+	best, most, widest := byte(','), 0, 0
+	if name = strings.ToLower(name); strings.HasSuffix(name, ".tsv") || strings.Contains(name, ".tsv.") {
+		if best = '\t'; !bytes.ContainsAny(firstLine(sample), ",;|") {
+			return best
+		}
 	}
-	best, most := dialect{separator: ',', lineEnd: end}, 0
-	for _, sep := range separators {
-		f := dialect{sep, end, hasEscapes(sample, sep)}
-		if score := f.score(sample); score > most {
-			best, most = f, score
+	for _, d.separator = range separators {
+		records, width := d.commonWidth(sample)
+		if records > most || records == most && records > 0 &&
+			(width > widest || d.separator == '\t' || best == ',' && onlyDecimalCommas(sample)) {
+			best, most, widest = d.separator, records, width
 		}
 	}
 	return best
 }
 
-// score returns the largest number of cells that lie in records of one width. Records with a single cell do not count.
-func (f dialect) score(sample []byte) int {
-	widths := make(map[int]int)
-	for r := newRecordReader("", bytes.NewReader(sample), f); ; {
-		cells, _, err := r.next()
-		if err != nil {
-			break // the sample may end within quotes
+// commonWidth returns the width above 1 that most records have, and their number. It returns zeros if the separator seems to be an
+// ordinary character of a single column: the first record lacks it, and so do many others.
+func (d dialect) commonWidth(sample []byte) (records, width int) {
+	widths, all, first := make(map[int]int), 0, 0
+	d.escapes = bytes.Contains(sample, []byte(`\"`))
+	for r := newRecordReader(bytes.NewReader(sample), d); all < 10*sampledMax; {
+		record, err := r.next()
+		if errors.Is(err, io.EOF) {
+			break
 		}
-		if len(cells) > 1 {
-			widths[len(cells)]++
+		if err != nil || len(record.cells) == 1 && record.isEmpty() { // the full read reports malformed records
+			continue
+		}
+		n := len(record.cells)
+		if all, first = all+1, cmp.Or(first, n); n > 1 {
+			if widths[n]++; widths[n] > records || widths[n] == records && n > width {
+				records, width = widths[n], n
+			}
 		}
 	}
-	most := 0
-	for width, n := range widths {
-		most = max(most, n*width)
+	if first == 1 && d.separator != ',' && (records < 2 || records*2 < all) {
+		return 0, 0
 	}
-	return most
+	return records, width
 }
 
-// hasEscapes reports whether the sample uses backslash escapes: a cell is \N, or a \" does not end a cell.
-func hasEscapes(sample []byte, sep byte) bool {
-	for rest := sample; ; {
-		at := bytes.IndexByte(rest, '\\')
-		if at < 0 || at+2 >= len(rest) {
+// onlyDecimalCommas reports whether every comma is between digits or before a space.
+func onlyDecimalCommas(text []byte) bool {
+	for i, c := range text {
+		if c == ',' && (i == 0 || i+1 == len(text) || text[i+1] != ' ' && !(isDigit(rune(text[i-1])) && isDigit(rune(text[i+1])))) {
 			return false
 		}
-		begins := at == 0 || rest[at-1] == sep || rest[at-1] == '\n'
-		after := rest[at+2]
-		ends := after == sep || after == '\n' || after == '\r'
-		if rest[at+1] == 'N' && begins && ends || rest[at+1] == '"' && !ends && after != '"' {
-			return true
+	}
+	return true
+}
+
+// evidence is what a whole file reveals about its backslashes and quotes.
+type evidence struct {
+	separator byte
+	// nullEscape and nullWord are true if a cell is \N or NULL.
+	nullEscape, nullWord bool
+	// escape is true if there is an escape that programs write, escapedQuote if it is a \" that does not end a cell, and backslash if
+	// a backslash is not part of such an escape.
+	escape, escapedQuote, backslash bool
+
+	// The remaining fields are for tab-separated files.
+	lines, tabs int  // the number of lines, and of tabs in the first
+	ragged      bool // lines differ in their number of tabs
+	quotedNames bool // the first line has a quoted cell
+	// quoted is true if a cell is well-formed within quotes, and stray if one begins with a quote and is not.
+	quoted, stray bool
+}
+
+func (e *evidence) read(ctx context.Context, l *layout) (err error) {
+	text, err := l.charset.text(ctx, l.file, nil)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, text.Close()) }()
+	for r := newRecordReader(text, l.dialect); ; {
+		line, err := r.readLine()
+		if errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return fmt.Errorf("%s: %w", l.file.Name, err)
 		}
-		rest = rest[at+2:]
+		line = line[:r.contentEnd(line)]
+		if e.addBackslashes(line); e.separator == '\t' {
+			e.addCells(line)
+		}
+	}
+}
+
+func (e *evidence) addBackslashes(line []byte) {
+	ends := func(at int) bool { return at >= len(line) || line[at] == e.separator }
+	for i := 0; i < len(line); i += 2 {
+		at := bytes.IndexByte(line[i:], '\\')
+		if at < 0 {
+			return
+		}
+		i += at
+		// A path such as C:\new or \\nas\temp is not an escape.
+		drive := i >= 2 && line[i-1] == ':' && line[i-2] >= 'A' && line[i-2] <= 'Z' && (i == 2 || !isWordByte(line[i-3]))
+		switch {
+		case ends(i + 1): // INTO OUTFILE escapes separators and line feeds so, but paths end so too
+		case line[i+1] == 'N' && (i == 0 || ends(i-1)) && ends(i+2):
+			e.nullEscape = true
+		case line[i+1] == '"':
+			e.escapedQuote = e.escapedQuote || !ends(i+2) && line[i+2] != '"'
+		case line[i+1] == '\\', !drive && strings.IndexByte("0nrtbZ'", line[i+1]) >= 0:
+			e.escape = true
+		default:
+			e.backslash = true
+		}
+	}
+}
+
+func (e *evidence) addCells(line []byte) {
+	tabs := -1
+	for cell := range bytes.SplitSeq(line, []byte("\t")) {
+		tabs++
+		e.nullWord = e.nullWord || e.lines > 0 && string(cell) == "NULL"
+		if len(cell) > 0 && cell[0] == '"' {
+			inside, closed := bytes.CutSuffix(cell[1:], []byte(`"`))
+			closed = closed && bytes.Count(inside, []byte(`"`)) == 2*bytes.Count(inside, []byte(`""`))
+			e.quoted, e.stray, e.quotedNames = e.quoted || closed, e.stray || !closed, e.quotedNames || closed && e.lines == 0
+		}
+	}
+	if e.lines++; e.lines == 1 {
+		e.tabs = tabs
+	}
+	e.ragged = e.ragged || tabs != e.tabs && len(line) > 0
+}
+
+// apply sets the rules for backslashes, quotes and NULL. If expected is true, escapes apply unless there is evidence against them.
+func (e *evidence) apply(d *dialect, expected, plain bool) {
+	tabs := e.separator == '\t'
+	unquoted := tabs && !e.ragged && !e.quotedNames
+	batch := unquoted && !e.backslash && !e.nullEscape && (e.nullWord || e.escape)
+	d.escapes = batch || e.escapedQuote && !unquoted || !e.backslash && (e.nullEscape || e.escape && expected)
+	d.noQuotes = batch || unquoted && e.stray && (!e.quoted || e.nullEscape) && e.tabs > 0
+	switch {
+	case e.nullEscape:
+		d.null = `\N`
+	case batch:
+		d.null, d.crIsText = "NULL", plain
 	}
 }
 
@@ -84,7 +254,7 @@ func readSample(r io.Reader) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	}
-	if end := bytes.LastIndexByte(sample, '\n'); end >= 0 {
+	if end := bytes.LastIndexAny(sample, "\r\n"); end >= 0 {
 		n = end + 1
 	}
 	return sample[:n], nil

@@ -2,16 +2,19 @@ package tabular
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/htmlindex"
 	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode/utf32"
 )
 
 // charset is the character encoding of a file. The zero value is UTF-8 without a byte-order mark.
@@ -22,8 +25,16 @@ type charset struct {
 	bomBytes int // length of the byte-order mark
 }
 
+// dosCodePages are common encodings that have no WHATWG name.
+var dosCodePages = map[string]encoding.Encoding{
+	"cp437": charmap.CodePage437, "cp850": charmap.CodePage850, "cp852": charmap.CodePage852,
+}
+
 // namedCharset looks up an encoding by its WHATWG name, such as windows-1251 or gbk.
 func namedCharset(name string) (charset, error) {
+	if e := dosCodePages[strings.ToLower(name)]; e != nil {
+		return charset{name: name, decoder: e}, nil
+	}
 	e, err := htmlindex.Get(name)
 	if err != nil {
 		return charset{}, fmt.Errorf("unknown encoding %q: want a name such as utf-8, utf-16le, windows-1252 or gbk", name)
@@ -34,27 +45,39 @@ func namedCharset(name string) (charset, error) {
 	return charset{name: name, decoder: e}, nil
 }
 
-// detectCharset detects the encoding of a file, and may read all of it. UTF-8 and UTF-16 are recognized by a byte-order mark or by
-// their byte patterns. Anything else is assumed to be Windows-1252, the encoding of western European spreadsheets, unless non-ASCII
-// bytes are often adjacent, which is unlike the languages that use it.
-func detectCharset(ctx context.Context, f File) (charset, error) {
+// IsEncoding reports whether name is valid for Options.Encoding.
+func IsEncoding(name string) bool {
+	_, err := namedCharset(name)
+	return err == nil
+}
+
+// detectCharset determines the encoding of a file, and may read all of it. Unicode encodings are recognized by a byte-order mark,
+// which overrides the options, or by their byte patterns. Anything else is Windows-1252 if its words look western European, and
+// ambiguous otherwise.
+func detectCharset(ctx context.Context, f File, o *Options) (charset, error) {
 	r, err := f.decompress(ctx, nil)
 	if err != nil {
 		return charset{}, err
 	}
 	defer r.Close()
 	head, err := r.Peek(4096)
-	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
+	if err != nil && !errors.Is(err, io.EOF) {
 		return charset{}, fmt.Errorf("%s: %w", f.Name, err)
 	}
-	if c, found := charsetOfHead(head); found {
+	c, found := charsetOfHead(head)
+	if o.Encoding != "" {
+		if named, err := namedCharset(o.Encoding); err != nil || c.bomBytes == 0 {
+			return named, err
+		}
+	}
+	if found {
 		return c, nil
 	}
 	var s byteStats
 	if err := s.read(r); err != nil {
 		return charset{}, fmt.Errorf("%s: %w", f.Name, err)
 	}
-	return s.charset(f.Name)
+	return s.charset(f.Name, o)
 }
 
 // charsetOfHead detects an encoding from the start of a file: by a byte-order mark, or by the alternating zero bytes of mostly
@@ -65,6 +88,10 @@ func charsetOfHead(head []byte) (charset, bool) {
 	switch {
 	case bytes.HasPrefix(head, []byte("\xef\xbb\xbf")):
 		return charset{bomBytes: 3}, true
+	case bytes.HasPrefix(head, []byte("\xff\xfe\x00\x00")):
+		return charset{"UTF-32", utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM), 4}, true
+	case bytes.HasPrefix(head, []byte("\x00\x00\xfe\xff")):
+		return charset{"UTF-32", utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM), 4}, true
 	case bytes.HasPrefix(head, []byte("\xff\xfe")):
 		return charset{"UTF-16", little, 2}, true
 	case bytes.HasPrefix(head, []byte("\xfe\xff")):
@@ -86,84 +113,136 @@ func charsetOfHead(head []byte) (charset, bool) {
 	return charset{}, false
 }
 
-// byteStats counts the non-ASCII bytes of a file.
+// byteStats describes the non-ASCII bytes of a file.
 type byteStats struct {
-	line     int
-	letters  int // valid non-ASCII UTF-8 characters
-	invalid  int // bytes that are not valid UTF-8
-	adjacent int // invalid bytes that follow another invalid byte
-	// first is the line of the first invalid byte, and value is that byte.
-	first int
-	value byte
+	lines   int // number of line feeds so far
+	letters int // words with non-ASCII characters that are valid UTF-8
+	// invalid counts the words that are not UTF-8, and foreign those of them that are implausible in Windows-1252.
+	invalid, foreign tally
 }
 
 func (s *byteStats) read(r io.Reader) error {
 	buf, kept := make([]byte, 1<<16), 0
-	s.line = 1
-	for last := false; !last; {
-		n, err := r.Read(buf[kept:])
-		last = errors.Is(err, io.EOF)
+	for {
+		n, err := io.ReadFull(r, buf[kept:])
+		last := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 		if err != nil && !last {
 			return err
 		}
-		rest := s.add(buf[:kept+n], last)
-		kept = copy(buf, rest)
+		if n += kept; last {
+			s.add(buf[:n])
+			return nil
+		}
+		end := n // of the last complete word, or else of the last complete character
+		for end > 0 && isWordByte(buf[end-1]) {
+			end--
+		}
+		if end == 0 {
+			for end = n - 1; end > n-utf8.UTFMax && !utf8.RuneStart(buf[end]); {
+				end--
+			}
+		}
+		s.add(buf[:end])
+		kept = copy(buf, buf[end:n])
 	}
-	return nil
 }
 
-// add counts the bytes of b. Unless last is true, it returns the incomplete character at the end of b, if there is one.
-func (s *byteStats) add(b []byte, last bool) []byte {
-	beside := false
-	for len(b) > 0 {
-		if b[0] < utf8.RuneSelf {
-			if b[0] == '\n' {
-				s.line++
+func isWordByte(c byte) bool { return c >= utf8.RuneSelf || c|0x20 >= 'a' && c|0x20 <= 'z' }
+
+func (s *byteStats) add(b []byte) {
+	for i := 0; i < len(b); i++ {
+		if c := b[i]; c < utf8.RuneSelf {
+			if c == '\n' {
+				s.lines++
 			}
-			b, beside = b[1:], false
 			continue
 		}
-		if !last && !utf8.FullRune(b) {
-			return b
+		begin := i
+		for begin > 0 && isWordByte(b[begin-1]) {
+			begin--
 		}
-		r, n := utf8.DecodeRune(b)
-		if r == utf8.RuneError && n == 1 {
-			s.addInvalid(b[0], beside)
-			beside = true
-		} else {
+		for i+1 < len(b) && isWordByte(b[i+1]) {
+			i++
+		}
+		word := b[begin : i+1]
+		if utf8.Valid(word) {
 			s.letters++
-			beside = false
+			continue
 		}
-		b = b[n:]
+		at := position{unit: "line", line: s.lines + 1}
+		if s.invalid.add(word, &at); !isWestern(word) {
+			s.foreign.add(word, &at)
+		}
+	}
+}
+
+// singleByteEncodings are the readings offered for a file whose encoding is ambiguous.
+var singleByteEncodings = []string{
+	"windows-1252", "windows-1250", "iso-8859-2", "windows-1254", "macintosh", "windows-1251", "cp850",
+}
+
+func (s *byteStats) charset(file string, o *Options) (charset, error) {
+	const tolerance = 20 // one word in so many may be foreign, as names are
+	switch {
+	case s.invalid.n == 0:
+		return charset{}, nil
+	case s.letters > s.invalid.n:
+		return charset{}, invalidUTF8(position{file, "line", s.invalid.at.line}, o)
+	case s.letters == 0 && s.foreign.n*tolerance <= s.invalid.n:
+		return charset{name: "Windows-1252", decoder: charmap.Windows1252}, nil
+	}
+	first := s.invalid
+	if s.foreign.n > 0 {
+		first = s.foreign
+	}
+	var readings []Reading
+	var words []string
+	for _, name := range singleByteEncodings {
+		c, err := namedCharset(name)
+		if err != nil {
+			return charset{}, err
+		}
+		if word, err := c.decoder.NewDecoder().String(first.value); err == nil && !strings.ContainsRune(word, utf8.RuneError) {
+			readings = append(readings, Reading{fmt.Sprintf("%s (%s)", shorten(word), name), name})
+			words = append(words, readings[len(readings)-1].Meaning)
+		}
+	}
+	return charset{}, &AmbiguousError{
+		Cause: fmt.Sprintf("%s: %s: the file is not UTF-8 and its encoding cannot be detected: a word reads %s",
+			file, first.at, strings.Join(words, ", ")),
+		Question: fmt.Sprintf("The file is not UTF-8. How does the word in %s read?", first.at),
+		Option:   "encoding", Readings: readings,
+		remedy: o.spell("encoding", "") + " selects one of these, or another such as gbk or shift_jis",
+	}
+}
+
+func invalidUTF8(at position, o *Options) error {
+	return fmt.Errorf("%s: %s is not valid UTF-8: correct it, or give the file's encoding with %s",
+		at.file, at, o.spell("encoding", ""))
+}
+
+// checkText deals with bytes that are invalid in the file's encoding. text is the decoded text of r. If the options insist on
+// UTF-8, cells with such bytes are binary strings.
+func (l *layout) checkText(r *record, text []byte) error {
+	switch {
+	case l.charset.decoder != nil && bytes.Contains(text, []byte("\ufffd")):
+		r.warning = "U+FFFD stands for bytes that are not valid " + l.charset.name
+	case l.charset.decoder != nil || utf8.Valid(text):
+	case l.options.Encoding == "":
+		return invalidUTF8(l.position(r), l.options)
+	default:
+		r.warning = "cells that are not valid UTF-8 are binary strings"
+		for i, c := range r.cells {
+			if !utf8.Valid(c.text) {
+				r.cells[i].form = octets
+			}
+		}
 	}
 	return nil
 }
 
-func (s *byteStats) addInvalid(b byte, beside bool) {
-	if s.invalid++; s.invalid == 1 {
-		s.first, s.value = s.line, b
-	}
-	if beside {
-		s.adjacent++
-	}
-}
-
-func (s *byteStats) charset(name string) (charset, error) {
-	switch {
-	case s.invalid == 0:
-		return charset{}, nil
-	case s.letters > s.invalid:
-		return charset{}, fmt.Errorf("%s: line %d: invalid byte 0x%02X in a UTF-8 file: correct it, or specify the encoding",
-			name, s.first, s.value)
-	case s.adjacent*4 > s.invalid || s.letters > 0 || undefined1252(s.value):
-		return charset{}, fmt.Errorf(
-			"%s: line %d: the file is not UTF-8 and its encoding cannot be detected: specify one, such as windows-1251 or gbk",
-			name, s.first)
-	}
-	return charset{name: "Windows-1252", decoder: charmap.Windows1252}, nil
-}
-
-func undefined1252(b byte) bool { return charmap.Windows1252.DecodeByte(b) == utf8.RuneError }
+// String implements fmt.Stringer.
+func (c charset) String() string { return cmp.Or(c.name, "UTF-8") }
 
 // text opens a file and decodes it to UTF-8 without a byte-order mark.
 func (c charset) text(ctx context.Context, f File, read func(n int)) (io.ReadCloser, error) {

@@ -1,51 +1,101 @@
 package tabular
 
-import (
-	"fmt"
-	"strings"
-	"unicode/utf8"
-)
+import "fmt"
 
-// hints returns messages about a column of kind k whose inferred type the user may want to check.
-func (c *column) hints(k kind) []string {
-	switch {
-	case k == text && c.outlier.line > 0 && c.digits*2 >= c.values:
-		return []string{
-			fmt.Sprintf("%s: column %s is text, because of %s in line %d", c.outlier.file, c.name, shorten(c.outlier.value), c.outlier.line),
+// explain returns the findings about a column: what its conversion changes, and why it is text if that may surprise. requested is
+// true if the type was not inferred.
+func (in *inferrer) explain(out *Column, requested bool, doubt string) (findings []string) {
+	c, o, t := out.values, in.options, parseType(out.Type)
+	report := func(format string, args ...any) {
+		findings = append(findings, "column "+out.Name+fmt.Sprintf(format, args...))
+	}
+	remedy := func(sqlType, effect string) string {
+		if requested {
+			return ""
 		}
-	case k == pointNumber && c.mayBeCompactDates():
-		return []string{fmt.Sprintf("column %s is numeric; if it holds dates, convert them with CAST(`%s` AS DATE)", c.name, c.name)}
-	case k == pointNumber && c.mayBeSerialDates():
-		return []string{fmt.Sprintf(
-			"column %s is numeric; if it holds spreadsheet serial dates, convert them with '1899-12-30' + INTERVAL `%s` DAY",
-			c.name, c.name)}
+		return "; " + o.spell("type", out.Name+"="+sqlType) + " " + effect
 	}
-	return nil
-}
-
-func (c *column) hasDateName() bool {
-	name := strings.ToLower(c.name)
-	return strings.Contains(name, "date") || strings.Contains(name, "datum") || name == "day"
-}
-
-// mayBeCompactDates reports whether the column may hold dates in the form 20261231, which many exports use.
-func (c *column) mayBeCompactDates() bool {
-	most := string(c.numbers[pointNumber].greatest)
-	return c.hasDateName() && c.numbers[pointNumber].scale == 0 && len(most) == 8 && (most[:2] == "19" || most[:2] == "20")
-}
-
-// mayBeSerialDates reports whether the column may hold days since 1899-12-30. Spreadsheets store dates that way and export the
-// number if a cell has lost its date format.
-func (c *column) mayBeSerialDates() bool {
-	most := string(c.numbers[pointNumber].greatest)
-	return c.hasDateName() && c.numbers[pointNumber].scale == 0 && len(most) == 5 && most >= "20000" && most < "80000"
-}
-
-// shorten truncates a value that is too long for a message.
-func shorten(value string) string {
-	const most = 40
-	if utf8.RuneCountInString(value) > most {
-		return string([]rune(value)[:most]) + "…"
+	if out.kind == text {
+		if doubt != "" {
+			report(" is text, because %s%s", doubt, remedy("TYPE", "converts it"))
+		} else if c.outlier.n > 0 && (c.digits*2 >= c.values || c.declared != "") && !requested && !o.AllText {
+			report(" is text, because of %s of %s", c.outlier.example(), c.outlier.at.file)
+		} else if parseType(c.declared).kinds != 0 && !requested && !o.AllText {
+			report(" is text, because %s cannot hold its values", c.declared)
+		}
+		if c.trimmed.n > 0 && !out.keepSpaces {
+			report(": removed the spaces around %s without quotes, first in %s; %s keeps them",
+				count(c.trimmed.n, "value"), c.trimmed.at, o.spell("all-text", ""))
+		}
+		return findings
 	}
-	return value
+	if c.missing.n > 0 {
+		report(": %s such as %s became NULL%s", count(c.missing.n, "value"), c.missing.example(), remedy("TEXT", "keeps them"))
+	}
+	if c.empty.n > 0 {
+		report(": %s, first in %s, became NULL%s", count(c.empty.n, "empty string"), c.empty.at, remedy("TEXT", "keeps them"))
+	}
+	switch out.kind {
+	case pointNumber, commaNumber:
+		in.explainNumbers(out, t, requested, report)
+	case dayMonth, monthDay:
+		in.explainTemporals(out, t, requested, report)
+	}
+	return findings
+}
+
+func (in *inferrer) explainNumbers(out *Column, t sqlType, requested bool, report func(string, ...any)) {
+	const floatDigits = 7
+	c, o := out.values, in.options
+	r := &c.numbers[out.kind]
+	if r.unit != "" {
+		report(": the values are stored without their unit %s", r.unit)
+	}
+	if c.may(pointNumber) && c.may(commaNumber) && r.separated.n > 0 && o.Decimal == 0 && (in.separator != ',' || r.grouped.n > 0) {
+		meaning, _, _ := appendNumber(nil, []byte(r.separated.value), decimalOf(out.kind))
+		report(": %s is read as %s; %s changes that", r.separated.example(), meaning, o.spell("decimal", string(decimalOf(out.kind^1))))
+	}
+	switch most := string(r.greatest); {
+	case requested && r.needed > t.scale:
+		report(": values with %s are rounded to fit %s", count(r.needed, "decimal place"), out.Type)
+	case requested && c.declared != "FLOAT" && t.name == "FLOAT" && r.significant > floatDigits,
+		requested && (t.name == "DOUBLE" || t.name == "REAL") && r.inexact:
+		report(": values with %d digits are rounded to fit %s", r.significant, out.Type)
+	case requested || r.scale > 0 || !nameHas(c.name, dayWords):
+	case len(most) == 8 && (most[:2] == "19" || most[:2] == "20"):
+		report(" is numeric; if it holds dates, convert them with CAST(`%s` AS DATE)", out.Name)
+	case len(most) == 5 && most >= "20000" && most < "80000": // days since 1899-12-30, from cells that have lost their date format
+		report(" is numeric; if it holds spreadsheet serial dates, convert them with '1899-12-30' + INTERVAL `%s` DAY", out.Name)
+	}
+}
+
+var dayWords = setOf("date datum day")
+
+func (in *inferrer) explainTemporals(out *Column, t sqlType, requested bool, report func(string, ...any)) {
+	c, o := out.values, in.options
+	r := &c.temporals[out.kind-dayMonth]
+	read := func(first *tally) string {
+		meaning, _, _ := c.calendar.appendTemporal(nil, []byte(first.value), out.kind == dayMonth)
+		return fmt.Sprintf("%s is read as %s", first.example(), meaning)
+	}
+	if first := c.calendar.century(); r.shortYear.n > 0 && o.FirstYear == 0 {
+		report(": two-digit years stand for %d to %d, so %s; %s changes that",
+			first, first+99, read(&r.shortYear), o.spell("first-year", ""))
+	}
+	if c.may(dayMonth) && c.may(monthDay) && r.ordered.n > 0 && o.Order == "" {
+		report(": %s, like the dates of another column; %s changes that", read(&r.ordered), o.spell("date-order", ""))
+	}
+	if r.shifted.n > 0 {
+		report(": times are converted to UTC and lose their offsets, so %s", read(&r.shifted))
+	}
+	switch {
+	case !requested && r.outside:
+		report(" is %s in UTC, because TIMESTAMP holds only the years 1970 to 2038", out.Type)
+	case requested && t.name == "DATE" && r.daytime:
+		report(": the times of day are dropped to fit DATE")
+	case requested && t.name == "TIME" && r.date:
+		report(": the dates are dropped to fit TIME")
+	case requested && r.needed > t.scale:
+		report(": fractions of seconds with %s are shortened to fit %s", count(r.needed, "digit"), out.Type)
+	}
 }

@@ -3,14 +3,19 @@ package tabular
 import (
 	"bufio"
 	"bytes"
+	"compress/bzip2"
 	"compress/gzip"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/klauspost/compress/zstd"
+	"github.com/ulikunitz/xz"
 )
 
 // File is a source of bytes that can be read several times.
@@ -48,39 +53,152 @@ func (p *decompressed) Close() error {
 	return errors.Join(errs...)
 }
 
-var (
-	gzipMagic = []byte{0x1f, 0x8b}
-	zstdMagic = []byte{0x28, 0xb5, 0x2f, 0xfd}
-)
-
-// decompress opens a file and decompresses gzip and zstd. read, if not nil, receives the number of raw bytes of each read. Reads
-// fail once ctx is done.
+// decompress opens a file and decompresses gzip, zstd, bzip2 and xz. read, if not nil, receives the number of raw bytes of each
+// read. Reads fail once ctx is done.
 func (f File) decompress(ctx context.Context, read func(n int)) (*decompressed, error) {
 	raw, err := f.Open()
 	if err != nil {
 		return nil, err
 	}
 	p := &decompressed{bufio.NewReaderSize(&progressReader{ctx, raw, read}, 1<<16), []func() error{raw.Close}}
-	head, err := p.Peek(len(zstdMagic))
+	const magicBytes = 4
+	head, err := p.Peek(magicBytes)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, errors.Join(err, p.Close())
 	}
-	switch {
-	case bytes.HasPrefix(head, gzipMagic):
-		z, err := gzip.NewReader(p.Reader)
-		if err != nil {
-			return nil, errors.Join(fmt.Errorf("%s: %w", f.Name, err), p.Close())
+	var z io.Reader
+	switch magic := string(head); {
+	case strings.HasPrefix(magic, "\x1f\x8b"):
+		z, err = gzip.NewReader(p.Reader)
+	case magic == "\x28\xb5\x2f\xfd", len(magic) == magicBytes && magic[0]>>4 == 5 && magic[1:] == "\x2a\x4d\x18":
+		// A zstd file may begin with a skippable frame.
+		var d *zstd.Decoder
+		if d, err = zstd.NewReader(p.Reader, zstd.WithDecoderMaxWindow(windowMax)); err == nil {
+			z, p.close = d, append(p.close, func() error { d.Close(); return nil })
 		}
-		p.Reader = bufio.NewReaderSize(z, 1<<16)
-	case bytes.HasPrefix(head, zstdMagic):
-		z, err := zstd.NewReader(p.Reader)
-		if err != nil {
-			return nil, errors.Join(fmt.Errorf("%s: %w", f.Name, err), p.Close())
-		}
-		p.close = append(p.close, func() error { z.Close(); return nil })
-		p.Reader = bufio.NewReaderSize(z, 1<<16)
+	case len(magic) == magicBytes && magic[:3] == "BZh" && isDigit(rune(magic[3])):
+		z, err = bzip2.NewReader(p.Reader), nil
+	case magic == "\xfd7zX":
+		z, err = xz.NewReader(&xzGuard{r: p.Reader})
+	default:
+		return p, nil
 	}
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("%s: %w", f.Name, err), p.Close())
+	}
+	p.Reader = bufio.NewReaderSize(truncationReader{z}, 1<<16)
 	return p, nil
+}
+
+// windowMax bounds the memory of a decompressor.
+const windowMax = 512 << 20
+
+// truncationReader replaces a decompressor's io.ErrUnexpectedEOF, which io.ReadFull's callers would take for the end of the text.
+type truncationReader struct{ io.Reader }
+
+// Read implements io.Reader.
+func (t truncationReader) Read(p []byte) (int, error) {
+	n, err := t.Reader.Read(p)
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		err = errors.New("the compressed file is truncated")
+	}
+	return n, err
+}
+
+// xzGuard rejects xz blocks whose dictionary exceeds windowMax. The xz library has no such limit and allocates up to 4 GiB. It
+// reads the first byte of a block header and then the rest, so the guard recognizes a header by its length and checksum.
+type xzGuard struct {
+	r    io.Reader
+	last byte
+}
+
+// Read implements io.Reader.
+func (g *xzGuard) Read(p []byte) (int, error) {
+	n, err := io.ReadFull(g.r, p)
+	if n == 0 {
+		return 0, err
+	}
+	if n == (int(g.last)+1)*4-1 && n > crc32.Size {
+		fields, sum := p[:n-crc32.Size], binary.LittleEndian.Uint32(p[n-crc32.Size:])
+		if crc32.Update(crc32.ChecksumIEEE([]byte{g.last}), crc32.IEEETable, fields) == sum {
+			fields = bytes.TrimRight(fields, "\x00") // the last field is the dictionary size
+			if size := len(fields) - 1; size >= 0 && (2|int64(fields[size]&1))<<min(fields[size]/2+11, 40) > windowMax {
+				return 0, fmt.Errorf("xz: the dictionary exceeds %d MiB: decompress the file first", windowMax>>20)
+			}
+		}
+	}
+	g.last = p[n-1]
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		err = nil
+	}
+	return n, err
+}
+
+// head returns the first bytes of the decompressed file.
+func (f File) head(ctx context.Context) (string, error) {
+	r, err := f.decompress(ctx, nil)
+	if err != nil {
+		return "", err
+	}
+	head, err := r.Peek(512)
+	if errors.Is(err, io.EOF) {
+		err = nil
+	} else if err != nil {
+		err = fmt.Errorf("%s: %w", f.Name, err)
+	}
+	return string(head), errors.Join(err, r.Close())
+}
+
+// otherFormats lists binary formats that are not supported, to reject them by name.
+var otherFormats = []struct {
+	offset      int
+	magic, name string
+}{
+	{0, "\xd0\xcf\x11\xe0", "an Excel 97 or encrypted workbook: save it as xlsx or CSV, without a password"},
+	{0, "PARE\x15", "an encrypted Parquet file"}, {0, "ARROW1\x00", "an Arrow file"}, {0, "Obj\x01", "an Avro file"},
+	{0, "SQLite format 3\x00", "an SQLite database"}, {0, "%PDF-", "a PDF document"},
+	{0, "7z\xbc\xaf", "a 7z archive: extract it"}, {0, "Rar!\x1a", "a RAR archive: extract it"},
+	{0, "\x04\x22\x4d\x18", "compressed with LZ4: decompress it"},
+	{257, "ustar\x00", "a tar archive: extract it"}, {257, "ustar  \x00", "a tar archive: extract it"},
+}
+
+// randomAccess is an open file that can be read at any offset.
+type randomAccess struct {
+	at       io.ReaderAt
+	size     int64
+	progress progressReader
+	io.Closer
+}
+
+// openRandom opens a file that must begin with magic, and therefore must not be compressed. format is for messages.
+func (f File) openRandom(ctx context.Context, read func(n int), format, magic string) (*randomAccess, error) {
+	raw, err := f.Open()
+	if err != nil {
+		return nil, err
+	}
+	if file, ok := raw.(interface {
+		io.ReaderAt
+		io.Seeker
+	}); ok {
+		head := make([]byte, len(magic))
+		if _, err := file.ReadAt(head, 0); err != nil {
+			return nil, errors.Join(fmt.Errorf("%s: %w", f.Name, err), raw.Close())
+		}
+		size, err := file.Seek(0, io.SeekEnd)
+		if err != nil {
+			return nil, errors.Join(err, raw.Close())
+		}
+		if string(head) == magic {
+			return &randomAccess{file, size, progressReader{ctx: ctx, read: read}, raw}, nil
+		}
+	}
+	err = fmt.Errorf("%s: %s within an archive or compressed file is not supported: extract it", f.Name, format)
+	return nil, errors.Join(err, raw.Close())
+}
+
+// ReadAt implements io.ReaderAt.
+func (r *randomAccess) ReadAt(p []byte, at int64) (int, error) {
+	return r.progress.count(r.at.ReadAt(p, at))
 }
 
 // Script opens a file of SQL statements. It decompresses the file, strips a byte-order mark and converts UTF-16 to UTF-8. Other

@@ -115,7 +115,7 @@ func forms() map[string]string {
 		"source below": plain + "\nSource: the shop\n", "total": plain + "Total,,,1228.24,,\n",
 		"sum behind a gap":   plain + ",,,,,\nSumme,,,1228.24,,\n",
 		"empty rows":         strings.Join(rows, "\n"),
-		"rows of separators": strings.Join(rows[:2], "") + ",,,,,\n" + strings.Join(rows[2:], ""),
+		"rows of separators": lines(strings.Join(rows[:2], "")+",,,,,\n"+strings.Join(rows[2:], ""), "\r\n"),
 		"code block":         "```\n" + plain + "```\n", "code block of a language": "```csv\n" + plain + "```\n",
 		"separators at ends": eachLine(plain, func(l string) string { return l + "," }),
 		"quotes everywhere": eachLine(table("\t", nil), func(l string) string {
@@ -186,6 +186,9 @@ func TestFileVariantsYieldSameTable(t *testing.T) {
 				types = strings.Replace(types, "day DATE", "day DATETIME", 1)
 				want = strings.NewReplacer("-31\t", "-31 00:00:00\t", "-28\t", "-28 00:00:00\t", "-15\t", "-15 00:00:00\t").Replace(want)
 			}
+			if name == "quotes everywhere" {
+				want = strings.Replace(want, `\N`, "", 1)
+			}
 			require.Equal(t, types, strings.Join(columns, ","))
 			require.Equal(t, want, rows)
 		})
@@ -200,7 +203,7 @@ func TestTypeHints(t *testing.T) {
 		"2026-02-01 2026-02-30":   "column price is text, because of 2026-02-30 in line 3",
 		"45670 45671":             "",
 		"a b 7":                   "",
-		"1.5 #DIV/0! #REF! 2.5":   "",
+		"1.5 #DIV/0! #REF! 2.5":   "2 values such as #DIV/0! in line 3 became NULL",
 		"10.0.0.1 10.0.0.2 x.y.z": "",
 	} {
 		_, _, table := read(t, "price|\n"+strings.ReplaceAll(cells, " ", "|\n")+"|\n", Options{})

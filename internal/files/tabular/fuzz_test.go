@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -16,17 +17,41 @@ func FuzzSurvey(f *testing.F) {
 	f.Add("a\tb\n\\N\t\"x\\\"y\"\n")
 	f.Add("d|t\n1/2/2026|1:30 PM\n3e400|-\n")
 	f.Add(`[{"a":1,"b":"x\n"},{"b":{"c":[1]}}]`)
-	f.Fuzz(func(t *testing.T, text string) {
-		table, err := Survey(context.Background(), []File{inMemory(text)}, Options{Order: DayFirst, Decimal: '.'})
-		if err != nil {
-			return
-		}
-		var out bytes.Buffer
-		require.NoError(t, table.Write(context.Background(), &out, nil))
-		rows, separators := countMarks(out.Bytes())
-		require.EqualValues(t, table.Rows, rows)
-		require.EqualValues(t, table.Rows*int64(max(len(table.Columns)-1, 0)), separators)
-	})
+	f.Add("[[\"a\"],[NaN],[{\"b\":1e999}]]")
+	f.Add("a,b\r\"x\"y\",1\r\rTotal,1\n")
+	f.Add("a\tb\nNULL\tx\\\n\xfc\n")
+	f.Fuzz(checkSurvey)
+}
+
+func FuzzSheet(f *testing.F) {
+	f.Add(sheetRows)
+	f.Fuzz(func(t *testing.T, rows string) { checkSurvey(t, sheetOf(t, rows)) })
+}
+
+func FuzzArchive(f *testing.F) {
+	f.Add(zipOf(f, "a.csv", people))
+	f.Add(sheetOf(f, sheetRows))
+	f.Fuzz(checkSurvey)
+}
+
+func FuzzParquet(f *testing.F) {
+	f.Add(nestedParquet(f))
+	f.Fuzz(checkSurvey)
+}
+
+func checkSurvey(t *testing.T, text string) {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Second) // a few bytes can hold billions of rows
+	defer cancel()
+	o := Options{Order: DayFirst, Decimal: '.', Member: "*", Header: Header(len(text) % 3)}
+	table, err := Survey(ctx, []File{inMemory(text)}, o)
+	if err != nil {
+		return
+	}
+	var out bytes.Buffer
+	require.NoError(t, table.Write(t.Context(), &out, nil))
+	rows, separators := countMarks(out.Bytes())
+	require.EqualValues(t, table.Rows, rows)
+	require.EqualValues(t, table.Rows*int64(max(len(table.Columns)-1, 0)), separators)
 }
 
 // countMarks counts the unescaped newlines and tabs.

@@ -3,7 +3,6 @@ package tabular
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
@@ -50,19 +49,4 @@ func (t *Table) unescapeRow(values [][]byte) []*string {
 		row[i] = &shown
 	}
 	return row
-}
-
-// With returns a copy of the table with the given column names and types. A column that is changed to a text type receives the
-// cells as the files have them. With does not check that values fit the new types; the server does.
-func (t *Table) With(columns []Column) *Table {
-	changed := *t
-	changed.Columns = slices.Clone(t.Columns)
-	for i, c := range columns {
-		own := &changed.Columns[i]
-		if own.Type != c.Type && isTextType(c.Type) && own.kind != nested {
-			own.kind = text
-		}
-		own.Name, own.Type, own.Unit, own.Key = c.Name, c.Type, c.Unit, c.Key
-	}
-	return &changed
 }

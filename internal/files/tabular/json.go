@@ -1,136 +1,221 @@
 package tabular
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"unicode/utf8"
 )
 
-// jsonObjects is the state of a JSON file with one object per row. The objects are either concatenated, as in JSON Lines, or in an
-// array. Their keys are the column names.
-type jsonObjects struct {
-	array bool
-	index map[string]int // maps a key to its index in layout.names
-	seen  []jsonTypes    // indexed like layout.names
+// A JSON file has one object per row. The objects are concatenated, as in JSON Lines, or are the elements of one or more arrays.
+// Their keys are the column names. Rows may be arrays instead, if an option says whether the first one is a header.
+
+const jsonSpace = " \t\r\n"
+
+// isJSON reports whether a sample begins like JSON and not like a header such as "[id],[name]".
+func isJSON(sample []byte) bool {
+	sample = bytes.TrimLeft(sample, jsonSpace)
+	inside := bytes.TrimLeft(sample, "["+jsonSpace)
+	if rest, ok := bytes.CutPrefix(inside, []byte("{")); ok {
+		rest = bytes.TrimLeft(rest, jsonSpace)
+		return len(rest) > 0 && (rest[0] == '"' || rest[0] == '}')
+	}
+	if len(inside) == len(sample) || len(inside) == 0 {
+		return false
+	}
+	return inside[0] == '"' || json.Valid(firstLine(sample)) || json.Valid(sample) ||
+		bytes.Count(sample[:len(sample)-len(inside)], []byte("[")) > 1
 }
 
-// jsonTypes is the set of JSON types seen in a column.
-type jsonTypes uint8
-
-const (
-	seenText jsonTypes = 1 << iota
-	seenNested
-	seenOther // numbers, true and false
-)
-
-// detectObjects returns nil unless the sample begins with an object or an array of objects.
-func detectObjects(sample []byte) *jsonObjects {
-	sample = bytes.TrimLeft(sample, " \t\r\n")
-	inside, array := bytes.CutPrefix(sample, []byte("["))
-	inside = bytes.TrimLeft(inside, " \t\r\n")
-	if len(inside) < 2 || inside[0] != '{' {
+func (l *layout) detectJSON(ctx context.Context, sample []byte) error {
+	sample = bytes.TrimLeft(sample, jsonSpace)
+	inside := bytes.TrimLeft(sample[1:], jsonSpace)
+	if sample[0] == '{' || inside[0] == '{' || inside[0] == ']' {
+		objects := &jsonObjects{layout: l, index: make(map[string][]int)}
+		l.format, l.scan = l.charset.String()+", JSON objects", objects.scan
 		return nil
 	}
-	return &jsonObjects{array: array, index: make(map[string]int)}
+	if l.options.Header == AnyHeader && l.options.Target == nil {
+		return l.options.ambiguous(l.file.Name+": the rows are not JSON objects but arrays, so the first may be a header or a row",
+			"The rows are JSON arrays. What is the first?", "header", Reading{"names of columns", "yes"}, Reading{"a row", "no"})
+	}
+	l.options, l.format, l.ragged = new(*l.options), l.charset.String()+", JSON arrays", true
+	l.options.KeepRows = true
+	l.scan = func(ctx context.Context, read func(n int), fn func(*record) error) error {
+		return l.scanJSON(ctx, read, inside[0] == '[', func(r *record, value []byte) error {
+			if value[0] != '[' {
+				return fmt.Errorf("%s is not an array", shorten(string(value)))
+			}
+			return eachMember(value, func(_, element []byte) error {
+				if len(r.cells) == columnsMax {
+					return fmt.Errorf("more than %d elements", columnsMax)
+				}
+				c, err := jsonCell(r, element)
+				r.cells = append(r.cells, c)
+				return err
+			})
+		}, fn)
+	}
+	return l.detectGrid(ctx)
 }
 
-// objectRows implements rows for JSON. It adds new keys to the names. line is the ordinal of the object.
-func (l *layout) objectRows(ctx context.Context, read func(n int), fn func(cells [][]byte, line int) error) (err error) {
-	text, err := l.text(ctx, l.file, read)
+// jsonObjects reads objects. It adds new keys to the layout's names.
+type jsonObjects struct {
+	*layout
+	// index maps a key to its indexes in the names. It has several if an object repeats the key.
+	index map[string][]int
+}
+
+func (j *jsonObjects) scan(ctx context.Context, read func(n int), fn func(*record) error) error {
+	var seen []bool
+	return j.scanJSON(ctx, read, true, func(r *record, value []byte) error {
+		if value[0] != '{' {
+			return fmt.Errorf("%s is not an object", shorten(string(value)))
+		}
+		r.cells, seen = append(r.cells, make([]cell, len(j.names))...), append(seen[:0], make([]bool, len(j.names))...)
+		return eachMember(value, func(key, member []byte) (err error) {
+			at := -1
+			for _, i := range j.index[string(key)] {
+				if at < 0 && !seen[i] {
+					at = i
+				}
+			}
+			if at < 0 {
+				if at = len(j.names); at == columnsMax {
+					return fmt.Errorf("more than %d different keys", columnsMax)
+				}
+				j.index[string(key)], j.names = append(j.index[string(key)], at), append(j.names, string(key))
+				r.cells, seen = append(r.cells, cell{}), append(seen, false)
+			}
+			seen[at] = true
+			r.cells[at], err = jsonCell(r, member)
+			return err
+		})
+	}, fn)
+}
+
+// scanJSON calls fill with each value of the file and then fn with the record. If unwrap is true, the elements of a top-level array
+// count as values.
+func (l *layout) scanJSON(
+	ctx context.Context, read func(n int), unwrap bool, fill func(r *record, value []byte) error, fn func(*record) error,
+) (err error) {
+	text, err := l.charset.text(ctx, l.file, read)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, text.Close()) }()
-	d := json.NewDecoder(text)
-	if l.array {
-		if _, err := d.Token(); err != nil {
-			return l.jsonError(1, err)
+	values := jsonReader{r: bufio.NewReaderSize(text, 1<<16), unwrap: unwrap, line: 1}
+	var r record
+	for n := 1; ; n++ {
+		value, line, err := values.next()
+		if errors.Is(err, io.EOF) {
+			return nil
 		}
-	}
-	var cells [][]byte
-	for line := 1; d.More(); line++ {
-		if cells, err = l.readObject(d, cells[:0]); err != nil {
-			return l.jsonError(line, err)
+		r = record{cells: r.cells[:0], line: line}
+		if err == nil && !utf8.Valid(value) {
+			return invalidUTF8(l.position(&r), l.options)
 		}
-		if err := fn(cells, line); err != nil {
+		if err == nil {
+			err = l.checkText(&r, value)
+		}
+		if err == nil {
+			err = checkJSON(value)
+		}
+		if err == nil {
+			err = fill(&r, value)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: line %d, object %d: %w", l.file.Name, line, n, err)
+		}
+		if err := fn(&r); err != nil {
 			return err
 		}
 	}
-	if _, err := d.Token(); err != nil && !errors.Is(err, io.EOF) {
-		return l.jsonError(0, err)
-	}
-	return nil
 }
 
-func (l *layout) jsonError(line int, err error) error {
-	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
-		err = errors.New("unexpected end of file")
-	}
-	return fmt.Errorf("%s: object %d: %w", l.file.Name, line, err)
+// jsonReader splits a stream into JSON values without validating them.
+type jsonReader struct {
+	r       *bufio.Reader
+	unwrap  bool
+	inArray bool
+	line    int
+	value   []byte
 }
 
-// readObject reads one object into cells, in the order of the names. A missing key is NULL.
-func (l *layout) readObject(d *json.Decoder, cells [][]byte) ([][]byte, error) {
-	for range l.names {
-		cells = append(cells, []byte(nullMark))
-	}
-	if open, err := d.Token(); err != nil {
-		return nil, err
-	} else if open != json.Delim('{') {
-		return nil, fmt.Errorf("%v is not an object", open)
-	}
-	for d.More() {
-		name, err := d.Token()
+var errJSONEnd = errors.New("unexpected end of file")
+
+// next returns the next value, which is valid until the next call, and its first line. At the end it returns io.EOF.
+func (j *jsonReader) next() (value []byte, line int, err error) {
+	var nesting jsonNesting
+	for j.value = j.value[:0]; len(j.value) <= recordMax; {
+		c, err := j.r.ReadByte()
+		if errors.Is(err, io.EOF) && (j.inArray || len(j.value) > 0) {
+			err = errJSONEnd
+		}
 		if err != nil {
-			return nil, err
+			return nil, j.line, err
 		}
-		var value json.RawMessage
-		if err := d.Decode(&value); err != nil {
-			return nil, err
+		if c == '\n' {
+			j.line++
 		}
-		i, known := l.index[name.(string)]
-		if !known {
-			i = len(l.names)
-			l.index[name.(string)] = i
-			l.names, l.seen, cells = append(l.names, name.(string)), append(l.seen, 0), append(cells, nil)
+		if len(j.value) == 0 {
+			switch line = j.line; {
+			case c == ' ' || c == '\t' || c == '\r' || c == '\n' || c == ',':
+				continue
+			case c == '[' && j.unwrap && !j.inArray, c == ']' && j.inArray:
+				j.inArray = !j.inArray
+				continue
+			case c != '{' && c != '[':
+				return nil, line, fmt.Errorf("a row must be an object or an array, but begins with %q", c)
+			}
 		}
-		if cells[i], err = l.jsonCell(i, value); err != nil {
-			return nil, err
+		if j.value = append(j.value, c); nesting.add(c) {
+			return j.value, line, nil
 		}
 	}
-	_, err := d.Token()
-	return cells, err
+	return nil, line, fmt.Errorf("the value is larger than %d MiB", recordMax>>20)
 }
 
-// jsonCell converts a JSON value of column i to a cell and records its type.
-func (l *layout) jsonCell(i int, value json.RawMessage) ([]byte, error) {
+// jsonCell converts a valid JSON value to a cell of r.
+func jsonCell(r *record, value []byte) (cell, error) {
 	switch value[0] {
 	case 'n':
-		return []byte(nullMark), nil
+		return cell{}, nil
+	case 't', 'f':
+		return cell{value, truth}, nil
 	case '"':
-		var text string
-		l.seen[i] |= seenText
-		err := json.Unmarshal(value, &text)
-		return []byte(text), err
+		text, err := unquoteJSON(value)
+		if bytes.Contains(text, []byte("\ufffd")) && !bytes.Contains(value, []byte("\ufffd")) &&
+			!bytes.Contains(bytes.ToLower(value), []byte(`\ufffd`)) {
+			r.warning = "half of a surrogate pair became U+FFFD"
+		}
+		return cell{text, textual}, err
 	case '{', '[':
-		l.seen[i] |= seenNested
+		finite := withoutNonFinite(value)
+		if !bytes.Equal(finite, value) {
+			r.warning = warnNonFinite
+		}
 		var out bytes.Buffer
-		err := json.Compact(&out, value)
-		return out.Bytes(), err
+		err := json.Compact(&out, finite)
+		return documentCell(r, out.Bytes()), err
 	}
-	l.seen[i] |= seenOther
-	return value, nil
+	if nonFiniteLength(value) > 0 {
+		return cell{value, notFinite}, nil
+	}
+	return cell{value, numeric}, nil
 }
 
-// restrict excludes the kinds that the JSON types rule out: a string is never a number or boolean, and numbers use a decimal point.
-func (s jsonTypes) restrict(c *column) {
-	c.exclude(commaNumber)
-	if s&(seenText|seenNested) != 0 {
-		c.exclude(pointNumber)
-		c.exclude(boolean)
+const warnNonFinite = "NaN or an infinity within a nested value became null"
+
+// documentCell returns the cell of r for valid JSON. It is text if a JSON column would change it.
+func documentCell(r *record, value []byte) cell {
+	if fitsJSONColumn(value, 0) {
+		return cell{value, document}
 	}
-	c.nested = s == seenNested
+	r.warning = "a column is text and not JSON, which would lose digits, a repeated key or deep nesting"
+	return cell{value, verbatim}
 }

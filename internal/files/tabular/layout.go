@@ -1,320 +1,178 @@
 package tabular
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"slices"
 	"strings"
-	"unicode/utf8"
+
+	"github.com/scree-db/scree/internal/files/parquet"
 )
 
 // layout describes the format of a file and the position of the table within it.
 type layout struct {
-	file File
-	charset
-	dialect
-	// skip is the number of records before the first row.
-	skip int
-	// names and units have an entry for each cell of a record. units is nil if the file has no row of units.
-	names, units []string
-	// unnamed is true if the file has no header.
-	unnamed bool
-	// jsonObjects is set for a JSON file, which has no dialect. Its keys are added to names as they are encountered.
-	*jsonObjects
-	// declared holds the SQL types of a Parquet file's columns, with "" for text columns. It is nil for other files.
-	declared []string
-	// target is the existing table that the records are loaded into. If it is nil, the layout is inferred from the file.
-	target *Target
+	file    File
+	options *Options
+	// format describes the file for the first finding, and findings holds those that detection has made.
+	format   string
+	findings []string
+	// unit is what the file's records are counted in: "line" or "row".
+	unit string
+	// scan calls fn with each record of the file. read, if not nil, receives the number of file bytes read.
+	scan func(ctx context.Context, read func(n int), fn func(*record) error) error
+	// names has an entry for each cell of a record, which is empty if the file gives no name. It may grow during the first scan.
+	names []string
+	// declared holds the SQL types of a Parquet file's columns, and units the row below the header. Entries may be empty.
+	declared, units []string
+
+	charset charset
+	dialect dialect
+
+	// grid is true if not all records need be rows. The fields below are only for such files.
+	grid bool
+	// plain is true if the file looks written by a program: UTF-8, line feeds, commas or tabs, and no title.
+	plain bool
+	// ragged is true if records may differ in width, as in a sheet.
+	ragged bool
+	// skip is the number of records before the first row. end, if it is not 0, is the number of records before the footer.
+	skip, end int
 }
 
-// exact reports whether text values are loaded verbatim, including surrounding spaces and empty strings.
-func (l *layout) exact() bool { return l.jsonObjects != nil || l.declared != nil }
+func (l *layout) position(r *record) position { return position{l.file.Name, l.unit, r.line} }
 
-// sampleRecord is a copy of a record with its line number.
-type sampleRecord struct {
-	cells []string
-	line  int
+// report adds a finding about the file.
+func (l *layout) report(format string, args ...any) {
+	l.findings = append(l.findings, l.file.Name+": "+fmt.Sprintf(format, args...))
 }
 
-// sampledMax is the number of records from which the layout is inferred.
+// detectLayouts returns the layout of a file, or those of the selected members of an archive.
+func detectLayouts(ctx context.Context, f File, o *Options) ([]*layout, error) {
+	head, err := f.head(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, other := range otherFormats {
+		if strings.HasPrefix(head[min(other.offset, len(head)):], other.magic) {
+			return nil, fmt.Errorf("%s: the format is not supported: the file is %s", f.Name, other.name)
+		}
+	}
+	l := &layout{file: f, options: o, unit: "row"}
+	switch {
+	case strings.HasPrefix(head, zipMagic+"\x03\x04"), strings.HasPrefix(head, zipMagic+"\x05\x06"):
+		return l.detectZip(ctx)
+	case strings.HasPrefix(head, parquet.Magic) && strings.ContainsAny(head, "\x00\x15"):
+		err = l.detectParquet(ctx)
+	default:
+		err = l.detectText(ctx)
+	}
+	return []*layout{l}, err
+}
+
+func (l *layout) detectText(ctx context.Context) (err error) {
+	if l.charset, err = detectCharset(ctx, l.file, l.options); err != nil {
+		return err
+	}
+	r, err := l.charset.text(ctx, l.file, nil)
+	if err != nil {
+		return err
+	}
+	sample, err := readSample(r)
+	if err = errors.Join(err, r.Close()); err != nil {
+		return fmt.Errorf("%s: %w", l.file.Name, err)
+	}
+	l.unit = "line"
+	if l.options.Separator == 0 && l.options.Dialect == "" && isJSON(sample) {
+		return l.detectJSON(ctx, sample)
+	}
+	if err := l.detectDialect(ctx, sample); err != nil {
+		return err
+	}
+	l.scan = l.scanDelimited
+	l.describeDialect()
+	return l.detectGrid(ctx)
+}
+
+func (l *layout) describeDialect() {
+	d, o := l.dialect, l.options
+	name := map[byte]string{',': "commas", ';': "semicolons", '\t': "tabs", '|': "bars"}[d.separator]
+	if name == "" {
+		name = fmt.Sprintf("%q", d.separator)
+	}
+	l.format = fmt.Sprintf("%s, separated by %s", l.charset, name)
+	if l.charset.name == "Windows-1252" && o.Encoding == "" {
+		l.report("the file is not UTF-8 and looks like Windows-1252; if letters are wrong, use %s", o.spell("encoding", ""))
+	}
+	var rules []string
+	if d.escapes {
+		rules = append(rules, `backslashes are read as escapes, such as \n for a line break`)
+	}
+	if d.null != "" {
+		rules = append(rules, "the cell "+d.null+" is read as NULL")
+	}
+	if len(rules) > 0 && o.Dialect == "" {
+		l.report("%s; %s reads such cells literally", strings.Join(rules, " and "), o.spell("dialect", string(CSV)))
+	}
+}
+
+// sampledMax is the number of records from which the header is inferred.
 const sampledMax = 200
 
-func detectLayout(ctx context.Context, f File, o Options) (*layout, error) {
-	l := &layout{file: f}
-	is, err := f.isParquet(ctx)
-	if err != nil {
-		return nil, err
+// detectGrid finds the header and the first row of a file that has no names of its own for the cells.
+func (l *layout) detectGrid(ctx context.Context) error {
+	l.grid = true
+	var records []*record
+	skip, size := l.options.Skip, 0
+	if t := l.options.Target; t != nil {
+		skip = max(skip-1, 0) // the last skipped record may be a header
 	}
-	if is {
-		return l, l.readParquetSchema(ctx)
+	err := l.scan(ctx, nil, func(r *record) error {
+		if l.skip < skip {
+			l.skip++
+			return nil
+		}
+		for _, c := range r.cells {
+			size += len(c.text)
+		}
+		if records = append(records, r.clone()); len(records) == sampledMax || size > recordMax {
+			return errEnough
+		}
+		return nil
+	})
+	if err != nil && !errors.Is(err, errEnough) {
+		return err
 	}
-	if o.Encoding != "" {
-		l.charset, err = namedCharset(o.Encoding)
-	} else {
-		l.charset, err = detectCharset(ctx, f)
+	if t := l.options.Target; t != nil {
+		t.findHeader(l, records)
+		return nil
 	}
-	if err != nil {
-		return nil, err
-	}
-	r, err := l.text(ctx, f, nil)
-	if err != nil {
-		return nil, err
-	}
-	defer r.Close()
-	sample, err := readSample(r)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", f.Name, err)
-	}
-	if l.jsonObjects = detectObjects(sample); l.jsonObjects != nil {
-		return l, nil
-	}
-	l.dialect = detectDialect(sample, o.Separator)
-	if o.Target != nil {
-		o.Target.fillLayout(l, l.sample(sample))
-	} else {
-		l.findHeader(l.sample(sample), o.Header)
+	if err := l.findHeader(records); err != nil {
+		return err
 	}
 	if len(l.names) == 0 {
-		return nil, fmt.Errorf("%s: the file is empty", f.Name)
+		return fmt.Errorf("%s: the file is empty", l.file.Name)
 	}
-	return l, nil
+	return nil
 }
 
-func (l *layout) sample(text []byte) []sampleRecord {
-	var out []sampleRecord
-	r := newRecordReader(l.file.Name, bytes.NewReader(text), l.dialect)
-	for len(out) < sampledMax {
-		cells, line, err := r.next()
-		if err != nil {
-			break // EOF, or a record that the sample truncates; the full read reports malformed records
-		}
-		s := sampleRecord{line: line}
-		for _, c := range cells {
-			s.cells = append(s.cells, string(trim(c)))
-		}
-		out = append(out, s)
+// isRow reports whether a record between header and footer is a row. A record without values is one if the file shows that it is
+// meant so: a program writes a row of NULLs as separators alone, while a spreadsheet writes its empty rows so.
+func (l *layout) isRow(r *record) bool {
+	if !l.grid {
+		return true
 	}
-	return out
+	if len(r.cells) <= 1 && len(l.names) > 1 { // an empty line
+		return r.at(0) != "" || !r.isEmpty() && r.cells[0].form == absent
+	}
+	return !r.isEmpty() || l.options.KeepRows || l.plain && l.options.Target == nil || l.options.Target != nil && len(r.cells) > 1
 }
 
-// findHeader locates the header and the row of units. The header is the first record that has at least 70% of the usual number of
-// non-empty cells. The records before it are titles and notes.
-func (l *layout) findHeader(records []sampleRecord, h Header) {
-	widest := usualWidth(records)
-	at := 0
-	for at < len(records) && (isMarkup(records[at]) || records[at].filled()*10 < widest*7 || records[at].filled() == 0) {
-		at++
-	}
-	if at == len(records) {
-		return
-	}
-	head, below := records[at], records[at+1:]
-	if h == NoHeader || h == AnyHeader && !head.hasNames() {
-		l.skip, l.names, l.unnamed = at, make([]string, len(head.cells)), true
-		return
-	}
-	l.skip, l.names = at+1, head.cells
-	if len(below) > 1 && isUnits(below[0], below[1:]) {
-		l.skip, l.units = at+2, below[0].cells
-	}
-}
-
-// usualWidth returns the number of non-empty cells in the fullest records. It ignores the few widest ones, which may have a stray
-// separator.
-func usualWidth(records []sampleRecord) int {
-	var widths []int
-	for _, r := range records {
-		if !isMarkup(r) {
-			widths = append(widths, r.filled())
-		}
-	}
-	if len(widths) == 0 {
-		return 0
-	}
-	slices.SortFunc(widths, func(a, b int) int { return b - a })
-	if len(widths) < 3 {
-		return widths[0]
-	}
-	return widths[max(1, len(widths)/10)]
-}
-
-func (s sampleRecord) filled() int {
+// rows calls fn with the rows of a file that has been surveyed.
+func (l *layout) rows(ctx context.Context, read func(n int), fn func(*record) error) error {
 	n := 0
-	for _, c := range s.cells {
-		if c != "" {
-			n++
+	return l.scan(ctx, read, func(r *record) error {
+		if n++; n <= l.skip || l.end > 0 && n > l.end || !l.isRow(r) {
+			return nil
 		}
-	}
-	return n
-}
-
-// isMarkup reports whether a record is not part of the table: a comment, a Markdown code fence or Excel's "sep=" line.
-func isMarkup(s sampleRecord) bool {
-	first := s.cells[0]
-	return strings.HasPrefix(first, "```") || strings.HasPrefix(first, "# ") ||
-		s.line == 1 && strings.HasPrefix(strings.ToLower(first), "sep=")
-}
-
-// hasNames reports whether the record looks like a header, with no typed values. Years count as names if the record has other names
-// too.
-func (s sampleRecord) hasNames() bool {
-	years := 0
-	for _, c := range s.cells {
-		switch {
-		case c == "" || !isTyped(c):
-		case len(c) == 4 && (c[:2] == "19" || c[:2] == "20"):
-			years++
-		default:
-			return false
-		}
-	}
-	return years < s.filled()
-}
-
-// isTyped reports whether a cell is a number, date, time or boolean.
-func isTyped(c string) bool {
-	probe := newColumn("")
-	probe.add([]byte(c), "", 1)
-	return probe.values > 0 && probe.possible != 0
-}
-
-// isUnits reports whether the record below the header holds units: short texts above columns of numbers or dates.
-func isUnits(s sampleRecord, below []sampleRecord) bool {
-	if s.filled() == 0 {
-		return false
-	}
-	for i, c := range s.cells {
-		if c == "" {
-			continue
-		}
-		if isTyped(c) || isDigit(rune(c[0])) || utf8.RuneCountInString(c) > 16 {
-			return false
-		}
-		typed, others := 0, 0
-		for _, r := range below {
-			if i < len(r.cells) && r.cells[i] != "" && isTyped(r.cells[i]) {
-				typed++
-			} else if i < len(r.cells) && r.cells[i] != "" {
-				others++
-			}
-		}
-		if typed <= others {
-			return false
-		}
-	}
-	return true
-}
-
-// rows calls fn with the cells of each row and skips empty records. It returns the totals and notes after the last row instead of
-// passing them to fn.
-func (l *layout) rows(
-	ctx context.Context, read func(n int), fn func(cells [][]byte, line int) error,
-) (notes []sampleRecord, err error) {
-	switch {
-	case l.jsonObjects != nil:
-		return nil, l.objectRows(ctx, read, fn)
-	case l.declared != nil:
-		return nil, l.parquetRows(ctx, read, fn)
-	}
-	text, err := l.text(ctx, l.file, read)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, text.Close()) }()
-	r := newRecordReader(l.file.Name, text, l.dialect)
-	gap := false
-	for n := 0; ; n++ {
-		cells, line, err := r.next()
-		if errors.Is(err, io.EOF) {
-			return notes, nil
-		}
-		if err != nil {
-			return nil, err
-		}
-		if n < l.skip {
-			continue
-		}
-		if isBlank(cells) && (l.target == nil || len(cells) == 1) {
-			gap = true
-			continue
-		}
-		if l.target == nil && l.isNote(cells, gap) && len(notes) < notesMax {
-			notes = append(notes, copyRecord(cells, line))
-			continue
-		}
-		for _, note := range notes { // a row follows, so these were rows and not notes
-			if err := l.row(note.bytes(), note.line, fn); err != nil {
-				return nil, err
-			}
-		}
-		notes, gap = nil, false
-		if err := l.row(cells, line, fn); err != nil {
-			return nil, err
-		}
-	}
-}
-
-// notesMax bounds the number of notes and totals after the last row.
-const notesMax = 20
-
-func (l *layout) row(cells [][]byte, line int, fn func([][]byte, int) error) error {
-	for i := len(l.names); i < len(cells); i++ {
-		if len(trim(cells[i])) > 0 {
-			return fmt.Errorf("%s: line %d has %d cells, but there are %d columns", l.file.Name, line, len(cells), len(l.names))
-		}
-	}
-	return fn(cells[:min(len(cells), len(l.names))], line)
-}
-
-func copyRecord(cells [][]byte, line int) sampleRecord {
-	s := sampleRecord{line: line}
-	for _, c := range cells {
-		s.cells = append(s.cells, string(c))
-	}
-	return s
-}
-
-func (s sampleRecord) bytes() [][]byte {
-	out := make([][]byte, len(s.cells))
-	for i, c := range s.cells {
-		out[i] = []byte(c)
-	}
-	return out
-}
-
-func isBlank(cells [][]byte) bool {
-	for _, c := range cells {
-		if len(trim(c)) > 0 {
-			return false
-		}
-	}
-	return true
-}
-
-// totals are the labels that spreadsheets use for the sum below a table.
-var totals = map[string]bool{
-	"total": true, "totals": true, "grand total": true, "sum": true,
-	"summe": true, "gesamt": true, "gesamtsumme": true, "insgesamt": true,
-	"total général": true, "somme": true, "totale": true, "totaal": true, "suma": true,
-	"итого": true, "合计": true, "总计": true, "合計": true,
-}
-
-// isNote reports whether a record may be a footer: a total, a code fence, or a single value that has no separators or follows an
-// empty record.
-func (l *layout) isNote(cells [][]byte, gap bool) bool {
-	filled, first := 0, ""
-	for _, c := range cells {
-		if c := trim(c); len(c) > 0 {
-			if filled++; filled == 1 {
-				first = strings.ToLower(strings.TrimRight(string(c), ": "))
-			}
-		}
-	}
-	if len(l.names) < 2 {
-		return strings.HasPrefix(first, "```")
-	}
-	return totals[first] && filled > 1 || strings.HasPrefix(first, "```") || filled == 1 && (gap || len(cells) == 1)
+		return fn(r)
+	})
 }

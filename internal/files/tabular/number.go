@@ -2,6 +2,7 @@ package tabular
 
 import (
 	"bytes"
+	"math"
 	"strconv"
 	"strings"
 	"unicode"
@@ -16,21 +17,36 @@ type number struct {
 	scale  int // after the decimal point
 	// separated is true if the number contains a point or a comma, so that its value depends on the decimal separator.
 	separated bool
-	// zeros is true if the fraction consists only of zeros.
-	zeros bool
-	unit  string // before or after the number, such as € or kg
+	// needed is the scale without trailing zeros, and significant is the number of digits without leading and trailing zeros.
+	needed, significant int
+	// huge is true if the number is too large or too small for a decimal, and was written with an exponent.
+	huge bool
+	unit string // before or after the number, such as € or kg
+
+	// The remaining fields describe notations that codes, lists and addresses have too.
+	plus     bool // +12
+	marked   bool // (12) and 12-
+	exponent bool // 1E20, but neither 1.5E20 nor 1E+20
+	pointed  bool // has a decimal separator or a signed exponent
+	group    byte // the separator of thousands, if there is one
+	// amount is true if the grouping is unlike a list of three-digit numbers: the first group is shorter, or another begins with 0.
+	amount bool
+	// address is true for four groups up to 255 between points.
+	address bool
 }
 
 // digitsMax and scaleMax limit the expansion of exponents. Numbers beyond them keep the exponent and become DOUBLE.
+// precisionMax is the highest precision of DECIMAL.
 const (
-	digitsMax = 35
-	scaleMax  = 30
+	digitsMax    = 35
+	scaleMax     = 30
+	precisionMax = 65
 )
 
 // appendNumber appends the number in a cell as an SQL literal. decimal is the decimal separator, a point or a comma. The other of
 // the two, spaces and apostrophes may separate thousands. ok is false if the cell is not a number.
 func appendNumber(dst, cell []byte, decimal byte) (_ []byte, n number, ok bool) {
-	if len(cell) == 0 || len(cell) > 64 {
+	if len(cell) == 0 || len(cell) > 400 {
 		return dst, n, false
 	}
 	trailingMinus := len(cell) > 1 && cell[len(cell)-1] == '-' && isDigit(rune(cell[0])) // trailing minus, as SAP writes it
@@ -44,12 +60,13 @@ func appendNumber(dst, cell []byte, decimal byte) (_ []byte, n number, ok bool) 
 		}
 	}
 	negative := trailingMinus
+	n.marked = trailingMinus
 	switch {
 	case trailingMinus:
 	case cell[0] == '(' && cell[len(cell)-1] == ')' && len(cell) > 2: // accounting notation
-		negative, cell = true, cell[1:len(cell)-1]
+		negative, n.marked, cell = true, true, cell[1:len(cell)-1]
 	case cell[0] == '-' || cell[0] == '+':
-		negative, cell = cell[0] == '-', bytes.TrimLeft(cell[1:], " ")
+		negative, n.plus, cell = cell[0] == '-', cell[0] == '+', bytes.TrimLeft(cell[1:], " ")
 	}
 	if negative {
 		dst = append(dst, '-')
@@ -73,10 +90,10 @@ func (n *number) appendUnsigned(dst, cell []byte, decimal byte) (_ []byte, ok bo
 	mantissa, exponent := cell, 0
 	if at := bytes.IndexAny(cell, "eE"); at > 0 {
 		var err error
-		if exponent, err = strconv.Atoi(string(cell[at+1:])); err != nil {
+		if exponent, err = strconv.Atoi(string(cell[at+1:])); err != nil || exponent > 9999 || exponent < -9999 {
 			return dst, false
 		}
-		mantissa = cell[:at]
+		mantissa, n.pointed = cell[:at], !isDigit(rune(cell[at+1]))
 	}
 	whole, fraction, hasFraction := bytes.Cut(mantissa, []byte{decimal})
 	begin := len(dst)
@@ -94,7 +111,57 @@ func (n *number) appendUnsigned(dst, cell []byte, decimal byte) (_ []byte, ok bo
 		return dst, false
 	}
 	dst = append(dst, fraction...)
-	return n.insertPoint(dst, begin, n.digits+exponent), true
+	n.pointed = n.pointed || hasFraction
+	n.exponent = len(mantissa) < len(cell) && !n.pointed
+	n.significant = len(trimZeros(dst[begin:]))
+	digits := n.digits + exponent
+	if digits > precisionMax || digits > digitsMax && exponent != 0 || len(fraction)-exponent > scaleMax {
+		n.huge, n.needed = true, max(len(fraction)-exponent, 0)
+		return strconv.AppendInt(append(dst, 'e'), int64(exponent-len(fraction)), 10), true
+	}
+	return n.insertPoint(dst, begin, digits), true
+}
+
+// trimZeros removes leading and trailing zeros.
+func trimZeros(digits []byte) []byte { return bytes.Trim(digits, "0") }
+
+// fitsDouble reports whether a DOUBLE preserves all significant digits of a literal from appendNumber.
+func (n *number) fitsDouble(literal []byte) bool {
+	const always, most = 15, 19 // NumPy prints 19 digits
+	if n.significant <= always && !n.huge || n.significant == 0 {
+		return true
+	}
+	f, err := strconv.ParseFloat(string(literal), 64)
+	if err != nil || n.significant > most {
+		return false
+	}
+	digits := func(number []byte) []byte {
+		mantissa, _, _ := bytes.Cut(bytes.TrimPrefix(number, []byte("-")), []byte("e"))
+		return trimZeros(bytes.Replace(mantissa, []byte("."), nil, 1))
+	}
+	want := digits(literal)
+	return bytes.Equal(want, digits(strconv.AppendFloat(nil, f, 'e', -1, 64))) ||
+		bytes.Equal(want, digits(strconv.AppendFloat(nil, f, 'e', n.significant-1, 64)))
+}
+
+// approximate returns the value of a literal from appendNumber with a relative error of about 1e-15. A huge literal is NaN.
+func approximate(literal []byte) float64 {
+	value, divisor, fraction := 0.0, 1.0, false
+	for _, c := range literal {
+		switch c {
+		case '-':
+			divisor = -1
+		case '.':
+			fraction = true
+		case 'e':
+			return math.NaN()
+		default:
+			if value = value*10 + float64(c-'0'); fraction {
+				divisor *= 10
+			}
+		}
+	}
+	return value / divisor
 }
 
 // appendWhole appends the digits of the integer part, which may be in groups of three.
@@ -110,21 +177,35 @@ func (n *number) appendWhole(dst, whole []byte, decimal byte) (_ []byte, ok bool
 		case i == 0 || group != 0 && (c != group || size != 3) || group == 0 && (size > 3 || whole[0] == '0'):
 			return dst, false
 		default:
+			n.amount = n.amount || size < 3 || c != ' ' && bytes.HasPrefix(whole[i+1:], []byte("0")) ||
+				bytes.HasPrefix(whole[i+1:], []byte("000"))
 			group, size = c, 0
 			n.separated = n.separated || c == '.' || c == ','
 		}
 	}
+	n.group, n.address = group, group == '.' && isAddress(whole)
 	// A value with leading zeros, such as 007, is an identifier and not a number.
 	return dst, (group == 0 || size == 3) && (len(whole) < 2 || whole[0] != '0')
+}
+
+func isAddress(groups []byte) bool {
+	n := 0
+	for group := range bytes.SplitSeq(groups, []byte(".")) {
+		if n++; lessNumber([]byte("255"), group) {
+			return false
+		}
+	}
+	return n == 4
+}
+
+// lessNumber reports whether a < b for unsigned integers given as digits.
+func lessNumber(a, b []byte) bool {
+	return len(a) < len(b) || len(a) == len(b) && bytes.Compare(a, b) < 0
 }
 
 // insertPoint inserts the decimal point into dst[begin:] after the given number of digits, and pads with zeros as needed.
 func (n *number) insertPoint(dst []byte, begin, digits int) []byte {
 	have := len(dst) - begin
-	if digits > digitsMax || have-digits > scaleMax {
-		n.digits, n.scale = digitsMax, scaleMax
-		return append(append(dst, 'e'), strconv.Itoa(digits-have)...)
-	}
 	for ; digits < 1; digits++ { // .5 and 5e-3
 		dst = append(dst, 0)
 		copy(dst[begin+1:], dst[begin:])
@@ -136,7 +217,7 @@ func (n *number) insertPoint(dst []byte, begin, digits int) []byte {
 	}
 	n.digits, n.scale = digits, have-digits
 	fraction := dst[begin+digits:]
-	n.zeros = len(bytes.Trim(fraction, "0")) == 0
+	n.needed = len(bytes.TrimRight(fraction, "0"))
 	if n.scale > 0 {
 		dst = append(dst, 0)
 		copy(dst[begin+digits+1:], dst[begin+digits:])
@@ -146,7 +227,7 @@ func (n *number) insertPoint(dst []byte, begin, digits int) []byte {
 }
 
 // withoutUnit appends the number in a cell, normalized to ASCII, and returns the unit before or after it: a currency, a per cent
-// sign, or a word after a space.
+// sign, or a unit of measurement after a space.
 func withoutUnit(dst, cell []byte) (core []byte, unit string, ok bool) {
 	text := strings.Map(toASCII, string(cell))
 	first := strings.IndexFunc(text, isDigit)
@@ -171,6 +252,8 @@ func withoutUnit(dst, cell []byte) (core []byte, unit string, ok bool) {
 	case strings.TrimSpace(before) != "" && (strings.TrimSpace(after) != "" || !isCurrency(strings.TrimSpace(before))):
 		return nil, "", false
 	case strings.TrimSpace(after) != "" && !isUnit(after):
+		return nil, "", false
+	case len(unit) == 3 && unit[0] <= 'Z' && !strings.ContainsAny(text, " .,"): // TOP10 is a code, although TOP is a currency
 		return nil, "", false
 	}
 	return append(append(dst, sign...), strings.TrimSpace(text[first:last+1])...), unit, true
@@ -211,6 +294,11 @@ func isUnit(after string) bool {
 	if s == "%" || s == "‰" || isCurrency(s) {
 		return true
 	}
-	// Accept "5 kg", but neither "5a" nor "12 Main Street".
-	return after[0] == ' ' && len(s) <= 8 && !strings.ContainsRune(s, ' ') && !strings.ContainsAny(s, "0123456789:;,'\"")
+	return after[0] == ' ' && measures[s] // "5 kg", but neither "5g" nor "12 Main"
 }
+
+// measures are common units of measurement.
+var measures = setOf(`% ‰ mm cm m km µm nm in ft yd mi m² m2 m³ m3 km² km2 ha sqft ml mL cl l L gal mg µg g kg t lb lbs oz
+	ns µs ms s sec min h hr hrs d days weeks months years yrs °C °F ° K km/h kph mph m/s kn rpm bpm Hz kHz MHz GHz
+	mA V mV kV W kW MW GW Wh kWh MWh GWh J kJ MJ cal kcal hp N Nm Pa hPa kPa MPa bar mbar psi mmHg dB ppm ppb
+	mol mg/l mg/L mg/dL g/l kg/m3 kB KB MB GB TB KiB MiB GiB bytes px pcs pc Stk zł kr Kč Ft`)

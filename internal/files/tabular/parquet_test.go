@@ -3,7 +3,7 @@ package tabular
 import (
 	"bytes"
 	"context"
-	"io"
+	"encoding/binary"
 	"strings"
 	"testing"
 
@@ -12,12 +12,12 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 	"github.com/apache/arrow/go/v17/arrow/memory"
 	"github.com/apache/arrow/go/v17/parquet/pqarrow"
+	"github.com/parquet-go/parquet-go/encoding/thrift"
+	"github.com/parquet-go/parquet-go/format"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/internal/files/parquet"
 )
-
-type memoryFile struct{ *bytes.Reader }
-
-func (memoryFile) Close() error { return nil }
 
 // The columns get the types that a Parquet file declares.
 func TestSurveyParquet(t *testing.T) {
@@ -48,7 +48,7 @@ func TestSurveyParquet(t *testing.T) {
 	require.NoError(t, w.Write(record))
 	require.NoError(t, w.Close())
 
-	f := File{Name: "x.parquet", Open: func() (io.ReadCloser, error) { return memoryFile{bytes.NewReader(out.Bytes())}, nil }}
+	f := inMemory(out.String())
 	table, err := Survey(context.Background(), []File{f}, Options{})
 	require.NoError(t, err)
 	var types []string
@@ -61,4 +61,72 @@ func TestSurveyParquet(t *testing.T) {
 	require.NoError(t, table.Write(context.Background(), &rows, nil))
 	require.Equal(t, "1\t\\N\t0.00\t0\t2024-10-04\t2023-11-14 22:13:20\t\t0\n"+
 		"2\t18446744073709551615\t-1.05\t0.25\t2024-10-05\t2023-11-14 22:13:20.5\t x\t1\n", rows.String())
+}
+
+// parquetOf returns a Parquet file of rows that are given as JSON.
+func parquetOf(t testing.TB, rows string, fields ...arrow.Field) string {
+	record, _, err := array.RecordFromJSON(memory.DefaultAllocator, arrow.NewSchema(fields, nil), strings.NewReader(rows))
+	require.NoError(t, err)
+	defer record.Release()
+	var out bytes.Buffer
+	w, err := pqarrow.NewFileWriter(record.Schema(), &out, nil, pqarrow.DefaultWriterProps())
+	require.NoError(t, err)
+	require.NoError(t, w.Write(record))
+	require.NoError(t, w.Close())
+	return out.String()
+}
+
+func field(name string, t arrow.DataType) arrow.Field {
+	return arrow.Field{Name: name, Type: t, Nullable: true}
+}
+
+func nestedParquet(t testing.TB) string {
+	text, number := arrow.BinaryTypes.String, arrow.PrimitiveTypes.Int32
+	return parquetOf(t, `[{"l": [[1, null], [], null], "s": {"a": "x\"", "b": [2]}, "m": [{"key": 1, "value": "y"}]},
+		{"l": [], "s": {}, "m": []}, {}]`,
+		field("l", arrow.ListOf(arrow.ListOf(number))), field("s", arrow.StructOf(field("a", text), field("b", arrow.ListOf(number)))),
+		field("m", arrow.MapOf(number, text)))
+}
+
+func TestParquetValues(t *testing.T) {
+	instant := &arrow.TimestampType{Unit: arrow.Nanosecond, TimeZone: "UTC"}
+	checkCases(t, map[string]lossCase{
+		"nested": {
+			text:  nestedParquet(t),
+			cells: `l|s|m: [[1,null],[],null]|{"a":"x\"","b":[2]}|{"1":"y"};[]|{"a":null,"b":null}|{};NULL|NULL|NULL`,
+		},
+		"half floats": {text: parquetOf(t, `[{"h": 1.5}, {"h": -2}]`, field("h", arrow.FixedWidthTypes.Float16)), cells: "h: 1.5;-2"},
+		"not finite": {
+			text: parquetOf(t, `[{"f": "NaN"}, {"f": "-Inf"}]`, field("f", arrow.PrimitiveTypes.Float64)), cells: "f: NULL;NULL",
+			warning: "2 values such as NaN in row 1 became NULL",
+		},
+		"before 1970": {
+			text: parquetOf(t, `[{"t": "1960-01-01T00:00:00Z"}]`, field("t", instant)), cells: "t: 1960-01-01 00:00:00",
+			warning: "DATETIME(6) in UTC",
+		},
+		"nanoseconds": {
+			text: parquetOf(t, `[{"t": 1}]`, field("t", instant)), cells: "t: 1970-01-01 00:00:00.000000001Z", warning: "more precise",
+		},
+	})
+}
+
+func TestParquetLeaves(t *testing.T) {
+	text, _ := appendInt96(nil, binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint64(nil, 1500), 5_373_484))
+	require.Equal(t, "9999-12-31 00:00:00.0000015", string(text))
+	id := leafOf(&parquet.Node{SchemaElement: &format.SchemaElement{
+		Type: thrift.New(format.FixedLenByteArray), TypeLength: thrift.New[int32](16),
+		LogicalType: format.LogicalType{Value: new(format.UUIDType)},
+	}})
+	text, _ = id.append(nil, []byte("0123456789abcdef"))
+	require.Equal(t, "30313233-3435-3637-3839-616263646566", string(text))
+}
+
+// Files that declare different types for a column get one that holds the values of all.
+func TestParquetFilesDisagree(t *testing.T) {
+	table, err := Survey(t.Context(), []File{
+		inMemory(parquetOf(t, `[{"n": 1.25}]`, field("n", arrow.PrimitiveTypes.Float64))),
+		inMemory(parquetOf(t, `[{"n": 7}]`, field("n", arrow.PrimitiveTypes.Int32))),
+	}, Options{})
+	require.NoError(t, err)
+	require.Equal(t, "DECIMAL(18,2)", table.Columns[0].Type)
 }

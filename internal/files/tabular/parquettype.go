@@ -1,187 +1,263 @@
 package tabular
 
 import (
-	"errors"
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
 	"fmt"
 	"math"
 	"math/big"
 	"slices"
 	"strconv"
 	"time"
+	"unicode/utf8"
 
-	"github.com/apache/arrow/go/v17/parquet"
-	"github.com/apache/arrow/go/v17/parquet/file"
-	"github.com/apache/arrow/go/v17/parquet/schema"
+	"github.com/google/uuid"
+	"github.com/parquet-go/parquet-go/deprecated"
+	"github.com/parquet-go/parquet-go/format"
+
+	"github.com/scree-db/scree/internal/files/parquet"
 )
 
-// parquetType returns the SQL type of a column. It returns "" for text, whose type depends on the longest value.
-func parquetType(c *schema.Column) string {
-	switch t := c.LogicalType().(type) {
-	case schema.StringLogicalType, schema.EnumLogicalType:
-		return ""
-	case schema.JSONLogicalType:
-		return "JSON"
-	case schema.DateLogicalType:
-		return "DATE"
-	case *schema.DecimalLogicalType:
-		return fmt.Sprintf("DECIMAL(%d,%d)", t.Precision(), t.Scale())
-	case *schema.TimeLogicalType:
-		return "TIME(6)"
-	case *schema.TimestampLogicalType:
-		if t.IsAdjustedToUTC() {
-			return "TIMESTAMP(6)"
-		}
-		return "DATETIME(6)"
-	case *schema.IntLogicalType:
-		name := "INT"
-		if t.BitWidth() == 64 {
-			name = "BIGINT"
-		}
-		if !t.IsSigned() {
-			name += " UNSIGNED"
-		}
-		return name
-	}
-	return map[parquet.Type]string{
-		parquet.Types.Boolean: "BOOLEAN", parquet.Types.Int32: "INT", parquet.Types.Int64: "BIGINT", parquet.Types.Int96: "DATETIME(6)",
-		parquet.Types.Float: "FLOAT", parquet.Types.Double: "DOUBLE",
-		parquet.Types.ByteArray: "LONGBLOB", parquet.Types.FixedLenByteArray: "LONGBLOB",
-	}[c.PhysicalType()]
+// leaf is the meaning of a Parquet column's values.
+type leaf struct {
+	// declared is the SQL type. It is empty if the type depends on the values, as that of text does.
+	declared string
+	// append appends the text of a value's cell.
+	append func(dst, value []byte) ([]byte, form)
 }
 
-// cellReader returns a function that appends the column's next value as unquoted SQL text.
-func cellReader(chunk file.ColumnChunkReader) func(dst []byte) ([]byte, error) {
-	c := chunk.Descriptor()
-	switch r := chunk.(type) {
-	case *file.BooleanColumnChunkReader:
-		return typedCellReader(c, r, appendBoolean)
-	case *file.Int32ColumnChunkReader:
-		return typedCellReader(c, r, func(dst []byte, v int32) []byte { return appendInteger(dst, int64(v), uint64(uint32(v)), c) })
-	case *file.Int64ColumnChunkReader:
-		return typedCellReader(c, r, func(dst []byte, v int64) []byte { return appendInteger(dst, v, uint64(v), c) })
-	case *file.Int96ColumnChunkReader:
-		return typedCellReader(c, r, func(dst []byte, v parquet.Int96) []byte { return v.ToTime().AppendFormat(dst, datetimeLayout) })
-	case *file.Float32ColumnChunkReader:
-		return typedCellReader(c, r, func(dst []byte, v float32) []byte { return appendFloat(dst, float64(v), 32) })
-	case *file.Float64ColumnChunkReader:
-		return typedCellReader(c, r, func(dst []byte, v float64) []byte { return appendFloat(dst, v, 64) })
-	case *file.ByteArrayColumnChunkReader:
-		return typedCellReader(c, r, func(dst []byte, v parquet.ByteArray) []byte { return appendBytes(dst, v, c) })
-	case *file.FixedLenByteArrayColumnChunkReader:
-		return typedCellReader(c, r, func(dst []byte, v parquet.FixedLenByteArray) []byte { return appendBytes(dst, v, c) })
+// logicalType returns the annotation of a column. It translates that of older writers.
+func logicalType(n *parquet.Node) format.LogicalTypeValue {
+	if n.LogicalType.Value != nil || !n.ConvertedType.Valid {
+		return n.LogicalType.Value
 	}
-	return func([]byte) ([]byte, error) {
-		return nil, fmt.Errorf("column %s: unknown type %v", c.Name(), c.PhysicalType())
+	millis, micros := format.TimeUnit{Value: new(format.MilliSeconds)}, format.TimeUnit{Value: new(format.MicroSeconds)}
+	switch n.ConvertedType.V {
+	case deprecated.UTF8, deprecated.Enum:
+		return new(format.StringType)
+	case deprecated.Json:
+		return new(format.JsonType)
+	case deprecated.Decimal:
+		return &format.DecimalType{Precision: n.Precision.V, Scale: n.Scale.V}
+	case deprecated.Date:
+		return new(format.DateType)
+	case deprecated.TimeMillis:
+		return &format.TimeType{Unit: millis}
+	case deprecated.TimeMicros:
+		return &format.TimeType{Unit: micros}
+	case deprecated.TimestampMillis:
+		return &format.TimestampType{IsAdjustedToUTC: true, Unit: millis}
+	case deprecated.TimestampMicros:
+		return &format.TimestampType{IsAdjustedToUTC: true, Unit: micros}
+	case deprecated.Uint8, deprecated.Uint16, deprecated.Uint32, deprecated.Uint64:
+		return new(format.IntType)
 	}
+	return nil
 }
 
-// valueReader reads the values of a column, and for each row a definition level that marks NULLs.
-type valueReader[T any] interface {
-	ReadBatch(rows int64, values []T, definitions, repetitions []int16) (total int64, n int, err error)
+// leafOf interprets a column. An annotation that is unknown or does not fit the physical type is ignored.
+func leafOf(n *parquet.Node) leaf {
+	physical := n.Type.V
+	integer, array := physical == format.Int32 || physical == format.Int64, physical >= format.ByteArray
+	fixed := func(size int32) bool { return physical == format.FixedLenByteArray && n.TypeLength.V == size }
+	switch t := logicalType(n).(type) {
+	case *format.StringType, *format.EnumType:
+		if array {
+			return leaf{"", appendText}
+		}
+	case *format.JsonType:
+		if array {
+			return leaf{"JSON", appendDocument}
+		}
+	case *format.UUIDType:
+		if fixed(16) {
+			return leaf{"CHAR(36)", func(dst, v []byte) ([]byte, form) { return append(dst, uuid.UUID(v).String()...), verbatim }}
+		}
+	case *format.Float16Type:
+		if fixed(2) {
+			return leaf{"FLOAT", func(dst, v []byte) ([]byte, form) {
+				return appendFloat(dst, halfFloat(binary.LittleEndian.Uint16(v)), 32)
+			}}
+		}
+	case *format.DecimalType:
+		const scaleLimit = 1000
+		if (integer || array) && t.Scale >= 0 && t.Scale < scaleLimit {
+			return decimalLeaf(t, integer)
+		}
+	case *format.DateType:
+		if physical == format.Int32 {
+			return leaf{"DATE", func(dst, v []byte) ([]byte, form) {
+				return time.Unix(signed(v)*secondsPerDay, 0).UTC().AppendFormat(dst, time.DateOnly), dated
+			}}
+		}
+	case *format.TimeType:
+		if integer {
+			return timeLeaf(t)
+		}
+	case *format.TimestampType:
+		if integer {
+			return timestampLeaf(t)
+		}
+	case *format.IntType:
+		if integer && !t.IsSigned {
+			return leaf{physicalLeaves[physical].declared + " UNSIGNED", func(dst, v []byte) ([]byte, form) {
+				return strconv.AppendUint(dst, uint64(signed(v))&(math.MaxUint64>>(64-8*len(v))), 10), numeric
+			}}
+		}
+	}
+	if n.ConvertedType.Valid && n.ConvertedType.V == deprecated.Interval && fixed(12) {
+		return leaf{"", appendInterval}
+	}
+	return physicalLeaves[physical]
 }
 
-func typedCellReader[T any](
-	c *schema.Column, r valueReader[T], appendValue func(dst []byte, v T) []byte,
-) func([]byte) ([]byte, error) {
-	const batch = 1024
-	var values, have []T
-	var levels, rows []int16
-	return func(dst []byte) ([]byte, error) {
-		if len(rows) == 0 {
-			if values == nil {
-				values, levels = make([]T, batch), make([]int16, batch)
+var physicalLeaves = map[format.Type]leaf{
+	format.Boolean: {"BOOLEAN", func(dst, v []byte) ([]byte, form) { return strconv.AppendBool(dst, v[0] != 0), truth }},
+	format.Int32:   {"INT", appendInteger},
+	format.Int64:   {"BIGINT", appendInteger},
+	format.Int96:   {"DATETIME(6)", appendInt96},
+	format.Float: {"FLOAT", func(dst, v []byte) ([]byte, form) {
+		return appendFloat(dst, float64(math.Float32frombits(binary.LittleEndian.Uint32(v))), 32)
+	}},
+	format.Double: {"DOUBLE", func(dst, v []byte) ([]byte, form) {
+		return appendFloat(dst, math.Float64frombits(binary.LittleEndian.Uint64(v)), 64)
+	}},
+	format.ByteArray:         {"LONGBLOB", appendOctets},
+	format.FixedLenByteArray: {"LONGBLOB", appendOctets},
+}
+
+// signed decodes an INT32 or INT64.
+func signed(v []byte) int64 {
+	if len(v) == 4 {
+		return int64(int32(binary.LittleEndian.Uint32(v)))
+	}
+	return int64(binary.LittleEndian.Uint64(v))
+}
+
+func appendInteger(dst, v []byte) ([]byte, form) {
+	return strconv.AppendInt(dst, signed(v), 10), numeric
+}
+
+func appendOctets(dst, v []byte) ([]byte, form) { return append(dst, v...), octets }
+
+func appendText(dst, v []byte) ([]byte, form) {
+	if !utf8.Valid(v) {
+		return appendOctets(dst, v)
+	}
+	return append(dst, v...), verbatim
+}
+
+func appendDocument(dst, v []byte) ([]byte, form) {
+	if !utf8.Valid(v) || !json.Valid(v) {
+		return appendText(dst, v)
+	}
+	return append(dst, bytes.Trim(v, jsonSpace)...), document
+}
+
+func appendFloat(dst []byte, f float64, bits int) ([]byte, form) {
+	if math.IsNaN(f) || math.IsInf(f, 0) {
+		return strconv.AppendFloat(dst, f, 'g', -1, bits), notFinite
+	}
+	if bits == 32 && math.Abs(f) == math.MaxFloat32 { // its shortest form is greater, and out of range
+		bits = 64
+	}
+	return strconv.AppendFloat(dst, f, 'g', -1, bits), numeric
+}
+
+// halfFloat decodes an IEEE 754 binary16.
+func halfFloat(bits uint16) float64 {
+	exponent, fraction := int(bits>>10&0x1f), float64(bits&0x3ff)
+	f := math.Ldexp(1024+fraction, exponent-25)
+	switch {
+	case exponent == 0:
+		f = math.Ldexp(fraction, -24)
+	case exponent == 0x1f && fraction != 0:
+		return math.NaN()
+	case exponent == 0x1f:
+		f = math.Inf(1)
+	}
+	return math.Copysign(f, -float64(bits>>15)+0.5)
+}
+
+func decimalLeaf(t *format.DecimalType, integer bool) (l leaf) {
+	if t.Precision > 0 && t.Precision <= precisionMax && t.Scale <= min(t.Precision, scaleMax) {
+		l.declared = fmt.Sprintf("DECIMAL(%d,%d)", t.Precision, t.Scale)
+	}
+	l.append = func(dst, v []byte) ([]byte, form) {
+		const sizeMax = 1024 // conversion to digits takes quadratic time
+		begin := len(dst)
+		switch {
+		case integer:
+			dst = strconv.AppendInt(dst, signed(v), 10)
+		case len(v) > sizeMax:
+			return appendOctets(dst, v)
+		default: // big-endian two's complement
+			n := new(big.Int).SetBytes(v)
+			if len(v) > 0 && v[0] >= 0x80 {
+				n.Sub(n, new(big.Int).Lsh(big.NewInt(1), uint(8*len(v))))
 			}
-			total, n, err := r.ReadBatch(batch, values, levels, nil)
-			if err != nil {
-				return dst, err
-			}
-			if total == 0 {
-				return dst, errors.New("column " + c.Name() + " ends before the others")
-			}
-			have, rows = values[:n], levels[:total]
+			dst = n.Append(dst, 10)
 		}
-		level := rows[0]
-		rows = rows[1:]
-		if level < c.MaxDefinitionLevel() {
-			return append(dst, nullMark...), nil
+		if dst[begin] == '-' {
+			begin++
 		}
-		v := have[0]
-		have = have[1:]
-		return appendValue(dst, v), nil
+		for len(dst)-begin <= int(t.Scale) {
+			dst = slices.Insert(dst, begin, '0')
+		}
+		if t.Scale > 0 {
+			dst = slices.Insert(dst, len(dst)-int(t.Scale), '.')
+		}
+		return dst, numeric
 	}
+	return l
 }
 
-// datetimeLayout is the Go time layout of a DATETIME(6).
-const datetimeLayout = "2006-01-02 15:04:05.999999"
+const (
+	secondsPerDay  = 24 * 60 * 60
+	datetimeLayout = "2006-01-02 15:04:05.999999999"
+)
 
-func appendBoolean(dst []byte, v bool) []byte {
-	if v {
-		return append(dst, '1')
-	}
-	return append(dst, '0')
-}
-
-func appendInteger(dst []byte, v int64, unsigned uint64, c *schema.Column) []byte {
-	switch t := c.LogicalType().(type) {
-	case schema.DateLogicalType:
-		return time.Unix(v*86400, 0).UTC().AppendFormat(dst, time.DateOnly)
-	case *schema.DecimalLogicalType:
-		return appendDecimal(dst, big.NewInt(v), int(t.Scale()))
-	case *schema.TimestampLogicalType:
-		return timeOf(v, t.TimeUnit()).AppendFormat(dst, datetimeLayout)
-	case *schema.TimeLogicalType:
-		return timeOf(v, t.TimeUnit()).AppendFormat(dst, "15:04:05.999999")
-	case *schema.IntLogicalType:
-		if !t.IsSigned() {
-			return strconv.AppendUint(dst, unsigned, 10)
-		}
-	}
-	return strconv.AppendInt(dst, v, 10)
-}
-
-func timeOf(v int64, unit schema.TimeUnitType) time.Time {
-	switch unit {
-	case schema.TimeUnitMillis:
+func timeOf(v int64, unit format.TimeUnit) time.Time {
+	switch unit.Value.(type) {
+	case *format.MilliSeconds:
 		return time.UnixMilli(v).UTC()
-	case schema.TimeUnitMicros:
+	case *format.MicroSeconds:
 		return time.UnixMicro(v).UTC()
 	}
 	return time.Unix(0, v).UTC()
 }
 
-// appendBytes appends a byte array. If the column is a decimal, v is a big-endian two's-complement integer of any length.
-func appendBytes(dst, v []byte, c *schema.Column) []byte {
-	t, ok := c.LogicalType().(*schema.DecimalLogicalType)
-	if !ok {
-		return append(dst, v...)
-	}
-	n := new(big.Int).SetBytes(v)
-	if len(v) > 0 && v[0] >= 0x80 {
-		n.Sub(n, new(big.Int).Lsh(big.NewInt(1), uint(8*len(v))))
-	}
-	return appendDecimal(dst, n, int(t.Scale()))
+func timeLeaf(t *format.TimeType) leaf {
+	return leaf{"TIME(6)", func(dst, v []byte) ([]byte, form) {
+		n := signed(v)
+		if n < 0 {
+			dst, n = append(dst, '-'), -n
+		}
+		since := timeOf(n, t.Unit)
+		return since.AppendFormat(fmt.Appendf(dst, "%02d", since.Unix()/3600), ":04:05.999999999"), dated
+	}}
 }
 
-// appendDecimal appends n / 10^scale in decimal notation.
-func appendDecimal(dst []byte, n *big.Int, scale int) []byte {
-	if n.Sign() < 0 {
-		dst = append(dst, '-')
+func timestampLeaf(t *format.TimestampType) leaf {
+	declared, layout := "DATETIME(6)", datetimeLayout
+	if t.IsAdjustedToUTC {
+		declared, layout = "TIMESTAMP(6)", datetimeLayout+"Z07:00"
 	}
-	begin := len(dst)
-	dst = new(big.Int).Abs(n).Append(dst, 10)
-	for len(dst)-begin <= scale {
-		dst = slices.Insert(dst, begin, '0')
-	}
-	if scale > 0 {
-		dst = slices.Insert(dst, len(dst)-scale, '.')
-	}
-	return dst
+	return leaf{declared, func(dst, v []byte) ([]byte, form) { return timeOf(signed(v), t.Unit).AppendFormat(dst, layout), dated }}
 }
 
-// appendFloat appends f, or NULL for NaN and infinities, which SQL cannot represent.
-func appendFloat(dst []byte, f float64, bits int) []byte {
-	if math.IsNaN(f) || math.IsInf(f, 0) {
-		return append(dst, nullMark...)
-	}
-	return strconv.AppendFloat(dst, f, 'g', -1, bits)
+// appendInt96 appends nanoseconds within a Julian day. It computes microseconds and lets them wrap around, as Spark does when it
+// writes.
+func appendInt96(dst, v []byte) ([]byte, form) {
+	const epochDay = 2_440_588
+	nanos, day := signed(v[:8]), signed(v[8:])
+	t := time.UnixMicro((day-epochDay)*secondsPerDay*1e6 + nanos/1e3).Add(time.Duration(nanos % 1e3))
+	return t.UTC().AppendFormat(dst, datetimeLayout), dated
+}
+
+// appendInterval appends months, days and milliseconds as an ISO 8601 duration.
+func appendInterval(dst, v []byte) ([]byte, form) {
+	months, days, ms := binary.LittleEndian.Uint32(v), binary.LittleEndian.Uint32(v[4:]), binary.LittleEndian.Uint32(v[8:])
+	return fmt.Appendf(dst, "P%dM%dDT%d.%03dS", months, days, ms/1000, ms%1000), verbatim
 }

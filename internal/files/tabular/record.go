@@ -3,174 +3,295 @@ package tabular
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// dialect is a CSV dialect: the rules that split a text into records and cells.
-type dialect struct {
-	separator byte
-	// lineEnd is a carriage return in classic Mac OS files and a newline otherwise. Carriage returns and newlines just before it
-	// are part of the line ending.
-	lineEnd byte
-	// escapes is true if a backslash escapes the next character, as in files from MySQL and from programs that write \" within
-	// quotes.
-	escapes bool
-}
+const (
+	// recordMax bounds the size of a record.
+	recordMax = 64 << 20
+	// columnsMax bounds the number of cells in a record. It is that of a spreadsheet.
+	columnsMax = 1 << 14
+)
 
-// recordMax bounds the size of a record. A larger one is assumed to result from an unterminated quote.
-const recordMax = 64 << 20
+// errQuote is the cause of errors about quotes.
+var errQuote = errors.New("a quote is not closed")
 
 // recordReader splits a text into records. A quote within a quoted cell is doubled. A quote in the middle of a cell is an ordinary
-// character. An unterminated quote is an error.
+// character.
 type recordReader struct {
 	dialect
-	name string
 	r    *bufio.Reader
-	line int // number of the line read last
+	line int    // number of the line read last
+	text []byte // that line
 	// buf holds the cells of the record back to back, and ends holds their end offsets.
-	buf   []byte
-	ends  []int
-	cells [][]byte
+	buf    []byte
+	ends   []int
+	long   []byte // holds a line that is not contiguous in r's buffer
+	record record
 }
 
-func newRecordReader(name string, r io.Reader, f dialect) *recordReader {
-	return &recordReader{dialect: f, name: name, r: bufio.NewReaderSize(r, 1<<16)}
+func newRecordReader(r io.Reader, d dialect) *recordReader {
+	return &recordReader{dialect: d, r: bufio.NewReaderSize(r, 1<<16)}
 }
 
-// next returns the cells of the next record and the line on which it begins. The cells are valid until the next call. At the end it
-// returns io.EOF.
-func (s *recordReader) next() (cells [][]byte, line int, err error) {
-	s.buf, s.ends, s.cells = s.buf[:0], s.ends[:0], s.cells[:0]
-	text, err := s.readLine()
+// scanDelimited implements layout.scan for delimited text.
+func (l *layout) scanDelimited(ctx context.Context, read func(n int), fn func(*record) error) (err error) {
+	text, err := l.charset.text(ctx, l.file, read)
 	if err != nil {
-		return nil, 0, err
+		return err
 	}
-	line = s.line
-	for at, more := 0, true; more; {
-		if at, more, text, err = s.cell(text, at); err != nil {
-			return nil, 0, err
+	defer func() { err = errors.Join(err, text.Close()) }()
+	for r := newRecordReader(text, l.dialect); ; {
+		record, err := r.next()
+		if err == nil && r.line > record.line && l.options.Dialect == "" && r.mergesRows() {
+			err = fmt.Errorf("lines %d to %d are one row only if the quote is meant to span them; otherwise %w",
+				record.line, r.line, errQuote)
+			return fmt.Errorf("%s: %w; %s reads them as one row", l.file.Name, err, l.options.spell("dialect", string(CSV)))
+		}
+		switch {
+		case errors.Is(err, io.EOF):
+			return nil
+		case errors.Is(err, errQuote) && l.dialect.separator == '\t':
+			return fmt.Errorf("%s: %w; %s reads quotes as ordinary characters", l.file.Name, err, l.options.spell("dialect", string(Batch)))
+		case err != nil:
+			return fmt.Errorf("%s: %w", l.file.Name, err)
+		}
+		if err := l.checkText(record, r.buf); err != nil {
+			return err
+		}
+		if err := fn(record); err != nil {
+			return err
 		}
 	}
-	from := 0
-	for _, end := range s.ends {
-		s.cells = append(s.cells, s.buf[from:end])
-		from = end
+}
+
+// mergesRows reports whether each line of the last record would be a complete row without quotes. That happens when two cells have
+// a single quote each, such as a ditto mark or the sign for inches.
+func (s *recordReader) mergesRows() bool {
+	cells, sep := s.record.cells, []byte{s.separator}
+	for i, c := range cells {
+		if len(cells) < 3 || c.form != quoted || !bytes.Contains(c.text, []byte("\n")) {
+			continue
+		}
+		have, whole := i, bytes.Count(c.text, sep) > 0
+		for line := range bytes.Lines(c.text) {
+			if have += bytes.Count(line, sep); line[len(line)-1] == '\n' {
+				whole, have = whole && have == len(cells)-1, 0
+			}
+		}
+		if whole && have == i && bytes.Count(c.text, []byte{s.separator, ' '}) < bytes.Count(c.text, sep)/2 {
+			return true
+		}
 	}
-	return s.cells, line, nil
+	return false
+}
+
+// next returns the next record, which is valid until the next call. At the end it returns io.EOF.
+func (s *recordReader) next() (_ *record, err error) {
+	s.buf, s.ends = s.buf[:0], s.ends[:0]
+	if s.text, err = s.readLine(); err != nil {
+		return nil, err
+	}
+	s.record = record{cells: s.record.cells[:0], line: s.line}
+	for at := 0; at >= 0; {
+		var f form
+		if at, f, err = s.cell(at); err != nil {
+			return nil, err
+		}
+		if len(s.ends) == columnsMax {
+			return nil, fmt.Errorf("line %d has more than %d cells", s.record.line, columnsMax)
+		}
+		s.ends, s.record.cells = append(s.ends, len(s.buf)), append(s.record.cells, cell{form: f})
+	}
+	from := 0
+	for i, end := range s.ends {
+		s.record.cells[i].text, from = s.buf[from:end], end
+	}
+	c := &s.record.cells[0]
+	if len(s.ends) == 1 && len(c.text) == 0 && c.form == quoted && s.contentEnd(s.text) == 0 && s.null != "NULL" {
+		c.form = bare // an empty line
+	}
+	return &s.record, nil
 }
 
 // readLine reads a line, including its line ending.
 func (s *recordReader) readLine() ([]byte, error) {
-	text, err := s.r.ReadSlice(s.lineEnd)
-	if errors.Is(err, bufio.ErrBufferFull) {
-		long := bytes.Clone(text)
-		for errors.Is(err, bufio.ErrBufferFull) && len(long) <= recordMax {
-			text, err = s.r.ReadSlice(s.lineEnd)
-			long = append(long, text...)
+	s.long = s.long[:0]
+	for {
+		text, err := s.readSlice()
+		if full := errors.Is(err, bufio.ErrBufferFull); full || len(s.long) > 0 {
+			if s.long = append(s.long, text...); len(s.long) > recordMax {
+				return nil, fmt.Errorf("line %d is longer than %d MiB", s.line+1, recordMax>>20)
+			}
+			if text = s.long; full {
+				continue
+			}
 		}
-		text = long
-	}
-	if err != nil && (!errors.Is(err, io.EOF) || len(text) == 0) {
-		if errors.Is(err, io.EOF) {
+		if errors.Is(err, io.EOF) && len(text) == 0 {
 			return nil, io.EOF
+		} else if err != nil && !errors.Is(err, io.EOF) {
+			return nil, fmt.Errorf("line %d: %w", s.line+1, err)
 		}
-		return nil, fmt.Errorf("%s: line %d: %w", s.name, s.line+1, err)
+		s.line++
+		return text, nil
 	}
-	s.line++
-	return text, nil
 }
 
-// cell reads the cell that begins at text[from]. more reports whether another cell follows, which begins at rest[next]. A quoted
-// cell may span lines; rest is the last line read.
-func (s *recordReader) cell(text []byte, from int) (next int, more bool, rest []byte, err error) {
-	start := from
-	for start < len(text) && text[start] == ' ' {
-		start++
+// readSlice is bufio.Reader.ReadSlice for the line endings of the dialect.
+func (s *recordReader) readSlice() ([]byte, error) {
+	if !s.crEnds {
+		return s.r.ReadSlice('\n')
 	}
-	if start < len(text) && text[start] == '"' {
-		return s.quoted(text, start+1)
+	text, err := s.r.Peek(max(s.r.Buffered(), 2))
+	if err != nil && (!errors.Is(err, io.EOF) || len(text) == 0) {
+		return nil, err
 	}
-	end := len(bytes.TrimRight(text, "\r\n"))
-	n := end
-	if s.escapes {
-		n = s.unescapedEnd(text, from, end)
-	} else if at := bytes.IndexByte(text[from:end], s.separator); at >= 0 {
-		n = from + at
+	end := bytes.IndexAny(text, "\r\n") + 1
+	switch {
+	case end == 0:
+		end, err = len(text), bufio.ErrBufferFull
+	case text[end-1] == '\r' && end == len(text) && err == nil: // a line feed may follow
+		end, err = end-1, bufio.ErrBufferFull
+	case text[end-1] == '\r' && end < len(text) && text[end] == '\n':
+		end++
 	}
-	if s.escapes {
-		s.unescape(text[from:n])
-	} else {
-		s.buf = append(s.buf, text[from:n]...)
+	if _, err := s.r.Discard(end); err != nil {
+		return nil, err
 	}
-	s.ends = append(s.ends, len(s.buf))
-	return n + 1, n < end, text, nil
+	return text[:end], err
 }
 
-func (s *recordReader) unescapedEnd(text []byte, from, end int) int {
-	for i := from; i < end; i++ {
-		switch text[i] {
-		case '\\':
-			i++
-		case s.separator:
-			return i
-		}
+// contentEnd returns the length of a line without its line ending.
+func (s *recordReader) contentEnd(line []byte) int {
+	end := len(line)
+	for end > 0 && (line[end-1] == '\n' || line[end-1] == '\r' && !s.crIsText) {
+		end--
 	}
 	return end
 }
 
-// quoted reads a quoted cell, starting after its opening quote.
-func (s *recordReader) quoted(text []byte, from int) (next int, more bool, rest []byte, err error) {
-	begin := s.line
-	for {
-		for i := from; i < len(text); i++ {
+// cell appends the cell that begins at s.text[from] to s.buf. It returns where the next cell begins, or -1. A cell may span lines.
+func (s *recordReader) cell(from int) (next int, _ form, err error) {
+	start := from
+	for start < len(s.text) && s.text[start] == ' ' && s.separator != ' ' {
+		start++
+	}
+	if start < len(s.text) && s.text[start] == '"' && !s.noQuotes {
+		return s.quotedCell(from, start)
+	}
+	return s.bareCell(from)
+}
+
+func (s *recordReader) bareCell(from int) (next int, _ form, err error) {
+	end := s.contentEnd(s.text)
+	if at := bytes.IndexByte(s.text[from:end], s.separator); at >= 0 {
+		end, next = from+at, from+at+1
+	} else {
+		next = -1
+	}
+	text, f := s.text[from:end], bare
+	switch {
+	case s.null != "" && string(text) == s.null:
+		return next, absent, nil
+	case s.null != "" && len(text) == 0, s.null == "NULL":
+		f = quoted
+	case s.keepSpaces, s.keepControls && len(text) > 0 && text[0] != ' ' && text[len(text)-1] != ' ':
+		f = spaced
+	}
+	if s.escapes && bytes.IndexByte(text, '\\') >= 0 {
+		next, err = s.escapedCell(from)
+		return next, quoted, err
+	}
+	s.buf = append(s.buf, text...)
+	return next, f, nil
+}
+
+// escapedCell reads a cell without quotes in which a backslash may escape a separator or a line feed.
+func (s *recordReader) escapedCell(from int) (next int, err error) {
+	for i, end := from, s.contentEnd(s.text); i < end; i++ {
+		switch c := s.text[i]; {
+		case c == s.separator:
+			return i + 1, nil
+		case c != '\\' || i+1 == len(s.text) || i+1 == end && s.text[end] != '\n':
+			s.buf = append(s.buf, c)
+		case i+1 < end:
+			i++
+			s.unescape(s.text[i])
+		default:
+			s.buf = append(s.buf, '\n')
+			if s.text, err = s.readLine(); err != nil && !errors.Is(err, io.EOF) {
+				return 0, err
+			} else if len(s.buf) > recordMax {
+				return 0, fmt.Errorf("line %d: the row is longer than %d MiB", s.record.line, recordMax>>20)
+			}
+			i, end = -1, s.contentEnd(s.text)
+		}
+	}
+	return -1, nil
+}
+
+// unescape appends what a backslash and c stand for.
+func (s *recordReader) unescape(c byte) {
+	if !s.allEscapes && c != s.separator && strings.IndexByte("0nrtbZ'\"\\\n", c) < 0 {
+		s.buf = append(s.buf, '\\')
+	}
+	s.buf = append(s.buf, syntax.Unescaped(c))
+}
+
+// quotedCell reads the cell that begins at s.text[from] and has its opening quote at s.text[quote].
+func (s *recordReader) quotedCell(from, quote int) (next int, _ form, err error) {
+	line, begin, stray := s.line, len(s.buf), false
+	for i := quote + 1; ; i = 0 {
+		for text := s.text; i < len(text); i++ {
 			switch c := text[i]; {
 			case c == '\\' && s.escapes && i+1 < len(text):
 				i++
-				s.buf = append(s.buf, syntax.Unescaped(text[i]))
+				s.unescape(text[i])
+			case stray && (c == s.separator || i >= s.contentEnd(text)): // "Hello" she said
+				s.buf = s.buf[:begin]
+				return s.bareCell(from)
 			case c != '"':
 				s.buf = append(s.buf, c)
-			case i+1 < len(text) && text[i+1] == '"':
+			case i+1 < len(text) && text[i+1] == '"' && !(stray && s.cellEnd(i+2) != 0):
 				i++
 				s.buf = append(s.buf, c)
-			default:
-				end := i + 1
-				for end < len(text) && text[end] == ' ' && s.separator != ' ' {
-					end++
-				}
-				if end == len(text) || text[end] == s.separator || text[end] == '\n' || text[end] == '\r' {
-					s.ends = append(s.ends, len(s.buf))
-					return end + 1, end < len(text) && text[end] == s.separator, text, nil
-				}
-				s.buf = append(s.buf, c)
+			case s.cellEnd(i+1) != 0:
+				return s.cellEnd(i + 1), quoted, nil
+			case s.line > line || bytes.IndexByte(s.buf[begin:], s.separator) >= 0:
+				return 0, 0, fmt.Errorf("line %d: %w, or one in line %d should be doubled", line, errQuote, s.line)
+			default: // "a "big" one"
+				s.buf, stray = append(s.buf, c), true
 			}
 		}
-		if text, err = s.readLine(); errors.Is(err, io.EOF) || len(s.buf) > recordMax {
-			return 0, false, nil, fmt.Errorf("%s: line %d: unterminated quoted cell", s.name, begin)
-		} else if err != nil {
-			return 0, false, nil, err
+		if stray {
+			s.buf = s.buf[:begin]
+			return s.bareCell(from)
 		}
-		from = 0
+		if s.text, err = s.readLine(); errors.Is(err, io.EOF) || len(s.buf) > recordMax {
+			return 0, 0, fmt.Errorf("line %d: unterminated quoted cell: %w", line, errQuote)
+		} else if err != nil {
+			return 0, 0, err
+		}
 	}
 }
 
-// nullMark is the internal representation of a NULL cell, such as \N in MySQL's files.
-const nullMark = "\x00N"
-
-func (s *recordReader) unescape(cell []byte) {
-	if string(cell) == `\N` {
-		s.buf = append(s.buf, nullMark...)
-		return
+// cellEnd checks whether only spaces are between s.text[at] and the end of a cell. It returns where the next cell begins, -1 at the
+// end of the line, and 0 if the cell continues.
+func (s *recordReader) cellEnd(at int) int {
+	for at < len(s.text) && s.text[at] == ' ' && s.separator != ' ' {
+		at++
 	}
-	for i := 0; i < len(cell); i++ {
-		if cell[i] == '\\' && i+1 < len(cell) {
-			i++
-			s.buf = append(s.buf, syntax.Unescaped(cell[i]))
-			continue
-		}
-		s.buf = append(s.buf, cell[i])
+	switch {
+	case at >= s.contentEnd(s.text):
+		return -1
+	case s.text[at] == s.separator:
+		return at + 1
 	}
+	return 0
 }

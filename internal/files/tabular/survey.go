@@ -2,44 +2,21 @@ package tabular
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
-)
-
-// Options resolves ambiguities and overrides detection. With the zero value, everything is detected.
-type Options struct {
-	// Encoding is a WHATWG encoding name, such as windows-1251.
-	Encoding string
-	// Separator is the cell separator.
-	Separator byte
-	Header    Header
-	// Order is the order of day and month in numeric dates.
-	Order Order
-	// Decimal is the decimal separator: a point or a comma.
-	Decimal byte
-	// Target is the table that the rows will be loaded into, if it already exists.
-	Target *Target
-	// Read, if not nil, is called with the number of file bytes read since its last call.
-	Read func(n int)
-}
-
-// Header specifies whether a file has a header with column names.
-type Header uint8
-
-// Values of Header.
-const (
-	AnyHeader Header = iota // detect it
-	WithHeader
-	NoHeader
 )
 
 // Table is the table inferred from one or more files.
 type Table struct {
 	Columns []Column
 	Rows    int64
-	// Findings describes how the files were interpreted, one sentence each.
+	// Findings describes how the files were interpreted, one sentence each. It begins with one about the format of each file. The
+	// others say what was left out or changed.
 	Findings []string
 	parts    []part
+	inferrer inferrer
 }
 
 // Column is a column of a Table.
@@ -49,200 +26,258 @@ type Column struct {
 	Type string
 	// Unit is the unit that the file gives next to the values or below the name, such as kg.
 	Unit string
+	// FullName is the name in the file, if it had to be shortened.
+	FullName string
 	// Key is true if the values are strictly increasing integers and the name suggests a key.
-	Key  bool
-	kind kind
-	// whole is true if all fractions are zero and are dropped.
-	whole bool
-	// exact is true if cells are loaded verbatim as text.
-	exact bool
+	Key bool
+	conversion
+	values *column
 }
+
+// Warnings returns the findings that say what was left out or changed.
+func (t *Table) Warnings() []string { return t.Findings[len(t.parts):] }
 
 // part is one file of a table.
 type part struct {
 	*layout
-	// columns maps each cell of a record to a column of the table, or to -1 if it is dropped.
+	// columns maps each cell of a record to a column of the table, or to -1 if the column has neither a name nor a value.
 	columns []int
 }
 
 // survey accumulates the columns of all files.
 type survey struct {
-	Options
+	options *Options
 	columns []*column
-	byName  map[string]int
+	byName  map[string][]int // by lower-case name
 	table   *Table
 }
 
-// Survey reads files and infers one table from them. Columns with the same name are merged.
+// Survey reads files and infers one table from them. Columns with the same name in different files are merged.
 func Survey(ctx context.Context, files []File, o Options) (*Table, error) {
-	s := &survey{Options: o, byName: make(map[string]int), table: new(Table)}
+	s := &survey{options: &o, byName: make(map[string][]int), table: new(Table)}
 	for _, f := range files {
-		l, err := detectLayout(ctx, f, o)
+		layouts, err := detectLayouts(ctx, f, &o)
 		if err != nil {
 			return nil, err
 		}
-		if err := s.add(ctx, l); err != nil {
-			return nil, err
+		for _, l := range layouts {
+			if err := s.add(ctx, l); err != nil {
+				return nil, err
+			}
 		}
 	}
+	for _, p := range s.table.parts {
+		s.table.Findings = append(s.table.Findings, p.file.Name+": "+p.format)
+	}
+	for _, p := range s.table.parts {
+		s.table.Findings = append(s.table.Findings, p.findings...)
+	}
+	s.dropUnusedColumns()
+	if len(s.columns) == 0 && o.Target == nil {
+		return nil, fmt.Errorf("%s: the file has no columns", files[0].Name)
+	}
+	s.nameColumns()
 	return s.table, s.inferTypes()
 }
 
+// partSurvey is the state of a survey within one file.
+type partSurvey struct {
+	part
+	s       *survey
+	records int // read so far
+	rows    int
+	// footer holds the totals and notes since the last row. They become rows if another row follows.
+	footer []*record
+	// lastRow is the number of records up to the last row that has values, and emptyRows the number of rows after it.
+	lastRow, emptyRows int
+	gap                bool // an empty record follows the last row
+	empty, short       tally
+	falseTotal         int // the line of the last row if it has the label of a total
+	warnings           []*tally
+}
+
+func (p *partSurvey) column(i int) *column { return p.s.columns[p.columns[i]] }
+
 // add reads a whole file and updates the statistics of its columns.
 func (s *survey) add(ctx context.Context, l *layout) error {
-	p := part{layout: l}
-	addNewColumns := func() {
-		for i := len(p.columns); i < len(l.names); i++ {
-			p.columns = append(p.columns, s.column(l.names[i], i, l))
-			if l.declared != nil {
-				c := s.columns[p.columns[i]]
-				c.declared, c.possible = l.declared[i], 0
-			}
-		}
+	p := &partSurvey{part: part{layout: l}, s: s, lastRow: l.skip}
+	for _, c := range s.columns {
+		c.numbers[pointNumber].sum, c.numbers[commaNumber].sum = 0, 0
 	}
-	addNewColumns()
-	notes, err := l.rows(ctx, s.Read, func(cells [][]byte, line int) error {
-		addNewColumns() // a JSON object may introduce new names
-		for i := range p.columns {
-			var value []byte
-			if i < len(cells) {
-				value = cells[i]
-			}
-			s.columns[p.columns[i]].add(value, l.file.Name, line)
-		}
-		s.table.Rows++
-		return nil
-	})
-	if err != nil {
+	if err := p.addColumns(); err != nil {
 		return err
 	}
-	if l.jsonObjects != nil {
-		for i, at := range p.columns {
-			l.seen[i].restrict(s.columns[at])
-		}
+	if err := l.scan(ctx, s.options.Read, p.addRecord); err != nil {
+		return err
 	}
-	s.table.parts = append(s.table.parts, p)
-	s.describe(l, notes)
+	if len(p.footer) > 0 {
+		l.end, p.rows = p.lastRow, p.rows-p.emptyRows
+	}
+	p.describe()
+	s.table.Rows += int64(p.rows)
+	s.table.parts = append(s.table.parts, p.part)
 	return nil
 }
 
-// column returns the index of the column for cell i of a file's records, and creates the column if necessary.
-func (s *survey) column(name string, i int, l *layout) int {
-	name = strings.Join(strings.Fields(name), " ")
-	if name == "" {
-		name = fmt.Sprintf("c%d", i+1)
+func (p *partSurvey) addRecord(r *record) error {
+	if p.records++; p.records <= p.skip {
+		return nil
 	}
-	key := strings.ToLower(name)
-	for n := 2; l.hasNameBefore(key, i); n++ { // duplicate name within the file
-		key = fmt.Sprintf("%s_%d", strings.ToLower(name), n)
+	if r.warning != "" {
+		i := slices.IndexFunc(p.warnings, func(t *tally) bool { return t.value == r.warning })
+		if i < 0 {
+			i, p.warnings = len(p.warnings), append(p.warnings, new(tally))
+		}
+		p.warnings[i].add([]byte(r.warning), new(p.position(r)))
 	}
-	if at, ok := s.byName[key]; ok {
-		return at
+	if p.grid && (r.isEmpty() || !p.isRow(r)) {
+		if p.gap = true; p.isRow(r) {
+			p.rows, p.emptyRows = p.rows+1, p.emptyRows+1
+		}
+		if len(r.cells) > 1 || len(p.names) == 1 {
+			p.empty.add(nil, &position{p.file.Name, p.unit, r.line})
+		}
+		return nil
 	}
-	if key != strings.ToLower(name) {
-		name += key[len(name):]
-	}
-	c := newColumn(truncateName(name))
-	if i < len(l.units) {
-		c.unit = l.units[i]
-	}
-	if s.Target != nil {
-		if to := s.Target.find(name); to != nil && to.Text {
-			c.exact, c.possible = true, 0
+	total := false
+	if o := p.options; p.grid && o.Target == nil && !o.KeepRows && o.Dialect != Batch && len(p.footer) < footerMax && p.rows > 0 {
+		total = hasTotalLabel(r)
+		if total && p.isSum(r) || !total && p.isNote(r, p.gap || len(p.footer) > 0) {
+			p.footer = append(p.footer, r.clone())
+			return nil
 		}
 	}
-	s.byName[key] = len(s.columns)
-	s.columns = append(s.columns, c)
-	return len(s.columns) - 1
-}
-
-// hasNameBefore reports whether a cell before cell i has the normalized name key.
-func (l *layout) hasNameBefore(key string, i int) bool {
-	for _, name := range l.names[:i] {
-		if strings.ToLower(strings.Join(strings.Fields(name), " ")) == key {
-			return true
-		}
-	}
-	return false
-}
-
-// nameMax is MySQL's maximum length of a column name, in characters.
-const nameMax = 64
-
-func truncateName(name string) string {
-	if r := []rune(name); len(r) > nameMax {
-		return strings.TrimSpace(string(r[:nameMax]))
-	}
-	return name
-}
-
-// inferTypes assigns types to the columns, and drops those that have neither a name nor a value.
-func (s *survey) inferTypes() error {
-	have := conventions{s.Decimal, s.Order}
-	for _, c := range s.columns {
-		c.inferConventions(&have)
-	}
-	if s.Target != nil && have.decimal == 0 {
-		have.decimal = '.' // programs use a decimal point
-	}
-	index := make([]int, len(s.columns)) // of each column in the table; -1: dropped
-	for i, c := range s.columns {
-		k, err := c.inferKind(have)
-		if err != nil {
+	for _, earlier := range p.footer {
+		if err := p.addRow(earlier); err != nil {
 			return err
 		}
-		if s.Target == nil {
-			s.table.Findings = append(s.table.Findings, c.hints(k)...)
+	}
+	p.footer, p.gap, p.lastRow, p.emptyRows, p.falseTotal = nil, false, p.records, 0, 0
+	if total {
+		p.falseTotal = r.line
+	}
+	return p.addRow(r)
+}
+
+func (p *partSurvey) addRow(r *record) error {
+	at := p.position(r)
+	for i := len(p.names); i < len(r.cells); i++ {
+		if r.at(i) == "" {
+			continue
 		}
-		if index[i] = -1; c.values+c.missing > 0 || !s.unnamed(i) {
-			index[i] = len(s.table.Columns)
-			s.table.Columns = append(s.table.Columns, c.result(k, s.table.Rows))
+		if p.options.Target != nil || !p.ragged && !p.options.KeepRows {
+			return p.tooWide(r)
+		}
+		p.names = append(p.names, make([]string, i+1-len(p.names))...)
+	}
+	if err := p.addColumns(); err != nil {
+		return err
+	}
+	if p.grid && !p.ragged && len(r.cells) < len(p.names) {
+		p.short.add(nil, &at)
+	}
+	for i, c := range r.cells[:min(len(r.cells), len(p.columns))] {
+		p.column(i).add(c, &at)
+	}
+	p.rows++
+	return nil
+}
+
+func (p *partSurvey) tooWide(r *record) error {
+	o := p.options
+	columns := fmt.Sprintf("are %d columns", len(p.names))
+	if len(p.names) == 1 {
+		columns = "is 1 column"
+	}
+	cause := fmt.Sprintf("%s: %s has %d cells, but there %s", p.file.Name, p.position(r), len(r.cells), columns)
+	if o.Target != nil {
+		return errors.New(cause)
+	}
+	return fmt.Errorf("%s; %s adds columns for the other cells, %s skips lines above the header, %s sets another separator",
+		cause, o.spell("keep-rows", ""), o.spell("skip-rows", ""), o.spell("separator", ""))
+}
+
+// addColumns assigns a column to each name of the file that has none yet. No two cells of a record share a column.
+func (p *partSurvey) addColumns() error {
+	s := p.s
+	for i := len(p.columns); i < len(p.names); i++ {
+		name := strings.Join(strings.Fields(printable(p.names[i], len(p.names[i]))), " ")
+		named := name != ""
+		if !named {
+			name = fmt.Sprintf("c%d", i+1)
+		}
+		key, at := strings.ToLower(name), -1
+		for _, other := range s.byName[key] {
+			if c := s.columns[other]; c.part != p.layout && (at < 0 || c.name == name && s.columns[at].name != name) {
+				at = other
+			}
+		}
+		declared := ""
+		if i < len(p.declared) {
+			declared = p.declared[i]
+		}
+		if at < 0 {
+			if at = len(s.columns); at == columnsMax {
+				return fmt.Errorf("%s has more than %d columns", p.file.Name, columnsMax)
+			}
+			s.columns = append(s.columns, newColumn(name, calendar{s.options.Order, s.options.FirstYear}))
+			s.byName[key], s.columns[at].declared = append(s.byName[key], at), declared
+		}
+		c := s.columns[at]
+		if c.part, c.named = p.layout, c.named || named; c.declared != declared {
+			c.declared = "" // the files disagree, so the values decide
+		}
+		if i < len(p.units) {
+			c.unit = p.units[i]
+		}
+		p.columns = append(p.columns, at)
+	}
+	return nil
+}
+
+// describe adds the findings about the records of a file.
+func (p *partSurvey) describe() {
+	keep := p.options.spell("keep-rows", "")
+	for _, r := range p.footer {
+		why := "is a note below the table"
+		if hasTotalLabel(r) {
+			why = "is the sum of the rows above it"
+		}
+		p.report("%s %s and was left out: %s; %s keeps it", p.position(r), why, r, keep)
+	}
+	if p.falseTotal > 0 {
+		p.report("%s %d is labelled as a total but is not the sum of the rows above it, so it is a row", p.unit, p.falseTotal)
+	}
+	switch kept := p.isRow(&record{cells: slices.Repeat([]cell{{form: bare}}, len(p.names))}); {
+	case kept && len(p.footer) > 0 && p.empty.n <= p.emptyRows, p.empty.n == 0:
+	case kept:
+		p.report("%s without values, first in %s, became NULL in every column", count(p.empty.n, "row"), p.empty.at)
+	case p.options.Target != nil:
+		p.report("left out %s without values, first in %s", count(p.empty.n, "row"), p.empty.at)
+	default:
+		p.report("left out %s without values, first in %s; %s keeps them", count(p.empty.n, "row"), p.empty.at, keep)
+	}
+	if p.short.n > 0 {
+		p.report("fewer cells than columns in %s, first in %s; the missing cells are NULL", count(p.short.n, "row"), p.short.at)
+	}
+	for _, w := range p.warnings {
+		p.report("%s, in %s, first in %s", w.value, count(w.n, "row"), w.at)
+	}
+}
+
+// dropUnusedColumns removes the columns that have neither a name nor a value. A separator at the end of each line produces one.
+func (s *survey) dropUnusedColumns() {
+	index := make([]int, len(s.columns))
+	var kept []*column
+	for i, c := range s.columns {
+		if index[i] = -1; c.named || c.values+c.missing.n > 0 {
+			index[i], kept = len(kept), append(kept, c)
 		}
 	}
+	s.columns = kept
 	for _, p := range s.table.parts {
 		for i, at := range p.columns {
 			p.columns[i] = index[at]
 		}
-	}
-	return nil
-}
-
-// unnamed reports whether no file names the column. A trailing separator on each line produces such a column.
-func (s *survey) unnamed(column int) bool {
-	for _, p := range s.table.parts {
-		for i, at := range p.columns {
-			if at == column && p.names[i] != "" {
-				return false
-			}
-		}
-	}
-	return true
-}
-
-// describe adds findings that say how a file was read.
-func (s *survey) describe(l *layout, notes []sampleRecord) {
-	name := map[byte]string{',': "commas", ';': "semicolons", '\t': "tabs", '|': "bars"}[l.separator]
-	if name == "" {
-		name = fmt.Sprintf("%q", l.separator)
-	}
-	encoding := l.charset.name
-	if encoding == "" {
-		encoding = "UTF-8"
-	}
-	found := fmt.Sprintf("%s: %s, separated by %s", l.file.Name, encoding, name)
-	switch {
-	case l.declared != nil:
-		found = l.file.Name + ": Parquet"
-	case l.jsonObjects != nil:
-		found = fmt.Sprintf("%s: %s, JSON objects", l.file.Name, encoding)
-	case l.unnamed:
-		found += ", no header"
-	case l.skip > 1 && l.units == nil || l.skip > 2:
-		found += fmt.Sprintf(", rows start at record %d", l.skip+1)
-	}
-	s.table.Findings = append(s.table.Findings, found)
-	for _, n := range notes {
-		s.table.Findings = append(s.table.Findings,
-			fmt.Sprintf("%s: line %d is not a row and was skipped: %s", l.file.Name, n.line, strings.TrimSpace(strings.Join(n.cells, " "))))
 	}
 }

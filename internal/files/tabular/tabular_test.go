@@ -11,8 +11,12 @@ import (
 )
 
 func inMemory(text string) File {
-	return File{Name: "people.csv", Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil }}
+	return File{Name: "people.csv", Open: func() (io.ReadCloser, error) { return memoryFile{strings.NewReader(text)}, nil }}
 }
+
+type memoryFile struct{ *strings.Reader }
+
+func (memoryFile) Close() error { return nil }
 
 // read surveys a text and returns its columns and rows.
 func read(t *testing.T, text string, o Options) (columns []string, rows string, table *Table) {
@@ -66,7 +70,7 @@ func TestSurveyForms(t *testing.T) {
 		"separators at ends": "id,name,born,pay,\n1,Ann Müller,1990-12-31,1234.50,\n2,Bob,1985-02-28,-7.25,\n",
 		"quotes and spaces": "\"id\", \"name\", \"born\", \"pay\"\n\"1\", \"Ann Müller\", \"1990-12-31\", \"1234.50\"\n" +
 			"\"2\", \"Bob\", \"1985-02-28\", \"-7.25\"\n",
-		"MySQL's": "id\tname\tborn\tpay\n1\tAnn M\\üller\t1990-12-31\t1234.50\n2\tBob\t1985-02-28\t-7.25\n" +
+		"MySQL's": "id\tname\tborn\tpay\n1\tAnn Müller\t1990-12-31\t1234.50\n2\tBob\t1985-02-28\t-7.25\n" +
 			"\\N\t\\N\t\\N\t\\N\n",
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -99,7 +103,7 @@ func TestSurveyAmbiguous(t *testing.T) {
 		if c.rows == "" {
 			var open *AmbiguousError
 			require.ErrorAs(t, err, &open, c.text)
-			require.Equal(t, 2, open.Line)
+			require.Contains(t, open.Cause, "line 2")
 			continue
 		}
 		require.NoError(t, err, c.text)
@@ -176,14 +180,15 @@ func TestHead(t *testing.T) {
 		return out
 	}
 	require.Equal(t, []string{"1234.5", `a\b`, "2.5", "NULL"}, shown(table))
-	require.Equal(t, []string{"1.234,5", `a\b`, "2,5", "NULL"},
-		shown(table.With([]Column{{Name: "n", Type: "varchar(9)"}, {Name: "s", Type: "TEXT"}})))
+	table, _, err := table.With([]Column{{Name: "n", Type: "varchar(9)"}, {Name: "s", Type: "TEXT"}})
+	require.NoError(t, err)
+	require.Equal(t, []string{"1.234,5", `a\b`, "2,5", "NULL"}, shown(table))
 }
 
 // With an existing target table, every record is a row. Cells map to columns by position, or by name if the header names the
 // table's columns. Text is loaded verbatim.
 func TestTarget(t *testing.T) {
-	columns := []TargetColumn{{Name: "id"}, {Name: "name", Text: true}, {Name: "price"}}
+	columns := []TargetColumn{{Name: "id", Type: "int"}, {Name: "name", Type: "text"}, {Name: "price", Type: "double"}}
 	for _, c := range []struct {
 		file string
 		skip int
@@ -192,10 +197,13 @@ func TestTarget(t *testing.T) {
 		{"1,Total ,1.234\n2,\"\",\nTotal,007,2\n", 0, "1\tTotal \t1.234\n2\t\t\\N\nTotal\t007\t2\n"},
 		{"Name,PRICE,id\nAnn,1.5,1\n", 0, "Ann\t1.5\t1\n"},
 		{"Name,PRICE,id\nAnn,1.5,1\n", 1, "Ann\t1.5\t1\n"},
-		{"a,b,c\n1,x\\N,2\n3,\\N,\\N\n", 1, "1\txN\t2\n3\t\\N\t\\N\n"},
+		{"a,b,c\n1,x\\N,2\n3,\\N,\\N\n", 1, "1\tx\\\\N\t2\n3\t\\N\t\\N\n"},
+		{"+1,\"a\\nb\",1E3\n", 0, "1\ta\\nb\t1000\n"},
+		{"1,C:\\new,\"101,102,103\"\n", 0, "1\tC:\\\\new\t101102103\n"},
+		{"1,\"\",1\n2,,2\n", 0, "1\t\t1\n2\t\\N\t2\n"},
 		{"1;01.02.2026;3,5\n\n", 0, "1\t01.02.2026\t3.5\n"},
 	} {
-		_, rows, _ := read(t, c.file, Options{Target: &Target{Columns: columns, Skip: c.skip, Escapes: true}})
+		_, rows, _ := read(t, c.file, Options{Target: &Target{Columns: columns}, Skip: c.skip})
 		require.Equal(t, c.rows, rows, c.file)
 	}
 	_, err := Survey(context.Background(), []File{inMemory("1,a,2,more\n")}, Options{Target: &Target{Columns: columns}})

@@ -2,22 +2,21 @@ package tabular
 
 import "strings"
 
-// Target is an existing table that receives the rows of machine-generated files. Every record is a row, except the first Skip
-// records and a header.
+// Target is an existing table that receives the rows of machine-generated files. Every record is a row, except a header and those
+// that Options.Skip names.
 type Target struct {
 	// Columns lists the columns in the order of a record's cells.
 	Columns []TargetColumn
-	// Skip is the number of records before the first row.
-	Skip int
-	// Escapes is true if a backslash escapes the next character.
-	Escapes bool
+	// EmptyIsNull makes an empty cell without quotes NULL in text columns too.
+	EmptyIsNull bool
 }
 
 // TargetColumn is a column of a Target.
 type TargetColumn struct {
 	Name string
-	// Text is true if the column receives cells verbatim, including surrounding spaces and empty strings.
-	Text bool
+	// Type is the SQL type. A text column receives cells verbatim, including surrounding spaces.
+	Type    string
+	NotNull bool
 }
 
 // find returns the column with the given name, or nil.
@@ -31,24 +30,35 @@ func (t *Target) find(name string) *TargetColumn {
 }
 
 // isHeader reports whether a record consists of the names of all columns, in any order.
-func (t *Target) isHeader(r sampleRecord) bool {
+func (t *Target) isHeader(r *record) bool {
 	seen := make(map[*TargetColumn]bool)
-	for _, cell := range r.cells {
-		seen[t.find(cell)] = true
+	for i := range r.cells {
+		seen[t.find(r.at(i))] = true
 	}
 	return len(r.cells) == len(t.Columns) && len(seen) == len(t.Columns) && !seen[nil]
 }
 
-// fillLayout sets the first row of l and the column of each cell. The header, if any, is the last skipped record or the one after
-// it.
-func (t *Target) fillLayout(l *layout, records []sampleRecord) {
-	l.target, l.skip, l.escapes = t, t.Skip, t.Escapes
+// findHeader sets the first row of l and the column of each cell. records begins with the last skipped record, if there is one. The
+// header is that record or the one after it.
+func (t *Target) findHeader(l *layout, records []*record) {
+	o := l.options
 	for _, c := range t.Columns {
 		l.names = append(l.names, c.Name)
 	}
-	for _, at := range []int{t.Skip - 1, t.Skip} {
-		if at >= 0 && at < len(records) && t.isHeader(records[at]) {
-			l.names, l.skip = records[at].cells, at+1
+	first := min(o.Skip, 1) // of the records that are not skipped
+	if len(records) > 0 && o.Skip == 0 && isSeparatorLine(records[0]) {
+		first = 1
+	}
+	base := l.skip
+	if l.skip += first; o.Header == WithHeader {
+		l.skip++
+	}
+	for at, r := range records[:min(first+1, len(records))] {
+		if o.Header != NoHeader && t.isHeader(r) {
+			for i := range l.names {
+				l.names[i] = r.at(i)
+			}
+			l.skip = base + at + 1
 			return
 		}
 	}

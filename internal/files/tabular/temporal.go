@@ -2,7 +2,7 @@ package tabular
 
 import (
 	"bytes"
-	"fmt"
+	"cmp"
 	"strings"
 	"time"
 )
@@ -10,67 +10,98 @@ import (
 // temporal describes the format of a parsed date or time.
 type temporal struct {
 	date, clock bool
-	fraction    int // digits of fractional seconds
-	zoned       bool
+	// fraction is the number of digits of fractional seconds, and needed is that number without trailing zeros.
+	fraction, needed int
+	daytime          bool // the time is not midnight
+	zoned, shifted   bool // there is a time zone; it is not UTC
 	// ordered is true if the value depends on the order of day and month.
-	ordered bool
+	ordered   bool
+	shortYear bool
+	// doubtful is true if versions or codes have the same form, as with 1.2.10 and 20-11-45.
+	doubtful bool
+	// padded is true if day and month have two digits between points and one of them begins with 0, which versions do not.
+	padded bool
 }
+
+// calendar holds the rules for reading numeric dates.
+type calendar struct {
+	order     Order // as given by the user
+	firstYear int
+}
+
+// defaultFirstYear makes two-digit years mean what they mean in spreadsheets.
+const defaultFirstYear = 1930
+
+func (c calendar) century() int { return cmp.Or(c.firstYear, defaultFirstYear) }
+
+// fractionMax is the highest number of fractional digits of SQL's times.
+const fractionMax = 6
 
 // months are the abbreviated English month names.
 var months = []string{"jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"}
 
 // appendTemporal appends the date, time or datetime in a cell in SQL format. A value with a time zone is converted to UTC. dayFirst
 // selects how to read 03/04/2026. ok is false if the cell is not a date or time.
-func appendTemporal(dst, cell []byte, dayFirst bool) (_ []byte, m temporal, ok bool) {
-	if len(cell) < 4 || len(cell) > 40 || !bytes.ContainsAny(cell, "-/.: ") {
+func (c calendar) appendTemporal(dst, cell []byte, dayFirst bool) (_ []byte, m temporal, ok bool) {
+	if len(cell) < 4 || len(cell) > 48 {
 		return dst, m, false
 	}
-	if isISO(cell) {
-		return append(dst, cell...), temporal{date: true, clock: len(cell) > len(time.DateOnly)}, true
+	if dst, m, ok = appendISO(dst, cell); ok || !bytes.ContainsAny(cell, "-/.: ") {
+		return dst, m, ok
 	}
 	var d time.Time
 	rest := string(cell)
 	if date, after, found := cutDate(rest); found {
-		if d, m.ordered, ok = readDate(date, dayFirst); !ok {
+		if d, m, ok = c.readDate(date, dayFirst); !ok {
 			return dst, m, false
 		}
-		m.date, rest = true, after
+		rest = after
 	}
 	if rest == "" {
 		return d.AppendFormat(dst, time.DateOnly), m, m.date
 	}
-	c, ok := readClock(rest)
-	if !ok || c.zoned && !m.date {
+	since, ok := m.readClock(rest)
+	if d = d.Add(since); !ok || m.zoned && !m.date || d.Year() < 1 || d.Year() > 9999 {
 		return dst, m, false
 	}
-	m.clock, m.fraction, m.zoned = true, c.fraction, c.zoned
 	layout := time.TimeOnly
 	if m.date {
 		layout = time.DateTime
 	}
 	if m.fraction > 0 {
-		layout += "." + strings.Repeat("0", m.fraction)
+		layout += ".000000"[:1+min(m.fraction, fractionMax)]
 	}
-	return d.Add(c.since).AppendFormat(dst, layout), m, true
+	return d.AppendFormat(dst, layout), m, true
 }
 
-// isISO reports whether a cell is a date or datetime that is already in SQL format and certainly valid. It is the fast path for the
-// format that most files use.
-func isISO(cell []byte) bool {
-	const form = "0000-00-00 00:00:00"
-	if len(cell) != len(time.DateOnly) && len(cell) != len(form) {
-		return false
+// appendISO is the fast path for the format that most files use: a date, or a datetime with up to six fractional digits and
+// optionally Z. ok is false for other cells, which may still be valid.
+func appendISO(dst, cell []byte) (_ []byte, m temporal, ok bool) {
+	const form = "0000-00-00 00:00:00.000000"
+	cell, m.zoned = bytes.CutSuffix(cell, []byte("Z"))
+	m.date, m.clock = true, len(cell) > len(time.DateOnly)
+	if n := len(cell); (n != len(time.DateOnly) || m.zoned) && (n < len(time.DateTime) || n == len(time.DateTime)+1 || n > len(form)) {
+		return dst, temporal{}, false
 	}
 	for i, c := range cell {
-		if form[i] == '0' && (c < '0' || c > '9') || form[i] != '0' && c != form[i] {
-			return false
+		if form[i] == '0' && (c < '0' || c > '9') || form[i] != '0' && c != form[i] && (form[i] != ' ' || c != 'T') {
+			return dst, temporal{}, false
 		}
 	}
 	two := func(at int) int { return int(cell[at]-'0')*10 + int(cell[at+1]-'0') }
-	if cell[0] == '0' || two(5) < 1 || two(5) > 12 || two(8) < 1 || two(8) > 28 { // later days need the calendar
-		return false
+	year, month, day := two(0)*100+two(2), two(5), two(8)
+	if year == 0 || month < 1 || month > 12 || day < 1 || m.clock && (two(11) > 23 || two(14) > 59 || two(17) > 59) ||
+		day > 28 && time.Date(year, time.Month(month), day, 0, 0, 0, 0, time.UTC).Day() != day {
+		return dst, temporal{}, false
 	}
-	return len(cell) == len(time.DateOnly) || two(11) < 24 && two(14) < 60 && two(17) < 60
+	dst = append(dst, cell...)
+	if m.clock {
+		dst[len(dst)-len(cell)+len(time.DateOnly)] = ' '
+		fraction := cell[min(len(time.DateTime)+1, len(cell)):]
+		m.fraction, m.needed = len(fraction), len(bytes.TrimRight(fraction, "0"))
+		m.daytime = two(11)+two(14)+two(17)+m.needed > 0
+	}
+	return dst, m, true
 }
 
 // cutDate splits s into a date and the time after it.
@@ -87,44 +118,48 @@ func cutDate(s string) (date, rest string, found bool) {
 }
 
 // readDate parses a date with year, month and day in any common order.
-func readDate(s string, dayFirst bool) (d time.Time, ordered, ok bool) {
+func (c calendar) readDate(s string, dayFirst bool) (d time.Time, m temporal, ok bool) {
 	parts := strings.FieldsFunc(s, func(r rune) bool { return strings.ContainsRune("-/. ,", r) })
-	if len(parts) != 3 {
-		return d, false, false
+	if len(parts) != 3 || s[0] < '0' {
+		return d, m, false
 	}
 	var n [3]int
 	name := -1
 	for i, p := range parts {
-		if month := monthOf(p); month > 0 {
+		if month := monthOf(p); month > 0 && name < 0 {
 			n[i], name = month, i
 		} else if n[i] = smallNumber(p); n[i] < 0 {
-			return d, false, false
+			return d, m, false
 		}
 	}
-	var year, month, day int
+	mark := s[len(parts[0])]
+	compact := strings.TrimSuffix(strings.ReplaceAll(s, " ", ""), ".")
+	if name < 0 && (mark == ' ' || mark == ',' || compact != strings.Join(parts, string(mark))) {
+		return d, m, false // a list of numbers, or mixed separators
+	}
+	year, month, day := 2, 1, 0 // indexes of the parts
 	switch {
-	case len(parts[0]) == 4 && name <= 0 && parts[0][0] <= '9': // 2026-12-31, 2026 Dec 31
-		year, month, day = n[0], n[1], n[2]
 	case name == 0: // Dec 31, 2026
-		month, day, year = n[0], n[1], n[2]
-	case name == 1 || strings.Contains(s, "."): // 31 Dec 2026, 31.12.2026
-		day, month, year = n[0], n[1], n[2]
-	case name == 2:
-		return d, false, false
+		month, day = 0, 1
+	case len(parts[0]) == 4, c.order == YearFirst && len(parts[2]) <= 2: // 2026-12-31, 2026 Dec 31
+		year, day = 0, 2
+	case name == 1, mark == '.' && c.order != MonthFirst: // 31 Dec 2026, 31.12.2026
 	default:
-		ordered = n[0] != n[1]
-		if month, day, year = n[0], n[1], n[2]; dayFirst {
-			month, day = day, month
+		if m.ordered = n[0] != n[1]; !dayFirst {
+			month, day = 0, 1
 		}
 	}
-	if year < 100 && len(parts[2]) == 2 { // two-digit years follow MySQL's rule
-		year += 1900
-		if year < 1970 {
-			year += 100
-		}
+	if name >= 0 && name != month || name < 0 && len(parts[month]) > 2 || len(parts[day]) > 2 {
+		return d, m, false
 	}
-	d = time.Date(year, time.Month(month), day, 0, 0, 0, 0, time.UTC)
-	return d, ordered, year >= 1000 && year <= 9999 && d.Day() == day && int(d.Month()) == month
+	if m.date, m.shortYear = true, len(parts[year]) == 2; m.shortYear {
+		n[year] = c.century() + (n[year]-c.century()%100+100)%100
+	}
+	twoDigits := len(parts[month]) == 2 && len(parts[day]) == 2
+	m.doubtful = name < 0 && (m.shortYear && mark != '/' || mark == '.' && year == 0 && !twoDigits)
+	m.padded = mark == '.' && twoDigits && min(n[month], n[day]) < 10
+	d = time.Date(n[year], time.Month(n[month]), n[day], 0, 0, 0, 0, time.UTC)
+	return d, m, (n[year] >= 1000 || n[year] > 0 && year == 0 && len(parts[0]) == 4) && d.Day() == n[day] && int(d.Month()) == n[month]
 }
 
 // smallNumber parses up to four digits. It returns -1 for anything else.
@@ -156,38 +191,27 @@ func monthOf(s string) int {
 	return 0
 }
 
-// clock is a parsed time of day. since is the time since midnight, in UTC if zoned is true.
-type clock struct {
-	since    time.Duration
-	fraction int
-	zoned    bool
-}
-
 // clockLayouts are the accepted time formats. time.Parse also accepts a fraction after the seconds.
 var clockLayouts = []string{"15:04:05", "15:04", "3:04:05 PM", "3:04 PM", "3:04:05PM", "3:04PM"}
 
-func readClock(s string) (c clock, ok bool) {
-	var shift time.Duration
-	if s, shift, c.zoned = cutZone(s); s == "" {
-		return c, false
-	}
+// readClock parses a time of day and describes it in m. It returns the time since midnight, in UTC if there is a time zone.
+func (m *temporal) readClock(s string) (since time.Duration, ok bool) {
+	s, east, zoned := cutZone(s)
 	text := strings.ToUpper(s)
 	for _, form := range clockLayouts {
 		t, err := time.Parse(form, text)
 		if err != nil {
 			continue
 		}
-		c.since = t.Sub(time.Date(0, 1, 1, 0, 0, 0, 0, time.UTC)) - shift
-		if at := strings.LastIndexByte(text, '.'); at >= 0 {
-			digits := strings.IndexFunc(text[at+1:], func(r rune) bool { return !isDigit(r) })
-			if digits < 0 {
-				digits = len(text) - at - 1
-			}
-			c.fraction = min(digits, 6)
+		since = t.Sub(time.Date(0, 1, 1, 0, 0, 0, 0, time.UTC)) - east
+		if at := strings.LastIndexAny(text, ".,"); at >= 0 {
+			digits := strings.TrimRight(text[at+1:], " APM")
+			m.fraction, m.needed = len(digits), len(strings.TrimRight(digits, "0"))
 		}
-		return c, true
+		m.clock, m.daytime, m.zoned, m.shifted, m.doubtful = true, since != 0, zoned, east != 0, false
+		return since, true
 	}
-	return c, false
+	return 0, false
 }
 
 // cutZone removes Z, UTC, GMT or an offset such as +02:00 from the end of a time.
@@ -201,8 +225,13 @@ func cutZone(s string) (rest string, east time.Duration, zoned bool) {
 	if at < 0 {
 		return s, 0, false
 	}
-	var h, m int
-	if n, err := fmt.Sscanf(strings.ReplaceAll(s[at+1:], ":", "")+"00", "%2d%2d", &h, &m); n < 2 || err != nil || h > 14 || m > 59 {
+	offset := strings.Replace(s[at+1:], ":", "", 1)
+	if len(offset) == 2 {
+		offset += "00"
+	}
+	n := smallNumber(offset)
+	h, m := n/100, n%100
+	if len(offset) != 4 || n < 0 || h > 14 || m > 59 {
 		return "", 0, false
 	}
 	east = time.Duration(h)*time.Hour + time.Duration(m)*time.Minute

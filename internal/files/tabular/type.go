@@ -2,43 +2,78 @@ package tabular
 
 import (
 	"fmt"
+	"math"
 	"strings"
 )
 
-// result returns the Column for kind k, in a table with the given number of rows.
-func (c *column) result(k kind, rows int64) Column {
-	out := Column{Name: c.name, Unit: c.unit, kind: k, exact: c.exact}
+// sqlType is a parsed SQL type.
+type sqlType struct {
+	name string // in upper case, without length and attributes
+	// kinds holds the kinds that convert to the type. It is empty for text and for unknown types.
+	kinds kinds
+	// scale is the number of fractional digits that the type keeps.
+	scale int
+}
+
+func parseType(text string) sqlType {
+	words := strings.FieldsFunc(strings.ToUpper(text), func(r rune) bool { return strings.ContainsRune(" (),", r) })
+	if len(words) == 0 {
+		return sqlType{}
+	}
+	t := sqlType{name: words[0]}
+	argument := func(i int) int {
+		if i >= len(words) {
+			return 0
+		}
+		return max(smallNumber(words[i]), 0)
+	}
+	switch t.name {
+	case "TINYINT", "SMALLINT", "MEDIUMINT", "INT", "INTEGER", "BIGINT", "BOOLEAN", "BOOL", "BIT", "YEAR":
+		t.kinds = numberKinds | 1<<boolean
+	case "DECIMAL", "DEC", "NUMERIC":
+		t.kinds, t.scale = numberKinds|1<<boolean, argument(2)
+	case "FLOAT", "DOUBLE", "REAL":
+		if t.kinds, t.scale = numberKinds|1<<boolean, math.MaxInt; strings.Contains(text, ",") {
+			t.scale = argument(2)
+		}
+	case "DATE", "TIME", "DATETIME", "TIMESTAMP":
+		t.kinds, t.scale = temporalKinds, argument(1)
+	case "JSON":
+		t.kinds = 1 << nested
+	}
+	return t
+}
+
+// sqlType returns the type that holds all values of kind k, in a table with the given number of rows.
+func (c *column) sqlType(k kind, rows int) string {
 	switch k {
 	case pointNumber, commaNumber:
+		if c.values == 0 {
+			return "DOUBLE"
+		}
 		r := &c.numbers[k]
-		if out.Unit == "" {
-			out.Unit = r.unit
-		}
-		out.whole = r.scale == 0 || r.scale == 1 && r.zeros // programs write 12 as 12.0 if the column has missing values
-		out.Type = r.sqlType(out.whole)
-		out.Key = c.ascending && out.whole && r.scale == 0 && int64(c.values) == rows && isKeyName(c.name)
+		// Data frames write 12 as 12.0 if the column has missing values.
+		return r.sqlType(r.scale == 0 || r.scale == 1 && r.needed == 0 && c.values < rows)
 	case dayMonth, monthDay:
-		out.Type = c.temporals[k-dayMonth].sqlType()
+		return c.temporals[k-dayMonth].sqlType()
 	case boolean:
-		out.Type = "BOOLEAN"
+		return "BOOLEAN"
 	case nested:
-		out.Type = "JSON"
-	default:
-		if out.Type = c.declared; out.Type == "" {
-			out.Type = textType(c.longest)
-		}
+		return "JSON"
 	}
-	return out
+	if c.binary {
+		return "LONGBLOB"
+	}
+	return textType(c.longest)
 }
 
 // decimal18 is the highest precision of decimals that fit in 64 bits, which are the fastest.
 const decimal18 = 18
 
 func (r *numberRange) sqlType(whole bool) string {
-	digits := string(r.greatest)
-	fits := func(most string) bool { return len(digits) < len(most) || len(digits) == len(most) && digits <= most }
+	fits := func(most string) bool { return !lessNumber([]byte(most), r.greatest) }
 	switch {
-	case r.digits >= digitsMax || r.scale >= scaleMax || !whole && r.digits+r.scale > digitsMax:
+	case r.huge || !r.inexact && !whole && r.digits+r.scale > digitsMax:
 		return "DOUBLE"
 	case !whole:
 		return fmt.Sprintf("DECIMAL(%d,%d)", max(r.digits+r.scale, decimal18), r.scale)
@@ -55,21 +90,21 @@ func (r *numberRange) sqlType(whole bool) string {
 func (r *temporalRange) sqlType() string {
 	name := "TIME"
 	switch {
-	case r.zoned:
+	case r.zoned > 0 && !r.outside:
 		name = "TIMESTAMP"
-	case r.both:
+	case r.date && r.clock:
 		name = "DATETIME"
 	case r.date:
 		return "DATE"
 	}
 	if r.fraction > 0 {
-		name += fmt.Sprintf("(%d)", r.fraction)
+		name += fmt.Sprintf("(%d)", min(r.fraction, fractionMax))
 	}
 	return name
 }
 
 func textType(longest int) string {
-	const short, medium, long = 255, 16000, 4 << 20 // in characters of up to four bytes
+	const short, medium, long = 255, 16000, 4<<20 - 1 // in characters of up to four bytes
 	switch {
 	case longest <= short:
 		return "VARCHAR(255)"
@@ -79,16 +114,4 @@ func textType(longest int) string {
 		return "MEDIUMTEXT"
 	}
 	return "LONGTEXT"
-}
-
-// isTextType reports whether sqlType is a character or binary string type.
-func isTextType(sqlType string) bool {
-	name, _, _ := strings.Cut(strings.ToUpper(strings.TrimSpace(sqlType)), "(")
-	return strings.HasSuffix(name, "CHAR") || strings.HasSuffix(name, "TEXT") ||
-		strings.HasSuffix(name, "BINARY") || strings.HasSuffix(name, "BLOB")
-}
-
-func isKeyName(name string) bool {
-	name = strings.ToLower(name)
-	return name == "id" || strings.HasSuffix(name, "_id") || strings.HasSuffix(name, " id") || strings.HasSuffix(name, "key")
 }

@@ -2,9 +2,7 @@ package tabular
 
 import (
 	"bufio"
-	"bytes"
 	"context"
-	"fmt"
 	"io"
 )
 
@@ -34,57 +32,6 @@ func (t *Table) Write(ctx context.Context, w io.Writer, read func(n int)) error 
 		}
 	}
 	return out.Flush()
-}
-
-// eachRow calls fn with the values of each row of a file, in the format of LOAD DATA. The values are valid until fn returns.
-func (t *Table) eachRow(ctx context.Context, p part, read func(n int), fn func(values [][]byte) error) error {
-	given, values := make([][]byte, len(t.Columns)), make([][]byte, len(t.Columns))
-	_, err := p.rows(ctx, read, func(cells [][]byte, at int) error {
-		clear(given)
-		for i, cell := range cells {
-			if column := p.columns[i]; column >= 0 {
-				given[column] = cell
-			}
-		}
-		for i, value := range given {
-			var ok bool
-			if values[i], ok = t.Columns[i].appendValue(values[i][:0], value, p.exact()); !ok {
-				return fmt.Errorf("%s: line %d: the file has changed while it was read", p.file.Name, at)
-			}
-		}
-		return fn(values)
-	})
-	return err
-}
-
-// appendValue appends a cell as a value of the column's type. If exact is true, text keeps its surrounding spaces and an empty
-// string is not NULL.
-func (c *Column) appendValue(dst, cell []byte, exact bool) (_ []byte, ok bool) {
-	if (exact || c.exact) && c.kind >= nested && cell != nil && string(cell) != nullMark {
-		return appendEscaped(dst, cell), true
-	}
-	cell = trim(cell)
-	if len(cell) == 0 || string(cell) == nullMark || c.kind < nested && isMissing(cell) {
-		return append(dst, null...), true
-	}
-	switch c.kind {
-	case pointNumber, commaNumber:
-		begin := len(dst)
-		dst, _, ok = appendNumber(dst, cell, decimalOf(c.kind))
-		if at := bytes.IndexByte(dst[begin:], '.'); at >= 0 && c.whole {
-			dst = dst[:begin+at]
-		}
-		return dst, ok
-	case dayMonth, monthDay:
-		dst, _, ok = appendTemporal(dst, cell, c.kind == dayMonth)
-		return dst, ok
-	case boolean:
-		if cell[0]|0x20 == 't' {
-			return append(dst, '1'), isBoolean(cell)
-		}
-		return append(dst, '0'), isBoolean(cell)
-	}
-	return appendEscaped(dst, cell), true
 }
 
 func appendEscaped(dst, value []byte) []byte {

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -19,23 +21,37 @@ import (
 
 // readOptions holds the user's overrides for reading a file. Empty fields are detected.
 type readOptions struct {
-	Separator string        `json:"separator"`
-	Encoding  string        `json:"encoding"`
-	Header    *bool         `json:"header"`
-	Order     tabular.Order `json:"order"`
-	Decimal   string        `json:"decimal"`
+	Separator string `json:"separator"`
+	Encoding  string `json:"encoding"`
+	Header    *bool  `json:"header"`
+	Order     string `json:"order"`
+	Decimal   string `json:"decimal"`
+	Dialect   string `json:"dialect,omitempty"`
+	SkipRows  string `json:"skip_rows,omitempty"`
+	FirstYear string `json:"first_year,omitempty"`
+	Sheet     string `json:"sheet,omitempty"`
+	Member    string `json:"member,omitempty"`
+	AllText   bool   `json:"all_text,omitempty"`
+	KeepRows  bool   `json:"keep_rows,omitempty"`
+}
+
+// texts returns the fields that tabular.Options.Set parses, by their names there.
+func (r *readOptions) texts() map[string]*string {
+	return map[string]*string{
+		"separator": &r.Separator, "encoding": &r.Encoding, "date-order": &r.Order, "decimal": &r.Decimal, "dialect": &r.Dialect,
+		"skip-rows": &r.SkipRows, "first-year": &r.FirstYear, "sheet": &r.Sheet, "member": &r.Member,
+	}
 }
 
 func (r readOptions) options() (o tabular.Options, err error) {
-	o = tabular.Options{Encoding: r.Encoding, Order: r.Order}
-	if len(r.Separator) > 1 || len(r.Decimal) > 1 {
-		return o, fmt.Errorf("%w: the separator and the decimal point must be single characters", errBadRequest)
-	}
-	if r.Separator != "" {
-		o.Separator = r.Separator[0]
-	}
-	if r.Decimal != "" {
-		o.Decimal = r.Decimal[0]
+	o = tabular.Options{AllText: r.AllText, KeepRows: r.KeepRows, Spell: spellReadOption}
+	for name, value := range r.texts() {
+		if *value == "" {
+			continue
+		}
+		if err := o.Set(name, *value); err != nil {
+			return o, fmt.Errorf("%w: %w", errBadRequest, err)
+		}
 	}
 	if r.Header != nil {
 		o.Header = tabular.NoHeader
@@ -44,6 +60,20 @@ func (r readOptions) options() (o tabular.Options, err error) {
 		}
 	}
 	return o, nil
+}
+
+// spellReadOption implements tabular.Options.Spell with the labels that files.js gives the options.
+func spellReadOption(name, value string) string {
+	label := strings.ToUpper(name[:1]) + strings.ReplaceAll(name[1:], "-", " ")
+	switch {
+	case name == "type" && strings.HasSuffix(value, "=TEXT"):
+		return "the type TEXT"
+	case name == "type":
+		return "another type"
+	case value != "":
+		label += ": " + value
+	}
+	return "the setting “" + label + "”"
 }
 
 // surveyResponse is the table inferred from a file, or a question if the file is ambiguous.
@@ -63,10 +93,10 @@ type fileColumn struct {
 	Key  bool   `json:"key,omitempty"`
 }
 
-// fileQuestion asks the user to choose between two interpretations of an ambiguous value.
+// fileQuestion asks the user to choose between the ways to read an ambiguous file.
 type fileQuestion struct {
-	Message string        `json:"message"`
-	Answers [2]fileAnswer `json:"answers"`
+	Message string       `json:"message"`
+	Answers []fileAnswer `json:"answers"`
 }
 
 type fileAnswer struct {
@@ -132,12 +162,15 @@ func (c *Console) surveyFile(w http.ResponseWriter, r *http.Request) {
 func survey(ctx context.Context, f tabular.File, o tabular.Options) (*surveyResponse, *fileimport.Result, error) {
 	plan, err := fileimport.Plan(ctx, fileimport.Options{Files: []tabular.File{f}, Survey: o})
 	if open := (*tabular.AmbiguousError)(nil); errors.As(err, &open) {
-		q := &fileQuestion{Message: fmt.Sprintf("What does %s in column %s, line %d, mean?", open.Value, open.Column, open.Line)}
-		for i, a := range open.Readings {
-			q.Answers[i] = fileAnswer{a.Meaning, readOptions{Order: a.Order}}
-			if a.Decimal != 0 {
-				q.Answers[i].Reading.Decimal = string(a.Decimal)
+		q := &fileQuestion{Message: open.Question}
+		for _, r := range open.Readings {
+			answer := fileAnswer{Meaning: r.Meaning}
+			if open.Option == "header" {
+				answer.Reading.Header = new(r.Value == "yes")
+			} else {
+				*answer.Reading.texts()[open.Option] = r.Value
 			}
+			q.Answers = append(q.Answers, answer)
 		}
 		return &surveyResponse{Question: q}, nil, nil
 	}
@@ -168,6 +201,8 @@ type loadProgress struct {
 	Size   int64    `json:"size"`
 	Rows   *int64   `json:"rows,omitempty"`
 	Error  *problem `json:"error,omitempty"`
+	// Findings, in the last line, say what was changed to fit the types that the user chose or the existing table has.
+	Findings []string `json:"findings,omitempty"`
 }
 
 func (c *Console) loadFile(w http.ResponseWriter, r *http.Request) {
@@ -193,11 +228,19 @@ func (c *Console) loadFile(w http.ResponseWriter, r *http.Request) {
 	for i, col := range into.Columns {
 		columns[i] = tabular.Column{Name: col.Name, Type: col.Type, Unit: col.Unit, Key: col.Key}
 	}
-	l := fileLoad{
-		plan: plan.As(into.Table, columns), size: f.file.Size(),
-		out: json.NewEncoder(w), flush: http.NewResponseController(w).Flush,
-	}
+	l := fileLoad{size: f.file.Size(), out: json.NewEncoder(w), flush: http.NewResponseController(w).Flush}
 	l.options = fileimport.Options{Server: c.config(r, "", false, func(uint64) {}), Database: into.DB, Mode: mode}
+	if l.plan, l.findings, err = plan.As(into.Table, columns); err == nil && mode == fileimport.Append {
+		var more []string
+		l.plan, more, err = l.plan.ForAppend(r.Context(), l.options)
+		l.findings = append(l.findings, more...)
+	}
+	if err != nil {
+		p, _ := problemOf(err)
+		c.reply(w, http.StatusUnprocessableEntity, p)
+		return
+	}
+	l.findings = slices.DeleteFunc(l.findings, func(f string) bool { return slices.Contains(plan.Findings, f) })
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	ok, err := l.run(r.Context())
 	if err != nil {
@@ -210,11 +253,12 @@ func (c *Console) loadFile(w http.ResponseWriter, r *http.Request) {
 
 // fileLoad runs an import and streams its progress to the browser.
 type fileLoad struct {
-	plan    *fileimport.Result
-	options fileimport.Options
-	size    int64
-	out     *json.Encoder
-	flush   func() error
+	plan     *fileimport.Result
+	findings []string
+	options  fileimport.Options
+	size     int64
+	out      *json.Encoder
+	flush    func() error
 }
 
 // progressInterval is how often the browser receives the progress of a load.
@@ -233,7 +277,7 @@ func (l *fileLoad) run(ctx context.Context) (ok bool, err error) {
 		select {
 		case err := <-ended:
 			if ok = err == nil; ok {
-				step.Rows = &l.plan.Rows
+				step.Rows, step.Findings = &l.plan.Rows, l.findings
 			} else {
 				p, _ := problemOf(err)
 				step.Error = &p

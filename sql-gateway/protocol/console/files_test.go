@@ -89,3 +89,18 @@ func TestFileNeedsLogin(t *testing.T) {
 	status, _ := ask(t, locked, "/api/files", "a\n1\n", nil)
 	require.Equal(t, http.StatusUnauthorized, status)
 }
+
+// The settings of `scree import` apply to uploads, and a load reports what it changes to fit the chosen types.
+func TestFileSettingsAndFindings(t *testing.T) {
+	file := uploadFile(t, "sums.csv", "name,n\nx,1.50\ny,2.25\nTotal,3.75\n")
+	require.EqualValues(t, 2, survey(t, file, `{}`).Rows)
+	g := survey(t, file, `{"keep_rows": true, "all_text": true}`)
+	require.EqualValues(t, 3, g.Rows)
+	require.Equal(t, "VARCHAR(255)", g.Columns[1].Type)
+	_, answer := ask(t, open, file+"/load", `{"db": "test", "table": "sums", "mode": "create", `+
+		`"columns": [{"name": "name", "type": "TEXT"}, {"name": "n", "type": "DECIMAL(4,1)"}]}`, nil)
+	require.Contains(t, answer, "rounded to fit DECIMAL(4,1)")
+	require.Contains(t, answer, `"rows":3`)
+
+	require.Len(t, survey(t, uploadFile(t, "rows.json", "[[1],[2]]"), `{}`).Question.Answers, 2)
+}

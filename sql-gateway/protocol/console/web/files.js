@@ -6,13 +6,22 @@ import { system } from "./schema.js";
 
 const types = ["INT", "BIGINT", "DECIMAL(18,2)", "DOUBLE", "BOOLEAN", "DATE", "DATETIME", "TIMESTAMP", "TIME", "VARCHAR(255)", "TEXT", "JSON"];
 
-// How a file is read, as far as people know better: the texts of choices and their values.
+// The settings for reading a file: a label, which the server's findings refer to, and the choices with their values. A setting
+// without choices is typed in.
+const detected = "(detected)";
 const ways = {
-  separator: ["Cells are between", { "(found out)": "", commas: ",", semicolons: ";", tabs: "\t", bars: "|" }],
-  header: ["The first row has", { "(found out)": null, "names of columns": true, values: false }],
-  order: ["03/04/2026 is", { "(found out)": "", "3 April": "dmy", "March 4": "mdy" }],
-  decimal: ["1.234 is", { "(found out)": "", "one and a fraction": ".", "a thousand and more": "," }],
-  encoding: ["Characters are", { "(found out)": "", "UTF-8": "utf-8", "Windows-1252": "windows-1252", "Windows-1251": "windows-1251", "Windows-1250": "windows-1250", GBK: "gbk", "Shift JIS": "shift_jis" }],
+  all_text: ["All text", { no: false, yes: true }],
+  keep_rows: ["Keep rows", { "no totals and notes": false, all: true }],
+  header: ["Header", { [detected]: null, yes: true, no: false }],
+  skip_rows: ["Skip rows"],
+  separator: ["Separator", { [detected]: "", commas: ",", semicolons: ";", tabs: "\t", bars: "|" }],
+  dialect: ["Dialect", { [detected]: "", csv: "csv", escaped: "escaped", batch: "batch" }],
+  order: ["Date order", { [detected]: "", dmy: "dmy", mdy: "mdy", ymd: "ymd" }],
+  first_year: ["First year"],
+  decimal: ["Decimal", { [detected]: "", point: ".", comma: "," }],
+  encoding: ["Encoding", { [detected]: "", ...Object.fromEntries(["utf-8", "windows-1252", "windows-1250", "iso-8859-2", "windows-1254", "windows-1251", "windows-1253", "windows-1257", "macintosh", "cp850", "gbk", "big5", "shift_jis", "euc-kr"].map((e) => [e, e])) }],
+  sheet: ["Sheet"],
+  member: ["Member"],
 };
 
 const choice = (name, options, change) => el("select", { "aria-label": name, change }, options.map((o) => el("option", o)));
@@ -51,15 +60,16 @@ export function incoming(file, { db, databases, done }) {
 
   function ask({ message, answers }) {
     about.textContent = "one question";
-    const given = (a) => Object.fromEntries(Object.entries(a.reading).filter(([, v]) => v));
-    return [el("p", message), el("div.bar", answers.map((a) => el("button.act", { type: "button", click: () => survey(given(a)) }, a.meaning)))];
+    const given = (a) => Object.fromEntries(Object.entries(a.reading).filter(([, v]) => v != null && v !== ""));
+    return [el("p", message), el("div.bar", answers.map((a) => el("button.act", { type: "button", click: () => survey(given(a)) }, a.meaning))), reading()];
   }
 
   // reading has what can be said about a file.
   function reading() {
     return el("details.reading", el("summary", "Read it in another way"), el("div.bar", Object.entries(ways).map(([name, [label, options]]) => {
+      if (!options) return el("label.soft", `${label} `, el("input", { value: how[name] ?? "", "aria-label": label, change: (e) => survey({ [name]: e.target.value.trim() }) }));
       const select = choice(label, Object.keys(options), () => survey({ [name]: options[select.value] }));
-      select.value = Object.keys(options).find((o) => options[o] === how[name]) || "(found out)";
+      select.value = Object.keys(options).find((o) => options[o] === how[name]) || Object.keys(options)[0];
       return el("label.soft", `${label} `, select);
     })));
   }
@@ -96,7 +106,9 @@ export function incoming(file, { db, databases, done }) {
         if (step.error) throw Object.assign(new Error(step.error.message), step.error);
         busy("The rows are being loaded", step.loaded / step.size);
         if (step.rows == null) continue;
-        node.remove();
+        about.textContent = `${several(step.rows, "row")} imported`;
+        if (step.findings) body.replaceChildren(...step.findings.map((f) => el("div.warning", f)));
+        else node.remove();
         done(into.db, into.table);
       }
     } catch (err) {

@@ -1,0 +1,155 @@
+package fileimport_test
+
+import (
+	"bytes"
+	"database/sql"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-sql-driver/mysql"
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/internal/cli/shell"
+	"github.com/scree-db/scree/internal/files/fileimport"
+	"github.com/scree-db/scree/internal/files/tabular"
+	"github.com/scree-db/scree/tests/testcluster"
+)
+
+// pieces are what random texts consist of: everything that a format quotes or escapes, and what looks like another type.
+var pieces = []string{
+	"", " ", "a", "Zoë", "😀", ",", ";", "|", "\t", "\n", "\r", "\r\n", `"`, `""`, "'", `\`, `\n`, `C:\new`, "\x00",
+	"\u00a0", "#", "[", "{", "Total", "n/a", "007", "1.2.10", "+1",
+}
+
+// generators return a random value for each SQL type.
+var generators = []struct {
+	sqlType string
+	value   func(r *rand.Rand) any
+}{
+	{"BIGINT", func(r *rand.Rand) any { return int64(r.Uint64()) >> r.IntN(64) }},
+	{"BIGINT UNSIGNED", func(r *rand.Rand) any { return fmt.Sprint(r.Uint64()) }},
+	{"DECIMAL(6,3)", func(r *rand.Rand) any { return fmt.Sprintf("%d.%03d", r.IntN(999), r.IntN(1000)) }},
+	{"DECIMAL(38,10)", func(r *rand.Rand) any { return fmt.Sprintf("-%d%d.%010d", r.Uint32(), r.Uint32(), r.Uint32()) }},
+	{"DOUBLE", func(r *rand.Rand) any { return r.NormFloat64() * math.Pow10(r.IntN(80)-40) }},
+	{"DATE", func(r *rand.Rand) any { return randomTime(r).Format(time.DateOnly) }},
+	{"DATETIME(6)", func(r *rand.Rand) any { return randomTime(r).Format("2006-01-02 15:04:05.000000") }},
+	{"TIME", func(r *rand.Rand) any { return randomTime(r).Format(time.TimeOnly) }},
+	{"TEXT", randomText}, {"TEXT", randomText}, {"TEXT", randomText}, {"TEXT", randomText},
+}
+
+func randomTime(r *rand.Rand) time.Time {
+	return time.Date(1000+r.IntN(8999), 1, 1, 0, 0, 0, 0, time.UTC).Add(time.Duration(r.Int64N(int64(364 * 24 * time.Hour))))
+}
+
+func randomText(r *rand.Rand) any {
+	var b strings.Builder
+	for range r.IntN(4) {
+		b.WriteString(pieces[r.IntN(len(pieces))])
+	}
+	return b.String()
+}
+
+// fillRandom creates the table "original" and returns the types of its columns.
+func fillRandom(t *testing.T, db *sql.DB, r *rand.Rand) (types []string) {
+	var definitions []string
+	var values []func(*rand.Rand) any
+	for i := range 1 + r.IntN(5) {
+		g := generators[r.IntN(len(generators))]
+		definitions = append(definitions, fmt.Sprintf("col%c %s", 'a'+i, g.sqlType))
+		types, values = append(types, g.sqlType), append(values, g.value)
+	}
+	var rows []string
+	var args []any
+	for row := range 1 + r.IntN(12) {
+		rows = append(rows, "(?"+strings.Repeat(", ?", len(types)-1)+")")
+		for i, value := range values {
+			switch {
+			case row == 0 && types[i] == "TEXT": // formats without types cannot tell that 1 is text
+				args = append(args, fmt.Sprint("x", value(r)))
+			case r.IntN(5) == 0:
+				args = append(args, nil)
+			default:
+				args = append(args, value(r))
+			}
+		}
+	}
+	for _, statement := range []string{
+		"DROP TABLE IF EXISTS original, appended", "CREATE TABLE original (" + strings.Join(definitions, ", ") + ")",
+		"CREATE TABLE appended LIKE original",
+	} {
+		_, err := db.Exec(statement)
+		require.NoError(t, err)
+	}
+	_, err := db.Exec("INSERT INTO original VALUES "+strings.Join(rows, ", "), args...)
+	require.NoError(t, err)
+	return types
+}
+
+// contents returns the rows of a table in a form that does not depend on the width of its types.
+func contents(t *testing.T, db *sql.DB, table string, types []string) (out []string) {
+	var columns []string
+	for i, sqlType := range types {
+		column := fmt.Sprintf("col%c", 'a'+i)
+		if sqlType == "DOUBLE" || sqlType == "TIME" {
+			column = "CAST(" + column + " AS " + sqlType + ")"
+		}
+		columns = append(columns, "QUOTE("+column+")")
+	}
+	rows, err := db.Query("SELECT CONCAT_WS(', ', " + strings.Join(columns, ", ") + ") FROM " + table)
+	require.NoError(t, err)
+	defer rows.Close()
+	for rows.Next() {
+		var row string
+		require.NoError(t, rows.Scan(&row))
+		out = append(out, row)
+	}
+	require.NoError(t, rows.Err())
+	return out
+}
+
+// Random tables that the shell exports are imported unchanged, as new tables and into existing ones. Only the batch format needs an
+// option, because a file without NULL and escapes looks like any other tab-separated one.
+func TestExportedTablesRoundTrip(t *testing.T) {
+	c := testcluster.Start(t, testcluster.Options{})
+	server := mysql.NewConfig()
+	server.Net, server.Addr, server.User = "tcp", c.Gateway.Addr().String(), "root"
+	db, err := sql.Open("mysql", c.DSN("test"))
+	require.NoError(t, err)
+	defer db.Close()
+	seeds := 1200
+	if testing.Short() {
+		seeds = 5
+	}
+	path := filepath.Join(t.TempDir(), "exported")
+	for seed := range seeds {
+		types := fillRandom(t, db, rand.New(rand.NewPCG(uint64(seed), 0)))
+		want := contents(t, db, "original", types)
+		for i, format := range []shell.Format{shell.CSV, shell.TSV, shell.JSON, shell.JSONLines, shell.Parquet} {
+			var file bytes.Buffer
+			export := shell.Options{Server: server, Format: format, Execute: "SELECT * FROM test.original", Out: &file, Err: &file}
+			require.NoError(t, shell.Run(t.Context(), export))
+			require.NoError(t, os.WriteFile(path, file.Bytes(), 0o600))
+			o := fileimport.Options{Server: server, Database: "test", Files: []tabular.File{tabular.OnDisk(path)}}
+			if format == shell.TSV {
+				o.Survey.Dialect = tabular.Batch
+			}
+			targets := map[string]fileimport.Mode{"imported": fileimport.Replace}
+			if i == seed%5 {
+				targets["appended"] = fileimport.Append
+			}
+			for o.Table, o.Mode = range targets {
+				about := fmt.Sprintf("seed %d, %s, %s: %q", seed, format, o.Table, file.String())
+				plan, err := fileimport.Plan(t.Context(), o)
+				require.NoError(t, err, about)
+				require.NoError(t, plan.Import(t.Context(), o), about)
+				require.ElementsMatch(t, want, contents(t, db, o.Table, types), about)
+			}
+		}
+	}
+}

@@ -1,0 +1,186 @@
+package tabular
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// cell is a value of a file.
+type cell struct {
+	text []byte
+	form form
+}
+
+// form is what the file's format says about a cell.
+type form uint8
+
+const (
+	absent    form = iota // NULL
+	bare                  // may be of any type; surrounding spaces are padding, and an empty cell is NULL
+	spaced                // like bare, but a text column keeps its spaces
+	quoted                // may be of any type; spaces and the empty string are part of the value
+	textual               // a string in a format that has numbers but no dates: text, or a date or time
+	verbatim              // text
+	octets                // a binary string
+	numeric               // a number with a decimal point and no grouping
+	notFinite             // NaN or an infinity
+	dated                 // a date or time in ISO 8601 format
+	truth                 // true or false
+	document              // JSON that a JSON column stores without loss
+)
+
+// isEmpty reports whether the cell has no value and is not explicitly NULL or an empty string.
+func (c cell) isEmpty() bool {
+	return c.form == bare && len(trim(c.text)) == 0 || c.form == spaced && len(c.text) == 0
+}
+
+// record is a row of cells as the file has it.
+type record struct {
+	cells []cell
+	line  int // where the record begins: the line of a text, or the row of a sheet or Parquet file
+	// warning, if not empty, describes something that the reader could not preserve or finds suspicious in this record.
+	warning string
+}
+
+func (r *record) clone() *record {
+	out := *r
+	out.cells = slices.Clone(r.cells)
+	for i := range out.cells {
+		out.cells[i].text = bytes.Clone(out.cells[i].text)
+	}
+	return &out
+}
+
+// at returns the trimmed text of cell i, or "" if the record is shorter.
+func (r *record) at(i int) string {
+	if i >= len(r.cells) {
+		return ""
+	}
+	return string(trim(r.cells[i].text))
+}
+
+func (r *record) isEmpty() bool {
+	return !slices.ContainsFunc(r.cells, func(c cell) bool { return !c.isEmpty() })
+}
+
+// filled returns the number of cells that have text, and the index of the first one.
+func (r *record) filled() (n, first int) {
+	for i, c := range r.cells {
+		if len(trim(c.text)) > 0 {
+			if n++; n == 1 {
+				first = i
+			}
+		}
+	}
+	return n, first
+}
+
+// String returns the cells that have text, for a message.
+func (r *record) String() string {
+	var texts []string
+	for i := range r.cells {
+		if text := r.at(i); text != "" {
+			texts = append(texts, text)
+		}
+	}
+	return printable(strings.Join(texts, " | "), 200)
+}
+
+// position is the place of a record, for messages.
+type position struct {
+	file, unit string // unit is "line" or "row"
+	line       int
+}
+
+// String implements fmt.Stringer.
+func (p position) String() string { return p.unit + " " + strconv.Itoa(p.line) }
+
+// tally counts occurrences and remembers the first.
+type tally struct {
+	n     int
+	value string
+	at    position
+}
+
+func (t *tally) add(value []byte, at *position) {
+	if t.n++; t.n == 1 {
+		t.value, t.at = string(value), *at
+	}
+}
+
+// example returns the first value with its position.
+func (t *tally) example() string { return fmt.Sprintf("%s in %s", shorten(t.value), t.at) }
+
+// count returns n with a noun in the singular or plural.
+func count(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return strconv.Itoa(n) + " " + noun
+}
+
+// shorten prepares a value for a message.
+func shorten(value string) string { return printable(value, 40) }
+
+// printable truncates a value to at most the given number of characters and replaces those that would control a terminal.
+func printable(value string, most int) string {
+	var b strings.Builder
+	for _, r := range value {
+		if most--; most < 0 {
+			b.WriteRune('…')
+			break
+		}
+		if unicode.IsControl(r) {
+			r = ' '
+		}
+		b.WriteRune(r)
+	}
+	return b.String()
+}
+
+// trim removes surrounding white space, including no-break and zero-width spaces, and the trailing NULs that pad fixed-width
+// fields.
+func trim(value []byte) []byte {
+	if n := len(value); n == 0 || value[0] > ' ' && value[0] < utf8.RuneSelf && value[n-1] > ' ' && value[n-1] < utf8.RuneSelf {
+		return value
+	}
+	return bytes.TrimFunc(bytes.TrimRight(value, "\x00"), func(r rune) bool {
+		return unicode.IsSpace(r) || r == '\u200b' || r == '\ufeff'
+	})
+}
+
+// missingMarks are common markers for a missing value.
+var missingMarks = setOf(`n/a na #n/a null nan none - -- – — ? . \n #div/0! #ref! #value! #name? #num! #null!`)
+
+func isMissing(value []byte) bool {
+	const longest = len("#div/0!")
+	if len(value) == 0 || len(value) > longest || len(value) > 4 && value[0] != '#' || isDigit(rune(value[0])) {
+		return false
+	}
+	var room [longest]byte
+	return missingMarks[string(appendLower(room[:0], value))]
+}
+
+func appendLower(dst, s []byte) []byte {
+	for _, c := range s {
+		if c >= 'A' && c <= 'Z' {
+			c |= 0x20
+		}
+		dst = append(dst, c)
+	}
+	return dst
+}
+
+// setOf returns the set of the words in a text.
+func setOf(words string) map[string]bool {
+	set := make(map[string]bool)
+	for word := range strings.FieldsSeq(words) {
+		set[word] = true
+	}
+	return set
+}

@@ -1,0 +1,80 @@
+package tabular
+
+import (
+	"math"
+	"slices"
+	"strings"
+)
+
+// footerMax bounds the number of notes and totals after the last row.
+const footerMax = 20
+
+// totals are the labels that spreadsheets use for the sum below a table.
+var totals = []string{
+	"total", "totals", "grand total", "sum", "summe", "gesamt", "gesamtsumme", "insgesamt", "total général", "somme", "totale",
+	"totaal", "suma", "итого", "合计", "总计", "合計",
+}
+
+// notePrefixes begin notes below a table.
+var notePrefixes = []string{"```", "# ", "* ", "©", "source:", "sources:", "note:", "notes:", "quelle:", "stand:"}
+
+// hasTotalLabel reports whether the first text of a record is a word for a sum, and other cells follow.
+func hasTotalLabel(r *record) bool {
+	for i, c := range r.cells {
+		if text := trim(c.text); len(text) > 0 {
+			if len(text) > len("gesamtsumme: ")+4 || isDigit(rune(text[0])) {
+				return false
+			}
+			label := strings.TrimRight(r.at(i), ": ")
+			if !slices.ContainsFunc(totals, func(total string) bool { return strings.EqualFold(total, label) }) {
+				return false
+			}
+			filled, _ := r.filled()
+			return filled > 1
+		}
+	}
+	return false
+}
+
+// isSum reports whether every cell after a record's label is the sum of the file's rows above it.
+func (p *partSurvey) isSum(r *record) bool {
+	_, label := r.filled()
+	for i := label + 1; i < len(r.cells); i++ {
+		if text := trim(r.cells[i].text); len(text) > 0 && (i >= len(p.columns) || !p.column(i).hasSum(text)) {
+			return false
+		}
+	}
+	return p.rows > 1
+}
+
+// hasSum reports whether text is the sum of the column's values in the current file, to the precision that it is written with.
+func (c *column) hasSum(text []byte) bool {
+	for _, k := range []kind{pointNumber, commaNumber} {
+		literal, n, ok := appendNumber(nil, text, decimalOf(k))
+		sum := c.numbers[k].sum
+		if ok && c.may(k) && math.Abs(approximate(literal)-sum) <= 0.51*math.Pow10(-n.scale)+1e-12*math.Abs(sum) {
+			return true
+		}
+	}
+	return false
+}
+
+// isNote reports whether a record is a note if no row follows it. gap is true after an empty record or another part of the footer.
+func (p *partSurvey) isNote(r *record, gap bool) bool {
+	if len(p.names) == 1 {
+		return strings.HasPrefix(r.at(0), "```")
+	}
+	if !gap && len(r.cells) == len(p.names) && len(trim(r.cells[1].text)) > 0 {
+		return false // the usual case, decided early
+	}
+	filled, first := r.filled()
+	text := strings.ToLower(r.at(first))
+	if slices.ContainsFunc(notePrefixes, func(prefix string) bool { return strings.HasPrefix(text, prefix) }) {
+		return gap || filled == 1
+	}
+	if filled != 1 || first >= len(p.columns) || shapeOf(text) != wordShape || !strings.ContainsAny(text, " :") {
+		return false
+	}
+	typed := p.column(first).possible != 0 && p.rows > 0 // so a row could not have this text
+	return gap && !(p.plain && len(r.cells) == len(p.names) && !typed) || typed && len(r.cells) == 1
+}

@@ -1,0 +1,136 @@
+package tabular
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"strconv"
+)
+
+// encoding/json validates values and decodes strings. It cannot split them here, because it rejects the NaN and Infinity that
+// Python writes, and hides repeated keys.
+
+// jsonNesting tracks strings and brackets in JSON text.
+type jsonNesting struct {
+	depth            int
+	inString, escape bool
+}
+
+// add processes a byte and reports whether it is outside all strings and brackets, or closes the last.
+func (n *jsonNesting) add(c byte) bool {
+	switch {
+	case n.escape:
+		n.escape = false
+	case n.inString:
+		n.escape, n.inString = c == '\\', c != '"'
+	case c == '"':
+		n.inString = true
+	case c == '{' || c == '[':
+		n.depth++
+	case c == '}' || c == ']':
+		n.depth--
+	}
+	return n.depth <= 0 && !n.inString
+}
+
+// nonFiniteLength returns the length of the NaN or infinity that text begins with, or 0.
+func nonFiniteLength(text []byte) int {
+	for _, word := range []string{"NaN", "Infinity", "-Infinity"} {
+		if bytes.HasPrefix(text, []byte(word)) {
+			return len(word)
+		}
+	}
+	return 0
+}
+
+// withoutNonFinite replaces NaN and the infinities outside strings with null.
+func withoutNonFinite(value []byte) []byte {
+	if !bytes.Contains(value, []byte("NaN")) && !bytes.Contains(value, []byte("Infinity")) {
+		return value
+	}
+	var out []byte
+	var nesting jsonNesting
+	for i := 0; i < len(value); i++ {
+		if n := nonFiniteLength(value[i:]); n > 0 && !nesting.inString {
+			out, i = append(out, "null"...), i+n-1
+			continue
+		}
+		nesting.add(value[i])
+		out = append(out, value[i])
+	}
+	return out
+}
+
+// checkJSON returns an error unless value is valid JSON, apart from NaN and the infinities.
+func checkJSON(value []byte) error {
+	if value = withoutNonFinite(value); json.Valid(value) {
+		return nil
+	}
+	return json.Unmarshal(value, new(json.RawMessage))
+}
+
+// eachMember calls fn with the members of an object or array that checkJSON accepts. The key is decoded, and nil for an array.
+func eachMember(value []byte, fn func(key, member []byte) error) (err error) {
+	var nesting jsonNesting
+	var key []byte
+	begin := 1
+	for i := 1; i < len(value); i++ {
+		c := value[i]
+		if nesting.depth > 0 || nesting.inString || c != ',' && c != ':' && i < len(value)-1 {
+			nesting.add(c)
+			continue
+		}
+		member := bytes.Trim(value[begin:i], jsonSpace)
+		if begin = i + 1; c == ':' {
+			key, err = unquoteJSON(member)
+		} else if len(member) > 0 {
+			err = fn(key, member)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func unquoteJSON(value []byte) ([]byte, error) {
+	if bytes.IndexByte(value, '\\') < 0 {
+		return value[1 : len(value)-1], nil
+	}
+	var text string
+	err := json.Unmarshal(value, &text)
+	return []byte(text), err
+}
+
+var errLossy = errors.New("a JSON column would change the value")
+
+// fitsJSONColumn reports whether a JSON column preserves a valid value at the given depth. It keeps one value per key, and numbers
+// as 64-bit integers or doubles.
+func fitsJSONColumn(value []byte, depth int) bool {
+	const depthMax = 99
+	switch c := value[0]; {
+	case c == '{' || c == '[':
+		var keys map[string]bool
+		if c == '{' {
+			keys = make(map[string]bool)
+		}
+		return depth < depthMax && eachMember(value, func(key, member []byte) error {
+			if keys[string(key)] || !fitsJSONColumn(member, depth+1) {
+				return errLossy
+			}
+			if keys != nil {
+				keys[string(key)] = true
+			}
+			return nil
+		}) == nil
+	case c == '-' || isDigit(rune(c)):
+		var room [32]byte
+		if literal, n, ok := appendNumber(room[:0], value, '.'); ok && n.fitsDouble(literal) {
+			return true
+		}
+		_, signed := strconv.ParseInt(string(value), 10, 64)
+		_, unsigned := strconv.ParseUint(string(value), 10, 64)
+		return signed == nil || unsigned == nil
+	}
+	return true
+}

@@ -1,0 +1,307 @@
+package tabular
+
+import (
+	"bufio"
+	"context"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/xuri/excelize/v2"
+)
+
+// The library streams the values of a sheet, but without the types and styles of its cells, and it stops silently at malformed XML.
+// A sheetScanner therefore runs ahead of it through the same XML, for those attributes and for errors.
+
+// cellInfo holds the attributes of a cell.
+type cellInfo struct {
+	kind           string // the attribute t
+	style          int
+	formula, value bool // the cell has these elements
+}
+
+// sheetScanner reads the attributes of a sheet's cells, row by row.
+type sheetScanner struct {
+	d     *xml.Decoder
+	limit *io.LimitedReader // bounds the size of a row
+	io.Closer
+	row, next int // the number of the current row, and that of the following one or 0
+	cells     []cellInfo
+}
+
+func (w *workbook) scanSheet(sheet string) (*sheetScanner, error) {
+	part, err := w.openPart(w.parts[sheet])
+	if err != nil {
+		return nil, err
+	}
+	s := &sheetScanner{limit: &io.LimitedReader{R: part}, Closer: part}
+	s.d = xml.NewDecoder(bufio.NewReaderSize(s.limit, 1<<16))
+	if err := s.advance(); err != nil {
+		return nil, errors.Join(err, part.Close())
+	}
+	return s, nil
+}
+
+// advance makes the following row the current one, and reads up to the start of the next.
+func (s *sheetScanner) advance() error {
+	s.row, s.next, s.cells, s.limit.N = s.next, 0, s.cells[:0], recordMax
+	for {
+		token, err := s.d.Token()
+		switch {
+		case s.limit.N <= 0:
+			return fmt.Errorf("row %d is larger than %d MiB", s.row, recordMax>>20)
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
+			return err
+		}
+		e, ok := token.(xml.StartElement)
+		if !ok {
+			continue
+		}
+		switch last := len(s.cells) - 1; {
+		case e.Name.Local == "row":
+			return s.startRow(attribute(e, "r"))
+		case e.Name.Local == "c" && s.row > 0:
+			if err := s.startCell(e); err != nil {
+				return err
+			}
+		case e.Name.Local == "f" && last >= 0 && e.Name.Space != formulaExtension:
+			s.cells[last].formula = true
+		case (e.Name.Local == "v" || e.Name.Local == "is") && last >= 0:
+			s.cells[last].value = true
+		}
+	}
+}
+
+// formulaExtension is the namespace of formulas that belong to no cell, such as those of conditional formats.
+const formulaExtension = "http://schemas.microsoft.com/office/excel/2006/main"
+
+func attribute(e xml.StartElement, name string) string {
+	for _, a := range e.Attr {
+		if a.Name.Local == name {
+			return a.Value
+		}
+	}
+	return ""
+}
+
+func (s *sheetScanner) startRow(number string) (err error) {
+	if s.next = s.row + 1; number != "" {
+		s.next, err = strconv.Atoi(number)
+	}
+	if err != nil || s.next <= s.row || s.next > excelize.TotalRows {
+		return fmt.Errorf("invalid row number %s after row %d", shorten(number), s.row)
+	}
+	return nil
+}
+
+func (s *sheetScanner) startCell(e xml.StartElement) (err error) {
+	column, info := len(s.cells)+1, cellInfo{kind: attribute(e, "t")}
+	if name := attribute(e, "r"); name != "" {
+		column, _, err = excelize.CellNameToCoordinates(name)
+	}
+	if style := attribute(e, "s"); style != "" && err == nil {
+		info.style, err = strconv.Atoi(style)
+	}
+	if err != nil || column <= len(s.cells) || column > columnsMax {
+		return fmt.Errorf("invalid cell %s in row %d", shorten(attribute(e, "r")), s.row)
+	}
+	s.cells = append(append(s.cells, make([]cellInfo, column-1-len(s.cells))...), info)
+	return nil
+}
+
+func (w *workbook) hasValues(sheet string) (found bool, err error) {
+	s, err := w.scanSheet(sheet)
+	if err != nil {
+		return false, err
+	}
+	for s.next > 0 && !found && err == nil {
+		err = s.advance()
+		found = slices.ContainsFunc(s.cells, func(c cellInfo) bool { return c.value || c.formula })
+	}
+	return found, errors.Join(err, s.Close())
+}
+
+// scan calls fn with each row of a sheet.
+func (w *workbook) scan(ctx context.Context, file, sheet string, fn func(*record) error) (err error) {
+	failed := func(err error) error { return fmt.Errorf("%s: sheet %s: %w", file, shorten(sheet), err) }
+	properties, err := w.GetWorkbookProps()
+	if err != nil {
+		return failed(err)
+	}
+	cells := sheetCells{w: w, formats: make(map[int]numberFormat), from1904: properties.Date1904 != nil && *properties.Date1904}
+	s, err := w.scanSheet(sheet)
+	if err != nil {
+		return failed(err)
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	rows, err := w.Rows(sheet)
+	if err != nil {
+		return failed(err)
+	}
+	defer func() { err = errors.Join(err, rows.Close()) }()
+	var r record
+	for line := 1; s.next > 0; line++ {
+		r = record{cells: r.cells[:0], line: line}
+		var infos []cellInfo
+		if s.next == line {
+			if err := s.advance(); err != nil {
+				return failed(err)
+			}
+			infos = s.cells
+		}
+		if !rows.Next() {
+			return failed(errors.Join(fmt.Errorf("cannot read row %d", line), rows.Error()))
+		}
+		values, err := rows.Columns(excelize.Options{RawCellValue: true})
+		if err == nil {
+			err = cells.fill(&r, values, infos)
+		}
+		if err = errors.Join(err, context.Cause(ctx)); err != nil {
+			return failed(fmt.Errorf("row %d: %w", line, err))
+		}
+		if err := fn(&r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sheetCells converts the raw values of a sheet to cells.
+type sheetCells struct {
+	w        *workbook
+	formats  map[int]numberFormat // by style
+	from1904 bool
+}
+
+func (s *sheetCells) fill(r *record, values []string, infos []cellInfo) error {
+	if len(values) > len(infos) {
+		return errors.New("malformed cells")
+	}
+	for i, info := range infos {
+		value := ""
+		if i < len(values) {
+			value = values[i]
+		}
+		c := cell{[]byte(value), textual}
+		switch {
+		case value == "":
+			if c.form = bare; info.formula && info.kind != "str" {
+				r.warning = "a formula without a saved result became NULL"
+			}
+		case info.kind == "b":
+			c = cell{strconv.AppendBool(nil, value != "0" && !strings.EqualFold(value, "false")), truth}
+		case info.kind == "e":
+			c.form = bare
+		case info.kind == "" || info.kind == "n":
+			format, err := s.format(info.style)
+			if err != nil {
+				return err
+			}
+			c = s.number(value, format)
+		}
+		r.cells = append(r.cells, c)
+	}
+	for len(r.cells) > 0 && len(r.cells[len(r.cells)-1].text) == 0 { // cells that have only a style
+		r.cells = r.cells[:len(r.cells)-1]
+	}
+	return nil
+}
+
+// numberFormat is what the display format of a number says about its meaning.
+type numberFormat struct {
+	date, clock bool
+	elapsed     bool // hours may exceed 23
+	width       int  // the number is a code that is padded with zeros to this width
+}
+
+func (s *sheetCells) format(style int) (numberFormat, error) {
+	f, known := s.formats[style]
+	if known {
+		return f, nil
+	}
+	found, err := s.w.GetStyle(style)
+	if err != nil && style == 0 { // a workbook need not have styles
+		found = new(excelize.Style)
+	} else if err != nil {
+		return f, err
+	}
+	switch id := found.NumFmt; { // the built-in formats of ECMA-376, part 1, 18.8.30
+	case found.CustomNumFmt != nil:
+		f = parseNumberFormat(*found.CustomNumFmt)
+	case id >= 18 && id <= 21, id == 32, id == 33, id >= 45 && id <= 47:
+		f = numberFormat{clock: true, elapsed: id == 46}
+	case id >= 14 && id <= 22, id >= 27 && id <= 36, id >= 50 && id <= 58:
+		f = numberFormat{date: true, clock: id == 22}
+	}
+	s.formats[style] = f
+	return f, nil
+}
+
+func parseNumberFormat(code string) (f numberFormat) {
+	var tokens []byte
+	for i := 0; i < len(code) && code[i] != ';'; i++ {
+		switch c := code[i]; c {
+		case '\\', '_', '*':
+			i++
+		case '"':
+			i += max(strings.IndexByte(code[i+1:], '"'), 0) + 1
+		case '[':
+			inside, _, _ := strings.Cut(code[i+1:], "]")
+			f.elapsed = f.elapsed || inside != "" && strings.Trim(inside, "hHmMsS") == ""
+			i += len(inside) + 1
+		default:
+			tokens = append(tokens, c)
+		}
+	}
+	letters := strings.NewReplacer("general", "", "am/pm", "h").Replace(strings.ToLower(string(tokens)))
+	f.clock = f.elapsed || strings.ContainsAny(letters, "hs")
+	f.date = !f.elapsed && (strings.ContainsAny(letters, "yd") || !f.clock && strings.Contains(letters, "m"))
+	if zeros := strings.Count(letters, "0"); zeros > 1 && strings.Trim(letters, "0- ") == "" {
+		f.width = zeros
+	}
+	return f
+}
+
+// number converts a numeric value to what its format says it is.
+func (s *sheetCells) number(value string, f numberFormat) cell {
+	v, err := strconv.ParseFloat(value, 64)
+	if err != nil || math.IsNaN(v) || math.IsInf(v, 0) {
+		return cell{[]byte(value), verbatim}
+	}
+	const day, daysMax = 24 * 60 * 60 * 1000, 2_958_466 // in milliseconds; up to the year 9999
+	ms := int64(math.Round(v * day))
+	switch {
+	case !f.date && !f.clock || v < 0 || v >= daysMax:
+	case f.elapsed || ms < day && (!f.date || !s.from1904):
+		return cell{time.UnixMilli(ms).UTC().AppendFormat(fmt.Appendf(nil, "%02d", ms/(day/24)), ":04:05.999"), dated}
+	default:
+		epoch := time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)
+		if s.from1904 {
+			epoch = time.Date(1904, 1, 1, 0, 0, 0, 0, time.UTC)
+		} else if v < 60 { // spreadsheets count a 29 February 1900
+			ms += day
+		}
+		layout := "2006-01-02 15:04:05.999"
+		if !f.clock && ms%day == 0 {
+			layout = time.DateOnly
+		}
+		return cell{time.UnixMilli(epoch.UnixMilli()+ms).UTC().AppendFormat(nil, layout), dated}
+	}
+	switch integer := strings.Trim(value, "0123456789") == ""; {
+	case integer && f.width > 0:
+		return cell{[]byte(strings.Repeat("0", max(f.width-len(value), 0)) + value), verbatim}
+	case integer:
+		return cell{[]byte(value), numeric}
+	case v == math.Trunc(v) && math.Abs(v) < 1e15:
+		return cell{strconv.AppendInt(nil, int64(v), 10), numeric}
+	}
+	return cell{strconv.AppendFloat(nil, v, 'g', -1, 64), numeric} // files have 1.1 as 1.1000000000000001
+}
