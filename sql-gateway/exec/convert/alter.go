@@ -1,8 +1,10 @@
 package convert
 
 import (
+	"bytes"
 	"errors"
 
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -38,10 +40,22 @@ func (c *Converter) alterSource(was, f *Field, d datum.Datum) (_ datum.Datum, _ 
 		return rounded(d), nil, nil
 	case isNumber && (isEnumSet(f.ft) || f.ft.Tp == column.TypeJSON), (isNumber || isEnumSet(was.ft)) && isTemporal(f.ft):
 		return datum.NewBytes(d.AppendText(nil, was.ft)), nil, nil
+	case isNumber && from != column.EvalReal && column.EvalOf(f.ft) == column.EvalString && was.ft.Tp != column.TypeYear &&
+		mysql.HasZerofillFlag(uint(was.ft.Flag)):
+		return datum.NewBytes(zerofilled(d, was.ft)), nil, nil
 	case from == column.EvalReal && column.EvalOf(f.ft) == column.EvalString:
 		return datum.NewBytes(datum.AppendFloatString(nil, d.Float64(), was.ft)), nil, nil
 	}
 	return d, was.ft, nil
+}
+
+// zerofilled returns the text of an integer or decimal in a ZEROFILL column.
+func zerofilled(d datum.Datum, ft *tipb.FieldType) []byte {
+	text, width := d.AppendText(nil, ft), int(ft.Flen)
+	if ft.Tp == column.TypeDecimal && ft.Decimal > 0 {
+		width++ // the point
+	}
+	return append(bytes.Repeat([]byte("0"), max(width-len(text), 0)), text...)
 }
 
 // rounded rounds a number or a TIME to an integer, and returns other values unchanged.
