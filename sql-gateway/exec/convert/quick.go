@@ -99,7 +99,7 @@ func parseFixed(s []byte) (coef int64, frac int, ok bool) {
 }
 
 func (f *Field) quickText(dst *datum.Datum, s []byte) bool {
-	if f.ft.Flen >= 0 && len(s) > int(f.ft.Flen) || f.IsBinary() || !IsASCII(s) {
+	if f.ft.Flen >= 0 && (len(s) > int(f.ft.Flen) || f.mayGrowBeyondLimit(s)) || f.IsBinary() || !IsASCII(s) {
 		return false
 	}
 	if f.ft.Tp == column.TypeString {

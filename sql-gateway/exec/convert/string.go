@@ -95,10 +95,10 @@ func IsASCII(s []byte) bool {
 // with a warning only.
 func (c *Converter) checkLength(f *Field, s []byte) ([]byte, error) {
 	limit := int(f.ft.Flen)
-	if limit < 0 || len(s) <= limit {
+	if limit < 0 || len(s) <= limit && !f.mayGrowBeyondLimit(s) {
 		return s, nil
 	}
-	cut := s[:limit]
+	cut := s[:min(limit, len(s))]
 	switch isChars := f.ft.Tp == column.TypeString || f.ft.Tp == column.TypeVarchar || f.ft.Tp == column.TypeVarString; {
 	case f.IsBinary():
 	case isChars:
@@ -124,6 +124,16 @@ func (c *Converter) checkLength(f *Field, s []byte) ([]byte, error) {
 		return cut, columnError(value.CodeDataTooLong, f, c.Row)
 	}
 	return cut, c.Report(columnError(value.CodeDataTruncatedCol, f, c.Row))
+}
+
+// mayGrowBeyondLimit reports whether s may have more bytes than a TEXT column allows once it is in the column's character set.
+func (f *Field) mayGrowBeyondLimit(s []byte) bool {
+	const longestChar = 4
+	if len(s) <= int(f.ft.Flen)/longestChar || f.ft.Tp < column.TypeTinyBlob || f.ft.Tp > column.TypeBlob {
+		return false
+	}
+	set := nonUTF8Charset(f.ft)
+	return set != nil && len(s)*set.MaxLen > int(f.ft.Flen)
 }
 
 // encodedPrefix returns the longest prefix of text that has at most limit bytes in the character set.
