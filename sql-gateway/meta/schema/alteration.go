@@ -27,6 +27,9 @@ func Alter(ctx context.Context, old *Table, specs []*ast.AlterTableSpec, typeOf 
 			return nil, err
 		}
 	}
+	if err := a.fillOrigDefaults(); err != nil {
+		return nil, err
+	}
 	followsRenames := ctx.Value(followsRenamesKey{}) != nil
 	if followsRenames {
 		if err := a.followRenames(); err != nil {

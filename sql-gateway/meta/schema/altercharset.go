@@ -1,6 +1,10 @@
 package schema
 
 import (
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
 )
@@ -19,7 +23,11 @@ func (a *Alteration) convertCharset() error {
 		}
 		wider := maxCharBytes(a.Table.Charset) > maxCharBytes(ft.Charset)
 		ft.Charset, ft.Collate = a.Table.Charset, id
-		switch {
+		switch set := charset.Find(ft.Charset); {
+		case set != nil && !set.Has([]byte(col.Default)):
+			err = NewError(mysql.ErrInvalidDefault, col.Name)
+		case set != nil && !set.Has([]byte(strings.Join(ft.Elems, ""))):
+			err = NotSupported("CONVERT TO a character set that lacks a member of column %s", col.Name)
 		case ft.Tp == column.TypeVarchar:
 			err = checkVarchar(col.Name, ft)
 		case isBlob(ft) && wider:

@@ -26,9 +26,6 @@ func (a *Alteration) addColumns(spec *ast.AlterTableSpec) error {
 		if err := a.addColumn(def, at); err != nil {
 			return err
 		}
-		if err := fillOrigDefault(a.Table.Columns[at]); err != nil {
-			return err
-		}
 	}
 	for _, c := range append(columnConstraints(spec.NewColumns), spec.NewConstraints...) {
 		if err := a.addKey(c); err != nil {
@@ -51,6 +48,18 @@ func (a *Alteration) position(p *ast.ColumnPosition, fallback int) (int, error) 
 		return 0, NewError(mysql.ErrBadField, p.RelativeColumn.Name.O, a.Table.Name)
 	}
 	return after.Offset + 1, nil
+}
+
+// fillOrigDefaults gives existing rows the values of the new columns. Later clauses may have changed their defaults.
+func (a *Alteration) fillOrigDefaults() error {
+	for _, col := range a.Table.Named() {
+		if a.old.columnWithID(col.ID) == nil {
+			if err := fillOrigDefault(col); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // fillOrigDefault sets OrigDefault, the value that existing rows read for a new column.
