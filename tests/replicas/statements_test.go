@@ -166,3 +166,26 @@ func TestPrivileges(t *testing.T) {
 		require.NoError(t, err, c.query)
 	}
 }
+
+// TestWarnings checks that a definition which replicas cannot follow gets a warning.
+func TestWarnings(t *testing.T) {
+	l := startBinlogFixture(t)
+	l.exec("USE test")
+	for _, c := range [][2]string{
+		{"CREATE TABLE p (id VARCHAR(9) PRIMARY KEY, n INT AS (LENGTH(id)) STORED)", ""},
+		{"CREATE TABLE t (ts TIMESTAMP, d DATE AS (DATE(ts)) STORED)", "column d of test.t in its own time zone"},
+		{"CREATE TABLE q (a INT, b DECIMAL(20,10) AS (a / 3) STORED)", "column b of test.q with fewer digits"},
+		{`CREATE TABLE b (s VARCHAR(9) AS ('C:\\temp'))`, "backslash in the expression of column s of test.b"},
+		{"CREATE TABLE c (p VARCHAR(9), CONSTRAINT f FOREIGN KEY (p) REFERENCES p (id) ON UPDATE CASCADE)", ""},
+		{"ALTER TABLE c ADD g INT AS (LENGTH(p)) STORED", "column g is generated from a column that foreign key f changes"},
+		{"SET foreign_key_checks = 0", ""},
+		{"ALTER TABLE p CONVERT TO CHARACTER SET latin1", "Replicas lack foreign key f of test.c"},
+	} {
+		l.exec(c[0])
+		if warnings := rows(t, l.DB, "SHOW WARNINGS"); c[1] == "" {
+			require.Empty(t, warnings, c[0])
+		} else {
+			require.Contains(t, warnings, c[1], c[0])
+		}
+	}
+}

@@ -25,7 +25,32 @@ func (s *Statement) change(ctx context.Context) (wire.OK, error) {
 	s.addDefaultCollations()
 	ok, warnings, err := s.changeSchema(ctx)
 	s.warn(warnings)
+	if err == nil && s.Vars.Text("log_bin") == "ON" {
+		s.warnOfReplicas()
+	}
 	return ok, err
+}
+
+// warnOfReplicas warns of what replicas cannot follow in the table that the statement has defined.
+func (s *Statement) warnOfReplicas() {
+	var name *ast.TableName
+	switch stmt := s.Node.(type) {
+	case *ast.CreateTableStmt:
+		name = stmt.Table
+	case *ast.AlterTableStmt:
+		name = stmt.Table
+		for _, spec := range stmt.Specs {
+			if spec.Tp == ast.AlterTableRenameTable {
+				name = spec.NewTable
+			}
+		}
+	default:
+		return
+	}
+	current := s.Catalog.Current()
+	if t, err := current.BaseTable(s.dbOf(name), name.Name.O); err == nil { // else another session has dropped it
+		s.warn(current.ReplicaWarnings(t))
+	}
 }
 
 func (s *Statement) changeSchema(ctx context.Context) (ok wire.OK, warnings []schema.Warning, err error) {

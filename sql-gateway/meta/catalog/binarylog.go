@@ -41,14 +41,14 @@ func (e *edit) replay() (r *replay) {
 // valueModes are the SQL modes that generated statements keep. The others change the meaning of the text, or reject definitions
 // that a table already has.
 var valueModes = []string{
-	"STRICT_TRANS_TABLES", "STRICT_ALL_TABLES", "ERROR_FOR_DIVISION_BY_ZERO", "NO_UNSIGNED_SUBTRACTION", "ALLOW_INVALID_DATES",
-	"NO_AUTO_VALUE_ON_ZERO", "PAD_CHAR_TO_FULL_LENGTH",
+	"STRICT_TRANS_TABLES", "STRICT_ALL_TABLES", "ERROR_FOR_DIVISION_BY_ZERO", "NO_UNSIGNED_SUBTRACTION", "NO_AUTO_VALUE_ON_ZERO",
 }
 
 // add appends a statement, and returns it.
 func (r *replay) add(db, text string) *changes.Statement {
 	s := r.session
 	modes := slices.DeleteFunc(strings.Split(s.SQLMode, ","), func(m string) bool { return !slices.Contains(valueModes, m) })
+	modes = append(modes, "ALLOW_INVALID_DATES") // else a replica that copies a table resets the invalid dates in it
 	s.DB, s.Text, s.SQLMode, s.TimeZone, s.Collation = db, text, strings.Join(modes, ","), "+00:00", schema.DefaultCollate
 	r.Statements = append(r.Statements, &s)
 	return &s
@@ -162,8 +162,8 @@ func withAlteration(
 	if change.Reloads {
 		r.reload(old, name)
 	}
-	for _, text := range change.Statements {
-		r.add(old.DB, text)
+	for _, st := range change.Statements {
+		r.add(st.DB, st.Text).NoForeignKeyWork = true // the source has checked new keys, and accepts the orphan rows of old ones
 	}
 	if name != old.TableName() {
 		r.add(old.DB, "RENAME TABLE "+sqlquote.Identifier(old.Name)+" TO "+nameFrom(old.DB, name))
@@ -174,7 +174,7 @@ func withAlteration(
 
 // exchangePartition exchanges the rows of other and of partition at of t.
 func (r *replay) exchangePartition(t, other *schema.Table, at int) {
-	if t.Partitioning.Method == schema.PartitionByKey { // replicas use another hash function
+	if t.HasOwnPlacement() {
 		r.reload(t, t.TableName())
 		r.reload(other, other.TableName())
 		return

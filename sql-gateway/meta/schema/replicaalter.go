@@ -13,7 +13,7 @@ import (
 // ReplicaAlteration describes how a replica repeats an ALTER TABLE, apart from renaming the table.
 type ReplicaAlteration struct {
 	// Statements change the definition. There are none if it stays the same.
-	Statements []string
+	Statements []ReplicaStatement
 	// Reloads is set if the replica could compute other values. It must empty the table before Statements, and receive all rows
 	// afterwards.
 	Reloads bool
@@ -21,10 +21,13 @@ type ReplicaAlteration struct {
 	Removed []int64
 }
 
+// ReplicaStatement is a statement and the database in which it runs.
+type ReplicaStatement struct{ DB, Text string }
+
 // ForReplica derives the statements for a replica from the differences between old and the draft. s is the current schema, and now
 // the time of the statement. renumbered is set if the statement sets the AUTO_INCREMENT counter.
 func (a *Alteration) ForReplica(s *Snapshot, old *Table, now time.Time, renumbered bool) (*ReplicaAlteration, error) {
-	d := &tableDiff{ReplicaAlteration: ReplicaAlteration{Reloads: a.computesOwnValues(old)}}
+	d := &tableDiff{ReplicaAlteration: ReplicaAlteration{Reloads: a.computesOwnValues(old)}, mayCopy: a.replicaMayCopy(old)}
 	d.now = now.In(cmp.Or(a.session.Zone, time.UTC))
 	var err error
 	if d.old, err = s.forReplica(old); err != nil {
@@ -41,12 +44,19 @@ func (a *Alteration) ForReplica(s *Snapshot, old *Table, now time.Time, renumber
 	d.main = append(d.main, d.newConstraints...)
 	partitioning := d.partitions(&a.partitionChanges)
 	shared := []string{strings.Join(d.drops, ", "), strings.Join(d.main, ", ") + partitioning, strings.Join(d.defaults, ", ")}
+	var restored []ReplicaStatement
+	d.Statements, restored = d.childKeys(s, old)
 	for _, clauses := range slices.Concat(d.before, shared, d.after) {
 		if clauses = strings.TrimSpace(clauses); clauses != "" {
-			d.Statements = append(d.Statements, withMariaDBCollations("ALTER TABLE "+sqlquote.Identifier(old.Name)+" "+clauses))
+			d.Statements = append(d.Statements, alterStatement(old, clauses))
 		}
 	}
+	d.Statements = append(d.Statements, restored...)
 	return &d.ReplicaAlteration, nil
+}
+
+func alterStatement(t *Table, clauses string) ReplicaStatement {
+	return ReplicaStatement{t.DB, withMariaDBCollations("ALTER TABLE " + sqlquote.Identifier(t.Name) + " " + clauses)}
 }
 
 // tableDiff collects the clauses that change the definition old into fresh.
@@ -54,8 +64,9 @@ type tableDiff struct {
 	ReplicaAlteration
 	old, fresh *Table
 	now        time.Time
+	mayCopy    bool // see replicaMayCopy
 
-	// Each element of before and after is a statement of its own, because only some servers execute it.
+	// Each element of before and after is a statement of its own, mostly because only some servers execute it.
 	before, after []string
 	// drops, main and defaults are the clauses of three consecutive statements. MySQL cannot drop and add a constraint of the same
 	// name in one statement.
@@ -192,6 +203,9 @@ func (d *tableDiff) constraints() {
 		if g == nil || f.Parent() != g.Parent() || f.OnDelete != g.OnDelete || f.OnUpdate != g.OnUpdate {
 			return false
 		}
+		if d.changesKey(d.old.ChildColumns(f)) || f.RefersTo(d.old) && d.changesKey(d.old.ParentColumns(f)) {
+			return false
+		}
 		return slices.Equal(f.Columns, g.Columns) && slices.Equal(d.old.parentKey(f), d.fresh.parentKey(g))
 	}
 	for _, f := range d.old.ForeignKeys {
@@ -201,7 +215,7 @@ func (d *tableDiff) constraints() {
 	}
 	for _, g := range d.fresh.ForeignKeys {
 		if f := d.old.ForeignKey(g.Name); f == nil || !same(f, g) {
-			d.newConstraints = append(d.newConstraints, "ADD "+d.fresh.Definition(g))
+			d.after = append(d.after, "ADD "+d.fresh.Definition(g)) // MariaDB looks for the parent's columns in the old table
 		}
 	}
 	for _, c := range d.old.Checks {
@@ -293,7 +307,7 @@ func (d *tableDiff) partitions(c *partitionChanges) string {
 	reorganized, _ := names(c.Reorganized)
 	switch alone := sameMethod && !c.Moves && len(d.main) == 0; {
 	case !alone, emptied != "" && reorganized != "":
-	case emptied != "" && slices.Equal(oldTexts, freshTexts) && is.Method == PartitionByKey: // replicas use another hash function
+	case emptied != "" && slices.Equal(oldTexts, freshTexts) && d.fresh.HasOwnPlacement():
 		d.Removed = c.Emptied
 		return ""
 	case emptied != "" && slices.Equal(oldTexts, freshTexts):

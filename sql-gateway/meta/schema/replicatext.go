@@ -30,23 +30,23 @@ func ReplicaDatabaseOptions(db *Database) string {
 }
 
 // forReplica returns a copy of t for printing. Its TIMESTAMP defaults are in UTC, and its foreign keys spell their parents as s
-// does, because names are case-sensitive on most replicas.
+// does, because names are case-sensitive on most replicas. It lacks the foreign keys that replicas cannot have.
 func (s *Snapshot) forReplica(t *Table) (_ *Table, err error) {
 	out := *t
-	out.Columns, out.ForeignKeys = slices.Clone(t.Columns), slices.Clone(t.ForeignKeys)
+	out.Columns, out.ForeignKeys = slices.Clone(t.Columns), nil
 	for i, c := range t.Columns {
 		if out.Columns[i], err = c.InZone(time.UTC); err != nil {
 			return nil, err
 		}
 	}
-	for i, f := range t.ForeignKeys {
-		spelled := *f
-		if parent, err := s.Table(f.RefDB, f.RefTable); err == nil {
+	for _, f := range t.ForeignKeys {
+		spelled, parent := *f, s.parentOf(t, f)
+		if parent != nil {
 			spelled.RefDB, spelled.RefTable = parent.DB, parent.Name
-		} else if f.RefersTo(t) {
-			spelled.RefDB, spelled.RefTable = t.DB, t.Name
 		}
-		out.ForeignKeys[i] = &spelled
+		if !mixesCollations(t, parent, f) {
+			out.ForeignKeys = append(out.ForeignKeys, &spelled)
+		}
 	}
 	return &out, nil
 }

@@ -1,11 +1,13 @@
 package schema
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/charset"
+	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
@@ -13,7 +15,6 @@ import (
 
 // computesOwnValues reports whether a replica that repeats the alteration could end up with other values than the source.
 func (a *Alteration) computesOwnValues(old *Table) bool {
-	converts := false
 	for _, c := range a.Table.Named() {
 		was := old.columnByID(c.ID)
 		switch {
@@ -24,19 +25,81 @@ func (a *Alteration) computesOwnValues(old *Table) bool {
 			if c.hasComputedDefault() || implicit && c.Type.Tp == column.TypeJSON { // MariaDB fills it with empty strings
 				return true
 			}
-			converts = converts || c.Generated != nil && c.Generated.Stored
+			if c.IsStored() || c.HasDefault && !c.DefaultNull && c.isScaledDouble() {
+				return true
+			}
 		case !sameEncoding(was, c) || !sameGeneration(was, c):
 			if a.session.Lenient || !convertsAlike(was, c) {
 				return true
 			}
-			converts = true
 		}
 	}
-	// A replica that copies the table computes its stored columns again, in UTC.
-	copies := converts || a.Moves || len(a.Reorganized) > 0 || !slices.Equal(a.Table.handleIDs(), old.handleIDs())
-	return copies && slices.ContainsFunc(a.Table.Columns, func(c *Column) bool {
-		return c.Generated != nil && c.Generated.Stored && a.Table.readsTimestamp(c)
+	// A replica that copies the table computes its stored columns again, in UTC. MariaDB also rounds a DOUBLE(M,D) again, and then
+	// does not find the rows that such a value identifies.
+	primary := slices.IndexFunc(a.Table.Indexes, func(ix *Index) bool { return ix.Primary })
+	return a.replicaMayCopy(old) && slices.ContainsFunc(a.Table.Columns, func(c *Column) bool {
+		return c.IsStored() && a.Table.ReadsTimestamp(c) || c.isScaledDouble() && (primary < 0 || a.Table.Indexes[primary].Has(c.Offset))
 	})
+}
+
+// replicaMayCopy reports whether InnoDB may copy the table row by row for the alteration, instead of changing it in place.
+func (a *Alteration) replicaMayCopy(old *Table) bool {
+	return a.Moves || len(a.Reorganized) > 0 || a.NewChecks() || !slices.Equal(a.Table.handleIDs(), old.handleIDs()) ||
+		!ChangesColumnsInPlace(old, a.Table)
+}
+
+// ChangesColumnsInPlace reports whether InnoDB is certain to change the columns of old into those of altered without copying rows.
+func ChangesColumnsInPlace(old, altered *Table) bool {
+	moves := len(old.Named()) != len(altered.Named())
+	for _, c := range altered.Named() {
+		switch was := old.columnByID(c.ID); {
+		case was == nil:
+			if moves = true; c.IsStored() || c.IsAutoIncrement() || c.DefaultGenerated != "" {
+				return false
+			}
+		case !SameColumnType(was, c) || !sameGeneration(was, c) || was.IsAutoIncrement() != c.IsAutoIncrement():
+			return false
+		case was.Offset != c.Offset:
+			moves = true
+		}
+	}
+	isVirtual := func(c *Column) bool { return c.Generated != nil && !c.Generated.Stored }
+	return !moves || !slices.ContainsFunc(old.Columns, isVirtual) && !slices.ContainsFunc(altered.Columns, isVirtual)
+}
+
+// SameColumnType reports whether two columns have the same type, collation and nullability.
+func SameColumnType(a, b *Column) bool {
+	x, y := a.Type, b.Type
+	return x.Tp == y.Tp && (x.Flen == y.Flen || isIntegerType(x.Tp)) && x.Decimal == y.Decimal && x.Collate == y.Collate &&
+		(x.Flag^y.Flag)&(column.FlagUnsigned|column.FlagNotNull) == 0 && slices.Equal(x.Elems, y.Elems)
+}
+
+// IsStored reports whether the column is generated and declared STORED.
+func (c *Column) IsStored() bool { return c.Generated != nil && c.Generated.Stored }
+
+// divides reports whether a generated column has a division. MySQL keeps fewer digits of a quotient.
+func (c *Column) divides() bool {
+	return slices.ContainsFunc(syntax.Parts(c.Generated.Expr, 0), func(p syntax.Part) bool { return p.Word == "/" })
+}
+
+// hasScale reports whether a type is FLOAT(M,D) or DOUBLE(M,D).
+func hasScale(ft *tipb.FieldType) bool {
+	return (ft.Tp == column.TypeFloat || ft.Tp == column.TypeDouble) && ft.Decimal >= 0 && ft.Decimal <= column.MaxScale && ft.Flen > 0
+}
+
+// HasScale reports whether the column is a FLOAT(M,D) or DOUBLE(M,D).
+func (c *Column) HasScale() bool { return hasScale(c.Type) }
+
+func (c *Column) isScaledDouble() bool { return c.Type.Tp == column.TypeDouble && c.HasScale() }
+
+// RoundLikeMySQL returns the number that MySQL and MariaDB store for v in a FLOAT(M,D) or DOUBLE(M,D), and v for other types. They
+// round the fraction alone, so the result need not be the closest to its decimal text.
+func RoundLikeMySQL(ft *tipb.FieldType, v float64) float64 {
+	if !hasScale(ft) {
+		return v
+	}
+	whole, unit := math.Floor(v), math.Pow10(int(ft.Decimal))
+	return whole + math.RoundToEven((v-whole)*unit)/unit
 }
 
 // convertsAlike reports whether all servers convert the values of was to the same values of c, if strict mode accepts them. It
@@ -48,13 +111,14 @@ func convertsAlike(was, c *Column) bool {
 	case (was.Generated == nil) != (c.Generated == nil):
 		return false
 	case c.Generated != nil:
-		return true
+		return !c.IsStored()
 	case exact(from.Tp):
 		return exact(to.Tp)
 	case from.Tp == column.TypeEnum, from.Tp == column.TypeSet:
 		return from.Tp == to.Tp
 	case isText(from) && isText(to):
-		return (from.Charset == charset.CharsetBin) == (to.Charset == charset.CharsetBin)
+		shrinks := !isBlob(to) && to.Flen < from.Flen // Scree cuts off spaces where strict mode stops a replica
+		return !shrinks && (from.Charset == charset.CharsetBin) == (to.Charset == charset.CharsetBin)
 	case from.Tp == column.TypeTimestamp && to.Flag&^from.Flag&column.FlagNotNull != 0: // NULL becomes the current time
 		return false
 	case from.Tp == column.TypeFloat, from.Tp == column.TypeDouble:
@@ -63,15 +127,15 @@ func convertsAlike(was, c *Column) bool {
 	return from.Tp == to.Tp && to.Decimal >= from.Decimal || from.Tp == column.TypeDate && to.Tp == column.TypeDatetime
 }
 
-// readsTimestamp reports whether a column is a TIMESTAMP, or is generated from one.
-func (t *Table) readsTimestamp(c *Column) bool {
+// ReadsTimestamp reports whether a column is a TIMESTAMP, or is generated from one.
+func (t *Table) ReadsTimestamp(c *Column) bool {
 	if c.Type.Tp == column.TypeTimestamp || c.Generated == nil {
 		return c.Type.Tp == column.TypeTimestamp
 	}
 	return slices.ContainsFunc(syntax.Parts(c.Generated.Expr, 0), func(p syntax.Part) bool {
 		name, _ := p.Identifier()
 		from := t.Column(name)
-		return p.Kind == syntax.Name && from != nil && from != c && t.readsTimestamp(from)
+		return p.Kind == syntax.Name && from != nil && from != c && t.ReadsTimestamp(from)
 	})
 }
 
@@ -88,4 +152,20 @@ func (c *Column) currentTimestamp(now time.Time) string {
 		now = now.UTC()
 	}
 	return now.Format(strings.TrimSuffix(time.DateTime+"."+strings.Repeat("0", int(max(c.Type.Decimal, 0))), "."))
+}
+
+// PlacesNullElsewhere reports whether MySQL may keep the rows whose partitioning value is NULL in another HASH partition. It hashes
+// NULL like the smallest BIGINT, and Scree like 0.
+func (t *Table) PlacesNullElsewhere() bool {
+	p := t.Partitioning
+	return p.Method == PartitionByHash && !p.Linear && 1<<63%uint64(len(p.Partitions)) != 0 &&
+		slices.ContainsFunc(t.PartitionColumns(), func(offset int) bool {
+			ft := t.Columns[offset].Type
+			return ft.Flag&column.FlagNotNull == 0 || !isIntegerType(ft.Tp) // functions of a zero date are NULL
+		})
+}
+
+// HasOwnPlacement reports whether the partitions of a table may have other rows on a MySQL replica.
+func (t *Table) HasOwnPlacement() bool {
+	return t.Partitioning.Method == PartitionByKey || t.PlacesNullElsewhere()
 }

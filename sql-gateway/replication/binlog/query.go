@@ -2,6 +2,7 @@ package binlog
 
 import (
 	"encoding/binary"
+	"math"
 	"strings"
 	"time"
 
@@ -92,10 +93,12 @@ func statementStatus(t *changes.Transaction, mariaDB bool) ([]byte, error) {
 		flags = noForeignKeyChecks
 	}
 	connection, server := collationID(s.Collation, utf8mb4Bin), collationID(s.ServerCollation, utf8mb4Bin)
+	mode := modeBits(s.SQLMode)
 	if mariaDB {
+		mode &= math.MaxUint32 // MySQL's TIME_TRUNCATE_FRACTIONAL has the bit of MariaDB's EMPTY_STRING_IS_NULL
 		connection, server = collationForMariaDB(connection), collationForMariaDB(server)
 	}
-	status := appendStatus(nil, flags, modeBits(s.SQLMode), [3]uint16{utf8mb4Bin, connection, server}, zone)
+	status := appendStatus(nil, flags, mode, [3]uint16{utf8mb4Bin, connection, server}, zone)
 	if s.User != "" || s.Host != "" {
 		status = append(append(status, queryInvoker, byte(len(s.User))), s.User...)
 		status = append(append(status, byte(len(s.Host))), s.Host...)
