@@ -16,7 +16,7 @@ type cell struct {
 	form form
 }
 
-// form is what the file's format says about a cell.
+// form classifies a cell by how the file writes it.
 type form uint8
 
 const (

@@ -151,7 +151,7 @@ func onlyDecimalCommas(text []byte) bool {
 	return true
 }
 
-// evidence is what a whole file reveals about its backslashes and quotes.
+// evidence summarizes the backslashes and quotes of a whole file.
 type evidence struct {
 	separator byte
 	// nullEscape and nullWord are true if a cell is \N or NULL.

@@ -16,7 +16,7 @@ type layout struct {
 	// format describes the file for the first finding, and findings holds those that detection has made.
 	format   string
 	findings []string
-	// unit is what the file's records are counted in: "line" or "row".
+	// unit names the file's records in messages: "line" or "row".
 	unit string
 	// scan calls fn with each record of the file. read, if not nil, receives the number of file bytes read.
 	scan func(ctx context.Context, read func(n int), fn func(*record) error) error

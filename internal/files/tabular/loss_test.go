@@ -73,7 +73,7 @@ func TestHeaders(t *testing.T) {
 		"equal names":        {text: "a,A,a,a_2\n1,2,3,4\n", cells: "a|A_3|a_4|a_2: 1|2|3|4", warning: "column 3 is named a_4"},
 		"name of an unnamed": {text: ",c1\n1,2\n", cells: "c1_2|c1: 1|2"},
 		"long names": {
-			text: long + "1," + long + "2\n1,2\n", warning: "has a shorter name",
+			text: long + "1," + long + "2\n1,2\n", warning: "has another name",
 			cells: long[:31] + "…" + long[:31] + "1|" + long[:31] + "…" + long[:31] + "2: 1|2",
 		},
 	})
@@ -105,7 +105,7 @@ func TestRows(t *testing.T) {
 		"paths":             {text: "a\tb\n1\tC:\\new\\table\n", cells: `a|b: 1|C:\new\table`},
 		"paths and NULL":    {text: "a,b\n\\N,x\\dir\n1,\\N\n", cells: `a|b: NULL|x\dir;1|NULL`, warning: `\N is read as NULL`},
 		"batch": {
-			text: "a\tb\n1\t\n2\tNULL\n3\t \"x\\ty\r\n", cells: "a|b: 1|;2|NULL;3| \"x\\ty\r", warning: "read as escapes",
+			text: "a\tb\n1\t\n2\tNULL\n3\t \"x\\ty\r\n", cells: "a|b: 1|;2|NULL;3| \"x\\ty\\r", warning: "read as escapes",
 		},
 		"INTO OUTFILE": {"1\tx\\\ny\\\tz\n2\t\\N\n", with(t, "dialect", "escaped"), `c1|c2: 1|x\ny\tz;2|NULL`, ""},
 	})

@@ -45,7 +45,7 @@ func (s *survey) nameColumns() {
 		column := Column{Name: name, values: c}
 		if !strings.HasPrefix(name, c.name) {
 			column.FullName = c.name
-			s.report("column %s has a shorter name than in the file; its comment has the full one", name)
+			s.report("column %s has another name than in the file, which is too long or not valid; its comment has the original", name)
 		} else if name != c.name && c.named {
 			s.report("the name %s occurs more than once; column %d is named %s", c.name, i+1, name)
 		}

@@ -215,7 +215,7 @@ func (s *sheetCells) fill(r *record, values []string, infos []cellInfo) error {
 	return nil
 }
 
-// numberFormat is what the display format of a number says about its meaning.
+// numberFormat is the meaning that a display format gives a number.
 type numberFormat struct {
 	date, clock bool
 	elapsed     bool // hours may exceed 23

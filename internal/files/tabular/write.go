@@ -41,6 +41,8 @@ func appendEscaped(dst, value []byte) []byte {
 			dst = append(dst, '\\', c)
 		case '\n':
 			dst = append(dst, '\\', 'n')
+		case '\r':
+			dst = append(dst, '\\', 'r')
 		case 0:
 			dst = append(dst, '\\', '0')
 		default:
