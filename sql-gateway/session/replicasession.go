@@ -8,7 +8,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/replication/apply"
@@ -82,11 +81,13 @@ func (r replicaSession) Parse(text string) (apply.Statement, error) {
 }
 
 // HasRows implements apply.Session.
-func (r replicaSession) HasRows(ctx context.Context, db, table string) (bool, error) {
-	query, err := r.s.prepareInternal("SELECT 1 FROM " + sqlquote.Identifier(db) + "." + sqlquote.Identifier(table) + " LIMIT 1")
+func (r replicaSession) HasRows(ctx context.Context, text string) (bool, error) {
+	nodes, err := r.s.parseNodes(text) // not from the text cache, whose statements have parameters in place of literals
 	if err != nil {
 		return false, err
 	}
+	query := internalStatement{r.s, newStatement(nodes[0])}
+	query.effect = effects[reflect.TypeOf(query.node)]
 	rows, _, err := query.run(ctx)
 	return len(rows) > 0, err
 }

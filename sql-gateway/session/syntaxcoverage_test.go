@@ -43,7 +43,7 @@ var harmlessSyntax = map[string]string{
 		UpdateStmt.Priority
 	`,
 	"it selects an execution strategy and does not change the result": `
-		AlterTableSpec.LockType AlterTableSpec.OrderByList
+		AlterTableSpec.OrderByList
 		CreateIndexStmt.LockAlg DeleteStmt.Quick DropIndexStmt.LockAlg
 		SelectStmtOpts.SQLBigResult SelectStmtOpts.SQLBufferResult
 		SelectStmtOpts.SQLCache SelectStmtOpts.SQLSmallResult

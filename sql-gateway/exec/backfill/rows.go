@@ -19,7 +19,7 @@ import (
 //
 // TIMESTAMPs stay in UTC throughout, because wall-clock times in other zones can be ambiguous.
 type rowCopier struct {
-	truncatesFractions bool // see catalog.Settings
+	truncatesFractions, roundsLikeMySQL bool // see catalog.Settings
 
 	old, new *dml.Table
 	local    *dml.Table   // new in the statement's time zone, for defaults, generated columns and constraints
@@ -53,7 +53,7 @@ type storedRow struct {
 
 func newRowCopier(env *dml.Env, old *schema.Table, job *catalog.Job) (*rowCopier, error) {
 	c := &rowCopier{rewrites: job.WritesRows(), conv: convert.New(env.Plan.Expr, env.Plan.Vars, env.Strict), zone: env.Location()}
-	c.conv.Row, c.truncatesFractions = 0, job.Settings.TruncatesFractions
+	c.conv.Row, c.truncatesFractions, c.roundsLikeMySQL = 0, job.Settings.TruncatesFractions, job.Settings.RoundsLikeMySQL
 	utc := env.InZone(time.UTC)
 	var err error
 	if c.old, err = dml.OpenTable(utc, old); err != nil {

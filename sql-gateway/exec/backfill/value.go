@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 // value returns the value of column j of the new table for r. ALTER TABLE converts as INSERT does, with MySQL's exceptions.
@@ -33,6 +34,9 @@ func (c *rowCopier) value(j int, r storedRow) (datum.Datum, error) {
 	if c.truncatesFractions {
 		d = truncateFraction(d, f)
 	}
+	if c.roundsLikeMySQL {
+		d = roundLikeMySQL(d, was, f)
+	}
 	if was.Type.Tp == column.TypeTimestamp {
 		if f.Type.Tp == column.TypeTimestamp { // only the fractional precision changes
 			t, _ := d.Time().Rounded(max(int(f.Type.Decimal), 0))
@@ -49,6 +53,19 @@ func (c *rowCopier) value(j int, r storedRow) (datum.Datum, error) {
 		return fit, err
 	}
 	return c.toUTC(f, fit)
+}
+
+// roundLikeMySQL returns d with the bits that MySQL has for it in column was, and rounds a tie for column f as MySQL does.
+func roundLikeMySQL(d datum.Datum, was, f *convert.Field) datum.Datum {
+	switch {
+	case d.Kind() == datum.Decimal && f.HasScale():
+		return datum.NewFloat64(schema.RoundLikeMySQL(f.Type, d.Decimal().Float64()))
+	case d.Kind() != datum.Float64:
+		return d
+	case was.Type.Tp == column.TypeDouble:
+		d = datum.NewFloat64(schema.RoundLikeMySQL(was.Type, d.Float64()))
+	}
+	return datum.NewFloat64(schema.RoundLikeMySQL(f.Type, d.Float64()))
 }
 
 // truncateFraction removes the fractional seconds that converting d to column f would round.
@@ -79,15 +96,19 @@ func truncateFraction(d datum.Datum, f *convert.Field) datum.Datum {
 // null returns the value that replaces a NULL in column j.
 func (c *rowCopier) null(j int) (datum.Datum, error) {
 	f := c.new.Fields[j]
+	zero := convert.ImplicitDefault(f)
+	if f.Type.Tp == column.TypeEnum {
+		zero = datum.NewUint64(0) // the error value, not the first member
+	}
 	switch {
 	case !f.NotNull:
 		return datum.Datum{}, nil
 	case !c.retyped:
-		return convert.ImplicitDefault(f), c.conv.Report(convert.NewError(mysql.ErrInvalidUseOfNull))
+		return zero, c.conv.Report(convert.NewError(mysql.ErrInvalidUseOfNull))
 	case f.Type.Tp == column.TypeTimestamp:
 		return c.new.Now(j), nil
 	default:
-		return convert.ImplicitDefault(f), c.conv.ReportTruncated(f)
+		return zero, c.conv.ReportTruncated(f)
 	}
 }
 

@@ -46,6 +46,12 @@ func (c *Catalog) AlterTable(ctx context.Context, db string, stmt *ast.AlterTabl
 		return nil, err
 	}
 	a.Warnings = append(a.Warnings, repeated...)
+	repetition, _ := ctx.Value(repetitionKey{}).(Repetition)
+	if repetition.Check != nil {
+		if err := repetition.Check(old, a.Table); err != nil {
+			return nil, err
+		}
+	}
 	if ctx, err = withAlteration(ctx, c.Current(), db, stmt, old, a, settings.Now); err != nil {
 		return nil, err
 	}
@@ -73,7 +79,7 @@ func (c *Catalog) AlterTable(ctx context.Context, db string, stmt *ast.AlterTabl
 	if rewrites || reads {
 		job := jobOf(ctx, a, old, db, rewrites)
 		job.Scope = held.request.ids
-		settings.TruncatesFractions = ctx.Value(truncatesFractionsKey{}) != nil
+		settings.TruncatesFractions, settings.RoundsLikeMySQL = repetition.TruncatesFractions, repetition.RoundsLikeMySQL
 		job.Renumber, job.Query, job.Settings = renumbered, stmt.Text(), settings
 		warnings, err := c.rebuild(ctx, held, job)
 		return append(a.Warnings, warnings...), err

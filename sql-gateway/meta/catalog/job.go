@@ -79,13 +79,22 @@ type Settings struct {
 	Now      int64  `json:"now"` // CURRENT_TIMESTAMP in Unix microseconds
 	// TruncatesFractions cuts off fractional seconds that do not fit their column, instead of rounding them.
 	TruncatesFractions bool `json:"truncates_fractions,omitempty"`
+	// RoundsLikeMySQL converts from and to DOUBLE(M,D) with the bits that MySQL stores; see schema.RoundLikeMySQL.
+	RoundsLikeMySQL bool `json:"rounds_like_mysql,omitempty"`
 }
 
-type truncatesFractionsKey struct{}
+// Repetition describes how ALTER TABLE repeats the statement of a replication source.
+type Repetition struct {
+	TruncatesFractions, RoundsLikeMySQL bool // see Settings
+	// Check, if not nil, sees the table before and after the statement, before anything is changed. Its error ends the statement.
+	Check func(old, altered *schema.Table) error
+}
 
-// WithTruncatedFractions returns a context under which ALTER TABLE sets Settings.TruncatesFractions.
-func WithTruncatedFractions(ctx context.Context) context.Context {
-	return context.WithValue(ctx, truncatesFractionsKey{}, true)
+type repetitionKey struct{}
+
+// WithRepetition returns a context under which ALTER TABLE follows r.
+func WithRepetition(ctx context.Context, r Repetition) context.Context {
+	return context.WithValue(ctx, repetitionKey{}, r)
 }
 
 // Progress is the checkpoint of a job's backfill.

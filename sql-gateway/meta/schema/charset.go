@@ -65,11 +65,11 @@ func ResolveCharset(cs, collate, defCharset, defCollate string) (string, string,
 	return co.Charset, co.Name, nil
 }
 
-// UTF8MB4Collation and defaultCollations name the system variables that select the default collation of a character set.
-// defaultCollations is fixed when the cluster is created; its value LikeMySQL selects MySQL's defaults.
+// UTF8MB4Collation and DefaultCollations name the system variables that select the default collation of a character set.
+// DefaultCollations is fixed when the cluster is created; its value LikeMySQL selects MySQL's defaults.
 const (
 	UTF8MB4Collation  = "default_collation_for_utf8mb4"
-	defaultCollations = "scree_default_collations"
+	DefaultCollations = "scree_default_collations"
 	LikeMySQL         = "mysql"
 )
 
@@ -77,7 +77,7 @@ const (
 func MySQLCollations() map[string]string {
 	const collation = "utf8mb4_0900_ai_ci"
 	return map[string]string{
-		defaultCollations: LikeMySQL, UTF8MB4Collation: collation,
+		DefaultCollations: LikeMySQL, UTF8MB4Collation: collation,
 		"collation_server": collation, "collation_database": collation, "collation_connection": collation,
 	}
 }
@@ -85,7 +85,7 @@ func MySQLCollations() map[string]string {
 // DefaultCollation returns the default collation of a character set. get reads system variables.
 func DefaultCollation(charset string, get func(string) string) (*value.Collation, error) {
 	find := value.DefaultCollation
-	if get(defaultCollations) == LikeMySQL {
+	if get(DefaultCollations) == LikeMySQL {
 		find = value.MySQLDefaultCollation
 	}
 	co, err := find(charset)

@@ -34,6 +34,8 @@ type Partitioning struct {
 	Implicit bool `json:"implicit,omitempty"`
 	// Counted is true if the statement gave a number of partitions instead of their definitions.
 	Counted bool `json:"counted,omitempty"`
+	// OldKeyHash is true if KEY ALGORITHM = 1 was given. It has no effect here, but a replication source then places rows differently.
+	OldKeyHash bool `json:"old_key_hash,omitempty"`
 	// Linear is true for LINEAR HASH and LINEAR KEY, which use the low bits of the hash instead of a remainder.
 	Linear     bool         `json:"linear,omitempty"`
 	Partitions []*Partition `json:"partitions"`

@@ -22,6 +22,9 @@ func (b *tableBuilder) partitionBy(opts *ast.PartitionOptions) error {
 		return err
 	}
 	p := &Partitioning{}
+	if was := b.Table.Partitioning; was != nil && opts.Tp == ast.PartitionTypeKey {
+		p.OldKeyHash = was.OldKeyHash // MySQL may keep the algorithm if the clause names none
+	}
 	b.Table.Partitioning = p
 	if err := b.partitionMethod(&opts.PartitionMethod); err != nil {
 		return err
@@ -71,6 +74,7 @@ func (b *tableBuilder) partitionMethod(m *ast.PartitionMethod) error {
 		p.Method += " COLUMNS"
 	}
 	if m.KeyAlgorithm != nil {
+		p.OldKeyHash = m.KeyAlgorithm.Type == 1
 		b.Warnings = append(b.Warnings, Warning{Code: CodeNoEffect, Message: "ALGORITHM of PARTITION BY KEY has no effect in Scree"})
 	}
 	if len(m.ColumnNames) > maxPartitionColumns {

@@ -2,7 +2,8 @@
 //
 // Row events become prepared statements that find rows by their keys (rows.go). Schema and account changes run as the source's
 // statements, with the source's session variables (statement.go) and with database names rewritten by the filter (rename.go).
-// Table definitions are adjusted to the meaning that they had at the source (definition.go).
+// Table definitions are adjusted to the meaning that they had at the source (definition.go). An ALTER TABLE that
+// may have left other values there stops the channel (risk.go).
 package apply
 
 import (
@@ -35,8 +36,8 @@ type Session interface {
 	Prepare(text string) (Prepared, error)
 	// Parse parses a statement. It returns nil if text does not hold exactly one.
 	Parse(text string) (Statement, error)
-	// HasRows reports whether a table is not empty.
-	HasRows(ctx context.Context, db, table string) (bool, error)
+	// HasRows reports whether a query has a result.
+	HasRows(ctx context.Context, query string) (bool, error)
 	// SQLError returns err as clients would see it.
 	SQLError(ctx context.Context, err error) *mysql.SQLError
 	// Retryable reports whether a transaction failed only because of concurrent transactions or schema changes.

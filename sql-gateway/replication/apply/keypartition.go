@@ -11,7 +11,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
@@ -33,7 +32,7 @@ func keyPartitionDelete(n *ast.AlterTableStmt, t *schema.Table) (string, error) 
 	}
 	for _, spec := range n.Specs {
 		truncates := spec.Tp == ast.AlterTableTruncatePartition && !spec.OnAllPartitions
-		if truncates && !p.Linear {
+		if truncates && !p.Linear && !p.OldKeyHash {
 			if text := deleteBySourceHash(t, spec.PartitionNames); text != "" {
 				return text, nil
 			}
@@ -80,8 +79,23 @@ func deleteBySourceHash(t *schema.Table, partitions []ast.CIStr) string {
 		"SELECT DISTINCT %[2]s, 0, 4, CAST(1 AS UNSIGNED) FROM %[1]s UNION ALL SELECT %[3]s, done + 1, IF(%[4]s, n, n + 3), "+
 		"IF(%[4]s, h, (h ^ (((h & 63) + n) * %[5]s + (h << 8))) & 4294967295) FROM hashes WHERE done < %[6]d) "+
 		"SELECT %[3]s FROM hashes WHERE done = %[6]d AND h %% %[7]d IN (%[8]s))",
-		sqlquote.Identifier(t.DB)+"."+sqlquote.Identifier(t.Name), strings.Join(columns, ", "), strings.Join(aliases, ", "),
+		quotedName(t), strings.Join(columns, ", "), strings.Join(aliases, ", "),
 		skip, weight, len(bytes), len(t.Partitioning.Partitions), strings.Join(numbers, ", "))
+}
+
+// checkNullPartition rejects a statement that empties or exchanges a HASH partition while rows are in another one at the source.
+func (a *Applier) checkNullPartition(ctx context.Context, n *ast.AlterTableStmt, t *schema.Table) error {
+	if t.Partitioning == nil || !t.PlacesNullElsewhere() || !slices.ContainsFunc(n.Specs, func(s *ast.AlterTableSpec) bool {
+		return s.Tp == ast.AlterTableTruncatePartition && !s.OnAllPartitions || s.Tp == ast.AlterTableExchangePartition
+	}) {
+		return nil
+	}
+	found, err := a.ses.HasRows(ctx, "SELECT 1 FROM "+quotedName(t)+" WHERE ("+t.PartitionExpression()+") IS NULL LIMIT 1")
+	if err == nil && found {
+		err = sqlError(mysql.ErrNotSupportedYet, "The source has emptied or exchanged a HASH partition of %s.%s, and keeps the rows "+
+			"with NULL in another partition than Scree: copy the table again", t.DB, t.Name)
+	}
+	return err
 }
 
 // truncateKeyPartitions applies node if it empties KEY partitions. done is false for other statements.
@@ -94,6 +108,9 @@ func (a *Applier) truncateKeyPartitions(
 	}
 	t, err := a.catalog.Current().BaseTable(schema.DatabaseOf(n.Table, st.DB), n.Table.Name.O)
 	if err != nil {
+		return false, err
+	}
+	if err := a.checkNullPartition(ctx, n, t); err != nil {
 		return false, err
 	}
 	text, err := keyPartitionDelete(n, t)

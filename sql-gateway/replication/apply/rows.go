@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -28,6 +29,7 @@ type rowsKey struct {
 	db, table string
 	rows      int
 	missing   string // the columns that the row images omit
+	omitted   replica.Omission
 }
 
 // configureForRows sets the session variables for row events: values are stored unchanged, and rejected if they do not fit.
@@ -184,7 +186,7 @@ type rowsStatement struct {
 
 // statement returns the cached statement for a change. It prepares a new one if there is none or the table has been altered.
 func (a *Applier) statement(c *replica.Change, rows int) (*rowsStatement, error) {
-	key := rowsKey{c.Kind, c.DB, c.Table, rows, ""}
+	key := rowsKey{c.Kind, c.DB, c.Table, rows, "", c.Omitted}
 	for _, row := range []*replica.Row{c.Before, c.After} {
 		if row != nil {
 			key.missing += row.Missing() + ";"
@@ -193,6 +195,11 @@ func (a *Applier) statement(c *replica.Change, rows int) (*rowsStatement, error)
 	t, err := a.catalog.Current().BaseTable(c.DB, c.Table)
 	if err != nil {
 		return nil, err
+	}
+	if c.CaseSensitive {
+		if err := checkSpelling(t, c.DB, c.Table, c.Renamed); err != nil {
+			return nil, err
+		}
 	}
 	if have := a.statements[key]; have != nil && have.table == t {
 		return have, nil
@@ -225,22 +232,67 @@ func (st *rowsStatement) buildText(c *replica.Change, rows int) (string, error) 
 		}
 	}
 	if c.After != nil {
+		if err := st.checkOmitted(c); err != nil {
+			return "", err
+		}
 		for i, col := range st.logged[:c.After.Len()] {
-			if !col.IsVirtual() && (c.After.Has(i) || c.Kind == replica.Insert && hasImplicitDefault(col)) {
+			if !col.IsVirtual() && (c.After.Has(i) || usesDefaults(c) && hasImplicitDefault(col)) {
 				st.after = append(st.after, i)
 			}
 		}
 	}
-	name := sqlquote.Identifier(st.table.DB) + "." + sqlquote.Identifier(st.table.Name)
+	name := quotedName(st.table)
 	switch c.Kind {
 	case replica.Insert:
 		row := ", (" + strings.TrimSuffix(strings.Repeat("?, ", len(st.after)), ", ") + ")"
 		return "INSERT INTO " + name + " (" + st.names(st.after, "", ", ") + ") VALUES " + strings.Repeat(row, rows)[2:], nil
 	case replica.Update:
-		return "UPDATE " + name + " SET " + st.assignments(c.After) + st.where(c.Before), nil
+		return "UPDATE " + name + " SET " + st.assignments(c) + st.where(c.Before), nil
 	default:
 		return "DELETE FROM " + name + st.where(c.Before), nil
 	}
+}
+
+func quotedName(t *schema.Table) string {
+	return sqlquote.Identifier(t.DB) + "." + sqlquote.Identifier(t.Name)
+}
+
+// usesDefaults reports whether the columns that the after image omits have their defaults.
+func usesDefaults(c *replica.Change) bool {
+	return c.Kind == replica.Insert || c.Omitted == replica.Reset
+}
+
+// checkOmitted returns an error if the value of a column that the after image omits is not known.
+func (st *rowsStatement) checkOmitted(c *replica.Change) error {
+	// A REPLACE names the key by which it has found the row.
+	ambiguous := c.Omitted == replica.KeptOrReset && slices.ContainsFunc(st.table.Indexes, func(ix *schema.Index) bool {
+		return ix.Unique && !slices.ContainsFunc(ix.Columns, func(part schema.IndexColumn) bool {
+			return !c.After.Has(st.position(st.table.Columns[part.Offset]))
+		})
+	})
+	for i, col := range st.logged[:c.After.Len()] {
+		switch {
+		case c.After.Has(i) || col.Generated != nil:
+		case ambiguous:
+			return sqlError(mysql.ErrNotSupportedYet, "The log omits column %s, which an UPDATE keeps and a REPLACE resets, and does not "+
+				"show the statement: set binlog_row_image = FULL at the source, and copy the table again", col.Name)
+		case usesDefaults(c) && hasLongFloatDefault(col):
+			return sqlError(mysql.ErrNotSupportedYet, "The log omits column %s, whose default the source may have cut to six digits: "+
+				"set binlog_row_image = FULL at the source, and copy the table again", col.Name)
+		}
+	}
+	return nil
+}
+
+// hasLongFloatDefault reports whether a FLOAT's default has more than six digits. MySQL and MariaDB cut it to those whenever they
+// rewrite the table's definition, also for statements such as OPTIMIZE TABLE.
+func hasLongFloatDefault(c *schema.Column) bool {
+	v, err := strconv.ParseFloat(c.Default, 32)
+	if err != nil || c.Type.Tp != column.TypeFloat || c.HasScale() {
+		return false
+	}
+	cut, err := strconv.ParseFloat(strconv.FormatFloat(v, 'g', 6, 32), 32)
+	return err != nil || cut != v
 }
 
 // hasImplicitDefault reports whether an INSERT can omit a column only outside strict mode. A minimal row image then omits it too.
@@ -257,13 +309,18 @@ func (st *rowsStatement) names(columns []int, suffix, between string) string {
 	return strings.Join(list, between)
 }
 
-// assignments returns the SET clause of an UPDATE. Columns that the after image omits keep their values, also those with ON UPDATE.
-func (st *rowsStatement) assignments(after *replica.Row) string {
+// assignments returns the SET clause of an UPDATE. Columns that the after image omits keep their values, also those with ON UPDATE,
+// unless the change resets them.
+func (st *rowsStatement) assignments(c *replica.Change) string {
 	var list []string
-	for i, col := range st.logged[:after.Len()] {
+	for i, col := range st.logged[:c.After.Len()] {
 		switch name := sqlquote.Identifier(col.Name); {
 		case slices.Contains(st.after, i):
 			list = append(list, name+" = ?")
+		case c.Omitted == replica.Reset:
+			if col.Generated == nil {
+				list = append(list, name+" = DEFAULT")
+			}
 		case !col.IsVirtual() && (col.OnUpdateNow || col.Generated != nil || len(st.after) == 0):
 			list = append(list, name+" = "+name)
 		}
@@ -325,14 +382,7 @@ func exactSetCondition(c *schema.Column) string {
 }
 
 // isText reports whether a column has a collation, under which different values may compare equal.
-func isText(c *schema.Column) bool {
-	switch c.Type.Tp {
-	case column.TypeVarchar, column.TypeVarString, column.TypeString,
-		column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob:
-		return c.Type.Charset != "binary"
-	}
-	return false
-}
+func isText(c *schema.Column) bool { return isString(c) && c.Type.Charset != "binary" }
 
 // uniqueKey returns the columns of the primary key, or else of a unique key on NOT NULL columns. The key must be complete in row,
 // and have no prefix or generated column. It returns nil if there is no such key.
@@ -388,6 +438,9 @@ func (st *rowsStatement) params(to []wire.Param, c *replica.Change) ([]wire.Para
 			return nil, err
 		}
 		p, ft := &to[len(to)-1], st.logged[i].Type
+		if err := c.After.CheckEncoding(i, st.logged[i], p.Value); err != nil {
+			return nil, err
+		}
 		if ft.Tp == column.TypeEnum && p.Value.Kind() == datum.Int64 && p.Value.Int64() == 0 {
 			*p = wire.Param{Value: datum.NewUint64(0), Type: ft} // the error value, which strict mode rejects as a number
 		}

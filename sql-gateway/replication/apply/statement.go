@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/value"
@@ -45,10 +46,20 @@ func (a *Applier) Execute(ctx context.Context, st *replica.Statement, f *replica
 	if st.Source.MariaDB {
 		ctx = schema.WithFollowedRenames(ctx)
 	}
-	if st.TruncatesFractions {
-		ctx = catalog.WithTruncatedFractions(ctx)
+	recorded := catalog.WithRecord(ctx, func(ctx context.Context, txn catalog.Txn) error { return record(ctx, txn) })
+	repetition := catalog.Repetition{TruncatesFractions: st.TruncatesFractions, RoundsLikeMySQL: !st.Source.Scree}
+	if n, ok := s.Node().(*ast.AlterTableStmt); ok && !st.Source.Scree {
+		// The first attempt only finds the risks, if there are any. They cannot be examined while it has the table locked.
+		first, found := repetition, newAlteration(n, st)
+		first.Check = found.findRisks
+		if err := a.run(catalog.WithRepetition(recorded, first), st, s, text); len(found.risks) == 0 {
+			return err
+		}
+		if err := a.resolveRisks(ctx, found); err != nil {
+			return a.describeStatementError(ctx, st, text, err)
+		}
 	}
-	return a.run(catalog.WithRecord(ctx, func(ctx context.Context, txn catalog.Txn) error { return record(ctx, txn) }), st, s, text)
+	return a.run(catalog.WithRepetition(recorded, repetition), st, s, text)
 }
 
 // translate parses a text of st, and returns the statement to run here and its text. It returns nil if there is nothing to run.
@@ -66,7 +77,7 @@ func (a *Applier) translate(ctx context.Context, st *replica.Statement, text str
 		return nil, "", nil
 	}
 	if err = restrictToFilter(node, st.DB, f); err == nil {
-		err = a.adjustDefinition(ctx, node, st)
+		err = errors.Join(a.checkLetterCase(node, st, f), a.adjustDefinition(node, st))
 	}
 	if err != nil {
 		return nil, "", a.describeStatementError(ctx, st, text, err)
@@ -131,8 +142,14 @@ func (a *Applier) configureForStatement(st *replica.Statement) error {
 		"character_set_connection": set, "collation_connection": connection,
 		"character_set_server": serverSet, "collation_server": server,
 	}
+	if !st.Source.Scree { // a character set that is named alone has the source's default collation, not the cluster's
+		vars[schema.DefaultCollations], vars[schema.UTF8MB4Collation] = schema.LikeMySQL, "utf8mb4_general_ci"
+	}
+	if st.Source.MariaDB && st.Source.AtLeast(11, 5) {
+		vars[schema.UTF8MB4Collation] = "utf8mb4_uca1400_ai_ci"
+	}
 	if st.UTF8MB4 != 0 {
-		vars["default_collation_for_utf8mb4"], _ = collation(st.UTF8MB4)
+		vars[schema.UTF8MB4Collation], _ = collation(st.UTF8MB4)
 	}
 	a.ses.Configure(vars, location)
 	a.ses.SetDatabase(st.DB)

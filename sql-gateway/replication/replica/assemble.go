@@ -43,6 +43,9 @@ type assembler struct {
 	innoDB     bool
 	savepoints []savepoint
 	version    Version
+	annotation annotation // of the current statement
+	// caseSensitive is set if the source has lower_case_table_names = 0.
+	caseSensitive bool
 	// inXA is set in an XA transaction, whose ID is xid. excludedXA has the IDs of prepared ones without replicated changes.
 	inXA       bool
 	xid        string
@@ -59,9 +62,9 @@ type assembler struct {
 
 // target is the local table that a source table maps to.
 type target struct {
-	db, table string
-	wanted    bool
-	columns   *columns
+	db, table       string
+	wanted, renamed bool
+	columns         *columns
 }
 
 func newAssembler(f *Filter, ignore []uint32, from Position, partBytes int) *assembler {
@@ -92,9 +95,14 @@ func (a *assembler) add(e *replication.BinlogEvent) *Transaction {
 		a.version = parseVersion(ev.ServerVersion)
 	case *replication.QueryEvent:
 		return a.query(h, ev)
+	case *replication.MariadbAnnotateRowsEvent:
+		a.annotation = annotation{text: ev.Query}
 	case *replication.RowsEvent:
 		if err := a.rows(h, ev); err != nil {
 			a.refuse(err)
+		}
+		if ev.Flags&replication.RowsEventStmtEndFlag != 0 {
+			a.annotation = annotation{}
 		}
 	case undecodedRows:
 		a.current(h)
@@ -173,6 +181,7 @@ func (a *assembler) end(h *replication.EventHeader) *Transaction {
 		a.rowsRead, a.applied = 0, 0
 	}
 	clear(a.tables)
+	a.annotation = annotation{}
 	t.End.File, t.End.Pos = a.file, h.LogPos
 	if t.ID = t.GTID; t.ID == "" {
 		t.ID = fmt.Sprintf("%s:%d", a.file, h.LogPos)
@@ -192,6 +201,7 @@ func (a *assembler) target(t *replication.TableMapEvent) *target {
 	if known == nil {
 		known = &target{db: a.filter.Database(string(t.Schema)), table: string(t.Table), columns: columnsOf(t)}
 		known.wanted = a.filter.includes(object{string(t.Schema), known.table})
+		known.renamed = known.db != string(t.Schema)
 		a.innoDB = a.innoDB || !a.version.MariaDB && t.Flags&referencedByForeignKey != 0
 		a.tables[t] = known
 	}
@@ -236,10 +246,13 @@ func (a *assembler) rows(h *replication.EventHeader, ev *replication.RowsEvent) 
 	}
 	checks := ev.Flags&noForeignKeyChecks == 0 && (a.version.MariaDB || ev.Flags&cascadesLogged == 0)
 	for i := first * step; i < len(ev.Rows); i += step {
-		c := Change{DB: to.db, Table: to.table, ForeignKeyChecks: checks}
+		c := Change{DB: to.db, Table: to.table, CaseSensitive: a.caseSensitive, Renamed: to.renamed, ForeignKeyChecks: checks}
 		switch ev.Type() {
 		case replication.EnumRowsEventTypeUpdate:
 			c.Kind, c.Before, c.After = Update, row(i), row(i+1)
+			if a.version.MariaDB && c.After.missing != nil {
+				c.Omitted = a.annotation.omission(to.table)
+			}
 		case replication.EnumRowsEventTypeDelete:
 			c.Kind, c.Before = Delete, row(i)
 		default:

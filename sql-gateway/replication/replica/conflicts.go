@@ -122,14 +122,18 @@ func Logged(t *schema.Table) []*schema.Column { return t.Named() }
 func (k *keyFinder) addChange(t *keyedTable, c *Change) {
 	k.shareTable(t.ID)
 	identified := [2]bool{c.Before == nil, c.After == nil}
+	kept := c.Before // has the values that the after image omits
+	if c.Omitted == Reset {
+		kept = nil
+	}
 	for i := range t.keys {
 		key := &t.keys[i]
-		changes := c.Kind != Update || t.mayChange(key, c)
+		changes := c.Kind != Update || c.Omitted == Reset || t.mayChange(key, c)
 		for image, row := range [2]*Row{c.Before, c.After} {
 			if row == nil {
 				continue
 			}
-			known, null := k.addValue(t, key, row, c.Before)
+			known, null := k.addValue(t, key, row, kept)
 			identified[image] = identified[image] || key.foreign == nil && known && !null
 			if !known && changes {
 				k.tables[t.ID] = true

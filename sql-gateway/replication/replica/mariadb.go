@@ -43,9 +43,12 @@ func fromMariaDB(text string, mode mysql.SQLMode) (translated, drop string) {
 	if w.at("table", "tables", "index") || verb == "truncate" {
 		erase(waitAndConditions(*w, verb))
 	}
-	for i, p := range w.rest {
+	for i, p := range slices.Backward(w.rest) {
+		if p.Word == "persistent" && w.at("table") && w.rest[i-1].Word == ")" {
+			copy(out[p.From:], "STORED    ")
+		}
 		if p.Word == "nocopy" && i >= 2 && (w.rest[i-1].Word == "algorithm" || w.rest[i-2].Word == "algorithm") {
-			copy(out[p.From:], "COPY  ")
+			out = slices.Replace(out, p.From, p.To(), []byte("INPLACE")...)
 		}
 	}
 	return strings.TrimSpace(string(out)), drop

@@ -58,6 +58,8 @@ type sourceInfo struct {
 	id           uint32
 	uuid         string
 	maria, scree bool
+	// caseSensitive is set if lower_case_table_names is 0.
+	caseSensitive bool
 }
 
 // DialSource returns the Dial for MySQL and MariaDB servers. Transactions that exceed partBytes in the log are split into parts.
@@ -81,6 +83,7 @@ func DialSource(log *slog.Logger, partBytes int) Dial {
 			syncer: replication.NewBinlogSyncer(cfg), assembler: *newAssembler(&ch.Filter, ch.IgnoreServers, from, partBytes),
 			ch: ch, server: server, read: from, delivered: from,
 		}
+		s.caseSensitive = server.caseSensitive
 		var events *replication.BinlogStreamer
 		if server.maria && from.GTIDs != "" || ch.AutoPosition {
 			var set binlog.GTIDSet
@@ -136,7 +139,11 @@ func inspectSource(ctx context.Context, ch *Channel, from Position) (info source
 	if err != nil {
 		return info, from, fmt.Errorf("server_id of the source: %w", err)
 	}
-	info.id = uint32(number)
+	folding, err := queryString(conn, "SELECT CONCAT(@@global.lower_case_table_names)")
+	if err != nil {
+		return info, from, err
+	}
+	info.id, info.caseSensitive = uint32(number), folding == "0"
 	switch {
 	case !info.maria:
 		info.uuid, err = queryString(conn, "SELECT @@global.server_uuid")

@@ -37,6 +37,8 @@ type Statement struct {
 	// DB is the local name of the default database.
 	DB     string
 	Source Version
+	// CaseSensitive is set if the source has lower_case_table_names = 0, so that t and T are different tables there.
+	CaseSensitive bool
 	Variables
 }
 
@@ -57,9 +59,12 @@ type Variables struct {
 	TruncatesFractions bool
 	// StepsAutoIncrement is set unless auto_increment_increment and auto_increment_offset are 1.
 	StepsAutoIncrement bool
-	Time               time.Time
+	// LocalNames is set unless lc_time_names is en_US.
+	LocalNames bool
+	Time       time.Time
 
-	micros int // the fraction of Time
+	mariaDBModes uint64 // MariaDB's bits of sql_mode
+	micros       int    // the fraction of Time
 	// uncommitted marks the start or the rollback of an ALTER TABLE that MariaDB logs in two phases.
 	uncommitted bool
 }
@@ -84,11 +89,26 @@ type Change struct {
 	Kind ChangeKind
 	// DB and Table are the local names of the table.
 	DB, Table string
+	// CaseSensitive is as in Statement. Renamed is set if DB is not the source's name.
+	CaseSensitive, Renamed bool
 	// Before and After are the row images. Before is nil for an insert, and After for a delete.
 	Before, After *Row
 	// ForeignKeyChecks is set if the source checked foreign keys and ran their cascading actions without logging them.
 	ForeignKeyChecks bool
+	// Omitted says what has happened to the columns that the after image of an update lacks.
+	Omitted Omission
 }
+
+// Omission is the meaning of a column that the after image of an update lacks. MariaDB logs a REPLACE as an update, and its partial
+// row images leave out the columns that the statement resets to their defaults.
+type Omission uint8
+
+// The meanings of an omitted column.
+const (
+	Kept Omission = iota
+	Reset
+	KeptOrReset // the log does not show which kind of statement has changed the row
+)
 
 // Row is a row image. Values are in the order of the source's columns.
 type Row struct {

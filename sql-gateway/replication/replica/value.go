@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bytes"
 	"fmt"
 	"math"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // Field types of row values. They are shared and must not be modified.
@@ -35,8 +37,16 @@ func numberType(tp int32, flag uint32) *tipb.FieldType {
 	return &tipb.FieldType{Tp: tp, Flen: 20, Flag: flag, Charset: "binary", Collate: -63}
 }
 
+// oldTemporalTypes are the types in the log that have no fractional seconds in MySQL. MariaDB also uses them for its old formats.
+var oldTemporalTypes = []byte{column.TypeTimestamp, column.TypeDuration, column.TypeDatetime}
+
 // Value returns the value of column i and its type, interpreted for the local column c.
 func (r *Row) Value(i int, c *schema.Column) (datum.Datum, *tipb.FieldType, error) {
+	if r.Values[i] != nil && c.Type.Decimal > 0 && r.columns != nil &&
+		slices.Contains(oldTemporalTypes, r.columns.event.ColumnType[i]) {
+		return datum.Datum{}, nil, sqlerr.NotSupported("column %s in the temporal format of MariaDB 5.3, whose size the log lacks: "+
+			"convert the table at the source with ALTER TABLE ... FORCE, and copy it again", c.Name)
+	}
 	switch v := r.Values[i].(type) {
 	case nil:
 		return datum.Datum{}, nullType, nil
@@ -108,10 +118,7 @@ func (r *Row) text(i int, v []byte, c *schema.Column) (datum.Datum, *tipb.FieldT
 	default:
 		return datum.NewBytes(v), textType, nil
 	}
-	name := c.Type.Charset
-	if r.columns != nil && r.columns.collations[i] != 0 {
-		name = value.CharsetOf(int32(r.columns.collations[i]))
-	}
+	name := r.charset(i, c)
 	if name == "binary" {
 		if missing := int(c.Type.Flen) - len(v); c.Type.Tp == column.TypeString && c.Type.Charset == "binary" && missing > 0 {
 			v = append(slices.Clip(v), make([]byte, missing)...) // the log omits the trailing zero bytes of BINARY(n)
@@ -127,4 +134,33 @@ func (r *Row) text(i int, v []byte, c *schema.Column) (datum.Datum, *tipb.FieldT
 		return datum.Datum{}, nil, fmt.Errorf("column %s: %q is not valid in character set %s", c.Name, v, name)
 	}
 	return datum.NewBytes(out), textType, nil
+}
+
+// charset returns the name of the character set in which column i is logged.
+func (r *Row) charset(i int, c *schema.Column) string {
+	if r.columns != nil && r.columns.collations[i] != 0 {
+		return value.CharsetOf(int32(r.columns.collations[i]))
+	}
+	return c.Type.Charset
+}
+
+// CheckEncoding returns an error if d, the Value of column i, would have other bytes in the local column c than at the source. Some
+// character sets have two codes for one character, and Scree stores characters.
+func (r *Row) CheckEncoding(i int, c *schema.Column, d datum.Datum) error {
+	if d.Kind() != datum.Bytes || c.Type.Charset == "utf8mb4" || !schema.HasCollation(c.Type) {
+		return nil
+	}
+	set := charset.Find(c.Type.Charset)
+	if set == nil || set.Native() || r.charset(i, c) != c.Type.Charset {
+		return nil
+	}
+	logged, ok := r.Values[i].([]byte)
+	if text, isString := r.Values[i].(string); isString {
+		logged, ok = []byte(text), true
+	}
+	if stored, _ := set.AppendEncoded(nil, d.Bytes()); ok && !bytes.Equal(stored, logged) {
+		return sqlerr.NotSupported("the second code of a character in %s, in column %s: 0x%.32X would become 0x%.32X",
+			c.Type.Charset, c.Name, logged, stored)
+	}
+	return nil
 }

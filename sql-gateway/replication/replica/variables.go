@@ -15,6 +15,7 @@ const (
 	autoIncrementCode    = 3
 	charsetCode          = 4
 	timeZoneCode         = 5
+	timeNamesCode        = 7
 	databaseCharsetCode  = 8
 	invokerCode          = 11
 	databasesCode        = 12
@@ -29,8 +30,8 @@ const (
 
 // variableLength is the length of each status variable, by code. -1 means that a length byte precedes the value.
 var variableLength = map[byte]int{
-	flagsCode: 4, sqlModeCode: 8, autoIncrementCode: 4, charsetCode: 6, timeZoneCode: -1, 6: -1, 7: 2, databaseCharsetCode: 2,
-	9: 8, 10: 4, microsCode: 3, explicitDefaultsCode: 1, 17: 8, utf8mb4Code: 2,
+	flagsCode: 4, sqlModeCode: 8, autoIncrementCode: 4, charsetCode: 6, timeZoneCode: -1, 6: -1, timeNamesCode: 2,
+	databaseCharsetCode: 2, 9: 8, 10: 4, microsCode: 3, explicitDefaultsCode: 1, 17: 8, utf8mb4Code: 2,
 	mariaMicrosCode: 3, mariaXIDCode: 8, mariaAlterCode: 1,
 }
 
@@ -56,7 +57,7 @@ func (v *Variables) setSQLMode(bits uint64, source Version) {
 		v.SQLMode |= uint64(mysql.ModeAllowInvalidDates)
 	}
 	if source.MariaDB {
-		v.TruncatesFractions = bits&modeTimeRoundFractional == 0
+		v.TruncatesFractions, v.mariaDBModes = bits&modeTimeRoundFractional == 0, bits
 	} else {
 		v.TruncatesFractions = bits&modeTimeTruncateFractional != 0
 	}
@@ -108,6 +109,8 @@ func readVariables(b []byte, source Version) Variables {
 			v.Server = binary.LittleEndian.Uint16(val[4:])
 		case timeZoneCode:
 			v.TimeZone = string(val)
+		case timeNamesCode:
+			v.LocalNames = littleEndian(val) != 0
 		case databaseCharsetCode:
 			v.Database = binary.LittleEndian.Uint16(val)
 		case utf8mb4Code:

@@ -107,7 +107,9 @@ func (s *Source) HandleQuery(query string) (*mysql.Result, error) {
 		return nil, nil
 	}
 	value := ""
-	for part, v := range map[string]string{"binlog_format": "ROW", "server_id": "9", "server_uuid": "u", "time_zone": "UTC"} {
+	for part, v := range map[string]string{
+		"binlog_format": "ROW", "server_id": "9", "server_uuid": "u", "time_zone": "UTC", "lower_case_table_names": "0",
+	} {
 		if strings.Contains(query, part) {
 			value = v
 		}

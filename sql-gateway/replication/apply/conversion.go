@@ -1,0 +1,80 @@
+package apply
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/codec/charset"
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+func isString(c *schema.Column) bool {
+	switch c.Type.Tp {
+	case column.TypeVarchar, column.TypeVarString, column.TypeString,
+		column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob:
+		return true
+	}
+	return false
+}
+
+func hasMembers(c *schema.Column) bool {
+	return c.Type.Tp == column.TypeEnum || c.Type.Tp == column.TypeSet
+}
+
+// conversionRisks adds the known differences in converting the values of was to the type of c.
+func (x *alteration) conversionRisks(was, c *schema.Column) {
+	from, to, name := was.Type, c.Type, was.Reference()
+	isNumber := column.EvalOf(from) <= column.EvalDecimal && !hasMembers(was)
+	switch {
+	case hasMembers(was) && !x.redefines(c) && !sameBytes(strings.Join(from.Elems, ""), from.Charset, to.Charset):
+		x.add("", "has read the members of %s as %s without converting them", x.describe(was), to.Charset)
+	case c.Generated != nil:
+	case isString(c) && (from.Tp == column.TypeFloat && !was.HasScale() ||
+		mysql.HasZerofillFlag(uint(from.Flag)) && column.EvalOf(from) == column.EvalReal):
+		x.add(name+" IS NOT NULL", "formats the numbers in %s in its own way", x.describe(was))
+	case from.Tp == column.TypeString && isString(c) && (to.Tp != from.Tp || to.Charset == "binary") && from.Charset != "binary" &&
+		mysql.SQLMode(x.st.SQLMode).HasPadCharToFullLengthMode():
+		x.add(name+" IS NOT NULL", "has padded the values of %s under PAD_CHAR_TO_FULL_LENGTH", x.describe(was))
+	case isString(c) && from.Tp == column.TypeJSON:
+		x.add("CAST("+name+" AS CHAR) LIKE '%{%,%'", "has its own order of the members of the objects in %s", x.describe(was))
+	case isNumber && hasMembers(c) && x.st.Source.MariaDB:
+		x.add(name+" IS NOT NULL", "may have taken the numbers in %s for the positions of members", x.describe(was))
+	case to.Tp == column.TypeTimestamp && from.Tp != column.TypeTimestamp && strings.Trim(x.st.TimeZone, "+-:0123456789") != "":
+		x.add(fmt.Sprintf("UNIX_TIMESTAMP(%[1]s + INTERVAL 1 HOUR) - UNIX_TIMESTAMP(%[1]s) > 3600 AND UNIX_TIMESTAMP(%[1]s) > 0", name),
+			"has converted a time in %s that occurs twice in the time zone %s", x.describe(was), x.st.TimeZone)
+	case c.HasScale() && from.Tp == to.Tp && (from.Flen != to.Flen || from.Decimal != to.Decimal) && x.method != byCopy:
+		rounded := fmt.Sprintf("ROUND(%s + 0e0, %d)", name, to.Decimal)
+		if to.Tp == column.TypeFloat {
+			rounded = "CAST(" + rounded + " AS FLOAT)"
+		}
+		x.add(fmt.Sprintf("ABS(%[1]s) >= 1e%[2]d OR %[1]s + 0e0 <> %[3]s + 0e0", name, to.Flen-to.Decimal, rounded),
+			"may have kept the digits in %s that the new type lacks", x.describe(was))
+	}
+}
+
+// redefines reports whether the statement has a definition of the column c.
+func (x *alteration) redefines(c *schema.Column) bool {
+	return slices.ContainsFunc(x.node.Specs, func(s *ast.AlterTableSpec) bool {
+		return slices.ContainsFunc(s.NewColumns, func(def *ast.ColumnDef) bool {
+			return def.Tp != nil && strings.EqualFold(def.Name.Name.O, c.Name)
+		})
+	})
+}
+
+// sameBytes reports whether a text has the same encoding in two character sets.
+func sameBytes(text, a, b string) bool {
+	encode := func(name string) []byte {
+		if set := charset.Find(name); set != nil {
+			out, _ := set.AppendEncoded(nil, []byte(text))
+			return out
+		}
+		return []byte(text)
+	}
+	return bytes.Equal(encode(a), encode(b))
+}
