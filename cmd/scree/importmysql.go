@@ -16,12 +16,14 @@ import (
 type migrateFlags struct {
 	once, verify, cutover, noUsers bool
 	connections                    int
+	since                          string
 }
 
 func (m *migrateFlags) add(f *pflag.FlagSet) {
 	f.BoolVar(&m.once, "once", false, "mysql://: copy the databases without replicating afterwards")
 	f.BoolVar(&m.verify, "verify", false, "mysql://: compare the objects and rows of source and target instead of copying them")
 	f.BoolVar(&m.cutover, "switch", false, "mysql://: make the source read-only and stop replication once caught up")
+	f.StringVar(&m.since, "writes-since", "", "mysql://: list the source's changes since this FILE:OFFSET, which --switch prints")
 	f.BoolVar(&m.noUsers, "no-users", false, "mysql://: skip accounts and their privileges")
 	f.IntVar(&m.connections, "connections", 4, "mysql://: number of tables to copy concurrently")
 }
@@ -39,9 +41,15 @@ func (m *migrateFlags) run(cmd *cobra.Command, to *login, args []string) error {
 	if m.verify && m.cutover || m.once && (m.verify || m.cutover) {
 		return errors.New("--once, --verify and --switch are mutually exclusive")
 	}
+	if m.since != "" && (m.once || m.verify || m.cutover) {
+		return errors.New("--writes-since excludes --once, --verify and --switch")
+	}
 	source, err := mysqlimport.ParseURL(args[0])
 	if err != nil {
 		return err
+	}
+	if m.since != "" {
+		return m.listLateWrites(cmd, source)
 	}
 	o := mysqlimport.Options{Source: source, Connections: m.connections, Users: !m.noUsers, Follow: !m.once}
 	if o.Server, err = to.config(cmd.Context()); err != nil {
@@ -121,7 +129,23 @@ func (m *migrateFlags) switchOver(cmd *cobra.Command, o mysqlimport.Options) err
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "The cluster has caught up; writes were blocked for %s. The source stays read-only.\n",
 		c.Paused.Round(time.Millisecond))
 	if c.Warning != "" {
-		fmt.Fprintf(cmd.ErrOrStderr(), "Warning: %s.\n", c.Warning)
+		fmt.Fprintf(cmd.ErrOrStderr(), "Warning: %s. To find such writes, use --writes-since %s in place of --switch.\n",
+			c.Warning, c.End)
 	}
+	return err
+}
+
+func (m *migrateFlags) listLateWrites(cmd *cobra.Command, source *mysqlimport.Source) error {
+	writes, err := mysqlimport.WritesSince(cmd.Context(), source, m.since)
+	if err != nil {
+		return err
+	}
+	for _, w := range writes {
+		fmt.Fprintf(cmd.OutOrStdout(), "Changed at the source: %s\n", w)
+	}
+	if len(writes) > 0 {
+		return fmt.Errorf("the source has been written since %s", m.since)
+	}
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "The source has logged no change of these databases since %s.\n", m.since)
 	return err
 }

@@ -122,8 +122,9 @@ func testUnmappableText(t *testing.T, f *fixture) {
 }
 
 func testVerification(t *testing.T, f *fixture) {
-	const tables = `CREATE TABLE pairs (a INT); CREATE TABLE crossed (a INT, b INT); CREATE TABLE split (a TEXT, b TEXT);
-		CREATE TABLE empty_text (a TEXT); CREATE TABLE unmappable (s CHAR(1) CHARSET cp1250); CREATE TABLE tiny (f FLOAT);`
+	const tables = `ALTER DATABASE scree_verify COLLATE utf8mb4_bin;
+		CREATE TABLE pairs (a INT); CREATE TABLE crossed (a INT, b INT); CREATE TABLE split (a TEXT, b TEXT);
+		CREATE TABLE empty_text (a TEXT); CREATE TABLE unmappable (s CHAR(1) COLLATE cp1250_bin); CREATE TABLE tiny (f FLOAT);`
 	o := f.database(t, "scree_verify", tables+`SET sql_mode = '';
 		INSERT INTO pairs VALUES (1), (1); INSERT INTO crossed VALUES (1, 1), (2, 2); INSERT INTO split VALUES ('a,+b', 'c');
 		INSERT INTO empty_text VALUES (''); INSERT INTO unmappable VALUES (_cp1250 x'81'); INSERT INTO tiny VALUES (1.0000001);

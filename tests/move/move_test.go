@@ -105,6 +105,17 @@ func TestMove(t *testing.T) {
 			require.NoError(t, err)
 		}()
 		require.Equal(t, count(t, source, "history"), count(t, f.cluster, "history"))
+		late, err := mysqlimport.WritesSince(t.Context(), o.Source, cutover.End)
+		require.NoError(t, err)
+		require.Empty(t, late)
+		if f.mariaDB { // read_only does not stop root
+			run(t, source, "FLUSH BINARY LOGS; CREATE TABLE scree_move.late (a INT); INSERT INTO scree_move.late VALUES (1)")
+			late, err = mysqlimport.WritesSince(t.Context(), o.Source, cutover.End)
+			require.NoError(t, err)
+			require.Len(t, late, 2)
+			require.Contains(t, late[0], "CREATE TABLE scree_move.late")
+			require.Equal(t, "rows of table scree_move.late", late[1])
+		}
 		_, err = f.cluster.Exec("CALL scree_move.buy(NULL, 1)") // the trigger runs here from now on
 		require.NoError(t, err)
 		require.Equal(t, count(t, source, "history")+1, count(t, f.cluster, "history"))

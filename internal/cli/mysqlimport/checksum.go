@@ -84,7 +84,11 @@ func (c column) checksumExprs() []string {
 	case c.kind == "enum" || c.kind == "set":
 		return []string{name, "CAST(" + name + " AS UNSIGNED)"}
 	case c.kind == "json": // dates, times and binary strings print like strings, but are not found
-		return []string{name, "JSON_LENGTH(JSON_SEARCH(" + name + ", 'all', '%'))"}
+		types := "COALESCE(JSON_LENGTH(JSON_SEARCH(" + name + ", 'all', '%')), 0)"
+		if c.listsDecimals {
+			types = "CONCAT(" + types + ", ' ', (SELECT COUNT(*)" + fromDecimals(name) + "))"
+		}
+		return []string{name, types}
 	case c.isRecoded():
 		return []string{"CAST(" + name + " AS BINARY)", name + " IS NULL"}
 	}

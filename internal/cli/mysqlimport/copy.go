@@ -206,7 +206,7 @@ func (c *copier) finish(ctx context.Context, at position) error {
 	defer from.close()
 	defer to.close()
 	c.from, c.to = from, to
-	if err := c.copyCollations(ctx); err != nil {
+	if err := c.checkDefinitions(ctx); err != nil {
 		return err
 	}
 	accounts := accountCopier{from: from, to: to, result: &c.result}
@@ -216,6 +216,9 @@ func (c *copier) finish(ctx context.Context, at position) error {
 		}
 	}
 	if err := c.createPrograms(ctx); err != nil {
+		return err
+	}
+	if err := c.copyCollations(ctx); err != nil {
 		return err
 	}
 	if err := accounts.grantPrivileges(ctx); err != nil || !c.Follow {

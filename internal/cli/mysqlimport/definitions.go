@@ -16,6 +16,8 @@ type definition struct {
 	text string
 	// settings are the SET statements for the session variables that a program remembers.
 	settings []string
+	// collation is the one that the database had when a routine or trigger was created. Its variables have it.
+	collation string
 	// unavailable is the reason why a program has no text.
 	unavailable string
 }
@@ -51,6 +53,7 @@ func readDefinitions(ctx context.Context, from querier, inv *inventory) (map[obj
 		case d.text == "":
 			d.unavailable = "the source's user needs SHOW_ROUTINE (MariaDB: SELECT on mysql.proc) to read its definition"
 		}
+		d.collation = row["Database Collation"]
 		for _, name := range []string{"time_zone", "collation_connection"} {
 			if row[name] != "" {
 				d.settings = append(d.settings, "SET "+name+" = "+quoteText(row[name]))
@@ -142,23 +145,31 @@ func (c *copier) createDatabase(ctx context.Context, db string) error {
 	return err
 }
 
-// copyCollations sets the default collation of each database, also of those that existed. New tables and routines inherit it.
+// copyCollations sets the default collation of each database, also of those that existed. New tables inherit it.
 func (c *copier) copyCollations(ctx context.Context) error {
 	for _, db := range c.result.Databases {
-		query := "SELECT default_collation_name AS name FROM information_schema.schemata WHERE schema_name = " + quoteText(db)
-		want, err := queryRow(ctx, c.from, query)
+		want, err := queryRow(ctx, c.from, collationQuery(db))
 		if err != nil {
 			return err
 		}
-		have, err := queryRow(ctx, c.to, query)
-		if err == nil && have["name"] != want["name"] {
-			err = exec(ctx, c.to, "ALTER DATABASE "+sqlquote.Identifier(db)+" COLLATE "+sqlquote.Identifier(want["name"]))
-		}
-		if err := c.result.addRefusal("default collation of database "+db, err); err != nil {
+		if err := c.result.addRefusal("default collation of database "+db, c.setCollation(ctx, db, want["name"])); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func collationQuery(db string) string {
+	return "SELECT default_collation_name AS name FROM information_schema.schemata WHERE schema_name = " + quoteText(db)
+}
+
+// setCollation gives a database of the cluster a default collation, unless name is empty.
+func (c *copier) setCollation(ctx context.Context, db, name string) error {
+	have, err := queryRow(ctx, c.to, collationQuery(db))
+	if err != nil || name == "" || have["name"] == name {
+		return err
+	}
+	return exec(ctx, c.to, "ALTER DATABASE "+sqlquote.Identifier(db)+" COLLATE "+sqlquote.Identifier(name))
 }
 
 // createPrograms creates the views, routines, triggers and events. Views depend on functions and on each other, so it retries the
@@ -181,7 +192,10 @@ func (c *copier) createPrograms(ctx context.Context) error {
 			if p.kind == "event" && c.Follow { // the changes that events make are replicated from the source
 				d.text = disableOnReplica(d.text)
 			}
-			err := exec(ctx, conn, slices.Concat([]string{"USE " + sqlquote.Identifier(p.db)}, d.settings, []string{d.text})...)
+			err := c.setCollation(ctx, p.db, d.collation)
+			if err == nil {
+				err = exec(ctx, conn, slices.Concat([]string{"USE " + sqlquote.Identifier(p.db)}, d.settings, []string{d.text})...)
+			}
 			if p.kind == "view" && isRefusal(err) {
 				retry, reasons = append(retry, p), append(reasons, err)
 			} else if err := c.result.addRefusal(p.String(), err); err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -25,18 +26,25 @@ func (o object) quoted() string { return sqlquote.Identifier(o.db) + "." + sqlqu
 // table is a base table.
 type table struct {
 	object
-	columns       []column
+	columns []column
+	// constraints has the columns of the unique and foreign keys, sorted.
+	constraints   []string
 	engine        string
 	transactional bool
 	bytes         int64 // estimated data size
 }
 
 type column struct {
-	name              string
-	kind              string // DATA_TYPE, in lower case
-	charset           string
-	scale             string // NUMERIC_SCALE; empty for a DOUBLE without one
-	generated, stored bool
+	name               string
+	kind               string // DATA_TYPE, in lower case
+	charset, collation string
+	scale              string // NUMERIC_SCALE; empty for a DOUBLE without one
+	generated, stored  bool
+	nullable           bool
+	fullType           string // COLUMN_TYPE
+	printedDefault     string // COLUMN_DEFAULT
+	// listsDecimals is set for a JSON column if the server has JSON_TABLE, which MySQL 5.7 lacks.
+	listsDecimals bool
 }
 
 // program is a view, routine, trigger or event.
@@ -100,14 +108,46 @@ func (inv *inventory) addTables(ctx context.Context, q querier, db string, trans
 			inv.unsupported = append(inv.unsupported, object{kind, db, name})
 		}
 	}
-	rows, err = queryRows(ctx, q, "SELECT table_name, column_name, data_type, character_set_name, extra, numeric_scale"+
-		" FROM information_schema.columns WHERE table_schema = "+quoteText(db)+" ORDER BY table_name, ordinal_position")
+	if err := addColumns(ctx, q, db, byName); err != nil {
+		return err
+	}
+	return addConstraints(ctx, q, db, byName)
+}
+
+func addColumns(ctx context.Context, q querier, db string, byName map[string]*table) error {
+	_, err := queryRows(ctx, q, "SELECT 1"+fromDecimals("1"))
+	if err != nil && !isCode(err, codeParse) {
+		return err
+	}
+	hasJSONTable := err == nil
+	rows, err := queryRows(ctx, q, "SELECT table_name, column_name, data_type, character_set_name, extra, numeric_scale, is_nullable,"+
+		" column_type, column_default, collation_name FROM information_schema.columns WHERE table_schema = "+quoteText(db)+
+		" ORDER BY table_name, ordinal_position")
 	for _, row := range rows {
 		c, extra := column{name: row[1], kind: strings.ToLower(row[2]), charset: row[3], scale: row[5]}, strings.ToUpper(row[4])
+		c.nullable, c.fullType, c.printedDefault, c.listsDecimals = row[6] == "YES", row[7], row[8], hasJSONTable && c.kind == "json"
+		c.collation = row[9]
 		c.stored = strings.Contains(extra, "STORED GENERATED") || extra == "PERSISTENT"
 		c.generated = c.stored || strings.Contains(extra, "VIRTUAL")
 		if t := byName[row[0]]; t != nil {
 			t.columns = append(t.columns, c)
+		}
+	}
+	return err
+}
+
+func addConstraints(ctx context.Context, q querier, db string, byName map[string]*table) error {
+	rows, err := queryRows(ctx, q, "SELECT table_name, GROUP_CONCAT(column_name ORDER BY ordinal_position), referenced_table_name"+
+		" FROM information_schema.key_column_usage WHERE table_schema = "+quoteText(db)+" AND column_name IS NOT NULL"+
+		" GROUP BY table_name, constraint_name, referenced_table_name")
+	for _, row := range rows {
+		text := "unique key (" + row[1] + ")"
+		if row[2] != "" {
+			text = "foreign key (" + row[1] + ") to " + row[2]
+		}
+		if t := byName[row[0]]; t != nil {
+			t.constraints = append(t.constraints, strings.ToLower(text))
+			slices.Sort(t.constraints)
 		}
 	}
 	return err

@@ -11,37 +11,122 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/scree-db/scree/internal/sqlquote"
 )
 
 // A JSON column can hold decimals, dates, times and binary strings. Parsing its text would round the decimals and turn the others
 // into strings, so such a document is copied as an expression that builds it. Only binary strings stay text: they print with the
 // type of the column that they came from, as in "base64:type15:AP8=", which no expression reproduces.
 //
-// A decimal is recognized by digits that no double prints. The other types print like strings, but JSON_SEARCH finds only true
-// strings.
+// JSON_TABLE finds the decimals. Without it, they are recognized only by digits that no double prints. The other types print like
+// strings, but JSON_SEARCH finds only true strings.
+
+// fromDecimals returns the clauses of a query that has a row for each decimal in a column. scree_n is its position in the list of
+// all members of objects followed by all elements of arrays, where the document itself is the first element.
+func fromDecimals(column string) string {
+	return " FROM JSON_TABLE(JSON_EXTRACT(JSON_ARRAY(" + column + "), '$**.*', '$**[*]'), '$[*]' COLUMNS " +
+		"(scree_n FOR ORDINALITY, scree_v JSON PATH '$')) scree_values WHERE JSON_TYPE(scree_v) = 'DECIMAL'"
+}
+
+// decimalMark is an exponent that no server prints. It marks the numbers that are known to be decimals.
+const decimalMark = "E0"
+
+// markDecimals appends decimalMark to the values of a document that positions, a JSON array of scree_n, lists.
+func markDecimals(text, positions []byte) ([]byte, error) {
+	if len(positions) == 0 {
+		return text, nil
+	}
+	var list []int
+	if err := json.Unmarshal(positions, &list); err != nil {
+		return nil, err
+	}
+	ends, err := numberEnds(text)
+	if err != nil {
+		return nil, err
+	}
+	for i, n := range list {
+		if n < 1 || n > len(ends) || ends[n-1] < 0 {
+			return nil, fmt.Errorf("cannot find the decimal that is value %d of a document", n)
+		}
+		list[i] = ends[n-1]
+	}
+	var out []byte
+	from := 0
+	for _, end := range slices.Sorted(slices.Values(list)) {
+		out, from = append(append(out, text[from:end]...), decimalMark...), end
+	}
+	return append(out, text[from:]...), nil
+}
+
+// numberEnds lists the values of a document in the order of fromDecimals. It has the offset after a number, and -1 for other
+// values.
+func numberEnds(text []byte) ([]int, error) {
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	var objects, arrays [][]int // the values of each, in the order of their opening brackets
+	var read func() (int, error)
+	read = func() (int, error) {
+		token, err := d.Token()
+		if _, ok := token.(json.Number); ok {
+			return int(d.InputOffset()), nil
+		}
+		if _, ok := token.(json.Delim); !ok {
+			return -1, err
+		}
+		containers := &arrays
+		if token == json.Delim('{') {
+			containers = &objects
+		}
+		at := len(*containers)
+		for *containers = append(*containers, nil); d.More(); {
+			if containers == &objects {
+				if _, err := d.Token(); err != nil { // the key
+					return -1, err
+				}
+			}
+			end, err := read()
+			if err != nil {
+				return -1, err
+			}
+			(*containers)[at] = append((*containers)[at], end)
+		}
+		_, err = d.Token()
+		return -1, err
+	}
+	end, err := read()
+	return slices.Concat(slices.Concat(objects...), []int{end}, slices.Concat(arrays...)), err
+}
 
 // stringPatterns are LIKE patterns that together match the text of all dates, times and binary strings.
 var stringPatterns = []string{"____-__-__", "%:%:%"}
 
-// stringSearches returns an expression for each of stringPatterns, which lists the paths of the matching strings in a column.
-func stringSearches(column string) []string {
-	out := make([]string, len(stringPatterns))
-	for i, pattern := range stringPatterns {
-		out[i] = "JSON_SEARCH(" + column + ", 'all', '" + pattern + "')"
+// typeSearches returns the expressions that reveal the types in a JSON column. The first lists the positions of the decimals. Each
+// of the others lists the paths of the strings that match one of stringPatterns.
+func (c column) typeSearches() []string {
+	name, out := sqlquote.Identifier(c.name), []string{"NULL"}
+	if c.listsDecimals {
+		out[0] = "(SELECT JSON_ARRAYAGG(scree_n)" + fromDecimals(name) + ")"
+	}
+	for _, pattern := range stringPatterns {
+		out = append(out, "JSON_SEARCH("+name+", 'all', '"+pattern+"')")
 	}
 	return out
 }
 
-// typedJSON returns an expression for a document, or "" if its text will do. found holds the results of stringSearches. hasBinary
+// typedJSON returns an expression for a document, or "" if its text will do. found holds the results of typeSearches. hasBinary
 // reports whether the document has a binary string.
 func typedJSON(text []byte, found []sql.RawBytes) (expr string, hasBinary bool, err error) {
+	if text, err = markDecimals(text, found[0]); err != nil {
+		return "", false, err
+	}
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	var document any
 	if err := d.Decode(&document); err != nil {
 		return "", false, err
 	}
-	for _, result := range found {
+	for _, result := range found[1:] {
 		if len(result) == 0 {
 			continue
 		}
@@ -153,23 +238,27 @@ func jsonExpr(v any) string {
 	return "NULL"
 }
 
-// decimalExpr returns an expression for a number that would print differently after parsing, and "" for any other.
+// decimalExpr returns an expression for a number that is marked as a decimal or would print differently after parsing, and "" for
+// any other.
 func decimalExpr(number string) string {
+	number, marked := strings.CutSuffix(number, decimalMark)
 	if strings.ContainsAny(number, "eE") { // decimals print without an exponent
 		return ""
 	}
 	whole, fraction, _ := strings.Cut(number, ".")
-	if fraction == "" {
+	switch f, err := strconv.ParseFloat(number, 64); {
+	case marked:
+	case fraction == "":
 		if n, ok := new(big.Int).SetString(whole, 10); len(whole) < 19 || !ok || n.IsInt64() || n.IsUint64() {
 			return ""
 		}
-	} else if f, err := strconv.ParseFloat(number, 64); err == nil {
+	case err == nil:
 		shortest := strconv.FormatFloat(f, 'f', -1, 64)
 		if number == shortest && f != 0 && max(f, -f) >= 1e-15 || number == shortest+".0" && max(f, -f) < 1e15 {
 			return "" // outside this range a double prints with an exponent
 		}
 	}
-	digits := len(strings.TrimLeft(whole, "-0")) + len(fraction)
+	digits := max(len(strings.TrimLeft(whole, "-0"))+len(fraction), 1)
 	return fmt.Sprintf("CAST('%s' AS DECIMAL(%d,%d))", number, digits, len(fraction))
 }
 

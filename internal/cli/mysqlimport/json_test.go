@@ -21,16 +21,29 @@ func TestTypedJSON(t *testing.T) {
 				"CAST('true' AS JSON),CAST('2' AS JSON))) AS JSON)",
 		},
 	} {
-		got, hasBinary, err := typedJSON([]byte(c.text), []sql.RawBytes{sql.RawBytes(c.strings)})
+		got, hasBinary, err := typedJSON([]byte(c.text), []sql.RawBytes{nil, sql.RawBytes(c.strings)})
 		require.NoError(t, err, c.text)
 		require.Equal(t, c.want, got, c.text)
 		require.False(t, hasBinary, c.text)
 	}
-	_, hasBinary, err := typedJSON([]byte(`["base64:type15:AP8="]`), nil)
+	_, hasBinary, err := typedJSON([]byte(`["base64:type15:AP8="]`), []sql.RawBytes{nil})
 	require.NoError(t, err)
 	require.True(t, hasBinary)
-	_, _, err = typedJSON([]byte(`{"a": 1}`), []sql.RawBytes{sql.RawBytes(`"$.b"`)})
+	_, _, err = typedJSON([]byte(`{"a": 1}`), []sql.RawBytes{nil, sql.RawBytes(`"$.b"`)})
 	require.ErrorContains(t, err, "$.b")
+}
+
+// The positions are those that MySQL 9.7 reports.
+func TestMarkDecimals(t *testing.T) {
+	text := []byte(`{"c": {"k": {"l": 4.5}, "m": 5}, "bb": [1.5, {"x": 2.5, "y": [7]}, 3.0, [8]], "aaa": {"z": 6}}`)
+	got, err := markDecimals(text, []byte("[6, 7, 11]"))
+	require.NoError(t, err)
+	require.Equal(t, `{"c": {"k": {"l": 4.5E0}, "m": 5}, "bb": [1.5E0, {"x": 2.5E0, "y": [7]}, 3.0, [8]], "aaa": {"z": 6}}`,
+		string(got))
+	for _, positions := range []string{"[0]", "[1]", "[17]"} {
+		_, err = markDecimals(text, []byte(positions))
+		require.ErrorContains(t, err, "cannot find the decimal", positions)
+	}
 }
 
 func TestCanonicalJSON(t *testing.T) {

@@ -155,7 +155,7 @@ func (c *tableCopier) readRows(
 	for i, col := range columns {
 		list = append(list, col.selectExpr())
 		if col.kind == "json" {
-			documents, searches = append(documents, i), append(searches, stringSearches(sqlquote.Identifier(col.name))...)
+			documents, searches = append(documents, i), append(searches, col.typeSearches()...)
 		}
 	}
 	rows, err := c.from.QueryContext(ctx, "SELECT "+strings.Join(append(list, searches...), ", ")+" FROM "+c.quoted())
@@ -168,7 +168,8 @@ func (c *tableCopier) readRows(
 			if row[i] == nil {
 				continue
 			}
-			expr, hasBinary, err := typedJSON(row[i], row[len(columns)+n*len(stringPatterns):][:len(stringPatterns)])
+			each := len(searches) / len(documents)
+			expr, hasBinary, err := typedJSON(row[i], row[len(columns)+n*each:][:each])
 			if err != nil {
 				return fmt.Errorf("column %s: %w", columns[i].name, err)
 			}

@@ -17,6 +17,8 @@ type Cutover struct {
 	Paused time.Duration
 	// Warning names the accounts that can still write to the source. It is empty if none can.
 	Warning string
+	// End is the end of the source's log, as WritesSince takes it.
+	End string
 }
 
 // Switch performs the cutover: it makes the source read-only, waits until the cluster has caught up, and stops replication. If it
@@ -41,13 +43,14 @@ func Switch(ctx context.Context, o Options) (*Cutover, error) {
 		return nil, fmt.Errorf("source: %w", err)
 	}
 	begin := time.Now()
-	if err := drain(ctx, from, to, channel, state); err != nil {
+	at, err := drain(ctx, from, to, channel, state)
+	if err != nil {
 		return nil, errors.Join(fmt.Errorf("switch aborted; keep writing to the source: %w", err), from.undo(ctx, state.restore...))
 	}
 	if err := endReplication(ctx, from, to, channel, databases); err != nil {
 		return nil, fmt.Errorf("the cluster has all changes and the source stays read-only, but the switch is incomplete: %w", err)
 	}
-	return &Cutover{Paused: time.Since(begin), Warning: state.warning}, nil
+	return &Cutover{Paused: time.Since(begin), Warning: state.warning, End: fmt.Sprintf("%s:%d", at.file, at.offset)}, nil
 }
 
 // readOnly describes how to make the source read-only.
@@ -87,29 +90,28 @@ func readOnlyState(ctx context.Context, from querier) (state readOnly, err error
 	return state, err
 }
 
-// drain makes the source read-only and waits until the cluster has applied all of its log.
-func drain(ctx context.Context, from, to querier, channel string, state readOnly) error {
+// drain makes the source read-only and waits until the cluster has applied all of its log. It returns the log's end.
+func drain(ctx context.Context, from, to querier, channel string, state readOnly) (at position, err error) {
 	// The server waits for running writes, and new ones queue behind it.
 	if err := exec(ctx, from, "SET SESSION lock_wait_timeout = 5", "SET GLOBAL "+state.variable+" = 1"); err != nil {
-		return fmt.Errorf("cannot make the source read-only: %w", err)
+		return at, fmt.Errorf("cannot make the source read-only: %w", err)
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, switchTimeout, fmt.Errorf("the cluster did not catch up within %s", switchTimeout))
 	defer cancel()
-	at, err := logEnd(ctx, from)
-	if err != nil {
-		return err
+	if at, err = logEnd(ctx, from); err != nil {
+		return at, err
 	}
 	if err := awaitPosition(ctx, from, to, channel, at, nil); err != nil {
-		return err
+		return at, err
 	}
 	after, err := logEnd(ctx, from)
 	if err != nil || after == at {
-		return err
+		return at, err
 	}
 	if state.warning != "" {
-		return fmt.Errorf("the source's log has grown while it was read-only: %s", state.warning)
+		return at, fmt.Errorf("the source's log has grown while it was read-only: %s", state.warning)
 	}
-	return errors.New("the source's log has grown while it was read-only: if it is a replica, stop its replication first")
+	return at, errors.New("the source's log has grown while it was read-only: if it is a replica, stop its replication first")
 }
 
 // endReplication removes the channel, and enables the events that are enabled at the source.

@@ -23,8 +23,9 @@ type Comparison struct {
 // verifyTimeout bounds how long writes at the source are blocked while the cluster catches up.
 const verifyTimeout = 10 * time.Second
 
-// Verify compares the databases of the source with those of the cluster: which objects exist, the columns of tables, the order of
-// triggers, and all rows. It blocks writes at the source until the cluster has caught up, and then reads snapshots of both sides.
+// Verify compares the databases of the source with those of the cluster: which objects exist, the columns and constraints of
+// tables, the order of triggers, and all rows. It blocks writes at the source until the cluster has caught up, and then reads
+// snapshots of both sides.
 func Verify(ctx context.Context, o Options) (*Comparison, error) {
 	from, to, err := o.connect(ctx)
 	if err != nil {
@@ -117,18 +118,19 @@ type outline struct {
 	object
 	// detail is the column list of a table, or the place of a trigger.
 	detail string
+	table  *table // nil for other objects
 }
 
 // outlines returns the outlines of all objects by lower-case name, because the cluster ignores letter case.
 func (inv *inventory) outlines() map[string]outline {
 	out := map[string]outline{}
-	add := func(o object, detail string) { out[strings.ToLower(o.String())] = outline{o, detail} }
+	add := func(o object, detail string) { out[strings.ToLower(o.String())] = outline{o, detail, nil} }
 	for _, t := range inv.tables {
 		names := make([]string, len(t.columns))
 		for i, c := range t.columns {
 			names[i] = c.name
 		}
-		add(t.object, "columns "+strings.Join(names, ", "))
+		out[strings.ToLower(t.String())] = outline{t.object, "columns " + strings.Join(names, ", "), t}
 	}
 	for _, p := range inv.programs {
 		add(p.object, p.fires)
@@ -157,8 +159,40 @@ func compareObjects(source, cluster *inventory) (tables []*table, differences []
 	}
 	for _, t := range source.tables {
 		if key := strings.ToLower(t.String()); strings.EqualFold(here[key].detail, there[key].detail) {
-			tables = append(tables, t)
+			tables, differences = append(tables, t), append(differences, compareDefinitions(t, here[key].table)...)
 		}
 	}
 	return tables, differences
+}
+
+// compareDefinitions describes how the types and constraints of a table differ from those of its copy, which has the same columns.
+func compareDefinitions(source, copied *table) (differences []string) {
+	differ := func(what, there, here string) {
+		if there != here {
+			differences = append(differences, fmt.Sprintf("%s differs: %s %s at the source, %s in the cluster", source, what, there, here))
+		}
+	}
+	for i, c := range source.columns {
+		differ("column "+c.name+" is", c.comparedType(), copied.columns[i].comparedType())
+	}
+	differ("it has", "["+strings.Join(source.constraints, ", ")+"]", "["+strings.Join(copied.constraints, ", ")+"]")
+	return differences
+}
+
+// comparedType returns the parts of a column's type that all servers report alike.
+func (c column) comparedType() string {
+	text := c.kind
+	if slices.Contains([]string{"char", "varchar", "binary", "varbinary", "decimal", "bit"}, c.kind) {
+		text, _, _ = strings.Cut(strings.ToLower(c.fullType), " ")
+	}
+	if c.kind != "enum" && c.kind != "set" && strings.Contains(c.fullType, " unsigned") {
+		text += " unsigned"
+	}
+	if c.charset != "" && c.charset != "binary" && c.kind != "json" {
+		text += " " + strings.Replace(c.collation, "utf8mb3", "utf8", 1)
+	}
+	if !c.nullable && !c.generated {
+		text += " not null"
+	}
+	return text
 }

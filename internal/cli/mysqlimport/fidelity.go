@@ -1,0 +1,173 @@
+package mysqlimport
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+)
+
+// SHOW CREATE TABLE is not exact: it has six digits of a FLOAT's default, and "?" for characters beyond utf8mb3. Equal rows do not
+// reveal that, because it affects only later writes.
+
+// checkDefinitions corrects the defaults that the source has printed inexactly. It reports the other ways in which the cluster
+// would come to differ from the source.
+func (c *copier) checkDefinitions(ctx context.Context) error {
+	for _, t := range c.objects.tables {
+		for _, col := range t.columns {
+			what := fmt.Sprintf("%s: the definition of column %s", t, col.name)
+			if c.Follow && strings.Contains(col.fullType, "mariadb-5.3") {
+				c.result.addProblem("%s has the format of MariaDB 5.3, which cannot be followed; run ALTER TABLE ... FORCE at the source", what)
+			}
+			if err := c.result.addRefusal(what, c.copyDefault(ctx, t, col)); err != nil {
+				return err
+			}
+			if err := c.result.addRefusal(what+` has "?", and its members cannot be checked`, c.checkMembers(ctx, t, col)); err != nil {
+				return err
+			}
+		}
+		if literal := garbledLiteral(c.definitions[t.object].text); literal != "" {
+			c.result.addProblem("%s: the source does not print the literal %s of an expression exactly", t, literal)
+		}
+		if slices.ContainsFunc(t.columns, func(col column) bool { return col.kind == "json" && !col.listsDecimals }) {
+			c.result.addNote("The source has no JSON_TABLE, so decimals such as 1.5 in the documents of %s have become doubles.", t)
+		}
+	}
+	for _, p := range c.objects.programs {
+		isBinary := func(t syntax.Part) bool { return t.Word == "_binary" }
+		if p.kind == "view" && slices.ContainsFunc(syntax.Parts(c.definitions[p.object].text, 0), isBinary) {
+			c.result.addProblem("%s: its literals lose the introducer _binary; create it again with CAST(... AS BINARY)", p)
+		}
+		if p.kind == "event" && slices.Contains(c.definitions[p.object].settings, "SET time_zone = 'SYSTEM'") {
+			c.result.addNote("The schedule of %s is in the time zone SYSTEM, which is now that of the gateways.", p)
+		}
+	}
+	if !c.Follow {
+		return nil
+	}
+	return c.checkCascades(ctx)
+}
+
+// hasLongCharacters reports whether the column can hold characters that utf8mb3 lacks.
+func (c column) hasLongCharacters() bool {
+	return slices.Contains([]string{"utf8mb4", "utf16", "utf16le", "utf32", "gb18030"}, c.charset)
+}
+
+// copyDefault reads a constant default that may have been printed inexactly, and sets it in the cluster.
+func (c *copier) copyDefault(ctx context.Context, t *table, col column) error {
+	name := sqlquote.Identifier(col.name)
+	number, err := strconv.ParseFloat(col.printedDefault, 64)
+	isFloat := col.kind == "float" && col.scale == "" && err == nil && number != 0
+	isText := strings.HasSuffix(col.kind, "char") && col.hasLongCharacters() && strings.Contains(col.printedDefault, "?")
+	if col.generated || !isFloat && !isText {
+		return nil
+	}
+	expr := "DEFAULT(" + name + ")"
+	if isFloat {
+		expr += " + 0e0"
+	}
+	// Without a row, the outer join yields the default of a nullable column only.
+	query := "SELECT " + expr + " IS NOT NULL, " + expr + " FROM (SELECT 1) scree_one LEFT JOIN " + t.quoted() + " ON TRUE LIMIT 1"
+	there, err := queryRows(ctx, c.from, query)
+	if err != nil {
+		return err
+	}
+	here, err := queryRows(ctx, c.to, query)
+	switch {
+	case err != nil:
+		return err
+	case there[0][0] == "0" && isText:
+		c.result.addProblem(`%s: the default of column %s has "?", which may stand for another character`, t, col.name)
+	case there[0][0] == "1" && there[0][1] != here[0][1]:
+		return exec(ctx, c.to, "ALTER TABLE "+t.quoted()+" ALTER COLUMN "+name+" SET DEFAULT "+quoteText(there[0][1]))
+	}
+	return nil
+}
+
+// checkMembers reports the members of an ENUM or SET in which "?" stands for another character. It reads them from a temporary
+// table.
+func (c *copier) checkMembers(ctx context.Context, t *table, col column) (err error) {
+	if col.kind != "enum" && col.kind != "set" || !col.hasLongCharacters() || !strings.Contains(col.fullType, "?") {
+		return nil
+	}
+	var numbers, printed []string
+	for _, p := range syntax.Parts(col.fullType, 0) {
+		if p.Kind == syntax.String {
+			number := uint64(len(printed) + 1)
+			if col.kind == "set" {
+				number = 1 << len(printed)
+			}
+			numbers, printed = append(numbers, fmt.Sprintf("(%d)", number)), append(printed, p.Value(0))
+		}
+	}
+	conn, err := c.from.open(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, conn.Close()) }()
+	members := object{db: t.db, name: "scree_members"}.quoted()
+	err = exec(ctx, conn,
+		"CREATE TEMPORARY TABLE "+members+" SELECT "+sqlquote.Identifier(col.name)+" AS m FROM "+t.quoted()+" LIMIT 0",
+		"INSERT INTO "+members+" (m) VALUES "+strings.Join(numbers, ","))
+	if err != nil {
+		return err
+	}
+	actual, err := queryStrings(ctx, conn, "SELECT m FROM "+members)
+	if i := slices.IndexFunc(actual, func(m string) bool { return !slices.Contains(printed, m) }); i >= 0 {
+		c.result.addProblem(`%s: the member %s of column %s has become "?"; correct it with ALTER TABLE`,
+			t, quoteText(actual[i]), col.name)
+	}
+	return err
+}
+
+// garbledLiteral returns a literal in an expression of MySQL's SHOW CREATE TABLE that has lost characters, or "". MySQL prints "?"
+// for each byte of a long character, and converts the bytes after an introducer such as _latin1 as if they were UTF-8.
+func garbledLiteral(definition string) string {
+	tokens := syntax.Parts(definition, 0)
+	for i := 1; i < len(tokens); i++ {
+		introducer, text := tokens[i-1].Word, tokens[i].Text
+		if tokens[i].Kind != syntax.String || !strings.HasPrefix(introducer, "_") {
+			continue
+		}
+		recoded := !strings.HasPrefix(introducer, "_utf8") && introducer != "_binary"
+		suspect := strings.ContainsFunc(text, func(r rune) bool { return r == '?' || r >= utf8.RuneSelf })
+		if strings.Contains(text, "????") || recoded && suspect {
+			return introducer + text
+		}
+	}
+	return ""
+}
+
+// checkCascades reports the foreign keys through which a table outside the copy changes copied rows without the log showing it.
+// MySQL logs such changes since 9.6.
+func (c *copier) checkCascades(ctx context.Context) error {
+	native, err := queryRow(ctx, c.from, "SHOW GLOBAL VARIABLES LIKE 'innodb_native_foreign_keys'")
+	if err != nil || native["Value"] == "OFF" {
+		return err
+	}
+	version, err := queryStrings(ctx, c.from, "SELECT VERSION()")
+	if err != nil || strings.Contains(version[0], "-Scree") {
+		return err
+	}
+	for _, db := range c.result.Databases {
+		rows, err := queryRows(ctx, c.from, "SELECT table_name, constraint_name, unique_constraint_schema, referenced_table_name"+
+			" FROM information_schema.referential_constraints WHERE constraint_schema = "+quoteText(db)+
+			" AND (update_rule IN ('CASCADE', 'SET NULL') OR delete_rule IN ('CASCADE', 'SET NULL'))")
+		if err != nil {
+			return err
+		}
+		for _, row := range rows {
+			if !slices.Contains(c.result.Databases, row[2]) {
+				c.result.addProblem("%s: the source does not log what foreign key %s cascades from %s.%s; copy that database too",
+					object{"table", db, row[0]}, row[1], row[2], row[3])
+			}
+		}
+	}
+	return nil
+}

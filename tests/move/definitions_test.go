@@ -1,0 +1,53 @@
+package move
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/internal/cli/mysqlimport"
+)
+
+// TestDefinitions checks what equal rows do not show: that later writes and calls have the same effect on both sides.
+func TestDefinitions(t *testing.T) {
+	forEachSource(t, func(t *testing.T, f *fixture) {
+		t.Run("defaults and collations are exact", func(t *testing.T) {
+			copyExactly(t, f.database(t, "scree_exact", `ALTER DATABASE scree_exact COLLATE utf8mb4_general_ci;
+				CREATE TABLE t (id INT, f FLOAT DEFAULT 16777215, s VARCHAR(9) DEFAULT '😀?', e ENUM('y', '?'));
+				CREATE FUNCTION g(a VARCHAR(5)) RETURNS INT DETERMINISTIC RETURN a = 'A';
+				ALTER DATABASE scree_exact COLLATE utf8mb4_bin`))
+			run(t, f.source, "INSERT INTO scree_exact.t (id) VALUES (1)")
+			run(t, f.cluster, "INSERT INTO scree_exact.t (id) VALUES (1)")
+			f.requireSame(t, "SELECT f + 0e0, s, scree_exact.g('a') FROM scree_exact.t")
+			f.requireSame(t, "SELECT default_collation_name FROM information_schema.schemata WHERE schema_name = 'scree_exact'")
+		})
+		t.Run("inexact ones are named", func(t *testing.T) {
+			f.database(t, "scree_parent", "CREATE TABLE p (id INT PRIMARY KEY)")
+			o := f.database(t, "scree_inexact", `CREATE TABLE t (e ENUM('ok', '😀'));
+				CREATE TABLE c (p INT, CONSTRAINT up FOREIGN KEY (p) REFERENCES scree_parent.p (id) ON DELETE CASCADE);
+				CREATE SQL SECURITY INVOKER VIEW v AS SELECT e = _binary'A' AS y FROM t`)
+			o.Follow = f.mariaDB
+			r, err := mysqlimport.Copy(t.Context(), o)
+			require.NoError(t, err)
+			problems := strings.Join(r.Problems, "\n")
+			require.Contains(t, problems, "table scree_inexact.t: the member '😀' of column e")
+			require.Contains(t, problems, "view scree_inexact.v: its literals lose")
+			if f.mariaDB {
+				require.Contains(t, problems, "foreign key up cascades from scree_parent.p")
+				run(t, f.cluster, "STOP REPLICA; RESET REPLICA ALL")
+			}
+		})
+		t.Run("verify compares types and keys", func(t *testing.T) {
+			o := f.database(t, "scree_types", "CREATE TABLE t (a INT, b VARCHAR(9) COLLATE utf8mb4_general_ci, c INT, UNIQUE u (c))")
+			copyExactly(t, o)
+			run(t, f.cluster, "ALTER TABLE scree_types.t MODIFY a INT UNSIGNED NOT NULL, "+
+				"MODIFY b VARCHAR(8) COLLATE utf8mb4_bin, DROP KEY u")
+			require.Equal(t, []string{
+				"table scree_types.t differs: column a is int at the source, int unsigned not null in the cluster",
+				"table scree_types.t differs: column b is varchar(9) utf8mb4_general_ci at the source, varchar(8) utf8mb4_bin in the cluster",
+				"table scree_types.t differs: it has [unique key (c)] at the source, [] in the cluster",
+			}, differences(t, o))
+		})
+	})
+}
