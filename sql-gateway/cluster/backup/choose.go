@@ -32,6 +32,10 @@ func (c *Contents) sourceOfTables(ctx context.Context, o *TablesOptions) (*Sourc
 	var passed []Full // newer than the source
 	var fallback *Full
 	use := func(s *Source, err error) (*Source, error) {
+		if err == nil && slices.ContainsFunc(c.Full, func(f Full) bool { return f.ClusterID != s.ClusterID }) {
+			o.Warn(schema.Warning{Code: mysql.ErrUnknown, Message: fmt.Sprintf("%s has backups of several clusters: restored the one in %s",
+				c.location, objectstore.Below(c.location, s.Dir))})
+		}
 		for _, f := range passed {
 			if err == nil && f.TS > s.At {
 				o.Warn(schema.Warning{Code: mysql.ErrUnknown, Message: fmt.Sprintf(

@@ -284,3 +284,24 @@ func TestLogGaps(t *testing.T) {
 		})
 	}
 }
+
+func TestVerifyFindsForeignBackupAndLostEnd(t *testing.T) {
+	p := newTestLocation(t)
+	check := func() error {
+		c, err := Inspect(t.Context(), p)
+		require.NoError(t, err)
+		return c.Verify(t.Context(), nil)
+	}
+	p.writeFull("", 10, "a=1")
+	s := span{at(10), at(20)}
+	require.NoError(t, p.Put(t.Context(), segmentName(s), func(out io.Writer) error {
+		w, err := newSegmentWriter(out, segmentHead{ClusterID: 7, span: s, Marked: true})
+		require.NoError(t, err)
+		return w.close()
+	}))
+	require.ErrorContains(t, check(), "log/end.json is missing")
+	require.NoError(t, writeEndMarker(t.Context(), p, span{at(20), at(20)}))
+	require.NoError(t, check())
+	require.NoError(t, (&Manifest{TS: at(15), ClusterID: 8}).write(t.Context(), objectstore.Below(p.Store, "other/")))
+	require.ErrorContains(t, check(), "other/ is a backup of another cluster")
+}

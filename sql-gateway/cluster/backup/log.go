@@ -210,7 +210,7 @@ func (l *logWriter) flush(ctx context.Context) error {
 		return err
 	}
 	w := &segmentBuilder{logWriter: l, to: to, visible: l.visible, changed: !maps.Equal(variables, l.variables)}
-	w.head = segmentHead{ClusterID: l.ClusterID, span: span{l.segmentEnd, to}, Variables: variables}
+	w.head = segmentHead{ClusterID: l.ClusterID, span: span{l.segmentEnd, to}, Marked: true, Variables: variables}
 	err = l.To.Put(ctx, segmentName(w.head.span), func(out io.Writer) error { return w.write(ctx, out) })
 	switch {
 	case errors.Is(err, errNoPairs):

@@ -38,6 +38,8 @@ type segmentHead struct {
 	Format    int    `json:"format"`
 	ClusterID uint64 `json:"cluster_id"`
 	span
+	// Marked is set if the writer keeps an end marker after every segment, which earlier releases do not.
+	Marked bool `json:"marked,omitempty"`
 	// Variables holds the values set with SET GLOBAL, as of the end of the span.
 	Variables map[string]string `json:"variables,omitempty"`
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -11,10 +12,10 @@ import (
 	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
-// Verify reads every file in the backup location and returns all problems: damaged or missing files, gaps in the log, and
-// unfinished backups.
+// Verify reads every file in the backup location and returns all problems: damaged or missing files, gaps in the log,
+// unfinished backups, and a log that does not belong to the backup before it.
 func (c *Contents) Verify(ctx context.Context, progress func(pairs, bytes int64)) error {
-	v := &verification{location: c.location, progress: progress}
+	v := &verification{location: c.location, progress: progress, heads: make(map[string]segmentHead)}
 	for _, dir := range c.unfinished {
 		v.add(fmt.Errorf("%s is incomplete: the backup was not finished", objectstore.Below(c.location, dir)))
 	}
@@ -42,17 +43,49 @@ func (c *Contents) Verify(ctx context.Context, progress func(pairs, bytes int64)
 			g.Go(func() error { v.add(v.checkSegment(ctx, seg)); return nil })
 		}
 	}
-	return errors.Join(g.Wait(), context.Cause(ctx), errors.Join(v.errs...))
+	err := g.Wait()
+	return errors.Join(err, context.Cause(ctx), errors.Join(v.errs...), c.checkClusters(v.heads), c.checkEndMarker(v.heads))
 }
 
-// verification collects the results of the concurrent checks of one Verify call. mu guards errs and the counters, and serializes
-// the calls to progress.
+// checkClusters names the full backups that a restore would continue with the log of another cluster. heads are those of the
+// segments, by name.
+func (c *Contents) checkClusters(heads map[string]segmentHead) (err error) {
+	whole := c.wholeCluster()
+	for i, f := range whole {
+		until := uint64(latest)
+		if i+1 < len(whole) {
+			until = whole[i+1].TS
+		}
+		log, _ := c.contiguousSegments(f.TS, until)
+		if slices.ContainsFunc(log, func(s segment) bool {
+			head, ok := heads[s.name]
+			return ok && head.ClusterID != f.ClusterID
+		}) {
+			err = errors.Join(err, fmt.Errorf("%s is a backup of another cluster than the log after it: move it out of %s",
+				objectstore.Below(c.location, f.Dir), c.location))
+		}
+	}
+	return err
+}
+
+// checkEndMarker returns an error if the end marker is lost, and with it the evidence that the last segments are there.
+func (c *Contents) checkEndMarker(heads map[string]segmentHead) error {
+	hasMarker := slices.ContainsFunc(c.log, func(s segment) bool { return s.name == "" })
+	if hasMarker || len(c.log) == 0 || !heads[c.log[len(c.log)-1].name].Marked {
+		return nil
+	}
+	return fmt.Errorf("%s is missing in %s, and the last files of the log may be too", logEnd, c.location)
+}
+
+// verification collects the results of the concurrent checks of one Verify call. mu guards errs, heads and the counters, and
+// serializes the calls to progress.
 type verification struct {
 	location objectstore.Store
 	progress func(pairs, bytes int64)
 
 	mu           sync.Mutex
 	errs         []error
+	heads        map[string]segmentHead
 	pairs, bytes int64
 }
 
@@ -94,7 +127,7 @@ func (v *verification) checkSegment(ctx context.Context, seg segment) error {
 		return err
 	}
 	var pairs, bytes int64
-	_, err = readSegment(in, seg.span, func(key []byte, _ uint64, val []byte) error {
+	head, err := readSegment(in, seg.span, func(key []byte, _ uint64, val []byte) error {
 		pairs, bytes = pairs+1, bytes+int64(len(key)+len(val))
 		return nil
 	})
@@ -102,5 +135,8 @@ func (v *verification) checkSegment(ctx context.Context, seg segment) error {
 		return fmt.Errorf("%s in %s: %w", seg.name, v.location, err)
 	}
 	v.addProgress(pairs, bytes)
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.heads[seg.name] = head
 	return nil
 }
