@@ -7,12 +7,15 @@ import (
 	"io"
 	"net"
 	"os"
+	"time"
 
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/scree-db/scree/internal/cli/shell"
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/process"
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -43,6 +46,9 @@ func (a *playgroundActions) options(out io.Writer) process.Options {
 	return o
 }
 
+// restoreAttempts, a second apart, outlast the lock of an interrupted restore.
+const restoreAttempts = 30
+
 func (a *playgroundActions) restoreBackup(ctx context.Context, cluster *node.Cluster, out io.Writer) (err error) {
 	from, err := a.access.open(a.restore)
 	if err != nil {
@@ -50,7 +56,16 @@ func (a *playgroundActions) restoreBackup(ctx context.Context, cluster *node.Clu
 	}
 	client := kvclient.New(cluster.Placement(), cluster.Dialer(), kvclient.Options{})
 	defer func() { err = errors.Join(err, client.Close()) }()
-	return restore(ctx, cluster.PD(), client, from, a.at, out)
+	// The lock of a killed restore is in this process's placement driver, and expires only while that runs.
+	for attempt := 1; ; attempt++ {
+		err := restore(ctx, cluster.PD(), client, from, a.at, out)
+		if !errors.Is(err, coordination.ErrRestoreRuns) || attempt == restoreAttempts {
+			return err
+		}
+		if err := clock.Sleep(ctx, time.Second); err != nil {
+			return err
+		}
+	}
 }
 
 // prepare resolves the login for the gateway at addr. If a data set was requested, it loads it and runs a sample query.
