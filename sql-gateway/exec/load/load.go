@@ -350,7 +350,8 @@ func (l *loader) field(r []datum.Datum, to loadColumn, from loadField) (err erro
 // the last field then, and text keeps it.
 func (l *loader) checkReturn(fields []loadField) {
 	last := len(fields) - 1
-	if last >= len(l.into) || string(l.scan.lineEnd) != "\n" || !bytes.HasSuffix(fields[last].text, []byte("\r")) {
+	if last >= len(l.into) || l.scan.escapesReturns ||
+		string(l.scan.lineEnd) != "\n" || !bytes.HasSuffix(fields[last].text, []byte("\r")) {
 		return
 	}
 	if to := l.into[last].column; to < 0 || l.table.Fields[to].Collator != nil {

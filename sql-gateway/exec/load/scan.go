@@ -25,6 +25,9 @@ type loadField struct {
 // A record without escapes and enclosures, which many are, is found by searching for its end and cut at the separators. In others, fields
 // that have no escape or quote inside are found so, and the rest from one byte that may mean something to the next.
 type loadScanner struct {
+	// escapesReturns is true once a \r has been read as an escape. Such a file has none that belongs to its line ends.
+	escapesReturns bool
+
 	loadFormat
 	r      io.Reader
 	buf    []byte // what has been read; data from at on is unread
@@ -432,6 +435,7 @@ func (s *loadScanner) cutField(data []byte) (f loadField, n int, end ending) {
 		switch {
 		case int(c) == s.escaped && len(rest) > 0 && (s.escaped != s.enclosed || rest[0] == c):
 			c, escapedN = syntax.Unescaped(rest[0]), rest[0] == 'N'
+			s.escapesReturns = s.escapesReturns || rest[0] == 'r'
 			n++
 		case inQuotes && int(c) == s.enclosed && len(rest) > 0 && rest[0] == c:
 			n++
