@@ -212,6 +212,7 @@ func importTarget(t *schema.Table, list []*ast.ColumnNameOrUserVar) (*tabular.Ta
 			for _, c := range t.Named() {
 				if strings.EqualFold(c.Name, to.Name) {
 					to.Type, to.NotNull = schema.TypeString(c.Type), mysql.HasNotNullFlag(uint(c.Type.Flag))
+					to.AutoIncrement = c.IsAutoIncrement()
 				}
 			}
 		}

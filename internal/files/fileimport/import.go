@@ -91,10 +91,7 @@ func existingTypes(ctx context.Context, o Options, table string) (types map[stri
 		if err := rows.Scan(&name, &sqlType, &other, &other, &other, &other); err != nil {
 			return nil, err
 		}
-		switch base, _, _ := strings.Cut(strings.ToLower(sqlType), "("); base {
-		case "enum", "set": // their members depend on the column's collation
-			sqlType = "TEXT"
-		case "bit":
+		if strings.HasPrefix(sqlType, "bit(") { // LOAD DATA would read digits as bytes
 			sqlType = "BIGINT UNSIGNED"
 		}
 		types[strings.ToLower(name)] = sqlType
@@ -211,16 +208,24 @@ func (l *loader) exec(ctx context.Context, statements ...string) error {
 
 func (l *loader) run(ctx context.Context) error {
 	database := sqlquote.Identifier(l.Database)
-	// Package tabular has converted times with a time zone to UTC.
-	if err := l.exec(ctx, "CREATE DATABASE IF NOT EXISTS "+database, "USE "+database, "SET time_zone = '+00:00'"); err != nil {
+	setup := []string{"CREATE DATABASE IF NOT EXISTS " + database, "USE " + database}
+	if !l.plan.HasLocalTimes() {
+		setup = append(setup, useUTC)
+	}
+	if err := l.exec(ctx, setup...); err != nil {
 		return err
+	}
+	if l.Mode == Replace {
+		if err := l.checkUnreferenced(ctx); err != nil {
+			return err
+		}
 	}
 	into, finish := l.plan.Name, func(context.Context, string) error { return nil }
 	if l.Mode != Create {
 		into = fmt.Sprintf("%.24s_import_%d", l.plan.Name, time.Now().UnixNano()) // truncated to leave room for the suffix "_old"
 		finish = map[Mode]func(context.Context, string) error{Append: l.appendFrom, Replace: l.replaceBy}[l.Mode]
 	}
-	err := l.exec(ctx, createTable(into, l.plan.Table))
+	err := l.exec(ctx, createTable(into, l.stagedTable()))
 	if isCode(err, codeTableExists) {
 		return fmt.Errorf("%w: %s", ErrExists, l.plan.Name)
 	} else if err != nil {
@@ -235,6 +240,39 @@ func (l *loader) run(ctx context.Context) error {
 		err = errors.Join(err, l.drop(clean, into))
 	}
 	return err
+}
+
+// useUTC selects the one time zone in which no hour occurs twice, so that instants stay distinct.
+const useUTC = "SET time_zone = '+00:00'"
+
+// stagedTable returns the table that the rows are loaded into. For an append it has text in place of ENUM and SET, whose members
+// depend on the collation of the existing column.
+func (l *loader) stagedTable() *tabular.Table {
+	t := *l.plan.Table
+	t.Columns = slices.Clone(t.Columns)
+	for i, c := range t.Columns {
+		if l.Mode == Append && (strings.HasPrefix(c.Type, "enum(") || strings.HasPrefix(c.Type, "set(")) {
+			t.Columns[i].Type = "TEXT"
+		}
+	}
+	return &t
+}
+
+// checkUnreferenced fails if a foreign key of another table refers to the table. It would follow the old table when that is
+// renamed.
+func (l *loader) checkUnreferenced(ctx context.Context) error {
+	var child string
+	err := l.conn.QueryRowContext(ctx, "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.KEY_COLUMN_USAGE "+
+		"WHERE LOWER(REFERENCED_TABLE_SCHEMA) = LOWER(?) AND LOWER(REFERENCED_TABLE_NAME) = LOWER(?) "+
+		"AND (TABLE_SCHEMA <> REFERENCED_TABLE_SCHEMA OR TABLE_NAME <> REFERENCED_TABLE_NAME) LIMIT 1",
+		l.Database, l.plan.Name).Scan(&child)
+	switch {
+	case errors.Is(err, sql.ErrNoRows):
+		return nil
+	case err != nil:
+		return err
+	}
+	return fmt.Errorf("cannot replace table %s: a foreign key of %s refers to it", l.plan.Name, child)
 }
 
 // ErrExists means that a table with the name already exists.
@@ -310,7 +348,8 @@ func (l *loader) appendFrom(ctx context.Context, from string) error {
 		columns[i] = sqlquote.Identifier(c.Name)
 	}
 	list := strings.Join(columns, ", ")
-	return l.exec(ctx, "INSERT INTO "+sqlquote.Identifier(l.plan.Name)+" ("+list+") SELECT "+list+" FROM "+sqlquote.Identifier(from))
+	return l.exec(ctx, useUTC, "SET sql_mode = CONCAT_WS(',', NULLIF(@@sql_mode, ''), 'NO_AUTO_VALUE_ON_ZERO')",
+		"INSERT INTO "+sqlquote.Identifier(l.plan.Name)+" ("+list+") SELECT "+list+" FROM "+sqlquote.Identifier(from))
 }
 
 // replaceBy renames the staging table to the target name and drops the previous table, if there is one.

@@ -36,7 +36,7 @@ func (l *layout) detectZip(ctx context.Context) ([]*layout, error) {
 	if err := file.Close(); err != nil {
 		return nil, err
 	}
-	var names []string
+	var names, others []string
 	var choices []Reading
 	var selected []int
 	for i, member := range archive.File {
@@ -47,6 +47,8 @@ func (l *layout) detectZip(ctx context.Context) ([]*layout, error) {
 		names, choices = append(names, printable(name, 200)), append(choices, Reading{printable(name, 200), name})
 		if matchesMember(l.options.Member, name) {
 			selected = append(selected, i)
+		} else {
+			others = append(others, name)
 		}
 	}
 	switch name := l.file.Name; {
@@ -71,6 +73,10 @@ func (l *layout) detectZip(ctx context.Context) ([]*layout, error) {
 		}
 		layouts = append(layouts, more...)
 	}
+	if len(others) > 0 {
+		l.report("left out %s of the archive: %s", count(len(others), "other file"), printable(strings.Join(others, ", "), 400))
+	}
+	layouts[0].findings = append(l.findings, layouts[0].findings...)
 	return layouts, nil
 }
 

@@ -43,8 +43,14 @@ func (c cell) isEmpty() bool {
 type record struct {
 	cells []cell
 	line  int // where the record begins: the line of a text, or the row of a sheet or Parquet file
-	// warning, if not empty, describes something that the reader could not preserve or finds suspicious in this record.
-	warning string
+	// warnings describe what the reader could not preserve in this record.
+	warnings []string
+}
+
+func (r *record) warn(message string) {
+	if !slices.Contains(r.warnings, message) {
+		r.warnings = append(r.warnings, message)
+	}
 }
 
 func (r *record) clone() *record {

@@ -3,6 +3,7 @@ package tabular
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"strings"
 	"unicode/utf8"
 )
@@ -59,6 +60,11 @@ type column struct {
 	first     tally // the values, for the first of them
 	outlier   tally // the value that ruled out the last non-text kind
 
+	// These fields are for types that are requested. notTime is the first value that is not a date or time in SQL's format, and
+	// lossyJSON the first that a JSON column would change. notHex is true unless all values are like 0x00ff.
+	notTime, lossyJSON tally
+	notHex             bool
+
 	numbers   [2]numberRange   // indexed by pointNumber and commaNumber
 	temporals [2]temporalRange // for dayMonth and monthDay
 	ascending bool             // the values are strictly increasing integers
@@ -75,10 +81,14 @@ type numberRange struct {
 	unit                               string
 	sum                                float64 // of the current file
 
-	separated, plus, exponent, grouped tally
-	marked, pointed, addresses         int
-	group                              byte
-	amount                             bool
+	separated, plus, exponent, grouped, padded, zero tally
+	// either counts values such as 1.234 that are read as thousands. both is true if a value has thousands and a fraction.
+	either tally
+	both   bool
+
+	marked, pointed, addresses int
+	group                      byte
+	amount                     bool
 	// shortest is the smallest scale. paddedScale is the largest scale of a value that ends with a zero. leadingZero is true if a
 	// fraction of several digits begins with a zero.
 	shortest, paddedScale int
@@ -92,7 +102,7 @@ type temporalRange struct {
 	zoned                        int
 	outside                      bool // an instant is outside the range of TIMESTAMP
 
-	ordered, shortYear, shifted, doubtful, precise tally
+	ordered, shortYear, shifted, doubtful, precise, minutes tally
 }
 
 func newColumn(name string, c calendar) *column {
@@ -109,6 +119,7 @@ func (c *column) add(v cell, at *position) {
 	if len(v.text) > c.longest {
 		c.longest = max(c.longest, utf8.RuneCount(v.text))
 	}
+	c.checkRequestable(v.text, at)
 	if v.form == verbatim || v.form == octets {
 		c.values, c.possible, c.binary = c.values+1, 0, c.binary || v.form == octets
 		return
@@ -140,6 +151,20 @@ func (c *column) add(v cell, at *position) {
 				c.outlier.add(value, at)
 			}
 		}
+	}
+}
+
+func (c *column) checkRequestable(value []byte, at *position) {
+	if value = trim(value); len(value) == 0 {
+		return
+	}
+	c.notHex = c.notHex || len(value)%2 != 0 || !bytes.HasPrefix(value, []byte("0x")) ||
+		len(bytes.Trim(value[2:], "0123456789abcdefABCDEF")) > 0
+	if c.notTime.n == 0 && !isSQLTime(value) && !isMissing(value) {
+		c.notTime.add(value, at)
+	}
+	if (value[0] == '{' || value[0] == '[') && c.lossyJSON.n == 0 && json.Valid(value) && !fitsJSONColumn(value, 0) {
+		c.lossyJSON.add(value, at)
 	}
 }
 
@@ -197,6 +222,15 @@ func (r *numberRange) addNotation(n *number, value []byte, at *position) {
 	if n.separated {
 		r.separated.add(value, at)
 	}
+	if n.padded {
+		r.padded.add(value, at)
+	}
+	if n.significant == 0 {
+		r.zero.add(value, at)
+	}
+	if r.both = r.both || n.group != 0 && n.pointed; (n.group == '.' || n.group == ',') && !n.pointed && n.digits <= 6 {
+		r.either.add(value, at)
+	}
 	if n.plus {
 		r.plus.add(value, at)
 	}
@@ -239,6 +273,9 @@ func (c *column) addTemporal(k kind, value []byte, at *position) bool {
 	}
 	if m.shifted {
 		r.shifted.add(value, at)
+	}
+	if !m.date && bytes.Count(value, []byte(":")) == 1 && isDigit(rune(value[len(value)-1])) {
+		r.minutes.add(value, at)
 	}
 	if m.doubtful {
 		r.doubtful.add(value, at)

@@ -3,8 +3,10 @@ package tabular
 import (
 	"bytes"
 	"context"
+	"encoding/hex"
 	"fmt"
 	"math/big"
+	"strings"
 	"time"
 )
 
@@ -23,6 +25,12 @@ type conversion struct {
 	bits bool
 	// offset is true if instants are written with an offset, because the session that loads them may have any time zone.
 	offset bool
+	// local is true if a TIMESTAMP column has times without a zone.
+	local bool
+	// hex is true if cells such as 0x00ff are decoded. jsonStrings is true if strings of a JSON file stay strings in a JSON column.
+	hex, jsonStrings bool
+	// members is the type of an ENUM or SET column.
+	members string
 	// keepSpaces is true if text without quotes keeps its spaces. emptyIsText is true if such a cell is not NULL when it is empty.
 	keepSpaces, emptyIsText bool
 }
@@ -38,6 +46,9 @@ func (t *Table) eachRow(ctx context.Context, p part, read func(n int), fn func(v
 			}
 		}
 		for i, c := range given {
+			if t.Columns[i].isIndex(c) {
+				return fmt.Errorf("%s: %s: %s is not a member of column %s", p.file.Name, p.position(r), c.text, t.Columns[i].Name)
+			}
 			var ok bool
 			if values[i], ok = t.Columns[i].appendValue(values[i][:0], c); !ok {
 				return fmt.Errorf("%s: %s: the file has changed while it was read", p.file.Name, p.position(r))
@@ -45,6 +56,15 @@ func (t *Table) eachRow(ctx context.Context, p part, read func(n int), fn func(v
 		}
 		return fn(values)
 	})
+}
+
+// isIndex reports whether a cell of an ENUM or SET column is a number and no member. The server would read it as an index.
+func (c *conversion) isIndex(v cell) bool {
+	if c.members == "" {
+		return false
+	}
+	digits := bytes.TrimPrefix(trim(v.text), []byte("+"))
+	return len(digits) > 0 && len(bytes.Trim(digits, "0123456789")) == 0 && !strings.Contains(c.members, "'"+string(trim(v.text))+"'")
 }
 
 // appendValue appends a cell as a value of the column's type.
@@ -59,7 +79,14 @@ func (c *conversion) appendValue(dst []byte, v cell) (_ []byte, ok bool) {
 		if len(v.text) == 0 && (v.form == bare || v.form == spaced) && !c.emptyIsText {
 			return append(dst, null...), true
 		}
+		if c.hex && len(trim(v.text)) > 0 {
+			decoded, err := hex.AppendDecode(nil, bytes.TrimPrefix(trim(v.text), []byte("0x")))
+			return appendEscaped(dst, decoded), err == nil
+		}
 		return appendEscaped(dst, v.text), true
+	}
+	if c.jsonStrings && v.form == textual {
+		return appendEscaped(dst, appendJSONString(nil, v.text)), true
 	}
 	if v.form == verbatim || v.form == octets || v.form == document {
 		return appendEscaped(dst, v.text), true

@@ -19,7 +19,9 @@ type dialect struct {
 	noQuotes         bool
 	// escapes is true if a backslash escapes the next character. The backslash of an unknown escape is kept unless allEscapes is true.
 	escapes, allEscapes bool
-	// null is the cell that stands for NULL. If it is set, an empty cell is an empty string.
+	// escapedQuotes is true if a backslash escapes only a quote or a backslash, and only within quotes, as Spark and R write them.
+	escapedQuotes bool
+	// null is the cell that stands for NULL. If it is set and there are escapes, an empty cell is an empty string.
 	null string
 	// keepSpaces is true if spaces around a cell without quotes are part of a text. keepControls is true if other white
 	// space is, such as a tab; writers quote cells with spaces at their ends, but not those.
@@ -156,9 +158,12 @@ type evidence struct {
 	separator byte
 	// nullEscape and nullWord are true if a cell is \N or NULL.
 	nullEscape, nullWord bool
-	// escape is true if there is an escape that programs write, escapedQuote if it is a \" that does not end a cell, and backslash if
-	// a backslash is not part of such an escape.
-	escape, escapedQuote, backslash bool
+	// escape is true if there is an escape that SQL shells write, and otherEscape if there is one that only other programs write.
+	escape, otherEscape bool
+	// escapedQuote is true if a \" does not end a cell. doubledQuote is true if a line doubles its quotes instead.
+	escapedQuote, doubledQuote bool
+	// backslash is true if a backslash is not part of an escape.
+	backslash bool
 
 	// The remaining fields are for tab-separated files.
 	lines, tabs int  // the number of lines, and of tabs in the first
@@ -182,6 +187,7 @@ func (e *evidence) read(ctx context.Context, l *layout) (err error) {
 			return fmt.Errorf("%s: %w", l.file.Name, err)
 		}
 		line = line[:r.contentEnd(line)]
+		e.doubledQuote = e.doubledQuote || bytes.Contains(line, []byte(`""`)) && e.doublesQuotes(line)
 		if e.addBackslashes(line); e.separator == '\t' {
 			e.addCells(line)
 		}
@@ -196,20 +202,39 @@ func (e *evidence) addBackslashes(line []byte) {
 			return
 		}
 		i += at
-		// A path such as C:\new or \\nas\temp is not an escape.
-		drive := i >= 2 && line[i-1] == ':' && line[i-2] >= 'A' && line[i-2] <= 'Z' && (i == 2 || !isWordByte(line[i-3]))
+		drive := i >= 2 && line[i-1] == ':' && isWordByte(line[i-2]) && (i == 2 || !isWordByte(line[i-3]))
 		switch {
-		case ends(i + 1): // INTO OUTFILE escapes separators and line feeds so, but paths end so too
+		case drive && (ends(i+1) || line[i+1] != '\\'), (i == 0 || ends(i-1)) && isNetworkPath(line[i:]):
+			e.backslash = true // C:\new
+		case ends(i + 1), strings.IndexByte("rbZ'", line[i+1]) >= 0:
+			e.otherEscape = true
 		case line[i+1] == 'N' && (i == 0 || ends(i-1)) && ends(i+2):
 			e.nullEscape = true
 		case line[i+1] == '"':
-			e.escapedQuote = e.escapedQuote || !ends(i+2) && line[i+2] != '"'
-		case line[i+1] == '\\', !drive && strings.IndexByte("0nrtbZ'", line[i+1]) >= 0:
+			e.otherEscape, e.escapedQuote = true, e.escapedQuote || !ends(i+2) && line[i+2] != '"'
+		case strings.IndexByte(`0nt\`, line[i+1]) >= 0:
 			e.escape = true
 		default:
 			e.backslash = true
 		}
 	}
+}
+
+// isNetworkPath reports whether text begins with two backslashes, a host name and a single backslash.
+func isNetworkPath(text []byte) bool {
+	rest, ok := bytes.CutPrefix(text, []byte(`\\`))
+	host, share, _ := bytes.Cut(rest, []byte(`\`))
+	return ok && len(host) > 1 && !bytes.ContainsAny(host, "\t ,;") && len(share) > 1 && isWordByte(share[0]) && isWordByte(share[1])
+}
+
+// doublesQuotes reports whether a line has two quotes in a row that are neither an empty cell nor begin with an escaped one.
+func (e *evidence) doublesQuotes(line []byte) bool {
+	for i := 1; i+1 < len(line); i++ {
+		if line[i] == '"' && line[i+1] == '"' && line[i-1] != '\\' && line[i-1] != e.separator {
+			return true
+		}
+	}
+	return false
 }
 
 func (e *evidence) addCells(line []byte) {
@@ -233,8 +258,10 @@ func (e *evidence) addCells(line []byte) {
 func (e *evidence) apply(d *dialect, expected, plain bool) {
 	tabs := e.separator == '\t'
 	unquoted := tabs && !e.ragged && !e.quotedNames
-	batch := unquoted && !e.backslash && !e.nullEscape && (e.nullWord || e.escape)
-	d.escapes = batch || e.escapedQuote && !unquoted || !e.backslash && (e.nullEscape || e.escape && expected)
+	batch := unquoted && !e.backslash && !e.otherEscape && !e.nullEscape && (e.nullWord || e.escape)
+	expected = expected && (e.escape || e.otherEscape)
+	d.escapes = batch || !e.backslash && (e.escapedQuote && !unquoted || (e.nullEscape || expected) && (!e.doubledQuote || tabs))
+	d.escapedQuotes = e.escapedQuote && !unquoted && !d.escapes
 	d.noQuotes = batch || unquoted && e.stray && (!e.quoted || e.nullEscape) && e.tabs > 0
 	switch {
 	case e.nullEscape:

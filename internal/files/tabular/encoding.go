@@ -226,12 +226,12 @@ func invalidUTF8(at position, o *Options) error {
 func (l *layout) checkText(r *record, text []byte) error {
 	switch {
 	case l.charset.decoder != nil && bytes.Contains(text, []byte("\ufffd")):
-		r.warning = "U+FFFD stands for bytes that are not valid " + l.charset.name
+		r.warn("U+FFFD stands for bytes that are not valid " + l.charset.name)
 	case l.charset.decoder != nil || utf8.Valid(text):
 	case l.options.Encoding == "":
 		return invalidUTF8(l.position(r), l.options)
 	default:
-		r.warning = "cells that are not valid UTF-8 are binary strings"
+		r.warn("cells that are not valid UTF-8 are binary strings")
 		for i, c := range r.cells {
 			if !utf8.Valid(c.text) {
 				r.cells[i].form = octets

@@ -23,11 +23,25 @@ func (in *inferrer) explain(out *Column, requested bool, doubt string) (findings
 		} else if parseType(c.declared).kinds != 0 && !requested && !o.AllText {
 			report(" is text, because %s cannot hold its values", c.declared)
 		}
+		if out.hex {
+			report(": values such as %s are read as hexadecimal", c.first.example())
+		} else if requested && t.isBinary() && c.values > 0 && c.part.unit == "line" && c.part.dialect.separator == 0 {
+			report(": the JSON strings are stored as they are, not decoded from base64")
+		}
 		if c.trimmed.n > 0 && !out.keepSpaces {
 			report(": removed the spaces around %s without quotes, first in %s; %s keeps them",
 				count(c.trimmed.n, "value"), c.trimmed.at, o.spell("all-text", ""))
 		}
 		return findings
+	}
+	if out.kind == nested && c.lossyJSON.n > 0 {
+		report(": JSON does not keep all digits or repeated keys of %s", c.lossyJSON.example())
+	}
+	if out.jsonStrings && c.part.dialect.separator == 0 && !c.notFinite {
+		return findings
+	}
+	if out.local {
+		report(": times without a zone are read in the session's time zone")
 	}
 	if c.missing.n > 0 {
 		report(": %s such as %s became NULL%s", count(c.missing.n, "value"), c.missing.example(), remedy("TEXT", "keeps them"))
@@ -51,14 +65,31 @@ func (in *inferrer) explainNumbers(out *Column, t sqlType, requested bool, repor
 	if r.unit != "" {
 		report(": the values are stored without their unit %s", r.unit)
 	}
-	if c.may(pointNumber) && c.may(commaNumber) && r.separated.n > 0 && o.Decimal == 0 && (in.separator != ',' || r.grouped.n > 0) {
-		meaning, _, _ := appendNumber(nil, []byte(r.separated.value), decimalOf(out.kind))
-		report(": %s is read as %s; %s changes that", r.separated.example(), meaning, o.spell("decimal", string(decimalOf(out.kind^1))))
+	read := func(first *tally) string {
+		meaning, _, _ := appendNumber(nil, []byte(first.value), decimalOf(out.kind))
+		return fmt.Sprintf("%s is read as %s", first.example(), meaning)
+	}
+	switch both := c.possible&numberKinds == numberKinds; {
+	case o.Decimal != 0 || r.separated.n == 0:
+	case both && (in.separator != ',' || r.grouped.n > 0):
+		report(": %s; %s changes that", read(&r.separated), o.spell("decimal", string(decimalOf(out.kind^1))))
+	case !both && r.either.n > 0 && !r.both && (r.pointed > 0 || in.files > 1):
+		report(": %s, to agree with the other values", read(&r.either))
+	case out.kind == commaNumber && in.separator == ',':
+		report(": %s", read(&r.separated))
+	}
+	if r.padded.n > 0 && !out.literal {
+		report(": %s", read(&r.padded))
+	} else if r.paddedScale > r.shortest && !out.literal && !out.whole && !requested {
+		report(": the values differ in their number of trailing zeros, which %s does not keep", out.Type)
+	}
+	if o.Target != nil && o.Target.find(out.Name) != nil && o.Target.find(out.Name).AutoIncrement && r.zero.n > 0 {
+		report(": %s gets a generated value unless sql_mode has NO_AUTO_VALUE_ON_ZERO", r.zero.example())
 	}
 	switch most := string(r.greatest); {
 	case requested && r.needed > t.scale:
 		report(": values with %s are rounded to fit %s", count(r.needed, "decimal place"), out.Type)
-	case requested && c.declared != "FLOAT" && t.name == "FLOAT" && r.significant > floatDigits,
+	case requested && c.declared != "FLOAT" && t.name == "FLOAT" && (r.significant > floatDigits || r.huge),
 		requested && (t.name == "DOUBLE" || t.name == "REAL") && r.inexact:
 		report(": values with %d digits are rounded to fit %s", r.significant, out.Type)
 	case requested || r.scale > 0 || !nameHas(c.name, dayWords):
@@ -79,11 +110,17 @@ func (in *inferrer) explainTemporals(out *Column, t sqlType, requested bool, rep
 		return fmt.Sprintf("%s is read as %s", first.example(), meaning)
 	}
 	if first := c.calendar.century(); r.shortYear.n > 0 && o.FirstYear == 0 {
-		report(": two-digit years stand for %d to %d, so %s; %s changes that",
-			first, first+99, read(&r.shortYear), o.spell("first-year", ""))
+		report(": two-digit years stand for %d to %d, so %s; %s or %s changes that",
+			first, first+99, read(&r.shortYear), o.spell("first-year", ""), o.spell("date-order", "ymd"))
 	}
 	if c.may(dayMonth) && c.may(monthDay) && r.ordered.n > 0 && o.Order == "" {
 		report(": %s, like the dates of another column; %s changes that", read(&r.ordered), o.spell("date-order", ""))
+	}
+	if c.possible&temporalKinds != temporalKinds && r.ordered.n > 0 && o.Order == "" && in.files > 1 {
+		report(": all files have the same order of day and month, so %s", read(&r.ordered))
+	}
+	if r.minutes.n > 0 {
+		report(": %s, in hours and minutes", read(&r.minutes))
 	}
 	if r.shifted.n > 0 {
 		report(": times are converted to UTC and lose their offsets, so %s", read(&r.shifted))

@@ -68,13 +68,16 @@ func (p *partSurvey) isNote(r *record, gap bool) bool {
 		return false // the usual case, decided early
 	}
 	filled, first := r.filled()
+	if first >= len(p.columns) {
+		return false
+	}
+	typed := p.column(first).possible != 0 // so that a row would hardly have this text
+	if p.plain && len(r.cells) == len(p.names) && !typed && len(p.footer) == 0 {
+		return false
+	}
 	text := strings.ToLower(r.at(first))
 	if slices.ContainsFunc(notePrefixes, func(prefix string) bool { return strings.HasPrefix(text, prefix) }) {
 		return gap || filled == 1
 	}
-	if filled != 1 || first >= len(p.columns) || shapeOf(text) != wordShape || !strings.ContainsAny(text, " :") {
-		return false
-	}
-	typed := p.column(first).possible != 0 && p.rows > 0 // so a row could not have this text
-	return gap && !(p.plain && len(r.cells) == len(p.names) && !typed) || typed && len(r.cells) == 1
+	return filled == 1 && shapeOf(text) == wordShape && strings.ContainsAny(text, " :") && (gap || typed && len(r.cells) == 1)
 }

@@ -38,7 +38,9 @@ func (l *layout) findHeader(records []*record) error {
 		named = v.values == 0
 	}
 	if !named {
-		l.format += ", no header"
+		if l.format += ", no header"; o.Header == AnyHeader {
+			l.format += " (" + o.spell("header", "yes") + " changes that)"
+		}
 		return nil
 	}
 	l.format += ", names in " + l.position(head).String()
@@ -77,6 +79,9 @@ func countTitles(records []*record) int {
 	if records[start].isEmpty() {
 		return 0
 	}
+	if n := countLabelled(records[start:]); n > 0 {
+		return start + n
+	}
 	titles, widest := 0, 0
 	for at := start; at < len(records) && titles <= titlesMax; at++ {
 		r := records[at]
@@ -102,6 +107,15 @@ func countTitles(records []*record) int {
 		break
 	}
 	return start
+}
+
+// countLabelled returns the number of records such as "Account:;123" above a header, with the empty ones among and after them.
+func countLabelled(records []*record) int {
+	at := slices.IndexFunc(records, func(r *record) bool { return !r.isEmpty() && !strings.HasSuffix(r.at(0), ":") })
+	if at < 2 || at > titlesMax || !records[at-1].isEmpty() || !vote(records[at], records[at+1:]).isHeader() {
+		return 0
+	}
+	return at
 }
 
 // usualWidth returns the number of non-empty cells in the fullest records. It ignores the few widest ones, which may have a stray
@@ -198,6 +212,9 @@ type votes struct{ names, values int }
 
 func (v votes) isHeader() bool { return v.names > 0 && v.values == 0 }
 
+// nullWords are the marks for a missing value that are unlikely names.
+var nullWords = setOf("n/a #n/a null nan")
+
 // vote compares each cell of a record with the column below it.
 func vote(r *record, below []*record) (v votes) {
 	const longSeries = 5 // such as the days of a month
@@ -206,6 +223,9 @@ func vote(r *record, below []*record) (v votes) {
 		text := r.at(i)
 		own := shapeOf(text)
 		if own == noShape {
+			if (r.cells[i].form == absent || nullWords[strings.ToLower(text)]) && sampleColumn(below, i).shape > wordShape {
+				v.values++
+			}
 			continue
 		}
 		switch column := sampleColumn(below, i); {

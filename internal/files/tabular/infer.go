@@ -15,15 +15,18 @@ type inferrer struct {
 	// decimal and order resolve ambiguous numbers and dates. They are zero if neither the options nor the files decide.
 	decimal byte
 	order   Order
-	// separator is that of the table's delimited files, or 0.
+	// separator is that of the table's delimited files, or 0. mixed is true if they have different ones.
 	separator byte
+	mixed     bool
+	files     int
 }
 
 // inferTypes assigns types to the columns.
 func (s *survey) inferTypes() error {
 	o, t := s.options, s.table
-	t.inferrer = inferrer{options: o, rows: int(t.Rows)}
+	t.inferrer = inferrer{options: o, rows: int(t.Rows), files: len(t.parts)}
 	for _, p := range t.parts {
+		t.inferrer.mixed = t.inferrer.mixed || p.dialect.separator != t.parts[0].dialect.separator
 		if d := p.dialect; d.null == "NULL" && d.crIsText {
 			t.inferrer.separator = ',' // an SQL shell wrote the file, so numbers are as in a comma-separated one
 		} else {
@@ -67,7 +70,8 @@ func (t *Table) With(columns []Column) (_ *Table, findings []string, err error) 
 			}
 			findings = append(findings, more...)
 		}
-		own.Unit, own.Key = c.Unit, c.Key
+		name := parseType(c.Type).name
+		own.Unit, own.Key = c.Unit, c.Key && !strings.HasSuffix(name, "TEXT") && !strings.HasSuffix(name, "BLOB") && name != "JSON"
 	}
 	return &changed, findings, nil
 }
@@ -126,7 +130,8 @@ func (in *inferrer) setConversion(out *Column) {
 	case pointNumber, commaNumber:
 		r := &c.numbers[out.kind]
 		out.Unit = cmp.Or(out.Unit, r.unit)
-		out.bits = t.name == "BIT" && !r.negative && r.needed == 0 && !r.huge && !c.part.dialect.escapes
+		out.bits = t.name == "BIT" && !r.negative && r.needed == 0 && !r.huge && c.part.dialect.null != `\N`
+		out.literal = out.literal || t.name == "YEAR" && r.padded.n > 0 // 0000 is not 0
 		out.round, out.scale = r.needed > t.scale, t.scale
 		out.whole = t.scale == 0 && r.needed == 0
 		out.Key = c.ascending && r.scale == 0 && !r.huge && c.values == in.rows && c.values > 0 && t.scale == 0 && isKeyName(c.name) &&
@@ -135,11 +140,19 @@ func (in *inferrer) setConversion(out *Column) {
 		out.bits = t.name == "BIT"
 	case dayMonth, monthDay:
 		r := &c.temporals[out.kind-dayMonth]
-		out.offset = o.Target != nil && t.name == "TIMESTAMP"
+		out.offset, out.local = t.name == "TIMESTAMP", t.name == "TIMESTAMP" && r.zoned < c.values
 		if out.dateOnly = t.name == "DATE" && r.date; r.zoned > 0 && t.name == "DATETIME" {
 			out.Unit = cmp.Or(out.Unit, "UTC")
 		}
+	case unchecked:
+		out.local = t.name == "TIMESTAMP"
+	case nested:
+		out.jsonStrings = c.part.unit == "line"
 	case text:
+		out.hex = !c.notHex && !c.binary && c.values > 0 && c.part.dialect.separator != 0 && t.isBinary()
+		if t.name == "ENUM" || t.name == "SET" {
+			out.members = out.Type
+		}
 		if o.Target != nil && o.Target.find(out.Name) != nil {
 			// A file that quotes empty strings writes NULL as an empty cell.
 			out.emptyIsText = !o.Target.EmptyIsNull && (c.empty.n == 0 || o.Target.find(out.Name).NotNull)
@@ -160,6 +173,9 @@ func (in *inferrer) requestedKind(c *column, t sqlType) (kind, error) {
 		return boolean, nil
 	case t.kinds == 1<<nested:
 		return nested, nil
+	case t.kinds == temporalKinds && c.notTime.n > 0: // the server would guess: 45123 is 2045-12-03 to it
+		first := cmp.Or(c.outlier, c.notTime)
+		return 0, fmt.Errorf("%s: column %s: %s is not a valid %s", first.at.file, c.name, first.example(), t.name)
 	}
 	return unchecked, nil
 }
@@ -251,6 +267,14 @@ func (in *inferrer) numberDoubt(c *column, k kind) string {
 	if r.inexact && (r.huge || r.digits+r.scale > precisionMax) {
 		return "no numeric type holds all of its digits"
 	}
+	if r.padded.n > 0 {
+		return r.padded.example() + " would lose its leading zeros"
+	}
+	// The separator of thousands is trusted if the kind of file, a value with both separators or an option confirms it.
+	if r.either.n > 0 && !c.may(k^1) && r.pointed > 0 && !r.both && in.options.Decimal == 0 &&
+		(in.mixed || (k == commaNumber) != (in.separator == ';')) {
+		return r.either.example() + " may have a fraction or thousands, and other values have the other decimal separator"
+	}
 	if r.unit != "" || c.part.dialect.separator == 0 { // other formats distinguish numbers from text
 		return ""
 	}
@@ -272,7 +296,8 @@ func (in *inferrer) numberDoubt(c *column, k kind) string {
 	case k == pointNumber && r.paddedScale > 0 && nameHas(c.name, codeWords) && (r.needed > 0 || c.values == in.rows),
 		k == pointNumber && r.scale > r.shortest && nameHas(c.name, codeWords),
 		// 3.9 beside 3.10: a writer of numbers would give all values the same scale, or drop the zero.
-		k == pointNumber && r.shortest > 0 && r.paddedScale > r.shortest && r.scale <= 2 && r.digits <= 2 && !r.leadingZero &&
+		(k == pointNumber && r.shortest > 0 || k == commaNumber && in.separator == ',') && r.paddedScale > max(r.shortest, 1) &&
+			r.scale <= 2 && r.digits <= 2 && !r.leadingZero &&
 			!r.negative && r.plus.n == 0:
 		return c.first.example() + " may be a version or a code, in which 1.1 and 1.10 differ"
 	}
@@ -287,6 +312,8 @@ func (in *inferrer) temporalDoubt(c *column, k kind) string {
 		return r.precise.example() + " is more precise than a microsecond"
 	case r.zoned > 0 && r.zoned < c.values:
 		return "only some of its values have a time zone"
+	case r.minutes.n > 0 && nameHas(c.name, durationWords):
+		return r.minutes.example() + " may be minutes and seconds, or a score"
 	case nameHas(c.name, dateWords):
 	case r.doubtful.n > 0 && (!r.padded && in.options.Order == "" || nameHas(c.name, codeWords)):
 		return r.doubtful.example() + " may be a version or a code"

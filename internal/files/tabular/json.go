@@ -191,13 +191,13 @@ func jsonCell(r *record, value []byte) (cell, error) {
 		text, err := unquoteJSON(value)
 		if bytes.Contains(text, []byte("\ufffd")) && !bytes.Contains(value, []byte("\ufffd")) &&
 			!bytes.Contains(bytes.ToLower(value), []byte(`\ufffd`)) {
-			r.warning = "half of a surrogate pair became U+FFFD"
+			r.warn("half of a surrogate pair became U+FFFD")
 		}
 		return cell{text, textual}, err
 	case '{', '[':
 		finite := withoutNonFinite(value)
 		if !bytes.Equal(finite, value) {
-			r.warning = warnNonFinite
+			r.warn(warnNonFinite)
 		}
 		var out bytes.Buffer
 		err := json.Compact(&out, finite)
@@ -216,6 +216,6 @@ func documentCell(r *record, value []byte) cell {
 	if fitsJSONColumn(value, 0) {
 		return cell{value, document}
 	}
-	r.warning = "a column is text and not JSON, which would lose digits, a repeated key or deep nesting"
+	r.warn("a nested value has digits, a repeated key or a depth that only a text column keeps")
 	return cell{value, verbatim}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"strings"
 
 	"github.com/scree-db/scree/internal/files/parquet"
@@ -57,6 +58,11 @@ func detectLayouts(ctx context.Context, f File, o *Options) ([]*layout, error) {
 		}
 	}
 	l := &layout{file: f, options: o, unit: "row"}
+	for directory := range strings.SplitSeq(path.Dir(f.Name), "/") {
+		if key, _, found := strings.Cut(directory, "="); found && key != "" {
+			l.report("if the directory %s is a partition, its column %s is not in the file and not imported", directory, key)
+		}
+	}
 	switch {
 	case strings.HasPrefix(head, zipMagic+"\x03\x04"), strings.HasPrefix(head, zipMagic+"\x05\x06"):
 		return l.detectZip(ctx)
@@ -106,6 +112,12 @@ func (l *layout) describeDialect() {
 	if d.escapes {
 		rules = append(rules, `backslashes are read as escapes, such as \n for a line break`)
 	}
+	if d.escapedQuotes {
+		rules = append(rules, `\" within quotes is read as a quote`)
+	}
+	if d.null != "" && d.escapes {
+		rules = append(rules, "an empty cell is read as an empty string")
+	}
 	if d.null != "" {
 		rules = append(rules, "the cell "+d.null+" is read as NULL")
 	}
@@ -150,6 +162,9 @@ func (l *layout) detectGrid(ctx context.Context) error {
 	}
 	if len(l.names) == 0 {
 		return fmt.Errorf("%s: the file is empty", l.file.Name)
+	}
+	if len(l.names) == 1 && strings.Contains(l.names[0], `" "`) {
+		l.report("the file has one column; if spaces separate its cells, use %s", l.options.spell("separator", " "))
 	}
 	return nil
 }

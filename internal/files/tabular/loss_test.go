@@ -68,6 +68,8 @@ func TestHeaders(t *testing.T) {
 		},
 		"title":              {text: "Staff\nid,name\n1,a\n", cells: "id|name: 1|a", warning: "line 1 is above the table"},
 		"metadata":           {text: "From,Ann\nTo,Bob\n\na,b,c\n1,2,3\n", cells: "a|b|c: 1|2|3", warning: "left out: To | Bob"},
+		"labelled lines":     {text: "To:;x\nOn:;y\n\na;b\n1;2\n", cells: "a|b: 1|2", warning: "left out: To: | x"},
+		"missing, no header": {text: "Ann,n/a\nBob,5\n", cells: "c1|c2: Ann|NULL;Bob|5", warning: "became NULL"},
 		"units":              {text: "a,b\nkg,[m]\n1,2\n", cells: "a|b: 1|2", warning: "line 2 has units"},
 		"skipped rows":       {"x\na,b\nc,d\n", with(t, "skip-rows", "1"), "a|b: c|d", ""},
 		"equal names":        {text: "a,A,a,a_2\n1,2,3,4\n", cells: "a|A_3|a_4|a_2: 1|2|3|4", warning: "column 3 is named a_4"},
@@ -103,6 +105,12 @@ func TestRows(t *testing.T) {
 		"quote in a cell":   {text: "a,b\n\"Hi\" she said,1\n\"a \"big\" one\",2\n", cells: `a|b: "Hi" she said|1;a "big" one|2`},
 		"quotes in tabs":    {text: "a\tb\n\"x\t1\ny\t2\n", cells: `a|b: "x|1;y|2`},
 		"paths":             {text: "a\tb\n1\tC:\\new\\table\n", cells: `a|b: 1|C:\new\table`},
+		"relative paths":    {text: "a\tb\n1\tdocs\\new\\bin\n", cells: `a|b: 1|docs\new\bin`},
+		"row like a note":   {text: "a,b\nx,1\n* y,\n", cells: "a|b: x|1;* y|NULL"},
+		"list or decimal":   {text: "a\n\"10,20\"\n", cells: "a: 10.20", warning: "10,20 in line 2 is read as 10.20"},
+		"network paths":     {text: "a\tb\n1\t\\\\nas\\temp\n", cells: `a|b: 1|\\nas\temp`},
+		"escaped quotes":    {text: "a,b\n\"\\\"x\\\" y\",C:\\new\n", cells: `a|b: "x" y|C:\new`, warning: "read as a quote"},
+		"doubled quotes":    {text: "a,b\n\"x\"\"\\n\",\\N\n,y\n", cells: `a|b: x"\n|NULL;NULL|y`, warning: `\N is read as NULL`},
 		"paths and NULL":    {text: "a,b\n\\N,x\\dir\n1,\\N\n", cells: `a|b: NULL|x\dir;1|NULL`, warning: `\N is read as NULL`},
 		"batch": {
 			text: "a\tb\n1\t\n2\tNULL\n3\t \"x\\ty\r\n", cells: "a|b: 1|;2|NULL;3| \"x\\ty\\r", warning: "read as escapes",
@@ -118,7 +126,7 @@ func TestJSON(t *testing.T) {
 		"nested NaN":    {text: `{"a":[NaN,"NaN"]}`, cells: `a: [null,"NaN"]`, warning: "within a nested value"},
 		"repeated keys": {text: `{"a":1,"A":2,"a":3}`, cells: "a|A_2|a_3: 1|2|3", warning: "more than once"},
 		"nested digits": {
-			text: `{"a":[0.12345678901234567890123]}`, cells: "a: [0.12345678901234567890123]", warning: "text and not JSON",
+			text: `{"a":[0.12345678901234567890123]}`, cells: "a: [0.12345678901234567890123]", warning: "only a text column keeps",
 		},
 		"strings":     {text: `{"a":"\u0000N","b":"1"}{"a":"","b":"2"}`, cells: `a|b: \0N|1;|2`},
 		"arrays":      {`[["a","b"],[1,"x"],[2,null,3]]`, with(t, "header", "yes"), "a|b|c3: 1|x|NULL;2|NULL|3", ""},
@@ -145,6 +153,12 @@ func TestConversionsLoseNothing(t *testing.T) {
 		{"1.5 3e400", "", "", "no numeric type"},
 		{"2026-01-01T10:00:00.123456789", "", "", "more precise"},
 		{"2026-01-01T10:00:00Z 2026-01-01T10:00:00", "", "", "only some"},
+		{"007 8", "", "", "leading zeros"},
+		{"1.234 1.101 1,5", "", "", "may have a fraction or thousands"},
+		{"3,1 3,10 4", "", "", "1.1 and 1.10 differ"},
+		{"250.00 250.0 250", "DECIMAL(18,2)", "250.00 250.0 250", "trailing zeros"},
+		{"3:45 12:10", "TIME", "03:45:00 12:10:00", "in hours and minutes"},
+		{"36:00:00 -01:30:00", "TIME", "36:00:00 -01:30:00", ""},
 		{"+5 -3", "INT", "5 -3", ""},
 		{"1,234,567 101,102,103", "INT", "1234567 101102103", ""},
 		{"1e20 1.5e-40", "DOUBLE", "100000000000000000000 15e-41", ""},
@@ -154,7 +168,7 @@ func TestConversionsLoseNothing(t *testing.T) {
 		{"5_kg 7_kg", "INT", "5 7", "without their unit kg"},
 		{"6/17/47 1/20/29", "DATE", "1947-06-17 2029-01-20", "6/17/47 in line 2 is read as 1947-06-17"},
 		{"1965-03-01T10:00:00Z", "DATETIME", "1965-03-01_10:00:00", "DATETIME in UTC"},
-		{"2026-03-01T10:00:00+02:00", "TIMESTAMP", "2026-03-01_08:00:00", "converted to UTC"},
+		{"2026-03-01T10:00:00+02:00", "TIMESTAMP", "2026-03-01_08:00:00+00:00", "converted to UTC"},
 	} {
 		file := "x\n"
 		for cell := range strings.FieldsSeq(c.cells) {
@@ -172,16 +186,26 @@ func TestConversionsLoseNothing(t *testing.T) {
 
 func TestRequestedTypes(t *testing.T) {
 	checkCases(t, map[string]lossCase{
-		"text":       {"a,b\n1.50,n/a\n2,3\n", with(t, "type", "A=text", "type", "b=CHAR(3)"), "a|b: 1.50|n/a;2|3", ""},
-		"number":     {"a\n+1\n2E3\n", with(t, "type", "a=BIGINT"), "a: 1;2000", ""},
-		"rounded":    {"a\n1.25\n", with(t, "type", "a=DECIMAL(5,1)"), "a: 1.3", "rounded to fit DECIMAL(5,1)"},
-		"date":       {"a\n2026-01-02 10:00\n", with(t, "type", "a=DATE"), "a: 2026-01-02", "times of day are dropped"},
-		"bits":       {"a\n65\n", with(t, "type", "a=BIT(8)"), "a: A", ""},
+		"text":         {"a,b\n1.50,n/a\n2,3\n", with(t, "type", "A=text", "type", "b=CHAR(3)"), "a|b: 1.50|n/a;2|3", ""},
+		"number":       {"a\n+1\n2E3\n", with(t, "type", "a=BIGINT"), "a: 1;2000", ""},
+		"rounded":      {"a\n1.25\n", with(t, "type", "a=DECIMAL(5,1)"), "a: 1.3", "rounded to fit DECIMAL(5,1)"},
+		"date":         {"a\n2026-01-02 10:00\n", with(t, "type", "a=DATE"), "a: 2026-01-02", "times of day are dropped"},
+		"bits":         {"a\n65\n", with(t, "type", "a=BIT(8)"), "a: A", ""},
+		"zeros":        {"a\n007\n01.5\n", with(t, "type", "a=INT"), "a: 7;2", "rounded to fit INT"},
+		"year":         {"a\n0000\n", with(t, "type", "a=YEAR"), "a: 0000", ""},
+		"compact date": {"a\n20260102\n", with(t, "type", "a=DATE"), "a: 20260102", ""},
+		"hexadecimal":  {"a\n0x6162\n", with(t, "type", "a=BLOB"), "a: ab", "read as hexadecimal"},
+		"JSON strings": {`{"a":"12"}{"a":12}{"a":""}`, with(t, "type", "a=JSON"), `a: "12";12;""`, ""},
+		"JSON digits": {
+			"a\n[1.00000000000000000001]\n", with(t, "type", "a=JSON"), "a: [1.00000000000000000001]", "not keep all digits",
+		},
 		"first year": {"a\n6/17/47\n", with(t, "first-year", "1950"), "a: 2047-06-17", ""},
 		"year first": {"a\n24-01-15\n", with(t, "date-order", "ymd", "first-year", "2000"), "a: 2024-01-15", ""},
 	})
 	_, err := Survey(t.Context(), []File{inMemory("a\n1\n")}, with(t, "type", "b=TEXT"))
 	require.ErrorContains(t, err, "there is no column b")
+	_, err = Survey(t.Context(), []File{inMemory("a\n45123\n")}, with(t, "type", "a=DATE"))
+	require.ErrorContains(t, err, "45123 in line 2 is not a valid DATE")
 }
 
 func TestRefusals(t *testing.T) {

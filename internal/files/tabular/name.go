@@ -67,7 +67,8 @@ func truncate(name string, most int) string {
 var (
 	dateWords = setOf("date dates day datum data fecha tag time timestamp born birth birthday birthdate dob created updated " +
 		"start end due expires expiry since from until when geburtsdatum geboren")
-	codeWords = setOf("version versions ver release revision build firmware section chapter clause code")
+	durationWords = setOf("length duration runtime pace lap split elapsed score result ratio verse dauer")
+	codeWords     = setOf("version versions ver release revision build firmware section chapter clause code")
 )
 
 // nameHas reports whether a column name contains one of the words. Words end at anything but a letter, and where camel case begins

@@ -24,6 +24,7 @@ type number struct {
 	unit string // before or after the number, such as € or kg
 
 	// The remaining fields describe notations that codes, lists and addresses have too.
+	padded   bool // 007
 	plus     bool // +12
 	marked   bool // (12) and 12-
 	exponent bool // 1E20, but neither 1.5E20 nor 1E+20
@@ -166,7 +167,7 @@ func approximate(literal []byte) float64 {
 
 // appendWhole appends the digits of the integer part, which may be in groups of three.
 func (n *number) appendWhole(dst, whole []byte, decimal byte) (_ []byte, ok bool) {
-	group, size := byte(0), 0
+	group, size, begin := byte(0), 0, len(dst)
 	for i, c := range whole {
 		switch {
 		case c >= '0' && c <= '9':
@@ -184,8 +185,10 @@ func (n *number) appendWhole(dst, whole []byte, decimal byte) (_ []byte, ok bool
 		}
 	}
 	n.group, n.address = group, group == '.' && isAddress(whole)
-	// A value with leading zeros, such as 007, is an identifier and not a number.
-	return dst, (group == 0 || size == 3) && (len(whole) < 2 || whole[0] != '0')
+	for n.padded = len(whole) > 1 && whole[0] == '0'; len(dst) > begin+1 && dst[begin] == '0'; {
+		dst = append(dst[:begin], dst[begin+1:]...)
+	}
+	return dst, group == 0 || size == 3
 }
 
 func isAddress(groups []byte) bool {

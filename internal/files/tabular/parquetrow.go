@@ -39,7 +39,7 @@ var errRowSize = fmt.Errorf("rows of more than %d MiB are not supported", record
 
 func (a *assembler) readRow(columns []*parquet.Column) (err error) {
 	r := &a.record
-	a.columns, a.buf, a.ends, r.line, r.warning = columns, a.buf[:0], a.ends[:0], r.line+1, ""
+	a.columns, a.buf, a.ends, r.line, r.warnings = columns, a.buf[:0], a.ends[:0], r.line+1, nil
 	for i, n := range a.fields {
 		c, begin, f := columns[n.First], len(a.buf), absent
 		switch {
@@ -168,12 +168,13 @@ func (a *assembler) appendLeaf(n *parquet.Node, key bool) error {
 	var f form
 	switch a.scratch, f = a.leaves[n.First].append(a.scratch[:0], c.Value); {
 	case f == octets:
-		a.record.warning = "binary strings within nested values are in base64"
+		a.record.warn("binary strings within nested values are in base64")
 		a.buf = append(base64.StdEncoding.AppendEncode(append(a.buf, '"'), a.scratch), '"')
 	case key || f == verbatim || f == dated:
 		a.buf = appendJSONString(a.buf, a.scratch)
 	case f == notFinite:
-		a.buf, a.record.warning = append(a.buf, "null"...), warnNonFinite
+		a.buf = append(a.buf, "null"...)
+		a.record.warn(warnNonFinite)
 	default:
 		a.buf = append(a.buf, a.scratch...)
 	}

@@ -199,7 +199,7 @@ func (s *recordReader) bareCell(from int) (next int, _ form, err error) {
 	switch {
 	case s.null != "" && string(text) == s.null:
 		return next, absent, nil
-	case s.null != "" && len(text) == 0, s.null == "NULL":
+	case s.null != "" && s.escapes && len(text) == 0, s.null == "NULL":
 		f = quoted
 	case s.keepSpaces, s.keepControls && len(text) > 0 && text[0] != ' ' && text[len(text)-1] != ' ':
 		f = spaced
@@ -250,7 +250,7 @@ func (s *recordReader) quotedCell(from, quote int) (next int, _ form, err error)
 	for i := quote + 1; ; i = 0 {
 		for text := s.text; i < len(text); i++ {
 			switch c := text[i]; {
-			case c == '\\' && s.escapes && i+1 < len(text):
+			case c == '\\' && i+1 < len(text) && (s.escapes || s.escapedQuotes && (text[i+1] == '"' || text[i+1] == c)):
 				i++
 				s.unescape(text[i])
 			case stray && (c == s.separator || i >= s.contentEnd(text)): // "Hello" she said

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/xuri/excelize/v2"
 )
@@ -194,7 +196,7 @@ func (s *sheetCells) fill(r *record, values []string, infos []cellInfo) error {
 		switch {
 		case value == "":
 			if c.form = bare; info.formula && info.kind != "str" {
-				r.warning = "a formula without a saved result became NULL"
+				r.warn("a formula without a saved result became NULL")
 			}
 		case info.kind == "b":
 			c = cell{strconv.AppendBool(nil, value != "0" && !strings.EqualFold(value, "false")), truth}
@@ -205,7 +207,9 @@ func (s *sheetCells) fill(r *record, values []string, infos []cellInfo) error {
 			if err != nil {
 				return err
 			}
-			c = s.number(value, format)
+			if c = s.number(value, format); format.text != "" && c.form != dated {
+				r.warn("numbers are stored without the text " + shorten(format.text) + " of their format")
+			}
 		}
 		r.cells = append(r.cells, c)
 	}
@@ -218,8 +222,9 @@ func (s *sheetCells) fill(r *record, values []string, infos []cellInfo) error {
 // numberFormat is the meaning that a display format gives a number.
 type numberFormat struct {
 	date, clock bool
-	elapsed     bool // hours may exceed 23
-	width       int  // the number is a code that is padded with zeros to this width
+	elapsed     bool   // hours may exceed 23
+	width       int    // the number is a code that is padded with zeros to this width
+	text        string // shown with the number, such as a currency
 }
 
 func (s *sheetCells) format(style int) (numberFormat, error) {
@@ -249,13 +254,21 @@ func parseNumberFormat(code string) (f numberFormat) {
 	var tokens []byte
 	for i := 0; i < len(code) && code[i] != ';'; i++ {
 		switch c := code[i]; c {
-		case '\\', '_', '*':
+		case '\\':
+			_, size := utf8.DecodeRuneInString(code[i+1:])
+			f.text, i = f.text+code[i+1:i+1+size], i+size
+		case '_', '*':
 			i++
 		case '"':
-			i += max(strings.IndexByte(code[i+1:], '"'), 0) + 1
+			inside, _, _ := strings.Cut(code[i+1:], `"`)
+			f.text, i = f.text+inside, i+len(inside)+1
 		case '[':
 			inside, _, _ := strings.Cut(code[i+1:], "]")
 			f.elapsed = f.elapsed || inside != "" && strings.Trim(inside, "hHmMsS") == ""
+			if symbol, ok := strings.CutPrefix(inside, "$"); ok {
+				symbol, _, _ = strings.Cut(symbol, "-")
+				f.text += symbol
+			}
 			i += len(inside) + 1
 		default:
 			tokens = append(tokens, c)
@@ -265,8 +278,16 @@ func parseNumberFormat(code string) (f numberFormat) {
 	f.clock = f.elapsed || strings.ContainsAny(letters, "hs")
 	f.date = !f.elapsed && (strings.ContainsAny(letters, "yd") || !f.clock && strings.Contains(letters, "m"))
 	if zeros := strings.Count(letters, "0"); zeros > 1 && strings.Trim(letters, "0- ") == "" {
-		f.width = zeros
+		if f.width = zeros; strings.Contains(letters, "-") {
+			f.text += "-"
+		}
 	}
+	for _, r := range letters {
+		if unicode.Is(unicode.Sc, r) {
+			f.text += string(r)
+		}
+	}
+	f.text = strings.TrimSpace(f.text)
 	return f
 }
 
@@ -276,24 +297,9 @@ func (s *sheetCells) number(value string, f numberFormat) cell {
 	if err != nil || math.IsNaN(v) || math.IsInf(v, 0) {
 		return cell{[]byte(value), verbatim}
 	}
-	const day, daysMax = 24 * 60 * 60 * 1000, 2_958_466 // in milliseconds; up to the year 9999
-	ms := int64(math.Round(v * day))
-	switch {
-	case !f.date && !f.clock || v < 0 || v >= daysMax:
-	case f.elapsed || ms < day && (!f.date || !s.from1904):
-		return cell{time.UnixMilli(ms).UTC().AppendFormat(fmt.Appendf(nil, "%02d", ms/(day/24)), ":04:05.999"), dated}
-	default:
-		epoch := time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)
-		if s.from1904 {
-			epoch = time.Date(1904, 1, 1, 0, 0, 0, 0, time.UTC)
-		} else if v < 60 { // spreadsheets count a 29 February 1900
-			ms += day
-		}
-		layout := "2006-01-02 15:04:05.999"
-		if !f.clock && ms%day == 0 {
-			layout = time.DateOnly
-		}
-		return cell{time.UnixMilli(epoch.UnixMilli()+ms).UTC().AppendFormat(nil, layout), dated}
+	const daysMin, daysMax = -693_593, 2_958_466 // the years 1 to 9999
+	if (f.date || f.clock) && v >= daysMin && v < daysMax {
+		return s.time(v, len(value) > len("45000.1234567890"), f)
 	}
 	switch integer := strings.Trim(value, "0123456789") == ""; {
 	case integer && f.width > 0:
@@ -304,4 +310,36 @@ func (s *sheetCells) number(value string, f numberFormat) cell {
 		return cell{strconv.AppendInt(nil, int64(v), 10), numeric}
 	}
 	return cell{strconv.AppendFloat(nil, v, 'g', -1, 64), numeric} // files have 1.1 as 1.1000000000000001
+}
+
+// time converts a number of days. precise is true if the file has enough digits for microseconds.
+func (s *sheetCells) time(days float64, precise bool, f numberFormat) cell {
+	const day, noise = secondsPerDay * 1e6, 10 // in microseconds
+	whole, fraction := math.Modf(days)
+	exact := int64(whole)*day + int64(math.Round(fraction*day))
+	micros := int64(math.Round(float64(exact)/1e3)) * 1e3
+	if precise && max(exact-micros, micros-exact) > noise {
+		micros = exact
+	}
+	if f.elapsed || !f.date && micros < day || f.clock && micros > 0 && micros < day && !s.from1904 {
+		sign := ""
+		if micros < 0 {
+			sign, micros = "-", -micros
+		}
+		return cell{time.UnixMicro(micros).UTC().AppendFormat(fmt.Appendf(nil, "%s%02d", sign, micros/3600e6), ":04:05.999999"), dated}
+	}
+	epoch := time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)
+	switch { // spreadsheets count a 29 February 1900
+	case s.from1904:
+		epoch = time.Date(1904, 1, 1, 0, 0, 0, 0, time.UTC)
+	case days >= 60 && days < 61:
+		return cell{[]byte("1900-02-29"), dated}
+	case days >= 1 && days < 60:
+		micros += day
+	}
+	layout := datetimeLayout
+	if !f.clock && micros%day == 0 {
+		layout = time.DateOnly
+	}
+	return cell{time.UnixMicro(epoch.UnixMicro()+micros).UTC().AppendFormat(nil, layout), dated}
 }

@@ -37,6 +37,11 @@ type Column struct {
 // Warnings returns the findings that say what was left out or changed.
 func (t *Table) Warnings() []string { return t.Findings[len(t.parts):] }
 
+// HasLocalTimes reports whether a TIMESTAMP column receives times without a zone, which the session's time zone must interpret.
+func (t *Table) HasLocalTimes() bool {
+	return slices.ContainsFunc(t.Columns, func(c Column) bool { return c.local })
+}
+
 // part is one file of a table.
 type part struct {
 	*layout
@@ -123,12 +128,12 @@ func (p *partSurvey) addRecord(r *record) error {
 	if p.records++; p.records <= p.skip {
 		return nil
 	}
-	if r.warning != "" {
-		i := slices.IndexFunc(p.warnings, func(t *tally) bool { return t.value == r.warning })
+	for _, warning := range r.warnings {
+		i := slices.IndexFunc(p.warnings, func(t *tally) bool { return t.value == warning })
 		if i < 0 {
 			i, p.warnings = len(p.warnings), append(p.warnings, new(tally))
 		}
-		p.warnings[i].add([]byte(r.warning), new(p.position(r)))
+		p.warnings[i].add([]byte(warning), new(p.position(r)))
 	}
 	if p.grid && (r.isEmpty() || !p.isRow(r)) {
 		if p.gap = true; p.isRow(r) {

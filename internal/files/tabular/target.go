@@ -15,8 +15,8 @@ type Target struct {
 type TargetColumn struct {
 	Name string
 	// Type is the SQL type. A text column receives cells verbatim, including surrounding spaces.
-	Type    string
-	NotNull bool
+	Type                   string
+	NotNull, AutoIncrement bool
 }
 
 // find returns the column with the given name, or nil.

@@ -49,6 +49,9 @@ func (c calendar) appendTemporal(dst, cell []byte, dayFirst bool) (_ []byte, m t
 	if dst, m, ok = appendISO(dst, cell); ok || !bytes.ContainsAny(cell, "-/.: ") {
 		return dst, m, ok
 	}
+	if dst, m, ok = appendElapsed(dst, cell); ok {
+		return dst, m, true
+	}
 	var d time.Time
 	rest := string(cell)
 	if date, after, found := cutDate(rest); found {
@@ -102,6 +105,45 @@ func appendISO(dst, cell []byte) (_ []byte, m temporal, ok bool) {
 		m.daytime = two(11)+two(14)+two(17)+m.needed > 0
 	}
 	return dst, m, true
+}
+
+// appendElapsed appends a time that is negative or has 24 hours and more, within the range of TIME.
+func appendElapsed(dst, cell []byte) (_ []byte, m temporal, ok bool) {
+	const hoursMax = 837
+	unsigned, negative := bytes.CutPrefix(cell, []byte("-"))
+	hours, rest, _ := bytes.Cut(unsigned, []byte(":"))
+	if len(hours) == 0 || len(hours) > 3 {
+		return dst, m, false
+	}
+	if n := smallNumber(string(hours)); n < 0 || n < 24 && !negative || n > hoursMax {
+		return dst, m, false
+	}
+	if _, m, ok = appendISO(nil, append([]byte("2000-01-01 00:"), rest...)); !ok || m.zoned {
+		return dst, temporal{}, false
+	}
+	m.date = false
+	return append(dst, cell...), m, true
+}
+
+// isSQLTime reports whether a value has a form that the server reads in only one way: a date, a datetime or a time with all of its
+// fields, or a date or datetime without separators. It need not be valid.
+func isSQLTime(value []byte) bool {
+	var room [32]byte
+	form := room[:0]
+	for _, c := range value[:min(len(value), len(room))] {
+		if c == '.' {
+			break
+		} else if isDigit(rune(c)) {
+			c = '0'
+		}
+		form = append(form, c)
+	}
+	switch string(form) {
+	case "0000-00-00", "0000-00-00 00:00:00", "0000-00-00T00:00:00", "00000000", "00000000000000",
+		"00:00:00", "000:00:00", "-00:00:00", "-000:00:00":
+		return true
+	}
+	return false
 }
 
 // cutDate splits s into a date and the time after it.

@@ -15,6 +15,10 @@ type sqlType struct {
 	scale int
 }
 
+func (t sqlType) isBinary() bool {
+	return strings.HasSuffix(t.name, "BINARY") || strings.HasSuffix(t.name, "BLOB")
+}
+
 func parseType(text string) sqlType {
 	words := strings.FieldsFunc(strings.ToUpper(text), func(r rune) bool { return strings.ContainsRune(" (),", r) })
 	if len(words) == 0 {

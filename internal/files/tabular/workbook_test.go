@@ -72,6 +72,7 @@ func TestWorkbook(t *testing.T) {
 	require.Equal(t, "id|code|zip|born|at|pay|ok|shift: 1|12|01234|2026-12-31|2026-12-31 01:30:00|1.1|1|12:00:00;"+
 		"2| 7|99999|NULL|2026-12-31|1000000|0|18:00:00", cells)
 	require.Contains(t, warnings, "row 1 is above the table")
+	require.Contains(t, warnings, "without the text days of their format")
 
 	require.NoError(t, book.SetSheetCol("Other", "A1", &[]any{"n", 5}))
 	require.NoError(t, book.SetCellFormula("Other", "B2", "A2*2"))
@@ -84,6 +85,16 @@ func TestWorkbook(t *testing.T) {
 	require.NoError(t, book.SetSheetVisible("Other", false))
 	_, warnings = summary(t, saved(), Options{})
 	require.Contains(t, warnings, "the hidden sheet Other was left out")
+}
+
+func TestSheetTimes(t *testing.T) {
+	for _, c := range [][3]string{
+		{"-18260", "yyyy-mm-dd", "1850-01-01"}, {"59", "yyyy-mm-dd", "1900-02-28"}, {"61", "yyyy-mm-dd", "1900-03-01"},
+		{"-0.5", "[h]:mm", "-12:00:00"}, {"1.5", "[h]:mm", "36:00:00"},
+		{"45000.5208333333", "d/m/y h:mm", "2023-03-15 12:30:00"}, {"45000.416668095553", "d/m/y h:mm", "2023-03-15 10:00:00.123456"},
+	} {
+		require.Equal(t, c[2], string(new(sheetCells).number(c[0], parseNumberFormat(c[1])).text))
+	}
 }
 
 const sheetRows = `<row><c t="inlineStr"><is><t>n</t></is></c></row><row r="2"><c r="A2"><v>1.1000000000000001</v></c></row>` +
@@ -118,7 +129,8 @@ func TestZipArchive(t *testing.T) {
 	_, err := Survey(t.Context(), []File{inMemory(archive)}, Options{})
 	require.ErrorContains(t, err, "zip archive with 2 files, and none was chosen; --member d/a.csv or --member d/b.csv decides")
 	checkCases(t, map[string]lossCase{
-		"one": {archive, Options{Member: "d/b.csv"}, "n: 2", ""}, "all": {archive, Options{Member: "*.csv"}, "n: 1;2", ""},
+		"one": {archive, Options{Member: "d/b.csv"}, "n: 2", "left out 1 other file of the archive: d/a.csv"},
+		"all": {archive, Options{Member: "*.csv"}, "n: 1;2", ""},
 	})
 	_, err = Survey(t.Context(), []File{inMemory(zipOf(t, "a.zip", archive))}, Options{Member: "*"})
 	require.ErrorContains(t, err, "extract it")
