@@ -60,6 +60,13 @@ func (s *server) removeChannelAtEnd(t *testing.T) {
 
 // catchUp waits until s has applied the whole log of source. It fails the test if the channel stops.
 func (s *server) catchUp(t *testing.T, source *server) {
+	if reason := s.awaitEnd(t, source); reason != "" {
+		t.Fatalf("the replica has stopped with error %s", reason)
+	}
+}
+
+// awaitEnd waits until s has applied the whole log of source, or has stopped. It then returns the error.
+func (s *server) awaitEnd(t *testing.T, source *server) string {
 	end, deadline := source.endOfLog(t), time.After(timeout)
 	poll := time.NewTicker(50 * time.Millisecond)
 	defer poll.Stop()
@@ -71,11 +78,11 @@ func (s *server) catchUp(t *testing.T, source *server) {
 			status[strings.Replace(name, "Master", "Source", 1)] = value
 		}
 		if reason := status["Last_SQL_Error"] + status["Last_IO_Error"]; reason != "" {
-			t.Fatalf("the replica has stopped with error %s: %s", status["Last_SQL_Errno"], reason)
+			return status["Last_SQL_Errno"] + ": " + reason
 		}
 		at := newPosition(t, status["Relay_Source_Log_File"], status["Exec_Source_Log_Pos"])
 		if at.file > end.file || at.file == end.file && at.offset >= end.offset {
-			return
+			return ""
 		}
 		select {
 		case <-poll.C:

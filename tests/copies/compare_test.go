@@ -62,8 +62,8 @@ func (r reader) table(name string) (c tableContents) {
 		case "enum", "set":
 			selected = append(selected, "CAST("+column+" AS UNSIGNED)")
 		case "json":
-			// These types print alike. An import may turn a decimal into another number of the same value.
-			selected = append(selected, "FIELD(JSON_TYPE("+column+"->'$.t'), 'STRING', 'DATE', 'TIME', 'DATETIME', 'BLOB')")
+			// These types print like strings, and a decimal like another number.
+			selected = append(selected, "FIELD(JSON_TYPE("+column+"->'$.t'), 'STRING', 'DATE', 'TIME', 'DATETIME', 'BLOB', 'DECIMAL')")
 		case "double":
 			if scale != null { // the bits beyond the scale of DOUBLE(M,D) depend on how a server rounds
 				selected[len(selected)-1] = "CAST(" + column + " AS DECIMAL(65, " + scale + "))"

@@ -16,15 +16,15 @@ func (w *workload) createTable() {
 
 // changeSchema runs one DDL statement.
 func (w *workload) changeSchema(t *table) {
-	if slices.ContainsFunc(t.columns, func(c *column) bool { return c.zoned }) {
-		w.replaceTable(t) // MySQL recomputes such columns if ALTER TABLE copies the table; see docs/limitations.md
-		return
-	}
 	pick(w.random, w.addColumn, w.addColumn, w.addColumn, w.modifyColumn, w.modifyColumn, w.modifyColumn, w.renameColumn, w.dropColumn,
 		w.addIndex, w.dropIndex, w.alterTable, w.replaceTable)(t)
 }
 
 func (w *workload) alter(t *table, change string) bool {
+	// The cluster stops if it cannot know whether its source has computed such a column again.
+	if !strings.Contains(change, "PARTITION") && slices.ContainsFunc(t.columns, func(c *column) bool { return c.zoned }) {
+		change += ", ALGORITHM = COPY"
+	}
 	return w.try("ALTER TABLE " + t.name + " " + change)
 }
 
@@ -34,7 +34,7 @@ func (w *workload) place(t *table) string {
 
 func (w *workload) addColumn(t *table) {
 	c := w.newColumn(w.anyType(), w.oneIn(2))
-	if base := w.writable(t); w.oneIn(8) {
+	if base := w.writable(t); w.oneIn(8) && !base.refers { // MySQL has no stored column on one that a foreign key changes
 		c = w.newGenerated(base)
 	}
 	if w.alter(t, "ADD COLUMN "+c.definition()+w.place(t)) {
@@ -44,9 +44,6 @@ func (w *workload) addColumn(t *table) {
 
 func (w *workload) modifyColumn(t *table) {
 	old := w.writable(t)
-	if strings.HasPrefix(old.sql, "DOUBLE(") {
-		return // another type would show the bits beyond the scale, which depend on how a server rounds
-	}
 	f := old.family
 	if others := conversions[f]; others != nil && w.oneIn(2) {
 		f = pick(w.random, others...)
@@ -61,7 +58,11 @@ func (w *workload) modifyColumn(t *table) {
 	if c.indexed = old.indexed; c.indexed && c.large && !old.large {
 		return // the source may keep the index, which Scree rejects without a prefix length
 	}
-	if w.alter(t, "CHANGE COLUMN "+old.name+" "+c.definition()+w.place(t)) {
+	change := "CHANGE COLUMN " + old.name + " " + c.definition() + w.place(t)
+	if f == floats { // in place, MySQL and MariaDB keep the digits that the new type lacks, and the cluster stops
+		change += ", ALGORITHM = COPY"
+	}
+	if c.refers = old.refers; w.alter(t, change) {
 		*old = *c
 	}
 }

@@ -45,11 +45,9 @@ func (w *workload) changeRows(t *table) {
 
 func (w *workload) insert(t *table) {
 	verb, columns := pick(w.random, "INSERT", "INSERT", "INSERT IGNORE", "INSERT IGNORE", "REPLACE"), writableColumns(t)
-	if verb != "REPLACE" { // with minimal row images, the log lacks the columns that REPLACE resets
-		columns = slices.DeleteFunc(columns, func(c *column) bool {
-			return c.optional && w.oneIn(6) || c.family != documents && w.oneIn(40)
-		})
-	}
+	columns = slices.DeleteFunc(columns, func(c *column) bool {
+		return c.optional && w.oneIn(6) || c.family != documents && w.oneIn(40)
+	})
 	rows := make([]string, pick(w.random, 1, 1, 2, 3, 5, 20))
 	for i := range rows {
 		values := make([]string, len(columns))

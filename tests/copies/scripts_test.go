@@ -3,34 +3,71 @@ package copies
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-// testScripts runs the scripts in testdata at the source. They are reduced from seeds that have found faults. The cluster
-// replicates each, and then imports its result. The line "-- only: MariaDB" restricts a script to that source.
-func testScripts(t *testing.T, source, cluster *server) {
-	paths, err := filepath.Glob("testdata/*.sql")
+// forEachScript runs test for the scripts in a directory of testdata. The line "-- only: MariaDB" or "-- only: MySQL" restricts a
+// script to that peer. A file may have several scripts, each after a line "-- case: NAME".
+func forEachScript(t *testing.T, dir string, peer *server, test func(t *testing.T, script string)) {
+	paths, err := filepath.Glob(filepath.Join("testdata", dir, "*.sql"))
 	require.NoError(t, err)
+	require.NotEmpty(t, paths)
 	for _, path := range paths {
 		text, err := os.ReadFile(path)
 		require.NoError(t, err)
-		if source.kind != mariaDB && strings.Contains(string(text), "-- only: MariaDB\n") {
-			continue
+		cases := strings.Split(string(text), "-- case: ")
+		for _, script := range cases[min(1, len(cases)-1):] {
+			name := strings.TrimSuffix(filepath.Base(path), ".sql")
+			if len(cases) > 1 {
+				name, script, _ = strings.Cut(script, "\n")
+			}
+			if only := directive(script, "only"); only == "" || (only == "MariaDB") == (peer.kind == mariaDB) {
+				t.Run(name, func(t *testing.T) { test(t, strings.TrimSuffix(strings.TrimSpace(script), ";")) })
+			}
 		}
-		t.Run(strings.TrimSuffix(filepath.Base(path), ".sql"), func(t *testing.T) {
-			start := source.endOfLog(t)
-			w := newWorkload(t, 0, source, cluster)
-			w.must(strings.TrimSuffix(string(text), ";\n"))
-			t.Run("replica", func(t *testing.T) {
-				cluster.follow(t, source, start)
-				requireReplicated(t, w, cluster)
-			})
-			cluster.exec(t, "DROP DATABASE "+w.database)
-			importDatabase(t, w, cluster, "--once", "--no-users")
-			requireCopy(t, read(t, source, w.database, w.mariaDB), cluster, w.database, w.mariaDB)
-		})
 	}
+}
+
+// directive returns the text after "-- name: " in a script, or "".
+func directive(script, name string) string {
+	if m := regexp.MustCompile(`(?m)^-- ` + name + `: (.*)$`).FindStringSubmatch(script); m != nil {
+		return m[1]
+	}
+	return ""
+}
+
+// testScripts runs scripts that are reduced from faults.
+func testScripts(t *testing.T, peer, cluster *server) {
+	// The cluster replicates these from the peer, and then imports their result.
+	forEachScript(t, "", peer, func(t *testing.T, script string) {
+		w := replicateScript(t, script, peer, cluster)
+		cluster.exec(t, "DROP DATABASE "+w.database)
+		importDatabase(t, w, cluster, "--once", "--no-users")
+		requireCopy(t, read(t, peer, w.database, w.mariaDB), cluster, w.database, w.mariaDB)
+	})
+	// The peer replicates these from the cluster.
+	forEachScript(t, "source", peer, func(t *testing.T, script string) { replicateScript(t, script, cluster, peer) })
+	// These stop the cluster's channel, with an error that has the text of their line "-- error: ".
+	forEachScript(t, "stops", peer, func(t *testing.T, script string) {
+		start := peer.endOfLog(t)
+		newWorkload(t, 0, peer, cluster).must(script)
+		cluster.follow(t, peer, start)
+		require.NotEmpty(t, directive(script, "error"))
+		require.Contains(t, cluster.awaitEnd(t, peer), directive(script, "error"))
+	})
+}
+
+func replicateScript(t *testing.T, script string, source, replica *server) *workload {
+	start := source.endOfLog(t)
+	w := newWorkload(t, 0, source, replica)
+	w.must(script)
+	t.Run("replica", func(t *testing.T) {
+		replica.follow(t, source, start)
+		requireReplicated(t, w, replica)
+	})
+	return w
 }

@@ -13,6 +13,7 @@ type column struct {
 	options            string // what follows the type in the definition
 	nullable, optional bool   // optional: an INSERT may omit it
 	generated, indexed bool
+	refers             bool     // the column of a foreign key
 	zoned              bool     // a stored generated column that depends on the zone of the session that writes it
 	used               []string // values that were written, for conditions and duplicates
 }
@@ -155,7 +156,7 @@ func (w *workload) addForeignKey(t *table) []string {
 	}
 	parent, key := w.tables[i], w.tables[i].key
 	c := &column{columnType: key.columnType, name: w.newName("r"), options: " NULL", nullable: true, optional: true}
-	c.indexed = true
+	c.indexed, c.refers = true, true
 	c.value = func() string { return pick(w.random, append([]string{"NULL"}, key.used...)...) }
 	t.columns = append(t.columns, c)
 	return []string{

@@ -1,0 +1,56 @@
+-- case: orphans
+CREATE TABLE p (id INT PRIMARY KEY);
+CREATE TABLE c (p INT, k INT, FOREIGN KEY (p) REFERENCES p (id));
+SET foreign_key_checks = 0;
+INSERT INTO c VALUES (1, 1);
+SET foreign_key_checks = 1;
+ALTER TABLE c MODIFY k BIGINT;
+
+-- case: key_columns
+CREATE TABLE p (id VARCHAR(9) PRIMARY KEY, up VARCHAR(9), k INT, FOREIGN KEY (up) REFERENCES p (id)) CHARACTER SET latin1;
+CREATE TABLE c (p VARCHAR(9), k INT, CONSTRAINT f FOREIGN KEY (p) REFERENCES p (id)) CHARACTER SET latin1;
+INSERT INTO p VALUES ('é', NULL, 1);
+INSERT INTO c VALUES ('é', 1);
+ALTER TABLE c CHANGE p parent VARCHAR(9), MODIFY k BIGINT;
+ALTER TABLE p CHANGE id name VARCHAR(300), MODIFY k BIGINT;
+SET foreign_key_checks = 0;
+ALTER TABLE p CONVERT TO CHARACTER SET utf8mb4;
+ALTER TABLE c CONVERT TO CHARACTER SET utf8mb4;
+ALTER TABLE c DROP FOREIGN KEY f;
+
+-- case: invalid_dates
+SET sql_mode = 'ALLOW_INVALID_DATES';
+CREATE TABLE t (id INT PRIMARY KEY, d DATE, k INT);
+INSERT INTO t VALUES (1, '2021-02-30', 1);
+SET sql_mode = '';
+ALTER TABLE t MODIFY k BIGINT;
+
+-- case: scaled_doubles
+CREATE TABLE t (d DOUBLE(16,4), k INT);
+INSERT INTO t VALUES (-0.009, 1), (1.14, 2);
+ALTER TABLE t MODIFY k BIGINT;
+UPDATE t SET k = k + 1;
+ALTER TABLE t ADD e DOUBLE(9,2) DEFAULT 1.14;
+UPDATE t SET k = k + 1;
+
+-- case: new_values
+CREATE TABLE t (id INT PRIMARY KEY, s VARCHAR(9));
+INSERT INTO t VALUES (1, 'ab    ');
+ALTER TABLE t ADD d INT DEFAULT 1, ALTER d SET DEFAULT 2, ADD f FLOAT DEFAULT 1.2345678;
+ALTER TABLE t MODIFY s VARCHAR(3);
+
+-- case: stored_column
+-- only: MariaDB
+CREATE TABLE t (id INT PRIMARY KEY);
+INSERT INTO t VALUES (1);
+ALTER TABLE t ADD y INT AS ('a' = 'A') STORED;
+
+-- case: wide_text
+SET sql_mode = '';
+CREATE TABLE t (s TINYTEXT CHARACTER SET utf32);
+INSERT INTO t VALUES (REPEAT('a', 100)), ('aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa');
+
+-- case: null_in_hash_partition
+CREATE TABLE t (a INT) PARTITION BY HASH (a) PARTITIONS 3;
+INSERT INTO t VALUES (NULL), (0), (1), (2);
+ALTER TABLE t TRUNCATE PARTITION p0;

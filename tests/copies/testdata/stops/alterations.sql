@@ -1,0 +1,116 @@
+-- case: unknown_method
+-- error: computed column h of copies_0.t again
+SET time_zone = '+09:00';
+CREATE TABLE t (k INT, ts TIMESTAMP NULL, h DATETIME AS (ts) STORED);
+INSERT INTO t (k, ts) VALUES (1, '2020-01-01');
+SET time_zone = '+00:00';
+ALTER TABLE t ADD CHECK (k > 0);
+
+-- case: invalid_dates
+-- error: reset the dates in column d of copies_0.t
+SET sql_mode = 'ALLOW_INVALID_DATES';
+CREATE TABLE t (s VARCHAR(9), d DATE);
+INSERT INTO t VALUES ('', '2021-02-30');
+SET sql_mode = '';
+ALTER TABLE t MODIFY s VARCHAR(300);
+
+-- case: garbled_members
+-- error: members of column e of copies_0.t
+CREATE TABLE t (e ENUM('a', 'é')) CHARACTER SET latin1;
+ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4;
+
+-- case: kept_digits
+-- error: kept the digits in column d of copies_0.t
+CREATE TABLE t (d FLOAT(10,4));
+INSERT INTO t VALUES (1.2345);
+ALTER TABLE t MODIFY d FLOAT(10,2);
+
+-- case: float_as_text
+-- error: numbers in column f of copies_0.t
+CREATE TABLE t (f FLOAT);
+INSERT INTO t VALUES (1.2345678);
+ALTER TABLE t MODIFY f VARCHAR(20);
+
+-- case: json_as_text
+-- only: MySQL
+-- error: objects in column j of copies_0.t
+CREATE TABLE t (j JSON);
+INSERT INTO t VALUES ('{"bb": 1, "c": 2}');
+ALTER TABLE t MODIFY j TEXT;
+
+-- case: number_as_member
+-- only: MariaDB
+-- error: numbers in column n of copies_0.t
+CREATE TABLE t (n INT);
+INSERT INTO t VALUES (2);
+ALTER TABLE t MODIFY n ENUM('2', '1');
+
+-- case: padded_text
+-- error: padded the values of column c of copies_0.t
+CREATE TABLE t (c CHAR(5));
+INSERT INTO t VALUES ('b');
+SET sql_mode = 'PAD_CHAR_TO_FULL_LENGTH';
+ALTER TABLE t MODIFY c VARCHAR(7);
+
+-- case: numbered_rows
+-- error: column id of copies_0.t by AUTO_INCREMENT
+CREATE TABLE t (k INT NOT NULL UNIQUE);
+INSERT INTO t VALUES (3), (1);
+ALTER TABLE t ADD id INT AUTO_INCREMENT PRIMARY KEY;
+
+-- case: month_names
+-- error: column m of copies_0.t by MONTHNAME()
+CREATE TABLE t (d DATE);
+INSERT INTO t VALUES ('2020-03-01');
+SET lc_time_names = 'de_DE';
+ALTER TABLE t ADD m VARCHAR(30) DEFAULT (MONTHNAME(d));
+
+-- case: quotient
+-- only: MySQL
+-- error: column q of copies_0.t by a division
+CREATE TABLE t (a INT);
+INSERT INTO t VALUES (7);
+ALTER TABLE t ADD q DECIMAL(20,10) AS (a / 3) STORED;
+
+-- case: hash_of_document
+-- only: MySQL
+-- error: column h of copies_0.t by SHA2()
+CREATE TABLE t (j JSON);
+INSERT INTO t VALUES ('{"bb": 1, "c": 2}');
+ALTER TABLE t ADD h CHAR(64) AS (SHA2(j, 256)) STORED;
+
+-- case: blackhole
+-- only: MySQL
+-- error: rows of copies_0.t
+CREATE TABLE t (a INT);
+INSERT INTO t VALUES (1);
+ALTER TABLE t ENGINE = BLACKHOLE;
+
+-- case: binary_default
+-- error: Column b in the character set binary
+CREATE TABLE t (a INT);
+SET NAMES latin1;
+ALTER TABLE t ADD b VARBINARY(5) DEFAULT 'é';
+
+-- case: old_key_hash
+-- error: KEY partition of copies_0.t
+CREATE TABLE t (a INT NOT NULL) PARTITION BY KEY ALGORITHM = 1 (a) PARTITIONS 3;
+ALTER TABLE t TRUNCATE PARTITION p1;
+
+-- case: null_in_hash_partition
+-- error: HASH partition of copies_0.t
+CREATE TABLE t (a INT) PARTITION BY HASH (a) PARTITIONS 3;
+INSERT INTO t VALUES (NULL);
+ALTER TABLE t TRUNCATE PARTITION p0;
+
+-- case: oracle_date
+-- only: MariaDB
+-- error: sql_mode ORACLE
+SET sql_mode = 'ORACLE';
+CREATE TABLE t (d DATE);
+
+-- case: empty_string
+-- only: MariaDB
+-- error: sql_mode EMPTY_STRING_IS_NULL
+SET sql_mode = 'EMPTY_STRING_IS_NULL';
+CREATE TABLE t (s VARCHAR(5) DEFAULT '');

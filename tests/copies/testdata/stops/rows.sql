@@ -1,0 +1,26 @@
+-- case: second_code
+-- error: cp932, in column s
+CREATE TABLE t (s VARCHAR(9) CHARACTER SET cp932);
+INSERT INTO t VALUES (_cp932 0x8790);
+
+-- case: cut_default
+-- error: column f, whose default
+CREATE TABLE t (id INT PRIMARY KEY, f FLOAT DEFAULT 1.2345678);
+SET binlog_row_image = 'MINIMAL';
+INSERT INTO t (id) VALUES (1);
+
+-- case: unknown_statement
+-- only: MariaDB
+-- error: column a, which an UPDATE keeps
+CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT);
+INSERT INTO t VALUES (1, 1, 1);
+SET binlog_row_image = 'MINIMAL', binlog_annotate_row_events = OFF;
+REPLACE INTO t (id, b) VALUES (1, 2);
+
+-- case: old_temporal_format
+-- only: MariaDB
+-- error: column a in the temporal format
+SET GLOBAL mysql56_temporal_format = OFF;
+CREATE TABLE t (a TIME(2));
+SET GLOBAL mysql56_temporal_format = ON;
+INSERT INTO t VALUES ('1:2:3.45');
