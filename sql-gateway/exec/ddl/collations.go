@@ -2,6 +2,7 @@ package ddl
 
 import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
@@ -69,7 +70,7 @@ func (s *Statement) withTableCollation(opts []*ast.TableOption) []*ast.TableOpti
 
 func (s *Statement) addColumnCollations(cols []*ast.ColumnDef) {
 	for _, c := range cols {
-		if c.Tp == nil || c.Tp.GetCharset() == "" || c.Tp.GetCollate() != "" {
+		if c.Tp == nil || c.Tp.GetCharset() == "" || c.Tp.GetCollate() != "" || mysql.HasBinaryFlag(c.Tp.GetFlag()) {
 			continue
 		}
 		named := false // a COLLATE option follows the type
