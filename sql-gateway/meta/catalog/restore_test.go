@@ -143,3 +143,9 @@ func TestOpenRepairsReusedIDs(t *testing.T) {
 	require.NoError(t, err)
 	require.Empty(t, log.String())
 }
+
+func TestReplaceDatabaseRedirectsFunctions(t *testing.T) {
+	text, err := replaceDatabase("SELECT `s`.`f`(),`other`.`f`() FROM `s`.`t`", "s", "r")
+	require.NoError(t, err)
+	require.Equal(t, "SELECT `r`.`f`(),`other`.`f`() FROM `r`.`t`", text)
+}

@@ -234,6 +234,9 @@ func replaceDatabase(text, old, now string) (string, error) {
 	for _, c := range names.columns {
 		c.Schema = ast.NewCIStr(now)
 	}
+	for _, call := range names.calls {
+		call.Schema = ast.NewCIStr(now)
+	}
 	return SelectText(stmt, "")
 }
 

@@ -164,12 +164,17 @@ type qualified struct {
 	db      string
 	tables  []*ast.TableName
 	columns []*ast.ColumnName
+	calls   []*ast.FuncCallExpr
 	others  map[string]bool
 }
 
 // Enter implements ast.Visitor.
 func (q *qualified) Enter(n ast.Node) (ast.Node, bool) {
 	switch n := n.(type) {
+	case *ast.FuncCallExpr:
+		if strings.EqualFold(n.Schema.O, q.db) {
+			q.calls = append(q.calls, n)
+		}
 	case *ast.TableSource:
 		if n.AsName.L != "" {
 			q.others[n.AsName.L] = true
