@@ -105,7 +105,7 @@ func (r *replay) dropTables(tables []*schema.Table, ifExists bool) {
 		}
 		tables = slices.DeleteFunc(tables, func(t *schema.Table) bool { return t.DB == db })
 		s := r.add(db, "DROP "+kind+" "+optional("IF EXISTS", ifExists)+strings.Join(names, ", "))
-		s.NoForeignKeyWork = s.NoForeignKeyWork || several || len(tables) > 0 // a parent may be dropped before its child
+		s.NoForeignKeyWork = s.NoForeignKeyWork || several || len(tables)+len(names) > 1 // a parent may precede its child
 	}
 }
 
