@@ -58,6 +58,9 @@ func (w *workload) modifyColumn(t *table) {
 	if c.indexed = old.indexed; c.indexed && c.large && !old.large {
 		return // the source may keep the index, which Scree rejects without a prefix length
 	}
+	if old.large && strings.HasPrefix(c.sql, "TINYTEXT") {
+		return // servers cut off long values in different ways, and the cluster stops
+	}
 	change := "CHANGE COLUMN " + old.name + " " + c.definition() + w.place(t)
 	if f == floats { // in place, MySQL and MariaDB keep the digits that the new type lacks, and the cluster stops
 		change += ", ALGORITHM = COPY"

@@ -80,7 +80,7 @@ func (a *Alteration) renameIndex(from, to string) error {
 	if ix == nil {
 		return NewError(mysql.ErrKeyDoesNotExist, from, a.Table.Name)
 	}
-	ix.Name = to
+	ix.Name, ix.Implicit = to, false
 	return CheckNameOr(to, mysql.ErrWrongNameForIndex)
 }
 

@@ -2,6 +2,7 @@ package schema
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/charset"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -103,6 +104,9 @@ func sameTextEncoding(o, f *tipb.FieldType) bool {
 	fixed := func(ft *tipb.FieldType) bool { return ft.Tp == column.TypeString }
 	if fixed(o) || fixed(f) { // CHAR strips trailing spaces, and BINARY pads with zero bytes
 		return o.Tp == f.Tp && (f.Flen == o.Flen || f.Flen > o.Flen && f.Charset != charset.CharsetBin)
+	}
+	if isBlob(o) && o.Tp == f.Tp && o.Tp != column.TypeLongBlob && o.Charset != f.Charset && !strings.HasPrefix(o.Charset, "utf8") {
+		return false // the same characters may need more bytes than the type holds
 	}
 	return lengthIn(f, o) >= o.Flen
 }

@@ -105,6 +105,10 @@ func (b *tableBuilder) options(opts []*ast.TableOption) error {
 			cs = o.StrValue
 		case ast.TableOptionCollate:
 			collate = o.StrValue
+		case ast.TableOptionEngine:
+			if b.Table.Engine = strings.ToLower(o.StrValue); b.Table.Engine == "innodb" {
+				b.Table.Engine = ""
+			}
 		case ast.TableOptionComment:
 			b.Table.Comment = o.StrValue
 		case ast.TableOptionAutoIncrement, ast.TableOptionAutoRandomBase:

@@ -3,6 +3,7 @@ package schema
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -122,8 +123,11 @@ const generatedKeyInfix = "_ibfk_"
 
 // freeForeignKeyName generates a name as MySQL does, with a number one above the highest in use.
 func (b *tableBuilder) freeForeignKeyName() string {
-	last := 0
-	for _, f := range b.Table.ForeignKeys {
+	last, keys := 0, b.Table.ForeignKeys
+	if b.old != nil { // including those that the statement drops
+		keys = slices.Concat(keys, b.old.ForeignKeys)
+	}
+	for _, f := range keys {
 		if n, ok := f.generatedNumber(b.Table.Name); ok {
 			last = max(last, n)
 		}

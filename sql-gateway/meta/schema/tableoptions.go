@@ -39,7 +39,7 @@ var ignoredOptions = map[ast.TableOptionType]string{
 	ast.TableOptionTablespace:      "TABLESPACE",
 }
 
-// otherOption handles the table options that options does not. Options in neither map, such as ENGINE, ROW_FORMAT and
+// otherOption handles the table options that options does not. Options in neither map, such as ROW_FORMAT and
 // KEY_BLOCK_SIZE, configure MySQL's storage engines. They are silently ignored, because Scree has a single storage format.
 func (b *tableBuilder) otherOption(o *ast.TableOption) error {
 	if ok, err := b.ttlOption(o); ok {

@@ -46,8 +46,9 @@ func (x *alteration) conversionRisks(was, c *schema.Column) {
 	case isNumber && hasMembers(c) && x.st.Source.MariaDB:
 		x.add(name+" IS NOT NULL", "may have taken the numbers in %s for the positions of members", x.describe(was))
 	case to.Tp == column.TypeTimestamp && from.Tp != column.TypeTimestamp && strings.Trim(x.st.TimeZone, "+-:0123456789") != "":
-		x.add(fmt.Sprintf("UNIX_TIMESTAMP(%[1]s + INTERVAL 1 HOUR) - UNIX_TIMESTAMP(%[1]s) > 3600 AND UNIX_TIMESTAMP(%[1]s) > 0", name),
-			"has converted a time in %s that occurs twice in the time zone %s", x.describe(was), x.st.TimeZone)
+		x.add(fmt.Sprintf("%[2]s > 0 AND (UNIX_TIMESTAMP(%[1]s + INTERVAL 1 HOUR) - %[2]s > 3600 OR FROM_UNIXTIME(%[2]s) <> %[1]s)",
+			name, "UNIX_TIMESTAMP("+name+")"),
+			"has converted a time in %s that occurs twice or never in the time zone %s", x.describe(was), x.st.TimeZone)
 	case c.HasScale() && from.Tp == to.Tp && (from.Flen != to.Flen || from.Decimal != to.Decimal) && x.method != byCopy:
 		rounded := fmt.Sprintf("ROUND(%s + 0e0, %d)", name, to.Decimal)
 		if to.Tp == column.TypeFloat {
@@ -56,6 +57,45 @@ func (x *alteration) conversionRisks(was, c *schema.Column) {
 		x.add(fmt.Sprintf("ABS(%[1]s) >= 1e%[2]d OR %[1]s + 0e0 <> %[3]s + 0e0", name, to.Flen-to.Decimal, rounded),
 			"may have kept the digits in %s that the new type lacks", x.describe(was))
 	}
+}
+
+// lenientRisks adds the values that do not fit the type of c, and that servers adapt in different ways outside strict mode.
+func (x *alteration) lenientRisks(was, c *schema.Column) {
+	if mysql.SQLMode(x.st.SQLMode).HasStrictMode() || c.Generated != nil {
+		return
+	}
+	from, to, name := was.Type, c.Type, was.Reference()
+	if to.Tp == column.TypeTimestamp && from.Tp == to.Tp && to.Flag&^from.Flag&column.FlagNotNull != 0 {
+		x.add(name+" IS NULL", "may have replaced NULL in %s by the current time", x.describe(was))
+	}
+	text, clock := "CONVERT("+name+" USING utf8mb4)", ":[0-9]{2}:[0-9]{2}([.][0-9]+)?"
+	where := ""
+	switch kind := column.EvalOf(to); {
+	case from.Tp == to.Tp && !isString(c):
+	case to.Tp == column.TypeYear && (column.EvalOf(from) != column.EvalInt || hasMembers(was)) && !isString(was),
+		from.Tp == column.TypeJSON && !isString(c),
+		kind == column.EvalDuration && column.EvalOf(from) <= column.EvalDecimal:
+		where = name + " IS NOT NULL"
+	case !isString(was):
+	case kind == column.EvalTime:
+		where = text + " NOT REGEXP '^([0-9]{4}-[0-9]{2}-[0-9]{2}( [0-9]{2}" + clock + ")?)?$'"
+	case kind == column.EvalDuration:
+		where = text + " NOT REGEXP '^(-?[0-9]+" + clock + ")?$'"
+	case kind == column.EvalInt && !hasMembers(c) && x.st.Source.MariaDB:
+		where = text + " REGEXP '^ *[-+]?([0-9]+[.eE]|[.][0-9])'"
+	case isText(c) && from.Charset == "binary":
+		where = fmt.Sprintf("NOT (CAST(CONVERT(%[1]s USING %[2]s) AS BINARY) <=> %[1]s)", name, to.Charset)
+	case isText(c) && isLarge(was) && isLarge(c) && to.Tp != column.TypeLongBlob && (from.Tp != to.Tp || from.Charset != to.Charset):
+		where = fmt.Sprintf("LENGTH(CONVERT(%s USING %s)) > %d", name, to.Charset, to.Flen)
+	}
+	if where != "" {
+		x.add(where, "has converted values in %s outside strict mode, in its own way", x.describe(was))
+	}
+}
+
+// isLarge reports whether a column is a TEXT or BLOB.
+func isLarge(c *schema.Column) bool {
+	return c.Type.Tp >= column.TypeTinyBlob && c.Type.Tp <= column.TypeBlob
 }
 
 // redefines reports whether the statement has a definition of the column c.

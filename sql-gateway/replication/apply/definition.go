@@ -3,6 +3,7 @@ package apply
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -47,9 +48,7 @@ func (a *Applier) adjustCreate(n *ast.CreateTableStmt, st *replica.Statement) {
 	for _, c := range n.Constraints {
 		a.completeReference(c, n.Table, st)
 	}
-	if !st.Source.Scree && slices.ContainsFunc(n.Options, lacksForeignKeys) {
-		dropForeignKeys(n)
-	}
+	createForeignKeys(n, st)
 }
 
 func (a *Applier) adjustAlter(n *ast.AlterTableStmt, t *schema.Table, st *replica.Statement) {
@@ -75,11 +74,38 @@ func (a *Applier) adjustAlter(n *ast.AlterTableStmt, t *schema.Table, st *replic
 			a.completeReference(spec.Constraint, n.Table, st)
 		}
 	}
+	alterForeignKeys(n, t, st)
+	convertDefinedColumns(n, st)
 	convertMariaDBJSON(columns, st)
 	if st.ImplicitTimestamps {
 		addTimestampDefaults(columns, firstTimestamp(t, n.Specs), st)
 	}
 	dropNullAttributes(columns, st)
+}
+
+// convertDefinedColumns makes CONVERT TO CHARACTER SET override the character sets of the columns that the same statement defines.
+// Those keep their TEXT types, except that MySQL promotes the ones that existed before.
+func convertDefinedColumns(n *ast.AlterTableStmt, st *replica.Statement) {
+	at := slices.IndexFunc(n.Specs, func(spec *ast.AlterTableSpec) bool {
+		return slices.ContainsFunc(spec.Options, func(o *ast.TableOption) bool {
+			return o.Tp == ast.TableOptionCharset && o.UintValue == ast.TableOptionCharsetWithConvertTo
+		})
+	})
+	if at < 0 || st.Source.Scree {
+		return
+	}
+	set, _, _ := strings.Cut(tableCollation(n.Specs[at].Options, ""), "_")
+	n.Specs = slices.Concat(n.Specs[:at], n.Specs[at+1:], n.Specs[at:at+1])
+	for _, spec := range n.Specs {
+		for _, c := range spec.NewColumns {
+			keepsType := st.Source.MariaDB || spec.Tp == ast.AlterTableAddColumns
+			if keepsType && c.Tp != nil && types.IsTypeBlob(c.Tp.GetType()) && c.Tp.GetCharset() != "binary" {
+				c.Tp.SetCharset(set)
+				c.Tp.SetCollate("")
+				c.Options = slices.DeleteFunc(c.Options, func(o *ast.ColumnOption) bool { return o.Tp == ast.ColumnOptionCollate })
+			}
+		}
+	}
 }
 
 // changesMissingColumn reports whether a clause is MariaDB's CHANGE or MODIFY COLUMN IF EXISTS for a column that t lacks.

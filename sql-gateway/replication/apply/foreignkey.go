@@ -6,8 +6,11 @@ import (
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tidb/pkg/parser/types"
 
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
@@ -55,19 +58,88 @@ func (a *Applier) completeReference(c *ast.Constraint, child *ast.TableName, st 
 	}
 }
 
-// lacksForeignKeys reports whether a table option selects a storage engine that ignores foreign keys.
-func lacksForeignKeys(o *ast.TableOption) bool {
-	engines := []string{"myisam", "mrg_myisam", "merge", "aria", "memory", "heap", "csv", "archive", "blackhole"}
-	return o.Tp == ast.TableOptionEngine && slices.Contains(engines, strings.ToLower(o.StrValue))
+// engineOf returns the storage engine that table options select, in lower case, or else current.
+func engineOf(options []*ast.TableOption, current string) string {
+	for _, o := range options {
+		if o.Tp == ast.TableOptionEngine {
+			current = strings.ToLower(o.StrValue)
+		}
+	}
+	return current
 }
 
-// dropForeignKeys replaces the foreign keys of a new table by the indexes that they need, as such an engine does.
-func dropForeignKeys(n *ast.CreateTableStmt) {
+// lacksForeignKeys reports whether a storage engine ignores foreign keys.
+func lacksForeignKeys(engine string) bool {
+	return slices.Contains([]string{"myisam", "mrg_myisam", "merge", "aria", "memory", "heap", "csv", "archive", "blackhole"}, engine)
+}
+
+// alterForeignKeys adjusts the clauses that add or drop foreign keys of t.
+func alterForeignKeys(n *ast.AlterTableStmt, t *schema.Table, st *replica.Statement) {
+	engine := t.Engine
+	for _, spec := range n.Specs {
+		engine = engineOf(spec.Options, engine)
+	}
+	ignored := !st.Source.Scree && lacksForeignKeys(engine)
+	var specs []*ast.AlterTableSpec
+	for _, spec := range n.Specs {
+		switch c := spec.Constraint; {
+		case spec.Tp == ast.AlterTableDropForeignKey && t.ForeignKey(spec.Name) == nil && (ignored || st.DropsIfExists):
+		case spec.Tp == ast.AlterTableDropCheck && st.DropsIfExists && !hasConstraint(t, c.Name):
+		case spec.Tp == ast.AlterTableAddConstraint && c.Tp == ast.ConstraintForeignKey && (ignored || namesIndex(c, st)):
+			var offsets []int
+			for _, part := range c.Keys {
+				if col := t.Column(part.Column.Name.O); col != nil {
+					offsets = append(offsets, col.Offset)
+				}
+			}
+			if len(offsets) < len(c.Keys) || t.KeyIndex(offsets) == nil {
+				specs = append(specs, &ast.AlterTableSpec{Tp: ast.AlterTableAddConstraint, Constraint: indexFor(c)})
+			}
+			if c.Name = ""; !ignored {
+				specs = append(specs, spec)
+			}
+		default:
+			specs = append(specs, spec)
+		}
+	}
+	n.Specs = specs
+}
+
+func hasConstraint(t *schema.Table, name string) bool {
+	return t.ForeignKey(name) != nil || t.Key(name) != nil && t.Key(name).Unique ||
+		slices.ContainsFunc(t.Checks, func(c *schema.Check) bool { return strings.EqualFold(c.Name, name) })
+}
+
+// namesIndex reports whether the name of a foreign key is only that of its index, as in MySQL's FOREIGN KEY name (column) without a
+// CONSTRAINT name. The parser does not distinguish the two.
+func namesIndex(c *ast.Constraint, st *replica.Statement) bool {
+	if c.Name == "" || st.Source.MariaDB || st.Source.Scree || !st.Source.AtLeast(8, 0) {
+		return false
+	}
+	parts := syntax.Parts(st.Text, mysql.SQLMode(st.SQLMode))
+	for i := 1; i < len(parts); i++ {
+		if name, _ := parts[i].Identifier(); parts[i-1].Word == "constraint" && strings.EqualFold(name, c.Name) {
+			return false
+		}
+	}
+	return true
+}
+
+func indexFor(f *ast.Constraint) *ast.Constraint {
+	return &ast.Constraint{Tp: ast.ConstraintIndex, Name: f.Name, Keys: f.Keys}
+}
+
+// createForeignKeys adds the indexes of a new table's foreign keys where the keys are ignored, or where the indexes have their own
+// names.
+func createForeignKeys(n *ast.CreateTableStmt, st *replica.Statement) {
+	ignored := !st.Source.Scree && lacksForeignKeys(engineOf(n.Options, ""))
 	var kept, foreign []*ast.Constraint
 	for _, c := range n.Constraints {
-		if c.Tp == ast.ConstraintForeignKey {
+		isForeign := c.Tp == ast.ConstraintForeignKey
+		if isForeign && (ignored || namesIndex(c, st)) {
 			foreign = append(foreign, c)
-		} else {
+		}
+		if !isForeign || !ignored {
 			kept = append(kept, c)
 		}
 	}
@@ -76,13 +148,15 @@ func dropForeignKeys(n *ast.CreateTableStmt) {
 	}
 	for _, f := range foreign {
 		indexed := slices.ContainsFunc(kept, func(c *ast.Constraint) bool {
-			return len(c.Keys) >= len(f.Keys) && slices.EqualFunc(c.Keys[:len(f.Keys)], f.Keys, sameColumn)
+			return c.Tp != ast.ConstraintForeignKey && len(c.Keys) >= len(f.Keys) &&
+				slices.EqualFunc(c.Keys[:len(f.Keys)], f.Keys, sameColumn)
 		}) || len(f.Keys) == 1 && slices.ContainsFunc(n.Cols, func(c *ast.ColumnDef) bool {
 			return c.Name.Name.L == f.Keys[0].Column.Name.L && hasOption(c, ast.ColumnOptionPrimaryKey, ast.ColumnOptionUniqKey)
 		})
 		if !indexed {
-			kept = append(kept, &ast.Constraint{Tp: ast.ConstraintIndex, Name: f.Name, Keys: f.Keys})
+			kept = append(kept, indexFor(f))
 		}
+		f.Name = ""
 	}
 	n.Constraints = kept
 }

@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -28,7 +29,9 @@ func (x *alteration) numberingRisks(was, c *schema.Column) {
 	switch {
 	case x.st.StepsAutoIncrement:
 		x.add(where, "has filled %s by AUTO_INCREMENT with auto_increment_increment or auto_increment_offset", x.describe(c))
-	case key == nil || !key.Clustered || x.old.Partitioning != nil || x.has(ast.AlterTableOrderByColumns) ||
+	case was != nil || x.old.AutoColumn() != nil:
+		x.add(where, "has filled %s by AUTO_INCREMENT from its own counter", x.describe(c))
+	case key == nil || !key.Clustered || x.old.Partitioning != nil || x.old.Engine != "" || x.has(ast.AlterTableOrderByColumns) ||
 		slices.ContainsFunc(key.Columns, func(p schema.IndexColumn) bool {
 			part := x.old.Columns[p.Offset]
 			return p.Desc || isText(part) && !strings.HasPrefix(part.Type.Charset, "utf8") // which may be ordered by its own bytes
@@ -61,7 +64,7 @@ func (x *alteration) expressionRisks(was, c *schema.Column) error {
 			}
 		case *ast.BinaryOperationExpr:
 			if n.Op == opcode.Div && !x.st.Source.MariaDB && err == nil {
-				err = x.quotientRisk(n, c)
+				err = x.quotientRisk(n, c, n == withoutParentheses(node))
 			}
 		}
 	})
@@ -102,8 +105,8 @@ func (x *alteration) isDocument(e ast.ExprNode) bool {
 }
 
 // quotientRisk adds the risk of an exact division. MySQL rounds the quotient to four digits more than the dividend has, where Scree
-// and MariaDB keep nine.
-func (x *alteration) quotientRisk(division ast.ExprNode, c *schema.Column) error {
+// and MariaDB keep nine. isResult is set if the quotient is the value of c.
+func (x *alteration) quotientRisk(division ast.ExprNode, c *schema.Column, isResult bool) error {
 	exact, known := true, true
 	walk(division, func(n ast.Node) {
 		if ref, ok := n.(*ast.ColumnName); ok {
@@ -114,13 +117,23 @@ func (x *alteration) quotientRisk(division ast.ExprNode, c *schema.Column) error
 	})
 	quotient, err := schema.ExprText(division)
 	where := allRows
-	if known {
+	switch {
+	case known && isResult && column.EvalOf(c.Type) == column.EvalDecimal:
+		where = fmt.Sprintf("ROUND(ROUND(%[1]s, 4), %[2]d) <> ROUND(%[1]s, %[2]d)", quotient, c.Type.Decimal)
+	case known:
 		where = "ROUND(" + quotient + ", 4) <> " + quotient
 	}
 	if exact {
 		x.add(where, "has filled %s by a division with its own number of digits", x.describe(c))
 	}
 	return err
+}
+
+func withoutParentheses(e ast.ExprNode) ast.ExprNode {
+	if p, ok := e.(*ast.ParenthesesExpr); ok {
+		return withoutParentheses(p.Expr)
+	}
+	return e
 }
 
 // walk calls visit for each node of a syntax tree.

@@ -56,10 +56,11 @@ func (x *alteration) findRisks(old, altered *schema.Table) error {
 		}
 		if was != nil {
 			x.conversionRisks(was, c)
+			x.lenientRisks(was, c)
 			x.copyRisks(was, c)
 		}
 	}
-	if x.setsEngine(func(name string) bool { return name == "blackhole" }) {
+	if altered.Engine == "blackhole" && old.Engine != altered.Engine {
 		x.add(allRows, "has discarded the rows of %s.%s by changing its engine to BLACKHOLE", old.DB, old.Name)
 	}
 	if len(x.risks) > 0 {

@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// copyMethod is how the source has run an ALTER TABLE of an InnoDB table. The log does not say it. A source that copies the table
+// copyMethod is how the source has run an ALTER TABLE. The log does not say it. A source that copies the table
 // stores each value again, under the statement's time zone and sql_mode.
 type copyMethod uint8
 
@@ -24,15 +24,6 @@ const (
 
 func (x *alteration) has(kinds ...ast.AlterTableType) bool {
 	return slices.ContainsFunc(x.node.Specs, func(s *ast.AlterTableSpec) bool { return slices.Contains(kinds, s.Tp) })
-}
-
-// setsEngine reports whether the statement names an engine that matches. The name is in lower case.
-func (x *alteration) setsEngine(matches func(name string) bool) bool {
-	return slices.ContainsFunc(x.node.Specs, func(s *ast.AlterTableSpec) bool {
-		return slices.ContainsFunc(s.Options, func(o *ast.TableOption) bool {
-			return o.Tp == ast.TableOptionEngine && matches(strings.ToLower(o.StrValue))
-		})
-	})
 }
 
 func (x *alteration) sourceMethod() copyMethod {
@@ -51,7 +42,7 @@ func (x *alteration) sourceMethod() copyMethod {
 		primaryKey(x.old) != nil && primaryKey(x.altered) == nil:
 		return byCopy
 	case !schema.ChangesColumnsInPlace(x.old, x.altered), slices.ContainsFunc(x.node.Specs, x.mayCopy),
-		len(x.altered.Checks) > len(x.old.Checks), x.setsEngine(func(name string) bool { return name != "innodb" }):
+		len(x.altered.Checks) > len(x.old.Checks), x.old.Engine != "", x.altered.Engine != "":
 		return unknownMethod
 	}
 	return inPlace

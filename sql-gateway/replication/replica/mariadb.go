@@ -141,3 +141,17 @@ func waitAndConditions(w words, verb string) (parts []syntax.Part) {
 		}
 	}
 }
+
+// withoutConstraintConditions removes IF EXISTS from the clauses of ALTER TABLE that drop constraints, and reports whether it has.
+func withoutConstraintConditions(text string, mode mysql.SQLMode) (_ string, found bool) {
+	parts := syntax.Parts(text, mode)
+	if len(parts) < 2 || parts[0].Word != "alter" || parts[1].Word != "table" {
+		return text, false
+	}
+	for i, p := range slices.Backward(parts) {
+		if i > 3 && p.Word == "exists" && parts[i-1].Word == "if" && (parts[i-2].Word == "constraint" || parts[i-3].Word == "foreign") {
+			text, found = text[:parts[i-1].From]+text[p.To():], true
+		}
+	}
+	return text, found
+}

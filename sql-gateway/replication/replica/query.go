@@ -150,6 +150,7 @@ func (a *assembler) statement(h *replication.EventHeader, ev *replication.QueryE
 	}
 	if a.version.MariaDB {
 		st.Text, st.Drop = fromMariaDB(st.Text, mode)
+		st.Text, st.DropsIfExists = withoutConstraintConditions(st.Text, mode)
 	}
 	parts := syntax.Parts(st.Text, mode)
 	s, foreign := scopeOf(parts, string(ev.Schema)), foreignMode(parts, st.mariaDBModes)
@@ -159,6 +160,9 @@ func (a *assembler) statement(h *replication.EventHeader, ev *replication.QueryE
 		return errStatementFormat(st.Text)
 	case !decoded:
 		return sqlerr.NotSupported("a statement of a replication source in the character set of collation %d: %q", st.Client, text)
+	case h.Flags&replication.LOG_EVENT_THREAD_SPECIFIC_F != 0 && len(parts) > 0 &&
+		slices.Contains([]string{"truncate", "alter", "rename"}, parts[0].Word):
+		return errStatementFormat(st.Text + " (it may refer to a temporary table, and can then be skipped)")
 	case foreign != "":
 		return sqlerr.NotSupported("a definition that depends on the source's sql_mode %s: %s", foreign, st.Text)
 	case ev.ErrorCode != 0:

@@ -37,6 +37,8 @@ type Statement struct {
 	// DB is the local name of the default database.
 	DB     string
 	Source Version
+	// DropsIfExists is set if Text has lost MariaDB's IF EXISTS after DROP FOREIGN KEY or DROP CONSTRAINT.
+	DropsIfExists bool
 	// CaseSensitive is set if the source has lower_case_table_names = 0, so that t and T are different tables there.
 	CaseSensitive bool
 	Variables

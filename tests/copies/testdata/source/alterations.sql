@@ -54,3 +54,15 @@ INSERT INTO t VALUES (REPEAT('a', 100)), ('aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa
 CREATE TABLE t (a INT) PARTITION BY HASH (a) PARTITIONS 3;
 INSERT INTO t VALUES (NULL), (0), (1), (2);
 ALTER TABLE t TRUNCATE PARTITION p0;
+
+-- case: dropped_parent
+CREATE TABLE kept (id INT);
+CREATE TABLE p (id INT PRIMARY KEY);
+CREATE TABLE c (p INT, FOREIGN KEY (p) REFERENCES p (id));
+DROP TABLE p, c;
+
+-- case: longer_text
+SET sql_mode = '';
+CREATE TABLE t (s TINYTEXT CHARACTER SET latin1);
+INSERT INTO t VALUES (REPEAT('é', 255));
+ALTER TABLE t MODIFY s TINYTEXT CHARACTER SET utf8mb4;

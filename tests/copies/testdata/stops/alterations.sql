@@ -114,3 +114,67 @@ CREATE TABLE t (d DATE);
 -- error: sql_mode EMPTY_STRING_IS_NULL
 SET sql_mode = 'EMPTY_STRING_IS_NULL';
 CREATE TABLE t (s VARCHAR(5) DEFAULT '');
+
+-- case: time_with_zone
+-- error: column c of copies_0.t outside strict mode
+SET sql_mode = '';
+CREATE TABLE t (c VARCHAR(30));
+INSERT INTO t VALUES ('2020-01-02T03:04:05Z');
+ALTER TABLE t MODIFY c DATETIME;
+
+-- case: fraction_as_integer
+-- only: MariaDB
+-- error: column c of copies_0.t outside strict mode
+SET sql_mode = '';
+CREATE TABLE t (c VARCHAR(9));
+INSERT INTO t VALUES ('1.50');
+ALTER TABLE t MODIFY c INT;
+
+-- case: invalid_bytes
+-- error: column c of copies_0.t outside strict mode
+SET sql_mode = '';
+CREATE TABLE t (c BLOB);
+INSERT INTO t VALUES (x'61FF62');
+ALTER TABLE t MODIFY c TEXT CHARACTER SET utf8mb4;
+
+-- case: cut_text
+-- error: column c of copies_0.t outside strict mode
+SET sql_mode = '';
+CREATE TABLE t (c TINYTEXT CHARACTER SET latin1);
+INSERT INTO t VALUES (REPEAT('é', 255));
+ALTER TABLE t MODIFY c TINYTEXT CHARACTER SET utf8mb4;
+
+-- case: date_as_year
+-- error: column c of copies_0.t outside strict mode
+SET sql_mode = '';
+CREATE TABLE t (c DATE);
+INSERT INTO t VALUES ('2020-01-02');
+ALTER TABLE t MODIFY c YEAR;
+
+-- case: null_timestamp
+-- error: NULL in column c of copies_0.t
+SET sql_mode = '';
+CREATE TABLE t (c TIMESTAMP NULL);
+INSERT INTO t VALUES (NULL);
+ALTER TABLE t MODIFY c TIMESTAMP NOT NULL;
+
+-- case: temporary_table
+-- only: MariaDB
+-- error: temporary table
+CREATE TABLE t (a INT);
+SET binlog_format = MIXED;
+CREATE TEMPORARY TABLE t (a INT);
+TRUNCATE t;
+DROP TEMPORARY TABLE t;
+
+-- case: replaced_counter
+-- error: column n of copies_0.t by AUTO_INCREMENT from its own counter
+CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY);
+INSERT INTO t VALUES (), ();
+ALTER TABLE t MODIFY id INT NOT NULL, ADD n BIGINT AUTO_INCREMENT UNIQUE;
+
+-- case: numbered_zero
+-- error: column id of copies_0.t by AUTO_INCREMENT from its own counter
+CREATE TABLE t (id INT PRIMARY KEY);
+INSERT INTO t VALUES (0), (5);
+ALTER TABLE t MODIFY id INT NOT NULL AUTO_INCREMENT, AUTO_INCREMENT = 6;
