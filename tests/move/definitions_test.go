@@ -38,6 +38,15 @@ func TestDefinitions(t *testing.T) {
 				run(t, f.cluster, "STOP REPLICA; RESET REPLICA ALL")
 			}
 		})
+		if f.mariaDB {
+			t.Run("a replica that does not log its changes cannot be followed", func(t *testing.T) {
+				o := f.database(t, "scree_relayed", "CREATE TABLE t (a INT); CHANGE MASTER TO MASTER_HOST = '127.0.0.1'") // never started
+				defer run(t, f.source, "RESET SLAVE ALL")
+				o.Follow = true
+				_, err := mysqlimport.Copy(t.Context(), o)
+				require.ErrorContains(t, err, "--log-slave-updates")
+			})
+		}
 		t.Run("verify compares types and keys", func(t *testing.T) {
 			o := f.database(t, "scree_types", "CREATE TABLE t (a INT, b VARCHAR(9) COLLATE utf8mb4_general_ci, c INT, UNIQUE u (c))")
 			copyExactly(t, o)

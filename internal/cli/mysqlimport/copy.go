@@ -36,6 +36,13 @@ func (o *Options) connect(ctx context.Context) (from, to *server, err error) {
 		to.close()
 		return nil, nil, fmt.Errorf("source: %w", err)
 	}
+	// MySQL can hide the primary keys that it has generated, which are in its log all the same.
+	err = exec(ctx, from, "SET SESSION show_gipk_in_create_table_and_information_schema = ON")
+	if err != nil && !isCode(err, codeUnknownVariable) {
+		from.close()
+		to.close()
+		return nil, nil, fmt.Errorf("source: %w", err)
+	}
 	return from, to, nil
 }
 

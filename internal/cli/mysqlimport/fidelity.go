@@ -51,6 +51,13 @@ func (c *copier) checkDefinitions(ctx context.Context) error {
 	if !c.Follow {
 		return nil
 	}
+	status, err := logStatus(ctx, c.from)
+	if err != nil {
+		return err
+	}
+	if status["Binlog_Do_DB"]+status["Binlog_Ignore_DB"] != "" {
+		c.result.addNote("The source has binlog-do-db or binlog-ignore-db: it does not log DDL from sessions in an excluded database.")
+	}
 	return c.checkCascades(ctx)
 }
 

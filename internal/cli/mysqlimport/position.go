@@ -60,9 +60,41 @@ func checkLog(ctx context.Context, q querier, databases []string) error {
 			return fmt.Errorf("the source does not log changes of database %s: see its options binlog-do-db and binlog-ignore-db", db)
 		}
 	}
+	if err := checkRelayedChanges(ctx, q); err != nil {
+		return err
+	}
 	row, err := queryRow(ctx, q, "SELECT @@global.binlog_format AS format")
 	if err == nil && row["format"] != "ROW" {
 		err = fmt.Errorf("the source's binlog_format is %s: SET GLOBAL binlog_format = ROW, then reconnect its clients", row["format"])
+	}
+	return err
+}
+
+// checkRelayedChanges returns an error if the source is itself a replica, and keeps what it applies out of its log.
+func checkRelayedChanges(ctx context.Context, q querier) error {
+	setting, err := queryRow(ctx, q, "SHOW GLOBAL VARIABLES LIKE 'log_slave_updates'")
+	if err != nil || setting["Value"] != "OFF" {
+		return err
+	}
+	version, err := queryStrings(ctx, q, "SELECT VERSION()")
+	if err != nil || strings.Contains(version[0], "-Scree") {
+		return err
+	}
+	query := "SHOW SLAVE STATUS"
+	if strings.Contains(version[0], "MariaDB") {
+		query = "SHOW ALL SLAVES STATUS"
+	}
+	channels, err := queryRows(ctx, q, query)
+	if isCode(err, codeParse) {
+		channels, err = queryRows(ctx, q, "SHOW REPLICA STATUS")
+	}
+	if isCode(err, codeSpecificAccessDenied) { // the status needs no privilege, but shows only channels that run
+		channels, err = queryRows(ctx, q,
+			"SHOW GLOBAL STATUS WHERE variable_name IN ('Slave_running', 'Slaves_running') AND value NOT IN ('OFF', '0')")
+	}
+	if err == nil && len(channels) > 0 {
+		err = errors.New("the source is a replica, and does not log what it applies: restart it with --log-slave-updates, " +
+			"use its own source, or run RESET REPLICA ALL on it")
 	}
 	return err
 }

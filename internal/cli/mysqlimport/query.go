@@ -15,8 +15,9 @@ import (
 // sessionSettings override the global variables that would change what a connection reads or writes.
 var sessionSettings = map[string]string{
 	"time_zone": "'+00:00'", "sql_mode": "''", "autocommit": "1", "sql_quote_show_create": "1",
-	"sql_select_limit":  "18446744073709551615",
-	"net_write_timeout": "3600", // the source waits while the cluster is slow to accept rows
+	"sql_select_limit":     "18446744073709551615",
+	"group_concat_max_len": "1048576",
+	"net_write_timeout":    "3600", // the source waits while the cluster is slow to accept rows
 }
 
 // server is the source or the cluster.

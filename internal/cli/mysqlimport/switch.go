@@ -38,6 +38,9 @@ func Switch(ctx context.Context, o Options) (*Cutover, error) {
 	if err := awaitLogEnd(ctx, from, to, channel, nil); err != nil { // while the source is still writable
 		return nil, err
 	}
+	if err := checkRelayedChanges(ctx, from); err != nil {
+		return nil, err
+	}
 	state, err := readOnlyState(ctx, from)
 	if err != nil {
 		return nil, fmt.Errorf("source: %w", err)
