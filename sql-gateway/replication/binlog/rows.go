@@ -34,6 +34,9 @@ type rowEvents struct {
 	pending *rowsEvent
 	mapped  *tableMap // table whose TABLE_MAP was sent for the current statement
 	free    []*rowsEvent
+	// grows is set once JSON has been sent as text. Any later event may be the first in an overflow file, and MariaDB rejects a
+	// rotation within a statement. So each event is then a statement of its own.
+	grows bool
 }
 
 // rowsEvent accumulates the rows of one table.
@@ -179,7 +182,8 @@ func (r *rowEvents) sendPending(ends bool) error {
 	}
 	r.mapped = e.tableMap
 	flags := uint16(rowsNoForeignKeys)
-	if ends {
+	r.grows = r.grows || slices.ContainsFunc(e.tableMap.fields, func(f field) bool { return f.textJSON })
+	if ends || r.grows {
 		flags |= rowsEndStatement
 		r.mapped = nil
 	}
