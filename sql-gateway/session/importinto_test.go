@@ -94,7 +94,8 @@ func TestImportIntoReportsChanges(t *testing.T) {
 		lines(t, c, "select ifnull(at, '-'), ifnull(price, '-'), quote(path), ifnull(flags + 0, '-') from p"))
 
 	refused(t, c, mysql.ErrUnknown, "WITH date_order='dmy' or WITH date_order='mdy' decides", "import into d from 'dates'")
-	lines(t, c, "import into d from 'dates' with date_order = 'mdy', first_year = 2000")
+	lines(t, c, "import into d from 'dates' with date_order = 'mdy', first_year = 2000, "+
+		"decimal_separator = ',', zip_member = 'x', sheet = 1, header = 'no', dialect = 'csv'")
 	require.Equal(t, []string{"2047-03-04"}, lines(t, c, "select * from d"))
 }
 

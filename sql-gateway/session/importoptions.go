@@ -56,7 +56,8 @@ func importOptionsOf(stmt *ast.ImportIntoStmt) (*importOptions, error) {
 // sharedImportOptions maps the options that `scree import` has too to their names in package tabular.
 var sharedImportOptions = map[string]string{
 	"skip_rows": "skip-rows", "fields_terminated_by": "separator", "character_set": "encoding", "date_order": "date-order",
-	"first_year": "first-year", "decimal": "decimal", "dialect": "dialect", "header": "header", "sheet": "sheet", "member": "member",
+	"first_year": "first-year", "decimal_separator": "decimal", "dialect": "dialect", "header": "header", "sheet": "sheet",
+	"zip_member": "member",
 }
 
 // spellImportOption implements tabular.Options.Spell.
@@ -90,6 +91,8 @@ func (o *importOptions) set(name, value string) bool {
 		return value == `\N` || value == ""
 	case "lines_terminated_by":
 		return value == "\n" || value == "\r\n" || value == "\r" // the reader detects the line ending from the file
+	case "decimal": // a reserved word, which needs backquotes
+		name = "decimal_separator"
 	case "date_order", "dialect", "header":
 		value = strings.ToLower(value)
 	}

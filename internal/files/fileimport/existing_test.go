@@ -17,22 +17,30 @@ import (
 // An import into an existing table stores the file's values or fails, and a failure leaves the table as it was.
 func TestExistingTable(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{})
-	c.Exec("CREATE TABLE test.t (id INT AUTO_INCREMENT PRIMARY KEY, here TIMESTAMP NULL, there TIMESTAMP NULL, e ENUM('5', '1'))",
+	c.Exec("CREATE TABLE test.t (id INT AUTO_INCREMENT PRIMARY KEY, here TIMESTAMP NULL, there TIMESTAMP NULL, "+
+		"e ENUM('5', '1'), g INT AS (LENGTH(e)))",
+		"CREATE VIEW test.v AS SELECT 1", "CREATE DATABASE latin CHARACTER SET latin1",
 		"CREATE TABLE test.child (id INT, FOREIGN KEY (id) REFERENCES test.t (id))")
 	server := mysql.NewConfig()
 	server.Net, server.Addr, server.User = "tcp", c.Gateway.Addr().String(), "root"
-	server.Params = map[string]string{"time_zone": "'+05:00'"}
+	server.Params = map[string]string{"time_zone": "'+05:00'", "sql_mode": "''"}
+	database, table := "test", "t"
 	load := func(mode fileimport.Mode, text string) error {
 		path := filepath.Join(t.TempDir(), "t.csv")
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
-		o := fileimport.Options{Server: server, Database: "test", Mode: mode, Files: []tabular.File{tabular.OnDisk(path)}}
+		o := fileimport.Options{Server: server, Database: database, Table: table, Mode: mode, Files: []tabular.File{tabular.OnDisk(path)}}
 		plan, err := fileimport.Plan(t.Context(), o)
 		require.NoError(t, err)
 		return plan.Import(t.Context(), o)
 	}
-	require.NoError(t, load(fileimport.Append, "id,here,there,e\n0,2026-01-01 10:00:00,2026-01-01T10:00:00Z,1\n"))
+	require.NoError(t, load(fileimport.Append, "id,here,there,e,g\n0,2026-01-01 10:00:00,2026-01-01T10:00:00Z,1,9\n"))
+	require.ErrorContains(t, load(fileimport.Append, "id,e\n7,zz\n"), "truncated")
 	require.ErrorContains(t, load(fileimport.Append, "id,e\n7,2\n"), "line 2: 2 is not a member of column e")
 	require.ErrorContains(t, load(fileimport.Replace, "id\n7\n"), "a foreign key of test.child refers to it")
+	table = "v"
+	require.ErrorContains(t, load(fileimport.Replace, "id\n7\n"), "it is a view")
+	database = "latin"
+	require.NoError(t, load(fileimport.Create, "town\n\"Łódź\r\"\n")) // the carriage return is no line ending
 
 	db, err := sql.Open("mysql", server.FormatDSN())
 	require.NoError(t, err)

@@ -50,66 +50,91 @@ type Result struct {
 	*tabular.Table
 	// Name is the name of the table, and Statement is its CREATE TABLE statement.
 	Name, Statement string
+	// generated holds the lower-case names of the existing table's generated columns, which an append leaves out.
+	generated map[string]bool
 }
 
 // Plan infers the table from the files. It connects to the server only to append: the columns then get the types that they have in
 // the existing table.
 func Plan(ctx context.Context, o Options) (*Result, error) {
 	name := cmp.Or(o.Table, TableName(o.Files[0].Name))
+	var table existing
 	if o.Mode == Append && o.Server != nil {
-		var err error
-		if o.Survey.Existing, err = existingTypes(ctx, o, name); err != nil {
+		if err := table.read(ctx, o, name); err != nil {
 			return nil, err
 		}
 	}
+	o.Survey.Existing = table.types
 	t, err := tabular.Survey(ctx, o.Files, o.Survey)
 	if err != nil {
 		return nil, err
 	}
-	return newResult(name, t), nil
+	r := newResult(name, t)
+	r.Findings = append(r.Findings, r.leaveOut(table.generated)...)
+	return r, nil
 }
 
-// existingTypes returns the types of a table's columns by their lower-case names. It is empty if there is no such table.
-func existingTypes(ctx context.Context, o Options, table string) (types map[string]string, err error) {
+// leaveOut makes an append skip the given columns, and returns findings about them.
+func (r *Result) leaveOut(generated map[string]bool) (findings []string) {
+	r.generated = generated
+	for _, c := range r.Columns {
+		if generated[strings.ToLower(c.Name)] {
+			findings = append(findings, "column "+c.Name+" was left out, because the table generates it")
+		}
+	}
+	return findings
+}
+
+// existing describes the columns of a table by their lower-case names. It is empty if there is no such table.
+type existing struct {
+	types     map[string]string
+	generated map[string]bool
+}
+
+func (e *existing) read(ctx context.Context, o Options, table string) (err error) {
 	connector, err := mysql.NewConnector(o.Server)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	db := sql.OpenDB(connector)
 	defer func() { err = errors.Join(err, db.Close()) }()
 	rows, err := db.QueryContext(ctx, "SHOW COLUMNS FROM "+sqlquote.Identifier(o.Database)+"."+sqlquote.Identifier(table))
 	if isCode(err, codeNoSuchTable) || isCode(err, codeNoSuchDatabase) {
-		return nil, nil
+		return nil
 	} else if err != nil {
-		return nil, err
+		return err
 	}
 	defer func() { err = errors.Join(err, rows.Close()) }()
-	types = make(map[string]string)
+	e.types, e.generated = make(map[string]string), make(map[string]bool)
 	for rows.Next() {
-		var name, sqlType string
+		var name, sqlType, extra string
 		var other any
-		if err := rows.Scan(&name, &sqlType, &other, &other, &other, &other); err != nil {
-			return nil, err
+		if err := rows.Scan(&name, &sqlType, &other, &other, &other, &extra); err != nil {
+			return err
 		}
 		if strings.HasPrefix(sqlType, "bit(") { // LOAD DATA would read digits as bytes
 			sqlType = "BIGINT UNSIGNED"
 		}
-		types[strings.ToLower(name)] = sqlType
+		e.types[strings.ToLower(name)] = sqlType
+		e.generated[strings.ToLower(name)] = strings.Contains(extra, " GENERATED") // but not DEFAULT_GENERATED
 	}
-	return types, rows.Err()
+	return rows.Err()
 }
 
 // ForAppend returns a copy of the plan whose columns have the types of the existing table, and findings about the changes.
 func (r *Result) ForAppend(ctx context.Context, o Options) (_ *Result, findings []string, err error) {
-	types, err := existingTypes(ctx, o, r.Name)
-	if err != nil {
+	var table existing
+	if err := table.read(ctx, o, r.Name); err != nil {
 		return nil, nil, err
 	}
 	columns := slices.Clone(r.Columns)
 	for i, c := range columns {
-		columns[i].Type, columns[i].Key = cmp.Or(types[strings.ToLower(c.Name)], c.Type), false
+		columns[i].Type, columns[i].Key = cmp.Or(table.types[strings.ToLower(c.Name)], c.Type), false
 	}
-	return r.As(r.Name, columns)
+	if r, findings, err = r.As(r.Name, columns); err != nil {
+		return nil, nil, err
+	}
+	return r, append(findings, r.leaveOut(table.generated)...), nil
 }
 
 func newResult(name string, t *tabular.Table) *Result {
@@ -216,7 +241,7 @@ func (l *loader) run(ctx context.Context) error {
 		return err
 	}
 	if l.Mode == Replace {
-		if err := l.checkUnreferenced(ctx); err != nil {
+		if err := l.checkReplaceable(ctx); err != nil {
 			return err
 		}
 	}
@@ -225,7 +250,15 @@ func (l *loader) run(ctx context.Context) error {
 		into = fmt.Sprintf("%.24s_import_%d", l.plan.Name, time.Now().UnixNano()) // truncated to leave room for the suffix "_old"
 		finish = map[Mode]func(context.Context, string) error{Append: l.appendFrom, Replace: l.replaceBy}[l.Mode]
 	}
-	err := l.exec(ctx, createTable(into, l.stagedTable()))
+	create, charset := createTable(into, l.stagedTable()), ""
+	if err := l.conn.QueryRowContext(ctx, "SELECT DEFAULT_CHARACTER_SET_NAME FROM information_schema.SCHEMATA "+
+		"WHERE SCHEMA_NAME = DATABASE()").Scan(&charset); err != nil {
+		return err
+	}
+	if charset != "utf8mb4" { // otherwise the table keeps the database's collation
+		create += " CHARACTER SET utf8mb4"
+	}
+	err := l.exec(ctx, create)
 	if isCode(err, codeTableExists) {
 		return fmt.Errorf("%w: %s", ErrExists, l.plan.Name)
 	} else if err != nil {
@@ -258,9 +291,17 @@ func (l *loader) stagedTable() *tabular.Table {
 	return &t
 }
 
-// checkUnreferenced fails if a foreign key of another table refers to the table. It would follow the old table when that is
-// renamed.
-func (l *loader) checkUnreferenced(ctx context.Context) error {
+// checkReplaceable fails if the old table could be renamed but not dropped: it is a view, or a foreign key of another table refers
+// to it.
+func (l *loader) checkReplaceable(ctx context.Context) error {
+	var views int
+	if err := l.conn.QueryRowContext(ctx, "SELECT COUNT(*) FROM information_schema.VIEWS "+
+		"WHERE LOWER(TABLE_SCHEMA) = LOWER(?) AND LOWER(TABLE_NAME) = LOWER(?)", l.Database, l.plan.Name).Scan(&views); err != nil {
+		return err
+	}
+	if views > 0 {
+		return fmt.Errorf("cannot replace %s: it is a view", l.plan.Name)
+	}
 	var child string
 	err := l.conn.QueryRowContext(ctx, "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.KEY_COLUMN_USAGE "+
 		"WHERE LOWER(REFERENCED_TABLE_SCHEMA) = LOWER(?) AND LOWER(REFERENCED_TABLE_NAME) = LOWER(?) "+
@@ -343,12 +384,14 @@ func (l *loader) checkWarnings(ctx context.Context) error {
 
 // appendFrom inserts the rows of the staging table into the target table.
 func (l *loader) appendFrom(ctx context.Context, from string) error {
-	columns := make([]string, len(l.plan.Columns))
-	for i, c := range l.plan.Columns {
-		columns[i] = sqlquote.Identifier(c.Name)
+	var columns []string
+	for _, c := range l.plan.Columns {
+		if !l.plan.generated[strings.ToLower(c.Name)] {
+			columns = append(columns, sqlquote.Identifier(c.Name))
+		}
 	}
 	list := strings.Join(columns, ", ")
-	return l.exec(ctx, useUTC, "SET sql_mode = CONCAT_WS(',', NULLIF(@@sql_mode, ''), 'NO_AUTO_VALUE_ON_ZERO')",
+	return l.exec(ctx, useUTC, "SET sql_mode = CONCAT_WS(',', NULLIF(@@sql_mode, ''), 'NO_AUTO_VALUE_ON_ZERO,STRICT_ALL_TABLES')",
 		"INSERT INTO "+sqlquote.Identifier(l.plan.Name)+" ("+list+") SELECT "+list+" FROM "+sqlquote.Identifier(from))
 }
 

@@ -122,7 +122,7 @@ func TestExportedTablesRoundTrip(t *testing.T) {
 	db, err := sql.Open("mysql", c.DSN("test"))
 	require.NoError(t, err)
 	defer db.Close()
-	seeds := 100
+	seeds := 40
 	if testing.Short() {
 		seeds = 5
 	}

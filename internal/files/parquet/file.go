@@ -31,6 +31,8 @@ func damaged(message string, args ...any) error {
 type File struct {
 	// Fields are the top-level columns.
 	Fields []*Node
+	// Keys are those of the writer's key-value metadata.
+	Keys []string
 
 	r      io.ReaderAt
 	size   int64
@@ -84,6 +86,9 @@ func Open(r io.ReaderAt, size int64) (*File, error) {
 		return nil, err
 	}
 	f.Fields = root.Children
+	for _, p := range meta.Properties {
+		f.Keys = append(f.Keys, p.Key)
+	}
 	return f, nil
 }
 

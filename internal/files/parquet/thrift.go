@@ -12,8 +12,11 @@ import (
 // fileMetadata and the types below it have only the fields of the footer that reading needs. The others are skipped, so that they
 // take no memory and a writer's mistakes in them do no harm.
 type fileMetadata struct {
-	Schema     []format.SchemaElement     `thrift:"2,required"`
-	RowGroups  []rowGroup                 `thrift:"4,required"`
+	Schema     []format.SchemaElement `thrift:"2,required"`
+	RowGroups  []rowGroup             `thrift:"4,required"`
+	Properties []struct {
+		Key string `thrift:"1,optional"`
+	} `thrift:"5,optional"`
 	Encryption format.EncryptionAlgorithm `thrift:"8,optional"`
 }
 

@@ -31,7 +31,7 @@ const (
 	scalarKinds         = numberKinds | temporalKinds | 1<<boolean
 )
 
-// kindsOf has the kinds that a cell of each form can be.
+// kindsOf has the kinds that may be inferred for a cell of each form. Strings convert to other scalar kinds too, on request.
 var kindsOf = [document + 1]kinds{
 	bare: scalarKinds, spaced: scalarKinds, quoted: scalarKinds, textual: temporalKinds,
 	numeric: 1 << pointNumber, dated: temporalKinds, truth: 1 << boolean, document: 1 << nested,
@@ -46,19 +46,19 @@ type column struct {
 	part     *layout // the last file that has the column
 	calendar calendar
 
-	// possible holds the kinds that are consistent with all cells so far.
-	possible  kinds
-	values    int   // number of cells that are neither empty nor missing
-	missing   tally // cells such as n/a and NaN
-	empty     tally // empty strings that the file distinguishes from NULL
-	trimmed   tally // cells with spaces that are padding
-	padded    tally // cells with spaces that are part of the value
-	notFinite bool  // a cell is NaN or infinite
-	binary    bool  // a cell is a binary string
-	longest   int   // length of the longest cell, in characters
-	digits    int   // number of values that begin and end with a digit
-	first     tally // the values, for the first of them
-	outlier   tally // the value that ruled out the last non-text kind
+	// possible holds the kinds that are consistent with all cells so far, and inferable those that their forms allow.
+	possible, inferable kinds
+	values              int   // number of cells that are neither empty nor missing
+	missing             tally // cells such as n/a and NaN
+	empty               tally // empty strings that the file distinguishes from NULL
+	trimmed             tally // cells with spaces that are padding
+	padded              tally // cells with spaces that are part of the value
+	notFinite           bool  // a cell is NaN or infinite
+	binary              bool  // a cell is a binary string
+	longest             int   // length of the longest cell, in characters
+	digits              int   // number of values that begin and end with a digit
+	first               tally // the values, for the first of them
+	outlier             tally // the value that ruled out the last non-text kind
 
 	// These fields are for types that are requested. notTime is the first value that is not a date or time in SQL's format, and
 	// lossyJSON the first that a JSON column would change. notHex is true unless all values are like 0x00ff.
@@ -81,7 +81,7 @@ type numberRange struct {
 	unit                               string
 	sum                                float64 // of the current file
 
-	separated, plus, exponent, grouped, padded, zero tally
+	separated, plus, exponent, grouped, padded, zero, small tally
 	// either counts values such as 1.234 that are read as thousands. both is true if a value has thousands and a fraction.
 	either tally
 	both   bool
@@ -106,7 +106,7 @@ type temporalRange struct {
 }
 
 func newColumn(name string, c calendar) *column {
-	return &column{name: name, calendar: c, possible: scalarKinds | 1<<nested, ascending: true}
+	return &column{name: name, calendar: c, possible: scalarKinds | 1<<nested, inferable: scalarKinds | 1<<nested, ascending: true}
 }
 
 func (c *column) may(k kind) bool { return c.possible&(1<<k) != 0 }
@@ -120,11 +120,14 @@ func (c *column) add(v cell, at *position) {
 		c.longest = max(c.longest, utf8.RuneCount(v.text))
 	}
 	c.checkRequestable(v.text, at)
-	if v.form == verbatim || v.form == octets {
-		c.values, c.possible, c.binary = c.values+1, 0, c.binary || v.form == octets
+	switch v.form {
+	case octets:
+		c.values, c.possible, c.binary = c.values+1, 0, true
 		return
+	case verbatim:
+		c.inferable = 0
 	}
-	value, exact := trim(v.text), v.form == quoted || v.form == textual
+	value, exact := trim(v.text), v.form == quoted || v.form == textual || v.form == verbatim
 	switch {
 	case len(value) == len(v.text):
 	case v.form == bare:
@@ -147,7 +150,8 @@ func (c *column) add(v cell, at *position) {
 			c.digits++
 		}
 		if c.possible != 0 {
-			if c.addTyped(value, v.form, at); c.possible == 0 && (c.values > 1 || c.digits == 0) {
+			typed := c.possible&c.inferable != 0
+			if c.addTyped(value, v.form, at); typed && c.possible&c.inferable == 0 && (c.values > 1 || c.digits == 0) {
 				c.outlier.add(value, at)
 			}
 		}
@@ -163,13 +167,19 @@ func (c *column) checkRequestable(value []byte, at *position) {
 	if c.notTime.n == 0 && !isSQLTime(value) && !isMissing(value) {
 		c.notTime.add(value, at)
 	}
-	if (value[0] == '{' || value[0] == '[') && c.lossyJSON.n == 0 && json.Valid(value) && !fitsJSONColumn(value, 0) {
+	const alwaysExact = 15 // digits of a number
+	if (value[0] == '{' || value[0] == '[' || len(value) > alwaysExact && isPlainNumber(value)) && c.lossyJSON.n == 0 &&
+		json.Valid(value) && !fitsJSONColumn(value, 0) {
 		c.lossyJSON.add(value, at)
 	}
 }
 
 func (c *column) addTyped(value []byte, f form, at *position) {
-	c.possible &= kindsOf[f]
+	if c.inferable &= kindsOf[f]; f == textual || f == verbatim {
+		c.possible &= scalarKinds
+	} else {
+		c.possible &= kindsOf[f]
+	}
 	for k := pointNumber; k <= boolean; k++ {
 		if !c.may(k) {
 			continue
@@ -227,6 +237,8 @@ func (r *numberRange) addNotation(n *number, value []byte, at *position) {
 	}
 	if n.significant == 0 {
 		r.zero.add(value, at)
+	} else if n.digits <= 2 {
+		r.small.add(value, at)
 	}
 	if r.both = r.both || n.group != 0 && n.pointed; (n.group == '.' || n.group == ',') && !n.pointed && n.digits <= 6 {
 		r.either.add(value, at)

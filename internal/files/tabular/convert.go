@@ -23,6 +23,8 @@ type conversion struct {
 	scale int
 	// bits is true for a BIT column, which LOAD DATA reads as bytes and not as digits.
 	bits bool
+	// year is true for a YEAR column, which reads 0 as 2000.
+	year bool
 	// offset is true if instants are written with an offset, because the session that loads them may have any time zone.
 	offset bool
 	// local is true if a TIMESTAMP column has times without a zone.
@@ -88,7 +90,7 @@ func (c *conversion) appendValue(dst []byte, v cell) (_ []byte, ok bool) {
 	if c.jsonStrings && v.form == textual {
 		return appendEscaped(dst, appendJSONString(nil, v.text)), true
 	}
-	if v.form == verbatim || v.form == octets || v.form == document {
+	if v.form == verbatim && c.kind >= nested || v.form == octets || v.form == document {
 		return appendEscaped(dst, v.text), true
 	}
 	value, begin := trim(v.text), len(dst)
@@ -127,8 +129,11 @@ func (c *conversion) appendValue(dst []byte, v cell) (_ []byte, ok bool) {
 	return appendEscaped(dst, value), true
 }
 
-// finishInteger converts the digits in dst[begin:] to bytes if the column is a BIT.
+// finishInteger converts the digits in dst[begin:] to the form that a BIT or YEAR column needs.
 func (c *conversion) finishInteger(dst []byte, begin int) []byte {
+	if c.year && string(dst[begin:]) == "0" {
+		return append(dst, "000"...)
+	}
 	if !c.bits {
 		return dst
 	}

@@ -78,7 +78,9 @@ func (in *inferrer) explainNumbers(out *Column, t sqlType, requested bool, repor
 	case out.kind == commaNumber && in.separator == ',':
 		report(": %s", read(&r.separated))
 	}
-	if r.padded.n > 0 && !out.literal {
+	if out.year && r.small.n > 0 {
+		report(": years such as %s stand for 1970 to 2069", r.small.example())
+	} else if r.padded.n > 0 && !out.literal && !out.year {
 		report(": %s", read(&r.padded))
 	} else if r.paddedScale > r.shortest && !out.literal && !out.whole && !requested {
 		report(": the values differ in their number of trailing zeros, which %s does not keep", out.Type)
@@ -124,6 +126,8 @@ func (in *inferrer) explainTemporals(out *Column, t sqlType, requested bool, rep
 	}
 	if r.shifted.n > 0 {
 		report(": times are converted to UTC and lose their offsets, so %s", read(&r.shifted))
+	} else if r.zoned > 0 && requested && t.name != "TIMESTAMP" {
+		report(": times are stored in UTC, because %s has no time zone", t.name)
 	}
 	switch {
 	case !requested && r.outside:

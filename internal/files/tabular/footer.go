@@ -71,7 +71,7 @@ func (p *partSurvey) isNote(r *record, gap bool) bool {
 	if first >= len(p.columns) {
 		return false
 	}
-	typed := p.column(first).possible != 0 // so that a row would hardly have this text
+	typed := p.column(first).possible&p.column(first).inferable != 0 // so that a row would hardly have this text
 	if p.plain && len(r.cells) == len(p.names) && !typed && len(p.footer) == 0 {
 		return false
 	}

@@ -39,6 +39,13 @@ func (s *survey) inferTypes() error {
 		c := &t.Columns[i]
 		sqlType := cmp.Or(o.Types[strings.ToLower(c.Name)], o.Existing[strings.ToLower(c.Name)])
 		delete(unused, strings.ToLower(c.Name))
+		if len(o.Existing) > 0 && o.Existing[strings.ToLower(c.Name)] == "" {
+			if !c.values.named {
+				return fmt.Errorf("%s: column %d has no name, and rows are appended by the names of their columns",
+					c.values.part.file.Name, i+1)
+			}
+			return fmt.Errorf("%s: the table has no column %s", c.values.part.file.Name, c.Name)
+		}
 		if o.Target != nil && o.Target.find(c.Name) != nil {
 			sqlType = o.Target.find(c.Name).Type
 		}
@@ -82,7 +89,7 @@ func (in *inferrer) findConventions(columns []*column) {
 	var proven kinds
 	for _, c := range columns {
 		for k := pointNumber; k <= monthDay && c.values > 0; k++ {
-			if !c.may(k) || c.may(k^1) {
+			if !c.may(k) || c.may(k^1) || c.inferable&(1<<k) == 0 {
 				continue
 			}
 			if k <= commaNumber && c.numbers[k].separated.n > 0 && in.numberDoubt(c, k) == "" ||
@@ -105,7 +112,7 @@ func (in *inferrer) assign(out *Column, sqlType string) (findings []string, err 
 		out.kind, err = in.requestedKind(c, parseType(sqlType))
 	case o.AllText:
 		out.kind = text
-	case c.declared != "" && (c.values == 0 || declared.kinds == 0 || c.possible&declared.kinds != 0) && c.temporals[0].precise.n == 0:
+	case c.declared != "" && (declared.kinds == 0 || c.possible&c.inferable&declared.kinds != 0) && c.temporals[0].precise.n == 0:
 		out.Type, out.literal = c.declared, true
 		if out.kind, err = in.requestedKind(c, declared); c.temporals[0].outside {
 			out.Type = strings.Replace(out.Type, "TIMESTAMP", "DATETIME", 1)
@@ -131,7 +138,7 @@ func (in *inferrer) setConversion(out *Column) {
 		r := &c.numbers[out.kind]
 		out.Unit = cmp.Or(out.Unit, r.unit)
 		out.bits = t.name == "BIT" && !r.negative && r.needed == 0 && !r.huge && c.part.dialect.null != `\N`
-		out.literal = out.literal || t.name == "YEAR" && r.padded.n > 0 // 0000 is not 0
+		out.year = t.name == "YEAR"
 		out.round, out.scale = r.needed > t.scale, t.scale
 		out.whole = t.scale == 0 && r.needed == 0
 		out.Key = c.ascending && r.scale == 0 && !r.huge && c.values == in.rows && c.values > 0 && t.scale == 0 && isKeyName(c.name) &&
@@ -167,6 +174,8 @@ func (in *inferrer) requestedKind(c *column, t sqlType) (kind, error) {
 		return text, nil
 	case possible&numberKinds != 0:
 		return in.numberKind(c)
+	case possible&temporalKinds != 0 && c.values > 0 && t.name != "TIME" && !c.temporals[0].date && !c.temporals[1].date:
+		return 0, fmt.Errorf("%s: column %s: %s is a time without a date", c.first.at.file, c.name, c.first.example())
 	case possible&temporalKinds != 0:
 		return in.temporalKind(c)
 	case possible&(1<<boolean) != 0:
@@ -184,9 +193,11 @@ func (in *inferrer) requestedKind(c *column, t sqlType) (kind, error) {
 // why.
 func (in *inferrer) inferKind(c *column) (k kind, doubt string, err error) {
 	switch {
+	case c.possible&c.inferable == 0:
+		return text, "", nil
 	case c.values == 0 && c.notFinite:
 		return pointNumber, "", nil
-	case c.values == 0 || c.possible == 0:
+	case c.values == 0:
 		return text, "", nil
 	case c.padded.n > 0:
 		return text, fmt.Sprintf("%q in %s has spaces that are part of the value", shorten(c.padded.value), c.padded.at), nil
@@ -223,7 +234,8 @@ func (in *inferrer) numberKind(c *column) (kind, error) {
 	case in.decimal == ',':
 		return commaNumber, nil
 	// Where the comma is the decimal separator, files have semicolons. With another separator, 1.234 beside 987 is still suspect.
-	case r.grouped.n == 0 && in.separator != ';' && (in.separator == ',' || r.shortest > 0 || in.options.Target != nil):
+	case r.grouped.n == 0 && in.separator != ';' &&
+		(in.separator == ',' || in.separator == 0 || r.shortest > 0 || in.options.Target != nil):
 		return pointNumber, nil
 	}
 	var readings []Reading

@@ -186,16 +186,18 @@ func TestConversionsLoseNothing(t *testing.T) {
 
 func TestRequestedTypes(t *testing.T) {
 	checkCases(t, map[string]lossCase{
-		"text":         {"a,b\n1.50,n/a\n2,3\n", with(t, "type", "A=text", "type", "b=CHAR(3)"), "a|b: 1.50|n/a;2|3", ""},
-		"number":       {"a\n+1\n2E3\n", with(t, "type", "a=BIGINT"), "a: 1;2000", ""},
-		"rounded":      {"a\n1.25\n", with(t, "type", "a=DECIMAL(5,1)"), "a: 1.3", "rounded to fit DECIMAL(5,1)"},
-		"date":         {"a\n2026-01-02 10:00\n", with(t, "type", "a=DATE"), "a: 2026-01-02", "times of day are dropped"},
-		"bits":         {"a\n65\n", with(t, "type", "a=BIT(8)"), "a: A", ""},
-		"zeros":        {"a\n007\n01.5\n", with(t, "type", "a=INT"), "a: 7;2", "rounded to fit INT"},
-		"year":         {"a\n0000\n", with(t, "type", "a=YEAR"), "a: 0000", ""},
-		"compact date": {"a\n20260102\n", with(t, "type", "a=DATE"), "a: 20260102", ""},
-		"hexadecimal":  {"a\n0x6162\n", with(t, "type", "a=BLOB"), "a: ab", "read as hexadecimal"},
-		"JSON strings": {`{"a":"12"}{"a":12}{"a":""}`, with(t, "type", "a=JSON"), `a: "12";12;""`, ""},
+		"text":               {"a,b\n1.50,n/a\n2,3\n", with(t, "type", "A=text", "type", "b=CHAR(3)"), "a|b: 1.50|n/a;2|3", ""},
+		"number":             {"a\n+1\n2E3\n", with(t, "type", "a=BIGINT"), "a: 1;2000", ""},
+		"rounded":            {"a\n1.25\n", with(t, "type", "a=DECIMAL(5,1)"), "a: 1.3", "rounded to fit DECIMAL(5,1)"},
+		"date":               {"a\n2026-01-02 10:00\n", with(t, "type", "a=DATE"), "a: 2026-01-02", "times of day are dropped"},
+		"bits":               {"a\n65\n", with(t, "type", "a=BIT(8)"), "a: A", ""},
+		"zeros":              {"a\n007\n01.5\n", with(t, "type", "a=INT"), "a: 7;2", "rounded to fit INT"},
+		"year":               {"a\n0\n26\n", with(t, "type", "a=YEAR"), "a: 0000;26", "stand for 1970 to 2069"},
+		"number in a string": {`{"a":"1.5"}`, with(t, "type", "a=INT"), "a: 2", "rounded to fit INT"},
+		"JSON number":        {"a\n9007199254740993.5\n", with(t, "type", "a=JSON"), "a: 9007199254740993.5", "not keep all digits"},
+		"compact date":       {"a\n20260102\n", with(t, "type", "a=DATE"), "a: 20260102", ""},
+		"hexadecimal":        {"a\n0x6162\n", with(t, "type", "a=BLOB"), "a: ab", "read as hexadecimal"},
+		"JSON strings":       {`{"a":"12"}{"a":12}{"a":""}`, with(t, "type", "a=JSON"), `a: "12";12;""`, ""},
 		"JSON digits": {
 			"a\n[1.00000000000000000001]\n", with(t, "type", "a=JSON"), "a: [1.00000000000000000001]", "not keep all digits",
 		},
@@ -204,6 +206,10 @@ func TestRequestedTypes(t *testing.T) {
 	})
 	_, err := Survey(t.Context(), []File{inMemory("a\n1\n")}, with(t, "type", "b=TEXT"))
 	require.ErrorContains(t, err, "there is no column b")
+	_, err = Survey(t.Context(), []File{inMemory("1,2\n3,4\n")}, Options{Existing: map[string]string{"a": "int", "b": "int"}})
+	require.ErrorContains(t, err, "column 1 has no name")
+	_, err = Survey(t.Context(), []File{inMemory("a\n10:11:12\n")}, with(t, "type", "a=DATETIME"))
+	require.ErrorContains(t, err, "a time without a date")
 	_, err = Survey(t.Context(), []File{inMemory("a\n45123\n")}, with(t, "type", "a=DATE"))
 	require.ErrorContains(t, err, "45123 in line 2 is not a valid DATE")
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/parquet-go/parquet-go/format"
 
@@ -28,6 +29,9 @@ func (f File) withParquet(ctx context.Context, read func(n int), fn func(*parque
 func (l *layout) detectParquet(ctx context.Context) error {
 	l.format, l.scan = "Parquet", l.scanParquet
 	return l.file.withParquet(ctx, nil, func(file *parquet.File) error {
+		if slices.Contains(file.Keys, "org.apache.spark.legacyDateTime") || slices.Contains(file.Keys, "org.apache.spark.legacyINT96") {
+			l.report("Spark wrote the file in its legacy calendar, so dates before 1582-10-15 differ by some days from those it shows")
+		}
 		for _, n := range file.Fields {
 			if hasVariant(n) {
 				return fmt.Errorf("%s: column %s: the Parquet type VARIANT is not supported", l.file.Name, shorten(n.Name))

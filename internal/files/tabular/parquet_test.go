@@ -95,6 +95,10 @@ func TestParquetValues(t *testing.T) {
 			text:  nestedParquet(t),
 			cells: `l|s|m: [[1,null],[],null]|{"a":"x\"","b":[2]}|{"1":"y"};[]|{"a":null,"b":null}|{};NULL|NULL|NULL`,
 		},
+		"strings": {text: parquetOf(t, `[{"s": "1.50"}, {"s": "n/a"}]`, field("s", arrow.BinaryTypes.String)), cells: "s: 1.50;n/a"},
+		"strings as numbers": {
+			parquetOf(t, `[{"s": "1.50"}]`, field("s", arrow.BinaryTypes.String)), with(t, "type", "s=INT"), "s: 2", "rounded",
+		},
 		"half floats": {text: parquetOf(t, `[{"h": 1.5}, {"h": -2}]`, field("h", arrow.FixedWidthTypes.Float16)), cells: "h: 1.5;-2"},
 		"not finite": {
 			text: parquetOf(t, `[{"f": "NaN"}, {"f": "-Inf"}]`, field("f", arrow.PrimitiveTypes.Float64)), cells: "f: NULL;NULL",

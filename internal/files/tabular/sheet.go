@@ -241,10 +241,12 @@ func (s *sheetCells) format(style int) (numberFormat, error) {
 	switch id := found.NumFmt; { // the built-in formats of ECMA-376, part 1, 18.8.30
 	case found.CustomNumFmt != nil:
 		f = parseNumberFormat(*found.CustomNumFmt)
-	case id >= 18 && id <= 21, id == 32, id == 33, id >= 45 && id <= 47:
-		f = numberFormat{clock: true, elapsed: id == 46}
-	case id >= 14 && id <= 22, id >= 27 && id <= 36, id >= 50 && id <= 58:
-		f = numberFormat{date: true, clock: id == 22}
+	case id >= 18 && id <= 21, id == 32, id == 33, id >= 45 && id <= 47, id == 75, id == 76, id >= 78 && id <= 80:
+		f = numberFormat{clock: true, elapsed: id == 46 || id == 79}
+	case id >= 14 && id <= 22, id >= 27 && id <= 36, id >= 50 && id <= 58, id >= 71 && id <= 81:
+		f = numberFormat{date: true, clock: id == 22 || id == 77}
+	case id >= 5 && id <= 8, id == 42, id == 44:
+		f.text = "¤" // the currency of the reader's locale
 	}
 	s.formats[style] = f
 	return f, nil
@@ -274,7 +276,7 @@ func parseNumberFormat(code string) (f numberFormat) {
 			tokens = append(tokens, c)
 		}
 	}
-	letters := strings.NewReplacer("general", "", "am/pm", "h").Replace(strings.ToLower(string(tokens)))
+	letters := strings.NewReplacer("general", "", "am/pm", "h", "aaa", "d").Replace(strings.ToLower(string(tokens)))
 	f.clock = f.elapsed || strings.ContainsAny(letters, "hs")
 	f.date = !f.elapsed && (strings.ContainsAny(letters, "yd") || !f.clock && strings.Contains(letters, "m"))
 	if zeros := strings.Count(letters, "0"); zeros > 1 && strings.Trim(letters, "0- ") == "" {

@@ -198,6 +198,10 @@ func (p *partSurvey) tooWide(r *record) error {
 	if o.Target != nil {
 		return errors.New(cause)
 	}
+	if p.rows == 0 && p.skip > 0 && len(p.names) > 1 && len(r.cells) == len(p.names)+1 {
+		return fmt.Errorf("%s; if the rows begin with row names, as R writes them, add a name for these to the header, or else use %s",
+			cause, o.spell("keep-rows", ""))
+	}
 	return fmt.Errorf("%s; %s adds columns for the other cells, %s skips lines above the header, %s sets another separator",
 		cause, o.spell("keep-rows", ""), o.spell("skip-rows", ""), o.spell("separator", ""))
 }
@@ -233,6 +237,9 @@ func (p *partSurvey) addColumns() error {
 			c.declared = "" // the files disagree, so the values decide
 		}
 		if i < len(p.units) {
+			if c.unit != "" && c.unit != p.units[i] {
+				p.report("column %s has the unit %q here and %q in another file; values are not converted", name, p.units[i], c.unit)
+			}
 			c.unit = p.units[i]
 		}
 		p.columns = append(p.columns, at)

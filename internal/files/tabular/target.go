@@ -1,6 +1,9 @@
 package tabular
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Target is an existing table that receives the rows of machine-generated files. Every record is a row, except a header and those
 // that Options.Skip names.
@@ -55,6 +58,9 @@ func (t *Target) findHeader(l *layout, records []*record) {
 	}
 	for at, r := range records[:min(first+1, len(records))] {
 		if o.Header != NoHeader && t.isHeader(r) {
+			if !slices.EqualFunc(l.names, r.cells, func(name string, c cell) bool { return strings.EqualFold(name, string(trim(c.text))) }) {
+				l.report("the cells go by the names in %s, not by the order of the columns", l.position(r))
+			}
 			for i := range l.names {
 				l.names[i] = r.at(i)
 			}
