@@ -28,6 +28,9 @@ type client struct {
 	login   *login
 	life    context.Context // cancelled when the connection ends
 
+	headerMu sync.Mutex // guards header, and is held while the database changes
+	header   string     // the last databaseHeader that took effect
+
 	mu       sync.Mutex
 	sessions []*session
 	txns     map[string]*session // by transaction handle
@@ -41,7 +44,7 @@ func newClient(ctx, life context.Context, g Gateway, l *login) (*client, error) 
 		return nil, err
 	}
 	return &client{
-		gateway: g, login: l, life: life, sessions: []*session{s},
+		gateway: g, login: l, life: life, header: l.database, sessions: []*session{s},
 		txns: make(map[string]*session), prepared: make(map[string]*prepared), results: make(map[string]*result),
 	}, nil
 }

@@ -32,7 +32,7 @@ const (
 	authorization = "authorization"
 	basic         = "basic "
 	bearer        = "bearer "
-	// databaseHeader is the header that sets a client's initial database.
+	// databaseHeader is the header that sets a client's default database; see followDatabaseHeader.
 	databaseHeader = "database"
 )
 
@@ -148,8 +148,17 @@ func (c *connection) close() {
 	}
 }
 
-// client returns the client of a call, and logs it in on its first call.
+// client returns the client of a call, in the database that the call asks for.
 func (s *Service) client(ctx context.Context) (*client, error) {
+	c, err := s.authenticate(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return c, c.followDatabaseHeader(ctx)
+}
+
+// authenticate returns the client of a call, and logs it in on its first call.
+func (s *Service) authenticate(ctx context.Context) (*client, error) {
 	md, _ := metadata.FromIncomingContext(ctx)
 	header := strings.Join(md.Get(authorization), "")
 	conn := ctx.Value(connectionKey{}).(*connection)
@@ -176,8 +185,7 @@ func (s *Service) login(ctx context.Context, header string) (*login, error) {
 	if l.user, l.password, err = s.logins.credentialsOf(header); err != nil {
 		return nil, err
 	}
-	md, _ := metadata.FromIncomingContext(ctx)
-	l.database = strings.Join(md.Get(databaseHeader), "")
+	l.database = requestedDatabase(ctx)
 	if p, ok := peer.FromContext(ctx); ok {
 		l.addr = p.Addr
 		if t, ok := p.AuthInfo.(credentials.TLSInfo); ok {

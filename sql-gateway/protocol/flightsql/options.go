@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/apache/arrow/go/v17/arrow/flight"
+	"google.golang.org/grpc/metadata"
 
 	"github.com/scree-db/scree/internal/sqlquote"
 )
@@ -24,10 +25,9 @@ func (s *Service) SetSessionOptions(
 		switch {
 		case name == catalogOption && text == catalogName:
 		case name == schemaOption && text != "":
-			if _, err := c.exec(ctx, "", statement("USE "+sqlquote.Identifier(text))); err != nil {
+			if err := c.use(ctx, text); err != nil {
 				return nil, err
 			}
-			c.setDatabase(text)
 		case name == catalogOption || name == schemaOption:
 			failed[name] = &flight.SetSessionOptionsResultError{Value: flight.SetSessionOptionsResultErrorInvalidValue}
 		default:
@@ -35,6 +35,42 @@ func (s *Service) SetSessionOptions(
 		}
 	}
 	return &flight.SetSessionOptionsResult{Errors: failed}, nil
+}
+
+// requestedDatabase returns the call's databaseHeader, or "". If the header is repeated, the last one counts.
+func requestedDatabase(ctx context.Context) string {
+	if values := metadata.ValueFromIncomingContext(ctx, databaseHeader); len(values) > 0 {
+		return values[len(values)-1]
+	}
+	return ""
+}
+
+// followDatabaseHeader changes the default database if the call's header differs from the previous one. Drivers repeat the header
+// in every call, which must not undo USE or the schema option.
+func (c *client) followDatabaseHeader(ctx context.Context) error {
+	database := requestedDatabase(ctx)
+	if database == "" {
+		return nil
+	}
+	c.headerMu.Lock()
+	defer c.headerMu.Unlock()
+	if database == c.header {
+		return nil
+	}
+	if err := c.use(ctx, database); err != nil {
+		return err
+	}
+	c.header = database
+	return nil
+}
+
+// use changes the default database of the statements outside open transactions.
+func (c *client) use(ctx context.Context, database string) error {
+	if _, err := c.exec(ctx, "", statement("USE "+sqlquote.Identifier(database))); err != nil {
+		return err
+	}
+	c.setDatabase(database)
+	return nil
 }
 
 // setDatabase sets the default database of the sessions that the client opens later.
