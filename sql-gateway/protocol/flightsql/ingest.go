@@ -37,7 +37,11 @@ type ingestion struct {
 func (s *Service) DoPutCommandStatementIngest(
 	ctx context.Context, q flightsql.StatementIngest, r flight.MessageReader,
 ) (int64, error) {
-	in := &ingestion{c: clientOf(ctx), txn: string(q.GetTransactionId()), temporary: q.GetTemporary(), schema: r.Schema(), rows: r}
+	schema := r.Schema()
+	if err := r.Err(); err != nil {
+		return 0, readError("columns", err)
+	}
+	in := &ingestion{c: clientOf(ctx), txn: string(q.GetTransactionId()), temporary: q.GetTemporary(), schema: schema, rows: r}
 	switch {
 	case in.schema == nil || in.schema.NumFields() == 0:
 		return 0, status.Error(codes.InvalidArgument, "the data has no columns")

@@ -148,3 +148,16 @@ func TestIngestTypes(t *testing.T) {
 	require.Equal(t, codes.InvalidArgument, c.ingest(into("ingest_types", ifExistsReplace), centuries))
 	require.Equal(t, codes.Unimplemented, c.ingest(into("ingest_types", ifExistsReplace), one(arrow.ListOf(arrow.Null), "[]")))
 }
+
+// Two instants that share a wall-clock time in the session's zone stay apart in a TIMESTAMP column.
+func TestIngestInstantsInRepeatedHour(t *testing.T) {
+	c := connect(t)
+	c.exec("CREATE TABLE instants (a TIMESTAMP NULL)")
+	c.exec("SET time_zone = 'Europe/Berlin'")
+	schema := arrow.NewSchema([]arrow.Field{{Name: "a", Type: arrow.FixedWidthTypes.Timestamp_s}}, nil)
+	rows := record(t, schema, `[{"a": "2026-10-25 00:30:00"}, {"a": "2026-10-25 01:30:00"}]`)
+	require.Equal(t, codes.OK, c.ingest(into("instants", ifExistsAppend), rows))
+	c.exec("INSERT INTO instants VALUES ('2026-10-25 01:30:01+00:00')")
+	c.exec("SET time_zone = '+00:00'")
+	require.Equal(t, []string{"1792888200", "1792891800", "1792891801"}, c.query("SELECT UNIX_TIMESTAMP(a) FROM instants ORDER BY a"))
+}

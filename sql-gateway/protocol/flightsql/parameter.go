@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"math/big"
+	"strings"
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -48,7 +49,7 @@ func eachRow(r flight.MessageReader, do func([]any) error) error {
 			return nil
 		}
 		if err != nil {
-			return status.Errorf(codes.InvalidArgument, "read parameters: %v", err)
+			return readError("parameters", err)
 		}
 		for row := range int(record.NumRows()) {
 			args := make([]any, record.NumCols())
@@ -62,6 +63,15 @@ func eachRow(r flight.MessageReader, do func([]any) error) error {
 			}
 		}
 	}
+}
+
+// readError describes a failure to read a client's Arrow stream. The Arrow library predates decimal32 and decimal64, and reports
+// them only in the text of its error.
+func readError(what string, err error) error {
+	if _, bits, _ := strings.Cut(err.Error(), "invalid decimal bitwidth: "); bits == "32" || bits == "64" {
+		return status.Errorf(codes.Unimplemented, "%s of type decimal%s are not supported: cast them to decimal128", what, bits)
+	}
+	return status.Errorf(codes.InvalidArgument, "read %s: %v", what, err)
 }
 
 // Time layouts of MySQL literals.
