@@ -31,10 +31,11 @@ func (e *execution) begin() error {
 
 // open opens the transaction and sets the savepoint to which a failed statement rolls back.
 func (e *execution) open() (err error) {
-	if e.txn, err = e.transaction(e.ctx); err != nil {
+	if e.txn, err = e.s.txn.Open(e.ctx, e.mode); err != nil {
 		return err
 	}
-	e.undoTo = e.txn.Savepoint()
+	e.m.startTS, e.undoTo = e.txn.StartTS(), e.txn.Savepoint()
+	e.txn.BeginWrites()
 	if e.rerunnable && !e.txn.Pessimistic {
 		e.txn.Impatient()
 	}

@@ -34,6 +34,9 @@ func (e *execution) change(p *plan) (wire.OK, error) {
 		c.rows = p.Plan
 	}
 	res, err := c.run()
+	if !e.txn.Pessimistic {
+		e.txn.FixSnapshot() // even a statement that fails or changes nothing has read it
+	}
 	if err != nil {
 		if c.env.Txn.Bulk() { // a flush fails as a commit does
 			err = e.s.srv.txns.NameDuplicate(e.ctx, c.env.Txn, err)

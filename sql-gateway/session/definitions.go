@@ -14,24 +14,33 @@ import (
 )
 
 // DDL waits for the transactions that have used its table, but may finish between another transaction's snapshot and its first use
-// of the table. That snapshot lacks the entries of new indexes and the rows of a copied table (see schema.Table.SchemaTS), so
-// either the read timestamp or the definition has to give way:
+// of the table. That snapshot lacks the entries of new indexes and the rows of a new or copied table (see schema.Table.SchemaTS),
+// so either the read timestamp or the definition has to give way:
 //
-//	no query has read the snapshot yet    the snapshot moves to the present; MySQL would not have taken one yet
-//	the statement changes or locks rows   it reads the latest rows
-//	any other query                       it reads the snapshot without the new indexes, or with the table's former definition
+//	nothing depends on the snapshot yet   the snapshot moves to the present; see transaction.Transaction.FixSnapshot
+//	the statement changes or locks rows   pessimistic: it reads the latest rows; optimistic: error 1412, except for a plain INSERT
+//	any other query                       it reads the snapshot without the new indexes, or with the table's former definition;
+//	                                      error 1412 if the table was created, truncated or replaced
+//
+// An optimistic transaction never reads at two timestamps, because COMMIT checks only the keys that it writes or locks.
 
 // definitionUse records a statement's use of table definitions.
 type definitionUse struct {
 	resolved bool // a table has been resolved
 	running  bool // planning is over
 	outdated bool // a definition is not the current one
+	advanced bool // the read timestamp has left the snapshot, because the statement seems to change or lock rows
 }
 
 // underway reports whether the statement may have read rows, as when DML resolves the other table of a foreign key.
 func (u definitionUse) underway() bool { return u.running && u.resolved }
 
 func errDefinitionChanged() error { return sqlerr.New(mysql.ErrTableDefChanged) }
+
+func isDefinitionChange(err error) bool {
+	var known *sqlerr.Error
+	return errors.As(err, &known) && known.Code == mysql.ErrTableDefChanged
+}
 
 // readable returns the definition with which the statement can read a table whose current definition is def.
 func (t tables) readable(def *schema.Table) (*schema.Table, error) {
@@ -45,48 +54,72 @@ func (t tables) readable(def *schema.Table) (*schema.Table, error) {
 		return nil, errDefinitionChanged()
 	case !underway && state.CanRenewSnapshot():
 		return def, state.RenewSnapshot(e.ctx)
-	case !txn.ReadsCommitted() && !e.changesOrLocks():
+	case !txn.Pessimistic || !txn.ReadsCommitted() && !e.changesOrLocks():
 		return t.definitionInSnapshot(def)
+	case !underway:
+		e.definitions.advanced = !txn.ReadsCommitted()
+		return def, txn.ReadNewest(e.ctx)
 	case txn.ReadTS() >= def.SchemaTS:
 		return def, nil
-	case underway && txn.Pessimistic: // a later timestamp would hide conflicts on the rows that have been read
+	default: // a later timestamp would hide conflicts on the rows that have been read
 		return nil, record.ErrOutdatedRead
-	default:
-		return def, txn.ReadNewest(e.ctx)
 	}
 }
 
-// inSnapshot reports whether the snapshot of the open transaction, if there is one, has the data that def describes.
+// inSnapshot reports whether the snapshot of the open transaction, if there is one, is known to have the data that def describes.
 func (t tables) inSnapshot(def *schema.Table) bool {
 	txn := t.e.s.txn.Current()
-	return txn == nil || txn.SnapshotTS() >= def.SchemaTS
+	return txn == nil || txn.SnapshotTS() >= def.SchemaTS && txn.Knows(def)
 }
 
 // definitionInSnapshot returns a definition that matches the data in the transaction's snapshot. Garbage collection keeps that data
 // while the transaction is open.
 func (t tables) definitionInSnapshot(def *schema.Table) (*schema.Table, error) {
-	txn := t.e.s.txn.Current()
-	past, err := t.e.s.srv.catalog.At(t.e.ctx, txn.SnapshotTS())
+	e, txn := t.e, t.e.s.txn.Current()
+	if e.plainInsert() != nil && !def.InForeignKey() {
+		return def, nil // COMMIT finds the duplicates that the snapshot lacks
+	}
+	past, err := e.s.srv.catalog.At(e.ctx, txn.SnapshotTS())
 	if err != nil {
 		return nil, err
 	}
-	old := past.ByID(def.ID)
-	if old == nil {
-		if old, err = past.BaseTable(def.DB, def.Name); err != nil {
-			return nil, errDefinitionChanged()
-		}
+	old := formerDefinition(past, def)
+	switch {
+	case old == nil:
+		return nil, errDefinitionChanged()
+	case txn.SnapshotTS() >= def.SchemaTS:
+		return def, nil
+	case e.changesOrLocks():
+		return nil, errDefinitionChanged()
 	}
-	t.e.definitions.outdated = true
+	e.definitions.outdated = true
 	if slices.Equal(old.PhysicalIDs(), def.PhysicalIDs()) {
 		same := def.WithIndexesOf(old)
 		same.SchemaTS = old.SchemaTS
 		return same, nil
 	}
 	written := func(id int64) bool { return txn.HasWrites(kvclient.TableRange(id)) }
-	if old.Name != def.Name || old.DB != def.DB || slices.ContainsFunc(def.PhysicalIDs(), written) {
+	if old.Name != def.Name || old.DB != def.DB || slices.ContainsFunc(slices.Concat(def.PhysicalIDs(), old.PhysicalIDs()), written) {
 		return nil, errDefinitionChanged()
 	}
 	return old, nil
+}
+
+// formerDefinition returns the table of the past schema from which def was derived by ALTER TABLE or RENAME TABLE. It returns nil
+// if def was created or truncated since, or has taken the name of another table.
+func formerDefinition(past *schema.Snapshot, def *schema.Table) *schema.Table {
+	same := past.ByID(def.ID)
+	named, err := past.BaseTable(def.DB, def.Name)
+	switch {
+	case err != nil: // no table had the name
+		return same
+	case same == nil && def.SchemaTS != 0: // a copy
+		return named
+	case same != nil && same.ID == named.ID:
+		return same
+	default:
+		return nil
+	}
 }
 
 // changesOrLocks reports whether the statement changes or locks rows. Unlike e.locks, it is known before planning.
@@ -120,6 +153,14 @@ func checkOutdatedPlan(p *plan, err error) (*plan, error) {
 		return nil, errDefinitionChanged()
 	}
 	return p, err
+}
+
+// checkAdvancedPlan fails a query that would read past its snapshot although its locking clause turned out to lock nothing.
+func (e *execution) checkAdvancedPlan(p *plan) error {
+	if _, explains := e.node.(*ast.ExplainStmt); e.definitions.advanced && e.effect != writesRows && !explains && !p.locks() {
+		return errDefinitionChanged()
+	}
+	return nil
 }
 
 // checkSchemaTS is the last check before a read: it fails if the data at the read timestamp does not match the definition.

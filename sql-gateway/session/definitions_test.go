@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -55,7 +56,7 @@ var onlineChanges = []string{
 // As in MySQL, a transaction that has only changed rows has no snapshot that DDL could invalidate.
 func TestDDLBeforeFirstQuery(t *testing.T) {
 	for _, change := range onlineChanges {
-		for _, first := range []string{"begin pessimistic; update other set n = 1", "begin optimistic; update other set n = 1"} {
+		for _, first := range []string{"begin pessimistic; update other set n = 1", "begin optimistic"} {
 			d := newDDLTest(t)
 			d.run(d.txn, first)
 			d.run(d.other, "update t set a = 21 where id = 2; alter table t "+change)
@@ -144,8 +145,118 @@ func TestDDLOnTableOfForeignKey(t *testing.T) {
 			"insert into child values (1, 1, 0)")
 		d.run(d.txn, fmt.Sprintf("begin %s; select * from other", mode))
 		d.run(d.other, "alter table child modify n varchar(10)")
+		if mode == "optimistic" {
+			d.fails(codeTableDefChanged, "delete from t where id = 1")
+			d.run(d.txn, "rollback; begin optimistic")
+		}
 		d.fails(1451, "delete from t where id = 1")
 		d.run(d.txn, "delete from t where id = 2; commit")
 		d.want("1", "select id from t")
 	}
+}
+
+// Whatever an optimistic transaction has read or written binds it to its snapshot.
+func TestOptimisticTransactionKeepsSnapshot(t *testing.T) {
+	firsts := []string{
+		"select * from other", "select * from other for update", "update other set n = 1", "update other set n = 0 where id = 1",
+		"insert ignore into other values (1, 1)",
+	}
+	for _, change := range []string{"add index ia (a)", "modify a varchar(10)"} {
+		for _, first := range firsts {
+			d := newDDLTest(t)
+			d.run(d.txn, "begin optimistic; "+first)
+			d.run(d.other, "update t set a = 9 where id = 1; delete from t where id = 2; alter table t "+change)
+			for _, text := range []string{
+				"update t set a = 9 where id = 1", "delete from t where id = 2", "replace into t (id, a) values (2, 21)",
+				"select a from t where id = 1 for update", "insert into other select id + 1, a from t",
+			} {
+				d.fails(codeTableDefChanged, text)
+			}
+			d.want("1|10 2|20", "select id, a from t order by id")
+			d.run(d.txn, "insert into t (id, a) values (3, 30); commit; admin check table t")
+			d.want("1|9 3|30", "select id, a from t order by id")
+		}
+	}
+}
+
+// The snapshot lacks the entries of the new index, so COMMIT has to find the duplicate.
+func TestOptimisticInsertIntoNewIndex(t *testing.T) {
+	for _, change := range []string{"add unique (a)", "modify a varchar(10), add unique (a)"} {
+		d := newDDLTest(t)
+		d.run(d.txn, "begin optimistic; select * from other")
+		d.run(d.other, "alter table t "+change)
+		d.run(d.txn, "insert into t (id, a) values (3, 10)")
+		_, err := d.txn.ExecContext(t.Context(), "commit")
+		require.Error(t, err, change)
+		d.run(d.txn, "admin check table t")
+		d.want("2", "select count(*) from t")
+	}
+}
+
+func TestTableNewerThanSnapshot(t *testing.T) {
+	const fill = "insert into t (id, a) values (1, 10)"
+	const swap = "insert into u select * from t where id = 1; rename table t to v, u to t"
+	for _, test := range []struct{ before, after string }{
+		{"drop table t", "create table t (id int primary key, a int); " + fill},
+		{"drop table t", "create table t as select 1 id, 10 a"},
+		{"do 0", "truncate t; " + fill},
+		{"do 0", "create table u like t; " + swap},
+		{"create table u like t", swap},
+	} {
+		for _, mode := range []string{"pessimistic", "optimistic"} {
+			d := newDDLTest(t)
+			d.run(d.other, test.before)
+			d.run(d.txn, fmt.Sprintf("begin %s; select * from other", mode))
+			d.run(d.other, test.after)
+			d.fails(codeTableDefChanged, "select count(*) from t")
+			d.fails(codeTableDefChanged, "select a from t where id = 1")
+			if mode == "optimistic" {
+				d.fails(codeTableDefChanged, "update t set a = a + 1")
+				d.run(d.txn, "rollback")
+			}
+			d.run(d.txn, "update t set a = a + 1; commit")
+			d.want("11", "select a from t")
+		}
+	}
+}
+
+func TestNewTableWithoutFixedSnapshot(t *testing.T) {
+	for _, first := range []string{
+		"begin; update other set n = 1", "set transaction isolation level read committed; begin; select * from other",
+	} {
+		d := newDDLTest(t)
+		d.run(d.txn, first)
+		d.run(d.other, "truncate t; insert into t (id) values (7)")
+		d.want("7", "select id from t")
+		d.run(d.txn, "commit")
+	}
+}
+
+func TestRenamedAndTemporaryTablesStayReadable(t *testing.T) {
+	d := newDDLTest(t)
+	d.run(d.txn, "begin; select * from other")
+	d.run(d.other, "delete from t; rename table t to u; create view v as select id from u")
+	d.want("1 2", "select id from v order by id")
+	d.run(d.txn, "create temporary table own (id int); insert into own select n from other")
+	d.want("0", "select id from own")
+	d.run(d.txn, "commit")
+}
+
+// An autocommit statement starts as an optimistic transaction. It is retried if its trigger meets a table that is newer than that.
+func TestDDLDuringAutocommitStatement(t *testing.T) {
+	d := newDDLTest(t)
+	d.run(d.other, "do get_lock(concat(database(), 'resume'), 0)")
+	d.other.exec(t, "create trigger later after update on other for each row begin "+
+		"do get_lock(concat(database(), 'started'), 0), get_lock(concat(database(), 'resume'), 60); update t set a = a + 1; end")
+	done := make(chan error, 1)
+	go func() {
+		_, err := d.txn.ExecContext(t.Context(), "update other set n = n + 1")
+		done <- err
+	}()
+	require.Eventually(t, func() bool {
+		return d.other.ask(t, "select is_free_lock(concat(database(), 'started'))") == int64(0)
+	}, time.Minute, time.Millisecond)
+	d.run(d.other, "update t set a = a + 1; alter table t add index ia (a); do release_all_locks()")
+	require.NoError(t, <-done)
+	d.want("1|12 1|22", "select n, a from other, t order by a")
 }

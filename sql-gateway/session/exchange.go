@@ -45,8 +45,12 @@ func (r reader) Exchange(ctx context.Context, req *planner.ExchangeRequest) (exe
 		if err := tables(r).checkSchemaTS(in.Table); err != nil {
 			return nil, err
 		}
+		corrections, err := r.indexCorrections(ctx, txn, in.ReadRequest)
+		if err != nil {
+			return nil, err
+		}
 		writes, ok := r.writesToSend(txn.Txn, in.Ranges, dag.MaxWriteBytes)
-		if !ok {
+		if !ok || len(corrections) > 0 {
 			return nil, errOwnWrites
 		}
 		read := m.request(r, txn.Txn, in.ReadRequest)

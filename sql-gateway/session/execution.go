@@ -123,12 +123,12 @@ func (s *Session) clock() time.Time {
 	return time.Now().In(s.location)
 }
 
-// transaction returns the statement's transaction. The first read or write that needs it opens it.
+// transaction returns the statement's transaction for a read, and opens it if necessary.
 func (e *execution) transaction(ctx context.Context) (*transaction.Transaction, error) {
 	txn, err := e.s.txn.Open(ctx, e.mode)
 	if err == nil {
 		e.m.startTS = txn.StartTS()
-		if e.effect != writesRows && !e.locks {
+		if !txn.Pessimistic || e.effect != writesRows && !e.locks {
 			txn.FixSnapshot()
 		}
 	}

@@ -63,16 +63,25 @@ var _ record.Session = (*execution)(nil)
 // TableByID implements record.Session.
 func (e *execution) TableByID(id int64) *schema.Table { return e.s.srv.catalog.ByID(id) }
 
-// InsertsOnly implements record.Session. Changes of tables with foreign keys read others.
-func (e *execution) InsertsOnly() bool {
+// plainInsert returns the statement if it is an INSERT of values that fails on a duplicate key, and otherwise nil.
+func (e *execution) plainInsert() *ast.InsertStmt {
 	insert, ok := e.node.(*ast.InsertStmt)
 	if !ok || insert.Select != nil || insert.IsReplace || insert.IgnoreErr || len(insert.OnDuplicate) > 0 {
-		return false
+		return nil
 	}
 	for _, row := range insert.Lists {
 		if slices.ContainsFunc(row, func(v ast.ExprNode) bool { return v.GetFlag()&ast.FlagHasSubquery != 0 }) {
-			return false
+			return nil
 		}
+	}
+	return insert
+}
+
+// InsertsOnly implements record.Session. Changes of tables with foreign keys read others.
+func (e *execution) InsertsOnly() bool {
+	insert := e.plainInsert()
+	if insert == nil {
+		return false
 	}
 	into := insert.Table.TableRefs.Left.(*ast.TableSource).Source.(*ast.TableName)
 	t, err := tables{e}.Table(into.Schema.O, into.Name.O)

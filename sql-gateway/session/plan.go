@@ -70,12 +70,18 @@ func (e *execution) plan() (*plan, error) {
 		cache = nil // the watch needs a full plan, which a cached point get lacks
 	}
 	p, err := cache.find(e, node)
-	if e.m.cached = p != nil; err != nil || p != nil {
-		return p, err
+	if e.m.cached = p != nil; err != nil {
+		return nil, err
+	}
+	if p != nil {
+		return p, e.checkAdvancedPlan(p)
 	}
 	if p, err = e.optimize(e.planContext(), node); e.definitions.outdated {
 		cache = nil
 		p, err = checkOutdatedPlan(p, err)
+	}
+	if err == nil {
+		err = e.checkAdvancedPlan(p)
 	}
 	if err != nil {
 		return nil, err

@@ -9,7 +9,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
@@ -46,6 +45,15 @@ func (r reader) Read(ctx context.Context, req *planner.ReadRequest) (executor.Op
 	if err != nil {
 		return nil, err
 	}
+	corrections, err := r.indexCorrections(ctx, txn, req)
+	if err != nil {
+		return nil, err
+	}
+	if len(corrections) > 0 {
+		return r.readLocally(req, func(desc bool) pairIterator {
+			return record.Correct(&rangeIterator{ctx: ctx, txn: txn.Txn, ranges: req.Ranges, desc: desc}, corrections, desc)
+		})
+	}
 	writes, ok := r.writesToSend(txn.Txn, req.Ranges, r.writeBudget(req))
 	if !ok {
 		return r.readLocally(req, func(desc bool) pairIterator {
@@ -74,8 +82,7 @@ func (r reader) Find(ctx context.Context, req *planner.FindRequest) (*distsql.Fo
 	if err != nil {
 		return nil, err
 	}
-	records := tablekey.RecordRange(req.Table.ID)
-	if txn.HasWrites(kvclient.KeyRange{Start: records.Start, End: records.End}) || slices.ContainsFunc(req.Ranges, txn.HasWrites) {
+	if writesRecords(txn, req.Table) || slices.ContainsFunc(req.Ranges, txn.HasWrites) {
 		return nil, nil
 	}
 	dreq := r.governedRequest(txn.Txn, &req.ReadRequest)

@@ -45,5 +45,5 @@ func (e *execution) retry(err error) bool {
 func retryable(err error) bool {
 	var locked *kvclient.LockTimeoutError
 	return isConflict(err) || errors.As(err, &locked) || errors.Is(err, kvclient.ErrRolledBack) ||
-		isDeadlock(err) || isSchemaChange(err)
+		isDeadlock(err) || isSchemaChange(err) || isDefinitionChange(err)
 }

@@ -112,6 +112,7 @@ func (s *State) Enter() (leave func()) {
 	return func() {
 		s.inner--
 		if s.txn == txn {
+			txn.noteRead()
 			txn.SetView(view)
 		}
 	}
@@ -154,6 +155,7 @@ func (s *State) start(ctx context.Context, mode Mode, readCommitted bool) (*Tran
 	case Bulk:
 		begin = s.gateway.Client.BeginBulk
 	}
+	known := s.gateway.Catalog.Current()
 	kv, err := begin(ctx)
 	if err != nil {
 		return nil, err
@@ -167,6 +169,7 @@ func (s *State) start(ctx context.Context, mode Mode, readCommitted bool) (*Tran
 	kv.SetFence(s.gateway.Catalog.Fence(s.tables))
 	s.txn = &Transaction{
 		Txn: kv, Pessimistic: mode == Pessimistic, readCommitted: readCommitted && mode == Pessimistic, since: time.Now(),
+		known: known,
 	}
 	s.startTS.Store(kv.StartTS())
 	return s.txn, nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -36,7 +37,9 @@ type Transaction struct {
 	Pessimistic bool
 	// readCommitted is true if each statement reads the data committed when it starts. It is set only for pessimistic transactions.
 	readCommitted bool
-	fixed         atomic.Bool // see FixSnapshot
+	fixed         atomic.Bool      // see FixSnapshot
+	known         *schema.Snapshot // a schema that is not newer than the snapshot; see Knows
+	overtaken     overtakenRows
 	since         time.Time
 	savepoints    []savepoint
 	// rows holds the change in row count by table ID. It is added to the table statistics at commit.
@@ -56,6 +59,7 @@ func (t *Transaction) BeginStatement(ctx context.Context) error {
 // EndStatement returns to the transaction's snapshot after a statement that read the latest rows.
 func (t *Transaction) EndStatement() {
 	if t != nil {
+		t.noteRead()
 		t.ReadSnapshot()
 	}
 }

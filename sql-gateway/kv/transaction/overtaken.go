@@ -1,0 +1,90 @@
+package transaction
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// overtakenRows tracks the rows that a pessimistic transaction has written after another transaction changed them since its
+// snapshot. mu guards the fields below it.
+type overtakenRows struct {
+	latestRead uint64 // the highest timestamp at which a statement has read
+
+	mu     sync.Mutex
+	ts     uint64                    // the snapshot that tables refers to
+	tables map[int64]*overtakenTable // by table ID
+}
+
+type overtakenTable struct {
+	checked int               // the savepoint up to which writes have been examined
+	rows    map[string][]byte // values in the snapshot by record key; nil for a row that it lacks
+}
+
+// overtakenBatch is the number of records that are compared at a time.
+const overtakenBatch = 4096
+
+func (t *Transaction) noteRead() { t.overtaken.latestRead = max(t.overtaken.latestRead, t.ReadTS()) }
+
+// WritesAhead reports whether the running statement reads the snapshot, while the transaction's writes may be based on later rows.
+func (t *Transaction) WritesAhead() bool {
+	return t.Pessimistic && !t.readCommitted && t.ReadTS() == t.SnapshotTS() && t.overtaken.latestRead > t.ReadTS()
+}
+
+// BeginWrites must be called before a statement writes. It accounts for the writes that have been rolled back.
+func (t *Transaction) BeginWrites() {
+	o := &t.overtaken
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, table := range o.tables {
+		table.checked = min(table.checked, t.Savepoint())
+	}
+}
+
+// OvertakenRows returns the snapshot's values, by record key, of the rows of def that another transaction changed between the
+// snapshot and a write of the open one. That write may have been rolled back since. It requires WritesAhead.
+func (s *State) OvertakenRows(ctx context.Context, def *schema.Table) (map[string][]byte, error) {
+	t, o := s.txn, &s.txn.overtaken
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.ts != t.SnapshotTS() {
+		o.ts, o.tables = t.SnapshotTS(), make(map[int64]*overtakenTable)
+	}
+	table := o.tables[def.ID]
+	if table == nil {
+		table = &overtakenTable{rows: make(map[string][]byte)}
+		o.tables[def.ID] = table
+	}
+	ids := def.PhysicalIDs()
+	var records [][]byte
+	for _, key := range t.WrittenSince(min(table.checked, t.Savepoint())) {
+		if k, err := tablekey.Decode(key); err == nil && !k.Index && slices.Contains(ids, k.TableID) {
+			records = append(records, key)
+		}
+	}
+	latest := s.gateway.Client.Snapshot(o.latestRead) // written rows are locked, so it has the versions that were overwritten
+	for keys := range slices.Chunk(records, overtakenBatch) {
+		before, err := t.Txn.Snapshot().BatchGet(ctx, keys)
+		if err != nil {
+			return nil, err
+		}
+		after, err := latest.BatchGet(ctx, keys)
+		if err != nil {
+			return nil, err
+		}
+		for _, key := range keys {
+			if val := before[string(key)]; !bytes.Equal(val, after[string(key)]) {
+				table.rows[string(key)] = val
+			}
+		}
+	}
+	if !s.Inner() { // an enclosing statement may undo writes and continue
+		table.checked = t.Savepoint()
+	}
+	return maps.Clone(table.rows), nil
+}

@@ -1,0 +1,160 @@
+package session
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// A query sees the rows that its transaction has written, and the snapshot's version of all others. The buffered index writes of a
+// pessimistic transaction, however, are the difference to the latest rows. Where those differ from the snapshot, a read of an index
+// needs corrections. They are never written: the index is right once the transaction commits.
+
+// indexCorrections returns the entries, by key, that make the transaction's view of the index ranges of req agree with its view of
+// the records. A nil value hides an entry.
+func (r reader) indexCorrections(
+	ctx context.Context, txn *transaction.Transaction, req *planner.ReadRequest,
+) (map[string][]byte, error) {
+	if req.Index == nil || req.Index.Clustered || !txn.WritesAhead() {
+		return nil, nil
+	}
+	def := r.e.TableByID(req.Table.ID) // req.Table may stand for a FULLTEXT or multi-valued index
+	if def == nil || !writesRecords(txn, def) {
+		return nil, nil
+	}
+	rows, err := r.e.s.txn.OvertakenRows(ctx, def)
+	if err != nil || len(rows) == 0 && !req.Index.Unique {
+		return nil, err
+	}
+	codec, err := dml.NewIndexCodec(&dml.Env{Plan: r.e.planContext(), Runtime: r, Txn: txn.Txn}, def, req.Index.ID)
+	if err != nil {
+		return nil, err
+	}
+	c := indexCorrector{txn: txn.Txn, table: def, codec: codec, ranges: req.Ranges, entries: make(map[string][]byte)}
+	if err := c.replaceEntries(rows); err != nil {
+		return nil, err
+	}
+	if req.Index.Unique {
+		err = c.restoreDisplaced(ctx)
+	}
+	return c.entries, err
+}
+
+// writesRecords reports whether the transaction has written rows of def.
+func writesRecords(txn *transaction.Transaction, def *schema.Table) bool {
+	return slices.ContainsFunc(def.PhysicalIDs(), func(id int64) bool {
+		return txn.HasWrites(kvclient.KeyRange(tablekey.RecordRange(id)))
+	})
+}
+
+// indexCorrector collects the corrections for one read of an index.
+type indexCorrector struct {
+	txn     *kvclient.Txn
+	table   *schema.Table
+	codec   *dml.IndexCodec
+	ranges  []kvclient.KeyRange // in key order
+	entries map[string][]byte
+}
+
+// set records a correction if its key is in the ranges.
+func (c *indexCorrector) set(key, val []byte) {
+	_, inside := slices.BinarySearchFunc(c.ranges, key, func(r kvclient.KeyRange, key []byte) int {
+		switch {
+		case bytes.Compare(r.Start, key) > 0:
+			return 1
+		case bytes.Compare(r.End, key) <= 0:
+			return -1
+		}
+		return 0
+	})
+	if inside {
+		c.entries[string(key)] = val
+	}
+}
+
+// replaceEntries hides the entries of rows, which are values in the snapshot by record key, and adds those of the written versions.
+func (c *indexCorrector) replaceEntries(rows map[string][]byte) error {
+	var current []dml.Entry
+	for key, before := range rows {
+		now, written := c.txn.Written([]byte(key))
+		if !written {
+			continue
+		}
+		stale, err := c.entriesOf([]byte(key), before)
+		if err != nil {
+			return err
+		}
+		for _, e := range stale {
+			if own, _ := c.txn.Written(e.Key); own == nil { // else the unique key belongs to a written row now
+				c.set(e.Key, nil)
+			}
+		}
+		fresh, err := c.entriesOf([]byte(key), now)
+		if err != nil {
+			return err
+		}
+		current = append(current, fresh...)
+	}
+	for _, e := range current {
+		c.set(e.Key, e.Value)
+	}
+	return nil
+}
+
+func (c *indexCorrector) entriesOf(key, val []byte) ([]dml.Entry, error) {
+	if val == nil {
+		return nil, nil
+	}
+	return c.codec.Entries(key, val)
+}
+
+// restoreDisplaced brings back the snapshot's unique entries of unwritten rows whose keys the transaction has used for other rows.
+// If both rows are visible, the older entry gets its handle appended, like an entry that is not unique.
+func (c *indexCorrector) restoreDisplaced(ctx context.Context) error {
+	own := make(map[string][]byte)
+	for _, r := range c.ranges {
+		for key, val := range c.txn.Writes(r) {
+			own[string(key)] = val
+		}
+	}
+	maps.Copy(own, c.entries)
+	if len(own) == 0 {
+		return nil
+	}
+	keys := make([][]byte, 0, len(own))
+	for key := range own {
+		keys = append(keys, []byte(key))
+	}
+	displaced, err := c.txn.Snapshot().BatchGet(ctx, keys)
+	if err != nil {
+		return err
+	}
+	for key, val := range displaced {
+		record, unique := c.codec.RecordKey([]byte(key), val)
+		if _, written := c.txn.Written(record); record == nil || !unique || written {
+			continue
+		}
+		if own[key] == nil {
+			c.set([]byte(key), val)
+			continue
+		}
+		handle, err := tablekey.RecordHandle(record)
+		if err != nil {
+			return err
+		}
+		if !c.table.CommonHandle {
+			handle = append([]byte{datum.FlagInt}, handle...)
+		}
+		c.set(append([]byte(key), handle...), val)
+	}
+	return nil
+}
