@@ -143,7 +143,7 @@ func (c *checker) collect(ctx context.Context, result *Comparison, replicas Repl
 	for range result.Replicas {
 		c.sup.yieldUntilReady(ctx, done)
 		select {
-		case <-done:
+		case <-done: //nolint:errcheck // always nil: the errors are in result
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-c.sup.stopping:

@@ -101,7 +101,7 @@ func (s *Server) listenForPeers(ctx context.Context) error {
 		err = ctx.Err()
 	}
 	err = errors.Join(err, server.Close())
-	<-served // always http.ErrServerClosed
+	<-served //nolint:errcheck // always http.ErrServerClosed
 	return err
 }
 

@@ -171,7 +171,7 @@ func (d *directories) requireRefusal(m *raftsim.Machine, image raftsim.Image, st
 		return err
 	})
 	if !refusedAs(err, want) {
-		d.c.w.Fail(fmt.Errorf("store %d on a copy of its directory: want %v, got: %v", m.ID, want, err))
+		d.c.w.Fail(fmt.Errorf("store %d on a copy of its directory: want %v, got: %w", m.ID, want, err))
 	}
 }
 

@@ -101,7 +101,7 @@ func nextLevel(levels integers, highest int) (int, error) {
 // hold accounts for memory that the column keeps.
 func (c *Column) hold(size int) error {
 	if *c.memory += size; *c.memory > memoryMax {
-		return fmt.Errorf("Parquet pages of more than %d MiB in all are not supported", memoryMax>>20)
+		return fmt.Errorf("more than %d MiB of Parquet pages at a time are not supported", memoryMax>>20)
 	}
 	return nil
 }

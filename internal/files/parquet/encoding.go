@@ -21,7 +21,7 @@ func (c *Column) decodeValues(data []byte, e format.Encoding) (values, error) {
 		return func() ([]byte, error) { return nil, errShort }, nil
 	case e == format.Plain:
 		return plainValues(data, c.node), nil
-	case (e == format.PlainDictionary || e == format.RLEDictionary) && data[0] <= 32:
+	case (e == format.PlainDictionary || e == format.RLEDictionary) && data[0] <= 32: //nolint:staticcheck // old files use it
 		return lookUp(c.dictionary, hybridIntegers(data[1:], int(data[0]))), nil
 	case e == format.RLE && t == format.Boolean:
 		runs, _, err := cutPrefixed(data)

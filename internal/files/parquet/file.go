@@ -67,7 +67,7 @@ func Open(r io.ReaderAt, size int64) (*File, error) {
 		return nil, damaged("it is truncated")
 	}
 	if length > footerMax {
-		return nil, fmt.Errorf("Parquet metadata of more than %d MiB is not supported", footerMax>>20)
+		return nil, fmt.Errorf("more than %d MiB of Parquet metadata are not supported", footerMax>>20)
 	}
 	footer := make([]byte, length)
 	if _, err := r.ReadAt(footer, size-int64(len(tail))-length); err != nil {

@@ -164,6 +164,7 @@ func (c *Client) ScanRegions(ctx context.Context, start, end []byte, limit int) 
 	if err != nil {
 		return nil, err
 	}
+	//nolint:staticcheck // placement drivers of all releases serve it
 	resp, err := rpc.ScanRegions(ctx, &pdpb.ScanRegionsRequest{Header: c.header(), StartKey: start, EndKey: end, Limit: int32(limit)})
 	return resp.GetRegions(), c.check(resp, err)
 }
