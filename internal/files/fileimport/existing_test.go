@@ -25,18 +25,24 @@ func TestExistingTable(t *testing.T) {
 	server.Net, server.Addr, server.User = "tcp", c.Gateway.Addr().String(), "root"
 	server.Params = map[string]string{"time_zone": "'+05:00'", "sql_mode": "''"}
 	database, table := "test", "t"
+	var findings []string
 	load := func(mode fileimport.Mode, text string) error {
 		path := filepath.Join(t.TempDir(), "t.csv")
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 		o := fileimport.Options{Server: server, Database: database, Table: table, Mode: mode, Files: []tabular.File{tabular.OnDisk(path)}}
 		plan, err := fileimport.Plan(t.Context(), o)
 		require.NoError(t, err)
+		findings = plan.Findings
 		return plan.Import(t.Context(), o)
 	}
 	require.NoError(t, load(fileimport.Append, "id,here,there,e,g\n0,2026-01-01 10:00:00,2026-01-01T10:00:00Z,1,9\n"))
 	require.ErrorContains(t, load(fileimport.Append, "id,e\n7,zz\n"), "truncated")
 	require.ErrorContains(t, load(fileimport.Append, "id,e\n7,2\n"), "line 2: 2 is not a member of column e")
 	require.ErrorContains(t, load(fileimport.Replace, "id\n7\n"), "a foreign key of test.child refers to it")
+	table = "logged"
+	c.Exec("CREATE TABLE test.logged (id INT)", "CREATE TRIGGER test.stamp BEFORE INSERT ON test.logged FOR EACH ROW SET NEW.id = 1")
+	require.NoError(t, load(fileimport.Replace, "id\n7\n"))
+	require.Contains(t, findings, "the triggers of the old table are dropped with it: stamp")
 	table = "v"
 	require.ErrorContains(t, load(fileimport.Replace, "id\n7\n"), "it is a view")
 	database = "latin"

@@ -54,8 +54,8 @@ type Result struct {
 	generated map[string]bool
 }
 
-// Plan infers the table from the files. It connects to the server only to append: the columns then get the types that they have in
-// the existing table.
+// Plan infers the table from the files. It connects to the server only to replace or append. For an append, the columns get the
+// types that they have in the existing table.
 func Plan(ctx context.Context, o Options) (*Result, error) {
 	name := cmp.Or(o.Table, TableName(o.Files[0].Name))
 	var table existing
@@ -71,7 +71,31 @@ func Plan(ctx context.Context, o Options) (*Result, error) {
 	}
 	r := newResult(name, t)
 	r.Findings = append(r.Findings, r.leaveOut(table.generated)...)
+	if o.Mode == Replace && o.Server != nil {
+		findings, err := r.ForReplace(ctx, o)
+		if err != nil {
+			return nil, err
+		}
+		r.Findings = append(r.Findings, findings...)
+	}
 	return r, nil
+}
+
+// ForReplace returns findings about the triggers that are dropped with the existing table.
+func (r *Result) ForReplace(ctx context.Context, o Options) (findings []string, err error) {
+	connector, err := mysql.NewConnector(o.Server)
+	if err != nil {
+		return nil, err
+	}
+	db := sql.OpenDB(connector)
+	defer func() { err = errors.Join(err, db.Close()) }()
+	var triggers sql.NullString
+	err = db.QueryRowContext(ctx, "SELECT GROUP_CONCAT(TRIGGER_NAME SEPARATOR ', ') FROM information_schema.TRIGGERS "+
+		"WHERE LOWER(EVENT_OBJECT_SCHEMA) = LOWER(?) AND LOWER(EVENT_OBJECT_TABLE) = LOWER(?)", o.Database, r.Name).Scan(&triggers)
+	if err != nil || !triggers.Valid {
+		return nil, err
+	}
+	return []string{"the triggers of the old table are dropped with it: " + triggers.String}, nil
 }
 
 // leaveOut makes an append skip the given columns, and returns findings about them.

@@ -137,8 +137,10 @@ func (w *workbook) findSheets() error {
 func (l *layout) detectWorkbook(ctx context.Context) error {
 	var sheet string
 	err := l.file.withWorkbook(ctx, nil, func(w *workbook) (err error) {
-		sheet, err = l.chooseSheet(w)
-		return err
+		if sheet, err = l.chooseSheet(w); err != nil {
+			return err
+		}
+		return l.reportAnnotations(w, sheet)
 	})
 	if err != nil {
 		return err
@@ -148,6 +150,34 @@ func (l *layout) detectWorkbook(ctx context.Context) error {
 		return l.file.withWorkbook(ctx, read, func(w *workbook) error { return w.scan(ctx, l.file.Name, sheet, fn) })
 	}
 	return l.detectGrid(ctx)
+}
+
+// reportAnnotations reports the comments and link targets of a sheet, which are not imported.
+func (l *layout) reportAnnotations(w *workbook, sheet string) error {
+	dir, file := path.Split(w.parts[sheet])
+	name := dir + "_rels/" + file + ".rels"
+	if !slices.ContainsFunc(w.archive.File, func(part *zip.File) bool { return part.Name == name }) {
+		return nil
+	}
+	var related struct {
+		Relationship []struct {
+			Type string `xml:",attr"`
+		}
+	}
+	if err := w.decodePart(name, &related); err != nil {
+		return fmt.Errorf("%s: %w", l.file.Name, err)
+	}
+	kinds := make(map[string]bool)
+	for _, r := range related.Relationship {
+		kinds[path.Base(r.Type)] = true
+	}
+	if kinds["comments"] {
+		l.report("the comments on cells were left out")
+	}
+	if kinds["hyperlink"] {
+		l.report("the targets of links were left out; their cells have the text that is shown")
+	}
+	return nil
 }
 
 // chooseSheet returns the sheet that the options name, or else the only visible one that has values.

@@ -115,6 +115,19 @@ func TestSheetCells(t *testing.T) {
 	}
 }
 
+func TestWorkbookAnnotationsAreReported(t *testing.T) {
+	book := excelize.NewFile()
+	require.NoError(t, book.SetSheetCol("Sheet1", "A1", &[]any{"n", 1}))
+	require.NoError(t, book.SetCellHyperLink("Sheet1", "A2", "https://example.com/1", "External"))
+	require.NoError(t, book.AddComment("Sheet1", excelize.Comment{Cell: "A2", Text: "estimated"}))
+	out, err := book.WriteToBuffer()
+	require.NoError(t, err)
+	checkCases(t, map[string]lossCase{
+		"comments": {out.String(), Options{}, "n: 1", "the comments on cells were left out"},
+		"links":    {out.String(), Options{}, "n: 1", "the targets of links were left out"},
+	})
+}
+
 func TestWorkbookSizeLimits(t *testing.T) {
 	for name, size := range map[string]uint64{
 		"xl/media/a.png": 300 << 20, "xl/styles.xml": 40 << 20, "xl/worksheets/sheet1.xml": 1 << 63,

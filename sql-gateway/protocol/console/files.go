@@ -234,6 +234,10 @@ func (c *Console) loadFile(w http.ResponseWriter, r *http.Request) {
 		var more []string
 		l.plan, more, err = l.plan.ForAppend(r.Context(), l.options)
 		l.findings = append(l.findings, more...)
+	} else if err == nil && mode == fileimport.Replace {
+		var more []string
+		more, err = l.plan.ForReplace(r.Context(), l.options)
+		l.findings = append(l.findings, more...)
 	}
 	if err != nil {
 		p, _ := problemOf(err)
