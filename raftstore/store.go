@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -205,6 +206,16 @@ func (s *Store) Start() error {
 func (s *Store) wakeAll() {
 	for _, p := range s.regions.sortedPeers() {
 		p.loop.post(func(l *writeLoop) { l.wakeUp(p) })
+	}
+}
+
+// AwaitFailure returns the fatal error that has stopped the store. It returns nil when ctx is done, or after an orderly stop.
+func (s *Store) AwaitFailure(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+		return nil
+	case <-s.sup.stopping:
+		return s.sup.failure()
 	}
 }
 
