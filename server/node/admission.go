@@ -28,23 +28,25 @@ const (
 
 // register has the placement driver admit the store. Raft must not start before.
 func (s *Store) register(ctx context.Context, meta *metapb.Store) error {
-	c := s.directory.FullClaim()
-	c.Starting, c.AcceptOld, c.Embedded = true, s.ident.AcceptOld, s.opts.Embedded
-	if err := s.putStore(ctx, meta, c); err != nil {
-		return s.explainRefusal(err)
+	if err := s.awaitAdmission(ctx, meta); err != nil {
+		return s.refusal(err)
 	}
 	ts, err := s.opts.PD.TS(ctx)
 	for err != nil && clock.Sleep(ctx, addressRetry) == nil { // the placement drivers may be electing a leader
 		ts, err = s.opts.PD.TS(ctx)
 	}
+	var first claim.Claim
+	if !s.ident.AcceptOld {
+		first.From = new(s.directory.Claim().Stamp)
+	}
 	if err == nil {
 		err = s.directory.Begin(ts)
 	}
 	if err == nil {
-		err = s.sendClaim(ctx, s.directory.Claim())
+		err = s.sendClaim(ctx, first)
 	}
 	if err != nil {
-		return s.explainRefusal(err)
+		return s.refusal(err)
 	}
 	s.meta = meta
 	if !s.ident.AcceptOld {
@@ -52,6 +54,35 @@ func (s *Store) register(ctx context.Context, meta *metapb.Store) error {
 	}
 	s.ident.AcceptOld = false
 	return s.ident.save(s.opts.Dir)
+}
+
+// awaitAdmission registers a starting store, for as long as the placement driver makes it wait for other stores.
+func (s *Store) awaitAdmission(ctx context.Context, meta *metapb.Store) error {
+	c := s.fullClaim()
+	c.Starting, c.AcceptOld, c.Embedded, c.CanWait = true, s.ident.AcceptOld, s.opts.Embedded, s.opts.Waiting != nil
+	for last := ""; ; {
+		err := s.putStore(ctx, meta, c)
+		what, held := pdclient.IsHeldBack(err)
+		if !held {
+			return err
+		}
+		if what != last {
+			s.log.Warn("the store waits before it starts", "for", what)
+			s.opts.Waiting(what)
+		}
+		if last = what; clock.Sleep(ctx, addressRetry) != nil {
+			return errors.Join(err, ctx.Err())
+		}
+	}
+}
+
+// fullClaim returns a claim with an inventory and with what the store knows of the others.
+func (s *Store) fullClaim() claim.Claim {
+	c := s.directory.FullClaim()
+	s.claiming.Lock()
+	defer s.claiming.Unlock()
+	c.Peers = s.others.known
+	return c
 }
 
 func (s *Store) putStore(ctx context.Context, meta *metapb.Store, c claim.Claim) error {
@@ -76,12 +107,22 @@ func (s *Store) putStore(ctx context.Context, meta *metapb.Store, c claim.Claim)
 // ErrStoreRemoved is wrapped by the error of a store that is no longer a member.
 var ErrStoreRemoved = errors.New("has been removed from the cluster")
 
-// explainRefusal adds the next step to an error of registration.
-func (s *Store) explainRefusal(err error) error {
+func removedError(id uint64, dir string) error {
+	return fmt.Errorf("store %d %w; delete %s to start a new store there", id, ErrStoreRemoved, dir)
+}
+
+// refusal adds the next step to an error of registration. It records a removal in the directory, so that a placement driver with an
+// older state cannot admit the store again.
+func (s *Store) refusal(err error) error {
 	id, dir := s.ident.StoreID, s.opts.Dir
 	switch {
 	case pdclient.IsRemovedStore(err):
-		return fmt.Errorf("store %d %w; delete %s to start a new store there", id, ErrStoreRemoved, dir)
+		removed := s.ident
+		removed.Removed, removed.AcceptOld = true, false
+		if err := removed.save(dir); err != nil {
+			s.log.Warn("cannot record the removal in the directory", "err", err)
+		}
+		return removedError(id, dir)
 	case pdclient.IsOutdatedDirectory(err):
 		return fmt.Errorf("%s is an older copy of the directory of store %d (%w). Use the current directory, or an empty one to start "+
 			"a new store. If no other store has the data, accept the loss of later writes: scree ctl recover old-copy %s",
@@ -100,7 +141,18 @@ func (s *Store) sendClaim(ctx context.Context, c claim.Claim) error {
 	if err != nil {
 		return err
 	}
-	return s.opts.PD.ReportStore(ctx, s.ident.StoreID)
+	reply, err := s.opts.PD.ReportStore(ctx, s.ident.StoreID)
+	if err != nil {
+		return err
+	}
+	peers, err := claim.PeersFromHeader(reply)
+	if err != nil {
+		return err
+	}
+	if err := s.others.learn(peers, time.Now()); err != nil { // a full disk must not keep the store from starting
+		s.log.Warn("cannot record the stamps of other stores", "err", err)
+	}
+	return nil
 }
 
 // announce identifies the store on its heartbeat stream, so that the placement driver notices at once when the process ends.
@@ -157,13 +209,13 @@ func (s *Store) reportStamp(ctx context.Context, full bool) error {
 	defer cancel()
 	c := s.directory.Claim()
 	if full {
-		c = s.directory.FullClaim()
+		c = s.fullClaim()
 	}
 	if err := s.sendClaim(ctx, c); !pdclient.IsUnknownStore(err) {
 		return err
 	}
 	s.log.Warn("the placement driver does not know this store; registering again")
-	if err := s.putStore(ctx, s.meta, s.directory.FullClaim()); err != nil {
+	if err := s.putStore(ctx, s.meta, s.fullClaim()); err != nil {
 		return err
 	}
 	s.raft.ReportRegions()
@@ -176,13 +228,20 @@ func (s *Store) stopIfRefused(err error) (refused bool) {
 	if !pdclient.IsRemovedStore(err) && !pdclient.IsOutdatedDirectory(err) {
 		return false
 	}
-	err = s.explainRefusal(err)
+	err = s.refusal(err)
 	s.log.Error("this store stops serving", "err", err)
 	s.grpc.Stop()
 	if s.opts.Refused != nil {
 		s.opts.Refused(err)
 	}
 	return true
+}
+
+// watchRaft reports a fatal error of replication to the owner, so that the process ends instead of failing every request.
+func (s *Store) watchRaft() {
+	if err := s.raft.AwaitFailure(s.ctx); err != nil && s.opts.Refused != nil {
+		s.opts.Refused(fmt.Errorf("%w. Start the store again; if it fails again, start a new store on an empty directory", err))
+	}
 }
 
 // AcceptOldCopy marks the stores in a data directory, so that their next start is admitted even if the directory is an older copy.
@@ -199,7 +258,7 @@ func AcceptOldCopy(dir string) (stores []uint64, err error) {
 		case id.StoreID == 0:
 			return stores, nil
 		}
-		id.AcceptOld = true
+		id.AcceptOld, id.Removed = true, false
 		if err := id.save(o.storeDir(i)); err != nil {
 			return nil, err
 		}

@@ -100,6 +100,28 @@ func TestDriverWithoutItsState(t *testing.T) {
 	}
 }
 
+// A recreated placement driver learns from one store that the directory of another is an older copy.
+func TestStoresWitnessEachOther(t *testing.T) {
+	driver, first, second := startDriver(t, node.ClusterOptions{Dir: t.TempDir()}), t.TempDir(), t.TempDir()
+	run := func(dir string) {
+		c, err := startStore(t, dir, driver.PDAddr())
+		require.NoError(t, err)
+		require.NoError(t, c.Close())
+	}
+	withRows(t, first, 0, 1, driver.PDAddr())
+	old := copyOf(t, first)
+	run(first)
+	run(second)
+	cluster, recreated := driver.PD().ClusterID(), t.TempDir()
+	require.NoError(t, driver.Close())
+	require.NoError(t, pd.Recreate(testContext(t), filepath.Join(recreated, "pd"), cluster, slog.New(slog.DiscardHandler)))
+	driver = startDriver(t, node.ClusterOptions{Dir: recreated})
+	defer func() { require.NoError(t, driver.Close()) }()
+	run(second)
+	_, err := startStore(t, old, driver.PDAddr())
+	require.ErrorContains(t, err, "another store knows a later state of store 1")
+}
+
 func TestIncompleteStoreDirectory(t *testing.T) {
 	driver, dir := startDriver(t, node.ClusterOptions{Dir: t.TempDir()}), t.TempDir()
 	defer func() { require.NoError(t, driver.Close()) }()
@@ -109,6 +131,12 @@ func TestIncompleteStoreDirectory(t *testing.T) {
 		require.NoError(t, os.RemoveAll(filepath.Join(partial, "store-1", part)))
 		_, err := startStore(t, partial, driver.PDAddr())
 		require.ErrorContains(t, err, want, part)
+		if part != "IDENT" {
+			require.NoError(t, os.RemoveAll(filepath.Join(partial, "store-1", part)))
+			require.NoError(t, os.MkdirAll(filepath.Join(partial, "store-1", part, "lost+found"), 0o700))
+			_, err = startStore(t, partial, driver.PDAddr())
+			require.ErrorContains(t, err, want, "empty "+part)
+		}
 	}
 	withRows(t, dir, 5, 6, driver.PDAddr())
 }

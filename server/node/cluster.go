@@ -167,6 +167,9 @@ func (c *Cluster) startStores(ctx context.Context, o ClusterOptions) error {
 			if own.Embedded = c.pd != nil; !own.Embedded { // a process with a placement driver goes on without the store
 				own.Refused = c.refuse
 			}
+			if !own.Embedded && o.Stores == 1 { // stores of one process register in turn, and would wait for each other
+				own.Waiting = o.Waiting
+			}
 			if c.stores[i], err = prepareStore(ctx, own); err != nil {
 				return err
 			}

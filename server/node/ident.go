@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
@@ -23,6 +25,8 @@ type ident struct {
 	Format int `json:"format"`
 	// AcceptOld is set from AcceptOldCopy until the next admission.
 	AcceptOld bool `json:"accept_old_copy,omitempty"`
+	// Removed is set once the store has been told that it is no longer a member.
+	Removed bool `json:"removed,omitempty"`
 }
 
 // storageFormat is what this release writes; it opens all earlier ones. docs/storage-format.md lists them.
@@ -61,12 +65,22 @@ func (id ident) save(dir string) error {
 
 // checkParts rejects a directory that has a raft log, but lacks what is created before it.
 func checkParts(dir string, id ident) error {
-	missing := func(name string) bool {
-		_, err := os.Stat(filepath.Join(dir, name))
-		return errors.Is(err, fs.ErrNotExist)
+	hasLog, err := hasDatabase(filepath.Join(dir, "raft"))
+	if err != nil || !hasLog {
+		return err
 	}
-	if missing("raft") || id.StoreID != 0 && !missing("data") {
-		return nil
+	hasData, err := hasDatabase(filepath.Join(dir, "data"))
+	if err != nil || hasData && id.StoreID != 0 {
+		return err
 	}
 	return fmt.Errorf("%s lacks IDENT or data: restore the whole directory, or use an empty one to start a new store", dir)
+}
+
+// hasDatabase reports whether an engine has been created in dir. A mount point without its disk exists, but has no manifest.
+func hasDatabase(dir string) (bool, error) {
+	entries, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), "MANIFEST-") }), err
 }

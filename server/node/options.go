@@ -31,7 +31,9 @@ import (
 // ClusterOptions describe what of a cluster runs in one process: by default all that it needs, a placement driver and one
 // store.
 type ClusterOptions struct {
-	Dir string
+	// Waiting is StoreOptions.Waiting, for a process with one store and no placement driver.
+	Waiting func(what string)
+	Dir     string
 	// Lock is that of Dir, which the cluster gives back when it is closed; nil: it locks Dir itself.
 	Lock *DirLock
 	// Keys encrypt what is written to Dir; nil: it is plain. MasterKey is asked for the master key every now and then; nil: it does

@@ -66,8 +66,11 @@ type StoreOptions struct {
 	PD *pdclient.Client
 	// Embedded is set if a placement driver runs in the same process.
 	Embedded bool
-	// Refused, if not nil, is called when the running store stops serving because it was removed or replaced. It must not block.
+	// Refused, if not nil, is called when the running store stops serving because it was removed or replaced, or has failed. It
+	// must not block.
 	Refused func(error)
+	// Waiting, if not nil, lets the start wait for other stores after a recovery, and is told for what.
+	Waiting func(what string)
 	// Addr serves gRPC and StatusAddr HTTP: host:port, port 0 takes a free one.
 	Addr, StatusAddr string
 	Labels           map[string]string
@@ -128,7 +131,8 @@ type Store struct {
 
 	directory   *claim.Directory
 	meta        *metapb.Store // as registered
-	claiming    sync.Mutex    // held while a claim is sent
+	claiming    sync.Mutex    // held while a claim is sent; guards others
+	others      *peersFile
 	reconnected chan struct{} // capacity 1; signalled when the heartbeat stream has been reopened
 	raftLog     *raftlog.Log
 
@@ -247,7 +251,13 @@ func (s *Store) identify(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if id.Removed {
+		return removedError(id.StoreID, s.opts.Dir)
+	}
 	if err := checkParts(s.opts.Dir, id); err != nil {
+		return err
+	}
+	if s.others, err = loadPeersFile(s.opts.Dir); err != nil {
 		return err
 	}
 	cluster := s.opts.PD.ClusterID()
@@ -493,6 +503,7 @@ func (s *Store) serve() error {
 	s.opened(func() error { s.grpc.Stop(); return nil })
 	s.spawn(s.heartbeats)
 	s.spawn(s.awaitUpgrade)
+	s.spawn(s.watchRaft)
 	s.runOnData(s.keepStamping)
 	s.runOnData(s.maintainDisk)
 	s.runOnData(s.shrinkCaches)

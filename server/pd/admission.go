@@ -125,6 +125,12 @@ func (k *known) isRemoved(id uint64) bool {
 	return k.dirs.removed[id] || s != nil && s.Meta.State == metapb.StoreState_Tombstone
 }
 
+// makesClaims reports whether a store is known to run a release with claims.
+func (k *known) makesClaims(id uint64) bool {
+	d := k.dirs.records[id]
+	return !d.Legacy && d.Stamp.Run != 0
+}
+
 var errTombstone = refuse(pdpb.ErrorType_STORE_TOMBSTONE, "store is tombstone")
 
 // reconnectTime is how long running stores may take to find a new leader of the placement drivers.
@@ -166,11 +172,28 @@ func (g storeRegistry) checkDirectory(store *metapb.Store, c *claim.Claim) error
 	return nil
 }
 
+// checkOrder makes a starting store wait for others that may know more than it, or than this placement driver.
+func (c *Core) checkOrder(id uint64, cl *claim.Claim) error {
+	if cl == nil || !cl.CanWait || cl.Inventory == nil || cl.Inventory.MaxID == 0 {
+		return nil
+	}
+	if missing := c.missingWitnesses(); len(missing) > 0 {
+		return holdFor(missing, "because the placement driver has lost its records of stores")
+	}
+	if cl.AcceptOld {
+		return c.awaitTurn(id, cl.Stamp)
+	}
+	return nil
+}
+
 // checkStamp rejects a stamp that is older than the last one of the store.
 func (g storeRegistry) checkStamp(id uint64, stamp claim.Stamp, running bool) error {
 	last, s := g.dirs.records[id].Stamp, g.stores[id]
 	if s == nil || !stamp.Before(last) {
 		return nil
+	}
+	if !isRegistered(s) {
+		return refuse(pdpb.ErrorType_DATA_COMPACTED, "another store knows a later state of store %d", id)
 	}
 	if running {
 		return refuse(pdpb.ErrorType_DATA_COMPACTED, "store %d is already running at %s, in %s", id, s.Meta.Address, s.Meta.DeployPath)
@@ -193,10 +216,18 @@ func (c *Core) ReportClaim(ctx context.Context, id uint64, cl claim.Claim) error
 	case !isRegistered(c.stores[id]):
 		return refuse(pdpb.ErrorType_ENTRY_NOT_FOUND, "store %d has not registered", id)
 	}
+	if err := c.hearWitness(ctx, id, cl); err != nil {
+		return err
+	}
 	if err := c.checkStamp(id, cl.Stamp, false); err != nil {
 		return err
 	}
 	if d := c.dirs.records[id]; d.Stamp.Run != cl.Stamp.Run {
+		if cl.From != nil {
+			if err := c.saveStarts(ctx, id, append(c.starts[id], start{*cl.From, cl.Stamp.Run})); err != nil {
+				return err
+			}
+		}
 		if err := c.changeDirectory(ctx, id, func(d *directory) { d.Stamp, d.Legacy = cl.Stamp, false }); err != nil {
 			return err
 		}
@@ -204,28 +235,8 @@ func (c *Core) ReportClaim(ctx context.Context, id uint64, cl claim.Claim) error
 		d.Stamp, d.Legacy = cl.Stamp, false
 		c.dirs.records[id], c.dirs.unsaved[id] = d, struct{}{}
 	}
-	if err := c.noteInventory(ctx, id, cl.Inventory); err != nil || cl.Complete == nil {
-		return err
-	}
-	return c.noteComplete(ctx, *cl.Complete)
-}
-
-// acceptOldDirectory makes an older directory the current one. It drops the cached state of the store's regions, unless a running
-// store leads them, because reports of older epochs would be rejected.
-func (c *Core) acceptOldDirectory(ctx context.Context, id uint64, stamp claim.Stamp) error {
-	if !stamp.Before(c.dirs.records[id].Stamp) {
+	if cl.Complete == nil {
 		return nil
 	}
-	c.log.Warn("accepting an older copy of a store's directory, as the operator has asked", "store", id)
-	var outdated []uint64
-	c.regions.Ascend(nil, func(r *cluster.Region) bool {
-		if r.PeerOn(id) != nil && !c.dirs.connected[r.Leader.GetStoreId()] {
-			outdated = append(outdated, r.Meta.Id)
-		}
-		return true
-	})
-	for _, region := range outdated {
-		c.dropRegion(region)
-	}
-	return c.changeDirectory(ctx, id, func(d *directory) { d.Stamp = stamp })
+	return c.noteComplete(ctx, *cl.Complete)
 }

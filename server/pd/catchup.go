@@ -76,8 +76,12 @@ func (c *Core) catchUp(ctx context.Context, store uint64, cl claim.Claim) error 
 	if err := c.skipIDs(ctx, store); err != nil {
 		return err
 	}
-	if c.oracle.skip(Timestamp(cl.Stamp.Time), recoverAhead) {
-		c.log.Warn("a store has seen a later timestamp than this placement driver; continuing above it", "timestamp", cl.Stamp.Time)
+	latest := cl.Stamp.Time
+	for _, s := range cl.Peers.Stamps {
+		latest = max(latest, s.Run)
+	}
+	if c.oracle.skip(Timestamp(latest), recoverAhead) {
+		c.log.Warn("a store has seen a later timestamp than this placement driver; continuing above it", "timestamp", latest)
 	}
 	_, _, err := c.UpdateGCSafePoint(ctx, cl.Stamp.SafePoint)
 	return err

@@ -85,8 +85,11 @@ type Core struct {
 	rescue    unsafeRecovery
 	recovery  recoveryRecord
 	// affected holds the regions that lost their quorum in the recovery, if this leader began it.
-	affected []*cluster.Region
-	reports  pendingReports
+	affected  []*cluster.Region
+	reports   pendingReports
+	witnesses witnesses
+	copies    oldCopies
+	starts    map[uint64][]start // by store
 	// abandoned is set by preventBootstrap.
 	abandoned bool
 }
@@ -123,12 +126,13 @@ func NewCore(ctx context.Context, cfg Config, state State, now func() time.Time,
 	k := &known{state: state, now: now, stores: make(map[uint64]*cluster.Store), regions: cluster.NewRegions(), loads: cluster.NewLoads()}
 	k.log = slog.New(slog.DiscardHandler)
 	c := &Core{known: k, storeRegistry: storeRegistry{k}, regionCache: newRegionCache(k), cfg: cfg.withDefaults()}
+	c.copies.waiting = map[uint64]waitingCopy{}
 	c.scheduling = newScheduling(k, c.cfg, c.AllocID)
 	for _, load := range []func(context.Context) error{
 		func(ctx context.Context) error { return c.loadClusterID(ctx, rng) },
 		c.loadAllocators, c.loadCluster, c.loadStores, c.loadRegions, c.loadGC, c.loadKeyspaces, c.loadPlacement,
 		c.loadSteering, c.loadOverrides,
-		c.loadDirectories, c.loadRecovery, c.expectReports,
+		c.loadDirectories, c.loadRecovery, c.loadWitnesses, c.loadStarts, c.expectReports,
 	} {
 		if err := load(ctx); err != nil {
 			return nil, fmt.Errorf("load the placement driver's state: %w", err)
@@ -256,7 +260,8 @@ func (c *Core) Tick(ctx context.Context) error {
 		return err
 	}
 	c.tickReports()
-	return errors.Join(c.updateStoreStates(ctx), c.replaceLostRegions(ctx), c.flushRegions(ctx), c.flushDirectories(ctx))
+	return errors.Join(c.updateStoreStates(ctx), c.replaceLostRegions(ctx), c.flushRegions(ctx), c.flushDirectories(ctx),
+		c.completeState(ctx))
 }
 
 // Close writes what Tick would have written later, and takes the bound of timestamps back to what was handed out, so

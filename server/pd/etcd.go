@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -106,6 +107,9 @@ func (s *Server) register(g *grpc.Server) {
 // ErrRemoved is returned when a member starts after it was removed from the cluster.
 var ErrRemoved = errors.New("this placement driver was removed from the cluster: to rejoin, start it with an empty data directory")
 
+// movedWait is how long a member at a new address waits for the others. If they have moved too, it would wait forever.
+const movedWait = 15 * time.Second
+
 // awaitEtcd waits until etcd can serve reads and writes.
 func (s *Server) awaitEtcd(ctx context.Context) error {
 	electing, stop := context.WithCancel(ctx)
@@ -113,9 +117,18 @@ func (s *Server) awaitEtcd(ctx context.Context) error {
 	defer election.Wait()
 	defer stop()
 	election.Go(func() { s.electSoleMember(electing) })
+	var moved <-chan time.Time
+	if f := s.file; len(f.Peers) > 0 && f.Addr != "" && f.Addr != s.o.AdvertiseAddr {
+		moved = time.After(movedWait + 2*s.o.Etcd.ElectionTimeout)
+	}
 	select {
 	case <-s.etcd.Server.ReadyNotify():
 		return nil
+	case <-moved:
+		return fmt.Errorf("this placement driver has moved from %s to %s, and finds no majority at %s. Move one member "+
+			"at a time while the others run. If all have moved, stop them, run scree ctl recover pd on the data directory of "+
+			"one, start it, and start the others with empty directories and --join",
+			s.file.Addr, s.o.AdvertiseAddr, strings.Join(s.file.Peers, ", "))
 	case err := <-s.etcd.Err():
 		select {
 		case <-s.etcd.Server.StoppingNotify():

@@ -19,6 +19,8 @@ type memberFile struct {
 	MemberID  uint64 `json:"member_id,omitempty"`
 	// Stamp grows while the member runs. It is written here first and then to etcd, so a lower value here means an older copy.
 	Stamp int64 `json:"stamp,omitempty"`
+	// Committed is an earlier Stamp that etcd has committed, so a majority with a lower value has lost writes.
+	Committed int64 `json:"committed,omitempty"`
 	// Addr is this member's client address, and Peers are those of the others.
 	Addr  string   `json:"address,omitempty"`
 	Peers []string `json:"peers,omitempty"`

@@ -116,6 +116,7 @@ type testimony struct {
 	clusterID, member uint64 // of the witness
 	listed            bool   // this member is in its cluster
 	stamp             int64
+	behind            bool // a majority has lost a stamp that it had committed
 }
 
 // judge returns an error if the testimonies show that the directory is not that of a current member.
@@ -133,6 +134,11 @@ func (f memberFile) judge(all []testimony, dir string) error {
 	for _, t := range all {
 		if t.stamp > f.Stamp {
 			return olderCopyError(dir, f.Addr, t.addr)
+		}
+		if t.behind {
+			return fmt.Errorf("the other placement drivers run on older copies of their directories, and have gone on without the "+
+				"later state in %s. Run scree ctl remove-member %s, and start with an empty directory and --join %s",
+				dir, f.Addr, t.addr)
 		}
 	}
 	return nil
@@ -174,20 +180,33 @@ func (s *Server) askWitness(ctx context.Context, addr string) (testimony, error)
 	}
 	t.clusterID = members.GetHeader().GetClusterId()
 	t.listed = slices.ContainsFunc(members.Members, func(m *pdpb.Member) bool { return m.MemberId == self })
-	read := &etcdserverpb.RangeRequest{Key: []byte(memberKey(self)), Serializable: true}
-	resp, err := etcdserverpb.NewKVClient(conn).Range(ctx, read)
-	if err != nil {
+	if t.member, t.stamp, err = readStamp(ctx, conn, self, false); err != nil || t.stamp >= s.file.Committed {
 		return t, err
 	}
-	if t.member = resp.GetHeader().GetMemberId(); len(resp.Kvs) > 0 {
-		t.stamp, err = strconv.ParseInt(string(resp.Kvs[0].Value), 10, 64)
+	_, agreed, err := readStamp(ctx, conn, self, true) // the witness may only be lagging
+	if err != nil {
+		s.o.Logger.Debug("placement driver has no quorum", "address", addr, "err", err)
 	}
-	return t, err
+	t.behind = err == nil && agreed < s.file.Committed
+	return t, nil
+}
+
+// readStamp returns the id of the member at conn, and its or its quorum's record of the stamp of member id.
+func readStamp(ctx context.Context, conn *grpc.ClientConn, id uint64, quorum bool) (witness uint64, stamp int64, err error) {
+	read := &etcdserverpb.RangeRequest{Key: []byte(memberKey(id)), Serializable: !quorum}
+	resp, err := etcdserverpb.NewKVClient(conn).Range(ctx, read)
+	if err == nil && len(resp.Kvs) > 0 {
+		stamp, err = strconv.ParseInt(string(resp.Kvs[0].Value), 10, 64)
+	}
+	return resp.GetHeader().GetMemberId(), stamp, err
 }
 
 // currentFile returns the member file for the present membership, with the last stamp.
 func (s *Server) currentFile() memberFile {
 	f := memberFile{ClusterID: s.service.clusterID, MemberID: s.elections.member, Stamp: s.file.Stamp, Addr: s.o.AdvertiseAddr}
+	if f.MemberID == s.file.MemberID {
+		f.Committed = s.file.Committed
+	}
 	for _, m := range s.listMembers().all {
 		if m.MemberId != f.MemberID {
 			f.add(m.MemberId, m.ClientUrls)
@@ -215,7 +234,13 @@ func (s *Server) stamp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, memberStampEvery)
 	defer cancel()
 	_, err := s.client.Put(ctx, memberKey(f.MemberID), strconv.FormatInt(f.Stamp, 10))
-	return err
+	if err != nil {
+		return err
+	}
+	if s.file.Committed = f.Stamp; f.Committed == 0 { // later values wait for the next stamp
+		return s.file.save(s.o.Dir)
+	}
+	return nil
 }
 
 // watchMembers stamps the directory and, on the leader, checks the other members' addresses, until ctx is done.

@@ -3,6 +3,7 @@ package pd_test
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -79,4 +80,53 @@ func TestMemberDirectories(t *testing.T) {
 	joined, err := pdclient.Identify(ctx, s.Addr(), nil)
 	require.NoError(t, err)
 	require.Equal(t, client.ClusterID(), joined.ClusterID)
+}
+
+// stoppedMembers runs two members until each has recorded the other, and returns the options that start them again.
+func stoppedMembers(t *testing.T) (options []pd.Options) {
+	var servers []*pd.Server
+	var join []string
+	for range 2 {
+		o := pd.Options{Dir: t.TempDir(), ClientAddr: "127.0.0.1:0", PeerAddr: "127.0.0.1:0", Join: join}
+		s, err := pd.Start(t.Context(), o)
+		require.NoError(t, err)
+		servers, options, join = append(servers, s), append(options, o), []string{s.Addr()}
+	}
+	for _, s := range servers {
+		require.NoError(t, s.Close())
+	}
+	return options
+}
+
+func TestMovedMemberNamesTheNextStep(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for the other member")
+	}
+	t.Parallel()
+	_, err := pd.Start(t.Context(), stoppedMembers(t)[1])
+	require.ErrorContains(t, err, "run scree ctl recover pd")
+}
+
+// A member is refused if the majority lacks a stamp that it has seen committed.
+func TestMajorityOnOlderCopies(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for members to join")
+	}
+	t.Parallel()
+	servers := startMembers(t, 2)
+	o := pd.Options{Dir: t.TempDir(), ClientAddr: "127.0.0.1:0", PeerAddr: "127.0.0.1:0", Join: []string{servers[0].Addr()}}
+	third, err := pd.Start(t.Context(), o)
+	require.NoError(t, err)
+	for _, s := range servers {
+		defer func() { require.NoError(t, s.Close()) }()
+	}
+	require.NoError(t, third.Close())
+	path := filepath.Join(o.Dir, "MEMBER")
+	text, err := os.ReadFile(path)
+	require.NoError(t, err)
+	// A further digit moves this member's stamps past those of the others, as if they had returned to older copies.
+	text = regexp.MustCompile(`("stamp":|"committed":)`).ReplaceAll(text, []byte("${1}1"))
+	require.NoError(t, os.WriteFile(path, text, 0o600))
+	_, err = pd.Start(t.Context(), o)
+	require.ErrorContains(t, err, "the other placement drivers run on older copies")
 }

@@ -87,7 +87,7 @@ func Recreate(ctx context.Context, dir string, clusterID uint64, log *slog.Logge
 	return rewrite(ctx, dir, log, func(etcd *clientv3.Client) error {
 		_, err := etcd.Txn(ctx).Then(
 			clientv3.OpPut(keyClusterID, strconv.FormatUint(clusterID, 10)), clientv3.OpPut(keyCluster, string(described)),
-			clientv3.OpPut(keyIDs, strconv.FormatInt(now.UnixMilli(), 10)),
+			clientv3.OpPut(keyIDs, strconv.FormatInt(now.UnixMilli(), 10)), clientv3.OpPut(keyIncomplete, "1"),
 			clientv3.OpPut(keyTSO, strconv.FormatInt(now.Add(recoverAhead).UnixMilli(), 10)),
 		).Commit()
 		return err
@@ -197,7 +197,9 @@ func startAlone(ctx context.Context, dir string, log *slog.Logger) (*embed.Etcd,
 	cfg.Dir, cfg.ForceNewCluster, cfg.InitialClusterToken = dir, hasData(dir), rand.Text()
 	cfg.ListenClientUrls, cfg.ListenPeerUrls = nil, nil
 	cfg.TickMs, cfg.ElectionMs = 50, 250
-	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(zaplog.New(log))
+	logger, mute := zaplog.NewMutable(log)
+	mute() // etcd logs the retries of its first moments as errors; failures are returned, and fatal ones still logged
+	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(logger)
 	e, err := embed.StartEtcd(cfg)
 	if err != nil {
 		return nil, fmt.Errorf("start etcd: %w", err)

@@ -70,7 +70,7 @@ func (c *Core) noteComplete(ctx context.Context, ts uint64) error {
 // allReportComplete reports whether every store except the given ones is known to run a release that reports claim.Claim.Complete.
 func (c *Core) allReportComplete(except []uint64) bool {
 	for id := range c.stores {
-		if d := c.dirs.records[id]; !c.isRemoved(id) && !slices.Contains(except, id) && (d.Legacy || d.Stamp.Run == 0) {
+		if !c.isRemoved(id) && !slices.Contains(except, id) && !c.makesClaims(id) {
 			return false
 		}
 	}

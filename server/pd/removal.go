@@ -259,11 +259,14 @@ func (c *Core) RemoveTombstones(ctx context.Context) error {
 		if s.Meta.State != metapb.StoreState_Tombstone || slices.Contains(needed, id) {
 			continue
 		}
-		if err := c.state.Save(ctx, Pair{Key: storeKey(id)}, Pair{Key: directoryKey(id)}, Pair{removedKey(id), []byte{}}); err != nil {
+		err := c.state.Save(ctx, Pair{Key: storeKey(id)}, Pair{Key: directoryKey(id)}, Pair{Key: startsKey(id)},
+			Pair{removedKey(id), []byte{}})
+		if err != nil {
 			return err
 		}
 		c.dirs.removed[id] = true
 		delete(c.stores, id)
+		delete(c.starts, id)
 		delete(c.dirs.records, id)
 		delete(c.dirs.unsaved, id)
 	}

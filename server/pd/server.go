@@ -141,6 +141,11 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 func (s *Server) abandon() {
 	s.service = nil
 	close(s.loaded)
+	select {
+	case <-s.etcd.Server.ReadyNotify():
+	default:
+		s.etcd.Server.HardStop() // Close waits for the listeners, which wait until etcd is ready or stops
+	}
 	s.etcd.Close()
 }
 

@@ -176,6 +176,9 @@ func (s *Service) ReportMinResolvedTS(
 	cl, err := claim.FromContext(ctx)
 	if cl != nil {
 		err = lead.ReportClaim(ctx, req.StoreId, *cl)
+		if err == nil {
+			err = lead.Peers().Reply(ctx)
+		}
 	}
 	return &pdpb.ReportMinResolvedTsResponse{Header: s.header(err)}, nil
 }

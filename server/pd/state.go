@@ -81,6 +81,8 @@ const (
 	keyDirectories = keyRoot + "directory/" // + store id: directory as JSON
 	keyRemoved     = keyRoot + "removed/"   // + store id, for stores whose tombstone was deleted
 	keyRecovery    = keyRoot + "recovery"   // recoveryRecord as JSON
+	keyStarts      = keyRoot + "starts/"    // + store id: its latest starts as JSON, see forks.go
+	keyIncomplete  = keyRoot + "incomplete" // present while the records of stores may be incomplete, see witnesses.go
 	keyMembers     = keyRoot + "member/"    // + member id: decimal, see memberFile.Stamp
 
 	keyPlacementVersion = keyPlacement + "version" // decimal: of the schema that the rules follow from

@@ -62,18 +62,24 @@ func (c *Core) Admit(ctx context.Context, store *metapb.Store, cl *claim.Claim) 
 	if err := c.checkStore(store); err != nil {
 		return err
 	}
+	if cl != nil {
+		if err := c.hearWitness(ctx, store.Id, *cl); err != nil {
+			return err
+		}
+	}
 	if err := c.checkDirectory(store, cl); err != nil {
+		return err
+	}
+	if err := c.checkOrder(store.Id, cl); err != nil {
 		return err
 	}
 	if err := c.register(ctx, store, cl == nil); err != nil || cl == nil {
 		return err
 	}
 	if cl.AcceptOld {
-		if err := c.acceptOldDirectory(ctx, store.Id, cl.Stamp); err != nil {
-			return err
-		}
+		c.acceptOldDirectory(store.Id, cl.Stamp)
 	}
-	return c.noteInventory(ctx, store.Id, cl.Inventory)
+	return nil
 }
 
 // register saves a store, and starts the removal of the one that it displaces. A store that was itself displaced is Up again.

@@ -2,6 +2,7 @@ package pdclient
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 
@@ -14,13 +15,24 @@ import (
 )
 
 // ReportStore sends a store's claim, which the caller has attached to ctx. Placement drivers of earlier releases accept and ignore
-// the call.
-func (c *Client) ReportStore(ctx context.Context, store uint64) error {
+// the call. It returns the metadata of the response.
+func (c *Client) ReportStore(ctx context.Context, store uint64) (reply metadata.MD, err error) {
 	rpc, err := c.leader()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.check(rpc.ReportMinResolvedTS(ctx, &pdpb.ReportMinResolvedTsRequest{Header: c.header(), StoreId: store}))
+	req := &pdpb.ReportMinResolvedTsRequest{Header: c.header(), StoreId: store}
+	err = c.check(rpc.ReportMinResolvedTS(ctx, req, grpc.Header(&reply)))
+	return reply, err
+}
+
+// IsHeldBack reports whether PutStore failed because the store has to wait for others. what completes "waiting for".
+func IsHeldBack(err error) (what string, held bool) {
+	e, ok := errors.AsType[*Error](err)
+	if !ok || e.Pb.Type != pdpb.ErrorType_REGIONS_NOT_CONTAIN_ALL_KEY_RANGE {
+		return "", false
+	}
+	return e.Pb.Message, true
 }
 
 // IsOutdatedDirectory reports whether err means that the placement driver knows a later state of the store's directory.

@@ -30,7 +30,7 @@ type Stamp struct {
 	Run uint64 `json:"run"`
 	Seq uint64 `json:"seq"`
 	// Time is the latest timestamp, and SafePoint the GC safe point, that the store knew.
-	Time      uint64 `json:"time"`
+	Time      uint64 `json:"time,omitempty"`
 	SafePoint uint64 `json:"safe_point,omitempty"`
 }
 
@@ -42,13 +42,19 @@ func (s Stamp) Before(other Stamp) bool {
 // Claim is a store's report on its directory.
 type Claim struct {
 	Stamp Stamp `json:"stamp"`
+	// From is the stamp before the first one of a process. It is nil in later claims, and after AcceptOld.
+	From *Stamp `json:"from,omitempty"`
 	// Starting is set by a process that asks to be admitted.
 	Starting bool `json:"starting,omitempty"`
 	// AcceptOld is set if the operator has declared the directory current although its stamp is older.
 	AcceptOld bool `json:"accept_old,omitempty"`
 	// Embedded is set if the store runs in the process of a placement driver.
 	Embedded bool `json:"embedded,omitempty"`
+	// CanWait is set by a starting store that is alone in its process, so that no other store or placement driver waits for it.
+	CanWait bool `json:"can_wait,omitempty"`
 
+	// Peers accompanies an Inventory.
+	Peers Peers `json:"peers,omitzero"`
 	// Inventory is nil in routine reports, because it takes a pass over all regions.
 	Inventory *Inventory `json:"inventory,omitempty"`
 	// Complete is set before an unsafe recovery forces replicas to go on. They have every commit up to this timestamp; 0 is unknown.

@@ -1,0 +1,58 @@
+package node
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/scree-db/scree/internal/files/durable"
+	"github.com/scree-db/scree/server/pd/claim"
+)
+
+// peersEvery is how often the file is written for stamps of the same processes.
+const peersEvery = 5 * time.Second
+
+// peersFile is the file PEERS in a store's directory, with the stamps and removals of all stores. Earlier releases ignore it.
+type peersFile struct {
+	path         string
+	known, saved claim.Peers
+	savedAt      time.Time
+}
+
+func loadPeersFile(dir string) (*peersFile, error) {
+	f := &peersFile{path: filepath.Join(dir, "PEERS")}
+	text, err := os.ReadFile(f.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return f, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := json.Unmarshal(text, &f.saved); err != nil {
+		return nil, fmt.Errorf("%s is damaged; delete it: %w", f.path, err)
+	}
+	f.known = f.saved
+	return f, nil
+}
+
+// learn adds to what is known. New processes and removals are durable when it returns.
+func (f *peersFile) learn(p claim.Peers, now time.Time) error {
+	f.known = f.known.Merge(p)
+	if f.known.SameRuns(f.saved) && (now.Sub(f.savedAt) < peersEvery || maps.Equal(f.known.Stamps, f.saved.Stamps)) {
+		return nil
+	}
+	text, err := json.Marshal(f.known)
+	if err != nil {
+		return err
+	}
+	if err := durable.WriteFile(f.path, append(text, '\n')); err != nil {
+		return err
+	}
+	f.saved, f.savedAt = f.known, now
+	return nil
+}
