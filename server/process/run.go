@@ -128,7 +128,12 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 // startCluster starts the process's parts of a cluster, once the placement driver answers.
 func startCluster(ctx context.Context, o node.ClusterOptions) (*node.Cluster, error) {
 	if len(o.PDAddrs) > 0 {
-		defer startWaitNotice("the placement driver at %s; --pd names another one", strings.Join(o.PDAddrs, ", "))()
+		stopNotice := startWaitNotice("the placement driver at %s; --pd names another one", strings.Join(o.PDAddrs, ", "))
+		defer stopNotice()
+		o.Waiting = func(what string) {
+			stopNotice()
+			fmt.Fprintln(os.Stderr, "scree: waiting for", what)
+		}
 	}
 	return node.StartCluster(ctx, o)
 }
