@@ -52,7 +52,8 @@ func (f *ctlFlags) recoverStores() *cobra.Command {
 		})
 	cmd.Long = "Removes permanently lost stores. Regions that had a majority of their replicas there continue from the surviving\n" +
 		"replicas. The most recent writes may be lost; the command prints the time up to which the data is complete.\n" +
-		"Run it again to see that time again. The lost stores are not admitted again with their data."
+		"Run it again to see that time again. Delete the directories of the lost stores: a placement driver on an older copy of\n" +
+		"its directory may admit them again, and writes that they acknowledge then are lost."
 	cmd.Example = "  scree ctl recover stores 4 6"
 	return cmd
 }
@@ -73,6 +74,7 @@ func printStoreRecovery(out io.Writer, r ctl.Recovery) {
 	default:
 		fmt.Fprintf(out, " Nothing from before %s UTC is missing in those that are kept.\n", at)
 	}
+	fmt.Fprintln(out, "Delete the directories of the lost stores: if they ever form a majority again, writes are lost.")
 	if r.Lost > 0 {
 		fmt.Fprintf(out, "%d of them had no replica left, and are empty now.\n", r.Lost)
 	}
@@ -86,6 +88,7 @@ func printStoreRecovery(out io.Writer, r ctl.Recovery) {
 		fmt.Fprintf(out, "The tables cannot be read as they were then: %v\n", r.Unreadable)
 	case r.Complete > 0:
 		fmt.Fprintf(out, "For a day, this has all tables as they were then: scree backup DIRECTORY --at '%s'\n", at)
+		fmt.Fprintf(out, "This puts them back to that time, without later writes: FLASHBACK CLUSTER TO TSO %d\n", r.Complete)
 	}
 }
 
@@ -118,7 +121,8 @@ func (f *ctlFlags) recoverPD() *cobra.Command {
 		Short: "Make a stopped placement driver the only member after the loss of a majority, or of all",
 		Long: "Makes the placement driver in a data directory the only member of its cluster. Its process must be stopped, and the\n" +
 			"other members must never be restarted with their data. Afterwards, start it as usual and let new members join it.\n" +
-			"If all placement drivers are lost, --cluster-id creates one in an empty directory; it learns the rest from the stores.",
+			"If all placement drivers are lost, --cluster-id creates one in an empty directory; it learns the rest from the\n" +
+			"stores, which wait until all of them have been started, or given up with scree ctl recover stores.",
 		Example: "  scree ctl recover pd /var/lib/scree/pd\n  scree ctl recover pd /var/lib/scree/pd --cluster-id 7723438861234567890",
 		Args:    cobra.ExactArgs(1),
 	}
@@ -144,7 +148,8 @@ func (f *ctlFlags) recoverOldCopy() *cobra.Command {
 		Use:   "old-copy DIRECTORY",
 		Short: "Let a store start once on an older copy of its directory",
 		Long: "Declares an older copy of a store's data directory the current one. Writes since the copy are lost unless most of\n" +
-			"each region's replicas have them. If other stores have the data, start a new store on an empty directory instead.",
+			"each region's replicas have them. If other stores have the data, start a new store on an empty directory instead.\n" +
+			"The store then waits until all other stores have been started, or given up with scree ctl recover stores.",
 		Example: "  scree ctl recover old-copy /var/lib/scree/store",
 		Args:    cobra.ExactArgs(1),
 		RunE: f.offline(func(_ context.Context, dir string) (*ctl.Table, error) {

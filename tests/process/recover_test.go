@@ -91,6 +91,7 @@ func TestStoresLost(t *testing.T) {
 	require.NotContains(t, stdout, "lost")
 	_, at, found := strings.Cut(stderr, "--at '")
 	require.True(t, found, stderr)
+	require.Regexp(t, `FLASHBACK CLUSTER TO TSO \d{18}`, stderr)
 
 	mustExec(t, db, "INSERT INTO t VALUES (4)", "CREATE TABLE u (id INT PRIMARY KEY)")
 	require.Equal(t, int64(4), askInt(t, connect(t, gateway), "SELECT COUNT(*) FROM t"))
@@ -107,6 +108,11 @@ func TestStoresLost(t *testing.T) {
 	_, stderr, code = scree(t, "store", "--data-dir", filepath.Join(dir, "0"), "--pd", pd.pd, "--port-offset", offset)
 	require.Equal(t, 1, code)
 	require.Contains(t, stderr, "has been removed from the cluster")
+
+	other := startRole(t, "pd", filepath.Join(dir, "other"), "--port-offset", freeOffset(t))
+	_, stderr, code = scree(t, "store", "--data-dir", filepath.Join(dir, "0"), "--pd", other.pd, "--port-offset", offset)
+	require.Equal(t, 1, code)
+	require.Contains(t, stderr, "has been removed from the cluster", "the directory has recorded it")
 }
 
 // awaitSafeTS waits until the safe timestamp of every region on a store has reached ts.
