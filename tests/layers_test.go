@@ -21,7 +21,8 @@ const module = "github.com/scree-db/scree/"
 var layers = []string{
 	"internal/invariants internal/spelling internal/yield internal/logfile internal/clock internal/sqlquote",
 	"internal/setting internal/files/durable",
-	"codec/* executor/optimization internal/ratelimit",
+	"codec/* executor/optimization internal/ratelimit executor/wasm/meter executor/wasm/guest",
+	"executor/wasm executor/wasm/guest/example executor/wasm/wasmtest",
 	"internal/net/certificate internal/net/zaplog internal/files/objectstore internal/files/export internal/files/parquet",
 	"internal/net/channel internal/files/objectstore/objectstoretest server/certificate",
 	"internal/net/pdclient internal/net/checkrpc",
@@ -82,6 +83,7 @@ var reservedLibraries = map[string]string{
 	"github.com/pingcap/tidb/pkg/parser": "sql-gateway internal/cli/shell",
 	"go.etcd.io/etcd/server/v3":          "server/pd",
 	"github.com/pingcap/go-tpc":          "internal/cli/tpch",
+	"github.com/tetratelabs/wazero":      "executor/wasm",
 	"github.com/minio/minio-go/v7":       "internal/files/objectstore",
 }
 
