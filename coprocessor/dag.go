@@ -196,6 +196,7 @@ func (r *dagRun) newEnv(ctx context.Context) error {
 			Now:      r.statementTime, Random: r.e.opts.Random, Err: ctx.Err,
 		},
 	}
+	r.env.Expr.Wasm = r.e.wasmEnv(ctx, r.env.Memory)
 	if r.dag.GetCollectExecutionSummaries() {
 		r.env.Stats = executor.NewStats(r.e.opts.Now)
 	}

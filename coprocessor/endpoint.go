@@ -19,6 +19,7 @@ import (
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar"
@@ -44,6 +45,8 @@ type Options struct {
 	Columns *columnar.Store
 	// Raw serves the raw keys of key-value scans; nil: such requests are refused.
 	Raw *raw.Service
+	// Modules holds compiled WebAssembly modules; by default the endpoint has its own.
+	Modules *wasm.Cache
 	// TS allocates a timestamp.
 	TS func(ctx context.Context) (uint64, error)
 	// Replicas lists the store's regions that overlap a range of encoded keys, in key order.
@@ -78,7 +81,8 @@ type Endpoint struct {
 	metrics
 
 	running   atomic.Int64
-	memoryMax atomic.Int64 // the current Options.MemoryMax
+	memoryMax atomic.Int64                 // the current Options.MemoryMax
+	functions atomic.Pointer[wasm.Catalog] // nil until ServeFunctions is called
 }
 
 // SetMemoryMax changes Options.MemoryMax for requests that start from now on.
@@ -94,6 +98,9 @@ func NewEndpoint(store storage.Store, c *txn.Concurrency, o Options) *Endpoint {
 	}
 	if o.ResponseMax <= 0 {
 		o.ResponseMax = 512 << 20
+	}
+	if o.Modules == nil {
+		o.Modules = new(wasm.Cache)
 	}
 	if o.Now == nil {
 		o.Now = time.Now

@@ -45,6 +45,7 @@ func (e *Endpoint) StreamPartitioned(
 	env := &executor.Env{Expr: &expr.Context{
 		Flags: below.Flags, SQLMode: below.GetSqlMode(), Location: location, DivPrecisionIncrement: divPrecisionIncrement(below),
 		MaxAllowedPacket: below.GetMaxAllowedPacket(), Warnings: &expr.Warnings{}, Random: e.opts.Random, Now: e.opts.Now, Err: ctx.Err,
+		Wasm: e.wasmEnv(ctx, e.opts.Memory.Query(e.memoryMax.Load())),
 	}}
 	partitions := len(sender.EncodedTaskMeta)
 	rows, err := executor.NewHashPartitioner(sender, sender.AllFieldTypes, partitions, env, func(i int, b executor.Batch) error {

@@ -22,13 +22,37 @@ type slots struct {
 	sem     *semaphore.Weighted
 	waiting atomic.Int64
 	turn    atomic.Int64 // how long a slot is held while others wait, smoothed, in nanoseconds
+	added   atomic.Int64 // see addSlot
 	now     func() time.Time
 	// priorities hold back what is less urgent than others.
 	priorities *priority.Scheduler
 }
 
 func newSlots(n int, now func() time.Time, sleep func(context.Context, time.Duration) error) *slots {
-	return &slots{n: int64(n), sem: semaphore.NewWeighted(int64(n)), now: now, priorities: priority.NewScheduler(now, sleep)}
+	s := &slots{n: int64(n), sem: semaphore.NewWeighted(int64(n) + addedSlotsMax), now: now}
+	s.priorities = priority.NewScheduler(now, sleep)
+	s.sem.TryAcquire(addedSlotsMax)
+	return s
+}
+
+// addedSlotsMax is the reserve of addSlot.
+const addedSlotsMax = 256
+
+// addSlot makes up for a slot that is held by a computation which cannot yield, until remove is called. Other requests then share
+// the CPU with that computation instead of waiting for it.
+func (s *slots) addSlot() (remove func()) {
+	if s.added.Add(1) > addedSlotsMax {
+		s.added.Add(-1)
+		return func() {}
+	}
+	s.sem.Release(1)
+	return func() {
+		go func() {
+			if s.sem.Acquire(context.Background(), 1) == nil {
+				s.added.Add(-1)
+			}
+		}()
+	}
 }
 
 // priorityOf is how urgent a request is.

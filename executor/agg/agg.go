@@ -13,6 +13,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/wasm"
 )
 
 // Accumulator is the state of one aggregate function for all groups. groups[i] is the group of the i-th value of args,
@@ -83,6 +84,8 @@ func newPlain(f *tipb.Expr, args []*tipb.FieldType, ctx *expr.Context) (Accumula
 		return newJSONAgg(f, args)
 	case tipb.ExprType_ApproxCountDistinct:
 		return newApproxDistinct(f, args)
+	case TypeWasm:
+		return newWasm(f, args, ctx)
 	default:
 		return nil, unsupported(f, "")
 	}
@@ -129,6 +132,8 @@ func PartialTypes(f *tipb.Expr) ([]*tipb.FieldType, error) {
 		return []*tipb.FieldType{momentsType()}, nil
 	case tipb.ExprType_ApproxCountDistinct:
 		return []*tipb.FieldType{sketchType()}, nil
+	case TypeWasm:
+		return []*tipb.FieldType{wasm.StateType()}, nil
 	default:
 		return []*tipb.FieldType{f.FieldType}, nil
 	}

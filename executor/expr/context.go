@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/wasm"
 )
 
 // Context is what a statement gives to the evaluation of its expressions. One goroutine at a time.
@@ -30,6 +31,8 @@ type Context struct {
 	Err func() error
 	// Session is what functions with effects act on; nil on a store.
 	Session Session
+	// Wasm runs WebAssembly functions; nil: calling one fails.
+	Wasm *wasm.Env
 	// DisabledRules are the optimizer rules of an optimization.Set. Its fast paths are part of Flags.
 	DisabledRules uint64
 }

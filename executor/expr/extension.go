@@ -33,6 +33,8 @@ const (
 	SigJSONSchemaValid  tipb.ScalarFuncSig = 1_000_041 // schema, document
 	SigJSONSchemaReport tipb.ScalarFuncSig = 1_000_042
 	SigJSONValue        tipb.ScalarFuncSig = 1_000_043 // document, path, type, ON EMPTY default, ON ERROR default, option bits
+
+	SigWasmCall tipb.ScalarFuncSig = 1_000_060 // a marshalled wasm.Function, arguments
 )
 
 // extensionFunctions returns the implementations of these signatures.
@@ -52,6 +54,7 @@ func extensionFunctions() functions {
 		SigRandSequence:     {spec: "i:r", nulls: true, bind: bindRandSequence, volatile: true},
 		SigExtractValue:     {spec: "ss:s", row: extractValueRow},
 		SigUpdateXML:        {spec: "sss:s", row: updateXMLRow},
+		SigWasmCall:         {spec: "sx*:x", build: buildWasmCall},
 		SigBitAndBytes:      {spec: "ss:s", row: bytewiseRow("&", func(a, b byte) byte { return a & b })},
 		SigBitOrBytes:       {spec: "ss:s", row: bytewiseRow("|", func(a, b byte) byte { return a | b })},
 		SigBitXorBytes:      {spec: "ss:s", row: bytewiseRow("^", func(a, b byte) byte { return a ^ b })},

@@ -6,15 +6,25 @@ import (
 	"time"
 
 	copb "github.com/pingcap/kvproto/pkg/coprocessor"
+	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/kvproto/pkg/tikvpb"
 	"google.golang.org/grpc/metadata"
 
 	"github.com/scree-db/scree/codec/dag"
+	"github.com/scree-db/scree/codec/rawvalue"
 	"github.com/scree-db/scree/executor"
 )
 
 func (s *Service) coprocessor(ctx context.Context, req *copb.Request) (*copb.Response, error) {
 	return s.d.Coprocessor.Handle(ctx, req), nil
+}
+
+// rawCoprocessor runs the built-in export plug-in, or a WebAssembly function.
+func (s *Service) rawCoprocessor(ctx context.Context, req *kvrpcpb.RawCoprocessorRequest) (*kvrpcpb.RawCoprocessorResponse, error) {
+	if req.CoprName == rawvalue.ExportName {
+		return s.d.Raw.Coprocessor(ctx, req)
+	}
+	return s.d.Coprocessor.RunPlugin(ctx, req)
 }
 
 // CoprocessorStream implements tikvpb.TikvServer. It runs a DAG request and streams the result one message at a time. Execution

@@ -72,7 +72,7 @@ var commands = []*command{
 	rawCommand("RawDeleteRange", "raw_delete_range", writes, (*raw.Service).DeleteRange),
 	rawCommand("RawCompareAndSwap", "raw_compare_and_swap", writes, (*raw.Service).CompareAndSwap),
 	rawCommand("RawChecksum", "raw_checksum", reads, (*raw.Service).Checksum),
-	rawCommand("RawCoprocessor", "raw_coprocessor", reads, (*raw.Service).Coprocessor),
+	serviceCommand("RawCoprocessor", "raw_coprocessor", reads, (*Service).rawCoprocessor),
 
 	coprocessorCommand,
 	serviceCommand("SplitRegion", "split_region", writes, (*Service).splitRegion),

@@ -16,7 +16,7 @@ const exportBytes = 4 << 20
 
 var errOneRange = &refusal{errors.New(rawvalue.ExportName + " requires exactly one range")}
 
-// Coprocessor serves the RawCoprocessor RPC, which TiKV uses to call plugins. Scree implements only the export plugin.
+// Coprocessor serves the RawCoprocessor RPC, which TiKV uses to call plugins. It has the built-in export plugin.
 func (s *Service) Coprocessor(ctx context.Context, req *kvrpcpb.RawCoprocessorRequest) (*kvrpcpb.RawCoprocessorResponse, error) {
 	resp := &kvrpcpb.RawCoprocessorResponse{}
 	if req.CoprName != rawvalue.ExportName {
