@@ -20,7 +20,7 @@ TPCDS_KIT ?= https://github.com/gregrahn/tpcds-kit
 LINTED_SINCE = $(firstword $(shell cat tests/process/testdata/releases))
 # The Go API, as docs/go-client.md lists it, and the last release, with which it must stay compatible.
 API       = storage/kvclient server/embedded server/flight executor/dagjson codec/column codec/datum codec/value codec/memcmp sql-gateway/kvclient \
-            sql-gateway/planclient
+            sql-gateway/planclient executor/wasm/guest
 RELEASE   = $(lastword $(shell cat tests/process/testdata/releases))
 # Tests and simulations run with the assertions of internal/invariants.
 TEST      = $(GO) test -tags invariants

@@ -15,6 +15,7 @@ import (
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/authz"
@@ -25,17 +26,18 @@ import (
 
 // Cluster is what of a cluster runs in this process, with the means to reach the rest.
 type Cluster struct {
-	dir    string
-	lock   *DirLock
-	pd     *driver // nil where it is elsewhere
-	pdAddr string
-	zone   string
-	client *pdclient.Client
-	stores []*Store
-	dialer *Dialer
-	spill  *spill.Dir
-	memory *executor.Memory
-	log    *slog.Logger
+	dir     string
+	lock    *DirLock
+	pd      *driver // nil where it is elsewhere
+	pdAddr  string
+	zone    string
+	client  *pdclient.Client
+	stores  []*Store
+	dialer  *Dialer
+	spill   *spill.Dir
+	memory  *executor.Memory
+	modules wasm.Cache
+	log     *slog.Logger
 	// stopRenewal ends the renewal of encryption keys.
 	stopRenewal func()
 	closePlans  func() error // nil if the stores serve no JSON plans
@@ -66,7 +68,7 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 	if c.spill, err = openSpill(filepath.Join(o.Dir, "spill"), o.Keys); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
-	o.Coprocessor.Spill, c.memory = c.spill, o.Coprocessor.Memory
+	o.Coprocessor.Spill, o.Coprocessor.Modules, c.memory = c.spill, &c.modules, o.Coprocessor.Memory
 	for _, step := range []func(context.Context, ClusterOptions) error{releaseReserves, c.startPD, c.connect, c.startStores} {
 		if err := step(pdclient.WaitForLeader(ctx), o); err != nil {
 			return nil, errors.Join(err, c.Close())
@@ -314,6 +316,9 @@ func (c *Cluster) Dir() string { return c.dir }
 
 // Spill is where the stores' requests, and a gateway's statements, put rows that exceed their memory. It lives in Dir.
 func (c *Cluster) Spill() *spill.Dir { return c.spill }
+
+// Modules returns the cache of WebAssembly modules, which the stores and a gateway of the process share.
+func (c *Cluster) Modules() *wasm.Cache { return &c.modules }
 
 // Memory is what the stores' requests draw on, and may be a gateway's; nil: there is no common bound.
 func (c *Cluster) Memory() *executor.Memory { return c.memory }

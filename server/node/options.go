@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/scree-db/scree/coprocessor"
+	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/raftstore"
@@ -65,6 +66,8 @@ type ClusterOptions struct {
 	Coprocessor   coprocessor.Options
 	// Plans returns the compiler of the JSON plans that Flight clients send to the stores; nil: such plans are refused.
 	Plans func(*Cluster, *kvclient.Client) flight.PlanCompiler
+	// Functions returns the catalog from which the stores load WebAssembly functions; nil: calls of them fail.
+	Functions func(*kvclient.Client) wasm.Catalog
 	// Load says when a region is split for its load.
 	Load hotspot.Options
 	// Columns bounds the columnar segments of all stores together. A DiskMax of 0 is a quarter of what is free on the disk at

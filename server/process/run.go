@@ -67,7 +67,7 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 	if options.TLS, err = c.Security.mutual(log); err != nil {
 		return err
 	}
-	options.Access, options.Plans = c.Security.access(), sqlgateway.CompilePlans
+	options.Access, options.Plans, options.Functions = c.Security.access(), sqlgateway.CompilePlans, sqlgateway.Functions
 	defer startMaintenance(options.TLS, log)()
 	cluster, err := startCluster(starting, options)
 	if err != nil {

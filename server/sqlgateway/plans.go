@@ -8,9 +8,11 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/executor/dagjson"
+	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/server/flight"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/sql-gateway/directplan"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -21,6 +23,7 @@ const planMemoryMax = 1 << 30
 func CompilePlans(cluster *node.Cluster, client *kvclient.Client) flight.PlanCompiler {
 	return func(ctx context.Context, text []byte, authorize func(*dagjson.Document) error) (flight.Plan, error) {
 		o := directplan.Options{Memory: cluster.Memory().Query(planMemoryMax), Spill: cluster.Spill(), Authorize: authorize}
+		o.Modules = cluster.Modules()
 		q, err := directplan.Compile(ctx, client, text, o)
 		if invalid := new(directplan.Error); errors.As(err, &invalid) {
 			return nil, status.Error(codes.InvalidArgument, err.Error())
@@ -30,4 +33,9 @@ func CompilePlans(cluster *node.Cluster, client *kvclient.Client) flight.PlanCom
 		}
 		return q, nil
 	}
+}
+
+// Functions is a node.ClusterOptions.Functions: with it, stores load WebAssembly functions from the SQL catalog.
+func Functions(client *kvclient.Client) wasm.Catalog {
+	return catalog.Functions{Store: catalog.FromClient(client)}
 }

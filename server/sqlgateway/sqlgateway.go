@@ -38,7 +38,7 @@ func Start(cluster *node.Cluster, c session.Config) (*Gateway, error) {
 	g.Client = kvclient.New(cluster.Placement(), dialer, kvclient.Options{Logger: c.Logger, Zone: cluster.Zone()})
 	c.Client, c.Etcd, c.SafePoints, c.Cluster, c.Placement = g.Client, etcd, cluster.PD(), cluster.PD(), cluster.PD()
 	c.ClusterID, c.Keyspaces = cluster.PD().ClusterID(), cluster.PD().Keyspaces
-	c.DataDir, c.Spill, c.Memory = cluster.Dir(), cluster.Spill(), cluster.Memory()
+	c.DataDir, c.Spill, c.Memory, c.Modules = cluster.Dir(), cluster.Spill(), cluster.Memory(), cluster.Modules()
 	if c.LogBin {
 		if g.changes, err = openBinaryLog(c.GatewayID, cluster, g.Client, c.Logger); err != nil {
 			return nil, errors.Join(fmt.Errorf("SQL gateway: %w", err), g.Client.Close(), etcd.Close())

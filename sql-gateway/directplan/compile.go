@@ -19,6 +19,7 @@ import (
 	"github.com/scree-db/scree/executor/dagjson"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -32,6 +33,8 @@ type Options struct {
 	// Memory accounts for the operators that merge the regions' results. With Spill they use files when it runs short.
 	Memory *executor.Memory
 	Spill  *spill.Dir
+	// Modules holds compiled WebAssembly modules; nil selects a cache that all plans of the process share.
+	Modules *wasm.Cache
 	// Authorize, if not nil, must allow a request before it is sent. It is for running a plan on behalf of another client. It is
 	// also asked for the whole table, without a DAG, before anything about that table is revealed.
 	Authorize func(*dagjson.Document) error
@@ -84,7 +87,7 @@ func (q *Query) compile(ctx context.Context, text []byte) error {
 	if err := q.findSource(ctx, p); err != nil {
 		return err
 	}
-	vars := defaults{tso.Time(now).In(zone)}
+	vars := defaults{now: tso.Time(now).In(zone), wasmFunctions: q.newWasmFunctions(ctx)}
 	q.env = executor.Env{Expr: vars.exprContext(ctx), Memory: q.opts.Memory, Spill: q.opts.Spill}
 	optimize := func(p *plan) (*planner.Plan, error) {
 		stmt, err := parseSelect(p.statement(sqlquote.Identifier(q.table.DB) + "." + sqlquote.Identifier(q.table.Name)))
@@ -205,7 +208,10 @@ func (oneTable) Stats(int64) (catalog.TableStats, bool)     { return catalog.Tab
 func (oneTable) Analyzed(*schema.Table) bool                { return false }
 
 // defaults stands in for a session. System variables have their built-in defaults.
-type defaults struct{ now time.Time }
+type defaults struct {
+	*wasmFunctions
+	now time.Time
+}
 
 func (defaults) SysVar(name string, _ bool) (string, bool) {
 	def, ok := sysvar.Lookup(name)
@@ -231,6 +237,6 @@ func (d defaults) exprContext(ctx context.Context) *expr.Context {
 		MaxAllowedPacket:      uint64(vars.Int("max_allowed_packet")),
 		GroupConcatMaxLen:     uint64(vars.Int("max_allowed_packet")), // a plan cannot raise the default of 1,024 bytes
 		Warnings:              &expr.Warnings{Limit: warningsMax},
-		Now:                   d.Now, Random: rand.Uint64, Err: ctx.Err,
+		Now:                   d.Now, Random: rand.Uint64, Err: ctx.Err, Wasm: &d.env,
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -43,6 +44,7 @@ type execution struct {
 	now      time.Time
 	env      executor.Env // the operators' environment; its Expr points to expr
 	expr     expr.Context
+	wasm     wasm.Env
 	warnings expr.Warnings
 	// storeWarnings holds the warnings that the stores returned. It has a mutex because requests, including abandoned ones, append
 	// to it concurrently.
@@ -91,12 +93,14 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 		Now:                   func() time.Time { return e.now },
 		Random:                rand.Uint64,
 		Err:                   ctx.Err,
+		Wasm:                  &e.wasm,
 	}
 	if list := s.vars.At(sysvar.ScreeDisabledOptimizations).Text; list != "" {
 		disabled := optimization.ParseKnown(list)
 		e.expr.Flags, e.expr.DisabledRules = e.expr.Flags|disabled.Flags, disabled.Rules
 	}
 	e.env = executor.Env{Expr: &e.expr, Memory: s.memory(), Spill: s.srv.cfg.Spill, Workers: runtime.GOMAXPROCS(0)}
+	e.wasm = wasm.Env{Context: ctx, Cache: s.srv.cfg.Modules, Source: s.srv.readModule, Memory: e.env.Memory}
 	m.memory.Store(e.env.Memory)
 	return e
 }

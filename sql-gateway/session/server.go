@@ -18,6 +18,7 @@ import (
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
@@ -70,6 +71,8 @@ type Config struct {
 	Memory *executor.Memory
 	// Spill is where statements put rows that exceed their share of memory; nil: they fail then.
 	Spill *spill.Dir
+	// Modules holds compiled WebAssembly modules, perhaps for the stores of the process too; nil: the server has its own.
+	Modules *wasm.Cache
 	// MySQLCollations has a new cluster give the character sets MySQL's own default collations, in place of the binary ones.
 	MySQLCollations bool
 	// RootPassword guards the user root as long as no account was changed; empty is no password.
@@ -119,8 +122,10 @@ type Server struct {
 	// What statements work on.
 	client  *kvclient.Client
 	catalog *catalog.Catalog
-	globals *sysvar.Globals
-	txns    *transaction.Gateway
+	// readModule is catalog.Module, bound once rather than for each statement.
+	readModule wasm.Source
+	globals    *sysvar.Globals
+	txns       *transaction.Gateway
 
 	// Connections.
 	listeners listeners
@@ -147,6 +152,9 @@ func NewServer(cfg Config) (*Server, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
+	if cfg.Modules == nil {
+		cfg.Modules = new(wasm.Cache)
+	}
 	s := &Server{
 		cfg: cfg, log: cfg.Logger, client: cfg.Client, tasks: newTaskGroup(),
 		listeners: listeners{main: cfg.Listener, socket: cfg.Socket, log: cfg.Logger},
@@ -159,6 +167,7 @@ func NewServer(cfg Config) (*Server, error) {
 	if err := s.openCatalog(); err != nil {
 		return nil, err
 	}
+	s.readModule = s.catalog.Module
 	s.tableLocks = &tableLockers{catalog: s.catalog, tasks: s.tasks, log: s.log}
 	s.governor = resourcegroup.New(resourcegroup.Options{Now: time.Now, Sleep: clock.Sleep, Logger: s.log})
 	s.txns = &transaction.Gateway{

@@ -4,11 +4,16 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"strconv"
 	"testing"
 
+	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/executor/wasm/wasmtest"
 	"github.com/scree-db/scree/storage/kvclient"
 	"github.com/scree-db/scree/tests/testcluster"
 )
@@ -61,5 +66,33 @@ func sumInClient(b *testing.B, client *kvclient.Client) (sum int) {
 			return sum
 		}
 		sum += o.Amount
+	}
+}
+
+// BenchmarkWasmFunction sums a function of ten million integers, written out and in WebAssembly.
+func BenchmarkWasmFunction(b *testing.B) {
+	c := testcluster.Start(b, testcluster.Options{})
+	c.Exec(exampleFunctions(wasmtest.Build(b, wasmtest.Example))...)
+	file := filepath.Join(b.TempDir(), "numbers.csv")
+	r, text, want := rand.New(rand.NewPCG(1, 2)), []byte(nil), int64(0)
+	for id := range 10_000_000 {
+		x := r.Int64N(1 << 30)
+		text, want = fmt.Appendf(text, "%d\t%d\n", id, x), want+x*2+1
+	}
+	require.NoError(b, os.WriteFile(file, text, 0o600))
+	mysql.RegisterLocalFile(file)
+	c.Exec("CREATE TABLE numbers (id BIGINT PRIMARY KEY, x BIGINT)", "LOAD DATA LOCAL INFILE '"+file+"' INTO TABLE numbers",
+		"ANALYZE TABLE numbers")
+	for _, query := range []string{"SUM(x*2+1)", "SUM(x+x+1)", "SUM(score(x))"} {
+		b.Run(query, func(b *testing.B) {
+			sum := func() {
+				var got int64
+				require.NoError(b, c.DB.QueryRowContext(b.Context(), "SELECT "+query+" FROM numbers").Scan(&got))
+				require.Equal(b, want, got)
+			}
+			for sum(); b.Loop(); {
+				sum()
+			}
+		})
 	}
 }

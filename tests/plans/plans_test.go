@@ -307,8 +307,7 @@ func (c *cluster) testAccess(t *testing.T, orders []order) {
 	}
 }
 
-// testStoreFailure stops a store while results are under way that are larger than all buffers. Each row must still arrive once.
-func (c *cluster) testStoreFailure(t *testing.T) {
+func (c *cluster) awaitVoters(t *testing.T) {
 	require.Eventually(t, func() bool {
 		regions, err := c.Nodes.Placement().ScanRegions(t.Context(), nil, nil, 1000)
 		require.NoError(t, err)
@@ -319,6 +318,11 @@ func (c *cluster) testStoreFailure(t *testing.T) {
 		}
 		return true
 	}, time.Minute, 10*time.Millisecond, "regions have three voters")
+}
+
+// testStoreFailure stops a store while results are under way that are larger than all buffers. Each row must still arrive once.
+func (c *cluster) testStoreFailure(t *testing.T) {
+	c.awaitVoters(t)
 	next := 0
 	const plan = `{"from": {"prefix": "order/"}, "select": ["key", "LPAD(value, 4000, ' ')"]}`
 	for r, err := range planclient.Run(t.Context(), c.client, plan) {

@@ -75,7 +75,7 @@ func Start(t testing.TB, o Options) *Cluster {
 	}
 	ctx := context.Background()
 	nodes, err := node.StartCluster(ctx, node.ClusterOptions{Dir: o.Dir, Stores: max(1, o.Stores), Raft: o.Raft, GC: o.GC, TLS: o.TLS,
-		Access: o.Access, Plans: sqlgateway.CompilePlans,
+		Access: o.Access, Plans: sqlgateway.CompilePlans, Functions: sqlgateway.Functions,
 		Coprocessor: coprocessor.Options{Memory: cmp.Or(o.StoreMemory, o.Memory), ColumnsRowsMin: o.ColumnsRowsMin}})
 	require.NoError(t, err)
 	require.NoError(t, nodes.WaitReady(ctx))
@@ -84,7 +84,7 @@ func Start(t testing.TB, o Options) *Cluster {
 	require.NoError(t, err)
 	cfg := session.Config{
 		Addr: "127.0.0.1:0", Client: c.Client, Version: "test", SafePoints: nodes.PD(), Placement: nodes.PD(), Cluster: nodes.PD(), Etcd: c.Etcd, GatewayID: "test", GCTick: o.GCTick,
-		Changes: o.Changes,
+		Changes: o.Changes, Modules: nodes.Modules(),
 	}
 	if o.Memory != nil {
 		cfg.Memory, cfg.Spill = o.Memory, nodes.Spill()

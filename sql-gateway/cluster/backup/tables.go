@@ -326,7 +326,7 @@ func (r *tablesRestore) publish(ctx context.Context) error {
 			continue
 		}
 		for _, p := range r.backup.Routines(n.From.DB) {
-			if err := r.Catalog.RestoreRoutine(ctx, r.disableCopiedEvent(p, n), n.To.DB); err != nil {
+			if err := r.Catalog.RestoreRoutine(ctx, r.backup, r.disableCopiedEvent(p, n), n.To.DB); err != nil {
 				return err
 			}
 			r.added.add(p.Kind, schema.TableName{DB: n.To.DB, Name: p.Name}, 0)

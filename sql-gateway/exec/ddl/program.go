@@ -115,7 +115,13 @@ func (s *Statement) createRoutine(ctx context.Context, h *program.Header) error 
 	if p.Returns != nil {
 		r.Returns = p.Returns.Type
 	}
-	if err := s.Catalog.CreateRoutine(ctx, db, r, h.OrReplace); err != nil {
+	var module []byte
+	if h.Wasm {
+		if module, err = s.attachModule(ctx, r, h); err != nil {
+			return err
+		}
+	}
+	if err := s.Catalog.CreateRoutineWithModule(ctx, db, r, module, h.OrReplace); err != nil {
 		return err
 	}
 	s.GrantRoutine(ctx, r)

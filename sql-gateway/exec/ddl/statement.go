@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/sql-gateway/exec/program"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
@@ -38,6 +39,7 @@ type Statement struct {
 	Conn      uint64
 	User      account.Name
 	Log       *slog.Logger
+	Wasm      *wasm.Env
 }
 
 // Session provides the operations that a DDL statement needs from its session.

@@ -26,6 +26,9 @@ func Compile(h *Header, o Options) (*Program, error) {
 	if h.Kind == Procedure || h.Kind == Function {
 		p.params(h)
 	}
+	if h.Wasm {
+		return p.program, p.err
+	}
 	p.program.Body = p.statement()
 	if p.err == nil && h.Kind == Function && !p.hasReturn {
 		p.fail(sqlerr.New(mysql.ErrSpNoreturn, h.FullName()))

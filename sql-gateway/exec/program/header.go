@@ -7,6 +7,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // Kind is a kind of stored program.
@@ -39,6 +40,9 @@ type Header struct {
 	// Params is the text of a routine's parameter list, without parentheses. Returns is the text of a function's return type.
 	Params, Returns string
 	schema.Traits
+	// Wasm is true for LANGUAGE WASM. Module is then the string after AS, and Body is empty.
+	Wasm, Aggregate bool
+	Module          string
 	EventClauses
 	// Alters is true if the statement is ALTER EVENT.
 	Alters bool
@@ -143,9 +147,15 @@ func ReadHeader(text string, o Options) (h *Header, rest string, err error) {
 		}
 		p.expect("do")
 	}
-	start := p.pos
-	p.statement()
-	h.Body = p.between(start, p.pos)
+	if h.Aggregate && !h.Wasm || h.Wasm && kind != Function {
+		p.fail(sqlerr.NotSupported("AGGREGATE without LANGUAGE WASM, or LANGUAGE WASM for a procedure"))
+	}
+	if start := p.pos; h.Wasm {
+		p.wasmBody(h)
+	} else {
+		p.statement()
+		h.Body = p.between(start, p.pos)
+	}
 	if p.accept(";") {
 		rest = syntax.Rest(text[p.parts[p.pos-1].To():], o.Mode)
 	} else if !p.atEnd() {
@@ -165,6 +175,8 @@ func (p *parser) definer(h *Header, end int) {
 			h.OrReplace = true
 		case p.accept("definer", "="):
 			h.Definer = p.account()
+		case p.accept("aggregate"):
+			h.Aggregate = true
 		default:
 			p.unexpected()
 		}

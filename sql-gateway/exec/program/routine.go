@@ -30,6 +30,9 @@ func (p *parser) routineHeader(h *Header) {
 		h.Returns = p.between(start, p.pos)
 	}
 	h.Traits = p.traits(schema.Traits{Access: "CONTAINS SQL", Security: "DEFINER"})
+	for p.accept("language", "wasm") {
+		h.Wasm, h.Traits = true, p.traits(h.Traits)
+	}
 }
 
 // typeKeywords are the keywords that can follow a type name as part of the type.
@@ -83,6 +86,8 @@ func (p *parser) traits(t schema.Traits) schema.Traits {
 		switch {
 		case p.accept("comment"):
 			t.Comment = p.stringValue()
+		case p.is("language", "wasm"): // only CREATE accepts it
+			return t
 		case p.accept("language"):
 			p.expect("sql")
 		case p.accept("deterministic"):

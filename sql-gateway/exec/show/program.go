@@ -96,7 +96,13 @@ func createRoutine(kind string) func(context.Context, *request, *Result) error {
 			if r == nil || row[2] != r.DB || row[3] != r.Name || row[4] != kind {
 				continue
 			}
-			text := any(schema.CreateRoutineText(r))
+			var module []byte
+			if r.Module != "" {
+				if module, err = q.Module(ctx, r.Module); err != nil {
+					return err
+				}
+			}
+			text := any(schema.CreateRoutineText(r.WithModule(module)))
 			if row[15] == nil {
 				text = nil
 			}

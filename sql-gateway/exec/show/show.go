@@ -40,6 +40,8 @@ type Source interface {
 	ImportJobs() []ImportJob
 	// Configs returns the configuration of every instance of the cluster.
 	Configs(ctx context.Context) ([]instances.Config, error)
+	// Module returns the WebAssembly module with a digest.
+	Module(ctx context.Context, digest string) ([]byte, error)
 	// PlanContext returns the context for planning the LIKE and WHERE expressions.
 	PlanContext() *planner.Context
 }

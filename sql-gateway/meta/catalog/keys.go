@@ -40,6 +40,7 @@ const (
 
 	routinePrefix = "m_p"
 	runPrefix     = "m_q"
+	modulePrefix  = "m_f"
 
 	droppedPrefix     = "m_k"
 	garbagePrefix     = "m_b"
@@ -82,6 +83,7 @@ var kinds = []kind{
 	{statsPrefix, byID, true},                   // of a table: TableStats as JSON
 	{valuesPrefix, byID, true},                  // of a table: its histograms, statistics.Table as JSON
 	{routinePrefix, byID, true},                 // Routine as JSON; reservations of earlier releases
+	{modulePrefix, byName, true},                // SHA-256 in hexadecimal: a WebAssembly module
 	{policyPrefix, byID, true},                  // schema.Policy as JSON
 	{resourceGroupPrefix, byID, false},          // schema.ResourceGroup as JSON
 	{watchPrefix, byID, false},                  // schema.RunawayWatch as JSON

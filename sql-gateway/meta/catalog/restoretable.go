@@ -241,7 +241,13 @@ func replaceDatabase(text, old, now string) (string, error) {
 }
 
 // RestoreRoutine adds a procedure, function or event from a backup to a database.
-func (c *Catalog) RestoreRoutine(ctx context.Context, old *schema.Routine, db string) error {
+func (c *Catalog) RestoreRoutine(ctx context.Context, from *Backup, old *schema.Routine, db string) (err error) {
+	var module []byte
+	if old.Module != "" {
+		if module, err = readModule(ctx, from.meta, old.Module); err != nil {
+			return err
+		}
+	}
 	return c.change(ctx, nil, func(e *edit) error {
 		d, err := e.next.RealDatabase(db)
 		if err != nil {
@@ -255,7 +261,10 @@ func (c *Catalog) RestoreRoutine(ctx context.Context, old *schema.Routine, db st
 		if r.ID, err = e.newID(); err != nil {
 			return err
 		}
-		text := schema.CreateRoutineText(&r)
+		if err := e.putModule(&r, module); err != nil {
+			return err
+		}
+		text := schema.CreateRoutineText(r.WithModule(module))
 		if r.Schedule != nil {
 			text = schema.CreateEventText(&r, time.UTC)
 		}
@@ -294,6 +303,9 @@ func PartRanges(ctx context.Context, store Store, ts uint64, names []schema.Tabl
 		}
 		for _, r := range s.Routines(db.Name) {
 			p.add(metaKey(routinePrefix, r.ID))
+			if r.Module != "" {
+				p.add(moduleKey(r.Module))
+			}
 		}
 	}
 	slices.SortFunc(p, func(a, b kvclient.KeyRange) int { return strings.Compare(string(a.Start), string(b.Start)) })

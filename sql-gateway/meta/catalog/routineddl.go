@@ -12,6 +12,9 @@ import (
 func (e *edit) dropRoutines(list ...*schema.Routine) error {
 	for _, r := range list {
 		e.next.DropRoutine(r)
+		if err := e.releaseModule(r); err != nil {
+			return err
+		}
 		for _, prefix := range []string{routinePrefix, runPrefix} {
 			if err := e.txn.Delete(metaKey(prefix, r.ID)); err != nil {
 				return err
@@ -36,6 +39,11 @@ func readRoutines(ctx context.Context, txn Txn, s *schema.Snapshot, databases ma
 
 // CreateRoutine adds or replaces a routine in a database.
 func (c *Catalog) CreateRoutine(ctx context.Context, db string, r *schema.Routine, replace bool) error {
+	return c.CreateRoutineWithModule(ctx, db, r, nil, replace)
+}
+
+// CreateRoutineWithModule is CreateRoutine for a routine that may have a WebAssembly module.
+func (c *Catalog) CreateRoutineWithModule(ctx context.Context, db string, r *schema.Routine, module []byte, replace bool) error {
 	return c.change(ctx, nil, func(e *edit) error {
 		d, err := e.next.RealDatabase(db)
 		if err != nil {
@@ -49,10 +57,17 @@ func (c *Catalog) CreateRoutine(ctx context.Context, db string, r *schema.Routin
 			}
 			made.ID = old.ID
 			replay.dropRoutine(old)
+			e.next.DropRoutine(old)
+			if err := e.releaseModule(old); err != nil {
+				return err
+			}
 		} else if made.ID, err = e.newID(); err != nil {
 			return err
 		}
-		replay.createRoutine(&made)
+		if err := e.putModule(r, module); err != nil {
+			return err
+		}
+		replay.createRoutine(made.WithModule(module))
 		e.next.PutRoutine(&made)
 		return e.setJSON(metaKey(routinePrefix, made.ID), &made)
 	})

@@ -69,7 +69,8 @@ func routines(src *scope) []Row {
 		}
 		row := Row{r.Name, catalogName, r.DB, r.Name, r.Kind}
 		row = append(row, of...)
-		rows = append(rows, append(row, "SQL", body, nil, "SQL", "SQL", YesNo(r.Deterministic), r.Access, nil, r.Security,
+		rows = append(rows, append(row, routineBody(r), body, nil, r.Language(), "SQL",
+			YesNo(r.Deterministic), r.Access, nil, r.Security,
 			time.UnixMicro(r.Created), time.UnixMicro(r.Modified), r.SQLMode, r.Comment, r.Definer, r.Charset, r.Collate, r.DBCollate))
 	})
 	return rows
@@ -142,4 +143,12 @@ func timeOrNull(micros int64) any {
 		return nil
 	}
 	return time.UnixMicro(micros)
+}
+
+// routineBody returns the value of the column ROUTINE_BODY.
+func routineBody(r *schema.Routine) string {
+	if r.Module != "" {
+		return "EXTERNAL"
+	}
+	return "SQL"
 }

@@ -19,6 +19,11 @@ func (c *Checker) createProgram(n *program.CreateStmt) error {
 			return err
 		}
 	}
+	if n.Wasm {
+		if err := c.requireGlobal(account.Super, "SUPER"); err != nil {
+			return err
+		}
+	}
 	if n.Kind == program.Event {
 		return c.requireDatabase(n.Name.DB, account.Event)
 	}

@@ -49,6 +49,7 @@ var properties = []property{
 	{name: "invisible columns", has: func(t *Table) bool { return t.anyColumn(func(c *Column) bool { return c.Invisible }) }},
 	{name: "collations of expressions", has: (*Table).hasExprCollation},
 	{name: NoFollowersProperty, has: func(*Table) bool { return false }, unguarded: true}, // of policies
+	{name: WasmProperty, has: func(*Table) bool { return false }, unguarded: true},        // of routines
 }
 
 // registeredPropertyCount is the number of properties supported by gateways that register in the cluster but do not advertise their

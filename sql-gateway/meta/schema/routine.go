@@ -38,6 +38,9 @@ type Routine struct {
 	// Granted is true if only grants control access to the routine. It is false for routines created by older releases, whose
 	// definers have all privileges on them implicitly.
 	Granted bool `json:"granted,omitempty"`
+	// Module is the digest of a WebAssembly function's module, and empty for a routine in SQL.
+	Module    string `json:"module,omitempty"`
+	Aggregate bool   `json:"aggregate,omitempty"`
 	// Schedule is nil unless the routine is an event.
 	Schedule *Schedule `json:"schedule,omitempty"`
 }
@@ -94,7 +97,11 @@ func (s *Snapshot) PutRoutine(r *Routine) {
 // CreateRoutineText prints a routine as SHOW CREATE PROCEDURE and SHOW CREATE FUNCTION do.
 func CreateRoutineText(r *Routine) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "CREATE %s %s %s(%s)", r.definerText(), r.Kind, sqlquote.Identifier(r.Name), r.ParamText)
+	kind := r.Kind
+	if r.Aggregate {
+		kind = "AGGREGATE " + kind
+	}
+	fmt.Fprintf(&b, "CREATE %s %s %s(%s)", r.definerText(), kind, sqlquote.Identifier(r.Name), r.ParamText)
 	if r.Returns != nil {
 		b.WriteString(" RETURNS " + TypeString(r.Returns))
 		if HasCollation(r.Returns) {
@@ -116,6 +123,9 @@ func CreateRoutineText(r *Routine) string {
 	}
 	if r.Comment != "" {
 		b.WriteString("\n    COMMENT " + QuoteText(r.Comment))
+	}
+	if r.Module != "" {
+		b.WriteString("\n    LANGUAGE WASM")
 	}
 	return b.String() + "\n" + r.Body
 }

@@ -43,6 +43,13 @@ func (c *clause) funcCall(n *ast.FuncCallExpr) (*scalar.Expr, error) {
 	case ast.GetFormat:
 		return c.getFormat(n)
 	}
+	if !scalar.IsBuiltin(name, len(n.Args)) { // before the arguments are built, which an aggregate does below its aggregation
+		if r, err := c.b.ctx.wasmFunc(n); err != nil {
+			return nil, err
+		} else if r != nil {
+			return c.wasmCall(n, r)
+		}
+	}
 	args, err := c.buildAll(n.Args)
 	if err != nil {
 		return nil, err

@@ -267,7 +267,7 @@ func (c *clause) ownAggregate(n *ast.AggregateFuncExpr) (*scalar.Expr, error) {
 			return nil, sqlerr.NotSupported("aggregate function %s", n.F)
 		}
 	}
-	inner := &clause{b: c.b, scope: c.scope, where: c.where, plan: &c.group.agg.Child, aliases: c.aliases, aliasLate: true}
+	inner := c.belowAggregation()
 	args, err := inner.buildAll(n.Args)
 	if err != nil {
 		return nil, err
@@ -283,6 +283,11 @@ func (c *clause) ownAggregate(n *ast.AggregateFuncExpr) (*scalar.Expr, error) {
 		}
 	}
 	return c.group.add(f)
+}
+
+// belowAggregation returns the clause in which the arguments of c's aggregate functions are built.
+func (c *clause) belowAggregation() *clause {
+	return &clause{b: c.b, scope: c.scope, where: c.where, plan: &c.group.agg.Child, aliases: c.aliases, aliasLate: true}
 }
 
 // argumentOr is an item of the order within GROUP_CONCAT: an expression, or the number of an argument.

@@ -68,7 +68,7 @@ func (j *joinedView) expand(t *schema.Table) *joinSource {
 		return nil
 	}
 	query, ok := stmt.(*ast.SelectStmt)
-	if !ok || !schema.IsUpdatable(query) {
+	if !ok || !j.ctx.isUpdatable(query) {
 		return nil
 	}
 	defer j.ctx.inView()()

@@ -22,6 +22,11 @@ type StoredFuncs interface {
 
 // storedCall builds a call of a stored function. It returns the error unknown if the session does not implement StoredFuncs.
 func (c *clause) storedCall(n *ast.FuncCallExpr, unknown error) (*scalar.Expr, error) {
+	if r, err := c.b.ctx.wasmFunc(n); err != nil {
+		return nil, err
+	} else if r != nil {
+		return c.wasmCall(n, r)
+	}
 	funcs, ok := c.b.Ctx.Vars.(StoredFuncs)
 	if !ok {
 		return nil, unknown

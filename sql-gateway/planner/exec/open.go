@@ -450,6 +450,7 @@ func (o *opener) groups(p *physical.Aggregate) (*tipb.Aggregation, error) {
 	for _, f := range p.Aggs {
 		mode := p.Mode
 		fe := &tipb.Expr{Tp: f.Tp, FieldType: f.Out.Type, HasDistinct: f.Distinct && mode == tipb.AggFunctionMode_CompleteMode, AggFuncMode: &mode}
+		fe.Val = f.Description
 		n := len(f.Args)
 		fe.Children, fe.OrderBy = exprs[:n:n], orderedBy(f.OrderBy, exprs[n:])
 		exprs = exprs[n+len(f.OrderBy):]

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
@@ -35,6 +36,8 @@ type AggFunc struct {
 	Distinct bool
 	Out      *scalar.Column
 	OrderBy  []OrderItem // of GROUP_CONCAT; the separator is the last argument
+	// Description is the marshalled wasm.Function of a user-defined aggregate.
+	Description []byte
 }
 
 // Aggregate groups by keys; without keys it gives exactly one row. KeyCols[i] carries Keys[i].
@@ -58,7 +61,8 @@ func (n *Aggregate) Inputs() []Node { return []Node{n.Child} }
 func splittable(tp tipb.ExprType) bool {
 	switch tp {
 	case tipb.ExprType_Count, tipb.ExprType_Sum, tipb.ExprType_Avg, tipb.ExprType_Min, tipb.ExprType_Max, tipb.ExprType_First,
-		tipb.ExprType_Agg_BitAnd, tipb.ExprType_Agg_BitOr, tipb.ExprType_Agg_BitXor, tipb.ExprType_ApproxCountDistinct:
+		tipb.ExprType_Agg_BitAnd, tipb.ExprType_Agg_BitOr, tipb.ExprType_Agg_BitXor, tipb.ExprType_ApproxCountDistinct,
+		agg.TypeWasm:
 		return true
 	}
 	return false

@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -147,7 +148,7 @@ func (pl *Planner) halves(n *logical.Aggregate, rows float64) (root, part *Aggre
 	root = &Aggregate{Base: pl.newBase("HashAgg", n.Columns(), rows), Mode: tipb.AggFunctionMode_FinalMode}
 	known := map[string]*scalar.Column{}
 	partial := func(f *logical.AggFunc, tp tipb.ExprType, name string, ft *tipb.FieldType) *scalar.Expr {
-		c := &logical.AggFunc{Tp: tp, Name: name, Args: f.Args}
+		c := &logical.AggFunc{Tp: tp, Name: name, Args: f.Args, Description: f.Description}
 		if tp == tipb.ExprType_Count && scalar.NotNull(f.Args[0].Type) {
 			c.Args = []*scalar.Expr{scalar.WithNotNull(scalar.IntConst(1))}
 		}
@@ -168,6 +169,8 @@ func (pl *Planner) halves(n *logical.Aggregate, rows float64) (root, part *Aggre
 			}
 		case tipb.ExprType_ApproxCountDistinct: // which has a sketch for its state
 			pf.Args = []*scalar.Expr{partial(f, f.Tp, f.Name, scalar.BinaryType(1+8*agg.SketchMax))}
+		case agg.TypeWasm:
+			pf.Args = []*scalar.Expr{partial(f, f.Tp, f.Name, wasm.StateType())}
 		default:
 			pf.Args = []*scalar.Expr{partial(f, f.Tp, f.Name, f.Out.Type)}
 		}

@@ -137,21 +137,22 @@ func (pl *Planner) levelsShrink(full *logical.Aggregate, sets [][]int) bool {
 // stepsOf merge the partial aggregates that root gets into such by the keys of each set but the first, in the same columns. It gives nil where these are
 // not the states and then the keys.
 func stepsOf(root *Aggregate, sets [][]int) []*Aggregate {
-	merging := map[*scalar.Column]tipb.ExprType{}
+	merging := map[*scalar.Column]*logical.AggFunc{}
 	for _, f := range root.Aggs {
 		if f.Tp == tipb.ExprType_Avg {
-			merging[f.Args[0].Col], merging[f.Args[1].Col] = tipb.ExprType_Count, tipb.ExprType_Sum
+			merging[f.Args[0].Col] = &logical.AggFunc{Tp: tipb.ExprType_Count}
+			merging[f.Args[1].Col] = &logical.AggFunc{Tp: tipb.ExprType_Sum}
 		} else {
-			merging[f.Args[0].Col] = f.Tp
+			merging[f.Args[0].Col] = &logical.AggFunc{Tp: f.Tp, Description: f.Description}
 		}
 	}
 	cols := root.Child.Basics().Cols
 	states := len(cols) - len(root.Keys)
 	var funcs []*AggFunc
 	for i, c := range cols {
-		switch tp, isState := merging[c]; {
+		switch f, isState := merging[c]; {
 		case isState && i < states:
-			funcs = append(funcs, &AggFunc{AggFunc: &logical.AggFunc{Tp: tp}, Args: []*scalar.Expr{scalar.Ref(c)}, Out: c})
+			funcs = append(funcs, &AggFunc{AggFunc: f, Args: []*scalar.Expr{scalar.Ref(c)}, Out: c})
 		case i < states || root.Keys[i-states].Col != c:
 			return nil
 		}

@@ -265,7 +265,7 @@ func (r *Rewriter) joinGroups(left logical.Node, proj *logical.Project, g *logic
 	aggs := make([]*logical.AggFunc, len(g.Aggs))
 	for i, f := range g.Aggs {
 		aggs[i] = f
-		if f.Tp != tipb.ExprType_Count {
+		if f.Tp != tipb.ExprType_Count && f.Tp != tipb.ExprType_ApproxCountDistinct {
 			continue
 		}
 		inner := *f

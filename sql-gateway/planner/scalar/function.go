@@ -1,8 +1,10 @@
 package scalar
 
 import (
+	"slices"
 	"strings"
 
+	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -43,20 +45,31 @@ func (d fnDef) arity() (least, most int) {
 
 var letterClass = map[byte]EvalType{'i': EvalInt, 'r': EvalReal, 'd': EvalDecimal, 's': EvalString, 't': EvalTime, 'u': EvalDuration, 'j': EvalJSON}
 
-// missing are the functions of MySQL 8 that there are not, but for spatial ones.
+// missing are the functions of MySQL 8 that there are not, besides those that begin with ST_ or MBR.
 var missing = map[string]bool{
 	"icu_version": true, "roles_graphml": true,
 	"wait_for_executed_gtid_set": true,
 	"source_pos_wait":            true, "master_pos_wait": true, "sm3": true, "translate": true,
+	"point": true, "linestring": true, "polygon": true, "multipoint": true, "multilinestring": true, "multipolygon": true,
+	"geomcollection": true, "geometrycollection": true,
 }
 
 func isMissing(name string) bool {
-	for _, spatial := range []string{"st_", "mbr", "geom", "point", "linestring", "polygon", "multi"} {
-		if strings.HasPrefix(name, spatial) {
-			return true
-		}
-	}
-	return missing[name]
+	return missing[name] || strings.HasPrefix(name, "st_") || strings.HasPrefix(name, "mbr")
+}
+
+// IsBuiltin reports whether a call of name with n arguments is that of a built-in function, which hides a stored one.
+func IsBuiltin(name string, n int) bool {
+	_, isInfo := sessionInfo[name]
+	_, isCall := sessionCalls[name]
+	_, ok := functions[name]
+	return ok || isInfo && n == 0 || isCall || slices.Contains(clockFunctions, name)
+}
+
+// clockFunctions are the remaining functions that Builder.Session builds.
+var clockFunctions = []string{
+	ast.Now, ast.CurrentTimestamp, ast.LocalTime, ast.LocalTimestamp, ast.Sysdate, ast.Curdate, ast.CurrentDate, ast.Curtime,
+	ast.CurrentTime, ast.UTCTimestamp, ast.UTCDate, ast.UTCTime, ast.TiDBBoundedStaleness,
 }
 
 // Function makes a call of a SQL function by name.

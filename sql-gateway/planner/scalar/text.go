@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/executor/expr"
 )
 
 // JoinStrings prints a list of expressions.
@@ -30,7 +31,7 @@ func (e *Expr) String() string {
 		}
 		return text
 	}
-	if e.Sig == tipb.ScalarFuncSig_Lock { // the first argument is the name
+	if e.Sig == tipb.ScalarFuncSig_Lock || e.Sig == expr.SigWasmCall { // the first argument identifies the function
 		return e.Name + "(" + JoinStrings(e.Args[1:]) + ")"
 	}
 	if e.Name == "cast" {
