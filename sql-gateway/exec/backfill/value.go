@@ -108,7 +108,7 @@ func (c *rowCopier) null(j int) (datum.Datum, error) {
 	case f.Type.Tp == column.TypeTimestamp:
 		return c.new.Now(j), nil
 	default:
-		return zero, c.conv.ReportTruncated(f)
+		return zero, c.conv.ReportTruncated(&f.Target)
 	}
 }
 

@@ -2,9 +2,12 @@ package convert
 
 import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tidb/pkg/parser/opcode"
 	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
 
+	"github.com/scree-db/scree/codec/assign"
+	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
@@ -52,7 +55,7 @@ func literalValue(f *Field, v *driver.ValueExpr) (d datum.Datum, ok bool) {
 	case driver.KindBinaryLiteral:
 		raw := v.GetBytes()
 		if f.IsNumeric() {
-			n, fits := BigEndian(raw)
+			n, fits := assign.BigEndian(raw)
 			return datum.NewUint64(n), fits
 		}
 		return datum.NewBytes(raw), true
@@ -70,7 +73,7 @@ func AssignedExpr(f *Field, node ast.ExprNode) ast.ExprNode {
 
 // IsNumeric reports whether a column holds numbers in a wide sense, BIT and YEAR among them.
 func (f *Field) IsNumeric() bool {
-	switch f.ft.Tp {
+	switch f.Type.Tp {
 	case column.TypeDate, column.TypeNewDate, column.TypeDatetime, column.TypeTimestamp, column.TypeDuration, column.TypeJSON:
 		return false
 	}
@@ -91,4 +94,16 @@ func negative(v *driver.ValueExpr) (d datum.Datum, ok bool) {
 		return datum.NewDecimal(dec.Neg()), err == nil
 	}
 	return d, false
+}
+
+// needsRecode reports whether a literal for column f involves a character set other than UTF-8, through its introducer or the
+// column.
+func (f *Field) needsRecode(v *driver.ValueExpr) bool {
+	introduced := v.Type.GetFlag()&mysql.UnderScoreCharsetFlag != 0
+	if introduced || f.IsBinary() {
+		if set := charset.Find(v.Type.GetCharset()); set != nil && !set.Native() {
+			return true
+		}
+	}
+	return (introduced || v.Kind() == driver.KindBinaryLiteral) && f.Recodes()
 }

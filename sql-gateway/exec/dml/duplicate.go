@@ -3,12 +3,12 @@ package dml
 import (
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/assign"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -50,13 +50,13 @@ func duplicateError(t *schema.Table, ix *schema.Index, text []byte) *value.Error
 func DuplicateError(t *schema.Table, key, val []byte) *value.Error {
 	k, err := tablekey.Decode(key)
 	if err != nil {
-		return duplicateError(t, nil, convert.Printable(key))
+		return duplicateError(t, nil, assign.Printable(key))
 	}
 	if !k.Index {
 		ix := clusteredIndex(t)
 		text, err := recordText(t, k.Rest, val)
 		if err != nil {
-			text = convert.Printable(k.Rest)
+			text = assign.Printable(k.Rest)
 		}
 		return duplicateError(t, ix, text)
 	}
@@ -71,11 +71,11 @@ func DuplicateError(t *schema.Table, key, val []byte) *value.Error {
 		}
 		text, err := indexText(of, entries, key, val)
 		if err != nil {
-			text = convert.Printable(k.Rest)
+			text = assign.Printable(k.Rest)
 		}
 		return duplicateError(t, ix, text)
 	}
-	return duplicateError(t, nil, convert.Printable(key))
+	return duplicateError(t, nil, assign.Printable(key))
 }
 
 func clusteredIndex(t *schema.Table) *schema.Index {

@@ -9,8 +9,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/assign"
 	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
 )
@@ -476,7 +476,7 @@ func (in *inserter) fromPlan(ctx context.Context, stmt *ast.InsertStmt, plan *pl
 			for j, col := range in.maker.columns {
 				d, ft := b.datum(i, j), types[j]
 				if plan.Fields[j].Hex && !d.IsNull() && in.tg.fields[col].IsNumeric() {
-					if n, fits := convert.BigEndian(d.Bytes()); fits {
+					if n, fits := assign.BigEndian(d.Bytes()); fits {
 						d, ft = datum.NewUint64(n), nil
 					}
 				}

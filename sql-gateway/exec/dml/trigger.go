@@ -121,7 +121,7 @@ func (tg *target) fillNulls(r []datum.Datum, conv *convert.Converter, named []bo
 		case named[i] && !tg.env.ignores:
 			return errorf(mysql.ErrBadNull, f.Name) // in every sql_mode
 		case named[i]:
-			err = conv.ReportNull(&f.Field)
+			err = conv.ReportNull(&f.Target)
 		default:
 			err = conv.Report(errorf(mysql.ErrNoDefaultForField, f.Name))
 		}

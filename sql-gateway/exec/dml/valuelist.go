@@ -7,10 +7,10 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/assign"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
@@ -272,7 +272,7 @@ func (f *field) takesNumber(kind literalKind) bool {
 
 func numberLiteral(text []byte, kind literalKind) (datum.Datum, error) {
 	if kind == intLiteral {
-		n, _ := convert.ParseInt(text) // of at most 18 digits
+		n, _ := assign.ParseInt(text) // of at most 18 digits
 		return datum.NewInt64(n), nil
 	}
 	d, _, err := value.ParseDecimal(text)

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
+	"github.com/scree-db/scree/codec/assign"
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
@@ -59,7 +60,7 @@ func newLoadText(r io.Reader, name *string) (t loadText, err error) {
 // field gives what a column gets of a field's text: one of bytes has them as they were in the file.
 func (t *loadText) field(c *convert.Converter, f *convert.Field, s []byte) ([]byte, error) {
 	switch {
-	case !t.decoded || convert.IsASCII(s):
+	case !t.decoded || assign.IsASCII(s):
 		return s, nil
 	case f.IsBinary():
 		if t.from != nil {
@@ -67,7 +68,7 @@ func (t *loadText) field(c *convert.Converter, f *convert.Field, s []byte) ([]by
 		}
 		return s, nil
 	case bytes.ContainsRune(s, utf8.RuneError): // where the file's bytes were no text
-		return s, c.ReportInvalidString(f, s)
+		return s, c.ReportInvalidString(&f.Target, s)
 	}
 	return s, nil
 }

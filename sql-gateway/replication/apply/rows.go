@@ -11,10 +11,10 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/assign"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/internal/sqlquote"
-	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
@@ -450,7 +450,7 @@ func (st *rowsStatement) params(to []wire.Param, c *replica.Change) ([]wire.Para
 			return nil, err
 		}
 		if p, ft := &to[len(to)-1], st.logged[i].Type; ft.Tp == column.TypeDouble && p.Value.Kind() == datum.Float64 {
-			p.Value = datum.NewFloat64(convert.RoundFloat(ft, p.Value.Float64())) // as it was when the row was stored
+			p.Value = datum.NewFloat64(assign.RoundFloat(ft, p.Value.Float64())) // as it was when the row was stored
 		}
 	}
 	return to, nil

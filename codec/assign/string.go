@@ -1,4 +1,4 @@
-package convert
+package assign
 
 import (
 	"bytes"
@@ -17,7 +17,7 @@ import (
 )
 
 // str converts to CHAR, VARCHAR, TEXT and their binary kin.
-func (c *Converter) str(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
+func (c *Converter) str(f *Target, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
 	s := c.text(d, src)
 	if isBitNumber(f, d, src) {
 		s = strconv.AppendUint(s[:0], d.Uint64(), 10)
@@ -42,7 +42,7 @@ func (c *Converter) str(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Dat
 }
 
 // isBitNumber reports a BIT that becomes a string of limited length: CHAR, VARCHAR and their binary kin get its number, TEXT and BLOB its bytes.
-func isBitNumber(f *Field, d datum.Datum, src *tipb.FieldType) bool {
+func isBitNumber(f *Target, d datum.Datum, src *tipb.FieldType) bool {
 	if src == nil || src.Tp != column.TypeBit || d.Kind() != datum.Uint64 {
 		return false
 	}
@@ -50,7 +50,7 @@ func isBitNumber(f *Field, d datum.Datum, src *tipb.FieldType) bool {
 }
 
 // padded fills a BINARY(n) with zero bytes.
-func (f *Field) padded(s []byte) []byte {
+func (f *Target) padded(s []byte) []byte {
 	if f.ft.Tp != column.TypeString || !f.IsBinary() || len(s) >= int(f.ft.Flen) {
 		return s
 	}
@@ -60,7 +60,7 @@ func (f *Field) padded(s []byte) []byte {
 }
 
 // checkText cuts text at the first bytes that are not UTF-8.
-func (c *Converter) checkText(f *Field, s []byte) ([]byte, error) {
+func (c *Converter) checkText(f *Target, s []byte) ([]byte, error) {
 	if f.IsBinary() || IsASCII(s) || utf8.Valid(s) {
 		return s, nil
 	}
@@ -93,7 +93,7 @@ func IsASCII(s []byte) bool {
 
 // checkLength cuts what is too long: characters of CHAR and VARCHAR, bytes of all others. Spaces beyond the end of text go
 // with a warning only.
-func (c *Converter) checkLength(f *Field, s []byte) ([]byte, error) {
+func (c *Converter) checkLength(f *Target, s []byte) ([]byte, error) {
 	limit := int(f.ft.Flen)
 	if limit < 0 || len(s) <= limit && !f.mayGrowBeyondLimit(s) {
 		return s, nil
@@ -116,7 +116,7 @@ func (c *Converter) checkLength(f *Field, s []byte) ([]byte, error) {
 	}
 	if !f.IsBinary() && len(value.TrimSpaces(s[len(cut):])) == 0 {
 		if f.ft.Tp != column.TypeString {
-			c.Warnings.Add(columnError(value.CodeDataTruncatedCol, f, c.Row))
+			c.warn(columnError(value.CodeDataTruncatedCol, f, c.Row))
 		}
 		return cut, nil
 	}
@@ -127,7 +127,7 @@ func (c *Converter) checkLength(f *Field, s []byte) ([]byte, error) {
 }
 
 // mayGrowBeyondLimit reports whether s may have more bytes than a TEXT column allows once it is in the column's character set.
-func (f *Field) mayGrowBeyondLimit(s []byte) bool {
+func (f *Target) mayGrowBeyondLimit(s []byte) bool {
 	const longestChar = 4
 	if len(s) <= int(f.ft.Flen)/longestChar || f.ft.Tp < column.TypeTinyBlob || f.ft.Tp > column.TypeBlob {
 		return false
@@ -150,7 +150,7 @@ func encodedPrefix(set *charset.Charset, text []byte, limit int) []byte {
 	return text
 }
 
-func (c *Converter) enumSet(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
+func (c *Converter) enumSet(f *Target, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
 	isSet := f.ft.Tp == column.TypeSet
 	var n uint64
 	var ok bool
@@ -203,7 +203,7 @@ func elementNumber(d datum.Datum) uint64 {
 }
 
 // bit takes numbers, and strings as big-endian bytes.
-func (c *Converter) bit(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
+func (c *Converter) bit(f *Target, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
 	most := uint64(1)<<max(f.ft.Flen, 1) - 1
 	if f.ft.Flen >= 64 {
 		most = 1<<64 - 1
@@ -247,7 +247,7 @@ func BigEndian(s []byte) (v uint64, ok bool) {
 }
 
 // json parses text; numbers, dates and binary strings become scalars. Text that is no JSON is an error in any mode.
-func (c *Converter) json(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
+func (c *Converter) json(f *Target, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
 	switch d.Kind() {
 	case datum.JSON:
 		return d, nil
@@ -275,7 +275,7 @@ func (c *Converter) json(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Da
 	b, err := value.ParseJSON(c.text(d, src))
 	var bad *value.Error
 	if errors.As(err, &bad) {
-		return datum.Datum{}, value.Errorf(bad.Code, "%s (column '%s')", bad.Message, f.Name)
+		return datum.Datum{}, value.Errorf(bad.Code, "%s (column '%s')", bad.Message, f.name)
 	}
 	return datum.NewJSON(b), err
 }

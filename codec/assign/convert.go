@@ -1,4 +1,4 @@
-package convert
+package assign
 
 import (
 	"bytes"
@@ -13,7 +13,6 @@ import (
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/executor/expr"
 )
 
 // Converter brings values to the types of columns by MySQL's rules of assignment. In strict mode what does not fit is an
@@ -22,7 +21,7 @@ type Converter struct {
 	Strict   bool
 	Location *time.Location
 	Mode     value.TimeMode
-	Warnings *expr.Warnings
+	Warnings Warnings // nil drops them
 	clock    Clock
 	Row      int // from 1, for messages
 	// AllowNull: a column that takes no NULL gets it all the same, as a trigger may give it another value.
@@ -35,13 +34,16 @@ type Converter struct {
 // Clock supplies the current time of a statement.
 type Clock interface{ Now() time.Time }
 
-// New returns a Converter with the time zone, SQL mode and warnings of ctx.
-func New(ctx *expr.Context, clock Clock, strict bool) *Converter {
-	c := &Converter{Strict: strict, Location: cmp.Or(ctx.Location, time.UTC), Warnings: ctx.Warnings, clock: clock, Row: 1}
+// Warnings collects the warnings of a statement.
+type Warnings interface{ Add(*value.Error) }
+
+// New returns a Converter for a time zone, which defaults to UTC, and the date rules of a SQL mode (dag.Mode bits).
+func New(zone *time.Location, mode uint64, warnings Warnings, clock Clock, strict bool) Converter {
+	c := Converter{Strict: strict, Location: cmp.Or(zone, time.UTC), Warnings: warnings, clock: clock, Row: 1}
 	c.Mode = value.TimeMode{
-		NoZeroInDate:      ctx.SQLMode&dag.ModeNoZeroInDate != 0,
-		NoZeroDate:        ctx.SQLMode&dag.ModeNoZeroDate != 0,
-		AllowInvalidDates: ctx.SQLMode&dag.ModeAllowInvalidDates != 0,
+		NoZeroInDate:      mode&dag.ModeNoZeroInDate != 0,
+		NoZeroDate:        mode&dag.ModeNoZeroDate != 0,
+		AllowInvalidDates: mode&dag.ModeAllowInvalidDates != 0,
 	}
 	if !strict { // bad dates become zero dates with a warning, whatever the mode forbids
 		c.Mode.NoZeroDate, c.Mode.NoZeroInDate = false, false
@@ -49,17 +51,23 @@ func New(ctx *expr.Context, clock Clock, strict bool) *Converter {
 	return c
 }
 
+func (c *Converter) warn(err *value.Error) {
+	if c.Warnings != nil {
+		c.Warnings.Add(err)
+	}
+}
+
 // Report reports a value that was changed to fit: the statement's error in strict mode, else a warning.
 func (c *Converter) Report(err *value.Error) error {
 	if c.Strict {
 		return err
 	}
-	c.Warnings.Add(err)
+	c.warn(err)
 	return nil
 }
 
 // Convert gives d, a value of type src (nil: a literal or text, whose kind says all), as a value of column f. Bytes may alias d.
-func (c *Converter) Convert(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
+func (c *Converter) Convert(f *Target, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
 	if d.IsNull() {
 		return c.null(f)
 	}
@@ -97,7 +105,7 @@ func (c *Converter) Convert(f *Field, d datum.Datum, src *tipb.FieldType) (datum
 }
 
 // null is NULL for a column: 1048 where it may not be, or outside of strict mode the type's zero, which is the empty string for an ENUM.
-func (c *Converter) null(f *Field) (datum.Datum, error) {
+func (c *Converter) null(f *Target) (datum.Datum, error) {
 	if !f.NotNull || c.AllowNull {
 		return datum.Datum{}, nil
 	}
@@ -109,7 +117,7 @@ func (c *Converter) null(f *Field) (datum.Datum, error) {
 }
 
 // ReportNull is Report for a NULL that may not be.
-func (c *Converter) ReportNull(f *Field) error {
+func (c *Converter) ReportNull(f *Target) error {
 	err := columnError(value.CodeBadNull, f, c.Row)
 	if c.SingleRow {
 		return err
@@ -118,7 +126,7 @@ func (c *Converter) ReportNull(f *Field) error {
 }
 
 // ImplicitDefault is what a column without a default gets that a statement does not name: the zero of its type.
-func ImplicitDefault(f *Field) datum.Datum {
+func ImplicitDefault(f *Target) datum.Datum {
 	switch f.ft.Tp {
 	case column.TypeEnum:
 		return datum.NewUint64(1)
@@ -192,7 +200,7 @@ func fspOf(src *tipb.FieldType) int {
 
 // number is d as an exact number, with what is wrong with it: the caller reports that, unless it has something worse to say. kind
 // names the column's type in the message about a text that is no number.
-func (c *Converter) number(f *Field, d datum.Datum, src *tipb.FieldType, kind string) (value.Decimal, *value.Error) {
+func (c *Converter) number(f *Target, d datum.Datum, src *tipb.FieldType, kind string) (value.Decimal, *value.Error) {
 	switch d.Kind() {
 	case datum.Int64:
 		return value.DecimalFromInt64(d.Int64()), nil
@@ -221,7 +229,7 @@ func (c *Converter) number(f *Field, d datum.Datum, src *tipb.FieldType, kind st
 }
 
 // flaw is what is wrong with a text that was read as a number: 1366 if it begins with none, 1265 if more than that stands in it.
-func (c *Converter) flaw(f *Field, s []byte, whole bool, kind string) *value.Error {
+func (c *Converter) flaw(f *Target, s []byte, whole bool, kind string) *value.Error {
 	switch {
 	case whole:
 		return nil
@@ -244,7 +252,7 @@ func startsNumber(s []byte) bool {
 }
 
 // settle ends a conversion: fits says that the column can hold the value, and flaw, where not nil, what was wrong with its source.
-func (c *Converter) settle(f *Field, d datum.Datum, fits bool, flaw *value.Error) (datum.Datum, error) {
+func (c *Converter) settle(f *Target, d datum.Datum, fits bool, flaw *value.Error) (datum.Datum, error) {
 	if !fits {
 		flaw = columnError(value.CodeDataOutOfRangeCol, f, c.Row)
 	}
@@ -259,7 +267,7 @@ func (c *Converter) reportIfSet(flaw *value.Error) error {
 	return c.Report(flaw)
 }
 
-func (c *Converter) integer(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
+func (c *Converter) integer(f *Target, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
 	switch d.Kind() {
 	case datum.Int64:
 		v, fits := f.fitInt(d.Int64())
@@ -310,7 +318,7 @@ func ParseInt(s []byte) (v int64, ok bool) {
 }
 
 // fitInt is v, or the bound of the column's type that v is beyond.
-func (f *Field) fitInt(v int64) (_ datum.Datum, fits bool) {
+func (f *Target) fitInt(v int64) (_ datum.Datum, fits bool) {
 	switch {
 	case !column.IsUnsigned(f.ft):
 		return datum.NewInt64(min(max(v, f.lo), f.hi)), v >= f.lo && v <= f.hi
@@ -320,7 +328,7 @@ func (f *Field) fitInt(v int64) (_ datum.Datum, fits bool) {
 	return f.fitUint(uint64(v))
 }
 
-func (f *Field) fitUint(v uint64) (_ datum.Datum, fits bool) {
+func (f *Target) fitUint(v uint64) (_ datum.Datum, fits bool) {
 	if column.IsUnsigned(f.ft) {
 		return datum.NewUint64(min(v, f.uhi)), v <= f.uhi
 	}
@@ -328,7 +336,7 @@ func (f *Field) fitUint(v uint64) (_ datum.Datum, fits bool) {
 }
 
 // fitDecimal is fitInt of the nearest integer.
-func (f *Field) fitDecimal(dec value.Decimal) (_ datum.Datum, fits bool) {
+func (f *Target) fitDecimal(dec value.Decimal) (_ datum.Datum, fits bool) {
 	if v, ok := dec.Int64(); ok || v < 0 {
 		d, fits := f.fitInt(v)
 		return d, fits && ok
@@ -338,7 +346,7 @@ func (f *Field) fitDecimal(dec value.Decimal) (_ datum.Datum, fits bool) {
 	return d, fits && ok
 }
 
-func (c *Converter) decimal(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
+func (c *Converter) decimal(f *Target, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
 	dec, flaw := c.number(f, d, src, "decimal")
 	if flaw != nil && c.Strict && d.Kind() == datum.Bytes {
 		flaw = incorrectValue(value.CodeWrongValueForField, "decimal", d.Bytes(), f, c.Row)
@@ -355,12 +363,12 @@ func (c *Converter) decimal(f *Field, d datum.Datum, src *tipb.FieldType) (datum
 		return datum.NewDecimal(value.MaxDecimal(precision, scale, dec.Sign() < 0)), c.Report(columnError(value.CodeDataOutOfRangeCol, f, c.Row))
 	}
 	if int(dec.Scale) > scale && fit.Cmp(dec) != 0 {
-		c.Warnings.Add(columnError(value.CodeDataTruncatedCol, f, c.Row)) // a note in strict mode too
+		c.warn(columnError(value.CodeDataTruncatedCol, f, c.Row)) // a note in strict mode too
 	}
 	return datum.NewDecimal(fit), nil
 }
 
-func (c *Converter) float(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
+func (c *Converter) float(f *Target, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
 	v, flaw := c.floatValue(f, d, src)
 	if err := c.reportIfSet(flaw); err != nil {
 		return datum.Datum{}, err
@@ -405,7 +413,7 @@ func RoundFloat(ft *tipb.FieldType, v float64) float64 {
 }
 
 // floatValue is d as a float, with what is wrong with it.
-func (c *Converter) floatValue(f *Field, d datum.Datum, src *tipb.FieldType) (float64, *value.Error) {
+func (c *Converter) floatValue(f *Target, d datum.Datum, src *tipb.FieldType) (float64, *value.Error) {
 	switch d.Kind() {
 	case datum.Float64:
 		return d.Float64(), nil

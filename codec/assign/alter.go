@@ -1,10 +1,9 @@
-package convert
+package assign
 
 import (
 	"bytes"
 	"errors"
 
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -12,8 +11,11 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
+// flagZerofill marks the type of a ZEROFILL column.
+const flagZerofill = 1 << 6
+
 // Alter converts d, a non-NULL value of column was, to column f. ALTER TABLE converts as INSERT does, with MySQL's exceptions.
-func (c *Converter) Alter(was, f *Field, d datum.Datum) (datum.Datum, error) {
+func (c *Converter) Alter(was, f *Target, d datum.Datum) (datum.Datum, error) {
 	d, src, err := c.alterSource(was, f, d)
 	if err != nil {
 		return d, err
@@ -26,7 +28,7 @@ func (c *Converter) Alter(was, f *Field, d datum.Datum) (datum.Datum, error) {
 }
 
 // alterSource returns a value of column was in the form in which ALTER TABLE passes it to column f, with the type of that form.
-func (c *Converter) alterSource(was, f *Field, d datum.Datum) (_ datum.Datum, _ *tipb.FieldType, err error) {
+func (c *Converter) alterSource(was, f *Target, d datum.Datum) (_ datum.Datum, _ *tipb.FieldType, err error) {
 	from := column.EvalOf(was.ft)
 	isNumber := from <= column.EvalDecimal && !isEnumSet(was.ft)
 	switch {
@@ -41,7 +43,7 @@ func (c *Converter) alterSource(was, f *Field, d datum.Datum) (_ datum.Datum, _ 
 	case isNumber && (isEnumSet(f.ft) || f.ft.Tp == column.TypeJSON), (isNumber || isEnumSet(was.ft)) && isTemporal(f.ft):
 		return datum.NewBytes(d.AppendText(nil, was.ft)), nil, nil
 	case isNumber && from != column.EvalReal && column.EvalOf(f.ft) == column.EvalString && was.ft.Tp != column.TypeYear &&
-		mysql.HasZerofillFlag(uint(was.ft.Flag)):
+		was.ft.Flag&flagZerofill != 0:
 		return datum.NewBytes(zerofilled(d, was.ft)), nil, nil
 	case from == column.EvalReal && column.EvalOf(f.ft) == column.EvalString:
 		return datum.NewBytes(datum.AppendFloatString(nil, d.Float64(), was.ft)), nil, nil
@@ -72,7 +74,7 @@ func rounded(d datum.Datum) datum.Datum {
 }
 
 // integerOf converts a value to an integer for a BIT column. It parses strings as numbers, whereas INSERT stores their bytes.
-func (c *Converter) integerOf(was, f *Field, d datum.Datum) (datum.Datum, error) {
+func (c *Converter) integerOf(was, f *Target, d datum.Datum) (datum.Datum, error) {
 	switch d.Kind() {
 	case datum.Time:
 		return datum.NewInt64(d.Time().Round(0).Number(byte(was.ft.Tp))), nil
@@ -101,7 +103,7 @@ func (c *Converter) integerOf(was, f *Field, d datum.Datum) (datum.Datum, error)
 }
 
 // alterError replaces an error of Convert where ALTER TABLE reports another code than INSERT.
-func (c *Converter) alterError(err error, was, f *Field, d datum.Datum) error {
+func (c *Converter) alterError(err error, was, f *Target, d datum.Datum) error {
 	var e *value.Error
 	if !errors.As(err, &e) {
 		return err

@@ -1,4 +1,4 @@
-package convert
+package assign
 
 import (
 	"github.com/scree-db/scree/codec/column"
@@ -11,7 +11,7 @@ const codeInvalidJSONCast = 3156
 
 // scalarOf returns the text or number in a JSON scalar, for a column that is neither JSON nor a string. Arrays, objects and null
 // are reported as invalid.
-func (c *Converter) scalarOf(f *Field, d datum.Datum) (datum.Datum, error) {
+func (c *Converter) scalarOf(f *Target, d datum.Datum) (datum.Datum, error) {
 	kind, err := value.JSONTypeName(d.Bytes())
 	if err != nil {
 		return d, err
@@ -21,7 +21,7 @@ func (c *Converter) scalarOf(f *Field, d datum.Datum) (datum.Datum, error) {
 	case err != nil:
 		return d, err
 	case kind == "NULL" || kind == "ARRAY" || kind == "OBJECT":
-		err := value.Errorf(codeInvalidJSONCast, "Invalid JSON value for CAST to column %s at row %d", f.Name, c.Row)
+		err := value.Errorf(codeInvalidJSONCast, "Invalid JSON value for CAST to column %s at row %d", f.name, c.Row)
 		return ImplicitDefault(f), c.Report(err)
 	case string(text) == "true" && kind == "BOOLEAN":
 		return datum.NewInt64(1), nil
@@ -32,6 +32,6 @@ func (c *Converter) scalarOf(f *Field, d datum.Datum) (datum.Datum, error) {
 }
 
 // acceptsJSON reports whether a column stores JSON values directly or as their text.
-func (f *Field) acceptsJSON() bool {
+func (f *Target) acceptsJSON() bool {
 	return f.ft.Tp == column.TypeJSON || column.KindOf(f.ft) == column.Bytes || f.ft.Tp == column.TypeEnum || f.ft.Tp == column.TypeSet
 }

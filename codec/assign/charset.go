@@ -1,8 +1,6 @@
-package convert
+package assign
 
 import (
-	"github.com/pingcap/tidb/pkg/parser/mysql"
-	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/charset"
@@ -21,9 +19,12 @@ func nonUTF8Charset(ft *tipb.FieldType) *charset.Charset {
 	return nil
 }
 
+// Recodes reports whether the target's character set is encoded differently from UTF-8.
+func (f *Target) Recodes() bool { return nonUTF8Charset(f.ft) != nil }
+
 // recode converts a string of type src to the character set of column f. A binary column receives the text encoded in the source's
 // character set. A binary string is decoded as text in the column's character set.
-func (c *Converter) recode(f *Field, s []byte, src *tipb.FieldType) ([]byte, error) {
+func (c *Converter) recode(f *Target, s []byte, src *tipb.FieldType) ([]byte, error) {
 	from, to := nonUTF8Charset(src), nonUTF8Charset(f.ft)
 	switch {
 	case from == nil && to == nil && f.ft.Charset != "utf8":
@@ -41,18 +42,6 @@ func (c *Converter) recode(f *Field, s []byte, src *tipb.FieldType) ([]byte, err
 	return c.checkCharacters(f, s)
 }
 
-// needsRecode reports whether a literal for column f involves a character set other than UTF-8, through its introducer or the
-// column.
-func (f *Field) needsRecode(v *driver.ValueExpr) bool {
-	introduced := v.Type.GetFlag()&mysql.UnderScoreCharsetFlag != 0
-	if introduced || f.IsBinary() {
-		if set := charset.Find(v.Type.GetCharset()); set != nil && !set.Native() {
-			return true
-		}
-	}
-	return (introduced || v.Kind() == driver.KindBinaryLiteral) && nonUTF8Charset(f.ft) != nil
-}
-
 func isBinaryString(ft *tipb.FieldType) bool {
 	return ft != nil && ft.Charset == "binary" &&
 		(ft.Tp == column.TypeVarString || ft.Tp == column.TypeVarchar || ft.Tp == column.TypeString ||
@@ -61,7 +50,7 @@ func isBinaryString(ft *tipb.FieldType) bool {
 
 // checkCharacters replaces the characters that the column's character set lacks with question marks, and reports error 1366 for
 // them.
-func (c *Converter) checkCharacters(f *Field, s []byte) ([]byte, error) {
+func (c *Converter) checkCharacters(f *Target, s []byte) ([]byte, error) {
 	set := charset.Find(f.ft.Charset)
 	if set == nil || set.Has(s) {
 		return s, nil

@@ -1,10 +1,9 @@
-package convert
+package assign
 
 import (
 	"math"
 	"time"
 
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -12,13 +11,16 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
+// codeInvalidTimestamp is ER_WARN_INVALID_TIMESTAMP.
+const codeInvalidTimestamp = 1299
+
 // time converts to DATE, DATETIME and TIMESTAMP, in the session's time zone.
-func (c *Converter) time(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
+func (c *Converter) time(f *Target, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
 	t, err := c.timeValue(f, d, src)
 	if f.ft.Tp == column.TypeTimestamp {
 		fit, flaw := c.fitTimestamp(t)
 		if flaw != nil && value.IsPartial(flaw) && !c.Strict {
-			c.Warnings.Add(NewError(mysql.ErrWarnInvalidTimestamp, f.Name, c.Row))
+			c.warn(value.Errorf(codeInvalidTimestamp, "Invalid TIMESTAMP value in column '%s' at row %d", f.name, c.Row))
 			return datum.NewTime(fit), nil
 		}
 		if flaw != nil {
@@ -39,14 +41,14 @@ func (c *Converter) time(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Da
 }
 
 // isSecondPass reports whether d, whose wall clock is t, names the later of two moments with that wall clock.
-func (c *Converter) isSecondPass(f *Field, d datum.Datum, src *tipb.FieldType, t value.Time) bool {
+func (c *Converter) isSecondPass(f *Target, d datum.Datum, src *tipb.FieldType, t value.Time) bool {
 	if d.Kind() != datum.Bytes {
 		return d.ComesAgain() && t.ComesTwice(c.Location)
 	}
 	return value.IsSecondPass(c.text(d, src), max(int(f.ft.Decimal), 0), c.Location)
 }
 
-func (c *Converter) timeValue(f *Field, d datum.Datum, src *tipb.FieldType) (value.Time, error) {
+func (c *Converter) timeValue(f *Target, d datum.Datum, src *tipb.FieldType) (value.Time, error) {
 	var t value.Time
 	var err error
 	fsp := max(int(f.ft.Decimal), 0)
@@ -108,7 +110,7 @@ func (c *Converter) fitTimestamp(t value.Time) (value.Time, error) {
 	return t, err
 }
 
-func (c *Converter) duration(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
+func (c *Converter) duration(f *Target, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
 	var v value.Duration
 	var err error
 	fsp := max(int(f.ft.Decimal), 0)
@@ -136,7 +138,7 @@ func (c *Converter) duration(f *Field, d datum.Datum, src *tipb.FieldType) (datu
 }
 
 // year takes 0, 1901 to 2155, and years of two digits. 0 is the year 2000 where it is text, unless that is '0000'.
-func (c *Converter) year(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
+func (c *Converter) year(f *Target, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
 	switch d.Kind() {
 	case datum.Time:
 		d = datum.NewInt64(int64(d.Time().Year()))

@@ -1,4 +1,4 @@
-package convert
+package assign
 
 import (
 	"github.com/scree-db/scree/codec/column"
@@ -8,7 +8,7 @@ import (
 
 // ParseFast converts the texts that nearly all fields of a bulk load are: plain numbers that the column can hold as they are, dates, and
 // short ASCII. It returns false, and has done nothing, for all others: Convert knows what becomes of those.
-func (f *Field) ParseFast(dst *datum.Datum, s []byte) bool {
+func (f *Target) ParseFast(dst *datum.Datum, s []byte) bool {
 	switch f.ft.Tp {
 	case column.TypeTiny, column.TypeShort, column.TypeInt24, column.TypeLong, column.TypeLongLong:
 		return f.quickInt(dst, s)
@@ -32,7 +32,7 @@ func quickTime(dst *datum.Datum, s []byte, parse func([]byte) (value.Time, bool)
 	return ok
 }
 
-func (f *Field) quickInt(dst *datum.Datum, s []byte) bool {
+func (f *Target) quickInt(dst *datum.Datum, s []byte) bool {
 	v, ok := ParseInt(s)
 	switch {
 	case !ok:
@@ -51,7 +51,7 @@ func (f *Field) quickInt(dst *datum.Datum, s []byte) bool {
 }
 
 // quickDecimal takes up to 18 digits of which no more stand behind the point than the column keeps.
-func (f *Field) quickDecimal(dst *datum.Datum, s []byte) bool {
+func (f *Target) quickDecimal(dst *datum.Datum, s []byte) bool {
 	precision, scale := column.Precision(f.ft), column.Scale(f.ft)
 	coef, frac, ok := parseFixed(s)
 	if !ok || frac > scale || scale-frac+len(s) > 18 || coef < 0 && column.IsUnsigned(f.ft) {
@@ -98,7 +98,7 @@ func parseFixed(s []byte) (coef int64, frac int, ok bool) {
 	return coef, frac, digits > 0
 }
 
-func (f *Field) quickText(dst *datum.Datum, s []byte) bool {
+func (f *Target) quickText(dst *datum.Datum, s []byte) bool {
 	if f.ft.Flen >= 0 && (len(s) > int(f.ft.Flen) || f.mayGrowBeyondLimit(s)) || f.IsBinary() || !IsASCII(s) {
 		return false
 	}

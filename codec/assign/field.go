@@ -1,4 +1,4 @@
-package convert
+package assign
 
 import (
 	"math"
@@ -8,35 +8,34 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Field is the target of a conversion: a column with the properties that are needed for every value. It is not modified once it is
+// Target is the target of a conversion: a column with the properties that are needed for every value. It is not modified once it is
 // in use, so statements may share it.
-type Field struct {
-	*schema.Column
+type Target struct {
 	Collator value.Collator // nil unless the column is a string, ENUM or SET
 	NotNull  bool
 	// UnsignedZero stores -0 as 0. The two have different keys, so a unique index would accept both.
 	UnsignedZero bool
 
-	ft     *tipb.FieldType // Column.Type
-	lo, hi int64           // range of a signed integer
-	uhi    uint64          // greatest value of an unsigned integer
+	name   string // for messages
+	ft     *tipb.FieldType
+	lo, hi int64  // range of a signed integer
+	uhi    uint64 // greatest value of an unsigned integer
 }
 
-// NewField returns the Field of a column. It fails if the column's collation is unknown.
-func NewField(c *schema.Column) (Field, error) {
-	f := Field{Column: c, ft: c.Type, NotNull: c.Type.Flag&column.FlagNotNull != 0}
-	if column.KindOf(c.Type) == column.Bytes && c.Type.Tp != column.TypeJSON || isEnumSet(c.Type) {
-		coll, err := value.CollatorByID(c.Type.Collate)
+// NewTarget returns the Target for a column or variable. It fails if the type's collation is unknown.
+func NewTarget(name string, ft *tipb.FieldType) (Target, error) {
+	f := Target{name: name, ft: ft, NotNull: ft.Flag&column.FlagNotNull != 0}
+	if column.KindOf(ft) == column.Bytes && ft.Tp != column.TypeJSON || isEnumSet(ft) {
+		coll, err := value.CollatorByID(ft.Collate)
 		if err != nil {
-			return Field{}, err
+			return Target{}, err
 		}
 		f.Collator = coll
 	}
 	bits := 64
-	switch c.Type.Tp {
+	switch ft.Tp {
 	case column.TypeTiny:
 		bits = 8
 	case column.TypeShort:
@@ -51,7 +50,7 @@ func NewField(c *schema.Column) (Field, error) {
 }
 
 // MaxInteger returns the greatest value of an integer column.
-func (f *Field) MaxInteger() uint64 {
+func (f *Target) MaxInteger() uint64 {
 	if column.IsUnsigned(f.ft) {
 		return f.uhi
 	}
@@ -59,12 +58,12 @@ func (f *Field) MaxInteger() uint64 {
 }
 
 // IsBinary reports whether a string column holds bytes and not text.
-func (f *Field) IsBinary() bool {
+func (f *Target) IsBinary() bool {
 	return f.ft.Charset == "binary" || f.ft.Collate == -63 || f.ft.Collate == 63
 }
 
 // Prefix returns the first n characters of s, or the first n bytes if the column is binary.
-func (f *Field) Prefix(s []byte, n int) []byte {
+func (f *Target) Prefix(s []byte, n int) []byte {
 	if len(s) <= n {
 		return s
 	}

@@ -1,4 +1,4 @@
-package convert
+package assign
 
 import (
 	"math"
@@ -12,7 +12,7 @@ import (
 
 // Assign is Convert for a value that a statement assigns. It adds the rules of MySQL that generated columns must not follow,
 // because queries compute those columns with casts and have to find the same values in indexes.
-func (c *Converter) Assign(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
+func (c *Converter) Assign(f *Target, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
 	switch d.Kind() {
 	case datum.Float64:
 		if column.EvalOf(f.ft) == column.EvalString && !isEnumSet(f.ft) {
@@ -35,7 +35,7 @@ func (c *Converter) Assign(f *Field, d datum.Datum, src *tipb.FieldType) (datum.
 }
 
 // floatAsString stores a floating-point number in a string column. CHAR and VARCHAR take as many digits of the DOUBLE as fit.
-func (c *Converter) floatAsString(f *Field, x float64, src *tipb.FieldType) (datum.Datum, error) {
+func (c *Converter) floatAsString(f *Target, x float64, src *tipb.FieldType) (datum.Datum, error) {
 	if !hasCharLength(f.ft) {
 		return c.str(f, datum.NewBytes(datum.AppendFloatString(nil, x, src)), nil)
 	}

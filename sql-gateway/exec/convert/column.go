@@ -1,0 +1,59 @@
+package convert
+
+import (
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/assign"
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// Field is a column as the target of conversions. It is not modified once it is in use, so statements may share it.
+type Field struct {
+	*schema.Column
+	assign.Target
+}
+
+// NewField returns the Field of a column. It fails if the column's collation is unknown.
+func NewField(c *schema.Column) (Field, error) {
+	target, err := assign.NewTarget(c.Name, c.Type)
+	return Field{c, target}, err
+}
+
+// ImplicitDefault returns the zero of a column's type.
+func ImplicitDefault(f *Field) datum.Datum { return assign.ImplicitDefault(&f.Target) }
+
+// Converter is an assign.Converter for Fields.
+type Converter struct{ assign.Converter }
+
+// New returns a Converter with the time zone, SQL mode and warnings of ctx.
+func New(ctx *expr.Context, clock assign.Clock, strict bool) *Converter {
+	return &Converter{assign.New(ctx.Location, ctx.SQLMode, ctx.Warnings, clock, strict)}
+}
+
+// Convert converts d, a value of type src, by the basic rules.
+func (c *Converter) Convert(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
+	return c.Converter.Convert(&f.Target, d, src)
+}
+
+// Assign converts a value that a statement assigns.
+func (c *Converter) Assign(f *Field, d datum.Datum, src *tipb.FieldType) (datum.Datum, error) {
+	return c.Converter.Assign(&f.Target, d, src)
+}
+
+// Alter converts d, a non-NULL value of column was, to column f.
+func (c *Converter) Alter(was, f *Field, d datum.Datum) (datum.Datum, error) {
+	return c.Converter.Alter(&was.Target, &f.Target, d)
+}
+
+// NewError returns the error with a MySQL error code and MySQL's message for it.
+func NewError(code uint16, args ...any) *value.Error {
+	msg, ok := mysql.MySQLErrName[code]
+	if !ok {
+		return value.Errorf(code, "error %d %v", code, args)
+	}
+	return value.Errorf(code, msg.Raw, args...)
+}
