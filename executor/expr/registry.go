@@ -34,7 +34,7 @@ func families() []functions {
 		stringFunctions(), searchFunctions(), likeFunctions(), regexpFunctions(), reportFunctions(),
 		timeFunctions(), dateAddFunctions(), timeAddFunctions(), timeMakers(), extremeFunctions(),
 		jsonFunctions(), jsonChangers(), jsonReports(), vectorFunctions(), cryptoFunctions(), miscFunctions(), randomFunctions(),
-		sessionFunctions(), extensionFunctions(),
+		sessionFunctions(), extensionFunctions(), assignFunctions(),
 	}
 }
 
