@@ -72,6 +72,7 @@ type Client struct {
 	resolver  *resolver
 	turn      atomic.Uint64 // of replicas to be read
 	exchange  exchangeStores
+	functions functionSupport
 	plain     *router     // by raw keys of API V1
 	owned     []io.Closer // what Open has made
 
