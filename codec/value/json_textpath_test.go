@@ -34,7 +34,8 @@ func requireTextPathsAgree(t *testing.T, text []byte) {
 func randomJSONText(r *rand.Rand, depth int) string {
 	pick := func(from ...string) string { return from[r.IntN(len(from))] }
 	if depth == 0 || r.IntN(4) == 0 {
-		return pick("1", "-0", "12.50", "1e3", "1e999", "18446744073709551615", "null", "true", `""`, `"a\"b"`, `"ü"`, `"\ud800"`)
+		return pick(`"eight or more bytes"`, `"a long string, then ä\n"`, "999999999999999999", "9223372036854775808", "0",
+			"1", "-0", "12.50", "1e3", "1e999", "18446744073709551615", "null", "true", `""`, `"a\"b"`, `"ü"`, `"\ud800"`)
 	}
 	isObject := r.IntN(4) > 0
 	items := make([]string, r.IntN(4))

@@ -98,12 +98,15 @@ type jsonScalar struct {
 // scalarAt reads the document at row i; containers and opaque values have neither word nor text.
 func (f *frame) scalarAt(i int) (jsonScalar, error) {
 	doc := f.a[0].str(i)
+	if len(doc) == 1+8 && doc[0] == value.JSONInt64 { // valid whatever its bits
+		return jsonScalar{kind: doc[0], word: binary.LittleEndian.Uint64(doc[1:])}, nil
+	}
 	if err := value.ValidateJSON(doc); err != nil {
 		return jsonScalar{}, err
 	}
 	s := jsonScalar{kind: doc[0]}
 	if d, ok := value.DecimalOfJSON(doc); ok {
-		s.dec = &d
+		s.dec = new(d) // &d would allocate for every document
 	}
 	switch body := doc[1:]; s.kind {
 	case value.JSONLiteral:

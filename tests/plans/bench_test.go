@@ -8,7 +8,9 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
@@ -37,6 +39,7 @@ func BenchmarkSumOverKeys(b *testing.B) {
 		require.NoError(b, txn.Commit(b.Context()))
 	}
 	b.Run("plan", func(b *testing.B) {
+		defer reportCPU(b, processCPU(b))
 		for b.Loop() {
 			rows, err := run(b.Context(), client, `{"from": {"prefix": "order/"}, "select": ["CAST(SUM(value->'$.amount') AS SIGNED)"]}`)
 			require.NoError(b, err)
@@ -44,10 +47,22 @@ func BenchmarkSumOverKeys(b *testing.B) {
 		}
 	})
 	b.Run("scan", func(b *testing.B) {
+		defer reportCPU(b, processCPU(b))
 		for b.Loop() {
 			require.Equal(b, want, sumInClient(b, client))
 		}
 	})
+}
+
+// processCPU returns the CPU time that the store and the client have used.
+func processCPU(b *testing.B) time.Duration {
+	var usage syscall.Rusage
+	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}
+
+func reportCPU(b *testing.B, before time.Duration) {
+	b.ReportMetric(float64((processCPU(b)-before).Milliseconds())/float64(b.N), "cpu-ms/op")
 }
 
 func sumInClient(b *testing.B, client *kvclient.Client) (sum int) {
