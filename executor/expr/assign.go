@@ -38,6 +38,7 @@ func CanAssign(from, to *tipb.FieldType) bool {
 // outcome is obvious. Its result is never a constant vec.
 type assignNode struct {
 	arg    node
+	from   *tipb.FieldType // of arg
 	ft     *tipb.FieldType
 	target assign.Target
 	ctx    *Context
@@ -49,13 +50,13 @@ type assignNode struct {
 }
 
 func buildAssign(s *callSite) (node, error) {
-	n := &assignNode{arg: s.args[0], ft: s.expr.FieldType, ctx: s.ctx}
+	n := &assignNode{arg: s.args[0], from: sourceType(s), ft: s.expr.FieldType, ctx: s.ctx}
 	name, ok := s.args[1].(*constNode)
 	if !ok {
 		return nil, fmt.Errorf("expr: the name of an assignment's target is not a constant")
 	}
-	if !CanAssign(n.arg.typ(), n.ft) {
-		return nil, &UnsupportedError{What: fmt.Sprintf("assignment of type %d to type %d", n.arg.typ().Tp, n.ft.Tp)}
+	if !CanAssign(n.from, n.ft) {
+		return nil, &UnsupportedError{What: fmt.Sprintf("assignment of type %d to type %d", n.from.Tp, n.ft.Tp)}
 	}
 	var err error
 	if n.target, err = assign.NewTarget(string(name.out.str(0)), n.ft); err != nil {
@@ -64,6 +65,15 @@ func buildAssign(s *callSite) (node, error) {
 	n.out.scale = scaleOf(n.ft)
 	n.chooseFastPaths()
 	return n, nil
+}
+
+// sourceType returns the type of the value to assign. The columns of a scan have no character set, but references to them do.
+func sourceType(s *callSite) *tipb.FieldType {
+	ft := *s.args[0].typ()
+	if ft.Charset == "" {
+		ft.Charset = s.expr.Children[0].GetFieldType().GetCharset()
+	}
+	return &ft
 }
 
 func (n *assignNode) typ() *tipb.FieldType { return n.ft }
@@ -97,7 +107,6 @@ func (n *assignNode) evalArgument(in *input) (*vec, error) {
 }
 
 func (n *assignNode) convert(v *vec, rows rowset) error {
-	from := n.arg.typ()
 	converter := assign.New(n.ctx.Location, n.ctx.SQLMode, n.ctx.Warnings, nil, n.ctx.strict())
 	for k := range rows.len() {
 		i := rows.at(k)
@@ -108,7 +117,7 @@ func (n *assignNode) convert(v *vec, rows rowset) error {
 		if n.fast != nil && n.fast(v, i) {
 			continue
 		}
-		d, err := converter.Assign(&n.target, v.datum(i, from), from)
+		d, err := converter.Assign(&n.target, v.datum(i, n.from), n.from)
 		if err != nil {
 			return err
 		}

@@ -28,7 +28,7 @@ func isPlainInteger(ft *tipb.FieldType) bool {
 
 // chooseFastPaths sets unchanged and fast for the frequent pairs of types.
 func (n *assignNode) chooseFastPaths() {
-	from, to := n.arg.typ(), n.ft
+	from, to := n.from, n.ft
 	exact := isPlainInteger(from) || from.Tp == column.TypeDecimal && column.Scale(from) <= wordDigits
 	switch {
 	case isPlainInteger(to):
@@ -85,7 +85,7 @@ func roundOff(x, unit int64) (rounded int64, exact bool) {
 }
 
 func (n *assignNode) toInteger(exact bool) {
-	from, unsigned := n.arg.typ(), column.IsUnsigned(n.ft)
+	from, unsigned := n.from, column.IsUnsigned(n.ft)
 	hi := int64(min(n.target.MaxInteger(), math.MaxInt64))
 	lo := -hi - 1
 	if unsigned || isPlainInteger(from) && column.IsUnsigned(from) {
@@ -116,7 +116,7 @@ func (n *assignNode) toInteger(exact bool) {
 }
 
 func (n *assignNode) toDecimal() {
-	scale, unsigned := scaleOf(n.arg.typ()), column.IsUnsigned(n.ft)
+	scale, unsigned := scaleOf(n.from), column.IsUnsigned(n.ft)
 	hi := pow10(min(column.Precision(n.ft), wordDigits)) - 1
 	lo := -hi
 	if unsigned {
@@ -157,7 +157,7 @@ func (w *Warnings) countIfFull() bool {
 }
 
 func (n *assignNode) toDouble(exact bool) {
-	from := n.arg.typ()
+	from := n.from
 	if evalType(from) == etReal {
 		n.unchanged = func(*vec, rowset) bool { return true }
 	}

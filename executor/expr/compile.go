@@ -19,6 +19,8 @@ type compiler struct {
 	nodes int
 	scope *scopeNode // that encloses the current node; nil: none
 	sole  int        // the one column that the node compiled last depends on, or noColumn, or manyColumns
+
+	arguments []node // of the inlined function whose body is being compiled
 }
 
 func compileNode(e *tipb.Expr, input []*tipb.FieldType, ctx *Context) (node, error) {
@@ -39,6 +41,8 @@ func (c *compiler) compile(e *tipb.Expr, depth int) (node, error) {
 		return nil, fmt.Errorf("expr: expression is deeper than %d", MaxDepth)
 	case c.nodes > maxNodes:
 		return nil, fmt.Errorf("expr: expression has more than %d nodes", maxNodes)
+	case e.Tp == tipb.ExprType_ScalarFunc && e.Sig == SigParameter:
+		return c.parameter(e)
 	case e.Tp == tipb.ExprType_ScalarFunc:
 		return c.markedCall(e, depth)
 	case e.Tp == tipb.ExprType_ColumnRef:
@@ -70,6 +74,9 @@ type callSite struct {
 }
 
 func (c *compiler) call(e *tipb.Expr, depth int) (node, error) {
+	if e.Sig == SigInlinedCall {
+		return c.inlinedCall(e, depth)
+	}
 	fn := registry()[e.Sig]
 	if fn == nil {
 		return nil, &UnsupportedError{What: e.Sig.String()}

@@ -3,7 +3,9 @@ package expr
 import (
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/value"
 )
 
 // StoredFuncs is implemented by a Session that has stored functions.
@@ -12,8 +14,7 @@ type StoredFuncs interface {
 	CallStored(name string, args []datum.Datum, types []*tipb.FieldType) (datum.Datum, *tipb.FieldType, error)
 }
 
-// storedCallRow calls the stored function that the first argument names. It returns the result as text, or as a number for an ENUM
-// or SET.
+// storedCallRow calls the stored function that the first argument names. The call has the function's return type.
 func storedCallRow(f *frame, i int) error {
 	s, err := f.ctx.session(f.expr)
 	if err != nil {
@@ -25,18 +26,17 @@ func storedCallRow(f *frame, i int) error {
 	}
 	args, types := make([]datum.Datum, len(f.a)-1), make([]*tipb.FieldType, len(f.a)-1)
 	for k := range args {
-		args[k], types[k] = datumAt(f.a[k+1], f.args[k+1], i), f.args[k+1]
+		args[k], types[k] = f.a[k+1].datum(i, f.args[k+1]).Clone(), f.args[k+1]
 	}
 	out, ft, err := funcs.CallStored(string(f.a[0].str(i)), args, types)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case out.IsNull():
-		return f.setNull(i)
-	case isEnum(f.expr.FieldType):
-		return f.setInt(i, int(out.Uint64()))
 	}
-	f.out.data = out.AppendText(f.out.data, ft)
-	f.out.end(i)
-	return nil
+	if want := f.expr.FieldType; ft.Tp != want.Tp || column.KindOf(ft) != f.out.kind {
+		return value.Errorf(codeDefinitionChanged, "FUNCTION %s was redefined during the statement", f.a[0].str(i))
+	}
+	return f.out.setDatum(i, out)
 }
+
+// codeDefinitionChanged is ER_TABLE_DEF_CHANGED.
+const codeDefinitionChanged = 1412

@@ -25,6 +25,7 @@ const (
 	ProjectionMerge
 	LateProjection
 	EarlyProjection
+	FunctionInlining
 
 	// Joins.
 
@@ -99,6 +100,7 @@ var ruleNames = [...]string{
 	ProjectionMerge:             "projection_merge",
 	LateProjection:              "late_projection",
 	EarlyProjection:             "early_projection",
+	FunctionInlining:            "function_inlining",
 	JoinReorder:                 "join_reorder",
 	OuterJoinSimplification:     "outer_join_simplification",
 	OuterToAntiJoin:             "outer_to_anti_join",

@@ -45,6 +45,7 @@ type Query struct {
 	client *kvclient.Client
 	opts   Options
 	ts     uint64
+	schema *schema.Snapshot // nil until readSchema
 	table  *schema.Table
 	keys   *keySource    // nil for a SQL table
 	stored dagjson.Range // of keys
@@ -89,12 +90,15 @@ func (q *Query) compile(ctx context.Context, text []byte) error {
 	}
 	vars := defaults{now: tso.Time(now).In(zone), wasmFunctions: q.newWasmFunctions(ctx)}
 	q.env = executor.Env{Expr: vars.exprContext(ctx), Memory: q.opts.Memory, Spill: q.opts.Spill}
+	funcs := q.newFunctions(ctx, vars)
 	optimize := func(p *plan) (*planner.Plan, error) {
 		stmt, err := parseSelect(p.statement(sqlquote.Identifier(q.table.DB) + "." + sqlquote.Identifier(q.table.Name)))
 		if err != nil {
 			return nil, err
 		}
-		return planner.Optimize(&planner.Context{Schema: oneTable{q.table}, DB: q.table.DB, Vars: vars, Expr: q.env.Expr}, stmt)
+		return planner.Optimize(&planner.Context{
+			Schema: oneTable{q.table}, DB: q.table.DB, Vars: funcs, Expr: q.env.Expr, InlinesOnly: true,
+		}, stmt)
 	}
 	if q.plan, err = optimize(p); err != nil {
 		field := p.blame(err, func(p *plan) error { _, err := optimize(p); return err })
@@ -114,7 +118,7 @@ func (q *Query) findSource(ctx context.Context, p *plan) (err error) {
 	if err != nil {
 		return err
 	}
-	tables, err := catalog.ReadAt(ctx, catalog.FromClient(q.client), q.ts)
+	tables, err := q.readSchema(ctx)
 	if err != nil {
 		return err
 	}
@@ -133,6 +137,14 @@ func (q *Query) findSource(ctx context.Context, p *plan) (err error) {
 		whole.Ranges = append(whole.Ranges, dagjson.Range{Start: r.Start, End: r.End})
 	}
 	return q.authorize(whole)
+}
+
+// readSchema returns the schema at the plan's snapshot.
+func (q *Query) readSchema(ctx context.Context) (_ *schema.Snapshot, err error) {
+	if q.schema == nil {
+		q.schema, err = catalog.ReadAt(ctx, catalog.FromClient(q.client), q.ts)
+	}
+	return q.schema, err
 }
 
 func (q *Query) authorize(doc *dagjson.Document) error {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -162,14 +163,7 @@ func (p *plan) statement(from string) string {
 
 // parseSelect parses one SELECT statement in the gateway's dialect.
 func parseSelect(text string) (*ast.SelectStmt, error) {
-	nodes, _, err := parser.New().Parse(text, "", "")
-	if err != nil || dialect.Misread(text, 0) {
-		if other, changed, _ := dialect.Rewrite(text, 0); changed { // if it is refused, the parser's verdict stands
-			if nodes, _, err = parser.New().Parse(other.SQL, "", ""); err == nil {
-				other.Restore(text, nodes)
-			}
-		}
-	}
+	nodes, err := parse(text, 0, "", "")
 	if err != nil {
 		return nil, err
 	}
@@ -179,4 +173,24 @@ func parseSelect(text string) (*ast.SelectStmt, error) {
 		}
 	}
 	return nil, errors.New("not one SELECT statement")
+}
+
+// parse parses statements in the gateway's dialect.
+func parse(text string, mode mysql.SQLMode, charset, collation string) ([]ast.StmtNode, error) {
+	p := parser.New()
+	if mode != 0 {
+		p.SetSQLMode(mode)
+	}
+	nodes, _, err := p.Parse(text, charset, collation)
+	if err != nil || dialect.Misread(text, mode) {
+		if other, changed, _ := dialect.Rewrite(text, mode); changed { // if it is refused, the parser's verdict stands
+			if nodes, _, err = p.Parse(other.SQL, charset, collation); err == nil {
+				other.Restore(text, nodes)
+			}
+		}
+	}
+	if mode.HasNoBackslashEscapesMode() {
+		dialect.PlainPatterns(nodes)
+	}
+	return nodes, err
 }

@@ -148,18 +148,11 @@ func (s *Session) findRoutine(kind string, name program.Name) (*schema.Routine, 
 	if c, ok := s.programs.compiled[r]; ok {
 		return r, c.Program, nil
 	}
-	p, err := program.Compile(routineHeader(r), s.programOptions(&r.Origin))
+	p, err := program.CompileRoutine(r, s.programOptions(&r.Origin))
 	if err == nil {
 		s.programs.add(r, compiledProgram{Program: p})
 	}
 	return r, p, err
-}
-
-func routineHeader(r *schema.Routine) *program.Header {
-	return &program.Header{
-		Kind: program.Kind(r.Kind), Name: program.Name{DB: r.DB, Name: r.Name},
-		Params: r.ParamText, Returns: r.ReturnText, Body: r.Body,
-	}
 }
 
 // enterRoutine records a call of r, and enforces max_sp_recursion_depth for procedures. Functions must not be recursive. After a

@@ -82,7 +82,7 @@ func (e *eventScheduler) runEvent(ctx context.Context, r *schema.Routine, due ti
 	ses.unrestricted = e.skipGrantTables
 	ses.vars.Set("time_zone", r.Schedule.TimeZone)
 	ses.location = zoneOf(r.Schedule.TimeZone)
-	p, err := program.Compile(routineHeader(r), ses.programOptions(&r.Origin))
+	p, err := program.CompileRoutine(r, ses.programOptions(&r.Origin))
 	if err != nil {
 		return err
 	}

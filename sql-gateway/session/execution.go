@@ -85,7 +85,7 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 	e.warnings.Limit = maxWarnings
 	e.expr = expr.Context{
 		Flags:   exprFlags(st.node, s.parser.mode) | dag.FlagMySQLErrors,
-		SQLMode: exprMode(s.parser.mode), Location: s.location,
+		SQLMode: planner.ExprMode(s.parser.mode), Location: s.location,
 		DivPrecisionIncrement: int(s.vars.At(sysvar.DivPrecisionIncrement).Int),
 		MaxAllowedPacket:      uint64(s.vars.At(sysvar.MaxAllowedPacket).Int),
 		GroupConcatMaxLen:     uint64(s.vars.At(sysvar.GroupConcatMaxLen).Int),
@@ -193,14 +193,4 @@ func exprFlags(stmt ast.StmtNode, mode mysql.SQLMode) uint64 {
 		flags |= dag.FlagDivideByZeroAsWarning
 	}
 	return flags
-}
-
-// exprMode converts the parser's SQL mode to the representation in DAG requests. The bits are the same except for
-// ALLOW_INVALID_DATES.
-func exprMode(mode mysql.SQLMode) uint64 {
-	bits := uint64(mode) & (1<<32 - 1)
-	if mode.HasAllowInvalidDatesMode() {
-		bits |= dag.ModeAllowInvalidDates
-	}
-	return bits
 }

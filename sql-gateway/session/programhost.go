@@ -202,7 +202,7 @@ func (h *programHost) Evaluate(ctx context.Context, q *program.SQL, args []progr
 		}
 	}
 	e := s.newExecution(ctx, st, new(measurement), nil, 1)
-	v, err := evaluator{e}.value(q.Expr)
+	v, err := evaluator{e}.programValue(q, args)
 	if err != nil {
 		return program.Value{}, e.undo(err)
 	}

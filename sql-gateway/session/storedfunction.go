@@ -43,8 +43,6 @@ func (f functions) CallStored(name string, args []datum.Datum, types []*tipb.Fie
 		return datum.Datum{}, nil, err
 	}
 	defer s.leaveRoutine(r)
-	leave := triggerRunner(f).enter("function")
-	defer leave()
 	frame := &program.Frame{Params: make([]program.Value, len(args))}
 	host := s.programHost(ctx, nil, f.e)
 	for i, param := range p.Params {
@@ -52,8 +50,14 @@ func (f functions) CallStored(name string, args []datum.Datum, types []*tipb.Fie
 			return datum.Datum{}, nil, err
 		}
 	}
+	leave := triggerRunner(f).enter("function")
+	defer leave()
 	var out program.Value
+	callerMode := s.parser.mode
 	err = s.runAs(&r.Origin, r.DB, r.Security == "DEFINER", func() (err error) {
+		if s.parser.mode != callerMode {
+			host = s.programHost(ctx, nil, f.e)
+		}
 		out, err = p.Run(ctx, host, frame)
 		return err
 	})

@@ -103,6 +103,7 @@ func (f *fixture) run(t *testing.T, seed uint64) {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 1))}
 	f.execEverywhere(t, "DROP DATABASE IF EXISTS differential", "CREATE DATABASE differential COLLATE utf8mb4_bin", "USE differential")
 	f.execEverywhere(t, g.schema()...)
+	f.execEverywhere(t, storedFunctions...)
 	f.local.mustExec(t, fmt.Sprintf("SPLIT TABLE t1 BETWEEN (0) AND (%d) REGIONS 2", tables[0].rows))
 	f.remote.mustExec(t, "USE differential")
 

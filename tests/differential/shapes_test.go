@@ -32,6 +32,7 @@ var shapes = map[string]func(*generator) relation{
 	"rollup":                     (*generator).rollup,
 	"index access":               (*generator).indexAccess,
 	"first rows":                 (*generator).firstRows,
+	"function calls":             (*generator).functionCalls,
 	"json table":                 (*generator).jsonTable,
 	"aggregation above union":    (*generator).aggregationAboveUnion,
 }

@@ -36,6 +36,7 @@ func Compile(h *Header, o Options) (*Program, error) {
 	if p.err == nil && !p.atEnd() && !p.accept(";") {
 		p.unexpected()
 	}
+	p.findFormula()
 	return p.program, p.err
 }
 

@@ -20,6 +20,8 @@ type Program struct {
 	cursors int
 	// Returns describes the result of a function.
 	Returns *Variable
+	// Formula is the expression of a function whose body is one RETURN, unless preventsFormula finds something in it.
+	Formula *SQL
 }
 
 // Param is a parameter of a procedure or function.
@@ -70,6 +72,8 @@ type SQL struct {
 	// Pure is true if Expr depends only on Reads. Such an expression refers to its inputs as columns named by ArgumentName, not as
 	// parameter markers.
 	Pure bool
+	// Typed is set for a Program.Formula. It is Expr with the inputs as columns, which have the declared types of their variables.
+	Typed ast.ExprNode
 	// Reads lists the variable that supplies each parameter.
 	Reads []Place
 	// Into lists the targets of SELECT ... INTO, which receive the query's single row.

@@ -35,6 +35,8 @@ type Context struct {
 	Stored bool
 	// RowByRow keeps subqueries that defer errors other than 1242 from becoming joins.
 	RowByRow bool
+	// InlinesOnly makes a call of a stored function an error unless it can be inlined.
+	InlinesOnly bool
 	// Expr evaluates constants while planning; its flags and modes go into the DAGs.
 	Expr *expr.Context
 	// Records, if not nil, reads columns of records by their keys. The planner looks at some before it orders a large join.

@@ -43,6 +43,9 @@ func (c *clause) storedCall(n *ast.FuncCallExpr, unknown error) (*scalar.Expr, e
 	if err != nil {
 		return nil, err
 	}
+	if e, err := c.inlinedCall(full, args); err == nil || c.b.ctx.InlinesOnly {
+		return e, err
+	}
 	return c.b.StoredCall(full, returns, slices.Clone(args))
 }
 

@@ -100,7 +100,7 @@ func (pl *Planner) lookupReader(s *logical.Scan, path *access.Path, rows float64
 	}
 	var early, late []*scalar.Expr
 	for _, c := range path.Residual(s.Conds) {
-		if c.Touches(others) || c.IsVolatile() {
+		if c.Touches(others) || c.IsVolatile() || c.HasInlinedCall() {
 			late = append(late, c)
 		} else {
 			early = append(early, c)

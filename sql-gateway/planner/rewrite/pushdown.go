@@ -16,9 +16,13 @@ func (r *Rewriter) Push(n logical.Node, preds []*scalar.Expr) (logical.Node, err
 	if !keepsPredicatesInPlace(n) && len(preds) > 0 && !r.Apply(optimization.PredicatePushdown) {
 		return r.filterAbove(n, preds)
 	}
+	if plain, calls := splitInlinedCalls(preds); calls != nil && blocksInlinedCalls(n) {
+		n, err := r.Push(n, plain)
+		return logical.NewSelect(n, dedup(calls)), err
+	}
 	switch n := n.(type) {
 	case *logical.Scan:
-		n.Conds = append(n.Conds, dedup(r.normalize(preds))...)
+		n.Conds = inlinedCallsLast(append(n.Conds, dedup(r.normalize(preds))...))
 		return n, nil
 	case *logical.Select:
 		return r.Push(n.Child, r.mergeFilters(preds, n.Conds))

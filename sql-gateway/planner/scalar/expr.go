@@ -64,6 +64,8 @@ type Expr struct {
 	volatile bool
 	// mark is the val of the call in tipb, see Builder.EvaluateOnce.
 	mark string
+	// body is the expression of an inlined function, see Builder.InlinedCall. Rewrites do not enter it.
+	body *tipb.Expr
 	// Hex: a literal like 0x41, a string that is a number where one is wanted.
 	Hex bool
 	// Exact is the same with the digits that MySQL computes on with, where that is not the call with a longer type (see ExactQuotient).
@@ -316,6 +318,9 @@ func (e *Expr) Pb(offsets map[*Column]int) (*tipb.Expr, error) {
 			return nil, err
 		}
 		out.Children[i] = c
+	}
+	if e.body != nil {
+		out.Children = append(out.Children, e.body)
 	}
 	return out, nil
 }

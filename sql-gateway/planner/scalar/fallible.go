@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/executor/expr"
 )
 
 // CanSpeculate reports whether the optimizer may evaluate e for rows for which the statement as written would not: before a join,
@@ -42,6 +43,9 @@ func (b *Builder) Strict() bool {
 func (e *Expr) callMayFail(strict bool) bool {
 	if e.Kind != KindFunc || infallibleFuncs[e.Name] {
 		return false
+	}
+	if e.Sig == expr.SigInlinedCall || e.Sig == expr.SigAssign {
+		return true
 	}
 	switch e.Name {
 	case "cast":

@@ -34,6 +34,9 @@ func (e *Expr) String() string {
 	if e.Sig == tipb.ScalarFuncSig_Lock || e.Sig == expr.SigWasmCall { // the first argument identifies the function
 		return e.Name + "(" + JoinStrings(e.Args[1:]) + ")"
 	}
+	if e.body != nil {
+		return e.inlinedText()
+	}
 	if e.Name == "cast" {
 		return "cast(" + e.Args[0].String() + ", " + TypeName(e.Type) + ")"
 	}

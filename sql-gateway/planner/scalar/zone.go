@@ -22,7 +22,7 @@ func wallClockType(ft *tipb.FieldType) *tipb.FieldType {
 func (e *Expr) DependsOnZone() bool {
 	found := false
 	e.walk(func(x *Expr) bool {
-		found = found || x.Type.Tp == column.TypeTimestamp ||
+		found = found || x.Type.Tp == column.TypeTimestamp || x.body != nil ||
 			x.Kind == KindFunc && (x.Name == "from_unixtime" || x.Name == "unix_timestamp")
 		return !found
 	})

@@ -1,0 +1,117 @@
+package directplan
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
+
+// functions adds the stored functions at a plan's snapshot to the defaults. A plan has no interpreter, so it can call only those
+// that are inlined.
+type functions struct {
+	defaults
+	db         string // of unqualified names; "" in a plan over keys
+	readSchema func() (*schema.Snapshot, error)
+	supported  func() bool
+	entered    []*schema.Routine // whose bodies are being bound, outermost first
+}
+
+var _ planner.Inliner = (*functions)(nil)
+
+func (q *Query) newFunctions(ctx context.Context, vars defaults) *functions {
+	f := &functions{
+		defaults:   vars,
+		readSchema: func() (*schema.Snapshot, error) { return q.readSchema(ctx) },
+		supported:  func() bool { return q.client.CanRunFunctions(ctx) },
+	}
+	if q.keys == nil {
+		f.db = q.table.DB
+	}
+	return f
+}
+
+// SysVar implements planner.Vars. A body has the collation that its function was created with.
+func (f *functions) SysVar(name string, global bool) (string, bool) {
+	if n := len(f.entered); n > 0 && name == "collation_connection" && f.entered[n-1].Collate != "" {
+		return f.entered[n-1].Collate, true
+	}
+	return f.defaults.SysVar(name, global)
+}
+
+func (f *functions) find(db, name string) (*schema.Routine, error) {
+	if db = cmp.Or(db, f.db); db == "" {
+		return nil, sqlerr.New(mysql.ErrSpDoesNotExist, "FUNCTION", name)
+	}
+	snapshot, err := f.readSchema()
+	if err != nil {
+		return nil, err
+	}
+	r := snapshot.Routine(schema.FunctionKind, db, name)
+	if r == nil {
+		return nil, sqlerr.New(mysql.ErrSpDoesNotExist, "FUNCTION", db+"."+name)
+	}
+	return r, nil
+}
+
+// StoredFunc implements planner.StoredFuncs.
+func (f *functions) StoredFunc(db, name string) (full string, returns *tipb.FieldType, err error) {
+	r, err := f.find(db, name)
+	if err != nil {
+		return "", nil, err
+	}
+	return r.DB + "." + r.Name, r.Returns, nil
+}
+
+// EnterFunction implements planner.Inliner.
+func (f *functions) EnterFunction(full string, bind func(*program.Program, uint64) error) error {
+	db, name, _ := strings.Cut(full, ".")
+	r, err := f.find(db, name)
+	switch {
+	case err != nil:
+		return err
+	case slices.Contains(f.entered, r):
+		return sqlerr.New(mysql.ErrSpNoRecursion)
+	case !f.supported():
+		return sqlerr.NotSupported("function %s in a plan while a store runs an older release", full)
+	}
+	_, mode, err := sysvar.ParseSQLMode(r.SQLMode)
+	if err != nil {
+		return err
+	}
+	p, err := program.CompileRoutine(r, programOptions(&r.Origin, mode))
+	if err != nil {
+		return err
+	}
+	outer := f.db
+	f.db, f.entered = r.DB, append(f.entered, r)
+	defer func() { f.db, f.entered = outer, f.entered[:len(f.entered)-1] }()
+	return bind(p, planner.ExprMode(mode))
+}
+
+// programOptions returns the options that parse a routine with the settings that it was created with.
+func programOptions(o *schema.Origin, mode mysql.SQLMode) program.Options {
+	charset, _, _ := strings.Cut(o.DBCollate, "_")
+	return program.Options{
+		Mode: mode, Charset: charset, Collate: o.DBCollate,
+		Parse: func(text string) (ast.StmtNode, error) {
+			nodes, err := parse(syntax.Plain(text, mode), mode, o.Charset, o.Collate)
+			if err != nil || len(nodes) != 1 {
+				return nil, err
+			}
+			return nodes[0], nil
+		},
+		IsSystem: func(name string) bool { _, known := sysvar.Lookup(strings.ToLower(name)); return known },
+	}
+}
