@@ -88,8 +88,9 @@ func (q *Query) compile(ctx context.Context, text []byte) error {
 	if err := q.findSource(ctx, p); err != nil {
 		return err
 	}
-	vars := defaults{now: tso.Time(now).In(zone), wasmFunctions: q.newWasmFunctions(ctx)}
+	vars := defaults{tso.Time(now).In(zone)}
 	q.env = executor.Env{Expr: vars.exprContext(ctx), Memory: q.opts.Memory, Spill: q.opts.Spill}
+	q.env.Expr.Wasm = q.wasmEnv(ctx)
 	funcs := q.newFunctions(ctx, vars)
 	optimize := func(p *plan) (*planner.Plan, error) {
 		stmt, err := parseSelect(p.statement(sqlquote.Identifier(q.table.DB) + "." + sqlquote.Identifier(q.table.Name)))
@@ -220,10 +221,7 @@ func (oneTable) Stats(int64) (catalog.TableStats, bool)     { return catalog.Tab
 func (oneTable) Analyzed(*schema.Table) bool                { return false }
 
 // defaults stands in for a session. System variables have their built-in defaults.
-type defaults struct {
-	*wasmFunctions
-	now time.Time
-}
+type defaults struct{ now time.Time }
 
 func (defaults) SysVar(name string, _ bool) (string, bool) {
 	def, ok := sysvar.Lookup(name)
@@ -249,6 +247,6 @@ func (d defaults) exprContext(ctx context.Context) *expr.Context {
 		MaxAllowedPacket:      uint64(vars.Int("max_allowed_packet")),
 		GroupConcatMaxLen:     uint64(vars.Int("max_allowed_packet")), // a plan cannot raise the default of 1,024 bytes
 		Warnings:              &expr.Warnings{Limit: warningsMax},
-		Now:                   d.Now, Random: rand.Uint64, Err: ctx.Err, Wasm: &d.env,
+		Now:                   d.Now, Random: rand.Uint64, Err: ctx.Err,
 	}
 }

@@ -7,35 +7,30 @@ import (
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner"
 )
 
 // clientModules serves all plans of a client program that bring no cache. Its entries are addressed by content.
 var clientModules wasm.Cache
 
-// wasmFunctions resolves the WebAssembly functions of a plan. They are the current ones, whatever the plan's snapshot.
-type wasmFunctions struct {
-	env       wasm.Env
-	functions catalog.Functions
-	db        string
-	resolved  map[[2]string]*schema.Routine
+func (q *Query) wasmEnv(ctx context.Context) *wasm.Env {
+	source := catalog.Functions{Store: catalog.FromClient(q.client)}.Module
+	return &wasm.Env{Context: ctx, Cache: cmp.Or(q.opts.Modules, &clientModules), Source: source, Memory: q.opts.Memory}
 }
 
-func (q *Query) newWasmFunctions(ctx context.Context) *wasmFunctions {
-	functions := catalog.Functions{Store: catalog.FromClient(q.client)}
-	return &wasmFunctions{
-		env:       wasm.Env{Context: ctx, Cache: cmp.Or(q.opts.Modules, &clientModules), Source: functions.Module, Memory: q.opts.Memory},
-		functions: functions, db: q.table.DB, resolved: map[[2]string]*schema.Routine{},
-	}
-}
+var _ planner.WasmFuncs = (*functions)(nil)
 
 // WasmFunc implements planner.WasmFuncs.
-func (w *wasmFunctions) WasmFunc(db, name string) (r *schema.Routine, err error) {
-	key := [2]string{cmp.Or(db, w.db), name}
-	r, known := w.resolved[key]
-	if !known {
-		if r, err = w.functions.Routine(w.env.Context, key[0], name); err == nil {
-			w.resolved[key] = r
-		}
+func (f *functions) WasmFunc(db, name string) (*schema.Routine, error) {
+	if db = cmp.Or(db, f.db); db == "" {
+		return nil, nil
 	}
-	return r, err
+	snapshot, err := f.readSchema()
+	if err != nil {
+		return nil, err
+	}
+	if r := snapshot.Routine(schema.FunctionKind, db, name); r != nil && r.Module != "" {
+		return r, nil
+	}
+	return nil, nil
 }

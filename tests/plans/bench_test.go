@@ -105,7 +105,9 @@ func BenchmarkWasmFunction(b *testing.B) {
 				require.NoError(b, c.DB.QueryRowContext(b.Context(), "SELECT "+query+" FROM numbers").Scan(&got))
 				require.Equal(b, want, got)
 			}
-			for sum(); b.Loop(); {
+			sum()
+			defer reportCPU(b, processCPU(b))
+			for b.Loop() {
 				sum()
 			}
 		})

@@ -61,8 +61,8 @@ func (f Functions) Module(ctx context.Context, digest string) ([]byte, error) {
 	return readModule(ctx, txn, digest)
 }
 
-// Routine returns the WebAssembly function with a name, or nil. It does not read the definitions of tables.
-func (f Functions) Routine(ctx context.Context, db, name string) (*schema.Routine, error) {
+// Function returns the WebAssembly function with a name, or nil. It does not read the definitions of tables.
+func (f Functions) Function(ctx context.Context, db, name string) (*wasm.Function, error) {
 	txn, err := f.Store.Begin(ctx)
 	if err != nil {
 		return nil, err
@@ -76,16 +76,7 @@ func (f Functions) Routine(ctx context.Context, db, name string) (*schema.Routin
 		return nil, err
 	}
 	if r := s.Routine(schema.FunctionKind, db, name); r != nil && r.Module != "" {
-		return r, nil
+		return r.WasmFunction(), nil
 	}
 	return nil, nil
-}
-
-// Function is Routine in the executor's terms.
-func (f Functions) Function(ctx context.Context, db, name string) (*wasm.Function, error) {
-	r, err := f.Routine(ctx, db, name)
-	if r == nil {
-		return nil, err
-	}
-	return r.WasmFunction(), nil
 }
