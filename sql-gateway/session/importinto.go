@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -149,6 +150,13 @@ func (c change) importFiles(stmt *ast.LoadDataStmt, files []tabular.File) (*dml.
 	target, destinations := importTarget(t, stmt.ColumnsAndUserVars)
 	o := c.importing.readOptions
 	target.EmptyIsNull = o.Target.EmptyIsNull
+	o.Defaults = make(map[string]bool)
+	generated := make(map[string]bool)
+	for _, column := range t.Named() {
+		name := strings.ToLower(column.Name)
+		o.Defaults[name] = column.HasDefault && !column.DefaultNull || column.DefaultExpr != "" || column.DefaultGenerated != ""
+		generated[name] = column.Generated != nil
+	}
 	running := c.s.groups.running.Load()
 	o.Target, o.Read = target, func(n int) {
 		c.importing.job.read(n)
@@ -164,6 +172,9 @@ func (c change) importFiles(stmt *ast.LoadDataStmt, files []tabular.File) (*dml.
 	own := *stmt
 	own.ColumnsAndUserVars = nil
 	for _, column := range found.Columns {
+		if generated[strings.ToLower(column.Name)] {
+			c.s.warn("Warning", mysql.ErrUnknown, "column "+column.Name+" was left out, because the table generates it")
+		}
 		dest := destinations[strings.ToLower(column.Name)]
 		if dest == nil { // Parquet and JSON files supply their own column names
 			dest = &ast.ColumnNameOrUserVar{ColumnName: &ast.ColumnName{Name: ast.NewCIStr(column.Name)}}
@@ -205,15 +216,20 @@ func importTarget(t *schema.Table, list []*ast.ColumnNameOrUserVar) (*tabular.Ta
 			}
 		}
 	}
+	for _, c := range t.Named() {
+		target.Others = append(target.Others, tabular.TargetColumn{
+			Name: c.Name, Type: schema.TypeString(c.Type),
+			NotNull: mysql.HasNotNullFlag(uint(c.Type.Flag)), AutoIncrement: c.IsAutoIncrement(),
+		})
+	}
 	for i, dest := range list {
 		to := tabular.TargetColumn{Name: fmt.Sprintf("@%d", i+1), Type: "TEXT"}
 		if dest.ColumnName != nil {
 			to.Name = dest.ColumnName.Name.O
-			for _, c := range t.Named() {
-				if strings.EqualFold(c.Name, to.Name) {
-					to.Type, to.NotNull = schema.TypeString(c.Type), mysql.HasNotNullFlag(uint(c.Type.Flag))
-					to.AutoIncrement = c.IsAutoIncrement()
-				}
+			at := slices.IndexFunc(target.Others, func(c tabular.TargetColumn) bool { return strings.EqualFold(c.Name, to.Name) })
+			if at >= 0 {
+				to = target.Others[at]
+				target.Others = slices.Delete(target.Others, at, at+1)
 			}
 		}
 		target.Columns = append(target.Columns, to)

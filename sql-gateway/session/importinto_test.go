@@ -42,6 +42,8 @@ var serverFiles = testFiles{
 	"many":  manyRows(),
 	"exact": "at,price,path,flags\n2026-03-01T10:00:00Z,1.255,C:\\new,5\n2026-03-01T10:00:00+02:00,n/a,\"\",\n,+2,,0\n",
 	"dates": "03/04/47\n",
+	"bits":  "\\N,1\nx,10\n",
+	"keyed": `{"a": 1, "n": 1.255, "g": 9} {"n": 1}`,
 }
 
 // manyRows returns enough rows to trigger a staged load.
@@ -97,6 +99,19 @@ func TestImportIntoReportsChanges(t *testing.T) {
 	lines(t, c, "import into d from 'dates' with date_order = 'mdy', first_year = 2000, "+
 		"decimal_separator = ',', zip_member = 'x', sheet = 1, header = 'no', dialect = 'csv'")
 	require.Equal(t, []string{"2047-03-04"}, lines(t, c, "select * from d"))
+}
+
+// BIT columns get numbers in every dialect. Columns that a file names are checked even if the statement does not list them.
+func TestImportIntoChecksEveryColumn(t *testing.T) {
+	c := sessions(t, 1)[0]
+	do(t, c, "create table b (s text, v bit(16))", "create table k (a int default 5, n decimal(5,2), g int as (a + 1))")
+	lines(t, c, "import into b from 'bits'")
+	require.Equal(t, []string{"1", "10"}, lines(t, c, "select v + 0 from b order by 1"))
+	lines(t, c, "import into k (a) from 'keyed'")
+	warnings := strings.Join(lines(t, c, "show warnings"), "\n")
+	require.Contains(t, warnings, "column a is NULL, not its default, in 1 row")
+	require.Contains(t, warnings, "rounded to fit decimal(5,2)")
+	require.Contains(t, warnings, "column g was left out")
 }
 
 // Unsupported options, missing files and open transactions are rejected.

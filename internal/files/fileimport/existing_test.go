@@ -55,3 +55,38 @@ func TestExistingTable(t *testing.T) {
 	require.NoError(t, db.QueryRow("SELECT GROUP_CONCAT(CONCAT_WS('|', id, here, there, e)) FROM test.t").Scan(&rows))
 	require.Equal(t, "0|2026-01-01 10:00:00|2026-01-01 15:00:00|1", rows)
 }
+
+// An append computes defaults, generated columns and triggers in the session's time zone, keeps instants of the repeated hour
+// apart, and converts to the table's types whatever types were asked for.
+func TestAppendIsLikeInsert(t *testing.T) {
+	c := testcluster.Start(t, testcluster.Options{})
+	c.Exec("CREATE TABLE test.t (k INT, v TIMESTAMP NULL, n DECIMAL(5,2) DEFAULT 7, b BIT(16), d DATETIME, "+
+		"epoch DATETIME DEFAULT (FROM_UNIXTIME(0)), g DATE AS (DATE(v)) STORED)",
+		"CREATE TRIGGER test.copy BEFORE INSERT ON test.t FOR EACH ROW SET NEW.d = NEW.v")
+	server := mysql.NewConfig()
+	server.Net, server.Addr, server.User = "tcp", c.Gateway.Addr().String(), "root"
+	server.Params = map[string]string{"time_zone": "'Europe/Berlin'"}
+	path := filepath.Join(t.TempDir(), "t.json")
+	require.NoError(t, os.WriteFile(path, []byte(`{"k": 1, "v": "2026-07-01 00:30:00", "n": 1.555, "b": 10}
+		{"k": 2, "v": "2026-10-25T00:30:00Z", "n": null} {"k": 3, "v": "2026-10-25T01:30:00Z"}`), 0o600))
+	o := fileimport.Options{Server: server, Database: "test", Mode: fileimport.Append, Files: []tabular.File{tabular.OnDisk(path)}}
+	o.Survey.Types = map[string]string{"v": "TEXT", "n": "DOUBLE"}
+	plan, err := fileimport.Plan(t.Context(), o)
+	require.NoError(t, err)
+	require.Subset(t, plan.Findings, []string{
+		"column n is decimal(5,2) in the table, so the type DOUBLE has no effect",
+		"column n is NULL, not its default, in 1 row without it",
+		"column n: values with 3 decimal places are rounded to fit decimal(5,2)",
+	})
+	require.NoError(t, plan.Import(t.Context(), o))
+
+	server.Params["time_zone"] = "'+00:00'"
+	db, err := sql.Open("mysql", server.FormatDSN())
+	require.NoError(t, err)
+	defer db.Close()
+	var rows string
+	const all = "SELECT GROUP_CONCAT(CONCAT_WS('|', v, d, g, HOUR(epoch), n, b+0) ORDER BY k) FROM test.t"
+	require.NoError(t, db.QueryRow(all).Scan(&rows))
+	require.Equal(t, "2026-06-30 22:30:00|2026-07-01 00:30:00|2026-07-01|1|1.56|10,"+
+		"2026-10-25 00:30:00|2026-10-25 02:30:00|2026-10-25|1,2026-10-25 01:30:00|2026-10-25 02:30:00|2026-10-25|1", rows)
+}

@@ -64,7 +64,7 @@ func Plan(ctx context.Context, o Options) (*Result, error) {
 			return nil, err
 		}
 	}
-	o.Survey.Existing = table.types
+	o.Survey.Existing, o.Survey.Defaults = table.types, table.defaults
 	t, err := tabular.Survey(ctx, o.Files, o.Survey)
 	if err != nil {
 		return nil, err
@@ -113,6 +113,7 @@ func (r *Result) leaveOut(generated map[string]bool) (findings []string) {
 type existing struct {
 	types     map[string]string
 	generated map[string]bool
+	defaults  map[string]bool // the default is not NULL
 }
 
 func (e *existing) read(ctx context.Context, o Options, table string) (err error) {
@@ -129,50 +130,45 @@ func (e *existing) read(ctx context.Context, o Options, table string) (err error
 		return err
 	}
 	defer func() { err = errors.Join(err, rows.Close()) }()
-	e.types, e.generated = make(map[string]string), make(map[string]bool)
+	e.types, e.generated, e.defaults = make(map[string]string), make(map[string]bool), make(map[string]bool)
 	for rows.Next() {
 		var name, sqlType, extra string
-		var other any
-		if err := rows.Scan(&name, &sqlType, &other, &other, &other, &extra); err != nil {
+		var other, initial any
+		if err := rows.Scan(&name, &sqlType, &other, &other, &initial, &extra); err != nil {
 			return err
 		}
-		if strings.HasPrefix(sqlType, "bit(") { // LOAD DATA would read digits as bytes
-			sqlType = "BIGINT UNSIGNED"
-		}
-		e.types[strings.ToLower(name)] = sqlType
+		e.types[strings.ToLower(name)], e.defaults[strings.ToLower(name)] = sqlType, initial != nil
 		e.generated[strings.ToLower(name)] = strings.Contains(extra, " GENERATED") // but not DEFAULT_GENERATED
 	}
 	return rows.Err()
 }
 
-// ForAppend returns a copy of the plan whose columns have the types of the existing table, and findings about the changes.
-func (r *Result) ForAppend(ctx context.Context, o Options) (_ *Result, findings []string, err error) {
+// ForAppend returns a copy of the plan whose columns have the types of the existing table, and whose findings are for these types.
+func (r *Result) ForAppend(ctx context.Context, o Options) (*Result, error) {
 	var table existing
 	if err := table.read(ctx, o, r.Name); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	columns := slices.Clone(r.Columns)
-	for i, c := range columns {
-		columns[i].Type, columns[i].Key = cmp.Or(table.types[strings.ToLower(c.Name)], c.Type), false
+	t, err := r.Into(table.types, table.defaults)
+	if err != nil {
+		return nil, err
 	}
-	if r, findings, err = r.As(r.Name, columns); err != nil {
-		return nil, nil, err
-	}
-	return r, append(findings, r.leaveOut(table.generated)...), nil
+	r = newResult(r.Name, t)
+	r.Findings = append(r.Findings, r.leaveOut(table.generated)...)
+	return r, nil
 }
 
 func newResult(name string, t *tabular.Table) *Result {
 	return &Result{Table: t, Name: name, Statement: createTable(name, t)}
 }
 
-// As returns a copy of the plan with another table name and with the given column names and types, and findings about the columns
-// whose type has changed.
-func (r *Result) As(name string, columns []tabular.Column) (_ *Result, findings []string, err error) {
-	t, findings, err := r.With(columns)
+// As returns a copy of the plan with another table name and with the given column names and types. Its findings are for these.
+func (r *Result) As(name string, columns []tabular.Column) (*Result, error) {
+	t, err := r.With(columns)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	return newResult(name, t), findings, nil
+	return newResult(name, t), nil
 }
 
 // TableName derives a table name from a file name: its words in lower case, joined by underscores, without extensions.
@@ -258,7 +254,7 @@ func (l *loader) exec(ctx context.Context, statements ...string) error {
 func (l *loader) run(ctx context.Context) error {
 	database := sqlquote.Identifier(l.Database)
 	setup := []string{"CREATE DATABASE IF NOT EXISTS " + database, "USE " + database}
-	if !l.plan.HasLocalTimes() {
+	if l.Mode != Append && !l.plan.HasLocalTimes() { // an existing table computes defaults and more in the session's zone
 		setup = append(setup, useUTC)
 	}
 	if err := l.exec(ctx, setup...); err != nil {
@@ -303,12 +299,14 @@ func (l *loader) run(ctx context.Context) error {
 const useUTC = "SET time_zone = '+00:00'"
 
 // stagedTable returns the table that the rows are loaded into. For an append it has text in place of ENUM and SET, whose members
-// depend on the collation of the existing column.
+// depend on the collation of the existing column. It also has text in place of TIMESTAMP: INSERT ... SELECT passes on wall-clock
+// times, and only an offset tells apart the two hours that share them when clocks are set back.
 func (l *loader) stagedTable() *tabular.Table {
 	t := *l.plan.Table
 	t.Columns = slices.Clone(t.Columns)
 	for i, c := range t.Columns {
-		if l.Mode == Append && (strings.HasPrefix(c.Type, "enum(") || strings.HasPrefix(c.Type, "set(")) {
+		if l.Mode == Append && (strings.HasPrefix(c.Type, "enum(") || strings.HasPrefix(c.Type, "set(") ||
+			strings.HasPrefix(c.Type, "timestamp")) {
 			t.Columns[i].Type = "TEXT"
 		}
 	}
@@ -415,7 +413,7 @@ func (l *loader) appendFrom(ctx context.Context, from string) error {
 		}
 	}
 	list := strings.Join(columns, ", ")
-	return l.exec(ctx, useUTC, "SET sql_mode = CONCAT_WS(',', NULLIF(@@sql_mode, ''), 'NO_AUTO_VALUE_ON_ZERO,STRICT_ALL_TABLES')",
+	return l.exec(ctx, "SET sql_mode = CONCAT_WS(',', NULLIF(@@sql_mode, ''), 'NO_AUTO_VALUE_ON_ZERO,STRICT_ALL_TABLES')",
 		"INSERT INTO "+sqlquote.Identifier(l.plan.Name)+" ("+list+") SELECT "+list+" FROM "+sqlquote.Identifier(from))
 }
 

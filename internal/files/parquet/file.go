@@ -31,8 +31,11 @@ func damaged(message string, args ...any) error {
 type File struct {
 	// Fields are the top-level columns.
 	Fields []*Node
-	// Keys are those of the writer's key-value metadata.
-	Keys []string
+	// Metadata is the writer's key-value metadata, and CreatedBy its name.
+	Metadata  map[string]string
+	CreatedBy string
+	// NumRows is the number of rows that the row groups declare.
+	NumRows int64
 
 	r      io.ReaderAt
 	size   int64
@@ -85,9 +88,12 @@ func Open(r io.ReaderAt, size int64) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	f.Fields = root.Children
+	f.Fields, f.Metadata, f.CreatedBy = root.Children, make(map[string]string), meta.CreatedBy
 	for _, p := range meta.Properties {
-		f.Keys = append(f.Keys, p.Key)
+		f.Metadata[p.Key] = p.Value
+	}
+	for _, group := range f.groups {
+		f.NumRows += group.NumRows
 	}
 	return f, nil
 }

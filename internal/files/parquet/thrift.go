@@ -15,8 +15,10 @@ type fileMetadata struct {
 	Schema     []format.SchemaElement `thrift:"2,required"`
 	RowGroups  []rowGroup             `thrift:"4,required"`
 	Properties []struct {
-		Key string `thrift:"1,optional"`
+		Key   string `thrift:"1,optional"`
+		Value string `thrift:"2,optional"`
 	} `thrift:"5,optional"`
+	CreatedBy  string                     `thrift:"6,optional"`
 	Encryption format.EncryptionAlgorithm `thrift:"8,optional"`
 }
 

@@ -3,7 +3,6 @@ package tabular
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"strings"
 	"unicode/utf8"
 )
@@ -64,6 +63,14 @@ type column struct {
 	// lossyJSON the first that a JSON column would change. notHex is true unless all values are like 0x00ff.
 	notTime, lossyJSON tally
 	notHex             bool
+	// nullInJSON counts the cells that become NULL in a JSON column, and nulls those that are NULL in the file.
+	nullInJSON, nulls tally
+	// paddedEnd and spaceEnd count the cells that end with a space, which is padding in the first and part of the value in the second.
+	paddedEnd, spaceEnd tally
+	cells               int  // number of rows that have a cell, even if it is NULL
+	shortest            int  // length of the shortest cell that is not empty, in bytes
+	fraction            int  // most digits after a point, without trailing zeros, in values like SQL's times
+	controls            bool // a cell begins with a control character
 
 	numbers   [2]numberRange   // indexed by pointNumber and commaNumber
 	temporals [2]temporalRange // for dayMonth and monthDay
@@ -113,9 +120,11 @@ func (c *column) may(k kind) bool { return c.possible&(1<<k) != 0 }
 
 // add updates the statistics with a cell.
 func (c *column) add(v cell, at *position) {
-	if v.form == absent {
+	if c.cells++; v.form == absent {
+		c.nulls.add(nil, at)
 		return
 	}
+	c.addEnds(v, at)
 	if len(v.text) > c.longest {
 		c.longest = max(c.longest, utf8.RuneCount(v.text))
 	}
@@ -142,6 +151,9 @@ func (c *column) add(v cell, at *position) {
 		}
 	case v.form == notFinite || isMissing(value):
 		c.missing.add(value, at)
+		if v.form != verbatim && (v.form != textual || at.unit != "line") && string(value) != jsonNull {
+			c.nullInJSON.add(value, at)
+		}
 		c.notFinite = c.notFinite || v.form == notFinite
 	default:
 		c.values++
@@ -158,6 +170,20 @@ func (c *column) add(v cell, at *position) {
 	}
 }
 
+// addEnds records what types of a fixed length would change at the ends of a cell.
+func (c *column) addEnds(v cell, at *position) {
+	n := len(v.text)
+	if n == 0 {
+		return
+	}
+	c.shortest, c.controls = min(cmp.Or(c.shortest, n), n), c.controls || v.text[0] < '\t'
+	if v.text[n-1] == ' ' && v.form == bare {
+		c.paddedEnd.add(nil, at)
+	} else if v.text[n-1] == ' ' {
+		c.spaceEnd.add(nil, at)
+	}
+}
+
 func (c *column) checkRequestable(value []byte, at *position) {
 	if value = trim(value); len(value) == 0 {
 		return
@@ -167,9 +193,14 @@ func (c *column) checkRequestable(value []byte, at *position) {
 	if c.notTime.n == 0 && !isSQLTime(value) && !isMissing(value) {
 		c.notTime.add(value, at)
 	}
+	if c.notTime.n == 0 {
+		_, fraction, _ := bytes.Cut(value, []byte("."))
+		fraction = fraction[:len(fraction)-len(bytes.TrimLeft(fraction, "0123456789"))]
+		c.fraction = max(c.fraction, len(bytes.TrimRight(fraction, "0")))
+	}
 	const alwaysExact = 15 // digits of a number
 	if (value[0] == '{' || value[0] == '[' || len(value) > alwaysExact && isPlainNumber(value)) && c.lossyJSON.n == 0 &&
-		json.Valid(value) && !fitsJSONColumn(value, 0) {
+		JSONColumnChanges(value) {
 		c.lossyJSON.add(value, at)
 	}
 }

@@ -90,7 +90,7 @@ func (c *conversion) appendValue(dst []byte, v cell) (_ []byte, ok bool) {
 	if c.jsonStrings && v.form == textual {
 		return appendEscaped(dst, appendJSONString(nil, v.text)), true
 	}
-	if v.form == verbatim && c.kind >= nested || v.form == octets || v.form == document {
+	if c.kind == nested && (v.form == verbatim || string(trim(v.text)) == jsonNull) || v.form == octets || v.form == document {
 		return appendEscaped(dst, v.text), true
 	}
 	value, begin := trim(v.text), len(dst)

@@ -1,6 +1,9 @@
 package tabular
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // explain returns the findings about a column: what its conversion changes, and why it is text if that may surprise. requested is
 // true if the type was not inferred.
@@ -15,7 +18,11 @@ func (in *inferrer) explain(out *Column, requested bool, doubt string) (findings
 		}
 		return "; " + o.spell("type", out.Name+"="+sqlType) + " " + effect
 	}
+	if c.cells < in.rows && o.Defaults[strings.ToLower(out.Name)] {
+		report(" is NULL, not its default, in %s without it", count(in.rows-c.cells, "row"))
+	}
 	if out.kind == text {
+		explainFixedLength(out, t, report)
 		if doubt != "" {
 			report(" is text, because %s%s", doubt, remedy("TYPE", "converts it"))
 		} else if c.outlier.n > 0 && (c.digits*2 >= c.values || c.declared != "") && !requested && !o.AllText {
@@ -37,16 +44,23 @@ func (in *inferrer) explain(out *Column, requested bool, doubt string) (findings
 	if out.kind == nested && c.lossyJSON.n > 0 {
 		report(": JSON does not keep all digits or repeated keys of %s", c.lossyJSON.example())
 	}
-	if out.jsonStrings && c.part.dialect.separator == 0 && !c.notFinite {
-		return findings
+	if out.kind == nested && requested && c.part.keyed && c.nulls.n > 0 {
+		report(": null is stored as SQL's NULL, not JSON's, in %s, first in %s", count(c.nulls.n, "row"), c.nulls.at)
 	}
 	if out.local {
 		report(": times without a zone are read in the session's time zone")
 	}
-	if c.missing.n > 0 {
-		report(": %s such as %s became NULL%s", count(c.missing.n, "value"), c.missing.example(), remedy("TEXT", "keeps them"))
+	if out.bits && c.values > 0 && (c.part.dialect.escapes || c.part.dialect.null != "") && out.kind != boolean {
+		report(": values such as %s are read as numbers, not as the bytes of a BIT value", c.first.example())
 	}
-	if c.empty.n > 0 {
+	missing := &c.missing
+	if out.kind == nested {
+		missing = &c.nullInJSON
+	}
+	if missing.n > 0 {
+		report(": %s such as %s became NULL%s", count(missing.n, "value"), missing.example(), remedy("TEXT", "keeps them"))
+	}
+	if c.empty.n > 0 && (!out.jsonStrings || c.part.dialect.separator != 0) {
 		report(": %s, first in %s, became NULL%s", count(c.empty.n, "empty string"), c.empty.at, remedy("TEXT", "keeps them"))
 	}
 	switch out.kind {
@@ -54,8 +68,40 @@ func (in *inferrer) explain(out *Column, requested bool, doubt string) (findings
 		in.explainNumbers(out, t, requested, report)
 	case dayMonth, monthDay:
 		in.explainTemporals(out, t, requested, report)
+	case unchecked:
+		if t.kinds != temporalKinds {
+			report(": not all values are numbers in one notation, so the server converts them and may round them to fit %s", out.Type)
+		} else if c.fraction > t.scale {
+			report(": fractions of seconds with %s are shortened to fit %s", count(c.fraction, "digit"), out.Type)
+		}
 	}
 	return findings
+}
+
+// explainFixedLength reports what CHAR, BINARY and BIT do to strings.
+func explainFixedLength(out *Column, t sqlType, report func(string, ...any)) {
+	c := out.values
+	switch t.name {
+	case "CHAR":
+		ends := c.spaceEnd
+		if out.keepSpaces && c.paddedEnd.n > 0 {
+			ends = c.paddedEnd
+			ends.n += c.spaceEnd.n
+		}
+		if ends.n > 0 {
+			report(": %s drops the trailing spaces of %s, such as that in %s", out.Type, count(ends.n, "value"), ends.at)
+		}
+	case "BINARY":
+		size := c.shortest
+		if out.hex {
+			size = (size - len("0x")) / 2
+		}
+		if c.values > 0 && size < t.length {
+			report(": shorter values are padded with zero bytes to fit %s", out.Type)
+		}
+	case "BIT":
+		report(": not all values are numbers, so all are read as the bytes of a BIT value")
+	}
 }
 
 func (in *inferrer) explainNumbers(out *Column, t sqlType, requested bool, report func(string, ...any)) {

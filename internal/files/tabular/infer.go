@@ -34,53 +34,80 @@ func (s *survey) inferTypes() error {
 		}
 	}
 	t.inferrer.findConventions(s.columns)
+	t.fileFindings = len(t.Findings)
 	unused := maps.Clone(o.Types)
 	for i := range t.Columns {
 		c := &t.Columns[i]
-		sqlType := cmp.Or(o.Types[strings.ToLower(c.Name)], o.Existing[strings.ToLower(c.Name)])
+		c.chosen = o.Types[strings.ToLower(c.Name)]
 		delete(unused, strings.ToLower(c.Name))
-		if len(o.Existing) > 0 && o.Existing[strings.ToLower(c.Name)] == "" {
-			if !c.values.named {
-				return fmt.Errorf("%s: column %d has no name, and rows are appended by the names of their columns",
-					c.values.part.file.Name, i+1)
-			}
+	}
+	for _, name := range slices.Sorted(maps.Keys(unused)) {
+		return fmt.Errorf("%s: there is no column %s", o.spell("type", name+"="+unused[name]), name)
+	}
+	return t.assignTypes()
+}
+
+// assignTypes gives each column its type in the existing table, or else the chosen or inferred one. It replaces the findings about
+// the columns.
+func (t *Table) assignTypes() error {
+	o := t.inferrer.options
+	t.Findings = slices.Clone(t.Findings[:t.fileFindings])
+	for i := range t.Columns {
+		c := &t.Columns[i]
+		existing := o.Existing[strings.ToLower(c.Name)]
+		switch {
+		case o.Target != nil && o.Target.find(c.Name) != nil:
+			existing = o.Target.find(c.Name).Type
+		case len(o.Existing) == 0 || existing != "":
+		case !c.values.named:
+			return fmt.Errorf("%s: column %d has no name, and rows are appended by the names of their columns",
+				c.values.part.file.Name, i+1)
+		default:
 			return fmt.Errorf("%s: the table has no column %s", c.values.part.file.Name, c.Name)
 		}
-		if o.Target != nil && o.Target.find(c.Name) != nil {
-			sqlType = o.Target.find(c.Name).Type
+		if existing != "" && c.chosen != "" && !strings.EqualFold(existing, c.chosen) {
+			t.Findings = append(t.Findings, fmt.Sprintf("column %s is %s in the table, so the type %s has no effect",
+				c.Name, existing, c.chosen))
 		}
-		findings, err := t.inferrer.assign(c, sqlType)
+		findings, err := t.inferrer.assign(c, cmp.Or(existing, c.chosen))
 		if err != nil {
 			return err
 		}
 		t.Findings = append(t.Findings, findings...)
 	}
-	for _, name := range slices.Sorted(maps.Keys(unused)) {
-		return fmt.Errorf("%s: there is no column %s", o.spell("type", name+"="+unused[name]), name)
-	}
 	return nil
 }
 
-// With returns a copy of the table with the given column names and types, and findings about the columns whose type has changed. A
-// column that is changed to a text type receives the cells as the files have them. With does not check that values fit the new
-// types; the server does.
-func (t *Table) With(columns []Column) (_ *Table, findings []string, err error) {
+// With returns a copy of the table with the given column names and types, and with findings for these. A column that is changed to
+// a text type receives the cells as the files have them. With does not check that values fit the new types; the server does.
+func (t *Table) With(columns []Column) (*Table, error) {
 	changed := *t
 	changed.Columns = slices.Clone(t.Columns)
 	for i, c := range columns {
 		own := &changed.Columns[i]
-		own.Name = c.Name
-		if !strings.EqualFold(own.Type, c.Type) {
-			more, err := t.inferrer.assign(own, c.Type)
-			if err != nil {
-				return nil, nil, err
-			}
-			findings = append(findings, more...)
+		if own.Name = c.Name; !strings.EqualFold(own.Type, c.Type) {
+			own.chosen = c.Type
 		}
-		name := parseType(c.Type).name
+	}
+	if err := changed.assignTypes(); err != nil {
+		return nil, err
+	}
+	for i, c := range columns {
+		own, name := &changed.Columns[i], parseType(c.Type).name
 		own.Unit, own.Key = c.Unit, c.Key && !strings.HasSuffix(name, "TEXT") && !strings.HasSuffix(name, "BLOB") && name != "JSON"
 	}
-	return &changed, findings, nil
+	return &changed, nil
+}
+
+// Into returns a copy of the table as if it had been surveyed with the given Options.Existing and Options.Defaults.
+func (t *Table) Into(existing map[string]string, defaults map[string]bool) (*Table, error) {
+	changed, o := *t, *t.inferrer.options
+	o.Existing, o.Defaults = existing, defaults
+	changed.Columns, changed.inferrer.options = slices.Clone(t.Columns), &o
+	if err := changed.assignTypes(); err != nil {
+		return nil, err
+	}
+	return &changed, nil
 }
 
 // findConventions sets the decimal separator and the date order to those that the options give, or else that some columns prove and
@@ -105,7 +132,7 @@ func (in *inferrer) findConventions(columns []*column) {
 // assign sets the type of a column and how its cells are converted. If sqlType is empty, the type is inferred.
 func (in *inferrer) assign(out *Column, sqlType string) (findings []string, err error) {
 	c, o := out.values, in.options
-	*out = Column{Name: out.Name, FullName: out.FullName, Unit: c.unit, Type: sqlType, values: c}
+	*out = Column{Name: out.Name, FullName: out.FullName, Unit: c.unit, Type: sqlType, values: c, chosen: out.chosen}
 	doubt := ""
 	switch declared := parseType(c.declared); {
 	case sqlType != "":
@@ -137,7 +164,7 @@ func (in *inferrer) setConversion(out *Column) {
 	case pointNumber, commaNumber:
 		r := &c.numbers[out.kind]
 		out.Unit = cmp.Or(out.Unit, r.unit)
-		out.bits = t.name == "BIT" && !r.negative && r.needed == 0 && !r.huge && c.part.dialect.null != `\N`
+		out.bits = t.name == "BIT"
 		out.year = t.name == "YEAR"
 		out.round, out.scale = r.needed > t.scale, t.scale
 		out.whole = t.scale == 0 && r.needed == 0
@@ -156,11 +183,12 @@ func (in *inferrer) setConversion(out *Column) {
 	case nested:
 		out.jsonStrings = c.part.unit == "line"
 	case text:
+		out.keepSpaces = out.keepSpaces || t.name == "BIT"
 		out.hex = !c.notHex && !c.binary && c.values > 0 && c.part.dialect.separator != 0 && t.isBinary()
 		if t.name == "ENUM" || t.name == "SET" {
 			out.members = out.Type
 		}
-		if o.Target != nil && o.Target.find(out.Name) != nil {
+		if o.Target != nil && o.Target.find(out.Name) != nil && t.name != "BIT" {
 			// A file that quotes empty strings writes NULL as an empty cell.
 			out.emptyIsText = !o.Target.EmptyIsNull && (c.empty.n == 0 || o.Target.find(out.Name).NotNull)
 		}
@@ -172,6 +200,8 @@ func (in *inferrer) requestedKind(c *column, t sqlType) (kind, error) {
 	switch possible := c.possible & t.kinds; {
 	case t.kinds == 0:
 		return text, nil
+	case t.name == "BIT":
+		return in.bitKind(c)
 	case possible&numberKinds != 0:
 		return in.numberKind(c)
 	case possible&temporalKinds != 0 && c.values > 0 && t.name != "TIME" && !c.temporals[0].date && !c.temporals[1].date:
@@ -187,6 +217,24 @@ func (in *inferrer) requestedKind(c *column, t sqlType) (kind, error) {
 		return 0, fmt.Errorf("%s: column %s: %s is not a valid %s", first.at.file, c.name, first.example(), t.name)
 	}
 	return unchecked, nil
+}
+
+// bitKind returns the kind of a BIT column. It is text for the raw bytes that INTO OUTFILE, SQL shells and Parquet writers produce.
+func (in *inferrer) bitKind(c *column) (kind, error) {
+	switch d := c.part.dialect; {
+	case c.controls:
+		return text, nil
+	case c.possible&numberKinds != 0:
+		k, err := in.numberKind(c)
+		if err != nil || !c.numbers[k].negative && !c.numbers[k].huge {
+			return k, err
+		}
+	case c.may(boolean):
+		return boolean, nil
+	case c.binary || d.escapes || d.null != "":
+		return text, nil
+	}
+	return 0, fmt.Errorf("%s: column %s: not all values are unsigned integers, which BIT needs", c.first.at.file, c.name)
 }
 
 // inferKind chooses the kind of a column. If the cells could be converted but might lose something, the kind is text and doubt says

@@ -14,7 +14,10 @@ import (
 // A JSON file has one object per row. The objects are concatenated, as in JSON Lines, or are the elements of one or more arrays.
 // Their keys are the column names. Rows may be arrays instead, if an option says whether the first one is a header.
 
-const jsonSpace = " \t\r\n"
+const (
+	jsonSpace = " \t\r\n"
+	jsonNull  = "null"
+)
 
 // isJSON reports whether a sample begins like JSON and not like a header such as "[id],[name]".
 func isJSON(sample []byte) bool {
@@ -36,7 +39,7 @@ func (l *layout) detectJSON(ctx context.Context, sample []byte) error {
 	inside := bytes.TrimLeft(sample[1:], jsonSpace)
 	if sample[0] == '{' || inside[0] == '{' || inside[0] == ']' {
 		objects := &jsonObjects{layout: l, index: make(map[string][]int)}
-		l.format, l.scan = l.charset.String()+", JSON objects", objects.scan
+		l.format, l.scan, l.keyed = l.charset.String()+", JSON objects", objects.scan, true
 		return nil
 	}
 	if l.options.Header == AnyHeader && l.options.Target == nil {
@@ -92,7 +95,9 @@ func (j *jsonObjects) scan(ctx context.Context, read func(n int), fn func(*recor
 				r.cells, seen = append(r.cells, cell{}), append(seen, false)
 			}
 			seen[at] = true
-			r.cells[at], err = jsonCell(r, member)
+			if r.cells[at], err = jsonCell(r, member); r.cells[at].form == absent {
+				r.cells[at].text = member
+			}
 			return err
 		})
 	}, fn)

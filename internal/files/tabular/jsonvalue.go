@@ -104,6 +104,11 @@ func unquoteJSON(value []byte) ([]byte, error) {
 
 var errLossy = errors.New("a JSON column would change the value")
 
+// JSONColumnChanges reports whether value is valid JSON of which a JSON column would lose digits or a repeated key.
+func JSONColumnChanges(value []byte) bool {
+	return json.Valid(value) && !fitsJSONColumn(bytes.Trim(value, jsonSpace), 0)
+}
+
 // fitsJSONColumn reports whether a JSON column preserves a valid value at the given depth. It keeps one value per key, and numbers
 // as 64-bit integers or doubles.
 func fitsJSONColumn(value []byte, depth int) bool {

@@ -26,6 +26,9 @@ type layout struct {
 	// declared holds the SQL types of a Parquet file's columns, and units the row below the header. Entries may be empty.
 	declared, units []string
 
+	// keyed is true for JSON objects. There an absent cell has the text null, unless the object lacks the key.
+	keyed bool
+
 	charset charset
 	dialect dialect
 

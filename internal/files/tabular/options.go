@@ -28,8 +28,10 @@ type Options struct {
 	AllText bool
 	// Types maps lower-case column names to SQL types.
 	Types map[string]string
-	// Existing is like Types, for the table that the rows will be appended to. It may have other columns too. Types takes precedence.
+	// Existing is like Types, for the table that the rows will be appended to. It may have other columns too. It overrides Types.
 	Existing map[string]string
+	// Defaults holds the lower-case names of the existing table's columns whose default is not NULL.
+	Defaults map[string]bool
 	// Sheet is the name or the number, from 1, of a workbook's sheet.
 	Sheet string
 	// Member is the name of a file in a zip archive. It may contain wildcards.

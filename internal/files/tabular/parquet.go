@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/parquet-go/parquet-go/format"
 
@@ -27,11 +26,12 @@ func (f File) withParquet(ctx context.Context, read func(n int), fn func(*parque
 
 // detectParquet reads the column names and types from the file's schema.
 func (l *layout) detectParquet(ctx context.Context) error {
-	l.format, l.scan = "Parquet", l.scanParquet
+	hints := new(parquetHints)
+	l.format = "Parquet"
+	l.scan = func(ctx context.Context, read func(n int), fn func(*record) error) error {
+		return l.scanParquet(ctx, hints, read, fn)
+	}
 	return l.file.withParquet(ctx, nil, func(file *parquet.File) error {
-		if slices.Contains(file.Keys, "org.apache.spark.legacyDateTime") || slices.Contains(file.Keys, "org.apache.spark.legacyINT96") {
-			l.report("Spark wrote the file in its legacy calendar, so dates before 1582-10-15 differ by some days from those it shows")
-		}
 		for _, n := range file.Fields {
 			if hasVariant(n) {
 				return fmt.Errorf("%s: column %s: the Parquet type VARIANT is not supported", l.file.Name, shorten(n.Name))
@@ -42,6 +42,7 @@ func (l *layout) detectParquet(ctx context.Context) error {
 			}
 			l.names, l.declared = append(l.names, n.Name), append(l.declared, declared)
 		}
+		*hints = l.readHints(file)
 		return nil
 	})
 }
@@ -57,14 +58,20 @@ func hasVariant(n *parquet.Node) bool {
 }
 
 // scanParquet implements layout.scan for a Parquet file.
-func (l *layout) scanParquet(ctx context.Context, read func(n int), fn func(*record) error) error {
+func (l *layout) scanParquet(ctx context.Context, hints *parquetHints, read func(n int), fn func(*record) error) error {
 	return l.file.withParquet(ctx, read, func(file *parquet.File) error {
 		a := newAssembler(file.Fields)
+		for i := range a.leaves {
+			if own, ok := hints.leaves[i]; ok {
+				a.leaves[i] = own
+			}
+		}
 		var stopped error
 		err := file.Rows(func(columns []*parquet.Column) error {
 			if err := a.readRow(columns); err != nil {
 				return err
 			}
+			hints.addIndex(&a.record, len(file.Fields))
 			if stopped = fn(&a.record); stopped == nil && a.record.line%4096 == 0 { // a few bytes can hold many rows
 				stopped = context.Cause(ctx)
 			}

@@ -87,17 +87,17 @@ func leafOf(n *parquet.Node) leaf {
 		}
 	case *format.DateType:
 		if physical == format.Int32 {
-			return leaf{"DATE", func(dst, v []byte) ([]byte, form) {
-				return time.Unix(signed(v)*secondsPerDay, 0).UTC().AppendFormat(dst, time.DateOnly), dated
-			}}
+			return withInfinities(leaf{"DATE", func(dst, v []byte) ([]byte, form) { return appendDay(dst, signed(v)), dated }})
 		}
 	case *format.TimeType:
 		if integer {
 			return timeLeaf(t)
 		}
 	case *format.TimestampType:
-		if integer {
+		if _, nanos := t.Unit.Value.(*format.NanoSeconds); integer && nanos { // its extremes are valid times; see readHints
 			return timestampLeaf(t)
+		} else if integer {
+			return withInfinities(timestampLeaf(t))
 		}
 	case *format.IntType:
 		if integer && !t.IsSigned {
@@ -217,6 +217,24 @@ const (
 	secondsPerDay  = 24 * 60 * 60
 	datetimeLayout = "2006-01-02 15:04:05.999999999"
 )
+
+// appendDay appends the date that is a number of days after 1970-01-01.
+func appendDay(dst []byte, days int64) []byte {
+	return time.Unix(days*secondsPerDay, 0).UTC().AppendFormat(dst, time.DateOnly)
+}
+
+// withInfinities makes the extremes of a date or timestamp infinite, as DuckDB and PostgreSQL's exporters mean them.
+func withInfinities(l leaf) leaf {
+	return leaf{l.declared, func(dst, v []byte) ([]byte, form) {
+		switch n, most := signed(v), int64(math.MaxInt64)>>(64-8*len(v)); {
+		case n == most:
+			return append(dst, "infinity"...), notFinite
+		case n <= -most:
+			return append(dst, "-infinity"...), notFinite
+		}
+		return l.append(dst, v)
+	}}
+}
 
 func timeOf(v int64, unit format.TimeUnit) time.Time {
 	switch unit.Value.(type) {

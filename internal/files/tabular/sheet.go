@@ -35,6 +35,7 @@ type sheetScanner struct {
 	io.Closer
 	row, next int // the number of the current row, and that of the following one or 0
 	cells     []cellInfo
+	merged    tally // ranges of merged cells, which follow the rows
 }
 
 func (w *workbook) scanSheet(sheet string) (*sheetScanner, error) {
@@ -70,6 +71,8 @@ func (s *sheetScanner) advance() error {
 		switch last := len(s.cells) - 1; {
 		case e.Name.Local == "row":
 			return s.startRow(attribute(e, "r"))
+		case e.Name.Local == "mergeCell":
+			s.merged.add([]byte(attribute(e, "ref")), new(position))
 		case e.Name.Local == "c" && s.row > 0:
 			if err := s.startCell(e); err != nil {
 				return err
@@ -131,8 +134,8 @@ func (w *workbook) hasValues(sheet string) (found bool, err error) {
 	return found, errors.Join(err, s.Close())
 }
 
-// scan calls fn with each row of a sheet.
-func (w *workbook) scan(ctx context.Context, file, sheet string, fn func(*record) error) (err error) {
+// scan calls fn with each row of a sheet, and then end with the ranges of merged cells.
+func (w *workbook) scan(ctx context.Context, file, sheet string, fn func(*record) error, end func(merged tally)) (err error) {
 	failed := func(err error) error { return fmt.Errorf("%s: sheet %s: %w", file, shorten(sheet), err) }
 	properties, err := w.GetWorkbookProps()
 	if err != nil {
@@ -173,6 +176,7 @@ func (w *workbook) scan(ctx context.Context, file, sheet string, fn func(*record
 			return err
 		}
 	}
+	end(s.merged)
 	return nil
 }
 

@@ -15,8 +15,10 @@ type Table struct {
 	// Findings describes how the files were interpreted, one sentence each. It begins with one about the format of each file. The
 	// others say what was left out or changed.
 	Findings []string
-	parts    []part
-	inferrer inferrer
+	// fileFindings is the number of leading findings that do not depend on the types of the columns.
+	fileFindings int
+	parts        []part
+	inferrer     inferrer
 }
 
 // Column is a column of a Table.
@@ -32,6 +34,8 @@ type Column struct {
 	Key bool
 	conversion
 	values *column
+	// chosen is the type that the user has asked for, if any.
+	chosen string
 }
 
 // Warnings returns the findings that say what was left out or changed.
@@ -182,7 +186,9 @@ func (p *partSurvey) addRow(r *record) error {
 		p.short.add(nil, &at)
 	}
 	for i, c := range r.cells[:min(len(r.cells), len(p.columns))] {
-		p.column(i).add(c, &at)
+		if !p.keyed || c.form != absent || len(c.text) > 0 {
+			p.column(i).add(c, &at)
+		}
 	}
 	p.rows++
 	return nil
@@ -236,7 +242,7 @@ func (p *partSurvey) addColumns() error {
 		if c.part, c.named = p.layout, c.named || named; c.declared != declared {
 			c.declared = "" // the files disagree, so the values decide
 		}
-		if i < len(p.units) {
+		if i < len(p.units) && (p.grid || p.units[i] != "") {
 			if c.unit != "" && c.unit != p.units[i] {
 				p.report("column %s has the unit %q here and %q in another file; values are not converted", name, p.units[i], c.unit)
 			}

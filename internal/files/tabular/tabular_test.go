@@ -180,7 +180,7 @@ func TestHead(t *testing.T) {
 		return out
 	}
 	require.Equal(t, []string{"1234.5", `a\b`, "2.5", "NULL"}, shown(table))
-	table, _, err := table.With([]Column{{Name: "n", Type: "varchar(9)"}, {Name: "s", Type: "TEXT"}})
+	table, err := table.With([]Column{{Name: "n", Type: "varchar(9)"}, {Name: "s", Type: "TEXT"}})
 	require.NoError(t, err)
 	require.Equal(t, []string{"1.234,5", `a\b`, "2,5", "NULL"}, shown(table))
 }

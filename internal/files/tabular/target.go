@@ -1,6 +1,7 @@
 package tabular
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -10,6 +11,8 @@ import (
 type Target struct {
 	// Columns lists the columns in the order of a record's cells.
 	Columns []TargetColumn
+	// Others lists the table's remaining columns, which files with their own column names may fill.
+	Others []TargetColumn
 	// EmptyIsNull makes an empty cell without quotes NULL in text columns too.
 	EmptyIsNull bool
 }
@@ -24,9 +27,13 @@ type TargetColumn struct {
 
 // find returns the column with the given name, or nil.
 func (t *Target) find(name string) *TargetColumn {
-	for i := range t.Columns {
-		if strings.EqualFold(t.Columns[i].Name, name) {
-			return &t.Columns[i]
+	return cmp.Or(findColumn(t.Columns, name), findColumn(t.Others, name))
+}
+
+func findColumn(columns []TargetColumn, name string) *TargetColumn {
+	for i := range columns {
+		if strings.EqualFold(columns[i].Name, name) {
+			return &columns[i]
 		}
 	}
 	return nil
@@ -36,7 +43,7 @@ func (t *Target) find(name string) *TargetColumn {
 func (t *Target) isHeader(r *record) bool {
 	seen := make(map[*TargetColumn]bool)
 	for i := range r.cells {
-		seen[t.find(r.at(i))] = true
+		seen[findColumn(t.Columns, r.at(i))] = true
 	}
 	return len(r.cells) == len(t.Columns) && len(seen) == len(t.Columns) && !seen[nil]
 }

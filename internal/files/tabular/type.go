@@ -1,8 +1,10 @@
 package tabular
 
 import (
+	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 )
 
@@ -13,6 +15,14 @@ type sqlType struct {
 	kinds kinds
 	// scale is the number of fractional digits that the type keeps.
 	scale int
+	// length is the first argument, or 0.
+	length int
+}
+
+// typeAliases maps synonyms to the usual names of types.
+var typeAliases = map[string]string{
+	"INT1": "TINYINT", "INT2": "SMALLINT", "INT3": "MEDIUMINT", "MIDDLEINT": "MEDIUMINT", "INT4": "INT", "INT8": "BIGINT",
+	"SERIAL": "BIGINT", "FIXED": "DECIMAL", "FLOAT4": "FLOAT", "FLOAT8": "DOUBLE", "CHARACTER": "CHAR", "NCHAR": "CHAR",
 }
 
 func (t sqlType) isBinary() bool {
@@ -24,12 +34,15 @@ func parseType(text string) sqlType {
 	if len(words) == 0 {
 		return sqlType{}
 	}
-	t := sqlType{name: words[0]}
+	t := sqlType{name: cmp.Or(typeAliases[words[0]], words[0])}
 	argument := func(i int) int {
 		if i >= len(words) {
 			return 0
 		}
 		return max(smallNumber(words[i]), 0)
+	}
+	if t.length = argument(1); t.name == "CHAR" && slices.Contains(words, "VARYING") {
+		t.name = "VARCHAR"
 	}
 	switch t.name {
 	case "TINYINT", "SMALLINT", "MEDIUMINT", "INT", "INTEGER", "BIGINT", "BOOLEAN", "BOOL", "BIT", "YEAR":

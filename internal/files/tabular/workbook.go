@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/xuri/excelize/v2"
 )
@@ -146,8 +147,17 @@ func (l *layout) detectWorkbook(ctx context.Context) error {
 		return err
 	}
 	l.format, l.ragged = "workbook, sheet "+shorten(sheet), true
+	var once sync.Once // the first complete scan is part of the survey
+	end := func(merged tally) {
+		if merged.n > 0 {
+			once.Do(func() {
+				l.report("in %s of merged cells, such as %s, only the first cell has the value; the others are empty",
+					count(merged.n, "range"), shorten(merged.value))
+			})
+		}
+	}
 	l.scan = func(ctx context.Context, read func(n int), fn func(*record) error) error {
-		return l.file.withWorkbook(ctx, read, func(w *workbook) error { return w.scan(ctx, l.file.Name, sheet, fn) })
+		return l.file.withWorkbook(ctx, read, func(w *workbook) error { return w.scan(ctx, l.file.Name, sheet, fn, end) })
 	}
 	return l.detectGrid(ctx)
 }

@@ -166,3 +166,16 @@ func TestBzip2AndXz(t *testing.T) {
 	_, err = Survey(t.Context(), []File{inMemory(packed.String())}, Options{})
 	require.ErrorContains(t, err, "the dictionary exceeds")
 }
+
+func TestMergedCellsAreReported(t *testing.T) {
+	book := excelize.NewFile()
+	for cell, row := range map[string][]any{"A1": {"town", "n"}, "A2": {"Oslo", 1}, "A3": {nil, 2}} {
+		require.NoError(t, book.SetSheetRow("Sheet1", cell, &row))
+	}
+	require.NoError(t, book.MergeCell("Sheet1", "A2", "A3"))
+	out, err := book.WriteToBuffer()
+	require.NoError(t, err)
+	checkCases(t, map[string]lossCase{
+		"rows": {text: out.String(), cells: "town|n: Oslo|1;NULL|2", warning: "1 range of merged cells, such as A2:A3"},
+	})
+}

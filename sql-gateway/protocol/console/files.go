@@ -201,7 +201,7 @@ type loadProgress struct {
 	Size   int64    `json:"size"`
 	Rows   *int64   `json:"rows,omitempty"`
 	Error  *problem `json:"error,omitempty"`
-	// Findings, in the last line, say what was changed to fit the types that the user chose or the existing table has.
+	// Findings, in the last line, replace those of the survey if the chosen types or the existing table make them differ.
 	Findings []string `json:"findings,omitempty"`
 }
 
@@ -230,21 +230,20 @@ func (c *Console) loadFile(w http.ResponseWriter, r *http.Request) {
 	}
 	l := fileLoad{size: f.file.Size(), out: json.NewEncoder(w), flush: http.NewResponseController(w).Flush}
 	l.options = fileimport.Options{Server: c.config(r, "", false, func(uint64) {}), Database: into.DB, Mode: mode}
-	if l.plan, l.findings, err = plan.As(into.Table, columns); err == nil && mode == fileimport.Append {
-		var more []string
-		l.plan, more, err = l.plan.ForAppend(r.Context(), l.options)
-		l.findings = append(l.findings, more...)
+	var more []string
+	if l.plan, err = plan.As(into.Table, columns); err == nil && mode == fileimport.Append {
+		l.plan, err = l.plan.ForAppend(r.Context(), l.options)
 	} else if err == nil && mode == fileimport.Replace {
-		var more []string
 		more, err = l.plan.ForReplace(r.Context(), l.options)
-		l.findings = append(l.findings, more...)
 	}
 	if err != nil {
 		p, _ := problemOf(err)
 		c.reply(w, http.StatusUnprocessableEntity, p)
 		return
 	}
-	l.findings = slices.DeleteFunc(l.findings, func(f string) bool { return slices.Contains(plan.Findings, f) })
+	if final := slices.Concat(l.plan.Warnings(), more); !slices.Equal(final, plan.Warnings()) {
+		l.findings = final
+	}
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	ok, err := l.run(r.Context())
 	if err != nil {

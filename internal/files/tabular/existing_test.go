@@ -1,0 +1,50 @@
+package tabular
+
+import (
+	"testing"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/stretchr/testify/require"
+)
+
+func existing(sqlType string) Options { return Options{Existing: map[string]string{"a": sqlType}} }
+
+// What the type of an existing column changes is reported, and nothing else is.
+func TestExistingTypes(t *testing.T) {
+	escaped := existing("bit(16)")
+	escaped.Dialect = Escaped
+	checkCases(t, map[string]lossCase{
+		"bits":            {"a\n65\n", existing("bit(16)"), "a: A", ""},
+		"rounded bits":    {"a\n64.6\n", existing("bit(16)"), "a: A", "rounded"},
+		"escaped bits":    {"a\n65\n\\N\n", escaped, "a: A;NULL", "read as numbers"},
+		"raw bits":        {"a\n\\0\n", escaped, `a: \0`, "read as the bytes"},
+		"trailing spaces": {"a\n\"x \"\n", existing("char(3)"), "a: x ", "drops the trailing spaces of 1 value"},
+		"short binary":    {"a\nx\n", existing("binary(2)"), "a: x", "padded with zero bytes"},
+		"zero date": {
+			"a\n0000-00-00\n2026-01-01 10:00:00.5\n", existing("datetime"), "a: 0000-00-00;2026-01-01 10:00:00.5", "are shortened",
+		},
+		"alias":            {"a\n1.5\n", with(t, "type", "a=INT8"), "a: 2", "rounded"},
+		"null in CSV":      {"a\nnull\n[1]\n", existing("json"), "a: null;[1]", ""},
+		"missing in CSV":   {"a\nnull\nn/a\n", existing("json"), "a: null;NULL", "1 value such as n/a"},
+		"null in JSON":     {`{"a":null}{"a":"n/a"}`, existing("json"), `a: NULL;"n/a"`, "SQL's NULL, not JSON's, in 1 row"},
+		"NaN among others": {`{"a":"n/a"}{"a":NaN}`, existing("json"), `a: "n/a";NULL`, "1 value such as NaN"},
+		"null in Parquet":  {parquetOf(t, `[{"a": "null"}]`, field("a", arrow.BinaryTypes.String)), existing("json"), "a: null", ""},
+	})
+	for _, text := range []string{"a\n-1\n", "a\n1\ntrue\n"} {
+		_, err := Survey(t.Context(), []File{inMemory(text)}, existing("bit(16)"))
+		require.ErrorContains(t, err, "which BIT needs")
+	}
+}
+
+// Findings are about the final types, not about those that a column had before.
+func TestFindingsFollowTypes(t *testing.T) {
+	_, _, table := read(t, "a\n1.55\nn/a\n", Options{})
+	table, err := table.With([]Column{{Name: "b", Type: "INT"}})
+	require.NoError(t, err)
+	require.Equal(t, []string{
+		"column b: 1 value such as n/a in line 3 became NULL", "column b: values with 2 decimal places are rounded to fit INT",
+	}, table.Warnings())
+	table, err = table.Into(map[string]string{"b": "text"}, nil)
+	require.NoError(t, err)
+	require.Equal(t, []string{"column b is text in the table, so the type INT has no effect"}, table.Warnings())
+}

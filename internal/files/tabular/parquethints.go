@@ -1,0 +1,184 @@
+package tabular
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/parquet-go/parquet-go/format"
+
+	"github.com/scree-db/scree/internal/files/parquet"
+)
+
+// parquetHints holds what the key-value metadata of a Parquet file adds to its rows.
+type parquetHints struct {
+	// leaves overrides the meaning of leaf columns, by their indexes.
+	leaves map[int]leaf
+	// index, if not nil, is an additional last column.
+	index *parquet.RangeIndex
+}
+
+// omittedMetadata lists the keys of metadata that cannot be applied, with their findings.
+var omittedMetadata = []struct{ key, finding string }{
+	{"org.apache.spark.legacyDateTime", legacyCalendar}, {"org.apache.spark.legacyINT96", legacyCalendar},
+	{"PANDAS_ATTRS", "the attrs of the pandas data frame were left out"},
+	{"geo", "geometries are stored in the file's encoding, usually WKB, without their coordinate reference system"},
+}
+
+const legacyCalendar = "Spark wrote the file in its legacy calendar, " +
+	"so dates before 1582-10-15 differ by some days from those it shows"
+
+// readHints applies the metadata of a file to the layout's columns, and reports what it cannot apply.
+func (l *layout) readHints(file *parquet.File) parquetHints {
+	h := parquetHints{leaves: make(map[int]leaf)}
+	l.units = make([]string, len(file.Fields))
+	for _, m := range omittedMetadata {
+		if _, ok := file.Metadata[m.key]; ok {
+			l.report("%s", m.finding)
+		}
+	}
+	l.findings = slices.Compact(l.findings)
+	if strings.HasPrefix(file.CreatedBy, "DuckDB") {
+		h.addInfinities(file.Fields)
+	}
+	if metadata, ok := file.Metadata[parquet.ArrowKey]; ok {
+		fields, err := parquet.ArrowFields(metadata)
+		if err != nil || len(fields) != len(file.Fields) {
+			l.report("the Arrow schema in the metadata is not valid, so units and extension types are unknown")
+			fields = nil
+		}
+		for i, f := range fields {
+			l.applyArrowField(&h, i, file.Fields[i], f)
+		}
+	}
+	if metadata, ok := file.Metadata[parquet.PandasKey]; ok && len(file.Fields) > 0 {
+		if h.index = l.pandasIndex(metadata, file.NumRows); h.index != nil {
+			l.names, l.declared = append(l.names, h.index.Name), append(l.declared, "BIGINT")
+		}
+	}
+	return h
+}
+
+// addInfinities gives infinities to timestamps of every unit. To other writers, the extremes in nanoseconds are ordinary times.
+func (h *parquetHints) addInfinities(nodes []*parquet.Node) {
+	for _, n := range nodes {
+		h.addInfinities(n.Children)
+		if t, ok := logicalType(n).(*format.TimestampType); ok && len(n.Children) == 0 && n.Type.V == format.Int64 {
+			h.leaves[n.First] = withInfinities(timestampLeaf(t))
+		}
+	}
+}
+
+// pandasIndex returns the range index that becomes a column, or nil.
+func (l *layout) pandasIndex(metadata string, rows int64) *parquet.RangeIndex {
+	index, err := parquet.PandasRangeIndex(metadata)
+	why := ""
+	switch {
+	case err != nil:
+		l.report("the pandas metadata is not valid, so an index may be missing: %s", printable(err.Error(), 100))
+		return nil
+	case index == nil, index.Name == "" && index.Start == 0 && index.Step == 1: // row numbers
+		return nil
+	case index.Name == "":
+		why = "it has no name"
+	case index.Len() != uint64(rows):
+		why = "the file has another number of rows"
+	case slices.Contains(l.names, index.Name):
+		why = "a column has its name"
+	default:
+		return index
+	}
+	l.report("the pandas index %s was left out, because %s",
+		strings.TrimSpace(fmt.Sprintf("%s from %d in steps of %d", shorten(index.Name), index.Start, index.Step)), why)
+	return nil
+}
+
+// addIndex appends the value of the index to a record of the given number of stored columns.
+func (h *parquetHints) addIndex(r *record, stored int) {
+	if h.index != nil {
+		r.cells = append(r.cells[:stored], cell{strconv.AppendInt(nil, h.index.Start+int64(r.line-1)*h.index.Step, 10), numeric})
+	}
+}
+
+// applyArrowField applies the Arrow type of column i.
+func (l *layout) applyArrowField(h *parquetHints, i int, n *parquet.Node, f parquet.ArrowField) {
+	var parameters struct{ Freq, Closed string }
+	valid := json.Unmarshal([]byte(f.Parameters), &parameters) == nil
+	name, integer := shorten(n.Name), !isNested(n) && n.Type.V == format.Int64
+	switch period := periodLeaf(parameters.Freq); {
+	case f.Extension == "pandas.period" && valid && integer && period.append != nil:
+		h.leaves[n.First], l.declared[i], l.units[i] = period, period.declared, "period "+shorten(parameters.Freq)
+		l.report("column %s has pandas periods of frequency %s, which are stored as their labels", name, shorten(parameters.Freq))
+		return
+	case f.Extension == "pandas.interval" && valid:
+		l.units[i] = "closed: " + shorten(parameters.Closed)
+		l.report("column %s has pandas intervals (%s), which are stored as their bounds", name, l.units[i])
+		f.Extension = ""
+	case f.DurationUnit != "":
+		l.units[i] = f.DurationUnit
+	}
+	l.reportArrowField(name, f)
+}
+
+// reportArrowField reports the properties of a field and its descendants that the stored values lack.
+func (l *layout) reportArrowField(path string, f parquet.ArrowField) {
+	if f.Extension != "" && f.Extension != "arrow.json" && f.Extension != "arrow.uuid" {
+		l.report("column %s has the Arrow extension type %s; its underlying values are stored",
+			path, printable(strings.TrimSpace(f.Extension+" "+f.Parameters), 200))
+	}
+	if f.DurationUnit != "" {
+		l.report("column %s has durations, which are stored as numbers of %s", path, f.DurationUnit)
+	}
+	if !slices.Contains([]string{"", "UTC", "Etc/UTC", "+00:00"}, f.TimeZone) {
+		l.report("column %s keeps its instants, but not their time zone %s", path, shorten(f.TimeZone))
+	}
+	for _, child := range f.Children {
+		l.reportArrowField(printable(path+"."+child.Name, 200), child)
+	}
+}
+
+// periodUnits has the length of the pandas frequencies below a day, by their present and former names.
+var periodUnits = map[string]time.Duration{
+	"h": time.Hour, "H": time.Hour, "min": time.Minute, "T": time.Minute, "s": time.Second, "S": time.Second,
+	"ms": time.Millisecond, "L": time.Millisecond, "us": time.Microsecond, "U": time.Microsecond, "ns": 1, "N": 1,
+}
+
+// periodLeaf returns the leaf that labels the ordinals of periods as pandas does, or the zero leaf if the frequency is unknown.
+// Ordinals count base units from 1970, even if the frequency is a multiple such as 2M.
+func periodLeaf(frequency string) leaf {
+	base, anchor, _ := strings.Cut(strings.TrimLeft(frequency, "0123456789"), "-")
+	labels := func(declared string, f form, label func(dst []byte, n int64) []byte) leaf {
+		return leaf{declared, func(dst, v []byte) ([]byte, form) { return label(dst, signed(v)), f }}
+	}
+	weekEnd := int64(slices.Index([]string{"SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"}, anchor))
+	switch unit := periodUnits[base]; {
+	case base == "Y" || base == "A":
+		return labels("INT", numeric, func(dst []byte, n int64) []byte { return strconv.AppendInt(dst, 1970+n, 10) })
+	case base == "Q":
+		return labels("", verbatim, func(dst []byte, n int64) []byte { return fmt.Appendf(dst, "%dQ%d", 1970+n>>2, n&3+1) })
+	case base == "M":
+		return labels("", verbatim, func(dst []byte, n int64) []byte {
+			return time.Date(1970, time.Month(n+1), 1, 0, 0, 0, 0, time.UTC).AppendFormat(dst, "2006-01")
+		})
+	case base == "W" && weekEnd >= 0:
+		return labels("", verbatim, func(dst []byte, n int64) []byte {
+			last := 7*n + weekEnd - 4
+			return appendDay(append(appendDay(dst, last-6), '/'), last)
+		})
+	case base == "D":
+		return labels("DATE", dated, appendDay)
+	case unit >= time.Second:
+		return labels("DATETIME", dated, func(dst []byte, n int64) []byte {
+			return time.Unix(n*int64(unit/time.Second), 0).UTC().AppendFormat(dst, datetimeLayout)
+		})
+	case unit > 0:
+		return labels("DATETIME(6)", dated, func(dst []byte, n int64) []byte {
+			perSecond := int64(time.Second / unit)
+			return time.Unix(n/perSecond, n%perSecond*int64(unit)).UTC().AppendFormat(dst, datetimeLayout)
+		})
+	}
+	return leaf{}
+}
