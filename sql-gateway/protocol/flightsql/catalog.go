@@ -32,7 +32,12 @@ func metadataInfo(d *flight.FlightDescriptor, schema *arrow.Schema) (*flight.Fli
 
 // queryRows runs a query and calls do with each row as strings. NULL becomes the empty string.
 func (c *client) queryRows(ctx context.Context, do func(row []string) error, text string, args ...any) error {
-	r, err := c.run(ctx, "", statement(text, args...))
+	return c.queryRowsIn(ctx, "", do, text, args...)
+}
+
+// queryRowsIn is queryRows in the transaction txn.
+func (c *client) queryRowsIn(ctx context.Context, txn string, do func(row []string) error, text string, args ...any) error {
+	r, err := c.run(ctx, txn, statement(text, args...))
 	if err != nil {
 		return err
 	}

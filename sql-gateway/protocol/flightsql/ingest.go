@@ -50,6 +50,9 @@ func (s *Service) DoPutCommandStatementIngest(
 	case len(q.GetOptions()) > 0:
 		return 0, status.Error(codes.Unimplemented, "options of bulk ingestion are not supported")
 	}
+	if err := checkMetadata(in.schema); err != nil {
+		return 0, err
+	}
 	if q.GetSchema() != "" {
 		in.database = sqlquote.Identifier(q.GetSchema()) + "."
 	}
@@ -151,6 +154,10 @@ func (in *ingestion) replace(ctx context.Context, table string) (int64, error) {
 
 // insert inserts all rows or none: in a transaction of their own, or after a savepoint in that of the client.
 func (in *ingestion) insert(ctx context.Context, table string) (n int64, err error) {
+	t, err := in.describe(ctx, table)
+	if err != nil {
+		return 0, err
+	}
 	begin, commit, rollback := "START TRANSACTION", "COMMIT", "ROLLBACK"
 	if in.txn != "" {
 		begin, commit, rollback = "SAVEPOINT _ingest", "RELEASE SAVEPOINT _ingest", "ROLLBACK TO SAVEPOINT _ingest"
@@ -159,7 +166,7 @@ func (in *ingestion) insert(ctx context.Context, table string) (n int64, err err
 		if _, err := conn.ExecContext(ctx, begin); err != nil {
 			return nil, err
 		}
-		if n, err = insertRows(ctx, conn, table, in.rows); err != nil {
+		if n, err = t.insertRows(ctx, conn, in.rows); err != nil {
 			_, undone := conn.ExecContext(ctx, rollback)
 			return nil, noRetry(errors.Join(err, undone))
 		}

@@ -152,12 +152,65 @@ func TestIngestTypes(t *testing.T) {
 // Two instants that share a wall-clock time in the session's zone stay apart in a TIMESTAMP column.
 func TestIngestInstantsInRepeatedHour(t *testing.T) {
 	c := connect(t)
-	c.exec("CREATE TABLE instants (a TIMESTAMP NULL)")
+	c.exec("CREATE TABLE instants (a TIMESTAMP NULL, h INT AS (HOUR(a)) STORED)")
 	c.exec("SET time_zone = 'Europe/Berlin'")
 	schema := arrow.NewSchema([]arrow.Field{{Name: "a", Type: arrow.FixedWidthTypes.Timestamp_s}}, nil)
 	rows := record(t, schema, `[{"a": "2026-10-25 00:30:00"}, {"a": "2026-10-25 01:30:00"}]`)
 	require.Equal(t, codes.OK, c.ingest(into("instants", ifExistsAppend), rows))
-	c.exec("INSERT INTO instants VALUES ('2026-10-25 01:30:01+00:00')")
+	c.exec("INSERT INTO instants (a) VALUES ('2026-10-25 01:30:01+00:00')")
 	c.exec("SET time_zone = '+00:00'")
+	require.Equal(t, []string{"2"}, c.query("SELECT DISTINCT h FROM instants"))
 	require.Equal(t, []string{"1792888200", "1792891800", "1792891801"}, c.query("SELECT UNIX_TIMESTAMP(a) FROM instants ORDER BY a"))
+}
+
+// An ingestion stores each value unchanged or fails, whatever the session's sql_mode is.
+func TestIngestRefusesChangedValues(t *testing.T) {
+	c := connect(t)
+	c.exec("CREATE TABLE exact (id INT AUTO_INCREMENT PRIMARY KEY, i INT, n DECIMAL(5,2), f FLOAT, d DOUBLE, e ENUM('5', '7'), " +
+		"b BIT(16), y YEAR, day DATE, at DATETIME(1), t TIME, c CHAR(3), v VARCHAR(3), bin BINARY(2), j JSON)")
+	c.exec("SET sql_mode = ''")
+	integer, float, text := arrow.PrimitiveTypes.Int64, arrow.PrimitiveTypes.Float64, arrow.BinaryTypes.String
+	decimal, local := &arrow.Decimal128Type{Precision: 9, Scale: 3}, &arrow.TimestampType{Unit: arrow.Millisecond}
+	for _, test := range []struct {
+		column           string
+		dataType         arrow.DataType
+		bad, good, shown string
+	}{
+		{"id", text, `"0.1"`, `"0"`, "0"},
+		{"i", float, "1.5", "2.0", "2"},
+		{"i", integer, "3000000000", "3", "3"},
+		{"n", decimal, `"1.005"`, `"1.5"`, "1.50"},
+		{"n", arrow.PrimitiveTypes.Float32, "0.125", "0.1", "0.10"},
+		{"f", float, "0.123456789", "0.1", "0.1"},
+		{"d", text, `"9007199254740993"`, `"0.1"`, "0.1"},
+		{"e", integer, "2", "5", "5"},
+		{"b+0", text, `"x"`, `"10"`, "10"},
+		{"y", integer, "26", "2026", "2026"},
+		{"day", local, `"2026-01-01 10:00:00"`, `"2026-01-01 00:00:00"`, "2026-01-01"},
+		{"day", text, `"03/04/05"`, `"2005-04-03"`, "2005-04-03"},
+		{"at", local, `"2026-01-01 10:00:00.55"`, `"2026-01-01 10:00:00.5"`, "2026-01-01 10:00:00.5"},
+		{"t", text, `"2026-01-01 10:00:00"`, `"-100:00:00"`, "-100:00:00"},
+		{"c", text, `"a "`, `" a"`, " a"},
+		{"v", text, `"abc "`, `"äb "`, "äb "},
+		{"bin", text, `"a"`, `"ab"`, "ab"},
+		{"j", text, `"[1.00000000000000000001]"`, `"[1]"`, "[1]"},
+	} {
+		name := strings.TrimSuffix(test.column, "+0")
+		schema := arrow.NewSchema([]arrow.Field{{Name: name, Type: test.dataType}}, nil)
+		one := func(value string) arrow.Record { return record(t, schema, `[{"`+name+`": `+value+`}]`) }
+		require.Equal(t, codes.InvalidArgument, c.ingest(into("exact", ifExistsAppend), one(test.bad)), test)
+		require.Equal(t, codes.OK, c.ingest(into("exact", ifExistsAppend), one(test.good)), test)
+		require.Equal(t, []string{test.shown}, c.query("SELECT CAST("+test.column+" AS CHAR) FROM exact"), test)
+		c.exec("DELETE FROM exact")
+	}
+	require.Equal(t, []string{""}, c.query("SELECT @@sql_mode"))
+
+	frame := arrow.NewMetadata([]string{"pandas"},
+		[]string{`{"index_columns": [{"kind": "range", "name": "id", "start": 5, "stop": 6, "step": 1}]}`})
+	indexed := record(t, arrow.NewSchema([]arrow.Field{{Name: "i", Type: integer}}, &frame), `[{"i": 1}]`)
+	require.Equal(t, codes.InvalidArgument, c.ingest(into("exact", ifExistsAppend), indexed))
+	extension := arrow.MetadataFrom(map[string]string{"ARROW:extension:name": "pandas.period"})
+	period := arrow.Field{Name: "i", Type: integer, Metadata: extension}
+	periods := record(t, arrow.NewSchema([]arrow.Field{period}, nil), `[{"i": 1}]`)
+	require.Equal(t, codes.Unimplemented, c.ingest(into("exact", ifExistsAppend), periods))
 }

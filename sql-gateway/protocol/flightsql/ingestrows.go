@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/scree-db/scree/internal/files/parquet"
 	"github.com/scree-db/scree/internal/sqlquote"
 )
 
@@ -23,13 +24,63 @@ const (
 	insertBytesMax  = 4 << 20
 )
 
+// target is the table that an ingestion fills.
+type target struct {
+	table string // quoted
+	// columns has an entry for each field of the stream. Its type is empty if the table lacks the column.
+	columns []targetColumn
+	// sqlMode is that of the session, with the modes that keep values from being adjusted or replaced.
+	sqlMode string
+}
+
+// describe reads the column types of a table.
+func (in *ingestion) describe(ctx context.Context, table string) (*target, error) {
+	t := &target{table: table, columns: make([]targetColumn, in.schema.NumFields())}
+	types := make(map[string]string)
+	err := in.c.queryRowsIn(ctx, in.txn, func(row []string) error {
+		types[strings.Clone(strings.ToLower(row[0]))] = strings.Clone(row[1])
+		return nil
+	}, "SHOW COLUMNS FROM "+table)
+	if err != nil {
+		return nil, err
+	}
+	for i, f := range in.schema.Fields() {
+		t.columns[i] = parseTargetColumn(types[strings.ToLower(f.Name)])
+	}
+	return t, in.c.queryRowsIn(ctx, in.txn, func(row []string) error {
+		t.sqlMode = strings.TrimPrefix(row[0]+",NO_AUTO_VALUE_ON_ZERO,STRICT_ALL_TABLES", ",")
+		return nil
+	}, "SELECT @@sql_mode LIMIT 1")
+}
+
+// checkMetadata refuses a schema whose metadata holds a column or changes the meaning of numbers.
+func checkMetadata(schema *arrow.Schema) error {
+	if metadata, ok := schema.Metadata().GetValue(parquet.PandasKey); ok {
+		index, err := parquet.PandasRangeIndex(metadata)
+		if err != nil {
+			return status.Errorf(codes.InvalidArgument, "invalid pandas metadata: %v", err)
+		}
+		if index != nil && index.Name != "" && !schema.HasField(index.Name) {
+			return status.Errorf(codes.InvalidArgument,
+				"the pandas index %s is only in the metadata and would be lost: call reset_index() first", index.Name)
+		}
+	}
+	for _, f := range schema.Fields() {
+		if name, _ := f.Metadata.GetValue("ARROW:extension:name"); name == "pandas.period" {
+			return status.Errorf(codes.Unimplemented,
+				"column %s: ingestion of pandas periods is not supported: convert them to timestamps or strings", f.Name)
+		}
+	}
+	return nil
+}
+
 // insertRows inserts the rows of a stream into the columns of the same names, and returns their number.
-func insertRows(ctx context.Context, conn *sql.Conn, table string, r flight.MessageReader) (n int64, err error) {
+func (t *target) insertRows(ctx context.Context, conn *sql.Conn, r flight.MessageReader) (n int64, err error) {
 	names := make([]string, r.Schema().NumFields())
 	for i, f := range r.Schema().Fields() {
 		names[i] = sqlquote.Identifier(f.Name)
 	}
-	head := "INSERT INTO " + table + " (" + strings.Join(names, ", ") + ") VALUES "
+	head := "INSERT /*+ SET_VAR(sql_mode = '" + t.sqlMode + "') */ INTO " + t.table + " (" + strings.Join(names, ", ") + ") VALUES "
 	markers := "(?" + strings.Repeat(",?", len(names)-1) + ")"
 	for {
 		record, err := r.Read()
@@ -40,7 +91,7 @@ func insertRows(ctx context.Context, conn *sql.Conn, table string, r flight.Mess
 			return 0, status.Errorf(codes.InvalidArgument, "read rows: %v", err)
 		}
 		for from := 0; from < int(record.NumRows()); {
-			args, err := insertArguments(record, from)
+			args, err := t.insertArguments(record, from)
 			if err != nil {
 				return 0, err
 			}
@@ -54,14 +105,10 @@ func insertRows(ctx context.Context, conn *sql.Conn, table string, r flight.Mess
 }
 
 // insertArguments returns the values of as many rows as fit in one INSERT, beginning with row from.
-func insertArguments(record arrow.Record, from int) (args []any, err error) {
+func (t *target) insertArguments(record arrow.Record, from int) (args []any, err error) {
 	for row, size := from, 0; row < int(record.NumRows()) && len(args) < insertValuesMax && size < insertBytesMax; row++ {
 		for i, a := range record.Columns() {
-			if hasNanoseconds(a, row) {
-				return nil, status.Errorf(codes.InvalidArgument,
-					"column %s has nanoseconds, which would be lost: round it to microseconds", record.ColumnName(i))
-			}
-			v, err := valueOf(a, row)
+			v, err := t.value(i, record.ColumnName(i), a, row)
 			if err != nil {
 				return nil, err
 			}
@@ -75,6 +122,26 @@ func insertArguments(record arrow.Record, from int) (args []any, err error) {
 		}
 	}
 	return args, nil
+}
+
+// value returns the argument for a value of column i.
+func (t *target) value(i int, name string, a arrow.Array, row int) (any, error) {
+	if d, ok := a.(*array.Dictionary); ok && d.IsValid(row) {
+		a, row = d.Dictionary(), d.GetValueIndex(row)
+	}
+	if hasNanoseconds(a, row) {
+		return nil, status.Errorf(codes.InvalidArgument, "column %s has nanoseconds, which would be lost: round it to microseconds", name)
+	}
+	v, err := valueOf(a, row)
+	if err != nil {
+		return nil, err
+	}
+	argument, ok := t.columns[i].argument(v, a.DataType().ID())
+	if !ok {
+		return nil, status.Errorf(codes.InvalidArgument, "column %s: %s cannot hold the value %.40q unchanged: cast or round it first",
+			name, t.columns[i].sqlType, textOf(v))
+	}
+	return argument, nil
 }
 
 // hasNanoseconds reports whether a value is a time with a fraction of a microsecond.
