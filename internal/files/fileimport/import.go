@@ -300,7 +300,7 @@ const useUTC = "SET time_zone = '+00:00'"
 
 // stagedTable returns the table that the rows are loaded into. For an append it has text in place of ENUM and SET, whose members
 // depend on the collation of the existing column. It also has text in place of TIMESTAMP: INSERT ... SELECT passes on wall-clock
-// times, and only an offset tells apart the two hours that share them when clocks are set back.
+// times, and only an offset distinguishes the two hours that share them when clocks are set back.
 func (l *loader) stagedTable() *tabular.Table {
 	t := *l.plan.Table
 	t.Columns = slices.Clone(t.Columns)
