@@ -86,3 +86,17 @@ SELECT IS_FREE_LOCK('variables.sql 1');
 2	1
 OK, 0 rows affected
 1
+
+# An assignment above an index look-up whose filter has a column of its own.
+sql
+CREATE TABLE priced (id INT PRIMARY KEY, n INT, price INT, KEY (n));
+INSERT INTO priced VALUES (1, 2, 3), (2, 5, 0);
+SELECT @last := n FROM priced FORCE INDEX (n) WHERE price > 1;
+SELECT @last := n FROM priced FORCE INDEX (n) WHERE price > 1 AND RAND() < 2;
+SELECT j.a FROM priced FORCE INDEX (n), JSON_TABLE(JSON_ARRAY(n), '$[*]' COLUMNS (a INT PATH '$')) j WHERE price > 1;
+----
+OK, 0 rows affected
+OK, 2 rows affected
+2
+2
+2

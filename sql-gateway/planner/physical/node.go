@@ -4,6 +4,7 @@ package physical
 
 import (
 	"math"
+	"slices"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -288,7 +289,7 @@ func (pl *Planner) rootOnly(n logical.Node) (Node, error) {
 		if err != nil {
 			return nil, err
 		}
-		kids = append(kids, pl.Arrange(p, c.Columns()))
+		kids = append(kids, pl.Arrange(p, inputColumns(n, c, p)))
 	}
 	switch n := n.(type) {
 	case *logical.Union:
@@ -317,6 +318,20 @@ func (pl *Planner) rootOnly(n logical.Node) (Node, error) {
 		return &Single{pl.newBase("MaxOneRow", kids[0].Basics().Cols, pl.Estimate(n).Rows), kids[0], n.Count}, nil
 	}
 	return nil, sqlerr.NotSupported("%T", n)
+}
+
+// inputColumns returns the columns that n receives from child, whose plan is p. An index look-up does not return the columns that
+// only its filters use. Operators that take their input by position have a projection below them.
+func inputColumns(n, child logical.Node, p Node) []*scalar.Column {
+	switch n.(type) {
+	case *logical.Union, *logical.Recursive:
+		return child.Columns()
+	}
+	if _, isReader := p.(*Reader); isReader {
+		return child.Columns()
+	}
+	have := scalar.SetOf(p.Basics().Cols)
+	return slices.DeleteFunc(slices.Clone(child.Columns()), func(c *scalar.Column) bool { return !have[c] })
 }
 
 func isZero(d datum.Datum) bool { return d.Int64() == 0 }
