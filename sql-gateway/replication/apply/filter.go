@@ -43,7 +43,7 @@ func isReplicated(node ast.StmtNode, kind Kind, db string, to *databaseNames) bo
 		return f.HasDatabase(cmp.Or(name.Schema.O, db))
 	}
 	if kind == ChangesAccounts {
-		return f.HasDatabase("mysql")
+		return f.HasAccounts()
 	}
 	passes, found := false, false
 	node.Accept(tableVisitor(func(name *ast.TableName) {
@@ -109,6 +109,19 @@ func restrictToFilter(node ast.StmtNode, db string, f *replica.Filter) error {
 		}
 	case *dialect.DropRoutineStmt:
 		n.IfExists = n.IfExists || n.Kind == "TRIGGER" // the filter may exclude its table
+	}
+	return nil
+}
+
+// checkDroppedDatabase rejects a DROP DATABASE that would also drop a table that f excludes.
+func (a *Applier) checkDroppedDatabase(node ast.StmtNode, f *replica.Filter) error {
+	if n, ok := node.(*ast.DropDatabaseStmt); ok {
+		for _, t := range a.catalog.Current().Tables(n.Name.O) {
+			if !f.HasTable(t.DB, t.Name) {
+				return sqlError(mysql.ErrNotSupportedYet, "The source has dropped the database of %s.%s, which the replication filter "+
+					"excludes: drop the replicated tables here, and skip the statement", t.DB, t.Name)
+			}
+		}
 	}
 	return nil
 }

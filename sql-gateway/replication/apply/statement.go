@@ -77,7 +77,7 @@ func (a *Applier) translate(ctx context.Context, st *replica.Statement, text str
 		return nil, "", nil
 	}
 	if err = restrictToFilter(node, st.DB, f); err == nil {
-		err = errors.Join(a.checkLetterCase(node, st, f), a.adjustDefinition(node, st))
+		err = errors.Join(a.checkLetterCase(node, st, f), a.checkDroppedDatabase(node, f), a.adjustDefinition(node, st))
 	}
 	if err != nil {
 		return nil, "", a.describeStatementError(ctx, st, text, err)

@@ -29,8 +29,37 @@ func (f *Filter) Database(name string) string {
 	return name
 }
 
-// HasDatabase reports whether the database with the local name db is replicated.
+// HasDatabase reports whether the database with the local name db and its stored programs are replicated. They are unless the
+// filter excludes every table that the database can have.
 func (f *Filter) HasDatabase(db string) bool {
+	db = strings.ToLower(db)
+	switch {
+	case !f.passesDatabaseRules(db):
+		return false
+	case slices.ContainsFunc(f.DoTable, func(name string) bool { return strings.HasPrefix(name, db+".") }),
+		slices.ContainsFunc(f.WildDoTable, func(pattern string) bool {
+			databases, _, _ := strings.Cut(pattern, ".")
+			return matchLike(db, databases)
+		}):
+		return true
+	}
+	return len(f.DoTable)+len(f.WildDoTable) == 0 && !f.ignoresAllTables(db)
+}
+
+// HasAccounts reports whether account statements are replicated. They belong to the database mysql, but to none of its tables.
+func (f *Filter) HasAccounts() bool {
+	return f.passesDatabaseRules("mysql") && !f.ignoresAllTables("mysql")
+}
+
+// ignoresAllTables reports whether WildIgnoreTable has a pattern such as db.% for a database.
+func (f *Filter) ignoresAllTables(db string) bool {
+	return slices.ContainsFunc(f.WildIgnoreTable, func(pattern string) bool {
+		databases, tables, _ := strings.Cut(pattern, ".")
+		return strings.HasSuffix(pattern, "%") && strings.Trim(tables, "%") == "" && matchLike(db, databases)
+	})
+}
+
+func (f *Filter) passesDatabaseRules(db string) bool {
 	db = strings.ToLower(db)
 	if len(f.DoDB) > 0 {
 		return slices.Contains(f.DoDB, db)
@@ -40,7 +69,7 @@ func (f *Filter) HasDatabase(db string) bool {
 
 // HasTable reports whether a table is replicated. db is the local database name.
 func (f *Filter) HasTable(db, table string) bool {
-	if !f.HasDatabase(db) {
+	if !f.passesDatabaseRules(db) {
 		return false
 	}
 	name := strings.ToLower(db + "." + table)

@@ -26,3 +26,16 @@ func TestFilter(t *testing.T) {
 	}
 	require.True(t, (&Filter{}).HasTable("any", "table"))
 }
+
+// A database is excluded if all its possible tables are.
+func TestTableRulesApplyToDatabases(t *testing.T) {
+	for _, f := range []Filter{
+		{WildDoTable: []string{"keep%.%"}}, {WildDoTable: []string{"%p.t%"}}, {DoTable: []string{"keep.t"}},
+		{WildIgnoreTable: []string{"loc%.%", "keep.tmp%"}}, {WildIgnoreTable: []string{"%.%"}, DoTable: []string{"keep.t"}},
+	} {
+		require.True(t, f.HasDatabase("Keep"), f)
+		require.False(t, f.HasDatabase("Loc"), f)
+	}
+	require.True(t, (&Filter{WildDoTable: []string{"keep.%"}}).HasAccounts())
+	require.False(t, (&Filter{WildIgnoreTable: []string{"mysql.%"}}).HasAccounts())
+}

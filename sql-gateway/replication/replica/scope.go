@@ -215,7 +215,7 @@ func (f *Filter) excludes(s scope) bool {
 	case sessionScope:
 		return true
 	case serverScope:
-		return !f.HasDatabase("mysql")
+		return !f.HasAccounts()
 	}
 	return len(s.objects) > 0 && !slices.ContainsFunc(s.objects, f.includes)
 }
