@@ -19,7 +19,7 @@ type internalStatement struct {
 // prepareInternal parses text, which may contain ? markers, as an internal statement. It returns nil if text contains only
 // comments.
 func (s *Session) prepareInternal(text string) (*internalStatement, error) {
-	st, err := s.parse(text)
+	st, err := s.parseWithLiterals(text)
 	if err != nil || st == nil {
 		return nil, err
 	}

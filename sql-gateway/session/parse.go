@@ -30,6 +30,11 @@ func (s *Session) parse(text string) (*statement, error) {
 	if st := s.cachedStatement(text); st != nil {
 		return st, nil
 	}
+	return s.parseWithLiterals(text)
+}
+
+// parseWithLiterals is like parse, but never returns a statement that has parameters in place of its literals.
+func (s *Session) parseWithLiterals(text string) (*statement, error) {
 	if node := s.texts.txnStmts[text]; node != nil {
 		return newStatement(node), nil
 	}

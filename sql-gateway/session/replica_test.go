@@ -385,3 +385,20 @@ func TestReplicaTakenOver(t *testing.T) {
 	}
 	require.NoError(t, replica.EditChannels(t.Context(), testServer.client, func(e *replica.Edit) error { return e.Drop("taken") }))
 }
+
+// An internal statement keeps its literals, also when the plan cache has seen its form.
+func TestInternalStatementKeepsLiterals(t *testing.T) {
+	db := open(t, "")
+	mustExec(t, db, "create table t (a int)")
+	mustExec(t, db, "insert into t values (1)")
+	s := newSessionIn(testServer, testServer.txns, nil)
+	defer s.Close()
+	replicaSession{s}.Configure(map[string]string{"tidb_enable_non_prepared_plan_cache": "ON"}, time.UTC)
+	for range 3 {
+		st, err := s.prepareInternal("select a from db_testinternalstatementkeepsliterals.t where a = 1")
+		require.NoError(t, err)
+		rows, _, err := st.run(t.Context())
+		require.NoError(t, err)
+		require.Len(t, rows, 1)
+	}
+}
