@@ -56,7 +56,7 @@ func (a *Alteration) ForReplica(s *Snapshot, old *Table, now time.Time, renumber
 }
 
 func alterStatement(t *Table, clauses string) ReplicaStatement {
-	return ReplicaStatement{t.DB, withMariaDBCollations("ALTER TABLE " + sqlquote.Identifier(t.Name) + " " + clauses)}
+	return ReplicaStatement{t.DB, withMariaDBAlternatives("ALTER TABLE " + sqlquote.Identifier(t.Name) + " " + clauses)}
 }
 
 // tableDiff collects the clauses that change the definition old into fresh.
@@ -312,7 +312,7 @@ func (d *tableDiff) partitions(c *partitionChanges) string {
 		return ""
 	case emptied != "" && slices.Equal(oldTexts, freshTexts):
 		return "TRUNCATE PARTITION " + emptied
-	case is.isHashed():
+	case is.isHashed(), emptied != "" && d.old.HasOwnPlacement():
 	case emptied != "" && len(added) == 0:
 		return "DROP PARTITION " + emptied
 	case reorganized != "" && len(is.Partitions)-len(added) == len(was.Partitions)-len(c.Reorganized):

@@ -20,7 +20,7 @@ func (s *Snapshot) ReplicaCreateTable(t *Table) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return withMariaDBCollations(CreateTableText(t, t.AutoIncStart)), nil
+	return withMariaDBAlternatives(CreateTableText(t, t.AutoIncStart)), nil
 }
 
 // ReplicaDatabaseOptions returns the name and the options of a database, as they follow CREATE DATABASE or ALTER DATABASE.
@@ -49,6 +49,22 @@ func (s *Snapshot) forReplica(t *Table) (_ *Table, err error) {
 		}
 	}
 	return &out, nil
+}
+
+// withMariaDBAlternatives adapts a table definition to MariaDB. It hides the introducer of a literal with an escape sequence,
+// which MariaDB would store unescaped and then fail to parse.
+func withMariaDBAlternatives(text string) string {
+	parts := syntax.Parts(text, 0)
+	for i := len(parts) - 2; i >= 0; i-- {
+		if p := parts[i]; p.Word == "_utf8mb4" && isEscapedLiteral(parts[i+1]) {
+			text = text[:p.From] + "/*!80000 _utf8mb4 */" + text[p.To():]
+		}
+	}
+	return withMariaDBCollations(text)
+}
+
+func isEscapedLiteral(p syntax.Part) bool {
+	return p.Kind == syntax.String && strings.Contains(p.Text, `\`)
 }
 
 // withMariaDBCollations gives each COLLATE clause with a collation of MySQL 8 an alternative for MariaDB. Each server skips the

@@ -25,7 +25,10 @@ func (a *Alteration) computesOwnValues(old *Table) bool {
 			if c.hasComputedDefault() || implicit && c.Type.Tp == column.TypeJSON { // MariaDB fills it with empty strings
 				return true
 			}
-			if c.IsStored() || c.HasDefault && !c.DefaultNull && c.isScaledDouble() {
+			if c.IsStored() || c.HasDefault && !c.DefaultNull && (c.isScaledDouble() || c.defaultsToNegativeZero()) {
+				return true
+			}
+			if c.DefaultGenerated != "" && a.Table.PortabilityOf(c, c.DefaultGenerated).Doubt() != "" {
 				return true
 			}
 		case !sameEncoding(was, c) || !sameGeneration(was, c):
@@ -38,7 +41,8 @@ func (a *Alteration) computesOwnValues(old *Table) bool {
 	// does not find the rows that such a value identifies.
 	primary := slices.IndexFunc(a.Table.Indexes, func(ix *Index) bool { return ix.Primary })
 	return a.replicaMayCopy(old) && slices.ContainsFunc(a.Table.Columns, func(c *Column) bool {
-		return c.IsStored() && a.Table.ReadsTimestamp(c) || c.isScaledDouble() && (primary < 0 || a.Table.Indexes[primary].Has(c.Offset))
+		return c.IsStored() && (a.Table.ReadsTimestamp(c) || !a.Table.isPortable(c)) ||
+			c.isScaledDouble() && (primary < 0 || a.Table.Indexes[primary].Has(c.Offset))
 	})
 }
 
@@ -77,10 +81,8 @@ func SameColumnType(a, b *Column) bool {
 // IsStored reports whether the column is generated and declared STORED.
 func (c *Column) IsStored() bool { return c.Generated != nil && c.Generated.Stored }
 
-// divides reports whether a generated column has a division. MySQL keeps fewer digits of a quotient.
-func (c *Column) divides() bool {
-	return slices.ContainsFunc(syntax.Parts(c.Generated.Expr, 0), func(p syntax.Part) bool { return p.Word == "/" })
-}
+// isPortable reports whether all servers compute the same value for the generated column c of t, given the same time zone.
+func (t *Table) isPortable(c *Column) bool { return t.PortabilityOf(c, c.Generated.Expr).Doubt() == "" }
 
 // hasScale reports whether a type is FLOAT(M,D) or DOUBLE(M,D).
 func hasScale(ft *tipb.FieldType) bool {
@@ -91,6 +93,10 @@ func hasScale(ft *tipb.FieldType) bool {
 func (c *Column) HasScale() bool { return hasScale(c.Type) }
 
 func (c *Column) isScaledDouble() bool { return c.Type.Tp == column.TypeDouble && c.HasScale() }
+
+func (c *Column) defaultsToNegativeZero() bool {
+	return column.EvalOf(c.Type) == column.EvalReal && strings.HasPrefix(c.Default, "-") && strings.Trim(c.Default, "-0.") == ""
+}
 
 // RoundLikeMySQL returns the number that MySQL and MariaDB store for v in a FLOAT(M,D) or DOUBLE(M,D), and v for other types. They
 // round the fraction alone, so the result need not be the closest to its decimal text.
@@ -167,5 +173,5 @@ func (t *Table) PlacesNullElsewhere() bool {
 
 // HasOwnPlacement reports whether the partitions of a table may have other rows on a MySQL replica.
 func (t *Table) HasOwnPlacement() bool {
-	return t.Partitioning.Method == PartitionByKey || t.PlacesNullElsewhere()
+	return t.Partitioning.Method == PartitionByKey || t.PlacesNullElsewhere() || t.UnportablePlacement() != ""
 }

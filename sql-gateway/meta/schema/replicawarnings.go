@@ -15,14 +15,16 @@ func (s *Snapshot) ReplicaWarnings(t *Table) (warnings []Warning) {
 		warnings = append(warnings, Warnf(mysql.ErrBinlogUnsafeStatement, format, args...))
 	}
 	for _, c := range t.Named() {
+		if c.Generated != nil && hasForeignEscape(c.Generated.Expr) || hasForeignEscape(c.DefaultGenerated) {
+			warn("A MariaDB replica misreads the escape sequence in the expression of column %s of %s.%s", c.Name, t.DB, t.Name)
+		}
 		switch {
-		case c.Generated != nil && strings.Contains(c.Generated.Expr, `\\`):
-			warn("A MariaDB replica misreads the backslash in the expression of column %s of %s.%s", c.Name, t.DB, t.Name)
 		case !c.IsStored():
 		case t.ReadsTimestamp(c):
 			warn("A MySQL replica computes column %s of %s.%s in its own time zone, and may get other values", c.Name, t.DB, t.Name)
-		case c.divides():
-			warn("A MySQL replica computes column %s of %s.%s with fewer digits of a quotient", c.Name, t.DB, t.Name)
+		case !t.isPortable(c):
+			warn("A MySQL replica computes column %s of %s.%s itself, and may get other values from %s",
+				c.Name, t.DB, t.Name, t.PortabilityOf(c, c.Generated.Expr).Doubt())
 		}
 	}
 	mixed := func(child, parent *Table, f *ForeignKey) {
@@ -43,6 +45,17 @@ func (s *Snapshot) ReplicaWarnings(t *Table) (warnings []Warning) {
 		}
 	}
 	return warnings
+}
+
+// hasForeignEscape reports whether an expression has an escape sequence in a literal whose introducer the log cannot hide.
+func hasForeignEscape(text string) bool {
+	parts := syntax.Parts(text, 0)
+	for i := 1; i < len(parts); i++ {
+		if before := parts[i-1].Word; strings.HasPrefix(before, "_") && before != "_utf8mb4" && isEscapedLiteral(parts[i]) {
+			return true
+		}
+	}
+	return false
 }
 
 // storedFromKey returns a stored generated column that reads a column of the foreign key f, or nil.

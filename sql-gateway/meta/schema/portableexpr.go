@@ -1,0 +1,498 @@
+package schema
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/charset"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/pingcap/tidb/pkg/parser/opcode"
+	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
+
+	"github.com/scree-db/scree/codec/column"
+)
+
+// An expression is portable if MySQL, MariaDB and Scree are known to store the same value for it. This is an allowlist of
+// operations by the classes of their operands: what it does not name is not portable.
+
+// Portability is the result of checking an expression that fills a column.
+type Portability struct {
+	// Obstacle names the first part that is not portable, such as "RAND()". It is empty if there is none.
+	Obstacle string
+	// Exceptions are the rows for which an otherwise portable expression is not.
+	Exceptions []Exception
+	// Columns are the columns that the expression reads, also through virtual columns.
+	Columns []*Column
+}
+
+// Exception is a part of an expression that is portable only for some values.
+type Exception struct {
+	// Where is the condition for the other rows, and Part names the part.
+	Where, Part string
+	// IsQuotient is set if the part is a division whose result is stored as it is.
+	IsQuotient bool
+}
+
+// Doubt names a part that is not portable for all rows, or returns "".
+func (p *Portability) Doubt() string {
+	if p.Obstacle == "" && len(p.Exceptions) > 0 {
+		return p.Exceptions[0].Part
+	}
+	return p.Obstacle
+}
+
+// PortabilityOf checks the expression text, whose result is stored in the column c of t.
+func (t *Table) PortabilityOf(c *Column, text string) *Portability {
+	p := &portabilityCheck{table: t}
+	p.fill(c, text)
+	return &p.Portability
+}
+
+// valueClass is a set of the kinds of values that the allowlist distinguishes. An operand has one, or none if it is unknown.
+type valueClass uint16
+
+const (
+	nullClass valueClass = 1 << iota
+	integerClass
+	decimalClass // servers agree on its value, but not on the zeros in its text
+	doubleClass
+	textClass
+	bytesClass
+	dateClass
+	datetimeClass
+	timestampClass
+	jsonClass
+	unquotedClass // the text of a JSON value
+
+	exactClasses    = integerClass | decimalClass
+	numberClasses   = exactClasses | doubleClass
+	temporalClasses = dateClass | datetimeClass | timestampClass
+	printedClasses  = integerClass | textClass | dateClass // they have the same text everywhere
+)
+
+// operand describes the result of a part of an expression.
+type operand struct {
+	class    valueClass
+	fraction int32 // digits of fractional seconds
+	// plain is set for a constant text in ASCII. collated is set for a text with the collation of a column.
+	plain, collated bool
+	// document is the expression for a JSON value that depends on the row. fromText is set if a text column holds it: MariaDB then
+	// keeps its spelling.
+	document string
+	fromText bool
+}
+
+func (o operand) is(classes valueClass) bool { return o.class&(classes|nullClass) != 0 }
+
+func allAre(operands []operand, classes valueClass) bool {
+	return !slices.ContainsFunc(operands, func(o operand) bool { return !o.is(classes) })
+}
+
+type portabilityCheck struct {
+	Portability
+	table *Table
+	root  ast.ExprNode
+}
+
+func (p *portabilityCheck) reject(part string) operand {
+	if p.Obstacle == "" {
+		p.Obstacle = part
+	}
+	return operand{}
+}
+
+func (p *portabilityCheck) text(n ast.ExprNode) string {
+	text, err := ExprText(n)
+	if err != nil {
+		p.reject(err.Error())
+	}
+	return text
+}
+
+func (p *portabilityCheck) fill(c *Column, text string) {
+	node, err := ParseExpr(text)
+	if err != nil {
+		p.reject(text)
+		return
+	}
+	if p.root == nil {
+		p.root = node
+		for inner, ok := node.(*ast.ParenthesesExpr); ok; inner, ok = p.root.(*ast.ParenthesesExpr) {
+			p.root = inner.Expr
+		}
+	}
+	from, to := p.operand(node), operandOf(c)
+	if !p.converts(from, to, c.Type.Decimal) || c.HasScale() || len(c.Type.Elems) > 0 && !from.is(textClass) {
+		p.reject("the conversion of " + text + " to " + TypeString(c.Type))
+	}
+}
+
+func operandOf(c *Column) operand {
+	switch ft := c.Type; {
+	case ft.Tp == column.TypeDecimal, isIntegerType(ft.Tp) && mysql.HasZerofillFlag(uint(ft.Flag)):
+		return operand{class: decimalClass}
+	case isIntegerType(ft.Tp):
+		return operand{class: integerClass}
+	case ft.Tp == column.TypeFloat, ft.Tp == column.TypeDouble:
+		return operand{class: doubleClass}
+	case ft.Tp == column.TypeDate:
+		return operand{class: dateClass}
+	case ft.Tp == column.TypeDatetime:
+		return operand{class: datetimeClass, fraction: max(ft.Decimal, 0)}
+	case ft.Tp == column.TypeTimestamp:
+		return operand{class: timestampClass, fraction: max(ft.Decimal, 0)}
+	case ft.Tp == column.TypeJSON:
+		return operand{class: jsonClass, document: c.Reference()}
+	case c.IsString() && ft.Charset == charset.CharsetBin:
+		return operand{class: bytesClass}
+	case c.IsString():
+		return operand{class: textClass, collated: true}
+	}
+	return operand{}
+}
+
+// converts reports whether a value is converted to a type in the same way everywhere. scale is that of a DECIMAL.
+func (p *portabilityCheck) converts(from, to operand, scale int32) bool {
+	switch {
+	case from.class == nullClass:
+		return true
+	case to.class == jsonClass:
+		return from.class == jsonClass || from.plain
+	case from.document != "":
+		return p.convertsDocument(from, to, scale)
+	}
+	switch to.class {
+	case integerClass, decimalClass:
+		return from.is(exactClasses)
+	case doubleClass:
+		return from.is(numberClasses)
+	case textClass:
+		return from.is(printedClasses)
+	case bytesClass:
+		return from.is(bytesClass) || from.plain
+	case dateClass, datetimeClass:
+		return from.is(temporalClasses) && from.fraction <= to.fraction
+	case timestampClass:
+		return from.is(timestampClass) && from.fraction <= to.fraction
+	}
+	return false
+}
+
+// convertsDocument adds the exception for the JSON values that are not scalars in the plain notation of a type.
+func (p *portabilityCheck) convertsDocument(from, to operand, scale int32) bool {
+	matches := func(pattern string) string { return "JSON_UNQUOTE(" + from.document + ") REGEXP '^(" + pattern + ")$'" }
+	const plainNumber = "-?[0-9]{1,9}([.][0-9]{1,6})?"
+	known := ""
+	switch unquoted := from.class == unquotedClass; {
+	case to.class == textClass && (unquoted || !from.fromText):
+		known = "JSON_TYPE(" + from.document + ") IN ('STRING', 'INTEGER', 'UNSIGNED INTEGER', 'BOOLEAN', 'NULL')"
+		if !from.fromText {
+			known += " OR " + matches(plainNumber)
+		}
+	case to.class == integerClass, to.class == decimalClass && scale <= 0:
+		known = matches("-?[0-9]+")
+	case to.class == decimalClass:
+		known = matches(fmt.Sprintf("-?[0-9]+|-?[0-9]{1,%d}[.][0-9]{1,%d}", 15-min(scale, 6), min(scale, 6)))
+	case to.class == doubleClass:
+		known = matches(plainNumber)
+	case to.class == dateClass && unquoted:
+		known = matches("[0-9]{4}-[0-9]{2}-[0-9]{2}")
+	case to.class == datetimeClass && unquoted:
+		known = matches("[0-9]{4}-[0-9]{2}-[0-9]{2}([ T][0-9]{2}:[0-9]{2}:[0-9]{2})?")
+	default:
+		return false
+	}
+	p.Exceptions = append(p.Exceptions, Exception{Where: "NOT (" + known + ")", Part: "the conversion of a JSON value"})
+	return true
+}
+
+// scalars returns the operands of an operation that takes the text of a JSON value as any other text.
+func (p *portabilityCheck) scalars(nodes ...ast.ExprNode) []operand {
+	out := make([]operand, len(nodes))
+	for i, n := range nodes {
+		if out[i] = p.operand(n); out[i].class == unquotedClass && p.convertsDocument(out[i], operand{class: textClass}, 0) {
+			out[i] = operand{class: textClass, collated: true}
+		}
+	}
+	return out
+}
+
+func (p *portabilityCheck) operand(node ast.ExprNode) (result operand) {
+	switch n := node.(type) {
+	case *ast.ParenthesesExpr:
+		return p.operand(n.Expr)
+	case *ast.ColumnNameExpr:
+		return p.column(n.Name.Name.O)
+	case *driver.ValueExpr:
+		result = literalOperand(n)
+	case *ast.IsNullExpr:
+		p.operand(n.Expr)
+		return operand{class: integerClass}
+	case *ast.UnaryOperationExpr:
+		if v := p.operand(n.V); n.Op == opcode.Minus && v.is(numberClasses) {
+			result = v
+		} else if (n.Op == opcode.Not || n.Op == opcode.Not2) && v.is(integerClass) {
+			result.class = integerClass
+		}
+	case *ast.BinaryOperationExpr:
+		result = p.binary(n)
+	case *ast.BetweenExpr:
+		result = compared(p.scalars(n.Expr, n.Left, n.Right), false)
+	case *ast.PatternInExpr:
+		result = compared(p.scalars(append([]ast.ExprNode{n.Expr}, n.List...)...), true)
+	case *ast.CaseExpr:
+		result = p.caseWhen(n)
+	case *ast.FuncCastExpr:
+		result = p.cast(n)
+	case *ast.FuncCallExpr:
+		if result = p.call(n); result.class == 0 {
+			return p.reject(strings.ToUpper(n.FnName.L) + "()")
+		}
+	}
+	if result.class == 0 {
+		return p.reject(p.text(node))
+	}
+	return result
+}
+
+func (p *portabilityCheck) column(name string) operand {
+	c := p.table.Column(name)
+	if c == nil {
+		return p.reject(name)
+	}
+	if !slices.Contains(p.Columns, c) {
+		if p.Columns = append(p.Columns, c); c.Generated != nil && !c.IsStored() {
+			p.fill(c, c.Generated.Expr)
+		}
+	}
+	return operandOf(c)
+}
+
+func literalOperand(v *driver.ValueExpr) operand {
+	o := operand{}
+	switch v.Kind() {
+	case driver.KindNull:
+		o.class = nullClass
+	case driver.KindInt64, driver.KindUint64:
+		o.class = integerClass
+	case driver.KindMysqlDecimal:
+		o.class = decimalClass
+	case driver.KindFloat64:
+		o.class = doubleClass
+	case driver.KindString:
+		o.plain = !strings.ContainsFunc(v.GetString(), func(r rune) bool { return r >= utf8.RuneSelf })
+		if set := v.Type.GetCharset(); set == "" || strings.HasPrefix(set, "utf8") || o.plain && (set == "latin1" || set == "ascii") {
+			o.class = textClass
+		}
+	}
+	return o
+}
+
+// numericResult returns the result of arithmetic on numbers, or of a choice among them.
+func numericResult(operands []operand) operand {
+	for _, step := range [][2]valueClass{{integerClass, integerClass}, {exactClasses, decimalClass}, {numberClasses, doubleClass}} {
+		if allAre(operands, step[0]) {
+			return operand{class: step[1]}
+		}
+	}
+	return operand{}
+}
+
+// chosen returns the result of a choice among operands.
+func chosen(operands []operand) operand {
+	for _, class := range []valueClass{textClass, dateClass} {
+		if allAre(operands, class) {
+			return operand{class: class}
+		}
+	}
+	return numericResult(operands)
+}
+
+// compared returns the result of comparing the first operand with the others. Texts must be tested for equality with literals in
+// ASCII. The collation of two literals depends on the session.
+func compared(operands []operand, equality bool) operand {
+	first := operands[0]
+	texts := equality && first.collated &&
+		!slices.ContainsFunc(operands[1:], func(o operand) bool { return !o.plain })
+	if texts || allAre(operands, numberClasses) || allAre(operands, dateClass|datetimeClass) {
+		return operand{class: integerClass}
+	}
+	return operand{}
+}
+
+func (p *portabilityCheck) binary(n *ast.BinaryOperationExpr) operand {
+	operands := p.scalars(n.L, n.R)
+	switch n.Op {
+	case opcode.Plus, opcode.Minus, opcode.Mul, opcode.Mod:
+		return numericResult(operands)
+	case opcode.IntDiv, opcode.LogicAnd, opcode.LogicOr:
+		if allAre(operands, integerClass) {
+			return operand{class: integerClass}
+		}
+	case opcode.Div:
+		if !allAre(operands, exactClasses) {
+			return numericResult(operands)
+		}
+		// MySQL rounds a quotient to div_precision_increment more digits, by default four. MariaDB and Scree keep nine.
+		p.Exceptions = append(p.Exceptions, Exception{
+			Where: fmt.Sprintf("(%s * 10000) %% %s <> 0", p.text(n.L), p.text(n.R)),
+			Part:  "a division with its own number of digits", IsQuotient: p.root == ast.ExprNode(n),
+		})
+		return operand{class: decimalClass}
+	case opcode.EQ, opcode.NE, opcode.NullEQ:
+		return compared(operands, true)
+	case opcode.LT, opcode.LE, opcode.GT, opcode.GE:
+		return compared(operands, false)
+	default:
+	}
+	return operand{}
+}
+
+func (p *portabilityCheck) caseWhen(n *ast.CaseExpr) operand {
+	var results []ast.ExprNode
+	for _, when := range n.WhenClauses {
+		condition := p.scalars(when.Expr)[0]
+		if n.Value != nil {
+			condition = compared(append(p.scalars(n.Value), condition), true)
+		}
+		if results = append(results, when.Result); !condition.is(integerClass) {
+			return operand{}
+		}
+	}
+	if n.ElseClause != nil {
+		results = append(results, n.ElseClause)
+	}
+	return chosen(p.scalars(results...))
+}
+
+func (p *portabilityCheck) cast(n *ast.FuncCastExpr) operand {
+	to := operand{class: map[byte]valueClass{
+		mysql.TypeLonglong: integerClass, mysql.TypeNewDecimal: decimalClass, mysql.TypeDouble: doubleClass,
+		mysql.TypeVarString: textClass, mysql.TypeDate: dateClass, mysql.TypeDatetime: datetimeClass,
+	}[n.Tp.GetType()]}
+	scale := int32(max(n.Tp.GetDecimal(), 0))
+	if to.class == datetimeClass {
+		to.fraction = scale
+	}
+	from := p.operand(n.Expr)
+	if n.Tp.IsArray() || to.class == textClass && n.Tp.GetCharset() == charset.CharsetBin || !p.converts(from, to, scale) {
+		return operand{}
+	}
+	return to
+}
+
+// signature has the classes of a function's arguments and of its result.
+type signature struct {
+	args   []valueClass
+	result valueClass
+}
+
+// portableFunctions has the functions whose result has a fixed class.
+var portableFunctions = func() map[string][]signature {
+	out := map[string][]signature{}
+	add := func(names string, result valueClass, args ...valueClass) {
+		for name := range strings.FieldsSeq(names) {
+			out[name] = append(out[name], signature{args, result})
+		}
+	}
+	add("length char_length crc32", integerClass, textClass|bytesClass)
+	add("lower upper trim ltrim rtrim", textClass, textClass)
+	add("ltrim rtrim", bytesClass, bytesClass)
+	add("hex md5 sha1", textClass, textClass|bytesClass)
+	add("sha2", textClass, textClass|bytesClass, integerClass)
+	add("left right substr", textClass, textClass, integerClass)
+	add("substr", textClass, textClass, integerClass, integerClass)
+	add("substring_index", textClass, textClass, textClass, integerClass)
+	add("replace", textClass, textClass, textClass, textClass)
+	add("abs floor ceiling", integerClass, integerClass)
+	add("abs floor ceiling round", decimalClass, decimalClass)
+	add("round truncate", decimalClass, exactClasses, integerClass)
+	add("abs", doubleClass, doubleClass)
+	add("year quarter month dayofmonth dayofweek weekday dayofyear hour minute second to_days", integerClass, temporalClasses)
+	add("datediff", integerClass, temporalClasses, temporalClasses)
+	add("date", dateClass, temporalClasses)
+	add("curdate utc_date", dateClass)
+	add("now", timestampClass)
+	add("utc_timestamp", datetimeClass)
+	add("unix_timestamp", integerClass)
+	return out
+}()
+
+func (p *portabilityCheck) call(n *ast.FuncCallExpr) operand {
+	name := functionName(n)
+	switch name {
+	case ast.JSONExtract, ast.JSONUnquote, "json_value":
+		return p.extraction(name, n.Args)
+	case ast.DateAdd, ast.DateSub, ast.AddDate, ast.SubDate:
+		unit, ok := n.Args[len(n.Args)-1].(*ast.TimeUnitExpr)
+		days := ok &&
+			slices.Contains([]ast.TimeUnitType{ast.TimeUnitDay, ast.TimeUnitWeek, ast.TimeUnitMonth, ast.TimeUnitYear}, unit.Unit)
+		if from := p.operand(n.Args[0]); days && from.is(dateClass|datetimeClass) && p.operand(n.Args[1]).is(integerClass) {
+			return from
+		}
+		return operand{}
+	}
+	args := p.scalars(n.Args...)
+	switch {
+	case name == ast.Concat && allAre(args, printedClasses), name == ast.ConcatWS && allAre(args, printedClasses):
+		return operand{class: textClass}
+	case name == ast.Coalesce, name == ast.Ifnull:
+		return chosen(args)
+	case name == ast.If && len(args) == 3 && args[0].is(integerClass):
+		return chosen(args[1:])
+	case name == ast.Nullif && len(args) == 2 && compared(args, true).class != 0:
+		return chosen(args[:1])
+	case name == ast.Greatest, name == ast.Least, name == ast.Mod:
+		return numericResult(args)
+	case name == ast.JSONArray && allAre(args, integerClass), name == ast.JSONObject && len(args) == 0:
+		return operand{class: textClass, plain: true}
+	case name == ast.Now && len(args) == 1:
+		if digits, ok := n.Args[0].(*driver.ValueExpr); ok {
+			return operand{class: timestampClass, fraction: int32(digits.GetInt64())}
+		}
+	}
+	for _, s := range portableFunctions[name] {
+		if slices.EqualFunc(args, s.args, operand.is) {
+			return operand{class: s.result, collated: s.result == textClass && args[0].collated && !isDigest(name)}
+		}
+	}
+	return operand{}
+}
+
+// isDigest reports whether a function's result has the collation of the session, not that of its argument.
+func isDigest(name string) bool {
+	return slices.Contains([]string{ast.Hex, ast.MD5, ast.SHA1, ast.SHA2}, name)
+}
+
+// extraction checks the functions that read one value of a JSON document.
+func (p *portabilityCheck) extraction(name string, args []ast.ExprNode) operand {
+	if len(args) == 0 {
+		return operand{}
+	}
+	from := p.operand(args[0])
+	if name == ast.JSONUnquote {
+		if from.class != jsonClass {
+			return operand{}
+		}
+		from.class = unquotedClass
+		return from
+	}
+	path, ok := args[len(args)-1].(*driver.ValueExpr)
+	if len(args) != 2 || !ok || strings.Contains(path.GetString(), "*") || !from.is(jsonClass|textClass) {
+		return operand{}
+	}
+	out := operand{
+		class: jsonClass, fromText: from.fromText || from.class == textClass,
+		document: "JSON_EXTRACT(" + p.text(args[0]) + ", " + p.text(path) + ")",
+	}
+	if name != ast.JSONExtract { // MariaDB's JSON_VALUE has 1 for true
+		out.class = unquotedClass
+		p.Exceptions = append(p.Exceptions, Exception{
+			Where: "JSON_TYPE(" + out.document + ") = 'BOOLEAN'", Part: "JSON_VALUE() of a boolean",
+		})
+	}
+	return out
+}

@@ -1,0 +1,63 @@
+package schema
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/charset"
+
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+)
+
+// MySQL, MariaDB and Scree are known to order text alike only if it is printable ASCII, in one of the common collations.
+
+// portableCollations are the suffixes of the names of those collations.
+var portableCollations = []string{"_bin", "_general_ci", "_unicode_ci", "_unicode_520_ci", "_0900_ai_ci", "latin1_swedish_ci"}
+
+func (c *Column) isCollated() bool { return isText(c.Type) && c.Type.Charset != charset.CharsetBin }
+
+func isPrintableASCII(text string) bool {
+	return !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' })
+}
+
+// UnportableOrder returns the condition for the rows that other servers may sort differently by c. It is "" if there are none.
+func (c *Column) UnportableOrder() string {
+	if !c.isCollated() {
+		return ""
+	}
+	if !slices.ContainsFunc(portableCollations, func(suffix string) bool { return strings.HasSuffix(CollationName(c.Type), suffix) }) {
+		return "TRUE"
+	}
+	return "CONVERT(" + c.Reference() + " USING utf8mb4) COLLATE utf8mb4_bin REGEXP '[^ -~]'"
+}
+
+// portablePartitionWords are the functions and operators of partitioning expressions that all servers compute alike.
+var portablePartitionWords = strings.Fields("year quarter month dayofmonth dayofweek weekday dayofyear yearweek hour minute " +
+	"second to_days to_seconds time_to_sec datediff unix_timestamp extract from year_month day abs floor ceiling mod div")
+
+// UnportablePlacement returns the condition for the rows that other servers may keep in another partition of t. It is ""
+// if there are none. It leaves out KEY partitioning and what PlacesNullElsewhere reports.
+func (t *Table) UnportablePlacement() string {
+	p := t.Partitioning
+	if slices.ContainsFunc(syntax.Parts(p.Function, 0), func(part syntax.Part) bool {
+		return part.Kind == syntax.Word && !slices.Contains(portablePartitionWords, part.Word)
+	}) {
+		return "TRUE"
+	}
+	plainBounds := !slices.ContainsFunc(p.Partitions, func(part *Partition) bool {
+		return slices.ContainsFunc(slices.Concat(part.Values...), func(v PartitionValue) bool { return !isPrintableASCII(v.Text) })
+	})
+	var conditions []string
+	for _, offset := range t.PartitionColumns() {
+		switch c := t.Columns[offset]; {
+		case c.Generated != nil && !c.IsStored() && !t.isPortable(c):
+			return "TRUE"
+		case !c.isCollated(), p.IsList() && (plainBounds || strings.HasSuffix(CollationName(c.Type), "_bin")):
+		case !plainBounds:
+			return "TRUE"
+		default:
+			conditions = append(conditions, c.UnportableOrder())
+		}
+	}
+	return strings.Join(conditions, " OR ")
+}
