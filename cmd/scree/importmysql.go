@@ -111,6 +111,9 @@ func (m *migrateFlags) compare(cmd *cobra.Command, o mysqlimport.Options) error 
 		return explainLogin(err)
 	}
 	out := cmd.OutOrStdout()
+	for _, what := range c.NotCompared {
+		fmt.Fprintf(out, "Not compared: %s.\n", what)
+	}
 	for _, d := range c.Differences {
 		fmt.Fprintln(out, d)
 	}

@@ -47,6 +47,24 @@ func TestDefinitions(t *testing.T) {
 				require.ErrorContains(t, err, "--log-slave-updates")
 			})
 		}
+		t.Run("verify compares whole definitions", func(t *testing.T) {
+			o := f.database(t, "scree_whole", `CREATE TABLE t (id INT PRIMARY KEY, p INT, s VARCHAR(9), d DATETIME(6), n INT DEFAULT -1,
+				e ENUM('a', 'b') COLLATE utf8mb4_bin, ts TIMESTAMP(3) NULL DEFAULT NOW(3) ON UPDATE NOW(3), b BINARY(3) DEFAULT 0x6100,
+				UNIQUE u (s(3)), CONSTRAINT f FOREIGN KEY (p) REFERENCES t (id) ON DELETE CASCADE, CONSTRAINT c CHECK (LENGTH(s) > 1))`)
+			copyExactly(t, o)
+			require.Empty(t, differences(t, o))
+			run(t, f.cluster, `ALTER TABLE scree_whole.t DROP FOREIGN KEY f, DROP KEY u, DROP CHECK c, ALTER n SET DEFAULT 1;
+				ALTER TABLE scree_whole.t MODIFY d DATETIME, MODIFY e ENUM('a', 'B') COLLATE utf8mb4_bin, ADD UNIQUE u (s),
+				ADD FOREIGN KEY (p) REFERENCES scree_whole.t (id), ADD CHECK (LENGTH(s) > 2)`)
+			const differs = "table scree_whole.t differs: "
+			require.Equal(t, []string{
+				differs + "column d is datetime(6) at the source, datetime in the cluster",
+				differs + "column e is enum('a','b') utf8mb4_bin at the source, enum('a','B') utf8mb4_bin in the cluster",
+				differs + "it has [check (length(s) > 1), foreign key (p) to t(id) on delete cascade, unique key (s(3))] at the source, " +
+					"[check (length(s) > 2), foreign key (p) to t(id), unique key (s)] in the cluster",
+				differs + "the default of column n is -1 at the source, 1 in the cluster",
+			}, differences(t, o))
+		})
 		t.Run("verify compares types and keys", func(t *testing.T) {
 			o := f.database(t, "scree_types", "CREATE TABLE t (a INT, b VARCHAR(9) COLLATE utf8mb4_general_ci, c INT, UNIQUE u (c))")
 			copyExactly(t, o)

@@ -138,6 +138,7 @@ func testVerification(t *testing.T, f *fixture) {
 		CREATE TABLE wider (a INT, b INT); CREATE TABLE extra (a INT);
 		CREATE TRIGGER y BEFORE INSERT ON pairs FOR EACH ROW SET @a = 2; CREATE TRIGGER x BEFORE INSERT ON pairs FOR EACH ROW SET @a = 1`)
 	require.Equal(t, []string{
+		"table scree_verify.computed differs: column b is int as (a + 1) virtual at the source, int as (a + 2) virtual in the cluster",
 		"table scree_verify.computed differs: values differ in column b (int)",
 		"table scree_verify.crossed differs: the same values belong to other rows",
 		"table scree_verify.empty_text differs: values differ in column a (text utf8mb4)",

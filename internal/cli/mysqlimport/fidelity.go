@@ -25,6 +25,9 @@ func (c *copier) checkDefinitions(ctx context.Context) error {
 			if c.Follow && strings.Contains(col.fullType, "mariadb-5.3") {
 				c.result.addProblem("%s has the format of MariaDB 5.3, which cannot be followed; run ALTER TABLE ... FORCE at the source", what)
 			}
+			if (col.charset == "" || col.charset == "binary") && hasPaddedMember(col) {
+				c.result.addProblem("%s has a binary member that loses its trailing spaces", what)
+			}
 			if err := c.result.addRefusal(what, c.copyDefault(ctx, t, col)); err != nil {
 				return err
 			}
@@ -59,6 +62,12 @@ func (c *copier) checkDefinitions(ctx context.Context) error {
 		c.result.addNote("The source has binlog-do-db or binlog-ignore-db: it does not log DDL from sessions in an excluded database.")
 	}
 	return c.checkCascades(ctx)
+}
+
+func hasPaddedMember(c column) bool {
+	return slices.ContainsFunc(syntax.Parts(c.fullType, 0), func(p syntax.Part) bool {
+		return p.Kind == syntax.String && strings.HasSuffix(p.Value(0), " ")
+	})
 }
 
 // hasLongCharacters reports whether the column can hold characters that utf8mb3 lacks.

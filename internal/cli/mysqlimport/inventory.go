@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -26,9 +25,7 @@ func (o object) quoted() string { return sqlquote.Identifier(o.db) + "." + sqlqu
 // table is a base table.
 type table struct {
 	object
-	columns []column
-	// constraints has the columns of the unique and foreign keys, sorted.
-	constraints   []string
+	columns       []column
 	engine        string
 	transactional bool
 	bytes         int64 // estimated data size
@@ -108,10 +105,7 @@ func (inv *inventory) addTables(ctx context.Context, q querier, db string, trans
 			inv.unsupported = append(inv.unsupported, object{kind, db, name})
 		}
 	}
-	if err := addColumns(ctx, q, db, byName); err != nil {
-		return err
-	}
-	return addConstraints(ctx, q, db, byName)
+	return addColumns(ctx, q, db, byName)
 }
 
 func addColumns(ctx context.Context, q querier, db string, byName map[string]*table) error {
@@ -131,23 +125,6 @@ func addColumns(ctx context.Context, q querier, db string, byName map[string]*ta
 		c.generated = c.stored || strings.Contains(extra, "VIRTUAL")
 		if t := byName[row[0]]; t != nil {
 			t.columns = append(t.columns, c)
-		}
-	}
-	return err
-}
-
-func addConstraints(ctx context.Context, q querier, db string, byName map[string]*table) error {
-	rows, err := queryRows(ctx, q, "SELECT table_name, GROUP_CONCAT(column_name ORDER BY ordinal_position), referenced_table_name"+
-		" FROM information_schema.key_column_usage WHERE table_schema = "+quoteText(db)+" AND column_name IS NOT NULL"+
-		" GROUP BY table_name, constraint_name, referenced_table_name")
-	for _, row := range rows {
-		text := "unique key (" + row[1] + ")"
-		if row[2] != "" {
-			text = "foreign key (" + row[1] + ") to " + row[2]
-		}
-		if t := byName[row[0]]; t != nil {
-			t.constraints = append(t.constraints, strings.ToLower(text))
-			slices.Sort(t.constraints)
 		}
 	}
 	return err

@@ -259,8 +259,8 @@ func (c *tableCopier) insertTypedRows(ctx context.Context, columns []column) err
 func (c column) selectExpr() string {
 	name := sqlquote.Identifier(c.name)
 	switch {
-	case c.kind == "float": // the text of a FLOAT has only six digits
-		return name + " + 0e0"
+	case c.kind == "float": // the text of a FLOAT has only six digits; adding zero would change -0
+		return name + " * 1e0"
 	case c.copiedAsNumber():
 		return "CAST(" + name + " AS UNSIGNED)"
 	case c.kind == "year": // the driver converts it to a number, and 0 would load as 2000

@@ -18,12 +18,18 @@ type Comparison struct {
 	Tables int
 	// Differences names each object that differs or could not be compared, with the reason.
 	Differences []string
+	// NotCompared names what Verify leaves out, in general and of single tables.
+	NotCompared []string
 }
+
+// neverCompared is the first element of Comparison.NotCompared.
+const neverCompared = "partitioning, table options and comments; names, direction and visibility of indexes and constraints; " +
+	"the text of views and stored programs; accounts"
 
 // verifyTimeout bounds how long writes at the source are blocked while the cluster catches up.
 const verifyTimeout = 10 * time.Second
 
-// Verify compares the databases of the source with those of the cluster: which objects exist, the columns and constraints of
+// Verify compares the databases of the source with those of the cluster: which objects exist, the definitions of
 // tables, the order of triggers, and all rows. It blocks writes at the source until the cluster has caught up, and then reads
 // snapshots of both sides.
 func Verify(ctx context.Context, o Options) (*Comparison, error) {
@@ -46,7 +52,7 @@ func Verify(ctx context.Context, o Options) (*Comparison, error) {
 	if err := catchUp(ctx); err != nil { // without blocking writes, so that little remains for later
 		return nil, err
 	}
-	result := new(Comparison)
+	result := &Comparison{NotCompared: []string{neverCompared}}
 	if result.Differences, err = o.Source.hiddenObjects(ctx, from, databases); err != nil {
 		return nil, fmt.Errorf("source: %w", err)
 	}
@@ -69,6 +75,9 @@ func Verify(ctx context.Context, o Options) (*Comparison, error) {
 		}
 	}
 	result.Tables, result.Differences = len(tables), append(result.Differences, differences...)
+	if err := result.compareTables(ctx, from, to, tables, here); err != nil {
+		return nil, err
+	}
 
 	n := max(o.Connections, 1)
 	var conns []*sql.Conn // one for each reader of the source
@@ -159,40 +168,27 @@ func compareObjects(source, cluster *inventory) (tables []*table, differences []
 	}
 	for _, t := range source.tables {
 		if key := strings.ToLower(t.String()); strings.EqualFold(here[key].detail, there[key].detail) {
-			tables, differences = append(tables, t), append(differences, compareDefinitions(t, here[key].table)...)
+			tables = append(tables, t)
 		}
 	}
 	return tables, differences
 }
 
-// compareDefinitions describes how the types and constraints of a table differ from those of its copy, which has the same columns.
-func compareDefinitions(source, copied *table) (differences []string) {
-	differ := func(what, there, here string) {
-		if there != here {
-			differences = append(differences, fmt.Sprintf("%s differs: %s %s at the source, %s in the cluster", source, what, there, here))
+// compareTables adds the differences between the definitions of the source's tables and those of their copies.
+func (c *Comparison) compareTables(ctx context.Context, from, to querier, tables []*table, cluster *inventory) error {
+	copies := cluster.outlines()
+	for _, t := range tables {
+		copied := copies[strings.ToLower(t.String())].table
+		there, err := queryRow(ctx, from, "SHOW CREATE TABLE "+t.quoted())
+		if err != nil {
+			return fmt.Errorf("source: %s: %w", t, err)
 		}
+		here, err := queryRow(ctx, to, "SHOW CREATE TABLE "+copied.quoted())
+		if err != nil {
+			return fmt.Errorf("%s: %w", t, err)
+		}
+		differences, skipped := compareDefinitions(t, copied, there[definitionColumns["table"]], here[definitionColumns["table"]])
+		c.Differences, c.NotCompared = append(c.Differences, differences...), append(c.NotCompared, skipped...)
 	}
-	for i, c := range source.columns {
-		differ("column "+c.name+" is", c.comparedType(), copied.columns[i].comparedType())
-	}
-	differ("it has", "["+strings.Join(source.constraints, ", ")+"]", "["+strings.Join(copied.constraints, ", ")+"]")
-	return differences
-}
-
-// comparedType returns the parts of a column's type that all servers report alike.
-func (c column) comparedType() string {
-	text := c.kind
-	if slices.Contains([]string{"char", "varchar", "binary", "varbinary", "decimal", "bit"}, c.kind) {
-		text, _, _ = strings.Cut(strings.ToLower(c.fullType), " ")
-	}
-	if c.kind != "enum" && c.kind != "set" && strings.Contains(c.fullType, " unsigned") {
-		text += " unsigned"
-	}
-	if c.charset != "" && c.charset != "binary" && c.kind != "json" {
-		text += " " + strings.Replace(c.collation, "utf8mb3", "utf8", 1)
-	}
-	if !c.nullable && !c.generated {
-		text += " not null"
-	}
-	return text
+	return nil
 }
