@@ -45,7 +45,7 @@ func (w *workload) addColumn(t *table) {
 func (w *workload) modifyColumn(t *table) {
 	old := w.writable(t)
 	f := old.family
-	if others := conversions[f]; others != nil && w.oneIn(2) {
+	if others := conversions[f]; others != nil && w.oneIn(2) && !old.computed { // else the cluster may stop
 		f = pick(w.random, others...)
 	}
 	c := w.newColumn(w.typeOf(f), old.nullable != w.oneIn(5))
@@ -65,7 +65,7 @@ func (w *workload) modifyColumn(t *table) {
 	if f == floats { // in place, MySQL and MariaDB keep the digits that the new type lacks, and the cluster stops
 		change += ", ALGORITHM = COPY"
 	}
-	if c.refers = old.refers; w.alter(t, change) {
+	if c.refers, c.computed = old.refers, old.computed; w.alter(t, change) {
 		*old = *c
 	}
 }

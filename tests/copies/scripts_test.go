@@ -59,6 +59,11 @@ func testScripts(t *testing.T, peer, cluster *server) {
 		require.NotEmpty(t, directive(script, "error"))
 		require.Contains(t, cluster.awaitEnd(t, peer), directive(script, "error"))
 	})
+	t.Run("filters", func(t *testing.T) { testFilters(t, peer, cluster) })
+	t.Run("default engine", func(t *testing.T) { testDefaultEngine(t, peer, cluster) })
+	if peer.kind == mariaDB {
+		t.Run("failed replacement", func(t *testing.T) { testFailedReplacement(t, peer, cluster) })
+	}
 }
 
 func replicateScript(t *testing.T, script string, source, replica *server) *workload {

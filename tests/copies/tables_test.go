@@ -14,6 +14,7 @@ type column struct {
 	nullable, optional bool   // optional: an INSERT may omit it
 	generated, indexed bool
 	refers             bool     // the column of a foreign key
+	computed           bool     // a stored generated column reads it
 	zoned              bool     // a stored generated column that depends on the zone of the session that writes it
 	used               []string // values that were written, for conditions and duplicates
 }
@@ -67,6 +68,7 @@ func (w *workload) newGenerated(base *column) *column {
 		expr = base.name + " % 7"
 	}
 	t.value = func() string { return "NULL" }
+	base.computed = base.computed || storage == "STORED"
 	return &column{columnType: t, name: w.newName("g"), generated: true, zoned: zoned, options: " AS (" + expr + ") " + storage}
 }
 

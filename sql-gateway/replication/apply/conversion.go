@@ -93,6 +93,66 @@ func (x *alteration) lenientRisks(was, c *schema.Column) {
 	}
 }
 
+// typeFamily groups the types that are converted alike.
+type typeFamily uint8
+
+const (
+	otherFamily typeFamily = iota
+	integerFamily
+	decimalFamily
+	floatFamily
+	bitFamily
+	yearFamily
+	dateFamily // DATE, DATETIME and TIMESTAMP
+	timeFamily
+	stringFamily
+	enumFamily
+	setFamily
+	jsonFamily
+)
+
+func familyOf(c *schema.Column) typeFamily {
+	switch {
+	case isString(c):
+		return stringFamily
+	case integerBytes[c.Type.Tp] > 0:
+		return integerFamily
+	}
+	return map[int32]typeFamily{
+		column.TypeDecimal: decimalFamily, column.TypeFloat: floatFamily, column.TypeDouble: floatFamily, column.TypeBit: bitFamily,
+		column.TypeYear: yearFamily, column.TypeDate: dateFamily, column.TypeDatetime: dateFamily, column.TypeTimestamp: dateFamily,
+		column.TypeDuration: timeFamily, column.TypeEnum: enumFamily, column.TypeSet: setFamily, column.TypeJSON: jsonFamily,
+	}[c.Type.Tp]
+}
+
+// knownConversions lists the other families that the values of a family are converted to alike, apart from the risks above.
+var knownConversions = map[typeFamily][]typeFamily{
+	integerFamily: {decimalFamily, floatFamily, stringFamily, bitFamily, yearFamily, enumFamily},
+	decimalFamily: {integerFamily, floatFamily, stringFamily},
+	floatFamily:   {integerFamily, decimalFamily, stringFamily},
+	bitFamily:     {integerFamily},
+	yearFamily:    {integerFamily},
+	dateFamily:    {stringFamily},
+	timeFamily:    {stringFamily},
+	stringFamily:  {enumFamily, setFamily, jsonFamily},
+	enumFamily:    {stringFamily, integerFamily},
+	setFamily:     {stringFamily},
+	jsonFamily:    {stringFamily},
+}
+
+// unknownConversionRisks adds the values whose conversion to the type of c is not known to have the same result everywhere.
+func (x *alteration) unknownConversionRisks(was, c *schema.Column) {
+	from, to := familyOf(was), familyOf(c)
+	if c.Generated != nil || from == to || slices.Contains(knownConversions[from], to) {
+		return
+	}
+	where := was.Reference() + " IS NOT NULL"
+	if pattern := plainNotation(c); from == stringFamily && pattern != "" {
+		where = "CONVERT(" + was.Reference() + " USING utf8mb4) NOT REGEXP '^(" + pattern + ")?$'"
+	}
+	x.add(where, "has converted values in %s to %s in its own way", x.describe(was), schema.TypeString(c.Type))
+}
+
 // isLarge reports whether a column is a TEXT or BLOB.
 func isLarge(c *schema.Column) bool {
 	return c.Type.Tp >= column.TypeTinyBlob && c.Type.Tp <= column.TypeBlob

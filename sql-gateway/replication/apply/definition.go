@@ -18,11 +18,17 @@ func (a *Applier) adjustDefinition(node ast.StmtNode, st *replica.Statement) err
 	switch n := node.(type) {
 	case *ast.CreateTableStmt:
 		a.adjustCreate(n, st)
+		if engineOf(n.Options, "") == "blackhole" && !st.Source.Scree && !st.Source.MariaDB {
+			return sqlError(mysql.ErrNotSupportedYet, "The source logs the rows of the BLACKHOLE table %s, and discards them: "+
+				"exclude the table by a filter, or create it here and skip the statement to keep them", n.Table.Name.O)
+		}
 		inherited := ""
 		if db, err := a.catalog.Current().Database(schema.DatabaseOf(n.Table, st.DB)); err == nil { // else the statement fails
 			inherited = db.Collate
 		}
 		return adjustLiterals(n.Cols, tableCollation(n.Options, inherited), st)
+	case *ast.CreateViewStmt:
+		return checkViewLiterals(n, st)
 	case *ast.DropTableStmt:
 		n.IfExists = n.IfExists || st.Source.MariaDB && len(n.Tables) > 1 // it also logs the tables that it has not found
 	case *ast.AlterTableStmt:
@@ -37,6 +43,9 @@ func (a *Applier) adjustDefinition(node ast.StmtNode, st *replica.Statement) err
 }
 
 func (a *Applier) adjustCreate(n *ast.CreateTableStmt, st *replica.Statement) {
+	if st.DefaultEngine != "" && n.ReferTable == nil && engineOf(n.Options, "") == "" {
+		n.Options = append(n.Options, &ast.TableOption{Tp: ast.TableOptionEngine, StrValue: st.DefaultEngine})
+	}
 	convertMariaDBJSON(n.Cols, st)
 	if st.ImplicitTimestamps {
 		if first := slices.IndexFunc(n.Cols, isTimestamp); first >= 0 {
@@ -52,7 +61,7 @@ func (a *Applier) adjustCreate(n *ast.CreateTableStmt, st *replica.Statement) {
 }
 
 func (a *Applier) adjustAlter(n *ast.AlterTableStmt, t *schema.Table, st *replica.Statement) {
-	n.Specs = slices.DeleteFunc(n.Specs, func(spec *ast.AlterTableSpec) bool { return changesMissingColumn(spec, t) })
+	n.Specs = slices.DeleteFunc(n.Specs, func(spec *ast.AlterTableSpec) bool { return !applyCondition(spec, t) })
 	var columns []*ast.ColumnDef
 	for _, spec := range n.Specs { // it does not visit the specs that it appends
 		switch spec.Tp {
@@ -108,10 +117,36 @@ func convertDefinedColumns(n *ast.AlterTableStmt, st *replica.Statement) {
 	}
 }
 
-// changesMissingColumn reports whether a clause is MariaDB's CHANGE or MODIFY COLUMN IF EXISTS for a column that t lacks.
-func changesMissingColumn(spec *ast.AlterTableSpec, t *schema.Table) bool {
-	return spec.IfExists && (spec.Tp == ast.AlterTableChangeColumn && t.Column(spec.OldColumnName.Name.O) == nil ||
-		spec.Tp == ast.AlterTableModifyColumn && t.Column(spec.NewColumns[0].Name.Name.O) == nil)
+// applyCondition evaluates the IF EXISTS or IF NOT EXISTS of a clause, and reports whether anything remains of the clause. MariaDB
+// evaluates all of them on the table t as it is before the statement.
+func applyCondition(spec *ast.AlterTableSpec, t *schema.Table) bool {
+	hasIndex := func(name string) bool {
+		return t.Key(name) != nil ||
+			slices.ContainsFunc(t.Fulltext, func(ix *schema.FulltextIndex) bool { return strings.EqualFold(ix.Name, name) })
+	}
+	switch c := spec.Constraint; spec.Tp {
+	case ast.AlterTableChangeColumn, ast.AlterTableDropColumn:
+		return !spec.IfExists || t.Column(spec.OldColumnName.Name.O) != nil
+	case ast.AlterTableModifyColumn:
+		return !spec.IfExists || t.Column(spec.NewColumns[0].Name.Name.O) != nil
+	case ast.AlterTableDropIndex:
+		return !spec.IfExists || hasIndex(spec.Name)
+	case ast.AlterTableAddColumns:
+		if spec.IfNotExists {
+			spec.NewColumns = slices.DeleteFunc(spec.NewColumns, func(def *ast.ColumnDef) bool { return t.Column(def.Name.Name.O) != nil })
+		}
+		return len(spec.NewColumns)+len(spec.NewConstraints) > 0
+	case ast.AlterTableAddConstraint:
+		if c.Tp == ast.ConstraintForeignKey {
+			return !c.IfNotExists || t.ForeignKey(c.Name) == nil
+		}
+		name := c.Name
+		if name == "" && len(c.Keys) > 0 && c.Keys[0].Column != nil {
+			name = c.Keys[0].Column.Name.O
+		}
+		return !c.IfNotExists || !hasIndex(name)
+	}
+	return true
 }
 
 // dropNullAttributes removes NULL where it only repeats the default. MariaDB ignores it in a primary key, and MySQL rejects it.

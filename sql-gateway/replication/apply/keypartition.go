@@ -98,6 +98,23 @@ func (a *Applier) checkNullPartition(ctx context.Context, n *ast.AlterTableStmt,
 	return err
 }
 
+// checkPlacement rejects a statement that removes the rows of partitions while the source may have had others in them.
+func (a *Applier) checkPlacement(ctx context.Context, n *ast.AlterTableStmt, t *schema.Table) error {
+	if t.Partitioning == nil || t.Partitioning.Method == schema.PartitionByKey || t.UnportablePlacement() == "" ||
+		!slices.ContainsFunc(n.Specs, func(s *ast.AlterTableSpec) bool {
+			return s.Tp == ast.AlterTableTruncatePartition && !s.OnAllPartitions || s.Tp == ast.AlterTableExchangePartition ||
+				s.Tp == ast.AlterTableDropPartition
+		}) {
+		return nil
+	}
+	found, err := a.ses.HasRows(ctx, "SELECT 1 FROM "+quotedName(t)+" WHERE "+t.UnportablePlacement()+" LIMIT 1")
+	if err == nil && found {
+		err = sqlError(mysql.ErrNotSupportedYet, "The source has emptied, dropped or exchanged a partition of %s.%s, and may assign "+
+			"rows to other partitions by %s than Scree: "+copyAgain, t.DB, t.Name, t.PartitionExpression())
+	}
+	return err
+}
+
 // truncateKeyPartitions applies node if it empties KEY partitions. done is false for other statements.
 func (a *Applier) truncateKeyPartitions(
 	ctx context.Context, node ast.StmtNode, st *replica.Statement, record replica.Record,
@@ -111,6 +128,9 @@ func (a *Applier) truncateKeyPartitions(
 		return false, err
 	}
 	if err := a.checkNullPartition(ctx, n, t); err != nil {
+		return false, err
+	}
+	if err := a.checkPlacement(ctx, n, t); err != nil {
 		return false, err
 	}
 	text, err := keyPartitionDelete(n, t)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -58,7 +57,7 @@ func adjustAlterLiterals(n *ast.AlterTableStmt, t *schema.Table, st *replica.Sta
 		collation := inherited
 		if spec.Tp == ast.AlterTableAlterColumn {
 			if c := t.Column(spec.NewColumns[0].Name.Name.O); c != nil {
-				collation = c.Type.Charset
+				collation = cmp.Or(c.Type.Charset, "binary")
 			}
 		}
 		if err := adjustLiterals(spec.NewColumns, collation, st); err != nil {
@@ -74,8 +73,13 @@ func adjustLiterals(columns []*ast.ColumnDef, inherited string, st *replica.Stat
 	for _, c := range columns {
 		collation := columnCollation(c, inherited)
 		set, _, _ := strings.Cut(collation, "_")
-		if err := checkBytes(c, set, st); err != nil {
+		if err := cmp.Or(checkBytes(c, set, st), checkBinaryMembers(c, set, st)); err != nil {
 			return err
+		}
+		if !st.Source.Scree {
+			if err := adjustDefault(c, set); err != nil {
+				return err
+			}
 		}
 		if c.Tp == nil {
 			continue
@@ -140,7 +144,7 @@ func checkBytes(c *ast.ColumnDef, set string, st *replica.Statement) error {
 			literals += stringOf(o.Expr)
 		}
 	}
-	if st.Connection == 0 || !strings.ContainsFunc(literals, func(r rune) bool { return r >= utf8.RuneSelf }) {
+	if st.Connection == 0 || isASCII(literals) {
 		return nil
 	}
 	recoded := func(name string) bool { return name != "binary" && !strings.HasPrefix(name, "utf8") }

@@ -13,7 +13,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
-// The log does not have the rows that ALTER TABLE writes. Where MySQL or MariaDB may have arrived at other values than Scree would,
+// The log does not have the rows that ALTER TABLE writes. Unless MySQL and MariaDB are known to arrive at the same values as Scree,
 // the rows in question are either changed to the source's values beforehand, or they stop the channel.
 
 // risk is one way in which the result of an ALTER TABLE can differ.
@@ -25,6 +25,9 @@ type risk struct {
 	// repair, if not empty, is the assignment that gives those rows the source's values.
 	repair string
 }
+
+// copyAgain ends the error for a statement that may have another result here.
+const copyAgain = "copy the table again, or run the statement here, skip it, and compare the tables with scree import --verify"
 
 // allRows is the condition of a risk for every row.
 const allRows = "TRUE"
@@ -51,14 +54,15 @@ func (x *alteration) findRisks(old, altered *schema.Table) error {
 	for _, c := range altered.Named() {
 		was := x.before(c)
 		x.numberingRisks(was, c)
-		if err := x.expressionRisks(was, c); err != nil {
-			return err
+		x.expressionRisks(was, c)
+		if was == nil {
+			x.literalRisks(c)
+			continue
 		}
-		if was != nil {
-			x.conversionRisks(was, c)
-			x.lenientRisks(was, c)
-			x.copyRisks(was, c)
-		}
+		x.conversionRisks(was, c)
+		x.lenientRisks(was, c)
+		x.unknownConversionRisks(was, c)
+		x.copyRisks(was, c)
 	}
 	if altered.Engine == "blackhole" && old.Engine != altered.Engine {
 		x.add(allRows, "has discarded the rows of %s.%s by changing its engine to BLACKHOLE", old.DB, old.Name)
@@ -96,7 +100,7 @@ func (a *Applier) resolveRisks(ctx context.Context, x *alteration) (err error) {
 			}
 		}
 		if applies {
-			return sqlError(mysql.ErrNotSupportedYet, "The source %s, and has not logged the values: copy the table again", r.effect)
+			return sqlError(mysql.ErrNotSupportedYet, "The source %s, and has not logged the values: "+copyAgain, r.effect)
 		}
 	}
 	kept := ""

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -45,6 +46,8 @@ type logStream struct {
 	ch         *Channel
 	server     sourceInfo
 	systemZone string // the time zone that corresponds to the source's SYSTEM; empty until a statement needs it
+	// indirections is the result of indirectionsOf. It is nil until a statement needs it, and after DDL.
+	indirections map[indirection]string
 
 	mu        sync.Mutex
 	read      Position
@@ -60,6 +63,7 @@ type sourceInfo struct {
 	maria, scree bool
 	// caseSensitive is set if lower_case_table_names is 0.
 	caseSensitive bool
+	defaultEngine string // see Statement.DefaultEngine
 }
 
 // DialSource returns the Dial for MySQL and MariaDB servers. Transactions that exceed partBytes in the log are split into parts.
@@ -83,7 +87,7 @@ func DialSource(log *slog.Logger, partBytes int) Dial {
 			syncer: replication.NewBinlogSyncer(cfg), assembler: *newAssembler(&ch.Filter, ch.IgnoreServers, from, partBytes),
 			ch: ch, server: server, read: from, delivered: from,
 		}
-		s.caseSensitive = server.caseSensitive
+		s.caseSensitive, s.defaultEngine = server.caseSensitive, server.defaultEngine
 		var events *replication.BinlogStreamer
 		if server.maria && from.GTIDs != "" || ch.AutoPosition {
 			var set binlog.GTIDSet
@@ -143,6 +147,13 @@ func inspectSource(ctx context.Context, ch *Channel, from Position) (info source
 	if err != nil {
 		return info, from, err
 	}
+	engine, err := queryString(conn, "SELECT @@global.default_storage_engine")
+	if err != nil {
+		return info, from, err
+	}
+	if !strings.EqualFold(engine, "InnoDB") {
+		info.defaultEngine = strings.Clone(engine)
+	}
 	info.id, info.caseSensitive = uint32(number), folding == "0"
 	switch {
 	case !info.maria:
@@ -179,6 +190,9 @@ func (s *logStream) Next(ctx context.Context) (*Transaction, error) {
 		if len(s.ready) > 0 {
 			t := s.ready[0]
 			s.ready = s.ready[1:]
+			if err := s.checkExcludedWrites(ctx, t); err != nil {
+				return nil, err
+			}
 			return t, s.resolveSystemZone(ctx, t)
 		}
 		e, err := s.events.next(ctx)

@@ -24,6 +24,9 @@ type Transaction struct {
 	// Refused is the reason why the transaction cannot be applied, or nil. It stops the channel unless it is skipped.
 	Refused error
 	size    int
+	// excluded has the text of an excluded statement for each indirection that it may use. defines is set for DDL, excluded or not.
+	excluded map[indirection]string
+	defines  bool
 }
 
 func (t *Transaction) isEmpty() bool {
@@ -41,6 +44,8 @@ type Statement struct {
 	DropsIfExists bool
 	// CaseSensitive is set if the source has lower_case_table_names = 0, so that t and T are different tables there.
 	CaseSensitive bool
+	// DefaultEngine is the global default_storage_engine of the source. It is empty for InnoDB.
+	DefaultEngine string
 	Variables
 }
 
@@ -61,9 +66,7 @@ type Variables struct {
 	TruncatesFractions bool
 	// StepsAutoIncrement is set unless auto_increment_increment and auto_increment_offset are 1.
 	StepsAutoIncrement bool
-	// LocalNames is set unless lc_time_names is en_US.
-	LocalNames bool
-	Time       time.Time
+	Time               time.Time
 
 	mariaDBModes uint64 // MariaDB's bits of sql_mode
 	micros       int    // the fraction of Time

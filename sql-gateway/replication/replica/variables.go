@@ -109,8 +109,6 @@ func readVariables(b []byte, source Version) Variables {
 			v.Server = binary.LittleEndian.Uint16(val[4:])
 		case timeZoneCode:
 			v.TimeZone = string(val)
-		case timeNamesCode:
-			v.LocalNames = littleEndian(val) != 0
 		case databaseCharsetCode:
 			v.Database = binary.LittleEndian.Uint16(val)
 		case utf8mb4Code:

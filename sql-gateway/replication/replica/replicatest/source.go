@@ -109,12 +109,13 @@ func (s *Source) HandleQuery(query string) (*mysql.Result, error) {
 	value := ""
 	for part, v := range map[string]string{
 		"binlog_format": "ROW", "server_id": "9", "server_uuid": "u", "time_zone": "UTC", "lower_case_table_names": "0",
+		"default_storage_engine": "InnoDB",
 	} {
 		if strings.Contains(query, part) {
 			value = v
 		}
 	}
-	set, err := mysql.BuildSimpleTextResultset([]string{"name", "value"}, [][]any{{value, value}})
+	set, err := mysql.BuildSimpleTextResultset([]string{"name", "value", "detail"}, [][]any{{value, value, value}})
 	return mysql.NewResult(set), err
 }
 

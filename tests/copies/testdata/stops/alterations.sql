@@ -178,3 +178,112 @@ ALTER TABLE t MODIFY id INT NOT NULL, ADD n BIGINT AUTO_INCREMENT UNIQUE;
 CREATE TABLE t (id INT PRIMARY KEY);
 INSERT INTO t VALUES (0), (5);
 ALTER TABLE t MODIFY id INT NOT NULL AUTO_INCREMENT, AUTO_INCREMENT = 6;
+
+-- case: counter_option
+-- error: column id of copies_0.t by AUTO_INCREMENT from its own counter
+CREATE TABLE t (k INT PRIMARY KEY, p DECIMAL(6,2), f FLOAT, s VARCHAR(9));
+INSERT INTO t VALUES (2, NULL, 1.2345678, 'a');
+ALTER TABLE t ADD id INT AUTO_INCREMENT UNIQUE, AUTO_INCREMENT = 7;
+
+-- case: numbered_by_text
+-- error: order of the texts
+CREATE TABLE t (k VARCHAR(5) COLLATE utf8mb4_bin PRIMARY KEY);
+INSERT INTO t VALUES ('a'), ('a\t');
+ALTER TABLE t ADD id INT AUTO_INCREMENT UNIQUE;
+
+-- case: text_bound
+-- error: a partition of copies_0.t
+CREATE TABLE t (s VARCHAR(5) COLLATE latin1_bin NOT NULL) PARTITION BY RANGE COLUMNS (s)
+  (PARTITION a VALUES LESS THAN ('é'), PARTITION b VALUES LESS THAN (MAXVALUE));
+INSERT INTO t VALUES ('a'), ('€'), ('ü'), ('Š');
+ALTER TABLE t TRUNCATE PARTITION a;
+
+-- case: text_in_partition
+-- error: a partition of copies_0.t
+CREATE TABLE t (s VARCHAR(5) COLLATE utf8mb4_bin NOT NULL) PARTITION BY RANGE COLUMNS (s)
+  (PARTITION a VALUES LESS THAN ('m'), PARTITION b VALUES LESS THAN (MAXVALUE));
+INSERT INTO t VALUES ('a'), ('m\t'), ('z');
+ALTER TABLE t DROP PARTITION a;
+
+-- case: decimal_as_text
+-- error: column a of copies_0.t by the conversion of coalesce
+CREATE TABLE t (k INT PRIMARY KEY, p DECIMAL(6,2), f FLOAT, s VARCHAR(9));
+INSERT INTO t VALUES (2, NULL, 1.2345678, 'a');
+ALTER TABLE t ADD a VARCHAR(30) AS (COALESCE(p, 0)) STORED;
+
+-- case: unlisted_function
+-- error: column a of copies_0.t by LPAD()
+CREATE TABLE t (k INT PRIMARY KEY, p DECIMAL(6,2), f FLOAT, s VARCHAR(9));
+INSERT INTO t VALUES (2, NULL, 1.2345678, 'a');
+ALTER TABLE t ADD a VARCHAR(30) AS (LPAD(s, 5, '')) STORED;
+
+-- case: compared_literals
+-- error: column a of copies_0.t by (
+CREATE TABLE t (k INT PRIMARY KEY, p DECIMAL(6,2), f FLOAT, s VARCHAR(9));
+INSERT INTO t VALUES (2, NULL, 1.2345678, 'a');
+ALTER TABLE t ADD a INT AS ('a' = 'A') STORED;
+
+-- case: retyped_operand
+-- error: column a of copies_0.t by CONCAT()
+CREATE TABLE t (k INT, a VARCHAR(30) AS (CONCAT(k)) STORED);
+INSERT INTO t (k) VALUES (12345678);
+ALTER TABLE t MODIFY k FLOAT;
+
+-- case: fraction_of_now
+-- only: MariaDB
+-- error: column a of copies_0.t by the conversion of now(6)
+CREATE TABLE t (k INT PRIMARY KEY, p DECIMAL(6,2), f FLOAT, s VARCHAR(9));
+INSERT INTO t VALUES (2, NULL, 1.2345678, 'a');
+ALTER TABLE t ADD a DATETIME DEFAULT (NOW(6));
+
+-- case: inexact_quotient
+-- only: MySQL
+-- error: column a of copies_0.t by a division
+CREATE TABLE t (k INT PRIMARY KEY, p DECIMAL(6,2), f FLOAT, s VARCHAR(9));
+INSERT INTO t VALUES (2, NULL, 1.2345678, 'a');
+SET div_precision_increment = 1;
+ALTER TABLE t ADD a DECIMAL(10,4) AS (k / 3) STORED;
+
+-- case: json_fraction
+-- only: MySQL
+-- error: column a of copies_0.t by the conversion of a JSON value
+CREATE TABLE t (j JSON);
+INSERT INTO t VALUES ('{"n": 2.5}');
+ALTER TABLE t ADD a INT AS (j->'$.n') STORED;
+
+-- case: double_as_integer_default
+-- error: column a of copies_0.t by converting its default
+CREATE TABLE t (k INT PRIMARY KEY, p DECIMAL(6,2), f FLOAT, s VARCHAR(9));
+INSERT INTO t VALUES (2, NULL, 1.2345678, 'a');
+ALTER TABLE t ADD a INT DEFAULT 2.5e0;
+
+-- case: unlisted_conversion
+-- error: column k of copies_0.t to date
+CREATE TABLE t (k INT);
+INSERT INTO t VALUES (200102);
+ALTER TABLE t MODIFY k DATE;
+
+-- case: hexadecimal_default
+-- error: default of column a
+CREATE TABLE t (a VARCHAR(4) CHARACTER SET latin1 DEFAULT 0xc3a9);
+
+-- case: introduced_default
+-- error: default of column a
+CREATE TABLE t (a VARCHAR(4) CHARACTER SET utf8mb4 DEFAULT _latin1'é');
+
+-- case: negative_zero_default
+-- error: default of column a
+CREATE TABLE t (a DOUBLE DEFAULT -0e0);
+
+-- case: padded_binary_member
+-- error: Column e has the binary member 'a '
+CREATE TABLE t (e ENUM('a ', 'b') CHARACTER SET binary);
+
+-- case: binary_literal_in_view
+-- error: View v would lose the introducer _binary
+CREATE VIEW v AS SELECT _binary'a' = 'A' AS y;
+
+-- case: new_blackhole
+-- only: MySQL
+-- error: BLACKHOLE table t
+CREATE TABLE t (a INT) ENGINE = BLACKHOLE;

@@ -1,0 +1,120 @@
+package replica
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+)
+
+// A write that is logged as a statement is skipped if the filter excludes its tables. It can still change replicated tables through
+// a view, a trigger or a stored function, and the log does not show that. So the source is asked whether it has any of those.
+
+// indirection is a table or function of the source, in lower case, through which a statement may write.
+type indirection struct {
+	object
+	isCall bool
+}
+
+func newIndirection(db, name string, isCall bool) indirection {
+	return indirection{object{strings.ToLower(db), strings.ToLower(name)}, isCall}
+}
+
+// noteExcluded records the tables that an excluded statement writes and the functions that it calls. db is its default database.
+func (a *assembler) noteExcluded(s scope, parts []syntax.Part, db, text string) error {
+	var used []indirection
+	switch {
+	case s.kind == rowScope:
+		for _, o := range s.objects {
+			if !isSystem(o.db) {
+				used = append(used, newIndirection(o.db, o.table, false))
+			}
+		}
+	case len(parts) > 4 && parts[0].Word == "create" && slices.ContainsFunc(parts[:5], isWord("table")):
+		parts = parts[max(slices.IndexFunc(parts, isWord("select")), 0):]
+		if parts[0].Word != "select" {
+			return nil
+		}
+	default:
+		return nil
+	}
+	for w := (&words{parts, db}); len(w.rest) > 0; {
+		before := len(w.rest)
+		name := w.name()
+		if len(w.rest) == before {
+			w.next()
+		}
+		switch qualified := before-len(w.rest) > 1; {
+		case name.table == "" || !w.at("(") || isSystem(name.db) || s.kind == rowScope && slices.Contains(s.objects, name):
+		case qualified:
+			return errIndirectWrite("function", name, text)
+		default:
+			used = append(used, newIndirection(name.db, name.table, true))
+		}
+	}
+	for _, in := range used {
+		if a.open.excluded == nil {
+			a.open.excluded = make(map[indirection]string)
+		}
+		a.open.excluded[in] = text
+	}
+	return nil
+}
+
+func isWord(word string) func(syntax.Part) bool {
+	return func(p syntax.Part) bool { return p.Word == word }
+}
+
+func errIndirectWrite(kind string, o object, text string) error {
+	return errStatementFormat(fmt.Sprintf("%s (skip it unless the %s %s.%s changes a replicated table)", text, kind, o.db, o.table))
+}
+
+// checkExcludedWrites refuses a transaction with an excluded statement that may have changed replicated tables.
+func (s *logStream) checkExcludedWrites(ctx context.Context, t *Transaction) (err error) {
+	if t.defines {
+		s.indirections = nil
+	}
+	if len(t.excluded) == 0 || t.Refused != nil {
+		return nil
+	}
+	if s.indirections == nil {
+		if s.indirections, err = indirectionsOf(ctx, s.ch); err != nil {
+			return err
+		}
+	}
+	for in, text := range t.excluded {
+		if kind := s.indirections[in]; kind != "" {
+			t.Refused, t.Changes, t.Statement = errIndirectWrite(kind, in.object, text), nil, nil
+		}
+	}
+	return nil
+}
+
+const indirectionsQuery = "SELECT 'view', table_schema, table_name FROM information_schema.tables WHERE table_type = 'VIEW' " +
+	"UNION ALL SELECT 'trigger of', event_object_schema, event_object_table FROM information_schema.triggers " +
+	"UNION ALL SELECT 'function', routine_schema, routine_name FROM information_schema.routines WHERE routine_type = 'FUNCTION'"
+
+// indirectionsOf returns the kinds of all those that the channel's user can see at the source.
+func indirectionsOf(ctx context.Context, ch *Channel) (map[indirection]string, error) {
+	conn, err := connect(ctx, ch)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	res, err := conn.Execute(indirectionsQuery)
+	if err != nil {
+		return nil, err
+	}
+	defer res.Close()
+	kinds := make(map[indirection]string)
+	for _, row := range res.Values {
+		if len(row) != 3 {
+			return nil, fmt.Errorf("the source has answered a query for 3 columns with %d", len(row))
+		}
+		kind := string(row[0].AsString())
+		kinds[newIndirection(string(row[1].AsString()), string(row[2].AsString()), kind == "function")] = kind
+	}
+	return kinds, nil
+}
