@@ -2,7 +2,6 @@ package apply
 
 import (
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -117,13 +116,20 @@ func adjustDefault(c *ast.ColumnDef, set string) error {
 func (x *alteration) literalRisks(c *schema.Column) {
 	for _, spec := range x.node.Specs {
 		for _, def := range spec.NewColumns {
-			if v, _, _ := defaultLiteral(def); v != nil && strings.EqualFold(def.Name.Name.O, c.Name) && !isPlainDefault(v, c) {
-				x.add(allRows, "has filled %s by converting its default to %s in its own way", x.describe(c), schema.TypeString(c.Type))
+			v, _, _ := defaultLiteral(def)
+			if v == nil || !strings.EqualFold(def.Name.Name.O, c.Name) || isPlainDefault(v, c) {
+				continue
 			}
+			where := allRows
+			if v.Kind() == driver.KindString {
+				where = syntax.Quote(v.GetString(), mysql.SQLMode(x.st.SQLMode)) + " NOT REGEXP '^(" + plainNotation(c) + ")$'"
+			}
+			x.add(where, "has filled %s by converting its default to %s in its own way", x.describe(c), schema.TypeString(c.Type))
 		}
 	}
 }
 
+// isPlainDefault reports whether all servers convert a literal to the type of c alike, whatever its notation is.
 func isPlainDefault(v *driver.ValueExpr, c *schema.Column) bool {
 	kind := column.EvalOf(c.Type)
 	temporal := kind == column.EvalTime || kind == column.EvalDuration
@@ -131,8 +137,7 @@ func isPlainDefault(v *driver.ValueExpr, c *schema.Column) bool {
 	case driver.KindNull:
 		return true
 	case driver.KindString:
-		return c.IsString() || c.Type.Tp == column.TypeJSON || c.Type.Tp == column.TypeBit ||
-			regexp.MustCompile("^("+plainNotation(c)+")$").MatchString(v.GetString())
+		return c.IsString() || c.Type.Tp == column.TypeJSON || c.Type.Tp == column.TypeBit
 	case driver.KindInt64, driver.KindUint64:
 		return !temporal || v.GetInt64() == 0
 	case driver.KindMysqlDecimal:

@@ -85,8 +85,20 @@ func (x *alteration) expressionRisks(was, c *schema.Column) {
 	}
 }
 
-// keepsType reports whether a column of the altered table had the same type before.
+// keepsType reports whether a column of the altered table had the same type before, or a narrower one with the same values.
 func (x *alteration) keepsType(c *schema.Column) bool {
 	was := x.before(c)
-	return was != nil && schema.SameColumnType(was, c)
+	if was == nil {
+		return false
+	}
+	from, to := was.Type, c.Type
+	switch {
+	case (from.Flag^to.Flag)&column.FlagUnsigned != 0, mysql.HasZerofillFlag(uint(from.Flag ^ to.Flag)):
+		return false
+	case integerBytes[from.Tp] > 0:
+		return integerBytes[to.Tp] >= integerBytes[from.Tp]
+	case from.Tp == column.TypeDecimal, from.Tp == column.TypeVarchar:
+		return from.Tp == to.Tp && to.Flen >= from.Flen && from.Decimal == to.Decimal && from.Collate == to.Collate
+	}
+	return schema.SameColumnType(was, c)
 }

@@ -152,7 +152,7 @@ func inspectSource(ctx context.Context, ch *Channel, from Position) (info source
 		return info, from, err
 	}
 	if !strings.EqualFold(engine, "InnoDB") {
-		info.defaultEngine = strings.Clone(engine)
+		info.defaultEngine = engine
 	}
 	info.id, info.caseSensitive = uint32(number), folding == "0"
 	switch {
@@ -181,7 +181,8 @@ func queryString(conn *client.Conn, query string) (string, error) {
 		return "", err
 	}
 	defer res.Close()
-	return res.GetString(0, 0)
+	text, err := res.GetString(0, 0)
+	return strings.Clone(text), err // Close releases the memory of text
 }
 
 // Next implements Stream.

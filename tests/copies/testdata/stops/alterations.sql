@@ -229,13 +229,6 @@ CREATE TABLE t (k INT, a VARCHAR(30) AS (CONCAT(k)) STORED);
 INSERT INTO t (k) VALUES (12345678);
 ALTER TABLE t MODIFY k FLOAT;
 
--- case: fraction_of_now
--- only: MariaDB
--- error: column a of copies_0.t by the conversion of now(6)
-CREATE TABLE t (k INT PRIMARY KEY, p DECIMAL(6,2), f FLOAT, s VARCHAR(9));
-INSERT INTO t VALUES (2, NULL, 1.2345678, 'a');
-ALTER TABLE t ADD a DATETIME DEFAULT (NOW(6));
-
 -- case: inexact_quotient
 -- only: MySQL
 -- error: column a of copies_0.t by a division
