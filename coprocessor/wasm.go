@@ -129,7 +129,9 @@ type pluginScan struct {
 // pluginBatchBytes is the size of the arguments at which a batch ends.
 const pluginBatchBytes = 1 << 20
 
-func (e *Endpoint) newPluginScan(ctx context.Context, f *wasm.Function, req *kvrpcpb.RawCoprocessorRequest) (s *pluginScan, err error) {
+func (e *Endpoint) newPluginScan(
+	ctx context.Context, f *wasm.Function, req *kvrpcpb.RawCoprocessorRequest,
+) (s *pluginScan, err error) {
 	s = &pluginScan{data: req.Data, groups: make([]uint32, column.BatchSize)}
 	var types []*tipb.FieldType
 	for range f.Params {

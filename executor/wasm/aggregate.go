@@ -34,7 +34,8 @@ type Aggregate struct {
 	packed, rowSlots vector
 }
 
-// NewAggregate binds f to arguments of the given types, which are one column of states if merges is set. With a nil env, calls fail.
+// NewAggregate binds f to arguments of the given types, which are one column of states if merges is set. With a nil env, calls
+// fail.
 func NewAggregate(f *Function, args []*tipb.FieldType, merges bool, env *Env) (*Aggregate, error) {
 	a := &Aggregate{caller: newCaller(f, env)}
 	switch {

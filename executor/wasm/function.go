@@ -76,7 +76,7 @@ func (f *Function) Check(env *Env) error {
 	return a.finish(nil, column.NewBuilder(f.Returns, 0))
 }
 
-// caller is what scalar and aggregate functions have in common. One goroutine uses it at a time.
+// caller is the common part of scalar and aggregate functions. One goroutine uses it at a time.
 type caller struct {
 	*Function
 	env     *Env

@@ -43,12 +43,12 @@ func arrayOf(t *testing.T, ft *tipb.FieldType, values ...datum.Datum) arrow.Arra
 	return b.Detach()
 }
 
-func (p probe) call(t *testing.T, name string, param, returns, argType *tipb.FieldType, values ...datum.Datum) (arrow.Array, error) {
+func (p probe) call(t *testing.T, name string, param, returns, arg *tipb.FieldType, values ...datum.Datum) (arrow.Array, error) {
 	f := &Function{Name: "d." + name, Module: p.digest, Params: []*tipb.FieldType{param}, Returns: returns}
-	s, err := NewScalar(f, []*tipb.FieldType{argType}, p.env)
+	s, err := NewScalar(f, []*tipb.FieldType{arg}, p.env)
 	require.NoError(t, err)
 	out := column.NewBuilder(returns, 0)
-	if err := s.Call([]arrow.Array{arrayOf(t, argType, values...)}, len(values), out); err != nil {
+	if err := s.Call([]arrow.Array{arrayOf(t, arg, values...)}, len(values), out); err != nil {
 		return nil, err
 	}
 	return out.Array(), nil

@@ -19,7 +19,7 @@ type Account interface {
 	Shrink(bytes int64)
 }
 
-// Env is what a query provides to its functions. Goroutines of the query may share it.
+// Env holds the resources that a query provides to its functions. Goroutines of the query may share it.
 type Env struct {
 	// Context stops running guests when it ends.
 	Context context.Context

@@ -67,7 +67,8 @@ func (s *Signature) mismatch(kind string) error {
 	for i, t := range s.Params {
 		names[i] = t.String()
 	}
-	return errors.New("the module declares " + kind + " " + s.Name + "(" + strings.Join(names, ", ") + ") RETURNS " + s.Returns.String())
+	declaration := kind + " " + s.Name + "(" + strings.Join(names, ", ") + ") RETURNS " + s.Returns.String()
+	return errors.New("the module declares " + declaration)
 }
 
 // RegisterScalar adds a scalar function. call computes all rows of out from those of args. An error fails the statement.
