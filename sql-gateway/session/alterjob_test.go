@@ -3,6 +3,7 @@ package session
 import (
 	"database/sql"
 	"fmt"
+	"math"
 	"strings"
 	"testing"
 	"time"
@@ -81,7 +82,7 @@ func (j *jobTest) await(t *testing.T, state catalog.JobState) {
 	}, time.Minute, time.Millisecond)
 	unused := []kvclient.KeyRange{
 		kvclient.KeyRange(tablekey.TableRange(j.job.Table.ID)),
-		catalog.ChangeLogRange(j.job.OldID, 1), catalog.ChangeLogRange(j.job.OldID, 2),
+		{Start: tablekey.IndexPrefix(j.job.OldID, math.MinInt64), End: tablekey.IndexPrefix(j.job.OldID, 0)}, // change logs
 	}
 	if state == catalog.JobSynced {
 		unused = unused[1:] // the new rows are in use; the old ones remain until garbage collection

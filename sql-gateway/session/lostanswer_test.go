@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -146,6 +148,12 @@ func TestCommitWithoutAnswer(t *testing.T) {
 				stores.fault.Store(int32(f))
 				_, err := conn.ExecContext(t.Context(), strings.NewReplacer("%s", table, "%[1]s", table).Replace(w.text))
 				stores.fault.Store(int32(noFault))
+				if w.name != "ddl" {
+					def, err := gateway.catalog.Current().Table("db_testcommitwithoutanswer", table)
+					require.NoError(t, err)
+					locked := slices.ContainsFunc(gateway.catalog.Locks().List(), func(l catalog.MetadataLock) bool { return l.TableID == def.ID })
+					require.True(t, locked || f != outcomesLost, "DDL must wait for a commit that may still arrive")
+				}
 				w.check(t, db, table, f, err)
 			})
 		}

@@ -104,7 +104,7 @@ func (t *Txn) newCommitter() *committer {
 	}
 	cm.age, cm.life, cm.stopBeat = t.c.opts.Now().Sub(t.began), lockTTL(t.buf.bytes), func() {}
 	if t.single {
-		cm.floor = t.startTS
+		cm.floor = t.SnapshotTS()
 	}
 	if t.impatient {
 		cm.blockedMax = impatientMax

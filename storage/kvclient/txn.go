@@ -68,6 +68,10 @@ func (t *Txn) ReadSnapshot() {
 // whatever was finished before the statement came, and Commit needs no other.
 func (t *Txn) Single() { t.single = true }
 
+// CommitAfterNow makes the commit timestamp exceed every timestamp issued so far. It cancels Single, for a transaction that depends
+// on an event after its start.
+func (t *Txn) CommitAfterNow() { t.single = false }
+
 // Impatient makes Commit wait for other transactions' locks but for a moment, and then fail with *LockTimeoutError: for
 // transactions that can be run again, with Lock. Two that commit may wait for each other, and would not find out.
 func (t *Txn) Impatient() { t.impatient = true }

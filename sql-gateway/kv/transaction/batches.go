@@ -57,7 +57,7 @@ func (b *batches) await(ctx context.Context) error {
 	}
 	b.kv = nil
 	if err := <-b.done; err != nil {
-		return b.state.gateway.NameDuplicate(ctx, kv, err)
+		return b.state.commitFailed(ctx, kv, err)
 	}
 	return nil
 }

@@ -240,13 +240,21 @@ func (s *State) Commit(ctx context.Context) error {
 		txn.Txn.Rollback()
 	} else if err := commit(ctx, txn); err != nil {
 		s.recordEnd(txn, insight.Abort)
-		return s.gateway.NameDuplicate(ctx, txn.Txn, err)
+		return s.commitFailed(ctx, txn.Txn, err)
 	}
 	s.recordEnd(txn, insight.Commit)
 	if len(txn.rows) > 0 {
 		s.gateway.Catalog.AddRows(txn.rows)
 	}
 	return nil
+}
+
+// commitFailed handles the error of a commit and returns it for the client. The caller still holds the metadata locks.
+func (s *State) commitFailed(ctx context.Context, txn *kvclient.Txn, err error) error {
+	if unknown := new(kvclient.UndeterminedError); errors.As(err, &unknown) {
+		s.gateway.Catalog.RetainLocks(s.tables)
+	}
+	return s.gateway.NameDuplicate(ctx, txn, err)
 }
 
 // commit commits the writes of txn. After a panic the outcome is unknown, so it returns an UndeterminedError.
@@ -306,12 +314,23 @@ func (s *State) Use(ctx context.Context, t *schema.Table, wait time.Duration) er
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
+	defer s.followSchema()
 	return s.gateway.Catalog.Locks().Share(ctx, s.tables, t.ID)
 }
 
 // TryUse is like Use but returns false instead of waiting for DDL.
 func (s *State) TryUse(t *schema.Table) bool {
-	return s.gateway.Catalog.Locks().TryShare(s.tables, t.ID)
+	locked := s.gateway.Catalog.Locks().TryShare(s.tables, t.ID)
+	s.followSchema()
+	return locked
+}
+
+// followSchema makes the open transaction commit after the schema changes that have happened since it started, because it may use
+// their definitions. An autocommit statement could otherwise commit just above its start timestamp.
+func (s *State) followSchema() {
+	if s.txn != nil && s.txn.known != s.gateway.Catalog.Current() {
+		s.txn.CommitAfterNow()
+	}
 }
 
 // SetNext changes the characteristics of the next transaction. It fails if a transaction is in progress.

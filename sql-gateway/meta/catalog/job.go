@@ -64,6 +64,8 @@ type Job struct {
 	// Exclusive, if not empty, is the reason why the job locks the table for its whole duration instead of using a change log. Such
 	// a job cannot be resumed.
 	Exclusive string `json:"exclusive,omitempty"`
+	// FirstSegment is the first segment of the job's change log. It is 0 if a gateway of an earlier release has written the record.
+	FirstSegment int64 `json:"first_segment,omitempty"`
 	// Logged is written to the binary log when the job completes.
 	Logged *changes.SchemaChange `json:"logged,omitempty"`
 	Progress
@@ -189,20 +191,6 @@ func indexRanges(tables, indexes []int64) (ranges []kvclient.KeyRange) {
 		}
 	}
 	return ranges
-}
-
-// A table with a running job has a change log. A transaction that writes a row also writes a key with the row's handle under a
-// pseudo-index whose id is the negated number of the current log segment. Two transactions write the same log key only if they
-// write the same row, so the log adds no write conflicts.
-
-// ChangeLogRange returns the key range of a change log segment.
-func ChangeLogRange(table, segment int64) kvclient.KeyRange {
-	return kvclient.KeyRange(tablekey.IndexRange(table, -segment))
-}
-
-// changeLogs returns the key range of all change log segments of a table.
-func changeLogs(table int64) kvclient.KeyRange {
-	return kvclient.KeyRange{Start: tablekey.IndexPrefix(table, -1<<62), End: tablekey.IndexPrefix(table, 0)}
 }
 
 // errCancelledJob is TiDB's error for a job that was stopped by ADMIN CANCEL DDL JOBS.

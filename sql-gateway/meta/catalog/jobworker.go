@@ -231,7 +231,7 @@ func (jr *jobRunner) restartJob(ctx context.Context, job *Job) error {
 	}
 	closed := job.Closed
 	job.Progress = Progress{AsOf: job.ClosedAt}
-	return jr.store.DeleteRange(ctx, ChangeLogRange(job.OldID, closed))
+	return jr.deleteLog(ctx, ChangeLogRange(job.OldID, closed))
 }
 
 // CancelJob requests the cancellation of a job on any gateway. It returns TiDB's error 8224 if the job is not running.

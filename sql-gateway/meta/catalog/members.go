@@ -45,6 +45,8 @@ type membership struct {
 	drains  map[exclusion]*drain
 	written member // the record as it is in the cluster
 
+	retained []retainedLocks // under mu
+
 	renew chan struct{} // renew the lease now
 }
 
@@ -248,6 +250,7 @@ func (lm *leaseManager) renewLease(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	lm.releaseRetained(now)
 	lease := m.current()
 	known := lease.version
 	lapsed := lease.until != 0 && now >= lease.until

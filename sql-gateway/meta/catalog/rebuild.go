@@ -93,6 +93,7 @@ func (jr *jobRunner) startJob(ctx context.Context, held *exclusive, job *Job) (u
 		if job.ID, err = e.newID(); err != nil {
 			return err
 		}
+		job.FirstSegment = firstSegment(job.ID)
 		if rewrites {
 			if err = e.assignIDs(job.Table); err != nil {
 				return err
@@ -103,7 +104,7 @@ func (jr *jobRunner) startJob(ctx context.Context, held *exclusive, job *Job) (u
 		e.needs = append(e.needs, job.Table.Needs()...) // reject now what could not be published at the end
 		if job.Exclusive == "" {
 			logged := now.Clone()
-			logged.JobID, logged.ChangeLog = job.ID, 1
+			logged.JobID, logged.ChangeLog = job.ID, job.FirstSegment
 			err = e.putTable(logged)
 		}
 		return errors.Join(err, e.setJSON(metaKey(jobPrefix, job.ID), job))
@@ -214,7 +215,7 @@ func (jr *jobRunner) copyOnline(ctx context.Context, job *Job, copier Copier) (*
 	return held, nil
 }
 
-// catchUp closes a segment of the change log and applies it to the copy. It returns how long applying took.
+// catchUp closes a segment of the change log and applies it to the copy. It returns how long applying and deleting it took.
 func (jr *jobRunner) catchUp(ctx context.Context, job *Job, copier Copier) (time.Duration, error) {
 	if job.Closed == 0 {
 		if err := jr.closeSegment(ctx, job); err != nil {
@@ -225,8 +226,8 @@ func (jr *jobRunner) catchUp(ctx context.Context, job *Job, copier Copier) (time
 	if err := copier.Apply(ctx, closed, job.ClosedAt); err != nil {
 		return 0, err
 	}
-	took := jr.now().Sub(began)
-	return took, jr.store.DeleteRange(ctx, ChangeLogRange(job.OldID, closed))
+	err := jr.deleteLog(ctx, ChangeLogRange(job.OldID, closed))
+	return jr.now().Sub(began), err
 }
 
 func (jr *jobRunner) closeSegment(ctx context.Context, job *Job) error {
@@ -244,6 +245,9 @@ func (jr *jobRunner) closeSegment(ctx context.Context, job *Job) error {
 		t := e.next.ByID(job.OldID).Clone()
 		job.Closed, job.ClosedAt = t.ChangeLog, ts
 		t.ChangeLog++
+		if err := jr.fenceSegment(ctx, ChangeLogRange(t.ID, t.ChangeLog)); err != nil {
+			return err
+		}
 		return errors.Join(e.putTable(t), job.Save(ctx, e.txn))
 	})
 }
@@ -400,12 +404,18 @@ func (jr *jobRunner) cleanUpJob(ctx context.Context, job *Job) error {
 	if err != nil || ended == nil {
 		return err
 	}
-	useless, left := []kvclient.KeyRange{changeLogs(ended.OldID)}, ended.obsoleteData()
+	var useless []kvclient.KeyRange
+	left := ended.obsoleteData()
 	if ended.State == JobCancelled {
-		useless, left = append(useless, ended.writtenRanges()...), deleteRange{}
+		useless, left = ended.writtenRanges(), deleteRange{}
 	}
 	for _, r := range useless {
 		if err := jr.store.DeleteRange(ctx, r); err != nil {
+			return err
+		}
+	}
+	for _, r := range ended.changeLogs() {
+		if err := jr.deleteLog(ctx, r); err != nil {
 			return err
 		}
 	}
