@@ -395,7 +395,8 @@ func (l *writeLoop) isTombstone(msg *raft_serverpb.RaftMessage) (bool, error) {
 // destruction is a peer on its way out.
 type destruction struct {
 	mark     mark
-	isMerged bool // another region has its data
+	isMerged bool             // another region has its data
+	parts    []*metapb.Region // new regions that take over some of its data, see Salvage
 }
 
 // destroy removes a peer. What it has already been told to apply comes first, for a split among it makes regions that
@@ -478,6 +479,10 @@ func (l *applyLoop) startDestroy(a *applier, d *destruction) error {
 	l.store.sup.enqueue(func() {
 		if err := l.store.data.Flush(); err != nil {
 			l.store.sup.fail(err)
+			return
+		}
+		if len(d.parts) > 0 {
+			l.store.finishSalvage(p, m, d.parts)
 			return
 		}
 		p.loop.post(func(w *writeLoop) { w.bury(p, m) })

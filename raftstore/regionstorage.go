@@ -27,13 +27,8 @@ type regionStorage struct {
 
 // createDurably persists an empty region. It writes the log first, because a region with data and no log cannot be opened.
 func (rs *regionStorage) createDurably(region *metapb.Region) (*raftlog.Storage, error) {
-	log, err := rs.raftLog.Open(region.Id)
+	log, err := rs.createLog(region.Id)
 	if err != nil {
-		return nil, err
-	}
-	lb := rs.raftLog.NewBatch()
-	log.Reset(lb, initialIndex, initialTerm)
-	if err := errors.Join(lb.Commit(), lb.Close()); err != nil {
 		return nil, err
 	}
 	b := rs.data.NewBatch()
@@ -41,6 +36,17 @@ func (rs *regionStorage) createDurably(region *metapb.Region) (*raftlog.Storage,
 		return nil, errors.Join(err, b.Close())
 	}
 	return log, errors.Join(b.Commit(false), b.Close(), rs.data.Flush())
+}
+
+// createLog durably creates the raft log of a new region.
+func (rs *regionStorage) createLog(id uint64) (*raftlog.Storage, error) {
+	log, err := rs.raftLog.Open(id)
+	if err != nil {
+		return nil, err
+	}
+	b := rs.raftLog.NewBatch()
+	log.Reset(b, initialIndex, initialTerm)
+	return log, errors.Join(b.Commit(), b.Close())
 }
 
 // loadStates reads the descriptor, applied index and merge barrier of every region.

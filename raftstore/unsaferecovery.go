@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
-	"github.com/pingcap/kvproto/pkg/raft_serverpb"
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 )
@@ -133,13 +132,6 @@ func (s *Store) Create(region *metapb.Region) error {
 		s.regions.release(region.Id, nil)
 		return fmt.Errorf("raftstore: create: %w", err)
 	}
-	state := regionState{RegionLocalState: raft_serverpb.RegionLocalState{Region: region}, at: applied{initialIndex, initialTerm}}
-	s.router.loopOf(region.Id).post(func(l *writeLoop) {
-		if err := s.load(state, log); err != nil {
-			s.sup.fail(err)
-			return
-		}
-		l.wakeUp(l.peers[region.Id])
-	})
+	s.startCreated(region, log)
 	return nil
 }

@@ -15,8 +15,19 @@ import (
 // and will be removed.
 func (s *Store) applyRecoveryPlan(plan *pdpb.RecoveryPlan) {
 	lost := plan.GetForceLeader().GetFailedStores()
+	if len(lost) == 0 {
+		return
+	}
+	outdated, err := s.salvageOutdated(lost)
+	if err != nil {
+		s.log.Warn("unsafe recovery: cannot check for replicas that have missed a split; retrying", "err", err)
+		return
+	}
 	var orphans []*metapb.Region
 	for _, region := range s.raft.Orphans(lost) {
+		if outdated[region.Id] {
+			continue
+		}
 		known, _, err := s.opts.PD.Region(s.ctx, region.StartKey)
 		if err != nil {
 			s.log.Warn("unsafe recovery: cannot look up a leaderless region; retrying", "region", region.Id, "err", err)
@@ -43,14 +54,19 @@ func (s *Store) forsake(regions []*metapb.Region, lost []uint64) error {
 	if len(regions) == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(s.ctx, heartbeatTimeout)
-	defer cancel()
-	complete := s.raft.CompleteTS(regions)
-	if err := s.sendClaim(ctx, claim.Claim{Complete: &complete}); err != nil {
+	if err := s.reportComplete(regions); err != nil {
 		return err
 	}
 	for _, region := range regions {
 		s.raft.Forsake(region.Id, lost)
 	}
 	return nil
+}
+
+// reportComplete tells the placement driver up to when this store's replicas of the regions are complete.
+func (s *Store) reportComplete(regions []*metapb.Region) error {
+	ctx, cancel := context.WithTimeout(s.ctx, heartbeatTimeout)
+	defer cancel()
+	complete := s.raft.CompleteTS(regions)
+	return s.sendClaim(ctx, claim.Claim{Complete: &complete})
 }
