@@ -21,7 +21,7 @@ const module = "github.com/scree-db/scree/"
 var layers = []string{
 	"internal/invariants internal/spelling internal/yield internal/logfile internal/clock internal/sqlquote",
 	"internal/setting internal/files/durable",
-	"codec/* executor/optimization internal/ratelimit executor/wasm/meter executor/wasm/guest",
+	"codec/* executor/optimization internal/ratelimit internal/recoveryepoch executor/wasm/meter executor/wasm/guest",
 	"executor/wasm executor/wasm/guest/example executor/wasm/wasmtest",
 	"internal/net/certificate internal/net/zaplog internal/files/objectstore internal/files/export internal/files/parquet",
 	"internal/net/channel internal/files/objectstore/objectstoretest server/certificate",

@@ -41,10 +41,7 @@ func (f *ctlFlags) recoverStores() *cobra.Command {
 					return nil, fmt.Errorf("invalid store %q: want an id listed by scree ctl stores", text)
 				}
 			}
-			t, r, err := a.RecoverStores(ctx, ids, func(stores []uint64) {
-				fmt.Fprintf(cmd.ErrOrStderr(),
-					"waiting for stores %v, which may hold affected regions: start them, or list them as lost too\n", stores)
-			})
+			t, r, err := a.RecoverStores(ctx, ids, func(what string) { fmt.Fprintln(cmd.ErrOrStderr(), "waiting for", what) })
 			if err == nil {
 				printStoreRecovery(cmd.ErrOrStderr(), r)
 			}
@@ -75,6 +72,9 @@ func printStoreRecovery(out io.Writer, r ctl.Recovery) {
 		fmt.Fprintf(out, " Nothing from before %s UTC is missing in those that are kept.\n", at)
 	}
 	fmt.Fprintln(out, "Delete the directories of the lost stores: if they ever form a majority again, writes are lost.")
+	if len(r.Unaware) > 0 {
+		fmt.Fprintf(out, "Gateways %v have not loaded the recovered schema yet: check their logs, or restart them.\n", r.Unaware)
+	}
 	if r.Lost > 0 {
 		fmt.Fprintf(out, "%d of them had no replica left, and are empty now.\n", r.Lost)
 	}

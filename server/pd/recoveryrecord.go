@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 )
 
 // recoveryRecord is the persistent summary of the latest unsafe recovery. It has no region boundaries, which are user data.
@@ -18,6 +19,8 @@ type recoveryRecord struct {
 	// Unknown is set if a store could not report that timestamp.
 	Unknown bool `json:"unknown"`
 	Done    bool `json:"done"`
+	// NotBefore is when the schema leases have expired, if the catalog may be rolled back. Stores get no plan until then.
+	NotBefore time.Time `json:"not_before,omitzero"`
 }
 
 func (c *Core) loadRecovery(ctx context.Context) error {

@@ -78,6 +78,7 @@ func (c *Core) Admit(ctx context.Context, store *metapb.Store, cl *claim.Claim) 
 	}
 	if cl.AcceptOld {
 		c.acceptOldDirectory(store.Id, cl.Stamp)
+		return c.advanceEpoch(ctx)
 	}
 	return nil
 }

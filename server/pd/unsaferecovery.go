@@ -18,6 +18,7 @@ import (
 //   - GiveUpStores marks the failed stores as tombstones and drops the cached state of the affected regions.
 //   - Heartbeat responses list the failed stores. Leaderless replicas on the other stores continue without them, and report their
 //     regions again.
+//   - If the catalog may be rolled back, the recovery epoch advances first, and the schema leases expire (recoveryepoch.go).
 //   - A region without any surviving replica is replaced by an empty region, once all remaining stores are up and none has reported
 //     it.
 //
@@ -71,6 +72,12 @@ func (c *Core) GiveUpStores(ctx context.Context, ids []uint64) ([]pdhttp.RegionI
 	affected := c.regionsWithoutQuorum(before, record.Stores)
 	list := survivors(affected, record.Stores)
 	record.Regions, record.Lost = max(record.Regions, len(list)), max(record.Lost, countLost(list))
+	if !c.catalogKeepsQuorum(record.Stores) {
+		if err := c.advanceEpoch(ctx); err != nil {
+			return nil, err
+		}
+		record.NotBefore = c.leasesExpireAt(record.Stores)
+	}
 	if err := c.saveRecovery(ctx, record); err != nil {
 		return nil, err
 	}
@@ -189,6 +196,9 @@ func (c *Core) RescuePlan(store uint64) *pdpb.RecoveryPlan {
 	if lost == nil {
 		return nil
 	}
+	if c.now().Before(c.recovery.NotBefore) {
+		return &pdpb.RecoveryPlan{} // stores ask again soon
+	}
 	plan := &pdpb.RecoveryPlan{ForceLeader: &pdpb.ForceLeader{FailedStores: lost}}
 	for _, m := range c.rescue.pending {
 		if m.store == store {
@@ -272,6 +282,8 @@ type Rescue struct {
 	Lost    int `json:"lost_regions"`
 	// Complete is the timestamp up to which the other regions have every commit. It is 0 if unknown, and until Done.
 	Complete uint64 `json:"complete_ts"`
+	// AwaitsLeases is set while the recovery waits for the schema leases of gateways to expire.
+	AwaitsLeases bool `json:"awaits_leases,omitempty"`
 }
 
 // RescueStatus returns the progress of the unsafe recovery.
@@ -286,6 +298,7 @@ func (c *Core) RescueStatus() (status Rescue) {
 		return status
 	}
 	v := c.view()
+	status.AwaitsLeases = v.Now.Before(c.recovery.NotBefore)
 	for id, s := range c.stores {
 		if s.Meta.State != metapb.StoreState_Tombstone && !v.Reports(s) {
 			status.Missing = append(status.Missing, id)

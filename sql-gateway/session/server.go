@@ -21,6 +21,7 @@ import (
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/files/objectstore"
+	"github.com/scree-db/scree/internal/recoveryepoch"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
 	"github.com/scree-db/scree/sql-gateway/cluster/instances"
@@ -210,6 +211,9 @@ func (s *Server) openCatalog() (err error) {
 		CheckPartition: ddl.checkPartitionRows, TypeExpr: planner.ExprType, Stopping: s.tasks.interrupted, Now: time.Now,
 		RootPassword: s.cfg.RootPassword, Registered: s.cluster.isRegistered, Bootstrapped: bootstrapped,
 		Spread: s.hasSeveralStores, MySQLCollations: s.cfg.MySQLCollations,
+		RecoveryEpoch: func(ctx context.Context) (recoveryepoch.Epoch, error) {
+			return coordination.RecoveryEpoch(ctx, s.cfg.Etcd)
+		},
 	})
 	if err != nil {
 		return err

@@ -73,6 +73,7 @@ func TestStoresLost(t *testing.T) {
 	gateway := startRole(t, "gateway", filepath.Join(dir, "gateway"), "--pd", pd.pd, "--port-offset", offset)
 	db := gateway.open(t)
 	mustExec(t, db, "CREATE TABLE t (id INT PRIMARY KEY)", "INSERT INTO t VALUES (1), (2), (3)")
+	mustExec(t, db, "CREATE TABLE numbered (id INT PRIMARY KEY AUTO_INCREMENT)", "INSERT INTO numbered VALUES ()")
 	lost := []string{storeAt(t, pd, port+20160), storeAt(t, pd, port+20161)}
 	awaitSafeTS(t, port+20182, uint64(timestamp(t, gateway)))
 
@@ -95,6 +96,11 @@ func TestStoresLost(t *testing.T) {
 
 	mustExec(t, db, "INSERT INTO t VALUES (4)", "CREATE TABLE u (id INT PRIMARY KEY)")
 	require.Equal(t, int64(4), askInt(t, connect(t, gateway), "SELECT COUNT(*) FROM t"))
+	// New columns and indexes get ids far beyond those that the lost stores may have allocated.
+	mustExec(t, db, "ALTER TABLE t ADD COLUMN v INT", "UPDATE t SET v = id", "ALTER TABLE t ADD INDEX (v)", "ADMIN CHECK TABLE t")
+	require.Equal(t, int64(7), askInt(t, connect(t, gateway), "SELECT SUM(v) FROM t WHERE v > 2"))
+	mustExec(t, db, "INSERT INTO numbered VALUES ()")
+	require.Greater(t, askInt(t, connect(t, gateway), "SELECT MAX(id) FROM numbered"), int64(100_000), "the cached range is not used")
 	at, _, _ = strings.Cut(at, "'")
 	again, stderr, code := scree(t, "ctl", "recover", "stores", lost[0], lost[1], "--pd", pd.pd)
 	require.Equal(t, 0, code, stderr)

@@ -6,13 +6,14 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	pdhttp "github.com/tikv/pd/client/http"
 
 	"github.com/scree-db/scree/internal/clock"
-	"github.com/scree-db/scree/internal/net/pdclient"
+	"github.com/scree-db/scree/internal/recoveryepoch"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -36,13 +37,15 @@ type Recovery struct {
 	Unreadable error
 	// SchemaLost is set if the catalog was in a lost region.
 	SchemaLost bool
+	// Unaware are the addresses of running gateways that have not loaded the recovered schema.
+	Unaware []string
 }
 
 // RecoverStores runs an unsafe recovery: it declares the given stores permanently lost and makes the other stores continue without
-// them. It returns when all regions are available again. waiting is called with the stores that have not reported and may hold
-// affected regions, whenever those change. The table lists the regions that had lost their quorum. A repeated call reports the same
+// them. It returns when all regions are available again. waiting is called with what it waits for, whenever that
+// changes. The table lists the regions that had lost their quorum. A repeated call reports the same
 // recovery again; its table is empty if another placement driver leads by then.
-func (a *Admin) RecoverStores(ctx context.Context, ids []uint64, waiting func(stores []uint64)) (*Table, Recovery, error) {
+func (a *Admin) RecoverStores(ctx context.Context, ids []uint64, waiting func(what string)) (*Table, Recovery, error) {
 	regions, err := a.pd.GiveUpStores(ctx, ids)
 	if err != nil {
 		return nil, Recovery{}, err
@@ -63,25 +66,51 @@ func (a *Admin) RecoverStores(ctx context.Context, ids []uint64, waiting func(st
 	if err != nil {
 		return nil, r, fmt.Errorf("regions recovered, but checking the schema failed; run the command again: %w", err)
 	}
+	if !r.SchemaLost {
+		if r.Unaware, err = a.repairCatalog(ctx); err != nil {
+			return nil, r, fmt.Errorf("regions recovered, but advancing the id counters failed; run the command again: %w", err)
+		}
+	}
 	t, err := regionsTable(regions, names)
 	return t, r, err
 }
 
-func (a *Admin) awaitRecovery(ctx context.Context, waiting func(stores []uint64)) (pdclient.Rescue, error) {
-	var missing []uint64
-	for {
-		status, err := a.pd.RescueStatus(ctx)
-		if err != nil || status.Done {
-			return status, err
+// repairCatalog advances the id counters if the catalog may have been rolled back, and waits for the running gateways to load it.
+// It returns the addresses of those that have not done so within a schema lease.
+func (a *Admin) repairCatalog(ctx context.Context) (unaware []string, err error) {
+	etcd, err := a.pd.Etcd()
+	if err != nil {
+		return nil, err
+	}
+	defer etcd.Close()
+	store := catalog.FromClient(a.kv)
+	err = catalog.RepairRollback(ctx, store, func(ctx context.Context) (recoveryepoch.Epoch, error) {
+		return coordination.RecoveryEpoch(ctx, etcd)
+	})
+	if err != nil {
+		return nil, err
+	}
+	for range recoveryepoch.SchemaLease / recoveryPollInterval {
+		gateways, err := coordination.ListGateways(ctx, etcd)
+		if err != nil {
+			return nil, err
 		}
-		if len(status.Missing) > 0 && !slices.Equal(status.Missing, missing) {
-			waiting(status.Missing)
+		addrs := make(map[string]string)
+		for _, g := range gateways {
+			addrs[g.ID] = g.Addr
 		}
-		missing = status.Missing
+		unaware, err = catalog.UnawareOfRepair(ctx, store, slices.Sorted(maps.Keys(addrs)))
+		if err != nil || len(unaware) == 0 {
+			return nil, err
+		}
+		for i, id := range unaware {
+			unaware[i] = addrs[id]
+		}
 		if err := clock.Sleep(ctx, recoveryPollInterval); err != nil {
-			return status, err
+			return nil, err
 		}
 	}
+	return unaware, nil
 }
 
 // checkCatalog returns the names of the tables. It fails with catalog.ErrLost if the cluster has had a catalog, and that is gone or

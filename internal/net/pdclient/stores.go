@@ -76,6 +76,8 @@ type Rescue struct {
 	Lost    int `json:"lost_regions"`
 	// Complete is the timestamp up to which the other regions have every commit. It is 0 if unknown, and until Done.
 	Complete uint64 `json:"complete_ts"`
+	// AwaitsLeases is set while the recovery waits for the schema leases of gateways to expire.
+	AwaitsLeases bool `json:"awaits_leases"`
 }
 
 // RescueStatus returns the state of the unsafe recovery that GiveUpStores has started.

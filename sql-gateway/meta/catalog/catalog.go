@@ -44,6 +44,8 @@ type Options struct {
 	Registered func(ctx context.Context, id string) (bool, error)
 	// Bootstrapped is set if the cluster is known, from before the call of Open, to have had a catalog.
 	Bootstrapped bool
+	// RecoveryEpoch tells of unsafe recoveries; nil: there are none.
+	RecoveryEpoch EpochSource
 	// RootPassword is that of the user root as long as no account was changed; empty is none.
 	RootPassword string
 }
@@ -51,7 +53,7 @@ type Options struct {
 // Catalog is the schema of a cluster as one gateway sees it. Safe for concurrent use.
 //
 // Catalog itself implements the DDL statements. Its parts hold the state, each under its own lock. A part refers only to parts that are
-// listed before it; the exceptions are the two callbacks in newCatalog.
+// listed before it; the exceptions are the callbacks in newCatalog.
 type Catalog struct {
 	store Store
 	opts  Options
@@ -78,6 +80,7 @@ func newCatalog(store Store, opts Options) *Catalog {
 	c.accountCache = &accountCache{store: store, rootPassword: opts.RootPassword}
 	c.schemaCache = newSchemaCache(store, opts.Virtual, c.accountCache)
 	c.leaseManager = newLeaseManager(store, c.log, opts.ID, c.schemaCache, c.loseReservations)
+	c.repair, c.onRepair = rollbackRepair{store, c.log, opts.RecoveryEpoch}, c.ids.Reset
 	c.schemaChanger = &schemaChanger{
 		store: store, log: c.log, gateway: opts.ID, registered: opts.Registered,
 		schemas: c.schemaCache, accounts: c.accountCache, leases: c.leaseManager,
@@ -91,7 +94,7 @@ func newCatalog(store Store, opts Options) *Catalog {
 		stats: c.statsCache, deletes: c.deleteQueue, ids: c.ids,
 		running: newRunningJobs(),
 	}
-	c.reserved = &reservations{store: store, gateway: opts.ID, schemas: c.schemaCache}
+	c.reserved = &reservations{store: store, gateway: opts.ID, schemas: c.schemaCache, repair: c.repair}
 	c.temporary = &temporaryRegistry{reserved: c.reserved}
 	return c
 }
@@ -106,6 +109,9 @@ func Open(ctx context.Context, store Store, opts Options) (*Catalog, error) {
 		opts.Now = time.Now
 	}
 	c := newCatalog(store, opts)
+	if err := c.repair.run(ctx); err != nil {
+		return nil, err
+	}
 	if err := c.load(ctx); err != nil {
 		return nil, fmt.Errorf("load catalog: %w", err)
 	}

@@ -64,7 +64,8 @@ func newFixture(t *testing.T) *fixture {
 func (f *fixture) reopen(t *testing.T) {
 	var err error
 	f.Catalog, err = Open(context.Background(), f.store, Options{
-		ID: f.id, Now: func() time.Time { return time.Unix(1_700_000_000, 0) },
+		RecoveryEpoch: f.store.recoveryEpoch,
+		ID:            f.id, Now: func() time.Time { return time.Unix(1_700_000_000, 0) },
 		Copier:    func(_ context.Context, job *Job) (Copier, error) { return &fakeCopier{f, job}, nil },
 		CheckRows: func(context.Context, *schema.Table, []*schema.ForeignKey, []*schema.Table) error { return nil },
 	})

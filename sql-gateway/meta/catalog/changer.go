@@ -104,6 +104,9 @@ func (ch *schemaChanger) tryChange(ctx context.Context, held *exclusive, fn func
 	if err != nil {
 		return err
 	}
+	if err := ch.leases.repair.guard(ctx, txn); err != nil {
+		return err
+	}
 	if version != e.next.Version {
 		return errStale
 	}

@@ -36,6 +36,8 @@ type exclusive struct {
 	leases  *leaseManager
 	request *lockRequest
 	record  exclusion // written for each table; the zero value without other gateways
+	// generation is that of the schema from which the change was derived.
+	generation int64
 }
 
 // exclude takes tables from all transactions of the cluster. It waits as long as ctx and WithLockWait allow; then the error
@@ -47,7 +49,7 @@ func (lm *leaseManager) exclude(ctx context.Context, ids ...int64) (*exclusive, 
 		ctx, cancel = context.WithTimeout(ctx, wait.max)
 		defer cancel()
 	}
-	x := &exclusive{leases: lm, request: lm.locks.request(wait.conn, ids...)}
+	x := &exclusive{leases: lm, request: lm.locks.request(wait.conn, ids...), generation: generation(lm.schemas.Current().Version)}
 	if err := x.acquire(ctx); err != nil {
 		if ctx.Err() != nil {
 			err = waitError(ctx) // whatever was under way
@@ -267,6 +269,9 @@ func (lm *leaseManager) removeExclusions(ctx context.Context, x exclusion, ids [
 func (x *exclusive) guard(e *edit) error {
 	if x == nil || x.record == (exclusion{}) {
 		return nil
+	}
+	if x.generation != generation(e.next.Version) {
+		return errSchemaChanged
 	}
 	for _, id := range x.request.ids {
 		now, err := exclusionOf(e.ctx, e.txn, id)

@@ -18,6 +18,8 @@ var (
 
 	accountsVersionKey = []byte("m_uv")
 
+	recoveryEpochKey = []byte("m_f")
+
 	// lastBlockKey shares its letter with runPrefix; an id follows there, and nothing here.
 	lastBlockKey = []byte("m_q")
 	// sweepGuardKey is for gateways of earlier releases, see reservation.go. They log it.
@@ -76,6 +78,7 @@ var kinds = []kind{
 	{string(versionKey), single, false},         // schema version, decimal
 	{string(globalIDKey), single, false},        // greatest id given out, to a database, table, partition, routine or job, decimal
 	{string(collateKey), single, false},         // "mysql" in a cluster with MySQL's default collations
+	{string(recoveryEpochKey), single, false},   // recoveryepoch.Epoch of the last repair as JSON
 	{databasePrefix, byID, true},                // Database as JSON
 	{tablePrefix, byID, true},                   // Table as JSON, see schema.TableRecord
 	{autoIncPrefix, byID, false},                // of a table: first AUTO_INCREMENT value not yet reserved, u64be

@@ -17,6 +17,9 @@ type leaseManager struct {
 	schemas *schemaCache
 	// onGraceExpired is called when the lease has been expired for reservationGrace.
 	onGraceExpired func()
+	// repair runs before a new lease is used. onRepair is called when any gateway has repaired the catalog.
+	repair   rollbackRepair
+	onRepair func()
 
 	locks   *Locks
 	members *membership // nil if there are no other gateways

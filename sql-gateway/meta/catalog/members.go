@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/internal/recoveryepoch"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -60,7 +61,7 @@ type lease struct {
 const (
 	membersTick = 200 * time.Millisecond
 	membersPoll = 20 * time.Millisecond
-	leaseTime   = 20 * time.Second
+	leaseTime   = recoveryepoch.SchemaLease
 )
 
 // member is the record of a gateway.
@@ -261,7 +262,10 @@ func (lm *leaseManager) renewLease(ctx context.Context) error {
 		}
 		m.releaseTables(func(exclusion) bool { return true })
 		lease = leaseAt(lease.epoch+1, now)
-		if err := lm.writeMember(ctx, m.record(lease, lm.schemas.Current().Version), lease.until); err != nil {
+		if err := lm.writeMember(ctx, m.record(lease, known), lease.until); err != nil {
+			return err
+		}
+		if err := lm.repair.run(ctx); err != nil {
 			return err
 		}
 	case tso.Sub(lease.until, leaseTime/2) <= now: // what follows may take long
@@ -269,6 +273,12 @@ func (lm *leaseManager) renewLease(ctx context.Context) error {
 			return err
 		}
 		m.set(lease, asked)
+		// Stores can restart on older copies of their directories before a lease expires.
+		bounded, cancel := context.WithTimeout(ctx, epochCheckMax)
+		defer cancel()
+		if err := lm.repair.run(bounded); err != nil {
+			return err
+		}
 	}
 	version, changing, err := lm.followChanges(ctx, now)
 	if err != nil {
@@ -277,7 +287,12 @@ func (lm *leaseManager) renewLease(ctx context.Context) error {
 	if lapsed && version == known && !changing {
 		lease.epoch-- // nobody has missed this gateway
 	}
-	if rec := m.record(lease, lm.schemas.Current().Version); !rec.equal(m.written) {
+	planned := lm.schemas.Current().Version
+	if generation(planned) != generation(known) {
+		lm.onRepair()
+		lease.epoch++ // open transactions may have used the lost schema
+	}
+	if rec := m.record(lease, planned); !rec.equal(m.written) {
 		if lease, err = lm.extendLease(ctx, lease, rec, now); err != nil {
 			return err
 		}

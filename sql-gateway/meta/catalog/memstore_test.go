@@ -10,6 +10,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
+	"github.com/scree-db/scree/internal/recoveryepoch"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -21,6 +22,7 @@ type memStore struct {
 	splits   [][]byte
 	deleted  []kvclient.KeyRange
 	splitErr error
+	epoch    recoveryepoch.Epoch
 }
 
 type memValue struct {

@@ -2,11 +2,14 @@ package catalog
 
 import (
 	"context"
+	"encoding/binary"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -119,4 +122,37 @@ func nonNegativeInt(d datum.Datum) uint64 {
 	default:
 		return 0
 	}
+}
+
+// maxAutoRandomNumber returns the largest number in the AUTO_RANDOM column, without its shard bits. That column starts the clustered
+// key, so it reads the last row of each shard.
+func maxAutoRandomNumber(ctx context.Context, txn Txn, t *schema.Table) (greatest uint64, err error) {
+	col := t.AutoColumn()
+	mask := uint64(1)<<col.AutoRandom.NumberBits(column.IsUnsigned(col.Type)) - 1
+	for _, id := range t.PhysicalIDs() {
+		keys := kvclient.KeyRange(tablekey.RecordRange(id))
+		// A BIGINT is 8 big-endian bytes in a key, with at most its sign bit flipped. In a common handle it follows a flag byte.
+		at := len(tablekey.AppendRecordPrefix(nil, id))
+		if t.IntHandle != col.Offset {
+			at++
+		}
+		for {
+			it := txn.Scan(ctx, keys, true)
+			key, _, ok, err := it.Next()
+			key = slices.Clone(key)
+			it.Close()
+			if err != nil {
+				return 0, err
+			}
+			if !ok {
+				break
+			}
+			if len(key) < at+8 {
+				return 0, fmt.Errorf("record key %q has no AUTO_RANDOM value", key)
+			}
+			v := binary.BigEndian.Uint64(key[at:])
+			greatest, keys.End = max(greatest, v&mask), binary.BigEndian.AppendUint64(key[:at], v&^mask)
+		}
+	}
+	return greatest, nil
 }

@@ -57,6 +57,7 @@ type reservations struct {
 	store   Store
 	gateway string // Options.ID
 	schemas *schemaCache
+	repair  rollbackRepair
 
 	mu  sync.Mutex
 	own map[int64]*schema.Table // keyed by first id; the value is the table prepared under that id, or nil
@@ -128,6 +129,9 @@ func (c *Catalog) loseReservations() {
 func (rs *reservations) reserveIDs(ctx context.Context, count int64, choose func(Txn) (int64, error)) (first int64, err error) {
 	for {
 		err = inTxn(ctx, rs.store, func(txn Txn) error {
+			if err := rs.repair.guard(ctx, txn); err != nil {
+				return err
+			}
 			if first, err = choose(txn); err != nil {
 				return err
 			}

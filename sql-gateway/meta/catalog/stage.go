@@ -55,7 +55,12 @@ func (jr *jobRunner) Stage(ctx context.Context, t *schema.Table, conn uint64, qu
 	}
 	job.Owner = jr.gateway
 	for {
-		err := inTxn(ctx, jr.store, func(txn Txn) error { return (&edit{ctx: ctx, txn: txn}).addStage(job) })
+		err := inTxn(ctx, jr.store, func(txn Txn) error {
+			if err := jr.leases.repair.guard(ctx, txn); err != nil {
+				return err
+			}
+			return (&edit{ctx: ctx, txn: txn}).addStage(job)
+		})
 		switch {
 		case err == nil:
 			return &Stage{jobs: jr, table: t, job: job, unregister: jr.running.register(job.ID)}, nil

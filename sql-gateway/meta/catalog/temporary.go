@@ -44,6 +44,7 @@ func (c *Catalog) NewTemporary(inUse func() bool) *Catalog {
 	opts := c.opts
 	opts.ID, opts.Virtual = "", nil
 	store := &temporaryStore{Store: c.store, registry: c.temporary, inUse: inUse, data: make(map[string][]byte)}
+	opts.RecoveryEpoch = nil // its records are in memory
 	store.own = newCatalog(store, opts)
 	store.own.resetSchema()
 	return store.own
