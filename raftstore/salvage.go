@@ -39,8 +39,8 @@ func (p *peer) isSoleSurvivor(lost []uint64) bool {
 		})
 }
 
-// Salvage asynchronously replaces the replica of one of the SoleSurvivors by parts: new regions within its range, in key order, each
-// with a peer on this store. The data outside them is deleted. It does nothing if the region has changed or has entries to apply.
+// Salvage asynchronously replaces the replica of one of the SoleSurvivors by parts: new regions within its range, in key order,
+// with one peer on this store. Other data is deleted. It does nothing if the region has changed or has entries to apply.
 func (s *Store) Salvage(region *metapb.Region, parts []*metapb.Region, lost []uint64) {
 	p := s.regions.get(region.Id)
 	if p == nil {

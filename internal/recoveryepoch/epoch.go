@@ -1,8 +1,8 @@
 // Package recoveryepoch is the contract between the placement driver and gateways about unsafe recoveries that may roll the catalog
 // back.
 //
-// The placement driver stores a new Epoch before it lets such a recovery proceed. The catalog records the Epoch for which it was last
-// repaired. If the two differ, its id counters may be behind the surviving data, and must be advanced before the next write.
+// The placement driver stores a new Epoch before it lets such a recovery proceed. The catalog records the Epoch of its last
+// repair. If the two differ, its id counters may be behind the surviving data, and must be advanced before the next write.
 package recoveryepoch
 
 import "time"

@@ -12,7 +12,8 @@ import (
 	"github.com/scree-db/scree/server/pd"
 )
 
-// The epoch advances, and the plan waits for the schema leases, only if the catalog may be rolled back. An old copy advances it too.
+// The epoch advances, and the plan waits for the schema leases, only if the catalog may be rolled back.
+// An old copy advances it too.
 func TestRecoveryEpoch(t *testing.T) {
 	for _, catalogStore := range []uint64{1, 2} {
 		state, c, ctx := pd.NewMemoryState(), &clock{time.Unix(1_700_000_000, 0)}, t.Context()
@@ -28,7 +29,8 @@ func TestRecoveryEpoch(t *testing.T) {
 		}
 		require.NoError(t, m.Bootstrap(ctx, storeN(1), region(1, 101, 1)))
 		require.NoError(t, m.PutStore(ctx, storeN(2)))
-		m.heartbeat(changed(region(1, 102, catalogStore), func(r *metapb.Region) { r.EndKey, r.RegionEpoch.Version = []byte("t"), 2 }))
+		first := region(1, 102, catalogStore)
+		m.heartbeat(changed(first, func(r *metapb.Region) { r.EndKey, r.RegionEpoch.Version = []byte("t"), 2 }))
 		m.heartbeat(changed(region(2, 103, 2), func(r *metapb.Region) { r.StartKey, r.RegionEpoch.Version = []byte("t"), 2 }))
 		m.report(time.Second, 1, 2)
 		m.report(21*time.Second, 1)

@@ -100,7 +100,7 @@ func TestStoresLost(t *testing.T) {
 	mustExec(t, db, "ALTER TABLE t ADD COLUMN v INT", "UPDATE t SET v = id", "ALTER TABLE t ADD INDEX (v)", "ADMIN CHECK TABLE t")
 	require.Equal(t, int64(7), askInt(t, connect(t, gateway), "SELECT SUM(v) FROM t WHERE v > 2"))
 	mustExec(t, db, "INSERT INTO numbered VALUES ()")
-	require.Greater(t, askInt(t, connect(t, gateway), "SELECT MAX(id) FROM numbered"), int64(100_000), "the cached range is not used")
+	require.Greater(t, askInt(t, connect(t, gateway), "SELECT MAX(id) FROM numbered"), int64(100_000))
 	at, _, _ = strings.Cut(at, "'")
 	again, stderr, code := scree(t, "ctl", "recover", "stores", lost[0], lost[1], "--pd", pd.pd)
 	require.Equal(t, 0, code, stderr)

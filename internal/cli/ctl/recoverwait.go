@@ -77,5 +77,6 @@ func (a *Admin) unrecoveredRanges(ctx context.Context) (string, error) {
 		return "regions to drop their replicas on the lost stores; those without any other are created again after 30 seconds", nil
 	}
 	return fmt.Sprintf("leaders of %d key ranges, such as %s. If this lasts, search the logs of the stores for \"unsafe recovery\", "+
-		"stop a store whose replicas cannot go on, and list it as lost too", len(holes), strings.Join(holes[:min(len(holes), shown)], " ")), nil
+		"stop a store whose replicas cannot go on, and list it as lost too", len(holes),
+		strings.Join(holes[:min(len(holes), shown)], " ")), nil
 }

@@ -124,8 +124,8 @@ func nonNegativeInt(d datum.Datum) uint64 {
 	}
 }
 
-// maxAutoRandomNumber returns the largest number in the AUTO_RANDOM column, without its shard bits. That column starts the clustered
-// key, so it reads the last row of each shard.
+// maxAutoRandomNumber returns the largest number in the AUTO_RANDOM column, without its shard bits. That column starts the
+// clustered key, so it reads the last row of each shard.
 func maxAutoRandomNumber(ctx context.Context, txn Txn, t *schema.Table) (greatest uint64, err error) {
 	col := t.AutoColumn()
 	mask := uint64(1)<<col.AutoRandom.NumberBits(column.IsUnsigned(col.Type)) - 1

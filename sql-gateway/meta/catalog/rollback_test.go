@@ -109,7 +109,7 @@ func TestRollbackResetsRunningGateway(t *testing.T) {
 
 // Generated values continue above those in the table, also in a dropped one, which can be recovered.
 func TestRollbackSkipsStoredValues(t *testing.T) {
-	const large, shard = 50_000_000, 1 << 58
+	const large, shard, next = 50_000_000, 1 << 58, 50_960_001
 	common := func(v int64) []byte {
 		key, err := datum.AppendKey(nil, datum.NewInt64(v), nil)
 		require.NoError(t, err)
@@ -121,9 +121,9 @@ func TestRollbackSkipsStoredValues(t *testing.T) {
 		want   uint64
 	}{
 		"id tinyint primary key auto_increment":             {tablekey.IntHandle, []int64{7}, 8},
-		"id int primary key auto_increment":                 {tablekey.IntHandle, []int64{1, large}, large + 960_001},
-		"id bigint primary key auto_random":                 {tablekey.IntHandle, []int64{1, shard + large, 2*shard + 1}, large + 960_001},
-		"id bigint auto_random, b int, primary key (id, b)": {common, []int64{1, shard + large, 2*shard + 1}, large + 960_001},
+		"id int primary key auto_increment":                 {tablekey.IntHandle, []int64{1, large}, next},
+		"id bigint primary key auto_random":                 {tablekey.IntHandle, []int64{1, shard + large, 2*shard + 1}, next},
+		"id bigint auto_random, b int, primary key (id, b)": {common, []int64{1, shard + large, 2*shard + 1}, next},
 	} {
 		for _, dropped := range []bool{false, true} {
 			f := newFixture(t)
@@ -137,9 +137,9 @@ func TestRollbackSkipsStoredValues(t *testing.T) {
 			}
 			f.store.rollBack(f.store.ts)
 			f.reopen(t)
-			next, err := f.NextAutoInc(t.Context(), table, 1)
+			got, err := f.NextAutoInc(t.Context(), table, 1)
 			require.NoError(t, err)
-			require.Equal(t, c.want, next, columns)
+			require.Equal(t, c.want, got, columns)
 		}
 	}
 }
