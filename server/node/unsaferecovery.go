@@ -63,7 +63,7 @@ func (s *Store) forsake(regions []*metapb.Region, lost []uint64) error {
 	return nil
 }
 
-// reportComplete tells the placement driver up to when this store's replicas of the regions are complete.
+// reportComplete reports to the placement driver up to when this store's replicas of the regions are complete.
 func (s *Store) reportComplete(regions []*metapb.Region) error {
 	ctx, cancel := context.WithTimeout(s.ctx, heartbeatTimeout)
 	defer cancel()

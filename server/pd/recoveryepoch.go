@@ -14,7 +14,7 @@ import (
 // storeHeartbeatInterval is how long a store may have run after its last heartbeat.
 const storeHeartbeatInterval = 10 * time.Second
 
-// advanceEpoch tells gateways that the catalog may be rolled back.
+// advanceEpoch notifies gateways that the catalog may be rolled back.
 func (c *Core) advanceEpoch(ctx context.Context) error {
 	pairs, err := c.state.Load(ctx, recoveryepoch.Key)
 	if err != nil {

@@ -44,7 +44,7 @@ type Options struct {
 	Registered func(ctx context.Context, id string) (bool, error)
 	// Bootstrapped is set if the cluster is known, from before the call of Open, to have had a catalog.
 	Bootstrapped bool
-	// RecoveryEpoch tells of unsafe recoveries; nil: there are none.
+	// RecoveryEpoch reports unsafe recoveries; nil: there are none.
 	RecoveryEpoch EpochSource
 	// RootPassword is that of the user root as long as no account was changed; empty is none.
 	RootPassword string
