@@ -8,9 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
+	"unicode/utf8"
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
@@ -125,6 +128,13 @@ func printCSV(ctx context.Context, w io.Writer, names []string, rows executor.Op
 func printJSON(ctx context.Context, w io.Writer, _ []string, rows executor.Operator) error {
 	bw := bufio.NewWriter(w)
 	enc := json.NewEncoder(bw)
-	err := eachRow(ctx, rows, func(row []*string) error { return enc.Encode(row) })
+	warned := false
+	err := eachRow(ctx, rows, func(row []*string) error {
+		if !warned && slices.ContainsFunc(row, func(s *string) bool { return s != nil && !utf8.ValidString(*s) }) {
+			warned = true
+			fmt.Fprintln(os.Stderr, "warning: bytes that are not UTF-8 are replaced in JSON; use HEX() or --format csv")
+		}
+		return enc.Encode(row)
+	})
 	return errors.Join(err, bw.Flush())
 }

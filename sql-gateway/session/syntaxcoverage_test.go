@@ -233,6 +233,8 @@ var variableExceptions = map[string]string{
 	"offline_mode":                    "it can only be OFF",
 	"optimizer_switch":                "only use_invisible_indexes is read; the other switches do not affect results",
 	"performance_schema":              "the code refers to the database",
+	"default_storage_engine":          "a replica reads its source's",
+	"lower_case_table_names":          "a replica reads its source's",
 	"pseudo_thread_id":                "it shows the connection's id",
 	"sql_auto_is_null":                "it can only be OFF",
 	"gtid_next":                       "the code only restricts setting it",

@@ -42,7 +42,7 @@ var errWatchWindow = errors.New("too many changes in the window")
 // batch without changes only advances ResolvedTS.
 //
 // A batch holds whole transactions, unless one changes more than 32 MiB in r. Such a transaction comes in several batches, in no
-// particular key order, and ResolvedTS passes it with the last one; a Watch that resumes in between gets all of it again.
+// particular key order, and ResolvedTS passes it after the last one; a Watch that resumes in between gets all of it again.
 //
 // Watch does not hold back garbage collection. It ends with a *GCTooEarlyError if it falls behind the safe point.
 func (c *Client) Watch(ctx context.Context, r KeyRange, fromTS uint64) iter.Seq2[WatchBatch, error] {

@@ -47,13 +47,22 @@ func TestOptimizationsPreserveResults(t *testing.T) {
 		return // the counts are in another process, or incomplete
 	}
 	require.Greater(t, 2*f.nonEmpty, f.compared, "most generated statements should return rows")
-	var unused []string
+	for seed := *firstSeed + *seeds; len(unapplied()) > 0 && seed < *firstSeed+*seeds+extraSeeds; seed++ {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { f.run(t, seed) })
+	}
+	require.Empty(t, unapplied(), "these optimizations were never applied: add a shape that triggers them")
+}
+
+// extraSeeds is how many more seeds may run until every optimization has been applied. A single seed can miss a rare shape.
+const extraSeeds = 3
+
+func unapplied() (names []string) {
 	for _, id := range optimization.All() {
 		if id.Applications() == 0 {
-			unused = append(unused, id.String())
+			names = append(names, id.String())
 		}
 	}
-	require.Empty(t, unused, "these optimizations were never applied: add a shape that triggers them")
+	return names
 }
 
 // fixture holds the connections of a run.

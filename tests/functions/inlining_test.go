@@ -150,7 +150,7 @@ func testValues(s session, _ *testcluster.Cluster) {
 		"CREATE FUNCTION shown(x DECIMAL(5,2)) RETURNS TEXT RETURN TRIM(COALESCE(x, 1))",
 		"CREATE FUNCTION label(x ENUM('a', 'b')) RETURNS TEXT RETURN x")
 	require.Equal(s.t, []string{"1234567 1 1.00 a"},
-		s.both("SELECT single(n * 1234567) + 0, bits(n) + 0, shown(NULL), label(n) FROM t WHERE id = 1").rows)
+		s.both("SELECT CAST(single(n * 1234567) + 0 AS SIGNED), bits(n) + 0, shown(NULL), label(n) FROM t WHERE id = 1").rows)
 
 	s.exec("CREATE TABLE encoded (l VARCHAR(3) CHARSET latin1, b VARBINARY(3))", "INSERT INTO encoded VALUES ('é', x'E9')",
 		"CREATE FUNCTION recoded(b VARBINARY(3), l VARCHAR(3) CHARSET latin1) RETURNS TEXT RETURN CONCAT(HEX(b), l)")

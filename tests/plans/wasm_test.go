@@ -48,7 +48,8 @@ func TestWasmFunctions(t *testing.T) {
 	orders := c.load(t)
 	c.loadMessages(t, orders)
 	c.Exec(exampleFunctions(module)...)
-	c.Exec("INSERT INTO orders VALUES (-1, 'Rome', NULL, NULL)")
+	c.Exec("INSERT INTO orders VALUES (-1, 'Rome', NULL, NULL)",
+		"CREATE TABLE sizes (e ENUM('s', 'm'))", "INSERT INTO sizes VALUES ('m')")
 	agree := func(t *testing.T) {
 		c.testWasmSQL(t)
 		c.requireRows(t, totals(orders), `{"from": {"prefix": "order/pb/", "value": "bytes"}, "where": "test.proto_int(value, 2) > 100",
@@ -106,6 +107,7 @@ func (c *cluster) testWasmSQL(t *testing.T) {
 	}
 	require.Equal(t, []string{"7 5 -5 131 3"}, c.sqlRows(t, "SELECT CONCAT_WS(' ', score(2.5), score('2'), score(-3e0), score(0x41), "+
 		"score(TRUE), score(NULL))"))
+	require.Equal(t, []string{"5"}, c.sqlRows(t, "SELECT score(e) FROM sizes"))
 	rows, err := c.sql.QueryContext(t.Context(), "EXPLAIN SELECT weighted_mean(amount, 1) FROM orders WHERE score(id) > 5")
 	require.NoError(t, err)
 	defer func() { require.NoError(t, rows.Close()) }()
@@ -255,7 +257,7 @@ func (c *cluster) testWasmCopies(t *testing.T, module []byte) {
 	isStored := func() bool {
 		ts, err := c.client.TS(t.Context())
 		require.NoError(t, err)
-		stored, err := c.client.Snapshot(ts).Get(t.Context(), []byte("m_f"+wasm.Digest(constant)))
+		stored, err := c.client.Snapshot(ts).Get(t.Context(), []byte("m_z"+wasm.Digest(constant)))
 		require.NoError(t, err)
 		return stored != nil
 	}
@@ -269,6 +271,11 @@ func (c *cluster) testWasmCopies(t *testing.T, module []byte) {
 	c.Exec(fmt.Sprintf("RESTORE DATABASE lib FROM '%s'", dir))
 	require.True(t, isStored())
 	require.Equal(t, []string{"42 3"}, c.sqlRows(t, "SELECT CONCAT_WS(' ', lib.a(), lib.weighted_mean(3, 1))"))
+	c.Exec("CREATE DATABASE ci COLLATE utf8mb4_0900_ai_ci",
+		"CREATE FUNCTION ci.f() RETURNS TEXT CHARSET utf8mb4 COLLATE utf8mb4_bin RETURN 'a'")
+	require.NoError(t, c.sql.QueryRowContext(t.Context(), "SHOW CREATE FUNCTION ci.f").
+		Scan(new(any), new(any), &text, new(any), new(any), new(any)))
+	require.Contains(t, text, "COLLATE utf8mb4_bin")
 	c.Exec("DROP FUNCTION lib.a", "CREATE OR REPLACE FUNCTION lib.b() RETURNS INT RETURN 1")
 	require.False(t, isStored())
 }

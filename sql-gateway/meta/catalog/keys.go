@@ -42,7 +42,7 @@ const (
 
 	routinePrefix = "m_p"
 	runPrefix     = "m_q"
-	modulePrefix  = "m_f"
+	modulePrefix  = "m_z"
 
 	droppedPrefix     = "m_k"
 	garbagePrefix     = "m_b"

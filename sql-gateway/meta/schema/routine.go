@@ -107,7 +107,8 @@ func CreateRoutineText(r *Routine) string {
 		if HasCollation(r.Returns) {
 			b.WriteString(" CHARSET " + r.Returns.Charset)
 			usual, err := value.DefaultCollation(r.Returns.Charset)
-			if name := CollationName(r.Returns); name != r.DBCollate && (err != nil || name != usual.Name) {
+			inherits := strings.HasPrefix(r.DBCollate, r.Returns.Charset+"_") // without COLLATE, the database's applies
+			if name := CollationName(r.Returns); name != r.DBCollate && (err != nil || name != usual.Name || inherits) {
 				b.WriteString(" COLLATE " + name)
 			}
 		}

@@ -14,8 +14,11 @@ func (b *Builder) WasmArgument(e *Expr, param *tipb.FieldType) (_ *Expr, err err
 	from, to := EvalOf(e.Type), EvalOf(param)
 	switch {
 	case to == EvalInt || to == EvalDecimal:
-		if e.Hex || IsEnumSet(e.Type) {
-			if e, err = b.As(e, EvalInt); err != nil {
+		if e.Hex {
+			e, from = HexNumber(e), EvalInt
+		}
+		if IsEnumSet(e.Type) {
+			if e, err = b.Cast(e, IntType()); err != nil {
 				return nil, err
 			}
 			from = EvalInt
