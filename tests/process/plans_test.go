@@ -8,8 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pingcap/tipb/go-tipb"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/executor/dagjson"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -95,7 +97,16 @@ func TestLargeDAGResultStreams(t *testing.T) {
 	p := start(t, t.TempDir(), "--config", tempFile(t, "scree.toml", `memory-limit = "320MiB"`), "--port-offset", freeOffset(t))
 	mustExec(t, p.open(t), "CREATE TABLE wide (k INT PRIMARY KEY)", "INSERT INTO wide WITH RECURSIVE n (i) AS "+
 		"(SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < 127) SELECT a.i * 128 + b.i FROM n a, n b")
-	plan := tempFile(t, "plan.json", runDAG(t, p, `{"from": "test.wide", "select": ["REPEAT('x', k % 2 + 40000)"]}`, "--tipb"))
+	// The planner would compute a projection in the client, so the expression is taken from a filter.
+	const filter = `{"from": "test.wide", "where": "CRC32(REPEAT('x', k % 2 + 40000))"}`
+	doc, err := dagjson.Unmarshal([]byte(runDAG(t, p, filter, "--tipb")))
+	require.NoError(t, err)
+	repeat := doc.DAG.Executors[1].Selection.Conditions[0].Children
+	doc.DAG.Executors[1] = &tipb.Executor{Tp: tipb.ExecType_TypeProjection, Projection: &tipb.Projection{Exprs: repeat}}
+	doc.Fields = nil
+	text, err := dagjson.Marshal(doc)
+	require.NoError(t, err)
+	plan := tempFile(t, "plan.json", string(text))
 	var printed byteCounter
 	cmd := exec.CommandContext(t.Context(), binary, "dag", "--pd", p.pd, "-f", plan)
 	cmd.Stdout = &printed
