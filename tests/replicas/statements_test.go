@@ -174,8 +174,9 @@ func TestWarnings(t *testing.T) {
 	for _, c := range [][2]string{
 		{"CREATE TABLE p (id VARCHAR(9) PRIMARY KEY, n INT AS (LENGTH(id)) STORED)", ""},
 		{"CREATE TABLE t (ts TIMESTAMP, d DATE AS (DATE(ts)) STORED)", "column d of test.t in its own time zone"},
-		{"CREATE TABLE q (a INT, b DECIMAL(20,10) AS (a / 3) STORED)", "column b of test.q with fewer digits"},
-		{`CREATE TABLE b (s VARCHAR(9) AS ('C:\\temp'))`, "backslash in the expression of column s of test.b"},
+		{"CREATE TABLE q (a INT, b DECIMAL(20,10) AS (a / 3) STORED)", "column b of test.q itself, and may get other values"},
+		{`CREATE TABLE u (s VARCHAR(9) AS ('C:\\temp'))`, ""},
+		{`CREATE TABLE b (s VARCHAR(9) AS (_latin1'C:\\temp'))`, "escape sequence in the expression of column s of test.b"},
 		{"CREATE TABLE c (p VARCHAR(9), CONSTRAINT f FOREIGN KEY (p) REFERENCES p (id) ON UPDATE CASCADE)", ""},
 		{"ALTER TABLE c ADD g INT AS (LENGTH(p)) STORED", "column g is generated from a column that foreign key f changes"},
 		{"SET foreign_key_checks = 0", ""},
