@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/pd"
+	"github.com/scree-db/scree/tests/ports"
 )
 
 func copyOf(t *testing.T, dir string) string {
@@ -25,7 +26,7 @@ func TestMemberDirectories(t *testing.T) {
 		t.Skip("waits for members to join")
 	}
 	ctx := t.Context()
-	first := pd.Options{Dir: t.TempDir(), ClientAddr: "127.0.0.1:0", PeerAddr: "127.0.0.1:0"}
+	first := pd.Options{Dir: t.TempDir(), ClientAddr: ports.Addr(t), PeerAddr: ports.Addr(t)}
 	s, err := pd.Start(ctx, first)
 	require.NoError(t, err)
 	require.NoError(t, s.Close())
@@ -44,13 +45,6 @@ func TestMemberDirectories(t *testing.T) {
 	client, err := pdclient.Connect(ctx, others, pdclient.Options{})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, client.Close()) }()
-	all, _, err := client.Members(ctx)
-	require.NoError(t, err)
-	for _, m := range all {
-		if m.Name == s.Addr() {
-			first.ClientAddr, first.PeerAddr = s.Addr(), m.PeerUrls[0][len("http://"):]
-		}
-	}
 	s, err = s.Restart(ctx) // which records the other members
 	require.NoError(t, err)
 	require.NoError(t, s.Close())
@@ -62,7 +56,10 @@ func TestMemberDirectories(t *testing.T) {
 	require.ErrorContains(t, err, "is running at "+s.Addr())
 	require.NoError(t, s.Close())
 	for _, first.Dir = range []string{old, solitary} {
-		_, err = pd.Start(ctx, first)
+		if s, err = pd.Start(ctx, first); err == nil { // the others were slow to answer, so their leader stops it
+			err = <-s.Mistaken()
+			require.NoError(t, s.Close())
+		}
 		require.ErrorContains(t, err, "is an older copy")
 	}
 

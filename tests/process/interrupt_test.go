@@ -47,17 +47,29 @@ const killedWithin = 15 * time.Second
 // that are blocked on them.
 func TestKillEndsEveryWait(t *testing.T) {
 	parallel(t, light, 35)
+	// Each gets its own cluster, because a gateway may lose its lease while the placement driver is suspended.
+	t.Run("placement driver", func(t *testing.T) {
+		db, pd, _ := startBlockingCluster(t)
+		killBlockedStatements(t, db, pd)
+	})
+	t.Run("store", func(t *testing.T) {
+		db, _, store := startBlockingCluster(t)
+		killBlockedStatements(t, db, store)
+	})
+}
+
+// startBlockingCluster starts a cluster with the tables of blockingStatements.
+func startBlockingCluster(t *testing.T) (db *sql.DB, pd, store *process) {
 	dir, offset := t.TempDir(), freeOffset(t)
-	pd := startRole(t, "pd", filepath.Join(dir, "pd"), "--port-offset", offset)
-	store := startRole(t, "store", filepath.Join(dir, "store"), "--pd", pd.pd, "--port-offset", offset)
+	pd = startRole(t, "pd", filepath.Join(dir, "pd"), "--port-offset", offset)
+	store = startRole(t, "store", filepath.Join(dir, "store"), "--pd", pd.pd, "--port-offset", offset)
 	gateway := startRole(t, "gateway", filepath.Join(dir, "gateway"), "--pd", pd.pd, "--port-offset", offset)
 	db, err := sql.Open("mysql", "root@tcp("+gateway.mysql+")/test?multiStatements=true")
 	require.NoError(t, err)
-	defer db.Close()
+	t.Cleanup(func() { require.NoError(t, db.Close()) })
 	mustExec(t, db, "CREATE TABLE t (id INT PRIMARY KEY AUTO_INCREMENT, v INT)", "INSERT INTO t (v) VALUES (1), (2), (3), (4)",
 		"CREATE TABLE u1 (v INT)", "CREATE TABLE u2 (v INT)", "CREATE TABLE u3 (v INT)", "CREATE TABLE u4 (v INT)")
-	t.Run("placement driver", func(t *testing.T) { killBlockedStatements(t, db, pd) })
-	t.Run("store", func(t *testing.T) { killBlockedStatements(t, db, store) })
+	return db, pd, store
 }
 
 // killBlockedStatements suspends a process, then starts and kills each of blockingStatements.
