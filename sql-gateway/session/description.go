@@ -79,7 +79,7 @@ func (d *description) prepared(s *Session, key planKey) *prepared {
 	p := &prepared{
 		s: s, from: d, text: key.text, into: d.into, markers: d.markers, limits: d.limits, columns: d.columns, digest: d.digest,
 	}
-	p.kept.key, p.kept.authorized = key, s.authContext()
+	p.db, p.kept.key, p.kept.authorized = s.db, key, s.authContext()
 	return p
 }
 

@@ -58,6 +58,10 @@ func (s *Session) queryOne(ctx context.Context, text string, w *wire.Writer) err
 // Autocommit DML that conflicts with another transaction is retried from begin.
 func (s *Session) execute(ctx context.Context, st *statement, w *wire.Writer) error {
 	st, err := s.resolve(st)
+	if st.db != nil && *st.db != s.db {
+		defer s.setDB(s.db)
+		s.setDB(*st.db)
+	}
 	hideSecrets(st, s.parser.mode)
 	h := s.applyHints(ctx, st) // before start, because a hint may set max_execution_time
 	defer h.restore()
@@ -121,6 +125,10 @@ func (s *Session) runProgramStatement(ctx context.Context, st *statement, w *wir
 	st, err := s.resolve(st)
 	if err != nil {
 		return err
+	}
+	if st.db != nil {
+		defer func(db string) { s.db = db }(s.db)
+		s.db = *st.db
 	}
 	h := s.applyHints(ctx, st)
 	defer h.restore()

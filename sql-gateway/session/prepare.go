@@ -30,6 +30,7 @@ type prepared struct {
 	node    ast.StmtNode // nil between executions, if another session has prepared the same text
 	from    *description // what that session has learned of it; nil: there was none
 	text    string
+	db      string   // the current database at the time of preparation
 	into    []string // see statement.into
 	markers int      // ? in the text
 	limits  []int    // those in LIMIT clauses
@@ -71,7 +72,7 @@ func (s *Session) prepare(ctx context.Context, text string) (*prepared, error) {
 	}
 	st := newStatement(nodes[0])
 	p := &prepared{s: s, node: st.node, text: text, into: st.into, markers: numberMarkers(st.node), digest: s.srv.stats.insight.Digest(text, s.parser.mode)}
-	p.kept.key = key
+	p.db, p.kept.key = s.db, key
 	if p.markers > math.MaxUint16 {
 		return nil, errCode(mysql.ErrPsManyParam)
 	}
@@ -212,6 +213,17 @@ func (p *prepared) with(params []wire.Param) *statement {
 	return &statement{node: p.node, text: p.text, into: p.into, params: params, digest: p.digest, cache: &p.kept, prepared: true}
 }
 
+// forClient is with for an execution by the client, who may have changed the current database since the preparation.
+func (p *prepared) forClient(params []wire.Param) *statement {
+	st := p.with(params)
+	switch p.node.(type) {
+	case *ast.UseStmt, *ast.DropDatabaseStmt: // these act on the session's current database
+	default:
+		st.db = &p.db
+	}
+	return st
+}
+
 // NumParams implements wire.Statement.
 func (p *prepared) NumParams() int { return p.markers }
 
@@ -232,7 +244,7 @@ func (p *prepared) Execute(ctx context.Context, params []wire.Param, w *wire.Wri
 	if err := p.parse(); err != nil {
 		return p.s.refuse(ctx, err)
 	}
-	err := p.s.execute(ctx, p.with(params), w)
+	err := p.s.execute(ctx, p.forClient(params), w)
 	p.releaseTree()
 	return err
 }
@@ -264,7 +276,7 @@ func (s *Session) resolve(st *statement) (*statement, error) {
 	if err := p.parse(); err != nil {
 		return st, err
 	}
-	return p.with(params), nil
+	return p.forClient(params), nil
 }
 
 func (s *Session) findPrepared(name, command string) (*prepared, error) {

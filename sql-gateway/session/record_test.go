@@ -145,7 +145,7 @@ func TestPreparedReadsFollowTheSession(t *testing.T) {
 	read(1, one)
 
 	exec("use elsewhere")
-	read(1, "[id w] [{1 true} {100 true}]")
+	read(1, one) // the statement keeps the database of its preparation
 	exec("use " + home)
 	read(1, one)
 	exec("alter table t add column more int default 7")

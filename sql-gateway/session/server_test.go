@@ -329,6 +329,27 @@ func TestPrepared(t *testing.T) {
 	requireCode(t, mysql.ErrBadField, err)
 }
 
+func TestPreparedKeepsItsDatabase(t *testing.T) {
+	db := open(t, "")
+	mustExec(t, db, "create table t (id int primary key)")
+	for range 2 { // the second connection shares the description of the first
+		conn, err := db.Conn(t.Context())
+		require.NoError(t, err)
+		defer conn.Close()
+		var home, got string
+		require.NoError(t, conn.QueryRowContext(t.Context(), "select database()").Scan(&home))
+		st, err := conn.PrepareContext(t.Context(), "select concat(database(), count(*)) from t")
+		require.NoError(t, err)
+		defer st.Close()
+		_, err = conn.ExecContext(t.Context(), "use information_schema")
+		require.NoError(t, err)
+		require.NoError(t, st.QueryRow().Scan(&got))
+		require.Equal(t, home+"0", got)
+		require.NoError(t, conn.QueryRowContext(t.Context(), "select database()").Scan(&got))
+		require.Equal(t, "information_schema", got)
+	}
+}
+
 func TestLoadData(t *testing.T) {
 	var text strings.Builder
 	for i := range 5000 {

@@ -39,6 +39,8 @@ type statement struct {
 	cache *planCache
 	// prepared is true if the client prepared the statement.
 	prepared bool
+	// db, if not nil, is the current database while the statement runs.
+	db *string
 }
 
 // newStatement wraps a syntax tree. It converts SELECT ... INTO, IMPORT INTO and partition maintenance to the nodes that execute
