@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -77,6 +78,10 @@ func (q *Query) compile(ctx context.Context, text []byte) error {
 	if err != nil {
 		return &Error{"time_zone", err}
 	}
+	collation := strings.ToLower(p.collation)
+	if _, err := schema.CollationID(collation); err != nil || !strings.HasPrefix(collation, mysql.UTF8MB4Charset+"_") {
+		return errorf("collation", "want a collation of utf8mb4, not %q", p.collation)
+	}
 	now, err := q.client.TS(ctx)
 	if err != nil {
 		return err
@@ -88,12 +93,12 @@ func (q *Query) compile(ctx context.Context, text []byte) error {
 	if err := q.findSource(ctx, p); err != nil {
 		return err
 	}
-	vars := defaults{tso.Time(now).In(zone)}
+	vars := defaults{tso.Time(now).In(zone), collation}
 	q.env = executor.Env{Expr: vars.exprContext(ctx), Memory: q.opts.Memory, Spill: q.opts.Spill}
 	q.env.Expr.Wasm = q.wasmEnv(ctx)
 	funcs := q.newFunctions(ctx, vars)
 	optimize := func(p *plan) (*planner.Plan, error) {
-		stmt, err := parseSelect(p.statement(sqlquote.Identifier(q.table.DB) + "." + sqlquote.Identifier(q.table.Name)))
+		stmt, err := parseSelect(p.statement(sqlquote.Identifier(q.table.DB)+"."+sqlquote.Identifier(q.table.Name)), collation)
 		if err != nil {
 			return nil, err
 		}
@@ -220,10 +225,16 @@ func (s oneTable) Table(_, _ string) (*schema.Table, error) { return s.table, ni
 func (oneTable) Stats(int64) (catalog.TableStats, bool)     { return catalog.TableStats{}, false }
 func (oneTable) Analyzed(*schema.Table) bool                { return false }
 
-// defaults stands in for a session. System variables have their built-in defaults.
-type defaults struct{ now time.Time }
+// defaults stands in for a session. System variables have their built-in defaults, except for the connection collation.
+type defaults struct {
+	now       time.Time
+	collation string
+}
 
-func (defaults) SysVar(name string, _ bool) (string, bool) {
+func (d defaults) SysVar(name string, _ bool) (string, bool) {
+	if name == "collation_connection" {
+		return d.collation, true
+	}
 	def, ok := sysvar.Lookup(name)
 	if !ok {
 		return "", false

@@ -24,6 +24,9 @@ import (
 // MaxBytes bounds the text of a plan.
 const MaxBytes = 256 << 10
 
+// defaultCollation is the connection collation of scree sql and of most drivers.
+const defaultCollation = "utf8mb4_general_ci"
+
 // Error reports an invalid plan.
 type Error struct {
 	// Field is the path of the offending field, such as select[1]. It is empty if the whole document is at fault.
@@ -54,6 +57,7 @@ type plan struct {
 	limit            *uint64
 	offset           uint64
 	timeZone         string
+	collation        string
 	snapshot         uint64
 }
 
@@ -76,7 +80,7 @@ func parsePlan(text []byte) (*plan, error) {
 	if len(text) > MaxBytes {
 		return nil, errorf("", "it has %d bytes, more than %d", len(text), MaxBytes)
 	}
-	p := &plan{timeZone: "UTC"}
+	p := &plan{timeZone: "UTC", collation: defaultCollation}
 	var from json.RawMessage
 	const expression, expressions, count = "a SQL expression in a string", "an array of SQL expressions in strings", "a whole number"
 	err := decodeObject(text, "", map[string]member{
@@ -89,6 +93,7 @@ func parsePlan(text []byte) (*plan, error) {
 		"limit":     {&p.limit, count},
 		"offset":    {&p.offset, count},
 		"time_zone": {&p.timeZone, `a string such as "Europe/Berlin" or "+05:30"`},
+		"collation": {&p.collation, `a string such as "utf8mb4_bin"`},
 		"snapshot":  {&p.snapshot, "a timestamp of the placement driver, as a number"},
 	})
 	if err != nil {

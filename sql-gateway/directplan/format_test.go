@@ -17,7 +17,7 @@ func FuzzPlan(f *testing.F) {
 		if err != nil || p.checkFields() != nil {
 			return
 		}
-		stmt, err := parseSelect(p.statement("t"))
+		stmt, err := parseSelect(p.statement("t"), defaultCollation)
 		if err != nil {
 			return // such as * after another item
 		}

@@ -78,7 +78,7 @@ func checkText(text string, kind clause, overKeys bool) error {
 		prefix, want = "SELECT 1 ORDER BY ", want+" with an optional ASC or DESC"
 	case expression:
 	}
-	stmt, err := parseSelect(prefix + text + "\nLIMIT 1")
+	stmt, err := parseSelect(prefix+text+"\nLIMIT 1", defaultCollation)
 	if err != nil || !hasOneItem(stmt, kind) {
 		return fmt.Errorf("%q is not valid: want %s", text, want)
 	}
@@ -130,7 +130,7 @@ func (r *restrictions) Leave(n ast.Node) (_ ast.Node, ok bool) {
 
 // parseTable splits the name of a table as SQL writes it.
 func parseTable(text string) (db, table string, err error) {
-	stmt, err := parseSelect("SELECT " + text + ".* LIMIT 1")
+	stmt, err := parseSelect("SELECT "+text+".* LIMIT 1", defaultCollation)
 	if err != nil || !hasOneItem(stmt, selectItem) || stmt.Limit == nil {
 		return "", "", errorf("from", `%q is not valid: want "database.table"`, text)
 	}
@@ -162,8 +162,8 @@ func (p *plan) statement(from string) string {
 }
 
 // parseSelect parses one SELECT statement in the gateway's dialect.
-func parseSelect(text string) (*ast.SelectStmt, error) {
-	nodes, err := parse(text, 0, "", "")
+func parseSelect(text, collation string) (*ast.SelectStmt, error) {
+	nodes, err := parse(text, 0, mysql.UTF8MB4Charset, collation)
 	if err != nil {
 		return nil, err
 	}

@@ -214,6 +214,9 @@ func (c *cluster) requireAgreement(t *testing.T, orders []order) {
 		require.NotEmpty(t, want, query)
 		c.requireRows(t, want, `{"from": "test.orders", `+plan+`}`)
 	}
+	const literals = `{"from": "test.orders", "select": ["'a' = 'A'"], "limit": 1`
+	c.requireRows(t, c.sqlRows(t, "SELECT 'a' = 'A'"), literals+`}`)
+	c.requireRows(t, []string{"0"}, literals+`, "collation": "utf8mb4_bin"}`)
 	c.requireRows(t, []string{"2026-02-02 08:25:00"},
 		`{"from": "test.orders", "select": ["CAST(MIN(at) AS CHAR)"], "time_zone": "Asia/Kathmandu"}`)
 }
@@ -273,6 +276,7 @@ func (c *cluster) testErrors(t *testing.T) {
 		orders + `"select": ["id", "nothing(id)"]}`:         "field select[1]: FUNCTION test.nothing does not exist",
 		orders + `"select": ["id"], "group_by": ["city"]}`:  "field select: Expression #1",
 		orders + `"order_by": ["x"]}`:                       "field order_by: Unknown column 'x'",
+		orders + `"collation": "latin1_bin"}`:               "field collation: want a collation of utf8mb4",
 		orders + `"time_zone": "Mars"}`:                     "field time_zone: ",
 		orders + "\n\"limit\" 1}":                           "invalid JSON in line 2",
 		orders + `"select": ["id + 9223372036854775807"]}`:  "BIGINT value is out of range",

@@ -49,6 +49,7 @@ func TestWasmFunctions(t *testing.T) {
 	c.loadMessages(t, orders)
 	c.Exec(exampleFunctions(module)...)
 	c.Exec("INSERT INTO orders VALUES (-1, 'Rome', NULL, NULL)",
+		"CREATE FUNCTION bonus(x BIGINT) RETURNS BIGINT RETURN score(x) + 1",
 		"CREATE TABLE sizes (e ENUM('s', 'm'))", "INSERT INTO sizes VALUES ('m')")
 	agree := func(t *testing.T) {
 		c.testWasmSQL(t)
@@ -56,6 +57,7 @@ func TestWasmFunctions(t *testing.T) {
 			"select": ["test.proto_string(value, 1) AS city", "COUNT(*)", "SUM(test.proto_int(value, 2))"],
 			"group_by": ["city"], "order_by": ["city"]}`)
 		c.requireRows(t, c.sqlRows(t, "SELECT SUM(amount*2+1) FROM orders"), `{"from": "test.orders", "select": ["SUM(score(amount))"]}`)
+		c.requireRows(t, c.sqlRows(t, "SELECT SUM(amount*2+2) FROM orders"), `{"from": "test.orders", "select": ["SUM(bonus(amount))"]}`)
 		c.requireRows(t, c.sqlRows(t, "SELECT SUM(amount*1e0*id) / SUM(id*1e0) FROM orders WHERE id >= 0"),
 			`{"from": "test.orders", "select": ["weighted_mean(amount, id)"]}`)
 	}
@@ -108,6 +110,8 @@ func (c *cluster) testWasmSQL(t *testing.T) {
 	require.Equal(t, []string{"7 5 -5 131 3"}, c.sqlRows(t, "SELECT CONCAT_WS(' ', score(2.5), score('2'), score(-3e0), score(0x41), "+
 		"score(TRUE), score(NULL))"))
 	require.Equal(t, []string{"5"}, c.sqlRows(t, "SELECT score(e) FROM sizes"))
+	require.Equal(t, []string{"34 8"}, c.sqlRows(t, "SELECT CONCAT_WS(' ', bonus(0x10), bonus(b'11'))"))
+	require.Equal(t, []string{"4"}, c.sqlRows(t, "SELECT COERCIBILITY(proto_string(city, 1)) FROM orders WHERE id = -1"))
 	rows, err := c.sql.QueryContext(t.Context(), "EXPLAIN SELECT weighted_mean(amount, 1) FROM orders WHERE score(id) > 5")
 	require.NoError(t, err)
 	defer func() { require.NoError(t, rows.Close()) }()

@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/exec/program"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -132,6 +133,13 @@ type bodyVars struct {
 
 func (v *bodyVars) SysVar(name string, global bool) (string, bool) {
 	return v.session.SysVar(name, global)
+}
+
+func (v *bodyVars) WasmFunc(db, name string) (*schema.Routine, error) {
+	if funcs, ok := v.session.(WasmFuncs); ok {
+		return funcs.WasmFunc(db, name)
+	}
+	return nil, nil
 }
 
 func (v *bodyVars) UserVar(name string) (datum.Datum, *tipb.FieldType) {

@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/sql-gateway/exec/program"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -43,10 +44,28 @@ func (c *clause) storedCall(n *ast.FuncCallExpr, unknown error) (*scalar.Expr, e
 	if err != nil {
 		return nil, err
 	}
+	if inliner, ok := funcs.(Inliner); ok && slices.ContainsFunc(args, func(a *scalar.Expr) bool { return a.Hex }) {
+		err := inliner.EnterFunction(full, func(p *program.Program, _ uint64) error {
+			hexToNumbers(args, p.Params)
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
 	if e, err := c.inlinedCall(full, args); err == nil || c.b.ctx.InlinesOnly {
 		return e, err
 	}
 	return c.b.StoredCall(full, returns, slices.Clone(args))
+}
+
+// hexToNumbers replaces the hexadecimal and bit literals that are passed to numeric parameters by their values.
+func hexToNumbers(args []*scalar.Expr, params []program.Param) {
+	for i, a := range args[:min(len(args), len(params))] {
+		if to := params[i].Type; a.Hex && scalar.IsNumeric(to) && !scalar.IsEnumSet(to) && len(a.Value().Bytes()) <= 8 {
+			args[i] = scalar.HexNumber(a)
+		}
+	}
 }
 
 // isUnknownFunction reports whether err means that no built-in function has the name.

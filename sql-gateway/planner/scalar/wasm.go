@@ -55,7 +55,12 @@ func (b *Builder) WasmCall(f *wasm.Function, args []*Expr) (*Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return b.Call(expr.SigWasmCall, f.Name, Nullable(f.Returns), append([]*Expr{b.TextConst(string(description))}, args...)...)
+	call, err := b.Call(expr.SigWasmCall, f.Name, Nullable(f.Returns), append([]*Expr{b.TextConst(string(description))}, args...)...)
+	if err != nil {
+		return nil, err
+	}
+	call.Coercion, call.Yields = resultCoercion(f.Returns), false // as for a stored function, the arguments do not matter
+	return call, nil
 }
 
 // WasmResult converts the result of a WebAssembly function to its declared type.
