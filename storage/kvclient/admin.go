@@ -58,7 +58,8 @@ func (c *Client) SplitRegions(ctx context.Context, keys [][]byte) (regions []uin
 	return regions, made, nil
 }
 
-// DeleteRange removes all versions of all keys in r: for ranges that nobody reads any more, such as a dropped table's.
+// DeleteRange removes all versions of all keys in r: for ranges that nobody reads any more, such as a dropped table's. If
+// transactions have written keys both inside and outside r, call ResolvePrimariesIn first.
 func (c *Client) DeleteRange(ctx context.Context, r KeyRange) error {
 	for rest := r; ; {
 		bo := c.newBackoff(c.opts.WriteBudget)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"math"
+	"slices"
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
@@ -34,6 +35,58 @@ func (c *Client) ResolveBelow(ctx context.Context, ts uint64) (locks int, err er
 			rest.Start = part.End
 		}
 	}
+}
+
+// ResolvePrimariesIn finishes the transactions whose primary key lies in one of ranges, as ResolveBelow does. Call it before
+// DeleteRange erases their commit records: their remaining locks would otherwise be rolled back. It sends a request to every region.
+func (c *Client) ResolvePrimariesIn(ctx context.Context, ranges []KeyRange) error {
+	if len(ranges) == 0 {
+		return nil
+	}
+	now, err := c.TS(ctx)
+	if err != nil {
+		return err
+	}
+	var rest KeyRange
+	for {
+		bo := c.newBackoff(c.opts.WriteBudget)
+		found, part, err := c.scanLocks(ctx, bo, now, rest)
+		if err != nil {
+			return err
+		}
+		next := part.End
+		if len(found) == gcLocksMax {
+			next = append(bytes.Clone(found[len(found)-1].Key), 0)
+		}
+		dependent := slices.DeleteFunc(eachHolder(found), func(l *kvrpcpb.LockInfo) bool {
+			return l.LockType == kvrpcpb.Op_PessimisticLock ||
+				!slices.ContainsFunc(ranges, func(r KeyRange) bool { return r.contains(l.PrimaryLock) })
+		})
+		switch {
+		case len(dependent) > 0: // and scan again, because the region may have split meanwhile
+			if err := c.resolver.force(ctx, bo, dependent); err != nil {
+				return err
+			}
+		case len(next) == 0:
+			return nil
+		default:
+			rest.Start = next
+		}
+	}
+}
+
+// DependsOn reports whether the transaction has locked its primary key in r and writes a key outside r. After such a commit,
+// DeleteRange of r needs ResolvePrimariesIn.
+func (t *Txn) DependsOn(r KeyRange) bool {
+	if t.pess == nil || t.pess.primary == nil || !r.contains(t.pess.primary) {
+		return false
+	}
+	for i := range t.buf.entries {
+		if !r.contains(t.buf.entries[i].key) {
+			return true
+		}
+	}
+	return false
 }
 
 // sharedOps name locks that others share.

@@ -31,7 +31,7 @@ func (t *TemporaryTables) Find(db, name string) (*schema.Table, error) {
 // catalog returns the session's private catalog, creating it on first use.
 func (t *TemporaryTables) catalog() *catalog.Catalog {
 	if t.own == nil {
-		t.own = t.Shared.NewTemporary(func() bool { return t.Txn.Current() != nil })
+		t.own = t.Shared.NewTemporary(func() bool { return t.Txn.Current() != nil }, t.Txn.HasTemporaryPrimaries)
 	}
 	return t.own
 }

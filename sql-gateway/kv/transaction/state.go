@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
 	"sync/atomic"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -67,6 +69,8 @@ type State struct {
 	last     txnOptions // options of the previous transaction, for COMMIT AND CHAIN
 	next     Characteristics
 	snapshot *Snapshot // the value of tidb_snapshot; nil if it is not set
+
+	temporaryPrimaries bool // see HasTemporaryPrimaries
 }
 
 // txnOptions holds the mode, isolation level and access mode of a transaction.
@@ -87,6 +91,15 @@ func (s *State) Reset() {
 	s.Rollback()
 	s.next, s.snapshot = Characteristics{}, nil
 }
+
+// temporaryKeys contains the keys of all temporary tables.
+var temporaryKeys = kvclient.KeyRange{
+	Start: tablekey.TableRange(schema.TemporaryFirst).Start, End: tablekey.TableRange(math.MaxInt64).End,
+}
+
+// HasTemporaryPrimaries reports whether the session has committed changes of permanent tables under a primary key in a temporary
+// table.
+func (s *State) HasTemporaryPrimaries() bool { return s.temporaryPrimaries }
 
 // Current returns the open transaction, or nil.
 func (s *State) Current() *Transaction { return s.txn }
@@ -236,6 +249,7 @@ func (s *State) Commit(ctx context.Context) error {
 	if txn == nil {
 		return nil
 	}
+	s.temporaryPrimaries = s.temporaryPrimaries || txn.DependsOn(temporaryKeys)
 	if txn.Len() == 0 {
 		txn.Txn.Rollback()
 	} else if err := commit(ctx, txn); err != nil {

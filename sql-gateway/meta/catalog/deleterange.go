@@ -57,7 +57,11 @@ func (q *deleteQueue) purgeRanges(ctx context.Context, safePoint uint64, used ma
 			return nil
 		}
 		free := slices.DeleteFunc(g.Tables, func(id int64) bool { return used[id] })
-		for _, r := range append(tableRanges(free), indexRanges(g.IndexesOf, g.Indexes)...) {
+		ranges := append(tableRanges(free), indexRanges(g.IndexesOf, g.Indexes)...)
+		if err := q.store.ResolvePrimariesIn(ctx, ranges); err != nil {
+			return fmt.Errorf("resolve the transactions of obsolete table or index data: %w", err)
+		}
+		for _, r := range ranges {
 			if err := q.store.DeleteRange(ctx, r); err != nil {
 				return fmt.Errorf("delete obsolete table or index data: %w", err)
 			}

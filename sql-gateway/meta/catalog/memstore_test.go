@@ -57,6 +57,8 @@ func (s *memStore) DeleteRange(_ context.Context, r kvclient.KeyRange) error {
 	return nil
 }
 
+func (s *memStore) ResolvePrimariesIn(context.Context, []kvclient.KeyRange) error { return nil }
+
 func (s *memStore) Flashback(ctx context.Context, f kvclient.Flashback) error {
 	if err := f.Prepared(ctx); err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // droppedTable is the record of a table that DROP or TRUNCATE has removed from the schema. Its rows and counters remain until
@@ -173,6 +174,13 @@ func (q *deleteQueue) Purge(ctx context.Context, safePoint uint64) error {
 		return err
 	}
 	used := q.schemas.usedPhysicalIDs() // contains a dropped table's id only if the id was allocated twice, see repairIDs
+	var ranges []kvclient.KeyRange
+	for _, d := range due {
+		ranges = append(ranges, tableRanges(d.Table.PhysicalIDs())...)
+	}
+	if err := q.store.ResolvePrimariesIn(ctx, ranges); err != nil {
+		return fmt.Errorf("resolve the transactions of dropped tables: %w", err)
+	}
 	for _, d := range due {
 		if err := q.purge(ctx, d, used); err != nil {
 			return err

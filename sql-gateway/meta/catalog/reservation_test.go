@@ -23,7 +23,7 @@ func createTemporary(t *testing.T, c *Catalog, text string) *Catalog {
 	require.NoError(t, err)
 	db, err := c.Current().Database("test")
 	require.NoError(t, err)
-	own := c.NewTemporary(func() bool { return false })
+	own := c.NewTemporary(func() bool { return false }, func() bool { return false })
 	_, err = own.CreateTemporary(context.Background(), db, stmt.(*ast.CreateTableStmt), schema.Model{})
 	require.NoError(t, err)
 	return own

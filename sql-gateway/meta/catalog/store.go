@@ -16,6 +16,8 @@ type Store interface {
 	TS(ctx context.Context) (uint64, error)
 	Split(ctx context.Context, keys [][]byte) error
 	DeleteRange(ctx context.Context, r kvclient.KeyRange) error
+	// ResolvePrimariesIn must precede the deletion of ranges that may hold the commit record of a transaction with other keys.
+	ResolvePrimariesIn(ctx context.Context, ranges []kvclient.KeyRange) error
 	Flashback(ctx context.Context, f kvclient.Flashback) error
 }
 

@@ -39,11 +39,14 @@ type temporaryRegistry struct {
 }
 
 // NewTemporary returns a catalog for a session's temporary tables. The rows of a dropped table are deleted immediately, unless
-// inUse reports that a transaction may still write to it. Collect deletes them in that case.
-func (c *Catalog) NewTemporary(inUse func() bool) *Catalog {
+// inUse reports that a transaction may still write to it. Collect deletes them in that case. holdsPrimaries reports whether the
+// outcome of a transaction on permanent tables may be recorded in a temporary table.
+func (c *Catalog) NewTemporary(inUse, holdsPrimaries func() bool) *Catalog {
 	opts := c.opts
 	opts.ID, opts.Virtual = "", nil
-	store := &temporaryStore{Store: c.store, registry: c.temporary, inUse: inUse, data: make(map[string][]byte)}
+	store := &temporaryStore{
+		Store: c.store, registry: c.temporary, inUse: inUse, holdsPrimaries: holdsPrimaries, data: make(map[string][]byte),
+	}
 	opts.RecoveryEpoch = nil // its records are in memory
 	store.own = newCatalog(store, opts)
 	store.own.resetSchema()
@@ -194,6 +197,8 @@ type temporaryStore struct {
 	inUse    func() bool
 	dropped  []kvclient.KeyRange
 
+	holdsPrimaries func() bool
+
 	mu   sync.Mutex
 	data map[string][]byte
 }
@@ -216,6 +221,11 @@ func (s *temporaryStore) DeleteRange(ctx context.Context, r kvclient.KeyRange) e
 }
 
 func (s *temporaryStore) collect(ctx context.Context) error {
+	if s.holdsPrimaries() {
+		if err := s.ResolvePrimariesIn(ctx, s.dropped); err != nil {
+			return err
+		}
+	}
 	for len(s.dropped) > 0 {
 		r := s.dropped[0]
 		if err := s.Store.DeleteRange(ctx, r); err != nil {
