@@ -51,6 +51,8 @@ type Node struct {
 	Definition, Repetition int
 	// First and End delimit the indexes of the leaf columns at or below the node.
 	First, End int
+	// UnknownType is true if the node has a logical type that is newer than this reader.
+	UnknownType bool
 }
 
 // Is reports whether the node has the given repetition type.
@@ -88,6 +90,11 @@ func Open(r io.ReaderAt, size int64) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
+	var annotated annotations
+	if err := decodeThrift(bytes.NewReader(footer), length, &annotated); err != nil {
+		return nil, damaged("metadata: %v", err)
+	}
+	root.markUnknownTypes(annotated.Schema)
 	f.Fields, f.Metadata, f.CreatedBy = root.Children, make(map[string]string), meta.CreatedBy
 	for _, p := range meta.Properties {
 		f.Metadata[p.Key] = p.Value
@@ -96,6 +103,18 @@ func Open(r io.ReaderAt, size int64) (*File, error) {
 		f.NumRows += group.NumRows
 	}
 	return f, nil
+}
+
+// markUnknownTypes sets UnknownType in n and its descendants, which begin the flattened schema. It returns the rest of the schema.
+func (n *Node) markUnknownTypes(schema []annotation) []annotation {
+	if len(schema) == 0 {
+		return nil
+	}
+	n.UnknownType, schema = schema[0].LogicalType != nil && n.LogicalType.Value == nil, schema[1:]
+	for _, child := range n.Children {
+		schema = child.markUnknownTypes(schema)
+	}
+	return schema
 }
 
 // readNode removes a node and its descendants from the flattened schema.

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 )
 
 // Keys of the metadata in which Arrow and pandas keep what Parquet's schema cannot express.
@@ -64,12 +65,19 @@ func (r *RangeIndex) Len() uint64 {
 // ArrowField holds those properties of an Arrow field that its Parquet column lacks.
 type ArrowField struct {
 	Name string
+	// Type is the name of the type in Arrow's Schema.fbs. Integers have their sign and width, as in UInt128.
+	Type string
 	// DurationUnit is the unit of a duration, such as "seconds", and TimeZone the zone of a timestamp.
 	DurationUnit, TimeZone string
 	// Extension is the name of an extension type, and Parameters its serialized metadata.
 	Extension, Parameters string
 	Children              []ArrowField
 }
+
+// arrowTypes has the members of the union Type in Arrow's Schema.fbs.
+var arrowTypes = strings.Fields(`NONE Null Int FloatingPoint Binary Utf8 Bool Decimal Date Time Timestamp Interval List Struct Union
+	FixedSizeBinary FixedSizeList Map Duration LargeBinary LargeUtf8 LargeList RunEndEncoded BinaryView Utf8View
+	ListView LargeListView`)
 
 // ArrowFields decodes the value of ArrowKey, a schema message of Arrow's IPC format. The Arrow library is not used, because it
 // allocates and recurses by the lengths in the message, and rejects types that are newer than itself.
@@ -163,11 +171,19 @@ func (b *flatBuffer) eachTable(vector int64, fn func(table int64)) {
 // fields reads a vector of the table Field in Arrow's Schema.fbs.
 func (b *flatBuffer) fields(vector int64, depth int) (fields []ArrowField) {
 	const name, typeTag, typeTable, children, metadata = 0, 2, 3, 5, 6
-	const timestamp, duration = 10, 18
+	const integer, timestamp, duration = 2, 10, 18
 	b.invalid = b.invalid || depth > depthMax
 	b.eachTable(vector, func(field int64) {
 		f := ArrowField{Name: b.text(field, name), Children: b.fields(b.reference(field, children), depth+1)}
-		switch t := b.reference(field, typeTable); b.scalar(field, typeTag, 1, 0) {
+		tag := b.scalar(field, typeTag, 1, 0)
+		if f.Type = fmt.Sprintf("number %d", tag); tag < int64(len(arrowTypes)) {
+			f.Type = arrowTypes[tag]
+		}
+		switch t := b.reference(field, typeTable); tag {
+		case integer:
+			if f.Type = fmt.Sprintf("Int%d", b.scalar(t, 0, 4, 0)); b.scalar(t, 1, 1, 0) == 0 {
+				f.Type = "U" + f.Type
+			}
 		case timestamp:
 			f.TimeZone = b.text(t, 1)
 		case duration:

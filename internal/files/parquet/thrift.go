@@ -22,6 +22,15 @@ type fileMetadata struct {
 	Encryption format.EncryptionAlgorithm `thrift:"8,optional"`
 }
 
+// annotations tells which schema elements have a logical type. The library decodes an unknown one like none.
+type annotations struct {
+	Schema []annotation `thrift:"2,required"`
+}
+
+type annotation struct {
+	LogicalType *struct{} `thrift:"10,optional"`
+}
+
 type rowGroup struct {
 	Columns []columnChunk `thrift:"1,required"`
 	NumRows int64         `thrift:"3,required"`

@@ -43,13 +43,18 @@ func (c cell) isEmpty() bool {
 type record struct {
 	cells []cell
 	line  int // where the record begins: the line of a text, or the row of a sheet or Parquet file
-	// warnings describe what the reader could not preserve in this record.
-	warnings []string
+	// warnings describe what the reader has interpreted or could not preserve in this record.
+	warnings []warning
 }
 
-func (r *record) warn(message string) {
-	if !slices.Contains(r.warnings, message) {
-		r.warnings = append(r.warnings, message)
+// warning is a message that many records may share. example, if it is not empty, is about this record.
+type warning struct{ message, example string }
+
+func (r *record) warn(message string) { r.warnWith(message, "") }
+
+func (r *record) warnWith(message, example string) {
+	if !slices.ContainsFunc(r.warnings, func(w warning) bool { return w.message == message }) {
+		r.warnings = append(r.warnings, warning{message, example})
 	}
 }
 

@@ -3,6 +3,7 @@ package tabular
 import (
 	"bytes"
 	"cmp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -44,6 +45,7 @@ type column struct {
 	declared string  // SQL type that all files declare, if they do
 	part     *layout // the last file that has the column
 	calendar calendar
+	decimal  byte // the decimal separator of cells that are text, if the user has given it
 
 	// possible holds the kinds that are consistent with all cells so far, and inferable those that their forms allow.
 	possible, inferable kinds
@@ -58,6 +60,10 @@ type column struct {
 	digits              int   // number of values that begin and end with a digit
 	first               tally // the values, for the first of them
 	outlier             tally // the value that ruled out the last non-text kind
+	// contrary is the value that ruled out the last non-text kind only because of an option, and contradicted is that option.
+	contrary     tally
+	contradicted string
+	marks        []string // the different cells that missing counts
 
 	// These fields are for types that are requested. notTime is the first value that is not a date or time in SQL's format, and
 	// lossyJSON the first that a JSON column would change. notHex is true unless all values are like 0x00ff.
@@ -74,7 +80,8 @@ type column struct {
 
 	numbers   [2]numberRange   // indexed by pointNumber and commaNumber
 	temporals [2]temporalRange // for dayMonth and monthDay
-	ascending bool             // the values are strictly increasing integers
+	notations [monthDay + 1]notations
+	ascending bool // the values are strictly increasing integers
 	previous  []byte
 	scratch   []byte
 }
@@ -92,6 +99,9 @@ type numberRange struct {
 	// either counts values such as 1.234 that are read as thousands. both is true if a value has thousands and a fraction.
 	either tally
 	both   bool
+	// suffixed counts the integers with a trailing minus. signedAmount is true if a value has one after a fraction or thousands.
+	suffixed     tally
+	signedAmount bool
 
 	marked, pointed, addresses int
 	group                      byte
@@ -151,6 +161,9 @@ func (c *column) add(v cell, at *position) {
 		}
 	case v.form == notFinite || isMissing(value):
 		c.missing.add(value, at)
+		if !slices.ContainsFunc(c.marks, func(mark string) bool { return bytes.EqualFold([]byte(mark), value) }) {
+			c.marks = append(c.marks, string(value))
+		}
 		if v.form != verbatim && (v.form != textual || at.unit != "line") && string(value) != jsonNull {
 			c.nullInJSON.add(value, at)
 		}
@@ -211,15 +224,39 @@ func (c *column) addTyped(value []byte, f form, at *position) {
 	} else {
 		c.possible &= kindsOf[f]
 	}
+	before := c.possible
 	for k := pointNumber; k <= boolean; k++ {
 		if !c.may(k) {
 			continue
 		}
-		if k <= commaNumber && !c.addNumber(k, value, at) || (k == dayMonth || k == monthDay) && !c.addTemporal(k, value, at) ||
+		if k <= commaNumber && !c.addNumber(k, value, f, at) || (k == dayMonth || k == monthDay) && !c.addTemporal(k, value, at) ||
 			k == boolean && !isBoolean(value) {
 			c.possible &^= 1 << k
 		}
 	}
+	if c.possible == 0 {
+		c.findContradiction(before, value, at)
+	}
+}
+
+// findContradiction records a value that is of none of the given kinds only because of an option.
+func (c *column) findContradiction(ruledOut kinds, value []byte, at *position) {
+	parses := func(cal calendar, dayFirst bool) bool {
+		_, _, ok := cal.appendTemporal(nil, value, dayFirst)
+		return ok
+	}
+	_, _, point := appendNumber(nil, value, '.')
+	_, _, comma := appendNumber(nil, value, ',')
+	switch {
+	case ruledOut&numberKinds != 0 && (c.decimal == '.' && comma && !point || c.decimal == ',' && point && !comma):
+		c.contradicted = "decimal"
+	case ruledOut&temporalKinds != 0 && c.calendar.order != "" && !parses(c.calendar, true) &&
+		(parses(calendar{}, true) || parses(calendar{}, false) || parses(calendar{order: MonthFirst}, false)):
+		c.contradicted = "date-order"
+	default:
+		return
+	}
+	c.contrary.add(value, at)
 }
 
 func decimalOf(k kind) byte {
@@ -229,12 +266,15 @@ func decimalOf(k kind) byte {
 	return '.'
 }
 
-func (c *column) addNumber(k kind, value []byte, at *position) bool {
+func (c *column) addNumber(k kind, value []byte, f form, at *position) bool {
 	out, n, ok := appendNumber(c.scratch[:0], value, decimalOf(k))
 	c.scratch = out
 	r := &c.numbers[k]
-	if !ok || c.values > 1 && n.unit != r.unit {
+	if !ok || c.values > 1 && n.unit != r.unit || n.separated && f != numeric && c.decimal != 0 && c.decimal != decimalOf(k) {
 		return false
+	}
+	if !isSQLNumber(value, k) {
+		c.notations[k].add(n.notation, value, at)
 	}
 	if c.values == 1 {
 		r.unit, r.shortest = n.unit, n.scale
@@ -284,6 +324,10 @@ func (r *numberRange) addNotation(n *number, value []byte, at *position) {
 		r.grouped.add(value, at)
 		r.group, r.amount = cmp.Or(r.group, n.group), r.amount || n.amount
 	}
+	if n.notation&trailingMinus != 0 && !n.separated {
+		r.suffixed.add(value, at)
+	}
+	r.signedAmount = r.signedAmount || n.notation&trailingMinus != 0 && n.separated
 	if n.marked {
 		r.marked++
 	}
@@ -301,6 +345,9 @@ func (c *column) addTemporal(k kind, value []byte, at *position) bool {
 	r := &c.temporals[k-dayMonth]
 	if !ok || c.values > 1 && m.date != r.date {
 		return false // a column cannot mix dates with times that have no date
+	}
+	if !isISOTime(value, out) {
+		c.notations[k].add(m.notation, value, at)
 	}
 	r.date, r.clock, r.daytime, r.padded = m.date, r.clock || m.clock, r.daytime || m.daytime, r.padded || m.padded
 	r.fraction, r.needed = max(r.fraction, m.fraction), max(r.needed, m.needed)

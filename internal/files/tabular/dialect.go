@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 )
 
@@ -37,10 +38,11 @@ func (l *layout) detectDialect(ctx context.Context, sample []byte) error {
 	d.crEnds = o.Dialect != Batch && endsLinesWithCR(sample)
 	first := firstLine(sample)
 	d.separator = cmp.Or(o.Separator, declaredSeparator(first))
-	if d.separator == 0 && o.Dialect == Batch {
+	if d.separator == 0 && (o.Dialect == Batch || o.Dialect == TSV) {
 		d.separator = '\t'
 	} else if d.separator == 0 {
 		d.separator = d.detectSeparator(sample, l.file.Name)
+		l.reportOtherSeparators(sample)
 	}
 	tabs := d.separator == '\t'
 	d.keepSpaces = o.Dialect == Batch || tabs && !bytes.Contains(first, []byte(" \t")) && !bytes.Contains(first, []byte("\t ")) &&
@@ -49,6 +51,9 @@ func (l *layout) detectDialect(ctx context.Context, sample []byte) error {
 	d.keepControls = l.plain
 	switch o.Dialect {
 	case CSV:
+		return nil
+	case TSV:
+		d.noQuotes = true
 		return nil
 	case Escaped:
 		d.escapes, d.allEscapes, d.null = true, true, `\N`
@@ -62,6 +67,62 @@ func (l *layout) detectDialect(ctx context.Context, sample []byte) error {
 		return err
 	}
 	e.apply(d, o.Target != nil, l.plain)
+	return l.checkQuotes(ctx, &e)
+}
+
+// reportOtherSeparators names the separators that divide the sample as evenly as the detected one.
+func (l *layout) reportOtherSeparators(sample []byte) {
+	other := l.dialect
+	most, _ := other.commonWidth(sample)
+	for _, other.separator = range separators {
+		if records, width := other.commonWidth(sample); other.separator != l.dialect.separator && records > 0 && records >= most {
+			value := strings.ReplaceAll(string(other.separator), "\t", `\t`)
+			l.report("%s would divide the lines too, into %d cells; %s does that",
+				separatorName(other.separator), width, l.options.spell("separator", value))
+		}
+	}
+}
+
+// checkQuotes reports how the quotes of a tab-separated file are read, because some writers quote cells and others do not. It
+// returns an AmbiguousError if both readings are valid and have different rows.
+func (l *layout) checkQuotes(ctx context.Context, e *evidence) error {
+	o, first := l.options, &e.opening
+	switch {
+	case first.n == 0, e.quotedNames:
+		return nil
+	case !l.dialect.noQuotes:
+		l.report("quotes at the start of cells, such as %s, are read as enclosing them; %s keeps the quotes",
+			first.example(), o.spell("dialect", string(TSV)))
+		return nil
+	}
+	quoting := *l
+	quoting.dialect.noQuotes, quoting.options = false, new(*o)
+	quoting.options.Dialect = CSV
+	spanning, records := 0, 0
+	err := quoting.scanDelimited(ctx, nil, func(r *record) error {
+		if len(r.cells) != e.tabs+1 && !r.isEmpty() {
+			return errQuote
+		}
+		hasBreak := func(c cell) bool { return bytes.Contains(c.text, []byte("\n")) }
+		if records++; spanning == 0 && slices.ContainsFunc(r.cells, hasBreak) {
+			spanning = r.line
+		}
+		return nil
+	})
+	switch {
+	case err != nil && !errors.Is(err, errQuote):
+		return err
+	case err == nil && records < e.lines:
+		literal := TSV
+		if l.dialect.escapes {
+			literal = Batch
+		}
+		return o.ambiguous(fmt.Sprintf("%s: the quote in line %d can enclose a cell of several lines, or be part of a value",
+			l.file.Name, spanning), fmt.Sprintf("What does the quote in line %d do?", spanning), "dialect",
+			Reading{"it encloses a cell of several lines", string(CSV)}, Reading{"it is part of a value", string(literal)})
+	}
+	l.report("quotes are read as part of the values, such as %s; %s reads them as enclosing cells",
+		first.example(), o.spell("dialect", string(CSV)))
 	return nil
 }
 
@@ -171,6 +232,10 @@ type evidence struct {
 	quotedNames bool // the first line has a quoted cell
 	// quoted is true if a cell is well-formed within quotes, and stray if one begins with a quote and is not.
 	quoted, stray bool
+	// inner is true if a cell has a quote but does not begin with one, which a writer that quotes would not produce.
+	inner bool
+	// opening counts the cells that begin with a quote.
+	opening tally
 }
 
 func (e *evidence) read(ctx context.Context, l *layout) (err error) {
@@ -242,8 +307,11 @@ func (e *evidence) addCells(line []byte) {
 	for cell := range bytes.SplitSeq(line, []byte("\t")) {
 		tabs++
 		e.nullWord = e.nullWord || e.lines > 0 && string(cell) == "NULL"
-		if len(cell) > 0 && cell[0] == '"' {
-			inside, closed := bytes.CutSuffix(cell[1:], []byte(`"`))
+		if cell = bytes.TrimLeft(cell, " "); bytes.IndexByte(cell, '"') > 0 {
+			e.inner = true
+		} else if len(cell) > 0 && cell[0] == '"' {
+			e.opening.add(cell, &position{unit: "line", line: e.lines + 1})
+			inside, closed := bytes.CutSuffix(bytes.TrimRight(cell[1:], " "), []byte(`"`))
 			closed = closed && bytes.Count(inside, []byte(`"`)) == 2*bytes.Count(inside, []byte(`""`))
 			e.quoted, e.stray, e.quotedNames = e.quoted || closed, e.stray || !closed, e.quotedNames || closed && e.lines == 0
 		}
@@ -262,7 +330,8 @@ func (e *evidence) apply(d *dialect, expected, plain bool) {
 	expected = expected && (e.escape || e.otherEscape)
 	d.escapes = batch || !e.backslash && (e.escapedQuote && !unquoted || (e.nullEscape || expected) && (!e.doubledQuote || tabs))
 	d.escapedQuotes = e.escapedQuote && !unquoted && !d.escapes
-	d.noQuotes = batch || unquoted && e.stray && (!e.quoted || e.nullEscape) && e.tabs > 0
+	d.noQuotes = batch || unquoted && e.stray && (!e.quoted || e.nullEscape) && e.tabs > 0 ||
+		unquoted && e.inner && !e.doubledQuote && !e.escapedQuote && e.tabs > 0
 	switch {
 	case e.nullEscape:
 		d.null = `\N`

@@ -2,6 +2,7 @@ package tabular
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -25,6 +26,8 @@ func (in *inferrer) explain(out *Column, requested bool, doubt string) (findings
 		explainFixedLength(out, t, report)
 		if doubt != "" {
 			report(" is text, because %s%s", doubt, remedy("TYPE", "converts it"))
+		} else if c.contrary.n > 0 && !requested && !o.AllText {
+			report(" is text, because %s", in.contradiction(c))
 		} else if c.outlier.n > 0 && (c.digits*2 >= c.values || c.declared != "") && !requested && !o.AllText {
 			report(" is text, because of %s of %s", c.outlier.example(), c.outlier.at.file)
 		} else if parseType(c.declared).kinds != 0 && !requested && !o.AllText {
@@ -58,7 +61,11 @@ func (in *inferrer) explain(out *Column, requested bool, doubt string) (findings
 		missing = &c.nullInJSON
 	}
 	if missing.n > 0 {
-		report(": %s such as %s became NULL%s", count(missing.n, "value"), missing.example(), remedy("TEXT", "keeps them"))
+		others := ""
+		if len(c.marks) > 1 && out.kind != nested {
+			others = ", as did " + strings.Join(c.marks[1:], " and ")
+		}
+		report(": %s such as %s became NULL%s%s", count(missing.n, "value"), missing.example(), others, remedy("TEXT", "keeps them"))
 	}
 	if c.empty.n > 0 && (!out.jsonStrings || c.part.dialect.separator != 0) {
 		report(": %s, first in %s, became NULL%s", count(c.empty.n, "empty string"), c.empty.at, remedy("TEXT", "keeps them"))
@@ -68,6 +75,10 @@ func (in *inferrer) explain(out *Column, requested bool, doubt string) (findings
 		in.explainNumbers(out, t, requested, report)
 	case dayMonth, monthDay:
 		in.explainTemporals(out, t, requested, report)
+	case boolean:
+		if c.values > 0 && !slices.Contains([]string{"BOOLEAN", "BOOL", "TINYINT", "BIT"}, t.name) {
+			report(": true and false, such as %s, are read as 1 and 0", c.first.example())
+		}
 	case unchecked:
 		if t.kinds != temporalKinds {
 			report(": not all values are numbers in one notation, so the server converts them and may round them to fit %s", out.Type)
@@ -111,18 +122,13 @@ func (in *inferrer) explainNumbers(out *Column, t sqlType, requested bool, repor
 	if r.unit != "" {
 		report(": the values are stored without their unit %s", r.unit)
 	}
-	read := func(first *tally) string {
-		meaning, _, _ := appendNumber(nil, []byte(first.value), decimalOf(out.kind))
-		return fmt.Sprintf("%s is read as %s", first.example(), meaning)
-	}
+	read := func(first *tally) string { return c.reading(out.kind, first) }
 	switch both := c.possible&numberKinds == numberKinds; {
 	case o.Decimal != 0 || r.separated.n == 0:
 	case both && (in.separator != ',' || r.grouped.n > 0):
 		report(": %s; %s changes that", read(&r.separated), o.spell("decimal", string(decimalOf(out.kind^1))))
 	case !both && r.either.n > 0 && !r.both && (r.pointed > 0 || in.files > 1):
 		report(": %s, to agree with the other values", read(&r.either))
-	case out.kind == commaNumber && in.separator == ',':
-		report(": %s", read(&r.separated))
 	}
 	if out.year && r.small.n > 0 {
 		report(": years such as %s stand for 1970 to 2069", r.small.example())
@@ -153,10 +159,7 @@ var dayWords = setOf("date datum day")
 func (in *inferrer) explainTemporals(out *Column, t sqlType, requested bool, report func(string, ...any)) {
 	c, o := out.values, in.options
 	r := &c.temporals[out.kind-dayMonth]
-	read := func(first *tally) string {
-		meaning, _, _ := c.calendar.appendTemporal(nil, []byte(first.value), out.kind == dayMonth)
-		return fmt.Sprintf("%s is read as %s", first.example(), meaning)
-	}
+	read := func(first *tally) string { return c.reading(out.kind, first) }
 	if first := c.calendar.century(); r.shortYear.n > 0 && o.FirstYear == 0 {
 		report(": two-digit years stand for %d to %d, so %s; %s or %s changes that",
 			first, first+99, read(&r.shortYear), o.spell("first-year", ""), o.spell("date-order", "ymd"))

@@ -30,12 +30,13 @@ func (l *layout) findHeader(records []*record) error {
 	head, below := records[at], records[at+1:]
 	l.skip, l.plain, l.names = l.skip+at, l.plain && at == 0, make([]string, len(head.cells))
 	named := o.Header == WithHeader || o.Header == AnyHeader && o.Dialect == Batch
+	assumed := false // no cell shows that it is a name
 	if o.Header == AnyHeader && !named {
 		v := vote(head, below)
 		if v.names > 0 && v.values > 0 {
 			return l.ambiguousHeader(head)
 		}
-		named = v.values == 0
+		named, assumed = v.values == 0, v.names == 0
 	}
 	if !named {
 		if l.format += ", no header"; o.Header == AnyHeader {
@@ -43,7 +44,9 @@ func (l *layout) findHeader(records []*record) error {
 		}
 		return nil
 	}
-	l.format += ", names in " + l.position(head).String()
+	if l.format += ", names in " + l.position(head).String(); assumed {
+		l.format += " (" + o.spell("header", "no") + " makes it a row)"
+	}
 	l.skip++
 	for i := range l.names {
 		l.names[i] = head.at(i)

@@ -75,6 +75,7 @@ func (t *Table) assignTypes() error {
 		}
 		t.Findings = append(t.Findings, findings...)
 	}
+	t.explainNotations()
 	return nil
 }
 
@@ -200,6 +201,8 @@ func (in *inferrer) requestedKind(c *column, t sqlType) (kind, error) {
 	switch possible := c.possible & t.kinds; {
 	case t.kinds == 0:
 		return text, nil
+	case c.contrary.n > 0 && t.kinds != 1<<nested:
+		return 0, fmt.Errorf("%s: column %s: %s", c.contrary.at.file, c.name, in.contradiction(c))
 	case t.name == "BIT":
 		return in.bitKind(c)
 	case possible&numberKinds != 0:
@@ -215,8 +218,20 @@ func (in *inferrer) requestedKind(c *column, t sqlType) (kind, error) {
 	case t.kinds == temporalKinds && c.notTime.n > 0: // the server would guess: 45123 is 2045-12-03 to it
 		first := cmp.Or(c.outlier, c.notTime)
 		return 0, fmt.Errorf("%s: column %s: %s is not a valid %s", first.at.file, c.name, first.example(), t.name)
+	case t.kinds != temporalKinds && c.decimal == ',' && c.part.dialect.separator != 0: // the server knows only the point
+		first := cmp.Or(c.outlier, c.first)
+		return 0, fmt.Errorf("%s: column %s: %s is not a valid %s", first.at.file, c.name, first.example(), t.name)
 	}
 	return unchecked, nil
+}
+
+// contradiction describes the value of a column that contradicts an option.
+func (in *inferrer) contradiction(c *column) string {
+	value := string(in.options.Order)
+	if c.contradicted == "decimal" {
+		value = string(in.options.Decimal)
+	}
+	return c.contrary.example() + " contradicts " + in.options.spell(c.contradicted, value)
 }
 
 // bitKind returns the kind of a BIT column. It is text for the raw bytes that INTO OUTFILE, SQL shells and Parquet writers produce.
@@ -329,6 +344,9 @@ func (in *inferrer) numberDoubt(c *column, k kind) string {
 	}
 	if r.padded.n > 0 {
 		return r.padded.example() + " would lose its leading zeros"
+	}
+	if r.suffixed.n > 0 && !r.signedAmount {
+		return r.suffixed.example() + " may be a label or an open range, not a negative number"
 	}
 	// The separator of thousands is trusted if the kind of file, a value with both separators or an option confirms it.
 	if r.either.n > 0 && !c.may(k^1) && r.pointed > 0 && !r.both && in.options.Decimal == 0 &&

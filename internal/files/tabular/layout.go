@@ -1,6 +1,7 @@
 package tabular
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -101,13 +102,35 @@ func (l *layout) detectText(ctx context.Context) (err error) {
 	return l.detectGrid(ctx)
 }
 
+func separatorName(c byte) string {
+	return cmp.Or(map[byte]string{',': "commas", ';': "semicolons", '\t': "tabs", '|': "bars"}[c], fmt.Sprintf("%q", c))
+}
+
+// reportUnusedOptions names the options that were given and do not apply to the file's format.
+func (l *layout) reportUnusedOptions() {
+	o, text, delimited := l.options, l.unit == "line", l.dialect.separator != 0
+	for _, option := range []struct {
+		name   string
+		unused bool
+	}{
+		{"encoding", o.Encoding != "" && !text}, {"separator", o.Separator != 0 && !delimited},
+		{"dialect", o.Dialect != "" && !delimited}, {"sheet", o.Sheet != "" && (text || !l.grid)},
+		{"header", o.Header != AnyHeader && !l.grid}, {"skip-rows", o.Skip > 0 && !l.grid},
+	} {
+		if option.unused {
+			l.report("%s has no effect on a file of this format", o.spell(option.name, ""))
+		}
+	}
+	if named, err := namedCharset(o.Encoding); err == nil && l.charset.bomBytes > 0 &&
+		!strings.HasPrefix(strings.ToUpper(named.String()), l.charset.String()) {
+		l.report("%s has no effect, because the file begins with the byte-order mark of %s",
+			o.spell("encoding", o.Encoding), l.charset)
+	}
+}
+
 func (l *layout) describeDialect() {
 	d, o := l.dialect, l.options
-	name := map[byte]string{',': "commas", ';': "semicolons", '\t': "tabs", '|': "bars"}[d.separator]
-	if name == "" {
-		name = fmt.Sprintf("%q", d.separator)
-	}
-	l.format = fmt.Sprintf("%s, separated by %s", l.charset, name)
+	l.format = fmt.Sprintf("%s, separated by %s", l.charset, separatorName(d.separator))
 	if l.charset.name == "Windows-1252" && o.Encoding == "" {
 		l.report("the file is not UTF-8 and looks like Windows-1252; if letters are wrong, use %s", o.spell("encoding", ""))
 	}

@@ -23,6 +23,8 @@ type number struct {
 	huge bool
 	unit string // before or after the number, such as € or kg
 
+	notation notation
+
 	// The remaining fields describe notations that codes, lists and addresses have too.
 	padded   bool // 007
 	plus     bool // +12
@@ -50,9 +52,15 @@ func appendNumber(dst, cell []byte, decimal byte) (_ []byte, n number, ok bool) 
 	if len(cell) == 0 || len(cell) > 400 {
 		return dst, n, false
 	}
-	trailingMinus := len(cell) > 1 && cell[len(cell)-1] == '-' && isDigit(rune(cell[0])) // trailing minus, as SAP writes it
-	if trailingMinus {
-		cell = cell[:len(cell)-1]
+	if last := len(cell) - 1; last > 0 && cell[last] == '-' && isDigit(rune(cell[0])) {
+		switch {
+		case isDigit(rune(cell[last-1])): // as SAP writes it
+			n.notation, cell = trailingMinus, cell[:last]
+		case cell[last-1] == decimal && bytes.IndexByte(cell, decimal) == last-1: // a whole price
+			n.notation, n.separated, n.pointed, cell = dashFraction, true, true, cell[:last-1]
+		default:
+			return dst, n, false
+		}
 	}
 	if !isPlainNumber(cell) {
 		var room [64]byte
@@ -60,19 +68,25 @@ func appendNumber(dst, cell []byte, decimal byte) (_ []byte, n number, ok bool) 
 			return dst, n, false
 		}
 	}
-	negative := trailingMinus
-	n.marked = trailingMinus
+	negative := n.notation == trailingMinus
+	n.marked = negative
 	switch {
-	case trailingMinus:
+	case negative:
 	case cell[0] == '(' && cell[len(cell)-1] == ')' && len(cell) > 2: // accounting notation
 		negative, n.marked, cell = true, true, cell[1:len(cell)-1]
+		n.notation |= parentheses
 	case cell[0] == '-' || cell[0] == '+':
 		negative, n.plus, cell = cell[0] == '-', cell[0] == '+', bytes.TrimLeft(cell[1:], " ")
 	}
 	if negative {
 		dst = append(dst, '-')
 	}
-	dst, ok = n.appendUnsigned(dst, cell, decimal)
+	if dst, ok = n.appendUnsigned(dst, cell, decimal); n.group != 0 {
+		n.notation |= thousands
+	}
+	if n.pointed && decimal == ',' {
+		n.notation |= decimalComma
+	}
 	return dst, n, ok
 }
 
@@ -94,7 +108,7 @@ func (n *number) appendUnsigned(dst, cell []byte, decimal byte) (_ []byte, ok bo
 		if exponent, err = strconv.Atoi(string(cell[at+1:])); err != nil || exponent > 9999 || exponent < -9999 {
 			return dst, false
 		}
-		mantissa, n.pointed = cell[:at], !isDigit(rune(cell[at+1]))
+		mantissa, n.pointed = cell[:at], n.pointed || !isDigit(rune(cell[at+1]))
 	}
 	whole, fraction, hasFraction := bytes.Cut(mantissa, []byte{decimal})
 	begin := len(dst)

@@ -61,6 +61,8 @@ type Dialect string
 const (
 	// CSV has quotes and no backslash escapes. An empty cell without quotes is NULL.
 	CSV Dialect = "csv"
+	// TSV has tabs, and neither quotes nor backslash escapes. An empty cell is NULL.
+	TSV Dialect = "tsv"
 	// Escaped has quotes and backslash escapes, and \N is NULL, as in the files of SELECT ... INTO OUTFILE.
 	Escaped Dialect = "escaped"
 	// Batch has tabs, backslash escapes and no quotes, and the word NULL is NULL, as in the output of SQL shells in batch mode.
@@ -98,7 +100,8 @@ func (o *Options) Set(name, value string) error {
 		}
 	case "dialect":
 		o.Dialect = Dialect(value)
-		want, valid = "csv, escaped or batch", o.Dialect == CSV || o.Dialect == Escaped || o.Dialect == Batch
+		want = "csv, tsv, escaped or batch"
+		valid = o.Dialect == CSV || o.Dialect == TSV || o.Dialect == Escaped || o.Dialect == Batch
 	case "date-order":
 		o.Order = Order(value)
 		want, valid = "dmy, mdy or ymd", o.Order == DayFirst || o.Order == MonthFirst || o.Order == YearFirst

@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
+	"github.com/parquet-go/parquet-go/deprecated"
 	"github.com/parquet-go/parquet-go/format"
 
 	"github.com/scree-db/scree/internal/files/parquet"
@@ -40,11 +43,61 @@ func (l *layout) detectParquet(ctx context.Context) error {
 			if !isNested(n) {
 				declared = leafOf(n).declared
 			}
+			l.reportLeaves(n)
 			l.names, l.declared = append(l.names, n.Name), append(l.declared, declared)
 		}
 		*hints = l.readHints(file)
 		return nil
 	})
+}
+
+// reportLeaves reports the leaves of a column whose Parquet type has no counterpart in SQL.
+func (l *layout) reportLeaves(column *parquet.Node) {
+	for _, n := range leavesOf(column) {
+		name := shorten(column.Name)
+		switch applied := annotatedLeaf(n).append != nil; {
+		case n.Type.V == format.Int96:
+			l.report("column %s has INT96 timestamps, which have no time zone; most writers mean UTC", name)
+		case applied && n.ConvertedType.Valid && n.ConvertedType.V == deprecated.Interval:
+			l.report("column %s has intervals, which are stored as ISO 8601 text, such as P1M2DT3.000S", name)
+		case !applied && annotationOf(n) != "":
+			l.report("column %s has a Parquet annotation (%s) that is not supported for %s; its underlying values are stored",
+				name, annotationOf(n), n.Type.V)
+		}
+	}
+	l.findings = slices.Compact(l.findings)
+}
+
+// annotationOf names the annotation of a leaf. It returns "" if there is none, or one that does not change the meaning of values.
+func annotationOf(n *parquet.Node) string {
+	integer := n.Type.V == format.Int32 || n.Type.V == format.Int64
+	switch logicalType(n).(type) {
+	case *format.NullType:
+		return ""
+	case *format.IntType:
+		if integer {
+			return ""
+		}
+	case nil:
+		if n.UnknownType {
+			return "unknown"
+		}
+		if c := n.ConvertedType; c.Valid && (!integer || c.V < deprecated.Int8 || c.V > deprecated.Int64) {
+			return fmt.Sprintf("number %d", c.V)
+		}
+		return ""
+	}
+	return strings.ToUpper(strings.TrimSuffix(strings.TrimPrefix(fmt.Sprintf("%T", logicalType(n)), "*format."), "Type"))
+}
+
+func leavesOf(n *parquet.Node) (leaves []*parquet.Node) {
+	if len(n.Children) == 0 {
+		return []*parquet.Node{n}
+	}
+	for _, child := range n.Children {
+		leaves = append(leaves, leavesOf(child)...)
+	}
+	return leaves
 }
 
 func isNested(n *parquet.Node) bool { return len(n.Children) > 0 || n.Is(format.Repeated) }

@@ -121,6 +121,44 @@ func (l *layout) applyArrowField(h *parquetHints, i int, n *parquet.Node, f parq
 		l.units[i] = f.DurationUnit
 	}
 	l.reportArrowField(name, f)
+	l.applyArrowTypes(h, i, n, f)
+}
+
+// plainArrowTypes has the Arrow types whose values a physical type holds without an annotation.
+var plainArrowTypes = map[format.Type]map[string]bool{
+	format.Boolean: setOf("Bool"), format.Int32: setOf("Int8 Int16 Int32"), format.Int64: setOf("Int64 UInt32 Duration"),
+	format.Int96: setOf("Timestamp"), format.Float: setOf("FloatingPoint"), format.Double: setOf("FloatingPoint"),
+	format.ByteArray: setOf("Binary LargeBinary BinaryView"), format.FixedLenByteArray: setOf("FixedSizeBinary"),
+}
+
+// applyArrowTypes decodes or reports the leaves of column i whose type only the Arrow schema has.
+func (l *layout) applyArrowTypes(h *parquetHints, i int, n *parquet.Node, f parquet.ArrowField) {
+	nodes, types := leavesOf(n), arrowLeaves(f)
+	if len(nodes) != len(types) {
+		l.report("column %s has another structure in the Arrow schema, whose types are not applied", shorten(n.Name))
+		return
+	}
+	for k, node := range nodes {
+		switch t := types[k]; {
+		case logicalType(node) != nil, node.ConvertedType.Valid, t == "Null", plainArrowTypes[node.Type.V][t]:
+		case (t == "Int128" || t == "UInt128") && node.Type.V == format.FixedLenByteArray && node.TypeLength.V == 16:
+			if h.leaves[node.First] = int128Leaf(t == "Int128"); !isNested(n) {
+				l.declared[i] = h.leaves[node.First].declared
+			}
+		default:
+			l.report("column %s has the Arrow type %s, which is not supported; its underlying values are stored", shorten(n.Name), t)
+		}
+	}
+}
+
+func arrowLeaves(f parquet.ArrowField) (types []string) {
+	if len(f.Children) == 0 {
+		return []string{f.Type}
+	}
+	for _, child := range f.Children {
+		types = append(types, arrowLeaves(child)...)
+	}
+	return types
 }
 
 // reportArrowField reports the properties of a field and its descendants that the stored values lack.

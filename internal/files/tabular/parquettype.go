@@ -56,8 +56,16 @@ func logicalType(n *parquet.Node) format.LogicalTypeValue {
 	return nil
 }
 
-// leafOf interprets a column. An annotation that is unknown or does not fit the physical type is ignored.
+// leafOf interprets a column.
 func leafOf(n *parquet.Node) leaf {
+	if l := annotatedLeaf(n); l.append != nil {
+		return l
+	}
+	return physicalLeaves[n.Type.V]
+}
+
+// annotatedLeaf returns the zero leaf if the column has no annotation, or one that is unknown or does not fit its physical type.
+func annotatedLeaf(n *parquet.Node) leaf {
 	physical := n.Type.V
 	integer, array := physical == format.Int32 || physical == format.Int64, physical >= format.ByteArray
 	fixed := func(size int32) bool { return physical == format.FixedLenByteArray && n.TypeLength.V == size }
@@ -109,7 +117,7 @@ func leafOf(n *parquet.Node) leaf {
 	if n.ConvertedType.Valid && n.ConvertedType.V == deprecated.Interval && fixed(12) {
 		return leaf{"", appendInterval}
 	}
-	return physicalLeaves[physical]
+	return leaf{}
 }
 
 var physicalLeaves = map[format.Type]leaf{
@@ -211,6 +219,19 @@ func decimalLeaf(t *format.DecimalType, integer bool) (l leaf) {
 		return dst, numeric
 	}
 	return l
+}
+
+// int128Leaf decodes the little-endian integers that Polars writes.
+func int128Leaf(isSigned bool) leaf {
+	digits := decimalLeaf(&format.DecimalType{Precision: 39}, false)
+	return leaf{digits.declared, func(dst, v []byte) ([]byte, form) {
+		bigEndian := slices.Clone(v)
+		if !isSigned {
+			bigEndian = append(bigEndian, 0)
+		}
+		slices.Reverse(bigEndian)
+		return digits.append(dst, bigEndian)
+	}}
 }
 
 const (

@@ -49,7 +49,14 @@ func (l *layout) scanDelimited(ctx context.Context, read func(n int), fn func(*r
 	defer func() { err = errors.Join(err, text.Close()) }()
 	for r := newRecordReader(text, l.dialect); ; {
 		record, err := r.next()
-		if err == nil && r.line > record.line && l.options.Dialect == "" && r.mergesRows() {
+		possible, likely := false, false
+		if err == nil && r.line > record.line && l.options.Dialect == "" {
+			possible, likely = r.mergesRows()
+		}
+		if possible {
+			record.warn("a quoted cell spans lines that would be complete rows without its quotes")
+		}
+		if likely {
 			err = fmt.Errorf("lines %d to %d are one row only if the quote is meant to span them; otherwise %w",
 				record.line, r.line, errQuote)
 			return fmt.Errorf("%s: %w; %s reads them as one row", l.file.Name, err, l.options.spell("dialect", string(CSV)))
@@ -58,7 +65,8 @@ func (l *layout) scanDelimited(ctx context.Context, read func(n int), fn func(*r
 		case errors.Is(err, io.EOF):
 			return nil
 		case errors.Is(err, errQuote) && l.dialect.separator == '\t':
-			return fmt.Errorf("%s: %w; %s reads quotes as ordinary characters", l.file.Name, err, l.options.spell("dialect", string(Batch)))
+			return fmt.Errorf("%s: %w; %s reads quotes as ordinary characters",
+				l.file.Name, err, l.options.spell("dialect", string(TSV)))
 		case err != nil:
 			return fmt.Errorf("%s: %w", l.file.Name, err)
 		}
@@ -72,11 +80,11 @@ func (l *layout) scanDelimited(ctx context.Context, read func(n int), fn func(*r
 }
 
 // mergesRows reports whether each line of the last record would be a complete row without quotes. That happens when two cells have
-// a single quote each, such as a ditto mark or the sign for inches.
-func (s *recordReader) mergesRows() bool {
+// a single quote each, such as a ditto mark or the sign for inches. It is not likely in a narrow table or in prose.
+func (s *recordReader) mergesRows() (possible, likely bool) {
 	cells, sep := s.record.cells, []byte{s.separator}
 	for i, c := range cells {
-		if len(cells) < 3 || c.form != quoted || !bytes.Contains(c.text, []byte("\n")) {
+		if c.form != quoted || !bytes.Contains(c.text, []byte("\n")) {
 			continue
 		}
 		have, whole := i, bytes.Count(c.text, sep) > 0
@@ -85,11 +93,12 @@ func (s *recordReader) mergesRows() bool {
 				whole, have = whole && have == len(cells)-1, 0
 			}
 		}
-		if whole && have == i && bytes.Count(c.text, []byte{s.separator, ' '}) < bytes.Count(c.text, sep)/2 {
-			return true
+		if whole && have == i {
+			possible = true
+			likely = likely || len(cells) >= 3 && bytes.Count(c.text, []byte{s.separator, ' '}) < bytes.Count(c.text, sep)/2
 		}
 	}
-	return false
+	return possible, likely
 }
 
 // next returns the next record, which is valid until the next call. At the end it returns io.EOF.
@@ -262,6 +271,10 @@ func (s *recordReader) quotedCell(from, quote int) (next int, _ form, err error)
 				i++
 				s.buf = append(s.buf, c)
 			case s.cellEnd(i+1) != 0:
+				if stray {
+					s.record.warnWith("a cell with quotes that are not doubled lost its outer quotes",
+						shorten(string(s.buf[begin:])))
+				}
 				return s.cellEnd(i + 1), quoted, nil
 			case s.line > line || bytes.IndexByte(s.buf[begin:], s.separator) >= 0:
 				return 0, 0, fmt.Errorf("line %d: %w, or one in line %d should be doubled", line, errQuote, s.line)

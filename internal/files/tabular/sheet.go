@@ -7,13 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/xuri/excelize/v2"
 )
@@ -211,9 +207,8 @@ func (s *sheetCells) fill(r *record, values []string, infos []cellInfo) error {
 			if err != nil {
 				return err
 			}
-			if c = s.number(value, format); format.text != "" && c.form != dated {
-				r.warn("numbers are stored without the text " + shorten(format.text) + " of their format")
-			}
+			c = s.number(value, format)
+			format.explain(r, value, c)
 		}
 		r.cells = append(r.cells, c)
 	}
@@ -221,131 +216,4 @@ func (s *sheetCells) fill(r *record, values []string, infos []cellInfo) error {
 		r.cells = r.cells[:len(r.cells)-1]
 	}
 	return nil
-}
-
-// numberFormat is the meaning that a display format gives a number.
-type numberFormat struct {
-	date, clock bool
-	elapsed     bool   // hours may exceed 23
-	width       int    // the number is a code that is padded with zeros to this width
-	text        string // shown with the number, such as a currency
-}
-
-func (s *sheetCells) format(style int) (numberFormat, error) {
-	f, known := s.formats[style]
-	if known {
-		return f, nil
-	}
-	found, err := s.w.GetStyle(style)
-	if err != nil && style == 0 { // a workbook need not have styles
-		found = new(excelize.Style)
-	} else if err != nil {
-		return f, err
-	}
-	switch id := found.NumFmt; { // the built-in formats of ECMA-376, part 1, 18.8.30
-	case found.CustomNumFmt != nil:
-		f = parseNumberFormat(*found.CustomNumFmt)
-	case id >= 18 && id <= 21, id == 32, id == 33, id >= 45 && id <= 47, id == 75, id == 76, id >= 78 && id <= 80:
-		f = numberFormat{clock: true, elapsed: id == 46 || id == 79}
-	case id >= 14 && id <= 22, id >= 27 && id <= 36, id >= 50 && id <= 58, id >= 71 && id <= 81:
-		f = numberFormat{date: true, clock: id == 22 || id == 77}
-	case id >= 5 && id <= 8, id == 42, id == 44:
-		f.text = "¤" // the currency of the reader's locale
-	}
-	s.formats[style] = f
-	return f, nil
-}
-
-func parseNumberFormat(code string) (f numberFormat) {
-	var tokens []byte
-	for i := 0; i < len(code) && code[i] != ';'; i++ {
-		switch c := code[i]; c {
-		case '\\':
-			_, size := utf8.DecodeRuneInString(code[i+1:])
-			f.text, i = f.text+code[i+1:i+1+size], i+size
-		case '_', '*':
-			i++
-		case '"':
-			inside, _, _ := strings.Cut(code[i+1:], `"`)
-			f.text, i = f.text+inside, i+len(inside)+1
-		case '[':
-			inside, _, _ := strings.Cut(code[i+1:], "]")
-			f.elapsed = f.elapsed || inside != "" && strings.Trim(inside, "hHmMsS") == ""
-			if symbol, ok := strings.CutPrefix(inside, "$"); ok {
-				symbol, _, _ = strings.Cut(symbol, "-")
-				f.text += symbol
-			}
-			i += len(inside) + 1
-		default:
-			tokens = append(tokens, c)
-		}
-	}
-	letters := strings.NewReplacer("general", "", "am/pm", "h", "aaa", "d").Replace(strings.ToLower(string(tokens)))
-	f.clock = f.elapsed || strings.ContainsAny(letters, "hs")
-	f.date = !f.elapsed && (strings.ContainsAny(letters, "yd") || !f.clock && strings.Contains(letters, "m"))
-	if zeros := strings.Count(letters, "0"); zeros > 1 && strings.Trim(letters, "0- ") == "" {
-		if f.width = zeros; strings.Contains(letters, "-") {
-			f.text += "-"
-		}
-	}
-	for _, r := range letters {
-		if unicode.Is(unicode.Sc, r) {
-			f.text += string(r)
-		}
-	}
-	f.text = strings.TrimSpace(f.text)
-	return f
-}
-
-// number converts a numeric value to what its format says it is.
-func (s *sheetCells) number(value string, f numberFormat) cell {
-	v, err := strconv.ParseFloat(value, 64)
-	if err != nil || math.IsNaN(v) || math.IsInf(v, 0) {
-		return cell{[]byte(value), verbatim}
-	}
-	const daysMin, daysMax = -693_593, 2_958_466 // the years 1 to 9999
-	if (f.date || f.clock) && v >= daysMin && v < daysMax {
-		return s.time(v, len(value) > len("45000.1234567890"), f)
-	}
-	switch integer := strings.Trim(value, "0123456789") == ""; {
-	case integer && f.width > 0:
-		return cell{[]byte(strings.Repeat("0", max(f.width-len(value), 0)) + value), verbatim}
-	case integer:
-		return cell{[]byte(value), numeric}
-	case v == math.Trunc(v) && math.Abs(v) < 1e15:
-		return cell{strconv.AppendInt(nil, int64(v), 10), numeric}
-	}
-	return cell{strconv.AppendFloat(nil, v, 'g', -1, 64), numeric} // files have 1.1 as 1.1000000000000001
-}
-
-// time converts a number of days. precise is true if the file has enough digits for microseconds.
-func (s *sheetCells) time(days float64, precise bool, f numberFormat) cell {
-	const day, noise = secondsPerDay * 1e6, 10 // in microseconds
-	whole, fraction := math.Modf(days)
-	exact := int64(whole)*day + int64(math.Round(fraction*day))
-	micros := int64(math.Round(float64(exact)/1e3)) * 1e3
-	if precise && max(exact-micros, micros-exact) > noise {
-		micros = exact
-	}
-	if f.elapsed || !f.date && micros < day || f.clock && micros > 0 && micros < day && !s.from1904 {
-		sign := ""
-		if micros < 0 {
-			sign, micros = "-", -micros
-		}
-		return cell{time.UnixMicro(micros).UTC().AppendFormat(fmt.Appendf(nil, "%s%02d", sign, micros/3600e6), ":04:05.999999"), dated}
-	}
-	epoch := time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)
-	switch { // spreadsheets count a 29 February 1900
-	case s.from1904:
-		epoch = time.Date(1904, 1, 1, 0, 0, 0, 0, time.UTC)
-	case days >= 60 && days < 61:
-		return cell{[]byte("1900-02-29"), dated}
-	case days >= 1 && days < 60:
-		micros += day
-	}
-	layout := datetimeLayout
-	if !f.clock && micros%day == 0 {
-		layout = time.DateOnly
-	}
-	return cell{time.UnixMicro(epoch.UnixMicro()+micros).UTC().AppendFormat(nil, layout), dated}
 }

@@ -70,6 +70,7 @@ func Survey(ctx context.Context, files []File, o Options) (*Table, error) {
 			return nil, err
 		}
 		for _, l := range layouts {
+			l.reportUnusedOptions()
 			if err := s.add(ctx, l); err != nil {
 				return nil, err
 			}
@@ -102,14 +103,16 @@ type partSurvey struct {
 	gap                bool // an empty record follows the last row
 	empty, short       tally
 	falseTotal         int // the line of the last row if it has the label of a total
-	warnings           []*tally
+	// warnings counts the records with each warning, by message, and messages lists these in order.
+	warnings map[string]*tally
+	messages []string
 }
 
 func (p *partSurvey) column(i int) *column { return p.s.columns[p.columns[i]] }
 
 // add reads a whole file and updates the statistics of its columns.
 func (s *survey) add(ctx context.Context, l *layout) error {
-	p := &partSurvey{part: part{layout: l}, s: s, lastRow: l.skip}
+	p := &partSurvey{part: part{layout: l}, s: s, lastRow: l.skip, warnings: make(map[string]*tally)}
 	for _, c := range s.columns {
 		c.numbers[pointNumber].sum, c.numbers[commaNumber].sum = 0, 0
 	}
@@ -132,12 +135,11 @@ func (p *partSurvey) addRecord(r *record) error {
 	if p.records++; p.records <= p.skip {
 		return nil
 	}
-	for _, warning := range r.warnings {
-		i := slices.IndexFunc(p.warnings, func(t *tally) bool { return t.value == warning })
-		if i < 0 {
-			i, p.warnings = len(p.warnings), append(p.warnings, new(tally))
+	for _, w := range r.warnings {
+		if p.warnings[w.message] == nil {
+			p.warnings[w.message], p.messages = new(tally), append(p.messages, w.message)
 		}
-		p.warnings[i].add([]byte(warning), new(p.position(r)))
+		p.warnings[w.message].add([]byte(w.example), new(p.position(r)))
 	}
 	if p.grid && (r.isEmpty() || !p.isRow(r)) {
 		if p.gap = true; p.isRow(r) {
@@ -236,7 +238,7 @@ func (p *partSurvey) addColumns() error {
 				return fmt.Errorf("%s has more than %d columns", p.file.Name, columnsMax)
 			}
 			s.columns = append(s.columns, newColumn(name, calendar{s.options.Order, s.options.FirstYear}))
-			s.byName[key], s.columns[at].declared = append(s.byName[key], at), declared
+			s.byName[key], s.columns[at].declared, s.columns[at].decimal = append(s.byName[key], at), declared, s.options.Decimal
 		}
 		c := s.columns[at]
 		if c.part, c.named = p.layout, c.named || named; c.declared != declared {
@@ -278,8 +280,9 @@ func (p *partSurvey) describe() {
 	if p.short.n > 0 {
 		p.report("fewer cells than columns in %s, first in %s; the missing cells are NULL", count(p.short.n, "row"), p.short.at)
 	}
-	for _, w := range p.warnings {
-		p.report("%s, in %s, first in %s", w.value, count(w.n, "row"), w.at)
+	for _, message := range p.messages {
+		w := p.warnings[message]
+		p.report("%s, in %s, first in %s%s", message, count(w.n, "row"), w.at, strings.TrimSuffix(": "+w.value, ": "))
 	}
 }
 

@@ -20,12 +20,13 @@ type temporal struct {
 	// doubtful is true if versions or codes have the same form, as with 1.2.10 and 20-11-45.
 	doubtful bool
 	// padded is true if day and month have two digits between points and one of them begins with 0, which versions do not.
-	padded bool
+	padded   bool
+	notation notation
 }
 
 // calendar holds the rules for reading numeric dates.
 type calendar struct {
-	order     Order // as given by the user
+	order     Order // as given by the user; a numeric date in another order is no date, unless it begins with a four-digit year
 	firstYear int
 }
 
@@ -41,7 +42,7 @@ const fractionMax = 6
 var months = []string{"jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"}
 
 // appendTemporal appends the date, time or datetime in a cell in SQL format. A value with a time zone is converted to UTC. dayFirst
-// selects how to read 03/04/2026. ok is false if the cell is not a date or time.
+// selects how to read 03/04/2026 if c has no order. ok is false if the cell is not a date or time.
 func (c calendar) appendTemporal(dst, cell []byte, dayFirst bool) (_ []byte, m temporal, ok bool) {
 	if len(cell) < 4 || len(cell) > 48 {
 		return dst, m, false
@@ -185,11 +186,24 @@ func (c calendar) readDate(s string, dayFirst bool) (d time.Time, m temporal, ok
 		month, day = 0, 1
 	case len(parts[0]) == 4, c.order == YearFirst && len(parts[2]) <= 2: // 2026-12-31, 2026 Dec 31
 		year, day = 0, 2
-	case name == 1, mark == '.' && c.order != MonthFirst: // 31 Dec 2026, 31.12.2026
+	case name == 1, mark == '.' && c.order == "": // 31 Dec 2026, 31.12.2026
+	case c.order == YearFirst:
+		return d, m, false
 	default:
-		if m.ordered = n[0] != n[1]; !dayFirst {
+		if m.ordered = n[0] != n[1]; c.order == MonthFirst || c.order == "" && !dayFirst {
 			month, day = 0, 1
 		}
+	}
+	switch {
+	case name >= 0:
+		m.notation = monthName
+	case day < month:
+		m.notation = dayThenMonth
+	case year > 0:
+		m.notation = monthThenDay
+	}
+	if name < 0 && n[day] <= len(months) && n[day] != n[month] {
+		m.notation |= swappable
 	}
 	if name >= 0 && name != month || name < 0 && len(parts[month]) > 2 || len(parts[day]) > 2 {
 		return d, m, false
@@ -249,6 +263,9 @@ func (m *temporal) readClock(s string) (since time.Duration, ok bool) {
 		if at := strings.LastIndexAny(text, ".,"); at >= 0 {
 			digits := strings.TrimRight(text[at+1:], " APM")
 			m.fraction, m.needed = len(digits), len(strings.TrimRight(digits, "0"))
+		}
+		if strings.HasSuffix(form, "PM") {
+			m.notation |= twelveHours
 		}
 		m.clock, m.daytime, m.zoned, m.shifted, m.doubtful = true, since != 0, zoned, east != 0, false
 		return since, true
