@@ -11,7 +11,7 @@ var probeZone = time.FixedZone("", 3600)
 // IsSecondPass reports whether the time s has an explicit offset and denotes the second occurrence of an ambiguous wall-clock time
 // in loc, that is, the one after the clocks were set back. See Time.Local.
 func IsSecondPass(s []byte, fsp int, loc *time.Location) bool {
-	if !bytes.ContainsAny(s[min(len(s), len("YYYY-MM-DD")):], "+-") {
+	if !bytes.ContainsAny(s[min(len(s), len("YYYY-MM-DD")):], "+-Zz") {
 		return false
 	}
 	utc, _, ok := parseTime(s, fsp, time.UTC, false)

@@ -22,8 +22,13 @@ func planInsert(ctx *Context, stmt *ast.InsertStmt, try Trial) (*Plan, error) {
 		return nil, err
 	}
 	keepDigits(b)
+	positions := make([]int, len(b.Cols))
+	for i := range positions {
+		positions[i] = i
+	}
+	instants := b.AddInstants(positions)
 	q, err := plan(b, try)
-	return &Plan{Query: q, Source: source}, err
+	return &Plan{Query: q, Source: source, Instants: instants}, err
 }
 
 // PlanRow plans an expression with subqueries over the given columns. The arguments are those of BuildScalar.

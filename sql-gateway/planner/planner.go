@@ -36,6 +36,8 @@ type Plan struct {
 	Tables []DMLTable
 	// Source are columns behind those of Fields: ON DUPLICATE KEY UPDATE of an INSERT ... SELECT reads them.
 	Source []Field
+	// Instants locates the UTC values of the TIMESTAMPs that the statement may copy. They are the last columns.
+	Instants bind.Instants
 }
 
 // Optimize plans a statement that reads rows: a SELECT, set operation, VALUES or TABLE statement, an UPDATE, DELETE or INSERT ... SELECT.
@@ -109,7 +111,7 @@ func planChange(c *bind.Change, err error, try Trial) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Plan{Query: q, Tables: bind.Assign(c.Tables, q.Values())}, nil
+	return &Plan{Query: q, Tables: bind.Assign(c.Tables, q.Values()), Instants: c.Instants}, nil
 }
 
 // optimizer takes the logical plans of a statement to physical ones.

@@ -25,7 +25,7 @@ type storedRows struct {
 
 // newStoredRows returns a storedRows for p, or nil if p needs operators.
 func newStoredRows(p *plan) *storedRows {
-	if p.Plan == nil || len(p.Tables) > 0 || len(p.Source) > 0 {
+	if p.Plan == nil || len(p.Tables) > 0 || len(p.Source) > 0 || len(p.Instants) > 0 {
 		return nil
 	}
 	if of := p.Stored(); of != nil {

@@ -17,6 +17,8 @@ type assignments struct {
 	list []assignment
 	// touched marks the assigned columns.
 	touched []bool
+	// input returns an input of the expressions for the current row, as the columnReader of apply does.
+	input func(offset int) copiedTime
 }
 
 // assignment sets a column to a constant, to an expression over the row, or to its DEFAULT.
@@ -79,7 +81,9 @@ func (as *assignments) apply(now []datum.Datum, rowIdx int, columns columnReader
 			continue
 		}
 		d, ft, err := a.compute(as.tg.env, rowIdx, columns)
-		if was := now[a.column]; err == nil && d.Kind() == datum.Time && was.Kind() == datum.Time && d.Time() == was.Time() {
+		if was := now[a.column]; err == nil && as.tg.isAmbiguousCopy(as.tg.fields[a.column], d, ft) {
+			d = as.resolveCopy(a, d, was)
+		} else if err == nil && d.Kind() == datum.Time && was.Kind() == datum.Time && d.Time() == was.Time() {
 			d = was // expressions see only the wall clock: ts = ts must not move a TIMESTAMP in the repeated hour
 		}
 		if err == nil {

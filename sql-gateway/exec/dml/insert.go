@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/assign"
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -458,6 +459,12 @@ func (in *inserter) fromPlan(ctx context.Context, stmt *ast.InsertStmt, plan *pl
 		if in.update, err = newDupUpdater(ctx, in, stmt.OnDuplicate, plan.Source); err != nil {
 			return err
 		}
+		in.update.exactSource = make(map[int]bool)
+		for at := range plan.Instants {
+			if at >= width {
+				in.update.exactSource[at-width] = true
+			}
+		}
 	}
 	src, err := openPlan(ctx, in.env, plan.Query)
 	if err != nil {
@@ -480,12 +487,21 @@ func (in *inserter) fromPlan(ctx context.Context, stmt *ast.InsertStmt, plan *pl
 						d, ft = datum.NewUint64(n), nil
 					}
 				}
+				if ft != nil && ft.Tp == column.TypeTimestamp {
+					if copied := withInstant(in.env, plan.Instants, &b, i, j); copied.exact {
+						d, ft = copied.Datum, types[plan.Instants[j]]
+					}
+				}
 				if err := in.maker.assign(r, col, d, ft); err != nil {
 					return err
 				}
 			}
 			if len(plan.Source) > 0 {
-				in.source = append(in.source, b.datums(i, width))
+				source := make([]datum.Datum, len(plan.Source))
+				for k := range source {
+					source[k] = withInstant(in.env, plan.Instants, &b, i, width+k).Datum
+				}
+				in.source = append(in.source, source)
 			}
 			if in.full() {
 				if err := in.write(ctx); err != nil {

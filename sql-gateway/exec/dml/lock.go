@@ -80,7 +80,7 @@ func (l *lockedRows) find(ctx context.Context) error {
 func (l *lockedRows) keys() (keys [][]byte, err error) {
 	for _, t := range l.tables {
 		for _, b := range l.found.batches {
-			rb := rowBatch{b, l.found.types, b.Rows}
+			rb := rowBatch{Batch: b, types: l.found.types, rows: b.Rows}
 			for i := range b.Rows {
 				key, err := t.key(rb, i)
 				if err != nil {

@@ -18,6 +18,8 @@ type dupUpdater struct {
 	in   *inserter
 	eval *evaluator
 	set  assignments
+	// exactSource marks the columns of a SELECT's source that are TIMESTAMPs with their instants.
+	exactSource map[int]bool
 }
 
 // newDupUpdater compiles the clause. source are columns beside those of the table: of the rows that a SELECT has read.
@@ -60,7 +62,12 @@ func (u *dupUpdater) assign(was, r, source []datum.Datum) ([]datum.Datum, error)
 		r, err = tg.inSessionZone(r)
 	}
 	if err == nil {
-		err = u.set.apply(now, 0, columnsOf(now, r, source))
+		columns := columnsOf(now, r, source)
+		u.set.input = func(offset int) copiedTime {
+			n := len(tg.fields)
+			return copiedTime{columns(offset), offset < 2*n && tg.fields[offset%n].toUTC || u.exactSource[offset-2*n]}
+		}
+		err = u.set.apply(now, 0, columns)
 	}
 	if err != nil || tg.rules == nil {
 		return now, err

@@ -52,7 +52,7 @@ func (f *freeRows) wanted() int {
 
 // keep locks rows [from, to) of a dense batch and keeps those that were free.
 func (f *freeRows) keep(ctx context.Context, b column.Batch, from, to int) error {
-	keys, err := f.keys(rowBatch{b, f.src.types, b.Rows}, from, to)
+	keys, err := f.keys(rowBatch{Batch: b, types: f.src.types, rows: b.Rows}, from, to)
 	if err != nil {
 		return err
 	}

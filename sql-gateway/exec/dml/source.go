@@ -35,15 +35,6 @@ func (b *rowBatch) datum(i, col int) datum.Datum {
 	return datum.FromColumn(b.Cols[col], i, b.types[col])
 }
 
-// datums are the values of row i from a column on; bytes alias the batch.
-func (b *rowBatch) datums(i, from int) []datum.Datum {
-	out := make([]datum.Datum, 0, len(b.Cols)-from)
-	for col := from; col < len(b.Cols); col++ {
-		out = append(out, b.datum(i, col))
-	}
-	return out
-}
-
 // openPlan begins to run a query, and unless it is for a bulk write, runs it to its end.
 func openPlan(ctx context.Context, env *Env, q *planner.Query) (*source, error) {
 	if !env.Txn.Bulk() {
@@ -132,7 +123,7 @@ func (s *source) each(ctx context.Context, f func(b rowBatch) error) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if err := f(rowBatch{b, s.types, b.Rows}); err != nil {
+		if err := f(rowBatch{Batch: b, types: s.types, rows: b.Rows}); err != nil {
 			return err
 		}
 		s.batches[i] = column.Batch{}
@@ -149,7 +140,7 @@ func (s *source) eachRead(ctx context.Context, f func(b rowBatch) error) error {
 			return nil
 		case err == nil:
 			b = column.Compact(b)
-			err = f(rowBatch{b, s.types, b.Rows})
+			err = f(rowBatch{Batch: b, types: s.types, rows: b.Rows})
 		}
 		if err != nil {
 			return err

@@ -23,6 +23,7 @@ type updater struct {
 	now      []datum.Datum
 	from     rowBatch
 	columns  columnReader // of changing
+	instants map[int]int  // see planner.Plan.Instants
 }
 
 // Update runs UPDATE on the rows of its plan.
@@ -46,7 +47,7 @@ func Update(ctx context.Context, env *Env, stmt *ast.UpdateStmt, plan *planner.P
 		if err := tables[i].begin(env, &plan.Tables[i], res, stmt.IgnoreErr, Joins(stmt)); err != nil {
 			return nil, err
 		}
-		rows[i] = &tables[i].tableRows
+		rows[i], tables[i].instants = &tables[i].tableRows, plan.Instants
 	}
 	err := eachChunk(ctx, env, plan, rows, func(table int, rows []matchedRow, from rowBatch) error { return tables[table].change(ctx, rows, from) })
 	if err != nil {
@@ -98,6 +99,7 @@ func (u *updater) begin(env *Env, t *planner.DMLTable, res *Result, ignore, seve
 	u.set = assignments{
 		tg: tg, conv: newConverter(env, env.Strict && !ignore), touched: make([]bool, len(tg.fields)), list: make([]assignment, 0, len(t.Assign)),
 	}
+	u.set.input = u.input
 	u.set.conv.Row, u.set.conv.AllowNull = 0, tg.triggers.fires(schema.Before, schema.OnUpdate)
 	if err := tg.updateThroughView(t.View); err != nil {
 		return err
@@ -180,6 +182,16 @@ func (u *updater) column(place int) datum.Datum {
 	default:
 		return u.from.datum(u.changing.batchIdx, place)
 	}
+}
+
+// input implements assignments.input.
+func (u *updater) input(place int) copiedTime {
+	if own := place - u.first; own >= 0 && own < len(u.now) {
+		return copiedTime{u.now[own], u.tg.fields[own].toUTC}
+	} else if _, ok := u.instants[place]; ok {
+		return withInstant(u.tg.env, u.instants, &u.from, u.changing.batchIdx, place)
+	}
+	return copiedTime{u.column(place), false}
 }
 
 // writeAll completes and writes changed rows. touched are the columns that have other values.

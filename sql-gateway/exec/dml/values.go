@@ -162,6 +162,9 @@ func (m *rowMaker) assign(r []datum.Datum, col int, d datum.Datum, src *fieldTyp
 		r[col] = d
 		return nil
 	}
+	if m.tg.isAmbiguousCopy(f, d, src) {
+		m.tg.warnAmbiguous(f, d, m.conv.Row)
+	}
 	r[col], err = m.conv.Assign(&f.Field, d, src)
 	return err
 }

@@ -21,7 +21,7 @@ func (p *Path) hasColumns(s *logical.Scan, need scalar.ColumnSet) bool {
 	handle := s.Table.HandleColumns()
 	for i, c := range s.Cols {
 		off := s.Offsets[i]
-		if need[c] && off >= 0 && !slices.Contains(handle, off) && !p.Index.HasWhole(off) {
+		if need[c] && (c.InUTC || off >= 0 && !slices.Contains(handle, off) && !p.Index.HasWhole(off)) {
 			return false
 		}
 	}

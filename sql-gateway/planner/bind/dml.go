@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -120,6 +121,8 @@ func Assign(tables []DMLTable, values []datum.Datum) []DMLTable {
 type Change struct {
 	Rows   *Bound
 	Tables []DMLTable
+	// Instants has the TIMESTAMPs of other tables that assignments read.
+	Instants Instants
 }
 
 // dmlBuilder plans the row source of UPDATE and DELETE: FROM, WHERE, ORDER BY, LIMIT, and all columns of the tables that
@@ -251,10 +254,22 @@ func (b *builder) update(stmt *ast.UpdateStmt) (*Change, error) {
 	d.outputFor(items)
 	plan := d.finish()
 	offsets := scalar.OffsetsOf(d.out)
+	var foreign []int
 	for _, it := range items {
+		if t := &plan.Tables[it.table]; it.expr != nil && t.Table.Columns[it.column].Type.Tp == column.TypeTimestamp {
+			used := scalar.ColumnSet{}.With(it.expr)
+			for at, c := range d.out {
+				if used[c] && (at < t.First || at >= t.First+len(t.Table.Columns)) {
+					foreign = append(foreign, at)
+				}
+			}
+		}
 		a := Assignment{Column: it.column, Default: it.expr == nil, value: it.expr, offsets: offsets, kept: new(keptProgram)}
 		t := &plan.Tables[it.table]
 		t.Assign = append(t.Assign, a)
+	}
+	if len(foreign) > 0 {
+		plan.Instants = plan.Rows.AddInstants(foreign)
 	}
 	return plan, nil
 }

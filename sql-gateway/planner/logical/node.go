@@ -417,7 +417,7 @@ func hasName(names []string, ix *schema.Index) bool {
 // ColumnAt is the column with an offset in the table; nil if it is not read.
 func (n *Scan) ColumnAt(offset int) *scalar.Column {
 	for i, off := range n.Offsets {
-		if off == offset {
+		if off == offset && !n.Cols[i].InUTC {
 			return n.Cols[i]
 		}
 	}

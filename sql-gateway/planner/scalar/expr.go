@@ -31,6 +31,8 @@ type Column struct {
 	Explicit bool
 	// Yields is Expr.Yields of the expression that the column carries.
 	Yields bool
+	// InUTC marks a second reading of a table's TIMESTAMP column, as the DATETIME that is stored.
+	InUTC bool
 }
 
 // InheritCoercion gives c the coercibility of e.
