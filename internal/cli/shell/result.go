@@ -129,7 +129,7 @@ const (
 // Formats lists all formats in the order of the documentation.
 var Formats = []Format{Table, Vertical, TSV, CSV, JSON, JSONLines, Markdown, Parquet}
 
-// machineReadable reports whether the format prints only results, without row counts, timings and warnings.
+// machineReadable reports whether the format prints only results: no row counts or timings, and warnings on standard error.
 func (f Format) machineReadable() bool { return f != Table && f != Vertical }
 
 func (s *shell) newPrinter(out *bufio.Writer, sink *sink, vertical bool) (export.Writer, error) {

@@ -295,7 +295,7 @@ func (s *shell) runStatement(ctx context.Context, st statement) error {
 		return s.runCommand(ctx, st)
 	}
 	err := s.execute(ctx, st)
-	if err == nil && !s.format.machineReadable() && !s.quiet && st.first != "SHOW" {
+	if err == nil && (!s.format.machineReadable() || withRows[st.first]) && !s.quiet && st.first != "SHOW" {
 		err = s.printWarnings(ctx)
 	}
 	if err == nil && (st.first == "EXECUTE" || strings.Contains(strings.ToLower(st.text), "sql_mode")) {

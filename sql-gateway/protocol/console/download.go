@@ -46,6 +46,8 @@ type downloadStatus struct {
 	Link  string   `json:"link,omitempty"`
 	Rows  *int64   `json:"rows,omitempty"` // the file is complete
 	Error *problem `json:"error,omitempty"`
+	// Warnings are those of the statement, with Rows.
+	Warnings []warning `json:"warnings,omitempty"`
 }
 
 var downloadFormats = map[string]struct {
@@ -97,7 +99,7 @@ func (c *Console) download(w http.ResponseWriter, r *http.Request) {
 		p, _ := problemOf(err)
 		outcome.Error = &p
 	} else {
-		outcome.Rows = &n
+		outcome.Rows, outcome.Warnings = &n, source.warnings
 	}
 	if err := report(outcome); err != nil {
 		c.log.Debug("write console response", "err", err)

@@ -177,3 +177,11 @@ func TestDetailedScript(t *testing.T) {
 	syntaxError := func(lines string) string { return lines[strings.Index(lines, `"error"`):] }
 	require.Equal(t, syntaxError(plain), syntaxError(detailed))
 }
+
+func TestDownloadReportsWarnings(t *testing.T) {
+	d := startDownload(t, object{"format": "csv", "sql": "SELECT CAST('1x' AS SIGNED) AS n"})
+	content, err := io.ReadAll(d.get().Body)
+	require.NoError(t, err)
+	require.Equal(t, "n\n1\n", string(content))
+	require.Contains(t, marshal(t, d.next()["warnings"]), "Truncated incorrect INTEGER value")
+}

@@ -16,6 +16,8 @@ type rowSource struct {
 	each    func(do func([]sql.RawBytes) error) error
 	cancel  func() // makes each return; safe for concurrent use
 	close   func()
+	// warnings are those of the statement, once each has returned.
+	warnings []warning
 }
 
 // givenRows returns the rows of the request itself.
@@ -87,7 +89,16 @@ func (c *Console) queriedRows(r *http.Request, q *downloadRequest) (*rowSource, 
 		source.close()
 		return nil, err
 	}
-	source.each = func(do func([]sql.RawBytes) error) error { return eachRow(rows, len(source.columns), do) }
+	source.each = func(do func([]sql.RawBytes) error) error {
+		err := eachRow(rows, len(source.columns), do)
+		if err == nil {
+			err = rows.Close()
+		}
+		if err == nil {
+			source.warnings, err = ses.warnings(context.WithoutCancel(r.Context()))
+		}
+		return err
+	}
 	return source, nil
 }
 

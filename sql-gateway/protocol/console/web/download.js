@@ -31,7 +31,10 @@ export function downloads(r, origin) {
     try {
       for await (const line of lines("download", { ...options, ...source, name })) {
         if (line.error) throw new Error(line.error.message);
-        if (!line.link) return say("p.soft", `Downloaded ${partial ? "the shown " : ""}${count(line.rows)} row${line.rows === 1 ? "" : "s"}.`);
+        if (!line.link) {
+          say("p.soft", `Downloaded ${partial ? "the shown " : ""}${count(line.rows)} row${line.rows === 1 ? "" : "s"}.`);
+          return status.append(...(line.warnings || []).map((w) => el("div.warning", `${w.level} ${w.code}: ${w.message}`)));
+        }
         el("a", { href: line.link, download: "" }).click();
         say("p.soft", "Downloading…");
       }
