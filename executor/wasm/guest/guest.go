@@ -17,8 +17,8 @@ type Signature struct {
 	Name    string
 	Params  []Type
 	Returns Type
-	// HandlesNulls makes NULL arguments the function's business. Without it, the result of a scalar function is NULL where an
-	// argument is, and an aggregate skips such rows.
+	// HandlesNulls makes NULL arguments the function's business. Without it, the function does not see rows with a NULL
+	// argument, and the result of a scalar function is NULL there.
 	HandlesNulls bool
 }
 
@@ -73,19 +73,15 @@ func (s *Signature) mismatch(kind string) error {
 
 // RegisterScalar adds a scalar function. call computes all rows of out from those of args. An error fails the statement.
 func RegisterScalar(s Signature, call func(args []Column, out *Result) error) {
+	var skipper nullSkipper
 	register(s.Name, func(op uint32, args []Column, out *Result) error {
 		if op != opScalar || !s.accepts(args) || out.typ != s.Returns {
 			return s.mismatch("FUNCTION")
 		}
-		if err := call(args, out); err != nil || s.HandlesNulls {
-			return err
+		if s.HandlesNulls {
+			return call(args, out)
 		}
-		for i := range args {
-			for k, bits := range args[i].validity {
-				out.ownValidity()[k] &= bits
-			}
-		}
-		return nil
+		return skipper.run(call, args, out)
 	})
 }
 
