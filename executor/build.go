@@ -58,6 +58,9 @@ func (b *builder) build(e *tipb.Executor, need neededColumns) (Operator, error) 
 	if err != nil {
 		return nil, err
 	}
+	if generatesLongStrings(e) {
+		inputs[0] = &slicedInput{Operator: inputs[0], slicer: batchSlicer{withhold: b.env.Withhold}}
+	}
 	op, err := make(e, inputs, b.env)
 	if err != nil {
 		return nil, errors.Join(err, closeAll(inputs))

@@ -50,7 +50,7 @@ type Env struct {
 	// Help gives an operator another goroutine's share of the machine for a moment, until it calls done; nil if there is none to spare, or Help
 	// is nil.
 	Help func() (done func())
-	// Withhold, if not nil, is told when a projection begins (1) and ceases (-1) to hold back rows of its last input batch. Meanwhile
+	// Withhold, if not nil, is told when an operator begins (1) and ceases (-1) to hold back rows of its last input batch. Meanwhile
 	// the output does not cover all that the scan has read.
 	Withhold func(delta int32)
 }

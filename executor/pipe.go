@@ -111,7 +111,7 @@ func newProjection(e *tipb.Executor, inputs []Operator, env *Env) (Operator, err
 	}
 	p := &projection{in: inputs[0], exprs: exprs, fields: typesOf(exprs), cols: make([]arrow.Array, len(exprs))}
 	if wide := wideColumns(e.Projection.Exprs); len(wide) > 0 {
-		return &wideProjection{projection: p, wide: wide, step: wideStepFirst, withhold: env.Withhold}, nil
+		return &wideProjection{projection: p, wide: wide, step: wideStepFirst, slicer: batchSlicer{withhold: env.Withhold}}, nil
 	}
 	return p, nil
 }

@@ -13,13 +13,9 @@ import (
 // input batch in slices, sized so that the output has about wideBatchBytes.
 type wideProjection struct {
 	*projection
-	wide     []int // the offsets of the computed strings
-	withhold func(delta int32)
-
-	step  int // the rows of the next slice
-	input Batch
-	next  int // the first selected row of input that has not been output
-	sel   []int32
+	wide   []int // the offsets of the computed strings
+	step   int   // the rows of the next slice
+	slicer batchSlicer
 }
 
 const (
@@ -33,22 +29,24 @@ const (
 // wideColumns returns the offsets of the function calls that may yield long strings.
 func wideColumns(exprs []*tipb.Expr) (wide []int) {
 	for i, e := range exprs {
-		if ft := e.GetFieldType(); e.GetTp() == tipb.ExprType_ScalarFunc && column.KindOf(ft) == column.Bytes &&
-			(ft.Flen < 0 || ft.Flen >= wideLengthMin) {
+		if isWide(e) {
 			wide = append(wide, i)
 		}
 	}
 	return wide
 }
 
+func isWide(e *tipb.Expr) bool {
+	ft := e.GetFieldType()
+	return e.GetTp() == tipb.ExprType_ScalarFunc && ft != nil && column.KindOf(ft) == column.Bytes &&
+		(ft.Flen < 0 || ft.Flen >= wideLengthMin)
+}
+
 func (p *wideProjection) Next(ctx context.Context) (Batch, error) {
-	if p.next == 0 {
-		var err error
-		if p.input, err = p.in.Next(ctx); err != nil {
-			return Batch{}, err
-		}
+	b, err := p.slicer.take(ctx, p.in, p.step)
+	if err != nil {
+		return Batch{}, err
 	}
-	b := p.slice()
 	if err := evalAll(p.exprs, b, p.cols); err != nil {
 		return Batch{}, err
 	}
@@ -60,28 +58,4 @@ func (p *wideProjection) Next(ctx context.Context) (Batch, error) {
 	}
 	p.step = max(1, min(b.Len()*wideBatchBytes/bytes, p.step*wideStepGrowth, column.BatchSize))
 	return Batch{Cols: p.cols, Sel: b.Sel, Rows: b.Rows}, nil
-}
-
-// slice selects the next rows of the input batch.
-func (p *wideProjection) slice() Batch {
-	b, from := p.input, p.next
-	to := from + p.step
-	if to >= b.Len() || from == 0 && p.step == column.BatchSize {
-		to = b.Len()
-	}
-	p.next = to % max(b.Len(), 1)
-	if from == 0 && to == b.Len() {
-		return b
-	}
-	if p.withhold != nil && from == 0 {
-		p.withhold(1)
-	} else if p.withhold != nil && p.next == 0 {
-		p.withhold(-1)
-	}
-	p.sel = p.sel[:0]
-	for i := from; i < to; i++ {
-		p.sel = append(p.sel, int32(b.Row(i)))
-	}
-	b.Sel = p.sel
-	return b
 }

@@ -227,6 +227,10 @@ func TestPlans(t *testing.T) {
 	t.Run("one region", func(t *testing.T) { c.requireAgreement(t, orders) })
 	t.Run("snapshot", c.testSnapshot)
 	t.Run("errors", c.testErrors)
+	t.Run("long intermediate strings", func(t *testing.T) { // a full batch of them would exceed the limit of 256 MiB
+		c.requireRows(t, []string{"6000"}, `{"from": "test.orders", "select": ["COUNT(*)"],
+			"where": "ASCII(REPEAT('x', 150000 + id)) = 120"}`)
+	})
 	t.Run("access rules", func(t *testing.T) { c.testAccess(t, orders) })
 	t.Run("after splits", func(t *testing.T) {
 		keys := [][]byte{orderKey("cache/", 2000), orderKey("order/", 1000), orderKey("order/", 4000)}
