@@ -68,7 +68,7 @@ func (b *Builder) Unify(args []*Expr, places []int) (*tipb.FieldType, error) {
 		ft = MergeTypes(ft, args[i].Type)
 	}
 	for _, i := range places {
-		if EvalOf(ft) == EvalString && EvalOf(args[i].Type) == EvalJSON {
+		if EvalOf(ft) == EvalString && (EvalOf(args[i].Type) == EvalJSON || args[i].Type.Tp == column.TypeBit) {
 			var err error
 			if args[i], err = b.AsText(args[i]); err != nil {
 				return nil, err

@@ -268,7 +268,11 @@ func (b *Builder) As(e *Expr, to EvalType) (*Expr, error) {
 		}
 		return WithCoercion(text, 2), nil
 	}
-	return b.CastTo(e, b.naturalType(e, to))
+	cast, err := b.CastTo(e, b.naturalType(e, to))
+	if err == nil && e.Type.Tp == column.TypeBit && to == EvalString && !cast.IsNull() { // as binary as a VARBINARY column
+		return WithCoercion(cast, 2), nil
+	}
+	return cast, err
 }
 
 // AsPartialDate is e as a time for functions that take dates without a day or month, such as '2020-05-00', in every sql_mode.
