@@ -29,6 +29,7 @@ type rowEvents struct {
 	mariaDB   bool
 	emit      func(typ byte, body []byte) error
 
+	used    map[*schema.Table]*tableMap // the results of tableMapOf
 	kind    byte
 	open    []*rowsEvent // open events of that kind, in order of their table's first row
 	pending *rowsEvent
@@ -81,15 +82,11 @@ func (r *rowEvents) add(row *changes.Row) error {
 
 // eventOf returns the open event for t, starting one if necessary.
 func (r *rowEvents) eventOf(t *schema.Table) *rowsEvent {
+	m := r.tableMapOf(t)
 	for _, e := range r.open {
-		if e.tableMap.table == t {
+		if e.tableMap == m {
 			return e
 		}
-	}
-	m := r.tableMaps[t]
-	if m == nil {
-		m = newTableMap(t, r.mariaDB)
-		r.tableMaps[t] = m
 	}
 	e := new(rowsEvent)
 	if n := len(r.free); n > 0 {
@@ -98,6 +95,30 @@ func (r *rowEvents) eventOf(t *schema.Table) *rowsEvent {
 	e.begin(r.kind, m)
 	r.open = append(r.open, e)
 	return e
+}
+
+// tableMapOf returns the same tableMap for all definitions of the transaction that are encoded alike. The log's writer and its
+// readers have different copies of a definition, even within a transaction, and must arrive at the same events.
+func (r *rowEvents) tableMapOf(t *schema.Table) *tableMap {
+	if m := r.used[t]; m != nil {
+		return m
+	}
+	m := r.tableMaps[t]
+	if m == nil {
+		m = newTableMap(t, r.mariaDB)
+		r.tableMaps[t] = m
+	}
+	for _, other := range r.used {
+		if other.equal(m) {
+			m = other
+			break
+		}
+	}
+	if r.used == nil {
+		r.used = make(map[*schema.Table]*tableMap)
+	}
+	r.used[t] = m
+	return m
 }
 
 // begin writes the start of the body, up to the rows:

@@ -1,6 +1,7 @@
 package binlog
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"slices"
@@ -47,6 +48,12 @@ func newTableMap(t *schema.Table, mariaDB bool) *tableMap {
 	}
 	m.body = m.appendMap(nil)
 	return m
+}
+
+// equal reports whether the rows of one table can be encoded with the map of the other.
+func (f *tableMap) equal(other *tableMap) bool {
+	return bytes.Equal(f.body, other.body) && len(f.table.Columns) == len(other.table.Columns) &&
+		slices.EqualFunc(f.fields, other.fields, func(a, b field) bool { return a.offset == b.offset })
 }
 
 // tableMapFlags indicates that the metadata has the exact lengths of BIT columns.

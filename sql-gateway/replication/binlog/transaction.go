@@ -146,7 +146,13 @@ func (tx *transaction) writeRows(ctx context.Context) error {
 	if err := events.finish(); err != nil {
 		return err
 	}
-	return tx.writeLastEvent(eventXID, 0, func(b []byte) []byte { return binary.LittleEndian.AppendUint64(b, tx.Seq) })
+	// Earlier releases have recorded too much space for large transactions. MySQL replicas add up the lengths of events, so the XID
+	// event fills it. Readers ignore the rest of its body.
+	body := binary.LittleEndian.AppendUint64(nil, tx.Seq)
+	if end := tx.at + headerSize + uint64(len(body)) + checksumSize; tx.emit != nil && !tx.MariaDB && end < tx.End.Offset {
+		body = append(body, make([]byte, tx.End.Offset-end)...)
+	}
+	return tx.writeLastEvent(eventXID, 0, func(b []byte) []byte { return append(b, body...) })
 }
 
 // writeEvent writes an event whose body is appended by the function body.
