@@ -1,6 +1,13 @@
 package dialect
 
-import "github.com/scree-db/scree/sql-gateway/meta/schema"
+import (
+	"slices"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+)
 
 // definesTable reports whether the text is a CREATE TABLE or ALTER TABLE.
 func (r *rewriter) definesTable() bool {
@@ -19,6 +26,83 @@ func (r *rewriter) defaultExpr(i int) {
 	if end := r.operandEnd(at); end > 0 {
 		r.replace(r.tokens[at].From, r.tokens[end-1].To(), "("+schema.DefaultFunction+"("+r.span(at, end)+"))")
 	}
+}
+
+// columnType returns the first token of the type in the column definition that contains token i, or -1.
+func (r *rewriter) columnType(i int) int {
+	at := r.clauseStart(i)
+	if at < 0 || r.definesKey(at) {
+		return -1
+	}
+	names := 1
+	if r.at(at) == "change" {
+		names = 2
+	}
+	for r.tokens[i].Depth == 0 && slices.Contains([]string{"add", "modify", "change", "column", "if", "not", "exists"}, r.at(at)) {
+		at++
+	}
+	if at+names >= i {
+		return -1
+	}
+	return at + names
+}
+
+// charsetShorthand rewrites ASCII and UNICODE after a string type, which stand for latin1 and ucs2.
+func (r *rewriter) charsetShorthand(i int) {
+	at := r.columnType(i)
+	types := []string{"char", "character", "varchar", "tinytext", "text", "mediumtext", "longtext", "enum", "set"}
+	if !slices.Contains(types, r.at(at)) {
+		return
+	}
+	if r.at(at+1) == "(" {
+		at = r.closingParen(at + 1)
+	}
+	if at+1 == i || at+2 == i && r.at(at+1) == "binary" {
+		set := map[string]string{"ascii": "latin1", "unicode": "ucs2"}[r.at(i)]
+		r.replace(r.tokens[i].From, r.tokens[i].To(), "CHARACTER SET "+set)
+	}
+}
+
+// temporalDefault removes the keyword from DEFAULT DATE '...', TIME '...' or TIMESTAMP '...' in a column of that type.
+func (r *rewriter) temporalDefault(i int) {
+	keyword, typ := r.at(i+1), r.at(r.columnType(i))
+	if typ == "datetime" {
+		typ = "timestamp"
+	}
+	if keyword == typ && r.kind(i+2) == syntax.String && slices.Contains([]string{"date", "time", "timestamp"}, typ) {
+		r.replace(r.tokens[i+1].From, r.tokens[i+1].To(), " ")
+	}
+}
+
+// conditionalUnique handles MariaDB's ADD UNIQUE [KEY] IF NOT EXISTS. The parser has the condition only for other indexes.
+func (r *rewriter) conditionalUnique(i int) {
+	at := i + 1
+	if r.at(at) == "key" || r.at(at) == "index" {
+		at++
+	}
+	if r.tokens[i].Depth > 0 || r.at(at) != "if" || r.at(at+1) != "not" || r.at(at+2) != "exists" ||
+		slices.ContainsFunc(r.tokens[:len(r.tokens)-1], func(t syntax.Part) bool { return t.Word == ";" }) {
+		return
+	}
+	earlier := 0
+	for k, t := range r.tokens[:i] {
+		if t.Word == "unique" && t.Depth == 0 && r.definesKey(r.clauseStart(k)) {
+			earlier++
+		}
+	}
+	r.replace(r.tokens[at].From, r.tokens[at+2].To(), " ")
+	r.fixups = append(r.fixups, func(stmt ast.StmtNode) ast.StmtNode {
+		if alter, ok := stmt.(*ast.AlterTableStmt); ok {
+			kinds := []ast.ConstraintType{ast.ConstraintUniq, ast.ConstraintUniqKey, ast.ConstraintUniqIndex}
+			keys := slices.DeleteFunc(slices.Clone(alter.Specs), func(s *ast.AlterTableSpec) bool {
+				return s.Tp != ast.AlterTableAddConstraint || !slices.Contains(kinds, s.Constraint.Tp)
+			})
+			if earlier < len(keys) {
+				keys[earlier].Constraint.IfNotExists = true
+			}
+		}
+		return stmt
+	})
 }
 
 // visibility rewrites VISIBLE or INVISIBLE on a column to markers that the parser accepts; see schema.InvisibleMark. The parser

@@ -61,6 +61,9 @@ func Rewrite(text string, mode mysql.SQLMode) (_ Text, changed bool, err error) 
 	r.applyRules(map[string]func(i int){"escape": r.likeEscape, "sounds": r.soundsLike}) // late: their operands may contain the above
 	if r.definesTable() {
 		r.applyRules(map[string]func(i int){"default": r.defaultExpr, "visible": r.visibility, "invisible": r.visibility})
+		r.applyRules(map[string]func(i int){
+			"ascii": r.charsetShorthand, "unicode": r.charsetShorthand, "default": r.temporalDefault, "unique": r.conditionalUnique,
+		})
 	}
 	if r.definesPolicy() {
 		r.noFollowers()

@@ -21,6 +21,10 @@ func TestRewrite(t *testing.T) {
 		{`select a like b escape concat('', '!') from t`, `select a like scree_like_pattern(b, concat('', '!')) from t`},
 		{`select 'a' like ('x' || b) escape ? and 1`, `select 'a' like scree_like_pattern(('x' || b), ?) and 1`},
 		{`select a like 'b' escape '!'`, ``},
+		{`create table t (a char(3) ascii, ascii text)`, `create table t (a char(3) CHARACTER SET latin1, ascii text)`},
+		{`alter table t change text ascii int`, ``},
+		{`alter table t add d date default date'2020-01-02'`, `alter table t add d date default  '2020-01-02'`},
+		{`alter table t add unique if not exists (a)`, `alter table t add unique   (a)`},
 		{`select 'x escape y', a -- like escape b`, ``},
 		{`select a from t where a sounds like 'b' and c`, `select a from t where a LIKE scree_sounds_like('b') and c`},
 		{`select json_value(a, '$.b')`, ``},
@@ -92,8 +96,9 @@ func TestRewrite(t *testing.T) {
 		stmts, _, err := parser.New().Parse(out.SQL, "", "")
 		require.NoError(t, err, out.SQL)
 		out.Restore(c.text, stmts)
-		fields := stmts[0].(*ast.SelectStmt).Fields.Fields
-		require.Contains(t, c.text, fields[0].Text(), "column labels must keep their original spelling")
+		if query, ok := stmts[0].(*ast.SelectStmt); ok {
+			require.Contains(t, c.text, query.Fields.Fields[0].Text(), "column labels must keep their original spelling")
+		}
 	}
 }
 
