@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/exec/program"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -49,7 +50,17 @@ func (s *Statement) createEvent(ctx context.Context, h *program.Header) error {
 		s.Warn(schema.NoteOf(schema.NewError(mysql.ErrEventCannotCreateInThePast)))
 		return nil
 	}
+	s.warnOfEventZone(db, r.Name, r.Schedule)
 	return c.CreateRoutine(ctx, db, r, h.OrReplace)
+}
+
+// warnOfEventZone warns if the UTC offset of an event's time zone changes, because the binary log has only one offset.
+func (s *Statement) warnOfEventZone(db, name string, schedule *schema.Schedule) {
+	start := time.UnixMicro(cmp.Or(schedule.At, schedule.Starts)).In(sysvar.ZoneOrUTC(schedule.TimeZone))
+	if _, end := start.ZoneBounds(); s.Vars.Text("log_bin") == "ON" && !end.IsZero() && end.Before(start.AddDate(1, 0, 0)) {
+		s.Warn(schema.Warnf(mysql.ErrBinlogUnsafeStatement, "Replicas get the offset %s in place of the time zone %s of event %s.%s",
+			start.Format("-07:00"), schedule.TimeZone, db, name))
+	}
 }
 
 // evalSchedule evaluates the ON SCHEDULE clause in e and stores the times in to. It does nothing if there is no such clause.
@@ -153,11 +164,12 @@ func (s *Statement) alterEvent(ctx context.Context, h *program.Header) error {
 	if err != nil {
 		return err
 	}
-	if h.Body != "" {
-		if _, err := program.Compile(h, s.ProgramOptions(&origin)); err != nil {
-			return err
-		}
+	if h.Body == "" {
+		origin.SQLMode = old.SQLMode // it belongs to the body
+	} else if _, err := program.Compile(h, s.ProgramOptions(&origin)); err != nil {
+		return err
 	}
+	s.warnOfEventZone(db, old.Name, &schedule)
 	return s.Catalog.AlterRoutine(ctx, old, func(r *schema.Routine) {
 		created := r.Created
 		r.Schedule, r.Origin, r.Modified = &schedule, origin, origin.Created

@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
@@ -54,10 +55,11 @@ func (r *replay) add(db, text string) *changes.Statement {
 	return &s
 }
 
-// addProgram appends a statement with the source text of a stored program.
-func (r *replay) addProgram(db, text string, o *schema.Origin) {
+// addProgram appends a statement with the source text of a stored program, and returns it.
+func (r *replay) addProgram(db, text string, o *schema.Origin) *changes.Statement {
 	s := r.add(db, text)
 	s.SQLMode, s.Collation = o.SQLMode, o.Collate
+	return s
 }
 
 // optional returns clause if the client's statement has it. Such a clause tolerates a replica that was prepared by hand.
@@ -210,10 +212,19 @@ func (r *replay) createTrigger(t *schema.Table, tr *schema.Trigger, order schema
 
 func (r *replay) createRoutine(p *schema.Routine) {
 	if p.Schedule != nil {
-		r.addProgram(p.DB, schema.CreateEventText(p, time.UTC), &p.Origin)
+		text, zone := replicaEvent(p)
+		r.addProgram(p.DB, text, &p.Origin).TimeZone = zone
 		return
 	}
 	r.addProgram(p.DB, schema.CreateRoutineText(p), &p.Origin)
+}
+
+// replicaEvent returns the statement that creates an event on a replica, and its time zone. That is the offset of the event's zone
+// at its start, because a replica need not know named zones.
+func replicaEvent(p *schema.Routine) (text, zone string) {
+	start := time.UnixMicro(cmp.Or(p.Schedule.At, p.Schedule.Starts)).In(sysvar.ZoneOrUTC(p.Schedule.TimeZone))
+	_, offset := start.Zone()
+	return schema.CreateEventText(p, time.FixedZone("", offset)), start.Format("-07:00")
 }
 
 // dropRoutine has IF EXISTS, because a replica does not create an event whose time has passed.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -264,12 +263,12 @@ func (c *Catalog) RestoreRoutine(ctx context.Context, from *Backup, old *schema.
 		if err := e.putModule(&r, module); err != nil {
 			return err
 		}
-		text := schema.CreateRoutineText(r.WithModule(module))
+		text, zone := schema.CreateRoutineText(r.WithModule(module)), "+00:00"
 		if r.Schedule != nil {
-			text = schema.CreateEventText(&r, time.UTC)
+			text, zone = replicaEvent(&r)
 		}
 		e.logStatement(d.Name, text)
-		e.logged.Statement.SQLMode = r.SQLMode
+		e.logged.Statement.SQLMode, e.logged.Statement.TimeZone = r.SQLMode, zone
 		e.next.PutRoutine(&r)
 		return e.setJSON(metaKey(routinePrefix, r.ID), &r)
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
 // triggers returns the triggers of the tables on which the user has the TRIGGER privilege.
@@ -119,7 +120,7 @@ func events(src *scope) []Row {
 		if !src.names.allow([]string{"EVENT_SCHEMA"}, r.DB) || src.Access().Database(strings.ToLower(r.DB))&account.Event == 0 {
 			continue
 		}
-		s, kind := r.Schedule, "RECURRING"
+		s, kind, zone := r.Schedule, "RECURRING", sysvar.ZoneOrUTC(r.Schedule.TimeZone)
 		if s.At != 0 {
 			kind = "ONE TIME"
 		}
@@ -129,8 +130,8 @@ func events(src *scope) []Row {
 		}
 		rows = append(rows, Row{
 			catalogName, r.DB, r.Name, r.Definer, s.TimeZone, "SQL", r.Body, kind,
-			timeOrNull(s.At), textOrNull(s.Every), textOrNull(s.Unit), r.SQLMode,
-			timeOrNull(s.Starts), timeOrNull(s.Ends), s.Status, completion,
+			timeOrNull(s.At, zone), textOrNull(s.Every), textOrNull(s.Unit), r.SQLMode,
+			timeOrNull(s.Starts, zone), timeOrNull(s.Ends, zone), s.Status, completion,
 			time.UnixMicro(r.Created), time.UnixMicro(r.Modified), nil, r.Comment, int64(0),
 			r.Charset, r.Collate, r.DBCollate,
 		})
@@ -138,11 +139,11 @@ func events(src *scope) []Row {
 	return rows
 }
 
-func timeOrNull(micros int64) any {
+func timeOrNull(micros int64, zone *time.Location) any {
 	if micros == 0 {
 		return nil
 	}
-	return time.UnixMicro(micros)
+	return time.UnixMicro(micros).In(zone)
 }
 
 // routineBody returns the value of the column ROUTINE_BODY.

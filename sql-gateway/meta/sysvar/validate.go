@@ -102,6 +102,16 @@ func ParseZone(name string) (*time.Location, error) {
 	return loc, nil
 }
 
+// ZoneOrUTC returns the time zone of a stored name, or UTC if this process does not know it.
+func ZoneOrUTC(name string) *time.Location {
+	if name != "" {
+		if zone, err := ParseZone(name); err == nil {
+			return zone
+		}
+	}
+	return time.UTC
+}
+
 // Bounds of a UTC offset in minutes: -13:59 to +14:00.
 const (
 	minOffset = -13*60 - 59

@@ -198,6 +198,19 @@ func TestLogRecordsRowsAndSchemaChanges(t *testing.T) {
 	}
 }
 
+// An event is logged with the offset of its time zone.
+func TestEventKeepsItsTimeZone(t *testing.T) {
+	t.Parallel()
+	r := newFixture(t, 1)
+	defer r.startWriter(r.log)()
+	r.exec("SET time_zone = '+09:00'; CREATE EVENT e ON SCHEDULE EVERY 1 DAY STARTS '2037-01-01 03:00:00' DO SELECT 1")
+	r.next() // CREATE DATABASE
+	tx, err := r.reader.Next(t.Context())
+	require.NoError(t, err)
+	require.Equal(t, "+09:00", tx.Statement.TimeZone)
+	require.Contains(t, tx.Statement.Text, "STARTS '2037-01-01 03:00:00'")
+}
+
 // A transaction that does not fit in one segment is read back from several chunks.
 func TestLargeTransactionSpansChunks(t *testing.T) {
 	t.Parallel()
