@@ -3,7 +3,6 @@ package schema
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -121,18 +120,22 @@ func referentialAction(o ast.ReferOptionType) (ReferentialAction, error) {
 // generatedKeyInfix separates the table name from the number in the generated name of an unnamed foreign key.
 const generatedKeyInfix = "_ibfk_"
 
-// freeForeignKeyName generates a name as MySQL does, with a number one above the highest in use.
+// freeForeignKeyName generates a name as MySQL and MariaDB do. They count on from the highest number that the table had before the
+// statement, in a name that is spelled exactly like a generated one. A name that the statement has already given is skipped.
 func (b *tableBuilder) freeForeignKeyName() string {
-	last, keys := 0, b.Table.ForeignKeys
-	if b.old != nil { // including those that the statement drops
-		keys = slices.Concat(keys, b.old.ForeignKeys)
-	}
-	for _, f := range keys {
-		if n, ok := f.generatedNumber(b.Table.Name); ok {
-			last = max(last, n)
+	name := func(n int) string { return b.Table.Name + generatedKeyInfix + strconv.Itoa(n) }
+	next := 1
+	if b.old != nil {
+		for _, f := range b.old.ForeignKeys {
+			if n, ok := f.generatedNumber(b.Table.Name); ok && (f.Name == name(n) || f.Name == strings.ToLower(name(n))) {
+				next = max(next, n+1)
+			}
 		}
 	}
-	return b.Table.Name + generatedKeyInfix + strconv.Itoa(last+1)
+	for b.Table.ForeignKey(name(next)) != nil {
+		next++
+	}
+	return name(next)
 }
 
 // generatedNumber returns the number in f's name, if the name has the form generated for table.
