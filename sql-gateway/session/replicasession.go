@@ -26,7 +26,7 @@ func (s *Server) newReplicaSession() replica.Session {
 	txns.ReadOnly = func() bool { return false }
 	ses := newSessionIn(s, &txns, nil)
 	ses.replicates, ses.quiet = true, true
-	return apply.New(replicaSession{ses}, s.catalog)
+	return apply.New(replicaSession{ses}, s.catalog, s.log)
 }
 
 // Txn implements apply.Session.

@@ -9,8 +9,9 @@ import (
 )
 
 // keepStoredValues skips the recomputation of stored generated columns whose expression and inputs do not change. Their values may
-// depend on the session that wrote the row, and new index entries have to match them.
-func (c *rowCopier) keepStoredValues() {
+// depend on the session that wrote the row, and new index entries have to match them. If ignoresWidening is set, an input
+// whose type only becomes wider does not count as changed.
+func (c *rowCopier) keepStoredValues(ignoresWidening, strict bool) {
 	if !c.local.HasExpressions {
 		return
 	}
@@ -23,7 +24,9 @@ func (c *rowCopier) keepStoredValues() {
 		was, f := c.old.Fields[col.from], c.new.Fields[i]
 		sameExpr := f.Generated == nil ||
 			was.Generated != nil && schema.SameExpr(c.old.Schema, was.Generated.Expr, c.new.Schema, f.Generated.Expr)
-		changed[i] = !col.same || col.numbered || !sameExpr || was.Type.Collate != f.Type.Collate || was.IsVirtual() != f.IsVirtual()
+		before, after := c.old.Schema.Columns[col.from], c.new.Schema.Columns[i]
+		same := col.same && !schema.ReadsDifferently(before, after) || ignoresWidening && schema.KeepsValues(before, after, strict)
+		changed[i] = !same || col.numbered || !sameExpr || was.IsVirtual() != f.IsVirtual()
 	}
 	c.local.ExcludeGenerated(func(column int, reads []int) bool {
 		changed[column] = changed[column] || slices.ContainsFunc(reads, func(col int) bool { return changed[col] })

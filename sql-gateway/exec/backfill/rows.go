@@ -91,7 +91,7 @@ func newRowCopier(env *dml.Env, old *schema.Table, job *catalog.Job) (*rowCopier
 		from := c.columns[i].from
 		c.columns[i].unused = from >= 0 && !c.needs(from)
 	}
-	c.keepStoredValues()
+	c.keepStoredValues(job.Settings.KeepsGenerated, env.Strict)
 	c.reader, err = newBatchReader(c.old, c.needs)
 	return c, err
 }

@@ -80,6 +80,7 @@ func (c *Catalog) AlterTable(ctx context.Context, db string, stmt *ast.AlterTabl
 		job := jobOf(ctx, a, old, db, rewrites)
 		job.Scope = held.request.ids
 		settings.TruncatesFractions, settings.RoundsLikeMySQL = repetition.TruncatesFractions, repetition.RoundsLikeMySQL
+		settings.KeepsGenerated = repetition.KeepsGenerated
 		job.Renumber, job.Query, job.Settings = renumbered, stmt.Text(), settings
 		warnings, err := c.rebuild(ctx, held, job)
 		return append(a.Warnings, warnings...), err

@@ -83,11 +83,14 @@ type Settings struct {
 	TruncatesFractions bool `json:"truncates_fractions,omitempty"`
 	// RoundsLikeMySQL converts from and to DOUBLE(M,D) with the bits that MySQL stores; see schema.RoundLikeMySQL.
 	RoundsLikeMySQL bool `json:"rounds_like_mysql,omitempty"`
+	// KeepsGenerated keeps the values of stored generated columns if the types of their inputs only become wider. They are those of
+	// a replication source, which may compute others.
+	KeepsGenerated bool `json:"keeps_generated,omitempty"`
 }
 
 // Repetition describes how ALTER TABLE repeats the statement of a replication source.
 type Repetition struct {
-	TruncatesFractions, RoundsLikeMySQL bool // see Settings
+	TruncatesFractions, RoundsLikeMySQL, KeepsGenerated bool // see Settings
 	// Check, if not nil, sees the table before and after the statement, before anything is changed. Its error ends the statement.
 	Check func(old, altered *schema.Table) error
 }

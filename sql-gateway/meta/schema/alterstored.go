@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // Has reports whether the index includes the column at offset.
@@ -22,6 +23,7 @@ func (ix *Index) Has(offset int) bool {
 //   - a multi-valued or FULLTEXT index is added;
 //   - a new column has no constant value for existing rows, and is not virtual;
 //   - a column's encoding, value range or generation expression changes incompatibly;
+//   - a generated value in the row or in an index reads a column whose values get another meaning;
 //   - the collation of an indexed string column changes.
 func (a *Alteration) Rewrites(old *Table) (bool, error) {
 	if !slices.Equal(a.Table.handleIDs(), old.handleIDs()) {
@@ -48,11 +50,63 @@ func (a *Alteration) Rewrites(old *Table) (bool, error) {
 		}
 		was := old.Columns[i]
 		if !sameEncoding(was, col) || !sameGeneration(was, col) && !a.onlyRenamesInputs(was, col) ||
-			was.Type.Collate != col.Type.Collate && old.isIndexed(i) && isText(col.Type) {
+			was.Type.Collate != col.Type.Collate && old.isIndexed(i) && isText(col.Type) ||
+			col.Generated != nil && (col.Generated.InRow || old.isIndexed(i)) && a.changesInputs(old, col) {
 			return true, nil
 		}
 	}
 	return false, nil
+}
+
+// changesInputs reports whether the generated column c, or a column that it reads, has another meaning in expressions than in old.
+func (a *Alteration) changesInputs(old *Table, c *Column) bool {
+	return slices.ContainsFunc(append(a.Table.Inputs(c), c), func(in *Column) bool {
+		was := old.columnByID(in.ID)
+		return was != nil && ReadsDifferently(was, in)
+	})
+}
+
+// Inputs returns the columns that the generated column c reads, also through other generated columns.
+func (t *Table) Inputs(c *Column) []*Column {
+	found := []*Column{c}
+	for i := 0; i < len(found); i++ {
+		if found[i].Generated == nil {
+			continue
+		}
+		for _, p := range syntax.Parts(found[i].Generated.Expr, 0) {
+			name, _ := p.Identifier()
+			if in := t.Column(name); p.Kind == syntax.Name && in != nil && !slices.Contains(found, in) {
+				found = append(found, in)
+			}
+		}
+	}
+	return found[1:]
+}
+
+// ReadsDifferently reports whether an expression can have another result for the same stored value of a column, because its
+// character set, collation or width has changed.
+func ReadsDifferently(was, c *Column) bool {
+	from, to := was.Type, c.Type
+	zerofill := mysql.HasZerofillFlag(uint(from.Flag))
+	return HasCollation(to) && from.Collate != to.Collate || zerofill != mysql.HasZerofillFlag(uint(to.Flag)) ||
+		(zerofill || from.Tp == column.TypeBit) && from.Flen != to.Flen
+}
+
+// KeepsValues reports whether expressions read the same values from a column after its type has changed, as they do if it has only
+// become wider. strict says whether a NULL fails the change to NOT NULL.
+func KeepsValues(was, c *Column, strict bool) bool {
+	from, to := was.Type, c.Type
+	switch {
+	case (from.Flag^to.Flag)&column.FlagUnsigned != 0, ReadsDifferently(was, c), !strict && to.Flag&^from.Flag&column.FlagNotNull != 0:
+		return false
+	case isIntegerType(from.Tp):
+		return isIntegerType(to.Tp) && intBytes(to.Tp) >= intBytes(from.Tp)
+	case from.Tp == column.TypeDecimal, from.Tp == column.TypeVarchar:
+		return from.Tp == to.Tp && to.Flen >= from.Flen && from.Decimal == to.Decimal && from.Collate == to.Collate
+	case from.Tp == column.TypeEnum, from.Tp == column.TypeSet:
+		return from.Tp == to.Tp && len(to.Elems) >= len(from.Elems) && slices.Equal(from.Elems, to.Elems[:len(from.Elems)])
+	}
+	return SameColumnType(was, c)
 }
 
 // handleIDs returns the kind of handle (1 for a common handle, otherwise 0) followed by the IDs of the handle columns.

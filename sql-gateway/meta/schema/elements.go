@@ -39,6 +39,15 @@ func (t *Table) hasElements(c *Column) bool {
 	})
 }
 
+// RepeatsMember reports whether an ENUM or SET has members that are equal in its collation, or the collation is unknown.
+func (c *Column) RepeatsMember() bool {
+	if len(c.Type.Elems) == 0 {
+		return false
+	}
+	_, repeated, err := repeatedElement(c.Type)
+	return repeated || err != nil
+}
+
 func repeatedElement(ft *tipb.FieldType) (elem string, repeated bool, err error) {
 	collator, err := value.CollatorByID(ft.Collate)
 	if err != nil {

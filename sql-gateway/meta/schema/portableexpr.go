@@ -26,6 +26,8 @@ type Portability struct {
 	Exceptions []Exception
 	// Columns are the columns that the expression reads, also through virtual columns.
 	Columns []*Column
+	// UsesCollation is set if the expression compares text or changes its letter case.
+	UsesCollation bool
 }
 
 // Exception is a part of an expression that is portable only for some values.
@@ -34,12 +36,16 @@ type Exception struct {
 	Where, Part string
 	// IsQuotient is set if the part is a division whose result is stored as it is.
 	IsQuotient bool
+	// IsFraction is set if the part is a division that is portable unless div_precision_increment is below its default.
+	IsFraction bool
+	// isRemote is set for values that applications do not use. The rows are examined, but a definition is not warned of.
+	isRemote bool
 }
 
 // Doubt names a part that is not portable for all rows, or returns "".
 func (p *Portability) Doubt() string {
-	if p.Obstacle == "" && len(p.Exceptions) > 0 {
-		return p.Exceptions[0].Part
+	if i := slices.IndexFunc(p.Exceptions, func(e Exception) bool { return !e.isRemote }); p.Obstacle == "" && i >= 0 {
+		return p.Exceptions[i].Part
 	}
 	return p.Obstacle
 }
@@ -77,6 +83,8 @@ const (
 type operand struct {
 	class    valueClass
 	fraction int32 // digits of fractional seconds
+	scale    int32 // at most so many decimals of a DECIMAL
+	literal  bool
 	// plain is set for a constant text in ASCII. collated is set for a text with the collation of a column.
 	plain, collated bool
 	// document is the expression for a JSON value that depends on the row. fromText is set if a text column holds it: MariaDB then
@@ -133,7 +141,7 @@ func (p *portabilityCheck) fill(c *Column, text string) {
 func operandOf(c *Column) operand {
 	switch ft := c.Type; {
 	case ft.Tp == column.TypeDecimal, isIntegerType(ft.Tp) && mysql.HasZerofillFlag(uint(ft.Flag)):
-		return operand{class: decimalClass}
+		return operand{class: decimalClass, scale: max(ft.Decimal, 0)}
 	case isIntegerType(ft.Tp):
 		return operand{class: integerClass}
 	case ft.Tp == column.TypeFloat, ft.Tp == column.TypeDouble:
@@ -240,9 +248,9 @@ func (p *portabilityCheck) operand(node ast.ExprNode) (result operand) {
 	case *ast.BinaryOperationExpr:
 		result = p.binary(n)
 	case *ast.BetweenExpr:
-		result = compared(p.scalars(n.Expr, n.Left, n.Right), false)
+		result = p.compared(p.scalars(n.Expr, n.Left, n.Right), false)
 	case *ast.PatternInExpr:
-		result = compared(p.scalars(append([]ast.ExprNode{n.Expr}, n.List...)...), true)
+		result = p.compared(p.scalars(append([]ast.ExprNode{n.Expr}, n.List...)...), true)
 	case *ast.CaseExpr:
 		result = p.caseWhen(n)
 	case *ast.FuncCastExpr:
@@ -272,14 +280,15 @@ func (p *portabilityCheck) column(name string) operand {
 }
 
 func literalOperand(v *driver.ValueExpr) operand {
-	o := operand{}
+	o := operand{literal: true}
 	switch v.Kind() {
 	case driver.KindNull:
 		o.class = nullClass
 	case driver.KindInt64, driver.KindUint64:
 		o.class = integerClass
 	case driver.KindMysqlDecimal:
-		o.class = decimalClass
+		_, decimals, _ := strings.Cut(v.GetMysqlDecimal().String(), ".")
+		o.class, o.scale = decimalClass, int32(len(decimals))
 	case driver.KindFloat64:
 		o.class = doubleClass
 	case driver.KindString:
@@ -293,9 +302,13 @@ func literalOperand(v *driver.ValueExpr) operand {
 
 // numericResult returns the result of arithmetic on numbers, or of a choice among them.
 func numericResult(operands []operand) operand {
+	var scale int32
+	for _, o := range operands {
+		scale = max(scale, o.scale)
+	}
 	for _, step := range [][2]valueClass{{integerClass, integerClass}, {exactClasses, decimalClass}, {numberClasses, doubleClass}} {
 		if allAre(operands, step[0]) {
-			return operand{class: step[1]}
+			return operand{class: step[1], scale: scale}
 		}
 	}
 	return operand{}
@@ -312,12 +325,16 @@ func chosen(operands []operand) operand {
 }
 
 // compared returns the result of comparing the first operand with the others. Texts must be tested for equality with literals in
-// ASCII. The collation of two literals depends on the session.
-func compared(operands []operand, equality bool) operand {
+// ASCII. The collation of two literals depends on the session. Servers have their own rules for comparing a double with a column of
+// exact numbers, and for a FLOAT(M,D).
+func (p *portabilityCheck) compared(operands []operand, equality bool) operand {
 	first := operands[0]
 	texts := equality && first.collated &&
 		!slices.ContainsFunc(operands[1:], func(o operand) bool { return !o.plain })
-	if texts || allAre(operands, numberClasses) || allAre(operands, dateClass|datetimeClass) {
+	doubles := !slices.ContainsFunc(p.Columns, (*Column).HasScale) &&
+		!slices.ContainsFunc(operands, func(o operand) bool { return !o.is(doubleClass) && (!o.literal || !o.is(exactClasses)) })
+	p.UsesCollation = p.UsesCollation || texts
+	if texts || doubles || allAre(operands, exactClasses) || allAre(operands, dateClass|datetimeClass) {
 		return operand{class: integerClass}
 	}
 	return operand{}
@@ -326,8 +343,13 @@ func compared(operands []operand, equality bool) operand {
 func (p *portabilityCheck) binary(n *ast.BinaryOperationExpr) operand {
 	operands := p.scalars(n.L, n.R)
 	switch n.Op {
-	case opcode.Plus, opcode.Minus, opcode.Mul, opcode.Mod:
+	case opcode.Plus, opcode.Minus, opcode.Mod:
 		return numericResult(operands)
+	case opcode.Mul:
+		product := numericResult(operands)
+		if product.scale = operands[0].scale + operands[1].scale; product.scale <= column.MaxScale { // MariaDB keeps more
+			return product
+		}
 	case opcode.IntDiv, opcode.LogicAnd, opcode.LogicOr:
 		if allAre(operands, integerClass) {
 			return operand{class: integerClass}
@@ -340,12 +362,15 @@ func (p *portabilityCheck) binary(n *ast.BinaryOperationExpr) operand {
 		p.Exceptions = append(p.Exceptions, Exception{
 			Where: fmt.Sprintf("(%s * 10000) %% %s <> 0", p.text(n.L), p.text(n.R)),
 			Part:  "a division with its own number of digits", IsQuotient: p.root == ast.ExprNode(n),
+		}, Exception{
+			Where: fmt.Sprintf("(%s) %% (%s) <> 0", p.text(n.L), p.text(n.R)),
+			Part:  "a division whose digits depend on div_precision_increment", IsFraction: true,
 		})
-		return operand{class: decimalClass}
+		return operand{class: decimalClass, scale: operands[0].scale + 4}
 	case opcode.EQ, opcode.NE, opcode.NullEQ:
-		return compared(operands, true)
+		return p.compared(operands, true)
 	case opcode.LT, opcode.LE, opcode.GT, opcode.GE:
-		return compared(operands, false)
+		return p.compared(operands, false)
 	default:
 	}
 	return operand{}
@@ -356,7 +381,7 @@ func (p *portabilityCheck) caseWhen(n *ast.CaseExpr) operand {
 	for _, when := range n.WhenClauses {
 		condition := p.scalars(when.Expr)[0]
 		if n.Value != nil {
-			condition = compared(append(p.scalars(n.Value), condition), true)
+			condition = p.compared(append(p.scalars(n.Value), condition), true)
 		}
 		if results = append(results, when.Result); !condition.is(integerClass) {
 			return operand{}
@@ -381,6 +406,10 @@ func (p *portabilityCheck) cast(n *ast.FuncCastExpr) operand {
 	if n.Tp.IsArray() || to.class == textClass && n.Tp.GetCharset() == charset.CharsetBin || !p.converts(from, to, scale) {
 		return operand{}
 	}
+	if from.class == decimalClass && to.class == integerClass && mysql.HasUnsignedFlag(n.Tp.GetFlag()) { // MariaDB has 0
+		p.Exceptions = append(p.Exceptions, Exception{Where: "(" + p.text(n.Expr) + ") < 0", Part: "CAST() of a decimal to UNSIGNED"})
+	}
+	to.scale = scale
 	return to
 }
 
@@ -431,6 +460,10 @@ func (p *portabilityCheck) call(n *ast.FuncCallExpr) operand {
 		days := ok &&
 			slices.Contains([]ast.TimeUnitType{ast.TimeUnitDay, ast.TimeUnitWeek, ast.TimeUnitMonth, ast.TimeUnitYear}, unit.Unit)
 		if from := p.operand(n.Args[0]); days && from.is(dateClass|datetimeClass) && p.operand(n.Args[1]).is(integerClass) {
+			p.Exceptions = append(p.Exceptions, Exception{
+				Where: fmt.Sprintf("YEAR(%[1]s) = 0 AND MONTH(%[1]s) > 0", p.text(n.Args[0])),
+				Part:  "an interval in the year 0", isRemote: true,
+			})
 			return from
 		}
 		return operand{}
@@ -439,11 +472,15 @@ func (p *portabilityCheck) call(n *ast.FuncCallExpr) operand {
 	switch {
 	case name == ast.Concat && allAre(args, printedClasses), name == ast.ConcatWS && allAre(args, printedClasses):
 		return operand{class: textClass}
+	case name == ast.SubstringIndex && len(args) == 3 && !isSimpleDelimiter(n.Args[1]):
+		return operand{}
+	case (name == ast.Lower || name == ast.Upper) && len(args) == 1 && !p.mapsCase(name, n.Args[0]):
+		return operand{}
 	case name == ast.Coalesce, name == ast.Ifnull:
 		return chosen(args)
 	case name == ast.If && len(args) == 3 && args[0].is(integerClass):
 		return chosen(args[1:])
-	case name == ast.Nullif && len(args) == 2 && compared(args, true).class != 0:
+	case name == ast.Nullif && len(args) == 2 && p.compared(args, true).class != 0:
 		return chosen(args[:1])
 	case name == ast.Greatest, name == ast.Least, name == ast.Mod:
 		return numericResult(args)
@@ -456,10 +493,40 @@ func (p *portabilityCheck) call(n *ast.FuncCallExpr) operand {
 	}
 	for _, s := range portableFunctions[name] {
 		if slices.EqualFunc(args, s.args, operand.is) {
-			return operand{class: s.result, collated: s.result == textClass && args[0].collated && !isDigest(name)}
+			result := operand{class: s.result, collated: s.result == textClass && args[0].collated && !isDigest(name)}
+			if s.result == decimalClass {
+				result.scale = args[0].scale
+			}
+			return result
 		}
 	}
 	return operand{}
+}
+
+// mapsCase reports whether LOWER or UPPER of arg is portable for ASCII and the common Latin and Cyrillic letters, and adds the
+// exception for others. Each collation of other servers has its own table of letters, and Scree has one for all.
+func (p *portabilityCheck) mapsCase(name string, arg ast.ExprNode) bool {
+	p.UsesCollation = true
+	p.Exceptions = append(p.Exceptions, Exception{
+		Where: "CONVERT(" + p.text(arg) + " USING utf8mb4) COLLATE utf8mb4_bin REGEXP _utf8mb4'[^ -~[:space:]À-Þà-þЀ-џ]'",
+		Part:  strings.ToUpper(name) + "() of uncommon letters",
+	})
+	return !slices.ContainsFunc(p.Columns, (*Column).hasOwnLetterCase)
+}
+
+// isSimpleDelimiter reports whether n is a literal whose occurrences in a text cannot overlap. Servers count those differently.
+func isSimpleDelimiter(n ast.ExprNode) bool {
+	literal, ok := n.(*driver.ValueExpr)
+	if !ok {
+		return false
+	}
+	text := literal.GetString()
+	for i := 1; i < len(text); i++ {
+		if strings.HasPrefix(text, text[i:]) {
+			return false
+		}
+	}
+	return true
 }
 
 // isDigest reports whether a function's result has the collation of the session, not that of its argument.

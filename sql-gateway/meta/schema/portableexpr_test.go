@@ -17,7 +17,14 @@ func TestWarningsOfUnportableColumns(t *testing.T) {
 		expr, reason string
 	}{
 		{integer, "n * 2 + coalesce(p, 0)", ""},
-		{text, "concat(lower(s), '-', n)", ""},
+		{text, "concat(trim(s), '-', n)", ""},
+		{text, "lower(s)", "LOWER()"},
+		{text, "substring_index(s, ', ', -1)", ""},
+		{text, "substring_index(s, '--', -1)", "SUBSTRING_INDEX()"},
+		{integer, "f > 1", ""},
+		{integer, "n > 1e0", "1e+00"},
+		{integer, "p * 0.0000000000000001 * 0.0000000000000001", "0.0000000000000001"},
+		{integer, "cast(p as unsigned)", "UNSIGNED"},
 		{integer, "if(s in ('a', 'b'), 1, null)", ""},
 		{text, "coalesce(p, 0)", "the conversion of coalesce(p, 0)"},
 		{text, "round(p, n)", "the conversion of round"},

@@ -11,8 +11,19 @@ import (
 
 // MySQL, MariaDB and Scree are known to order text alike only if it is printable ASCII, in one of the common collations.
 
-// portableCollations are the suffixes of the names of those collations.
-var portableCollations = []string{"_bin", "_general_ci", "_unicode_ci", "_unicode_520_ci", "_0900_ai_ci", "latin1_swedish_ci"}
+// hasCommonCollation reports whether c has one of those collations, and not that of a language, such as utf8mb4_tr_0900_ai_ci.
+func (c *Column) hasCommonCollation() bool {
+	name := CollationName(c.Type)
+	_, rules, _ := strings.Cut(name, "_")
+	return name == "latin1_swedish_ci" ||
+		slices.Contains([]string{"bin", "0900_bin", "general_ci", "unicode_ci", "unicode_520_ci", "0900_ai_ci"}, rules)
+}
+
+// hasOwnLetterCase reports whether LOWER and UPPER may map even common letters of c differently on other servers.
+func (c *Column) hasOwnLetterCase() bool {
+	return HasCollation(c.Type) &&
+		(!c.hasCommonCollation() || !slices.Contains([]string{"utf8mb4", "utf8mb3", "utf8", "latin1", "ascii"}, c.Type.Charset))
+}
 
 func (c *Column) isCollated() bool { return isText(c.Type) && c.Type.Charset != charset.CharsetBin }
 
@@ -25,7 +36,7 @@ func (c *Column) UnportableOrder() string {
 	if !c.isCollated() {
 		return ""
 	}
-	if !slices.ContainsFunc(portableCollations, func(suffix string) bool { return strings.HasSuffix(CollationName(c.Type), suffix) }) {
+	if !c.hasCommonCollation() {
 		return "TRUE"
 	}
 	return "CONVERT(" + c.Reference() + " USING utf8mb4) COLLATE utf8mb4_bin REGEXP '[^ -~]'"

@@ -31,6 +31,8 @@ func (a *Alteration) computesOwnValues(old *Table) bool {
 			if c.DefaultGenerated != "" && a.Table.PortabilityOf(c, c.DefaultGenerated).Doubt() != "" {
 				return true
 			}
+		case c.IsStored() && a.retypesInputs(old, c), was.Type.Collate != c.Type.Collate && (was.RepeatsMember() || c.RepeatsMember()):
+			return true
 		case !sameEncoding(was, c) || !sameGeneration(was, c):
 			if a.session.Lenient || !convertsAlike(was, c) {
 				return true
@@ -43,6 +45,15 @@ func (a *Alteration) computesOwnValues(old *Table) bool {
 	return a.replicaMayCopy(old) && slices.ContainsFunc(a.Table.Columns, func(c *Column) bool {
 		return c.IsStored() && (a.Table.ReadsTimestamp(c) || !a.Table.isPortable(c)) ||
 			c.isScaledDouble() && (primary < 0 || a.Table.Indexes[primary].Has(c.Offset))
+	})
+}
+
+// retypesInputs reports whether the generated column c reads a column whose values may change. A replica that alters the table in
+// place does not compute c again.
+func (a *Alteration) retypesInputs(old *Table, c *Column) bool {
+	return slices.ContainsFunc(a.Table.Inputs(c), func(in *Column) bool {
+		was := old.columnByID(in.ID)
+		return was != nil && !KeepsValues(was, in, !a.session.Lenient)
 	})
 }
 

@@ -9,6 +9,7 @@ package apply
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -74,6 +75,7 @@ const (
 type Applier struct {
 	ses        Session
 	catalog    *catalog.Catalog
+	log        *slog.Logger
 	statements map[rowsKey]*rowsStatement
 	checks     bool // foreign_key_checks
 }
@@ -81,8 +83,8 @@ type Applier struct {
 var _ replica.Session = (*Applier)(nil)
 
 // New returns an Applier, which takes ownership of ses.
-func New(ses Session, c *catalog.Catalog) *Applier {
-	a := &Applier{ses: ses, catalog: c, statements: make(map[rowsKey]*rowsStatement), checks: true}
+func New(ses Session, c *catalog.Catalog, log *slog.Logger) *Applier {
+	a := &Applier{ses: ses, catalog: c, log: log, statements: make(map[rowsKey]*rowsStatement), checks: true}
 	a.configureForRows()
 	return a
 }

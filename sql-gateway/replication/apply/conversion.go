@@ -35,6 +35,9 @@ func (x *alteration) conversionRisks(was, c *schema.Column) {
 	case hasMembers(was) && !x.redefines(c) && !sameBytes(strings.Join(from.Elems, ""), from.Charset, to.Charset):
 		x.add("", "has read the members of %s as %s without converting them", x.describe(was), to.Charset)
 	case c.Generated != nil:
+	case hasMembers(c) && (was.RepeatsMember() || c.RepeatsMember()) &&
+		(from.Tp != to.Tp || from.Collate != to.Collate || !slices.Equal(from.Elems, to.Elems) || x.method != inPlace):
+		x.add(name+" IS NOT NULL", "may have chosen others among the equal members of %s", x.describe(was))
 	case isString(c) && (from.Tp == column.TypeFloat && !was.HasScale() ||
 		mysql.HasZerofillFlag(uint(from.Flag)) && column.EvalOf(from) == column.EvalReal):
 		x.add(name+" IS NOT NULL", "formats the numbers in %s in its own way", x.describe(was))

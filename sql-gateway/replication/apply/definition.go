@@ -17,6 +17,11 @@ import (
 func (a *Applier) adjustDefinition(node ast.StmtNode, st *replica.Statement) error {
 	switch n := node.(type) {
 	case *ast.CreateTableStmt:
+		if engineOf(n.Options, "") == "" {
+			if err := checkEngine(n.Table, strings.ToLower(st.DefaultEngine), st); err != nil {
+				return err
+			}
+		}
 		a.adjustCreate(n, st)
 		if engineOf(n.Options, "") == "blackhole" && !st.Source.Scree && !st.Source.MariaDB {
 			return sqlError(mysql.ErrNotSupportedYet, "The source logs the rows of the BLACKHOLE table %s, and discards them: "+
@@ -35,6 +40,12 @@ func (a *Applier) adjustDefinition(node ast.StmtNode, st *replica.Statement) err
 		t, err := a.catalog.Current().BaseTable(cmp.Or(n.Table.Schema.O, st.DB), n.Table.Name.O)
 		if err != nil {
 			return err
+		}
+		namesEngine := slices.ContainsFunc(n.Specs, func(s *ast.AlterTableSpec) bool { return engineOf(s.Options, "") != "" })
+		if !namesEngine && (t.Engine == "" || strings.EqualFold(t.Engine, st.DefaultEngine)) {
+			if err := checkEngine(n.Table, t.Engine, st); err != nil {
+				return err
+			}
 		}
 		a.adjustAlter(n, t, st)
 		return adjustAlterLiterals(n, t, st)

@@ -160,3 +160,23 @@ func createForeignKeys(n *ast.CreateTableStmt, st *replica.Statement) {
 	}
 	n.Constraints = kept
 }
+
+// renameRisks adds the risk of MariaDB's ALTER TABLE ... RENAME that copies the table. It loses the table's foreign keys, and those
+// of other tables keep referring to the old name.
+func (x *alteration) renameRisks() {
+	copies := x.method != inPlace ||
+		slices.ContainsFunc(x.node.Specs, func(s *ast.AlterTableSpec) bool { return s.Algorithm == ast.AlgorithmTypeCopy })
+	if x.st.Source.MariaDB && copies && x.has(ast.AlterTableRenameTable) && len(x.old.ReferencedBy)+len(x.altered.ForeignKeys) > 0 {
+		x.add("", "may have detached the foreign keys from and to %s.%s by renaming and copying it at once", x.old.DB, x.old.Name)
+	}
+}
+
+// checkEngine returns an error if the table has foreign keys on one side only. assumed is the engine that it gets here.
+func checkEngine(table *ast.TableName, assumed string, st *replica.Statement) error {
+	if st.CurrentEngine == "" || lacksForeignKeys(st.CurrentEngine) == lacksForeignKeys(assumed) {
+		return nil
+	}
+	return sqlError(mysql.ErrNotSupportedYet, "The source now has table %s.%s in the engine %s, which the log does not name, "+
+		"and which decides whether its foreign keys exist: run the statement here with the ENGINE that the table had, and skip it",
+		schema.DatabaseOf(table, st.DB), table.Name.O, st.CurrentEngine)
+}

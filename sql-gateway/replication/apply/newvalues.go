@@ -8,6 +8,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
 
 // numberingRisks adds the risk of a column that becomes AUTO_INCREMENT. Rows are numbered in the order in which a server keeps
@@ -55,13 +56,12 @@ func (x *alteration) expressionRisks(was, c *schema.Column) {
 	if c.IsStored() {
 		text = c.Generated.Expr
 	}
-	if text == "" || was != nil && !c.IsStored() {
+	if text == "" || was != nil && (!c.IsStored() || x.keepsValues(c)) {
 		return
 	}
 	p := x.altered.PortabilityOf(c, text)
-	if was != nil && was.IsStored() && x.keepsType(c) && schema.SameExpr(x.old, was.Generated.Expr, x.altered, text) &&
-		!slices.ContainsFunc(p.Columns, func(read *schema.Column) bool { return !x.keepsType(read) }) {
-		return
+	if was != nil && x.keepsExpression(c) {
+		x.staleRisks(c, p)
 	}
 	if p.Obstacle != "" {
 		x.add(allRows, "has filled %s by %s", x.describe(c), p.Obstacle)
@@ -69,7 +69,7 @@ func (x *alteration) expressionRisks(was, c *schema.Column) {
 	}
 	examinable := true // the conditions of exceptions apply to the table before the statement
 	for _, read := range p.Columns {
-		examinable = examinable && x.keepsType(read) && x.before(read).Name == read.Name
+		examinable = examinable && (x.keepsValues(read) || x.keepsText(read)) && x.before(read).Name == read.Name
 		if read.Type.Tp == column.TypeString && mysql.SQLMode(x.st.SQLMode).HasPadCharToFullLengthMode() {
 			x.add(allRows, "has filled %s from values that are padded under PAD_CHAR_TO_FULL_LENGTH", x.describe(c))
 		}
@@ -81,6 +81,7 @@ func (x *alteration) expressionRisks(was, c *schema.Column) {
 		// MariaDB computes at least nine decimals of a quotient, like Scree.
 		if !e.IsQuotient || !x.st.Source.MariaDB || c.Type.Tp != column.TypeDecimal || c.Type.Decimal > 8 {
 			x.add(e.Where, "has filled %s by %s", x.describe(c), e.Part)
+			x.risks[len(x.risks)-1].onlyWarns = e.IsFraction && !x.st.ShortQuotients // the session's own setting is not logged
 		}
 	}
 }
@@ -88,17 +89,83 @@ func (x *alteration) expressionRisks(was, c *schema.Column) {
 // keepsType reports whether a column of the altered table had the same type before, or a narrower one with the same values.
 func (x *alteration) keepsType(c *schema.Column) bool {
 	was := x.before(c)
-	if was == nil {
-		return false
+	return was != nil && schema.KeepsValues(was, c, mysql.SQLMode(x.st.SQLMode).HasStrictMode()) &&
+		(was.IsAutoIncrement() || !c.IsAutoIncrement())
+}
+
+// keepsValues reports whether a column and all that it is generated from keep their types and expressions.
+func (x *alteration) keepsValues(c *schema.Column) bool {
+	return !slices.ContainsFunc(append(x.altered.Inputs(c), c), func(in *schema.Column) bool {
+		return !x.keepsType(in) || !x.keepsExpression(in)
+	})
+}
+
+func (x *alteration) keepsExpression(c *schema.Column) bool {
+	was := x.before(c)
+	return c.Generated == nil ||
+		was.Generated != nil && was.IsStored() == c.IsStored() && schema.SameExpr(x.old, was.Generated.Expr, x.altered, c.Generated.Expr)
+}
+
+// keepsText reports whether a column that is not generated has the same characters as before, perhaps in another collation.
+func (x *alteration) keepsText(c *schema.Column) bool {
+	was := x.before(c)
+	return was != nil && c.Generated == nil && isText(was) && isText(c) && c.Type.Flen >= was.Type.Flen &&
+		(was.Type.Tp == c.Type.Tp || isLarge(was) && isLarge(c)) && c.Type.Flag&^was.Type.Flag&column.FlagNotNull == 0 &&
+		(was.Type.Charset == c.Type.Charset || c.Type.Charset == mysql.UTF8MB4Charset)
+}
+
+// staleRisks adds the risk that the source has changed an input of the stored column c in place, and has not computed c again.
+func (x *alteration) staleRisks(c *schema.Column, p *schema.Portability) {
+	if x.method == byCopy || slices.ContainsFunc(x.altered.Named(), x.reencodes) {
+		return
 	}
-	from, to := was.Type, c.Type
-	switch {
-	case (from.Flag^to.Flag)&column.FlagUnsigned != 0, mysql.HasZerofillFlag(uint(from.Flag ^ to.Flag)):
-		return false
-	case integerBytes[from.Tp] > 0:
-		return integerBytes[to.Tp] >= integerBytes[from.Tp]
-	case from.Tp == column.TypeDecimal, from.Tp == column.TypeVarchar:
-		return from.Tp == to.Tp && to.Flen >= from.Flen && from.Decimal == to.Decimal && from.Collate == to.Collate
+	for _, in := range x.altered.Inputs(c) {
+		was := x.before(in)
+		if was == nil || x.keepsType(in) {
+			continue
+		}
+		sameMembers := hasMembers(in) && slices.Equal(was.Type.Elems, in.Type.Elems)
+		if hasMembers(in) && !sameMembers || schema.ReadsDifferently(was, in) && (p.UsesCollation || !isText(in) && !sameMembers) {
+			x.add(allRows, "may have changed column %s without computing %s again", in.Name, x.describe(c))
+		}
 	}
-	return schema.SameColumnType(was, c)
+}
+
+// reencodes reports whether a text column gets a character set with other bytes, for which every source copies the table.
+func (x *alteration) reencodes(c *schema.Column) bool {
+	was := x.before(c)
+	return was != nil && c.Generated == nil && isText(was) && isText(c) && was.Type.Charset != c.Type.Charset &&
+		!slices.Contains([]string{"ascii", "utf8", "utf8mb3", "ucs2"}, was.Type.Charset)
+}
+
+// warnOfVirtualColumns logs the virtual columns that a statement has defined, and that may have other values here.
+func (a *Applier) warnOfVirtualColumns(node ast.StmtNode, st *replica.Statement) {
+	var name *ast.TableName
+	var defined []*ast.ColumnDef
+	switch n := node.(type) {
+	case *ast.CreateTableStmt:
+		name, defined = n.Table, n.Cols
+	case *ast.AlterTableStmt:
+		name = n.Table
+		for _, spec := range n.Specs {
+			if defined = append(defined, spec.NewColumns...); spec.Tp == ast.AlterTableRenameTable {
+				name = spec.NewTable
+			}
+		}
+	}
+	if len(defined) == 0 || st.Source.Scree {
+		return
+	}
+	t, err := a.catalog.Current().BaseTable(schema.DatabaseOf(name, st.DB), name.Name.O)
+	if err != nil {
+		return // another session has dropped it
+	}
+	for _, def := range defined {
+		if c := t.Column(def.Name.Name.O); c != nil && c.Generated != nil && !c.IsStored() {
+			if doubt := t.PortabilityOf(c, c.Generated.Expr).Doubt(); doubt != "" {
+				a.log.Warn("a virtual column may have other values than at the replication source; compare with scree import --verify",
+					"db", t.DB, "table", t.Name, "column", c.Name, "reason", doubt)
+			}
+		}
+	}
 }

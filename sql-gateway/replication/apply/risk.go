@@ -24,6 +24,8 @@ type risk struct {
 	effect string
 	// repair, if not empty, is the assignment that gives those rows the source's values.
 	repair string
+	// onlyWarns is set if the risk depends on a setting that is rarely changed, and that the log does not have.
+	onlyWarns bool
 }
 
 // copyAgain ends the error for a statement that may have another result here.
@@ -67,6 +69,7 @@ func (x *alteration) findRisks(old, altered *schema.Table) error {
 	if altered.Engine == "blackhole" && old.Engine != altered.Engine {
 		x.add(allRows, "has discarded the rows of %s.%s by changing its engine to BLACKHOLE", old.DB, old.Name)
 	}
+	x.renameRisks()
 	if len(x.risks) > 0 {
 		return errRisks
 	}
@@ -99,7 +102,9 @@ func (a *Applier) resolveRisks(ctx context.Context, x *alteration) (err error) {
 				return err
 			}
 		}
-		if applies {
+		if applies && r.onlyWarns {
+			a.log.Warn("the replication source " + r.effect + "; compare with scree import --verify")
+		} else if applies {
 			return sqlError(mysql.ErrNotSupportedYet, "The source %s, and has not logged the values: "+copyAgain, r.effect)
 		}
 	}

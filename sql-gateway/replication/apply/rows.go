@@ -75,9 +75,14 @@ func (a *Applier) apply(ctx context.Context, t *replica.Transaction, record repl
 	if err := txn.Begin(ctx, mode, "OFF"); err != nil {
 		return err
 	}
+	var deleted deletedRows
 	for rest := t.Changes; len(rest) > 0; {
 		n := batchSize(rest)
-		if err := a.applyBatch(ctx, rest[:n]); err != nil {
+		found, err := a.applyBatch(ctx, rest[:n])
+		if err == nil && !found && !a.repeatsCascade(&deleted, t.Changes, len(t.Changes)-len(rest)) {
+			err = sqlerr.New(mysql.ErrKeyNotFound, rest[0].Table)
+		}
+		if err != nil {
 			return a.describeRowError(ctx, t, &rest[0], err)
 		}
 		rest = rest[n:]
@@ -139,8 +144,8 @@ func sameShape(a, b *replica.Change) bool {
 		a.ForeignKeyChecks == b.ForeignKeyChecks && a.After.Missing() == b.After.Missing()
 }
 
-// applyBatch applies changes of the same shape with one statement.
-func (a *Applier) applyBatch(ctx context.Context, changes []replica.Change) error {
+// applyBatch applies changes of the same shape with one statement. found is false if the row to update or delete is missing.
+func (a *Applier) applyBatch(ctx context.Context, changes []replica.Change) (found bool, err error) {
 	first := &changes[0]
 	if a.checks != first.ForeignKeyChecks {
 		a.checks = first.ForeignKeyChecks
@@ -148,19 +153,16 @@ func (a *Applier) applyBatch(ctx context.Context, changes []replica.Change) erro
 	}
 	st, err := a.statement(first, len(changes))
 	if err != nil {
-		return err
+		return false, err
 	}
 	var params []wire.Param
 	for i := range changes {
 		if params, err = st.params(params, &changes[i]); err != nil {
-			return err
+			return false, err
 		}
 	}
 	affected, err := st.prepared(ctx, params)
-	if err == nil && affected == 0 && first.Kind != replica.Insert {
-		err = sqlerr.New(mysql.ErrKeyNotFound, first.Table)
-	}
-	return err
+	return affected > 0 || first.Kind == replica.Insert, err
 }
 
 // describeRowError adds the failed change's position in the source's log to err, as MySQL does.

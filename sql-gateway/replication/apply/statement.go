@@ -47,7 +47,18 @@ func (a *Applier) Execute(ctx context.Context, st *replica.Statement, f *replica
 		ctx = schema.WithFollowedRenames(ctx)
 	}
 	recorded := catalog.WithRecord(ctx, func(ctx context.Context, txn catalog.Txn) error { return record(ctx, txn) })
-	repetition := catalog.Repetition{TruncatesFractions: st.TruncatesFractions, RoundsLikeMySQL: !st.Source.Scree}
+	if err := a.repeat(ctx, recorded, st, s, text); err != nil {
+		return err
+	}
+	a.warnOfVirtualColumns(s.Node(), st)
+	return nil
+}
+
+// repeat runs a statement of the source under the context recorded, unless it may have another result here.
+func (a *Applier) repeat(ctx, recorded context.Context, st *replica.Statement, s Statement, text string) error {
+	repetition := catalog.Repetition{
+		TruncatesFractions: st.TruncatesFractions, RoundsLikeMySQL: !st.Source.Scree, KeepsGenerated: !st.Source.Scree,
+	}
 	if n, ok := s.Node().(*ast.AlterTableStmt); ok && !st.Source.Scree {
 		// The first attempt only finds the risks, if there are any. They cannot be examined while it has the table locked.
 		first, found := repetition, newAlteration(n, st)

@@ -45,8 +45,9 @@ type assembler struct {
 	version    Version
 	annotation annotation // of the current statement
 	// caseSensitive is set if the source has lower_case_table_names = 0.
-	caseSensitive bool
-	defaultEngine string // see Statement.DefaultEngine
+	caseSensitive  bool
+	defaultEngine  string // see Statement.DefaultEngine
+	shortQuotients bool   // see Statement.ShortQuotients
 	// inXA is set in an XA transaction, whose ID is xid. excludedXA has the IDs of prepared ones without replicated changes.
 	inXA       bool
 	xid        string

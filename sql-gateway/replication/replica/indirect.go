@@ -87,6 +87,10 @@ func (s *logStream) checkExcludedWrites(ctx context.Context, t *Transaction) (er
 	for in, text := range t.excluded {
 		if kind := s.indirections[in]; kind != "" {
 			t.Refused, t.Changes, t.Statement = errIndirectWrite(kind, in.object, text), nil, nil
+		} else if !in.isCall && !s.skipped[in.object] { // the source does not show what has been dropped, or what the user may not see
+			s.skipped[in.object] = true
+			s.log.Warn("skipping writes in statement format to an excluded table; their triggers or functions may change replicated "+
+				"tables: set binlog_format = ROW at the source", "db", in.db, "table", in.table)
 		}
 	}
 	return nil

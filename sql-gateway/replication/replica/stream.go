@@ -44,10 +44,13 @@ type logStream struct {
 	events *decoder
 	assembler
 	ch         *Channel
+	log        *slog.Logger
 	server     sourceInfo
 	systemZone string // the time zone that corresponds to the source's SYSTEM; empty until a statement needs it
 	// indirections is the result of indirectionsOf. It is nil until a statement needs it, and after DDL.
 	indirections map[indirection]string
+	// skipped has the tables whose writes in statement format have been warned of.
+	skipped map[object]bool
 
 	mu        sync.Mutex
 	read      Position
@@ -62,8 +65,9 @@ type sourceInfo struct {
 	uuid         string
 	maria, scree bool
 	// caseSensitive is set if lower_case_table_names is 0.
-	caseSensitive bool
-	defaultEngine string // see Statement.DefaultEngine
+	caseSensitive  bool
+	defaultEngine  string // see Statement.DefaultEngine
+	shortQuotients bool   // see Statement.ShortQuotients
 }
 
 // DialSource returns the Dial for MySQL and MariaDB servers. Transactions that exceed partBytes in the log are split into parts.
@@ -85,9 +89,9 @@ func DialSource(log *slog.Logger, partBytes int) Dial {
 		}
 		s := &logStream{
 			syncer: replication.NewBinlogSyncer(cfg), assembler: *newAssembler(&ch.Filter, ch.IgnoreServers, from, partBytes),
-			ch: ch, server: server, read: from, delivered: from,
+			ch: ch, log: log.With("channel", ch.Name), server: server, read: from, delivered: from, skipped: make(map[object]bool),
 		}
-		s.caseSensitive, s.defaultEngine = server.caseSensitive, server.defaultEngine
+		s.caseSensitive, s.defaultEngine, s.shortQuotients = server.caseSensitive, server.defaultEngine, server.shortQuotients
 		var events *replication.BinlogStreamer
 		if server.maria && from.GTIDs != "" || ch.AutoPosition {
 			var set binlog.GTIDSet
@@ -154,7 +158,11 @@ func inspectSource(ctx context.Context, ch *Channel, from Position) (info source
 	if !strings.EqualFold(engine, "InnoDB") {
 		info.defaultEngine = engine
 	}
-	info.id, info.caseSensitive = uint32(number), folding == "0"
+	short, err := queryString(conn, "SELECT CONCAT(@@global.div_precision_increment < 4)")
+	if err != nil {
+		return info, from, err
+	}
+	info.id, info.caseSensitive, info.shortQuotients = uint32(number), folding == "0", short == "1"
 	switch {
 	case !info.maria:
 		info.uuid, err = queryString(conn, "SELECT @@global.server_uuid")
@@ -192,6 +200,9 @@ func (s *logStream) Next(ctx context.Context) (*Transaction, error) {
 			t := s.ready[0]
 			s.ready = s.ready[1:]
 			if err := s.checkExcludedWrites(ctx, t); err != nil {
+				return nil, err
+			}
+			if err := s.resolveEngine(ctx, t); err != nil {
 				return nil, err
 			}
 			return t, s.resolveSystemZone(ctx, t)

@@ -46,7 +46,14 @@ type Statement struct {
 	CaseSensitive bool
 	// DefaultEngine is the global default_storage_engine of the source. It is empty for InnoDB.
 	DefaultEngine string
+	// CurrentEngine is the storage engine that the table has at the source now, in lower case. It is set only for a CREATE TABLE or
+	// ALTER TABLE with foreign keys, and only if the channel's user can see the table.
+	CurrentEngine string
+	// ShortQuotients is set if the global div_precision_increment of the source is below its default.
+	ShortQuotients bool
 	Variables
+
+	child object // the table that the statement gives foreign keys, if any
 }
 
 // Variables holds the session variables of the source that a statement depends on.
@@ -68,6 +75,7 @@ type Variables struct {
 	StepsAutoIncrement bool
 	Time               time.Time
 
+	invoker      string // the quoted account that CURRENT_USER stands for; logged only if the statement depends on it
 	mariaDBModes uint64 // MariaDB's bits of sql_mode
 	micros       int    // the fraction of Time
 	// uncommitted marks the start or the rollback of an ALTER TABLE that MariaDB logs in two phases.

@@ -71,7 +71,12 @@ func readVariables(b []byte, source Version) Variables {
 		code := b[0]
 		b = b[1:]
 		if code == invokerCode || code == databasesCode {
-			b = skipNames(code, b)
+			rest := skipNames(code, b)
+			if code == invokerCode && rest != nil {
+				user, host := b[1:1+int(b[0])], b[2+int(b[0]):len(b)-len(rest)]
+				v.invoker = accountName(string(user), string(host))
+			}
+			b = rest
 			continue
 		}
 		n, known := variableLength[code]

@@ -94,3 +94,8 @@ INSERT INTO t (s) VALUES ('a');
 CREATE TABLE t (k INT, s VARCHAR(9), a VARCHAR(9) AS (LPAD(s, 5, '')) STORED);
 INSERT INTO t (k, s) VALUES (1, 'a');
 ALTER TABLE t MODIFY k BIGINT;
+
+-- case: reencoded_inputs
+CREATE TABLE t (s VARCHAR(9), l INT AS (LENGTH(s)) STORED, a INT AS (s = 'a') STORED) COLLATE latin1_bin;
+INSERT INTO t (s) VALUES ('ü'), ('A');
+ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci;

@@ -280,3 +280,41 @@ CREATE VIEW v AS SELECT _binary'a' = 'A' AS y;
 -- only: MySQL
 -- error: BLACKHOLE table t
 CREATE TABLE t (a INT) ENGINE = BLACKHOLE;
+
+-- case: turkish_letters
+-- error: column g of copies_0.t by UPPER()
+CREATE TABLE t (s VARCHAR(9)) COLLATE utf8mb4_turkish_ci;
+INSERT INTO t VALUES ('izmir');
+ALTER TABLE t ADD g VARCHAR(9) AS (UPPER(s)) STORED;
+
+-- case: uncommon_letters
+-- error: column g of copies_0.t by LOWER() of uncommon letters
+CREATE TABLE t (s VARCHAR(9)) COLLATE utf8mb4_general_ci;
+INSERT INTO t VALUES ('STRAẞE');
+ALTER TABLE t ADD g VARCHAR(9) AS (LOWER(s)) STORED;
+
+-- case: renamed_member
+-- error: without computing column g of copies_0.t again
+CREATE TABLE t (s ENUM('a', 'b') COLLATE utf8mb4_general_ci, g VARCHAR(9) AS (CONCAT(s, '|')) STORED);
+INSERT INTO t (s) VALUES ('a');
+ALTER TABLE t MODIFY s ENUM('A', 'b') COLLATE utf8mb4_general_ci;
+
+-- case: equal_members
+-- error: equal members of column e of copies_0.t
+CREATE TABLE t (e ENUM('a', 'A') COLLATE utf8mb4_bin);
+INSERT INTO t VALUES ('A');
+SET sql_mode = '';
+ALTER TABLE t MODIFY e ENUM('a', 'A', 'b') COLLATE utf8mb4_general_ci;
+
+-- case: renamed_and_copied
+-- only: MariaDB
+-- error: foreign keys from and to copies_0.p
+CREATE TABLE p (id INT PRIMARY KEY, x INT);
+CREATE TABLE c (p INT, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE);
+ALTER TABLE p RENAME TO o, MODIFY x BIGINT;
+
+-- case: engine_of_session
+-- error: table copies_0.c in the engine myisam
+CREATE TABLE p (id INT PRIMARY KEY);
+SET default_storage_engine = MyISAM;
+CREATE TABLE c (p INT, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE);

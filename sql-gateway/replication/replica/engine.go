@@ -1,0 +1,41 @@
+package replica
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+)
+
+// Whether a foreign key exists at the source depends on the table's storage engine. The log does not have the
+// default_storage_engine of a session, so the source is asked for the table's.
+
+// childTable returns the table of a CREATE TABLE or ALTER TABLE that defines foreign keys. s is the statement's scope.
+func childTable(parts []syntax.Part, s scope) object {
+	if len(parts) < 2 || parts[1].Word != "table" || len(s.objects) == 0 || !slices.ContainsFunc(parts, isWord("references")) {
+		return object{}
+	}
+	return s.objects[0]
+}
+
+// resolveEngine sets Statement.CurrentEngine.
+func (s *logStream) resolveEngine(ctx context.Context, t *Transaction) error {
+	st := t.Statement
+	if st == nil || st.child.table == "" || st.Source.Scree {
+		return nil
+	}
+	conn, err := connect(ctx, s.ch)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	engine, err := queryString(conn, fmt.Sprintf("SELECT COALESCE(MAX(engine), '') FROM information_schema.tables "+
+		"WHERE table_schema = _utf8mb4 X'%x' AND table_name = _utf8mb4 X'%x'", st.child.db, st.child.table))
+	if st.CurrentEngine = strings.ToLower(engine); err == nil && engine == "" {
+		s.log.Warn("the source does not show the storage engine of a table with foreign keys; assuming that it is the default",
+			"db", st.child.db, "table", st.child.table)
+	}
+	return err
+}

@@ -1,0 +1,63 @@
+package replica
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+)
+
+// accountName quotes an account. MariaDB's roles have no host.
+func accountName(user, host string) string {
+	if user == "" && host == "" {
+		return ""
+	}
+	return sqlquote.Identifier(user) + "@" + sqlquote.Identifier(cmp.Or(host, "%"))
+}
+
+// withInvoker names the account invoker wherever a statement refers to the user who has run it: in the definer of a view or stored
+// program, and in account statements. Otherwise that would be the channel's own session. ok is false if invoker is needed
+// and empty.
+func withInvoker(text string, mode mysql.SQLMode, invoker string) (_ string, ok bool) {
+	parts := syntax.Parts(text, mode)
+	if scopeOf(parts, "any").kind == serverScope {
+		return replaceCurrentUser(text, parts, invoker)
+	}
+	w := &words{rest: parts}
+	verb := w.next()
+	w.skip("or", "replace", "algorithm", "=", "undefined", "merge", "temptable")
+	switch {
+	case verb != "create" && verb != "alter":
+	case w.at("definer"):
+		const longest = 5 // DEFINER = CURRENT_USER ( )
+		return replaceCurrentUser(text, w.rest[:min(len(w.rest), longest)], invoker)
+	case w.at("sql", "view", "event"), verb == "create" && w.at("trigger", "procedure", "function"):
+		if invoker == "" {
+			return text, verb == "create" // sources add the definer to CREATE, unless they run without accounts
+		}
+		return text[:w.rest[0].From] + "DEFINER=" + invoker + " " + text[w.rest[0].From:], true
+	}
+	return text, true
+}
+
+// replaceCurrentUser replaces CURRENT_USER and CURRENT_ROLE among the tokens parts of text.
+func replaceCurrentUser(text string, parts []syntax.Part, invoker string) (_ string, ok bool) {
+	for i, p := range slices.Backward(parts) {
+		call := i+2 < len(parts) && parts[i+1].Word == "(" && parts[i+2].Word == ")"
+		if p.Word != "current_user" && p.Word != "current_role" && (p.Word != "user" || !call) {
+			continue
+		}
+		if invoker == "" {
+			return text, false
+		}
+		end := p.To()
+		if call {
+			end = parts[i+2].To()
+		}
+		text = text[:p.From] + invoker + text[end:]
+	}
+	return text, true
+}
