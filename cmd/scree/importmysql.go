@@ -129,7 +129,8 @@ func (m *migrateFlags) switchOver(cmd *cobra.Command, o mysqlimport.Options) err
 	if err != nil {
 		return explainLogin(err)
 	}
-	_, err = fmt.Fprintf(cmd.OutOrStdout(), "The cluster has caught up; writes were blocked for %s. The source stays read-only.\n",
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "The cluster has caught up; writes were blocked for %s. The source stays read-only.\n"+
+		"No rows were compared. To compare them, use --verify in place of --switch before anything writes to the cluster.\n",
 		c.Paused.Round(time.Millisecond))
 	if c.Warning != "" {
 		fmt.Fprintf(cmd.ErrOrStderr(), "Warning: %s. To find such writes, use --writes-since %s in place of --switch.\n",

@@ -65,6 +65,20 @@ func TestDefinitions(t *testing.T) {
 				differs + "the default of column n is -1 at the source, 1 in the cluster",
 			}, differences(t, o))
 		})
+		t.Run("verify compares the attributes of programs", func(t *testing.T) {
+			o := f.database(t, "scree_attributes", `CREATE PROCEDURE p() SELECT 1; SET time_zone = '+09:00';
+				CREATE DEFINER = app@h EVENT e ON SCHEDULE EVERY 1 DAY STARTS '2037-01-01' DO SELECT 1; SET time_zone = DEFAULT`)
+			copyExactly(t, o)
+			require.Empty(t, differences(t, o))
+			run(t, f.cluster, `ALTER PROCEDURE scree_attributes.p SQL SECURITY INVOKER;
+				SET sql_mode = ''; ALTER DEFINER = b@h EVENT scree_attributes.e ENABLE; SET sql_mode = DEFAULT`)
+			found := differences(t, o)
+			require.NotContains(t, strings.Join(found, "\n"), "sql_mode", "ALTER EVENT without a body keeps it")
+			require.Subset(t, found, []string{
+				"event scree_attributes.e differs: its definer is 'app@h' at the source, 'b@h' in the cluster",
+				"procedure scree_attributes.p differs: its security_type is 'DEFINER' at the source, 'INVOKER' in the cluster",
+			})
+		})
 		t.Run("verify compares types and keys", func(t *testing.T) {
 			o := f.database(t, "scree_types", "CREATE TABLE t (a INT, b VARCHAR(9) COLLATE utf8mb4_general_ci, c INT, UNIQUE u (c))")
 			copyExactly(t, o)

@@ -130,13 +130,15 @@ func testVerification(t *testing.T, f *fixture) {
 		INSERT INTO empty_text VALUES (''); INSERT INTO unmappable VALUES (_cp1250 x'81'); INSERT INTO tiny VALUES (1.0000001);
 		CREATE TABLE computed (a INT, b INT AS (a + 1)); INSERT INTO computed (a) VALUES (1);
 		CREATE TABLE wider (a INT); CREATE TABLE lost (a INT); CREATE VIEW v AS SELECT 1 AS a;
-		CREATE TRIGGER x BEFORE INSERT ON pairs FOR EACH ROW SET @a = 1; CREATE TRIGGER y BEFORE INSERT ON pairs FOR EACH ROW SET @a = 2`)
+		CREATE DEFINER = a@h TRIGGER x BEFORE INSERT ON pairs FOR EACH ROW SET @a = 1;
+		CREATE DEFINER = a@h TRIGGER y BEFORE INSERT ON pairs FOR EACH ROW SET @a = 2`)
 	run(t, f.cluster, "CREATE DATABASE scree_verify; USE scree_verify; "+tables+`
 		INSERT INTO pairs VALUES (2), (2); INSERT INTO crossed VALUES (1, 2), (2, 1); INSERT INTO split VALUES ('a', 'b,+c');
 		INSERT INTO empty_text VALUES (NULL); INSERT INTO unmappable VALUES ('?'); INSERT INTO tiny VALUES (1);
 		CREATE TABLE computed (a INT, b INT AS (a + 2)); INSERT INTO computed (a) VALUES (1);
 		CREATE TABLE wider (a INT, b INT); CREATE TABLE extra (a INT);
-		CREATE TRIGGER y BEFORE INSERT ON pairs FOR EACH ROW SET @a = 2; CREATE TRIGGER x BEFORE INSERT ON pairs FOR EACH ROW SET @a = 1`)
+		SET sql_mode = ''; CREATE DEFINER = a@h TRIGGER y BEFORE INSERT ON pairs FOR EACH ROW SET @a = 2;
+		CREATE DEFINER = a@h TRIGGER x BEFORE INSERT ON pairs FOR EACH ROW SET @a = 1; SET sql_mode = DEFAULT`)
 	require.Equal(t, []string{
 		"table scree_verify.computed differs: column b is int as (a + 1) virtual at the source, int as (a + 2) virtual in the cluster",
 		"table scree_verify.computed differs: values differ in column b (int)",

@@ -24,14 +24,14 @@ type Comparison struct {
 
 // neverCompared is the first element of Comparison.NotCompared.
 const neverCompared = "partitioning, table options and comments; names, direction and visibility of indexes and constraints; " +
-	"the text of views and stored programs; accounts"
+	"the text of views and stored programs; whether events are enabled; accounts"
 
 // verifyTimeout bounds how long writes at the source are blocked while the cluster catches up.
 const verifyTimeout = 10 * time.Second
 
 // Verify compares the databases of the source with those of the cluster: which objects exist, the definitions of
-// tables, the order of triggers, and all rows. It blocks writes at the source until the cluster has caught up, and then reads
-// snapshots of both sides.
+// tables, the attributes of views and stored programs, the order of triggers, and all rows. It blocks writes at the source until
+// the cluster has caught up, and then reads snapshots of both sides.
 func Verify(ctx context.Context, o Options) (*Comparison, error) {
 	from, to, err := o.connect(ctx)
 	if err != nil {
@@ -73,6 +73,11 @@ func Verify(ctx context.Context, o Options) (*Comparison, error) {
 		if !slices.ContainsFunc(existing, func(name string) bool { return strings.EqualFold(name, db) }) {
 			differences = append(differences, "database "+db+" is missing in the cluster")
 		}
+		attributes, err := compareAttributes(ctx, from, to, db)
+		if err != nil {
+			return nil, err
+		}
+		differences = append(differences, attributes...)
 	}
 	result.Tables, result.Differences = len(tables), append(result.Differences, differences...)
 	if err := result.compareTables(ctx, from, to, tables, here); err != nil {
