@@ -24,6 +24,7 @@ var layers = []string{
 	"codec/* executor/optimization internal/ratelimit internal/recoveryepoch executor/wasm/meter executor/wasm/guest",
 	"executor/wasm executor/wasm/guest/example executor/wasm/wasmtest",
 	"internal/net/certificate internal/net/zaplog internal/files/objectstore internal/files/export internal/files/parquet",
+	"internal/net/mux",
 	"internal/net/channel internal/files/objectstore/objectstoretest server/certificate",
 	"internal/net/pdclient internal/net/checkrpc",
 

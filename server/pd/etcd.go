@@ -26,6 +26,7 @@ import (
 
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/channel"
+	"github.com/scree-db/scree/internal/net/mux"
 	"github.com/scree-db/scree/internal/net/zaplog"
 )
 
@@ -79,7 +80,8 @@ func (s *Server) startEtcd(ctx context.Context, share bool) error {
 	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(logger)
 	cfg.ServiceRegister = s.register
 	api := s.api(o.Guard)
-	cfg.UserHandlers = map[string]http.Handler{apiPrefix: api, readyPath: api}
+	s.mux = s.newMux()
+	cfg.UserHandlers = map[string]http.Handler{apiPrefix: api, readyPath: api, mux.Path: s.muxHandler()}
 	e, err := embed.StartEtcd(cfg)
 	if err != nil {
 		return fmt.Errorf("start etcd: %w", err)

@@ -21,6 +21,7 @@ import (
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
+	"github.com/scree-db/scree/internal/net/mux"
 	"github.com/scree-db/scree/server/authz"
 	"github.com/scree-db/scree/storage/engine/encryption"
 )
@@ -92,6 +93,8 @@ type Server struct {
 
 	// loaded is closed when service is set or will never be: etcd must not serve its port before.
 	loaded chan struct{}
+	mux    *mux.Server
+
 	grpcMu sync.Mutex
 	grpc   *grpc.Server
 }
@@ -327,6 +330,7 @@ func (s *Server) close() {
 	g := s.grpc
 	s.grpcMu.Unlock()
 	s.mute()
+	s.mux.Close()
 	if g != nil {
 		g.Stop() // etcd's own way waits for streams to end, which clients keep open
 	}

@@ -1,6 +1,7 @@
 package pd
 
 import (
+	"context"
 	"errors"
 	"io"
 	"sync"
@@ -16,19 +17,26 @@ func (s *Service) Tso(stream pdpb.PD_TsoServer) error {
 		if err != nil {
 			return endOfStream(err)
 		}
-		lead, err := s.leading(req.GetHeader())
+		out, err := s.timestamps(stream.Context(), req)
 		if err != nil {
 			return err
 		}
-		ts, err := lead.timestamps(stream.Context(), req.Count)
-		if err != nil {
-			return status.Convert(err).Err()
-		}
-		out := &pdpb.TsoResponse{Header: s.header(nil), Count: req.Count, Timestamp: ts.message()}
 		if err := stream.Send(out); err != nil {
 			return err
 		}
 	}
+}
+
+func (s *Service) timestamps(ctx context.Context, req *pdpb.TsoRequest) (*pdpb.TsoResponse, error) {
+	lead, err := s.leading(req.GetHeader())
+	if err != nil {
+		return nil, err
+	}
+	ts, err := lead.timestamps(ctx, req.Count)
+	if err != nil {
+		return nil, status.Convert(err).Err()
+	}
+	return &pdpb.TsoResponse{Header: s.header(nil), Count: req.Count, Timestamp: ts.message()}, nil
 }
 
 // endOfStream turns a client's orderly end into none of ours.

@@ -7,20 +7,25 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/net/mux"
 )
 
-// Pool holds one connection per address. The zero value is an empty pool. It is safe for concurrent use: mu guards conns. The pool
+// Pool holds one connection per address. The zero value is an empty pool. It is safe for concurrent use: mu guards its state. The pool
 // owns the connections, so callers must not close them.
 type Pool struct {
 	// TLS provides the certificates; nil means plaintext. It must not change after the first call of Conn.
 	TLS *certificate.Mutual
 	// Router opens the network connections; nil means direct ones only. It must not change after the first call of Conn.
 	Router *Router
+	// Multiplex moves calls to multiplexed connections where the stores offer them; see package mux. It must not change after the
+	// first call of Conn.
+	Multiplex bool
 
 	direct DialFunc // replaces TCP in a Router's own pool
 
-	mu    sync.Mutex
-	conns map[string]*grpc.ClientConn
+	mu          sync.Mutex
+	conns       map[string]*grpc.ClientConn
+	multiplexed []*mux.Interceptor
 }
 
 // Conn returns the connection to the store at addr. The connection is established lazily, by its first RPC.
@@ -34,7 +39,13 @@ func (p *Pool) Conn(addr string) (*grpc.ClientConn, error) {
 	if p.direct != nil {
 		l.connect = p.direct
 	}
-	conn, err := newClient(addr, l.dialOptions(), []grpc.DialOption{grpc.WithTransportCredentials(p.TLS.Credentials())})
+	options := l.dialOptions()
+	if p.Multiplex {
+		interceptor := mux.NewInterceptor(addr, mux.ClientOptions{TLS: p.TLS, Dial: p.Router.DialDirect})
+		p.multiplexed = append(p.multiplexed, interceptor)
+		options = append(interceptor.DialOptions(), options...)
+	}
+	conn, err := newClient(addr, options, []grpc.DialOption{grpc.WithTransportCredentials(p.TLS.Credentials())})
 	if err != nil {
 		return nil, err
 	}
@@ -49,6 +60,10 @@ func (p *Pool) Conn(addr string) (*grpc.ClientConn, error) {
 func (p *Pool) Close() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	for _, interceptor := range p.multiplexed {
+		interceptor.Close()
+	}
+	p.multiplexed = nil
 	var err error
 	for _, conn := range p.conns {
 		err = errors.Join(err, conn.Close())

@@ -147,6 +147,14 @@ func (r *Router) liveness() *liveness {
 	return l
 }
 
+// DialDirect opens a network connection to addr without a relay.
+func (r *Router) DialDirect(ctx context.Context, addr string) (net.Conn, error) {
+	if r == nil {
+		return dialTCP(ctx, addr)
+	}
+	return r.direct(ctx, addr)
+}
+
 // Connect opens a network connection to addr: a direct one if the link works, and otherwise a tunnel.
 func (r *Router) Connect(ctx context.Context, addr string) (net.Conn, error) {
 	relays, restored, headStart := r.plan(addr)

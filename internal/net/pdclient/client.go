@@ -1,8 +1,8 @@
 // Package pdclient talks to the placement driver: what a gateway asks of it (timestamps, regions, stores: kvclient's
 // Placement) and what a storage node tells it (registration, heartbeats, splits).
 //
-// Discovery, timestamps and region queries go through tikv/pd/client. That library has no calls of the storage side,
-// which therefore go to the leader's pdpb.PD directly.
+// Discovery and region queries go through tikv/pd/client, as do timestamps while there is no multiplexed connection. That library
+// has no calls of the storage side, which therefore go to the leader's pdpb.PD directly.
 package pdclient
 
 import (
@@ -28,6 +28,7 @@ import (
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
+	"github.com/scree-db/scree/internal/net/mux"
 )
 
 // Options tune a Client; the zero value is right for a client of a remote placement driver.
@@ -56,14 +57,17 @@ type Client struct {
 	latest    atomic.Uint64 // the greatest timestamp returned
 	opened    time.Time
 	origin    atomic.Int64 // the placement driver's clock at opened, in milliseconds, as derived from latest
+	batcher   timestampBatcher
 	etcds     etcdClients
 	running   context.Context // done when the client is closed
 	end       context.CancelFunc
 	wg        sync.WaitGroup
 
-	mu   sync.Mutex
-	conn *grpc.ClientConn // to the leader at url
-	url  string
+	mu     sync.Mutex
+	conn   *grpc.ClientConn // to the leader at url
+	url    string
+	mux    *mux.Client // to the leader at muxURL; nil before the first timestamp
+	muxURL string
 }
 
 // Connect finds the cluster behind addrs (host:port each).
@@ -86,6 +90,7 @@ func Connect(ctx context.Context, addrs []string, o Options) (*Client, error) {
 	c.library.Store(lib)
 	c.clusterID = lib.GetClusterID(ctx)
 	c.running, c.end = context.WithCancel(context.Background())
+	c.batcher.request, c.batcher.lifetime = c.requestTimestamps, c.running
 	c.wg.Go(func() { c.followMembers(c.running) })
 	c.wg.Go(func() { c.followStores(c.running) })
 	return c, nil
@@ -98,6 +103,7 @@ func (c *Client) Close() error {
 	c.library.Load().close()
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.closeMux()
 	if c.conn == nil {
 		return c.router.Close()
 	}
@@ -140,6 +146,9 @@ func (c *Client) newTS(ctx context.Context) (uint64, error) {
 		if ts, ok, err := c.ts(ctx); ok || err != nil {
 			return ts, err
 		}
+	}
+	if ts, err := c.batcher.get(ctx); err == nil { // otherwise the library finds the leader, or reports the error
+		return ts, nil
 	}
 	physical, logical, err := c.lib().GetTS(ctx)
 	if err != nil {

@@ -1,0 +1,35 @@
+package pd
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/pingcap/kvproto/pkg/pdpb"
+
+	"github.com/scree-db/scree/internal/net/mux"
+	"github.com/scree-db/scree/internal/net/pdclient"
+	"github.com/scree-db/scree/server/authz"
+)
+
+// newMux returns the server of multiplexed connections, over which gateways and stores get timestamps.
+func (s *Server) newMux() *mux.Server {
+	server := mux.NewServer(mux.ServerOptions{})
+	// It blocks only while the oracle saves its bound, and then all later requests would too.
+	server.HandleInline(pdclient.TimestampMethod, func(ctx context.Context, decode mux.Decoder) (any, error) {
+		var req pdpb.TsoRequest
+		if err := decode(&req); err != nil {
+			return nil, err
+		}
+		return s.service.timestamps(ctx, &req)
+	})
+	return server
+}
+
+// muxHandler accepts multiplexed connections of the cluster's own processes.
+func (s *Server) muxHandler() http.Handler {
+	return s.o.Guard.Handler(authz.Member, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if s.isLoaded(w) {
+			s.mux.ServeHTTP(w, r)
+		}
+	}))
+}
