@@ -136,6 +136,17 @@ type Transport interface {
 	SendSnapshot(msg *raft_serverpb.RaftMessage, src SnapshotSource, done func(error))
 }
 
+// BatchingTransport is a Transport that sends the messages of one turn of a write loop together.
+type BatchingTransport interface {
+	Transport
+	// Queue is like Send, but the message may wait until the next Flush for its store.
+	Queue(msg *raft_serverpb.RaftMessage)
+	// SendLater is like Queue, but the message leaves within a few milliseconds even without a Flush.
+	SendLater(msg *raft_serverpb.RaftMessage)
+	// Flush sends the messages that are queued for a store. It does not block.
+	Flush(storeID uint64)
+}
+
 // SnapshotSource yields the chunks of a snapshot, io.EOF at the end. A chunk is valid until the next call.
 type SnapshotSource interface {
 	Next() ([]byte, error)

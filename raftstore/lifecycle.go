@@ -223,6 +223,7 @@ func (l *writeLoop) onMessage(msg *raft_serverpb.RaftMessage) {
 		}
 	}
 	p.note(msg.FromPeer)
+	p.noteAcknowledgement(msg.FromPeer, &m)
 	p.step(m)
 	l.touch(p)
 }

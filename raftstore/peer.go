@@ -147,6 +147,7 @@ type core struct {
 
 	replications []*replication
 	hibernation
+	leaderState
 
 	inbound  *receivedSnapshot   // received whole, not yet accepted by raft
 	applying *metapb.Region      // of the snapshot accepted last, until it is the data

@@ -42,6 +42,7 @@ type writeLoop struct {
 	touched []*peer
 	spare   []*peer
 	waiting []delivery // for the sync of this round
+	outbox  outbox
 
 	inFlight    []*logWrite // batches that are not known to be durable, in the order of their start
 	spareWrites []*logWrite
@@ -54,6 +55,9 @@ type writeLoop struct {
 	held        []applyTask         // for when this round's batch is durable, see peer.toApply
 
 	early map[uint64]*raft_serverpb.RaftMessage
+
+	acknowledgements uint64            // that were the first of their entry; see thrifty.go
+	lastFirst        map[uint64]uint64 // by store ID: acknowledgements at that store's last one
 
 	companions map[uint64]*remoteStore // by store id, see hibernate.go
 	beats      int                     // ticks with companions
@@ -80,6 +84,7 @@ const earlyMax = 1024
 func newWriteLoop(s *Store) *writeLoop {
 	return &writeLoop{
 		store:  s,
+		outbox: newOutbox(s.transport),
 		box:    newMailbox[event](),
 		peers:  map[uint64]*peer{},
 		batch:  s.raftLog.NewBatch(),
@@ -87,6 +92,7 @@ func newWriteLoop(s *Store) *writeLoop {
 		syncs:  newMailbox[*logWrite](),
 		early:  map[uint64]*raft_serverpb.RaftMessage{},
 
+		lastFirst:  map[uint64]uint64{},
 		companions: map[uint64]*remoteStore{},
 	}
 }
@@ -172,6 +178,7 @@ func (l *writeLoop) turn(now time.Time, events []event) error {
 			return err
 		}
 	}
+	l.outbox.flush()
 	l.box.await(l.enough())
 	return l.store.sup.failure()
 }
@@ -255,6 +262,7 @@ func (l *writeLoop) handleReady(p *peer, rd raft.Ready) error {
 		p.committed.Store(rd.HardState.Commit)
 	}
 	p.onReadStates(rd.ReadStates)
+	p.announceCheckpoints(rd.CommittedEntries)
 	if slices.ContainsFunc(rd.CommittedEntries, changesMembers) {
 		if err := l.keepCommit(p, rd.CommittedEntries[len(rd.CommittedEntries)-1].Index); err != nil {
 			return err
@@ -352,7 +360,7 @@ func (p *peer) onStateChange() {
 	if p.leaderID != raft.None {
 		p.yielded = 0
 	}
-	p.isLeader = st.RaftState == raft.StateLeader
+	p.isLeader, p.leaderState = st.RaftState == raft.StateLeader, leaderState{}
 	p.publishRole(p.lease())
 	if wasLeader && (!p.isLeader || p.term != wasTerm) {
 		p.store.observer.OnLoss(p.regionID, nil)
@@ -395,6 +403,7 @@ func (p *peer) tick() {
 	p.tickReads()
 	p.tickProposals()
 	if p.isLeader {
+		p.sendDeferredCommits()
 		p.tickLeader()
 	} else {
 		p.tickSilence()
@@ -405,8 +414,14 @@ func (p *peer) tick() {
 	p.loop.touch(p)
 }
 
-// send gives a message to the transport.
+// send gives a message to the transport, now or by the next tick.
 func (p *peer) send(m *raftpb.Message) {
+	if !p.deferCommit(m) {
+		p.transmit(m)
+	}
+}
+
+func (p *peer) transmit(m *raftpb.Message) {
 	to := p.findPeer(m.To)
 	if to == nil || p.leavesElection(m) || m.Type == raftpb.MsgPreVote && p.hasAmnesia() {
 		return // raft will learn of it if to has left the group
@@ -424,5 +439,5 @@ func (p *peer) send(m *raftpb.Message) {
 		p.sendSnapshot(m, msg)
 		return
 	}
-	p.store.transport.Send(msg)
+	p.loop.outbox.add(msg, p.mayDelay(m, to))
 }

@@ -53,6 +53,21 @@ func (g *Guard) stream(srv any, s grpc.ServerStream, info *grpc.StreamServerInfo
 	return handle(srv, withContext{s, ctx})
 }
 
+// RequireMember returns an error unless a connection is from one of the cluster's own processes. state is nil for plaintext.
+func (g *Guard) RequireMember(state *tls.ConnectionState) error {
+	if g == nil {
+		return nil
+	}
+	c, err := g.identify(state, nil)
+	if err == nil && c != nil {
+		err = &DeniedError{c.name, "use the connections between the cluster's processes"}
+	}
+	if err != nil {
+		g.log.Warn("client refused", "err", err)
+	}
+	return err
+}
+
 func checksItself(method string) bool {
 	for _, service := range selfChecked {
 		if strings.HasPrefix(method, service) {

@@ -230,7 +230,7 @@ func (s *Store) stopIfRefused(err error) (refused bool) {
 	}
 	err = s.refusal(err)
 	s.log.Error("this store stops serving", "err", err)
-	s.grpc.Stop()
+	s.stopServing()
 	if s.opts.Refused != nil {
 		s.opts.Refused(err)
 	}

@@ -32,7 +32,7 @@ func (ownStore) InProcess() bool { return true }
 
 // NewDialer makes a dialer that calls the stores in own directly. Rows of others are streamed over Arrow Flight.
 func NewDialer(own ...*Store) *Dialer {
-	d := &Dialer{own: make(map[string]*Store, len(own))}
+	d := &Dialer{own: make(map[string]*Store, len(own)), conns: channel.Pool{Multiplex: true}}
 	for _, s := range own {
 		d.own[s.Addr()] = s
 	}

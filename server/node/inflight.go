@@ -23,8 +23,8 @@ func (f *inFlight) serverOptions() []grpc.ServerOption {
 }
 
 func (f *inFlight) unary(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
-	if f.begin() {
-		defer f.end()
+	if f.Begin() {
+		defer f.End()
 	}
 	return handle(ctx, req)
 }
@@ -36,13 +36,14 @@ const (
 )
 
 func (f *inFlight) stream(srv any, s grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
-	if (strings.HasPrefix(info.FullMethod, flightService) || info.FullMethod == coprocessorStream) && f.begin() {
-		defer f.end()
+	if (strings.HasPrefix(info.FullMethod, flightService) || info.FullMethod == coprocessorStream) && f.Begin() {
+		defer f.End()
 	}
 	return handle(srv, s)
 }
 
-func (f *inFlight) begin() (counts bool) {
+// Begin implements mux.Tracker.
+func (f *inFlight) Begin() (counts bool) {
 	if f.draining.Load() {
 		return false
 	}
@@ -50,7 +51,8 @@ func (f *inFlight) begin() (counts bool) {
 	return true
 }
 
-func (f *inFlight) end() {
+// End implements mux.Tracker.
+func (f *inFlight) End() {
 	if f.calls.Add(-1) == 0 && f.draining.Load() {
 		select {
 		case f.idle <- struct{}{}:

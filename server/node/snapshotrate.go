@@ -13,7 +13,7 @@ import (
 
 // pacedTransport limits the bytes per second of all snapshots that a store sends. Raft messages are not delayed.
 type pacedTransport struct {
-	raftstore.Transport
+	raftstore.BatchingTransport
 	ctx    context.Context // ends the waits
 	rate   func() int64    // bytes per second; 0 is unlimited
 	now    func() time.Time
@@ -24,13 +24,13 @@ type pacedTransport struct {
 // pacingStep is the longest sleep, after which a changed rate takes effect. It is also the time's worth of bytes in a burst.
 const pacingStep = 100 * time.Millisecond
 
-func (s *Store) paceSnapshots(t raftstore.Transport) raftstore.Transport {
-	return &pacedTransport{Transport: t, ctx: s.ctx, rate: s.limits.snapshotRate.Load, now: time.Now, sleep: clock.Sleep}
+func (s *Store) paceSnapshots(t raftstore.BatchingTransport) raftstore.Transport {
+	return &pacedTransport{BatchingTransport: t, ctx: s.ctx, rate: s.limits.snapshotRate.Load, now: time.Now, sleep: clock.Sleep}
 }
 
 // SendSnapshot implements raftstore.Transport.
 func (t *pacedTransport) SendSnapshot(msg *raft_serverpb.RaftMessage, src raftstore.SnapshotSource, done func(error)) {
-	t.Transport.SendSnapshot(msg, pacedSource{src, t}, done)
+	t.BatchingTransport.SendSnapshot(msg, pacedSource{src, t}, done)
 }
 
 // wait returns when n more bytes may be sent.

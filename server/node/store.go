@@ -36,6 +36,7 @@ import (
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/internal/net/checkrpc"
+	"github.com/scree-db/scree/internal/net/mux"
 	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/raftstore/raftlog"
@@ -165,6 +166,7 @@ type Store struct {
 	peers       channel.Pool // connections for the rows of exchanges
 	guard       *authz.Guard
 	grpc        *grpc.Server
+	mux         *mux.Server
 	inFlight    *inFlight
 	health      *health.Server
 	status      *status.Server
@@ -481,7 +483,8 @@ func (s *Store) serve() error {
 	s.beats.OnReopen(s.onReconnect)
 	s.announce()
 	forwarder := transport.NewForwarder(s.opts.AdvertiseAddr, newPeers(s.opts.PD, s.transport).conn)
-	encryption := []grpc.ServerOption{grpc.Creds(s.opts.TLS.Credentials())}
+	s.mux = s.newMux()
+	encryption := []grpc.ServerOption{grpc.Creds(s.mux.Credentials(s.opts.TLS.Credentials(), s.guard.RequireMember))}
 	untilDone := []grpc.ServerOption{grpc.WaitForHandlers(true)} // the engines close afterwards
 	s.grpc = grpc.NewServer(slices.Concat(channel.ServerOptions(), encryption, untilDone, s.guard.ServerOptions(), forwarder.ServerOptions(), s.inFlight.serverOptions())...)
 	tikvpb.RegisterTikvServer(s.grpc, s.service)
@@ -500,7 +503,7 @@ func (s *Store) serve() error {
 			s.log.Error("gRPC server failed", "err", err)
 		}
 	})
-	s.opened(func() error { s.grpc.Stop(); return nil })
+	s.opened(func() error { s.stopServing(); return nil })
 	s.spawn(s.heartbeats)
 	s.spawn(s.awaitUpgrade)
 	s.spawn(s.watchRaft)

@@ -6,6 +6,7 @@
 //	server := grpc.NewServer(channel.ServerOptions()...)                 // its tikvpb service passes Raft, BatchRaft
 //	                                                                     // and Snapshot streams to t
 //
-// Messages to a store wait in one bounded queue and travel over one BatchRaft stream; what is lost, raft repeats. A
-// snapshot has a stream of its own.
+// Messages to a store wait in one bounded queue and travel over a multiplexed connection (package mux), or over one
+// BatchRaft stream while there is none; what is lost, raft repeats. Heartbeats and votes have their own queue and gRPC connection,
+// and a snapshot has a stream of its own.
 package transport

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/raft_serverpb"
@@ -13,6 +14,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/net/mux"
 	"github.com/scree-db/scree/raftstore"
 )
 
@@ -22,11 +24,17 @@ import (
 type lane struct {
 	t       *Transport
 	storeID uint64
+	urgent  bool
 	wake    chan struct{} // of capacity 1: full while there may be messages
 
 	mu    sync.Mutex
 	queue []*raft_serverpb.RaftMessage
 	bytes int
+
+	sending sync.Mutex                 // held from take until the messages are sent, which keeps them in order
+	mux     atomic.Pointer[mux.Client] // nil before the first connection, and on urgent lanes
+
+	delaying atomic.Bool // the timer of SendLater runs
 
 	connMu sync.Mutex
 	addr   string
@@ -40,12 +48,18 @@ const (
 	batchBytes = 4 << 20
 )
 
-func newLane(t *Transport, storeID uint64) *lane {
-	return &lane{t: t, storeID: storeID, wake: make(chan struct{}, 1)}
+func newLane(t *Transport, key laneKey) *lane {
+	return &lane{t: t, storeID: key.store, urgent: key.urgent, wake: make(chan struct{}, 1)}
 }
 
 // put queues a message; false if there is no room.
 func (l *lane) put(msg *raft_serverpb.RaftMessage) bool {
+	defer l.wakeUp()
+	return l.enqueue(msg)
+}
+
+// enqueue is put without waking the lane's goroutine.
+func (l *lane) enqueue(msg *raft_serverpb.RaftMessage) bool {
 	n := messageBytes(msg)
 	l.mu.Lock()
 	if len(l.queue) >= l.t.opts.QueueMessages || (l.bytes+n > l.t.opts.QueueBytes && len(l.queue) > 0) {
@@ -55,11 +69,14 @@ func (l *lane) put(msg *raft_serverpb.RaftMessage) bool {
 	l.queue = append(l.queue, msg)
 	l.bytes += n
 	l.mu.Unlock()
+	return true
+}
+
+func (l *lane) wakeUp() {
 	select {
 	case l.wake <- struct{}{}:
 	default:
 	}
-	return true
 }
 
 func (l *lane) take() []*raft_serverpb.RaftMessage {
@@ -87,9 +104,7 @@ func (l *lane) run() {
 			return
 		}
 		l.t.log.Debug("raft stream ended", "to", l.storeID, "err", err)
-		for _, msg := range l.take() {
-			l.t.lost(msg)
-		}
+		l.t.lostAll(l.take())
 		_ = clock.Sleep(l.t.ctx, backoff) // the loop checks for a closed transport
 		backoff = min(2*backoff, backoffMax)
 	}
@@ -114,16 +129,8 @@ func (l *lane) stream(ok func()) error {
 		return err
 	}
 	for {
-		for msgs := l.take(); len(msgs) > 0; {
-			n := batchEnd(msgs)
-			if err := stream.Send(&tikvpb.BatchRaftMessage{Msgs: msgs[:n]}); err != nil {
-				for _, msg := range msgs {
-					l.t.lost(msg)
-				}
-				return streamError(stream, err)
-			}
-			msgs = msgs[n:]
-			ok()
+		if err := l.sendQueued(stream, ok); err != nil {
+			return streamError(stream, err)
 		}
 		select {
 		case <-stream.Context().Done():
@@ -131,6 +138,27 @@ func (l *lane) stream(ok func()) error {
 		case <-l.wake:
 		}
 	}
+}
+
+// sendQueued empties the queue into the multiplexed connection, or into stream if there is none.
+func (l *lane) sendQueued(stream tikvpb.Tikv_BatchRaftClient, ok func()) (err error) {
+	l.sending.Lock()
+	defer l.sending.Unlock()
+	for msgs := l.take(); len(msgs) > 0; {
+		batch := &tikvpb.BatchRaftMessage{Msgs: msgs[:batchEnd(msgs)]}
+		if method, connected := l.muxMethod(); !connected {
+			err = stream.Send(batch)
+		} else if err = method.AwaitDrained(stream.Context()); err == nil {
+			err = method.Send(batch)
+		}
+		if err != nil {
+			l.t.lostAll(msgs)
+			return err
+		}
+		msgs = msgs[len(batch.Msgs):]
+		ok()
+	}
+	return nil
 }
 
 // batchEnd is how many messages go together.
@@ -175,12 +203,18 @@ func (l *lane) connect(ctx context.Context) (*grpc.ClientConn, error) {
 		}
 	}
 	l.conn, l.addr = conn, addr
+	if !l.urgent {
+		l.setMuxAddress(addr)
+	}
 	return conn, nil
 }
 
 func (l *lane) close() error {
 	l.connMu.Lock()
 	defer l.connMu.Unlock()
+	if client := l.mux.Load(); client != nil {
+		client.Close()
+	}
 	if l.conn == nil {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/pingcap/kvproto/pkg/eraftpb"
 	"github.com/pingcap/kvproto/pkg/raft_serverpb"
@@ -32,6 +33,7 @@ type Options struct {
 	ClusterID     uint64              // goes with all streams; those of other clusters are refused. 0: not checked
 	QueueMessages int                 // that wait for one store, 8192; more are dropped
 	QueueBytes    int                 // of them, 128 MiB
+	Delay         time.Duration       // that SendLater adds at most, 5 ms
 	Logger        *slog.Logger        // slog.Default()
 }
 
@@ -50,12 +52,13 @@ type Transport struct {
 	receiver raftstore.Receiver // nil until bound
 }
 
-var _ raftstore.Transport = (*Transport)(nil)
+var _ raftstore.BatchingTransport = (*Transport)(nil)
 
 // New returns a transport. The caller closes it after the store that it is bound to has stopped.
 func New(resolve Resolver, o Options) *Transport {
 	o.QueueMessages = cmp.Or(o.QueueMessages, 8192)
 	o.QueueBytes = cmp.Or(o.QueueBytes, 128<<20)
+	o.Delay = cmp.Or(o.Delay, 5*time.Millisecond)
 	if o.Logger == nil {
 		o.Logger = slog.Default()
 	}
@@ -120,7 +123,7 @@ func (t *Transport) lane(key laneKey) *lane {
 	}
 	l := t.lanes[key]
 	if l == nil {
-		l = newLane(t, key.store)
+		l = newLane(t, key)
 		t.lanes[key] = l
 		t.goRun(l.run)
 	}
@@ -157,6 +160,12 @@ func (t *Transport) Conn(ctx context.Context, storeID uint64) (*grpc.ClientConn,
 func (t *Transport) lost(msg *raft_serverpb.RaftMessage) {
 	if r := t.bound(); r != nil {
 		r.ReportUnreachable(msg.RegionId, msg.GetToPeer().GetId())
+	}
+}
+
+func (t *Transport) lostAll(msgs []*raft_serverpb.RaftMessage) {
+	for _, msg := range msgs {
+		t.lost(msg)
 	}
 }
 
@@ -228,12 +237,19 @@ func (t *Transport) BatchRaft(stream tikvpb.Tikv_BatchRaftServer) error {
 		if err != nil {
 			return err
 		}
-		for _, msg := range batch.Msgs {
-			if err := t.receive(msg); err != nil {
-				return err
-			}
+		if err := t.receiveAll(batch.Msgs); err != nil {
+			return err
 		}
 	}
+}
+
+func (t *Transport) receiveAll(msgs []*raft_serverpb.RaftMessage) error {
+	for _, msg := range msgs {
+		if err := t.receive(msg); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (t *Transport) receive(msg *raft_serverpb.RaftMessage) error {
