@@ -46,6 +46,12 @@ func (m *mailbox[T]) await(enough int) {
 	}
 }
 
+func (m *mailbox[T]) empty() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return len(m.items) == 0
+}
+
 // close is the receiver's last call. It returns what was left.
 func (m *mailbox[T]) close() []T {
 	m.mu.Lock()

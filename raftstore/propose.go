@@ -96,7 +96,11 @@ func (wr *writer) Submit(at storage.Region, mods []storage.Modify, o storage.Wri
 		return nil, err
 	}
 	pr.done = make(chan error, 1)
-	wr.router.submit(p, pr)
+	if o.Deferrable && !p.role.Load().alone {
+		wr.router.submitDeferred(p, pr)
+	} else {
+		wr.router.submit(p, pr)
+	}
 	return pr.done, nil
 }
 

@@ -54,6 +54,9 @@ type writeLoop struct {
 	stuck       bool                // the first of them takes too long: the disk hangs
 	held        []applyTask         // for when this round's batch is durable, see peer.toApply
 
+	deferred      *mailbox[event] // proposals that wait for another one; see deferred.go
+	spareDeferred []event
+
 	early map[uint64]*raft_serverpb.RaftMessage
 
 	acknowledgements uint64            // that were the first of their entry; see thrifty.go
@@ -92,6 +95,7 @@ func newWriteLoop(s *Store) *writeLoop {
 		syncs:  newMailbox[*logWrite](),
 		early:  map[uint64]*raft_serverpb.RaftMessage{},
 
+		deferred:   newMailbox[event](),
 		lastFirst:  map[uint64]uint64{},
 		companions: map[uint64]*remoteStore{},
 	}
@@ -119,7 +123,7 @@ func (l *writeLoop) run() {
 // abandon tells who waits for a proposal that the store has stopped.
 func (l *writeLoop) abandon() {
 	err := l.store.sup.stoppedError()
-	for _, e := range l.box.close() {
+	for _, e := range append(l.box.close(), l.deferred.close()...) {
 		if e.proposal != nil {
 			e.proposal.finish(err)
 		}
@@ -160,8 +164,13 @@ func (l *writeLoop) post(fn func(l *writeLoop)) { l.box.put(event{call: fn}) }
 func (l *writeLoop) turn(now time.Time, events []event) error {
 	l.now = now
 	l.events += len(events)
+	proposes := false
 	for i := range events {
 		l.dispatch(&events[i])
+		proposes = proposes || events[i].proposal != nil
+	}
+	if proposes || l.ticks.Load() {
+		l.queueDeferred()
 	}
 	if l.ticks.Swap(false) {
 		l.tick()

@@ -53,6 +53,8 @@ type WriteOptions struct {
 	DiskFullOpt kvrpcpb.DiskFullOpt // how full the disk may be
 	Priority    kvrpcpb.CommandPri  // a high one is not held up when others have to make way for the engine
 	Flashback   bool                // as in ReadOptions
+	// Deferrable lets a DeferringStore wait for another write, to replicate both together.
+	Deferrable bool
 	// Order is given the write's place in the log; nil: nobody wants to know.
 	Order *WriteOrder
 	// After are writes submitted before. If one of them may not be applied, this one is refused.

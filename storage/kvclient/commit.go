@@ -10,6 +10,8 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+
+	"github.com/scree-db/scree/storage"
 )
 
 // committer runs the commit protocol of one transaction. Keys are prewritten by region, concurrently; what the prewrites
@@ -255,14 +257,16 @@ func (cm *committer) commitLater(commitTS uint64, primary bool) {
 		priority = kvrpcpb.CommandPri_Low
 	}
 	announced := priority == kvrpcpb.CommandPri_Low && cm.c.resolver.beginFinishing(cm.startTS)
+	cm.c.resolver.beginCommitting(cm.startTS, commitTS)
 	cm.c.spawn(func(ctx context.Context) {
+		defer cm.c.resolver.endCommitting(cm.startTS)
 		if announced {
 			defer cm.c.resolver.endFinishing(cm.startTS)
 		}
 		err := cm.eachLock(ctx, func(key []byte) bool { return primary || !bytes.Equal(key, cm.primary) },
 			func(ctx context.Context, st Store, r *Region, keys [][]byte) (*errorpb.Error, *kvrpcpb.KeyError, error) {
 				req := &kvrpcpb.CommitRequest{Context: r.Context(), StartVersion: cm.startTS, Keys: keys, CommitVersion: commitTS}
-				req.Context.Priority = priority
+				req.Context.Priority, req.Context.RequestSource = priority, storage.BackgroundCommitSource
 				resp, err := st.KvCommit(ctx, req)
 				return resp.GetRegionError(), resp.GetError(), err
 			})

@@ -26,13 +26,15 @@ type resolver struct {
 	order    []uint64
 	// finishing are the large transactions of which locks are being resolved in the background.
 	finishing map[uint64]bool
+	// committing has the commit ts, by start ts, of this client's committed transactions whose locks it is still removing.
+	committing map[uint64]uint64
 }
 
 // outcomesMax bounds the cache of outcomes.
 const outcomesMax = 4096
 
 func newResolver(c *Client) *resolver {
-	return &resolver{c: c, outcomes: map[uint64]uint64{}, finishing: map[uint64]bool{}}
+	return &resolver{c: c, outcomes: map[uint64]uint64{}, finishing: map[uint64]bool{}, committing: map[uint64]uint64{}}
 }
 
 // txnStatus is what the primary says of a transaction.
@@ -249,6 +251,27 @@ func (r *resolver) endFinishing(startTS uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.finishing, startTS)
+}
+
+// beginCommitting records that a transaction of this client is committed, and that its locks are removed in the background.
+func (r *resolver) beginCommitting(startTS, commitTS uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.committing[startTS] = commitTS
+}
+
+func (r *resolver) endCommitting(startTS uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.committing, startTS)
+}
+
+// ownCommit returns the commit ts of the lock's transaction, between beginCommitting and endCommitting.
+func (r *resolver) ownCommit(l *kvrpcpb.LockInfo) (commitTS uint64, ok bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	commitTS, ok = r.committing[l.LockVersion]
+	return commitTS, ok
 }
 
 // resolveLock sends a request to the region of a key.

@@ -38,6 +38,9 @@ func (s *Snapshot) TS() uint64 { return s.ts }
 // Resolve deals with locks that a read at this snapshot met: finished transactions are resolved, others waited for a
 // little. The read is to be tried again with the locks that Bypass adds.
 func (s *Snapshot) Resolve(ctx context.Context, bo *Backoff, locks ...*kvrpcpb.LockInfo) error {
+	if locks = s.bypassOwnCommits(locks); len(locks) == 0 {
+		return nil
+	}
 	found, wait, err := s.c.resolver.resolve(ctx, bo, s.ts, locks, false)
 	if err != nil {
 		return err
@@ -50,6 +53,25 @@ func (s *Snapshot) Resolve(ctx context.Context, bo *Backoff, locks ...*kvrpcpb.L
 		return nil
 	}
 	return lockTimeout(bo.wait(ctx, backoffLock, &LockTimeoutError{Lock: locks[0]}))
+}
+
+// bypassOwnCommits lets the snapshot pass the locks of transactions that its client has committed, without waiting for their removal.
+// It returns the other locks, and those that are in the way although the snapshot could already pass them.
+func (s *Snapshot) bypassOwnCommits(locks []*kvrpcpb.LockInfo) (rest []*kvrpcpb.LockInfo) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	before := s.seen
+	for _, l := range locks {
+		switch commitTS, own := s.c.resolver.ownCommit(l); {
+		case !own || slices.Contains(before.read, l.LockVersion) || slices.Contains(before.ignore, l.LockVersion):
+			rest = append(rest, l)
+		case commitTS <= s.ts:
+			s.seen.read = addNew(s.seen.read, []uint64{l.LockVersion})
+		default:
+			s.seen.ignore = addNew(s.seen.ignore, []uint64{l.LockVersion})
+		}
+	}
+	return rest
 }
 
 // addNew returns a new slice: requests under way may still read the old one.

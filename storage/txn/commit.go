@@ -16,6 +16,7 @@ func (m *Manager) Commit(ctx context.Context, req *kvrpcpb.CommitRequest) (*kvrp
 			"commit_ts %d is not above start_ts %d", req.CommitVersion, req.StartVersion)}}, nil
 	}
 	err := m.writeKeys(ctx, req.Context, req.Keys, func(c *command, keys []txnKey) error {
+		c.opts.Deferrable = m.mayDefer(c, req)
 		for _, k := range keys {
 			if err := c.commitKey(k, req.StartVersion, req.CommitVersion); err != nil {
 				return err

@@ -29,6 +29,8 @@ const (
 type latches struct {
 	shards [latchShards]latchShard
 	now    func() time.Time
+	// onWait is called when a command has started to wait for a latch.
+	onWait func()
 	// bulkMin is the number of latches from which on a command is large.
 	bulkMin int
 }
@@ -62,7 +64,7 @@ type inheritance struct {
 }
 
 func newLatches(now func() time.Time) *latches {
-	l := &latches{now: now, bulkMin: bulkLatchesMin}
+	l := &latches{now: now, onWait: func() {}, bulkMin: bulkLatchesMin}
 	for i := range l.shards {
 		l.shards[i].held = make(map[uint64]latch)
 	}
@@ -105,6 +107,7 @@ func (l *latches) acquire(ctx context.Context, set latchSet, by *latchClaim) (wa
 		if wait == nil {
 			continue
 		}
+		l.onWait()
 		asked := l.now()
 		select {
 		case <-wait:

@@ -46,25 +46,30 @@ type ManagerOptions struct {
 
 // Manager runs transactional commands. Safe for concurrent use.
 type Manager struct {
-	store   storage.Store
-	regions storage.WholeStore // store, if it is one; else nil
-	conc    *Concurrency
-	latches *latches
-	memory  *memoryLocks
-	recent  *recentWrites
-	waits   *lockWaits
-	opts    ManagerOptions
-	metrics metrics
+	store     storage.Store
+	regions   storage.WholeStore     // store, if it is one; else nil
+	deferring storage.DeferringStore // likewise
+	conc      *Concurrency
+	latches   *latches
+	memory    *memoryLocks
+	recent    *recentWrites
+	waits     *lockWaits
+	opts      ManagerOptions
+	metrics   metrics
 }
 
 // NewManager returns a manager on store. All users of the store share c.
 func NewManager(store storage.Store, c *Concurrency, o ManagerOptions) *Manager {
 	o = o.withDefaults()
 	regions, _ := store.(storage.WholeStore)
-	return &Manager{
+	m := &Manager{
 		store: store, regions: regions, conc: c, latches: newLatches(o.Now), memory: newMemoryLocks(o.LockMemory), recent: newRecentWrites(recentBits),
 		waits: newLockWaits(), opts: o, metrics: newMetrics(),
 	}
+	if m.deferring, _ = store.(storage.DeferringStore); m.deferring != nil {
+		m.latches.onWait = m.deferring.FlushDeferred
+	}
+	return m
 }
 
 // DefaultLockWait is the longest wait of a pessimistic lock request.
@@ -223,6 +228,11 @@ func (c *command) apply(ctx context.Context) error {
 	}
 	if c.ends != nil {
 		c.ends.releaseEarly(c)
+	}
+	if c.opts.Deferrable {
+		if ok, err := c.awaitDeferred(ctx, outcome); ok {
+			return c.applied(err)
+		}
 	}
 	select {
 	case err := <-outcome:
