@@ -53,7 +53,10 @@ type deployment struct {
 
 // newDeployment prepares a cluster in a new directory under parent. storeArgs are passed to the processes that hold data.
 func newDeployment(o *options, t topology, parent string, storeArgs ...string) (*deployment, error) {
-	offset, err := freeOffset()
+	offset, err := o.portOffset, error(nil)
+	if offset == 0 {
+		offset, err = freeOffset()
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -121,8 +124,11 @@ func (d *deployment) stop() error {
 }
 
 // kill ends all running processes with SIGKILL.
-func (d *deployment) kill() error {
-	started := slices.DeleteFunc(d.processes(), func(p *process) bool { return p.ended == nil || p.cmd.Process == nil })
+func (d *deployment) kill() error { return killAll(d.processes()) }
+
+func killAll(processes []*process) error {
+	started := slices.DeleteFunc(slices.Clone(processes),
+		func(p *process) bool { return p.ended == nil || p.cmd.Process == nil })
 	for _, p := range started {
 		if err := p.cmd.Process.Kill(); err != nil && !errors.Is(err, os.ErrProcessDone) {
 			return err
@@ -147,16 +153,7 @@ func (d *deployment) crashed() (err error) {
 }
 
 // cpu returns the CPU time of all processes.
-func (d *deployment) cpu() (total time.Duration, err error) {
-	for _, p := range d.processes() {
-		_, used, err := usage(p.pid())
-		if err != nil {
-			return 0, err
-		}
-		total += used
-	}
-	return total, nil
-}
+func (d *deployment) cpu() (time.Duration, error) { return totalCPU(d.processes()) }
 
 // settle waits until background work, such as compactions and columnar builds, has ended, or a minute has passed.
 func (d *deployment) settle(ctx context.Context) error {

@@ -23,16 +23,17 @@ import (
 
 // options are the flags.
 type options struct {
-	scree, mariadbd, goTPC string
-	scale                  tpch.Scale
-	runs                   int
-	limit                  time.Duration
-	inserts                bool
-	oltp                   oltpOptions
-	analytics              analyticsOptions
-	changing               changingOptions
-	ch                     bool
-	topology               topology
+	scree, mariadbd, goTPC  string
+	scale                   tpch.Scale
+	runs                    int
+	limit                   time.Duration
+	inserts                 bool
+	oltp                    oltpOptions
+	analytics               analyticsOptions
+	changing                changingOptions
+	ch                      bool
+	topology                topology
+	portOffset, mariadbPort int
 }
 
 func main() {
@@ -46,7 +47,10 @@ func main() {
 	flag.BoolVar(&o.inserts, "inserts", false, "also load scale 1 by go-tpc's INSERT statements")
 	flag.BoolVar(&o.ch, "ch", false, "run the CH-benCHmark: transactions and queries over the same tables, alone and together")
 	o.topology = playground
-	flag.Var(&o.topology, "topology", "for -changing and -ch: playground, or production (placement driver, three stores and gateway)")
+	flag.Var(&o.topology, "topology",
+		"for -oltp, -changing and -ch: playground, or production (placement driver, three stores and gateway)")
+	flag.IntVar(&o.portOffset, "port-offset", 0, "of the cluster of -topology production; 0: a free one")
+	flag.IntVar(&o.mariadbPort, "mariadb-port", 0, "MariaDB's port, or the first of Galera's nine; 0: free ones")
 	o.changing.register(flag.CommandLine)
 	o.oltp.register(flag.CommandLine)
 	o.analytics.register(flag.CommandLine)
@@ -82,6 +86,8 @@ func run(ctx context.Context, o *options) error {
 		return measureChanging(ctx, o, os.Stdout, dir)
 	case o.ch:
 		return measureCH(ctx, o, os.Stdout, dir)
+	case o.oltp.enabled && o.topology == production:
+		return measureReplicatedOLTP(ctx, o, os.Stdout, dir)
 	case o.analytics.mixed:
 		return measureMixed(ctx, o, os.Stdout, dir)
 	}
@@ -98,7 +104,7 @@ func run(ctx context.Context, o *options) error {
 		logged.label = "Scree with --log-bin"
 		return measureOLTP(ctx, o, os.Stdout, []server{logged, scree})
 	}
-	if peer := newMariaDB(o.mariadbd, filepath.Join(dir, "mariadb")); peer != nil {
+	if peer := newMariaDB(o.mariadbd, filepath.Join(dir, "mariadb"), o.mariadbPortAt(0)); peer != nil {
 		servers = append(servers, peer)
 	} else {
 		log.Printf("MariaDB is left out, as there is no program %q", o.mariadbd)

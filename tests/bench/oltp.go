@@ -26,6 +26,7 @@ type oltpOptions struct {
 	warehouses  []int
 	only        string // a regular expression for the names of workloads
 	connections []int
+	galera      string // path of the wsrep provider
 }
 
 func (o *oltpOptions) register(fs *flag.FlagSet) {
@@ -34,6 +35,7 @@ func (o *oltpOptions) register(fs *flag.FlagSet) {
 	fs.DurationVar(&o.length, "time", 4*time.Second, "length of a run of -oltp, -mixed, -ch and the scenario writes of -changing")
 	fs.StringVar(&o.only, "workloads", "", "run only those workloads of -oltp that match this regular expression, "+
 		"such as 'write|tpcc'")
+	fs.StringVar(&o.galera, "galera", "/usr/lib/galera/libgalera_smm.so", "Galera's library, for -oltp -topology production")
 	listVar(fs, &o.rows, "rows", []int{20_000, 100_000, 500_000}, "rows in each of sysbench's four tables")
 	listVar(fs, &o.warehouses, "warehouses", []int{1, 2, 10}, "warehouses of TPC-C; of -mixed and -ch the first counts")
 	listVar(fs, &o.connections, "connections", []int{1, 8, 64}, "connections of the runs of -oltp")
@@ -104,8 +106,8 @@ func measureOLTP(ctx context.Context, o *options, w io.Writer, servers []server)
 		}
 		defer func() { err = errors.Join(err, s.stop()) }()
 	}
-	fmt.Fprintf(w, "%s a run; p50, p95 and p99 in ms; CPU is the server's time for a transaction in ms\n\n| | size | "+
-		"connections |", o.oltp.length)
+	fmt.Fprintf(w, "%s a run; p50, p95 and p99 in ms; CPU is the time of all server processes for a transaction in ms\n\n"+
+		"| | size | connections |", o.oltp.length)
 	for _, s := range servers {
 		fmt.Fprintf(w, " %s | p50 | p95 | p99 | CPU |", s.name())
 	}
@@ -116,6 +118,41 @@ func measureOLTP(ctx context.Context, o *options, w io.Writer, servers []server)
 				return fmt.Errorf("%d %s: %w", size, l.size, err)
 			}
 		}
+	}
+	return nil
+}
+
+// measureReplicatedOLTP is measureOLTP for a cluster of processes and a Galera cluster.
+func measureReplicatedOLTP(ctx context.Context, o *options, w io.Writer, dir string) error {
+	if o.oltp.logs {
+		return errors.New("-log-bin is not supported with -topology production")
+	}
+	d, err := newDeployment(o, production, dir)
+	if err != nil {
+		return err
+	}
+	servers := []server{replicated{d}}
+	if peer := newGalera(o, dir); peer != nil {
+		servers = append(servers, peer)
+	} else {
+		log.Printf("Galera is left out, as there is no program %q or no library %q", o.mariadbd, o.oltp.galera)
+	}
+	return measureOLTP(ctx, o, w, servers)
+}
+
+// replicated is a deployment whose start waits for all replicas.
+type replicated struct{ *deployment }
+
+func (r replicated) start() error {
+	ctx, err := context.Background(), r.deployment.start()
+	if err == nil {
+		err = r.awaitStores(ctx)
+	}
+	if err == nil {
+		err = r.awaitReplicas(ctx)
+	}
+	if err != nil {
+		return errors.Join(err, r.kill())
 	}
 	return nil
 }
@@ -162,7 +199,7 @@ func (l *suite) compare(ctx context.Context, o *options, w io.Writer, servers []
 	fmt.Fprintf(w, "| %s, %s | %d | %d |", name, l.unit, size, connections)
 	var results []result
 	for _, s := range servers {
-		_, before, err := usage(s.pid())
+		before, err := s.cpu()
 		if err != nil {
 			return err
 		}
@@ -170,7 +207,7 @@ func (l *suite) compare(ctx context.Context, o *options, w io.Writer, servers []
 		if err != nil {
 			return fmt.Errorf("%s: %w", s.name(), err)
 		}
-		_, after, err := usage(s.pid())
+		after, err := s.cpu()
 		if err != nil {
 			return err
 		}

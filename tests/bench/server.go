@@ -28,6 +28,8 @@ type server interface {
 	exited() <-chan struct{}
 	lastWords() string
 	pid() int
+	// cpu returns the CPU time of all its processes.
+	cpu() (time.Duration, error)
 	dsn() string
 	port() int
 }
@@ -51,6 +53,19 @@ func (p *process) pid() int     { return p.cmd.Process.Pid }
 func (p *process) port() int    { return p.mysql }
 
 func (p *process) exited() <-chan struct{} { return p.ended }
+
+func (p *process) cpu() (time.Duration, error) { return totalCPU([]*process{p}) }
+
+func totalCPU(processes []*process) (total time.Duration, err error) {
+	for _, p := range processes {
+		_, used, err := usage(p.pid())
+		if err != nil {
+			return 0, err
+		}
+		total += used
+	}
+	return total, nil
+}
 
 func (p *process) lastWords() string {
 	text, err := os.ReadFile(p.logFile)
@@ -135,7 +150,7 @@ func isFree(port int) bool {
 }
 
 // newMariaDB is a throwaway MariaDB with full durability, or nil if there is none.
-func newMariaDB(binary, dir string) server {
+func newMariaDB(binary, dir string, port int) *process {
 	if _, err := exec.LookPath(binary); err != nil {
 		return nil
 	}
@@ -143,7 +158,6 @@ func newMariaDB(binary, dir string) server {
 	if err != nil {
 		return nil
 	}
-	port := freePort()
 	p := &process{label: "MariaDB", mysql: port, binary: binary, logFile: dir + ".log", args: []string{
 		"--no-defaults", "--user=" + account.Username, "--datadir=" + dir, "--socket=" + filepath.Join(dir, "s.sock"),
 		"--port=" + strconv.Itoa(port), "--bind-address=127.0.0.1", "--local-infile=1", "--max-connections=1000",
@@ -159,6 +173,14 @@ func newMariaDB(binary, dir string) server {
 		return nil
 	}
 	return p
+}
+
+// mariadbPortAt returns the port with index i of those that MariaDB uses.
+func (o *options) mariadbPortAt(i int) int {
+	if o.mariadbPort == 0 {
+		return freePort()
+	}
+	return o.mariadbPort + i
 }
 
 func freePort() int {
