@@ -102,3 +102,29 @@ func TestReport(t *testing.T) {
 	}, c.Report(10, leads))
 	require.Empty(t, c.Report(10, leads))
 }
+
+// A split that would make most transactions commit in two phases needs ten times the load.
+func TestSplitAcrossCommits(t *testing.T) {
+	for _, c := range []struct {
+		rate, span int
+		splits     bool
+	}{{2000, 0, true}, {2000, 900, false}, {20_000, 900, true}} {
+		clients, requests := newClients(nil), 0
+		var splits []hotspot.Split
+		for second := 0; second < 20 && len(splits) == 0; second++ {
+			for range c.rate {
+				if s := clients.Record(hotspot.Access{Region: 1, Keys: 1, Bytes: 100}); s != nil {
+					first := clients.rng.IntN(1000)
+					s.First, s.Last = row(first), row(first)
+					if requests++; requests%4 == 0 {
+						first %= 1000 - c.span
+						s.First, s.Last, s.OnePhase = row(first), row(first+c.span), true
+					}
+					s.Keep()
+				}
+			}
+			splits = clients.Splits(1)
+		}
+		require.Equal(t, c.splits, len(splits) > 0, "%+v", c)
+	}
+}

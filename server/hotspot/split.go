@@ -20,11 +20,16 @@ const (
 	// skewMax is the largest allowed difference between the requests on the two sides of a split key, as a fraction of their sum.
 	// acrossMax is the largest allowed fraction of requests that span the key.
 	skewMax, acrossMax = 0.25, 0.5
+	// spanningFactor multiplies the threshold for a key that most one-phase commits span. The split turns each of them into at least
+	// four raft entries, which pays only if the leader is close to saturation.
+	spanningFactor = 10
 )
 
 // Sample is the key range [First, Last] of one request, encoded like region boundaries.
 type Sample struct {
 	First, Last []byte
+	// OnePhase marks a one-phase commit.
+	OnePhase bool
 
 	to *sampler
 }
@@ -100,7 +105,9 @@ func (r *Recorder) Splits(seconds float64) (out []Split) {
 			continue
 		}
 		region.hot = 0
-		if key := findSplitKey(region.samples.drain()); key != nil && cost >= shareMin*total {
+		samples := region.samples.drain()
+		key := findSplitKey(samples)
+		if key != nil && cost >= shareMin*total && (cost >= spanningFactor*r.o.CostMax || !splitsCommits(key, samples)) {
 			out = append(out, Split{id, key})
 		}
 	}
@@ -124,6 +131,21 @@ func findSplitKey(samples []*Sample) (best []byte) {
 		}
 	}
 	return best
+}
+
+// splitsCommits reports whether most one-phase commits among the samples span key, and are at least 1 % of all requests.
+func splitsCommits(key []byte, samples []*Sample) bool {
+	commits, spanning := 0, 0
+	for _, s := range samples {
+		if !s.OnePhase {
+			continue
+		}
+		commits++
+		if bytes.Compare(s.First, key) < 0 && bytes.Compare(s.Last, key) >= 0 {
+			spanning++
+		}
+	}
+	return 2*spanning > commits && 100*spanning >= len(samples)
 }
 
 // skewAt returns the difference between the numbers of requests before and after key, as a fraction of their sum. It returns 1 if

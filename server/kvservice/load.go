@@ -33,6 +33,9 @@ func (s *Service) recordLoad(c *command, req, resp any) {
 		encode = bytes.Clone
 	}
 	sample.First, sample.Last = encode(first), encode(last)
+	if prewrite, ok := req.(*kvrpcpb.PrewriteRequest); ok {
+		sample.OnePhase = prewrite.TryOnePc
+	}
 	sample.Keep()
 }
 

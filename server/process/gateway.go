@@ -39,6 +39,10 @@ const (
 	flightSQLPort = 8815
 )
 
+// sharedRegionStores is the size up to which a cluster has all data on each store, with the default number of replicas. A region for
+// each table would spread no data there, and would make most transactions commit in two phases.
+const sharedRegionStores = 3
+
 // startGateway serves MySQL and HTTP for a cluster.
 func startGateway(
 	cluster *node.Cluster, c Config, build Build, admin http.Handler, secure *certificate.Mutual, log *slog.Logger,
@@ -65,6 +69,7 @@ func startGateway(
 		MySQLCollations: c.DefaultCollations == mysqlCollations, TLS: encryption, SkipGrantTables: c.Security.SkipGrantTable, InsecureListen: c.Security.InsecureListen,
 		SlowLog: c.Log.slowLog(c.DataDir), SlowAfter: time.Duration(c.Log.SlowThreshold), Audit: audited,
 		GracefulWait: time.Duration(c.GracefulWait), LogBin: c.LogBin, Files: files, Socket: socket, S3: c.Security.s3Policy(),
+		SharedRegionStores: sharedRegionStores,
 	})
 	if err != nil {
 		if socket != nil {

@@ -57,6 +57,8 @@ type Config struct {
 	// Etcd is the placement driver's: gateways share user-level locks, global variables and the numbers in connection ids there. It
 	// stays the caller's, and must outlive the Server.
 	Etcd *clientv3.Client
+	// SharedRegionStores is the number of stores up to which a new table gets no region of its own; 0 means 1.
+	SharedRegionStores int
 	// ClusterID is the placement driver's number of the cluster, which its backups have.
 	ClusterID uint64
 	// Keyspaces gives the numbers of the cluster's keyspaces by their names, for backups; nil: there are none.
@@ -210,7 +212,7 @@ func (s *Server) openCatalog() (err error) {
 		ID: s.cfg.GatewayID, Logger: s.log, Virtual: infoschema.Tables(), Copier: ddl.newCopier, CheckRows: ddl.checkForeignKeys,
 		CheckPartition: ddl.checkPartitionRows, TypeExpr: planner.ExprType, Stopping: s.tasks.interrupted, Now: time.Now,
 		RootPassword: s.cfg.RootPassword, Registered: s.cluster.isRegistered, Bootstrapped: bootstrapped,
-		Spread: s.hasSeveralStores, MySQLCollations: s.cfg.MySQLCollations,
+		Spread: s.spreadsTables, MySQLCollations: s.cfg.MySQLCollations,
 		RecoveryEpoch: func(ctx context.Context) (recoveryepoch.Epoch, error) {
 			return coordination.RecoveryEpoch(ctx, s.cfg.Etcd)
 		},
@@ -237,13 +239,13 @@ func (s *Server) joinCluster() error {
 // newInternalSession returns a session for the server's own work.
 func (s *Server) newInternalSession() *Session { return newSession(s, nil) }
 
-// hasSeveralStores reports whether the cluster has more than one store, or may have.
-func (s *Server) hasSeveralStores(ctx context.Context) bool {
+// spreadsTables reports whether the cluster has more stores than Config.SharedRegionStores, or may have.
+func (s *Server) spreadsTables(ctx context.Context) bool {
 	if s.cfg.Cluster == nil {
 		return true
 	}
 	stores, err := s.cfg.Cluster.StoreInfos(ctx)
-	return err != nil || len(stores) != 1
+	return err != nil || len(stores) == 0 || len(stores) > max(s.cfg.SharedRegionStores, 1)
 }
 
 // fixedVars are the variables whose values are this server's alone.

@@ -32,7 +32,7 @@ type Options struct {
 	CheckPartition func(ctx context.Context, t *schema.Table, partition int, rows *schema.Table) error
 	// Copier gives the rows of a table their new form for ALTER TABLE.
 	Copier func(ctx context.Context, job *Job) (Copier, error)
-	// Spread reports whether there are several stores for tables to be spread over; nil: there are.
+	// Spread reports whether there are enough stores for tables to be spread over; nil: there are.
 	Spread func(ctx context.Context) bool
 	// Stopping ends when the gateway stops. ALTER TABLEs under way are left to other gateways then; nil: they are undone.
 	Stopping context.Context

@@ -217,8 +217,9 @@ func (c *Catalog) buildTable(ctx context.Context, d *schema.Database, stmt *ast.
 	return t, append(warnings, repeated...), err
 }
 
-// split gives a new table a region of its own, for it to be on a store of its own. On a single store, tables share regions until these are large:
-// a transaction on several tables then commits in one phase. The table works without, so failing is a warning.
+// split gives a new table a region of its own, for it to be on a store of its own. On few stores, tables share regions until
+// these are large or hot: a transaction on several tables then commits in one phase.
+// The table works without, so failing is a warning.
 func (c *Catalog) split(ctx context.Context, t *schema.Table) []schema.Warning {
 	if c.opts.Spread != nil && !c.opts.Spread(ctx) {
 		return nil
