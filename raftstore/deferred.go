@@ -2,9 +2,9 @@ package raftstore
 
 import "github.com/scree-db/scree/storage"
 
-// Deferred writes. A write that no client waits for (storage.WriteOptions.Deferrable) starts no round of replication. It is proposed
-// in the next turn that proposes another write in any region of the loop, and shares that write's network messages and syncs. A tick
-// or FlushDeferred proposes it at the latest. Regions without other replicas defer nothing.
+// Deferred writes. A write that no client waits for (storage.WriteOptions.Deferrable) starts no round of replication. It is
+// proposed in the next turn that proposes another write in any region of the loop, and shares that write's network messages and
+// syncs. A tick or FlushDeferred proposes it at the latest. Regions without other replicas defer nothing.
 
 var _ storage.DeferringStore = (*Store)(nil)
 

@@ -13,11 +13,11 @@ import (
 // carries the index first. A follower therefore applies a write up to a tick late. It learns at once of commands other than writes,
 // and of the index that one of its reads waits for.
 //
-// Thrifty appends. Of three voters, one follower completes the quorum. The leader sends its appends at once to the follower that was
-// last the first to acknowledge an entry. The transport may delay those of the other by a few milliseconds, so that it receives and
-// syncs many together. If the first follower stalls, the other one overtakes it and takes its place.
+// Thrifty appends. Of three voters, one follower completes the quorum. The leader sends its appends at once to the follower that
+// was last the first to acknowledge an entry. The transport may delay those of the other by a few milliseconds, so that it receives
+// and syncs many together. If the first follower stalls, the other one overtakes it and takes its place.
 
-// follower is what a leader tracks of another peer, in addition to raft's progress.
+// follower is a leader's state for another peer, in addition to raft's progress.
 type follower struct {
 	commitSent uint64 // the greatest commit index in an append
 	readIndex  uint64 // the greatest index that its reads have been told to wait for

@@ -1,7 +1,7 @@
 package storage
 
-// BackgroundCommitSource is the request source of a KvCommit whose transaction has already been reported as committed. The store may
-// delay such a request by a few milliseconds, unless another one needs its keys.
+// BackgroundCommitSource is the request source of a KvCommit whose transaction has already been reported as committed. The store
+// may delay such a request by a few milliseconds, unless another one needs its keys.
 const BackgroundCommitSource = "internal_background_commit"
 
 // DeferringStore is a Store that supports WriteOptions.Deferrable.

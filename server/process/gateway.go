@@ -39,8 +39,8 @@ const (
 	flightSQLPort = 8815
 )
 
-// sharedRegionStores is the size up to which a cluster has all data on each store, with the default number of replicas. A region for
-// each table would spread no data there, and would make most transactions commit in two phases.
+// sharedRegionStores is the size up to which a cluster has all data on each store, with the default number of replicas. A region
+// for each table would spread no data there, and would make most transactions commit in two phases.
 const sharedRegionStores = 3
 
 // startGateway serves MySQL and HTTP for a cluster.

@@ -55,8 +55,8 @@ func (s *Snapshot) Resolve(ctx context.Context, bo *Backoff, locks ...*kvrpcpb.L
 	return lockTimeout(bo.wait(ctx, backoffLock, &LockTimeoutError{Lock: locks[0]}))
 }
 
-// bypassOwnCommits lets the snapshot pass the locks of transactions that its client has committed, without waiting for their removal.
-// It returns the other locks, and those that are in the way although the snapshot could already pass them.
+// bypassOwnCommits lets the snapshot pass the locks of transactions that its client has committed, without waiting for their
+// removal. It returns the other locks, and those that are in the way although the snapshot could already pass them.
 func (s *Snapshot) bypassOwnCommits(locks []*kvrpcpb.LockInfo) (rest []*kvrpcpb.LockInfo) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -17,8 +17,8 @@ import (
 // deferralMax bounds the delay of a deferred commit.
 const deferralMax = 5 * time.Millisecond
 
-// mayDefer reports whether the write of a commit can be deferred. The caller holds the latches, so no lock request can start to wait
-// for the keys afterwards without asking for a latch.
+// mayDefer reports whether the write of a commit can be deferred. The caller holds the latches, so no lock request can start to
+// wait for the keys afterwards without asking for a latch.
 func (m *Manager) mayDefer(c *command, req *kvrpcpb.CommitRequest) bool {
 	return m.deferring != nil && req.Context.GetRequestSource() == storage.BackgroundCommitSource &&
 		len(req.Keys) < largeWriteKeys && len(c.snap.Region().GetPeers()) > 1 &&

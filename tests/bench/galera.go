@@ -57,8 +57,8 @@ func newGalera(o *options, parent string) *galera {
 	return g
 }
 
-// start bootstraps the first node, copies its directory, and restarts all nodes as one recovered primary component. They then need no
-// state transfer. A node that joins later would never finish with the method "skip", and would apply no writes.
+// start bootstraps the first node, copies its directory, and restarts all nodes as one recovered primary component. They then need
+// no state transfer. A node that joins later would never finish with the method "skip", and would apply no writes.
 func (g *galera) start() error {
 	if err := g.startNodes(); err != nil {
 		return errors.Join(err, g.stop())

@@ -10,8 +10,8 @@ import (
 	"github.com/scree-db/scree/internal/net/mux"
 )
 
-// Pool holds one connection per address. The zero value is an empty pool. It is safe for concurrent use: mu guards its state. The pool
-// owns the connections, so callers must not close them.
+// Pool holds one connection per address. The zero value is an empty pool. It is safe for concurrent use: mu guards its state. The
+// pool owns the connections, so callers must not close them.
 type Pool struct {
 	// TLS provides the certificates; nil means plaintext. It must not change after the first call of Conn.
 	TLS *certificate.Mutual

@@ -144,7 +144,7 @@ func (c *clientConn) register(call receiver) (id uint64, calls int, err error) {
 	return c.lastID, len(c.calls), nil
 }
 
-// cancel abandons a call and tells the server. It returns false if the call has already ended.
+// cancel abandons a call and notifies the server. It returns false if the call has already ended.
 func (c *clientConn) cancel(id uint64) bool {
 	c.mu.Lock()
 	_, open := c.calls[id]

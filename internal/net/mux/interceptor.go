@@ -11,8 +11,8 @@ import (
 // requestBytesMax is the size from which a unary request uses gRPC, where it does not delay small ones.
 const requestBytesMax = 256 << 10
 
-// Interceptor diverts the calls of one gRPC connection to a multiplexed connection, for the methods that the server offers there. It
-// is safe for concurrent use.
+// Interceptor diverts the calls of one gRPC connection to a multiplexed connection, for the methods that the server offers there.
+// It is safe for concurrent use.
 type Interceptor struct {
 	client   *Client
 	fallback atomic.Pointer[grpc.ClientConn] // set before the client connects

@@ -45,8 +45,8 @@ func (w *writer) control(kind frameKind, id uint64, payload []byte) {
 }
 
 // flush writes the buffered frames, unless another goroutine is about to. It does not block on the network. A failed write closes
-// the connection. calls is the number of calls in progress on the connection: if there are many, other runnable goroutines are likely
-// to have frames too, and run first.
+// the connection. calls is the number of calls in progress on the connection: if there are many, other runnable goroutines are
+// likely to have frames too, and run first.
 func (w *writer) flush(calls int) {
 	w.mu.Lock()
 	idle := !w.flushing && len(w.buf) > 0
