@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/executor/wasm"
 )
 
@@ -34,7 +35,7 @@ type Context struct {
 	// Wasm runs WebAssembly functions; nil: calling one fails.
 	Wasm *wasm.Env
 	// DisabledRules are the optimizer rules of an optimization.Set. Its fast paths are part of Flags.
-	DisabledRules uint64
+	DisabledRules optimization.Rules
 }
 
 // Ended asks Err.

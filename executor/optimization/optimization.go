@@ -24,7 +24,7 @@ const (
 	// SizeThresholds restricts optimizations to inputs that are large enough to benefit. Its flag is the last bit.
 	SizeThresholds ID = 63 - firstFlag
 	firstRule         = SizeThresholds + 1
-	maxIDs            = firstRule + 64
+	maxIDs            = firstRule + 64*ID(len(Rules{}))
 
 	sizeThresholdsName = "size_thresholds"
 )
@@ -68,13 +68,16 @@ type Set struct {
 	// Its other bits are ignored.
 	Flags uint64
 	// Rules holds the optimizer rules, which only gateways apply.
-	Rules uint64
+	Rules Rules
 }
+
+// Rules is a bit set of optimizer rules.
+type Rules [2]uint64
 
 // Has reports whether id is in the set.
 func (s Set) Has(id ID) bool {
 	if id.IsRule() {
-		return s.Rules&(1<<(id-firstRule)) != 0
+		return s.Rules[(id-firstRule)/64]&(1<<((id-firstRule)%64)) != 0
 	}
 	return s.Flags&(1<<(firstFlag+id)) != 0
 }
@@ -83,7 +86,7 @@ func (s Set) Has(id ID) bool {
 func (s Set) With(ids ...ID) Set {
 	for _, id := range ids {
 		if id.IsRule() {
-			s.Rules |= 1 << (id - firstRule)
+			s.Rules[(id-firstRule)/64] |= 1 << ((id - firstRule) % 64)
 		} else {
 			s.Flags |= 1 << (firstFlag + id)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -42,7 +43,7 @@ type planSettings struct {
 	stored        bool
 	markers       int
 	flags, mode   uint64
-	disabledRules uint64
+	disabledRules optimization.Rules
 	location      *time.Location
 	divPrecision  int
 	packet, group uint64
