@@ -6,6 +6,7 @@ import (
 	"google.golang.org/grpc/encoding"
 	_ "google.golang.org/grpc/encoding/proto" // registers the codec that codec falls back to
 	"google.golang.org/grpc/mem"
+	"google.golang.org/protobuf/proto"
 )
 
 // generated is what messages of kvproto and tipb are: with marshalling code of their own.
@@ -15,7 +16,7 @@ type generated interface {
 	Unmarshal(b []byte) error
 }
 
-// codec marshals generated messages by their own code and leaves all others to gRPC's codec. Messages are decoded from a
+// codec marshals generated messages by their own code and all others by reflection. Messages are decoded from a
 // copy that they own: some keep references into it (sharedbytes.SharedBytes), while gRPC reuses its buffers.
 type codec struct{ other encoding.CodecV2 }
 
@@ -31,7 +32,7 @@ func (codec) Name() string { return "proto" }
 func (c codec) Marshal(v any) (mem.BufferSlice, error) {
 	m, ok := v.(generated)
 	if !ok {
-		return c.other.Marshal(v)
+		return c.marshalOther(v)
 	}
 	size := m.Size()
 	if mem.IsBelowBufferPoolingThreshold(size) {
@@ -41,13 +42,30 @@ func (c codec) Marshal(v any) (mem.BufferSlice, error) {
 		}
 		return mem.BufferSlice{mem.SliceBuffer(b)}, nil
 	}
-	pool := mem.DefaultBufferPool()
-	b := pool.Get(size)
+	b := buffers.Get(size)
 	if err := marshalInto(m, (*b)[:size]); err != nil {
-		pool.Put(b)
+		buffers.Put(b)
 		return nil, err
 	}
-	return mem.BufferSlice{mem.NewBuffer(b, pool)}, nil
+	return mem.BufferSlice{mem.NewBuffer(b, buffers)}, nil
+}
+
+// marshalOther marshals a message without code of its own, such as a batch of Arrow Flight.
+func (c codec) marshalOther(v any) (mem.BufferSlice, error) {
+	m, ok := v.(proto.Message)
+	if !ok {
+		return c.other.Marshal(v)
+	}
+	size := proto.Size(m)
+	if mem.IsBelowBufferPoolingThreshold(size) {
+		return c.other.Marshal(v)
+	}
+	b := buffers.Get(size)
+	var err error
+	if *b, err = (proto.MarshalOptions{UseCachedSize: true}).MarshalAppend((*b)[:0], m); err != nil {
+		return nil, err
+	}
+	return mem.BufferSlice{mem.NewBuffer(b, buffers)}, nil
 }
 
 // marshalInto fills b, which has the message's size.
@@ -61,9 +79,13 @@ func marshalInto(m generated, b []byte) error {
 
 // Unmarshal implements encoding.CodecV2.
 func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
-	m, ok := v.(generated)
-	if !ok {
-		return c.other.Unmarshal(data, v)
+	switch m := v.(type) {
+	case generated:
+		return m.Unmarshal(data.Materialize())
+	case proto.Message:
+		b := data.MaterializeToBuffer(buffers)
+		defer b.Free()
+		return proto.Unmarshal(b.ReadOnlyData(), m) // copies what it keeps
 	}
-	return m.Unmarshal(data.Materialize())
+	return c.other.Unmarshal(data, v)
 }
