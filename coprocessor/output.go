@@ -21,7 +21,9 @@ type output struct {
 	scanned  func() *coprocessor.KeyRange // what the rows so far are the answer to; nil: not known before the end
 	slot     *slot
 	small    *coalescer // nil: each batch goes out by itself
-	bytes    int        // encoded so far
+	// buffered is the result of scanned after the last batch that went into small. The scan may be further at the flush.
+	buffered *coprocessor.KeyRange
+	bytes    int // encoded so far
 	max      int
 	run      *dagRun
 }
@@ -33,7 +35,7 @@ func (r *dagRun) newOutput() *output {
 	if r.tracks() {
 		o.scanned = r.scanned
 	}
-	if r.merges() && o.scanned == nil {
+	if r.merges() {
 		o.small = newCoalescer(o.projectFields(), r.env.Expr)
 	}
 	if o.sink != nil && o.sink.begin != nil {
@@ -61,8 +63,12 @@ func (o *output) add(ctx context.Context, b executor.Batch) error {
 		return o.encode(b)
 	}
 	b = o.project(b)
+	var scanned *coprocessor.KeyRange
+	if o.scanned != nil {
+		scanned = o.scanned()
+	}
 	if o.small.add(b) {
-		if !o.small.isFull() {
+		if o.buffered = scanned; !o.small.isFull() {
 			return nil
 		}
 		return o.flush(ctx)
@@ -70,24 +76,20 @@ func (o *output) add(ctx context.Context, b executor.Batch) error {
 	if err := o.flush(ctx); err != nil {
 		return err
 	}
-	return o.hand(ctx, b)
+	return o.hand(ctx, b, scanned)
 }
 
 // flush hands over the small batches that wait for others.
 func (o *output) flush(ctx context.Context) error {
 	if b := o.small.flush(); b.Rows > 0 {
-		return o.hand(ctx, b)
+		return o.hand(ctx, b, o.buffered)
 	}
 	return nil
 }
 
 // hand gives a batch to the sink, which may take its time: so it is called without the slot.
-func (o *output) hand(ctx context.Context, b executor.Batch) error {
+func (o *output) hand(ctx context.Context, b executor.Batch, scanned *coprocessor.KeyRange) error {
 	o.slot.give()
-	var scanned *coprocessor.KeyRange
-	if o.scanned != nil {
-		scanned = o.scanned()
-	}
 	if err := o.sink.take(b, scanned); err != nil {
 		return sinkError{err}
 	}
