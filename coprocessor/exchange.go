@@ -17,26 +17,40 @@ import (
 )
 
 // SplitSender splits d into the ExchangeSender at its root and the plan below it. Both are nil if the root is not an
-// ExchangeSender.
+// ExchangeSender. An intermediate output channel of d belongs to the sender.
 func SplitSender(d *tipb.DAGRequest) (sender *tipb.ExchangeSender, below *tipb.DAGRequest) {
 	n := len(d.Executors)
 	if n < 2 || d.Executors[n-1].GetTp() != tipb.ExecType_TypeExchangeSender || d.Executors[n-1].ExchangeSender == nil {
 		return nil, nil
 	}
 	rest := *d
-	rest.Executors = d.Executors[:n-1]
+	rest.Executors, rest.IntermediateOutputChannels = d.Executors[:n-1], nil
 	return d.Executors[n-1].ExchangeSender, &rest
 }
 
-// StreamPartitioned runs the sending side of a hash exchange (shuffle) over one region.
-//
-//	scan -> ... -> ExchangeSender[hash(keys)] -> emit(partition, batch)
-//
-// It runs below like Stream, and partitions the rows by the keys of sender. emit is called by one goroutine at a time and takes
-// ownership of its batch. sent reports whether emit was called; if so, the request must not be retried.
+// StreamPartitioned is Partition for the plan of a Stream over one region.
 func (e *Endpoint) StreamPartitioned(
 	ctx context.Context, req *coprocessor.Request, sender *tipb.ExchangeSender, below *tipb.DAGRequest,
 	broadcasts []*executor.Broadcast, emit func(partition int, b executor.Batch) error,
+) (resp *coprocessor.Response, sent bool, err error) {
+	run := func(req *coprocessor.Request, sink func(executor.Batch) error) (*coprocessor.Response, error) {
+		return e.Stream(ctx, req, broadcasts, sink)
+	}
+	return e.Partition(ctx, req, sender, below, run, emit)
+}
+
+// PlanRunner runs the plan of a request and passes its batches to sink, as Stream and RunTask do.
+type PlanRunner func(req *coprocessor.Request, sink func(executor.Batch) error) (*coprocessor.Response, error)
+
+// Partition runs the sending side of an exchange (shuffle).
+//
+//	scan or receivers -> ... -> ExchangeSender[keys] -> emit(partition, batch)
+//
+// It has run execute below, and partitions the rows by the keys of sender. emit is called by one goroutine at a time and takes
+// ownership of its batch. sent reports whether emit was called; if so, the request must not be retried.
+func (e *Endpoint) Partition(
+	ctx context.Context, req *coprocessor.Request, sender *tipb.ExchangeSender, below *tipb.DAGRequest,
+	run PlanRunner, emit func(partition int, b executor.Batch) error,
 ) (resp *coprocessor.Response, sent bool, err error) {
 	location, err := timeZone(below.TimeZoneName, below.TimeZoneOffset)
 	if err != nil {
@@ -47,8 +61,7 @@ func (e *Endpoint) StreamPartitioned(
 		MaxAllowedPacket: below.GetMaxAllowedPacket(), Warnings: &expr.Warnings{}, Random: e.opts.Random, Now: e.opts.Now, Err: ctx.Err,
 		Wasm: e.wasmEnv(ctx, e.opts.Memory.Query(e.memoryMax.Load())),
 	}}
-	partitions := len(sender.EncodedTaskMeta)
-	rows, err := executor.NewHashPartitioner(sender, sender.AllFieldTypes, partitions, env, func(i int, b executor.Batch) error {
+	rows, err := executor.NewPartitioner(sender, env, func(i int, b executor.Batch) error {
 		sent = true
 		return emit(i, b)
 	})
@@ -60,7 +73,7 @@ func (e *Endpoint) StreamPartitioned(
 		return nil, false, err
 	}
 	var mu sync.Mutex
-	resp, err = e.Stream(ctx, &own, broadcasts, func(b executor.Batch) error {
+	resp, err = run(&own, func(b executor.Batch) error {
 		if len(b.Cols) != len(sender.AllFieldTypes) {
 			return fmt.Errorf("exchange expects %d columns, got %d", len(sender.AllFieldTypes), len(b.Cols))
 		}
@@ -78,8 +91,8 @@ func (e *Endpoint) StreamPartitioned(
 //
 //	ExchangeReceivers -> Join, Aggregation, ... -> sink
 //
-// All leaves must be ExchangeReceivers. receive(i) returns the input of the i-th one. A batch passed to sink is valid until sink
-// returns. The response is like that of Stream.
+// All leaves must be ExchangeReceivers. receive(i) returns the input of the i-th one, which may be the source of a broadcast. A
+// batch passed to sink is valid until sink returns. The response is like that of Stream.
 func (e *Endpoint) RunTask(
 	ctx context.Context, req *coprocessor.Request, receive func(i int) (executor.Operator, error), sink func(executor.Batch) error,
 ) (*coprocessor.Response, error) {
@@ -131,7 +144,9 @@ func (t *exchangeTask) open(receive func(i int) (executor.Operator, error)) (err
 			return nil, fmt.Errorf("leaf of an exchange task must be an exchange receiver, got %s", e.GetTp())
 		}
 		in, err := receive(receivers)
-		receivers++
+		if receivers++; executor.IsBroadcast(in) { // it never waits, and a join must see it to share its hash table
+			return in, err
+		}
 		return slotReleasingInput{in, t.slot}, err
 	}, t.env)
 	if err != nil {

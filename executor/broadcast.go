@@ -162,3 +162,6 @@ func broadcastOf(in Operator) *Broadcast {
 	}
 	return nil
 }
+
+// IsBroadcast reports whether op is the Source of a Broadcast.
+func IsBroadcast(op Operator) bool { return broadcastOf(op) != nil }

@@ -42,6 +42,7 @@ const (
 	IndexJoin
 	BatchedJoin
 	BroadcastJoin
+	RangeBroadcast
 	ExchangeJoin
 	RuntimeFilter
 
@@ -79,6 +80,13 @@ const (
 	TopNPushdown
 	TopNBelowJoin
 	OwnWritesPushdown
+
+	// Exchanges between stores.
+
+	ExchangeStages
+	ExchangeRuntimeFilter
+	ExchangeElimination
+	RangeExchange
 )
 
 var ruleNames = [...]string{
@@ -114,6 +122,7 @@ var ruleNames = [...]string{
 	IndexJoin:                   "index_join",
 	BatchedJoin:                 "batched_join",
 	BroadcastJoin:               "broadcast_join",
+	RangeBroadcast:              "range_broadcast",
 	ExchangeJoin:                "exchange_join",
 	RuntimeFilter:               "runtime_filter",
 	AggregationElimination:      "aggregation_elimination",
@@ -145,4 +154,8 @@ var ruleNames = [...]string{
 	TopNPushdown:                "top_n_pushdown",
 	TopNBelowJoin:               "top_n_below_join",
 	OwnWritesPushdown:           "own_writes_pushdown",
+	ExchangeStages:              "exchange_stages",
+	ExchangeRuntimeFilter:       "exchange_runtime_filter",
+	ExchangeElimination:         "exchange_elimination",
+	RangeExchange:               "range_exchange",
 }

@@ -35,7 +35,7 @@ func NewClient(conn grpc.ClientConnInterface) *Client {
 // or the store began anew.
 const putsMax = 3
 
-// Query runs a DAG request and hands its batches to sink, each for the time of a call. given are the rows of the plan's
+// Query runs a DAG request and hands its batches to sink, which owns them. given are the rows of the plan's
 // receivers, which go to the store with the first request that needs them there. An error is the sink's, executor.ErrNoRoom
 // where the store does not take the rows, or that of a broken call. With the latter, a region error or a lock, the range in
 // the response, if there is one, is what the batches so far answer for, nil where that is not known.

@@ -20,51 +20,69 @@ import (
 	"github.com/scree-db/scree/executor"
 )
 
-// sendRows serves a DoGet whose plan ends with an ExchangeSender, the sending side of a hash shuffle:
+// sendRows serves a DoGet whose plan ends with an ExchangeSender, the sending side of a shuffle:
 //
-//	ExchangeSender(hash) <- ... <- scan of a local region
-//
-// Each task meta of the sender identifies a destination by its store (server_id), its task ID, and the receiver's index in that
-// task (partition_id). The client receives only the final response, after all tasks have their rows. If the request fails after
-// some rows were sent, the status is Aborted and the client must not retry it.
+//	ExchangeSender <- ... <- scan of a local region
 func (s *Service) sendRows(req *copb.Request, broadcasts []*executor.Broadcast, stream flight.FlightService_DoGetServer) error {
-	if s.d.Peer == nil {
-		return status.Error(codes.Unimplemented, "row exchange is not enabled on this store")
-	}
 	d, err := coprocessor.DecodePlan(req)
 	if err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
+	ctx := stream.Context()
+	run := func(sender *tipb.ExchangeSender, below *tipb.DAGRequest, out *outlets) (*copb.Response, bool, error) {
+		return s.d.Coprocessor.StreamPartitioned(ctx, req, sender, below, broadcasts, out.write)
+	}
+	resp, err := s.partition(ctx, d, stream, run)
+	if err != nil {
+		return err
+	}
+	return sendResponse(stream, resp)
+}
+
+// partition has run execute the plan below the ExchangeSender at the root of d, and sends the rows to the sender's destinations.
+//
+// Each task meta of the sender identifies a destination by its store (server_id), its task ID, and the receiver's index in that
+// task (partition_id). If d has an intermediate output channel, its columns of all rows are also written to client. partition
+// returns when all tasks have their rows. Its error is a status. After Aborted, rows may have been sent, and the client must not
+// retry the request.
+func (s *Service) partition(
+	ctx context.Context, d *tipb.DAGRequest, client flight.DataStreamWriter,
+	run func(sender *tipb.ExchangeSender, below *tipb.DAGRequest, out *outlets) (resp *copb.Response, sent bool, err error),
+) (*copb.Response, error) {
+	if s.d.Peer == nil {
+		return nil, status.Error(codes.Unimplemented, "row exchange is not enabled on this store")
+	}
 	sender, below := coprocessor.SplitSender(d)
-	if sender == nil || sender.Tp != tipb.ExchangeType_Hash {
-		return status.Error(codes.InvalidArgument, "the plan must end with a hash ExchangeSender")
+	if sender == nil || sender.Tp != tipb.ExchangeType_Hash && sender.Tp != executor.RangeExchange {
+		return nil, status.Error(codes.InvalidArgument, "the plan must end with an ExchangeSender by hash or by range")
 	}
-	if err := checkFields(sender.AllFieldTypes); err != nil {
-		return status.Error(codes.InvalidArgument, err.Error())
-	}
-	ctx, cancel := context.WithCancel(stream.Context())
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // aborts unfinished streams
 	out := &outlets{s: s, ctx: ctx, fields: sender.AllFieldTypes}
-	if err := out.addDestinations(sender.EncodedTaskMeta); err != nil {
-		return status.Error(codes.InvalidArgument, err.Error())
+	err := errors.Join(checkFields(sender.AllFieldTypes), out.addDestinations(sender.EncodedTaskMeta))
+	if err == nil {
+		err = out.addReturned(d.IntermediateOutputChannels, client)
 	}
-	resp, sent, err := s.d.Coprocessor.StreamPartitioned(ctx, req, sender, below, broadcasts, out.write)
+	if err != nil {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
+	}
+	resp, sent, err := run(sender, below, out)
 	if err == nil && (resp.RegionError != nil || resp.Locked != nil) && sent {
 		err = errors.New("the region changed while its rows were being sent")
 	}
 	if err == nil {
 		err = out.finish()
 	}
-	if err == nil && d.GetCollectExecutionSummaries() {
-		err = out.summarize(resp)
+	if err == nil {
+		err = out.summarize(resp, d.GetCollectExecutionSummaries())
 	}
 	switch {
 	case err == nil:
-		return sendResponse(stream, resp)
+		return resp, nil
 	case ctx.Err() != nil:
-		return asStatus(ctx.Err())
+		return nil, asStatus(ctx.Err())
 	}
-	return status.Error(codes.Aborted, err.Error())
+	return nil, status.Error(codes.Aborted, err.Error())
 }
 
 // outlets holds the destinations of an exchange, indexed by partition.
@@ -73,6 +91,9 @@ type outlets struct {
 	ctx    context.Context
 	fields []*tipb.FieldType
 	list   []*outlet
+	// returned are the columns that also go to client, which builds runtime filters from them.
+	returned []uint32
+	client   *physicalWriter
 	// Totals sent so far. bytes counts only data sent to other stores.
 	rows, batches, bytes uint64
 }
@@ -98,7 +119,34 @@ func (o *outlets) addDestinations(metas [][]byte) error {
 	return nil
 }
 
+func (o *outlets) addReturned(channels []*tipb.IntermediateOutputChannel, client flight.DataStreamWriter) error {
+	if len(channels) == 0 {
+		return nil
+	}
+	if o.returned = channels[0].GetOutputOffsets(); len(channels) > 1 || len(o.returned) == 0 {
+		return errors.New("an exchange has at most one intermediate output channel, which must have columns")
+	}
+	var fields []*tipb.FieldType
+	for _, at := range o.returned {
+		if int(at) >= len(o.fields) {
+			return fmt.Errorf("returned column %d of %d", at, len(o.fields))
+		}
+		fields = append(fields, o.fields[at])
+	}
+	o.client = newPhysicalWriter(client, typesOf(fields))
+	return nil
+}
+
 func (o *outlets) write(partition int, b executor.Batch) error {
+	if o.client != nil {
+		keys := executor.Batch{Rows: b.Rows}
+		for _, at := range o.returned {
+			keys.Cols = append(keys.Cols, b.Cols[at])
+		}
+		if err := o.client.write(keys, nil); err != nil {
+			return err
+		}
+	}
 	to := o.list[partition]
 	o.rows += uint64(b.Rows)
 	o.batches++
@@ -159,16 +207,24 @@ func (o *outlets) finish() error {
 	return nil
 }
 
-// summarize appends the sender's statistics to the execution summaries in resp.
-func (o *outlets) summarize(resp *copb.Response) error {
+// summarize adds to resp the number of returned rows, and the sender's execution summary if that is wanted.
+func (o *outlets) summarize(resp *copb.Response, wantsSummary bool) error {
+	if o.client == nil && !wantsSummary {
+		return nil
+	}
 	sel := new(tipb.SelectResponse)
 	if err := sel.Unmarshal(resp.Data); err != nil {
 		return fmt.Errorf("decode response: %w", err)
 	}
-	sel.ExecutionSummaries = append(sel.ExecutionSummaries, &tipb.ExecutorExecutionSummary{
-		NumProducedRows: &o.rows, NumIterations: &o.batches,
-		TiflashNetworkSummary: &tipb.TiFlashNetWorkSummary{InnerZoneSendBytes: &o.bytes},
-	})
+	if o.client != nil {
+		sel.OutputCounts = []int64{int64(o.rows)}
+	}
+	if wantsSummary {
+		sel.ExecutionSummaries = append(sel.ExecutionSummaries, &tipb.ExecutorExecutionSummary{
+			NumProducedRows: &o.rows, NumIterations: &o.batches,
+			TiflashNetworkSummary: &tipb.TiFlashNetWorkSummary{InnerZoneSendBytes: &o.bytes},
+		})
+	}
 	var err error
 	resp.Data, err = sel.Marshal()
 	return err

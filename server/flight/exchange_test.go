@@ -188,3 +188,34 @@ func TestExchangeCancelled(t *testing.T) {
 	require.Error(t, r.err)
 	s.eventually(func() bool { return s.endpoint.Running() == 0 && s.sides.Used() == 0 })
 }
+
+// A sender returns the columns of its intermediate output channel for all rows, and refuses a channel with other columns.
+func TestExchangeReturnsKeys(t *testing.T) {
+	const rows = 40
+	_, e := newExchangeServer(t, rows)
+	ctx := context.Background()
+	r := startTask(ctx, t, e, intType, collectNumbers)
+	send := func(offsets ...uint32) (keys []int64, err error) {
+		req, plan := senderRequest(t, intType, []uint64{2}, r.id), new(tipb.DAGRequest)
+		require.NoError(t, plan.Unmarshal(req.Data))
+		plan.IntermediateOutputChannels = []*tipb.IntermediateOutputChannel{{ExecutorIdx: 1, OutputOffsets: offsets}}
+		req.Data, err = plan.Marshal()
+		require.NoError(t, err)
+		_, err = e.RunSender(ctx, req, nil, func(b executor.Batch) error {
+			keys = append(keys, b.Cols[0].(*array.Int64).Int64Values()...)
+			return nil
+		})
+		return keys, err
+	}
+	for _, offsets := range [][]uint32{{}, {1}} {
+		_, err := send(offsets...)
+		require.Equal(t, codes.InvalidArgument, status.Code(err), offsets)
+	}
+	keys, err := send(0)
+	require.NoError(t, err)
+	r.complete <- 0
+	close(r.complete)
+	<-r.done
+	require.Equal(t, upTo(rows), keys)
+	require.Equal(t, keys, r.got)
+}

@@ -30,6 +30,8 @@ const (
 	givenWithWritesHeader = "scree-given-with-writes"
 	// ExchangeHeader, with any value, says that the plan ends with an ExchangeSender: the rows go to tasks on other stores.
 	ExchangeHeader = "scree-exchange"
+	// versionHeader, in the response to DoExchange, is the store's dag.ExchangeVersion. Stores of version 1 do not send it.
+	versionHeader = "scree-exchange-version"
 )
 
 // givenHeaderFor returns the header that names the receivers' rows in a request of type tp.
@@ -56,11 +58,7 @@ func (s *Service) getPhysical(h metadata.MD, ticket []byte, stream flight.Flight
 	if err != nil {
 		return err
 	}
-	plan, _, err := dag.SplitWrites(req.Tp, req.Data)
-	if err != nil {
-		return status.Error(codes.InvalidArgument, err.Error())
-	}
-	given, err := s.sides.take(h.Get(givenHeaderFor(req.Tp)), plan)
+	given, err := s.takeGiven(h, req)
 	if err != nil {
 		return err
 	}
@@ -86,6 +84,15 @@ func (s *Service) getPhysical(h metadata.MD, ticket []byte, stream flight.Flight
 		return asStatus(err)
 	}
 	return sendResponse(stream, resp)
+}
+
+// takeGiven finds the rows that the headers name for the receivers of a request. The caller releases them.
+func (s *Service) takeGiven(h metadata.MD, req *copb.Request) (*taken, error) {
+	plan, _, err := dag.SplitWrites(req.Tp, req.Data)
+	if err != nil {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
+	}
+	return s.sides.take(h.Get(givenHeaderFor(req.Tp)), plan)
 }
 
 // sendResponse sends the last message.

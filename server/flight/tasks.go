@@ -11,10 +11,13 @@ import (
 	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow/flight"
+	copb "github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/tipb/go-tipb"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/executor"
 )
@@ -33,8 +36,9 @@ type tasks struct {
 // task holds the inboxes of a plan's receivers.
 type task struct{ inputs []*inbox }
 
-// open creates the task for a plan and registers it under a random, unguessable ID.
-func (t *tasks) open(d *tipb.DAGRequest, memory *executor.Memory) (id int64, made *task, err error) {
+// open creates the task for a plan and registers it under a random, unguessable ID. The last receivers, as many as there
+// are broadcasts, get no inbox.
+func (t *tasks) open(d *tipb.DAGRequest, broadcasts int, memory *executor.Memory) (id int64, made *task, err error) {
 	made = &task{}
 	for _, e := range d.Executors {
 		if e.GetTp() == tipb.ExecType_TypeExchangeReceiver {
@@ -45,6 +49,10 @@ func (t *tasks) open(d *tipb.DAGRequest, memory *executor.Memory) (id int64, mad
 			made.inputs = append(made.inputs, newInbox(fields, memory))
 		}
 	}
+	if broadcasts > len(made.inputs) {
+		return 0, nil, fmt.Errorf("rows for %d of %d receivers", broadcasts, len(made.inputs))
+	}
+	made.inputs = made.inputs[:len(made.inputs)-broadcasts]
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for id == 0 || t.byID[id] != nil {
@@ -81,10 +89,12 @@ func (t *tasks) input(id int64, receiver int) (*inbox, error) {
 
 // DoExchange implements flight.FlightServer. It runs a task with this protocol:
 //
-//   - The client's first message carries a coprocessor.Request with the plan as its descriptor's command.
-//   - The server replies with the task's ID. From then on, stores may send rows to the task.
+//   - The client's first message carries a coprocessor.Request with the plan as its descriptor's command. GivenHeader names
+//     the rows of the plan's last receivers, which are the build sides of broadcast joins.
+//   - The server replies with versionHeader and the task's ID. From then on, stores may send rows to the task.
 //   - Each further client message is one byte: the index of a receiver whose rows have all been sent.
-//   - The server streams the result batches as for a DoGet with physical columns, followed by a coprocessor.Response.
+//   - The server streams the result batches as for a DoGet with physical columns, followed by a coprocessor.Response. If the
+//     plan ends with an ExchangeSender, the rows go to the tasks of the next stage instead; see partition.
 //   - The client closes its side of the stream.
 func (s *Service) DoExchange(stream flight.FlightService_DoExchangeServer) error {
 	first, err := stream.Recv()
@@ -99,11 +109,20 @@ func (s *Service) DoExchange(stream flight.FlightService_DoExchangeServer) error
 	if err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
-	id, t, err := s.tasks.open(d, s.d.Sides)
+	h, _ := metadata.FromIncomingContext(stream.Context())
+	given, err := s.takeGiven(h, req)
+	if err != nil {
+		return err
+	}
+	defer given.release()
+	id, t, err := s.tasks.open(d, len(given.list), s.d.Sides)
 	if err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
 	defer s.tasks.close(id)
+	if err := stream.SetHeader(metadata.Pairs(versionHeader, strconv.Itoa(dag.ExchangeVersion))); err != nil {
+		return err
+	}
 	if err := stream.Send(&flight.FlightData{AppMetadata: strconv.AppendInt(nil, id, 10)}); err != nil {
 		return err
 	}
@@ -117,13 +136,7 @@ func (s *Service) DoExchange(stream flight.FlightService_DoExchangeServer) error
 		}
 		completed <- err
 	}()
-	var w *physicalWriter
-	resp, err := s.d.Coprocessor.RunTask(ctx, req, t.receiver, func(b executor.Batch) error {
-		if w == nil {
-			w = newPhysicalWriter(stream, typesIn(b))
-		}
-		return w.write(b, nil)
-	})
+	resp, err := s.runTask(ctx, req, d, t, given.rows(), stream)
 	if err != nil {
 		return asStatus(err)
 	}
@@ -133,12 +146,35 @@ func (s *Service) DoExchange(stream flight.FlightService_DoExchangeServer) error
 	return asStatus(<-completed) // until then, senders may still deliver rows that are no longer needed
 }
 
-// receiver returns the operator for the i-th receiver.
-func (t *task) receiver(i int) (executor.Operator, error) {
-	if i >= len(t.inputs) {
-		return nil, fmt.Errorf("receiver %d of %d", i, len(t.inputs))
+// runTask runs the plan d of a task, and sends its rows to the client or to the next stage.
+func (s *Service) runTask(
+	ctx context.Context, req *copb.Request, d *tipb.DAGRequest, t *task, given []*executor.Broadcast, client flight.DataStreamWriter,
+) (*copb.Response, error) {
+	receive := func(i int) (executor.Operator, error) {
+		switch n := len(t.inputs); {
+		case i < n:
+			return t.inputs[i], nil
+		case i < n+len(given):
+			return given[i-n].Source(), nil
+		}
+		return nil, fmt.Errorf("receiver %d of %d", i, len(t.inputs)+len(given))
 	}
-	return t.inputs[i], nil
+	run := func(req *copb.Request, sink func(executor.Batch) error) (*copb.Response, error) {
+		return s.d.Coprocessor.RunTask(ctx, req, receive, sink)
+	}
+	partition := func(sender *tipb.ExchangeSender, below *tipb.DAGRequest, out *outlets) (*copb.Response, bool, error) {
+		return s.d.Coprocessor.Partition(ctx, req, sender, below, run, out.write)
+	}
+	if sender, _ := coprocessor.SplitSender(d); sender != nil {
+		return s.partition(ctx, d, client, partition)
+	}
+	var w *physicalWriter
+	return run(req, func(b executor.Batch) error {
+		if w == nil {
+			w = newPhysicalWriter(client, typesIn(b))
+		}
+		return w.write(b, nil)
+	})
 }
 
 // readCompletions marks receivers as complete as the gateway reports them, until the gateway closes its side of the stream.

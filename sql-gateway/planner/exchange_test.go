@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
-	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 )
 
@@ -24,7 +24,7 @@ func TestExchangePlansRunInGateway(t *testing.T) {
 		}
 		w := newStar(t, facts, drawRows(rt, "d", 2, 8, true), drawRows(rt, "e", 2, 8, false))
 		query := drawStarQuery(rt)
-		w.vars[physical.VarBroadcast] = "OFF"
+		w.vars[physical.VarBroadcast] = rapid.SampledFrom([]string{"OFF", "ON"}).Draw(rt, "broadcast")
 		want, err := w.query(query)
 		require.NoError(rt, err, query)
 		w.vars["tidb_allow_mpp"], w.vars["tidb_enforce_mpp"], w.vars[sysvar.ExchangeStores] = "ON", "ON", "3"
@@ -70,9 +70,31 @@ func TestOperatorsAboveExchangeAggregationArePushedDown(t *testing.T) {
 		explainText(q))
 }
 
-// A small number of groups is merged in the gateway instead of being exchanged.
-func TestExchangeAggregationNeedsManyGroups(t *testing.T) {
-	for groups, want := range map[float64]bool{10: false, 1e4: false, 5e6: true, 1e7: true} {
-		require.Equal(t, want, cost.ExchangeGroupsPays(1e7, groups, 3), "%g groups", groups)
+// The cost model chooses an exchange where it saves the gateway more than it adds, and sends as little as it can.
+func TestExchangePlanShapes(t *testing.T) {
+	w := newStar(t, nil, nil, nil)
+	w.ddl("CREATE TABLE line (o INT, n INT, v INT, PRIMARY KEY (o, n))")
+	w.rows["f"], w.rows["d"], w.rows["e"], w.rows["line"] = 1e7, 1e7, 20, 4e7
+	w.vars["tidb_allow_mpp"], w.vars[sysvar.ExchangeStores] = "ON", "3"
+	for _, c := range []struct {
+		why, query string
+		exchanges  int
+		shape      string
+	}{
+		{"few groups are merged in the gateway", "SELECT COUNT(*) FROM f JOIN e ON f.a = e.x GROUP BY e.y", 0, ""},
+		{"a runtime filter leaves few rows",
+			"SELECT SUM(s) FROM e JOIN (SELECT a, SUM(b) s FROM f GROUP BY a) g ON g.a = e.x", 0, `in\(\S*f\.a, `},
+		{"a limit stops a join early", "SELECT f.id FROM f JOIN d ON f.a = d.x LIMIT 5", 0, ""},
+		{"groups by the first key column stay on their stores", "SELECT SUM(v) s FROM line GROUP BY o ORDER BY s LIMIT 3", 1,
+			`(?s)TopN\S+ +\S+  cop.*RangePartition, Range Col: \S*line\.o.*HashAgg\S+ +\S+  cop`},
+		{"groups by a join key need no further exchange",
+			"SELECT COUNT(DISTINCT f.b, d.y) s, MAX(d.y) FROM f JOIN d ON f.a = d.x GROUP BY f.a ORDER BY s LIMIT 3", 2,
+			`(?s)TopN\S+ +\S+  cop.*HashAgg\S+ +\S+  cop.*HashJoin\S+ +\S+  cop`},
+	} {
+		q, err := w.plan(c.query)
+		require.NoError(t, err, c.why)
+		text := explainText(q)
+		assert.Equal(t, c.exchanges, strings.Count(text, "ExchangeSender"), "%s\n%s", c.why, text)
+		assert.Regexp(t, c.shape, text, c.why)
 	}
 }

@@ -221,7 +221,7 @@ func (o *optimizer) optimize(query logical.Node, cols []*scalar.Column) (physica
 	if err != nil {
 		return nil, err
 	}
-	return o.physical.Arrange(p, cols), nil
+	return o.physical.Distribute(o.physical.Arrange(p, cols)), nil
 }
 
 // placeShared puts shared queries with one reference in its place, and plans the others.

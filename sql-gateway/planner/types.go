@@ -33,12 +33,12 @@ type (
 	ReadRequest   = exec.ReadRequest
 	// FindRequest is an index look-up for one store.
 	FindRequest = exec.FindRequest
-	// ExchangeRequest is a plan whose stores exchange rows.
-	ExchangeRequest = exec.ExchangeRequest
-	RunStats        = exec.RunStats
-	ReaderStats     = exec.ReaderStats
-	RowLock         = exec.RowLock
-	LockedTable     = exec.LockedTable
+	// Exchange is a running plan whose stores exchange rows.
+	Exchange    = exec.Exchange
+	RunStats    = exec.RunStats
+	ReaderStats = exec.ReaderStats
+	RowLock     = exec.RowLock
+	LockedTable = exec.LockedTable
 )
 
 // RowIDName is the name of the hidden column that identifies rows.

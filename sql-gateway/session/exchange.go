@@ -3,11 +3,12 @@ package session
 import (
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 
 	"github.com/scree-db/scree/codec/dag"
-	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -32,62 +33,72 @@ func (f functions) exchangeStores() string {
 }
 
 // Exchange implements planner.Exchanger.
-func (r reader) Exchange(ctx context.Context, req *planner.ExchangeRequest) (executor.Operator, error) {
+func (r reader) Exchange(ctx context.Context, opts distsql.ExchangeOptions) (planner.Exchange, error) {
 	txn, err := r.e.transaction(ctx)
 	if err != nil {
 		return nil, err
 	}
-	whole := &planner.ReadRequest{DAG: req.DAG, Fields: req.Fields, Stats: req.Stats}
-	m := &measuredExchange{}
-	out := &distsql.ExchangeRequest{Request: *m.request(r, txn.Txn, whole), Order: req.Order}
-	out.OneStore = r.e.enforcesExchange()
-	for _, in := range req.Inputs {
-		if err := tables(r).checkSchemaTS(in.Table); err != nil {
-			return nil, err
-		}
-		corrections, err := r.indexCorrections(ctx, txn, in.ReadRequest)
-		if err != nil {
-			return nil, err
-		}
-		writes, ok := r.writesToSend(txn.Txn, in.Ranges, dag.MaxWriteBytes)
-		if !ok || len(corrections) > 0 {
-			return nil, errOwnWrites
-		}
-		read := m.request(r, txn.Txn, in.ReadRequest)
-		if len(writes) > 0 { // only the leaders' stores run tasks, which shows that they accept writes
-			read.Writes, read.From = writes, kvclient.FromLeader
-		}
-		read.Env = nil // no gateway fallback for joins that exceed a store's memory
-		out.Inputs = append(out.Inputs, distsql.ExchangeInput{Request: *read, Keys: in.Keys, Types: in.Types})
+	opts.OneStore = r.e.enforcesExchange()
+	for _, ranges := range opts.Ranges {
+		opts.HasWrites = opts.HasWrites || slices.ContainsFunc(ranges, txn.HasWrites)
 	}
-	m.Operator, err = distsql.Exchange(ctx, r.e.s.srv.client, out)
-	return m, err
+	x, err := distsql.NewExchange(ctx, r.e.s.srv.client, opts)
+	if err != nil {
+		return nil, err
+	}
+	return &exchange{Exchange: x, r: r, txn: txn}, nil
 }
 
-// measuredExchange wraps an exchange operator. On Close it adds the statistics of the exchange and its inputs to those of EXPLAIN
-// ANALYZE.
-type measuredExchange struct {
-	executor.Operator
+// exchange adds the statement's transaction and settings to the requests of an MPP query. On Close it adds their statistics to
+// those of EXPLAIN ANALYZE.
+type exchange struct {
+	*distsql.Exchange
+	r    reader
+	txn  *transaction.Transaction
 	from []*distsql.Stats
 	to   []*planner.ReaderStats
 }
 
-func (m *measuredExchange) request(r reader, txn *kvclient.Txn, req *planner.ReadRequest) *distsql.Request {
-	out := r.request(txn, req)
-	if g := r.e.s.groups.running.Load(); g != nil {
-		out.Governor = g
-	}
+func (x *exchange) request(req *planner.ReadRequest) *distsql.Request {
+	out := x.r.governedRequest(x.txn.Txn, req)
+	out.Env = nil // the whole exchange falls back to the gateway, not a single request
 	if req.Stats != nil {
 		out.Stats = new(distsql.Stats)
-		m.from, m.to = append(m.from, out.Stats), append(m.to, req.Stats)
+		x.from, x.to = append(x.from, out.Stats), append(x.to, req.Stats)
 	}
 	return out
 }
 
-func (m *measuredExchange) Close() error {
-	err := m.Operator.Close()
-	for i, from := range m.from {
-		addStats(m.to[i], from)
+// Start implements planner.Exchange.
+func (x *exchange) Start(req *planner.ReadRequest, receivers int, to *distsql.Destination) (*distsql.Stage, error) {
+	return x.Exchange.Start(x.request(req), receivers, to)
+}
+
+// Scan implements planner.Exchange.
+func (x *exchange) Scan(ctx context.Context, req *planner.ReadRequest, to *distsql.Destination) error {
+	if err := tables(x.r).checkSchemaTS(req.Table); err != nil {
+		return err
+	}
+	corrections, err := x.r.indexCorrections(ctx, x.txn, req)
+	if err != nil {
+		return err
+	}
+	writes, ok := x.r.writesToSend(x.txn.Txn, req.Ranges, dag.MaxWriteBytes)
+	if !ok || len(corrections) > 0 {
+		return errOwnWrites
+	}
+	read := x.request(req)
+	if len(writes) > 0 { // only the leaders' stores run tasks, which shows that they accept writes
+		read.Writes, read.From = writes, kvclient.FromLeader
+	}
+	return x.Exchange.Scan(read, to)
+}
+
+// Close implements planner.Exchange.
+func (x *exchange) Close() error {
+	err := x.Exchange.Close()
+	for i, from := range x.from {
+		addStats(x.to[i], from)
 	}
 	return err
 }

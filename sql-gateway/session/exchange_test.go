@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
+	"github.com/pingcap/tipb/go-tipb"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/column"
@@ -23,10 +24,13 @@ import (
 // atomic.
 type failingStores struct {
 	kvclient.Dialer
-	sends     atomic.Bool  // fail the response to SendRows
+	sends     atomic.Bool  // fail the response to RunSender
 	taskBytes atomic.Int64 // fail a task once bytes exceeds this limit
 	bytes     atomic.Int64 // result bytes of all tasks so far
 	broken    atomic.Int64
+
+	version1    atomic.Bool // tasks report the first version of the exchange protocol
+	ignoresKeys atomic.Bool // senders return no keys, as in that version
 }
 
 func (d *failingStores) Dial(ctx context.Context, addr string) (kvclient.Store, error) {
@@ -42,10 +46,22 @@ type failingStore struct {
 	d *failingStores
 }
 
-func (s failingStore) SendRows(
-	ctx context.Context, req *coprocessor.Request, broadcasts []*executor.Broadcast,
+func (s failingStore) RunSender(
+	ctx context.Context, req *coprocessor.Request, broadcasts []*executor.Broadcast, sink func(executor.Batch) error,
 ) (*coprocessor.Response, error) {
-	resp, err := s.Store.SendRows(ctx, req, broadcasts)
+	if s.d.ignoresKeys.Load() {
+		plan, older := new(tipb.DAGRequest), *req
+		err := plan.Unmarshal(req.Data)
+		if err == nil && plan.IntermediateOutputChannels != nil {
+			s.d.broken.Add(1)
+			plan.IntermediateOutputChannels = nil
+			older.Data, err = plan.Marshal()
+		}
+		if req = &older; err != nil {
+			return nil, err
+		}
+	}
+	resp, err := s.Store.RunSender(ctx, req, broadcasts, sink)
 	if err == nil && s.d.sends.Load() {
 		s.d.broken.Add(1)
 		return nil, errLostMessage
@@ -53,10 +69,17 @@ func (s failingStore) SendRows(
 	return resp, err
 }
 
-func (s failingStore) RunTask(
-	ctx context.Context, req *coprocessor.Request, ready func(int64), complete <-chan int, sink func(executor.Batch) error,
+func (s failingStore) RunStageTask(
+	ctx context.Context, req *coprocessor.Request, broadcasts []*executor.Broadcast,
+	ready func(int64, int), complete <-chan int, sink func(executor.Batch) error,
 ) (*coprocessor.Response, error) {
-	return s.Store.RunTask(ctx, req, ready, complete, func(b executor.Batch) error {
+	if s.d.version1.Load() {
+		s.d.broken.Add(1)
+		return s.Store.RunStageTask(ctx, req, broadcasts, func(id int64, _ int) { ready(id, 1) }, complete, func(executor.Batch) error {
+			return nil // the result is wrong if the gateway relies on this task
+		})
+	}
+	return s.Store.RunStageTask(ctx, req, broadcasts, ready, complete, func(b executor.Batch) error {
 		if s.d.bytes.Add(column.Size(b)) > s.d.taskBytes.Load() {
 			s.d.broken.Add(1)
 			return errLostMessage
@@ -66,7 +89,7 @@ func (s failingStore) RunTask(
 }
 
 // If a store fails during an exchange, the gateway falls back to joining the tables itself. If result rows have already been sent,
-// the statement fails instead. It never returns too few or too many rows.
+// the statement fails instead. It never returns too few or too many rows. The same holds for stores that lack a feature.
 func TestStoreDiesDuringExchange(t *testing.T) {
 	stores := &failingStores{Dialer: testFlushes.Dialer}
 	stores.taskBytes.Store(math.MaxInt64)
@@ -109,6 +132,20 @@ func TestStoreDiesDuringExchange(t *testing.T) {
 	stores.sends.Store(false)
 	stores.taskBytes.Store(0)
 	until(same)
+
+	stores.taskBytes.Store(math.MaxInt64)
+	mustExec(t, db, "analyze table l, r")
+	conn.exec(t, "set scree_disabled_optimizations = 'size_thresholds,index_join,broadcast_join,eager_aggregation'")
+	const staged = "select sum(c) from (select count(*) c from l join r on l.id = r.id where r.x = 3 group by l.id % 4) g"
+	for _, fault := range []*atomic.Bool{&stores.sends, &stores.version1, &stores.ignoresKeys} {
+		fault.Store(true)
+		until(func() bool {
+			require.EqualValues(t, 29, conn.ask(t, staged))
+			return true
+		})
+		fault.Store(false)
+	}
+	conn.exec(t, "set scree_disabled_optimizations = ''")
 
 	stores.taskBytes.Store(11 << 20) // the result has 12 MiB, of which about 8 MiB are buffered first
 	until(func() bool {

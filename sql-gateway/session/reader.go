@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
@@ -106,7 +107,7 @@ func (r reader) governedRequest(txn *kvclient.Txn, req *planner.ReadRequest) *di
 const fewRows = 2000
 
 func (r reader) request(txn *kvclient.Txn, req *planner.ReadRequest) *distsql.Request {
-	return &distsql.Request{
+	out := &distsql.Request{
 		DAG: req.DAG, Given: req.Given, Fields: req.Fields, Ranges: req.Ranges, TS: txn.ReadTS(), From: r.readFrom(resultSize(req)),
 		KeepOrder: req.KeepOrder, Desc: req.Desc, Few: req.Rows <= fewRows,
 		Concurrency: int(r.e.s.vars.At(sysvar.TiDBDistSQLScanConcurrency).Int),
@@ -115,6 +116,13 @@ func (r reader) request(txn *kvclient.Txn, req *planner.ReadRequest) *distsql.Re
 		Warn:        r.warn,
 		Tally:       &r.e.m.tally,
 	}
+	if len(req.Keyed) > 0 { // stores in this process share one hash table
+		out.AlwaysSplit = !r.e.expr.Enabled(optimization.SizeThresholds)
+		if _, remote := r.e.s.srv.client.ExchangeStores(r.e.ctx); remote || out.AlwaysSplit {
+			out.Keyed, out.KeyPrefix = req.Keyed, req.KeyPrefix
+		}
+	}
+	return out
 }
 
 // warn records warnings from the stores. It is safe for concurrent use.

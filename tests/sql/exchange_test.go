@@ -23,7 +23,7 @@ var exchangeColumns = []string{"i INT", "u BIGINT UNSIGNED", "d DECIMAL(9,2)", "
 	"s VARCHAR(8) COLLATE utf8mb4_general_ci", "t DATE"}
 
 // newExchange starts three stores, creates the tables l and r with six regions each, and connects through a remote gateway.
-func newExchange(t *testing.T, o testcluster.Options) *sql.Conn {
+func newExchange(t *testing.T, o testcluster.Options) (*testcluster.Cluster, *sql.Conn) {
 	o.Stores = 3
 	c := testcluster.Start(t, o)
 	for n, table := range []string{"l", "r"} {
@@ -49,7 +49,7 @@ func newExchange(t *testing.T, o testcluster.Options) *sql.Conn {
 	conn, err := c.Remote().Conn(context.Background())
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, conn.Close()) })
-	return conn
+	return c, conn
 }
 
 // exchangeRows has the row count of each table. l is large enough for a broadcast join.
@@ -63,11 +63,12 @@ const (
 // TestExchangedJoins checks that MPP joins and aggregations return the same rows as those in the gateway.
 func TestExchangedJoins(t *testing.T) {
 	parallelSlow(t)
-	conn := newExchange(t, testcluster.Options{})
+	c, conn := newExchange(t, testcluster.Options{})
 	t.Run("each store has a part", func(t *testing.T) { testExchangeShares(t, conn) })
 	t.Run("keys of all types", func(t *testing.T) { testExchangedKeys(t, conn) })
 	t.Run("groups", func(t *testing.T) { testExchangedGroups(t, conn) })
 	t.Run("own writes", func(t *testing.T) { testExchangeOwnWrites(t, conn) })
+	t.Run("stages", func(t *testing.T) { testExchangeStages(t, c, conn) })
 }
 
 // TestExchangeWithTLS checks that exchanges between stores work with mutual TLS.
@@ -81,17 +82,19 @@ func TestExchangeWithTLS(t *testing.T) {
 	secure, err := certificate.OpenMutual(certificate.Files{CA: dir + "/ca.pem", Cert: cert, Key: key},
 		slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
-	testExchangeShares(t, newExchange(t, testcluster.Options{TLS: secure}))
+	_, conn := newExchange(t, testcluster.Options{TLS: secure})
+	testExchangeShares(t, conn)
 }
 
 // TestExchangeWithLittleMemory checks that under memory pressure stores spill received rows, or the join falls back to the gateway.
 func TestExchangeWithLittleMemory(t *testing.T) {
 	parallelSlow(t)
-	conn := newExchange(t, testcluster.Options{StoreMemory: executor.NewMemory(256 << 10)})
+	_, conn := newExchange(t, testcluster.Options{StoreMemory: executor.NewMemory(256 << 10)})
 	for _, query := range []string{
 		"SELECT COUNT(*), SUM(r.i), MAX(l.s), MIN(r.w) FROM l JOIN r ON l.id = r.id",
 		"SELECT l.id, r.id, l.s, r.s, l.w FROM l JOIN r ON l.u = r.u ORDER BY l.id, r.id LIMIT 100",
 		"SELECT w, s, COUNT(*), SUM(id) FROM l GROUP BY w, s ORDER BY w, s",
+		"SELECT COUNT(*), SUM(x.c) FROM (SELECT l.u, COUNT(*) c FROM l JOIN r ON l.id = r.id GROUP BY l.u) x JOIN r ON r.u = x.u",
 	} {
 		require.Equal(t, answers(t, conn, atGateway, []string{query}), answers(t, conn, exchanged, []string{query}), query)
 	}
@@ -99,7 +102,7 @@ func TestExchangeWithLittleMemory(t *testing.T) {
 
 // testExchangeShares waits until several stores each scan, send and join a partition of the rows. Leaders take time to balance.
 func testExchangeShares(t *testing.T, conn *sql.Conn) {
-	const query = "SELECT COUNT(*), SUM(r.i) FROM l JOIN r ON l.id = r.id"
+	const query = "SELECT COUNT(*), SUM(r.i) FROM l JOIN r ON l.id + 0 = r.id + 0"
 	require.Equal(t, answers(t, conn, atGateway, []string{query}), answers(t, conn, exchanged, []string{query}))
 	awaitPlan(t, conn, "EXPLAIN "+query,
 		`ExchangeSender_\d+\(Build\)\t\S+\tcop\[scree\]\t\tExchangeType: HashPartition, Hash Cols: \[`)

@@ -85,22 +85,25 @@ func (s observedStore) interrupted(
 	return &copb.Response{Range: done}, errors.New("the connection broke")
 }
 
-func (s observedStore) SendRows(ctx context.Context, req *copb.Request, given []*executor.Broadcast) (*copb.Response, error) {
-	resp, err := s.Store.SendRows(ctx, req, given)
+func (s observedStore) RunSender(
+	ctx context.Context, req *copb.Request, given []*executor.Broadcast, sink func(executor.Batch) error,
+) (*copb.Response, error) {
+	resp, err := s.Store.RunSender(ctx, req, given, sink)
 	if req.Tp == dag.RequestSelectWithWrites && err == nil && resp.OtherError == "" {
 		s.d.sends.Add(1)
 	}
 	return resp, err
 }
 
-func (s observedStore) RunTask(
-	ctx context.Context, req *copb.Request, ready func(int64), complete <-chan int, sink func(executor.Batch) error,
+func (s observedStore) RunStageTask(
+	ctx context.Context, req *copb.Request, given []*executor.Broadcast,
+	ready func(int64, int), complete <-chan int, sink func(executor.Batch) error,
 ) (*copb.Response, error) {
 	if s.d.refuse.Load() { // an older store decodes the data as a plan, whatever the type
 		old := *req
 		old.Tp, req = dag.RequestSelect, &old
 	}
-	return s.Store.RunTask(ctx, req, ready, complete, sink)
+	return s.Store.RunStageTask(ctx, req, given, ready, complete, sink)
 }
 
 // observedGateway starts a gateway that reaches the stores over Arrow Flight, through a writeObserver.

@@ -11,8 +11,6 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
-	"github.com/pingcap/kvproto/pkg/mpp"
-	"github.com/pingcap/tipb/go-tipb"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/scree-db/scree/codec/dag"
@@ -22,14 +20,19 @@ import (
 
 // Exchanger is the store's side of an MPP query, in which the stores exchange rows with each other.
 type Exchanger interface {
-	// SendRows runs a DAG request that ends with an ExchangeSender. It returns when the target tasks have received all rows. If it
-	// returns an error, some rows may have been sent. If the response has a region error or a lock, none have.
-	SendRows(ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast) (*coprocessor.Response, error)
-	// RunTask runs a plan whose ExchangeReceivers get their rows from other stores. It passes each output batch to sink, and the
-	// batch is valid only during that call. It calls ready with the task's ID once the task can receive rows. The caller sends the
-	// index of a receiver on complete when all its rows have been sent, and closes complete at the end.
-	RunTask(
-		ctx context.Context, req *coprocessor.Request, ready func(id int64), complete <-chan int, sink func(executor.Batch) error,
+	// RunSender runs a DAG request that ends with an ExchangeSender. It returns when the target tasks have received all rows. If it
+	// returns an error, some rows may have been sent. If the response has a region error or a lock, none have. sink receives and
+	// owns the batches of the plan's intermediate output channel.
+	RunSender(
+		ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast, sink func(executor.Batch) error,
+	) (*coprocessor.Response, error)
+	// RunStageTask runs a plan whose first ExchangeReceivers get their rows from other stores, and the others from given. sink
+	// receives and owns the output batches or, if the plan ends with an ExchangeSender, those of its intermediate output channel. It
+	// calls ready with the task's ID and the store's dag.ExchangeVersion once the task can receive rows. The caller sends the index
+	// of a receiver on complete when all its rows have been sent, and closes complete at the end.
+	RunStageTask(
+		ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast,
+		ready func(id int64, version int), complete <-chan int, sink func(executor.Batch) error,
 	) (*coprocessor.Response, error)
 	// InProcess reports whether the store runs in the caller's process and so shares its memory and CPUs.
 	InProcess() bool
@@ -38,214 +41,217 @@ type Exchanger interface {
 // ErrNoExchange means that the request cannot run as an exchange, usually because all rows are on one store.
 var ErrNoExchange = errors.New("distsql: there are no stores that could exchange rows")
 
-// ExchangeRequest is an MPP plan. Tasks on all involved stores run it, each over one hash partition of the input rows.
-type ExchangeRequest struct {
-	Request // the tasks' plan, with one receiver per input; the inputs supply the key ranges
-	Inputs  []ExchangeInput
-	// Order lists the indexes of the inputs in the order in which the plan reads them.
-	Order []int
+// ExchangeOptions describe an MPP query as a whole.
+type ExchangeOptions struct {
+	// Ranges has the key ranges of each scan. Tasks run on the stores that lead their regions.
+	Ranges [][]kvclient.KeyRange
+	// Rows is the estimated size of the largest input. A store has one task for each RowsPerTask of its part, within bounds.
+	Rows, RowsPerTask float64
+	// Version is the dag.ExchangeVersion that the plan needs.
+	Version int
+	// HasWrites says that some scan will carry uncommitted writes.
+	HasWrites bool
 	// OneStore runs the exchange even if all rows are on one store.
 	OneStore bool
 }
 
-// ExchangeInput is the scan that produces the rows of one receiver.
-type ExchangeInput struct {
-	Request
-	// Keys are the partitioning keys. The hash of their values, converted to Types, selects the task that receives a row. See
-	// executor.ExchangeTypes.
-	Keys  []*tipb.Expr
-	Types []*tipb.FieldType
+// Exchange is a running MPP query: a tree of stages. A stage is a plan that runs as several tasks, each over one partition of its
+// inputs. An input is a scan, with one request per region, or another stage:
+//
+//	gateway       Results
+//	stage         Join(Receiver 0, Receiver 1)
+//	stage           ExchangeSender(Aggregation(Receiver 0))
+//	each region       ExchangeSender(Scan)
+//	each region     ExchangeSender(Scan)
+//
+// One goroutine drives it from the top down. It starts a stage, and then feeds the stage's receivers in the order in which the plan
+// reads them. It waits for each but the last before it feeds the next, and may use the keys of one to filter the next. Finally it
+// calls Results.
+//
+// Region errors and locks are retried as in Select, provided that no rows of the region have been sent. Any other failure cancels
+// all work and fails the whole query.
+type Exchange struct {
+	client *kvclient.Client
+	opts   ExchangeOptions
+	// layout has the store of each task. It is the same for all stages, so rows that are partitioned by the same keys twice stay on
+	// their store the second time.
+	layout []taskStore
+
+	ctx     context.Context
+	cancel  context.CancelCauseFunc
+	running sync.WaitGroup
+	top     *selector // of the first stage
+	out     *stream
+	closing sync.Once // starts the goroutine that closes out
 }
 
-// Exchange starts a hash-partitioned exchange (an MPP shuffle) and returns an operator over the output of its tasks. The plan of a
-// shuffle join has this shape:
-//
-//	gateway       Exchange
-//	each task     Join(ExchangeReceiver 0, ExchangeReceiver 1)
-//	each region   ExchangeSender(hash of Keys, Scan of one input)
-//
-// The stores scan the inputs one at a time and send the rows directly to the tasks. The inputs' regions must be led by at least two
-// stores, unless OneStore is set. Otherwise Exchange returns ErrNoExchange.
-//
-// Region errors and locks are retried as in Select, provided that no rows of the region have been sent. Any other failure fails the
-// whole request. Close cancels the work in progress.
-func Exchange(ctx context.Context, c *kvclient.Client, req *ExchangeRequest) (executor.Operator, error) {
-	data, err := req.DAG.Marshal()
-	if err != nil {
-		return nil, fmt.Errorf("encode DAG: %w", err)
-	}
-	x := &exchange{req: req, selector: selector{req: &req.Request, data: data, client: c, taken: make(chan struct{}, 1)}}
-	if err := x.locate(ctx); err != nil {
-		return nil, err
-	}
-	x.ctx, x.cancel = context.WithCancel(ctx)
-	x.start()
-	return x, nil
+type taskStore struct {
+	id     uint64
+	client Store
 }
 
-// exchange is a selector whose batches come from MPP tasks instead of regions.
-//
-// It runs one goroutine per task and one that sends the inputs. regions and tasks are fixed before they start. The first error
-// cancels all of them, and the output stream is closed after all have returned.
-type exchange struct {
-	selector
-	req     *ExchangeRequest
-	regions [][]kvclient.Task // the region tasks of each input
-	tasks   []*storeTask
-	ready   chan *storeTask // each task is sent here once, when it can receive rows
-}
+// maxTasksPerStore bounds the tasks of a stage on one store. A task uses one CPU, if the store has one free.
+const maxTasksPerStore = 4
 
-// tasksPerStore is the number of MPP tasks on each store. A task uses one CPU, if the store has one free.
-const tasksPerStore = 4
-
-// storeTask is an MPP task on one store. The task's ready callback sets id before it sends the task on exchange.ready. Only
-// sendInputs sends on complete and closes it.
-type storeTask struct {
-	store    uint64
-	client   Store
-	id       int64
-	complete chan int
-}
-
-// locate finds the regions of the inputs and creates tasks on the stores that lead them.
-func (x *exchange) locate(ctx context.Context) error {
+// NewExchange chooses the stores of an MPP query. It returns ErrNoExchange unless at least two stores lead regions of the scans, or
+// OneStore is set. The caller closes the Exchange.
+func NewExchange(ctx context.Context, c *kvclient.Client, opts ExchangeOptions) (*Exchange, error) {
 	leaders := map[uint64]bool{}
-	for i := range x.req.Inputs {
-		regions, err := x.client.Tasks(ctx, x.client.NewBackoff(), x.req.Inputs[i].Ranges)
+	for _, ranges := range opts.Ranges {
+		regions, err := c.Tasks(ctx, c.NewBackoff(), ranges)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		for _, r := range regions {
 			leaders[r.Region.Leader.GetStoreId()] = true
 		}
-		x.regions = append(x.regions, regions)
 	}
-	if len(leaders) == 0 || len(leaders) == 1 && !x.req.OneStore {
-		return ErrNoExchange
+	if len(leaders) == 0 || len(leaders) == 1 && !opts.OneStore {
+		return nil, ErrNoExchange
 	}
+	x := &Exchange{client: c, opts: opts}
+	perStore := int(min(1+opts.Rows/float64(len(leaders))/opts.RowsPerTask, maxTasksPerStore))
 	for _, id := range slices.Sorted(maps.Keys(leaders)) {
-		st, err := x.client.Store(ctx, id)
+		st, err := c.Store(ctx, id)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		to, ok := st.(Store)
 		if !ok {
-			return ErrNoExchange
+			return nil, ErrNoExchange
 		}
-		for range tasksPerStore {
-			x.tasks = append(x.tasks, &storeTask{store: id, client: to, complete: make(chan int, len(x.req.Inputs))})
-		}
+		x.layout = append(x.layout, slices.Repeat([]taskStore{{id, to}}, perStore)...)
 	}
-	x.ready = make(chan *storeTask, len(x.tasks))
-	return nil
+	x.ctx, x.cancel = context.WithCancelCause(ctx)
+	x.out = &stream{batches: make(chan executor.Batch, streamDepth*len(x.layout))}
+	return x, nil
 }
 
-func (x *exchange) start() {
-	out := &stream{batches: make(chan executor.Batch, streamDepth*len(x.tasks))}
-	x.streams = []*stream{out}
-	var running sync.WaitGroup
-	var once sync.Once
-	run := func(f func() error) {
-		running.Add(1)
-		x.spawn(func() {
-			defer running.Done()
-			if err := executor.Guarded(f); err != nil {
-				once.Do(func() { out.err = err })
-				x.cancel()
-			}
-		})
-	}
-	for _, t := range x.tasks {
-		run(func() error { return x.runTask(t, out) })
-	}
-	run(x.sendInputs)
-	x.spawn(func() { running.Wait(); close(out.batches) })
-}
-
-func (x *exchange) runTask(t *storeTask, out *stream) error {
-	req := &coprocessor.Request{Tp: dag.RequestSelect, Data: x.data, StartTs: x.req.TS, Context: new(kvrpcpb.Context)}
-	if slices.ContainsFunc(x.req.Inputs, func(in ExchangeInput) bool { return len(in.Writes) > 0 }) {
-		// A store that would refuse the writes refuses this task, and so fails the exchange before it has produced rows.
-		req.Tp, req.Data = dag.RequestSelectWithWrites, dag.EncodeWithWrites(x.data, nil)
-	}
-	if g := x.req.Governor; g != nil {
-		req.Context.ResourceControlContext = g.Control()
-	}
-	ready := func(id int64) { t.id = id; x.ready <- t }
-	resp, err := t.client.RunTask(x.ctx, req, ready, t.complete, func(b executor.Batch) error { return x.deliver(b, out) })
-	switch {
-	case err != nil:
-		return fmt.Errorf("task on store %d: %w", t.store, err)
-	case resp.RegionError != nil:
-		return fmt.Errorf("task on store %d: %s", t.store, resp.RegionError)
-	case resp.OtherError != "":
-		return fmt.Errorf("task on store %d: %s", t.store, resp.OtherError)
-	}
-	x.recordShare(t.store, resp)
-	return x.finish(resp)
-}
-
-// sendInputs waits until all tasks are ready and then has the stores send the inputs, in the order of req.Order.
-func (x *exchange) sendInputs() error {
-	defer func() {
-		for _, t := range x.tasks {
-			close(t.complete)
-		}
-	}()
-	for range x.tasks {
-		select {
-		case <-x.ready:
-		case <-x.ctx.Done():
-			return context.Cause(x.ctx)
-		}
-	}
-	for _, i := range x.req.Order {
-		if err := x.sendInput(i); err != nil {
-			return err
-		}
-		for _, t := range x.tasks {
-			t.complete <- i
-		}
-	}
-	return nil
-}
-
-func (x *exchange) sendInput(i int) error {
-	in := &x.req.Inputs[i]
-	data, err := x.senderPlan(i)
+// guard runs f, and fails the query if f does.
+func (x *Exchange) guard(f func() error) error {
+	err := executor.Guarded(f)
 	if err != nil {
-		return err
+		x.cancel(err)
 	}
-	sending, ctx := errgroup.WithContext(x.ctx)
-	sending.SetLimit(cmp.Or(in.Concurrency, x.client.Concurrency()))
-	s := &selector{req: &in.Request, data: data, snap: x.client.Snapshot(in.TS).From(in.From), client: x.client, sends: true, ctx: ctx}
-	if in.Governor != nil {
-		s.snap.InGroup(in.Governor.Control)
-	}
-	for _, r := range x.regions[i] {
-		sending.Go(func() error { return s.run(r, nil) })
-	}
-	return sending.Wait()
+	return err
 }
 
-// senderPlan returns the encoded plan of input i, topped by an ExchangeSender that targets all tasks.
-func (x *exchange) senderPlan(i int) ([]byte, error) {
-	in := &x.req.Inputs[i]
-	sender := &tipb.ExchangeSender{Tp: tipb.ExchangeType_Hash, PartitionKeys: in.Keys, Types: in.Types, AllFieldTypes: in.Fields}
-	for _, t := range x.tasks {
-		meta, err := (&mpp.TaskMeta{ServerId: t.store, TaskId: t.id, PartitionId: int64(i)}).Marshal()
-		if err != nil {
-			return nil, fmt.Errorf("encode task: %w", err)
+// feed runs work, which sends all rows of an input, in the background. to is nil for the first stage.
+func (x *Exchange) feed(to *Destination, work func() error) {
+	x.running.Go(func() {
+		if x.guard(work) == nil && to != nil {
+			to.complete()
 		}
-		sender.EncodedTaskMeta = append(sender.EncodedTaskMeta, meta)
+	})
+}
+
+// newSelector prepares the requests for a plan, which is topped by an ExchangeSender unless to is nil.
+func (x *Exchange) newSelector(req *Request, to *Destination) (*selector, error) {
+	plan := req.DAG
+	if to != nil {
+		var err error
+		if plan, err = to.senderPlan(req); err != nil {
+			return nil, err
+		}
 	}
-	plan := *in.DAG
-	plan.Executors = append(slices.Clip(plan.Executors), &tipb.Executor{Tp: tipb.ExecType_TypeExchangeSender, ExchangeSender: sender})
 	data, err := plan.Marshal()
 	if err != nil {
 		return nil, fmt.Errorf("encode DAG: %w", err)
 	}
-	return data, nil
+	return &selector{
+		req: req, data: data, client: x.client, to: to, ctx: x.ctx, cancel: func() { x.cancel(nil) }, taken: make(chan struct{}, 1),
+	}, nil
+}
+
+// Start starts a stage whose plan has the given number of receivers for exchanged rows, and returns when these are ready. The rows
+// of the first stage, for which to is nil, are the results.
+func (x *Exchange) Start(req *Request, receivers int, to *Destination) (*Stage, error) {
+	s, err := x.newSelector(req, to)
+	if err != nil {
+		return nil, err
+	}
+	if to == nil {
+		x.top, s.streams = s, []*stream{x.out}
+	}
+	stage := &Stage{x: x}
+	stage.pending.Store(int32(receivers))
+	for _, store := range x.layout {
+		stage.tasks = append(stage.tasks, &storeTask{taskStore: store, complete: make(chan int, receivers)})
+	}
+	ready := make(chan int, len(stage.tasks))
+	x.feed(to, func() error {
+		var tasks errgroup.Group
+		for _, t := range stage.tasks {
+			tasks.Go(func() error { return x.guard(func() error { return x.runTask(s, t, ready) }) })
+		}
+		return tasks.Wait()
+	})
+	for range stage.tasks {
+		select {
+		case version := <-ready:
+			if version < x.opts.Version {
+				return nil, fmt.Errorf("%w: a store speaks version %d of the exchange protocol", ErrNoExchange, version)
+			}
+		case <-x.ctx.Done():
+			return nil, context.Cause(x.ctx)
+		}
+	}
+	return stage, nil
+}
+
+// runTask runs one task of a stage. It sends the store's version on ready when the task can receive rows.
+func (x *Exchange) runTask(s *selector, t *storeTask, ready chan<- int) error {
+	req := &coprocessor.Request{Tp: dag.RequestSelect, Data: s.data, StartTs: s.req.TS, Context: new(kvrpcpb.Context)}
+	if x.opts.HasWrites {
+		// A store that would refuse the writes refuses this task, and so fails the exchange before it has produced rows.
+		req.Tp, req.Data = dag.RequestSelectWithWrites, dag.EncodeWithWrites(s.data, nil)
+	}
+	if g := s.req.Governor; g != nil {
+		req.Context.ResourceControlContext = g.Control()
+	}
+	sink := func(b executor.Batch) error { return s.enqueue(b, x.out) }
+	if s.to != nil {
+		sink = s.to.takeKeys
+	}
+	onReady := func(id int64, version int) { t.task = id; ready <- version }
+	resp, err := t.client.RunStageTask(x.ctx, req, s.req.Given, onReady, t.complete, sink)
+	switch {
+	case err != nil:
+		return fmt.Errorf("task on store %d: %w", t.id, err)
+	case resp.RegionError != nil:
+		return fmt.Errorf("task on store %d: %s", t.id, resp.RegionError)
+	case resp.OtherError != "":
+		return fmt.Errorf("task on store %d: %s", t.id, resp.OtherError)
+	}
+	s.recordShare(t.id, resp)
+	return s.finish(resp)
+}
+
+// Scan has the stores run req over each region and send the rows to a destination. It does not wait for them.
+func (x *Exchange) Scan(req *Request, to *Destination) error {
+	s, err := x.newSelector(req, to)
+	if err != nil {
+		return err
+	}
+	regions, err := x.client.Tasks(x.ctx, x.client.NewBackoff(), req.Ranges)
+	if err != nil {
+		return err
+	}
+	s.snap = x.client.Snapshot(req.TS).From(req.From)
+	if req.Governor != nil {
+		s.snap.InGroup(req.Governor.Control)
+	}
+	x.feed(to, func() error {
+		s.splitBroadcasts(regions)
+		defer s.closeBroadcastParts()
+		var sending errgroup.Group
+		sending.SetLimit(cmp.Or(req.Concurrency, x.client.Concurrency()))
+		for _, r := range regions {
+			sending.Go(func() error { return x.guard(func() error { return s.askAll(r, nil) }) })
+		}
+		return sending.Wait()
+	})
+	return nil
 }
 
 // sendRows is a kvclient.Call that has a store send the rows of one region to the tasks. After a failed call, an unknown number of
@@ -257,61 +263,33 @@ func (s *selector) sendRows(
 	if !ok {
 		return nil, false, kvclient.Permanent(fmt.Errorf("%T does not exchange rows", st))
 	}
-	resp, err = store.SendRows(ctx, req, s.req.Given)
-	if err == nil && resp.RegionError == nil && resp.Locked == nil {
+	resp, err = store.RunSender(ctx, req, s.given(req.Ranges), s.to.takeKeys)
+	if err != nil {
+		return nil, true, err
+	}
+	if resp.RegionError == nil && resp.Locked == nil {
 		s.recordShare(req.Context.GetPeer().GetStoreId(), resp)
 	}
-	return resp, err != nil, err
+	return resp, false, nil
 }
 
-// Share holds the execution statistics of one store in an exchange.
-type Share struct {
-	Rows []uint64 // rows produced by each executor, in DAG order
-	Sent uint64   // bytes sent to other stores
+// Results returns an operator over the output of the first stage, after all inputs have been started. Closing it closes x.
+func (x *Exchange) Results() executor.Operator {
+	x.closing.Do(func() {
+		x.top.spawn(func() {
+			x.running.Wait()
+			x.out.err = context.Cause(x.ctx)
+			close(x.out.batches)
+		})
+	})
+	return x.top
 }
 
-// Shares maps store IDs to their statistics.
-type Shares map[uint64]*Share
-
-// Merge adds the statistics in others to s.
-func (s *Shares) Merge(others Shares) {
-	for store, o := range others {
-		s.forStore(store).add(o)
+// Close cancels the work in progress and waits for it.
+func (x *Exchange) Close() error {
+	if x.top == nil {
+		x.cancel(nil)
+		return nil
 	}
-}
-
-func (s *Shares) forStore(store uint64) *Share {
-	if *s == nil {
-		*s = Shares{}
-	}
-	if (*s)[store] == nil {
-		(*s)[store] = new(Share)
-	}
-	return (*s)[store]
-}
-
-func (s *Share) add(o *Share) {
-	s.Sent += o.Sent
-	for i, n := range o.Rows {
-		if i == len(s.Rows) {
-			s.Rows = append(s.Rows, 0)
-		}
-		s.Rows[i] += n
-	}
-}
-
-// recordShare records a store's statistics from resp for EXPLAIN ANALYZE.
-func (s *selector) recordShare(store uint64, resp *coprocessor.Response) {
-	sel := new(tipb.SelectResponse)
-	if s.req.Stats == nil || sel.Unmarshal(resp.Data) != nil { // finish reports a decoding error
-		return
-	}
-	own := new(Share)
-	for _, e := range sel.ExecutionSummaries {
-		own.Rows = append(own.Rows, e.GetNumProducedRows())
-		own.Sent += e.GetTiflashNetworkSummary().GetInnerZoneSendBytes()
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.req.Stats.Shares.forStore(store).add(own)
+	return x.Results().Close()
 }

@@ -92,7 +92,7 @@ func (s *selector) selectBelow(t kvclient.Task, below []*tipb.Executor, ctx *exp
 	}
 	req := *s.req
 	req.DAG, req.Fields, req.Given, req.Ranges, req.Concurrency, req.Stats = &dag, fields, nil, t.Ranges, 1, stats
-	req.Warn = s.warn
+	req.Warn, req.Keyed = s.warn, nil
 	return Select(s.ctx, s.client, &req)
 }
 

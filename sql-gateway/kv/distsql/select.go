@@ -27,6 +27,11 @@ type Request struct {
 	DAG *tipb.DAGRequest
 	// Given are the rows of the DAG's receivers, in their order.
 	Given []*executor.Broadcast
+	// Keyed lists those of Given that are joined with the first key column of the scan. In the scan's keys, that column follows
+	// KeyPrefix. AlwaysSplit applies Keyed even if one store leads all regions.
+	Keyed       []KeyedBroadcast
+	KeyPrefix   []byte
+	AlwaysSplit bool
 	// Fields are the types of the DAG's output columns.
 	Fields []*tipb.FieldType
 	// Ranges are ascending and disjoint.
@@ -79,9 +84,6 @@ func Select(ctx context.Context, c *kvclient.Client, req *Request) (executor.Ope
 	if err != nil {
 		return nil, err
 	}
-	if req.Desc {
-		slices.Reverse(tasks)
-	}
 	workers := req.Concurrency
 	if workers <= 0 {
 		workers = c.Concurrency()
@@ -90,11 +92,16 @@ func Select(ctx context.Context, c *kvclient.Client, req *Request) (executor.Ope
 	if req.Governor != nil {
 		s.snap.InGroup(req.Governor.Control)
 	}
+	s.splitBroadcasts(tasks)
+	if req.Desc {
+		slices.Reverse(tasks)
+	}
 	if req.Few && len(tasks) == 1 {
 		switch err := s.runHere(ctx, tasks[0]); {
 		case err == nil:
 			return s, nil
 		case !errors.Is(err, errNotFew):
+			s.closeBroadcastParts()
 			return nil, err
 		}
 	}
@@ -145,7 +152,8 @@ type selector struct {
 	snap    *kvclient.Snapshot
 	client  *kvclient.Client
 	workers int
-	sends   bool // the rows go to tasks on the stores, see Exchange
+	to      *Destination    // where the rows go in an Exchange; nil: to the gateway
+	parts   *broadcastParts // nil: all requests get req.Given
 	ctx     context.Context
 	cancel  context.CancelFunc
 	done    sync.WaitGroup
@@ -293,7 +301,11 @@ func (s *selector) ask(bo *kvclient.Backoff, t kvclient.Task, out *stream) (rest
 
 // deliver copies a batch, which is the store's, and queues it.
 func (s *selector) deliver(b executor.Batch, out *stream) error {
-	own := column.Compact(b)
+	return s.enqueue(column.Compact(b), out)
+}
+
+// enqueue is deliver for a dense batch that belongs to the gateway.
+func (s *selector) enqueue(own executor.Batch, out *stream) error {
 	if out.here {
 		return s.keep(own, out)
 	}
@@ -358,6 +370,9 @@ func (s *selector) finish(resp *coprocessor.Response) error {
 	var sel tipb.SelectResponse
 	if err := sel.Unmarshal(resp.Data); err != nil {
 		return fmt.Errorf("decode the store's response: %w", err)
+	}
+	if err := s.to.checkKeysReturned(&sel); err != nil {
+		return err
 	}
 	return s.account(&sel, resp.ExecDetailsV2)
 }
@@ -434,6 +449,7 @@ func (s *selector) next(ctx context.Context) (executor.Batch, error) {
 func (s *selector) Close() error {
 	s.cancel()
 	s.done.Wait()
+	s.closeBroadcastParts()
 	for _, st := range s.streams {
 		for _, b := range st.kept {
 			s.req.Memory.Shrink(column.Size(b))

@@ -16,8 +16,9 @@ import (
 type Store interface {
 	kvclient.Store
 	Exchanger
-	// Query runs a DAG request and passes each batch to sink. The batch is valid only during the call; column.Compact makes a copy
-	// to retain. sink may be called concurrently. given holds the broadcast build sides of the plan's receivers, in plan order.
+	// Query runs a DAG request and passes each batch to sink. If the store is in this process, the batch is valid only during the
+	// call; column.Compact makes a copy to retain. Otherwise it is dense and belongs to sink. sink may be called concurrently. given
+	// holds the broadcast build sides of the plan's receivers, in plan order.
 	//
 	// The response carries region_error, locked or other_error. Its data is a tipb.SelectResponse without chunks: the error,
 	// warnings and execution summaries. Region errors and locks are reported before the first batch.
@@ -33,7 +34,7 @@ type Store interface {
 // call returns the kvclient.Call that streams a store's rows into out. For the input of an exchange, the call sends them to the
 // tasks instead.
 func (s *selector) call(out *stream) kvclient.Call {
-	if s.sends {
+	if s.to != nil {
 		return s.sendRows
 	}
 	return func(
@@ -43,11 +44,15 @@ func (s *selector) call(out *stream) kvclient.Call {
 		if !ok {
 			return nil, false, kvclient.Permanent(fmt.Errorf("%T does not stream rows", st))
 		}
+		deliver := s.enqueue // batches that came over the network need no copy
+		if store.InProcess() {
+			deliver = s.deliver
+		}
 		var gotBatch atomic.Bool
 		var sinkErr atomic.Pointer[error]
-		resp, err = store.Query(ctx, req, s.req.Given, func(b executor.Batch) error {
+		resp, err = store.Query(ctx, req, s.given(req.Ranges), func(b executor.Batch) error {
 			gotBatch.Store(true)
-			err := s.deliver(b, out)
+			err := deliver(b, out)
 			if err != nil {
 				sinkErr.CompareAndSwap(nil, &err)
 			}

@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -181,6 +184,28 @@ func (o *opener) fragment(plan, cut physical.Node, p *physical.Reader, large map
 		return o.received[j].Source(), nil
 	})
 	return o.joinOf(j, child, build)
+}
+
+// addKeyed lets the next broadcast of req, which has the columns cols, be split among the stores. That needs a join on probe =
+// build, where probe is the first key column of the scan and build a column of the same kind.
+func (o *opener) addKeyed(req *ReadRequest, scan *physical.Scan, probe, build *scalar.Expr, cols []*scalar.Column) {
+	first, prefix := scan.LeadingKey()
+	if first == nil || !probe.IsCol() || probe.Col != first || !build.IsCol() || !physical.IsSignedInt(scalar.Ref(build.Col)) ||
+		!o.env.Expr.Enabled(optimization.RangeBroadcast) {
+		return
+	}
+	at, ok := scalar.OffsetsOf(cols)[build.Col]
+	if n := len(req.Keyed); ok && (n == 0 || req.Keyed[n-1].Given < len(req.Given)) {
+		req.Keyed, req.KeyPrefix = append(req.Keyed, distsql.KeyedBroadcast{Given: len(req.Given), Column: at}), prefix
+	}
+}
+
+// isShadowed reports whether key is a column of the build side of a join below j. A rule that copies a subtree can leave the same
+// column there and in the scan.
+func isShadowed(key *scalar.Expr, j *physical.Join) bool {
+	return key.IsCol() && slices.ContainsFunc(physical.JoinsOf(j.Left), func(below *physical.Join) bool {
+		return below.Kind.RightColumns() && slices.Contains(below.Right.Basics().Cols, key.Col)
+	})
 }
 
 // receiver describes where rows of p come in.

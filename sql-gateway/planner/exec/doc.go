@@ -19,7 +19,7 @@
 //	lookupJoinOp   lookup.go        index join: turns the outer keys into ranges; scans the table if there are too many
 //	filterJoinOp   keyfilter.go     hash join that passes its build keys to runtime filters before it opens the probe side
 //	broadcastOp    broadcast.go     broadcast join: evaluates the build sides, and sends them with the request
-//	exchangeOp     exchange.go      partitioned (shuffle) join or aggregation among the stores
+//	exchangeOp     exchange.go      stages of shuffle joins and aggregations in the stores, which stages.go starts
 //	batchedJoinOp  batched_join.go  order-preserving join for ORDER BY ... LIMIT
 //	growingRead    growingread.go   ordered read with a growing limit
 //	applyOp        apply.go         correlated subquery that runs once per outer row

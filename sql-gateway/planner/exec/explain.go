@@ -263,6 +263,8 @@ func roles(q *Query) map[physical.Node]string {
 			if p.Lookup != nil {
 				m[p.Lookup.Whole] = m[p.Lookup.Inner]
 			}
+		case *physical.Exchange:
+			visit(p.Reader)
 		case *physical.Recursive:
 			m[p.Seed], m[p.Step] = "(Seed Part)", "(Recursive Part)"
 		case *physical.BatchedJoin:
@@ -402,14 +404,15 @@ func (q *Query) ExplainDAG() ([]string, error) {
 					return err
 				}
 			}
-			return nil
 		}
 		if r, ok := p.(*physical.Reader); ok {
-			doc, err := o.document(r)
-			if err != nil {
-				return err
+			if r.Exchanges() == nil {
+				doc, err := o.document(r)
+				if err != nil {
+					return err
+				}
+				docs = append(docs, doc)
 			}
-			docs = append(docs, doc)
 			for _, j := range r.Joins() {
 				if err := visit(j.Right); err != nil {
 					return err

@@ -65,6 +65,8 @@ func (n columnNames) collect(p physical.Node) {
 	}
 	cols := p.Basics().Cols
 	switch p := p.(type) {
+	case *physical.Exchange:
+		n.collect(p.Reader)
 	case *physical.Project:
 		n.defineComputed(cols, p.Exprs)
 	case *physical.Stepwise:

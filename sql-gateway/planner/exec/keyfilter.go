@@ -85,7 +85,7 @@ func (o *opener) addKeys(filters []*physical.KeyFilter, batches []executor.Batch
 	maps.Copy(lists, o.filters)
 	o.keys = maps.Clone(o.keys)
 	for _, f := range filters {
-		if e := keyList(f, batches, cols, expr.Threshold(o.env.Expr, physical.MaxFilterKeys, 3)); e != nil {
+		if e := keyList(f, batches, cols, o.maxListKeys(batches)); e != nil {
 			lists[f] = e
 		} else if keys := o.broadcastKeys(f, batches, cols); keys != nil {
 			if o.keys == nil {
@@ -97,6 +97,22 @@ func (o *opener) addKeys(filters []*physical.KeyFilter, batches []executor.Batch
 	}
 	o.filters = lists
 	return made
+}
+
+// maxRemoteListKeys bounds an IN list for stores in other processes. Each region's request would carry and compile it, whereas a
+// broadcast goes to each store once.
+const maxRemoteListKeys = 512
+
+// maxListKeys returns how many keys from batches a runtime filter may have as an IN list.
+func (o *opener) maxListKeys(batches []executor.Batch) int {
+	most, rows := expr.Threshold(o.env.Expr, physical.MaxFilterKeys, 3), 0
+	for _, b := range batches {
+		rows += b.Len()
+	}
+	if min(rows, most) > maxRemoteListKeys && physical.ExchangeStores(o.plan.Vars) > 0 {
+		return maxRemoteListKeys
+	}
+	return most
 }
 
 // keyList is column IN (the keys of the gathered rows); nil if they are too many.

@@ -48,7 +48,9 @@ type opener struct {
 	deferred *deferredErrors
 	defers   bool // expressions may raise deferred errors
 	alone    bool // there is one reader in the plan
-	asRead   bool // rows leave the plan in the order in which that reader gives them
+	// noExchange runs stages in the gateway, after an exchange above them has failed.
+	noExchange bool
+	asRead     bool // rows leave the plan in the order in which that reader gives them
 }
 
 // Open builds the operators of a plan. Scalar subqueries run here. If the Runtime's Env collects statistics, ExplainRows
@@ -507,7 +509,12 @@ func (o *opener) joinOf(p *physical.Join, left, right *tipb.Executor) (*tipb.Exe
 // root makes the operators that tipb does not know.
 func (o *opener) root(p physical.Node) (executor.Operator, error) {
 	switch p := p.(type) {
+	case *physical.Exchange:
+		return o.root(p.Reader)
 	case *physical.Reader:
+		if p.Exchanges() != nil && o.noExchange {
+			return o.openStageLocally(p)
+		}
 		if p.Exchanges() != nil {
 			return &exchangeOp{o: o, p: p}, nil
 		}

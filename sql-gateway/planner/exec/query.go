@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
@@ -168,9 +169,12 @@ type ReadRequest struct {
 	Index *schema.Index // nil: record keys
 	DAG   *tipb.DAGRequest
 	// Given are the rows of the DAG's receivers, in their order.
-	Given  []*executor.Broadcast
-	Fields []*tipb.FieldType
-	Ranges []kvclient.KeyRange
+	Given []*executor.Broadcast
+	// Keyed and KeyPrefix are those of distsql.Request.
+	Keyed     []distsql.KeyedBroadcast
+	KeyPrefix []byte
+	Fields    []*tipb.FieldType
+	Ranges    []kvclient.KeyRange
 	// Records, when not nil, are the only record keys in Ranges, in their order.
 	Records   [][]byte
 	KeepOrder bool

@@ -53,7 +53,11 @@ func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.
 		Table: path.Table, Index: path.Index, DAG: o.dagRequest(list, placesOf(cols, plan)), Fields: physical.TypesOf(cols), Ranges: ranges,
 		Stats: o.stats.reader(p), Alone: o.alone, Rows: plan.Basics().Rows, Scanned: scannedRows(p.Scan, plan),
 	}
-	if req.Given = o.filterBroadcasts(plan); len(req.Given) > 0 {
+	for _, f := range o.broadcastFilters(plan) {
+		o.addKeyed(req, p.Scan, scalar.Ref(f.Column), f.Key, []*scalar.Column{f.Key.Col})
+		req.Given = append(req.Given, o.keys[f])
+	}
+	if len(req.Given) > 0 {
 		req.DAG.Flags |= executor.FlagWholePlans
 		if req.Stats != nil {
 			req.Stats.joined = executorsPerFilterJoin * len(req.Given)
@@ -62,6 +66,11 @@ func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.
 	for _, j := range slices.Backward(physical.JoinsOf(plan)) {
 		req.DAG.Flags |= executor.FlagWholePlans
 		if b := o.received[j]; b != nil {
+			for i, key := range j.LeftKeys {
+				if !j.NullAware && !isShadowed(key, j) {
+					o.addKeyed(req, p.Scan, key, j.RightKeys[i], j.Right.Basics().Cols)
+				}
+			}
 			req.Given = append(req.Given, b)
 		}
 	}
@@ -96,7 +105,7 @@ func (q *Query) isAlone() bool {
 	p := q.Root
 	for {
 		if r, ok := p.(*physical.Reader); ok {
-			return len(r.Joins()) == 0 && len(q.Scalars) == 0 && len(q.Shared) == 0
+			return len(r.Joins()) == 0 && r.Exchanges() == nil && len(q.Scalars) == 0 && len(q.Shared) == 0
 		}
 		inputs := p.Inputs()
 		if len(inputs) != 1 {

@@ -31,17 +31,17 @@ func (o *opener) broadcastKeys(f *physical.KeyFilter, batches []executor.Batch, 
 	return rows
 }
 
-// filterBroadcasts returns the key sets of the runtime filters in a pushed plan, in the order of appendFilterJoins.
-func (o *opener) filterBroadcasts(plan physical.Node) []*executor.Broadcast {
+// broadcastFilters returns the runtime filters in a pushed plan that have broadcast keys, in the order of appendFilterJoins.
+func (o *opener) broadcastFilters(plan physical.Node) []*physical.KeyFilter {
 	for p := plan; len(p.Inputs()) > 0; p = p.Inputs()[0] {
 		s, ok := p.(*physical.Select)
 		if !ok {
 			continue
 		}
-		var given []*executor.Broadcast
+		var given []*physical.KeyFilter
 		for _, f := range s.Filters {
-			if keys := o.keys[f]; keys != nil {
-				given = append(given, keys)
+			if o.keys[f] != nil {
+				given = append(given, f)
 			}
 		}
 		if len(given) > 0 { // only one selection has filters, directly above the scan

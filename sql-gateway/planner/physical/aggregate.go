@@ -43,9 +43,6 @@ func (pl *Planner) groupedAtOnce(n *logical.Aggregate) (Node, error) {
 		return nil, err
 	}
 	rows := pl.Estimate(n).Rows
-	if p := pl.exchangeAggregation(n, child, rows); p != nil {
-		return p, nil
-	}
 	if r := pushTarget(child); r != nil && pl.pushable(n.Keys) {
 		switch distinct, split := n.Shape(); {
 		case !distinct && split && pl.pushableAggs(n.Aggs) && pl.partsReduce(n, r, rows) &&
@@ -105,7 +102,7 @@ func pushTarget(p Node) *Reader {
 // passesRows reports whether a pushed plan hands on rows as it reads them.
 func passesRows(p Node) bool {
 	switch p := p.(type) {
-	case *Scan, *Exchange:
+	case *Scan:
 		return true
 	case *Select:
 		return passesRows(p.Child)

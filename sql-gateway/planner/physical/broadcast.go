@@ -97,14 +97,16 @@ func (pl *Planner) broadcast(j *Join, n *logical.Join) Node {
 	return reader
 }
 
-// Joins are those in a reader's pushed plan, the one above first.
+// Joins are the broadcast joins in a reader's pushed plan, the one above first.
 func (p *Reader) Joins() []*Join { return JoinsOf(p.Child) }
 
-// JoinsOf lists the joins of a pushed plan, the one above first.
+// JoinsOf lists the broadcast joins of a pushed plan, the one above first.
 func JoinsOf(pushed Node) (list []*Join) {
 	for p := pushed; len(p.Inputs()) > 0; p = p.Inputs()[0] {
 		if j, ok := p.(*Join); ok {
-			list = append(list, j)
+			if _, isShuffle := j.Right.(*Exchange); !isShuffle {
+				list = append(list, j)
+			}
 		}
 	}
 	return list

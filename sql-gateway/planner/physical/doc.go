@@ -16,7 +16,8 @@
 //
 //	aggregation_below_union.go  aggregation_below_union
 //	batched_join.go             batched_join
-//	exchange.go                 exchange_join, exchange_aggregation
+//	exchange_aggregation.go     exchange_aggregation, exchange_elimination
+//	exchange_join.go            exchange_join, exchange_runtime_filter, range_exchange
 //	having_pushdown.go          having_pushdown
 //	min_max_to_top_n.go         min_max_to_top_n
 //	order.go                    sort_elimination, late_projection, top_n_below_join
@@ -65,6 +66,12 @@
 // not depend on the row order.
 //
 //	Window[SUM(x) OVER (PARTITION BY k)](Sort[k](t))  =>  Window[SUM(x) OVER (PARTITION BY k), unsorted](t)
+//
+// # Exchanges (distribute.go)
+//
+// [Planner.Distribute] is a second pass over the finished plan. It moves joins and aggregations into stages of tasks in the stores,
+// which receive their rows through an [Exchange]. The rows of a stage can be exchanged again, or joined with a broadcast
+// (exchange_stages). Selections, projections, top-Ns and limits follow their input into a stage.
 //
 // # Limits (node.go, partition_top_n.go)
 //

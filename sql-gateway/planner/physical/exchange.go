@@ -1,28 +1,31 @@
 package physical
 
 import (
-	"math"
-	"slices"
-	"strconv"
-	"strings"
-
-	"github.com/scree-db/scree/executor/optimization"
-	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
-	"github.com/scree-db/scree/sql-gateway/planner/cost"
-	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// Exchange is a hash-partitioning exchange (shuffle). It sends each row of Reader to one of the tasks, one per store, by the hash
-// of Keys. The tasks run the pushed plan of an enclosing reader. In that plan the exchange is a leaf, because its input is a
-// separate request to other regions.
+// Exchange is a partitioning exchange (shuffle). It sends each row of Reader to one of the tasks in the stores, by the values of
+// Keys. The tasks run the pushed plan of an enclosing reader, which is called a stage. In that plan the exchange is a leaf, because
+// its input is a separate request. The input is a scan or another stage.
 //
-//	Reader(Join(Exchange(Reader(a)), Exchange(Reader(b))))
+//	Reader(Join(Exchange(Reader(a)), Exchange(Reader(Aggregate(Exchange(Reader(b)))))))
+//
+// A stage starts with a join of two exchanges or an aggregation of one. All joins above that are broadcast joins.
 type Exchange struct {
 	Base
 	Reader *Reader
 	Keys   []*scalar.Expr
+	// Range, if not nil, replaces the hash of all keys. It is the same for both exchanges of a join.
+	Range *RangeKey
+}
+
+// RangeKey partitions rows by one of their keys, at the region boundaries of a scan that has a LeadingKey.
+type RangeKey struct {
+	Key  int // index in Exchange.Keys
+	Scan *Scan
 }
 
 // Inputs implements Node.
@@ -33,153 +36,55 @@ func (p *Exchange) Children() []Plan { return plans(p.Reader.Child) }
 
 // Explain implements Plan.
 func (p *Exchange) Explain() Explain {
+	if r := p.Range; r != nil {
+		return p.line("ExchangeType: RangePartition, Range Col: " + p.Keys[r.Key].String() + ", Regions: " + r.Scan.Scan.Alias)
+	}
 	return p.line("ExchangeType: HashPartition, Hash Cols: [" + scalar.JoinStrings(p.Keys) + "]")
 }
 
 // Exchanges returns the exchanges at the leaves of the reader's pushed plan: two for a join, one for an aggregation, or nil.
 func (p *Reader) Exchanges() []*Exchange {
-	above := p.Child
-	for len(above.Inputs()) > 0 {
-		below := above.Inputs()[0]
-		if left, ok := below.(*Exchange); ok {
-			if j, ok := above.(*Join); ok {
-				return []*Exchange{left, j.Right.(*Exchange)}
-			}
-			return []*Exchange{left}
-		}
-		above = below
+	switch first := p.StageStart().(type) {
+	case *Join:
+		return []*Exchange{first.Left.(*Exchange), first.Right.(*Exchange)}
+	case *Aggregate:
+		return []*Exchange{first.Child.(*Exchange)}
 	}
 	return nil
 }
 
-// Session variables that control exchanges, as in TiDB.
-const (
-	varAllowMPP   = "tidb_allow_mpp"
-	varEnforceMPP = "tidb_enforce_mpp"
-)
-
-// minExchangeRows is the minimum size of an exchanged input, unless tidb_enforce_mpp is set.
-const minExchangeRows = 64 << 10
-
-// exchangeJoin plans j as a partitioned (shuffle) hash join in the stores (rule exchange_join). Each store joins one hash partition
-// of the keys. Operators above the join can then be pushed to the stores too.
-//
-// Precondition: j is a hash join with keys, is not null-aware, and has no volatile expression. Both inputs are unordered readers
-// without aggregation or limit. They are large, and the exchange costs less than a broadcast and than a join in the gateway.
-//
-//	Join(Reader(a), Reader(b))  =>  Reader(Join(Exchange(Reader(a)), Exchange(Reader(b))))
-//
-// It returns nil if the rule does not apply.
-func (pl *Planner) exchangeJoin(j *Join, n *logical.Join) Node {
-	left, right := exchangeable(j.Left), exchangeable(j.Right)
-	switch {
-	case left == nil || right == nil || j.Lookup != nil || j.NullAware || len(j.LeftKeys) == 0:
-		return nil
-	case !pl.pushable(j.LeftKeys) || !pl.pushable(j.RightKeys) || !pl.pushable(j.Other) || !pl.pushable(j.InEq):
-		return nil
-	case !pl.exchangePays(j, pl.Estimate(n.Left).Rows, pl.Estimate(n.Right).Rows) || !pl.Apply(optimization.ExchangeJoin):
-		return nil
-	}
-	outputs := joinColumns(j, n.Mark)
-	j.Left, j.Right, j.Cols = pl.newExchange(left, j.LeftKeys), pl.newExchange(right, j.RightKeys), outputs
-	var needed []*scalar.Column
-	for _, c := range outputs {
-		if n.Needed[c] {
-			needed = append(needed, c)
+// StageStart returns the join or aggregation that reads the exchanges of the reader's pushed plan, or nil if it has none.
+func (p *Reader) StageStart() Node {
+	for above := p.Child; len(above.Inputs()) > 0; above = above.Inputs()[0] {
+		if _, ok := above.Inputs()[0].(*Exchange); ok {
+			return above
 		}
 	}
-	if len(needed) == 0 {
-		needed = outputs[:1]
-	}
-	return pl.readTasks(j, needed, left)
+	return nil
 }
 
-// exchangeAggregation plans n as a partitioned (shuffle) aggregation in the stores (rule exchange_aggregation). Each store receives
-// all rows of its hash partition of the groups, and returns complete groups.
-//
-// Precondition: the input is a large, unordered reader without aggregation or limit. There are keys, none of them JSON. The stores
-// support all functions, and no expression is volatile. There are so many groups that partial aggregation costs more.
-//
-//	Aggregate[k](Reader(t))  =>  Reader(Aggregate[k](Exchange[k](Reader(t))))
-//
-// It returns nil if the rule does not apply.
-func (pl *Planner) exchangeAggregation(n *logical.Aggregate, child Node, groups float64) Node {
-	r := exchangeable(child)
-	if _, known := n.Shape(); r == nil || !known || len(n.Keys) == 0 || !pl.pushable(n.Keys) || !pl.pushableAggs(n.Aggs) {
-		return nil // other functions depend on state that the stores do not receive
+// LeadingKey returns the first column of the scan's keys if it is a signed integer, and the bytes that precede its eight in every
+// key. The scan's regions partition its rows by ranges of that column. It returns nil for other scans.
+func (p *Scan) LeadingKey() (col *scalar.Column, prefix []byte) {
+	t := p.Path.Table
+	if t.Partitioning != nil || t.Inverted || t.Virtual {
+		return nil, nil
 	}
-	if slices.ContainsFunc(n.Keys, func(k *scalar.Expr) bool { return scalar.EvalOf(k.Type) == scalar.EvalJSON }) {
-		return nil // see agg.NewExchangeHasher
+	offset := access.KeyColumns(t, p.Path.Index)[0].Offset
+	if col = p.Scan.ColumnAt(offset); offset < 0 || col == nil || !IsSignedInt(scalar.Ref(col)) {
+		return nil, nil
 	}
-	if !pl.shouldExchange(r.Rows, func(stores int) bool { return cost.ExchangeGroupsPays(r.Rows, groups, stores) }) ||
-		!pl.Apply(optimization.ExchangeAggregation) {
-		return nil
+	if prefix = p.Path.KeyPrefix(); !p.Path.IntHandle() {
+		prefix = append(prefix[:len(prefix):len(prefix)], datum.FlagInt)
 	}
-	a := pl.wholeAgg(n, pl.newExchange(r, n.Keys), groups)
-	return pl.readTasks(a, a.Basics().Cols, r)
+	return col, prefix
 }
 
-// readTasks returns a reader of the exchange tasks that run plan. The tasks scan no table, so the reader gets a placeholder scan
-// without columns or rows, which matches no requested order.
-func (pl *Planner) readTasks(plan Node, cols []*scalar.Column, of *Reader) *Reader {
-	table := of.Scan.Path.Table
-	none := &Scan{Base: Base{name: "NoScan"}, Scan: &logical.Scan{Table: table}, Path: &access.Path{Table: table}}
-	return &Reader{Base: pl.newBase("TableReader", cols, plan.Basics().Rows), Child: plan, Scan: none}
-}
-
-// returnsCompleteGroups reports whether a pushed plan returns complete groups, so that the operators above it can be pushed too.
-func returnsCompleteGroups(p Node) bool {
-	switch p := p.(type) {
-	case *Aggregate:
-		_, ok := p.Child.(*Exchange)
-		return ok
-	case *Select:
-		return returnsCompleteGroups(p.Child)
+// IsSignedInt reports whether e has one of the signed integer types.
+func IsSignedInt(e *scalar.Expr) bool {
+	switch e.Type.Tp {
+	case column.TypeTiny, column.TypeShort, column.TypeInt24, column.TypeLong, column.TypeLongLong:
+		return !scalar.IsUnsigned(e.Type)
 	}
 	return false
-}
-
-func (pl *Planner) newExchange(r *Reader, keys []*scalar.Expr) *Exchange {
-	return &Exchange{Base: pl.newBase("ExchangeSender", r.Cols, r.Rows), Reader: r, Keys: keys}
-}
-
-// exchangeable returns p as a reader if its rows can be exchanged: it is unordered, neither aggregates nor limits its rows, and has
-// no exchange yet. Otherwise it returns nil.
-func exchangeable(p Node) *Reader {
-	r := pushTarget(p)
-	if r == nil || r.Order != nil || r.Apart || r.Exchanges() != nil {
-		return nil
-	}
-	return r
-}
-
-func (pl *Planner) exchangePays(j *Join, left, right float64) bool {
-	probe, build := left, right
-	if j.BuildLeft {
-		probe, build = build, probe
-	}
-	return pl.shouldExchange(math.Min(left, right), func(stores int) bool {
-		return cost.ExchangePays(probe, build, j.Rows, stores, pl.reduced)
-	})
-}
-
-// shouldExchange reports whether to use an exchange. rows is the size of the smallest input, and pays compares the costs for a
-// number of stores. tidb_enforce_mpp overrides both.
-func (pl *Planner) shouldExchange(rows float64, pays func(stores int) bool) bool {
-	enforced := pl.isOn(varEnforceMPP)
-	if !enforced && rows < pl.MinRows(minExchangeRows) || !pl.isOn(varAllowMPP) {
-		return false
-	}
-	text, _ := pl.Ctx.Vars.SysVar(sysvar.ExchangeStores, false)
-	stores, err := strconv.Atoi(text)
-	return err == nil && stores > 0 && (enforced || stores > 1 && pays(stores))
-}
-
-// isOn reports whether a boolean session variable is set.
-func (pl *Planner) isOn(name string) bool {
-	if pl.Ctx.Vars == nil {
-		return false
-	}
-	text, ok := pl.Ctx.Vars.SysVar(name, false)
-	return ok && (text == "1" || strings.EqualFold(text, "ON"))
 }

@@ -63,9 +63,6 @@ func (pl *Planner) hashJoin(n *logical.Join) (Node, error) {
 	if j.Lookup != nil {
 		pl.filterWhole(j)
 	}
-	if p := pl.exchangeJoin(j, n); p != nil {
-		return p, nil
-	}
 	if !logical.ReadsWorking(n) { // a recursion keeps its joins in the gateway, where they can outlast a round
 		if p := pl.broadcast(j, n); p != nil {
 			return p, nil

@@ -355,7 +355,7 @@ func (pl *Planner) newSelection(child Node, conds []*scalar.Expr, share float64)
 		return &Values{Base: pl.newBase("TableDual", child.Basics().Cols, 0)}
 	}
 	rows := math.Max(child.Basics().Rows*share, 1)
-	if r, ok := child.(*Reader); ok && (len(r.Joins()) > 0 && passesRows(r.Child) || returnsCompleteGroups(r.Child)) && pl.pushable(conds) &&
+	if r, ok := child.(*Reader); ok && len(r.Joins()) > 0 && passesRows(r.Child) && pl.pushable(conds) &&
 		pl.Apply(optimization.PredicatePushdown) {
 		r.Child, r.Rows = &Select{Base: pl.newBase("Selection", r.Child.Basics().Cols, rows), Child: r.Child, Conds: conds}, rows
 		return r
@@ -533,7 +533,7 @@ func (pl *Planner) pushTopN(p Node, n *logical.Sort, count uint64, rows float64)
 	if !ok || count > maxPushedTopN || n.Keys > 0 && rows > partShare*r.Rows {
 		return
 	}
-	if _, isAgg := r.Child.(*Aggregate); isAgg && !returnsCompleteGroups(r.Child) || !pl.pushable(OrderExprs(n.By)) ||
+	if _, isAgg := r.Child.(*Aggregate); isAgg || !pl.pushable(OrderExprs(n.By)) ||
 		!pl.Apply(optimization.TopNPushdown) {
 		return
 	}

@@ -1,0 +1,70 @@
+package executor
+
+import (
+	"github.com/apache/arrow/go/v17/arrow/array"
+
+	"github.com/scree-db/scree/codec/column"
+)
+
+// KeyInterval assigns the keys from Low to High, both inclusive, to one part of a Broadcast.
+type KeyInterval struct {
+	Low, High int64
+	Part      int
+}
+
+// Split divides the rows of b into n parts by a signed integer column. The intervals ascend, and overlap at most in their bounds.
+// A row is copied once to each part that has an interval with its key. Rows with other keys or NULL are dropped. The caller closes
+// the parts. ok is false if they do not fit in memory.
+func (b *Broadcast) Split(col int, intervals []KeyInterval, n int) (parts []*Broadcast, ok bool) {
+	lows := make([]int64, len(intervals))
+	for i, in := range intervals {
+		lows[i] = in.Low
+	}
+	rows, stages := make([][]int32, n), make([]rowStage, n)
+	for i := range n {
+		parts, stages[i] = append(parts, &Broadcast{fields: b.fields, memory: b.memory}), newRowStage(b.fields)
+	}
+	var err error
+	for _, batch := range b.batches {
+		assignIntervals(batch.Cols[col].(*array.Int64), intervals, lows, rows)
+		for i, sel := range rows {
+			switch {
+			case len(sel) == batch.Rows && len(sel) >= column.BatchSize/4:
+				parts[i].batches = append(parts[i].batches, batch) // shared with b
+			case len(sel) > 0 && err == nil:
+				err = stages[i].add(batch, sel, parts[i].Add)
+			}
+		}
+	}
+	for i, stage := range stages {
+		if err == nil {
+			err = stage.flush(parts[i].Add)
+		}
+	}
+	if err != nil { // there is no room
+		for _, p := range parts {
+			p.Close()
+		}
+		return nil, false
+	}
+	return parts, true
+}
+
+// assignIntervals sets rows to the rows of keys that belong to each part. lows has the Low of each interval.
+func assignIntervals(keys *array.Int64, intervals []KeyInterval, lows []int64, rows [][]int32) {
+	for i := range rows {
+		rows[i] = rows[i][:0]
+	}
+	hasNulls := keys.NullN() > 0
+	for row, v := range keys.Int64Values() {
+		if hasNulls && keys.IsNull(row) {
+			continue
+		}
+		for at := RangeOf(lows, v) - 1; at >= 0 && v <= intervals[at].High; at-- {
+			part := intervals[at].Part
+			if n := len(rows[part]); n == 0 || rows[part][n-1] != int32(row) {
+				rows[part] = append(rows[part], int32(row))
+			}
+		}
+	}
+}
