@@ -11,6 +11,9 @@ import (
 // bytesPerKey is the guess by which a size becomes a number of keys for the placement driver.
 const bytesPerKey = 128
 
+// reportedChange is the change in the size of a region that is reported without waiting for the next heartbeat.
+const reportedChange = 4 << 20
+
 // autoSplitMax bounds the parts of one split by size; what is still too large is split again.
 const autoSplitMax = 16
 
@@ -25,8 +28,11 @@ func (sp *splitter) checkSize(p *peer) {
 		sp.log.Warn("cannot determine the size of a region", "region", region.Id, "err", err)
 		return
 	}
-	p.size.Store(max(size, 1)) // 0 is that of a region nobody has looked at
+	old := p.size.Swap(max(size, 1)) // 0 means that the size is unknown
 	p.keys.Store(size / bytesPerKey)
+	if max(old, size)-min(old, size) >= reportedChange { // as after a split, which the placement driver may be waiting for
+		reportAll([]*peer{p})
+	}
 	if size <= sp.cfg.MaxBytes {
 		return
 	}

@@ -13,6 +13,7 @@ type backgroundJobs struct {
 	gc             gcJob
 	placement      placementJob
 	resourceGroups resourceGroupJob
+	split          *tableSplitter
 	ttl            ttlJob
 }
 
@@ -34,6 +35,7 @@ func newBackgroundJobs(s *Server) *backgroundJobs {
 		}},
 		placement:      placementJob{rules: placement.Sync{Driver: s.cfg.Placement}, catalog: s.catalog, log: s.log},
 		resourceGroups: resourceGroupJob{governor: s.governor, catalog: s.catalog, log: s.log},
+		split:          s.splitter,
 		ttl: ttlJob{
 			gatewayID: s.cfg.GatewayID, client: s.client, catalog: s.catalog, globals: s.globals, log: s.log,
 			election: s.cluster.member.NewLockElection(), newSession: s.newInternalSession,
@@ -43,5 +45,5 @@ func newBackgroundJobs(s *Server) *backgroundJobs {
 
 // start starts all jobs.
 func (j *backgroundJobs) start(tasks *taskGroup) {
-	tasks.start(j.analyze.run, j.announce.run, j.gc.run, j.events.run, j.ttl.run, j.placement.run, j.resourceGroups.run)
+	tasks.start(j.analyze.run, j.announce.run, j.gc.run, j.events.run, j.ttl.run, j.placement.run, j.resourceGroups.run, j.split.run)
 }

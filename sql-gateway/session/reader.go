@@ -107,6 +107,7 @@ func (r reader) governedRequest(txn *kvclient.Txn, req *planner.ReadRequest) *di
 const fewRows = 2000
 
 func (r reader) request(txn *kvclient.Txn, req *planner.ReadRequest) *distsql.Request {
+	r.e.s.srv.splitter.note(req)
 	out := &distsql.Request{
 		DAG: req.DAG, Given: req.Given, Fields: req.Fields, Ranges: req.Ranges, TS: txn.ReadTS(), From: r.readFrom(resultSize(req)),
 		KeepOrder: req.KeepOrder, Desc: req.Desc, Few: req.Rows <= fewRows,

@@ -147,6 +147,7 @@ type Server struct {
 	cluster     *membership
 	replication *replication
 	jobs        *backgroundJobs
+	splitter    *tableSplitter
 	tasks       *taskGroup
 }
 
@@ -162,6 +163,7 @@ func NewServer(cfg Config) (*Server, error) {
 		cfg: cfg, log: cfg.Logger, client: cfg.Client, tasks: newTaskGroup(),
 		listeners: listeners{main: cfg.Listener, socket: cfg.Socket, log: cfg.Logger},
 		conns:     newConnRegistry(cfg.Logger), cluster: &membership{log: cfg.Logger},
+		splitter: newTableSplitter(cfg.Client, cfg.Logger),
 	}
 	var err error
 	if s.stats, err = newStatementStats(cfg); err != nil {

@@ -75,7 +75,7 @@ func (p planner) colocate(r, t *cluster.Region) *operator {
 }
 
 // mayMerge reports whether a region can be the source or the target of a merge. Size 0 means that its store has not measured it
-// yet.
+// yet. The regions of a large table stay as balanceTable has made them.
 func (p planner) mayMerge(r *cluster.Region) bool {
 	if r.Leader == nil || len(r.Learners) > 0 || r.Size == 0 || len(r.Down) > 0 || r.Meta.IsInFlashback ||
 		p.Now.Sub(r.SplitAt) < p.cfg.SplitMergeInterval || p.isMergeTarget(r) || p.isEvicted(r.Leader.StoreId) {
@@ -87,7 +87,7 @@ func (p planner) mayMerge(r *cluster.Region) bool {
 			return false
 		}
 	}
-	return true
+	return p.largeTableOf(r) == nil
 }
 
 func onSameStores(a, b *metapb.Region) bool {

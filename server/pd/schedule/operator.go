@@ -18,6 +18,7 @@ type operator struct {
 	reason    string // see explain
 	confVer   uint64 // the region's conf version when the operator was created
 	leader    uint64 // the leader's peer ID at that time
+	version   uint64 // for a split in half: the region's version
 	to        uint64 // for a leader transfer: the target store
 	move      *move  // the move that this step starts, or nil
 	into      uint64 // for a merge: the target region

@@ -87,7 +87,7 @@ func (o *operator) step(r *cluster.Region) string {
 	case c.Merge != nil:
 		return fmt.Sprintf("merge into region %d", o.into)
 	case c.SplitRegion != nil:
-		return fmt.Sprintf("split into %d regions", len(c.SplitRegion.Keys)+1)
+		return fmt.Sprintf("split into %d regions", max(len(c.SplitRegion.Keys), 1)+1)
 	case c.ChangePeer != nil:
 		return describeChange(c.ChangePeer)
 	}
@@ -129,6 +129,8 @@ var reasons = map[string]string{
 	"remove-learner":      "no placement policy needs the learner on {store}",
 	"replace-peer":        "the new replica has caught up",
 	"split-at-placement":  "the region contains data with different placement policies",
+	tableDesc:             "{store} leads more than its share of a large table",
+	tableSplitDesc:        "{store} leads more than its share of a large table, in regions that are too large to hand over",
 	hotDesc:               "the region is hot, and {store} has more than its share of the load",
 	ScatterDesc:           "a client has asked to scatter the region",
 }

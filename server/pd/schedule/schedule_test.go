@@ -170,6 +170,10 @@ func (m *model) execute(old *cluster.Region, order *pdpb.RegionHeartbeatResponse
 	}
 	next, meta := *old, *old.Meta
 	next.Meta = &meta
+	if order.SplitRegion != nil && len(order.SplitRegion.Keys) == 0 {
+		m.split(old, [][]byte{m.middleKey(old.Meta)})
+		return
+	}
 	if order.SplitRegion != nil {
 		m.split(old, order.SplitRegion.Keys)
 		return

@@ -128,7 +128,8 @@ func (s *Scheduler) Next(v *cluster.View, r *cluster.Region, newID NewID) (*pdpb
 //	a replica or the leader is misplaced           -> move it
 //	the region has a scatter or hot-region target  -> move it there
 //	the region is small                            -> merge it into an adjacent region
-//	leaders or replicas are unbalanced             -> move one, except a hot region's leader (see balanceLoad)
+//	a large table's leaders are unbalanced         -> move one, or split its region
+//	leaders or replicas are unbalanced             -> move one, except the leader of a hot region or in a large table
 func (p planner) check(r *cluster.Region) *operator {
 	if op := p.leaveEvictedStore(r); op != nil {
 		return op
@@ -162,8 +163,13 @@ func (p planner) check(r *cluster.Region) *operator {
 	if !p.isPrepared() {
 		return nil
 	}
-	busy := p.Loads.Of(r.Meta.Id)
-	if busy == nil {
+	busy, table := p.Loads.Of(r.Meta.Id), p.largeTableOf(r)
+	if table != nil && !p.isPaused(BalanceLeader) {
+		if op := p.balanceTable(r, table); op != nil {
+			return op
+		}
+	}
+	if busy == nil && table == nil {
 		if op := p.unlessPaused(BalanceLeader, p.balanceLeader, r); op != nil {
 			return op
 		}
@@ -173,7 +179,7 @@ func (p planner) check(r *cluster.Region) *operator {
 	}
 	// Load is balanced by leaders, so the leader of a hot region stays. Its followers still count towards the size of their stores.
 	hot := p.isHeavy(busy)
-	if op := p.balanceReplica(r, hot); op != nil || hot {
+	if op := p.balanceReplica(r, hot || table != nil); op != nil || hot {
 		return op
 	}
 	return p.balanceLearner(r)

@@ -17,12 +17,15 @@ func (p planner) splitAtBounds(r *cluster.Region) *operator {
 	}}
 }
 
-// awaitsSplit reports whether the region still contains the operator's last split key. It returns true for other kinds of
-// operators.
+// awaitsSplit reports whether the region still contains the operator's last split key or, for a split in half, is unchanged. It
+// returns true for other kinds of operators.
 func (o *operator) awaitsSplit(r *cluster.Region) bool {
 	split := o.command.SplitRegion
 	if split == nil {
 		return true
+	}
+	if len(split.Keys) == 0 {
+		return r.Meta.GetRegionEpoch().GetVersion() == o.version
 	}
 	last := split.Keys[len(split.Keys)-1]
 	return string(r.Meta.StartKey) < string(last) && cluster.EndsAfter(r.Meta.EndKey, last)
