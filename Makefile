@@ -131,6 +131,7 @@ bench: release tools ## benchmarks; docs/performance.md has figures of a named m
 	-$(MAKE) duckdb
 	$(GO) run ./tests/bench -analytics -scale 1 -runs 5
 	$(GO) run ./tests/bench -analytics -scale 10
+	$(GO) run ./tests/bench -scaleout 1,3,6 -scale 1 -runs 5
 	-$(MAKE) tpcds && $(GO) run ./tests/bench -analytics -set tpcds -scale 1 -runs 3
 	$(GO) run ./tests/bench -analytics -set reports -scale 1 -runs 3
 	$(GO) run ./tests/bench -analytics -set ssb -scale 1 -runs 3

@@ -21,6 +21,8 @@ import (
 // analyticsOptions are the flags of -analytics and -mixed.
 type analyticsOptions struct {
 	enabled, mixed bool
+	scaleOut       string // numbers of stores to compare; empty: none
+	stores         int    // of a production deployment; 0 means productionStores
 	duckdb         string // path of the program built from tools/duckdb
 	dir            string // directory that keeps data between runs; empty means temporary
 	config         string // Scree's configuration file
@@ -37,6 +39,8 @@ func (o *analyticsOptions) register(fs *flag.FlagSet) {
 	fs.StringVar(&o.tpcds, "tpcds", "bin/tpcds-kit", "for -set tpcds: its generators, from `make tpcds`")
 	fs.BoolVar(&o.mixed, "mixed", false, "run the queries of TPC-H while TPC-C runs, "+
 		"and compare the speed of both with that of each alone")
+	fs.StringVar(&o.scaleOut, "scaleout", "", "run TPC-H and large joins and groupings in one process and on clusters with these "+
+		"numbers of stores, such as 1,3,6, and report CPU time and bytes per process")
 	fs.StringVar(&o.duckdb, "duckdb", "bin/duckdb", "DuckDB for -analytics and -changing, from `make duckdb`; empty: none")
 	fs.StringVar(&o.dir, "dir", "", "directory that keeps the data of -analytics and -mixed for the next run")
 	fs.StringVar(&o.config, "config", "", "configuration file for Scree in -analytics, -mixed, -changing and -ch")

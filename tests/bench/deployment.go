@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -78,7 +79,7 @@ func newDeployment(o *options, t topology, parent string, storeArgs ...string) (
 		pd := "--pd=" + d.address(pdPort)
 		d.process = member("gateway", "Scree", offset, noWait, pd)
 		d.backend = []*process{member("pd", "pd", offset)}
-		for i := range productionStores {
+		for i := range cmp.Or(o.analytics.stores, productionStores) {
 			name := fmt.Sprintf("store%d", i+1)
 			d.backend = append(d.backend, member("store", name, offset+i, append([]string{pd, "--labels=host=" + name}, storeArgs...)...))
 		}
@@ -225,7 +226,7 @@ func (d *deployment) ctl(ctx context.Context, args ...string) (rows []ctlRow, er
 	return rows, nil
 }
 
-// awaitReplicas waits until every region has a leader, and a replica on each store.
+// awaitReplicas waits until every region has a leader, and three replicas or one on each store.
 func (d *deployment) awaitReplicas(ctx context.Context) error {
 	if len(d.backend) == 0 {
 		return nil
@@ -233,7 +234,7 @@ func (d *deployment) awaitReplicas(ctx context.Context) error {
 	return d.await("three replicas of every region", func() (bool, error) {
 		regions, err := d.ctl(ctx, "regions")
 		return !slices.ContainsFunc(regions, func(r ctlRow) bool {
-			return r.Leader == 0 || len(strings.Split(r.Stores, ",")) < productionStores
+			return r.Leader == 0 || len(strings.Split(r.Stores, ",")) < min(len(d.backend)-1, productionStores)
 		}), err
 	})
 }

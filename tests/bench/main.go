@@ -1,7 +1,8 @@
 // Command bench measures Scree and MariaDB side by side on the same rows and machine and prints a table in Markdown:
 // start, idle, bulk load, the 22 queries of TPC-H; with -oltp, sysbench and TPC-C. With -analytics it compares these and other sets of queries with
 // DuckDB, with -mixed it runs TPC-H while TPC-C runs. With -changing it measures queries over rows that are being changed, with -ch
-// the CH-benCHmark. `make bench` runs it; docs/performance.md keeps the figures of a named machine.
+// the CH-benCHmark, with -scaleout the work of each process of a cluster. `make bench` runs it; docs/performance.md keeps
+// the figures of a named machine.
 // MariaDB (Debian: mariadb-server) and DuckDB (`make duckdb`) are left out if they are not installed.
 package main
 
@@ -82,6 +83,8 @@ func run(ctx context.Context, o *options) error {
 	switch {
 	case o.analytics.enabled:
 		return measureAnalytics(ctx, o, os.Stdout, dir)
+	case o.analytics.scaleOut != "":
+		return measureScaleOut(ctx, o, os.Stdout, dir)
 	case o.changing.enabled:
 		return measureChanging(ctx, o, os.Stdout, dir)
 	case o.ch:

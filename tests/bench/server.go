@@ -123,10 +123,12 @@ func newScree(binary, dir string, more ...string) (*process, error) {
 		args: append([]string{"playground", "--data-dir", dir, "--port-offset", strconv.Itoa(offset)}, more...)}, nil
 }
 
-// mysqlPort is a playground's own, and screePorts are all of a cluster with three stores.
+// mysqlPort is a playground's own, and screePorts are all of a cluster with maxStores stores.
 const mysqlPort = 4000
 
-var screePorts = []int{2379, 2380, mysqlPort, 8815, 10080, 12321, 20160, 20161, 20162, 20180, 20181, 20182}
+var screePorts = []int{
+	2379, 2380, mysqlPort, 8815, 10080, 12321, 20160, 20161, 20162, 20163, 20164, 20165, 20180, 20181, 20182, 20183, 20184, 20185,
+}
 
 // freeOffset looks for a --port-offset from a random one on, as other benchmarks may look at the same time.
 func freeOffset() (int, error) {

@@ -1,0 +1,228 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"log"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/scree-db/scree/internal/cli/tpch"
+)
+
+// -scaleout shows how the work of analytical queries is divided among the processes of a cluster. A machine with fewer cores than
+// processes cannot show that by elapsed time, so it reports the CPU time of each process and the bytes that it writes.
+
+const maxStores = 6
+
+// work is the resource usage of one process.
+type work struct {
+	cpu   time.Duration
+	bytes int64 // written to sockets and files
+}
+
+// workShares has the work of each process, in the order of deployment.processes.
+type workShares []work
+
+func (s workShares) total() (sum work) {
+	for _, w := range s {
+		sum.cpu, sum.bytes = sum.cpu+w.cpu, sum.bytes+w.bytes
+	}
+	return sum
+}
+
+// plus returns s + n*other. s may be nil.
+func (s workShares) plus(other workShares, n int64) workShares {
+	sum := make(workShares, len(other))
+	copy(sum, s)
+	for i, w := range other {
+		sum[i].cpu, sum[i].bytes = sum[i].cpu+time.Duration(n)*w.cpu, sum[i].bytes+n*w.bytes
+	}
+	return sum
+}
+
+// processWork reads the counters of a process. Those of its threads have nanoseconds, where its own have ticks of 10 ms.
+func processWork(pid int) (w work, err error) {
+	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
+	if err != nil {
+		return w, err
+	}
+	for _, file := range threads {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return w, err
+		}
+		var ns int64
+		if _, err := fmt.Sscan(string(text), &ns); err != nil {
+			return w, fmt.Errorf("%s: %w", file, err)
+		}
+		w.cpu += time.Duration(ns)
+	}
+	counters, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
+	if err != nil {
+		return w, err
+	}
+	_, rest, _ := strings.Cut(string(counters), "wchar:")
+	_, err = fmt.Sscan(rest, &w.bytes)
+	return w, err
+}
+
+func (d *deployment) work() (all workShares, err error) {
+	for _, p := range d.processes() {
+		w, err := processWork(p.pid())
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, w)
+	}
+	return all, nil
+}
+
+// layoutWork holds the cheapest run of each query on one deployment.
+type layoutWork struct {
+	stores                  int                   // 0 is a playground
+	allowed, withoutShuffle map[string]workShares // with tidb_allow_mpp on and off
+}
+
+func measureScaleOut(ctx context.Context, o *options, w io.Writer, dir string) error {
+	layouts := []*layoutWork{{}}
+	for text := range strings.SplitSeq(o.analytics.scaleOut, ",") {
+		n, err := strconv.Atoi(text)
+		if err != nil || n < 1 || n > maxStores {
+			return fmt.Errorf("-scaleout: want numbers of stores from 1 to %d, got %q", maxStores, text)
+		}
+		layouts = append(layouts, &layoutWork{stores: n})
+	}
+	set, err := newTPCH(o)
+	if err != nil {
+		return err
+	}
+	large, err := embeddedQueries("large")
+	if err != nil {
+		return err
+	}
+	for _, q := range large {
+		set.queries = append(set.queries, tpch.Query{Name: largePrefix + strings.TrimLeft(q.Name, "q0"), Text: q.Text})
+	}
+	if err := set.filter(o.analytics.queries); err != nil {
+		return err
+	}
+	run := &scaleOutRun{o: *o, set: set, rows: set.lazyRows(filepath.Join(dir, "rows")), answers: map[string][]string{}}
+	for _, l := range layouts {
+		if err := run.measure(ctx, l, dir); err != nil {
+			return fmt.Errorf("%s: %w", l.name(), err)
+		}
+	}
+	return reportScaleOut(w, o, set, layouts)
+}
+
+// scaleOutRun holds what the measurements of all deployments share.
+type scaleOutRun struct {
+	o       options
+	set     *querySet
+	rows    func() (rowFiles, error)
+	answers map[string][]string // the first of each query, with which all others are compared
+}
+
+func (r *scaleOutRun) measure(ctx context.Context, l *layoutWork, dir string) (err error) {
+	layout := production
+	if r.o.analytics.stores = l.stores; l.stores == 0 {
+		layout = playground
+	}
+	s, err := deploy(ctx, &r.o, layout, dir, r.set.name)
+	if err != nil {
+		return err
+	}
+	defer func() { err = s.discard(err) }()
+	if _, err := s.load(ctx, r.set, r.rows); err != nil {
+		return err
+	}
+	// The first pass has the large tables spread over the stores, and the second has their new leaders read the columns.
+	for _, wait := range []func(context.Context) error{s.cluster.awaitBalance, s.cluster.settle} {
+		for _, q := range r.set.queries {
+			if _, err := r.runQuery(ctx, s, q, true); err != nil {
+				return err
+			}
+		}
+		if err := wait(ctx); err != nil {
+			return err
+		}
+	}
+	l.allowed, l.withoutShuffle = map[string]workShares{}, map[string]workShares{}
+	modes := []map[string]workShares{l.allowed, l.withoutShuffle}
+	if l.stores < 2 { // there are no exchanges
+		l.withoutShuffle, modes = l.allowed, modes[:1]
+	}
+	for range r.o.runs {
+		for _, q := range r.set.queries {
+			for i, best := range modes {
+				used, err := r.runQuery(ctx, s, q, i == 0)
+				if err != nil {
+					return err
+				}
+				if old := best[q.Name]; old == nil || used.total().cpu < old.total().cpu {
+					best[q.Name] = used
+				}
+			}
+		}
+	}
+	log.Printf("%s: TPC-H takes %s ms of CPU time", l.name(), ms(sumOf(l.allowed, false).total().cpu))
+	return nil
+}
+
+// runQuery runs a query once, checks its answer, and returns what the processes have used meanwhile.
+func (r *scaleOutRun) runQuery(ctx context.Context, s *deployedEngine, q tpch.Query, allowMPP bool) (workShares, error) {
+	if _, err := s.conn.ExecContext(ctx, fmt.Sprintf("SET tidb_allow_mpp = %t", allowMPP)); err != nil {
+		return nil, err
+	}
+	before, err := s.cluster.work()
+	if err != nil {
+		return nil, err
+	}
+	rows, err := s.answer(ctx, q.Text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", q.Name, err)
+	}
+	after, err := s.cluster.work()
+	if err != nil {
+		return nil, err
+	}
+	slices.Sort(rows)
+	if _, known := r.answers[q.Name]; !known {
+		r.answers[q.Name] = rows
+	}
+	if difference := differentRows(r.answers[q.Name], rows); difference != "" {
+		return nil, fmt.Errorf("%s: the answer differs from the first: %s", q.Name, difference)
+	}
+	return after.plus(before, -1), nil
+}
+
+// awaitBalance waits until the regions and their leaders have stayed the same for longer than the pause between two steps of the
+// placement driver.
+func (d *deployment) awaitBalance(ctx context.Context) error {
+	const quiet, most = 20 * time.Second, 4 * time.Minute
+	if len(d.backend) <= 2 {
+		return nil
+	}
+	var last []byte
+	for begin, changed := time.Now(), time.Now(); time.Since(changed) < quiet; time.Sleep(2 * time.Second) {
+		regions, err := d.ctl(ctx, "regions")
+		if err != nil {
+			return err
+		}
+		if now := fmt.Append(nil, regions); !bytes.Equal(now, last) {
+			last, changed = now, time.Now()
+		}
+		if time.Since(begin) > most {
+			log.Printf("regions are still moving after %s", most)
+			break
+		}
+	}
+	return nil
+}
