@@ -96,6 +96,12 @@ func createSplitGroups(t *testing.T, c *testcluster.Cluster, conn *sql.Conn) {
 func testExchangeStages(t *testing.T, c *testcluster.Cluster, conn *sql.Conn) {
 	const queries = 60
 	createSplitGroups(t, c, conn)
+	// Each key of few is in two regions of m, in its records and in its index.
+	atBounds := []string{"SELECT COUNT(*) FROM m JOIN few ON a = n", "SELECT COUNT(*) FROM m USE INDEX (x) JOIN few ON x = n"}
+	for _, mode := range []string{exchanged, atGateway} {
+		got := answers(t, conn, mode+", scree_disabled_optimizations = 'size_thresholds,index_join'", atBounds)
+		require.Equal(t, [][]string{{"9"}, {"30"}}, got, mode)
+	}
 	var before []uint64
 	for _, id := range stageRules {
 		before = append(before, id.Applications())
