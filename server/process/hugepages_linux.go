@@ -5,7 +5,6 @@ package process
 import (
 	"bytes"
 	"os"
-	"runtime"
 	"runtime/debug"
 	"strings"
 	"unsafe"
@@ -35,12 +34,20 @@ func newHugePages(limit int64) *hugePages {
 	if err != nil || unix.Munmap(probe) != nil {
 		return nil
 	}
-	space := make([]byte, size) // fresh memory; the pages are not touched
-	h := &hugePages{uintptr(unsafe.Pointer(unsafe.SliceData(space))), uintptr(size)}
+	h := reserveHeap(size)
 	h.use(true)
-	runtime.KeepAlive(space)
-	debug.FreeOSMemory() // frees the slice; the address range stays in the heap
+	debug.FreeOSMemory() // frees the allocation; the address range stays in the heap
 	return h
+}
+
+// reserveHeap grows the heap's address space without touching its pages. It cannot use make, which clears all of an allocation
+// that starts in a page that has been used before.
+func reserveHeap(size int) *hugePages {
+	var space strings.Builder
+	space.Grow(size)
+	space.WriteByte(0) // an empty string has no address
+	start := uintptr(unsafe.Pointer(unsafe.StringData(space.String())))
+	return &hugePages{start, uintptr(size)}
 }
 
 // use enables or disables huge pages for the range. An idle heap has holes, which the kernel would fill to form huge pages.
