@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/raft_serverpb"
 	"github.com/stretchr/testify/require"
+	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/scree-db/scree/storage"
 )
@@ -23,6 +24,7 @@ type steppedGroup struct {
 	queued   map[uint64][]*raft_serverpb.RaftMessage // by destination
 	flushed  []*raft_serverpb.RaftMessage
 	stalled  uint64 // the store that takes no steps
+	deaf     uint64 // the store whose heartbeats are lost
 
 	emptyAppends int
 }
@@ -78,7 +80,9 @@ func (g *steppedGroup) run() {
 		msgs := g.flushed
 		g.flushed = nil
 		for _, msg := range msgs {
-			g.steppers[msg.ToPeer.StoreId-1].s.Receive(msg)
+			if to := msg.ToPeer.StoreId; to != g.deaf || msg.Message.GetMsgType() != eraftpb.MessageType_MsgHeartbeat {
+				g.steppers[to-1].s.Receive(msg)
+			}
 		}
 		for _, st := range g.steppers {
 			if st.s.cfg.StoreID != g.stalled {
@@ -130,8 +134,12 @@ func TestCommitIndexTravelsWithNextAppendOrTick(t *testing.T) {
 
 func TestFollowerReadDoesNotWaitForTick(t *testing.T) {
 	g := newSteppedGroup(t)
-	for _, store := range []uint64{2, 3} {
+	// The heartbeat that confirms the leader also carries the commit index. Without it, the deferred append has to be flushed.
+	for _, c := range []struct{ store, deaf uint64 }{{2, 0}, {3, 0}, {2, 2}, {3, 3}} {
+		store := c.store
+		g.deaf = c.deaf
 		require.True(t, g.write())
+		require.Positive(t, g.lag(store))
 		p, rd := g.peer(store), newRead(storage.ReadOptions{}, true)
 		p.loop.box.put(event{p: p, read: rd})
 		g.run()
@@ -139,6 +147,16 @@ func TestFollowerReadDoesNotWaitForTick(t *testing.T) {
 		require.NoError(t, <-rd.done)
 		require.Zero(t, g.lag(store))
 	}
+}
+
+// Flow control can make raft announce a commit index to a follower after the response to its read.
+func TestCommitIndexIsNotDeferredWhileReadWaits(t *testing.T) {
+	g := newSteppedGroup(t)
+	p := g.peer(1)
+	next := p.committed.Load() + 1
+	require.False(t, p.deferCommit(&raftpb.Message{Type: raftpb.MsgReadIndexResp, To: 12, Index: next}))
+	require.False(t, p.deferCommit(&raftpb.Message{Type: raftpb.MsgApp, To: 12, Commit: next}))
+	require.True(t, p.deferCommit(&raftpb.Message{Type: raftpb.MsgApp, To: 12, Commit: next + 1}))
 }
 
 func TestFollowersApplyAdminCommandsAndCheckpointsAtOnce(t *testing.T) {
