@@ -43,15 +43,15 @@ func ExclusiveLock(vars sysvar.Values) Lock {
 // Acquire locks keys.
 func (l Lock) Acquire(ctx context.Context, txn *kvclient.Txn, keys [][]byte) error {
 	if l.Shared {
-		return txn.LockShared(ctx, keys, l.Wait)
+		return l.noteConflict(keys, txn.LockShared(ctx, keys, l.Wait))
 	}
-	return txn.Lock(ctx, keys, l.Wait)
+	return l.noteConflict(keys, txn.Lock(ctx, keys, l.Wait))
 }
 
 // lockAndRead locks keys and reads them in the same request. The transaction caches their values.
 func (l Lock) lockAndRead(ctx context.Context, txn *kvclient.Txn, keys [][]byte) error {
 	if l.Shared {
-		return txn.LockReadShared(ctx, keys, l.Wait)
+		return l.noteConflict(keys, txn.LockReadShared(ctx, keys, l.Wait))
 	}
-	return txn.LockRead(ctx, keys, l.Wait)
+	return l.noteConflict(keys, txn.LockRead(ctx, keys, l.Wait))
 }

@@ -58,7 +58,7 @@ const maxAttempts = 256
 
 // Run executes the statement. try reads the rows, writes its changes to the transaction's buffer, and returns the keys to lock. In
 // a pessimistic transaction, try reads the latest committed rows. If one of them changes before it is locked, Run undoes the
-// attempt and retries.
+// attempt and retries; see also contention.go.
 func (s *Statement) Run(ctx context.Context, try func() (keys [][]byte, err error)) error {
 	for attempt := 1; ; attempt++ {
 		if err := s.chooseSnapshot(ctx, attempt); err != nil {
@@ -71,6 +71,9 @@ func (s *Statement) Run(ctx context.Context, try func() (keys [][]byte, err erro
 		}
 		s.Txn.RollbackTo(s.UndoTo)
 		s.Restart()
+		if err := s.lockContended(ctx, attempt, err); err != nil {
+			return err
+		}
 	}
 }
 

@@ -1,0 +1,75 @@
+package record
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// A statement reads its rows and then locks them, and is retried if one has changed in between. Beside a frequent writer of one of
+// these rows that would go on forever. After repeated conflicts the statement therefore locks the rows of the failed attempt,
+// whatever their versions, before it reads them again. Rows that no longer match stay locked, as in InnoDB.
+
+const (
+	// contendedAttempts is the number of conflicts after which a statement locks before it reads.
+	contendedAttempts = 3
+	// contendedBatch is the number of keys that are locked at one timestamp. A statement with more keys is expensive to repeat, and
+	// locks first after its first conflict.
+	contendedBatch = 512
+)
+
+// conflictError is the write conflict of a request for locks.
+type conflictError struct {
+	error
+	lock Lock
+	keys [][]byte
+}
+
+func (e *conflictError) Unwrap() error { return e.error }
+
+// noteConflict adds the request to its error, if that is a write conflict.
+func (l Lock) noteConflict(keys [][]byte, err error) error {
+	if err != nil && errors.As(err, new(*kvclient.WriteConflictError)) {
+		return &conflictError{err, l, keys}
+	}
+	return err
+}
+
+// lockContended takes the locks that an attempt has failed to get with err, if the statement would otherwise risk starvation. The
+// attempt's writes have been rolled back.
+func (s *Statement) lockContended(ctx context.Context, attempt int, err error) error {
+	var failed *conflictError
+	if !errors.As(err, &failed) || attempt < contendedAttempts && len(failed.keys) <= contendedBatch {
+		return nil
+	}
+	s.SetWaiting(true)
+	defer s.SetWaiting(false)
+	keys := slices.SortedFunc(slices.Values(failed.keys), bytes.Compare)
+	for batch := range slices.Chunk(keys, contendedBatch) {
+		if err := failed.lock.acquireLatest(ctx, s.Txn, batch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// acquireLatest locks keys at their latest versions. Each conflict leaves its key locked, so there are at most as many as keys.
+func (l Lock) acquireLatest(ctx context.Context, txn *kvclient.Txn, keys [][]byte) error {
+	for conflicts := 0; ; conflicts++ {
+		if err := txn.ReadNewest(ctx); err != nil {
+			return err
+		}
+		err := l.Acquire(ctx, txn, keys)
+		var changed *kvclient.WriteConflictError
+		if !errors.As(err, &changed) || conflicts == len(keys) {
+			return err
+		}
+		// A request for a single key succeeds in spite of a newer version.
+		if err := l.lockAndRead(ctx, txn, [][]byte{changed.Conflict.GetKey()}); err != nil {
+			return err
+		}
+	}
+}
